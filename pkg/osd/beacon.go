@@ -44,6 +44,7 @@ const (
 	maxChangedPGs = 1000 // maximum number of new or changed PGs per beacon
 	maxOtherPGs   = 50   // maximum number of unchanged PGs per beacon, which are sent round-robin
 	maxSlowest    = 3    // maximum number of slow operations named in a beacon
+	maxFailedPGs  = 10   // maximum number of failed replicas named in a beacon
 	beaconTimeout = 3 * time.Second
 )
 
@@ -89,6 +90,7 @@ func (b *beacons) send() {
 		OldClients: b.gate.old.Report(b.now.Mono), Rejected: b.space.Rejected(b.now.Mono),
 	}
 	msg.Reporting = b.ops.top.state()
+	b.addFailedPGs(msg)
 	if msg.SlowOps > 0 {
 		msg.Slowest = b.ops.slowest(maxSlowest)
 	}
@@ -106,6 +108,17 @@ func (b *beacons) send() {
 			b.onAnswer(r)
 		}
 	})
+}
+
+// addFailedPGs reports the replicas that are down because the store rejected a transaction (protocol 5.15).
+func (b *beacons) addFailedPGs(msg *wire.Beacon) {
+	for _, s := range b.pgs.order {
+		if err := s.pg.Failure(); err != nil {
+			if msg.FailedPGs++; msg.FailedPGs <= maxFailedPGs {
+				msg.FailedSome = append(msg.FailedSome, wire.FailedPG{PG: wire.PG(s.id), Why: err.Error()})
+			}
+		}
+	}
 }
 
 // confirmed records that the leader of the given Raft term has acknowledged the PG statistics in stats.

@@ -24,8 +24,34 @@ type loaded struct {
 // load starts the OSD by reading the superblock, osdmaps and PGs from the store.
 func (c *Core) load() {
 	c.phase = loading
-	c.read(func(r store.Reader) any { return readAtStart(r) }, func(result any) { c.loaded(result.(*loaded)) })
+	c.read(func(r store.Reader) any { return readAtStart(r) }, func(result any) { c.finishStaged(result.(*loaded)) })
 	c.setTick(c.now.Next(tickEvery))
+}
+
+// finishStaged completes the changes to PGs that a crash has interrupted, and then continues startup (protocol 5.14).
+// A PG whose change the store rejects stays unreadable, so it is rebuilt like a corrupt one.
+func (c *Core) finishStaged(l *loaded) {
+	if l.err != nil || c.checkStore(&l.super) != nil { // never write to another OSD's store
+		c.loaded(l)
+		return
+	}
+	unfinished := false
+	for _, s := range l.pgs {
+		chain := new(store.Chain)
+		for _, t := range s.image.Unfinished {
+			unfinished, t.Chain = true, chain
+			c.space.AddSubmitted(t)
+			c.emit(core.Submit{Token: c.token(), Txn: t})
+		}
+	}
+	if !unfinished {
+		c.loaded(l)
+		return
+	}
+	c.cfg.Rare.Sometimes("osd finishes a staged change")
+	c.submit(new(store.Txn), func() {
+		c.read(func(r store.Reader) any { return readAtStart(r) }, func(result any) { c.loaded(result.(*loaded)) })
+	})
 }
 
 func readAtStart(r store.Reader) *loaded {

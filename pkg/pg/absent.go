@@ -16,7 +16,9 @@ func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 		// Having no replica does not prove that this OSD never had one, because the store may have lost the transaction
 		// that created the PG. The Unconfirmed flag tells the primary whether that is possible.
 		info := wire.PGInfo{Unconfirmed: pg.own.isUnconfirmed()}
-		pg.sendAbsent(r, &b.PGHead, wire.Control, wire.TypePGNotify, &wire.PGNotify{Info: info, None: true, K: b.K})
+		pg.sendAbsent(r, &b.PGHead, wire.Control, wire.TypePGNotify, &wire.PGNotify{
+			Info: info, None: true, K: b.K, Paged: true,
+		})
 	case *wire.PGPull:
 		pg.sendAbsent(r, &b.PGHead, wire.Bulk, wire.TypePGPush, &wire.PGPush{
 			Object: b.Object, Version: b.Need, Pulled: true, Part: b.Part, Absent: true,

@@ -31,7 +31,7 @@ func (p *peering) activate() {
 	})
 	lease := p.beginFirstLease()
 	for _, q := range p.group.peers {
-		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || up && p.numberTarget(q) {
+		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || up && !q.failed && p.numberTarget(q) {
 			q.target = !act
 			p.prepareActivation(q)
 			if act {
@@ -56,7 +56,10 @@ func (p *peering) beginFirstLease() wire.PGLease {
 // whole log, so that the peer can find the last common entry. The peer is backfilled from scratch if the logs do not
 // overlap, if it was left out of the acting set because it is behind (5.13), or if its shard number changes (23.2).
 func (p *peering) prepareActivation(q *peer) {
-	a := &wire.PGActivate{Info: p.own.describe(), Target: q.target, Shard: q.shard}
+	a := &wire.PGActivate{Info: p.own.describe(), Target: q.target, Shard: q.shard, Number: 1}
+	if q.isMember() {
+		a.Number = q.activation.Number + 1
+	}
 	last := q.info.LastUpdate
 	if q.hasNoCopy {
 		last = wire.PGVersion{}
@@ -80,19 +83,22 @@ func (p *peering) prepareActivation(q *peer) {
 		a.Full, a.Since = true, p.own.log.tail
 	}
 	a.Entries = slices.Clone(p.own.log.entries[p.own.log.after(a.Since):])
-	q.activation, q.activationSent = a, never
+	q.activation, q.activationSent, q.listed = a, never, nil
+	if q.mustUpgrade = isTooLongForOlder(q); q.mustUpgrade {
+		p.logWarn("pg cannot activate a member: its release cannot receive so long a log; upgrade it", "osd", q.id)
+	}
 }
 
 // sendActivations sends every unacknowledged activation that is due to be sent or resent (2.3).
 func (p *peering) sendActivations() {
 	for _, q := range p.group.members() {
-		if q.activated || !p.shouldRepeat(q.activationSent) {
+		if q.activated || q.mustUpgrade || !p.shouldRepeat(q.activationSent) {
 			continue
 		}
 		q.activationSent = p.now.Mono
-		a := *q.activation
+		a := p.activationPage(q)
 		a.Bounds = p.bounds.remaining()
-		p.group.sendTo(q.id, wire.Data, wire.TypePGActivate, &a, nil)
+		p.group.sendTo(q.id, wire.Data, wire.TypePGActivate, a, nil)
 	}
 }
 
@@ -111,12 +117,17 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 		}
 		return
 	}
+	if !p.assembleReply(q, a) {
+		return
+	}
 	q.activated = true
 	q.info, q.hasNoCopy = &a.Info, false
-	for _, m := range a.Missing {
+	for _, m := range q.listed {
 		q.missing.set(p.keyOf(m.Object), m)
 	}
+	q.listed = nil
 	q.missing.interrupted = a.Info.Interrupted
+	q.keepsLog = p.own.wouldOverflowTrim(q)
 	q.extended = a.Extended
 	q.bundles = a.Bundles
 	q.acked = a.Info.LastUpdate
@@ -146,6 +157,9 @@ func (p *peering) awaitActivation() {
 	}
 	if len(p.blocked) > 0 {
 		p.why = "waiting for other OSDs to activate their replicas"
+		if older := p.group.membersWhere(func(q *peer) bool { return q.mustUpgrade }); len(older) > 0 {
+			p.why += "; the log is too long for the release on " + namesOf(older) + ": upgrade it"
+		}
 		return
 	}
 	p.why = ""

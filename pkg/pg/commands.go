@@ -52,6 +52,9 @@ func (pg *PG) Explain() status.Query {
 			s.Shards = append(s.Shards, int(pg.pri.group.shardOf(id)))
 		}
 	}
+	if pg.rejection != nil {
+		s.Why = append(s.Why, pg.whyFailed())
+	}
 	if q.Why != "" {
 		s.Why = append(s.Why, q.Why)
 	}

@@ -142,6 +142,8 @@ func (w *world) command(name string, args []string) {
 		w.wait(d)
 	case "until":
 		w.until(args)
+	case "load":
+		w.load(args[0], args[1])
 	case "compare":
 		w.compare()
 	case "shards":
@@ -157,6 +159,18 @@ func (w *world) command(name string, args []string) {
 			w.t.Fatalf("%q: %v", name, errUnknownCommand)
 		}
 	}
+}
+
+// load writes new objects, one after the other, and prints how many writes succeeded.
+func (w *world) load(client, count string) {
+	n, _ := strconv.Atoi(count)
+	for range n {
+		w.clientCommand("write", []string{client, fmt.Sprint("o", w.client(client).ids+1), "x"})
+		w.settle()
+	}
+	all := len(w.out)
+	w.out = slices.DeleteFunc(w.out, func(line string) bool { return strings.Contains(line, ": done, ") })
+	w.printf("%d writes are done", all-len(w.out))
 }
 
 func (w *world) until(args []string) {
@@ -185,6 +199,14 @@ func (w *world) diskCommand(o *testOSD, args []string) {
 			n, _ = strconv.Atoi(args[1])
 		}
 		o.store.Commit(n)
+	case "empties":
+		var t store.Txn
+		for _, it := range w.objectsOn(o) {
+			t.Remove(it.Key)
+		}
+		w.store(o, &t)
+	case "reject":
+		o.rejects = true
 	case "mark":
 		o.marked = o.store.Clone()
 	case "revert": // simulate a corrupt journal tail: lose every write since the "mark" command
@@ -385,6 +407,8 @@ func (w *world) show(o *testOSD, what string) {
 		w.printf("%d degraded, %d misplaced", s.Degraded, s.Misplaced)
 	case "scrubs":
 		w.printf("as primary %v, as another copy %v", o.scrubs[0], o.scrubs[1])
+	case "length":
+		w.printf("%d entries after %v", len(o.pg.own.log.entries), o.pg.own.log.tail)
 	case "log":
 		for _, e := range o.pg.own.log.entries {
 			del := ""

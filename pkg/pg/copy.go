@@ -18,6 +18,7 @@ type localCopy struct {
 	info         wire.PGInfo
 	log          pglog
 	index        logIndex
+	trimmingIn   uint64 // the intervalSeq in which trimRest is at work; 0 if it is not
 	missing      missing
 	unsure       bool // this replica may have lost objects
 	results      results
@@ -30,6 +31,7 @@ type localCopy struct {
 // load initializes the replica from its stored image.
 func (c *localCopy) load(img *Image) {
 	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
+	c.compactPast()
 	c.narrow(pglog{tail: img.Info.LogTail, entries: img.Log}, img.Dups, img.Missing)
 	c.info.LastUpdate = c.log.head() // the stored LastUpdate may be stale, because writes update only the log
 	if n := len(img.Log); n > 0 {
@@ -76,6 +78,7 @@ func (c *localCopy) mergeHistory(info *wire.PGInfo) {
 	}
 	slices.SortFunc(past, func(a, b wire.PGInterval) int { return int(a.First) - int(b.First) })
 	c.info.Past = slices.DeleteFunc(past, func(iv wire.PGInterval) bool { return iv.Last < c.info.Cleared })
+	c.compactPast()
 }
 
 // wasActive reports whether a replica took part in the newest interval that is known to have been active (5.4). It
@@ -147,10 +150,9 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 	c.log.entries = append(c.log.entries, e)
 	c.info.LastUpdate = e.Version
 	c.addResults([]wire.PGEntry{e})
-	if c.trim(t, sub.Trim) { // The info is rewritten only after a trim, because load derives last_update from the log.
-		c.putInfo(t)
-	}
+	c.trim(t, sub.Trim)
 	c.submit(t, then)
+	c.trimRest(sub.Trim)
 }
 
 // applyRevert applies a revert, which is a write with no steps (see revertLost). The primary assigns the new version to

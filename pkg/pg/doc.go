@@ -48,6 +48,7 @@
 //	log     wire.PGEntry by version
 //	rows    missing/VERSION   objects that are in the log but not in this replica
 //	rows    dup/VERSION       results of requests whose log entries were trimmed
+//	rows    staged/…          the slices of a change that does not fit in one transaction
 //	objects the clients' objects
 //
 // # Merging logs
@@ -64,6 +65,7 @@
 //	split.go            splits a replica in two when pg_num increases
 //	corrupt.go          corrupt records in pools of size 1
 //	damaged.go          replicas that are unreadable or have lost data
+//	failed.go           replicas whose store has rejected a transaction
 //	event.go            events that the OSD passes to a PG, and effects that it executes
 //	settings.go         configuration and defaults
 //	due.go              when the next tick is needed
@@ -75,10 +77,13 @@
 // Shared by the parts:
 //
 //	host.go             clock, map and effects: messages, transactions, reads, timers
+//	staged.go           changes that are too large for one transaction
+//	past.go             compacts the past intervals
 //	acting.go           which OSDs serve in an interval
 //	copy.go             the local replica, and how a write is applied to it
 //	log.go              its log, and how two logs are merged
 //	divergent.go        what a merge does to the objects of divergent entries
+//	trim.go             how far the log is trimmed, and in which slices
 //	logindex.go         the newest entry of an object, and checks of the store against it
 //	results.go          request results, used to deduplicate resends
 //	missing.go          the set of missing objects
@@ -94,7 +99,7 @@
 // The parts themselves. Files ending in _replica.go implement the non-primary side:
 //
 //	peering*.go         the phases before activation; choosing the log and acting set; the resulting PG state
-//	activate.go         activation of the members
+//	activate*.go        activation of the members, in pages
 //	history.go          last_epoch_started and last_epoch_clean, and the removal of strays
 //	lease*.go           the primary's lease; the bounds that every replica keeps
 //	queue*.go           per-object queues of client operations, and their deadlines

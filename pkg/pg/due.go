@@ -29,6 +29,8 @@ type dueCache struct {
 func (pg *PG) computeDue() time.Duration {
 	switch {
 	case pg.removed || pg.m == nil:
+	case pg.rejection != nil:
+		return pg.nextStepAside()
 	case pg.pri != nil:
 		return pg.pri.due()
 	case pg.rep != nil:

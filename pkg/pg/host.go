@@ -3,6 +3,7 @@ package pg
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -34,6 +35,9 @@ type host struct {
 	durableWaiters []durableWaiter                    // callbacks waiting for earlier transactions to be durable
 	reads          map[uint64]callback[any]           // callbacks of in-flight reads, by token
 	calls          map[uint64]callback[core.Answered] // callbacks of in-flight calls, by token
+
+	chain     *store.Chain // makes the store reject every transaction after a rejected one
+	rejection error        // why a transaction was rejected; if set, the replica has failed
 
 	counts      counts
 	omaps       *omapUsage  // nil unless this OSD is the primary
@@ -90,6 +94,7 @@ func newHost(cfg Config, iv *wire.PGInterval) host {
 	}
 	return host{
 		cfg: cfg, settings: cfg.Settings.withDefaults(), space: cfg.Space, iv: (*interval)(iv), txns: 1,
+		chain: new(store.Chain),
 		reads: map[uint64]callback[any]{}, calls: map[uint64]callback[core.Answered]{},
 	}
 }
@@ -112,12 +117,45 @@ func (h *host) newToken() core.Token {
 }
 
 // submit submits a transaction to the store, after which the caller must not use it. The callback runs once the
-// transaction is durable, unless the interval has changed.
+// transaction is durable, unless the interval has changed. A change to the PG's metadata may have any size (5.14).
 func (h *host) submit(t *store.Txn, then func()) { h.submitAcrossIntervals(t, then, nil) }
 
 // submitAcrossIntervals is like submit, but takes a second callback, always, which runs once the transaction is durable
 // even if the interval has changed.
 func (h *host) submitAcrossIntervals(t *store.Txn, then, always func()) {
+	if h.rejection != nil {
+		return
+	}
+	// Check here, because a store that rejects a transaction before queueing it would still apply the later ones.
+	err := t.Check()
+	switch {
+	case (errors.Is(err, store.ErrTooBig) || historyRows(t) > h.settings.TxnRows) && isDivisible(t):
+		h.submitStaged(t, then, always)
+	case err != nil:
+		h.reject(err)
+	default:
+		h.submitChecked(t, then, always)
+	}
+}
+
+// submitStaged submits a transaction in slices.
+func (h *host) submitStaged(t *store.Txn, then, always func()) {
+	h.sometimes("pg stages a change in slices")
+	txns := stage(h.cfg.PG, t, h.settings.TxnRows)
+	for _, t := range txns {
+		if err := t.Check(); err != nil {
+			h.reject(err)
+			return
+		}
+	}
+	for _, t := range txns[:len(txns)-1] {
+		h.submitChecked(t, nil, nil)
+	}
+	h.submitChecked(txns[len(txns)-1], then, always)
+}
+
+func (h *host) submitChecked(t *store.Txn, then, always func()) {
+	t.Chain = h.chain
 	h.space.AddSubmitted(t)
 	h.txns++
 	h.noteOmapChanges(t)
@@ -128,7 +166,13 @@ func (h *host) submitAcrossIntervals(t *store.Txn, then, always func()) {
 
 // transactionDurable handles the completion of the oldest transaction and runs the callbacks that were waiting for it.
 func (h *host) transactionDurable(d core.Durable) {
-	if d.Err != nil { // fatal, because a replica is not allowed to reject a write (7.4)
+	if rejectionIn(d.Err) != nil {
+		if h.space.withdraw(); h.rejection == nil {
+			h.reject(d.Err)
+		}
+		return
+	}
+	if d.Err != nil { // the store is full or dead, which affects every PG (7.4)
 		h.emit(core.Exit{Err: fmt.Errorf("pg %v: transaction: %w", h.cfg.PG, d.Err)})
 		return
 	}
@@ -164,6 +208,9 @@ func dropFirst[T any](queue []T, n int) []T {
 
 // afterDurable runs the callback once everything submitted so far is durable (5.2), unless the interval has changed.
 func (h *host) afterDurable(then func()) {
+	if h.rejection != nil {
+		return
+	}
 	if len(h.submitted) == 0 {
 		then()
 		return

@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"errors"
 	"fmt"
 
 	"zeph/pkg/osdmap"
@@ -19,6 +20,10 @@ type Image struct {
 	Stats   store.PGStats
 	Unsure  bool  // the replica may have lost objects; see findUnsure
 	Err     error // set if the PG is unreadable; the other fields may then be incomplete
+
+	// Unfinished is set, along with Err, if a crash interrupted a change that is stored in slices (5.14). The caller
+	// must submit these transactions in order, and then read the images of all PGs again.
+	Unfinished []*store.Txn
 }
 
 // ReadImage reads a PG from the store. It is called within a core.Read.
@@ -39,6 +44,11 @@ func (img *Image) read(r store.Reader) error {
 	if err != nil {
 		return err
 	}
+	if img.Unfinished, err = readStaged(r, img.PG); err != nil {
+		return fmt.Errorf("staged change: %w", err)
+	} else if img.Unfinished != nil {
+		return errors.New("a staged change is unfinished")
+	}
 	img.Stats, img.Unsure = state.Stats, state.LostWrites
 	if err := wire.ParseBody(state.Info, &img.Info, false); err != nil {
 		return fmt.Errorf("info: %w", err)
@@ -52,18 +62,18 @@ func (img *Image) read(r store.Reader) error {
 	if has, want := uint64(len(img.Log)), state.Stats.LogEntries; has != want {
 		return fmt.Errorf("log: entry count is %d, expected %d", has, want)
 	}
-	err = eachRow(r, img.PG, missingPrefix, func(value []byte) error {
+	err = eachRow(r, img.PG, missingPrefix, func(row store.Row) error {
 		var m wire.PGMissing
-		err := wire.ParseBody(value, &m, false)
+		err := wire.ParseBody(row.Value, &m, false)
 		img.Missing = append(img.Missing, m)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("missing objects: %w", err)
 	}
-	err = eachRow(r, img.PG, resultPrefix, func(value []byte) error {
+	err = eachRow(r, img.PG, resultPrefix, func(row store.Row) error {
 		var d wire.PGDup
-		err := wire.ParseBody(value, &d, false)
+		err := wire.ParseBody(row.Value, &d, false)
 		img.Dups = append(img.Dups, d)
 		return err
 	})
@@ -95,7 +105,7 @@ func readLog(r store.Reader, id osdmap.PGID, after store.Version) ([]wire.PGEntr
 }
 
 // eachRow calls visit for each key-value entry with the given prefix, which must end in a slash.
-func eachRow(r store.Reader, id osdmap.PGID, prefix string, visit func(value []byte) error) error {
+func eachRow(r store.Reader, id osdmap.PGID, prefix string, visit func(row store.Row) error) error {
 	for from, more := prefix, true; more; {
 		var rows []store.Row
 		var err error
@@ -103,7 +113,7 @@ func eachRow(r store.Reader, id osdmap.PGID, prefix string, visit func(value []b
 			return err
 		}
 		for _, row := range rows {
-			if err := visit(row.Value); err != nil {
+			if err := visit(row); err != nil {
 				return fmt.Errorf("key %q: %w", row.Key, err)
 			}
 			from = store.AfterRow(row.Key)

@@ -99,8 +99,9 @@ func (pg *PG) newMap(v View) {
 	if pg.removing == nil {
 		onlyInterval := len(t.Ops) == 0
 		pg.own.putInfo(&t)
-		pg.submit(&t, nil)
-		pg.submitted[len(pg.submitted)-1].onlyInterval = onlyInterval
+		if pg.submit(&t, nil); pg.rejection == nil {
+			pg.submitted[len(pg.submitted)-1].onlyInterval = onlyInterval
+		}
 	}
 	pg.begin()
 	if pg.removing != nil {
@@ -164,6 +165,7 @@ func (pg *PG) closeInterval(last *osdmap.Map, next osdmap.Epoch) {
 	iv.Wrote = pg.mayHaveWritten(&iv, last)
 	if iv.Wrote { // only intervals that may have served reads or writes need to be remembered
 		pg.own.info.Past = append(slices.Clone(pg.own.info.Past), iv)
+		pg.own.compactPast()
 	}
 }
 
@@ -206,6 +208,10 @@ func (pg *PG) begin() {
 	pg.pool, _ = pg.m.Pool(pg.cfg.PG.Pool)
 	iv := pg.iv
 	pg.logInfo("pg interval", "up", iv.Up, "acting", osdsOf(iv.Acting), "primary", iv.Primary)
+	if pg.rejection != nil {
+		pg.stepAside()
+		return
+	}
 	if iv.Primary == pg.cfg.OSD && iv.Acting[0].GID == pg.cfg.GID {
 		pg.startPeering(1)
 		return

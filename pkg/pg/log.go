@@ -160,22 +160,6 @@ func completeUpto(head wire.PGVersion, m *missing) wire.PGVersion {
 	return head
 }
 
-// trim removes the log entries up to the given version. Their request results are kept for duplicate detection, up to
-// the retention limits (9.1, 9.4). It reports whether it removed any entries.
-func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) bool {
-	if len(c.log.entries) == 0 || to.Compare(c.log.entries[0].Version) < 0 {
-		return false
-	}
-	n := c.log.after(to)
-	cut := c.log.entries[:n]
-	c.keepTrimmedResults(t, cut)
-	c.log.tail = cut[n-1].Version
-	c.log.entries = trimFront(c.log.entries, n)
-	c.info.LogTail = c.log.tail
-	t.TrimLog(c.cfg.PG, store.Version(to))
-	return true
-}
-
 // trimFront returns s without its first n elements. It copies the remainder only if that frees most of the memory. A
 // busy PG trims just a few elements at a time, and their memory is freed anyway when append next reallocates the slice.
 func trimFront[T any](s []T, n int) []T {

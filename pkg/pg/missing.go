@@ -17,7 +17,9 @@ const missingPrefix = "missing/"
 type missing struct {
 	need map[store.Key]wire.PGMissing
 	keys []store.Key    // in ascending order
-	low  wire.PGVersion // lowest needed version; meaningless if the set is empty
+	low  wire.PGVersion // at most the lowest needed version; meaningless if the set is empty
+	// stale counts the changes since the object that needed version low left the set; 0 if low is exact.
+	stale int
 
 	// interrupted is set if every object in the set is missing only because an interval change interrupted an
 	// unacknowledged write to it. In that case the replica still has every acknowledged write (10.7).
@@ -25,6 +27,13 @@ type missing struct {
 }
 
 func newMissing() missing { return missing{need: map[store.Key]wire.PGMissing{}} }
+
+// missingOf returns a set that takes over a map. It is much faster than adding the objects one by one.
+func missingOf(need map[store.Key]wire.PGMissing) missing {
+	s := missing{need: need, keys: sortedKeys(need)}
+	s.findLow()
+	return s
+}
 
 func (s *missing) has(k store.Key) bool { _, ok := s.need[k]; return ok }
 
@@ -52,19 +61,18 @@ func (s *missing) set(k store.Key, m wire.PGMissing) {
 	old, had := s.need[k]
 	s.need[k], s.interrupted = m, false
 	if len(s.keys) == 1 || m.Need.Compare(s.low) <= 0 {
-		s.low = m.Need
-	} else if had && old.Need == s.low {
-		s.findLow()
+		s.low, s.stale = m.Need, 0
+	} else if had {
+		s.raiseLow(old.Need)
 	}
 }
 
 func (s *missing) remove(k store.Key) {
 	if at, found := slices.BinarySearchFunc(s.keys, k, store.Key.Compare); found {
 		s.keys = deleteNearFront(s.keys, at)
-		wasLow := s.need[k].Need == s.low
-		if delete(s.need, k); wasLow {
-			s.findLow()
-		}
+		need := s.need[k].Need
+		delete(s.need, k)
+		s.raiseLow(need)
 		if len(s.keys) == 0 { // free the memory, because a map never shrinks
 			s.need = map[store.Key]wire.PGMissing{}
 		}
@@ -78,9 +86,22 @@ func deleteNearFront[T any](list []T, at int) []T {
 	return trimFront(list, 1)
 }
 
-// findLow recomputes the lowest needed version. It scans the whole set, so calling it for every recovered object would
-// take quadratic time.
+// raiseLow updates the lowest needed version after version v is no longer needed. A large set is not scanned after
+// every change, because that would take quadratic time if clients demand the objects in the order of their versions.
+// A value that is too low only delays trimming.
+func (s *missing) raiseLow(v wire.PGVersion) {
+	const scannedPerChange = 64
+	if v == s.low || s.stale > 0 {
+		s.stale++
+	}
+	if s.stale > len(s.keys)/scannedPerChange {
+		s.findLow()
+	}
+}
+
+// findLow recomputes the lowest needed version.
 func (s *missing) findLow() {
+	s.stale = 0
 	first := true
 	for _, m := range s.need {
 		if first || m.Need.Compare(s.low) < 0 {
@@ -98,7 +119,7 @@ func (s *missing) list() []wire.PGMissing {
 	return all
 }
 
-// lowestNeed returns the lowest needed version, or false if nothing is missing.
+// lowestNeed returns a lower bound on the needed versions, or false if nothing is missing.
 func (s *missing) lowestNeed() (wire.PGVersion, bool) { return s.low, len(s.keys) > 0 }
 
 // versionKey encodes a version as a key that sorts in version order. Missing-set entries are keyed by version because
@@ -149,14 +170,16 @@ func isBeyondCursor(info *wire.PGInfo, k store.Key) bool {
 // changeMissing updates the missing set both in memory and in a transaction. A nil value removes the object from the
 // set.
 func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMissing) {
+	if len(changed) > maxChangedRows {
+		c.rebuildMissing(changed)
+		c.putMissing(t)
+		return
+	}
 	var rows []store.Row
 	keys := sortedKeys(changed)
-	rewriteAll := len(keys) > maxChangedRows // one operation per change could make the transaction too large
 	for _, k := range keys {
 		if old, ok := c.missing.need[k]; ok {
-			if key := missingPrefix + versionKey(old.Need); !rewriteAll {
-				t.DeleteRows(c.cfg.PG, key, store.AfterRow(key))
-			}
+			c.deleteMissingRow(t, old.Need)
 			c.missing.remove(k)
 		}
 	}
@@ -166,11 +189,21 @@ func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMi
 			rows = append(rows, missingRow(*m))
 		}
 	}
-	if rewriteAll {
-		c.putMissing(t)
-	} else {
-		c.setMissingRows(t, rows)
+	c.setMissingRows(t, rows)
+}
+
+// rebuildMissing applies many changes to the in-memory missing set.
+func (c *localCopy) rebuildMissing(changed map[store.Key]*wire.PGMissing) {
+	need, interrupted := c.missing.need, c.missing.interrupted
+	for k, m := range changed {
+		if m == nil {
+			delete(need, k)
+		} else {
+			need[k], interrupted = *m, false
+		}
 	}
+	c.missing = missingOf(need)
+	c.missing.interrupted = interrupted
 }
 
 // putMissing overwrites the stored missing set with the in-memory one.

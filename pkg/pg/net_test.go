@@ -94,6 +94,12 @@ func (n *network) send(o *testOSD, s core.Send, call *core.Call) {
 	if a, ok := m.body.(*wire.PGActivated); ok && o.older {
 		a.Extended, a.Bundles = false, false
 	}
+	if notify, ok := m.body.(*wire.PGNotify); ok && o.older {
+		notify.Paged = false
+	}
+	if items := pageItems(m.body); o.pg != nil && items > o.pg.settings.PageItems {
+		n.w.printf("%d>%d %v has %d items", o.id, id, s.Type, items)
+	}
 	if !s.Type.TravelsBy(s.Class) {
 		n.w.t.Fatalf("%v does not travel by %v", s.Type, s.Class)
 	}
@@ -102,6 +108,21 @@ func (n *network) send(o *testOSD, s core.Send, call *core.Call) {
 		n.calls = append(n.calls, m)
 	}
 	n.put(m)
+}
+
+// pageItems returns the length of a message's list, if that list is sent in pages.
+func pageItems(body any) int {
+	switch b := body.(type) {
+	case *wire.PGLog:
+		return len(b.Entries)
+	case *wire.PGActivate:
+		return len(b.Entries) + len(b.Dups)
+	case *wire.PGActivated:
+		return len(b.Missing)
+	case *wire.PGScrubbed:
+		return len(b.Objects)
+	}
+	return 0
 }
 
 func copied(body any) any {
@@ -304,8 +325,14 @@ func brief(body any) string {
 	case *wire.PGPull:
 		return fmt.Sprintf(" %s %v part %d", b.Object.Name, b.Need, b.Part)
 	case *wire.PGActivate:
+		if b.MissingAfter.Name != "" {
+			return " missing after " + b.MissingAfter.Name
+		}
 		return fmt.Sprintf(" since %v, %d entries", b.Since, len(b.Entries))
 	case *wire.PGActivated:
+		if b.Received > 0 {
+			return fmt.Sprintf(" has %d so far", b.Received)
+		}
 		return fmt.Sprintf(" missing %d", len(b.Missing))
 	case *wire.PGNotify:
 		return fmt.Sprintf(" last_update %v les %d", b.Info.LastUpdate, b.Info.LES)

@@ -212,7 +212,9 @@ func (p *peering) becomeDown(iv *wire.PGInterval) {
 		p.why += "no OSD that served then is reachable"
 	}
 	for _, id := range p.blocked {
-		if p.group.isDamagedAt(id) {
+		if p.group.hasFailed(id) {
+			p.why += "; " + failureText(id)
+		} else if p.group.isDamagedAt(id) {
 			p.why += fmt.Sprintf("; the replica on %v is corrupt: to abandon it, run zeph osd lost and create a new store", id)
 		}
 	}
@@ -278,6 +280,10 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 		return
 	}
 	p.bounds.merge(n.Bounds)
+	if q.paged = n.Paged; n.Failed || q.failed {
+		p.noteFailed(q)
+		return
+	}
 	if q.isMember() {
 		return // ignore the info, because the member's acknowledgements are more recent
 	}
@@ -336,6 +342,9 @@ func (p *peering) handleLog(id osdmap.OSDID, l *wire.PGLog) {
 		return
 	}
 	a := &p.auth
+	if n := len(l.Entries); l.More && n > 0 && l.Entries[n-1].Version.Compare(a.log.head()) <= 0 {
+		return // a duplicate, which must not lead to a second request for the next page
+	}
 	if len(a.log.entries) == 0 {
 		a.log.tail = l.Info.LogTail
 	}

@@ -77,7 +77,7 @@ func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 	if id == auth.osd {
 		return true
 	}
-	if slices.Contains(p.disjoint, id) || !p.m.IsUp(id) {
+	if slices.Contains(p.disjoint, id) || !p.m.IsUp(id) || p.group.hasFailed(id) {
 		return false
 	}
 	if q := p.group.peerOf(id); q != nil && q.activated {
@@ -229,6 +229,9 @@ func (p *peering) reviewActing() {
 	}
 	info := p.own.describe()
 	want := p.chooseActing(candidate{p.cfg.OSD, &info})
+	if slices.ContainsFunc(p.group.members(), func(q *peer) bool { return q.target && q.failed }) {
+		want = p.iv.Up // only a new interval gets rid of a backfill target, and removing the pg_temp starts one
+	}
 	if p.isActingSet(want) {
 		p.wantActing = nil
 		return
@@ -255,7 +258,7 @@ func (p *peering) actingIsIdeal() bool {
 			continue
 		}
 		q := p.group.peerOf(id)
-		if q == nil || !q.activated || q.info.Incomplete || slices.Contains(p.disjoint, id) || !p.m.IsUp(id) {
+		if q == nil || q.failed || !q.activated || q.info.Incomplete || slices.Contains(p.disjoint, id) || !p.m.IsUp(id) {
 			return false
 		}
 	}

@@ -72,7 +72,7 @@ func (p *peering) keepsActingSet(need []wire.PGInterval) bool {
 // afterWrites is like afterDurable, but does not wait if the pending transactions only record new intervals. After a
 // crash, the PG would derive those again from the stored maps (5.2).
 func (h *host) afterWrites(then func()) {
-	if slices.ContainsFunc(h.submitted, func(s submission) bool { return !s.onlyInterval }) {
+	if h.rejection != nil || slices.ContainsFunc(h.submitted, func(s submission) bool { return !s.onlyInterval }) {
 		h.afterDurable(then)
 		return
 	}

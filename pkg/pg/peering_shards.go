@@ -121,7 +121,7 @@ func (p *peering) renumberDuplicates() {
 		return
 	}
 	for _, q := range p.group.peers {
-		if q.isMember() || !p.iv.isUp(q.id) || !p.recovery.hasRecoveredActing() {
+		if q.isMember() || q.failed || !p.iv.isUp(q.id) || !p.recovery.hasRecoveredActing() {
 			continue
 		}
 		q.target, q.shard = true, p.freeShard(p.shardsOf(p.iv.isUp))

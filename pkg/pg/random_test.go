@@ -36,6 +36,21 @@ func TestRandomBundles(t *testing.T) {
 	}
 }
 
+// TestRandomSmallLimits is like TestRandom, but with limits so low that logs are merged, sent and trimmed in slices.
+func TestRandomSmallLimits(t *testing.T) {
+	for seed := range *random {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			size, pool := 3, "size=3 min=2"
+			if seed%2 == 1 {
+				size, pool = 4, "k=2 size=4 min=3 raw=0,1,2,3"
+			}
+			c := newChaos(t, uint64(seed), size, pool+" maxlog=1 rows=16 page=2")
+			c.run(100)
+			c.finish()
+		})
+	}
+}
+
 // TestRandomErasure is like TestRandom, but for erasure-coded pools. Its payloads are long enough to fill several
 // stripes.
 func TestRandomErasure(t *testing.T) {
@@ -81,8 +96,11 @@ func (c *chaos) do(format string, args ...any) {
 	c.lines = append(c.lines, line)
 	for _, out := range c.w.do(line) {
 		c.lines = append(c.lines, "\t"+out)
-		if strings.Contains(out, "exits") || strings.Contains(out, "panic") {
-			c.fail("an OSD has exited")
+		if strings.Contains(out, "exits") || strings.Contains(out, "panic") || strings.Contains(out, "replica failed") {
+			c.fail("an OSD has exited, or a replica has failed")
+		}
+		if strings.HasSuffix(out, " rows") || strings.HasSuffix(out, " items") {
+			c.fail("a limit was exceeded")
 		}
 		what, answer, _ := strings.Cut(out, ": ")
 		f := strings.Fields(what)

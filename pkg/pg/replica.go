@@ -1,7 +1,6 @@
 package pg
 
 import (
-	"slices"
 	"time"
 
 	"zeph/pkg/core"
@@ -22,6 +21,8 @@ type replica struct {
 	newestRound   uint64        // erasure-coded pools: the newest round that the primary has used; see enterRound
 	lease         wire.PGLease  // lease acknowledgement to send with the activation's reply
 	lastAnnounced time.Duration // when this replica, as a stray, last announced itself to the primary
+
+	pages wire.PGActivate // the pages of an activation that have arrived so far
 
 	writer        subWriter
 	reader        subReader
@@ -134,7 +135,7 @@ func (rep *replica) announce() {
 // sendNotify sends this replica's info to the primary. Round 0 marks an unsolicited announcement.
 func (rep *replica) sendNotify(round uint64) {
 	rep.send(rep.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{
-		Info: rep.own.describe(), Bounds: rep.bounds.remaining(), K: uint8(rep.pool.K),
+		Info: rep.own.describe(), Bounds: rep.bounds.remaining(), K: uint8(rep.pool.K), Paged: true,
 	}, nil)
 }
 
@@ -151,22 +152,14 @@ func (rep *replica) handleQuery(q *wire.PGQuery) {
 			rep.sendNotify(q.Round)
 			return
 		}
-		l := &wire.PGLog{Info: rep.own.describe()}
-		bytes := 0
-		for _, e := range rep.own.log.entries[rep.own.log.after(q.After):] {
-			if bytes > maxLogPage {
-				l.More = true
-				break
-			}
-			bytes += 128 + len(e.Object.Name) + len(e.Object.Namespace)
-			l.Entries = append(l.Entries, e)
+		rest := rep.own.log.entries[rep.own.log.after(q.After):]
+		l := &wire.PGLog{Info: rep.own.describe(), Entries: rep.entryPage(rest)}
+		if l.More = len(l.Entries) < len(rest); l.More {
+			rep.sometimes("pg sends its log in pages")
 		}
 		rep.send(rep.iv.Primary, wire.Data, wire.TypePGLog, q.Round, l, nil)
 	})
 }
-
-// maxLogPage is the approximate size limit, in bytes, of a message that carries log entries.
-const maxLogPage = 4 << 20
 
 // handleActivate makes this replica a member of the interval. A duplicate activation is acknowledged again.
 func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
@@ -175,7 +168,10 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	}
 	rep.bounds.merge(a.Bounds)
 	if rep.activated {
-		rep.ackActivation(a.Round)
+		rep.ackActivation(a)
+		return
+	}
+	if a = rep.assembleActivation(a); a == nil {
 		return
 	}
 	var t store.Txn
@@ -194,24 +190,28 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	rep.own.confirm()
 	rep.own.putInfo(&t)
 	rep.submit(&t, nil)
-	rep.activated, rep.round = true, a.Round
+	rep.activated, rep.round, rep.pages = true, a.Round, wire.PGActivate{}
 	// Record the lease's expiry bound now. The lease is acknowledged later, in the reply to the activation.
 	rep.lease = rep.bounds.grant(from, a.Lease)
-	rep.ackActivation(a.Round)
+	rep.ackActivation(a)
 	rep.writer.activate(a.Round)
+	if len(rep.own.log.entries) > rep.settings.MaxLog { // the merge has appended to a log with an older tail
+		rep.own.trimRest(a.Info.LogTail)
+	}
 }
 
 // ackActivation acknowledges the activation once it is durable.
-func (rep *replica) ackActivation(round uint64) {
-	rep.own.checkUndone(func() { rep.sendActivated(round) })
+func (rep *replica) ackActivation(a *wire.PGActivate) {
+	rep.own.checkUndone(func() { rep.sendActivated(a) })
 }
 
-func (rep *replica) sendActivated(round uint64) {
-	info, list, lease := rep.own.describe(), rep.own.missing.list(), rep.lease
+func (rep *replica) sendActivated(a *wire.PGActivate) {
+	info, lease := rep.own.describe(), rep.lease
+	page, more := rep.own.missingPage(a)
 	rep.afterDurable(func() {
 		s := rep.ownSpace()
-		rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, round, &wire.PGActivated{
-			Info: info, Missing: slices.Clone(list), Bounds: rep.bounds.remaining(), Lease: lease,
+		rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{
+			Info: info, Missing: page, MissingAfter: a.MissingAfter, More: more, Bounds: rep.bounds.remaining(), Lease: lease,
 			Used: s.Used, Size: s.Size, Coming: s.Coming, Spare: s.Spare, At: s.At, Extended: true,
 			Bundles: rep.settings.Bundles,
 		}, nil)

@@ -63,11 +63,12 @@ func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 }
 
 // dropOldResults drops the oldest results, keeping at least MinDups and at most MaxDups. Within those limits it drops
-// results older than DupAge, because no client can still be waiting for them.
+// results older than DupAge, because no client can still be waiting for them. The entries that a degraded PG keeps
+// beyond MinLog do not count, so that results outlive their entries however long the log is.
 func (c *localCopy) dropOldResults(t *store.Txn) {
 	n := 0
 	for n < len(c.results.trimmed) {
-		left := len(c.results.trimmed) - n + len(c.log.entries)
+		left := len(c.results.trimmed) - n + min(len(c.log.entries), c.settings.MinLog)
 		if left > c.settings.MaxDups || left > c.settings.MinDups && c.isExpired(&c.results.trimmed[n]) {
 			n++
 			continue

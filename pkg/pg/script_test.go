@@ -16,7 +16,8 @@ import (
 //	cluster N [size=3] [min=2] [raw=0,1,2] [log=1000] [lease=800ms] [batch=32] [push=BYTES] [scrub=24h] [deep=168h]
 //	                     starts a new cluster: N OSDs, all up, with the PG on those of raw. log is the number of log
 //	                     entries to keep. With k=K the pool is erasure-coded, and has K data shards;
-//	                     gather=BYTES limits the memory for collecting them. With "bundles", recovery uses bundles
+//	                     gather=BYTES limits the memory for collecting them. With "bundles", recovery uses bundles.
+//	                     maxlog=N limits the log, rows=N a transaction, and page=N a message; larger ones are printed
 //
 // The map (each line makes one epoch; a comma and a space separate several changes):
 //
@@ -42,6 +43,8 @@ import (
 //	start 0              starts a new incarnation, which the map does not show as up yet
 //	disk 0 hold          transactions do not become durable until "disk 0 go", or "disk 0 step [N]"
 //	disk 0 mark          remembers what is durable; "disk 0 revert" loses everything since (the OSD must not be running)
+//	disk 0 reject        the store rejects the next transaction
+//	disk 0 empties       the store silently loses all objects
 //	disk 0 wipe          replaces the store with an empty one with a new uuid (the OSD must not be running)
 //	scrubs 0 hold|go     osd.0 grants no reservations for scrubs, or grants them again
 //	disk 0 full|empty    osd.0 reports a full disk, or free space again
@@ -57,7 +60,7 @@ import (
 //	clock 0 +10000       makes osd.0's clock faster, by parts per million
 //	suspend 0 12s        stops its monotonic clock for a while, as in a paused virtual machine
 //	pause 0              makes the OSD process no events; "resume 0" ends that
-//	older 0              makes osd.0 reply to activations as release 0.2 does; "upgrade 0" ends that
+//	older 0              makes osd.0 reply to peering messages as release 0.2 does; "upgrade 0" ends that
 //
 // The network (0>1 is one direction, 0-1 both; * is any OSD; a type selects messages: "hold 0>1 pg activated"):
 //
@@ -77,6 +80,7 @@ import (
 //	write c1 OBJ TEXT [to=0] [epoch=E] [id=N] [resend] [timeout=T] [floor=E'S] [steps=…] [trace]
 //	                     trace shows the latency breakdown on each OSD, from when the request arrived there
 //	append, remove, create, cas c1 OBJ OLD NEW    (cas compares the xattr "v" and sets it, and writes NEW)
+//	load c1 N            writes N new objects
 //	fill c1 OBJ BYTES    writes an object of that size
 //	probe c1 OBJ TEXT    writes an object and removes it, in one request
 //	tag c1 OBJ TEXT      sets only the xattr "v"
@@ -100,7 +104,7 @@ import (
 //	until clean [10s]    waits until the PG is active+clean; also "until active", or any other state of the primary
 //	compare              compares all acting replicas byte for byte, or checks the parity of their shards
 //	shards               shows each OSD's shard number, objects and kept writes
-//	show 0 log|info|missing|lacking|objects|why|waits|leases|past|dups|reservations|scrub|scrubs
+//	show 0 log|length|info|missing|lacking|objects|why|waits|leases|past|dups|reservations|scrub|scrubs
 //	ask COMMAND          sends a command to the primary: "ask pg unfound delete". "ask pg why" shows only the
 //	                     explanation from "pg query"
 func TestScripts(t *testing.T) {

@@ -78,6 +78,8 @@ type chunkCopy struct {
 const (
 	scrubChunk     = 64
 	scrubChunkDeep = 8
+	// The primary chooses a chunk from its own objects. If a replica has far more, the chunk is shortened.
+	maxScrubChunk = 4 * scrubChunk
 )
 
 // states returns the PG state flags that describe scrubbing.
@@ -169,7 +171,7 @@ func (s *scrubber) chooseChunk() {
 	if s.deep {
 		n = scrubChunkDeep
 	}
-	s.own.readPage(s.keys.rest(), n, func(got page) {
+	s.own.readPage(s.keys.rest(), min(n, s.settings.PageItems), func(got page) {
 		if s.step != scrubChoosing || s.chunk != chunk {
 			return // the scrub was interrupted during the read
 		}
@@ -229,6 +231,7 @@ func (s *scrubber) requestChunk() {
 		c.requested = s.now.Mono
 		s.group.sendTo(c.osd, wire.Control, wire.TypePGScrub, &wire.PGScrub{
 			Chunk: s.chunk, From: from, To: cursorAt(s.keys.to), End: s.keys.end, Deep: s.deep,
+			Limit: uint64(min(s.settings.PageItems, maxScrubChunk)),
 		}, nil)
 	}
 }
@@ -240,6 +243,14 @@ func (s *scrubber) handleScrubbed(id osdmap.OSDID, a *wire.PGScrubbed) {
 	}
 	if a.Failed {
 		s.interrupt()
+		return
+	}
+	if upto := keyAt(s.cfg.PG.Pool, a.Upto); a.Upto != (wire.Cursor{}) {
+		s.sometimes("pg shortens a scrub chunk")
+		if s.keys.holds(upto) {
+			s.keys.to, s.keys.end, s.step = upto, false, scrubDraining
+			s.drainChunk()
+		}
 		return
 	}
 	s.chunkReceived(id, a.Objects)

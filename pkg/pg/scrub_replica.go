@@ -28,11 +28,22 @@ func (s *scrubReplica) handleScrub(q *wire.PGScrub) {
 	}
 	from, to := keys.bounds(s.own.span())
 	s.afterDurable(func() {
-		s.read(func(r store.Reader) any { return scrubRange(r, from, to, q.Deep) }, func(res any) {
-			objects, ok := res.([]wire.PGScrubObj)
-			s.send(s.iv.Primary, wire.Data, wire.TypePGScrubbed, q.Round, &wire.PGScrubbed{Chunk: q.Chunk, Objects: objects, Failed: !ok}, nil)
+		s.read(func(r store.Reader) any { return scrubReply(r, from, to, q) }, func(res any) {
+			s.send(s.iv.Primary, wire.Data, wire.TypePGScrubbed, q.Round, res.(*wire.PGScrubbed), nil)
 		})
 	})
+}
+
+// scrubReply reads a chunk, unless it has more objects than the primary accepts. It does I/O, so it runs outside the
+// state machine.
+func scrubReply(r store.Reader, from, to store.Key, q *wire.PGScrub) *wire.PGScrubbed {
+	if q.Limit > 0 {
+		if items, more, err := r.List(from, to, int(min(q.Limit, store.MaxPage))); err == nil && more && len(items) > 0 {
+			return &wire.PGScrubbed{Chunk: q.Chunk, Upto: cursorAt(items[len(items)-1].Key)}
+		}
+	}
+	objects, ok := scrubRange(r, from, to, q.Deep).([]wire.PGScrubObj)
+	return &wire.PGScrubbed{Chunk: q.Chunk, Objects: objects, Failed: !ok}
 }
 
 // handleRepair marks a bad object as missing, unless an object in the chunk has been written since the chunk was read.

@@ -6,6 +6,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
@@ -45,9 +46,14 @@ type Settings struct {
 
 	MinLog      int           // log entries to keep while the PG is clean; default 1000
 	DegradedLog int           // log entries to keep while the PG is not clean; default 10000
+	MaxLog      int           // log entries to keep while objects are missing; default 12000
 	MinDups     int           // minimum number of request results to keep; default 3000
 	MaxDups     int           // maximum number of request results to keep; default 10000
 	DupAge      time.Duration // how long results beyond MinDups are kept; default 2m, four times the client timeout
+
+	// Simulations lower these two limits, so that short runs reach them.
+	TxnRows   int // key-value pairs and log entries in a transaction; at least 16, by default store.MaxTxnRows
+	PageItems int // log entries, results or objects in a message; default 4096
 
 	PushBytes     int // maximum data in one recovery message; default 4 MiB
 	RecoveryOps   int // maximum number of objects recovered concurrently; default 4
@@ -77,6 +83,9 @@ func (s Settings) withDefaults() Settings {
 	s.Repeat = cmp.Or(s.Repeat, 500*time.Millisecond)
 	s.MinLog = cmp.Or(s.MinLog, 1000)
 	s.DegradedLog = cmp.Or(s.DegradedLog, max(10_000, s.MinLog))
+	s.MaxLog = max(cmp.Or(s.MaxLog, max(12_000, s.DegradedLog*6/5)), s.DegradedLog)
+	s.TxnRows = min(max(16, cmp.Or(s.TxnRows, store.MaxTxnRows)), store.MaxTxnRows)
+	s.PageItems = cmp.Or(s.PageItems, 4096)
 	s.MinDups = cmp.Or(s.MinDups, 3000)
 	s.MaxDups = cmp.Or(s.MaxDups, 10_000)
 	s.DupAge = cmp.Or(s.DupAge, 2*time.Minute)

@@ -101,6 +101,9 @@ func (r *SpaceTracker) AddSubmitted(t *store.Txn) {
 	}
 }
 
+// withdraw corrects the transaction count after the store has rejected a transaction, which the store does not count.
+func (r *SpaceTracker) withdraw() { r.submitted-- }
+
 // Own returns the local store's space usage, as reported to other OSDs.
 func (r *SpaceTracker) Own(microseconds uint64) StoreSpace {
 	return StoreSpace{

@@ -40,17 +40,9 @@ func (pg *PG) split(child *PG) {
 		t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last removal transaction may have deleted the PG's record
 		child.removing = new(*pg.removing)
 	}
-	hadMissing := pg.own.missing.len()
 	pg.own.split(&t, &child.own)
 	pg.submit(&t, nil) // the store preserves order, so the child's first transaction waits for this one (5.2)
-
-	// Store the parent's missing set in a separate transaction, because it may not fit in the same transaction as the
-	// child's.
-	if pg.own.missing.len() < hadMissing {
-		var t store.Txn
-		pg.own.putMissing(&t)
-		pg.submit(&t, nil)
-	}
+	child.rejection = pg.rejection
 }
 
 // settleSubmitted is called during a split. It immediately applies the in-memory changes that were waiting for
@@ -66,10 +58,6 @@ func (h *host) settleSubmitted() {
 	}
 }
 
-// maxInheritedLog limits the number of log entries that a child inherits, because they must fit in one transaction. A
-// log only grows that long while unfound objects prevent it from being trimmed.
-const maxInheritedLog = 16_000
-
 // split moves the second half of the replica to child. The parent's stored log and results are not rewritten, so they
 // still contain the child's entries. That is harmless, because load filters those entries out and trimming eventually
 // removes them.
@@ -80,18 +68,17 @@ func (c *localCopy) split(t *store.Txn, child *localCopy) {
 	c.stats.Objects, c.stats.Bytes = c.stats.Objects/2, c.stats.Bytes/2 // estimated until a primary rereads the stats
 
 	child.info, child.stats, child.unsure = c.info, c.stats, c.unsure
-	interrupted := c.missing.interrupted
+	interrupted, hadMissing := c.missing.interrupted, c.missing.len()
 	child.narrow(c.log, c.results.trimmed, c.missing.list())
 	c.narrow(c.log, c.results.trimmed, c.missing.list())
 	child.missing.interrupted, c.missing.interrupted = interrupted, interrupted
 
-	if extra := len(child.log.entries) - maxInheritedLog; extra > 0 {
-		// The transaction is discarded, because the child's log has not been stored yet.
-		child.trim(new(store.Txn), child.log.entries[extra-1].Version)
-	}
 	t.AppendLog(child.cfg.PG, logEntries(child.log.entries)...)
 	child.putResults(t)
 	child.putMissing(t)
+	if c.missing.len() < hadMissing {
+		c.putMissing(t)
+	}
 	child.putInfo(t)
 	c.putInfo(t)
 }
@@ -103,12 +90,13 @@ func (c *localCopy) narrow(log pglog, trimmed []wire.PGDup, missing []wire.PGMis
 	holds := func(hash uint32) bool { return span.Has(store.Key{Pool: span.PG.Pool, Hash: hash}) }
 
 	c.log, c.index = log.narrowed(holds), logIndex{}
-	c.missing = newMissing()
+	need := map[store.Key]wire.PGMissing{}
 	for _, m := range missing {
 		if holds(m.Object.Hash) {
-			c.missing.set(c.keyOf(m.Object), m)
+			need[c.keyOf(m.Object)] = m
 		}
 	}
+	c.missing = missingOf(need)
 	c.results = newResults()
 	for _, d := range trimmed {
 		if d.Hash == 0 || holds(d.Hash) {

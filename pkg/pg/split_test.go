@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/store/mem"
@@ -27,7 +28,14 @@ func (c storedCopy) submit(txn *store.Txn) {
 			c.t.Fatal(err)
 		}
 	}
-	check(c.store.Submit(txn, check))
+	c.effects = nil
+	c.host.submit(txn, nil)
+	check(c.rejection)
+	for _, e := range c.effects {
+		if s, ok := e.(core.Submit); ok {
+			check(c.store.Submit(s.Txn, check))
+		}
+	}
 }
 
 // wholeCopy returns a replica of the only PG of a pool.
@@ -137,8 +145,10 @@ func TestSplitOfLongLog(t *testing.T) {
 		})
 	}
 	head := c.log.head()
-	if child := c.halves()[1]; child.log.head() != head || child.info.DupTail != child.log.tail || child.log.tail.IsZero() {
-		t.Errorf("the child's log is %v to %v, and its results start after %v", child.log.tail, child.log.head(), child.info.DupTail)
+	child := c.halves()[1]
+	img := ReadImage(c.store, child.cfg.PG)
+	if img.Err != nil || child.log.head() != head || !slices.Equal(img.Log, child.log.entries) || !img.Info.LogTail.IsZero() {
+		t.Errorf("the child has stored %d entries after %v: %v", len(img.Log), img.Info.LogTail, img.Err)
 	}
 }
 

@@ -66,6 +66,8 @@ func (pg *PG) states() states {
 	switch {
 	case pg.removing != nil || pg.removed:
 		return sRemoving
+	case pg.rejection != nil:
+		return sDown
 	case pg.pri == nil && pg.m == nil || pg.intervalSeq == 0:
 		return sStarting
 	case pg.pri == nil && pg.iv.isStray(pg.cfg.OSD):

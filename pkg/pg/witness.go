@@ -50,7 +50,7 @@ func (g *group) witnessesOf(iv *wire.PGInterval) witnesses {
 			w.unconfirmed = append(w.unconfirmed, m.OSD)
 		case replied:
 			w.confirmed = true
-		case isUpOnSameStore(g.m, m):
+		case isUpOnSameStore(g.m, m) && !g.hasFailed(m.OSD):
 			w.expected = true
 		case !isLost(g.m, m, iv.First):
 			w.down, w.silent = append(w.down, m.OSD), append(w.silent, m.OSD)
@@ -65,7 +65,7 @@ func (g *group) replyOf(m wire.PGMember) (replied, unconfirmed bool) {
 		return true, g.own.isUnconfirmed()
 	}
 	q := g.peerOf(m.OSD)
-	if q == nil || q.store != m.Store || q.info == nil {
+	if q == nil || q.store != m.Store || q.info == nil || q.failed {
 		return false, false
 	}
 	return true, q.info.Unconfirmed

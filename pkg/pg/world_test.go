@@ -55,7 +55,8 @@ type testOSD struct {
 	pg                *PG
 	running           bool
 	paused            bool
-	older             bool         // its activation replies are like those of release 0.2
+	older             bool         // its peering messages are like those of release 0.2
+	rejects           bool         // its store rejects the next transaction
 	hold              bool         // its disk makes nothing durable
 	noMaps            bool         // the OSD receives no new maps
 	epoch             osdmap.Epoch // newest epoch that the OSD has received
@@ -99,6 +100,12 @@ func (w *world) begin(args []string) {
 			w.raw = w.ids(value)
 		case "log":
 			w.set.MinLog, w.set.DegradedLog = number, number
+		case "maxlog":
+			w.set.MaxLog = number
+		case "rows":
+			w.set.TxnRows = number
+		case "page":
+			w.set.PageItems = number
 		case "dups":
 			w.set.MinDups, w.set.MaxDups = number, number
 		case "lease":
@@ -270,6 +277,13 @@ func (w *world) start(o *testOSD) {
 	o.reqs = map[core.Request]*message{}
 	if ids, _ := o.store.PGs(); len(ids) > 0 {
 		img := ReadImage(o.store, thePG)
+		if img.Unfinished != nil {
+			w.printf("osd.%d finishes a staged change", o.id)
+			for _, t := range img.Unfinished {
+				w.store(o, t)
+			}
+			img = ReadImage(o.store, thePG)
+		}
 		w.makePG(o)
 		if img.Err != nil {
 			w.startDamaged(o, last)
@@ -281,6 +295,17 @@ func (w *world) start(o *testOSD) {
 	if len(w.maps) > 0 {
 		w.giveMaps(o)
 	}
+}
+
+// store applies a transaction to an OSD's store, without involving its PG.
+func (w *world) store(o *testOSD, t *store.Txn) {
+	check := func(err error) {
+		if err != nil {
+			w.t.Fatalf("osd.%d: %v", o.id, err)
+		}
+	}
+	check(o.store.Submit(t, check))
+	o.store.Commit(o.store.Pending())
 }
 
 // startDamaged starts an incarnation with an unreadable PG. last is the newest map that the OSD has.
@@ -364,6 +389,13 @@ func (w *world) carryOut(o *testOSD, effects []core.Effect) {
 		switch e := e.(type) {
 		case core.Submit:
 			pg := o.pg
+			if n := historyRows(e.Txn); n > pg.settings.TxnRows {
+				w.printf("osd.%d: a transaction has %d rows", o.id, n)
+			}
+			if o.rejects {
+				o.rejects = false
+				e.Txn.SetInfo(osdmap.PGID{Pool: 9}, nil) // there is no such pool
+			}
 			err := o.store.Submit(e.Txn, func(err error) {
 				if o.pg == pg {
 					o.queue = append(o.queue, core.Durable{Token: e.Token, Err: err})

@@ -20,8 +20,20 @@ type State interface {
 
 // Against validates the transaction against a store's state. It returns ErrConflict if the transaction conflicts with
 // that state, or ErrTooBig if an object would exceed a limit; otherwise every operation can be applied. Stores call it
-// after Check and before changing anything.
+// after Check and before changing anything. An error breaks the transaction's chain.
 func (t *Txn) Against(s State) error {
+	if t.Chain == nil {
+		return t.against(s)
+	}
+	if t.Chain.broken {
+		return errBrokenChain
+	}
+	err := t.against(s)
+	t.Chain.broken = err != nil
+	return err
+}
+
+func (t *Txn) against(s State) error {
 	j := checker{state: s, attrsFit: t.attrsSurelyFit(s)}
 	for i := range t.Ops {
 		j.later = t.Ops[i+1:]

@@ -20,7 +20,7 @@
 //
 //	nil          the transaction is durable and visible to every read
 //	ErrConflict  it conflicts with the store's state; none of it was applied, and
-//	             later transactions are not affected
+//	             later transactions are not affected, unless they share its Chain
 //	ErrTooBig    an object would have exceeded a limit; otherwise the same as ErrConflict
 //	ErrDead      the store has failed; the outcome is unknown until it is reopened
 //
@@ -70,5 +70,5 @@
 //   - store.go, txn.go, op.go, object.go: the Store interface, transactions, and what they contain
 //   - key.go, span.go, version.go, attr.go, page.go, digest.go: keys, PGs, versions and listings
 //   - keep.go, clone.go, temp.go: kept writes, clones and temporary objects
-//   - errors.go, limits.go, check.go, against.go: errors, and transaction validation
+//   - errors.go, limits.go, check.go, against.go, chain.go: errors, and transaction validation
 package store

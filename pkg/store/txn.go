@@ -8,6 +8,8 @@ import "zeph/pkg/osdmap"
 // The methods do not copy their byte slices, so callers must not modify them until the outcome is known.
 type Txn struct {
 	Ops []Op
+	// Chain, if set, makes the transaction depend on the earlier ones with the same chain.
+	Chain *Chain
 }
 
 func (t *Txn) add(op Op) { t.Ops = append(t.Ops, op) }

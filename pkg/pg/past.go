@@ -1,0 +1,64 @@
+package pg
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// A PG that is not clean keeps its past intervals, and they are part of its info, which must fit in a message. A long
+// list is therefore compacted to the intervals that still say something that no newer one does (4.6). Its length then
+// depends on how many OSDs have served the PG, not on how often they have restarted.
+
+// compactPast drops the redundant past intervals if there are many. A short list is kept whole, for operators to read.
+//
+// Peering needs an interval for three purposes: to wait for one of its members, to search its members for unfound
+// objects, and to outwait its primary's lease. A newer interval with the same members serves the first two. Once a
+// later interval has been active, only the second remains, for which it is enough that newer intervals name each
+// member. A newer interval with the same primary serves the third, because an OSD's earlier incarnations have stopped.
+func (c *localCopy) compactPast() {
+	const keptPerPage = 64
+	if len(c.info.Past) <= max(2, c.settings.PageItems/keptPerPage) {
+		return
+	}
+	var kept []wire.PGInterval // newest first
+	sets, named, leases := map[string]bool{}, map[memberStore]bool{}, map[memberStore]uint64{}
+	for _, iv := range slices.Backward(c.info.Past) {
+		if len(iv.Acting) == 0 {
+			continue
+		}
+		members := storesOf(iv.Acting)
+		primary := members[0]
+		slices.SortFunc(members, func(a, b memberStore) int { return cmp.Compare(a.osd, b.osd) })
+		set := fmt.Sprint(members)
+		allNamed := !slices.ContainsFunc(members, func(m memberStore) bool { return !named[m] })
+		if lease, led := leases[primary]; led && lease >= iv.Lease && (sets[set] || iv.Last < c.info.HistoryLES && allNamed) {
+			c.sometimes("pg compacts its past intervals")
+			continue
+		}
+		kept = append(kept, iv)
+		sets[set], leases[primary] = true, max(leases[primary], iv.Lease)
+		for _, m := range members {
+			named[m] = true
+		}
+	}
+	slices.Reverse(kept)
+	c.info.Past = kept
+}
+
+// memberStore identifies a member across the restarts of its OSD.
+type memberStore struct {
+	osd   osdmap.OSDID
+	store osdmap.UUID
+}
+
+func storesOf(members []wire.PGMember) []memberStore {
+	stores := make([]memberStore, len(members))
+	for i, m := range members {
+		stores[i] = memberStore{m.OSD, m.Store}
+	}
+	return stores
+}
