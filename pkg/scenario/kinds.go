@@ -60,6 +60,7 @@ var Kinds = []Kind{
 	{Name: "lie", Label: "rollback-disk", Where: onlySim, Doc: "a disk loses writes that it reported as durable, reverting to an older state after a crash"},
 	{Name: "link", Where: onlySim, Doc: "the link between two OSDs, or every link of one OSD, flaps"},
 	{Name: "load", Where: everywhere, Doc: "clients issue a burst of concurrent operations"},
+	{Name: "maim", Label: "partial-write-bad-disk", Where: onlySim, OnlyOnRequest: true, Doc: "a crash interrupts a write to a large object, and one member's disk is corrupted or dies; picked by a seed only in mixed runs"},
 	{Name: "moment", Label: "crash-on-message", Where: onlySim, Doc: "an OSD crashes in the middle of peering, activation, recovery, backfill or a write"},
 	{Name: "mon", Where: everywhere, Doc: "a monitor crashes, is paused or partitioned, or its disk hangs"},
 	{Name: "mute", Label: "heartbeats-only", Where: onlySim, Doc: "only heartbeats get through from a primary to one of its replicas"},

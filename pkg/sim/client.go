@@ -175,8 +175,15 @@ func (cl *client) beginRandom(number int, r *core.Rand, lane bool) {
 
 // newValue returns a unique value.
 func (cl *client) newValue() string {
-	return fmt.Sprint(strings.TrimPrefix(cl.n.name, "client."), ".", cl.valueNumber, ";")
+	end := ";"
+	if cl.c.useLarge && cl.valueNumber%2 == 0 {
+		end = largeValue
+	}
+	return fmt.Sprint(strings.TrimPrefix(cl.n.name, "client."), ".", cl.valueNumber, end)
 }
+
+// largeValue ends the values whose objects always span several blocks, and so can be recovered in several parts.
+const largeValue = "+;"
 
 // repeats returns how many extra times a value is repeated in an object's data, so that some objects span several
 // blocks. The count depends only on the value.
@@ -184,6 +191,9 @@ func repeats(value string) int {
 	h := uint32(2166136261)
 	for i := range len(value) {
 		h = (h ^ uint32(value[i])) * 16777619
+	}
+	if strings.HasSuffix(value, largeValue) {
+		return 700 + int(h>>8%1300)
 	}
 	if h%8 != 0 {
 		return 0
@@ -306,6 +316,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	}
 	if reply, ok := d.Body.(*wire.WriteReply); ok && op.Outcome == history.Done && reply.Version.Compare(cl.c.acked[op.Object].version) > 0 {
 		cl.c.acked[op.Object] = ackedWrite{reply.Version, op.Kind == history.Remove, op.Begin, cl.c.intervalOf(op.Object)}
+		cl.c.noteAcked(op, reply.Version)
 		cl.c.judgeDurability(&op, reply.Version)
 		cl.c.writes.complete(op.Object, op.End-op.Begin, &d)
 	}
@@ -315,7 +326,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 // parseValue extracts the value from a read reply and checks that data, xattr and omap agree.
 func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 	reply := d.Body.(*wire.ReadReply)
-	if len(reply.Results) < 2 && cl.c.poolOf(op.Object).K > 0 {
+	if len(reply.Results) < 2 && cl.c.padsAppends(op.Object) {
 		return cl.parseLog(op, d.Bulk)
 	}
 	if len(reply.Results) < 2 {
@@ -339,9 +350,14 @@ func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 
 // commandPG sends a command to the primary of a placement group.
 func (cl *client) commandPG(pg osdmap.PGID, name string) {
+	cl.commandPGThen(pg, name, func(objecter.Done) {})
+}
+
+// commandPGThen is like commandPG, and passes the result to the then callback.
+func (cl *client) commandPGThen(pg osdmap.PGID, name string, then func(objecter.Done)) {
 	cl.next++
 	token := core.Token{N: cl.next}
-	cl.open[token.N] = &request{done: func(objecter.Done) {}}
+	cl.open[token.N] = &request{done: then}
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "command").str("text", name).pg(pg).end(nil)
 	cl.n.Put(objecter.OSDCommand{Token: token, PG: pg, Name: name, Timeout: 5 * time.Second,
 		Args: []wire.Setting{{Name: "pg", Value: pg.String()}}})

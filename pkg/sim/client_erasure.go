@@ -117,18 +117,21 @@ func randomBytes(r *core.Rand, n int) []byte {
 	return b[:n]
 }
 
-// appended returns the bytes that an append writes. In an erasure-coded pool some values are padded, so that the
-// objects being appended to grow across stripe boundaries.
+// padsAppends reports whether some of the values appended to an object are padded, so that it grows across the
+// boundaries of stripes and recovery parts.
+func (c *Cluster) padsAppends(object string) bool { return c.useLarge || c.poolOf(object).K > 0 }
+
+// appended returns the bytes that an append writes.
 func (c *Cluster) appended(op *history.Operation) []byte {
 	data := []byte(op.Value)
-	if c.poolOf(op.Object).K > 0 {
+	if c.padsAppends(op.Object) {
 		data = append(data, randomBytes(core.RandFor(c.cfg.Seed, op.Value), 2*repeats(op.Value))...)
 		c.dataOf[op.Value] = data
 	}
 	return data
 }
 
-// parseLog returns the values that were appended to an object in an erasure-coded pool, and checks their padding.
+// parseLog returns the values that were appended to an object with padding, and checks their padding.
 func (cl *client) parseLog(op *history.Operation, data []byte) string {
 	var values strings.Builder
 	for rest := data; len(rest) > 0; {

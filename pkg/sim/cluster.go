@@ -77,16 +77,14 @@ type Cluster struct {
 	setback         string        // why the latest step had no effect; see Live.Try
 	longestSetLease time.Duration // longest read_lease_interval set on any pool during the run
 	lost            int           // the OSD that was removed permanently, or -1
-	// mayDestroy is true if a fault may destroy a replica, which is allowed only if all PGs have been clean at some
-	// point since the last replica was destroyed.
-	mayDestroy   bool
-	excess       excess                  // why and when the fault budget was exceeded
-	staleDisks   []*staleDisk            // outdated clones of OSD disks, used by second daemons
-	declaredLost map[*Node]time.Duration // when each OSD's old disk was last declared lost; never iterated
-	lostWrites   []LostWrite
-	faults       int
+	budget          budget
+	onCall          onCall
+	declaredLost    map[*Node]time.Duration // when each OSD's old disk was last declared lost; never iterated
+	lostWrites      []LostWrite
+	faults          int
 
 	useOmap        bool       // whether clients also store values in omaps
+	useLarge       bool       // whether half of all values span several blocks
 	recreating     bool       // whether the recreate fault is in progress
 	strikeRun      *strikeRun // state of the random faults; nil until they start
 	begunOps       []Op       // operations that clients started during the fault phase
@@ -122,8 +120,9 @@ type ackedWrite struct {
 
 // damagedObject is an object that was corrupted on one disk.
 type damagedObject struct {
-	n   *Node
-	key store.Key
+	n      *Node
+	key    store.Key
+	object string // the name that clients use, which differs from key.Name if the key is corrupt
 }
 
 // Counts holds the number of operations with each outcome.
@@ -146,7 +145,14 @@ type Violation struct {
 
 // violation records a violation and, optionally, the affected placement group or object.
 func (c *Cluster) violation(what, text string, about ...subject) {
-	if c.isExcusable(what) {
+	var on subject
+	if len(about) > 0 {
+		on = about[0]
+	}
+	if c.followsFromExcess(what, on) {
+		if on.object != "" && (what == unreadable || cites(what, "I1", "I2", "I12")) {
+			c.noteLoss(on.object, c.w.now)
+		}
 		return
 	}
 	c.w.Note("judge", "VIOLATION", what+": "+text)
@@ -194,7 +200,7 @@ func drawUUID(r *core.Rand) osdmap.UUID {
 // newCluster creates the nodes without starting them.
 func newCluster(cfg settings, trace io.Writer) *Cluster {
 	cfg.World.Seed, cfg.World.Trace = cfg.worldSeed(), trace
-	c := &Cluster{w: New(cfg.World), cfg: cfg, atlas: new(placement.Atlas), rand: core.RandFor(cfg.Seed, "cluster"), mayDestroy: true, lost: -1, capsDelay: capsDelayFaulty,
+	c := &Cluster{w: New(cfg.World), cfg: cfg, atlas: new(placement.Atlas), rand: core.RandFor(cfg.Seed, "cluster"), lost: -1, capsDelay: capsDelayFaulty,
 		names: objectNames(cfg.Workload.Objects), keyByObject: make(map[string]store.Key), acked: make(map[string]ackedWrite), lastRemove: make(map[string]time.Duration), unknownRemoves: make(map[string]time.Duration), declaredLost: make(map[*Node]time.Duration)}
 	c.w.zones = geographyOf(&cfg.Scenario)
 	c.nameIndex = make(map[string]int, len(c.names))
@@ -204,8 +210,10 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 	for _, p := range cfg.AllPools() {
 		c.pools = append(c.pools, createdPool{Pool: p})
 	}
+	c.budget.objects, c.budget.exposed = make([]objectBudget, len(c.names)), make(map[string]*exposure)
 	c.fsid = drawUUID(c.rand)
-	c.useOmap = cfg.hasFault("omap") || cfg.hasFault("snap") && cfg.Seed%2 == 0 || c.hasErasurePool()
+	c.useLarge = cfg.hasFault("maim")
+	c.useOmap = cfg.hasFault("omap") || cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0 || c.hasErasurePool()
 	c.coded = coded{make(map[string][]byte), make(map[string]ackedWrite), make(map[checkedShard]bool)}
 	c.log = c.w.NewLog(mon.Machine(), cfg.Log)
 	for i := range cfg.Mons {
@@ -241,7 +249,7 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 	if cfg.Zones > 0 {
 		c.placeInZones()
 	}
-	c.w.onExit = c.daemonExited
+	c.w.onExit, c.w.onReply = c.daemonExited, c.noteReply
 	return c
 }
 

@@ -37,8 +37,9 @@
 //	strike.go, faults.go, faults_*   random faults: when they are injected and what each kind does
 //	timeline.go, step.go             scenario steps; selectors.go finds the nodes that they act on
 //	conditions.go                    evaluation of a scenario's conditions and claims
-//	budget.go, stale_disk.go         the fault budget; excess.go handles runs that exceed it
-//	lost.go                          disks destroyed by steps, and the writes lost with them
+//	budget.go, excess.go             the fault budget, and runs that exceed it
+//	lost.go                          destroyed disks and OSDs, and the writes lost beyond the budget
+//	operator.go                      the operator who follows health's advice after a disk fault
 //	judge*.go, reached.go            checkers, and the rare states that runs should reach
 //	story.go                         a human-readable account of the run
 //	live.go, live_step.go            interactive runs

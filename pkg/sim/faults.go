@@ -72,6 +72,7 @@ var strikeFuncs = map[string]func(*striker){
 	"lie":      (*striker).rollbackDisk,
 	"link":     (*striker).link,
 	"load":     (*striker).load,
+	"maim":     (*striker).partialWriteAndDiskFault,
 	"moment":   (*striker).crashOnMessage,
 	"mon":      (*striker).mon,
 	"mute":     (*striker).heartbeatsOnly,
@@ -351,21 +352,15 @@ func (st *striker) out() {
 	}
 }
 
-// replace swaps an OSD's disk for an empty one under the same id, and has an operator declare the old disk lost. No
-// further fault may destroy a replica until all PGs are clean again.
-func (st *striker) replace() {
-	c := st.c
-	if !c.mayDestroy || !c.allIntact() {
-		return
+func (st *striker) replace() { st.replaceDiskOf(st.drawOSD()) }
+
+// replaceDiskOf swaps an OSD's disk for an empty one under the same id, and has an operator declare the old disk lost.
+func (st *striker) replaceDiskOf(o *Node) {
+	if c := st.c; c.mayFail(o) {
+		o.Crash(st.chance(50))
+		c.replaceDisk(slices.Index(c.osds, o), func(start func()) { st.after(0, 2*time.Second, start) })
+		c.callOperator()
 	}
-	id := st.rand.IntN(len(c.osds))
-	if id == c.lost {
-		return
-	}
-	c.mayDestroy = false
-	o := c.osds[id]
-	o.Crash(st.chance(50))
-	c.replaceDisk(id, func(start func()) { st.after(0, 2*time.Second, start) })
 }
 
 // client crashes a client, leaving the outcome of its in-flight operations unknown.
@@ -384,9 +379,7 @@ func (st *striker) client() {
 // lease duration, so that an interval with long leases is followed by one with short leases, or vice versa.
 func (st *striker) pool() {
 	least, most := st.c.cfg.MinSize, st.c.cfg.Size
-	// In runs that inject corruption, avoid going down to one replica, because that replica could have undetected
-	// corruption.
-	if st.c.cfg.hasFault("rot", "omap", "decay") {
+	if st.c.hasFaultyDisk() { // going down to one replica would exceed the fault budget
 		least = max(least, min(2, most))
 	}
 	size := least + st.rand.IntN(most-least+1)
@@ -423,6 +416,7 @@ func (st *striker) endFaults() {
 	c := st.c
 	c.w.Note("nemesis", "ends", fmt.Sprint(c.faults))
 	c.w.HealAll()
+	c.callOperator()
 	c.endAllTwins()
 	c.log.Tune(func(l *LogConfig) { l.Depose, l.Slow = 0, 2*time.Millisecond })
 	for _, cl := range c.clients {

@@ -95,18 +95,18 @@ func (st *striker) delayPrimary() {
 // only new members and the wiped OSD, none of which has any data.
 func (st *striker) wipeLastReplica() {
 	c := st.c
-	if !c.mayDestroy || !c.allIntact() {
-		return
-	}
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
 		return
 	}
-	c.mayDestroy = false
 	bereft := acting[st.rand.IntN(len(acting))]
+	if !c.mayFail(bereft) {
+		return
+	}
 	id := slices.Index(c.osds, bereft)
 	bereft.Crash(st.chance(50))
 	c.replaceDisk(id, func(start func()) { st.after(0, time.Second, start) })
+	c.callOperator()
 	for _, o := range acting {
 		if o != bereft {
 			st.after(0, 500*time.Millisecond, func() {

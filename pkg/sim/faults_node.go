@@ -115,25 +115,23 @@ func (d *disk) fail() {
 }
 
 // corruptPGMetadata corrupts one piece of a PG's metadata in one store: its info, a log entry, or another key-value
-// pair. All other replicas are intact. The OSD detects the corruption when it next starts and cannot use the replica.
-//
-// Pools with min_size 1 are skipped. In such a pool, this OSD might accept writes on its own before it restarts, and
-// losing its replica would then legitimately leave the PG down.
+// pair. The OSD detects the corruption when it next starts and cannot use the replica.
 func (st *striker) corruptPGMetadata() {
 	c := st.c
-	if !c.mayDestroy || !c.allIntact() || !c.alwaysRedundant() {
-		return
-	}
 	id, acting := st.drawActing()
-	if len(acting) < c.readsNeed(id)+2 {
+	if len(acting) == 0 {
 		return
 	}
-	o := acting[st.rand.IntN(len(acting))]
+	o := pick(st.rand, acting...)
+	if !c.mayFail(o) {
+		return
+	}
 	what := st.damagePG(o, id)
 	if what == "" {
 		return
 	}
-	c.mayDestroy = false
+	c.charge(c.faultsOf(o)...) // the OSD may exit, and then its whole disk is replaced
+	c.callOperator()
 	o.disk.decayed = true
 	c.w.Note(o.name, "decays", fmt.Sprintf("pg %v: %s", id, what))
 	st.after(0, time.Second, func() {
@@ -189,6 +187,7 @@ func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 // replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. It then invokes the
 // callback, passing it a function that starts the OSD.
 func (c *Cluster) replaceDisk(id int, then func(start func())) {
+	c.destroyDisk(id)
 	c.osds[id].Wipe()
 	c.mkfs(id)
 	c.declareLost(id, then)

@@ -111,14 +111,13 @@ func (c *Cluster) osdDestroyed(id int) {
 		return // the reply is stale
 	}
 	// Check only for lost data. Peering cannot block on a destroyed OSD, because the map shows that the OSD is empty.
-	if c.mayDestroy && !c.hasBackups(id, notOlder, c.mayHaveBeenRemoved) {
+	if !c.hasFaultyDisk() && !c.hasBackups(id) {
 		c.violation("destroyed, and needed (I10)", c.osds[id].name+" has data that no other disk has")
 	}
 	c.w.Note(c.osds[id].name, "destroyed", "")
 	if id == c.lost {
 		return // the OSD never comes back
 	}
-	c.mayDestroy = false
 	c.osds[id].Wipe()
 	c.mkfs(id)
 	c.gone[id] = false

@@ -4,18 +4,16 @@ import (
 	"slices"
 	"time"
 
-	"zeph/pkg/scenario"
 	"zeph/pkg/store/mem"
 )
 
 // rollbackDisk rolls a crashed OSD's disk back to an older state, as happens when a disk reports writes as durable too
-// early or an operator restores an old image. The fault is injected only while all other replicas are intact and no PG
-// is served by this OSD alone. It therefore stays within the fault budget, and the checkers allow no data loss.
+// early or an operator restores an old image.
 func (st *striker) rollbackDisk() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
 	o := c.osds[id]
-	if !c.neverTrustsOneCopy() || !c.mayDestroy || !o.Up() {
+	if !c.mayCopyDisk(o) {
 		return
 	}
 	d, old := o.disk, o.Store().Clone()
@@ -24,10 +22,9 @@ func (st *striker) rollbackDisk() {
 		ago = drawDuration(st.rand, time.Second, 10*time.Second)
 	}
 	st.after(ago, ago, func() {
-		if st.faultsEnded || o.disk != d || c.gone[id] || !c.mayDestroy || !c.allIntact() {
+		if st.faultsEnded || o.disk != d || !c.mayFail(o) {
 			return
 		}
-		c.mayDestroy = false
 		o.Crash(st.chance(50))
 		c.rollBack(id, old, ago)
 		st.after(20*time.Millisecond, 3*time.Second, func() { c.restart(o) })
@@ -40,12 +37,13 @@ func (st *striker) rollbackDisk() {
 func (st *striker) blackout() {
 	c := st.c
 	_, acting := st.drawActing()
-	if len(acting) < 2 || !c.alwaysRedundant() {
+	if len(acting) < 2 {
 		return
 	}
 	at := st.rand.IntN(len(acting))
 	faulty := acting[at]
 	id, d, old := slices.Index(c.osds, faulty), faulty.disk, faulty.Store().Clone()
+	isUsable := c.mayCopyDisk(faulty)
 	ago := drawDuration(st.rand, time.Millisecond, pick(st.rand, 50*time.Millisecond, time.Second, 4*time.Second))
 	// Sometimes crash another member early, so that fewer replicas receive the writes that the faulty disk loses.
 	if other := acting[(at+1)%len(acting)]; st.chance(40) {
@@ -63,8 +61,7 @@ func (st *striker) blackout() {
 		for _, o := range c.osds {
 			o.Crash(power)
 		}
-		if faulty.disk == d && !c.gone[id] && c.canLose(id) {
-			c.mayDestroy = false
+		if isUsable && faulty.disk == d && c.mayFail(faulty) {
 			c.rollBack(id, old, ago)
 		}
 		first := pick(st.rand, faulty, faulty, st.drawOSD())
@@ -81,6 +78,8 @@ func (st *striker) blackout() {
 // rollBack reverts a stopped OSD's disk to a snapshot taken while the store was open.
 func (c *Cluster) rollBack(id int, old *mem.Store, ago time.Duration) {
 	o := c.osds[id]
+	c.charge(c.faultsOf(o)...)
+	c.callOperator()
 	old.SetSize(o.Store().Stats().Size)
 	o.disk.store, o.disk.stale = old, true
 	o.disk.uncleanStops++
@@ -99,8 +98,6 @@ func (st *striker) rollbackAllDisks() {
 			if st.faultsEnded || o.disk != d || c.gone[id] || o.twin != nil {
 				return
 			}
-			c.mayDestroy = false
-			c.exceedBudget("all disks came back with an older state")
 			o.Crash(true)
 			c.rollBack(id, old, ago)
 			st.after(20*time.Millisecond, 3*time.Second, func() { c.restart(o) })
@@ -108,9 +105,9 @@ func (st *striker) rollbackAllDisks() {
 	}
 }
 
-// neverTrustsOneCopy reports whether every pool has at least three replicas or two parity shards, and never serves
-// without redundancy.
-func (c *Cluster) neverTrustsOneCopy() bool {
-	isFragile := func(p scenario.Pool) bool { return p.MinSize <= p.ReadsNeed() || p.Size < p.ReadsNeed()+2 }
-	return !slices.ContainsFunc(c.cfg.AllPools(), isFragile) && !c.cfg.hasFault("pool")
+// mayCopyDisk reports whether a fault may copy an OSD's disk in order to bring the copy back later. The copy must not
+// contain corruption, which would reappear after its repair.
+func (c *Cluster) mayCopyDisk(o *Node) bool {
+	c.forgetRepaired()
+	return o.Up() && !o.disk.decayed && !slices.ContainsFunc(c.damaged, func(d damagedObject) bool { return d.n == o })
 }

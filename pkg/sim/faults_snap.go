@@ -94,13 +94,13 @@ func (s *snapshots) awaitSealed(name string) {
 
 // padOmap adds filler entries to an object's omap. They sort before the entry that holds the object's value, so a
 // partially copied clone is missing the value.
-func (s *snapshots) padOmap(object string) {
+func (cl *client) padOmap(object string) {
 	steps := []wire.Step{{Op: wire.StepExists}}
 	for i := range paddingRows {
 		steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: fmt.Sprintf("p%04d", i)})
 	}
-	at := objecter.Object{Pool: objecter.Pool{Name: s.c.poolOf(object).Name}, Name: object}
-	s.submit(func(t core.Token) core.Event { return objecter.Write{Token: t, Object: at, Steps: steps} }, func(objecter.Done) {})
+	at := objecter.Object{Pool: objecter.Pool{Name: cl.c.poolOf(object).Name}, Name: object}
+	cl.submit(func(t core.Token) core.Event { return objecter.Write{Token: t, Object: at, Steps: steps} }, func(objecter.Done) {})
 }
 
 // browse keeps reading random objects from random snapshots, and sometimes lists one.

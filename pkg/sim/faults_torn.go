@@ -5,13 +5,66 @@ import (
 	"slices"
 	"time"
 
+	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
 // partialWrite lets the next write to a PG reach only a random subset of its members, and then ends the interval. The
 // subset does not always include the primary, because the primary's disk may be the last to commit.
-func (st *striker) partialWrite() {
+func (st *striker) partialWrite() { st.interruptWrite(nil) }
+
+// partialWriteAndDiskFault interrupts a write, so that it is not acknowledged, and makes the disk of one member faulty.
+// The old and the new version of the object then each depend on few disks, and recovery must destroy neither too early.
+func (st *striker) partialWriteAndDiskFault() {
+	c := st.c
+	if c.useOmap && st.chance(30) {
+		c.operator.padOmap(fmt.Sprint("reg.", st.rand.IntN(c.cfg.Workload.Objects)))
+	}
+	st.interruptWrite(func(id osdmap.PGID, reached, missed []*Node) {
+		o := pick(st.rand, pick(st.rand, reached, reached, missed)...)
+		switch st.rand.IntN(4) {
+		case 0:
+			st.duringRecovery(o, pick(st.rand, st.replaceDiskOf, st.remove))
+		case 1:
+			st.after(0, time.Second, func() { st.unlessEnded(o, pick(st.rand, st.replaceDiskOf, st.remove)) })
+		default:
+			head := storedReplicaOf(reached[0].Store(), id).Head
+			for _, name := range c.names {
+				key := c.keyOf(name)
+				if info, err := reached[0].Store().Stat(key); err == nil && info.Version == head && c.pgOf(name) == id &&
+					c.corrupt(o, key, pick(st.rand, st.corruptBlock, st.corruptAnyPart, corruptValueEntry)) {
+					c.callOperator()
+				}
+			}
+		}
+	})
+}
+
+// duringRecovery injects a fault into an OSD just after it has handled one of its next few recovery messages.
+func (st *striker) duringRecovery(o *Node, inject func(*Node)) {
+	left := 1 + st.rand.IntN(3)
+	o.onEvent = func(ev core.Event) {
+		m, ok := ev.(core.Received)
+		if !ok || !slices.Contains([]wire.Type{wire.TypePGPull, wire.TypePGPush, wire.TypePGPushed}, typeOf(m)) {
+			return
+		}
+		if left--; left == 0 {
+			st.after(0, time.Millisecond, func() { st.unlessEnded(o, inject) })
+		}
+	}
+}
+
+// unlessEnded injects a fault into an OSD if the fault phase is still going on.
+func (st *striker) unlessEnded(o *Node, inject func(*Node)) {
+	if !st.faultsEnded {
+		inject(o)
+	}
+}
+
+// interruptWrite implements partialWrite. If also is not nil, it is called just before the interval ends, with the
+// members that stored the write and those that did not.
+func (st *striker) interruptWrite(also func(id osdmap.PGID, reached, missed []*Node)) {
 	c := st.c
 	id, acting := st.drawActing()
 	if len(acting) < 2 || st.activePrimary(id) == nil {
@@ -40,6 +93,9 @@ func (st *striker) partialWrite() {
 		if slices.Contains(missed, primary) {
 			primary.Store().Crash(0) // an ordinary crash might make the write durable
 			st.kill(primary, 100*time.Millisecond, 4*time.Second)
+		}
+		if also != nil {
+			also(id, reached, missed)
 		}
 		st.endInterval(primary, reached, missed)
 	})

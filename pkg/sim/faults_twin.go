@@ -19,7 +19,7 @@ func (st *striker) twin() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
 	o := c.osds[id]
-	if !c.neverTrustsOneCopy() || !c.mayDestroy || !o.Up() || o.twin != nil {
+	if !c.mayCopyDisk(o) || o.twin != nil {
 		return
 	}
 	d, copied := o.disk, o.Store().Clone()
@@ -28,14 +28,14 @@ func (st *striker) twin() {
 		ago = drawDuration(st.rand, time.Second, 10*time.Second)
 	}
 	st.after(ago, ago, func() {
-		if st.faultsEnded || o.disk != d || c.gone[id] || !c.mayDestroy || !c.allIntact() || o.twin != nil {
+		if st.faultsEnded || o.disk != d || !c.mayFail(o) || len(c.budget.faults) > 0 {
 			return
 		}
-		c.mayDestroy = false
-		c.watchStaleDisk(id)
 		t := c.w.addTwin(o, c.osdSpec(id))
 		t.disk.store, t.disk.stale, t.disk.home = copied, true, o.disk.home
 		t.disk.uncleanStops = d.uncleanStops + 1 // the store was open when it was copied
+		c.charge(c.faultsOf(o)...)
+		c.callOperator()
 		t.Start()
 		st.after(500*time.Millisecond, 6*time.Second, func() { c.endTwin(id) })
 	})

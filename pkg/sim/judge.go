@@ -130,17 +130,12 @@ func (c *Cluster) judgeSinglePrimary(object string) {
 
 // runJudges checks the invariants and reschedules itself after lookEvery.
 func (c *Cluster) runJudges() {
-	c.judgeStaleDisks()
-	c.judgeDamagedCopies()
 	c.judgeDecodable()
 	c.judgeMapsAndPrimaries()
 	c.meter.look()
 	c.trackCalm()
 	c.judgeCopies()
 	c.judgeCommands()
-	if !c.mayDestroy && c.allIntact() {
-		c.forgetRepaired()
-		c.mayDestroy = len(c.damaged) == 0 && !c.hasTwins()
-	}
+	c.renewBudget()
 	c.w.After(lookEvery, c.runJudges)
 }

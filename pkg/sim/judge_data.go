@@ -15,10 +15,16 @@ import (
 	"zeph/pkg/wire"
 )
 
+// The checkers that report lost data.
+const (
+	writeIsGone = "an acknowledged write is gone (I1)"
+	unreadable  = "objects cannot be read (I7)"
+)
+
 // judgeDurability checks that a write is durable on enough disks by the time the client receives its acknowledgement
 // (I3).
 func (c *Cluster) judgeDurability(op *history.Operation, v wire.PGVersion) {
-	if at, ever := c.lastRemove[op.Object]; !c.mayDestroy || op.Kind == history.Remove || ever && at+20*time.Second > op.Begin {
+	if at, ever := c.lastRemove[op.Object]; c.hasFaultyDisk() || op.Kind == history.Remove || ever && at+20*time.Second > op.Begin {
 		return // another client may have removed the object meanwhile
 	}
 	key := c.keyOf(op.Object)
@@ -67,8 +73,12 @@ func (c *Cluster) readBack(name string, patience time.Duration) {
 	}
 	before := len(c.history)
 	c.runUntil(patience+time.Second, func() bool { return len(cl.open) == 0 })
-	if got, want := len(c.history)-before, len(c.names); got < want || len(cl.open) > 0 {
-		c.violation("objects cannot be read (I7)", fmt.Sprintf("%d of %d were read back in %v", got, want, patience))
+	for _, object := range c.names {
+		if !slices.ContainsFunc(c.history[before:], func(op history.Operation) bool {
+			return op.Client == cl.n.name && op.Object == object && op.Outcome != history.Unknown
+		}) {
+			c.violation(unreadable, fmt.Sprintf("%s was not read back in %v; %s", object, patience, c.describePG(object)), c.objectSubject(object))
+		}
 	}
 }
 
@@ -124,7 +134,12 @@ func (c *Cluster) contents(member osdmap.OSDID, from, to store.Key) string {
 // judgeHistory checks that the client history is linearizable (I1, I5).
 func (c *Cluster) judgeHistory(patience time.Duration) history.Verdict {
 	c.judgeReadValues()
-	v := history.Check(c.historyWithinBudget(), patience)
+	within, beyond := c.splitHistory()
+	for _, bad := range history.Check(beyond, patience).Violations {
+		c.noteLoss(bad.Object, bad.First.Begin)
+	}
+	c.judgeCoveredWrites(beyond)
+	v := history.Check(within, patience)
 	for i := range v.Violations {
 		bad := &v.Violations[i]
 		c.violations = append(c.violations, newViolation(bad.First.End, "not linearizable (I1, I5)", bad.String(), c.objectSubject(bad.Object)))
@@ -156,11 +171,9 @@ func (c *Cluster) judgeReadValues() {
 	}
 }
 
-// forgetRepaired drops repaired objects from the front of c.damaged.
+// forgetRepaired drops repaired objects from c.damaged.
 func (c *Cluster) forgetRepaired() {
-	for len(c.damaged) > 0 && !c.damaged[0].isDamaged() {
-		c.damaged = c.damaged[1:]
-	}
+	c.damaged = slices.DeleteFunc(c.damaged, func(d damagedObject) bool { return c.lost >= 0 && d.n == c.osds[c.lost] || !d.isDamaged() })
 }
 
 // isDamaged reports whether the object still exists and is corrupt, or may become corrupt when a write is undone.

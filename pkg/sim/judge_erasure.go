@@ -89,11 +89,11 @@ func (c *Cluster) shardsByVersion(except int, key store.Key) (versions []store.V
 	return versions, shards
 }
 
-// isDecodable reports whether the OSDs other than except have k shards of one version that the callback accepts.
-func (c *Cluster) isDecodable(except int, key store.Key, accepts func(store.Version) bool) bool {
+// isDecodable reports whether the OSDs other than except have k shards of one version, which is oldest or later.
+func (c *Cluster) isDecodable(except int, key store.Key, oldest wire.PGVersion) bool {
 	versions, shards := c.shardsByVersion(except, key)
 	for i, v := range versions {
-		if accepts(v) && shards[i].count() >= c.poolOf(key.Name).K {
+		if v.Compare(store.Version(oldest)) >= 0 && shards[i].count() >= c.poolOf(key.Name).K {
 			return true
 		}
 	}
@@ -109,8 +109,7 @@ func (c *Cluster) judgeDecodable() {
 			continue
 		}
 		key := c.keyOf(name)
-		isRecent := func(v store.Version) bool { return notOlder(v, store.Version(w.version)) }
-		if c.isDecodable(-1, key, isRecent) || c.isBeingRemoved(name) {
+		if c.isDecodable(-1, key, w.version) || c.isBeingRemoved(name) {
 			continue
 		}
 		var have []string
@@ -208,7 +207,7 @@ func (c *Cluster) judgeNumbers(id osdmap.PGID, from, to store.Key) {
 				have.add(&info)
 			}
 		}
-		if have.count() < len(acting) && !c.isBeyondBudget() {
+		if have.count() < len(acting) && !c.isBeyondBudget(item.Key.Name) {
 			text := fmt.Sprintf("pg %v is clean, but its %d members have only %d distinct shards of %s",
 				id, len(acting), have.count(), item.Key.Name)
 			c.violation("copies differ (I8)", text, subject{id, item.Key.Name})

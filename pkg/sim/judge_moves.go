@@ -33,7 +33,7 @@ type incarnation struct {
 func (c *Cluster) trackCalm() {
 	m := c.state().Map()
 	if c.calm.runs == nil {
-		if !c.mayDestroy || !c.allIntact() {
+		if c.hasFaultyDisk() || !c.allIntact() {
 			return
 		}
 		c.calm = calm{runs: make(map[int]incarnation), since: m.Epoch(), sizes: make(map[osdmap.PoolID]uint32)}
@@ -41,7 +41,7 @@ func (c *Cluster) trackCalm() {
 			c.calm.sizes[pool.ID] = pool.Size
 		}
 	}
-	failed := !c.mayDestroy || len(c.damaged) > 0
+	failed := c.hasFaultyDisk()
 	for id, o := range c.osds {
 		inMap, _ := m.OSD(osdmap.OSDID(id))
 		now := incarnation{o.starts, inMap.GID}

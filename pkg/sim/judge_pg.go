@@ -280,11 +280,11 @@ func (c *Cluster) judgePrimary(id int, pgid osdmap.PGID, p *pg.PG, acked []write
 	for _, w := range acked {
 		key := c.keyOf(w.object)
 		info, err := c.osds[id].Store().Stat(key)
-		if slices.Contains(c.damaged, damagedObject{c.osds[id], key}) {
+		if slices.Contains(c.damaged, damagedObject{c.osds[id], key, w.object}) {
 			continue // the object's record is corrupt on this OSD, so reads are served from another replica
 		}
 		if (err != nil || info.Version.Compare(store.Version(w.version)) < 0) && !p.Lacks(key) {
-			c.violation("an acknowledged write is gone (I1)", fmt.Sprintf("%s serves pg %v with %s at %v (%v), but %v was acknowledged",
+			c.violation(writeIsGone, fmt.Sprintf("%s serves pg %v with %s at %v (%v), but %v was acknowledged",
 				c.osds[id].name, pgid, w.object, info.Version, err, w.version), subject{pg: pgid, object: w.object})
 			return
 		}
@@ -293,7 +293,7 @@ func (c *Cluster) judgePrimary(id int, pgid osdmap.PGID, p *pg.PG, acked []write
 
 // judgeRemoval checks that a replica is removed only when enough other disks have every acknowledged write (I10).
 func (c *Cluster) judgeRemoval(id int, pgid osdmap.PGID, acked []write) {
-	if !c.mayDestroy {
+	if c.hasFaultyDisk() {
 		return
 	}
 	for _, w := range acked {

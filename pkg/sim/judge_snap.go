@@ -29,10 +29,8 @@ type snapReading struct {
 }
 
 func (s *snapshots) changed(snap osdmap.Snap, object, text string) {
-	if !s.c.isBeyondBudget() {
-		text = fmt.Sprintf("%s in snapshot %d: %s", object, snap.ID, text)
-		s.c.violation("a snapshot has changed (I14)", text, s.c.objectSubject(object))
-	}
+	text = fmt.Sprintf("%s in snapshot %d: %s", object, snap.ID, text)
+	s.c.violation("a snapshot has changed (I14)", text, s.c.objectSubject(object))
 }
 
 // record checks that an observation of an object in a snapshot agrees with earlier ones, and keeps it if it adds
@@ -135,7 +133,7 @@ func (cl *client) judgeCut(r *request, op *history.Operation, d *objecter.Done) 
 // awaitTrim waits until the acting OSDs have trimmed every clone that no snapshot needs. It reports a violation of I14
 // on timeout.
 func (s *snapshots) awaitTrim() {
-	if !s.c.runUntil(30*time.Second, func() bool { return s.garbage() == "" }) && !s.c.isBeyondBudget() {
+	if !s.c.runUntil(30*time.Second, func() bool { return s.garbage() == "" }) {
 		s.c.violation("a clone is left (I14)", s.garbage())
 	}
 }

@@ -2,9 +2,11 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
 )
 
 // isActive and isClean test a PG state string, such as active+clean.
@@ -44,40 +46,42 @@ func (c *Cluster) pgState(id osdmap.PGID) string {
 }
 
 // allClean reports whether every PG is active+clean.
-func (c *Cluster) allClean() bool {
+func (c *Cluster) allClean() bool { return c.everyPG(c.isCleanPG) }
+
+// allIntact reports whether every PG is intact.
+func (c *Cluster) allIntact() bool { return c.everyPG(c.isIntact) }
+
+func (c *Cluster) everyPG(holds func(osdmap.PGID) bool) bool {
 	for i := range c.pgCount() {
-		id := c.pgAt(i)
-		core := c.osdCore(c.mapping(id).ActingPrimary)
-		if core == nil || core.Epoch() != c.state().Epoch() {
-			return false
-		}
-		if p := core.PG(id); p == nil || !p.IsClean() {
+		if !holds(c.pgAt(i)) {
 			return false
 		}
 	}
 	return true
 }
 
-// allIntact reports whether every PG is clean and all of its replicas are on the disks recorded in the map. A PG still
-// appears clean after a member has lost its disk, until a new map reflects the loss.
-func (c *Cluster) allIntact() bool {
-	if !c.allClean() {
+// isCleanPG reports whether a PG is active+clean in the newest map.
+func (c *Cluster) isCleanPG(id osdmap.PGID) bool {
+	core := c.osdCore(c.mapping(id).ActingPrimary)
+	return core != nil && core.Epoch() == c.state().Epoch() && core.PG(id) != nil && core.PG(id).IsClean()
+}
+
+// isIntact reports whether a PG is clean, has redundancy, and is served by the very processes and disks that the map
+// records. A PG still appears clean after a member has lost its disk, until a new map reflects the loss.
+func (c *Cluster) isIntact(id osdmap.PGID) bool {
+	if !c.isCleanPG(id) {
 		return false
 	}
-	m := c.state().Map()
-	for _, id := range c.allPGs() {
-		// Treat a PG without redundancy as not intact, so that no fault destroys its data.
-		if len(c.mapping(id).Acting) <= c.readsNeed(id) {
-			return false
-		}
-		for _, member := range c.mapping(id).Acting {
-			if o, ok := m.OSD(member); !ok || !o.Up || o.Store != c.stores[member] || !c.osds[member].Up() || c.osds[member].disk.decayed || c.osds[member].twin != nil {
-				return false
-			}
-		}
-	}
-	return true
+	acting := c.mapping(id).Acting
+	return len(acting) > c.readsNeed(id) && !slices.ContainsFunc(acting, func(member osdmap.OSDID) bool {
+		n := c.osds[member]
+		o, _ := c.state().Map().OSD(member)
+		return !o.Up || o.Store != c.stores[member] || !n.runsAs(wire.GID(o.GID)) || n.disk.decayed || n.twin != nil
+	})
 }
+
+// runsAs reports whether the node's current process has the given gid.
+func (n *Node) runsAs(gid wire.GID) bool { return n.Up() && n.GID() == gid }
 
 // uncleanPGs returns a human-readable list of the PGs that are not clean.
 func (c *Cluster) uncleanPGs() string {
@@ -111,4 +115,21 @@ func (c *Cluster) pgOf(object string) osdmap.PGID {
 func (c *Cluster) describePG(object string) string {
 	id := c.pgOf(object)
 	return fmt.Sprintf("pg %v, primary %v: %s", id, c.mapping(id).ActingPrimary, c.pgState(id))
+}
+
+// pgHistory returns what an OSD knows about a PG's history, or nil. If the OSD is down, the history is read from its
+// disk.
+func (c *Cluster) pgHistory(id int, pgid osdmap.PGID) *wire.PGInfo {
+	if core := c.osdCore(osdmap.OSDID(id)); core != nil {
+		if p := replicaOf(core, pgid); p != nil {
+			return p.History()
+		}
+		return nil
+	}
+	state := storedReplicaOf(c.osds[id].Store(), pgid)
+	var info wire.PGInfo
+	if len(state.Info) == 0 || wire.ParseBody(state.Info, &info, false) != nil {
+		return nil
+	}
+	return &info
 }

@@ -111,9 +111,6 @@ func (pm *phaseMeter) countRecovery(from, to *Node, class wire.Class, m *message
 		id = body.PG.Pool
 	case *wire.PGBundle:
 		id = body.PG.Pool
-	case *wire.SubRead:
-		m.call.subject = subjectOf(body) // remember the PG, because the reply does not include it
-		return
 	case *wire.SubReadReply:
 		id = m.call.subject.pg.Pool
 	default:

@@ -116,12 +116,6 @@ func (c *Cluster) readsNeed(id osdmap.PGID) int {
 	return int(pool.ReadsNeed())
 }
 
-// alwaysRedundant reports whether every acknowledged write survives the loss of one disk.
-func (c *Cluster) alwaysRedundant() bool {
-	return c.cfg.MinSize > c.pools[0].ReadsNeed() &&
-		!slices.ContainsFunc(c.pools[1:], func(p createdPool) bool { return p.MinSize <= p.ReadsNeed() })
-}
-
 // longestLease returns the longest lease that any pool may have granted so far.
 func (c *Cluster) longestLease() time.Duration { return max(c.cfg.Lease, c.longestSetLease) }
 

@@ -33,7 +33,7 @@ type Options struct {
 	// idle.
 	FastRecovery bool
 	// Mixed lets the seed add features to the run, alone and together: fast recovery, an erasure pool, snapshots, PG
-	// splits, the balancer and watchers. Every eighth seed gets all of them.
+	// splits, the balancer, watchers, and partial writes. Every eighth seed gets all of them.
 	Mixed bool
 	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
 	// planned faults and operations.
@@ -111,8 +111,8 @@ type Report struct {
 	Objects    int               `json:"objects"`
 	// Undecided lists the objects whose history could not be checked within HistoryTimeout.
 	Undecided []string `json:"undecided,omitempty"`
-	// BeyondBudget explains how the run exceeded the fault budget, if it did. Client histories are checked only up to
-	// that point.
+	// BeyondBudget explains how the run exceeded the fault budget, if it did. The affected objects may then lose
+	// writes without a violation, and Lost lists those that did.
 	BeyondBudget string         `json:"beyond_budget,omitempty"`
 	Faults       int            `json:"faults"`
 	Strikes      []*Strike      `json:"strikes,omitempty"` // the faults that were injected
@@ -129,7 +129,7 @@ type Report struct {
 	Story        []StoryLine    `json:"story,omitempty"`
 	Shares       []Share        `json:"by_fault,omitempty"`
 	Phases       []Phase        `json:"phases,omitempty"`      // only if the scenario has zones
-	Lost         []LostWrite    `json:"lost,omitempty"`        // acknowledged writes lost with destroyed disks
+	Lost         []LostWrite    `json:"lost,omitempty"`        // writes lost beyond the budget, one per object
 	MarkedDown   []MarkedDown   `json:"marked_down,omitempty"` // in chronological order; empty with Quiet
 	Last         []string       `json:"-"`                     // the end of the trace; nil if the run is OK
 
@@ -286,10 +286,11 @@ func (c *Cluster) repairAll() {
 			return len(c.damaged) == 0
 		})
 	}
-	if c.isBeyondBudget() {
-		return // there may be no intact replica left to repair from
+	for _, d := range c.damaged {
+		if !c.isBeyondBudget(d.object) { // otherwise there may be no intact replica left to repair from
+			c.violation("damage is not repaired (I8)", fmt.Sprintf("%v on %s", d.key, d.n.name), c.objectSubject(d.object))
+		}
 	}
-	c.violation("damage is not repaired (I8)", fmt.Sprintf("%v on %s", c.damaged[0].key, c.damaged[0].n.name))
 }
 
 // leaveTooFew stops OSDs until fewer than min_size are left, and checks that every operation blocks. Afterwards the
@@ -325,7 +326,7 @@ func (r *Running) report(v *history.Verdict) *Report {
 	c := r.c
 	rep := &Report{
 		Seed: r.opt.Seed, Scenario: c.cfg.Scenario, OK: len(c.violations) == 0, Violations: c.violations, Counts: c.counts,
-		Objects: v.Objects, Undecided: v.Undecided, BeyondBudget: c.excess.why, Faults: c.faults, Epochs: c.state().Epoch(), Virtual: c.w.now,
+		Objects: v.Objects, Undecided: v.Undecided, BeyondBudget: c.budget.why, Faults: c.faults, Epochs: c.state().Epoch(), Virtual: c.w.now,
 		Gap: c.observed.gap, Healing: c.healing, Steps: c.w.steps, TraceHash: c.w.Hash(), Reached: c.reached,
 		Story: c.story.lines, Shares: c.finishShares(), Lost: c.lostWrites, MarkedDown: c.story.markedDown,
 	}

@@ -157,7 +157,7 @@ func (s *session) receive(side int, m *message) {
 		ID: m.id, Who: s.who[1-side], Body: m.body, Bulk: m.bulk}
 	if m.kind == requested {
 		proc.lastReq++
-		proc.requests[proc.lastReq] = m.call
+		proc.requests[proc.lastReq], m.call.subject = m.call, subjectOf(m.body)
 		ev.Request = proc.lastReq
 	}
 	if m.trace != 0 {
@@ -187,6 +187,9 @@ func (proc *process) answer(to core.Request, m *message) {
 	}
 	delete(proc.requests, to)
 	m.call, m.typ = c, c.typ
+	if w := proc.n.w; w.onReply != nil {
+		w.onReply(proc.n, c.subject, m.body)
+	}
 	if c.session.drawAnswerStuck() {
 		c.session.close(listener, false)
 		return

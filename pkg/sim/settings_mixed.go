@@ -62,6 +62,9 @@ func (m mix) addFeatures(s *settings) {
 			s.addFault(kind, drawDuration(m.Rand, every/2, 2*every))
 		}
 	}
+	if m.has(50) {
+		s.addFault("maim", every)
+	}
 }
 
 // addErasurePool adds an erasure pool, if the cluster has enough hosts for one.

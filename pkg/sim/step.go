@@ -9,6 +9,7 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
 	"zeph/pkg/store"
+	"zeph/pkg/store/mem"
 	"zeph/pkg/wire"
 )
 
@@ -213,7 +214,7 @@ func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 // rotOn corrupts a block of one object on an OSD's disk, provided that the object's other replicas are intact.
 func (st *striker) rotOn(o *Node) {
 	c := st.c
-	if !c.mayDestroy || !c.allIntact() {
+	if c.hasFaultyDisk() || !c.allIntact() {
 		c.noEffect("nothing rots on " + o.name + ": other replicas may be corrupt or missing")
 		return
 	}
@@ -239,10 +240,7 @@ func (st *striker) rotIn(o *Node, span store.Span, acting []*Node) bool {
 		if strings.HasPrefix(item.Key.Name, "log.") || !st.allHave(item.Key, item.Info.Version, acting) {
 			continue
 		}
-		if o.Store().Damage(item.Key, 0, 1) {
-			st.c.mayDestroy = false
-			st.c.damaged = append(st.c.damaged, damagedObject{o, item.Key})
-			st.c.w.Note(o.name, "rots", item.Key.String())
+		if st.c.corrupt(o, item.Key, func(s *mem.Store, key store.Key) bool { return s.Damage(key, 0, 1) }) {
 			return true
 		}
 	}

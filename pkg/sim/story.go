@@ -56,8 +56,15 @@ type narrator struct {
 }
 
 // narrate adds a line to the run's narrative.
-func (c *Cluster) narrate(source, text string) {
-	c.story.lines = append(c.story.lines, StoryLine{c.w.now - c.began, source, text})
+func (c *Cluster) narrate(source, text string) { c.narrateAt(c.w.now, source, text) }
+
+// narrateAt inserts a line into the narrative, for an event that may have been noticed only later.
+func (c *Cluster) narrateAt(at time.Duration, source, text string) {
+	line, i := StoryLine{at - c.began, source, text}, len(c.story.lines)
+	for i > 0 && c.story.lines[i-1].At > line.At {
+		i--
+	}
+	c.story.lines = slices.Insert(c.story.lines, i, line)
 	if source == "step" {
 		c.w.Note("scenario", "step", text)
 	}

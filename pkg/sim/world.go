@@ -66,6 +66,8 @@ type World struct {
 	onMessage    func(from, to *Node, m *message, about subject) // called for each traced message; may be nil
 	// called for each message that arrives, even if there is no trace; may be nil
 	onArrival func(from, to *Node, class wire.Class, m *message)
+	// onReply, if set, is called for each reply that a process sends, even if the reply is then lost.
+	onReply func(from *Node, about subject, body any)
 }
 
 // New returns a world without nodes.

@@ -35,18 +35,34 @@ func (r simResult) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "undecided   checking the history of %s would take too long\n", o)
 	}
 	if r.BeyondBudget != "" {
-		fmt.Fprintf(w, "budget      more was destroyed than a cluster can survive: %s; later results are not checked\n", r.BeyondBudget)
+		fmt.Fprintf(w, "budget      exceeded by %s\n", r.BeyondBudget)
 	}
 	for i := range s.Expect {
 		if !r.failed(s.Expect[i].String()) {
 			fmt.Fprintf(w, "as expected %s\n", s.Expect[i].String())
 		}
 	}
-	if r.OK {
-		fmt.Fprintln(w, "verdict     ok")
-		return
+	for _, l := range r.Lost {
+		fmt.Fprintf(w, "lost        the write to %s that was acknowledged to %s at %.2f s\n", l.Object, l.Client, l.Told.Seconds())
 	}
-	r.failure(w)
+	switch {
+	case !r.OK:
+		r.failure(w)
+	case len(r.Lost) > 0:
+		fmt.Fprintf(w, "verdict     acknowledged writes were lost beyond the fault budget: %s\n", r.lostObjects())
+	default:
+		fmt.Fprintln(w, "verdict     ok")
+	}
+}
+
+// lostObjects lists the objects that lost acknowledged writes.
+func (r *simResult) lostObjects() string {
+	var names []string
+	for _, l := range r.Lost {
+		names = append(names, l.Object)
+	}
+	slices.Sort(names)
+	return strings.Join(names, ", ")
 }
 
 // failed reports whether the given expectation was violated.

@@ -125,7 +125,9 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	default:
 		out.Missed = sim.NotReached(out.reached)
 	}
-	slices.SortFunc(out.Bad, func(a, b badRun) int { return cmp.Compare(a.Seed, b.Seed) })
+	bySeed := func(a, b badRun) int { return cmp.Compare(a.Seed, b.Seed) }
+	slices.SortFunc(out.Bad, bySeed)
+	slices.SortFunc(out.Lost, bySeed)
 	if err := a.Print(&out); err != nil {
 		return err
 	}
@@ -191,6 +193,7 @@ type searchResult struct {
 	Faults  int           `json:"faults"`
 	Open    int           `json:"undecided,omitempty"`     // objects whose history could not be checked in time
 	Beyond  int           `json:"beyond_budget,omitempty"` // runs that exceeded the fault budget
+	Lost    []badRun      `json:"lost,omitempty"`          // those of them that lost acknowledged writes
 	Source  string        `json:"source"`
 	Missed  []string      `json:"never_reached,omitempty"` // rare states that the search did not reach
 	reached map[string]int
@@ -213,6 +216,9 @@ func (s *searchResult) add(r simResult) {
 	s.Open += len(r.Undecided)
 	if r.BeyondBudget != "" {
 		s.Beyond++
+	}
+	if len(r.Lost) > 0 {
+		s.Lost = append(s.Lost, badRun{r.Seed, r.lostObjects(), r.Replay, r.TraceHash})
 	}
 	if s.reached == nil {
 		s.reached = make(map[string]int)
@@ -245,8 +251,11 @@ func (s *searchResult) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "  undecided: checking the history of %s would take too long\n", render.Plural(s.Open, "object"))
 	}
 	if s.Beyond > 0 {
-		fmt.Fprintf(w, "  beyond the budget: in %s more was destroyed than a cluster can survive; later results are not checked\n",
-			render.Plural(s.Beyond, "run"))
+		fmt.Fprintf(w, "  beyond the fault budget: %s, of which %d lost acknowledged writes\n", render.Plural(s.Beyond, "run"), len(s.Lost))
+	}
+	const most = 5 // the JSON output has all of them
+	for _, l := range s.Lost[:min(most, len(s.Lost))] {
+		fmt.Fprintf(w, "    seed %d lost writes to %s\n", l.Seed, l.What)
 	}
 	for _, state := range s.Missed {
 		fmt.Fprintf(w, "  never reached: %s\n", state)
