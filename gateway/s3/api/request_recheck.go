@@ -66,11 +66,11 @@ func (r *request) recheck(key string, was, now *bucket.Bucket) error {
 			return err
 		}
 	}
-	// The data has already been stored, and cannot be encrypted differently now.
-	if changed(settingEncryption) && (r.stage() == authz.Creating || r.op.name == "CompleteMultipartUpload") {
-		return errReconfigured
-	}
-	if r.premises.plaintext && changed(settingPolicy) { // the new policy may demand encryption
+	// These choices were made before the write, and are not made again. The client's retry makes them afresh.
+	completes := r.op.name == "CompleteMultipartUpload"
+	if changed(settingEncryption) && (completes || r.stage() == authz.Creating) ||
+		changed(settingPublicBlock) && completes ||
+		r.op.name == "PutObjectAcl" && (changed(settingPublicBlock) || changed(settingOwnership) || changed(settingACL)) {
 		return errReconfigured
 	}
 	// Without versioning, a copy onto itself edits the object in place.
@@ -97,22 +97,18 @@ func (r *request) reauthorize(key string) error {
 	return nil
 }
 
-// recheckACL returns an error unless the ACL that the request is about to store is still allowed, and still has the
-// right owner.
+// recheckACL returns an error unless the ACL chosen for a new object is still allowed, and still has the right owner.
 func (r *request) recheckACL() error {
-	switch chosen := r.acl; {
-	case r.op.name == "PutObjectAcl", r.op.name == "CompleteMultipartUpload":
-		return errReconfigured // these requests have no data to send again
-	case r.stage() == authz.Creating:
-		r.acl = nil
-		if err := r.chooseObjectACL(); err != nil {
-			return err
-		}
-		if !reflect.DeepEqual(r.acl, chosen) {
-			return errReconfigured
-		}
+	if r.stage() != authz.Creating {
+		return nil
 	}
-	return nil
+	chosen := r.acl
+	r.acl = nil
+	err := r.chooseObjectACL()
+	if err == nil && !reflect.DeepEqual(r.acl, chosen) {
+		return errReconfigured
+	}
+	return err
 }
 
 // errObjectChanged aborts an index update that was authorized by other tags or another ACL than the version has now.

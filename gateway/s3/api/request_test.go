@@ -76,20 +76,33 @@ func TestRequests(t *testing.T) {
 	}
 }
 
+// serve starts a cluster and a gateway.
 func serve(t *testing.T) wire {
+	cluster := zephtest.Start(t, 1, 1)
+	cluster.Pool("s3")
+	w := serveOn(t, cluster)
+	err := w.server.backend.access.CreateAccount(auth.Account{Access: alice, Secret: testSecret, Role: auth.RoleUser})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return w
+}
+
+// serveOn starts a gateway on a cluster that has the pool s3.
+func serveOn(t *testing.T, cluster *zephtest.Cluster) wire {
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	cluster := zephtest.Start(t, 1, 1)
-	store, err := bucket.Open(t.Context(), bucket.Config{Pool: cluster.Pool("s3")})
+	pool, err := cluster.Client().Pool(t.Context(), "s3")
+	check(err)
+	store, err := bucket.Open(t.Context(), bucket.Config{Pool: pool})
 	check(err)
 	t.Cleanup(func() { check(store.Close()) })
 	s, err := New(Config{Store: store, Client: cluster.Client(), Pool: "s3", Root: Credentials{root, testSecret}, Domain: testDomain})
 	check(err)
-	check(s.backend.access.CreateAccount(auth.Account{Access: alice, Secret: testSecret, Role: auth.RoleUser}))
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(err)
 	transport := &http.Transport{DisableCompression: true, ExpectContinueTimeout: time.Minute}

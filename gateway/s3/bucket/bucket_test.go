@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-	"time"
 
 	_ "zeph/internal/testenv"
 	"zeph/pkg/client"
@@ -23,7 +22,7 @@ func TestStore(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *Store){
 		"objects": testObjects, "conditions": testConditions, "versions": testVersions, "upload": testUpload, "garbage": testGarbage,
 		"list": testList, "null": testListNull, "catalogue": testCatalogue, "removal": testInterruptedRemoval,
-		"inline": testInline,
+		"inline": testInline, "locks": testLocks, "fence": testFence, "resume": testListResume,
 	} {
 		pool := cluster.Pool(name)
 		t.Run(name, func(t *testing.T) {
@@ -35,6 +34,7 @@ func TestStore(t *testing.T) {
 	}
 	t.Run("format", func(t *testing.T) { testFormat(t, cluster.Pool("format")) })
 	t.Run("existing pool", func(t *testing.T) { testExistingPool(t, cluster.Pool("existing")) })
+	t.Run("older", func(t *testing.T) { testOlderGateway(t, cluster.Pool("older")) })
 	t.Run("data pool", testDataPool)
 	t.Run("full", func(t *testing.T) { testFull(t, cluster) })
 }
@@ -178,12 +178,6 @@ func testVersions(t *testing.T, s *Store) {
 		t.Helper()
 		if err := s.Change(ctx, "b", func(b *Bucket) error { b.Versioning = state; return nil }); err != nil {
 			t.Fatal(err)
-		}
-		for { // poll, because the cached bucket settings may be up to a second stale
-			if b, err := s.Bucket(ctx, "b"); err != nil || b.Versioning == state {
-				return
-			}
-			time.Sleep(10 * time.Millisecond)
 		}
 	}
 	check := func(when string, all map[string]string) {

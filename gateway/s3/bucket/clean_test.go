@@ -2,6 +2,7 @@ package bucket
 
 import (
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"slices"
 	"strings"
@@ -274,6 +275,10 @@ func testFull(t *testing.T, cluster *zephtest.Cluster) {
 	want(t, "delete in a full pool", err, nil)
 	_, err = s.Put(ctx, "b", Object{Key: "c"}, strings.NewReader("x"), Conditions{}, nil)
 	want(t, "an inline put in a full pool", err, client.ErrFull)
+	_, err = s.Put(ctx, "b", Object{Key: "c"}, strings.NewReader(large("x")), Conditions{}, nil)
+	if !errors.Is(err, client.ErrFull) || errors.Is(err, client.ErrTimeout) {
+		t.Errorf("a large put in a full pool returned %v, want ErrFull without a timeout", err)
+	}
 	_, err = s.Delete(ctx, "b", "inline", "", Conditions{})
 	want(t, "delete an inline object in a full pool", err, nil)
 	if names := stored(t, pool); len(names) != 1 {

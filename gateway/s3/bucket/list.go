@@ -2,11 +2,9 @@ package bucket
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"zeph/gateway/s3/index"
 )
@@ -145,13 +143,8 @@ func (s *Store) ListVersions(ctx context.Context, bucket string, opt ListOptions
 
 // placeOfRow returns the sort position of a kindCurrent row. The listing reports a row that cannot be parsed.
 func placeOfRow(row index.Row) string {
-	var o struct {
-		Version  string    `json:"version"`
-		Modified time.Time `json:"modified"`
-		Guard    string    `json:"Modified"`
-	}
-	json.Unmarshal(row.Value, &o)
-	return (&Object{Version: o.Version, Modified: o.Modified}).place()
+	o, _ := parseObject(row)
+	return o.place()
 }
 
 // placeOf returns the sort position from which a listing resumes after the given version. If the position is unknown,

@@ -66,10 +66,13 @@ func (b *space) tryChange(ctx context.Context, key string, f func(*versions) err
 		if err != nil {
 			return err
 		}
-		if err := b.checkStamp(ctx, rows); err != nil {
+		if v.current, err = parseCurrent(key, value); err != nil {
 			return err
 		}
-		if v.current, err = parseCurrent(key, value); err != nil {
+		if v.current != nil && v.current.Version != "" && b.Versioning == "" {
+			rows.SetStamp("") // an older gateway has enabled versioning, and has not cleared the stamp
+		}
+		if err := b.checkStamp(ctx, rows); err != nil {
 			return err
 		}
 		if err := f(v); err != nil {

@@ -28,11 +28,11 @@ type batch struct {
 	changes []*change
 	rest    []*change // changes that did not fit
 
-	version client.Version        // shard version at which the next four fields were fetched; zero if unknown
-	read    map[string]client.Row // maps an omap key to the first row after it; Key is empty if there is none
-	mark    string                // the shard's removal marker (see attrMark); empty if no removal is in progress
-	writers map[string][]byte     // shard attributes that record each Index's last write
-	stamp   string                // see attrStamp
+	version client.Version                // shard version at which the next four fields were fetched; zero if unknown
+	read    map[string]client.Row         // maps an omap key to the first row after it; Key is empty if there is none
+	mark    string                        // the shard's removal marker (see attrMark); empty if no removal is in progress
+	writers map[string][]byte             // shard attributes that record each Index's last write
+	stamp   struct{ stored, next string } // see attrStamp
 
 	many    bool                         // the shard is at its row limit and has rejected a write
 	full    bool                         // the cluster or the shard accepts only removals, so changes that set rows fail
@@ -135,7 +135,9 @@ func (b *batch) fetch(ctx context.Context) error {
 			return err
 		}
 		if now.Version != b.version || b.read == nil {
-			b.version, b.read, b.stamp = now.Version, map[string]client.Row{}, string(now.Xattrs[attrStamp])
+			b.version, b.read = now.Version, map[string]client.Row{}
+			b.stamp.stored = string(now.Xattrs[attrStamp])
+			b.stamp.next = b.stamp.stored
 		}
 		b.setAttrs(now.Xattrs)
 		for i, k := range after[:n] {
@@ -191,8 +193,8 @@ func (b *batch) write(ctx context.Context) (done bool, err error) {
 	if !b.full {
 		w.SetXattr(s.x.writer, note)
 		b.setPayload(w)
-		if b.stamp != "" {
-			w.SetXattr(attrStamp, []byte(b.stamp))
+		if b.stamp.next != b.stamp.stored {
+			w.SetXattr(attrStamp, []byte(b.stamp.next))
 		}
 	}
 	if b.mark != "" {

@@ -24,7 +24,7 @@ func TestIndex(t *testing.T) {
 	all := zephtest.Start(t, 1, 1).Pool("s3")
 	for name, test := range map[string]func(*testing.T, client.Pool){
 		"scan": testScan, "rows": testRows, "many": testMany, "leave": testLeave, "faults": testFaults, "remove": testRemove, "race": testRace,
-		"full": testFull, "long-keys": testLongKeys,
+		"full": testFull, "long-keys": testLongKeys, "merge": testMerge, "fence": testFence,
 	} {
 		t.Run(name, func(t *testing.T) {
 			pool, err := all.Namespace(name)
