@@ -129,7 +129,7 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	q.missing.interrupted = a.Info.Interrupted
 	q.keepsLog = p.own.wouldOverflowTrim(q)
 	q.extended = a.Extended
-	q.bundles = a.Bundles
+	q.bundles, q.restores = a.Bundles, a.Restores
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)
 	p.space.SetPeer(id, q.gid, StoreSpace{Used: a.Used, Size: a.Size, Coming: a.Coming, Spare: a.Spare, At: a.At})

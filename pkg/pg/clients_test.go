@@ -154,6 +154,10 @@ func (op *clientOp) fill(name string, args []string) bool {
 		ms, _ := strconv.ParseUint(text, 10, 64)
 		op.bulk = nil
 		writes(wire.Step{Op: wire.StepSetModified, Offset: ms})
+	case "rollback", "matches":
+		snap, _ := strconv.ParseUint(text, 10, 64)
+		op.bulk = nil
+		writes(wire.Step{Op: map[string]wire.StepOp{"rollback": wire.StepRollback, "matches": wire.StepMatchesSnap}[name], Offset: snap})
 	case "read":
 		op.bulk = nil
 		reads(wire.Step{Op: wire.StepRead})

@@ -49,6 +49,7 @@ type peer struct {
 	extended       bool             // the peer can apply extended writes; see isExtended
 	bundles        bool             // the peer accepts bundles of small objects
 	keepsLog       bool             // the peer must not be told to trim its log; see wouldOverflowTrim
+	restores       bool             // the peer can apply a rollback
 	missing        missing          // objects that the peer is missing
 	complete       wire.PGVersion   // the peer has every object up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored

@@ -18,7 +18,7 @@ var parts = [][]string{
 	{"lease", "leaseRound"},
 	{"leaseBounds", "bound"},
 	{"history"},
-	{"queue", "object", "operation", "writer", "write", "lister", "listing", "trimmer", "encoding"},
+	{"queue", "object", "operation", "writer", "write", "lister", "listing", "trimmer", "restorer", "encoding"},
 	{"recovery", "transfer", "backfill", "batch"},
 	{"pace"},
 	{"watchers", "watched", "watch", "notify"},

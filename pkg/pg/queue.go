@@ -23,9 +23,10 @@ type queue struct {
 	observer writeObserver
 	gather   shardReads
 
-	writer  writer
-	lister  lister
-	trimmer trimmer
+	writer   writer
+	lister   lister
+	trimmer  trimmer
+	restorer restorer
 
 	ops        []*operation              // all unanswered operations, in arrival order
 	byAsker    map[wire.Asker]*operation // the writes in ops, by client and request id
@@ -44,6 +45,7 @@ func (qu *queue) init(g *group, peering progress, lease readLease, recovery heal
 		trimmer: trimmer{host: g.host, own: g.own, group: g, queue: qu},
 		byAsker: map[wire.Asker]*operation{}, objects: map[store.Key]*object{},
 	}
+	qu.restorer = restorer{host: g.host, own: g.own, group: g, queue: qu}
 }
 
 // object is the lock and FIFO queue of an object that has client operations. Several reads or several writes may be
@@ -57,6 +59,8 @@ type object struct {
 	loading bool         // the object's state is being read from the store into proj
 	proj    projected    // projected state once all in-flight writes are applied
 	clone   *cloneState  // clone state read by loadClone; nil except while it reruns the queue
+
+	restoring *restoring // the object's unfinished rollback, which all of its operations wait for; nil if none is known
 }
 
 // operation is a client read or write.
@@ -82,11 +86,16 @@ type operation struct {
 
 	clonedRows uint64 // Minimum number of omap entries in the clone if the last copy step made progress; see preserve.
 	recloned   bool   // cloning was restarted because a copy step made no progress
+
+	source *rollbackSource // what a rollback has read from the store; nil until then
 }
 
 // handleWrite adds a client write to its object's queue.
 func (qu *queue) handleWrite(r core.Received, w *wire.Write) {
 	k, err := qu.check(&w.Target, w.Steps, wire.InWrite, len(r.Bulk))
+	if err == nil {
+		err = checkRollback(w.Steps)
+	}
 	if err != nil {
 		qu.fail(r.Request, err)
 		return
@@ -165,6 +174,9 @@ func (qu *queue) object(k store.Key) *object {
 
 // run starts an object's queued operations until one has to wait.
 func (qu *queue) run(o *object) {
+	if o.restoring != nil && !qu.restorer.proceed(o) {
+		return
+	}
 	for len(o.queue) > 0 {
 		op := o.queue[0]
 		if op.done {
@@ -287,6 +299,7 @@ func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
 
 // runAll starts every operation that is ready, in arrival order.
 func (qu *queue) runAll() {
+	qu.restorer.runAll()
 	if len(qu.ops) == 0 {
 		qu.lister.serveLists()
 		return

@@ -69,8 +69,11 @@ func (qu *queue) answerAsRead(o *object, op *operation) bool {
 }
 
 // handleReadError starts repairing a corrupt object from another replica, as if the object were missing (8.3). It
-// reports whether the operation should wait for the repair.
+// reports whether the operation should wait for the repair, or for the end of the object's rollback (25.21).
 func (qu *queue) handleReadError(k store.Key, err error) bool {
+	if qu.restorer.resume(k, err) {
+		return true
+	}
 	var damage *store.CorruptError
 	if !errors.As(err, &damage) {
 		qu.logWarn("pg cannot read an object", "object", k.String(), "err", err)

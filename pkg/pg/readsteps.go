@@ -87,8 +87,18 @@ func (a *readAnswer) locate(r store.Reader, k store.Key, p *projected, s wire.St
 // minLocated is the size in bytes below which copying data costs less than the system calls that avoid the copy.
 const minLocated = 32 << 10
 
-// project loads the object state that steps depend on, which is everything except the data and the omap.
+// project loads the object state that steps depend on, which is everything except the data and the omap. It fails
+// with a restoreMark if the object's rollback is unfinished.
 func project(r store.Reader, k store.Key) (projected, error) {
+	p, err := projectStored(r, k)
+	if err == nil {
+		err = p.checkFinished()
+	}
+	return p, err
+}
+
+// projectStored is like project, but accepts an unfinished rollback.
+func projectStored(r store.Reader, k store.Key) (projected, error) {
 	attrs, info, err := r.Attrs(k)
 	if errors.Is(err, store.ErrNotFound) {
 		return projected{}, nil

@@ -88,6 +88,7 @@ import (
 //	swap c1 OBJ KEY OLD NEW  sets an omap key if it has the value OLD
 //	replace c1 OBJ OLD NEW   writes an object if its data starts with OLD
 //	touch c1 OBJ MS      sets the modification time
+//	rollback c1 OBJ ID   restores an object from a snapshot; "matches c1 OBJ ID" fails if that would change it
 //	writeat c1 OBJ OFFSET TEXT …  writes at each offset, in one request; a TEXT of a*4K,b*10 is runs of bytes
 //	truncate c1 OBJ SIZE; zero c1 OBJ OFFSET LENGTH; readat c1 OBJ OFFSET LENGTH
 //	bigkeys c1 OBJ N     sets N omap entries of 64 KiB each

@@ -82,6 +82,10 @@ func copiesHead(w *wire.SubWrite) bool {
 // readPriors is like readPrior, but checks every object that a sub-write depends on: a write that copies to a clone
 // also depends on the head object (25.4).
 func (sw *subWriter) readPriors(k store.Key, w *wire.SubWrite, then func(how extent, newer wire.PGVersion)) {
+	if restores(w) {
+		sw.readRestorePriors(k, w, then)
+		return
+	}
 	if !copiesHead(w) {
 		sw.readPrior(k, w.Prior, then)
 		return

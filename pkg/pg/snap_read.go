@@ -24,14 +24,14 @@ func (qu *queue) mayMissClone(head store.Key, snap osdmap.Epoch) bool {
 	return missing || qu.recovery.isRepairingAny() || qu.group.mayHaveLostObjects()
 }
 
-// startSnapRead is like startRead, for a read at a snapshot. The head's lock covers all of its clones.
-func (qu *queue) startSnapRead(o *object, op *operation) bool {
-	k, rd, bulk := o.key, op.read, op.bulk
-	if err := qu.checkSnap(rd.Snap); err != nil {
+// rejectsSnap fails an operation whose object cannot be read from a snapshot, and reports whether it did. Otherwise it
+// starts the recovery of the clone that the operation needs.
+func (qu *queue) rejectsSnap(op *operation, snap osdmap.Epoch) bool {
+	if err := qu.checkSnap(snap); err != nil {
 		qu.endOp(op, nil, nil, err)
 		return true
 	}
-	if clone, missing := qu.own.missing.cloneServing(k, rd.Snap); missing {
+	if clone, missing := qu.own.missing.cloneServing(op.key, snap); missing {
 		if qu.recovery.isDamagedEverywhere(clone) {
 			qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all replicas are corrupt", clone))
 			return true
@@ -41,6 +41,15 @@ func (qu *queue) startSnapRead(o *object, op *operation) bool {
 			return true
 		}
 		qu.recovery.demand(clone)
+	}
+	return false
+}
+
+// startSnapRead is like startRead, for a read at a snapshot. The head's lock covers all of its clones.
+func (qu *queue) startSnapRead(o *object, op *operation) bool {
+	k, rd, bulk := o.key, op.read, op.bulk
+	if qu.rejectsSnap(op, rd.Snap) {
+		return true
 	}
 	if o.writers > 0 || !qu.lease.isHeld() || qu.mayMissClone(k, rd.Snap) {
 		return false

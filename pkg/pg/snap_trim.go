@@ -115,16 +115,21 @@ func (tr *trimmer) listPage() {
 	id := tr.cfg.PG
 	missing, keys := tr.missingClones()
 	from, to := keys.bounds(tr.own.span())
+	type markedPage struct {
+		page
+		marks map[store.Key]error
+	}
+	missingBefore := tr.own.missing.len()
 	tr.afterDurable(func() {
 		tr.read(func(r store.Reader) any {
 			if st, err := r.PG(id); err == nil && st.Stats.Clones == 0 {
-				return page{}
+				return markedPage{marks: readMarks(r, missing, nil)}
 			}
 			items, more, err := r.List(from, to, 0)
-			return page{items, more, err}
+			return markedPage{page{items, more, err}, readMarks(r, missing, items)}
 		}, func(res any) {
 			tr.listing = false
-			got := res.(page)
+			got := res.(markedPage)
 			if got.err != nil || !tr.passing {
 				return // the next tick tries again
 			}
@@ -138,8 +143,10 @@ func (tr *trimmer) listPage() {
 			slices.SortStableFunc(items, func(a, b store.Item) int { return a.Key.Compare(b.Key) })
 			items = slices.CompactFunc(items, func(a, b store.Item) bool { return a.Key == b.Key })
 			tr.garbage = slices.DeleteFunc(items, func(it store.Item) bool {
-				return !keys.holds(it.Key) || !tr.isGarbage(&it) || slices.Contains(tr.cloned, it.Key)
+				return !keys.holds(it.Key) || !tr.isGarbage(&it) || slices.Contains(tr.cloned, it.Key) ||
+					tr.mayBeSource(it.Key, got.marks, missingBefore)
 			})
+			tr.queue.restorer.resumeAll(got.marks)
 			tr.found = tr.found || len(tr.garbage) > 0
 		})
 	})

@@ -139,6 +139,9 @@ func (ws *writer) orderClone(o *object, c *cloneState, op wire.StepOp) {
 
 // cloneWaitsFor returns what the first operation in an object's queue is waiting for, if a clone is blocking it.
 func (qu *queue) cloneWaitsFor(o *object, op *operation) (Waits, bool) {
+	if o.restoring != nil {
+		return Waits{Text: "for the object's rollback to finish"}, true
+	}
 	if op.read != nil && op.read.Snap != 0 && qu.mayMissClone(o.key, op.read.Snap) {
 		return Waits{Text: "for the recovery of the object's snapshots"}, true
 	}

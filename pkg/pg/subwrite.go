@@ -96,7 +96,7 @@ type unstoredWrites struct {
 func (sw *subWriter) applyIfPriorMatches(r *core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
 	k := sw.own.keyOfWrite(w)
 	last, unstored := sw.unstored[k]
-	unstored = unstored && !copiesHead(w) // a clone also depends on its head, so the store has to be read
+	unstored = unstored && !copiesHead(w) && !restores(w) // these also depend on their source, so read the store
 	switch {
 	case w.EntryOnly:
 		sw.applySubWrite(r, reply, w, logOnly)

@@ -82,6 +82,8 @@ func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 			isChange = h.isErasure()
 		case wire.StepClone, wire.StepCloneOmap:
 			isChange = !h.isErasure()
+		case wire.StepRestore:
+			isChange = !h.isErasure() && i == 0 && w.Clone.IsZero() && !w.Source.IsZero()
 		}
 		if !isChange {
 			return fmt.Errorf("step %d is %v", i, s.Op)

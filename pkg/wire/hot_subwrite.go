@@ -33,6 +33,8 @@ type SubWrite struct {
 	// If set, the write changes the clone that preserves this version of the object.
 	Clone PGVersion `cbor:"20,keyasint,omitzero"`
 	Hash  uint32    `cbor:"21,keyasint,omitzero"` // with Clone: the object's hash, which replaces the locator key
+	// With a restore step: the version of the last log entry of the clone that the step copies.
+	Source PGVersion `cbor:"22,keyasint,omitzero"`
 }
 
 // SubWriteReply acknowledges a SubWrite, or reports that earlier writes are missing.
@@ -102,6 +104,7 @@ func (w *SubWrite) AppendCBOR(b []byte) []byte {
 	m.versionUnlessZero(19, w.Settled)
 	m.versionUnlessZero(20, w.Clone)
 	m.unlessZero(21, uint64(w.Hash))
+	m.versionUnlessZero(22, w.Source)
 	return m.b
 }
 
@@ -155,6 +158,8 @@ func (w *SubWrite) scanField(s *scanner, key uint64) {
 		w.Clone = s.version()
 	case 21:
 		w.Hash = scanUint[uint32](s)
+	case 22:
+		w.Source = s.version()
 	default:
 		s.decline()
 	}

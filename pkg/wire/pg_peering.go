@@ -89,6 +89,8 @@ type PGActivated struct {
 
 	MissingAfter PGObject `cbor:"22,keyasint,omitzero"` // as in the request
 	More         bool     `cbor:"23,keyasint,omitzero"` // Missing is not the last page
+
+	Restores bool `cbor:"30,keyasint,omitzero"` // the replica supports the step "restore"
 }
 
 // PGLeases batches the lease requests and acknowledgments of many PGs between two OSDs. It also reports how full the

@@ -51,6 +51,13 @@ const (
 
 	StepClone     StepOp = 30 // replaces a clone with its object, up to the first omap slice; only in a sub-write
 	StepCloneOmap StepOp = 31 // copies the next omap slice from an object to its clone; only in a sub-write
+
+	// The offset of these two steps is a snapshot's id. If they have a name, they leave out the attributes that start
+	// with it. Each must be the last step of its request, and only comparisons may precede it.
+	StepRollback    StepOp = 32 // restores the object from the snapshot at the offset, except attributes with prefix name
+	StepMatchesSnap StepOp = 33 // fails if the same rollback step would change the object
+
+	StepRestore StepOp = 34 // like clone, but replaces an object with its clone of the given version; only in a sub-write
 )
 
 // Uses is a set of flags that specifies which requests may contain a step and which fields the step uses.
@@ -107,6 +114,10 @@ var stepOps = []struct {
 
 	StepClone:     {"clone", 0},
 	StepCloneOmap: {"clone omap", 0},
+
+	StepRollback:    {"rollback", InWrite | UsesOffset | UsesName},
+	StepMatchesSnap: {"matches snap", InWrite | UsesOffset | UsesName},
+	StepRestore:     {"restore", UsesVersion},
 }
 
 // Known reports whether this package defines the operation.
@@ -131,7 +142,8 @@ func (op StepOp) Uses() Uses {
 // Compares reports whether the step's success depends on the object's state, and thus reveals something about it.
 func (op StepOp) Compares() bool {
 	switch op {
-	case StepExists, StepAbsent, StepIsVersion, StepIsXattr, StepCountXattrs, StepHadOmap, StepHadData:
+	case StepExists, StepAbsent, StepIsVersion, StepIsXattr, StepCountXattrs, StepHadOmap, StepHadData,
+		StepRollback, StepMatchesSnap:
 		return true
 	}
 	return false
