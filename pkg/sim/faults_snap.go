@@ -50,6 +50,7 @@ func (c *Cluster) startSnapshots() {
 		c.snaps = &snapshots{client: c.addClient("snaps", false), rand: core.RandFor(c.cfg.Seed, "snaps")}
 		c.snaps.n.Start()
 		c.snaps.browse()
+		c.snaps.rollBackOften(core.RandFor(c.cfg.Seed, "snaps/rollback"))
 	}
 }
 
