@@ -119,15 +119,27 @@ func (g *sweep) checkAll(ctx context.Context) error {
 func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error {
 	p := g.p
 	p.ns = gen.ns
+	inNoSnap := map[string]bool{} // by namespace
 	for r := (retries{c: p.c}); ; {
 		h, _, err := p.readHead(ctx, gen.object)
 		if err != nil {
 			return p.wrap("sweep", gen.object, err)
 		}
-		if gen.gen != "" && h.manifest != nil && h.manifest.Generation == gen.gen {
+		if h.hasGeneration(gen.gen) {
 			return nil
 		}
 		note := g.noteOf(h, gen)
+		// A rollback restores chunks before the manifest that names them, so keep those that it could be restoring. The
+		// record is then read again, because a rollback may have finished and its snapshot been removed meanwhile.
+		if note == nil && gen.gen != "" && !inNoSnap[p.ns] {
+			if _, ok, err := p.snapWithGeneration(ctx, gen.object, gen.gen); err != nil {
+				return p.wrap("sweep", gen.object, err)
+			} else if ok {
+				return nil
+			}
+			inNoSnap[p.ns] = true
+			continue
+		}
 		if note == nil && gen.gen != "" && p.ns == gen.ns {
 			p.ns += "/" // namespaces "x" and "x/" store their chunks together, so check both; see Pool.pieces
 			continue

@@ -76,6 +76,12 @@ func TestSnapshotOfStripedObject(t *testing.T) {
 
 func TestRollback(t *testing.T) {
 	t.Parallel()
+	t.Run("by the OSD", func(t *testing.T) { testRollback(t, client.PutOptions{}) })
+	t.Run("by copy", func(t *testing.T) { testRollback(t, client.PutOptions{Xattrs: map[string][]byte{"kept": nil}}) })
+}
+
+func testRollback(t *testing.T, opt client.PutOptions) {
+	t.Parallel()
 	p, ctx := zephtest.Start(t, 1, 3).Pool("demo"), t.Context()
 	old := make([]byte, 200_000) // so that reading it takes a second request, which checks the version
 	_, err := p.Apply(ctx, "a", new(client.Write).Append(old).SetXattr("kept", []byte("1")).SetOmap("old", nil))
@@ -95,7 +101,7 @@ func TestRollback(t *testing.T) {
 	expect(t, err, client.ErrDenied)
 
 	change := new(client.Write).Append([]byte("er")).RemoveXattr("kept").SetOmap("new", nil)
-	for i := range 20 { // too many for Rollback to remove in one request
+	for i := range 20 { // too many for a copy to remove in one request
 		change.SetXattr(fmt.Sprint("added", i), nil)
 	}
 	_, err = p.Apply(ctx, "a", change)
@@ -103,7 +109,7 @@ func TestRollback(t *testing.T) {
 	_, err = p.Append(ctx, "later", []byte("x"))
 	expect(t, err, nil)
 	for _, name := range []string{"a", "later"} {
-		_, err = p.Rollback(ctx, name, snap, client.PutOptions{})
+		_, err = p.Rollback(ctx, name, snap, opt)
 		expect(t, err, nil)
 	}
 	s, err := p.State(ctx, "a", client.OmapRange{})

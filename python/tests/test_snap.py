@@ -42,6 +42,21 @@ class Snapshots(unittest.TestCase):
         self.assertRaises(zeph.NoSnapshot, monday.exists, "a")
         self.assertRaises(zeph.NoSnapshot, pool.at, "monday")
 
+    def test_rollback_restores_the_object_as_it_was(self) -> None:
+        pool = self.pool
+        for _ in range(2):
+            pool.append("log", bytes(8 << 20))
+        pool.set_omap("log", {f"{i:05}": b"x" for i in range(2500)})
+        was = pool.stat("log")
+        pool.create_snap("monday", yes=True)
+        pool.remove("log")
+        restored = pool.rollback("log", "monday")
+        now = pool.stat("log")
+        self.assertEqual((was.size, was.modified, False, 2500), (now.size, now.modified, now.striped, len(dict(pool.omap("log")))))
+        self.assertGreater(now.version, was.version)
+        self.assertEqual(restored, pool.rollback("log", "monday"))
+        pool.append("log", b"next")
+
     def test_rados(self) -> None:
         with rados.Rados(conffile=lab.start().file) as cluster, cluster.open_ioctx("snaps") as ioctx:
             ioctx.write_full("a", b"old")

@@ -4,11 +4,11 @@ from __future__ import annotations
 import logging
 import secrets
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from itertools import chain, islice
-from typing import BinaryIO, Iterator, Union, cast
+from typing import BinaryIO, Callable, Iterator, Union, cast
 
 from xxhash import xxh64
 
@@ -18,7 +18,7 @@ from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
 from zeph._retry import Retries, is_conflict
 from zeph._wire import Bytes, Op, Version
-from zeph.errors import Damaged, Error, Exists, Mismatch, NoPool, NotFound, TryAgain, Unknown
+from zeph.errors import Damaged, Error, Exists, Mismatch, NoPool, NoSnapshot, NotFound, TryAgain, Unknown
 
 PARALLEL = 4        # number of chunks sent or read concurrently
 _BLIND = 64 << 10   # largest object that is sent without reading the record first, which saves a round trip
@@ -44,7 +44,7 @@ class Conditions:
         except Damaged:
             if self.if_absent or self.if_exists or self.if_version is not None:
                 raise
-        _remove_corrupt(records, name)
+        remove_corrupt(records, name)
         return records.look(name)[0]
 
     def check(self, record: Record) -> None:
@@ -359,21 +359,58 @@ def remove_pieces(records: Records, name: str, manifest: Manifest) -> None:
 
     If an OSD does not respond, its chunks are left for `zeph gc`.
     """
-    pieces = records.pieces()
-
-    def remove(i: int) -> None:
+    def remove(piece: str) -> None:
         try:
-            pieces.write(piece_name(manifest.generation, i, name), Step(Op.REMOVE))
+            records.pieces().write(piece, Step(Op.REMOVE))
         except NotFound:
             pass
 
+    try:
+        _each_piece(name, manifest, remove)
+        keep_pieces(records, name, manifest)
+    except Error as error:
+        _log_leftovers(name, error)
+
+
+def restore_pieces(records: Records, name: str, manifest: Manifest, snap: int) -> None:
+    """Restores the missing chunks of a manifest from a snapshot. The others are right, because a chunk never changes."""
+    def restore(piece: str) -> None:
+        try:
+            records.pieces().write(piece, Step(Op.ABSENT), Step(Op.ROLLBACK, offset=snap))
+        except Exists:
+            pass
+        except NoPool:
+            raise
+        except NotFound:
+            raise Damaged(f"the snapshot has lost the chunk {piece}") from None
+
+    _each_piece(name, manifest, restore)
+
+
+def keep_pieces(records: Records, name: str, manifest: Manifest) -> None:
+    """Restores the missing chunks of a manifest, if that is the object's manifest.
+
+    A rollback can bring a manifest back while the client that replaced it is still removing its chunks. Both call
+    keep_pieces when they are done, so whichever finishes last leaves the object whole.
+    """
+    if not records.look(name)[0].has_generation(manifest.generation):
+        return
+    connection = records.connection
+    for snap in connection.command("snap ls", name=connection.pool_name(records.pool)).json()["snapshots"]:
+        at = Records(connection, records.pool, records.namespace, records.timeout, snap["id"])
+        with suppress(NoSnapshot):
+            if at.look(name)[0].has_generation(manifest.generation):
+                return restore_pieces(records, name, manifest, at.snap)
+
+
+def _each_piece(name: str, manifest: Manifest, do: Callable[[str], None]) -> None:
+    """Calls do with the name of each chunk, several at a time, until one call fails."""
     with ThreadPoolExecutor(2 * PARALLEL) as team:
         try:
-            for _ in team.map(remove, range(manifest.pieces())):
+            for _ in team.map(do, (piece_name(manifest.generation, i, name) for i in range(manifest.pieces()))):
                 pass
-        except Error as error:
+        finally:
             team.shutdown(cancel_futures=True)
-            _log_leftovers(name, error)
 
 
 def _log_leftovers(name: str, error: Error) -> None:
@@ -382,7 +419,7 @@ def _log_leftovers(name: str, error: Error) -> None:
         logging.getLogger("zeph").warning("zeph: unused chunks of %r stay until `zeph gc`: %s", name, error)
 
 
-def _remove_corrupt(records: Records, name: str) -> bool:
+def remove_corrupt(records: Records, name: str) -> bool:
     """Removes an object whose record is corrupt beyond repair, leaving its chunks for `zeph gc`. Returns False if
     another client got there first."""
     try:
@@ -401,7 +438,7 @@ def remove(records: Records, name: str) -> None:
         try:
             record, _ = records.find(name)
         except Damaged:
-            if _remove_corrupt(records, name):
+            if remove_corrupt(records, name):
                 return
             record, _ = records.find(name)
         guard = [record.unchanged()]

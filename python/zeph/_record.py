@@ -74,6 +74,10 @@ class Record:
         """Reports whether the object exists for users."""
         return self.stored and self.kind != VOID
 
+    def has_generation(self, generation: str) -> bool:
+        """Reports whether the object consists of the chunks of a generation."""
+        return self.manifest is not None and self.manifest.generation == generation
+
     def unchanged(self) -> Step:
         """Returns the condition that nothing in the record has changed."""
         return steps.is_version(self.version) if self.stored else Step(Op.ABSENT)

@@ -10,9 +10,10 @@ from zeph import _copy, _put
 from zeph import _steps as steps
 from zeph._connection import Step
 from zeph._put import Conditions, Stored
-from zeph._record import Records
-from zeph._wire import Op
-from zeph.errors import Unknown
+from zeph._record import NOTE, Record, Records
+from zeph._retry import Retries
+from zeph._wire import Code, Op, Version
+from zeph.errors import Damaged, Failed, Unknown
 
 _POLL = 0.05        # seconds between two queries for the PGs that a snapshot is waiting for
 _NAMED = 5          # maximum PGs named in an error message
@@ -56,12 +57,43 @@ def snaps(records: Records) -> list[Snap]:
 
 def rollback(records: Records, snapshot: Records, name: str) -> Stored | None:
     """Makes an object equal to its state in a snapshot. Returns None if that removes it."""
-    was, now = snapshot.look(name)[0], records.look(name)[0]
-    if not was.exists:
-        _put.remove(records, name)
-        return None
-    if was.version == now.version:
-        return Stored(now.size, now.version, now.sum, now.manifest is not None)
+    retries = Retries(records.timeout)
+    while True:
+        was = snapshot.look(name)[0]
+        if not was.exists:
+            _put.remove(records, name)
+            return None
+        try:
+            now = records.look(name)[0]
+        except Damaged:
+            _put.remove_corrupt(records, name)
+            now = records.look(name)[0]
+        try:
+            version = now.version if was.version == now.version else _restore(records, name, snapshot.snap, was, now, retries)
+            return Stored(was.size, version, was.sum, was.manifest is not None)
+        except Failed as error:
+            if error.code == Code.UNKNOWN_STEP:     # an OSD runs release 0.3
+                return _copy_back(records, snapshot, name, was, now)
+            retries.after(error)
+
+
+def _restore(records: Records, name: str, snap: int, was: Record, now: Record, retries: Retries) -> Version:
+    """Has the OSDs restore an object. Its chunks come first, so that the manifest never names a missing one."""
+    if was.manifest:
+        _put.restore_pieces(records, name, was.manifest, snap)
+    # The notes stay as they are: current puts must be able to finish, and those that were canceled since must not.
+    version = records.write(name, *now.same_layout(retries.may_count), Step(Op.ROLLBACK, offset=snap, name=NOTE))
+    if now.manifest and not was.has_generation(now.manifest.generation):
+        _put.remove_pieces(records, name, now.manifest)
+    if was.manifest:
+        _put.keep_pieces(records, name, was.manifest)
+    return version
+
+
+def _copy_back(records: Records, snapshot: Records, name: str, was: Record, now: Record) -> Stored:
+    """Replaces an object with a copy from a snapshot, whose data passes through this process."""
+    if was.manifest and not now.has_generation(was.manifest.generation):
+        _put.remove_pieces(records, name, was.manifest)     # those that newer OSDs have restored
     # Each attribute is set first, so that its removal also succeeds if another client has removed it.
     drop = [step for key in now.xattrs if key not in was.xattrs for step in (steps.set_xattr(key, b""), Step(Op.REMOVE_XATTR, name=key))]
     return _copy.copy(snapshot, name, records, name, Conditions(), before=drop)

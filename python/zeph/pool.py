@@ -394,7 +394,7 @@ class Pool:
         return Pool(self._connection, self.id, self.name, self.namespace, self._timeout, snap)
 
     def rollback(self, name: str, snap: str) -> Info | None:
-        """Restores an object's data, attributes and omap from a snapshot, as atomically as copy does.
+        """Restores an object's data, attributes, omap and modification time from a snapshot, atomically.
 
         If the snapshot does not contain the object, it removes the object and returns None.
         """
