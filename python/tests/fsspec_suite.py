@@ -1,8 +1,10 @@
 """fsspec's abstract tests, pandas and pyarrow on the cluster in $ZEPH_CLUSTER. test_fsspec.py runs this with pytest."""
 import gc
 import gzip
+import os
 import pickle
 import posixpath
+import random
 import shutil
 
 import fsspec
@@ -132,3 +134,99 @@ def test_an_error_is_not_absence():
     fs = fsspec.filesystem("zeph", cluster="missing.yaml")
     for ask in fs.exists, fs.isfile, fs.isdir, fs.find:
         pytest.raises(zeph.Failed, ask, "fs/a")
+
+
+def test_a_name_is_not_a_pattern(fs):
+    table = pyarrow.table({"n": [1]})
+    for name in "trial1", "trial[1]", "trial[1]":
+        pyarrow.dataset.write_dataset(table, f"fs/{name}", filesystem=fs, format="parquet", existing_data_behavior="delete_matching")
+    assert fs.find("fs") == ["fs/trial1/part-0.parquet", "fs/trial[1]/part-0.parquet"]
+    assert list(fs.cat("fs/trial[1]/*")) == ["fs/trial[1]/part-0.parquet"]
+    fs.rm("fs/trial[1]/*")
+    pytest.raises(FileNotFoundError, fs.rm, "fs/trial[1]/*")
+    pytest.raises(FileNotFoundError, fs.rm, "fs/trial[1]", recursive=True)
+    assert list(fs.cat("fs/trial[1]/part-?.parquet")) == ["fs/trial1/part-0.parquet"]
+
+
+def test_put_and_get_take_names_literally(fs, tmp_path):
+    for name in "a1", "a[1]":
+        (tmp_path / name).write_text(name)
+    fs.put(str(tmp_path / "a[1]"), "fs/b[1]")
+    fs.pipe("fs/b1", b"other")
+    fs.get("fs/b[1]", tmp_path / "back")
+    assert (tmp_path / "back").read_text() == "a[1]"
+
+
+def test_no_write_is_hidden(fs, pool):
+    FRAME.to_parquet("zeph://fs/table")
+    pytest.raises(OSError, FRAME.to_parquet, "zeph://fs/table", partition_cols=["year"])
+    fs.pipe({"fs/out//part-1": b"1", "fs/other/part-1": b"2"})
+    pytest.raises(FileExistsError, fs.mv, ["fs/out/part-1", "fs/other/part-1"], "fs/both/")
+    pytest.raises(FileExistsError, fs.copy, ["fs/out/part-1", "fs/other/part-1"], ["fs/x", "fs//x"])
+    assert fs.find("fs") == ["fs/other/part-1", "fs/out/part-1", "fs/table"]
+
+    pool.put("old//name", b"old")
+    pytest.raises(OSError, fs.pipe, "fs/old//name", b"new")
+    fs.mv("fs/old//name", "fs/old/name")
+    assert fs.cat("fs/old//name") == b"old" and "old//name" not in pool
+
+
+def test_pickle_open_file(fs):
+    fs.pipe("fs/a", b"0123456789")
+    with fs.open("fs/a") as file:
+        file.seek(4)
+        pickled = pickle.dumps(file)
+    with fsspec.open("zeph://fs/a", "rt") as text:
+        assert pickle.loads(pickle.dumps(text)).read() == "0123456789"
+    assert pickle.loads(pickled).read() == b"456789"
+    fs.pipe("fs/a", b"changed")
+    pytest.raises(zeph.Changed, pickle.loads, pickled)
+
+
+AWKWARD = ["a", "a1", "a[1]", "a?", "[", "a b", "ä%20#", "a.", "!a"]
+
+
+def prune(root):
+    """Removes empty directories, which Zeph does not have."""
+    for directory, _, _ in os.walk(root, topdown=False):
+        if directory != root and not os.listdir(directory):
+            os.rmdir(directory)
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_against_local_files(fs, tmp_path, seed):
+    """Random calls must succeed or fail as they do on a local directory, and leave the same files."""
+    rng, local, root = random.Random(seed), fsspec.filesystem("file", auto_mkdir=True), str(tmp_path)
+    names = rng.sample(AWKWARD, 2) + ["a1", "a[1]"]
+
+    def pick():
+        return rng.choice(["/", "/", "/", "//", "/./"]).join(rng.choices(names, k=rng.choice([1, 2, 2, 3])))
+
+    def outcome(system, top, call):
+        try:
+            result = call(system, top)
+        except (OSError, ValueError):
+            result = "rejected"
+        prune(root)
+        return result, {path[len(top):]: system.cat_file(path) for path in system.find(top)}
+
+    for step in range(100):
+        a, b, data = pick(), pick(), b"%d" % step
+        calls = {
+            "pipe": lambda system, top: system.pipe(f"{top}/{a}", data),
+            "rm": lambda system, top: system.rm(f"{top}/{a}"),
+            "rm -r": lambda system, top: system.rm(f"{top}/{a}", recursive=True),
+            "mv": lambda system, top: system.mv(f"{top}/{a}", f"{top}/{b}", recursive=True),
+            "cp_file": lambda system, top: system.cp_file(f"{top}/{a}", f"{top}/{b}"),
+            "cat_file": lambda system, top: system.cat_file(f"{top}/{a}"),
+            "kind": lambda system, top: (system.isfile(f"{top}/{a}"), system.isdir(f"{top}/{a}")),
+        }
+        name = rng.choice([*calls, "pipe", "pipe", "mv"])
+        source, target = (os.path.normpath(f"{root}/{path}") for path in (a, b))
+        # A local directory cannot be merged into another, or copied as an empty one; and a move onto itself may fail.
+        inside = os.path.join(target, os.path.basename(source)) if os.path.isdir(target) else None
+        if name in ("mv", "cp_file") and (source == target or inside and os.path.exists(inside)):
+            continue
+        if name == "cp_file" and (os.path.isdir(source) or target.startswith(source + "/")):
+            continue
+        assert outcome(fs, "fs", calls[name]) == outcome(local, root, calls[name]), f"step {step}: {name} {a} {b}"

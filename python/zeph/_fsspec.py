@@ -12,18 +12,26 @@ from types import TracebackType
 from typing import Any, Callable, Iterable, Iterator
 
 from fsspec import AbstractFileSystem
+from fsspec.callbacks import NoOpCallback
 from fsspec.compression import compr
 from fsspec.core import get_compression
+from fsspec.implementations.local import LocalFileSystem
 
+from zeph import _fspaths as paths
+from zeph._reader import ObjectReader
+from zeph._wire import Version
 from zeph._writer import ObjectWriter, TextWriter
 from zeph.cluster import Cluster, connect
-from zeph.errors import NoPool, NotFound
+from zeph.errors import Changed, Damaged, NoPool, NotFound
 from zeph.pool import Info, Pool
 
 Entry = dict[str, Any]  # fsspec's description of a file or directory
 
 # fsspec's options that only tune its caches. This file system caches no listings, and files have their own read-ahead.
 _CACHE_OPTIONS = {"block_size", "cache_options", "cache_type", "listings_expiry_time", "max_paths", "refresh", "size", "use_listings_cache"}
+
+_SURVEY = 10_000        # objects that are listed to find the directories of a pool
+_REMEMBERED = 100_000   # maximum directories per pool that are kept in memory
 
 
 def _bulk(method: Callable[..., Any]) -> Callable[..., Any]:
@@ -46,11 +54,8 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
     protocol = "zeph"
 
     cat = _bulk(AbstractFileSystem.cat)
-    copy = _bulk(AbstractFileSystem.copy)
     du = _bulk(AbstractFileSystem.du)
-    get = _bulk(AbstractFileSystem.get)
     pipe = _bulk(AbstractFileSystem.pipe)
-    put = _bulk(AbstractFileSystem.put)
 
     def __init__(self, cluster: str | None = None, *, name: str | None = None, keyring: str | None = None, timeout: float = 30.0,
                  namespace: str = "", asynchronous: bool = False, **options: Any) -> None:
@@ -64,6 +69,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         self._lock = threading.Lock()               # guards _clusters
         self._clusters: dict[int, Cluster] = {}     # by process id, because a connection does not survive a fork
         self._call = threading.local()              # has the pools by name, during a _bulk method
+        self._directories: dict[int, set[str]] = {}  # by pool id; see _check_place
 
     def _cluster(self) -> Cluster:
         with self._lock:
@@ -82,13 +88,44 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         pools = getattr(self._call, "pools", {})    # not kept longer, because pools can be renamed or recreated
         if pool not in pools:
             pools[pool] = self._cluster().pool(pool).in_namespace(self._namespace)
-        return pools[pool], name
+        normal = paths.normalize(name, path)
+        # Other clients can store a name such as a//b. It is not listed, but its exact path still reaches it.
+        return pools[pool], name if normal != name and _stat(pools[pool], name) else normal
+
+    def _resolve(self, path: str) -> str:
+        """Returns the one spelling of a path."""
+        pool, name = self._split(path)
+        return f"{pool.name}/{name}".removesuffix("/")
 
     def _object(self, path: str) -> tuple[Pool, str]:
         """Splits the path of a file."""
-        if "/" not in self._strip_protocol(path):
-            raise IsADirectoryError(errno.EISDIR, "expected zeph://POOL/OBJECT", path)
-        return self._split(path)
+        if "/" in self._strip_protocol(path):
+            pool, name = self._split(path)
+            if name:
+                return pool, name
+        raise IsADirectoryError(errno.EISDIR, "expected zeph://POOL/OBJECT", path)
+
+    def _check_place(self, pool: Pool, name: str) -> None:
+        """Rejects a new file that would be unlisted, below a file, or in the place of a directory.
+
+        Ruling out a directory takes a scan of the pool, which is too slow for every write. So this method scans only
+        for a name that it has seen as a directory. If it misses one, the file and the directory's files are all listed.
+        """
+        path = f"{pool.name}/{name}"
+        if not paths.is_normal(name):
+            raise OSError(errno.EINVAL, "an object has this exact name, which listings omit; move or remove it first", path)
+        _check_parents(pool, name)
+        known = self._directories.get(pool.id)
+        if known is None or len(known) > _REMEMBERED:
+            known = self._directories[pool.id] = set()
+            with contextlib.suppress(Damaged):
+                for info in pool.list(limit=_SURVEY):
+                    known.update(paths.parents(info.name))
+        if name in known:
+            if not _stat(pool, name) and any(_below(pool, name)):
+                raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), path)
+            known.discard(name)
+        known.update(paths.parents(name))
 
     # Directories. Objects are listed in hash order, so each listing scans the whole namespace.
 
@@ -99,7 +136,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             return _directory(path)
         pool, name = self._split(path)
         if file := _stat(pool, name):
-            return file
+            return {**file, "name": path}
         if name and not any(_below(pool, name)):
             raise _not_found(path)
         return _directory(path)
@@ -140,7 +177,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         return found if detail else list(found)
 
     def _tree(self, path: str, depth: int | None) -> dict[str, Entry]:
-        """Returns the entries of a path and of up to depth levels below it. A file hides a directory of the same name.
+        """Returns the entries of a path and of up to depth levels below it. Nothing is listed below a path that is a file.
         """
         if not path:
             tree = {name: _directory(name) for name in self._cluster().pools()}
@@ -149,14 +186,14 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             return tree
         pool, name = self._split(path)
         if file := _stat(pool, name):
-            return {path: file}
+            return {path: {**file, "name": path}}
         tree = {path: _directory(path)}
         for info in _below(pool, name):
             parts = info.name[len(name):].lstrip("/").split("/")
             for level in range(1, min(len(parts), depth or len(parts)) + 1):
                 entry = "/".join([path, *parts[:level]])
                 if level == len(parts):
-                    tree[entry] = _file(pool, info)
+                    tree[entry] = {**_file(pool, info), "name": entry}
                 else:
                     tree.setdefault(entry, _directory(entry))
         if name and len(tree) == 1:
@@ -164,9 +201,12 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         return tree
 
     def mkdir(self, path: str, create_parents: bool = True) -> None:
-        """Only checks that the pool exists. Libraries call this implicitly, so a typo must not create a pool."""
+        """Only checks that the directory could exist. Libraries call this implicitly, so a typo must not create a pool."""
         if self._strip_protocol(path):
-            self._split(path)
+            pool, name = self._split(path)
+            if _stat(pool, name):
+                raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
+            _check_parents(pool, name)
 
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
         if not exist_ok and self.exists(path):
@@ -200,7 +240,11 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def _open(self, path: str, mode: str = "rb", autocommit: bool = True, **options: Any) -> Any:
         _check_options(options)
         pool, name = self._object(path)
+        if mode in ("wb", "xb"):
+            self._check_place(pool, name)
         file: Any = pool.open(name, mode)
+        if isinstance(file, ObjectReader):
+            file.__class__ = _Reader
         file.fs, file.path = self, self._strip_protocol(path)
         if not autocommit and isinstance(file, ObjectWriter):
             file._deferred = True
@@ -226,14 +270,41 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def cp_file(self, path1: str, path2: str, **options: Any) -> None:
         _check_options(options)
-        if self._strip_protocol(path1) == self._strip_protocol(path2):  # otherwise mv would remove the only copy
+        if self._resolve(path1) == self._resolve(path2):    # otherwise mv would remove the only copy
             raise shutil.SameFileError(f"{path1} and {path2} are the same file")
         pool, name = self._split(path1)
         if _stat(pool, name):
             to_pool, to_name = self._object(path2)
+            self._check_place(to_pool, to_name)
             pool.copy(name, to_name, pool=to_pool)
         elif name and not any(_below(pool, name)):  # a directory needs no copy, but must exist
             raise _not_found(self._strip_protocol(path1))
+
+    # Several files at once. The inherited methods would take a name such as trial[1] for a pattern.
+
+    def expand_path(self, path: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any) -> list[str]:
+        _check_options(options.keys() - {"start", "end"})   # cat passes its range along
+        return paths.Selection(self, path).expand(recursive, maxdepth)
+
+    @_bulk
+    def copy(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, on_error: str | None = None,
+             **options: Any) -> None:
+        for source, target in paths.Selection(self, path1).pair(self, path2, recursive, maxdepth):
+            try:
+                self.cp_file(source, target, **options)
+            except NotFound as error:
+                if on_error == "raise" or not (on_error or recursive) or isinstance(error, NoPool):
+                    raise
+
+    @_bulk
+    def get(self, rpath: Any, lpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
+        pairs = paths.Selection(self, rpath).pair(LocalFileSystem(), lpath, recursive, maxdepth)
+        _transfer(self.get_file, pairs, callback, options)
+
+    @_bulk
+    def put(self, lpath: Any, rpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
+        pairs = paths.Selection(LocalFileSystem(), lpath).pair(self, rpath, recursive, maxdepth)
+        _transfer(self.put_file, pairs, callback, options)
 
     @_bulk
     def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any) -> None:
@@ -241,27 +312,33 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         _check_options(options)
         if self._strip_protocol(path1) == self._strip_protocol(path2):
             return
-        sources = self.expand_path(path1, recursive=recursive, maxdepth=maxdepth)
-        for target in self._strip_protocol(path2 if isinstance(path2, list) else [path2]):
-            if any(f"{target}/".startswith(f"{source}/") for source in sources):
+        selection = paths.Selection(self, path1, removes=True)
+        sources = selection.expand(recursive, maxdepth)
+        pairs = selection.pair(self, path2, recursive, maxdepth)
+        moving = set(map(self._resolve, sources))
+        for target in map(self._resolve, path2 if isinstance(path2, list) else [path2]):
+            if not moving.isdisjoint([target, *paths.parents(target)]):
                 raise OSError(errno.EINVAL, "the destination is among the paths to move, or inside one of them", target)
-        limit = {"maxdepth": maxdepth} if maxdepth else {}  # copy in Debian 12's fsspec does not take this argument
-        self.copy(path1, path2, recursive=recursive, on_error="raise", **limit)
+        for source, target in pairs:
+            if self._resolve(target) in moving and self.isfile(target):
+                raise shutil.SameFileError(f"{source} would replace {target}, which is among the files to move")
+        for source, target in pairs:
+            self.cp_file(source, target)
         self._remove(sources, recursive)
 
     @_bulk
     def rm(self, path: Any, recursive: bool = False, maxdepth: int | None = None) -> None:
         """Removes objects. A pool is emptied, but not removed."""
-        self._remove(self.expand_path(path, recursive=recursive, maxdepth=maxdepth), recursive)
+        self._remove(paths.Selection(self, path, removes=True).expand(recursive, maxdepth), recursive)
 
-    def _remove(self, paths: list[str], recursive: bool) -> None:
-        for path in paths:
+    def _remove(self, names: list[str], recursive: bool) -> None:
+        for path in names:
             if not recursive:
                 self.rm_file(path)
-            elif "/" in path:
-                pool, name = self._split(path)
-                with contextlib.suppress(NotFound):     # a directory, which disappears with its last object
-                    pool.remove(name)
+                continue
+            with contextlib.suppress(NotFound, IsADirectoryError):  # a directory disappears with its last object
+                pool, name = self._object(path)
+                pool.remove(name)
 
     def rm_file(self, path: str) -> None:
         pool, name = self._object(path)
@@ -275,6 +352,25 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def modified(self, path: str) -> Any:
         pool, name = self._object(path)
         return pool.stat(name).modified
+
+
+class _Reader(ObjectReader):
+    """A file that can be pickled. The copy reads the same version of the object, from the same position."""
+
+    fs: ZephFileSystem
+    path: str
+
+    def __reduce_ex__(self, protocol: Any) -> Any:
+        return _reopen, (self.fs, self.path, self.info.version, self.tell())
+
+
+def _reopen(fs: ZephFileSystem, path: str, version: Version, position: int) -> Any:
+    file = fs.open(path, "rb")
+    if file.info.version != version:
+        file.close()
+        raise Changed(f"zeph://{path} has changed since it was opened")
+    file.seek(position)
+    return file
 
 
 class _Spool(io.RawIOBase):
@@ -339,6 +435,25 @@ def _check_options(options: Iterable[str]) -> None:
         raise TypeError(f"the zeph file system does not support the option {unknown[0]!r}")
 
 
+def _check_parents(pool: Pool, name: str) -> None:
+    for parent in paths.parents(name):
+        if _stat(pool, parent):
+            raise NotADirectoryError(errno.ENOTDIR, f"{pool.name}/{parent} is a file", f"{pool.name}/{name}")
+
+
+def _transfer(move: Callable[..., Any], pairs: list[tuple[str, str]], callback: Any, options: dict[str, Any]) -> None:
+    """Downloads or uploads files, and reports the progress to one of fsspec's callbacks."""
+    callback = callback or NoOpCallback()
+    callback.set_size(len(pairs))
+    for source, target in callback.wrap(pairs):
+        if hasattr(callback, "branched"):
+            with callback.branched(source, target) as child:
+                move(source, target, callback=child, **options)
+        else:   # Debian 12's fsspec
+            callback.branch(source, target, options)
+            move(source, target, **options)
+
+
 def _write_mode(mode: str) -> str:
     if mode not in ("create", "overwrite"):
         raise ValueError(f"mode {mode!r}: expected 'create' or 'overwrite'")
@@ -347,7 +462,7 @@ def _write_mode(mode: str) -> str:
 
 def _below(pool: Pool, name: str) -> Iterator[Info]:
     """Lists the objects below a directory, except those whose names are not valid paths, such as a//b or a/../b."""
-    return (info for info in pool.list(name and name + "/") if {"", ".", ".."}.isdisjoint(info.name.split("/")))
+    return (info for info in pool.list(name and name + "/") if paths.is_normal(info.name))
 
 
 def _stat(pool: Pool, name: str) -> Entry | None:
