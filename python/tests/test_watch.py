@@ -61,6 +61,17 @@ class Watching(unittest.TestCase):
                 self.assertIn((-errno.ETIMEDOUT, [], [(cluster.get_instance_id(), watch.get_id())]), results)
             self.assertRaises(rados.IoctxStateError, watch.check)
 
+    def test_rados_replies_and_shutdown(self) -> None:
+        results: queue.Queue[tuple[Any, ...]] = queue.Queue()
+        with rados.Rados(conffile=lab.start().file) as cluster, cluster.open_ioctx("demo") as io:
+            with rados.Rados(conffile=lab.start().file) as other:
+                watch = other.open_ioctx("demo").watch("replied", lambda *_: "pong")
+                io.aio_notify("replied", lambda _, *args: results.put(args), timeout_ms=60_000)
+                self.assertEqual((0, [(other.get_instance_id(), watch.get_id(), b"pong")], []), results.get())
+            io.aio_notify("replied", lambda _, *args: results.put(args), timeout_ms=60_000)
+            self.assertEqual((0, [], []), results.get())
+            self.assertRaises(TypeError, cluster.create_pool, 42)
+
     def test_resends_and_lapses(self) -> None:
         """Plays the primary's replies, each after a delay in seconds."""
         notify = {2: {1: 9, 2: 7}, 3: "client.x", 4: 7}

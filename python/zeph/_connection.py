@@ -12,7 +12,7 @@ import secrets
 import threading
 import time
 import weakref
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple, NoReturn, Optional
 
 from zeph import _cluster, errors
@@ -26,6 +26,8 @@ from zeph._request import Client, Request
 from zeph._session import Answer, Call, Sender
 from zeph._tickets import Tickets
 from zeph._wire import Body, Op, Type, Version
+
+CLOSE_TIMEOUT = 1.0     # seconds for removing watches, which would also expire by themselves
 
 # Seconds by which an OSD gives up before the client, so that its reply arrives in time.
 MARGIN = 0.25
@@ -118,7 +120,8 @@ class Connection:
         self._places = Places(self._monitors)
         tickets.ask = self._monitors.ticket
         self._monitors.follow(MonitorCache(file), closed)
-        self._lock = threading.Lock()           # guards the two fields below
+        self._lock = threading.Lock()           # guards the fields below
+        self._closers: list[weakref.WeakMethod[Callable[[float], None]]] = []
         self._notifies: set[int] = set()        # request ids of the pending notifies
         self._newest: dict[PG, Version] = {}    # newest version seen for each PG
 
@@ -127,7 +130,18 @@ class Connection:
 
     def close(self) -> None:
         """Closes the connection. Other threads' requests fail with errors.Closed."""
+        with self._lock:
+            closers, self._closers = self._closers, []
+        deadline = _deadline(CLOSE_TIMEOUT)
+        for reference in closers:
+            if (closer := reference()) and (left := deadline - time.monotonic()) > 0:
+                closer(left)
         self._finalizer()
+
+    def at_close(self, method: Callable[[float], None]) -> None:
+        """Makes close call a method with the seconds that it may take, as long as the method's object exists."""
+        with self._lock:
+            self._closers = [reference for reference in self._closers if reference()] + [weakref.WeakMethod(method)]
 
     def pool(self, name: str) -> int:
         """Returns the id of a pool."""

@@ -8,14 +8,13 @@ import time
 from typing import Iterator, Literal, Optional
 
 from zeph import errors
-from zeph._connection import Connection, _version, _version_body
+from zeph._connection import CLOSE_TIMEOUT, Connection, _version, _version_body
 from zeph._request import Request
 from zeph._wire import Body, Bytes, Code, Type, Version
 
 MAX_PAYLOAD, MAX_REPLY = 64 << 10, 4 << 10      # bytes
 LEASE = 4.95            # seconds: 5, less the permitted clock drift
 _REMEMBER = 600.0       # seconds for which a notifier is remembered after its notify has timed out
-_CLOSE_TIMEOUT = 1.0    # seconds; the watch would also expire by itself
 
 Kind = Literal["started", "notified", "changed", "lapsed"]
 Target = tuple[int, str, str]   # pool, namespace and name of an object
@@ -80,6 +79,8 @@ class Subscription:
         self._lock = threading.Lock()       # guards the two fields below
         self._closed = False
         self._request: Optional[Request] = None
+        self._orphaned = False              # the connection was closed first
+        connection.at_close(self._orphan)
 
     def events(self) -> Iterator[WatchEvent]:
         """Yields events until the watch is closed."""
@@ -93,17 +94,25 @@ class Subscription:
                             gid, request = event.notify_id
                             self._notifiers[gid].replies[request] = event._reply
                             self._ack = event.notify_id, event._reply
+            if self._orphaned:
+                raise errors.Closed("the connection is closed")
         finally:
             self.close()
 
-    def close(self) -> None:
+    def _orphan(self, timeout: float) -> None:
+        """Removes the watch before its connection closes, so that notifies do not wait for its lease to expire."""
+        if not self._closed:
+            self._orphaned = True
+            self.close(timeout)
+
+    def close(self, timeout: float = CLOSE_TIMEOUT) -> None:
         """Removes the watch, which also ends a renewal that is waiting at the primary."""
         with self._lock:
             self._closed = True
             if self._request:
                 self._request.deadline = 0.0    # prevents a resend
         with contextlib.suppress(errors.Error):
-            self._send(self._connection.new_request(_CLOSE_TIMEOUT), {10: True})
+            self._send(self._connection.new_request(timeout), {10: True})
 
     def _send(self, request: Request, body: Body) -> tuple[Body, bytes]:
         body[6], reply = self.cookie, b""

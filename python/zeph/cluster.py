@@ -43,7 +43,7 @@ class Cluster:
         self.close()
 
     def close(self) -> None:
-        """Closes the connection. Calls in progress fail."""
+        """Removes the watches and closes the connection. Calls in progress fail."""
         self._connection.close()
 
     def pool(self, name: str) -> Pool:
@@ -63,6 +63,8 @@ class Cluster:
         exist_ok:    if the pool exists, return it unchanged instead of raising Exists
         erasure_profile: makes the pool erasure-coded; "default" has k=2 and m=2; see set_erasure_profile
         """
+        if not isinstance(name, str):
+            raise TypeError(f"the name of a pool must be a string, not {type(name).__name__}")
         options = {"size": size, "min_size": min_size, "pg_num": pg_num, "rule": rule, "application": application,
                    "profile": erasure_profile}
         try:

@@ -13,6 +13,7 @@ import zeph
 from zeph import errors
 from zeph._connection import Connection
 from zeph.rados import _commands
+from zeph.rados._arguments import check_text
 from zeph.rados._background import Background
 from zeph.rados._config import Config
 from zeph.rados._errors import (Error, IsConnected, ObjectNotFound, PermissionDeniedError, RadosStateError, invalid, refusal, refuses,
@@ -118,7 +119,7 @@ class Rados:
         connection.mon_timeout = self._config.timeout("rados_mon_op_timeout") or self._timeout
 
     def shutdown(self) -> None:
-        """Closes the connection, after all asynchronous operations have completed."""
+        """Closes the connection and its watches, after all asynchronous operations have completed."""
         self._background.flush()
         if self._cluster:
             self._cluster.close()
@@ -248,6 +249,7 @@ class Rados:
 
     def pool_lookup(self, pool_name: str) -> int | None:
         """Returns the id of a pool, or None if there is none."""
+        check_text(pool_name=pool_name)
         try:
             with translated():
                 return self._connected().pool(pool_name).id
@@ -284,6 +286,7 @@ class Rados:
 
     def create_pool(self, pool_name: str, crush_rule: int | None = None, auid: int | None = None) -> None:
         """Creates a pool."""
+        check_text(pool_name=pool_name)
         if auid not in (None, _NO_AUID):
             raise invalid(f"create pool {pool_name}: pools have no auid; give the client caps for the pool instead")
         args = {}
@@ -298,11 +301,13 @@ class Rados:
 
     def delete_pool(self, pool_name: str) -> None:
         """Removes a pool with all its objects."""
+        check_text(pool_name=pool_name)
         with translated():
             self._connected().command("pool rm", name=pool_name, name2=pool_name, yes="true")
 
     def open_ioctx(self, ioctx_name: str) -> Ioctx:
         """Returns an I/O context for a pool."""
+        check_text(ioctx_name=ioctx_name)
         with translated():
             return Ioctx(self._connected(), self._connected().pool(ioctx_name), self._locks, self._background)
 

@@ -30,6 +30,9 @@ from zeph.rados._watch import Watch, notify_in_background
 LIBRADOS_ALL_NSPACES = "\001"
 LIBRADOS_SNAP_HEAD = 2 ** 64 - 2
 
+# Milliseconds. It exceeds a watch's lease, which is how long a notify waits after a watcher has crashed or a PG has peered.
+_NOTIFY_TIMEOUT = 10_000
+
 _MISSING = {
     **dict.fromkeys(("create_self_managed_snap", "remove_self_managed_snap", "set_self_managed_snap_write",
                      "rollback_self_managed_snap"), "self-managed snapshots"),
@@ -374,20 +377,20 @@ class Ioctx:
 
     def watch(self, obj: str, callback: Callback, error_callback: Callback | None = None, timeout: int | None = None) -> Watch:
         """Calls callback(notify_id, notifier_id, watch_id, data) for each notify, and error_callback(watch_id, error)
-        if the watch lapses.
+        if the watch lapses. A string or bytes that callback returns is its reply to the notifier.
         """
         if timeout not in (None, 0, 5):
             raise unsupported(f"watch: timeout {timeout}: Zeph's watches always lapse after 5 s")
         return Watch(self._in_turn(obj), obj, callback, error_callback)
 
-    def notify(self, obj: str, msg: str = "", timeout_ms: int = 5000) -> bool:
+    def notify(self, obj: str, msg: str = "", timeout_ms: int = _NOTIFY_TIMEOUT) -> bool:
         """Sends a message to the watchers of an object. Raises TimedOut if one does not acknowledge it in time."""
         check_text(msg=msg)
         with translated():
             self._in_turn(obj).notify(obj, msg.encode(), timeout=timeout_ms / 1000 or None)
         return True
 
-    def aio_notify(self, obj: str, oncomplete: Callback, msg: str = "", timeout_ms: int = 5000) -> Completion:
+    def aio_notify(self, obj: str, oncomplete: Callback, msg: str = "", timeout_ms: int = _NOTIFY_TIMEOUT) -> Completion:
         """Notifies, in the background. Calls oncomplete(completion, result, acknowledgements, timeouts)."""
         check_text(obj=obj, msg=msg)
         self._check_name(obj)
@@ -417,6 +420,7 @@ class Ioctx:
 
     def application_enable(self, app_name: str, force: bool = False) -> None:
         """Sets the application of the pool. A pool has only one, so force is needed to replace another."""
+        check_text(app_name=app_name)
         if (current := self.application_list()) not in ([], [app_name]) and not force:
             raise PermissionError(f"pool {self.name} has the application {current[0]}; force=True replaces it", errno.EPERM)
         with translated():

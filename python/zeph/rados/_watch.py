@@ -9,6 +9,7 @@ from typing import Any, Callable, Iterator
 
 from zeph import Pool, errors
 from zeph._watch import LEASE, Subscription, WatchEvent, now
+from zeph.rados._arguments import as_bytes
 from zeph.rados._completion import Callback, Result, _report
 from zeph.rados._errors import IoctxStateError, NotConnected, translate, translated
 
@@ -39,14 +40,19 @@ class Watch:
         try:
             for event in events:
                 if event.kind == "notified":
-                    gid, number = event.notify_id
-                    self._call(self._callback, number, gid, self.get_id(), event.payload or None)
+                    self._call(self._deliver, event)
                 elif event.kind == "lapsed":
                     self._fail(errno.ENOTCONN)
         except errors.Closed:
             self._broken = True
         except errors.Error as error:
             self._fail(translate(error).errno or errno.ENOTCONN)
+
+    def _deliver(self, event: WatchEvent) -> None:
+        gid, number = event.notify_id
+        callback: Callable[..., Any] = self._callback
+        if (reply := callback(number, gid, self.get_id(), event.payload or None)) is not None:
+            event.reply(as_bytes(reply, "the reply of a watch's callback"))
 
     def _fail(self, number: int) -> None:
         self._broken = True
@@ -85,5 +91,5 @@ def notify_in_background(pool: Pool, name: str, payload: bytes, timeout: float |
     """Executes Ioctx.aio_notify."""
     watchers, error = pool._notify(name, payload, timeout)
     code = -errno.ETIMEDOUT if error else 0
-    acks = [(w.gid, w.cookie, w.reply.decode(errors="replace")) for w in watchers if not w.lapsed and not w.late]
+    acks = [(w.gid, w.cookie, w.reply) for w in watchers if not w.lapsed and not w.late]
     return code, (code, acks, [(w.gid, w.cookie) for w in watchers if w.lapsed or w.late])
