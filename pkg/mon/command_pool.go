@@ -46,12 +46,15 @@ func poolCreate(v *view, d *draft, a args) (outcome, error) {
 	if err := checkPoolName(name); err != nil {
 		return outcome{}, err
 	}
-	if p, ok := d.m.PoolNamed(name); ok {
-		return outcome{}, wire.Exists.Errorf("pool %s already exists, with id %d", name, p.ID)
-	}
 	kind, err := a.poolType()
 	if err != nil {
 		return outcome{}, err
+	}
+	if p, ok := d.m.PoolNamed(name); ok {
+		if p.Type != kind { // the ceph command and zeph.rados recognize this error by "cannot change to type"
+			return outcome{}, wire.Exists.Errorf("pool %s already exists as a pool of type %v, and cannot change to type %v", name, p.Type, kind)
+		}
+		return outcome{}, wire.Exists.Errorf("pool %s already exists, with id %d", name, p.ID)
 	}
 	pgs, err := a.number("pg_num", d.st.number("osd_pool_default_pg_num"))
 	if err != nil {

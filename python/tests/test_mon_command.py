@@ -34,6 +34,12 @@ class MonCommand(unittest.TestCase):
         self.assertEqual((0, ""), (status, text))
         return json.loads(output)
 
+    def test_pool_create(self) -> None:
+        self.assertEqual(0, self.send("osd pool create", pool="rook", pg_num=0, pgp_num=0, size=1)[0])
+        self.addCleanup(self.cluster.delete_pool, "rook")
+        self.assertEqual(0, self.send("osd pool create", pool="rook", pg_num=0)[0])
+        self.assertEqual(-errno.EINVAL, self.send("osd pool create", pool="rook", pool_type="erasure")[0])
+
     def test_same_answers_as_the_command_line(self) -> None:
         for line, prefix, args in (
                 ("df detail", "df", {"detail": "detail"}), ("osd tree up", "osd tree", {"states": ["up"]}), ("osd ls", "osd ls", {}),

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"syscall"
 
 	"zeph/pkg/auth"
@@ -31,7 +32,12 @@ func (a *App) Report(err error) int {
 	if denied {
 		err = a.adviseOnKeys(err)
 	}
-	fmt.Fprintf(a.Stderr, "zeph: %v\n", err)
+	text := err.Error()
+	// The code Denied also stands for invalid values, where its name would suggest a missing permission.
+	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.Denied && e.Text != "" && !denied {
+		text = strings.Replace(text, e.Error(), e.Text, 1)
+	}
+	fmt.Fprintf(a.Stderr, "zeph: %s\n", text)
 	if advice := cmdline.Advice(err); advice != "" {
 		fmt.Fprintf(a.Stderr, "  %s\n", advice)
 	}

@@ -22,6 +22,7 @@ import (
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
 )
 
 // cephAnswer specifies how a command produces Ceph-compatible output. At most one field is set.
@@ -231,6 +232,9 @@ func (tr *translator) exitAsCeph(err error, rados bool) error {
 // forgive downgrades an error to a warning if the error only means that the change has already been made and the
 // command is idempotent in Ceph.
 func (tr *translator) forgive(c *cephCommand, err error) error {
+	if errors.Is(err, wire.Exists) && strings.Contains(err.Error(), "cannot change to type") {
+		return cmdline.Usage(err)
+	}
 	if done := cephIdempotent[c.ceph]; done != nil && errors.Is(err, done) {
 		tr.app.Warn("%v; nothing was changed", err)
 		return nil

@@ -83,6 +83,12 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 	}
 	words, flags, used := l.words, []string(nil), []string(nil)
 	if c != nil {
+		if strings.HasPrefix(c.ceph, "osd pool create") { // in Ceph, 0 selects the default
+			given = maps.Clone(given)
+			maps.DeleteFunc(given, func(name string, value []string) bool {
+				return slices.Contains([]string{"PG_NUM", "PGP_NUM", "SIZE"}, name) && slices.Equal(value, []string{"0"})
+			})
+		}
 		var err error
 		if words, flags, used, err = expand(c.zeph, given); err != nil {
 			return nil, refuse("%w", err)

@@ -103,7 +103,7 @@ func DryRun(ctx context.Context, a *app.App, c app.Commander, name string, args 
 		return err
 	}
 	if edit.Staged && text != "" {
-		fmt.Fprintln(a.Stderr, text)
+		fmt.Fprintf(a.Stderr, "dry run: nothing was changed; without --dry-run, the result would be:\n  %s\n", text)
 	}
 	r, err := summarize(ctx, c, edit)
 	if err != nil {

@@ -184,6 +184,9 @@ def _change(send: Send, prefix: str, args: Args, form: str | None, timeout: floa
             renames += " erasure_code_profile:rule"     # as in Ceph, whose command line has the rule in this position
         elif args["pool_type"] != "erasure":
             raise Invalid(f"pool_type {args['pool_type']}: expected replicated or erasure")
+        for name in "pg_num", "pgp_num", "size":        # in Ceph, 0 selects the default
+            if str(args.get(name)) == "0":
+                del args[name]
         if str(args.pop("pgp_num", args.get("pg_num"))) != str(args.get("pg_num")):
             raise Invalid("pgp_num must equal pg_num")
         if args.get("autoscale_mode") == "off":         # the default; older monitors reject the argument
@@ -218,6 +221,8 @@ def _change(send: Send, prefix: str, args: Args, form: str | None, timeout: floa
     try:
         answer = send(command, renamed)
     except errors.Failed as error:
+        if isinstance(error, errors.Exists) and "cannot change to type" in str(error):
+            return -errno.EINVAL, b"", str(error)
         # With several OSDs, the error means that the others were skipped.
         if isinstance(error, _DONE.get(command, ())) and len(_words(args.get("id", [])) + _words(args.get("ids", []))) < 2:
             return 0, b"", str(error)
