@@ -18,24 +18,23 @@ import (
 	"golang.org/x/exp/apidiff"
 )
 
-// TestAPI compares every importable package with its versions in releases 0.1 and 0.2. There must be no incompatible
-// change since 0.2. The incompatible changes since 0.1, which 0.2 introduced, must be exactly those that the upgrade
-// notes list.
+// TestAPI compares every importable package with its released versions. There must be no incompatible change since 0.2.
+// The incompatible changes since 0.1, which 0.2 introduced, must be exactly those that the upgrade notes list.
 func TestAPI(t *testing.T) {
 	begin(t)
-	old, now := v02.source(t), readPackages(t, root)
-	t.Run("0.2", func(t *testing.T) {
-		for _, change := range incompatible(readPackages(t, old), now) {
-			t.Error(change)
-		}
-	})
-	t.Run("0.2 gateway", func(t *testing.T) {
-		const module = "gateway/s3"
-		was, is := readPackages(t, filepath.Join(old, module)), readPackages(t, filepath.Join(root, module))
-		for _, change := range incompatible(was, is) {
-			t.Error(change)
-		}
-	})
+	const gateway = "gateway/s3"
+	v03.source(t) // skips the test if the history is missing
+	now, nowGateway := readPackages(t, root), readPackages(t, filepath.Join(root, gateway))
+	for _, r := range []release{v02, v03} {
+		t.Run(r.name, func(t *testing.T) {
+			for _, change := range incompatible(readPackages(t, r.source(t)), now) {
+				t.Error(change)
+			}
+			for _, change := range incompatible(readPackages(t, filepath.Join(r.source(t), gateway)), nowGateway) {
+				t.Error(change)
+			}
+		})
+	}
 	t.Run("0.1", func(t *testing.T) {
 		changes, listed := incompatible(readPackages(t, v01.source(t)), now), upgradeNotes(t)
 		for _, name := range slices.Sorted(maps.Keys(changes)) {

@@ -28,12 +28,14 @@ func pythonChanges(t *testing.T, old, now string) string {
 	return string(run(t, exec.Command(python, "-B", "testdata/python_api.py", old, now)))
 }
 
-// TestPythonAPI compares the public names and signatures of the Python package with 0.2.
+// TestPythonAPI compares the public names and signatures of the Python package with its releases.
 func TestPythonAPI(t *testing.T) {
 	begin(t)
 	needPython(t, "zmq, cryptography, yaml, cbor2, xxhash")
-	if changes := pythonChanges(t, filepath.Join(v02.source(t), "python"), filepath.Join(root, "python")); changes != "" {
-		t.Errorf("incompatible with 0.2:\n%s", changes)
+	for _, r := range []release{v02, v03} {
+		if changes := pythonChanges(t, filepath.Join(r.source(t), "python"), filepath.Join(root, "python")); changes != "" {
+			t.Errorf("incompatible with %s:\n%s", r.name, changes)
+		}
 	}
 }
 
@@ -86,16 +88,20 @@ zmq.Socket.send = send
 unittest.main(module=None)
 `
 
-// TestPython02 runs the Python package of 0.2 against the current daemons, using that release's own tests. They cover
-// objects, zeph.rados, a killed OSD, and a cluster that requires authentication.
-func TestPython02(t *testing.T) {
+// TestReleasedPython runs the released Python packages against the current daemons, using each release's own tests. They
+// cover objects, zeph.rados, a killed OSD and a cluster that requires authentication, and in 0.3 snapshots and watches.
+func TestReleasedPython(t *testing.T) {
 	begin(t)
 	needPython(t, "zmq, cryptography")
-	cmd := exec.Command(python, "-B", "-c", unittest02,
-		"tests.test_pool", "tests.test_rados", "tests.test_examples", "tests.test_keys")
-	cmd.Dir = filepath.Join(v02.source(t), "python")
-	cmd.Env = append(os.Environ(), "ZEPH_TEST_PROGRAMS=", "PATH="+string(current.programs(t))+":"+os.Getenv("PATH"))
-	if out, err := cmd.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), "\nOK\n") {
-		t.Errorf("%v: %s", err, out)
+	for r, args := range map[release][]string{
+		v02: {"-c", unittest02, "tests.test_pool", "tests.test_rados", "tests.test_examples", "tests.test_keys"},
+		v03: {"-m", "unittest", "tests.test_pool", "tests.test_rados", "tests.test_snap", "tests.test_watch"},
+	} {
+		cmd := exec.Command(python, append([]string{"-B"}, args...)...)
+		cmd.Dir = filepath.Join(r.source(t), "python")
+		cmd.Env = append(os.Environ(), "ZEPH_TEST_PROGRAMS=", "PATH="+string(current.programs(t))+":"+os.Getenv("PATH"))
+		if out, err := cmd.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), "\nOK\n") {
+			t.Errorf("%s: %v: %s", r.name, err, out)
+		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package v1 tests backward compatibility with releases 0.1 and 0.2: existing programs, scripts, files and data
+// Package v1 tests backward compatibility with releases 0.1 to 0.3: existing programs, scripts, files and data
 // directories must keep working, and clusters must support rolling upgrades. Most tests need the released binaries,
 // which are built once from the release commits.
 package v1
@@ -30,6 +30,7 @@ type release struct {
 var (
 	v01     = release{"0.1", "4f25ed0"}
 	v02     = release{"0.2", "0ec64774"}
+	v03     = release{"0.3", "01b2745c"}
 	current = release{name: "current"}
 )
 

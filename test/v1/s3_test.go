@@ -21,28 +21,9 @@ func TestBuckets02(t *testing.T) {
 	old, now := v02.programs(t), current.programs(t)
 	oldGateway, newGateway := v02.gateway(t), current.gateway(t)
 	c := startReleased(t, old, "--mons", "1", "--osds", "3", "--auth", "cephx", "--no-page", "--pool", "s3")
-	c.addClient(old, "client.s3", "allow rw pool=s3")
-	c.addClient(old, "client.app", "allow rw pool=s3 namespace=app-*")
-	var key accessKey
-	must(t, json.Unmarshal(c.run(oldGateway, "key", "add", "client.app", "-o", "json"), &key))
-
+	key := c.addAccessKey(old, oldGateway)
 	oldURL, stopOld := c.startGateway(oldGateway)
-	want := key.use(t, oldURL, "fill", "dump")
-	if len(want) < 50 {
-		t.Fatalf("the dump is incomplete: %q", want)
-	}
-	check := func(when, url string, more ...string) {
-		t.Helper()
-		got := key.use(t, url, append([]string{"dump"}, more...)...)
-		for _, line := range want {
-			if !slices.Contains(got, line) {
-				t.Errorf("%s, this is missing: %s", when, line)
-			}
-		}
-		if t.Failed() {
-			t.Logf("%s, the dump is:\n%s", when, strings.Join(got, "\n"))
-		}
-	}
+	check := key.fill(t, oldURL)
 	newURL, stopNew := c.startGateway(newGateway)
 	check("with old daemons", newURL)
 	for _, name := range []string{"osd.0", "mon.a", "osd.1", "osd.2"} {
@@ -72,6 +53,36 @@ func TestBuckets02(t *testing.T) {
 type accessKey struct {
 	ID     string `json:"access_key"`
 	Secret string `json:"secret_key"`
+}
+
+// addAccessKey creates the gateway's client, and a key for the buckets of testdata/buckets.py in the pool s3.
+func (c *cluster) addAccessKey(p programs, gateway string) (key accessKey) {
+	c.t.Helper()
+	c.addClient(p, "client.s3", "allow rw pool=s3")
+	c.addClient(p, "client.app", "allow rw pool=s3 namespace=app-*")
+	must(c.t, json.Unmarshal(c.run(gateway, "key", "add", "client.app", "-o", "json"), &key))
+	return key
+}
+
+// fill fills buckets through a gateway. check verifies that a gateway serves their contents, and then runs more steps.
+func (k accessKey) fill(t *testing.T, url string) (check func(when, url string, more ...string)) {
+	t.Helper()
+	want := k.use(t, url, "fill", "dump")
+	if len(want) < 50 {
+		t.Fatalf("the dump is incomplete: %q", want)
+	}
+	return func(when, url string, more ...string) {
+		t.Helper()
+		got := k.use(t, url, append([]string{"dump"}, more...)...)
+		for _, line := range want {
+			if !slices.Contains(got, line) {
+				t.Errorf("%s, this is missing: %s", when, line)
+			}
+		}
+		if t.Failed() {
+			t.Logf("%s, the dump is:\n%s", when, strings.Join(got, "\n"))
+		}
+	}
 }
 
 // use runs steps of testdata/buckets.py, and returns the lines that they print.

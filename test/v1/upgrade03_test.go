@@ -1,0 +1,144 @@
+package v1
+
+import (
+	"maps"
+	"path/filepath"
+	"testing"
+
+	"zeph/pkg/client"
+	"zeph/pkg/lab"
+)
+
+// lab03 is a cluster that release 0.3 has filled: a replicated pool with a snapshot, an erasure pool, and S3 buckets.
+type lab03 struct {
+	*cluster
+	pools        map[string]objects
+	monday       objects // the pool demo in its snapshot
+	checkBuckets func(when, url string, more ...string)
+}
+
+func start03(t *testing.T, mons string) *lab03 {
+	t.Helper()
+	needPython(t, "boto3")
+	old, gateway := v03.programs(t), v03.gateway(t)
+	c := &lab03{cluster: startReleased(t, old, "--mons", mons, "--osds", "4", "--hosts", "4", "--auth", "cephx", "--no-page")}
+	c.run(old.zeph(), "pool", "create", "cold", "erasure", "--pg-num", "4")
+	c.run(old.zeph(), "pool", "create", "s3", "--pg-num", "4")
+	c.pools = map[string]objects{"demo": c.fill(), "cold": {}}
+	c.run(old.zeph(), "snap", "create", "demo", "monday")
+	c.monday = maps.Clone(c.pools["demo"])
+	c.eachPool(func(pool client.Pool, stored objects) {
+		if len(stored) == 0 {
+			stored.fill(t, pool)
+		}
+	})
+	c.change(1)
+	key := c.addAccessKey(old, gateway)
+	url, stop := c.startGateway(gateway)
+	defer stop()
+	c.checkBuckets = key.fill(t, url)
+	return c
+}
+
+func (c *lab03) eachPool(do func(client.Pool, objects)) {
+	c.t.Helper()
+	conn := c.connect()
+	defer conn.Close()
+	for name, stored := range c.pools {
+		pool, err := conn.Pool(c.t.Context(), name)
+		must(c.t, err)
+		do(pool, stored)
+	}
+}
+
+// change overwrites a small and a striped object in each pool, with data that depends on n.
+func (c *lab03) change(n int) {
+	c.t.Helper()
+	c.eachPool(func(pool client.Pool, stored objects) {
+		stored.put(c.t, pool, "small 20", 500+n)
+		stored.put(c.t, pool, "striped 1", 9<<20+n)
+	})
+}
+
+// check compares the pools and the snapshot with what was written.
+func (c *lab03) check() {
+	c.t.Helper()
+	c.eachPool(func(pool client.Pool, stored objects) { stored.check(c.t, pool) })
+	c.withPool(func(pool client.Pool) {
+		monday, err := pool.Snap(c.t.Context(), "monday")
+		must(c.t, err)
+		c.monday.check(c.t, monday)
+	})
+}
+
+// recoverOSD stops an OSD, writes while it is down, and starts it from the binaries of a release.
+func (c *lab03) recoverOSD(name string, p programs, n int) {
+	c.t.Helper()
+	must(c.t, c.Stop(c.t.Context(), name))
+	c.change(n)
+	c.use(p)
+	must(c.t, c.Start(c.t.Context(), name))
+	c.waitHealthy(0)
+}
+
+// TestRollingUpgrade03 upgrades a 0.3 cluster one daemon at a time, under load from an old and a new client. While the
+// releases are mixed, OSDs of each one recover from the other, and gateways of both serve the same buckets.
+func TestRollingUpgrade03(t *testing.T) {
+	begin(t)
+	old, now := v03.programs(t), current.programs(t)
+	oldNotes, newNotes, newGateway := v03.notes(t), current.notes(t), current.gateway(t)
+	c := start03(t, "3")
+	printed := c.output(old)
+	oldURL, _ := c.startGateway(v03.gateway(t))
+	newURL, _ := c.startGateway(newGateway)
+	c.checkBuckets("with old daemons", newURL)
+
+	endOld, endNew := c.load(oldNotes, "released"), c.load(newNotes, "present")
+	c.replace("mon.a", now)
+	c.recoverOSD("osd.0", now, 2)
+	c.recoverOSD("osd.1", now, 3)
+	c.recoverOSD("osd.2", old, 4)
+	c.replace("mon.b", now)
+	for _, name := range []string{"mon.a", "osd.0"} { // both kinds of daemon can be downgraded
+		c.replace(name, old)
+	}
+	c.check()
+	c.script(now)
+	for _, name := range []string{"mon.c", "osd.2", "osd.3", "mon.a", "osd.0"} {
+		c.replace(name, now)
+	}
+	c.script(old)
+	endOld()
+	endNew()
+
+	c.check()
+	c.waitHealthy(0)
+	for _, p := range []programs{old, now} {
+		printed.compare(t, c.output(p))
+	}
+	c.checkBuckets("through the old gateway, with upgraded daemons", oldURL)
+	c.checkBuckets("after the upgrade", newURL, "resume")
+}
+
+// TestKilled03 kills all daemons of a 0.3 cluster while one OSD has missed writes, and starts the current daemons on
+// their directories.
+func TestKilled03(t *testing.T) {
+	begin(t)
+	now, gateway := current.programs(t), current.gateway(t)
+	c := start03(t, "1")
+	must(t, c.Stop(t.Context(), "osd.3"))
+	c.change(2)
+	for _, name := range []string{"osd.0", "osd.1", "osd.2", "mon.a"} {
+		must(t, c.Kill(t.Context(), name))
+	}
+	c.use(now)
+	for _, name := range []string{"osd.0", "osd.1", "osd.2", "osd.3"} {
+		c.run(now.daemons().OSD, "store", "fsck", "--deep", "--data", filepath.Join(c.Dir(), name))
+	}
+	_, err := lab.Up(t.Context(), lab.Options{Dir: c.Dir(), Bin: programs(c.bin).daemons(), Progress: t.Output()})
+	must(t, err)
+	c.waitHealthy(0)
+	c.check()
+	url, _ := c.startGateway(gateway)
+	c.checkBuckets("after the upgrade", url, "resume")
+}
