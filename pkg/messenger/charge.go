@@ -16,35 +16,38 @@ const (
 // The readers that wait here already hold their messages, which may fill the budget. So that they cannot deadlock, one
 // message at a time may overdraw each part of the budget.
 func (m *Message) Charge(n int) error {
-	b := m.budget
 	switch {
-	case b == nil: // a hint, which belongs to no session
+	case m.budget == nil: // a hint, which belongs to no session
 		return nil
 	case n <= freeCharge:
-		b.used.Add(int64(n))
-	case !m.tryCharge(n):
-		if err := m.session.in.awaitCharge(m, n); err != nil {
-			return err
-		}
+		m.budget.used.Add(int64(n))
+		m.chargedTo, m.charged = m.budget, n
+		return nil
 	}
-	m.charged = n
-	return nil
+	// A small message with a large decoded body must not use up the part that is reserved for small messages.
+	in := &m.session.in
+	b := in.m.budget.partFor(in.class, in.peer.Entity.Kind(), m.counted+n)
+	if m.tryCharge(b, n) {
+		return nil
+	}
+	return in.awaitCharge(m, b, n)
 }
 
-func (m *Message) tryCharge(n int) bool {
-	b := m.budget
-	if b.take(n) {
-		return true
-	}
-	if m.overdraws = b.overdrawn.CompareAndSwap(false, true); m.overdraws {
+func (m *Message) tryCharge(b *budget, n int) bool {
+	if !b.take(n) {
+		if !b.overdrawn.CompareAndSwap(false, true) {
+			return false
+		}
 		b.used.Add(int64(n))
+		m.overdraws = true
 	}
-	return m.overdraws
+	m.chargedTo, m.charged = b, n
+	return true
 }
 
 // awaitCharge polls instead of joining the budget's line, whose first reader may be waiting for the memory that m
 // holds.
-func (in *receiver) awaitCharge(m *Message, n int) error {
+func (in *receiver) awaitCharge(m *Message, b *budget, n int) error {
 	in.uncork(false) // the messages before m must be processed, or they would never free their memory
 	defer func() {
 		in.writer.cork()
@@ -52,7 +55,7 @@ func (in *receiver) awaitCharge(m *Message, n int) error {
 	}()
 	retry := time.NewTicker(chargeRetry)
 	defer retry.Stop()
-	for !m.tryCharge(n) {
+	for !m.tryCharge(b, n) {
 		in.sendFull()
 		select {
 		case <-retry.C:
@@ -65,9 +68,12 @@ func (in *receiver) awaitCharge(m *Message, n int) error {
 
 // refund returns a message's memory to the budget.
 func (m *Message) refund() {
-	m.budget.release(m.counted + m.charged)
-	if m.overdraws {
-		m.budget.overdrawn.Store(false)
+	m.budget.release(m.counted)
+	if b := m.chargedTo; b != nil {
+		b.release(m.charged)
+		if m.overdraws {
+			b.overdrawn.Store(false)
+		}
+		m.chargedTo, m.charged, m.overdraws = nil, 0, false
 	}
-	m.charged, m.overdraws = 0, false
 }

@@ -51,11 +51,12 @@ type Message struct {
 	session   *Session
 	counted   int // bytes charged to flow control and the memory budget; refunded by Release
 	budget    *budget
-	charged   int    // further bytes charged to the budget; see Charge
-	overdraws bool   // those bytes exceed the budget
-	own       []byte // buffer for a small message; reused along with the Message struct
-	mem       *slab  // buffer for a larger message
-	long      []byte // buffer for a large payload, from package buffers
+	chargedTo *budget // the part of the budget that holds the charged bytes
+	charged   int     // further bytes charged to the budget; see Charge
+	overdraws bool    // those bytes exceed the budget
+	own       []byte  // buffer for a small message; reused along with the Message struct
+	mem       *slab   // buffer for a larger message
+	long      []byte  // buffer for a large payload, from package buffers
 	refs      atomic.Int32
 	answered  atomic.Bool
 }

@@ -63,19 +63,19 @@ func TestBodiesAreCheckedBeforeTheyAreDecoded(t *testing.T) {
 	})
 }
 
-// Each write is small, but its decoded steps exceed the budget, so the OSD holds only one at a time.
+// All writes together fit into the budget, but their decoded steps do not, so the OSD holds only some at a time.
 func TestDecodedBodiesCountAgainstTheBudget(t *testing.T) {
 	both(t, func(s *stage) {
-		const writes = 4
+		const writes = 6
 		server := s.actor("osd.1", nil, func(c *Config) { c.Memory = 20 << 20 })
 		client := s.actor("client.a", nil)
 		for n := range uint64(writes) {
-			write := &wire.Write{Steps: make([]wire.Step, 20_000)}
+			write := &wire.Write{Steps: make([]wire.Step, 60_000)}
 			client.does(core.Call{Send: core.Send{To: server.dest(0), Class: wire.Data, Type: wire.TypeWrite, Body: write}, Token: core.Token{N: n}})
 		}
 		for range writes {
 			r := next[core.Received](server)
-			if held := int(server.messageMemory.Held()); r.BodySize < 1<<20 || held < r.BodySize || held >= 2*r.BodySize {
+			if held := int(server.messageMemory.Held()); r.BodySize < 3<<20 || held < r.BodySize || held >= 3*r.BodySize {
 				s.t.Errorf("%d bytes are charged for a body of %d", held, r.BodySize)
 			}
 			server.does(core.Reply{To: r.Request, Body: &wire.WriteReply{}})
