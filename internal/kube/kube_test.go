@@ -286,6 +286,7 @@ func TestIsCatchingUp(t *testing.T) {
 	for state, want := range map[string]bool{
 		"active+clean": false, "active+undersized+degraded": false, "active+remapped+backfilling": false,
 		"peering": true, "active+recovery_wait+degraded": true, "active+undersized+degraded+remapped+backfill_wait": true,
+		"active+recovery_toofull+degraded": true, "active+undersized+degraded+remapped+backfill_toofull": true, "stale+active+clean": true,
 	} {
 		if got := isCatchingUp(state); got != want {
 			t.Errorf("%s: got %v", state, got)

@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
+	"strings"
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/crush"
@@ -122,8 +122,8 @@ func caughtUp(ctx context.Context, c app.Commander, id osdmap.OSDID, ping func(a
 }
 
 func isCatchingUp(state string) bool {
-	has := func(words ...string) bool {
-		return slices.ContainsFunc(words, func(w string) bool { return status.HasState(state, w) })
-	}
-	return !has("active") || has("recovering", "recovery_wait") || has("degraded") && has("backfilling", "backfill_wait")
+	has := func(word string) bool { return status.HasState(state, word) }
+	// Every recovery and backfill state counts as unfinished work, including those that wait for space.
+	recovers, backfills := strings.Contains(state, "recover"), strings.Contains(state, "backfill")
+	return !has("active") || has("stale") || recovers || has("degraded") && (backfills || !has("undersized"))
 }

@@ -95,14 +95,17 @@ func (ms *membership) remove(a asker, args args) {
 	}
 	name = strings.TrimPrefix(name, "mon.")
 	var member core.Member
-	voters, heard := 0, 0
+	v, voters, heard, proven := ms.lead.view(), 0, 0, 0
 	for _, m := range ms.c.members {
 		if m.Name == name {
 			member = m
 		} else if m.Voter {
 			voters++
-			if ms.lead.view().MonResponds(m.Name) {
+			if v.MonResponds(m.Name) {
 				heard++
+			}
+			if v.MonHeard(m.Name) {
+				proven++
 			}
 		}
 	}
@@ -118,6 +121,8 @@ func (ms *membership) remove(a asker, args args) {
 		err = errors.New("it is the last monitor")
 	case heard < voters/2+1 && !args.isTrue("force"):
 		err = fmt.Errorf("the remaining monitors would have no quorum (%d of %d responding, %d needed); start the others first", heard, voters, voters/2+1)
+	case proven < voters/2+1 && !args.isTrue("force"):
+		err = wire.Busy.Errorf("mon.%s has just become the leader, and has not heard from a majority of the remaining monitors", v.Self.Name)
 	}
 	if err != nil {
 		ms.c.fail(a, commandError(args.cmd, err))

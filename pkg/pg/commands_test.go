@@ -405,6 +405,9 @@ func (w *world) show(o *testOSD, what string) {
 	case "lacking":
 		s := o.pg.Stat()
 		w.printf("%d degraded, %d misplaced", s.Degraded, s.Misplaced)
+	case "report":
+		s := o.pg.Stat()
+		w.printf("%d objects, %d missing; lacking %v, unjoined %v, waits for %v", s.Objects, s.Missing, s.Lacking, s.Unjoined, s.Blocked)
 	case "scrubs":
 		w.printf("as primary %v, as another copy %v", o.scrubs[0], o.scrubs[1])
 	case "length":

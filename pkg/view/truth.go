@@ -276,7 +276,5 @@ func (t *truth) clients(a Answer) Answer {
 // waits reports whether operations in a PG are blocked. A single failed OSD in the acting set blocks the PG, because
 // every acting OSD must acknowledge a write.
 func (t *truth) waits(p *status.PG) bool {
-	words := strings.Split(p.State, "+")
-	return !slices.Contains(words, "active") || slices.Contains(words, "wait") || slices.Contains(words, "laggy") ||
-		slices.ContainsFunc(p.Acting, func(id osdmap.OSDID) bool { return t.unnoticed[id] != "" })
+	return !status.Serves(p.State) || slices.ContainsFunc(p.Acting, func(id osdmap.OSDID) bool { return t.unnoticed[id] != "" })
 }

@@ -106,12 +106,7 @@ func whyNeeded(v *soft.View, name string) string {
 		return fmt.Sprintf("mon.%s is about to stop", t.Name)
 	}
 	for _, m := range v.Monmap {
-		if m.Name == name || m.Name == v.Self.Name {
-			continue
-		}
-		// Check for a recent message instead of calling MonResponds, which assumes that every monitor is responding
-		// just after an election.
-		if s := v.Mons[m.Name]; s == nil || v.Now.After(s.LastContact+soft.ContactLifetime) {
+		if m.Name != name && !v.MonHeard(m.Name) {
 			return fmt.Sprintf("mon.%s is not responding", m.Name)
 		}
 	}

@@ -38,14 +38,13 @@ func (s *State) Follow(now core.Time, f *wire.Follow) {
 // MonResponds reports whether the named monitor is this one or has been heard from in the last few seconds. Just after
 // an election, all monitors count as responding.
 func (v *View) MonResponds(name string) bool {
-	if name == v.Self.Name {
-		return true
-	}
-	at := v.Since
-	if s := v.Mons[name]; s != nil {
-		at = max(at, s.LastContact)
-	}
-	return !v.Now.After(at + ContactLifetime)
+	return v.MonHeard(name) || !v.Now.After(v.Since+ContactLifetime)
+}
+
+// MonHeard is like MonResponds, but assumes nothing after an election. Guards use it.
+func (v *View) MonHeard(name string) bool {
+	s := v.Mons[name]
+	return name == v.Self.Name || s != nil && !v.Now.After(s.LastContact+ContactLifetime)
 }
 
 // MonHeartbeats returns the ping results between monitors, both the leader's own and those that followers reported.
