@@ -150,6 +150,7 @@ func (f *backfill) isHeldByFlag() bool {
 func (f *backfill) stepBatch(b *batch) {
 	switch b.step {
 	case idle:
+		// The target's copy may be the last one of an object that the primary is missing (10.2).
 		if !f.recovery.isRecovered(&f.own.missing) || !f.recovery.isRecovered(&b.target.missing) ||
 			f.now.Mono < b.retry {
 			return

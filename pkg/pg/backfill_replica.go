@@ -42,9 +42,9 @@ func (rr *recoveryReplica) beginBatch(batch uint64) {
 		return
 	}
 	rr.batch = batch
-	for k, in := range rr.incoming {
-		if in.batch != 0 {
-			delete(rr.incoming, k)
+	for _, k := range sortedKeys(rr.incoming) {
+		if rr.incoming[k].batch != 0 {
+			rr.dropIncoming(k)
 		}
 	}
 }

@@ -96,8 +96,8 @@ func addBundled(t *store.Txn, k store.Key, o *wire.PGBundled, data []byte) {
 	for _, a := range o.Attrs {
 		t.SetAttr(k, a.Name, a.Value)
 	}
-	if len(data) > 0 {
-		t.Write(k, 0, data)
+	if addData(t, k, 0, data) < o.Size {
+		t.Truncate(k, o.Size)
 	}
 	t.SetVersion(k, store.Version(o.Version), o.Modified)
 }

@@ -13,7 +13,7 @@ import (
 func (rec *recovery) tryBundle(tr *transfer, q *peer) bool {
 	isNew := !tr.attempted
 	tr.attempted = true
-	if !isNew || !rec.settings.Bundles || q == nil || !q.bundles || tr.client || tr.keepOwn || rec.isErasure() {
+	if !isNew || !rec.settings.Bundles || q == nil || !q.bundles || tr.client || !tr.isPlain() || rec.isErasure() {
 		return false
 	}
 	rec.unsent = append(rec.unsent, tr)
@@ -79,7 +79,7 @@ func (rec *recovery) storePulled(id osdmap.OSDID, b *wire.PGBundle, bulk []byte)
 	t := rec.own.bundleTxn(b, bulk, func(k store.Key, o *wire.PGBundled) bool {
 		tr := rec.findTransfer(k, nil)
 		transfers = append(transfers, tr)
-		return tr != nil && tr.awaits(id, pushOf(b, o)) && !tr.keepOwn && rec.own.missing.needs(k, o.Version)
+		return tr != nil && tr.awaits(id, pushOf(b, o)) && tr.isPlain() && rec.own.missing.needs(k, o.Version)
 	}, func(p *wire.PGPush, data []byte) { rec.handlePulledPart(id, p, data) })
 	if t == nil {
 		return

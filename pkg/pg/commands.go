@@ -30,7 +30,11 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 			pg.fail(r.Request, wire.Denied.Errorf("pg %v is %s", pg.cfg.PG, pg.State()))
 			return
 		}
-		pg.pri.recovery.giveUpUnfound(r.Request, c.Name == "pg unfound revert")
+		mode := deleteOnRequest
+		if c.Name == "pg unfound revert" {
+			mode = revertOnRequest
+		}
+		pg.pri.recovery.reverter.handleCommand(r.Request, mode)
 	default:
 		pg.pri.scrub.handleCommand(r.Request, c)
 	}

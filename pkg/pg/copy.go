@@ -20,7 +20,8 @@ type localCopy struct {
 	index        logIndex
 	trimmingIn   uint64 // the intervalSeq in which trimRest is at work; 0 if it is not
 	missing      missing
-	unsure       bool // this replica may have lost objects
+	unsure       bool                    // this replica may have lost objects
+	temps        map[store.Key]*omapSize // the objects that are being assembled, and their omaps so far
 	results      results
 	stats        store.PGStats // object and byte counts, as last read from the store
 	statsRead    time.Duration // when stats were last requested
@@ -32,6 +33,7 @@ type localCopy struct {
 func (c *localCopy) load(img *Image) {
 	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
 	c.compactPast()
+	c.clearTemps(img.temps)
 	c.narrow(pglog{tail: img.Info.LogTail, entries: img.Log}, img.Dups, img.Missing)
 	c.info.LastUpdate = c.log.head() // the stored LastUpdate may be stale, because writes update only the log
 	if n := len(img.Log); n > 0 {
@@ -123,6 +125,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 		Version: sub.Version, Object: objectOf(k), Prior: sub.Prior, Delete: deletes(sub.Steps),
 		Asker: sub.Asker, Code: sub.Code, Modified: sub.Modified, Settled: sub.Settled,
 	}
+	c.dropTemp(k)
 	t := c.cfg.Txns.get()
 	t.Ops = slices.Grow(t.Ops, len(sub.Steps)+2) // capacity for the steps, version and log entry
 	if c.isErasure() {
@@ -137,7 +140,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 		if !e.Delete && len(sub.Steps) > 0 {
 			t.SetShardVersion(k, store.Version(sub.Version), modifiedBy(sub.Steps, sub.Modified), c.info.Shard)
 		}
-		// Handle the special writes that the primary issues when an operator gives up on unfound objects: a revert, or
+		// Handle the special writes that the primary issues to give up on unfound objects: a revert, or
 		// the deletion of a missing object.
 		switch {
 		case len(sub.Steps) == 0:
@@ -155,7 +158,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 	c.trimRest(sub.Trim)
 }
 
-// applyRevert applies a revert, which is a write with no steps (see revertLost). The primary assigns the new version to
+// applyRevert applies a revert, which is a write with no steps (see reverter). The primary assigns the new version to
 // its existing copy of the object, and the other replicas mark the object as missing.
 func (c *localCopy) applyRevert(t *store.Txn, sub *wire.SubWrite, k store.Key) {
 	if c.iv.Primary != c.cfg.OSD {
@@ -163,5 +166,8 @@ func (c *localCopy) applyRevert(t *store.Txn, sub *wire.SubWrite, k store.Key) {
 		return
 	}
 	c.changeMissing(t, map[store.Key]*wire.PGMissing{k: nil})
+	if isLossMarker(sub.Modified) {
+		t.Remove(k)
+	}
 	t.SetVersion(k, store.Version(sub.Version), sub.Modified)
 }

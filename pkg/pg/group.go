@@ -23,6 +23,9 @@ type group struct {
 	inDoubt bool           // the PG must not serve, because a later peering could still undo the unsettled entries
 	doubts  []store.Key    // objects of unsettled entries that fewer than min_size members have
 	settled wire.PGVersion // the settled version that is sent with the history
+
+	// undecodable is the newest version that recovery has failed to decode while writes were in doubt (23.18).
+	undecodable wire.PGVersion
 }
 
 // peer is the primary's view of another OSD during one interval.
@@ -53,6 +56,7 @@ type peer struct {
 	missing        missing          // objects that the peer is missing
 	complete       wire.PGVersion   // the peer has every object up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored
+	keeps          bool             // the peer keeps an object until its replacement is complete (10.9)
 	finishing      bool             // the backfill target has stored its last batch
 
 	// The following fields are modified only by the primary's write path (the writer type).

@@ -24,6 +24,8 @@ type Image struct {
 	// Unfinished is set, along with Err, if a crash interrupted a change that is stored in slices (5.14). The caller
 	// must submit these transactions in order, and then read the images of all PGs again.
 	Unfinished []*store.Txn
+
+	temps []leftoverTemp
 }
 
 // ReadImage reads a PG from the store. It is called within a core.Read.
@@ -80,6 +82,7 @@ func (img *Image) read(r store.Reader) error {
 	if err != nil {
 		return fmt.Errorf("results: %w", err)
 	}
+	img.temps = readTemps(r, img.Span)
 	return img.findUnsure(r)
 }
 

@@ -196,6 +196,7 @@ func (pg *PG) stop(reason *wire.Error) {
 		pg.rep.reader.failAll(reason)
 	}
 	pg.pri, pg.rep = nil, nil
+	pg.own.dropTemps()
 	pg.bounds.endInterval()
 	pg.emit(ReleaseReservation{PG: pg.cfg.PG})
 	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Remote: true})

@@ -50,6 +50,9 @@ func (li *lister) serveLists() {
 	if li.queue.recovery.isRepairingAny() || li.group.mayHaveLostObjects() { // the listing might omit objects
 		return
 	}
+	if li.queue.recovery.listingAwaitsCopies() {
+		return
+	}
 	for _, l := range li.lists {
 		if l.reading || li.queue.writer.isWritingBefore(l.list.Snap) {
 			continue
@@ -194,10 +197,14 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 				if l.Omap && it.Info.OmapRows > 0 {
 					omap, _ = store.OmapBytes(r, it.Key) // a corrupt omap counts as empty, as in the PG's statistics
 				}
-				reply.Objects = append(reply.Objects, wire.Listed{
+				listed := wire.Listed{
 					Namespace: k.Namespace, Name: k.Name, Size: it.Info.Size, OmapBytes: omap,
 					Version: shownVersion(&it), Modified: it.Info.Modified, Corrupt: it.Damaged && l.Corrupt,
-				})
+				}
+				if k.IsClone() && isLossMarker(listed.Modified) {
+					listed.Modified, listed.Lost, listed.Corrupt = 0, true, l.Corrupt
+				}
+				reply.Objects = append(reply.Objects, listed)
 			}
 		}
 		if !more {

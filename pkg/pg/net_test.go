@@ -92,7 +92,7 @@ func (n *network) send(o *testOSD, s core.Send, call *core.Call) {
 	}
 	m := &message{from: o.id, to: id, fromGID: o.gid, toGID: s.To.GID, class: s.Class, typ: s.Type, epoch: s.Epoch, body: copied(s.Body), bulk: s.Bulk, call: call}
 	if a, ok := m.body.(*wire.PGActivated); ok && o.older {
-		a.Extended, a.Bundles, a.Restores = false, false, false
+		a.Extended, a.Bundles, a.Restores, a.Keeps = false, false, false, false
 	}
 	if notify, ok := m.body.(*wire.PGNotify); ok && o.older {
 		notify.Paged = false

@@ -75,6 +75,8 @@ type healing interface {
 	abandon(store.Key) bool             // stops recovering an object that is to be deleted; false during a transfer
 	isRepairing(store.Key) bool         // a repair has started, but the object is not yet marked missing
 	isRepairingAny() bool               // at least one object is under repair
+	awaitsSecondCopy(store.Key) bool    // a read must wait until another member has the object
+	listingAwaitsCopies() bool          // a listing must wait for the same reason
 	isUnfound(store.Key) bool           // no reachable replica has the object
 	isDamagedEverywhere(store.Key) bool // the object has replicas, but none is intact
 	waitsFor(store.Key) (Waits, bool)   // what is delaying the object's recovery to this OSD
@@ -95,11 +97,12 @@ type traffic interface {
 
 // ordering is the interface through which recovery accesses in-flight writes, which already have a version.
 type ordering interface {
-	mayPush(store.Key, *peer) bool                // reports whether in-flight writes allow a push to the member
-	isLagging(*peer) bool                         // reports whether a target has yet to store an acknowledged write
-	completeWrites()                              // completes the writes that all acting OSDs now have
-	orderWithoutClient(store.Key, *wire.SubWrite) // assigns a version to a write issued by an operator
-	storedOnActing() wire.PGVersion               // the newest entry that is durable on all acting OSDs
+	mayPush(store.Key, *peer) bool         // reports whether in-flight writes allow a push to the member
+	isLagging(*peer) bool                  // reports whether a target has yet to store an acknowledged write
+	completeWrites()                       // completes the writes that all acting OSDs now have
+	orderRevert(store.Key, *wire.SubWrite) // assigns a version to a write that gives up an unfound object
+	isHeldBack(store.Key) bool             // reports whether backfill or a scrub blocks writes to the object
+	storedOnActing() wire.PGVersion        // the newest entry that is durable on all acting OSDs
 }
 
 // repairs is the interface through which the scrubber accesses recovery.

@@ -19,7 +19,7 @@ var parts = [][]string{
 	{"leaseBounds", "bound"},
 	{"history"},
 	{"queue", "object", "operation", "writer", "write", "lister", "listing", "trimmer", "restorer", "encoding"},
-	{"recovery", "transfer", "backfill", "batch"},
+	{"recovery", "transfer", "backfill", "batch", "reverter", "revert", "revertRequest"},
 	{"pace"},
 	{"watchers", "watched", "watch", "notify"},
 	{"reservations", "reservation"},
@@ -34,7 +34,7 @@ var parts = [][]string{
 }
 
 // innerParts lists the fields that are themselves parts. The primary passes events to them.
-var innerParts = []string{"queue.writer", "queue.trimmer", "recovery.backfill"}
+var innerParts = []string{"queue.writer", "queue.trimmer", "recovery.backfill", "recovery.reverter"}
 
 // TestPartsKeepTheirState checks that no code outside a part reads or changes its fields, and that no part holds a
 // reference to the PG or a role.

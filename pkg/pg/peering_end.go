@@ -70,6 +70,11 @@ func (p *peering) chooseEnd(candidates []candidate, settled wire.PGVersion) wire
 	// unfound.
 	if len(suspect) > 0 && len(p.unheard()) == 0 {
 		end = earlier(end, later(suspect[0], heldBy(candidates, p.code().K)))
+		// The same goes for a write that k members have, but that recovery has failed to decode. One of their disks is
+		// then the faulty one, so the suspect log can be trusted.
+		if p.group.undecodable.Compare(suspect[0]) > 0 {
+			end = earlier(end, suspect[0])
+		}
 	}
 	floor := later(settled, heldBy(candidates, max(int(p.iv.MinSize), p.code().K+1)))
 	return earlier(longest, later(end, floor))
@@ -111,7 +116,7 @@ func (p *peering) askUnheard() {
 }
 
 // wouldShortenLog reports whether a new round of peering would undo entries that this round kept, because more replicas
-// have since replied or been marked lost.
+// have since replied or been marked lost, or because a write has turned out to be undecodable.
 func (p *peering) wouldShortenLog() bool {
 	auth, ok := p.authoritativeShard()
 	return ok && auth.info.LastUpdate.Compare(p.own.log.head()) < 0
@@ -143,6 +148,7 @@ func (pg *PG) peerAgain() {
 	old := pg.pri.group
 	pg.stop(wire.Interrupted.Errorf("pg %v is peering again", pg.cfg.PG))
 	pg.pri = newPrimary(&pg.own, &pg.bounds, pg, old.round+1)
+	pg.pri.group.undecodable = old.undecodable
 	for _, q := range old.peers {
 		pg.pri.group.addPeer(q.id)
 	}

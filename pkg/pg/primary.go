@@ -105,6 +105,9 @@ func (p *primary) afterEvent() {
 	}
 	p.queue.afterEvent()
 	p.watchers.afterEvent()
+	if p.peering.serving() {
+		p.recovery.reverter.proceed()
+	}
 	if p.peering.isActive() {
 		p.recovery.proceed()
 		p.recovery.sendBundles()
@@ -165,7 +168,7 @@ func (p *primary) needsNothing(q *peer) bool {
 func (p *primary) stop(reason *wire.Error) {
 	p.watchers.stop(reason)
 	p.queue.dropClients(reason)
-	p.recovery.failCommands(reason)
+	p.recovery.reverter.stop(reason)
 	p.queue.writer.stop()
 	p.gather.stop()
 }

@@ -198,12 +198,18 @@ func (qu *queue) start(o *object, op *operation) bool {
 	// Fail the operation if every replica of the object is corrupt. In a pool of size 1, this applies only if the
 	// object is also marked missing, so that a client can still remove a corrupt object (8.6).
 	case qu.recovery.isDamagedEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)):
-		qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all replicas are corrupt", o.key))
+		code := wire.Damaged
+		if op.write != nil && op.write.Resend { // an earlier attempt may have been executed
+			code = wire.Forgotten
+		}
+		qu.endOp(op, nil, nil, code.Errorf("object %v: all replicas are corrupt", o.key))
 		return true
 	case qu.own.missing.has(o.key):
 		qu.recovery.demand(o.key)
 		return false
 	case qu.recovery.isRepairing(o.key), qu.recovery.isUnfound(o.key):
+		return false
+	case op.read != nil && qu.recovery.awaitsSecondCopy(o.key):
 		return false
 	}
 	if op.read != nil && op.read.Snap != 0 {

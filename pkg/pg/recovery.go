@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -25,6 +24,7 @@ type recovery struct {
 	reservations reservations
 	pace         pace
 	backfill     backfill
+	reverter     reverter
 
 	wanted        []store.Key                 // objects that clients are waiting for, in request order
 	active        []*transfer                 // transfers in flight
@@ -39,27 +39,33 @@ type recovery struct {
 	rejectedPart uint64
 	// When a pulled part does not fit into the local store, background pulls are paused until this time.
 	tooFullUntil time.Duration
-	commands     []core.Request // operator commands whose replies are waiting for store I/O
+	lastAsked    time.Duration // when askForUnfound last sent its queries
 }
 
-// init wires recovery and its backfill to the primary's other parts.
+// init wires recovery and its inner parts to the primary's other parts.
 func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scrubs, gather shardReads) {
 	*rec = recovery{
 		host: g.host, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub, gather: gather,
 		reservations: newReservations(g, forRecovery), pace: pace{host: g.host},
 		backfill: backfill{host: g.host, own: g.own, group: g, clients: clients, recovery: rec},
+		reverter: reverter{host: g.host, own: g.own, group: g, writes: writes, recovery: rec},
 	}
 }
 
 // transfer is an object being pulled to the primary, or pushed from it to one replica.
 type transfer struct {
 	key          store.Key
-	need         wire.PGVersion // version to copy
+	need         wire.PGVersion // version that the destination is missing
+	source       storedAs       // what to pull; see isPlain
+	reverts      bool           // the source is pulled in place of the needed version, which stays missing
+	stored       bool           // the pulled object is durable
+	copies       []heldCopy     // what the OSDs have that do not have the needed version
 	to           *peer          // destination; nil for the primary
 	from         osdmap.OSDID   // source of the current part, when pulling
 	tried        []osdmap.OSDID // OSDs that do not have the object
 	damagedAt    []osdmap.OSDID // OSDs on which the current part is corrupt
-	keepOwn      bool           // the local object has the right version, so only its corrupt parts are replaced
+	damaged      bool           // an earlier attempt to pull the object from another source met corruption
+	destroys     bool           // the push may start, although the destination will remove its old copy first
 	round        uint64         // distinguishes this transfer from earlier ones with the same object and destination
 	current      part           // the part in flight
 	next         part           // the next part to transfer
@@ -78,8 +84,20 @@ type transfer struct {
 
 // awaits reports whether p, from the OSD id, is the reply to the transfer's current pull.
 func (tr *transfer) awaits(id osdmap.OSDID, p *wire.PGPush) bool {
-	return p.Pulled && tr.awaitsAnswer && tr.from == id && tr.need == p.Version && tr.current.number == p.Part
+	isPart := tr.current.number == p.Part && (p.Absent || p.Damaged || tr.current.offset == p.Offset)
+	return p.Pulled && tr.awaitsAnswer && tr.from == id && isPart &&
+		tr.source == storedAs{keyIn(tr.key.Pool, p.Object), p.Version}
 }
+
+// storedAs identifies the content of an object by the key and the version under which replicas store it.
+type storedAs struct {
+	key     store.Key
+	version wire.PGVersion
+}
+
+// isPlain reports whether a transfer copies the needed version of the object itself, rather than another version or a
+// clone's head.
+func (tr *transfer) isPlain() bool { return tr.to != nil || tr.source == storedAs{tr.key, tr.need} }
 
 // part identifies a position within an object, which is transferred in parts.
 type part struct {
@@ -191,15 +209,8 @@ func (rec *recovery) skipStarted(keys []store.Key, to *peer) []store.Key {
 // it and is not already receiving it.
 func (rec *recovery) recoverObject(k store.Key, client bool) {
 	if m, ok := rec.own.missing.need[k]; ok {
-		if rec.findTransfer(k, nil) == nil && !rec.isOwnStoreFull(client) {
-			delete(rec.unfound, k)
-			tr := &transfer{key: k, need: m.Need, from: osdmap.NoOSD, client: client, began: rec.now.Mono}
-			rec.addTransfer(tr)
-			if m.Have == m.Need {
-				rec.checkOwnCopy(tr)
-			} else {
-				rec.pull(tr)
-			}
+		if rec.findTransfer(k, nil) == nil && !rec.isOwnStoreFull(client) && !rec.isUnfound(k) {
+			rec.startPull(&transfer{key: k, need: m.Need, source: storedAs{k, m.Need}, client: client})
 		}
 		return
 	}
@@ -241,6 +252,9 @@ func (rec *recovery) endTransfer(tr *transfer) {
 	if at < 0 {
 		return
 	}
+	if tr.to == nil {
+		rec.own.dropTemp(tr.key)
+	}
 	rec.active = deleteNearFront(rec.active, at)
 	switch same := rec.activeByHash[tr.key.Hash]; {
 	case len(rec.active) == 0: // free the memory, because a map never shrinks
@@ -270,6 +284,7 @@ func (rec *recovery) tick() {
 		rec.pull(tr)
 	}
 	rec.backfill.tick()
+	rec.askForUnfound()
 }
 
 // handleLocalGrant accepts the local reservation. It returns false if the reservation is no longer wanted.

@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"bytes"
 	"errors"
 
 	"zeph/pkg/osdmap"
@@ -10,9 +11,10 @@ import (
 
 // partRead is the result of reading one part of an object from a store.
 type partRead struct {
-	absent    bool // the store does not have the object at the needed version
-	damaged   bool // the entire part is corrupt
-	truncated bool // the part was cut short by corruption
+	absent    bool           // the store does not have the object at the needed version
+	damaged   bool           // the entire part is corrupt
+	have      wire.PGVersion // if absent: the version that the store has instead
+	truncated bool           // the part was cut short by corruption
 	data      []byte
 	attrs     []wire.Pair
 	rows      []wire.Pair
@@ -27,8 +29,7 @@ type partRead struct {
 // does I/O, so it runs outside the state machine.
 //
 // A part ends just before any corruption, and always on a block boundary. As a result, replicas that are corrupt in
-// different places can be combined into an intact object, and a corrupt block is always overwritten in full (see the
-// section "Corruption" in the documentation of package store).
+// different places can be combined into an intact object.
 func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int) *partRead {
 	got := &partRead{offset: at.offset, next: part{at.number + 1, at.offset, at.row}}
 	var info store.Info
@@ -88,7 +89,7 @@ func (g *partRead) addRows(rows []store.Row, more bool) {
 func (g *partRead) check(info store.Info, err error, need wire.PGVersion) {
 	switch {
 	case errors.Is(err, store.ErrNotFound) || err == nil && wire.PGVersion(info.Version) != need:
-		*g = partRead{absent: true}
+		*g = partRead{absent: true, have: wire.PGVersion(info.Version)}
 	case err != nil:
 		*g = partRead{damaged: true} // treat any error as corruption; if the store has failed, the OSD exits anyway
 	default:
@@ -151,22 +152,19 @@ const fewRows = 64
 func (g *partRead) fill(p *wire.PGPush) {
 	p.Offset, p.Attrs, p.Rows, p.Last = g.offset, g.attrs, g.rows, g.last
 	p.Size, p.Modified, p.NextRow = g.size, g.modified, g.next.row
+	p.Absent, p.Damaged, p.Have = g.absent, g.damaged, g.have
 }
 
-// addPart adds a part's writes to a transaction. Normally the first part replaces the object. If the over flag is set,
-// the parts instead overwrite a corrupt object of the same version in place. The object remains missing until its last
-// part is stored.
-func addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []byte, over bool) {
-	if p.Part == 0 && !over {
+// addPart adds a part's writes to a transaction. The first part replaces what is stored under k.
+func addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []byte, shard uint8) {
+	if p.Part == 0 {
 		t.Remove(k)
 		t.Touch(k)
 		for _, a := range p.Attrs {
 			t.SetAttr(k, a.Name, a.Value)
 		}
 	}
-	for off := 0; off < len(bulk); off += store.MaxWrite {
-		t.Write(k, p.Offset+uint64(off), bulk[off:min(off+store.MaxWrite, len(bulk))])
-	}
+	end := addData(t, k, p.Offset, bulk)
 	if len(p.Rows) > 0 {
 		rows := make([]store.Row, len(p.Rows))
 		for i, row := range p.Rows {
@@ -174,7 +172,40 @@ func addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []byte, over bool) 
 		}
 		t.SetOmap(k, rows...)
 	}
-	if p.Last {
-		t.SetVersion(k, store.Version(p.Version), p.Modified)
+	if !p.Last {
+		return
 	}
+	if end < p.Size {
+		t.Truncate(k, p.Size)
+	}
+	t.SetShardVersion(k, store.Version(p.Version), p.Modified, shard)
+}
+
+// zeroBlock is a block of zeros. It is never written to.
+var zeroBlock [store.BlockSize]byte
+
+// addData writes data to a new object, except for the blocks that are all zeros, so that holes stay holes (10.10). It
+// returns the offset at which its last write ends, or 0 if there is none.
+func addData(t *store.Txn, k store.Key, off uint64, data []byte) (end uint64) {
+	start := 0 // of the bytes that have yet to be written
+	flush := func(upto int) {
+		if upto > start {
+			t.Write(k, off+uint64(start), data[start:upto])
+			end = off + uint64(upto)
+		}
+	}
+	for at := 0; at < len(data); {
+		next := min(len(data), at+int(wholeBlocks(off+uint64(at), 1)))
+		switch {
+		case bytes.Equal(data[at:next], zeroBlock[:next-at]):
+			flush(at)
+			start = next
+		case next-start > store.MaxWrite:
+			flush(at)
+			start = at
+		}
+		at = next
+	}
+	flush(len(data))
+	return end
 }

@@ -24,15 +24,11 @@ func (rec *recovery) sources(k store.Key) []osdmap.OSDID {
 	return ids
 }
 
-// checkOwnCopy checks whether the local replica of a corrupt object has the right version, and then starts the pull. If
-// the version is right, only the corrupt parts are overwritten, because this OSD may hold the only intact copy of the
-// other parts.
-func (rec *recovery) checkOwnCopy(tr *transfer) {
-	k := tr.key
-	rec.read(func(r store.Reader) any { return statShard(r, k) }, func(res any) {
-		tr.keepOwn = res.(storedShard).is(tr.need, rec.own.info.Shard)
-		rec.pull(tr)
-	})
+// startPull adds a transfer to this OSD, and requests its first part.
+func (rec *recovery) startPull(tr *transfer) {
+	tr.from, tr.began = osdmap.NoOSD, rec.now.Mono
+	rec.addTransfer(tr)
+	rec.pull(tr)
 }
 
 // pull requests the next part of an object from the next OSD that may have it.
@@ -42,7 +38,7 @@ func (rec *recovery) pull(tr *transfer) {
 	}
 	switch tr.from {
 	case osdmap.NoOSD:
-		rec.markUnfound(tr)
+		rec.sourcesExhausted(tr)
 		return
 	case rec.cfg.OSD:
 		rec.readOwnPart(tr)
@@ -53,88 +49,103 @@ func (rec *recovery) pull(tr *transfer) {
 		return
 	}
 	rec.group.sendTo(tr.from, wire.Control, wire.TypePGPull, &wire.PGPull{
-		Object: objectOf(tr.key), Need: tr.need, Part: tr.current.number, Offset: tr.current.offset, Row: tr.current.row,
+		Object: objectOf(tr.source.key), Need: tr.source.version, Part: tr.current.number, Offset: tr.current.offset,
+		Row: tr.current.row,
 	}, nil)
+}
+
+// sourcesExhausted handles a pull whose current part no reachable OSD has intact. The object is then unfound, unless it
+// is a clone and some replica still has the version that it preserves (25.9).
+func (rec *recovery) sourcesExhausted(tr *transfer) {
+	rec.endTransfer(tr)
+	k, damaged := tr.key, len(tr.damagedAt) > 0 || tr.damaged
+	switch {
+	case tr.reverts:
+	case tr.isPlain() && rec.own.equalsOldHead(k):
+		head := storedAs{k.Head(), wire.PGVersion(k.Clone)}
+		rec.startPull(&transfer{key: k, need: tr.need, source: head, client: tr.client, damaged: damaged})
+	default:
+		rec.markUnfound(k, lostObject{need: tr.need, damaged: damaged, copies: tr.copies})
+	}
 }
 
 // nextSource returns an OSD that may hold an intact copy of the current part, or NoOSD if there is none. Remote OSDs
 // are preferred over the local one.
 func (rec *recovery) nextSource(tr *transfer) osdmap.OSDID {
-	for _, id := range rec.sources(tr.key) {
+	for _, id := range append(rec.sources(tr.source.key), rec.cfg.OSD) {
 		if !slices.Contains(tr.tried, id) && !slices.Contains(tr.damagedAt, id) {
 			return id
 		}
-	}
-	if tr.keepOwn && !slices.Contains(tr.damagedAt, rec.cfg.OSD) {
-		return rec.cfg.OSD
 	}
 	return osdmap.NoOSD
 }
 
 // readOwnPart reads a part from the local replica. It is the fallback when no other replica has an intact copy.
 func (rec *recovery) readOwnPart(tr *transfer) {
-	k, need, at := tr.key, tr.need, tr.current
-	rec.read(rec.partReader(k, need, at), func(res any) {
-		if tr.current != at || tr.from != rec.cfg.OSD {
-			return
-		}
-		got := res.(*partRead)
-		push := &wire.PGPush{Object: objectOf(k), Version: need, Part: at.number, Absent: got.absent, Damaged: got.damaged}
-		got.fill(push)
-		rec.withData(tr, push, got.data, func(data []byte) { rec.storePart(tr, push, data) })
+	at := tr.current
+	tr.awaitsAnswer = false
+	rec.afterDurable(func() {
+		rec.read(rec.partReader(tr.source.key, tr.source.version, at), func(res any) {
+			push, got := &wire.PGPush{Part: at.number}, res.(*partRead)
+			got.fill(push)
+			switch {
+			case rec.findTransfer(tr.key, nil) != tr:
+			case got.damaged && at.number == 0: // a corrupt record does not show that this OSD ever had the version
+				tr.tried, tr.from = append(tr.tried, rec.cfg.OSD), osdmap.NoOSD
+				rec.pull(tr)
+			default:
+				rec.acceptPart(tr, push, got.data)
+			}
+		})
 	})
 }
 
 // handlePulledPart handles the reply to a pull.
 func (rec *recovery) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []byte) {
-	k := rec.keyOf(p.Object)
-	tr := rec.findTransfer(k, nil)
-	if tr == nil || !tr.awaits(id, p) {
-		return
+	for _, tr := range rec.activeByHash[p.Object.Hash] {
+		if tr.to == nil && tr.awaits(id, p) {
+			tr.awaitsAnswer = false
+			rec.acceptPart(tr, p, bulk)
+			return
+		}
 	}
-	if !rec.own.missing.needs(k, p.Version) {
-		rec.endTransfer(tr)
-		return
-	}
-	tr.awaitsAnswer = false
-	rec.withData(tr, p, bulk, func(data []byte) { rec.storePart(tr, p, data) })
+}
+
+// acceptPart stores the part that a source has returned, provided that the object is still missing.
+func (rec *recovery) acceptPart(tr *transfer, p *wire.PGPush, bulk []byte) {
+	rec.withData(tr, p, bulk, func(data []byte) {
+		if rec.own.missing.needs(tr.key, tr.need) && rec.own.expects(tr.key, p) {
+			rec.storePart(tr, p, data)
+		} else {
+			rec.endTransfer(tr)
+		}
+	})
 }
 
 // storePart stores a pulled part and requests the next one. If the source reports that the part is corrupt, storePart
 // asks another replica instead. Mixing parts from different replicas is safe because replicas with the same version
 // have identical content.
 func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
-	k, id := tr.key, tr.from
 	if p.Absent || p.Damaged {
-		tr.from = osdmap.NoOSD
-		if p.Absent {
-			tr.tried = append(tr.tried, id)
-			if q := rec.group.peerOf(id); q != nil && q.activated && !q.target && !q.missing.has(k) && !q.info.Unsure {
-				rec.group.markUnsure(q)
-			}
-		} else {
-			tr.damagedAt = append(tr.damagedAt, id)
-			rec.noteDamagedCopy(id, k)
-		}
-		rec.pull(tr)
+		rec.skipSource(tr, p)
 		return
 	}
-	t := rec.cfg.Txns.get()
-	// Check for space if the data may come from other OSDs, which is always possible for a decoded shard.
-	if id != rec.cfg.OSD || rec.isErasure() {
-		if growth := rec.partGrowth(k, p, bulk); rec.isTooFullFor(growth, tr.client) {
-			rec.endTransfer(tr) // a later transfer will overwrite the parts stored so far
-			rec.rejectedPart, rec.tooFullUntil = max(growth, 1), rec.now.Mono+rec.settings.RetryFull
-			return
-		}
-		if !tr.client {
-			rec.rejectedPart = 0
-		}
-		rec.pace.spend(len(bulk))
-		rec.counts.recovered += uint64(len(bulk))
-		tr.bytes += uint64(len(bulk))
-		rec.own.addPart(t, k, p, bulk, tr.keepOwn)
+	k := tr.key
+	if growth := rec.partGrowth(k, p, bulk); rec.isTooFullFor(growth, tr.client) {
+		rec.endTransfer(tr)
+		rec.rejectedPart, rec.tooFullUntil = max(growth, 1), rec.now.Mono+rec.settings.RetryFull
+		return
 	}
+	if !tr.client {
+		rec.rejectedPart = 0
+	}
+	rec.pace.spend(len(bulk))
+	rec.counts.recovered += uint64(len(bulk))
+	tr.bytes += uint64(len(bulk))
+	if p.Version = tr.need; tr.reverts {
+		p.Version = tr.source.version
+	}
+	t := rec.own.addPart(k, p, bulk)
 	if !p.Last {
 		tr.current = part{p.Part + 1, p.Offset + uint64(len(bulk)), p.NextRow}
 		tr.damagedAt, tr.from = nil, osdmap.NoOSD
@@ -142,15 +153,43 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		rec.pull(tr)
 		return
 	}
-	rec.own.deleteMissingRow(t, p.Version)
-	rec.submitAcrossIntervals(t, func() {
+	stored := func() {
 		rec.pulled(tr)
 		rec.recycleReceived(p, bulk)
-	}, func() { rec.own.removeMissing(k, p.Version) })
+	}
+	if tr.reverts {
+		rec.submit(t, stored)
+		return
+	}
+	rec.own.deleteMissingRow(t, tr.need)
+	rec.submitAcrossIntervals(t, stored, func() { rec.own.removeMissing(k, tr.need) })
+}
+
+// skipSource asks the next source for a part that the current one does not have, or has only with corruption.
+func (rec *recovery) skipSource(tr *transfer, p *wire.PGPush) {
+	k, id, q := tr.key, tr.from, rec.group.peerOf(tr.from)
+	if p.Damaged {
+		tr.damagedAt = append(tr.damagedAt, id)
+	} else {
+		tr.tried = append(tr.tried, id)
+	}
+	if p.Absent && (q == nil || q.keeps || !p.Have.IsZero()) { // an older release does not say what it has
+		tr.copies = append(tr.copies, heldCopy{id, p.Have})
+	}
+	switch {
+	case !tr.isPlain() || q == nil || !q.isMember() || q.target || q.missing.has(k):
+	case p.Damaged: // a second replica is corrupt, so the next scrub checks all objects
+		rec.scrub.noteDamagedCopy()
+	case q.activated && !q.info.Unsure:
+		rec.group.markUnsure(q)
+	}
+	tr.from = osdmap.NoOSD
+	rec.pull(tr)
 }
 
 // pulled completes a pull whose object is durable.
 func (rec *recovery) pulled(tr *transfer) {
+	tr.stored = true
 	rec.endTransfer(tr)
 	rec.pace.transferred(tr.bytes, tr.began, tr.client)
 	rec.clients.runKey(tr.key)
@@ -160,13 +199,5 @@ func (rec *recovery) pulled(tr *transfer) {
 func (rec *recovery) recycleReceived(p *wire.PGPush, bulk []byte) {
 	if p.Pulled && !rec.isErasure() {
 		rec.recycle(bulk)
-	}
-}
-
-// noteDamagedCopy records that an object under repair is also corrupt on another replica. Unless that replica was
-// already known to be missing the object, the next scrub checks all objects.
-func (rec *recovery) noteDamagedCopy(id osdmap.OSDID, k store.Key) {
-	if q := rec.group.peerOf(id); q != nil && q.isMember() && !q.target && !q.missing.has(k) {
-		rec.scrub.noteDamagedCopy()
 	}
 }

@@ -2,6 +2,7 @@ package pg
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"zeph/pkg/osdmap"
@@ -33,6 +34,10 @@ func (rec *recovery) push(tr *transfer) {
 			rec.cannotPush(tr, got)
 			return
 		}
+		if !got.last && !tr.to.keeps && !tr.destroys && !rec.isErasure() {
+			rec.prepareDestructivePush(tr)
+			return
+		}
 		push := &wire.PGPush{Part: at.number}
 		got.fill(push)
 		rec.withData(tr, push, got.data, func(data []byte) {
@@ -40,6 +45,34 @@ func (rec *recovery) push(tr *transfer) {
 			rec.sendPush(tr, push, data)
 		})
 	})
+}
+
+// prepareDestructivePush prepares a push in several parts to a replica of release 0.3 or older, which removes its old
+// copy when the first part arrives. The push starts only if the whole object is intact, and while no other member's
+// copy is being replaced in this way (10.9).
+func (rec *recovery) prepareDestructivePush(tr *transfer) {
+	k := tr.key
+	isRival := func(other *transfer) bool { return other.key == k && other.destroys }
+	if tr.batch == 0 && slices.ContainsFunc(rec.activeByHash[k.Hash], isRival) {
+		rec.endTransfer(tr)
+		rec.delayPush(k)
+		return
+	}
+	tr.destroys = true
+	rec.read(func(r store.Reader) any { return isIntact(r, k) }, func(res any) {
+		if tr.reading = false; res.(bool) {
+			rec.push(tr)
+		} else {
+			rec.cannotPush(tr, &partRead{damaged: true})
+		}
+	})
+}
+
+// isIntact reads a whole object, and reports whether it exists and has no corruption. It does I/O, so it runs outside
+// the state machine.
+func isIntact(r store.Reader, k store.Key) bool {
+	v, err := r.Verify(k)
+	return err == nil && len(v.Damage) == 0
 }
 
 // pushDelete tells a replica to delete an object that did not appear in the primary's listing. It first confirms that
@@ -51,7 +84,7 @@ func (rec *recovery) pushDelete(tr *transfer) {
 		return errors.Is(err, store.ErrNotFound)
 	}, func(res any) {
 		tr.reading = false
-		if !res.(bool) {
+		if !res.(bool) || rec.own.missing.has(k) {
 			rec.cannotPush(tr, &partRead{damaged: true})
 			return
 		}

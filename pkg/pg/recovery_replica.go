@@ -21,29 +21,20 @@ type incoming struct {
 	batch    uint64
 	round    uint64 // see transfer.round; pushes from a lower round are stale and ignored
 	nextPart uint64 // number of the next expected part
+	partial  bool   // the parts so far are in a temporary object
 	done     bool   // all parts have arrived
-	checked  bool   // see checkShard
-	over     bool   // the parts overwrite the stored shard instead of replacing it
 }
 
-// handlePull replies to a pull with one part of an object that the primary is missing.
+// handlePull replies to a pull with one part of an object that the primary is missing. The replica may be missing
+// the object too, and still have the requested version: an older one, a divergent one, or one that is partly corrupt.
 func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 	k := rr.keyOf(p.Object)
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
-	// If this replica is itself missing the object at some other version, reply that the object is absent. If it is
-	// missing the requested version, try the read anyway, because the object may still be in the store and be only
-	// partly corrupt. A shard stays in the store while a newer version is missing, so it is always worth reading.
-	if m, lacks := rr.own.missing.need[k]; lacks && m.Need != p.Need && !rr.isErasure() {
-		push.Absent = true
-		rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, nil)
-		return
-	}
 	read := rr.partReader(k, p.Need, part{p.Part, p.Offset, p.Row})
 	rr.afterDurable(func() {
 		rr.read(read, func(res any) {
 			got := res.(*partRead)
 			got.fill(push)
-			push.Absent, push.Damaged = got.absent, got.damaged
 			rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, got.data)
 		})
 	})
@@ -61,11 +52,6 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 		rr.afterDurable(sendAck)
 		return
 	}
-	if !p.Delete && rr.isTooFullFor(rr.partGrowth(k, p, bulk), p.Urgent) {
-		ack.NoRoom = true
-		sendAck()
-		return
-	}
 	in := rr.incoming[k]
 	if in != nil && p.Go < in.round {
 		return // superseded by a newer transfer
@@ -80,15 +66,19 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 		return
 	case p.Part > in.nextPart:
 		return // an earlier part was lost
-	case rr.checkShard(k, in, p, bulk):
+	case !rr.own.expects(k, p), !p.Delete && rr.isTooFullFor(rr.partGrowth(k, p, bulk), p.Urgent):
+		rr.own.dropTemp(k) // the primary starts over once there is space
+		ack.NoRoom = true
+		sendAck()
 		return
 	}
-	in.nextPart++
-	t := rr.cfg.Txns.get()
+	in.nextPart, in.partial = in.nextPart+1, !p.Last
+	var t *store.Txn
 	if p.Delete {
+		t = rr.cfg.Txns.get()
 		t.Remove(k)
 	} else {
-		rr.own.addPart(t, k, p, bulk, in.over)
+		t = rr.own.addPart(k, p, bulk)
 	}
 	stored := func() {
 		sendAck()
@@ -125,4 +115,9 @@ func (rr *recoveryReplica) acceptsPush(k store.Key, p *wire.PGPush) bool {
 }
 
 // dropIncoming discards the state of an object's incoming push, so that the next push is accepted.
-func (rr *recoveryReplica) dropIncoming(k store.Key) { delete(rr.incoming, k) }
+func (rr *recoveryReplica) dropIncoming(k store.Key) {
+	if in := rr.incoming[k]; in != nil && in.partial {
+		rr.own.dropTemp(k)
+	}
+	delete(rr.incoming, k)
+}

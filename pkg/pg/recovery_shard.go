@@ -42,7 +42,7 @@ func readMetadata(r store.Reader, k store.Key, need wire.PGVersion, at part) *pa
 }
 
 // doubtfulPartBytes is the part size for pushing an object whose last write may still be undone. It is as large as a
-// message allows, because only a single-part push can be undone (23.19).
+// message allows, because a replica of release 0.3 can undo only a single-part push (23.19).
 const doubtfulPartBytes = store.MaxWrite - 2*store.MaxPageBytes
 
 // withData fetches the data for the part whose metadata is in p, and passes it to the callback. In a replicated pool,
@@ -115,10 +115,15 @@ func (b *batch) pushUnfound(tr *transfer) {
 	}
 }
 
-// wouldOverwriteSource reports whether a batch would replace a shard that recovery may still need (23.2). A renumbered
-// target keeps the shards of its old number until backfill replaces them. While an acting member is missing an object,
-// the target's old shard may be one of only k that exist.
+// wouldOverwriteSource reports whether a batch would replace a copy that recovery may still need. In a replicated pool,
+// that is so if an object has gone missing on the primary since the batch was chosen (10.2).
+//
+// A renumbered target keeps the shards of its old number until backfill replaces them. While an acting member is
+// missing an object, the target's old shard may be one of only k that exist (23.2).
 func (f *backfill) wouldOverwriteSource(b *batch) bool {
+	if !f.isErasure() {
+		return f.own.missing.len() > 0
+	}
 	return slices.ContainsFunc(b.targetObjects, func(o wire.PGScanObj) bool {
 		isMissing := func(q *peer) bool { return !q.target && q.missing.has(f.keyOf(o.Object)) }
 		return o.Shard != b.target.shard && slices.ContainsFunc(f.group.members(), isMissing)
@@ -166,23 +171,4 @@ func (rr *recoveryReplica) noteUnfound(t *store.Txn, unfound *wire.PGUnfound) {
 		}
 	}
 	rr.own.changeMissing(t, changed)
-}
-
-// checkShard checks whether the store already has the shard that a multi-part push is about to repair, and then handles
-// the push again. Such a shard is overwritten rather than removed first, because its intact blocks may be needed to
-// decode the later parts. checkShard returns false if no check is needed.
-func (rr *recoveryReplica) checkShard(k store.Key, in *incoming, p *wire.PGPush, bulk []byte) bool {
-	m := rr.own.missing.need[k]
-	if !rr.isErasure() || in.checked || p.Part > 0 || p.Last || p.Batch != 0 || m.Have != m.Need {
-		return false
-	}
-	rr.afterDurable(func() {
-		rr.read(func(r store.Reader) any { return statShard(r, k) }, func(res any) {
-			if !in.checked {
-				in.checked, in.over = true, res.(storedShard).is(p.Version, rr.own.info.Shard)
-			}
-			rr.handlePush(p, bulk)
-		})
-	})
-	return true
 }

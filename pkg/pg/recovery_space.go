@@ -14,7 +14,7 @@ import (
 func (h *host) partGrowth(k store.Key, p *wire.PGPush, bulk []byte) uint64 {
 	t := h.cfg.Txns.get()
 	defer h.cfg.Txns.put(t)
-	addPart(t, k, p, bulk, false)
+	addPart(t, k, p, bulk, 0)
 	return t.Growth()
 }
 

@@ -9,7 +9,8 @@ import (
 
 // isIdle reports whether recovery needs no ticks.
 func (rec *recovery) isIdle() bool {
-	return len(rec.active) == 0 && len(rec.wanted) == 0 && rec.reservations.isIdle() && rec.pace.isFull() && rec.own.missing.len() == 0
+	return len(rec.active) == 0 && len(rec.wanted) == 0 && rec.reservations.isIdle() && rec.pace.isFull() &&
+		rec.own.missing.len() == 0 && len(rec.unfound) == 0 && rec.reverter.isIdle()
 }
 
 // states returns the PG states that describe what recovery and backfill are doing or waiting for.

@@ -194,7 +194,7 @@ func readSlice(r store.Reader, k store.Key, state restoring, newest osdmap.Epoch
 	}
 	from := cloneKey(k, state.mark.Source)
 	source := load(from)
-	if s.lost = !source.exists; s.lost {
+	if s.lost = !source.exists || isLossMarker(source.modified); s.lost {
 		return s
 	}
 	var rows []store.Row

@@ -135,28 +135,40 @@ func (c *localCopy) undoBeforeReplacing(t *store.Txn, auth *pglog) {
 
 // checkUndone compares the objects that a log merge marked Unchecked with the store, and then runs the callback. An
 // undo does not restore an object if the store never applied the write or has dropped its undo data. Such objects stay
-// missing.
+// missing. Replicated pools mark objects for another reason; see markSnapshotSources.
 func (c *localCopy) checkUndone(then func()) {
 	var keys []store.Key
-	if c.isErasure() {
-		isChecked := func(k store.Key) bool { return !c.missing.need[k].Unchecked }
-		keys = slices.DeleteFunc(slices.Clone(c.missing.keys), isChecked)
+	var entries []wire.PGMissing
+	for _, k := range c.missing.keys {
+		if m := c.missing.need[k]; m.Unchecked {
+			if keys, entries = append(keys, k), append(entries, m); len(keys) == maxChangedRows {
+				break
+			}
+		}
 	}
 	if len(keys) == 0 {
 		then()
 		return
 	}
-	txns := c.txns
+	txns, sharded := c.txns, c.isErasure()
 	c.afterDurable(func() {
+		stored, sources := make([]storedShard, len(keys)), make([]localSource, len(keys))
 		c.read(func(r store.Reader) any {
-			stored := make([]storedShard, len(keys))
 			for i, k := range keys {
-				stored[i] = statShard(r, k)
+				if sharded {
+					stored[i] = statShard(r, k)
+				} else {
+					sources[i] = readLocalSource(r, k, entries[i])
+				}
 			}
-			return stored
-		}, func(res any) {
-			if c.txns == txns { // a transaction submitted during the read may have made the result stale
-				c.resolveUnchecked(keys, res.([]storedShard))
+			return nil
+		}, func(any) {
+			switch {
+			case c.txns != txns: // a transaction submitted during the read may have made the result stale
+			case sharded:
+				c.resolveUnchecked(keys, stored)
+			default:
+				c.resolveFromSources(keys, sources)
 			}
 			c.afterDurable(func() { c.checkUndone(then) })
 		})
@@ -218,28 +230,6 @@ func (c *localCopy) uncover(k store.Key, v wire.PGVersion, then func()) {
 		c.submit(&t, nil)
 	}
 	c.afterDurable(func() { c.checkUndone(then) })
-}
-
-// addPart wraps the package-level addPart with the extra steps that an erasure-coded shard needs.
-func (c *localCopy) addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []byte, over bool) {
-	if !c.isErasure() {
-		addPart(t, k, p, bulk, over)
-		return
-	}
-	// The write may still be undone, so preserve the older shard that it replaces (23.19).
-	if p.Part == 0 && p.Last && !over && !c.isSettled(p.Version) {
-		t.Keep(c.cfg.PG, store.Version(p.Version))
-	}
-	end := min(p.Size, wholeBlocksEnd(c.code().Length(int(c.info.Shard), p.Size)))
-	if n := uint64(len(bulk)); over && n > 0 { // only overwriting a whole block clears its corruption
-		bulk = slices.Concat(bulk, make([]byte, min(end, wholeBlocksEnd(p.Offset+n))-p.Offset-n))
-	}
-	addPart(t, k, p, bulk, over)
-	if p.Last {
-		t.Truncate(k, end)
-		t.Truncate(k, p.Size)
-		t.SetShardVersion(k, store.Version(p.Version), p.Modified, c.info.Shard)
-	}
 }
 
 // wholeBlocksEnd rounds an offset up to a block boundary.

@@ -1,8 +1,6 @@
 package pg
 
 import (
-	"slices"
-
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -31,7 +29,7 @@ func itemServes(it *store.Item, snap osdmap.Epoch) bool {
 	if it.Damaged {
 		return it.Key.Clone.Epoch < snap
 	}
-	return serves(it.Key, it.Info.Version, snap)
+	return serves(it.Key, servesUntil(&it.Info), snap)
 }
 
 // checkSnap returns an error if a request refers to a snapshot that does not exist. A snap of 0 refers to none.
@@ -67,7 +65,7 @@ func subWriteTo(k store.Key, prior wire.PGVersion) *wire.SubWrite {
 
 // keyOfWrite returns the key of the object that a sub-write changes.
 func (c *localCopy) keyOfWrite(w *wire.SubWrite) store.Key {
-	if !w.Clone.IsZero() {
+	if !w.Clone.IsZero() || w.Hash != 0 {
 		return c.keyOf(wire.PGObject{Hash: w.Hash, Namespace: w.Namespace, Name: w.Object, Clone: w.Clone})
 	}
 	k, _ := c.keyFor(&w.Target)
@@ -101,11 +99,7 @@ func (sw *subWriter) readPriors(k store.Key, w *wire.SubWrite, then func(how ext
 
 // cloneServing returns the missing clone of an object that serves a snapshot, if there is one.
 func (s *missing) cloneServing(head store.Key, snap osdmap.Epoch) (store.Key, bool) {
-	at, _ := slices.BinarySearchFunc(s.keys, head.Next(), store.Key.Compare)
-	for _, k := range s.keys[at:] {
-		if k.Head() != head {
-			break
-		}
+	for _, k := range s.clonesOf(head) {
 		if serves(k, store.Version(s.need[k].Need), snap) {
 			return k, true
 		}

@@ -158,6 +158,8 @@ func findClone(r store.Reader, head store.Key, snap osdmap.Epoch) (store.Item, e
 			case !it.Key.IsClone() || !itemServes(&it, snap):
 			case it.Damaged:
 				suspect = it
+			case it.Key.Head() == head && isLossMarker(it.Info.Modified):
+				return it, errLostInSnapshot
 			case it.Key.Head() == head:
 				return it, nil
 			}

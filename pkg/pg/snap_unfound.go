@@ -1,40 +1,103 @@
 package pg
 
 import (
+	"errors"
+	"slices"
+
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
-// A partially copied clone stays hidden only while its head object still has the version that the clone preserves. When
-// an operator marks that version lost, the clone must be deleted too, or snapshots would show a truncated omap (25.3).
+// When a version that a snapshot contains is given up, the snapshot must not look as if the object had never existed:
+// a rollback would remove it, and a backup would omit it. A loss marker takes the place of the version's clone (25.10).
+// It is an empty clone whose modification time, which no client can set, holds the last epoch that it serves.
 
-// clonesOfUnfound returns the keys that clones of the unfound versions would have.
-func (rec *recovery) clonesOfUnfound() map[store.Key]store.Key {
-	clones := map[store.Key]store.Key{}
-	for head, lost := range rec.unfound {
-		if !head.IsClone() {
-			k := head
-			k.Clone = store.Version(lost.need)
-			clones[head] = k
+// lossMarkers is the modification time of a loss marker for epoch 0.
+const lossMarkers osdmap.UnixMilli = 1 << 56
+
+// isLossMarker reports whether a clone with the given modification time is a loss marker.
+func isLossMarker(modified osdmap.UnixMilli) bool { return modified >= lossMarkers }
+
+// errLostInSnapshot is the result of reading a loss marker.
+var errLostInSnapshot = errors.New("the snapshot has lost this version, because it was unfound and was given up")
+
+// servesUntil returns the version that decides which snapshots a stored object serves.
+func servesUntil(info *store.Info) store.Version {
+	if isLossMarker(info.Modified) {
+		return store.Version{Epoch: osdmap.Epoch(info.Modified - lossMarkers)}
+	}
+	return info.Version
+}
+
+// loss describes what the snapshots lose when an unfound version is given up.
+type loss struct {
+	clone store.Key    // the clone that preserves the version, or would preserve it
+	until osdmap.Epoch // the snapshots up to this epoch lose the version; 0 if no snapshot loses anything
+	kept  bool         // the clone is complete, and has to serve the newest snapshots in place of its head
+}
+
+// lossOf returns what the snapshots lose if an object gets its first fallback. stored has the records of its family.
+func (v *reverter) lossOf(r *revert, stored map[store.Key]localSource) loss {
+	l, f := loss{clone: cloneKey(r.key, r.need), until: v.Epoch()}, r.fallbacks[0]
+	switch head := r.key.Head(); {
+	case r.key.IsClone():
+		l.clone, l.until = r.key, r.need.Epoch
+		if stored[head].Info.Version == r.key.Clone && !v.own.missing.has(head) {
+			return loss{} // the head still has the same content
+		}
+	case f.safe && f.version.Compare(r.need) > 0:
+		l.until = f.version.Epoch // later snapshots get the adopted version
+	case f.safe:
+		return loss{} // the write was never acknowledged, so the snapshots get the version before it
+	}
+	if !v.isInSnapshot(l.clone, wire.PGVersion{Epoch: l.until}) {
+		return loss{}
+	}
+	// Only a clone that is made in one step is known to be complete. Any other may have been interrupted (25.3).
+	if c, ok := stored[l.clone]; ok && !v.own.missing.has(l.clone) && c.omap.extraSlices() == 0 {
+		return loss{clone: l.clone, kept: !f.safe && !isLossMarker(c.Info.Modified)}
+	}
+	return l
+}
+
+// updateSnapshots logs the changes to an object's clones that must precede the entry which gives up its unfound version.
+func (v *reverter) updateSnapshots(r *revert, l loss, stored map[store.Key]localSource) {
+	switch {
+	case l.until != 0:
+		v.sometimes("pg records that a snapshot has lost an object")
+		v.logWarn("pg records that snapshots have lost an object", "object", l.clone.String())
+		v.relabel(l.clone, v.versionOf(l.clone, stored), lossMarkers+osdmap.UnixMilli(l.until))
+	case l.kept:
+		v.relabel(l.clone, v.versionOf(l.clone, stored), stored[l.clone].Info.Modified)
+	case l.clone.IsClone() || r.key.IsClone():
+	default: // no snapshot may show the clone that a write to the unfound version has left behind
+		if k := cloneKey(r.key, r.need); !v.versionOf(k, stored).IsZero() {
+			v.remove(k, v.versionOf(k, stored))
 		}
 	}
-	return clones
-}
-
-// isCloneBusy reports whether a clone cannot be deleted now, because it is being copied between replicas.
-func (rec *recovery) isCloneBusy(k store.Key) bool {
-	return !rec.isUnfound(k) && (rec.own.missing.has(k) || rec.group.isLackedByMember(k))
-}
-
-// dropUnfinished deletes the clone of an unfound version if it may be incomplete. stored is its state in the local
-// store, which is zero if it is not there.
-func (rec *recovery) dropUnfinished(k store.Key, stored store.Info) {
-	switch {
-	case rec.isUnfound(k):
-		rec.discardLost(k)
-	case stored.OmapRows > 0: // a clone without an omap is made in one step
-		sub := subWriteTo(k, wire.PGVersion(stored.Version))
-		sub.Steps = []wire.Step{{Op: wire.StepRemove}}
-		rec.writes.orderWithoutClient(k, sub)
+	f := r.fallbacks[0]
+	if !f.safe || f.absent {
+		return
 	}
+	// To the snapshots, the fallback has been the object's version all along, so it is cloned as before any write.
+	k, head := cloneKey(r.key, f.version), stored[r.key]
+	c, exists := stored[k]
+	complete := exists && !v.own.missing.has(k) && c.omap == head.omap && !isLossMarker(c.Info.Modified)
+	isUnserved := func(s osdmap.Snap) bool { return s.ID > f.version.Epoch && (!complete || s.ID > c.Info.Version.Epoch) }
+	if !slices.ContainsFunc(v.snaps(), isUnserved) {
+		return
+	}
+	if !complete {
+		v.submit(v.own.copyLocally(v.cfg.Txns.get(), head, k, wire.PGVersion{}), nil)
+	}
+	v.relabel(k, v.versionOf(k, stored), head.Info.Modified)
+}
+
+// versionOf returns an object's version in the PG's history, or zero if it does not exist.
+func (v *reverter) versionOf(k store.Key, stored map[store.Key]localSource) wire.PGVersion {
+	if m, ok := v.own.missing.need[k]; ok {
+		return m.Need
+	}
+	return wire.PGVersion(stored[k].Info.Version)
 }

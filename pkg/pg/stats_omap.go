@@ -44,10 +44,12 @@ func (h *host) noteOmapChanges(t *store.Txn) {
 	u := h.trackedOmaps()
 	for i := range t.Ops {
 		switch op := &t.Ops[i]; op.Kind {
-		case store.OpSetOmap, store.OpDeleteOmap, store.OpClone, store.OpCloneOmap:
-			u.changed[op.Key] = h.txns
+		case store.OpSetOmap, store.OpDeleteOmap, store.OpClone, store.OpCloneOmap, store.OpMove, store.OpMoveOmap:
+			if !op.Key.IsTemp() {
+				u.changed[op.Key] = h.txns
+			}
 		case store.OpRemove:
-			if !u.scanned || u.sizes[op.Key] > 0 || u.changed[op.Key] > 0 {
+			if !u.scanned && !op.Key.IsTemp() || u.sizes[op.Key] > 0 || u.changed[op.Key] > 0 {
 				u.changed[op.Key] = h.txns
 			}
 		// These operations can drop or change objects without naming them, so restart the tracking from scratch.

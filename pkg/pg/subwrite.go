@@ -209,7 +209,7 @@ func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *w
 	ack.Ack, ack.Version = wire.AckApplied, w.Version
 	ack.Complete = completeUpto(w.Version, &sw.own.missing)
 	// Tell the primary whether this replica is missing the object. This is unnecessary for a write without steps (see
-	// revertLost), because the primary already knows that all other replicas are missing that object.
+	// reverter), because the primary already knows that all other replicas are missing that object.
 	if k := sw.own.keyOfWrite(w); len(w.Steps) > 0 {
 		m, lacks := sw.own.missing.need[k]
 		ack.Lacks = lacks && m.Need.Compare(w.Version) >= 0

@@ -119,7 +119,7 @@ func (pg *PG) checkPush(p *wire.PGPush, bulk []byte) error {
 	}
 	t := pg.cfg.Txns.get()
 	defer pg.cfg.Txns.put(t)
-	addPart(t, pg.keyOf(p.Object), p, bulk, false)
+	addPart(t, pg.keyOf(p.Object), p, bulk, 0)
 	return t.Check()
 }
 

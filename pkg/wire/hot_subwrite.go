@@ -32,7 +32,7 @@ type SubWrite struct {
 	Settled PGVersion `cbor:"19,keyasint,omitzero"`
 	// If set, the write changes the clone that preserves this version of the object.
 	Clone PGVersion `cbor:"20,keyasint,omitzero"`
-	Hash  uint32    `cbor:"21,keyasint,omitzero"` // with Clone: the object's hash, which replaces the locator key
+	Hash  uint32    `cbor:"21,keyasint,omitzero"` // the object's hash, in place of a locator key that is not known
 	// With a restore step: the version of the last log entry of the clone that the step copies.
 	Source PGVersion `cbor:"22,keyasint,omitzero"`
 }

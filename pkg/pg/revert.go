@@ -1,0 +1,407 @@
+package pg
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
+)
+
+// reverter gives up unfound versions once no OSD is left to ask (5.16). For each object, it
+//
+//	chooses a fallback ─▶ fetches and verifies it ─▶ reads the clones ─▶ logs the result
+//	      ▲                        │ corrupt
+//	      └────────────────────────┘
+//
+// The log entry has no steps. It gives the primary's copy a new version, which the other members are then missing.
+type reverter struct {
+	*host
+	own      *localCopy
+	group    *group
+	writes   ordering
+	recovery *recovery
+
+	epoch   osdmap.Epoch // the epoch in which all unfound objects were last queued
+	queue   []store.Key  // unfound objects that have yet to be examined
+	running []*revert
+	request *revertRequest // the operator's command in progress, or nil
+}
+
+// revertRequest is a "pg unfound revert" or "pg unfound delete" command.
+type revertRequest struct {
+	mode     revertMode
+	waiting  []core.Request // more than one if the command has been repeated
+	resolved []store.Key
+	obstacle string // why an object is left, if there is more to say than that it has no fallback
+}
+
+// revert is the work on one unfound object.
+type revert struct {
+	key       store.Key
+	need      wire.PGVersion
+	mode      revertMode
+	fallbacks []fallback // the first is being tried
+	pull      *transfer  // the transfer of that fallback, or nil
+	verified  bool       // the local copy has been checked for being that fallback
+	fetched   bool       // the local copy is that fallback, and intact
+	reading   bool
+	since     time.Duration // when the work last made progress
+}
+
+const (
+	maxReverts     = 64               // objects that are worked on at once, and examined per event
+	revertPatience = 10 * time.Second // how long a command waits for an object's clones, or for a scrub
+)
+
+// consider queues a newly unfound object if it can be resolved without an operator, and reports whether it did.
+func (v *reverter) consider(k store.Key, lost *lostObject) bool {
+	if len(v.group.unaskedSince(lost.need.Epoch)) > 0 || len(v.fallbacks(k, lost, revertIfSafe)) == 0 {
+		return false
+	}
+	v.queue = append(v.queue, k)
+	return !k.IsClone()
+}
+
+// handleCommand starts an operator's command. The PG must be serving.
+func (v *reverter) handleCommand(to core.Request, mode revertMode) {
+	switch unasked := v.recovery.mayHaveUnfound(); {
+	case v.request != nil && v.request.mode == mode:
+		v.request.waiting = append(v.request.waiting, to)
+	case v.request != nil:
+		v.fail(to, wire.Denied.Errorf("pg %v: another command is still working on its unfound objects", v.cfg.PG))
+	case v.recovery.countUnfound() == 0:
+		v.answerJSON(to, fmt.Sprintf("pg %v has no unfound objects", v.cfg.PG), []string{})
+	case len(unasked) > 0:
+		v.fail(to, wire.Denied.Errorf("pg %v: %v may have the objects: start these OSDs, or mark them lost", v.cfg.PG, unasked))
+	default:
+		v.stop(nil) // the command covers the objects that are being resolved automatically
+		v.request, v.queue = &revertRequest{mode: mode, waiting: []core.Request{to}}, v.recovery.unfoundKeys()
+	}
+}
+
+// proceed advances the work on the unfound objects. The PG must be serving.
+func (v *reverter) proceed() {
+	if v.epoch != v.Epoch() && v.request == nil { // an OSD may have been marked lost
+		v.epoch, v.queue = v.Epoch(), v.recovery.unfoundKeys()
+	}
+	v.advanceAll()
+	for n := 0; n < maxReverts && len(v.queue) > 0 && len(v.running) < maxReverts; n++ {
+		k := v.queue[0]
+		v.queue = v.queue[1:]
+		v.start(k)
+	}
+	v.advanceAll()
+	if v.request != nil && len(v.queue) == 0 && len(v.running) == 0 {
+		v.reply()
+	}
+}
+
+func (v *reverter) advanceAll() {
+	for _, r := range slices.Clone(v.running) {
+		v.advance(r)
+	}
+}
+
+// start starts the work on an object, if it is still unfound and has a fallback.
+func (v *reverter) start(k store.Key) {
+	lost, ok := v.recovery.unfound[k]
+	if !ok || slices.ContainsFunc(v.running, func(r *revert) bool { return r.key == k }) {
+		return
+	}
+	r := &revert{key: k, need: lost.need, since: v.now.Mono}
+	if v.request != nil {
+		r.mode = v.request.mode
+	}
+	if len(v.group.unaskedSince(lost.need.Epoch)) == 0 {
+		r.fallbacks = v.fallbacks(k, &lost, r.mode)
+	}
+	v.running = append(v.running, r)
+}
+
+// advance takes the next step for an object.
+func (v *reverter) advance(r *revert) {
+	rec := v.recovery
+	if r.reading || r.pull != nil && rec.findTransfer(r.key, nil) == r.pull || !slices.Contains(v.running, r) {
+		return
+	}
+	if tr := r.pull; tr != nil {
+		r.pull, r.fetched, r.since = nil, tr.stored, v.now.Mono
+		switch {
+		case tr.stored:
+		case rec.nextSource(tr) == osdmap.NoOSD:
+			r.fallbacks, r.verified = r.fallbacks[1:], false
+		default:
+			v.abandon(r, fmt.Sprintf("%v has no space for an older version", v.cfg.OSD))
+			return
+		}
+	}
+	switch {
+	case len(r.fallbacks) == 0 || !rec.isUnfound(r.key):
+		v.abandon(r, "")
+	case !v.mayChange(r):
+		if v.request != nil && v.now.Mono > r.since+revertPatience {
+			v.abandon(r, "recovery or a scrub is still working on them; try again later")
+		}
+	case r.fallbacks[0].absent || r.fetched:
+		v.readFamily(r)
+	case !r.verified:
+		v.verifyOwn(r)
+	case len(rec.active) < 2*v.settings.RecoveryOps:
+		r.pull = &transfer{
+			key: r.key, need: r.need, source: storedAs{r.key, r.fallbacks[0].version}, reverts: true, client: true,
+		}
+		rec.startPull(r.pull)
+	}
+}
+
+// mayChange reports whether an unfound object and its clones may be changed now. The clones must be recovered first,
+// because the head may be their only source (25.9).
+func (v *reverter) mayChange(r *revert) bool {
+	rec, head := v.recovery, r.key.Head()
+	may := true
+	for _, k := range v.own.missing.clonesOf(head) {
+		if !rec.isUnfound(k) {
+			rec.demand(k)
+			may = false
+		}
+	}
+	isInFamily := func(tr *transfer) bool { return tr.key.Head() == head }
+	isHeldBack := func(k store.Key) bool { return v.writes.isHeldBack(k) || rec.isRepairing(k) }
+	return may && !slices.ContainsFunc(rec.activeByHash[head.Hash], isInFamily) &&
+		!slices.ContainsFunc(r.family(), isHeldBack)
+}
+
+// family returns the keys that giving up an unfound version may change or depends on.
+func (r *revert) family() []store.Key {
+	head := r.key.Head()
+	if r.key.IsClone() {
+		return []store.Key{r.key, head}
+	}
+	return []store.Key{head, cloneKey(head, r.need), cloneKey(head, r.fallbacks[0].version)}
+}
+
+// readFor is like read, but drops the result if the work on the object has ended in the meantime.
+func (v *reverter) readFor(r *revert, do func(store.Reader) any, then func(any)) {
+	r.reading = true
+	v.afterDurable(func() {
+		v.read(do, func(res any) {
+			if r.reading = false; slices.Contains(v.running, r) {
+				then(res)
+			}
+		})
+	})
+}
+
+// verifyOwn checks whether the local copy is the fallback and intact, in which case it needs no transfer and no space.
+func (v *reverter) verifyOwn(r *revert) {
+	k, version := r.key, r.fallbacks[0].version
+	v.readFor(r, func(s store.Reader) any { return statShard(s, k).is(version, 0) && isIntact(s, k) }, func(res any) {
+		r.verified, r.fetched, r.since = true, res.(bool), v.now.Mono
+	})
+}
+
+// readFamily reads the records of an object and its clones, and then logs the result unless they have changed.
+func (v *reverter) readFamily(r *revert) {
+	keys := r.family()
+	before := v.own.versionsOf(keys)
+	v.readFor(r, func(s store.Reader) any { return readRecords(s, keys) }, func(res any) {
+		if v.recovery.isUnfound(r.key) && v.mayChange(r) && slices.Equal(before, v.own.versionsOf(keys)) {
+			v.finish(r, res.(map[store.Key]localSource))
+		}
+	})
+}
+
+// versionsOf returns two versions for each object, one of which changes if the object is written or recovered.
+func (c *localCopy) versionsOf(keys []store.Key) (versions []wire.PGVersion) {
+	for _, k := range keys {
+		var logged wire.PGVersion
+		if e := c.lastLogged(k); e != nil {
+			logged = e.Version
+		}
+		versions = append(versions, logged, c.missing.need[k].Need)
+	}
+	return versions
+}
+
+// readRecords returns the objects that exist and have an intact record. It does I/O, so it runs outside the state
+// machine.
+func readRecords(r store.Reader, keys []store.Key) map[store.Key]localSource {
+	stored := map[store.Key]localSource{}
+	for _, k := range keys {
+		info, err := r.Stat(k)
+		if omap, omapErr := measureOmap(r, k, info); err == nil && omapErr == nil {
+			stored[k] = localSource{store.Item{Key: k, Info: info}, omap}
+		}
+	}
+	return stored
+}
+
+// finish logs an object's fallback, after settling what the snapshots contain.
+func (v *reverter) finish(r *revert, stored map[store.Key]localSource) {
+	k, f := r.key, r.fallbacks[0]
+	loss := v.lossOf(r, stored)
+	older := v.group.membersWhere(func(q *peer) bool { return !q.keeps })
+	switch {
+	case k.IsClone() && r.mode != deleteOnRequest && loss.until != 0:
+		v.abandon(r, "")
+		return
+	// An older release would serve a loss marker as an empty object, and cannot address an object by its hash.
+	case len(older) > 0 && (loss.until != 0 || !k.IsClone() && isMisnamed(k, &v.pool)):
+		v.abandon(r, fmt.Sprintf("upgrade %s first", namesOf(older)))
+		return
+	}
+	v.updateSnapshots(r, loss, stored)
+	switch {
+	case k == loss.clone && loss.until != 0: // the marker has replaced it
+	case f.absent:
+		v.remove(k, r.need)
+	default:
+		v.relabel(k, r.need, 0)
+	}
+	if r.mode == revertIfSafe && !k.IsClone() {
+		v.sometimes("pg resolves an unfound object by itself")
+		v.logWarn("pg replaces an unfound version, losing no acknowledged write", "object", k.String(), "with", f.String())
+	}
+	if v.request != nil {
+		v.request.resolved = append(v.request.resolved, k)
+	}
+	v.abandon(r, "")
+}
+
+// String describes a fallback for the log.
+func (f fallback) String() string {
+	if f.absent {
+		return "nothing"
+	}
+	return f.version.String()
+}
+
+// abandon ends the work on an object. If it is still unfound, obstacle may tell the operator why.
+func (v *reverter) abandon(r *revert, obstacle string) {
+	v.running = slices.DeleteFunc(v.running, func(other *revert) bool { return other == r })
+	if lost, ok := v.recovery.unfound[r.key]; ok {
+		lost.reverting = false
+		v.recovery.unfound[r.key] = lost
+	}
+	if v.request != nil && obstacle != "" {
+		v.request.obstacle = obstacle
+	}
+	v.recovery.clients.runKey(r.key)
+}
+
+// entryFor returns a write without steps that replaces the version prior of an unfound object, and ends its recovery.
+func (v *reverter) entryFor(k store.Key, prior wire.PGVersion) *wire.SubWrite {
+	sub := subWriteTo(k, prior)
+	if !k.IsClone() {
+		sub.Asker = revertAsker(k)
+	}
+	if isMisnamed(k, &v.pool) { // the log does not record the locator key that placed it
+		sub.Hash = k.Hash
+	}
+	delete(v.recovery.unfound, k)
+	return sub
+}
+
+// remove logs the removal of an unfound object, which clears it from every replica's missing set. A client cannot do
+// this itself, because its removal would wait for the object's recovery.
+func (v *reverter) remove(k store.Key, prior wire.PGVersion) {
+	sub := v.entryFor(k, prior)
+	sub.Steps = []wire.Step{{Op: wire.StepRemove}}
+	for _, q := range v.group.members() {
+		q.missing.remove(k)
+	}
+	v.writes.orderRevert(k, sub)
+}
+
+// relabel gives the local copy of an object a new version, which recovery then pushes to the other members. If modified
+// is 0, the object gets the current time.
+func (v *reverter) relabel(k store.Key, prior wire.PGVersion, modified osdmap.UnixMilli) {
+	sub, need := v.entryFor(k, prior), wire.PGMissing{Object: objectOf(k), Need: v.own.nextVersion()}
+	sub.Modified = modified
+	v.writes.orderRevert(k, sub)
+	for _, q := range v.group.members() {
+		if !isBeyondCursor(q.info, k) {
+			q.missing.set(k, need)
+		}
+	}
+}
+
+// reply completes the operator's command.
+func (v *reverter) reply() {
+	req, what := v.request, "reverted"
+	if v.request = nil; req.mode == deleteOnRequest {
+		what = "deleted"
+	}
+	text := fmt.Sprintf("pg %v: %s %s", v.cfg.PG, units.CountText(len(req.resolved), "object"), what)
+	older := v.group.membersWhere(func(q *peer) bool { return q.activated && !q.keeps })
+	switch left := v.recovery.countUnfound(); {
+	case left == 0:
+	case req.obstacle != "":
+		text += fmt.Sprintf("; %d left: %s", left, req.obstacle)
+	case len(older) > 0 && req.mode == revertOnRequest:
+		text += fmt.Sprintf("; %d left: %s may have an older version, but must be upgraded first", left, namesOf(older))
+	case req.mode == revertOnRequest:
+		text += fmt.Sprintf("; %d left without an older version here", left)
+	default:
+		text += fmt.Sprintf("; %d left", left)
+	}
+	names := []string{}
+	slices.SortFunc(req.resolved, store.Key.Compare)
+	for _, k := range reportable(req.resolved) {
+		names = append(names, k.String())
+	}
+	for _, to := range req.waiting {
+		v.answerJSON(to, text, names)
+	}
+}
+
+// isIdle reports whether the reverter needs no ticks.
+func (v *reverter) isIdle() bool { return v.request == nil && len(v.running) == 0 }
+
+// stop abandons all work, and fails the operator's command.
+func (v *reverter) stop(err *wire.Error) {
+	for _, r := range v.running {
+		if r.pull != nil {
+			v.recovery.endTransfer(r.pull)
+		}
+	}
+	if v.request != nil {
+		for _, to := range v.request.waiting {
+			v.fail(to, err)
+		}
+	}
+	v.queue, v.running, v.request = nil, nil, nil
+}
+
+// revertAsker returns the request id under which an object's latest revert is logged. No client has its gid. Thanks to
+// it, the revert is remembered like any request's result, and by replicas of every release.
+func revertAsker(k store.Key) wire.Asker {
+	return wire.Asker{GID: math.MaxUint64, Request: uint64(k.Hash)}
+}
+
+// predatesRevert reports whether a write may have been executed before its object was last reverted. Its outcome is
+// then unknown: a recorded result may belong to a version that was given up, and a write without one may be part of a
+// divergent version that was adopted (9.5).
+func (ws *writer) predatesRevert(op *operation) bool {
+	res, known := ws.own.results.byAsker[op.asker]
+	if !known && !op.write.Resend {
+		return false
+	}
+	revert, ok := ws.own.results.byAsker[revertAsker(op.key)]
+	if known {
+		return ok && res.version.Compare(revert.version) < 0
+	}
+	return ok && op.write.Floor.Epoch < revert.version.Epoch // a divergent write is from an earlier interval
+}
+
+// orderRevert is like orderWithoutClient, for a write that may change which snapshots a clone serves.
+func (ws *writer) orderRevert(k store.Key, sub *wire.SubWrite) {
+	ws.queue.trimmer.noteCloned(k)
+	ws.orderWithoutClient(k, sub)
+}

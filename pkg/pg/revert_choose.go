@@ -1,0 +1,125 @@
+package pg
+
+import (
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// revertMode says who gives up an unfound version, and what may take its place.
+type revertMode uint8
+
+const (
+	revertIfSafe    revertMode = iota // the primary itself, if that provably loses no acknowledged write
+	revertOnRequest                   // "pg unfound revert": the newest version that is intact
+	deleteOnRequest                   // "pg unfound delete"
+)
+
+// fallback is a state that can take the place of an object's unfound version.
+type fallback struct {
+	version wire.PGVersion // the version to restore; if absent, the write that removed or created the object
+	absent  bool           // the object is removed
+	safe    bool           // the state includes every acknowledged write
+}
+
+// fallbacks returns the states that an unfound object may fall back to, in the order in which to try them (5.16).
+func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []fallback {
+	if k.IsClone() || v.isErasure() { // an older version of a clone may be incomplete, and a shard is not a version
+		e := v.own.lastLogged(k.Head())
+		mayBeRedundant := k.IsClone() && (e == nil || e.Version == wire.PGVersion(k.Clone))
+		if mode == deleteOnRequest || mayBeRedundant && !v.own.missing.has(k.Head()) {
+			return []fallback{{absent: true}}
+		}
+		return nil
+	}
+	history := v.own.historyOf(k)
+	var all []fallback
+	for _, c := range lost.copies {
+		if f, ok := v.fallbackOf(k, c, lost, history); ok && !slices.Contains(all, f) {
+			all = append(all, f)
+		}
+	}
+	if len(history) > 0 && history[0].Prior.IsZero() {
+		// Older copies predate a removal, so they must not come back.
+		all = slices.DeleteFunc(all, func(f fallback) bool { return f.version.Compare(history[0].Version) < 0 })
+		all = append(all, fallback{history[0].Version, true, v.isUnacknowledged(history, lost)})
+	}
+	slices.SortStableFunc(all, func(a, b fallback) int { return b.version.Compare(a.version) })
+	switch at := slices.IndexFunc(all, func(f fallback) bool { return f.absent }); {
+	case mode == deleteOnRequest:
+		return []fallback{{absent: true, safe: at >= 0 && all[at].safe}}
+	case at >= 0 && all[at].safe:
+		all = all[:at+1]
+	case at >= 0: // only "pg unfound delete" removes an object that may have been acknowledged
+		all = all[:at]
+	}
+	return slices.DeleteFunc(all, func(f fallback) bool { return mode == revertIfSafe && !f.safe })
+}
+
+// fallbackOf returns the state that an OSD has of an unfound object, or false if it has none.
+func (v *reverter) fallbackOf(k store.Key, c heldCopy, lost *lostObject, history []wire.PGEntry) (fallback, bool) {
+	f := fallback{version: c.version}
+	if c.version.IsZero() { // see noteDivergentRemovals
+		m := v.own.missing.need[k]
+		if q := v.group.peerOf(c.osd); q != nil {
+			m = q.missing.need[k]
+		}
+		f.version, f.absent = m.Have, true
+	}
+	// A version above the needed one is divergent. Its primary had every earlier acknowledged write, and the log shows
+	// that none has followed.
+	if f.version.Compare(lost.need) > 0 {
+		f.safe = v.isTrusted(c.osd)
+		return f, true
+	}
+	at := slices.IndexFunc(history, func(e wire.PGEntry) bool { return e.Prior == c.version })
+	f.safe = at >= 0 && v.isUnacknowledged(history[at:], lost)
+	return f, !f.absent
+}
+
+// historyOf returns the log's entries for an object since it was last created, oldest first.
+func (c *localCopy) historyOf(k store.Key) (history []wire.PGEntry) {
+	obj := objectOf(k)
+	for i := len(c.log.entries) - 1; i >= 0; i-- {
+		if e := &c.log.entries[i]; e.Object == obj {
+			if history = append(history, *e); e.Prior.IsZero() {
+				break
+			}
+		}
+	}
+	slices.Reverse(history)
+	return history
+}
+
+// isUnacknowledged reports whether none of an object's last writes can have been acknowledged. That takes every acting
+// member, whether for the write itself or for its resend in a later interval. So in each interval since the first of
+// these writes, some member must be known to have none of them.
+func (v *reverter) isUnacknowledged(writes []wire.PGEntry, lost *lostObject) bool {
+	first := writes[0].Version
+	isWitness := func(m wire.PGMember) bool {
+		replied, _ := v.group.replyOf(m)
+		return replied && v.isTrusted(m.OSD) && slices.ContainsFunc(lost.copies, func(c heldCopy) bool {
+			return c.osd == m.OSD && c.version.Compare(first) < 0
+		})
+	}
+	isForgotten := func(e wire.PGEntry) bool {
+		return e.Version.Epoch < v.iv.First && v.own.intervalAt(e.Version.Epoch) == nil
+	}
+	if slices.ContainsFunc(writes, isForgotten) || !slices.ContainsFunc(v.iv.Acting, isWitness) {
+		return false
+	}
+	return !slices.ContainsFunc(v.own.info.Past, func(iv wire.PGInterval) bool {
+		return iv.Last >= first.Epoch && !slices.ContainsFunc(iv.Acting, isWitness)
+	})
+}
+
+// isTrusted reports whether an OSD has replied, and has given no sign that its store has lost writes.
+func (v *reverter) isTrusted(id osdmap.OSDID) bool {
+	if id == v.cfg.OSD {
+		return !v.own.unsure
+	}
+	q := v.group.peerOf(id)
+	return q != nil && q.info != nil && !q.failed && !q.info.Unsure && !q.info.Damaged
+}
