@@ -220,6 +220,7 @@ func (f *backfill) startScan(b *batch) {
 			return
 		}
 		b.ownObjects, b.haveOwn = items, true
+		f.noteMisnamed(items)
 		f.compareBatch(b)
 	})
 }
@@ -262,6 +263,11 @@ func (f *backfill) compareBatch(b *batch) {
 	f.passUnfound(b)
 	if f.wouldOverwriteSource(b) {
 		f.sometimes("pg backfill waits for recovery to read a shard")
+		f.abandonBatch(b)
+		return
+	}
+	if f.awaitsComparison(b) {
+		f.sometimes("pg backfill waits for a comparison of the replicas")
 		f.abandonBatch(b)
 		return
 	}

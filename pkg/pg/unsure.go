@@ -1,6 +1,11 @@
 package pg
 
-import "zeph/pkg/store"
+import (
+	"slices"
+
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
 
 // A replica is "unsure" if its store may have lost objects (8.5). That happens when a record fails its checksum (so its
 // key may be wrong too), when there are fewer objects than the store has counted, or when the disk has lost a write.
@@ -53,6 +58,30 @@ func (g *group) anyCopyUnsure() bool {
 		unsure = unsure || !q.target && q.activated && q.info.Unsure
 	}
 	return unsure
+}
+
+// awaitsComparison reports whether a backfill batch must wait because the primary may have lost objects. The target
+// would become complete without those objects, or with deleted ones that a later repair takes for lost (H130).
+//
+// A primary without other acting members has nobody to compare with. It waits only if the target has an object that it
+// cannot account for, and only while a former member may still return.
+func (f *backfill) awaitsComparison(b *batch) bool {
+	if !f.group.mayHaveLostObjects() {
+		return false
+	}
+	isUnaccounted := func(o wire.PGScanObj) bool {
+		k := f.keyOf(o.Object)
+		return f.own.lastLogged(k) == nil && !slices.ContainsFunc(b.ownObjects, func(it store.Item) bool { return it.Key == k })
+	}
+	mayReturn := func(iv wire.PGInterval) bool { return len(f.group.witnessesOf(&iv).down) > 0 }
+	return len(f.iv.Acting) > 1 || slices.ContainsFunc(f.own.info.Past, mayReturn) && slices.ContainsFunc(b.targetObjects, isUnaccounted)
+}
+
+// noteMisnamed makes the primary unsure if one of its records has a corrupt key, which hides the record's object.
+func (f *backfill) noteMisnamed(items []store.Item) {
+	if !f.own.unsure && slices.ContainsFunc(items, func(it store.Item) bool { return it.Damaged && isMisnamed(it.Key, &f.pool) }) {
+		f.group.markUnsure(nil)
+	}
 }
 
 // markUnsure records that a member may have lost objects. A nil peer means this OSD.
