@@ -149,7 +149,7 @@ func testCopySource(w *wire) {
 	w.as(alice).want("AccessDenied", "PUT /copy", "", w.source("k%3FversionId%3Dnull"))
 }
 
-// testMissingLength sends uploads that have neither Content-Length nor Transfer-Encoding, which Go's client cannot do.
+// testMissingLength sends uploads without Content-Length. It writes them by hand, because Go's client adds one.
 func testMissingLength(w *wire) {
 	w.policy(allowAll)
 	for _, path := range []string{"/k", "/k?partNumber=1&uploadId=" + w.begin("k")} {
@@ -159,7 +159,10 @@ func testMissingLength(w *wire) {
 			req.URL.RequestURI(),
 			signer.PreSignV4(*req.Clone(w.Context()), root, testSecret, "", DefaultRegion, 600).URL.RequestURI(),
 		} {
-			for _, more := range []string{"", "Expect: 100-continue\r\n", "Referer: content-length:\r\n"} {
+			for _, more := range []string{
+				"", "Expect: 100-continue\r\n", "Referer: content-length:\r\n",
+				"Transfer-Encoding: chunked\r\n\r\n3\r\nnew\r\n0\r\n",
+			} {
 				conn, err := w.client.Transport.(*http.Transport).DialContext(w.Context(), "", "")
 				w.must(err)
 				_, err = io.WriteString(conn, "PUT "+target+" HTTP/1.1\r\nHost: "+testDomain+"\r\n"+more+"\r\n")
@@ -170,7 +173,10 @@ func testMissingLength(w *wire) {
 					res, err = http.ReadResponse(replies, nil)
 				}
 				w.must(err)
-				if conn.Close(); res.StatusCode != http.StatusLengthRequired {
+				conn.Close()
+				// An anonymous upload may be chunked if it is empty. With data, it is longer than announced.
+				tooLong := strings.Contains(more, "chunked") && res.StatusCode == http.StatusBadRequest
+				if res.StatusCode != http.StatusLengthRequired && !tooLong {
 					w.Errorf("PUT %s with %q: %s", target, more, res.Status)
 				}
 			}

@@ -449,6 +449,7 @@ func testTimes(w *wire) {
 	w.want("304", "GET /k", "", "If-Modified-Since: "+modified)
 	w.want("200", "GET /k", "", "If-Modified-Since: "+before)
 	w.want("200", "GET /k", "", "If-Modified-Since: "+shown.AddDate(1, 0, 0).Format(http.TimeFormat))
+	w.want("304", "GET /k", "", "If-Modified-Since: "+roundUp(time.Now()).UTC().Format(http.TimeFormat))
 	w.want("200", "GET /k", "", "If-Unmodified-Since: "+modified)
 	w.want("PreconditionFailed", "GET /k", "", "If-Unmodified-Since: "+before)
 	w.want("200", "PUT /copy", "", w.source("k"), "x-amz-copy-source-if-unmodified-since: "+modified)

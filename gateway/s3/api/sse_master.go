@@ -215,11 +215,11 @@ func (k *kms) adopt(ctx context.Context) error {
 		unused = unused || !stored.Operator && len(k.masters) > 0
 		rotating = rotating || len(stored.Also) > 0
 	})
-	const next = "once every gateway has the new key, run: zeph-s3 master-key rotate"
+	const next = "; once every gateway has the new key, run: zeph-s3 master-key rotate"
 	if unused {
-		k.log.Warn("--master-key is not in use, because the monitors' key protects this pool; to switch " + next)
+		k.log.Warn("--master-key is not in use, because the monitors' key protects this pool" + next)
 	} else if rotating && err == nil {
-		k.log.Warn("more than one master key can decrypt this pool; to retire the old key " + next)
+		k.log.Warn("the old master key can still decrypt this pool" + next)
 	}
 	return err
 }
