@@ -78,7 +78,8 @@ pkg/store/disk       io    store,store/journal,boltmeta,durable              bbo
 pkg/world            io    core,messenger,store,durable,internal/yamlfile,internal/compat yaml
 pkg/lab/running      io    durable,internal/textfile                         -
 internal/moncache    io    world,status,lab/running                          -
-pkg/client           io    objecter,messenger/zmq,internal/moncache          xxhash
+internal/archive     io    store                                             xxhash
+pkg/client           io    objecter,messenger/zmq,internal/moncache,internal/archive  xxhash
 pkg/trace            io    client,view                                       -
 pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -

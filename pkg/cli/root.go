@@ -78,6 +78,9 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	root.AddCommand(clustercmd.Commands(a)...)
 	root.AddCommand(authcmd.Commands(a)...)
 	root.AddCommand(objectcmd.Commands(a)...)
+	if pool, _, err := root.Find([]string{"pool"}); err == nil {
+		pool.AddCommand(objectcmd.PoolCommands(a)...)
+	}
 	root.AddCommand(crushcmd.Commands(a)...)
 	root.AddCommand(simcmd.Command(a))
 	root.AddCommand(labcmd.Commands(a)...)

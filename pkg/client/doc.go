@@ -61,6 +61,13 @@
 //	list.go        List
 //	gc.go          removes what interrupted puts left behind
 //
+//	archive.go     what Export and Import share: options, results and a memory budget
+//	export.go      Export
+//	import.go      Import; import_write.go writes one object
+//	diff.go        Diff
+//	capture.go     reads all of an object as of one version
+//	scan.go        lists ranges of a pool side by side
+//
 //	file.go        Pool.Open and File
 //	readahead.go   the block cache of a File
 //	writer.go      Pool.Create and Writer

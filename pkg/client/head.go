@@ -85,6 +85,8 @@ type head struct {
 	sum      string    // checksum of a plain object; empty if unknown
 	notes    []wire.Pair
 	attrs    []wire.Pair // user attributes
+
+	importing string // value of attrImport; empty if the record does not have it
 }
 
 // exists reports whether the object exists from the user's point of view.
@@ -137,6 +139,8 @@ func (h *head) setAttrs(attrs []wire.Pair) (err error) {
 			}
 		case strings.HasPrefix(a.Name, attrNote):
 			h.notes = append(h.notes, a)
+		case a.Name == attrImport:
+			h.importing = string(a.Value)
 		case !strings.HasPrefix(a.Name, attrOwn):
 			h.attrs = append(h.attrs, a)
 		}

@@ -214,6 +214,8 @@ func expect(steps []wire.Step) int {
 			n += value + value/4 // allow for the encoded name and value lengths
 		case s.Op == wire.StepListOmap && s.Length > 0 && s.Length < page/value:
 			n += int(s.Length) * (value + 2*store.MaxRowKey) // allow for the key and the encoded lengths
+		case s.Op == wire.StepScanOmap && s.Offset > 0:
+			n += int(min(s.Offset, wire.MaxDataFrame)) + value + 2*store.MaxRowKey // the last entry may exceed the size
 		case s.Op.Uses()&wire.GetsBulk != 0:
 			n += page + value
 		}

@@ -108,7 +108,7 @@ func (ws *writer) readReplaced(o *object, op *operation, ranges []erasure.Range)
 // if the operation has failed or must wait. The projected size is only an upper bound, so the omap is measured before a
 // write is rejected.
 func (ws *writer) checkOmap(o *object, op *operation, next *projected, changes []wire.Step, data []byte) bool {
-	size, most := op.encoding.omap, maxShardOmapEntries(o.key)
+	size, most := op.encoding.omap, store.MaxShardOmapRows(o.key)
 	switch {
 	case next.omapBytes <= store.MaxShardOmap && next.rows <= most:
 		return true
@@ -127,14 +127,6 @@ func (ws *writer) checkOmap(o *object, op *operation, next *projected, changes [
 	}
 	next.rows, next.omapBytes = size.entries, size.bytes
 	return true
-}
-
-// maxShardOmapEntries returns the maximum number of entries in an object's omap. Removing the object copies all of them
-// in one transaction, and the store repeats the object's name in each, so a limit on the bytes of keys and values alone
-// would let that transaction grow past 1 GiB.
-func maxShardOmapEntries(k store.Key) uint64 {
-	const entryOverhead = 64 // bytes that the store adds to a copied entry, besides the name
-	return store.MaxTxnBytes / uint64(len(k.Namespace)+len(k.Name)+entryOverhead)
 }
 
 // measureOmap computes the size that the omap will have after a write, and then retries the write.

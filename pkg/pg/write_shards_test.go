@@ -17,7 +17,7 @@ func TestShardOmapEntries(t *testing.T) {
 	w, name := &world{t: t}, strings.Repeat("n", store.MaxName)
 	w.do("cluster 3 k=2 size=3 min=2")
 	for _, step := range [][2]string{
-		{fmt.Sprint("keys c1 NAME ", maxShardOmapEntries(w.key(name))), "done"},
+		{fmt.Sprint("keys c1 NAME ", store.MaxShardOmapRows(w.key(name))), "done"},
 		{"omap c1 NAME more text", "too large"},
 		{"omap c1 NAME 00000 replaced", "done"},
 	} {

@@ -34,3 +34,11 @@ const (
 	MaxPage      = 1000    // maximum items in a page of a listing, even if more are requested
 	MaxPageBytes = 1 << 20 // a page of a listing ends as soon as its total size reaches this limit
 )
+
+// MaxShardOmapRows returns the most entries that a primary should allow in the omap of an erasure-coded object.
+// Removing the object copies all of them in one transaction, and the store repeats the object's name in each, so
+// MaxShardOmap alone would let that transaction grow past 1 GiB.
+func MaxShardOmapRows(k Key) uint64 {
+	const entryOverhead = 64 // bytes that the store adds to a copied entry, besides the name
+	return MaxTxnBytes / uint64(len(k.Namespace)+len(k.Name)+entryOverhead)
+}

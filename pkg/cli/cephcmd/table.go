@@ -302,8 +302,9 @@ var radosCommands = []cephCommand{
 	{"mkpool POOL", "pool create POOL", unformatted, ""},
 	{"rmpool POOL [AGAIN]", "pool rm POOL AGAIN", unformatted, ""},
 	{"purge POOL", "rm POOL --recursive --all-namespaces", unformatted, ""},
-	{"cppool [TEXT...]", "", nil, "to copy all objects of a pool, with their namespaces, attributes and omaps: zeph cp -r POOL TARGET_POOL"},
-	{"export|import [TEXT...]", "", nil, "there is no archive format; to copy all objects into another pool, with their namespaces, attributes and omaps: zeph cp -r POOL TARGET_POOL"},
+	{"cppool POOL TARGET_POOL", "pool copy POOL TARGET_POOL --snap SNAP --namespace NAMESPACE", unformatted, ""},
+	{"export FILE", "pool export POOL FILE --snap SNAP --namespace NAMESPACE", unformatted, ""},
+	{"import FILE", "pool import FILE POOL --skip-existing NO_OVERWRITE", unformatted, ""},
 	{"mksnap SNAP", "snap create POOL SNAP", unformatted, ""},
 	{"rmsnap SNAP", "snap rm POOL SNAP", unformatted, ""},
 	{"lssnap", "snap ls POOL", radosSnaps, ""},
@@ -345,6 +346,7 @@ var cephIdempotent = map[string]error{
 
 // cephDiffers lists commands that work but behave differently than in Ceph. The difference is printed as a warning.
 var cephDiffers = map[string]string{
+	"export FILE":                                       "the archive is a tar file in Zeph's format, which Ceph cannot import",
 	"balancer optimize|show PLAN":                       "plans are not stored: this prints one for the cluster as it is now, and execute computes its own",
 	"balancer execute PLAN":                             "plans are not stored: this computes one for the cluster as it is now, and applies it",
 	"tell|daemon DAEMON config set SETTING VALUE":       "the setting is stored by the monitors, so unlike in Ceph it survives a restart; to undo it: zeph config rm",
@@ -368,7 +370,8 @@ var cephSwitches = map[string][]string{
 	"YES": {"--yes-i-really-mean-it", "--yes-i-really-really-mean-it", "--yes"}, "FORCE": {"--force"}, "WATCH": {"--watch"}, "DRY-RUN": {"--dry-run"}, "KEEP": {"--no-cleanup"},
 	"ALL": {"--all"}, "DEFAULT": {"--default"}, "STRIPER": {"--striper"}, "SHADOW": {"--show-shadow"}, "FORCE_FULL": {"--force-full"},
 	"STICKY": {"--sticky"}, "BULK": {"--bulk"}, "VERBOSE": {"--verbose"}, "SHOW_TIME": {"--show-time"}, "NO_VERIFY": {"--no-verify"},
-	"ALWAYS": {"--concise", "--no-hints"}, // these request Zeph's default behavior
+	"NO_OVERWRITE": {"--no-overwrite"},
+	"ALWAYS":       {"--concise", "--no-hints"}, // these request Zeph's default behavior
 }
 
 // cephWords lists the ceph flags that act as commands, keyed by their spelling in cephCommands.

@@ -30,6 +30,7 @@ type folderResult struct {
 	Bytes   uint64   `json:"bytes"`
 	Skipped []string `json:"skipped,omitempty"` // non-regular files, or objects that cannot be written as files
 	Seconds float64  `json:"seconds"`
+	LeftOut []string `json:"left_out,omitempty"` // what a download does not save
 }
 
 func (r *folderResult) summary(verb string) app.Summary {
@@ -38,6 +39,9 @@ func (r *folderResult) summary(verb string) app.Summary {
 		render.Size(r.Bytes), render.Took(took), render.Rate(r.Bytes, took))
 	if r.Failed > 0 {
 		line += fmt.Sprintf("   failed: %s", render.Count(uint64(r.Failed)))
+	}
+	if len(r.LeftOut) > 0 {
+		line += fmt.Sprintf("\nleft out: %s; for a backup, use: zeph pool export %s FILE", strings.Join(r.LeftOut, ", "), parseTarget(r.Target).pool)
 	}
 	return app.Summary{JSON: r, Line: line}
 }
@@ -173,11 +177,18 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 			}
 			found = append(found, info)
 		}
+		res := &folderResult{Folder: folder, Target: t.String(), LeftOut: []string{"attributes", "omaps", "modification times"}}
+		if t.name == "" && !cmd.Flags().Changed("namespace") {
+			if others := otherNamespaces(ctx, p); others != "" && len(found) == 0 {
+				return cmdline.WithAdvice(noMatchError("get", t), "this leaves out %s; for a backup, use: zeph pool export %s FILE", others, t.pool)
+			} else if others != "" {
+				res.LeftOut = append(res.LeftOut, others)
+			}
+		}
 		if len(found) == 0 {
 			return noMatchError("get", t)
 		}
 		files, refused := filesFor(found, t.name)
-		res := &folderResult{Folder: folder, Target: t.String()}
 		fails := &failures{a: o.a}
 		for _, r := range refused {
 			fails.add(r.err)
@@ -202,6 +213,23 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 		}
 		return all.end("read", res)
 	})
+}
+
+// otherNamespaces describes the objects outside a pool's default namespace. It returns "" if there are none.
+func otherNamespaces(ctx context.Context, p client.Pool) string {
+	n := 0
+	for info, err := range p.List(ctx, client.ListOptions{AllNamespaces: true}) {
+		if err != nil && !isCorrupt(info, err) { // usually, the caps allow only one namespace
+			return "any other namespaces"
+		}
+		if info.Namespace != "" {
+			n++
+		}
+	}
+	if n == 0 {
+		return ""
+	}
+	return objectsText(n) + " in other namespaces"
 }
 
 // noMatchError returns the error for a prefix that matches no object.

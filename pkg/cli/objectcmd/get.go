@@ -58,7 +58,8 @@ Output to stdout (-) starts immediately, so a checksum mismatch is reported at t
 
 With -r, download all objects whose names start with NAME into the directory given as the second
 argument, using the rest of each name as its path. If two objects conflict as files, such as a and
-a/b, an error names the one that is skipped.
+a/b, an error names the one that is skipped. This saves only the data of one namespace; for a backup,
+use zeph pool export.
 
 An existing file is replaced and keeps its mode. For a symbolic link, the target is replaced and the
 link remains.`

@@ -1,0 +1,17 @@
+// Package archive reads and writes the PAX tar streams that hold a pool's objects. docs/reference/archive-format.md
+// specifies them.
+//
+//	archive.json          what was exported
+//	omaps/objects/b       an omap precedes its object
+//	objects/b             an object's data; the rest of the object is a record in the member's PAX comment
+//	end                   the closing record
+//
+// Each record holds the checksum of its member's content, so an object can be verified before it is restored. The
+// closing record covers all headers, which detects members that are missing, repeated or renamed.
+//
+//	record.go    records, and the limits that an object must meet
+//	omap.go      an encoded omap, which spills into a temporary file
+//	paths.go     maps object names to paths that are safe to extract
+//	tar.go       tar headers and sparse maps, which archive/tar cannot write
+//	writer.go, reader.go
+package archive

@@ -1,0 +1,103 @@
+package archive
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"zeph/pkg/store"
+)
+
+const (
+	block    = 512
+	maxOctal = 1<<33 - 1 // the largest size or time that a ustar header can hold
+)
+
+var zeros [store.BlockSize]byte
+
+// padding returns the zeros that follow n bytes of content.
+func padding(n uint64) []byte { return zeros[:-n%block] }
+
+// Extent is a range of an object's data that is not a hole.
+type Extent struct{ Start, End int }
+
+// Extents returns the ranges of data that are left if each aligned block of zeros is a hole.
+func Extents(data []byte) (all []Extent) {
+	for start := 0; start < len(data); start += store.BlockSize {
+		end := min(start+store.BlockSize, len(data))
+		switch last := len(all) - 1; {
+		case bytes.Equal(data[start:end], zeros[:end-start]):
+		case last >= 0 && all[last].End == start:
+			all[last].End = end
+		default:
+			all = append(all, Extent{start, end})
+		}
+	}
+	return all
+}
+
+// appendHeaders appends all that precedes a member's content: a PAX header with the record, and a ustar header. If
+// sparse is not nil, the member is a sparse file in GNU's PAX format 1.0, and its content is only these extents.
+func appendHeaders(b []byte, path string, r *record, modified uint64, sparse []Extent) []byte {
+	var pax, sparseMap []byte
+	name, size := path, r.Size
+	if sparse != nil {
+		sparseMap, size = fmt.Appendf(nil, "%d\n", len(sparse)), 0
+		for _, e := range sparse {
+			sparseMap = fmt.Appendf(sparseMap, "%d\n%d\n", e.Start, e.End-e.Start)
+			size += uint64(e.End - e.Start)
+		}
+		sparseMap = append(sparseMap, padding(uint64(len(sparseMap)))...)
+		name, size = "GNUSparseFile.0/"+r.Sum, size+uint64(len(sparseMap))
+		pax = appendPAX(appendPAX(pax, "GNU.sparse.major", "1"), "GNU.sparse.minor", "0")
+		pax = appendPAX(appendPAX(pax, "GNU.sparse.name", path), "GNU.sparse.realsize", strconv.FormatUint(r.Size, 10))
+	} else if len(path) > 100 || strings.ContainsFunc(path, func(c rune) bool { return c > '~' }) {
+		name, pax = "PaxPath/"+r.Sum, appendPAX(pax, "path", path)
+	}
+	if size > maxOctal {
+		size, pax = 0, appendPAX(pax, "size", strconv.FormatUint(size, 10))
+	}
+	pax = appendPAX(pax, "mtime", fmt.Sprintf("%d.%03d", modified/1000, modified%1000))
+	pax = appendPAX(pax, "comment", r.comment())
+	seconds := min(modified/1000, maxOctal)
+	b = appendUstar(b, "PaxHeader", 'x', uint64(len(pax)), seconds)
+	b = append(append(b, pax...), padding(uint64(len(pax)))...)
+	return append(appendUstar(b, name, '0', size, seconds), sparseMap...)
+}
+
+// appendPAX appends "LENGTH KEY=VALUE\n", where LENGTH includes its own digits.
+func appendPAX(b []byte, key, value string) []byte {
+	rest := len(key) + len(value) + len(" =\n")
+	length := rest + len(strconv.Itoa(rest+len(strconv.Itoa(rest))))
+	b = append(strconv.AppendInt(b, int64(length), 10), ' ')
+	return append(append(append(append(b, key...), '='), value...), '\n')
+}
+
+// appendUstar appends a header block, with the fields at the offsets that POSIX specifies.
+func appendUstar(b []byte, name string, typ byte, size, seconds uint64) []byte {
+	b = append(b, zeros[:block]...)
+	h := b[len(b)-block:]
+	copy(h, name)
+	octal(h[100:107], 0o644)
+	octal(h[108:115], 0) // owner
+	octal(h[116:123], 0) // group
+	octal(h[124:135], size)
+	octal(h[136:147], seconds)
+	copy(h[148:], "        ") // the checksum counts its own field as spaces
+	h[156] = typ
+	copy(h[257:], "ustar\x0000")
+	sum := uint64(0)
+	for _, c := range h {
+		sum += uint64(c)
+	}
+	octal(h[148:154], sum)
+	h[154] = 0
+	return b
+}
+
+func octal(field []byte, n uint64) {
+	for i := len(field) - 1; i >= 0; i, n = i-1, n/8 {
+		field[i] = '0' + byte(n%8)
+	}
+}

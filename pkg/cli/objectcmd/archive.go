@@ -1,0 +1,322 @@
+package objectcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/durable"
+	"zeph/pkg/wire"
+)
+
+// PoolCommands returns the subcommands of "zeph pool" that move a pool's objects.
+func PoolCommands(a *app.App) []*cobra.Command {
+	return []*cobra.Command{withSnap(exportCommand(a)), importCommand(a), withSnap(poolCopyCommand(a))}
+}
+
+// archiveJob is the state of one export, import or copy.
+type archiveJob struct {
+	*objects
+	opt   client.ImportOptions
+	fails *failures
+}
+
+// archiveCommand returns a command that works on all namespaces unless --namespace selects one.
+func archiveCommand(a *app.App, use, short string, args cobra.PositionalArgs, run func(*cobra.Command, *archiveJob, []string) error) (*cobra.Command, *archiveJob) {
+	j := &archiveJob{fails: &failures{a: a}}
+	cmd := objectCommand(a, use, short, args, func(cmd *cobra.Command, o *objects, args []string) error {
+		if j.opt.Overwrite && j.opt.SkipExisting {
+			return cmdline.Usagef(cmd, "--overwrite and --skip-existing are mutually exclusive")
+		}
+		j.objects, j.opt.Namespace, j.opt.Prefix = o, o.onlyNamespace(cmd), client.UnquoteName(j.opt.Prefix)
+		return run(cmd, j, args)
+	})
+	cmd.Flags().Lookup("namespace").Usage = "only the objects in the namespace `NAME` (default all namespaces)"
+	cmd.Flags().StringVar(&j.opt.Prefix, "prefix", "", "only the objects whose names start with `PREFIX`")
+	return cmd, j
+}
+
+// onlyNamespace returns the value of --namespace, or nil if the flag was not given.
+func (o *objects) onlyNamespace(cmd *cobra.Command) *string {
+	if !cmd.Flags().Changed("namespace") {
+		return nil
+	}
+	return new(client.UnquoteName(o.namespace))
+}
+
+func (j *archiveJob) addOverwrite(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&j.opt.Overwrite, "overwrite", false, "replace existing objects that differ")
+	cmd.Flags().BoolVar(&j.opt.SkipExisting, "skip-existing", false, "leave existing objects as they are, without an error")
+}
+
+// start shows the progress towards total bytes of archive, or -1 if that is unknown, and prints failures as they occur.
+func (j *archiveJob) start(what string, total int64) *progress {
+	bar, done := startProgress(j.a, what, total), 0
+	j.fails.bar = bar
+	j.opt.Done = func(err error) error {
+		if done++; bar.bar != nil {
+			bar.label(fmt.Sprintf("%s: %s,", what, objectsText(done)))
+		}
+		switch {
+		case errors.Is(err, client.ErrExists):
+			err = cmdline.WithAdvice(err, "to replace the objects that differ, run zeph pool import or copy with --overwrite; to keep them, with --skip-existing")
+		case errors.Is(err, client.ErrChanged):
+			err = cmdline.WithAdvice(err, "read from a snapshot instead: zeph snap create POOL SNAP, and add --snap SNAP; or pause the writers")
+		}
+		return j.fails.add(err)
+	}
+	return bar
+}
+
+// archiveResult is the result of an export, import or copy.
+type archiveResult struct {
+	Pool      string  `json:"pool,omitempty"`
+	File      string  `json:"file,omitempty"`
+	Source    string  `json:"source_pool"`
+	Snapshot  string  `json:"snapshot,omitempty"`
+	Created   string  `json:"created,omitempty"`
+	Objects   int     `json:"objects"` // number of objects exported, restored or verified
+	Bytes     uint64  `json:"bytes"`
+	Identical int     `json:"identical,omitempty"`
+	Skipped   int     `json:"skipped,omitempty"`
+	Failed    int     `json:"failed"`
+	Complete  bool    `json:"complete"`
+	DryRun    bool    `json:"dry_run,omitempty"`
+	Seconds   float64 `json:"seconds"`
+}
+
+// end prints the result of a job that ended with err, followed by a note, and returns the command's error.
+func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResult, err error, note string) error {
+	j.fails.bar.end()
+	handled := res.Objects + res.Identical + res.Skipped + res.Failed
+	switch {
+	case handled == 0 && errors.Is(err, wire.NoAccess) && j.opt.Namespace == nil:
+		return cmdline.WithAdvice(err, "this command covers all namespaces; if your caps allow only one, add --namespace NAME")
+	case res.Created.IsZero():
+		return err
+	}
+	took := time.Since(j.fails.bar.begun)
+	out.Source, out.Snapshot, out.Created, out.Seconds = res.Pool, res.Snapshot, render.Stamp(res.Created), took.Seconds()
+	out.Objects, out.Bytes, out.Identical, out.Skipped, out.Failed = res.Objects, res.Bytes, res.Identical, res.Skipped, res.Failed
+	out.Complete = err == nil
+	line := fmt.Sprintf("%s %s, %s in %s, %s", verb, objectsText(res.Objects), render.Size(res.Bytes), render.Took(took), render.Rate(res.Bytes, took))
+	for i, n := range []int{res.Identical, res.Skipped, res.Failed} {
+		if n > 0 {
+			line += fmt.Sprintf("   %s: %s", []string{"already there", "skipped", "failed"}[i], render.Count(uint64(n)))
+		}
+	}
+	if res.TimesLost {
+		j.a.Warn("modification times were not restored, because an OSD runs release 0.1 or 0.2")
+	}
+	var printErr error
+	if verb == "exported" && out.File == "-" && j.a.Output != render.FormatTable { // stdout holds the archive
+		printErr = j.a.Output.Write(j.a.Stderr, render.JSON{Value: out})
+	} else {
+		printErr = j.a.PrintSummary(app.Summary{JSON: out, Line: line + "\n" + note})
+	}
+	if failed := j.fails.end(); errors.Is(err, client.ErrIncomplete) {
+		err = failed
+	}
+	return errors.Join(printErr, err)
+}
+
+// consistency says what an archive's objects have in common.
+func consistency(res client.ArchiveResult) string {
+	if res.Snapshot != "" {
+		return fmt.Sprintf("a consistent cut of pool %s, as of snapshot %s", render.Plain(res.Pool), render.Plain(res.Snapshot))
+	}
+	return fmt.Sprintf("each object of pool %s is consistent, but the objects may be from different moments; --snap gives a consistent cut", render.Plain(res.Pool))
+}
+
+func exportCommand(a *app.App) *cobra.Command {
+	cmd, _ := archiveCommand(a, "export POOL FILE|-", "Write a pool's objects to a tar archive", cmdline.ExactArgs("POOL", "FILE"),
+		func(cmd *cobra.Command, j *archiveJob, args []string) error {
+			pool, file := args[0], args[1]
+			switch {
+			case file == "-" && render.IsTerminal(a.Stdout):
+				return cmdline.Usagef(cmd, "stdout is a terminal: give a file, or pipe the archive into a command")
+			case slices.Contains([]string{".zst", ".gz", ".tgz", ".xz", ".bz2", ".lz4", ".zip"}, filepath.Ext(file)):
+				return cmdline.WithAdvice(cmdline.Usagef(cmd, "%s: the archive would not be compressed", file),
+					"pipe it through a compressor: zeph pool export %s - | zstd >%s.tar.zst", pool, pool)
+			}
+			return j.with(cmd, pool, func(ctx context.Context, p client.Pool) error { return j.export(ctx, p, file) })
+		})
+	cmd.Long = `Write all objects of a pool to a PAX tar archive, with their namespaces, attributes, omaps, holes and
+modification times. Restore them with zeph pool import; tar x yields only their data.
+
+Each object is exported as of one version, but only --snap makes the archive as a whole consistent.
+FILE is replaced only by a complete archive. If some objects cannot be read, the others go into
+FILE.incomplete, and the exit code is 1.`
+	cmd.Example = "  zeph pool export demo demo.tar --snap monday\n  zeph pool export demo - | zstd >demo.tar.zst"
+	return cmd
+}
+
+func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) error {
+	w, f := j.a.Stdout, &localfile.Output{}
+	if file != "-" {
+		var err error
+		if f, err = localfile.Create(file); err != nil {
+			return localfile.Error(client.QuoteName(file), localfile.Cause(err))
+		}
+		defer f.Discard()
+		w = &fileSink{f: f, to: file, bar: new(progress)}
+	}
+	j.a.CleansUp.Store(f.Replaces()) // otherwise there is no temporary file, and a write may block forever
+	bar := j.start(p.Name(), -1)
+	defer bar.end()
+	res, err := p.Export(ctx, counted{w, bar}, j.opt.ArchiveOptions)
+	incomplete := errors.Is(err, client.ErrIncomplete)
+	if err != nil && !incomplete {
+		return j.end("", archiveResult{}, client.ArchiveResult{}, err, "")
+	}
+	if res.Objects == 0 && err == nil && (j.opt.Prefix != "" || j.opt.Namespace != nil) {
+		j.a.Warn("no object matches --prefix or --namespace")
+	}
+	note := consistency(res)
+	if f.Replaces() {
+		if incomplete {
+			file += ".incomplete"
+			note = fmt.Sprintf("the archive is %s, because it does not have the objects that failed", client.QuoteName(file))
+		}
+		if err := keepArchive(f, file, incomplete); err != nil {
+			return localfile.Error(client.QuoteName(file), localfile.Cause(err))
+		}
+	}
+	return j.end("exported", archiveResult{Pool: p.Name(), File: file}, res, err, note)
+}
+
+// keepArchive makes an archive durable under the name file. An incomplete one does not replace the file that f was
+// created for.
+func keepArchive(f *localfile.Output, file string, incomplete bool) error {
+	err := f.Sync()
+	switch {
+	case err != nil:
+	case incomplete:
+		if err = f.Close(); err == nil {
+			err = os.Rename(f.Name(), file)
+		}
+	default:
+		err = f.Finish()
+	}
+	if err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(f.Name()))
+}
+
+func importCommand(a *app.App) *cobra.Command {
+	var dryRun bool
+	cmd, j := archiveCommand(a, "import FILE|- POOL", "Restore objects from an archive into a pool", cmdline.ArgRange(1, "FILE", "POOL"),
+		func(cmd *cobra.Command, j *archiveJob, args []string) error {
+			if len(args) < 2 && !dryRun {
+				return cmdline.Usagef(cmd, "POOL is missing")
+			}
+			in, err := openInput(cmd.Context(), a, args[0])
+			if errors.Is(err, os.ErrNotExist) && len(args) == 2 && isLocal(args[1]) {
+				return cmdline.WithAdvice(err, "FILE comes first: zeph pool import %s %s", render.Quoted(args[1]), render.Quoted(args[0]))
+			} else if err != nil {
+				return err
+			}
+			defer in.Close()
+			out := archiveResult{Pool: cmdline.Optional(args, 1), File: in.path, DryRun: dryRun}
+			if dryRun {
+				return j.read(in, "verified", out, func(r io.Reader) (client.ArchiveResult, error) {
+					return client.VerifyArchive(cmd.Context(), r, j.opt.ArchiveOptions)
+				})
+			}
+			return j.with(cmd, args[1], func(ctx context.Context, p client.Pool) error {
+				return j.read(in, "restored", out, func(r io.Reader) (client.ArchiveResult, error) { return p.Import(ctx, r, j.opt) })
+			})
+		})
+	cmd.Long = `Restore the objects of an archive that zeph pool export wrote. The pool must exist, and may be replicated
+or erasure-coded. Each object is verified before it appears, and goes into its original namespace.
+
+An object that the pool already has is left alone, so repeat the command to continue an interrupted
+import. If it differs from the archive, that is an error, unless a flag says what to do. Objects that
+are not in the archive are never removed.`
+	cmd.Example = "  zeph pool import demo.tar copy\n  zeph pool import demo.tar --dry-run\n" +
+		"  zstd -dc demo.tar.zst | zeph pool import - demo --prefix photos/ --overwrite"
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only verify the archive; this needs no cluster")
+	j.addOverwrite(cmd)
+	return cmd
+}
+
+// read passes an archive to work, and prints the result.
+func (j *archiveJob) read(in *input, verb string, out archiveResult, work func(io.Reader) (client.ArchiveResult, error)) error {
+	name := client.QuoteName(localfile.DisplayName(in.path))
+	bar := j.start(name, in.size)
+	defer bar.end()
+	res, err := work(io.TeeReader(in, counted{io.Discard, bar}))
+	if err == nil && res.Objects+res.Identical+res.Skipped == 0 && (j.opt.Prefix != "" || j.opt.Namespace != nil) {
+		err = errors.New("no object in the archive matches --prefix or --namespace")
+	}
+	note := "the archive was written from pool " + render.Plain(res.Pool)
+	if res.Snapshot != "" {
+		note += ", snapshot " + render.Plain(res.Snapshot) + ","
+	}
+	note += " at " + render.Stamp(res.Created)
+	if err != nil {
+		if err = fmt.Errorf("%s: %w", name, err); !out.DryRun {
+			note = "the import is incomplete; once the cause is fixed, repeat the command to continue"
+		}
+	}
+	return j.end(verb, out, res, err, note)
+}
+
+func poolCopyCommand(a *app.App) *cobra.Command {
+	cmd, j := archiveCommand(a, "copy POOL TARGET", "Copy a pool's objects into another pool, as export and import would", cmdline.ExactArgs("POOL", "TARGET"),
+		func(cmd *cobra.Command, j *archiveJob, args []string) error {
+			return j.withPools(cmd, &objects{a: a, namespace: j.namespace}, target{pool: args[0]}, target{pool: args[1]}, j.copy)
+		})
+	cmd.Long = `Pipe zeph pool export into zeph pool import. Unlike zeph cp -r, this keeps holes and modification times,
+replaces nothing without --overwrite, and continues when it is repeated.`
+	j.addOverwrite(cmd)
+	return cmd
+}
+
+func (j *archiveJob) copy(ctx context.Context, from, to client.Pool) error {
+	if from == to {
+		return fmt.Errorf("pool copy: cannot copy pool %s into itself", render.Plain(from.Name()))
+	}
+	bar := j.start(from.Name(), -1)
+	defer bar.end()
+	ctx, cancel := context.WithCancel(ctx)
+	r, w := io.Pipe()
+	exported := make(chan struct{})
+	go func() {
+		defer close(exported)
+		opt := j.opt.ArchiveOptions
+		opt.Done = func(err error) error { // the import reports the objects that the archive is missing
+			if errors.Is(err, client.ErrTimeout) {
+				return err
+			}
+			return nil
+		}
+		_, err := from.Export(ctx, counted{w, bar}, opt)
+		if errors.Is(err, client.ErrIncomplete) {
+			err = nil
+		}
+		w.CloseWithError(err)
+	}()
+	res, err := to.Import(ctx, r, j.opt)
+	cancel()
+	r.Close()
+	<-exported
+	note := consistency(res)
+	if err != nil {
+		note = "the copy is incomplete; once the cause is fixed, repeat the command to continue"
+	}
+	return j.end("copied", archiveResult{Pool: to.Name()}, res, err, note)
+}

@@ -1,0 +1,104 @@
+package client
+
+import (
+	"context"
+	"iter"
+	"math/bits"
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/objecter"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// scanner lists the records in one range of a pool's listing order, without chunks. Unlike List, it reads nothing but
+// the listing, so a record may turn out to be a placeholder (kindVoid).
+type scanner struct {
+	p    Pool
+	pool osdmap.Pool
+	opt  *ArchiveOptions
+	last uint32 // the range's last hash, bit-reversed
+
+	page []wire.Listed // fetched, but not yet returned
+	from wire.Cursor
+	more bool
+}
+
+// scanners divides the listing into n ranges, where n is a power of two.
+func (p Pool) scanners(ctx context.Context, opt *ArchiveOptions, n uint64) ([]*scanner, error) {
+	m, err := p.c.Map(ctx, MapOptions{})
+	if err != nil {
+		return nil, err
+	}
+	pool, ok := m.Pool(p.id)
+	if !ok {
+		return nil, wire.NoPool.Errorf("'%s'", p.name)
+	}
+	var all []*scanner
+	for i := range n {
+		all = append(all, &scanner{p: p, pool: pool, opt: opt, last: uint32((i+1)<<32/n - 1), more: true,
+			from: wire.Cursor{Hash: bits.Reverse32(uint32(i << 32 / n))}})
+	}
+	return all, nil
+}
+
+// key returns a record's position in the listing order.
+func (s *scanner) key(o *wire.Listed) store.Key {
+	return store.Key{Hash: placement.Object{Name: o.Name, Namespace: o.Namespace}.Hash(&s.pool), Namespace: o.Namespace, Name: o.Name}
+}
+
+// next returns the next record, or nil at the end of the range.
+func (s *scanner) next(ctx context.Context) (*wire.Listed, error) {
+	for len(s.page) == 0 {
+		if !s.more {
+			return nil, nil
+		}
+		list := objecter.ListPool{Pool: objecter.Pool{ID: s.p.id, Name: s.p.name}, Snap: s.p.snap, All: s.opt.Namespace == nil, From: s.from}
+		if !list.All {
+			list.Namespace = *s.opt.Namespace
+		}
+		d, err := s.p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
+			list.Token, list.Timeout = tok, timeout
+			return list
+		})
+		if err != nil {
+			return nil, s.p.wrap("list", "", err)
+		}
+		reply := d.Body.(*wire.ListReply)
+		s.from, s.more = reply.Next, reply.More && bits.Reverse32(reply.Next.Hash) <= s.last
+		s.page = slices.DeleteFunc(reply.Objects, func(o wire.Listed) bool {
+			return isReserved(o.Namespace) || !s.opt.selects(o.Namespace, o.Name) || bits.Reverse32(s.key(&o).Hash) > s.last
+		})
+	}
+	o := &s.page[0]
+	s.page = s.page[1:]
+	return o, nil
+}
+
+// scanRanges is the number of ranges that scan takes turns between. Neighbors in the listing order share a PG, so
+// working through that order would keep only one primary OSD busy at a time.
+const scanRanges = 16
+
+// scan iterates over the selected records, in an order that spreads the work over the PGs. It stops at the first error.
+func (p Pool) scan(ctx context.Context, opt *ArchiveOptions) iter.Seq2[*wire.Listed, error] {
+	return func(yield func(*wire.Listed, error) bool) {
+		ranges, err := p.scanners(ctx, opt, scanRanges)
+		for err == nil && len(ranges) > 0 {
+			s := ranges[0]
+			ranges = ranges[1:]
+			var o *wire.Listed
+			if o, err = s.next(ctx); o != nil {
+				if ranges = append(ranges, s); !yield(o, nil) {
+					return
+				}
+			}
+		}
+		if err != nil {
+			yield(nil, err)
+		}
+	}
+}
