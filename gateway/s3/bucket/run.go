@@ -31,6 +31,7 @@ const (
 // the data it wrote earlier still exists.
 type run struct {
 	pool  client.Pool // the default namespace
+	home  string      // see homeOf
 	times times
 	names atomic.Uint64 // number of data object names generated so far
 	// set if this run may have left behind unreferenced data that is older than the unnamedFor window
@@ -71,6 +72,7 @@ type runRow struct {
 	Features   []Feature `json:"features,omitempty"`    // the features that the gateway supports; none in release 0.2
 	Revision   int       `json:"revision,omitempty"`    // see revision; 0 in releases 0.2 and 0.3
 	MasterKeys []string  `json:"master_keys,omitempty"` // see Store.Announce
+	Home       string    `json:"home,omitempty"`        // see homeOf; empty in releases 0.2 and 0.3
 }
 
 func (r *runRow) encode() []byte {
@@ -98,7 +100,8 @@ func (r *run) leave() { r.left.Store(true) }
 
 // row returns the run's entry for a heartbeat at the given time.
 func (r *run) row(begun, at time.Time) runRow {
-	row := runRow{Begun: begun, Last: at.UTC(), Left: r.left.Load(), Features: knownFeatures, Revision: revision}
+	row := runRow{Begun: begun, Last: at.UTC(), Left: r.left.Load(), Features: knownFeatures, Revision: revision,
+		Home: r.home}
 	if keys := r.masterKeys.Load(); keys != nil {
 		row.MasterKeys = *keys
 	}

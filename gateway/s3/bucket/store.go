@@ -54,7 +54,8 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	return open(ctx, cfg, defaultTimes)
 }
 
-func open(ctx context.Context, cfg Config, t times) (*Store, error) {
+// newStore returns a Store that is not registered as a gateway, and does no background work.
+func newStore(cfg Config, t times) *Store {
 	cfg.Grace = cmp.Or(cfg.Grace, 5*time.Minute)
 	cfg.Shards = cmp.Or(cfg.Shards, 16)
 	if cfg.Log == nil {
@@ -65,10 +66,20 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 	memory := cmp.Or(cfg.Memory, math.MaxInt64)
 	s.ahead = make(chan struct{}, min(memory/4/chunkSize, sharedChunks))
 	s.uploads = newUploadBudget(min(memory/4, uploadMemory), cfg.Log)
-	if err := Enable(ctx, cfg.Pool); err != nil {
-		return nil, fmt.Errorf("open the buckets: %w", err)
+	return s
+}
+
+func open(ctx context.Context, cfg Config, t times) (*Store, error) {
+	s := newStore(cfg, t)
+	cfg = s.cfg
+	err := Enable(ctx, cfg.Pool)
+	if err == nil {
+		s.run.home, err = homeOf(ctx, cfg.Pool)
 	}
-	if err := s.run.beat(ctx); err != nil {
+	if err == nil {
+		err = s.run.beat(ctx)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("open the buckets: %w", err)
 	}
 	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))

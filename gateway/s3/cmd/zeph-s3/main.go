@@ -4,6 +4,7 @@
 //	zeph-s3 key add client.app    create an access key for an entity of the cluster
 //	zeph-s3 master-key rotate     switch to a new master key for server-side encryption
 //	zeph-s3 features              show the features of the storage format
+//	zeph-s3 restore               check the buckets after an import, or roll them back to a snapshot
 //	zeph-s3 check                 test whether a gateway can serve requests
 package main
 
@@ -24,7 +25,7 @@ func main() { os.Exit(daemon.Main(command())) }
 
 func command() *cobra.Command {
 	root := &cobra.Command{Use: "zeph-s3", Short: "An S3 server in front of a Zeph cluster", RunE: daemon.OneOf}
-	root.AddCommand(runCommand(), keyCommand(), masterKeyCommand(), featuresCommand(), checkCommand())
+	root.AddCommand(runCommand(), keyCommand(), masterKeyCommand(), featuresCommand(), restoreCommand(), checkCommand())
 	return root
 }
 
