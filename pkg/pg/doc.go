@@ -107,6 +107,7 @@
 //	subwrite.go         writes on the other replicas
 //	read.go, list.go    reads and listings
 //	snap*.go            snapshots: cloning before a write, reads at a snapshot, trimming
+//	rollback*.go        restoring an object from a snapshot
 //	steps.go            the steps of a write; the steps of a read are in readsteps.go
 //	watch*.go           watches and notifies
 //	recovery*.go        scheduling, pulls, pushes, partial transfers; repair of corrupt objects; full stores

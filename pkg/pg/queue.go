@@ -334,9 +334,11 @@ func (qu *queue) invalidate(k store.Key) {
 	}
 }
 
-// isWaiting reports whether an operation or listing is awaiting a reply. A completed operation still counts until the
-// next tick.
-func (qu *queue) isWaiting() bool { return len(qu.ops) > 0 || qu.lister.isWaiting() }
+// isWaiting reports whether an operation, listing or rollback is unfinished. A completed operation still counts until
+// the next tick.
+func (qu *queue) isWaiting() bool {
+	return len(qu.ops) > 0 || qu.lister.isWaiting() || len(qu.restorer.open) > 0
+}
 
 // afterEvent starts any operations that the last event has unblocked. An event can unblock operations by letting the PG
 // start serving, by granting the lease, or by freeing space.

@@ -69,7 +69,7 @@ func (qu *queue) answerAsRead(o *object, op *operation) bool {
 }
 
 // handleReadError starts repairing a corrupt object from another replica, as if the object were missing (8.3). It
-// reports whether the operation should wait for the repair, or for the end of the object's rollback (25.21).
+// reports whether the operation should wait for the repair, or for the end of the object's rollback (25.12).
 func (qu *queue) handleReadError(k store.Key, err error) bool {
 	if qu.restorer.resume(k, err) {
 		return true

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// restorer executes rollbacks (25.20). A rollback is a write that replaces an object with one of its clones, the
+// restorer executes rollbacks (25.11). A rollback is a write that replaces an object with one of its clones, the
 // source. Every replica does that locally, and the object shares its blocks with the source, so a rollback sends no
 // data and needs little space. If the source's omap does not fit into that write, rollback_omap.go copies the rest.
 type restorer struct {
@@ -191,7 +191,7 @@ func (rs *restorer) order(o *object, op *operation, keep string) *wire.Error {
 	mark := restoreMark{Source: wire.PGVersion(src.key.Clone), Asker: op.asker, Keep: keep, Key: op.write.Key}
 	attrs := restoredAttrs(src.attrs, o.proj.attrs, keep)
 	sub := &wire.SubWrite{Target: op.write.Target, Prior: o.proj.version, Source: src.version}
-	fits, sliced := sizeOfAttrs(attrs) <= store.MaxAttrs, !omap.fitsOneSlice()
+	fits, sliced := sizeOfAttrs(attrs) <= store.MaxAttrs, !omap.fitsOneSlice() || src.rows > 0 && rs.buggify(50)
 	if fits && sliced {
 		attrs, fits = mark.addTo(attrs)
 	}
@@ -324,7 +324,7 @@ func cloneKey(k store.Key, v wire.PGVersion) store.Key {
 func restores(w *wire.SubWrite) bool { return len(w.Steps) > 0 && w.Steps[0].Op == wire.StepRestore }
 
 // readRestorePriors is like readPriors, for a sub-write that replaces an object with a clone. A replica that does not
-// have that clone only logs the write (25.20).
+// have that clone only logs the write (25.11).
 func (sw *subWriter) readRestorePriors(k store.Key, w *wire.SubWrite, then func(how extent, newer wire.PGVersion)) {
 	source := cloneKey(k, w.Steps[0].Version)
 	sw.readPrior(k, w.Prior, func(how extent, newer wire.PGVersion) {

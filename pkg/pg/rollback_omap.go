@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A rollback restores a large omap one slice per log entry, so that it does not stall the store (25.21). The first entry
+// A rollback restores a large omap one slice per log entry, so that it does not stall the store (25.12). The first entry
 // marks the object as being restored, and the last one removes the mark. The mark is an attribute, so it survives
 // crashes and travels with the object. No operation sees a marked object: whichever primary finds the mark finishes the
 // rollback first. The slices are ordinary writes, which the primary reads from its own replica of the source.
@@ -116,6 +116,7 @@ func (rs *restorer) proceed(o *object) bool {
 	rec, state, source := rs.queue.recovery, *o.restoring, cloneKey(o.key, o.restoring.mark.Source)
 	switch {
 	case o.readers > 0 || o.writers > 0 || o.loading || !rs.queue.peering.serving():
+	case rs.buggify(85): // the next tick tries again
 	case rec.isDamagedEverywhere(o.key) || rec.isDamagedEverywhere(source):
 		rs.fail(o, wire.Damaged.Errorf("object %v: its rollback cannot finish, because all replicas are corrupt", o.key))
 	case rs.mayWrite(o.key) && rs.isLocal(source):
@@ -336,7 +337,7 @@ func readMarks(r store.Reader, missing, stored []store.Item) map[store.Key]error
 	return marks
 }
 
-// mayBeSource reports whether the trimmer must spare a clone because an unfinished rollback may need it (25.21).
+// mayBeSource reports whether the trimmer must spare a clone because an unfinished rollback may need it (25.12).
 // missingBefore is the size of the missing set from before marks was read.
 func (tr *trimmer) mayBeSource(k store.Key, marks map[store.Key]error, missingBefore int) bool {
 	err, suspect := marks[k]

@@ -27,9 +27,14 @@ func (s *snapshots) rollBackOften(r *core.Rand) {
 			return !o.hasValue || !strings.HasPrefix(o.object, "reg.") || !slices.Contains(existing, o.snap)
 		})
 		const maxOpen = 12
-		if len(known) > 0 && len(s.open) < maxOpen && !s.c.idle {
-			s.rollBack(pick(r, known...))
+		if len(known) == 0 || len(s.open) >= maxOpen || s.c.idle {
+			return
 		}
+		to := pick(r, known...)
+		if s.c.useOmap && r.IntN(4) == 0 { // so that a rollback to a later snapshot takes several log entries
+			s.padOmap(to.object)
+		}
+		s.rollBack(to)
 	})
 }
 
