@@ -66,7 +66,10 @@ func (v *View) RiskOf(pool *osdmap.Pool, pg osdmap.PGID) Risk {
 	p, state := v.PGs[pg], v.PGState(pg)
 	is := fmt.Sprintf("pg %v of pool %s is %s", pg, pool.Name, state)
 	why := "no OSD that is up is known to have all its objects"
+	justLost := func(id osdmap.OSDID) bool { o, _ := v.Map.OSD(id); return o.LostAt > p.Epoch }
 	switch {
+	case p != nil && v.IsUp(p.Primary, p.GID) && slices.ContainsFunc(p.Blocked, justLost):
+		return Risk{Why: is, Brief: true} // the primary has yet to learn that it can stop waiting
 	case hasAny(state, "stale", "down", "incomplete"):
 		why = "no OSD that is up is known to have its newest writes"
 	case !v.hasPeered(pg):

@@ -18,8 +18,8 @@ var guard = boltmeta.Guard
 const suspectName = "suspect"
 
 // replaceAdvice tells the operator what to do with a store that cannot be opened.
-const replaceAdvice = "if other OSDs have replicas of its objects, replace this store: zeph osd replace ID --yes, then mkfs a new one " +
-	"(if PGs are waiting for this OSD, first run zeph osd lost ID --yes)"
+const replaceAdvice = "if other OSDs have replicas of its objects, replace this store: zeph osd replace OSD --yes, then mkfs a new one " +
+	"(if PGs are waiting for this OSD, first run zeph osd lost OSD --yes)"
 
 // checkFile verifies that the index is safe for bbolt to write to. For a large file it checks only the most critical
 // structures; each checkpoint then checks the pages that it replaces, and marks the store as dead if one is corrupt.
