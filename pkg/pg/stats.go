@@ -79,7 +79,7 @@ func (pg *PG) Stat() wire.PGStat {
 // operator stop an OSD or give up its disk (15.13).
 func (p *primary) lacking() []osdmap.OSDID {
 	ids := p.group.membersWhere(func(q *peer) bool {
-		return !q.activated || q.missing.len() > 0 || !q.target && q.info.Unsure && !p.group.compared
+		return !q.activated || q.failed || q.missing.len() > 0 || !q.target && q.info.Unsure && !p.group.compared
 	})
 	if p.own.missing.len() > 0 || p.recovery.isRepairingAny() || p.group.mayHaveLostObjects() {
 		ids = append(ids, p.cfg.OSD)

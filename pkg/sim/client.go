@@ -280,7 +280,7 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 	bulk = append(bulk, op.Value...)
 	if cl.c.useOmap {
 		steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: valueAttr, Length: uint64(len(op.Value))})
-		bulk = append(bulk, op.Value...)
+		steps, bulk = append(steps, cl.c.extraOmapSteps()...), append(bulk, op.Value...)
 	}
 	return steps, bulk
 }

@@ -40,6 +40,8 @@ func (s *settings) worldSeed() uint64 {
 
 // Cluster is a simulated cluster of monitors, OSDs and clients, together with the state of its checkers.
 type Cluster struct {
+	limits
+
 	w              *World
 	cfg            settings
 	opt            Options
@@ -213,7 +215,7 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 	c.budget.objects, c.budget.exposed = make([]objectBudget, len(c.names)), make(map[string]*exposure)
 	c.fsid = drawUUID(c.rand)
 	c.useLarge = cfg.hasFault("maim")
-	c.useOmap = cfg.hasFault("omap") || cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0 || c.hasErasurePool()
+	c.useOmap = cfg.hasFault("omap", "backlog") || cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0 || c.hasErasurePool()
 	c.coded = coded{make(map[string][]byte), make(map[string]ackedWrite), make(map[checkedShard]bool)}
 	c.log = c.w.NewLog(mon.Machine(), cfg.Log)
 	for i := range cfg.Mons {
@@ -250,6 +252,7 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 		c.placeInZones()
 	}
 	c.w.onExit, c.w.onReply = c.daemonExited, c.noteReply
+	c.watchLimits()
 	return c
 }
 

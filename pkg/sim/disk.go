@@ -141,7 +141,11 @@ func (d *disk) resume() {
 // read executes a read for the core after a short delay.
 func (d *disk) read(proc *process, e core.Read) {
 	d.after(drawDuration(d.n.rand, 5*time.Microsecond, 2*d.n.w.cfg.Commit), func() {
-		result := e.Do(d.store)
+		var r store.Reader = d.store
+		if d.n.w.readerOf != nil {
+			r = d.n.w.readerOf(d.store)
+		}
+		result := e.Do(r)
 		d.after(drawDuration(d.n.rand, 0, 100*time.Microsecond), func() {
 			if proc.alive() {
 				proc.put(core.ReadDone{Token: e.Token, Result: result})

@@ -45,6 +45,7 @@ var strikeFuncs = map[string]func(*striker){
 	"ask":      (*striker).statusQueries,
 	"atlas":    (*striker).corruptEachReplica,
 	"away":     (*striker).longOutage,
+	"backlog":  (*striker).backlog,
 	"balance":  (*striker).balance,
 	"bereave":  (*striker).wipeLastReplica,
 	"blackout": (*striker).blackout,
@@ -85,6 +86,7 @@ var strikeFuncs = map[string]func(*striker){
 	"rate":     (*striker).clockDrift,
 	"recreate": (*striker).recreate,
 	"refuse":   (*striker).refuse,
+	"reject":   (*striker).rejectTransaction,
 	"relay":    (*striker).replaceActingSet,
 	"replace":  (*striker).replace,
 	"replay":   (*striker).replay,
@@ -456,6 +458,9 @@ func (st *striker) endFaults() {
 		if st.c.cfg.hasFault("churn") {
 			c.unchurn(id)
 		}
+	}
+	if c.cfg.hasFault("backlog") {
+		c.endBacklog()
 	}
 	if c.cfg.hasFault("balance") {
 		c.endBalance()

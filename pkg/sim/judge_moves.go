@@ -45,7 +45,7 @@ func (c *Cluster) trackCalm() {
 	for id, o := range c.osds {
 		inMap, _ := m.OSD(osdmap.OSDID(id))
 		now := incarnation{o.starts, inMap.GID}
-		healthy := inMap.Up && o.Up() && !o.disk.decayed && o.twin == nil
+		healthy := inMap.Up && o.Up() && !o.disk.decayed && o.twin == nil && !c.hasFailedReplica(o)
 		if before, wasUp := c.calm.runs[id]; wasUp && now != before || !healthy && (wasUp || inMap.Up) {
 			failed = true
 		} else if healthy {

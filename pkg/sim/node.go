@@ -328,6 +328,9 @@ func (proc *process) takeTurn() {
 // carryOut executes one of the core's effects.
 func (proc *process) carryOut(e core.Effect) {
 	n, w := proc.n, proc.n.w
+	if w.onEffect != nil {
+		w.onEffect(n, e)
+	}
 	switch e := e.(type) {
 	case core.Send:
 		proc.send(&e)

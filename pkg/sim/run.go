@@ -76,6 +76,7 @@ func (o *Options) settings() settings {
 	if o.Mixed {
 		features.addFeatures(&s)
 	}
+	s.scaleLimits(o)
 	return s
 }
 

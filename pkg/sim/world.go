@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/store"
+	"zeph/pkg/store/mem"
 	"zeph/pkg/wire"
 )
 
@@ -68,6 +70,9 @@ type World struct {
 	onArrival func(from, to *Node, class wire.Class, m *message)
 	// onReply, if set, is called for each reply that a process sends, even if the reply is then lost.
 	onReply func(from *Node, about subject, body any)
+
+	onEffect func(n *Node, e core.Effect)  // called before each effect is executed; may be nil
+	readerOf func(*mem.Store) store.Reader // wraps a store for the cores' reads; may be nil
 }
 
 // New returns a world without nodes.

@@ -175,6 +175,11 @@ PG_RECOVERY_FULL:
     - {at: 9s, do: start, osd: 1}
   says: recovery of … has stopped because osd.1 is too full
 
+PG_REPLICA_FAILED:
+  about: A store rejects a transaction.
+  faults: [{kind: reject-transaction, every: 2s}]
+  says: … failed on osd.…
+
 POOL_FULL:
   about: Clients store more objects than the pool's quota allows.
   run: [zeph pool quota sim --objects 3]

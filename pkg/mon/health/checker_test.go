@@ -146,6 +146,10 @@ var checkCases = []struct {
 	{name: "not nearly full", setup: used(84)},
 	{"replica rejects a write", rejected(55),
 		[]string{"ERR OSD_WRITEFULL 1: osd.1 is too full for large writes"}, []string{"accepts writes of at most 2.4 MiB", "make space on osd.1"}},
+	{"store rejects a transaction", func(c *cluster) {
+		c.Beacons[1].FailedPGs, c.Beacons[1].FailedSome = 2, []wire.FailedPG{{PG: wire.PG{Pool: 1}, Why: "beyond a limit"}}
+	}, []string{"ERR PG_REPLICA_FAILED 2: 2 PG replicas failed on osd.1"},
+		[]string{"pg 1.0 on osd.1: the store rejected a transaction: beyond a limit", "restart osd.1"}},
 	{name: "rejected write would fit now", setup: rejected(40)},
 	{"backfill waits for space", func(c *cluster) {
 		c.PGs[0].State, c.PGs[0].TooFull = "active+remapped+backfill_toofull", []osdmap.OSDID{3}

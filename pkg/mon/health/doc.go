@@ -15,6 +15,7 @@
 //	heartbeat.go, cutoff.go  network checks, between OSDs and from clients
 //	disk.go, full.go         disk and quota checks
 //	pool.go, pg.go, slow.go  pool, PG and slow operation checks
+//	failed.go                replicas whose store has rejected a transaction
 //	rule.go, weight.go       CRUSH rules that are not satisfied; weights that no longer fit
 //	loopback.go              advice for OSDs that advertise a loopback address
 //	text.go                  message conventions and formatting
