@@ -28,7 +28,7 @@ func (c *Core) load() {
 	c.setTick(c.now.Next(tickEvery))
 }
 
-// finishStaged completes the changes to PGs that a crash has interrupted, and then continues startup (protocol 5.14).
+// finishStaged completes the changes to PGs that a crash has interrupted, and then continues startup (protocol 5.18).
 // A PG whose change the store rejects stays unreadable, so it is rebuilt like a corrupt one.
 func (c *Core) finishStaged(l *loaded) {
 	if l.err != nil || c.checkStore(&l.super) != nil { // never write to another OSD's store

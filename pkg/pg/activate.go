@@ -31,7 +31,7 @@ func (p *peering) activate() {
 	})
 	lease := p.beginFirstLease()
 	for _, q := range p.group.peers {
-		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || up && !q.failed && p.numberTarget(q) {
+		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || up && !q.failed && !p.mayCoverShards(q) && p.numberTarget(q) {
 			q.target = !act
 			p.prepareActivation(q)
 			if act {

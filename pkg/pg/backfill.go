@@ -245,7 +245,10 @@ func (f *backfill) handleScanned(from osdmap.OSDID, s *wire.PGScanned) {
 		return
 	}
 	b.targetObjects = append(b.targetObjects, s.Objects...)
-	if s.More {
+	if upto := keyAt(f.cfg.PG.Pool, s.Upto); s.More && len(b.targetObjects) >= f.settings.PageItems && b.keys.holds(upto) {
+		f.sometimes("pg shortens a backfill batch")
+		b.keys.to, b.keys.end = upto, false // the target has many objects that were deleted while it was away
+	} else if s.More {
 		b.scanFrom = s.Upto
 		f.requestScan(b)
 		return
@@ -260,6 +263,7 @@ func (f *backfill) compareBatch(b *batch) {
 	if !b.haveOwn || !b.haveTarget {
 		return
 	}
+	b.ownObjects = slices.DeleteFunc(b.ownObjects, func(it store.Item) bool { return !b.keys.holds(it.Key) })
 	f.passUnfound(b)
 	if f.wouldOverwriteSource(b) {
 		f.sometimes("pg backfill waits for recovery to read a shard")

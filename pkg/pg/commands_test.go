@@ -204,7 +204,7 @@ func (w *world) diskCommand(o *testOSD, args []string) {
 		for _, it := range w.objectsOn(o) {
 			t.Remove(it.Key)
 		}
-		w.store(o, &t)
+		mustStore(w.t, o.store, &t)
 	case "reject":
 		o.rejects = true
 	case "mark":

@@ -117,7 +117,7 @@ func (h *host) newToken() core.Token {
 }
 
 // submit submits a transaction to the store, after which the caller must not use it. The callback runs once the
-// transaction is durable, unless the interval has changed. A change to the PG's metadata may have any size (5.14).
+// transaction is durable, unless the interval has changed. A change to the PG's metadata may have any size (5.18).
 func (h *host) submit(t *store.Txn, then func()) { h.submitAcrossIntervals(t, then, nil) }
 
 // submitAcrossIntervals is like submit, but takes a second callback, always, which runs once the transaction is durable

@@ -21,7 +21,7 @@ type Image struct {
 	Unsure  bool  // the replica may have lost objects; see findUnsure
 	Err     error // set if the PG is unreadable; the other fields may then be incomplete
 
-	// Unfinished is set, along with Err, if a crash interrupted a change that is stored in slices (5.14). The caller
+	// Unfinished is set, along with Err, if a crash interrupted a change that is stored in slices (5.18). The caller
 	// must submit these transactions in order, and then read the images of all PGs again.
 	Unfinished []*store.Txn
 

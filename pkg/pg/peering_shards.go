@@ -113,9 +113,17 @@ func (p *peering) numberTarget(q *peer) bool {
 	return true
 }
 
-// renumberDuplicates activates the up set members that numberTarget skipped because of a duplicate shard number, once
-// the acting set no longer needs their shards. They get new numbers and are backfilled from scratch. It does not wait
-// for the PG to serve clients, because the PG may need these members to reach min_size.
+// mayCoverShards reports whether a replica has unsettled writes that the log no longer reaches back to. They may be
+// divergent, and cover shards that recovery needs. An activation could not tell, and would make them final, so the
+// replica remains a source until recovery has asked it (23.12).
+func (p *peering) mayCoverShards(q *peer) bool {
+	last := q.info.LastUpdate
+	return p.isErasure() && q.info.Settled.Compare(last) < 0 && last.Compare(p.own.log.tail) < 0
+}
+
+// renumberDuplicates activates the up set members that activate skipped, once the acting set no longer needs their
+// shards. Those with a duplicate shard number get a new one. It does not wait for the PG to serve clients, because the
+// PG may need these members to reach min_size.
 func (p *peering) renumberDuplicates() {
 	if !p.isErasure() {
 		return
@@ -124,8 +132,10 @@ func (p *peering) renumberDuplicates() {
 		if q.isMember() || q.failed || !p.iv.isUp(q.id) || !p.recovery.hasRecoveredActing() {
 			continue
 		}
-		q.target, q.shard = true, p.freeShard(p.shardsOf(p.iv.isUp))
-		p.logInfo("pg gives a replica another shard number", "osd", q.id, "shard", q.shard)
+		if q.target = true; !p.mayCoverShards(q) || !p.numberTarget(q) {
+			q.shard = p.freeShard(p.shardsOf(p.iv.isUp))
+			p.logInfo("pg gives a replica another shard number", "osd", q.id, "shard", q.shard)
+		}
 		p.prepareActivation(q)
 		p.sendActivations()
 	}

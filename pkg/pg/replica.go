@@ -202,6 +202,10 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 
 // ackActivation acknowledges the activation once it is durable.
 func (rep *replica) ackActivation(a *wire.PGActivate) {
+	if a.MissingAfter != (wire.PGObject{}) { // the missing set was checked before its first page was sent
+		rep.sendActivated(a)
+		return
+	}
 	rep.own.checkUndone(func() { rep.sendActivated(a) })
 }
 

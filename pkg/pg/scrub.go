@@ -30,8 +30,7 @@ type scrubber struct {
 	scrub        // the scrub that is running or requested
 	schedule     schedule
 	reservations reservations
-	last         []Inconsistency    // findings of the last complete scrub; a light scrub retains earlier deep findings
-	unrepairable map[store.Key]bool // objects that the last scrub could not repair, even by combining replicas
+	last         findings // of the last complete scrub; a light scrub retains earlier deep findings
 }
 
 // scrub is one pass over the PG. The zero value means no scrub.
@@ -45,8 +44,9 @@ type scrub struct {
 	keys      keyRange // objects in the chunk
 	copies    []chunkCopy
 	orders    []*repairOrder
-	found     []Inconsistency
-	repaired  uint64 // number of object replicas repaired
+	found     []Inconsistency // in the current chunk
+	result    findings        // in the earlier chunks
+	repaired  uint64          // number of object replicas repaired
 }
 
 // scrubKind specifies what a scrub does in addition to comparing versions, sizes and attributes.
@@ -104,7 +104,10 @@ func (s *scrubber) isIdle() bool {
 
 // isUnrepairable reports whether the last scrub found that an object cannot be reconstructed from any combination of
 // replicas.
-func (s *scrubber) isUnrepairable(k store.Key) bool { return s.unrepairable[k] }
+func (s *scrubber) isUnrepairable(k store.Key) bool {
+	_, lost := s.last.lost[k]
+	return lost
+}
 
 // locks reports whether the chunk being scrubbed blocks writes to an object.
 func (s *scrubber) locks(k store.Key) bool {
@@ -132,7 +135,7 @@ func (s *scrubber) tick() {
 			s.reservations.request()
 		}
 		if s.urgent || s.reservations.mayStart() {
-			s.requested, s.keys.first, s.found, s.repaired = false, true, nil, 0
+			s.requested, s.keys.first, s.result, s.repaired = false, true, findings{}, 0
 			s.keys.from, _ = s.own.span().Bounds()
 			s.logInfo("pg scrub started", "deep", s.deep, "repair", s.repair)
 			s.chooseChunk()
@@ -294,23 +297,17 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 // finish completes a scrub that has compared all chunks, and persists the result.
 func (s *scrubber) finish() {
 	again := s.learnSchedule().repeatDeep
-	s.keepDeepFindings()
-	s.last = s.found
+	if !s.deep {
+		s.result.keepDeep(&s.last)
+	}
+	s.last = s.result
 	left := uint64(0)
 	if again && !s.deep {
 		// A light scrub cannot verify the previous primary's findings, so keep its count of inconsistent objects until
 		// the next deep scrub.
 		left = s.own.info.Inconsistent
 	}
-	s.unrepairable = map[store.Key]bool{}
-	for _, in := range s.found {
-		if !in.Repaired {
-			left++
-		}
-		if in.lost {
-			s.unrepairable[in.key] = true
-		}
-	}
+	left += s.result.left
 	s.own.info.Inconsistent = left
 	// The scrub timestamp must increase with every scrub, even if this OSD's clock is behind, because replicas always
 	// adopt the highest timestamp that they see.
@@ -325,7 +322,7 @@ func (s *scrubber) finish() {
 	}
 	s.own.putInfo(&t)
 	s.submit(&t, nil)
-	s.logInfo("pg scrub finished", "deep", s.deep, "inconsistent", len(s.found), "copies_repaired", s.repaired)
+	s.logInfo("pg scrub finished", "deep", s.deep, "inconsistent", s.result.inconsistent, "copies_repaired", s.repaired)
 	s.scheduleNext()
 	s.end()
 }

@@ -41,10 +41,9 @@ func (s *scrubber) listInconsistent(to core.Request) {
 		return
 	}
 	answer := status.Inconsistent{PG: s.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(s.own.info.Scrubbed), Objects: []status.InconsistentOne{}}
-	for _, inc := range s.last {
-		if !inc.Repaired {
-			answer.Objects = append(answer.Objects, inc.one())
-		}
+	for _, inc := range s.last.listed {
+		answer.Objects = append(answer.Objects, inc.one())
 	}
+	answer.Unlisted = s.last.left - uint64(len(s.last.listed))
 	s.answerJSON(to, "", answer)
 }

@@ -174,20 +174,6 @@ func (s *scrubber) authoritativeVersion(k store.Key) (v wire.PGVersion, deleted 
 	return v, false
 }
 
-// keepDeepFindings carries over the findings of earlier deep scrubs after a light scrub, which cannot detect those
-// problems itself.
-func (s *scrubber) keepDeepFindings() {
-	if s.deep {
-		return
-	}
-	for _, in := range s.last {
-		is := func(other Inconsistency) bool { return other.key == in.key }
-		if in.deep && !in.Repaired && !slices.ContainsFunc(s.found, is) {
-			s.found = append(s.found, in)
-		}
-	}
-}
-
 // one converts the inconsistency to a status.InconsistentOne, the form in which it is reported to operators.
 func (inc *Inconsistency) one() status.InconsistentOne {
 	one := status.InconsistentOne{Namespace: inc.key.Namespace, Name: inc.key.Name, Version: inc.Version, Copies: []status.CopyState{}, Fixable: inc.Why == ""}
@@ -221,7 +207,10 @@ func scrubRange(r store.Reader, from, to store.Key, deep bool) any {
 				o.Damage = []wire.PGDamage{{Part: store.PartObject.String()}}
 			}
 			o.Attrs, o.Data, o.Omap = v.Attrs, v.Data, v.Omap
-			for _, d := range v.Damage {
+			for i, d := range v.Damage {
+				if d.Part == store.PartOmap && i > 0 && v.Damage[i-1].Part == store.PartOmap {
+					continue // an omap can have a million corrupt entries, and a PGDamage does not say which
+				}
 				o.Damage = append(o.Damage, wire.PGDamage{Part: d.Part.String(), Offset: d.Off, Length: d.Len})
 			}
 			if o.Shard != 0 {

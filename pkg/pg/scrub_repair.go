@@ -41,7 +41,10 @@ func (s *scrubber) orderRepairs() {
 	if len(s.orders) > 0 {
 		return
 	}
-	if s.keys.end {
+	for i := range s.found {
+		s.result.add(&s.found[i])
+	}
+	if s.found = nil; s.keys.end {
 		s.finish()
 		return
 	}

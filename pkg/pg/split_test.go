@@ -21,20 +21,33 @@ type storedCopy struct {
 	store *mem.Store
 }
 
+// submit stores a transaction as the PG would, in slices if necessary.
 func (c storedCopy) submit(txn *store.Txn) {
 	c.t.Helper()
-	check := func(err error) {
-		if err != nil {
-			c.t.Fatal(err)
-		}
-	}
 	c.effects = nil
-	c.host.submit(txn, nil)
-	check(c.rejection)
+	if c.host.submit(txn, nil); c.rejection != nil {
+		c.t.Fatal(c.rejection)
+	}
 	for _, e := range c.effects {
 		if s, ok := e.(core.Submit); ok {
-			check(c.store.Submit(s.Txn, check))
+			mustStore(c.t, c.store, s.Txn)
 		}
+	}
+}
+
+// mustStore applies transactions to a store.
+func mustStore(t *testing.T, s *mem.Store, txns ...*store.Txn) {
+	t.Helper()
+	check := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, txn := range txns {
+		check(s.Submit(txn, check))
+	}
+	if n := s.Pending(); n > 0 {
+		s.Commit(n)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 
 // A log merge or a split must be atomic, but its size depends on the PG's history, so it may not fit in one of the
 // store's transactions. Such a change is cut into slices, which are staged as key-value pairs before the first one is
-// applied (5.14):
+// applied (5.18):
 //
 //	stage slices 2…n ─▶ apply slice 1, and commit ─▶ apply slice 2, and unstage it ─▶ … ─▶ slice n
 //

@@ -279,9 +279,7 @@ func (w *world) start(o *testOSD) {
 		img := ReadImage(o.store, thePG)
 		if img.Unfinished != nil {
 			w.printf("osd.%d finishes a staged change", o.id)
-			for _, t := range img.Unfinished {
-				w.store(o, t)
-			}
+			mustStore(w.t, o.store, img.Unfinished...)
 			img = ReadImage(o.store, thePG)
 		}
 		w.makePG(o)
@@ -295,17 +293,6 @@ func (w *world) start(o *testOSD) {
 	if len(w.maps) > 0 {
 		w.giveMaps(o)
 	}
-}
-
-// store applies a transaction to an OSD's store, without involving its PG.
-func (w *world) store(o *testOSD, t *store.Txn) {
-	check := func(err error) {
-		if err != nil {
-			w.t.Fatalf("osd.%d: %v", o.id, err)
-		}
-	}
-	check(o.store.Submit(t, check))
-	o.store.Commit(o.store.Pending())
 }
 
 // startDamaged starts an incarnation with an unreadable PG. last is the newest map that the OSD has.

@@ -37,6 +37,7 @@
 //	strike.go, faults.go, faults_*   random faults: when they are injected and what each kind does
 //	timeline.go, step.go             scenario steps; selectors.go finds the nodes that they act on
 //	conditions.go                    evaluation of a scenario's conditions and claims
+//	limits.go                        scaled-down limits, their checkers, and rejected transactions
 //	budget.go, excess.go             the fault budget, and runs that exceed it
 //	lost.go                          destroyed disks and OSDs, and the writes lost beyond the budget
 //	operator.go                      the operator who follows health's advice after a disk fault

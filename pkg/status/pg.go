@@ -121,6 +121,8 @@ type Inconsistent struct {
 	PG      string            `json:"pg"`
 	ScrubMS osdmap.UnixMilli  `json:"scrub_ms"` // time of the scrub that found the inconsistencies
 	Objects []InconsistentOne `json:"objects"`
+	// Unlisted is the number of further inconsistent objects, which do not fit in the reply.
+	Unlisted uint64 `json:"unlisted,omitempty"`
 }
 
 // InconsistentOne is one inconsistent object.

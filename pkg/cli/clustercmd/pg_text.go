@@ -156,6 +156,9 @@ func showInconsistent(w *bufio.Writer, inc *status.Inconsistent) {
 	}
 	fmt.Fprintf(w, "%d of %s can be repaired from a valid copy: zeph pg repair %s\n",
 		fixable, render.Plural(len(inc.Objects), "object"), render.Plain(inc.PG))
+	if inc.Unlisted > 0 {
+		fmt.Fprintf(w, "%d more are not listed; a repair covers them too\n", inc.Unlisted)
+	}
 }
 
 // objectOrClone returns an object's name. For a clone, it adds the version that the clone preserves.

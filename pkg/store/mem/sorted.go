@@ -26,13 +26,21 @@ func rowsBetween(rows []store.Row, from, to string) (lo, hi int) {
 
 // setRows inserts or overwrites the entries of set in the sorted slice rows, copying their values.
 func setRows(rows, set []store.Row) []store.Row {
-	for _, r := range set {
-		r.Value = slices.Clone(r.Value)
-		if at, found := findRow(rows, r.Key); found {
-			rows[at] = r
-		} else {
-			rows = slices.Insert(rows, at, r)
+	for len(set) > 0 {
+		at, found := findRow(rows, set[0].Key)
+		n := 1
+		if found {
+			rows[at] = set[0]
+		} else { // insert all entries that belong here at once, because each insertion moves the rest of the slice
+			for n < len(set) && set[n-1].Key < set[n].Key && (at == len(rows) || set[n].Key < rows[at].Key) {
+				n++
+			}
+			rows = slices.Insert(rows, at, set[:n]...)
 		}
+		for i := at; i < at+n; i++ {
+			rows[i].Value = slices.Clone(rows[i].Value)
+		}
+		set = set[n:]
 	}
 	return rows
 }

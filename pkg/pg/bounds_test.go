@@ -1,0 +1,148 @@
+package pg
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"zeph/internal/testenv"
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// Release 0.3 left logs that neither a transaction nor a message can hold. With the real limits, a new disk must
+// receive such a log, and the next write must trim it. The full test has ten times as many entries as the limits.
+func TestLongLogHeals(t *testing.T) {
+	t.Parallel()
+	entries := testenv.Size(store.MaxTxnRows+1000, 10*store.MaxTxnRows)
+	w := &world{t: t}
+	do := func(lines ...string) (out string) {
+		for _, line := range lines {
+			out += strings.Join(w.do(line), "\n") + "\n"
+		}
+		if strings.Contains(out, "failed") || strings.Contains(out, "exits") || strings.Contains(out, " items") {
+			t.Fatal(out)
+		}
+		return out
+	}
+	do("cluster 3", "write c1 a 1", "map flag norecover", "stop 0", "stop 1", "stop 2", "map goodbye 0, goodbye 1, goodbye 2")
+	// Each entry is for another object. The stores have none of them, so the missing sets are as long as the log.
+	log := make([]wire.PGEntry, entries)
+	for i := range log {
+		log[i] = wire.PGEntry{
+			Version: wire.PGVersion{Epoch: 4, Seq: uint64(i + 2)}, Object: objectOf(w.key(fmt.Sprint("o", i))),
+			Asker: wire.Asker{GID: 7, Request: uint64(i)},
+		}
+	}
+	for part := range slices.Chunk(logEntries(log), store.MaxTxnRows) {
+		var txn store.Txn
+		txn.AppendLog(thePG, part...)
+		mustStore(t, w.osds[1].store, &txn)
+	}
+	do("map lost 2", "disk 2 wipe", "map up 0, up 1, up 2", "until active", "wait 1s")
+	if out := do("write c1 a 2"); !strings.Contains(out, "done") {
+		t.Fatal(out)
+	}
+	for _, o := range w.osds {
+		img, want := ReadImage(o.store, thePG), entries
+		if o.id == 1 {
+			want = 0
+		}
+		if s := o.pg.settings; img.Err != nil || len(img.Log) > s.MaxLog || len(img.Missing) != want || len(img.Dups) < s.MinDups-s.MinLog {
+			t.Errorf("osd.%d has %d entries, %d missing objects and %d results: %v",
+				o.id, len(img.Log), len(img.Missing), len(img.Dups), img.Err)
+		}
+	}
+	if got := w.osds[0].pg.Stat().Degraded; got != uint64(2*entries) {
+		t.Errorf("the primary knows of %d missing objects, expected %d", got, 2*entries)
+	}
+}
+
+// Wherever a crash interrupts a staged change, the next incarnation finds either all of it or none.
+func TestStagedChangeIsAtomic(t *testing.T) {
+	t.Parallel()
+	auth := pglog{}
+	for seq := range uint64(30) {
+		auth.entries = append(auth.entries, wire.PGEntry{
+			Version: wire.PGVersion{Epoch: 1, Seq: seq + 1}, Delete: seq%3 == 0,
+			Object: wire.PGObject{Hash: uint32(seq), Name: fmt.Sprint("o", seq)},
+		})
+	}
+	for name, change := range map[string]func(*localCopy, *store.Txn){
+		"replace": func(c *localCopy, t *store.Txn) {
+			c.replaceLog(t, &pglog{auth.entries[4].Version, auth.entries[5:]}, nil, wire.PGVersion{})
+		},
+		"merge": func(c *localCopy, t *store.Txn) { c.merge(t, &auth) },
+		"split": func(c *localCopy, t *store.Txn) { c.split(t, &New(Config{PG: theChild}).own) },
+	} {
+		c := wholeCopy(t, pglog{entries: auth.entries[:12]})
+		var txn store.Txn
+		change(c.localCopy, &txn)
+		c.putInfo(&txn)
+		after := func(txns ...*store.Txn) []*Image {
+			s := c.store.Clone()
+			mustStore(t, s, txns...)
+			mustStore(t, s, ReadImage(s, thePG).Unfinished...)
+			return []*Image{ReadImage(s, thePG), ReadImage(s, theChild)}
+		}
+		none, all, staged := after(), after(&txn), stage(thePG, &txn, 16)
+		for n := range len(staged) + 1 {
+			want := none
+			if committed := n > len(staged)/2; committed {
+				want = all
+			}
+			if got := after(staged[:n]...); !reflect.DeepEqual(got, want) {
+				t.Fatalf("%s, after %d of %d transactions:\n%+v\nexpected\n%+v", name, n, len(staged), got[0], want[0])
+			}
+		}
+	}
+}
+
+// A transaction that no store accepts must not reach the store, and neither must any later one.
+func TestInvalidTransaction(t *testing.T) {
+	t.Parallel()
+	pg := New(Config{PG: thePG})
+	var invalid, valid store.Txn
+	invalid.Touch(store.Key{Pool: 1})
+	valid.SetInfo(thePG, nil)
+	durable := func() { t.Error("a callback ran after the rejection") }
+	pg.submit(&invalid, durable)
+	pg.submit(&valid, durable)
+	pg.afterDurable(durable)
+	if _, logged := pg.effects[0].(core.Log); !logged || len(pg.effects) > 1 || pg.Failure() != store.ErrInvalid {
+		t.Errorf("failure %v, effects %+v", pg.Failure(), pg.effects)
+	}
+}
+
+// Release 0.3 stored one interval for each restart, and its info could hold about 8,000 of them.
+func TestManyPastIntervals(t *testing.T) {
+	t.Parallel()
+	img := &Image{Info: wire.PGInfo{PGNum: 1}}
+	for i := range 80_000 {
+		acting := []wire.PGMember{{OSD: 0, GID: 1}, {OSD: 1, GID: wire.GID(i)}}[:1+i%2]
+		img.Info.Past = append(img.Info.Past, wire.PGInterval{First: osdmap.Epoch(i), Last: osdmap.Epoch(i), Acting: acting})
+	}
+	c := &New(Config{PG: thePG}).own
+	if c.load(img); !reflect.DeepEqual(c.info.Past, img.Info.Past[len(img.Info.Past)-2:]) {
+		t.Errorf("%d intervals are left, expected the newest of each acting set", len(c.info.Past))
+	}
+}
+
+func TestManyFindings(t *testing.T) {
+	t.Parallel()
+	const objects = 50_000
+	var deep, light findings
+	for i := range objects {
+		deep.add(&Inconsistency{key: store.Key{Name: fmt.Sprint("o", i)}, deep: true, lost: i == objects-1})
+	}
+	light.keepDeep(&deep)
+	for _, f := range []findings{deep, light} {
+		if f.left != objects || len(f.lost) != 1 || len(f.listed) == 0 || f.listedBytes > maxListedBytes {
+			t.Errorf("%d objects, %d lost, %d listed in %d bytes", f.left, len(f.lost), len(f.listed), f.listedBytes)
+		}
+	}
+}
