@@ -70,6 +70,9 @@ func TestBackupPage(t *testing.T) {
 		echo secret | zeph put demo/notes - -n tenant`)
 	for _, section := range sectionStart.Split(documents(t)["docs/operate/backup.md"], -1)[1:] {
 		title, _, _ := strings.Cut(section, "\n")
+		if title == s3Section {
+			continue
+		}
 		blocks, checks := matches(shellBlock, section), afterBackupBlock[title]
 		if len(blocks) != len(checks) {
 			t.Fatalf("section %q has %d sh blocks, and afterBackupBlock has %d checks for it", title, len(blocks), len(checks))

@@ -21,8 +21,12 @@ func TestSnapshotsPage(t *testing.T) {
 		says first zeph cat demo/notes.old
 		says first zeph rados -p demo -s monday get notes -
 		says 'zeph snap ls' zeph get demo/notes - --snap tuesday
-		says 'add --yes' zeph snap rollback -r demo monday`, `
-		test "$(zeph ls demo)" = notes`, `
+		says 'add --yes' zeph snap rollback -r demo monday
+		says 'remove  later' zeph snap rollback -r demo monday --dry-run
+		says '0 restored, 2 removed, 1 unchanged' zeph snap rollback -r demo monday --dry-run
+		says third zeph cat demo/later`, `
+		test "$(zeph ls demo)" = notes
+		says '0 restored, 0 removed, 1 unchanged' zeph snap rollback -r demo monday`, `
 		says 'no snapshots' zeph snap ls demo
 		await sh -c '! zeph df | grep SNAPSHOTS'`,
 	}

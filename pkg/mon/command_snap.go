@@ -52,8 +52,18 @@ func snapList(v *view, a args) (any, error) {
 	}
 	list := &status.Snaps{Snaps: []status.Snap{}}
 	for _, p := range pools {
+		incomplete := map[osdmap.Epoch]bool{}
+		for seed := range p.PGNum {
+			if pg := v.PGs[osdmap.PGID{Pool: p.ID, Seed: seed}]; pg != nil {
+				for _, id := range pg.Incomplete {
+					incomplete[id] = true
+				}
+			}
+		}
 		for _, s := range v.Map.Snaps(p.ID) {
-			list.Snaps = append(list.Snaps, describeSnap(&p, s))
+			snap := describeSnap(&p, s)
+			snap.Incomplete = incomplete[s.ID]
+			list.Snaps = append(list.Snaps, snap)
 		}
 	}
 	return list, nil

@@ -405,6 +405,8 @@ func (w *world) show(o *testOSD, what string) {
 	case "lacking":
 		s := o.pg.Stat()
 		w.printf("%d degraded, %d misplaced", s.Degraded, s.Misplaced)
+	case "incomplete":
+		w.printf("snapshots %v", o.pg.Stat().Incomplete)
 	case "report":
 		s := o.pg.Stat()
 		w.printf("%d objects, %d missing; lacking %v, unjoined %v, waits for %v", s.Objects, s.Missing, s.Lacking, s.Unjoined, s.Blocked)

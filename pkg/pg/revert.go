@@ -403,5 +403,6 @@ func (ws *writer) predatesRevert(op *operation) bool {
 // orderRevert is like orderWithoutClient, for a write that may change which snapshots a clone serves.
 func (ws *writer) orderRevert(k store.Key, sub *wire.SubWrite) {
 	ws.queue.trimmer.noteCloned(k)
+	ws.queue.trimmer.noteLoss(&store.Item{Key: k, Info: store.Info{Modified: sub.Modified}})
 	ws.orderWithoutClient(k, sub)
 }

@@ -28,6 +28,8 @@ type trimmer struct {
 	garbage []store.Item  // clones from the last page that have yet to be removed
 	cloned  []store.Key   // Clones written while the page was being read. The page may show stale versions for them.
 	missing int           // size of the local missing set after the last event
+
+	incomplete []osdmap.Epoch // ids of the snapshots for which this primary has seen a loss marker
 }
 
 // maxTrimInFlight limits trimming: no removal starts while the PG has this many writes in flight.
@@ -137,6 +139,9 @@ func (tr *trimmer) listPage() {
 				keys.to, keys.end = got.items[len(got.items)-1].Key, false
 			}
 			tr.more, tr.left = !keys.end, keyRange{from: keys.to, end: true}
+			for i := range got.items {
+				tr.noteLoss(&got.items[i])
+			}
 			tr.cfg.Trim.budget -= (len(got.items) + len(missing)) / keysPerRemoval
 			// Where a clone is missing, the store may have an outdated version. That one sorts last, and is dropped.
 			items := append(missing, got.items...)
@@ -150,6 +155,31 @@ func (tr *trimmer) listPage() {
 			tr.found = tr.found || len(tr.garbage) > 0
 		})
 	})
+}
+
+// noteLoss records which snapshots are incomplete, if an item is a loss marker (25.10).
+func (tr *trimmer) noteLoss(it *store.Item) {
+	if !it.Key.IsClone() || !isLossMarker(it.Info.Modified) {
+		return
+	}
+	tr.incomplete = tr.incompleteSnaps() // drops those that were removed
+	for _, s := range tr.snaps() {
+		if itemServes(it, s.ID) && !slices.Contains(tr.incomplete, s.ID) {
+			tr.incomplete = append(tr.incomplete, s.ID)
+			tr.emit(Changed{PG: tr.cfg.PG})
+		}
+	}
+}
+
+// incompleteSnaps returns the ids of the snapshots that have lost an object, oldest first. A new primary knows all of
+// them after its first pass.
+func (tr *trimmer) incompleteSnaps() (ids []osdmap.Epoch) {
+	for _, s := range tr.snaps() {
+		if slices.Contains(tr.incomplete, s.ID) {
+			ids = append(ids, s.ID)
+		}
+	}
+	return ids
 }
 
 // missingClones returns the next clones that are missing locally, with their needed versions, and the part of tr.left

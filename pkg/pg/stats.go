@@ -36,6 +36,7 @@ func (pg *PG) Stat() wire.PGStat {
 		s.Omap, s.OmapBytes, s.CloneOmapBytes = wire.OmapCounted, u.bytes, u.ofClones
 	}
 	s.Blocked, s.Unconfirmed = pg.pri.peering.blockedBy(), pg.pri.peering.unconfirmedOSDs()
+	s.Incomplete = pg.pri.queue.trimmer.incompleteSnaps()
 	s.TooFull = pg.pri.recovery.tooFullOSDs()
 	s.Unfound = uint64(pg.pri.recovery.countUnfound())
 	if s.Unfound > 0 {

@@ -8,6 +8,8 @@ type Snap struct {
 	ID      osdmap.Epoch     `json:"id"` // the epoch that created the snapshot
 	Name    string           `json:"name"`
 	Created osdmap.UnixMilli `json:"created_ms"`
+	// Incomplete is set by "snap ls" if the snapshot has lost objects that were unfound and were given up.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // Snaps is the reply to "snap ls". The snapshots are ordered by pool, and then oldest first.

@@ -269,6 +269,8 @@ type PGStat struct {
 	Missing uint64 `cbor:"38,keyasint,omitzero"`
 	// Backfill targets of an active PG that have not stored their activation.
 	Unjoined []osdmap.OSDID `cbor:"39,keyasint,omitempty"`
+	// Ids of the snapshots that are known to have lost an object of this PG, in ascending order.
+	Incomplete []osdmap.Epoch `cbor:"50,keyasint,omitempty"`
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
@@ -292,7 +294,7 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed) &&
 		slices.Equal(s.Lacking, o.Lacking) && s.Missing == o.Missing && slices.Equal(s.Unjoined, o.Unjoined) &&
 		s.Clones == o.Clones && s.CloneBytes == o.CloneBytes && s.CloneOmapBytes == o.CloneOmapBytes &&
-		s.InDoubt == o.InDoubt && slices.Equal(s.Shards, o.Shards)
+		s.InDoubt == o.InDoubt && slices.Equal(s.Shards, o.Shards) && slices.Equal(s.Incomplete, o.Incomplete)
 }
 
 // BeaconReply is the reply to a Beacon.

@@ -9,6 +9,7 @@
 //	put.go, get.go, range.go              whole objects and byte ranges
 //	object.go                             stat, rm, append, cas, gc
 //	copy.go                               cp of an object, a prefix or a pool
+//	rollback.go                           snap rollback
 //	archive.go, snap_diff.go              pool export, import and copy; snap diff
 //	ls.go, du.go, xattr.go                listings, space, xattrs and omaps
 //	watch.go                              watch, notify, watchers

@@ -95,10 +95,17 @@ func showSnaps(w *bufio.Writer, list *status.Snaps) {
 		return
 	}
 	t := render.Columns("POOL<", "ID", "CREATED<", "SNAPSHOT<")
+	advice := ""
 	for _, s := range list.Snaps {
-		t.Row(render.Plain(s.Pool), fmt.Sprint(s.ID), render.Moment(s.Created), render.Plain(s.Name))
+		name := render.Plain(s.Name)
+		if s.Incomplete {
+			name += " (incomplete)"
+			advice = "An incomplete snapshot has lost objects. To name them: zeph ls POOL --snap SNAPSHOT\n"
+		}
+		t.Row(render.Plain(s.Pool), fmt.Sprint(s.ID), render.Moment(s.Created), name)
 	}
 	t.Write(w)
+	w.WriteString(advice)
 }
 
 // objectSnaps describes an object in each snapshot that contains it.
