@@ -95,7 +95,7 @@ func TestObjectsThatExcludeEachOther(t *testing.T) {
 	to := filepath.Join(dir, "to")
 	makeFiles(t, to, "z/file") // the object "z" conflicts with a directory
 	s.partlyFails("", []string{"../out cannot be", "/abs cannot be", "a: its file would conflict with a directory that a/b needs", "d//e: it maps to the same file as d/e",
-		"file name too long", "z: is a directory", "read 3 objects"}, "get", "-r", "demo/", to, "--parallel", "1")
+		"file name too long", "z: is a directory", "read 3 objects", "zeph pool export"}, "get", "-r", "demo/", to, "--parallel", "1")
 	var got []string
 	filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {

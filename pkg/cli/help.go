@@ -11,7 +11,7 @@ import (
 // commandGroups lays out zeph --help. Both the groups and the commands in each group are ordered by how often they
 // are used. A new top-level command must be added here.
 var commandGroups = []struct{ title, commands string }{
-	{"Objects", "put get ls rm cp cat stat du append truncate cas xattr omap snap watch notify watchers gc bench trace rados"},
+	{"Objects", "put get ls rm cp sync cat stat du append truncate cas xattr omap snap watch notify watchers gc bench trace rados"},
 	{"Cluster", "status health df top osd host pool pg mon config flag log serve map versions features heartbeat tap ceph"},
 	{"Placement", "crush whatif place balancer"},
 	{"Experiments", "lab s3 sim chaos learn"},

@@ -112,11 +112,7 @@ func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResul
 	out.Objects, out.Bytes, out.Identical, out.Skipped, out.Failed = res.Objects, res.Bytes, res.Identical, res.Skipped, res.Failed
 	out.Complete = err == nil
 	line := fmt.Sprintf("%s %s, %s in %s, %s", verb, objectsText(res.Objects), render.Size(res.Bytes), render.Took(took), render.Rate(res.Bytes, took))
-	for i, n := range []int{res.Identical, res.Skipped, res.Failed} {
-		if n > 0 {
-			line += fmt.Sprintf("   %s: %s", []string{"already there", "skipped", "failed"}[i], render.Count(uint64(n)))
-		}
-	}
+	line += counts([]string{"already there", "skipped", "failed"}, res.Identical, res.Skipped, res.Failed)
 	if res.TimesLost {
 		j.a.Warn("modification times were not restored, because an OSD runs release 0.1 or 0.2")
 	}

@@ -14,6 +14,7 @@
 //	ls.go, du.go, xattr.go                listings, space, xattrs and omaps
 //	watch.go                              watch, notify, watchers
 //	folder.go, filenames.go               put and get of directories; mapping object names to files
+//	sync.go, sync_file.go, patterns.go    sync: a whole run, one file, and --exclude
 //	inputfile.go                          input files
 //	parallel.go, progress.go              concurrent work on many objects, and the progress bar
 //	bench.go, bench_run.go                "zeph bench"

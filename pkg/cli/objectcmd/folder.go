@@ -76,11 +76,12 @@ type file struct {
 	path string
 	name string // name of the object
 	size int64
+	info fs.FileInfo // set by walk
 }
 
 // walk lists the regular files under a directory. It skips all other file types, including symbolic links, which could
-// point outside the directory. Unreadable files and directories are recorded as failures.
-func walk(root, prefix string, fails *failures) (files []file, skipped []string, err error) {
+// point outside the directory. Unreadable files and directories are recorded as failures, unless they are excluded.
+func walk(root, prefix string, exclude patterns, fails *failures) (files []file, skipped []string, err error) {
 	top := root + string(filepath.Separator) // follow root itself if it is a symbolic link
 	err = filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -89,12 +90,14 @@ func walk(root, prefix string, fails *failures) (files []file, skipped []string,
 			}
 			return fails.add(localfile.Error(client.QuoteName(path), localfile.Cause(err)))
 		}
-		if d.IsDir() {
-			return nil
-		}
 		rel, err := filepath.Rel(root, path)
-		if err != nil {
+		switch {
+		case err != nil || path == top:
 			return err
+		case d.IsDir() && exclude.match(filepath.ToSlash(rel)+"/"):
+			return fs.SkipDir
+		case d.IsDir() || exclude.match(filepath.ToSlash(rel)):
+			return nil
 		}
 		if !d.Type().IsRegular() {
 			skipped = append(skipped, rel)
@@ -110,19 +113,15 @@ func walk(root, prefix string, fails *failures) (files []file, skipped []string,
 		if err != nil {
 			return fails.add(localfile.Error(client.QuoteName(path), localfile.Cause(err)))
 		}
-		files = append(files, file{path, prefix + filepath.ToSlash(rel), info.Size()})
+		files = append(files, file{path, prefix + filepath.ToSlash(rel), info.Size(), info})
 		return nil
 	})
 	return files, skipped, err
 }
 
 func (o *objects) putFolder(cmd *cobra.Command, t target, root string, opt client.PutOptions, parallel int) error {
-	prefix := t.name
-	if prefix != "" && !strings.HasSuffix(prefix, "/") {
-		prefix += "/"
-	}
 	fails := &failures{a: o.a}
-	files, skipped, err := walk(root, prefix, fails)
+	files, skipped, err := walk(root, t.directory(), nil, fails)
 	if err != nil {
 		return localfile.Error(root, localfile.Cause(err))
 	}
@@ -206,7 +205,7 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 			if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 				return all.add(client.Info{}, localfile.Error(client.QuoteName(to), localfile.Cause(err)))
 			}
-			return all.add(fetch(ctx, p, f.name, to, fails.bar))
+			return all.add(fetch(ctx, p, f.name, to, fails.bar, false))
 		})
 		if err != nil {
 			return err

@@ -120,7 +120,7 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 		if special, err := os.Stat(to); err == nil && !special.Mode().IsRegular() {
 			o.a.CleansUp.Store(false) // exit immediately on interrupt, because opening a pipe may block forever
 		}
-		if info, err = fetch(ctx, p, t.name, to, bar); err != nil {
+		if info, err = fetch(ctx, p, t.name, to, bar, false); err != nil {
 			return err
 		}
 		bar.end()
@@ -129,13 +129,18 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 }
 
 // fetch downloads an object to a file. The file appears under its name only after the whole object has been read and
-// its checksum verified.
-func fetch(ctx context.Context, p client.Pool, name, to string, bar *progress) (client.Info, error) {
+// its checksum verified. If private is set, only its owner can read a new file.
+func fetch(ctx context.Context, p client.Pool, name, to string, bar *progress, private bool) (client.Info, error) {
 	f, err := localfile.Create(to)
 	if err != nil {
 		return client.Info{}, localfile.Unwritable(to, err)
 	}
 	defer f.Discard()
+	if private {
+		if err := f.Chmod(0o600); err != nil {
+			return client.Info{}, localfile.Unwritable(to, err)
+		}
+	}
 	w := io.Writer(counted{f, bar})
 	if f.Replaces() {
 		w = &fileSink{f: f, to: to, bar: bar}

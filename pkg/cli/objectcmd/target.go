@@ -43,6 +43,14 @@ func (t target) named(cmd *cobra.Command) (target, error) {
 // the source's base name.
 func (t target) wantsName() bool { return t.name == "" || strings.HasSuffix(t.name, "/") }
 
+// directory returns the target's name as the prefix of a directory: empty, or ending in a slash.
+func (t target) directory() string {
+	if t.wantsName() {
+		return t.name
+	}
+	return t.name + "/"
+}
+
 // namedAfter appends the base name of source to the target if the target is just a pool or ends in a slash.
 func (t target) namedAfter(source string) target {
 	if t.wantsName() {
