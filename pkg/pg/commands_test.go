@@ -382,6 +382,11 @@ func (w *world) rot(o *testOSD, k store.Key, what []string) {
 // show prints part of an OSD's state. It can print the stored objects even if the OSD has no replica of the PG.
 func (w *world) show(o *testOSD, what string) {
 	switch what {
+	case "temps":
+		from, to := store.SpanOf(thePG, 1).TempBounds()
+		items, _, _ := o.store.List(from, to, 0)
+		w.printf("%d temporary objects", len(items))
+		return
 	case "objects":
 		from, to := store.SpanOf(thePG, 1).Bounds()
 		items, _, _ := o.store.List(from, to, 0)

@@ -43,7 +43,7 @@ func (c *localCopy) rollBackObjects(t *store.Txn, at wire.PGVersion, divergent, 
 }
 
 // noteDivergentRemovals marks the objects that a divergent write has removed, by setting Have to that write's version.
-// The removal leaves no copy behind to show that it could be adopted (5.16).
+// The removal leaves no copy behind to show that it could be adopted (5.17).
 func (c *localCopy) noteDivergentRemovals(divergent []wire.PGEntry, changed map[store.Key]*wire.PGMissing) {
 	for _, e := range divergent {
 		if m := changed[c.keyOf(e.Object)]; m != nil && e.Version.Compare(m.Need) > 0 {

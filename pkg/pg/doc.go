@@ -28,7 +28,7 @@
 //	    │           ├─ history    records when the PG became active and clean
 //	    │           ├─ queue      client operations, with its writer, lister and trimmer
 //	    │           ├─ watchers   watches and notifies, in memory only
-//	    │           ├─ recovery   missing objects, with its backfill, pace and reservations
+//	    │           ├─ recovery   missing objects, with its backfill, reverter, pace and reservations
 //	    │           ├─ scrubber   compares the replicas, with its reservations
 //	    │           ├─ gatherer   erasure-coded pools: collects shards for reads and recovery
 //	    │           └─ settler    erasure-coded pools: decides when writes can no longer be undone
@@ -112,7 +112,9 @@
 //	watch*.go           watches and notifies
 //	recovery*.go        scheduling, pulls, pushes, partial transfers; repair of corrupt objects; full stores
 //	bundle*.go          recovery of many small objects at once
+//	temp.go             temporary objects, in which large objects are assembled
 //	unfound.go          objects that no replica has
+//	revert*.go          what takes their place, with or without an operator
 //	backfill*.go        rebuilds replicas that cannot be recovered from the log
 //	pace.go             rate limit for recovery and backfill
 //	reserve*.go         reservations, for recovery, backfill and scrubs

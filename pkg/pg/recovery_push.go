@@ -49,11 +49,18 @@ func (rec *recovery) push(tr *transfer) {
 
 // prepareDestructivePush prepares a push in several parts to a replica of release 0.3 or older, which removes its old
 // copy when the first part arrives. The push starts only if the whole object is intact, and while no other member's
-// copy is being replaced in this way (10.9).
+// copy is being replaced in this way (10.9). The members take turns from the end of the acting set, so that the next
+// primary keeps its copy longest: an older release reverts only to the primary's copy.
 func (rec *recovery) prepareDestructivePush(tr *transfer) {
 	k := tr.key
 	isRival := func(other *transfer) bool { return other.key == k && other.destroys }
-	if tr.batch == 0 && slices.ContainsFunc(rec.activeByHash[k.Hash], isRival) {
+	goesFirst := func(q *peer) bool {
+		acting := osdsOf(rec.iv.Acting)
+		isLater := slices.Index(acting, q.id) > slices.Index(acting, tr.to.id)
+		return isLater && !q.keeps && q.missing.has(k) && !rec.isTooFull(q)
+	}
+	if !tr.to.target &&
+		(slices.ContainsFunc(rec.activeByHash[k.Hash], isRival) || slices.ContainsFunc(rec.group.members(), goesFirst)) {
 		rec.endTransfer(tr)
 		rec.delayPush(k)
 		return

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// reverter gives up unfound versions once no OSD is left to ask (5.16). For each object, it
+// reverter gives up unfound versions once no OSD is left to ask (5.17). For each object, it
 //
 //	chooses a fallback ─▶ fetches and verifies it ─▶ reads the clones ─▶ logs the result
 //	      ▲                        │ corrupt
@@ -387,7 +387,7 @@ func revertAsker(k store.Key) wire.Asker {
 
 // predatesRevert reports whether a write may have been executed before its object was last reverted. Its outcome is
 // then unknown: a recorded result may belong to a version that was given up, and a write without one may be part of a
-// divergent version that was adopted (9.5).
+// divergent version that was adopted (9.6).
 func (ws *writer) predatesRevert(op *operation) bool {
 	res, known := ws.own.results.byAsker[op.asker]
 	if !known && !op.write.Resend {

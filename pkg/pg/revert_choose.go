@@ -24,7 +24,7 @@ type fallback struct {
 	safe    bool           // the state includes every acknowledged write
 }
 
-// fallbacks returns the states that an unfound object may fall back to, in the order in which to try them (5.16).
+// fallbacks returns the states that an unfound object may fall back to, in the order in which to try them (5.17).
 func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []fallback {
 	if k.IsClone() || v.isErasure() { // an older version of a clone may be incomplete, and a shard is not a version
 		e := v.own.lastLogged(k.Head())

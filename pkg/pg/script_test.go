@@ -105,7 +105,7 @@ import (
 //	until clean [10s]    waits until the PG is active+clean; also "until active", or any other state of the primary
 //	compare              compares all acting replicas byte for byte, or checks the parity of their shards
 //	shards               shows each OSD's shard number, objects and kept writes
-//	show 0 log|length|info|missing|lacking|report|objects|why|waits|leases|past|dups|reservations|scrub|scrubs
+//	show 0 log|length|info|missing|lacking|report|objects|temps|why|waits|leases|past|dups|reservations|scrub|scrubs
 //	ask COMMAND          sends a command to the primary: "ask pg unfound delete". "ask pg why" shows only the
 //	                     explanation from "pg query"
 func TestScripts(t *testing.T) {

@@ -61,7 +61,7 @@ func (v *reverter) lossOf(r *revert, stored map[store.Key]localSource) loss {
 	return l
 }
 
-// updateSnapshots logs the changes to an object's clones that must precede the entry which gives up its unfound version.
+// updateSnapshots logs the changes to an object's clones that must precede giving up its unfound version.
 func (v *reverter) updateSnapshots(r *revert, l loss, stored map[store.Key]localSource) {
 	switch {
 	case l.until != 0:
@@ -70,8 +70,7 @@ func (v *reverter) updateSnapshots(r *revert, l loss, stored map[store.Key]local
 		v.relabel(l.clone, v.versionOf(l.clone, stored), lossMarkers+osdmap.UnixMilli(l.until))
 	case l.kept:
 		v.relabel(l.clone, v.versionOf(l.clone, stored), stored[l.clone].Info.Modified)
-	case l.clone.IsClone() || r.key.IsClone():
-	default: // no snapshot may show the clone that a write to the unfound version has left behind
+	case !l.clone.IsClone() && !r.key.IsClone(): // no snapshot may show a clone of the version that is given up
 		if k := cloneKey(r.key, r.need); !v.versionOf(k, stored).IsZero() {
 			v.remove(k, v.versionOf(k, stored))
 		}

@@ -20,7 +20,7 @@ func measureOmap(r store.Reader, k store.Key, info store.Info) (size omapSize, e
 	return size, err
 }
 
-// beingMoved is the modification time of an object, which has no version meanwhile, until its whole omap has been moved.
+// beingMoved is the modification time that an object has, along with version 0, until its whole omap has been moved.
 const beingMoved osdmap.UnixMilli = 1
 
 // expects reports whether the replica has the parts that precede p.
@@ -58,7 +58,8 @@ func (c *localCopy) addPart(k store.Key, p *wire.PGPush, bulk []byte) *store.Txn
 	t.Move(k)
 	t.SetVersion(k, store.Version{}, beingMoved)
 	t.WriteFull(k.Temp(), wire.AppendBody(nil, new(objectOf(k)))) // tells readTemps which move a crash has interrupted
-	return c.finishMove(t, k, *omap, store.Info{Version: store.Version(p.Version), Modified: p.Modified, Shard: c.info.Shard})
+	info := store.Info{Version: store.Version(p.Version), Modified: p.Modified, Shard: c.info.Shard}
+	return c.finishMove(t, k, *omap, info)
 }
 
 // finishMove moves the rest of a temporary object's omap, and then gives the object its version. It continues t, and

@@ -150,7 +150,7 @@ func (rec *recovery) discardLost(k store.Key) { rec.reverter.remove(k, rec.unfou
 // The object's last write may never have been acknowledged, and one faulty disk would then undo what the client has
 // read (8.7). Reads do not wait for a full store.
 func (rec *recovery) awaitsSecondCopy(k store.Key) bool {
-	if rec.iv.MinSize < 2 || rec.isErasure() {
+	if !rec.readsNeedTwoCopies() {
 		return false
 	}
 	waits := false
@@ -166,11 +166,14 @@ func (rec *recovery) awaitsSecondCopy(k store.Key) bool {
 	return waits
 }
 
+// readsNeedTwoCopies reports whether rule 8.7 applies. An erasure-coded pool resolves its writes in doubt instead.
+func (h *host) readsNeedTwoCopies() bool { return h.iv.MinSize >= 2 && !h.isErasure() }
+
 // listingAwaitsCopies is like awaitsSecondCopy, for a listing. So that listings do not wait for all of recovery, it
 // considers only the objects that a member is missing although it was acting when they were written.
 func (rec *recovery) listingAwaitsCopies() bool {
 	acting := slices.DeleteFunc(rec.group.members(), func(q *peer) bool { return q.target })
-	if slices.ContainsFunc(acting, func(q *peer) bool { return q.missing.len() == 0 }) {
+	if !rec.readsNeedTwoCopies() || slices.ContainsFunc(acting, func(q *peer) bool { return q.missing.len() == 0 }) {
 		return false
 	}
 	waiting := 0

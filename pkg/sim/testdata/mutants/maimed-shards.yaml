@@ -1,0 +1,9 @@
+name: maimed-shards
+about: crashes interrupt writes to a 2+1 pool while one disk is corrupt or dies
+swarm: true
+cluster: {mons: 1, osds: 4, hosts: 4, pg_num: 1, k: 2, size: 3, min_size: 3}
+workload: {writers: 2, readers: 1, objects: 4, think: 300ms, append: 40 %}
+faults:
+  - {kind: partial-write-bad-disk, every: 2s}
+seconds: 5
+end: healed
