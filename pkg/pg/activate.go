@@ -128,7 +128,8 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	q.listed = nil
 	q.missing.interrupted = a.Info.Interrupted
 	q.keepsLog = p.own.wouldOverflowTrim(q)
-	q.extended, q.keeps = a.Extended, a.Keeps
+	q.extended = a.Extended
+	q.keeps = a.Keeps
 	q.bundles, q.restores = a.Bundles, a.Restores
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)
