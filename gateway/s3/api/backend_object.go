@@ -279,7 +279,9 @@ func (b *s3Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3
 		if s == nil {
 			return nil, err
 		}
-		return &s3.HeadObjectOutput{DeleteMarker: new(true), LastModified: lastModified(&s.Object), VersionId: new(versionOf(&s.Object))}, err
+		return &s3.HeadObjectOutput{
+			DeleteMarker: new(true), LastModified: lastModified(&s.Object), VersionId: new(versionOf(&s.Object)),
+		}, err
 	}
 	d := shownDetails(ctx, of, &s.Object)
 	out := &s3.HeadObjectOutput{
@@ -306,7 +308,9 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 		if s == nil {
 			return nil, err
 		}
-		return &s3.GetObjectOutput{DeleteMarker: new(true), LastModified: lastModified(&s.Object), VersionId: new(versionOf(&s.Object))}, err
+		return &s3.GetObjectOutput{
+			DeleteMarker: new(true), LastModified: lastModified(&s.Object), VersionId: new(versionOf(&s.Object)),
+		}, err
 	}
 	r, err := b.read(of, s.Object, s.key, s.offset, s.length)
 	if err != nil {

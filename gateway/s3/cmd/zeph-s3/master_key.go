@@ -21,8 +21,8 @@ func masterKeyCommand() *cobra.Command {
 		Use:   "rotate",
 		Short: "Make a new key the pool's only master key",
 		Long: "Make a new key the pool's only master key. No object is rewritten.\n\n" +
-			"First restart every gateway with --master-key NEW,OLD, or with NEW alone if the monitors provide the current\n" +
-			"key. Then run this command with the same value. Back up NEW: the encrypted objects are lost without it.",
+			"First restart every gateway with --master-key NEW,OLD, or with NEW alone if the monitors provide the\n" +
+			"current key. Then run this command with the same value. Back up NEW: encrypted objects are lost without it.",
 		Example: "  ZEPH_S3_MASTER_KEY_FILE=/etc/zeph/master.key zeph-s3 master-key rotate",
 		Args:    daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -54,7 +54,7 @@ func masterKeyCommand() *cobra.Command {
 		"the new base64 `key`, followed by the one that it replaces; prefer $ZEPH_S3_MASTER_KEY_FILE")
 	rotate.Flags().BoolVar(&force, "force", false, "rotate even if a gateway that is missing the new key may be running")
 	useEnvironment(rotate)
-	cmd := &cobra.Command{Use: "master-key", Short: "Change the master key for server-side encryption", RunE: daemon.OneOf}
+	cmd := &cobra.Command{Use: "master-key", Short: "Change the master key for encrypted objects", RunE: daemon.OneOf}
 	cmd.AddCommand(rotate)
 	return cmd
 }

@@ -124,8 +124,10 @@ func (s *settings) run(cmd *cobra.Command) error {
 	defer closeStore(store, log)
 	server, err := api.New(api.Config{
 		Store: store, Client: c, Pool: s.pool, Root: s.root, Region: s.region, Domain: s.domain, Origin: s.origin, Memory: daemon.Memory(), Log: log,
-		Encryption: &api.EncryptionConfig{KMSKeys: s.kmsKeys, MasterKeys: masterKeys, PlaintextFallback: s.plaintextFallback},
-		ACLs:       s.acls,
+		Encryption: &api.EncryptionConfig{
+			KMSKeys: s.kmsKeys, MasterKeys: masterKeys, PlaintextFallback: s.plaintextFallback,
+		},
+		ACLs: s.acls,
 	})
 	if err != nil {
 		return err
