@@ -40,6 +40,7 @@ func (c *Core) enter(before, t *placement.Table) {
 		// This OSD skipped some epochs, and a PG's interval may have ended in one of them. The PG's other members have
 		// seen those maps and may already be in a newer interval, in which case they would never grant the local
 		// replica a lease. Rejoining as a new incarnation starts a new interval for all members.
+		c.cfg.Rare.Sometimes("osd skips maps while it is up")
 		c.log(core.Warn, "missed osdmaps while up; rejoining", "epoch", t.Map().Epoch(), "had", had)
 		c.fall()
 	}

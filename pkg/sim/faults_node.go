@@ -235,6 +235,7 @@ func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()
 	case errors.Is(err, wire.WrongStore) && c.declaredLost[n] > 0 && c.w.now < c.declaredLost[n]+5*time.Second:
 		// A boot message from the old disk was in flight when the disk was declared lost, and that message reinstated
 		// the disk. The error tells the operator to declare the disk lost again.
+		c.countRareState("a late boot brings back a disk that was declared lost")
 		return true, func() { c.declareLost(slices.Index(c.osds, n), restart) }
 	}
 	return errors.Is(err, store.ErrFull), nil // the OSD exits to protect its store (protocol 7.4)

@@ -73,6 +73,7 @@ func (c *Cluster) endTwin(id int) {
 		c.restart(o)
 		return
 	}
+	c.countRareState("a second daemon takes over an osd")
 	o.Crash(false)
 	o.disk = t.disk
 	o.disk.n, o.disk.home = o, t

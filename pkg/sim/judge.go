@@ -80,7 +80,11 @@ func (c *Cluster) judgePrimaries() (active int) {
 			if current && p.Epoch() == newest && p.IsActive() && p.Ready(now) {
 				active++
 			}
-			if !up || !p.Serves(now) {
+			if !p.Serves(now) {
+				return
+			}
+			if !up {
+				c.countRareState("an osd that is no longer up still has a lease")
 				return
 			}
 			for _, id := range c.pgsIn(p.Span()) { // a parent PG that has not split yet also covers its children

@@ -28,10 +28,12 @@ func (c *Cluster) hasBackups(id int) bool {
 			for _, m := range missingObjects(o, pg) {
 				key := store.Key{Pool: pg.Pool, Hash: m.Object.Hash, Namespace: m.Object.Namespace, Name: m.Object.Name,
 					Clone: store.Version(m.Object.Clone)}
-				if other == id || m.Delete || c.mayHaveBeenRemoved(key.Name) || c.removedSince(key.Name, m.Need) {
+				if other == id || m.Delete || c.mayHaveBeenRemoved(key.Name) {
 					continue
 				}
-				if !c.existsElsewhere(id, key, m.Need) {
+				if c.removedSince(key.Name, m.Need) {
+					c.countRareState("an osd is destroyed while another is missing a removed object")
+				} else if !c.existsElsewhere(id, key, m.Need) {
 					return false
 				}
 			}
