@@ -51,7 +51,38 @@ func (p *peering) authoritative() (candidate, bool) {
 			best = c
 		}
 	}
-	return best, best.info != nil
+	if best.info == nil {
+		return p.bestSurvivor(all)
+	}
+	return best, true
+}
+
+// bestSurvivor returns the authoritative replica after the loss of an OSD that served alone (5.19). No other replica
+// can reach that OSD's history.les, but a complete one may still have every write that two members acknowledged.
+func (p *peering) bestSurvivor(all []candidate) (best candidate, ok bool) {
+	all = slices.DeleteFunc(all, func(c candidate) bool { return c.info.Incomplete || c.info.LES == 0 })
+	for _, c := range all {
+		if best.info == nil || c.info.LES > best.info.LES || c.info.LES == best.info.LES && p.isBetter(c, best) {
+			best = c
+		}
+	}
+	if best.info == nil {
+		return best, false
+	}
+	survives := func(m wire.PGMember) bool {
+		replied, _ := p.group.replyOf(m)
+		return replied && slices.ContainsFunc(all, func(c candidate) bool { return c.osd == m.OSD })
+	}
+	for _, iv := range p.own.info.Past {
+		switch {
+		case !iv.Wrote || iv.Last < best.info.LES:
+		case len(iv.Acting) == 1 && isLost(p.m, iv.Acting[0], iv.First):
+			ok = ok || iv.Last >= p.own.info.HistoryLES
+		case !slices.ContainsFunc(iv.Acting, survives):
+			return best, false
+		}
+	}
+	return best, ok
 }
 
 // isBetter reports whether a is a better choice of authoritative replica than b.
