@@ -91,9 +91,17 @@ func (c *Cluster) conflictOf(f *diskFault) *diskFault {
 	return nil
 }
 
-// affords reports whether the faults would leave every PG with at most one faulty disk.
+// affords reports whether the faults are within the budget. A run can still exceed it afterwards, if the faulty disk
+// goes on to serve without redundancy.
 func (c *Cluster) affords(faults ...diskFault) bool {
-	return !slices.ContainsFunc(faults, func(f diskFault) bool { return c.conflictOf(&f) != nil })
+	return !slices.ContainsFunc(faults, func(f diskFault) bool {
+		return c.conflictOf(&f) != nil || slices.ContainsFunc(c.names, func(name string) bool { return c.exposes(&f, name) })
+	})
+}
+
+// exposes reports whether a fault strikes a disk that has served an object without redundancy.
+func (c *Cluster) exposes(f *diskFault, object string) bool {
+	return slices.Contains(c.budgetOf(object).fragileOn, f.disk) && c.affects(f, object)
 }
 
 // mayFail reports whether a random fault may strike an OSD's whole disk.
@@ -125,7 +133,7 @@ func (c *Cluster) affects(f *diskFault, object string) bool {
 // chargeFragile takes an object out of the budget if a faulty disk has served it without redundancy.
 func (c *Cluster) chargeFragile(object string) {
 	for i := range c.budget.faults {
-		if f := &c.budget.faults[i]; slices.Contains(c.budgetOf(object).fragileOn, f.disk) && c.affects(f, object) {
+		if f := &c.budget.faults[i]; c.exposes(f, object) {
 			c.exceedFor(object, f, fmt.Sprintf("%v, which served %s without redundancy", f, object))
 		}
 	}
@@ -158,12 +166,33 @@ func (c *Cluster) noteReply(from *Node, about subject, body any) {
 			b.covered, b.fragileOn = version, nil
 		}
 	case version != b.covered:
-		for _, m := range acting {
-			if !slices.Contains(b.fragileOn, m.Store) {
-				b.fragileOn = append(b.fragileOn, m.Store)
-			}
+		c.noteFragile(about.object, acting)
+	}
+}
+
+// noteFragile records that an acting set without redundancy has taken on a version of an object.
+func (c *Cluster) noteFragile(object string, acting []wire.PGMember) {
+	b := c.budgetOf(object)
+	for _, m := range acting {
+		if !slices.Contains(b.fragileOn, m.Store) {
+			b.fragileOn = append(b.fragileOn, m.Store)
 		}
-		c.chargeFragile(about.object)
+	}
+	c.chargeFragile(object)
+}
+
+// noteInherited handles an erasure-coded PG that starts serving with only k members. They complete the object's
+// interrupted write even if no client asks for it again, and drop the shards that it has replaced (protocol 23.10).
+func (c *Cluster) noteInherited(object string) {
+	id := c.pgOf(object)
+	primary := c.mapping(id).ActingPrimary
+	if c.osdCore(primary) == nil {
+		return
+	}
+	if h := c.pgHistory(int(primary), id); h != nil && len(h.Interval.Acting) == c.readsNeed(id) && h.HistoryLES >= h.Interval.First {
+		if info, err := c.osds[primary].Store().Stat(c.keyOf(object)); err == nil && wire.PGVersion(info.Version) != c.budgetOf(object).covered {
+			c.noteFragile(object, h.Interval.Acting)
+		}
 	}
 }
 
@@ -185,6 +214,9 @@ func (c *Cluster) renewBudget() {
 	for i, name := range c.names {
 		if b := &c.budget.objects[i]; b.fragileOn != nil && c.isIntact(c.pgOf(name)) {
 			b.fragileOn = nil
+		}
+		if pool := c.poolOf(name); pool.K > 0 && pool.MinSize <= pool.K {
+			c.noteInherited(name)
 		}
 	}
 	for pool := range c.state().Map().Pools() {

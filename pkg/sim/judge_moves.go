@@ -82,6 +82,9 @@ func (c *Cluster) judgeRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
 		return
 	}
 	for _, w := range acked {
+		if w.version.Epoch > p.Epoch() { // the PG has moved on, and this OSD has not heard of it yet
+			continue
+		}
 		for _, m := range iv.Acting {
 			// Tolerate a zero version, because an object has no version while recovery is overwriting it chunk by
 			// chunk. That can happen here when recovery completes a newer write that was interrupted.

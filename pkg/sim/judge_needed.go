@@ -28,12 +28,10 @@ func (c *Cluster) hasBackups(id int) bool {
 			for _, m := range missingObjects(o, pg) {
 				key := store.Key{Pool: pg.Pool, Hash: m.Object.Hash, Namespace: m.Object.Namespace, Name: m.Object.Name,
 					Clone: store.Version(m.Object.Clone)}
-				if other == id || m.Delete || c.mayHaveBeenRemoved(key.Name) {
+				if other == id || m.Delete || c.mayHaveBeenRemoved(key.Name) || c.removedSince(key.Name, m.Need) {
 					continue
 				}
-				if c.removedSince(key.Name, m.Need) {
-					c.countRareState("an osd is destroyed while another is missing a removed object")
-				} else if !c.existsElsewhere(id, key, m.Need) {
+				if !c.existsElsewhere(id, key, m.Need) {
 					return false
 				}
 			}

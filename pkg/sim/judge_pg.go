@@ -253,10 +253,10 @@ func (c *Cluster) judgeCopy(id, pgIndex int, pgid osdmap.PGID, p *pg.PG, acked [
 			// An OSD that is still in an older interval may roll back a write that was acknowledged in a later one.
 			switch {
 			case w.version.Compare(was.acked) <= 0 || !p.Knows(w.version):
-			case now.Interval < w.interval:
-				c.countRareState("a replica has a write that only a later interval acknowledged")
 			case store.Version(w.version).Compare(onDisk.Head) > 0:
 				c.countRareState("a replica has an acknowledged write that is not on its disk")
+			case now.Interval < w.interval:
+				c.countRareState("a replica has a write that only a later interval acknowledged")
 			default:
 				was.acked = w.version
 			}
@@ -271,9 +271,7 @@ func (c *Cluster) judgeCopy(id, pgIndex int, pgid osdmap.PGID, p *pg.PG, acked [
 // intervals, which this OSD does not know about yet, are ignored.
 func (c *Cluster) judgeActivation(id int, pgid osdmap.PGID, p *pg.PG, acked []write) {
 	for _, w := range acked {
-		if w.version.Epoch > p.Epoch() {
-			c.countRareState("an interval activates after a later one has acknowledged a write")
-		} else if !p.Knows(w.version) {
+		if w.version.Epoch <= p.Epoch() && !p.Knows(w.version) {
 			look := p.Look()
 			c.violation("active without an acknowledged write (I2)", fmt.Sprintf("%s, pg %v, interval %v: %v of %s is not in the log after %v up to %v",
 				c.osds[id].name, pgid, look.Interval, w.version, w.object, look.Tail, look.Head), subject{pg: pgid, object: w.object})

@@ -7,48 +7,12 @@ import (
 	"path"
 	"strings"
 	"testing"
-	"time"
 
 	"zeph/internal/testenv"
 	"zeph/pkg/scenario"
 )
 
 var seeds = flag.String("seeds", "", "first and last seed to run instead, such as 1-1000 (make sim SEEDS=1-1000)")
-
-// regressions are runs that once exposed a bug, each with a description of that bug. Entries are never removed: if a
-// code change makes a seed generate a different run, that run is still a useful test.
-var regressions = []struct {
-	was string
-	o   Options
-}{
-	{"a log merge that reached further back trimmed entries twice, which left two entries for one result", Options{Seed: 28, PGs: 2, Faults: []string{"isolate", "mon"}}},
-	{"a message that had waited for a map was handled after a later map had removed the pool", Options{Seed: 1, PGs: 1, Faults: []string{"recreate"}}},
-	{"checker: a log may lose a write that was acknowledged while its OSD was down, and that never reached its own stuck disk", spelledOut(Options{Seed: 67, Luck: 9, Mons: 1, OSDs: 3, PGs: 1, Seconds: 5, End: scenario.Healed, Objects: 4, Faults: strings.Fields("all choke double flap hles load relay rotate scrub")},
-		"disk/1@0s,out/1@2.83s,flap/1@3.05s", "r0/47@120ms,r1/45@160ms,r0/46@160ms,w3/44@160ms,w3/45@170ms,r0/48@210ms")},
-	{"a removal that continued in a new interval removed the PG twice", Options{Seed: 18, Faults: []string{"replace", "crash", "out"}}},
-	{"a duplicate daemon running from a copy of the directory took over the OSD while the first one had a lease", Options{Seed: 8, Seconds: 20, Scenario: narrow("twins")}},
-	{"checker: an old interval became active at the same moment as the next one, which had already acknowledged a write", Options{Seed: 30000706, Scenario: soaked("one-pg", "acklag choke churn full load mon mute refuse replay reset rot stop transfer turn")}},
-	{"an OSD that was up and missed a map was in a different interval than its peers, and never granted a lease again", Options{Seed: 36000375, Scenario: soaked("one-pg", "ask decay disk recreate")}},
-	{"simulated operators declared an OSD's old disk lost while a boot with it was in flight. The boot brought the disk back, and they ignored that the monitors then rejected the new one", Options{Seed: 34000360, Scenario: soaked("one-pg", "acklag all ask bereave choke client cut disk double flap full isolate load out pair pause purge recreate refuse relay replace scrub straggle")}},
-	{"checker: a corrupt replica was the last one left, since a write that was then undone had overwritten the others", Options{Seed: 2000519, Scenario: soaked("one-pg", "acklag away decay isolate mon pair purge recreate replace rot scrub stop turn twin")}},
-	{"checker: an OSD that had been away for long missed an object that had been removed meanwhile, and that no other OSD needs to have", Options{Seed: 201000088, Seconds: 55, Scenario: soaked("loaded", "purge relay")}},
-	{"checker: an OSD that was partitioned rolled back a write of an older interval, which a later interval had found in its log and acknowledged", Options{Seed: 316001057, Seconds: 340,
-		Scenario: soaked("one-pg", "all churn crash late pair")}},
-	{"a stray that undid a write to uncover a shard also dropped the versions that a split had moved away", Options{Seed: 1322, Erasure: codes}},
-	{"checker: an OSD was lost while its activation was in flight, with a write that it alone had stored", Options{Seed: 380, FastRecovery: true}},
-	{"checker: an OSD that had announced its shutdown but was still running was assumed to serve under its old lease", Options{Seed: 409000072, Seconds: 17, Scenario: soaked("loaded",
-		"all ask bereave churn decay disk double flap grow hang hles late link mute omap out pair recreate refuse rot scrub stop swizzle turn twin")}},
-}
-
-// soaked returns the named "make soak" scenario, with the fault kinds that were enabled in the run that exposed a bug.
-func soaked(name, kinds string) *scenario.Scenario {
-	s := read("../../scripts/soak-sim/" + name + ".yaml")
-	for _, kind := range strings.Fields(kinds) {
-		s.Faults = append(s.Faults, scenario.Fault{Kind: kind, Every: s.Pace * time.Duration(len(strings.Fields(kinds)))})
-	}
-	s.Pace = 0
-	return s
-}
 
 // narrow returns the named scenario from testdata/mutants. These scenarios are designed to expose deliberately planted
 // bugs.
@@ -153,33 +117,35 @@ func TestSeeds(t *testing.T) {
 	for seed := first; seed <= last; seed++ {
 		simulate(t, Options{Seed: seed})
 	}
-	if *seeds == "" && !testing.Short() {
-		for _, r := range regressions {
-			simulate(t, r.o)
-		}
-	}
 }
 
 func simulate(t *testing.T, o Options) {
 	t.Helper()
 	t.Run(fmt.Sprint(o.Seed), func(t *testing.T) {
 		t.Parallel()
-		running := NewRunning(o)
-		done := false
-		defer func() {
-			if !done { // a core has panicked
-				t.Logf("replay: %s\n%s", replayCommand(&o), strings.Join(running.Last(40), "\n"))
-			}
-		}()
-		r := running.Finish()
-		done = true
-		for _, v := range r.Violations {
-			t.Errorf("at %v: %s: %s", v.At, v.What, v.Text)
-		}
-		if !r.OK {
-			t.Logf("replay: %s\n%s", replayCommand(&o), strings.Join(Around(o, &r.Violations[0], 40), "\n"))
-		}
+		mustPass(t, o)
 	})
+}
+
+// mustPass executes a run, and fails the test if the run has a violation.
+func mustPass(t *testing.T, o Options) *Report {
+	t.Helper()
+	running := NewRunning(o)
+	done := false
+	defer func() {
+		if !done { // a core has panicked
+			t.Logf("replay: %s\n%s", replayCommand(&o), strings.Join(running.Last(40), "\n"))
+		}
+	}()
+	r := running.Finish()
+	done = true
+	for _, v := range r.Violations {
+		t.Errorf("at %v: %s: %s", v.At, v.What, v.Text)
+	}
+	if !r.OK {
+		t.Logf("replay: %s\n%s", replayCommand(&o), strings.Join(Around(o, &r.Violations[0], 40), "\n"))
+	}
+	return r
 }
 
 // TestSameSeedSameRun checks that a run is exactly reproducible.

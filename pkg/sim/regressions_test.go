@@ -1,0 +1,227 @@
+package sim
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"zeph/internal/testenv"
+	"zeph/pkg/scenario"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// regressions are runs that once exposed a bug. Entries are never removed.
+var regressions = []struct {
+	was     string
+	o       Options
+	reaches string // the rare state in which the bug showed
+	// Any change to the protocol can make o miss that state. It is then sought with other seeds of these options, or
+	// with other timings of o if this is nil.
+	instead *Options
+}{
+	{
+		was:     "a log merge that reached further back trimmed entries twice, which left two entries for one result",
+		o:       Options{Seed: 28, PGs: 2, Faults: []string{"isolate", "mon"}},
+		reaches: "pg takes over a log that reaches further back",
+	},
+	{
+		was:     "a message that had waited for a map was handled after a later map had removed the pool",
+		o:       Options{Seed: 1, PGs: 1, Faults: []string{"recreate"}},
+		reaches: "pg receives a message after its pool was removed",
+	},
+	{
+		was: "checker: a log may lose a write that was acknowledged while its OSD was down, and that never reached its own stuck disk",
+		o: spelledOut(Options{Seed: 67, Luck: 9, Mons: 1, OSDs: 3, PGs: 1, Seconds: 5, End: scenario.Healed, Objects: 4, Faults: strings.Fields("all choke double flap hles load relay rotate scrub")},
+			"disk/1@0s,out/1@2.83s,flap/1@3.05s", "r0/47@120ms,r1/45@160ms,r0/46@160ms,w3/44@160ms,w3/45@170ms,r0/48@210ms"),
+		reaches: "a replica has an acknowledged write that is not on its disk",
+		instead: aimed(`
+cluster: {mons: 1, osds: 3, pg_num: 1}
+workload: {writers: 2, objects: 32, think: 300ms}
+steps: [{at: 1s, do: slow, osd: 1, by: 6s}]
+seconds: 7`),
+	},
+	{
+		was:     "a removal that continued in a new interval removed the PG twice",
+		o:       Options{Seed: 18, Faults: []string{"replace", "crash", "out"}},
+		reaches: "pg continues a removal in a new interval",
+		instead: aimed(`
+cluster: {mons: 1, osds: 5, pg_num: 4}
+workload: {writers: 1, think: 300ms}
+steps: [{at: 1s, do: slow, osd: 0, by: 400ms}, {at: 1s, do: out, osd: 0}]
+faults: [{kind: stop, every: 1s}]
+seconds: 8`),
+	},
+	{
+		was:     "a duplicate daemon running from a copy of the directory took over the OSD while the first one had a lease",
+		o:       Options{Seed: 8, Seconds: 20, Scenario: narrow("twins")},
+		reaches: "a second daemon takes over an osd",
+		instead: aimed(`
+cluster: {mons: 1, osds: 3, pg_num: 1}
+workload: {writers: 1, think: 300ms}
+faults: [{kind: twin, every: 1s}, {kind: pause, every: 2s}]
+seconds: 8`),
+	},
+	{
+		was: "checker: an old interval became active at the same moment as the next one, which had already acknowledged a write",
+		o:   Options{Seed: 30000706, Scenario: soaked("one-pg", "acklag choke churn full load mon mute refuse replay reset rot stop transfer turn")},
+		// Too rare to aim at; TestLaterWritesAreNotRequired sets it up directly.
+	},
+	{
+		was:     "an OSD that was up and missed a map was in a different interval than its peers, and never granted a lease again",
+		o:       Options{Seed: 36000375, Scenario: soaked("one-pg", "ask decay disk recreate")},
+		reaches: "osd skips maps while it is up",
+		instead: aimed(`
+cluster: {mons: 1, osds: 4, pg_num: 1}
+settings: {osd_heartbeat_grace: 60s, mon_min_osdmap_epochs: 3}
+workload: {writers: 1, think: 1s}
+seconds: 20
+steps:
+  - {at: 0s, do: out, osd: 3}
+  - {at: 1s, do: cut, osd: 3, for: 17s}
+` + strings.Repeat("  - {after: 300ms, do: flag, flag: noscrub, for: 150ms}\n", 40)),
+	},
+	{
+		was:     "simulated operators declared an OSD's old disk lost while a boot with it was in flight. The boot brought the disk back, and they ignored that the monitors then rejected the new one",
+		o:       Options{Seed: 34000360, Scenario: soaked("one-pg", "acklag all ask bereave choke client cut disk double flap full isolate load out pair pause purge recreate refuse relay replace scrub straggle")},
+		reaches: "a late boot brings back a disk that was declared lost",
+		instead: aimed(`
+cluster: {mons: 1, osds: 3, pg_num: 1}
+workload: {writers: 1, think: 1s}
+steps:
+  - {at: 0s, do: kill, osd: 1}
+  - {at: 1s, do: delay, osd: 1, from: all mons, way: out, by: 500ms, for: 2s}
+  - {at: 1s, do: start, osd: 1}
+  - {after: 1750ms, do: lose, osd: 1} # halfway through the boot message's delay
+seconds: 6`),
+	},
+	{
+		was:     "a corrupt replica was the last one left, since a write that was then undone had overwritten the others",
+		o:       Options{Seed: 2000519, Scenario: soaked("one-pg", "acklag away decay isolate mon pair purge recreate replace rot scrub stop turn twin")},
+		reaches: "pg resolves an unfound object by itself",
+		instead: &Options{Scenario: narrow("maimed")},
+	},
+	{
+		was: "checker: an OSD that had been away for long missed an object that had been removed meanwhile, and that no other OSD needs to have",
+		o:   Options{Seed: 201000088, Seconds: 55, Scenario: soaked("loaded", "purge relay")},
+		// Too rare to aim at; TestRemovedObjectsNeedNoBackup sets it up directly.
+	},
+	{
+		was: "checker: an OSD that was partitioned rolled back a write of an older interval, which a later interval had found in its log and acknowledged",
+		o: Options{Seed: 316001057, Seconds: 340,
+			Scenario: soaked("one-pg", "all churn crash late pair")},
+		reaches: "a replica has a write that only a later interval acknowledged",
+		instead: aimed(`
+cluster: {mons: 1, osds: 3, pg_num: 1}
+workload: {writers: 2, objects: 32, think: 300ms}
+steps: [{at: 1s, do: cut, on: primary of pg 1.0, from: [all osds, all mons], way: in, for: 6s}]
+seconds: 7`),
+	},
+	{
+		was:     "a stray that undid a write to uncover a shard also dropped the versions that a split had moved away",
+		o:       Options{Seed: 1322, Erasure: codes},
+		reaches: "pg stray undoes a write to uncover a shard",
+	},
+	{
+		was:     "an OSD was lost while its activation was in flight, with a write that it alone had stored",
+		o:       Options{Seed: 380, FastRecovery: true},
+		reaches: "pg resolves an unfound object by itself",
+		instead: &Options{Scenario: narrow("maimed"), FastRecovery: true},
+	},
+	{
+		was: "checker: an OSD that had announced its shutdown but was still running was assumed to serve under its old lease",
+		o: Options{Seed: 409000072, Seconds: 17, Scenario: soaked("loaded",
+			"all ask bereave churn decay disk double flap grow hang hles late link mute omap out pair recreate refuse rot scrub stop swizzle turn twin")},
+		reaches: "an osd that is no longer up still has a lease",
+		instead: &Options{Mons: 1, OSDs: 3, PGs: 1, Seconds: 5, Faults: []string{"stop"}},
+	},
+}
+
+// TestRegressions checks that each run that once exposed a bug passes, and that the bug's state is still reached.
+func TestRegressions(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "simulates long runs")
+	const tries = 300
+	for _, g := range regressions {
+		t.Run(fmt.Sprint(g.o.Seed), func(t *testing.T) {
+			t.Parallel()
+			o := g.o
+			for n := range uint64(tries) {
+				if o.Quiet = true; mustPass(t, o).Reached[g.reaches] > 0 || g.reaches == "" || t.Failed() {
+					t.Logf("%s: reached in run %d", g.was, n+1)
+					return
+				}
+				if o.Luck++; g.instead != nil {
+					o = *g.instead
+					o.Seed = n + 1
+				}
+			}
+			t.Errorf("%s: none of %d runs reaches %q", g.was, tries, g.reaches)
+		})
+	}
+}
+
+// aimed returns the options for a scenario that aims at a rare state.
+func aimed(text string) *Options {
+	s, err := scenario.Parse("aimed", []byte("name: aimed"+text))
+	if err != nil {
+		panic(err)
+	}
+	return &Options{Scenario: s}
+}
+
+// soaked returns the named "make soak" scenario, with the fault kinds that were enabled in the run that exposed a bug.
+func soaked(name, kinds string) *scenario.Scenario {
+	s := read("../../scripts/soak-sim/" + name + ".yaml")
+	for _, kind := range strings.Fields(kinds) {
+		s.Faults = append(s.Faults, scenario.Fault{Kind: kind, Every: s.Pace * time.Duration(len(strings.Fields(kinds)))})
+	}
+	s.Pace = 0
+	return s
+}
+
+// idleCluster returns a clean cluster with one PG on three OSDs.
+func idleCluster(t *testing.T) *Cluster {
+	t.Helper()
+	c := NewRunning(Options{Seed: 1, Scenario: &scenario.Scenario{Mons: 1, OSDs: 3, PGs: 1}}).c
+	if !c.startCluster() {
+		t.Fatal(c.violations)
+	}
+	return c
+}
+
+// TestLaterWritesAreNotRequired checks that an activation is not blamed for lacking a write of a later interval.
+func TestLaterWritesAreNotRequired(t *testing.T) {
+	t.Parallel()
+	c := idleCluster(t)
+	id := c.pgAt(0)
+	p := c.osdCore(0).PG(id)
+	for want, v := range []wire.PGVersion{{Epoch: p.Epoch() + 1, Seq: 1}, {Epoch: p.Epoch(), Seq: 1}} {
+		if c.judgeActivation(0, id, p, []write{{"reg.0", ackedWrite{version: v}}}); len(c.violations) != want {
+			t.Errorf("a write at %v, in e%d: %v", v, p.Epoch(), c.violations)
+		}
+	}
+}
+
+// TestRemovedObjectsNeedNoBackup checks that an OSD is not needed for an object that another OSD still lists as missing,
+// but that has been removed since.
+func TestRemovedObjectsNeedNoBackup(t *testing.T) {
+	t.Parallel()
+	c := idleCluster(t)
+	c.osds[1].Crash(false)
+	row := wire.AppendBody(nil, &wire.PGMissing{Object: wire.PGObject{Hash: c.keyOf("reg.0").Hash, Name: "reg.0"}, Need: wire.PGVersion{Epoch: 1, Seq: 1}})
+	var txn store.Txn
+	txn.SetRows(c.pgAt(0), store.Row{Key: "missing/reg.0", Value: row})
+	if err := c.osds[1].Store().Submit(&txn, func(error) {}); err != nil {
+		t.Fatal(err)
+	}
+	c.osds[1].Store().Commit(1)
+	if c.hasBackups(0) {
+		t.Error("no disk has the missing object, but osd.0 is not needed")
+	}
+	c.acked["reg.0"] = ackedWrite{version: wire.PGVersion{Epoch: 1, Seq: 2}, removed: true}
+	if !c.hasBackups(0) {
+		t.Error("osd.0 is needed for a removed object")
+	}
+}
