@@ -87,6 +87,7 @@ func (t *tally) end(err error) (ArchiveResult, error) {
 
 const (
 	objectsInFlight = 48
+	chunksInFlight  = 16 // of one object; a streamed object has the cluster to itself
 	// maxBuffered is the size up to which a striped object is held in memory, so that several can be in flight. Larger
 	// ones are streamed, one at a time.
 	maxBuffered = 32 << 20

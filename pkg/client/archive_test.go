@@ -151,8 +151,8 @@ func TestImportOverExistingObjects(t *testing.T) {
 	mustPut(t, p, "grown", noise(5000))
 	changed := described(t, p)
 	changes, err := p.Diff(ctx, snap, client.DiffOptions{})
-	expectText(t, fmt.Sprint(changes, err), "[{ attr false false [attributes] 10 10} { data false false [data] 10 10} "+
-		"{ grown false false [data] 10 5000} { omap false false [omap] 5000 5000} { shrunk false false [data] 5000 10}] <nil>")
+	expectText(t, fmt.Sprint(changes, err), "[{ attr false false 10 10 [attributes]} { data false false 10 10 [data]} "+
+		"{ grown false false 10 5000 [data]} { omap false false 5000 5000 [omap]} { shrunk false false 5000 10 [data]}] <nil>")
 
 	expectText(t, imported(ctx, p, archive, client.ImportOptions{}), "restored 0, identical 1, skipped 0, failed 5",
 		"demo/attr: exists, and differs in its attributes", "demo/omap: exists, and differs in its omap")
@@ -168,7 +168,7 @@ func TestImportOverExistingObjects(t *testing.T) {
 	expect(t, p.Remove(ctx, "same"), nil)
 	mustPut(t, p, "new", nil)
 	changes, err = p.Diff(ctx, snap, client.DiffOptions{})
-	expectText(t, fmt.Sprint(changes, err), "[{ new true false [] 0 0} { same false true [] 5000 0}] <nil>")
+	expectText(t, fmt.Sprint(changes, err), "[{ new true false 0 0 []} { same false true 5000 0 []}] <nil>")
 }
 
 // TestImportAfterCrash checks that an import replaces an object that an earlier one left incomplete, but only if nobody
@@ -213,7 +213,7 @@ func TestExportOfStreamedObject(t *testing.T) {
 	t.Parallel()
 	c, ctx := zephtest.Start(t, 1, 3), t.Context()
 	src, dst := c.Pool("demo"), c.Pool("copy")
-	src.Client().SetPiece(1 << 20)
+	src.Client().SetPiece(512 << 10) // so that not all chunks are in flight at once
 	mustPut(t, src, "x", noise(33<<20))
 	w := new(writerFunc)
 	w.before = func() {

@@ -146,14 +146,14 @@ func (c *captured) read(ctx context.Context, p Pool, first uint64, omap steps, s
 
 // deliverAll writes all of the object's data to g.w. first is the reply that came with the object's record.
 func (g *getAttempt) deliverAll(ctx context.Context, first answer) error {
-	parallel, size := 2*g.p.c.cfg.Parallel, uint64(g.p.c.piece)
+	size := uint64(g.p.c.piece)
 	if m := g.h.manifest; m != nil {
-		return inOrder(ctx, m.pieces(), parallel, g.piece, g.deliver)
+		return inOrder(ctx, m.pieces(), chunksInFlight, g.piece, g.deliver)
 	}
 	if err := g.deliver(first); err != nil {
 		return err
 	}
-	return inOrder(ctx, (g.h.size-g.first+size-1)/size, parallel, g.part, g.deliver)
+	return inOrder(ctx, (g.h.size-g.first+size-1)/size, g.p.c.cfg.Parallel, g.part, g.deliver)
 }
 
 // readOmap reads the omap, given its first page.

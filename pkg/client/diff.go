@@ -15,14 +15,18 @@ import (
 type Change struct {
 	Namespace, Name string
 	Added, Removed  bool
-	Parts           []string // for an object that exists in both states: "data", "attributes" or "omap"
-	Before, After   uint64   // the sizes of the data; 0 where the object does not exist
+	Before, After   uint64 // the sizes of the data; 0 where the object does not exist
+	// For an object that exists in both states, what differs: "data", "attributes" or "omap". An object that is corrupt,
+	// or too large and busy to be compared, has the single part "unreadable".
+	Parts []string
 }
 
 // DiffOptions selects the objects that Diff compares. The zero value selects all objects of all namespaces.
 type DiffOptions struct {
 	Namespace *string // if not nil, only the objects in this namespace
 	Prefix    string  // only the objects whose names start with this prefix
+
+	Progress func() // called for each object that has been listed; may be nil
 }
 
 // Diff returns what has changed between old and p, sorted by namespace and name. Each must be the same pool or one of
@@ -57,6 +61,9 @@ func (p Pool) Diff(ctx context.Context, old Pool, opt DiffOptions) ([]Change, er
 				pair[(1-order)/2] = nil // the later record waits for its turn
 			}
 		}
+		if opt.Progress != nil {
+			opt.Progress()
+		}
 		same := pair[0] != nil && pair[1] != nil && pair[0].Version == pair[1].Version && !pair[0].Corrupt
 		if !same && !team.start(func(ctx context.Context) error {
 			c, err := compareListed(ctx, pools, pair)
@@ -89,6 +96,7 @@ func compareListed(ctx context.Context, pools [2]Pool, pair [2]*wire.Listed) (*C
 	either := cmp.Or(pair[0], pair[1])
 	both := pair[0] != nil && pair[1] != nil
 	var found [2]*archive.Object
+	unreadable := false
 	for i, o := range pair {
 		if o == nil {
 			continue
@@ -105,9 +113,12 @@ func compareListed(ctx context.Context, pools [2]Pool, pair [2]*wire.Listed) (*C
 			}
 			return skipData
 		}})
-		if c.free(); err == nil {
+		switch c.free(); {
+		case err == nil:
 			found[i] = &c.Object
-		} else if !errors.Is(err, ErrNotFound) {
+		case errors.Is(err, ErrDamaged), errors.Is(err, ErrChanged) && ctx.Err() == nil:
+			found[i], unreadable = &c.Object, true
+		case !errors.Is(err, ErrNotFound):
 			return nil, p.wrap("compare", o.Name, err)
 		}
 	}
@@ -119,7 +130,9 @@ func compareListed(ctx context.Context, pools [2]Pool, pair [2]*wire.Listed) (*C
 		c.After = found[1].Size
 	}
 	if !c.Added && !c.Removed {
-		c.Parts = differences(found[0], found[1])
+		if c.Parts = differences(found[0], found[1]); unreadable {
+			c.Parts = []string{"unreadable"}
+		}
 	}
 	if c.Added == c.Removed && c.Parts == nil {
 		return nil, nil

@@ -76,7 +76,8 @@ func (w *objectWriter) writePlain(ctx context.Context, h *head, data *content) e
 func (w *objectWriter) writeStriped(ctx context.Context, h *head, r io.Reader) error {
 	var gen [16]byte
 	rand.Read(gen[:])
-	s := &stripedPut{p: w.p, name: w.o.Name, gen: hex.EncodeToString(gen[:]), note: time.Now().UTC().AppendFormat(nil, time.RFC3339)}
+	s := &stripedPut{p: w.p, name: w.o.Name, gen: hex.EncodeToString(gen[:]), parallel: chunksInFlight}
+	s.note = time.Now().UTC().AppendFormat(nil, time.RFC3339)
 	announce := h.unchanged()
 	if !h.stored {
 		announce = all(announce, setXattr(attrKind, []byte(kindVoid)))

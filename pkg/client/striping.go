@@ -24,6 +24,7 @@ type stripedPut struct {
 	note        []byte  // value of the in-progress marker (note) on the object's record
 	noteVersion Version // version of the object after the note was added
 	sent        uint64  // number of chunks sent so far; any of them may have been stored
+	parallel    int     // number of chunks in flight, if that is more than Config.Parallel
 }
 
 func (s *stripedPut) noteName() string { return attrNote + s.gen }
@@ -91,7 +92,7 @@ func (s *stripedPut) store(ctx context.Context, buf []byte, r io.Reader) (*manif
 	size := s.p.c.piece
 	m := &manifest{Generation: s.gen, PieceSize: uint64(size)}
 	whole := xxhash.New()
-	team := newTeam(ctx, s.p.c.cfg.Parallel)
+	team := newTeam(ctx, max(s.p.c.cfg.Parallel, s.parallel))
 	extra := buf[size] // first byte of the second chunk
 	buf = buf[:size]
 	for i := uint64(0); len(buf) > 0; i++ {

@@ -100,12 +100,8 @@ type archiveResult struct {
 // end prints the result of a job that ended with err, followed by a note, and returns the command's error.
 func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResult, err error, note string) error {
 	j.fails.bar.end()
-	handled := res.Objects + res.Identical + res.Skipped + res.Failed
-	switch {
-	case handled == 0 && errors.Is(err, wire.NoAccess) && j.opt.Namespace == nil:
-		return cmdline.WithAdvice(err, "this command covers all namespaces; if your caps allow only one, add --namespace NAME")
-	case res.Created.IsZero():
-		return err
+	if res.Created.IsZero() { // there is no archive to report on
+		return j.adviseOnCaps(err)
 	}
 	took := time.Since(j.fails.bar.begun)
 	out.Source, out.Snapshot, out.Created, out.Seconds = res.Pool, res.Snapshot, render.Stamp(res.Created), took.Seconds()
@@ -128,6 +124,13 @@ func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResul
 	return errors.Join(printErr, err)
 }
 
+func (j *archiveJob) adviseOnCaps(err error) error {
+	if errors.Is(err, wire.NoAccess) && j.opt.Namespace == nil {
+		return cmdline.WithAdvice(err, "this command covers all namespaces; if your caps allow only one, add --namespace NAME")
+	}
+	return err
+}
+
 // consistency says what an archive's objects have in common.
 func consistency(res client.ArchiveResult) string {
 	if res.Snapshot != "" {
@@ -140,6 +143,9 @@ func exportCommand(a *app.App) *cobra.Command {
 	cmd, _ := archiveCommand(a, "export POOL FILE|-", "Write a pool's objects to a tar archive", cmdline.ExactArgs("POOL", "FILE"),
 		func(cmd *cobra.Command, j *archiveJob, args []string) error {
 			pool, file := args[0], args[1]
+			if file == "/dev/stdout" {
+				file = "-"
+			}
 			switch {
 			case file == "-" && render.IsTerminal(a.Stdout):
 				return cmdline.Usagef(cmd, "stdout is a terminal: give a file, or pipe the archive into a command")
@@ -175,7 +181,7 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 	res, err := p.Export(ctx, counted{w, bar}, j.opt.ArchiveOptions)
 	incomplete := errors.Is(err, client.ErrIncomplete)
 	if err != nil && !incomplete {
-		return j.end("", archiveResult{}, client.ArchiveResult{}, err, "")
+		return j.adviseOnCaps(err)
 	}
 	if res.Objects == 0 && err == nil && (j.opt.Prefix != "" || j.opt.Namespace != nil) {
 		j.a.Warn("no object matches --prefix or --namespace")

@@ -41,7 +41,7 @@ func snapCommand(a *app.App) *cobra.Command {
 		})
 	rm.ValidArgsFunction = a.CompletePools
 	return cmdline.Group("snap", "Create, list and remove snapshots of a pool, and restore objects",
-		snapCreateCommand(a), snapListCommand(a), rm, snapRollbackCommand(a))
+		snapCreateCommand(a), snapListCommand(a), snapDiffCommand(a), rm, snapRollbackCommand(a))
 }
 
 func snapCreateCommand(a *app.App) *cobra.Command {

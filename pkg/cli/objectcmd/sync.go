@@ -153,7 +153,7 @@ func (s *syncer) resolve(ctx context.Context, cmd *cobra.Command, c *client.Clie
 	case !inPool[0] && !inPool[1]:
 		return cmdline.WithAdvice(fmt.Errorf("sync: neither %s nor %s names a pool", from, to), "list the pools: zeph pool ls")
 	case inPool[0] && mayBeTarget(to) && isLocal(from):
-		return cmdline.WithAdvice(cmdline.Usagef(cmd, "%s names both a pool and a directory", from), "to download, write the destination as ./%s", to)
+		return cmdline.WithAdvice(cmdline.Usagef(cmd, "%s names both a pool and a directory", from), "write the directory as ./NAME")
 	case s.upload && s.snap != "":
 		return cmdline.Usagef(cmd, "--snap needs a pool as the source")
 	}

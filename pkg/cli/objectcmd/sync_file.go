@@ -171,6 +171,9 @@ func (s *syncer) download(ctx context.Context, p *syncPair) (syncAction, error) 
 		if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 			return "", s.fileError(p, err)
 		}
+		if there, err := os.Lstat(to); err == nil && there.IsDir() && s.delete {
+			os.Remove(to) // it is empty, or else the download fails
+		}
 		if info, err = fetch(ctx, s.p, p.object, to, s.fails.bar, stat.known); err != nil {
 			return "", err
 		}
