@@ -305,7 +305,8 @@ func (p *pass) remove(ctx context.Context, batch []removal) []error {
 			p.removed++
 		case err == nil, errors.Is(err, bucket.ErrMarker):
 		// Ignore the errors that mean that a client deleted or changed the object after it was listed.
-		case isMissing(err), errors.Is(err, errChanged), errors.Is(err, bucket.ErrCondition), errors.Is(err, bucket.ErrLocked):
+		case isMissing(err), errors.Is(err, errChanged):
+		case errors.Is(err, bucket.ErrCondition), errors.Is(err, bucket.ErrLocked):
 		default:
 			errs = append(errs, err)
 		}

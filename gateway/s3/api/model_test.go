@@ -128,7 +128,9 @@ func (m *model) live(random *rand.Rand) {
 	running, stop := context.WithCancel(w.Context())
 	var clients sync.WaitGroup
 	progress := make(chan struct{})
-	for _, client := range []func(context.Context, int){m.slowWriter, m.writer, m.intruder, m.temporary, m.undo, m.churn, m.lister} {
+	for _, client := range []func(context.Context, int){
+		m.slowWriter, m.writer, m.intruder, m.temporary, m.undo, m.churn, m.lister,
+	} {
 		clients.Go(func() {
 			for n := 0; running.Err() == nil; n++ {
 				client(running, n)

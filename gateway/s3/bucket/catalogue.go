@@ -322,7 +322,7 @@ func (s *Store) Annotate(ctx context.Context, name string, f func(*Bucket) error
 	})
 }
 
-// Remove removes an empty bucket and aborts its uploads in progress.
+// Remove removes an empty bucket and aborts its uploads in progress. Like Change, it waits for other gateways.
 func (s *Store) Remove(ctx context.Context, name string) error {
 	s.catalogue.forget(name)
 	b, err := s.space(ctx, name)

@@ -160,9 +160,9 @@ func (s *Store) otherGateways(ctx context.Context) (running, older int, err erro
 // warnOlder logs a warning if there are gateways that a configuration change cannot fence.
 func (s *Store) warnOlder(count int) {
 	if count > 0 {
-		s.cfg.Log.Warn("a gateway of an older release is running, or stopped less than 3 minutes ago; it cannot be fenced, "+
-			"so it may destroy or expose objects after a change to a bucket's versioning, locks, access or lifecycle; "+
-			"upgrade or stop it", "gateways", count)
+		s.cfg.Log.Warn("a gateway of an older release is running, or stopped less than 3 minutes ago; "+
+			"it cannot be fenced, so it may destroy or expose objects after a change to a bucket's versioning, locks, "+
+			"access or lifecycle; upgrade or stop it", "gateways", count)
 	}
 }
 
