@@ -147,7 +147,7 @@ type slice struct {
 	err  error       // why the last of them could not be read
 
 	over   bool      // the object is no longer marked
-	lost   bool      // the source does not exist
+	lost   bool      // the source does not exist, or has been given up
 	target versionOf // the object to write: the head, or the clone of its current version
 	steps  []wire.Step
 	bulk   []byte

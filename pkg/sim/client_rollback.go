@@ -18,8 +18,8 @@ import (
 // rollBackOften keeps rolling random registers back to snapshots from which they have been read.
 func (s *snapshots) rollBackOften(r *core.Rand) {
 	s.c.w.After(drawDuration(r, 0, 300*time.Millisecond), func() {
-		if s.stopped {
-			return
+		if s.stopped || slices.ContainsFunc(s.c.clients, func(cl *client) bool { return cl.stopped }) {
+			return // the workload is over, although snapshots are still being read
 		}
 		s.rollBackOften(r)
 		existing := s.existing()
@@ -31,7 +31,9 @@ func (s *snapshots) rollBackOften(r *core.Rand) {
 			return
 		}
 		to := pick(r, known...)
-		if s.c.useOmap && r.IntN(4) == 0 { // so that a rollback to a later snapshot takes several log entries
+		// Padding makes a rollback to a later snapshot take several slices. With small limits, recovery copies an omap
+		// entry by entry, and would need longer for a few such objects than the cluster has to heal.
+		if s.c.useOmap && !s.c.cfg.hasSmallLimits() && r.IntN(4) == 0 {
 			s.padOmap(to.object)
 		}
 		s.rollBack(to)
