@@ -102,11 +102,13 @@ type limits struct {
 	rejects      map[*Node]bool   // the node's store is to reject the next transaction of a PG
 	rejectedAt   map[*Node]int    // the last start of the node in which its store did so
 	afterStaging map[*Node]func() // called when the node next stages a change
+
+	newestWrite map[osdmap.PGID]wire.PGVersion // tells a new write from a resent one
 }
 
 // watchLimits makes the cluster inspect every effect of its OSDs.
 func (c *Cluster) watchLimits() {
-	c.limits = limits{map[*Node]bool{}, map[*Node]int{}, map[*Node]func(){}}
+	c.limits = limits{map[*Node]bool{}, map[*Node]int{}, map[*Node]func(){}, map[osdmap.PGID]wire.PGVersion{}}
 	c.w.onEffect = func(n *Node, effect core.Effect) {
 		switch e := effect.(type) {
 		case core.Log:
@@ -191,7 +193,7 @@ func (c *Cluster) judgeMessageSize(n *Node, body any) {
 	case *wire.PGNotify:
 		c.judgePast(n, b)
 	case *wire.SubWrite:
-		c.judgeLogLength(n, osdmap.PGID(b.PG))
+		c.judgeLogLength(n, b)
 	case *wire.PGPush:
 		if b.Part > 0 {
 			c.countRareState("pg pushes an object in parts")
@@ -215,18 +217,23 @@ func (c *Cluster) judgePast(n *Node, notify *wire.PGNotify) {
 	}
 }
 
-// judgeLogLength checks the length of a primary's log. It allows for the writes in flight, which cannot be trimmed,
-// and for a new primary that has just appended the authoritative log to its own.
-func (c *Cluster) judgeLogLength(n *Node, id osdmap.PGID) {
+// judgeLogLength checks the length that a primary's log has once a new write has been trimmed as it requests. Writes
+// in flight cannot be trimmed, and a write with very many steps leaves the trim to the next one.
+func (c *Cluster) judgeLogLength(n *Node, w *wire.SubWrite) {
+	const manySteps = 1000
+	id := osdmap.PGID(w.PG)
 	running, _ := n.Core().(*osd.Core)
-	if running == nil || running.PG(id) == nil {
+	if running == nil || running.PG(id) == nil || w.Version.Compare(c.newestWrite[id]) <= 0 {
 		return
 	}
-	p, limit := running.PG(id), 3*c.cfg.PG.MaxLog+16
-	if look := p.Look(); look.Head.Seq-look.Tail.Seq <= uint64(limit) { // cheaper than the exact length
+	c.newestWrite[id] = w.Version
+	p, limit := running.PG(id), 2*c.cfg.PG.MaxLog
+	look := p.Look()
+	isTrimming := w.Trim.Compare(look.Tail) > 0
+	if isTrimming || look.Head != w.Version || look.Head.Seq-look.Tail.Seq <= uint64(limit) || len(w.Steps) > manySteps {
 		return
 	}
-	if length, limit := int(p.Stat().Log), limit+2*p.Query().Flight; length > limit {
+	if length, limit := int(p.Stat().Log), limit+p.Query().Flight; length > limit {
 		c.exceeds("a log", n, id, length, limit)
 	}
 }
