@@ -77,6 +77,8 @@ type healing interface {
 	isRepairingAny() bool               // at least one object is under repair
 	awaitsSecondCopy(store.Key) bool    // a read must wait until another member has the object
 	listingAwaitsCopies() bool          // a listing must wait for the same reason
+	isDecodable(store.Key) bool         // the object has been read from its shards; if not, starts doing so
+	tooFullOSDs() []osdmap.OSDID        // the OSDs on which recovery is waiting for space
 	isUnfound(store.Key) bool           // no reachable replica has the object
 	isDamagedEverywhere(store.Key) bool // the object has replicas, but none is intact
 	waitsFor(store.Key) (Waits, bool)   // what is delaying the object's recovery to this OSD

@@ -33,6 +33,7 @@ type recovery struct {
 	unfound       map[store.Key]lostObject    // objects that no reachable replica has
 	repairing     map[store.Key]bool          // locally corrupt objects whose needed version is not known yet
 	pushNotBefore map[store.Key]time.Duration // earliest retry time for objects that could not be pushed
+	decoded       map[store.Key]bool          // objects that isDecodable has read, or is reading (false)
 	pushRounds    uint64                      // last value assigned to transfer.round
 	// rejectedPart is the store space, in bytes, needed by the last pulled part of an object, if that part was rejected
 	// because the local store is too full. Otherwise it is 0.

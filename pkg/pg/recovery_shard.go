@@ -85,6 +85,39 @@ func (rec *recovery) withData(tr *transfer, p *wire.PGPush, bulk []byte, then fu
 	})
 }
 
+// isDecodable reports whether all of an object's data has been read from its shards, and otherwise starts reading it.
+// If that fails, the object becomes unfound.
+func (rec *recovery) isDecodable(k store.Key) bool {
+	if done, started := rec.decoded[k]; started || rec.isUnfound(k) {
+		return done
+	}
+	if rec.decoded == nil {
+		rec.decoded = map[store.Key]bool{}
+	}
+	rec.decoded[k] = false
+	rec.read(func(r store.Reader) any { return statShard(r, k) }, func(res any) {
+		own := res.(storedShard) // without a record, the size is 0 and there is nothing to read
+		rec.decodeFrom(shardedObject{k, wire.PGVersion(own.Version), own.Size}, 0)
+	})
+	return false
+}
+
+// decodeFrom reads an object from an offset to its end, one part at a time.
+func (rec *recovery) decodeFrom(o shardedObject, offset uint64) {
+	if offset == o.size {
+		rec.decoded[o.key] = true
+		return
+	}
+	end := min(o.size, offset+wholeBlocks(offset, rec.settings.PushBytes))
+	rec.gather.readRanges(o, []erasure.Range{{From: offset, To: end}}, func(got *gathered) {
+		if got.release(); got.outcome == gatherUndecodable {
+			delete(rec.decoded, o.key) // so that it is tried again if another replica appears
+		} else {
+			rec.decodeFrom(o, end)
+		}
+	})
+}
+
 // isRecovered reports whether recovery has done all it can for a replica's missing objects. In an erasure-coded pool,
 // unfound objects are ignored once the primary is no longer waiting for any OSD that might have their shards. A PG that
 // has lost more than m shards can thus be backfilled to min_size, and an operator can then delete those objects

@@ -62,7 +62,7 @@ func (s *settler) proceed() {
 }
 
 // recoverDoubts prioritizes the recovery of objects with unsettled entries, and records in group.doubts the objects
-// that are still on fewer than min_size acting OSDs.
+// that are not safe yet.
 func (s *settler) recoverDoubts() {
 	s.group.doubts = nil
 	unheard := len(s.peering.unheard()) > 0
@@ -77,11 +77,27 @@ func (s *settler) recoverDoubts() {
 		}
 		// Once no OSD is left to ask, an unfound object must not hold up the rest of the PG.
 		hopeless := s.recovery.isUnfound(k) && !unheard
-		unsafe := !isMarker(&e) && len(s.iv.Acting)-lacking < int(s.iv.MinSize)
-		if unsafe && !hopeless && !slices.Contains(s.group.doubts, k) {
+		if !isMarker(&e) && !hopeless && !slices.Contains(s.group.doubts, k) && !s.isSafe(k, lacking, unheard) {
 			s.group.doubts = append(s.group.doubts, k)
 		}
 	}
+}
+
+// isSafe reports whether the writes to an object may be settled, which drops the shards of its previous version.
+// lacking is the number of acting OSDs that are missing the object, and unheard says whether an absent OSD may return.
+//
+// If min_size is k, the object may be on only k shards, and one of them may be corrupt. It then has to reach another
+// member first. If none can take it, it at least has to be decoded once.
+func (s *settler) isSafe(k store.Key, lacking int, unheard bool) bool {
+	switch holders := len(s.iv.Acting) - lacking; {
+	case holders < int(s.iv.MinSize):
+		return false
+	case holders > s.code().K || lacking == 0 && !unheard:
+		return true
+	case lacking > 0 && len(s.recovery.tooFullOSDs()) == 0:
+		return false
+	}
+	return s.recovery.isDecodable(k)
 }
 
 // raise advances history.les to the current interval. From then on, only this interval's members can supply the
