@@ -8,6 +8,7 @@ import (
 	"zeph/pkg/core"
 	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -84,18 +85,17 @@ func missingObjects(o *Node, id osdmap.PGID) []wire.PGMissing {
 	return all
 }
 
-// judgeWaitsFor checks that each PG that waits for a permanently lost OSD has a reason to (I7). Without this check, an
+// judgeWaitsFor checks that each PG that is down because of a lost OSD really needs it (I7). Without this check, an
 // operator who marks the OSD lost would hide a PG that could have peered without it.
 func (c *Cluster) judgeWaitsFor(lost osdmap.OSDID) {
 	for _, id := range c.allPGs() {
 		primary := c.osdCore(c.mapping(id).ActingPrimary)
-		if primary == nil || primary.PG(id) == nil || primary.PG(id).IsActive() {
+		if primary == nil || primary.PG(id) == nil || !status.HasState(primary.PG(id).State(), "down") {
 			continue
 		}
-		// An unconfirmed log needs a second one (protocol 5.12), and a write that cannot be decoded needs more shards
-		// (protocol 23.18).
+		// An unconfirmed log needs a second one (protocol 5.12).
 		q, h := primary.PG(id).Query(), primary.PG(id).History()
-		if !slices.Equal(q.Blocked, []osdmap.OSDID{lost}) || len(q.Unconfirmed) > 0 || len(q.Unfound) > 0 {
+		if !slices.Equal(q.Blocked, []osdmap.OSDID{lost}) || len(q.Unconfirmed) > 0 {
 			continue
 		}
 		if !slices.ContainsFunc(h.Past, func(iv wire.PGInterval) bool {

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -29,6 +31,9 @@ func TestLostWrites(t *testing.T) {
 			}
 			if r.BeyondBudget == "" {
 				t.Error("the loss is not noted as beyond the budget")
+			}
+			if !slices.ContainsFunc(r.Story, func(l StoryLine) bool { return strings.HasPrefix(l.Text, r.Lost[0].Object+" has lost") }) {
+				t.Errorf("the story does not name %s: %v", r.Lost[0].Object, r.Story)
 			}
 		}
 	}

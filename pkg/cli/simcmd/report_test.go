@@ -26,3 +26,16 @@ func TestFailureTellsAFewOfEachKind(t *testing.T) {
 		}
 	}
 }
+
+// TestVerdictNamesLostObjects checks that a run without violations is not called ok if it lost writes.
+func TestVerdictNamesLostObjects(t *testing.T) {
+	t.Parallel()
+	r := simResult{Report: &sim.Report{OK: true, BeyondBudget: "two disks", Lost: []sim.LostWrite{{Object: "reg.3"}, {Object: "log.0"}}}}
+	var out strings.Builder
+	w := bufio.NewWriter(&out)
+	r.WriteText(w)
+	w.Flush()
+	if want := "verdict     acknowledged writes were lost beyond the fault budget: log.0, reg.3\n"; !strings.HasSuffix(out.String(), want) {
+		t.Errorf("the report does not end with %q:\n%s", want, out.String())
+	}
+}
