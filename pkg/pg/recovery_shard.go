@@ -118,12 +118,18 @@ func (rec *recovery) decodeFrom(o shardedObject, offset uint64) {
 	})
 }
 
-// isRecovered reports whether recovery has done all it can for a replica's missing objects. In an erasure-coded pool,
-// unfound objects are ignored once the primary is no longer waiting for any OSD that might have their shards. A PG that
-// has lost more than m shards can thus be backfilled to min_size, and an operator can then delete those objects
-// (23.16).
+// passesUnfound reports whether backfill may skip unfound objects. Only a serving PG can give them up, so a replicated
+// PG below min_size has to be backfilled first (10.2). Targets of older releases might not record them as missing.
+func (rec *recovery) passesUnfound() bool {
+	isOlderTarget := func(q *peer) bool { return q.target && !q.keeps }
+	return rec.isErasure() || rec.iv.isBelowMinSize() && !slices.ContainsFunc(rec.group.members(), isOlderTarget)
+}
+
+// isRecovered reports whether recovery has done all it can for a replica's missing objects. If backfill may skip them,
+// unfound objects are ignored once the primary is no longer waiting for any OSD that might have them. A PG that has
+// lost more than m shards can thus be backfilled to min_size, and an operator can then delete those objects (23.16).
 func (rec *recovery) isRecovered(m *missing) bool {
-	if !rec.isErasure() || len(rec.unfound) == 0 {
+	if len(rec.unfound) == 0 || !rec.passesUnfound() {
 		return m.len() == 0
 	}
 	if slices.ContainsFunc(m.keys, func(k store.Key) bool { return !rec.isUnfound(k) }) {
@@ -155,7 +161,7 @@ func (b *batch) pushUnfound(tr *transfer) {
 // missing an object, the target's old shard may be one of only k that exist (23.2).
 func (f *backfill) wouldOverwriteSource(b *batch) bool {
 	if !f.isErasure() {
-		return f.own.missing.len() > 0
+		return !f.recovery.isRecovered(&f.own.missing)
 	}
 	return slices.ContainsFunc(b.targetObjects, func(o wire.PGScanObj) bool {
 		isMissing := func(q *peer) bool { return !q.target && q.missing.has(f.keyOf(o.Object)) }
@@ -163,11 +169,11 @@ func (f *backfill) wouldOverwriteSource(b *batch) bool {
 	})
 }
 
-// passUnfound removes the unfound objects of an erasure-coded PG from a batch's listings, and notes them for the
-// target. The primary may have no shard of such an object, so comparing the listings would delete the target's shard.
+// passUnfound removes the unfound objects from a batch's listings, and notes them for the target. The primary may have
+// no copy of such an object, so comparing the listings would delete the target's copy.
 func (f *backfill) passUnfound(b *batch) {
 	b.unfound = nil
-	if !f.isErasure() {
+	if !f.recovery.passesUnfound() {
 		return
 	}
 	passed := map[store.Key]wire.PGVersion{}
@@ -180,7 +186,11 @@ func (f *backfill) passUnfound(b *batch) {
 	for _, k := range sortedKeys(passed) {
 		if b.keys.holds(k) {
 			f.sometimes("pg backfill passes an unfound object")
-			b.unfound = append(b.unfound, *damagedHere(k, passed[k]))
+			m := wire.PGMissing{Object: objectOf(k), Need: passed[k]}
+			if f.isErasure() { // the target's shard may have the right version, and must be overwritten in place
+				m = *damagedHere(k, passed[k])
+			}
+			b.unfound = append(b.unfound, m)
 		}
 	}
 	isPassed := func(k store.Key) bool { return !passed[k].IsZero() }
