@@ -63,14 +63,23 @@ func (c *Cluster) followAdvice(checks []status.Check) {
 		before, k.useless = nil, ""
 	}
 	k.epoch, k.seen = c.state().Epoch(), nil
+	var running []string // several checks may give the same advice
 	for _, check := range checks {
-		acted := false
-		for _, advice := range check.Next {
-			for _, command := range advisedCommand.FindAllStringSubmatch(advice, -1) {
-				k.seen = append(k.seen, command[0])
-				if !acted && command[0] != k.useless {
-					acted = !slices.Contains(before, command[0]) || c.runAdvised(command[0], command[1], command[2])
-				}
+		commands := advisedCommand.FindAllStringSubmatch(strings.Join(check.Next, "\n"), -1)
+		for _, command := range commands {
+			k.seen = append(k.seen, command[0])
+		}
+		for _, command := range commands {
+			text := command[0]
+			if text == k.useless {
+				continue
+			}
+			if !slices.Contains(before, text) || slices.Contains(running, text) {
+				break
+			}
+			if c.runAdvised(text, command[1], command[2]) {
+				running = append(running, text)
+				break
 			}
 		}
 	}
