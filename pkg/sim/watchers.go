@@ -244,14 +244,21 @@ func (c *Cluster) judgeWatchers() {
 func (c *Cluster) judgeWatchedVersion(w *watcher) {
 	var read *wire.ReadReply
 	done := false
-	w.submit(func(t core.Token) core.Event {
-		return objecter.Read{Token: t, Object: c.objectNamed(w.object), Steps: []wire.Step{{Op: wire.StepStat}}}
-	}, func(d objecter.Done) {
-		read, _ = d.Body.(*wire.ReadReply)
-		done = true
-	})
+	stat := func() {
+		done = false
+		w.submit(func(t core.Token) core.Event {
+			return objecter.Read{Token: t, Object: c.objectNamed(w.object), Steps: []wire.Step{{Op: wire.StepStat}}}
+		}, func(d objecter.Done) {
+			read, _ = d.Body.(*wire.ReadReply)
+			done = true
+		})
+	}
 	// An object that cannot be read is reported by another checker.
-	if !c.runUntil(15*time.Second, func() bool { return done && (read == nil || read.Version == w.version) }) && done {
+	agrees := func() bool { return done && (read == nil || read.Version == w.version) }
+	if stat(); !c.runUntil(15*time.Second, agrees) && done {
+		stat() // a rollback may have changed the object in the meantime
+	}
+	if !c.runUntil(time.Second, agrees) && done {
 		text := fmt.Sprintf("%s knows version %v, but the object has %v", w.n.name, w.version, read.Version)
 		c.violation("a change is not reported (I13)", text, c.objectSubject(w.object))
 	}
