@@ -15,7 +15,7 @@ type findings struct {
 	listed       []Inconsistency    // the first of those
 	listedBytes  int                // size of the listed findings in a reply
 	unlistedDeep uint64             // how many of the others a deep scrub found
-	lost         map[store.Key]bool // objects that cannot be repaired, even by combining replicas; true if found by a deep scrub
+	lost         map[store.Key]bool // objects that cannot be repaired; true if a deep scrub found that
 }
 
 // maxListedBytes leaves room in a control message for the rest of the reply.

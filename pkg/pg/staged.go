@@ -24,7 +24,7 @@ import (
 const (
 	// stagedPrefix is the key prefix of the staged slices. It is followed by the numbers of the slice and of its chunk.
 	stagedPrefix = "staged/"
-	// stagedCountKey exists once the change is committed. Its value is the number of slices that have yet to be applied.
+	// stagedCountKey exists once the change is committed. Its value is the number of slices left to apply.
 	stagedCountKey = stagedPrefix + "count"
 
 	// slicesPerLimit makes a slice a fraction of the largest transaction, so that the other PGs' writes do not wait

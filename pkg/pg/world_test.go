@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -383,11 +384,16 @@ func (w *world) carryOut(o *testOSD, effects []core.Effect) {
 				o.rejects = false
 				e.Txn.SetInfo(osdmap.PGID{Pool: 9}, nil) // there is no such pool
 			}
-			err := o.store.Submit(e.Txn, func(err error) {
+			done := func(err error) {
 				if o.pg == pg {
 					o.queue = append(o.queue, core.Durable{Token: e.Token, Err: err})
 				}
-			})
+			}
+			err := o.store.Submit(e.Txn, done)
+			if errors.Is(err, store.ErrBusy) && !o.hold { // wait for the disk, as a real world does
+				o.store.Commit(o.store.Pending())
+				err = o.store.Submit(e.Txn, done)
+			}
 			if err != nil {
 				w.t.Fatalf("osd.%d: submit: %v", o.id, err)
 			}
