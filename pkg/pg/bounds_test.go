@@ -1,24 +1,26 @@
 package pg
 
 import (
+	"flag"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"zeph/internal/testenv"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
+var longLog = flag.Int("long-log", store.MaxTxnRows+1000, "log entries in TestLongLogHeals; ten times as many need 4 GiB")
+
 // Release 0.3 left logs that neither a transaction nor a message can hold. With the real limits, a new disk must
-// receive such a log, and the next write must trim it. The full test has ten times as many entries as the limits.
+// receive such a log, and the next write must trim it.
 func TestLongLogHeals(t *testing.T) {
 	t.Parallel()
-	entries := testenv.Size(store.MaxTxnRows+1000, 10*store.MaxTxnRows)
+	entries := *longLog
 	w := &world{t: t}
 	do := func(lines ...string) (out string) {
 		for _, line := range lines {
