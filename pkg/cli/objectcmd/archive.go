@@ -71,7 +71,7 @@ func (j *archiveJob) start(what string, total int64) *progress {
 		}
 		switch {
 		case errors.Is(err, client.ErrExists):
-			err = cmdline.WithAdvice(err, "to replace the objects that differ, run zeph pool import or copy with --overwrite; to keep them, with --skip-existing")
+			err = cmdline.WithAdvice(err, "to replace the objects that differ: zeph pool import FILE POOL --overwrite; to keep them, use --skip-existing")
 		case errors.Is(err, client.ErrChanged):
 			err = cmdline.WithAdvice(err, "read from a snapshot instead: zeph snap create POOL SNAP, and add --snap SNAP; or pause the writers")
 		}
@@ -282,7 +282,7 @@ func poolCopyCommand(a *app.App) *cobra.Command {
 		func(cmd *cobra.Command, j *archiveJob, args []string) error {
 			return j.withPools(cmd, &objects{a: a, namespace: j.namespace}, target{pool: args[0]}, target{pool: args[1]}, j.copy)
 		})
-	cmd.Long = `Pipe zeph pool export into zeph pool import. Unlike zeph cp -r, this keeps holes and modification times,
+	cmd.Long = `Pipe an export of one pool into an import. Unlike zeph cp -r, this keeps holes and modification times,
 replaces nothing without --overwrite, and continues when it is repeated.`
 	j.addOverwrite(cmd)
 	return cmd
