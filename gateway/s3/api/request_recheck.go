@@ -69,6 +69,7 @@ func (r *request) recheck(key string, was, now *bucket.Bucket) error {
 	// These choices were made before the write, and are not made again. The client's retry makes them afresh.
 	completes := r.op.name == "CompleteMultipartUpload"
 	if changed(settingEncryption) && (completes || r.stage() == authz.Creating) ||
+		r.premises.plaintext && (changed(settingPolicy) || changed(settingEncryption)) ||
 		changed(settingPublicBlock) && completes ||
 		r.op.name == "PutObjectAcl" && (changed(settingPublicBlock) || changed(settingOwnership) || changed(settingACL)) {
 		return errReconfigured

@@ -77,6 +77,13 @@ func TestEncryptionUnavailable(t *testing.T) {
 			w.want("InvalidRequest", part, "new")
 		}
 		w.want("204", "DELETE /?policy", "")
+
+		// Nor does the flag cover an upload that is in flight when such a policy is set.
+		finish := w.slowPut("/k", withS3)
+		w.must(w.server.backend.set(w.bucket, settingPolicy, []byte(policyOf(w.bucket, `{"Effect":"Deny","Principal":"*",`+
+			`"Action":"s3:PutObject","Resource":"ARN/*","Condition":{"Null":{"s3:`+sseHeader+`":true}}}`))))
+		w.ends("SlowDown", finish)
+		w.want("204", "DELETE /?policy", "")
 		w.intact()
 		if w.inFormat(pool, bucket.FeatureEncryptedObjects) {
 			t.Error("the format was raised")
