@@ -15,6 +15,7 @@ import pytest
 from fsspec.tests import abstract
 
 import zeph
+from tests import lab
 
 FRAME = pandas.DataFrame({"year": [2025, 2025, 2026], "city": ["Köln", "Oslo", "Lima"]})
 
@@ -169,6 +170,27 @@ def test_no_write_is_hidden(fs, pool):
     pytest.raises(OSError, fs.pipe, "fs/old//name", b"new")
     fs.mv("fs/old//name", "fs/old/name")
     assert fs.cat("fs/old//name") == b"old" and "old//name" not in pool
+
+
+def test_mv_removes_only_what_it_has_copied(fs):
+    fs.pipe({"fs/file": b"1", "fs/dir/a": b"2"})
+    pytest.raises(IsADirectoryError, fs.mv, ["fs/file", "fs/dir"], ["fs/x", "fs/y"], recursive=True)
+    assert fs.find("fs") == ["fs/dir/a", "fs/file"]
+
+
+def test_caps_for_a_prefix(tmp_path):
+    """A client may write its own files, although it may neither list the pool nor look at their parents."""
+    cluster = lab.Lab(lab.program(), "--auth", "cephx", "--osds", "2")
+    ring = tmp_path / "keyring"
+    ring.write_bytes(cluster.zeph("auth", "get-or-create", "client.app", "mon", "allow r",
+                                  "osd", "allow rw pool=demo object_prefix=teams/app/"))
+    fs = fsspec.filesystem("zeph", cluster=cluster.file, name="client.app", keyring=str(ring))
+    fs.pipe("demo/teams/app/a", b"1")
+    fs.put_file(ring, "demo/teams/app/b")
+    fs.cp_file("demo/teams/app/a", "demo/teams/app/b")
+    assert fs.cat_file("demo/teams/app/b") == b"1"
+    pytest.raises(NotADirectoryError, fs.pipe, "demo/teams/app/a/below", b"")
+    pytest.raises(zeph.NoAccess, fs.pipe, "demo/teams/other", b"")
 
 
 def test_pickle_open_file(fs):

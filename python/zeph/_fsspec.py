@@ -22,7 +22,7 @@ from zeph._reader import ObjectReader
 from zeph._wire import Version
 from zeph._writer import ObjectWriter, TextWriter
 from zeph.cluster import Cluster, connect
-from zeph.errors import Changed, Damaged, NoPool, NotFound
+from zeph.errors import Changed, Damaged, NoAccess, NoPool, NotFound, TryAgain
 from zeph.pool import Info, Pool
 
 Entry = dict[str, Any]  # fsspec's description of a file or directory
@@ -118,12 +118,13 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         known = self._directories.get(pool.id)
         if known is None or len(known) > _REMEMBERED:
             known = self._directories[pool.id] = set()
-            with contextlib.suppress(Damaged):
+            with contextlib.suppress(Damaged, NoAccess, TryAgain):  # the write may succeed even if a listing cannot
                 for info in pool.list(limit=_SURVEY):
                     known.update(paths.parents(info.name))
         if name in known:
-            if not _stat(pool, name) and any(_below(pool, name)):
-                raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), path)
+            with contextlib.suppress(NoAccess):
+                if not _stat(pool, name) and any(_below(pool, name)):
+                    raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), path)
             known.discard(name)
         known.update(paths.parents(name))
 
@@ -204,8 +205,9 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         """Only checks that the directory could exist. Libraries call this implicitly, so a typo must not create a pool."""
         if self._strip_protocol(path):
             pool, name = self._split(path)
-            if _stat(pool, name):
-                raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
+            with contextlib.suppress(NoAccess):
+                if _stat(pool, name):
+                    raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
             _check_parents(pool, name)
 
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
@@ -315,6 +317,10 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         selection = paths.Selection(self, path1, removes=True)
         sources = selection.expand(recursive, maxdepth)
         pairs = selection.pair(self, path2, recursive, maxdepth)
+        for source in sorted(set(sources) - {source for source, _ in pairs}):
+            if self.isfile(source):
+                raise IsADirectoryError(errno.EISDIR, "the list has no destination for this file; move its directory "
+                                        "in a call of its own", source)
         moving = set(map(self._resolve, sources))
         for target in map(self._resolve, path2 if isinstance(path2, list) else [path2]):
             if not moving.isdisjoint([target, *paths.parents(target)]):
@@ -437,8 +443,9 @@ def _check_options(options: Iterable[str]) -> None:
 
 def _check_parents(pool: Pool, name: str) -> None:
     for parent in paths.parents(name):
-        if _stat(pool, parent):
-            raise NotADirectoryError(errno.ENOTDIR, f"{pool.name}/{parent} is a file", f"{pool.name}/{name}")
+        with contextlib.suppress(NoAccess):     # the client's caps may cover only a prefix
+            if _stat(pool, parent):
+                raise NotADirectoryError(errno.ENOTDIR, f"{pool.name}/{parent} is a file", f"{pool.name}/{name}")
 
 
 def _transfer(move: Callable[..., Any], pairs: list[tuple[str, str]], callback: Any, options: dict[str, Any]) -> None:
