@@ -200,6 +200,17 @@ func TestImportKeepsObjectThatCannotBeReplaced(t *testing.T) {
 	expectObjects(t, dst, want)
 }
 
+// TestRepeatedImportAtQuota checks that objects that are already there need no space.
+func TestRepeatedImportAtQuota(t *testing.T) {
+	t.Parallel()
+	c, ctx := zephtest.Start(t, 1, 3), t.Context()
+	p := c.Pool("demo")
+	mustPut(t, p, "a", []byte("data"))
+	archive := exported(t, p)
+	reachQuota(t, c, p)
+	expectText(t, imported(ctx, p, archive, client.ImportOptions{}), "restored 0, identical 1, skipped 0, failed 0: <nil>")
+}
+
 // writerFunc calls a function before each write.
 type writerFunc struct {
 	bytes.Buffer

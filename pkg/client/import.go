@@ -41,6 +41,7 @@ func (p Pool) Import(ctx context.Context, r io.Reader, opt ImportOptions) (Archi
 	}
 	pool, _ := m.Pool(p.id)
 	im := &importer{p: p, opt: opt, erasure: pool.Type == osdmap.Erasure}
+	im.lookFirst.Store(p.IsFull()) // a full pool rejects a write even if the object turns out to be there
 	res, err := readArchive(ctx, r, &opt.ArchiveOptions, im)
 	res.TimesLost = im.noTimes.Load()
 	return res, err

@@ -37,12 +37,7 @@ func TestRollbackAtQuota(t *testing.T) {
 	expect(t, p.Remove(ctx, "index"), nil)
 	_, err = p.Apply(ctx, "index", new(client.Write).SetXattr("b", make([]byte, store.MaxAttrs-50)).SetOmap("last", nil))
 	expect(t, err, nil)
-	c.Command(nil, "pool quota", client.Args{"name": "demo", "bytes": "1"})
-	c.Wait("quota", func(s *status.Status) bool {
-		return slices.ContainsFunc(s.Health.Checks, func(check status.Check) bool { return check.Code == "POOL_FULL" })
-	})
-	_, err = p.Client().Map(ctx, client.MapOptions{Fresh: true})
-	expect(t, err, nil)
+	reachQuota(t, c, p)
 
 	reading, stop := context.WithCancel(ctx)
 	var reader sync.WaitGroup
@@ -101,5 +96,16 @@ func TestGCDuringRollback(t *testing.T) {
 	}})
 	expect(t, err, nil)
 	_, _, err = p.Get(ctx, "striped")
+	expect(t, err, nil)
+}
+
+// reachQuota gives a pool a quota of one byte, and waits until it is in force.
+func reachQuota(t *testing.T, c *zephtest.Cluster, p client.Pool) {
+	t.Helper()
+	c.Command(nil, "pool quota", client.Args{"name": p.Name(), "bytes": "1"})
+	c.Wait("quota", func(s *status.Status) bool {
+		return slices.ContainsFunc(s.Health.Checks, func(check status.Check) bool { return check.Code == "POOL_FULL" })
+	})
+	_, err := p.Client().Map(t.Context(), client.MapOptions{Fresh: true})
 	expect(t, err, nil)
 }
