@@ -115,6 +115,7 @@ func TestSyncDeletesOnlyWhatIsSafe(t *testing.T) {
 	before := treeOf(t, dir)
 	s.fails(cmdline.ExitFailed, "link is in its way", "sync", "demo", dir, "--delete", "--exclude", "old.tmp")
 	s.fails(cmdline.ExitFailed, "--yes", "sync", "demo/typo", dir, "--delete")
+	s.fails(cmdline.ExitFailed, "demo/keep is an object", "sync", "demo/keep", dir, "--delete", "--yes")
 	if after := treeOf(t, dir) + treeOf(t, outside); after != before {
 		t.Errorf("got\n%swant\n%s", after, before)
 	}

@@ -49,7 +49,9 @@ other is POOL or POOL/PREFIX. If a directory has the name of a pool, write it as
 
 A file is unchanged if its size and modification time match. If only the time differs, or with
 --checksum, the content decides. The permissions and modification times of files are preserved, in the
-attribute file.stat. Symbolic links, devices and empty directories are skipped.
+attribute file.stat. Symbolic links, devices and empty directories are skipped, and new directories get
+default permissions. Omaps, other attributes and other namespaces are not copied; for a backup of a
+pool, use zeph pool export.
 
 --delete takes effect after the transfers, and only if there was no error. If the source is empty, it
 also needs --yes.
@@ -231,12 +233,19 @@ func (s *syncer) list(ctx context.Context) (map[string]*syncPair, error) {
 		pairs[f.name] = &syncPair{path: f.name, object: s.remote.name + f.name, file: f.info}
 	}
 	var found []client.Info
+	empty := true
 	for info, err := range s.p.List(ctx, client.ListOptions{Prefix: s.remote.name}) {
 		if err != nil && !isCorrupt(info, err) { // a corrupt object fails on its own, when it is compared
 			return nil, err
 		}
-		if !s.exclude.match(info.Name[len(s.remote.name):]) {
+		if empty = false; !s.exclude.match(info.Name[len(s.remote.name):]) {
 			found = append(found, info)
+		}
+	}
+	if name := strings.TrimSuffix(s.remote.name, "/"); !s.upload && empty && name != "" {
+		if _, err := s.p.Stat(ctx, name); err == nil {
+			t := target{s.remote.pool, name}.shown()
+			return nil, cmdline.WithAdvice(fmt.Errorf("sync: %s is an object, not a prefix", t), "download it: zeph get %s", t)
 		}
 	}
 	var objects []file
