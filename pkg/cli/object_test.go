@@ -33,6 +33,9 @@ func newShell(t *testing.T) *shell {
 func (s *shell) run(stdin []byte, args ...string) (stdout, stderr string, code int) {
 	var out, talk bytes.Buffer
 	a := &app.App{Stdin: bytes.NewReader(stdin), Stdout: &out, Stderr: render.PlainWriter{Writer: &talk}, Open: func(context.Context, *app.App) (*client.Client, error) { return s.c.Client(), nil }}
+	a.Connect = func(context.Context, *app.App) (app.Commander, error) {
+		return app.ClusterConnection{Client: s.c.Client()}, nil
+	}
 	code = runApp(s.t.Context(), a, args)
 	return out.String(), talk.String(), code
 }

@@ -43,9 +43,11 @@ func lsCommand(a *app.App) *cobra.Command {
 		}
 		return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 			list := &objectList{long: long}
+			lost := map[string]bool{}
 			for info, err := range p.List(ctx, opt) {
 				if isCorrupt(info, err) {
 					list.Corrupt = append(list.Corrupt, info.Name)
+					lost[info.Name] = info.Lost
 					continue
 				}
 				if err != nil {
@@ -70,7 +72,7 @@ func lsCommand(a *app.App) *cobra.Command {
 					return err
 				}
 			}
-			return reportCorrupt(a, t.pool, list.Corrupt)
+			return reportCorrupt(a, t.pool, list.Corrupt, lost)
 		})
 	})
 	cmd.Long = `List objects, sorted by name. Names that contain newlines, tabs or other unprintable characters are
@@ -115,15 +117,21 @@ type objectList struct {
 func isCorrupt(info client.Info, err error) bool { return err != nil && info.Name != "" }
 
 // reportCorrupt prints the names of the corrupt objects that a listing omitted, and returns an error if there are any.
-func reportCorrupt(a *app.App, pool string, names []string) error {
+// lost tells which of them a snapshot has lost.
+func reportCorrupt(a *app.App, pool string, names []string, lost map[string]bool) error {
 	if len(names) == 0 {
 		return nil
 	}
+	advice := "try another snapshot, or a backup"
 	for _, name := range names {
+		if lost[name] {
+			a.Warn("%s: the snapshot has lost it", target{pool, name}.shown())
+			continue
+		}
 		a.Warn("%s: its record is corrupt", target{pool, name}.shown())
+		advice = "restore with zeph put, or remove with zeph rm; if the name itself is garbled, zeph pg repair removes the record"
 	}
-	return cmdline.WithAdvice(fmt.Errorf("skipped %s that cannot be read or repaired", objectsText(len(names))),
-		"restore with zeph put, or remove with zeph rm; if the name itself is garbled, zeph pg repair removes the record")
+	return cmdline.WithAdvice(fmt.Errorf("skipped %s that cannot be read or repaired", objectsText(len(names))), "%s", advice)
 }
 
 func (l *objectList) WriteText(w *bufio.Writer) {

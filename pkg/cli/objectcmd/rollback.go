@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
@@ -46,7 +47,7 @@ func snapRollbackCommand(a *app.App) *cobra.Command {
 						return err
 					}
 				}
-				return cmp.Or(r.run(ctx, todo), r.lostError())
+				return cmp.Or(r.run(ctx, todo, recursive), r.lostError())
 			})
 		})
 	cmd.Long = `Restore an object's data, attributes, omap and modification time from a snapshot. If the snapshot does
@@ -111,6 +112,9 @@ func (r *rollback) plan(ctx context.Context, recursive bool) ([]*rollbackChange,
 			return err
 		}
 		differs, err := p.Differs(ctx, c.Name, r.snap)
+		if recursive && errors.Is(err, client.ErrDamaged) {
+			return nil // run reports it
+		}
 		if !differs {
 			c.Action = ""
 		}
@@ -247,12 +251,14 @@ func (r *rollback) summary(verb string) string {
 	return line
 }
 
-// run makes the changes and prints the result. It stops at the first failure. The removals come first, because they
-// free the space that an older OSD's copies need.
-func (r *rollback) run(ctx context.Context, todo []*rollbackChange) error {
+// run makes the changes and prints the result. It stops at the first failure, except that a recursive rollback
+// continues past objects that the snapshot cannot provide, because repeating it would not help. The removals come
+// first, because they free the space that an older OSD's copies need.
+func (r *rollback) run(ctx context.Context, todo []*rollbackChange, recursive bool) error {
 	bar := startProgress(r.o.a, r.target.shown(), -1)
 	defer bar.end()
 	var restored, removed atomic.Int64
+	var mu sync.Mutex // guards r.lost and the warnings
 	for _, action := range []string{actionRemove, actionRestore} {
 		some := slices.DeleteFunc(slices.Clone(todo), func(c *rollbackChange) bool { return c.Action != action })
 		err := forEachParallel(ctx, rollbackParallel, some, func(ctx context.Context, c *rollbackChange) error {
@@ -268,6 +274,13 @@ func (r *rollback) run(ctx context.Context, todo []*rollbackChange) error {
 				restored.Add(1)
 			case errors.Is(err, client.ErrNotFound) && action == actionRemove:
 				return nil // the object was removed after it was listed
+			case errors.Is(err, client.ErrDamaged) && action == actionRestore && recursive: // a listing does not check chunks
+				mu.Lock()
+				defer mu.Unlock()
+				r.lost = append(r.lost, c.Name)
+				bar.clear()
+				r.o.a.Warn("%s", render.OneLine(err.Error()))
+				return nil
 			}
 			return err
 		})

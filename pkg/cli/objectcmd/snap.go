@@ -100,7 +100,7 @@ func showSnaps(w *bufio.Writer, list *status.Snaps) {
 		name := render.Plain(s.Name)
 		if s.Incomplete {
 			name += " (incomplete)"
-			advice = "An incomplete snapshot has lost objects. To name them: zeph ls POOL --snap SNAPSHOT\n"
+			advice = "An incomplete snapshot has lost objects. To name them: zeph pool export POOL /dev/null --snap SNAPSHOT\n"
 		}
 		t.Row(render.Plain(s.Pool), fmt.Sprint(s.ID), render.Moment(s.Created), name)
 	}
