@@ -131,6 +131,8 @@ interface Going {
   goodbye?: boolean
   silent?: boolean
   maintenance?: string
+  if_failed?: string
+  destroyed?: boolean
 }
 
 interface Health {
@@ -303,6 +305,7 @@ interface PGCounts {
   no_parity_pgs?: number
   too_few_shards_pgs?: number
   primary_full_pgs?: number
+  unjoined_pgs?: number
 }
 
 interface PGList {
