@@ -44,7 +44,7 @@ COPY gateway gateway
 ARG VERSION=unknown
 ARG REVISION=unknown
 ENV CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false"
-RUN mkdir /out && flags="-s -w -X zeph/pkg/daemon.release=$VERSION+$REVISION" && \
+RUN mkdir /out && flags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$VERSION+$REVISION" && \
       go build -ldflags="$flags" -o /out/zeph ./cmd/zeph && go -C gateway/s3 build -ldflags="$flags" -o /out/zeph-s3 ./cmd/zeph-s3 && \
       ln -s zeph /out/zeph-mon && ln -s zeph /out/zeph-osd && ln -s zeph /out/zeph-kube && ln -s zeph /out/s3
 

@@ -118,10 +118,11 @@ release-check: ## check that the same commit gives the same release in another d
 release-trial: ## install the Debian package on a fresh Debian with systemd, and start a cluster (needs root)
 	@scripts/release/trial.sh
 
+# Aligning functions to 16 bytes instead of 32 makes the image smaller.
 image-binaries: ## build static binaries for a container image into dist/image/
 	@rm -rf dist/image && mkdir -p dist/image
-	@CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w' -o dist/image/zeph ./cmd/zeph
-	@cd gateway/s3 && CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w' -o ../../dist/image/zeph-s3 ./cmd/zeph-s3
+	@CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w -funcalign=16' -o dist/image/zeph ./cmd/zeph
+	@cd gateway/s3 && CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w -funcalign=16' -o ../../dist/image/zeph-s3 ./cmd/zeph-s3
 	@ln -s zeph dist/image/zeph-mon && ln -s zeph dist/image/zeph-osd && ln -s zeph dist/image/zeph-kube && ln -s zeph dist/image/s3
 	@go run ./scripts/image-tar -certificates dist/ca-certificates.crt
 
