@@ -15,10 +15,10 @@ import (
 
 const (
 	root = "../.."
-	page = root + "/docs/internals/hazards.md"
+	page = root + "/scripts/mutants/hazards.md"
 )
 
-var update = flag.Bool("update", false, "update the tables in docs/internals/hazards.md and docs/internals/planted-bugs.md")
+var update = flag.Bool("update", false, "update the tables in scripts/mutants/hazards.md and scripts/mutants/planted-bugs.md")
 
 func mutants(t *testing.T) []mutant {
 	t.Helper()
@@ -77,7 +77,7 @@ var testedInGo = map[string]string{
 	"H106": "pkg/client/verify_test.go",
 }
 
-// TestHazards checks that docs/internals/hazards.md lists all scripts and mutants. Each hazard needs a test script
+// TestHazards checks that scripts/mutants/hazards.md lists all scripts and mutants. Each hazard needs a test script
 // named after it. A hazard that a protocol rule prevents also needs a mutant.
 func TestHazards(t *testing.T) {
 	all := mutants(t)
@@ -217,7 +217,7 @@ func TestVerdict(t *testing.T) {
 }
 
 // TestEnough checks that the simulator detects at least 45 mutants, each within maxSeeds seeds and maxTime, and that
-// docs/internals/planted-bugs.md lists them.
+// scripts/mutants/planted-bugs.md lists them.
 func TestEnough(t *testing.T) {
 	all := mutants(t)
 	shown := 0
