@@ -2,7 +2,7 @@ package pg
 
 import (
 	"cmp"
-	"fmt"
+	"encoding/binary"
 	"slices"
 
 	"zeph/pkg/osdmap"
@@ -32,8 +32,7 @@ func (c *localCopy) compactPast() {
 		}
 		members := storesOf(iv.Acting)
 		primary := members[0]
-		slices.SortFunc(members, func(a, b memberStore) int { return cmp.Compare(a.osd, b.osd) })
-		set := fmt.Sprint(members)
+		set := setKey(members)
 		allNamed := !slices.ContainsFunc(members, func(m memberStore) bool { return !named[m] })
 		if lease, led := leases[primary]; led && lease >= iv.Lease && (sets[set] || iv.Last < c.info.HistoryLES && allNamed) {
 			c.sometimes("pg compacts its past intervals")
@@ -61,4 +60,14 @@ func storesOf(members []wire.PGMember) []memberStore {
 		stores[i] = memberStore{m.OSD, m.Store}
 	}
 	return stores
+}
+
+// setKey sorts members, and returns a string that identifies them as a set.
+func setKey(members []memberStore) string {
+	slices.SortFunc(members, func(a, b memberStore) int { return cmp.Compare(a.osd, b.osd) })
+	var key []byte
+	for _, m := range members {
+		key = append(binary.AppendVarint(key, int64(m.osd)), m.store[:]...)
+	}
+	return string(key)
 }

@@ -147,10 +147,12 @@ func (o *object) apply(op *store.Op, id uint64) {
 	case store.OpRemoveAttr:
 		o.attrs = store.RemoveAttr(o.attrs, op.Name)
 	case store.OpSetOmap:
-		o.omap = setRows(o.omap, op.Rows)
+		o.setOmap(op.Rows)
 		o.damagedRows.heal(op.Rows)
 	case store.OpDeleteOmap:
-		o.omap = deleteRows(o.omap, op.From, op.To)
+		lo, hi := rowsBetween(o.omap, op.From, op.To)
+		o.omapBytes -= bytesOf(o.omap[lo:hi])
+		o.omap = slices.Delete(o.omap, lo, hi)
 		o.damagedRows.healRange(op.From, op.To)
 	case store.OpSetVersion:
 		o.info.Version, o.info.Modified, o.info.Shard = op.Version, op.Modified, op.Shard

@@ -2,6 +2,7 @@ package mem
 
 import (
 	"slices"
+	"strings"
 
 	"zeph/pkg/store"
 )
@@ -15,6 +16,7 @@ type object struct {
 	blocks        []uint64 // for each block of data, the id of the operation that last wrote it; 0 for a hole
 	attrs         []store.Attr
 	omap          []store.Row
+	omapBytes     uint64      // total size of the keys and values in omap
 	damagedBlocks []uint64    // indexes of corrupt blocks, sorted
 	damagedRows   damagedRows // corrupt omap entries
 	broken        bool        // the record is corrupt
@@ -50,13 +52,29 @@ func (o *object) stat() store.Info {
 	info := o.info
 	info.Size, info.OmapRows = o.size(), uint64(len(o.omap))
 	if info.Shard != 0 {
-		info.OmapBytes = o.omapBytes()
+		info.OmapBytes = o.omapBytes
 	}
 	return info
 }
 
-func (o *object) omapBytes() (sum uint64) {
-	for _, r := range o.omap {
+// setOmap adds or replaces omap entries.
+func (o *object) setOmap(rows []store.Row) {
+	if len(rows) == 0 {
+		return
+	}
+	byKey := func(a, b store.Row) int { return strings.Compare(a.Key, b.Key) }
+	from, to := slices.MinFunc(rows, byKey).Key, store.AfterRow(slices.MaxFunc(rows, byKey).Key)
+	affected := func() uint64 {
+		lo, hi := rowsBetween(o.omap, from, to)
+		return bytesOf(o.omap[lo:hi])
+	}
+	o.omapBytes -= affected()
+	o.omap = setRows(o.omap, rows)
+	o.omapBytes += affected()
+}
+
+func bytesOf(rows []store.Row) (sum uint64) {
+	for _, r := range rows {
 		sum += uint64(len(r.Key) + len(r.Value))
 	}
 	return sum
@@ -68,7 +86,7 @@ func (o *object) metadataBytes() uint64 {
 	for _, a := range o.attrs {
 		sum += len(a.Name) + len(a.Value)
 	}
-	return uint64(sum) + o.omapBytes()
+	return uint64(sum) + o.omapBytes
 }
 
 // copy returns an independent copy of the object, or nil if o is nil.

@@ -82,7 +82,7 @@ func (s *Store) cloneObject(op *store.Op) {
 		to = &object{key: op.Key, broken: true}
 	default:
 		to = from.copy()
-		to.key, to.omap, to.damagedRows = op.Key, nil, nil
+		to.key, to.omap, to.omapBytes, to.damagedRows = op.Key, nil, 0, nil
 		to.cloneOmap(from)
 	}
 	s.replace(op.Key, to)
@@ -96,6 +96,7 @@ func (o *object) cloneOmap(from *object) {
 	}
 	slice, _ := pageOfRows(from.omap, start, "", 0)
 	o.omap, o.sums.known = append(o.omap, slice...), false
+	o.omapBytes += bytesOf(slice)
 	for _, key := range from.damagedRows {
 		o.damagedRows.add(slice, key)
 	}
