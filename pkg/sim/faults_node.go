@@ -232,7 +232,7 @@ func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()
 		return true, nil
 	case n.disk.decayed, n.disk.stale && errors.Is(err, wire.WrongStore): // replace the disk
 		return true, func() { c.replaceDisk(slices.Index(c.osds, n), restart) }
-	case errors.Is(err, wire.WrongStore) && c.declaredLost[n] > 0 && c.w.now < c.declaredLost[n]+5*time.Second:
+	case errors.Is(err, wire.WrongStore) && c.declaredLost[n] > 0 && (c.w.now < c.declaredLost[n]+5*time.Second || c.isReinstated(n)):
 		// A boot message from the old disk was in flight when the disk was declared lost, and that message reinstated
 		// the disk. The error tells the operator to declare the disk lost again.
 		c.countRareState("a late boot brings back a disk that was declared lost")

@@ -83,14 +83,11 @@ func (c *Cluster) loseOSD(from int) {
 	c.w.Note("nemesis", "ends", "no osd can be lost")
 }
 
-// onlyLostOSDIsUp reports whether the osdmap marks every OSD down except the one that was lost permanently.
-func (c *Cluster) onlyLostOSDIsUp() bool {
-	for id := range c.osds {
-		if o, ok := c.state().Map().OSD(osdmap.OSDID(id)); (ok && o.Up) != (id == c.lost) {
-			return false
-		}
-	}
-	return true
+// isReinstated reports whether a disk that a node no longer has was marked up after it had been declared lost.
+func (c *Cluster) isReinstated(n *Node) bool {
+	id := slices.Index(c.osds, n)
+	o, _ := c.state().Map().OSD(osdmap.OSDID(id))
+	return o.LostAt != 0 && o.UpFrom >= o.LostAt && o.Store != c.stores[id]
 }
 
 // gone removes an OSD permanently while other faults continue (R9).

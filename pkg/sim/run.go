@@ -231,9 +231,6 @@ func (c *Cluster) endAndJudge(st *striker) {
 		t.stopped = true
 	}
 	limit := time.Duration(c.cfg.Heal) * time.Second
-	if c.cfg.End == scenario.Lost && c.onlyLostOSDIsUp() {
-		limit += time.Minute // the other OSDs wait a minute for the lost OSD's ping replies before they boot
-	}
 	if !c.runUntil(limit, c.allClean) {
 		c.violation("not clean after the faults (I7)", fmt.Sprintf("within %.0f s: %s", limit.Seconds(), c.uncleanPGs()))
 	}

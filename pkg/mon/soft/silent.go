@@ -19,12 +19,13 @@ func (v *View) SilentOSDs() []osdmap.OSDID {
 }
 
 // WhySilentStayUp explains why OSDs that have stopped sending beacons are not being marked down, or returns "" if they
-// can be. It applies the same minimum ratio of up OSDs as Ceph's OSDMonitor::can_mark_down.
+// can be. It applies the same minimum ratio of up OSDs as Ceph's OSDMonitor::can_mark_down. An OSD that is waiting to
+// boot counts as up: it shows that the leader is not cut off, and it may be waiting for the silent OSDs' replies (15.8).
 func (v *View) WhySilentStayUp(silent []osdmap.OSDID) string {
 	all, up := uint64(0), uint64(0)
-	for _, o := range v.Map.OSDs() {
+	for id, o := range v.Map.OSDs() {
 		all++
-		if o.Up {
+		if s := v.OSDs[id]; o.Up || s != nil && s.BootWaitReason(v.Now.Mono) != "" {
 			up++
 		}
 	}
