@@ -31,9 +31,7 @@ func (s *snapshots) rollBackOften(r *core.Rand) {
 			return
 		}
 		to := pick(r, known...)
-		// Padding makes a rollback to a later snapshot take several slices. With small limits, recovery copies an omap
-		// entry by entry, and would need longer for a few such objects than the cluster has to heal.
-		if s.c.useOmap && !s.c.cfg.hasSmallLimits() && r.IntN(4) == 0 {
+		if s.c.useOmap && r.IntN(4) == 0 { // a rollback to a later snapshot then takes several slices
 			s.padOmap(to.object)
 		}
 		s.rollBack(to)

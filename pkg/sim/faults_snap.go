@@ -12,7 +12,6 @@ import (
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
-	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
@@ -28,11 +27,7 @@ type snapshots struct {
 	readings []snapReading
 }
 
-const (
-	maxSimSnaps = 4
-	// paddingRows is the number of entries that pad an omap, so that it is cloned in two slices.
-	paddingRows = store.MaxPage + 1
-)
+const maxSimSnaps = 4
 
 // drawSnapshots adds the snapshot fault to the faults picked for a seed. For a third of the seeds, it also adds PG
 // splits.
@@ -97,7 +92,7 @@ func (s *snapshots) awaitSealed(name string) {
 // partially copied clone is missing the value.
 func (cl *client) padOmap(object string) {
 	steps := []wire.Step{{Op: wire.StepExists}}
-	for i := range paddingRows {
+	for i := range cl.c.paddingRows() {
 		steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: fmt.Sprintf("p%04d", i)})
 	}
 	at := objecter.Object{Pool: objecter.Pool{Name: cl.c.poolOf(object).Name}, Name: object}

@@ -274,6 +274,15 @@ func (s smallPages) Rows(id osdmap.PGID, from, to string, max int) ([]store.Row,
 	return s.Store.Rows(id, from, to, s.size(max))
 }
 
+// paddingRows returns the number of entries that pad an omap to more than one page. It scales with the page size, because
+// recovery needs a round trip for each page.
+func (c *Cluster) paddingRows() int {
+	if c.cfg.hasSmallLimits() {
+		return 4*c.cfg.PG.PageItems + 1
+	}
+	return store.MaxPage + 1
+}
+
 // extraOmapSteps returns steps that set more omap entries than fit in one of the smallest pages.
 func (c *Cluster) extraOmapSteps() []wire.Step {
 	if !c.cfg.hasSmallLimits() {
