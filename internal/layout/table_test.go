@@ -54,6 +54,7 @@ internal/script      io    -                                                 -
 internal/cephmap     io    osdmap                                            -
 internal/stats       io    -                                                 -
 internal/loadgen     io    internal/stats                                    -
+internal/report      io    -                                                 gonum,plot
 internal/hugepage    io    -                                                 -
 internal/tcptune     io    -                                                 -
 pkg/buffers          io    internal/hugepage                                 -
@@ -158,8 +159,10 @@ var libraries = map[string]string{
 	"cobra":       "github.com/spf13/cobra",
 	"crc64nvme":   "github.com/minio/crc64nvme",
 	"errgroup":    "golang.org/x/sync/errgroup",
-	"fasthttp":    "github.com/valyala/fasthttp",   // fiber's requests
-	"fiber":       "github.com/gofiber/fiber/v3",   // versitygw's HTTP server
+	"fasthttp":    "github.com/valyala/fasthttp", // fiber's requests
+	"fiber":       "github.com/gofiber/fiber/v3", // versitygw's HTTP server
+	"gonum":       "gonum.org/v1/gonum",
+	"plot":        "gonum.org/v1/plot",
 	"hclog":       "github.com/hashicorp/go-hclog", // raft's own log
 	"noise":       "github.com/flynn/noise",
 	"oauth2":      "golang.org/x/oauth2",

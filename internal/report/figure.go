@@ -1,0 +1,240 @@
+package report
+
+import (
+	"bytes"
+	"fmt"
+	"image/color"
+	"math"
+
+	"gonum.org/v1/plot"
+	"gonum.org/v1/plot/font"
+	"gonum.org/v1/plot/plotter"
+	"gonum.org/v1/plot/vg"
+	"gonum.org/v1/plot/vg/draw"
+)
+
+// Figure is a plot of one or more series. It is as wide as one column of a paper.
+type Figure struct {
+	Caption string // shown below the figure on a page; not part of the image
+	X, Y    Axis
+	Series  []Series
+	Style   Style
+	Marks   []Tick // vertical lines at positions on the X axis, such as the times of faults
+}
+
+// Style says how the points of a series are drawn.
+type Style int
+
+// The styles of a figure.
+const (
+	Joined Style = iota // a marker for each point, and lines between them
+	Dots                // markers only, for an X axis of categories; series are shifted so that they do not overlap
+	Lines               // lines only, for many points, such as a timeline
+)
+
+// Series is a sequence of points, in the order of X.
+type Series struct {
+	Name   string // for the legend; may be empty
+	Points []Point
+}
+
+// Point is a value with an optional interval. A Y that is NaN leaves a gap in the line.
+type Point struct {
+	X, Y      float64
+	Low, High float64 // the interval around Y; none if they are equal
+}
+
+// At returns the estimate as a point of a figure.
+func (e Estimate) At(x float64) Point { return Point{x, e.Mean, e.Mean - e.Margin, e.Mean + e.Margin} }
+
+// The size of a figure without its legend.
+const (
+	figureWidth  = 3.5 * vg.Inch
+	figureHeight = 2.4 * vg.Inch
+	border       = vg.Length(4)
+	legendRow    = vg.Length(12)
+)
+
+// Series differ in color, marker and dashes, so that they can also be told apart in gray. The colors are Okabe and
+// Ito's, which remain distinct for color-blind readers.
+var (
+	colors = []color.RGBA{
+		{0, 114, 178, 255}, {213, 94, 0, 255}, {0, 158, 115, 255}, {204, 121, 167, 255}, {230, 159, 0, 255},
+		{86, 180, 233, 255}, {0, 0, 0, 255},
+	}
+	markers = []draw.GlyphDrawer{
+		draw.CircleGlyph{}, draw.BoxGlyph{}, draw.PyramidGlyph{}, draw.RingGlyph{}, draw.SquareGlyph{}, draw.TriangleGlyph{},
+	}
+	dashes = [][]vg.Length{nil, {4, 2}, {1.2, 1.6}, {5, 1.5, 1.2, 1.5}}
+)
+
+func sans(size vg.Length) font.Font {
+	return font.Font{Typeface: "Liberation", Variant: "Sans", Size: size}
+}
+
+// Render returns the figure as a file in the given format: svg, pdf or png.
+func (f *Figure) Render(format string) ([]byte, error) {
+	p := plot.New()
+	var xs, ys []float64
+	for _, m := range f.Marks {
+		xs = append(xs, m.At)
+	}
+	for _, s := range f.Series {
+		for _, pt := range s.Points {
+			xs, ys = append(xs, pt.X), append(ys, pt.Y)
+			if pt.Low < pt.High {
+				ys = append(ys, pt.High)
+				if pt.Low > 0 || pt.Y < 0 { // the interval of a positive mean is clipped at the axis
+					ys = append(ys, pt.Low)
+				}
+			}
+		}
+	}
+	f.X.apply(&p.X, xs)
+	f.Y.apply(&p.Y, ys)
+	grid := plotter.NewGrid()
+	grid.Vertical.Color, grid.Horizontal.Color = nil, color.Gray{225}
+	p.Add(grid, marks{f})
+	var named []curve
+	for i, s := range f.Series {
+		p.Add(curve{f, i})
+		if s.Name != "" {
+			named = append(named, curve{f, i})
+		}
+	}
+	legend, width, rows := layOutLegend(named)
+	canvas, err := draw.NewFormattedCanvas(width, figureHeight+rows, format)
+	if err != nil {
+		return nil, fmt.Errorf("draw a figure: %w", err)
+	}
+	all := draw.New(canvas)
+	all.SetColor(color.White)
+	all.Fill(all.Rectangle.Path())
+	p.Draw(draw.Crop(all, border, -2*border, border, -border-rows))
+	for _, l := range legend {
+		l.Draw(all)
+	}
+	var out bytes.Buffer
+	if _, err := canvas.WriteTo(&out); err != nil {
+		return nil, fmt.Errorf("draw a figure: %w", err)
+	}
+	if format == "svg" { // name fonts with the same metrics, for readers who do not have this one
+		const family = `"font-family:Liberation Sans`
+		return bytes.ReplaceAll(out.Bytes(), []byte(family), []byte(family+",Arial,Helvetica,sans-serif")), nil
+	}
+	return out.Bytes(), nil
+}
+
+// layOutLegend arranges the legend in rows above the plot, where it cannot hide a point. It returns one gonum legend
+// per entry, the width of the figure, and the height of the rows.
+func layOutLegend(curves []curve) (entries []plot.Legend, width, height vg.Length) {
+	const indent, gap = 24, 14
+	width = figureWidth
+	x := width
+	for _, c := range curves {
+		l := plot.NewLegend()
+		l.TextStyle.Font, l.ThumbnailWidth, l.Top, l.Left = sans(9), 18, true, true
+		l.Add(c.Series[c.index].Name, c)
+		size := l.Rectangle(draw.Canvas{}).Size().X
+		if x+size > width {
+			x, height = indent, height+legendRow
+		}
+		l.XOffs, l.YOffs = x, legendRow-height
+		width, x = max(width, x+size+border), x+size+gap
+		entries = append(entries, l)
+	}
+	if height > 0 {
+		height += border
+	}
+	return entries, width, height
+}
+
+// curve draws one series of a figure. Unlike gonum's plotters, it allows gaps and intervals that reach below a
+// logarithmic axis.
+type curve struct {
+	*Figure
+	index int
+}
+
+func (c curve) line() draw.LineStyle {
+	return draw.LineStyle{Color: colors[c.index%len(colors)], Width: 1.1, Dashes: dashes[c.index%len(dashes)]}
+}
+
+func (c curve) marker() draw.GlyphStyle {
+	return draw.GlyphStyle{Color: c.line().Color, Radius: 2.5, Shape: markers[c.index%len(markers)]}
+}
+
+// Plot implements plot.Plotter.
+func (c curve) Plot(canvas draw.Canvas, p *plot.Plot) {
+	toX, toY := p.Transforms(&canvas)
+	var shift vg.Length
+	if c.Style == Dots {
+		shift = vg.Length(2*c.index-len(c.Series)+1) * min(4, 12/vg.Length(len(c.Series)))
+	}
+	thin := draw.LineStyle{Color: c.line().Color, Width: 0.7}
+	lines := [][]vg.Point{nil}
+	for _, pt := range c.Series[c.index].Points {
+		if !c.X.shows(pt.X) || !c.Y.shows(pt.Y) {
+			lines = append(lines, nil)
+			continue
+		}
+		at := vg.Point{X: toX(pt.X) + shift, Y: toY(pt.Y)}
+		lines[len(lines)-1] = append(lines[len(lines)-1], at)
+		if pt.Low < pt.High {
+			canvas.StrokeLine2(thin, at.X, toY(max(pt.Low, p.Y.Min)), at.X, toY(min(pt.High, p.Y.Max)))
+			for _, end := range []float64{pt.Low, pt.High} {
+				if p.Y.Min <= end && end <= p.Y.Max {
+					canvas.StrokeLine2(thin, at.X-3, toY(end), at.X+3, toY(end))
+				}
+			}
+		}
+	}
+	for _, line := range lines {
+		if c.Style != Dots && len(line) > 1 {
+			canvas.StrokeLines(c.line(), line)
+		}
+		marker := c.marker()
+		if c.Style == Lines {
+			marker.Radius = 1
+		}
+		for _, at := range line {
+			if c.Style != Lines || len(line) == 1 {
+				canvas.DrawGlyphNoClip(marker, at)
+			}
+		}
+	}
+}
+
+// Thumbnail implements plot.Thumbnailer.
+func (c curve) Thumbnail(canvas *draw.Canvas) {
+	middle := canvas.Center()
+	if c.Style != Dots {
+		canvas.StrokeLine2(c.line(), canvas.Min.X, middle.Y, canvas.Max.X, middle.Y)
+	}
+	if c.Style != Lines {
+		canvas.DrawGlyph(c.marker(), middle)
+	}
+}
+
+// marks draws the vertical lines of a figure. A label is left out if it would overlap the one before it.
+type marks struct{ *Figure }
+
+// Plot implements plot.Plotter.
+func (m marks) Plot(canvas draw.Canvas, p *plot.Plot) {
+	toX, _ := p.Transforms(&canvas)
+	gray := color.Gray{110}
+	label := p.Y.Label.TextStyle
+	label.Font, label.Color, label.Rotation, label.XAlign, label.YAlign = sans(7), gray, math.Pi/2, draw.XRight, draw.YTop
+	free := canvas.Min.X
+	for _, mark := range m.Marks {
+		if !m.X.shows(mark.At) {
+			continue
+		}
+		x := toX(mark.At)
+		canvas.StrokeLine2(draw.LineStyle{Color: gray, Width: 0.5, Dashes: dashes[2]}, x, canvas.Min.Y, x, canvas.Max.Y)
+		if x >= free {
+			canvas.FillText(label, vg.Point{X: x, Y: canvas.Max.Y - 2}, mark.Label)
+			free = x + label.Font.Size
+		}
+	}
+}
