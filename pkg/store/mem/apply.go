@@ -100,7 +100,9 @@ func (s *Store) applyObject(op *store.Op) {
 		defer p.count(o, +1)
 	}
 	s.writes++
-	o.apply(op, s.writes)
+	if f := s.cfg.Filler; f == nil || !f.apply(o, op, s.writes) {
+		o.apply(op, s.writes)
+	}
 }
 
 // replace stores o under a key, or removes the key's object if o is nil. It updates the statistics of the PG.
@@ -136,7 +138,7 @@ func (o *object) apply(op *store.Op, id uint64) {
 		to := o.writable(op.Off, len(op.Data), id)
 		subtle.XORBytes(to, to, op.Data)
 	case store.OpWriteFull:
-		o.data, o.tail, o.blocks, o.damagedBlocks = nil, 0, nil, nil
+		o.data, o.runs, o.tail, o.blocks, o.damagedBlocks = nil, nil, 0, nil, nil
 		copy(o.writable(0, len(op.Data), id), op.Data)
 	case store.OpZero:
 		o.zero(op.Off, op.Len, id)

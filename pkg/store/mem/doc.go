@@ -13,6 +13,7 @@
 //
 //   - mem.go, apply.go: the Store, and how it applies transactions
 //   - object.go, pg.go, sorted.go: the data
+//   - filler.go: large data that takes no memory
 //   - keep.go, share.go: kept writes, object clones, and the space that they share
 //   - read.go, verify.go: reads and checks
 //   - fault.go, rot.go, clone.go: crashes, failures, corruption and copies of the store

@@ -12,6 +12,10 @@ type Config struct {
 	Size       uint64 // capacity in bytes; 0 for no limit
 	QueueBytes uint64 // size of waiting transactions at which Submit returns ErrBusy; default 128 MiB
 	QueueTxns  int    // number of waiting transactions at which Submit returns ErrBusy; default 4,096
+
+	// Filler, if set, makes the store keep only the length of data that repeats one byte. The caller must then not
+	// modify the data that Read returns.
+	Filler *Filler
 }
 
 // Store keeps everything in memory.

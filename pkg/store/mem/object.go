@@ -12,6 +12,7 @@ type object struct {
 	key           store.Key
 	info          store.Info // Size, OmapRows and OmapBytes are not stored here; stat fills them in
 	data          []byte
+	runs          []run    // replaces data and blocks, if not nil; see filler.go
 	tail          uint64   // length of the hole that follows data
 	blocks        []uint64 // for each block of data, the id of the operation that last wrote it; 0 for a hole
 	attrs         []store.Attr
@@ -31,12 +32,17 @@ type sums struct {
 }
 
 // sum returns the current digests of the object.
-func (o *object) sum() *sums {
+func (o *object) sum(f *Filler) *sums {
 	s := &o.sums
 	if s.known {
 		return s
 	}
-	*s = sums{known: true, data: store.Digest(store.Digest(0, o.data), make([]byte, o.tail))}
+	*s = sums{known: true}
+	if o.runs != nil {
+		s.data = f.digest(o)
+	} else {
+		s.data = store.Digest(store.Digest(0, o.data), make([]byte, o.tail))
+	}
 	for _, a := range o.attrs {
 		s.attrs = store.DigestRow(s.attrs, a.Name, a.Value)
 	}
@@ -46,7 +52,7 @@ func (o *object) sum() *sums {
 	return s
 }
 
-func (o *object) size() uint64 { return uint64(len(o.data)) + o.tail }
+func (o *object) size() uint64 { return uint64(len(o.data)) + lengthOf(o.runs) + o.tail }
 
 func (o *object) stat() store.Info {
 	info := o.info
@@ -103,6 +109,9 @@ func (o *object) copy() *object {
 
 // block returns the id of a block, or 0 for a hole.
 func (o *object) block(b uint64) uint64 {
+	if b < blocksOf(lengthOf(o.runs)) {
+		return runBlock
+	}
 	if b >= uint64(len(o.blocks)) {
 		return 0
 	}
@@ -113,6 +122,9 @@ func blocksOf(size uint64) uint64 { return (size + store.BlockSize - 1) / store.
 
 // read appends the bytes in [off, end) to dst.
 func (o *object) read(dst []byte, off, end uint64) []byte {
+	if o.runs != nil {
+		return appendRuns(dst, o.runs, off, end)
+	}
 	stored := o.data[min(off, uint64(len(o.data))):min(end, uint64(len(o.data)))]
 	return append(append(dst, stored...), make([]byte, int(end-off)-len(stored))...)
 }

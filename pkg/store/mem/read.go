@@ -54,6 +54,12 @@ func (s *Store) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info
 		s.damaged++
 		return dst, store.Info{}, e
 	}
+	if value, ok := valueOf(o.runs, off, end); ok && len(dst) == 0 && end-off >= minShared {
+		return s.cfg.Filler.Bytes(value, int(end-off)), o.stat(), nil
+	}
+	if s.cfg.Filler.owns(dst) { // the caller reuses the result of an earlier read
+		dst = slices.Clip(dst)
+	}
 	return o.read(dst, off, end), o.stat(), nil
 }
 

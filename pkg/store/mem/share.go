@@ -42,6 +42,9 @@ func spaceOf(sharers []*object) (sum uint64) {
 			sum += o.size()
 			continue
 		}
+		if i == 0 {
+			sum += lengthOf(o.runs)
+		}
 		for b, id := range o.blocks {
 			if id != 0 && !slices.ContainsFunc(sharers[:i], func(other *object) bool { return other.block(uint64(b)) == id }) {
 				sum += uint64(min(store.BlockSize, len(o.data)-b*store.BlockSize))

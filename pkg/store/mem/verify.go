@@ -26,7 +26,7 @@ func (s *Store) EachVerified(yield func(store.Key, store.Verified)) {
 }
 
 func (s *Store) verify(o *object) store.Verified {
-	sums := o.sum()
+	sums := o.sum(s.cfg.Filler)
 	v := store.Verified{Info: o.stat(), Data: sums.data, Attrs: sums.attrs, Omap: sums.omap}
 	for off := uint64(0); ; {
 		e := o.corrupt(off, o.size())
