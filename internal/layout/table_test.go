@@ -13,6 +13,8 @@ const table = `
 package              kind  ours, without pkg/                                libraries
 
 pkg/units            core  -                                                 -
+internal/hardware    core  units                                             -
+internal/measure     core  -                                                 -
 internal/textfile    pure  -                                                 -
 pkg/mapfile          pure  internal/textfile                                 -
 internal/yamlfile    core  internal/textfile                                 yaml
@@ -45,9 +47,11 @@ pkg/objecter         core  core,mapsync,placement,units                      -
 pkg/osd              core  core,mapsync,pg,units,internal/compat,internal/top             -
 internal/browse      core  -                                                 -
 pkg/history          core  -                                                 porcupine
-pkg/scenario         core  status,units,internal/yamlfile                    yaml
+pkg/scenario         core  status,internal/hardware,internal/yamlfile        yaml
+internal/workload    core  scenario,core                                     -
+internal/resource    core  store,internal/hardware,internal/measure           -
 internal/preview     core  scenario,view,internal/balance                    -
-pkg/sim              core  core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse  -
+pkg/sim              core  core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,internal/resource,internal/workload  -
 
 internal/why         io    placement                                         -
 internal/script      io    -                                                 -

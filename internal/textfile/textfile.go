@@ -73,20 +73,11 @@ func isAlphanumeric(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
 }
 
-// toUTF8 converts UTF-16 to UTF-8, and removes the byte-order mark. UTF-16 without a mark is recognized by a zero byte
-// in the first two characters, which are ASCII in all files that Zeph reads.
+// toUTF8 converts UTF-16 to UTF-8, and removes the byte-order mark.
 func toUTF8(src []byte) []byte {
-	switch {
-	case bytes.HasPrefix(src, []byte("\xef\xbb\xbf")):
-		return src[3:]
-	case bytes.HasPrefix(src, []byte("\xff\xfe")):
-		return decodeUTF16(src[2:], 1)
-	case bytes.HasPrefix(src, []byte("\xfe\xff")):
-		return decodeUTF16(src[2:], 0)
-	case len(src) >= 4 && src[0] != 0 && src[1] == 0 && src[2] != 0 && src[3] == 0:
-		return decodeUTF16(src, 1)
-	case len(src) >= 4 && src[0] == 0 && src[1] != 0 && src[2] == 0 && src[3] != 0:
-		return decodeUTF16(src, 0)
+	mark := markOf(src)
+	if src = bytes.TrimPrefix(src, mark); len(mark) == 2 {
+		return decodeUTF16(src, bytes.IndexByte(mark, 0xfe))
 	}
 	return src
 }

@@ -144,6 +144,7 @@ func (d *decoder) fillValue(n ast.Node, path string, into reflect.Value) {
 		fresh := reflect.New(into.Type().Elem())
 		d.fillValue(n, path, fresh.Elem())
 		into.Set(fresh)
+	case d.fillShorthand(n, path, into):
 	case into.Type() == reflect.TypeFor[Selectors]():
 		d.words(n, path, into)
 	case into.Addr().Type().Implements(textual):

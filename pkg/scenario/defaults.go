@@ -8,6 +8,7 @@ import (
 
 // Fill sets every unset value to its default. Cluster settings default to the values of a new cluster.
 func (s *Scenario) Fill() {
+	s.fillExperiment()
 	s.Mons = cmp.Or(s.Mons, 3)
 	s.OSDs = cmp.Or(s.OSDs, 5)
 	s.Hosts = cmp.Or(s.Hosts, s.OSDs)
@@ -22,8 +23,10 @@ func (s *Scenario) Fill() {
 	for i := range s.Faults {
 		s.Faults[i].Every = cmp.Or(s.Faults[i].Every, 2*time.Second)
 	}
-	s.Seconds = cmp.Or(s.Seconds, s.stepSeconds())
-	s.Heal = cmp.Or(s.Heal, 90)
+	if !s.IsExperiment() { // nobody knows beforehand how long an experiment's recovery takes
+		s.Seconds = s.PlannedSeconds()
+		s.Heal = cmp.Or(s.Heal, DefaultHeal)
+	}
 	s.End = cmp.Or(s.End, Healed)
 }
 
@@ -62,7 +65,7 @@ func (s *Scenario) AllPools() []Pool {
 
 // fill sets a workload's defaults. Writers and Readers get defaults only if neither is set.
 func (w *Workload) fill() {
-	if *w == (Workload{Tenants: w.Tenants, Watchers: w.Watchers, Objects: w.Objects, Hot: w.Hot, Lanes: w.Lanes, Think: w.Think, Rate: w.Rate, Append: w.Append, Swap: w.Swap, Remove: w.Remove}) {
+	if w.Writers == 0 && w.Readers == 0 {
 		w.Writers, w.Readers = 2, 2
 	}
 	w.Lanes = cmp.Or(w.Lanes, 1)

@@ -110,6 +110,8 @@ func flowValue(v reflect.Value) string {
 			all = append(all, flowValue(v.Index(i)))
 		}
 		return "[" + strings.Join(all, ", ") + "]"
+	case reflect.Pointer:
+		return flowValue(v.Elem())
 	case reflect.Int:
 		return strconv.FormatInt(v.Int(), 10)
 	case reflect.Bool:

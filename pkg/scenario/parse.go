@@ -46,11 +46,16 @@ func (p *Problems) Error() string {
 	return b.String()
 }
 
+// newDecoder returns a decoder for a file.
+func newDecoder(text []byte) *decoder {
+	shown, _ := textfile.Text(text) // if decoding fails, yamlfile.Parse reports the error
+	return &decoder{lines: strings.Split(string(shown), "\n"), positions: make(map[string]token.Position)}
+}
+
 // Parse parses and validates a scenario and fills in its defaults. The error is a *Problems that lists every problem
 // found, not just the first.
 func Parse(file string, text []byte) (s *Scenario, err error) {
-	shown, _ := textfile.Text(text) // if decoding fails, yamlfile.Parse below reports the error
-	d := &decoder{lines: strings.Split(string(shown), "\n"), positions: make(map[string]token.Position)}
+	d := newDecoder(text)
 	fail := func() error {
 		slices.SortStableFunc(d.problems, func(a, b Problem) int {
 			if a.Line != b.Line {
@@ -93,6 +98,7 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 
 // checkWhole runs the checks that involve the entire scenario.
 func (d *decoder) checkWhole(s *Scenario) {
+	d.checkWritten(s)
 	one := s.PGs != 0 || s.Size != 0 || s.MinSize != 0 || s.K != 0
 	if one && len(s.Pools) > 0 {
 		d.problem(d.positionOf("cluster.pools"), "pools: expected either pools, or pg_num, size and min_size")

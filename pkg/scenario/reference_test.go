@@ -49,6 +49,7 @@ func reference(t *testing.T) string {
 	var b strings.Builder
 	for _, part := range []struct{ title, name string }{
 		{"Top-level keys", "Scenario"}, {"`cluster.pools`", "Pool"}, {"`cluster.links`", "Link"},
+		{"`hardware`", "Spec"}, {"`hardware.disk`", "Disk"}, {"`hardware.cpu`", "CPU"}, {"`data`", "Data"},
 		{"`workload`", "Workload"}, {"`faults`", "Fault"}, {"`steps`", "Step"},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n| key | meaning |\n|---|---|\n", part.title)
@@ -116,7 +117,8 @@ func indented(doc string) string {
 func sources(t *testing.T) (map[string]*ast.StructType, map[string]string) {
 	t.Helper()
 	structs, docs := make(map[string]*ast.StructType), make(map[string]string)
-	for _, name := range []string{"scenario.go", "step.go", "condition.go", "zones.go"} {
+	for _, name := range []string{"scenario.go", "step.go", "condition.go", "zones.go", "experiment.go",
+		"../../internal/hardware/hardware.go"} {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)

@@ -49,6 +49,11 @@ type Scenario struct {
 	// Default 800ms, or 0.4 times osd_heartbeat_grace if that is less.
 	Lease time.Duration `json:"read_lease_interval" yaml:"cluster.read_lease_interval"`
 
+	// The disks, network and CPUs, which make the simulator's times predictions; see below. Simulator only.
+	Hardware *Hardware `json:"hardware,omitempty" yaml:"hardware"`
+	// Objects that are present and clean before the first step; see below.
+	Data *Data `json:"data,omitempty" yaml:"data"`
+
 	// Interval between pings. Default 500ms.
 	Heartbeat time.Duration `json:"osd_heartbeat_interval" yaml:"settings.osd_heartbeat_interval"`
 	// How long an OSD may be silent before its peers report it. Default 2s.
@@ -137,6 +142,19 @@ type Workload struct {
 	Swap Percent `json:"cas,omitempty" yaml:"cas"`
 	// Share of the remaining writes that remove the object. Default 10 %, or 0 if cas is set.
 	Remove Percent `json:"remove,omitempty" yaml:"remove"`
+
+	// Size of each request, in the same form as data.size. A smaller request covers a random part of its object. Default:
+	// the whole object, or 4KiB without data.
+	Size *Sizes `json:"size,omitempty" yaml:"size"`
+	// Share of requests that are reads. Default 30 % for writers and 95 % for readers.
+	Reads *Percent `json:"reads,omitempty" yaml:"reads"`
+	// Exponent of a Zipf distribution of the objects' popularity, such as 0.99.
+	Zipf *Decimal `json:"zipf,omitempty" yaml:"zipf"`
+	// Total rate of Poisson arrivals, such as 200/s. Unlike with think and rate, requests do not wait for earlier ones.
+	Arrivals Frequency `json:"arrivals,omitempty" yaml:"arrivals"`
+	// A CSV file of requests to replay, with the columns time (seconds or a timestamp), operation (read, write or
+	// delete), object and size. A header may reorder them.
+	Trace string `json:"trace,omitempty" yaml:"trace"`
 }
 
 // Pick chooses the object for an operation and returns its index. The of argument is the number of objects to choose

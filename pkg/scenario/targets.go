@@ -34,6 +34,12 @@ func (s *Scenario) Unsupported(target string) (steps, faults []string) {
 			steps = append(steps, verb.Name)
 		}
 	}
+	if target != Sim && s.Hardware != nil {
+		steps = append(steps, "hardware")
+	}
+	if target != Sim {
+		steps = append(steps, s.LoadKeys()...)
+	}
 	for _, f := range s.Faults {
 		if !slices.Contains(KindNamed(f.Kind).Where, target) && !slices.Contains(faults, f.Kind) {
 			faults = append(faults, f.Kind)

@@ -96,6 +96,7 @@ func (s *Scenario) problems() []problem {
 		s.checkKind(c, path+".kind", f.Kind)
 		c.want(f.Every > 0, path+".every", "fault %s: every %v: expected a duration above zero", f.Kind, f.Every)
 	}
+	s.checkExperiment(c)
 	s.checkSteps(c)
 	for i := range s.Expect {
 		if e := &s.Expect[i]; e.Kind == HealthSays {

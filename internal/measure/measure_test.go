@@ -1,0 +1,65 @@
+package measure
+
+import (
+	"testing"
+	"time"
+)
+
+func columns(r *Result) map[string]string {
+	all := map[string]string{}
+	for _, c := range r.Columns() {
+		all[c.Name] = c.Value
+	}
+	return all
+}
+
+// TestRecorder records 100 s with ten reads a second, which take 1 ms, or 8 ms during a recovery from 30 s to 50 s.
+func TestRecorder(t *testing.T) {
+	t.Parallel()
+	var r Recorder
+	for now := time.Duration(0); now < 100*time.Second; now += 100 * time.Millisecond {
+		state, took := State{Clean: true}, time.Millisecond
+		if now >= 20*time.Second && now < 50*time.Second {
+			state = State{Degraded: 3}
+		}
+		if r.Look(now, state); !state.Clean && now >= 30*time.Second {
+			r.Recovered(now, 1000)
+			took *= 8
+		}
+		r.Op(false, now, now+took, Done)
+	}
+	result := r.Finish(100 * time.Second)
+	got := columns(result)
+	for name, want := range map[string]string{
+		"recovery_seconds": "20.000", "degraded_seconds": "30.000", "unavailable_seconds": "0.000",
+		"recovered_bytes": "200000", "network_bytes": "", "ops_per_second": "10.000", "read_mean_ms": "2.400",
+		"read_p50_ms": "1.001", "read_p99_ms": "8.000", "write_p50_ms": "", "recovery_ops_per_second": "10.000",
+		"recovery_read_p50_ms": "8.000", "bottleneck": "",
+	} {
+		if value, ok := got[name]; !ok || value != want {
+			t.Errorf("%s: got %q, want %q", name, value, want)
+		}
+	}
+	var length time.Duration
+	var reads, bytes uint64
+	for _, s := range result.Timeline {
+		length, reads, bytes = length+s.Duration, reads+s.Reads.Count, bytes+s.RecoveredBytes
+	}
+	if len(result.Timeline) > maxIntervals || length != result.Duration || reads != 1000 || bytes != 200000 {
+		t.Errorf("%d samples cover %v, %d reads and %d bytes", len(result.Timeline), length, reads, bytes)
+	}
+}
+
+func TestValuesThatDoNotApplyAreEmpty(t *testing.T) {
+	t.Parallel()
+	var idle, cut Recorder
+	for name, value := range columns(idle.Finish(time.Second)) {
+		if (value != "") != (name == "degraded_seconds" || name == "unavailable_seconds") {
+			t.Errorf("an idle run has %s %q", name, value)
+		}
+	}
+	cut.Recovered(time.Second, 5)
+	if got := columns(cut.Finish(2 * time.Second)); got["recovery_seconds"] != "" || got["recovered_bytes"] != "5" {
+		t.Errorf("an unfinished recovery gives %v", got)
+	}
+}

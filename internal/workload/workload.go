@@ -1,0 +1,224 @@
+// Package workload generates the objects and requests of an experiment, which is a scenario with any of
+// scenario.Scenario.LoadKeys. The simulator and the lab both use it, so that a key means the same for both.
+//
+// It uses no floating point, so a seed gives the same requests on every machine.
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"iter"
+	"slices"
+	"strconv"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/scenario"
+)
+
+// Op is the operation of a request.
+type Op uint8
+
+// The operations.
+const (
+	Read    Op = iota // read Size bytes at Offset
+	Write             // overwrite Size bytes at Offset
+	Replace           // replace the object with Size bytes
+	Delete
+)
+
+// Object is an object that exists before the first request.
+type Object struct {
+	Name string
+	Pool int // index in Scenario.AllPools
+	Size int
+}
+
+// Request is a client's request.
+type Request struct {
+	Due          time.Duration // time since the start of the workload; 0 in a closed loop
+	Client       int           // in an open loop, the index of the client; writers come first
+	Op           Op
+	Object       string
+	Pool         int // index in Scenario.AllPools
+	Offset, Size int
+}
+
+// Open opens a file.
+type Open func(name string) (io.ReadCloser, error)
+
+// Plan holds what the clients of one run do. It does not change, so it is safe for concurrent use.
+type Plan struct {
+	w     scenario.Workload
+	seed  uint64
+	pools int
+	open  Open
+
+	data       scenario.Data // the objects obj.N that exist at the start
+	popularity []uint64      // cumulative Zipf weights; nil if access is uniform
+
+	traced []Object // objects that the trace reads before it writes them
+
+	// Objects is the number of distinct objects in the run.
+	Objects int
+	// TraceLength is when the last request of the trace is due, and TraceWrites is its number of writes and deletes.
+	TraceLength time.Duration
+	TraceWrites int
+}
+
+// defaultSize is the size of requests, if a scenario sets neither their size nor any data.
+const defaultSize = 4 << 10
+
+// New plans the workload of a valid, filled scenario. If it has a trace, New reads it once to check every row.
+func New(s *scenario.Scenario, seed uint64, open Open) (*Plan, error) {
+	p := &Plan{w: s.Workload, seed: seed, pools: len(s.AllPools()), open: open, data: Data(s)}
+	p.Objects = p.data.Objects
+	if p.w.Trace != "" {
+		if err := p.scanTrace(); err != nil {
+			return nil, fmt.Errorf("trace %w", err)
+		}
+		return p, nil
+	}
+	p.Objects = max(p.Objects, p.w.Objects)
+	if p.w.Zipf != nil && *p.w.Zipf > 0 {
+		p.popularity = zipfWeights(p.w.Objects, uint64(*p.w.Zipf))
+	}
+	return p, nil
+}
+
+// Data returns the objects obj.N that exist at the start. Without the key data, these are the workload's objects at
+// the largest size that it uses, unless its requests only ever replace them.
+func Data(s *scenario.Scenario) scenario.Data {
+	if s.Data != nil {
+		return *s.Data
+	}
+	w := &s.Workload
+	d := scenario.Data{Objects: w.Objects, Size: &scenario.Sizes{List: []scenario.WeightedSize{{Bytes: defaultSize, Weight: 1}}}}
+	if w.Size != nil {
+		d.Size.List[0].Bytes = w.Size.Largest()
+	}
+	if w.Trace != "" || w.Reads != nil && *w.Reads == 0 && (w.Size == nil || len(w.Size.List) == 1) {
+		d.Objects = 0
+	}
+	return d
+}
+
+// Preloaded iterates over the objects that must exist before the first request.
+func (p *Plan) Preloaded() iter.Seq[Object] {
+	return func(yield func(Object) bool) {
+		for i := range p.data.Objects {
+			if !yield(p.object(i)) {
+				return
+			}
+		}
+		slices.Values(p.traced)(yield)
+	}
+}
+
+const objectPrefix = "obj."
+
+// object returns the object obj.i.
+func (p *Plan) object(i int) Object {
+	o := Object{objectPrefix + strconv.Itoa(i), i % p.pools, p.data.Size.List[0].Bytes}
+	if len(p.data.Size.List) > 1 {
+		o.Size = p.data.Size.Pick(core.RandFor(p.seed, o.Name))
+	}
+	return o
+}
+
+// poolOf returns the pool of an object in a trace, and whether it is one of the objects obj.N that exist at the start.
+func (p *Plan) poolOf(name string) (pool int, isData bool) {
+	i, err := strconv.Atoi(name[min(len(name), len(objectPrefix)):])
+	if err == nil && i >= 0 && i < p.data.Objects && name == objectPrefix+strconv.Itoa(i) {
+		return i % p.pools, true
+	}
+	return int(crc32.ChecksumIEEE([]byte(name)) % uint32(p.pools)), false
+}
+
+// IsOpen reports whether requests are due at fixed times, and so come from Arrivals. Otherwise each lane of each client
+// gets them from Next.
+func (p *Plan) IsOpen() bool { return p.w.Arrivals != 0 || p.w.Trace != "" }
+
+// Next generates a request for the client with the given index.
+func (p *Plan) Next(r *core.Rand, client int) Request {
+	var o Object
+	if n := len(p.popularity); n > 0 {
+		i, _ := slices.BinarySearch(p.popularity, 1+r.Uint64()%p.popularity[n-1])
+		o = p.object(i)
+	} else {
+		o = p.object(p.w.Pick(r, p.w.Objects))
+	}
+	req := Request{Client: client, Op: Replace, Object: o.Name, Pool: o.Pool, Size: o.Size}
+	if p.w.Size != nil {
+		req.Size = p.w.Size.Pick(r)
+	}
+	if req.Size < o.Size {
+		req.Op, req.Offset = Write, r.IntN(o.Size/req.Size)*req.Size
+	}
+	reads := scenario.Percent(95_00)
+	if client < p.w.Writers {
+		reads = 30_00
+	}
+	if r.IntN(100_00) < int(*cmp.Or(p.w.Reads, &reads)) {
+		req.Op = Read
+	}
+	return req
+}
+
+// Arrivals iterates over the requests of an open loop, in the order in which they are due. Poisson arrivals never end.
+// An error, which means that the trace has changed or cannot be read, ends the sequence.
+func (p *Plan) Arrivals() iter.Seq2[Request, error] {
+	clients := max(1, p.w.Writers+p.w.Readers)
+	return func(yield func(Request, error) bool) {
+		if p.w.Trace != "" {
+			n := 0
+			err := p.readTrace(func(req Request) bool {
+				req.Client, n = n%clients, n+1
+				req.Pool, _ = p.poolOf(req.Object)
+				return yield(req, nil)
+			})
+			if err != nil {
+				yield(Request{}, fmt.Errorf("trace %w", err))
+			}
+			return
+		}
+		r, mean := core.RandFor(p.seed, "arrivals"), uint64(time.Second*1_000_000)/uint64(p.w.Arrivals)
+		for n, due := 0, time.Duration(0); ; n++ {
+			due += time.Duration(exponential(r.Uint64(), mean))
+			req := p.Next(r, n%clients)
+			if req.Due = due; !yield(req, nil) {
+				return
+			}
+		}
+	}
+}
+
+// scanTrace checks the trace, and finds the objects that it expects to exist. Each gets the size of its largest read.
+func (p *Plan) scanTrace() error {
+	const written = -1
+	index := make(map[string]int) // position in p.traced, or written; never iterated
+	return p.readTrace(func(req Request) bool {
+		p.TraceLength = req.Due
+		if req.Op != Read {
+			p.TraceWrites++
+		}
+		at, seen := index[req.Object]
+		pool, isData := p.poolOf(req.Object)
+		if !seen && !isData {
+			p.Objects++
+		}
+		switch {
+		case isData:
+		case req.Op != Read:
+			index[req.Object] = written
+		case !seen:
+			index[req.Object] = len(p.traced)
+			p.traced = append(p.traced, Object{req.Object, pool, cmp.Or(req.Size, defaultSize)})
+		case at != written:
+			p.traced[at].Size = max(p.traced[at].Size, req.Size)
+		}
+		return true
+	})
+}

@@ -1,0 +1,183 @@
+package scenario
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"reflect"
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+
+	"zeph/internal/hardware"
+	"zeph/internal/yamlfile"
+)
+
+// fillShorthand fills a value that a file may give in several forms, and reports whether the type is one of those.
+func (d *decoder) fillShorthand(n ast.Node, at string, into reflect.Value) bool {
+	_, isText := n.(*ast.StringNode)
+	switch v := into.Addr().Interface().(type) {
+	case *Hardware:
+		if isText {
+			v.File, _ = d.scalar(n, at)
+		}
+		return isText
+	case *hardware.Disk:
+		d.fillDisk(n, at, v)
+	case *Sizes:
+		if text, ok := d.sizesText(n, at); ok {
+			if err := v.UnmarshalText([]byte(text)); err != nil {
+				d.problem(position(n), "%v", err)
+			}
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+// fillDisk fills a disk from the name of a preset, or from keys that may name one.
+func (d *decoder) fillDisk(n ast.Node, at string, disk *hardware.Disk) {
+	_, isText := n.(*ast.StringNode)
+	known := len(d.problems)
+	if isText {
+		disk.Preset, _ = d.scalar(n, at)
+	} else if d.fillStruct(n, at, "", reflect.ValueOf(disk).Elem()); disk.Preset == "" || len(d.problems) > known {
+		if *disk == (hardware.Disk{}) && len(d.problems) == known {
+			d.problem(position(n), "disk: expected read and write, or a preset")
+		}
+		return
+	}
+	var err error
+	if *disk, err = hardware.Preset(disk.Preset); err != nil {
+		d.problem(position(n), "%v", err)
+	} else if !isText {
+		d.fillStruct(n, at, "", reflect.ValueOf(disk).Elem()) // again, so that the keys override the preset
+		disk.Preset = ""
+	}
+}
+
+// sizesText converts a distribution of sizes to the form that Sizes.UnmarshalText parses. The YAML is a size, a mapping
+// from sizes to weights, a mapping with the keys size and weight, or a list of these.
+func (d *decoder) sizesText(n ast.Node, at string) (string, bool) {
+	var items []string
+	ok := true
+	text := func(s string, good bool) string { ok = ok && good; return s }
+	switch n := n.(type) {
+	case *ast.SequenceNode:
+		for _, item := range n.Values {
+			items = append(items, text(d.sizesText(item, at)))
+		}
+	case *ast.MappingNode, *ast.MappingValueNode:
+		pairs, _ := d.mappingOf(n, at)
+		if len(pairs) > 0 && !strings.ContainsAny(pairs[0].Key.GetToken().Value, "0123456789") {
+			one := struct {
+				Size   string `yaml:"size"`
+				Weight string `yaml:"weight"`
+			}{Weight: "1"}
+			d.fillStruct(n, at, "", reflect.ValueOf(&one).Elem())
+			return one.Size + ":" + one.Weight, true
+		}
+		for _, p := range pairs {
+			items = append(items, p.Key.GetToken().Value+":"+text(d.scalar(p.Value, at)))
+		}
+	default:
+		return d.scalar(n, at)
+	}
+	return strings.Join(items, ","), ok
+}
+
+// checkWritten rejects keys that an experiment would ignore. Only the file can tell them from defaults.
+func (d *decoder) checkWritten(s *Scenario) {
+	reject := func(key, why string) {
+		if at, ok := d.positions[key]; ok {
+			d.problem(at, "%s: %s", key[strings.LastIndexByte(key, '.')+1:], why)
+		}
+	}
+	if s.Swarm && s.IsExperiment() {
+		reject("swarm", "it cannot be combined with hardware, data, or the workload's size, reads, zipf, arrivals and trace")
+	}
+	if w := &s.Workload; w.Arrivals != 0 || w.Trace != "" {
+		const why = "it does not apply to arrivals or a trace, whose requests do not wait for each other"
+		reject("workload.think", why)
+		reject("workload.lanes", why)
+	}
+	if s.Workload.Trace != "" {
+		reject("workload.objects", "it does not apply to a trace, which names its objects")
+	}
+	const inherits = "a zero cannot override another value; use a small value instead"
+	if h := s.Hardware; h != nil {
+		if h.File != "" && h.Cache == 0 {
+			reject("hardware.cache", inherits)
+		}
+		if h.File != "" && h.CPU.Message == 0 {
+			reject("hardware.cpu.message", inherits)
+		}
+		for i, o := range h.Overrides {
+			if o.CPU.Message == 0 {
+				reject(fmt.Sprintf("hardware.overrides[%d].cpu.message", i), inherits)
+			}
+		}
+	}
+}
+
+// ReadFiles resolves the files that the scenario names, relative to the directory dir of the scenario's own file. It
+// replaces a hardware file by its contents, which it gets from read, and puts dir in front of a relative trace name.
+func (s *Scenario) ReadFiles(dir string, read func(name string) ([]byte, error)) error {
+	resolve := func(name string) string {
+		if path.IsAbs(name) {
+			return name
+		}
+		return path.Join(dir, name)
+	}
+	if s.Workload.Trace != "" {
+		s.Workload.Trace = resolve(s.Workload.Trace)
+	}
+	if s.Hardware == nil || s.Hardware.File == "" {
+		return nil
+	}
+	name := resolve(s.Hardware.File)
+	text, err := read(name)
+	if err != nil {
+		return fmt.Errorf("hardware: %w; expected a file from zeph sim calibrate, or keys such as {disk: hdd}", err)
+	}
+	base, err := ParseHardware(name, text)
+	if err != nil {
+		return err
+	}
+	s.Hardware = new(s.Hardware.Over(*base).Filled())
+	s.Hardware.File = ""
+	return s.Validate()
+}
+
+// ParseHardware parses a hardware file, which holds the keys of a scenario's `hardware`. The error is a *Problems.
+func ParseHardware(file string, text []byte) (*Hardware, error) {
+	d, h := newDecoder(text), new(Hardware)
+	body, err := yamlfile.Parse(text)
+	switch e := new(yamlfile.Error); {
+	case errors.As(err, &e):
+		return nil, &Problems{file, []Problem{{Line: e.Line, Column: e.Column, Text: e.Text}}}
+	case body == nil:
+		d.problem(d.positionOf(""), "the file is empty")
+	default:
+		d.decode(body, h)
+	}
+	if h.File != "" {
+		d.problem(d.positionOf("file"), "file: a hardware file cannot name another")
+	}
+	if len(d.problems) > 0 {
+		return nil, &Problems{file, d.problems}
+	}
+	return h, nil
+}
+
+// FormatHardware returns the hardware as a file that ParseHardware accepts.
+func FormatHardware(h *Hardware) []byte {
+	var b strings.Builder
+	for field, value := range reflect.ValueOf(*h).Fields() {
+		if !value.IsZero() {
+			fmt.Fprintf(&b, "%s: %s\n", field.Tag.Get("yaml"), flowValue(value))
+		}
+	}
+	return []byte(b.String())
+}
