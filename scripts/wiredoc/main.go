@@ -94,7 +94,6 @@ func sections(src *source) map[string]string {
 		"codes":    codeTable(src),
 		"outcomes": outcomeTable(src),
 		"steps":    stepTable(src),
-		"acks":     ackTable(src),
 		"limits":   limitTable(src),
 		"example":  example(src),
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 
 	"zeph/pkg/wire"
@@ -87,10 +88,16 @@ func classTable(src *source) string {
 	return t.String()
 }
 
+// typeTable returns a table of clientTypes, followed by the numbers and names of the other types.
 func typeTable(src *source) string {
 	t := newTable("type", "name", "classes", "body", "reply", "meaning")
+	var others []string
 	for _, c := range src.consts["Type"] {
 		typ := wire.Type(c.value)
+		if !slices.Contains(clientTypes, typ) {
+			others = append(others, fmt.Sprintf("%d %v", c.value, typ))
+			continue
+		}
 		var classes []string
 		for class := range wire.NumClasses {
 			if typ.TravelsBy(class) {
@@ -106,7 +113,7 @@ func typeTable(src *source) string {
 		}
 		t.row(fmt.Sprint(c.value), typ.String(), strings.Join(classes, ", "), bodyName(typ.NewBody(0)), reply, c.text)
 	}
-	return t.String()
+	return t.String() + "\nOnly daemons use the other types, which `pkg/wire` defines: " + strings.Join(others, ", ") + ".\n"
 }
 
 func bodyName(body any) string { return "`" + kebab(reflect.TypeOf(body).Elem().Name()) + "`" }
@@ -155,14 +162,6 @@ func listed(op wire.StepOp, uses ...use) string {
 		}
 	}
 	return strings.Join(words, ", ")
-}
-
-func ackTable(src *source) string {
-	t := newTable("ack", "name", "meaning")
-	for _, c := range src.consts["Ack"] {
-		t.row(fmt.Sprint(c.value), wire.Ack(c.value).String(), c.text)
-	}
-	return t.String()
 }
 
 // limitTable returns a table of the constants in limits.go. Duration values come from the compiled package wire,

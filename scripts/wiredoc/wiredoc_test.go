@@ -60,7 +60,7 @@ func TestEverythingIsExplained(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, typ := range []string{"Mode", "Flags", "Need", "Kind", "Type", "Code", "Outcome", "StepOp", "Ack"} {
+	for _, typ := range []string{"Mode", "Flags", "Need", "Kind", "Type", "Code", "Outcome", "StepOp"} {
 		if len(src.consts[typ]) == 0 {
 			t.Errorf("there are no constants of type %s", typ)
 		}
