@@ -305,29 +305,24 @@ func subcommand(parent *cobra.Command, name string) *cobra.Command {
 	return nil
 }
 
-// TestCommandsAreDocumented checks that the manual's command tables list every command. A subcommand may be listed by
-// its own name alone if the same line names its parent command.
+// TestCommandsAreDocumented checks that the manual introduces every command that has subcommands. Listing all commands
+// is left to --help.
 func TestCommandsAreDocumented(t *testing.T) {
-	texts := documents(t)
-	lines := strings.Split(texts["docs/use/cli.md"]+texts["docs/use/placement-tools.md"]+
-		texts["docs/experiment/local-cluster.md"], "\n")
-	var walk func(parent *cobra.Command)
-	walk = func(parent *cobra.Command) {
-		for _, c := range parent.Commands() {
-			names := func(line string) bool {
-				return strings.Contains(line, "`"+c.CommandPath()) || parent.HasParent() &&
-					strings.Contains(line, "`"+parent.CommandPath()) && strings.Contains(line, "`"+c.Name()+"`")
-			}
-			switch {
-			case !c.IsAvailableCommand() || c.Name() == "completion":
-			case c.HasAvailableSubCommands():
-				walk(c)
-			case !slices.ContainsFunc(lines, names):
-				t.Errorf("no command table lists %s", c.CommandPath())
-			}
+	var named []string
+	for name, text := range documents(t) {
+		if !strings.HasPrefix(name, "docs/") {
+			continue
+		}
+		for _, words := range matches(command, text) {
+			noun, _, _ := strings.Cut(words, " ")
+			named = append(named, noun)
 		}
 	}
-	walk(cli.Command())
+	for _, c := range cli.Command().Commands() {
+		if c.IsAvailableCommand() && c.HasAvailableSubCommands() && !slices.Contains(named, c.Name()) {
+			t.Errorf("the manual never mentions %s", c.CommandPath())
+		}
+	}
 }
 
 // TestTranscripts runs the commands in the documents' console blocks from the repository root, and compares their

@@ -9,7 +9,7 @@ import (
 	"zeph/internal/testenv"
 )
 
-// TestTop runs the sh blocks of docs/operate/top.md on a lab that requires authentication, while a client keeps writing
+// TestTop runs the sh blocks of docs/operate/monitor.md on a lab that requires authentication, while a client keeps writing
 // an object whose name contains a terminal control sequence.
 func TestTop(t *testing.T) {
 	testenv.Long(t, "runs a cluster of real processes")
@@ -23,7 +23,7 @@ func TestTop(t *testing.T) {
 		await says "client.admin  \$'demo/hot" zeph top
 		zeph top | tr -dc '\033' | cmp - /dev/null
 		says 'does not exist' zeph top --pool none`)
-	blocks := matches(shellBlock, documents(t)["docs/operate/top.md"])
+	blocks := matches(shellBlock, documents(t)["docs/operate/monitor.md"])
 	if len(blocks) != 2 {
 		t.Fatalf("the page has %d sh blocks, want 2", len(blocks))
 	}

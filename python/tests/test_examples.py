@@ -1,4 +1,4 @@
-"""The examples of docs/use/python.md, which mirror the Go library's. They run while an OSD is killed."""
+"""Examples of the Python library, which mirror the Go library's. They run while an OSD is killed."""
 from __future__ import annotations
 
 import io

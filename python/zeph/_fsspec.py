@@ -1,4 +1,16 @@
-"""The fsspec file system for zeph:// URLs. fsspec finds it through an entry point, and nothing else imports it."""
+"""The fsspec file system for zeph:// URLs. fsspec finds it through an entry point, and nothing else imports it.
+
+- Pools are the top-level directories, but fsspec cannot create or remove them.
+- A directory exists only while it contains objects. Listing one, or looking up a path that is not an object, may scan
+  the whole namespace.
+- The path a//b means a/b. Listings omit objects that other clients have stored under names such as /a, a//b and ../a.
+- A file cannot be written below a file, or in the place of a directory. The second check knows the directories that
+  this process has written to, and those among the first 10,000 objects at its first write. If it misses one, find on
+  the parent lists both the file and the directory's files. Both checks skip what the client's caps do not let it read.
+- A path that exists is never a pattern. In rm and mv, only the parts of a path that contain * are patterns; for others,
+  pass the result of glob. Two files cannot be copied or moved to the same name.
+- Append mode and blockcache:: are not supported, and fsspec's cache options have no effect.
+"""
 from __future__ import annotations
 
 import contextlib

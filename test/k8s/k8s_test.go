@@ -1,6 +1,11 @@
 //go:build k8s
 
 // Package k8s tests the Helm chart on a real Kubernetes cluster, which cluster.sh starts. Run it with make k8s-test.
+//
+// A Go client and an S3 client that never retries write throughout, and every acknowledged write is read back after
+// its step and again at the end. Requests may fail only when pods are killed or all restarted at once, during a
+// reinstall, and while two monitor volumes are lost. Only the install, scaling, upgrade and reinstall steps have also
+// been run with Helm 3. docs/operate/kubernetes.md lists what is not tested.
 package k8s
 
 import (

@@ -1,15 +1,12 @@
 package cephcmd
 
 import (
-	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
-
-	"zeph/internal/script"
 )
 
 // sample returns words that match a cephCommand pattern, with one word per argument. Optional parts are included only
@@ -113,29 +110,5 @@ func TestEveryEntryHasACase(t *testing.T) {
 				t.Errorf("%s %s: add a case to %s, and run make test-ceph", name, c.ceph, path)
 			}
 		}
-	}
-}
-
-// TestCephPage checks that docs/use/coming-from-ceph.md contains the command tables.
-func TestCephPage(t *testing.T) {
-	t.Parallel()
-	const path, mark = "../../../docs/use/coming-from-ceph.md", "-update -->\n"
-	page, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, _, found := strings.Cut(string(page), mark)
-	if !found {
-		t.Fatalf("%s has no line that ends in %q", path, mark)
-	}
-	text += fmt.Sprintf("%s\n```\n%s\n```\n\nOf `rados`, with `-p POOL`:\n\n```\n%s\n```\n", mark, cephHelp(cephCommands), cephHelp(radosCommands))
-	switch {
-	case text == string(page):
-	case *script.Update:
-		if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
-			t.Fatal(err)
-		}
-	default:
-		t.Errorf("%s has other commands than the code: write them with -update", path)
 	}
 }

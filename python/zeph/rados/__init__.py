@@ -7,8 +7,75 @@
             ioctx.write_full("hello", b"Hello, Zeph!")
             print(ioctx.read("hello"))
 
-Ceph's config files are not needed, because the cluster is found the same way as on the command line. docs/use/python.md
-lists the differences from Ceph. New programs should use zeph.connect().
+New programs should use zeph.connect(). Writes of any size are atomic, and each read sees a single version of the object.
+
+Configuration
+-------------
+
+Ceph's config files are not needed. The module looks for a file in this order:
+
+1. conffile, conf_read_file, or --conf in conf_parse_argv
+2. --conf in $CEPH_ARGS, then $CEPH_CONF
+3. NAME.conf in /etc/ceph or ~/.ceph, if you pass clustername=NAME. If conffile is "" or DEFAULT_CONF_FILES and
+   $ZEPH_CLUSTER is unset, the module also looks there for ceph.conf.
+4. the command line's default cluster
+
+The file can be a Zeph cluster file or a ceph.conf. A missing file is an error, except for /etc/ceph/ceph.conf. With a
+ceph.conf, the module connects to the default cluster, and checks that the file's fsid or mon_host matches it. Options
+are read from [global], [client] and the client's own section. rados_id and name override --id and --name.
+
+From highest to lowest precedence, options come from conf_set (or conf), conf_parse_argv, $CEPH_ARGS, $CEPH_KEYRING and
+files. After connect, only timeouts can change. Options other than these are rejected:
+
+    keyring                 paths to try in order; $cluster, $name and $id are expanded
+    key, keyfile            as printed by "zeph auth get-key"; a keyring must still supply the cluster's public key
+    rados_osd_op_timeout, rados_mon_op_timeout, client_mount_timeout
+                            30 (default), 2m, or 0 for no limit
+    fsid, mon_host          checked against the cluster file; the default port is 7100
+    auth_client_required, auth_supported
+                            a key is required if cephx is the only method listed
+    log_*, debug_*, err_to_*, ms_tcp_*, objecter_inflight_*, rbd_*, rgw_*, admin_socket, crash_dir, run_dir
+                            ignored, like the daemon options in ceph.conf, because they cannot affect results
+
+Asynchronous calls
+------------------
+
+An aio_ call copies its arguments and the current namespace. Calls on the same object run in order, and once 1,024 are
+in flight, further calls block. Callbacks run one at a time on a separate thread and may start further calls; their
+exceptions go to threading.excepthook. aio_flush, close and shutdown wait for both operations and callbacks.
+
+A call that exceeds a size limit raises an exception immediately and writes nothing. Failures that depend on the object
+or the cluster, such as a full pool, are reported in the completion and logged as warnings.
+
+Monitor commands
+----------------
+
+mon_command and mgr_command accept Zeph's native commands, Ceph's read-only commands, and those that modify flags, OSDs,
+upmaps, pools, CRUSH, settings and keys. They reject commands that are sent to OSDs, such as scrubs, and commands that
+transfer map files. For a command that exists in both systems, the JSON reply has the keys of both. A shared key has
+Ceph's value if you pass format, and Zeph's otherwise. Monitors of release 0.2 return only Zeph's keys.
+
+Differences from Ceph
+---------------------
+
+- Self-managed snapshots, object classes, locator keys, application metadata, the service map and listing across
+  namespaces are unsupported. docs/use/watch.md describes how watches differ.
+- The monitors have no config-key store, so use a rados:// URI instead of sambacc's rados:mon-config-key: URIs.
+- An omap key is 1 to 1,024 bytes of UTF-8, and a value is at most 64 KiB. One operation can set or remove up to 63,000
+  keys (16 MB in total), but is limited to 15,000 removals. A range of consecutive keys counts as a single removal, as
+  long as no other client is writing to the object.
+- An xattr's name is at most 255 bytes, and an object's xattrs are at most 64 KiB in total. One operation can have up to
+  1,020 steps, not counting omap changes.
+- An omap read returns as many entries as you ask for, whereas Ceph stops at 1,024.
+- OSDs of release 0.2 do not support mtime, remove_omap_range2, or operations on more than 1,000 keys.
+- Locks are stored as xattrs, and expire according to the clients' clocks.
+- On objects over 4 MiB, write, append and trunc rewrite the whole object.
+- LIBRADOS_OP_FLAG_EXCL can be set on any step of a write operation, not only new.
+- A WriteOp can be executed more than once, whereas in Ceph the second execution does nothing. In both systems, adding a
+  step to a WriteOp that has already run discards its earlier steps.
+- WriteOp.zero takes its arguments in the documented order; Ceph's module swaps them.
+- In get_stats, the read and write counters reset when a primary OSD restarts, and the object count includes chunks.
+- A pool has only one application tag. To replace it, pass force to application_enable.
 """
 from zeph.rados._arguments import Text as OMAP_KEY_TYPE
 from zeph.rados._arguments import cstr, cstr_list, decode_cstr, flatten_dict

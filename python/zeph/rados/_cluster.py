@@ -52,7 +52,7 @@ class Rados:
     rados_id, name: whose key to use: "bob", or "client.bob". Default: as the command line
     clustername:    NAME selects /etc/ceph/NAME.conf or ~/.ceph/NAME.conf, unless conffile names a file
     conffile:       a Zeph cluster file, or a ceph.conf for the cluster that the command line uses
-    conf:           options. docs/use/python.md lists them; any other is rejected
+    conf:           options. help(zeph.rados) lists them; any other is rejected
     """
 
     NO_CONF_FILE, DEFAULT_CONF_FILES = -1, -2   # for conffile; the same as None and ""
