@@ -1,5 +1,5 @@
-# One image for all of Zeph: a static binary that acts as zeph, zeph-mon, zeph-osd and zeph-kube, the S3 gateway,
-# and the root certificates with which monitors verify identity providers.
+# One image for all of Zeph: a static binary that acts as zeph, zeph-mon, zeph-osd, zeph-kube and zeph-s3, and
+# the root certificates with which monitors verify identity providers.
 #
 #   docker run -p 8080:9283 zeph                              starts a one-container cluster and its web UI
 #   docker run -p 9000:9000 zeph s3                           the same with an S3 server, for development
@@ -35,18 +35,17 @@ FROM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 COPY gateway/s3/go.mod gateway/s3/go.sum gateway/s3/
-RUN go mod download && go -C gateway/s3 mod download
+RUN go -C gateway/s3 mod download
 COPY cmd cmd
 COPY internal internal
 COPY pkg pkg
 COPY gateway gateway
-# git is not available here, so the binaries take their version from the labels.
+# git is not available here, so the binary takes its version from the labels.
 ARG VERSION=unknown
 ARG REVISION=unknown
 ENV CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false"
-RUN mkdir /out && flags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$VERSION+$REVISION" && \
-      go build -ldflags="$flags" -o /out/zeph ./cmd/zeph && go -C gateway/s3 build -ldflags="$flags" -o /out/zeph-s3 ./cmd/zeph-s3 && \
-      ln -s zeph /out/zeph-mon && ln -s zeph /out/zeph-osd && ln -s zeph /out/zeph-kube && ln -s zeph /out/s3
+RUN go -C gateway/s3 build -ldflags="-s -w -X zeph/pkg/daemon.release=$VERSION+$REVISION" -o /out/zeph ./cmd/image && \
+      for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph /out/$link; done
 
 FROM base AS image
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/

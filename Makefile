@@ -42,7 +42,7 @@ BUILD_TOOLS = echo "building the binaries"; go build -ldflags='-s -w' -o bin/tes
 
 test: ## run the quick tests; needs only Go
 	@$(BUILD_TOOLS)
-	@bin/test/testsum -- $(QUICK) ./... -- -C gateway/s3 $(QUICK) ./api ./bucket ./cmd/... ./index ./internal/... ./s3test
+	@bin/test/testsum -- $(QUICK) ./... -- -C gateway/s3 $(QUICK) ./api ./bucket ./index ./internal/... ./s3test
 
 CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet k8s-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
 
@@ -69,7 +69,7 @@ RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY)),$(she
 test-all: image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
 	@$(BUILD_TOOLS)
 	@bin/test/testsum -- nice $(GOTEST) $(COMPUTE) -- -race $(GOTEST) $(RACE) -- $(GOTEST) $(PROCESSES) $(HEAVY) \
-		-- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./internal/... ./s3test -- -C test/page $(GOTEST) . \
+		-- -C gateway/s3 $(GOTEST) ./api ./clienttest ./internal/... ./s3test -- -C test/page $(GOTEST) . \
 		-- -race $(GOTEST) -short -skip 'PowerLoss|Rot|Format1|Compact' ./pkg/store/disk \
 		-- -race $(GOTEST) -short -run 'Copy|Folders|Prefix|Bench|Watch|Follow|Interrupt$$|SimSearch$$' ./pkg/cli \
 		-- -C gateway/s3 -race $(GOTEST) ./index ./bucket \
@@ -118,12 +118,10 @@ release-check: ## check that the same commit gives the same release in another d
 release-trial: ## install the Debian package on a fresh Debian with systemd, and start a cluster (needs root)
 	@scripts/release/trial.sh
 
-# Aligning functions to 16 bytes instead of 32 makes the image smaller.
-image-binaries: ## build static binaries for a container image into dist/image/
+image-binaries: ## build the static binary of the container image into dist/image/
 	@rm -rf dist/image && mkdir -p dist/image
-	@CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w -funcalign=16' -o dist/image/zeph ./cmd/zeph
-	@cd gateway/s3 && CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w -funcalign=16' -o ../../dist/image/zeph-s3 ./cmd/zeph-s3
-	@ln -s zeph dist/image/zeph-mon && ln -s zeph dist/image/zeph-osd && ln -s zeph dist/image/zeph-kube && ln -s zeph dist/image/s3
+	@cd gateway/s3 && CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w' -o ../../dist/image/zeph ./cmd/image
+	@for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph dist/image/$$link; done
 	@go run ./scripts/image-tar -certificates dist/ca-certificates.crt
 
 image-tar: image-binaries ## write dist/zeph-image.tar for docker load, without a container engine

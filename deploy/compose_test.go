@@ -79,7 +79,7 @@ func TestExtra(t *testing.T) {
 	}
 }
 
-// maxImage is the size limit for an image, in bytes. The zeph binary is 32 MB, and zeph-s3 is 19 MB.
+// maxImage is the size limit for an image, in bytes.
 const maxImage = 52e6
 
 // TestProfiles checks that optional services start only when their compose profile is enabled, and that Prometheus is

@@ -31,7 +31,7 @@ const user = 65532
 const defaultCommand = "zeph lab up --foreground --page-listen 0.0.0.0:9283"
 
 func main() {
-	from := flag.String("binaries", "dist/image", "`directory` with zeph and zeph-s3")
+	from := flag.String("binaries", "dist/image", "`directory` with the binary zeph")
 	arch := flag.String("arch", runtime.GOARCH, "`architecture` of the binaries, as in GOARCH")
 	to := flag.String("o", "dist/zeph-image.tar", "`file` to write")
 	name := flag.String("name", "zeph:latest", "`name` of the image")
@@ -100,16 +100,14 @@ func layer(from string) ([]byte, error) {
 	if err := put(w, certificatesPath, 0o644, certificates()); err != nil {
 		return nil, err
 	}
-	for _, program := range []string{"zeph", "zeph-s3"} {
-		text, err := os.ReadFile(filepath.Join(from, program))
-		if err != nil {
-			return nil, fmt.Errorf("%w: make image-binaries builds it", err)
-		}
-		if err := put(w, "usr/bin/"+program, 0o755, text); err != nil {
-			return nil, err
-		}
+	text, err := os.ReadFile(filepath.Join(from, "zeph"))
+	if err != nil {
+		return nil, fmt.Errorf("%w: make image-binaries builds it", err)
 	}
-	for _, link := range []string{"zeph-mon", "zeph-osd", "zeph-kube", "s3"} {
+	if err := put(w, "usr/bin/zeph", 0o755, text); err != nil {
+		return nil, err
+	}
+	for _, link := range []string{"zeph-mon", "zeph-osd", "zeph-kube", "zeph-s3", "s3"} {
 		if err := w.WriteHeader(&tar.Header{Name: "usr/bin/" + link, Mode: 0o777, Typeflag: tar.TypeSymlink, Linkname: "zeph"}); err != nil {
 			return nil, err
 		}

@@ -15,10 +15,8 @@ import (
 // testLayer returns the file system of an image with placeholder binaries.
 func testLayer(t *testing.T) []byte {
 	from := t.TempDir()
-	for _, program := range []string{"zeph", "zeph-s3"} {
-		if err := os.WriteFile(filepath.Join(from, program), []byte("program"), 0o755); err != nil {
-			t.Fatal(err)
-		}
+	if err := os.WriteFile(filepath.Join(from, "zeph"), []byte("program"), 0o755); err != nil {
+		t.Fatal(err)
 	}
 	layer, err := layer(from)
 	if err != nil {

@@ -1,4 +1,4 @@
-package main
+package s3daemon
 
 import (
 	"io"

@@ -1,0 +1,18 @@
+// Command image is the only binary of the container image. It runs as zeph-s3 when invoked under that name, and
+// otherwise as zeph. Separate binaries would each contain the Go runtime, the client and the HTTP stack.
+package main
+
+import (
+	"os"
+	"path/filepath"
+
+	"zeph/gateway/s3/internal/s3daemon"
+	"zeph/pkg/cli"
+)
+
+func main() {
+	if filepath.Base(os.Args[0]) == "zeph-s3" {
+		os.Exit(s3daemon.Main())
+	}
+	os.Exit(cli.Main())
+}
