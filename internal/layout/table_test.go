@@ -113,7 +113,7 @@ internal/balancecmd  io    internal/pgsizes                                  cob
 pkg/cli/whatif       io    internal/pgsizes                                  cobra
 internal/kube        io    cli/whatif,mon/soft                               cobra
 pkg/cli/clustercmd   io    cli/whatif,internal/balancecmd,internal/cephreply,osd,view  cobra
-pkg/cli/objectcmd    io    cli/app,trace,internal/loadgen                    cobra,pflag,progress,xxhash
+pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen            cobra,pflag,progress,xxhash
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why                           cobra
 pkg/cli/simcmd       io    cli/app,play                                      cobra,pflag

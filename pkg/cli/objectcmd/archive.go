@@ -175,15 +175,16 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 		defer f.Discard()
 		w = &fileSink{f: f, to: file, bar: new(progress)}
 	}
-	syncing := &syncingWriter{w: w, f: f.File}
+	finish := func() error { return nil }
 	if f.Replaces() {
-		w = syncing
+		blocks := newBlockWriter(f.File)
+		w, finish = blocks, blocks.finish
 	}
 	j.a.CleansUp.Store(f.Replaces()) // otherwise there is no temporary file, and a write may block forever
 	bar := j.start(p.Name(), -1)
 	defer bar.end()
 	res, err := p.Export(ctx, counted{w, bar}, j.opt.ArchiveOptions)
-	if err := syncing.wait(); err != nil {
+	if err := finish(); err != nil {
 		return localfile.Error(client.QuoteName(file), localfile.Cause(err))
 	}
 	incomplete := errors.Is(err, client.ErrIncomplete)

@@ -1,0 +1,5 @@
+package objectcmd
+
+import "syscall"
+
+const directIO = syscall.O_DIRECT

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package objectcmd
+
+const directIO = 0
