@@ -47,7 +47,7 @@ pkg/objecter         core  core,mapsync,placement,units                      -
 pkg/osd              core  core,mapsync,pg,units,internal/compat,internal/top             -
 internal/browse      core  -                                                 -
 pkg/history          core  -                                                 porcupine
-pkg/scenario         core  status,internal/hardware,internal/yamlfile        yaml
+pkg/scenario         core  mon,internal/hardware,internal/yamlfile           yaml
 internal/workload    core  scenario,core                                     -
 internal/resource    core  store,internal/hardware,internal/measure           -
 internal/preview     core  scenario,view,internal/balance                    -

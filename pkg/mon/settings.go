@@ -93,6 +93,12 @@ func settingNamed(name string) (Setting, bool) {
 	return settings[i], true
 }
 
+// Check returns an error if the setting cannot have the given value.
+func (s *Setting) Check(value string) error {
+	_, err := s.canonical(value)
+	return err
+}
+
 // canonical validates a value and returns it in the form that daemons read: durations with a unit, other numbers
 // without a unit.
 func (s *Setting) canonical(value string) (string, error) {

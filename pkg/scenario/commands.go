@@ -15,7 +15,7 @@ type Command struct {
 }
 
 // Commands returns the operator commands that apply and undo a step. The step's verb must have ByCommand set. The osds
-// argument lists the OSDs that the step selected.
+// argument lists the OSDs that the step selected. The commands of a create step must be sent in order.
 func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
 	toOSDs := func(name string, args ...string) (all []Command) {
 		for _, osd := range osds {
@@ -46,7 +46,13 @@ func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
 		}
 		return do, nil
 	case "create":
+		if p := s.NewPool(); p.K > 0 {
+			return p.ErasureCommands(), nil
+		}
 		args := []string{"name", s.Pool, "pg_num", strconv.Itoa(s.PGs), "size", strconv.Itoa(s.Size), "yes", "true"}
+		if s.Min > 0 {
+			args = append(args, "min_size", strconv.Itoa(s.Min))
+		}
 		return []Command{{Name: "pool create", Args: args}}, nil
 	case "flag":
 		flag := []string{"flag", s.Flag}
@@ -88,19 +94,6 @@ func SetPool(name string, size, minSize int, lease time.Duration) Command {
 		args = append(args, "read_lease_interval", Millis(lease))
 	}
 	return Command{Name: "pool set", Args: args}
-}
-
-// GrowthSettings returns the names and values of the monitors' settings for resizing and balancing. It omits those
-// that the scenario does not set, because older monitors would reject them.
-func (s *Scenario) GrowthSettings() [][2]string {
-	var all [][2]string
-	if p := s.MaxMisplaced; p > 0 {
-		all = append(all, [2]string{"target_max_misplaced_ratio", p.Fraction()})
-	}
-	if s.BalancerInterval > 0 {
-		all = append(all, [2]string{"balancer_interval", Millis(s.BalancerInterval)})
-	}
-	return all
 }
 
 // Millis formats a duration for commands and settings, in milliseconds.

@@ -3,6 +3,7 @@ package scenario
 import (
 	"encoding"
 	"fmt"
+	"math"
 	"reflect"
 	"strconv"
 	"strings"
@@ -10,16 +11,22 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
+
+	"zeph/pkg/units"
 )
 
 // decoder fills structs from YAML and records the position of each key. A field's yaml tag names its key, with dots
-// separating nested keys.
+// separating nested keys. The tag "unit" lets an integer be written with a unit (see parseInt), and zeros.go explains
+// the tag "zero".
 type decoder struct {
 	lines []string
 	// positions holds the source position of each key, indexed by its path, such as steps[2].do. The map is never
 	// iterated, so its random order cannot affect the results.
 	positions map[string]token.Position
 	problems  []Problem
+
+	settings map[string]string // see Scenario.Settings
+	zeros    []string          // see Scenario.Zeros
 }
 
 // problem records a problem at a position.
@@ -65,7 +72,7 @@ func fields(t reflect.Type, prefix string) (names []string, index map[string]int
 	index = make(map[string]int)
 	for i := range t.NumField() {
 		tag, ok := strings.CutPrefix(t.Field(i).Tag.Get("yaml"), prefix)
-		if !ok || tag == "-" || tag == "" {
+		if !ok || tag == "-" || tag == "" || t.Field(i).Type.Kind() == reflect.Map && prefix == settingsKey+"." {
 			continue
 		}
 		name, _, deeper := strings.Cut(tag, ".")
@@ -106,19 +113,59 @@ func (d *decoder) fillStruct(n ast.Node, path, prefix string, into reflect.Value
 		key := t.Value
 		at := strings.TrimPrefix(path+"."+key, ".")
 		field, known := index[key]
+		if !known && path == settingsKey {
+			d.setting(p, names)
+			continue
+		}
 		if !known {
 			d.unknown(*t.Position, path, key, names)
 			continue
 		}
 		d.positions[at] = *t.Position
-		if _, none := p.Value.(*ast.NullNode); none || p.Value == nil {
-			continue // an empty value counts as absent
+		if isEmpty(p.Value) {
+			continue
 		}
 		if field < 0 {
 			d.fillStruct(p.Value, at, prefix+key+".", into)
 			continue
 		}
-		d.fillValue(p.Value, at, into.Field(field))
+		d.fillField(p.Value, at, into.Type().Field(field).Tag, into.Field(field))
+	}
+}
+
+// isEmpty reports whether a key has no value, in which case it counts as absent.
+func isEmpty(n ast.Node) bool {
+	_, null := n.(*ast.NullNode)
+	return null || n == nil
+}
+
+// lastKey returns the innermost key of a path.
+func lastKey(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
+
+// fillField fills a struct's field as its tags specify.
+func (d *decoder) fillField(n ast.Node, path string, tag reflect.StructTag, into reflect.Value) {
+	before := len(d.problems)
+	share, isShare := into.Addr().Interface().(*Percent)
+	switch unit := tag.Get("unit"); {
+	case unit != "":
+		d.parse(n, path, func(text string) error { return parseInt(text, unit, into) })
+	case isShare && strings.HasPrefix(path, settingsKey+"."):
+		d.parse(n, path, share.parseRatio)
+	default:
+		d.fillValue(n, path, into)
+	}
+	isNumber := into.CanInt() || into.CanUint() || into.CanFloat()
+	if len(d.problems) == before && into.IsZero() && (isNumber || tag.Get("zero") != "") {
+		d.noteZero(path, tag)
+	}
+}
+
+// parse passes the text of a single value to a parser, and records its error.
+func (d *decoder) parse(n ast.Node, path string, parser func(text string) error) {
+	if text, ok := d.scalar(n, path); ok {
+		if err := parser(text); err != nil {
+			d.problem(position(n), "%s: %v", lastKey(path), err)
+		}
 	}
 }
 
@@ -135,7 +182,10 @@ func (d *decoder) unknown(at token.Position, path, key string, names []string) {
 	d.problem(at, "unknown key %q%s: expected one of: %s", key, where, strings.Join(names, ", "))
 }
 
-var textual = reflect.TypeFor[encoding.TextUnmarshaler]()
+var (
+	textual      = reflect.TypeFor[encoding.TextUnmarshaler]()
+	scenarioType = reflect.TypeFor[Scenario]()
+)
 
 // fillValue fills a field of any type.
 func (d *decoder) fillValue(n ast.Node, path string, into reflect.Value) {
@@ -160,7 +210,7 @@ func (d *decoder) fillValue(n ast.Node, path string, into reflect.Value) {
 	case into.Kind() == reflect.Slice:
 		d.fillList(n, path, into)
 	default:
-		d.fillScalar(n, path, into)
+		d.parse(n, path, func(text string) error { return parseScalar(text, into) })
 	}
 }
 
@@ -218,33 +268,63 @@ func (d *decoder) scalar(n ast.Node, path string) (string, bool) {
 	return "", false
 }
 
-// fillScalar fills a number, boolean, duration or string.
-func (d *decoder) fillScalar(n ast.Node, path string, into reflect.Value) {
-	text, ok := d.scalar(n, path)
-	if !ok {
-		return
-	}
-	key := path[strings.LastIndexByte(path, '.')+1:]
-	var err error
+// parseScalar parses a number, boolean, duration or string.
+func parseScalar(text string, into reflect.Value) error {
 	switch {
 	case into.Type() == reflect.TypeFor[time.Duration]():
-		var v time.Duration
-		if v, err = ParseDuration(text); err == nil {
-			into.SetInt(int64(v))
+		v, err := ParseDuration(text)
+		if err != nil {
+			return err
 		}
+		into.SetInt(int64(v))
 	case into.Kind() == reflect.Int:
-		v, e := strconv.ParseInt(text, 10, 32)
-		if into.SetInt(v); e != nil || v < 0 {
-			err = fmt.Errorf("%q: expected a number", text)
-		}
+		return parseInt(text, "", into)
 	case into.Kind() == reflect.Bool:
-		if into.SetBool(text == "true"); text != "true" && text != "false" {
-			err = fmt.Errorf("%q: expected true or false", text)
+		truth, ok := parseBool(text)
+		if into.SetBool(truth); !ok {
+			return fmt.Errorf("%q: expected true or false", text)
 		}
 	default:
 		into.SetString(text)
 	}
-	if err != nil {
-		d.problem(position(n), "%s: %v", key, err)
+	return nil
+}
+
+// parseBool parses the booleans of YAML 1.2.
+func parseBool(text string) (truth, ok bool) {
+	switch text {
+	case "true", "True", "TRUE":
+		return true, true
+	case "false", "False", "FALSE":
+		return false, true
 	}
+	return false, false
+}
+
+// parseInt parses a number of the given unit, which is "seconds" (90 or 1m30s), "bytes" (4096 or 4K), "per second" (200
+// or 200/s), or empty.
+func parseInt(text, unit string, into reflect.Value) error {
+	n, err := strconv.ParseUint(strings.TrimPrefix(text, "+"), 10, 31)
+	switch {
+	case err == nil:
+	case unit == "seconds":
+		d, err := ParseDuration(text)
+		if err != nil || d%time.Second != 0 {
+			return fmt.Errorf("%q: expected a number of whole seconds, such as 20, 20s or 2m", text)
+		}
+		n = uint64(d / time.Second)
+	case unit == "bytes":
+		if n, err = units.ParseSize(text); err != nil {
+			return err
+		}
+		if n > math.MaxInt32 {
+			return fmt.Errorf("%q: expected less than 2 GiB", text)
+		}
+	case unit == "per second" && strings.HasSuffix(text, "/s"):
+		return parseInt(strings.TrimSpace(strings.TrimSuffix(text, "/s")), "", into)
+	default:
+		return fmt.Errorf("%q: expected a number", text)
+	}
+	into.SetInt(int64(n))
+	return nil
 }

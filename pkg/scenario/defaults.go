@@ -10,16 +10,17 @@ import (
 func (s *Scenario) Fill() {
 	s.fillExperiment()
 	s.Mons = cmp.Or(s.Mons, 3)
-	s.OSDs = cmp.Or(s.OSDs, 5)
-	s.Hosts = cmp.Or(s.Hosts, s.OSDs)
+	s.OSDs = cmp.Or(s.OSDs, len(s.OSDHosts), 5)
+	s.Hosts = cmp.Or(s.Hosts, countOf("host", s.OSDHosts), s.OSDs)
+	s.Racks = cmp.Or(s.Racks, countOf("rack", s.HostRacks))
 	s.fillPools()
 	s.Heartbeat = cmp.Or(s.Heartbeat, 500*time.Millisecond)
 	s.Grace = cmp.Or(s.Grace, 2*time.Second)
 	s.Lease = cmp.Or(s.Lease, min(800*time.Millisecond, max(100*time.Millisecond, s.Grace*2/5)))
-	s.DownOut = cmp.Or(s.DownOut, 10*time.Minute)
+	s.DownOut = orDefault(s, "settings.mon_osd_down_out_interval", s.DownOut, 10*time.Minute)
 	s.MinLog = cmp.Or(s.MinLog, defaultMinLog)
 	s.MinMaps = cmp.Or(s.MinMaps, 500)
-	s.Workload.fill()
+	s.fillWorkload()
 	for i := range s.Faults {
 		s.Faults[i].Every = cmp.Or(s.Faults[i].Every, 2*time.Second)
 	}
@@ -35,9 +36,8 @@ func (s *Scenario) fillPools() {
 	for i := range s.Pools {
 		p := &s.Pools[i]
 		p.Name = cmp.Or(p.Name, []string{"sim", "sim" + strconv.Itoa(i+1)}[min(i, 1)])
-		p.PGs = cmp.Or(p.PGs, 8)
-		p.Size = cmp.Or(p.Size, defaultSize(p.K))
-		p.MinSize = cmp.Or(p.MinSize, defaultMinSize(p.K, p.Size))
+		pgs, size, minSize := s.poolDefaults(p.K, p.Size)
+		p.PGs, p.Size, p.MinSize = cmp.Or(p.PGs, pgs), size, cmp.Or(p.MinSize, minSize)
 		p.Domain = cmp.Or(p.Domain, "host")
 	}
 	if len(s.Pools) > 0 {
@@ -47,9 +47,8 @@ func (s *Scenario) fillPools() {
 		s.MinSize = cmp.Or(s.MinSize, first.MinSize)
 		s.K = cmp.Or(s.K, first.K)
 	}
-	s.PGs = cmp.Or(s.PGs, 8)
-	s.Size = cmp.Or(s.Size, defaultSize(s.K))
-	s.MinSize = cmp.Or(s.MinSize, defaultMinSize(s.K, s.Size))
+	pgs, size, minSize := s.poolDefaults(s.K, s.Size)
+	s.PGs, s.Size, s.MinSize = cmp.Or(s.PGs, pgs), size, cmp.Or(s.MinSize, minSize)
 }
 
 // AllPools returns all pools. The first pool takes its values from PGs, Size, MinSize and K.
@@ -63,10 +62,11 @@ func (s *Scenario) AllPools() []Pool {
 	return append([]Pool{first}, others...)
 }
 
-// fill sets a workload's defaults. Writers and Readers get defaults only if neither is set.
-func (w *Workload) fill() {
+// fillWorkload sets the workload's defaults. Writers and Readers get defaults only if there are none of either.
+func (s *Scenario) fillWorkload() {
+	w := &s.Workload
 	if w.Writers == 0 && w.Readers == 0 {
-		w.Writers, w.Readers = 2, 2
+		w.Writers, w.Readers = orDefault(s, "workload.writers", 0, 2), orDefault(s, "workload.readers", 0, 2)
 	}
 	w.Lanes = cmp.Or(w.Lanes, 1)
 	w.Objects = cmp.Or(w.Objects, 16)
@@ -74,7 +74,7 @@ func (w *Workload) fill() {
 	if w.Rate > 0 && w.Think == 0 {
 		w.Think = 2 * time.Second * time.Duration((w.Writers+w.Readers)*w.Lanes) / time.Duration(w.Rate)
 	}
-	w.Think = cmp.Or(w.Think, 100*time.Millisecond)
+	w.Think = orDefault(s, "workload.think", w.Think, 100*time.Millisecond)
 }
 
 // stepSeconds returns the default length of the fault phase, in seconds: the steps' maximum total duration plus ten

@@ -15,6 +15,8 @@
 //
 //	scenario.go, step.go, defaults.go   the keys of a file, and their defaults
 //	kinds.go, verbs.go, targets.go      the catalog
+//	settings.go, zeros.go               cluster settings; keys that are set to zero
+//	topology.go                         which OSDs share a host, and which hosts a rack
 //	zones.go                            zones, and the distances between them
 //	selector.go, layout.go              what a step acts on
 //	commands.go                         steps that are operator commands

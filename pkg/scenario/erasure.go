@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -42,6 +43,16 @@ func defaultMinSize(k, size int) int {
 		return min(2, size)
 	}
 	return min(k+1, size-1)
+}
+
+// NewPool returns the pool that a create step makes. The MinSize of a replicated pool is 0 if the monitors choose it.
+func (s *Step) NewPool() Pool {
+	p := Pool{Name: s.Pool, PGs: s.PGs, Size: s.Size, MinSize: s.Min, K: s.K, Domain: cmp.Or(s.Domain, "host")}
+	if p.K != 0 {
+		p.Size = cmp.Or(p.Size, defaultSize(p.K))
+		p.MinSize = cmp.Or(p.MinSize, defaultMinSize(p.K, p.Size))
+	}
+	return p
 }
 
 // ErasureCommands returns the commands that create an erasure pool and a profile with the same name.

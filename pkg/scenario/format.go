@@ -3,8 +3,10 @@ package scenario
 import (
 	"encoding"
 	"fmt"
+	"maps"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -32,10 +34,15 @@ func (s *Scenario) Format() []byte {
 		case inGroup && written[key]:
 		case inGroup:
 			written[key] = true
-			if group := flowMapping(fields, key+"."); group != "{}" {
+			if group := flowMapping(fields, key+".", short.zerosUnder("")); group != "{}" {
 				fmt.Fprintf(&b, "%s: %s\n", key, group)
 			}
+		case key == "-":
+		case f.Kind() == reflect.Struct && len(short.zerosUnder(key+".")) > 0:
+			fmt.Fprintf(&b, "%s: %s\n", key, flowMapping(f, "", short.zerosUnder(key+".")))
+		case f.IsZero() && !short.SetsZero(key):
 		case f.IsZero():
+			fmt.Fprintf(&b, "%s: %s\n", key, flowValue(f))
 		case f.Kind() == reflect.Slice:
 			fmt.Fprintf(&b, "%s:\n", key)
 			for j := range f.Len() {
@@ -73,13 +80,31 @@ func (s *Scenario) dropDefaults() {
 	drop(reflect.ValueOf(s).Elem())
 }
 
-// flowMapping formats a struct's nonzero fields as a one-line mapping. It includes only the fields whose tags start
-// with prefix.
-func flowMapping(v reflect.Value, prefix string) string {
+// zerosUnder returns the keys in Zeros that start with prefix, without it.
+func (s *Scenario) zerosUnder(prefix string) (keys []string) {
+	for _, path := range s.Zeros {
+		if key, ok := strings.CutPrefix(path, prefix); ok {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// flowMapping formats the fields of a struct whose tags start with prefix as a one-line mapping. It omits the fields
+// that are zero, unless their tags are in zeros.
+func flowMapping(v reflect.Value, prefix string, zeros []string) string {
 	var pairs []string
 	for i := range v.NumField() {
 		key, ok := strings.CutPrefix(v.Type().Field(i).Tag.Get("yaml"), prefix)
-		if f := v.Field(i); ok && key != "-" && !f.IsZero() {
+		f := v.Field(i)
+		if !ok || key == "-" || f.IsZero() && !slices.Contains(zeros, prefix+key) {
+			continue
+		}
+		if settings, ok := f.Interface().(map[string]string); ok {
+			for _, name := range slices.Sorted(maps.Keys(settings)) {
+				pairs = append(pairs, name+": "+yamlText(settings[name]))
+			}
+		} else {
 			pairs = append(pairs, key+": "+flowValue(f))
 		}
 	}
@@ -100,7 +125,7 @@ func flowValue(v reflect.Value) string {
 	}
 	switch v.Kind() {
 	case reflect.Struct:
-		return flowMapping(v, "")
+		return flowMapping(v, "", nil)
 	case reflect.Slice:
 		if v.Len() == 1 && v.Type().Elem().Kind() != reflect.Struct { // Parse treats a scalar as a list of one
 			return flowValue(v.Index(0))

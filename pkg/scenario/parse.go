@@ -77,6 +77,8 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 	}
 	s = new(Scenario)
 	d.decode(body, s)
+	s.Settings, s.Zeros = d.settings, d.zeros
+	slices.Sort(s.Zeros)
 	for i := range s.Steps {
 		s.Steps[i].Line = d.positions[fmt.Sprintf("steps[%d]", i)].Line
 	}
@@ -106,6 +108,7 @@ func (d *decoder) checkWhole(s *Scenario) {
 	for i := range s.Steps {
 		d.checkShortSelectors(fmt.Sprintf("steps[%d]", i), &s.Steps[i])
 	}
+	d.checkZeros(s)
 	if s.Swarm {
 		for _, p := range s.swarmZoneProblems() {
 			d.problem(d.positionOf(p.path), "%s", p.text)

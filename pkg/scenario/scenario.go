@@ -3,7 +3,7 @@ package scenario
 import "time"
 
 // Scenario describes one run. Fill replaces zero values with defaults; if Swarm is set, the simulator generates them
-// from the seed instead.
+// from the seed instead. To ask for zero where the default is something else, list the key in Zeros.
 //
 // TestReference copies the comments of all fields into docs/reference/scenario-keys.md.
 type Scenario struct {
@@ -21,13 +21,17 @@ type Scenario struct {
 	// Number of hosts, named h0, h1 and so on. Default: one per OSD.
 	Hosts int `json:"hosts" yaml:"cluster.hosts"`
 	// Number of racks, named r0, r1 and so on; host N is in rack N modulo racks. Default: none.
-	Racks int `json:"racks,omitempty" yaml:"cluster.racks"`
+	Racks int `json:"racks,omitempty" yaml:"cluster.racks" zero:"plain"`
+	// The host of each OSD, such as [h0, h0, h1, h1], instead of N modulo hosts.
+	OSDHosts []string `json:"osd_hosts,omitempty" yaml:"cluster.osd_hosts"`
+	// The rack of each host, including any that steps add, instead of N modulo racks.
+	HostRacks []string `json:"host_racks,omitempty" yaml:"cluster.host_racks"`
 	// Number of zones (sites), named z0, z1 and so on; host N is in zone N modulo zones. Default: none. Simulator only.
-	Zones int `json:"zones,omitempty" yaml:"cluster.zones"`
+	Zones int `json:"zones,omitempty" yaml:"cluster.zones" zero:"plain"`
 	// Round-trip time between any two zones, on top of the latency within a zone. Default 0.
-	RTT time.Duration `json:"rtt,omitempty" yaml:"cluster.rtt"`
+	RTT time.Duration `json:"rtt,omitempty" yaml:"cluster.rtt" zero:"plain"`
 	// Maximum random delay added to each message between zones. Default 0.
-	Jitter time.Duration `json:"jitter,omitempty" yaml:"cluster.jitter"`
+	Jitter time.Duration `json:"jitter,omitempty" yaml:"cluster.jitter" zero:"plain"`
 	// A list of zone pairs that have their own round-trip time.
 	Links []Link `json:"links,omitempty" yaml:"cluster.links"`
 	// The zone of each monitor, such as [z0, z1, z1]. Default: mon.a is in z0, mon.b in z1 and so on.
@@ -42,7 +46,7 @@ type Scenario struct {
 	MinSize int `json:"min_size" yaml:"cluster.min_size"`
 	// Number of data shards, which makes the pool an erasure pool. Then size counts all shards and defaults to k+2, and
 	// min_size defaults to k+1, or to k if there is only one parity shard.
-	K int `json:"k,omitempty" yaml:"cluster.k"`
+	K int `json:"k,omitempty" yaml:"cluster.k" zero:"plain"`
 	// A list of pools, as an alternative to pg_num, size, min_size and k.
 	Pools []Pool `json:"pools,omitempty" yaml:"cluster.pools"`
 	// Lease duration in all pools, which is how long a primary may serve reads without a reply from its replicas.
@@ -62,25 +66,27 @@ type Scenario struct {
 	ZoneGraces []time.Duration `json:"zone_graces,omitempty" yaml:"settings.zone_graces"`
 	// Share of its peers that an OSD must reach before it rejoins after being marked down. Default 33 %.
 	MinHealthy Percent `json:"osd_heartbeat_min_healthy_ratio,omitempty" yaml:"settings.osd_heartbeat_min_healthy_ratio"`
-	// How long an OSD may be down before it is marked out. Default 10m.
-	DownOut time.Duration `json:"mon_osd_down_out_interval" yaml:"settings.mon_osd_down_out_interval"`
+	// How long an OSD may be down before it is marked out; 0 means never. Default 10m.
+	DownOut time.Duration `json:"mon_osd_down_out_interval" yaml:"settings.mon_osd_down_out_interval" zero:"kept"`
 	// Number of entries that a PG log keeps. Default 1000.
 	MinLog int `json:"osd_min_pg_log_entries" yaml:"settings.osd_min_pg_log_entries"`
 	// Number of old maps that the monitors keep. Default 500.
 	MinMaps int `json:"mon_min_osdmap_epochs" yaml:"settings.mon_min_osdmap_epochs"`
 	// Maximum share of all bytes that pgp_num increases and the balancer may leave misplaced at a time. Default 5 %.
-	MaxMisplaced Percent `json:"target_max_misplaced_ratio,omitempty" yaml:"settings.target_max_misplaced_ratio"`
+	MaxMisplaced Percent `json:"target_max_misplaced_ratio,omitempty" yaml:"settings.target_max_misplaced_ratio" zero:"kept"`
 	// Time between two rounds of the balancer. Default 10s.
 	BalancerInterval time.Duration `json:"balancer_interval,omitempty" yaml:"settings.balancer_interval"`
+	// Any other [setting](settings.md), such as osd_max_backfills, with the default that it has there.
+	Settings map[string]string `json:"settings,omitempty" yaml:"settings.NAME"`
 
 	// What the clients do during the run.
 	Workload Workload `json:"workload" yaml:"workload"`
 
-	// Duration of the fault phase, in seconds. By default it ends ten seconds after the last step, or after 30 seconds
-	// if there are no steps.
-	Seconds int `json:"seconds" yaml:"seconds"`
+	// Duration of the fault phase, such as 20 or 2m. By default it ends ten seconds after the last step, or after 30
+	// seconds if there are no steps.
+	Seconds int `json:"seconds" yaml:"seconds" unit:"seconds"`
 	// Random faults, each kind at its own rate.
-	Faults []Fault `json:"faults,omitempty" yaml:"faults"`
+	Faults []Fault `json:"faults,omitempty" yaml:"faults" zero:"kept"`
 	// In swarm mode, an alternative to faults: the seed picks the kinds, and this is the mean time between faults.
 	// Default: picked between 300ms and 3s.
 	Pace time.Duration `json:"pace,omitempty" yaml:"pace"`
@@ -89,10 +95,13 @@ type Scenario struct {
 	// How the run ends: healed (all OSDs come back; the default), lost (one OSD is lost permanently) or few (too few
 	// OSDs are left to serve, for a while).
 	End End `json:"end" yaml:"end"`
-	// How soon after the faults end the cluster must be healthy again, in seconds. Default 90.
-	Heal int `json:"heal" yaml:"heal"`
+	// How soon after the faults end the cluster must be healthy again. Default 90s.
+	Heal int `json:"heal" yaml:"heal" unit:"seconds"`
 	// Additional expectations that the run must meet; see below.
 	Expect []Claim `json:"expect,omitempty" yaml:"expect"`
+
+	// Zeros lists the keys, such as workload.think, whose zero value is meant and does not select the default.
+	Zeros []string `json:"zeros,omitempty" yaml:"-"`
 }
 
 // Pool describes one of several pools.
@@ -110,38 +119,39 @@ type Pool struct {
 	// With failure_domain zone: the number of replicas or shards in each zone, on different hosts. Default 1.
 	PerZone int `json:"per_zone,omitempty" yaml:"per_zone"`
 	// Number of data shards, which makes this an erasure pool; see cluster.k.
-	K int `json:"k,omitempty" yaml:"k"`
+	K int `json:"k,omitempty" yaml:"k" zero:"plain"`
 }
 
 // Workload describes what clients do.
 type Workload struct {
-	// Number of clients that mostly write. They receive each new map immediately. Default 2.
-	Writers int `json:"writers" yaml:"writers"`
-	// Number of clients that mostly read. They keep using their map until an OSD sends them a newer one. Default 2.
-	Readers int `json:"readers" yaml:"readers"`
+	// Number of clients that mostly write. They receive each new map immediately. Default 2, or 0 if there are readers.
+	Writers int `json:"writers" yaml:"writers" zero:"kept"`
+	// Number of clients that mostly read. They keep using their map until an OSD sends them a newer one. Default 2, or 0
+	// if there are writers. With both at 0, the cluster is idle.
+	Readers int `json:"readers" yaml:"readers" zero:"kept"`
 	// Number of clients that are authorized for only some objects but try to access all of them. A nonzero value
 	// enables authentication. Simulator only.
-	Tenants int `json:"tenants,omitempty" yaml:"tenants"`
+	Tenants int `json:"tenants,omitempty" yaml:"tenants" zero:"plain"`
 	// Number of clients that watch an object. A nonzero value adds two clients that together send ten notifies a
 	// second. Simulator only.
-	Watchers int `json:"watchers,omitempty" yaml:"watchers"`
+	Watchers int `json:"watchers,omitempty" yaml:"watchers" zero:"plain"`
 	// Number of concurrent streams of operations (lanes) per client. Default 1.
 	Lanes int `json:"lanes" yaml:"lanes"`
 	// Number of objects for writes and compare-and-swap. Appends go to a separate set of objects, a quarter as large.
 	// Default 16.
 	Objects int `json:"objects" yaml:"objects"`
 	// Share of operations that go to the hot objects, which are a tenth of all objects. By default, access is uniform.
-	Hot Percent `json:"hot,omitempty" yaml:"hot"`
+	Hot Percent `json:"hot,omitempty" yaml:"hot" zero:"kept"`
 	// Longest pause between the end of an operation and the start of the next one in the same lane. Default 100ms.
-	Think time.Duration `json:"think" yaml:"think"`
+	Think time.Duration `json:"think" yaml:"think" zero:"kept"`
 	// Approximate total operations per second, as an alternative to think.
-	Rate int `json:"rate,omitempty" yaml:"rate"`
+	Rate int `json:"rate,omitempty" yaml:"rate" zero:"kept" unit:"per second"`
 	// Share of operations that go to the append objects. Default 25 %.
-	Append Percent `json:"append,omitempty" yaml:"append"`
-	// Share of the remaining writes that are compare-and-swap. Default 30 %, or 0 if remove is set.
-	Swap Percent `json:"cas,omitempty" yaml:"cas"`
-	// Share of the remaining writes that remove the object. Default 10 %, or 0 if cas is set.
-	Remove Percent `json:"remove,omitempty" yaml:"remove"`
+	Append Percent `json:"append,omitempty" yaml:"append" zero:"kept"`
+	// Share of the remaining writes that are compare-and-swap, in steps of 5 %. Default 30 %, or 0 if remove is set.
+	Swap Percent `json:"cas,omitempty" yaml:"cas" zero:"kept"`
+	// Share of the remaining writes that remove the object, in steps of 5 %. Default 10 %, or 0 if cas is set.
+	Remove Percent `json:"remove,omitempty" yaml:"remove" zero:"kept"`
 
 	// Size of each request, in the same form as data.size. A smaller request covers a random part of its object. Default:
 	// the whole object, or 4KiB without data.

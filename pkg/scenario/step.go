@@ -13,9 +13,9 @@ import (
 // TestReference copies the comments of all fields into docs/reference/scenario-keys.md.
 type Step struct {
 	// When to take the step, measured from the start of the fault phase. Must not be before the previous step.
-	At time.Duration `json:"at,omitempty" yaml:"at"`
+	At time.Duration `json:"at,omitempty" yaml:"at" zero:"plain"`
 	// Alternative to `at`: the delay after the previous step.
-	After time.Duration `json:"after,omitempty" yaml:"after"`
+	After time.Duration `json:"after,omitempty" yaml:"after" zero:"plain"`
 	// Alternative to `at`: take the step as soon as this condition holds.
 	When *Condition `json:"when,omitempty" yaml:"when"`
 	// How long to wait for `when` before the run fails. Default 30s.
@@ -54,9 +54,13 @@ type Step struct {
 	Power bool `json:"power,omitempty" yaml:"power"`
 	// For pool and put: the name of the pool. Default: the first pool. For create: the name of the new pool.
 	Pool string `json:"pool,omitempty" yaml:"pool"`
-	// For pool and create: the number of replicas of each object.
+	// For pool and create: the number of replicas or shards of each object.
 	Size int `json:"size,omitempty" yaml:"size"`
-	// For pool: the number of replicas that must be available to serve clients.
+	// For create: the number of data shards, which makes an erasure pool; see cluster.k.
+	K int `json:"k,omitempty" yaml:"k" zero:"plain"`
+	// For create with k: host (the default), rack, zone or osd.
+	Domain string `json:"failure_domain,omitempty" yaml:"failure_domain"`
+	// For pool and create: the number of replicas that must be available to serve clients.
 	Min int `json:"min_size,omitempty" yaml:"min_size"`
 	// For pool: the new, higher number of PGs. The PGs split in steps, and pgp_num is then raised to match.
 	// For create: the initial number.
@@ -65,8 +69,8 @@ type Step struct {
 	Lease time.Duration `json:"read_lease_interval,omitempty" yaml:"read_lease_interval"`
 	// For put: the name of the object.
 	Object string `json:"object,omitempty" yaml:"object"`
-	// For put: the size of the object in bytes, up to 4 MiB. Default 0.
-	Bytes int `json:"bytes,omitempty" yaml:"bytes"`
+	// For put: the size of the object, such as 100 or 1M, up to 4 MiB. Default 0.
+	Bytes int `json:"bytes,omitempty" yaml:"bytes" zero:"plain" unit:"bytes"`
 	// For flag: the name of the flag, such as noout.
 	Flag string `json:"flag,omitempty" yaml:"flag"`
 	// For scrub: read all data instead of comparing only metadata.
@@ -179,6 +183,8 @@ func (s *Step) String() string {
 	add(to, s.To)
 	add(" ", s.Pool)
 	add(" size ", strconv.Itoa(s.Size))
+	add(" k ", strconv.Itoa(s.K))
+	add(" failure_domain ", s.Domain)
 	add(" min_size ", strconv.Itoa(s.Min))
 	add(" pg_num ", strconv.Itoa(s.PGs))
 	add(" read_lease_interval ", s.Lease.String())

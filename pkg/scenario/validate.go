@@ -75,7 +75,9 @@ func (s *Scenario) problems() []problem {
 	c.want(s.OSDs >= 1, "cluster.osds", "%d osds: expected at least one", s.OSDs)
 	c.want(s.Hosts >= 1 && s.Hosts <= s.OSDs, "cluster.hosts", "%d hosts: expected 1 to %d, the number of osds", s.Hosts, s.OSDs)
 	c.want(s.Racks >= 0 && s.Racks <= s.Hosts, "cluster.racks", "%d racks: expected 0 to %d, the number of hosts", s.Racks, s.Hosts)
+	s.checkTopology(c)
 	s.checkZones(c)
+	s.checkSettings(c)
 	s.checkPools(c)
 	c.want(validLease(s.Lease), "cluster.read_lease_interval", "%s", leaseProblem(s.Lease))
 	c.want(s.Seconds >= 0, "seconds", "%d seconds: expected zero or more", s.Seconds)
@@ -86,7 +88,8 @@ func (s *Scenario) problems() []problem {
 	c.want(s.MinHealthy == 0 || s.MinHealthy >= 1_00, "settings.osd_heartbeat_min_healthy_ratio",
 		"osd_heartbeat_min_healthy_ratio %v: expected at least 1 %%, such as 90 %%", s.MinHealthy)
 	w := &s.Workload
-	c.want(w.Writers+w.Readers > 0, "workload", "no writers and no readers: expected at least one client")
+	c.want(w.Writers+w.Readers > 0 || s.IsIdle(), "workload", "no writers and no readers: expected at least one client")
+	c.want(w.Tenants == 0 || !s.IsIdle(), "workload.tenants", "tenants: requires a writer or a reader, and a rate above zero")
 	c.want(w.Objects > 0 && w.Lanes > 0, "workload", "objects %d, lanes %d: expected at least one of each", w.Objects, w.Lanes)
 	c.want(w.Watchers >= 0 && w.Watchers <= 100, "workload.watchers", "watchers %d: expected 0 to 100", w.Watchers)
 	c.want(w.Swap+w.Remove <= 100_00, "workload.cas", "cas %v and remove %v: together more than 100 %%", w.Swap, w.Remove)
@@ -139,12 +142,47 @@ func (s *Scenario) checkPools(c *checker) {
 		c.want(p.Size >= 1 && p.Size <= room, at("size"), "size %d: expected 1 to %d, the number of %s", p.Size, room, places)
 		c.want(p.MinSize >= 1 && p.MinSize <= p.Size, at("min_size"), "min_size %d: expected 1 to %d, the size", p.MinSize, p.Size)
 		if p.K != 0 {
-			c.want(Code{p.K, p.Size - p.K}.valid(), at("k"),
-				"k %d, size %d: expected k of at least %d, and a size above k and at most %d",
-				p.K, p.Size, osdmap.MinDataShards, osdmap.MaxShards)
-			c.want(p.MinSize >= p.K, at("min_size"), "min_size %d: expected at least k, which is %d", p.MinSize, p.K)
+			p.checkCode(c, at(""))
 		}
 	}
+}
+
+// checkCode validates the code of an erasure pool whose keys start with prefix.
+func (p *Pool) checkCode(c *checker, prefix string) {
+	c.want(Code{p.K, p.Size - p.K}.valid(), prefix+"k",
+		"k %d, size %d: expected k of at least %d, and a size above k and at most %d",
+		p.K, p.Size, osdmap.MinDataShards, osdmap.MaxShards)
+	c.want(p.MinSize >= p.K, prefix+"min_size", "min_size %d: expected at least k, which is %d", p.MinSize, p.K)
+}
+
+// checkCreate checks the values of a create step.
+func (s *Scenario) checkCreate(c *checker, path string, step *Step) {
+	p := step.NewPool()
+	taken := slices.ContainsFunc(s.poolsBefore(step), func(other Pool) bool { return other.Name == p.Name })
+	c.exists(!taken, path+".pool", "pool %s already exists", p.Name)
+	c.want(!strings.ContainsAny(p.Name, "/ "), path+".pool", "pool %q: expected a name without spaces and slashes", p.Name)
+	c.want(p.PGs >= 0 && p.Size >= 0, path, "pg_num %d, size %d: expected at least 1 for both", p.PGs, p.Size)
+	c.want(p.Size != 0, path+".do", "create: size is missing")
+	c.want(p.Size <= 0 || p.MinSize >= 0 && p.MinSize <= p.Size, path+".min_size",
+		"min_size %d: expected 1 to %d, the size", p.MinSize, p.Size)
+	if p.K == 0 {
+		c.want(step.Domain == "", path+".failure_domain", "failure_domain: requires the key k")
+		return
+	}
+	p.checkCode(c, path+".")
+	hosts := make(map[int]bool) // those that steps add
+	for i, id := 0, s.OSDs; i < len(s.Steps); i++ {
+		for end := id + s.Steps[i].Count; id < end && len(hosts) < osdmap.MaxShards; id++ {
+			if host := s.Steps[i].HostOf(id); host >= s.Hosts {
+				hosts[host] = true
+			}
+		}
+	}
+	room, ok := map[string]int{
+		"osd": s.OSDs + s.addedOSDs(), "host": s.Hosts + len(hosts), "rack": s.Racks, "zone": s.Zones,
+	}[p.Domain]
+	c.want(ok, path+".failure_domain", "failure_domain %q: expected host, rack, zone or osd", p.Domain)
+	c.exists(!ok || p.Size <= room, path+".k", "pool %s needs %s, has %d", p.Name, units.CountText(p.Size, p.Domain), room)
 }
 
 // checkSteps checks the times, keys and values of all steps.
@@ -192,7 +230,7 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 	}{
 		{"on", len(step.Selectors()) > 0}, {"from", step.From != nil}, {"way", step.Way != ""}, {"by", step.By != 0}, {"to", step.To != ""},
 		{"count", step.Count != 0}, {"power", step.Power}, {"pool", step.Pool != ""}, {"size", step.Size != 0}, {"min_size", step.Min != 0}, {"read_lease_interval", step.Lease != 0},
-		{"object", step.Object != ""}, {"bytes", step.Bytes != 0},
+		{"object", step.Object != ""}, {"bytes", step.Bytes != 0}, {"k", step.K != 0}, {"failure_domain", step.Domain != ""},
 		{"pg_num", step.PGs != 0}, {"flag", step.Flag != ""}, {"deep", step.Deep}, {"random", step.Random != ""}, {"that", step.That != nil},
 	} {
 		needs := slices.Contains(verb.Needs, k.name)
@@ -335,10 +373,7 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 	}
 	c.want(step.Count >= 0, path+".count", "count %d: expected at least 1", step.Count)
 	if step.Do == "create" {
-		taken := slices.ContainsFunc(s.poolsBefore(step), func(p Pool) bool { return p.Name == step.Pool })
-		c.exists(!taken, path+".pool", "pool %s already exists", step.Pool)
-		c.want(!strings.ContainsAny(step.Pool, "/ "), path+".pool", "pool %q: expected a name without spaces and slashes", step.Pool)
-		c.want(step.PGs >= 0 && step.Size >= 0, path, "pg_num %d, size %d: expected at least 1 for both", step.PGs, step.Size)
+		s.checkCreate(c, path, step)
 	}
 	if step.Do == "pool" {
 		c.want(step.Size == 0 || step.Min <= step.Size, path+".min_size", "min_size %d: expected 1 to %d, the size", step.Min, step.Size)

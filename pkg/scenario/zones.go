@@ -25,21 +25,7 @@ const maxRTT = time.Second
 func ZoneName(zone int) string { return "z" + strconv.Itoa(zone) }
 
 // zoneNumber parses a zone such as z1 or 1. It returns -1 if the name is invalid.
-func zoneNumber(name string) int {
-	t, err := ParseSelector("zone " + name)
-	if err != nil || t.Kind != Zone {
-		return -1
-	}
-	return t.N
-}
-
-// HostLocation returns the CRUSH location of the OSDs on a host.
-func (s *Scenario) HostLocation(host int) string {
-	if s.Zones == 0 {
-		return Location(host, s.Racks)
-	}
-	return Location(host, s.Racks) + " zone=" + ZoneName(host%s.Zones)
-}
+func zoneNumber(name string) int { return numberOf("zone", name) }
 
 // MonZone returns the zone of the nth monitor, counting from 0. The scenario must have zones.
 func (s *Scenario) MonZone(n int) int { return s.zoneAt(s.MonZones, n) }
@@ -111,18 +97,19 @@ func (s *Scenario) checkZones(c *checker) {
 		"mon_zones: expected one zone for each monitor, and the cluster has %d", s.Mons)
 }
 
-// swarmZoneProblems returns the problems with zones that a swarm scenario has for every seed. Where the seed picks a
-// value, it assumes the most permissive one.
+// swarmZoneProblems returns the problems with zones and settings that a swarm scenario has for every seed. Where the
+// seed picks a value, it assumes the most permissive one.
 func (s Scenario) swarmZoneProblems() []problem {
 	const plenty = 1 << 16
 	s.Pools, s.Faults = slices.Clone(s.Pools), slices.Clone(s.Faults) // Fill modifies them
-	s.Mons, s.OSDs, s.Grace = cmp.Or(s.Mons, len(s.MonZones), 9), cmp.Or(s.OSDs, plenty), cmp.Or(s.Grace, 1)
+	s.Mons, s.OSDs, s.Grace = cmp.Or(s.Mons, len(s.MonZones), 9), cmp.Or(s.OSDs, len(s.OSDHosts), plenty), cmp.Or(s.Grace, 1)
 	if len(s.Pools) == 0 {
 		s.PGs = cmp.Or(s.PGs, plenty)
 	}
 	s.Fill()
 	c := new(checker)
 	s.checkZones(c)
+	s.checkSettings(c)
 	if s.Zones > 0 && len(s.Pools) > 0 {
 		s.checkPools(c)
 	}

@@ -11,6 +11,7 @@ import (
 	"zeph/pkg/history"
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
 	"zeph/pkg/wire"
 )
 
@@ -146,7 +147,7 @@ func (cl *client) beginRandom(number int, r *core.Rand, lane bool) {
 	mix := &cl.c.cfg.Workload
 	object := fmt.Sprint("reg.", mix.Pick(r, objects))
 	appends := r.IntN(4) == 0
-	if mix.Append > 0 {
+	if mix.Append > 0 || cl.c.cfg.SetsZero("workload.append") {
 		appends = r.IntN(100_00) < int(mix.Append)
 	}
 	if appends {
@@ -154,11 +155,8 @@ func (cl *client) beginRandom(number int, r *core.Rand, lane bool) {
 	}
 	kind := history.Read
 	if !r.Chance(cl.readsPerMillion) {
-		swap, remove := 30_00, 10_00
-		if mix.Swap+mix.Remove > 0 {
-			swap, remove = int(mix.Swap), int(mix.Remove)
-		}
-		switch n := r.IntN(20) * 5_00; { // n is in hundredths of a percent, in steps of 5%
+		swap, remove := cl.c.cfg.WriteShares()
+		switch n := scenario.Percent(r.IntN(20) * 5_00); { // in steps of 5 %
 		case appends:
 			kind = history.Append
 		case n < 100_00-swap-remove:

@@ -229,7 +229,7 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 		c.addMon(i)
 	}
 	for id := range cfg.OSDs {
-		c.hosts = append(c.hosts, id%cfg.Hosts)
+		c.hosts = append(c.hosts, cfg.HostOf(id))
 		c.addOSD(id)
 	}
 	for i := range cfg.Workload.Writers {
@@ -243,7 +243,13 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 		c.clients = append(c.clients, cl)
 	}
 	for _, cl := range c.clients {
-		cl.lanes, cl.longestPause = cfg.Workload.Lanes, cfg.Workload.Think
+		cl.longestPause = cfg.Workload.Think
+		if !cfg.IsIdle() {
+			cl.lanes = cfg.Workload.Lanes
+		}
+	}
+	if len(c.clients) == 0 { // the final checks need a client
+		c.clients = append(c.clients, c.addClient("w0", true))
 	}
 	c.operator = c.addClient("operator", true)
 	c.addTenants()
@@ -271,25 +277,22 @@ func (c *Cluster) addMon(i int) {
 	}))
 }
 
-// monSettings returns the monitor settings that the scenario specifies.
-func (c *Cluster) monSettings() []wire.Setting {
-	list := []wire.Setting{
-		{Name: "osd_heartbeat_interval", Value: scenario.Millis(c.cfg.Heartbeat)},
-		{Name: "osd_heartbeat_grace", Value: scenario.Millis(c.cfg.Grace)},
-		{Name: "mon_osd_down_out_interval", Value: scenario.Millis(c.cfg.DownOut)},
-		{Name: "mon_min_osdmap_epochs", Value: strconv.Itoa(c.cfg.MinMaps)},
-	}
-	for _, s := range c.cfg.GrowthSettings() {
+// monSettings returns the cluster's initial settings: those of the scenario, and those that its features need.
+func (c *Cluster) monSettings() (list []wire.Setting) {
+	for _, s := range c.cfg.ClusterSettings() {
 		list = append(list, wire.Setting{Name: s[0], Value: s[1]})
 	}
-	if c.cfg.MinHealthy > 0 {
-		list = append(list, wire.Setting{Name: "osd_heartbeat_min_healthy_ratio", Value: c.cfg.MinHealthy.Fraction()})
-	}
-	if c.hasKeys() {
-		list = append(list, wire.Setting{Name: "auth_cluster_required", Value: "cephx"}, wire.Setting{Name: "auth_service_required", Value: "cephx"})
+	var more []wire.Setting
+	if c.cfg.Workload.Tenants > 0 {
+		more = []wire.Setting{{Name: "auth_cluster_required", Value: "cephx"}, {Name: "auth_service_required", Value: "cephx"}}
 	}
 	if c.cfg.hasFault("balance") {
-		list = append(list, c.balancerSettings()...)
+		more = append(more, c.balancerSettings()...)
+	}
+	for _, s := range more {
+		if !slices.ContainsFunc(list, func(given wire.Setting) bool { return given.Name == s.Name }) {
+			list = append(list, s)
+		}
 	}
 	return list
 }

@@ -18,6 +18,9 @@ func (c *Cluster) judgeAnswerTimes() {
 	for i, object := range c.names { // Use only a few clients per object, which keeps the linearizability check fast.
 		kind := history.Write
 		if strings.HasPrefix(object, "log.") {
+			if c.cfg.SetsZero("workload.append") {
+				continue // the workload has not used this object
+			}
 			kind = history.Append
 		}
 		writer, reader := c.clients[i%max(1, c.cfg.Workload.Writers)], c.clients[len(c.clients)-1-i%len(c.clients)]

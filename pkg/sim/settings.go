@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"zeph/pkg/core"
@@ -204,8 +205,10 @@ func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn := s.Scenario
 	drawn.Name, drawn.About, drawn.Swarm = given.Name, given.About, true
 	drawn.Mons = cmp.Or(given.Mons, drawn.Mons)
-	drawn.OSDs = cmp.Or(given.OSDs, drawn.OSDs)
-	drawn.Hosts = cmp.Or(given.Hosts, min(drawn.OSDs, max(drawn.Hosts, drawn.Size)))
+	drawn.Settings, drawn.Zeros = given.Settings, given.Zeros
+	drawn.OSDHosts, drawn.HostRacks = given.OSDHosts, given.HostRacks
+	drawn.OSDs = cmp.Or(given.OSDs, len(given.OSDHosts), drawn.OSDs)
+	drawn.Hosts = cmp.Or(given.Hosts, distinct(given.OSDHosts), min(drawn.OSDs, max(drawn.Hosts, drawn.Size)))
 	drawn.Racks = cmp.Or(given.Racks, drawn.Racks)
 	drawn.Zones, drawn.RTT, drawn.Jitter, drawn.Links = given.Zones, given.RTT, given.Jitter, given.Links
 	drawn.MonZones, drawn.ClientZones = given.MonZones, given.ClientZones
@@ -220,16 +223,20 @@ func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn.Grace = cmp.Or(given.Grace, drawn.Grace)
 	drawn.ZoneGraces, drawn.MinHealthy = given.ZoneGraces, given.MinHealthy
 	drawn.Lease = cmp.Or(given.Lease, drawn.Lease)
-	drawn.DownOut = cmp.Or(given.DownOut, drawn.DownOut)
+	if given.DownOut != 0 || given.SetsZero("settings.mon_osd_down_out_interval") {
+		drawn.DownOut = given.DownOut
+	}
+	drawn.MaxMisplaced, drawn.BalancerInterval = given.MaxMisplaced, given.BalancerInterval
 	drawn.MinLog = cmp.Or(given.MinLog, drawn.MinLog)
 	drawn.MinMaps = cmp.Or(given.MinMaps, drawn.MinMaps)
 	s.PG.MinLog = drawn.MinLog
-	if given.Workload != (scenario.Workload{}) {
+	inWorkload := func(key string) bool { return strings.HasPrefix(key, "workload.") }
+	if given.Workload != (scenario.Workload{}) || slices.ContainsFunc(given.Zeros, inWorkload) {
 		drawn.Workload = given.Workload
 	}
 	drawn.Seconds = cmp.Or(given.Seconds, drawn.Seconds)
 	drawn.Heal = cmp.Or(given.Heal, drawn.Heal)
-	if given.Faults != nil || given.Steps != nil {
+	if given.Faults != nil || given.Steps != nil || given.SetsZero("faults") {
 		drawn.Faults = given.Faults
 	} else if drawn.Pace = given.Pace; drawn.Pace != 0 {
 		for i := range drawn.Faults {
@@ -246,3 +253,6 @@ func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn.Fill()
 	return drawn
 }
+
+// distinct returns the number of different names in a list.
+func distinct(names []string) int { return len(slices.Compact(slices.Sorted(slices.Values(names)))) }

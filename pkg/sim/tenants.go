@@ -28,7 +28,7 @@ type grantedCaps struct {
 }
 
 // hasKeys reports whether the cluster requires authentication.
-func (c *Cluster) hasKeys() bool { return c.cfg.Workload.Tenants > 0 }
+func (c *Cluster) hasKeys() bool { return c.cfg.UsesKeys() }
 
 // secretOf returns an entity's secret key as text, and its public key, which is the second half of the secret key's
 // bytes.

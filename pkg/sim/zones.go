@@ -154,10 +154,10 @@ func fitZones(drawn, given *scenario.Scenario) {
 	if given.Mons == 0 && given.MonZones != nil {
 		drawn.Mons = len(given.MonZones)
 	}
-	if given.OSDs == 0 {
+	if given.OSDs == 0 && given.OSDHosts == nil {
 		drawn.OSDs = max(drawn.OSDs, given.Hosts, given.Racks, given.Zones*hostsPerZone(given))
 	}
-	if given.Hosts == 0 {
+	if given.Hosts == 0 && given.OSDHosts == nil {
 		drawn.Hosts = drawn.OSDs
 	}
 	if len(given.Pools) > 0 { // Clear the generated PG count and sizes, so that Fill takes them from the first pool.
@@ -176,7 +176,7 @@ func fitZones(drawn, given *scenario.Scenario) {
 	if given.Lease == 0 {
 		drawn.Lease = min(max(drawn.Lease, 8*trip), time.Minute)
 	}
-	if given.Faults == nil && given.Steps == nil {
+	if given.Faults == nil && given.Steps == nil && !given.SetsZero("faults") {
 		for _, kind := range []string{"zone-outage", "zone-partition"} {
 			drawn.Faults = append(drawn.Faults, scenario.Fault{Kind: kind, Every: 10 * time.Second})
 		}

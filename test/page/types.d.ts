@@ -403,6 +403,8 @@ interface Step {
   power?: boolean
   pool?: string
   size?: number
+  k?: number
+  failure_domain?: string
   min_size?: number
   pg_num?: number
   read_lease_interval?: number

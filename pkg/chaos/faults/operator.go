@@ -35,6 +35,14 @@ type restore struct {
 // step cannot be undone.
 func (o *operator) takeStep(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
 	do, back := s.Commands(l, l.Select(s.Selectors()...))
+	if s.Do == "create" { // an erasure pool needs its profile first
+		for _, one := range do {
+			if err := o.send(ctx, one); err != nil {
+				return nil, err
+			}
+		}
+		return nil, nil
+	}
 	if back == nil {
 		return nil, o.send(ctx, do...)
 	}

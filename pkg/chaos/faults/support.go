@@ -17,6 +17,9 @@ func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []s
 	if len(steps) > 0 {
 		return nil, fmt.Errorf("scenario %s: target %s does not support: %s", s.Name, name, strings.Join(steps, ", "))
 	}
+	if s.IsIdle() {
+		return nil, fmt.Errorf("scenario %s: a run on %s is checked by its clients: expected a workload above zero", s.Name, name)
+	}
 	for i := range s.Steps {
 		step := &s.Steps[i]
 		if err := t.Can(step.Do); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
+	"zeph/pkg/mon"
 	"zeph/pkg/scenario"
 	"zeph/pkg/status"
 )
@@ -19,31 +20,30 @@ import (
 
 // settingsOf returns a scenario's cluster settings as (daemon type, name, value) triples. The PG log length is not
 // configurable on real OSDs and keeps its default.
-func settingsOf(s *scenario.Scenario) [][3]string {
-	all := [][3]string{
-		{"osd", "osd_heartbeat_interval", scenario.Millis(s.Heartbeat)},
-		{"osd", "osd_heartbeat_grace", scenario.Millis(s.Grace)},
-		{"mon", "mon_osd_down_out_interval", scenario.Millis(s.DownOut)},
-		{"mon", "mon_min_osdmap_epochs", fmt.Sprint(s.MinMaps)},
+func settingsOf(s *scenario.Scenario) (all [][3]string) {
+	readers := map[string]string{}
+	for _, doc := range mon.Settings() {
+		readers[doc.Name] = doc.Reader
+	}
+	for _, set := range s.ClusterSettings() {
+		if !strings.HasPrefix(set[0], "auth_") { // they are "none", the default, or the scenario is not supported
+			all = append(all, [3]string{readers[set[0]], set[0], set[1]})
+		}
+	}
+	if _, given := s.Settings["osd_max_scrubs"]; !given {
 		// Raise the limit to speed up the final scrub of all PGs. No clients compete for the disks at that point.
-		{"osd", "osd_max_scrubs", "4"},
-	}
-	if s.MinHealthy > 0 {
-		all = append(all, [3]string{"osd", "osd_heartbeat_min_healthy_ratio", s.MinHealthy.Fraction()})
-	}
-	for _, set := range s.GrowthSettings() {
-		all = append(all, [3]string{"mon", set[0], set[1]})
+		all = append(all, [3]string{"osd", "osd_max_scrubs", "4"})
 	}
 	return all
 }
 
 // LocationOf returns the CRUSH location of one of a scenario's initial OSDs, in the format of --crush-location.
-func LocationOf(s *scenario.Scenario, id int) string { return scenario.Location(id%s.Hosts, s.Racks) }
+func LocationOf(s *scenario.Scenario, id int) string { return s.HostLocation(s.HostOf(id)) }
 
 // locationOn returns the CRUSH location of an OSD that is added on a host, such as h3.
-func locationOn(host string, racks int) string {
+func locationOn(host string, s *scenario.Scenario) string {
 	n, _ := strconv.Atoi(strings.TrimPrefix(host, "h"))
-	return scenario.Location(n, racks)
+	return s.HostLocation(n)
 }
 
 // createPools creates a scenario's pools in order, so that the first one gets id 1.

@@ -47,16 +47,17 @@ type composeTarget struct {
 
 // composeState is the contents of compose.json.
 type composeState struct {
-	Project string            `json:"project"`
-	Source  string            `json:"source"`            // the directory of docker-compose.yml
-	Public  string            `json:"public_network"`    // subnet for the monitors and for client traffic
-	Cluster string            `json:"cluster_network"`   // subnet for traffic between OSDs
-	Hosts   int               `json:"hosts"`             // number of hosts in the scenario
-	Racks   int               `json:"racks,omitempty"`   // number of racks in the scenario
-	Extra   map[string]string `json:"extra,omitempty"`   // names of OSDs added after startup, keyed by Compose service
-	Cuts    []lab.Cut         `json:"cuts,omitempty"`    // active partitions and delays
-	Held    []heldDisk        `json:"held,omitempty"`    // disks that hang or are slow
-	Resized []string          `json:"resized,omitempty"` // OSDs whose disk capacity differs from the default
+	Project   string            `json:"project"`
+	Source    string            `json:"source"`               // the directory of docker-compose.yml
+	Public    string            `json:"public_network"`       // subnet for the monitors and for client traffic
+	Cluster   string            `json:"cluster_network"`      // subnet for traffic between OSDs
+	Hosts     int               `json:"hosts"`                // number of hosts in the scenario
+	Racks     int               `json:"racks,omitempty"`      // number of racks in the scenario
+	HostRacks []string          `json:"host_racks,omitempty"` // see Scenario.HostRacks
+	Extra     map[string]string `json:"extra,omitempty"`      // names of OSDs added after startup, keyed by Compose service
+	Cuts      []lab.Cut         `json:"cuts,omitempty"`       // active partitions and delays
+	Held      []heldDisk        `json:"held,omitempty"`       // disks that hang or are slow
+	Resized   []string          `json:"resized,omitempty"`    // OSDs whose disk capacity differs from the default
 }
 
 // heldDisk is a disk that hangs or is slow.
@@ -198,7 +199,7 @@ func (t *composeTarget) prepare(s *scenario.Scenario) error {
 		return err
 	}
 	return t.update(func(c *composeState) {
-		c.Hosts, c.Racks = s.Hosts, s.Racks
+		c.Hosts, c.Racks, c.HostRacks = s.Hosts, s.Racks, s.HostRacks
 		c.chooseSubnets()
 	})
 }
@@ -379,7 +380,7 @@ func (c *composeState) location(host string) string {
 	if host == "" {
 		return ""
 	}
-	return locationOn(host, c.Racks)
+	return locationOn(host, &scenario.Scenario{Racks: c.Racks, HostRacks: c.HostRacks})
 }
 
 // awaitName waits until an OSD whose id is assigned by the monitors is ready, and returns its name.

@@ -251,7 +251,7 @@ func (t *labTarget) Add(ctx context.Context, host string) (string, error) {
 	if host == "" {
 		host = fmt.Sprint("h", id)
 	}
-	return l.AddOSD(ctx, id, locationOn(host, t.scenario.Racks))
+	return l.AddOSD(ctx, id, locationOn(host, t.scenario))
 }
 
 func (t *labTarget) Mend(ctx context.Context) error {

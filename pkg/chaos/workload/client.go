@@ -13,6 +13,7 @@ import (
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/history"
+	"zeph/pkg/scenario"
 )
 
 // Client is a workload client. If it is killed and restarted, a new incarnation continues its work.
@@ -73,7 +74,7 @@ func (u *Client) runLane(ctx context.Context, r *rand.Rand, lane int, name strin
 	for n := 1; ctx.Err() == nil && !u.w.stopping.Load(); n++ {
 		pause := time.Duration(r.Int64N(int64(think) + 1))
 		if u.w.isSlow() {
-			pause = time.Millisecond
+			pause = min(think, time.Millisecond)
 		}
 		select {
 		case <-time.After(pause):
@@ -99,7 +100,7 @@ func (u *Client) chooseOperation(r *rand.Rand, lane int) (history.Kind, string) 
 	registers, logs := objectCounts(u.w.scenario)
 	mix := &u.w.scenario.Workload
 	appends := r.IntN(100_00) < 25_00
-	if mix.Append > 0 {
+	if mix.Append > 0 || u.w.scenario.SetsZero("workload.append") {
 		appends = r.IntN(100_00) < int(mix.Append)
 	}
 	object := fmt.Sprint("reg.", mix.Pick(r, registers))
@@ -112,11 +113,8 @@ func (u *Client) chooseOperation(r *rand.Rand, lane int) (history.Kind, string) 
 		}
 		return history.Read, object
 	}
-	swap, remove := 30_00, 10_00
-	if mix.Swap+mix.Remove > 0 {
-		swap, remove = int(mix.Swap), int(mix.Remove)
-	}
-	switch n := r.IntN(100_00); {
+	swap, remove := u.w.scenario.WriteShares()
+	switch n := scenario.Percent(r.IntN(100_00)); {
 	case appends:
 		return history.Append, object
 	case n < 100_00-swap-remove:

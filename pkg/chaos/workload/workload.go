@@ -64,7 +64,11 @@ func (w *Workload) Start(ctx context.Context, m *osdmap.Map) error {
 		clients = append(clients, targets.ClientOptions{Name: fmt.Sprint("w", i)})
 	}
 	beside := w.readerDaemons(m)
-	for i := range max(1, w.scenario.Workload.Readers) { // readers keep an old map for as long as they can
+	readers := w.scenario.Workload.Readers
+	if !w.scenario.SetsZero("workload.readers") {
+		readers = max(1, readers)
+	}
+	for i := range readers { // readers keep an old map for as long as they can
 		clients = append(clients, targets.ClientOptions{Name: fmt.Sprint("r", i), KeepOldMap: true, Beside: beside[i%len(beside)]})
 	}
 	for _, options := range clients {
@@ -197,7 +201,7 @@ func (w *Workload) ReadBack(ctx context.Context) {
 			switch {
 			case i < registers && i%2 == 0:
 				readers[0].execute(ctx, "back.0", history.Write, object, fmt.Sprint("end.", i, ";"))
-			case strings.HasPrefix(object, "log."):
+			case strings.HasPrefix(object, "log.") && !w.scenario.SetsZero("workload.append"):
 				readers[0].execute(ctx, "back.0", history.Append, object, fmt.Sprint("end.", i, ";"))
 			}
 			readers[1].execute(ctx, "back.1", history.Read, object, "")
