@@ -60,7 +60,7 @@ lint: ## run the static checks, and cross-compile
 #   HEAVY      They are too slow for the race detector, which therefore gets only their tests of concurrent code.
 #   RACE       All others run with the race detector.
 # All but COMPUTE run real daemons on the wall clock, so only two groups run at a time, longest first.
-PURE      = ./internal/hardware ./internal/measure ./internal/resource ./internal/workload ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/cephreply ./internal/browse ./internal/preview ./internal/compat ./internal/top ./internal/headroom ./internal/erasure ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
+PURE      = ./internal/hardware ./internal/measure ./internal/resource ./internal/workload ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/cephreply ./internal/browse ./internal/preview ./internal/compat ./internal/top ./internal/headroom ./internal/erasure ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./internal/sequence ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
 COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn
 HEAVY     = ./pkg/store/disk ./pkg/cli
@@ -236,6 +236,9 @@ bench-test: bench-vet ## test the benchmarks
 
 mutants: ## check that a test catches each planted bug (ARGS="-run H8"), and update their table
 	@go run ./scripts/mutants -write $(ARGS)
+
+lessons: ## record the lessons of zeph learn why again, from the planted bugs
+	@go run ./scripts/mutants -lessons
 
 FUZZTIME = 10s
 

@@ -51,7 +51,8 @@ pkg/scenario         core  mon,internal/hardware,internal/yamlfile           yam
 internal/workload    core  scenario,core                                     -
 internal/resource    core  store,internal/hardware,internal/measure           -
 internal/preview     core  scenario,view,internal/balance                    -
-pkg/sim              core  core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,internal/resource,internal/workload  -
+internal/sequence    pure  -                                                 -
+pkg/sim              core  internal/sequence,core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,internal/resource,internal/workload  -
 
 internal/why         io    placement                                         -
 internal/script      io    -                                                 -
@@ -96,6 +97,7 @@ pkg/chaos/watch      io    chaos/workload                                    -
 pkg/chaos/faults     io    chaos/watch,internal/preview                      -
 pkg/chaos/verdict    io    chaos/workload                                    -
 pkg/chaos            io    chaos/faults,chaos/verdict                        -
+internal/lessons     io    internal/sequence                                 -
 pkg/page             io    view                                              -
 pkg/play             io    page,sim,trace,internal/why                       -
 pkg/metrics          io    status                                            prometheus
@@ -117,7 +119,7 @@ pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen            cob
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why                           cobra
 pkg/cli/simcmd       io    cli/app,play                                      cobra,pflag
-pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn             cobra,pflag,progress
+pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn,internal/lessons             cobra,pflag,progress
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra
 pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon,internal/kube  cobra
 internal/testenv     io    -                                                 -
@@ -151,6 +153,7 @@ scripts/bench-crowd         io  lab,internal/loadgen                         -
 scripts/soak-heartbeat      io  lab,internal/loadgen                         -
 scripts/soak-watch   io    lab                                               -
 scripts/soak-lab     io    chaos                                             -
+scripts/lessons      io    sim,internal/lessons                              yaml
 scripts/hunt         io    sim                                               -
 scripts/image-tar    io    -                                                 x509roots
 scripts/release      io    cli,mondaemon,osddaemon                           cobra,pflag

@@ -361,7 +361,7 @@ func (proc *process) carryOut(e core.Effect) {
 		n.member.change(e)
 	case core.Log:
 		if w.trace != nil {
-			w.trace.begin(w.now, n.name, "log").text("message", e.Message).text("args", fmt.Sprint(e.Args...)).end(nil)
+			w.trace.begin(w.now, n.name, "log").text("message", e.Message).text("args", logArgs(e.Args)).end(nil)
 		}
 	case core.Demand: // ignored: simulated sessions never require authentication; see Identity
 	case core.Recycle: // ignored: sender and receiver share a message's buffer, so it cannot be reused

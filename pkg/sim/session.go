@@ -68,6 +68,7 @@ func (s *session) send(side int, m *message) {
 	p.last, m.sent = m.arrives, s.w.now
 	p.queue = append(p.queue, m)
 	p.schedule()
+	s.traceIfBlocked(side, m)
 }
 
 // schedule schedules the delivery of the first message, unless it is already scheduled or the pipe is stopped.

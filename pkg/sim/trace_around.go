@@ -2,17 +2,38 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
+	"io"
 	"slices"
 	"time"
+
+	"zeph/internal/sequence"
 )
 
 // Around replays a run and returns the last n trace lines that precede a violation and are relevant to it: messages and
 // events of the affected PG, operations on the affected object, faults, and daemon log lines.
 func Around(o Options, v *Violation, n int) []string {
-	a := &around{pg: field("pg", v.PG), object: field("object", v.Object), until: v.At, n: n}
+	a := newAround(v, n)
 	o.Trace = a
 	Try(o)
 	return a.lines
+}
+
+// Explain is like Around, and also returns a short diagram of the affected object or PG that ends with the violation.
+func Explain(o Options, v *Violation, n int) ([]string, *Diagram) {
+	a := newAround(v, n)
+	d := &Diagram{To: v.At, PG: v.PG, Object: v.Object, Messages: sequence.Readable, last: v}
+	d.Title = "what led to the violation"
+	if about := cmp.Or(v.Object, v.PG); about != "" {
+		d.Title += " in " + about
+	}
+	o.Trace, o.Quiet = io.MultiWriter(a, d), false
+	Try(o)
+	return a.lines, d
+}
+
+func newAround(v *Violation, n int) *around {
+	return &around{pg: field("pg", v.PG), object: field("object", v.Object), until: v.At, n: n}
 }
 
 // around keeps the most recent lines that are relevant to a violation.

@@ -2,45 +2,31 @@ package sim
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"slices"
-	"strings"
 	"time"
+
+	"zeph/internal/sequence"
 )
 
-// Diagram collects trace lines for a sequence diagram. Use it as Options.Trace. It shows all faults, but only the
-// messages that belong to the selected time window, placement group or object.
+// Diagram collects trace lines for a sequence diagram. Use it as Options.Trace. It shows the messages that belong to the
+// selected time window, placement group or object, and the faults of the nodes that exchange them.
 type Diagram struct {
 	Title    string
 	From, To time.Duration // in virtual time; a zero To means the end of the run
 	PG       string        // show only this PG; empty means all PGs
 	Object   string
+	// Messages limits the number of messages. The diagram keeps the last ones and those around faults, and marks where
+	// it omits others. Zero means as many as can be drawn.
+	Messages int
 
-	events  []traceLine
-	states  []traceLine // node and link faults since the start of the run
-	omitted int         // number of events left out because the diagram was full
+	filter *sequence.Filter
+	states []sequence.Event // node and link faults since the start of the run
+	last   *Violation       // the violation that ends the diagram, if any
 }
 
-// mostDrawn is the maximum number of events in a diagram. Larger diagrams are hard to read and make large files.
+// mostDrawn is the maximum number of messages in a diagram. Larger diagrams make large files.
 const mostDrawn = 1500
-
-// traceLine is a parsed line of a trace.
-type traceLine struct {
-	T       int64 // microseconds
-	Node    string
-	Event   string
-	Peer    string
-	Type    string
-	Sent    int64
-	PG      string
-	Object  string
-	Value   string
-	Text    string
-	Message string
-	Args    string
-	Error   string
-}
 
 // Write consumes one trace line.
 func (d *Diagram) Write(line []byte) (int, error) {
@@ -48,114 +34,44 @@ func (d *Diagram) Write(line []byte) (int, error) {
 	if d.To > 0 && at > d.To || bytes.Contains(line, []byte(`"event":"step",`)) {
 		return len(line), nil
 	}
-	var e traceLine
+	var e sequence.Event
 	if err := json.Unmarshal(line, &e); err != nil {
 		return 0, err
 	}
-	if e.isState() {
+	if slices.Contains(stateEvents, e.Event) {
 		d.states = append(d.states, e)
 	}
-	switch {
-	case at < d.From || !e.isState() && !d.shows(&e), d.merge(&e):
-	case len(d.events) < mostDrawn:
-		d.events = append(d.events, e)
-	default:
-		d.omitted++
+	if d.filter == nil {
+		d.filter = &sequence.Filter{PG: d.PG, Object: d.Object}
+	}
+	if at >= d.From && (d.last == nil || e.Event != "VIOLATION") {
+		d.filter.Add(&e)
 	}
 	return len(line), nil
 }
 
-// merge folds a "cut", "refuse" or "heal" event into a simultaneous event that differs only in its peer, so that the
-// diagram draws a single mark for all the peers. It reports whether it found an event to merge with.
-func (d *Diagram) merge(e *traceLine) bool {
-	for i := len(d.events) - 1; i >= 0 && d.events[i].T == e.T; i-- {
-		if o := &d.events[i]; o.Node == e.Node && o.Event == e.Event && (e.Event == "cut" || e.Event == "refuse" || e.Event == "heal") {
-			o.Text += ", " + e.Text
-			return true
-		}
-	}
-	return false
-}
-
-// isState reports whether an event starts or ends a fault.
-func (e *traceLine) isState() bool { return slices.Contains(stateEvents, e.Event) }
-
+// stateEvents start or end a fault.
 var stateEvents = []string{"cut", "crash", "delay", "disk", "exit", "hang", "heal", "log disk", "pause", "power cut", "refuse", "resume", "start", "wipe"}
 
-// isMessage reports whether an event is the arrival of a message.
-func (e *traceLine) isMessage() bool { return e.Peer != "" && e.Type != "" }
-
-// shows reports whether an event passes the diagram's filters. The caller includes events that start or end a fault
-// even if they do not pass; see isState.
-func (d *Diagram) shows(e *traceLine) bool {
-	switch {
-	case e.Event == "session", e.Event == "reset", e.Event == "durable", e.Type == "ping":
-		return false
-	case e.Event == "log":
-		return d.PG == "" || strings.Contains(e.Args, d.PG)
-	case e.Event == "command", e.Event == "command ended", e.Event == "VIOLATION", e.Event == "fault", e.Event == "ends", e.Event == "leads":
-		return true
-	case d.Object != "" && e.Object != "":
-		return e.Object == d.Object
-	case d.PG != "":
-		return e.PG == d.PG
+// steps returns the rows of the diagram.
+func (d *Diagram) steps() []sequence.Step {
+	if d.filter == nil {
+		return nil
 	}
-	return d.Object == ""
+	steps := d.filter.Steps()
+	if v := d.last; v != nil {
+		steps = append(steps, sequence.Step{Kind: sequence.Violation, Text: v.What, AtUS: v.At.Microseconds()})
+	}
+	if d.Messages > 0 {
+		return sequence.Abridge(steps, min(d.Messages, mostDrawn))
+	}
+	return sequence.Abridge(steps, mostDrawn)
 }
 
-// label returns a short caption for a message arrow or an event mark.
-func (e *traceLine) label() string {
-	words := []string{e.Type}
-	switch {
-	case e.Event == "log":
-		words = []string{e.Message}
-	case !e.isMessage():
-		words = []string{e.Event, e.Type, e.Object, e.Value, e.Text}
-	case e.Event == "reply", e.Event == "fail":
-		words = append(words, e.Event, e.Object)
-	default:
-		words = append(words, e.Object)
-	}
-	words = slices.DeleteFunc(append(words, e.Error), func(w string) bool { return w == "" })
-	return shorten(strings.Join(words, " "), 60)
-}
-
-// shorten truncates s to n runes.
-func shorten(s string, n int) string {
-	if r := []rune(s); len(r) > n {
-		return string(r[:n-1]) + "…"
-	}
-	return s
-}
-
-// lanes returns the nodes that the diagram shows: clients, then monitors, then OSDs.
-func (d *Diagram) lanes() []string {
-	var all []string
-	add := func(name string) {
-		if rank(name) >= 0 && !slices.Contains(all, name) {
-			all = append(all, name)
-		}
-	}
-	for i := range d.events {
-		if e := &d.events[i]; !e.isState() {
-			add(e.Node)
-			add(e.Peer)
-		}
-	}
-	slices.SortFunc(all, func(a, b string) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(len(a), len(b)), strings.Compare(a, b))
-	})
-	return all
-}
-
-// rank returns the sort key for a node's lane, based on its kind, or -1 if the node has no lane.
-func rank(name string) int {
-	for i, kind := range []string{"client.", "mon.", "osd."} {
-		if strings.HasPrefix(name, kind) {
-			return i
-		}
-	}
-	return -1
+// Text returns the diagram as text for a terminal.
+func (d *Diagram) Text() []byte {
+	steps := d.steps()
+	return []byte(d.Title + "\n" + sequence.Text(sequence.Lanes(steps), steps, true))
 }
 
 // bar is a period during which a node is in a fault state, such as down or partitioned. It is drawn as a vertical bar.
@@ -174,7 +90,7 @@ func (d *Diagram) bars() []bar {
 			}
 		}
 	}
-	begin := func(e *traceLine, what string) {
+	begin := func(e *sequence.Event, what string) {
 		end(e.Node, e.T, what)
 		all = append(all, bar{e.Node, what, e.T, -1})
 	}

@@ -126,7 +126,7 @@ func (w *World) traceMessage(s *session, side int, m *message) {
 			concerns = m.call.subject
 		}
 	}
-	t.subject(concerns)
+	t.subject(concerns).summary(m)
 	if w.onMessage != nil {
 		w.onMessage(from, to, m, concerns)
 	}

@@ -3,33 +3,33 @@ package sim
 import (
 	"fmt"
 	"strings"
+
+	"zeph/internal/sequence"
 )
 
 // Mermaid returns the diagram in Mermaid syntax.
 func (d *Diagram) Mermaid() []byte {
 	var b strings.Builder
 	fmt.Fprintf(&b, "---\ntitle: %s\n---\nsequenceDiagram\n", plain(d.Title))
-	lanes := d.lanes()
+	steps := d.steps()
+	lanes := sequence.Lanes(steps)
 	id := func(name string) string { return strings.ReplaceAll(name, ".", "_") }
-	in := make(map[string]bool)
 	for _, name := range lanes {
-		in[name] = true
 		fmt.Fprintf(&b, "  participant %s as %s\n", id(name), name)
 	}
-	arrows := map[string]string{"send": "-)", "call": "->>", "reply": "-->>", "fail": "--x"}
-	for i := range d.events {
-		e := &d.events[i]
-		switch {
-		case e.isMessage() && in[e.Node] && in[e.Peer]:
-			fmt.Fprintf(&b, "  %s%s%s: %s %s\n", id(e.Peer), arrows[e.Event], id(e.Node), seconds(e.T), plain(e.label()))
-		case in[e.Node]:
-			fmt.Fprintf(&b, "  Note over %s: %s %s\n", id(e.Node), seconds(e.T), plain(e.label()))
-		case len(lanes) > 0 && rank(e.Node) < 0:
-			fmt.Fprintf(&b, "  Note over %s,%s: %s %s\n", id(lanes[0]), id(lanes[len(lanes)-1]), seconds(e.T), plain(e.label()))
-		}
+	arrows := map[sequence.Kind]string{
+		sequence.Send: "-)", sequence.Call: "->>", sequence.Reply: "-->>", sequence.Fail: "--x", sequence.Blocked: "-x",
 	}
-	if d.omitted > 0 {
-		fmt.Fprintf(&b, "  %%%% %d more events omitted: choose a narrower window\n", d.omitted)
+	for _, s := range steps {
+		label := seconds(s.AtUS) + " " + plain(sequence.Shorten(s.Text, longestLabel))
+		switch {
+		case s.IsMessage():
+			fmt.Fprintf(&b, "  %s%s%s: %s\n", id(s.From), arrows[s.Kind], id(s.Node), label)
+		case s.Node != "":
+			fmt.Fprintf(&b, "  Note over %s: %s\n", id(s.Node), label)
+		case len(lanes) > 0:
+			fmt.Fprintf(&b, "  Note over %s,%s: %s\n", id(lanes[0]), id(lanes[len(lanes)-1]), label)
+		}
 	}
 	return []byte(b.String())
 }

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
+
+	"zeph/internal/sequence"
 )
 
 // Dimensions of a diagram, in pixels.
@@ -12,8 +13,11 @@ const (
 	svgMargin = 110 // room for timestamps
 	svgLane   = 190
 	svgHead   = 64
-	svgRow    = 17
+	svgRow    = 22
 )
+
+// longestLabel is the length in runes at which the label of an event is truncated.
+const longestLabel = 80
 
 // svgStyle is the diagram's style sheet, which supports both light and dark color schemes.
 const svgStyle = `<style>
@@ -31,8 +35,7 @@ text{fill:#222}.t{fill:#888;text-anchor:end}.h{font-weight:bold;text-anchor:midd
 `
 
 // picture draws a diagram as SVG, with one lane per node and time running downward. The time axis is not linear: each
-// event gets its own row, so bursts of events stay readable and idle periods take no space. Each arrow starts at its
-// message's send time.
+// event gets its own row, so bursts of events stay readable and idle periods take no space.
 type picture struct {
 	strings.Builder
 	lanes []string
@@ -41,16 +44,12 @@ type picture struct {
 
 // SVG returns the diagram as an SVG picture.
 func (d *Diagram) SVG() []byte {
-	p := &picture{lanes: d.lanes()}
-	var shown []*traceLine
-	for i := range d.events {
-		e := &d.events[i]
-		if rank(e.Node) < 0 || slices.Contains(p.lanes, e.Node) && (e.Peer == "" || slices.Contains(p.lanes, e.Peer)) {
-			shown = append(shown, e)
-			p.rows = append(p.rows, e.T)
-		}
+	steps := d.steps()
+	p := &picture{lanes: sequence.Lanes(steps)}
+	for _, s := range steps {
+		p.rows = append(p.rows, s.AtUS)
 	}
-	width, height := svgMargin+max(3, len(p.lanes))*svgLane, svgHead+(len(p.rows)+3)*svgRow
+	width, height := svgMargin+(max(3, len(p.lanes))+1)*svgLane, svgHead+(len(p.rows)+3)*svgRow
 	fmt.Fprintf(p, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %d %d">`+"\n%s", width, height, width, height, svgStyle)
 	p.text(8, 20, "title", d.Title)
 	for i, name := range p.lanes {
@@ -61,11 +60,8 @@ func (d *Diagram) SVG() []byte {
 	for _, b := range d.bars() {
 		p.bar(b, height-svgRow)
 	}
-	for i, e := range shown {
-		p.event(i, e)
-	}
-	if d.omitted > 0 {
-		p.text(8, height-6, "n", fmt.Sprintf("%d more events omitted: choose a narrower window", d.omitted))
+	for i := range steps {
+		p.event(i, &steps[i])
 	}
 	p.WriteString("</svg>\n")
 	return []byte(p.String())
@@ -96,47 +92,47 @@ func (p *picture) text(x, y int, class, s string) {
 }
 
 // event draws a message as an arrow, and any other event as a mark on its lane.
-func (p *picture) event(row int, e *traceLine) {
-	y := rowY(row)
-	if row == 0 || p.rows[row-1] != e.T {
-		p.text(svgMargin-12, y+4, "t", seconds(e.T))
+func (p *picture) event(row int, s *sequence.Step) {
+	y, label := rowY(row), sequence.Shorten(s.Text, longestLabel)
+	if s.Kind != sequence.Gap {
+		p.text(svgMargin-12, y+4, "t", seconds(s.AtUS))
 	}
 	switch {
-	case e.isMessage():
-		p.arrow(y, e)
-	case rank(e.Node) < 0 && e.Event == "VIOLATION":
-		p.text(svgMargin, y+4, "v", "✗ "+shorten(e.Text, 120))
-	case rank(e.Node) < 0:
-		p.text(svgMargin, y+4, "f", "⚡ "+e.label())
+	case s.IsMessage():
+		p.arrow(y, s)
+	case s.Kind == sequence.Gap:
+		p.text(svgMargin, y+4, "n", "⋮ "+s.Text)
+	case s.Kind == sequence.Violation:
+		p.text(svgMargin, y+4, "v", "✗ "+sequence.Shorten(s.Text, 120))
+	case s.Node == "":
+		p.text(svgMargin, y+4, "f", "⚡ "+label)
 	default:
-		x := p.x(p.lane(e.Node))
+		x := p.x(p.lane(s.Node))
 		class := "n"
-		if e.isState() {
+		if s.Kind == sequence.Fault {
 			class = "f"
 		}
 		fmt.Fprintf(p, `<circle class="%s" cx="%d" cy="%d" r="3"/>`, class, x, y)
-		p.text(x+7, y+4, class, e.label())
+		p.text(x+7, y+4, class, label)
 	}
 }
 
-// arrow draws a message as an arrow from sender to receiver, starting at the send time.
-func (p *picture) arrow(y int, e *traceLine) {
-	from, to := p.x(p.lane(e.Peer)), p.x(p.lane(e.Node))
-	sent := min(y-2, p.y(e.Sent))
-	if y-sent > 6*svgRow { // limit the slope, so that the arrow does not cross too many rows
-		sent = y - 6*svgRow
-	}
+// arrow draws a message as an arrow from sender to receiver. A blocked message stops short of the receiver.
+func (p *picture) arrow(y int, s *sequence.Step) {
+	from, to := p.x(p.lane(s.From)), p.x(p.lane(s.Node))
+	sent := max(min(y-2, p.y(s.SentUS)), y-svgRow/2) // limit the slope, so that the label stays in its row
 	back := 7
 	if from > to {
 		back = -7
 	}
-	fmt.Fprintf(p, `<path class="a %s" d="M%d %dL%d %d"/><path class="h%c" d="M%d %dl%d -4v8z"/>`,
-		e.Event, from, sent, to-back, y, e.Event[0], to, y, -back)
-	label := e.label()
-	if room := max(20, (max(from, to)-min(from, to))/7); utf8.RuneCountInString(label) > room {
-		label = shorten(label, room)
+	if s.Kind == sequence.Blocked {
+		fmt.Fprintf(p, `<path class="a fail" d="M%d %dL%d %d"/>`, from, sent, to-3*back, y)
+		p.text(to-3*back-4, y+4, "v", "✕")
+	} else {
+		fmt.Fprintf(p, `<path class="a %s" d="M%d %dL%d %d"/><path class="h%c" d="M%d %dl%d -4v8z"/>`,
+			s.Kind, from, sent, to-back, y, s.Kind[0], to, y, -back)
 	}
-	p.text((from+to)/2, (sent+y)/2-1, "m", label)
+	p.text((from+to)/2, (sent+y)/2-1, "m", sequence.Shorten(s.Text, (max(from, to)-min(from, to))/7))
 }
 
 // bar draws a vertical bar next to a node's lane for the period that the node spends in a state.

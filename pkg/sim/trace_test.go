@@ -58,6 +58,11 @@ func TestDiagram(t *testing.T) {
 			t.Errorf("%s: it shows another object, or is too large: %d bytes", what, len(picture))
 		}
 	}
+	d.Messages = 25
+	if text := string(d.Text()); strings.Count(text, "▶")+strings.Count(text, "◀")+strings.Count(text, "✕") > 25 ||
+		!strings.Contains(text, "omitted: ") || !strings.Contains(text, "pg 1.0 is active") {
+		t.Errorf("expected at most 25 messages, gaps and the PG's states:\n%s", text)
+	}
 	for x := xml.NewDecoder(strings.NewReader(svg)); ; {
 		if _, err := x.Token(); err == io.EOF {
 			break

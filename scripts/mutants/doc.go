@@ -28,6 +28,7 @@
 //
 //	go run ./scripts/mutants [-run REGEXP] [-jobs N]  try all of them; -write updates the sim lines and the manual
 //	go run ./scripts/mutants -scripts                 try them against their scripts only
+//	go run ./scripts/mutants -lessons                 record the lessons of zeph learn why; see scripts/lessons
 //	go test ./scripts/mutants                         check that all of them still apply, and try a sample
 //	go test ./scripts/mutants -update                 update the tables in the manual
 package main

@@ -32,6 +32,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	known := flags.Bool("known", false, "simulate only the seeds that are known to show the mutants, instead of all from 1 on")
 	write := flags.Bool("write", false, "write the results of the simulator into the files of the mutants and scripts/mutants/planted-bugs.md")
 	overlay := flags.String("overlay", "", "try nothing, but write an overlay file for the mutant of this `name`, and print its path")
+	lessons := flags.Bool("lessons", false, "try nothing, but record the lessons of zeph learn why")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -45,6 +46,9 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	all, err := readMutants(".")
 	if err != nil {
 		return err
+	}
+	if *lessons {
+		return writeLessons(ctx, all)
 	}
 	if *overlay != "" {
 		return writeMutant(out, all, *overlay)
