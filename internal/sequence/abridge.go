@@ -55,11 +55,16 @@ func Abridge(steps []Step, most int) []Step {
 		}
 	}
 	for i := len(steps) - 1; i >= start; i-- {
-		if steps[i].IsMessage() && steps[i].op == "" {
+		if steps[i].IsMessage() && steps[i].op == "" && !isBookkeeping(steps[i].Text) {
 			take(i)
 		}
 	}
 	return omit(steps, keep, gap.withCounts)
+}
+
+// isBookkeeping reports whether a message says too little to be worth a place in a short diagram.
+func isBookkeeping(text string) bool {
+	return strings.HasPrefix(text, "pg history") || text == "pg reserve"
 }
 
 // keepEvents keeps the newest n steps that are not messages, and returns the index from which all of them are kept.

@@ -88,6 +88,10 @@ func (f *Filter) Add(e *Event) {
 		}
 	case "VIOLATION":
 		f.add(e, Violation, e.Text)
+	case "start":
+		if e.T > 0 { // every node starts at 0
+			f.add(e, Fault, "start")
+		}
 	case "exit":
 		if e.Text == "well" {
 			e.Text = "after a graceful shutdown"

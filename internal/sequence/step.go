@@ -79,7 +79,9 @@ func Lanes(steps []Step) []string {
 		}
 	}
 	slices.SortFunc(all, func(a, b string) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(len(a), len(b)), strings.Compare(a, b))
+		const digits = "0123456789" // osd.2 comes before osd.10
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), strings.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits)),
+			cmp.Compare(len(a), len(b)), strings.Compare(a, b))
 	})
 	return all
 }

@@ -149,14 +149,21 @@ class Simulator {
 
   controls() {
     return [
-      h('select', { 'aria-label': 'lesson', value: String(this.#lesson), onchange: (/** @type {Event} */ e) => this.#choose(Number(/** @type {HTMLSelectElement} */ (e.target).value), this.#seed) },
-        ...this.#lessons.map((lesson, i) => h('option', { value: String(i), selected: i === this.#lesson }, lesson.name))),
+      h('select', { 'aria-label': 'lesson', value: String(this.#lesson), onchange: (/** @type {Event} */ e) => this.#select(/** @type {HTMLSelectElement} */ (e.target).value) },
+        ...this.#lessons.map((lesson, i) => h('option', { value: String(i), selected: i === this.#lesson }, lesson.name)),
+        h('option', { value: 'why' }, 'why does Ceph need…')),
       h('label', { class: 'seed' }, 'seed ', h('input', { type: 'number', min: 1, value: String(this.#seed), onchange: (/** @type {Event} */ e) => this.#choose(this.#lesson, Number(/** @type {HTMLInputElement} */ (e.target).value) || 1) })),
       this.#replaced && h('button', { class: 'plain', onclick: () => this.#undo() }, 'undo'),
       h('button', { class: 'plain', onclick: () => this.#choose(this.#lesson, this.#seed) }, 'restart'),
       h('button', { class: 'plain', onclick: () => this.#copy() }, 'copy as scenario'),
       h('button', { class: 'plain', onclick: () => this.#judge() }, 'check run'),
     ]
+  }
+
+  /** @param {string} value the index of a lesson, or "why" for the recorded lessons, which have their own page */
+  #select(value) {
+    if (value === 'why') location.assign('why.html')
+    else this.#choose(Number(value), this.#seed)
   }
 
   /**

@@ -141,7 +141,7 @@ function show(lessons) {
   draw($('caption'), button('Back', step - 1), button('Next', step + 1), button('All', last),
     h('p', { 'aria-live': 'polite' }, h('small', {}, `step ${step} of ${last}${whose}`), caption))
   if (step === 0) $('runs').scrollTo(0, 0)
-  document.querySelector('.now')?.scrollIntoView({ block: 'center', inline: 'nearest' })
+  document.querySelector('.now')?.scrollIntoView({ block: 'nearest', inline: 'nearest' })
 }
 
 async function start() {

@@ -1,0 +1,51 @@
+package page
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"slices"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"zeph/internal/lessons"
+	"zeph/pkg/page"
+	"zeph/pkg/play"
+)
+
+// TestWhy goes from the simulator's menu to the recorded lessons, and steps through each of them. Every caption must
+// come up, and the loss must not show before its step.
+func TestWhy(t *testing.T) {
+	server := httptest.NewServer(play.NewServer())
+	defer server.Close()
+	p := newTab(t, 1440, 900)
+	p.open(server.URL + "#play=0")
+	if value := eval[string](p, `document.querySelector('header select').lastChild.value`); value != "why" {
+		t.Fatalf("the last lesson in the menu is %q", value)
+	}
+	p.do(chromedp.Navigate(server.URL + "/why.html"))
+	all, err := lessons.Read(page.Files())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, l := range all {
+		eval[string](p, `location.hash = 'rule=`+l.Name+`'`)
+		p.wait(fmt.Sprintf(`document.querySelector('h1')?.innerText === %q`, l.Rule))
+		var captions []string
+		loss := ""
+		for step := 1; !eval[bool](p, `document.querySelector('#next').disabled`); step++ {
+			p.click("#next")
+			p.wait(fmt.Sprintf(`document.querySelector('#caption small').innerText.startsWith('step %d ')`, step))
+			captions = append(captions, eval[string](p, `document.querySelector('#caption p').lastChild.data`))
+			if loss == "" && eval[bool](p, `!!document.querySelector(".badge")`) {
+				loss = captions[len(captions)-1]
+			}
+		}
+		for _, s := range append(l.Without.Steps(), l.With.Steps()...) {
+			if s.Caption != "" && !slices.Contains(captions, s.Caption) || s.Mark == lessons.Loss && s.Caption != loss {
+				t.Errorf("%s: %q does not come up, or not with the loss, which shows with %q", l.Name, s.Caption, loss)
+			}
+		}
+	}
+	p.picture("why")
+}
