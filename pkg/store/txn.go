@@ -37,7 +37,8 @@ func (t *Txn) Zero(k Key, off, n uint64) { t.add(Op{Kind: OpZero, Key: k, Off: o
 // Truncate truncates the data of an object to size bytes, or extends it with zeros.
 func (t *Txn) Truncate(k Key, size uint64) { t.add(Op{Kind: OpTruncate, Key: k, Len: size}) }
 
-// Remove removes an object, with its attributes and omap.
+// Remove removes an object, with its attributes and omap. Removing a record whose name is corrupt also removes what is
+// left of the object that it belonged to.
 func (t *Txn) Remove(k Key) { t.add(Op{Kind: OpRemove, Key: k}) }
 
 // SetAttr sets an attribute of an object.

@@ -175,6 +175,41 @@ func (b *batch) remove(o *object) error {
 	return nil
 }
 
+// removeLeftovers precedes the removal of a corrupt record. If its key is corrupt, it removes the rows with the same
+// hash that have no record. They would otherwise become part of the next object with the record's original name.
+func (b *batch) removeLeftovers(o *object) error {
+	value, err := b.view.get(bucketObjects, o.row)
+	if err != nil || value == nil || keyIsIntact(o.row, value) {
+		return err
+	}
+	hash := o.row[:keyHead]
+	for _, bucket := range [][]byte{bucketBlocks, bucketOmap, bucketData, bucketSums} {
+		for from := hash; ; {
+			rows, _, _, err := firstKeys(b.view.cursor(bucket).until(after(hash)), from, 1)
+			if err != nil {
+				return err
+			}
+			if len(rows) == 0 {
+				break
+			}
+			k, _, keyErr := splitObject(rows[0])
+			if from = append(rows[0], 0); keyErr != nil {
+				continue
+			}
+			owner, err := b.object(k)
+			if err == nil && (owner.lost || !owner.there) {
+				owner.there, owner.broken, owner.lost = true, true, true
+				err = b.applyObject(&store.Op{Kind: store.OpRemove, Key: k}, nil)
+			}
+			if err != nil {
+				return err
+			}
+			from = after(owner.row)
+		}
+	}
+	return nil
+}
+
 // markCorrupt replaces an object whose content is unknown with a record that fails verification.
 func (b *batch) markCorrupt(o *object) error {
 	if o.broken {

@@ -66,8 +66,8 @@ func (s *Store) removePG(p *pg, n int) {
 	lo, _ := s.find(from)
 	hi, _ := s.find(to)
 	end := min(lo+n, hi)
-	for i := end - 1; i >= lo; i-- {
-		s.applyObject(&store.Op{Kind: store.OpRemove, Key: s.objects[i].key})
+	for _, o := range slices.Backward(slices.Clone(s.objects[lo:end])) {
+		s.applyObject(&store.Op{Kind: store.OpRemove, Key: o.key})
 	}
 	if end == hi {
 		at, _ := s.findPG(p.state.Span.PG)
@@ -88,6 +88,11 @@ func (s *Store) applyObject(op *store.Op) {
 		return
 	case op.Kind == store.OpRemove:
 		s.replace(op.Key, nil)
+		if o != nil && o.original != nil {
+			if left := s.object(*o.original); left != nil && left.lost {
+				s.applyObject(&store.Op{Kind: store.OpRemove, Key: left.key})
+			}
+		}
 		return
 	case o == nil && op.Kind.Makes():
 		o = &object{key: op.Key}

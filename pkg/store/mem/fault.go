@@ -77,7 +77,7 @@ func (s *Store) DamageKey(k, as store.Key) bool {
 	}
 	o.broken, o.lost = true, true
 	if !none {
-		s.objects = slices.Insert(s.objects, to, &object{key: as, broken: true})
+		s.objects = slices.Insert(s.objects, to, &object{key: as, broken: true, original: &k})
 	}
 	if o.size() == 0 && len(o.omap) == 0 { // with no data or omap, nothing remains under the original key
 		s.objects = slices.DeleteFunc(s.objects, func(other *object) bool { return other == o })

@@ -22,6 +22,7 @@ type object struct {
 	damagedRows   damagedRows // corrupt omap entries
 	broken        bool        // the record is corrupt
 	lost          bool        // the record's key is corrupt, so listings omit the object
+	original      *store.Key  // if this is a record under a corrupt key: the key of the lost object
 	sums          sums
 }
 

@@ -65,6 +65,31 @@ func testDamagedKey(f *fixture) {
 	f.fsck()
 }
 
+// testRemoveDamagedKey removes only the record under the corrupt key, as backfill does if the object has been deleted
+// in the meantime. No part of the object may reappear in a later one with the same name.
+func testRemoveDamagedKey(f *fixture) {
+	f.withPool()
+	a, other, sibling := key("a"), key("a"), key("a")
+	other.Name, sibling.Name = "q", "z"
+	f.do(func(t *store.Txn) {
+		t.Write(a, 3<<20, pattern(1, 50_000))
+		t.SetOmap(a, store.Row{Key: "k"})
+		t.SetOmap(sibling, store.Row{Key: "k"})
+	})
+	f.damage(Target{Part: store.PartObject, Key: a, As: other})
+	f.do(func(t *store.Txn) { t.Remove(other) })
+	if _, err := f.Store.Stat(a); !errors.Is(err, store.ErrNotFound) {
+		f.Errorf("stat: %v", err)
+	}
+	f.do(func(t *store.Txn) { t.SetOmap(a, store.Row{Key: "new"}) })
+	for _, k := range []store.Key{a, sibling} {
+		if got := f.omap(k, "", "", 0); len(got) != 1 {
+			f.Errorf("omap of %v: %v", k, got)
+		}
+	}
+	f.fsck()
+}
+
 // testRemoveAfterDamagedKey removes a PG with an object whose record has a corrupt key. No part of the object may
 // reappear in a later PG with the same id.
 func testRemoveAfterDamagedKey(f *fixture) {

@@ -128,6 +128,7 @@ var cases = []testCase{
 	{"damage and partial writes", Options{}, testDamageSticks},
 	{"damaged record", Options{}, testDamagedRecord},
 	{"damaged key", Options{}, testDamagedKey},
+	{"removal of a damaged key", Options{}, testRemoveDamagedKey},
 	{"removal after a damaged key", Options{}, testRemoveAfterDamagedKey},
 	{"count after a loss", Options{}, testCountAfterLoss},
 	{"damaged omap", Options{}, testDamagedOmap},
