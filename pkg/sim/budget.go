@@ -196,6 +196,23 @@ func (c *Cluster) noteInherited(object string) {
 	}
 }
 
+// noteServedAlone handles the objects that an operator is about to revert, if a single disk has served their PG since
+// their last covered write. No other replica can know whether that disk has acknowledged the resend of a later write,
+// so the snapshots must report that write as lost (protocol 25.10).
+func (c *Cluster) noteServedAlone(id osdmap.PGID) {
+	primary := c.osdCore(c.mapping(id).ActingPrimary)
+	if primary == nil || primary.PG(id) == nil {
+		return
+	}
+	for _, name := range c.names {
+		for _, iv := range primary.PG(id).History().Past {
+			if iv.Wrote && len(iv.Acting) == 1 && primary.PG(id).Lacks(c.keyOf(name)) && iv.Last >= c.budgetOf(name).covered.Epoch {
+				c.noteFragile(name, iv.Acting)
+			}
+		}
+	}
+}
+
 // noteAcked records a write that a client knows to have succeeded.
 func (c *Cluster) noteAcked(op history.Operation, v wire.PGVersion) {
 	if _, known := c.nameIndex[op.Object]; known && !c.isBeyondBudget(op.Object) && v.Compare(c.budgetOf(op.Object).covered) <= 0 {

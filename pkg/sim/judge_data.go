@@ -178,7 +178,7 @@ func (c *Cluster) forgetRepaired() {
 
 // isDamaged reports whether the object still exists and is corrupt, or may become corrupt when a write is undone.
 func (d damagedObject) isDamaged() bool {
-	if d.hasCorruptClone() {
+	if d.hasCorruptRelative() {
 		return true
 	}
 	v, err := d.n.Store().Verify(d.key)

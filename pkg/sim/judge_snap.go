@@ -161,11 +161,12 @@ func (s *snapshots) garbage() string {
 	return ""
 }
 
-// hasCorruptClone reports whether corruption has spread from an object to one of its clones on the same disk.
-func (d damagedObject) hasCorruptClone() bool {
+// hasCorruptRelative reports whether corruption has spread within an object's family on the same disk: to a clone, or
+// by a rollback to the head.
+func (d damagedObject) hasCorruptRelative() bool {
 	end := d.key.Head()
 	end.Clone = store.LastVersion
-	items, _, _ := d.n.Store().List(d.key.Head().Next(), end, 0)
+	items, _, _ := d.n.Store().List(d.key.Head(), end, 0)
 	return slices.ContainsFunc(items, func(it store.Item) bool {
 		v, err := d.n.Store().Verify(it.Key)
 		return err != nil || len(v.Damage) > 0

@@ -96,6 +96,9 @@ func (c *Cluster) runAdvised(text, name, arg string) bool {
 	if err != nil || name != "pg repair" && !c.allSurvivorsAreUp() {
 		return true
 	}
+	if name == "pg unfound revert" {
+		c.noteServedAlone(id)
+	}
 	c.operator.commandPGThen(id, name, func(d objecter.Done) {
 		var objects []string
 		switch {
