@@ -60,7 +60,7 @@ func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 		rr.noteUnfound(&t, c.Unfound)
 		rr.own.info.Cursor, rr.own.info.Incomplete = c.To, !c.Done
 		if c.Done {
-			rr.own.info.Cursor, rr.own.info.Damaged = wire.Cursor{}, false
+			rr.own.info.Cursor, rr.own.info.Damaged, rr.own.info.WholeLES = wire.Cursor{}, false, 0
 			rr.own.confirm()
 		}
 		rr.own.putInfo(&t)

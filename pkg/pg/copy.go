@@ -21,6 +21,7 @@ type localCopy struct {
 	trimmingIn   uint64 // the intervalSeq in which trimRest is at work; 0 if it is not
 	missing      missing
 	unsure       bool                    // this replica may have lost objects
+	replicated   wire.PGVersion          // the writes up to here have reached two replicas; not stored
 	temps        map[store.Key]*omapSize // the objects that are being assembled, and their omaps so far
 	results      results
 	stats        store.PGStats // object and byte counts, as last read from the store
@@ -152,6 +153,9 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 	t.AppendLog(c.cfg.PG, logEntry(e))
 	c.log.entries = append(c.log.entries, e)
 	c.info.LastUpdate = e.Version
+	if len(c.iv.Acting) > 1 {
+		c.replicated = later(c.replicated, sub.Complete)
+	}
 	c.addResults([]wire.PGEntry{e})
 	c.trim(t, sub.Trim)
 	c.submit(t, then)

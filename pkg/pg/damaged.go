@@ -25,7 +25,7 @@ func (pg *PG) createDamaged(t *store.Txn) {
 // forgetContents marks this replica as corrupt, which discards its log and means that its objects are no longer
 // trusted.
 func (c *localCopy) forgetContents(t *store.Txn) {
-	c.info.Damaged, c.info.Incomplete, c.info.Cursor = true, true, wire.Cursor{}
+	c.info.Damaged, c.info.Incomplete, c.info.Cursor, c.info.WholeLES = true, true, wire.Cursor{}, 0
 	c.info.LastUpdate, c.info.LogTail, c.info.DupTail = wire.PGVersion{}, wire.PGVersion{}, wire.PGVersion{}
 	c.log, c.missing, c.results, c.unsure = pglog{}, newMissing(), newResults(), false
 	t.RewindLog(c.cfg.PG, store.Version{})

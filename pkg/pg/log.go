@@ -138,12 +138,19 @@ func (c *localCopy) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dup
 	}
 	t.RewindLog(c.cfg.PG, store.Version{})
 	t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
-	c.missing = newMissing()
+	c.restartBackfill()
 	c.log = pglog{tail: auth.tail, entries: slices.Clone(auth.entries)}
 	t.AppendLog(c.cfg.PG, logEntries(auth.entries)...)
 	c.replaceResults(t, dups, dupTail)
 	c.info.LastUpdate, c.info.LogTail = c.log.head(), c.log.tail
-	c.info.Incomplete, c.info.Cursor = true, wire.Cursor{}
+}
+
+// restartBackfill marks the replica as incomplete from its first object on, and empties its missing set in memory.
+func (c *localCopy) restartBackfill() {
+	if !c.info.Incomplete && c.missing.len() == 0 && !c.unsure {
+		c.info.WholeLES = c.info.LES
+	}
+	c.info.Incomplete, c.info.Cursor, c.missing = true, wire.Cursor{}, newMissing()
 }
 
 // completeUpto returns the version up to which a replica has every object (last_complete). head is the newest version

@@ -19,6 +19,7 @@ import (
 // objects, and to outwait its primary's lease. A newer interval with the same members serves the first two. Once a
 // later interval has been active, only the second remains, for which it is enough that newer intervals name each
 // member. A newer interval with the same primary serves the third, because an OSD's earlier incarnations have stopped.
+// The list also keeps showing which OSDs have served alone, which isUnacknowledged relies on.
 func (c *localCopy) compactPast() {
 	const keptPerPage = 64
 	if len(c.info.Past) <= max(2, c.settings.PageItems/keptPerPage) {
@@ -33,7 +34,7 @@ func (c *localCopy) compactPast() {
 		members := storesOf(iv.Acting)
 		primary := members[0]
 		set := setKey(members)
-		allNamed := !slices.ContainsFunc(members, func(m memberStore) bool { return !named[m] })
+		allNamed := len(members) > 1 && !slices.ContainsFunc(members, func(m memberStore) bool { return !named[m] })
 		if lease, led := leases[primary]; led && lease >= iv.Lease && (sets[set] || iv.Last < c.info.HistoryLES && allNamed) {
 			c.sometimes("pg compacts its past intervals")
 			continue

@@ -160,7 +160,15 @@ func (p *peering) chooseAuthority() {
 	}
 	p.assumeLeasesOfLost(need)
 	auth, ok := p.authoritative()
+	if !ok && p.formerSurvivor() == p.cfg.OSD {
+		p.keepObjects()
+		auth, ok = p.authoritative()
+	}
 	if !ok {
+		if p.wantActing = nil; p.formerSurvivor() != osdmap.NoOSD {
+			p.wantActing = []osdmap.OSDID{p.formerSurvivor()}
+			p.requestTemp()
+		}
 		p.blocked, p.why = nil, "no replica is both complete and recent enough"
 		p.sometimes("pg is incomplete")
 		p.setPhase(incomplete)

@@ -60,29 +60,70 @@ func (p *peering) authoritative() (candidate, bool) {
 // bestSurvivor returns the authoritative replica after the loss of an OSD that served alone (5.19). No other replica
 // can reach that OSD's history.les, but a complete one may still have every write that two members acknowledged.
 func (p *peering) bestSurvivor(all []candidate) (best candidate, ok bool) {
-	all = slices.DeleteFunc(all, func(c candidate) bool { return c.info.Incomplete || c.info.LES == 0 })
 	for _, c := range all {
-		if best.info == nil || c.info.LES > best.info.LES || c.info.LES == best.info.LES && p.isBetter(c, best) {
+		isNewer := best.info == nil || c.info.LES > best.info.LES || c.info.LES == best.info.LES && p.isBetter(c, best)
+		if !c.info.Incomplete && c.info.LES > 0 && isNewer {
 			best = c
 		}
 	}
-	if best.info == nil {
-		return best, false
-	}
-	survives := func(m wire.PGMember) bool {
-		replied, _ := p.group.replyOf(m)
-		return replied && slices.ContainsFunc(all, func(c candidate) bool { return c.osd == m.OSD })
-	}
-	for _, iv := range p.own.info.Past {
-		switch {
-		case !iv.Wrote || iv.Last < best.info.LES:
-		case len(iv.Acting) == 1 && isLost(p.m, iv.Acting[0], iv.First):
-			ok = ok || iv.Last >= p.own.info.HistoryLES
-		case !slices.ContainsFunc(iv.Acting, survives):
-			return best, false
+	return best, best.info != nil && p.onlyLostServedAfter(best.info.LES)
+}
+
+// formerSurvivor is the last resort after bestSurvivor. It returns a backfill target that had every write that two
+// members acknowledged when its backfill started, or NoOSD. Backfill has only replaced objects with newer versions.
+func (p *peering) formerSurvivor() osdmap.OSDID {
+	best := candidate{osdmap.NoOSD, &wire.PGInfo{}}
+	for _, c := range p.copies() {
+		if c.info.Incomplete && c.info.WholeLES > best.info.WholeLES {
+			best = c
 		}
 	}
-	return best, ok
+	if best.osd == osdmap.NoOSD || p.isErasure() || !p.onlyLostServedAfter(best.info.WholeLES) {
+		return osdmap.NoOSD
+	}
+	return best.osd
+}
+
+// onlyLostServedAfter reports whether the PG has been active since the interval that started at les, but only on single
+// OSDs that are now marked lost. Every other interval needs a member whose reply shows that it was never activated.
+func (p *peering) onlyLostServedAfter(les osdmap.Epoch) (ok bool) {
+	all := p.copies()
+	for _, iv := range p.own.info.Past {
+		wasNotActivated := func(m wire.PGMember) bool {
+			replied, _ := p.group.replyOf(m)
+			return replied && !slices.ContainsFunc(all, func(c candidate) bool {
+				return c.osd == m.OSD && (c.info.Damaged || lastServed(c.info) >= iv.First)
+			})
+		}
+		switch {
+		case !iv.Wrote || iv.First <= les:
+		case len(iv.Acting) == 1 && isLost(p.m, iv.Acting[0], iv.First):
+			ok = ok || iv.Last >= p.own.info.HistoryLES
+		case !slices.ContainsFunc(iv.Acting, wasNotActivated):
+			return false
+		}
+	}
+	return ok
+}
+
+// lastServed returns an upper bound on the last interval in which a replica was activated as an acting member.
+func lastServed(info *wire.PGInfo) osdmap.Epoch {
+	if info.Incomplete && info.WholeLES > 0 {
+		return info.WholeLES
+	}
+	return info.LES
+}
+
+// keepObjects makes this backfill target complete with the objects that it has; see formerSurvivor. They do not match
+// its log, so it starts a new one. That also makes the other targets start over, and the outcome of resends unknown.
+func (p *peering) keepObjects() {
+	p.logWarn("pg gives up the writes that only a lost OSD acknowledged", "since", p.own.info.WholeLES)
+	var t store.Txn
+	start := wire.PGVersion{Epoch: p.Epoch(), Seq: p.own.info.LastUpdate.Seq + 1}
+	p.own.replaceLog(&t, &pglog{tail: start}, nil, start)
+	p.own.info.Incomplete, p.own.info.WholeLES = false, 0
+	p.own.putInfo(&t)
+	p.submit(&t, nil)
 }
 
 // isBetter reports whether a is a better choice of authoritative replica than b.
@@ -216,7 +257,7 @@ func (p *peering) becomeTarget(want []osdmap.OSDID, auth candidate) {
 	if p.own.info.Incomplete || !p.iv.isUp(self) || slices.Contains(want, self) || p.cost(self, auth) == 0 {
 		return
 	}
-	p.own.info.Incomplete, p.own.info.Cursor, p.own.missing = true, wire.Cursor{}, newMissing()
+	p.own.restartBackfill()
 	var t store.Txn
 	p.own.putMissing(&t)
 	p.own.putInfo(&t)

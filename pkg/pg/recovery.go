@@ -40,7 +40,7 @@ type recovery struct {
 	rejectedPart uint64
 	// When a pulled part does not fit into the local store, background pulls are paused until this time.
 	tooFullUntil time.Duration
-	lastAsked    time.Duration // when askForUnfound last sent its queries
+	lastAsked    time.Duration // when askAwaited last sent its queries
 }
 
 // init wires recovery and its inner parts to the primary's other parts.
@@ -285,7 +285,7 @@ func (rec *recovery) tick() {
 		rec.pull(tr)
 	}
 	rec.backfill.tick()
-	rec.askForUnfound()
+	rec.askAwaited()
 }
 
 // handleLocalGrant accepts the local reservation. It returns false if the reservation is no longer wanted.

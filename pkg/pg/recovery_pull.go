@@ -126,7 +126,8 @@ func (rec *recovery) acceptPart(tr *transfer, p *wire.PGPush, bulk []byte) {
 // asks another replica instead. Mixing parts from different replicas is safe because replicas with the same version
 // have identical content.
 func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
-	if p.Absent || p.Damaged {
+	isMark := func(a wire.Pair) bool { return a.Name == attrRestoring }
+	if p.Absent || p.Damaged || tr.source.key != tr.key && slices.ContainsFunc(p.Attrs, isMark) { // see 25.9
 		rec.skipSource(tr, p)
 		return
 	}

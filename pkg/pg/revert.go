@@ -50,6 +50,7 @@ type revert struct {
 	pull      *transfer  // the transfer of that fallback, or nil
 	verified  bool       // the local copy has been checked for being that fallback
 	fetched   bool       // the local copy is that fallback, and intact
+	source    store.Key  // if that fallback is in the middle of a rollback: the rollback's source
 	reading   bool
 	since     time.Duration // when the work last made progress
 }
@@ -183,7 +184,11 @@ func (r *revert) family() []store.Key {
 	if r.key.IsClone() {
 		return []store.Key{r.key, head}
 	}
-	return []store.Key{head, cloneKey(head, r.need), cloneKey(head, r.fallbacks[0].version)}
+	keys := []store.Key{head, cloneKey(head, r.need), cloneKey(head, r.fallbacks[0].version)}
+	if r.source.IsClone() {
+		keys = append(keys, r.source)
+	}
+	return keys
 }
 
 // readFor is like read, but drops the result if the work on the object has ended in the meantime.
@@ -211,8 +216,24 @@ func (v *reverter) readFamily(r *revert) {
 	keys := r.family()
 	before := v.own.versionsOf(keys)
 	v.readFor(r, func(s store.Reader) any { return readRecords(s, keys) }, func(res any) {
-		if v.recovery.isUnfound(r.key) && v.mayChange(r) && slices.Equal(before, v.own.versionsOf(keys)) {
-			v.finish(r, res.(map[store.Key]localSource))
+		stored := res.(map[store.Key]localSource)
+		if !v.recovery.isUnfound(r.key) || !v.mayChange(r) || !slices.Equal(before, v.own.versionsOf(keys)) {
+			return
+		}
+		if mark, ok := markIn(stored[r.key].attrs); ok && r.fetched && !r.source.IsClone() {
+			v.verifySource(r, cloneKey(r.key, mark.Source))
+			return
+		}
+		v.finish(r, stored)
+	})
+}
+
+// verifySource handles a fallback that is in the middle of a rollback. Its clone is a copy of the rollback's source
+// (25.12), so the source joins the family, and is repaired first if necessary.
+func (v *reverter) verifySource(r *revert, k store.Key) {
+	v.readFor(r, func(s store.Reader) any { return statShard(s, k).isAbsent() || isIntact(s, k) }, func(res any) {
+		if res.(bool) || v.recovery.isUnfound(k) || !v.recovery.repairOwn(k) {
+			r.source = k
 		}
 	})
 }
@@ -234,9 +255,8 @@ func (c *localCopy) versionsOf(keys []store.Key) (versions []wire.PGVersion) {
 func readRecords(r store.Reader, keys []store.Key) map[store.Key]localSource {
 	stored := map[store.Key]localSource{}
 	for _, k := range keys {
-		info, err := r.Stat(k)
-		if omap, omapErr := measureOmap(r, k, info); err == nil && omapErr == nil {
-			stored[k] = localSource{store.Item{Key: k, Info: info}, omap}
+		if record, ok := readRecord(r, k); ok {
+			stored[k] = record
 		}
 	}
 	return stored

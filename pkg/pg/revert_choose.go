@@ -96,23 +96,34 @@ func (c *localCopy) historyOf(k store.Key) (history []wire.PGEntry) {
 // isUnacknowledged reports whether none of an object's last writes can have been acknowledged. That takes every acting
 // member, whether for the write itself or for its resend in a later interval. So in each interval since the first of
 // these writes, some member must be known to have none of them.
+//
+// Compaction may have dropped such an interval, but then it had at least two members, and later intervals name them
+// all (4.6). One of them is a witness if at most one of the named OSDs is not (H152).
 func (v *reverter) isUnacknowledged(writes []wire.PGEntry, lost *lostObject) bool {
 	first := writes[0].Version
 	isWitness := func(m wire.PGMember) bool {
 		replied, _ := v.group.replyOf(m)
-		return replied && v.isTrusted(m.OSD) && slices.ContainsFunc(lost.copies, func(c heldCopy) bool {
-			return c.osd == m.OSD && c.version.Compare(first) < 0
-		})
+		q := v.group.peerOf(m.OSD)
+		isOlder := func(c heldCopy) bool { return c.osd == m.OSD && c.version.Compare(first) < 0 }
+		return replied && v.isTrusted(m.OSD) && (q != nil && q.hasNoCopy || slices.ContainsFunc(lost.copies, isOlder))
+	}
+	suspects := map[memberStore]bool{}
+	for _, iv := range append(slices.Clone(v.own.info.Past), wire.PGInterval{Last: v.Epoch(), Acting: v.iv.Acting}) {
+		if iv.Last < first.Epoch {
+			continue
+		}
+		others := slices.DeleteFunc(slices.Clone(iv.Acting), isWitness)
+		if len(others) == len(iv.Acting) {
+			return false
+		}
+		for _, m := range storesOf(others) {
+			suspects[m] = true
+		}
 	}
 	isForgotten := func(e wire.PGEntry) bool {
 		return e.Version.Epoch < v.iv.First && v.own.intervalAt(e.Version.Epoch) == nil
 	}
-	if slices.ContainsFunc(writes, isForgotten) || !slices.ContainsFunc(v.iv.Acting, isWitness) {
-		return false
-	}
-	return !slices.ContainsFunc(v.own.info.Past, func(iv wire.PGInterval) bool {
-		return iv.Last >= first.Epoch && !slices.ContainsFunc(iv.Acting, isWitness)
-	})
+	return !slices.ContainsFunc(writes, isForgotten) || first.Epoch >= v.own.info.Cleared && len(suspects) <= 1
 }
 
 // isTrusted reports whether an OSD has replied, and has given no sign that its store has lost writes.

@@ -23,6 +23,10 @@ const (
 	// makes the client libraries reject the object (docs/reference/striping.md).
 	attrKind      = "zeph.kind"
 	kindRestoring = "rollback in progress"
+
+	// fillsClone is the result code of the log entries that fill the clone of a marked version. They belong to no
+	// client. The code records that the clone differs from the version that it preserves, unlike any other (25.9).
+	fillsClone = wire.Interrupted
 )
 
 // restoreMark describes an unfinished rollback. It is also the error that project returns for a marked object.
@@ -54,13 +58,21 @@ func (m restoreMark) addTo(attrs []store.Attr) ([]store.Attr, bool) {
 	return attrs, excess <= 0
 }
 
+// markIn returns the restoreMark among an object's attributes, and false if there is none.
+func markIn(attrs []store.Attr) (restoreMark, bool) {
+	at := slices.IndexFunc(attrs, func(a store.Attr) bool { return a.Name == attrRestoring })
+	if at < 0 {
+		return restoreMark{}, false
+	}
+	var m restoreMark
+	err := json.Unmarshal(attrs[at].Value, &m)
+	return m, err == nil && !m.Source.IsZero()
+}
+
 // checkFinished returns the object's restoreMark as an error, if it has one.
 func (p *projected) checkFinished() error {
-	if value, ok := p.attr(attrRestoring); ok {
-		var m restoreMark
-		if json.Unmarshal(value, &m) == nil && !m.Source.IsZero() {
-			return m
-		}
+	if m, ok := markIn(p.attrs); ok {
+		return m
 	}
 	return nil
 }
@@ -275,6 +287,7 @@ func (rs *restorer) orderSlice(o *object, s *slice) bool {
 	if k.IsClone() {
 		rs.sometimes("pg gets a snapshot during a rollback")
 		qu.trimmer.noteCloned(k)
+		sub.Code = fillsClone
 	} else if sub.Key = o.restoring.mark.Key; s.last {
 		sub.Asker = o.restoring.mark.Asker
 		qu.trimmer.wanted = true // it has spared the source, whose snapshot may be gone

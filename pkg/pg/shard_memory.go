@@ -117,6 +117,9 @@ func (ws *writer) releaseShards(w *write) {
 
 // stop releases the memory and disk space charged to in-flight writes when the interval ends.
 func (ws *writer) stop() {
+	if slices.ContainsFunc(ws.group.members(), func(q *peer) bool { return !q.target }) {
+		ws.own.replicated = later(ws.own.replicated, ws.completeOnAll())
+	}
 	ws.clearAllUnacked()
 	for _, w := range ws.inFlight {
 		ws.releaseShards(w)

@@ -15,6 +15,8 @@ import (
 //   - It rolls back a write: the clone that the write made becomes the head again.
 //
 // The log merge marks these objects as Unchecked, and checkUndone resolves them.
+//
+// The exception is a version in the middle of a rollback, whose clone has the restored content instead (25.12, H153).
 
 // markSnapshotSources marks the objects of a merge's changes that may be such a source, and defers their removal.
 func (c *localCopy) markSnapshotSources(divergent, fresh []wire.PGEntry, changed map[store.Key]*wire.PGMissing) {
@@ -47,7 +49,8 @@ func (c *localCopy) markSnapshotSources(divergent, fresh []wire.PGEntry, changed
 			continue
 		}
 		// The clone was complete before the write was ordered, so this replica has all of it unless it is missing.
-		if clone := cloneKey(k, m.Need); c.lastLogged(clone) != nil && !c.missing.has(clone) {
+		clone := cloneKey(k, m.Need)
+		if made := c.lastLogged(clone); made != nil && made.Code != fillsClone && !c.missing.has(clone) {
 			m.Have, m.Unchecked = m.Need, true
 			mark(clone)
 		}
@@ -89,7 +92,25 @@ func (c *localCopy) equalsOldHead(k store.Key) bool {
 // localSource is a stored object from which a missing one may be copied. The zero value means that there is none.
 type localSource struct {
 	store.Item
-	omap omapSize
+	attrs []store.Attr
+	omap  omapSize
+}
+
+// isMarked reports whether the object is in the middle of a rollback.
+func (s localSource) isMarked() bool {
+	_, marked := markIn(s.attrs)
+	return marked
+}
+
+// readRecord returns a stored object, and false if it does not exist or its record is corrupt. It does I/O, so it runs
+// outside the state machine.
+func readRecord(r store.Reader, k store.Key) (localSource, bool) {
+	attrs, info, err := r.Attrs(k)
+	omap, omapErr := measureOmap(r, k, info)
+	if err != nil || omapErr != nil {
+		return localSource{}, false
+	}
+	return localSource{store.Item{Key: k, Info: info}, attrs, omap}, true
 }
 
 // readLocalSource returns the source for an Unchecked head: its clone if it has to be rolled back, and otherwise the
@@ -103,12 +124,8 @@ func readLocalSource(r store.Reader, k store.Key, m wire.PGMissing) localSource 
 			return localSource{}
 		}
 	}
-	info, err := r.Stat(k)
-	omap, omapErr := measureOmap(r, k, info)
-	if err != nil || omapErr != nil {
-		return localSource{}
-	}
-	return localSource{store.Item{Key: k, Info: info}, omap}
+	src, _ := readRecord(r, k)
+	return src
 }
 
 // resolveFromSources recovers what it can from the sources of some Unchecked objects, and applies their removals.
@@ -122,7 +139,7 @@ func (c *localCopy) resolveFromSources(keys []store.Key, sources []localSource) 
 		changed := map[store.Key]*wire.PGMissing{k: &m}
 		version := wire.PGVersion(src.Info.Version)
 		switch clone := cloneKey(k, version); {
-		case version.IsZero() || !c.hasSpareFor(k, src.omap):
+		case version.IsZero() || src.isMarked() || !c.hasSpareFor(k, src.omap):
 		case src.Key == k && c.equalsOldHead(clone):
 			c.sometimes("pg recovers a clone from its outdated head")
 			t, changed[clone] = c.copyLocally(t, src, clone, c.missing.need[clone].Need), nil

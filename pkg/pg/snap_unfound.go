@@ -55,7 +55,7 @@ func (v *reverter) lossOf(r *revert, stored map[store.Key]localSource) loss {
 		return loss{}
 	}
 	// Only a clone that is made in one step is known to be complete. Any other may have been interrupted (25.3).
-	if c, ok := stored[l.clone]; ok && !v.own.missing.has(l.clone) && c.omap.extraSlices() == 0 {
+	if c, ok := stored[l.clone]; ok && !v.own.missing.has(l.clone) && c.omap.extraSlices() == 0 && !c.isMarked() {
 		return loss{clone: l.clone, kept: !f.safe && !isLossMarker(c.Info.Modified)}
 	}
 	return l
@@ -81,14 +81,22 @@ func (v *reverter) updateSnapshots(r *revert, l loss, stored map[store.Key]local
 	}
 	// To the snapshots, the fallback has been the object's version all along, so it is cloned as before any write.
 	k, head := cloneKey(r.key, f.version), stored[r.key]
+	from, attrs := head, head.attrs
+	if source, ok := stored[r.source]; ok && !v.own.missing.has(r.source) && !isLossMarker(source.Info.Modified) {
+		mark, _ := markIn(head.attrs)
+		from, attrs = source, restoredAttrs(source.attrs, head.attrs, mark.Keep)
+	}
 	c, exists := stored[k]
-	complete := exists && !v.own.missing.has(k) && c.omap == head.omap && !isLossMarker(c.Info.Modified)
+	complete := exists && !v.own.missing.has(k) && c.omap == from.omap && !isLossMarker(c.Info.Modified) && !c.isMarked()
 	isUnserved := func(s osdmap.Snap) bool { return s.ID > f.version.Epoch && (!complete || s.ID > c.Info.Version.Epoch) }
 	if !slices.ContainsFunc(v.snaps(), isUnserved) {
 		return
 	}
 	if !complete {
-		v.submit(v.own.copyLocally(v.cfg.Txns.get(), head, k, wire.PGVersion{}), nil)
+		t := v.own.copyLocally(v.cfg.Txns.get(), from, k, wire.PGVersion{})
+		steps, bulk := attrSteps(from.attrs, attrs)
+		addSteps(t, k, steps, bulk)
+		v.submit(t, nil)
 	}
 	v.relabel(k, v.versionOf(k, stored), head.Info.Modified)
 }

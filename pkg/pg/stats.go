@@ -39,8 +39,8 @@ func (pg *PG) Stat() wire.PGStat {
 	s.Incomplete = pg.pri.queue.trimmer.incompleteSnaps()
 	s.TooFull = pg.pri.recovery.tooFullOSDs()
 	s.Unfound = uint64(pg.pri.recovery.countUnfound())
-	if s.Unfound > 0 {
-		s.Blocked = append(s.Blocked, pg.pri.recovery.mayHaveUnfound()...)
+	if awaited := pg.pri.recovery.awaitedOSDs(); len(awaited) > 0 && pg.pri.peering.isActive() {
+		s.Blocked = append(s.Blocked, awaited...)
 		slices.Sort(s.Blocked)
 		s.Blocked = slices.Compact(s.Blocked)
 	}

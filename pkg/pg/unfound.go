@@ -129,14 +129,23 @@ func (g *group) unaskedSince(since osdmap.Epoch) []osdmap.OSDID {
 	return ids
 }
 
-// askForUnfound queries the running OSDs that may have an unfound object. Peering may not have needed them, and an OSD
-// without a replica of the PG does not contact the primary unprompted.
-func (rec *recovery) askForUnfound() {
-	if len(rec.unfound) == 0 || !rec.shouldRepeat(rec.lastAsked) {
+// awaitedOSDs returns the OSDs that recovery is waiting for, because they may have objects that no member has.
+func (rec *recovery) awaitedOSDs() []osdmap.OSDID {
+	ids := rec.group.awaitedForComparison()
+	if len(ids) == 0 && len(rec.unfound) > 0 {
+		return rec.mayHaveUnfound()
+	}
+	return ids
+}
+
+// askAwaited queries those of the awaitedOSDs that are running. Peering may not have needed them, and an OSD without a
+// replica of the PG does not contact the primary unprompted.
+func (rec *recovery) askAwaited() {
+	if len(rec.unfound) == 0 && !rec.own.unsure || !rec.shouldRepeat(rec.lastAsked) {
 		return
 	}
 	rec.lastAsked = rec.now.Mono
-	for _, id := range rec.mayHaveUnfound() {
+	for _, id := range rec.awaitedOSDs() {
 		if q := rec.group.addPeer(id); q != nil && q.info == nil {
 			rec.group.sendTo(id, wire.Control, wire.TypePGQuery, &wire.PGQuery{K: uint8(rec.pool.K)}, nil)
 		}
@@ -148,17 +157,18 @@ func (rec *recovery) discardLost(k store.Key) { rec.reverter.remove(k, rec.unfou
 
 // awaitsSecondCopy reports whether a read has to wait because no other member has the object, and if so recovers it.
 // The object's last write may never have been acknowledged, and one faulty disk would then undo what the client has
-// read (8.7). Reads do not wait for a full store.
+// read (8.7). A full store may keep the read waiting for long, so it does so only if that write is in question.
 func (rec *recovery) awaitsSecondCopy(k store.Key) bool {
 	if !rec.readsNeedTwoCopies() {
 		return false
 	}
 	waits := false
 	for _, q := range rec.group.members() {
-		if q.activated && !q.missing.has(k) && !isBeyondCursor(q.info, k) {
+		m, missing := q.missing.need[k]
+		if q.activated && !missing && !isBeyondCursor(q.info, k) {
 			return false
 		}
-		waits = waits || !q.target && !rec.isTooFull(q)
+		waits = waits || !q.target && !(rec.isTooFull(q) && rec.own.wasReplicated(m.Need))
 	}
 	if waits {
 		rec.demand(k)
@@ -166,11 +176,17 @@ func (rec *recovery) awaitsSecondCopy(k store.Key) bool {
 	return waits
 }
 
+// wasReplicated reports whether a write is known to have reached more than one replica.
+func (c *localCopy) wasReplicated(v wire.PGVersion) bool {
+	return v.Epoch < c.info.LEC || v.Compare(c.replicated) <= 0
+}
+
 // readsNeedTwoCopies reports whether rule 8.7 applies. An erasure-coded pool resolves its writes in doubt instead.
 func (h *host) readsNeedTwoCopies() bool { return h.iv.MinSize >= 2 && !h.isErasure() }
 
 // listingAwaitsCopies is like awaitsSecondCopy, for a listing. So that listings do not wait for all of recovery, it
-// considers only the objects that a member is missing although it was acting when they were written.
+// considers only the objects that a member is missing although it was acting when they were written. It does not wait
+// for a full member, because freeing space starts with a listing.
 func (rec *recovery) listingAwaitsCopies() bool {
 	acting := slices.DeleteFunc(rec.group.members(), func(q *peer) bool { return q.target })
 	if !rec.readsNeedTwoCopies() || slices.ContainsFunc(acting, func(q *peer) bool { return q.missing.len() == 0 }) {
@@ -180,7 +196,7 @@ func (rec *recovery) listingAwaitsCopies() bool {
 	for _, q := range acting {
 		for _, k := range q.missing.keys {
 			iv := rec.own.intervalAt(q.missing.need[k].Need.Epoch)
-			if iv == nil || !slices.Contains(osdsOf(iv.Acting), q.id) || !rec.awaitsSecondCopy(k) {
+			if iv == nil || !slices.Contains(osdsOf(iv.Acting), q.id) || rec.isTooFull(q) || !rec.awaitsSecondCopy(k) {
 				continue
 			}
 			if waiting++; waiting == bundleObjects {

@@ -3,8 +3,8 @@ package pg
 import (
 	"slices"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
-	"zeph/pkg/wire"
 )
 
 // A replica is "unsure" if its store may have lost objects (8.5). That happens when a record fails its checksum (so its
@@ -60,21 +60,27 @@ func (g *group) anyCopyUnsure() bool {
 	return unsure
 }
 
-// awaitsComparison reports whether a backfill batch must wait because the primary may have lost objects. The target
-// would become complete without those objects, or with deleted ones that a later repair takes for lost (H130).
+// awaitsComparison reports whether backfill must wait because the primary may have lost objects. The target would
+// become complete without those objects, or with deleted ones that a later repair takes for lost (H130).
 //
-// A primary without other acting members has nobody to compare with. It waits only if the target has an object that it
-// cannot account for, and only while a former member may still return.
-func (f *backfill) awaitsComparison(b *batch) bool {
-	if !f.group.mayHaveLostObjects() {
-		return false
+// A primary without other acting members has nobody to compare with, so it waits while a former member may still
+// rejoin. A comparison with the target would prove nothing, and would let the PG discard that member's replica (H151).
+func (f *backfill) awaitsComparison() bool {
+	g := f.group
+	mayRejoin := func(q *peer) bool {
+		return q.info != nil && !q.isMember() && !q.failed && !q.hasNoCopy && !q.info.Incomplete &&
+			q.info.LastUpdate.Compare(f.own.log.tail) >= 0 && !f.isErasure()
 	}
-	isUnaccounted := func(o wire.PGScanObj) bool {
-		k := f.keyOf(o.Object)
-		return f.own.lastLogged(k) == nil && !slices.ContainsFunc(b.ownObjects, func(it store.Item) bool { return it.Key == k })
+	return g.mayHaveLostObjects() &&
+		(len(f.iv.Acting) > 1 || len(g.awaitedForComparison()) > 0 || slices.ContainsFunc(g.peers, mayRejoin))
+}
+
+// awaitedForComparison returns the former members that an unsure primary without other acting members is waiting for.
+func (g *group) awaitedForComparison() []osdmap.OSDID {
+	if !g.mayHaveLostObjects() || len(g.iv.Acting) > 1 {
+		return nil
 	}
-	mayReturn := func(iv wire.PGInterval) bool { return len(f.group.witnessesOf(&iv).down) > 0 }
-	return len(f.iv.Acting) > 1 || slices.ContainsFunc(f.own.info.Past, mayReturn) && slices.ContainsFunc(b.targetObjects, isUnaccounted)
+	return g.unaskedSince(0)
 }
 
 // noteMisnamed makes the primary unsure if one of its records has a corrupt key, which hides the record's object.

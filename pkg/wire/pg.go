@@ -86,6 +86,8 @@ type PGInfo struct {
 	OwnHead PGVersion `cbor:"30,keyasint,omitzero"` // if Adopted: where the log ended before it was extended
 	// Held is the version up to which this shard has the data of every unsettled write. Set only in messages.
 	Held PGVersion `cbor:"31,keyasint,omitzero"`
+	// WholeLES is the LES that an incomplete replica had when its backfill started, if it had every object then.
+	WholeLES osdmap.Epoch `cbor:"32,keyasint,omitzero"`
 }
 
 // PGBound is an upper bound on how much longer an OSD incarnation may hold a read lease.
