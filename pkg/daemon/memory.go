@@ -61,6 +61,22 @@ func Memory() int64 {
 	return 0
 }
 
+// AvailableMemory returns how many bytes this process could use: what the machine has available, but no more than
+// GOMEMLIMIT and the process's cgroups allow. It returns 0 if it knows none of these.
+func AvailableMemory() uint64 {
+	limits := []int64{Memory(), leastLimit(limitFiles("/"))}
+	info, _ := os.ReadFile("/proc/meminfo") // only Linux has it
+	if _, rest, ok := strings.Cut(string(info), "MemAvailable:"); ok {
+		kilobytes, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
+		n, _ := strconv.ParseInt(kilobytes, 10, 64)
+		limits = append(limits, n<<10)
+	}
+	if limits = slices.DeleteFunc(limits, func(n int64) bool { return n <= 0 }); len(limits) == 0 {
+		return 0
+	}
+	return uint64(slices.Min(limits))
+}
+
 // limitFiles returns the paths of the memory limit files of the process's cgroups and their ancestors. root is the file
 // system root under which /proc and the cgroup mounts are found.
 func limitFiles(root string) []string {

@@ -107,6 +107,9 @@ func (a arguments) get(i int, into any) error {
 	return nil
 }
 
+// playMemory is the memory that an experiment may need, in bytes. A browser tab has little more.
+const playMemory = 1 << 30
+
 func (e *Engine) start(a arguments) (any, error) {
 	var seed uint64
 	var yaml string
@@ -117,7 +120,13 @@ func (e *Engine) start(a arguments) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	live := sim.NewLive(sim.Options{Seed: seed, Scenario: s})
+	o := sim.Options{Seed: seed, Scenario: s, Memory: playMemory}
+	if s.IsExperiment() {
+		if err := o.Validate(); err != nil {
+			return nil, err
+		}
+	}
+	live := sim.NewLive(o)
 	if err := live.Begin(); err != nil {
 		return nil, err
 	}

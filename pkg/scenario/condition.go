@@ -15,6 +15,7 @@ import (
 //
 //	pg 1.0 [not] active       the PG's state contains this word; a PG without a primary has no state
 //	all pgs [not] clean       the same for every PG; with "not", at least one PG is not clean
+//	clean                     short for "all pgs clean"; likewise "active"
 //	osd.3 [not] up            according to the newest map; likewise "in"
 //	health [not] OSD_DOWN     zeph health reports this code; likewise "ok"
 //	all pools [not] resized   every pool has reached its pg_num and pgp_num; data may still be moving
@@ -39,6 +40,9 @@ func (c *Condition) UnmarshalText(text []byte) error {
 	words := strings.Fields(string(text))
 	bad := fmt.Errorf("condition %q: expected one such as: pg 1.0 active, all pgs clean, osd.3 not up, health OSD_DOWN", text)
 	*c = Condition{}
+	if len(words) == 1 && (words[0] == "clean" || words[0] == "active") {
+		words = []string{"all", "pgs", words[0]}
+	}
 	var states []string
 	switch {
 	case len(words) > 2 && words[0] == "pg":

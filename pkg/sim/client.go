@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -140,6 +141,10 @@ func (cl *client) crash() {
 // beginRandom starts a random operation on a random object.
 func (cl *client) beginRandom(number int, r *core.Rand, lane bool) {
 	if cl.stopped || !cl.n.Up() {
+		return
+	}
+	if l := cl.c.load; l != nil {
+		l.begin(cl, l.plan.Next(r, max(0, slices.Index(cl.c.clients, cl))), lane)
 		return
 	}
 	cl.valueNumber = number
@@ -283,26 +288,32 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 	return steps, bulk
 }
 
+// outcomeFor returns the outcome of an operation that ended with the given error, or 0 if it failed without effect.
+func outcomeFor(err error) history.Outcome {
+	switch {
+	case err == nil:
+		return history.Done
+	case errors.Is(err, wire.NotFound):
+		return history.Missing
+	case errors.Is(err, wire.Mismatch):
+		return history.Differs
+	case errors.Is(err, objecter.ErrUnknown):
+		return history.Unknown
+	}
+	return 0
+}
+
 // operationEnded records the result of an operation and runs the checkers on it.
 func (cl *client) operationEnded(r *request, d objecter.Done) {
 	op := r.op
-	op.End = cl.c.w.Now()
-	switch {
-	case d.Err == nil && op.Kind == history.Read:
-		op.Outcome = history.Done
+	op.End, op.Outcome = cl.c.w.Now(), outcomeFor(d.Err)
+	if d.Err == nil && op.Kind == history.Read {
 		op.Value = cl.parseValue(&op, d)
-	case d.Err == nil:
-		op.Outcome = history.Done
-	case errors.Is(d.Err, wire.NotFound):
-		op.Outcome = history.Missing
-	case errors.Is(d.Err, wire.Mismatch):
-		op.Outcome = history.Differs
-	case errors.Is(d.Err, objecter.ErrUnknown):
-		op.Outcome = history.Unknown
 	}
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "ended").str("type", op.Kind.String()).str("object", op.Object).str("value", op.Value).num("outcome", uint64(op.Outcome)).text("error", errorText(d.Err)).end(nil)
 	cl.c.count(&op)
-	cl.c.meter.countWrite(&op)
+	cl.c.meter.countWrite(cl.c.poolOf(op.Object).id, &op)
+	cl.c.gauge.countOp(op.Kind, op.Begin, outcomeOf(&op))
 	if cl.tenant != nil && !cl.c.judgeAccess(cl.tenant, &op, d.Err) || op.Outcome == 0 {
 		return // the operation definitely had no effect, so leave it out of the history
 	}

@@ -28,6 +28,8 @@ type settings struct {
 	Seed  uint64
 	Luck  uint64
 	PG    pg.Settings
+
+	openEnded bool // Seconds is only an estimate; see scenario.Scenario.PlannedSeconds
 }
 
 // worldSeed returns the seed for links, disks, clocks and daemons.
@@ -71,6 +73,8 @@ type Cluster struct {
 	hosts           []int         // host number of each OSD, indexed by OSD id
 	story           narrator
 	meter           *phaseMeter   // nil if the scenario has no zones
+	gauge           *gauge        // nil unless the run is measured
+	load            *load         // nil if the clients run the usual workload
 	timeline        *timeline     // nil if the scenario has no steps
 	pools           []createdPool // the scenario's pools; makePools sets their ids
 	laterPools      []string      // names of the pools that steps create; the workload does not use them
@@ -203,8 +207,10 @@ func drawUUID(r *core.Rand) osdmap.UUID {
 func newCluster(cfg settings, trace io.Writer) *Cluster {
 	cfg.World.Seed, cfg.World.Trace = cfg.worldSeed(), trace
 	c := &Cluster{w: New(cfg.World), cfg: cfg, atlas: new(placement.Atlas), rand: core.RandFor(cfg.Seed, "cluster"), lost: -1, capsDelay: capsDelayFaulty,
-		names: objectNames(cfg.Workload.Objects), keyByObject: make(map[string]store.Key), acked: make(map[string]ackedWrite), lastRemove: make(map[string]time.Duration), unknownRemoves: make(map[string]time.Duration), declaredLost: make(map[*Node]time.Duration)}
+		keyByObject: make(map[string]store.Key), acked: make(map[string]ackedWrite), lastRemove: make(map[string]time.Duration), unknownRemoves: make(map[string]time.Duration), declaredLost: make(map[*Node]time.Duration)}
+	c.prepareExperiment()
 	c.w.zones = geographyOf(&cfg.Scenario)
+	c.names = objectNames(cfg.checkedObjects())
 	c.nameIndex = make(map[string]int, len(c.names))
 	for i, name := range c.names {
 		c.nameIndex[name] = i
@@ -321,7 +327,7 @@ func (c *Cluster) osdSpec(id int) Spec {
 		Disk:   true,
 		Hints:  true,
 		Make: func(s Start) (core.Core, []core.Event) {
-			return osd.New(osd.Config{
+			cfg := osd.Config{
 				ID: osdmap.OSDID(id), FSID: c.fsid, Seed: s.Seed, Mons: c.dests, Addrs: addrs,
 				Location: strings.Fields(c.location(id)), Weight: 1 << 16,
 				Settings: osd.Settings{HeartbeatInterval: c.cfg.Heartbeat, HeartbeatGrace: c.cfg.Grace, PG: c.cfg.PG},
@@ -329,7 +335,11 @@ func (c *Cluster) osdSpec(id int) Spec {
 				Rare:     c.countRareState,
 				Moved:    s.Moved,
 				HasKey:   c.hasKeys(),
-			}), nil
+			}
+			if c.cfg.Hardware != nil {
+				cfg.ShardBytes, cfg.Buffer = shardMemory, c.osds[id].shardBuffer
+			}
+			return osd.New(cfg), nil
 		},
 		Identity: c.identityOf(name),
 	}

@@ -28,6 +28,7 @@ type disk struct {
 	decayed      bool          // the metadata of some PG is corrupt
 	stale        bool          // the disk was rolled back, or is a clone
 	home         *Node         // the node that last ran an OSD from this disk, or that created it
+	work         diskWork
 }
 
 // outcome is the outcome of a submitted transaction.
@@ -38,7 +39,7 @@ type outcome struct {
 }
 
 func newDisk(n *Node) *disk {
-	return &disk{n: n, home: n, store: mem.New(mem.Config{Stepped: true})}
+	return &disk{n: n, home: n, store: mem.New(mem.Config{Stepped: true, Filler: n.w.filler})}
 }
 
 // crash simulates a crash: a random-length prefix of the pending transactions becomes durable, and the rest are lost.
@@ -49,6 +50,7 @@ func (d *disk) crash() {
 	}
 	d.store.Crash(keep)
 	d.queued, d.outcomes, d.overrun, d.committing, d.onResume = nil, nil, nil, false, nil
+	d.work = diskWork{}
 	d.crashes++
 }
 
@@ -79,6 +81,8 @@ func (d *disk) submitQueued() {
 		d.queued = d.queued[1:]
 		if err != nil {
 			o.done, o.err = true, err
+		} else if d.n.w.machines != nil {
+			d.noteSubmitted(e.Txn)
 		}
 		d.outcomes = append(d.outcomes, o)
 	}
@@ -102,13 +106,18 @@ func (d *disk) commit() {
 		return
 	}
 	d.committing, d.commitBegan = true, d.n.w.now
-	took := d.n.w.cfg.Commit + drawDuration(d.n.rand, 0, d.n.w.cfg.Commit) + time.Duration(n)*10*time.Microsecond + d.slow
-	d.after(took, func() {
+	done := func() {
 		d.store.Commit(n)
 		d.committing = false
 		d.n.w.trace.begin(d.n.w.now, d.n.name, "durable").num("txns", uint64(n)).end(nil)
 		d.submitQueued()
-	})
+	}
+	batch := d.work.batch
+	if d.work.batch = (batchBytes{}); d.n.w.isModeled() {
+		d.writeBatch(batch, done)
+		return
+	}
+	d.after(d.n.w.cfg.Commit+drawDuration(d.n.rand, 0, d.n.w.cfg.Commit)+time.Duration(n)*10*time.Microsecond+d.slow, done)
 }
 
 // after calls do after a delay, unless the process crashes first. The call is deferred while the disk is stuck or the
@@ -140,17 +149,24 @@ func (d *disk) resume() {
 
 // read executes a read for the core after a short delay.
 func (d *disk) read(proc *process, e core.Read) {
-	d.after(drawDuration(d.n.rand, 5*time.Microsecond, 2*d.n.w.cfg.Commit), func() {
-		var r store.Reader = d.store
+	reader := func() store.Reader {
 		if d.n.w.readerOf != nil {
-			r = d.n.w.readerOf(d.store)
+			return d.n.w.readerOf(d.store)
 		}
-		result := e.Do(r)
-		d.after(drawDuration(d.n.rand, 0, 100*time.Microsecond), func() {
-			if proc.alive() {
-				proc.put(core.ReadDone{Token: e.Token, Result: result})
-			}
-		})
+		return d.store
+	}
+	deliver := func(result any) {
+		if proc.alive() {
+			proc.put(core.ReadDone{Token: e.Token, Result: result})
+		}
+	}
+	if d.n.w.isModeled() {
+		d.after(0, func() { d.readModeled(e, reader(), deliver) })
+		return
+	}
+	d.after(drawDuration(d.n.rand, 5*time.Microsecond, 2*d.n.w.cfg.Commit), func() {
+		result := e.Do(reader())
+		d.after(drawDuration(d.n.rand, 0, 100*time.Microsecond), func() { deliver(result) })
 	})
 }
 

@@ -35,6 +35,9 @@
 //	keys.go, tenants.go              authentication; clients with restricted caps
 //	watchers.go                      clients that watch and notify, and their checkers
 //	strike.go, faults.go, faults_*   random faults: when they are injected and what each kind does
+//	experiment.go, gauge.go          runs with hardware or data: their checks, progress and end; their measurements
+//	hardware*.go                     messages, commits and reads on the resource model (internal/resource)
+//	load.go                          preloaded objects and requests of true sizes, and their checkers
 //	timeline.go, step.go             scenario steps; selectors.go finds the nodes that they act on
 //	conditions.go                    evaluation of a scenario's conditions and claims
 //	limits.go                        scaled-down limits, their checkers, and rejected transactions

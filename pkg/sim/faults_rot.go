@@ -64,7 +64,7 @@ func (st *striker) damageObjectOn(o *Node, pg osdmap.PGID, damage damageFunc) {
 // corrupt corrupts one of the workload's objects on one disk, if the fault budget allows it, and reports whether it
 // did.
 func (c *Cluster) corrupt(o *Node, key store.Key, damage damageFunc) bool {
-	if _, known := c.nameIndex[key.Name]; !known || key.Head() != c.keyOf(key.Name) {
+	if _, known := c.nameIndex[key.Name]; !known && !c.load.has(key) || key.Head() != c.keyOf(key.Name) {
 		return false
 	}
 	f := c.faultOf(o, c.pgOf(key.Name), key.Name)

@@ -137,6 +137,8 @@ func (c *Cluster) runJudges() {
 	c.judgeDecodable()
 	c.judgeMapsAndPrimaries()
 	c.meter.look()
+	c.gauge.look()
+	c.tellProgress(Progress{})
 	c.trackCalm()
 	c.judgeCopies()
 	c.judgeCommands()

@@ -340,7 +340,7 @@ func (c *Cluster) judgeMap(id int, m *osdmap.Map) {
 // judgeContents checks that disks holding the same version of an object hold the same bytes (I9), which is true if
 // recovery copies data correctly and no version is assigned to two writes. Replicas that report corruption are skipped.
 func (c *Cluster) judgeContents() {
-	if len(c.osds) > 50 { // reading every object is too slow
+	if len(c.osds) > 50 || c.load != nil { // reading every object is too slow
 		return
 	}
 	k := &c.copies

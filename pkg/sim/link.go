@@ -230,7 +230,7 @@ func (proc *process) call(e *core.Call) {
 	}
 	l := proc.linkTo(e.To.Peer, e.Class)
 	l.lastUsed = w.now
-	c := &call{token: e.Token, id: e.ID, typ: e.Type, link: l, began: w.now}
+	c := &call{token: e.Token, id: e.ID, typ: e.Type, link: l, began: w.now, patience: w.now + e.Patience}
 	if c.id == 0 {
 		c.id = 1<<63 | w.nextID()
 	}

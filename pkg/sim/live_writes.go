@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/history"
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
@@ -87,6 +88,7 @@ func (st *striker) put(s *scenario.Step) {
 		if *result = (putResult{true, d.Err}); d.Err != nil {
 			c.narrate("sim", fmt.Sprintf("%v failed: %v", s, d.Err))
 		}
+		c.gauge.countOp(history.Write, began, outcomeOf(&history.Operation{Outcome: outcomeFor(d.Err)}))
 		log.complete(object.Name, c.w.now-began, &d)
 	})
 }

@@ -58,6 +58,7 @@ type call struct {
 	ended      bool     // the caller has received a reply or an error
 	hasTimeout bool     // a timeout is pending in the event queue
 	began      time.Duration
+	patience   time.Duration       // until when a slow peer may extend the timeout
 	then       func(core.Answered) // if set, receives the reply instead of the core
 
 	executed bool // the caller has received a reply showing that the request was executed

@@ -50,6 +50,7 @@ type Node struct {
 	zone       int // noZone if the node is not in a zone
 	spec       Spec
 	disk       *disk
+	hardware   *machine // see Node.machine
 	clock      clock
 	member     *member
 	process    *process // nil while the node is down
@@ -295,7 +296,11 @@ func (proc *process) scheduleTurn() {
 		return
 	}
 	proc.turnScheduled = true
-	n.w.queue.add(max(n.w.now, proc.busyUntil)+drawDuration(n.rand, time.Microsecond, 20*time.Microsecond), proc.event)
+	longest := 20 * time.Microsecond
+	if n.w.isModeled() {
+		longest = modeledTurnDelay
+	}
+	n.w.queue.add(max(n.w.now, proc.busyUntil)+drawDuration(n.rand, time.Microsecond, longest), proc.event)
 }
 
 // takeTurn dequeues the pending events, reads the clock once, and feeds the events to the core.
@@ -341,6 +346,9 @@ func (proc *process) carryOut(e core.Effect) {
 	case core.Fail:
 		proc.answer(e.To, &message{kind: failed, epoch: e.Epoch, body: e.Err})
 	case core.Drop:
+		if c := proc.requests[e.To]; c != nil {
+			c.patience = 0
+		}
 		delete(proc.requests, e.To)
 	case core.Publish:
 		proc.publish(&e)

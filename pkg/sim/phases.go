@@ -92,28 +92,31 @@ func (pm *phaseMeter) pool(id osdmap.PoolID) *PoolPhase {
 }
 
 // countWrite records the latency of an operation that has just ended, if it is a successful write.
-func (pm *phaseMeter) countWrite(op *history.Operation) {
+func (pm *phaseMeter) countWrite(pool osdmap.PoolID, op *history.Operation) {
 	if pm.isRunning() && op.Kind != history.Read && op.Outcome == history.Done && op.End-op.Begin <= pm.elapsed() {
-		p := pm.pool(pm.c.poolOf(op.Object).id)
+		p := pm.pool(pool)
 		p.latencies = append(p.latencies, op.End-op.Begin)
 	}
 }
 
-// countRecovery counts a delivered message if it carries recovery data: either a push, or a shard that a primary has
+// recoveryPool returns the pool of a message that carries recovery data: either a push, or a shard that a primary has
 // requested in order to reconstruct another shard.
-func (pm *phaseMeter) countRecovery(from, to *Node, class wire.Class, m *message) {
-	if class != wire.Bulk || !pm.isRunning() {
-		return
-	}
-	var id osdmap.PoolID
+func recoveryPool(class wire.Class, m *message) (osdmap.PoolID, bool) {
 	switch body := m.body.(type) {
 	case *wire.PGPush:
-		id = body.PG.Pool
+		return body.PG.Pool, class == wire.Bulk
 	case *wire.PGBundle:
-		id = body.PG.Pool
+		return body.PG.Pool, class == wire.Bulk
 	case *wire.SubReadReply:
-		id = m.call.subject.pg.Pool
-	default:
+		return m.call.subject.pg.Pool, class == wire.Bulk
+	}
+	return 0, false
+}
+
+// countRecovery counts a delivered message if it carries recovery data.
+func (pm *phaseMeter) countRecovery(from, to *Node, class wire.Class, m *message) {
+	id, ok := recoveryPool(class, m)
+	if !ok || !pm.isRunning() {
 		return
 	}
 	if p := pm.pool(id); p != nil {

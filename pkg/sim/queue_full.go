@@ -33,7 +33,7 @@ func (w *World) drawQueueFull(from, to *Node, c wire.Class, reserved bool) bool 
 // drawSendRefused decides at random whether a message hits a full send queue.
 func (proc *process) drawSendRefused(e *core.Send) bool {
 	w := proc.n.w
-	return w.drawQueueFull(proc.n, w.nodeOf(e.To.Peer), e.Class, e.Reserved)
+	return proc.isOutboxFull(e) || w.drawQueueFull(proc.n, w.nodeOf(e.To.Peer), e.Class, e.Reserved)
 }
 
 // Choke keeps the send queues from one node to another full most of the time, until Heal.

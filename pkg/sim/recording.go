@@ -18,15 +18,17 @@ func (r *Running) Record(add func(*view.Frame)) { r.record = add }
 // runFaults runs the simulation until the end of the fault phase.
 func (r *Running) runFaults() {
 	c := r.c
-	end := c.began + time.Duration(c.cfg.Seconds)*time.Second
-	if r.record == nil {
-		c.w.Run(end)
-		return
+	var t thinner
+	if r.record != nil {
+		t.viewer = newViewer(c)
 	}
-	t := thinner{viewer: newViewer(c)}
-	for at := c.began; at <= end; at += frameEvery {
-		c.w.Run(at)
-		r.record(t.next())
+	for at := c.began; ; at += frameEvery {
+		if c.w.Run(at); r.record != nil {
+			r.record(t.next())
+		}
+		if c.isFaultPhaseOver() {
+			return
+		}
 	}
 }
 

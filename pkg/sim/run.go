@@ -52,6 +52,15 @@ type Options struct {
 	// HistoryTimeout limits the time spent checking one object's history; default 10 s.
 	HistoryTimeout time.Duration
 
+	// Measure fills in Report.Measured, which a run always has if its scenario is an experiment.
+	Measure bool
+	// Open opens the scenario's trace. If it is nil, a scenario with a trace is invalid.
+	Open func(name string) (io.ReadCloser, error)
+	// Memory is the number of bytes that are available. Validate rejects a run that needs more, unless it is 0.
+	Memory uint64
+	// Progress, if set, is called many times per virtual second. If it returns false, the run is abandoned.
+	Progress func(Progress) (goOn bool)
+
 	// Deprecated: use HistoryTimeout.
 	Check time.Duration
 }
@@ -77,6 +86,12 @@ func (o *Options) settings() settings {
 		features.addFeatures(&s)
 	}
 	s.scaleLimits(o)
+	if s.Hardware != nil {
+		s.useHardware()
+	}
+	if s.IsExperiment() && s.Seconds == 0 {
+		s.Seconds, s.openEnded = s.PlannedSeconds(), true
+	}
 	return s
 }
 
@@ -93,13 +108,16 @@ func (o *Options) Validate() error {
 			return fmt.Errorf("%d osds: the code %v needs at least %d", o.OSDs, code, code.K+code.M)
 		}
 	}
-	s := o.settings().Scenario
+	s := o.settings()
 	for _, strike := range o.Strikes {
 		if k := scenario.KindNamed(strike.Kind); k != nil && k.NeedsZones && s.Zones == 0 {
 			return fmt.Errorf("strike %v: requires a scenario with cluster.zones", &strike)
 		}
 	}
-	return s.Validate()
+	if err := s.Validate(); err != nil {
+		return err
+	}
+	return o.checkExperiment(&s)
 }
 
 // Report is the result of a run.
@@ -133,6 +151,9 @@ type Report struct {
 	Lost         []LostWrite    `json:"lost,omitempty"`        // writes lost beyond the budget, one per object
 	MarkedDown   []MarkedDown   `json:"marked_down,omitempty"` // in chronological order; empty with Quiet
 	Last         []string       `json:"-"`                     // the end of the trace; nil if the run is OK
+
+	Measured *Measured `json:"measured,omitempty"` // see Options.Measure; a prediction only with hardware
+	Stopped  bool      `json:"stopped,omitempty"`  // Options.Progress abandoned the run, so there is no result
 
 	// Deprecated: use BeyondBudget.
 	Beyond string `json:"-"`
@@ -180,12 +201,14 @@ func (r *Running) Finish() *Report {
 // or nil if the cluster does not start.
 func (r *Running) begin() *striker {
 	c := r.c
-	if !c.startCluster() {
+	if !c.startCluster() || !c.startExperiment() {
 		return nil
 	}
 	c.runJudges()
 	c.began = c.w.now
 	c.startPhases()
+	c.startGauge()
+	c.load.startArrivals()
 	for _, cl := range c.clients {
 		cl.start()
 	}
@@ -202,13 +225,17 @@ func (r *Running) begin() *striker {
 func (r *Running) conclude(st *striker) *Report {
 	c := r.c
 	verdict := history.Verdict{}
-	if st != nil {
+	c.endExperiment()
+	if st != nil && !c.w.halted {
 		looked := c.observed
 		c.endSteps()
 		c.endAndJudge(st)
 		verdict = c.judgeHistory(cmp.Or(r.opt.HistoryTimeout, 10*time.Second))
 		c.observed = looked
 		c.judgeExpectations()
+	}
+	if c.w.halted {
+		return &Report{Seed: r.opt.Seed, Scenario: c.cfg.Scenario, Stopped: true}
 	}
 	return r.report(&verdict)
 }
@@ -230,8 +257,8 @@ func (c *Cluster) endAndJudge(st *striker) {
 	for _, t := range c.tenants {
 		t.stopped = true
 	}
-	limit := time.Duration(c.cfg.Heal) * time.Second
-	if !c.runUntil(limit, c.allClean) {
+	limit := time.Duration(cmp.Or(c.cfg.Heal, scenario.DefaultHeal)) * time.Second
+	if !c.awaitClean(limit) {
 		c.violation("not clean after the faults (I7)", fmt.Sprintf("within %.0f s: %s", limit.Seconds(), c.uncleanPGs()))
 	}
 	c.healing = c.w.now - ended
@@ -251,6 +278,7 @@ func (c *Cluster) endAndJudge(st *striker) {
 		}
 		return true
 	})
+	c.load.judgeObjects()
 	// Read back the last writes before anything overwrites them.
 	c.readBack("reader", 20*time.Second)
 	c.repairAll()
@@ -335,6 +363,9 @@ func (r *Running) report(v *history.Verdict) *Report {
 		}
 	}
 	rep.Phases = c.meter.finish()
+	if c.gauge != nil {
+		rep.Measured = c.gauge.result
+	}
 	rep.Began, rep.BegunOps = c.began, c.begunOps
 	rep.Beyond, rep.Begun = rep.BeyondBudget, rep.BegunOps
 	if c.observed.lookCount > 0 {

@@ -34,6 +34,7 @@ type pipe struct {
 	s         *session
 	from      int
 	queue     []*message
+	outbox    *outbox       // nil until the pipe has used the hardware
 	last      time.Duration // arrival time of the newest message
 	scheduled bool          // whether a call to deliver is scheduled
 	stopped   bool          // blocked until World.resumePipes
@@ -62,13 +63,22 @@ func (s *session) send(side int, m *message) {
 	if s.w.cfg.EncodeMessages && m.kind != ended {
 		recode(m)
 	}
-	p := &s.pipe[side]
-	from, to := s.process[side].n, s.process[1-side].n
-	m.arrives = max(p.last, s.w.now+s.w.latency(from, to, s.class, len(m.bulk)))
-	p.last, m.sent = m.arrives, s.w.now
+	m.sent = s.w.now
+	if p := &s.pipe[side]; s.w.isModeled() || p.outbox != nil {
+		p.transmit(m)
+	} else {
+		p.put(m, s.w.now, len(m.bulk))
+	}
+}
+
+// put queues a message that leaves at the given time, and still takes the latency for so many bytes.
+func (p *pipe) put(m *message, leaves time.Duration, bytes int) {
+	s := p.s
+	m.arrives = max(p.last, leaves+s.w.latency(s.process[p.from].n, s.process[1-p.from].n, s.class, bytes))
+	p.last = m.arrives
 	p.queue = append(p.queue, m)
 	p.schedule()
-	s.traceIfBlocked(side, m)
+	s.traceIfBlocked(p.from, m)
 }
 
 // schedule schedules the delivery of the first message, unless it is already scheduled or the pipe is stopped.

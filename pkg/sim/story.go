@@ -99,8 +99,10 @@ func (c *Cluster) startStory() {
 	look = func() {
 		c.narrateMap()
 		c.narrateMons()
-		c.narratePGs()
-		c.w.After(every, look)
+		// The end of an experiment moves its data back, which is a long story that nobody has asked for.
+		if c.narratePGs(); !c.cfg.IsExperiment() || !c.strikeRun.faultsEnded {
+			c.w.After(every, look)
+		}
 	}
 	look()
 }
@@ -190,7 +192,9 @@ func (c *Cluster) narratePGs() {
 		if state == "active+clean" {
 			continue
 		}
-		if !isActive(state) || strings.Contains(state, "laggy") || strings.Contains(state, "wait") && !strings.Contains(state, "_wait") {
+		stalls := !isActive(state) || strings.Contains(state, "laggy") || strings.Contains(state, "wait") && !strings.Contains(state, "_wait")
+		// An OSD serves while it stores a new map, which takes long enough on a modeled disk to be seen every time.
+		if stalls && !(c.w.machines != nil && c.canWrite(id)) {
 			inactive++
 			if example == "" {
 				example = c.pgName(id) + ": " + state

@@ -15,6 +15,8 @@ type timeline struct {
 	c         *Cluster
 	striker   *striker      // gives access to the state shared by all faults, such as whether they have ended
 	lastTaken time.Duration // when the most recent step was executed
+	busyUntil time.Duration // when the last of the steps so far was executed or undone, or will be undone by its For
+	untils    int           // number of steps that wait for their Until
 	next      int           // index of the next step to schedule
 	taken     int           // number of steps executed so far
 	// generation of the step list; a live run increments it when it edits the pending steps, which cancels the
@@ -100,7 +102,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	t.taken++
 	c, verb := t.c, scenario.VerbNamed(s.Do)
 	st := &striker{t.striker.strikeRun, core.RandFor(c.cfg.Seed, "step/"+strconv.Itoa(t.next)), nil}
-	t.lastTaken = c.w.now
+	t.lastTaken, t.busyUntil = c.w.now, max(t.busyUntil, c.w.now+s.For)
 	nodes := c.nodesNamed(st.layout().Targets(s)) // select only once, because `any osd` is random
 	selected := describeSelected(s, nodes)
 	if s.Do != "wait" {
@@ -130,7 +132,13 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	}
 	if s.Until != nil {
 		// Wait briefly before checking the Until condition, because the step's effect is not visible immediately.
-		c.w.After(2*lookEvery, func() { t.await(s.Until, 0, undo, nil) })
+		t.untils++
+		c.w.After(2*lookEvery, func() {
+			t.await(s.Until, 0, func() {
+				t.untils, t.busyUntil = t.untils-1, max(t.busyUntil, c.w.now)
+				undo()
+			}, nil)
+		})
 	}
 	t.scheduleNext()
 }

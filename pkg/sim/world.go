@@ -62,6 +62,7 @@ type World struct {
 	lastID       uint64     // last session or request id; ids are never reused
 	rand         *core.Rand
 	stopped      bool
+	halted       bool // the run was abandoned, so Run only advances the time
 	steps        uint64
 	onExit       func(n *Node, err error)                        // called when a core exits; may be nil
 	onNote       func(who, what, text string)                    // called for each Note; may be nil
@@ -73,6 +74,9 @@ type World struct {
 
 	onEffect func(n *Node, e core.Effect)  // called before each effect is executed; may be nil
 	readerOf func(*mem.Store) store.Reader // wraps a store for the cores' reads; may be nil
+
+	machines *machines   // nil without hardware
+	filler   *mem.Filler // lets the stores hold large objects; nil unless the run is an experiment
 }
 
 // New returns a world without nodes.
@@ -108,7 +112,7 @@ func (w *World) After(d time.Duration, do func()) { w.queue.add(w.now+max(0, d),
 // Run processes events until virtual time reaches the given time or Stop is called.
 func (w *World) Run(until time.Duration) {
 	w.stopped = false
-	for !w.stopped && len(w.queue.heap) > 0 && w.queue.heap[0].at <= until {
+	for !w.stopped && !w.halted && len(w.queue.heap) > 0 && w.queue.heap[0].at <= until {
 		ev := w.queue.pop()
 		w.now = ev.at
 		switch {
@@ -117,6 +121,7 @@ func (w *World) Run(until time.Duration) {
 			ev.do()
 		case ev.call.ended:
 			w.queue.obsolete--
+		case ev.call.extend():
 		default:
 			w.steps++
 			ev.call.hasTimeout = false

@@ -31,6 +31,7 @@ func (r simResult) WriteText(w *bufio.Writer) {
 		writePhases(w, r.Phases)
 	}
 	r.counts(w)
+	writeMeasured(w, s, r.Measured)
 	for _, o := range r.Undecided {
 		fmt.Fprintf(w, "undecided   checking the history of %s would take too long\n", o)
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,7 +24,27 @@ func readScenario(a *app.App, name string) (*scenario.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	return scenario.Parse(name, text)
+	s, err := scenario.Parse(name, text)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.ReadFiles(filepath.ToSlash(filepath.Dir(name)), func(name string) ([]byte, error) {
+		file, err := openFile(name)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		defer file.Close()
+		return io.ReadAll(io.LimitReader(file, 2<<20))
+	})
+}
+
+// openFile opens a file that a scenario names. The error does not repeat the name.
+func openFile(name string) (io.ReadCloser, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, localfile.Cause(err)
+	}
+	return file, nil
 }
 
 // ScenarioText returns a scenario's text and the name to use for it in error messages.

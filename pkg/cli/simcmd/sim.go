@@ -1,6 +1,8 @@
 package simcmd
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"runtime/debug"
@@ -13,6 +15,7 @@ import (
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
+	"zeph/pkg/daemon"
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 	"zeph/pkg/view"
@@ -88,6 +91,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 	}
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
 	o.Snapshots, o.FastRecovery, o.Mixed = f.snapshots, f.fastRecovery, f.mixed
+	o.Open, o.Memory = openFile, daemon.AvailableMemory()
 	if f.scenario != "" {
 		var err error
 		if o.Scenario, err = readScenario(a, f.scenario); err != nil {
@@ -180,7 +184,7 @@ func simRunCommand(a *app.App) *cobra.Command {
 			if !cmd.Flags().Changed("story") {
 				story = o.Scenario != nil
 			}
-			return simRun(a, o, &f, &trace, &page, story)
+			return simRun(cmd.Context(), a, o, &f, &trace, &page, story)
 		},
 	}
 	f.add(cmd)
@@ -191,13 +195,16 @@ func simRunCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-func simRun(a *app.App, o sim.Options, f *simFlags, trace *simTrace, page *simPage, story bool) error {
+func simRun(ctx context.Context, a *app.App, o sim.Options, f *simFlags, trace *simTrace, page *simPage, story bool) error {
 	end, err := trace.begin(&o)
 	if err != nil {
 		return err
 	}
+	var done func()
+	o.Progress, done = showProgress(ctx, a)
 	r := simulate(o, page.recorder())
-	if err := end(); err != nil {
+	done()
+	if err := cmp.Or(end(), ctx.Err()); err != nil {
 		return err
 	}
 	r.Replay, r.withStory = f.replay(o.Seed), story
@@ -237,7 +244,7 @@ func simulate(o sim.Options, record func(*view.Frame)) (r simResult) {
 	r.Source = app.Source()
 	running := sim.NewRunning(o)
 	running.Record(record)
-	if running.Scenario().OSDs < 100 && os.Getenv("GOGC") == "" {
+	if s := running.Scenario(); s.OSDs < 100 && s.LoadKeys() == nil && os.Getenv("GOGC") == "" {
 		// Collect less often, because a small cluster has a small heap but produces a lot of garbage.
 		debug.SetGCPercent(400)
 	}

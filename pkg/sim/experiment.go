@@ -1,0 +1,221 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/internal/hardware"
+	"zeph/internal/resource"
+	"zeph/internal/workload"
+	"zeph/pkg/scenario"
+	"zeph/pkg/store/mem"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
+)
+
+// Progress tells how far a run has come.
+type Progress struct {
+	Phase   string
+	Objects int           // while Preloading, the number of objects so far
+	Time    time.Duration // afterwards, the virtual time since the faults started
+
+	// In a measured run: the number of PGs that are not clean, and the bytes that recovery has copied.
+	UncleanPGs     int
+	RecoveredBytes uint64
+}
+
+// The phases in Progress.
+const (
+	Preloading = "preloading"
+	Faulting   = "running"
+	Healing    = "healing and checking"
+)
+
+// tellProgress calls Options.Progress, and halts the run if it says so.
+func (c *Cluster) tellProgress(p Progress) {
+	if c.opt.Progress == nil {
+		return
+	}
+	if p.Phase == "" {
+		if p.Phase = Faulting; c.strikeRun == nil {
+			return
+		} else if c.strikeRun.faultsEnded {
+			p.Phase = Healing
+		}
+		if p.Time = c.w.now - c.began; c.gauge.isRunning() {
+			p.UncleanPGs, p.RecoveredBytes = c.gauge.unclean, c.gauge.recovered
+		}
+	}
+	c.w.halted = !c.opt.Progress(p)
+}
+
+// What a run keeps in memory, in bytes. The figures are measured, and include the garbage collector's headroom.
+const (
+	baseMemory     = 40 << 20
+	memoryPerPair  = 20 << 10 // of OSDs that talk to each other
+	memoryPerPG    = 24 << 10 // for each replica
+	memoryPerCopy  = 1500     // for each replica or shard of an object
+	memoryPerEntry = 800      // in a replica's log
+)
+
+// memoryFor estimates the peak memory of a run whose clients use the given number of objects, and write so often.
+func (s *settings) memoryFor(objects, writes int) uint64 {
+	pools := s.AllPools()
+	sum, peers := uint64(baseMemory), uint64(0)
+	for _, p := range pools {
+		size, share := uint64(p.Size), uint64(objects/len(pools)+1)
+		entries := min(share+uint64(writes/len(pools)), uint64(p.PGs)*uint64(3*s.MinLog))
+		sum += size * (uint64(p.PGs)*memoryPerPG + share*memoryPerCopy + entries*memoryPerEntry)
+		peers += uint64(p.PGs) * size * size
+	}
+	return sum + min(peers, uint64(s.OSDs)*uint64(s.OSDs))*memoryPerPair
+}
+
+// EstimateMemory returns roughly how many bytes of memory a run with valid options needs. It reads the scenario's
+// trace, if there is one.
+func (o *Options) EstimateMemory() (uint64, error) {
+	s := o.settings()
+	w := &s.Workload
+	if w.Trace != "" {
+		plan, err := workload.New(&s.Scenario, o.Seed, o.Open)
+		if err != nil {
+			return 0, err
+		}
+		return s.memoryFor(plan.Objects, plan.TraceWrites), nil
+	}
+	writes := 0
+	if !s.openEnded {
+		writes = int(w.Arrivals/1_000_000) * s.Seconds
+	}
+	if s.Data != nil {
+		return s.memoryFor(s.Data.Objects, writes), nil
+	}
+	return s.memoryFor(w.Objects, writes), nil
+}
+
+// valueFaults lists the kinds of random faults that need the values which the usual workload writes.
+var valueFaults = []string{"maim", "omap", "recreate", "snap", "torn"}
+
+// checkExperiment checks what only the options can tell about a valid scenario.
+func (o *Options) checkExperiment(s *settings) error {
+	if s.Hardware != nil && s.Hardware.File != "" {
+		return fmt.Errorf("hardware %s: files cannot be read here; copy its keys into the scenario", s.Hardware.File)
+	}
+	if s.IsExperiment() && (o.Mixed || o.Snapshots) {
+		return errors.New("a scenario with hardware, data or sized requests cannot be mixed with other features")
+	}
+	for _, kind := range valueFaults {
+		strikes := func(step scenario.Step) bool { return step.Random != "" && scenario.KindName(step.Random) == kind }
+		if keys := s.LoadKeys(); keys != nil && (s.hasFault(kind) || slices.ContainsFunc(s.Steps, strikes)) {
+			return fmt.Errorf("the fault %s cannot be combined with %s", scenario.KindLabel(kind), keys[0])
+		}
+	}
+	need, err := o.EstimateMemory()
+	if err == nil && o.Memory > 0 && need > o.Memory {
+		err = fmt.Errorf("the run needs about %s of memory, but only %s is available; use fewer objects, PGs or OSDs",
+			units.SizeText(need), units.SizeText(o.Memory))
+	}
+	return err
+}
+
+// checkedObjects returns the number of objects for the usual workload and its checkers. With a load, they serve only
+// the checks at the end.
+func (s *settings) checkedObjects() int {
+	if s.LoadKeys() != nil {
+		return 1
+	}
+	return s.Workload.Objects
+}
+
+// prepareExperiment adds the hardware and the filler to a world that has no nodes yet.
+func (c *Cluster) prepareExperiment() {
+	if c.cfg.IsExperiment() {
+		c.w.filler = new(mem.Filler)
+	}
+	if c.cfg.Hardware != nil {
+		c.w.machines = &machines{Model: resource.New(*c.cfg.Hardware), locate: c.locate, dataShards: c.readsNeed}
+	}
+}
+
+// locate returns the name of a node's host, and where it is. Every monitor and client has a host of its own.
+func (c *Cluster) locate(n *Node) (string, hardware.Place) {
+	id, isOSD := n.entity.Number(wire.OSD)
+	if !isOSD {
+		return n.name, hardware.Place{OSD: -1, Host: -1, Rack: -1}
+	}
+	host := c.hostOf(int(id))
+	return fmt.Sprint("h", host), hardware.Place{OSD: int(id), Host: host, Rack: c.cfg.RackOf(host)}
+}
+
+// startExperiment preloads the data and turns the hardware on. It reports whether it succeeded.
+func (c *Cluster) startExperiment() bool {
+	if c.cfg.LoadKeys() != nil {
+		plan, err := workload.New(&c.cfg.Scenario, c.cfg.Seed, c.opt.Open)
+		if err != nil {
+			c.violation("the cluster does not start", err.Error())
+			return false
+		}
+		c.load = &load{c: c, plan: plan, index: make(map[objectID]int)}
+		for _, cl := range c.clients {
+			if plan.IsOpen() {
+				cl.lanes = 0
+			}
+		}
+		if !c.load.preload() {
+			return false
+		}
+	}
+	if c.w.machines != nil {
+		c.w.machines.on = true
+	}
+	return true
+}
+
+// afterSteps is how long a run of no given length continues after its last step.
+const afterSteps = 10 * time.Second
+
+// isFaultPhaseOver reports whether it is time to end the faults. If the run has no given length, it then sets Seconds.
+func (c *Cluster) isFaultPhaseOver() bool {
+	elapsed := c.w.now - c.began
+	planned := elapsed >= time.Duration(c.cfg.Seconds)*time.Second
+	if !c.cfg.openEnded || c.w.halted {
+		return planned || c.w.halted
+	}
+	over, t := planned, c.timeline
+	if hasTrace := c.cfg.Workload.Trace != ""; t != nil && t.taken == len(c.cfg.Steps) {
+		over = c.w.now >= t.busyUntil+afterSteps && (t.untils == 0 || planned)
+	} else if t == nil && hasTrace {
+		over = true
+	}
+	if c.cfg.Workload.Trace != "" {
+		over = over && !c.load.hasMore && !slices.ContainsFunc(c.clients, func(cl *client) bool { return len(cl.open) > 0 })
+	}
+	stalled := !c.gauge.isRecovering(scenario.DefaultHeal * time.Second)
+	if over = over && elapsed > 0 && elapsed%time.Second == 0 && (!c.gauge.recorder.Recovering() || stalled); over {
+		c.cfg.Seconds = int(elapsed / time.Second)
+	}
+	return over
+}
+
+// endExperiment ends the measurements and the open loop.
+func (c *Cluster) endExperiment() {
+	c.gauge.finish()
+	if c.load != nil && c.load.stopArrivals != nil {
+		c.load.stopArrivals()
+	}
+}
+
+// awaitClean runs until every PG is clean, and reports whether that happened within the limit. In an experiment without
+// the key heal, the limit starts again as long as recovery makes progress.
+func (c *Cluster) awaitClean(limit time.Duration) bool {
+	clean := c.runUntil(limit, c.allClean)
+	for !clean && c.cfg.IsExperiment() && c.cfg.Heal == 0 && c.gauge.isRecovering(limit) {
+		clean = c.runUntil(limit, c.allClean)
+	}
+	if c.w.machines != nil {
+		c.w.machines.on = false
+	}
+	return clean
+}

@@ -1,0 +1,182 @@
+package sim
+
+import (
+	"time"
+
+	"zeph/internal/hardware"
+	"zeph/internal/resource"
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// These limits match the ones in zeph-osd.
+const (
+	idleRecoveryDepth = 512
+	shardMemory       = 32 << 20 // for shards of erasure-coded objects
+	recoveryMemory    = 8 << 20  // for data that recovery has read but not yet sent
+	outboxBytes       = 96 << 20 // queued for one session
+	diskReaders       = 4        // reads that may wait for the disk at once
+)
+
+// modeledTurnDelay is how long a core may take to notice an event, with hardware. The CPU's time per message covers the
+// rest of what it takes in reality.
+const modeledTurnDelay = 2 * time.Microsecond
+
+// machines connects the nodes of a World to the resource model, in runs with hardware.
+type machines struct {
+	*resource.Model
+	// on is false while the cluster starts, is preloaded or has its final state checked. Nothing then takes more time
+	// than in a run without hardware.
+	on         bool
+	locate     func(*Node) (host string, at hardware.Place)
+	dataShards func(osdmap.PGID) int
+	scratch    []byte
+}
+
+// machine is a node's share of the hardware.
+type machine struct {
+	host *resource.Host
+	disk *resource.Disk // nil unless the node is an OSD
+	osd  int
+	// The bytes in the process's queues for wire.Bulk. Like the reads in progress, they count against recoveryMemory.
+	unsentBulk int
+}
+
+// useHardware gives the run the settings of real daemons, on a network that adds nothing but the hardware's latency.
+func (s *settings) useHardware() {
+	s.PG.IdleDepth, s.PG.Bundles = idleRecoveryDepth, true
+	s.World.Latency, s.World.Jitter = max(1, s.Hardware.Latency*3/4), max(1, s.Hardware.Latency/2)
+	s.World.EncodeMessages = false
+}
+
+// isModeled reports whether the hardware currently determines how long things take.
+func (w *World) isModeled() bool { return w.machines != nil && w.machines.on }
+
+// machine returns the node's hardware. The World must have some.
+func (n *Node) machine() *machine {
+	if n.hardware == nil {
+		name, at := n.w.machines.locate(n)
+		n.hardware = &machine{host: n.w.machines.Host(name, at), osd: at.OSD}
+		if at.OSD >= 0 {
+			n.hardware.disk = n.w.machines.Disk(at)
+		}
+	}
+	return n.hardware
+}
+
+// shardBuffer allocates the shards of a write, and charges the CPU for encoding them.
+func (n *Node) shardBuffer(size int) []byte {
+	if n.w.isModeled() && n.Up() {
+		n.process.busyUntil = max(n.process.busyUntil, n.machine().host.Compute(n.w.now, size))
+	}
+	return make([]byte, size)
+}
+
+// outbox holds the messages of a pipe that have yet to pass through the hardware.
+type outbox struct {
+	p         *pipe
+	route     *resource.Route
+	waiting   []unsent
+	bytes     int // total size of waiting
+	sent      int // how much of the first message has been sent
+	scheduled bool
+	event     func() // resume as a func value, cached to avoid an allocation per slice
+}
+
+type unsent struct {
+	*message
+	size int
+}
+
+// transmit sends a message through the hardware, and then puts it into the pipe.
+func (p *pipe) transmit(m *message) {
+	w, from, to := p.s.w, p.s.process[p.from].n, p.s.process[1-p.from].n
+	if p.outbox == nil {
+		p.outbox = &outbox{p: p, route: w.machines.Route(from.machine().host, to.machine().host)}
+		p.outbox.event = p.outbox.resume
+	}
+	size := wire.HeaderSize + len(m.bulk)
+	if m.body != nil {
+		w.machines.scratch = wire.AppendBody(w.machines.scratch[:0], m.body)
+		size += len(w.machines.scratch)
+	}
+	p.outbox.waiting = append(p.outbox.waiting, unsent{m, size})
+	p.outbox.count(size)
+	p.outbox.pump()
+}
+
+// count adds to the number of queued bytes.
+func (o *outbox) count(bytes int) {
+	o.bytes += bytes
+	if s := o.p.s; s.class == wire.Bulk {
+		n := s.process[o.p.from].n
+		if n.machine().unsentBulk += bytes; bytes < 0 && n.disk != nil {
+			n.disk.startReads()
+		}
+	}
+}
+
+func (o *outbox) resume() {
+	o.scheduled = false
+	o.pump()
+}
+
+// pump sends as many slices as the route takes now, and schedules itself for the rest. It discards the messages of an
+// end that has closed.
+func (o *outbox) pump() {
+	p, w := o.p, o.p.s.w
+	done := 0
+	for done < len(o.waiting) && !o.scheduled {
+		m, arrives := o.waiting[done], w.now
+		switch {
+		case !p.s.up[p.from] || !w.machines.on:
+			o.sent = m.size
+		case w.now < o.route.Free:
+			o.scheduled = true
+			w.queue.add(o.route.Free, o.event)
+			continue
+		default:
+			o.sent, arrives = o.route.Send(w.now, m.size, o.sent)
+		}
+		if o.sent < m.size {
+			continue
+		}
+		if done, o.sent = done+1, 0; p.s.up[p.from] {
+			p.put(m.message, arrives, 0)
+		}
+		o.count(-m.size)
+	}
+	clear(o.waiting[:done])
+	if done == len(o.waiting) {
+		o.waiting = o.waiting[:0]
+	} else {
+		o.waiting = o.waiting[done:]
+	}
+}
+
+// isOutboxFull reports whether the session for a message has as many bytes queued as the real messenger allows.
+func (proc *process) isOutboxFull(e *core.Send) bool {
+	if !proc.n.w.isModeled() || len(e.Bulk) == 0 {
+		return false
+	}
+	l, limit := proc.index.links[linkKey{e.To.Entity, e.Class}], outboxBytes
+	if e.Reserved {
+		limit *= 2
+	}
+	return l != nil && l.session != nil && l.session.pipe[dialler].outbox != nil && l.session.pipe[dialler].outbox.bytes >= limit
+}
+
+// extend postpones the timeout of a call whose peer is slow but still working, as the real messenger does, and reports
+// whether it did. Without hardware, no peer is that slow.
+func (c *call) extend() bool {
+	w, s := c.link.from.n.w, c.session
+	if w.machines == nil || w.now >= c.patience || s == nil {
+		return false
+	}
+	if peer := s.process[listener]; !peer.alive() || peer.n.paused || s.pipe[dialler].stopped || s.pipe[listener].stopped {
+		return false
+	}
+	w.queue.timeout(min(c.patience, w.now+time.Second), c)
+	return true
+}

@@ -1,0 +1,276 @@
+package sim
+
+import (
+	"fmt"
+	"iter"
+	"strings"
+	"time"
+
+	"zeph/internal/erasure"
+	"zeph/internal/measure"
+	"zeph/internal/workload"
+	"zeph/pkg/core"
+	"zeph/pkg/history"
+	"zeph/pkg/objecter"
+	"zeph/pkg/placement"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// load runs the workload of a scenario with scenario.Scenario.LoadKeys, in place of the usual one. All of its data is
+// the same byte, so its checkers go by versions: no read is older than a write that was acknowledged before it, and
+// every object is there in the end.
+type load struct {
+	c    *Cluster
+	plan *workload.Plan
+
+	objects []loadObject
+	index   map[objectID]int // position in objects; never iterated
+	// Some disk has been faulty. The budget does not know which of these objects it served without redundancy.
+	sawFaultyDisk bool
+
+	stopArrivals func() // nil in a closed loop
+	inFlight     int    // requests of the preload
+	hasMore      bool   // the open loop has more requests
+}
+
+// loadObject is the newest acknowledged write to an object.
+type loadObject struct {
+	objectID
+	version wire.PGVersion
+	at      time.Duration
+	by      *client
+	deleted bool // a client has tried to delete the object, so nothing is known about it any longer
+}
+
+const (
+	fillByte      = 0xa5             // not zero, which recovery would take for holes
+	clientTimeout = 30 * time.Second // as in the client library
+	preloadWindow = 256              // number of objects that are preloaded at once
+)
+
+// preload writes the objects that exist before the first step, and reports whether it succeeded. It sends real
+// requests, so that the logs are what they would be in a lab, but neither the hardware nor the trace sees them.
+func (l *load) preload() bool {
+	c, w := l.c, l.c.w
+	trace, onEffect := w.trace, w.onEffect
+	w.trace, w.onEffect = nil, l.fillShards
+	defer func() { w.trace, w.onEffect = trace, onEffect }()
+	done := 0
+	await := func(most int) bool {
+		for l.inFlight > most && !w.halted {
+			w.Run(w.now + time.Millisecond)
+			c.tellProgress(Progress{Phase: Preloading, Objects: done})
+		}
+		return len(c.violations) == 0 && !w.halted
+	}
+	for o := range l.plan.Preloaded() {
+		write := l.event(workload.Request{Op: workload.Replace, Object: o.Name, Pool: o.Pool, Size: o.Size}).(objecter.Write)
+		if c.pools[o.Pool].K > 0 {
+			write.Steps, write.Bulk = []wire.Step{{Op: wire.StepCreate}, {Op: wire.StepTruncate, Offset: uint64(o.Size)}}, nil
+		}
+		l.inFlight++
+		c.operator.submit(func(t core.Token) core.Event { write.Token = t; return write }, func(d objecter.Done) {
+			if l.inFlight, done = l.inFlight-1, done+1; d.Err != nil {
+				c.violation("the cluster does not start", fmt.Sprintf("preloading %s: %v", o.Name, d.Err))
+			}
+			l.noteWrite(c.operator, objectID{write.Object.Pool.ID, o.Name}, &d)
+		})
+		if !await(preloadWindow) {
+			return false
+		}
+	}
+	if await(0) && done > 0 {
+		w.Run(w.now + 6*time.Second) // until the OSDs count as idle, and the monitors have their statistics
+	}
+	return len(c.violations) == 0
+}
+
+// fillShards adds the data to the transaction that creates a preloaded shard. The request only sets the object's size,
+// because encoding a terabyte would take minutes.
+func (l *load) fillShards(_ *Node, e core.Effect) {
+	submit, ok := e.(core.Submit)
+	if !ok {
+		return
+	}
+	t, size := submit.Txn, uint64(0)
+	for _, op := range t.Ops {
+		if op.Kind == store.OpTruncate {
+			size = op.Len
+		}
+		if op.Kind != store.OpSetVersion || op.Shard == 0 {
+			continue
+		}
+		pool, _ := l.c.state().Map().Pool(op.Key.Pool)
+		k, shard, filler := int(pool.K), int(op.Shard), l.c.w.filler
+		stripes, rest := int(size)/(k*store.BlockSize), int(size)%(k*store.BlockSize)
+		t.Write(op.Key, 0, filler.Bytes(l.shardByte(k, shard), stripes*store.BlockSize))
+		last := shardOf(filler.Bytes(fillByte, rest), k, shard)[:erasure.Code{K: k}.Length(shard, uint64(rest))]
+		t.Write(op.Key, uint64(stripes*store.BlockSize), last)
+	}
+}
+
+// shardByte returns the byte that a shard repeats in the whole stripes of an object.
+func (l *load) shardByte(k, shard int) (value byte) {
+	for column := range k {
+		value ^= multiples(fillByte)[coefficient(k, shard-1, column)]
+	}
+	return value
+}
+
+// startArrivals starts the open loop, if the workload is one.
+func (l *load) startArrivals() {
+	if l == nil || !l.plan.IsOpen() {
+		return
+	}
+	c := l.c
+	next, stop := iter.Pull2(l.plan.Arrivals())
+	l.stopArrivals = stop
+	var schedule func()
+	schedule = func() {
+		req, err, ok := next()
+		if l.hasMore = ok && err == nil; err != nil {
+			c.violation("the workload cannot continue", err.Error())
+		}
+		if !l.hasMore {
+			return
+		}
+		c.w.After(c.began+req.Due-c.w.now, func() {
+			if cl := c.clients[req.Client]; !c.idle && cl.n.Up() {
+				l.begin(cl, req, false)
+			}
+			schedule()
+		})
+	}
+	schedule()
+}
+
+// event returns the objecter event for a request, without a token.
+func (l *load) event(req workload.Request) core.Event {
+	object := objecter.Object{Pool: objecter.Pool{ID: l.c.pools[req.Pool].id}, Name: req.Object}
+	step := wire.Step{Offset: uint64(req.Offset), Length: uint64(req.Size)}
+	switch req.Op {
+	case workload.Read:
+		step.Op = wire.StepRead
+		return objecter.Read{Object: object, Steps: []wire.Step{step}, Timeout: clientTimeout}
+	case workload.Write:
+		step.Op = wire.StepWrite
+	case workload.Replace:
+		step.Op = wire.StepWriteFull
+	case workload.Delete:
+		step = wire.Step{Op: wire.StepRemove}
+	}
+	return objecter.Write{Object: object, Steps: []wire.Step{step}, Bulk: l.c.w.filler.Bytes(fillByte, int(step.Length)), Timeout: clientTimeout}
+}
+
+// begin starts a request. If it belongs to a lane, the next one follows when it ends.
+func (l *load) begin(cl *client, req workload.Request, lane bool) {
+	c, id := l.c, objectID{l.c.pools[req.Pool].id, req.Object}
+	op := history.Operation{Client: cl.n.name, Object: req.Object, Kind: history.Write, Begin: c.w.now}
+	var before loadObject
+	if at, known := l.index[id]; known {
+		before = l.objects[at]
+	}
+	switch req.Op {
+	case workload.Read:
+		op.Kind = history.Read
+	case workload.Delete:
+		op.Kind, l.object(id).deleted = history.Remove, true
+	}
+	cl.next++
+	cl.open[cl.next] = &request{op: op, lane: lane, done: func(d objecter.Done) {
+		op.End, op.Outcome = c.w.now, outcomeFor(d.Err)
+		c.w.trace.begin(c.w.now, cl.n.name, "ended").str("type", op.Kind.String()).str("object", op.Object).
+			num("outcome", uint64(op.Outcome)).text("error", errorText(d.Err)).end(nil)
+		c.count(&op)
+		c.meter.countWrite(id.pool, &op)
+		c.gauge.countOp(op.Kind, op.Begin, outcomeOf(&op))
+		if reply, ok := d.Body.(*wire.ReadReply); ok && outcomeOf(&op) == measure.Done && before.by != nil {
+			l.judgeVersion(&before, reply.Version, cl.n.name+" read")
+		}
+		l.noteWrite(cl, id, &d)
+	}}
+	c.w.trace.begin(c.w.now, cl.n.name, op.Kind.String()).str("object", op.Object).num("bytes", uint64(req.Size)).end(nil)
+	switch e := l.event(req).(type) {
+	case objecter.Read:
+		e.Token.N = cl.next
+		cl.n.Put(e)
+	case objecter.Write:
+		e.Token.N = cl.next
+		cl.n.Put(e)
+	}
+}
+
+// object returns the record of an object, which it creates if necessary.
+func (l *load) object(id objectID) *loadObject {
+	at, known := l.index[id]
+	if !known {
+		at, l.objects = len(l.objects), append(l.objects, loadObject{objectID: id})
+		l.index[id] = at
+	}
+	return &l.objects[at]
+}
+
+// has reports whether there is a load, and it has written an object.
+func (l *load) has(k store.Key) bool {
+	if l == nil {
+		return false
+	}
+	_, known := l.index[objectID{k.Pool, k.Name}]
+	return known
+}
+
+// noteWrite records the result of a request, if it is an acknowledged write.
+func (l *load) noteWrite(cl *client, id objectID, d *objecter.Done) {
+	if reply, ok := d.Body.(*wire.WriteReply); ok && d.Err == nil {
+		if o := l.object(id); reply.Version.Compare(o.version) > 0 {
+			o.version, o.at, o.by = reply.Version, l.c.w.now, cl
+		}
+	}
+}
+
+// maxLoadLosses limits how many lost objects a report lists.
+const maxLoadLosses = 20
+
+// judgeVersion checks that the version that somebody found of an object is not older than an acknowledged write.
+func (l *load) judgeVersion(acked *loadObject, found wire.PGVersion, who string) {
+	c := l.c
+	if found.Compare(acked.version) >= 0 || l.object(acked.objectID).deleted {
+		return
+	}
+	l.object(acked.objectID).deleted = true // report each object once
+	pool, _ := c.state().Map().Pool(acked.pool)
+	switch {
+	case len(c.lostWrites)+len(c.violations) >= maxLoadLosses:
+	case c.budget.why != "" || l.sawFaultyDisk && pool.MinSize <= pool.ReadsNeed():
+		c.exceedBudget("a faulty disk that may have served without redundancy")
+		c.lostWrites = append(c.lostWrites, LostWrite{Object: acked.name, Client: strings.TrimPrefix(acked.by.n.name, "client."),
+			Told: max(0, acked.at-c.began), At: c.w.now - c.began})
+	default:
+		c.violation(writeIsGone, fmt.Sprintf("%s %s at %v, but %v was acknowledged", who, acked.name, found, acked.version))
+	}
+}
+
+// judgeObjects checks that every object has survived: on the primary if its PG is clean, and otherwise on some OSD.
+func (l *load) judgeObjects() {
+	if l == nil {
+		return
+	}
+	c := l.c
+	for i := range l.objects {
+		o := &l.objects[i]
+		pool, _ := c.state().Map().Pool(o.pool)
+		key := store.Key{Pool: o.pool, Hash: placement.Object{Name: o.name}.Hash(&pool), Name: o.name}
+		holders := c.osds
+		if id := pool.PGOf(key.Hash); c.isCleanPG(id) {
+			holders = c.actingNodes(id)[:1]
+		}
+		var newest store.Version
+		for _, n := range holders {
+			if info, _ := n.Store().Stat(key); info.Version.Compare(newest) > 0 {
+				newest = info.Version
+			}
+		}
+		l.judgeVersion(o, wire.PGVersion(newest), "the cluster has")
+	}
+}

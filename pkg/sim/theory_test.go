@@ -1,0 +1,102 @@
+package sim
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"zeph/pkg/scenario"
+)
+
+// experiment runs a scenario, which must pass the checkers.
+func experiment(t *testing.T, yaml string) *Measured {
+	t.Helper()
+	s, err := scenario.Parse(t.Name(), []byte(yaml))
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := Options{Seed: 1, Scenario: s, Quiet: true}
+	if err := o.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	r := Run(o)
+	if !r.OK {
+		t.Fatalf("%+v", r.Violations)
+	}
+	return r.Measured
+}
+
+// within checks that a result is within a share of what theory says.
+func within(t *testing.T, what string, got, want time.Duration, share float64) {
+	t.Helper()
+	t.Logf("%s: %v, in theory %v", what, got, want)
+	if math.Abs(got.Seconds()/want.Seconds()-1) > share {
+		t.Errorf("%s differs from theory by more than %.0f %%", what, 100*share)
+	}
+}
+
+// TestRecoveryTakesBytesOverRate rebuilds a failed OSD onto the only spare, behind one slow resource. No client is
+// active, so recovery is not throttled.
+func TestRecoveryTakesBytesOverRate(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, pool, data, slow, bottleneck string
+		rate                               float64
+	}{
+		{"disk", "size: 3", "400, size: 4MiB", "osd: 3, disk: hdd", "osd.3 disk", 180e6},
+		{"card", "size: 3", "400, size: 4MiB", "host: h3, nic: 1Gbit/s", "h3 nic in", 125e6},
+		{"uplink", "size: 3", "400, size: 1MiB", "rack: r3, uplink: 400Mbit/s", "r3 uplink in", 50e6},
+		{"bundles", "size: 3", "3000, size: 16000", "host: h3, nic: 100Mbit/s", "h3 nic in", 12.5e6},
+		{"shards", "size: 3, k: 2", "200, size: 1MiB", "osd: 3, disk: {read: 1GB/s, write: 20MB/s}", "osd.3 disk", 20e6},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			if testing.Short() && c.name != "disk" && c.name != "card" && c.name != "uplink" {
+				t.Skip("slow")
+			}
+			m := experiment(t, fmt.Sprintf(`
+cluster: {mons: 1, osds: 4, racks: 4, pg_num: 8, %s}
+hardware: {disk: nvme, nic: 100Gbit/s, overrides: [{%s}]}
+data: {objects: %s}
+workload: {writers: 0, readers: 0}
+steps:
+  - {do: lose, osd: 3}
+`, c.pool, c.slow, c.data))
+			if m.Recovery == nil || m.Resources[0].Name != c.bottleneck || m.Resources[0].Busy < 850 {
+				t.Fatalf("recovery takes %v, and the busiest resources are %v", m.Recovery, m.Resources)
+			}
+			within(t, "recovery", *m.Recovery, time.Duration(float64(m.RecoveredBytes)/c.rate*1e9), 0.15)
+			if sent := float64(*m.UplinkBytes) / float64(m.RecoveredBytes); sent < 1 || sent > 1.05 && !strings.Contains(c.pool, "k:") {
+				t.Errorf("%d bytes are recovered, and %d are sent", m.RecoveredBytes, *m.UplinkBytes)
+			}
+		})
+	}
+}
+
+// TestReadLatencyIsMD1 compares reads from one disk with the Pollaczek-Khinchine formula for a constant service time.
+func TestReadLatencyIsMD1(t *testing.T) {
+	t.Parallel()
+	const service = 10 * time.Millisecond // 5 ms of access, and 50,000 bytes at 10 MB/s
+	for _, c := range []struct{ percent, seconds int }{{20, 100}, {50, 100}, {80, 600}} {
+		t.Run(fmt.Sprint(c.percent), func(t *testing.T) {
+			t.Parallel()
+			if testing.Short() && c.seconds > 100 {
+				t.Skip("slow")
+			}
+			m := experiment(t, fmt.Sprintf(`
+cluster: {mons: 1, osds: 1, size: 1, min_size: 1, pg_num: 4}
+hardware: {disk: {read: 10MB/s, write: 10MB/s, access: 5ms}}
+data: {objects: 100, size: 50000}
+workload: {reads: 100 %%, arrivals: %d/s}
+seconds: %d
+`, c.percent, c.seconds))
+			load := float64(c.percent) / 100
+			within(t, "mean latency", m.Load.Reads.Mean, time.Duration(float64(service)*(1+load/(2*(1-load)))), 0.10)
+			if got := m.Resources[0]; got.Name != "osd.0 disk" || math.Abs(float64(got.Busy)/1000-load) > 0.02 {
+				t.Errorf("the busiest resource is %v", got)
+			}
+		})
+	}
+}
