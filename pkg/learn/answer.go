@@ -73,7 +73,13 @@ func Open(name string) (*Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if a.Lab = a.labOf(); a.Lab == nil {
+	if _, ok := a.find(osdFile); ok {
+		config, err := a.osdConfig()
+		if err != nil {
+			return nil, err
+		}
+		a.Lab, _ = Find(config.Lab) // osdConfig has checked the number
+	} else if a.Lab = a.labOf(); a.Lab == nil {
 		return nil, &Problem{File: name, Text: "no lab answer found here. To start a lab: zeph learn start 1"}
 	}
 	if group, ok := a.files[GroupFile]; ok {

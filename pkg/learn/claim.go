@@ -30,6 +30,11 @@ type Claim struct {
 	Story  []Moment `json:"story,omitempty"` // narrative of the run with the first seed in Seeds
 	Try    string   `json:"try,omitempty"`   // a hint on what the student should try next
 
+	// The remaining fields are for labs that run the student's own OSD.
+	Output  []string `json:"output,omitempty"`  // what the program wrote, such as a stack trace
+	Diagram string   `json:"diagram,omitempty"` // a sequence diagram of a failing run, after shrinking
+	Replay  string   `json:"replay,omitempty"`  // the command that repeats that run, in the answer's directory
+
 	run *sim.Options // the run that Story describes; nil if it was not simulated
 }
 

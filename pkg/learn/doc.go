@@ -1,4 +1,4 @@
-// Package learn provides seven labs for students. Each has a task, files for the answer, and a checker.
+// Package learn provides labs for students. Each has a task, files for the answer, and a checker.
 //
 // An answer consists of claims, such as "no PG stops for more than a second". The checker tests each claim with many
 // random seeds. For a claim that does not hold, it writes a narrative (the "story") of what happened, when, and what to
@@ -18,5 +18,6 @@
 //	story.go       retells a simulated run in plain words
 //	recording.go   shows such a run in the web UI
 //	oncall.go      starts the cluster of lab 6, breaks it, and inspects the student's repair
+//	osd.go         starter files, checker and replay of labs 8 to 10, which run in internal/osdlab
 //	lab1_*, lab2_* the checker of each lab; labs/N has its task and the files of an empty answer
 package learn

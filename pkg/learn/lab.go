@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 
@@ -32,6 +33,9 @@ var labs = []*Lab{
 	{5, "Grow and drain", "rebalancing: add new hosts and retire an old one", judgeGrowth},
 	{6, "On call", "operations: repair a cluster without losing data", judgeOnCall},
 	{7, "The cheapest pool", "erasure coding: survive failures with the least space", judgePool},
+	{8, "Build an OSD: replicate", "your code: primary-backup writes and request ids", judgeOSD},
+	{9, "Build an OSD: fail over", "your code: epochs, failover and fencing", judgeOSD},
+	{10, "Build an OSD: recover", "your code: a log, peering and recovery", judgeOSD},
 }
 
 // Labs returns all labs, in order.
@@ -61,6 +65,9 @@ const TaskFile = "task.md"
 
 // Files returns the names of the files that students get: the task, and the files in which they write the answer.
 func (l *Lab) Files() []string {
+	if buildsOSD(l.Number) {
+		return slices.Sorted(maps.Keys(l.osdFiles(languages[0])))
+	}
 	entries, err := fs.ReadDir(embedded, path.Join("labs", fmt.Sprint(l.Number)))
 	if err != nil {
 		panic("learn: " + err.Error())
@@ -74,6 +81,9 @@ func (l *Lab) Files() []string {
 
 // Given returns the initial contents of one of the files listed by Files.
 func (l *Lab) Given(name string) []byte {
+	if buildsOSD(l.Number) {
+		return l.osdFiles(languages[0])[name]
+	}
 	text, err := embedded.ReadFile(path.Join("labs", fmt.Sprint(l.Number), name))
 	if err != nil {
 		panic("learn: " + err.Error()) // callers only pass names of embedded files
@@ -83,6 +93,9 @@ func (l *Lab) Given(name string) []byte {
 
 // answerFiles returns the names of the files in which students write the answer.
 func (l *Lab) answerFiles() []string {
+	if buildsOSD(l.Number) {
+		return []string{osdFile} // the program's own files can have any name
+	}
 	return slices.DeleteFunc(l.Files(), func(name string) bool { return name == TaskFile })
 }
 

@@ -51,26 +51,31 @@ func newProgram(a *Answer, file string) (*program, error) {
 	if p.words == nil {
 		return nil, &Problem{at, 0, "expected the command that runs your program, such as: python3 place.py"}
 	}
+	return p, p.install()
+}
+
+// install copies the answer's files to a new directory, and checks that the command exists.
+func (p *program) install() (err error) {
 	if p.dir, err = os.MkdirTemp("", "zeph-learn-"); err != nil {
-		return nil, err
+		return err
 	}
-	for name, content := range a.files {
+	for name, content := range p.answer.files {
 		to := filepath.Join(p.dir, filepath.FromSlash(name))
 		if err = os.MkdirAll(filepath.Dir(to), 0o700); err == nil {
 			err = os.WriteFile(to, content, 0o700)
 		}
 		if err != nil {
 			p.close()
-			return nil, err
+			return err
 		}
 	}
 	if !strings.Contains(p.words[0], "/") {
 		if _, err := exec.LookPath(p.words[0]); err != nil {
 			p.close()
-			return nil, p.problemf("%s is not installed, or is not in $PATH", p.words[0])
+			return p.problemf("%s is not installed, or is not in $PATH", p.words[0])
 		}
 	}
-	return p, nil
+	return nil
 }
 
 // close removes the copy of the answer.
@@ -80,14 +85,20 @@ func (p *program) problemf(format string, args ...any) *Problem {
 	return &Problem{p.at, p.line, fmt.Sprintf(format, args...)}
 }
 
+// command returns the command that runs the program within its limits.
+func (p *program) command(ctx context.Context) *exec.Cmd {
+	limits := fmt.Sprintf("ulimit -t %d; ulimit -d %d 2>/dev/null; ulimit -f %d; exec \"$@\"", programSeconds, programMemory, programFile)
+	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", limits, "sh"}, p.words...)...)
+	cmd.Dir = p.dir
+	return cmd
+}
+
 // run executes the program on the given input and returns its output. The error is a *Problem if the program is at
 // fault.
 func (p *program) run(ctx context.Context, input string) (string, error) {
 	late, cancel := context.WithTimeout(ctx, programWait)
 	defer cancel()
-	limits := fmt.Sprintf("ulimit -t %d; ulimit -d %d 2>/dev/null; ulimit -f %d; exec \"$@\"", programSeconds, programMemory, programFile)
-	cmd := exec.CommandContext(late, "sh", append([]string{"-c", limits, "sh"}, p.words...)...)
-	cmd.Dir = p.dir
+	cmd := p.command(late)
 	cmd.Stdin = strings.NewReader(input)
 	out, complaint := &limitedBuffer{most: programOutput}, &limitedBuffer{most: 1 << 20}
 	cmd.Stdout, cmd.Stderr = out, complaint

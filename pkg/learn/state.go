@@ -77,6 +77,11 @@ func (l *Lab) stateOf(folder string) State {
 	}) {
 		return New
 	}
+	if buildsOSD(l.Number) { // these labs have the same files, and only osdFile tells them apart
+		if a, err := Open(folder); err != nil || a.Lab != l {
+			return New
+		}
+	}
 	text, err := os.ReadFile(filepath.Join(folder, ResultFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return Begun

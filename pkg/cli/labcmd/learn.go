@@ -9,9 +9,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -31,6 +33,7 @@ func learnCommand(a *app.App) *cobra.Command {
 	cmd := cmdline.Group("learn", "Learn how a storage cluster works, with automatically graded labs",
 		learnStartCommand(a),
 		learnCheckCommand(a),
+		learnReplayCommand(a),
 		learnPackCommand(a),
 	)
 	cmd.Long = cmd.Short + ".\n\nWithout a command, list the labs and your progress in the current directory."
@@ -48,7 +51,8 @@ func learnCommand(a *app.App) *cobra.Command {
 }
 
 func learnStartCommand(a *app.App) *cobra.Command {
-	return &cobra.Command{
+	var language string
+	cmd := &cobra.Command{
 		Use:   "start N [DIR]",
 		Short: "Write a lab's task and starter files to a directory (default labN)",
 		Args:  argsUpTo(1, "N", "DIR"),
@@ -65,17 +69,23 @@ func learnStartCommand(a *app.App) *cobra.Command {
 			if len(args) > 1 {
 				dir = args[1]
 			}
-			return startLab(cmd.Context(), a, lab, dir)
+			files, err := lab.Starter(language)
+			if err != nil {
+				return cmdline.Usagef(cmd, "--language %s: %w", language, err)
+			}
+			return startLab(cmd.Context(), a, lab, files, dir)
 		},
 	}
+	cmd.Flags().StringVar(&language, "language", "", "`LANGUAGE` of the starter code of labs 8 to 10: python (default) or go")
+	return cmd
 }
 
 // startLab writes the starter files of a course exercise to dir, without overwriting existing files.
-func startLab(ctx context.Context, a *app.App, lab *learn.Lab, dir string) error {
+func startLab(ctx context.Context, a *app.App, lab *learn.Lab, files map[string][]byte, dir string) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return localfile.Error(dir, localfile.Cause(err))
 	}
-	for _, name := range lab.Files() {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
 			return cmdline.WithAdvice(fmt.Errorf("%s already exists", filepath.Join(dir, name)), "to start over, choose another directory: zeph learn start %d OTHER", lab.Number)
 		}
@@ -84,8 +94,8 @@ func startLab(ctx context.Context, a *app.App, lab *learn.Lab, dir string) error
 	if err := lab.Prepare(ctx, dir, a.Stderr); err != nil {
 		return err
 	}
-	for _, name := range lab.Files() {
-		if err := os.WriteFile(filepath.Join(dir, name), lab.Given(name), 0o666); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err := os.WriteFile(filepath.Join(dir, name), files[name], 0o666); err != nil {
 			return localfile.Error(filepath.Join(dir, name), localfile.Cause(err))
 		}
 	}
@@ -140,6 +150,7 @@ func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400) // simulations have a small heap but produce a lot of garbage
 	}
+	a.CleansUp.Store(true) // some labs run the student's program in a temporary directory
 	bar := learnProgress(a)
 	o.Progress = bar.set
 	grade, err := answer.Check(ctx, o)
@@ -153,6 +164,11 @@ func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.
 			a.Warn("the result was not saved: %v", err)
 		} else {
 			saved = true
+		}
+	}
+	for i := range grade.Claims {
+		if c := &grade.Claims[i]; c.Replay != "" && answer.Path != "." {
+			c.Replay += " " + render.Quoted(answer.Path)
 		}
 	}
 	if err := a.Print(gradeResult{grade, saved}); err != nil {

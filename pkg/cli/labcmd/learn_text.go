@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"zeph/pkg/cli/render"
 	"zeph/pkg/learn"
@@ -62,6 +63,24 @@ type gradeResult struct {
 
 func (g gradeResult) MarshalJSON() ([]byte, error) { return json.Marshal(g.Claims) }
 
+// writeExplanation explains a claim that does not hold.
+func writeExplanation(w *bufio.Writer, c *learn.Claim) {
+	indent := func(margin, text string) {
+		for line := range strings.Lines(text) {
+			fmt.Fprintf(w, "%s%s\n", margin, strings.TrimSuffix(line, "\n"))
+		}
+	}
+	if c.Diagram != "" {
+		indent("", "\n"+c.Diagram+"\n")
+	}
+	indent("      ", c.Why)
+	indent("          ", strings.Join(c.Output, "\n"))
+	indent("      ", c.Try)
+	if c.Replay != "" {
+		indent("      ", "To see all of this run: "+c.Replay)
+	}
+}
+
 func (g gradeResult) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "Lab %d: %s\n", g.Lab.Number, g.Lab.Title)
 	file, count, told := "", 0, []learn.Moment(nil)
@@ -93,11 +112,7 @@ func (g gradeResult) WriteText(w *bufio.Writer) {
 		if len(c.Story) > 0 {
 			told = c.Story
 		}
-		for _, text := range []string{c.Why, c.Try} {
-			if text != "" {
-				fmt.Fprintf(w, "      %s\n", text)
-			}
-		}
+		writeExplanation(w, c)
 		if c == g.Recorded() && g.saved {
 			fmt.Fprintf(w, "      To watch it, open %s.\n", learn.StoryFile)
 		}

@@ -1,0 +1,181 @@
+package osdlab
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// Limits on a student's program. protocol.md states them.
+const (
+	mostLine    = 1 << 20  // bytes in one effect
+	mostDebug   = 1 << 20  // bytes of debug output for one event
+	mostEffects = 2000     // for one event
+	mostEvents  = 50_000   // in one run; the model solutions need a few thousand
+	mostTraffic = 32 << 20 // bytes of events, effects and debug output in one run
+)
+
+// eventTimeout is how long a program may take for one event, in real time. Tests shorten it.
+var eventTimeout = 10 * time.Second
+
+// The ways in which reading an effect can fail, besides the end of the output.
+var (
+	errHung     = errors.New("hung")
+	errLongLine = errors.New("line too long")
+	errFlood    = errors.New("too much debug output")
+)
+
+// process is one incarnation of a student's program.
+type process struct {
+	cmd     *exec.Cmd
+	in, out *os.File
+	lines   *bufio.Reader
+	// debug is an unlinked file that receives standard error. Unlike a pipe, it never blocks the program, and whatever
+	// the program wrote before an effect is there once the effect has been read.
+	debug     *os.File
+	debugRead int64
+	deadline  time.Time // of the current event
+}
+
+// startProcess starts cmd in a process group of its own.
+func startProcess(cmd *exec.Cmd) (_ *process, err error) {
+	p := &process{cmd: cmd}
+	defer func() {
+		if err != nil {
+			p.stop()
+		}
+	}()
+	if p.debug, err = os.CreateTemp("", "zeph-learn-"); err != nil {
+		return nil, err
+	}
+	if err = os.Remove(p.debug.Name()); err != nil {
+		return nil, err
+	}
+	var stdin, stdout *os.File
+	if stdin, p.in, err = os.Pipe(); err != nil {
+		return nil, err
+	}
+	defer stdin.Close()
+	if p.out, stdout, err = os.Pipe(); err != nil {
+		return nil, err
+	}
+	defer stdout.Close()
+	p.lines = bufio.NewReader(p.out)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, p.debug
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	return p, cmd.Start()
+}
+
+// stop kills the process and its children.
+func (p *process) stop() {
+	if p.cmd.Process != nil {
+		p.kill()
+	}
+	for _, f := range []*os.File{p.in, p.out, p.debug} {
+		_ = f.Close() // fails only if the file was never opened
+	}
+}
+
+// kill kills the process group, and returns how the process ended.
+func (p *process) kill() *os.ProcessState {
+	if p.cmd.ProcessState == nil {
+		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) // fails if the whole group has exited
+		_ = p.cmd.Wait()
+	}
+	return p.cmd.ProcessState
+}
+
+// exitStatus describes how a process that has closed its output ended.
+func (p *process) exitStatus() string {
+	// An interpreter closes its output a moment before it exits.
+	pid := p.cmd.Process.Pid
+	late := time.AfterFunc(time.Second, func() { _ = syscall.Kill(-pid, syscall.SIGKILL) })
+	_ = p.cmd.Wait()
+	if !late.Stop() {
+		return "it closed its standard output"
+	}
+	_ = syscall.Kill(-pid, syscall.SIGKILL)
+	return p.cmd.ProcessState.String()
+}
+
+// write sends an event. It ignores errors, because the next read fails too and can tell why.
+func (p *process) write(event []byte) {
+	p.deadline = time.Now().Add(eventTimeout)
+	_ = p.in.SetWriteDeadline(p.deadline)
+	_, _ = p.in.Write(append(event, '\n'))
+}
+
+// read returns the next line of standard output.
+func (p *process) read(ctx context.Context) ([]byte, error) {
+	var line []byte
+	for {
+		// Wake up now and then, to notice Ctrl-C and a program that only writes debug output.
+		_ = p.out.SetReadDeadline(time.Now().Add(100 * ms))
+		part, err := p.lines.ReadSlice('\n')
+		line = append(line, part...)
+		switch {
+		case len(line) > mostLine:
+			return nil, errLongLine
+		case err == nil:
+			return line, nil
+		case errors.Is(err, bufio.ErrBufferFull):
+		case p.unreadDebug() > mostDebug:
+			return nil, errFlood
+		case !errors.Is(err, os.ErrDeadlineExceeded):
+			return nil, io.EOF
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case time.Now().After(p.deadline):
+			return nil, errHung
+		}
+	}
+}
+
+func (p *process) unreadDebug() int64 {
+	info, err := p.debug.Stat()
+	if err != nil {
+		return 0
+	}
+	return info.Size() - p.debugRead
+}
+
+// readDebug returns the lines written to standard error since the last call. After a flood, it returns the first few.
+func (p *process) readDebug() (lines []string, err error) {
+	size := p.unreadDebug()
+	if size > mostDebug {
+		size, err = 200, errFlood
+	}
+	if size <= 0 {
+		return nil, nil
+	}
+	text := make([]byte, size)
+	n, _ := p.debug.ReadAt(text, p.debugRead)
+	p.debugRead += int64(n)
+	return strings.Split(strings.TrimRight(string(text[:n]), "\r\n"), "\n"), err
+}
+
+// explainRead turns an error of read or readDebug into a failure. during names the event, as in "while handling ...".
+func (p *process) explainRead(err error, name, during string) *Failure {
+	f := &Failure{costly: true}
+	switch err {
+	case errHung:
+		f.Why = fmt.Sprintf("%s hung: it did not finish %s within %v of real time.", name, during, eventTimeout)
+		f.Try = `Look for an endless loop or a sleep. After each event, write {"effect":"done"} and a newline, and flush standard output.`
+	case errLongLine:
+		f.Why = fmt.Sprintf("%s flooded its output: it wrote a line of more than %d MiB while handling %s.", name, mostLine>>20, during)
+	case errFlood:
+		f.Why = fmt.Sprintf("%s flooded its debug output: it wrote more than %d MiB while handling %s.", name, mostDebug>>20, during)
+		f.Try = "Look for an endless loop that prints."
+	default:
+		f.Why, f.costly = fmt.Sprintf("%s exited while handling %s (%s).", name, during, p.exitStatus()), false
+		f.Try = "The program must keep reading events until its input ends."
+	}
+	return f
+}

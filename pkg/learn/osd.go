@@ -1,0 +1,291 @@
+package learn
+
+import (
+	"cmp"
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/goccy/go-yaml"
+
+	"zeph/internal/osdlab"
+	"zeph/internal/yamlfile"
+)
+
+// The Go starter's directory starts with an underscore, so that the go command does not take it for a package.
+//
+//go:embed starters/protocol.md starters/python/*.py starters/*/osd.yaml starters/_go/*
+var starters embed.FS
+
+// languages lists the directories of the starters. The first is the default.
+var languages = []string{"python", "_go"}
+
+// osdFile names the lab of an answer, and the commands that build and run it.
+const osdFile = "osd.yaml"
+
+// repeatedSeeds is the number of passing runs that are repeated to check that the program is deterministic.
+const repeatedSeeds = 2
+
+// osdClaims holds the claim that each kind of failure refutes.
+var osdClaims = []string{
+	osdlab.Misbehaved:   "the program follows the protocol, and is deterministic",
+	osdlab.Unreplicated: "a write is acknowledged only when every backup has applied it",
+	osdlab.WrongRead:    "reads see every acknowledged write, once and in order",
+	osdlab.Stuck:        "every request gets a reply once the faults have ended",
+}
+
+// buildsOSD reports whether the answer to a lab is the student's own OSD.
+func buildsOSD(lab int) bool { return lab >= 8 && lab <= 10 }
+
+// Starter returns the files that students get, by name. Labs 8 to 10 offer the languages "python" and "go". An empty
+// language selects the default.
+func (l *Lab) Starter(language string) (map[string][]byte, error) {
+	if language == "" {
+		files := map[string][]byte{}
+		for _, name := range l.Files() {
+			files[name] = l.Given(name)
+		}
+		return files, nil
+	}
+	if !buildsOSD(l.Number) {
+		return nil, errors.New("only labs 8 to 10 offer a choice of starter code")
+	}
+	for _, dir := range languages {
+		if strings.EqualFold(language, strings.TrimPrefix(dir, "_")) {
+			return l.osdFiles(dir), nil
+		}
+	}
+	return nil, errors.New("expected python or go. For another language, take either one and read protocol.md")
+}
+
+// osdFiles returns the files that students get with one of the starters.
+func (l *Lab) osdFiles(dir string) map[string][]byte {
+	files := map[string][]byte{}
+	names, _ := fs.Glob(starters, "starters/"+dir+"/*") // the pattern is valid, and embedded files can be read
+	for _, name := range append(names, "starters/protocol.md") {
+		// A file named go.mod cannot be embedded, so the starter has go.mod.txt.
+		files[strings.TrimSuffix(path.Base(name), ".txt")], _ = starters.ReadFile(name)
+	}
+	files[TaskFile], _ = embedded.ReadFile(path.Join("labs", fmt.Sprint(l.Number), TaskFile))
+	files[osdFile] = fmt.Appendf(nil, "lab: %d\n%s", l.Number, files[osdFile])
+	return files
+}
+
+// osdConfig is the content of osdFile.
+type osdConfig struct {
+	Lab   int    `yaml:"lab"`
+	Build string `yaml:"build"`
+	Run   string `yaml:"run"`
+
+	at string // the file's path, for messages
+}
+
+func (a *Answer) osdConfig() (*osdConfig, error) {
+	text, at, err := a.text(osdFile)
+	if err != nil {
+		return nil, err
+	}
+	c := &osdConfig{at: at}
+	body, err := yamlfile.Parse(text)
+	if err == nil && body != nil {
+		err = yaml.NodeToValue(body, c, yaml.Strict())
+	}
+	if err != nil {
+		first, _, _ := strings.Cut(err.Error(), "\n")
+		return nil, &Problem{File: at, Text: first + ". Expected the keys lab, run and, optionally, build"}
+	}
+	if !buildsOSD(c.Lab) {
+		return nil, &Problem{File: at, Text: "expected the line lab: 8, lab: 9 or lab: 10"}
+	}
+	if strings.TrimSpace(c.Run) == "" {
+		return nil, &Problem{File: at, Text: "expected the command that runs your program, such as run: python3 osd.py"}
+	}
+	return c, nil
+}
+
+// buildOSD copies the answer to a directory and builds it there.
+func (a *Answer) buildOSD(ctx context.Context) (*program, error) {
+	c, err := a.osdConfig()
+	if err != nil {
+		return nil, err
+	}
+	p := &program{answer: a, at: c.at, words: strings.Fields(c.Run)}
+	if err := p.install(); err != nil {
+		return nil, err
+	}
+	once := *p
+	if c.Build != "" {
+		once.words = []string{"sh", "-c", c.Build}
+		if _, err := once.run(ctx, ""); err != nil {
+			p.close()
+			if problem := new(Problem); errors.As(err, &problem) {
+				problem.Text = strings.Replace(problem.Text, "the program", "the build", 1)
+			}
+			return nil, err
+		}
+	}
+	// A check starts hundreds of processes, and a launcher such as pyenv's takes longer than Python itself.
+	if name := p.words[0]; name == "python" || name == "python3" {
+		once.words = []string{name, "-c", "import sys; print(sys.executable)"}
+		if out, err := once.run(ctx, ""); err == nil {
+			p.words[0] = cmp.Or(strings.TrimSpace(out), name)
+		}
+	}
+	return p, nil
+}
+
+// osdOptions returns the options for a run of the program.
+func (p *program) osdOptions(seed uint64, steps []int) osdlab.Options {
+	return osdlab.Options{Lab: p.answer.Lab.Number, Seed: seed, Steps: steps, Command: func() *exec.Cmd {
+		cmd := p.command(context.Background())             // the run stops its processes itself
+		cmd.Env = append(os.Environ(), "PYTHONHASHSEED=0") // so that a set of strings always has the same order
+		return cmd
+	}}
+}
+
+// judgeOSD checks labs 8 to 10, whose answer is the replication logic of an OSD.
+func judgeOSD(j *judging) error {
+	p, err := j.answer.buildOSD(j)
+	if err != nil {
+		return err
+	}
+	defer p.close()
+	runs, err := j.runOSD(p)
+	if err != nil {
+		return err
+	}
+	failed, passed := make([][]*osdlab.Result, len(osdClaims)), 0
+	for _, r := range runs {
+		if r.Failure == nil {
+			passed++
+		} else {
+			failed[r.Failure.Kind] = append(failed[r.Failure.Kind], r)
+		}
+	}
+	explained := false
+	for kind, text := range osdClaims {
+		c := Claim{File: osdFile, Text: text, Result: Holds, Runs: len(runs)}
+		if len(failed[kind]) == 0 {
+			// A run stops at its first failure, so only the runs that passed are evidence for the other claims.
+			if passed < len(j.Seeds) {
+				c.Value = fmt.Sprintf("so far: %d of %d runs got to the end", passed, len(j.Seeds))
+			}
+			if passed > 0 && (osdlab.Kind(kind) != osdlab.Unreplicated || j.lab.Number == 8) {
+				j.add(c)
+			}
+			continue
+		}
+		// Shrinking takes as long as all seeds together, so only the first claim that fails gets a diagram.
+		example := slices.MinFunc(failed[kind], osdlab.Simpler)
+		if !explained {
+			if example, err = j.shrink(example); err != nil {
+				return err
+			}
+		}
+		c = j.answer.refutedBy(example)
+		if c.Runs, c.Seeds = len(runs), []uint64{example.Seed}; !explained {
+			c.Diagram, explained = example.ShortDiagram(), true
+		}
+		for _, r := range failed[kind] {
+			if r.Seed != example.Seed {
+				c.Seeds = append(c.Seeds, r.Seed)
+			}
+		}
+		j.add(c)
+	}
+	return nil
+}
+
+// runOSD runs the program with each seed. It gives up after the first run whose failure is costly to repeat.
+func (j *judging) runOSD(p *program) ([]*osdlab.Result, error) {
+	runs, ran := make([]*osdlab.Result, len(j.Seeds)), j.steps(len(j.Seeds))
+	var givenUp atomic.Bool
+	err := j.parallel(len(runs), func(i int) error {
+		if givenUp.Load() {
+			return nil
+		}
+		r, err := osdlab.Run(j, p.osdOptions(j.Seeds[i], nil))
+		if err == nil && i < repeatedSeeds {
+			r, err = osdlab.Repeat(j, r)
+		}
+		if runs[i] = r; err != nil || r.IsCostly() {
+			givenUp.Store(true)
+		}
+		ran()
+		return err
+	})
+	// Drop the later runs, so that the result does not depend on how many ran in parallel.
+	if i := slices.IndexFunc(runs, func(r *osdlab.Result) bool { return r == nil || r.IsCostly() }); i >= 0 {
+		runs = slices.DeleteFunc(runs[:i+1], func(r *osdlab.Result) bool { return r == nil })
+	}
+	return runs, err
+}
+
+// shrink returns a small version of a failing run, or the evidence that the program is not deterministic.
+func (j *judging) shrink(r *osdlab.Result) (*osdlab.Result, error) {
+	r, err := osdlab.Repeat(j, r)
+	if err != nil {
+		return nil, err
+	}
+	return osdlab.Shrink(j, r, func(done, total int) {
+		if j.Progress != nil {
+			j.Progress(len(j.Seeds)+done, len(j.Seeds)+total)
+		}
+	})
+}
+
+// refutedBy returns the claim that a failed run refutes.
+func (a *Answer) refutedBy(r *osdlab.Result) Claim {
+	f := r.Failure
+	replay := fmt.Sprint("zeph learn replay --seed ", r.Seed)
+	if r.Steps != nil {
+		var steps []string
+		for _, n := range r.Steps {
+			steps = append(steps, strconv.Itoa(n))
+		}
+		replay += " --steps " + cmp.Or(strings.Join(steps, ","), "none")
+	}
+	return Claim{Lab: a.Lab.Number, File: osdFile, Text: osdClaims[f.Kind], Result: DoesNotHold, Why: f.Why, Try: f.Try, Output: f.Output, Replay: replay}
+}
+
+// Replay is the complete account of one run of a student's OSD.
+type Replay struct {
+	Events  []osdlab.Line `json:"events"`
+	Diagram string        `json:"-"`                // the events as a sequence diagram
+	Failed  *Claim        `json:"failed,omitempty"` // nil if the run passed
+}
+
+// Replay repeats one run of an answer to lab 8, 9 or 10. steps lists the numbers of the requests and faults to include;
+// nil means all.
+func (a *Answer) Replay(ctx context.Context, seed uint64, steps []int) (*Replay, error) {
+	if !buildsOSD(a.Lab.Number) {
+		return nil, &Problem{File: a.Path, Text: "only labs 8 to 10 can be replayed. To watch a run of a scenario: zeph sim run --seed N --scenario FILE"}
+	}
+	p, err := a.buildOSD(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer p.close()
+	r, err := osdlab.Run(ctx, p.osdOptions(seed, steps))
+	if errors.As(err, new(osdlab.StepError)) {
+		return nil, &Problem{Text: err.Error()}
+	}
+	if err != nil {
+		return nil, err
+	}
+	replay := &Replay{Events: r.Lines, Diagram: r.Diagram()}
+	if r.Failure != nil {
+		c := a.refutedBy(r)
+		c.Replay, replay.Failed = "", &c
+	}
+	return replay, nil
+}
