@@ -102,7 +102,8 @@ pkg/page             io    view                                              -
 pkg/play             io    page,sim,trace,internal/why                       -
 pkg/metrics          io    status                                            prometheus
 pkg/serve            io    page,metrics,chaos,trace,internal/loadgen,internal/why,internal/browse  -
-pkg/learn            io    page,sim,lab                                      yaml
+internal/osdlab      io    sim,internal/sequence                             -
+pkg/learn            io    page,lab,internal/osdlab                          yaml
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
 pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/cpushare  cobra,pflag
 pkg/cli/render       io    client,units                                      -
