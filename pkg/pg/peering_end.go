@@ -122,6 +122,16 @@ func (p *peering) wouldShortenLog() bool {
 	return ok && auth.info.LastUpdate.Compare(p.own.log.head()) < 0
 }
 
+// mayUndoWrites reports whether a replica's shorter log may yet prove that writes in doubt were never acknowledged. A
+// backfill from scratch would replace that log (23.18, H155).
+func (p *peering) mayUndoWrites(q *peer) bool {
+	if !p.group.inDoubt || !isCandidate(q.info, p.own.info.HistoryLES) {
+		return false
+	}
+	isShorter := q.info.Adopted || q.info.LastUpdate.Compare(p.group.undecodable) < 0
+	return p.wouldShortenLog() || isShorter && !p.group.undecodable.IsZero() && len(p.unheard()) > 0
+}
+
 // before returns the version that precedes the entry with version v in the PG's history.
 func (l *pglog) before(v wire.PGVersion) wire.PGVersion {
 	previous := wire.PGVersion{Epoch: v.Epoch, Seq: v.Seq - 1}

@@ -129,7 +129,7 @@ func (p *peering) renumberDuplicates() {
 		return
 	}
 	for _, q := range p.group.peers {
-		if q.isMember() || q.failed || !p.iv.isUp(q.id) || !p.recovery.hasRecoveredActing() {
+		if q.isMember() || q.failed || !p.iv.isUp(q.id) || !p.recovery.hasRecoveredActing() || p.mayUndoWrites(q) {
 			continue
 		}
 		if q.target = true; !p.mayCoverShards(q) || !p.numberTarget(q) {

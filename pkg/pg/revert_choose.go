@@ -74,8 +74,13 @@ func (v *reverter) fallbackOf(k store.Key, c heldCopy, lost *lostObject, history
 		f.safe = v.isTrusted(c.osd)
 		return f, true
 	}
-	at := slices.IndexFunc(history, func(e wire.PGEntry) bool { return e.Prior == c.version })
-	f.safe = at >= 0 && v.isUnacknowledged(history[at:], lost)
+	if at := slices.IndexFunc(history, func(e wire.PGEntry) bool { return e.Prior == c.version }); at >= 0 {
+		f.safe = v.isUnacknowledged(history[at:], lost)
+	} else if len(history) == 0 || history[0].Prior.Compare(c.version) > 0 {
+		// The next write has been trimmed (9.5). It may have been a removal, so only a copy shows that a member missed it.
+		predates := func(held wire.PGVersion) bool { return !held.IsZero() && held.Compare(c.version) <= 0 }
+		f.safe = v.isTrusted(c.osd) && v.hasWitnesses(c.version.Epoch, lost.need.Epoch, lost, predates)
+	}
 	return f, !f.absent
 }
 
@@ -96,20 +101,29 @@ func (c *localCopy) historyOf(k store.Key) (history []wire.PGEntry) {
 // isUnacknowledged reports whether none of an object's last writes can have been acknowledged. That takes every acting
 // member, whether for the write itself or for its resend in a later interval. So in each interval since the first of
 // these writes, some member must be known to have none of them.
-//
-// Compaction may have dropped such an interval, but then it had at least two members, and later intervals name them
-// all (4.6). One of them is a witness if at most one of the named OSDs is not (H152).
 func (v *reverter) isUnacknowledged(writes []wire.PGEntry, lost *lostObject) bool {
 	first := writes[0].Version
+	return v.hasWitnesses(first.Epoch, first.Epoch, lost, func(held wire.PGVersion) bool { return held.Compare(first) < 0 })
+}
+
+// hasWitnesses reports whether each interval from the epoch since on has a member whose version of an unfound object
+// predates the writes in question, one of which is from the epoch written.
+//
+// Compaction may have dropped that epoch's interval, but then it had at least two members, and later intervals name
+// them all (4.6). One of them is a witness if at most one of the named OSDs is not (H152).
+func (v *reverter) hasWitnesses(since, written osdmap.Epoch, lost *lostObject, predates func(wire.PGVersion) bool) bool {
 	isWitness := func(m wire.PGMember) bool {
-		replied, _ := v.group.replyOf(m)
-		q := v.group.peerOf(m.OSD)
-		isOlder := func(c heldCopy) bool { return c.osd == m.OSD && c.version.Compare(first) < 0 }
-		return replied && v.isTrusted(m.OSD) && (q != nil && q.hasNoCopy || slices.ContainsFunc(lost.copies, isOlder))
+		if replied, _ := v.group.replyOf(m); !replied || !v.isTrusted(m.OSD) {
+			return false
+		}
+		if q := v.group.peerOf(m.OSD); q != nil && q.hasNoCopy {
+			return predates(wire.PGVersion{})
+		}
+		return slices.ContainsFunc(lost.copies, func(c heldCopy) bool { return c.osd == m.OSD && predates(c.version) })
 	}
 	suspects := map[memberStore]bool{}
 	for _, iv := range append(slices.Clone(v.own.info.Past), wire.PGInterval{Last: v.Epoch(), Acting: v.iv.Acting}) {
-		if iv.Last < first.Epoch {
+		if iv.Last < since {
 			continue
 		}
 		others := slices.DeleteFunc(slices.Clone(iv.Acting), isWitness)
@@ -120,10 +134,8 @@ func (v *reverter) isUnacknowledged(writes []wire.PGEntry, lost *lostObject) boo
 			suspects[m] = true
 		}
 	}
-	isForgotten := func(e wire.PGEntry) bool {
-		return e.Version.Epoch < v.iv.First && v.own.intervalAt(e.Version.Epoch) == nil
-	}
-	return !slices.ContainsFunc(writes, isForgotten) || first.Epoch >= v.own.info.Cleared && len(suspects) <= 1
+	isKnown := written >= v.iv.First || v.own.intervalAt(written) != nil
+	return isKnown || written >= v.own.info.Cleared && len(suspects) <= 1
 }
 
 // isTrusted reports whether an OSD has replied, and has given no sign that its store has lost writes.
