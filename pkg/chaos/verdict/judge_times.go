@@ -49,7 +49,6 @@ func (w *Wait) UnmarshalJSON(text []byte) error {
 func (v *Verdict) measureFaults(r *run) {
 	strikes := r.faultGroups()
 	ops := r.connectedOps(strikes)
-	v.measureAvailability(r, ops)
 	v.measureActive(r)
 	v.Heal = never
 	if r.Facts.Clean > 0 {
@@ -80,6 +79,7 @@ func (v *Verdict) measureFaults(r *run) {
 		}
 		v.Faults = append(v.Faults, f)
 	}
+	v.measureAvailability(r, ops)
 }
 
 // connectedOps returns the run's operations, except those whose client shared a network namespace with a daemon that
@@ -99,11 +99,16 @@ func (r *run) connectedOps(strikes []faultGroup) []*record.Op {
 	return all
 }
 
-// measureAvailability measures the fraction of the fault phase in which no operation took longer than a second, and the
-// longest continuous period with such slow operations.
+// measureAvailability measures the fraction of the fault phase in which clients were served, and the longest period in
+// which they were not: a fault was delaying them (see FaultEffect.Serve), or an operation took longer than a second.
 func (v *Verdict) measureAvailability(r *run, ops []*record.Op) {
 	type span struct{ from, to time.Duration }
 	var spans []span
+	for _, f := range v.Faults {
+		if f.Serve > 0 {
+			spans = append(spans, span{f.At, f.At + time.Duration(f.Serve)})
+		}
+	}
 	for _, op := range ops {
 		if op.End-op.Begin > waitThreshold && op.Begin < r.Facts.FaultsEnd {
 			spans = append(spans, span{op.Begin, op.End})

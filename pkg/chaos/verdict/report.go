@@ -48,10 +48,14 @@ func (r *Report) Text() string {
 	line("operations    %d in %.1f s, %.0f per second; %s acknowledged, %d unknown, %d failed without a change; %s",
 		v.Operations, f.FaultsEnd.Seconds(), v.Rate, units.CountText(v.Acked, "write"), v.Unknown, v.Unchanged,
 		units.CountText(v.Objects, "object"))
-	line("available     all PGs active %.2f %% of the time, longest gap %s; clients served %.2f %% of the time, longest gap %s",
-		100*v.Active, seconds(v.InactiveGap), 100*v.Availability, seconds(v.ClientGap))
+	line("available     clients served %.2f %% of the time, longest gap %s", 100*v.Availability, seconds(v.ClientGap))
+	if v.InactiveGap > 0 {
+		line("PG states     all active %.2f %% of the time, some inactive for up to %s", 100*v.Active, seconds(v.InactiveGap))
+	} else {
+		line("PG states     all active in every poll, which misses brief outages and waits for a lease")
+	}
 	line("healed        %s after all faults were undone", seconds(v.Heal))
-	line("moved         %s between OSDs, of which %s was necessary", mib(f.Moved), mib(f.LeastMoved))
+	line("moved         %s between OSDs, of which %s was necessary", mib(max(f.Moved, f.LeastMoved)), mib(f.LeastMoved))
 	line("copies        %s compared, %d inconsistent", units.CountText(f.Scrubbed, "PG"), len(f.Inconsistent))
 	line("false downs   %d", len(v.Downs))
 	if len(v.Faults) > 0 {

@@ -49,9 +49,9 @@ type Verdict struct {
 	Unchanged  int     `json:"failed"` // operations that failed without changing anything
 	Objects    int     `json:"objects"`
 
-	// Fraction of the fault phase in which no operation took longer than a second.
+	// Fraction of the fault phase in which no fault delayed clients, and no operation took longer than a second.
 	Availability float64       `json:"availability"`
-	ClientGap    time.Duration `json:"longest_gap_ns"` // longest period with operations slower than 1 s
+	ClientGap    time.Duration `json:"longest_gap_ns"` // longest period that counts against Availability
 	// Fraction of the fault phase in which the monitors reported every PG active.
 	Active      float64       `json:"active"`
 	InactiveGap time.Duration `json:"inactive_gap_ns"`

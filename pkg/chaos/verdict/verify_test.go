@@ -337,7 +337,7 @@ func TestCutOffClientsDoNotCount(t *testing.T) {
 	}
 	v := &Verdict{}
 	v.measureFaults(r)
-	if v.ClientGap != 3*s || v.Availability != 0.75 || v.Faults[0].Serve != Wait(3*s+s/2) {
+	if v.ClientGap != 3*s+s/2 || v.Availability != 0.725 || v.Faults[0].Serve != Wait(3*s+s/2) {
 		t.Errorf("%+v", v)
 	}
 }

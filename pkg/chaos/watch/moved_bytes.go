@@ -23,7 +23,7 @@ type movedBytes struct {
 	pgs    map[string]*pgCopies
 	// When each OSD went down. The time is taken from the osdmap, which reflects a failure sooner than PG states do.
 	downSince map[osdmap.OSDID]time.Duration
-	upSince   map[osdmap.OSDID]time.Duration // when each OSD came back up and resumed receiving writes
+	lastPoll  time.Duration
 	absences  []absence
 
 	initialPGs map[osdmap.PoolID]int // each pool's pg_num at the first poll
@@ -35,6 +35,13 @@ type pgCopies struct {
 	holders  []osdmap.OSDID          // OSDs that had a replica when the PG was last clean
 	// when each OSD in holders left the acting set; no entry if it has not left
 	awaySince map[osdmap.OSDID]time.Duration
+	// for each OSD that has joined or rejoined the up set since then, the last poll before it did
+	joined map[osdmap.OSDID]time.Duration
+}
+
+// cleanCopies returns the state of a PG that is clean on the given OSDs.
+func cleanCopies(counters map[osdmap.OSDID]uint64, holders []osdmap.OSDID) *pgCopies {
+	return &pgCopies{counters, holders, map[osdmap.OSDID]time.Duration{}, map[osdmap.OSDID]time.Duration{}}
 }
 
 // absence is a period in which an OSD missed the writes to a PG. An OSD that had no replica missed every write, so its
@@ -42,13 +49,11 @@ type pgCopies struct {
 type absence struct {
 	pg       string
 	from, to time.Duration
+	clean    time.Duration // by then the OSD had caught up
 }
 
-// updateMap records which OSDs went down or came up in a new map.
+// updateMap records which OSDs are down in a new map.
 func (m *movedBytes) updateMap(now time.Duration, omap *osdmap.Map) {
-	if m.upSince == nil {
-		m.upSince = map[osdmap.OSDID]time.Duration{}
-	}
 	down := map[osdmap.OSDID]time.Duration{}
 	for id := range omap.OSDs() {
 		if omap.IsUp(id) {
@@ -59,11 +64,6 @@ func (m *movedBytes) updateMap(now time.Duration, omap *osdmap.Map) {
 			since = now
 		}
 		down[id] = since
-	}
-	for id := range m.downSince {
-		if _, still := down[id]; !still {
-			m.upSince[id] = now
-		}
 	}
 	m.downSince = down
 }
@@ -92,6 +92,7 @@ func (m *movedBytes) updatePGs(now time.Duration, list *status.PGList) {
 			m.updatePG(now, pg)
 		}
 	}
+	m.lastPoll = now
 }
 
 // inherit copies a parent PG's history to a child that was just split from it, because the child starts out on the same
@@ -106,10 +107,11 @@ func (m *movedBytes) inherit(name string) {
 	if parent == nil {
 		return
 	}
-	m.pgs[name] = &pgCopies{map[osdmap.OSDID]uint64{}, parent.holders, maps.Clone(parent.awaySince)}
+	m.pgs[name] = &pgCopies{map[osdmap.OSDID]uint64{}, parent.holders, maps.Clone(parent.awaySince), maps.Clone(parent.joined)}
 	for _, a := range m.absences {
 		if a.pg == id.String() {
-			m.absences = append(m.absences, absence{name, a.from, a.to})
+			a.pg = name
+			m.absences = append(m.absences, a)
 		}
 	}
 }
@@ -120,7 +122,7 @@ func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 	clean := scenario.HasWord(pg.State, "clean") && pg.Epoch >= pg.Interval
 	if was == nil { // first poll: nothing has moved yet
 		if clean {
-			m.pgs[pg.PG] = &pgCopies{map[osdmap.OSDID]uint64{pg.Primary: pg.Recovered}, pg.Up, map[osdmap.OSDID]time.Duration{}}
+			m.pgs[pg.PG] = cleanCopies(map[osdmap.OSDID]uint64{pg.Primary: pg.Recovered}, pg.Up)
 		}
 		return
 	}
@@ -139,23 +141,22 @@ func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 			was.awaySince[id] = since
 		}
 	}
-	if !clean {
-		return
-	}
+	maps.DeleteFunc(was.joined, func(id osdmap.OSDID, _ time.Duration) bool { return !slices.Contains(pg.Up, id) })
 	for _, id := range pg.Up {
 		from, missed := was.awaySince[id]
-		to := now
-		if back := m.upSince[id]; back > from {
-			to = back
-		}
 		if !slices.Contains(was.holders, id) {
-			from, to, missed = -1, now, true
+			from, missed = -1, true
 		}
-		if missed {
-			m.absences = append(m.absences, absence{pg.PG, from, to})
+		if _, noted := was.joined[id]; missed && !noted {
+			was.joined[id] = m.lastPoll
+		}
+		if missed && clean {
+			m.absences = append(m.absences, absence{pg.PG, from, was.joined[id], now})
 		}
 	}
-	was.holders, was.awaySince = pg.Up, map[osdmap.OSDID]time.Duration{}
+	if clean {
+		m.pgs[pg.PG] = cleanCopies(was.counters, pg.Up)
+	}
 }
 
 // least returns the minimum number of bytes that had to be copied: the writes that OSDs missed, plus the objects that a
@@ -184,22 +185,27 @@ func (m *movedBytes) least(omap *osdmap.Map, poolOf func(object string) string, 
 	return n
 }
 
-// missedBytes returns the total size of the objects modified during the absence.
+// missedBytes returns the total size of the objects modified during the absence. Clients keep changing the objects
+// while the OSD catches up, and any of those versions may be the one that is copied, so the smallest one counts.
 func (a *absence) missedBytes(groups map[string]string, ops []record.Op) uint64 {
 	sizes, changed := map[string]int{}, map[string]bool{}
 	for i := range ops {
 		op := &ops[i]
-		if op.Kind == "read" || op.Outcome != "done" || op.End >= a.to || groups[op.Object] != a.pg {
+		if op.Kind == "read" || op.Begin >= a.clean || groups[op.Object] != a.pg {
 			continue
 		}
-		changed[op.Object] = changed[op.Object] || op.End > a.from
+		size := workload.BodySize(op.Value)
 		switch op.Kind {
 		case "append":
-			sizes[op.Object] += len(op.Value)
+			size = sizes[op.Object] + len(op.Value)
 		case "remove":
-			sizes[op.Object] = 0
-		default:
-			sizes[op.Object] = workload.BodySize(op.Value)
+			size = 0
+		}
+		switch {
+		case op.Outcome == "done" && op.End < a.to:
+			sizes[op.Object], changed[op.Object] = size, changed[op.Object] || op.Begin > a.from
+		case op.Outcome == "done" || op.Outcome == "unknown":
+			sizes[op.Object] = min(sizes[op.Object], size)
 		}
 	}
 	n := 0

@@ -302,5 +302,7 @@ func (w *Watcher) DiskEmptied(osd string) {
 func (w *Watcher) Moved(poolOf func(object string) string, ops []record.Op, marks []record.Mark) (copied, least uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.moved.copied, w.moved.least(w.osdMap, poolOf, ops, marks)
+	// Both are lower bounds of what was copied, because a primary that is killed takes its latest count with it.
+	least = w.moved.least(w.osdMap, poolOf, ops, marks)
+	return max(w.moved.copied, least), least
 }
