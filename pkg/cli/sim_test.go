@@ -119,6 +119,24 @@ func TestSimScenario(t *testing.T) {
 	}
 }
 
+// TestStoryTimeSelectsDiagram checks that a time from the story, as it is printed, selects the same event in a diagram.
+func TestStoryTimeSelectsDiagram(t *testing.T) {
+	t.Parallel()
+	run := []string{"sim", "run", "--seed", "3", "--scenario", scenarioOf(t, "")}
+	story, _, _ := zeph(run...)
+	at := regexp.MustCompile(`(\d+\.\d+ s) +step +start`).FindStringSubmatch(story)
+	if at == nil {
+		t.Fatal(story)
+	}
+	file := filepath.Join(t.TempDir(), "d.mmd")
+	zeph(append(run, "--diagram", file, "--pg", "1.0", "--from", at[1])...)
+	diagram, err := os.ReadFile(file)
+	first := regexp.MustCompile(`: (\d+\.\d\d)\d+ (.*)`).FindSubmatch(diagram)
+	if err != nil || first == nil || string(first[1])+" s" != at[1] || !strings.Contains(string(diagram), string(first[1])+"0000 start") {
+		t.Errorf("the story starts osd.1 at %s: %v\n%.600s", at[1], err, diagram)
+	}
+}
+
 // TestSimFailureHelps checks that a violation is printed with everything needed to reproduce the run.
 func TestSimFailureHelps(t *testing.T) {
 	t.Parallel()

@@ -38,7 +38,7 @@ func (c *Cluster) noteLoss(object string, before time.Duration) {
 			e := c.budget.exposed[object]
 			l := LostWrite{object, strings.TrimPrefix(op.Client, "client."), op.End - c.began, e.osd, e.at}
 			c.lostWrites = append(c.lostWrites, l)
-			c.narrateAt(before, "sim", fmt.Sprintf("%s has lost the write that was acknowledged to %s at %.2f s", object, l.Client, l.Told.Seconds()))
+			c.narrateAt(before, "sim", fmt.Sprintf("%s has lost the write that was acknowledged to %s %.2f s earlier", object, l.Client, (before-c.began-l.Told).Seconds()))
 			return
 		}
 	}

@@ -86,6 +86,11 @@ steps:
 			t.Errorf("%+v", p)
 		}
 	}
+	for _, s := range r.Shares {
+		if s.Gap > r.Gap || s.Fault == "kill" && s.Gap == 0 {
+			t.Errorf("the longest gap is %v, but %v after %s", r.Gap, s.Gap, s.Fault)
+		}
+	}
 	if c.hostOf(2) != c.hostOf(3) || slices.ContainsFunc(r.Story, func(l StoryLine) bool { return l.Who == "sim" }) {
 		t.Errorf("hosts %v, story %+v", c.hosts, r.Story)
 	}

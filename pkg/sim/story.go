@@ -256,6 +256,8 @@ func (c *Cluster) finishShares() []Share {
 	for i := range c.story.shares {
 		if s := &c.story.shares[i]; s.For > 0 {
 			s.Available = 1000 - int(1000*s.inactive/s.For)
+			// The two are polled separately, and Report.Gap ends at the last poll that saw an inactive PG.
+			s.Gap = min(s.Gap, c.observed.gap)
 		}
 	}
 	return c.story.shares

@@ -44,7 +44,7 @@ func (r simResult) WriteText(w *bufio.Writer) {
 		}
 	}
 	for _, l := range r.Lost {
-		fmt.Fprintf(w, "lost        the write to %s that was acknowledged to %s at %.2f s\n", l.Object, l.Client, l.Told.Seconds())
+		fmt.Fprintf(w, "lost        the write to %s that was acknowledged to %s at %.2f s\n", l.Object, l.Client, r.sinceBoot(l.Told))
 	}
 	switch {
 	case !r.OK:
@@ -98,8 +98,15 @@ func timesText(n int) string {
 	return fmt.Sprintf("%d times", n)
 }
 
+// sinceBoot converts a time of the report, which counts from the start of the faults, to the clock of the trace and of
+// --from, in seconds. It rounds down to what is printed, so that a diagram from that time includes the event.
+func (r *simResult) sinceBoot(at time.Duration) float64 {
+	return (r.Began + at).Truncate(10 * time.Millisecond).Seconds()
+}
+
 // story prints a chronological account of the faults and the cluster's reactions.
 func (r *simResult) story(w *bufio.Writer) {
+	fmt.Fprintf(w, "  %8.2f s  -       the cluster has booted; the times in a scenario count from here\n", r.sinceBoot(0))
 	lines := slices.Clone(r.Story)
 	for _, s := range r.Strikes {
 		lines = append(lines, sim.StoryLine{At: s.At, Who: "fault", Text: scenario.KindLabel(s.Kind) + ": " + strings.Join(s.Did, "; ")})
@@ -110,9 +117,9 @@ func (r *simResult) story(w *bufio.Writer) {
 	for _, l := range lines {
 		if l.At > ended && !over {
 			over = true
-			fmt.Fprintf(w, "  %8.2f s  -       all faults are undone\n", ended.Seconds())
+			fmt.Fprintf(w, "  %8.2f s  -       all faults are undone\n", r.sinceBoot(ended))
 		}
-		fmt.Fprintf(w, "  %8.2f s  %-6s  %s\n", l.At.Seconds(), l.Who, l.Text)
+		fmt.Fprintf(w, "  %8.2f s  %-6s  %s\n", r.sinceBoot(l.At), l.Who, l.Text)
 	}
 }
 

@@ -41,25 +41,19 @@ func Command(a *app.App) *cobra.Command {
 		simSearchCommand(a),
 		simShrinkCommand(a),
 		simScenariosCommand(a),
+		simFaultsCommand(a),
 	)
 }
 
 func (f *simFlags) add(cmd *cobra.Command) {
-	var kinds strings.Builder
-	for _, label := range scenario.KindLabels() {
-		k := scenario.KindNamed(label)
-		fmt.Fprintf(&kinds, "\n  %-22s  %s", label, k.Doc)
-		if k.Name != label {
-			fmt.Fprintf(&kinds, " (alias: %s)", k.Name)
-		}
-	}
-	cmd.Long = cmd.Short + ".\n\nThe same seed and flags give the same run on every machine.\nWithout a scenario, the seed determines every value that is not set by a flag.\n\nFaults:" + kinds.String()
+	cmd.Long = cmd.Short + ".\n\nThe same seed and flags give the same run on every machine.\n" +
+		"Without a scenario, the seed determines every value that is not set by a flag."
 	cmd.Flags().StringVar(&f.scenario, "scenario", "", "scenario to run, as a `FILE|NAME`; zeph sim scenarios lists the names")
 	cmd.Flags().IntVar(&f.mons, "mons", 0, "`number` of monitors")
 	cmd.Flags().IntVar(&f.osds, "osds", 0, "`number` of OSDs, each on its own host")
 	cmd.Flags().IntVar(&f.pgs, "pgs", 0, "`number` of placement groups")
 	cmd.Flags().IntVar(&f.seconds, "seconds", 0, "`number` of virtual seconds during which faults are injected")
-	cmd.Flags().StringSliceVar(&f.faults, "faults", nil, "`KINDS` of random faults, separated by commas, or none")
+	cmd.Flags().StringSliceVar(&f.faults, "faults", nil, "`KINDS` of random faults, separated by commas, or none; zeph sim faults lists them")
 	cmd.Flags().StringVar(&f.end, "end", "", "final `STATE`: healed, lost (one OSD is lost permanently) or few (too few OSDs are left for a while)")
 	cmd.Flags().StringSliceVar(&f.erasure, "erasure", nil, "use an erasure pool with one of these `CODES`, such as 2+1,2+2,4+2")
 	cmd.Flags().BoolVar(&f.snapshots, "snapshots", false, "add snapshots to the other faults, and PG splits for some seeds")
@@ -169,7 +163,11 @@ func simRunCommand(a *app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run --seed N",
 		Short: "Simulate one cluster and check the results",
-		Args:  cmdline.ExactArgs(),
+		Example: `  zeph sim run --seed 1 --scenario rack-loss                 tell the story of a built-in scenario
+  zeph sim run --seed 1 --scenario FILE --page run.html      replay your own in a browser
+  zeph sim run --seed 7 --faults crash,cut --story           inject random faults of these kinds
+  zeph sim run --seed 7 --diagram pg.svg --pg 1.0 --to 3s    draw one PG's messages`,
+		Args: cmdline.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := cmdline.Require(cmd, "seed"); err != nil {
 				return err
