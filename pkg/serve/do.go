@@ -175,7 +175,7 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 		return err
 	}
 	if slices.Contains([]string{"add", "create", "pool"}, step.Do) {
-		if _, err := a.taken.initialShape(ctx, c, true); err != nil {
+		if err := a.taken.keepShape(ctx, c); err != nil {
 			return err
 		}
 	}
