@@ -6,11 +6,23 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/cmdline"
 )
 
-// commandGroups lays out zeph --help. Both the groups and the commands in each group are ordered by how often they
+// commandGroup is a heading and the names of the commands under it.
+type commandGroup struct{ title, commands string }
+
+// commonCommands lays out zeph --help: the commands that most people need.
+var commonCommands = []commandGroup{
+	{"Try it, break it, measure it", "lab sim experiment durability chaos learn"},
+	{"Objects", "put get ls rm"},
+	{"Cluster", "status health osd pool crush ceph"},
+}
+
+// commandGroups lays out zeph help all. Both the groups and the commands in each group are ordered by how often they
 // are used. A new top-level command must be added here.
-var commandGroups = []struct{ title, commands string }{
+var commandGroups = []commandGroup{
 	{"Objects", "put get ls rm cp sync cat stat du append truncate cas xattr omap snap watch notify watchers gc bench trace rados"},
 	{"Cluster", "status health df top osd host pool pg mon config flag log serve map versions features heartbeat tap ceph"},
 	{"Placement", "crush whatif place balancer"},
@@ -27,6 +39,7 @@ const helpWidth = 100
 func setUsage(root *cobra.Command) {
 	wrapped := fmt.Sprintf(".FlagUsagesWrapped %d ", helpWidth)
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", wrapped))
+	addHelpAll(root)
 	standard := root.UsageFunc()
 	root.SetUsageFunc(func(cmd *cobra.Command) error {
 		if cmd != root {
@@ -37,21 +50,49 @@ func setUsage(root *cobra.Command) {
 	})
 }
 
-// rootUsage returns the text of zeph --help, after the description.
+// rootUsage returns the text of zeph --help, after the description. It fits on one screen.
 func rootUsage(root *cobra.Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Usage:\n  zeph COMMAND [flags]\n\nExamples:\n%s\n", root.Example)
-	all := root.Commands()
-	for _, group := range commandGroups {
-		fmt.Fprintf(&b, "\n%s:\n", group.title)
-		for name := range strings.FieldsSeq(group.commands) {
-			i := slices.IndexFunc(all, func(cmd *cobra.Command) bool { return cmd.Name() == name })
-			if i >= 0 && !all[i].Hidden {
-				fmt.Fprintf(&b, "  %-11s %s\n", name, all[i].Short)
-			}
-		}
-	}
+	listCommands(&b, root, commonCommands)
+	b.WriteString("\n\"zeph help all\" lists all commands and the global flags; \"zeph COMMAND --help\" explains one.\n")
+	return b.String()
+}
+
+// fullUsage returns the text of zeph help all.
+func fullUsage(root *cobra.Command) string {
+	var b strings.Builder
+	b.WriteString("Usage:\n  zeph COMMAND [flags]\n")
+	listCommands(&b, root, commandGroups)
 	fmt.Fprintf(&b, "\nFlags:\n%s\n", root.LocalFlags().FlagUsagesWrapped(helpWidth))
 	b.WriteString("Use \"zeph COMMAND --help\" for more information about a command.\n")
 	return b.String()
+}
+
+// listCommands lists those of the groups' commands that this platform has.
+func listCommands(b *strings.Builder, root *cobra.Command, groups []commandGroup) {
+	all := root.Commands()
+	for _, group := range groups {
+		fmt.Fprintf(b, "\n%s:\n", group.title)
+		for name := range strings.FieldsSeq(group.commands) {
+			i := slices.IndexFunc(all, func(cmd *cobra.Command) bool { return cmd.Name() == name })
+			if i >= 0 && !all[i].Hidden {
+				fmt.Fprintf(b, "  %-11s %s\n", name, all[i].Short)
+			}
+		}
+	}
+}
+
+// addHelpAll adds "zeph help all" to cobra's help command.
+func addHelpAll(root *cobra.Command) {
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"}) // it has just been added
+	help.Short = "Explain a command; zeph help all lists all commands"
+	help.Args = cobra.ArbitraryArgs
+	help.AddCommand(cmdline.Verb("all", "List all commands and the global flags", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		root.InitDefaultHelpFlag()
+		root.InitDefaultVersionFlag()
+		_, err := fmt.Fprint(cmd.OutOrStdout(), fullUsage(root))
+		return err
+	}))
 }

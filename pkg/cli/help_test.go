@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestEveryCommandHasGroup checks that zeph --help lists every command exactly once, in the order of commandGroups.
+// TestEveryCommandHasGroup checks that zeph help all lists every command exactly once, in the order of commandGroups.
 func TestEveryCommandHasGroup(t *testing.T) {
 	t.Parallel()
 	var grouped []string
@@ -25,13 +25,28 @@ func TestEveryCommandHasGroup(t *testing.T) {
 		t.Errorf("commandGroups lists a command twice, or one that does not exist: %v", grouped)
 	}
 
-	help, _, _ := zeph("--help")
+	help, _, _ := zeph("help", "all")
 	_, list, _ := strings.Cut(help, "\nObjects:\n")
 	var listed []string
 	for _, m := range regexp.MustCompile(`(?m)^  ([a-z]\S*) +[A-Z]`).FindAllStringSubmatch(list, -1) {
 		listed = append(listed, m[1])
 	}
 	if !slices.Equal(listed, grouped) {
-		t.Errorf("zeph --help lists\n%v, expected\n%v", listed, grouped)
+		t.Errorf("zeph help all lists\n%v, expected\n%v", listed, grouped)
+	}
+}
+
+func TestFirstScreen(t *testing.T) {
+	t.Parallel()
+	help, _, _ := zeph("--help")
+	if n := strings.Count(help, "\n"); n > 36 || !strings.Contains(help, "zeph help all") {
+		t.Errorf("zeph --help has %d lines:\n%s", n, help)
+	}
+	if got, _, _ := zeph("help", "osd", "tree"); !strings.Contains(got, "zeph osd tree") {
+		t.Errorf("zeph help osd tree:\n%s", got)
+	}
+	run, _, _ := zeph("sim", "run", "--help")
+	if i := strings.Index(run, "zeph sim run --seed 1"); i < 0 || strings.Count(run[:i], "\n") > 8 {
+		t.Errorf("zeph sim run --help does not start with examples:\n%s", run)
 	}
 }

@@ -98,8 +98,7 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	root.Example = "  zeph lab up                      start a cluster on this machine\n" +
 		"  zeph put demo/cat.jpg cat.jpg    store a file as the object cat.jpg in the pool demo\n" +
 		"  zeph status                      show a summary of the cluster\n" +
-		"  zeph lab down                    stop the cluster and keep its data\n" +
-		"  zeph ceph --help                 list the ceph commands that zeph also accepts"
+		"  zeph lab down                    stop the cluster and keep its data"
 	root.Version = app.ThisBuild().Version
 	root.SetVersionTemplate("zeph {{.Version}}\n")
 	root.SilenceErrors = true

@@ -46,8 +46,7 @@ func Command(a *app.App) *cobra.Command {
 }
 
 func (f *simFlags) add(cmd *cobra.Command) {
-	cmd.Long = cmd.Short + ".\n\nThe same seed and flags give the same run on every machine.\n" +
-		"Without a scenario, the seed determines every value that is not set by a flag."
+	cmd.Long = cmd.Short + ". A seed gives the same run on every machine."
 	cmd.Flags().StringVar(&f.scenario, "scenario", "", "scenario to run, as a `FILE|NAME`; zeph sim scenarios lists the names")
 	cmd.Flags().IntVar(&f.mons, "mons", 0, "`number` of monitors")
 	cmd.Flags().IntVar(&f.osds, "osds", 0, "`number` of OSDs, each on its own host")
@@ -186,7 +185,7 @@ func simRunCommand(a *app.App) *cobra.Command {
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices")
+	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices and, without a scenario, every value that no flag sets")
 	trace.add(cmd)
 	cmd.Flags().StringVar(&page.file, "page", "", "write the run to `FILE.html`, a self-contained web page")
 	cmd.Flags().BoolVar(&story, "story", false, "print what happened, line by line (default for scenarios)")
