@@ -33,7 +33,8 @@ pkg/mapsync          core  wire,placement                                    -
 pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 internal/cephreply   core  status,wire                                       -
-pkg/view             core  placement,status,units                            -
+internal/shortpool   core  units                                             -
+pkg/view             core  placement,status,internal/shortpool               -
 internal/erasure     core  store,wire                                        reedsolomon
 pkg/pg               core  core,placement,status,units,internal/headroom,internal/erasure  -
 internal/top         core  wire,store,caps,placement,status                  xxhash
@@ -109,7 +110,7 @@ pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/cpushar
 pkg/cli/render       io    client,units                                      -
 pkg/cli/cmdline      io    client,scenario                                   cobra,pflag
 pkg/cli/localfile    io    cli/cmdline                                       -
-pkg/cli/app          io    cli/localfile,cli/render,daemon                   cobra
+pkg/cli/app          io    cli/localfile,cli/render,daemon,view              cobra
 pkg/cli/mapinput     io    cli/app                                           cobra
 internal/pgsizes     io    cli/mapinput,internal/balance                     cobra
 internal/balancecmd  io    internal/pgsizes                                  cobra

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"zeph/internal/balance"
+	"zeph/internal/shortpool"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -146,6 +147,9 @@ func ofNewPool(s *scenario.Step, before *placement.Table) (*view.Preview, error)
 	if _, exists := m.PoolNamed(s.Pool); exists {
 		return &view.Preview{Obstacle: fmt.Sprintf("pool %s already exists", s.Pool)}, nil
 	}
+	if p := s.NewPool(); p.K > 0 {
+		return ofErasurePool(&p, m), nil
+	}
 	pool := osdmap.Pool{
 		ID: m.PoolMax() + 1, Name: s.Pool, Type: osdmap.Replicated, Size: uint32(s.Size), MinSize: 1,
 		PGNum: uint32(s.PGs), PGPNum: uint32(s.PGs), Flags: osdmap.PoolHashPSPool, ObjectHash: osdmap.HashRJenkins,
@@ -171,6 +175,23 @@ func ofNewPool(s *scenario.Step, before *placement.Table) (*view.Preview, error)
 	}
 	text := units.CountText(s.PGs, "empty PG") + " would be created; no data moves"
 	return &view.Preview{Text: text, Changes: changesOf(flows)}, nil
+}
+
+// ofErasurePool is like ofNewPool for an erasure pool. It does not predict the OSDs, because the rule does not exist yet.
+func ofErasurePool(p *scenario.Pool, m *osdmap.Map) *view.Preview {
+	domains, locations := make(map[string]bool), Locations(m.Crush())
+	for id := range m.OSDs() {
+		for _, bucket := range strings.Fields("osd=" + id.String() + " " + locations[id.String()]) {
+			if strings.HasPrefix(bucket, p.Domain+"=") {
+				domains[bucket] = true
+			}
+		}
+	}
+	if len(domains) < p.Size {
+		short := shortpool.Shortage{Pool: p.Name, Domain: p.Domain, Needs: p.Size, Has: len(domains)}
+		return &view.Preview{Obstacle: short.String()}
+	}
+	return &view.Preview{Text: units.CountText(p.PGs, "empty PG") + " would be created; no data moves"}
 }
 
 // canDrain reports whether every PG has all of its replicas on OSDs other than the drained ones. A weight of 0 does not

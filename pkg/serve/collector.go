@@ -210,6 +210,11 @@ func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 		}
 	}
 	f.Verdict = view.JudgeFrame(&f)
+	if f.Status != nil {
+		advised := *f.Status // the metrics share the original
+		advised.Health.Checks = view.Advise(advised.Health.Checks, f.Daemons)
+		f.Status = &advised
+	}
 	if a.Err != nil && f.Verdict.Detail == "" { // for a lab, Detail already names the stopped monitors
 		f.Verdict.Detail = a.Err.Error()
 	}

@@ -7,6 +7,12 @@ import (
 	"zeph/pkg/view"
 )
 
+// Daemons returns the actual state of a lab's processes, or nil if the lab cannot be read.
+func Daemons(l *lab.Lab) []view.Daemon {
+	daemons, _, _ := truthOf(l)
+	return daemons
+}
+
 // truthOf returns the actual state of a lab's processes and partitions, regardless of what the monitors know.
 func truthOf(l *lab.Lab) (daemons []view.Daemon, sides [][]string, err error) {
 	list, err := l.List()

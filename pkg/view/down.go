@@ -12,14 +12,18 @@ import (
 
 // failureHeadline returns the headline for when at least one down OSD is not in maintenance. It mentions the failure
 // before any maintenance, because the operator already knows about the maintenance.
-func failureHeadline(s *status.Status, down []status.Going) Verdict {
+func failureHeadline(s *status.Status, down []status.Going, daemons []Daemon) Verdict {
 	failed := unplanned(down)
 	hosts := slices.DeleteFunc(slices.Clone(s.OSDs.HostsDown), func(host string) bool {
 		return slices.ContainsFunc(down, func(g status.Going) bool { return g.Host == host && g.Maintenance != "" })
 	})
-	v := Verdict{Level: Warn, Headline: subject("", "", namesOf(failed)) + " down", Detail: sinceText(failed, true)}
+	who, since := subject("", "", namesOf(failed)), sinceText(failed, true)
 	if len(hosts) > 0 {
-		v.Headline, v.Detail = subject("Host", "Hosts", hosts)+" down", sinceText(failed, false)
+		who, since = subject("Host", "Hosts", hosts), sinceText(failed, false)
+	}
+	v := Verdict{Level: Warn, Headline: who + " down", Detail: since}
+	if allPartitioned(failed, daemons) {
+		v.Headline, v.Detail = who+" cut off by a partition", "still running, but marked down "+sinceText(failed, false)
 	}
 	v.Headline += duringMaintenance(down)
 	return v
@@ -42,6 +46,9 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 		return
 	}
 	still := subject("", "", namesOf(out)) + " still down"
+	if allPartitioned(out, daemons) {
+		still = subject("", "", namesOf(out)) + " still cut off"
+	}
 	detail := fmt.Sprintf("%v is marked out, and has been down %s", out[0].OSD, sinceText(out, false))
 	switch failed := unplanned(missing(s)); {
 	case len(failed) > 0:
@@ -52,7 +59,7 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	case v.Level == Good:
 		v.Level, v.Headline, v.Detail = Warn, still, detail
 		advice := fmt.Sprintf("%s; if permanently lost: zeph osd purge %s", revive(out, daemons), idsOf(out))
-		v.Next = orWaiting(out, Answer{Level: Warn, Text: "Needs your action", Detail: advice})
+		v.Next = orWaiting(out, daemons, Answer{Level: Warn, Text: "Needs your action", Detail: advice})
 	default:
 		return
 	}
@@ -64,10 +71,11 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 }
 
 // orWaiting returns an answer that names the first OSD that is marked down although it is running and waiting to
-// rejoin. If there is no such OSD, it returns the fallback answer a.
-func orWaiting(down []status.Going, a Answer) Answer {
+// rejoin. If there is no such OSD, it returns the fallback answer a. An OSD that waits for a known partition to heal
+// does not count.
+func orWaiting(down []status.Going, daemons []Daemon, a Answer) Answer {
 	for _, g := range down {
-		if g.Waits != "" {
+		if g.Waits != "" && !isPartitioned(daemons, g.OSD.String()) {
 			return Answer{Level: Warn, Text: "Waiting for " + g.OSD.String(), Detail: "it is running but waiting: " + g.Waits}
 		}
 	}
@@ -77,7 +85,7 @@ func orWaiting(down []status.Going, a Answer) Answer {
 // startOSDs returns an answer that asks the operator to restart the down OSDs. The argument why explains why the
 // cluster is not rebuilding their replicas.
 func startOSDs(down []status.Going, daemons []Daemon, why string) Answer {
-	return orWaiting(down, Answer{Level: Warn, Text: "Needs your action", Detail: revive(down, daemons) + ": " + why})
+	return orWaiting(down, daemons, Answer{Level: Warn, Text: "Needs your action", Detail: revive(down, daemons) + ": " + why})
 }
 
 // neededNext returns what to do about the down OSDs that may hold the only copy of some data, which no recovery can
@@ -91,41 +99,32 @@ func neededNext(s *status.Status, daemons []Daemon) (Answer, bool) {
 	if len(needed) > 1 {
 		advice = "if a disk has failed, see zeph health detail"
 	}
-	return orWaiting(needed, Answer{Level: Warn, Text: "Needs your action", Detail: revive(needed, daemons) + "; " + advice}), true
+	if allPartitioned(needed, daemons) {
+		advice = "the missing data is intact behind it"
+	}
+	return orWaiting(needed, daemons, Answer{Level: Warn, Text: "Needs your action", Detail: revive(needed, daemons) + "; " + advice}), true
 }
 
-// revive returns advice on how to bring back down OSDs, such as "resume osd.1, start osd.2". The monitors cannot tell a
-// paused process from a dead host, so the advice covers both cases unless the process's state is listed in daemons.
+// revive returns advice on how to bring back down OSDs, such as "resume osd.1; start osd.2". The monitors cannot tell a
+// partition from a paused process or a dead host, so the advice covers all cases unless daemons has the process's state.
 func revive(down []status.Going, daemons []Daemon) string {
-	var resume, either, start, empty []string
+	steps := make(remedies)
 	for _, g := range down {
 		name := g.OSD.String()
-		i := slices.IndexFunc(daemons, func(d Daemon) bool { return d.Name == name })
-		switch {
+		switch known := remedyFor(name, daemons); {
 		case g.Destroyed:
-			empty = append(empty, name)
-		case i >= 0 && (daemons[i].State == Paused || daemons[i].State == Hung):
-			resume = append(resume, name)
-		case i < 0 && g.Silent:
-			either = append(either, name)
+			steps.add(name, startEmpty)
+		case known != "":
+			steps.add(name, known)
+		case g.Goodbye:
+			steps.add(name, start)
+		case g.Silent:
+			steps.add(name, resumeOr)
 		default:
-			start = append(start, name)
+			steps.add(name, startOr)
 		}
 	}
-	var steps []string
-	if resume != nil {
-		steps = append(steps, "resume "+listOf(resume, "OSDs"))
-	}
-	if either != nil {
-		steps = append(steps, "resume "+listOf(either, "OSDs")+" if paused, otherwise restart")
-	}
-	if start != nil {
-		steps = append(steps, "start "+listOf(start, "OSDs"))
-	}
-	if empty != nil {
-		steps = append(steps, "start "+listOf(empty, "OSDs")+" with an empty data directory")
-	}
-	return strings.Join(steps, "; ")
+	return steps.String()
 }
 
 func namesOf(down []status.Going) []string {

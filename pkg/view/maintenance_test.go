@@ -26,7 +26,7 @@ func TestMaintenanceHidesNothing(t *testing.T) {
 		{
 			"another OSD fails", cluster(maintenance, down(3), held),
 			[3]string{"osd.3 is down during maintenance of h1", "for 7 s: it does not answer",
-				"start osd.0, osd.3: recovery waits because a limit is reached (override: zeph osd out 3)"},
+				"start osd.0, osd.3 (if running, check the network): recovery waits because a limit is reached (override: zeph osd out 3)"},
 		},
 		{
 			"the failed OSD is marked out", cluster(maintenance, down(3), func(s *status.Status) { s.OSDs.Down[1].In = false }),

@@ -36,7 +36,7 @@ func JudgeFrame(f *Frame) Verdict {
 	if len(t.unnoticed) > 0 {
 		known := ""
 		if len(missing(f.Status)) > 0 {
-			known = headline(f.Status).Headline // unlike Judge's headline, this omits "the data is safe"
+			known = headline(f.Status, f.Daemons).Headline // unlike Judge's headline, this omits "the data is safe"
 		}
 		v.Level, v.Headline, v.Detail, v.Next = Warn, t.headline(known), "The map does not show this yet", t.next()
 	} else if v.Level == Good {
@@ -179,6 +179,11 @@ func (t *truth) withoutLeader() Verdict {
 		}
 	}
 	v := NoLeader(strings.Join(broken, ", "))
+	if slices.ContainsFunc(t.Daemons, func(d Daemon) bool {
+		return strings.HasPrefix(d.Name, "mon.") && isPartitioned(t.Daemons, d.Name)
+	}) {
+		v.Next.Detail = "heal the partition: " + v.Next.Detail
+	}
 	if 2*len(broken) < mons {
 		v.Next = Answer{Level: Busy, Text: "Another monitor will take over", Detail: "a majority is running and will elect a leader"}
 	}

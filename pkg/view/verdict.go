@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/shortpool"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
 )
@@ -58,7 +59,7 @@ func Judge(s *status.Status) Verdict { return judge(s, nil) }
 
 // judge is like Judge, but also uses the state of the daemon processes, which is known only in labs and the simulator.
 func judge(s *status.Status, daemons []Daemon) Verdict {
-	v := headline(s)
+	v := headline(s, daemons)
 	v.Data, v.Clients, v.Next = dataOf(s), clientsOf(s), nextOf(s, daemons)
 	v.matchAnswers()
 	v.addStillDown(s, daemons)
@@ -81,7 +82,7 @@ func (v *Verdict) matchAnswers() {
 }
 
 // headline returns a headline for the most important fact about the cluster.
-func headline(s *status.Status) Verdict {
+func headline(s *status.Status, daemons []Daemon) Verdict {
 	down, checks := missing(s), checksOf(s)
 	if isMuted(s, "OSD_DOWN") {
 		down = nil
@@ -90,9 +91,10 @@ func headline(s *status.Status) Verdict {
 	if v, ok := stallHeadline(s); ok && (len(failed) == 0 || activeCheck(s, "OSD_WRITEFULL") != nil) {
 		return v
 	}
+	short, isShort := shortPool(s)
 	switch {
 	case len(failed) > 0:
-		return failureHeadline(s, down)
+		return failureHeadline(s, down, daemons)
 	case len(down) > 0 && hasError(checks):
 		return Verdict{Level: Bad, Headline: sentence(checks[0].Summary), Detail: checks[0].Why}
 	case len(down) > 0:
@@ -104,6 +106,8 @@ func headline(s *status.Status) Verdict {
 		return Verdict{Level: Busy, Headline: "Data is being moved", Detail: s.Moving[0].Cause}
 	case copies(s):
 		return Verdict{Level: Busy, Headline: "Data is being recovered", Detail: s.Moving[0].Cause}
+	case isShort:
+		return Verdict{Level: levelOf(checks[0].Severity), Headline: sentence(short.String())}
 	case agree(s) && !hasError(checks):
 		return Verdict{Level: Busy, Headline: "PGs are peering", Detail: "this takes a few seconds after a map change"}
 	case len(checks) > 0:
@@ -117,6 +121,18 @@ func headline(s *status.Status) Verdict {
 		return Verdict{Level: Busy, Headline: "Data is being moved", Detail: "PGs are switching to their new OSDs"}
 	}
 	return Verdict{Level: Good, Headline: "All is well"}
+}
+
+// shortPool returns a pool that has too few failure domains. It returns false if there is none, or if the cluster has an
+// error that such a pool does not explain.
+func shortPool(s *status.Status) (shortpool.Shortage, bool) {
+	c := activeCheck(s, "POOL_TOO_FEW_PLACES")
+	if c == nil || slices.ContainsFunc(checksOf(s), func(c status.Check) bool {
+		return c.Severity == status.Err && c.Code != "PG_AVAILABILITY"
+	}) {
+		return shortpool.Shortage{}, false
+	}
+	return shortpool.Parse(c.Summary)
 }
 
 // hasError reports whether the first of the checks, which is the most severe, is an error.
@@ -350,7 +366,10 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 		why := fmt.Sprintf("recovery waits because %s (override: zeph osd out %s)", held[0].Held, idsOf(held))
 		return startOSDs(down, daemons, why)
 	}
-	checks := checksOf(s)
+	checks := Advise(checksOf(s), daemons)
+	if short, ok := shortPool(s); ok { // the other checks are about its consequences
+		return Answer{Level: Warn, Text: "Needs your action", Detail: short.Advice()}
+	}
 	if agree(s) && !hasError(checks) {
 		return Answer{Level: Busy, Text: "Nothing to do", Detail: "the PGs will serve again once they finish peering"}
 	}

@@ -242,15 +242,15 @@ func TestNextTellsWhatHelps(t *testing.T) {
 		want   string
 	}{
 		{"it is marked out soon", func(*status.Status) {}, "osd.2 will then be marked out"},
-		{"there is no place", func(s *status.Status) { s.OSDs.NoPlace = true }, "start osd.2: CRUSH finds no other OSDs for their copies"},
+		{"there is no place", func(s *status.Status) { s.OSDs.NoPlace = true }, "start osd.2 (if running, check the network): CRUSH finds no other OSDs for their copies"},
 		{
 			"it stays in", func(s *status.Status) { s.OSDs.Down[0].OutSeconds, s.OSDs.Down[0].Held = -1, "the noout flag is set" },
-			"start osd.2: recovery waits because the noout flag is set (override: zeph osd out 2)",
+			"start osd.2 (if running, check the network): recovery waits because the noout flag is set (override: zeph osd out 2)",
 		},
-		{"it is out", firstIsOut, "start osd.2; if permanently lost: zeph osd purge 2"},
+		{"it is out", firstIsOut, "start osd.2 (if running, check the network); if permanently lost: zeph osd purge 2"},
 		{
 			"it may be paused", func(s *status.Status) { firstIsOut(s); s.OSDs.Down[0].Silent = true },
-			"resume osd.2 if paused, otherwise restart; if permanently lost: zeph osd purge 2",
+			"resume osd.2 if paused, otherwise check the network or restart; if permanently lost: zeph osd purge 2",
 		},
 		{
 			"it runs already", func(s *status.Status) { s.OSDs.NoPlace, s.OSDs.Down[0].Waits = true, "its clock is wrong" },
@@ -292,7 +292,7 @@ func TestNextForAnOSDThatPGsNeed(t *testing.T) {
 	t.Parallel()
 	s := cluster(down(3), states(status.StateCount{State: "down", Count: 32}))
 	s.OSDs.Down[0].IfFailed = "if its disk has failed: zeph osd lost 3 --yes"
-	if got, want := Judge(s).Next.Detail, "start osd.3; if its disk has failed: zeph osd lost 3 --yes"; got != want {
+	if got, want := Judge(s).Next.Detail, "start osd.3 (if running, check the network); if its disk has failed: zeph osd lost 3 --yes"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

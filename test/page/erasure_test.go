@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"zeph/pkg/play"
+	"zeph/pkg/scenario"
 )
 
 // TestShardsAndDegradedRead opens the lesson on erasure coding at a moment when osd.1 and osd.2 are stopped and clients
@@ -35,4 +36,34 @@ func TestShardsAndDegradedRead(t *testing.T) {
 		t.Error("a hole in an acting set is shown as an OSD")
 	}
 	p.checkAccessibility("the lesson")
+}
+
+// TestNewErasurePools adds two erasure pools to a cluster like a new lab, and checks that the shard numbers stay legible.
+func TestNewErasurePools(t *testing.T) {
+	server := httptest.NewServer(play.NewServer(scenario.Lesson{Name: "lab", Look: []string{}, Text: `
+cluster: {mons: 1, osds: 6, hosts: 3, racks: 2, pg_num: 32}
+workload: {writers: 1, objects: 64}
+`}))
+	defer server.Close()
+	p := newTab(t, 1366, 768)
+	p.open(server.URL + "#lesson=lab&t=2")
+	eval[any](p, `document.querySelector('#player [aria-label^=speed]').click()`)
+	for _, pgs := range []int{48, 64} {
+		p.wait(button("#tools", "New pool"))
+		eval[any](p, button("#tools", "New pool")+".click()")
+		p.says("dialog[open] select", `^Replicas\s+Erasure code 2\+1[^\n]*$`)
+		eval[any](p, `{ const { code } = document.querySelector('dialog[open] form'); code.value = 0; code.dispatchEvent(new Event('change')) }`)
+		p.picture("new-pool")
+		eval[any](p, `document.querySelector('dialog[open] form').requestSubmit()`)
+		p.settles(6, pgs)
+	}
+	p.wait(`document.querySelectorAll('.osd .number').length === 32 * 3`)
+	p.picture("three-pools")
+	const smallest = `Math.min(...[...document.querySelectorAll('.osd .number')].map(n => parseFloat(getComputedStyle(n).fontSize) * n.getScreenCTM().a))`
+	if px := eval[float64](p, smallest); px < 10 {
+		t.Errorf("shard numbers are %.1f px high", px)
+	}
+	p.act("#tools", "Add OSD", "^Added")
+	p.says(".growth", "osd.6 joined, .* moved.* host h0 cannot use all of its weight")
+	p.picture("grown")
 }

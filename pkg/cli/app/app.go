@@ -12,6 +12,7 @@ import (
 
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
+	"zeph/pkg/view"
 )
 
 // App holds the streams and the global flags of one invocation of zeph.
@@ -28,6 +29,8 @@ type App struct {
 
 	Connect func(context.Context, *App) (Commander, error)      // connects for administrative commands
 	Open    func(context.Context, *App) (*client.Client, error) // connects for object operations
+	// LabDaemons returns the actual state of the cluster's processes if it is a lab, and otherwise nil. It may be nil.
+	LabDaemons func() []view.Daemon
 
 	CleansUp      atomic.Bool // set if the command cleans up after an interrupt, so the process must not exit early
 	BreaksCluster atomic.Bool // set if the command injects faults, which it undoes after an interrupt

@@ -12,6 +12,7 @@ import (
 	"zeph/pkg/cli/render"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
+	"zeph/pkg/view"
 )
 
 func healthCommand(a *app.App) *cobra.Command {
@@ -65,7 +66,10 @@ func health(a *app.App, cmd *cobra.Command, detail, check bool) error {
 		if err != nil {
 			return nil, err
 		}
-		return app.NewAnswer(raw, func(w *bufio.Writer, now *status.Health) { showHealth(w, now, detail) }, h)
+		return app.NewAnswer(raw, func(w *bufio.Writer, now *status.Health) {
+			now.Checks = view.Advise(now.Checks, labDaemons(a))
+			showHealth(w, now, detail)
+		}, h)
 	})
 	if err != nil || !check {
 		return err

@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/balancecmd"
+	"zeph/internal/shortpool"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -39,7 +41,7 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 			args.autoscale = ""
 		}
 		isErasure := cmdline.Optional(given, 1) == "erasure"
-		err := a.RunChange(cmd, "pool create", app.Arguments{
+		err := createPool(a, cmd, app.Arguments{
 			"name": given[0], "size": args.size, "min_size": args.minSize, "pg_num": args.pgNum, "rule": args.rule,
 			"pg_autoscale_mode": args.autoscale, "yes": app.BoolArg(yes && (args.autoscale != "" || isErasure)),
 			"type": map[bool]string{true: "erasure"}[isErasure], "profile": cmdline.Optional(given, 2),
@@ -54,10 +56,11 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 	cmd.Long = `Create a pool. By default it keeps whole replicas of each object.
 
 An erasure pool splits each object into k data shards and adds m parity shards, so it survives the loss of m OSDs with
-less space. PROFILE sets k, m and the failure domain; the default is k=2 m=2 on four hosts. For example:
+less space. PROFILE sets k, m and the failure domain; the default is k=2 m=2. The pool needs k+m hosts, so on a
+lab with three:
 
-  zeph osd erasure-code-profile set ec42 k=4 m=2
-  zeph pool create archive erasure ec42
+  zeph osd erasure-code-profile set ec21 k=2 m=1
+  zeph pool create archive erasure ec21
 
 The first erasure pool opts the cluster into the feature erasure, which excludes daemons of releases 0.1 and 0.2, but
 no clients: see zeph features.`
@@ -68,6 +71,26 @@ no clients: see zeph features.`
 	cmd.Flags().StringVar(&args.autoscale, "autoscale-mode", "", "the pool's pg_autoscale_mode: off, warn or on (default off)")
 	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that --autoscale-mode on excludes older clients, or that min_size equals k")
 	return cmd
+}
+
+// createPool creates a pool. If the cluster has too few failure domains for it, that is all that the outcome says,
+// because nothing else matters until it is fixed. It is not an error, as the missing hosts may be about to join.
+func createPool(a *app.App, cmd *cobra.Command, args app.Arguments) error {
+	return a.WithCluster(cmd, func(_ context.Context, c app.Commander) error {
+		raw, text, err := a.Change(cmd.Context(), c, "pool create", args)
+		if err != nil {
+			return err
+		}
+		if short, ok := shortpool.Parse(text); ok {
+			effect := "its PGs are undersized"
+			if strings.Contains(text, "to serve clients") {
+				effect = "it cannot serve clients"
+			}
+			text = fmt.Sprintf("%v\n  it was created, but %s: %s\n  to remove it: zeph pool rm %s %[4]s --yes",
+				short, effect, short.Advice(), render.Quoted(short.Pool))
+		}
+		return a.PrintDone(raw, text)
+	})
 }
 
 func poolCreateArgs(cmd *cobra.Command, args []string) error {

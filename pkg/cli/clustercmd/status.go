@@ -24,11 +24,19 @@ func statusCommand(a *app.App) *cobra.Command {
 
 // RunStatus returns the function that runs "zeph status".
 func RunStatus(a *app.App) func(*cobra.Command, []string) error {
-	return app.RunQuery(a, "status", nil, showStatus)
+	return app.RunQuery(a, "status", nil, func(w *bufio.Writer, s *status.Status) { showStatus(w, s, labDaemons(a)) })
 }
 
-func showStatus(w *bufio.Writer, s *status.Status) {
-	verdict := view.Judge(s)
+// labDaemons returns the actual state of the cluster's processes if it is a lab, and otherwise nil.
+func labDaemons(a *app.App) []view.Daemon {
+	if a.LabDaemons == nil {
+		return nil
+	}
+	return a.LabDaemons()
+}
+
+func showStatus(w *bufio.Writer, s *status.Status, daemons []view.Daemon) {
+	verdict := view.JudgeFrame(&view.Frame{Status: s, Daemons: daemons})
 	showVerdict(w, verdict)
 	fmt.Fprintf(w, "cluster  %s   %s   epoch %d   %s", firstBytes(s.FSID), healthText(&s.Health), s.Epoch, leaderText(s.Mons.Leader))
 	if s.Auth != "" { // monitors of release 0.1 do not report the authentication mode

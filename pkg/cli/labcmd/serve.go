@@ -20,6 +20,7 @@ import (
 	"zeph/pkg/lab"
 	"zeph/pkg/page"
 	"zeph/pkg/serve"
+	"zeph/pkg/view"
 )
 
 func serveCommand(a *app.App) *cobra.Command {
@@ -71,6 +72,16 @@ func serveCommand(a *app.App) *cobra.Command {
 	// Registration fails only for an unknown flag, so the error can be ignored.
 	_ = cmd.RegisterFlagCompletionFunc("act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
+}
+
+// labDaemons implements app.App.LabDaemons.
+func labDaemons(a *app.App) []view.Daemon {
+	if _, path, err := a.ReadCluster(); err == nil {
+		if l := labOf(path); l != nil {
+			return serve.Daemons(l)
+		}
+	}
+	return nil
 }
 
 // labOf returns the lab that owns a cluster file, or nil if no lab does.

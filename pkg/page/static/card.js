@@ -2,7 +2,7 @@
 import { h, lazy } from './dom.js'
 import { heatOf, heatPath } from './heat.js'
 import { cellPath, pitch, upmapPath } from './shapes.js'
-import { isParity, shardName, shardOn } from './shards.js'
+import { isParity, shardOn } from './shards.js'
 import { kindOf } from './states.js'
 import { count, size } from './words.js'
 
@@ -17,28 +17,41 @@ import { count, size } from './words.js'
  * @property {(Copy | null)[]} places row by row
  */
 
-/** In a cell with a shard number, the shape shrinks to this scale and the number goes below it. */
-const shrunk = 0.55
+/** A shard's number fills its cell. Unless it is clean, its shape goes into the corner at this scale. */
+const shrunk = 0.5
 
 /** With more columns than this, cells are too small for shard numbers. */
-const mostNumbered = 16
+const mostNumbered = 20
+
+/**
+ * isCutOff reports whether a daemon works, but is on the losing side of a partition. The daemons on the other side have
+ * lost peers too, so it must have lost at least half of them, unless the monitors already miss it.
+ * @param {Frame} frame
+ * @param {Daemon} process
+ * @param {boolean} missed
+ */
+export function isCutOff({ daemons = [] }, { state, disk, cut_from: lost = [] }, missed) {
+  return state === 'runs' && disk !== 'stuck' && lost.length > 0 && (missed || 2 * lost.length >= daemons.length - 1)
+}
 
 /**
  * stateOf returns the state of an OSD in a word, and the card's style. In a lab or the simulator, this includes
- * failures that the monitors have not noticed yet.
+ * failures that the monitors have not noticed yet, and `cut` is set if the OSD is running behind a partition.
  * @param {Page} page
  * @param {TreeNode} osd
- * @returns {{tag: string, look: string}}
+ * @returns {{tag: string, look: string, cut?: boolean}}
  */
 export function stateOf({ moment: { frame } }, osd) {
   const down = osd.status !== 'up'
   const out = osd.reweight === 0
-  if (down) return out ? { tag: 'down, out', look: 'out' } : { tag: 'down', look: 'down' }
   const process = frame.daemons?.find(d => d.name === osd.name)
+  const cut = process !== undefined && isCutOff(frame, process, down)
+  if (down && cut) return out ? { tag: 'cut off, out', look: 'out', cut } : { tag: 'cut off, down', look: 'down', cut }
+  if (down) return out ? { tag: 'down, out', look: 'out' } : { tag: 'down', look: 'down' }
   const member = out ? { tag: 'out', look: 'leaving' } : osd.crush_weight === 0 ? { tag: 'weight 0', look: 'leaving' } : { tag: '', look: '' }
   if (!process) return member
   if (process.state !== 'runs') return { tag: process.state, look: 'dead' }
-  if (2 * (process.cut_from?.length ?? 0) >= (frame.daemons?.length ?? 0) - 1) return { tag: 'cut off', look: 'dead' }
+  if (cut) return { tag: 'cut off', look: 'dead', cut }
   if (process.disk) return { tag: `${process.disk} disk`, look: 'slow' }
   return member
 }
@@ -51,7 +64,7 @@ export function stateOf({ moment: { frame } }, osd) {
  * @param {boolean} small
  */
 export function card(page, osd, grid, small) {
-  const { tag, look } = stateOf(page, osd)
+  const { tag, look, cut } = stateOf(page, osd)
   const use = page.moment.frame.use?.osds.find(u => u.id === osd.id)
   const chosen = page.chosen !== null && 'osd' in page.chosen && page.chosen.osd === osd.id
   const cursor = page.cursor?.osd === osd.id ? page.cursor.place : -1
@@ -62,7 +75,7 @@ export function card(page, osd, grid, small) {
   const change = page.aim?.preview?.changes?.find(c => c.osd === osd.id)
   const same = [change?.gains, change?.loses, tag, chosen, cursor, share, deviation, cells, grid.columns, small, page.only ?? '', pgOf(page)].join('|')
   return lazy('button', {
-    key: osd.name, same, class: `osd ${look}`, 'data-osd': osd.id, 'aria-pressed': String(chosen),
+    key: osd.name, same, class: `osd ${look}${cut ? ' cut' : ''}`, 'data-osd': osd.id, 'aria-pressed': String(chosen),
     onclick: (/** @type {MouseEvent} */ event) => {
       const pg = event.detail === 0 ? pgAtCursor(page, osd, grid) : pgUnder(event, grid) // 0 for a key press
       page.choose(pg ? { pg } : { osd: osd.id })
@@ -75,7 +88,7 @@ export function card(page, osd, grid, small) {
       h('span', { class: 'name' }, osd.name, tag && h('span', { class: 'tag' }, tag),
         change ? changeOf(change) : up && h('small', {}, small ? String(here.length) : count(here.length, 'PG'))),
       up && h('span', { class: 'unseen' }, `, ${tag ? '' : 'up, '}primary for ${leads}${shardsText(grid, osd)}`),
-      cellsOf(page, osd, grid, cursor, !small && grid.columns <= mostNumbered),
+      cellsOf(page, osd, grid, cursor, !small && grid.columns <= mostNumbered, cut),
       !small && h('span', { class: 'gauges' },
         page.moment.frame.use?.osds.some(u => u.deviation_share !== undefined) && loadBar(deviation),
         page.moment.frame.use?.osds.some(u => u.known) && h('span', { class: `use${share > 85 ? ' full' : ''}`, title: use && share >= 0 && `${size(use.used_bytes)} of ${size(use.size_bytes)}` },
@@ -136,8 +149,9 @@ const isLit = (page, copy) => pgOf(page) ? pgOf(page) === copy.pg.pg : page.only
  * @param {Grid} grid
  * @param {number} cursor
  * @param {boolean} numbered whether there is room for shard numbers
+ * @param {boolean} [cut] whether the replicas that the cluster misses are intact behind a partition
  */
-function cellsOf(page, osd, { columns, rows, places }, cursor, numbered) {
+function cellsOf(page, osd, { columns, rows, places }, cursor, numbered, cut) {
   const dimmed = pgOf(page) !== '' || page.only !== null
   /** @type {Map<string, string>} */
   const paths = new Map([1, 2, 3].map(heat => [`heat heat${heat}`, ''])) // first, so that they are behind the cells
@@ -145,15 +159,17 @@ function cellsOf(page, osd, { columns, rows, places }, cursor, numbered) {
   /** @type {import('./dom.js').Child[]} */
   const numbers = []
   places.forEach((copy, i) => {
-    const cell = copy?.cell ?? 'none'
+    const cell = cut && copy?.cell === 'missing' ? 'away' : copy?.cell ?? 'none'
     const dim = dimmed && !(copy && isLit(page, copy)) ? ' dim' : ''
     const [column, row] = [i % columns, Math.floor(i / columns)]
     const heat = copy && heatOf(page).pgs.get(copy.pg.pg)
     if (heat && !dim) extend(`heat heat${heat}`, heatPath(column, row))
-    const shard = copy && numbered && cell !== 'missing' ? shardOn(copy.pg, osd.id) : 0
+    const shard = copy && numbered && copy.cell !== 'missing' ? shardOn(copy.pg, osd.id) : 0
     if (copy && shard > 0) {
-      extend(`cell shard ${cell}${dim}`, cellPath(cell, (column + 8 * (1 - shrunk) / pitch) / shrunk, row / shrunk))
-      numbers.push(h('text', { key: copy.pg.pg, class: `number${isParity(copy.pg, shard) ? ' parity' : ''}${dim}`, x: column * pitch + 8, y: row * pitch + 15.5 }, shardName(copy.pg, shard)))
+      const [x, y] = [column * pitch + 8, row * pitch + 13.5]
+      if (cell !== 'clean') extend(`cell shard ${cell}${dim}`, cellPath(cell, (column + 10 / pitch) / shrunk, (row - 1 / pitch) / shrunk))
+      numbers.push(h('text', { key: copy.pg.pg, class: `number${isParity(copy.pg, shard) ? ' parity' : ''}${dim}`, x: cell === 'clean' ? x : x - 3, y },
+        String(shard), isParity(copy.pg, shard) && h('tspan', {}, 'p')))
     } else extend(`cell ${cell}${dim}`, cellPath(cell, column, row))
     if (copy && isUpmapped(copy, osd)) extend(`upmap${dim}`, upmapPath(column, row))
   })

@@ -72,7 +72,7 @@ function eachCopy({ history, moment: { frame, pgs, home } }, visit) {
 }
 
 /** @type {Record<Cell, number>} */
-const badness = { missing: 0, inconsistent: 1, unknown: 2, inactive: 3, recovering: 4, planned: 5, source: 6, degraded: 7, misplaced: 8, leaves: 9, arrives: 10, clean: 11, none: 12 }
+const badness = { missing: 0, away: 0, inconsistent: 1, unknown: 2, inactive: 3, recovering: 4, planned: 5, source: 6, degraded: 7, misplaced: 8, leaves: 9, arrives: 10, clean: 11, none: 12 }
 
 /**
  * worstFirst orders replicas from least to most healthy.

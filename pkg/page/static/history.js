@@ -12,9 +12,20 @@ import { kindOf, tally } from './states.js'
  * @property {Record<string, number[]>} home each PG's OSDs if every OSD that is in were up
  * @property {Record<import('./states.js').Kind, number>} tally
  * @property {number} ops client operations per second
+ * @property {Growth} [growth] set after OSDs have joined, until something else moves data
+ *
+ * Growth is an addition of OSDs.
+ * @typedef {object} Growth
+ * @property {number[]} added
+ * @property {Record<string, number[]>} before each PG's OSDs before they joined
+ * @property {number} time when the last one joined
+ * @property {string} basis what else the placement depended on at the time
  */
 
 const minute = 60_000
+
+/** OSDs that join within this many milliseconds of each other are one addition. */
+const together = 3000
 
 export class History {
   /** @type {Moment[]} */
@@ -53,7 +64,29 @@ export class History {
       tally: before && pgs === before.pgs ? before.tally : tally(pgs),
       ops: io ? io.read_ops_per_second + io.write_ops_per_second : 0,
     })
+    if (before) this.#noteGrowth(this.moments[this.moments.length - 1], before)
     this.#thin()
+  }
+
+  /**
+   * @param {Moment} now
+   * @param {Moment} before
+   */
+  #noteGrowth(now, before) {
+    const [osds, known] = [now, before].map(m => m.frame.tree?.nodes.filter(n => n.type === 'osd') ?? [])
+    let { growth } = before
+    if (!growth && osds.length <= known.length) return
+    const basis = (/** @type {number[]} */ added) => [now.pgs.length, now.frame.balancer?.active ?? false,
+      ...osds.filter(n => !added.includes(n.id)).map(n => n.crush_weight * n.reweight)].join()
+    if (known.length > 0 && osds.length > known.length) {
+      const ids = new Set(known.map(n => n.id))
+      const added = osds.map(n => n.id).filter(id => !ids.has(id))
+      if (growth && now.time - growth.time < together) added.unshift(...growth.added)
+      // The homes can be newer than the tree, so look for the last ones without the new OSDs.
+      const earlier = this.moments.findLast(m => !Object.values(m.home).some(set => set.some(id => added.includes(id))))
+      growth = earlier && { added, before: earlier.home, time: now.time, basis: basis(added) }
+    }
+    if (growth && growth.basis === basis(growth.added)) now.growth = growth
   }
 
   /**

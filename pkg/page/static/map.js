@@ -51,15 +51,16 @@ export function drawMap(page) {
     if (detail === 'cells') return [h('div', { class: 'cells' }, ...host.osds.map(osd => cell(page, osd.name, [osd], worstOf)))]
     return host.osds.map(osd => card(page, osd, grids.get(osd.id) ?? { columns: 1, rows: 1, places: [] }, detail === 'small'))
   }
+  const cutClass = (/** @type {TreeNode[]} */ osds) => osds.every(osd => stateOf(page, osd).cut) ? ' cut' : ''
   $('racks').className = units ? 'units' : detail
   const tallest = racks.reduce((n, rack) => rack.hosts.reduce((n, host) => Math.max(n, host.osds.length), n), 1)
   const gridTemplateRows = detail === 'cards' ? `auto repeat(${tallest}, 1fr)` : '' // gives all cards the same height
   const rows = detail === 'cards' && tallest === 1 ? Math.ceil(osds.length / 4) : 1 // one row of many hosts would be narrow
   const columns = (/** @type {Rack} */ rack) => Math.ceil(rack.hosts.length / rows)
   const hostsStyle = (/** @type {Rack} */ rack) => ({ gridTemplateColumns: detail === 'cards' ? `repeat(${columns(rack)}, minmax(0, 1fr))` : '' })
-  draw($('racks'), ...racks.map(rack => h('div', { key: rack.name, class: `rack${chosenClass(page, rack.name)}`, style: { flexGrow: String(columns(rack)) } },
+  draw($('racks'), ...racks.map(rack => h('div', { key: rack.name, class: `rack${chosenClass(page, rack.name)}${cutClass(rack.hosts.flatMap(host => host.osds))}`, style: { flexGrow: String(columns(rack)) } },
     rack.name && title(page, rack.name, rack.title),
-    h('div', { class: 'hosts', style: hostsStyle(rack) }, ...rack.hosts.map(host => h('div', { key: host.name, class: `host${chosenClass(page, host.name)}`, style: { gridTemplateRows } },
+    h('div', { class: 'hosts', style: hostsStyle(rack) }, ...rack.hosts.map(host => h('div', { key: host.name, class: `host${chosenClass(page, host.name)}${cutClass(host.osds)}`, style: { gridTemplateRows } },
       title(page, host.name, units ? host.name : `host ${host.name}`), ...content(host)))))))
 }
 
@@ -169,7 +170,7 @@ function packedGrid(copies) {
 function cell(page, name, osds, cells) {
   const states = osds.map(osd => stateOf(page, osd))
   const look = states.find(s => s.look === 'down' || s.look === 'dead')?.look ?? ''
-  const kind = look ? 'missing' : worst(osds.map(osd => cells.get(osd.id) ?? 'none'))
+  const kind = states.some(s => s.cut) && !states.some(s => !s.cut && s.look === look) ? 'away' : look ? 'missing' : worst(osds.map(osd => cells.get(osd.id) ?? 'none'))
   const chosen = page.chosen !== null && 'osd' in page.chosen && osds.some(osd => page.chosen && 'osd' in page.chosen && osd.id === page.chosen.osd)
   const hot = osds.some(osd => heatOf(page).osds.has(osd.id)) ? ' hot' : ''
   const label = `${name}${hot} ${states.find(s => s.tag)?.tag ?? kinds.find(k => k.kind === kind)?.name ?? ''}`.trim()

@@ -1,7 +1,7 @@
 // The box beside the map: the selected OSD, host, rack, PG or monitor, what is wrong with it, and what to do.
 import { advice } from './advice.js'
 import { ofBucket } from './buckets.js'
-import { stateOf } from './card.js'
+import { isCutOff, stateOf } from './card.js'
 import { $, draw, h } from './dom.js'
 import { actionGrid, faultsOf, movesOf } from './faults.js'
 import { isOSD, shardList } from './shards.js'
@@ -83,15 +83,17 @@ function ofOSD(page, id) {
   const process = frame.daemons?.find(d => d.name === name)
   const down = frame.status?.osds.down.find(d => d.osd === id)
   const use = frame.use?.osds.find(u => u.id === id)
-  const { tag } = stateOf(page, node)
+  const { tag, cut } = stateOf(page, node)
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
-  const about = down ? `${down.in ? 'down' : 'down and out'} for ${duration(down.down_seconds)}` : tag ? `${tag}${process && process.state !== 'runs' ? ', but the map does not show this yet' : ''}` : 'up'
+  const about = down ? `${cut ? 'cut off, ' : ''}${down.in ? 'down' : 'down and out'} for ${duration(down.down_seconds)}` : tag ? `${tag}${process && process.state !== 'runs' ? ', but the map does not show this yet' : ''}` : 'up'
   const leads = pgs.filter(pg => pg.primary === id).length
   const here = pgs.filter(pg => pg.acting.includes(id)).length
   const target = { name, daemons: [name] }
   return [
     h('h2', {}, name, h('small', {}, about)),
     actionGrid(page, [...faultsOf(page, target), ...movesOf(target, [node])]),
+    cut && process?.cut_from && h('p', {}, `It is running and its data is intact, but a partition separates it from ${
+      process.cut_from.length > 4 ? count(process.cut_from.length, 'daemon') : list(process.cut_from)}. It rejoins once the partition heals.`),
     down?.reason && h('p', {}, sentence(down.reason)),
     down?.waits && h('p', {}, sentence(down.waits)),
     !down && h('p', {}, `${count(here, 'PG')}, primary for ${leads}${use?.known ? `; ${size(use.used_bytes)} of ${size(use.size_bytes)} used` : ''}. CRUSH weight ${node.crush_weight}.`),
@@ -207,7 +209,7 @@ function ofMon(page, mon) {
   const process = frame.daemons?.find(d => d.name === name)
   const mons = frame.status?.mons
   const gone = process ? process.state !== 'runs' : mons?.missing.includes(mon)
-  const about = process && gone ? process.state : gone ? 'not responding' : mons?.leader === mon ? 'leader' : 'follower'
+  const about = process && isCutOff(frame, process, false) ? 'cut off by a partition' : process && gone ? process.state : gone ? 'not responding' : mons?.leader === mon ? 'leader' : 'follower'
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
   return [
     h('h2', {}, name, h('small', {}, about)),

@@ -2,7 +2,7 @@
 // cells of a kind on an OSD, which keeps a map with thousands of cells fast.
 import { h } from './dom.js'
 
-/** @typedef {import('./states.js').Kind | 'source' | 'planned' | 'missing' | 'leaves' | 'arrives' | 'none'} Cell */
+/** @typedef {import('./states.js').Kind | 'source' | 'planned' | 'missing' | 'away' | 'leaves' | 'arrives' | 'none'} Cell */
 
 const square = 'm5 3h6a2 2 0 0 1 2 2v6a2 2 0 0 1-2 2h-6a2 2 0 0 1-2-2v-6a2 2 0 0 1 2-2z'
 
@@ -10,6 +10,7 @@ const square = 'm5 3h6a2 2 0 0 1 2 2v6a2 2 0 0 1-2 2h-6a2 2 0 0 1-2-2v-6a2 2 0 0
 const shapes = {
   clean: square,
   source: square,
+  away: square,
   misplaced: square,
   degraded: 'm3 1h10a2 2 0 0 1 2 2v4.5l-7.5 7.5h-4.5a2 2 0 0 1-2-2v-10a2 2 0 0 1 2-2z',
   planned: 'm3.8 1.8h8.4a2 2 0 0 1 2 2v3.4l-7 7h-3.4a2 2 0 0 1-2-2v-8.4a2 2 0 0 1 2-2z',

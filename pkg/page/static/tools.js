@@ -1,11 +1,12 @@
-// The actions on the whole cluster, above the map, and the ongoing partitions and balancing, below it.
+// The actions on the whole cluster, above the map, and the ongoing partitions, growth and balancing, below it.
 import { actionButtons, take } from './actions.js'
 import { adding, osdsBelow } from './buckets.js'
 import { closeDialog, openDialog } from './dialog.js'
 import { $, draw, h } from './dom.js'
 import { healing, isSameSet, isSiteOf } from './faults.js'
+import { growthNote } from './growth.js'
 import { objectsButton } from './objects.js'
-import { list } from './words.js'
+import { count, list } from './words.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
@@ -28,7 +29,7 @@ export function drawTools(page) {
       ? { label: 'Stop load', step: { do: 'load', to: 'off' }, done: 'the load has stopped', harmless }
       : { label: 'Start load', step: { do: 'load', to: 'on' }, done: 'clients are reading and writing objects', harmless },
     ...growth(nodes),
-    newPool(page, pools, nodes.filter(n => n.type === 'host').length),
+    newPool(page, pools, nodes),
     ...pools.slice(0, mostSplits).map(pool => splitting(pgs, pool, `Split ${pool}`)),
     balancing
       ? { label: 'Balancer off', step: { do: 'balancer', to: 'off' }, done: 'the balancer is off; its upmaps stay', harmless }
@@ -39,6 +40,7 @@ export function drawTools(page) {
   ]) : [])
   const sides = new Map(frame.partitions?.map(side => [side.join(), side])) // partitions with the same side heal together
   draw($('ongoing'), ...[...sides.values()].map(side => partition(page, nodes, side)),
+    growthNote(page.moment),
     balancing && h('span', { key: 'balancer' }, `Balancer: ${frame.balancer?.reason || frame.balancer?.state}`))
 }
 
@@ -68,13 +70,29 @@ export function splitting(pgs, pool, label) {
 }
 
 /**
+ * codesFor returns the usual erasure codes that fit a cluster, each with its label. They spread shards over hosts, or
+ * over OSDs if there are too few hosts for any code.
+ * @param {number} hosts
+ * @param {number} osds
+ */
+function codesFor(hosts, osds) {
+  const [domain, room] = hosts >= 3 ? ['host', hosts] : ['osd', osds]
+  return [[2, 1], [2, 2], [3, 2], [4, 2], [6, 3], [8, 3]].filter(([k, m]) => k + m <= room).map(([k, m]) => ({
+    keys: { k, size: k + m, failure_domain: domain },
+    label: `Erasure code ${k}+${m}: ${+((k + m) / k).toFixed(2)}× the space, survives losing ${count(m, domain === 'host' ? 'host' : 'OSD')}`,
+  }))
+}
+
+/**
  * newPool returns the action that opens the form for a new pool. Its preview uses the form's defaults.
  * @param {Page} page
  * @param {string[]} pools
- * @param {number} hosts
+ * @param {TreeNode[]} nodes
  * @returns {Action}
  */
-function newPool(page, pools, hosts) {
+function newPool(page, pools, nodes) {
+  const [hosts, osds] = ['host', 'osd'].map(type => nodes.filter(n => n.type === type && n.crush_weight > 0).length)
+  const codes = codesFor(hosts, osds)
   let n = pools.length + 1
   while (pools.includes(`pool${n}`)) n++
   const label = 'New pool'
@@ -85,12 +103,21 @@ function newPool(page, pools, hosts) {
     const form = new FormData(/** @type {HTMLFormElement} */ (event.currentTarget))
     const pool = String(form.get('pool'))
     closeDialog()
-    take(page, { label, step: { do: 'create', pool, pg_num: Number(form.get('pgs')), size: Number(form.get('size')) }, done: `pool ${pool} has been created` })
+    const keys = form.has('size') ? { size: Number(form.get('size')) } : codes[Number(form.get('code'))].keys
+    take(page, { label, step: { do: 'create', pool, pg_num: Number(form.get('pgs')), ...keys }, done: `pool ${pool} has been created` })
   }
-  const open = () => openDialog(label, h('p', {}, 'A new pool is empty, so no data moves. Each replica of a PG goes to a different host.'),
+  const pickCode = (/** @type {Event} */ event) => {
+    const select = /** @type {HTMLSelectElement} */ (event.currentTarget)
+    select.form?.querySelector('[name=size]')?.toggleAttribute('disabled', select.value !== 'replicas')
+  }
+  const open = () => openDialog(label,
+    h('p', {}, 'A new pool is empty, so no data moves. Each replica of a PG goes to a different host. ',
+      `A k+m erasure code needs k+m ${hosts >= 3 ? `hosts, and this cluster has ${hosts}` : `OSDs, and this cluster has ${osds}`}.`),
     h('form', { onsubmit: submit },
       field('Name', { name: 'pool', value: step.pool }),
       field('PGs', { name: 'pgs', type: 'number', min: 1, value: String(step.pg_num) }),
+      h('label', {}, 'Redundancy', h('select', { name: 'code', onchange: pickCode },
+        h('option', { value: 'replicas' }, 'Replicas'), ...codes.map((code, i) => h('option', { value: String(i) }, code.label)))),
       field('Replicas', { name: 'size', type: 'number', min: 1, value: String(step.size) }),
       h('button', { class: 'plain confirm' }, 'Create')))
   return { label, step, done: '', harmless: true, open }

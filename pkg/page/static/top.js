@@ -1,5 +1,6 @@
 // The header: the cluster's name, the monitors and the search box.
 import { asked } from './address.js'
+import { isCutOff } from './card.js'
 import { draw, h } from './dom.js'
 import { searchBox } from './search.js'
 
@@ -14,9 +15,10 @@ export function drawTop(page) {
     const process = daemons.find(d => d.name === `mon.${name}`)
     const gone = process ? process.state !== 'runs' : status?.mons.missing.includes(name)
     const leads = status?.mons.leader === name
-    const how = leads ? ' leads' : gone ? ` ${process ? process.state : 'is gone'}` : ''
+    const cut = process !== undefined && isCutOff(page.moment.frame, process, false)
+    const how = leads ? ' leads' : cut ? ' cut off' : gone ? ` ${process ? process.state : 'is gone'}` : ''
     return h('button', {
-      key: name, class: `mon${gone ? ' gone' : ''}${leads ? ' leads' : ''}`, onclick: () => page.choose({ mon: name }),
+      key: name, class: `mon${cut ? ' cut' : gone ? ' gone' : ''}${leads ? ' leads' : ''}`, onclick: () => page.choose({ mon: name }),
       'aria-pressed': String(page.chosen !== null && 'mon' in page.chosen && page.chosen.mon === name),
     }, h('b'), `mon.${name}${how}`)
   })

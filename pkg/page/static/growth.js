@@ -1,0 +1,72 @@
+// What moved after OSDs were added, and why they are still not equally full.
+import { osdsBelow } from './buckets.js'
+import { h } from './dom.js'
+import { isOSD } from './shards.js'
+import { kindOf } from './states.js'
+import { count, list, osdName, sentence, size } from './words.js'
+
+/** @typedef {import('./history.js').Moment} Moment */
+
+/** OSDs count as equally full while each is within this fraction of its share. */
+const even = 0.05
+
+/**
+ * growthNote renders the effect of the latest addition of OSDs, until something else moves data.
+ * @param {Moment} moment
+ */
+export function growthNote(moment) {
+  if (!moment.growth) return false
+  const moved = movedText(moment, moment.growth)
+  return moved !== '' && h('p', { key: 'growth', class: 'growth' }, h('b', {}, sentence(moved)), ' ', sentence(unevenText(moment)))
+}
+
+/**
+ * @param {Moment} moment
+ * @param {import('./history.js').Growth} growth
+ */
+function movedText({ pgs, home }, { added, before }) {
+  const all = { replicas: 0, moved: 0, toAdded: 0, bytes: 0 }
+  for (const pg of pgs) {
+    for (const osd of (home[pg.pg] ?? []).filter(isOSD)) {
+      all.replicas++
+      if (before[pg.pg]?.includes(osd) ?? true) continue
+      all.moved++
+      all.toAdded += Number(added.includes(osd))
+      all.bytes += pg.bytes / (pg.k || 1)
+    }
+  }
+  if (all.moved === 0) return ''
+  const who = added.length > 3 ? count(added.length, 'OSD') : list(added.map(osdName))
+  const rest = all.moved - all.toAdded
+  return `${who} joined, so ${all.moved} of ${count(all.replicas, 'replica')} (${size(Math.round(all.bytes))}) ` +
+    `${pgs.some(pg => kindOf(pg.state) !== 'clean') ? 'are moving' : 'moved'}` +
+    (rest > 0 ? `: ${all.toAdded} to the new ${added.length > 1 ? 'OSDs' : 'OSD'}, and ${rest} between the others` : ` to ${added.length > 1 ? 'them' : 'it'}`)
+}
+
+/** @param {Moment} moment */
+function unevenText({ frame, pgs, home }) {
+  const nodes = frame.tree?.nodes ?? []
+  const weight = (/** @type {TreeNode[]} */ osds) => osds.reduce((sum, osd) => sum + osd.crush_weight * osd.reweight, 0)
+  const osds = nodes.filter(n => n.type === 'osd' && weight([n]) > 0)
+  const sets = pgs.map(pg => ({ bytes: pg.bytes / (pg.k || 1), osds: (home[pg.pg] ?? []).filter(isOSD) }))
+  const hasData = sets.some(set => set.bytes > 0)
+  /** @type {Map<number, number>} bytes, or replicas while the pools are empty */
+  const load = new Map()
+  for (const set of sets) for (const osd of set.osds) load.set(osd, (load.get(osd) ?? 0) + (hasData ? set.bytes : 1))
+  const perWeight = [...load.values()].reduce((a, b) => a + b, 0) / weight(osds)
+  if (osds.every(osd => Math.abs((load.get(osd.id) ?? 0) / weight([osd]) / perWeight - 1) <= even)) return 'each OSD gets its share'
+
+  // A host that deserves more than one replica of every PG cannot get it, unless a rule allows several on one host.
+  const replicas = sets.reduce((n, set) => n + set.osds.length, 0)
+  const capped = nodes.filter(n => n.type === 'host').find(host => {
+    const own = osdsBelow(nodes, host)
+    const ids = new Set(own.map(osd => osd.id))
+    return weight(own) / weight(osds) * replicas > (1 + even) * sets.length && sets.every(set => set.osds.filter(id => ids.has(id)).length < 2)
+  })
+  if (capped) {
+    return `the fill stays uneven, because a host holds at most one replica of each PG, so host ${capped.name} cannot use all of its weight. ` +
+      'The balancer cannot change that; add a host, or OSDs to the smaller hosts'
+  }
+  return `the fill is still uneven, because CRUSH places whole PGs by hash, and ${count(Math.round(replicas / osds.length), 'PG')} per OSD ` +
+    `${hasData ? 'of different sizes ' : ''}do not average out. Split the pool${frame.balancer?.active ? '' : ', or turn the balancer on'}`
+}

@@ -1,0 +1,69 @@
+package view
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"zeph/pkg/status"
+)
+
+// partitioned returns running daemons, of which those in side are cut off from the rest.
+func partitioned(side ...string) (daemons []Daemon) {
+	names := strings.Fields("mon.a mon.b mon.c osd.0 osd.1 osd.2 osd.3 osd.4 osd.5")
+	for _, name := range names {
+		sameSide := func(other string) bool { return slices.Contains(side, name) == slices.Contains(side, other) }
+		daemons = append(daemons, Daemon{Name: name, State: Runs, CutFrom: slices.DeleteFunc(slices.Clone(names), sameSide)})
+	}
+	return daemons
+}
+
+func TestPartitionIsNoCrash(t *testing.T) {
+	t.Parallel()
+	noPlace := func(s *status.Status) { s.OSDs.NoPlace, s.OSDs.Down[0].Silent = true, true }
+	crashed := partitioned("osd.2")
+	crashed[6].State = Dead
+	for _, c := range []struct {
+		daemons          []Daemon
+		headline, advice string
+	}{
+		{partitioned("osd.2", "osd.3"), "osd.2 and osd.3 are cut off by a partition", "heal the partition that cuts off osd.2, osd.3:"},
+		{crashed, "osd.2 and osd.3 are down", "heal the partition that cuts off osd.2; start osd.3:"},
+		{partitioned("osd.2"), "osd.2 and osd.3 are down", "heal the partition that cuts off osd.2; wait for osd.3 to rejoin:"},
+		{nil, "osd.2 and osd.3 are down", "resume osd.2 if paused, otherwise check the network or restart; start osd.3 (if running"},
+	} {
+		v := JudgeFrame(&Frame{Status: cluster(down(2, 3), noPlace), Daemons: c.daemons})
+		if v.Headline != c.headline || !strings.HasPrefix(v.Next.Detail, c.advice) {
+			t.Errorf("got %q, %q\nwant %q, %q", v.Headline, v.Next.Detail, c.headline, c.advice)
+		}
+	}
+}
+
+func TestAdvise(t *testing.T) {
+	t.Parallel()
+	const waiting = "resume or start the OSDs that they are waiting for: osd.2, osd.3"
+	given := []status.Check{
+		{Code: "PG_AVAILABILITY", Next: []string{"zeph osd tree", waiting}},
+		{Code: "MON_DOWN", Next: []string{"restart mon.c, resume it if it is paused, or find out why mon.a cannot reach it"}},
+	}
+	got := Advise(given, partitioned("osd.2", "osd.3", "mon.c"))
+	if !slices.Equal(got[0].Next, []string{"zeph osd tree", "heal the partition that cuts off osd.2, osd.3"}) ||
+		got[1].Next[0] != "heal the partition that cuts off mon.c" || given[0].Next[1] != waiting {
+		t.Errorf("in a lab: %+v", got)
+	}
+	if got := Advise(given, nil)[0].Next[1]; !strings.HasPrefix(got, waiting) || !strings.Contains(got, "partition") {
+		t.Errorf("elsewhere: %q", got)
+	}
+}
+
+func TestShortPoolComesFirst(t *testing.T) {
+	t.Parallel()
+	v := Judge(cluster(states(status.StateCount{State: "undersized+peered", Count: 32}), checks(
+		status.Check{Code: "PG_AVAILABILITY", Severity: status.Err, Summary: "32 PGs are not serving clients", Next: []string{"wait"}},
+		status.Check{Code: "POOL_TOO_FEW_PLACES", Severity: status.Warn,
+			Summary: "pool archive needs 6 shards, but rule archive finds OSDs for only 3: root default has 3 usable hosts"},
+	)))
+	if v.Headline != "Pool archive needs 6 hosts, has 3" || v.Detail != "" || !strings.HasPrefix(v.Next.Detail, "add 3 hosts") {
+		t.Errorf("%+v", v)
+	}
+}
