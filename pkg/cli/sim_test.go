@@ -124,7 +124,7 @@ func TestStoryTimeSelectsDiagram(t *testing.T) {
 	t.Parallel()
 	run := []string{"sim", "run", "--seed", "3", "--scenario", scenarioOf(t, "")}
 	story, _, _ := zeph(run...)
-	at := regexp.MustCompile(`(\d+\.\d+ s) +step +start`).FindStringSubmatch(story)
+	at := regexp.MustCompile(`(\d+\.\d+) s +step +start`).FindStringSubmatch(story)
 	if at == nil {
 		t.Fatal(story)
 	}
@@ -132,7 +132,7 @@ func TestStoryTimeSelectsDiagram(t *testing.T) {
 	zeph(append(run, "--diagram", file, "--pg", "1.0", "--from", at[1])...)
 	diagram, err := os.ReadFile(file)
 	first := regexp.MustCompile(`: (\d+\.\d\d)\d+ (.*)`).FindSubmatch(diagram)
-	if err != nil || first == nil || string(first[1])+" s" != at[1] || !strings.Contains(string(diagram), string(first[1])+"0000 start") {
+	if err != nil || first == nil || string(first[1]) != at[1] || !strings.Contains(string(diagram), string(first[1])+"0000 start") {
 		t.Errorf("the story starts osd.1 at %s: %v\n%.600s", at[1], err, diagram)
 	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/sim"
-	"zeph/pkg/units"
 )
 
 // simTrace holds the flags that record a run's events. They can write all events as JSON lines, or selected events as a
@@ -33,30 +32,8 @@ func (t *simTrace) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&t.diagram, "diagram", "", "write a sequence diagram to `FILE`.svg or .mmd (Mermaid); filter it with --pg, --object, --from and --to")
 	cmd.Flags().StringVar(&t.pg, "pg", "", "limit the diagram to this `PG`, such as 1.0")
 	cmd.Flags().StringVar(&t.object, "object", "", "limit the diagram to this `OBJECT`, such as reg.0")
-	cmd.Flags().Var((*virtualTime)(&t.from), "from", "start of the diagram, in virtual time since boot, as in the story and the trace")
-	cmd.Flags().Var((*virtualTime)(&t.to), "to", "end of the diagram, in virtual time (default the end of the run)")
-}
-
-// virtualTime is a duration flag that also accepts a time as the story prints it: 7.35 or "7.35 s".
-type virtualTime time.Duration
-
-func (t *virtualTime) Type() string { return "duration" }
-
-func (t *virtualTime) String() string {
-	if *t == 0 {
-		return "0"
-	}
-	return time.Duration(*t).String()
-}
-
-func (t *virtualTime) Set(text string) error {
-	text = strings.ReplaceAll(text, " ", "")
-	d, err := time.ParseDuration(text)
-	if err != nil {
-		d, err = units.ParseDuration(text)
-	}
-	*t = virtualTime(d)
-	return err
+	cmd.Flags().DurationVar(&t.from, "from", 0, "start of the diagram, in virtual time since boot, as in the story and the trace")
+	cmd.Flags().DurationVar(&t.to, "to", 0, "end of the diagram, in virtual time (default the end of the run)")
 }
 
 // check returns an error if the flags are inconsistent.
