@@ -113,6 +113,8 @@ func (r *Result) distinctLines() []Line {
 func (l *Line) step(width int) sequence.Step {
 	s := sequence.Step{Kind: sequence.Note, From: l.From, Node: l.Node, Text: shorten(l.Text, width), AtUS: l.AtMS * 1000}
 	switch {
+	case l.From != "" && l.From == l.Node:
+		s.From, s.Text = "", "to itself: "+s.Text
 	case l.Lost:
 		s.Kind = sequence.Blocked
 	case l.From != "":

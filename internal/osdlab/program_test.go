@@ -98,8 +98,18 @@ func TestMisbehavingPrograms(t *testing.T) {
 			}
 		}
 		if r.Failure == nil || !strings.Contains(r.Failure.Why+strings.Join(r.Failure.Output, "\n"), want) {
-			t.Errorf("a program that %q: got %+v, want %q", behavior, r.Failure, want)
+			t.Fatalf("a program that %q: got %+v, want %q", behavior, r.Failure, want)
 		}
+		if short := r.ShortDiagram(); strings.Count(short, "\n") > 4*shortLines {
+			t.Errorf("a program that %q gets a long diagram:\n%s", behavior, short)
+		}
+	}
+}
+
+func TestDiagramOfLostMessageToItself(t *testing.T) {
+	r := Result{Lines: []Line{{From: "osd.0", Node: "osd.0", Text: "hello", Lost: true, Remark: "osd.0 is down"}}}
+	if got := r.Diagram(); !strings.Contains(got, "to itself: hello [osd.0 is down]") {
+		t.Error(got)
 	}
 }
 
