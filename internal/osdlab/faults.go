@@ -130,7 +130,7 @@ func (r *run) updateLinks() {
 	}
 }
 
-// cutPower crashes all running OSDs, and reports whether there were any.
+// cutPower crashes the running OSDs that have a downtime, and reports whether there were any.
 func (r *run) cutPower(downFor []time.Duration) (found bool) {
 	order := slices.Clone(r.current().Acting)
 	for _, h := range r.hosts {
@@ -139,7 +139,7 @@ func (r *run) cutPower(downFor []time.Duration) (found bool) {
 		}
 	}
 	for i, id := range order {
-		if h := r.hosts[id]; h.node.Up() {
+		if h := r.hosts[id]; h.node.Up() && downFor[i] > 0 {
 			h.crash("loses power", true, downFor[i])
 			found = true
 		}

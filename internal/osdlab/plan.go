@@ -26,7 +26,7 @@ type rules struct {
 	minSize  int
 	peeks    bool // whether the checker looks at the backups when a write is acknowledged
 	rejoins  bool // whether an OSD can enter the acting set; if not, the set only shrinks
-	episodes int  // number of episodes in a plan
+	episodes int  // maximum number of episodes in a plan
 	choices  []episode
 }
 
@@ -49,7 +49,7 @@ const (
 	delay         // they arrive late
 	repeat        // they arrive on time, and again later
 	crash         // a process is killed
-	powerCut      // all running OSDs lose power
+	powerCut      // several OSDs lose power at once
 	isolate       // an OSD is partitioned from the monitors and the other OSDs, but not from the clients
 	stale         // an OSD or a client gets no new maps
 	slowDisk      // syncs take much longer
@@ -84,7 +84,7 @@ type step struct {
 	lasts   time.Duration
 	by      time.Duration   // the extra latency of delay and repeat
 	onAck   bool            // wait for the next acknowledgment of a write, which is when a crash hurts most
-	downFor []time.Duration // of a power cut: when each OSD restarts; acting OSDs come first, in order
+	downFor []time.Duration // of a power cut: for each OSD, acting ones first; 0 if it keeps running
 }
 
 // planner generates the steps of a seed.
@@ -106,7 +106,10 @@ func within(periods []period, at time.Duration) bool {
 // planOf returns the steps of a seed, ordered by time.
 func planOf(lab int, seed uint64) []step {
 	p := &planner{Rand: core.RandFor(seed, fmt.Sprint("osdlab/plan/", lab)), rules: labs[lab], now: 400 * ms}
-	for i := range p.episodes {
+	// The seed's remainders choose the first episode and the length, so that the public seeds cover them evenly. Short
+	// plans matter because a later failover can revive a PG that was stuck.
+	choices := uint64(len(p.choices))
+	for i := range p.episodes - int(seed/choices%2) {
 		if p.rejoins && p.IntN(2) == 0 {
 			p.add(step{at: p.now, kind: addOSD})
 			p.now += p.between(0, 600)
@@ -116,7 +119,7 @@ func planOf(lab int, seed uint64) []step {
 		}
 		next := pick(p.Rand, p.choices...)
 		if i == 0 {
-			next = p.choices[seed%uint64(len(p.choices))] // so that the public seeds cover them evenly
+			next = p.choices[seed%choices]
 		}
 		next(p)
 		p.now += p.between(300, 900)
@@ -206,7 +209,7 @@ func (p *planner) inFlight(missing role) {
 
 // failover kills the primary, and then may repeat the messages with which the next one takes over.
 func failover(p *planner) {
-	p.inFlight(pick(p.Rand, 1, 2, clients))
+	p.inFlight(pick(p.Rand, 1, 1, clients))
 	down := p.downtime()
 	p.add(step{at: p.now, kind: crash, who: primary, lasts: down})
 	if p.IntN(2) == 0 {
@@ -217,7 +220,7 @@ func failover(p *planner) {
 
 // cascade kills a primary whose backups differ, and its successor as soon as that one acknowledges a write.
 func cascade(p *planner) {
-	p.inFlight(pick[role](p.Rand, 1, 2, 2, 2))
+	p.inFlight(2)
 	p.add(step{at: p.now, kind: crash, who: primary, lasts: p.downtime()})
 	p.add(step{at: p.now + 50*ms, kind: crash, who: primary, lasts: p.downtime(), onAck: true})
 	p.spared = append(p.spared, period{p.now, p.now + time.Second})
@@ -244,7 +247,7 @@ func deposedPrimary(p *planner) {
 // divergence lets a primary log writes that nobody else gets, and brings it back soon after the others have moved on.
 // It then crashes again, which shows whether it had kept any of those writes.
 func divergence(p *planner) {
-	alone, down := p.between(500, 1200), p.between(200, 500)
+	alone, down := p.between(1400, 1900), p.between(350, 500)
 	p.add(step{at: p.now, kind: drop, who: primary, to: anyOSD, lasts: alone})
 	p.hasty = append(p.hasty, period{p.now, p.now + alone})
 	p.now += alone
@@ -260,12 +263,15 @@ func divergence(p *planner) {
 func blackout(p *planner) {
 	s := step{at: p.now + 50*ms, kind: powerCut, onAck: true}
 	slow := pick(p.Rand, []role{primary}, []role{1, 2})
+	spared := p.IntN(2) == 0 // whether the OSDs outside the acting set keep running
 	for i := range role(mostOSDs) {
 		down := p.between(100, 400)
 		if slices.Contains(slow, i) {
 			p.add(step{at: p.now, kind: slowDisk, who: i, lasts: ackWait})
 		} else if i < poolSize {
 			down = p.between(2200, 2600)
+		} else if spared {
+			down = 0
 		}
 		s.downFor = append(s.downFor, down)
 	}
