@@ -139,6 +139,7 @@ func dial(ctx context.Context, clusterFile string, settings zmq.Settings, option
 type Options struct {
 	Folder   string               // the run's directory; the target stores its files in Folder/cluster
 	Progress func(string, ...any) // prints progress messages; may be nil
+	Stored   uint64               // bytes that the run will store on all OSDs together, if that may be gigabytes
 }
 
 // openers maps each target type to its constructor.

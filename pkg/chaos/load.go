@@ -1,0 +1,173 @@
+package chaos
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"zeph/internal/loadgen"
+	"zeph/internal/measure"
+	"zeph/internal/workload"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/client"
+	"zeph/pkg/core"
+	"zeph/pkg/lab"
+	"zeph/pkg/scenario"
+	"zeph/pkg/store"
+)
+
+// Limits on the number of requests in flight. An open loop that reaches its limit sends requests late, but their
+// latency still counts from when they were due.
+const (
+	preloadDepth = 16
+	openDepth    = 1024
+)
+
+// settleTime is how long OSDs take to count as idle after the preload, which lets them recover at full speed.
+const settleTime = 2 * time.Second
+
+// load sends the requests of an experiment to a real cluster.
+type load struct {
+	scenario *scenario.Scenario
+	plan     *workload.Plan
+	seed     uint64
+	payload  []byte // every write takes its data from here
+	clients  []*client.Client
+	pools    [][]client.Pool // by client, then as in Scenario.AllPools
+}
+
+// connect connects the clients. It connects one even for an idle workload, to write the data.
+func (l *load) connect(ctx context.Context, t targets.Target) error {
+	l.payload = make([]byte, scenario.MaxPut)
+	rand.Read(l.payload)
+	w := &l.scenario.Workload
+	for i := range max(1, w.Writers+w.Readers) {
+		c, err := t.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("c", i), KeepOldMap: i >= w.Writers && w.Readers > 0})
+		if err != nil {
+			return err
+		}
+		l.clients, l.pools = append(l.clients, c), append(l.pools, nil)
+		for _, p := range l.scenario.AllPools() {
+			pool, err := c.Pool(ctx, p.Name)
+			if err != nil {
+				return err
+			}
+			l.pools[i] = append(l.pools[i], pool)
+		}
+	}
+	return nil
+}
+
+func (l *load) close() {
+	for _, c := range l.clients {
+		c.Close()
+	}
+}
+
+// storedBytes returns the size of the preloaded objects, with all their replicas and shards.
+func (l *load) storedBytes() (sum uint64) {
+	pools := l.scenario.AllPools()
+	for o := range l.plan.Preloaded() {
+		k := max(1, pools[o.Pool].K)
+		sum += uint64(pools[o.Pool].Size * max(store.BlockSize, o.Size/k))
+	}
+	return sum
+}
+
+// preload writes the objects that exist before the first request.
+func (l *load) preload(ctx context.Context, progress func(string, ...any)) error {
+	objects := slices.Collect(l.plan.Preloaded())
+	err := loadgen.Each(ctx, preloadDepth, len(objects), func(ctx context.Context, i int) error {
+		if i%(len(objects)/20+1) == 0 {
+			progress("writing object %d of %d", i+1, len(objects))
+		}
+		o := objects[i]
+		_, err := l.pools[i%len(l.pools)][o.Pool].Put(ctx, o.Name, bytes.NewReader(l.payload[:o.Size]), client.PutOptions{})
+		return err
+	})
+	if err != nil || len(objects) == 0 {
+		return err
+	}
+	return lab.Sleep(ctx, settleTime)
+}
+
+// run sends requests until running is done. Unless ctx is done too, it then records those that are overdue.
+func (l *load) run(ctx, running context.Context, m *meter) error {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	send := func(req workload.Request) {
+		outcome := measure.Done
+		switch err := l.send(running, req); {
+		case errors.Is(err, client.ErrNotFound) && l.scenario.Workload.Trace == "": // only a trace removes objects
+			m.lose(err)
+		case err != nil && !errors.Is(err, client.ErrNotFound):
+			outcome = measure.Failed
+		}
+		m.op(req, outcome)
+	}
+	w := &l.scenario.Workload
+	if !l.plan.IsOpen() {
+		for lane := range (w.Writers + w.Readers) * w.Lanes {
+			wg.Go(func() {
+				for r := core.RandFor(l.seed, fmt.Sprint("lane ", lane)); running.Err() == nil; {
+					if w.Think > 0 && lab.Sleep(running, time.Duration(r.Uint64()%uint64(w.Think))) != nil {
+						return
+					}
+					req := l.plan.Next(r, lane/w.Lanes)
+					req.Due = m.now()
+					send(req)
+				}
+			})
+		}
+		return nil
+	}
+	slots := make(chan struct{}, openDepth)
+	for req, err := range l.plan.Arrivals() {
+		if err != nil {
+			return err
+		}
+		if wait := req.Due - m.now(); wait > 0 && lab.Sleep(running, wait) != nil {
+			return nil
+		}
+		select {
+		case slots <- struct{}{}:
+			wg.Go(func() { send(req); <-slots })
+		case <-running.Done():
+			if ctx.Err() != nil || !m.op(req, measure.Unfinished) {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+// send executes a request with a single operation on the OSDs, as the simulator does, unless it creates its object.
+func (l *load) send(ctx context.Context, req workload.Request) (err error) {
+	pool, data := l.pools[req.Client][req.Pool], l.payload[:req.Size]
+	switch req.Op {
+	case workload.Read:
+		var release func()
+		if _, release, err = pool.ReadChunk(ctx, req.Object, uint64(req.Offset), cmp.Or(req.Size, scenario.MaxPut)); err == nil {
+			release()
+		} else if err == io.EOF {
+			err = nil
+		}
+	case workload.Write:
+		_, err = pool.Apply(ctx, req.Object, new(client.Write).WriteAt(uint64(req.Offset), data))
+	case workload.Replace:
+		_, err = pool.Put(ctx, req.Object, bytes.NewReader(data), client.PutOptions{IfExists: true})
+		if errors.Is(err, client.ErrNotFound) {
+			_, err = pool.Put(ctx, req.Object, bytes.NewReader(data), client.PutOptions{})
+		}
+	case workload.Delete:
+		err = pool.Remove(ctx, req.Object)
+	}
+	return err
+}

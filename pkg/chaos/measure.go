@@ -1,0 +1,195 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"zeph/internal/measure"
+	"zeph/internal/workload"
+	"zeph/pkg/chaos/faults"
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/durable"
+	"zeph/pkg/lab"
+	"zeph/pkg/scenario"
+	"zeph/pkg/units"
+)
+
+// Measurement is the result of Measure.
+type Measurement struct {
+	Measured *measure.Result
+	Problems []string // failed steps, daemons that exited, and objects that disappeared
+}
+
+// withoutLoad returns the scenario for the parts of a run that know nothing of experiments.
+func withoutLoad(s *scenario.Scenario) *scenario.Scenario {
+	plain := *s
+	plain.Hardware, plain.Data, plain.Workload = nil, nil, scenario.Workload{Writers: 1}
+	return &plain
+}
+
+// CheckMeasurable returns an error if Measure would have to ignore any part of a scenario, other than its hardware.
+func CheckMeasurable(s *scenario.Scenario) error {
+	if s.LoadKeys() == nil {
+		return errors.New("a lab measures only requests of a known size: add data or workload.size, or use zeph chaos run")
+	}
+	keys, skipped := withoutLoad(s).Unsupported(scenario.Lab)
+	keys = append(keys, skipped...)
+	for key, given := range map[string]bool{
+		"faults": len(s.Faults) > 0, "expect": len(s.Expect) > 0, "end": s.End != scenario.Healed, "heal": s.Heal != 0,
+	} {
+		if given {
+			keys = append(keys, key)
+		}
+	}
+	for i := range s.Steps {
+		if step := &s.Steps[i]; step.Do == "rot" {
+			keys = append(keys, "rot")
+		} else if (step.Do == "kill" || step.Do == "start") && step.Selectors().Has(scenario.Clients) {
+			keys = append(keys, step.Do+" on clients")
+		}
+	}
+	if slices.Sort(keys); len(keys) > 0 {
+		return fmt.Errorf("an experiment on a lab does not support: %s", strings.Join(slices.Compact(keys), ", "))
+	}
+	t, err := openTarget(scenario.Lab, targets.Options{})
+	if err == nil {
+		_, err = faults.CheckSupport(scenario.Lab, t, withoutLoad(s))
+	}
+	return err
+}
+
+// Measure runs an experiment on a lab, and measures it as the simulator would. s must be parsed from p.Text, with its
+// files read. Unlike Run, Measure keeps no history, and does not wait for the cluster to heal after the last step.
+func Measure(ctx context.Context, p Plan, s *scenario.Scenario) (_ *Measurement, err error) {
+	if err := CheckMeasurable(s); err != nil {
+		return nil, err
+	}
+	l := &load{scenario: s, seed: p.Seed}
+	if l.plan, err = workload.New(s, p.Seed, func(name string) (io.ReadCloser, error) { return os.Open(name) }); err != nil {
+		return nil, err
+	}
+	if p.Folder, err = filepath.Abs(p.Folder); err != nil {
+		return nil, err
+	}
+	if p.Target = scenario.Lab; p.Progress == nil {
+		p.Progress = func(string, ...any) {}
+	}
+	stored := l.storedBytes()
+	if free, err := durable.FreeSpace(filepath.Dir(p.Folder)); err == nil && free < 2*stored {
+		return nil, fmt.Errorf("%s has %s free, but the data needs %s with room for recovery",
+			filepath.Dir(p.Folder), units.SizeText(free), units.SizeText(2*stored))
+	}
+	r := &run{plan: p, scenario: withoutLoad(s)}
+	if r.target, err = openTarget(p.Target, targets.Options{Folder: p.Folder, Progress: p.Progress, Stored: stored}); err != nil {
+		return nil, err
+	}
+	entry, err := register(p)
+	if err != nil {
+		return nil, err
+	}
+	defer entry.close()
+	var m *Measurement
+	if err = r.createFiles(); err == nil {
+		m, err = r.measure(ctx, l)
+	}
+	err = errors.Join(r.asInterrupted(ctx, err), r.closeFiles())
+	if failure := r.takeDown(); failure != nil {
+		entry.keep = true
+		err = errors.Join(err, fmt.Errorf("%w: %w", ErrClusterLeft, failure))
+	}
+	return m, err
+}
+
+// measure creates the cluster, writes the data, and applies the load and the steps.
+func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
+	r.plan.Progress("starting the lab")
+	if err := r.target.Up(ctx, r.scenario); err != nil {
+		return nil, err
+	}
+	defer l.close()
+	if err := l.connect(ctx, r.target); err != nil {
+		return nil, err
+	}
+	if err := l.preload(ctx, r.plan.Progress); err != nil {
+		return nil, err
+	}
+	if err := r.connectOperator(ctx); err != nil { // this also starts the run's clock
+		return nil, err
+	}
+	defer r.operator.Close()
+	r.plan.Progress("measuring")
+	m := &meter{now: r.clients.Now}
+	running, stop := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	var loadErr error
+	sent := make(chan struct{})
+	wg.Go(func() { r.watch.Run(running) })
+	wg.Go(func() { m.follow(running, r.operator) })
+	wg.Go(func() { loadErr = l.run(ctx, running, m); close(sent) })
+	stopFaults := r.breaker.Strike(ctx)
+	if l.scenario.Seconds == 0 {
+		r.awaitEnd(ctx, l.scenario, sent, m)
+	}
+	m.stop()
+	stop()
+	stopFaults()
+	wg.Wait()
+	daemons, err := r.target.Daemons(ctx)
+	if err = errors.Join(err, loadErr, ctx.Err()); err != nil {
+		return nil, err
+	}
+	problems, marks := r.journal.Failures(), r.journal.Marks()
+	for _, d := range daemons {
+		struck := func(mark record.Mark) bool { return mark.Fault != nil && mark.Fault.Daemon == d.Name }
+		if d.State == targets.Gone && !slices.ContainsFunc(marks, struck) {
+			problems = append(problems, d.Name+" has exited")
+		}
+	}
+	if m.lost != nil {
+		problems = append(problems, m.lost.Error())
+	}
+	for _, mark := range marks {
+		if mark.Step > 0 {
+			m.recorder.Mark(mark.At, mark.Text)
+		}
+	}
+	return &Measurement{m.recorder.Finish(m.end), problems}, nil
+}
+
+// awaitEnd waits for the end of a scenario without a fixed length, whose steps have all been taken; see
+// scenario.Scenario.PlannedSeconds. sent is closed when a trace has ended.
+func (r *run) awaitEnd(ctx context.Context, s *scenario.Scenario, sent <-chan struct{}, m *meter) {
+	const afterSteps = 10 * time.Second
+	planned, end := time.Duration(s.PlannedSeconds())*time.Second, time.Duration(0)
+	if len(s.Steps) == 0 && s.Workload.Trace == "" {
+		end = planned
+	}
+	for _, mark := range r.journal.Marks() {
+		if mark.Step == 0 {
+			continue
+		}
+		step := &s.Steps[mark.Step-1]
+		if step.Until != nil {
+			limited, cancel := context.WithTimeout(ctx, planned-m.now())
+			_ = r.watch.AwaitCondition(limited, step.Until) // the step may outlast the run
+			cancel()
+			mark.At = m.now()
+		}
+		end = max(end, mark.At+step.For+afterSteps)
+	}
+	_ = lab.Sleep(ctx, end-m.now())
+	if s.Workload.Trace != "" {
+		<-sent
+	}
+	for m.isRecovering(scenario.DefaultHeal*time.Second) && lab.Sleep(ctx, 100*time.Millisecond) == nil {
+	}
+}
