@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -10,18 +11,20 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestTutorial concatenates the YAML snippets in docs/experiment/simulator.md and runs the resulting scenario. The
-// scenario must pass as written and, as documented, fail when a second host also loses contact with the OSD.
+// TestTutorial checks the two scenarios in docs/experiment/simulator.md. The first must be valid. The
+// second must pass as written and, as documented, fail when a second host also loses contact with the OSD.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/experiment/simulator.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var text strings.Builder
-	for _, part := range strings.Split(string(page), "```yaml\n")[1:] {
-		yaml, _, _ := strings.Cut(part, "```")
-		text.WriteString(yaml)
+	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	if len(blocks) != 2 {
+		t.Fatalf("the page has %d scenarios", len(blocks))
+	}
+	if _, err := scenario.Parse("simulator.md", []byte(blocks[0][1])); err != nil {
+		t.Error(err)
 	}
 	quarrel := func(text string) *Report {
 		s, err := scenario.Parse("simulator.md", []byte(text))
@@ -30,10 +33,10 @@ func TestTutorial(t *testing.T) {
 		}
 		return Run(Options{Seed: 1, Scenario: s})
 	}
-	if r := quarrel(text.String()); !r.OK {
+	if r := quarrel(blocks[1][1]); !r.OK {
 		t.Errorf("%v", r.Violations)
 	}
-	if r := quarrel(strings.Replace(text.String(), "from: osd.2", "from: [osd.2, osd.3]", 1)); r.OK {
+	if r := quarrel(strings.Replace(blocks[1][1], "from: osd.2", "from: [osd.2, osd.3]", 1)); r.OK {
 		t.Error("the scenario also passes when two hosts miss the OSD")
 	}
 }
