@@ -339,6 +339,10 @@ bench-crowd: build ## measure how fast thousands of clients connect at once (ARG
 	@go build -buildvcs=false -o bin/bench-crowd ./scripts/bench-crowd
 	@bin/bench-crowd $(ARGS)
 
+bench-model: build ## compare the simulator's predictions with a lab, on twelve workloads
+	@go build -buildvcs=false -o bin/bench-model ./scripts/bench-model
+	@bin/bench-model $(ARGS)
+
 bench-sim: ## measure how many virtual seconds one core simulates per second
 	@GOGC=400 go test $(PROFILED) ./pkg/sim -run '^$$' -bench World -cpu 1 -benchmem
 

@@ -97,7 +97,7 @@ pkg/chaos/workload   io    chaos/record                                      -
 pkg/chaos/watch      io    chaos/workload                                    -
 pkg/chaos/faults     io    chaos/watch,internal/preview                      -
 pkg/chaos/verdict    io    chaos/workload                                    -
-pkg/chaos            io    chaos/faults,chaos/verdict                        -
+pkg/chaos            io    chaos/faults,chaos/verdict,internal/workload,internal/measure,internal/loadgen  -
 internal/lessons     io    internal/sequence                                 -
 pkg/page             io    view                                              -
 pkg/play             io    page,sim,trace,internal/why                       -
@@ -120,7 +120,9 @@ pkg/cli/clustercmd   io    cli/whatif,internal/balancecmd,internal/cephreply,osd
 pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen            cobra,pflag,progress,xxhash
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why                           cobra
-pkg/cli/simcmd       io    cli/app,play                                      cobra,pflag
+internal/calibrate   io    lab,daemon,blockio,internal/hardware,internal/loadgen  -
+internal/experiment  io    cli/localfile,cli/render,sim,chaos,internal/report  yaml
+pkg/cli/simcmd       io    cli/app,play,internal/calibrate,internal/experiment  cobra,pflag
 pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn,internal/lessons             cobra,pflag,progress
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra
 pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon,internal/kube  cobra
@@ -152,6 +154,7 @@ scripts/crush-diff   io    placement,internal/cephmap                        -
 scripts/demo         io    lab,units,internal/loadgen                        -
 scripts/bench-failure       io  lab,internal/loadgen                         -
 scripts/bench-crowd         io  lab,internal/loadgen                         -
+scripts/bench-model  io    internal/calibrate,internal/experiment            -
 scripts/soak-heartbeat      io  lab,internal/loadgen                         -
 scripts/soak-watch   io    lab                                               -
 scripts/soak-lab     io    chaos                                             -

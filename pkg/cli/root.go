@@ -82,7 +82,7 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 		pool.AddCommand(objectcmd.PoolCommands(a)...)
 	}
 	root.AddCommand(crushcmd.Commands(a)...)
-	root.AddCommand(simcmd.Command(a))
+	root.AddCommand(simcmd.Command(a), simcmd.ExperimentCommand(a))
 	root.AddCommand(labcmd.Commands(a)...)
 	root.AddCommand(cephcmd.NewTranslator(a, p).Commands()...)
 	root.AddCommand(more...)

@@ -38,6 +38,7 @@ func Command(a *app.App) *cobra.Command {
 	return cmdline.Group("sim", "Simulate whole clusters with faults, deterministically and in virtual time",
 		simRunCommand(a),
 		simPlayCommand(a),
+		simCalibrateCommand(a),
 		simSearchCommand(a),
 		simShrinkCommand(a),
 		simScenariosCommand(a),

@@ -1,0 +1,92 @@
+// Package calibrate measures this machine, so that the simulator can predict how a lab on it performs.
+//
+// It measures only primitives: the raw disk, the loopback interface, and the CPU time that one OSD and its client spend
+// per message and per byte. Replication, recovery and contention are left for the simulator to predict.
+package calibrate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"runtime"
+	"sync/atomic"
+	"time"
+
+	"zeph/internal/hardware"
+	"zeph/internal/loadgen"
+	"zeph/internal/stats"
+	"zeph/pkg/daemon"
+)
+
+// Options configures a calibration.
+type Options struct {
+	Dir      string            // an existing directory on the disk to measure
+	Round    time.Duration     // length of each round of a measurement; default 500ms
+	Progress func(what string) // called before each group of measurements
+}
+
+// rounds is how often each primitive is measured. The median counts, so that a brief disturbance does not.
+const rounds = 3
+
+// Run measures the machine. It leaves nothing behind in the directory.
+func Run(ctx context.Context, o Options) (_ *hardware.Spec, err error) {
+	h := &hardware.Spec{Shared: true, CPU: hardware.CPU{Cores: runtime.GOMAXPROCS(0)}}
+	h.Cache = hardware.Size(daemon.AvailableMemory() / 4 * 3 >> 20 << 20) // the rest is for the daemons
+	if _, err := CPUTime(os.Getpid()); err != nil {
+		return nil, fmt.Errorf("calibration requires Linux: %w", err)
+	}
+	if o.Dir, err = os.MkdirTemp(o.Dir, "zeph-calibrate-"); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(o.Dir)) }()
+	for _, part := range []struct {
+		name    string
+		measure func(context.Context, *hardware.Spec) error
+	}{{"the disk", o.disk}, {"the loopback interface", o.loopback}, {"one OSD", o.osd}} {
+		o.Progress(part.name)
+		if err := part.measure(ctx, h); err != nil {
+			return nil, fmt.Errorf("measure %s: %w", part.name, err)
+		}
+	}
+	return h, nil
+}
+
+// timePerOp repeats op on several workers, and returns the time on a clock divided by the number of operations. A round
+// ends early after most operations. op gets a sequence number that continues across the rounds.
+func (o *Options) timePerOp(ctx context.Context, clock func() time.Duration, workers, most int, op func(worker, n int) error) (time.Duration, error) {
+	var times []float64
+	var next atomic.Int64
+	for range rounds {
+		first, began, end := next.Load(), clock(), time.Now().Add(cmp.Or(o.Round, time.Second/2))
+		err := loadgen.Each(ctx, workers, workers, func(ctx context.Context, worker int) error {
+			for i := 0; i == 0 || i < most/workers && ctx.Err() == nil && time.Now().Before(end); i++ {
+				if err := op(worker, int(next.Add(1)-1)); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return 0, err
+		}
+		times = append(times, float64(clock()-began)/float64(next.Load()-first))
+	}
+	return max(1, time.Duration(stats.Median(times))), nil
+}
+
+const unlimited = math.MaxInt32
+
+var started = time.Now()
+
+func wallClock() time.Duration { return time.Since(started) }
+
+// rateOf returns the rate at which n bytes take the time d, in whole megabytes per second.
+func rateOf(n int, d time.Duration) hardware.Rate {
+	return hardware.Rate(max(1, math.Round(float64(n)/max(d, 1).Seconds()/1e6))) * hardware.MB
+}
+
+// rounded rounds a measured time to a precision that reads well.
+func rounded(d time.Duration) time.Duration { return max(time.Microsecond, d.Round(time.Microsecond)) }

@@ -1,0 +1,47 @@
+package calibrate
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"zeph/internal/programs"
+	"zeph/internal/testenv"
+	"zeph/pkg/scenario"
+)
+
+func TestTimePerOpIsTheMedianOfTheRounds(t *testing.T) {
+	t.Parallel()
+	var now time.Duration
+	o := Options{Round: time.Hour}
+	got, err := o.timePerOp(t.Context(), func() time.Duration { return now }, 1, 10, func(_, n int) error {
+		now += []time.Duration{900, 20, 30}[n/10]
+		return nil
+	})
+	if got != 30 || err != nil {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestCalibrationGivesAHardwareFile(t *testing.T) {
+	testenv.Long(t, "starts processes")
+	bin, dir := t.TempDir(), t.TempDir()
+	for _, name := range []string{"mon", "osd"} {
+		if err := programs.Put(name, filepath.Join(bin, "zeph-"+name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	h, err := Run(t.Context(), Options{Dir: dir, Round: 50 * time.Millisecond, Progress: func(string) {}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := scenario.FormatHardware(h)
+	if got, err := scenario.ParseHardware("", text); err != nil || got.Disk != h.Disk || got.CPU != h.CPU || !got.Shared {
+		t.Errorf("%v:\n%s", err, text)
+	}
+	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+		t.Errorf("left behind: %v, %v", left, err)
+	}
+}

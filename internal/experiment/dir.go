@@ -1,0 +1,248 @@
+package experiment
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/durable"
+)
+
+const (
+	studyFile    = "study.json"
+	scenarioFile = "scenario.yaml"
+	pointsDir    = "points"
+	runsDir      = "runs"
+	figuresDir   = "figures"
+	resultsFile  = "results.csv"
+	reportFile   = "report.html"
+)
+
+// Dir is the directory of a study.
+type Dir struct {
+	Study
+	path string
+}
+
+// ErrOtherStudy means that a directory holds something other than the study at hand.
+var ErrOtherStudy = errors.New("holds another study")
+
+// run identifies a run.
+type run struct {
+	point int // counted from 0, but from 1 in file names
+	seed  uint64
+}
+
+func pointFile(point int) string { return filepath.Join(pointsDir, fmt.Sprintf("%d.yaml", point+1)) }
+
+func (r run) file() string {
+	return filepath.Join(runsDir, fmt.Sprintf("%d-%d.json", r.point+1, r.seed))
+}
+
+// runs returns all runs of the study, ordered by point.
+func (s *Study) runs() (all []run) {
+	for point := range s.points() {
+		for i := range s.seeds() {
+			all = append(all, run{point, s.FirstSeed + uint64(i)})
+		}
+	}
+	return all
+}
+
+func (d *Dir) join(name string) string { return filepath.Join(d.path, name) }
+
+// open opens an existing study.
+func open(path string) (*Dir, error) {
+	d := &Dir{path: path}
+	err := readJSON(d.join(studyFile), &d.Study)
+	switch {
+	case err != nil:
+		return nil, err
+	case d.Format != format:
+		return nil, fmt.Errorf("%s: format %d: this version of zeph reads format %d", d.join(studyFile), d.Format, format)
+	}
+	if err := d.check(); err != nil {
+		return nil, fmt.Errorf("%s: %w", d.join(studyFile), err)
+	}
+	return d, nil
+}
+
+// claim makes path the directory of a study, unless it already is. Of several processes that claim a directory at once,
+// the first decides which study it holds.
+func claim(path string, s *Study) (*Dir, error) {
+	if err := durable.MkdirAll(path, 0o777); err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(path)
+	if err != nil {
+		return nil, err
+	}
+	d := &Dir{Study: *s, path: path}
+	for _, e := range entries { // other files may stay, as long as the study will not replace them
+		switch e.Name() {
+		case scenarioFile, pointsDir, runsDir, figuresDir, resultsFile, reportFile:
+			if _, err := os.Stat(d.join(studyFile)); err != nil {
+				return nil, fmt.Errorf("%s %w: it has %s, but no %s", path, ErrOtherStudy, e.Name(), studyFile)
+			}
+		}
+	}
+	text, err := json.MarshalIndent(s, "", "  ")
+	if err != nil {
+		return nil, err
+	}
+	if err := d.add(studyFile, append(text, '\n')); err != nil {
+		return nil, err
+	}
+	if d, err = open(path); err != nil {
+		return nil, err
+	}
+	if err := d.sameAs(s); err != nil {
+		return nil, fmt.Errorf("%s %w: %w", path, ErrOtherStudy, err)
+	}
+	for _, name := range []string{pointsDir, runsDir} {
+		if err := durable.MkdirAll(d.join(name), 0o777); err != nil {
+			return nil, err
+		}
+	}
+	return d, nil
+}
+
+// has reports whether a file of the study exists.
+func (d *Dir) has(name string) bool {
+	_, err := os.Stat(d.join(name))
+	return err == nil
+}
+
+// add creates a file of the study. If the file exists, it is kept.
+func (d *Dir) add(name string, content []byte) error {
+	if d.has(name) {
+		return nil
+	}
+	if err := durable.Create(d.join(name), content, 0o644); err != nil && !errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("write %s: %w", d.join(name), err)
+	}
+	return nil
+}
+
+// result returns the result of a run, or nil if there is none yet.
+func (d *Dir) result(r run) (*Result, error) {
+	result := new(Result)
+	err := readJSON(d.join(r.file()), result)
+	if err == nil && result.Verdict != verdictOK && result.Verdict != verdictFailed {
+		err = fmt.Errorf("%s: unknown verdict %q", d.join(r.file()), result.Verdict)
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("%w; remove the file to repeat its run", err)
+	}
+	return result, nil
+}
+
+func (d *Dir) addResult(r run, result *Result) error {
+	text, err := json.Marshal(result)
+	if err != nil {
+		return err
+	}
+	return d.add(r.file(), append(text, '\n'))
+}
+
+func readJSON(path string, into any) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	decoder := json.NewDecoder(f)
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(into); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+// Merge copies the runs of several directories, which must hold the same study, to the directory at path. That may be
+// new, or one of them. A run that is in several directories is taken from the first.
+func Merge(path string, sources []string) (*Dir, error) {
+	var dirs []*Dir
+	for _, source := range sources {
+		d, err := open(source)
+		if err != nil {
+			return nil, fmt.Errorf("%s is not the directory of a study: %w", source, err)
+		}
+		dirs = append(dirs, d)
+		if err := d.sameAs(&dirs[0].Study); err != nil {
+			return nil, fmt.Errorf("%s %w than %s: %w", source, ErrOtherStudy, sources[0], err)
+		}
+	}
+	to, err := claim(path, &dirs[0].Study)
+	if err != nil {
+		return nil, err
+	}
+	for _, from := range dirs {
+		if err := to.copyFrom(from); err != nil {
+			return nil, err
+		}
+	}
+	return to, nil
+}
+
+// copyFrom adds the inputs and the results that d is missing.
+func (d *Dir) copyFrom(from *Dir) error {
+	inputs, err := os.ReadDir(from.join(pointsDir))
+	if err != nil {
+		return err
+	}
+	names := []string{scenarioFile}
+	for _, e := range inputs {
+		if !strings.HasPrefix(e.Name(), ".") { // not the temporary file of a killed process
+			names = append(names, filepath.Join(pointsDir, e.Name()))
+		}
+	}
+	for _, name := range names {
+		if err := d.addCopy(name, from.join(name)); err != nil {
+			return err
+		}
+	}
+	for _, r := range d.runs() {
+		result, err := from.result(r)
+		if result != nil {
+			err = d.addResult(r, result)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addCopy is like add, but streams the content from a file, which may be large.
+func (d *Dir) addCopy(name, source string) error {
+	if d.has(name) {
+		return nil
+	}
+	from, err := os.Open(source)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	to, err := localfile.Create(d.join(name))
+	if err != nil {
+		return err
+	}
+	defer to.Discard()
+	if _, err := io.Copy(to, from); err != nil {
+		return err
+	}
+	if err := to.Sync(); err != nil {
+		return err
+	}
+	return to.Finish()
+}

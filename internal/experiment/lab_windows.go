@@ -1,0 +1,14 @@
+package experiment
+
+import (
+	"context"
+	"errors"
+
+	"zeph/pkg/scenario"
+)
+
+var errNoLab = errors.New("a lab needs daemons, which do not run on Windows")
+
+func checkLab(*scenario.Scenario, *node) error { return errNoLab }
+
+func runLab(context.Context, *job) (*Result, error) { return nil, errNoLab }

@@ -1,0 +1,86 @@
+package experiment
+
+import (
+	"bytes"
+	"encoding/csv"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"zeph/pkg/cli/localfile"
+)
+
+// Publish writes results.csv, the report and the figures for the runs that have finished.
+func (d *Dir) Publish() (*Summary, error) {
+	// Another process that shares the directory may publish more runs while this one is still writing fewer, so repeat
+	// until no run has appeared in the meantime.
+	var published *Summary
+	for {
+		s, err := d.summarize()
+		if err != nil || published != nil && published.Finished == s.Finished {
+			return s, err
+		}
+		if err := d.write(s); err != nil {
+			return nil, err
+		}
+		published = s
+	}
+}
+
+func (d *Dir) write(s *Summary) error {
+	if err := localfile.Write(d.join(resultsFile), s.csv()); err != nil {
+		return err
+	}
+	text, err := os.ReadFile(d.join(scenarioFile))
+	if err != nil {
+		return err
+	}
+	figures := s.figures()
+	html, err := s.page(figures, text).HTML()
+	if err != nil {
+		return err
+	}
+	if err := localfile.Write(d.join(reportFile), html); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(d.join(figuresDir), 0o777); err != nil {
+		return err
+	}
+	for _, f := range figures {
+		for _, format := range []string{"svg", "pdf"} {
+			image, err := f.Render(format)
+			if err == nil {
+				err = localfile.Write(d.join(filepath.Join(figuresDir, f.name+"."+format)), image)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// csv returns a row for each run. A value that does not apply is empty.
+func (s *Summary) csv() []byte {
+	var heads []string
+	for _, v := range s.Vary {
+		heads = append(heads, v.Key)
+	}
+	heads = append(heads, "seed", "verdict")
+	for _, c := range new(Result).cells() {
+		heads = append(heads, c.Name)
+	}
+	rows := [][]string{append(heads, "problem", "command")}
+	for i, p := range s.Points {
+		for _, r := range p.results {
+			row := append(s.values(i), strconv.FormatUint(r.seed, 10), r.Verdict)
+			for _, c := range r.cells() {
+				row = append(row, c.Value)
+			}
+			rows = append(rows, append(row, r.Problem, s.replay(".", r.run)))
+		}
+	}
+	var out bytes.Buffer
+	_ = csv.NewWriter(&out).WriteAll(rows) // writing to memory cannot fail
+	return out.Bytes()
+}

@@ -1,0 +1,92 @@
+package experiment
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"zeph/internal/measure"
+)
+
+// The verdicts of a run.
+const (
+	verdictOK     = "ok"
+	verdictFailed = "failed"
+)
+
+// Result is the outcome of a run.
+type Result struct {
+	Verdict string `json:"verdict"`
+	Problem string `json:"problem,omitempty"` // why the run failed
+	// Measured is nil if the run ended before it could measure anything. Only the first seed keeps its timeline.
+	Measured *measure.Result `json:"measured,omitempty"`
+}
+
+// newResult returns the result of a run, which has failed if there is a problem.
+func newResult(measured *measure.Result, problem string) *Result {
+	r := &Result{Verdict: verdictOK, Measured: measured}
+	if problem != "" {
+		r.Verdict = verdictFailed
+		r.Problem, _, _ = strings.Cut(problem, "\n")
+	}
+	return r
+}
+
+// cells returns the measured columns of results.csv, which are empty if nothing was measured.
+func (r *Result) cells() []measure.Column {
+	cells := cmp.Or(r.Measured, new(measure.Result)).Columns()
+	if r.Measured == nil {
+		for i := range cells {
+			cells[i].Value = ""
+		}
+	}
+	return cells
+}
+
+// numbers returns the numeric cells that have a value, by column.
+func (r *Result) numbers() map[string]float64 {
+	all := make(map[string]float64)
+	for _, c := range r.cells() {
+		if v, err := strconv.ParseFloat(c.Value, 64); err == nil {
+			all[c.Name] = v
+		}
+	}
+	return all
+}
+
+// kindOf returns the kind of a resource, which is its name without the owner: "osd.3 disk" is a "disk". The owner
+// depends on the seed.
+func kindOf(u measure.Usage) string {
+	if _, kind, ok := strings.Cut(u.Name, " "); ok {
+		return kind
+	}
+	return u.Name
+}
+
+// column describes a column of results.csv that the report shows.
+type column struct {
+	name  string
+	label string
+	unit  string // "bytes" is scaled to suit the values
+	head  string // in the summary for terminals, which leaves out columns without one
+}
+
+var columns = []column{
+	{"recovery_seconds", "recovery time", "s", "RECOVERY"},
+	{"recovery_read_p99_ms", "p99 read latency in recovery", "ms", ""},
+	{"recovery_write_p99_ms", "p99 write latency in recovery", "ms", ""},
+	{"recovery_ops_per_second", "throughput in recovery", "ops/s", ""},
+	{"recovery_read_p50_ms", "median read latency in recovery", "ms", ""},
+	{"recovery_write_p50_ms", "median write latency in recovery", "ms", ""},
+	{"ops_per_second", "throughput", "ops/s", "RATE"},
+	{"read_p99_ms", "p99 read latency", "ms", "READ P99"},
+	{"write_p99_ms", "p99 write latency", "ms", "WRITE P99"},
+	{"read_p50_ms", "median read latency", "ms", ""},
+	{"write_p50_ms", "median write latency", "ms", ""},
+	{"failed_ops", "failed operations", "", ""},
+	{"degraded_seconds", "time degraded", "s", ""},
+	{"unavailable_seconds", "time unavailable", "s", ""},
+	{"recovered_bytes", "recovered data", "bytes", ""},
+	{"network_bytes", "recovery traffic", "bytes", ""},
+	{"uplink_bytes", "recovery traffic between racks", "bytes", ""},
+}

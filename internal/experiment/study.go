@@ -1,0 +1,119 @@
+package experiment
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"zeph/pkg/scenario"
+)
+
+// Limits of a study. The report keeps all results in memory, and a reader could not use more points.
+const (
+	maxPoints = 1000
+	maxRuns   = 100_000
+)
+
+// Study holds everything that the results depend on. It is stored as study.json.
+type Study struct {
+	Format    int    `json:"format"`
+	Name      string `json:"name"`
+	About     string `json:"about,omitempty"`
+	Vary      []Vary `json:"vary"`
+	FirstSeed uint64 `json:"first_seed"`
+	LastSeed  uint64 `json:"last_seed"`
+	Target    string `json:"target"`  // scenario.Sim or scenario.Lab
+	Version   string `json:"version"` // of the binary
+	Source    string `json:"source"`  // the revision that the binary was built from
+	Inputs    string `json:"inputs"`  // SHA-256 of the points' scenarios and the files that they name
+}
+
+// format is the version of a study's directory.
+const format = 1
+
+// check validates the study's size and keys.
+func (s *Study) check() error {
+	points := 1
+	for i, v := range s.Vary {
+		if j := slices.IndexFunc(s.Vary[:i], v.overlaps); j >= 0 {
+			return fmt.Errorf("--vary %s and --vary %s set the same key", s.Vary[j].Key, v.Key)
+		}
+		if s.Target == scenario.Lab && pathOf(v.Key)[0] == "hardware" && len(v.Values) > 1 {
+			return fmt.Errorf("--vary %s: a lab has only this machine's hardware", v.Key)
+		}
+		if points *= len(v.Values); points < 1 || points > maxPoints {
+			return fmt.Errorf("expected 1 to %d combinations of values", maxPoints)
+		}
+	}
+	if s.LastSeed < s.FirstSeed || s.LastSeed-s.FirstSeed >= uint64(maxRuns/points) {
+		return fmt.Errorf("a study has at most %d runs: expected at most %d seeds", maxRuns, maxRuns/points)
+	}
+	return nil
+}
+
+func (s *Study) seeds() int { return int(s.LastSeed-s.FirstSeed) + 1 }
+
+func (s *Study) points() int {
+	n := 1
+	for _, v := range s.Vary {
+		n *= len(v.Values)
+	}
+	return n
+}
+
+// choices returns, for each varied key, the index of its value at a point. The last key changes fastest.
+func (s *Study) choices(point int) []int {
+	indexes := make([]int, len(s.Vary))
+	for i, v := range slices.Backward(s.Vary) {
+		indexes[i], point = point%len(v.Values), point/len(v.Values)
+	}
+	return indexes
+}
+
+// values returns the value of each varied key at a point.
+func (s *Study) values(point int) (values []string) {
+	for i, choice := range s.choices(point) {
+		values = append(values, s.Vary[i].Values[choice])
+	}
+	return values
+}
+
+// label describes a point, such as "cluster.hosts=6, workload.size=4KiB".
+func (s *Study) label(point int) string {
+	pairs := s.values(point)
+	if len(pairs) == 0 {
+		return s.Name
+	}
+	for i, v := range s.Vary {
+		pairs[i] = v.Key + "=" + pairs[i]
+	}
+	return strings.Join(pairs, ", ")
+}
+
+// arguments returns the flags of zeph experiment that define the study.
+func (s *Study) arguments(quote func(string) string) string {
+	var b strings.Builder
+	for _, v := range s.Vary {
+		b.WriteString("--vary " + quote(v.String()) + " ")
+	}
+	fmt.Fprintf(&b, "--seeds %d-%d", s.FirstSeed, s.LastSeed)
+	if s.Target != scenario.Sim {
+		b.WriteString(" --target " + s.Target)
+	}
+	return b.String()
+}
+
+// sameAs returns an error that names the first difference, unless the results of both studies may be mixed.
+func (s *Study) sameAs(other *Study) error {
+	asIs := func(text string) string { return text }
+	switch {
+	case s.arguments(asIs) != other.arguments(asIs):
+		return fmt.Errorf("it has %s", s.arguments(asIs))
+	case s.Inputs != other.Inputs:
+		return errors.New("its scenario, or a file that the scenario names, was different")
+	case s.Version != other.Version || s.Source != other.Source:
+		return fmt.Errorf("it was started by zeph %s (%s)", s.Version, s.Source)
+	}
+	return nil
+}

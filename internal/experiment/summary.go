@@ -1,0 +1,243 @@
+package experiment
+
+import (
+	"bufio"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"zeph/internal/report"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/scenario"
+)
+
+// Summary describes the runs of a study that have finished.
+type Summary struct {
+	Study
+	Dir      string    `json:"dir"`
+	Runs     int       `json:"runs"` // in the whole study
+	Finished int       `json:"finished"`
+	Points   []Point   `json:"points"`
+	Failures []Failure `json:"failures"`
+}
+
+// Point summarizes the runs of one combination of values.
+type Point struct {
+	Values   map[string]string `json:"values"` // by varied key
+	Scenario string            `json:"scenario"`
+	Runs     int               `json:"runs"`
+	OK       int               `json:"ok"`
+	// Means holds the mean of each column, over the runs that have a value in it, whether or not they failed.
+	Means map[string]report.Estimate `json:"means"`
+	// Bottleneck is the kind of resource that was the busiest in most runs, and Utilization is its mean in these runs.
+	Bottleneck  string  `json:"bottleneck,omitempty"`
+	Utilization float64 `json:"bottleneck_utilization,omitempty"`
+
+	results []finished
+}
+
+type finished struct {
+	run
+	*Result
+}
+
+// Failure is a run that failed.
+type Failure struct {
+	Point   string `json:"point"`
+	Seed    uint64 `json:"seed"`
+	Problem string `json:"problem"`
+	Replay  string `json:"replay"`
+}
+
+// summarize reads the results.
+func (d *Dir) summarize() (*Summary, error) {
+	s := &Summary{Study: d.Study, Dir: d.path, Points: make([]Point, d.points()), Failures: []Failure{}}
+	for _, r := range d.runs() {
+		result, err := d.result(r)
+		if err != nil {
+			return nil, err
+		}
+		if s.Runs++; result == nil {
+			continue
+		}
+		s.Finished++
+		p := &s.Points[r.point]
+		if p.results = append(p.results, finished{r, result}); result.Verdict == verdictOK {
+			p.OK++
+		} else {
+			s.Failures = append(s.Failures, Failure{s.label(r.point), r.seed, result.Problem, s.replay(d.path, r)})
+		}
+	}
+	for i := range s.Points {
+		p := &s.Points[i]
+		p.Values, p.Scenario, p.Runs = make(map[string]string), d.join(pointFile(i)), len(p.results)
+		for j, value := range s.values(i) {
+			p.Values[s.Vary[j].Key] = value
+		}
+		p.average()
+	}
+	return s, nil
+}
+
+func (p *Point) average() {
+	values, busiest := make(map[string][]float64), make(map[string][]float64)
+	for _, r := range p.results {
+		for name, v := range r.numbers() {
+			values[name] = append(values[name], v)
+		}
+		if m := r.Measured; m != nil && len(m.Resources) > 0 {
+			kind := kindOf(m.Resources[0])
+			busiest[kind] = append(busiest[kind], float64(m.Resources[0].Busy)/1000)
+		}
+	}
+	p.Means = make(map[string]report.Estimate)
+	for name, sample := range values {
+		p.Means[name] = report.Mean(sample)
+	}
+	for _, kind := range slices.Sorted(maps.Keys(busiest)) {
+		if len(busiest[kind]) > len(busiest[p.Bottleneck]) {
+			p.Bottleneck, p.Utilization = kind, report.Mean(busiest[kind]).Mean
+		}
+	}
+}
+
+// replay returns the command that repeats a run of the study in dir.
+func (s *Study) replay(dir string, r run) string {
+	file := render.Quoted(filepath.Join(dir, pointFile(r.point)))
+	if s.Target == scenario.Sim {
+		return fmt.Sprintf("zeph sim run --scenario %s --seed %d", file, r.seed)
+	}
+	return fmt.Sprintf("zeph experiment %s --target %s --seeds %d --out again", file, s.Target, r.seed)
+}
+
+// quantity is a column that has values, with the unit in which it is shown.
+type quantity struct {
+	column
+	scale float64 // the size of the unit
+}
+
+// quantities returns the columns in which some run has a value other than zero.
+func (s *Summary) quantities() (all []quantity) {
+	for _, c := range columns {
+		var largest float64
+		for _, p := range s.Points {
+			largest = max(largest, p.Means[c.name].Mean)
+		}
+		if largest > 0 {
+			all = append(all, c.scaledFor(largest))
+		}
+	}
+	return all
+}
+
+// scaledFor picks a unit that suits values up to largest.
+func (c column) scaledFor(largest float64) quantity {
+	q := quantity{c, 1}
+	if per, ok := strings.CutPrefix(c.unit, "bytes"); ok {
+		for _, unit := range []string{"KiB", "MiB", "GiB", "TiB"} {
+			if largest >= 1024*q.scale {
+				q.unit, q.scale = unit+per, 1024*q.scale
+			}
+		}
+	}
+	return q
+}
+
+func (q quantity) title() string { return strings.TrimSuffix(q.label+" ("+q.unit+")", " ()") }
+
+func (q quantity) at(p *Point) report.Estimate {
+	e := p.Means[q.name]
+	return report.Estimate{N: e.N, Mean: e.Mean / q.scale, Margin: e.Margin / q.scale}
+}
+
+// shortKey returns the last name of a varied key, unless another key ends in the same name.
+func (s *Study) shortKey(i int) string {
+	last := func(v Vary) string { return v.Key[strings.LastIndexByte(v.Key, '.')+1:] }
+	for j, other := range s.Vary {
+		if j != i && last(other) == last(s.Vary[i]) || strings.Contains(s.Vary[i].Key, "[") {
+			return s.Vary[i].Key
+		}
+	}
+	return last(s.Vary[i])
+}
+
+// table returns a row for each point. head gives the heading of a quantity, or "" to leave it out.
+func (s *Summary) table(head func(quantity) string) *report.Table {
+	t := &report.Table{Rows: make([][]string, len(s.Points))}
+	add := func(head string, cell func(int, *Point) string) {
+		t.Heads = append(t.Heads, head)
+		for i := range s.Points {
+			t.Rows[i] = append(t.Rows[i], cell(i, &s.Points[i]))
+		}
+	}
+	for key := range s.Vary {
+		add(s.shortKey(key)+"<", func(i int, _ *Point) string { return s.values(i)[key] })
+	}
+	add("ok", func(_ int, p *Point) string { return fmt.Sprintf("%d/%d", p.OK, p.Runs) })
+	for _, q := range s.quantities() {
+		if head(q) == "" {
+			continue
+		}
+		add(head(q), func(_ int, p *Point) string {
+			if e := q.at(p); e.N > 0 && e.N < p.Runs {
+				return fmt.Sprintf("%v (n=%d)", e, e.N)
+			}
+			return q.at(p).String()
+		})
+	}
+	if slices.ContainsFunc(s.Points, func(p Point) bool { return p.Bottleneck != "" }) {
+		add("bottleneck<", func(_ int, p *Point) string {
+			if p.Bottleneck == "" {
+				return "-"
+			}
+			return p.Bottleneck + " " + percent(p.Utilization)
+		})
+	}
+	return t
+}
+
+func percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
+
+// extent says how much of the study has run.
+func (s *Summary) extent() string {
+	text := fmt.Sprintf("%s with %s each", render.Plural(len(s.Points), "point"), render.Plural(s.seeds(), "seed"))
+	if s.Finished < s.Runs {
+		text += fmt.Sprintf("; %d of %d runs have finished", s.Finished, s.Runs)
+	}
+	return text
+}
+
+// WriteText prints the most important columns.
+func (s *Summary) WriteText(w *bufio.Writer) {
+	table := s.table(func(q quantity) string {
+		if q.head == "" {
+			return ""
+		}
+		return fmt.Sprintf("%s (%s)", q.head, q.unit)
+	})
+	for i, head := range table.Heads {
+		if i >= len(s.Vary) && !strings.Contains(head, "(") {
+			table.Heads[i] = strings.ToUpper(head)
+		}
+	}
+	t := render.Columns(table.Heads...)
+	for _, row := range table.Rows {
+		t.Row(row...)
+	}
+	t.Write(w)
+	fmt.Fprintf(w, "\n%s", s.extent())
+	if s.seeds() > 1 {
+		fmt.Fprint(w, "; means with 95 % confidence intervals")
+	}
+	fmt.Fprintln(w)
+	const most = 5
+	for _, f := range s.Failures[:min(most, len(s.Failures))] {
+		fmt.Fprintf(w, "failed   %s, seed %d: %s\n           %s\n", f.Point, f.Seed, f.Problem, f.Replay)
+	}
+	if len(s.Failures) > most {
+		fmt.Fprintf(w, "failed   %s\n", render.Plural(len(s.Failures)-most, "more run"))
+	}
+	fmt.Fprintf(w, "results  %s\nreport   %s\n", filepath.Join(s.Dir, resultsFile), filepath.Join(s.Dir, reportFile))
+}
