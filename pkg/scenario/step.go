@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -182,9 +183,11 @@ func (s *Step) String() string {
 	add(" by ", s.By.String())
 	add(to, s.To)
 	add(" ", s.Pool)
-	add(" size ", strconv.Itoa(s.Size))
-	add(" k ", strconv.Itoa(s.K))
-	add(" failure_domain ", s.Domain)
+	if p := s.NewPool(); p.K > 0 {
+		text += fmt.Sprintf(" erasure %v by %s", Code{p.K, p.Size - p.K}, p.Domain)
+	} else {
+		add(" size ", strconv.Itoa(s.Size))
+	}
 	add(" min_size ", strconv.Itoa(s.Min))
 	add(" pg_num ", strconv.Itoa(s.PGs))
 	add(" read_lease_interval ", s.Lease.String())

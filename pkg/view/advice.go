@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/shortpool"
 	"zeph/pkg/status"
 )
 
@@ -54,9 +55,17 @@ var (
 
 // Advise returns the health checks with advice that allows for partitions. It replaces advice to start a daemon that
 // daemons shows to be partitioned. If daemons is empty, as it is outside labs and the simulator, the advice names both
-// possibilities.
+// possibilities. A pool with too few failure domains comes first, because it causes other checks.
 func Advise(checks []status.Check, daemons []Daemon) []status.Check {
 	checks = slices.Clone(checks)
+	if short, at := shortPool(checks); at >= 0 {
+		cause := checks[at]
+		_, others, _ := strings.Cut(cause.Summary, " (and ")
+		if cause.Summary = short.String(); others != "" {
+			cause.Summary += " (and " + others
+		}
+		checks = slices.Insert(slices.Delete(checks, at, at+1), 0, cause)
+	}
 	for i := range checks {
 		next := slices.Clone(checks[i].Next)
 		for j, text := range next {
@@ -82,6 +91,24 @@ func Advise(checks []status.Check, daemons []Daemon) []status.Check {
 		checks[i].Next = next
 	}
 	return checks
+}
+
+// shortPool returns a pool that has too few failure domains, and the index of the check that reports it. The index is -1
+// if there is no such pool, or if there is an error that it does not explain.
+func shortPool(checks []status.Check) (short shortpool.Shortage, at int) {
+	at = -1
+	for i, c := range checks {
+		switch {
+		case c.Muted:
+		case c.Severity == status.Err && c.Code != "PG_AVAILABILITY":
+			return short, -1
+		case c.Code == "POOL_TOO_FEW_PLACES":
+			if found, ok := shortpool.Parse(c.Summary); ok {
+				short, at = found, i
+			}
+		}
+	}
+	return short, at
 }
 
 // The ways to bring daemons back, in the order in which advice lists them. NAMES stands for the daemons.

@@ -27,7 +27,7 @@ func TestPartitionIsNoCrash(t *testing.T) {
 		daemons          []Daemon
 		headline, advice string
 	}{
-		{partitioned("osd.2", "osd.3"), "osd.2 and osd.3 are cut off by a partition", "heal the partition that cuts off osd.2, osd.3:"},
+		{partitioned("osd.2", "osd.3"), "osd.2 and osd.3 are partitioned", "heal the partition that cuts off osd.2, osd.3:"},
 		{crashed, "osd.2 and osd.3 are down", "heal the partition that cuts off osd.2; start osd.3:"},
 		{partitioned("osd.2"), "osd.2 and osd.3 are down", "heal the partition that cuts off osd.2; wait for osd.3 to rejoin:"},
 		{nil, "osd.2 and osd.3 are down", "resume osd.2 if paused, otherwise check the network or restart; start osd.3 (if running"},
@@ -58,12 +58,15 @@ func TestAdvise(t *testing.T) {
 
 func TestShortPoolComesFirst(t *testing.T) {
 	t.Parallel()
-	v := Judge(cluster(states(status.StateCount{State: "undersized+peered", Count: 32}), checks(
+	s := cluster(states(status.StateCount{State: "undersized+peered", Count: 32}), checks(
 		status.Check{Code: "PG_AVAILABILITY", Severity: status.Err, Summary: "32 PGs are not serving clients", Next: []string{"wait"}},
 		status.Check{Code: "POOL_TOO_FEW_PLACES", Severity: status.Warn,
 			Summary: "pool archive needs 6 shards, but rule archive finds OSDs for only 3: root default has 3 usable hosts"},
-	)))
-	if v.Headline != "Pool archive needs 6 hosts, has 3" || v.Detail != "" || !strings.HasPrefix(v.Next.Detail, "add 3 hosts") {
+	))
+	if first := Advise(s.Health.Checks, nil)[0]; first.Summary != "pool archive needs 6 hosts, has 3" {
+		t.Errorf("%+v", first)
+	}
+	if v := Judge(s); v.Headline != "Pool archive needs 6 hosts, has 3" || v.Detail != "" || !strings.HasPrefix(v.Next.Detail, "add 3 hosts") {
 		t.Errorf("%+v", v)
 	}
 }

@@ -23,7 +23,7 @@ func failureHeadline(s *status.Status, down []status.Going, daemons []Daemon) Ve
 	}
 	v := Verdict{Level: Warn, Headline: who + " down", Detail: since}
 	if allPartitioned(failed, daemons) {
-		v.Headline, v.Detail = who+" cut off by a partition", "still running, but marked down "+sinceText(failed, false)
+		v.Headline, v.Detail = who+" partitioned", "still running, but marked down "+sinceText(failed, false)
 	}
 	v.Headline += duringMaintenance(down)
 	return v
@@ -47,7 +47,7 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	}
 	still := subject("", "", namesOf(out)) + " still down"
 	if allPartitioned(out, daemons) {
-		still = subject("", "", namesOf(out)) + " still cut off"
+		still = subject("", "", namesOf(out)) + " still partitioned"
 	}
 	detail := fmt.Sprintf("%v is marked out, and has been down %s", out[0].OSD, sinceText(out, false))
 	switch failed := unplanned(missing(s)); {

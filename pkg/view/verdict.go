@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/internal/shortpool"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
 )
@@ -91,7 +90,7 @@ func headline(s *status.Status, daemons []Daemon) Verdict {
 	if v, ok := stallHeadline(s); ok && (len(failed) == 0 || activeCheck(s, "OSD_WRITEFULL") != nil) {
 		return v
 	}
-	short, isShort := shortPool(s)
+	short, shortAt := shortPool(checks)
 	switch {
 	case len(failed) > 0:
 		return failureHeadline(s, down, daemons)
@@ -106,7 +105,7 @@ func headline(s *status.Status, daemons []Daemon) Verdict {
 		return Verdict{Level: Busy, Headline: "Data is being moved", Detail: s.Moving[0].Cause}
 	case copies(s):
 		return Verdict{Level: Busy, Headline: "Data is being recovered", Detail: s.Moving[0].Cause}
-	case isShort:
+	case shortAt >= 0:
 		return Verdict{Level: levelOf(checks[0].Severity), Headline: sentence(short.String())}
 	case agree(s) && !hasError(checks):
 		return Verdict{Level: Busy, Headline: "PGs are peering", Detail: "this takes a few seconds after a map change"}
@@ -121,18 +120,6 @@ func headline(s *status.Status, daemons []Daemon) Verdict {
 		return Verdict{Level: Busy, Headline: "Data is being moved", Detail: "PGs are switching to their new OSDs"}
 	}
 	return Verdict{Level: Good, Headline: "All is well"}
-}
-
-// shortPool returns a pool that has too few failure domains. It returns false if there is none, or if the cluster has an
-// error that such a pool does not explain.
-func shortPool(s *status.Status) (shortpool.Shortage, bool) {
-	c := activeCheck(s, "POOL_TOO_FEW_PLACES")
-	if c == nil || slices.ContainsFunc(checksOf(s), func(c status.Check) bool {
-		return c.Severity == status.Err && c.Code != "PG_AVAILABILITY"
-	}) {
-		return shortpool.Shortage{}, false
-	}
-	return shortpool.Parse(c.Summary)
 }
 
 // hasError reports whether the first of the checks, which is the most severe, is an error.
@@ -357,7 +344,11 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 		return startOSDs(down, daemons, "CRUSH finds no other OSDs for their copies")
 	case soonest >= 0:
 		g := &down[soonest]
-		return Answer{Level: Busy, Text: "Recovery starts in " + units.SecondsText(g.OutSeconds), Detail: g.OSD.String() + " will then be marked out", Seconds: g.OutSeconds}
+		detail := g.OSD.String() + " will then be marked out"
+		if isPartitioned(daemons, g.OSD.String()) {
+			detail += ", unless you heal the partition"
+		}
+		return Answer{Level: Busy, Text: "Recovery starts in " + units.SecondsText(g.OutSeconds), Detail: detail, Seconds: g.OutSeconds}
 	case len(down) > 0 && !isMuted(s, "OSD_DOWN"):
 		held := failed
 		if len(held) == 0 {
@@ -366,10 +357,10 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 		why := fmt.Sprintf("recovery waits because %s (override: zeph osd out %s)", held[0].Held, idsOf(held))
 		return startOSDs(down, daemons, why)
 	}
-	checks := Advise(checksOf(s), daemons)
-	if short, ok := shortPool(s); ok { // the other checks are about its consequences
+	if short, at := shortPool(checksOf(s)); at >= 0 {
 		return Answer{Level: Warn, Text: "Needs your action", Detail: short.Advice()}
 	}
+	checks := Advise(checksOf(s), daemons)
 	if agree(s) && !hasError(checks) {
 		return Answer{Level: Busy, Text: "Nothing to do", Detail: "the PGs will serve again once they finish peering"}
 	}

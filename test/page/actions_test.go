@@ -139,7 +139,7 @@ func useEveryAction(p *tab, host, pool string) {
 	p.fits()
 	p.picture("partitions")
 	p.wait(`document.querySelectorAll('.osd.cut').length === 3 && document.querySelector('.host.cut') && !document.querySelector('.cell.missing')`)
-	p.says("#verdict h1", "cut off by a partition")
+	p.says("#verdict h1", "partitioned")
 	p.act(".partition:first-child", "Heal", "osd.0 is healed")
 	p.wait(`document.querySelector('[data-osd="0"]:not(.down, .dead)') && document.querySelectorAll('.osd.down').length === 2`)
 	p.says("#ongoing", "^host "+host+` partitioned\s+Heal$`)

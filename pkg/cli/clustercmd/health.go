@@ -67,7 +67,7 @@ func health(a *app.App, cmd *cobra.Command, detail, check bool) error {
 			return nil, err
 		}
 		return app.NewAnswer(raw, func(w *bufio.Writer, now *status.Health) {
-			now.Checks = view.Advise(now.Checks, labDaemons(a))
+			now.Checks = view.Advise(now.Checks, labDaemons(a, detail && len(now.Checks) > 0))
 			showHealth(w, now, detail)
 		}, h)
 	})

@@ -24,12 +24,14 @@ func statusCommand(a *app.App) *cobra.Command {
 
 // RunStatus returns the function that runs "zeph status".
 func RunStatus(a *app.App) func(*cobra.Command, []string) error {
-	return app.RunQuery(a, "status", nil, func(w *bufio.Writer, s *status.Status) { showStatus(w, s, labDaemons(a)) })
+	return app.RunQuery(a, "status", nil, func(w *bufio.Writer, s *status.Status) {
+		showStatus(w, s, labDaemons(a, len(s.OSDs.Down)+len(s.Mons.Missing) > 0))
+	})
 }
 
-// labDaemons returns the actual state of the cluster's processes if it is a lab, and otherwise nil.
-func labDaemons(a *app.App) []view.Daemon {
-	if a.LabDaemons == nil {
+// labDaemons returns the actual state of the cluster's processes if it is a lab that has trouble, and otherwise nil.
+func labDaemons(a *app.App, trouble bool) []view.Daemon {
+	if !trouble || a.LabDaemons == nil {
 		return nil
 	}
 	return a.LabDaemons()
@@ -43,7 +45,7 @@ func showStatus(w *bufio.Writer, s *status.Status, daemons []view.Daemon) {
 		fmt.Fprintf(w, "   auth %s", render.Plain(s.Auth))
 	}
 	w.WriteString("\n")
-	checkTable(w, s.Health.Checks)
+	checkTable(w, view.Advise(s.Health.Checks, daemons))
 	if !s.Known {
 		newLeaderNote(w, s.Waiting)
 	}

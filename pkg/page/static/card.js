@@ -21,7 +21,10 @@ import { count, size } from './words.js'
 const shrunk = 0.5
 
 /** With more columns than this, cells are too small for shard numbers. */
-const mostNumbered = 20
+const mostNumbered = 24
+
+/** The least height of a row with shard numbers, in pixels. */
+const legibleRow = 13
 
 /**
  * isCutOff reports whether a daemon works, but is on the losing side of a partition. The daemons on the other side have
@@ -173,7 +176,7 @@ function cellsOf(page, osd, { columns, rows, places }, cursor, numbered, cut) {
     } else extend(`cell ${cell}${dim}`, cellPath(cell, column, row))
     if (copy && isUpmapped(copy, osd)) extend(`upmap${dim}`, upmapPath(column, row))
   })
-  return h('svg', { viewBox: `0 0 ${columns * pitch - 2} ${rows * pitch - 2}`, 'aria-hidden': 'true' },
+  return h('svg', { viewBox: `0 0 ${columns * pitch - 2} ${rows * pitch - 2}`, 'aria-hidden': 'true', style: { minHeight: numbers.length > 0 ? `${rows * legibleRow}px` : '' } },
     ...[...paths].map(([name, d]) => d !== '' && h('path', { key: name, class: name, d, transform: name.startsWith('cell shard') && `scale(${shrunk})` })),
     ...numbers,
     cursor >= 0 && h('rect', { key: 'cursor', class: 'cursor', x: (cursor % columns) * pitch - 1.5, y: Math.floor(cursor / columns) * pitch - 1.5, width: 19, height: 19, rx: 4 }))

@@ -17,7 +17,7 @@ const even = 0.05
 export function growthNote(moment) {
   if (!moment.growth) return false
   const moved = movedText(moment, moment.growth)
-  return moved !== '' && h('p', { key: 'growth', class: 'growth' }, h('b', {}, sentence(moved)), ' ', sentence(unevenText(moment)))
+  return moved !== '' && h('li', { key: 'growth', class: 'growth' }, h('b', {}, sentence(moved)), ' ', sentence(unevenText(moment)))
 }
 
 /**

@@ -33,7 +33,8 @@ export function positions(pgs, firstPGNum) {
     return { block, path }
   })
   if (blocks.size * 2 ** depth > sparsest * pgs.length) return positions(pgs, new Map())
-  const across = Math.max(8, Math.ceil(Math.sqrt(2 * blocks.size)))
+  const aspect = pgs.some(pg => pg.k) ? 4 : 2 // shard numbers need tall rows, and cards have more width to spare than height
+  const across = Math.max(8, Math.ceil(Math.sqrt(aspect * blocks.size)))
   const width = 2 ** Math.ceil(depth / 2)
   const height = 2 ** depth / width
   const at = lineages.map(({ block, path }) => {

@@ -1,10 +1,9 @@
-// The actions on the whole cluster, above the map, and the ongoing partitions, growth and balancing, below it.
+// The actions on the whole cluster, above the map, and the ongoing partitions and balancing, below it.
 import { actionButtons, take } from './actions.js'
 import { adding, osdsBelow } from './buckets.js'
 import { closeDialog, openDialog } from './dialog.js'
 import { $, draw, h } from './dom.js'
 import { healing, isSameSet, isSiteOf } from './faults.js'
-import { growthNote } from './growth.js'
 import { objectsButton } from './objects.js'
 import { count, list } from './words.js'
 
@@ -40,7 +39,6 @@ export function drawTools(page) {
   ]) : [])
   const sides = new Map(frame.partitions?.map(side => [side.join(), side])) // partitions with the same side heal together
   draw($('ongoing'), ...[...sides.values()].map(side => partition(page, nodes, side)),
-    growthNote(page.moment),
     balancing && h('span', { key: 'balancer' }, `Balancer: ${frame.balancer?.reason || frame.balancer?.state}`))
 }
 
