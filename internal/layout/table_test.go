@@ -56,6 +56,8 @@ internal/sequence    pure  -                                                 -
 pkg/sim              core  internal/sequence,core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,internal/resource,internal/workload  -
 
 internal/why         io    placement                                         -
+internal/placer      io    placement                                         -
+internal/durability  io    internal/hardware                                 -
 internal/script      io    -                                                 -
 internal/cephmap     io    osdmap                                            -
 internal/stats       io    -                                                 -
@@ -104,7 +106,7 @@ pkg/play             io    page,sim,trace,internal/why                       -
 pkg/metrics          io    status                                            prometheus
 pkg/serve            io    page,metrics,chaos,trace,internal/loadgen,internal/why,internal/browse  -
 internal/osdlab      io    sim,internal/sequence                             -
-pkg/learn            io    page,lab,internal/osdlab                          yaml
+pkg/learn            io    page,lab,internal/osdlab,internal/placer          yaml
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
 pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/cpushare  cobra,pflag
 pkg/cli/render       io    client,units                                      -
@@ -115,17 +117,18 @@ pkg/cli/mapinput     io    cli/app                                           cob
 internal/pgsizes     io    cli/mapinput,internal/balance                     cobra
 internal/balancecmd  io    internal/pgsizes                                  cobra
 pkg/cli/whatif       io    internal/pgsizes                                  cobra
+internal/durabilitycmd io  cli/whatif,internal/durability,internal/placer,internal/report  cobra,pflag
 internal/kube        io    cli/whatif,mon/soft                               cobra
 pkg/cli/clustercmd   io    cli/whatif,internal/balancecmd,internal/cephreply,osd,view  cobra
 pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen            cobra,pflag,progress,xxhash
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
-pkg/cli/crushcmd     io    cli/whatif,internal/why                           cobra
+pkg/cli/crushcmd     io    cli/whatif,internal/why,internal/placer           cobra
 internal/calibrate   io    lab,daemon,blockio,internal/hardware,internal/loadgen  -
 internal/experiment  io    cli/localfile,cli/render,sim,chaos,internal/report  yaml
 pkg/cli/simcmd       io    cli/app,play,internal/calibrate,internal/experiment  cobra,pflag
 pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn,internal/lessons             cobra,pflag,progress
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra
-pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon,internal/kube  cobra
+pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon,internal/kube,internal/durabilitycmd  cobra
 internal/testenv     io    -                                                 -
 internal/idp         io    internal/testenv                                  -
 internal/smalldisk   io    -                                                 -

@@ -128,20 +128,28 @@ func parsePoolSizes(text []byte) (map[osdmap.PoolID]uint64, error) {
 
 // parseDataShards reads each erasure pool's data shard count from its profile in "ceph osd dump".
 func parseDataShards(text []byte) map[osdmap.PoolID]uint64 {
+	shards := make(map[osdmap.PoolID]uint64)
+	for id, k := range profileValues(text, "k") {
+		if n, err := strconv.ParseUint(k, 10, 8); err == nil {
+			shards[id] = n
+		}
+	}
+	return shards
+}
+
+// profileValues returns, by pool, the value of one key of its erasure code profile in "ceph osd dump".
+func profileValues(text []byte, key string) map[osdmap.PoolID]string {
 	dump, _, _ := mapfile.Find(text, "pools", "erasure_code_profiles")
 	fields, _ := dump.Object()
 	profiles, _ := fields["erasure_code_profiles"].Object()
 	pools, _ := fields["pools"].List()
-	shards := make(map[osdmap.PoolID]uint64)
+	values := make(map[osdmap.PoolID]string)
 	for _, v := range pools {
 		pool, _ := v.Object()
 		id, _ := pool["pool"].Int()
 		name, _ := pool["erasure_code_profile"].Text()
 		profile, _ := profiles[name].Object()
-		k, _ := profile["k"].Text()
-		if n, err := strconv.ParseUint(k, 10, 8); err == nil {
-			shards[osdmap.PoolID(id)] = n
-		}
+		values[osdmap.PoolID(id)], _ = profile[key].Text()
 	}
-	return shards
+	return values
 }

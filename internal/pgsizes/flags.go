@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math/bits"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -55,8 +54,7 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 	if err != nil {
 		return Sizes{}, err
 	}
-	givenShards, err := perPool(m, "--data-shards", f.shards,
-		func(s string) (uint64, error) { return strconv.ParseUint(s, 10, 8) })
+	givenShards, err := f.givenShards(m)
 	if err != nil {
 		return Sizes{}, err
 	}

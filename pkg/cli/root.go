@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/balancecmd"
+	"zeph/internal/durabilitycmd"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/authcmd"
 	"zeph/pkg/cli/cephcmd"
@@ -73,6 +74,7 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	root := cmdline.Group("zeph", "A Ceph-style object store on ZeroMQ, built to run and to experiment with",
 		whatif.Command(a, cephcmd.ZephWords),
 		balancecmd.Command(a),
+		durabilitycmd.Command(a, cephcmd.ZephWords),
 		versionCommand(a),
 	)
 	root.AddCommand(clustercmd.Commands(a)...)

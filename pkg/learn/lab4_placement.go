@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
+	"zeph/internal/placer"
 	"zeph/pkg/core"
 	"zeph/pkg/crush"
 	"zeph/pkg/placement"
@@ -129,19 +129,12 @@ func drawMap(seed uint64) string {
 		"rule spread {\n id 0\n type replicated\n step take default\n step chooseleaf firstn 0 type rack\n step emit\n}\n"
 }
 
-// osdPlace describes an OSD in the program's input.
-type osdPlace struct {
-	id         crush.ItemID
-	weight     crush.Weight
-	host, rack string
-}
-
 // ownPlacement wraps the output of the student's program for one cluster so that it implements placement.Algorithm.
 type ownPlacement struct {
 	input string
-	osds  []osdPlace
-	on    map[crush.ItemID]osdPlace
-	by    [][]crush.ItemID // the OSDs that the program chose, indexed by placement input
+	osds  []placement.Node
+	racks map[crush.ItemID]string // by OSD
+	by    [][]crush.ItemID        // the OSDs that the program chose, indexed by placement input
 }
 
 func (*ownPlacement) Name() string { return ownName }
@@ -153,26 +146,11 @@ func (o *ownPlacement) Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID
 
 // place runs the student's program on one cluster.
 func (t *placementTrial) place(m *crush.Map, nodes []placement.Node) (placement.Algorithm, error) {
-	o := &ownPlacement{on: make(map[crush.ItemID]osdPlace)}
-	var in strings.Builder
-	for _, n := range nodes {
-		place := osdPlace{id: n.ID, weight: n.Weight}
-		for i := range m.Buckets {
-			b := &m.Buckets[i]
-			if m.TypeName(b.Type) == "host" && slices.ContainsFunc(b.Items, func(it crush.Item) bool { return it.ID == n.ID }) {
-				place.host = b.Name
-			}
-			if b.ID == n.Domain {
-				place.rack = b.Name
-			}
-		}
-		o.osds, o.on[n.ID] = append(o.osds, place), place
-		fmt.Fprintf(&in, "node %d %d %s %s\n", n.ID, n.Weight/crush.One, place.host, place.rack)
-	}
-	for x := range uint32(placedInputs) {
-		fmt.Fprintf(&in, "place %d\n", crush.Hash2(x, uint32(t.seed)))
-	}
-	o.input = in.String()
+	input := placer.Input(m, nodes, placedInputs, uint32(t.seed))
+	o := &ownPlacement{input: input.String(), osds: nodes, racks: placer.Ancestors(m, "rack")}
+	maps.DeleteFunc(o.racks, func(id crush.ItemID, _ string) bool {
+		return !slices.ContainsFunc(nodes, func(n placement.Node) bool { return n.ID == id })
+	})
 	if err := t.start(o); err != nil {
 		return nil, err
 	}
@@ -187,35 +165,8 @@ func (t *placementTrial) start(o *ownPlacement) error {
 		return err
 	}
 	t.ran()
-	o.by = make([][]crush.ItemID, 0, placedInputs)
-	n := 0
-	for line := range strings.Lines(out) {
-		n++
-		words := strings.Fields(line)
-		if len(words) == 0 {
-			continue
-		}
-		bad := func(format string, args ...any) error {
-			return t.program.problemf("line %d of the program's output is %q: %s", n, strings.TrimSpace(line), fmt.Sprintf(format, args...))
-		}
-		if len(words) != placedCopies {
-			return bad("expected the ids of %d OSDs, separated by spaces", placedCopies)
-		}
-		var ids []crush.ItemID
-		for _, word := range words {
-			id, err := strconv.Atoi(word)
-			if _, known := o.on[crush.ItemID(id)]; err != nil || !known {
-				return bad("there is no node %s", word)
-			}
-			if slices.Contains(ids, crush.ItemID(id)) {
-				return bad("two replicas are on the same OSD, so one failure would lose both")
-			}
-			ids = append(ids, crush.ItemID(id))
-		}
-		o.by = append(o.by, ids)
-	}
-	if len(o.by) != placedInputs {
-		return t.program.problemf("the program printed %d lines for %d inputs: expected one line for each line that starts with place", len(o.by), placedInputs)
+	if o.by, err = placer.Parse(strings.NewReader(out), o.osds, placedCopies, placedInputs); err != nil {
+		return t.program.problemf("%v", err)
 	}
 	return nil
 }
@@ -224,7 +175,7 @@ func (t *placementTrial) start(o *ownPlacement) error {
 // clients must compute the same location for an object.
 func (t *placementTrial) again() error {
 	first := t.given[0]
-	second := &ownPlacement{input: first.input, on: first.on}
+	second := &ownPlacement{input: first.input, osds: first.osds}
 	if err := t.start(second); err != nil {
 		return err
 	}
@@ -253,12 +204,14 @@ func judgeSpread(trials []*placementTrial) Claim {
 		}
 	}
 	for _, osd := range o.osds {
-		total += int(osd.weight)
+		total += int(osd.Weight)
 	}
-	fair := func(osd osdPlace) int { return placedCopies * placedInputs * int(osd.weight) / total }
-	off := func(osd osdPlace) int { return max(held[osd.id]-fair(osd), fair(osd)-held[osd.id]) * 1000 / fair(osd) }
-	most := slices.MaxFunc(o.osds, func(a, b osdPlace) int { return cmp.Compare(off(a), off(b)) })
-	c.Why = fmt.Sprintf("osd.%d has weight %d and holds %d replicas. Its fair share is %d.", most.id, most.weight/crush.One, held[most.id], fair(most))
+	fair := func(osd placement.Node) int { return placedCopies * placedInputs * int(osd.Weight) / total }
+	off := func(osd placement.Node) int {
+		return max(held[osd.ID]-fair(osd), fair(osd)-held[osd.ID]) * 1000 / fair(osd)
+	}
+	most := slices.MaxFunc(o.osds, func(a, b placement.Node) int { return cmp.Compare(off(a), off(b)) })
+	c.Why = fmt.Sprintf("osd.%d has weight %d and holds %d replicas. Its fair share is %d.", most.ID, most.Weight/crush.One, held[most.ID], fair(most))
 	c.Try = "An OSD of weight 2 should win twice as often as one of weight 1. How can you bias the draw by weight?"
 	return c
 }
@@ -275,13 +228,13 @@ func judgeRacks(trials []*placementTrial) Claim {
 	for x, ids := range o.by {
 		racks := make(map[string]crush.ItemID)
 		for _, id := range ids {
-			if other, taken := racks[o.on[id].rack]; taken {
+			if other, taken := racks[o.racks[id]]; taken {
 				c.Why = fmt.Sprintf("Input %d is on osd.%d and osd.%d, which are both in %s. If the rack loses power, both replicas go offline.",
-					crush.Hash2(uint32(x), uint32(trials[worst].seed)), other, id, o.on[id].rack)
+					crush.Hash2(uint32(x), uint32(trials[worst].seed)), other, id, o.racks[id])
 				c.Try = "When you choose the next OSD, skip racks that already hold a replica."
 				return c
 			}
-			racks[o.on[id].rack] = id
+			racks[o.racks[id]] = id
 		}
 	}
 	return c
@@ -319,7 +272,7 @@ func judgeMoves(trials []*placementTrial, c Claim, changed int, of func(placemen
 
 // change names the OSD that was added to or removed from the map to produce a modified cluster.
 func (t *placementTrial) change(index int) string {
-	was, is := t.given[0].on, t.given[index].on
+	was, is := t.given[0].racks, t.given[index].racks
 	for _, id := range slices.Sorted(maps.Keys(is)) {
 		if _, known := was[id]; !known {
 			return fmt.Sprintf("osd.%d was added", id)

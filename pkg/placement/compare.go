@@ -125,13 +125,18 @@ func (r rendezvous) Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID {
 		id    crush.ItemID
 		score float64
 	}
-	all := make([]scored, len(r))
-	for i, node := range r {
+	var best []scored // the highest n so far, in descending order
+	for _, node := range r {
 		u := (float64(crush.Hash2(x, uint32(node.ID))) + 1) / (1 << 32)
-		all[i] = scored{node.ID, node.Weight.Float() / -math.Log(u)}
+		s, at := scored{node.ID, node.Weight.Float() / -math.Log(u)}, len(best)
+		for at > 0 && best[at-1].score < s.score {
+			at--
+		}
+		if at < n {
+			best = slices.Insert(best[:min(n-1, len(best))], at, s)
+		}
 	}
-	slices.SortFunc(all, func(a, b scored) int { return cmp.Compare(b.score, a.score) })
-	for _, s := range all[:min(n, len(all))] {
+	for _, s := range best {
 		dst = append(dst, s.id)
 	}
 	return dst

@@ -18,6 +18,8 @@ type Score struct {
 	Shared float64 `json:"shared"` // fraction of inputs with two replicas in one failure domain
 	Short  float64 `json:"short"`  // fraction of inputs with fewer replicas than requested
 
+	Copysets int `json:"copysets"` // distinct sets of devices that hold an input
+
 	Add    Movement `json:"add"`    // replicas moved by adding a device
 	Remove Movement `json:"remove"` // replicas moved by removing a device
 }
@@ -149,7 +151,9 @@ func (t Trial) measure(s *Score, nodes []Node, placed [][]crush.ItemID) {
 	}
 	held := make(map[crush.ItemID]int)
 	copies, sharing, short := 0, 0, 0
+	sets := make([][]crush.ItemID, 0, len(placed))
 	for _, mapping := range placed {
+		sets = append(sets, slices.Sorted(slices.Values(mapping)))
 		var in []crush.ItemID
 		for _, id := range mapping {
 			held[id]++
@@ -164,6 +168,8 @@ func (t Trial) measure(s *Score, nodes []Node, placed [][]crush.ItemID) {
 			sharing++
 		}
 	}
+	slices.SortFunc(sets, slices.Compare)
+	s.Copysets = len(slices.CompactFunc(sets, slices.Equal))
 	s.Shared = float64(sharing) / float64(len(placed))
 	s.Short = float64(short) / float64(len(placed))
 	fair := fairShares(nodes)

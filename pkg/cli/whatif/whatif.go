@@ -38,7 +38,7 @@ func Command(a *app.App, translate func(words []string) []string) *cobra.Command
 			"  zeph whatif ceph osd crush reweight osd.3 0       ceph syntax also works",
 		Args: cmdline.AtLeastOneArg("'CHANGE; ...'"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			plan := planOf(args, translate)
+			plan := PlanOf(args, translate)
 			if maps.Given(cmd) {
 				return ofFiles(a, cmd, plan, &maps, &data)
 			}
@@ -56,9 +56,9 @@ func Command(a *app.App, translate func(words []string) []string) *cobra.Command
 	return cmd
 }
 
-// planOf joins the arguments into one plan, whether or not the user quoted it as a single argument, and translates any
+// PlanOf joins the arguments into one plan, whether or not the user quoted it as a single argument, and translates any
 // changes written in Ceph syntax.
-func planOf(args []string, translate func([]string) []string) string {
+func PlanOf(args []string, translate func([]string) []string) string {
 	edits := strings.Split(strings.Join(args, " "), ";")
 	for i, edit := range edits {
 		words := strings.Fields(edit)

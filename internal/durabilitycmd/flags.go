@@ -1,0 +1,288 @@
+package durabilitycmd
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"zeph/internal/durability"
+	"zeph/internal/hardware"
+	"zeph/internal/pgsizes"
+	"zeph/internal/placer"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/mapinput"
+	"zeph/pkg/units"
+)
+
+// flags holds the command's flags. Where a default depends on the cluster, the source fills it in.
+type flags struct {
+	*pflag.FlagSet
+	maps mapinput.Flags
+	data pgsizes.Flags
+
+	topology        placer.Topology
+	pools           []string
+	pgNum           uint64
+	minSize         int
+	domain          string
+	algos           []string
+	program, change string
+
+	diskSize, objectSize  uint64
+	fill                  float64
+	disk                  hardware.Disk // the zero value means by device class
+	nic, uplink, throttle hardware.Rate
+
+	risks     durability.Risks
+	outage    float64
+	seed      uint64
+	precision float64
+	out       string
+}
+
+// value is a flag that is defined by a pair of functions.
+type value[T any] struct {
+	to    *T
+	parse func(string) (T, error)
+	show  func(T) string
+}
+
+func (v value[T]) String() string { return v.show(*v.to) }
+func (v value[T]) Type() string   { return "VALUE" }
+
+func (v value[T]) Set(text string) (err error) {
+	*v.to, err = v.parse(text)
+	return err
+}
+
+// unlessZero makes a zero value print as "", which hides it from the help.
+func unlessZero[T comparable](show func(T) string) func(T) string {
+	return func(v T) string {
+		if v == *new(T) {
+			return ""
+		}
+		return show(v)
+	}
+}
+
+func percent(to *float64, least, most float64) pflag.Value {
+	return value[float64]{to, func(text string) (float64, error) {
+		digits, isPercent := strings.CutSuffix(strings.TrimSpace(text), "%")
+		x, err := strconv.ParseFloat(strings.TrimSpace(digits), 64)
+		if isPercent {
+			x /= 100
+		} else if x > 1 {
+			return 0, fmt.Errorf("expected a percentage, such as %s%%", digits)
+		}
+		if err != nil || !(x >= least && x <= most) {
+			return 0, fmt.Errorf("expected a percentage from %s to %s", percentText(least), percentText(most))
+		}
+		return x, nil
+	}, unlessZero(percentText)}
+}
+
+func percentText(x float64) string { return strconv.FormatFloat(100*x, 'g', 10, 64) + "%" }
+
+func number(to *float64, most float64) pflag.Value {
+	return value[float64]{to, func(text string) (float64, error) {
+		x, err := strconv.ParseFloat(text, 64)
+		if err != nil || !(x >= 0 && x <= most) {
+			return 0, fmt.Errorf("expected a number from 0 to %g", most)
+		}
+		return x, nil
+	}, unlessZero(func(x float64) string { return fmt.Sprint(x) })}
+}
+
+func size(to *uint64) pflag.Value {
+	return value[uint64]{to, func(text string) (uint64, error) {
+		n, err := units.ParseSize(text)
+		if err == nil && n < 512 {
+			err = errors.New("expected at least 512 bytes; a size has a unit, as in 16T")
+		}
+		return n, err
+	}, unlessZero(func(n uint64) string { return strings.NewReplacer(".0 ", "", " ", "").Replace(units.SizeText(n)) })}
+}
+
+func rate(to *hardware.Rate) pflag.Value {
+	return value[hardware.Rate]{to, func(text string) (r hardware.Rate, err error) {
+		err = r.UnmarshalText([]byte(text))
+		return r, err
+	}, unlessZero(hardware.Rate.String)}
+}
+
+func duration(to *time.Duration) pflag.Value {
+	return value[time.Duration]{to, units.ParseDuration, unlessZero(func(d time.Duration) string {
+		if day := 24 * time.Hour; d > day && d%day == 0 {
+			return fmt.Sprintf("%dd", d/day)
+		}
+		return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
+	})}
+}
+
+func disk(to *hardware.Disk) pflag.Value {
+	return value[hardware.Disk]{to, func(text string) (hardware.Disk, error) {
+		d, err := hardware.Preset(text)
+		if d.Preset = text; err != nil && d.Read.UnmarshalText([]byte(text)) != nil {
+			return d, errors.New("expected hdd, ssd, nvme, or a rate such as 150MB/s")
+		} else if err != nil {
+			d.Write = d.Read
+		}
+		return d, nil
+	}, func(d hardware.Disk) string { return d.Preset }}
+}
+
+// Limits of the flags. They are far beyond anything real.
+const (
+	mostRate = 1000 // failures per year
+	mostPGs  = 1e12
+)
+
+func (f *flags) add(cmd *cobra.Command) {
+	*f = flags{FlagSet: cmd.Flags(), fill: 0.7, objectSize: 4 << 20, nic: 10 * hardware.Gbit, precision: 0.05}
+	f.risks = durability.Risks{DiskLoss: 0.02, Downtime: time.Hour, PowerLoss: 0.01, Scrub: 7 * 24 * time.Hour, Replace: 72 * time.Hour}
+	f.SortFlags = false
+	r := &f.risks
+
+	f.Var(&f.topology, "topology", placer.TopologyHelp)
+	f.StringArrayVar(&f.pools, "pool", nil, "with --topology, a `POOL` to try, such as 3 (replicas, the default) or 4+2; otherwise, the name of a pool to show; repeatable")
+	f.Uint64Var(&f.pgNum, "pg-num", 0, "with --topology, the `NUMBER` of PGs (default about 100 per OSD)")
+	f.IntVar(&f.minSize, "min-size", 0, "with --topology, the `NUMBER` of shards that a PG needs to serve clients (default as in a new pool)")
+	f.StringVar(&f.domain, "failure-domain", "", "with --topology, the `TYPE` that holds at most one shard of a PG: osd, host or rack (default host)")
+	f.maps.Add(cmd)
+	f.data.Add(cmd)
+	f.StringVar(&f.change, "change", "", "compare before and after these `CHANGES`, written as for zeph whatif")
+	f.StringSliceVar(&f.algos, "algo", nil, "place PGs with this `ALGORITHM`; repeatable: "+placer.Names()+", where S is the scatter width (default crush)")
+	f.StringVar(&f.program, "program", "", "place PGs with this `COMMAND`")
+
+	f.Var(percent(&r.DiskLoss, 0, mostRate), "afr", "annual failure `RATE` of a disk")
+	f.Var(percent(&r.HostLoss, 0, mostRate), "host-afr", "annual `RATE` at which a host is lost with all its disks")
+	f.Var(percent(&r.RackLoss, 0, mostRate), "rack-afr", "annual `RATE` at which a rack is lost with all its disks")
+	f.Var(number(&r.HostOutages, mostRate), "host-outages", "`NUMBER` of temporary outages per host and year")
+	f.Var(number(&r.RackOutages, mostRate), "rack-outages", "`NUMBER` of temporary outages per rack and year")
+	f.Var(duration(&r.Downtime), "downtime", "`DURATION` of a temporary outage")
+	f.Var(number(&r.PowerFailures, mostRate), "power-failures", "`NUMBER` of power failures per year")
+	f.Var(percent(&r.PowerLoss, 1e-6, 1), "power-loss", "`SHARE` of the hosts that do not return from a power failure")
+	f.Var(number(&r.SectorErrors, 1e6), "sector-errors", "`NUMBER` of sectors that become unreadable per disk and year")
+	f.Var(duration(&r.Scrub), "scrub-interval", "`DURATION` between deep scrubs, which repair such sectors")
+	f.Var(number(&r.BitErrors, 1e-6), "ure", "`RATE` of unrecoverable errors per bit read, such as 1e-15")
+	f.Var(percent(&f.outage, 0, 1), "outage", "also report the probability of loss if this `SHARE` of the hosts is lost at once")
+
+	f.Var(duration(&r.DownOut), "down-out", "`DURATION` before a failed OSD is marked out (default the cluster's setting; 1m with --topology, 10m with files, 0 with --repair-time)")
+	f.Var(duration(&r.Repair), "repair-time", "fixed `DURATION` of every rebuild (default derived from placement and hardware)")
+	f.Var(duration(&r.Replace), "replace-time", "`DURATION` until failed hardware is replaced, if its data has nowhere else to go")
+	f.Var(size(&f.diskSize), "disk-size", "`SIZE` of each disk (default 16T with --topology; otherwise as reported, or the CRUSH weight in TiB)")
+	f.Var(percent(&f.fill, 0, 1), "fill", "`SHARE` of the disks that is in use, if the size of a pool is unknown; if given, it replaces known sizes")
+	f.Var(disk(&f.disk), "disk", "`KIND` of disk: hdd, ssd, nvme, or a rate such as 150MB/s (default each OSD's device class, or hdd)")
+	f.Var(rate(&f.nic), "nic", "`RATE` of each host's network card")
+	f.Var(rate(&f.uplink), "uplink", "`RATE` of each rack's uplink (default unlimited)")
+	f.Var(rate(&f.throttle), "recovery-limit", "highest `RATE` at which an OSD reads and writes for recovery, such as what clients leave over (default unlimited)")
+	f.Var(size(&f.objectSize), "object-size", "mean `SIZE` of an object")
+
+	f.Uint64Var(&f.seed, "seed", 1, "`SEED` of the random samples")
+	f.Var(percent(&f.precision, 0.01, 0.5), "precision", "sample until the intervals are within this `SHARE` of the value")
+	f.StringVar(&f.out, "out", "", "also write a report with plots into this `DIR`")
+}
+
+// check rejects flags that contradict each other, or that lack the flag that gives them a meaning.
+func (f *flags) check(cmd *cobra.Command) error {
+	for _, name := range []string{"change", "program", "out", "failure-domain", "pool", "algo"} {
+		if v := strings.TrimSpace(f.Lookup(name).Value.String()); f.Changed(name) && (v == "" || v == "[]") {
+			return cmdline.Usagef(cmd, "--%s is empty", name)
+		}
+	}
+	for _, name := range []string{"osdmap", "crush", "mark-up-in", "bytes", "pg-dump", "data-shards"} {
+		if f.Changed(name) && f.topology.IsSet() {
+			return cmdline.Usagef(cmd, "--%s describes a real cluster, and cannot be combined with --topology", name)
+		}
+	}
+	for _, name := range []string{"pg-num", "min-size", "failure-domain"} {
+		if f.Changed(name) && !f.topology.IsSet() {
+			return cmdline.Usagef(cmd, "--%s needs --topology; to modify a real cluster's pool, use --change", name)
+		}
+	}
+	for _, name := range f.algos {
+		if err := placer.Check(name); err != nil {
+			return cmdline.Usagef(cmd, "%v", err)
+		}
+	}
+	switch {
+	case f.Changed("pg-num") && (f.pgNum < 1 || f.pgNum > mostPGs):
+		return cmdline.Usagef(cmd, "--pg-num must be 1 to %.0f", mostPGs)
+	case f.Changed("repair-time") && f.risks.Repair == 0:
+		return cmdline.Usagef(cmd, "--repair-time must be more than 0")
+	case f.Changed("outage") && f.outage == 0:
+		return cmdline.Usagef(cmd, "--outage must be more than 0%%")
+	case f.Changed("fill") && (f.Changed("bytes") || f.Changed("pg-dump")):
+		return cmdline.Usagef(cmd, "--fill replaces the sizes that --bytes and --pg-dump give: use only one")
+	}
+	return nil
+}
+
+// assumption is one input of the model.
+type assumption struct {
+	Flag    string `json:"flag"`
+	Value   string `json:"value"`
+	Meaning string `json:"meaning"`
+}
+
+// assumptions lists every input of the model. It also returns a warning for each flag that was given in vain.
+func (f *flags) assumptions(s *source, c *durability.Cluster) (all []assumption, warnings []string) {
+	r := &f.risks
+	// add lists a flag. unset is what to show if the flag has no value, and void is why it has no effect.
+	add := func(name, unset, void, meaning string, args ...any) {
+		text := f.Lookup(name).Value.String()
+		if text == "" {
+			text = unset
+		}
+		if void == "" {
+			all = append(all, assumption{"--" + name, text, fmt.Sprintf(meaning, args...)})
+		} else if f.Changed(name) {
+			warnings = append(warnings, fmt.Sprintf("--%s has no effect %s", name, void))
+		}
+	}
+	when := func(condition bool, void string) string {
+		if condition {
+			return void
+		}
+		return ""
+	}
+	share := func(x float64) string { return fmt.Sprintf("%d of %d", c.HostsIn(x), c.Hosts()) }
+	fixed := when(r.Repair > 0, "with --repair-time")
+
+	add("afr", "off", "", "failures per disk and year")
+	add("host-afr", "off", "", "permanent losses per host and year")
+	add("rack-afr", "off", "", "permanent losses per rack and year")
+	add("host-outages", "off", "", "temporary outages per host and year")
+	add("rack-outages", "off", "", "temporary outages per rack and year")
+	add("downtime", "0", when(r.HostOutages+r.RackOutages == 0, "without --host-outages or --rack-outages"), "duration of a temporary outage")
+	add("power-failures", "off", "", "power failures per year")
+	add("power-loss", "", when(r.PowerFailures == 0, "without --power-failures"), "hosts that do not return from one: %s", share(r.PowerLoss))
+	add("sector-errors", "off", "", "sectors that become unreadable, per disk and year")
+	add("scrub-interval", "0", when(r.SectorErrors == 0, "without --sector-errors"), "between deep scrubs, which repair them")
+	add("ure", "off", "", "unrecoverable errors per bit read")
+	add("outage", "", when(f.outage == 0, "at 0"), "hosts lost at once: %s", share(f.outage))
+	add("down-out", "0", "", "from a failure to the start of the rebuild%s", s.downOutNote)
+	add("repair-time", "derived", "", "duration of a rebuild")
+	add("replace-time", "0", fixed, "wait for new hardware, if the data has nowhere else to go")
+	add("disk-size", s.capacityNote, "", "capacity of each disk")
+	if s.fillNote == "" {
+		all = append(all, assumption{"--fill", "as reported", "amount of data"})
+	} else {
+		add("fill", "0%", "", "share of the disks in use%s", s.fillNote)
+	}
+	add("disk", s.diskNote(), fixed, "speed of each disk")
+	add("nic", "", fixed, "network card of each host")
+	add("uplink", "unlimited", fixed, "uplink of each rack")
+	add("recovery-limit", "unlimited", fixed, "recovery traffic of each OSD")
+	add("object-size", "", when(r.SectorErrors+r.BitErrors == 0, fixed), "unit of recovery, and what a bad sector destroys")
+	if f.topology.IsSet() {
+		add("failure-domain", s.domain, "", "holds at most one shard of a PG")
+	}
+	add("seed", "", "", "of the random samples")
+	return all, warnings
+}

@@ -1,0 +1,348 @@
+package durabilitycmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/internal/hardware"
+	"zeph/internal/pgsizes"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/mapinput"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// The defaults of mon_osd_down_out_interval.
+const (
+	zephDownOut = time.Minute
+	cephDownOut = 10 * time.Minute
+)
+
+const (
+	defaultDiskSize = 16 << 40
+	pgsPerOSD       = 100
+)
+
+// source is an osdmap, and what is known about its hardware and data.
+type source struct {
+	*flags
+	m      *osdmap.Map
+	title  string
+	domain string // of a generated cluster
+	pgNum  uint64 // of a generated cluster's pool, which may be more than an osdmap allows
+
+	dataShards map[osdmap.PoolID]int   // k of the pools that can be evaluated
+	skipped    map[osdmap.PoolID]error // why the others cannot
+	sizes      pgsizes.Sizes
+	assumed    map[osdmap.PoolID]float64 // for pools of unknown size: the bytes of one shard of every PG together
+	capacities map[osdmap.OSDID]uint64   // as reported
+	lacking    map[osdmap.PGID]int       // shards that a running cluster reports as incomplete
+
+	capacityNote, fillNote, downOutNote string
+}
+
+// sources returns the clusters to evaluate: one real one, or a generated one for each --pool.
+func (f *flags) sources(a *app.App, cmd *cobra.Command) (all []*source, err error) {
+	if !f.topology.IsSet() {
+		s := &source{flags: f}
+		if f.maps.Given(cmd) {
+			err = s.readFiles(a, cmd)
+		} else {
+			err = mapinput.WithMapSource(a, cmd, func(ctx context.Context, c app.Commander) error { return s.readCluster(ctx, a, c) })
+		}
+		if err == nil {
+			err = s.finish()
+		}
+		return []*source{s}, err
+	}
+	if len(f.pools) == 0 {
+		f.pools = []string{"3"}
+	}
+	f.diskSize = cmp.Or(f.diskSize, defaultDiskSize)
+	for _, name := range f.pools {
+		s := &source{flags: f}
+		if err := s.generate(name); err != nil {
+			return nil, cmdline.Usagef(cmd, "--pool %s: %v", name, err)
+		}
+		if err := s.finish(); err != nil {
+			return nil, err
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+// parsePool parses a redundancy scheme, such as 3 or 4+2.
+func parsePool(name string) (osdmap.Pool, error) {
+	first, second, isErasure := strings.Cut(name, "+")
+	k, err := strconv.ParseUint(first, 10, 8)
+	m, errParity := strconv.ParseUint(second, 10, 8)
+	p := osdmap.Pool{ID: 1, Name: name, Type: osdmap.Replicated, Size: uint32(k), Flags: osdmap.PoolHashPSPool, ObjectHash: osdmap.HashRJenkins}
+	p.MinSize = p.Size - p.Size/2
+	if isErasure {
+		p.Type, p.K, p.Profile, p.Size, p.MinSize = osdmap.Erasure, uint32(k), "generated", uint32(k+m), uint32(min(k+1, k+m-1))
+	}
+	if err != nil || k < 1 || p.Size > osdmap.MaxShards || isErasure && (errParity != nil || k < osdmap.MinDataShards || m < 1) {
+		return p, fmt.Errorf("expected a number of replicas such as 3, or K+M such as 4+2 with K ≥ 2 and M ≥ 1; at most %d shards", osdmap.MaxShards)
+	}
+	return p, nil
+}
+
+// generate makes the osdmap of a --topology with one pool.
+func (s *source) generate(name string) error {
+	pool, err := parsePool(name)
+	if err != nil {
+		return err
+	}
+	if s.Changed("min-size") {
+		if s.minSize < int(pool.ReadsNeed()) || s.minSize > int(pool.Size) {
+			return fmt.Errorf("--min-size must be %d to %d", pool.ReadsNeed(), pool.Size)
+		}
+		pool.MinSize = uint32(s.minSize)
+	}
+	t := &s.topology
+	if s.domain, err = t.Domain(s.flags.domain, int(pool.Size)); err != nil {
+		return err
+	}
+	osds := int32(t.Count("osd"))
+	s.pgNum = cmp.Or(s.flags.pgNum, 1<<int(math.Round(math.Log2(pgsPerOSD*float64(osds)/float64(pool.Size)))))
+	pool.PGNum = uint32(min(s.pgNum, osdmap.MaxPGs))
+	pool.PGPNum = pool.PGNum
+
+	empty := osdmap.New(osdmap.UUID{1}, 0)
+	change := empty.Next(0)
+	change.Crush, change.MaxOSD, change.Pools = t.Map(s.domain, crush.RuleType(pool.Type)), &osds, []osdmap.Pool{pool}
+	in := crush.One
+	for id := range osdmap.OSDID(osds) {
+		change.OSDs[id] = osdmap.OSDChange{Create: true, Weight: &in}
+	}
+	if s.m, err = empty.Apply(change); err == nil {
+		s.m, err = placement.InUp(s.m)
+	}
+	s.title = "generated cluster"
+	s.defaultDownOut(zephDownOut)
+	return err
+}
+
+func (s *source) readFiles(a *app.App, cmd *cobra.Command) (err error) {
+	if s.m, err = mapinput.ReadMaps(a, cmd, &s.maps); err != nil {
+		return err
+	}
+	if s.sizes, err = s.data.Read(a, s.m, s.maps.Source()); err != nil {
+		return err
+	}
+	s.capacities = make(map[osdmap.OSDID]uint64)
+	for id, disk := range s.sizes.Disks {
+		s.capacities[id] = disk.Size
+	}
+	s.title = fmt.Sprintf("epoch %d", s.m.Epoch())
+	s.defaultDownOut(cephDownOut)
+	return nil
+}
+
+func (s *source) readCluster(ctx context.Context, a *app.App, c app.Commander) (err error) {
+	if s.m, err = c.Map(ctx); err == nil {
+		s.m, err = s.maps.Assume(s.m)
+	}
+	if err != nil {
+		return err
+	}
+	s.title = fmt.Sprintf("epoch %d", s.m.Epoch())
+	if s.sizes, err = s.data.Read(a, s.m, nil); err != nil {
+		return err
+	}
+	if err := s.readPGs(ctx, a, c); err != nil {
+		return err
+	}
+	df, err := app.Ask[status.OSDDF](ctx, c, "osd df", nil)
+	if err != nil {
+		return err
+	}
+	s.capacities = make(map[osdmap.OSDID]uint64)
+	for _, o := range df.OSDs {
+		s.capacities[o.ID] = o.SizeBytes
+	}
+	downOut, err := setting(ctx, c, "mon", "mon_osd_down_out_interval", zephDownOut)
+	if err != nil {
+		return err
+	}
+	s.defaultDownOut(downOut)
+	if !s.Changed("scrub-interval") {
+		s.risks.Scrub, err = setting(ctx, c, "osd", "osd_deep_scrub_interval", s.risks.Scrub)
+	}
+	return err
+}
+
+// readPGs asks the cluster how large and how complete its PGs are.
+func (s *source) readPGs(ctx context.Context, a *app.App, c app.Commander) error {
+	list, err := app.Ask[status.PGList](ctx, c, "pg dump", nil)
+	if err != nil {
+		return err
+	}
+	if !list.Known {
+		a.Warn("some OSDs have not reported to the leader yet, so PGs may be larger or more degraded than assumed")
+	}
+	s.lacking = make(map[osdmap.PGID]int)
+	shard := make(map[osdmap.PGID]uint64)
+	for _, p := range list.PGs {
+		id, err := osdmap.ParsePGID(p.PG)
+		if err != nil {
+			return err
+		}
+		shard[id] = p.Bytes / uint64(max(p.K, 1))
+		pool, _ := s.m.Pool(id.Pool)
+		switch states := strings.Split(p.State, "+"); {
+		case s.Changed("mark-up-in"):
+		case p.Unfound > 0 || slices.Contains(states, "down") || slices.Contains(states, "incomplete"):
+			s.lacking[id] = int(pool.Size)
+		case p.Objects > 0:
+			s.lacking[id] = min(int((p.Degraded+p.Objects-1)/p.Objects), int(pool.Size-pool.ReadsNeed()))
+		}
+	}
+	given := s.sizes
+	s.sizes = pgsizes.Sizes{Of: func(id osdmap.PGID) uint64 {
+		if pool, _ := s.m.Pool(id.Pool); given.Of != nil && !slices.Contains(given.Unknown, pool.Name) {
+			return given.Of(id)
+		}
+		return shard[id]
+	}}
+	return nil
+}
+
+// setting returns the value of a setting that is a duration, or otherwise if the cluster does not list it.
+func setting(ctx context.Context, c app.Commander, who, name string, otherwise time.Duration) (time.Duration, error) {
+	config, err := app.Ask[status.Config](ctx, c, "config get", app.Arguments{"who": who, "name": name})
+	if err != nil {
+		return 0, err
+	}
+	for _, s := range config.Settings {
+		if s.Name == name {
+			return units.ParseDuration(s.Value)
+		}
+	}
+	return otherwise, nil
+}
+
+// defaultDownOut sets the delay before a rebuild, unless the flags do. An interval of 0 means never.
+func (s *source) defaultDownOut(interval time.Duration) {
+	switch {
+	case s.Changed("down-out") || s.risks.Repair > 0:
+	case interval == 0 || s.m != nil && s.m.Has(osdmap.FlagNoOut):
+		s.risks.DownOut, s.downOutNote = s.risks.Replace, ": the replacement time, because the cluster marks no OSD out"
+	default:
+		s.risks.DownOut = interval
+	}
+}
+
+// finish works out what the source did not say.
+func (s *source) finish() (err error) {
+	if s.m.Crush() == nil {
+		return errors.New("the cluster has no CRUSH map yet")
+	}
+	if s.dataShards, s.skipped, err = s.data.DataShards(s.m, s.maps.Source()); err != nil {
+		return err
+	}
+	s.capacityNote = "CRUSH weight"
+	if len(s.capacities) > 0 {
+		s.capacityNote = "as reported"
+	}
+	// The fill is shared among the pools by their number of shards, as if all PGs had shards of the same size.
+	density := make(map[crush.ItemID]float64) // shards per byte of capacity
+	nodes := make(map[osdmap.PoolID][]placement.Node)
+	for pool := range s.m.Pools() {
+		if nodes[pool.ID], err = usableNodes(s.m, &pool); err != nil {
+			return err
+		}
+		total := 0.0
+		for _, n := range nodes[pool.ID] {
+			total += s.capacity(n)
+		}
+		for _, n := range nodes[pool.ID] {
+			density[n.ID] += float64(pool.PGNum) * float64(pool.Size) / total
+		}
+	}
+	s.assumed = make(map[osdmap.PoolID]float64)
+	var unknown []string
+	for pool := range s.m.Pools() {
+		if s.sizes.Of != nil && !slices.Contains(s.sizes.Unknown, pool.Name) && !s.Changed("fill") || s.skipped[pool.ID] != nil {
+			continue
+		}
+		densest := math.SmallestNonzeroFloat32
+		for _, n := range nodes[pool.ID] {
+			densest = max(densest, density[n.ID])
+		}
+		s.assumed[pool.ID], unknown = float64(pool.PGNum)*s.fill/densest, append(unknown, render.OneLine(pool.Name))
+	}
+	switch {
+	case s.topology.IsSet() || s.Changed("fill"):
+		s.fillNote = " by the pool's data"
+	case len(unknown) > 0:
+		s.fillNote = fmt.Sprintf(", because --bytes or --pg-dump did not give the size of pool %s", render.FirstOf(2, unknown))
+	}
+	return nil
+}
+
+// usableNodes returns the OSDs that a pool's rule can choose, and that are in.
+func usableNodes(m *osdmap.Map, pool *osdmap.Pool) ([]placement.Node, error) {
+	nodes, err := placement.Nodes(m.Crush(), pool.Rule)
+	return slices.DeleteFunc(nodes, func(n placement.Node) bool { return m.IsOut(osdmap.OSDID(n.ID)) }), err
+}
+
+// capacity returns the size of an OSD's disk. By Ceph's convention, a CRUSH weight is a size in TiB.
+func (s *source) capacity(n placement.Node) float64 {
+	return cmp.Or(float64(s.diskSize), float64(s.capacities[osdmap.OSDID(n.ID)]), n.Weight.Float()*(1<<40))
+}
+
+// shardBytes returns the size of one shard of PG i, if the pool's data is divided into count PGs.
+func (s *source) shardBytes(id osdmap.PoolID, count uint64) func(i int) float64 {
+	pool, _ := s.m.Pool(id)
+	reported := func(i int) float64 { return float64(s.sizes.Of(osdmap.PGID{Pool: id, Seed: uint32(i)})) }
+	total, isAssumed := s.assumed[id]
+	if !isAssumed && count == uint64(pool.PGNum) {
+		return reported
+	}
+	for i := 0; !isAssumed && i < int(pool.PGNum); i++ {
+		total += reported(i)
+	}
+	return func(int) float64 { return total / float64(count) }
+}
+
+// diskOf returns the performance of a device.
+func (s *source) diskOf(m *crush.Map, id crush.ItemID) hardware.Disk {
+	if s.disk.Read > 0 {
+		return s.disk
+	}
+	class := "hdd"
+	if device, ok := m.Device(id); ok {
+		if _, err := hardware.Preset(device.Class); err == nil {
+			class = device.Class
+		}
+	}
+	d, _ := hardware.Preset(class)
+	d.Preset = class
+	return d
+}
+
+// diskNote lists the kinds of disks.
+func (s *source) diskNote() string {
+	kinds := make(map[string]bool)
+	for id := range s.m.OSDs() {
+		kinds[s.diskOf(s.m.Crush(), crush.ItemID(id)).Preset] = true
+	}
+	return strings.Join(slices.Sorted(maps.Keys(kinds)), ", ")
+}

@@ -1,0 +1,144 @@
+// Package placer supplies what "zeph place compare" and "zeph durability" need to study other placements than a real
+// cluster's: generated topologies, copyset and random placement, and the user's own program.
+package placer
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"zeph/pkg/crush"
+)
+
+// Topology is a uniform cluster. It implements pflag.Value, and its zero value means that none was given.
+type Topology struct {
+	Racks int
+	Hosts int // per rack
+	OSDs  int // per host
+}
+
+// TopologyHelp describes the --topology flag.
+const TopologyHelp = "generate a cluster of this `SHAPE`: racks=R,hosts=H,osds=N has H hosts per rack and N OSDs per host; an omitted level is 1"
+
+const (
+	mostOSDs     = 250_000
+	mostWeighOne = 60_000 // more OSDs get a quarter of the weight, because a bucket cannot weigh 65,536
+)
+
+// levels holds the CRUSH types of a generated cluster, by id.
+var levels = []string{"osd", "host", "rack", "root"}
+
+// Set parses a topology, such as racks=5,hosts=4,osds=5.
+func (t *Topology) Set(text string) error {
+	var parsed Topology
+	fields := map[string]*int{"racks": &parsed.Racks, "hosts": &parsed.Hosts, "osds": &parsed.OSDs}
+	for part := range strings.SplitSeq(text, ",") {
+		key, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+		n, err := strconv.Atoi(value)
+		switch field := fields[key]; {
+		case field == nil:
+			return fmt.Errorf("%q: expected racks=R, hosts=H or osds=N, separated by commas", part)
+		case *field != 0:
+			return fmt.Errorf("%s is given twice", key)
+		case err != nil || n < 1 || n > mostOSDs:
+			return fmt.Errorf("%q: expected a number from 1 to %d", part, mostOSDs)
+		default:
+			*field = n
+		}
+	}
+	parsed = Topology{max(parsed.Racks, 1), max(parsed.Hosts, 1), max(parsed.OSDs, 1)}
+	if n := parsed.Count("osd"); n > mostOSDs {
+		return fmt.Errorf("that is %d OSDs: expected at most %d", n, mostOSDs)
+	}
+	*t = parsed
+	return nil
+}
+
+func (t *Topology) String() string {
+	if !t.IsSet() {
+		return ""
+	}
+	return fmt.Sprintf("racks=%d,hosts=%d,osds=%d", t.Racks, t.Hosts, t.OSDs)
+}
+
+// Type implements pflag.Value.
+func (*Topology) Type() string { return "SHAPE" }
+
+// IsSet reports whether a topology was given.
+func (t *Topology) IsSet() bool { return t.Racks > 0 }
+
+// Count returns the number of racks, hosts or OSDs, for the level "rack", "host" or "osd", and otherwise 0.
+func (t *Topology) Count(level string) int {
+	return map[string]int{"rack": t.Racks, "host": t.Racks * t.Hosts, "osd": t.Racks * t.Hosts * t.OSDs}[level]
+}
+
+// Domain returns the failure domain for n shards: the given one, or else the host, unless there is only one.
+func (t *Topology) Domain(given string, n int) (string, error) {
+	domain := given
+	if given == "" {
+		if domain = "host"; t.Count("host") == 1 {
+			domain = "osd"
+		}
+	}
+	switch have := t.Count(domain); {
+	case have == 0:
+		return "", fmt.Errorf("--failure-domain %q: expected osd, host or rack", domain)
+	case have < n:
+		return "", fmt.Errorf("%d shards need %d %ss, but the topology has %d: change --topology or --failure-domain", n, n, domain, have)
+	}
+	return domain, nil
+}
+
+// Map returns the CRUSH map of the topology. Its only rule is the one that Zeph creates for a pool of that type and
+// failure domain, but tries harder, so that no PG is short by bad luck.
+func (t *Topology) Map(domain string, kind crush.RuleType) *crush.Map {
+	m := &crush.Map{Tunables: crush.DefaultTunables()}
+	for id, name := range levels {
+		m.Types = append(m.Types, crush.Type{ID: crush.TypeID(id), Name: name})
+	}
+	weight := crush.One
+	if t.Count("osd") > mostWeighOne {
+		weight /= 4
+	}
+	var items []crush.Item
+	for id := range crush.ItemID(t.Count("osd")) {
+		m.Devices = append(m.Devices, crush.Device{ID: id, Name: fmt.Sprintf("osd.%d", id)})
+		items = append(items, crush.Item{ID: id, Weight: weight})
+	}
+	for level, fanOut := range []int{t.OSDs, t.Hosts, t.Racks} {
+		var parents []crush.Item
+		for children := range slices.Chunk(items, fanOut) {
+			b := crush.Bucket{ID: crush.ItemID(-1 - len(m.Buckets)), Name: "default", Type: crush.TypeID(level + 1), Alg: crush.Straw2, Items: children}
+			if level < 2 {
+				b.Name = levels[level+1][:1] + strconv.Itoa(len(parents))
+			}
+			m.Buckets, parents = append(m.Buckets, b), append(parents, crush.Item{ID: b.ID, Weight: b.Weight()})
+		}
+		items = parents
+	}
+	steps := []crush.Step{{Op: crush.OpSetChooseTries, Arg1: 500}, {Op: crush.OpTake, Arg1: int32(items[0].ID)}}
+	op := crush.OpChooseleafFirstn
+	if kind == crush.Erasure {
+		steps, op = slices.Insert(steps, 0, crush.Step{Op: crush.OpSetChooseleafTries, Arg1: 5}), crush.OpChooseleafIndep
+	}
+	if domain == "osd" {
+		op = map[crush.RuleType]crush.Op{crush.Replicated: crush.OpChooseFirstn, crush.Erasure: crush.OpChooseIndep}[kind]
+	}
+	steps = append(steps, crush.Step{Op: op, Arg2: int32(slices.Index(levels, domain))}, crush.Step{Op: crush.OpEmit})
+	m.Rules = []crush.Rule{{Name: "spread-" + domain, Type: kind, MinSize: 1, MaxSize: 255, Steps: steps}}
+	return m
+}
+
+// Ancestors returns, for each device that has one, the name of its bucket of the given type, such as "host".
+func Ancestors(m *crush.Map, level string) map[crush.ItemID]string {
+	names := make(map[crush.ItemID]string)
+	for i := range m.Buckets {
+		if b := &m.Buckets[i]; !b.IsShadow() && m.TypeName(b.Type) == level {
+			for _, id := range m.DevicesBelow(b.ID) {
+				names[id] = m.ItemName(b.ID)
+			}
+		}
+	}
+	return names
+}
