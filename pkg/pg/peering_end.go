@@ -76,8 +76,24 @@ func (p *peering) chooseEnd(candidates []candidate, settled wire.PGVersion) wire
 			end = earlier(end, suspect[0])
 		}
 	}
+	if p.hasLostFragileWrite() {
+		log := &p.own.log
+		older := log.tailKeeping(len(log.entries) - log.after(wire.PGVersion{Epoch: p.own.info.HistoryLES}))
+		end = earlier(end, later(older, heldBy(candidates, p.code().K)))
+	}
 	floor := later(settled, heldBy(candidates, max(int(p.iv.MinSize), p.code().K+1)))
 	return earlier(longest, later(end, floor))
+}
+
+// hasLostFragileWrite reports whether the PG last served with only k members, and an unsettled write of that interval is
+// undecodable because one of them is lost. Nobody can tell whether they acknowledged it, but undoing it restores the
+// version before it, which more members may have acknowledged (23.21, H156).
+func (p *peering) hasLostFragileWrite() bool {
+	v, iv := p.group.undecodable, p.own.intervalAt(p.own.info.HistoryLES)
+	if iv == nil || len(iv.Acting) > p.code().K || v.Epoch < iv.First || p.own.isSettled(v) || !p.own.log.has(v) {
+		return false
+	}
+	return len(p.unheard()) == 0 && slices.ContainsFunc(iv.Acting, func(m wire.PGMember) bool { return isLost(p.m, m, iv.First) })
 }
 
 // heldBy returns the newest version up to which n distinct shards hold every unsettled write.
@@ -156,6 +172,9 @@ func (l *pglog) upTo(v wire.PGVersion) pglog {
 func (pg *PG) peerAgain() {
 	pg.sometimes("pg peers again to undo writes in doubt")
 	old := pg.pri.group
+	if pg.pri.peering.hasLostFragileWrite() {
+		pg.logWarn("pg undoes writes that cannot be decoded without a lost OSD", "version", old.undecodable.String())
+	}
 	pg.stop(wire.Interrupted.Errorf("pg %v is peering again", pg.cfg.PG))
 	pg.pri = newPrimary(&pg.own, &pg.bounds, pg, old.round+1)
 	pg.pri.group.undecodable = old.undecodable
