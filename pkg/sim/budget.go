@@ -181,18 +181,22 @@ func (c *Cluster) noteFragile(object string, acting []wire.PGMember) {
 	c.chargeFragile(object)
 }
 
-// noteInherited handles an erasure-coded PG that starts serving with only k members. They complete the object's
-// interrupted write even if no client asks for it again, and drop the shards that it has replaced (protocol 23.10).
+// noteInherited handles an erasure-coded PG that serves with only k members. Once all of them have a write, they
+// complete it even if it was interrupted, and drop the shards that it has replaced (decision 0047).
 func (c *Cluster) noteInherited(object string) {
 	id := c.pgOf(object)
 	primary := c.mapping(id).ActingPrimary
 	if c.osdCore(primary) == nil {
 		return
 	}
-	if h := c.pgHistory(int(primary), id); h != nil && len(h.Interval.Acting) == c.readsNeed(id) && h.HistoryLES >= h.Interval.First {
-		if info, err := c.osds[primary].Store().Stat(c.keyOf(object)); err == nil && wire.PGVersion(info.Version) != c.budgetOf(object).covered {
-			c.noteFragile(object, h.Interval.Acting)
-		}
+	isAtCovered := func(m wire.PGMember) bool {
+		info, err := c.osds[m.OSD].Store().Stat(c.keyOf(object))
+		return err != nil || wire.PGVersion(info.Version) == c.budgetOf(object).covered
+	}
+	h := c.pgHistory(int(primary), id)
+	if h != nil && len(h.Interval.Acting) == c.readsNeed(id) && h.HistoryLES >= h.Interval.First &&
+		!slices.ContainsFunc(h.Interval.Acting, isAtCovered) {
+		c.noteFragile(object, h.Interval.Acting)
 	}
 }
 
