@@ -70,7 +70,7 @@ func (c *client) attempt(k *call) {
 	op := r.history[k.op]
 	if k.attempts > 0 && k.sent == k.attempts {
 		c.open = nil
-		r.record(Line{Node: c.name, Text: fmt.Sprintf("gives up on #%d", k.id), weight: clientTraffic, object: op.Object})
+		r.note(clientTraffic, fmt.Sprintf("gives up on #%d", k.id), c.name)
 		return
 	}
 	k.sent++
@@ -82,7 +82,7 @@ func (c *client) attempt(k *call) {
 		return
 	}
 	h, text := r.hosts[c.known.Acting[0]], fmt.Sprintf("#%d %s", k.id, describe(&op))
-	r.send(packet{from: c.name, to: h.name, text: text, weight: clientTraffic, object: op.Object, arrive: func() {
+	r.send(packet{from: c.name, to: h.name, text: text, weight: clientTraffic, arrive: func() {
 		h.handle(c.name+"'s request "+text, event{
 			"event": "request", "client": c.name, "id": k.id, "op": op.Kind.String(), "object": op.Object, "value": op.Value,
 		})
@@ -108,7 +108,7 @@ func (c *client) replied(h *host, k *call, value *string) error {
 	} else if op.Kind == history.Read && c.open == k {
 		return errors.New(`the reply to a read needs a value; use "" if the object does not exist`)
 	}
-	r.send(packet{from: h.name, to: c.name, text: text, weight: clientTraffic, object: op.Object, arrive: func() { c.complete(k, by, result) }})
+	r.send(packet{from: h.name, to: c.name, text: text, weight: clientTraffic, arrive: func() { c.complete(k, by, result) }})
 	if op.Kind != history.Read && c.open == k {
 		if r.peeks {
 			r.checkBackups(h, &op)

@@ -20,7 +20,7 @@ type Line struct {
 	Remark string `json:"remark,omitempty"` // why the message was lost or late
 
 	weight weight
-	object string // of a request or reply
+	probe  string // the object, if the line belongs to one of the closing requests and that succeeded
 }
 
 // weight is how much a line is worth keeping in a short diagram.
@@ -37,7 +37,7 @@ const (
 
 // The size of a short diagram.
 const (
-	shortLines = 32
+	shortLines = 30
 	shortLabel = 90
 )
 
@@ -53,7 +53,7 @@ func (r *Result) Diagram() string {
 // ShortDiagram draws the lines that say most about the failure, without resends, and marks where it omits others.
 func (r *Result) ShortDiagram() string {
 	lines := r.distinctLines()
-	if len(lines) == 0 {
+	if len(lines) <= 1 { // nothing but the first epoch
 		return ""
 	}
 	scores, order := make([]int, len(lines)), make([]int, len(lines))
@@ -70,7 +70,9 @@ func (r *Result) ShortDiagram() string {
 	var steps []sequence.Step
 	next := 0
 	for _, i := range append(kept, len(lines)) {
-		if i > next {
+		if i == next+1 && scores[next] > 0 { // the line takes no more room than the mark for its omission
+			steps = append(steps, lines[next].step(shortLabel))
+		} else if i > next {
 			steps = append(steps, sequence.Step{Kind: sequence.Gap, Text: fmt.Sprintf("(%d omitted)", i-next)})
 		}
 		if next = i + 1; i < len(lines) {
@@ -85,8 +87,10 @@ func (f *Failure) score(l *Line) int {
 	score := 10 * int(l.weight)
 	switch {
 	case l.weight == essential:
-	case l.object != "" && f.object != "" && l.object != f.object:
+	case l.probe != "" && l.probe != f.object:
 		score = 0
+	case l.Lost && !strings.HasSuffix(l.Remark, "down"):
+		score += 6
 	case f.value != "" && strings.Contains(l.Text, f.value):
 		score += 5
 	}

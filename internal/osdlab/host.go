@@ -18,6 +18,9 @@ import (
 // slowSync is how long a sync takes on a slow disk.
 const slowSync = 120 * ms
 
+// startEvent describes the first event of a process.
+const startEvent = "the start event"
+
 // changes is one transaction of the store, or the store's whole content.
 type changes map[string]json.RawMessage
 
@@ -113,7 +116,7 @@ func (h *host) followMap() {
 			return
 		}
 		r.note(minor, "starts", h.name)
-		h.handle("the start event", event{"event": "start", "osd": h.id, "disk": h.durable})
+		h.handle(startEvent, event{"event": "start", "osd": h.id, "disk": h.durable})
 	}
 	h.epoch = epoch
 	w := mapChange

@@ -12,7 +12,6 @@ type packet struct {
 	from, to string
 	text     string
 	weight   weight
-	object   string // of a request or reply
 	arrive   func()
 
 	sent time.Duration
@@ -75,14 +74,14 @@ func (r *run) deliver(p packet, after time.Duration, remark string) {
 }
 
 func (r *run) notePacket(p *packet, lost bool, remark string) {
-	r.record(Line{From: p.from, Node: p.to, Text: p.text, Lost: lost, Remark: remark, weight: p.weight, object: p.object})
+	r.record(Line{From: p.from, Node: p.to, Text: p.text, Lost: lost, Remark: remark, weight: p.weight})
 }
 
 // noteInFlight records the packets that OSDs have sent but that have not arrived, which a diagram would not show.
 func (r *run) noteInFlight() {
 	for _, p := range r.inFlight {
 		if r.hostNamed(p.from) != nil {
-			r.record(Line{Node: p.from, Text: "has sent to " + p.to + ": " + p.text, Remark: "still on its way", weight: p.weight, object: p.object})
+			r.record(Line{Node: p.from, Text: "has sent to " + p.to + ": " + p.text, Remark: "still on its way", weight: p.weight})
 		}
 	}
 }

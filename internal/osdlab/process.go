@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -75,21 +76,13 @@ func startProcess(cmd *exec.Cmd) (_ *process, err error) {
 
 // stop kills the process and its children.
 func (p *process) stop() {
-	if p.cmd.Process != nil {
-		p.kill()
+	if p.cmd.Process != nil && p.cmd.ProcessState == nil {
+		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) // fails if the whole group has exited
+		_ = p.cmd.Wait()
 	}
 	for _, f := range []*os.File{p.in, p.out, p.debug} {
 		_ = f.Close() // fails only if the file was never opened
 	}
-}
-
-// kill kills the process group, and returns how the process ended.
-func (p *process) kill() *os.ProcessState {
-	if p.cmd.ProcessState == nil {
-		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) // fails if the whole group has exited
-		_ = p.cmd.Wait()
-	}
-	return p.cmd.ProcessState
 }
 
 // exitStatus describes how a process that has closed its output ended.
@@ -158,7 +151,12 @@ func (p *process) readDebug() (lines []string, err error) {
 	text := make([]byte, size)
 	n, _ := p.debug.ReadAt(text, p.debugRead)
 	p.debugRead += int64(n)
-	return strings.Split(strings.TrimRight(string(text[:n]), "\r\n"), "\n"), err
+	output := strings.TrimRight(string(text[:n]), "\r\n")
+	// The program runs in a temporary copy of its directory, whose name in a stack trace would only confuse.
+	if dir, _ := filepath.EvalSymlinks(p.cmd.Dir); filepath.IsAbs(dir) {
+		output = strings.ReplaceAll(output, dir+"/", "")
+	}
+	return strings.Split(output, "\n"), err
 }
 
 // explainRead turns an error of read or readDebug into a failure. during names the event, as in "while handling ...".
@@ -174,8 +172,11 @@ func (p *process) explainRead(err error, name, during string) *Failure {
 		f.Why = fmt.Sprintf("%s flooded its debug output: it wrote more than %d MiB while handling %s.", name, mostDebug>>20, during)
 		f.Try = "Look for an endless loop that prints."
 	default:
-		f.Why, f.costly = fmt.Sprintf("%s exited while handling %s (%s).", name, during, p.exitStatus()), false
-		f.Try = "The program must keep reading events until its input ends."
+		// A program that cannot even start, because of a syntax error for example, would fail every seed alike.
+		f.Why, f.costly = fmt.Sprintf("%s crashed while handling %s (%s).", name, during, p.exitStatus()), during == startEvent
+		if p.cmd.ProcessState.Success() {
+			f.Try = "The program must keep reading events until its input ends."
+		}
 	}
 	return f
 }

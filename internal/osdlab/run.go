@@ -63,8 +63,8 @@ type Result struct {
 	exchanges []exchange // every event, with its effects
 }
 
-// IsCostly reports whether the program hung, flooded its output or is not deterministic, so that more runs would only
-// waste time.
+// IsCostly reports whether the program did not start, hung, flooded its output or is not deterministic, so that more
+// runs would only waste time.
 func (r *Result) IsCostly() bool { return r.Failure != nil && r.Failure.costly }
 
 // run is a run in progress.
@@ -174,15 +174,20 @@ func (r *run) conclude() {
 	if !r.settle() || !r.awaitReplies() {
 		return
 	}
+	r.runUntil(500*ms, func() bool { return false }) // Let peering finish, so that it is not taken for part of a probe.
 	var closing []history.Operation
-	for _, name := range objects {
+	for _, name := range slices.Backward(objects) {
 		closing = append(closing, history.Operation{Kind: history.Read, Object: name})
 	}
-	closing = append(closing, history.Operation{Kind: history.Append, Object: objects[0], Value: "(end)"}, closing[0])
+	closing = append(closing, history.Operation{Kind: history.Append, Object: objects[0], Value: "(end)"}, closing[len(closing)-1])
 	for _, op := range closing {
+		start := len(r.Lines)
 		r.clients[0].begin(op, 0)
 		if !r.awaitReplies() {
 			return
+		}
+		for i := range r.Lines[start:] {
+			r.Lines[start+i].probe = op.Object
 		}
 	}
 }

@@ -246,8 +246,11 @@ func (j *judging) shrink(r *osdlab.Result) (*osdlab.Result, error) {
 // refutedBy returns the claim that a failed run refutes.
 func (a *Answer) refutedBy(r *osdlab.Result) Claim {
 	f := r.Failure
-	replay := fmt.Sprint("zeph learn replay --seed ", r.Seed)
-	if r.Steps != nil {
+	replay := ""
+	if len(r.Lines) > 0 { // a program that is not deterministic has no run to repeat
+		replay = fmt.Sprint("zeph learn replay --seed ", r.Seed)
+	}
+	if r.Steps != nil && replay != "" {
 		var steps []string
 		for _, n := range r.Steps {
 			steps = append(steps, strconv.Itoa(n))
