@@ -119,7 +119,7 @@ class Peering(Role):
     def __init__(self, osd: "OSD") -> None:
         super().__init__(osd)
         self.phase = "GetInfo"
-        self.infos = {osd.id: Info(self.copy.started, list(self.copy.log))}
+        self.infos: dict[int, Info] = {osd.id: Info(self.copy.started, list(self.copy.log))}
         self.inactive = set(self.map.acting)  # the OSDs that are not yet known to be activated, on disk
         self.resend()
 
