@@ -56,3 +56,16 @@ func TestLearn(t *testing.T) {
 	write("short", "abc")
 	run(2, "learn", "check", "lab5-ada-ben.zip", "--secret", "short")
 }
+
+func TestLearnWhy(t *testing.T) {
+	for args, want := range map[string]string{
+		"learn why":               "past-intervals",
+		"learn why up_thru":       "WRONG RESULT",
+		"learn why lease -o json": `"mark": "the loss"`,
+		"learn why quorum":        `rule "quorum": expected one of ack, min-size,`,
+	} {
+		if stdout, stderr, _ := zephWith(nil, strings.Fields(args)...); !strings.Contains(stdout+stderr, want) {
+			t.Errorf("zeph %s does not print %q:\n%s%s", args, want, stdout, stderr)
+		}
+	}
+}

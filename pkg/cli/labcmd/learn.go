@@ -31,13 +31,15 @@ import (
 
 func learnCommand(a *app.App) *cobra.Command {
 	cmd := cmdline.Group("learn", "Learn how a storage cluster works, with automatically graded labs",
+		learnWhyCommand(a),
 		learnStartCommand(a),
 		learnCheckCommand(a),
 		learnReplayCommand(a),
 		learnPackCommand(a),
 	)
 	cmd.Long = cmd.Short + ".\n\nWithout a command, list the labs and your progress in the current directory."
-	cmd.Example = "  zeph learn start 1    set up lab 1 in the directory lab1\n" +
+	cmd.Example = "  zeph learn why lease  see what goes wrong without one of the protocol's rules\n" +
+		"  zeph learn start 1    set up lab 1 in the directory lab1\n" +
 		"  zeph learn check      grade the answer in this directory\n" +
 		"  zeph learn pack       pack it into one file for submission"
 	cmd.RunE = func(*cobra.Command, []string) error {
