@@ -28,7 +28,7 @@ func TestSimShrinkRefuses(t *testing.T) {
 		"sim run --seed 1 --strikes flood/1@1s": `unknown fault kind "flood"`,
 		"sim run --seed 1 --ops w0":             "expected NAME/NUMBER@TIME",
 		"sim shrink" + small:                    "seed 7: nothing is wrong in this run",
-		"sim run --seed 1 --diagram x.svg":      "--diagram requires --pg, --object, or --from and --to",
+		"sim run --diagram x.svg" + small:       "--diagram requires --pg, --object, or --from and --to",
 		"sim run --seed 1 --diagram x --pg 1.0": "a name that ends in .svg or .mmd",
 	} {
 		var out, errs bytes.Buffer

@@ -137,6 +137,28 @@ func TestStoryTimeSelectsDiagram(t *testing.T) {
 	}
 }
 
+// TestDiagramOfViolation checks that a failing run needs no filter, and that a diagram leaves the trace unchanged.
+func TestDiagramOfViolation(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	read := func(name string) string {
+		text, err := os.ReadFile(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	run := []string{"sim", "run", "--seed", "3", "--diagram", filepath.Join(dir, "d.mmd"), "--scenario"}
+	zeph(append(run, scenarioOf(t, "expect: [available at most 1 %]\n"), "--messages", "9")...)
+	if d := read("d.mmd"); strings.Count(d, ">>") > 9 || !strings.Contains(d, "omitted") || !strings.HasSuffix(d, "not as expected\n") {
+		t.Errorf("expected at most 9 messages, a gap, and the violation:\n%s", d)
+	}
+	zeph(append(run, scenarioOf(t, ""), "--pg", "1.0", "--trace", filepath.Join(dir, "trace"))...)
+	if d := read("d.mmd"); !strings.Contains(d, "ok, version") || strings.Contains(read("trace"), `"summary"`) {
+		t.Errorf("the summaries belong in the diagram, not in the trace:\n%s", d)
+	}
+}
+
 // TestSimFailureHelps checks that a violation is printed with everything needed to reproduce the run.
 func TestSimFailureHelps(t *testing.T) {
 	t.Parallel()

@@ -25,7 +25,7 @@ type trace struct {
 	out    io.Writer // if nil, lines are only hashed
 	last   [][]byte  // ring buffer of recent lines
 	lines  uint64
-	asides *trace // writes lines that are not hashed; nil until there is one
+	asides *trace // writes lines that are not hashed; nil unless the trace is for a diagram
 }
 
 // keptLines is how many recent lines are kept for violation reports.

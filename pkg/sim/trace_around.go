@@ -3,7 +3,6 @@ package sim
 import (
 	"bytes"
 	"cmp"
-	"io"
 	"slices"
 	"time"
 
@@ -27,9 +26,20 @@ func Explain(o Options, v *Violation, n int) ([]string, *Diagram) {
 	if about := cmp.Or(v.Object, v.PG); about != "" {
 		d.Title += " in " + about
 	}
-	o.Trace, o.Quiet = io.MultiWriter(a, d), false
+	o.Trace, o.Quiet = explanation{d, a}, false
 	Try(o)
 	return a.lines, d
+}
+
+// explanation passes a trace on to both of Explain's results.
+type explanation struct {
+	*Diagram
+	lines *around
+}
+
+func (e explanation) Write(line []byte) (int, error) {
+	_, _ = e.lines.Write(line) // never fails
+	return e.Diagram.Write(line)
 }
 
 func newAround(v *Violation, n int) *around {

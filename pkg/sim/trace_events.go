@@ -126,7 +126,9 @@ func (w *World) traceMessage(s *session, side int, m *message) {
 			concerns = m.call.subject
 		}
 	}
-	t.subject(concerns).summary(m)
+	if t.subject(concerns); t.asides != nil {
+		t.summary(m)
+	}
 	if w.onMessage != nil {
 		w.onMessage(from, to, m, concerns)
 	}

@@ -6,17 +6,17 @@ import (
 	"strconv"
 	"strings"
 
+	"zeph/internal/sequence"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
-// This file adds what diagrams need to a trace that is written out. None of it is hashed.
+// drawer is a receiver of a trace that makes a diagram. Only its trace has the additions in this file, none of which
+// are hashed.
+type drawer interface{ steps() []sequence.Step }
 
 // summary appends a message's content in a few words. For a sub-write, it also appends the client's request id.
 func (t *trace) summary(m *message) {
-	if t.out == nil {
-		return
-	}
 	if sub, ok := m.body.(*wire.SubWrite); ok {
 		t.text("op", strconv.FormatUint(sub.Asker.Request, 16))
 	}
@@ -114,7 +114,7 @@ func excerpt(value []byte) string {
 // traceIfBlocked writes a line for a PG's message that is sent into a partition or to a dead process.
 func (s *session) traceIfBlocked(side int, m *message) {
 	w := s.w
-	if w.trace == nil || w.trace.out == nil {
+	if w.trace == nil || w.trace.asides == nil {
 		return
 	}
 	from, to := s.process[side], s.process[1-side]
@@ -124,9 +124,6 @@ func (s *session) traceIfBlocked(side int, m *message) {
 	}
 	if about.pg == (osdmap.PGID{}) || to.alive() && w.Reaches(from.n, to.n, s.class) {
 		return
-	}
-	if w.trace.asides == nil {
-		w.trace.asides = newTrace(w.trace.out)
 	}
 	t := w.trace.asides.begin(w.now, to.n.name, "blocked").word("peer", from.n.name).word("type", m.typ.String())
 	t.num("sent", uint64(w.now.Microseconds()))

@@ -17,6 +17,7 @@ type Config struct {
 	Trace          io.Writer // receives each event as a JSON line; if nil, lines are only hashed
 	NoTrace        bool      // skip the trace and its hash, which is slightly faster
 	Detail         bool      // include message contents in Trace; they are not hashed
+	Summaries      bool      // add what a Diagram needs to Trace: summaries of messages, and the messages that are blocked
 	EncodeMessages bool      // encode and decode each message, as real messengers do
 
 	Latency        time.Duration // minimum message latency; default 50 µs
@@ -87,6 +88,9 @@ func New(cfg Config) *World {
 	w.linkLayers = make(map[[2]*Node]*layers[linkFaults])
 	if !cfg.NoTrace {
 		w.trace = newTrace(cfg.Trace)
+		if _, draws := cfg.Trace.(drawer); draws || cfg.Summaries && cfg.Trace != nil {
+			w.trace.asides = newTrace(cfg.Trace)
+		}
 	}
 	return w
 }

@@ -55,7 +55,7 @@ var fsid = osdmap.UUID{1}
 func (s *script) play(v *variant, seed uint64) (*stage, error) {
 	plant("") // both runs start from the same state
 	st := &stage{script: s, nodes: map[string]*sim.Node{}, filter: sequence.Filter{PG: thePG.String()}}
-	st.w = sim.New(sim.Config{Seed: seed, Trace: st, Latency: time.Millisecond, Jitter: 1, Commit: time.Microsecond})
+	st.w = sim.New(sim.Config{Seed: seed, Trace: st, Summaries: true, Latency: time.Millisecond, Jitter: 1, Commit: time.Microsecond})
 	names, err := st.startCluster(v.MinSize)
 	if err == nil {
 		err = st.actAll(s.Before)

@@ -129,6 +129,7 @@ func (r *simResult) failure(w *bufio.Writer) {
 	for _, line := range r.Last {
 		fmt.Fprintf(w, "  %s\n", line)
 	}
+	w.Write(r.diagram)
 	const most = 5 // limit per kind of violation; the earliest ones are closest to the root cause
 	kinds := make(map[string]int)
 	for _, v := range r.Violations {

@@ -60,7 +60,10 @@ func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs
 		Strikes: s.Last.Strikes, Mons: s.Best.Mons, OSDs: s.Best.OSDs, PGs: s.Best.PGs, Hash: s.Last.TraceHash}
 	for _, v := range s.Last.Violations {
 		if v.What == s.What {
-			r.Text = v.Text
+			if r.Text = v.Text; v.PG != "" {
+				_, d := sim.Explain(s.Best, &v, 1)
+				r.Diagram = string(d.Text())
+			}
 			break
 		}
 	}
@@ -113,6 +116,7 @@ type shrinkResult struct {
 	Wall    time.Duration `json:"wall"`
 	Hash    string        `json:"trace_hash"`
 	Replay  string        `json:"replay"`
+	Diagram string        `json:"diagram,omitempty"` // what led to the violation, as text
 }
 
 func (r *shrinkResult) WriteText(w *bufio.Writer) {
@@ -130,6 +134,7 @@ func (r *shrinkResult) WriteText(w *bufio.Writer) {
 	for _, op := range r.Ops {
 		fmt.Fprintf(w, "  %s\n", op)
 	}
+	w.WriteString(r.Diagram)
 	fmt.Fprintf(w, "VIOLATION   %s: %s\n", r.What, r.Text)
 	fmt.Fprintf(w, "reproduce   %s\n", r.Replay)
 }

@@ -209,10 +209,8 @@ func simRun(ctx context.Context, a *app.App, o sim.Options, f *simFlags, trace *
 	if err := writeSimPage(a, page, &r, f.scenario); err != nil {
 		return err
 	}
-	if !r.OK && r.Panic == "" {
-		r.Last = sim.Around(o, &r.Violations[0], lastShown)
-	}
-	if err := a.Print(r); err != nil {
+	undrawn := trace.explain(o, &r) // print the result even so
+	if err := cmp.Or(a.Print(r), undrawn); err != nil {
 		return err
 	}
 	if !r.OK {
@@ -232,6 +230,7 @@ type simResult struct {
 	Source    string   `json:"source"`
 	Replay    string   `json:"replay"`
 	Last      []string `json:"last_events,omitempty"`
+	diagram   []byte   // what led to the first violation, as text
 	withStory bool     // whether to print a chronological account of the run as well
 }
 
