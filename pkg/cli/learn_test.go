@@ -69,3 +69,31 @@ func TestLearnWhy(t *testing.T) {
 		}
 	}
 }
+
+// TestLearnNew follows a teacher's lab through the commands. Package learn tests how it is graded.
+func TestLearnNew(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, c := range []struct {
+		args string
+		code int
+		want string
+	}{
+		{"new mine", 0, "zeph learn check mine"},
+		{"new mine", 1, "not empty"},
+		{"pack mine --group Ada", 2, "not an answer"},
+		{"pack mine", 0, "zeph learn start mine.zip"},
+		{"start mine.zip", 0, "cd mine-answer"},
+		{"start mine-answer", 2, "has no lab.yaml"},
+		{"check mine-answer", 2, "gap: expected your answer"},
+		{"check mine-answer --secret mine/task.md", 2, "--secret requires --lab"},
+		{"pack mine-answer --group Ada", 0, "mine-ada.zip"},
+		{"check mine-ada.zip", 2, "--lab"},
+		{"check mine-ada.zip --lab 11", 2, "not an answer to"},
+		{"check mine-ada.zip --lab mine", 2, "gap: expected your answer"},
+	} {
+		stdout, stderr, code := zephWith(nil, strings.Fields("learn "+c.args)...)
+		if code != c.code || !strings.Contains(stdout+stderr, c.want) {
+			t.Errorf("zeph learn %s: exit code %d, want %d and %q:\n%s%s", c.args, code, c.code, c.want, stdout, stderr)
+		}
+	}
+}

@@ -60,20 +60,15 @@ func (a *Answer) at(file string) string { return filepath.Join(a.Path, filepath.
 
 // Open reads an answer from a directory, or from a file that Pack has written.
 func Open(name string) (*Answer, error) {
-	info, err := os.Stat(name)
-	if err != nil {
-		return nil, &Problem{File: name, Text: cause(err)}
-	}
-	a := &Answer{Path: name, files: make(map[string][]byte)}
-	if info.IsDir() {
-		err = a.readFolder(os.DirFS(name))
-	} else {
-		err = a.readPacked(name)
-	}
+	a, err := readFiles(name)
 	if err != nil {
 		return nil, err
 	}
-	if _, ok := a.find(osdFile); ok {
+	if a.labName() != "" {
+		if a.Lab, err = a.namedLab(); err != nil {
+			return nil, err
+		}
+	} else if _, ok := a.find(osdFile); ok {
 		config, err := a.osdConfig()
 		if err != nil {
 			return nil, err
@@ -88,11 +83,26 @@ func Open(name string) (*Answer, error) {
 	return a, nil
 }
 
+// readFiles reads the files of a directory or zip archive.
+func readFiles(name string) (*Answer, error) {
+	info, err := os.Stat(name)
+	if err != nil {
+		return nil, &Problem{File: name, Text: cause(err)}
+	}
+	a := &Answer{Path: name, files: make(map[string][]byte)}
+	if info.IsDir() {
+		err = a.readFolder(os.DirFS(name))
+	} else {
+		err = a.readPacked(name)
+	}
+	return a, err
+}
+
 // labOf infers the answer's lab from its file names.
 func (a *Answer) labOf() *Lab {
 	for _, l := range labs {
 		for _, name := range l.answerFiles() {
-			if _, ok := a.find(name); ok {
+			if _, ok := a.find(name); ok && l.definition == nil {
 				return l
 			}
 		}
@@ -204,7 +214,7 @@ func (a *Answer) find(name string) (string, bool) {
 func (a *Answer) text(name string) (text []byte, at string, err error) {
 	found, ok := a.find(name)
 	if !ok {
-		return nil, "", a.problemf(name, 0, "the file is missing. To get a fresh copy: zeph learn start %d OTHER-DIR", a.Lab.Number)
+		return nil, "", a.problemf(name, 0, "the file is missing. To get a fresh copy: zeph learn start %s OTHER-DIR", a.Lab.ID())
 	}
 	if text, err = textfile.Text(a.files[found]); err != nil {
 		return nil, "", a.problemf(found, 0, "this is not a text file. Save it as plain text")

@@ -8,34 +8,39 @@ import (
 	"io/fs"
 	"maps"
 	"path"
+	"path/filepath"
 	"slices"
 
 	"zeph/pkg/lab"
 )
 
-//go:embed labs
+//go:embed labs template
 var embedded embed.FS
 
 // Lab is a lab exercise for students, not to be confused with the local cluster of package lab.
 type Lab struct {
-	Number int    `json:"lab"`
+	Number int    `json:"lab"`            // 0 for a teacher's lab
+	Name   string `json:"name,omitempty"` // only if the lab is written as a directory
 	Title  string `json:"title"`
 	About  string `json:"about"` // what students learn, in one line
 	judge  func(*judging) error
+
+	definition func() *definition // nil unless the lab is written as a directory
 }
 
 // labs lists all labs, by number.
 var labs = []*Lab{
-	{1, "Lose an OSD", "replication: what clients notice when disks, hosts and racks die", judgeLoss},
-	{2, "The write you must refuse", "quorum: how an acknowledged write gets lost", judgeLostWrite},
-	{3, "The flapping OSD", "failure detection: dead, or only slow?", judgeFlapping},
-	{4, "Where is my object?", "placement: locate objects without a lookup table", judgePlacement},
-	{5, "Grow and drain", "rebalancing: add new hosts and retire an old one", judgeGrowth},
-	{6, "On call", "operations: repair a cluster without losing data", judgeOnCall},
-	{7, "The cheapest pool", "erasure coding: survive failures with the least space", judgePool},
-	{8, "Build an OSD: replicate", "your code: primary-backup writes and request ids", judgeOSD},
-	{9, "Build an OSD: fail over", "your code: epochs, failover and fencing", judgeOSD},
-	{10, "Build an OSD: recover", "your code: a log, peering and recovery", judgeOSD},
+	{Number: 1, Title: "Lose an OSD", About: "replication: what clients notice when disks, hosts and racks die", judge: judgeLoss},
+	{Number: 2, Title: "The write you must refuse", About: "quorum: how an acknowledged write gets lost", judge: judgeLostWrite},
+	{Number: 3, Title: "The flapping OSD", About: "failure detection: dead, or only slow?", judge: judgeFlapping},
+	{Number: 4, Title: "Where is my object?", About: "placement: locate objects without a lookup table", judge: judgePlacement},
+	{Number: 5, Title: "Grow and drain", About: "rebalancing: add new hosts and retire an old one", judge: judgeGrowth},
+	{Number: 6, Title: "On call", About: "operations: repair a cluster without losing data", judge: judgeOnCall},
+	{Number: 7, Title: "The cheapest pool", About: "erasure coding: survive failures with the least space", judge: judgePool},
+	{Number: 8, Title: "Build an OSD: replicate", About: "your code: primary-backup writes and request ids", judge: judgeOSD},
+	{Number: 9, Title: "Build an OSD: fail over", About: "your code: epochs, failover and fencing", judge: judgeOSD},
+	{Number: 10, Title: "Build an OSD: recover", About: "your code: a log, peering and recovery", judge: judgeOSD},
+	builtIn(11, "recovery-speed", "Fast enough, and gentle enough", "experiments: trade recovery time against latency"),
 }
 
 // Labs returns all labs, in order.
@@ -54,6 +59,9 @@ func Find(number int) (*Lab, error) {
 // Prepare performs any setup that the lab needs beyond its files, such as starting the cluster for lab 6. dir is the
 // answer's directory, and status messages are written to progress.
 func (l *Lab) Prepare(ctx context.Context, dir string, progress io.Writer) error {
+	if l.isTeachers() {
+		return writeFiles(filepath.Join(dir, labCopy), l.definition().public())
+	}
 	if l.Number == 6 {
 		return startOnCall(ctx, dir, lab.Options{Page: true, Progress: progress})
 	}
@@ -65,6 +73,9 @@ const TaskFile = "task.md"
 
 // Files returns the names of the files that students get: the task, and the files in which they write the answer.
 func (l *Lab) Files() []string {
+	if l.definition != nil {
+		return slices.Sorted(maps.Keys(l.definition().handout()))
+	}
 	if buildsOSD(l.Number) {
 		return slices.Sorted(maps.Keys(l.osdFiles(languages[0])))
 	}
@@ -81,6 +92,9 @@ func (l *Lab) Files() []string {
 
 // Given returns the initial contents of one of the files listed by Files.
 func (l *Lab) Given(name string) []byte {
+	if l.definition != nil {
+		return l.definition().handout()[name]
+	}
 	if buildsOSD(l.Number) {
 		return l.osdFiles(languages[0])[name]
 	}
@@ -93,6 +107,9 @@ func (l *Lab) Given(name string) []byte {
 
 // answerFiles returns the names of the files in which students write the answer.
 func (l *Lab) answerFiles() []string {
+	if l.definition != nil {
+		return []string{nameFile}
+	}
 	if buildsOSD(l.Number) {
 		return []string{osdFile} // the program's own files can have any name
 	}
@@ -104,6 +121,9 @@ type Options struct {
 	Seeds    []uint64              // nil means the public seeds
 	Jobs     int                   // concurrent simulations; 0 means one per CPU
 	Progress func(done, total int) // called after each simulation; may be nil
+	// Durability runs zeph durability with the given arguments, and returns its JSON output. Only labs that make claims
+	// about durability need it.
+	Durability func(ctx context.Context, args []string) ([]byte, error)
 }
 
 // Check grades an answer. The error is a *Problem if the answer is not valid.

@@ -38,13 +38,16 @@ func testAnswer(t *testing.T, path string) {
 		t.Fatal(err)
 	}
 	text, dir := strings.Replace(string(raw), "PROGRAM", os.Args[0], 1), t.TempDir()
-	number, err := strconv.Atoi(filepath.Base(path)[3:4])
+	number, err := strconv.Atoi(regexp.MustCompile(`\d+`).FindString(filepath.Base(path)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	lab, err := Find(number)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if lab.definition != nil {
+		must(t, writeFiles(dir, lab.definition().handout()))
 	}
 	marks := fileMark.FindAllStringSubmatchIndex(text, -1)
 	if len(marks) == 0 {

@@ -18,10 +18,14 @@ const (
 
 // Pack writes the answer as a single zip file for the group to submit.
 func (a *Answer) Pack(w io.Writer, group string) error {
-	z := zip.NewWriter(w)
 	files := maps.Clone(a.files)
 	delete(files, TaskFile)
 	files[GroupFile] = []byte(group + "\n")
+	return writeZip(w, files)
+}
+
+func writeZip(w io.Writer, files map[string][]byte) error {
+	z := zip.NewWriter(w)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		// Omit the timestamp, so that packing is reproducible.
 		f, err := z.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate})
@@ -38,5 +42,5 @@ func (a *Answer) Pack(w io.Writer, group string) error {
 // PackedName returns the name of the file for a packed answer, such as lab1-anna-ben.zip.
 func (a *Answer) PackedName(group string) string {
 	words := strings.FieldsFunc(strings.ToLower(group), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-	return fmt.Sprintf("lab%d-%s.zip", a.Lab.Number, strings.Join(words, "-"))
+	return fmt.Sprintf("%s-%s.zip", strings.TrimSuffix(a.Lab.Dir(), answerSuffix), strings.Join(words, "-"))
 }

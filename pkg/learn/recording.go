@@ -24,7 +24,7 @@ func (g *Grade) Recorded() *Claim {
 // narrative.
 func (g *Grade) WriteStory(w io.Writer, c *Claim) error {
 	about := page.About{
-		Name:  fmt.Sprintf("lab %d: %s", g.Lab.Number, g.Lab.Title),
+		Name:  fmt.Sprintf("lab %s: %s", g.Lab.ID(), g.Lab.Title),
 		Title: fmt.Sprintf("“%s” does not hold with seed %d", c.Text, c.run.Seed),
 	}
 	for _, m := range c.Story {

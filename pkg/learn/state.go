@@ -77,7 +77,7 @@ func (l *Lab) stateOf(folder string) State {
 	}) {
 		return New
 	}
-	if buildsOSD(l.Number) { // these labs have the same files, and only osdFile tells them apart
+	if buildsOSD(l.Number) || l.definition != nil { // these labs have the same files, and only their content tells them apart
 		if a, err := Open(folder); err != nil || a.Lab != l {
 			return New
 		}

@@ -4,6 +4,7 @@ package labcmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,6 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -36,6 +36,7 @@ func learnCommand(a *app.App) *cobra.Command {
 		learnCheckCommand(a),
 		learnReplayCommand(a),
 		learnPackCommand(a),
+		learnNewCommand(a),
 	)
 	cmd.Long = cmd.Short + ".\n\nWithout a command, list the labs and your progress in the current directory."
 	cmd.Example = "  zeph learn why lease  see what goes wrong without one of the protocol's rules\n" +
@@ -55,19 +56,17 @@ func learnCommand(a *app.App) *cobra.Command {
 func learnStartCommand(a *app.App) *cobra.Command {
 	var language string
 	cmd := &cobra.Command{
-		Use:   "start N [DIR]",
+		Use:   "start N|LAB [DIR]",
 		Short: "Write a lab's task and starter files to a directory (default labN)",
-		Args:  argsUpTo(1, "N", "DIR"),
+		Long: "Write a lab's task and starter files to a directory (default labN).\n\n" +
+			"N is the number of one of Zeph's labs, and LAB is the directory or zip file of a teacher's lab.",
+		Args: argsUpTo(1, "N", "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			n, err := strconv.Atoi(args[0])
+			lab, err := findLab(cmd, args[0])
 			if err != nil {
-				return cmdline.Usagef(cmd, "lab %q: expected a number", args[0])
+				return err
 			}
-			lab, err := learn.Find(n)
-			if err != nil {
-				return cmdline.Usagef(cmd, "%w", err)
-			}
-			dir := fmt.Sprint("lab", n)
+			dir := lab.Dir()
 			if len(args) > 1 {
 				dir = args[1]
 			}
@@ -89,7 +88,7 @@ func startLab(ctx context.Context, a *app.App, lab *learn.Lab, files map[string]
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
-			return cmdline.WithAdvice(fmt.Errorf("%s already exists", filepath.Join(dir, name)), "to start over, choose another directory: zeph learn start %d OTHER", lab.Number)
+			return cmdline.WithAdvice(fmt.Errorf("%s already exists", filepath.Join(dir, name)), "to start over, choose another directory: zeph learn start %s OTHER", lab.ID())
 		}
 	}
 	a.CleansUp.Store(true)
@@ -97,17 +96,18 @@ func startLab(ctx context.Context, a *app.App, lab *learn.Lab, files map[string]
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if err := os.WriteFile(filepath.Join(dir, name), files[name], 0o666); err != nil {
-			return localfile.Error(filepath.Join(dir, name), localfile.Cause(err))
+		to := filepath.Join(dir, name)
+		if err := cmp.Or(os.MkdirAll(filepath.Dir(to), 0o777), os.WriteFile(to, files[name], 0o666)); err != nil {
+			return localfile.Error(to, localfile.Cause(err))
 		}
 	}
-	fmt.Fprintf(a.Stdout, "Lab %d: %s\n\nRead %s, write your answer in the files next to it, and then run:\n\n    cd %s\n    zeph learn check\n",
-		lab.Number, lab.Title, filepath.Join(dir, learn.TaskFile), render.Quoted(dir))
+	fmt.Fprintf(a.Stdout, "Lab %s: %s\n\nRead %s, write your answer in the files next to it, and then run:\n\n    cd %s\n    zeph learn check\n",
+		lab.ID(), lab.Title, filepath.Join(dir, learn.TaskFile), render.Quoted(dir))
 	return nil
 }
 
 func learnCheckCommand(a *app.App) *cobra.Command {
-	var secret, group string
+	var secret, group, lab string
 	cmd := &cobra.Command{
 		Use:   "check [DIR|FILE]",
 		Short: "Grade an answer, given as a directory or a packed file",
@@ -117,10 +117,13 @@ and gets the same result on every machine.
 Teachers can add 30 unguessable seeds with --secret, which names a file that contains a long random
 string. The seeds are derived from that string, the lab and the group's name.
 
+For a teacher's own lab, --lab names the original, because students can edit their copy of it.
+If DIR is itself such a lab, its solution is graded.
+
 The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer is invalid.`,
 		Args: argsUpTo(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			answer, err := learn.Open(folderArg(args))
+			answer, err := openAnswer(cmd, folderArg(args), lab)
 			if err != nil {
 				return asInvalid(err)
 			}
@@ -129,6 +132,9 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 			}
 			o := learn.Options{}
 			if cmd.Flags().Changed("secret") {
+				if answer.Lab.Number == 0 && lab == "" {
+					return cmdline.Usagef(cmd, "--secret requires --lab for a teacher's lab, because students can edit their copy of it")
+				}
 				text, err := os.ReadFile(secret)
 				if err != nil {
 					return cmdline.Usagef(cmd, "--secret %s: %w", secret, localfile.Cause(err))
@@ -136,12 +142,13 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 				if text = []byte(textfile.Value(text)); len(text) < 16 {
 					return cmdline.Usagef(cmd, "--secret %s: expected at least 16 characters, so that it cannot be guessed", secret)
 				}
-				o.Seeds = learn.HiddenSeeds(text, answer.Lab.Number, answer.Group)
+				o.Seeds = learn.HiddenSeeds(text, answer.Lab.Number, answer.Lab.Name+answer.Group)
 			}
 			return checkAnswer(cmd.Context(), a, answer, o)
 		},
 	}
 	cmd.Flags().StringVar(&secret, "secret", "", "`FILE` containing the teacher's secret, which adds 30 hidden seeds")
+	cmd.Flags().StringVar(&lab, "lab", "", "`DIR` or zip file of the teacher's lab to grade the answer with")
 	cmd.Flags().StringVar(&group, "group", "", "`NAME` of the group, for --secret (default the one in the packed file)")
 	return cmd
 }
@@ -161,7 +168,7 @@ func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.
 		return asInvalid(err)
 	}
 	saved := false
-	if info, err := os.Stat(answer.Path); err == nil && info.IsDir() {
+	if isDir(answer.Path) {
 		if err := grade.Save(answer.Path); err != nil {
 			a.Warn("the result was not saved: %v", err)
 		} else {
@@ -187,8 +194,18 @@ func learnPackCommand(a *app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "pack --group NAME [DIR]",
 		Short: "Pack an answer into one file for submission",
-		Args:  argsUpTo(0, "DIR"),
+		Long: "Pack an answer into one file for submission.\n\n" +
+			"If DIR is a teacher's lab, pack that to hand out instead, without its solution and without --group.",
+		Args: argsUpTo(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			switch lab, err := learn.OpenLab(folderArg(args)); {
+			case err == nil && cmd.Flags().Changed("group"):
+				return cmdline.Usagef(cmd, "--group: %s is a teacher's lab, not an answer", folderArg(args))
+			case err == nil:
+				return packLab(a, lab, out)
+			case !errors.Is(err, learn.ErrNoLab):
+				return asInvalid(err)
+			}
 			if err := cmdline.Require(cmd, "group"); err != nil {
 				return cmdline.WithAdvice(err, "your name, or the names of your group: zeph learn pack --group 'Ada, Ben'")
 			}

@@ -82,7 +82,7 @@ func writeExplanation(w *bufio.Writer, c *learn.Claim) {
 }
 
 func (g gradeResult) WriteText(w *bufio.Writer) {
-	fmt.Fprintf(w, "Lab %d: %s\n", g.Lab.Number, g.Lab.Title)
+	fmt.Fprintf(w, "Lab %s: %s\n", g.Lab.ID(), g.Lab.Title)
 	file, count, told := "", 0, []learn.Moment(nil)
 	for i := range g.Claims {
 		c := &g.Claims[i]

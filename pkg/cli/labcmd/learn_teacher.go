@@ -1,0 +1,103 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/learn"
+)
+
+func learnNewCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "new DIR",
+		Short: "Create a lab of your own, for teachers",
+		Long: `Create a lab of your own: a directory with a task, a scenario, starter files, your solution, and the
+claims that an answer must make true. It starts as a small working example, whose lab.yaml explains
+the format.`,
+		Example: `  zeph learn new quorums
+  zeph learn check quorums                           grade your own solution
+  zeph learn pack quorums                            write quorums.zip, without the solution
+  zeph learn start quorums.zip                       what a student runs
+  zeph learn check --lab quorums quorums-ada.zip     grade a student's answer`,
+		Args: cmdline.ExactArgs("DIR"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			if err := learn.NewLab(args[0]); err != nil {
+				return err
+			}
+			dir := render.Quoted(args[0])
+			fmt.Fprintf(a.Stdout, "Edit the files in %s, starting with lab.yaml. To test your solution:\n\n    zeph learn check %[1]s\n", dir)
+			return nil
+		},
+	}
+}
+
+// findLab returns the lab with a number, or the teacher's lab in a directory or file.
+func findLab(cmd *cobra.Command, name string) (*learn.Lab, error) {
+	if n, err := strconv.Atoi(name); err == nil {
+		lab, err := learn.Find(n)
+		if err != nil {
+			return nil, cmdline.Usagef(cmd, "%w", err)
+		}
+		return lab, nil
+	}
+	lab, err := learn.OpenLab(name)
+	if errors.Is(err, learn.ErrNoLab) {
+		err = fmt.Errorf("%s: %w", name, err)
+	}
+	if err != nil {
+		return nil, cmdline.WithAdvice(cmdline.Usage(err), "expected the number of a lab, or a teacher's lab; zeph learn lists the numbers")
+	}
+	return lab, nil
+}
+
+// openAnswer reads the answer to check. If name is itself a teacher's lab, the answer is that lab's solution. labName
+// is the value of --lab.
+func openAnswer(cmd *cobra.Command, name, labName string) (*learn.Answer, error) {
+	if cmd.Flags().Changed("lab") {
+		lab, err := findLab(cmd, labName)
+		if err != nil {
+			return nil, err
+		}
+		return learn.OpenFor(lab, name)
+	}
+	// Only a directory is taken for a lab, because a student's file could bring its own claims.
+	if isDir(name) {
+		if lab, err := learn.OpenLab(name); err == nil {
+			return lab.Solution(name)
+		} else if !errors.Is(err, learn.ErrNoLab) {
+			return nil, err
+		}
+	}
+	return learn.Open(name)
+}
+
+func isDir(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.IsDir()
+}
+
+// packLab writes a teacher's lab as one file to hand out.
+func packLab(a *app.App, lab *learn.Lab, out string) error {
+	var packed bytes.Buffer
+	if err := lab.Pack(&packed); err != nil {
+		return err
+	}
+	if out == "" {
+		out = lab.Name + ".zip"
+	}
+	if err := a.WriteFile(out, packed.Bytes()); err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Stderr, "Hand out %s, which has no solution. Students run: zeph learn start %s\n", out, render.Quoted(out))
+	return nil
+}

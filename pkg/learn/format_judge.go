@@ -1,0 +1,256 @@
+package learn
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"zeph/internal/measure"
+	"zeph/pkg/scenario"
+	"zeph/pkg/sim"
+)
+
+// nearFactor is how far a prediction may be from the measured value, in either direction.
+const nearFactor = 1.25
+
+// judgeDefinition checks an answer to a lab that is written as a directory.
+func judgeDefinition(j *judging) error {
+	d := j.lab.definition()
+	answers, err := j.readAnswers(d)
+	if err != nil {
+		return err
+	}
+	claims := slices.Clone(d.Claims)
+	for i := range claims {
+		c := &claims[i]
+		for _, text := range []*string{&c.Text, &c.Hint, &c.Expect, &c.Durability, &c.AtLeast, &c.AtMost, &c.Near} {
+			*text = answers.Replace(*text)
+		}
+		if err := d.validateClaim(c, true); err != nil {
+			return j.answer.problemf(answerValues, 0, "%v", err)
+		}
+	}
+	if _, ok := d.files[labScenario]; ok {
+		if err := j.judgeScenario(d, claims); err != nil {
+			return err
+		}
+	}
+	estimates := make(map[string][]map[string]any) // by the arguments of zeph durability
+	for i := range claims {
+		c := &claims[i]
+		if c.Durability == "" {
+			continue
+		}
+		if estimates[c.Durability] == nil {
+			if estimates[c.Durability], err = j.estimate(c.Durability); err != nil {
+				return err
+			}
+		}
+		values, err := numbersAt(estimates[c.Durability], c.Measure)
+		if err != nil {
+			return &Problem{File: d.at, Text: fmt.Sprintf("claim %d: %v", i+1, err)}
+		}
+		result, _ := c.judgeValues(values)
+		result.File = answerValues
+		j.add(result)
+	}
+	return nil
+}
+
+// judgeScenario runs the student's scenario with every seed, and checks the claims about it.
+func (j *judging) judgeScenario(d *definition, claims []demanded) error {
+	f, err := j.readEdited(d)
+	if err != nil {
+		return err
+	}
+	_, predicts := d.Editable["expect"]
+	if predicts && len(f.Expect) == 0 {
+		return &Problem{f.at, f.lineOf("expect:"), "expected at least one claim under expect:. " + TaskFile + " explains what you can claim"}
+	}
+	s := *f.Scenario
+	s.Expect = slices.Clone(s.Expect)
+	for _, c := range claims {
+		var e scenario.Claim
+		if c.Expect != "" && e.UnmarshalText([]byte(c.Expect)) == nil { // validateClaim has parsed it before
+			s.Expect = append(s.Expect, e)
+		}
+	}
+	if err := (&sim.Options{Scenario: &s}).Validate(); err != nil {
+		return &Problem{File: f.at, Text: err.Error()}
+	}
+	runs, err := j.each(len(j.Seeds), func(i int) sim.Options { return sim.Options{Seed: j.Seeds[i], Scenario: &s, Measure: true} })
+	if err != nil {
+		return err
+	}
+	j.add(judgeGuarantees(&s, runs))
+	next := 0 // index in s.Expect
+	expectation := func(mustBeTight bool) Claim {
+		c := judgeLossClaim(labScenario, &s, &s.Expect[next], runs)
+		if next++; c.Result == TooLoose && !mustBeTight {
+			c.Result, c.Why = Holds, ""
+		}
+		c.Try = "" // those hints are about lab 1
+		return c
+	}
+	for range f.Expect {
+		j.add(expectation(predicts))
+	}
+	for i, c := range claims {
+		switch {
+		case c.Expect != "":
+			result := expectation(d.Claims[i].Expect != c.Expect) // a bound that the student chose must be tight
+			if result.Text = cmp.Or(c.Text, result.Text); result.Result != Holds {
+				result.Try = c.Hint
+			}
+			j.add(result)
+		case c.Durability == "":
+			j.add(c.judgeMeasure(&s, runs))
+		}
+	}
+	return nil
+}
+
+// judgeGuarantees checks what holds for any lab: each run takes all its steps, and loses no data.
+func judgeGuarantees(s *scenario.Scenario, runs []*sim.Report) Claim {
+	c := Claim{File: labScenario, Text: "every run completes, and loses no acknowledged write", Result: Holds, Runs: len(runs)}
+	for _, r := range runs {
+		why := ""
+		for _, v := range r.Violations {
+			if !slices.ContainsFunc(s.Expect, func(e scenario.Claim) bool { return strings.HasPrefix(v.Text, e.String()+": ") }) {
+				why = cmp.Or(why, v.What+": "+v.Text)
+			}
+		}
+		if len(r.Lost) > 0 {
+			why = fmt.Sprintf("%s lost a write that was acknowledged to %s.", r.Lost[0].Object, r.Lost[0].Client)
+		}
+		if why == "" {
+			continue
+		}
+		if c.Seeds = append(c.Seeds, r.Seed); len(c.Seeds) == 1 {
+			c.Result, c.Why = DoesNotHold, why
+			c.tell(r, s, retell(r))
+		}
+	}
+	return c
+}
+
+// measureNames returns the columns of zeph experiment that are numbers.
+func measureNames() (names []string) {
+	for _, c := range new(measure.Result).Columns() {
+		if c.Name != "bottleneck" {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// judgeMeasure checks a claim about one of zeph experiment's columns.
+func (d *demanded) judgeMeasure(s *scenario.Scenario, runs []*sim.Report) Claim {
+	var values []float64
+	for _, r := range runs {
+		value := math.NaN()
+		for _, c := range r.Measured.Columns() {
+			if n, err := parseNumber(c.Value); c.Name == d.Measure && err == nil {
+				value = n
+			}
+		}
+		values = append(values, value)
+	}
+	c, outside := d.judgeValues(values)
+	c.File, c.Runs = labScenario, len(runs)
+	for _, i := range outside {
+		c.Seeds = append(c.Seeds, runs[i].Seed)
+	}
+	return c
+}
+
+// judgeValues checks that every value is within the claim's bounds, and that their mean is near the prediction. It also
+// returns the indexes of the values that are out of bounds. NaN stands for a value that a run did not produce.
+func (d *demanded) judgeValues(values []float64) (c Claim, outside []int) {
+	c = Claim{Result: Holds, Text: d.Measure + " is"}
+	number := func(text, words string, otherwise float64) float64 {
+		n, err := parseNumber(text) // validateClaim has rejected anything but a number or ""
+		if err != nil {
+			return otherwise
+		}
+		c.Text += " " + words + " " + text
+		return n
+	}
+	least, most := number(d.AtLeast, "at least", math.Inf(-1)), number(d.AtMost, "at most", math.Inf(1))
+	mean := 0.0
+	for i, v := range values {
+		if mean += v / float64(len(values)); !(least <= v && v <= most) {
+			outside = append(outside, i)
+		}
+	}
+	predicted := number(d.Near, "near", mean)
+	c.Text = cmp.Or(d.Text, c.Text)
+	switch low, high := slices.Min(values), slices.Max(values); {
+	case math.IsNaN(mean):
+		c.Value = d.Measure + " has no value in some runs"
+	case d.Near != "": // the value would give the answer away
+	case low == high:
+		c.Value = fmt.Sprintf("%s is %.3g", d.Measure, low)
+	default:
+		c.Value = fmt.Sprintf("%s is between %.4g and %.4g", d.Measure, low, high)
+	}
+	switch {
+	case predicted > mean*nearFactor:
+		c.Why = "Your value is too high."
+	case predicted < mean/nearFactor:
+		c.Why = "Your value is too low."
+	}
+	if c.Why != "" || len(outside) > 0 {
+		c.Result, c.Try = DoesNotHold, d.Hint
+	}
+	return c, outside
+}
+
+func parseNumber(text string) (float64, error) {
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil || math.IsNaN(n) || math.IsInf(n, 0) {
+		return 0, fmt.Errorf("%q: expected a number without a unit", text)
+	}
+	return n, nil
+}
+
+// estimate runs zeph durability, and returns the pools of its JSON output.
+func (j *judging) estimate(args string) ([]map[string]any, error) {
+	if j.Durability == nil {
+		return nil, errors.New("this lab needs Options.Durability")
+	}
+	out, err := j.Durability(j, strings.Fields(args))
+	if j.Err() != nil {
+		return nil, j.Err()
+	}
+	var result struct{ Pools []map[string]any }
+	if err == nil {
+		err = json.Unmarshal(out, &result)
+	}
+	if err == nil && len(result.Pools) == 0 {
+		err = errors.New("there is no pool")
+	}
+	if err != nil {
+		return nil, &Problem{Text: fmt.Sprintf("zeph durability %s: %v", args, err)}
+	}
+	return result.Pools, nil
+}
+
+// numbersAt returns each pool's number with the given key.
+func numbersAt(pools []map[string]any, key string) (values []float64, err error) {
+	for _, pool := range pools {
+		n, ok := pool[key].(float64)
+		if !ok {
+			keys := slices.DeleteFunc(slices.Sorted(maps.Keys(pool)), func(k string) bool { _, ok := pool[k].(float64); return !ok })
+			return nil, fmt.Errorf("measure %s: expected one of %s", key, strings.Join(keys, ", "))
+		}
+		values = append(values, n)
+	}
+	return values, nil
+}
