@@ -8,10 +8,11 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// runCommand sends a command to the monitors and advances the simulation until the reply arrives.
+// runCommand sends a command to the monitors and advances the simulation until the reply arrives. It leaves the
+// error, if any, in c.setback.
 func (c *Cluster) runCommand(name string, args ...string) {
 	over := false
-	c.operator.command(func(objecter.Done) { over = true }, name, args...)
+	c.operator.command(func(d objecter.Done) { over, c.setback = true, errorText(d.Err) }, name, args...)
 	c.runUntil(20*time.Second, func() bool { return over })
 }
 

@@ -73,6 +73,7 @@ func (c *Cluster) makePools() bool {
 		m := c.state().Map()
 		made, ok := m.PoolNamed(p.Name)
 		if p.id = made.ID; !ok {
+			c.violation("the cluster does not start", "pool "+p.Name+" was not created: "+c.setback)
 			return false
 		}
 	}

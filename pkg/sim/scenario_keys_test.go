@@ -95,3 +95,11 @@ steps:
 		t.Errorf("hosts %v, story %+v", c.hosts, r.Story)
 	}
 }
+
+func TestRejectedPoolIsExplained(t *testing.T) {
+	t.Parallel()
+	r := Run(Options{Seed: 1, Scenario: &scenario.Scenario{Mons: 1, Settings: map[string]string{"mon_max_pg_per_osd": "1"}}})
+	if r.OK || !strings.Contains(r.Violations[0].Text, "mon_max_pg_per_osd") {
+		t.Errorf("%+v", r.Violations)
+	}
+}
