@@ -57,10 +57,21 @@ func (c *Cluster) judgeUpmaps(s *mon.State, byCommand bool) {
 	// Check that the round made progress. The balancer converges because each round makes the list of OSD utilizations,
 	// sorted in descending order, lexicographically smaller. While all PGs are smaller than smallestLoad, the balancer
 	// treats them as equal in size, so this check can use PG counts in place of utilization.
-	small := !slices.ContainsFunc(c.osds, func(o *Node) bool { return o.Store().Stats().Used >= smallestLoad })
+	small := !slices.ContainsFunc(c.osds, mayHoldLargePG)
 	if small && len(change.UpmapItems) > 0 && slices.Compare(sortedFills(after), sortedFills(before)) >= 0 {
 		c.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))
 	}
+}
+
+// mayHoldLargePG reports whether one of an OSD's PGs may have reached smallestLoad. A PG can be larger than the space
+// that it uses, because clones share blocks.
+func mayHoldLargePG(o *Node) bool {
+	s := o.Store()
+	ids, _ := s.PGs()
+	return s.Stats().Used >= smallestLoad || slices.ContainsFunc(ids, func(id osdmap.PGID) bool {
+		state, err := s.PG(id)
+		return err == nil && state.Stats.Bytes >= smallestLoad
+	})
 }
 
 // ruleProblem describes how a PG's mapping violates its CRUSH rule, or returns "". It supports only rules with one take
