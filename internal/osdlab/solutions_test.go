@@ -26,7 +26,7 @@ func python(t *testing.T, source string) func() *exec.Cmd {
 	return func() *exec.Cmd {
 		// Import the solution, and skip site-packages, because starting Python is most of what these tests cost.
 		cmd := exec.Command(interpreter, "-S", "-c", "import solution; solution.OSD().run()")
-		cmd.Dir = dir
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "PYTHONUNBUFFERED=", "PYTHONDONTWRITEBYTECODE=")
 		return cmd
 	}
 }

@@ -146,8 +146,9 @@ func (a *Answer) buildOSD(ctx context.Context) (*program, error) {
 // osdOptions returns the options for a run of the program.
 func (p *program) osdOptions(seed uint64, steps []int) osdlab.Options {
 	return osdlab.Options{Lab: p.answer.Lab.Number, Seed: seed, Steps: steps, Command: func() *exec.Cmd {
-		cmd := p.command(context.Background())             // the run stops its processes itself
-		cmd.Env = append(os.Environ(), "PYTHONHASHSEED=0") // so that a set of strings always has the same order
+		cmd := p.command(context.Background()) // the run stops its processes itself
+		// Give a set of strings the same order in every process, and keep the user's settings from slowing Python down.
+		cmd.Env = append(os.Environ(), "PYTHONHASHSEED=0", "PYTHONUNBUFFERED=", "PYTHONDONTWRITEBYTECODE=")
 		return cmd
 	}}
 }
