@@ -113,12 +113,12 @@ func TestDiagramOfLostMessageToItself(t *testing.T) {
 	}
 }
 
-// TestHang is not parallel, because it changes the timeout.
+// TestHang is not parallel, because it changes the timeout. On a busy machine, an earlier event may time out first.
 func TestHang(t *testing.T) {
 	defer func(d time.Duration) { eventTimeout = d }(eventTimeout)
 	eventTimeout = 200 * ms
 	r := mustRun(t, Options{Lab: 9, Seed: 1, Steps: []int{}, Command: behaving("hangs")})
-	if !r.IsCostly() || !strings.Contains(r.Failure.Why, "osd.0 hung") && !strings.Contains(r.Failure.Why, "the start event") {
+	if !r.IsCostly() || !strings.Contains(r.Failure.Why, " hung: ") {
 		t.Errorf("got %+v", r.Failure)
 	}
 }
