@@ -27,4 +27,8 @@
 // again after applying it yields no moves.
 //
 // PGs with a pg_upmap, which fixes the whole mapping, count towards the load but are not moved.
+//
+// Ceph's monitors check each step of a rule against the whole mapping, whereas placement.Constraints follows the rule's
+// nesting. Neither check implies the other, so a plan for Ceph satisfies both. It also leaves the primaries of moving
+// PGs alone, because Ceph accepts only an acting OSD as primary.
 package balance

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestEncodedSize checks that an encoded write stays within the memory bound stated in docs/use/erasure.md.
+// TestEncodedSize checks that an encoded write needs memory only for its shards and k+m copies of its omap values.
 func TestEncodedSize(t *testing.T) {
 	const size, omap = 4 << 20, 1000
 	for _, c := range []Code{{2, 1}, {4, 2}, {2, 30}, {28, 4}} {

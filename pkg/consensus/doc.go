@@ -14,7 +14,7 @@
 //	         Caller: LogCall out      Serve: LogCall in
 //
 // Package core defines the guarantees of Propose, Barrier and Applied, and package logtest checks this log and every
-// model of it against them. The log adds the following safeguards to raft, which docs/decisions/0004-raft.md explains:
+// model of it against them. The log adds the following safeguards to raft (see also docs/decisions/0004-raft.md):
 //
 //   - A member whose disk hangs goes silent. While a write takes longer than HangAfter, it sends and accepts nothing,
 //     so that the others elect a new leader. After ExitAfter, Run returns ErrDisk.
@@ -22,7 +22,33 @@
 //   - A member whose disk is full uses up its preallocated space, and then stays silent until space is freed.
 //   - A vote is cast for an id, not for an address. The id consists of a name and a store, so a monitor that has lost
 //     its store is a different member.
-//   - Pipelining, VerifyLeader and the last-contact time are not used.
+//
+// # Pitfalls of raft v1.8.0
+//
+// Most of these are undocumented, so recheck them before upgrading the library.
+//
+//   - Pipelining can block a follower forever (hashicorp/raft#612), so it is off.
+//   - Heartbeats that bypass the main loop race with it, and can lead to two leaders in one term. They are queued.
+//   - VerifyLeader and the last-contact time count replies to messages sent before a read arrived. Reads use a barrier.
+//   - A leader with a hung disk keeps sending heartbeats (#503), and errors of the log store make raft panic or treat
+//     an unknown outcome as a failure. The safeguards above cover both.
+//   - With RestoreCommittedLogs, NewRaft can miss the current configuration, and deadlocks on more than 128 batches.
+//     prepare.go writes a snapshot first.
+//   - A failed append makes the leader back off for up to 10 s, so it is reported only when the member responds again.
+//   - A transfer to a member that is down blocks proposals. Only a member that has just responded is chosen.
+//   - A vote is stored as an address, which a replacement can reuse, so the address includes the server id.
+//   - Raft panics on malformed messages, and counts one error text as a granted pre-vote. Messages are validated, and
+//     the errors of peers are rewritten.
+//   - Raft looks for the entry before an append in the log but not in the snapshot, and reads entries that it has
+//     deleted for a snapshot. The log store returns placeholders for both.
+//   - Raft installs a snapshot even if it is out of date. Such a snapshot is only acknowledged.
+//   - A snapshot is sent only if the log is missing an entry, so a log that was recovered at index 1 hides that entry.
+//   - If every address has changed, no leader can update the configuration, so other addresses are accepted too.
+//   - The main loop blocks while it reads a snapshot, so incoming ones are spooled to a file.
+//   - Shutdown abandons proposals, so the transport stops first, and the leader fails them as it steps down.
+//   - Raft's snapshot store does not checksum its metadata, nor raft-boltdb its entries. Neither is used.
+//
+// # Encoding
 //
 // The bulk payload of a LogCall is a raft request or a chunk of a snapshot, and the bulk payload of a LogReply is the
 // response. Integers are big-endian, and byte strings have a four-byte length prefix:

@@ -32,6 +32,12 @@
 // state. NewMapper rejects an invalid map with an error that lists its problems. The Mapper of a valid map never fails,
 // and its work is bounded.
 //
+// # Differences from crushtool
+//
+// Ceph 16's crushtool reads uninitialized memory for the shadow of a tree bucket with three or more items, which this
+// package treats as zero. It also aborts on a uniform bucket without weight, and reports a rule that emits buckets as
+// out of bounds. This package selects from the bucket, and returns what the rule emits.
+//
 // # Files
 //
 //	map.go, rule.go, tunables.go, alg.go, weight.go   the data of a map

@@ -102,8 +102,8 @@ func TestAnswersComeInPages(t *testing.T) {
 	w.from(t, "client.x", wire.TypeCommand, &wire.Command{Name: "status", Args: []wire.Setting{{Name: "offset", Value: "7"}}})
 }
 
-// TestChangesLeadToTheSameMaps checks hazard H30 of docs/internals/hazards.md. A client that starts with a full map and
-// applies the incrementals in order must end up with maps that are byte-identical to the monitors' maps.
+// TestChangesLeadToTheSameMaps checks hazard H30 of scripts/mutants/hazards.md. A client that starts with a full map
+// and applies the incrementals in order must end up with maps that are byte-identical to the monitors' maps.
 func TestChangesLeadToTheSameMaps(t *testing.T) {
 	t.Parallel()
 	w := leadingWorld(t)

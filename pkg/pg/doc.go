@@ -16,7 +16,7 @@
 // "damaged" for corrupt.
 //
 // Numbers such as 5.2 refer to rules in docs/internals/protocol.md, and labels such as H9 refer to hazards in
-// docs/internals/hazards.md.
+// scripts/mutants/hazards.md.
 //
 // # Parts
 //

@@ -33,6 +33,20 @@
 // these messages and for the data that it reads for its peers: see memory.go. Bulk data is not copied between the
 // socket, the core and the store.
 //
+// # Speed
+//
+// Small requests are limited by system calls, wake-ups and garbage collection. Besides borrowing the loop, these help:
+//
+//   - All messages for one peer in a turn go out in one system call (messenger.Turn). A client with several operations
+//     in flight yields once before a turn, so that they share one.
+//   - Payloads of 4 KiB or more use pooled buffers, and package daemon gives the heap extra room to grow.
+//   - A large read that the client verifies goes out with sendfile, unless the session is encrypted or a page is not
+//     cached, which would block the session on the disk.
+//   - Connections within one host are not paced (package tcptune).
+//
+// A GOMAXPROCS above the number of cores speeds up concurrent writes, but slows down reads and single writes.
+// Profile-guided optimization makes no measurable difference.
+//
 // # Shutdown
 //
 // Run stops when the core asks to exit, when the store fails, or after its context is done. In the last case the core

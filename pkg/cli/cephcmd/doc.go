@@ -4,7 +4,7 @@
 //
 // The translator runs each command line as the equivalent zeph command, through the Program interface. When the binary
 // is invoked as ceph or rados, its output and exit codes match Ceph's; package cephreply builds most of that output.
-// docs/use/coming-from-ceph.md lists the translations, and ../testdata/ceph/cases.txt compares them with Ceph.
+// "zeph ceph --help" lists the translations, and ../testdata/ceph/cases.txt compares them with Ceph.
 //
 //	translator.go           "zeph ceph", "zeph rados", and lines that zeph itself rejected
 //	line.go                 parses a line and finds its table entry

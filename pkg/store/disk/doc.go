@@ -29,6 +29,31 @@
 // After any write error the store is dead and the process should exit, because the state on disk is unknown after a
 // failed sync. The only exception is a full disk; see indexspace.go.
 //
+// # Speed
+//
+//   - Changed rows are kept in a multi-version skip list (table.go). Each PG remembers the ranges that it last deleted,
+//     or every trim of its log would scan the rows that earlier trims had deleted.
+//   - Payloads that are queued together are written with one request, and share a sync.
+//   - Large overwrites start a checkpoint early, so that a small store reuses its blocks: a first write to preallocated
+//     space is slower than an overwrite.
+//   - Each commit of the index releases the pages that it mapped, or the resident memory would grow with the index.
+//     Reads bypass bbolt's memory map, because a page fault on a hung disk would stall the whole process.
+//   - Recovery reads large objects with direct I/O, which spares the page cache, and reads ahead around small ones.
+//
+// Journaling 64 KiB writes, syncing the next batch's data during the journal's write, and waiting for larger batches
+// are no faster.
+//
+// # Corruption
+//
+// A lookup reports a key as absent only if both neighboring rows are intact, because a corrupt one could be that key.
+// Writes to an object with a corrupt record have no effect until it is removed. Undoing a corrupt kept write leaves the
+// object's record corrupt. If startup finds a corrupt record or block group, its blocks appear to be free, so the block
+// file does not shrink until the object is repaired and the store reopened. A split that finds a wrong sum of the
+// records' hashes stores a wrong sum for both halves, so that every later startup still reports the loss.
+//
+// The state file, not the index, records the journal's extent, because a commit of the index needs free pages. The list
+// of free blocks is not stored, so it cannot be corrupted.
+//
 // # Parts
 //
 // A Store is made up of the parts below, each of which owns its state and uses only the parts listed above it.
