@@ -197,17 +197,20 @@ func bruteForce(n, m int, rate, repair float64, years int) float64 {
 
 func TestIntervalsCoverTheTruth(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("takes seconds")
+	}
 	truth, covered := bruteForce(6, 2, 1.5, 20*oneDay, 500_000), 0 // about 30 %, to within 0.4 % of that
 	c := oneGroup(4, 2)
 	c.Pools[0].PGs[0].Bytes = 0 // saves the samples for the bytes lost
-	for seed := range uint64(100) {
+	for seed := range uint64(400) {
 		got := evaluate(t, c, Risks{DiskLoss: 1.5, Repair: 20 * day}, Options{Seed: seed, method: alwaysPlanted}).Loss
 		if got.Low <= truth && truth <= got.High {
 			covered++
 		}
 	}
-	if t.Logf("%d intervals cover %.4f", covered, truth); covered < 90 || covered > 99 {
-		t.Errorf("%d of 100 intervals cover %.4f, want about 95", covered, truth)
+	if t.Logf("%d intervals cover %.4f", covered, truth); covered < 368 || covered > 392 {
+		t.Errorf("%d of 400 intervals cover %.4f, want about 95 %%", covered, truth)
 	}
 }
 
@@ -256,6 +259,9 @@ func TestPlantingAgreesWithPlainMonteCarlo(t *testing.T) {
 
 func TestUnlistedAgreesWithListed(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("takes a second")
+	}
 	const pgs = 2000
 	for name, r := range map[string]Risks{
 		"disks":   {DiskLoss: 0.1},

@@ -51,6 +51,9 @@ func (v *variant) build(ctx context.Context, stderr io.Writer) error {
 		v.cluster.Pools, v.rows = append(v.cluster.Pools, b.out), append(v.rows, b.row)
 	}
 	v.addOSDs(weights)
+	if v.cluster.Hosts() == 0 {
+		return errors.New("no pool has an OSD that is in; to assume that all are, add --mark-up-in")
+	}
 	if v.risks.RackLoss+v.risks.RackOutages > 0 && v.cluster.Racks() == 0 {
 		return errors.New("--rack-afr and --rack-outages need racks, but the CRUSH map has no OSD in a bucket of type rack")
 	}

@@ -155,10 +155,14 @@ func (r *result) table() (heads []string, rows [][]string) {
 	heads = []string{"POOL<", "SIZE", "MIN", "PGS", "LOSS/YEAR", "95 % INTERVAL<", "BYTES LOST", "BELOW MIN_SIZE", "RAW", "REBUILD", "COPYSETS"}
 	for _, p := range r.Pools {
 		loss, interval := estimate(p.raw.Loss).probabilityTexts()
+		rebuild := secondsText(p.Rebuild)
+		if p.Rebuild == 0 { // there is no data, or nothing to rebuild it from
+			rebuild = "-"
+		}
 		row := []string{
 			r.label(p), p.Redundancy, strconv.Itoa(p.MinSize), fmt.Sprint(p.PGs), loss, interval,
 			estimate(p.raw.BytesLost).amountText("B", bytesText), estimate(p.raw.SecondsBlocked).amountText("s", secondsText),
-			fmt.Sprintf("%.2f", p.RawPerUsable), secondsText(p.Rebuild), strconv.Itoa(p.Copysets),
+			fmt.Sprintf("%.2f", p.RawPerUsable), rebuild, strconv.Itoa(p.Copysets),
 		}
 		if p.Outage != nil {
 			loss, interval = estimate(p.raw.Outages[0]).probabilityTexts()

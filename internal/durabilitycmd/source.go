@@ -282,11 +282,12 @@ func (s *source) finish() (err error) {
 		if s.sizes.Of != nil && !slices.Contains(s.sizes.Unknown, pool.Name) && !s.Changed("fill") || s.skipped[pool.ID] != nil {
 			continue
 		}
-		densest := math.SmallestNonzeroFloat32
+		s.assumed[pool.ID], unknown = 0, append(unknown, render.OneLine(pool.Name))
+		densest := 0.0
 		for _, n := range nodes[pool.ID] {
 			densest = max(densest, density[n.ID])
+			s.assumed[pool.ID] = float64(pool.PGNum) * s.fill / densest
 		}
-		s.assumed[pool.ID], unknown = float64(pool.PGNum)*s.fill/densest, append(unknown, render.OneLine(pool.Name))
 	}
 	switch {
 	case s.topology.IsSet() || s.Changed("fill"):
