@@ -86,9 +86,9 @@ func scientific(x float64, decimals int) string {
 
 // amountText returns an expected number of bytes or seconds for people. whole formats an amount of at least 10.
 func (e estimate) amountText(unit string, whole func(float64) string) string {
-	x, prefix := roundTo(e.Value, e.lastPlace(2), math.Round), ""
+	x, prefix := roundTo(e.Value, e.lastPlace(3), math.Round), ""
 	if e.isUnseen() {
-		x, prefix = roundTo(e.High, e.lastPlace(2), math.Ceil), "< "
+		x, prefix = roundTo(e.High, e.lastPlace(3), math.Ceil), "< "
 	}
 	switch {
 	case x == 0:
