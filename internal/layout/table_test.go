@@ -126,7 +126,7 @@ pkg/cli/crushcmd     io    cli/whatif,internal/why,internal/placer           cob
 internal/calibrate   io    lab,daemon,blockio,internal/hardware,internal/loadgen  -
 internal/experiment  io    cli/localfile,cli/render,sim,chaos,internal/report  yaml
 pkg/cli/simcmd       io    cli/app,play,internal/calibrate,internal/experiment  cobra,pflag
-pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn,internal/lessons             cobra,pflag,progress
+pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn,internal/lessons,internal/durabilitycmd             cobra,pflag,progress
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra
 pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon,internal/kube,internal/durabilitycmd  cobra
 internal/testenv     io    -                                                 -

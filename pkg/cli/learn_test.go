@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/learn"
 )
 
@@ -55,6 +56,29 @@ func TestLearn(t *testing.T) {
 	}
 	write("short", "abc")
 	run(2, "learn", "check", "lab5-ada-ben.zip", "--secret", "short")
+}
+
+// TestLearnDurability solves lab 12, whose checker runs zeph durability, and checks what a lab may pass to it.
+func TestLearnDurability(t *testing.T) {
+	testenv.Long(t, "estimates the durability of three pools")
+	t.Chdir(t.TempDir())
+	check := func(dir, file, text string, code int, want string) {
+		t.Helper()
+		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		if stdout, stderr, got := zephWith(nil, "learn", "check", dir); got != code || !strings.Contains(stdout+stderr, want) {
+			t.Errorf("exit code %d, want %d and %q:\n%s%s", got, code, want, stdout, stderr)
+		}
+	}
+	zephWith(nil, "learn", "start", "12")
+	check("lab12", "answer.yaml", "{by_hand: 1.1e-8, bulk: 4+2, vital: 3+3, failure_domain: rack}", 0, "Passed")
+	check("lab12", "answer.yaml", "{by_hand: 3.7e-9, bulk: 3, vital: 3, failure_domain: rack}", 1, "1 of 5 claims hold")
+
+	zephWith(nil, "learn", "new", "mine")
+	for args, want := range map[string]string{"--topology hosts=3 --out report": "cannot use --out", "--pool 3": "including --topology"} {
+		check("mine", "lab.yaml", "{name: a, title: A, editable: {cluster.size: []}, claims: [{measure: copysets, at_most: 1, durability: "+args+"}]}", 2, want)
+	}
 }
 
 func TestLearnWhy(t *testing.T) {

@@ -36,11 +36,6 @@ func judgeDefinition(j *judging) error {
 			return j.answer.problemf(answerValues, 0, "%v", err)
 		}
 	}
-	if _, ok := d.files[labScenario]; ok {
-		if err := j.judgeScenario(d, claims); err != nil {
-			return err
-		}
-	}
 	estimates := make(map[string][]map[string]any) // by the arguments of zeph durability
 	for i := range claims {
 		c := &claims[i]
@@ -60,7 +55,10 @@ func judgeDefinition(j *judging) error {
 		result.File = answerValues
 		j.add(result)
 	}
-	return nil
+	if _, ok := d.files[labScenario]; !ok {
+		return nil
+	}
+	return j.judgeScenario(d, claims)
 }
 
 // judgeScenario runs the student's scenario with every seed, and checks the claims about it.

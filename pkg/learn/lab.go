@@ -41,6 +41,7 @@ var labs = []*Lab{
 	{Number: 9, Title: "Build an OSD: fail over", About: "your code: epochs, failover and fencing", judge: judgeOSD},
 	{Number: 10, Title: "Build an OSD: recover", About: "your code: a log, peering and recovery", judge: judgeOSD},
 	builtIn(11, "recovery-speed", "Fast enough, and gentle enough", "experiments: trade recovery time against latency"),
+	builtIn(12, "durability", "How many nines?", "durability: estimate the risk of loss, and lower it"),
 }
 
 // Labs returns all labs, in order.

@@ -130,7 +130,7 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 			if cmd.Flags().Changed("group") {
 				answer.Group = group
 			}
-			o := learn.Options{}
+			o := learn.Options{Durability: estimateDurability}
 			if cmd.Flags().Changed("secret") {
 				if answer.Lab.Number == 0 && lab == "" {
 					return cmdline.Usagef(cmd, "--secret requires --lab for a teacher's lab, because students can edit their copy of it")

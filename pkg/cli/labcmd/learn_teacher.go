@@ -4,13 +4,19 @@ package labcmd
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"zeph/internal/durabilitycmd"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -100,4 +106,36 @@ func packLab(a *app.App, lab *learn.Lab, out string) error {
 	}
 	fmt.Fprintf(a.Stderr, "Hand out %s, which has no solution. Students run: zeph learn start %s\n", out, render.Quoted(out))
 	return nil
+}
+
+// modelFlags are the flags of zeph durability that a lab may use. They only describe a generated cluster, so a lab
+// cannot run a program, touch a file or reach a real cluster.
+var modelFlags = strings.Fields(`topology pool pg-num min-size failure-domain change algo seed precision afr host-afr
+	rack-afr host-outages rack-outages downtime power-failures power-loss sector-errors scrub-interval ure outage down-out
+	repair-time replace-time disk-size fill disk nic uplink recovery-limit object-size`)
+
+// estimateDurability runs zeph durability for a lab's claim, and returns its JSON output.
+func estimateDurability(ctx context.Context, args []string) ([]byte, error) {
+	var out bytes.Buffer
+	cmd := durabilitycmd.Command(&app.App{Stdout: &out, Stderr: io.Discard}, func(words []string) []string { return words })
+	cmd.SetContext(ctx)
+	if err := cmd.ParseFlags(args); err != nil {
+		return nil, err
+	}
+	var err error
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if !slices.Contains(modelFlags, f.Name) {
+			err = fmt.Errorf("a lab cannot use --%s", f.Name)
+		}
+	})
+	if err == nil && (!cmd.Flags().Changed("topology") || cmd.Flags().NArg() > 0) {
+		err = errors.New("expected only flags, including --topology")
+	}
+	if err == nil {
+		err = cmd.Flags().Set("output", "json")
+	}
+	if err == nil {
+		err = cmd.RunE(cmd, nil)
+	}
+	return out.Bytes(), err
 }
