@@ -292,7 +292,9 @@ func (f *backfill) compareBatch(b *batch) {
 		if it.Damaged || v.IsZero() {
 			f.counts.damaged++
 			f.logWarn("pg cannot backfill a corrupt object", "object", it.Key.String())
-			f.recovery.repairOwn(it.Key)
+			if !f.recovery.repairOwn(it.Key) && !it.Key.IsClone() {
+				f.recovery.searchUnknownVersion(it.Key, max(have.Epoch, f.own.info.Created))
+			}
 			f.abandonBatch(b)
 			return
 		}

@@ -125,6 +125,8 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	}
 	last := rec.own.lastLogged(tr.key)
 	switch {
+	case tr.batch != 0 && !got.absent && rec.scrub.isUnrepairable(tr.key):
+		rec.searchBeyondActing(tr.key, tr.need)
 	// The log has an entry for the object, but the local store has lost that write.
 	case last != nil && (!got.absent || tr.batch == 0 && last.Version == tr.need):
 		rec.repairOwn(tr.key)

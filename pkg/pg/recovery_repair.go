@@ -1,6 +1,9 @@
 package pg
 
 import (
+	"hash/crc32"
+
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -47,6 +50,40 @@ func (rec *recovery) repairOwn(k store.Key) bool {
 		rec.scrub.requestUrgentRepair()
 	})
 	return true
+}
+
+// searchBeyondActing handles an object that stops a backfill because a scrub has found no intact copy in the acting set.
+// A target or stray may have one, so the object becomes missing. At worst it is then unfound, and an operator can
+// revert or delete it (8.3, H157).
+func (rec *recovery) searchBeyondActing(k store.Key, need wire.PGVersion) {
+	if e := rec.own.lastLogged(k); e != nil {
+		need = versionAfter(e)
+	}
+	if rec.iv.Size > 1 && rec.scrub.isUnrepairable(k) && !need.IsZero() && !rec.own.missing.has(k) {
+		rec.clients.invalidate(k)
+		rec.makeMissing(k, need)
+	}
+}
+
+// unknownSeq is above the sequence number of every write.
+const unknownSeq = 1 << 62
+
+// searchUnknownVersion is like searchBeyondActing, for a head whose record is corrupt, and which was written in the
+// given epoch or later. It makes up a version that no replica has and no other object shares. That version follows the
+// object's clones, so that its loss marker does not hide them.
+func (rec *recovery) searchUnknownVersion(k store.Key, since osdmap.Epoch) {
+	if rec.iv.Size == 1 || !rec.scrub.isUnrepairable(k) {
+		return
+	}
+	end := cloneKey(k, wire.PGVersion(store.LastVersion))
+	rec.read(func(r store.Reader) any { return listAll(r, k, end) }, func(res any) {
+		family, _ := res.([]store.Item)
+		for _, it := range family {
+			since = max(since, it.Key.Clone.Epoch)
+		}
+		name := crc32.ChecksumIEEE([]byte(k.Namespace + "/" + k.Name))
+		rec.searchBeyondActing(k, wire.PGVersion{Epoch: since, Seq: unknownSeq | uint64(name>>2)<<32 | uint64(k.Hash)})
+	})
 }
 
 // startRepairing marks an object as under repair.

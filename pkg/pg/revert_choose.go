@@ -61,6 +61,9 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 // fallbackOf returns the state that an OSD has of an unfound object, or false if it has none.
 func (v *reverter) fallbackOf(k store.Key, c heldCopy, lost *lostObject, history []wire.PGEntry) (fallback, bool) {
 	f := fallback{version: c.version}
+	if lost.need.Seq >= unknownSeq { // nothing shows whether the copy is current
+		return f, !c.version.IsZero()
+	}
 	if c.version.IsZero() { // see noteDivergentRemovals
 		m := v.own.missing.need[k]
 		if q := v.group.peerOf(c.osd); q != nil {
@@ -77,7 +80,7 @@ func (v *reverter) fallbackOf(k store.Key, c heldCopy, lost *lostObject, history
 	if at := slices.IndexFunc(history, func(e wire.PGEntry) bool { return e.Prior == c.version }); at >= 0 {
 		f.safe = v.isUnacknowledged(history[at:], lost)
 	} else if len(history) == 0 || history[0].Prior.Compare(c.version) > 0 {
-		// The next write has been trimmed (9.5). It may have been a removal, so only a copy shows that a member missed it.
+		// The next write has been trimmed (9.5). It may have been a removal, so a witness needs a copy.
 		predates := func(held wire.PGVersion) bool { return !held.IsZero() && held.Compare(c.version) <= 0 }
 		f.safe = v.isTrusted(c.osd) && v.hasWitnesses(c.version.Epoch, lost.need.Epoch, lost, predates)
 	}
@@ -103,7 +106,8 @@ func (c *localCopy) historyOf(k store.Key) (history []wire.PGEntry) {
 // these writes, some member must be known to have none of them.
 func (v *reverter) isUnacknowledged(writes []wire.PGEntry, lost *lostObject) bool {
 	first := writes[0].Version
-	return v.hasWitnesses(first.Epoch, first.Epoch, lost, func(held wire.PGVersion) bool { return held.Compare(first) < 0 })
+	predates := func(held wire.PGVersion) bool { return held.Compare(first) < 0 }
+	return v.hasWitnesses(first.Epoch, first.Epoch, lost, predates)
 }
 
 // hasWitnesses reports whether each interval from the epoch since on has a member whose version of an unfound object
@@ -111,7 +115,8 @@ func (v *reverter) isUnacknowledged(writes []wire.PGEntry, lost *lostObject) boo
 //
 // Compaction may have dropped that epoch's interval, but then it had at least two members, and later intervals name
 // them all (4.6). One of them is a witness if at most one of the named OSDs is not (H152).
-func (v *reverter) hasWitnesses(since, written osdmap.Epoch, lost *lostObject, predates func(wire.PGVersion) bool) bool {
+func (v *reverter) hasWitnesses(since, written osdmap.Epoch, lost *lostObject,
+	predates func(wire.PGVersion) bool) bool {
 	isWitness := func(m wire.PGMember) bool {
 		if replied, _ := v.group.replyOf(m); !replied || !v.isTrusted(m.OSD) {
 			return false

@@ -210,7 +210,8 @@ func (c *Cluster) noteServedAlone(id osdmap.PGID) {
 	}
 	for _, name := range c.names {
 		for _, iv := range primary.PG(id).History().Past {
-			if iv.Wrote && len(iv.Acting) == 1 && primary.PG(id).Lacks(c.keyOf(name)) && iv.Last >= c.budgetOf(name).covered.Epoch {
+			servedAlone := iv.Wrote && len(iv.Acting) == 1 && iv.Last >= c.budgetOf(name).covered.Epoch
+			if servedAlone && primary.PG(id).Lacks(c.keyOf(name)) {
 				c.noteFragile(name, iv.Acting)
 			}
 		}
