@@ -2,7 +2,6 @@ package experiment
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -119,7 +118,7 @@ func (n *node) spelledOut(name string) (*node, error) {
 	case n.kind == scalar && strings.HasSuffix(name, ".disk"):
 		return &node{kind: mapping, keys: []string{"preset"}, values: []*node{n}}, nil
 	case n.kind == scalar && name == "hardware":
-		text, err := os.ReadFile(n.text)
+		text, err := readHardware(n.text)
 		if err == nil {
 			_, err = scenario.ParseHardware(n.text, text)
 		}

@@ -204,11 +204,11 @@ func TestResults(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	rows := s.table(quantity.title).Rows
+	rows := s.table(s.quantities(), quantity.title).Rows
 	if want := [][]string{{"6", "3/3", "8.00 ± 2.48"}, {"9", "2/3", "10.5 ± 6.4 (n=2)"}}; !reflect.DeepEqual(rows, want) {
 		t.Errorf("got %q, want %q", rows, want)
 	}
-	if html := read(path, reportFile); !strings.Contains(html, "zeph sim run --scenario points/2.yaml --seed 3") {
+	if html := read(path, reportFile); !strings.Contains(html, "zeph sim run --scenario "+path+"/points/2.yaml --seed 3") {
 		t.Errorf("the report is missing a command:\n%s", html)
 	}
 	if !strings.HasPrefix(read(path, "figures/recovery_seconds.pdf"), "%PDF") {
@@ -242,7 +242,8 @@ func TestEveryWayToFinishGivesTheSameResults(t *testing.T) {
 	must(runStudy(t.Context(), whole, fake(&count), Shard{}))
 	check := func(how, path string) {
 		t.Helper()
-		if n := count.Swap(0); n != 6 || read(path, resultsFile) != read(whole, resultsFile) || read(path, reportFile) != read(whole, reportFile) {
+		if n := count.Swap(0); n != 6 || read(path, resultsFile) != read(whole, resultsFile) ||
+			strings.ReplaceAll(read(path, reportFile), path, whole) != read(whole, reportFile) {
 			t.Errorf("%s: %d runs gave\n%s", how, n, read(path, resultsFile))
 		}
 	}

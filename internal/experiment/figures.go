@@ -21,24 +21,33 @@ const (
 // figure is a figure with the name of its files.
 type figure struct {
 	report.Figure
-	name string
+	name, topic string
 }
 
-// figures plots each quantity against the first varied key. The second key selects the series, unless it has too many
-// values, and each combination of the other keys gets a figure of its own.
+// layout returns the number of series in a figure, and of figures for each quantity. The second key selects the series,
+// unless it has too many values, and each combination of the keys after it gets a figure of its own.
+func (s *Study) layout() (series, facets int) {
+	series, facets = 1, 1
+	for i, v := range s.Vary {
+		if i == 1 && len(v.Values) <= maxSeries {
+			series = len(v.Values)
+		} else if i > 0 {
+			facets *= len(v.Values)
+		}
+	}
+	return series, facets
+}
+
+// figures plots each quantity against the first varied key.
 func (s *Summary) figures() (all []figure) {
 	if len(s.Vary) == 0 {
 		return nil
 	}
-	series := 1
-	if len(s.Vary) > 1 && len(s.Vary[1].Values) <= maxSeries {
-		series = len(s.Vary[1].Values)
-	}
+	series, facets := s.layout()
 	axis, positions, style, legend := axisOf(s.Vary[0])
-	facets := len(s.Points) / len(positions) / series
 	for _, q := range s.quantities() {
 		for facet := range min(facets, maxFacets) {
-			f := figure{report.Figure{X: axis, Y: report.Axis{Label: q.title()}, Style: style}, q.name}
+			f := figure{report.Figure{X: axis, Y: report.Axis{Label: q.title()}, Style: style}, q.name, q.topic}
 			for i := range series {
 				var line report.Series
 				if series > 1 {

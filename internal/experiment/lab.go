@@ -12,13 +12,18 @@ import (
 	"reflect"
 	"strings"
 
+	"zeph/internal/workload"
 	"zeph/pkg/chaos"
 	"zeph/pkg/scenario"
+	"zeph/pkg/units"
 )
+
+// daemonMemory is roughly what an OSD uses under load.
+const daemonMemory = 128 << 20
 
 // checkLab returns an error if a lab cannot honor all of a scenario. The only hardware that a lab honors is a file from
 // zeph sim calibrate, which is taken to describe this machine.
-func checkLab(s *scenario.Scenario, doc *node) error {
+func checkLab(s *scenario.Scenario, doc *node, memory uint64) error {
 	if s.Hardware != nil {
 		written, err := scenario.Parse("", doc.file())
 		if err != nil {
@@ -28,7 +33,14 @@ func checkLab(s *scenario.Scenario, doc *node) error {
 			return errors.New("a lab has only this machine's hardware: name a file from zeph sim calibrate, or add --vary hardware=null")
 		}
 	}
-	return chaos.CheckMeasurable(s)
+	if need := uint64(s.Mons+s.OSDs) * daemonMemory; memory > 0 && need > memory {
+		return fmt.Errorf("%d daemons need about %s of memory, but only %s is available", s.Mons+s.OSDs, units.SizeText(need), units.SizeText(memory))
+	}
+	if err := chaos.CheckMeasurable(s); err != nil {
+		return err
+	}
+	_, err := workload.New(s, 0, openInput) // checks the trace
+	return err
 }
 
 // runLab is the runner for real processes. The lab is inside the study's directory, and is removed afterwards. If the
@@ -40,10 +52,13 @@ func runLab(ctx context.Context, j *job) (*Result, error) {
 	}}, j.scenario)
 	switch {
 	case errors.Is(err, chaos.ErrClusterLeft):
-		return nil, err
+		return nil, fmt.Errorf("%w; to remove it: zeph chaos clean", err)
 	case errors.Is(err, chaos.ErrInterrupted):
 		return nil, errors.Join(err, os.RemoveAll(folder))
 	case err != nil:
+		if _, missing := os.Stat(folder); missing == nil {
+			err = fmt.Errorf("%w; the logs are in %s", err, folder)
+		}
 		return nil, err
 	case len(m.Problems) > 0:
 		first, _, _ := strings.Cut(m.Problems[0], "\n")

@@ -9,6 +9,6 @@ import (
 
 var errNoLab = errors.New("a lab needs daemons, which do not run on Windows")
 
-func checkLab(*scenario.Scenario, *node) error { return errNoLab }
+func checkLab(*scenario.Scenario, *node, uint64) error { return errNoLab }
 
 func runLab(context.Context, *job) (*Result, error) { return nil, errNoLab }

@@ -3,6 +3,8 @@ package experiment
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"zeph/internal/measure"
@@ -28,20 +30,22 @@ func (s *Summary) page(figures []figure, source []byte) *report.Page {
 	if s.About != "" {
 		intro.Text = append([]string{s.About}, intro.Text...)
 	}
-	results := report.Section{Heading: "Results", Table: s.table(quantity.title), Text: []string{
-		"Each value is the mean over the seeds, with its 95 % confidence interval (Student's t). The interval covers the variation between seeds, but not the error of the model.",
-	}}
-	if s.seeds() == 1 {
-		results.Text = []string{"The study has only one seed, so there are no confidence intervals."}
-	}
-	for _, f := range figures {
-		results.Figures = append(results.Figures, f.Figure)
+	if s.seeds() > 1 {
+		intro.Text = append(intro.Text, "Each value is the mean over the seeds, with its 95 % confidence interval (Student's t). "+
+			"The interval covers the variation between seeds, but not any error of the model or the measurement.")
 	}
 	if len(figures) > 0 {
-		results.Text = append(results.Text, fmt.Sprintf(
-			"The figures are also in the directory %s, as SVG and PDF. There are at most %d for each column of %s.", figuresDir, maxFacets, resultsFile))
+		intro.Text = append(intro.Text, "The directory figures has each figure as SVG and PDF, under the name in its caption.")
 	}
-	p := &report.Page{Title: s.Name, Sections: []report.Section{intro, results}}
+	if _, facets := s.layout(); facets > maxFacets {
+		intro.Text = append(intro.Text, fmt.Sprintf("Only the first %d of %d figures are drawn for each column.", maxFacets, facets))
+	}
+	p := &report.Page{Title: s.Name, Sections: []report.Section{intro}}
+	for _, topic := range []string{aboutRecovery, aboutClientsInRecovery, aboutClients} {
+		if section := s.topicSection(topic, figures); section != nil {
+			p.Sections = append(p.Sections, *section)
+		}
+	}
 	if len(s.Failures) > 0 {
 		t := &report.Table{Heads: []string{"point<", "seed", "problem<"}}
 		for _, f := range s.Failures[:min(maxListed, len(s.Failures))] {
@@ -51,7 +55,7 @@ func (s *Summary) page(figures []figure, source []byte) *report.Page {
 			Text: []string{"Whatever a failed run measured is included in the means."}})
 	}
 	p.Sections = append(p.Sections, report.Section{Heading: "Points", Text: []string{
-		"Each point shows the timeline and the busiest resources of one run, and the commands that repeat its runs from within the study's directory.",
+		"Each point shows the timeline and the busiest resources of one run, and the commands that repeat its runs.",
 	}})
 	for i := range s.Points {
 		if len(s.Points[i].results) > 0 {
@@ -60,9 +64,25 @@ func (s *Summary) page(figures []figure, source []byte) *report.Page {
 	}
 	text, _ := textfile.Text(source) // the scenario has been parsed, so it is text
 	p.Sections = append(p.Sections, report.Section{Heading: "Scenario", Code: string(text)}, report.Section{
-		Heading: "To repeat the study", Code: fmt.Sprintf("zeph experiment %s %s --out again", scenarioFile, s.arguments(render.Quoted)),
+		Heading: "To repeat the study", Code: fmt.Sprintf("zeph experiment %s %s --out again",
+			render.Quoted(filepath.Join(s.Dir, scenarioFile)), s.arguments(render.Quoted)),
 	})
 	return p
+}
+
+// topicSection returns the figures and the table of a topic, or nil if it has no values.
+func (s *Summary) topicSection(topic string, figures []figure) *report.Section {
+	quantities := slices.DeleteFunc(s.quantities(), func(q quantity) bool { return q.topic != topic })
+	if len(quantities) == 0 {
+		return nil
+	}
+	section := &report.Section{Heading: topic, Table: s.table(quantities, quantity.title)}
+	for _, f := range figures {
+		if f.topic == topic {
+			section.Figures = append(section.Figures, f.Figure)
+		}
+	}
+	return section
 }
 
 func (s *Summary) pointSection(point int) report.Section {
@@ -71,6 +91,13 @@ func (s *Summary) pointSection(point int) report.Section {
 	first := results[0]
 	section.Text = []string{fmt.Sprintf("Seed %d: %s.", first.seed, strings.TrimSuffix(first.Verdict+", "+first.Problem, ", "))}
 	m := cmp.Or(first.Measured, new(measure.Result))
+	var steps []string
+	for i, mark := range m.Marks {
+		steps = append(steps, fmt.Sprintf("(%d) %s at %.1f s", i+1, mark.Text, mark.At.Seconds()))
+	}
+	if steps != nil {
+		section.Text[0] += " Steps: " + strings.Join(steps, "; ") + "."
+	}
 	if point < maxTimelines {
 		section.Figures = timeline(m)
 	} else {
@@ -83,7 +110,7 @@ func (s *Summary) pointSection(point int) report.Section {
 		}
 	}
 	for _, r := range results[:min(maxListed, len(results))] {
-		section.Code += s.replay(".", r.run) + "\n"
+		section.Code += s.replay(r.run) + "\n"
 	}
 	return section
 }

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -25,9 +24,6 @@ type Plan struct {
 	texts  [][]byte          // of each point
 	copies map[string]string // maps each file that a scenario names to the name of its copy in pointsDir
 }
-
-// fileKeys are the scenario keys that can name a file.
-var fileKeys = []string{"hardware", "hardware.file", "workload.trace"}
 
 // NewPlan applies the study's values to the scenario with the given file name and text, and completes the study. It
 // returns an error if the study's target cannot run some point. memory is the number of bytes available, or 0.
@@ -88,7 +84,7 @@ func (p *Plan) addPoint(doc *node, point int) error {
 	}
 	s, err := load("", doc.file())
 	if err == nil && p.Target == scenario.Lab {
-		err = checkLab(s, doc)
+		err = checkLab(s, doc, p.memory)
 	} else if err == nil {
 		var need uint64
 		need, err = checkSim(s, p.FirstSeed, p.memory)
@@ -133,43 +129,6 @@ func (p *Plan) explain(point int, err, invalid error) error {
 		return err
 	}
 	return fmt.Errorf("with %s: %w", p.label(point), err)
-}
-
-// withFiles returns the scenario with each file name replaced. It returns n itself if there is none.
-func (n *node) withFiles(replace func(file string) (string, error)) (*node, error) {
-	for _, key := range fileKeys {
-		if old := n.get(pathOf(key)); old != nil && old.kind == scalar {
-			file, err := replace(old.text)
-			if err == nil {
-				n, err = n.with("", pathOf(key), &node{text: file})
-			}
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", key, err)
-			}
-		}
-	}
-	return n, nil
-}
-
-// copyName returns the name of a file's copy. It is a hash of the content, so that Study.Inputs covers the content.
-func (p *Plan) copyName(file string) (string, error) {
-	if name, ok := p.copies[file]; ok {
-		return name, nil
-	}
-	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
-		return "", fmt.Errorf("%s: expected a regular file, because every run reads it", file)
-	}
-	f, err := os.Open(file)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	hash := sha256.New()
-	if _, err := io.Copy(hash, f); err != nil {
-		return "", err
-	}
-	p.copies[file] = fmt.Sprintf("input-%.8x%s", hash.Sum(nil), filepath.Ext(file))
-	return p.copies[file], nil
 }
 
 // Open returns the study's directory, which it creates if necessary. The error is ErrOtherStudy if the directory holds

@@ -70,14 +70,14 @@ func (s *Summary) csv() []byte {
 	for _, c := range new(Result).cells() {
 		heads = append(heads, c.Name)
 	}
-	rows := [][]string{append(heads, "problem", "command")}
+	rows := [][]string{append(heads, "problem", "scenario")}
 	for i, p := range s.Points {
 		for _, r := range p.results {
 			row := append(s.values(i), strconv.FormatUint(r.seed, 10), r.Verdict)
 			for _, c := range r.cells() {
 				row = append(row, c.Value)
 			}
-			rows = append(rows, append(row, r.Problem, s.replay(".", r.run)))
+			rows = append(rows, append(row, r.Problem, filepath.ToSlash(pointFile(i))))
 		}
 	}
 	var out bytes.Buffer

@@ -65,28 +65,34 @@ func kindOf(u measure.Usage) string {
 
 // column describes a column of results.csv that the report shows.
 type column struct {
-	name  string
-	label string
-	unit  string // "bytes" is scaled to suit the values
-	head  string // in the summary for terminals, which leaves out columns without one
+	topic, name, label string
+	unit               string // "bytes" is scaled to suit the values
+	head               string // in the summary for terminals, which leaves out columns without one
 }
 
+// The topics of columns, which are the headings of the report.
+const (
+	aboutRecovery          = "Recovery"
+	aboutClientsInRecovery = "Clients during recovery"
+	aboutClients           = "Clients during the whole run"
+)
+
 var columns = []column{
-	{"recovery_seconds", "recovery time", "s", "RECOVERY"},
-	{"recovery_read_p99_ms", "p99 read latency in recovery", "ms", ""},
-	{"recovery_write_p99_ms", "p99 write latency in recovery", "ms", ""},
-	{"recovery_ops_per_second", "throughput in recovery", "ops/s", ""},
-	{"recovery_read_p50_ms", "median read latency in recovery", "ms", ""},
-	{"recovery_write_p50_ms", "median write latency in recovery", "ms", ""},
-	{"ops_per_second", "throughput", "ops/s", "RATE"},
-	{"read_p99_ms", "p99 read latency", "ms", "READ P99"},
-	{"write_p99_ms", "p99 write latency", "ms", "WRITE P99"},
-	{"read_p50_ms", "median read latency", "ms", ""},
-	{"write_p50_ms", "median write latency", "ms", ""},
-	{"failed_ops", "failed operations", "", ""},
-	{"degraded_seconds", "time degraded", "s", ""},
-	{"unavailable_seconds", "time unavailable", "s", ""},
-	{"recovered_bytes", "recovered data", "bytes", ""},
-	{"network_bytes", "recovery traffic", "bytes", ""},
-	{"uplink_bytes", "recovery traffic between racks", "bytes", ""},
+	{aboutRecovery, "recovery_seconds", "recovery time", "s", "RECOVERY"},
+	{aboutRecovery, "degraded_seconds", "time degraded", "s", ""},
+	{aboutRecovery, "unavailable_seconds", "time unavailable", "s", ""},
+	{aboutRecovery, "recovered_bytes", "recovered data", "bytes", ""},
+	{aboutRecovery, "network_bytes", "recovery traffic", "bytes", ""},
+	{aboutRecovery, "uplink_bytes", "recovery traffic between racks", "bytes", ""},
+	{aboutClientsInRecovery, "recovery_ops_per_second", "throughput during recovery", "ops/s", ""},
+	{aboutClientsInRecovery, "recovery_read_p99_ms", "p99 read latency during recovery", "ms", ""},
+	{aboutClientsInRecovery, "recovery_write_p99_ms", "p99 write latency during recovery", "ms", ""},
+	{aboutClientsInRecovery, "recovery_read_p50_ms", "median read latency during recovery", "ms", ""},
+	{aboutClientsInRecovery, "recovery_write_p50_ms", "median write latency during recovery", "ms", ""},
+	{aboutClients, "ops_per_second", "throughput", "ops/s", "RATE"},
+	{aboutClients, "read_p99_ms", "p99 read latency", "ms", "READ P99"},
+	{aboutClients, "write_p99_ms", "p99 write latency", "ms", "WRITE P99"},
+	{aboutClients, "read_p50_ms", "median read latency", "ms", ""},
+	{aboutClients, "write_p50_ms", "median write latency", "ms", ""},
+	{aboutClients, "failed_ops", "failed operations", "", "FAILED"},
 }

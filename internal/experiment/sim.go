@@ -3,9 +3,6 @@ package experiment
 import (
 	"context"
 	"fmt"
-	"io"
-	"os"
-	"path/filepath"
 	"time"
 
 	"zeph/pkg/scenario"
@@ -13,17 +10,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// load parses a scenario, and reads the files that it names.
-func load(file string, text []byte) (*scenario.Scenario, error) {
-	s, err := scenario.Parse(file, text)
-	if err != nil {
-		return nil, err
-	}
-	return s, s.ReadFiles(filepath.ToSlash(filepath.Dir(file)), os.ReadFile)
-}
-
 func simOptions(s *scenario.Scenario, seed uint64) sim.Options {
-	return sim.Options{Scenario: s, Seed: seed, Measure: true, Quiet: true, Open: func(name string) (io.ReadCloser, error) { return os.Open(name) }}
+	return sim.Options{Scenario: s, Seed: seed, Measure: true, Quiet: true, Open: openInput}
 }
 
 // checkSim returns an error if the simulator cannot run a scenario within the given memory, and otherwise how much

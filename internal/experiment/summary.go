@@ -67,7 +67,7 @@ func (d *Dir) summarize() (*Summary, error) {
 		if p.results = append(p.results, finished{r, result}); result.Verdict == verdictOK {
 			p.OK++
 		} else {
-			s.Failures = append(s.Failures, Failure{s.label(r.point), r.seed, result.Problem, s.replay(d.path, r)})
+			s.Failures = append(s.Failures, Failure{s.label(r.point), r.seed, result.Problem, s.replay(r)})
 		}
 	}
 	for i := range s.Points {
@@ -103,9 +103,9 @@ func (p *Point) average() {
 	}
 }
 
-// replay returns the command that repeats a run of the study in dir.
-func (s *Study) replay(dir string, r run) string {
-	file := render.Quoted(filepath.Join(dir, pointFile(r.point)))
+// replay returns the command that repeats a run.
+func (s *Summary) replay(r run) string {
+	file := render.Quoted(filepath.Join(s.Dir, pointFile(r.point)))
 	if s.Target == scenario.Sim {
 		return fmt.Sprintf("zeph sim run --scenario %s --seed %d", file, r.seed)
 	}
@@ -163,8 +163,8 @@ func (s *Study) shortKey(i int) string {
 	return last(s.Vary[i])
 }
 
-// table returns a row for each point. head gives the heading of a quantity, or "" to leave it out.
-func (s *Summary) table(head func(quantity) string) *report.Table {
+// table returns a row for each point. head gives the heading of a quantity.
+func (s *Summary) table(quantities []quantity, head func(quantity) string) *report.Table {
 	t := &report.Table{Rows: make([][]string, len(s.Points))}
 	add := func(head string, cell func(int, *Point) string) {
 		t.Heads = append(t.Heads, head)
@@ -176,10 +176,7 @@ func (s *Summary) table(head func(quantity) string) *report.Table {
 		add(s.shortKey(key)+"<", func(i int, _ *Point) string { return s.values(i)[key] })
 	}
 	add("ok", func(_ int, p *Point) string { return fmt.Sprintf("%d/%d", p.OK, p.Runs) })
-	for _, q := range s.quantities() {
-		if head(q) == "" {
-			continue
-		}
+	for _, q := range quantities {
 		add(head(q), func(_ int, p *Point) string {
 			if e := q.at(p); e.N > 0 && e.N < p.Runs {
 				return fmt.Sprintf("%v (n=%d)", e, e.N)
@@ -211,12 +208,8 @@ func (s *Summary) extent() string {
 
 // WriteText prints the most important columns.
 func (s *Summary) WriteText(w *bufio.Writer) {
-	table := s.table(func(q quantity) string {
-		if q.head == "" {
-			return ""
-		}
-		return fmt.Sprintf("%s (%s)", q.head, q.unit)
-	})
+	quantities := slices.DeleteFunc(s.quantities(), func(q quantity) bool { return q.head == "" })
+	table := s.table(quantities, func(q quantity) string { q.label = q.head; return q.title() })
 	for i, head := range table.Heads {
 		if i >= len(s.Vary) && !strings.Contains(head, "(") {
 			table.Heads[i] = strings.ToUpper(head)

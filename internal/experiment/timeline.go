@@ -2,6 +2,7 @@ package experiment
 
 import (
 	"math"
+	"strconv"
 	"time"
 
 	"zeph/internal/measure"
@@ -42,11 +43,11 @@ func p99(l measure.Latency) float64 {
 	return float64(l.P99) / float64(time.Millisecond)
 }
 
-// timeline plots a run over time. It leaves out figures in which nothing happens.
+// timeline plots a run over time, with a numbered line for each step. It leaves out figures in which nothing happens.
 func timeline(m *measure.Result) (all []report.Figure) {
 	var marks []report.Tick
-	for _, mark := range m.Marks {
-		marks = append(marks, report.Tick{At: mark.At.Seconds(), Label: mark.Text})
+	for i, mark := range m.Marks {
+		marks = append(marks, report.Tick{At: mark.At.Seconds(), Label: strconv.Itoa(i + 1)})
 	}
 	samples := m.Timeline
 	if n := len(samples); n > 1 && samples[n-1].Duration < samples[0].Duration/2 {

@@ -54,9 +54,7 @@ func (a *Axis) apply(to *plot.Axis, values []float64) {
 	if a.Log {
 		to.Scale = plot.LogScale{}
 	}
-	to.Tick.Marker, to.Label.Text = ticks, a.Label
-	to.Label.TextStyle.Font, to.Tick.Label.Font = sans(10), sans(9)
-	to.Label.Padding, to.Padding, to.Tick.Length = 5, 0, 4
+	to.Tick.Marker, to.Tick.Label.Font, to.Tick.Length, to.Padding = ticks, sans(9), 4, 0
 }
 
 // withMargin widens a range, so that no point lies on the edge of the figure.

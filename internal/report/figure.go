@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"image/color"
 	"math"
+	"strings"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/font"
@@ -19,7 +20,7 @@ type Figure struct {
 	X, Y    Axis
 	Series  []Series
 	Style   Style
-	Marks   []Tick // vertical lines at positions on the X axis, such as the times of faults
+	Marks   []Tick // vertical lines at positions on the X axis, with short labels
 }
 
 // Style says how the points of a series are drawn.
@@ -110,7 +111,7 @@ func (f *Figure) Render(format string) ([]byte, error) {
 	all := draw.New(canvas)
 	all.SetColor(color.White)
 	all.Fill(all.Rectangle.Path())
-	p.Draw(draw.Crop(all, border, -2*border, border, -border-rows))
+	f.drawWithLabels(p, draw.Crop(all, border, -2*border, border, -border-rows))
 	for _, l := range legend {
 		l.Draw(all)
 	}
@@ -123,6 +124,37 @@ func (f *Figure) Render(format string) ([]byte, error) {
 		return bytes.ReplaceAll(out.Bytes(), []byte(family), []byte(family+",Arial,Helvetica,sans-serif")), nil
 	}
 	return out.Bytes(), nil
+}
+
+// drawWithLabels draws the plot and the labels of its axes. gonum would clip a long label, and reserve space for it in
+// the wrong place on a logarithmic axis.
+func (f *Figure) drawWithLabels(p *plot.Plot, canvas draw.Canvas) {
+	const gap = 6
+	style := textStyle(10, color.Black)
+	x, y := wrapped(f.X.Label, style, figureWidth*3/4), wrapped(f.Y.Label, style, figureHeight*2/3)
+	inner := draw.Crop(canvas, style.Height(y)+gap, 0, style.Height(x)+gap/2, 0)
+	if len(f.Marks) > 0 {
+		inner.Max.Y -= gap
+	}
+	p.Draw(inner)
+	data := p.DataCanvas(inner)
+	canvas.FillText(style, vg.Point{X: data.Center().X, Y: canvas.Min.Y}, x)
+	style.Rotation, style.YAlign = math.Pi/2, draw.YTop
+	canvas.FillText(style, vg.Point{X: canvas.Min.X, Y: data.Center().Y}, y)
+}
+
+// textStyle returns the style of text that is centered above its position.
+func textStyle(size vg.Length, c color.Color) draw.TextStyle {
+	return draw.TextStyle{Font: sans(size), Color: c, XAlign: draw.XCenter, Handler: plot.DefaultTextHandler}
+}
+
+// wrapped breaks a text that is wider than width at a space near its middle.
+func wrapped(text string, style draw.TextStyle, width vg.Length) string {
+	if style.Width(text) <= width {
+		return text
+	}
+	middle := len(text) * 2 / 5
+	return text[:middle] + strings.Replace(text[middle:], " ", "\n", 1)
 }
 
 // layOutLegend arranges the legend in rows above the plot, where it cannot hide a point. It returns one gonum legend
@@ -223,18 +255,16 @@ type marks struct{ *Figure }
 func (m marks) Plot(canvas draw.Canvas, p *plot.Plot) {
 	toX, _ := p.Transforms(&canvas)
 	gray := color.Gray{110}
-	label := p.Y.Label.TextStyle
-	label.Font, label.Color, label.Rotation, label.XAlign, label.YAlign = sans(7), gray, math.Pi/2, draw.XRight, draw.YTop
-	free := canvas.Min.X
+	style, free := textStyle(7, gray), vg.Length(0)
 	for _, mark := range m.Marks {
 		if !m.X.shows(mark.At) {
 			continue
 		}
-		x := toX(mark.At)
+		x, half := toX(mark.At), style.Width(mark.Label)/2
 		canvas.StrokeLine2(draw.LineStyle{Color: gray, Width: 0.5, Dashes: dashes[2]}, x, canvas.Min.Y, x, canvas.Max.Y)
-		if x >= free {
-			canvas.FillText(label, vg.Point{X: x, Y: canvas.Max.Y - 2}, mark.Label)
-			free = x + label.Font.Size
+		if x-half >= free {
+			canvas.FillText(style, vg.Point{X: x, Y: canvas.Max.Y + 1}, mark.Label)
+			free = x + half + 1
 		}
 	}
 }
