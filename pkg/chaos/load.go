@@ -71,12 +71,15 @@ func (l *load) close() {
 	}
 }
 
-// storedBytes returns the size of the preloaded objects, with all their replicas and shards.
-func (l *load) storedBytes() (sum uint64) {
+// storedBytes returns the size of the preloaded objects, with all their replicas and shards. It stops counting
+// once it exceeds the limit.
+func (l *load) storedBytes(limit uint64) (sum uint64) {
 	pools := l.scenario.AllPools()
 	for o := range l.plan.Preloaded() {
 		k := max(1, pools[o.Pool].K)
-		sum += uint64(pools[o.Pool].Size * max(store.BlockSize, o.Size/k))
+		if sum += uint64(pools[o.Pool].Size * max(store.BlockSize, o.Size/k)); sum > limit {
+			break
+		}
 	}
 	return sum
 }

@@ -69,6 +69,7 @@ func CheckMeasurable(s *scenario.Scenario) error {
 
 // Measure runs an experiment on a lab, and measures it as the simulator would. s must be parsed from p.Text, with its
 // files read. Unlike Run, Measure keeps no history, and does not wait for the cluster to heal after the last step.
+// Like Run, it takes all steps, even if that takes longer than s.Seconds.
 func Measure(ctx context.Context, p Plan, s *scenario.Scenario) (_ *Measurement, err error) {
 	if err := CheckMeasurable(s); err != nil {
 		return nil, err
@@ -83,10 +84,14 @@ func Measure(ctx context.Context, p Plan, s *scenario.Scenario) (_ *Measurement,
 	if p.Target = scenario.Lab; p.Progress == nil {
 		p.Progress = func(string, ...any) {}
 	}
-	stored := l.storedBytes()
-	if free, err := durable.FreeSpace(filepath.Dir(p.Folder)); err == nil && free < 2*stored {
-		return nil, fmt.Errorf("%s has %s free, but the data needs %s with room for recovery",
-			filepath.Dir(p.Folder), units.SizeText(free), units.SizeText(2*stored))
+	free, err := durable.FreeSpace(filepath.Dir(p.Folder))
+	if err != nil {
+		return nil, err
+	}
+	stored := l.storedBytes(free / 2)
+	if stored > free/2 { // recovery needs the rest
+		return nil, fmt.Errorf("the data with its replicas would fill more than half of the %s that is free in %s",
+			units.SizeText(free), filepath.Dir(p.Folder))
 	}
 	r := &run{plan: p, scenario: withoutLoad(s)}
 	if r.target, err = openTarget(p.Target, targets.Options{Folder: p.Folder, Progress: p.Progress, Stored: stored}); err != nil {
@@ -132,8 +137,12 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	var wg sync.WaitGroup
 	var loadErr error
 	sent := make(chan struct{})
-	wg.Go(func() { r.watch.Run(running) })
-	wg.Go(func() { m.follow(running, r.operator) })
+	minPause := time.Second // without steps nothing should happen, so leave the CPUs to the load
+	if len(r.scenario.Steps) > 0 {
+		minPause = 0
+		wg.Go(func() { r.watch.Run(running) })
+	}
+	wg.Go(func() { m.follow(running, r.operator, minPause) })
 	wg.Go(func() { loadErr = l.run(ctx, running, m); close(sent) })
 	stopFaults := r.breaker.Strike(ctx)
 	if l.scenario.Seconds == 0 {

@@ -16,7 +16,11 @@ import (
 	"zeph/pkg/status"
 )
 
-const minPollPause = 50 * time.Millisecond
+// The pause between two polls of the PGs' states grows with their number, so that polling does not become a load itself.
+const (
+	pollPause      = 40 * time.Millisecond
+	pollPausePerPG = 500 * time.Microsecond
+)
 
 // meter feeds the requests of a load and the states of the PGs to a recorder. It is safe for concurrent use.
 //
@@ -69,13 +73,12 @@ func (m *meter) isRecovering(within time.Duration) bool {
 	return m.recorder.Recovering() && m.now() < m.progress+within
 }
 
-// follow records the state of the PGs until ctx is done.
-func (m *meter) follow(ctx context.Context, c *client.Client) {
+// follow records the state of the PGs until ctx is done. It pauses for at least minPause between polls.
+func (m *meter) follow(ctx context.Context, c *client.Client, minPause time.Duration) {
 	pgs := make(map[string]*pgMeter)
 	for pause := time.Duration(0); lab.Sleep(ctx, pause) == nil; {
-		began := m.now()
 		list, err := targets.Query[status.PGList](ctx, c, "pg ls", nil)
-		pause = min(max(minPollPause, 10*(m.now()-began)), time.Second) // polling must not become a load itself
+		pause = max(minPause, pollPause+time.Duration(len(pgs))*pollPausePerPG)
 		if err != nil || !list.Known {
 			continue
 		}
