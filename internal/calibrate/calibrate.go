@@ -1,7 +1,7 @@
 // Package calibrate measures this machine, so that the simulator can predict how a lab on it performs.
 //
 // It measures only primitives: the raw disk, the loopback interface, and the CPU time that one OSD and its client spend
-// per message and per byte. Replication, recovery and contention are left for the simulator to predict.
+// per message, byte and commit. Replication, recovery and contention are left for the simulator to predict.
 package calibrate
 
 import (

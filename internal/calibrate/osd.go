@@ -2,6 +2,7 @@ package calibrate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -17,12 +18,9 @@ import (
 	"zeph/pkg/lab"
 )
 
-// osdRequests is the number of requests that one OSD has in flight. With only one, most of its CPU time would go to
-// waking up.
-const osdRequests = 4
-
-// osd measures the CPU time that an OSD without replicas and its client spend on alternating writes and reads, of one
-// byte and of one extent.
+// osd measures the CPU time that an OSD without replicas and its client spend on a message, on a byte, and on a
+// commit. It sends one request at a time, because a lab spreads its requests over several processes, each of which
+// has to wake up for almost every message.
 func (o *Options) osd(ctx context.Context, h *hardware.Spec) (err error) {
 	dir := filepath.Join(o.Dir, "lab")
 	l, err := lab.Up(ctx, lab.Options{Dir: dir, Mons: 1, OSDs: 1, Pool: lab.Pool{Name: "calibrate", PGs: 8}, Foreground: true})
@@ -48,38 +46,45 @@ func (o *Options) osd(ctx context.Context, h *hardware.Spec) (err error) {
 	if err != nil {
 		return err
 	}
-	var clockErr error
+	var failure error
 	clock := func() time.Duration {
 		server, errA := CPUTime(osd)
 		own, errB := CPUTime(os.Getpid())
-		clockErr = errors.Join(clockErr, errA, errB)
+		failure = cmp.Or(failure, errA, errB)
 		return server + own
 	}
-	writeAndRead := func(size int) (time.Duration, error) {
-		data := make([]byte, size)
-		rand.Read(data)
-		var exists [osdRequests]bool
-		return o.timePerOp(ctx, clock, osdRequests, unlimited, func(i, _ int) error {
-			name := fmt.Sprint("object.", i)
-			if _, err := pool.Put(ctx, name, bytes.NewReader(data), client.PutOptions{IfExists: exists[i]}); err != nil {
-				return err
-			}
-			exists[i] = true
-			_, release, err := pool.ReadChunk(ctx, name, 0, size)
+	data := make([]byte, extent)
+	rand.Read(data)
+	if _, err := pool.Put(ctx, "large", bytes.NewReader(data), client.PutOptions{}); err != nil {
+		return err
+	}
+	if _, err := pool.Put(ctx, "small", bytes.NewReader(data[:1]), client.PutOptions{}); err != nil {
+		return err
+	}
+	read := func(name string) func(int, int) error {
+		return func(int, int) error {
+			_, release, err := pool.ReadChunk(ctx, name, 0, extent)
 			if err == nil {
 				release()
 			}
 			return err
-		})
+		}
 	}
-	small, err := writeAndRead(1)
-	if err != nil {
+	write := func(int, int) error {
+		_, err := pool.Put(ctx, "small", bytes.NewReader(data[:1]), client.PutOptions{IfExists: true})
 		return err
 	}
-	large, err := writeAndRead(extent)
-	// The model charges both the sender and the receiver, for each of the four messages and for both copies of the data.
-	h.CPU.Message, h.CPU.Throughput = rounded(small/8), rateOf(4*extent, large-small)
-	return errors.Join(err, clockErr)
+	cpuPerOp := func(op func(int, int) error) time.Duration {
+		d, err := o.timePerOp(ctx, clock, 1, unlimited, op)
+		failure = cmp.Or(failure, err)
+		return d
+	}
+	// The model charges both the sender and the receiver, for the request, for the reply and for the data.
+	small := cpuPerOp(read("small"))
+	h.CPU.Message = rounded(small / 4)
+	h.CPU.Throughput = rateOf(2*extent, cpuPerOp(read("large"))-small)
+	h.CPU.Commit = rounded(cpuPerOp(write) - small)
+	return failure
 }
 
 // CPUTime returns the user and system time of a process. It requires Linux.

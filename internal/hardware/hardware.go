@@ -60,6 +60,8 @@ type CPU struct {
 	Message time.Duration `json:"message" yaml:"message" zero:"plain"`
 	// Rate at which one core sends or receives data. Default: unlimited.
 	Throughput Rate `json:"throughput" yaml:"throughput"`
+	// CPU time of each commit to a disk. Default: none.
+	Commit time.Duration `json:"commit,omitempty" yaml:"commit"`
 }
 
 // Override gives some OSDs, hosts or racks other hardware than the rest. Zero values change nothing.
@@ -108,7 +110,9 @@ func (s Spec) Over(base Spec) Spec {
 }
 
 func (c CPU) over(base CPU) CPU {
-	return CPU{cmp.Or(c.Cores, base.Cores), cmp.Or(c.Message, base.Message), cmp.Or(c.Throughput, base.Throughput)}
+	return CPU{
+		cmp.Or(c.Cores, base.Cores), cmp.Or(c.Message, base.Message), cmp.Or(c.Throughput, base.Throughput), cmp.Or(c.Commit, base.Commit),
+	}
 }
 
 // Place locates an OSD, a host or a rack by number. A level that does not apply is -1.

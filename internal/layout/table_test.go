@@ -159,7 +159,7 @@ scripts/bench-failure       io  lab,internal/loadgen                         -
 scripts/bench-crowd         io  lab,internal/loadgen                         -
 scripts/bench-model  io    internal/calibrate,internal/experiment            -
 scripts/soak-heartbeat      io  lab,internal/loadgen                         -
-scripts/soak-watch   io    lab                                               -
+scripts/soak-watch   io    internal/calibrate                                -
 scripts/soak-lab     io    chaos                                             -
 scripts/lessons      io    sim,internal/lessons                              yaml
 scripts/hunt         io    sim                                               -

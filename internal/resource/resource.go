@@ -100,6 +100,14 @@ func (m *Model) Host(name string, at hardware.Place) *Host {
 // Compute occupies a core with n bytes, and returns when it will be done.
 func (h *Host) Compute(now time.Duration, n int) time.Duration { return h.work(now, 0, n) }
 
+// Commit occupies a core with preparing a commit, and returns when it will be done.
+func (h *Host) Commit(now time.Duration) time.Duration {
+	if h.cpu.Commit == 0 {
+		return now
+	}
+	return h.work(now, h.cpu.Commit, 0)
+}
+
 func (h *Host) work(now, fixed time.Duration, n int) time.Duration {
 	if h.cores == nil {
 		return now

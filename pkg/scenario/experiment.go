@@ -225,7 +225,7 @@ func (s *Scenario) checkHardware(c *checker) {
 		c.want(d == hardware.Disk{} || d.Read > 0 && d.Write > 0, path+".disk", "disk: expected read and write, or a preset")
 		c.want(d.Depth >= 0 && d.Depth <= maxParallel, path+".disk.depth", "depth %d: expected 1 to %d", d.Depth, maxParallel)
 		c.want(cpu.Cores >= 0 && cpu.Cores <= maxParallel, path+".cpu.cores", "%d cores: expected 1 to %d", cpu.Cores, maxParallel)
-		c.want(cpu.Cores == 0 || cpu.Message+h.CPU.Message > 0 || cpu.Throughput+h.CPU.Throughput > 0 || h.File != "",
+		c.want(cpu.Cores == 0 || cpu.Message+h.CPU.Message+cpu.Commit+h.CPU.Commit > 0 || cpu.Throughput+h.CPU.Throughput > 0 || h.File != "",
 			path+".cpu", "cpu: cores alone limit nothing: expected message or throughput too")
 		c.want(uplink == 0 || s.Racks > 0, path+".uplink", "uplink: the cluster has no racks; set cluster.racks")
 	}

@@ -95,7 +95,11 @@ func (d *disk) writeBatch(b batchBytes, done func()) {
 		left -= commitSlice
 		d.after(hw.Write(w.now, commitSlice, 0)-w.now, next)
 	}
-	next()
+	if prepared := d.n.machine().host.Commit(w.now); prepared > w.now {
+		d.after(prepared-w.now, next)
+	} else {
+		next()
+	}
 }
 
 // readMeter is a store.Reader that notes which data must come from the disk. Metadata is assumed to be in memory.

@@ -23,9 +23,9 @@ import (
 type workload struct{ name, column, scenario string }
 
 const (
-	replicas = "cluster: {osds: 6, pg_num: 32}\n"
-	erasure  = "cluster: {osds: 6, pg_num: 32, k: 4}\n"
-	spare    = "cluster: {osds: 7, pg_num: 32, k: 4}\n" // six OSDs must remain for the six shards
+	replicas = "cluster: {osds: 6, pg_num: 128}\n"
+	erasure  = "cluster: {osds: 6, pg_num: 128, k: 4}\n"
+	spare    = "cluster: {osds: 7, pg_num: 128, k: 4}\n" // six OSDs must remain for the six shards
 	idle     = "workload: {writers: 0, readers: 0}\n"
 	writing  = "workload: {writers: 1, readers: 0, arrivals: 500/s, size: 4KiB, reads: 0 %}\n"
 )
@@ -38,7 +38,7 @@ func throughput(name, cluster, size string, objects, inFlight, readPercent int) 
 
 func recovery(name, keys, size string, objects int) workload {
 	return workload{name, "recovery_seconds", keys + fmt.Sprintf("data: {objects: %d, size: %s}\n", objects, size) +
-		"steps: [{at: 500ms, do: kill, osd: 5}, {after: 1s, do: out, osd: 5}, {when: clean, within: 5m, do: wait}]\n"}
+		"steps: [{at: 500ms, do: kill, osd: 5}, {after: 100ms, do: out, osd: 5}, {when: clean, within: 5m, do: wait}, {after: 300ms, do: wait}]\n"}
 }
 
 var workloads = []workload{
@@ -50,10 +50,10 @@ var workloads = []workload{
 	throughput("read 4 MiB, 4 in flight", replicas, "4MiB", 32, 4, 100),
 	throughput("write 4 MiB to 4+2, 4 in flight", erasure, "4MiB", 32, 4, 0),
 	recovery("recover 64 KiB objects", replicas+idle, "64KiB", 24576),
-	recovery("recover 4 MiB objects", replicas+idle, "4MiB", 384),
-	recovery("recover 4 MiB objects of 4+2", spare+idle, "4MiB", 640),
-	recovery("recover 4 MiB under writes, 1 backfill", replicas+writing+"settings: {osd_max_backfills: 1}\n", "4MiB", 384),
-	recovery("recover 4 MiB under writes, 8 backfills", replicas+writing+"settings: {osd_max_backfills: 8}\n", "4MiB", 384),
+	recovery("recover 4 MiB objects", replicas+idle, "4MiB", 640),
+	recovery("recover 4 MiB objects of 4+2", spare+idle, "4MiB", 768),
+	recovery("recover 4 MiB under writes, 1 backfill", replicas+writing+"settings: {osd_max_backfills: 1}\n", "4MiB", 640),
+	recovery("recover 4 MiB under writes, 8 backfills", replicas+writing+"settings: {osd_max_backfills: 8}\n", "4MiB", 640),
 }
 
 var (
@@ -93,7 +93,9 @@ func run(ctx context.Context) error {
 			continue
 		}
 		r := row{workload: w}
-		if r.real, err = measure(ctx, i, scenario.Lab, ""); err != nil {
+		// A lab always takes all steps, so it can skip the ten seconds that would otherwise follow the last one.
+		length := map[string]string{"recovery_seconds": "seconds: 1\n"}[w.column]
+		if r.real, err = measure(ctx, i, scenario.Lab, length); err != nil {
 			return fmt.Errorf("%s, on a lab: %w", w.name, err)
 		}
 		if r.predicted, err = measure(ctx, i, scenario.Sim, "hardware: "+hardwareFile+"\n"); err != nil {

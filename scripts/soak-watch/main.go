@@ -18,11 +18,11 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
 
+	"zeph/internal/calibrate"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -178,22 +178,11 @@ func (s *soak) measureIdle(ctx context.Context) error {
 		names[i] = fmt.Sprint("idle", i)
 	}
 	stop := s.watch(ctx, func(*client.Event) {}, names...)
-	before, err := cpuTime(primary.Pid)
+	before, err := calibrate.CPUTime(primary.Pid)
 	err = errors.Join(err, lab.Sleep(ctx, idleTime))
-	after, afterErr := cpuTime(primary.Pid)
+	after, afterErr := calibrate.CPUTime(primary.Pid)
 	fmt.Printf("%d idle watchers: their OSD uses %.1f %% of a core\n", idleWatchers, 100*float64(after-before)/float64(idleTime))
 	return errors.Join(err, afterErr, stop())
-}
-
-// cpuTime returns the user and system time of a process.
-func cpuTime(pid int) (time.Duration, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, err
-	}
-	var user, system time.Duration // in ticks of 10 ms; fields 14 and 15 in proc(5)
-	_, err = fmt.Sscan(strings.Join(strings.Fields(string(stat))[13:15], " "), &user, &system)
-	return (user + system) * 10 * time.Millisecond, err
 }
 
 // killPrimaries repeatedly kills the primary while sending ten notifies per second, and checks that each notify arrives

@@ -44,7 +44,7 @@ func simCalibrateCommand(a *app.App) *cobra.Command {
 	cmd.Long = cmd.Short + `.
 
 It measures the raw disk, the loopback interface, and the CPU time that one OSD and its client spend
-per message and per byte. That takes about 15 seconds and 1.5 GiB of disk space, and requires Linux.
+per message, byte and commit. That takes about 20 seconds and 1.5 GiB of disk space, and requires Linux.
 Keep the machine otherwise idle.`
 	cmd.Example = `  zeph sim calibrate --out machine.yaml
   zeph experiment mine.yaml --vary hardware=machine.yaml --out predicted`
