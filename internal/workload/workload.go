@@ -63,8 +63,7 @@ type Plan struct {
 
 	// Objects is the number of distinct objects in the run.
 	Objects int
-	// TraceLength is when the last request of the trace is due, and TraceWrites is its number of writes and deletes.
-	TraceLength time.Duration
+	// TraceWrites is the number of writes and deletes in the trace.
 	TraceWrites int
 }
 
@@ -200,7 +199,6 @@ func (p *Plan) scanTrace() error {
 	const written = -1
 	index := make(map[string]int) // position in p.traced, or written; never iterated
 	return p.readTrace(func(req Request) bool {
-		p.TraceLength = req.Due
 		if req.Op != Read {
 			p.TraceWrites++
 		}

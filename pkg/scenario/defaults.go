@@ -27,8 +27,8 @@ func (s *Scenario) Fill() {
 	if !s.IsExperiment() { // nobody knows beforehand how long an experiment's recovery takes
 		s.Seconds = s.PlannedSeconds()
 		s.Heal = cmp.Or(s.Heal, DefaultHeal)
+		s.End = cmp.Or(s.End, Healed)
 	}
-	s.End = cmp.Or(s.End, Healed)
 }
 
 // fillPools sets the pools' defaults. The scenario's top-level PGs, Size, MinSize and K apply to the first pool.

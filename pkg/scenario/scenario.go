@@ -83,7 +83,7 @@ type Scenario struct {
 	Workload Workload `json:"workload" yaml:"workload"`
 
 	// Duration of the fault phase, such as 20 or 2m. By default it ends ten seconds after the last step, or after 30
-	// seconds if there are no steps.
+	// seconds if there are no steps. With hardware or data, it then also waits for a recovery or trace to finish.
 	Seconds int `json:"seconds" yaml:"seconds" unit:"seconds"`
 	// Random faults, each kind at its own rate.
 	Faults []Fault `json:"faults,omitempty" yaml:"faults" zero:"kept"`
@@ -93,9 +93,11 @@ type Scenario struct {
 	// Scripted events, in order. May be combined with faults.
 	Steps []Step `json:"steps,omitempty" yaml:"steps"`
 	// How the run ends: healed (all OSDs come back; the default), lost (one OSD is lost permanently) or few (too few
-	// OSDs are left to serve, for a while).
+	// OSDs are left to serve, for a while). With hardware or data, OSDs that a clean cluster has marked out stay
+	// out by default.
 	End End `json:"end" yaml:"end"`
-	// How soon after the faults end the cluster must be healthy again. Default 90s.
+	// How soon after the faults end the cluster must be healthy again. Default 90s, which with hardware or data
+	// counts from recovery's last progress.
 	Heal int `json:"heal" yaml:"heal" unit:"seconds"`
 	// Additional expectations that the run must meet; see below.
 	Expect []Claim `json:"expect,omitempty" yaml:"expect"`

@@ -93,7 +93,7 @@ func (s *Scenario) problems() []problem {
 	c.want(w.Objects > 0 && w.Lanes > 0, "workload", "objects %d, lanes %d: expected at least one of each", w.Objects, w.Lanes)
 	c.want(w.Watchers >= 0 && w.Watchers <= 100, "workload.watchers", "watchers %d: expected 0 to 100", w.Watchers)
 	c.want(w.Swap+w.Remove <= 100_00, "workload.cas", "cas %v and remove %v: together more than 100 %%", w.Swap, w.Remove)
-	c.want(slices.Contains(Ends, s.End), "end", "end %q: expected one of %v", s.End, Ends)
+	c.want(slices.Contains(Ends, s.End) || s.End == "" && s.IsExperiment(), "end", "end %q: expected one of %v", s.End, Ends)
 	for i, f := range s.Faults {
 		path := fmt.Sprintf("faults[%d]", i)
 		s.checkKind(c, path+".kind", f.Kind)

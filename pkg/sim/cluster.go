@@ -30,6 +30,7 @@ type settings struct {
 	PG    pg.Settings
 
 	openEnded bool // Seconds is only an estimate; see scenario.Scenario.PlannedSeconds
+	keepsOut  bool // OSDs that are out stay out at the end, if the cluster is clean without them
 }
 
 // worldSeed returns the seed for links, disks, clocks and daemons.

@@ -9,6 +9,7 @@ import (
 	"zeph/internal/hardware"
 	"zeph/internal/resource"
 	"zeph/internal/workload"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
 	"zeph/pkg/store/mem"
 	"zeph/pkg/units"
@@ -53,11 +54,12 @@ func (c *Cluster) tellProgress(p Progress) {
 
 // What a run keeps in memory, in bytes. The figures are measured, and include the garbage collector's headroom.
 const (
-	baseMemory     = 40 << 20
-	memoryPerPair  = 20 << 10 // of OSDs that talk to each other
-	memoryPerPG    = 24 << 10 // for each replica
-	memoryPerCopy  = 1500     // for each replica or shard of an object
-	memoryPerEntry = 800      // in a replica's log
+	baseMemory      = 40 << 20
+	memoryPerPair   = 20 << 10 // of OSDs that talk to each other
+	memoryPerPG     = 24 << 10 // for each replica
+	memoryPerCopy   = 1800     // for each replica or shard of an object
+	memoryPerEntry  = 800      // in a replica's log
+	memoryForShards = 8 << 20  // that an OSD encodes or decodes
 )
 
 // memoryFor estimates the peak memory of a run whose clients use the given number of objects, and write so often.
@@ -68,6 +70,9 @@ func (s *settings) memoryFor(objects, writes int) uint64 {
 		size, share := uint64(p.Size), uint64(objects/len(pools)+1)
 		entries := min(share+uint64(writes/len(pools)), uint64(p.PGs)*uint64(3*s.MinLog))
 		sum += size * (uint64(p.PGs)*memoryPerPG + share*memoryPerCopy + entries*memoryPerEntry)
+		if p.K > 0 {
+			sum += uint64(s.OSDs) * memoryForShards
+		}
 		peers += uint64(p.PGs) * size * size
 	}
 	return sum + min(peers, uint64(s.OSDs)*uint64(s.OSDs))*memoryPerPair
@@ -157,7 +162,7 @@ func (c *Cluster) startExperiment() bool {
 			c.violation("the cluster does not start", err.Error())
 			return false
 		}
-		c.load = &load{c: c, plan: plan, index: make(map[objectID]int)}
+		c.load = &load{c: c, plan: plan, index: make(map[objectID]int), shardBytes: make(map[[2]int]byte)}
 		for _, cl := range c.clients {
 			if plan.IsOpen() {
 				cl.lanes = 0
@@ -205,6 +210,19 @@ func (c *Cluster) endExperiment() {
 	if c.load != nil && c.load.stopArrivals != nil {
 		c.load.stopArrivals()
 	}
+}
+
+// osdsLeftOut returns the OSDs that do not come back when the faults end.
+func (c *Cluster) osdsLeftOut() (ids []int) {
+	if !c.cfg.keepsOut || c.cfg.Faults != nil || !c.allClean() {
+		return nil
+	}
+	for id := range c.osds {
+		if !c.state().Map().IsIn(osdmap.OSDID(id)) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // awaitClean runs until every PG is clean, and reports whether that happened within the limit. In an experiment without

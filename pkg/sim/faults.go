@@ -416,6 +416,7 @@ func (st *striker) drawPG() osdmap.PGID { return st.c.pgAt(st.rand.IntN(st.c.pgC
 func (st *striker) endFaults() {
 	st.faultsEnded = true
 	c := st.c
+	leftOut := c.osdsLeftOut()
 	c.w.Note("nemesis", "ends", fmt.Sprint(c.faults))
 	c.w.HealAll()
 	c.callOperator()
@@ -440,6 +441,7 @@ func (st *striker) endFaults() {
 		m.Start()
 	}
 	for id, o := range c.osds {
+		c.gone[id] = c.gone[id] || slices.Contains(leftOut, id) && !o.Up()
 		o.onEvent = nil
 		o.Unstick()
 		o.SlowDisk(0)
@@ -448,7 +450,7 @@ func (st *striker) endFaults() {
 		c.restart(o)
 		if name := strconv.Itoa(id); id == c.lost {
 			c.commandUntilDone("osd out", "id", name)
-		} else {
+		} else if !slices.Contains(leftOut, id) {
 			c.commandUntilDone("osd reweight", "id", name, "weight", "1")
 		}
 		o.LateTimers(0)

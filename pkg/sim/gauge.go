@@ -104,7 +104,7 @@ func (g *gauge) watchRecovery(effect core.Effect) {
 
 func (g *gauge) countRecovered(n uint64) {
 	w, first := g.c.w, g.lastRecovered == 0
-	if g.recovered += n; n > 0 || !g.recorder.Recovering() {
+	if g.recovered += n; n > 0 || g.isRunning() && !g.recorder.Recovering() {
 		g.lastRecovered = w.now
 	}
 	if !g.isRunning() {
@@ -133,20 +133,32 @@ func (g *gauge) countTraffic(from, to *Node, class wire.Class, m *message) {
 	}
 }
 
-// look records the state of the PGs. The checkers call it at every poll, but in a large cluster it skips most polls
-// unless PGs may be about to stop or start serving, or the recovery is about to end.
+// skipsPoll reports whether the checkers and the gauge may leave out a poll. In an experiment with many PGs, they leave
+// out most, except while PGs may be about to stop or start serving.
+func (g *gauge) skipsPoll() bool {
+	if g == nil || !g.c.cfg.IsExperiment() {
+		return false
+	}
+	c := g.c
+	if epoch := c.state().Epoch(); epoch != g.epoch || c.faults != g.faults {
+		g.epoch, g.faults, g.watchUntil = epoch, c.faults, c.w.now+time.Second/2
+	}
+	if c.w.now < g.nextSlowLook && c.observed.gapSince == 0 && (c.w.now >= g.watchUntil || !g.isRunning()) {
+		return true
+	}
+	g.nextSlowLook = c.w.now + c.slowLookEvery()
+	return false
+}
+
+// slowLookEvery is a polling interval that grows with the number of PGs.
+func (c *Cluster) slowLookEvery() time.Duration { return lookEvery * time.Duration(1+c.pgCount()/256) }
+
+// look records the state of the PGs.
 func (g *gauge) look() {
 	if !g.isRunning() {
 		return
 	}
 	c := g.c
-	if epoch := c.state().Epoch(); epoch != g.epoch || c.faults != g.faults {
-		g.epoch, g.faults, g.watchUntil = epoch, c.faults, c.w.now+time.Second
-	}
-	if c.w.now >= g.watchUntil && c.w.now < g.nextSlowLook {
-		return
-	}
-	g.nextSlowLook = c.w.now + lookEvery*time.Duration(1+c.pgCount()/256)
 	var s measure.State
 	g.unclean = 0
 	for i := range c.pgCount() {

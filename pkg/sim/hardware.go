@@ -75,13 +75,14 @@ func (n *Node) shardBuffer(size int) []byte {
 
 // outbox holds the messages of a pipe that have yet to pass through the hardware.
 type outbox struct {
-	p         *pipe
-	route     *resource.Route
-	waiting   []unsent
-	bytes     int // total size of waiting
-	sent      int // how much of the first message has been sent
-	scheduled bool
-	event     func() // resume as a func value, cached to avoid an allocation per slice
+	p          *pipe
+	route      *resource.Route
+	waiting    []unsent
+	bytes      int           // total size of waiting
+	sent       int           // how much of the first message has been sent
+	movedUntil time.Duration // when the latest slice of a payload has passed
+	scheduled  bool
+	event      func() // resume as a func value, cached to avoid an allocation per slice
 }
 
 type unsent struct {
@@ -96,14 +97,26 @@ func (p *pipe) transmit(m *message) {
 		p.outbox = &outbox{p: p, route: w.machines.Route(from.machine().host, to.machine().host)}
 		p.outbox.event = p.outbox.resume
 	}
-	size := wire.HeaderSize + len(m.bulk)
-	if m.body != nil {
-		w.machines.scratch = wire.AppendBody(w.machines.scratch[:0], m.body)
-		size += len(w.machines.scratch)
-	}
+	size := w.machines.sizeOf(m)
 	p.outbox.waiting = append(p.outbox.waiting, unsent{m, size})
 	p.outbox.count(size)
 	p.outbox.pump()
+}
+
+// sizeOf returns a message's size on the wire. It estimates the bodies of heartbeats and leases, which are most of all
+// messages in a large cluster, and slow to encode.
+func (ms *machines) sizeOf(m *message) int {
+	const smallBody, perLease = 24, 32
+	switch body := m.body.(type) {
+	case nil, *wire.Ping, *wire.Pong:
+		return wire.HeaderSize + smallBody
+	case *wire.WriteReply, *wire.SubWriteReply: // a live run adds timings to these, which must not change the run
+		return wire.HeaderSize + 2*smallBody
+	case *wire.PGLeases:
+		return wire.HeaderSize + smallBody + perLease*len(body.Leases)
+	}
+	ms.scratch = wire.AppendBody(ms.scratch[:0], m.body)
+	return wire.HeaderSize + len(ms.scratch) + len(m.bulk)
 }
 
 // count adds to the number of queued bytes.
@@ -138,6 +151,9 @@ func (o *outbox) pump() {
 			continue
 		default:
 			o.sent, arrives = o.route.Send(w.now, m.size, o.sent)
+			if len(m.bulk) > 0 {
+				o.movedUntil = o.route.Free
+			}
 		}
 		if o.sent < m.size {
 			continue
@@ -165,6 +181,12 @@ func (proc *process) isOutboxFull(e *core.Send) bool {
 		limit *= 2
 	}
 	return l != nil && l.session != nil && l.session.pipe[dialler].outbox != nil && l.session.pipe[dialler].outbox.bytes >= limit
+}
+
+// hasMovedData reports whether the hardware has carried a payload for the session since the given time.
+func (s *session) hasMovedData(since time.Duration) bool {
+	out, in := s.pipe[dialler].outbox, s.pipe[listener].outbox
+	return out != nil && out.movedUntil > since || in != nil && in.movedUntil > since
 }
 
 // extend postpones the timeout of a call whose peer is slow but still working, as the real messenger does, and reports

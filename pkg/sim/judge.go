@@ -134,14 +134,17 @@ func (c *Cluster) judgeSinglePrimary(object string) {
 
 // runJudges checks the invariants and reschedules itself after lookEvery.
 func (c *Cluster) runJudges() {
+	defer c.w.After(lookEvery, c.runJudges)
+	if c.tellProgress(Progress{}); c.gauge.skipsPoll() { // all PGs are active
+		c.observed.lookCount, c.observed.activeLooks = c.observed.lookCount+1, c.observed.activeLooks+1
+		return
+	}
 	c.judgeDecodable()
 	c.judgeMapsAndPrimaries()
 	c.meter.look()
 	c.gauge.look()
-	c.tellProgress(Progress{})
 	c.trackCalm()
 	c.judgeCopies()
 	c.judgeCommands()
 	c.renewBudget()
-	c.w.After(lookEvery, c.runJudges)
 }

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,8 +25,9 @@ type load struct {
 	c    *Cluster
 	plan *workload.Plan
 
-	objects []loadObject
-	index   map[objectID]int // position in objects; never iterated
+	objects    []loadObject
+	index      map[objectID]int // position in objects; never iterated
+	shardBytes map[[2]int]byte  // see shardByte; never iterated
 	// Some disk has been faulty. The budget does not know which of these objects it served without redundancy.
 	sawFaultyDisk bool
 
@@ -46,7 +48,7 @@ type loadObject struct {
 const (
 	fillByte      = 0xa5             // not zero, which recovery would take for holes
 	clientTimeout = 30 * time.Second // as in the client library
-	preloadWindow = 256              // number of objects that are preloaded at once
+	preloadWindow = 128              // number of objects that are preloaded at once
 )
 
 // preload writes the objects that exist before the first step, and reports whether it succeeded. It sends real
@@ -54,7 +56,7 @@ const (
 func (l *load) preload() bool {
 	c, w := l.c, l.c.w
 	trace, onEffect := w.trace, w.onEffect
-	w.trace, w.onEffect = nil, l.fillShards
+	w.trace, w.onEffect = nil, l.fill
 	defer func() { w.trace, w.onEffect = trace, onEffect }()
 	done := 0
 	await := func(most int) bool {
@@ -64,10 +66,11 @@ func (l *load) preload() bool {
 		}
 		return len(c.violations) == 0 && !w.halted
 	}
-	for o := range l.plan.Preloaded() {
-		write := l.event(workload.Request{Op: workload.Replace, Object: o.Name, Pool: o.Pool, Size: o.Size}).(objecter.Write)
-		if c.pools[o.Pool].K > 0 {
-			write.Steps, write.Bulk = []wire.Step{{Op: wire.StepCreate}, {Op: wire.StepTruncate, Offset: uint64(o.Size)}}, nil
+	for _, o := range l.byPG(l.plan.Preloaded()) {
+		write := objecter.Write{
+			Object:  objecter.Object{Pool: objecter.Pool{ID: c.pools[o.Pool].id}, Name: o.Name},
+			Steps:   []wire.Step{{Op: wire.StepCreate}, {Op: wire.StepTruncate, Offset: uint64(o.Size)}},
+			Timeout: clientTimeout,
 		}
 		l.inFlight++
 		c.operator.submit(func(t core.Token) core.Event { write.Token = t; return write }, func(d objecter.Done) {
@@ -76,7 +79,7 @@ func (l *load) preload() bool {
 			}
 			l.noteWrite(c.operator, objectID{write.Object.Pool.ID, o.Name}, &d)
 		})
-		if !await(preloadWindow) {
+		if l.inFlight == preloadWindow && !await(preloadWindow/2) {
 			return false
 		}
 	}
@@ -86,9 +89,23 @@ func (l *load) preload() bool {
 	return len(c.violations) == 0
 }
 
-// fillShards adds the data to the transaction that creates a preloaded shard. The request only sets the object's size,
-// because encoding a terabyte would take minutes.
-func (l *load) fillShards(_ *Node, e core.Effect) {
+// byPG orders objects so that only a few PGs are written at a time, which then share commits and the processor's
+// caches.
+func (l *load) byPG(objects iter.Seq[workload.Object]) []workload.Object {
+	c, m := l.c, l.c.state().Map()
+	const together = 16
+	groups := make([][]workload.Object, c.pgCount()/together+1)
+	for o := range objects {
+		pool, _ := m.Pool(c.pools[o.Pool].id)
+		i := c.pgIndex(pool.PGOf(placement.Object{Name: o.Name}.Hash(&pool))) / together
+		groups[i] = append(groups[i], o)
+	}
+	return slices.Concat(groups...)
+}
+
+// fill adds the data to the transaction that creates a preloaded object. The request only sets the object's size,
+// because payloads would run into the throttles, and encoding a terabyte would take minutes.
+func (l *load) fill(_ *Node, e core.Effect) {
 	submit, ok := e.(core.Submit)
 	if !ok {
 		return
@@ -98,7 +115,11 @@ func (l *load) fillShards(_ *Node, e core.Effect) {
 		if op.Kind == store.OpTruncate {
 			size = op.Len
 		}
-		if op.Kind != store.OpSetVersion || op.Shard == 0 {
+		if op.Kind != store.OpSetVersion || op.Key.Pool == 0 {
+			continue
+		}
+		if op.Shard == 0 {
+			t.Write(op.Key, 0, l.c.w.filler.Bytes(fillByte, int(size)))
 			continue
 		}
 		pool, _ := l.c.state().Map().Pool(op.Key.Pool)
@@ -111,10 +132,12 @@ func (l *load) fillShards(_ *Node, e core.Effect) {
 }
 
 // shardByte returns the byte that a shard repeats in the whole stripes of an object.
-func (l *load) shardByte(k, shard int) (value byte) {
-	for column := range k {
+func (l *load) shardByte(k, shard int) byte {
+	value, known := l.shardBytes[[2]int{k, shard}]
+	for column := 0; !known && column < k; column++ {
 		value ^= multiples(fillByte)[coefficient(k, shard-1, column)]
 	}
+	l.shardBytes[[2]int{k, shard}] = value
 	return value
 }
 

@@ -94,10 +94,13 @@ func (c *call) end(a core.Answered) {
 }
 
 // timeout returns the error for a call that has timed out. For a ping in any message class other than heartbeat, it
-// distinguishes two cases, as the real messenger does: core.ErrStill if the connection works but the peer is not
-// reading, and core.ErrTimeout if the connection is blocked or closed.
+// distinguishes three cases, as the real messenger does: core.ErrBusy if the ping is queued behind data, core.ErrStill
+// if the connection works but the peer is not reading, and core.ErrTimeout if the connection is blocked or closed.
 func (c *call) timeout() error {
 	if c.typ == wire.TypePing && c.session != nil && c.session.class != wire.Heartbeat && c.session.up[dialler] && !c.session.pipe[dialler].stopped && !c.session.pipe[listener].stopped {
+		if c.session.hasMovedData(c.began) {
+			return core.ErrBusy
+		}
 		return core.ErrStill
 	}
 	return core.ErrTimeout

@@ -92,6 +92,9 @@ func (o *Options) settings() settings {
 	if s.IsExperiment() && s.Seconds == 0 {
 		s.Seconds, s.openEnded = s.PlannedSeconds(), true
 	}
+	if s.End == "" { // an experiment, which would spend a third of its time on moving the data back
+		s.End, s.keepsOut = scenario.Healed, true
+	}
 	return s
 }
 

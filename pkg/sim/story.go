@@ -94,7 +94,7 @@ func (c *Cluster) startStory() {
 	if c.opt.Quiet && c.cfg.Steps == nil {
 		return
 	}
-	every := lookEvery * time.Duration(1+c.pgCount()/256)
+	every := c.slowLookEvery()
 	var look func()
 	look = func() {
 		c.narrateMap()
@@ -269,7 +269,11 @@ func (c *Cluster) askHealth() {
 	if c.strikeRun != nil && c.strikeRun.faultsEnded {
 		return
 	}
-	c.w.After(500*time.Millisecond, c.askHealth)
+	every := 500 * time.Millisecond
+	if c.cfg.IsExperiment() { // the health of thousands of PGs takes long to compute
+		every = max(every, 5*c.slowLookEvery())
+	}
+	c.w.After(every, c.askHealth)
 	if h.pending {
 		return
 	}

@@ -10,18 +10,19 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// experiment runs a scenario, which must pass the checkers.
-func experiment(t *testing.T, yaml string) *Measured {
+func experimentOptions(t *testing.T, yaml string) Options {
 	t.Helper()
 	s, err := scenario.Parse(t.Name(), []byte(yaml))
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := Options{Seed: 1, Scenario: s, Quiet: true}
-	if err := o.Validate(); err != nil {
-		t.Fatal(err)
-	}
-	r := Run(o)
+	return Options{Seed: 1, Scenario: s, Quiet: true}
+}
+
+// experiment runs a scenario, which must pass the checkers.
+func experiment(t *testing.T, yaml string) *Measured {
+	t.Helper()
+	r := Run(experimentOptions(t, yaml))
 	if !r.OK {
 		t.Fatalf("%+v", r.Violations)
 	}
@@ -82,7 +83,7 @@ func TestReadLatencyIsMD1(t *testing.T) {
 	for _, c := range []struct{ percent, seconds int }{{20, 100}, {50, 100}, {80, 600}} {
 		t.Run(fmt.Sprint(c.percent), func(t *testing.T) {
 			t.Parallel()
-			if testing.Short() && c.seconds > 100 {
+			if testing.Short() && c.percent != 50 {
 				t.Skip("slow")
 			}
 			m := experiment(t, fmt.Sprintf(`

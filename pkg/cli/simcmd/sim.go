@@ -226,6 +226,7 @@ const lastShown = 40
 type simResult struct {
 	*sim.Report
 	Speed     int      `json:"virtual_seconds_per_second"`
+	Predicts  bool     `json:"times_are_predictions"` // the scenario has hardware
 	Panic     string   `json:"panic,omitempty"`
 	Source    string   `json:"source"`
 	Replay    string   `json:"replay"`
@@ -241,6 +242,7 @@ func simulate(o sim.Options, record func(*view.Frame)) (r simResult) {
 	r.Source = app.Source()
 	running := sim.NewRunning(o)
 	running.Record(record)
+	r.Predicts = running.Scenario().Hardware != nil
 	if s := running.Scenario(); s.OSDs < 100 && s.LoadKeys() == nil && os.Getenv("GOGC") == "" {
 		// Collect less often, because a small cluster has a small heap but produces a lot of garbage.
 		debug.SetGCPercent(400)
