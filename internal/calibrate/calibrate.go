@@ -60,9 +60,15 @@ func (o *Options) timePerOp(ctx context.Context, clock func() time.Duration, wor
 	var times []float64
 	var next atomic.Int64
 	for range rounds {
-		first, began, end := next.Load(), clock(), time.Now().Add(cmp.Or(o.Round, time.Second/2))
+		first, began, length := next.Load(), clock(), cmp.Or(o.Round, time.Second/2)
 		err := loadgen.Each(ctx, workers, workers, func(ctx context.Context, worker int) error {
-			for i := 0; i == 0 || i < most/workers && ctx.Err() == nil && time.Now().Before(end); i++ {
+			for i, end := 0, time.Now().Add(length); i < most/workers && ctx.Err() == nil; i++ {
+				if i > 0 && time.Now().After(end) { // reading a CPU clock takes time, so do it rarely
+					if clock()-began >= minClockTime {
+						break
+					}
+					end = time.Now().Add(length)
+				}
 				if err := op(worker, int(next.Add(1)-1)); err != nil {
 					return err
 				}
@@ -77,6 +83,10 @@ func (o *Options) timePerOp(ctx context.Context, clock func() time.Duration, wor
 	return max(1, time.Duration(stats.Median(times))), nil
 }
 
+// minClockTime is how far the clock must advance in a round. A CPU clock counts in steps of 10 ms, and advances slowly
+// on a busy machine.
+const minClockTime = 100 * time.Millisecond
+
 const unlimited = math.MaxInt32
 
 var started = time.Now()
@@ -85,7 +95,7 @@ func wallClock() time.Duration { return time.Since(started) }
 
 // rateOf returns the rate at which n bytes take the time d, in whole megabytes per second.
 func rateOf(n int, d time.Duration) hardware.Rate {
-	return hardware.Rate(max(1, math.Round(float64(n)/max(d, 1).Seconds()/1e6))) * hardware.MB
+	return hardware.Rate(max(1, math.Round(float64(n)/max(d, time.Microsecond).Seconds()/1e6))) * hardware.MB
 }
 
 // rounded rounds a measured time to a precision that reads well.
