@@ -173,7 +173,7 @@ func (p *process) explainRead(err error, name, during string) *Failure {
 		f.Try = "Look for an endless loop that prints."
 	default:
 		// A program that cannot even start, because of a syntax error for example, would fail every seed alike.
-		f.Why, f.costly = fmt.Sprintf("%s crashed while handling %s (%s).", name, during, p.exitStatus()), during == startEvent
+		f.Why, f.costly = fmt.Sprintf("Your program crashed on %s while handling %s (%s).", name, during, p.exitStatus()), during == startEvent
 		if p.cmd.ProcessState.Success() {
 			f.Try = "The program must keep reading events until its input ends."
 		}

@@ -44,7 +44,9 @@ func TestLearn(t *testing.T) {
 		t.Errorf("the list lacks the answer:\n%s", list)
 	}
 	write(changes, add+"; crush weight osd.0 0; crush weight osd.1 0\nosd remove 0; osd remove 1\n")
-	run(0, "learn", "check", "lab5")
+	if out := run(0, "learn", "check", "lab5"); !strings.HasSuffix(out, "zeph learn pack --group NAME lab5\n") {
+		t.Errorf("the command for packing does not name the directory:\n%s", out)
+	}
 	if list := run(0, "learn"); !strings.Contains(list, "passed      lab5") && !strings.Contains(list, "passed  lab5") {
 		t.Errorf("the list lacks the answer:\n%s", list)
 	}

@@ -178,7 +178,7 @@ func judgeOSD(j *judging) error {
 		if len(failed[kind]) == 0 {
 			// A run stops at its first failure, so only the runs that passed are evidence for the other claims.
 			if passed < len(j.Seeds) {
-				c.Value = fmt.Sprintf("so far: %d of %d runs got to the end", passed, len(j.Seeds))
+				c.Value = fmt.Sprintf("but only %d of %d runs tested it, because the others stopped at a failure", passed, len(j.Seeds))
 			}
 			if passed > 0 && (osdlab.Kind(kind) != osdlab.Unreplicated || j.lab.Number == 8) {
 				j.add(c)

@@ -144,7 +144,7 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 				}
 				o.Seeds = learn.HiddenSeeds(text, answer.Lab.Number, answer.Lab.Name+answer.Group)
 			}
-			return checkAnswer(cmd.Context(), a, answer, o)
+			return checkAnswer(cmd.Context(), a, answer, o, packAdvice(folderArg(args)))
 		},
 	}
 	cmd.Flags().StringVar(&secret, "secret", "", "`FILE` containing the teacher's secret, which adds 30 hidden seeds")
@@ -153,9 +153,24 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 	return cmd
 }
 
+// packAdvice returns the sentence that says what to do with a passing answer, or nothing if it is already packed.
+func packAdvice(name string) string {
+	if !isDir(name) {
+		return ""
+	}
+	advice := "To hand it in: zeph learn pack --group NAME"
+	if _, err := learn.OpenLab(name); err == nil {
+		advice = "To hand out the lab: zeph learn pack"
+	}
+	if name != "." {
+		advice += " " + render.Quoted(name)
+	}
+	return advice
+}
+
 // checkAnswer grades a student's answer to an exercise and prints the result. If the answer is a directory, it also
-// saves the result there.
-func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.Options) error {
+// saves the result there. advice is printed if the answer passes.
+func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.Options, advice string) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400) // simulations have a small heap but produce a lot of garbage
 	}
@@ -180,7 +195,7 @@ func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.
 			c.Replay += " " + render.Quoted(answer.Path)
 		}
 	}
-	if err := a.Print(gradeResult{grade, saved}); err != nil {
+	if err := a.Print(gradeResult{grade, saved, advice}); err != nil {
 		return err
 	}
 	if !grade.Passed() {

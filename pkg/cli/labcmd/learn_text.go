@@ -58,7 +58,8 @@ func (l courseList) WriteText(w *bufio.Writer) {
 // expectation (claim) that was checked.
 type gradeResult struct {
 	*learn.Grade
-	saved bool // Whether the result and the account of the simulation run were saved in the answer's directory.
+	saved  bool   // Whether the result and the account of the simulation run were saved in the answer's directory.
+	advice string // What to do next if the answer passes. It may be empty.
 }
 
 func (g gradeResult) MarshalJSON() ([]byte, error) { return json.Marshal(g.Claims) }
@@ -119,7 +120,7 @@ func (g gradeResult) WriteText(w *bufio.Writer) {
 	}
 	fmt.Fprintln(w)
 	if g.Passed() {
-		fmt.Fprintf(w, "Passed: every claim holds. To hand it in: zeph learn pack --group NAME\n")
+		fmt.Fprintln(w, strings.TrimSpace("Passed: every claim holds. "+g.advice))
 		return
 	}
 	fmt.Fprintf(w, "Not passed yet: %d of %d claims hold.\n", count, len(g.Claims))

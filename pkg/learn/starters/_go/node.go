@@ -22,7 +22,7 @@ type Request struct {
 // Interval is an epoch of the PG.
 type Interval struct {
 	Epoch  int   `json:"epoch"`
-	Acting []int `json:"acting"` // the OSDs that serve the PG, primary first
+	Acting []int `json:"acting"` // the OSDs that serve the PG, primary first; in lab 10 it can be empty
 }
 
 // Map is the current epoch, together with all earlier ones.

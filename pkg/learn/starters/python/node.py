@@ -17,7 +17,7 @@ class Request(NamedTuple):
 
 class Map(NamedTuple):
     epoch: int
-    acting: list[int]  # the OSDs that serve the PG, primary first
+    acting: list[int]  # the OSDs that serve the PG, primary first; in lab 10 it can be empty
     min_size: int
     past: dict[int, list[int]]  # the acting set of every earlier epoch
 
@@ -45,7 +45,10 @@ class Node:
         return ""
 
     def send(self, to: int, message: Message) -> None:
-        """Send a message to another OSD. It may be lost, delayed or repeated."""
+        """Send a message to another OSD. It may be lost, delayed or repeated.
+
+        Messages and stored values become JSON, so a tuple or Request comes back as a list, and keys as strings.
+        """
         self._emit(effect="send", to=to, message=message)
 
     def reply(self, request: Request, value: str = "") -> None:
