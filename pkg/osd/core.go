@@ -34,11 +34,12 @@ type Core struct {
 	beacons      *beacons
 	commands     *commands
 
-	watches pg.WatchLoad  // updated by the PGs
-	txnPool pg.TxnPool    // used by the PGs
-	trim    pg.TrimPace   // updated by the PGs
-	todo    []todo        // events to deliver to PGs at the end of this step
-	gonePGs []osdmap.PGID // PGs whose data was deleted in this step
+	watches pg.WatchLoad   // updated by the PGs
+	txnPool pg.TxnPool     // used by the PGs
+	trim    pg.TrimPace    // updated by the PGs
+	parts   pg.PartTraffic // updated by the PGs
+	todo    []todo         // events to deliver to PGs at the end of this step
+	gonePGs []osdmap.PGID  // PGs whose data was deleted in this step
 
 	rest    rest
 	ticking bool // tickSome yielded partway through the PGs and will resume after the queued events

@@ -92,6 +92,9 @@ func newHost(cfg Config, iv *wire.PGInterval) host {
 	if cfg.Trim == nil {
 		cfg.Trim = new(TrimPace)
 	}
+	if cfg.Parts == nil {
+		cfg.Parts = new(PartTraffic)
+	}
 	return host{
 		cfg: cfg, settings: cfg.Settings.withDefaults(), space: cfg.Space, iv: (*interval)(iv), txns: 1,
 		chain: new(store.Chain),

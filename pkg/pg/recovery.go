@@ -75,6 +75,7 @@ type transfer struct {
 	growth       uint64         // bytes of store space needed by the last part pushed
 	began        time.Duration  // when the transfer started
 	sent         time.Duration  // when the last message was sent
+	sentBytes    int            // data in the last part pushed
 	reading      bool           // the store is being read
 	awaitsAnswer bool           // a message has been sent and is awaiting a reply
 	batch        uint64         // backfill batch number; 0 for recovery
@@ -272,7 +273,7 @@ func (rec *recovery) tick() {
 	rec.pace.refill()
 	rec.reservations.renew()
 	for _, tr := range slices.Clone(rec.active) {
-		if !tr.awaitsAnswer || rec.now.Mono < tr.sent+4*rec.settings.Repeat {
+		if !tr.awaitsAnswer || rec.now.Mono < tr.sent+rec.patience(tr) {
 			continue
 		}
 		if tr.to != nil {

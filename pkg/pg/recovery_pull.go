@@ -102,6 +102,7 @@ func (rec *recovery) readOwnPart(tr *transfer) {
 
 // handlePulledPart handles the reply to a pull.
 func (rec *recovery) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []byte) {
+	rec.cfg.Parts.note(len(bulk), rec.now.Mono)
 	for _, tr := range rec.activeByHash[p.Object.Hash] {
 		if tr.to == nil && tr.awaits(id, p) {
 			tr.awaitsAnswer = false

@@ -103,7 +103,7 @@ func (rec *recovery) pushDelete(tr *transfer) {
 func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
 	push.Urgent, tr.growth = tr.client, rec.partGrowth(tr.key, push, data)
-	tr.sent, tr.awaitsAnswer = rec.now.Mono, true
+	tr.sent, tr.sentBytes, tr.awaitsAnswer = rec.now.Mono, len(data), true
 	rec.pace.spend(len(data))
 	rec.group.sendTo(tr.to.id, wire.Bulk, wire.TypePGPush, push, data)
 	tr.bytes = push.Offset + uint64(len(data))
@@ -155,6 +155,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 	if tr == nil || tr.need != a.Version || tr.batch != a.Batch || tr.round != a.Go || !tr.awaitsAnswer || !a.Refused && a.Part != tr.current.number {
 		return
 	}
+	rec.cfg.Parts.note(tr.sentBytes, rec.now.Mono)
 	switch {
 	case a.NoRoom:
 		rec.endTransfer(tr)

@@ -44,6 +44,7 @@ func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 // (10.1). A backfill push is applied only while its batch is current and the object is beyond the cursor (10.2).
 // Otherwise a delayed push could overwrite a newer write with old data (H25).
 func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
+	rr.cfg.Parts.note(len(bulk), rr.now.Mono)
 	k := rr.keyOf(p.Object)
 	ack := &wire.PGPushed{Object: p.Object, Version: p.Version, Batch: p.Batch, Part: p.Part, Last: p.Last, Go: p.Go}
 	sendAck := func() { rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPushed, p.Round, ack, nil) }

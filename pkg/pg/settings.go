@@ -20,9 +20,10 @@ type Config struct {
 	Space *SpaceTracker // shared by all PGs of the OSD; if nil, the PG creates its own
 	Rare  core.Rare     // counts rare states in simulations; may be nil
 
-	Watches *WatchLoad // shared by all PGs of the OSD; if nil, the PG creates its own
-	Txns    *TxnPool   // shared by all PGs of the OSD; if nil, the PG creates its own
-	Trim    *TrimPace  // shared by all PGs of the OSD; if nil, the PG creates its own
+	Watches *WatchLoad   // shared by all PGs of the OSD; if nil, the PG creates its own
+	Txns    *TxnPool     // shared by all PGs of the OSD; if nil, the PG creates its own
+	Trim    *TrimPace    // shared by all PGs of the OSD; if nil, the PG creates its own
+	Parts   *PartTraffic // shared by all PGs of the OSD; if nil, the PG creates its own
 
 	Shards *ShardMemory // shared by all PGs of the OSD; if nil, the PG creates its own
 	// Buffer returns n bytes with undefined contents for the shards of a write. The PG releases them with core.Recycle.

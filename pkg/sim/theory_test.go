@@ -76,6 +76,26 @@ steps:
 	}
 }
 
+// TestRecoveryWithoutThrottles queues parts on a link for far longer than the usual resend timeout.
+func TestRecoveryWithoutThrottles(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, cluster string }{{"few senders", "osds: 4"}, {"many senders", "osds: 12"}} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			m := experiment(t, fmt.Sprintf(`
+cluster: {mons: 1, pg_num: 64, size: 3, %s}
+hardware: {disk: nvme, nic: 100Gbit/s, overrides: [{host: h3, nic: 200Mbit/s}]}
+data: {objects: 600, size: 4MiB}
+settings: {osd_max_backfills: 64}
+workload: {writers: 0, readers: 0}
+steps:
+  - {do: lose, osd: 3}
+`, c.cluster))
+			within(t, "recovery", *m.Recovery, time.Duration(float64(m.RecoveredBytes)/25e6*1e9), 0.15)
+		})
+	}
+}
+
 // TestReadLatencyIsMD1 compares reads from one disk with the Pollaczek-Khinchine formula for a constant service time.
 func TestReadLatencyIsMD1(t *testing.T) {
 	t.Parallel()
