@@ -44,7 +44,7 @@ func CheckMeasurable(s *scenario.Scenario) error {
 	keys, skipped := withoutLoad(s).Unsupported(scenario.Lab)
 	keys = append(keys, skipped...)
 	for key, given := range map[string]bool{
-		"faults": len(s.Faults) > 0, "expect": len(s.Expect) > 0, "end": s.End != scenario.Healed, "heal": s.Heal != 0,
+		"faults": len(s.Faults) > 0, "expect": len(s.Expect) > 0, "end": s.End != "" && s.End != scenario.Healed, "heal": s.Heal != 0,
 	} {
 		if given {
 			keys = append(keys, key)
