@@ -44,7 +44,7 @@ COPY gateway gateway
 ARG VERSION=unknown
 ARG REVISION=unknown
 ENV CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false"
-RUN go -C gateway/s3 build -ldflags="-s -w -X zeph/pkg/daemon.release=$VERSION+$REVISION" -o /out/zeph ./cmd/image && \
+RUN go -C gateway/s3 build -ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$VERSION+$REVISION" -o /out/zeph ./cmd/image && \
       for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph /out/$link; done
 
 FROM base AS image

@@ -61,7 +61,7 @@ lint: ## run the static checks, and cross-compile
 #   RACE       All others run with the race detector.
 # All but COMPUTE run real daemons on the wall clock, so only two groups run at a time, longest first.
 PURE      = ./internal/hardware ./internal/measure ./internal/resource ./internal/workload ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/cephreply ./internal/browse ./internal/preview ./internal/compat ./internal/top ./internal/headroom ./internal/erasure ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./internal/shortpool ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./internal/sequence ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
-COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
+COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./internal/durabilitycmd ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn
 HEAVY     = ./pkg/store/disk ./pkg/cli
 RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY)),$(shell go list ./...))
@@ -118,9 +118,10 @@ release-check: ## check that the same commit gives the same release in another d
 release-trial: ## install the Debian package on a fresh Debian with systemd, and start a cluster (needs root)
 	@scripts/release/trial.sh
 
+# Aligning functions to 16 bytes instead of 32 makes the image smaller.
 image-binaries: ## build the static binary of the container image into dist/image/
 	@rm -rf dist/image && mkdir -p dist/image
-	@cd gateway/s3 && CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w' -o ../../dist/image/zeph ./cmd/image
+	@cd gateway/s3 && CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w -funcalign=16' -o ../../dist/image/zeph ./cmd/image
 	@for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph dist/image/$$link; done
 	@go run ./scripts/image-tar -certificates dist/ca-certificates.crt
 
