@@ -96,8 +96,8 @@ sim: ## simulate clusters with every feature under faults, in virtual time (SEED
 chaos: build $(if $(filter compose,$(TARGET)),image-tar) ## run every scenario on real processes, seed after seed (HOURS=1, TARGET=lab, ARGS=directory)
 	@PATH="$(CURDIR)/bin:$$PATH" sh scripts/chaos/hours.sh "$(or $(HOURS),1)" "$(or $(TARGET),lab)" $(ARGS)
 
-# Inlining our own code would make the WebAssembly download a tenth larger, and no faster.
-WASM = -gcflags=zeph/...=-l
+# Inlining outside the runtime would make the WebAssembly download more than a tenth larger.
+WASM = -gcflags=all=-l -gcflags=runtime= -gcflags=internal/...=
 
 page: ## write the simulator with its web UI to dist/page/, for any web server
 	@rm -rf dist/page && mkdir -p dist/page

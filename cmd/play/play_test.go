@@ -29,7 +29,7 @@ func TestWasm(t *testing.T) {
 		t.Skip("no go command: ", err)
 	}
 	program := filepath.Join(t.TempDir(), "play.wasm")
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-gcflags=zeph/...=-l", "-ldflags=-s -w", "-o", program, ".")
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-gcflags=all=-l", "-gcflags=runtime=", "-gcflags=internal/...=", "-ldflags=-s -w", "-o", program, ".")
 	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm", "GOFLAGS=")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -24,7 +24,7 @@ func TestWasm(t *testing.T) {
 	}
 	node := filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "go_js_wasm_exec")
 	// Same flags as "make page".
-	sameHashes(t, []string{"-gcflags=zeph/...=-l", "-ldflags=-s -w", "-exec=" + node}, "GOOS=js", "GOARCH=wasm", "GOFLAGS=-trimpath")
+	sameHashes(t, []string{"-gcflags=all=-l", "-gcflags=runtime=", "-gcflags=internal/...=", "-ldflags=-s -w", "-exec=" + node}, "GOOS=js", "GOARCH=wasm", "GOFLAGS=-trimpath")
 }
 
 // TestRace checks that a run has the same hash with the race detector, on one CPU.

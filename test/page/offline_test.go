@@ -18,7 +18,7 @@ import (
 func TestOffline(t *testing.T) {
 	p := newTab(t, 1440, 900)
 	program := filepath.Join(t.TempDir(), "play.wasm")
-	build := exec.Command("go", "-C", "../..", "build", "-trimpath", "-buildvcs=false", "-gcflags=zeph/...=-l", "-ldflags=-s -w", "-o", program, "./cmd/play")
+	build := exec.Command("go", "-C", "../..", "build", "-trimpath", "-buildvcs=false", "-gcflags=all=-l", "-gcflags=runtime=", "-gcflags=internal/...=", "-ldflags=-s -w", "-o", program, "./cmd/play")
 	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm", "GOFLAGS=") // same settings as "make page"
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
