@@ -87,7 +87,7 @@ func (m *meter) follow(ctx context.Context, c *client.Client, minPause time.Dura
 			pg := &list.PGs[i]
 			has := func(word string) bool { return scenario.HasWord(pg.State, word) }
 			if pgs[pg.PG] == nil {
-				pgs[pg.PG] = &pgMeter{holders: pg.Up, counters: map[osdmap.OSDID]uint64{pg.Primary: pg.Recovered}}
+				pgs[pg.PG] = &pgMeter{holders: pg.Up, bytes: pg.Bytes, counters: map[osdmap.OSDID]uint64{pg.Primary: pg.Recovered}}
 			}
 			p, clean := pgs[pg.PG], has("clean") && pg.Epoch >= pg.Interval
 			if has("active") || has("peered") { // while a PG peers, its state does not tell
@@ -125,12 +125,14 @@ func (m *meter) look(state measure.State, copying bool, copied uint64) {
 type pgMeter struct {
 	degraded bool
 	holders  []osdmap.OSDID          // when the PG was last clean
+	bytes    uint64                  // its size then
 	counted  uint64                  // bytes copied since then
 	counters map[osdmap.OSDID]uint64 // each primary's latest count of recovered bytes
 }
 
 // update returns how many bytes have been copied since the last call. A primary that hands over its PG never reports
-// its last count, so once the PG is clean, each new member counts as a whole replica or shard at least.
+// its last count, so once the PG is clean, each new member counts as a whole replica or shard at least. The new
+// primary may not have reported the PG's size yet, so the earlier size counts too.
 func (p *pgMeter) update(pg *status.PG, clean bool) uint64 {
 	copied := pg.Recovered
 	if before := p.counters[pg.Primary]; before <= copied { // otherwise the primary has restarted
@@ -139,9 +141,9 @@ func (p *pgMeter) update(pg *status.PG, clean bool) uint64 {
 	p.counters[pg.Primary], p.counted = pg.Recovered, p.counted+copied
 	if clean {
 		joined := slices.DeleteFunc(slices.Clone(pg.Up), func(id osdmap.OSDID) bool { return slices.Contains(p.holders, id) })
-		least := uint64(len(joined)) * pg.Bytes / uint64(max(1, pg.K))
+		least := uint64(len(joined)) * max(pg.Bytes, p.bytes) / uint64(max(1, pg.K))
 		copied += max(least, p.counted) - p.counted
-		p.holders, p.counted = pg.Up, 0
+		p.holders, p.bytes, p.counted = pg.Up, pg.Bytes, 0
 	}
 	return copied
 }
