@@ -59,7 +59,18 @@ func TestLabAgreesWithSimulator(t *testing.T) {
 	x := newTerminal(t)
 	t.Cleanup(func() { _ = x.command("chaos", "clean").Run() })
 	x.write("machine.yaml", "{disk: ssd, shared: true}")
-	x.write("small.yaml", "hardware: machine.yaml"+smallStudy)
+	// A lab's placement varies between runs, so kill an OSD that has every object.
+	x.write("small.yaml", `
+hardware: machine.yaml
+cluster: {mons: 1, osds: 4, pg_num: 1}
+settings: {mon_osd_down_out_interval: 1s}
+data: {objects: 32, size: 256KiB}
+workload: {size: 4KiB, reads: 50 %, arrivals: 100/s}
+steps:
+  - {at: 500ms, do: kill, on: primary of pg 1.0}
+  - {when: health OSD_DOWN, do: wait}
+  - {when: clean, do: wait}
+`)
 	var recovered []float64
 	for _, target := range []string{"sim", "lab"} {
 		var s experiment.Summary
