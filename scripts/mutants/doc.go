@@ -23,8 +23,8 @@
 // mutant. Its fields are the scenario in pkg/sim/testdata/mutants, the first seed that exposes the bug, the CPU time
 // needed to reach that seed from seed 1, and the violation.
 //
-// Mutants never touch the source tree: the edited files are substituted for the originals at build time, using go test
-// -overlay and go build -overlay.
+// Mutants never touch the source tree: the edited files are substituted for the originals at build time, with the go
+// command's -overlay flag. Mutants that change only function bodies share one build; see merge.go.
 //
 //	go run ./scripts/mutants [-run REGEXP] [-jobs N]  try all of them; -write updates the sim lines and the manual
 //	go run ./scripts/mutants -scripts                 try them against their scripts only

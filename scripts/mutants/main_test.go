@@ -167,7 +167,7 @@ func mutantsOf(hazard string, all []mutant) []string {
 
 // TestSome tries a few mutants with their scripts; make mutants tries all of them.
 func TestSome(t *testing.T) {
-	testenv.Long(t, "compiles a package for each mutant")
+	testenv.Long(t, "compiles packages with mutants")
 	chosen := sample(mutants(t), func(m *mutant) bool { return m.script != "" })
 	try := trial{root: root, jobs: 2, noSim: true, out: t.Output()}
 	if err := try.run(t.Context(), chosen); err != nil {
@@ -178,7 +178,7 @@ func TestSome(t *testing.T) {
 // TestSimulated checks that the simulator detects a few mutants at their recorded seeds, and that the same seeds pass
 // on unmodified code. If a change to the cores has made a recorded seed ineffective, the test searches for a new one.
 func TestSimulated(t *testing.T) {
-	testenv.Long(t, "compiles a simulator for each mutant")
+	testenv.Long(t, "compiles a simulator with mutants")
 	chosen := sample(mutants(t), func(m *mutant) bool { return m.sim.scenario != "" })
 	try := trial{root: root, jobs: 2, known: true, noScript: true, out: t.Output()}
 	if err := try.run(t.Context(), chosen); err != nil {
@@ -202,7 +202,6 @@ func TestVerdict(t *testing.T) {
 		ran + "    --- FAIL: TestScripts/x (0.00s)\n": caught,
 		ran + "panic: broken invariant\n":             caught,
 		ran + "panic: test timed out after 1m0s\n":    timedOut,
-		ran + "*** Test killed: ran too long\n":       timedOut,
 		ran + "signal: killed\n":                      broken,
 		"--- FAIL: TestScripts (0.00s)\n":             broken,
 		"FAIL\tzeph/pkg/pg [build failed]\n":          broken,

@@ -5,8 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -48,34 +46,6 @@ func (p simRecord) String() string {
 	return fmt.Sprintf("%s %d %v %s", p.scenario, p.seed, p.took, p.judge)
 }
 
-// simulator is a simulator binary, built with or without a mutant.
-type simulator struct {
-	root, program string
-}
-
-// buildSimulator builds a simulator in a directory. If m is nil, it builds the unmodified code.
-func buildSimulator(ctx context.Context, root, dir string, m *mutant) (*simulator, error) {
-	h := &simulator{root, filepath.Join(dir, "hunt")}
-	args := []string{"build", "-ldflags=-s -w", "-o", h.program}
-	if m != nil {
-		files, err := m.editedFiles(os.DirFS(root))
-		if err != nil {
-			return nil, err
-		}
-		overlay, err := writeOverlay(dir, root, files)
-		if err != nil {
-			return nil, err
-		}
-		args = append(args, "-overlay", overlay)
-	}
-	cmd := exec.CommandContext(ctx, "go", append(args, "./scripts/hunt")...)
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("%w\n%s", err, out)
-	}
-	return h, nil
-}
-
 // found is the result of a search, as scripts/hunt prints it.
 type found struct {
 	Seed  uint64
@@ -87,12 +57,15 @@ type found struct {
 
 // search simulates seeds until there is a violation, or until the CPU time is used up. If the mutant causes an infinite
 // loop, search stops it and returns an error.
-func (h *simulator) search(ctx context.Context, mix string, first, last uint64) (f found, err error) {
+func (v variant) search(ctx context.Context, mix string, first, last uint64) (f found, err error) {
+	program, err := v.simulator(ctx)
+	if err != nil {
+		return f, err
+	}
 	ctx, stop := context.WithTimeout(ctx, 8*maxTime)
 	defer stop()
-	cmd := exec.CommandContext(ctx, h.program, "-scenario", filepath.Join(scenarioDir, mix+".yaml"),
+	cmd := v.command(ctx, ".", program, "-scenario", filepath.Join(scenarioDir, mix+".yaml"),
 		"-seeds", fmt.Sprintf("%d-%d", first, last), "-limit", maxTime.String())
-	cmd.Dir = h.root
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	if err := cmd.Run(); err != nil {
@@ -111,21 +84,12 @@ type simulated struct {
 
 // simulate searches for a seed that exposes the mutant. If known is set, it first tries the recorded seed, and searches
 // from seed 1 only if that seed no longer exposes the mutant.
-func (m *mutant) simulate(ctx context.Context, root string, known bool) (s simulated) {
-	dir, err := os.MkdirTemp("", "mutant")
-	if err != nil {
-		return simulated{err: err}
-	}
-	defer os.RemoveAll(dir)
-	h, err := buildSimulator(ctx, root, dir, m)
-	if err != nil {
-		return simulated{err: err}
-	}
+func (m *mutant) simulate(ctx context.Context, v variant, known bool) (s simulated) {
 	if known {
-		s.found, s.err = h.search(ctx, m.sim.scenario, m.sim.seed, m.sim.seed)
+		s.found, s.err = v.search(ctx, m.sim.scenario, m.sim.seed, m.sim.seed)
 	}
 	if !known || s.err == nil && s.Judge == "" {
-		s.found, s.err = h.search(ctx, m.sim.scenario, 1, maxSeeds)
+		s.found, s.err = v.search(ctx, m.sim.scenario, 1, maxSeeds)
 	}
 	if s.err == nil && s.Judge == "" {
 		s.err = fmt.Errorf("no violation in %d runs of %s in %v", s.Runs, m.sim.scenario, s.took.Round(time.Second))

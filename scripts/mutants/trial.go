@@ -18,6 +18,9 @@ type trial struct {
 	noSim    bool
 	verbose  bool
 	out      io.Writer
+
+	shared *build          // contains most mutants; with none active, it behaves like the unmodified code
+	merged map[string]bool // the mutants in shared
 }
 
 // outcome holds the results for one mutant.
@@ -29,23 +32,26 @@ type outcome struct {
 // run tests the chosen mutants and prints a table of results. It first checks that their script tests pass on the
 // unmodified code, and afterwards stores the simulator's findings in each mutant.
 func (t *trial) run(ctx context.Context, chosen []mutant) error {
+	dir, err := os.MkdirTemp("", "mutants")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	var files map[string]string
+	files, t.merged = merge(os.DirFS(t.root), chosen)
+	if t.shared, err = newBuild(t.root, dir, files); err != nil {
+		return err
+	}
+	plain := variant{build: t.shared}
 	if !t.noScript {
-		if err := checkScripts(ctx, t.root, chosen); err != nil {
+		if err := checkScripts(ctx, plain, chosen); err != nil {
 			return err
 		}
 	}
-	var plain *simulator
 	if t.noSim {
 		for i := range chosen {
 			chosen[i].sim = simRecord{}
 		}
-	} else {
-		h, tidy, err := t.buildUnmodified(ctx)
-		defer tidy()
-		if err != nil {
-			return err
-		}
-		plain = h
 	}
 	begin := time.Now()
 	outcomes := t.start(ctx, chosen)
@@ -104,28 +110,29 @@ func (t *trial) start(ctx context.Context, chosen []mutant) []chan outcome {
 
 // try runs one mutant against its script and, if requested, the simulator.
 func (t *trial) try(ctx context.Context, m *mutant) (o outcome) {
+	v := variant{t.shared, m.name}
+	if !t.merged[m.name] {
+		files, err := m.editedFiles(os.DirFS(t.root))
+		if err == nil {
+			v.build, err = newBuild(t.root, t.shared.dir, files)
+		}
+		if err != nil {
+			return outcome{result{verdict: broken, output: err.Error()}, simulated{err: err}}
+		}
+		defer os.RemoveAll(v.dir)
+	}
 	o.script.verdict = notTried
 	if !t.noScript {
-		o.script = m.try(ctx, t.root)
+		o.script = m.try(ctx, v)
 	}
 	if m.sim.scenario != "" {
-		o.sim = m.simulate(ctx, t.root, t.known)
+		o.sim = m.simulate(ctx, v, t.known)
 	}
 	return o
 }
 
-// buildUnmodified builds the simulator without any mutant.
-func (t *trial) buildUnmodified(ctx context.Context) (h *simulator, tidy func(), err error) {
-	dir, err := os.MkdirTemp("", "mutant")
-	if err != nil {
-		return nil, func() {}, err
-	}
-	h, err = buildSimulator(ctx, t.root, dir, nil)
-	return h, func() { os.RemoveAll(dir) }, err
-}
-
 // checkUnmodified checks that a seed shows no violation without the mutant.
-func checkUnmodified(ctx context.Context, plain *simulator, mix string, seed uint64) error {
+func checkUnmodified(ctx context.Context, plain variant, mix string, seed uint64) error {
 	f, err := plain.search(ctx, mix, seed, seed)
 	if err == nil && f.Judge != "" {
 		err = fmt.Errorf("also without the mutant: %s: %s", f.Judge, f.Text)
