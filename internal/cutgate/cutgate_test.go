@@ -8,9 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	_ "zeph/internal/testenv"
 	"zeph/pkg/messenger"
 )
@@ -39,7 +39,7 @@ func (p pipe) Close() error                              { return p.end.Close() 
 func TestGate(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "cuts", "osd.0")
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		set := func(r Rules) {
 			if err := Write(file, r); err != nil {
 				t.Fatal(err)

@@ -73,7 +73,8 @@ pkg/messenger/zmq    io    messenger,internal/tcptune                        zmq
 pkg/messenger/inproc io    messenger                                         -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
 pkg/messenger/messengertest/script io wire,internal/script                   -
-pkg/messenger/messengertest io  messenger,messenger/messengertest/script     -
+internal/bubble      io    -                                                 -
+pkg/messenger/messengertest io  messenger,messenger/messengertest/script,internal/bubble  -
 internal/cpushare    io    -                                                 -
 internal/diskspace   io    -                                                 -
 pkg/durable          io    -                                                 -

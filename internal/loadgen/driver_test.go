@@ -6,15 +6,16 @@ import (
 	"io"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"zeph/internal/bubble"
 )
 
 const ms = time.Millisecond
 
 // Operations still in flight when the run ends are not canceled, and they are included in the results.
 func TestRun(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		r := Load{Workers: 4, Op: func(ctx context.Context, worker, _ int) error {
 			time.Sleep(10 * ms)
 			if worker == 3 {
@@ -33,7 +34,7 @@ func TestRun(t *testing.T) {
 
 // Operations start every 10 ms and take 1 ms, except that the third stalls from 30 to 130 ms.
 func TestStall(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		began := time.Now()
 		d := Load{Workers: 1, Trace: true, Interval: func() time.Duration { return 10 * ms },
 			Op: func(_ context.Context, _, n int) error {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/chaos/verdict"
 	"zeph/pkg/chaos/workload"
@@ -50,7 +50,7 @@ func runOn(t *testing.T, target stuckTarget, folder string) (report *Report, err
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	t.Cleanup(func() { openTarget = targets.Open })
 	openTarget = func(string, targets.Options) (targets.Target, error) { return target, nil }
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		if target.interrupt != nil {

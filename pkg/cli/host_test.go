@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 )
@@ -100,7 +100,7 @@ func (c paced) MonCommand(ctx context.Context, name string, args map[string]stri
 
 func TestHostDrain(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		now := time.Now()
 		// Stop the clients, because their writes would trigger recovery of the objects they touch.
 		stopClients := map[string]any{"at": "2s", "do": "kill", "on": "clients"}

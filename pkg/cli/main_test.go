@@ -7,9 +7,9 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 )
@@ -91,7 +91,7 @@ func TestNearest(t *testing.T) {
 // the final message says what the run left behind.
 func TestInterruptedChaos(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		var stderr bytes.Buffer

@@ -5,9 +5,9 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/whatif"
@@ -36,7 +36,7 @@ func (c canned) MonCommand(ctx context.Context, name string, args map[string]str
 // queries needed to print the change's summary.
 func TestChangeDoesNotWaitForItsSummary(t *testing.T) {
 	t.Chdir("testdata")
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		var stderr bytes.Buffer
 		a := &app.App{Stdin: strings.NewReader(""), Stdout: &bytes.Buffer{}, Stderr: &stderr,
 			Connect: func(context.Context, *app.App) (app.Commander, error) {

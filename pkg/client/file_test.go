@@ -12,6 +12,7 @@ import (
 	"testing/iotest"
 	"testing/synctest"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/wire"
 )
 
@@ -156,7 +157,7 @@ func TestReadAhead(t *testing.T) {
 		{300, 3, 300},
 	} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				fetched := make(chan int64, 2000)
 				cache := &blockCache{size: 1000, blockSize: 1, fetch: func(off int64, n int) ([]byte, error) {
 					fetched <- off

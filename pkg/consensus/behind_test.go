@@ -11,7 +11,7 @@ import (
 // New members must be sent the snapshot written by the recovery, even though no earlier entries have been trimmed from
 // the log.
 func TestAddAfterEarlyRecovery(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		for m := range 3 {
 			a.c.Crash(m)
 		}
@@ -33,7 +33,7 @@ func TestAddAfterEarlyRecovery(t *testing.T) {
 // TestNeverAgreedBehindSnapshot checks that a member discards its uncommitted entries when it installs a snapshot from
 // the new leader, even if those entries extend past the snapshot's last index.
 func TestNeverAgreedBehindSnapshot(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		old := a.leader()
 		for range 150 {
 			a.commit(old)

@@ -3,9 +3,9 @@ package consensus
 import (
 	"flag"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/consensus/logtest"
 )
 
@@ -19,7 +19,7 @@ var (
 func TestContract(t *testing.T) {
 	for _, s := range logtest.Scenarios {
 		t.Run(s.Name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { s.Run(t, newCluster(t, s.Members, nil), *seed) })
+			bubble.Test(t, func(t *testing.T) { s.Run(t, newCluster(t, s.Members, nil), *seed) })
 		})
 	}
 }
@@ -34,7 +34,7 @@ func TestSoak(t *testing.T) {
 		t.Run("", func(t *testing.T) {
 			t.Logf("-seed %d", *seed+n)
 			members := 3 + 2*int(n%2)
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				c := newCluster(t, members, nil)
 				c.late = n%3 > 0
 				logtest.Soak(members, run).Run(t, c, *seed+n)

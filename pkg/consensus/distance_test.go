@@ -23,7 +23,7 @@ func TestDistance(t *testing.T) {
 	}
 	for _, rtt := range rtts {
 		t.Run(fmt.Sprint(rtt), func(t *testing.T) {
-			bubble(t, 3, nil, func(t *testing.T, a *observer) { testDistance(t, a, rtt) })
+			inBubble(t, 3, nil, func(t *testing.T, a *observer) { testDistance(t, a, rtt) })
 		})
 	}
 }

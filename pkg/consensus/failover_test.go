@@ -16,7 +16,7 @@ func TestLeaderKilled(t *testing.T) {
 		of   func(*cluster, int)
 	}{{"killed", (*cluster).Crash}, {"paused", (*cluster).Pause}, {"disk hangs", (*cluster).Hang}} {
 		t.Run(fault.name, func(t *testing.T) {
-			bubble(t, 3, nil, func(t *testing.T, a *observer) {
+			inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 				var took []time.Duration
 				for range 30 {
 					l := a.leader()

@@ -10,7 +10,7 @@ import (
 // TestIdle checks that an idle leader sends little more than heartbeats, and that the followers still learn of new
 // entries promptly.
 func TestIdle(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
 		a.commit(l)
 		time.Sleep(time.Second)
@@ -41,7 +41,7 @@ func TestIdle(t *testing.T) {
 
 // TestLostPackets checks that one lost packet to each follower neither deposes the leader nor starts an election.
 func TestLostPackets(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
 		a.commit(l)
 		term := a.leading[l].Term
@@ -58,7 +58,7 @@ func TestLostPackets(t *testing.T) {
 // TestIdleRestart checks that a follower promptly learns which entries are committed after a restart, even if there are
 // no new ones.
 func TestIdleRestart(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
 		f := (l + 1) % 3
 		for n := range 20 {

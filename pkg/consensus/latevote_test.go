@@ -3,11 +3,11 @@ package consensus
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/consensus/logtest"
 	"zeph/pkg/core"
 	"zeph/pkg/wire"
@@ -17,7 +17,7 @@ import (
 // leader of the next term, and only then gets B's vote. If that heartbeat bypassed raft's main loop, A would still
 // count the vote and become a second leader in C's term.
 func TestLateVote(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		if err := makeFolder(dir, "a/a", []core.Member{testID("a"), testID("b"), testID("c")}, false); err != nil {
 			t.Fatal(err)

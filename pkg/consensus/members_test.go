@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/consensus/logtest"
 	"zeph/pkg/core"
 )
@@ -126,13 +126,13 @@ func (a *observer) wantVoters(want string, of ...int) {
 	})
 }
 
-// bubble runs a test with a cluster, in virtual time.
-func bubble(t *testing.T, members int, edit func(*Config), test func(*testing.T, *observer)) {
-	synctest.Test(t, func(t *testing.T) { test(t, observe(t, newCluster(t, members, edit))) })
+// inBubble runs a test with a cluster, in virtual time.
+func inBubble(t *testing.T, members int, edit func(*Config), test func(*testing.T, *observer)) {
+	bubble.Test(t, func(t *testing.T) { test(t, observe(t, newCluster(t, members, edit))) })
 }
 
 func TestMembers(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
 		a.wantVoters("a b c", 0, 1, 2)
 		a.commit(l)
@@ -177,7 +177,7 @@ func TestMembers(t *testing.T) {
 // expected id. A rejected attempt leaves no state behind, and a member that stops responding after being added can be
 // removed immediately.
 func TestAddsOnlyAnsweringMembers(t *testing.T) {
-	bubble(t, 1, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 1, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
 		a.c.add("d", nil)
 		other := core.Member{Name: "d", ID: "d/other", Addr: testID("d").Addr, Voter: true}
@@ -221,7 +221,7 @@ func TestAddsOnlyAnsweringMembers(t *testing.T) {
 }
 
 func TestLastVoterStays(t *testing.T) {
-	bubble(t, 1, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 1, nil, func(t *testing.T, a *observer) {
 		if p := a.change(a.leader(), core.RemoveMember, testID("a")); p.Outcome != core.Refused {
 			t.Errorf("%+v", p)
 		}
@@ -232,7 +232,7 @@ func TestLastVoterStays(t *testing.T) {
 // TestTransfer checks leadership transfers to a running member and to a stopped one. The transfer to the stopped member
 // must be rejected, because raft blocks all proposals while a transfer is pending.
 func TestTransfer(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
 		to, away := (l+1)%3, (l+2)%3
 		a.commit(l)
@@ -258,7 +258,7 @@ func TestTransfer(t *testing.T) {
 // TestRestartKnowsMembers checks that a restarted member knows the current membership, even if it changed after the
 // last snapshot (see prepare).
 func TestRestartKnowsMembers(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
 		a.c.add("d", nil)
 		if p := a.change(l, core.AddMember, testID("d")); p.Outcome != core.Committed {
@@ -284,7 +284,7 @@ func TestRestartKnowsMembers(t *testing.T) {
 // TestHungDiskEndsTheProcess checks that when the leader's disk hangs, Run returns after ExitAfter, and another member
 // becomes leader long before that.
 func TestHungDiskEndsTheProcess(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
 		a.commit(l)
 		began := time.Now()
@@ -319,7 +319,7 @@ func TestHungDiskEndsTheProcess(t *testing.T) {
 
 // TestRecover recovers the replicated log from the single surviving member of a three-member cluster.
 func TestRecover(t *testing.T) {
-	bubble(t, 3, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 3, nil, func(t *testing.T, a *observer) {
 		for range 20 {
 			a.commit(a.leader())
 		}
@@ -368,7 +368,7 @@ func TestRecover(t *testing.T) {
 
 // TestRefusedAfterTheEnd checks that requests to a stopped Node are rejected rather than left pending.
 func TestRefusedAfterTheEnd(t *testing.T) {
-	bubble(t, 1, nil, func(t *testing.T, a *observer) {
+	inBubble(t, 1, nil, func(t *testing.T, a *observer) {
 		a.commit(a.leader())
 		n := a.c.members[0].node
 		a.c.Crash(0)

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"os"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/consensus/logtest"
 	"zeph/pkg/core"
 )
@@ -88,7 +88,7 @@ func (a *observer) crash(members ...int) {
 // TestNewLog starts the founding members of a new cluster in various orders, some of them late. The cluster must elect
 // a leader soon after the last member has started.
 func TestNewLog(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
 		a.restart(2)
 		a.noLeader(time.Minute)
@@ -110,7 +110,7 @@ func TestNewLog(t *testing.T) {
 // TestNewLogWithoutOne checks that a member counts as a founding member even if it replied to its peers only once and
 // was then down for a long time.
 func TestNewLogWithoutOne(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
 		a.restart(0, 1, 2)
 		a.until("a and c found the log", func() bool {
@@ -148,7 +148,7 @@ func TestNewLogWithoutOne(t *testing.T) {
 // to date. If the wiped member could vote under its old id, it could help elect the lagging member, and committed
 // entries would be lost.
 func TestOneEmptied(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
 		a.restart(0, 1, 2)
 		a.commit(a.leader())
@@ -205,7 +205,7 @@ func TestOneEmptied(t *testing.T) {
 // TestTwoEmptied checks that two members that lost their data directories do not form a second cluster, either while
 // the third member is down or after it returns.
 func TestTwoEmptied(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
 		a.restart(0, 1, 2)
 		a.commit(a.leader())
@@ -229,7 +229,7 @@ func TestTwoEmptied(t *testing.T) {
 
 // TestAllEmptied checks that the members start a new log if all of them have lost their data directories.
 func TestAllEmptied(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
 		for range 2 {
 			a.restart(0, 1, 2)
@@ -248,7 +248,7 @@ func TestAllEmptied(t *testing.T) {
 // enough to start a new log, and the third joins later. A member whose directory was lost and recreated by hand must
 // not vote under its old id.
 func TestVouched(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
 		for _, m := range a.c.members {
 			m.remake(unverifiedFolder{newFolderID(), true})

@@ -19,7 +19,7 @@ func TestFullDisk(t *testing.T) {
 		t.Setenv("TMPDIR", dir)
 		other := filepath.Join(dir, "other")
 		const exitAfter = time.Second
-		bubble(t, 3, func(c *Config) { c.ExitAfter = exitAfter }, func(t *testing.T, a *observer) {
+		inBubble(t, 3, func(c *Config) { c.ExitAfter = exitAfter }, func(t *testing.T, a *observer) {
 			a.commit(a.leader())
 			a.commit(a.leader())
 			smalldisk.Fill(t, other)

@@ -36,7 +36,7 @@ func (m largeState) Decode(b []byte) (core.State, error) {
 
 // TestLargeSnapshot sends a snapshot in several parts, including a transfer that is interrupted midway.
 func TestLargeSnapshot(t *testing.T) {
-	bubble(t, 3, func(c *Config) { c.Machine = largeState{} }, func(t *testing.T, a *observer) {
+	inBubble(t, 3, func(c *Config) { c.Machine = largeState{} }, func(t *testing.T, a *observer) {
 		l := a.leader()
 		away := (l + 1) % 3
 		a.c.Crash(away)

@@ -2,14 +2,15 @@ package consensus
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"zeph/internal/bubble"
 )
 
 // TestPauseIsNoHang suspends the process for ten seconds during a write, and checks that the pause is not mistaken for
 // a hung disk. As on a paused machine, nothing reads the clock during the pause.
 func TestPauseIsNoHang(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		w := newWriteTimer()
 		run := func(d time.Duration) {
 			for range d / readEvery {

@@ -6,8 +6,8 @@ import (
 	"log/slog"
 	"syscall"
 	"testing"
-	"testing/synctest"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/store"
 )
 
@@ -24,7 +24,7 @@ func TestSuperviseRestartsOnlyForSpace(t *testing.T) {
 		{errors.Join(final, syscall.ENOSPC), 1},
 		{errors.Join(ErrFolderGone, syscall.ENOSPC), 1},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			runs, common := 0, &Common{Data: t.TempDir()}
 			err := common.Supervise(t.Context(), slog.New(slog.DiscardHandler), func() error {
 				if runs++; runs == 1 {

@@ -6,10 +6,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"zeph/internal/bubble"
 )
 
 func TestBeforeEnd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		signalled, signal := context.WithCancel(t.Context())
 		ctx, cancel := withShutdown(signalled)
 		defer cancel()
@@ -29,7 +31,7 @@ func TestBeforeEnd(t *testing.T) {
 }
 
 func TestEndsAtOnceWithoutWait(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		signalled, signal := context.WithCancel(t.Context())
 		ctx, cancel := withShutdown(signalled)
 		defer cancel()
@@ -53,7 +55,7 @@ func TestAwaitDispensable(t *testing.T) {
 		{"never", []string{"no quorum"}, 10 * time.Second, []string{"no quorum"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				began, asked := time.Now(), 0
 				var said []string
 				awaitDispensable(t.Context(), 10*time.Second, func(context.Context) string {

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/wire"
 )
 
@@ -97,7 +97,7 @@ func TestDevicePolling(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			signer := &fakeIssuer{Server: &httptest.Server{URL: scriptedURL}, rsa: ownKey()}
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				issuer := &scriptedIssuer{signer: signer, interval: test.interval, script: test.script}
 				c := newChecker(issuer, time.Now, answerTime)
 				got, wait, err := c.Ask(t.Context(), &wire.TicketAsk{Begin: true}, signer.trust())

@@ -11,8 +11,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"zeph/internal/bubble"
 )
 
 func TestAttack30_TokenThatIsNotGood(t *testing.T) {
@@ -195,14 +196,14 @@ func (s slow) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestAttack32_SlowIssuer(t *testing.T) {
 	t.Parallel()
 	const address = "https://issuer.test/" // nothing is sent: slow fakes the response
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		began := time.Now()
 		silent := &http.Client{Transport: newTransport(slow(time.Hour), time.Now, answerTime)}
 		if _, err := silent.Get(address); err == nil || !strings.Contains(err.Error(), "no answer within 5s") || time.Since(began) != 5*time.Second {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 	})
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		began := time.Now()
 		c := &http.Client{Transport: newTransport(slow(2*time.Second), time.Now, answerTime)}
 		var wg sync.WaitGroup

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	_ "zeph/internal/testenv"
 	"zeph/pkg/messenger"
 	"zeph/pkg/wire"
@@ -46,7 +46,7 @@ func (v *victims) tamper(w way, change func([]byte) [][]byte) (served int64) {
 
 func TestAttack07_ChangedFrame(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
 		v.dial()
 		v.wantUp()
@@ -110,7 +110,7 @@ func TestAttack08_MovedFrame(t *testing.T) {
 		}, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				v := startVictims(t)
 				v.dial()
 				v.wantUp()
@@ -135,7 +135,7 @@ func TestAttack08_RemovedFrame(t *testing.T) {
 	t.Parallel()
 	for name, later := range map[string]bool{"removed": false, "swapped": true} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				v := startVictims(t)
 				v.dial()
 				v.wantUp()
@@ -176,7 +176,7 @@ func TestAttack08_RemovedFrame(t *testing.T) {
 // that succeeded, and the client would believe that the request had failed.
 func TestAttack09_ChangedRequestID(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
 		v.dial()
 		v.wantUp()
@@ -200,7 +200,7 @@ func TestAttack09_ChangedRequestID(t *testing.T) {
 // When the connection accepts only part of a write, the write resumes with the same ciphertext.
 func TestAttack10_BlockedWrites(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
 		v.relay.atOnce = 30_001
 		v.dial()
@@ -257,7 +257,7 @@ func TestAttack11_LyingHeader(t *testing.T) {
 		"no ticket":       func(h *wire.Header) { h.Caps = wire.CapsDigest{} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				v := startVictims(t)
 				raw := newRawPeer(t, v, func(*wire.Header) {})
 				ask := wire.AppendBody(nil, &wire.Echo{Text: secret})
@@ -287,7 +287,7 @@ func TestAttack11_LyingHeader(t *testing.T) {
 // Both sides rekey at the same point, after 65,536 messages.
 func TestSealedSessionOfManyMessages(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
 		v.dial()
 		v.wantUp()

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/internal/testenv"
 	"zeph/pkg/auth"
 	"zeph/pkg/messenger"
@@ -98,7 +99,7 @@ func flip(w way, message, at int) func(way, int, []byte) [][]byte {
 
 func TestAttack01_RecordedHello(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
 		v.dial()
 		v.wantUp()
@@ -132,7 +133,7 @@ func TestAttack01_RecordedHello(t *testing.T) {
 func TestAttack02_ChangedHandshake(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "tries every byte of the handshake")
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
 		v.dial()
 		v.wantUp()
@@ -168,7 +169,7 @@ func TestAttack02_LowOrderPoints(t *testing.T) {
 	for name, point := range map[string][]byte{"0": make([]byte, 32), "1": one} {
 		for key, at := range map[string]int{"ephemeral": 0, "static": 32} {
 			t.Run(key+" "+name, func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
+				bubble.Test(t, func(t *testing.T) {
 					v := startVictims(t)
 					v.relay.attack(func(w way, n int, m []byte) [][]byte {
 						if n == 0 && w == up {
@@ -245,7 +246,7 @@ func TestAttack03_ProofRemoved(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				v := startVictims(t)
 				v.relay.attack(func(w way, n int, m []byte) [][]byte {
 					if n == 0 {
@@ -281,7 +282,7 @@ func TestAttack04_FalseDaemon(t *testing.T) {
 		"with a client's ticket": func(p *prover) *messenger.Party { return p.party("client.eve", true) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				v := startVictims(t)
 				false_, _ := v.prover.start(t, "mon.a", party(v.prover))
 				link := v.client.Link(messenger.Peer{Entity: named(t, "mon.a"), Addrs: false_.Addrs()}, wire.Control)
@@ -306,7 +307,7 @@ func TestAttack05_ForeignGID(t *testing.T) {
 	if err == nil {
 		t.Error("a messenger may have a gid that does not follow from its key")
 	}
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
 		raw := newRawPeer(t, v, func(h *wire.Header) { h.GID++ })
 		if refusal := raw.refusal; refusal == nil || refusal.Code != wire.NoAccess {
@@ -318,7 +319,7 @@ func TestAttack05_ForeignGID(t *testing.T) {
 // A peer that authenticated with another key, or not at all, cannot close an authenticated peer's session.
 func TestAttack05_SameNameWithoutKey(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		p := newProver()
 		osd, _ := p.start(t, "osd.3", p.party("osd.3", true))
 		party := p.party("client.app", true)
@@ -344,7 +345,7 @@ func TestAttack05_SameNameWithoutKey(t *testing.T) {
 // but a different key cannot close that daemon's session.
 func TestAttack05_SameNameWithAnotherKey(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		p := newProver()
 		mon, _ := p.start(t, "mon.a", p.party("mon.a", true))
 		var events [2]chan messenger.PeerEvent

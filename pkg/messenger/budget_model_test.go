@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/wire"
 )
 
@@ -15,7 +16,7 @@ import (
 // eventually released.
 func TestBudgetNeverOverNeverStuck(t *testing.T) {
 	for seed := range uint64(30) {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			b := newBudget(1000)
 			var over sync.Map // records grants that wrongly exceeded the limit: the bytes in use, keyed by reader
 			var all sync.WaitGroup
@@ -56,7 +57,7 @@ func TestBudgetNeverOverNeverStuck(t *testing.T) {
 
 // Waiting readers are served in arrival order, even if later ones need fewer bytes.
 func TestBudgetIsFair(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := newBudget(100)
 		b.tryAcquire(60)
 		var mu sync.Mutex

@@ -4,10 +4,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"zeph/internal/bubble"
 )
 
 func TestBudgetWaitsForSpace(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := newBudget(100)
 		if !b.acquire(70, nil, nil) {
 			t.Fatal("an empty budget has no free bytes")
@@ -57,7 +59,7 @@ func TestBudgetGivesUpWhenDone(t *testing.T) {
 
 // A release wakes every waiting reader whose request now fits, not only the first.
 func TestBudgetWakesAll(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := newBudget(100)
 		b.tryAcquire(100)
 		done := make(chan bool)

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/inproc"
 	"zeph/pkg/wire"
@@ -40,7 +41,7 @@ func named(t *testing.T, name string) wire.Entity {
 
 // A lazy link whose session has ended connects again only when it is used.
 func TestLazyLink(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := inproc.New()
 		mon := monitor(t, n, "mon.a")
 		client, err := messenger.New(messenger.Config{Entity: named(t, "client.x"), GID: 2, Transport: n, Lazy: true})
@@ -74,7 +75,7 @@ func TestLazyLink(t *testing.T) {
 // A subscription to several publishers connects to one of them at a time. It switches to another publisher when the
 // connection closes or goes silent.
 func TestSubscribeToAny(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := inproc.New()
 		mons := []*messenger.Messenger{monitor(t, n, "mon.a"), monitor(t, n, "mon.b"), monitor(t, n, "mon.c")}
 		var peers []messenger.Peer

@@ -3,9 +3,9 @@ package messenger
 import (
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/wire"
 )
 
@@ -27,7 +27,7 @@ func (c *countingConn) progress() (in, out progress) {
 // In an idle process the watchdog wakes up only once a second. It checks connections more often only while they are
 // transferring data.
 func TestWatchdogRests(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		m, err := New(Config{Entity: fuzzSelf.Entity, GID: fuzzSelf.GID, Transport: noTransport{}})
 		if err != nil {
 			t.Fatal(err)
@@ -53,7 +53,7 @@ func TestWatchdogRests(t *testing.T) {
 // After the reply to an infrequent call, no timer remains to wake an idle process. Between frequent calls the timer
 // keeps running, because that is cheaper than stopping it after every call.
 func TestRareCallLeavesNoTimer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		m, err := New(Config{Entity: fuzzSelf.Entity, GID: fuzzSelf.GID, Transport: noTransport{}})
 		if err != nil {
 			t.Fatal(err)

@@ -8,12 +8,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/wire"
 )
 
 // The most recent waiter is served first, and waiters that time out leave the queue.
 func TestProofQueue(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		q := &proofQueue{free: 1}
 		if err := q.begin(time.Second); err != nil {
 			t.Fatal(err)

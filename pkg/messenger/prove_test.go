@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/auth"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/inproc"
@@ -119,7 +120,7 @@ func TestProof(t *testing.T) {
 		{"the own ticket under another name", client, osd, renamed, ticketed, false, wire.NoAccess},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				p := newProver()
 				mine, theirs := tt.proves(p, tt.dialler), tt.answerer(p, tt.to)
 				if tt.strict && mine != nil {
@@ -173,7 +174,7 @@ func checkWho(t *testing.T, s *messenger.Session, mine, peers *messenger.Party, 
 
 // When authentication becomes required, the sessions of unauthenticated peers are closed.
 func TestRecheck(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		p := newProver()
 		demanded := false
 		party := p.party("mon.a", true)

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/messenger"
 	"zeph/pkg/wire"
 )
@@ -25,7 +26,7 @@ func (p pushRelay) Dial(ctx context.Context, endpoint string, pattern messenger.
 
 // Reports on an authenticated session are encrypted, and are dropped if they have been modified or replayed.
 func TestSealedReports(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		p := newProver()
 		start := func(cfg messenger.Config, name string) *messenger.Messenger {
 			cfg.Entity, cfg.GID, cfg.Auth = named(t, name), 7, p.party(name, true)

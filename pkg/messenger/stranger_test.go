@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"zeph/internal/bubble"
 )
 
 // fakeConn is a connection whose peer sends its first byte when the test closes firstByte.
@@ -59,16 +61,16 @@ func arrive(t *testing.T, s *strangers, speaks bool) *arrival {
 
 func TestStrangers(t *testing.T) {
 	const hello = 2 * time.Second
-	bubble := func(name string, test func(*testing.T, *strangers)) {
+	inBubble := func(name string, test func(*testing.T, *strangers)) {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				s := newStrangers(&Limits{Strangers: 3, Hello: hello})
 				defer s.stop()
 				test(t, s)
 			})
 		})
 	}
-	bubble("the oldest silent connection is closed first", func(t *testing.T, s *strangers) {
+	inBubble("the oldest silent connection is closed first", func(t *testing.T, s *strangers) {
 		first, silent, second := arrive(t, s, true), arrive(t, s, false), arrive(t, s, false)
 		next := arrive(t, s, true)
 		if silent.closed.Load() {
@@ -79,7 +81,7 @@ func TestStrangers(t *testing.T) {
 			t.Error("the oldest silent connection was not the one that was closed")
 		}
 	})
-	bubble("connections that were begun are finished, and the next one waits", func(t *testing.T, s *strangers) {
+	inBubble("connections that were begun are finished, and the next one waits", func(t *testing.T, s *strangers) {
 		var begun []*arrival
 		for range 3 {
 			begun = append(begun, arrive(t, s, true))
@@ -101,7 +103,7 @@ func TestStrangers(t *testing.T) {
 			}
 		}
 	})
-	bubble("a slow connection is closed when others wait", func(t *testing.T, s *strangers) {
+	inBubble("a slow connection is closed when others wait", func(t *testing.T, s *strangers) {
 		slow := arrive(t, s, true)
 		time.Sleep(2 * hello)
 		if slow.closed.Load() {
@@ -114,14 +116,14 @@ func TestStrangers(t *testing.T) {
 			t.Error("a slow connection stays open while others wait")
 		}
 	})
-	bubble("no connection stays for ever", func(t *testing.T, s *strangers) {
+	inBubble("no connection stays for ever", func(t *testing.T, s *strangers) {
 		silent, slow := arrive(t, s, false), arrive(t, s, true)
 		time.Sleep(maxHelloTimes * hello)
 		if synctest.Wait(); !silent.closed.Load() || !slow.closed.Load() {
 			t.Error("connections are still open after the longest time")
 		}
 	})
-	bubble("stop ends the waiting", func(t *testing.T, s *strangers) {
+	inBubble("stop ends the waiting", func(t *testing.T, s *strangers) {
 		for range 3 {
 			arrive(t, s, true)
 		}

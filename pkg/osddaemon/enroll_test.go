@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"testing/synctest"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/auth"
 	"zeph/pkg/wire"
 	"zeph/pkg/world"
@@ -76,7 +76,7 @@ func TestAttack29_EnrollAfterCrash(t *testing.T) {
 // TestEnrollAnswers checks what an OSD does with each reply from the monitors.
 func TestEnrollAnswers(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		s, cluster := bootstrapped(t)
 		enroll := func(known bool, errs ...error) error {
 			return s.enroll(t.Context(), cluster, slog.New(slog.DiscardHandler), func(context.Context, *world.Cluster, auth.Key) (bool, error) {

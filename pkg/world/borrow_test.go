@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/core"
 	"zeph/pkg/messenger/inproc"
 )
@@ -51,7 +52,7 @@ func TestBorrowersTakeTurns(t *testing.T) {
 
 // A borrower handles its event before it returns, and leaves both timers and excess work to the loop's own goroutine.
 func TestBorrowerHandsOver(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		s := &stage{t, inproc.New(), "inproc://*", func() time.Duration { return time.Since(start) }}
 		const steps = 3 * maxBorrowedTurns

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/core"
 	"zeph/pkg/messenger/inproc"
 	"zeph/pkg/store"
@@ -25,7 +25,7 @@ func TestReadsWaitForMemory(t *testing.T) {
 	if err := st.Submit(fill, func(error) {}); err != nil {
 		t.Fatal(err)
 	}
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		w, err := New(Config{
 			// Client reads may use 3/16 of Memory.

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/core"
 	"zeph/pkg/messenger/inproc"
 	"zeph/pkg/osdmap"
@@ -33,7 +34,7 @@ func (m *failingStore) Submit(t *store.Txn, done func(error)) error {
 }
 
 func withStore(t *testing.T, st store.Store, f func(*actor)) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		s := &stage{t: t, clock: func() time.Duration { return time.Since(start) }, listenAt: "inproc://*"}
 		s.transport = inproc.New()
@@ -69,7 +70,7 @@ func TestBusyStoreKeepsTheOrder(t *testing.T) {
 func TestRefusalsKeepTheOrder(t *testing.T) {
 	inner := mem.New(mem.Config{Stepped: true})
 	st := &failingStore{Store: inner, errs: []error{nil, store.ErrFull, store.ErrBusy, nil, nil}}
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		s := &stage{t: t, transport: inproc.New(), clock: func() time.Duration { return time.Since(start) }, listenAt: "inproc://*"}
 		a := s.actor("osd.1", func(ev core.Event) []core.Effect { return nil }, func(c *Config) { c.Store = st })
@@ -110,7 +111,7 @@ func TestFailedStoreEndsTheWorld(t *testing.T) {
 
 func TestReadsAndStatistics(t *testing.T) {
 	st := mem.New(mem.Config{Size: 1 << 20})
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		s := &stage{t: t, transport: inproc.New(), clock: func() time.Duration { return time.Since(start) }, listenAt: "inproc://*"}
 		told := make(chan core.StoreStats, 100)

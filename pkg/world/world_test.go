@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	_ "zeph/internal/testenv"
 	"zeph/pkg/buffers"
 	"zeph/pkg/core"
@@ -40,7 +40,7 @@ type stage struct {
 // both runs a test twice: over the in-memory transport with a virtual clock, and over ZeroMQ.
 func both(t *testing.T, f func(*stage)) {
 	t.Run("inproc", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			start := time.Now()
 			f(&stage{t, inproc.New(), "inproc://*", func() time.Duration { return time.Since(start) }})
 		})
@@ -357,7 +357,7 @@ func TestOneLinkForOneRunAndAnyRun(t *testing.T) {
 
 // An unused link is closed. When an incarnation has exited, its links of all classes are closed.
 func TestLinksAreClosed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		s := &stage{t, inproc.New(), "inproc://*", func() time.Duration { return time.Since(start) }}
 		server := s.actor("osd.1", answering)
@@ -437,7 +437,7 @@ func TestRename(t *testing.T) {
 
 // Timers fire in deadline order, and never early.
 func TestTimers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		s := &stage{t, inproc.New(), "inproc://*", func() time.Duration { return time.Since(start) }}
 		type fired struct {

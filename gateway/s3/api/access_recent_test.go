@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"zeph/internal/bubble"
 )
 
 // source is a fake data source, standing in for data such as the caps that the monitors store.
@@ -24,7 +26,7 @@ func (s *source) read(context.Context) (int, error) {
 }
 
 func TestRecent(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		s := &source{value: 1}
 		r := &recent[int]{read: s.read}
 		get := func(what string, after time.Time, want int, duration time.Duration) {
@@ -70,7 +72,7 @@ func TestRecent(t *testing.T) {
 // get does not share the result of an in-flight read that started before the time passed to get, because that result
 // may be stale.
 func TestRecentDuringRead(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		s := &source{value: 1, delay: patience / 2}
 		r := &recent[int]{read: s.read}
 		go func() { _, _ = r.get(time.Now().Add(-1)) }()

@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 
 	"golang.org/x/sync/semaphore"
+
+	"zeph/internal/bubble"
 )
 
 // TestBudget starts an upload while a slow upload holds the entire memory budget. The new upload must complete without
@@ -30,7 +32,7 @@ func TestBudget(t *testing.T) {
 		"no directory": {dir: "missing", disk: spoolLimit, end: io.EOF, waits: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				u := newUploadBudget(0, slog.New(slog.DiscardHandler))
 				u.dir, u.disk = filepath.Join(t.TempDir(), c.dir), semaphore.NewWeighted(c.disk)
 				admit := func(end error) (io.Reader, func(), error) {

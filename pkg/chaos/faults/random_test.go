@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/chaos/workload"
@@ -53,7 +53,7 @@ func inVirtualTime(t *testing.T, strike func(context.Context, *striker)) (done [
 		t.Fatal(err)
 	}
 	defer file.Close()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		clients := workload.New(nil, &scenario.Scenario{}, 1, nil)
 		st = &striker{cluster: New(Config{
 			Target:  recordingTarget{fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1", "osd.2"}}, clients.Now, &done},

@@ -7,9 +7,9 @@ import (
 	"io"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/scenario"
 )
@@ -61,7 +61,7 @@ func TestCutSides(t *testing.T) {
 func TestVictimsAreWaitedFor(t *testing.T) {
 	t.Parallel()
 	for _, comes := range []time.Duration{0, time.Second, time.Hour} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			began := time.Now()
 			layout := func() (*scenario.Layout, error) {
 				if time.Since(began) < comes {
@@ -91,7 +91,7 @@ func TestVictimsAreWaitedFor(t *testing.T) {
 func TestListOfDaemonsIsWaitedFor(t *testing.T) {
 	t.Parallel()
 	for _, lasts := range []time.Duration{time.Second, time.Hour} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			began := time.Now()
 			l, err := awaitVictims(t.Context(), &scenario.Step{Do: "cut", On: scenario.Selectors{{Kind: scenario.OneOSD}}}, func() (*scenario.Layout, error) {
 				if time.Since(began) < lasts {

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/scenario"
 )
@@ -13,7 +14,7 @@ import (
 // kill, when the latest sample still shows all PGs clean.
 func TestOldSamplesDoNotCount(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		began := time.Now()
 		w := &Watcher{now: func() time.Duration { return time.Since(began) }, updated: make(chan struct{})}
 		look := func(state string) {

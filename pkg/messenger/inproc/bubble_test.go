@@ -2,8 +2,8 @@ package inproc
 
 import (
 	"testing"
-	"testing/synctest"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/messenger"
 	"zeph/pkg/wire"
 )
@@ -33,7 +33,7 @@ func TestCallsInAndOutOfBubbles(t *testing.T) {
 		answer.Release()
 	}
 	for range 3 {
-		synctest.Test(t, call)
+		bubble.Test(t, call)
 		call(t)
 	}
 }

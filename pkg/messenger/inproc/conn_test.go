@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/messenger"
 )
 
@@ -61,7 +62,7 @@ func TestHandshakeEnds(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				near, far := connect("inproc://x", 1, messenger.Push, messenger.Pull)
 				start := time.Now()
 				done := make(chan error)
@@ -107,7 +108,7 @@ func TestCloseEndsWhatWaits(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				near, far := connected(t)
 				done := make(chan error)
 				go func() { done <- tt.wait(near) }()
@@ -144,7 +145,7 @@ func fill(c messenger.Conn) error {
 
 // Listening, dialling, accepting and transferring bytes in both directions all work inside a synctest bubble.
 func TestConnBothWays(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		near, far := connected(t)
 		if near.Remote() != far.Local() || far.Remote() != near.Local() || near.Local() == far.Local() {
 			t.Errorf("addresses %s to %s and %s to %s", near.Local(), near.Remote(), far.Local(), far.Remote())

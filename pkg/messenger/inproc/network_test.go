@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/messenger"
 )
 
@@ -73,7 +74,7 @@ func TestDialRefused(t *testing.T) {
 
 // When the backlog is full, Dial waits until its context ends or the listener is closed.
 func TestBacklog(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := New()
 		l := listen(t, n, "inproc://busy")
 		var waiting []messenger.Conn
@@ -108,7 +109,7 @@ func TestBacklog(t *testing.T) {
 }
 
 func TestCloseEndsAccept(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		l := listen(t, New(), "inproc://quiet")
 		ended := make(chan error)
 		go func() {

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/inproc"
 	"zeph/pkg/wire"
@@ -67,7 +67,7 @@ func TestCallsWaitWhileThePeerWorks(t *testing.T) {
 		{"without patience", true, 0, 20 * time.Second, 5 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				link := pair(t, messenger.Limits{}, func(m *messenger.Message) {
 					go func() {
 						defer m.Release()
@@ -96,7 +96,7 @@ func TestCallsWaitWhileThePeerWorks(t *testing.T) {
 // A daemon whose memory budget is exhausted stops reading until it has released memory. Its peers neither close the
 // session nor resend anything, even though the pause exceeds Limits.Stall.
 func TestFullDaemonKeepsItsSessions(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		const size = 1 << 20
 		var l messenger.Limits
 		l.Class[wire.Data].Receive = size + size/2 // room for only one message at a time

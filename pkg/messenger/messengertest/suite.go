@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/bubble"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/messengertest/script"
 )
@@ -42,15 +43,15 @@ func Run(t *testing.T, b Backend) {
 // does not work for transports that use sockets.
 func RunBubbles(t *testing.T, b Backend) {
 	RunScripts(t, func(t *testing.T, s *script.Script) {
-		synctest.Test(t, func(t *testing.T) { b.play(t, s, bubble) })
+		bubble.Test(t, func(t *testing.T) { b.play(t, s, virtual) })
 	})
 }
 
 // These are the clocks for test worlds. Their timeouts can be long, because only a failing script waits for a timeout
 // to expire.
 var (
-	wall   = clock{wallPatience, func() {}}
-	bubble = clock{30 * time.Minute, synctest.Wait}
+	wall    = clock{wallPatience, func() {}}
+	virtual = clock{30 * time.Minute, synctest.Wait}
 )
 
 const wallPatience = 20 * time.Second
