@@ -60,8 +60,8 @@ lint: ## run the static checks, and cross-compile
 #   HEAVY      They are too slow for the race detector, which therefore gets only their tests of concurrent code.
 #   RACE       All others run with the race detector.
 # All but COMPUTE run real daemons on the wall clock, so only two groups run at a time, longest first.
-PURE      = ./internal/hardware ./internal/measure ./internal/resource ./internal/workload ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/cephreply ./internal/browse ./internal/preview ./internal/compat ./internal/top ./internal/headroom ./internal/erasure ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./internal/shortpool ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./internal/sequence ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
-COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./internal/durabilitycmd ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
+PURE      = ./internal/hardware ./internal/measure ./pkg/sim/internal/resource ./internal/workload ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/cephreply ./internal/browse ./internal/preview ./internal/compat ./internal/top ./internal/headroom ./internal/erasure ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./internal/shortpool ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./internal/sequence ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
+COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./pkg/cli/internal/durabilitycmd ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn
 HEAVY     = ./pkg/store/disk ./pkg/cli
 RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY)),$(shell go list ./...))
@@ -341,7 +341,7 @@ bench-crowd: build ## measure how fast thousands of clients connect at once (ARG
 	@bin/bench-crowd $(ARGS)
 
 bench-model: build ## compare the simulator's predictions with a lab, on twelve workloads
-	@go build -buildvcs=false -o bin/bench-model ./scripts/bench-model
+	@go build -buildvcs=false -o bin/bench-model ./pkg/cli/internal/benchmodel
 	@bin/bench-model $(ARGS)
 
 bench-sim: ## measure how many virtual seconds one core simulates per second

@@ -38,7 +38,7 @@ func ourPackages(t *testing.T) map[string]parsed {
 			return err
 		}
 		if entry.IsDir() {
-			if name != "." && (strings.ContainsAny(entry.Name()[:1], "._") || entry.Name() == "testdata" || name != gateway && isModule(tree, name)) {
+			if name != "." && (ignoredByGo(entry.Name()) || name != gateway && isModule(tree, name)) {
 				return fs.SkipDir
 			}
 			return nil

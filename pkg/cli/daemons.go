@@ -3,8 +3,8 @@
 package cli
 
 import (
-	"zeph/internal/kube"
 	"zeph/pkg/chaos"
+	"zeph/pkg/cli/internal/kube"
 	"zeph/pkg/lab"
 	"zeph/pkg/mondaemon"
 	"zeph/pkg/osddaemon"

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/experiment"
 	"zeph/internal/testenv"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/experiment"
 )
 
 const smallStudy = `

@@ -6,14 +6,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/balancecmd"
-	"zeph/internal/durabilitycmd"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/authcmd"
 	"zeph/pkg/cli/cephcmd"
 	"zeph/pkg/cli/clustercmd"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/crushcmd"
+	"zeph/pkg/cli/internal/balancecmd"
+	"zeph/pkg/cli/internal/durabilitycmd"
 	"zeph/pkg/cli/labcmd"
 	"zeph/pkg/cli/objectcmd"
 	"zeph/pkg/cli/render"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"zeph/internal/archive"
 	"zeph/pkg/buffers"
+	"zeph/pkg/client/internal/archive"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )

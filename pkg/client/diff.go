@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"zeph/internal/archive"
+	"zeph/pkg/client/internal/archive"
 	"zeph/pkg/wire"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"zeph/internal/archive"
+	"zeph/pkg/client/internal/archive"
 	"zeph/pkg/wire"
 )
 

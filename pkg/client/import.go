@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"zeph/internal/archive"
 	"zeph/pkg/buffers"
+	"zeph/pkg/client/internal/archive"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"

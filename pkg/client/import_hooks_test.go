@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"zeph/internal/archive"
+	"zeph/pkg/client/internal/archive"
 	"zeph/pkg/wire"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"zeph/internal/archive"
+	"zeph/pkg/client/internal/archive"
 	"zeph/pkg/wire"
 )
 

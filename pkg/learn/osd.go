@@ -17,8 +17,8 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"zeph/internal/osdlab"
 	"zeph/internal/yamlfile"
+	"zeph/pkg/learn/internal/osdlab"
 )
 
 // The Go starter's directory starts with an underscore, so that the go command does not take it for a package.

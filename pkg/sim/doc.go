@@ -36,7 +36,7 @@
 //	watchers.go                      clients that watch and notify, and their checkers
 //	strike.go, faults.go, faults_*   random faults: when they are injected and what each kind does
 //	experiment.go, gauge.go          runs with hardware or data: their checks, progress and end; their measurements
-//	hardware*.go                     messages, commits and reads on the resource model (internal/resource)
+//	hardware*.go                     messages, commits and reads on the resource model (pkg/sim/internal/resource)
 //	load.go                          preloaded objects and requests of true sizes, and their checkers
 //	timeline.go, step.go             scenario steps; selectors.go finds the nodes that they act on
 //	conditions.go                    evaluation of a scenario's conditions and claims

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"zeph/internal/hardware"
-	"zeph/internal/resource"
 	"zeph/internal/workload"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
+	"zeph/pkg/sim/internal/resource"
 	"zeph/pkg/store/mem"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"zeph/internal/hardware"
-	"zeph/internal/resource"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/sim/internal/resource"
 	"zeph/pkg/wire"
 )
 

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"zeph/internal/erasure"
-	"zeph/internal/resource"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/sim/internal/resource"
 	"zeph/pkg/store"
 )
 

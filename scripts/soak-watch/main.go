@@ -22,7 +22,7 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/internal/calibrate"
+	"zeph/internal/stats"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -140,15 +140,15 @@ func (s *soak) measureLatency(ctx context.Context) (err error) {
 // transactions returns the total number of store transactions of all OSDs.
 func (s *soak) transactions(ctx context.Context) (total int, err error) {
 	for id := range osdmap.OSDID(osds) {
-		var stats struct{ Txns int }
+		var counts struct{ Txns int }
 		answer, err := s.notifier.Client().OSDCommand(ctx, id, "osd stats", nil)
 		if err == nil {
-			err = json.Unmarshal(answer.JSON, &stats)
+			err = json.Unmarshal(answer.JSON, &counts)
 		}
 		if err != nil {
 			return 0, err
 		}
-		total += stats.Txns
+		total += counts.Txns
 	}
 	return total, nil
 }
@@ -178,9 +178,9 @@ func (s *soak) measureIdle(ctx context.Context) error {
 		names[i] = fmt.Sprint("idle", i)
 	}
 	stop := s.watch(ctx, func(*client.Event) {}, names...)
-	before, err := calibrate.CPUTime(primary.Pid)
+	before, err := stats.CPUTime(primary.Pid)
 	err = errors.Join(err, lab.Sleep(ctx, idleTime))
-	after, afterErr := calibrate.CPUTime(primary.Pid)
+	after, afterErr := stats.CPUTime(primary.Pid)
 	fmt.Printf("%d idle watchers: their OSD uses %.1f %% of a core\n", idleWatchers, 100*float64(after-before)/float64(idleTime))
 	return errors.Join(err, afterErr, stop())
 }

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/balancecmd"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/balancecmd"
 	"zeph/pkg/cli/whatif"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/balancecmd"
 	"zeph/internal/shortpool"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/balancecmd"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/cli/whatif"
 	"zeph/pkg/status"

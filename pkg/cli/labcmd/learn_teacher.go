@@ -16,9 +16,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"zeph/internal/durabilitycmd"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/durabilitycmd"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/learn"
 )

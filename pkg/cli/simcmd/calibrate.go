@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/calibrate"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/calibrate"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/scenario"
 )

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/experiment"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/experiment"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/daemon"
 	"zeph/pkg/scenario"

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"zeph/internal/balance"
-	"zeph/internal/pgsizes"
 	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/internal/pgsizes"
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osdmap"

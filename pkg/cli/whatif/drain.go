@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"zeph/internal/pgsizes"
 	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/internal/pgsizes"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/pgsizes"
 	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/internal/pgsizes"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"zeph/internal/measure"
-	"zeph/internal/report"
 	"zeph/internal/textfile"
+	"zeph/pkg/cli/internal/report"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/scenario"
 )

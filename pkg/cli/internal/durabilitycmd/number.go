@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"zeph/internal/durability"
+	"zeph/pkg/cli/internal/durability"
 	"zeph/pkg/units"
 )
 

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"zeph/internal/durability"
-	"zeph/internal/report"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/durability"
+	"zeph/pkg/cli/internal/report"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 )

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/balance"
-	"zeph/internal/pgsizes"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/pgsizes"
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osdmap"

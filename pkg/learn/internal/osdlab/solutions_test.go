@@ -18,7 +18,7 @@ const publicSeeds = 20
 // python returns the command for a solution that uses the Python starter's node.py.
 func python(t *testing.T, source string) func() *exec.Cmd {
 	interpreter, dir := testenv.Python(t, "json", "python3"), t.TempDir()
-	for name, text := range map[string]string{"solution.py": source, "node.py": readFile(t, "../../pkg/learn/starters/python/node.py")} {
+	for name, text := range map[string]string{"solution.py": source, "node.py": readFile(t, "../../starters/python/node.py")} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666); err != nil {
 			t.Fatal(err)
 		}

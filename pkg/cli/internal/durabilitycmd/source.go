@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/hardware"
-	"zeph/internal/pgsizes"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/pgsizes"
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/crush"

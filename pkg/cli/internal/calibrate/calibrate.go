@@ -35,7 +35,7 @@ const rounds = 3
 func Run(ctx context.Context, o Options) (_ *hardware.Spec, err error) {
 	h := &hardware.Spec{Shared: true, CPU: hardware.CPU{Cores: runtime.GOMAXPROCS(0)}}
 	h.Cache = hardware.Size(daemon.AvailableMemory() / 4 * 3 >> 20 << 20) // the rest is for the daemons
-	if _, err := CPUTime(os.Getpid()); err != nil {
+	if _, err := stats.CPUTime(os.Getpid()); err != nil {
 		return nil, fmt.Errorf("calibration requires Linux: %w", err)
 	}
 	if o.Dir, err = os.MkdirTemp(o.Dir, "zeph-calibrate-"); err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"zeph/internal/report"
+	"zeph/pkg/cli/internal/report"
 )
 
 // Limits that keep figures and the report readable.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"zeph/internal/measure"
-	"zeph/internal/report"
+	"zeph/pkg/cli/internal/report"
 )
 
 // track is a series of a timeline. Its value is NaN in an interval where it does not apply.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/internal/report"
+	"zeph/pkg/cli/internal/report"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/scenario"
 )

@@ -1,5 +1,6 @@
-// Command bench-model checks the simulator against real processes. It calibrates the simulator on this machine, runs
-// twelve workloads both on a lab and in the simulator, and prints the results side by side. The machine should be idle.
+// Command benchmodel ("make bench-model") checks the simulator against real processes. It calibrates the simulator on
+// this machine, runs twelve workloads both on a lab and in the simulator, and prints the results side by side. The
+// machine should be idle.
 package main
 
 import (
@@ -13,9 +14,9 @@ import (
 	"regexp"
 	"syscall"
 
-	"zeph/internal/calibrate"
-	"zeph/internal/experiment"
-	"zeph/internal/report"
+	"zeph/pkg/cli/internal/calibrate"
+	"zeph/pkg/cli/internal/experiment"
+	"zeph/pkg/cli/internal/report"
 	"zeph/pkg/scenario"
 )
 

@@ -8,8 +8,8 @@ import (
 	"io"
 	"slices"
 
-	"zeph/internal/durability"
 	"zeph/internal/placer"
+	"zeph/pkg/cli/internal/durability"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"

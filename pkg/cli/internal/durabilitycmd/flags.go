@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"zeph/internal/durability"
 	"zeph/internal/hardware"
-	"zeph/internal/pgsizes"
 	"zeph/internal/placer"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/durability"
+	"zeph/pkg/cli/internal/pgsizes"
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/units"
 )

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/durability"
 	"zeph/internal/placer"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/durability"
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/cli/whatif"

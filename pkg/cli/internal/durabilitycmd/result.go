@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"zeph/internal/durability"
+	"zeph/pkg/cli/internal/durability"
 	"zeph/pkg/cli/render"
 )
 

@@ -6,14 +6,13 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"zeph/internal/hardware"
+	"zeph/internal/stats"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 )
@@ -48,8 +47,8 @@ func (o *Options) osd(ctx context.Context, h *hardware.Spec) (err error) {
 	}
 	var failure error
 	clock := func() time.Duration {
-		server, errA := CPUTime(osd)
-		own, errB := CPUTime(os.Getpid())
+		server, errA := stats.CPUTime(osd)
+		own, errB := stats.CPUTime(os.Getpid())
 		failure = cmp.Or(failure, errA, errB)
 		return server + own
 	}
@@ -85,16 +84,4 @@ func (o *Options) osd(ctx context.Context, h *hardware.Spec) (err error) {
 	h.CPU.Throughput = rateOf(2*extent, cpuPerOp(read("large"))-small)
 	h.CPU.Commit = rounded(cpuPerOp(write) - small)
 	return failure
-}
-
-// CPUTime returns the user and system time of a process. It requires Linux.
-func CPUTime(pid int) (time.Duration, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, err
-	}
-	// Fields 14 and 15 in proc(5) count ticks of 10 ms. They follow the command's name, which may contain spaces.
-	var user, system time.Duration
-	_, err = fmt.Sscan(strings.Join(strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))[11:13], " "), &user, &system)
-	return (user + system) * 10 * time.Millisecond, err
 }
