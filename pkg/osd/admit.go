@@ -14,7 +14,7 @@ import (
 // ticket, which carries its OSD caps.
 //
 //	message                              allowed without a ticket          an authenticated sender needs
-//	read, list; write                    unless clients must authenticate  r; w, and r if a step compares
+//	read, list; write                    unless clients must authenticate  r; w, and r if a step compares (19.7)
 //	watch, watchers; notify              the same                          r; w
 //	get maps, osd stats, config show     the same                          any ticket
 //	pg query; osd ops                    the same                          r on the whole pool; r on all pools
@@ -130,6 +130,21 @@ func needsOf(body any) (osdmap.PGID, caps.Perm, caps.Scope) {
 		return osdmap.PGID(b.PG), caps.Read, s
 	}
 	panic(fmt.Sprintf("osd: needsOf: %T", body))
+}
+
+// setInsteadOfComparing turns the comparisons of a write that have OrSet into plain assignments, and reports whether
+// there were any. It is for senders that may not read: the outcome then no longer depends on the attribute (19.7).
+func setInsteadOfComparing(body any) (changed bool) {
+	w, ok := body.(*wire.Write)
+	if !ok {
+		return false
+	}
+	for i := range w.Steps {
+		if s := &w.Steps[i]; s.Op == wire.StepIsXattr && s.OrSet {
+			s.Op, s.OrSet, changed = wire.StepSetXattr, false, true
+		}
+	}
+	return changed
 }
 
 // scopeOf returns the scope against which an operation's permissions are checked. A chunk of a large object has the

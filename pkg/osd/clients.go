@@ -31,7 +31,11 @@ func (c *Core) admitClient(m *core.Received, id osdmap.PGID, on *wire.Target) bo
 	if m.Request == 0 {
 		return false // a one-way message cannot be answered, so ignore the operation
 	}
-	if what := c.gate.beyondCaps(m); what != "" {
+	what := c.gate.beyondCaps(m)
+	if what != "" && setInsteadOfComparing(m.Body) {
+		what = c.gate.beyondCaps(m)
+	}
+	if what != "" {
 		c.gate.noAccess(m, what)
 		return false
 	}

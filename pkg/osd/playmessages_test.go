@@ -44,6 +44,9 @@ func (p *play) message(w []string) {
 		m.Type, m.Body = wire.TypeWrite, &wire.Write{Target: target, Timeout: patience, Floor: wire.PGVersion{Epoch: epoch},
 			Steps: []wire.Step{{Op: wire.StepWriteFull, Length: uint64(len(m.Bulk))}}}
 		_, m.Body.(*wire.Write).Resend = args["resend"]
+		if _, ok := args["or-set"]; ok {
+			m.Body.(*wire.Write).Steps = append(m.Body.(*wire.Write).Steps, wire.Step{Op: wire.StepIsXattr, Name: "a", OrSet: true})
+		}
 		if _, ok := args["compare"]; ok {
 			m.Body.(*wire.Write).Steps = append(m.Body.(*wire.Write).Steps, wire.Step{Op: wire.StepAbsent})
 		}

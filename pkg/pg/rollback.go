@@ -43,7 +43,7 @@ func checkRollback(steps []wire.Step) *wire.Error {
 		return nil
 	}
 	switch s := steps[at]; {
-	case at < len(steps)-1 || slices.ContainsFunc(steps, func(s wire.Step) bool { return !s.Op.Compares() }):
+	case at < len(steps)-1 || slices.ContainsFunc(steps, func(s wire.Step) bool { return !s.Op.Compares() || s.OrSet }):
 		return wire.Denied.Errorf("step %d (%v) must be the last, and only comparisons may precede it", at, s.Op)
 	case s.Offset == 0 || s.Offset > math.MaxUint32:
 		return wire.NoSnapshot.Errorf("%d is not the id of a snapshot", s.Offset)

@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"slices"
 	"testing"
 
 	"zeph/pkg/store"
@@ -30,6 +31,60 @@ func TestCountXattrs(t *testing.T) {
 		}
 		if code != tt.want || code == 0 && len(changes) != 1 {
 			t.Errorf("%d with %q: code %v, changes %v; want %v", tt.n, tt.prefix, code, changes, tt.want)
+		}
+	}
+}
+
+// The primary rewrites the steps of a put to steps that replicas of every release know, or drops them.
+func TestStepsOfPuts(t *testing.T) {
+	record := func(attrs ...string) (p projected) {
+		for pair := range slices.Chunk(attrs, 2) {
+			p.setAttr(pair[0], []byte(pair[1]))
+		}
+		return p
+	}
+	var (
+		orSet  = wire.Step{Op: wire.StepIsXattr, Name: attrKind, Length: 5, OrSet: true}
+		strict = wire.Step{Op: wire.StepIsXattr, Name: attrKind, Length: 5}
+		init   = wire.Step{Op: wire.StepInitXattr, Name: attrKind, Length: 5}
+		remove = wire.Step{Op: wire.StepRemoveVoid}
+		set    = []wire.Step{{Op: wire.StepSetXattr, Name: attrKind, Length: 5}}
+	)
+	for _, tt := range []struct {
+		name string
+		of   projected
+		step wire.Step
+		want []wire.Step
+		code wire.Code
+	}{
+		{"or set: absent", record(), orSet, set, 0},
+		{"or set: no kind", record("user", "x"), orSet, set, 0},
+		{"or set: void", record(attrKind, "void"), orSet, set, 0},
+		{"or set: plain", record(attrKind, "plain"), orSet, nil, 0},
+		{"or set: striped", record(attrKind, "striped"), orSet, nil, wire.Mismatch},
+		{"or set: a future kind", record(attrKind, "other"), orSet, nil, wire.Mismatch},
+		{"is xattr: absent", record(), strict, nil, wire.NotFound},
+		{"is xattr: void", record(attrKind, "void"), strict, nil, wire.Mismatch},
+		{"init: absent", record(), init, set, 0},
+		{"init: no kind", record("user", "x"), init, nil, 0},
+		{"init: striped", record(attrKind, "striped"), init, nil, 0},
+		{"remove void: void", record(attrKind, "void"), remove, []wire.Step{{Op: wire.StepRemove}}, 0},
+		{"remove void: with a marker", record(attrKind, "void", "zeph.put.1", ""), remove, nil, 0},
+		{"remove void: plain", record(attrKind, "plain"), remove, nil, 0},
+		{"remove void: another attribute", record("user", "void"), remove, nil, 0},
+		{"remove void: absent", record(), remove, nil, 0},
+	} {
+		bulk := []byte("plain")[:tt.step.Length]
+		_, changes, data, results := tt.of.plan([]wire.Step{tt.step}, bulk)
+		code := wire.Code(0)
+		if results != nil {
+			code = results[0].Code
+		}
+		if tt.want == nil {
+			bulk = nil
+		}
+		if code != tt.code || !slices.Equal(changes, tt.want) || string(data) != string(bulk) {
+			t.Errorf("%s: code %v, changes %v with %q; want %v, %v", tt.name, code, changes, data, tt.code, tt.want)
 		}
 	}
 }

@@ -76,8 +76,10 @@ func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 	}
 	left := uint64(len(bulk))
 	for i, s := range w.Steps {
-		isChange := s.Op.Uses()&wire.InWrite != 0 && !s.Op.Compares() && s.Op != wire.StepAppend
+		isChange := s.Op.Uses()&wire.InWrite != 0 && !s.Op.Compares()
 		switch s.Op {
+		case wire.StepAppend, wire.StepInitXattr, wire.StepRemoveVoid: // the primary rewrites these
+			isChange = false
 		case wire.StepXor:
 			isChange = h.isErasure()
 		case wire.StepClone, wire.StepCloneOmap:

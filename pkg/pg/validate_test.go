@@ -62,6 +62,7 @@ func TestMalformedPeerMessages(t *testing.T) {
 		"unused payload": step(wire.Step{Op: wire.StepWrite, Length: 7}, 8),
 		"unknown step":   step(wire.Step{Op: 200}, 0),
 		"unplanned step": step(wire.Step{Op: wire.StepAppend, Length: 8}, 8),
+		"unplanned init": step(wire.Step{Op: wire.StepInitXattr, Name: "a", Length: 8}, 8),
 		"xor offset":     step(wire.Step{Op: wire.StepXor, Offset: math.MaxUint64, Length: 8}, 8),
 		"truncate size":  step(wire.Step{Op: wire.StepTruncate, Offset: store.MaxObject + 1}, 0),
 		"empty omap key": step(wire.Step{Op: wire.StepSetOmap}, 0),

@@ -20,6 +20,7 @@ func (step *Step) append(b []byte) []byte {
 	m.unlessZero(3, step.Length)
 	m.unlessEmpty(4, step.Name)
 	m.versionUnlessZero(5, step.Version)
+	m.ifTrue(6, step.OrSet)
 	return m.b
 }
 
@@ -46,6 +47,8 @@ func (s *scanner) step() (step Step) {
 			step.Name = s.string()
 		case 5:
 			step.Version = s.version()
+		case 6:
+			step.OrSet = s.bool()
 		default:
 			s.decline()
 		}

@@ -4,7 +4,10 @@ import "fmt"
 
 // Step is one operation on an object. The steps of a request are applied in order, atomically.
 type Step struct {
-	Op     StepOp `cbor:"1,keyasint"`
+	Op StepOp `cbor:"1,keyasint"`
+	// For "is xattr" in a write: set the attribute if it is missing or void, or if the sender may not read. Releases up
+	// to 0.3 ignore this field and compare.
+	OrSet  bool   `cbor:"6,keyasint,omitzero"`
 	Offset uint64 `cbor:"2,keyasint,omitzero"` // offset in the object, in bytes
 	// length in bytes; for a step that lists the omap, the number of keys
 	Length  uint64    `cbor:"3,keyasint,omitzero"`
@@ -58,6 +61,9 @@ const (
 	StepMatchesSnap StepOp = 33 // fails if the same rollback step would change the object
 
 	StepRestore StepOp = 34 // like clone, but replaces an object with its clone of the given version; only in a sub-write
+
+	StepInitXattr  StepOp = 35 // creates the object with this attribute; does nothing if the object exists
+	StepRemoveVoid StepOp = 36 // removes the object if its only attribute is zeph.kind with the value void
 )
 
 // Uses is a set of flags that specifies which requests may contain a step and which fields the step uses.
@@ -118,6 +124,9 @@ var stepOps = []struct {
 	StepRollback:    {"rollback", InWrite | UsesOffset | UsesName},
 	StepMatchesSnap: {"matches snap", InWrite | UsesOffset | UsesName},
 	StepRestore:     {"restore", UsesVersion},
+
+	StepInitXattr:  {"init xattr", InWrite | UsesName | UsesLength | SendsBulk},
+	StepRemoveVoid: {"remove void", InWrite},
 }
 
 // Known reports whether this package defines the operation.
@@ -158,6 +167,9 @@ func CheckSteps(steps []Step, in Uses, bulk int) error {
 		uses := step.Op.Uses()
 		if uses&in == 0 {
 			return UnknownStep.Errorf("step %d is %v", i, step.Op)
+		}
+		if step.OrSet && (step.Op != StepIsXattr || in != InWrite) {
+			return UnknownStep.Errorf(`step %d (%v) has "or set", which is only for "is xattr" in a write`, i, step.Op)
 		}
 		if uses&SendsBulk == 0 {
 			continue
