@@ -22,13 +22,11 @@ s3: ## build the S3 gateway, zeph-s3, into bin/
 	@cd gateway/s3 && go build -buildvcs=$(VCS) -o ../../bin/zeph-s3 ./cmd/zeph-s3
 
 # The three suites share one set of compiler flags, because Go compiles every package again for each set. The flags
-# favor compile time: no debug information, and no inlining in the packages where tests spend little time. -trimpath is
-# omitted, because it would make each module that depends on this one compile it again. Only the tools get GOGC,
-# because it would switch off the heap tuning of the daemons under test.
-SUITES    = test lint test-all
-NO_INLINE = github.com/... golang.org/x/text/... google.golang.org/... net/http/... crypto/tls crypto/x509 text/... html/... \
-	zeph/gateway/... zeph/scripts/... zeph/pkg/cli/... zeph/pkg/chaos/... zeph/pkg/lab zeph/pkg/learn zeph/pkg/client zeph/test/...
-$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false '-toolexec=env GOGC=400' -gcflags=all=-dwarf=false $(NO_INLINE:%='-gcflags=%=-dwarf=false -l')
+# favor compile time, so there is no debug information. -trimpath is omitted, because it would make each module that
+# depends on this one compile it again. Only the tools get GOGC, because it would switch off the heap tuning of the
+# daemons under test.
+SUITES = test lint test-all
+$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false '-toolexec=env GOGC=400' -gcflags=all=-dwarf=false
 $(SUITES): TRIMPATH =
 $(SUITES): export CGO_ENABLED := 0
 lint: export GOGC := 400

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"zeph/internal/loadgen"
-	"zeph/internal/tcptune"
 )
 
 // measureLimit returns the operations per second that the machine achieves for a row's workload with raw disk or
@@ -88,8 +87,6 @@ func rawReads(ctx context.Context, r row, d time.Duration) (float64, error) {
 		if err != nil {
 			return 0, err
 		}
-		tcptune.Unpace(conns[i]) // disable TCP pacing on loopback, as Zeph does
-		tcptune.Unpace(server)
 		buffers[i] = make([]byte, r.size)
 		go func() {
 			defer server.Close()

@@ -63,29 +63,26 @@ internal/cephmap     io    osdmap                                            -
 internal/stats       io    -                                                 -
 internal/loadgen     io    internal/stats                                    -
 pkg/cli/internal/report io    -                                                 gonum,plot
-internal/hugepage    io    -                                                 -
-internal/tcptune     io    -                                                 -
-pkg/buffers          io    internal/hugepage                                 -
+pkg/buffers          io    -                                                 -
 pkg/auth             io    wire,caps                                         noise
 pkg/login            io    wire                                              oidc,oauth2
 pkg/messenger        io    wire,buffers,auth                                 -
-pkg/messenger/zmq    io    messenger,internal/tcptune                        zmq4
+pkg/messenger/zmq    io    messenger                                         zmq4,unix
 pkg/messenger/inproc io    messenger                                         -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
 pkg/messenger/messengertest/script io wire,internal/script                   -
 internal/bubble      io    -                                                 -
 pkg/messenger/messengertest io  messenger,messenger/messengertest/script,internal/bubble  -
-internal/cpushare    io    -                                                 -
-internal/diskspace   io    -                                                 -
+internal/diskspace   io    -                                                 unix
 pkg/durable          io    -                                                 -
 internal/cutgate     io    messenger,durable                                 -
-pkg/blockio          io    internal/diskspace,internal/hugepage              -
+pkg/blockio          io    internal/diskspace                                unix
 pkg/blockio/powerloss io   blockio                                           -
 pkg/boltmeta         io    blockio                                           bbolt
 pkg/store/journal    io    blockio,durable                                   xxhash
 pkg/consensus        io    core,messenger,boltmeta,durable,units             raft,hclog,bbolt
 pkg/store/disk       io    store,store/journal,boltmeta,durable              bbolt,xxhash,btree
-pkg/world            io    core,messenger,store,durable,internal/yamlfile,internal/compat yaml
+pkg/world            io    core,messenger,store,durable,internal/yamlfile,internal/compat yaml,unix
 pkg/lab/running      io    durable,internal/textfile                         -
 internal/moncache    io    world,status,lab/running                          -
 pkg/client/internal/archive io    store                                             xxhash
@@ -93,7 +90,7 @@ pkg/client           io    objecter,messenger/zmq,internal/moncache,client/inter
 pkg/trace            io    client,view                                       -
 pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
-pkg/lab              io    client,internal/diskspace,internal/cutgate,internal/cpushare  -
+pkg/lab              io    client,internal/diskspace,internal/cutgate        unix
 pkg/chaos/targets    io    lab,scenario                                      yaml
 pkg/chaos/record     io    chaos/targets,history                             -
 pkg/chaos/workload   io    chaos/record                                      -
@@ -109,11 +106,11 @@ pkg/serve            io    page,metrics,chaos,trace,internal/loadgen,internal/wh
 pkg/learn/internal/osdlab io    sim,internal/sequence                             -
 pkg/learn            io    page,lab,learn/internal/osdlab,internal/placer    yaml
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
-pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/cpushare  cobra,pflag
+pkg/osddaemon        io    osd,daemon,client,store/disk,salvage              cobra,pflag
 pkg/cli/render       io    client,units                                      -
 pkg/cli/cmdline      io    client,scenario                                   cobra,pflag
 pkg/cli/localfile    io    cli/cmdline                                       -
-pkg/cli/app          io    cli/localfile,cli/render,daemon,view              cobra
+pkg/cli/app          io    cli/localfile,cli/render,daemon,view              cobra,unix
 pkg/cli/mapinput     io    cli/app                                           cobra
 pkg/cli/internal/pgsizes io    cli/mapinput,internal/balance                     cobra
 pkg/cli/internal/balancecmd io    cli/internal/pgsizes                              cobra
@@ -143,7 +140,7 @@ gateway/s3/internal/authz  io    -                                           -
 gateway/s3/api       io    gateway/s3/bucket,gateway/s3/internal/authz       versitygw,fiber,fasthttp,aws,crc64nvme,sio
 gateway/s3/s3test    io    gateway/s3/api,zephtest                           -
 gateway/s3/clienttest      io  -                                             -
-gateway/s3/internal/s3daemon  io  gateway/s3/api,daemon                      cobra,pflag
+gateway/s3/internal/s3daemon  io  gateway/s3/api,daemon                      cobra,pflag,unix
 gateway/s3/cmd/zeph-s3     io  gateway/s3/internal/s3daemon                  -
 gateway/s3/cmd/image       io  gateway/s3/internal/s3daemon,cli              -
 
@@ -193,6 +190,7 @@ var libraries = map[string]string{
 	"yaml":        "github.com/goccy/go-yaml",
 	"porcupine":   "github.com/anishathalye/porcupine",
 	"raft":        "github.com/hashicorp/raft",
+	"unix":        "golang.org/x/sys/unix",
 	"versitygw":   "github.com/versity/versitygw",
 	"x509roots":   "golang.org/x/crypto/x509roots/fallback",
 	"reedsolomon": "github.com/klauspost/reedsolomon",

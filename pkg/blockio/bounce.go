@@ -1,12 +1,10 @@
 package blockio
 
-import "zeph/internal/hugepage"
-
 // A bounce buffer is aligned memory through which a direct write is copied. Where possible it is a huge page, which is
 // contiguous in physical memory. Ordinary memory reaches the disk as one segment per 4 KiB page, and a virtual disk
 // handles each segment separately, which takes much longer than the copy.
 const (
-	bounceBytes = hugepage.Size
+	bounceBytes = 2 << 20  // the size of a huge page
 	leastCopied = 32 << 10 // smaller writes have too few segments to benefit from a huge page
 )
 
@@ -17,13 +15,7 @@ type bounce struct{ memory []byte }
 var bounces = make(chan *bounce, 6)
 
 // gainsFromBounce reports whether a write of n bytes should use a bounce buffer even if its memory is aligned.
-func gainsFromBounce(n int) bool { return n >= leastCopied && hugepage.OnRequest() }
-
-// isWrittenInPlace reports whether a part of a gathered write bypasses the bounce buffer. Large parts are assumed to
-// come from Buffer or from package buffers, which already use huge pages if the process has enabled them.
-func isWrittenInPlace(part []byte, alone bool) bool {
-	return isAligned(part) && len(part)%Align == 0 && (hugepage.Backs(len(part)) || alone && !gainsFromBounce(len(part)))
-}
+func gainsFromBounce(n int) bool { return n >= leastCopied && hugePagesOnRequest() }
 
 func takeBounce() *bounce {
 	select {

@@ -1,10 +1,20 @@
 package blockio
 
 import (
+	"bytes"
+	"os"
 	"runtime"
+	"sync"
 	"syscall"
 	"unsafe"
 )
+
+// hugePagesOnRequest reports whether transparent huge pages are in madvise mode. Only then is the bounce buffer a huge
+// page while the Go heap is not.
+var hugePagesOnRequest = sync.OnceValue(func() bool {
+	mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
+	return bytes.Contains(mode, []byte("[madvise]"))
+})
 
 // newBounce maps memory outside the Go heap, because the heap is usually already backed by small pages.
 func newBounce() *bounce {

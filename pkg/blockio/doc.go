@@ -9,9 +9,8 @@
 //	Sync                makes the content durable, but not the file's timestamps
 //
 // WriteDirect requires an offset and a length that are multiples of Align. Memory from Buffer is aligned too, whereas
-// unaligned memory is first copied to a bounce buffer. Large writes are also copied if the bounce buffer is in a huge
-// page and their own memory is not. On macOS, and on file systems without direct I/O, everything goes through the page
-// cache.
+// unaligned memory is first copied to a bounce buffer. Large writes are also copied if that gets them into a huge page.
+// On macOS, and on file systems without direct I/O, everything goes through the page cache.
 //
 // A Recorder observes every change to a file, so that a test can reconstruct the file's state after a power failure.
 package blockio

@@ -9,8 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"unsafe"
-
-	"zeph/internal/hugepage"
 )
 
 // Align is the alignment in bytes that direct I/O requires of memory, offsets and lengths.
@@ -34,7 +32,6 @@ type File struct {
 // syncState serializes a file's syncs and remembers whether one has failed.
 type syncState struct {
 	datasync func(*os.File) error  // Datasync, or a substitute in tests
-	busy     atomic.Bool           // see SetBusy
 	syncing  sync.Mutex            // held during a sync, because only one of two concurrent syncs would see an error
 	poison   atomic.Pointer[error] // returned by all calls after a failed sync
 }
@@ -142,18 +139,15 @@ func (f *File) WriteGathered(parts [][]byte, off int64) error {
 		f.recorder.Wrote(f.name, off, slices.Concat(parts...))
 	}
 	write := func(b []byte) error {
-		err := writeYielding(f.direct, b, off)
+		_, err := f.direct.WriteAt(b, off)
 		off += int64(len(b))
 		return err
 	}
-	for len(parts) > 0 && isWrittenInPlace(parts[0], len(parts) == 1) {
-		if err := write(parts[0]); err != nil {
-			return err
-		}
-		parts = parts[1:]
-	}
 	if len(parts) == 0 {
 		return nil
+	}
+	if only := parts[0]; len(parts) == 1 && isAligned(only) && !gainsFromBounce(len(only)) {
+		return write(only)
 	}
 	bounce := takeBounce()
 	defer returnBounce(bounce)
@@ -191,9 +185,8 @@ func (f *File) WriteDurable(b []byte, off int64) error {
 	return nil
 }
 
-// SetBusy tells WriteDurable whether other goroutines are likely to have work while it waits for the disk. If so,
-// WriteDurable lets them run, even in a process with one processor, at the cost of slightly higher latency.
-func (f *File) SetBusy(busy bool) { f.busy.Store(busy) }
+// SetBusy has no effect. It remains for programs that call it.
+func (f *File) SetBusy(busy bool) {}
 
 // writeInOneCall writes and syncs aligned memory. It reports false if the caller must fall back to separate calls.
 func (f *File) writeInOneCall(b []byte, off int64) (done bool, err error) {
@@ -206,7 +199,7 @@ func (f *File) writeInOneCall(b []byte, off int64) (done bool, err error) {
 		b = bounce.memory[:copy(bounce.memory, b)]
 	}
 	err = f.sync(func() (err error) {
-		done, err = writeDurable(f.direct, b, off, f.busy.Load())
+		done, err = writeDurable(f.direct, b, off)
 		return err
 	})
 	if done && f.recorder != nil {
@@ -282,7 +275,6 @@ func DropCache(name string) error {
 // Buffer returns n bytes of aligned memory.
 func Buffer(n int) []byte {
 	b := make([]byte, n+Align)
-	hugepage.Back(b)
 	skip := (Align - addressOf(b)%Align) % Align
 	return b[skip : skip+n : skip+n]
 }

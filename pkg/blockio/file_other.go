@@ -19,14 +19,11 @@ func adviseNeeded(*os.File, int64, int64) {}
 
 func readCached(*os.File, []byte, int64) bool { return false }
 
-func writeYielding(f *os.File, b []byte, off int64) error {
-	_, err := f.WriteAt(b, off)
-	return err
-}
-
-func writeDurable(*os.File, []byte, int64, bool) (done bool, err error) { return false, nil }
+func writeDurable(*os.File, []byte, int64) (done bool, err error) { return false, nil }
 
 // Reserve returns errors.ErrUnsupported, because this platform cannot preallocate.
 func Reserve(*os.File, int64, int64) error { return errors.ErrUnsupported }
+
+func hugePagesOnRequest() bool { return false }
 
 func newBounce() *bounce { return &bounce{Buffer(bounceBytes)} }

@@ -11,8 +11,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-
-	"zeph/internal/hugepage"
 )
 
 type recorder []string
@@ -185,12 +183,11 @@ func TestFailedSyncPoisons(t *testing.T) {
 	}
 }
 
-// TestHugeParts gathers parts that are written in place, and parts that go through the bounce buffer.
+// TestHugeParts gathers parts that fill the bounce buffer several times.
 func TestHugeParts(t *testing.T) {
-	hugepage.Enable()
 	f := openNew(t, nil)
 	var parts [][]byte
-	for i, n := range []int{hugepage.Size + Align, hugepage.Size / 2, Align, hugepage.Size / 2} {
+	for i, n := range []int{bounceBytes + Align, bounceBytes / 2, Align, bounceBytes / 2} {
 		part := Buffer(n)
 		if bytes.Count(part, []byte{0}) != n {
 			t.Fatalf("a new buffer of %d bytes is not all zeros", n)

@@ -9,8 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"unsafe"
-
-	"zeph/internal/hugepage"
 )
 
 // Shortest is the minimum length in bytes of a large buffer, which is page-aligned.
@@ -111,7 +109,6 @@ func newMemory(n int) []byte {
 		b = make([]byte, size+pageSize)
 		b = b[(pageSize-pageOffset(b))%pageSize:][:size:size]
 	}
-	hugepage.Back(b)
 	return b[:n]
 }
 

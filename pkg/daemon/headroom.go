@@ -6,8 +6,6 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
-
-	"zeph/internal/hugepage"
 )
 
 // heapHeadroom is the extra heap growth, in bytes, allowed between garbage collections on top of Go's default.
@@ -21,14 +19,12 @@ var untouched []byte
 
 // AddHeapHeadroom makes the garbage collector run less often in this process, at the cost of 16 MiB of memory. A
 // process that handles many small operations has a live heap of only a few MiB, so by default Go collects many times a
-// second. AddHeapHeadroom also enables huge pages for large payload buffers, which costs a little more memory. It does
-// nothing if GOGC is set, or if the process is limited to less than 512 MiB.
+// second. It does nothing if GOGC is set, or if the process is limited to less than 512 MiB.
 func AddHeapHeadroom() { addHeapHeadroom() }
 
 var addHeapHeadroom = sync.OnceFunc(func() {
 	if limit := Memory(); os.Getenv("GOGC") == "" && (limit == 0 || limit >= 32*heapHeadroom) {
 		untouched = make([]byte, heapHeadroom)
-		hugepage.Enable()
 	}
 })
 

@@ -4,11 +4,9 @@ import (
 	"encoding/binary"
 	"net"
 	"net/netip"
-	"syscall"
-)
 
-// originalDst is the value of SO_ORIGINAL_DST in linux/netfilter_ipv4.h.
-const originalDst = 80
+	"golang.org/x/sys/unix"
+)
 
 // originalDestination returns the address that a connection was destined for before the packet filter redirected it.
 func originalDestination(c *net.TCPConn) (string, error) {
@@ -18,10 +16,10 @@ func originalDestination(c *net.TCPConn) (string, error) {
 	}
 	var to string
 	wrong := raw.Control(func(fd uintptr) {
-		// The result is a 16-byte sockaddr_in (family, port, address). Package syscall has no getsockopt for that type,
+		// The result is a 16-byte sockaddr_in (family, port, address). Package unix has no getsockopt for that type,
 		// so use the one for IPv6Mreq, which is large enough to hold it.
-		var answer *syscall.IPv6Mreq
-		if answer, err = syscall.GetsockoptIPv6Mreq(int(fd), syscall.IPPROTO_IP, originalDst); err == nil {
+		var answer *unix.IPv6Mreq
+		if answer, err = unix.GetsockoptIPv6Mreq(int(fd), unix.IPPROTO_IP, unix.SO_ORIGINAL_DST); err == nil {
 			b := answer.Multiaddr
 			to = netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:8])), binary.BigEndian.Uint16(b[2:4])).String()
 		}

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"syscall"
 
-	"zeph/internal/cpushare"
 	"zeph/internal/diskspace"
 	"zeph/pkg/durable"
 )
@@ -88,17 +87,13 @@ func openBlank(name string) (*os.File, error) {
 }
 
 // processors returns a GOMAXPROCS setting that limits a daemon to its share of the CPUs. If every daemon used all CPUs,
-// the daemons would spend most of their time on handoffs between threads. An OSD may exceed its share during recovery.
+// the daemons would spend most of their time on handoffs between threads.
 func processors(d *Daemon, daemons int) []string {
 	setsLimit := func(pair string) bool { return strings.HasPrefix(pair, "GOMAXPROCS=") }
 	if os.Getenv("GOMAXPROCS") != "" || slices.ContainsFunc(d.Env, setsLimit) {
 		return nil
 	}
-	env := []string{fmt.Sprint("GOMAXPROCS=", max(1, runtime.NumCPU()/max(1, daemons)))}
-	if d.Kind == OSD {
-		env = append(env, cpushare.Env+"=1")
-	}
-	return env
+	return []string{fmt.Sprint("GOMAXPROCS=", max(1, runtime.NumCPU()/max(1, daemons)))}
 }
 
 // launch opens the daemon's sockets and starts it.

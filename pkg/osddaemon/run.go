@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/cpushare"
 	"zeph/pkg/buffers"
 	"zeph/pkg/client"
 	"zeph/pkg/core"
@@ -57,7 +56,6 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	serves := daemon.ReportStart()
 	daemon.AddHeapHeadroom()
 	daemon.LimitHeapGrowth()
-	cpushare.RelaxTimers()
 	cluster, err := s.ReadCluster()
 	if err != nil {
 		return err
@@ -154,7 +152,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		return err
 	}
 	s.StopWhenDispensable(ctx, cluster, log, "osd ok-to-stop", client.Args{"id": strconv.Itoa(int(id))})
-	return s.Serve(ctx, w, borrowingCPUs(machine))
+	return s.Serve(ctx, w, machine)
 }
 
 // idleRecoveryDepth is the number of small objects that a PG recovers concurrently while clients are idle. At this

@@ -1,16 +1,16 @@
 package world
 
 import (
-	"syscall"
 	"time"
 	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
-const clockBoottime = 7 // CLOCK_BOOTTIME
-
 var boot = bootTime{mono: sinceStart, ask: func() (time.Duration, bool) {
-	var ts syscall.Timespec
-	_, _, e := syscall.RawSyscall(syscall.SYS_CLOCK_GETTIME, clockBoottime, uintptr(unsafe.Pointer(&ts)), 0)
+	var ts unix.Timespec
+	// unix.ClockGettime would wake the Go runtime's sysmon thread.
+	_, _, e := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&ts)), 0)
 	return time.Duration(ts.Nano()), e == 0 // kernels before 2.6.39 do not have this clock
 }}
 

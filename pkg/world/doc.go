@@ -42,7 +42,6 @@
 //   - Payloads of 4 KiB or more use pooled buffers, and package daemon gives the heap extra room to grow.
 //   - A large read that the client verifies goes out with sendfile, unless the session is encrypted or a page is not
 //     cached, which would block the session on the disk.
-//   - Connections within one host are not paced (package tcptune).
 //
 // A GOMAXPROCS above the number of cores speeds up concurrent writes, but slows down reads and single writes.
 // Profile-guided optimization makes no measurable difference.

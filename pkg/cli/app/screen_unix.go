@@ -6,15 +6,16 @@ import (
 	"cmp"
 	"io"
 	"os"
-	"syscall"
-	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // terminalSize returns the size of the terminal that w writes to.
 func terminalSize(w io.Writer) (rows, columns int) {
-	var size struct{ rows, columns, _, _ uint16 }
-	if f, ok := w.(*os.File); ok { // if the call fails, size stays zero
-		_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, f.Fd(), syscall.TIOCGWINSZ, uintptr(unsafe.Pointer(&size)))
+	if f, ok := w.(*os.File); ok {
+		if size, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ); err == nil {
+			rows, columns = int(size.Row), int(size.Col)
+		}
 	}
-	return cmp.Or(int(size.rows), defaultRows), cmp.Or(int(size.columns), defaultColumns)
+	return cmp.Or(rows, defaultRows), cmp.Or(columns, defaultColumns)
 }

@@ -4,14 +4,11 @@ package zmq
 
 import (
 	"net"
-	"syscall"
 	"time"
 	"unsafe"
-)
 
-// lastDataReceived is the offset of tcpi_last_data_recv in struct tcp_info. The field holds the milliseconds since data
-// last arrived.
-const lastDataReceived = 52
+	"golang.org/x/sys/unix"
+)
 
 // tick is the worst-case granularity of tcpi_last_data_recv, which may read up to one tick too high.
 const tick = 10 * time.Millisecond
@@ -27,13 +24,14 @@ func (c *conn) SinceArrival() time.Duration {
 	if err != nil {
 		return 0
 	}
-	var info [lastDataReceived/4 + 1]uint32
-	size := uint32(unsafe.Sizeof(info))
+	var info unix.TCPInfo
+	size := uint32(unix.SizeofTCPInfo)
 	_ = raw.Control(func(fd uintptr) { // on error, info stays zero
-		syscall.RawSyscall6(syscall.SYS_GETSOCKOPT, fd, syscall.IPPROTO_TCP, syscall.TCP_INFO,
+		// See maxRaw for why this is a raw system call.
+		unix.RawSyscall6(unix.SYS_GETSOCKOPT, fd, unix.IPPROTO_TCP, unix.TCP_INFO,
 			uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
 	})
-	since := time.Duration(info[lastDataReceived/4]) * time.Millisecond
+	since := time.Duration(info.Last_data_recv) * time.Millisecond
 	if since < 2*tick {
 		return 0
 	}

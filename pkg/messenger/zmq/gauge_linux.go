@@ -2,8 +2,9 @@ package zmq
 
 import (
 	"net"
-	"syscall"
 	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // minRetransmits is the number of consecutive TCP retransmission timeouts, with no new acknowledgement, after which
@@ -25,17 +26,13 @@ func (c *conn) Unacknowledged() (bytes int, lost bool) {
 	_ = raw.Control(func(fd uintptr) { // an error means that the connection was closed
 		var queued int32
 		// See maxRaw for why this is a raw system call.
-		_, _, errno := syscall.RawSyscall(syscall.SYS_IOCTL, fd, syscall.TIOCOUTQ, uintptr(unsafe.Pointer(&queued)))
+		_, _, errno := unix.RawSyscall(unix.SYS_IOCTL, fd, unix.TIOCOUTQ, uintptr(unsafe.Pointer(&queued)))
 		if errno != 0 || queued == 0 {
 			return
 		}
-		// The first four bytes of struct tcp_info are state, ca_state, retransmits and probes.
-		info, err := syscall.GetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_INFO)
-		if err != nil {
-			return
+		if info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
+			bytes, lost = int(queued), info.Retransmits >= minRetransmits
 		}
-		head := *(*[4]byte)(unsafe.Pointer(&info))
-		bytes, lost = int(queued), head[2] >= minRetransmits
 	})
 	return bytes, lost
 }

@@ -4,14 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-
-	"zeph/internal/tcptune"
 )
 
 // tune applies the configured socket options to a new connection.
 func (s Settings) tune(nc net.Conn) error {
 	var errs []error
-	tcptune.Unpace(nc)
 	if tcp, ok := nc.(*net.TCPConn); ok {
 		errs = append(errs, tcp.SetNoDelay(!s.Nagle), tcp.SetKeepAliveConfig(net.KeepAliveConfig{
 			Enable:   true,

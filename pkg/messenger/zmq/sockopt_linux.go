@@ -3,14 +3,9 @@ package zmq
 import (
 	"errors"
 	"net"
-	"syscall"
 	"time"
-)
 
-// Options from linux/tcp.h that are missing from package syscall on some architectures.
-const (
-	tcpUserTimeout = 18 // TCP_USER_TIMEOUT
-	tcpMaxRTO      = 44 // TCP_RTO_MAX_MS, since Linux 6.15
+	"golang.org/x/sys/unix"
 )
 
 // limitRetransmission caps TCP's retransmission backoff. Without a cap, the delay keeps doubling from 0.2 s, so after
@@ -21,10 +16,9 @@ func (s Settings) limitRetransmission(c *net.TCPConn) error {
 		return err
 	}
 	set := func(fd uintptr) {
-		err = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpUserTimeout, int(s.Unacknowledged/time.Millisecond))
-		// Ignore the error: older kernels do not support TCP_RTO_MAX_MS, and TCP_USER_TIMEOUT alone is sufficient on
-		// them.
-		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpMaxRTO, 1000)
+		err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(s.Unacknowledged/time.Millisecond))
+		// Ignore the error: before Linux 6.15 there is no such option, and TCP_USER_TIMEOUT alone is sufficient.
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_RTO_MAX_MS, 1000)
 	}
 	return errors.Join(raw.Control(set), err)
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"zeph/pkg/messenger"
 )
 
@@ -36,7 +38,7 @@ func TestSocketOptions(t *testing.T) {
 				want("TCP_KEEPIDLE", syscall.IPPROTO_TCP, syscall.TCP_KEEPIDLE, tt.idle)
 				want("TCP_KEEPINTVL", syscall.IPPROTO_TCP, syscall.TCP_KEEPINTVL, tt.interval)
 				want("TCP_KEEPCNT", syscall.IPPROTO_TCP, syscall.TCP_KEEPCNT, tt.count)
-				want("TCP_USER_TIMEOUT", syscall.IPPROTO_TCP, tcpUserTimeout, 5000)
+				want("TCP_USER_TIMEOUT", syscall.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 5000)
 				want("TCP_NODELAY", syscall.IPPROTO_TCP, syscall.TCP_NODELAY, tt.noDelay)
 				if most := option(t, nc, syscall.SOL_SOCKET, syscall.SO_SNDBUF); most > tt.send {
 					t.Errorf("SO_SNDBUF is %d, want at most %d", most, tt.send)

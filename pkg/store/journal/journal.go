@@ -46,7 +46,6 @@ type Journal struct {
 	hash   uint64 // hash of the newest batch; 0 if unknown
 	name   uint32 // highest segment file number so far
 	buffer []byte // reused to build the next batch
-	busy   bool   // see SetBusy
 
 	torn bool       // Open discarded an incomplete last batch
 	loss *LossError // the loss that Open accepted, or nil; see Config.AcceptLoss
@@ -126,7 +125,6 @@ func (j *Journal) Append(b []byte) error {
 	h.write(b)
 	whole := b[:length]
 	clear(whole[len(b):])
-	s.file.SetBusy(j.busy)
 	if err := s.file.WriteDurable(whole, j.off); err != nil {
 		return fmt.Errorf("write batch %d: %w", h.number, err)
 	}
@@ -135,9 +133,8 @@ func (j *Journal) Append(b []byte) error {
 	return nil
 }
 
-// SetBusy tells Append whether other goroutines are likely to have work to do while Append waits for the disk; see
-// blockio.File.SetBusy.
-func (j *Journal) SetBusy(busy bool) { j.busy = busy }
+// SetBusy has no effect. It remains for programs that call it.
+func (j *Journal) SetBusy(busy bool) {}
 
 // longestBuffer is the size in bytes of the largest buffer that is kept for reuse.
 const longestBuffer = 8 << 20

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"zeph/internal/tcptune"
 	"zeph/internal/textfile"
 	"zeph/pkg/daemon"
 )
@@ -23,7 +22,7 @@ func listen(address string) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tcptune.Listener{Listener: l}, nil
+	return limitUnsent(l), nil
 }
 
 // reachable returns an address that local clients can use to reach a listener.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"zeph/internal/hardware"
-	"zeph/internal/tcptune"
 )
 
 // loopback measures TCP connections within the machine.
@@ -30,7 +29,6 @@ func (o *Options) loopback(ctx context.Context, h *hardware.Spec) error {
 			if err != nil {
 				return 0, err
 			}
-			tcptune.Unpace(near) // as the messenger does
 			go acknowledge(far, size)
 			conns = append(conns, near)
 		}

@@ -1,3 +1,0 @@
-package blockio
-
-const preadv2 = 327 // system call number

@@ -1,3 +1,0 @@
-package blockio
-
-const preadv2 = 286 // system call number
