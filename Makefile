@@ -322,10 +322,6 @@ bench-ceph: build ## compare with a real Ceph on this machine; see bench/ceph/RE
 	@cd bench && go build -buildvcs=false -o ../bin/bench-ceph ./ceph
 	@bin/bench-ceph $(ARGS)
 
-bench-messenger: ## compare Zeph's messenger with bare TCP
-	@cd bench && go build -buildvcs=false -o ../bin/bench-messenger ./messenger
-	@bin/bench-messenger $(ARGS)
-
 bench-growth: build ## measure how speed, memory and CPU scale with clients, OSDs, PGs and objects (ARGS=-quick)
 	@cd bench && go build -buildvcs=false -o ../bin/bench-growth ./growth
 	@bin/bench-growth $(ARGS)

@@ -15,7 +15,6 @@ import (
 	"syscall"
 
 	"zeph/bench/internal/figures"
-	"zeph/bench/internal/svg"
 )
 
 func main() {
@@ -42,9 +41,6 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	if err != nil {
 		return err
-	}
-	if o.svg != "" {
-		failed = errors.Join(failed, svg.WriteFile(o.svg, r.plot))
 	}
 	if o.format != "json" {
 		failed = errors.Join(failed, r.show(stdout, o.format))

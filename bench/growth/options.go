@@ -14,7 +14,6 @@ type options struct {
 	series []*series
 	quick  bool
 	format string
-	svg    string // output file for the plots; empty for none
 	from   string // results file of earlier runs to display; if empty, the benchmark is run
 }
 
@@ -27,7 +26,6 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	only := fs.String("only", names(), "`series` to measure")
 	fs.BoolVar(&o.quick, "quick", false, "measure fewer and smaller points for a shorter time, as a smoke test")
 	fs.StringVar(&o.format, "o", "text", "output `format`: "+strings.Join(formats, ", ")+"; json prints each measurement at once, as a line")
-	fs.StringVar(&o.svg, "svg", "", "write the plots to this `file`, too")
 	fs.StringVar(&o.from, "from", "", "show the results in this `file`, which earlier runs wrote with -o json, and measure nothing")
 	if err := fs.Parse(args); err != nil {
 		return options{}, err

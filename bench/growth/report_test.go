@@ -3,12 +3,9 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"encoding/xml"
-	"io"
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -65,65 +62,6 @@ func TestReadReport(t *testing.T) {
 	for text, want := range map[string]string{"": "no measurements", `{"series": "flights"}`: `line 1: unknown series "flights"`, b.String() + "not JSON": "line 8"} {
 		if _, err := read(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, expected %q", text, err, want)
-		}
-	}
-}
-
-func TestPlot(t *testing.T) {
-	var b bytes.Buffer
-	if err := example().plot(&b); err != nil {
-		t.Fatal(err)
-	}
-	picture := b.String()
-	for dec := xml.NewDecoder(&b); ; {
-		if _, err := dec.Token(); err == io.EOF {
-			break
-		} else if err != nil {
-			t.Fatalf("not XML: %v", err)
-		}
-	}
-	for _, part := range []string{"Operations/s vs. operations in flight", "write 4 KiB, 16: 2500", "read 4 KiB, 1: 4000", "a machine &amp; more"} {
-		if !strings.Contains(picture, part) {
-			t.Errorf("%q is missing in\n%s", part, picture)
-		}
-	}
-	if strings.Contains(picture, "OSDs") {
-		t.Error("there is a panel without results")
-	}
-	if err := new(report).plot(io.Discard); err == nil {
-		t.Error("a plot without results")
-	}
-}
-
-// Every metric that a chart panel plots is a column of that panel's data series.
-func TestPanels(t *testing.T) {
-	for _, p := range panels {
-		for _, c := range p.curves {
-			if s := seriesNamed(p.series); s == nil || !slices.Contains(s.columns, c.figure) {
-				t.Errorf("%s: series %s has no figure %q", p.title, p.series, c.figure)
-			}
-		}
-	}
-}
-
-func TestAxis(t *testing.T) {
-	for _, tt := range []struct {
-		least, most float64
-		log         bool
-		want        []float64
-	}{
-		{300, 21000, true, []float64{100, 1000, 10000, 100000}},
-		{1, 10, true, []float64{1, 10}},
-		{5, 5, true, []float64{1, 10}},
-		{3, 21000, false, []float64{0, 5000, 10000, 15000, 20000, 25000}},
-		{0, 0, false, []float64{0, 1}},
-	} {
-		a := newAxis(tt.least, tt.most, tt.log)
-		if !slices.Equal(a.ticks, tt.want) {
-			t.Errorf("%v to %v: ticks %v, expected %v", tt.least, tt.most, a.ticks, tt.want)
-		}
-		if low, high := a.position(a.ticks[0]), a.position(a.high); low != 0 || high != 1 {
-			t.Errorf("%v to %v: ends at %v and %v", tt.least, tt.most, low, high)
 		}
 	}
 }

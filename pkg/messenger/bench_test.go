@@ -63,8 +63,7 @@ func benchCalls(b *testing.B, tr messenger.Transport, endpoint string, window, s
 	}
 }
 
-// BenchmarkCalls measures calls between two messengers in one process. The benchmarks in bench/ measure calls between
-// two processes, and compare this messenger with others.
+// BenchmarkCalls measures calls between two messengers in one process, by transport, payload size and calls in flight.
 func BenchmarkCalls(b *testing.B) {
 	for _, size := range []int{0, 4 << 10} {
 		for _, window := range []int{1, 64, 256} {
