@@ -30,6 +30,9 @@ type Numbers struct {
 	Store   StoreNumbers `json:"store"`
 	Served  *Served      `json:"served"` // nil if the OSD runs an older release
 	Peers   []PeerState  `json:"peers"`
+
+	// Bytes that recovery and backfill have copied since startup, for the PGs of which this OSD was the primary.
+	Recovered uint64 `json:"recovered_bytes,omitzero"`
 }
 
 // StoreNumbers describes the store's write activity. An in-memory store only sets the first two fields.
@@ -66,6 +69,6 @@ func (c *Core) numbers() Numbers {
 			n.Leads++
 		}
 	}
-	n.Peers = c.beats.states()
+	n.Peers, n.Recovered = c.beats.states(), c.pgs.recovered()
 	return n
 }

@@ -36,6 +36,8 @@ type pgSet struct {
 	byID    map[osdmap.PGID]*localPG // index of the same PGs by id; used only for lookups
 	given   uint64                   // number of events that PGs have handled since startup
 	dropped uint64                   // number of PGs removed since startup
+
+	recoveredByDropped uint64 // bytes that the removed PGs had recovered
 }
 
 // get returns the PG with the given id, or nil if it is not on this OSD.
@@ -54,10 +56,20 @@ func (p *pgSet) add(s *localPG) {
 
 func (p *pgSet) remove(id osdmap.PGID) {
 	if i, ok := p.find(id); ok {
+		p.recoveredByDropped += p.order[i].pg.Stat().Recovered
 		p.order = slices.Delete(p.order, i, i+1)
 		p.dropped++
 		delete(p.byID, id)
 	}
+}
+
+// recovered returns the bytes that this OSD has recovered as a primary since startup.
+func (p *pgSet) recovered() uint64 {
+	n := p.recoveredByDropped
+	for _, s := range p.order {
+		n += s.stat().Recovered
+	}
+	return n
 }
 
 // slowest returns the epoch of the PG that is furthest behind, capped at e.

@@ -1,10 +1,14 @@
 package osd
 
 import (
+	"cmp"
+	"slices"
 	"testing"
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
 )
 
 // "osd stats" counts the data that clients read and write, and the latencies of their operations.
@@ -56,5 +60,25 @@ func BenchmarkServed(b *testing.B) {
 	for b.Loop() {
 		s.ended(3 * time.Millisecond)
 		s.answered(one, answer)
+	}
+}
+
+// "osd stats" keeps counting what an OSD has recovered after the OSD has handed over its PGs and removed them.
+func TestRecoveredOutlivesPGs(t *testing.T) {
+	t.Parallel()
+	m := newMini(t, 4)
+	m.begin()
+	m.write(1)
+	m.kill(m.osds[0])
+	m.write(2)
+	m.start(m.osds[0])
+	m.run("clean again", time.Minute, m.clean)
+	o := slices.MaxFunc(m.osds, func(a, b *miniOSD) int { return cmp.Compare(a.core.pgs.recovered(), b.core.pgs.recovered()) })
+	before := o.core.numbers().Recovered
+	m.atlas.change(func(c *osdmap.Change) { c.OSDs[o.id] = osdmap.OSDChange{Weight: new(crush.Weight)} })
+	m.hint()
+	m.run("drained", time.Minute, func() bool { return len(o.core.pgs.order) == 0 })
+	if after := o.core.numbers().Recovered; before == 0 || after < before {
+		t.Errorf("%v had recovered %d bytes, and reports %d without its PGs", o.id, before, after)
 	}
 }

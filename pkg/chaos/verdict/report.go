@@ -55,7 +55,11 @@ func (r *Report) Text() string {
 		line("PG states     all active in every poll, which misses brief outages and waits for a lease")
 	}
 	line("healed        %s after all faults were undone", seconds(v.Heal))
-	line("moved         %s between OSDs, of which %s was necessary", mib(max(f.Moved, f.LeastMoved)), mib(f.LeastMoved))
+	if f.Moved >= f.LeastMoved {
+		line("moved         %s between OSDs, of which %s was necessary", mib(f.Moved), mib(f.LeastMoved))
+	} else {
+		line("moved         %s counted, but %s was necessary; an OSD that dies takes its latest count with it", mib(f.Moved), mib(f.LeastMoved))
+	}
 	line("copies        %s compared, %d inconsistent", units.CountText(f.Scrubbed, "PG"), len(f.Inconsistent))
 	line("false downs   %d", len(v.Downs))
 	if len(v.Faults) > 0 {

@@ -81,3 +81,26 @@ func TestMovedBytesAcrossSplit(t *testing.T) {
 		t.Errorf("copied %d, absences %v", m.copied, m.absences)
 	}
 }
+
+func TestOSDTotals(t *testing.T) {
+	t.Parallel()
+	var totals osdTotals
+	totals.start([]osdmap.OSDID{0})
+	for _, reply := range []struct {
+		what  string
+		osd   osdmap.OSDID
+		total osdTotal
+		adds  uint64
+	}{
+		{"recovered before the run", 0, osdTotal{500, 90}, 0},
+		{"progress", 0, osdTotal{530, 95}, 30},
+		{"a restart", 0, osdTotal{20, 8}, 20},
+		{"a restart that only the transactions reveal", 0, osdTotal{70, 3}, 70},
+		{"a new OSD", 1, osdTotal{40, 5}, 40},
+	} {
+		before := totals.copied
+		if totals.update(reply.osd, reply.total); totals.copied-before != reply.adds {
+			t.Errorf("%s adds %d bytes, want %d", reply.what, totals.copied-before, reply.adds)
+		}
+	}
+}

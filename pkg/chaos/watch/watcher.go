@@ -31,6 +31,7 @@ type Watcher struct {
 	updated   chan struct{} // closed and replaced on every full PG poll
 	osdMap    *osdmap.Map   // the newest map; nil if there is none yet
 	moved     movedBytes
+	totals    osdTotals
 }
 
 // IgnoredPool is the name of a pool whose PGs are left out of samples. No client of the workload uses it, so a fault
@@ -82,6 +83,11 @@ func (w *Watcher) Run(ctx context.Context) {
 	wg.Go(func() {
 		for lab.Sleep(ctx, MapInterval) == nil {
 			w.pollMap(ctx)
+		}
+	})
+	wg.Go(func() {
+		for lab.Sleep(ctx, statusInterval) == nil {
+			w.pollOSDs(ctx)
 		}
 	})
 	for {
@@ -298,11 +304,11 @@ func (w *Watcher) DiskEmptied(osd string) {
 }
 
 // Moved returns how many bytes were copied between OSDs, and the minimum necessary given the operations and faults of
-// the run. poolOf returns the name of an object's pool.
+// the run. The count misses what an OSD copied between the last poll and its death. poolOf returns the name of an
+// object's pool.
 func (w *Watcher) Moved(poolOf func(object string) string, ops []record.Op, marks []record.Mark) (copied, least uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	// Both are lower bounds of what was copied, because a primary that is killed takes its latest count with it.
-	least = w.moved.least(w.osdMap, poolOf, ops, marks)
-	return max(w.moved.copied, least), least
+	// The PGs' reports matter only for OSDs of older releases, which keep no total.
+	return max(w.totals.copied, w.moved.copied), w.moved.least(w.osdMap, poolOf, ops, marks)
 }
