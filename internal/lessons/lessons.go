@@ -16,11 +16,8 @@ import (
 // File is the name of the recordings among the web UI's files.
 const File = "why.json"
 
-// The marks of the run that goes wrong.
-const (
-	Loss  = "the loss"     // from here on, a guarantee is broken
-	Wrong = "wrong result" // a client finds out
-)
+// Wrong marks the step at which a client gets a wrong result. The run has one earlier mark, which names the cause.
+const Wrong = "wrong result"
 
 // Lesson explains one rule.
 type Lesson struct {

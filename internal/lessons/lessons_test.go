@@ -18,16 +18,16 @@ func TestRecordings(t *testing.T) {
 		if l.Rule == "" || l.Setup == "" || l.Moral == "" || len(l.Without.Scenes) != len(l.With.Scenes) {
 			t.Errorf("%s: a text is missing, or the runs have different scenes", l.Name)
 		}
-		for run, want := range map[*Run][]string{&l.Without: {Loss, Wrong}, &l.With: nil} {
+		for run, want := range map[*Run][]bool{&l.Without: {false, true}, &l.With: nil} { // the cause, then the result
 			steps := run.Steps()
-			var marks []string
+			var isWrong []bool
 			for _, s := range steps {
 				if s.Mark != "" && s.Caption != "" {
-					marks = append(marks, s.Mark)
+					isWrong = append(isWrong, s.Mark == Wrong)
 				}
 			}
-			if n := sequence.Messages(steps); n > sequence.Readable || !slices.Equal(marks, want) {
-				t.Errorf("%s, %s: %d messages and the marks %q, want %q", l.Name, run.Title, n, marks, want)
+			if n := sequence.Messages(steps); n > sequence.Readable || !slices.Equal(isWrong, want) {
+				t.Errorf("%s, %s: %d messages and the marks %v, want %v", l.Name, run.Title, n, isWrong, want)
 			}
 		}
 	}

@@ -43,7 +43,7 @@ type Step struct {
 	Node    string `json:"node,omitempty"` // the receiver, or where an event happens; empty for the whole cluster
 	Text    string `json:"text"`
 	Caption string `json:"caption,omitempty"` // explains the step, and protects it from Condense
-	Mark    string `json:"mark,omitempty"`    // highlights the step, such as "the loss"
+	Mark    string `json:"mark,omitempty"`    // highlights the step, such as "write lost"
 
 	AtUS   int64 `json:"-"` // virtual time, in microseconds
 	SentUS int64 `json:"-"`

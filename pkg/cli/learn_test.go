@@ -87,7 +87,7 @@ func TestLearnWhy(t *testing.T) {
 	for args, want := range map[string]string{
 		"learn why":               "past-intervals",
 		"learn why up_thru":       "WRONG RESULT",
-		"learn why lease -o json": `"mark": "the loss"`,
+		"learn why lease -o json": `"mark": "osd.0 is stale"`,
 		"learn why quorum":        `rule "quorum": expected one of ack, min-size,`,
 	} {
 		if stdout, stderr, _ := zephWith(nil, strings.Fields(args)...); !strings.Contains(stdout+stderr, want) {

@@ -29,7 +29,7 @@
         - {at: crash, say: The primary crashes.}
         - {at: osd.0 is down, say: 'The monitor marks it down in a new map, which makes osd.1 the primary.'}
       without:
-        - {at: is active on, mark: the loss, say: 'osd.1 and osd.2 continue from the last version that they know. Alice has her acknowledgement, so she will not send the write again.'}
+        - {at: is active on, mark: write lost, say: 'osd.1 and osd.2 continue from the last version that they know. Alice has her acknowledgement, so she will not send the write again.'}
       with:
         - {at: resend, say: 'Alice has no acknowledgement, so she sends the write to the new primary.'}
         - {at: "osd.1 > alice: ok", say: She gets her acknowledgement once both remaining OSDs have the write.}
@@ -68,7 +68,7 @@
         - {at: "osd.0 > alice: ok", say: 'Every replica that is up has the write, so osd.0 acknowledges it.'}
     - do: [destroy osd.0]
       without:
-        - {at: destroyed, mark: the loss, say: The only disk with Alice's write fails.}
+        - {at: destroyed, mark: last copy lost, say: The only disk with Alice's write fails.}
       with:
         - {at: destroyed, say: 'The same disk fails. Alice is still waiting, and still has her data.'}
     - do: [start osd.1, wait, start osd.2, wait]
@@ -108,7 +108,7 @@
       both:
         - {at: alice > osd.1, say: 'Alice writes "new" through the new primary.'}
       without:
-        - {at: "osd.1 > alice: ok", mark: the loss, say: 'The write is complete, but osd.0 still has "old" and is willing to serve it.'}
+        - {at: "osd.1 > alice: ok", mark: osd.0 is stale, say: 'The write is complete, but osd.0 still has "old" and is willing to serve it.'}
       with:
         - {at: "osd.1 > alice: ok", say: 'The write is complete. osd.0 still has "old", but its lease has expired.'}
     - do: [read bob]
@@ -143,7 +143,7 @@
         - {at: osd out osd.1, say: 'They are marked out, as the monitor would do after ten minutes. CRUSH moves the PG to two empty OSDs.'}
       without:
         - {at: "osd.2 > osd.3: pg notify", say: 'The new primary asks osd.2, whose log is as empty as its own.'}
-        - {at: is active on, mark: the loss, say: 'They agree, so the PG starts over with an empty log.'}
+        - {at: is active on, mark: history lost, say: 'They agree, so the PG starts over with an empty log.'}
       with:
         - {at: "osd.3: pg 1.0 is down", say: 'The old maps show that osd.0 and osd.1 may have accepted writes. Neither replies, so the PG is down.'}
     - do: [read bob]
@@ -190,7 +190,7 @@
       both:
         - {at: "osd.0: start", say: 'osd.0 returns first. Did osd.1 accept writes while it was alone? Only the maps can tell.'}
       without:
-        - {at: is active on, mark: the loss, say: 'They have no up_thru for that interval, so osd.0 concludes that nothing was written, and serves.'}
+        - {at: is active on, mark: write lost, say: 'They have no up_thru for that interval, so osd.0 concludes that nothing was written, and serves.'}
       with:
         - {at: "osd.0: pg 1.0 is down", say: 'They have an up_thru for that interval, so osd.0 waits for osd.1.'}
     - do: [read bob]
@@ -225,7 +225,7 @@
       both:
         - {at: "osd.0: start", say: osd.0 returns with a write that nobody else has.}
       without:
-        - {at: is active on, mark: the loss, say: 'osd.0 adopts the empty log, but leaves doc on its disk. The replicas now differ, and no log shows it.'}
+        - {at: is active on, mark: divergence, say: 'osd.0 adopts the empty log, but leaves doc on its disk. The replicas now differ, and no log shows it.'}
       with:
         - {at: rolls back, say: 'osd.0 finds an entry that the authoritative log does not have, and removes doc.'}
     - do: [read bob]
@@ -264,7 +264,7 @@
         - {at: crash, say: The primary crashes.}
         - {at: resend, say: 'Alice sends the request to the new primary, with the same id.'}
       without:
-        - {at: "osd.1 > osd.2: sub-write", mark: the loss, say: 'osd.1 treats it as a new write, and appends the payment again.'}
+        - {at: "osd.1 > osd.2: sub-write", mark: applied twice, say: 'osd.1 treats it as a new write, and appends the payment again.'}
       with:
         - {at: "osd.1 > alice: ok", say: 'osd.1 finds the id in its log. It writes nothing, and replies with the first result.'}
     - do: [read bob]
@@ -300,7 +300,7 @@
       both:
         - {at: "alice: crash", say: 'Alice crashes, so she will never resend.'}
       without:
-        - {at: destroyed, mark: the loss, say: 'One disk fails, which this code is meant to survive. It leaves one shard of A and one of B.'}
+        - {at: destroyed, mark: too few shards, say: 'One disk fails, which this code is meant to survive. It leaves one shard of A and one of B.'}
         - {at: unfound, say: 'osd.1 rolls back its log, but cannot get its old shard back. Neither version can be decoded.'}
       with:
         - {at: destroyed, say: The same disk fails.}

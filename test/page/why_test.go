@@ -14,7 +14,7 @@ import (
 )
 
 // TestWhy goes from the simulator's menu to the recorded lessons, and steps through each of them. Every caption must
-// come up, and the loss must not show before its step.
+// come up, and the cause must not show before its step.
 func TestWhy(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()
@@ -32,18 +32,18 @@ func TestWhy(t *testing.T) {
 		eval[string](p, `location.hash = 'rule=`+l.Name+`'`)
 		p.wait(fmt.Sprintf(`document.querySelector('h1')?.innerText === %q`, l.Rule))
 		var captions []string
-		loss := ""
+		cause := ""
 		for step := 1; !eval[bool](p, `document.querySelector('#next').disabled`); step++ {
 			p.click("#next")
 			p.wait(fmt.Sprintf(`document.querySelector('#caption small').innerText.startsWith('step %d ')`, step))
 			captions = append(captions, eval[string](p, `document.querySelector('#caption p').lastChild.data`))
-			if loss == "" && eval[bool](p, `!!document.querySelector(".badge")`) {
-				loss = captions[len(captions)-1]
+			if cause == "" && eval[bool](p, `!!document.querySelector(".badge")`) {
+				cause = captions[len(captions)-1]
 			}
 		}
 		for _, s := range append(l.Without.Steps(), l.With.Steps()...) {
-			if s.Caption != "" && !slices.Contains(captions, s.Caption) || s.Mark == lessons.Loss && s.Caption != loss {
-				t.Errorf("%s: %q does not come up, or not with the loss, which shows with %q", l.Name, s.Caption, loss)
+			if s.Caption != "" && !slices.Contains(captions, s.Caption) || s.Mark != "" && s.Mark != lessons.Wrong && s.Caption != cause {
+				t.Errorf("%s: %q does not come up, or not with the cause, which shows with %q", l.Name, s.Caption, cause)
 			}
 		}
 	}
