@@ -7,9 +7,4 @@
 // The package is pure, so that both the command line and the monitors can run it. Commands and arguments have the names
 // that Ceph's monitors use. A reply has Ceph's keys and types, and omits the values that Zeph does not have.
 // TestAgainstCeph in pkg/cli compares every reply with a recording of a real Ceph.
-//
-//	commands.go   the commands and their arguments
-//	request.go    running a command, and its errors
-//	text.go       Ceph's tables, sizes and times
-//	others        the replies, by subject
 package cephreply

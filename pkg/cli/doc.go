@@ -28,7 +28,7 @@
 // and labcmd uses clustercmd and simcmd. No subpackage imports cli.
 //
 // Within each package, a command lives in the file of the same name, such as clustercmd/osd.go for "zeph osd". Files
-// ending in _text.go format human-readable output.
+// such as clustercmd/pg_text.go format human-readable output.
 //
 // End-to-end tests of command lines are in this package, so that only one test binary starts clusters. Most are scripts
 // in testdata. Unit tests are next to the code they test.

@@ -38,7 +38,9 @@
 //	client.go      Client: connects and passes operations to the core (pkg/objecter)
 //	seeds.go       Connect: finds the monitors, even if the cluster file is outdated
 //	open.go        Open: finds the cluster and the key as the command line does
+//	key.go, login.go finds the client's key; LogIn
 //	command.go     commands for monitors and OSDs
+//	history.go     MapAt: the osdmaps of earlier epochs
 //	errors.go      the errors that callers branch on
 //	pool.go        Pool, and object requests as lists of steps
 //	pools.go       CreatePool and RemovePool
@@ -47,6 +49,7 @@
 //
 //	head.go        an object's record: its kind, manifest, checksum and notes
 //	put.go         Put, and unstriped puts
+//	content.go     the buffer of an unstriped put
 //	input.go       reads the input of a Put without blocking past its deadline
 //	striping.go    striped puts
 //	get.go         Stat, Get and ReadAt
@@ -57,8 +60,11 @@
 //	state.go       State: attributes and parts of the omap as of one version
 //	copy.go        Copy
 //	remove.go      Remove
+//	snap.go, rollback.go snapshots, and restoring an object from one
+//	watch.go             Watch and Notify
 //	trace.go       Trace: the latency breakdown of one operation
 //	list.go        List
+//	corrupt.go     how listings report corrupt objects
 //	gc.go          removes what interrupted puts left behind
 //
 //	archive.go     what Export and Import share: options, results and a memory budget

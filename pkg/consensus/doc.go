@@ -72,6 +72,7 @@
 //   - writetimer.go, lock.go: detecting a hung disk, and locking the directory
 //   - space.go, unsaved.go: a full disk
 //   - transport.go, serve.go, codec.go, peer.go: outgoing and incoming calls, and their encoding
+//   - idle.go: fewer heartbeats while there is nothing to append
 //   - make.go, origin.go, newlog.go, prepare.go: new directories, who may vote in a new log, and repairs at startup
 //   - identify.go, excluded.go, recover.go: identifying the member at an address, and recovering from the loss of a
 //     majority

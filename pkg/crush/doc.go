@@ -46,14 +46,17 @@
 //	choose.go                                         descent and rejection
 //	straw2.go, legacy.go                              draws in straw2 and legacy buckets
 //	hash.go, ln.go, straw_length.go                   the arithmetic behind draws
+//	ln_table.go                                       the tables of ln.go
 //	trace.go                                          reports each draw, to explain a mapping
 //	step_text.go                                      rule steps in human-readable form
 //	class.go                                          shadow trees of device classes
 //	edit.go                                           adds, moves, reweights and removes items
+//	select.go, tunable_names.go                       the names of items and tunables
 //	read.go                                           reads a map in any of the formats below
 //	parse*.go, lex.go, othertext.go                   reads Ceph's text format
 //	print.go, textloss.go, float32.go                 writes the text format, and lists what it cannot represent
 //	dump_in*.go, dump_node.go                         reads Ceph's JSON
 //	dump_out.go, dump_tunables.go                     writes Ceph's JSON
 //	encode.go, encode_map.go                          Zeph's binary format
+//	fingerprint.go                                    a hash of the map's content
 package crush

@@ -15,15 +15,4 @@
 // On SIGTERM or SIGINT the daemon stops serving and leaves the cluster gracefully, which takes at most 5 s. With
 // --stop-wait it first keeps running until the cluster no longer needs it. A second signal makes it exit immediately.
 // The exit code is 0 after a requested shutdown, 1 after a failure, and 2 if the command line is invalid.
-//
-// The files:
-//
-//   - main.go, stopwait.go: startup, and shutdown after a signal
-//   - common.go, settings.go, decimal.go, network.go: settings and their sources
-//   - folder.go, private.go, monmap.go: the data directory while the daemon uses it, and the last known monitors
-//   - fulldisk.go, dup_unix.go, dup_other.go: how a daemon survives a full disk
-//   - check.go: querying a running daemon
-//   - memory.go, headroom.go: the memory limit of the process, and how often it collects garbage
-//   - profile.go, profile_unix.go, profile_other.go: CPU and heap profiles of a running daemon
-//   - crash.go: deliberate crashes, for tests
 package daemon

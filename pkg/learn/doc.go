@@ -7,6 +7,7 @@
 // Files:
 //
 //	lab.go         the labs, and how a checker is run
+//	lab*_*.go      the checkers of labs 1 to 7
 //	claim.go       a checker's result for a claim
 //	answer.go      reads answers: directories, and packed files that students submit
 //	pack.go        packs an answer into one file

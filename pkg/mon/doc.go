@@ -59,6 +59,7 @@
 //	failure.go, beacontimeout.go, autoout.go    marks OSDs down and out
 //	downtime.go                                 how long OSDs have been down, across leader changes
 //	fullness.go                                 sets the full flags of the cluster and of pools
+//	quota.go                                    whether omap data counts against a quota
 //	weight.go                                   records the CRUSH weights that fit their OSD's capacity
 //	watch.go, mute.go                           logs health changes; mutes checks
 //	resize.go                                   moves pg_num and pgp_num to their targets
@@ -69,10 +70,12 @@
 //	membership.go, transfer.go                  adds and removes monitors; transfers leadership
 //	command.go, command_*.go                    operator commands, by noun
 //	tap.go                                      the message tap, which every monitor serves itself
+//	top.go                                      the leader's statistics for "zeph top"
 //	settings.go, poollease.go                   settings, and the limits they put on read leases
 //	auth.go, authswitch.go, command_auth.go     entities, keys and caps; enabling authentication
 //	identity.go, admit.go, ticket.go, login.go  authentication and authorization; tickets and logins
 //	trust.go, poolkey.go                        which tokens a rule admits; keys that encrypt a gateway's secrets
+//	caps_usable.go                              whether caps name commands that exist
 //	audit.go, refusals.go, record.go            the audit log and its hash chain
 //	outdated.go, rebuild.go, recover.go         detecting a rolled-back state; disaster recovery
 //	backup.go                                   backups of the state

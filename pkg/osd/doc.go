@@ -14,10 +14,12 @@
 //
 //	core.go, start.go, stop.go   the parts and their wiring; loading the store; graceful shutdown
 //	messages.go, clients.go      dispatch of messages and results; routing a client operation to its PG
+//	watch.go                     passes watches and notifies to their PG
 //	epochs.go, pgs.go            applying new osdmaps to the PGs, which process every epoch
 //	split.go                     splits PGs after their pool's pg_num has increased
 //	effects.go                   what PGs request from each other and from the OSD
 //	tick.go, rest.go             the timer, which fires less often on an idle OSD
+//	config.go, top.go            the configuration; reports for "zeph top"
 //	inspect.go, numbers.go       read-only access for tests and simulations; the reply to "osd stats"
 //
 // All other work is done by components called parts. Each part is a type with its own state and no pointer to Core. The

@@ -18,8 +18,10 @@
 //	settings.go, zeros.go               cluster settings; keys that are set to zero
 //	topology.go                         which OSDs share a host, and which hosts a rack
 //	zones.go                            zones, and the distances between them
+//	experiment*.go                      hardware, data and workloads
 //	selector.go, layout.go              what a step acts on
 //	commands.go                         steps that are operator commands
+//	erasure.go, put.go                  erasure codes; steps that write an object
 //	condition.go                        conditions and claims
 //	parse.go, decode.go, values.go      parsing; format.go does the reverse
 //	validate.go                         validation

@@ -18,6 +18,7 @@
 //	do.go         steps taken in the web UI: operator commands, and growth and faults in a lab
 //	load.go       the load that the web UI can start in a lab
 //	replay.go     these steps as a scenario
+//	replay_shape.go the cluster on which that scenario starts
 //	objects.go    the placement of objects, and access to a lab's objects
 //	truth.go      the actual state of a lab's processes, regardless of what the monitors know
 package serve

@@ -56,11 +56,15 @@
 //
 //   - world.go, config.go, run.go: the World, its configuration, and the messengers of each incarnation of the daemon
 //   - loop.go, borrow.go, mailbox.go, timers.go, clock.go: the loop that owns the core, its queue, timers and time
+//   - alarm.go, boottime.go: cheap wakeups, and a clock that includes time spent suspended
 //   - receive.go, send.go, links.go, listener.go, probe.go, monmap.go, tap.go: messages, connections and
 //     subscriptions
+//   - admit.go, report.go: which messages a peer may send; reports, which have no flow control
 //   - storage.go, readers.go, memory.go: transactions, reads, and the memory that messages and
 //     reads share
+//   - cachedreads.go: reads that the store's cache can serve at once
 //   - measured.go: how long effects take, for traced requests
 //   - replog.go, monaddrs.go: the member of the replicated log, and where the other monitors are
-//   - cluster.go, yaml.go: the cluster file
+//   - auth.go, ticket.go, open.go, keyrings.go, newkeys.go: keys, tickets and keyring files
+//   - cluster.go, cluster_parse.go, yaml.go: the cluster file
 package world

@@ -19,4 +19,5 @@
 //	journal.go                  Journal
 //	support.go                  which scenarios a target can run on this machine
 //	hands.go                    individual steps on a running cluster
+//	hands_lab.go                previews of steps, and adding OSDs to a lab
 package faults

@@ -5,11 +5,4 @@
 // The translator runs each command line as the equivalent zeph command, through the Program interface. When the binary
 // is invoked as ceph or rados, its output and exit codes match Ceph's; package cephreply builds most of that output.
 // "zeph ceph --help" lists the translations, and ../testdata/ceph/cases.txt compares them with Ceph.
-//
-//	translator.go           "zeph ceph", "zeph rados", and lines that zeph itself rejected
-//	line.go                 parses a line and finds its table entry
-//	table.go                Ceph's commands and flags, with their Zeph equivalents
-//	translate.go            builds the zeph command line
-//	answer.go               output and exit codes in Ceph's format
-//	answer_object.go        the output of rados for objects
 package cephcmd

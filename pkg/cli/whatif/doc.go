@@ -3,8 +3,4 @@
 // An Edit computes the hypothetical next map, and package placement compares it with the current one. "zeph whatif"
 // prints the full comparison. Commands that change a cluster use RunChange, which prints a summary first and handles
 // --dry-run.
-//
-//	whatif.go    the command, and its result
-//	preview.go   Edit, and the summary before a change
-//	cluster.go   input from a running cluster: free space, recovery speed
 package whatif

@@ -21,5 +21,6 @@
 //	world.go, node.go, act.go         runs the commands of scripts with real messengers
 //	network.go, host.go, conn.go      injects faults between the messengers and the transport
 //	content.go, freetracker.go        what messages contain, and whether they are freed
+//	keys.go                           how the messengers authenticate
 //	cases.go, case_*.go               the cases in Go
 package messengertest

@@ -35,5 +35,6 @@
 //	property.go                              metadata properties in the handshake
 //	ipc*.go, fd_*.go                         socket files, and inherited sockets
 //	writev_*.go, peek_*.go, sockopt*.go      system calls
+//	read_*.go, sendfile_linux.go             cheap reads, and sending from a file
 //	gauge_linux.go, arrival_linux.go         Linux-only system calls
 package zmq

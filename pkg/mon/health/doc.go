@@ -13,8 +13,10 @@
 //	watch.go, mute.go        problems being raised and cleared; muted checks
 //	mon.go, osd.go           daemon checks
 //	heartbeat.go, cutoff.go  network checks, between OSDs and from clients
+//	noout.go                 OSDs and buckets with their own noout flag
 //	disk.go, full.go         disk and quota checks
 //	pool.go, pg.go, slow.go  pool, PG and slow operation checks
+//	quota.go, shards.go, snap.go quota checks; advice on erasure pools and snapshots
 //	failed.go                replicas whose store has rejected a transaction
 //	rule.go, weight.go       CRUSH rules that are not satisfied; weights that no longer fit
 //	loopback.go              advice for OSDs that advertise a loopback address

@@ -24,8 +24,11 @@
 //	switchover.go                     PGs that are peering only because of a planned change
 //	fullness.go, counts.go            statistics: how full disks and pools are; sums for the whole cluster
 //	traffic.go, meter.go, cause.go    rates of clients and recovery, and why data moves
+//	quota.go, stall.go                quota use; why recovery has stalled
 //	mon.go, outdated.go               the other monitors; evidence that the state was rolled back
+//	features.go, noout.go             the features of daemons and clients; noout flags of OSDs and buckets
 //	cutoff.go                         OSDs that clients cannot reach
 //	mappings.go, shortage.go, tree.go derived from the map: mappings, unplaceable replicas, an OSD's buckets
 //	misfit.go, weight.go              why a rule is not satisfied; CRUSH weights that no longer fit their disks
+//	balance.go, resize.go             the balancer's input; the next step in resizing a pool
 package soft

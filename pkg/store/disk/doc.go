@@ -76,14 +76,15 @@
 //   - state.go, unclean.go, loss.go: unclean stops, and batches that the journal has lost
 //   - location.go, volume.go, leftover.go: a moved directory, and one without a super file
 //   - queue.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
-//   - batch.go, object.go, data.go, pg.go, pgtable.go: how a batch changes objects and PGs
+//   - batch.go, object.go, data.go, pg.go, pgtable.go, split.go: how a batch changes objects and PGs
 //   - keep.go, kept.go, clone.go, share.go: kept writes, clones, and the blocks that they share
 //   - blockfile.go, newblocks.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
-//   - release.go, holes.go, rebuild.go: returning unused space to the file system
+//   - release.go, holes.go, rebuild.go, allocated.go: returning unused space to the file system
 //   - indexspace.go, heldblocks.go, quota.go: a full disk
 //   - view.go, table.go: a merged view of the rows in memory and in the index
-//   - tombstone.go, purge.go: range deletes, and the incremental purging of deleted rows
+//   - tombstone.go, purge.go, emptyrange.go: range deletes, and the incremental purging of deleted rows
 //   - read.go, readpg.go, cached.go, verify.go, fsck.go: reads and checks
+//   - locate.go, omapsize.go: sending data straight from the block file; the sizes of omaps
 //   - folder.go, inspect.go, usage.go, compact.go, pack.go: offline tools for operators
 //   - keys.go, record.go, seal.go: the format of keys and values
 //   - chunk.go, mover.go: migration of format 1 objects

@@ -15,6 +15,7 @@
 //   - object.go, pg.go, sorted.go: the data
 //   - filler.go: large data that takes no memory
 //   - keep.go, share.go: kept writes, object clones, and the space that they share
+//   - versions.go, split.go: an object's earlier versions, for checkers; PG splits
 //   - read.go, verify.go: reads and checks
 //   - fault.go, rot.go, clone.go: crashes, failures, corruption and copies of the store
 package mem
