@@ -33,12 +33,13 @@ func BenchmarkWorld(b *testing.B) {
 	for _, speed := range speeds {
 		b.Run(speed.name, func(b *testing.B) {
 			s := calmScenario(speed.s)
-			c := newCluster(s, nil)
-			if !c.startCluster() {
-				b.Fatal(c.violations)
+			run := newRunning(s, Options{})
+			c := run.c
+			if !run.startCluster() {
+				b.Fatal(run.findings.violations)
 			}
-			c.runJudges()
-			for _, cl := range c.clients {
+			run.poll()
+			for _, cl := range run.clients.all {
 				cl.start()
 			}
 			c.w.Run(c.w.now + 5*time.Second)
@@ -53,9 +54,9 @@ func BenchmarkWorld(b *testing.B) {
 				b.ReportMetric(virtual/used.Seconds(), "virtual-s/cpu-s")
 			}
 			b.ReportMetric(float64(c.w.steps-steps)/virtual, "events/virtual-s")
-			b.ReportMetric(float64(c.counts.Done)/c.w.now.Seconds(), "ops/virtual-s")
-			if len(c.violations) > 0 {
-				b.Error(c.violations)
+			b.ReportMetric(float64(run.ledger.counts.Done)/c.w.now.Seconds(), "ops/virtual-s")
+			if len(run.findings.violations) > 0 {
+				b.Error(run.findings.violations)
 			}
 		})
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -18,10 +19,16 @@ import (
 // The budget depends only on the faults that were injected and on how many members acknowledged each write. It never
 // asks which disks hold the data, because a bug that destroys a good replica would then excuse itself.
 
-// budget tracks the faults that count against the fault budget.
+// budget tracks the disk faults that count against the fault budget, and the writes that are lost beyond it.
 type budget struct {
-	faults  []diskFault
-	objects []objectBudget // by object index
+	c      *Cluster
+	ledger *ledger
+	story  *story
+
+	faults     []diskFault
+	corrupted  []corruptObject // objects that may not have been repaired yet
+	objects    []objectBudget  // by object index
+	lostWrites []LostWrite
 	excess
 }
 
@@ -55,21 +62,21 @@ type objectBudget struct {
 }
 
 // faultOf describes a fault of an OSD's disk that affects one object, or the whole PG if object is empty.
-func (c *Cluster) faultOf(o *Node, id osdmap.PGID, object string) diskFault {
-	pool, _ := c.state().Map().Pool(id.Pool)
+func (b *budget) faultOf(o *Node, id osdmap.PGID, object string) diskFault {
+	pool, _ := b.c.state().Map().Pool(id.Pool)
 	f := diskFault{node: o, span: store.SpanOf(id, pool.PGNum), object: object}
 	if o != nil {
-		f.disk = c.stores[slices.Index(c.osds, o)]
+		f.disk = b.c.stores[slices.Index(b.c.osds, o)]
 	}
 	return f
 }
 
 // faultsOf describes a fault of an OSD's whole disk.
-func (c *Cluster) faultsOf(o *Node) (all []diskFault) {
-	for _, id := range c.allPGs() {
+func (b *budget) faultsOf(o *Node) (all []diskFault) {
+	for _, id := range b.c.allPGs() {
 		// A second daemon can also lose the replicas that the first one has yet to receive.
-		if o.twin != nil || slices.Contains(c.actingNodes(id), o) || o.holds(id) {
-			all = append(all, c.faultOf(o, id, ""))
+		if o.twin != nil || slices.Contains(b.c.actingNodes(id), o) || o.holds(id) {
+			all = append(all, b.faultOf(o, id, ""))
 		}
 	}
 	return all
@@ -82,9 +89,9 @@ func (n *Node) holds(id osdmap.PGID) bool {
 }
 
 // conflictOf returns a fault of another disk that affects the same objects as f, or nil.
-func (c *Cluster) conflictOf(f *diskFault) *diskFault {
-	for i := range c.budget.faults {
-		if other := &c.budget.faults[i]; other.disk != f.disk && other.overlaps(f) {
+func (b *budget) conflictOf(f *diskFault) *diskFault {
+	for i := range b.faults {
+		if other := &b.faults[i]; other.disk != f.disk && other.overlaps(f) {
 			return other
 		}
 	}
@@ -93,58 +100,58 @@ func (c *Cluster) conflictOf(f *diskFault) *diskFault {
 
 // affords reports whether the faults are within the budget. A run can still exceed it afterwards, if the faulty disk
 // goes on to serve without redundancy.
-func (c *Cluster) affords(faults ...diskFault) bool {
+func (b *budget) affords(faults ...diskFault) bool {
 	return !slices.ContainsFunc(faults, func(f diskFault) bool {
-		return c.conflictOf(&f) != nil || slices.ContainsFunc(c.names, func(name string) bool { return c.exposes(&f, name) })
+		return b.conflictOf(&f) != nil || slices.ContainsFunc(b.c.names, func(name string) bool { return b.exposes(&f, name) })
 	})
 }
 
-// exposes reports whether a fault strikes a disk that has served an object without redundancy.
-func (c *Cluster) exposes(f *diskFault, object string) bool {
-	return slices.Contains(c.budgetOf(object).fragileOn, f.disk) && c.affects(f, object)
+// exposes reports whether a fault hits a disk that has served an object without redundancy.
+func (b *budget) exposes(f *diskFault, object string) bool {
+	return slices.Contains(b.of(object).fragileOn, f.disk) && b.affects(f, object)
 }
 
-// mayFail reports whether a random fault may strike an OSD's whole disk.
-func (c *Cluster) mayFail(o *Node) bool {
-	return !c.gone[slices.Index(c.osds, o)] && !c.hasTwins() && c.affords(c.faultsOf(o)...)
+// mayFail reports whether a random fault may hit an OSD's whole disk.
+func (b *budget) mayFail(o *Node) bool {
+	return !b.c.gone[slices.Index(b.c.osds, o)] && !b.hasTwins() && b.affords(b.faultsOf(o)...)
 }
 
 // charge counts faults against the budget. It must be called before they take effect.
-func (c *Cluster) charge(faults ...diskFault) {
+func (b *budget) charge(faults ...diskFault) {
 	for _, f := range faults {
-		if slices.Contains(c.budget.faults, f) {
+		if slices.Contains(b.faults, f) {
 			continue
 		}
-		if other := c.conflictOf(&f); other != nil {
-			c.exceedInPG(&f, other)
+		if other := b.conflictOf(&f); other != nil {
+			b.exceedInPG(&f, other)
 		}
-		c.budget.faults = append(c.budget.faults, f)
+		b.faults = append(b.faults, f)
 	}
-	for _, name := range c.names {
-		c.chargeFragile(name)
+	for _, name := range b.c.names {
+		b.chargeFragile(name)
 	}
 }
 
 // affects reports whether a fault affects an object.
-func (c *Cluster) affects(f *diskFault, object string) bool {
-	return (f.object == "" || f.object == object) && f.span.Has(c.keyOf(object))
+func (b *budget) affects(f *diskFault, object string) bool {
+	return (f.object == "" || f.object == object) && f.span.Has(b.c.keyOf(object))
 }
 
 // chargeFragile takes an object out of the budget if a faulty disk has served it without redundancy.
-func (c *Cluster) chargeFragile(object string) {
-	for i := range c.budget.faults {
-		if f := &c.budget.faults[i]; c.exposes(f, object) {
-			c.exceedFor(object, f, fmt.Sprintf("%v, which served %s without redundancy", f, object))
+func (b *budget) chargeFragile(object string) {
+	for i := range b.faults {
+		if f := &b.faults[i]; b.exposes(f, object) {
+			b.exceedFor(object, f, fmt.Sprintf("%v, which served %s without redundancy", f, object))
 		}
 	}
 }
 
-func (c *Cluster) budgetOf(object string) *objectBudget {
-	return &c.budget.objects[c.nameIndex[object]]
+func (b *budget) of(object string) *objectBudget {
+	return &b.objects[b.c.nameIndex[object]]
 }
 
 // noteReply records how many members stand behind a primary's reply to a read or write.
-func (c *Cluster) noteReply(from *Node, about subject, body any) {
+func (b *budget) noteReply(from *Node, about subject, body any) {
 	var version wire.PGVersion
 	isWrite := false
 	switch reply := body.(type) {
@@ -156,110 +163,162 @@ func (c *Cluster) noteReply(from *Node, about subject, body any) {
 		return
 	}
 	primary, _ := from.Core().(*osd.Core)
-	if _, known := c.nameIndex[about.object]; !known || primary == nil || primary.PG(about.pg) == nil {
+	if _, known := b.c.nameIndex[about.object]; !known || primary == nil || primary.PG(about.pg) == nil {
 		return
 	}
-	b, acting := c.budgetOf(about.object), primary.PG(about.pg).History().Interval.Acting
+	ob, acting := b.of(about.object), primary.PG(about.pg).History().Interval.Acting
 	switch {
-	case len(acting) > c.poolOf(about.object).ReadsNeed():
-		if isWrite && version.Compare(b.covered) > 0 {
-			b.covered, b.fragileOn = version, nil
+	case len(acting) > b.c.poolOf(about.object).ReadsNeed():
+		if isWrite && version.Compare(ob.covered) > 0 {
+			ob.covered, ob.fragileOn = version, nil
 		}
-	case version != b.covered:
-		c.noteFragile(about.object, acting)
+	case version != ob.covered:
+		b.noteFragile(about.object, acting)
 	}
 }
 
 // noteFragile records that an acting set without redundancy has taken on a version of an object.
-func (c *Cluster) noteFragile(object string, acting []wire.PGMember) {
-	b := c.budgetOf(object)
+func (b *budget) noteFragile(object string, acting []wire.PGMember) {
+	ob := b.of(object)
 	for _, m := range acting {
-		if !slices.Contains(b.fragileOn, m.Store) {
-			b.fragileOn = append(b.fragileOn, m.Store)
+		if !slices.Contains(ob.fragileOn, m.Store) {
+			ob.fragileOn = append(ob.fragileOn, m.Store)
 		}
 	}
-	c.chargeFragile(object)
+	b.chargeFragile(object)
 }
 
 // noteInherited handles an erasure-coded PG that serves with only k members. Once all of them have a write, they
 // complete it even if it was interrupted, and drop the shards that it has replaced (decision 0047).
-func (c *Cluster) noteInherited(object string) {
-	id := c.pgOf(object)
-	primary := c.mapping(id).ActingPrimary
-	if c.osdCore(primary) == nil {
+func (b *budget) noteInherited(object string) {
+	id := b.c.pgOf(object)
+	primary := b.c.mapping(id).ActingPrimary
+	if b.c.osdCore(primary) == nil {
 		return
 	}
 	isAtCovered := func(m wire.PGMember) bool {
-		info, err := c.osds[m.OSD].Store().Stat(c.keyOf(object))
-		return err != nil || wire.PGVersion(info.Version) == c.budgetOf(object).covered
+		info, err := b.c.osds[m.OSD].Store().Stat(b.c.keyOf(object))
+		return err != nil || wire.PGVersion(info.Version) == b.of(object).covered
 	}
-	h := c.pgHistory(int(primary), id)
-	if h != nil && len(h.Interval.Acting) == c.readsNeed(id) && h.HistoryLES >= h.Interval.First &&
+	h := b.c.pgHistory(int(primary), id)
+	if h != nil && len(h.Interval.Acting) == b.c.readsNeed(id) && h.HistoryLES >= h.Interval.First &&
 		!slices.ContainsFunc(h.Interval.Acting, isAtCovered) {
-		c.noteFragile(object, h.Interval.Acting)
+		b.noteFragile(object, h.Interval.Acting)
 	}
 }
 
 // noteServedAlone handles the objects that an operator is about to revert, if a single disk has served their PG since
 // their last covered write. No other replica can know whether that disk has acknowledged the resend of a later write,
 // so the snapshots must report that write as lost (protocol 25.10).
-func (c *Cluster) noteServedAlone(id osdmap.PGID) {
-	primary := c.osdCore(c.mapping(id).ActingPrimary)
+func (b *budget) noteServedAlone(id osdmap.PGID) {
+	primary := b.c.osdCore(b.c.mapping(id).ActingPrimary)
 	if primary == nil || primary.PG(id) == nil {
 		return
 	}
-	for _, name := range c.names {
+	for _, name := range b.c.names {
 		for _, iv := range primary.PG(id).History().Past {
-			servedAlone := iv.Wrote && len(iv.Acting) == 1 && iv.Last >= c.budgetOf(name).covered.Epoch
-			if servedAlone && primary.PG(id).Lacks(c.keyOf(name)) {
-				c.noteFragile(name, iv.Acting)
+			servedAlone := iv.Wrote && len(iv.Acting) == 1 && iv.Last >= b.of(name).covered.Epoch
+			if servedAlone && primary.PG(id).Lacks(b.c.keyOf(name)) {
+				b.noteFragile(name, iv.Acting)
 			}
 		}
 	}
 }
 
 // noteAcked records a write that a client knows to have succeeded.
-func (c *Cluster) noteAcked(op history.Operation, v wire.PGVersion) {
-	if _, known := c.nameIndex[op.Object]; known && !c.isBeyondBudget(op.Object) && v.Compare(c.budgetOf(op.Object).covered) <= 0 {
-		c.budgetOf(op.Object).lastCovered = &op
+func (b *budget) noteAcked(op history.Operation, v wire.PGVersion) {
+	if _, known := b.c.nameIndex[op.Object]; known && !b.isBeyond(op.Object) && v.Compare(b.of(op.Object).covered) <= 0 {
+		b.of(op.Object).lastCovered = &op
 	}
 }
 
 // hasFaultyDisk reports whether some PG has not recovered from a faulty disk yet.
-func (c *Cluster) hasFaultyDisk() bool {
-	return slices.ContainsFunc(c.budget.faults, func(f diskFault) bool { return f.node != nil })
+func (b *budget) hasFaultyDisk() bool {
+	return slices.ContainsFunc(b.faults, func(f diskFault) bool { return f.node != nil })
 }
 
-// renewBudget forgets the faults of PGs that are clean and repaired.
-func (c *Cluster) renewBudget() {
-	c.budget.faults = slices.DeleteFunc(c.budget.faults, c.isOver)
-	for i, name := range c.names {
-		if b := &c.budget.objects[i]; b.fragileOn != nil && c.isIntact(c.pgOf(name)) {
-			b.fragileOn = nil
+// renew forgets the faults of PGs that are clean and repaired.
+func (b *budget) renew() {
+	b.faults = slices.DeleteFunc(b.faults, b.isOver)
+	for i, name := range b.c.names {
+		if ob := &b.objects[i]; ob.fragileOn != nil && b.c.isIntact(b.c.pgOf(name)) {
+			ob.fragileOn = nil
 		}
-		if pool := c.poolOf(name); pool.K > 0 && pool.MinSize <= pool.K {
-			c.noteInherited(name)
+		if pool := b.c.poolOf(name); pool.K > 0 && pool.MinSize <= pool.K {
+			b.noteInherited(name)
 		}
 	}
-	for pool := range c.state().Map().Pools() {
+	for pool := range b.c.state().Map().Pools() {
 		for seed := uint32(0); pool.Size <= pool.ReadsNeed() && seed < pool.PGNum; seed++ {
-			if id := (osdmap.PGID{Pool: pool.ID, Seed: seed}); c.pgIndex(id) >= 0 {
-				c.charge(c.faultOf(nil, id, ""))
+			if id := (osdmap.PGID{Pool: pool.ID, Seed: seed}); b.c.pgIndex(id) >= 0 {
+				b.charge(b.faultOf(nil, id, ""))
 			}
 		}
 	}
 }
 
 // isOver reports whether a fault's PG is clean and repaired.
-func (c *Cluster) isOver(f diskFault) bool {
-	if o := f.node; o != nil && (o.twin != nil || o.disk.decayed && c.stores[slices.Index(c.osds, o)] == f.disk) {
+func (b *budget) isOver(f diskFault) bool {
+	if o := f.node; o != nil && (o.twin != nil || o.disk.corruptMetadata && b.c.stores[slices.Index(b.c.osds, o)] == f.disk) {
 		return false
 	}
-	if slices.ContainsFunc(c.pgsIn(f.span), func(id osdmap.PGID) bool { return !c.isIntact(id) }) {
+	if slices.ContainsFunc(b.c.pgsIn(f.span), func(id osdmap.PGID) bool { return !b.c.isIntact(id) }) {
 		return false
 	}
 	if f.object != "" {
-		c.forgetRepaired()
+		b.forgetRepaired()
 	}
-	return !slices.ContainsFunc(c.damaged, func(d damagedObject) bool { return d.n == f.node && d.object == f.object })
+	return !slices.ContainsFunc(b.corrupted, func(d corruptObject) bool { return d.n == f.node && d.object == f.object })
+}
+
+// corruptObject is an object that was corrupted on one disk.
+type corruptObject struct {
+	n      *Node
+	key    store.Key
+	object string // the name that clients use, which differs from key.Name if the key is corrupt
+}
+
+// isCorrupt reports whether the object still exists and is corrupt, or may become corrupt when a write is undone.
+func (d corruptObject) isCorrupt() bool {
+	if d.hasCorruptRelative() {
+		return true
+	}
+	v, err := d.n.Store().Verify(d.key)
+	versions := len(d.n.Store().Versions(d.key))
+	if errors.Is(err, store.ErrNotFound) {
+		return versions > 0
+	}
+	return err != nil || len(v.Damage) > 0 || versions > 1
+}
+
+// hasCorruptRelative reports whether corruption has spread within an object's family on the same disk: to a clone, or
+// by a rollback to the head.
+func (d corruptObject) hasCorruptRelative() bool {
+	end := d.key.Head()
+	end.Clone = store.LastVersion
+	items, _, _ := d.n.Store().List(d.key.Head(), end, 0)
+	return slices.ContainsFunc(items, func(it store.Item) bool {
+		v, err := d.n.Store().Verify(it.Key)
+		return err != nil || len(v.Damage) > 0
+	})
+}
+
+// forgetRepaired drops repaired objects from b.corrupted.
+func (b *budget) forgetRepaired() {
+	b.corrupted = slices.DeleteFunc(b.corrupted, func(d corruptObject) bool { return b.c.lost >= 0 && d.n == b.c.osds[b.c.lost] || !d.isCorrupt() })
+}
+
+// mayCopyDisk reports whether a fault may copy an OSD's disk in order to bring the copy back later. The copy must not
+// contain corruption, which would reappear after its repair.
+func (b *budget) mayCopyDisk(o *Node) bool {
+	b.forgetRepaired()
+	return o.Up() && !o.disk.corruptMetadata && !slices.ContainsFunc(b.corrupted, func(d corruptObject) bool { return d.n == o })
+}
+
+// hasCorrupted reports whether a fault has corrupted an object, and it is not known to be repaired.
+func (b *budget) hasCorrupted(o corruptObject) bool { return slices.Contains(b.corrupted, o) }
+
+// hasTwins reports whether any OSD has a second daemon, which could still take over the id with its stale disk.
+func (b *budget) hasTwins() bool {
+	return slices.ContainsFunc(b.c.osds, func(o *Node) bool { return o.twin != nil })
 }

@@ -26,20 +26,21 @@ func TestBudget(t *testing.T) {
 		{"one object on two disks", []fault{{0, "reg.0"}, {1, "reg.0"}}, []string{"reg.0"}},
 		{"an object and another whole disk", []fault{{0, "reg.1"}, {1, ""}}, []string{"reg.1"}},
 	} {
-		c := idleCluster(t)
+		run := idleCluster(t)
+		c := run.c
 		for i, f := range tt.faults {
-			next := c.faultOf(c.osds[f.osd], c.pgAt(0), f.object)
-			if want := i == 0 || tt.beyond == nil; c.affords(next) != want {
+			next := run.budget.faultOf(c.osds[f.osd], c.pgAt(0), f.object)
+			if want := i == 0 || tt.beyond == nil; run.budget.affords(next) != want {
 				t.Errorf("%s: fault %d: affords is %v", tt.name, i, !want)
 			}
-			c.charge(next)
+			run.budget.charge(next)
 		}
-		got := slices.DeleteFunc(slices.Clone(c.names), func(name string) bool { return !c.isBeyondBudget(name) })
+		got := slices.DeleteFunc(slices.Clone(c.names), func(name string) bool { return !run.budget.isBeyond(name) })
 		if !slices.Equal(got, tt.beyond) {
 			t.Errorf("%s: beyond the budget: %v, want %v", tt.name, got, tt.beyond)
 		}
 		// Other objects are still checked.
-		if c.violation(writeIsGone, "", c.objectSubject("reg.2")); len(c.violations) != 1 {
+		if run.findings.violation(writeIsGone, "", c.objectSubject("reg.2")); len(run.findings.violations) != 1 {
 			t.Errorf("%s: the loss of another object is excused", tt.name)
 		}
 	}
@@ -53,16 +54,16 @@ func TestCoveredWrites(t *testing.T) {
 	}
 	writes := []history.Operation{op(10, history.Write, "old;", history.Done), op(20, history.Write, "covered;", history.Done),
 		op(30, history.Write, "alone;", history.Done)}
-	c := idleCluster(t)
-	c.budgetOf("reg.0").lastCovered = &writes[1]
+	run := idleCluster(t)
+	run.budget.of("reg.0").lastCovered = &writes[1]
 	for value, isOK := range map[string]bool{"alone;": true, "covered;": true, "old;": false, "": false} {
 		read := op(40, history.Read, value, history.Done)
 		if value == "" {
 			read.Outcome = history.Missing
 		}
-		c.violations = nil
-		if c.judgeCoveredWrites(append(slices.Clip(writes), read)); (c.violations == nil) != isOK {
-			t.Errorf("%v: %v", &read, c.violations)
+		run.findings.violations = nil
+		if (&historyChecker{run.findings, run.ledger}).checkCoveredWrites(append(slices.Clip(writes), read)); (run.findings.violations == nil) != isOK {
+			t.Errorf("%v: %v", &read, run.findings.violations)
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 // a loop that issues one operation at a time.
 type client struct {
 	c               *Cluster
+	set             *clientSet
 	n               *Node
 	next            uint64
 	open            map[uint64]*request // in-flight requests by token; never iterated
@@ -47,24 +48,8 @@ type request struct {
 	cut  osdmap.Epoch // see cutBefore
 }
 
-// addClient adds a client that runs a real objecter. If hints is set, the client subscribes to notifications of new
-// maps.
-func (c *Cluster) addClient(name string, hints bool) *client {
-	cl := &client{c: c, open: make(map[uint64]*request), lastSeen: make(map[string]string)}
-	cl.n = c.w.Add(Spec{
-		Entity: "client." + name,
-		Hints:  hints,
-		Make: func(s Start) (core.Core, []core.Event) {
-			return objecter.New(objecter.Config{Mons: c.dests, FSID: c.fsid, Seed: s.Seed, Timeout: 10 * time.Second, Atlas: c.atlas}), nil
-		},
-		CarryOut: cl.carryOut,
-		Identity: c.identityOf("client." + name),
-	})
-	return cl
-}
-
-// carryOut executes the effects that are specific to the objecter.
-func (cl *client) carryOut(_ *Node, e core.Effect) {
+// execute executes the effects that are specific to the objecter.
+func (cl *client) execute(_ *Node, e core.Effect) {
 	switch e := e.(type) {
 	case objecter.Done:
 		r := cl.open[e.Token.N]
@@ -73,7 +58,7 @@ func (cl *client) carryOut(_ *Node, e core.Effect) {
 		}
 		delete(cl.open, e.Token.N)
 		if newest := cl.c.state().Epoch(); e.Epoch < cl.epoch || e.Epoch > newest {
-			cl.c.violation("a map went back (I6)", fmt.Sprintf("%s: e%d after e%d, the newest is e%d", cl.n.name, e.Epoch, cl.epoch, newest))
+			cl.set.violation("a map went back (I6)", fmt.Sprintf("%s: e%d after e%d, the newest is e%d", cl.n.name, e.Epoch, cl.epoch, newest))
 		}
 		cl.epoch = e.Epoch
 		if r.done != nil {
@@ -110,12 +95,12 @@ func (cl *client) start() {
 // scheduleNext schedules the next operation of a lane, after a pause.
 func (cl *client) scheduleNext() {
 	cl.ops++
-	number, life := cl.ops, cl.process
+	number, incarnation := cl.ops, cl.process
 	r := cl.randOf(number)
-	cl.c.w.After(drawDuration(r, 0, cl.longestPause), func() {
+	cl.c.w.After(randomDuration(r, 0, cl.longestPause), func() {
 		switch {
-		case cl.process != life:
-		case cl.c.idle:
+		case cl.process != incarnation:
+		case cl.set.idle:
 			cl.idleLanes++
 		default:
 			cl.beginRandom(number, r, true)
@@ -131,10 +116,18 @@ func (cl *client) crash() {
 	for token := uint64(1); token <= cl.next; token++ {
 		if r := cl.open[token]; r != nil && r.done == nil {
 			r.op.Outcome = history.Unknown
-			cl.c.count(&r.op)
-			cl.c.history = append(cl.c.history, r.op)
+			cl.set.ledger.count(&r.op)
+			cl.set.ledger.history = append(cl.set.ledger.history, r.op)
 		}
 		delete(cl.open, token)
+	}
+}
+
+// restart starts the client again, if it has crashed.
+func (cl *client) restart() {
+	if !cl.n.Up() {
+		cl.n.Start()
+		cl.start()
 	}
 }
 
@@ -143,8 +136,8 @@ func (cl *client) beginRandom(number int, r *core.Rand, lane bool) {
 	if cl.stopped || !cl.n.Up() {
 		return
 	}
-	if l := cl.c.load; l != nil {
-		l.begin(cl, l.plan.Next(r, max(0, slices.Index(cl.c.clients, cl))), lane)
+	if l := cl.set.load; l != nil {
+		l.begin(cl, l.plan.Next(r, max(0, slices.Index(cl.set.all, cl))), lane)
 		return
 	}
 	cl.valueNumber = number
@@ -172,14 +165,14 @@ func (cl *client) beginRandom(number int, r *core.Rand, lane bool) {
 			kind = history.Remove
 		}
 	}
-	cl.c.begunOps = append(cl.c.begunOps, Op{cl.n.name[len("client."):], number, cl.c.w.now - cl.c.began, kind.String(), object})
+	cl.set.ledger.started = append(cl.set.ledger.started, Op{cl.n.name[len("client."):], number, cl.c.w.now - cl.c.began, kind.String(), object})
 	cl.begin(kind, object, lane, 0)
 }
 
 // newValue returns a unique value.
 func (cl *client) newValue() string {
 	end := ";"
-	if cl.c.useLarge && cl.valueNumber%2 == 0 {
+	if cl.set.useLarge && cl.valueNumber%2 == 0 {
 		end = largeValue
 	}
 	return fmt.Sprint(strings.TrimPrefix(cl.n.name, "client."), ".", cl.valueNumber, end)
@@ -226,7 +219,7 @@ func (cl *client) begin(kind history.Kind, object string, lane bool, timeout tim
 	op := history.Operation{Client: cl.n.name, Object: object, Kind: kind, Begin: cl.c.w.Now()}
 	switch kind {
 	case history.Remove:
-		cl.c.lastRemove[object] = cl.c.w.now
+		cl.set.ledger.lastRemove[object] = cl.c.w.now
 	case history.Swap:
 		op.Expected = cmp.Or(cl.lastSeen[object], "nothing;")
 		fallthrough
@@ -246,7 +239,7 @@ func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time
 		steps := []wire.Step{cl.readStep(op)}
 		if strings.HasPrefix(op.Object, "reg.") {
 			steps = append(steps, wire.Step{Op: wire.StepGetXattr, Name: valueAttr})
-			if cl.c.useOmap {
+			if cl.set.useOmap {
 				steps = append(steps, wire.Step{Op: wire.StepGetOmap, Name: valueAttr})
 			}
 		}
@@ -255,7 +248,7 @@ func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time
 	write := objecter.Write{Token: token, Object: at, Timeout: timeout}
 	switch op.Kind {
 	case history.Append:
-		write.Bulk = cl.c.appended(op)
+		write.Bulk = cl.set.appended(op)
 		write.Steps = []wire.Step{{Op: wire.StepAppend, Length: uint64(len(write.Bulk))}}
 	case history.Remove:
 		write.Steps = []wire.Step{{Op: wire.StepExists}, {Op: wire.StepRemove}}
@@ -273,7 +266,7 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 		bulk = append(bulk, op.Expected...)
 	}
 	if cl.c.poolOf(op.Object).K > 0 {
-		edits, payload := cl.c.stepsToEdit(op)
+		edits, payload := cl.set.stepsToEdit(op)
 		steps, bulk = append(steps, edits...), append(bulk, payload...)
 	} else {
 		data := strings.Repeat(op.Value, 1+repeats(op.Value))
@@ -281,9 +274,9 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 	}
 	steps = append(steps, wire.Step{Op: wire.StepSetXattr, Name: valueAttr, Length: uint64(len(op.Value))})
 	bulk = append(bulk, op.Value...)
-	if cl.c.useOmap {
+	if cl.set.useOmap {
 		steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: valueAttr, Length: uint64(len(op.Value))})
-		steps, bulk = append(steps, cl.c.extraOmapSteps()...), append(bulk, op.Value...)
+		steps, bulk = append(steps, cl.c.cfg.extraOmapSteps()...), append(bulk, op.Value...)
 	}
 	return steps, bulk
 }
@@ -311,31 +304,30 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 		op.Value = cl.parseValue(&op, d)
 	}
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "ended").str("type", op.Kind.String()).str("object", op.Object).str("value", op.Value).num("outcome", uint64(op.Outcome)).text("error", errorText(d.Err)).end(nil)
-	cl.c.count(&op)
-	cl.c.meter.countWrite(cl.c.poolOf(op.Object).id, &op)
-	cl.c.gauge.countOp(op.Kind, op.Begin, outcomeOf(&op))
-	if cl.tenant != nil && !cl.c.judgeAccess(cl.tenant, &op, d.Err) || op.Outcome == 0 {
+	cl.set.ledger.count(&op)
+	cl.set.onEnd(cl.c.poolOf(op.Object).id, &op)
+	if cl.tenant != nil && !cl.set.checkAccess(cl.tenant, &op, d.Err) || op.Outcome == 0 {
 		return // the operation definitely had no effect, so leave it out of the history
 	}
-	cl.c.judgeSinglePrimary(op.Object)
-	cl.c.noteSeen(&op, &d)
-	cl.judgeCut(r, &op, &d)
+	cl.set.primaries.checkSinglePrimary(op.Object)
+	cl.set.ledger.noteSeen(&op, &d)
+	cl.checkCut(r, &op, &d)
 	if op.Outcome == history.Done && op.Kind != history.Remove {
 		cl.lastSeen[op.Object] = op.Value
 	}
-	if reply, ok := d.Body.(*wire.WriteReply); ok && op.Outcome == history.Done && reply.Version.Compare(cl.c.acked[op.Object].version) > 0 {
-		cl.c.acked[op.Object] = ackedWrite{reply.Version, op.Kind == history.Remove, op.Begin, cl.c.intervalOf(op.Object)}
-		cl.c.noteAcked(op, reply.Version)
-		cl.c.judgeDurability(&op, reply.Version)
-		cl.c.writes.complete(op.Object, op.End-op.Begin, &d)
+	if reply, ok := d.Body.(*wire.WriteReply); ok && op.Outcome == history.Done && reply.Version.Compare(cl.set.ledger.acked[op.Object].version) > 0 {
+		cl.set.ledger.acked[op.Object] = ackedWrite{reply.Version, op.Kind == history.Remove, op.Begin, cl.c.intervalOf(op.Object)}
+		cl.set.budget.noteAcked(op, reply.Version)
+		cl.set.durability.checkDurability(&op, reply.Version)
+		cl.set.writes.complete(op.Object, op.End-op.Begin, &d)
 	}
-	cl.c.history = append(cl.c.history, op)
+	cl.set.ledger.history = append(cl.set.ledger.history, op)
 }
 
 // parseValue extracts the value from a read reply and checks that data, xattr and omap agree.
 func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 	reply := d.Body.(*wire.ReadReply)
-	if len(reply.Results) < 2 && cl.c.padsAppends(op.Object) {
+	if len(reply.Results) < 2 && cl.set.padsAppends(op.Object) {
 		return cl.parseLog(op, d.Bulk)
 	}
 	if len(reply.Results) < 2 {
@@ -347,11 +339,11 @@ func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 		at := min(uint64(len(attr)), reply.Results[1].Length)
 		row := attr[at:]
 		if attr = attr[:at]; row != attr {
-			cl.c.violation("torn object", fmt.Sprintf("%s read %s: the omap has %q, the attribute %q, version %v", cl.n.name, op.Object, row, attr, reply.Version), cl.c.objectSubject(op.Object))
+			cl.set.violation("torn object", fmt.Sprintf("%s read %s: the omap has %q, the attribute %q, version %v", cl.n.name, op.Object, row, attr, reply.Version), cl.c.objectSubject(op.Object))
 		}
 	}
 	if !cl.isDataOf(op, data, attr) {
-		cl.c.violation("torn object", fmt.Sprintf("%s read %s: %d bytes starting with %.40q do not match the attribute %q, version %v",
+		cl.set.violation("torn object", fmt.Sprintf("%s read %s: %d bytes starting with %.40q do not match the attribute %q, version %v",
 			cl.n.name, op.Object, len(data), data, attr, reply.Version), cl.c.objectSubject(op.Object))
 	}
 	return attr
@@ -364,12 +356,11 @@ func (cl *client) commandPG(pg osdmap.PGID, name string) {
 
 // commandPGThen is like commandPG, and passes the result to the then callback.
 func (cl *client) commandPGThen(pg osdmap.PGID, name string, then func(objecter.Done)) {
-	cl.next++
-	token := core.Token{N: cl.next}
-	cl.open[token.N] = &request{done: then}
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "command").str("text", name).pg(pg).end(nil)
-	cl.n.Put(objecter.OSDCommand{Token: token, PG: pg, Name: name, Timeout: 5 * time.Second,
-		Args: []wire.Setting{{Name: "pg", Value: pg.String()}}})
+	cl.submit(func(token core.Token) core.Event {
+		return objecter.OSDCommand{Token: token, PG: pg, Name: name, Timeout: 5 * time.Second,
+			Args: []wire.Setting{{Name: "pg", Value: pg.String()}}}
+	}, then)
 }
 
 // command sends a command to the monitors, as an operator does.
@@ -380,9 +371,9 @@ func (cl *client) command(then func(objecter.Done), name string, args ...string)
 	for i := 0; i+1 < len(args); i += 2 {
 		ev.Args = append(ev.Args, wire.Setting{Name: args[i], Value: args[i+1]})
 	}
-	before := cl.c.commands.newestEpoch
+	before := cl.set.mons.newestEpoch
 	cl.open[token.N] = &request{done: func(d objecter.Done) {
-		cl.judgeAnswer(name, before, &d)
+		cl.set.mons.checkReply(cl.n.name, name, before, &d)
 		text := fmt.Sprint(d.Err)
 		if reply, ok := d.Body.(*wire.CommandReply); ok && d.Err == nil {
 			text = reply.Text
@@ -394,4 +385,38 @@ func (cl *client) command(then func(objecter.Done), name string, args ...string)
 	}}
 	cl.c.w.Note(cl.n.name, "command", name+" "+strings.Join(args, " "))
 	cl.n.Put(ev)
+}
+
+// write writes one byte to an object and passes the result to the then callback. The write is not recorded in the
+// history.
+func (cl *client) write(pool, object string, then func(objecter.Done)) {
+	cl.submit(func(t core.Token) core.Event {
+		return objecter.Write{Token: t, Object: objecter.Object{Pool: objecter.Pool{Name: pool}, Name: object}, Timeout: 5 * time.Second,
+			Steps: []wire.Step{{Op: wire.StepWriteFull, Length: 1}}, Bulk: []byte("x")}
+	}, then)
+}
+
+// read reads an object and passes the result to the then callback. The read is not recorded in the history.
+func (cl *client) read(pool, object string, then func(objecter.Done)) {
+	cl.submit(func(t core.Token) core.Event {
+		return objecter.Read{Token: t, Object: objecter.Object{Pool: objecter.Pool{Name: pool}, Name: object}, Timeout: 5 * time.Second,
+			Steps: []wire.Step{{Op: wire.StepRead}}, Expect: 1 << 10}
+	}, then)
+}
+
+// submit sends an event with a new token to the objecter, and passes the result to the then callback.
+func (cl *client) submit(event func(core.Token) core.Event, then func(objecter.Done)) {
+	cl.next++
+	cl.open[cl.next] = &request{done: then}
+	cl.n.Put(event(core.Token{N: cl.next}))
+}
+
+// after calls do after a delay, unless the client crashes first.
+func (cl *client) after(delay time.Duration, do func()) {
+	incarnation := cl.process
+	cl.c.w.After(delay, func() {
+		if cl.process == incarnation {
+			do()
+		}
+	})
 }

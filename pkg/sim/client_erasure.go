@@ -14,7 +14,7 @@ import (
 )
 
 // In an erasure-coded pool, clients modify objects of up to three stripes with unaligned write, zero and truncate
-// steps. An object's xattr holds its value, as in a replicated pool, and Cluster.dataOf maps each value to the expected
+// steps. An object's xattr holds its value, as in a replicated pool, and ledger.dataOf maps each value to the expected
 // data. The resulting data is known when an operation starts, because a write determines every byte, and a
 // compare-and-swap succeeds only if the object has the expected value.
 
@@ -28,13 +28,13 @@ type edits struct {
 }
 
 // stepsToEdit returns the steps that change the data in a write or swap, and their payload.
-func (c *Cluster) stepsToEdit(op *history.Operation) ([]wire.Step, []byte) {
-	r := core.RandFor(c.cfg.Seed, op.Value)
-	stripe := c.poolOf(op.Object).K * store.BlockSize
+func (cs *clientSet) stepsToEdit(op *history.Operation) ([]wire.Step, []byte) {
+	r := core.RandFor(cs.c.cfg.Seed, op.Value)
+	stripe := cs.c.poolOf(op.Object).K * store.BlockSize
 	e := edits{rand: r, limit: pick(r, 100, 2*store.BlockSize, stripe+store.BlockSize, 3*stripe)}
 	switch size := max(1, e.offset()); {
 	case op.Kind == history.Swap:
-		e.data = slices.Clone(c.dataOf[op.Expected])
+		e.data = slices.Clone(cs.ledger.dataOf[op.Expected])
 	case r.IntN(2) == 0:
 		e.data = randomBytes(r, size)
 		e.send(wire.Step{Op: wire.StepWriteFull}, e.data)
@@ -50,7 +50,7 @@ func (c *Cluster) stepsToEdit(op *history.Operation) ([]wire.Step, []byte) {
 	if r.IntN(4) == 0 {
 		e.steps = append(e.steps, wire.Step{Op: wire.StepClearOmap})
 	}
-	c.dataOf[op.Value] = e.data
+	cs.ledger.dataOf[op.Value] = e.data
 	return e.steps, e.bulk
 }
 
@@ -119,14 +119,14 @@ func randomBytes(r *core.Rand, n int) []byte {
 
 // padsAppends reports whether some of the values appended to an object are padded, so that it grows across the
 // boundaries of stripes and recovery parts.
-func (c *Cluster) padsAppends(object string) bool { return c.useLarge || c.poolOf(object).K > 0 }
+func (cs *clientSet) padsAppends(object string) bool { return cs.useLarge || cs.c.poolOf(object).K > 0 }
 
 // appended returns the bytes that an append writes.
-func (c *Cluster) appended(op *history.Operation) []byte {
+func (cs *clientSet) appended(op *history.Operation) []byte {
 	data := []byte(op.Value)
-	if c.padsAppends(op.Object) {
-		data = append(data, randomBytes(core.RandFor(c.cfg.Seed, op.Value), 2*repeats(op.Value))...)
-		c.dataOf[op.Value] = data
+	if cs.padsAppends(op.Object) {
+		data = append(data, randomBytes(core.RandFor(cs.c.cfg.Seed, op.Value), 2*repeats(op.Value))...)
+		cs.ledger.dataOf[op.Value] = data
 	}
 	return data
 }
@@ -136,9 +136,9 @@ func (cl *client) parseLog(op *history.Operation, data []byte) string {
 	var values strings.Builder
 	for rest := data; len(rest) > 0; {
 		value := rest[:bytes.IndexByte(rest, ';')+1]
-		want, known := cl.c.dataOf[string(value)]
+		want, known := cl.set.ledger.dataOf[string(value)]
 		if !known || !bytes.HasPrefix(rest, want) {
-			cl.c.violation("torn object", fmt.Sprintf("%s read %s: at offset %d of %d, %.40q is not what a client appended",
+			cl.set.violation("torn object", fmt.Sprintf("%s read %s: at offset %d of %d, %.40q is not what a client appended",
 				cl.n.name, op.Object, len(data)-len(rest), len(data), rest), cl.c.objectSubject(op.Object))
 			break
 		}
@@ -164,7 +164,7 @@ func (cl *client) isDataOf(op *history.Operation, data []byte, value string) boo
 	if cl.c.poolOf(op.Object).K == 0 {
 		return isRepeated(data, value)
 	}
-	want, known := cl.c.dataOf[value]
+	want, known := cl.set.ledger.dataOf[value]
 	if step := cl.readStep(op); step.Length > 0 {
 		size := uint64(len(want))
 		want = want[min(size, step.Offset):min(size, step.Offset+step.Length)]

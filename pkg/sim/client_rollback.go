@@ -17,8 +17,8 @@ import (
 
 // rollBackOften keeps rolling random registers back to snapshots from which they have been read.
 func (s *snapshots) rollBackOften(r *core.Rand) {
-	s.c.w.After(drawDuration(r, 0, 300*time.Millisecond), func() {
-		if s.stopped || slices.ContainsFunc(s.c.clients, func(cl *client) bool { return cl.stopped }) {
+	s.c.w.After(randomDuration(r, 0, 300*time.Millisecond), func() {
+		if s.stopped || slices.ContainsFunc(s.set.all, func(cl *client) bool { return cl.stopped }) {
 			return // the workload is over, although snapshots are still being read
 		}
 		s.rollBackOften(r)
@@ -27,11 +27,11 @@ func (s *snapshots) rollBackOften(r *core.Rand) {
 			return !o.hasValue || !strings.HasPrefix(o.object, "reg.") || !slices.Contains(existing, o.snap)
 		})
 		const maxOpen = 12
-		if len(known) == 0 || len(s.open) >= maxOpen || s.c.idle {
+		if len(known) == 0 || len(s.open) >= maxOpen || s.set.idle {
 			return
 		}
 		to := pick(r, known...)
-		if s.c.useOmap && r.IntN(4) == 0 { // a rollback to a later snapshot then takes several slices
+		if s.set.useOmap && r.IntN(4) == 0 { // a rollback to a later snapshot then takes several slices
 			s.padOmap(to.object)
 		}
 		s.rollBack(to)
@@ -46,7 +46,7 @@ func (s *snapshots) rollBack(to snapReading) {
 		return objecter.Read{Token: t, Object: at, Steps: []wire.Step{{Op: wire.StepGetXattr, Name: valueAttr}}}
 	}, func(d objecter.Done) {
 		reply, ok := d.Body.(*wire.ReadReply)
-		if !ok || s.stopped || s.c.idle || string(d.Bulk) == to.value {
+		if !ok || s.stopped || s.set.idle || string(d.Bulk) == to.value {
 			return
 		}
 		op := history.Operation{Client: s.n.name, Object: to.object, Kind: history.Write, Value: to.value, Begin: s.c.w.Now()}

@@ -12,23 +12,23 @@ import (
 // disk is a node's store together with a model of commit latency. Transactions that arrive during one commit are
 // batched into the next. The disk outlives the process, but a crash loses whatever was not yet durable.
 type disk struct {
-	n            *Node
-	store        *mem.Store
-	queued       []core.Submit // not yet accepted by the store
-	outcomes     []*outcome    // outcomes not yet delivered to the core, in Submit order
-	overrun      error         // the ErrFull that the store has returned to this process, if any
-	committing   bool
-	commitBegan  time.Duration // when the current commit started
-	stuck        bool
-	slow         time.Duration // added to each commit
-	onResume     []func()      // called once neither the disk nor the process is stalled
-	crashes      int           // how often the process has crashed
-	uncleanStops uint64        // number of unclean shutdowns, reported in store.Stats
-	failed       bool          // the disk reported an error, so the process must exit
-	decayed      bool          // the metadata of some PG is corrupt
-	stale        bool          // the disk was rolled back, or is a clone
-	home         *Node         // the node that last ran an OSD from this disk, or that created it
-	work         diskWork
+	n               *Node
+	store           *mem.Store
+	queued          []core.Submit // not yet accepted by the store
+	outcomes        []*outcome    // outcomes not yet delivered to the core, in Submit order
+	overrun         error         // the ErrFull that the store has returned to this process, if any
+	committing      bool
+	commitBegan     time.Duration // when the current commit started
+	stuck           bool
+	slow            time.Duration // added to each commit
+	onResume        []func()      // called once neither the disk nor the process is stalled
+	crashes         int           // how often the process has crashed
+	uncleanStops    uint64        // number of unclean shutdowns, reported in store.Stats
+	failed          bool          // the disk reported an error, so the process must exit
+	corruptMetadata bool          // the metadata of some PG is corrupt
+	stale           bool          // the disk was rolled back, or is a clone
+	home            *Node         // the node that last ran an OSD from this disk, or that created it
+	work            diskWork
 }
 
 // outcome is the outcome of a submitted transaction.
@@ -117,16 +117,16 @@ func (d *disk) commit() {
 		d.writeBatch(batch, done)
 		return
 	}
-	d.after(d.n.w.cfg.Commit+drawDuration(d.n.rand, 0, d.n.w.cfg.Commit)+time.Duration(n)*10*time.Microsecond+d.slow, done)
+	d.after(d.n.w.cfg.Commit+randomDuration(d.n.rand, 0, d.n.w.cfg.Commit)+time.Duration(n)*10*time.Microsecond+d.slow, done)
 }
 
 // after calls do after a delay, unless the process crashes first. The call is deferred while the disk is stuck or the
 // process is paused.
 func (d *disk) after(after time.Duration, do func()) {
-	life := d.crashes
+	incarnation := d.crashes
 	d.n.w.After(after, func() {
 		switch {
-		case d.crashes != life || d.n.disk != d:
+		case d.crashes != incarnation || d.n.disk != d:
 		case d.stuck || d.n.paused:
 			d.onResume = append(d.onResume, do)
 		default:
@@ -164,9 +164,9 @@ func (d *disk) read(proc *process, e core.Read) {
 		d.after(0, func() { d.readModeled(e, reader(), deliver) })
 		return
 	}
-	d.after(drawDuration(d.n.rand, 5*time.Microsecond, 2*d.n.w.cfg.Commit), func() {
+	d.after(randomDuration(d.n.rand, 5*time.Microsecond, 2*d.n.w.cfg.Commit), func() {
 		result := e.Do(reader())
-		d.after(drawDuration(d.n.rand, 0, 100*time.Microsecond), func() { deliver(result) })
+		d.after(randomDuration(d.n.rand, 0, 100*time.Microsecond), func() { deliver(result) })
 	})
 }
 

@@ -21,21 +21,22 @@ func TestAwayForWeeks(t *testing.T) {
 	t.Parallel()
 	s := calmScenario(scenario.Scenario{Mons: 1, OSDs: 5, PGs: 4, Workload: scenario.Workload{Writers: 1, Readers: 1, Lanes: 1, Objects: 8, Think: time.Second}})
 	s.MinMaps = 100
-	c := newCluster(s, nil)
-	if !c.startCluster() {
-		t.Fatal(c.violations)
+	run := newRunning(s, Options{})
+	c := run.c
+	if !run.startCluster() {
+		t.Fatal(run.findings.violations)
 	}
-	c.runJudges()
-	for _, cl := range c.clients {
+	run.poll()
+	for _, cl := range run.clients.all {
 		cl.start()
 	}
 	away := c.osds[4]
 	away.Crash(true)
-	c.repeatCommand("osd out", "id", "4")
+	run.operator.repeatCommand("osd out", "id", "4")
 	first, open := c.state().Epoch(), 0
 	for n := 0; int(c.state().Epoch()-first) < *manyEpochs; n++ {
 		open++
-		c.operator.command(func(objecter.Done) { open-- }, "osd primary-affinity", "id", strconv.Itoa(n%4), "weight", fmt.Sprintf("0.%04d", 1000+n%9000))
+		run.operator.command(func(objecter.Done) { open-- }, "osd primary-affinity", "id", strconv.Itoa(n%4), "weight", fmt.Sprintf("0.%04d", 1000+n%9000))
 		if open == 20 && !c.runUntil(20*time.Second, func() bool { return open == 0 }) {
 			t.Fatal("the monitors do not answer commands")
 		}
@@ -44,12 +45,12 @@ func TestAwayForWeeks(t *testing.T) {
 		t.Errorf("the monitors keep maps from e%d on, so the OSD, which has e%d, misses none of them", oldest, first)
 	}
 	away.Start()
-	c.repeatCommand("osd in", "id", "4")
+	run.operator.repeatCommand("osd in", "id", "4")
 	if !c.runUntil(time.Minute, func() bool { return c.state().Map().IsUp(4) && c.allClean() }) {
 		t.Errorf("the OSD has not recovered after a minute: %s", c.uncleanPGs())
 	}
-	if len(c.violations) > 0 {
-		t.Error(c.violations)
+	if len(run.findings.violations) > 0 {
+		t.Error(run.findings.violations)
 	}
 	t.Logf("e%d to e%d", first, c.state().Epoch())
 }

@@ -56,11 +56,12 @@ func TestErasureCheckers(t *testing.T) {
 		{"parity is wrong (I8)", []uint8{3}, flipFirstByte},
 		{"a data shard is wrong (I8)", []uint8{1}, flipFirstByte},
 	} {
-		c := NewRunning(Options{Seed: 1, Scenario: &scenario.Scenario{Mons: 1, OSDs: 4, PGs: 1, K: 2}}).c
-		if !c.startCluster() {
-			t.Fatal(c.violations)
+		run := NewRunning(Options{Seed: 1, Scenario: &scenario.Scenario{Mons: 1, OSDs: 4, PGs: 1, K: 2}})
+		c := run.c
+		if !run.startCluster() {
+			t.Fatal(run.findings.violations)
 		}
-		c.clients[0].begin(history.Write, "reg.0", false, 0)
+		run.clients.all[0].begin(history.Write, "reg.0", false, 0)
 		c.w.Run(c.w.now + 2*time.Second)
 		key := c.keyOf("reg.0")
 		for _, o := range c.osds {
@@ -73,10 +74,10 @@ func TestErasureCheckers(t *testing.T) {
 				o.Store().Commit(o.Store().Pending())
 			}
 		}
-		c.judgeDecodable()
-		c.judgeContents()
-		if got := append(c.violations, Violation{})[0].What; got != tt.want {
-			t.Errorf("shards %v: got %v, want %q", tt.shards, c.violations, tt.want)
+		run.checkers.erasure.checkDecodable()
+		run.checkers.contents.checkContents()
+		if got := append(run.findings.violations, Violation{})[0].What; got != tt.want {
+			t.Errorf("shards %v: got %v, want %q", tt.shards, run.findings.violations, tt.want)
 		}
 	}
 }

@@ -25,38 +25,38 @@ type exposure struct {
 	osd string
 }
 
-// isBeyondBudget reports whether an object may lose acknowledged writes.
-func (c *Cluster) isBeyondBudget(object string) bool { return c.budget.exposed[object] != nil }
+// isBeyond reports whether an object may lose acknowledged writes.
+func (b *budget) isBeyond(object string) bool { return b.exposed[object] != nil }
 
-// exceedBudget records that the run has exceeded the fault budget.
-func (c *Cluster) exceedBudget(why string) {
-	if c.budget.why == "" {
-		c.budget.why = why
-		c.w.Note("nemesis", "beyond the budget", why)
-		c.narrate("sim", "beyond the fault budget: "+why)
+// exceed records that the run has exceeded the fault budget.
+func (b *budget) exceed(why string) {
+	if b.why == "" {
+		b.why = why
+		b.c.w.Note("nemesis", "beyond the budget", why)
+		b.story.narrate("sim", "beyond the fault budget: "+why)
 	}
 }
 
 // exceedFor takes an object out of the budget because of fault f.
-func (c *Cluster) exceedFor(object string, f *diskFault, why string) {
-	c.exceedBudget(why)
-	if !c.isBeyondBudget(object) {
-		c.budget.exposed[object] = &exposure{c.w.now - c.began, f.node.name}
+func (b *budget) exceedFor(object string, f *diskFault, why string) {
+	b.exceed(why)
+	if !b.isBeyond(object) {
+		b.exposed[object] = &exposure{b.c.w.now - b.c.began, f.node.name}
 	}
 }
 
 // exceedInPG takes the objects that two faults both affect out of the budget.
-func (c *Cluster) exceedInPG(f, earlier *diskFault) {
-	why := fmt.Sprintf("%v, while pg %s already had %v", f, c.pgName(f.span.PG), earlier)
-	c.exceedBudget(why)
-	c.budget.mayStayDown = true
+func (b *budget) exceedInPG(f, earlier *diskFault) {
+	why := fmt.Sprintf("%v, while pg %s already had %v", f, b.c.pgName(f.span.PG), earlier)
+	b.exceed(why)
+	b.mayStayDown = true
 	if f.node == nil {
 		f, earlier = earlier, f
 	}
-	for _, name := range c.names {
-		if c.affects(f, name) && c.affects(earlier, name) {
-			c.exceedFor(name, f, why)
-			c.budgetOf(name).lastCovered = nil
+	for _, name := range b.c.names {
+		if b.affects(f, name) && b.affects(earlier, name) {
+			b.exceedFor(name, f, why)
+			b.of(name).lastCovered = nil
 		}
 	}
 }
@@ -74,59 +74,30 @@ func cites(what string, invariants ...string) bool {
 }
 
 // followsFromExcess reports whether a checker's finding is a consequence of exceeding the budget, rather than a bug.
-func (c *Cluster) followsFromExcess(what string, about subject) bool {
+func (b *budget) followsFromExcess(what string, about subject) bool {
 	switch {
-	case c.budget.why == "" || !cites(what, losses...):
+	case b.why == "" || !cites(what, losses...):
 		return false
 	case about.object != "":
-		return c.isBeyondBudget(about.object)
+		return b.isBeyond(about.object)
 	case about.pg != osdmap.PGID{} && cites(what, "I4"): // a log may lose the entries of exposed objects
-		return slices.ContainsFunc(c.names, func(name string) bool { return c.isBeyondBudget(name) && c.pgOf(name).Pool == about.pg.Pool })
+		return slices.ContainsFunc(b.c.names, func(name string) bool { return b.isBeyond(name) && b.c.pgOf(name).Pool == about.pg.Pool })
 	}
-	return c.budget.mayStayDown
+	return b.mayStayDown
 }
 
 // splitHistory divides the history into the part that must be linearizable, and the complete histories of the objects
 // that have left the budget.
-func (c *Cluster) splitHistory() (within, beyond []history.Operation) {
-	if c.budget.why == "" {
-		return c.history, nil
+func (b *budget) splitHistory() (within, beyond []history.Operation) {
+	if b.why == "" {
+		return b.ledger.history, nil
 	}
-	for i, op := range c.history {
-		if e := c.budget.exposed[op.Object]; e != nil {
-			within, beyond = append(within, history.UpTo(c.history[i:i+1], c.began+e.at)...), append(beyond, op)
+	for i, op := range b.ledger.history {
+		if e := b.exposed[op.Object]; e != nil {
+			within, beyond = append(within, history.UpTo(b.ledger.history[i:i+1], b.c.began+e.at)...), append(beyond, op)
 		} else {
 			within = append(within, op)
 		}
 	}
 	return within, beyond
-}
-
-// judgeCoveredWrites checks the objects that lost writes which had no redundancy. Such an object must not fall back
-// behind its last write that did (I1). Erasure pools are exempt, because each write replaces the older shards.
-func (c *Cluster) judgeCoveredWrites(ops []history.Operation) {
-	for _, read := range ops {
-		last := c.budgetOf(read.Object).lastCovered
-		if last == nil || c.poolOf(read.Object).K > 0 || read.Kind != history.Read || read.Begin < last.End {
-			continue
-		}
-		explains := func(w history.Operation) bool {
-			if w.Object != read.Object || w.Kind == history.Read || w.Outcome != history.Unknown && w.End < last.Begin {
-				return false
-			}
-			if read.Outcome == history.Missing {
-				return w.Kind == history.Remove
-			}
-			return w.Value == read.Value
-		}
-		isOK := slices.ContainsFunc(ops, explains)
-		if last.Kind == history.Append {
-			isOK = strings.Contains(read.Value, last.Value)
-		}
-		if !isOK && read.Outcome != history.Unknown {
-			text := fmt.Sprintf("%v, after %v was acknowledged with redundancy", &read, last)
-			c.violations = append(c.violations, newViolation(read.End, writeIsGone, text, c.objectSubject(read.Object)))
-			return
-		}
-	}
 }

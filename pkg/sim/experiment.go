@@ -8,7 +8,6 @@ import (
 
 	"zeph/internal/hardware"
 	"zeph/internal/workload"
-	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim/internal/resource"
 	"zeph/pkg/store/mem"
@@ -34,32 +33,32 @@ const (
 	Healing    = "healing and checking"
 )
 
-// tellProgress calls Options.Progress, and halts the run if it says so.
-func (c *Cluster) tellProgress(p Progress) {
-	if c.opt.Progress == nil {
+// reportProgress calls Options.Progress, and halts the run if it says so.
+func (r *Running) reportProgress(p Progress) {
+	if r.c.opt.Progress == nil {
 		return
 	}
 	if p.Phase == "" {
-		if p.Phase = Faulting; c.strikeRun == nil {
+		if p.Phase = Faulting; !r.injector.started {
 			return
-		} else if c.strikeRun.faultsEnded {
+		} else if r.c.faultsEnded {
 			p.Phase = Healing
 		}
-		if p.Time = c.w.now - c.began; c.gauge.isRunning() {
-			p.UncleanPGs, p.RecoveredBytes = c.gauge.unclean, c.gauge.recovered
+		if p.Time = r.c.w.now - r.c.began; r.gauge.isRunning() {
+			p.UncleanPGs, p.RecoveredBytes = r.gauge.unclean, r.gauge.recovered
 		}
 	}
-	c.w.halted = !c.opt.Progress(p)
+	r.c.w.halted = !r.c.opt.Progress(p)
 }
 
 // What a run keeps in memory, in bytes. The figures are measured, and include the garbage collector's headroom.
 const (
-	baseMemory      = 40 << 20
-	memoryPerPair   = 20 << 10 // of OSDs that talk to each other
-	memoryPerPG     = 24 << 10 // for each replica
-	memoryPerCopy   = 1800     // for each replica or shard of an object
-	memoryPerEntry  = 800      // in a replica's log
-	memoryForShards = 8 << 20  // that an OSD encodes or decodes
+	baseMemory       = 40 << 20
+	memoryPerPair    = 20 << 10 // of OSDs that talk to each other
+	memoryPerPG      = 24 << 10 // for each replica
+	memoryPerReplica = 1800     // for each replica or shard of an object
+	memoryPerEntry   = 800      // in a replica's log
+	memoryForShards  = 8 << 20  // that an OSD encodes or decodes
 )
 
 // memoryFor estimates the peak memory of a run whose clients use the given number of objects, and write so often.
@@ -69,7 +68,7 @@ func (s *settings) memoryFor(objects, writes int) uint64 {
 	for _, p := range pools {
 		size, share := uint64(p.Size), uint64(objects/len(pools)+1)
 		entries := min(share+uint64(writes/len(pools)), uint64(p.PGs)*uint64(3*s.MinLog))
-		sum += size * (uint64(p.PGs)*memoryPerPG + share*memoryPerCopy + entries*memoryPerEntry)
+		sum += size * (uint64(p.PGs)*memoryPerPG + share*memoryPerReplica + entries*memoryPerEntry)
 		if p.K > 0 {
 			sum += uint64(s.OSDs) * memoryForShards
 		}
@@ -155,25 +154,25 @@ func (c *Cluster) locate(n *Node) (string, hardware.Place) {
 }
 
 // startExperiment preloads the data and turns the hardware on. It reports whether it succeeded.
-func (c *Cluster) startExperiment() bool {
-	if c.cfg.LoadKeys() != nil {
-		plan, err := workload.New(&c.cfg.Scenario, c.cfg.Seed, c.opt.Open)
+func (r *Running) startExperiment() bool {
+	if r.c.cfg.LoadKeys() != nil {
+		plan, err := workload.New(&r.c.cfg.Scenario, r.c.cfg.Seed, r.c.opt.Open)
 		if err != nil {
-			c.violation("the cluster does not start", err.Error())
+			r.findings.violation("the cluster does not start", err.Error())
 			return false
 		}
-		c.load = &load{c: c, plan: plan, index: make(map[objectID]int), shardBytes: make(map[[2]int]byte)}
-		for _, cl := range c.clients {
+		r.clients.load = &load{c: r.c, set: r.clients, findings: r.findings, plan: plan, index: make(map[objectID]int), shardBytes: make(map[[2]int]byte)}
+		for _, cl := range r.clients.all {
 			if plan.IsOpen() {
 				cl.lanes = 0
 			}
 		}
-		if !c.load.preload() {
+		if !r.clients.load.preload(r.reportProgress) {
 			return false
 		}
 	}
-	if c.w.machines != nil {
-		c.w.machines.on = true
+	if r.c.w.machines != nil {
+		r.c.w.machines.on = true
 	}
 	return true
 }
@@ -182,58 +181,45 @@ func (c *Cluster) startExperiment() bool {
 const afterSteps = 10 * time.Second
 
 // isFaultPhaseOver reports whether it is time to end the faults. If the run has no given length, it then sets Seconds.
-func (c *Cluster) isFaultPhaseOver() bool {
-	elapsed := c.w.now - c.began
-	planned := elapsed >= time.Duration(c.cfg.Seconds)*time.Second
-	if !c.cfg.openEnded || c.w.halted {
-		return planned || c.w.halted
+func (r *Running) isFaultPhaseOver() bool {
+	elapsed := r.c.w.now - r.c.began
+	planned := elapsed >= time.Duration(r.c.cfg.Seconds)*time.Second
+	if !r.c.cfg.openEnded || r.c.w.halted {
+		return planned || r.c.w.halted
 	}
-	over, t := planned, c.timeline
-	if hasTrace := c.cfg.Workload.Trace != ""; t != nil && t.taken == len(c.cfg.Steps) {
-		over = c.w.now >= t.busyUntil+afterSteps && (t.untils == 0 || planned)
+	over, t := planned, r.timeline
+	if hasTrace := r.c.cfg.Workload.Trace != ""; t != nil && t.taken == len(r.c.cfg.Steps) {
+		over = r.c.w.now >= t.busyUntil+afterSteps && (t.untils == 0 || planned)
 	} else if t == nil && hasTrace {
 		over = true
 	}
-	if c.cfg.Workload.Trace != "" {
-		over = over && !c.load.hasMore && !slices.ContainsFunc(c.clients, func(cl *client) bool { return len(cl.open) > 0 })
+	if r.c.cfg.Workload.Trace != "" {
+		over = over && !r.clients.load.hasMore && !r.clients.isBusy()
 	}
-	stalled := !c.gauge.isRecovering(scenario.DefaultHeal * time.Second)
-	if over = over && elapsed > 0 && elapsed%time.Second == 0 && (!c.gauge.recorder.Recovering() || stalled); over {
-		c.cfg.Seconds = int(elapsed / time.Second)
+	stalled := !r.gauge.isRecovering(scenario.DefaultHeal * time.Second)
+	if over = over && elapsed > 0 && elapsed%time.Second == 0 && (!r.gauge.recorder.Recovering() || stalled); over {
+		r.c.cfg.Seconds = int(elapsed / time.Second)
 	}
 	return over
 }
 
 // endExperiment ends the measurements and the open loop.
-func (c *Cluster) endExperiment() {
-	c.gauge.finish()
-	if c.load != nil && c.load.stopArrivals != nil {
-		c.load.stopArrivals()
+func (r *Running) endExperiment() {
+	r.gauge.finish()
+	if r.clients.load != nil && r.clients.load.stopArrivals != nil {
+		r.clients.load.stopArrivals()
 	}
-}
-
-// osdsLeftOut returns the OSDs that do not come back when the faults end.
-func (c *Cluster) osdsLeftOut() (ids []int) {
-	if !c.cfg.keepsOut || c.cfg.Faults != nil || !c.allClean() {
-		return nil
-	}
-	for id := range c.osds {
-		if !c.state().Map().IsIn(osdmap.OSDID(id)) {
-			ids = append(ids, id)
-		}
-	}
-	return ids
 }
 
 // awaitClean runs until every PG is clean, and reports whether that happened within the limit. In an experiment without
 // the key heal, the limit starts again as long as recovery makes progress.
-func (c *Cluster) awaitClean(limit time.Duration) bool {
-	clean := c.runUntil(limit, c.allClean)
-	for !clean && c.cfg.IsExperiment() && c.cfg.Heal == 0 && c.gauge.isRecovering(limit) {
-		clean = c.runUntil(limit, c.allClean)
+func (r *Running) awaitClean(limit time.Duration) bool {
+	clean := r.c.runUntil(limit, r.c.allClean)
+	for !clean && r.c.cfg.IsExperiment() && r.c.cfg.Heal == 0 && r.gauge.isRecovering(limit) {
+		clean = r.c.runUntil(limit, r.c.allClean)
 	}
-	if c.w.machines != nil {
-		c.w.machines.on = false
+	if r.c.w.machines != nil {
+		r.c.w.machines.on = false
 	}
 	return clean
 }

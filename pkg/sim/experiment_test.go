@@ -124,7 +124,7 @@ seconds: 4
 func TestLoadFindsALostObject(t *testing.T) {
 	t.Parallel()
 	r := NewRunning(experimentOptions(t, smallStudy+"workload: {rate: 0}\nseconds: 1"))
-	st := r.begin()
+	r.begin()
 	r.runFaults()
 	for _, n := range r.c.actingNodes(r.c.pgOf("obj.7")) {
 		var txn store.Txn
@@ -132,7 +132,7 @@ func TestLoadFindsALostObject(t *testing.T) {
 		_ = n.Store().Submit(&txn, func(error) {})
 		n.Store().Commit(1)
 	}
-	if v := r.conclude(st).Violations; len(v) != 1 || v[0].What != writeIsGone || !strings.Contains(v[0].Text, "obj.7") {
+	if v := r.conclude().Violations; len(v) != 1 || v[0].What != writeIsGone || !strings.Contains(v[0].Text, "obj.7") {
 		t.Errorf("got the violations %v", v)
 	}
 }

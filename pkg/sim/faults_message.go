@@ -17,22 +17,22 @@ var moments = []wire.Type{
 
 // crashOnMessage crashes an OSD as soon as its core has handled a message of a randomly chosen type. It also restarts
 // another OSD to provoke such messages.
-func (st *striker) crashOnMessage() {
-	o, what := st.drawOSD(), pick(st.rand, moments...)
+func crashOnMessage(f *fault) {
+	o, what := f.pickOSD(), pick(f.rand, moments...)
 	over := false
 	o.onEvent = func(ev core.Event) {
 		if m, ok := ev.(core.Received); ok && typeOf(m) == what && !over {
 			over = true
-			st.recording(func() {
-				st.c.w.Note(o.name, "got", what.String())
-				lo, hi := st.drawDowntime()
-				st.kill(o, lo, hi)
+			f.recording(func() {
+				f.c.w.Note(o.name, "got", what.String())
+				lo, hi := f.pickDowntime()
+				f.kill(o, lo, hi)
 			})
 		}
 	}
-	st.after(12*time.Second, 12*time.Second, func() { over = true })
-	if other := st.drawOtherOSD(o); other != o {
-		st.after(0, time.Second, func() { st.kill(other, 100*time.Millisecond, 2*time.Second) })
+	f.after(12*time.Second, 12*time.Second, func() { over = true })
+	if other := f.pickOtherOSD(o); other != o {
+		f.after(0, time.Second, func() { f.kill(other, 100*time.Millisecond, 2*time.Second) })
 	}
 }
 

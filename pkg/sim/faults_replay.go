@@ -7,21 +7,21 @@ import (
 	"zeph/pkg/wire"
 )
 
-// replay duplicates some of a node's messages, as a faulty proxy or a replay attack would.
-func (st *striker) replay() {
-	w := st.c.w
-	from := w.nodes[st.rand.IntN(len(w.nodes))]
-	if st.chance(50) {
-		from = st.c.clients[st.rand.IntN(len(st.c.clients))].n
+// replayMessages duplicates some of a node's messages, as a faulty proxy or a replay attack would.
+func replayMessages(f *fault) {
+	w := f.c.w
+	from := w.nodes[f.rand.IntN(len(w.nodes))]
+	if f.chance(50) {
+		from = f.clients.all[f.rand.IntN(len(f.clients.all))].n
 	}
-	share := 1 + st.rand.IntN(pick(st.rand, 20_000, 500_000)) // per million, so up to half of the messages
-	st.alterMessages(from, "replay", func(r *linkFaults) { r.repeat = share })
+	share := 1 + f.rand.IntN(pick(f.rand, 20_000, 500_000)) // per million, so up to half of the messages
+	f.alterMessages(from, "replay", func(r *linkFaults) { r.repeat = share })
 }
 
 // alterMessages temporarily applies a fault to the links from one node to all others.
-func (st *striker) alterMessages(from *Node, what string, with func(*linkFaults)) {
-	w := st.c.w
-	st.injectFor(200*time.Millisecond, 6*time.Second, func() {
+func (f *fault) alterMessages(from *Node, what string, with func(*linkFaults)) {
+	w := f.c.w
+	f.injectFor(200*time.Millisecond, 6*time.Second, func() {
 		eachPair([]*Node{from}, w.nodes, func(from, to *Node) { w.alterLink(from, to, with) })
 		w.Note(from.name, what, "")
 	})
@@ -43,7 +43,7 @@ func (s *session) replay(side int, m *message) {
 	}
 	again := &message{kind: requested, typ: m.typ, epoch: m.epoch, body: resent(m.body), bulk: m.bulk, id: m.id, trace: m.trace}
 	l, first := s.link, m.call
-	w.After(drawDuration(w.rand, 0, pick(w.rand, 10*time.Millisecond, time.Second, 20*time.Second)), func() {
+	w.After(randomDuration(w.rand, 0, pick(w.rand, 10*time.Millisecond, time.Second, 20*time.Second)), func() {
 		if !first.executed || !from.alive() || from.gid != s.gid[side] || l.closed || l.hasCall(again.id) {
 			return
 		}
@@ -79,7 +79,7 @@ func (proc *process) replayHint(to *Node, ev core.Received) {
 	w := proc.n.w
 	if share := w.linkFaults[proc.n.index][to.index].repeat; share > 0 && w.rand.Chance(share) {
 		receiver := to.process
-		w.After(drawDuration(w.rand, 0, 5*time.Second), func() {
+		w.After(randomDuration(w.rand, 0, 5*time.Second), func() {
 			if receiver.alive() && !to.paused {
 				receiver.put(ev)
 			}

@@ -12,29 +12,29 @@ import (
 
 // partialWrite lets the next write to a PG reach only a random subset of its members, and then ends the interval. The
 // subset does not always include the primary, because the primary's disk may be the last to commit.
-func (st *striker) partialWrite() { st.interruptWrite(nil) }
+func partialWrite(f *fault) { f.interruptWrite(nil) }
 
 // partialWriteAndDiskFault interrupts a write, so that it is not acknowledged, and makes the disk of one member faulty.
 // The old and the new version of the object then each depend on few disks, and recovery must destroy neither too early.
-func (st *striker) partialWriteAndDiskFault() {
-	c := st.c
-	if c.useOmap && st.chance(30) {
-		c.operator.padOmap(fmt.Sprint("reg.", st.rand.IntN(c.cfg.Workload.Objects)))
+func partialWriteAndDiskFault(f *fault) {
+	c := f.c
+	if f.clients.useOmap && f.chance(30) {
+		f.operator.padOmap(fmt.Sprint("reg.", f.rand.IntN(c.cfg.Workload.Objects)))
 	}
-	st.interruptWrite(func(id osdmap.PGID, reached, missed []*Node) {
-		o := pick(st.rand, pick(st.rand, reached, reached, missed)...)
-		switch st.rand.IntN(4) {
+	f.interruptWrite(func(id osdmap.PGID, reached, missed []*Node) {
+		o := pick(f.rand, pick(f.rand, reached, reached, missed)...)
+		switch f.rand.IntN(4) {
 		case 0:
-			st.duringRecovery(o, pick(st.rand, st.replaceDiskOf, st.remove))
+			f.duringRecovery(o, pick(f.rand, f.replaceDiskOf, f.remove))
 		case 1:
-			st.after(0, time.Second, func() { st.unlessEnded(o, pick(st.rand, st.replaceDiskOf, st.remove)) })
+			f.after(0, time.Second, func() { f.unlessEnded(o, pick(f.rand, f.replaceDiskOf, f.remove)) })
 		default:
 			head := storedReplicaOf(reached[0].Store(), id).Head
 			for _, name := range c.names {
 				key := c.keyOf(name)
 				if info, err := reached[0].Store().Stat(key); err == nil && info.Version == head && c.pgOf(name) == id &&
-					c.corrupt(o, key, pick(st.rand, st.corruptBlock, st.corruptAnyPart, corruptValueEntry)) {
-					c.callOperator()
+					f.corrupt(o, key, pick(f.rand, f.corruptBlock, f.corruptAnyPart, corruptValueEntry)) {
+					f.operator.alert()
 				}
 			}
 		}
@@ -42,40 +42,40 @@ func (st *striker) partialWriteAndDiskFault() {
 }
 
 // duringRecovery injects a fault into an OSD just after it has handled one of its next few recovery messages.
-func (st *striker) duringRecovery(o *Node, inject func(*Node)) {
-	left := 1 + st.rand.IntN(3)
+func (f *fault) duringRecovery(o *Node, inject func(*Node)) {
+	left := 1 + f.rand.IntN(3)
 	o.onEvent = func(ev core.Event) {
 		m, ok := ev.(core.Received)
 		if !ok || !slices.Contains([]wire.Type{wire.TypePGPull, wire.TypePGPush, wire.TypePGPushed}, typeOf(m)) {
 			return
 		}
 		if left--; left == 0 {
-			st.after(0, time.Millisecond, func() { st.unlessEnded(o, inject) })
+			f.after(0, time.Millisecond, func() { f.unlessEnded(o, inject) })
 		}
 	}
 }
 
 // unlessEnded injects a fault into an OSD if the fault phase is still going on.
-func (st *striker) unlessEnded(o *Node, inject func(*Node)) {
-	if !st.faultsEnded {
+func (f *fault) unlessEnded(o *Node, inject func(*Node)) {
+	if !f.c.faultsEnded {
 		inject(o)
 	}
 }
 
 // interruptWrite implements partialWrite. If also is not nil, it is called just before the interval ends, with the
 // members that stored the write and those that did not.
-func (st *striker) interruptWrite(also func(id osdmap.PGID, reached, missed []*Node)) {
-	c := st.c
-	id, acting := st.drawActing()
-	if len(acting) < 2 || st.activePrimary(id) == nil {
+func (f *fault) interruptWrite(also func(id osdmap.PGID, reached, missed []*Node)) {
+	c := f.c
+	id, acting := f.pickActing()
+	if len(acting) < 2 || f.c.activePrimary(id) == nil {
 		return
 	}
 	primary := acting[0]
 	for i := range acting {
-		other := st.rand.IntN(i + 1)
+		other := f.rand.IntN(i + 1)
 		acting[i], acting[other] = acting[other], acting[i]
 	}
-	j := 1 + st.rand.IntN(len(acting)-1)
+	j := 1 + f.rand.IntN(len(acting)-1)
 	reached, missed := acting[:j], acting[j:]
 	heal := c.w.inject(func() {
 		for _, o := range missed {
@@ -86,18 +86,18 @@ func (st *striker) interruptWrite(also func(id osdmap.PGID, reached, missed []*N
 			}
 		}
 	})
-	st.after(2*time.Second, 4*time.Second, heal)
-	st.whenTrue(1500*time.Millisecond, func() bool { return isAhead(id, reached, missed) }, func() {
+	f.after(2*time.Second, 4*time.Second, heal)
+	f.whenTrue(1500*time.Millisecond, func() bool { return isAhead(id, reached, missed) }, func() {
 		c.w.Note("nemesis", "partial write", fmt.Sprintf("pg %v: on %d of %d members", id, j, len(acting)))
 		c.countRareState(fmt.Sprintf("a write reaches only %d of %d members", j, len(acting)))
 		if slices.Contains(missed, primary) {
 			primary.Store().Crash(0) // an ordinary crash might make the write durable
-			st.kill(primary, 100*time.Millisecond, 4*time.Second)
+			f.kill(primary, 100*time.Millisecond, 4*time.Second)
 		}
 		if also != nil {
 			also(id, reached, missed)
 		}
-		st.endInterval(primary, reached, missed)
+		f.endInterval(primary, reached, missed)
 	})
 }
 
@@ -112,15 +112,15 @@ func isAhead(id osdmap.PGID, first, others []*Node) bool {
 
 // endInterval crashes members after a partial write, so that the next peering sees the members that have the write, the
 // members that missed it, or both.
-func (st *striker) endInterval(primary *Node, reached, missed []*Node) {
+func (f *fault) endInterval(primary *Node, reached, missed []*Node) {
 	stop := func(all ...*Node) {
-		lo, hi := st.drawDowntime()
+		lo, hi := f.pickDowntime()
 		for _, o := range all {
-			st.kill(o, lo, hi)
-			st.c.operator.command(nil, "osd down", "id", idOf(o))
+			f.kill(o, lo, hi)
+			f.operator.command(nil, "osd down", "id", idOf(o))
 		}
 	}
-	switch st.rand.IntN(4) {
+	switch f.rand.IntN(4) {
 	case 0:
 		stop(primary)
 	case 1:
@@ -130,13 +130,13 @@ func (st *striker) endInterval(primary *Node, reached, missed []*Node) {
 	default:
 		// Let the PG peer with the write and perhaps copy it to a spare OSD, then take away a member that has it.
 		stop(missed...)
-		if spare := idOf(missed[0]); st.chance(50) {
-			st.c.operator.command(nil, "osd out", "id", spare)
-			st.after(3*time.Second, 8*time.Second, func() { st.c.operator.command(nil, "osd in", "id", spare) })
+		if spare := idOf(missed[0]); f.chance(50) {
+			f.operator.command(nil, "osd out", "id", spare)
+			f.after(3*time.Second, 8*time.Second, func() { f.operator.command(nil, "osd in", "id", spare) })
 		}
-		st.after(50*time.Millisecond, time.Second, func() {
-			if !st.faultsEnded {
-				stop(pick(st.rand, reached...))
+		f.after(50*time.Millisecond, time.Second, func() {
+			if !f.c.faultsEnded {
+				stop(pick(f.rand, reached...))
 			}
 		})
 	}

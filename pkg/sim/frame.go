@@ -15,15 +15,16 @@ import (
 // viewer takes snapshots (frames) of a cluster without affecting it.
 type viewer struct {
 	c        *Cluster
+	r        *Running
 	messages messageLog
 	homes    homes
 	log      frameLog
 }
 
 // newViewer returns a viewer and starts recording messages.
-func newViewer(c *Cluster) *viewer {
-	v := &viewer{c: c, messages: make(messageLog)}
-	c.w.onMessage = v.noteMessage
+func newViewer(r *Running) *viewer {
+	v := &viewer{c: r.c, r: r, messages: make(messageLog)}
+	r.c.w.onMessage = v.noteMessage
 	return v
 }
 
@@ -31,7 +32,7 @@ func newViewer(c *Cluster) *viewer {
 // (1-based), and the recent messages of pg. If pg is empty, no messages are included.
 func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	c := v.c
-	v.log.update(c)
+	v.log.update(v.r.story, v.r.injector.injected)
 	f := &view.Frame{TimeMS: (c.w.now - c.began).Milliseconds(), Log: v.log.from(from), Messages: v.messages.of(pg)}
 	f.DegradedRead = v.messages.degradedRead(pg)
 	for _, m := range c.monList {
@@ -39,17 +40,17 @@ func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	}
 	v.askLeader(f)
 	for _, n := range slices.Concat(c.mons, c.osds) {
-		f.Daemons = append(f.Daemons, c.daemon(n))
+		f.Daemons = append(f.Daemons, v.daemon(n))
 	}
-	for _, cl := range c.clients {
+	for _, cl := range v.r.clients.all {
 		f.Clients = append(f.Clients, cl.waits())
 	}
-	for _, p := range c.partitions {
+	for _, p := range v.r.injector.partitions {
 		if p.drops {
 			f.Partitions = append(f.Partitions, p.side)
 		}
 	}
-	f.Load = !c.idle
+	f.Load = !v.r.clients.idle
 	f.Verdict = view.JudgeFrame(f)
 	return f
 }
@@ -66,7 +67,7 @@ func (v *viewer) askLeader(f *view.Frame) {
 		f.Status = s.(*status.Status)
 		f.Tree, f.PGs, f.Use = look[*status.OSDTree](core, "osd tree"), look[*status.PGList](core, "pg ls"), look[*status.OSDDF](core, "osd df")
 		f.Balancer = look[*status.Balancer](core, "balancer status")
-		v.c.updateStates(f)
+		v.updateStates(f)
 		f.Home = v.homeOf(core.State().Map())
 	}
 }
@@ -100,12 +101,12 @@ func look[T any](core *mon.Core, name string) T {
 }
 
 // updateStates replaces the PG states in a frame with the current ones.
-func (c *Cluster) updateStates(f *view.Frame) {
+func (v *viewer) updateStates(f *view.Frame) {
 	counts := make(map[string]int)
 	for i := range f.PGs.PGs {
 		p := &f.PGs.PGs[i]
 		if id, err := osdmap.ParsePGID(p.PG); err == nil {
-			p.State = c.shownState(id, p.State)
+			p.State = v.c.shownState(id, p.State)
 		}
 		counts[p.State]++
 	}
@@ -141,7 +142,7 @@ func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 }
 
 // daemon returns the actual state of a process, regardless of what the monitors believe.
-func (c *Cluster) daemon(n *Node) view.Daemon {
+func (v *viewer) daemon(n *Node) view.Daemon {
 	d := view.Daemon{Name: n.name, State: view.Runs}
 	switch {
 	case !n.Up():
@@ -158,7 +159,7 @@ func (c *Cluster) daemon(n *Node) view.Daemon {
 		d.Disk = "slow"
 	}
 	w := n.w
-	for _, other := range slices.Concat(c.mons, c.osds) {
+	for _, other := range slices.Concat(v.c.mons, v.c.osds) {
 		if other != n && !(w.Reaches(n, other, wire.Control) && w.Reaches(other, n, wire.Control)) {
 			d.CutFrom = append(d.CutFrom, other.name)
 		}

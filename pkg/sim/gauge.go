@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -17,9 +18,33 @@ import (
 // Measured holds the measurements of a run's fault phase: latency, recovery, the busiest resources, and a timeline.
 type Measured = measure.Result
 
+// availability measures whether all PGs are active, at each poll of the checkers.
+type availability struct {
+	polls       int
+	activePolls int           // number of polls at which every PG was active
+	gap         time.Duration // longest period in which some PG was inactive
+	gapSince    time.Duration // when the current gap started; 0 while all PGs are active
+}
+
+func (a *availability) note(now time.Duration, allActive bool) {
+	a.polls++
+	if allActive {
+		a.activePolls, a.gapSince = a.activePolls+1, 0
+		return
+	}
+	a.gapSince = cmp.Or(a.gapSince, now)
+	a.gap = max(a.gap, now-a.gapSince)
+}
+
 // gauge measures the fault phase of a run without affecting it. The methods of a nil gauge do nothing.
 type gauge struct {
-	c        *Cluster
+	c            *Cluster
+	story        *story
+	budget       allowance
+	clients      *clientSet
+	injector     *injector
+	availability *availability
+
 	recorder measure.Recorder
 	result   *Measured // nil until the fault phase has ended
 
@@ -27,23 +52,24 @@ type gauge struct {
 	recovered       uint64        // unlike the result, this includes the time after the fault phase
 	lastRecovered   time.Duration // when recovery last made progress; 0 if it never has
 
-	unclean      int // number of PGs at the last look
+	unclean      int // number of PGs at the last poll
 	epoch        osdmap.Epoch
 	faults       int
 	watchUntil   time.Duration // until then, the PGs' states may change at any moment
-	nextSlowLook time.Duration
+	nextSlowPoll time.Duration
 }
 
 // shownResources is the number of resources that a report lists.
 const shownResources = 8
 
 // startGauge starts measuring, if the run is an experiment or its options ask for it.
-func (c *Cluster) startGauge() {
-	if !c.opt.Measure && !c.cfg.IsExperiment() {
+func (r *Running) startGauge() {
+	if !r.c.opt.Measure && !r.c.cfg.IsExperiment() {
 		return
 	}
-	g, w := &gauge{c: c}, c.w
-	c.gauge = g
+	w := r.c.w
+	g := &gauge{c: r.c, story: r.story, budget: r.budget, clients: r.clients, injector: r.injector, availability: &r.availability}
+	r.gauge = g
 	onEffect, onArrival := w.onEffect, w.onArrival
 	w.onEffect = func(n *Node, e core.Effect) {
 		onEffect(n, e)
@@ -140,21 +166,23 @@ func (g *gauge) skipsPoll() bool {
 		return false
 	}
 	c := g.c
-	if epoch := c.state().Epoch(); epoch != g.epoch || c.faults != g.faults {
-		g.epoch, g.faults, g.watchUntil = epoch, c.faults, c.w.now+time.Second/2
+	if epoch := c.state().Epoch(); epoch != g.epoch || g.injector.count != g.faults {
+		g.epoch, g.faults, g.watchUntil = epoch, g.injector.count, c.w.now+time.Second/2
 	}
-	if c.w.now < g.nextSlowLook && c.observed.gapSince == 0 && (c.w.now >= g.watchUntil || !g.isRunning()) {
+	if c.w.now < g.nextSlowPoll && g.availability.gapSince == 0 && (c.w.now >= g.watchUntil || !g.isRunning()) {
 		return true
 	}
-	g.nextSlowLook = c.w.now + c.slowLookEvery()
+	g.nextSlowPoll = c.w.now + c.slowPollInterval()
 	return false
 }
 
-// slowLookEvery is a polling interval that grows with the number of PGs.
-func (c *Cluster) slowLookEvery() time.Duration { return lookEvery * time.Duration(1+c.pgCount()/256) }
+// slowPollInterval is a polling interval that grows with the number of PGs.
+func (c *Cluster) slowPollInterval() time.Duration {
+	return pollInterval * time.Duration(1+c.pgCount()/256)
+}
 
-// look records the state of the PGs.
-func (g *gauge) look() {
+// poll records the state of the PGs.
+func (g *gauge) poll() {
 	if !g.isRunning() {
 		return
 	}
@@ -175,14 +203,14 @@ func (g *gauge) look() {
 		}
 	}
 	if s.Clean = g.unclean == 0; s.Unavailable > 0 {
-		g.watchUntil = max(g.watchUntil, c.w.now+2*lookEvery)
+		g.watchUntil = max(g.watchUntil, c.w.now+2*pollInterval)
 	}
 	was := g.recorder.Recovering()
 	if g.recorder.Look(g.now(), s); was && s.Clean && c.w.machines != nil {
 		c.w.machines.Measure(c.w.now, false)
 	}
-	if c.load != nil && c.hasFaultyDisk() {
-		c.load.sawFaultyDisk = true
+	if g.clients.load != nil && g.budget.hasFaultyDisk() {
+		g.clients.load.sawFaultyDisk = true
 	}
 }
 
@@ -209,14 +237,14 @@ func (g *gauge) finish() {
 		return
 	}
 	c := g.c
-	for _, cl := range c.clients {
+	for _, cl := range g.clients.all {
 		for _, token := range slices.Sorted(maps.Keys(cl.open)) {
 			if op := &cl.open[token].op; op.Client != "" {
 				g.countOp(op.Kind, op.Begin, measure.Unfinished)
 			}
 		}
 	}
-	for _, line := range c.story.lines {
+	for _, line := range g.story.lines {
 		if line.Who == "step" {
 			g.recorder.Mark(line.At, line.Text)
 		}

@@ -27,12 +27,15 @@ func TestHashes(t *testing.T) {
 }
 
 // TestManyHashes prints the trace hashes of short runs under faults, for comparing two builds. Renaming identifiers or
-// rewording text must not change the hashes.
+// rewording text must not change the hashes. The kinds of runs repeat every 7 seeds, so that each kind also meets the
+// seeds that scale the limits down or turn on every feature.
 func TestManyHashes(t *testing.T) {
 	if *manyHashes == 0 {
 		t.Skip("compares two builds: make sim-hashes")
 	}
 	for seed := range uint64(*manyHashes) {
-		fmt.Printf("seed %d: %s\n", seed+1, Run(Options{Seed: seed + 1, Seconds: 4}).TraceHash)
+		o := []Options{{}, {Erasure: codes}, {}, {Snapshots: true}, {}, {Mixed: true}, {Mixed: true}}[seed%7]
+		o.Seed, o.Seconds = seed+1, 4
+		fmt.Printf("%s: %s\n", replayCommand(&o), Run(o).TraceHash)
 	}
 }

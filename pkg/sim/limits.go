@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -60,125 +61,127 @@ func (s *settings) scaleLimits(o *Options) {
 // hasSmallLimits reports whether the run's limits are scaled down.
 func (s *settings) hasSmallLimits() bool { return s.PG.PageItems != 0 }
 
-// backlog makes an OSD miss writes, and pauses recovery when it returns, so that the logs grow past its missing
+// buildBacklog makes an OSD miss writes, and pauses recovery when it returns, so that the logs grow past its missing
 // objects. The OSD may crash again while it merges the log.
-func (st *striker) backlog() {
-	o := st.drawOSD()
-	st.c.operator.command(func(objecter.Done) {
-		st.after(2*time.Second, 6*time.Second, func() { st.c.endBacklog() })
+func buildBacklog(f *fault) {
+	o := f.pickOSD()
+	f.operator.command(func(objecter.Done) {
+		f.after(2*time.Second, 6*time.Second, func() { f.operator.endBacklog() })
 	}, "flag set", "flag", "norecover")
-	o.Crash(st.chance(30))
-	st.after(500*time.Millisecond, 3*time.Second, func() {
-		st.c.restart(o)
-		if st.chance(50) && !st.faultsEnded {
-			st.c.afterStaging[o] = func() { st.after(0, 2*st.c.w.cfg.Commit, func() { st.killUnlessEnded(o) }) }
+	o.Crash(f.chance(30))
+	f.after(500*time.Millisecond, 3*time.Second, func() {
+		f.c.restart(o)
+		if f.chance(50) && !f.c.faultsEnded {
+			o.afterStaging = func() { f.after(0, 2*f.c.w.cfg.Commit, func() { f.killUnlessEnded(o) }) }
 		}
 	})
 }
 
-func (st *striker) killUnlessEnded(o *Node) {
-	if !st.faultsEnded {
-		st.kill(o, 100*time.Millisecond, time.Second)
+func (f *fault) killUnlessEnded(o *Node) {
+	if !f.c.faultsEnded {
+		f.kill(o, 100*time.Millisecond, time.Second)
 	}
 }
-
-// endBacklog lets recovery continue.
-func (c *Cluster) endBacklog() { c.commandUntilDone("flag unset", "flag", "norecover") }
 
 // rejectTransaction makes an OSD's store reject the next transaction of a PG, as it would after a bug. The operators
 // restart the OSD a little later.
-func (st *striker) rejectTransaction() {
-	o := st.drawOSD()
-	st.c.rejects[o] = true
-	st.after(time.Second, 4*time.Second, func() {
-		if delete(st.c.rejects, o); st.c.hasFailedReplica(o) && o.Up() {
-			st.kill(o, 100*time.Millisecond, time.Second)
+func rejectTransaction(f *fault) {
+	o := f.pickOSD()
+	o.rejectNext = true
+	f.after(time.Second, 4*time.Second, func() {
+		if o.rejectNext = false; o.hasFailedReplica() && o.Up() {
+			f.kill(o, 100*time.Millisecond, time.Second)
 		}
 	})
 }
 
-// limits is the state of the faults and checks in this file. Its maps are never iterated.
-type limits struct {
-	rejects      map[*Node]bool   // the node's store is to reject the next transaction of a PG
-	rejectedAt   map[*Node]int    // the last start of the node in which its store did so
-	afterStaging map[*Node]func() // called when the node next stages a change
-
-	newestWrite map[osdmap.PGID]wire.PGVersion // tells a new write from a resent one
-}
-
-// watchLimits makes the cluster inspect every effect of its OSDs.
-func (c *Cluster) watchLimits() {
-	c.limits = limits{map[*Node]bool{}, map[*Node]int{}, map[*Node]func(){}, map[osdmap.PGID]wire.PGVersion{}}
-	c.w.onEffect = func(n *Node, effect core.Effect) {
-		switch e := effect.(type) {
-		case core.Log:
-			if strings.HasPrefix(e.Message, "pg replica failed") {
-				c.judgeFailedReplica(n, &e)
-			}
-		case core.Submit:
-			if e.Token.PG.Pool > 0 {
-				c.judgeTransaction(n, e.Token.PG, e.Txn)
-			}
-		case core.Send:
-			c.judgeMessageSize(n, e.Body)
-		case core.Call:
-			c.judgeMessageSize(n, e.Body)
-		}
-	}
-	if c.cfg.hasSmallLimits() {
-		c.w.readerOf = func(s *mem.Store) store.Reader { return smallPages{s, c} }
-	}
+// txnFaults holds the faults that wait for one of a node's transactions.
+type txnFaults struct {
+	rejectNext   bool   // the store is to reject the next transaction of a PG
+	rejectedIn   int    // the last start of the node in which its store did so; 0 if it never has
+	afterStaging func() // called when the node next stages a change
 }
 
 // hasFailedReplica reports whether a fault has made the node's store reject a transaction since the node started.
-func (c *Cluster) hasFailedReplica(n *Node) bool {
-	start, ever := c.rejectedAt[n]
-	return ever && start == n.starts
-}
+func (n *Node) hasFailedReplica() bool { return n.rejectedIn > 0 && n.rejectedIn == n.starts }
 
-// judgeFailedReplica checks that a replica fails only if a fault made its store reject a transaction.
-func (c *Cluster) judgeFailedReplica(n *Node, e *core.Log) {
-	if c.hasFailedReplica(n) {
-		c.countRareState("pg replica fails")
+// triggerTxnFaults injects the faults that wait for a PG's transaction, if the effect submits one.
+func (n *Node) triggerTxnFaults(effect core.Effect) {
+	e, ok := effect.(core.Submit)
+	if !ok || e.Token.PG.Pool <= 0 {
 		return
 	}
-	c.violation("a store rejected a transaction", n.name+": "+fmt.Sprintln(e.Args...))
+	stages := func(op store.Op) bool {
+		return (op.Kind == store.OpSetRows || op.Kind == store.OpAppendLog) && len(op.Rows) > 0 && strings.HasPrefix(op.Rows[0].Key, "staged/")
+	}
+	if then := n.afterStaging; then != nil && slices.ContainsFunc(e.Txn.Ops, stages) {
+		n.afterStaging = nil
+		then()
+	}
+	if n.rejectNext && len(e.Txn.Ops) > 0 && e.Txn.Ops[0].Kind != store.OpRemovePG {
+		n.rejectNext, n.rejectedIn = false, n.starts
+		n.w.Note(n.name, "disk", "rejects a transaction")
+		e.Txn.SetInfo(osdmap.PGID{Pool: e.Token.PG.Pool, Seed: 1 << 31}, nil) // there is no such PG
+	}
 }
 
-// judgeTransaction checks the size of a PG's transaction, and injects the faults that wait for one.
-func (c *Cluster) judgeTransaction(n *Node, id osdmap.PGID, t *store.Txn) {
+// limitChecker checks that the OSDs' transactions and messages stay within their limits.
+type limitChecker struct {
+	checker
+	newestWrite map[osdmap.PGID]wire.PGVersion // tells a new write from a resent one; never iterated
+}
+
+// checkEffect is called for every effect of a core.
+func (ck *limitChecker) checkEffect(n *Node, effect core.Effect) {
+	switch e := effect.(type) {
+	case core.Log:
+		if strings.HasPrefix(e.Message, "pg replica failed") {
+			ck.checkFailedReplica(n, &e)
+		}
+	case core.Submit:
+		if e.Token.PG.Pool > 0 {
+			ck.checkTransaction(n, e.Token.PG, e.Txn)
+		}
+	case core.Send:
+		ck.checkMessageSize(n, e.Body)
+	case core.Call:
+		ck.checkMessageSize(n, e.Body)
+	}
+}
+
+// checkFailedReplica checks that a replica fails only if a fault made its store reject a transaction.
+func (ck *limitChecker) checkFailedReplica(n *Node, e *core.Log) {
+	if n.hasFailedReplica() {
+		ck.c.countRareState("pg replica fails")
+		return
+	}
+	ck.violation("a store rejected a transaction", n.name+": "+fmt.Sprintln(e.Args...))
+}
+
+// checkTransaction checks the size of a PG's transaction.
+func (ck *limitChecker) checkTransaction(n *Node, id osdmap.PGID, t *store.Txn) {
 	rows := 0
 	for i := range t.Ops {
 		switch op := &t.Ops[i]; op.Kind {
 		case store.OpSetRows, store.OpAppendLog:
 			rows += len(op.Rows) + len(op.Entries)
-			if then := c.afterStaging[n]; then != nil && len(op.Rows) > 0 && strings.HasPrefix(op.Rows[0].Key, "staged/") {
-				delete(c.afterStaging, n)
-				then()
-			}
 		case store.OpRemove:
 			rows++
 		}
 	}
-	if c.cfg.hasSmallLimits() && rows > c.cfg.PG.TxnRows {
-		c.exceeds("a transaction", n, id, rows, c.cfg.PG.TxnRows)
-	}
-	if c.rejects[n] && len(t.Ops) > 0 && t.Ops[0].Kind != store.OpRemovePG {
-		delete(c.rejects, n)
-		c.rejectedAt[n] = n.starts
-		c.w.Note(n.name, "disk", "rejects a transaction")
-		t.SetInfo(osdmap.PGID{Pool: id.Pool, Seed: 1 << 31}, nil) // there is no such PG
+	if ck.c.cfg.hasSmallLimits() && rows > ck.c.cfg.PG.TxnRows {
+		ck.exceeds("a transaction", n, id, rows, ck.c.cfg.PG.TxnRows)
 	}
 }
 
-// judgeMessageSize checks the lists in a message whose length depends on a PG's history or on its objects.
-func (c *Cluster) judgeMessageSize(n *Node, body any) {
-	if !c.cfg.hasSmallLimits() {
+// checkMessageSize checks the lists in a message whose length depends on a PG's history or on its objects.
+func (ck *limitChecker) checkMessageSize(n *Node, body any) {
+	if !ck.c.cfg.hasSmallLimits() {
 		return
 	}
 	page := func(h *wire.PGHead, items int) {
-		if items > c.cfg.PG.PageItems {
-			c.exceeds("a message", n, osdmap.PGID(h.PG), items, c.cfg.PG.PageItems)
+		if items > ck.c.cfg.PG.PageItems {
+			ck.exceeds("a message", n, osdmap.PGID(h.PG), items, ck.c.cfg.PG.PageItems)
 		}
 	}
 	switch b := body.(type) {
@@ -191,18 +194,18 @@ func (c *Cluster) judgeMessageSize(n *Node, body any) {
 	case *wire.PGScrubbed:
 		page(b.Head(), len(b.Objects))
 	case *wire.PGNotify:
-		c.judgePast(n, b)
+		ck.checkPast(n, b)
 	case *wire.SubWrite:
-		c.judgeLogLength(n, b)
+		ck.checkLogLength(n, b)
 	case *wire.PGPush:
 		if b.Part > 0 {
-			c.countRareState("pg pushes an object in parts")
+			ck.c.countRareState("pg pushes an object in parts")
 		}
 	}
 }
 
-// judgePast checks that restarts alone do not lengthen the list of past intervals.
-func (c *Cluster) judgePast(n *Node, notify *wire.PGNotify) {
+// checkPast checks that restarts alone do not lengthen the list of past intervals.
+func (ck *limitChecker) checkPast(n *Node, notify *wire.PGNotify) {
 	const keptWhole = 2
 	distinct := map[string]bool{}
 	for _, iv := range notify.Info.Past {
@@ -213,33 +216,33 @@ func (c *Cluster) judgePast(n *Node, notify *wire.PGNotify) {
 		distinct[key] = true
 	}
 	if limit := max(keptWhole, len(distinct)); len(notify.Info.Past) > limit {
-		c.exceeds("a list of past intervals", n, osdmap.PGID(notify.PG), len(notify.Info.Past), limit)
+		ck.exceeds("a list of past intervals", n, osdmap.PGID(notify.PG), len(notify.Info.Past), limit)
 	}
 }
 
-// judgeLogLength checks the length that a primary's log has once a new write has been trimmed as it requests. Writes
+// checkLogLength checks the length that a primary's log has once a new write has been trimmed as it requests. Writes
 // in flight cannot be trimmed, and a write with very many steps leaves the trim to the next one.
-func (c *Cluster) judgeLogLength(n *Node, w *wire.SubWrite) {
+func (ck *limitChecker) checkLogLength(n *Node, w *wire.SubWrite) {
 	const manySteps = 1000
 	id := osdmap.PGID(w.PG)
 	running, _ := n.Core().(*osd.Core)
-	if running == nil || running.PG(id) == nil || w.Version.Compare(c.newestWrite[id]) <= 0 {
+	if running == nil || running.PG(id) == nil || w.Version.Compare(ck.newestWrite[id]) <= 0 {
 		return
 	}
-	c.newestWrite[id] = w.Version
-	p, limit := running.PG(id), 2*c.cfg.PG.MaxLog
+	ck.newestWrite[id] = w.Version
+	p, limit := running.PG(id), 2*ck.c.cfg.PG.MaxLog
 	look := p.Look()
 	isTrimming := w.Trim.Compare(look.Tail) > 0
 	if isTrimming || look.Head != w.Version || look.Head.Seq-look.Tail.Seq <= uint64(limit) || len(w.Steps) > manySteps {
 		return
 	}
 	if length, limit := int(p.Stat().Log), limit+p.Query().Flight; length > limit {
-		c.exceeds("a log", n, id, length, limit)
+		ck.exceeds("a log", n, id, length, limit)
 	}
 }
 
-func (c *Cluster) exceeds(what string, n *Node, id osdmap.PGID, size, limit int) {
-	c.violation(what+" is too long", fmt.Sprintf("%s: pg %v: %d items, the limit is %d", n.name, id, size, limit))
+func (ck *limitChecker) exceeds(what string, n *Node, id osdmap.PGID, size, limit int) {
+	ck.violation(what+" is too long", fmt.Sprintf("%s: pg %v: %d items, the limit is %d", n.name, id, size, limit))
 }
 
 // smallPages is a store that returns very short pages if the caller leaves their size to it.
@@ -274,18 +277,18 @@ func (s smallPages) Rows(id osdmap.PGID, from, to string, max int) ([]store.Row,
 	return s.Store.Rows(id, from, to, s.size(max))
 }
 
-// paddingRows returns the number of entries that pad an omap to more than one page. It scales with the page size, because
-// recovery needs a round trip for each page.
-func (c *Cluster) paddingRows() int {
-	if c.cfg.hasSmallLimits() {
-		return 4*c.cfg.PG.PageItems + 1
+// paddingEntries returns the number of entries that pad an omap to more than one page. It scales with the page size,
+// because recovery needs a round trip for each page.
+func (s *settings) paddingEntries() int {
+	if s.hasSmallLimits() {
+		return 4*s.PG.PageItems + 1
 	}
 	return store.MaxPage + 1
 }
 
 // extraOmapSteps returns steps that set more omap entries than fit in one of the smallest pages.
-func (c *Cluster) extraOmapSteps() []wire.Step {
-	if !c.cfg.hasSmallLimits() {
+func (s *settings) extraOmapSteps() []wire.Step {
+	if !s.hasSmallLimits() {
 		return nil
 	}
 	return []wire.Step{{Op: wire.StepSetOmap, Name: "e1"}, {Op: wire.StepSetOmap, Name: "e2"}}

@@ -141,7 +141,7 @@ func (l *link) redial() {
 	}
 	pause := max(l.pause, redialMin)
 	l.pause = min(pause*3/2, redialMax)
-	w.After(pause-drawDuration(proc.n.rand, 0, pause/4), func() {
+	w.After(pause-randomDuration(proc.n.rand, 0, pause/4), func() {
 		if proc.alive() && !l.closed {
 			l.dial()
 		}
@@ -201,7 +201,7 @@ func (proc *process) closeOlderSession(by *session) {
 // peer opened.
 func (proc *process) send(e *core.Send) {
 	m := &message{kind: oneWay, typ: e.Type, epoch: e.Epoch, body: e.Body, bulk: e.Bulk, trace: e.Trace}
-	if proc.drawSendRefused(e) {
+	if proc.rollSendRejected(e) {
 		return
 	}
 	if len(e.To.Addrs) == 0 {
@@ -234,7 +234,7 @@ func (proc *process) call(e *core.Call) {
 	if c.id == 0 {
 		c.id = 1<<63 | w.nextID()
 	}
-	if proc.drawSendRefused(&e.Send) || l.hasCall(c.id) {
+	if proc.rollSendRejected(&e.Send) || l.hasCall(c.id) {
 		proc.put(core.Answered{Token: e.Token, From: l.to, Err: core.ErrQueueFull})
 		return
 	}

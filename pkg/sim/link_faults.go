@@ -15,7 +15,7 @@ type linkFaults struct {
 	queueFull bool          // send queues are almost always full
 	delay     time.Duration // added to the latency
 	repeat    int           // duplicated messages per million
-	garble    int           // truncated messages per million
+	truncate  int           // truncated messages per million
 }
 
 // alterLink calls do to modify a link's faults. The change is attributed to the fault that is currently being injected,

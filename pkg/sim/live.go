@@ -13,7 +13,6 @@ import (
 type Live struct {
 	*viewer
 	run     *Running
-	striker *striker          // used to end the fault phase; nil until the cluster has started
 	first   scenario.Scenario // the scenario as it was before any step changed the pools
 	length  int               // the duration that the scenario specifies, in seconds
 	changed bool              // the user has taken a step, so the scenario's expectations no longer apply
@@ -53,10 +52,10 @@ func NewLive(o Options) *Live {
 
 // Begin starts the cluster, and then the workload and the faults.
 func (l *Live) Begin() error {
-	if l.striker = l.run.begin(); l.striker == nil {
-		return errors.New(l.run.c.violations[0].Text)
+	if !l.run.begin() {
+		return errors.New(l.run.findings.violations[0].Text)
 	}
-	l.viewer = newViewer(l.run.c)
+	l.viewer = newViewer(l.run)
 	return nil
 }
 
@@ -77,11 +76,11 @@ func (l *Live) Finish() *Report {
 	}
 	done, c := l.Done(), l.run.c
 	if l.isCut(done.Seconds) { // cancel the pending steps
-		c.timeline.plan++
-		c.timeline.taken = len(done.Steps)
+		l.run.timeline.plan++
+		l.run.timeline.taken = len(done.Steps)
 	}
 	c.cfg.Steps, c.cfg.Seconds, c.cfg.Expect = done.Steps, done.Seconds, done.Expect
 	l.Advance(time.Duration(done.Seconds) * time.Second)
-	l.whole, l.report = done, l.run.conclude(l.striker)
+	l.whole, l.report = done, l.run.conclude()
 	return l.report
 }

@@ -12,12 +12,12 @@ import (
 // builds the event for a given token. A run that uses Ask cannot be reproduced, because these requests are not recorded
 // in its scenario.
 func (l *Live) Ask(request func(core.Token) core.Event) objecter.Done {
-	var answer *objecter.Done
-	l.run.c.operator.submit(request, func(d objecter.Done) { answer = &d })
-	for answer == nil { // the objecter times out every request eventually
+	var reply *objecter.Done
+	l.run.operator.submit(request, func(d objecter.Done) { reply = &d })
+	for reply == nil { // the objecter times out every request eventually
 		l.run.c.w.Run(l.run.c.w.now + time.Millisecond)
 	}
-	return *answer
+	return *reply
 }
 
 // RestoreMonitors simulates restoring every monitor's data directory from a backup that is one map epoch old.

@@ -21,7 +21,8 @@ type LivePool struct {
 	Map  *osdmap.Map // the newest map
 	Pool osdmap.Pool
 
-	c *Cluster
+	c      *Cluster
+	writes *writeLog
 }
 
 // Pool looks up a pool by name.
@@ -31,7 +32,7 @@ func (l *Live) Pool(name string) (*LivePool, error) {
 	if !ok {
 		return nil, fmt.Errorf("there is no pool %q", name)
 	}
-	return &LivePool{m, pool, l.run.c}, nil
+	return &LivePool{m, pool, l.run.c, &l.run.clients.writes}, nil
 }
 
 func (p *LivePool) key(name string) store.Key {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"zeph/internal/preview"
-	"zeph/pkg/core"
 	"zeph/pkg/mon"
 	"zeph/pkg/scenario"
 	"zeph/pkg/status"
@@ -26,8 +25,8 @@ func (l *Live) Preview(s scenario.Step) (*view.Preview, error) {
 	if err != nil {
 		return nil, errNoLeader
 	}
-	st := &striker{c.strikeRun, core.RandFor(c.cfg.Seed, "preview"), nil}
-	return preview.Of(&s, st.layout().Targets(&s), preview.Cluster{
+	f := l.run.injector.newFault("preview", nil)
+	return preview.Of(&s, f.layout().Targets(&s), preview.Cluster{
 		Map: c.state().Map(), PGs: pgs.(*status.PGList).PGs, NextID: len(c.osds),
 		Locate: c.cfg.HostLocation,
 	})
@@ -51,12 +50,12 @@ func (l *Live) Try(s scenario.Step) (setback string, err error) {
 		}
 	}
 	c := l.run.c
-	c.setback = ""
+	l.run.operator.setback = ""
 	if err := l.Do(s); err != nil {
 		return "", err
 	}
-	for end := c.w.now + replyTime; scenario.VerbNamed(s.Do).ByCommand && len(c.operator.open) > 0 && c.w.now < end; {
+	for end := c.w.now + replyTime; scenario.VerbNamed(s.Do).ByCommand && len(l.run.operator.open) > 0 && c.w.now < end; {
 		c.w.Run(c.w.now + time.Millisecond)
 	}
-	return c.setback, nil
+	return l.run.operator.setback, nil
 }

@@ -18,7 +18,7 @@ const stepDelay = time.Millisecond
 // replay. To keep the replay identical, the step is scheduled for an instant at which nothing else happens. Whole
 // seconds are avoided too, because runs end on a whole second and the step must come before the end.
 func (l *Live) Do(s scenario.Step) error {
-	c, t := l.run.c, l.run.c.timeline
+	c, t := l.run.c, l.run.timeline
 	if err := l.checkStep(s); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (l *Live) checkStep(s scenario.Step) error {
 	alone.Expect = nil
 	s.At, s.After, s.When, s.Within = 0, 0, nil, 0
 	// Include the steps already executed, because they may have added OSDs or pools that s refers to.
-	alone.Steps = append(slices.Clone(l.run.c.cfg.Steps[:l.run.c.timeline.taken]), s)
+	alone.Steps = append(slices.Clone(l.run.c.cfg.Steps[:l.run.timeline.taken]), s)
 	return alone.Validate()
 }
 
@@ -75,7 +75,7 @@ func (l *Live) Done() scenario.Scenario {
 	if l.report != nil {
 		return l.whole
 	}
-	s, t := l.first, l.run.c.timeline
+	s, t := l.first, l.run.timeline
 	s.Seconds = max(1, int((l.Now()+time.Second-1)/time.Second))
 	s.Steps = slices.Clone(l.run.c.cfg.Steps)
 	if !l.isCut(s.Seconds) {

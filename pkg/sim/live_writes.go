@@ -54,7 +54,7 @@ const maxContent = 64 << 20
 // depend on the content, so a replay that writes zeros produces the same trace. The write is still in flight when Put
 // returns; see LivePool.Stored.
 func (l *Live) Put(s scenario.Step, content []byte) error {
-	log := &l.run.c.writes
+	log := &l.run.clients.writes
 	switch {
 	case s.Do != "put" || s.Bytes != len(content):
 		return fmt.Errorf("%v: expected a put step for %d bytes", &s, len(content))
@@ -68,8 +68,8 @@ func (l *Live) Put(s scenario.Step, content []byte) error {
 }
 
 // put writes the object of a put step through the operator's client.
-func (st *striker) put(s *scenario.Step) {
-	c, log := st.c, &st.c.writes
+func (st *stepper) put(s *scenario.Step) {
+	c, log := st.c, &st.clients.writes
 	data := log.content
 	log.content, log.stored = nil, log.stored+len(data)
 	if len(data) != s.Bytes {
@@ -82,20 +82,20 @@ func (st *striker) put(s *scenario.Step) {
 		log.puts = make(map[objectID]*putResult)
 	}
 	log.puts[objectID{pool.ID, s.Object}] = result
-	c.operator.submit(func(t core.Token) core.Event {
+	st.operator.submit(func(t core.Token) core.Event {
 		return objecter.Write{Token: t, Object: object, Steps: []wire.Step{{Op: wire.StepWriteFull, Length: uint64(len(data))}}, Bulk: data}
 	}, func(d objecter.Done) {
 		if *result = (putResult{true, d.Err}); d.Err != nil {
-			c.narrate("sim", fmt.Sprintf("%v failed: %v", s, d.Err))
+			st.story.narrate("sim", fmt.Sprintf("%v failed: %v", s, d.Err))
 		}
-		c.gauge.countOp(history.Write, began, outcomeOf(&history.Operation{Outcome: outcomeFor(d.Err)}))
+		st.gauge.countOp(history.Write, began, outcomeOf(&history.Operation{Outcome: outcomeFor(d.Err)}))
 		log.complete(object.Name, c.w.now-began, &d)
 	})
 }
 
 // Stored reports whether the latest put step for an object has completed, and returns its error if it failed.
 func (p *LivePool) Stored(name string) (bool, error) {
-	result := p.c.writes.puts[objectID{p.Pool.ID, name}]
+	result := p.writes.puts[objectID{p.Pool.ID, name}]
 	if result == nil {
 		return false, errors.New("the run was restarted before the write completed")
 	}
@@ -104,13 +104,13 @@ func (p *LivePool) Stored(name string) (bool, error) {
 
 // LastWrite returns the timings of the latest write to an object, or nil if there are none.
 func (p *LivePool) LastWrite(name string) *TimedWrite {
-	return p.c.writes.timed[objectID{p.Pool.ID, name}]
+	return p.writes.timed[objectID{p.Pool.ID, name}]
 }
 
 // timeWrite makes the OSDs time each client write, and records the result when the reply arrives. This does not change
 // the run, because taking timings costs no virtual time.
 func (v *viewer) timeWrite(from *Node, m *message, about subject) {
-	c, log := v.c, &v.c.writes
+	c, log := v.c, &v.r.clients.writes
 	switch body := m.body.(type) {
 	case *wire.Write:
 		m.trace = cmp.Or(m.trace, 1)

@@ -22,8 +22,10 @@ import (
 // the same byte, so its checkers go by versions: no read is older than a write that was acknowledged before it, and
 // every object is there in the end.
 type load struct {
-	c    *Cluster
-	plan *workload.Plan
+	c        *Cluster
+	set      *clientSet
+	findings *findings
+	plan     *workload.Plan
 
 	objects    []loadObject
 	index      map[objectID]int // position in objects; never iterated
@@ -53,7 +55,7 @@ const (
 
 // preload writes the objects that exist before the first step, and reports whether it succeeded. It sends real
 // requests, so that the logs are what they would be in a lab, but neither the hardware nor the trace sees them.
-func (l *load) preload() bool {
+func (l *load) preload(progress func(Progress)) bool {
 	c, w := l.c, l.c.w
 	trace, onEffect := w.trace, w.onEffect
 	w.trace, w.onEffect = nil, l.fill
@@ -62,9 +64,9 @@ func (l *load) preload() bool {
 	await := func(most int) bool {
 		for l.inFlight > most && !w.halted {
 			w.Run(w.now + time.Millisecond)
-			c.tellProgress(Progress{Phase: Preloading, Objects: done})
+			progress(Progress{Phase: Preloading, Objects: done})
 		}
-		return len(c.violations) == 0 && !w.halted
+		return len(l.findings.violations) == 0 && !w.halted
 	}
 	for _, o := range l.byPG(l.plan.Preloaded()) {
 		write := objecter.Write{
@@ -73,11 +75,11 @@ func (l *load) preload() bool {
 			Timeout: clientTimeout,
 		}
 		l.inFlight++
-		c.operator.submit(func(t core.Token) core.Event { write.Token = t; return write }, func(d objecter.Done) {
+		l.set.admin.submit(func(t core.Token) core.Event { write.Token = t; return write }, func(d objecter.Done) {
 			if l.inFlight, done = l.inFlight-1, done+1; d.Err != nil {
-				c.violation("the cluster does not start", fmt.Sprintf("preloading %s: %v", o.Name, d.Err))
+				l.findings.violation("the cluster does not start", fmt.Sprintf("preloading %s: %v", o.Name, d.Err))
 			}
-			l.noteWrite(c.operator, objectID{write.Object.Pool.ID, o.Name}, &d)
+			l.noteWrite(l.set.admin, objectID{write.Object.Pool.ID, o.Name}, &d)
 		})
 		if l.inFlight == preloadWindow && !await(preloadWindow/2) {
 			return false
@@ -86,7 +88,7 @@ func (l *load) preload() bool {
 	if await(0) && done > 0 {
 		w.Run(w.now + 6*time.Second) // until the OSDs count as idle, and the monitors have their statistics
 	}
-	return len(c.violations) == 0
+	return len(l.findings.violations) == 0
 }
 
 // byPG orders objects so that only a few PGs are written at a time, which then share commits and the processor's
@@ -153,13 +155,13 @@ func (l *load) startArrivals() {
 	schedule = func() {
 		req, err, ok := next()
 		if l.hasMore = ok && err == nil; err != nil {
-			c.violation("the workload cannot continue", err.Error())
+			l.findings.violation("the workload cannot continue", err.Error())
 		}
 		if !l.hasMore {
 			return
 		}
 		c.w.After(c.began+req.Due-c.w.now, func() {
-			if cl := c.clients[req.Client]; !c.idle && cl.n.Up() {
+			if cl := l.set.all[req.Client]; !l.set.idle && cl.n.Up() {
 				l.begin(cl, req, false)
 			}
 			schedule()
@@ -205,11 +207,10 @@ func (l *load) begin(cl *client, req workload.Request, lane bool) {
 		op.End, op.Outcome = c.w.now, outcomeFor(d.Err)
 		c.w.trace.begin(c.w.now, cl.n.name, "ended").str("type", op.Kind.String()).str("object", op.Object).
 			num("outcome", uint64(op.Outcome)).text("error", errorText(d.Err)).end(nil)
-		c.count(&op)
-		c.meter.countWrite(id.pool, &op)
-		c.gauge.countOp(op.Kind, op.Begin, outcomeOf(&op))
+		l.set.ledger.count(&op)
+		l.set.onEnd(id.pool, &op)
 		if reply, ok := d.Body.(*wire.ReadReply); ok && outcomeOf(&op) == measure.Done && before.by != nil {
-			l.judgeVersion(&before, reply.Version, cl.n.name+" read")
+			l.checkVersion(&before, reply.Version, cl.n.name+" read")
 		}
 		l.noteWrite(cl, id, &d)
 	}}
@@ -255,8 +256,8 @@ func (l *load) noteWrite(cl *client, id objectID, d *objecter.Done) {
 // maxLoadLosses limits how many lost objects a report lists.
 const maxLoadLosses = 20
 
-// judgeVersion checks that the version that somebody found of an object is not older than an acknowledged write.
-func (l *load) judgeVersion(acked *loadObject, found wire.PGVersion, who string) {
+// checkVersion checks that the version that somebody found of an object is not older than an acknowledged write.
+func (l *load) checkVersion(acked *loadObject, found wire.PGVersion, who string) {
 	c := l.c
 	if found.Compare(acked.version) >= 0 || l.object(acked.objectID).deleted {
 		return
@@ -264,18 +265,18 @@ func (l *load) judgeVersion(acked *loadObject, found wire.PGVersion, who string)
 	l.object(acked.objectID).deleted = true // report each object once
 	pool, _ := c.state().Map().Pool(acked.pool)
 	switch {
-	case len(c.lostWrites)+len(c.violations) >= maxLoadLosses:
-	case c.budget.why != "" || l.sawFaultyDisk && pool.MinSize <= pool.ReadsNeed():
-		c.exceedBudget("a faulty disk that may have served without redundancy")
-		c.lostWrites = append(c.lostWrites, LostWrite{Object: acked.name, Client: strings.TrimPrefix(acked.by.n.name, "client."),
+	case len(l.set.budget.lostWrites)+len(l.findings.violations) >= maxLoadLosses:
+	case l.set.budget.why != "" || l.sawFaultyDisk && pool.MinSize <= pool.ReadsNeed():
+		l.set.budget.exceed("a faulty disk that may have served without redundancy")
+		l.set.budget.lostWrites = append(l.set.budget.lostWrites, LostWrite{Object: acked.name, Client: strings.TrimPrefix(acked.by.n.name, "client."),
 			Told: max(0, acked.at-c.began), At: c.w.now - c.began})
 	default:
-		c.violation(writeIsGone, fmt.Sprintf("%s %s at %v, but %v was acknowledged", who, acked.name, found, acked.version))
+		l.findings.violation(writeIsGone, fmt.Sprintf("%s %s at %v, but %v was acknowledged", who, acked.name, found, acked.version))
 	}
 }
 
-// judgeObjects checks that every object has survived: on the primary if its PG is clean, and otherwise on some OSD.
-func (l *load) judgeObjects() {
+// checkObjects checks that every object has survived: on the primary if its PG is clean, and otherwise on some OSD.
+func (l *load) checkObjects() {
 	if l == nil {
 		return
 	}
@@ -294,6 +295,6 @@ func (l *load) judgeObjects() {
 				newest = info.Version
 			}
 		}
-		l.judgeVersion(o, wire.PGVersion(newest), "the cluster has")
+		l.checkVersion(o, wire.PGVersion(newest), "the cluster has")
 	}
 }

@@ -77,7 +77,7 @@ func (w *World) NewLog(machine core.Machine, cfg LogConfig) *Log {
 	cfg.Slow = cmp.Or(cfg.Slow, 2*time.Millisecond)
 	cfg.Lag = cmp.Or(cfg.Lag, 5*time.Millisecond)
 	l := &Log{w: w, cfg: cfg, machine: machine, states: []core.State{machine.New()}, rand: core.RandFor(w.cfg.Seed, "log")}
-	l.electionTimeout = drawDuration(l.rand, 500*time.Millisecond, 2*time.Second)
+	l.electionTimeout = randomDuration(l.rand, 500*time.Millisecond, 2*time.Second)
 	w.After(0, l.tick)
 	return l
 }
@@ -182,7 +182,7 @@ func (l *Log) elect(want *member) {
 	if next.ledTerm != 0 {
 		next.stepDown() // the proposals from its earlier term complete with an unknown outcome
 	}
-	l.electionTimeout = drawDuration(l.rand, 500*time.Millisecond, 2*time.Second)
+	l.electionTimeout = randomDuration(l.rand, 500*time.Millisecond, 2*time.Second)
 	next.ledTerm, next.knownTerm = l.term, l.term
 	l.w.trace.begin(l.w.now, next.n.name, "leads").num("term", l.term).end(nil)
 	next.n.process.put(core.Leading{Term: l.term, Me: true, Leader: next.n.entity})
@@ -240,7 +240,7 @@ func (m *member) catchUp() {
 	}
 	m.applying = true
 	proc := m.n.process
-	l.w.After(drawDuration(l.rand, 0, l.cfg.Lag)+l.w.drawDistance(l.leader.n, m.n), func() {
+	l.w.After(randomDuration(l.rand, 0, l.cfg.Lag)+l.w.randomDistance(l.leader.n, m.n), func() {
 		if !proc.alive() {
 			return
 		}
@@ -290,7 +290,7 @@ func (m *member) propose(t core.Token, command []byte) {
 	case m != l.leader || m.ledTerm != l.term:
 		m.stale = append(m.stale, p)
 	default:
-		l.lastDue = max(l.lastDue, l.w.now+l.cfg.Commit+drawDuration(l.rand, 0, l.cfg.Slow)+m.drawQuorumTrip())
+		l.lastDue = max(l.lastDue, l.w.now+l.cfg.Commit+randomDuration(l.rand, 0, l.cfg.Slow)+m.randomQuorumTrip())
 		p.due = l.lastDue
 		l.pending = append(l.pending, p)
 		l.commitDue()

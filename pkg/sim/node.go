@@ -67,6 +67,7 @@ type Node struct {
 	renamedTo  []wire.GID // gids that the node's processes adopted through core.Rename
 	twin       *Node      // a second node that runs the same entity, if any
 	isTwin     bool       // whether it is another node's twin
+	txnFaults
 }
 
 // process is one incarnation of a node's process, from start to exit.
@@ -96,7 +97,7 @@ func (w *World) Add(spec Spec) *Node {
 	}
 	n := &Node{w: w, index: len(w.nodes), name: spec.Entity, entity: entity, zone: noZone, spec: spec,
 		rand: core.RandFor(w.cfg.Seed, spec.Entity)}
-	n.clock = n.drawClock()
+	n.clock = n.randomClock()
 	if spec.Disk {
 		n.disk = newDisk(n)
 	}
@@ -112,10 +113,10 @@ func (w *World) Add(spec Spec) *Node {
 	return n
 }
 
-// drawClock generates a random clock for the node.
-func (n *Node) drawClock() clock {
-	c := clock{start: n.w.now, base: drawDuration(n.rand, time.Second, time.Hour),
-		wall: 1_700_000_000*time.Second + drawDuration(n.rand, 0, 2*time.Hour)} // no code may rely on wall clocks
+// randomClock generates a random clock for the node.
+func (n *Node) randomClock() clock {
+	c := clock{start: n.w.now, base: randomDuration(n.rand, time.Second, time.Hour),
+		wall: 1_700_000_000*time.Second + randomDuration(n.rand, 0, 2*time.Hour)} // no code may rely on wall clocks
 	if n.w.cfg.SameWallClocks {
 		c.wall = 1_700_000_000 * time.Second
 	}
@@ -300,7 +301,7 @@ func (proc *process) scheduleTurn() {
 	if n.w.isModeled() {
 		longest = modeledTurnDelay
 	}
-	n.w.queue.add(max(n.w.now, proc.busyUntil)+drawDuration(n.rand, time.Microsecond, longest), proc.event)
+	n.w.queue.add(max(n.w.now, proc.busyUntil)+randomDuration(n.rand, time.Microsecond, longest), proc.event)
 }
 
 // takeTurn dequeues the pending events, reads the clock once, and feeds the events to the core.
@@ -316,7 +317,7 @@ func (proc *process) takeTurn() {
 	for _, ev := range proc.turn {
 		n.traceEvent(ev)
 		for _, e := range proc.core.Step(now, ev) {
-			proc.carryOut(e)
+			proc.execute(e)
 			if !proc.alive() {
 				return
 			}
@@ -330,8 +331,8 @@ func (proc *process) takeTurn() {
 	proc.scheduleTurn()
 }
 
-// carryOut executes one of the core's effects.
-func (proc *process) carryOut(e core.Effect) {
+// execute executes one of the core's effects.
+func (proc *process) execute(e core.Effect) {
 	n, w := proc.n, proc.n.w
 	if w.onEffect != nil {
 		w.onEffect(n, e)

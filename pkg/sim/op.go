@@ -50,7 +50,7 @@ func (cl *client) scheduleGivenOperations() {
 		r := cl.randOf(op.Number)
 		// Discard the random number that would have chosen the preceding pause, so that the operation gets the same
 		// numbers as in the original run.
-		drawDuration(r, 0, cl.longestPause)
+		randomDuration(r, 0, cl.longestPause)
 		cl.c.w.After(op.At, func() { cl.beginRandom(op.Number, r, false) })
 	}
 }

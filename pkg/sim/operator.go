@@ -18,11 +18,24 @@ import (
 // knowing which disk has failed, the operator has no insight into the cluster, so advice that is missing, rejected or
 // harmful shows up as a violation.
 
-// onCall is the state of the operator who follows health's advice.
+// operator administers the cluster: it creates the pools, sends commands, restarts daemons and replaces disks.
+type operator struct {
+	*client
+	reporter
+	budget *budget
+	story  *story
+	needs  *needChecker
+
+	setback      string                  // why the latest step had no effect; see Live.Try
+	declaredLost map[*Node]time.Duration // when each OSD's old disk was last declared lost; never iterated
+	onCall       onCall
+}
+
+// onCall is the operator's state while it follows health's advice.
 type onCall struct {
 	isActive bool
-	epoch    osdmap.Epoch // the map epoch at the previous look
-	seen     []string     // the commands advised at the previous look
+	epoch    osdmap.Epoch // the map epoch at the previous poll
+	seen     []string     // the commands advised at the previous poll
 	useless  string       // the last command that succeeded without changing anything
 }
 
@@ -32,37 +45,37 @@ const adviceEvery = time.Second
 // advisedCommand matches the commands that the operator knows, and their argument.
 var advisedCommand = regexp.MustCompile(`zeph (osd lost|pg repair|pg unfound revert|pg unfound delete) (ID|[0-9][0-9a-f.]*(?: [0-9]+)*)`)
 
-// callOperator makes the operator follow health's advice until no disk is faulty. Scenario steps do not call the
+// alert makes the operator follow health's advice until no disk is faulty. Scenario steps do not call the
 // operator, because in a scenario the later steps play that role.
-func (c *Cluster) callOperator() {
-	if !c.onCall.isActive {
-		c.onCall = onCall{isActive: true}
-		c.w.After(adviceEvery, c.readHealth)
+func (op *operator) alert() {
+	if !op.onCall.isActive {
+		op.onCall = onCall{isActive: true}
+		op.c.w.After(adviceEvery, op.readHealth)
 	}
 }
 
-func (c *Cluster) readHealth() {
-	if c.onCall.isActive = c.hasFaultyDisk(); !c.onCall.isActive {
+func (op *operator) readHealth() {
+	if op.onCall.isActive = op.budget.hasFaultyDisk(); !op.onCall.isActive {
 		return
 	}
-	c.operator.command(func(d objecter.Done) {
+	op.command(func(d objecter.Done) {
 		var health status.Health
 		if d.Err == nil && json.Unmarshal(d.Bulk, &health) == nil {
-			c.followAdvice(health.Checks)
+			op.followAdvice(health.Checks)
 		}
-		c.w.After(adviceEvery, c.readHealth)
+		op.c.w.After(adviceEvery, op.readHealth)
 	}, "health")
 }
 
 // followAdvice runs the first applicable command of each check. It ignores advice until it has been given twice for the
 // same map, as a person would not react to a state that passes in a moment.
-func (c *Cluster) followAdvice(checks []status.Check) {
-	k := &c.onCall
+func (op *operator) followAdvice(checks []status.Check) {
+	k := &op.onCall
 	before := k.seen
-	if k.epoch != c.state().Epoch() {
+	if k.epoch != op.c.state().Epoch() {
 		before, k.useless = nil, ""
 	}
-	k.epoch, k.seen = c.state().Epoch(), nil
+	k.epoch, k.seen = op.c.state().Epoch(), nil
 	var running []string // several checks may give the same advice
 	for _, check := range checks {
 		commands := advisedCommand.FindAllStringSubmatch(strings.Join(check.Next, "\n"), -1)
@@ -77,7 +90,7 @@ func (c *Cluster) followAdvice(checks []status.Check) {
 			if !slices.Contains(before, text) || slices.Contains(running, text) {
 				break
 			}
-			if c.runAdvised(text, command[1], command[2]) {
+			if op.runAdvised(text, command[1], command[2]) {
 				running = append(running, text)
 				break
 			}
@@ -87,60 +100,60 @@ func (c *Cluster) followAdvice(checks []status.Check) {
 
 // runAdvised runs an advised command, given as its full text, name and argument. It returns false if the command does
 // not apply, so that the operator moves on to the next one.
-func (c *Cluster) runAdvised(text, name, arg string) bool {
+func (op *operator) runAdvised(text, name, arg string) bool {
 	if name == "osd lost" {
-		return slices.ContainsFunc(strings.Fields(arg), c.markLost)
+		return slices.ContainsFunc(strings.Fields(arg), op.markLost)
 	}
 	// Before it suggests giving up objects, health advises starting the OSDs that are down.
 	id, err := osdmap.ParsePGID(arg)
-	if err != nil || name != "pg repair" && !c.allSurvivorsAreUp() {
+	if err != nil || name != "pg repair" && !op.allSurvivorsAreUp() {
 		return true
 	}
 	if name == "pg unfound revert" {
-		c.noteServedAlone(id)
+		op.budget.noteServedAlone(id)
 	}
-	c.operator.commandPGThen(id, name, func(d objecter.Done) {
+	op.commandPGThen(id, name, func(d objecter.Done) {
 		var objects []string
 		switch {
 		case d.Err != nil:
 		case name != "pg repair" && json.Unmarshal(d.Bulk, &objects) == nil && len(objects) == 0:
-			c.onCall.useless = text
+			op.onCall.useless = text
 		default:
-			c.countRareState("operator runs " + name)
-			c.narrate("sim", "as health advises, the operator runs "+text)
+			op.c.countRareState("operator runs " + name)
+			op.story.narrate("sim", "as health advises, the operator runs "+text)
 		}
 	})
 	return true
 }
 
 // markLost follows the advice to mark an OSD lost, if that OSD's disk has really failed.
-func (c *Cluster) markLost(arg string) bool {
+func (op *operator) markLost(arg string) bool {
 	id, err := strconv.Atoi(arg)
 	if err != nil { // the advice leaves it to the operator to know which OSD is gone
-		id = c.lost
+		id = op.c.lost
 	}
-	o, exists := c.state().Map().OSD(osdmap.OSDID(id))
-	isCorrupt := func(f diskFault) bool { return f.disk == c.stores[id] && f.object == "" }
+	o, exists := op.c.state().Map().OSD(osdmap.OSDID(id))
+	isCorrupt := func(f diskFault) bool { return f.disk == op.c.stores[id] && f.object == "" }
 	switch {
 	case !exists || o.LostAt > o.UpFrom:
 		return false
-	case id == c.lost:
-		c.judgeWaitsFor(osdmap.OSDID(id))
-		c.operator.command(nil, "osd lost", "id", strconv.Itoa(id), "yes", "true")
-	case o.Up && !c.gone[id] && slices.ContainsFunc(c.budget.faults, isCorrupt):
-		c.loseDisk(c.osds[id])
+	case id == op.c.lost:
+		op.needs.checkWaitsFor(osdmap.OSDID(id))
+		op.command(nil, "osd lost", "id", strconv.Itoa(id), "yes", "true")
+	case o.Up && !op.c.gone[id] && slices.ContainsFunc(op.budget.faults, isCorrupt):
+		op.loseDisk(op.c.osds[id])
 	default:
 		return false
 	}
-	c.countRareState("operator runs osd lost")
-	c.narrate("sim", fmt.Sprint("as health advises, the operator runs zeph osd lost ", id))
+	op.c.countRareState("operator runs osd lost")
+	op.story.narrate("sim", fmt.Sprint("as health advises, the operator runs zeph osd lost ", id))
 	return true
 }
 
 // allSurvivorsAreUp reports whether every OSD is up, except for the one that was removed permanently.
-func (c *Cluster) allSurvivorsAreUp() bool {
-	for id, o := range c.osds {
-		if id != c.lost && !(o.Up() && c.state().Map().IsUp(osdmap.OSDID(id))) {
+func (op *operator) allSurvivorsAreUp() bool {
+	for id, o := range op.c.osds {
+		if id != op.c.lost && !(o.Up() && op.c.state().Map().IsUp(osdmap.OSDID(id))) {
 			return false
 		}
 	}

@@ -71,10 +71,10 @@ func TestEndAfterResume(t *testing.T) {
 
 func TestOtherOSDDiffers(t *testing.T) {
 	t.Parallel()
-	c := newCluster(drawSettings(Options{Seed: 1, OSDs: 3}), nil)
-	st := &striker{strikeRun: &strikeRun{c: c}, rand: core.RandFor(1, "test")}
+	c := newCluster(generateSettings(Options{Seed: 1, OSDs: 3}), Options{})
+	st := &fault{injector: &injector{c: c}, rand: core.RandFor(1, "test")}
 	for range 100 {
-		if o := st.drawOSD(); st.drawOtherOSD(o) == o {
+		if o := st.pickOSD(); st.pickOtherOSD(o) == o {
 			t.Fatalf("%s was picked twice", o.name)
 		}
 	}

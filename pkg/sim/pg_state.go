@@ -76,7 +76,7 @@ func (c *Cluster) isIntact(id osdmap.PGID) bool {
 	return len(acting) > c.readsNeed(id) && !slices.ContainsFunc(acting, func(member osdmap.OSDID) bool {
 		n := c.osds[member]
 		o, _ := c.state().Map().OSD(member)
-		return !o.Up || o.Store != c.stores[member] || !n.runsAs(wire.GID(o.GID)) || n.disk.decayed || n.twin != nil
+		return !o.Up || o.Store != c.stores[member] || !n.runsAs(wire.GID(o.GID)) || n.disk.corruptMetadata || n.twin != nil
 	})
 }
 
@@ -132,4 +132,51 @@ func (c *Cluster) pgHistory(id int, pgid osdmap.PGID) *wire.PGInfo {
 		return nil
 	}
 	return &info
+}
+
+// activePrimary returns a PG's primary according to the newest map, or nil if the PG is not active on that OSD.
+func (c *Cluster) activePrimary(id osdmap.PGID) *Node {
+	mapping := c.mapping(id)
+	if core := c.osdCore(mapping.ActingPrimary); core != nil {
+		if state, ok := core.PGState(id); ok && isActive(state) {
+			return c.osds[mapping.ActingPrimary]
+		}
+	}
+	return nil
+}
+
+// intervalOf returns the first epoch of the current interval of an object's PG.
+func (c *Cluster) intervalOf(object string) osdmap.Epoch {
+	id := c.pgOf(object)
+	if core := c.osdCore(c.mapping(id).ActingPrimary); core != nil && core.PG(id) != nil {
+		return core.PG(id).Look().Interval
+	}
+	return c.state().Epoch()
+}
+
+// canWrite reports whether a PG could complete a write now. Unlike the PG's state, this reflects a failed replica or
+// link before any daemon has noticed.
+func (c *Cluster) canWrite(id osdmap.PGID) bool {
+	osd := c.mapping(id).ActingPrimary
+	core := c.osdCore(osd)
+	if core == nil || core.PG(id) == nil {
+		return false
+	}
+	primary, p := c.osds[osd], core.PG(id)
+	if !p.IsActive() || !p.Ready(primary.Time()) {
+		return false
+	}
+	for _, m := range p.History().Interval.Acting {
+		o := c.osds[m.OSD]
+		if o.GID() != m.GID || o.paused || o.hung || o.disk.stuck ||
+			!c.w.Reaches(primary, o, wire.Data) || !c.w.Reaches(o, primary, wire.Data) {
+			return false
+		}
+	}
+	return true
+}
+
+// objectSubject returns an object, with its placement group, as the subject of a violation.
+func (c *Cluster) objectSubject(name string) subject {
+	return subject{c.pgOf(name), name}
 }

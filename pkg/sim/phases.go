@@ -46,18 +46,18 @@ type phaseMeter struct {
 }
 
 // startPhases starts measuring, if the run has zones.
-func (c *Cluster) startPhases() {
-	if c.cfg.Zones == 0 {
+func (r *Running) startPhases() {
+	if r.c.cfg.Zones == 0 {
 		return
 	}
-	c.meter = &phaseMeter{c: c}
-	c.meter.next("start")
-	c.w.onArrival = c.meter.countRecovery
+	r.meter = &phaseMeter{c: r.c}
+	r.meter.next("start")
+	r.c.w.onArrival = r.meter.countRecovery
 }
 
 // isRunning reports whether the meter is non-nil and fault injection has not ended yet.
 func (pm *phaseMeter) isRunning() bool {
-	return pm != nil && (pm.c.strikeRun == nil || !pm.c.strikeRun.faultsEnded)
+	return pm != nil && !pm.c.faultsEnded
 }
 
 func (pm *phaseMeter) current() *Phase { return &pm.phases[len(pm.phases)-1] }
@@ -128,8 +128,8 @@ func (pm *phaseMeter) countRecovery(from, to *Node, class wire.Class, m *message
 	}
 }
 
-// look records which pools are stalled. The checkers call it at every poll.
-func (pm *phaseMeter) look() {
+// poll records which pools are stalled. The checkers call it at every poll.
+func (pm *phaseMeter) poll() {
 	if !pm.isRunning() {
 		return
 	}
@@ -138,34 +138,12 @@ func (pm *phaseMeter) look() {
 	for i := range c.pools {
 		p := &pm.current().Pools[i]
 		if slices.ContainsFunc(ids, func(id osdmap.PGID) bool { return id.Pool == c.pools[i].id && !c.canWrite(id) }) {
-			p.Stalled += min(lookEvery, pm.elapsed())
+			p.Stalled += min(pollInterval, pm.elapsed())
 			p.Resumed = -1
 		} else if p.Resumed < 0 {
 			p.Resumed = pm.elapsed()
 		}
 	}
-}
-
-// canWrite reports whether a PG could complete a write now. Unlike the PG's state, this reflects a failed replica or
-// link before any daemon has noticed.
-func (c *Cluster) canWrite(id osdmap.PGID) bool {
-	osd := c.mapping(id).ActingPrimary
-	core := c.osdCore(osd)
-	if core == nil || core.PG(id) == nil {
-		return false
-	}
-	primary, p := c.osds[osd], core.PG(id)
-	if !p.IsActive() || !p.Ready(primary.Time()) {
-		return false
-	}
-	for _, m := range p.History().Interval.Acting {
-		o := c.osds[m.OSD]
-		if o.GID() != m.GID || o.paused || o.hung || o.disk.stuck ||
-			!c.w.Reaches(primary, o, wire.Data) || !c.w.Reaches(o, primary, wire.Data) {
-			return false
-		}
-	}
-	return true
 }
 
 // finish returns the phases, with their latency percentiles.

@@ -1,13 +1,17 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/scenario"
+	"zeph/pkg/store"
 )
 
 // createdPool is a pool of the scenario, with the id that the cluster assigned to it.
@@ -65,48 +69,6 @@ func (c *Cluster) pgIndex(id osdmap.PGID) int {
 	return -1
 }
 
-// makePools creates the pools, each with a rule for its failure domain.
-func (c *Cluster) makePools() bool {
-	for i := range c.pools {
-		p := &c.pools[i]
-		c.makePool(&p.Pool)
-		m := c.state().Map()
-		made, ok := m.PoolNamed(p.Name)
-		if p.id = made.ID; !ok {
-			c.violation("the cluster does not start", "pool "+p.Name+" was not created: "+c.setback)
-			return false
-		}
-	}
-	c.pool = c.pools[0].id
-	return true
-}
-
-func (c *Cluster) makePool(p *scenario.Pool) {
-	args := []string{"read_lease_interval", scenario.Millis(c.cfg.Lease)}
-	if p.PerZone > 1 {
-		args = append(args, "rule", c.addZoneRule(p))
-	}
-	if p.K > 0 {
-		// The leader rejects an erasure pool until every monitor has reported support for erasure coding. A monitor may
-		// still be joining, so retry.
-		exists := func() bool { _, ok := c.state().Map().PoolNamed(p.Name); return ok }
-		for try := 0; try < 10 && !exists(); try++ {
-			for _, do := range p.ErasureCommands(args...) {
-				c.runCommand(do.Name, do.Args...)
-			}
-			c.runUntil(time.Second, exists)
-		}
-		return
-	}
-	args = slices.Concat([]string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize),
-		"pg_num", strconv.Itoa(p.PGs)}, args, []string{"yes", "true"}) // "yes" confirms a long lease
-	if p.Domain != "host" && p.PerZone <= 1 {
-		c.runCommand("crush rule create-replicated", "name", "by-"+p.Domain, "type", p.Domain)
-		args = append(args, "rule", "by-"+p.Domain)
-	}
-	c.runCommand("pool create", args...)
-}
-
 func (c *Cluster) hasErasurePool() bool {
 	return slices.ContainsFunc(c.pools, func(p createdPool) bool { return p.K > 0 })
 }
@@ -131,7 +93,7 @@ func (c *Cluster) smallestMinSize() int {
 
 // minSize returns the min_size of an object's pool.
 func (c *Cluster) minSize(object string) int {
-	if p := c.poolOf(object); p.id != c.pool {
+	if p := c.poolOf(object); p.id != c.pools[0].id {
 		return p.MinSize
 	}
 	return c.cfg.MinSize
@@ -153,4 +115,46 @@ func (c *Cluster) parsePG(name string) (osdmap.PGID, bool) {
 		id.Pool = c.pools[n].id
 	}
 	return id, err == nil && c.pgIndex(id) >= 0
+}
+
+// keyOf returns an object's key in the stores.
+func (c *Cluster) keyOf(object string) store.Key {
+	in := c.poolOf(object).id
+	key, known := c.keyByObject[object]
+	if !known || key.Pool != in { // the pool may have been replaced by one with the same name
+		pool, _ := c.state().Map().Pool(in)
+		key = store.Key{Pool: pool.ID, Hash: placement.Object{Name: object}.Hash(&pool), Name: object}
+		c.keyByObject[object] = key
+	}
+	return key
+}
+
+// objectNames returns the names of the workload's objects. It includes the given number of registers (objects that are
+// overwritten) and a quarter as many logs (objects that are appended to).
+func objectNames(objects int) []string {
+	var names []string
+	for i := range objects {
+		names = append(names, fmt.Sprint("reg.", i))
+	}
+	for i := range max(1, objects/4) {
+		names = append(names, fmt.Sprint("log.", i))
+	}
+	return names
+}
+
+// objectNamed returns the objecter's name for one of the workload's objects.
+func (c *Cluster) objectNamed(name string) objecter.Object {
+	return objecter.Object{Pool: objecter.Pool{Name: c.poolOf(name).Name}, Name: name}
+}
+
+// resizingPools describes the pools that have not yet reached their target pg_num and pgp_num.
+func (c *Cluster) resizingPools() []string {
+	var all []string
+	for p := range c.state().Map().Pools() {
+		if p.Resizing() {
+			all = append(all, fmt.Sprintf("pool %s has pg_num %d of %d and pgp_num %d of %d",
+				p.Name, p.PGNum, p.TargetPGNum(), p.PGPNum, p.TargetPGPNum()))
+		}
+	}
+	return all
 }

@@ -15,8 +15,8 @@ import (
 // reservedShare is the factor by which a reserved message is less likely than an ordinary one to hit a full queue.
 const reservedShare = 10
 
-// drawQueueFull decides at random whether a message from one node to another hits a full send queue.
-func (w *World) drawQueueFull(from, to *Node, c wire.Class, reserved bool) bool {
+// rollQueueFull decides at random whether a message from one node to another hits a full send queue.
+func (w *World) rollQueueFull(from, to *Node, c wire.Class, reserved bool) bool {
 	if c == wire.Heartbeat { // Heartbeats never hit a full queue, because they are small and have their own sessions.
 		return false
 	}
@@ -30,10 +30,10 @@ func (w *World) drawQueueFull(from, to *Node, c wire.Class, reserved bool) bool 
 	return share > 0 && w.rand.Chance(share)
 }
 
-// drawSendRefused decides at random whether a message hits a full send queue.
-func (proc *process) drawSendRefused(e *core.Send) bool {
+// rollSendRejected decides at random whether a message hits a full send queue.
+func (proc *process) rollSendRejected(e *core.Send) bool {
 	w := proc.n.w
-	return proc.isOutboxFull(e) || w.drawQueueFull(proc.n, w.nodeOf(e.To.Peer), e.Class, e.Reserved)
+	return proc.isOutboxFull(e) || w.rollQueueFull(proc.n, w.nodeOf(e.To.Peer), e.Class, e.Reserved)
 }
 
 // Choke keeps the send queues from one node to another full most of the time, until Heal.
@@ -42,9 +42,9 @@ func (w *World) Choke(from, to *Node) {
 	w.Note(from.name, "choke", to.name)
 }
 
-// drawAnswerStuck decides at random whether sending a reply fails, which simulates a dialer that has stopped reading
+// rollReplyStuck decides at random whether sending a reply fails, which simulates a dialer that has stopped reading
 // until even the queue space reserved for replies is full.
-func (s *session) drawAnswerStuck() bool {
+func (s *session) rollReplyStuck() bool {
 	from, to := s.process[listener].n, s.process[dialler].n
-	return s.up[listener] && s.w.linkFaults[from.index][to.index].queueFull && s.w.drawQueueFull(from, to, s.class, true)
+	return s.up[listener] && s.w.linkFaults[from.index][to.index].queueFull && s.w.rollQueueFull(from, to, s.class, true)
 }

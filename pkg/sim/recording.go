@@ -20,13 +20,13 @@ func (r *Running) runFaults() {
 	c := r.c
 	var t thinner
 	if r.record != nil {
-		t.viewer = newViewer(c)
+		t.viewer = newViewer(r)
 	}
 	for at := c.began; ; at += frameEvery {
 		if c.w.Run(at); r.record != nil {
 			r.record(t.next())
 		}
-		if c.isFaultPhaseOver() {
+		if r.isFaultPhaseOver() {
 			return
 		}
 	}

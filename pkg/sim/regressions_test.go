@@ -182,33 +182,35 @@ func soaked(name, kinds string) *scenario.Scenario {
 }
 
 // idleCluster returns a clean cluster with one PG on three OSDs.
-func idleCluster(t *testing.T) *Cluster {
+func idleCluster(t *testing.T) *Running {
 	t.Helper()
-	c := NewRunning(Options{Seed: 1, Scenario: &scenario.Scenario{Mons: 1, OSDs: 3, PGs: 1}}).c
-	if !c.startCluster() {
-		t.Fatal(c.violations)
+	run := NewRunning(Options{Seed: 1, Scenario: &scenario.Scenario{Mons: 1, OSDs: 3, PGs: 1}})
+	if !run.startCluster() {
+		t.Fatal(run.findings.violations)
 	}
-	return c
+	return run
 }
 
 // TestLaterWritesAreNotRequired checks that an activation is not blamed for lacking a write of a later interval.
 func TestLaterWritesAreNotRequired(t *testing.T) {
 	t.Parallel()
-	c := idleCluster(t)
+	run := idleCluster(t)
+	c := run.c
 	id := c.pgAt(0)
 	p := c.osdCore(0).PG(id)
 	for want, v := range []wire.PGVersion{{Epoch: p.Epoch() + 1, Seq: 1}, {Epoch: p.Epoch(), Seq: 1}} {
-		if c.judgeActivation(0, id, p, []write{{"reg.0", ackedWrite{version: v}}}); len(c.violations) != want {
-			t.Errorf("a write at %v, in e%d: %v", v, p.Epoch(), c.violations)
+		if run.checkers.replicas.checkActivation(0, id, p, []write{{"reg.0", ackedWrite{version: v}}}); len(run.findings.violations) != want {
+			t.Errorf("a write at %v, in e%d: %v", v, p.Epoch(), run.findings.violations)
 		}
 	}
 }
 
-// TestRemovedObjectsNeedNoBackup checks that an OSD is not needed for an object that another OSD still lists as missing,
-// but that has been removed since.
+// TestRemovedObjectsNeedNoBackup checks that an OSD is not needed for an object that another OSD still lists as
+// missing, but that has been removed since.
 func TestRemovedObjectsNeedNoBackup(t *testing.T) {
 	t.Parallel()
-	c := idleCluster(t)
+	run := idleCluster(t)
+	c := run.c
 	c.osds[1].Crash(false)
 	row := wire.AppendBody(nil, &wire.PGMissing{Object: wire.PGObject{Hash: c.keyOf("reg.0").Hash, Name: "reg.0"}, Need: wire.PGVersion{Epoch: 1, Seq: 1}})
 	var txn store.Txn
@@ -217,11 +219,11 @@ func TestRemovedObjectsNeedNoBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.osds[1].Store().Commit(1)
-	if c.hasBackups(0) {
+	if run.checkers.needs.hasBackups(0) {
 		t.Error("no disk has the missing object, but osd.0 is not needed")
 	}
-	c.acked["reg.0"] = ackedWrite{version: wire.PGVersion{Epoch: 1, Seq: 2}, removed: true}
-	if !c.hasBackups(0) {
+	run.ledger.acked["reg.0"] = ackedWrite{version: wire.PGVersion{Epoch: 1, Seq: 2}, removed: true}
+	if !run.checkers.needs.hasBackups(0) {
 		t.Error("osd.0 is needed for a removed object")
 	}
 }

@@ -67,17 +67,17 @@ type Options struct {
 
 // settings resolves the options into the run's settings.
 func (o *Options) settings() settings {
-	draw := drawSettings
+	draw := generateSettings
 	if o.Scenario != nil {
 		draw = scenarioSettings
 	}
 	given, features := *o, newMix(o.Seed)
 	if o.Mixed {
-		features.drawFirstPool(&given)
+		features.pickFirstPool(&given)
 	}
 	s := draw(given)
 	if o.Snapshots {
-		s.drawSnapshots(o.Seed)
+		s.addSnapshots(o.Seed)
 	}
 	if o.FastRecovery {
 		s.recoverFast()
@@ -168,21 +168,32 @@ type Report struct {
 // use NewRunning instead and call Running.Last.
 func Run(o Options) *Report { return NewRunning(o).Finish() }
 
-// Running is a run in progress.
+// Running is a run in progress. It owns the parts of the run, and takes them through its phases.
 type Running struct {
-	c      *Cluster
-	opt    Options
-	record func(*view.Frame) // nil unless the run is being recorded
+	c          *Cluster
+	story      *story
+	ledger     *ledger
+	budget     *budget
+	findings   *findings
+	checkers   *checkers
+	clients    *clientSet
+	operator   *operator
+	injector   *injector
+	narrator   *narrator
+	conditions *conditions
+	timeline   *timeline   // nil if the scenario has no steps
+	meter      *phaseMeter // nil if the scenario has no zones
+	gauge      *gauge      // nil unless the run is measured
+
+	availability availability
+	healing      time.Duration     // from the end of the faults until every PG was clean
+	record       func(*view.Frame) // nil unless the run is being recorded
 }
 
 // NewRunning prepares a run.
 func NewRunning(o Options) *Running {
 	o.upgrade()
-	cfg := o.settings()
-	cfg.World.Detail, cfg.World.NoTrace = o.Detail, o.Quiet
-	c := newCluster(cfg, o.Trace)
-	c.opt = o
-	return &Running{c: c, opt: o}
+	return newRunning(o.settings(), o)
 }
 
 // Last returns the last n lines of the trace.
@@ -193,186 +204,209 @@ func (r *Running) Scenario() scenario.Scenario { return r.c.cfg.Scenario }
 
 // Finish executes the run and checks it.
 func (r *Running) Finish() *Report {
-	st := r.begin()
-	if st != nil {
+	if r.begin() {
 		r.runFaults()
 	}
-	return r.conclude(st)
+	return r.conclude()
 }
 
-// begin starts the cluster, its clients, and the faults. It returns the fault injector that will later end the faults,
-// or nil if the cluster does not start.
-func (r *Running) begin() *striker {
+// begin starts the cluster, its clients, and the faults. It reports whether the cluster has started.
+func (r *Running) begin() bool {
 	c := r.c
-	if !c.startCluster() || !c.startExperiment() {
-		return nil
+	if !r.startCluster() || !r.startExperiment() {
+		return false
 	}
-	c.runJudges()
+	r.poll()
 	c.began = c.w.now
-	c.startPhases()
-	c.startGauge()
-	c.load.startArrivals()
-	for _, cl := range c.clients {
+	r.startPhases()
+	r.startGauge()
+	r.clients.load.startArrivals()
+	for _, cl := range r.clients.all {
 		cl.start()
 	}
-	c.startTenants()
-	c.startSnapshots()
-	st := c.startStrikes()
-	c.strikeRun = st.strikeRun
-	c.startStory()
-	c.startSteps(st)
-	return st
+	r.clients.startTenants()
+	r.clients.startSnapshots()
+	r.injector.start()
+	if c.cfg.Steps != nil {
+		r.conditions.askHealth()
+	}
+	r.narrator.start()
+	r.startSteps()
+	return true
 }
 
-// conclude ends the faults and checks the run. st is the striker returned by begin.
-func (r *Running) conclude(st *striker) *Report {
+// startCluster starts all nodes, creates the pools, and waits until they are clean.
+func (r *Running) startCluster() bool {
+	// Creating an erasure-coded pool requires a feature report from every monitor. Drop no leader announcements during
+	// startup, because a monitor that misses the first one would not report until the next election.
+	if r.c.hasErasurePool() {
+		defer func(skip int) { r.c.log.cfg.Skip = skip }(r.c.log.cfg.Skip)
+		r.c.log.cfg.Skip = 0
+	}
+	for _, n := range r.c.w.nodes {
+		n.Start()
+	}
+	allUp := func() bool {
+		m := r.c.state().Map()
+		if m == nil {
+			return false
+		}
+		up := 0
+		for _, o := range m.OSDs() {
+			if o.Up {
+				up++
+			}
+		}
+		return up == len(r.c.osds)
+	}
+	if !r.c.runUntil(60*time.Second, allUp) {
+		r.findings.violation("the cluster does not start", "not all osds are up after a minute")
+		return false
+	}
+	for zone, grace := range r.c.cfg.ZoneGraces {
+		r.operator.commandUntilDone("config set", "who", scenario.ZoneName(zone),
+			"name", "osd_heartbeat_grace", "value", scenario.Millis(grace))
+	}
+	if !r.operator.makePools() || !r.c.runUntil(60*time.Second, r.c.allClean) {
+		r.findings.violation("the cluster does not start", "its pools are not clean after a minute: "+r.c.uncleanPGs())
+		return false
+	}
+	return true
+}
+
+// poll runs the checkers and the measurements, and reschedules itself after pollInterval.
+func (r *Running) poll() {
+	defer r.c.w.After(pollInterval, r.poll)
+	if r.reportProgress(Progress{}); r.gauge.skipsPoll() { // all PGs are active
+		r.availability.note(r.c.w.now, true)
+		return
+	}
+	r.availability.note(r.c.w.now, r.checkers.poll())
+	r.meter.poll()
+	r.gauge.poll()
+	r.budget.renew()
+}
+
+// conclude ends the faults and checks the run.
+func (r *Running) conclude() *Report {
 	c := r.c
 	verdict := history.Verdict{}
-	c.endExperiment()
-	if st != nil && !c.w.halted {
-		looked := c.observed
-		c.endSteps()
-		c.endAndJudge(st)
-		verdict = c.judgeHistory(cmp.Or(r.opt.HistoryTimeout, 10*time.Second))
-		c.observed = looked
-		c.judgeExpectations()
+	r.endExperiment()
+	if r.injector.started && !c.w.halted {
+		underFaults := r.availability
+		r.endSteps()
+		r.endAndCheck()
+		verdict = (&historyChecker{r.findings, r.ledger}).checkHistory(cmp.Or(c.opt.HistoryTimeout, 10*time.Second))
+		r.availability = underFaults
+		r.checkExpectations()
 	}
 	if c.w.halted {
-		return &Report{Seed: r.opt.Seed, Scenario: c.cfg.Scenario, Stopped: true}
+		return &Report{Seed: c.opt.Seed, Scenario: c.cfg.Scenario, Stopped: true}
 	}
 	return r.report(&verdict)
 }
 
-// endAndJudge ends the faults as specified by the scenario's End field, and checks the final state.
-func (c *Cluster) endAndJudge(st *striker) {
-	if c.cfg.End == scenario.Few {
-		c.leaveTooFew(st)
+// endAndCheck ends the faults as specified by the scenario's End field, and checks the final state.
+func (r *Running) endAndCheck() {
+	f := r.injector.newFault("end", nil)
+	final := &finalChecker{r.findings, r.ledger, r.clients, r.operator, r.checkers.mappings}
+	if r.c.cfg.End == scenario.Few {
+		r.leaveTooFew(f)
 	}
-	if c.cfg.End == scenario.Lost {
-		c.loseOSD(st.rand.IntN(len(c.osds)))
+	if r.c.cfg.End == scenario.Lost {
+		r.injector.loseOSD(f.rand.IntN(len(r.c.osds)))
 	}
-	st.endFaults()
-	ended := c.w.now
-	c.w.Run(c.w.now + 2*time.Second)
-	for _, cl := range c.clients {
+	r.injector.endFaults()
+	ended := r.c.w.now
+	r.c.w.Run(r.c.w.now + 2*time.Second)
+	for _, cl := range r.clients.all {
 		cl.stopped = true
 	}
-	for _, t := range c.tenants {
+	for _, t := range r.clients.tenants {
 		t.stopped = true
 	}
-	limit := time.Duration(cmp.Or(c.cfg.Heal, scenario.DefaultHeal)) * time.Second
-	if !c.awaitClean(limit) {
-		c.violation("not clean after the faults (I7)", fmt.Sprintf("within %.0f s: %s", limit.Seconds(), c.uncleanPGs()))
+	limit := time.Duration(cmp.Or(r.c.cfg.Heal, scenario.DefaultHeal)) * time.Second
+	if !r.awaitClean(limit) {
+		r.findings.violation("not clean after the faults (I7)", fmt.Sprintf("within %.0f s: %s", limit.Seconds(), r.c.uncleanPGs()))
 	}
-	c.healing = c.w.now - ended
-	c.awaitTargets()
-	if c.cfg.hasFault("balance") {
-		c.awaitRest()
+	r.healing = r.c.w.now - ended
+	final.awaitTargets()
+	if r.c.cfg.hasFault("balance") {
+		final.awaitRest()
 	}
-	c.judgeWatchers()
-	if c.lister != nil {
-		c.lister.stopped = true
+	r.clients.checkWatchers()
+	if r.clients.lister != nil {
+		r.clients.lister.stopped = true
 	}
-	c.runUntil(12*time.Second, func() bool {
-		for _, cl := range c.clients {
-			if len(cl.open) > 0 {
-				return false
-			}
-		}
-		return true
-	})
-	c.load.judgeObjects()
+	r.c.runUntil(12*time.Second, func() bool { return !r.clients.isBusy() })
+	r.clients.load.checkObjects()
 	// Read back the last writes before anything overwrites them.
-	c.readBack("reader", 20*time.Second)
-	c.repairAll()
-	c.settleSnapshots()
-	if !c.runUntil(10*time.Second, c.allClean) {
+	final.readBack("reader", 20*time.Second)
+	final.repairAll()
+	final.settleSnapshots()
+	if !r.c.runUntil(10*time.Second, r.c.allClean) {
 		return
 	}
-	c.compareCopies()
-	c.judgeTenants()
-	c.judgeAnswerTimes()
-	c.endSnapshots()
-	c.readBack("reader2", 20*time.Second)
-	if c.runUntil(10*time.Second, c.allClean) {
-		c.compareCopies()
-		c.judgeKept()
-	}
-}
-
-// repairAll repairs all corrupt objects. Within the fault budget, each of them still has an intact replica to repair
-// from.
-func (c *Cluster) repairAll() {
-	for range 6 {
-		if c.forgetRepaired(); len(c.damaged) == 0 {
-			return
-		}
-		for _, id := range c.allPGs() {
-			c.operator.commandPG(id, "pg repair")
-		}
-		c.runUntil(10*time.Second, func() bool {
-			c.forgetRepaired()
-			return len(c.damaged) == 0
-		})
-	}
-	for _, d := range c.damaged {
-		if !c.isBeyondBudget(d.object) { // otherwise there may be no intact replica left to repair from
-			c.violation("damage is not repaired (I8)", fmt.Sprintf("%v on %s", d.key, d.n.name), c.objectSubject(d.object))
-		}
+	r.checkers.contents.compareReplicas()
+	r.clients.checkTenants()
+	final.checkResponseTimes()
+	final.endSnapshots()
+	final.readBack("reader2", 20*time.Second)
+	if r.c.runUntil(10*time.Second, r.c.allClean) {
+		r.checkers.contents.compareReplicas()
+		r.checkers.erasure.checkKept()
 	}
 }
 
 // leaveTooFew stops OSDs until fewer than min_size are left, and checks that every operation blocks. Afterwards the
 // stopped OSDs are allowed to restart.
-func (c *Cluster) leaveTooFew(st *striker) {
-	st.faultsEnded = true
-	c.w.Note("nemesis", "ends", "too few OSDs are left")
-	c.w.HealAll()
-	c.endAllTwins()
-	left := max(0, c.smallestMinSize()-1)
-	first := st.rand.IntN(len(c.osds))
-	for i := range c.osds {
-		o := c.osds[(first+i)%len(c.osds)]
+func (r *Running) leaveTooFew(f *fault) {
+	r.c.faultsEnded = true
+	r.c.w.Note("nemesis", "ends", "too few OSDs are left")
+	r.c.w.HealAll()
+	r.injector.endAllTwins()
+	left := max(0, r.c.smallestMinSize()-1)
+	first := f.rand.IntN(len(r.c.osds))
+	for i := range r.c.osds {
+		o := r.c.osds[(first+i)%len(r.c.osds)]
 		o.Resume()
 		if i >= left {
-			c.barred[(first+i)%len(c.osds)] = true
-			o.Crash(st.chance(50))
+			r.c.barred[(first+i)%len(r.c.osds)] = true
+			o.Crash(f.chance(50))
 		}
 	}
-	alone := c.w.now + 2*c.longestLease() + time.Second
-	c.w.Run(c.w.now + 8*time.Second)
-	for i := range c.history {
-		if op := &c.history[i]; op.Begin > alone && op.Outcome != history.Unknown {
-			c.violation("served by too few (I3)", op.String())
+	alone := r.c.w.now + 2*r.c.longestLease() + time.Second
+	r.c.w.Run(r.c.w.now + 8*time.Second)
+	for i := range r.ledger.history {
+		if op := &r.ledger.history[i]; op.Begin > alone && op.Outcome != history.Unknown {
+			r.findings.violation("served by too few (I3)", op.String())
 			break
 		}
 	}
-	clear(c.barred)
+	clear(r.c.barred)
 }
 
 // report collects the results of the run.
 func (r *Running) report(v *history.Verdict) *Report {
 	c := r.c
 	rep := &Report{
-		Seed: r.opt.Seed, Scenario: c.cfg.Scenario, OK: len(c.violations) == 0, Violations: c.violations, Counts: c.counts,
-		Objects: v.Objects, Undecided: v.Undecided, BeyondBudget: c.budget.why, Faults: c.faults, Epochs: c.state().Epoch(), Virtual: c.w.now,
-		Gap: c.observed.gap, Healing: c.healing, Steps: c.w.steps, TraceHash: c.w.Hash(), Reached: c.reached,
-		Story: c.story.lines, Shares: c.finishShares(), Lost: c.lostWrites, MarkedDown: c.story.markedDown,
+		Seed: c.opt.Seed, Scenario: c.cfg.Scenario, OK: len(r.findings.violations) == 0, Violations: r.findings.violations, Counts: r.ledger.counts,
+		Objects: v.Objects, Undecided: v.Undecided, BeyondBudget: r.budget.why, Faults: r.injector.count, Epochs: c.state().Epoch(), Virtual: c.w.now,
+		Gap: r.availability.gap, Healing: r.healing, Steps: c.w.steps, TraceHash: c.w.Hash(), Reached: c.reached,
+		Story: r.story.lines, Shares: r.narrator.finishShares(r.availability.gap), Lost: r.budget.lostWrites, MarkedDown: r.narrator.markedDown,
 	}
-	if c.strikeRun != nil {
-		rep.Strikes = c.strikeRun.strikes
-		for _, s := range rep.Strikes {
-			s.describe()
-		}
+	rep.Strikes = r.injector.injected
+	for _, s := range rep.Strikes {
+		s.describe()
 	}
-	rep.Phases = c.meter.finish()
-	if c.gauge != nil {
-		rep.Measured = c.gauge.result
+	rep.Phases = r.meter.finish()
+	if r.gauge != nil {
+		rep.Measured = r.gauge.result
 	}
-	rep.Began, rep.BegunOps = c.began, c.begunOps
+	rep.Began, rep.BegunOps = c.began, r.ledger.started
 	rep.Beyond, rep.Begun = rep.BeyondBudget, rep.BegunOps
-	if c.observed.lookCount > 0 {
-		rep.Available = 1000 * c.observed.activeLooks / c.observed.lookCount
+	if r.availability.polls > 0 {
+		rep.Available = 1000 * r.availability.activePolls / r.availability.polls
 	}
 	if !rep.OK {
 		rep.Last = c.w.Last(keptLines)

@@ -37,7 +37,8 @@ func TestRackLost(t *testing.T) {
 	s.Pools = []scenario.Pool{{Name: "sim", PGs: *scalePGs, Size: 3, MinSize: 2, Domain: "rack"}}
 	s.DownOut = 2 * time.Second
 	began := time.Now()
-	c := newCluster(s, nil)
+	run := newRunning(s, Options{})
+	c := run.c
 	at := began
 	var seen traffic
 	c.w.onArrival = seen.count
@@ -63,14 +64,14 @@ func TestRackLost(t *testing.T) {
 		seen.log(t, c.w.now-virtual)
 		logMaps(t, c.log.states[states-1:])
 		at = time.Now()
-		if !ok || len(c.violations) > 0 {
-			t.Fatalf("%s: %v", name, c.violations)
+		if !ok || len(run.findings.violations) > 0 {
+			t.Fatalf("%s: %v", name, run.findings.violations)
 		}
 	}
-	part("osds boot, pool is clean", c.startCluster)
-	c.runJudges()
+	part("osds boot, pool is clean", run.startCluster)
+	run.poll()
 	part("clients work", func() bool {
-		for _, cl := range c.clients {
+		for _, cl := range run.clients.all {
 			cl.start()
 		}
 		c.w.Run(c.w.now + 2*time.Second)
@@ -88,7 +89,7 @@ func TestRackLost(t *testing.T) {
 		})
 	})
 	part("it is marked out", func() bool {
-		c.runCommand("config set", "who", "mon", "name", "mon_osd_down_out_subtree_limit", "value", "root")
+		run.operator.runCommand("config set", "who", "mon", "name", "mon_osd_down_out_subtree_limit", "value", "root")
 		lost := func() int {
 			m, n := c.state().Map(), 0
 			for id := range c.osds {
@@ -102,11 +103,11 @@ func TestRackLost(t *testing.T) {
 	})
 	part("it heals", func() bool {
 		if !c.runUntil(600*time.Second, c.allClean) {
-			c.violation("not clean", fmt.Sprintf("%.1000s", c.uncleanPGs()))
+			run.findings.violation("not clean", fmt.Sprintf("%.1000s", c.uncleanPGs()))
 		}
 		return true
 	})
-	t.Logf("all: %.1f s virtual, %.1f s; %+v, peak %s", c.w.now.Seconds(), time.Since(began).Seconds(), c.counts, peak())
+	t.Logf("all: %.1f s virtual, %.1f s; %+v, peak %s", c.w.now.Seconds(), time.Since(began).Seconds(), run.ledger.counts, peak())
 }
 
 // traffic counts the messages that arrive during one part of the test.

@@ -12,7 +12,7 @@ import (
 )
 
 // runFile runs a scenario file, which must pass.
-func runFile(t *testing.T, o Options, text string) (*Cluster, *Report) {
+func runFile(t *testing.T, o Options, text string) (*Running, *Report) {
 	t.Helper()
 	var err error
 	if o.Scenario, err = scenario.Parse("f", []byte(text)); err != nil {
@@ -24,17 +24,17 @@ func runFile(t *testing.T, o Options, text string) (*Cluster, *Report) {
 	if !r.OK {
 		t.Fatalf("%s: %+v", text, r.Violations)
 	}
-	return running.c, r
+	return running, r
 }
 
 func TestZerosAreHonored(t *testing.T) {
 	t.Parallel()
 	const small = "seconds: 1\ncluster: {mons: 1, osds: 3, pg_num: 1}\n"
-	c, _ := runFile(t, Options{}, small+"workload: {append: 0 %, cas: 0 %, remove: 0 %}")
-	if i := slices.IndexFunc(c.history, func(op history.Operation) bool {
+	run, _ := runFile(t, Options{}, small+"workload: {append: 0 %, cas: 0 %, remove: 0 %}")
+	if i := slices.IndexFunc(run.ledger.history, func(op history.Operation) bool {
 		return op.Kind != history.Read && op.Kind != history.Write
 	}); i >= 0 {
-		t.Errorf("with all shares at 0 %%: %v", &c.history[i])
+		t.Errorf("with all shares at 0 %%: %v", &run.ledger.history[i])
 	}
 	for _, idle := range []string{"{writers: 0, readers: 0}", "{rate: 0}"} {
 		if _, r := runFile(t, Options{}, small+"workload: "+idle); len(r.BegunOps) > 0 {
@@ -55,24 +55,24 @@ func TestZerosAreHonored(t *testing.T) {
 func TestSettingsTakeEffect(t *testing.T) {
 	t.Parallel()
 	var trace bytes.Buffer
-	c, _ := runFile(t, Options{Trace: &trace}, `
+	run, _ := runFile(t, Options{Trace: &trace}, `
 seconds: 3
 cluster: {mons: 1, osds: 3, pg_num: 1}
 workload: {rate: 0}
 settings: {osd_beacon_interval: 100ms, mon_osd_auto_mark_new_in: True, mon_max_pg_per_osd: 2,
   auth_cluster_required: cephx, auth_service_required: cephx}
 steps: [{do: create, pool: big, pg_num: 8, size: 3}]`)
-	if _, ok := c.state().Map().PoolNamed("big"); ok {
+	if _, ok := run.c.state().Map().PoolNamed("big"); ok {
 		t.Error("the monitors accepted more than mon_max_pg_per_osd")
 	}
-	if beacons := strings.Count(trace.String(), `"event":"call","peer":"osd.0","type":"beacon"`); beacons < 5*int(c.w.now.Seconds()) {
-		t.Errorf("%d beacons in %v", beacons, c.w.now)
+	if beacons := strings.Count(trace.String(), `"event":"call","peer":"osd.0","type":"beacon"`); beacons < 5*int(run.c.w.now.Seconds()) {
+		t.Errorf("%d beacons in %v", beacons, run.c.w.now)
 	}
 }
 
 func TestCreateErasurePool(t *testing.T) {
 	t.Parallel()
-	c, r := runFile(t, Options{}, `
+	run, r := runFile(t, Options{}, `
 seconds: 4
 cluster: {mons: 1, osd_hosts: [h0, h0, h1, h1, h2, h2], pg_num: 2}
 workload: {rate: 10}
@@ -82,7 +82,7 @@ steps:
   - {after: 1s, do: put, pool: ec42, object: a, bytes: 64K}
   - {after: 1s, do: kill, osd: [2, 3], for: 1s}`)
 	for name, want := range map[string][2]uint32{"ec21": {2, 3}, "ec42": {4, 6}} {
-		if p, _ := c.state().Map().PoolNamed(name); p.Type != osdmap.Erasure || [2]uint32{p.K, p.Size} != want {
+		if p, _ := run.c.state().Map().PoolNamed(name); p.Type != osdmap.Erasure || [2]uint32{p.K, p.Size} != want {
 			t.Errorf("%+v", p)
 		}
 	}
@@ -91,8 +91,8 @@ steps:
 			t.Errorf("the longest gap is %v, but %v after %s", r.Gap, s.Gap, s.Fault)
 		}
 	}
-	if c.hostOf(2) != c.hostOf(3) || slices.ContainsFunc(r.Story, func(l StoryLine) bool { return l.Who == "sim" }) {
-		t.Errorf("hosts %v, story %+v", c.hosts, r.Story)
+	if run.c.hostOf(2) != run.c.hostOf(3) || slices.ContainsFunc(r.Story, func(l StoryLine) bool { return l.Who == "sim" }) {
+		t.Errorf("hosts %v, story %+v", run.c.hosts, r.Story)
 	}
 }
 

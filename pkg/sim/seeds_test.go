@@ -31,7 +31,7 @@ func read(file string) *scenario.Scenario {
 	return s
 }
 
-// spelledOut returns o with explicit lists of faults (strikes) and operations, parsed from the comma-separated form
+// spelledOut returns o with explicit lists of faults and operations, parsed from the comma-separated form
 // that zeph sim shrink prints.
 func spelledOut(o Options, strikes, ops string) Options {
 	o.Strikes, o.Ops = []Strike{}, []Op{}
@@ -165,21 +165,20 @@ func TestSameSeedSameRun(t *testing.T) {
 func TestEncodingChangesNothing(t *testing.T) {
 	t.Parallel()
 	run := func(codec bool) string {
-		cfg := drawSettings(Options{Seed: 5, Seconds: 8})
+		cfg := generateSettings(Options{Seed: 5, Seconds: 8})
 		cfg.World.EncodeMessages = codec
-		r := &Running{c: newCluster(cfg, nil)}
-		return r.Finish().TraceHash
+		return newRunning(cfg, Options{}).Finish().TraceHash
 	}
 	if plain, coded := run(false), run(true); plain != coded {
 		t.Errorf("hash %s, with messages encoded %s", plain, coded)
 	}
 }
 
-// TestDrawnScenariosMakeSense checks that all generated scenarios are valid.
-func TestDrawnScenariosMakeSense(t *testing.T) {
+// TestGeneratedScenariosAreValid checks that all generated scenarios are valid.
+func TestGeneratedScenariosAreValid(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(500) {
-		s := drawSettings(Options{Seed: seed})
+		s := generateSettings(Options{Seed: seed})
 		if err := s.Validate(); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}

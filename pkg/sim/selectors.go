@@ -20,9 +20,9 @@ func describeSelected(s *scenario.Step, nodes []*Node) string {
 }
 
 // layout returns the current cluster layout, for resolving selectors.
-func (st *striker) layout() *scenario.Layout {
-	c := st.c
-	l := &scenario.Layout{Mons: namesOf(c.mons), Clients: namesOf(c.clientNodes()), FirstPool: c.pools[0].Name, Rand: st.rand}
+func (f *fault) layout() *scenario.Layout {
+	c := f.c
+	l := &scenario.Layout{Mons: namesOf(c.mons), Clients: namesOf(f.clients.nodes()), FirstPool: c.pools[0].Name, Rand: f.rand}
 	for id, o := range c.osds {
 		l.OSDs = append(l.OSDs, scenario.OSD{Name: o.name, Location: c.location(id)})
 	}
@@ -62,15 +62,4 @@ func namesOf(nodes []*Node) []string {
 		names = append(names, o.name)
 	}
 	return names
-}
-
-// allExcept returns all OSDs and monitors except the given ones.
-func (st *striker) allExcept(some ...*Node) []*Node {
-	var all []*Node
-	for _, o := range append(append([]*Node(nil), st.c.osds...), st.c.mons...) {
-		if !slices.Contains(some, o) {
-			all = append(all, o)
-		}
-	}
-	return all
 }

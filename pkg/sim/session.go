@@ -118,7 +118,7 @@ func (p *pipe) deliver() {
 			return
 		}
 		if s.up[1-p.from] && to.alive() {
-			if s.drawGarbled(p.from, m) {
+			if s.rollTruncated(p.from, m) {
 				s.close(1-p.from, false)
 				continue
 			}
@@ -201,7 +201,7 @@ func (proc *process) answer(to core.Request, m *message) {
 	if w := proc.n.w; w.onReply != nil {
 		w.onReply(proc.n, c.subject, m.body)
 	}
-	if c.session.drawAnswerStuck() {
+	if c.session.rollReplyStuck() {
 		c.session.close(listener, false)
 		return
 	}
@@ -265,7 +265,7 @@ func (s *session) sendEnd(side int) {
 
 // noticeSilence closes one side's end after the time it takes to detect a silent peer.
 func (s *session) noticeSilence(side int) {
-	s.w.After(wire.StallTimeout+drawDuration(s.w.rand, 0, wire.StallTimeout), func() { s.close(side, true) })
+	s.w.After(wire.StallTimeout+randomDuration(s.w.rand, 0, wire.StallTimeout), func() { s.close(side, true) })
 }
 
 // failCalls fails the outstanding calls, in order.

@@ -12,10 +12,10 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// drawSettings generates a whole run from the seed: cluster size, fault kinds and rates, timeouts and latencies. Each
-// seed enables its own subset of faults (Groce et al., Swarm Testing, 2012), so that one kind does not mask the effects
-// of another.
-func drawSettings(o Options) settings {
+// generateSettings generates a whole run from the seed: cluster size, fault kinds and rates, timeouts and latencies.
+// Each seed enables its own subset of faults (Groce et al., Swarm Testing, 2012), so that one kind does not mask the
+// effects of another.
+func generateSettings(o Options) settings {
 	r := core.RandFor(o.Seed, "draw")
 	s := settings{Seed: o.Seed, Luck: o.Luck}
 	s.Name = fmt.Sprintf("seed %d", o.Seed)
@@ -46,9 +46,9 @@ func drawSettings(o Options) settings {
 	if h := core.RandFor(o.Seed, "draw/popular"); h.IntN(3) == 0 {
 		s.Workload.Hot = scenario.Percent(pick(h, 50_00, 80_00))
 	}
-	s.drawFaults(core.RandFor(o.Seed, "draw/faults"), o.Faults)
+	s.pickFaults(core.RandFor(o.Seed, "draw/faults"), o.Faults)
 	if len(o.Erasure) > 0 {
-		s.drawErasure(&o)
+		s.pickErasure(&o)
 	}
 	s.End = pick(r, scenario.Healed, scenario.Healed, scenario.Lost, scenario.Lost, scenario.Few)
 	if o.End != "" {
@@ -123,9 +123,9 @@ var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenari
 	return slices.Contains([]string{"backlog", "balance", "maim", "reject", "resize", "snap", "torn"}, k.Name) || k.NeedsZones
 })
 
-// drawFaults picks the fault kinds and their rates. If want is not nil, those kinds are used and only the rates are
+// pickFaults picks the fault kinds and their rates. If want is not nil, those kinds are used and only the rates are
 // random.
-func (s *settings) drawFaults(r *core.Rand, want []string) {
+func (s *settings) pickFaults(r *core.Rand, want []string) {
 	// The mean time between two faults of any kind.
 	every := pick(r, 300*time.Millisecond, 700*time.Millisecond, 1500*time.Millisecond, 3*time.Second)
 	if want == nil {
@@ -143,7 +143,7 @@ func (s *settings) drawFaults(r *core.Rand, want []string) {
 	}
 	for _, kind := range want {
 		e := every * time.Duration(len(want))
-		s.Faults = append(s.Faults, scenario.Fault{Kind: kind, Every: drawDuration(r, e/2, 2*e)})
+		s.Faults = append(s.Faults, scenario.Fault{Kind: kind, Every: randomDuration(r, e/2, 2*e)})
 	}
 }
 
@@ -153,7 +153,7 @@ func scenarioSettings(o Options) settings {
 	given := *o.Scenario
 	if given.Swarm {
 		o.Erasure = codeOf(given)
-		s := drawSettings(o.withoutScenario())
+		s := generateSettings(o.withoutScenario())
 		s.Scenario = s.mergeScenario(&given)
 		return s.overridden(&o)
 	}
@@ -202,56 +202,56 @@ func (s settings) overridden(o *Options) settings {
 
 // mergeScenario returns the generated scenario, overridden by every value that is set in the given scenario.
 func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
-	drawn := s.Scenario
-	drawn.Name, drawn.About, drawn.Swarm = given.Name, given.About, true
-	drawn.Mons = cmp.Or(given.Mons, drawn.Mons)
-	drawn.Settings, drawn.Zeros = given.Settings, given.Zeros
-	drawn.OSDHosts, drawn.HostRacks = given.OSDHosts, given.HostRacks
-	drawn.OSDs = cmp.Or(given.OSDs, len(given.OSDHosts), drawn.OSDs)
-	drawn.Hosts = cmp.Or(given.Hosts, distinct(given.OSDHosts), min(drawn.OSDs, max(drawn.Hosts, drawn.Size)))
-	drawn.Racks = cmp.Or(given.Racks, drawn.Racks)
-	drawn.Zones, drawn.RTT, drawn.Jitter, drawn.Links = given.Zones, given.RTT, given.Jitter, given.Links
-	drawn.MonZones, drawn.ClientZones = given.MonZones, given.ClientZones
-	drawn.PGs = cmp.Or(given.PGs, drawn.PGs)
-	drawn.Size = cmp.Or(given.Size, drawn.Size)
-	if drawn.K == 0 { // an erasure pool's size is k+m, so it cannot be capped at the number of hosts
-		drawn.Size = min(drawn.Size, drawn.Hosts)
+	generated := s.Scenario
+	generated.Name, generated.About, generated.Swarm = given.Name, given.About, true
+	generated.Mons = cmp.Or(given.Mons, generated.Mons)
+	generated.Settings, generated.Zeros = given.Settings, given.Zeros
+	generated.OSDHosts, generated.HostRacks = given.OSDHosts, given.HostRacks
+	generated.OSDs = cmp.Or(given.OSDs, len(given.OSDHosts), generated.OSDs)
+	generated.Hosts = cmp.Or(given.Hosts, distinct(given.OSDHosts), min(generated.OSDs, max(generated.Hosts, generated.Size)))
+	generated.Racks = cmp.Or(given.Racks, generated.Racks)
+	generated.Zones, generated.RTT, generated.Jitter, generated.Links = given.Zones, given.RTT, given.Jitter, given.Links
+	generated.MonZones, generated.ClientZones = given.MonZones, given.ClientZones
+	generated.PGs = cmp.Or(given.PGs, generated.PGs)
+	generated.Size = cmp.Or(given.Size, generated.Size)
+	if generated.K == 0 { // an erasure pool's size is k+m, so it cannot be capped at the number of hosts
+		generated.Size = min(generated.Size, generated.Hosts)
 	}
-	drawn.MinSize = cmp.Or(given.MinSize, drawn.MinSize)
-	drawn.MinSize = min(drawn.MinSize, drawn.Size)
-	drawn.Heartbeat = cmp.Or(given.Heartbeat, drawn.Heartbeat)
-	drawn.Grace = cmp.Or(given.Grace, drawn.Grace)
-	drawn.ZoneGraces, drawn.MinHealthy = given.ZoneGraces, given.MinHealthy
-	drawn.Lease = cmp.Or(given.Lease, drawn.Lease)
+	generated.MinSize = cmp.Or(given.MinSize, generated.MinSize)
+	generated.MinSize = min(generated.MinSize, generated.Size)
+	generated.Heartbeat = cmp.Or(given.Heartbeat, generated.Heartbeat)
+	generated.Grace = cmp.Or(given.Grace, generated.Grace)
+	generated.ZoneGraces, generated.MinHealthy = given.ZoneGraces, given.MinHealthy
+	generated.Lease = cmp.Or(given.Lease, generated.Lease)
 	if given.DownOut != 0 || given.SetsZero("settings.mon_osd_down_out_interval") {
-		drawn.DownOut = given.DownOut
+		generated.DownOut = given.DownOut
 	}
-	drawn.MaxMisplaced, drawn.BalancerInterval = given.MaxMisplaced, given.BalancerInterval
-	drawn.MinLog = cmp.Or(given.MinLog, drawn.MinLog)
-	drawn.MinMaps = cmp.Or(given.MinMaps, drawn.MinMaps)
-	s.PG.MinLog = drawn.MinLog
+	generated.MaxMisplaced, generated.BalancerInterval = given.MaxMisplaced, given.BalancerInterval
+	generated.MinLog = cmp.Or(given.MinLog, generated.MinLog)
+	generated.MinMaps = cmp.Or(given.MinMaps, generated.MinMaps)
+	s.PG.MinLog = generated.MinLog
 	inWorkload := func(key string) bool { return strings.HasPrefix(key, "workload.") }
 	if given.Workload != (scenario.Workload{}) || slices.ContainsFunc(given.Zeros, inWorkload) {
-		drawn.Workload = given.Workload
+		generated.Workload = given.Workload
 	}
-	drawn.Seconds = cmp.Or(given.Seconds, drawn.Seconds)
-	drawn.Heal = cmp.Or(given.Heal, drawn.Heal)
+	generated.Seconds = cmp.Or(given.Seconds, generated.Seconds)
+	generated.Heal = cmp.Or(given.Heal, generated.Heal)
 	if given.Faults != nil || given.Steps != nil || given.SetsZero("faults") {
-		drawn.Faults = given.Faults
-	} else if drawn.Pace = given.Pace; drawn.Pace != 0 {
-		for i := range drawn.Faults {
-			drawn.Faults[i].Every = drawn.Pace * time.Duration(len(drawn.Faults))
+		generated.Faults = given.Faults
+	} else if generated.Pace = given.Pace; generated.Pace != 0 {
+		for i := range generated.Faults {
+			generated.Faults[i].Every = generated.Pace * time.Duration(len(generated.Faults))
 		}
 	}
-	drawn.Steps, drawn.Expect, drawn.Pools = given.Steps, given.Expect, given.Pools
+	generated.Steps, generated.Expect, generated.Pools = given.Steps, given.Expect, given.Pools
 	if given.End != "" {
-		drawn.End = given.End
+		generated.End = given.End
 	}
 	if given.Zones > 0 {
-		fitZones(&drawn, given)
+		fitZones(&generated, given)
 	}
-	drawn.Fill()
-	return drawn
+	generated.Fill()
+	return generated
 }
 
 // distinct returns the number of different names in a list.

@@ -9,10 +9,10 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// drawErasure turns the first pool of a generated run into an erasure pool with one of the codes in o.Erasure. It
+// pickErasure turns the first pool of a generated run into an erasure pool with one of the codes in o.Erasure. It
 // scales the run down, because each write costs k+m transactions. It uses its own random number generator, so runs
 // without erasure pools are unaffected.
-func (s *settings) drawErasure(o *Options) {
+func (s *settings) pickErasure(o *Options) {
 	r := core.RandFor(o.Seed, "draw/erasure")
 	code := pick(r, o.Erasure...)
 	s.K, s.Size = code.K, code.K+code.M
@@ -38,7 +38,7 @@ func (s *settings) drawErasure(o *Options) {
 		kind    string
 		percent int // percentage of runs that get this fault
 	}{{"torn", 60}, {"resize", 25}, {"balance", 10}} {
-		if every := drawDuration(r, time.Second, 4*time.Second); r.IntN(100) < extra.percent {
+		if every := randomDuration(r, time.Second, 4*time.Second); r.IntN(100) < extra.percent {
 			s.Faults = append(s.Faults, scenario.Fault{Kind: extra.kind, Every: every})
 		}
 	}

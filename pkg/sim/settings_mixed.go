@@ -31,9 +31,9 @@ func newMix(seed uint64) mix { return mix{core.RandFor(seed, "draw/mixed"), seed
 // has turns a feature on for the given percentage of seeds.
 func (m mix) has(percent int) bool { return m.IntN(100) < percent || m.everything }
 
-// drawFirstPool makes the first pool an erasure pool for some seeds, unless the options already describe that pool.
+// pickFirstPool makes the first pool an erasure pool for some seeds, unless the options already describe that pool.
 // Snapshots need the first pool to be replicated, so a run with every feature gets its erasure pool from addFeatures.
-func (m mix) drawFirstPool(o *Options) {
+func (m mix) pickFirstPool(o *Options) {
 	if m.has(20) && !m.everything && o.Scenario == nil && o.Erasure == nil && !o.Snapshots {
 		if o.Erasure = mixedCodes; o.OSDs != 0 {
 			o.Erasure = codesWithin(o.OSDs - 1) // leave a spare, in case the run ends with a lost OSD
@@ -53,13 +53,13 @@ func (m mix) addFeatures(s *settings) {
 		m.addErasurePool(s)
 	}
 	if m.has(35) && s.K == 0 {
-		s.drawSnapshots(s.Seed)
+		s.addSnapshots(s.Seed)
 	}
 	// A long run gets as many of these faults as a short one, because it is meant to stay quiet between faults.
 	every := time.Duration(s.Seconds) * time.Second / 8
 	for _, kind := range []string{"resize", "balance", "torn"} {
 		if m.has(25) {
-			s.addFault(kind, drawDuration(m.Rand, every/2, 2*every))
+			s.addFault(kind, randomDuration(m.Rand, every/2, 2*every))
 		}
 	}
 	if m.has(50) {

@@ -7,15 +7,15 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestSeedsDrawOnlyFairFaults checks that no seed picks a fault that breaks an assumption of the protocol. The checkers
+// TestSeedsPickOnlyFairFaults checks that no seed picks a fault that breaks an assumption of the protocol. The checkers
 // would then report a violation although the cores are correct.
-func TestSeedsDrawOnlyFairFaults(t *testing.T) {
+func TestSeedsPickOnlyFairFaults(t *testing.T) {
 	t.Parallel()
 	// Try many seeds, because only one in several hundred picks no fault kind on the first attempt and has to pick
 	// again.
 	for seed := range uint64(100_000) {
 		var s settings
-		s.drawFaults(core.RandFor(seed, "faults"), nil)
+		s.pickFaults(core.RandFor(seed, "faults"), nil)
 		if len(s.Faults) == 0 {
 			t.Fatalf("seed %d draws no fault", seed)
 		}

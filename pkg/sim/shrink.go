@@ -11,9 +11,9 @@ import (
 
 // Shrinking minimizes a failing run while preserving its violation.
 //
-// It first lists all strikes (random faults) and operations explicitly, so that each can be dropped without affecting
+// It first lists all random faults and operations explicitly, so that each can be dropped without affecting
 // the others. It then reduces the cluster size and the duration, and uses delta debugging to drop scenario steps,
-// strikes and operations in ever smaller chunks (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing
+// faults and operations in ever smaller chunks (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing
 // Input, 2002).
 //
 // Dropping an event shifts message timing, which may hide a timing-dependent bug. Each candidate run is therefore tried
@@ -52,7 +52,7 @@ func Shrink(o Options, jobs int, try func([]Options) []*Report, tell func(*Shrin
 		before = s.size()
 		s.smallerCluster()
 		s.fewerSteps()
-		s.fewerStrikes()
+		s.fewerFaults()
 		s.fewerOps()
 	}
 	s.shorter()
@@ -182,8 +182,8 @@ func (s *Shrinking) fewerSteps() {
 	}
 }
 
-// fewerStrikes tries to drop random faults from the run.
-func (s *Shrinking) fewerStrikes() {
+// fewerFaults tries to drop random faults from the run.
+func (s *Shrinking) fewerFaults() {
 	s.Step = "faults"
 	reduce(s, s.Best.Strikes, func(o *Options, left []Strike) { o.Strikes = left })
 }

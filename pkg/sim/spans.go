@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"fmt"
 	"math/bits"
 	"slices"
 
@@ -9,7 +8,6 @@ import (
 	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
-	"zeph/pkg/placement"
 	"zeph/pkg/store"
 )
 
@@ -22,6 +20,7 @@ type splits struct {
 	last      *osdmap.Map         // the map in the last state that was examined
 	children  []osdmap.PGID       // in order of creation, so that the index of a PG never changes
 	index     map[osdmap.PGID]int // position in children; never iterated
+	onChild   func(m *osdmap.Map, pool *osdmap.Pool, parent, child osdmap.PGID)
 }
 
 // children returns the PGs that were added after the scenario's initial PGs, either by a split or by a step that
@@ -38,8 +37,7 @@ func (c *Cluster) children() []osdmap.PGID {
 	return s.children
 }
 
-// noteSplits records the PGs that are new in map m, whether from a split or from a pool that a step created. It also
-// checks that the children of a split start on their parents' OSDs.
+// noteSplits records the PGs that are new in map m, whether from a split or from a pool that a step created.
 func (c *Cluster) noteSplits(before, m *osdmap.Map) {
 	s := &c.splits
 	for pool := range m.Pools() {
@@ -51,22 +49,9 @@ func (c *Cluster) noteSplits(before, m *osdmap.Map) {
 			}
 			s.index[child], s.children = len(s.children), append(s.children, child)
 			if known {
-				c.judgeChild(m, &pool, was.PGOf(seed), child)
+				s.onChild(m, &pool, was.PGOf(seed), child)
 			}
 		}
-	}
-}
-
-// judgeChild checks that a PG has the same OSDs as its parent in the map that creates it.
-func (c *Cluster) judgeChild(m *osdmap.Map, pool *osdmap.Pool, parent, child osdmap.PGID) {
-	mapper, err := c.atlas.Mapper(m)
-	if err != nil {
-		panic("sim: " + err.Error())
-	}
-	var scratch placement.Scratch
-	if a, b := mapper.Map(&scratch, pool, parent), mapper.Map(&scratch, pool, child); !slices.Equal(a.Up, b.Up) || !slices.Equal(a.Acting, b.Acting) {
-		c.violation("a split moved data", fmt.Sprintf("in e%d, pg %v has up %v and acting %v, but its parent %v has %v and %v",
-			m.Epoch(), child, b.Up, b.Acting, parent, a.Up, a.Acting), subject{pg: child})
 	}
 }
 

@@ -32,7 +32,7 @@ steps:
 	}
 	running := NewRunning(Options{Seed: 1, Scenario: s})
 	r := running.Finish()
-	if pool, _ := running.c.state().Map().Pool(running.c.pool); !r.OK || pool.PGNum != 6 || pool.PGPNum != 6 {
+	if pool, _ := running.c.state().Map().Pool(running.c.pools[0].id); !r.OK || pool.PGNum != 6 || pool.PGPNum != 6 {
 		t.Errorf("pg_num %d, pgp_num %d, violations %v", pool.PGNum, pool.PGPNum, r.Violations)
 	}
 

@@ -13,8 +13,16 @@ import (
 	"zeph/pkg/wire"
 )
 
+// stepper executes one step of a scenario.
+type stepper struct {
+	*fault
+	story      *story
+	conditions *conditions
+	gauge      *gauge
+}
+
 // takeStep applies a step to its selected nodes. It returns a function that undoes the step, or nil.
-func (st *striker) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepper) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
 	if scenario.VerbNamed(s.Do).ByCommand {
 		return st.operate(s, nodes)
 	}
@@ -22,38 +30,38 @@ func (st *striker) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
 }
 
 // stepFunc implements one type of scenario step (a verb); see takeStep.
-type stepFunc func(st *striker, s *scenario.Step, nodes []*Node) (undo func())
+type stepFunc func(st *stepper, s *scenario.Step, nodes []*Node) (undo func())
 
 // stepFuncs implements each verb in scenario.Verbs that is not an operator command.
 var stepFuncs = map[string]stepFunc{
-	"add":    once((*striker).addOSDs),
-	"check":  once((*striker).check),
+	"add":    once(func(st *stepper, s *scenario.Step) { st.c.addOSDs(s) }),
+	"check":  once((*stepper).check),
 	"cut":    onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Cut(a, b, wire.AllClasses) }),
 	"delay":  onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),
-	"fill":   (*striker).fill,
+	"fill":   (*stepper).fill,
 	"hang":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.Hang() }),
-	"heal":   (*striker).heal,
-	"kill":   onNodes(func(st *striker, s *scenario.Step, o *Node) { st.c.hold(o); st.c.crash(o, s.Power) }, releaseNode),
-	"load":   (*striker).switchLoad,
-	"lose":   onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.c.loseDisk(o) }, nil),
+	"heal":   (*stepper).heal,
+	"kill":   onNodes(func(st *stepper, s *scenario.Step, o *Node) { st.c.hold(o); st.crash(o, s.Power) }, releaseNode),
+	"load":   (*stepper).switchLoad,
+	"lose":   onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.operator.loseDisk(o) }, nil),
 	"pause":  faultOnNodes(func(_ *scenario.Step, o *Node) { o.Pause() }),
-	"put":    once((*striker).put),
+	"put":    once((*stepper).put),
 	"refuse": onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
-	"resume": onNodes(func(_ *striker, _ *scenario.Step, o *Node) { o.Resume() }, nil),
-	"rot":    onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.rotOn(o) }, nil),
+	"resume": onNodes(func(_ *stepper, _ *scenario.Step, o *Node) { o.Resume() }, nil),
+	"rot":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.corruptOn(o) }, nil),
 	"slow":   faultOnNodes(func(s *scenario.Step, o *Node) { o.SlowDisk(s.By) }),
 	"start":  onNodes(releaseNode, nil),
 	"stick":  faultOnNodes(func(_ *scenario.Step, o *Node) { o.stickDisk() }),
-	"stop":   onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.c.hold(o); o.Put(core.Stop{}) }, releaseNode),
-	"strike": once((*striker).strikeOnce),
-	"wait":   once(func(*striker, *scenario.Step) {}),
+	"stop":   onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.c.hold(o); o.Put(core.Stop{}) }, releaseNode),
+	"strike": once((*stepper).injectOnce),
+	"wait":   once(func(*stepper, *scenario.Step) {}),
 }
 
-func releaseNode(st *striker, _ *scenario.Step, o *Node) { st.c.release(o) }
+func releaseNode(st *stepper, _ *scenario.Step, o *Node) { st.release(o) }
 
 // once returns the stepFunc for a verb that selects no nodes and cannot be undone.
-func once(do func(*striker, *scenario.Step)) stepFunc {
-	return func(st *striker, s *scenario.Step, _ []*Node) func() {
+func once(do func(*stepper, *scenario.Step)) stepFunc {
+	return func(st *stepper, s *scenario.Step, _ []*Node) func() {
 		do(st, s)
 		return nil
 	}
@@ -61,8 +69,8 @@ func once(do func(*striker, *scenario.Step)) stepFunc {
 
 // onNodes returns the stepFunc for a verb that applies the same action to each node. undo is nil if the action cannot
 // be undone.
-func onNodes(do, undo func(*striker, *scenario.Step, *Node)) stepFunc {
-	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
+func onNodes(do, undo func(*stepper, *scenario.Step, *Node)) stepFunc {
+	return func(st *stepper, s *scenario.Step, nodes []*Node) func() {
 		for _, o := range nodes {
 			do(st, s, o)
 		}
@@ -79,7 +87,7 @@ func onNodes(do, undo func(*striker, *scenario.Step, *Node)) stepFunc {
 
 // faultOnNodes returns the stepFunc for a verb that injects the same lasting fault into each node.
 func faultOnNodes(do func(*scenario.Step, *Node)) stepFunc {
-	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
+	return func(st *stepper, s *scenario.Step, nodes []*Node) func() {
 		return st.c.w.inject(func() {
 			for _, o := range nodes {
 				do(s, o)
@@ -91,7 +99,7 @@ func faultOnNodes(do func(*scenario.Step, *Node)) stepFunc {
 // onLinks returns the stepFunc for a verb that injects a fault into the links between two groups of nodes. The do
 // callback is called for each direction of each link.
 func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
-	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
+	return func(st *stepper, s *scenario.Step, nodes []*Node) func() {
 		w := st.c.w
 		from := st.c.nodesNamed(st.layout().OtherSide(s, namesOf(nodes)))
 		end := w.inject(func() {
@@ -104,7 +112,7 @@ func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 				}
 			})
 		})
-		return st.c.trackPartition(s, nodes, end)
+		return st.trackPartition(s, nodes, end)
 	}
 }
 
@@ -120,55 +128,47 @@ func eachPair(side, other []*Node, do func(a, b *Node)) {
 }
 
 // operate executes a step that consists of operator commands, sending them in OSD id order.
-func (st *striker) operate(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepper) operate(s *scenario.Step, nodes []*Node) (undo func()) {
 	c := st.c
 	switch {
 	case s.Do == "create":
 		c.laterPools = append(c.laterPools, s.Pool)
 	case s.Do == "pool" && !slices.Contains(c.laterPools, s.Pool):
-		c.recordPoolChange(s)
+		st.recordPoolChange(s)
 	}
 	osds := slices.DeleteFunc(slices.Clone(c.osds), func(o *Node) bool { return !slices.Contains(nodes, o) })
 	do, back := s.Commands(st.layout(), namesOf(osds))
-	c.sendCommands(do)
-	return func() { c.sendCommands(back) }
+	st.operator.sendCommands(do)
+	return func() { st.operator.sendCommands(back) }
 }
 
 // check reports a violation unless the step's condition holds.
-func (st *striker) check(s *scenario.Step) {
-	if c := st.c; !c.holds(s.That) {
-		c.violation("not as expected", fmt.Sprintf("check that %s: it does not hold: %s", s.That, c.describeState(s.That)))
+func (st *stepper) check(s *scenario.Step) {
+	if !st.conditions.holds(s.That) {
+		st.violation("not as expected", fmt.Sprintf("check that %s: it does not hold: %s", s.That, st.conditions.describeState(s.That)))
 	}
 }
 
-// strikeOnce injects the random fault that a step names.
-func (st *striker) strikeOnce(s *scenario.Step) {
+// injectOnce injects the random fault that a step names.
+func (st *stepper) injectOnce(s *scenario.Step) {
 	st.strike = &Strike{Kind: s.Random, Number: 1, At: st.c.w.now - st.c.began, fromScenario: true}
-	st.carryOut()
-}
-
-// hold keeps a node down until release is called, even if a fault would restart it.
-func (c *Cluster) hold(o *Node) {
-	if !slices.Contains(c.held, o) {
-		c.held = append(c.held, o)
-	}
+	st.execute()
 }
 
 // release restarts a node that hold has kept down.
-func (c *Cluster) release(o *Node) {
-	c.held = slices.DeleteFunc(c.held, func(h *Node) bool { return h == o })
-	for _, cl := range c.clients {
-		if cl.n == o && !o.Up() {
-			o.Start()
-			cl.start()
+func (st *stepper) release(o *Node) {
+	st.c.held = slices.DeleteFunc(st.c.held, func(h *Node) bool { return h == o })
+	for _, cl := range st.clients.all {
+		if cl.n == o {
+			cl.restart()
 		}
 	}
-	c.restart(o)
+	st.c.restart(o)
 }
 
 // crash kills a process. If it is a client, the outcome of its in-flight operations becomes unknown.
-func (c *Cluster) crash(o *Node, power bool) {
-	for _, cl := range c.clients {
+func (st *stepper) crash(o *Node, power bool) {
+	for _, cl := range st.clients.all {
 		if cl.n == o {
 			cl.crash()
 			return
@@ -189,18 +189,18 @@ func (n *Node) stickDisk() {
 // fill shrinks disks until their utilization reaches the percentage that the step specifies. It keeps resizing the
 // disks to hold that percentage, because they are then so small that a few more writes would fill them completely. It
 // returns a function that restores the original sizes.
-func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepper) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 	share := uint64(s.Share())
 	full := true
 	var keep func()
 	keep = func() {
-		if !full || st.faultsEnded {
+		if !full || st.c.faultsEnded {
 			return
 		}
 		for _, o := range nodes {
 			o.Store().SetSize(max(1, o.Store().Stats().Used) * 100_00 / max(1, share))
 		}
-		st.c.w.After(lookEvery, keep)
+		st.c.w.After(pollInterval, keep)
 	}
 	keep()
 	return func() {
@@ -211,69 +211,52 @@ func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 	}
 }
 
-// rotOn corrupts a block of one object on an OSD's disk, provided that the object's other replicas are intact.
-func (st *striker) rotOn(o *Node) {
+// corruptOn corrupts a block of one object on an OSD's disk, provided that the object's other replicas are intact.
+func (st *stepper) corruptOn(o *Node) {
 	c := st.c
-	if c.hasFaultyDisk() || !c.allIntact() {
-		c.noEffect("nothing rots on " + o.name + ": other replicas may be corrupt or missing")
+	if st.budget.hasFaultyDisk() || !c.allIntact() {
+		st.noEffect("nothing rots on " + o.name + ": other replicas may be corrupt or missing")
 		return
 	}
-	pool, _ := c.state().Map().Pool(c.pool)
+	pool, _ := c.state().Map().Pool(c.pools[0].id)
 	first := uint32(st.rand.IntN(int(pool.PGNum)))
 	for i := range pool.PGNum {
-		id := osdmap.PGID{Pool: c.pool, Seed: (first + i) % pool.PGNum}
-		if acting := c.actingNodes(id); len(acting) > 2 && slices.Contains(acting, o) && st.rotIn(o, store.SpanOf(id, pool.PGNum), acting) {
+		id := osdmap.PGID{Pool: c.pools[0].id, Seed: (first + i) % pool.PGNum}
+		if acting := c.actingNodes(id); len(acting) > 2 && slices.Contains(acting, o) && st.corruptIn(o, store.SpanOf(id, pool.PGNum), acting) {
 			return
 		}
 	}
-	c.noEffect("nothing rots on " + o.name + ": it has no object with enough intact replicas")
+	st.noEffect("nothing rots on " + o.name + ": it has no object with enough intact replicas")
 }
 
-// rotIn corrupts an object in one placement group, and reports whether it found a suitable one.
-func (st *striker) rotIn(o *Node, span store.Span, acting []*Node) bool {
+// corruptIn corrupts an object in one placement group, and reports whether it found a suitable one.
+func (st *stepper) corruptIn(o *Node, span store.Span, acting []*Node) bool {
 	from, to := span.Bounds()
 	items, _, err := o.Store().List(from, to, 0)
 	if err != nil {
 		return false
 	}
 	for _, item := range items {
-		if strings.HasPrefix(item.Key.Name, "log.") || !st.allHave(item.Key, item.Info.Version, acting) {
+		differs := func(member *Node) bool {
+			info, err := member.Store().Stat(item.Key)
+			return err != nil || info.Version != item.Info.Version
+		}
+		if strings.HasPrefix(item.Key.Name, "log.") || slices.ContainsFunc(acting, differs) {
 			continue
 		}
-		if st.c.corrupt(o, item.Key, func(s *mem.Store, key store.Key) bool { return s.Damage(key, 0, 1) }) {
+		if st.corrupt(o, item.Key, func(s *mem.Store, key store.Key) bool { return s.Damage(key, 0, 1) }) {
 			return true
 		}
 	}
 	return false
 }
 
-// allHave reports whether all the given nodes have the object at version v.
-func (st *striker) allHave(key store.Key, v store.Version, nodes []*Node) bool {
-	for _, o := range nodes {
-		if info, err := o.Store().Stat(key); err != nil || info.Version != v {
-			return false
-		}
-	}
-	return true
-}
-
-// addOSDs adds empty OSDs.
-func (st *striker) addOSDs(s *scenario.Step) {
-	c := st.c
-	for range s.Count {
-		id := len(c.osds)
-		c.hosts = append(c.hosts, s.HostOf(id))
-		c.addOSD(id)
-		c.osds[id].Start()
-	}
-}
-
 // recordPoolChange tells the checkers that a step changes a pool's size, min_size or lease duration.
-func (c *Cluster) recordPoolChange(s *scenario.Step) {
-	p := &c.pools[0]
-	for i := range c.pools {
-		if c.pools[i].Name == s.Pool {
-			p = &c.pools[i]
+func (st *stepper) recordPoolChange(s *scenario.Step) {
+	p := &st.c.pools[0]
+	for i := range st.c.pools {
+		if st.c.pools[i].Name == s.Pool {
+			p = &st.c.pools[i]
 		}
 	}
 	if s.Size > 0 {
@@ -281,19 +264,25 @@ func (c *Cluster) recordPoolChange(s *scenario.Step) {
 	}
 	if s.PGs > 0 {
 		p.requestedPGs = max(p.requestedPGs, s.PGs)
-		c.startLister()
+		st.clients.startLister()
 	}
 	if s.Min > 0 {
 		p.MinSize = min(p.MinSize, s.Min) // the checkers assume the lowest min_size that the pool has had
 	}
-	c.longestSetLease = max(c.longestSetLease, s.Lease)
-	if p == &c.pools[0] {
-		c.cfg.Size, c.cfg.MinSize = p.Size, p.MinSize
+	st.c.longestSetLease = max(st.c.longestSetLease, s.Lease)
+	if p == &st.c.pools[0] {
+		st.c.cfg.Size, st.c.cfg.MinSize = p.Size, p.MinSize
 	}
 }
 
 // noEffect records in the run's narrative why a step had no effect.
-func (c *Cluster) noEffect(why string) {
-	c.setback = why
-	c.narrate("sim", why)
+func (st *stepper) noEffect(why string) {
+	st.operator.setback = why
+	st.story.narrate("sim", why)
+}
+
+// switchLoad stops or restarts the clients' operations.
+func (st *stepper) switchLoad(s *scenario.Step, _ []*Node) (undo func()) {
+	st.clients.setIdle(s.To == "off")
+	return func() { st.clients.setIdle(s.To == "on") }
 }

@@ -14,34 +14,34 @@ type partition struct {
 }
 
 // trackPartition records a step's link faults until they end, and returns a function that ends them.
-func (c *Cluster) trackPartition(s *scenario.Step, nodes []*Node, end func()) func() {
+func (inj *injector) trackPartition(s *scenario.Step, nodes []*Node, end func()) func() {
 	p := &partition{side: slices.Sorted(slices.Values(namesOf(nodes))), drops: s.Do != "delay"}
 	p.end = func() {
-		c.partitions = slices.DeleteFunc(c.partitions, func(o *partition) bool { return o == p })
+		inj.partitions = slices.DeleteFunc(inj.partitions, func(o *partition) bool { return o == p })
 		end()
 	}
-	c.partitions = append(c.partitions, p)
+	inj.partitions = append(inj.partitions, p)
 	return p.end
 }
 
 // heal ends the link faults of earlier steps that selected exactly these nodes. If the heal step selects no nodes (it
 // has no `on` key), it ends all link faults.
-func (st *striker) heal(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepper) heal(s *scenario.Step, nodes []*Node) (undo func()) {
 	c := st.c
 	if len(s.Selectors()) == 0 {
-		c.partitions = nil
+		st.partitions = nil
 		c.w.HealAll()
 		return nil
 	}
 	side, healed := slices.Sorted(slices.Values(namesOf(nodes))), false
-	for _, p := range slices.Clone(c.partitions) {
+	for _, p := range slices.Clone(st.partitions) {
 		if slices.Equal(p.side, side) {
 			p.end()
 			healed = true
 		}
 	}
 	if !healed {
-		c.noEffect("nothing is healed: no partition has " + s.Selectors().String() + " as its side")
+		st.noEffect("nothing is healed: no partition has " + s.Selectors().String() + " as its side")
 	}
 	return nil
 }

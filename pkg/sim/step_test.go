@@ -45,7 +45,7 @@ func TestCatalogue(t *testing.T) {
 			verbs = append(verbs, v.Name)
 		}
 	}
-	if have := slices.Sorted(maps.Keys(strikeFuncs)); !slices.Equal(have, kinds) {
+	if have := slices.Sorted(maps.Keys(faultFuncs)); !slices.Equal(have, kinds) {
 		t.Errorf("strikeFuncs has\n%v, but scenario.Kinds has\n%v", have, kinds)
 	}
 	if have := slices.Sorted(maps.Keys(stepFuncs)); !slices.Equal(have, verbs) {

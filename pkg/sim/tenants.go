@@ -3,6 +3,7 @@ package sim
 import (
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"time"
 
 	"zeph/pkg/caps"
@@ -27,13 +28,10 @@ type grantedCaps struct {
 	begin, ended time.Duration // ended is 0 for the latest grant
 }
 
-// hasKeys reports whether the cluster requires authentication.
-func (c *Cluster) hasKeys() bool { return c.cfg.UsesKeys() }
-
 // secretOf returns an entity's secret key as text, and its public key, which is the second half of the secret key's
 // bytes.
-func (c *Cluster) secretOf(entity string) (text string, public wire.PublicKey) {
-	r := core.RandFor(c.cfg.Seed, "key/"+entity)
+func (s *settings) secretOf(entity string) (text string, public wire.PublicKey) {
+	r := core.RandFor(s.Seed, "key/"+entity)
 	var b [64]byte
 	for i := range b {
 		b[i] = byte(r.Uint64())
@@ -42,43 +40,39 @@ func (c *Cluster) secretOf(entity string) (text string, public wire.PublicKey) {
 }
 
 // identityOf returns the identity of a node that holds the cluster key, or nil if authentication is off.
-func (c *Cluster) identityOf(entity string) *Identity {
-	if !c.hasKeys() {
+func (s *settings) identityOf(entity string) *Identity {
+	if !s.UsesKeys() {
 		return nil
 	}
-	_, public := c.secretOf(entity)
+	_, public := s.secretOf(entity)
 	return &Identity{Key: public}
 }
 
 // monAuth returns the monitors' keys, or nil if authentication is off.
 func (c *Cluster) monAuth() *mon.Auth {
-	if !c.hasKeys() {
+	if !c.cfg.UsesKeys() {
 		return nil
 	}
-	a := &mon.Auth{Cluster: "sim", ID: []byte("sim"), Sign: signTicket}
-	for _, t := range c.tenants {
-		key, _ := c.secretOf(t.n.name)
-		a.First = append(a.First, mon.AuthEntity{Name: t.n.name, Key: key, Mon: "allow r", OSD: t.grants[0].String()})
-	}
-	return a
+	return &mon.Auth{Cluster: "sim", ID: []byte("sim"), Sign: signTicket, First: slices.Clone(c.users)}
 }
 
 // addTenants adds the tenants of the workload.
-func (c *Cluster) addTenants() {
-	for i := range c.cfg.Workload.Tenants {
-		cl := c.addClient(fmt.Sprint("t", i), i%2 == 0)
-		_, public := c.secretOf(cl.n.name)
-		cl.n.spec.Identity = &Identity{Key: public, Mons: c.dests}
-		cl.readsPerMillion, cl.lanes, cl.longestPause = 500_000, c.cfg.Workload.Lanes, c.cfg.Workload.Think
-		t := &tenant{client: cl, rand: core.RandFor(c.cfg.Seed, cl.n.name+"/caps")}
-		t.grants = []grantedCaps{{Caps: t.drawCaps()}}
+func (cs *clientSet) addTenants() {
+	for i := range cs.c.cfg.Workload.Tenants {
+		cl := cs.add(fmt.Sprint("t", i), i%2 == 0)
+		secret, public := cs.c.cfg.secretOf(cl.n.name)
+		cl.n.spec.Identity = &Identity{Key: public, Mons: cs.c.dests}
+		cl.readsPerMillion, cl.lanes, cl.longestPause = 500_000, cs.c.cfg.Workload.Lanes, cs.c.cfg.Workload.Think
+		t := &tenant{client: cl, rand: core.RandFor(cs.c.cfg.Seed, cl.n.name+"/caps")}
+		t.grants = []grantedCaps{{Caps: t.pickCaps()}}
 		cl.tenant = t
-		c.tenants = append(c.tenants, t)
+		cs.c.users = append(cs.c.users, mon.AuthEntity{Name: cl.n.name, Key: secret, Mon: "allow r", OSD: t.grants[0].String()})
+		cs.tenants = append(cs.tenants, t)
 	}
 }
 
-// drawCaps picks random caps that allow only part of the workload.
-func (t *tenant) drawCaps() *caps.Caps {
+// pickCaps picks random caps that allow only part of the workload.
+func (t *tenant) pickCaps() *caps.Caps {
 	c, r := t.c, t.rand
 	pool := " pool=" + c.pools[r.IntN(len(c.pools))].Name
 	text := pick(r,
@@ -103,13 +97,13 @@ func (t *tenant) drawCaps() *caps.Caps {
 
 // changeCaps gives the tenant new caps, and calls the function then once the monitors have accepted them.
 func (t *tenant) changeCaps(then func()) {
-	next := t.drawCaps()
+	next := t.pickCaps()
 	t.grants = append(t.grants, grantedCaps{Caps: next, begin: t.c.w.now})
 	t.sendCaps(next, then)
 }
 
 func (t *tenant) sendCaps(next *caps.Caps, then func()) {
-	t.c.operator.command(func(d objecter.Done) {
+	t.set.admin.command(func(d objecter.Done) {
 		if d.Err != nil {
 			t.c.w.After(time.Second, func() { t.sendCaps(next, then) })
 			return
@@ -121,17 +115,17 @@ func (t *tenant) sendCaps(next *caps.Caps, then func()) {
 
 // startTenants starts the tenants' operations and the changes to their caps. Half of the tenants keep their initial
 // caps, so that the checkers know exactly which caps apply to them.
-func (c *Cluster) startTenants() {
-	for i, t := range c.tenants {
+func (cs *clientSet) startTenants() {
+	for i, t := range cs.tenants {
 		t.start()
 		if i%2 == 1 {
-			c.w.After(drawDuration(t.rand, 0, 5*time.Second), t.keepChanging)
+			cs.c.w.After(randomDuration(t.rand, 0, 5*time.Second), t.keepChanging)
 		}
 	}
 }
 
 func (t *tenant) keepChanging() {
 	if !t.stopped {
-		t.changeCaps(func() { t.c.w.After(drawDuration(t.rand, 0, 10*time.Second), t.keepChanging) })
+		t.changeCaps(func() { t.c.w.After(randomDuration(t.rand, 0, 10*time.Second), t.keepChanging) })
 	}
 }

@@ -16,8 +16,8 @@ func TestTenants(t *testing.T) {
 			t.Errorf("seed %d: %s: %s", 1+seed, v.What, v.Text)
 		}
 		done := 0
-		for i := range r.c.history {
-			if op := &r.c.history[i]; op.Client[:len("client.t")] == "client.t" && op.Outcome == history.Done {
+		for i := range r.ledger.history {
+			if op := &r.ledger.history[i]; op.Client[:len("client.t")] == "client.t" && op.Outcome == history.Done {
 				done++
 			}
 		}

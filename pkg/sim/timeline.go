@@ -6,14 +6,19 @@ import (
 	"strconv"
 	"time"
 
-	"zeph/pkg/core"
 	"zeph/pkg/scenario"
 )
 
 // timeline executes a scenario's steps in order.
 type timeline struct {
-	c         *Cluster
-	striker   *striker      // gives access to the state shared by all faults, such as whether they have ended
+	c          *Cluster
+	injector   *injector
+	narrator   *narrator
+	story      *story
+	conditions *conditions
+	meter      *phaseMeter
+	gauge      *gauge
+
 	lastTaken time.Duration // when the most recent step was executed
 	busyUntil time.Duration // when the last of the steps so far was executed or undone, or will be undone by its For
 	untils    int           // number of steps that wait for their Until
@@ -25,26 +30,26 @@ type timeline struct {
 }
 
 // startSteps schedules the first step, if the scenario has steps.
-func (c *Cluster) startSteps(st *striker) {
-	if c.cfg.Steps == nil {
-		return
+func (r *Running) startSteps() {
+	if r.c.cfg.Steps != nil {
+		r.timeline = &timeline{c: r.c, injector: r.injector, narrator: r.narrator, story: r.story, conditions: r.conditions,
+			meter: r.meter, gauge: r.gauge, lastTaken: r.c.w.now}
+		r.timeline.scheduleNext()
 	}
-	c.timeline = &timeline{c: c, striker: st, lastTaken: c.w.now}
-	c.timeline.scheduleNext()
 }
 
-// judgeUntaken reports a violation if a step was never executed, because the run ended before the step was due or
+// checkUntaken reports a violation if a step was never executed, because the run ended before the step was due or
 // before its condition became true.
-func (t *timeline) judgeUntaken() {
+func (t *timeline) checkUntaken() {
 	if t != nil && t.taken < len(t.c.cfg.Steps) {
 		s := &t.c.cfg.Steps[t.taken]
-		t.c.violation("a step is not taken", fmt.Sprintf("%s, which is due %s: the run ended after %d s", s, s.StartText(), t.c.cfg.Seconds))
+		t.injector.violation("a step is not taken", fmt.Sprintf("%s, which is due %s: the run ended after %d s", s, s.StartText(), t.c.cfg.Seconds))
 	}
 }
 
 // scheduleNext schedules the next step to run at its start time, or as soon as its condition is true.
 func (t *timeline) scheduleNext() {
-	if t.next == len(t.c.cfg.Steps) || t.striker.faultsEnded {
+	if t.next == len(t.c.cfg.Steps) || t.c.faultsEnded {
 		return
 	}
 	s := &t.c.cfg.Steps[t.next]
@@ -53,9 +58,9 @@ func (t *timeline) scheduleNext() {
 	switch {
 	case s.When != nil:
 		t.await(s.When, s.Patience(), take, t.unlessReplanned(func() {
-			// mark all steps as taken, so that judgeUntaken does not report a second violation
+			// mark all steps as taken, so that checkUntaken does not report a second violation
 			t.taken = len(t.c.cfg.Steps)
-			t.c.violation("not as expected", "step "+s.String()+": its condition did not hold within "+s.Patience().String()+": "+s.When.String())
+			t.injector.violation("not as expected", "step "+s.String()+": its condition did not hold within "+s.Patience().String()+": "+s.When.String())
 		}))
 	case s.At > 0:
 		t.c.w.After(t.c.began+s.At-t.c.w.now, take)
@@ -76,54 +81,54 @@ func (t *timeline) unlessReplanned(do func()) func() {
 
 // await polls cond and calls the function then as soon as it is true. If the timeout, patience, expires first, await
 // calls late instead. With a patience of 0, polling continues until fault injection ends.
-func (t *timeline) await(cond *scenario.Condition, patience time.Duration, then, late func()) {
+func (t *timeline) await(cond *scenario.Condition, timeout time.Duration, then, late func()) {
 	c := t.c
-	end := c.w.now + patience
-	var look func()
-	look = func() {
+	end := c.w.now + timeout
+	var poll func()
+	poll = func() {
 		switch {
-		case t.striker.faultsEnded:
-		case c.holds(cond):
+		case t.c.faultsEnded:
+		case t.conditions.holds(cond):
 			then()
-		case patience > 0 && c.w.now >= end:
+		case timeout > 0 && c.w.now >= end:
 			late()
 		default:
-			c.w.After(lookEvery, look)
+			c.w.After(pollInterval, poll)
 		}
 	}
-	look()
+	poll()
 }
 
 // takeStep executes a step, then schedules its undo and the next step.
 func (t *timeline) takeStep(s *scenario.Step) {
-	if t.striker.faultsEnded {
+	if t.c.faultsEnded {
 		return
 	}
 	t.taken++
 	c, verb := t.c, scenario.VerbNamed(s.Do)
-	st := &striker{t.striker.strikeRun, core.RandFor(c.cfg.Seed, "step/"+strconv.Itoa(t.next)), nil}
+	st := &stepper{t.injector.newFault("step/"+strconv.Itoa(t.next), nil), t.story, t.conditions, t.gauge}
 	t.lastTaken, t.busyUntil = c.w.now, max(t.busyUntil, c.w.now+s.For)
 	nodes := c.nodesNamed(st.layout().Targets(s)) // select only once, because `any osd` is random
 	selected := describeSelected(s, nodes)
 	if s.Do != "wait" {
-		c.narrate("step", s.String()+selected)
+		t.story.narrate("step", s.String()+selected)
 	}
 	if !verb.NoFault {
-		c.faults++
-		c.countFault(s.Do)
+		t.injector.count++
+		t.narrator.countFault(s.Do)
 	}
 	if !slices.Contains([]string{"check", "put", "wait"}, s.Do) {
-		c.meter.next(s.String())
+		t.meter.next(s.String())
 	}
 	back := st.takeStep(s, nodes)
 	undo := func() {
-		if back != nil && !t.striker.faultsEnded {
+		if back != nil && !t.c.faultsEnded {
 			what := s.Selectors().String() + s.Flag
 			if s.Do == "balancer" || s.Do == "load" {
 				what = s.String()
 			}
-			c.narrate("step", verb.Undo+": "+what+selected)
-			c.meter.next(verb.Undo + ": " + what)
+			t.story.narrate("step", verb.Undo+": "+what+selected)
+			t.meter.next(verb.Undo + ": " + what)
 			back()
 		}
 	}
@@ -133,7 +138,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	if s.Until != nil {
 		// Wait briefly before checking the Until condition, because the step's effect is not visible immediately.
 		t.untils++
-		c.w.After(2*lookEvery, func() {
+		c.w.After(2*pollInterval, func() {
 			t.await(s.Until, 0, func() {
 				t.untils, t.busyUntil = t.untils-1, max(t.busyUntil, c.w.now)
 				undo()
@@ -145,16 +150,16 @@ func (t *timeline) takeStep(s *scenario.Step) {
 
 // endSteps cleans up after a scenario's steps: it releases held nodes, resumes the workload, unsets flags and turns the
 // balancer off.
-func (c *Cluster) endSteps() {
-	c.timeline.judgeUntaken()
-	c.held = nil
-	c.setIdle(false)
-	for i := range c.cfg.Steps {
-		if s := &c.cfg.Steps[i]; s.Flag != "" {
-			c.commandUntilDone("flag unset", "flag", s.Flag)
+func (r *Running) endSteps() {
+	r.timeline.checkUntaken()
+	r.c.held = nil
+	r.clients.setIdle(false)
+	for i := range r.c.cfg.Steps {
+		if s := &r.c.cfg.Steps[i]; s.Flag != "" {
+			r.operator.commandUntilDone("flag unset", "flag", s.Flag)
 		}
 	}
-	if c.cfg.UsesBalancer() {
-		c.commandUntilDone("balancer off")
+	if r.c.cfg.UsesBalancer() {
+		r.operator.commandUntilDone("balancer off")
 	}
 }

@@ -15,9 +15,8 @@ func Try(o Options) (r *Report) {
 	running := NewRunning(o)
 	defer func() {
 		if e := recover(); e != nil {
-			c := running.c
 			line, _, _ := strings.Cut(fmt.Sprint(e), "\n")
-			c.violation(CorePanics, line)
+			running.findings.violation(CorePanics, line)
 			r = running.report(&history.Verdict{})
 		}
 	}()

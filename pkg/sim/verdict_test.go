@@ -44,7 +44,7 @@ func TestVerdict(t *testing.T) {
 			for at := time.Duration(0); at <= time.Duration(s.Seconds)*time.Second && !t.Failed(); at += frameEvery {
 				l.Advance(at)
 				f := l.Frame(1<<60, "")
-				for _, what := range l.run.c.wrongIn(&f.Verdict) {
+				for _, what := range l.run.wrongIn(&f.Verdict) {
 					t.Errorf("%v: %s; the verdict is %+v", at, what, f.Verdict)
 				}
 				if f.Status == nil {
@@ -52,7 +52,7 @@ func TestVerdict(t *testing.T) {
 				}
 				believed := view.Judge(look[*status.Status](l.run.c.log.servingLeader().Core().(*mon.Core), "status"))
 				still := make(map[string]time.Duration)
-				for _, what := range l.run.c.wrongIn(&believed) {
+				for _, what := range l.run.wrongIn(&believed) {
 					key, _, _ := strings.Cut(what, ":")
 					still[key] = at
 					if before, ok := since[key]; ok {
@@ -72,8 +72,9 @@ func TestVerdict(t *testing.T) {
 const longestUntold = 1500 * time.Millisecond
 
 // wrongIn returns the statements in a status summary that contradict the checkers' ground truth.
-func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
-	for _, cl := range c.clients {
+func (run *Running) wrongIn(v *view.Verdict) (wrong []string) {
+	c := run.c
+	for _, cl := range run.clients.all {
 		for _, r := range cl.open {
 			if waits := c.w.now - r.op.Begin; r.done == nil && waits > longestUntold && v.Clients.Text == "Served" {
 				wrong = append(wrong, fmt.Sprintf("served: %s waits for %v to %v %s", cl.n.name, waits, r.op.Kind, r.op.Object))
@@ -98,9 +99,9 @@ func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 		}
 	}
 	for _, object := range c.names {
-		acked, ok := c.acked[object]
+		acked, ok := run.ledger.acked[object]
 		// skip objects that were never acknowledged or may have been removed
-		if !ok || acked.removed || c.lastRemove[object] >= acked.begun {
+		if !ok || acked.removed || run.ledger.lastRemove[object] >= acked.begun {
 			continue
 		}
 		copies := 0

@@ -51,42 +51,27 @@ const (
 
 // addWatchers adds the watchers and notifiers. Half of them get no hints about new maps, so they keep talking to the
 // old primary after it has been replaced.
-func (c *Cluster) addWatchers() {
+func (cs *clientSet) addWatchers() {
 	add := func(name string, i int) (*client, *core.Rand) {
 		name = fmt.Sprint(name, i)
-		cl := c.addClient(name, i%2 == 0)
+		cl := cs.add(name, i%2 == 0)
 		cl.readsPerMillion = 1_000_000 // any operations that the "load" fault adds to this client are reads
-		c.clients = append(c.clients, cl)
-		return cl, core.RandFor(c.cfg.Seed, name)
+		cs.all = append(cs.all, cl)
+		return cl, core.RandFor(cs.c.cfg.Seed, name)
 	}
-	objects := min(watchedObjects, c.cfg.Workload.Objects)
-	for i := range c.cfg.Workload.Watchers {
+	objects := min(watchedObjects, cs.c.cfg.Workload.Objects)
+	for i := range cs.c.cfg.Workload.Watchers {
 		w := &watcher{object: fmt.Sprint("reg.", i/2%objects)}
 		w.client, w.rand = add("watcher", i)
 		w.onStart = w.begin
-		c.watching.watchers = append(c.watching.watchers, w)
+		cs.watching.watchers = append(cs.watching.watchers, w)
 	}
-	for i := range min(2, 2*c.cfg.Workload.Watchers) {
+	for i := range min(2, 2*cs.c.cfg.Workload.Watchers) {
 		n := new(notifier)
 		n.client, n.rand = add("notifier", i)
 		n.onStart = n.keepNotifying
-		c.watching.notifiers = append(c.watching.notifiers, n)
+		cs.watching.notifiers = append(cs.watching.notifiers, n)
 	}
-}
-
-// after calls do after a delay, unless the client crashes first.
-func (cl *client) after(delay time.Duration, do func()) {
-	life := cl.process
-	cl.c.w.After(delay, func() {
-		if cl.process == life {
-			do()
-		}
-	})
-}
-
-// objectNamed returns the objecter's name for one of the workload's objects.
-func (c *Cluster) objectNamed(name string) objecter.Object {
-	return objecter.Object{Pool: objecter.Pool{Name: c.poolOf(name).Name}, Name: name}
 }
 
 // begin starts a new watch.
@@ -98,7 +83,7 @@ func (w *watcher) begin() {
 
 // renew waits for the next events and handles them.
 func (w *watcher) renew() {
-	if w.c.watching.stopped {
+	if w.set.watching.stopped {
 		return
 	}
 	w.submit(func(t core.Token) core.Event {
@@ -111,10 +96,10 @@ func (w *watcher) renew() {
 			return
 		}
 		for _, ev := range d.Body.([]objecter.WatchEvent) {
-			w.judgeEvent(&ev)
+			w.checkEvent(&ev)
 			if ev.Kind == objecter.WatchNotified { // a notify is always the last event in the list
 				w.handling = true
-				w.after(w.drawHandlingTime(), func() { w.acknowledge(&ev) })
+				w.after(w.pickHandlingTime(), func() { w.acknowledge(&ev) })
 				return
 			}
 		}
@@ -122,13 +107,13 @@ func (w *watcher) renew() {
 	})
 }
 
-// drawHandlingTime returns how long the application takes to handle a notify. In a run with random faults, it sometimes
+// pickHandlingTime returns how long the application takes to handle a notify. In a run with random faults, it sometimes
 // takes so long that the watch lapses.
-func (w *watcher) drawHandlingTime() time.Duration {
+func (w *watcher) pickHandlingTime() time.Duration {
 	if w.rand.IntN(200) == 0 && len(w.c.cfg.Faults) > 0 && !w.stopped {
-		return drawDuration(w.rand, 0, 7*time.Second)
+		return randomDuration(w.rand, 0, 7*time.Second)
 	}
-	return drawDuration(w.rand, 0, time.Millisecond)
+	return randomDuration(w.rand, 0, time.Millisecond)
 }
 
 func (w *watcher) acknowledge(ev *objecter.WatchEvent) {
@@ -137,8 +122,8 @@ func (w *watcher) acknowledge(ev *objecter.WatchEvent) {
 	w.renew()
 }
 
-// judgeEvent records an event, and checks it against the earlier ones (I13).
-func (w *watcher) judgeEvent(ev *objecter.WatchEvent) {
+// checkEvent records an event, and checks it against the earlier ones (I13).
+func (w *watcher) checkEvent(ev *objecter.WatchEvent) {
 	c, payload := w.c, string(ev.Payload)
 	c.w.trace.begin(c.w.now, w.n.name, "watch").str("type", ev.Kind.String()).
 		str("object", w.object).str("value", payload).end(nil)
@@ -151,10 +136,10 @@ func (w *watcher) judgeEvent(ev *objecter.WatchEvent) {
 		w.since = c.w.now
 	case objecter.WatchLapsed:
 		w.since = 0
-		c.watching.lapses++
+		w.set.watching.lapses++
 	case objecter.WatchNotified:
 		if _, again := w.received[payload]; again {
-			c.violation("a notify is delivered twice (I13)", w.n.name+": "+payload, c.objectSubject(w.object))
+			w.set.violation("a notify is delivered twice (I13)", w.n.name+": "+payload, c.objectSubject(w.object))
 		}
 		w.received[payload] = false
 	}
@@ -162,7 +147,7 @@ func (w *watcher) judgeEvent(ev *objecter.WatchEvent) {
 
 func (w *watcher) lost(payload string) {
 	text := fmt.Sprintf("%s succeeded, but %s has not acknowledged it and its watch has not lapsed", payload, w.n.name)
-	w.c.violation("a notify is lost (I13)", text, w.c.objectSubject(w.object))
+	w.set.violation("a notify is lost (I13)", text, w.c.objectSubject(w.object))
 }
 
 func (n *notifier) keepNotifying() {
@@ -170,8 +155,8 @@ func (n *notifier) keepNotifying() {
 		if n.stopped {
 			return
 		}
-		if !n.c.idle {
-			n.notify(pick(n.rand, n.c.watching.watchers...).object, func(objecter.Done) {})
+		if !n.set.idle {
+			n.notify(pick(n.rand, n.set.watching.watchers...).object, func(objecter.Done) {})
 		}
 		n.keepNotifying()
 	})
@@ -180,8 +165,8 @@ func (n *notifier) keepNotifying() {
 // notify sends a notify with a unique payload, and checks its result.
 func (n *notifier) notify(object string, then func(objecter.Done)) {
 	c := n.c
-	c.watching.sent++
-	payload, began := fmt.Sprint("notify ", c.watching.sent), c.w.now
+	n.set.watching.sent++
+	payload, began := fmt.Sprint("notify ", n.set.watching.sent), c.w.now
 	const timeout = 20 * time.Second
 	n.submit(func(t core.Token) core.Event {
 		return objecter.Notify{Token: t, Object: c.objectNamed(object), Payload: []byte(payload), Timeout: timeout}
@@ -189,17 +174,17 @@ func (n *notifier) notify(object string, then func(objecter.Done)) {
 		c.w.trace.begin(c.w.now, n.n.name, "notified").str("object", object).str("value", payload).
 			text("error", errorText(d.Err)).end(nil)
 		if d.Err == nil {
-			c.watching.succeeded++
-			c.judgeNotify(object, payload, began)
+			n.set.watching.succeeded++
+			n.set.checkNotify(object, payload, began)
 		}
 		then(d)
 	})
 }
 
-// judgeNotify checks a successful notify. Every watch that started before the notify must either have acknowledged it,
+// checkNotify checks a successful notify. Every watch that started before the notify must either have acknowledged it,
 // or have lapsed according to the watcher's own clock (I13).
-func (c *Cluster) judgeNotify(object, payload string, began time.Duration) {
-	for _, w := range c.watching.watchers {
+func (cs *clientSet) checkNotify(object, payload string, began time.Duration) {
+	for _, w := range cs.watching.watchers {
 		switch {
 		case w.object != object || !w.n.Up() || w.since == 0 || w.since > began || w.received[payload]:
 		case w.state.IsValid(w.n.Time()):
@@ -210,17 +195,17 @@ func (c *Cluster) judgeNotify(object, payload string, began time.Duration) {
 	}
 }
 
-// judgeWatchers checks that every watch works after the faults: it replies to a notify, and knows the final version of
+// checkWatchers checks that every watch works after the faults: it replies to a notify, and knows the final version of
 // its object (I13). It then stops the watchers.
-func (c *Cluster) judgeWatchers() {
-	all := c.watching.watchers
+func (cs *clientSet) checkWatchers() {
+	all := cs.watching.watchers
 	if len(all) == 0 {
 		return
 	}
 	const patience = 30 * time.Second
 	unsettled := func(w *watcher) bool { return w.handling || !w.state.IsValid(w.n.Time()) }
-	c.runUntil(patience, func() bool { return c.openOperations() == 0 && !slices.ContainsFunc(all, unsettled) })
-	n, open := c.watching.notifiers[0], 0
+	cs.c.runUntil(patience, func() bool { return cs.openOperations() == 0 && !slices.ContainsFunc(all, unsettled) })
+	n, open := cs.watching.notifiers[0], 0
 	for _, w := range all {
 		open++
 		n.notify(w.object, func(d objecter.Done) {
@@ -228,26 +213,26 @@ func (c *Cluster) judgeWatchers() {
 			replied := func(r wire.Watcher) bool { return r.GID == w.n.GID() && w.received[string(r.Reply)] }
 			if d.Err != nil || !slices.ContainsFunc(reply.Watchers, replied) {
 				text := fmt.Sprintf("%s has not replied to a notify after the faults: %s", w.n.name, errorText(d.Err))
-				c.violation("a watch is stuck (I13)", text, c.objectSubject(w.object))
+				cs.violation("a watch is stuck (I13)", text, cs.c.objectSubject(w.object))
 			}
 			open--
 		})
 	}
-	c.runUntil(patience, func() bool { return open == 0 })
+	cs.c.runUntil(patience, func() bool { return open == 0 })
 	for _, w := range all {
-		c.judgeWatchedVersion(w)
+		cs.checkWatchedVersion(w)
 	}
-	c.watching.stopped = true
+	cs.watching.stopped = true
 }
 
-// judgeWatchedVersion checks that a watcher learns the version that a read of its object returns.
-func (c *Cluster) judgeWatchedVersion(w *watcher) {
+// checkWatchedVersion checks that a watcher learns the version that a read of its object returns.
+func (cs *clientSet) checkWatchedVersion(w *watcher) {
 	var read *wire.ReadReply
 	done := false
 	stat := func() {
 		done = false
 		w.submit(func(t core.Token) core.Event {
-			return objecter.Read{Token: t, Object: c.objectNamed(w.object), Steps: []wire.Step{{Op: wire.StepStat}}}
+			return objecter.Read{Token: t, Object: cs.c.objectNamed(w.object), Steps: []wire.Step{{Op: wire.StepStat}}}
 		}, func(d objecter.Done) {
 			read, _ = d.Body.(*wire.ReadReply)
 			done = true
@@ -255,11 +240,11 @@ func (c *Cluster) judgeWatchedVersion(w *watcher) {
 	}
 	// An object that cannot be read is reported by another checker.
 	agrees := func() bool { return done && (read == nil || read.Version == w.version) }
-	if stat(); !c.runUntil(15*time.Second, agrees) && done {
+	if stat(); !cs.c.runUntil(15*time.Second, agrees) && done {
 		stat() // a rollback may have changed the object in the meantime
 	}
-	if !c.runUntil(time.Second, agrees) && done {
+	if !cs.c.runUntil(time.Second, agrees) && done {
 		text := fmt.Sprintf("%s knows version %v, but the object has %v", w.n.name, w.version, read.Version)
-		c.violation("a change is not reported (I13)", text, c.objectSubject(w.object))
+		cs.violation("a change is not reported (I13)", text, cs.c.objectSubject(w.object))
 	}
 }

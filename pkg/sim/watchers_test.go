@@ -28,15 +28,16 @@ workload: {writers: 1, watchers: 2, objects: 1, think: 4s}
 		t.Fatal(err)
 	}
 	running := NewRunning(Options{Seed: 1, Scenario: s, Faults: []string{}, Quiet: true})
-	c, st := running.c, running.begin()
+	c := running.c
+	running.begin()
 	for range testenv.Size(10, 100) {
-		c.w.Run(c.w.now + drawDuration(c.rand, 5500*time.Millisecond, 7*time.Second))
+		c.w.Run(c.w.now + randomDuration(c.rand, 5500*time.Millisecond, 7*time.Second))
 		primary := c.osds[c.mapping(c.pgOf("reg.0")).ActingPrimary]
 		primary.Crash(false)
-		c.w.Run(c.w.now + drawDuration(c.rand, 0, 2*time.Second))
+		c.w.Run(c.w.now + randomDuration(c.rand, 0, 2*time.Second))
 		primary.Start()
 	}
-	report, w := running.conclude(st), &c.watching
+	report, w := running.conclude(), &running.clients.watching
 	t.Logf("%d notifies sent, %d succeeded, %d lapses", w.sent, w.succeeded, w.lapses)
 	if !report.OK || w.succeeded != w.sent || w.lapses > 0 {
 		t.Errorf("violations: %v", report.Violations)

@@ -157,8 +157,8 @@ func (w *World) notify(node, what, text string) {
 	}
 }
 
-// drawDuration returns a random duration in [lo, hi).
-func drawDuration(r *core.Rand, lo, hi time.Duration) time.Duration {
+// randomDuration returns a random duration in [lo, hi).
+func randomDuration(r *core.Rand, lo, hi time.Duration) time.Duration {
 	if hi <= lo {
 		return lo
 	}
@@ -167,11 +167,11 @@ func drawDuration(r *core.Rand, lo, hi time.Duration) time.Duration {
 
 // latency returns a random latency for a message.
 func (w *World) latency(from, to *Node, c wire.Class, bytes int) time.Duration {
-	d := w.cfg.Latency + drawDuration(w.rand, 0, w.cfg.Jitter) + time.Duration(bytes) // 1 ns per byte
+	d := w.cfg.Latency + randomDuration(w.rand, 0, w.cfg.Jitter) + time.Duration(bytes) // 1 ns per byte
 	if w.cfg.SlowMessages > 0 && w.rand.Chance(w.cfg.SlowMessages) {
-		d += drawDuration(w.rand, 0, 100*(w.cfg.Latency+w.cfg.Jitter))
+		d += randomDuration(w.rand, 0, 100*(w.cfg.Latency+w.cfg.Jitter))
 	}
-	return d + w.drawDistance(from, to) + w.linkFaults[from.index][to.index].delay
+	return d + w.randomDistance(from, to) + w.linkFaults[from.index][to.index].delay
 }
 
 // nextID returns a fresh id.

@@ -117,7 +117,7 @@ func runTalkers(t *testing.T, seed uint64) (*World, *talker) {
 			b.Start()
 			b.Resume()
 		}
-		w.Run(w.Now() + drawDuration(r, 0, 2*time.Second))
+		w.Run(w.Now() + randomDuration(r, 0, 2*time.Second))
 	}
 	w.HealAll()
 	b.Start()
@@ -226,7 +226,7 @@ func TestLog(t *testing.T) {
 				n.Resume()
 				w.HealAll()
 			}
-			w.Run(w.Now() + drawDuration(r, 0, time.Second))
+			w.Run(w.Now() + randomDuration(r, 0, time.Second))
 		}
 		for _, n := range w.Nodes() {
 			n.Start()

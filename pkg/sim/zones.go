@@ -43,23 +43,23 @@ func (g geography) longestRoundTrip() (most time.Duration) {
 // areApart reports whether two nodes are in different zones.
 func areApart(a, b *Node) bool { return a.zone != b.zone && a.zone != noZone && b.zone != noZone }
 
-// drawDistance returns the inter-zone latency of a message. It consumes no random numbers if both nodes are in the same
-// zone.
-func (w *World) drawDistance(from, to *Node) time.Duration {
+// randomDistance returns the inter-zone latency of a message. It consumes no random numbers if both nodes are in the
+// same zone.
+func (w *World) randomDistance(from, to *Node) time.Duration {
 	if !areApart(from, to) {
 		return 0
 	}
-	return w.zones.rtt[from.zone][to.zone]/2 + drawDuration(w.rand, 0, w.zones.jitter)
+	return w.zones.rtt[from.zone][to.zone]/2 + randomDuration(w.rand, 0, w.zones.jitter)
 }
 
-// drawQuorumTrip returns the inter-zone latency of a commit: the round-trip time from this member to the farthest
+// randomQuorumTrip returns the inter-zone latency of a commit: the round-trip time from this member to the farthest
 // member of the nearest reachable majority.
-func (m *member) drawQuorumTrip() time.Duration {
+func (m *member) randomQuorumTrip() time.Duration {
 	w := m.l.w
 	var trips []time.Duration
 	for _, o := range m.l.members {
 		if m.reaches(o) {
-			trips = append(trips, w.drawDistance(m.n, o.n)+w.drawDistance(o.n, m.n))
+			trips = append(trips, w.randomDistance(m.n, o.n)+w.randomDistance(o.n, m.n))
 		}
 	}
 	slices.Sort(trips)
@@ -67,16 +67,16 @@ func (m *member) drawQuorumTrip() time.Duration {
 }
 
 // placeInZones assigns the monitors and the workload's clients to their zones. OSDs get theirs when they are added.
-func (c *Cluster) placeInZones() {
-	for i, n := range c.mons {
-		n.zone = c.cfg.MonZone(i)
+func (cs *clientSet) placeInZones() {
+	for i, n := range cs.c.mons {
+		n.zone = cs.c.cfg.MonZone(i)
 	}
-	clients := c.clientNodes()
-	for _, t := range c.tenants {
+	clients := cs.nodes()
+	for _, t := range cs.tenants {
 		clients = append(clients, t.n)
 	}
 	for i, n := range clients {
-		n.zone = c.cfg.ClientZone(i)
+		n.zone = cs.c.cfg.ClientZone(i)
 	}
 }
 
@@ -93,8 +93,8 @@ func (c *Cluster) nodesByZone() [][]*Node {
 
 // addZoneRule adds a CRUSH rule that picks zones, and then p.PerZone hosts in each. It returns the rule's name. No
 // command creates such a rule, so addZoneRule replaces the CRUSH map, as an operator would.
-func (c *Cluster) addZoneRule(p *scenario.Pool) string {
-	old := c.state().Map().Crush()
+func (op *operator) addZoneRule(p *scenario.Pool) string {
+	old := op.c.state().Map().Crush()
 	root, _ := old.ItemNamed("default")
 	zone, _ := old.TypeNamed("zone")
 	host, _ := old.TypeNamed("host")
@@ -119,70 +119,70 @@ func (c *Cluster) addZoneRule(p *scenario.Pool) string {
 	if err != nil {
 		panic("sim: " + err.Error())
 	}
-	c.commandUntilDone("crush set", "map", base64.StdEncoding.EncodeToString(encoded), "base", old.Fingerprint())
+	op.commandUntilDone("crush set", "map", base64.StdEncoding.EncodeToString(encoded), "base", old.Fingerprint())
 	return rule.Name
 }
 
 // zoneOutage cuts the power to all daemons in one zone, and later restarts them in a random order.
-func (st *striker) zoneOutage() {
-	back := drawDuration(st.rand, 500*time.Millisecond, 10*time.Second)
-	for _, n := range pick(st.rand, st.c.nodesByZone()...) {
+func zoneOutage(f *fault) {
+	back := randomDuration(f.rand, 500*time.Millisecond, 10*time.Second)
+	for _, n := range pick(f.rand, f.c.nodesByZone()...) {
 		if n.disk != nil || n.member != nil {
 			n.Crash(true)
-			st.after(back, back+time.Second, func() { st.c.restart(n) })
+			f.after(back, back+time.Second, func() { f.c.restart(n) })
 		}
 	}
 }
 
 // zonePartition partitions one zone, including its clients, from one other zone or from all of them.
-func (st *striker) zonePartition() {
-	zones := st.c.nodesByZone()
-	i := st.rand.IntN(len(zones))
+func zonePartition(f *fault) {
+	zones := f.c.nodesByZone()
+	i := f.rand.IntN(len(zones))
 	own := zones[i]
 	others := slices.Delete(zones, i, i+1)
 	far := slices.Concat(others...)
-	if st.chance(50) {
-		far = pick(st.rand, others...)
+	if f.chance(50) {
+		far = pick(f.rand, others...)
 	}
-	st.cutBetween(own, far, st.chance(75), 500*time.Millisecond, 10*time.Second)
+	f.partitionBetween(own, far, f.chance(75), 500*time.Millisecond, 10*time.Second)
 }
 
 // fitZones adapts a generated run to the zones of the given scenario: it ensures that there are enough hosts for the
 // pools, raises timeouts that are too short for the inter-zone latency, and adds zone faults. Values that the given
 // scenario sets are left alone.
-func fitZones(drawn, given *scenario.Scenario) {
+func fitZones(generated, given *scenario.Scenario) {
 	if given.Mons == 0 && given.MonZones != nil {
-		drawn.Mons = len(given.MonZones)
+		generated.Mons = len(given.MonZones)
 	}
 	if given.OSDs == 0 && given.OSDHosts == nil {
-		drawn.OSDs = max(drawn.OSDs, given.Hosts, given.Racks, given.Zones*hostsPerZone(given))
+		generated.OSDs = max(generated.OSDs, given.Hosts, given.Racks, given.Zones*hostsPerZone(given))
 	}
 	if given.Hosts == 0 && given.OSDHosts == nil {
-		drawn.Hosts = drawn.OSDs
+		generated.Hosts = generated.OSDs
 	}
 	if len(given.Pools) > 0 { // Clear the generated PG count and sizes, so that Fill takes them from the first pool.
-		drawn.PGs, drawn.Size, drawn.MinSize = 0, 0, 0
+		generated.PGs, generated.Size, generated.MinSize = 0, 0, 0
 	}
 	trip := geographyOf(given).longestRoundTrip()
 	switch {
 	case given.Grace != 0:
 	case len(given.ZoneGraces) > 0:
-		drawn.Grace = slices.Min(given.ZoneGraces)
-		drawn.Heartbeat = cmp.Or(given.Heartbeat, drawn.Grace/4)
+		generated.Grace = slices.Min(given.ZoneGraces)
+		generated.Heartbeat = cmp.Or(given.Heartbeat, generated.Grace/4)
 	default:
-		drawn.Grace = max(drawn.Grace, 10*trip)
+		generated.Grace = max(generated.Grace, 10*trip)
 	}
 	// The "pool" fault may cut the lease to a quarter of its length, and even that must be longer than a round trip.
 	if given.Lease == 0 {
-		drawn.Lease = min(max(drawn.Lease, 8*trip), time.Minute)
+		generated.Lease = min(max(generated.Lease, 8*trip), time.Minute)
 	}
 	if given.Faults == nil && given.Steps == nil && !given.SetsZero("faults") {
 		for _, kind := range []string{"zone-outage", "zone-partition"} {
-			drawn.Faults = append(drawn.Faults, scenario.Fault{Kind: kind, Every: 10 * time.Second})
+			generated.Faults = append(generated.Faults, scenario.Fault{Kind: kind, Every: 10 * time.Second})
 		}
 	}
-	if given.End == "" && drawn.End == scenario.Lost && !hasSpareInEachZone(drawn) {
-		drawn.End = scenario.Healed
+	if given.End == "" && generated.End == scenario.Lost && !hasSpareInEachZone(generated) {
+		generated.End = scenario.Healed
 	}
 }
 

@@ -25,11 +25,11 @@ type listing struct {
 }
 
 // startLister adds the lister, unless it already exists.
-func (c *Cluster) startLister() {
-	if c.lister == nil {
-		c.lister = &lister{c.addClient("lister", false), core.RandFor(c.cfg.Seed, "lister")}
-		c.lister.n.Start()
-		c.lister.beginListing()
+func (cs *clientSet) startLister() {
+	if cs.lister == nil {
+		cs.lister = &lister{cs.add("lister", false), core.RandFor(cs.c.cfg.Seed, "lister")}
+		cs.lister.n.Start()
+		cs.lister.beginListing()
 	}
 }
 
@@ -37,7 +37,7 @@ func (l *lister) beginListing() {
 	c := l.c
 	pass := &listing{pool: &c.pools[l.rand.IntN(len(c.pools))], began: c.w.now, times: map[string]int{}}
 	for _, name := range c.names {
-		if w, known := c.acked[name]; known && !w.removed && !c.mayHaveBeenRemoved(name) && c.poolOf(name) == pass.pool {
+		if w, known := l.set.ledger.acked[name]; known && !w.removed && !l.set.ledger.mayHaveBeenRemoved(name) && c.poolOf(name) == pass.pool {
 			pass.existing = append(pass.existing, name)
 		}
 	}
@@ -46,7 +46,7 @@ func (l *lister) beginListing() {
 
 // requestPage requests a page after a pause, and continues the listing with the result. It retries a page that fails.
 func (l *lister) requestPage(pass *listing, from wire.Cursor) {
-	l.c.w.After(drawDuration(l.rand, 0, 200*time.Millisecond), func() {
+	l.c.w.After(randomDuration(l.rand, 0, 200*time.Millisecond), func() {
 		if l.stopped {
 			return
 		}
@@ -65,25 +65,25 @@ func (l *lister) requestPage(pass *listing, from wire.Cursor) {
 				l.requestPage(pass, page.Next)
 				return
 			}
-			l.c.judgeListing(pass)
+			l.set.checkListing(pass)
 			l.beginListing()
 		})
 	})
 }
 
-// judgeListing checks that a listing returned no object twice and included every object that existed throughout (I1).
-func (c *Cluster) judgeListing(pass *listing) {
+// checkListing checks that a listing returned no object twice and included every object that existed throughout (I1).
+func (cs *clientSet) checkListing(pass *listing) {
 	wrong := func(name string) {
 		text := fmt.Sprintf("%s appears %d times in the listing that began at %v", name, pass.times[name], pass.began)
-		c.violation("a listing is wrong (I1)", text, c.objectSubject(name))
+		cs.violation("a listing is wrong (I1)", text, cs.c.objectSubject(name))
 	}
-	for _, name := range c.names {
+	for _, name := range cs.c.names {
 		if pass.times[name] > 1 {
 			wrong(name)
 		}
 	}
 	for _, name := range pass.existing {
-		if pass.times[name] == 0 && c.lastRemove[name] < pass.began {
+		if pass.times[name] == 0 && cs.ledger.lastRemove[name] < pass.began {
 			wrong(name)
 		}
 	}

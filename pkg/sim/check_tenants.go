@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"zeph/pkg/caps"
@@ -18,17 +19,17 @@ const (
 	capsDelayFaulty = 30 * time.Second // with faults
 )
 
-// judgeAccess checks that a tenant's operation was allowed or denied in accordance with its caps. It reports whether
+// checkAccess checks that a tenant's operation was allowed or denied in accordance with its caps. It reports whether
 // the operation may have had an effect.
-func (c *Cluster) judgeAccess(t *tenant, op *history.Operation, err error) bool {
+func (cs *clientSet) checkAccess(t *tenant, op *history.Operation, err error) bool {
 	always, ever := t.permits(op)
 	refused := errors.Is(err, wire.NoAccess)
 	switch {
 	case !ever && !refused && op.Outcome != 0 && op.Outcome != history.Unknown:
-		c.violation("a client did what its caps forbid (H38, H39)", fmt.Sprintf("%s: %s of %s ended with %v, its caps are %q",
-			t.n.name, op.Kind, op.Object, op.Outcome, t.grants[len(t.grants)-1].String()), c.objectSubject(op.Object))
+		cs.violation("a client did what its caps forbid (H38, H39)", fmt.Sprintf("%s: %s of %s ended with %v, its caps are %q",
+			t.n.name, op.Kind, op.Object, op.Outcome, t.grants[len(t.grants)-1].String()), cs.c.objectSubject(op.Object))
 	case always && refused:
-		c.violation("a client was refused what its caps permit (H38)", fmt.Sprintf("%s: %s of %s: %v", t.n.name, op.Kind, op.Object, err), c.objectSubject(op.Object))
+		cs.violation("a client was refused what its caps permit (H38)", fmt.Sprintf("%s: %s of %s: %v", t.n.name, op.Kind, op.Object, err), cs.c.objectSubject(op.Object))
 	}
 	// A forbidden write is left out of the history. If it takes effect anyway, the history checker reports that a read
 	// returned a value that was never written.
@@ -49,7 +50,7 @@ func (t *tenant) permits(op *history.Operation) (always, ever bool) {
 	scope := caps.Scope{Pool: t.c.poolOf(op.Object).Name, Object: op.Object}
 	candidates := 0
 	for _, g := range t.grants {
-		if g.begin > op.End || g.ended != 0 && g.ended+t.c.capsDelay < op.Begin {
+		if g.begin > op.End || g.ended != 0 && g.ended+t.set.capsDelay < op.Begin {
 			continue
 		}
 		candidates++
@@ -58,25 +59,25 @@ func (t *tenant) permits(op *history.Operation) (always, ever bool) {
 	return ever && candidates == 1, ever
 }
 
-// judgeTenants changes every tenant's caps after the fault phase, and checks that the OSDs enforce the new caps
+// checkTenants changes every tenant's caps after the fault phase, and checks that the OSDs enforce the new caps
 // promptly.
-func (c *Cluster) judgeTenants() {
-	if !c.hasKeys() {
+func (cs *clientSet) checkTenants() {
+	if !cs.c.cfg.UsesKeys() {
 		return
 	}
-	open := len(c.tenants)
-	for _, t := range c.tenants {
+	open := len(cs.tenants)
+	for _, t := range cs.tenants {
 		t.changeCaps(func() { open-- })
 	}
-	if !c.runUntil(20*time.Second, func() bool { return open == 0 }) {
-		c.violation("caps cannot be changed (I7)", "20 s after the faults")
+	if !cs.c.runUntil(20*time.Second, func() bool { return open == 0 }) {
+		cs.violation("caps cannot be changed (I7)", "20 s after the faults")
 		return
 	}
-	c.w.Run(c.w.now + capsDelay)
-	c.capsDelay = capsDelay
-	for i, t := range c.tenants {
-		for j, object := range c.names {
-			t.valueNumber = firstTenantValue + i*len(c.names) + j
+	cs.c.w.Run(cs.c.w.now + capsDelay)
+	cs.capsDelay = capsDelay
+	for i, t := range cs.tenants {
+		for j, object := range cs.c.names {
+			t.valueNumber = firstTenantValue + i*len(cs.c.names) + j
 			kind := []history.Kind{history.Read, history.Swap}[(i+j)%2]
 			if object[:4] == "log." && kind == history.Swap {
 				kind = history.Append
@@ -84,13 +85,8 @@ func (c *Cluster) judgeTenants() {
 			t.begin(kind, object, false, 5*time.Second)
 		}
 	}
-	c.runUntil(6*time.Second, func() bool {
-		for _, t := range c.tenants {
-			if len(t.open) > 0 {
-				return false
-			}
-		}
-		return true
+	cs.c.runUntil(6*time.Second, func() bool {
+		return !slices.ContainsFunc(cs.tenants, func(t *tenant) bool { return len(t.open) > 0 })
 	})
 }
 

@@ -13,39 +13,33 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The checkers in this file decide whether an OSD is needed: the monitors must not give up one that is (I10), and a PG
+// needChecker decides whether an OSD is needed: the monitors must not give up one that is (I10), and a PG
 // must not wait for one that is not (I7).
+type needChecker struct{ checker }
 
 // hasBackups reports whether disks other than the given OSD's hold every acknowledged object and every object that some
 // OSD is missing. It skips objects that may have been removed.
-func (c *Cluster) hasBackups(id int) bool {
-	for _, name := range c.names {
-		if v, exists := c.mustSurvive(name); exists && !c.mayHaveBeenRemoved(name) && !c.existsElsewhere(id, c.keyOf(name), v) {
+func (ck *needChecker) hasBackups(id int) bool {
+	for _, name := range ck.c.names {
+		if v, exists := ck.ledger.mustSurvive(name); exists && !ck.ledger.mayHaveBeenRemoved(name) && !ck.c.existsElsewhere(id, ck.c.keyOf(name), v) {
 			return false
 		}
 	}
-	for other, o := range c.osds {
-		for _, pg := range c.allPGs() {
+	for other, o := range ck.c.osds {
+		for _, pg := range ck.c.allPGs() {
 			for _, m := range missingObjects(o, pg) {
 				key := store.Key{Pool: pg.Pool, Hash: m.Object.Hash, Namespace: m.Object.Namespace, Name: m.Object.Name,
 					Clone: store.Version(m.Object.Clone)}
-				if other == id || m.Delete || c.mayHaveBeenRemoved(key.Name) || c.removedSince(key.Name, m.Need) {
+				if other == id || m.Delete || ck.ledger.mayHaveBeenRemoved(key.Name) || ck.ledger.removedSince(key.Name, m.Need) {
 					continue
 				}
-				if !c.existsElsewhere(id, key, m.Need) {
+				if !ck.c.existsElsewhere(id, key, m.Need) {
 					return false
 				}
 			}
 		}
 	}
 	return true
-}
-
-// removedSince reports whether an object was removed after version v. An OSD that has been down may still list that
-// version as missing, because it has not yet learned of the removal.
-func (c *Cluster) removedSince(object string, v wire.PGVersion) bool {
-	w := c.acked[object]
-	return w.removed && w.version.Compare(v) > 0
 }
 
 // existsElsewhere reports whether another OSD has the object at version v or later. In an erasure pool, the other OSDs
@@ -85,11 +79,11 @@ func missingObjects(o *Node, id osdmap.PGID) []wire.PGMissing {
 	return all
 }
 
-// judgeWaitsFor checks that each PG that is down because of a lost OSD really needs it (I7). Without this check, an
+// checkWaitsFor checks that each PG that is down because of a lost OSD really needs it (I7). Without this check, an
 // operator who marks the OSD lost would hide a PG that could have peered without it.
-func (c *Cluster) judgeWaitsFor(lost osdmap.OSDID) {
-	for _, id := range c.allPGs() {
-		primary := c.osdCore(c.mapping(id).ActingPrimary)
+func (ck *needChecker) checkWaitsFor(lost osdmap.OSDID) {
+	for _, id := range ck.c.allPGs() {
+		primary := ck.c.osdCore(ck.c.mapping(id).ActingPrimary)
 		if primary == nil || primary.PG(id) == nil || !status.HasState(primary.PG(id).State(), "down") {
 			continue
 		}
@@ -99,28 +93,28 @@ func (c *Cluster) judgeWaitsFor(lost osdmap.OSDID) {
 			continue
 		}
 		if !slices.ContainsFunc(h.Past, func(iv wire.PGInterval) bool {
-			return iv.Last >= h.HistoryLES && c.mayHaveWritten(&iv) && c.survivorsOf(&iv) < c.readsNeed(id)
+			return iv.Last >= h.HistoryLES && ck.mayHaveWritten(&iv) && ck.survivorsOf(&iv) < ck.c.readsNeed(id)
 		}) {
-			c.violation("a PG waits needlessly (I7)", fmt.Sprintf("pg %v waits for %v: %s", id, lost, q.Why), subject{pg: id})
+			ck.violation("a PG waits needlessly (I7)", fmt.Sprintf("pg %v waits for %v: %s", id, lost, q.Why), subject{pg: id})
 		}
 	}
 }
 
 // mayHaveWritten reports whether a past interval may have accepted writes (protocol 4.2). It consults the maps as well,
 // because the OSD's record of the interval may be wrong.
-func (c *Cluster) mayHaveWritten(iv *wire.PGInterval) bool {
-	at, known := slices.BinarySearchFunc(c.log.states, iv.Last, func(s core.State, e osdmap.Epoch) int { return cmp.Compare(s.(*mon.State).Epoch(), e) })
+func (ck *needChecker) mayHaveWritten(iv *wire.PGInterval) bool {
+	at, known := slices.BinarySearchFunc(ck.c.log.states, iv.Last, func(s core.State, e osdmap.Epoch) int { return cmp.Compare(s.(*mon.State).Epoch(), e) })
 	if iv.CutOff || !known {
 		return iv.Wrote
 	}
-	o, _ := c.log.states[at].(*mon.State).Map().OSD(iv.Primary)
+	o, _ := ck.c.log.states[at].(*mon.State).Map().OSD(iv.Primary)
 	return iv.Wrote && len(iv.Acting) >= int(iv.MinSize) && o.UpFrom <= iv.First && iv.First <= o.UpThru
 }
 
 // survivorsOf counts the members of an interval whose disks still exist.
-func (c *Cluster) survivorsOf(iv *wire.PGInterval) (n int) {
+func (ck *needChecker) survivorsOf(iv *wire.PGInterval) (n int) {
 	for _, m := range iv.Acting {
-		if int(m.OSD) != c.lost && m.Store == c.stores[m.OSD] {
+		if int(m.OSD) != ck.c.lost && m.Store == ck.c.stores[m.OSD] {
 			n++
 		}
 	}

@@ -13,13 +13,19 @@ import (
 
 const lowersRedundancy = "planned movement lowers redundancy (I11)"
 
+// redundancyChecker checks that planned movement does not lower redundancy.
+type redundancyChecker struct {
+	checker
+	calm calm
+}
+
 // calm describes a failure-free period that started with every PG clean. Any data movement in such a period is
 // rebalancing rather than recovery from a failure.
 type calm struct {
 	// incarnation of each OSD that has been up during the period; nil outside a calm period
-	runs  map[int]incarnation
-	since osdmap.Epoch             // the newest epoch when the period started
-	sizes map[osdmap.PoolID]uint32 // each pool's size when the period started
+	incarnations map[int]incarnation
+	since        osdmap.Epoch             // the newest epoch when the period started
+	sizes        map[osdmap.PoolID]uint32 // each pool's size when the period started
 }
 
 // incarnation identifies one lifetime of an OSD daemon, by its process start count and its gid in the OSD map.
@@ -30,52 +36,52 @@ type incarnation struct {
 
 // trackCalm ends the current failure-free period (see calm) if something has failed, and starts a new one once all PGs
 // are intact.
-func (c *Cluster) trackCalm() {
-	m := c.state().Map()
-	if c.calm.runs == nil {
-		if c.hasFaultyDisk() || !c.allIntact() {
+func (ck *redundancyChecker) trackCalm() {
+	m := ck.c.state().Map()
+	if ck.calm.incarnations == nil {
+		if ck.budget.hasFaultyDisk() || !ck.c.allIntact() {
 			return
 		}
-		c.calm = calm{runs: make(map[int]incarnation), since: m.Epoch(), sizes: make(map[osdmap.PoolID]uint32)}
+		ck.calm = calm{incarnations: make(map[int]incarnation), since: m.Epoch(), sizes: make(map[osdmap.PoolID]uint32)}
 		for pool := range m.Pools() {
-			c.calm.sizes[pool.ID] = pool.Size
+			ck.calm.sizes[pool.ID] = pool.Size
 		}
 	}
-	failed := c.hasFaultyDisk()
-	for id, o := range c.osds {
+	failed := ck.budget.hasFaultyDisk()
+	for id, o := range ck.c.osds {
 		inMap, _ := m.OSD(osdmap.OSDID(id))
 		now := incarnation{o.starts, inMap.GID}
-		healthy := inMap.Up && o.Up() && !o.disk.decayed && o.twin == nil && !c.hasFailedReplica(o)
-		if before, wasUp := c.calm.runs[id]; wasUp && now != before || !healthy && (wasUp || inMap.Up) {
+		healthy := inMap.Up && o.Up() && !o.disk.corruptMetadata && o.twin == nil && !o.hasFailedReplica()
+		if before, wasUp := ck.calm.incarnations[id]; wasUp && now != before || !healthy && (wasUp || inMap.Up) {
 			failed = true
 		} else if healthy {
-			c.calm.runs[id] = now
+			ck.calm.incarnations[id] = now
 		}
 	}
 	for pool := range m.Pools() {
-		if size, known := c.calm.sizes[pool.ID]; known && size != pool.Size {
+		if size, known := ck.calm.sizes[pool.ID]; known && size != pool.Size {
 			failed = true
 		}
 	}
 	if failed {
-		c.calm = calm{}
+		ck.calm = calm{}
 	}
 }
 
-// judgeRedundancy checks that an active PG keeps its full redundancy during a failure-free period (I11). The PG must
+// checkRedundancy checks that an active PG keeps its full redundancy during a failure-free period (I11). The PG must
 // have a full acting set and must not report that it is degraded, and every acting OSD must store every acknowledged
 // write.
-func (c *Cluster) judgeRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
-	size, isCalm := c.calm.sizes[pgid.Pool]
-	if !isCalm || p.Epoch() < c.calm.since { // a partitioned former primary may still consider itself active
+func (ck *redundancyChecker) checkRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
+	size, isCalm := ck.calm.sizes[pgid.Pool]
+	if !isCalm || p.Epoch() < ck.calm.since { // a partitioned former primary may still consider itself active
 		return
 	}
 	iv := &p.History().Interval
 	if slices.ContainsFunc(iv.Acting, func(m wire.PGMember) bool { return !slices.Contains(iv.Up, m.OSD) }) {
-		c.countRareState("pg moves while nothing has failed")
+		ck.c.countRareState("pg moves while nothing has failed")
 	}
 	report := func(text, object string) {
-		c.violation(lowersRedundancy, fmt.Sprintf("pg %v, interval %v: %s", pgid, iv.First, text), subject{pgid, object})
+		ck.violation(lowersRedundancy, fmt.Sprintf("pg %v, interval %v: %s", pgid, iv.First, text), subject{pgid, object})
 	}
 	if len(iv.Acting) < int(size) {
 		report(fmt.Sprintf("%d of %d replicas are acting", len(iv.Acting), size), "")
@@ -88,7 +94,7 @@ func (c *Cluster) judgeRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
 		for _, m := range iv.Acting {
 			// Tolerate a zero version, because an object has no version while recovery is overwriting it chunk by
 			// chunk. That can happen here when recovery completes a newer write that was interrupted.
-			info, err := c.osds[m.OSD].Store().Stat(c.keyOf(w.object))
+			info, err := ck.c.osds[m.OSD].Store().Stat(ck.c.keyOf(w.object))
 			if err != nil || info.Version != (store.Version{}) && info.Version.Compare(store.Version(w.version)) < 0 {
 				report(fmt.Sprintf("%v is acting without %v of %s", m.OSD, w.version, w.object), w.object)
 				return
@@ -97,7 +103,7 @@ func (c *Cluster) judgeRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
 	}
 	// Skip this check in runs with full disks. A full disk can block the recovery of an interrupted write, in which
 	// case the PG is correctly reported as degraded.
-	if state := p.State(); status.HasState(state, "degraded") && !c.cfg.hasFault("full") {
+	if state := p.State(); status.HasState(state, "degraded") && !ck.c.cfg.hasFault("full") {
 		report("it is "+state, "")
 	}
 }

@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// TestJudgeNoticesRates runs clocks that drift more than the protocol allows. Eventually two primaries serve the same
-// PG concurrently, which the checker must detect. If no seed triggers a violation, either the checker or the fault
+// TestCheckerNoticesClockDrift runs clocks that drift more than the protocol allows. Eventually two primaries serve the
+// same PG concurrently, which the checker must detect. If no seed triggers a violation, either the checker or the fault
 // injection is broken.
-func TestJudgeNoticesRates(t *testing.T) {
+func TestCheckerNoticesClockDrift(t *testing.T) {
 	t.Parallel()
 	for seed := uint64(1); seed <= 200; seed++ {
 		r := Run(Options{Seed: seed, PGs: 1, Seconds: 20, Faults: []string{"rate", "isolate"}})
@@ -21,7 +21,7 @@ func TestJudgeNoticesRates(t *testing.T) {
 			t.Fatalf("seed %d: %s: %s", seed, v.What, v.Text)
 		}
 	}
-	t.Error("no judge noticed clocks that differ by up to 20 %, in 200 runs")
+	t.Error("no checker noticed clocks that differ by up to 20 %, in 200 runs")
 }
 
 var reached = flag.Int("reached", 0, "run the seeds from 1 to this one, and fail if they do not reach every rare state (make sim-reached)")

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -9,10 +8,8 @@ import (
 	"zeph/pkg/crush"
 	"zeph/pkg/mon"
 	"zeph/pkg/mon/soft"
-	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
-	"zeph/pkg/status"
 )
 
 const (
@@ -23,28 +20,28 @@ const (
 	smallestLoad = 1 << 20
 )
 
-// upmaps is the state of the upmap checkers. To remain an independent check, they share no code with the balancer or
-// with placement.Constraints.
-type upmaps struct {
-	table      *placement.Table // mappings in the last map that was checked
-	lastRound  time.Duration    // when the balancer last changed the map
-	ruleBefore string           // the first pool's original rule; empty until restrictToClass has run
+// mappingChecker checks where splits and upmap entries put PGs. To remain an independent check, it shares no code with
+// the balancer or with placement.Constraints.
+type mappingChecker struct {
+	checker
+	table     *placement.Table // mappings in the last map that was checked
+	lastRound time.Duration    // when the balancer last changed the map
 }
 
-// judgeUpmaps checks a state that the monitors have committed. byCommand is true if the state resulted from a command.
-func (c *Cluster) judgeUpmaps(s *mon.State, byCommand bool) {
-	m, before := s.Map(), c.upmaps.table
-	if m == nil || before != nil && before.Map() == m || !c.cfg.hasFault("balance") {
+// checkUpmaps checks a state that the monitors have committed. byCommand is true if the state resulted from a command.
+func (ck *mappingChecker) checkUpmaps(s *mon.State, byCommand bool) {
+	m, before := s.Map(), ck.table
+	if m == nil || before != nil && before.Map() == m || !ck.c.cfg.hasFault("balance") {
 		return
 	}
 	after, err := placement.NewTable(m)
 	if err != nil {
 		panic("sim: " + err.Error())
 	}
-	c.upmaps.table = after
+	ck.table = after
 	for pg := range m.AllUpmapItems() {
 		if problem := ruleProblem(after, pg); problem != "" {
-			c.violation(breaksItsRule, fmt.Sprintf("pg %v in epoch %d: %s", pg, m.Epoch(), problem), subject{pg: pg})
+			ck.violation(breaksItsRule, fmt.Sprintf("pg %v in epoch %d: %s", pg, m.Epoch(), problem), subject{pg: pg})
 		}
 	}
 	b, _ := s.Change(m.Epoch())
@@ -52,14 +49,14 @@ func (c *Cluster) judgeUpmaps(s *mon.State, byCommand bool) {
 	if err != nil || byCommand || len(change.OSDs)+len(change.Pools) > 0 || len(change.UpmapItems)+len(change.UpmapPrimary) == 0 {
 		return // this epoch also has changes that the balancer did not make
 	}
-	c.countRareState("balancer round")
-	c.upmaps.lastRound = c.w.now
+	ck.c.countRareState("balancer round")
+	ck.lastRound = ck.c.w.now
 	// Check that the round made progress. The balancer converges because each round makes the list of OSD utilizations,
 	// sorted in descending order, lexicographically smaller. While all PGs are smaller than smallestLoad, the balancer
 	// treats them as equal in size, so this check can use PG counts in place of utilization.
-	small := !slices.ContainsFunc(c.osds, mayHoldLargePG)
+	small := !slices.ContainsFunc(ck.c.osds, mayHoldLargePG)
 	if small && len(change.UpmapItems) > 0 && slices.Compare(sortedFills(after), sortedFills(before)) >= 0 {
-		c.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))
+		ck.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))
 	}
 }
 
@@ -146,26 +143,15 @@ func sortedFills(t *placement.Table) []uint64 {
 	return fills
 }
 
-// awaitRest checks that the balancer converges after the fault phase and makes no further changes.
-func (c *Cluster) awaitRest() {
-	const quiet = 3 * time.Second // long enough for several balancer rounds
-	var b status.Balancer
-	for end := c.w.now + time.Duration(c.cfg.Heal)*time.Second + quiet; c.w.now < end; {
-		c.operator.command(func(d objecter.Done) {
-			if b = (status.Balancer{}); d.Err == nil {
-				d.Err = json.Unmarshal(d.Bulk, &b)
-			}
-			if d.Err != nil {
-				b.Reason = d.Err.Error()
-			}
-		}, "balancer status")
-		c.w.Run(c.w.now + time.Second)
-		if b.State == status.BalancerResting && c.w.now >= c.upmaps.lastRound+quiet && c.allClean() {
-			return
-		}
+// checkChild checks that a PG has the same OSDs as its parent in the map that creates it.
+func (ck *mappingChecker) checkChild(m *osdmap.Map, pool *osdmap.Pool, parent, child osdmap.PGID) {
+	mapper, err := ck.c.atlas.Mapper(m)
+	if err != nil {
+		panic("sim: " + err.Error())
 	}
-	// If some PG is not clean, the balancer is expected to wait, and another checker reports the unclean PG.
-	if c.allClean() {
-		c.violation(doesNotRest, fmt.Sprintf("after %d s it is %s: %s", c.cfg.Heal, b.State, b.Reason))
+	var scratch placement.Scratch
+	if a, b := mapper.Map(&scratch, pool, parent), mapper.Map(&scratch, pool, child); !slices.Equal(a.Up, b.Up) || !slices.Equal(a.Acting, b.Acting) {
+		ck.violation("a split moved data", fmt.Sprintf("in e%d, pg %v has up %v and acting %v, but its parent %v has %v and %v",
+			m.Epoch(), child, b.Up, b.Acting, parent, a.Up, a.Acting), subject{pg: child})
 	}
 }

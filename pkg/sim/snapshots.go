@@ -29,9 +29,9 @@ type snapshots struct {
 
 const maxSimSnaps = 4
 
-// drawSnapshots adds the snapshot fault to the faults picked for a seed. For a third of the seeds, it also adds PG
+// addSnapshots adds the snapshot fault to the faults picked for a seed. For a third of the seeds, it also adds PG
 // splits.
-func (s *settings) drawSnapshots(seed uint64) {
+func (s *settings) addSnapshots(seed uint64) {
 	r := core.RandFor(seed, "draw/snapshots")
 	s.addFault("snap", pick(r, 300*time.Millisecond, time.Second, 2*time.Second))
 	if r.IntN(3) == 0 {
@@ -40,26 +40,26 @@ func (s *settings) drawSnapshots(seed uint64) {
 }
 
 // startSnapshots adds the client that works with snapshots, if the run has that fault.
-func (c *Cluster) startSnapshots() {
-	if c.cfg.hasFault("snap") {
-		c.snaps = &snapshots{client: c.addClient("snaps", false), rand: core.RandFor(c.cfg.Seed, "snaps")}
-		c.snaps.n.Start()
-		c.snaps.browse()
-		c.snaps.rollBackOften(core.RandFor(c.cfg.Seed, "snaps/rollback"))
+func (cs *clientSet) startSnapshots() {
+	if cs.c.cfg.hasFault("snap") {
+		cs.snaps = &snapshots{client: cs.add("snaps", false), rand: core.RandFor(cs.c.cfg.Seed, "snaps")}
+		cs.snaps.n.Start()
+		cs.snaps.browse()
+		cs.snaps.rollBackOften(core.RandFor(cs.c.cfg.Seed, "snaps/rollback"))
 	}
 }
 
-// snap creates or removes a snapshot of the first pool.
-func (st *striker) snap() {
-	s, pool := st.c.snaps, &st.c.pools[0]
+// changeSnapshots creates or removes a snapshot of the first pool.
+func changeSnapshots(f *fault) {
+	s, pool := f.clients.snaps, &f.c.pools[0]
 	if s == nil || pool.K > 0 {
 		return
 	}
-	if st.c.useOmap && st.chance(5) {
-		s.padOmap(fmt.Sprint("reg.", st.rand.IntN(st.c.cfg.Workload.Objects)))
+	if f.clients.useOmap && f.chance(5) {
+		s.padOmap(fmt.Sprint("reg.", f.rand.IntN(f.c.cfg.Workload.Objects)))
 	}
-	if all := s.existing(); st.rand.IntN(maxSimSnaps+1) < len(all) {
-		s.command(nil, "snap rm", "name", pool.Name, "snap", pick(st.rand, all...).Name)
+	if all := s.existing(); f.rand.IntN(maxSimSnaps+1) < len(all) {
+		s.command(nil, "snap rm", "name", pool.Name, "snap", pick(f.rand, all...).Name)
 		return
 	}
 	s.created++
@@ -92,7 +92,7 @@ func (s *snapshots) awaitSealed(name string) {
 // partially copied clone is missing the value.
 func (cl *client) padOmap(object string) {
 	steps := []wire.Step{{Op: wire.StepExists}}
-	for i := range cl.c.paddingRows() {
+	for i := range cl.c.cfg.paddingEntries() {
 		steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: fmt.Sprintf("p%04d", i)})
 	}
 	at := objecter.Object{Pool: objecter.Pool{Name: cl.c.poolOf(object).Name}, Name: object}
@@ -101,7 +101,7 @@ func (cl *client) padOmap(object string) {
 
 // browse keeps reading random objects from random snapshots, and sometimes lists one.
 func (s *snapshots) browse() {
-	s.c.w.After(drawDuration(s.rand, 0, 100*time.Millisecond), func() {
+	s.c.w.After(randomDuration(s.rand, 0, 100*time.Millisecond), func() {
 		if s.stopped {
 			return
 		}
@@ -170,31 +170,3 @@ func (s *snapshots) list(snap osdmap.Snap, from wire.Cursor, found []wire.Listed
 }
 
 func (s *snapshots) isIdle() bool { return len(s.open) == 0 }
-
-// settleSnapshots stops the snapshot client and lets trimming finish, so that replicas can be compared.
-func (c *Cluster) settleSnapshots() {
-	if s := c.snaps; s != nil {
-		s.stopped = true
-		c.runUntil(30*time.Second, s.isIdle)
-		s.awaitTrim()
-	}
-}
-
-// endSnapshots reads every snapshot once more, removes them all, and checks that their clones disappear.
-func (c *Cluster) endSnapshots() {
-	s := c.snaps
-	if s == nil {
-		return
-	}
-	for _, snap := range s.existing() {
-		for _, object := range c.names {
-			s.read(snap, object, func(err error) { s.changed(snap, object, "it cannot be read: "+err.Error()) })
-		}
-	}
-	c.runUntil(30*time.Second, s.isIdle)
-	s.judgeReadings()
-	for end := c.w.now + time.Minute; len(s.existing()) > 0 && c.w.now < end; {
-		c.runCommand("snap rm", "name", c.pools[0].Name, "snap", s.existing()[0].Name)
-	}
-	s.awaitTrim()
-}

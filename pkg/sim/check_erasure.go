@@ -9,17 +9,15 @@ import (
 	"strings"
 	"time"
 
-	"zeph/pkg/history"
-	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
-// coded holds the state of the checkers for erasure pools.
-type coded struct {
-	dataOf  map[string][]byte     // the data that goes with each value; see client_erasure.go
-	seen    map[string]ackedWrite // newest version of each object that a client has written or read
+// erasureChecker checks the shards of erasure pools.
+type erasureChecker struct {
+	checker
+	clients removals
 	checked map[checkedShard]bool // shards that are known to be correct; never iterated
 }
 
@@ -46,30 +44,6 @@ func (h *holders) add(info *store.Info) {
 }
 
 func (h *holders) count() int { return h.replicas + bits.OnesCount64(h.numbers) }
-
-// noteSeen records the object version that a client observed in a completed operation on an erasure-coded pool.
-func (c *Cluster) noteSeen(op *history.Operation, d *objecter.Done) {
-	var version wire.PGVersion
-	switch reply := d.Body.(type) {
-	case *wire.WriteReply:
-		version = reply.Version
-	case *wire.ReadReply:
-		version = reply.Version
-	}
-	if op.Outcome == history.Done && c.poolOf(op.Object).K > 0 && version.Compare(c.seen[op.Object].version) > 0 {
-		c.seen[op.Object] = ackedWrite{version: version, removed: op.Kind == history.Remove, begun: op.Begin}
-	}
-}
-
-// mustSurvive returns the version of an object that must not be lost. In an erasure pool this includes a version that
-// was only read.
-func (c *Cluster) mustSurvive(object string) (wire.PGVersion, bool) {
-	w, known := c.seen[object]
-	if !known {
-		w, known = c.acked[object]
-	}
-	return w.version, known && !w.removed
-}
 
 // shardsByVersion counts the shards of each version of an object on all OSDs other than except. It includes overwritten
 // shards that the store can still restore by undoing a write.
@@ -100,82 +74,71 @@ func (c *Cluster) isDecodable(except int, key store.Key, oldest wire.PGVersion) 
 	return false
 }
 
-// judgeDecodable checks that the newest version of each object that a client has seen, or a later version, is on k
+// checkDecodable checks that the newest version of each object that a client has seen, or a later version, is on k
 // distinct shards (I12).
-func (c *Cluster) judgeDecodable() {
-	for _, name := range c.names {
-		w, known := c.seen[name]
+func (ck *erasureChecker) checkDecodable() {
+	for _, name := range ck.c.names {
+		w, known := ck.ledger.seen[name]
 		if !known || w.removed {
 			continue
 		}
-		key := c.keyOf(name)
-		if c.isDecodable(-1, key, w.version) || c.isBeingRemoved(name) {
+		key := ck.c.keyOf(name)
+		if ck.c.isDecodable(-1, key, w.version) || ck.isBeingRemoved(name) {
 			continue
 		}
 		var have []string
-		versions, shards := c.shardsByVersion(-1, key)
+		versions, shards := ck.c.shardsByVersion(-1, key)
 		for i, v := range versions {
 			have = append(have, fmt.Sprintf("%d of %v", shards[i].count(), v))
 		}
 		text := fmt.Sprintf("a client has seen %s at %v, and reads need %d shards, but the disks have %s",
-			name, w.version, c.poolOf(name).K, cmp.Or(strings.Join(have, ", "), "none"))
-		c.violation("cannot be decoded (I12)", text, c.objectSubject(name))
-		delete(c.seen, name) // report it only once
+			name, w.version, ck.c.poolOf(name).K, cmp.Or(strings.Join(have, ", "), "none"))
+		ck.violation("cannot be decoded (I12)", text, ck.c.objectSubject(name))
+		delete(ck.ledger.seen, name) // report it only once
 	}
 }
 
 // isBeingRemoved reports whether a remove may have taken effect after the newest version that a client has seen.
-func (c *Cluster) isBeingRemoved(name string) bool {
-	if began, unknown := c.unknownRemoves[name]; unknown && c.seen[name].begun < began+lateOperation {
-		return true
-	}
-	isRemoving := func(cl *client) bool {
-		for _, r := range cl.open { // the order does not matter
-			if r.op.Kind == history.Remove && r.op.Object == name {
-				return true
-			}
-		}
-		return false
-	}
-	return slices.ContainsFunc(c.clients, isRemoving) ||
-		slices.ContainsFunc(c.tenants, func(t *tenant) bool { return isRemoving(t.client) })
+func (ck *erasureChecker) isBeingRemoved(name string) bool {
+	began, unknown := ck.ledger.unknownRemoves[name]
+	return unknown && ck.ledger.seen[name].begun < began+lateOperation || ck.clients.isRemoving(name)
 }
 
-// judgeShards checks that each intact shard of an object has the bytes that the erasure code defines for its shard
+// checkShards checks that each intact shard of an object has the bytes that the erasure code defines for its shard
 // number (I8).
-func (c *Cluster) judgeShards(name string, shards []content) {
-	key, k := c.keyOf(name), c.poolOf(name).K
+func (ck *erasureChecker) checkShards(name string, shards []content) {
+	key, k := ck.c.keyOf(name), ck.c.poolOf(name).K
 	for _, s := range shards {
 		info := s.verified.Info
 		id := checkedShard{name, info.Version, int(info.Shard), s.verified.Data}
-		if c.checked[id] {
+		if ck.checked[id] {
 			continue
 		}
-		object, known := c.wholeObject(s, shards)
+		object, known := ck.wholeObject(s, shards)
 		if !known {
 			continue
 		}
-		c.checked[id] = true
+		ck.checked[id] = true
 		if id.number == 0 || !bytes.Equal(readAll(s.node, key), shardOf(object, k, id.number)) {
 			what := "a data shard is wrong (I8)"
 			if id.number > k {
 				what = "parity is wrong (I8)"
 			}
-			c.violation(what, fmt.Sprintf("%s has shard %d of %s at %v, %d bytes",
-				s.node.name, id.number, name, info.Version, info.Size), c.objectSubject(name))
+			ck.violation(what, fmt.Sprintf("%s has shard %d of %s at %v, %d bytes",
+				s.node.name, id.number, name, info.Version, info.Size), ck.c.objectSubject(name))
 		}
 	}
 }
 
 // wholeObject returns the data of the object version that a shard belongs to. A register object's data can be looked up
 // from its value, but an append-only object can be reassembled only if all of its data shards are present.
-func (c *Cluster) wholeObject(of content, shards []content) ([]byte, bool) {
-	key := c.keyOf(of.object)
+func (ck *erasureChecker) wholeObject(of content, shards []content) ([]byte, bool) {
+	key := ck.c.keyOf(of.object)
 	if attrs, _, err := of.node.Store().Attrs(key); err == nil && len(attrs) == 1 && attrs[0].Name == valueAttr {
-		data, known := c.dataOf[string(attrs[0].Value)]
+		data, known := ck.ledger.dataOf[string(attrs[0].Value)]
 		return data, known
 	}
-	data := make([][]byte, c.poolOf(of.object).K)
+	data := make([][]byte, ck.c.poolOf(of.object).K)
 	for n := range data {
 		at := slices.IndexFunc(shards, func(s content) bool {
 			info := &s.verified.Info
@@ -196,9 +159,9 @@ func readAll(o *Node, key store.Key) []byte {
 	return data
 }
 
-// judgeNumbers checks that a clean PG has every shard of each of its objects (I8).
-func (c *Cluster) judgeNumbers(id osdmap.PGID, from, to store.Key) {
-	acting := c.actingNodes(id)
+// checkNumbers checks that a clean PG has every shard of each of its objects (I8).
+func (ck *erasureChecker) checkNumbers(id osdmap.PGID, from, to store.Key) {
+	acting := ck.c.actingNodes(id)
 	items, _, _ := acting[0].Store().List(from, to, 0)
 	for _, item := range items {
 		var have holders
@@ -207,22 +170,22 @@ func (c *Cluster) judgeNumbers(id osdmap.PGID, from, to store.Key) {
 				have.add(&info)
 			}
 		}
-		if have.count() < len(acting) && !c.isBeyondBudget(item.Key.Name) {
+		if have.count() < len(acting) && !ck.budget.isBeyond(item.Key.Name) {
 			text := fmt.Sprintf("pg %v is clean, but its %d members have only %d distinct shards of %s",
 				id, len(acting), have.count(), item.Key.Name)
-			c.violation("copies differ (I8)", text, subject{id, item.Key.Name})
+			ck.violation("copies differ (I8)", text, subject{id, item.Key.Name})
 			return
 		}
 	}
 }
 
-// judgeKept checks that the members of idle, clean PGs drop the undo data that they keep for unsettled writes (I7).
-func (c *Cluster) judgeKept() {
+// checkKept checks that the members of idle, clean PGs drop the undo data that they keep for unsettled writes (I7).
+func (ck *erasureChecker) checkKept() {
 	var text string
 	var at osdmap.PGID
 	keepsNothing := func() bool {
-		for _, at = range c.allPGs() {
-			for _, o := range c.actingNodes(at) {
+		for _, at = range ck.c.allPGs() {
+			for _, o := range ck.c.actingNodes(at) {
 				if kept, _ := o.Store().Kept(at); len(kept) > 0 {
 					text = fmt.Sprintf("%s, pg %v: %v", o.name, at, kept)
 					return false
@@ -231,7 +194,7 @@ func (c *Cluster) judgeKept() {
 		}
 		return true
 	}
-	if !c.runUntil(10*time.Second, keepsNothing) {
-		c.violation("a write is kept forever (I7)", text, subject{pg: at})
+	if !ck.c.runUntil(10*time.Second, keepsNothing) {
+		ck.violation("a write is kept forever (I7)", text, subject{pg: at})
 	}
 }

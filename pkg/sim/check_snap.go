@@ -30,7 +30,7 @@ type snapReading struct {
 
 func (s *snapshots) changed(snap osdmap.Snap, object, text string) {
 	text = fmt.Sprintf("%s in snapshot %d: %s", object, snap.ID, text)
-	s.c.violation("a snapshot has changed (I14)", text, s.c.objectSubject(object))
+	s.set.violation("a snapshot has changed (I14)", text, s.c.objectSubject(object))
 }
 
 // record checks that an observation of an object in a snapshot agrees with earlier ones, and keeps it if it adds
@@ -68,9 +68,9 @@ func (s *snapshots) recordListing(snap osdmap.Snap, found []wire.Listed) {
 	}
 }
 
-// judgeReadings checks that every read or listing of a snapshot returned the last write made before the snapshot's
+// checkReadings checks that every read or listing of a snapshot returned the last write made before the snapshot's
 // epoch (I14).
-func (s *snapshots) judgeReadings() {
+func (s *snapshots) checkReadings() {
 	for _, r := range s.readings {
 		var last snapWrite
 		for _, w := range s.writes {
@@ -85,7 +85,7 @@ func (s *snapshots) judgeReadings() {
 		var ok bool
 		switch {
 		case r.version.IsZero():
-			ok = last.version.IsZero() || last.Kind == history.Remove || slices.ContainsFunc(s.c.history, mayBeRemoved)
+			ok = last.version.IsZero() || last.Kind == history.Remove || slices.ContainsFunc(s.set.ledger.history, mayBeRemoved)
 		case r.version == last.version:
 			ok = last.Kind == history.Append || last.Kind != history.Remove && (!r.hasValue || r.value == last.Value)
 		default:
@@ -101,16 +101,16 @@ func (s *snapshots) judgeReadings() {
 // cutBefore returns the highest snapshot id that must not contain an operation that the client starts now. Such
 // snapshots are those whose creation has been acknowledged, and those older than a version that the client has seen.
 func (cl *client) cutBefore() osdmap.Epoch {
-	if cl.c.snaps == nil {
+	if cl.set.snaps == nil {
 		return 0
 	}
-	return max(cl.c.snaps.sealed, cl.seenEpoch)
+	return max(cl.set.snaps.sealed, cl.seenEpoch)
 }
 
-// judgeCut records a completed operation, and checks that it does not appear in any snapshot taken before it started
+// checkCut records a completed operation, and checks that it does not appear in any snapshot taken before it started
 // (I14).
-func (cl *client) judgeCut(r *request, op *history.Operation, d *objecter.Done) {
-	s := cl.c.snaps
+func (cl *client) checkCut(r *request, op *history.Operation, d *objecter.Done) {
+	s := cl.set.snaps
 	if s == nil || op.Outcome != history.Done {
 		return
 	}
@@ -125,7 +125,7 @@ func (cl *client) judgeCut(r *request, op *history.Operation, d *objecter.Done) 
 		if v.Epoch < snap.ID && snap.ID <= r.cut {
 			text := fmt.Sprintf("snapshot %d contains the %s of %s as %v, which %s started after epoch %d",
 				snap.ID, op.Kind, op.Object, v, cl.n.name, r.cut)
-			cl.c.violation("a snapshot is not a consistent cut (I14)", text, cl.c.objectSubject(op.Object))
+			cl.set.violation("a snapshot is not a consistent cut (I14)", text, cl.c.objectSubject(op.Object))
 		}
 	}
 }
@@ -134,7 +134,7 @@ func (cl *client) judgeCut(r *request, op *history.Operation, d *objecter.Done) 
 // on timeout.
 func (s *snapshots) awaitTrim() {
 	if !s.c.runUntil(30*time.Second, func() bool { return s.garbage() == "" }) {
-		s.c.violation("a clone is left (I14)", s.garbage())
+		s.set.violation("a clone is left (I14)", s.garbage())
 	}
 }
 
@@ -159,16 +159,4 @@ func (s *snapshots) garbage() string {
 		}
 	}
 	return ""
-}
-
-// hasCorruptRelative reports whether corruption has spread within an object's family on the same disk: to a clone, or
-// by a rollback to the head.
-func (d damagedObject) hasCorruptRelative() bool {
-	end := d.key.Head()
-	end.Clone = store.LastVersion
-	items, _, _ := d.n.Store().List(d.key.Head(), end, 0)
-	return slices.ContainsFunc(items, func(it store.Item) bool {
-		v, err := d.n.Store().Verify(it.Key)
-		return err != nil || len(v.Damage) > 0
-	})
 }

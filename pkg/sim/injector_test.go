@@ -9,36 +9,36 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestSpelledOut checks that a run is reproduced exactly when the injected faults (strikes) and operations listed in
+// TestSpelledOut checks that a run is reproduced exactly when the injected faults and operations listed in
 // its report are passed back in as explicit options.
 func TestSpelledOut(t *testing.T) {
 	t.Parallel()
 	asked := Options{Seed: 17, Seconds: 6, Faults: []string{"crash", "client", "isolate", "cut"}}
-	drawn := Run(asked)
-	if len(drawn.Strikes) < 3 || len(drawn.BegunOps) < 10 {
-		t.Fatalf("%d strikes, %d operations", len(drawn.Strikes), len(drawn.BegunOps))
+	generated := Run(asked)
+	if len(generated.Strikes) < 3 || len(generated.BegunOps) < 10 {
+		t.Fatalf("%d strikes, %d operations", len(generated.Strikes), len(generated.BegunOps))
 	}
 	o := asked
-	o.Ops = drawn.BegunOps
-	for _, s := range drawn.Strikes {
+	o.Ops = generated.BegunOps
+	for _, s := range generated.Strikes {
 		o.Strikes = append(o.Strikes, *s)
 	}
 	listed := Run(o)
-	if !slices.Equal(listed.BegunOps, drawn.BegunOps) {
-		t.Errorf("operations:\n%v\n%v", listed.BegunOps, drawn.BegunOps)
+	if !slices.Equal(listed.BegunOps, generated.BegunOps) {
+		t.Errorf("operations:\n%v\n%v", listed.BegunOps, generated.BegunOps)
 	}
 	same := func(a, b *Strike) bool { return a.String() == b.String() && slices.Equal(a.Did, b.Did) }
-	if !slices.EqualFunc(listed.Strikes, drawn.Strikes, same) {
-		t.Errorf("strikes:\n%v\n%v", listed.Strikes, drawn.Strikes)
+	if !slices.EqualFunc(listed.Strikes, generated.Strikes, same) {
+		t.Errorf("strikes:\n%v\n%v", listed.Strikes, generated.Strikes)
 	}
-	for _, s := range drawn.Strikes {
+	for _, s := range generated.Strikes {
 		t.Log(s, s.Did)
 	}
 }
 
-// TestStrikesStandAlone checks that an injected fault behaves the same whether or not other faults were injected before
+// TestFaultsStandAlone checks that an injected fault behaves the same whether or not other faults were injected before
 // it.
-func TestStrikesStandAlone(t *testing.T) {
+func TestFaultsStandAlone(t *testing.T) {
 	t.Parallel()
 	did := func(strikes ...Strike) []string {
 		r := Run(Options{Seed: 3, OSDs: 5, Seconds: 6, Strikes: strikes, Ops: []Op{}, End: "healed"})
@@ -73,8 +73,8 @@ func TestEventNames(t *testing.T) {
 	}
 }
 
-// TestEveryFaultStrikes checks that each fault kind has an effect.
-func TestEveryFaultStrikes(t *testing.T) {
+// TestEveryFaultHasAnEffect checks that each fault kind has an effect.
+func TestEveryFaultHasAnEffect(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates every kind of fault")
 	for _, k := range scenario.Kinds {
@@ -96,7 +96,7 @@ func TestEveryFaultStrikes(t *testing.T) {
 }
 
 // TestLabelsGiveTheSameRun checks that the alternative names of a fault kind all produce the same run, whether they
-// appear in the list of fault kinds, in the list of injected faults (strikes) or in a step.
+// appear in the list of fault kinds, in the list of injected faults or in a step.
 func TestLabelsGiveTheSameRun(t *testing.T) {
 	t.Parallel()
 	hashes := func(name func(string) string) (all []string) {

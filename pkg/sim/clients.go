@@ -1,0 +1,136 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/history"
+	"zeph/pkg/objecter"
+	"zeph/pkg/osdmap"
+)
+
+// clientSet holds the simulated applications of a run, and what they share.
+type clientSet struct {
+	reporter
+	c          *Cluster
+	ledger     *ledger
+	budget     *budget
+	primaries  *primaryChecker
+	durability *durabilityChecker
+	mons       *monChecker
+	onEnd      func(osdmap.PoolID, *history.Operation) // measures an operation that has ended
+
+	all      []*client // the workload's writers, readers, watchers and notifiers
+	admin    *client   // the operator's client
+	tenants  []*tenant
+	watching watching
+	lister   *lister    // nil until some pool's pg_num is raised
+	snaps    *snapshots // nil unless the run has the fault "snap"
+	load     *load      // nil if the clients run the usual workload
+	writes   writeLog
+
+	capsDelay time.Duration // how long OSDs may keep honoring old caps after a change
+	idle      bool          // a step has turned the workload off
+	useOmap   bool          // whether clients also store values in omaps
+	useLarge  bool          // whether half of all values span several blocks
+}
+
+// addAll adds the clients that exist from the start of a run, without starting them.
+func (cs *clientSet) addAll() {
+	cfg := &cs.c.cfg
+	cs.capsDelay, cs.useLarge = capsDelayFaulty, cfg.hasFault("maim")
+	cs.useOmap = cfg.hasFault("omap", "backlog") || cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0 || cs.c.hasErasurePool()
+	for i := range cfg.Workload.Writers + cfg.Workload.Readers {
+		var cl *client
+		if reader := i - cfg.Workload.Writers; reader < 0 {
+			cl = cs.add(fmt.Sprint("w", i), true)
+			cl.readsPerMillion = 300_000
+		} else {
+			cl = cs.add(fmt.Sprint("r", reader), false)
+			cl.readsPerMillion = 950_000
+		}
+		if cl.longestPause = cfg.Workload.Think; !cfg.IsIdle() {
+			cl.lanes = cfg.Workload.Lanes
+		}
+		cs.all = append(cs.all, cl)
+	}
+	if len(cs.all) == 0 { // the final checks need a client
+		cs.all = append(cs.all, cs.add("w0", true))
+	}
+	cs.admin = cs.add("operator", true)
+	cs.addTenants()
+	cs.addWatchers()
+	if cfg.Zones > 0 {
+		cs.placeInZones()
+	}
+}
+
+// add adds a client that runs a real objecter. If hints is set, the client subscribes to notifications of new
+// maps.
+func (cs *clientSet) add(name string, hints bool) *client {
+	cl := &client{c: cs.c, set: cs, open: make(map[uint64]*request), lastSeen: make(map[string]string)}
+	cl.n = cs.c.w.Add(Spec{
+		Entity: "client." + name,
+		Hints:  hints,
+		Make: func(s Start) (core.Core, []core.Event) {
+			return objecter.New(objecter.Config{Mons: cs.c.dests, FSID: cs.c.fsid, Seed: s.Seed, Timeout: 10 * time.Second, Atlas: cs.c.atlas}), nil
+		},
+		CarryOut: cl.execute,
+		Identity: cs.c.cfg.identityOf("client." + name),
+	})
+	return cl
+}
+
+// nodes returns the nodes of all clients.
+func (cs *clientSet) nodes() []*Node {
+	var nodes []*Node
+	for _, cl := range cs.all {
+		nodes = append(nodes, cl.n)
+	}
+	return nodes
+}
+
+// setIdle pauses or resumes the workload. Idle clients start no new operations, but operations in flight are not
+// affected.
+func (cs *clientSet) setIdle(idle bool) {
+	cs.idle = idle
+	for _, cl := range cs.all {
+		for ; !idle && cl.idleLanes > 0; cl.idleLanes-- {
+			cl.scheduleNext()
+		}
+	}
+}
+
+// openOperations returns the number of operations in flight.
+func (cs *clientSet) openOperations() int {
+	n := 0
+	for _, cl := range cs.all {
+		for token := uint64(1); token <= cl.next; token++ {
+			if r := cl.open[token]; r != nil && r.done == nil {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// isBusy reports whether one of the workload's clients has a request of any kind in flight.
+func (cs *clientSet) isBusy() bool {
+	return slices.ContainsFunc(cs.all, func(cl *client) bool { return len(cl.open) > 0 })
+}
+
+// isRemoving reports whether a client has a remove of an object in flight.
+func (cs *clientSet) isRemoving(name string) bool {
+	isRemoving := func(cl *client) bool {
+		for _, r := range cl.open { // the order does not matter
+			if r.op.Kind == history.Remove && r.op.Object == name {
+				return true
+			}
+		}
+		return false
+	}
+	return slices.ContainsFunc(cs.all, isRemoving) ||
+		slices.ContainsFunc(cs.tenants, func(t *tenant) bool { return isRemoving(t.client) })
+}
