@@ -1,3 +1,7 @@
+// The browser's simulator has no client that sends these queries, and they would add 4 % to its download.
+
+//go:build !js
+
 package mon
 
 import (
