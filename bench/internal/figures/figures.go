@@ -81,9 +81,6 @@ func Number(n float64) string {
 	return strconv.FormatFloat(n, 'f', 2, 64)
 }
 
-// Percent formats a fraction as a percentage: 0.5 becomes "50 %".
-func Percent(share float64) string { return strconv.FormatFloat(100*share, 'f', 0, 64) + " %" }
-
 // Size formats a byte count in the largest unit that divides it evenly.
 func Size(n int) string {
 	switch {
