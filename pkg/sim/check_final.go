@@ -42,14 +42,13 @@ func (ck *finalChecker) checkResponseTimes() {
 		writer.begin(kind, object, false, 2*timeout)
 		reader.begin(history.Read, object, false, 2*timeout)
 	}
-	ck.c.runUntil(timeout, func() bool { return ck.clients.openOperations() == 0 })
+	ck.c.runUntil(timeout, func() bool { return !ck.clients.hasOperations() })
 	for _, cl := range ck.clients.all {
-		for token := uint64(1); token <= cl.next; token++ {
-			if r := cl.open[token]; r != nil && r.done == nil {
-				ck.violation("an operation is stuck (I7)", fmt.Sprintf("%s %s of %s has no reply %v after the last fault; %s",
-					cl.n.name, r.op.Kind, r.op.Object, ck.c.w.now-max(began, r.op.Begin), ck.c.describePG(r.op.Object)), ck.c.objectSubject(r.op.Object))
-				return
-			}
+		if ops := cl.operations(); len(ops) > 0 {
+			op := ops[0]
+			ck.violation("an operation is stuck (I7)", fmt.Sprintf("%s %s of %s has no reply %v after the last fault; %s",
+				cl.n.name, op.Kind, op.Object, ck.c.w.now-max(began, op.Begin), ck.c.describePG(op.Object)), ck.c.objectSubject(op.Object))
+			return
 		}
 	}
 	for i := range ck.ledger.history[from:] {

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// needChecker decides whether an OSD is needed: the monitors must not give up one that is (I10), and a PG
-// must not wait for one that is not (I7).
+// needChecker decides whether an OSD is needed: the monitors must not give up one that is (I10), and a PG must not
+// wait for one that is not (I7).
 type needChecker struct{ checker }
 
 // hasBackups reports whether disks other than the given OSD's hold every acknowledged object and every object that some

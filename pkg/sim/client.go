@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -113,14 +114,12 @@ func (cl *client) crash() {
 	cl.n.Crash(false)
 	cl.process++
 	cl.epoch, cl.seenEpoch, cl.idleLanes = 0, 0, 0
-	for token := uint64(1); token <= cl.next; token++ {
-		if r := cl.open[token]; r != nil && r.done == nil {
-			r.op.Outcome = history.Unknown
-			cl.set.ledger.count(&r.op)
-			cl.set.ledger.history = append(cl.set.ledger.history, r.op)
-		}
-		delete(cl.open, token)
+	for _, op := range cl.operations() {
+		op.Outcome = history.Unknown
+		cl.set.ledger.count(op)
+		cl.set.ledger.history = append(cl.set.ledger.history, *op)
 	}
+	clear(cl.open)
 }
 
 // restart starts the client again, if it has crashed.
@@ -129,6 +128,16 @@ func (cl *client) restart() {
 		cl.n.Start()
 		cl.start()
 	}
+}
+
+// operations returns the workload's operations that the client has in flight, oldest first.
+func (cl *client) operations() (ops []*history.Operation) {
+	for _, token := range slices.Sorted(maps.Keys(cl.open)) {
+		if r := cl.open[token]; r.done == nil {
+			ops = append(ops, &r.op)
+		}
+	}
+	return ops
 }
 
 // beginRandom starts a random operation on a random object.
@@ -365,14 +374,13 @@ func (cl *client) commandPGThen(pg osdmap.PGID, name string, then func(objecter.
 
 // command sends a command to the monitors, as an operator does.
 func (cl *client) command(then func(objecter.Done), name string, args ...string) {
-	cl.next++
-	token := core.Token{N: cl.next}
-	ev := objecter.MonCommand{Token: token, Name: name, Timeout: 5 * time.Second}
+	ev := objecter.MonCommand{Name: name, Timeout: 5 * time.Second}
 	for i := 0; i+1 < len(args); i += 2 {
 		ev.Args = append(ev.Args, wire.Setting{Name: args[i], Value: args[i+1]})
 	}
 	before := cl.set.mons.newestEpoch
-	cl.open[token.N] = &request{done: func(d objecter.Done) {
+	cl.c.w.Note(cl.n.name, "command", name+" "+strings.Join(args, " "))
+	cl.submit(func(t core.Token) core.Event { ev.Token = t; return ev }, func(d objecter.Done) {
 		cl.set.mons.checkReply(cl.n.name, name, before, &d)
 		text := fmt.Sprint(d.Err)
 		if reply, ok := d.Body.(*wire.CommandReply); ok && d.Err == nil {
@@ -382,9 +390,7 @@ func (cl *client) command(then func(objecter.Done), name string, args ...string)
 		if then != nil {
 			then(d)
 		}
-	}}
-	cl.c.w.Note(cl.n.name, "command", name+" "+strings.Join(args, " "))
-	cl.n.Put(ev)
+	})
 }
 
 // write writes one byte to an object and passes the result to the then callback. The write is not recorded in the

@@ -103,17 +103,9 @@ func (cs *clientSet) setIdle(idle bool) {
 	}
 }
 
-// openOperations returns the number of operations in flight.
-func (cs *clientSet) openOperations() int {
-	n := 0
-	for _, cl := range cs.all {
-		for token := uint64(1); token <= cl.next; token++ {
-			if r := cl.open[token]; r != nil && r.done == nil {
-				n++
-			}
-		}
-	}
-	return n
+// hasOperations reports whether one of the workload's clients has an operation in flight.
+func (cs *clientSet) hasOperations() bool {
+	return slices.ContainsFunc(cs.all, func(cl *client) bool { return len(cl.operations()) > 0 })
 }
 
 // isBusy reports whether one of the workload's clients has a request of any kind in flight.

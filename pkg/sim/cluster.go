@@ -235,8 +235,8 @@ func (c *Cluster) osdCore(id osdmap.OSDID) *osd.Core {
 	return core
 }
 
-// runUntil advances virtual time until the condition holds or the timeout given by patience expires. It reports whether
-// the condition holds.
+// runUntil advances virtual time until the condition holds or the timeout expires. It reports whether the condition
+// holds.
 func (c *Cluster) runUntil(timeout time.Duration, condition func() bool) bool {
 	for end := c.w.now + timeout; c.w.now < end; {
 		if condition() {

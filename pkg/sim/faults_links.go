@@ -19,11 +19,7 @@ func flapLink(f *fault) {
 	both := f.chance(70)
 	for at := time.Duration(0); at < 12*time.Second; {
 		off, on := randomDuration(f.rand, 200*time.Millisecond, 3*time.Second), randomDuration(f.rand, 200*time.Millisecond, 3*time.Second)
-		f.after(at, at, func() {
-			if !f.c.faultsEnded {
-				f.partitionBetween(a, b, both, off, off)
-			}
-		})
+		f.afterUnlessEnded(at, at, func() { f.partitionBetween(a, b, both, off, off) })
 		at += off + on
 	}
 }
@@ -33,10 +29,8 @@ func flapLink(f *fault) {
 func rollingPartition(f *fault) {
 	some, _ := f.splitOSDs()
 	for _, o := range some {
-		f.after(0, 2*time.Second, func() {
-			if !f.c.faultsEnded {
-				f.partitionBetween([]*Node{o}, f.c.allExcept(o), true, 300*time.Millisecond, 5*time.Second)
-			}
+		f.afterUnlessEnded(0, 2*time.Second, func() {
+			f.partitionBetween([]*Node{o}, f.c.allExcept(o), true, 300*time.Millisecond, 5*time.Second)
 		})
 	}
 }

@@ -19,10 +19,8 @@ func churnCrush(f *fault) {
 		if f.chance(40) {
 			args = []string{"crush move", "name", fmt.Sprint("osd.", id), "location", fmt.Sprint("host=h", f.rand.IntN(f.c.cfg.Hosts))}
 		}
-		f.after(time.Duration(i)*100*time.Millisecond, time.Duration(i+1)*400*time.Millisecond, func() {
-			if !f.c.faultsEnded { // a change made after the fault phase would never be reverted
-				f.operator.command(nil, args[0], args[1:]...)
-			}
+		f.afterUnlessEnded(time.Duration(i)*100*time.Millisecond, time.Duration(i+1)*400*time.Millisecond, func() {
+			f.operator.command(nil, args[0], args[1:]...)
 		})
 	}
 }
@@ -83,10 +81,7 @@ func destroyOSD(f *fault) {
 		})
 	}
 	for range 3 {
-		f.after(100*time.Millisecond, 6*time.Second, func() {
-			if f.c.faultsEnded {
-				return
-			}
+		f.afterUnlessEnded(100*time.Millisecond, 6*time.Second, func() {
 			f.operator.command(func(d objecter.Done) {
 				if d.Err == nil && !o.Up() && c.gone[id] {
 					f.osdDestroyed(id)

@@ -21,8 +21,8 @@ func rollbackDisk(f *fault) {
 	if f.chance(30) {
 		ago = randomDuration(f.rand, time.Second, 10*time.Second)
 	}
-	f.after(ago, ago, func() {
-		if f.c.faultsEnded || o.disk != d || !f.budget.mayFail(o) {
+	f.afterUnlessEnded(ago, ago, func() {
+		if o.disk != d || !f.budget.mayFail(o) {
 			return
 		}
 		o.Crash(f.chance(50))
@@ -47,16 +47,9 @@ func blackout(f *fault) {
 	ago := randomDuration(f.rand, time.Millisecond, pick(f.rand, 50*time.Millisecond, time.Second, 4*time.Second))
 	// Sometimes crash another member early, so that fewer replicas receive the writes that the faulty disk loses.
 	if other := acting[(at+1)%len(acting)]; f.chance(40) {
-		f.after(0, ago/2, func() {
-			if !f.c.faultsEnded {
-				other.Crash(false)
-			}
-		})
+		f.afterUnlessEnded(0, ago/2, func() { other.Crash(false) })
 	}
-	f.after(ago, ago, func() {
-		if f.c.faultsEnded {
-			return
-		}
+	f.afterUnlessEnded(ago, ago, func() {
 		power := f.chance(50)
 		for _, o := range c.osds {
 			o.Crash(power)
@@ -94,8 +87,8 @@ func rollbackAllDisks(f *fault) {
 	for id, o := range c.osds {
 		d, old := o.disk, o.Store().Clone()
 		ago := randomDuration(f.rand, 500*time.Millisecond, 2*time.Second)
-		f.after(ago, ago, func() {
-			if f.c.faultsEnded || o.disk != d || c.gone[id] || o.twin != nil {
+		f.afterUnlessEnded(ago, ago, func() {
+			if o.disk != d || c.gone[id] || o.twin != nil {
 				return
 			}
 			o.Crash(true)

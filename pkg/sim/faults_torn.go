@@ -27,7 +27,7 @@ func partialWriteAndDiskFault(f *fault) {
 		case 0:
 			f.duringRecovery(o, pick(f.rand, f.replaceDiskOf, f.remove))
 		case 1:
-			f.after(0, time.Second, func() { f.unlessEnded(o, pick(f.rand, f.replaceDiskOf, f.remove)) })
+			f.afterUnlessEnded(0, time.Second, func() { pick(f.rand, f.replaceDiskOf, f.remove)(o) })
 		default:
 			head := storedReplicaOf(reached[0].Store(), id).Head
 			for _, name := range c.names {
@@ -50,15 +50,8 @@ func (f *fault) duringRecovery(o *Node, inject func(*Node)) {
 			return
 		}
 		if left--; left == 0 {
-			f.after(0, time.Millisecond, func() { f.unlessEnded(o, inject) })
+			f.afterUnlessEnded(0, time.Millisecond, func() { inject(o) })
 		}
-	}
-}
-
-// unlessEnded injects a fault into an OSD if the fault phase is still going on.
-func (f *fault) unlessEnded(o *Node, inject func(*Node)) {
-	if !f.c.faultsEnded {
-		inject(o)
 	}
 }
 
@@ -134,10 +127,6 @@ func (f *fault) endInterval(primary *Node, reached, missed []*Node) {
 			f.operator.command(nil, "osd out", "id", spare)
 			f.after(3*time.Second, 8*time.Second, func() { f.operator.command(nil, "osd in", "id", spare) })
 		}
-		f.after(50*time.Millisecond, time.Second, func() {
-			if !f.c.faultsEnded {
-				stop(pick(f.rand, reached...))
-			}
-		})
+		f.afterUnlessEnded(50*time.Millisecond, time.Second, func() { stop(pick(f.rand, reached...)) })
 	}
 }

@@ -27,8 +27,8 @@ func startTwin(f *fault) {
 	if f.chance(40) {
 		ago = randomDuration(f.rand, time.Second, 10*time.Second)
 	}
-	f.after(ago, ago, func() {
-		if f.c.faultsEnded || o.disk != d || !f.budget.mayFail(o) || len(f.budget.faults) > 0 {
+	f.afterUnlessEnded(ago, ago, func() {
+		if o.disk != d || !f.budget.mayFail(o) || len(f.budget.faults) > 0 {
 			return
 		}
 		t := c.w.addTwin(o, c.osdSpec(id))

@@ -170,23 +170,11 @@ func (v *viewer) daemon(n *Node) view.Daemon {
 // waits returns the web UI's view of a client, including the oldest operation that the client is waiting for.
 func (cl *client) waits() view.Client {
 	v := view.Client{Name: shortName(cl.n.name)}
-	for token := cl.oldestOpen(); token <= cl.next; token++ {
-		if r := cl.open[token]; r != nil && r.done == nil {
-			v.Op, v.PG = r.op.Kind.String()+" "+r.op.Object, cl.c.pgOf(r.op.Object).String()
-			v.WaitsMS = (cl.c.w.now - r.op.Begin).Milliseconds()
-			break
-		}
+	if ops := cl.operations(); len(ops) > 0 {
+		v.Op, v.PG = ops[0].Kind.String()+" "+ops[0].Object, cl.c.pgOf(ops[0].Object).String()
+		v.WaitsMS = (cl.c.w.now - ops[0].Begin).Milliseconds()
 	}
 	return v
-}
-
-// oldestOpen returns the lowest token in flight, or the next unused token if there is none.
-func (cl *client) oldestOpen() uint64 {
-	oldest := cl.next + 1
-	for token := range cl.open {
-		oldest = min(oldest, token)
-	}
-	return oldest
 }
 
 // shortName returns a node's name as the web UI shows it: osd.3, mon.a, or w0 for a client.

@@ -17,10 +17,11 @@ import (
 // Strike is a single injection of a random fault. Its random choices depend only on its kind and number, so it behaves
 // the same on the same cluster even when other strikes are dropped to minimize a failing run.
 type Strike struct {
-	Kind         string        `json:"kind"`
-	Number       int           `json:"number"`
-	At           time.Duration `json:"at"`            // time since Report.Began
-	Did          []string      `json:"did,omitempty"` // human-readable list of what it did
+	Kind   string        `json:"kind"`
+	Number int           `json:"number"`
+	At     time.Duration `json:"at"`            // time since Report.Began
+	Did    []string      `json:"did,omitempty"` // human-readable list of what it did
+
 	actions      []action
 	fromScenario bool // whether a scenario step triggered it
 }
@@ -195,10 +196,20 @@ func (f *fault) after(lo, hi time.Duration, do func()) {
 	f.c.w.After(randomDuration(f.rand, lo, hi), func() { f.recording(do) })
 }
 
+// afterUnlessEnded is like after, but does nothing if the fault phase has ended by then, because a later fault
+// would never be undone.
+func (f *fault) afterUnlessEnded(lo, hi time.Duration, do func()) {
+	f.after(lo, hi, func() {
+		if !f.c.faultsEnded {
+			do()
+		}
+	})
+}
+
 // injectFor calls do to inject faults, and ends those faults after a random time between lo and hi.
 func (f *fault) injectFor(lo, hi time.Duration, do func()) { f.after(lo, hi, f.c.w.inject(do)) }
 
-// whenTrue calls do as soon as the condition holds. It gives up once the timeout given by patience has expired.
+// whenTrue calls do as soon as the condition holds. It gives up once the timeout has expired.
 func (f *fault) whenTrue(timeout time.Duration, condition func() bool, do func()) {
 	end := f.c.w.now + timeout
 	var poll func()
@@ -269,7 +280,7 @@ func (inj *injector) endFaults() {
 	inj.operator.awaitCommands()
 	// Restore the pool settings in case a random fault changed them. If only scenario steps can have changed them,
 	// leave them as they are.
-	if c.cfg.Steps == nil || inj.c.cfg.hasFault("pool") {
+	if c.cfg.Steps == nil || c.cfg.hasFault("pool") {
 		inj.setPool(c.cfg.Size, c.cfg.MinSize, c.cfg.Lease, func(_ func(objecter.Done), name string, args ...string) { inj.operator.commandUntilDone(name, args...) })
 	}
 	for _, m := range c.mons {
@@ -292,10 +303,10 @@ func (inj *injector) endFaults() {
 			inj.operator.commandUntilDone("osd reweight", "id", name, "weight", "1")
 		}
 		o.LateTimers(0)
-		if inj.c.cfg.hasFault("rate") {
+		if c.cfg.hasFault("rate") {
 			o.SetRate(0)
 		}
-		if inj.c.cfg.hasFault("churn") {
+		if c.cfg.hasFault("churn") {
 			inj.operator.restoreCrushItem(id)
 		}
 	}

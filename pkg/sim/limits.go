@@ -72,15 +72,11 @@ func buildBacklog(f *fault) {
 	f.after(500*time.Millisecond, 3*time.Second, func() {
 		f.c.restart(o)
 		if f.chance(50) && !f.c.faultsEnded {
-			o.afterStaging = func() { f.after(0, 2*f.c.w.cfg.Commit, func() { f.killUnlessEnded(o) }) }
+			o.afterStaging = func() {
+				f.afterUnlessEnded(0, 2*f.c.w.cfg.Commit, func() { f.kill(o, 100*time.Millisecond, time.Second) })
+			}
 		}
 	})
-}
-
-func (f *fault) killUnlessEnded(o *Node) {
-	if !f.c.faultsEnded {
-		f.kill(o, 100*time.Millisecond, time.Second)
-	}
 }
 
 // rejectTransaction makes an OSD's store reject the next transaction of a PG, as it would after a bug. The operators

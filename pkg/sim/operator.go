@@ -45,8 +45,8 @@ const adviceEvery = time.Second
 // advisedCommand matches the commands that the operator knows, and their argument.
 var advisedCommand = regexp.MustCompile(`zeph (osd lost|pg repair|pg unfound revert|pg unfound delete) (ID|[0-9][0-9a-f.]*(?: [0-9]+)*)`)
 
-// alert makes the operator follow health's advice until no disk is faulty. Scenario steps do not call the
-// operator, because in a scenario the later steps play that role.
+// alert makes the operator follow health's advice until no disk is faulty. Scenario steps do not alert the operator,
+// because in a scenario the later steps play that role.
 func (op *operator) alert() {
 	if !op.onCall.isActive {
 		op.onCall = onCall{isActive: true}

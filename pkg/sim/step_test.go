@@ -46,7 +46,7 @@ func TestCatalogue(t *testing.T) {
 		}
 	}
 	if have := slices.Sorted(maps.Keys(faultFuncs)); !slices.Equal(have, kinds) {
-		t.Errorf("strikeFuncs has\n%v, but scenario.Kinds has\n%v", have, kinds)
+		t.Errorf("faultFuncs has\n%v, but scenario.Kinds has\n%v", have, kinds)
 	}
 	if have := slices.Sorted(maps.Keys(stepFuncs)); !slices.Equal(have, verbs) {
 		t.Errorf("stepFuncs has\n%v, but scenario.Verbs has\n%v", have, verbs)

@@ -79,8 +79,8 @@ func (t *timeline) unlessReplanned(do func()) func() {
 	}
 }
 
-// await polls cond and calls the function then as soon as it is true. If the timeout, patience, expires first, await
-// calls late instead. With a patience of 0, polling continues until fault injection ends.
+// await polls cond and calls the function then as soon as it is true. If the timeout expires first, await calls late
+// instead. With a timeout of 0, polling continues until fault injection ends.
 func (t *timeline) await(cond *scenario.Condition, timeout time.Duration, then, late func()) {
 	c := t.c
 	end := c.w.now + timeout

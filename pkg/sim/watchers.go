@@ -202,9 +202,9 @@ func (cs *clientSet) checkWatchers() {
 	if len(all) == 0 {
 		return
 	}
-	const patience = 30 * time.Second
+	const timeout = 30 * time.Second
 	unsettled := func(w *watcher) bool { return w.handling || !w.state.IsValid(w.n.Time()) }
-	cs.c.runUntil(patience, func() bool { return cs.openOperations() == 0 && !slices.ContainsFunc(all, unsettled) })
+	cs.c.runUntil(timeout, func() bool { return !cs.hasOperations() && !slices.ContainsFunc(all, unsettled) })
 	n, open := cs.watching.notifiers[0], 0
 	for _, w := range all {
 		open++
@@ -218,7 +218,7 @@ func (cs *clientSet) checkWatchers() {
 			open--
 		})
 	}
-	cs.c.runUntil(patience, func() bool { return open == 0 })
+	cs.c.runUntil(timeout, func() bool { return open == 0 })
 	for _, w := range all {
 		cs.checkWatchedVersion(w)
 	}
