@@ -25,8 +25,8 @@ func (iv *interval) isActing(id osdmap.OSDID) bool {
 // isStray reports whether an OSD is in neither the up set nor the acting set.
 func (iv *interval) isStray(id osdmap.OSDID) bool { return !iv.isUp(id) && !iv.isActing(id) }
 
-// isPrimaryRun reports whether the OSD incarnation with this gid is the primary.
-func (iv *interval) isPrimaryRun(gid wire.GID) bool {
+// isPrimaryIncarnation reports whether the OSD incarnation with this gid is the primary.
+func (iv *interval) isPrimaryIncarnation(gid wire.GID) bool {
 	return len(iv.Acting) > 0 && iv.Acting[0].GID == gid
 }
 

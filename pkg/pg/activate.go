@@ -12,26 +12,20 @@ import (
 // merges the authoritative log and sets its last_epoch_started (info.les) to this interval (5.4, 5.6).
 func (p *peering) activate() {
 	var t store.Txn
-	ownHead := p.own.log.head()
-	if !p.own.merge(&t, &p.auth.log) {
-		panic("pg: activate: the logs do not overlap, although that was checked")
-	}
-	p.own.mergeHistory(&p.auth.info)
-	p.numberActing()
-	p.own.activateShard(&t, p.own.info.Shard, p.auth.settled, ownHead, false)
+	p.backend.adoptLog(&t)
 	p.own.info.LES = p.iv.First
 	p.own.confirm()
 	p.own.putInfo(&t)
 	p.setPhase(activating)
 	p.submit(&t, func() {
-		p.own.checkUndone(func() {
+		p.own.resolveUnchecked(func() {
 			p.selfActivated = true
 			p.advance()
 		})
 	})
-	lease := p.beginFirstLease()
+	lease := p.startFirstLease()
 	for _, q := range p.group.peers {
-		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || up && !q.failed && !p.mayCoverShards(q) && p.numberTarget(q) {
+		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || up && !q.failed && p.backend.admitTarget(q) {
 			q.target = !act
 			p.prepareActivation(q)
 			if act {
@@ -42,9 +36,17 @@ func (p *peering) activate() {
 	p.sendActivations()
 }
 
-// beginFirstLease starts the first lease round and returns the lease request, which is piggybacked on the activation
+// mergeAuthoritative merges the authoritative log and history into the local replica's.
+func (p *peering) mergeAuthoritative(t *store.Txn) {
+	if !p.own.merge(t, &p.auth.log) {
+		panic("pg: activate: the logs do not overlap, although that was checked")
+	}
+	p.own.mergeHistory(&p.auth.info)
+}
+
+// startFirstLease starts the first lease round and returns the lease request, which is piggybacked on the activation
 // messages. If the PG is below min_size, no round starts and the request is empty.
-func (p *peering) beginFirstLease() wire.PGLease {
+func (p *peering) startFirstLease() wire.PGLease {
 	if p.iv.isBelowMinSize() {
 		return wire.PGLease{}
 	}
@@ -61,14 +63,14 @@ func (p *peering) prepareActivation(q *peer) {
 		a.Number = q.activation.Number + 1
 	}
 	last := q.info.LastUpdate
-	if q.hasNoCopy {
+	if q.hasNoReplica {
 		last = wire.PGVersion{}
 	}
 	leftOut := q.target && !q.info.Incomplete && p.isBehind(q.info, q.degraded(), p.own.log.head())
 	renumbered := q.info.Shard != 0 && q.info.Shard != q.shard
 	switch {
 	case renumbered, leftOut,
-		slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || q.hasNoCopy && !p.own.log.tail.IsZero():
+		slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || q.hasNoReplica && !p.own.log.tail.IsZero():
 		p.sometimes("pg backfills a member from the start")
 		a.Restart, a.Full, a.Since = true, true, p.own.log.tail
 		a.Dups = slices.Clone(p.own.results.trimmed)
@@ -121,7 +123,7 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 		return
 	}
 	q.activated = true
-	q.info, q.hasNoCopy = &a.Info, false
+	q.info, q.hasNoReplica = &a.Info, false
 	for _, m := range q.listed {
 		q.missing.set(p.keyOf(m.Object), m)
 	}

@@ -92,7 +92,7 @@ func (rep *replica) assembleActivation(a *wire.PGActivate) *wire.PGActivate {
 
 // missingPage returns the page of the missing set that an activation requests, and whether more pages follow. Until the
 // primary has the last page it sends no writes, so the set can only shrink in the meantime.
-func (c *localCopy) missingPage(a *wire.PGActivate) (page []wire.PGMissing, more bool) {
+func (c *localReplica) missingPage(a *wire.PGActivate) (page []wire.PGMissing, more bool) {
 	if a.Number == 0 { // the primary runs an older release
 		return c.missing.list(), false
 	}

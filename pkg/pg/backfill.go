@@ -20,7 +20,7 @@ import (
 // From the draining step until the batch completes, writes to the batch's objects are blocked.
 type backfill struct {
 	*host
-	own      *localCopy
+	own      *localReplica
 	group    *group
 	clients  traffic
 	recovery *recovery // performs the object transfers, and owns the reservations and the rate limiter
@@ -44,7 +44,7 @@ type batch struct {
 	pushes        int              // number of transfers in flight
 	pushed        uint64           // bytes that the target has stored in this batch
 	failedPush    bool             // a transfer failed, so the batch must restart
-	began         time.Duration    // when the batch started
+	startedAt     time.Duration    // when the batch started
 	lastMessage   time.Duration    // when the last message was sent
 	retry         time.Duration    // the next batch does not start before this time
 	objectsDone   uint64           // number of objects in completed batches
@@ -203,7 +203,7 @@ func batchLength(items []store.Item, k, bytes uint64) int {
 
 // startScan lists the batch's objects on both the primary and the target.
 func (f *backfill) startScan(b *batch) {
-	b.step, b.began = scanning, f.now.Mono
+	b.step, b.startedAt = scanning, f.now.Mono
 	b.number = f.group.newNumber()
 	b.ownObjects, b.targetObjects, b.haveOwn, b.haveTarget, b.failedPush, b.queue, b.pushes, b.pushed = nil, nil, false, false, false, nil, 0, 0
 	b.scanFrom = b.target.info.Cursor
@@ -265,7 +265,7 @@ func (f *backfill) compareBatch(b *batch) {
 	}
 	b.ownObjects = slices.DeleteFunc(b.ownObjects, func(it store.Item) bool { return !b.keys.holds(it.Key) })
 	f.passUnfound(b)
-	if f.wouldOverwriteSource(b) {
+	if f.recovery.backend.wouldOverwriteSource(b) {
 		f.sometimes("pg backfill waits for recovery to read a shard")
 		f.abandonBatch(b)
 		return
@@ -290,7 +290,7 @@ func (f *backfill) compareBatch(b *batch) {
 			continue // the record's key is corrupt, so it does not name a real object
 		}
 		if it.Damaged || v.IsZero() {
-			f.counts.damaged++
+			f.counts.corrupt++
 			f.logWarn("pg cannot backfill a corrupt object", "object", it.Key.String())
 			if !f.recovery.repairOwn(it.Key) && !it.Key.IsClone() {
 				f.recovery.searchUnknownVersion(it.Key, max(have.Epoch, f.own.info.Created))
@@ -375,7 +375,7 @@ func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool 
 	}
 	b.step = idle
 	b.objectsDone += uint64(len(b.ownObjects))
-	f.recovery.pace.copied(b.pushed, b.began)
+	f.recovery.pace.copied(b.pushed, b.startedAt)
 	if a.Done {
 		f.logInfo("pg backfilled", "osd", from)
 		f.recovery.reservations.releaseAt(b.target)
@@ -398,4 +398,31 @@ func (f *backfill) tick() {
 			f.requestCursorMove(b)
 		}
 	}
+}
+
+// passUnfound removes the unfound objects from a batch's listings, and notes them for the target. The primary may have
+// no copy of such an object, so comparing the listings would delete the target's copy.
+func (f *backfill) passUnfound(b *batch) {
+	b.unfound = nil
+	if !f.recovery.backend.passesUnfound() {
+		return
+	}
+	passed := map[store.Key]wire.PGVersion{}
+	for _, k := range f.own.missing.keys {
+		passed[k] = f.own.missing.need[k].Need
+	}
+	for _, k := range f.recovery.unfoundKeys() {
+		passed[k] = f.recovery.unfound[k].need
+	}
+	for _, k := range sortedKeys(passed) {
+		if b.keys.holds(k) {
+			f.sometimes("pg backfill passes an unfound object")
+			b.unfound = append(b.unfound, f.recovery.backend.asMissing(k, passed[k]))
+		}
+	}
+	isPassed := func(k store.Key) bool { return !passed[k].IsZero() }
+	b.ownObjects = slices.DeleteFunc(b.ownObjects, func(it store.Item) bool { return isPassed(it.Key) })
+	b.targetObjects = slices.DeleteFunc(b.targetObjects, func(o wire.PGScanObj) bool {
+		return isPassed(f.keyOf(o.Object))
+	})
 }

@@ -17,7 +17,7 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 		sendReply()
 		return
 	}
-	rr.beginBatch(s.Batch)
+	rr.startBatch(s.Batch)
 	rr.afterDurable(func() {
 		rr.own.readPage(rangeIn(rr.cfg.PG.Pool, s.From, s.To, s.End), 0, func(got page) {
 			if got.err != nil {
@@ -36,8 +36,8 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 	})
 }
 
-// beginBatch records the batch number and forgets partial pushes from earlier batches. Recovery pushes are unaffected.
-func (rr *recoveryReplica) beginBatch(batch uint64) {
+// startBatch records the batch number and forgets partial pushes from earlier batches. Recovery pushes are unaffected.
+func (rr *recoveryReplica) startBatch(batch uint64) {
 	if rr.batch == batch {
 		return
 	}
@@ -69,4 +69,20 @@ func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 	rr.afterDurable(func() {
 		rr.send(rr.iv.Primary, wire.Control, wire.TypePGCursorAck, c.Round, &wire.PGCursorAck{Batch: c.Batch, To: c.To, Done: c.Done}, nil)
 	})
+}
+
+// noteUnfound adds the unfound objects that a backfill batch skipped to the missing set. It must be called before the
+// cursor advances.
+func (rr *recoveryReplica) noteUnfound(t *store.Txn, unfound *wire.PGUnfound) {
+	if unfound == nil {
+		return
+	}
+	changed := map[store.Key]*wire.PGMissing{}
+	for i, m := range unfound.Objects {
+		if k := rr.keyOf(m.Object); isBeyondCursor(&rr.own.info, k) { // otherwise the message is a duplicate
+			changed[k] = &unfound.Objects[i]
+			rr.dropIncoming(k)
+		}
+	}
+	rr.own.changeMissing(t, changed)
 }

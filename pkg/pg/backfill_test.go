@@ -11,11 +11,11 @@ import (
 func TestBatchLeavesOtherPushes(t *testing.T) {
 	recovered, backfilled := store.Key{Name: "recovered"}, store.Key{Name: "backfilled"}
 	r := &recoveryReplica{batch: 1, incoming: map[store.Key]*incoming{recovered: {nextPart: 1}, backfilled: {batch: 1, nextPart: 1}}}
-	r.beginBatch(1)
+	r.startBatch(1)
 	if len(r.incoming) != 2 {
-		t.Error("beginBatch dropped objects of the same batch")
+		t.Error("startBatch dropped objects of the same batch")
 	}
-	r.beginBatch(2)
+	r.startBatch(2)
 	if r.batch != 2 || r.incoming[recovered] == nil || r.incoming[backfilled] != nil {
 		t.Errorf("batch %d has incoming %v", r.batch, r.incoming)
 	}

@@ -74,16 +74,16 @@ func TestStagedChangeIsAtomic(t *testing.T) {
 			Object: wire.PGObject{Hash: uint32(seq), Name: fmt.Sprint("o", seq)},
 		})
 	}
-	for name, change := range map[string]func(*localCopy, *store.Txn){
-		"replace": func(c *localCopy, t *store.Txn) {
+	for name, change := range map[string]func(*localReplica, *store.Txn){
+		"replace": func(c *localReplica, t *store.Txn) {
 			c.replaceLog(t, &pglog{auth.entries[4].Version, auth.entries[5:]}, nil, wire.PGVersion{})
 		},
-		"merge": func(c *localCopy, t *store.Txn) { c.merge(t, &auth) },
-		"split": func(c *localCopy, t *store.Txn) { c.split(t, &New(Config{PG: theChild}).own) },
+		"merge": func(c *localReplica, t *store.Txn) { c.merge(t, &auth) },
+		"split": func(c *localReplica, t *store.Txn) { c.split(t, &New(Config{PG: theChild}).own) },
 	} {
-		c := wholeCopy(t, pglog{entries: auth.entries[:12]})
+		c := wholeReplica(t, pglog{entries: auth.entries[:12]})
 		var txn store.Txn
-		change(c.localCopy, &txn)
+		change(c.localReplica, &txn)
 		c.putInfo(&txn)
 		after := func(txns ...*store.Txn) []*Image {
 			s := c.store.Clone()

@@ -104,7 +104,7 @@ func addBundled(t *store.Txn, k store.Key, o *wire.PGBundled, data []byte) {
 
 // bundleTxn returns a transaction that stores a bundle's objects. If isExpected rejects one of them, or the store is
 // too full, it passes each object to single instead, and returns nil.
-func (c *localCopy) bundleTxn(b *wire.PGBundle, bulk []byte, isExpected func(store.Key, *wire.PGBundled) bool,
+func (c *localReplica) bundleTxn(b *wire.PGBundle, bulk []byte, isExpected func(store.Key, *wire.PGBundled) bool,
 	single func(*wire.PGPush, []byte)) *store.Txn {
 	t, expected := c.cfg.Txns.getLarge(), true
 	recovered := make([]wire.PGVersion, 0, bundleObjects)

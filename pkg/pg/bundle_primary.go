@@ -13,7 +13,7 @@ import (
 func (rec *recovery) tryBundle(tr *transfer, q *peer) bool {
 	isNew := !tr.attempted
 	tr.attempted = true
-	if !isNew || !rec.settings.Bundles || q == nil || !q.bundles || tr.client || !tr.isPlain() || rec.isErasure() {
+	if !isNew || !rec.settings.Bundles || q == nil || !q.bundles || tr.client || !tr.isPlain() {
 		return false
 	}
 	rec.unsent = append(rec.unsent, tr)
@@ -52,7 +52,7 @@ func (rec *recovery) pushBundle(transfers []*transfer, got *bundleRead) {
 			rec.push(tr)
 			continue
 		}
-		tr.sent, tr.awaitsAnswer, tr.bytes, tr.growth = rec.now.Mono, true, objects[0].Size, objects[0].Size
+		tr.sent, tr.awaitsReply, tr.bytes, tr.growth = rec.now.Mono, true, objects[0].Size, objects[0].Size
 		rec.pace.spend(int(tr.bytes))
 		objects = objects[1:]
 	}
@@ -85,7 +85,7 @@ func (rec *recovery) storePulled(id osdmap.OSDID, b *wire.PGBundle, bulk []byte)
 		return
 	}
 	for i, tr := range transfers {
-		tr.awaitsAnswer, tr.bytes = false, b.Objects[i].Size
+		tr.awaitsReply, tr.bytes = false, b.Objects[i].Size
 		rec.pace.spend(int(tr.bytes))
 	}
 	rec.rejectedPart = 0

@@ -8,14 +8,14 @@ import (
 // handleBundle handles a bundle from the primary.
 func (rr *recoveryReplica) handleBundle(b *wire.PGBundle, bulk []byte) {
 	if b.Step == wire.BundlePull {
-		rr.answerPulls(b)
+		rr.replyToPulls(b)
 	} else {
 		rr.storePushed(b, bulk)
 	}
 }
 
-// answerPulls is like handlePull, for a bundle.
-func (rr *recoveryReplica) answerPulls(b *wire.PGBundle) {
+// replyToPulls is like handlePull, for a bundle.
+func (rr *recoveryReplica) replyToPulls(b *wire.PGBundle) {
 	single := func(o wire.PGBundled) {
 		rr.handlePull(&wire.PGPull{PGHead: b.PGHead, Object: o.Object, Need: o.Version})
 	}

@@ -264,7 +264,7 @@ func (w *world) printTimes(t *wire.Times) {
 	}
 }
 
-func (w *world) clientAnswer(op *clientOp, body any, bulk []byte, failed *wire.Error) {
+func (w *world) clientReply(op *clientOp, body any, bulk []byte, failed *wire.Error) {
 	if failed != nil && op.list != nil {
 		w.printf("%s: %v", op, failed)
 		return
@@ -300,7 +300,7 @@ func (w *world) clientAnswer(op *clientOp, body any, bulk []byte, failed *wire.E
 		w.printf("%s: %q, version %v", op, bulk, b.Version)
 		w.printTimes(b.Times)
 	case *wire.WatchReply, *wire.NotifyReply, *wire.WatchersReply:
-		w.printf("%s: %s", op, watchAnswer(b, bulk))
+		w.printf("%s: %s", op, watchReply(b, bulk))
 	case *wire.ListReply:
 		var names []string
 		for _, o := range b.Objects {

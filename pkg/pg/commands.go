@@ -17,7 +17,7 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	}
 	switch c.Name {
 	case "pg query":
-		pg.answerJSON(r.Request, "", pg.Explain())
+		pg.replyJSON(r.Request, "", pg.Explain())
 	case "pg unfound list":
 		pg.pri.recovery.listUnfound(r.Request)
 	case "pg unfound delete", "pg unfound revert":

@@ -111,7 +111,7 @@ func (w *world) command(name string, args []string) {
 		rules := w.net.parse(args, true)
 		w.net.reset(rules[0].from, rules[0].to)
 		for _, r := range rules {
-			r.refuse = true
+			r.reject = true
 			w.net.rules = append(w.net.rules, r)
 		}
 	case "release":

@@ -5,11 +5,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A log merge leaves an object in the store for as long as the object is missing, even if its last write is divergent.
-// That copy may be the only intact one (5.6).
+// logMerge describes what a log merge does to the objects (5.6).
+type logMerge struct {
+	at               wire.PGVersion                // the newest version that both logs contain
+	divergent, fresh []wire.PGEntry                // the entries after it, in the local and the authoritative log
+	changed          map[store.Key]*wire.PGMissing // changes to the missing set; nil removes an object from it
+	removed          map[store.Key]bool            // objects that were deleted, or whose stored version is divergent
+}
 
 // divergentObjects returns the changes to the missing set and to the store that rolling back divergent entries needs.
-func (c *localCopy) divergentObjects(divergent []wire.PGEntry) (map[store.Key]*wire.PGMissing, map[store.Key]bool) {
+func (c *localReplica) divergentObjects(divergent []wire.PGEntry) (map[store.Key]*wire.PGMissing, map[store.Key]bool) {
 	changed := map[store.Key]*wire.PGMissing{}
 	removed := map[store.Key]bool{}
 	for _, e := range divergent { // an object's oldest divergent entry names the version to roll back to
@@ -26,25 +31,9 @@ func (c *localCopy) divergentObjects(divergent []wire.PGEntry) (map[store.Key]*w
 	return changed, removed
 }
 
-// rollBackObjects adds a log merge's changes to the store to t. at is the newest version that both logs contain.
-func (c *localCopy) rollBackObjects(t *store.Txn, at wire.PGVersion, divergent, fresh []wire.PGEntry,
-	changed map[store.Key]*wire.PGMissing, removed map[store.Key]bool) {
-	if c.isErasure() {
-		c.undoInsteadOfRemoving(t, at, divergent, fresh, changed, removed)
-	} else {
-		c.noteDivergentRemovals(divergent, changed)
-		c.markSnapshotSources(divergent, fresh, changed)
-	}
-	for _, k := range sortedKeys(removed) {
-		if changed[k] == nil || c.isErasure() {
-			t.Remove(k)
-		}
-	}
-}
-
 // noteDivergentRemovals marks the objects that a divergent write has removed, by setting Have to that write's version.
 // The removal leaves no copy behind to show that it could be adopted (5.17).
-func (c *localCopy) noteDivergentRemovals(divergent []wire.PGEntry, changed map[store.Key]*wire.PGMissing) {
+func (c *localReplica) noteDivergentRemovals(divergent []wire.PGEntry, changed map[store.Key]*wire.PGMissing) {
 	for _, e := range divergent {
 		if m := changed[c.keyOf(e.Object)]; m != nil && e.Version.Compare(m.Need) > 0 {
 			if m.Have = (wire.PGVersion{}); e.Delete {
@@ -52,4 +41,32 @@ func (c *localCopy) noteDivergentRemovals(divergent []wire.PGEntry, changed map[
 			}
 		}
 	}
+}
+
+// resolveUnchecked has the backend compare the objects that a log merge marked Unchecked with the store, a slice at a
+// time, and then runs the callback. Those that the local store cannot restore stay missing.
+func (c *localReplica) resolveUnchecked(then func()) {
+	var keys []store.Key
+	var entries []wire.PGMissing
+	for _, k := range c.missing.keys {
+		if m := c.missing.need[k]; m.Unchecked {
+			if keys, entries = append(keys, k), append(entries, m); len(keys) == maxChangedRows {
+				break
+			}
+		}
+	}
+	if len(keys) == 0 {
+		then()
+		return
+	}
+	txns := c.txns
+	c.afterDurable(func() {
+		read, resolve := c.backend.check(keys, entries)
+		c.read(func(r store.Reader) any { read(r); return nil }, func(any) {
+			if c.txns == txns { // otherwise a transaction submitted during the read may have made the result stale
+				resolve()
+			}
+			c.afterDurable(func() { c.resolveUnchecked(then) })
+		})
+	})
 }

@@ -51,7 +51,7 @@ func (pg *PG) takeDown() {
 
 // isFailedPrimary reports whether the map makes a failed replica the primary.
 func (pg *PG) isFailedPrimary() bool {
-	return pg.rejection != nil && pg.removing == nil && pg.iv.isPrimaryRun(pg.cfg.GID)
+	return pg.rejection != nil && pg.removing == nil && pg.iv.isPrimaryIncarnation(pg.cfg.GID)
 }
 
 // stepAside asks to be left out of the acting set. A failed primary asks the monitors, and any other replica tells the
@@ -61,7 +61,7 @@ func (pg *PG) stepAside() {
 	if pg.m == nil || pg.isDiscarded() {
 		return
 	}
-	if !pg.iv.isPrimaryRun(pg.cfg.GID) {
+	if !pg.iv.isPrimaryIncarnation(pg.cfg.GID) {
 		pg.reportFailure(0)
 	} else if others := osdsOf(pg.iv.Acting[1:]); len(others) > 0 {
 		pg.emit(WantTemp{PG: pg.cfg.PG, Interval: pg.iv.First, OSDs: others})
@@ -80,8 +80,8 @@ func (pg *PG) reportFailure(round uint64) {
 	}, nil)
 }
 
-// answerAsFailed replies to a message for a failed replica.
-func (pg *PG) answerAsFailed(r core.Received) {
+// replyAsFailed replies to a message for a failed replica.
+func (pg *PG) replyAsFailed(r core.Received) {
 	switch body := r.Body.(type) {
 	case *wire.PGQuery:
 		if pg.adoptIntervalStart(r); pg.isCurrent(r) {
@@ -109,7 +109,7 @@ func failureText(id osdmap.OSDID) string {
 func (p *peering) noteFailed(q *peer) {
 	q.failed = true
 	if !q.isMember() {
-		q.info, q.hasNoCopy = &wire.PGInfo{}, true
+		q.info, q.hasNoReplica = &wire.PGInfo{}, true
 	}
 	if p.phase == getLog && p.auth.osd == q.id {
 		p.setPhase(getInfo)

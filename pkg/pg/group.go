@@ -13,7 +13,7 @@ import (
 // group is the primary's view of all replicas during one round of peering. It is shared by the primary's parts.
 type group struct {
 	*host
-	own        *localCopy
+	own        *localReplica
 	round      uint64  // peering round within this interval, starting at 1
 	peers      []*peer // sorted by id; excludes this OSD
 	compared   bool    // a repair scrub has run since object loss was last suspected (see unsure.go)
@@ -35,7 +35,7 @@ type peer struct {
 	store osdmap.UUID
 
 	info          *wire.PGInfo  // the peer's info in this interval; nil until this incarnation replies
-	hasNoCopy     bool          // the OSD has no replica of the PG
+	hasNoReplica  bool          // the OSD has no replica of the PG
 	infoRequested time.Duration // when the info was last requested
 	shard         uint8         // the replica's shard number, as reported or as assigned in its activation; 0: none
 	paged         bool          // the OSD runs a release after 0.3; see wire.PGNotify.Paged
@@ -154,17 +154,17 @@ func (g *group) someMissing() bool {
 
 // actingMissing reports whether any acting OSD is missing an object.
 func (g *group) actingMissing() bool {
-	lacks := func(q *peer) bool { return !q.target && q.missing.len() > 0 }
-	return g.own.missing.len() > 0 || slices.ContainsFunc(g.members(), lacks)
+	isMissing := func(q *peer) bool { return !q.target && q.missing.len() > 0 }
+	return g.own.missing.len() > 0 || slices.ContainsFunc(g.members(), isMissing)
 }
 
-// isLackedByMember reports whether an object is missing on another member.
-func (g *group) isLackedByMember(k store.Key) bool {
+// isMissingOnMember reports whether an object is missing on another member.
+func (g *group) isMissingOnMember(k store.Key) bool {
 	return slices.ContainsFunc(g.members(), func(q *peer) bool { return q.missing.has(k) })
 }
 
-// isDamagedAt reports whether an OSD has found its replica to be corrupt.
-func (g *group) isDamagedAt(id osdmap.OSDID) bool {
+// isCorruptAt reports whether an OSD has found its replica to be corrupt.
+func (g *group) isCorruptAt(id osdmap.OSDID) bool {
 	if id == g.cfg.OSD {
 		return g.own.info.Damaged
 	}
@@ -190,4 +190,15 @@ func (g *group) historyChanged() {
 	for _, q := range g.members() {
 		q.historySent = never
 	}
+}
+
+// shardOf returns an OSD's shard number, or 0 if it has none.
+func (g *group) shardOf(id osdmap.OSDID) uint8 {
+	if id == g.cfg.OSD {
+		return g.own.info.Shard
+	}
+	if q := g.peerOf(id); q != nil {
+		return q.shard
+	}
+	return 0
 }

@@ -13,7 +13,7 @@ import (
 // are cleared and stray replicas are removed (11.2).
 type history struct {
 	*host
-	own   *localCopy
+	own   *localReplica
 	group *group
 
 	durableLEC     osdmap.Epoch // the last_epoch_clean that is durable in the store
@@ -94,7 +94,7 @@ func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
 // removeStrays tells strays to remove their replicas. If the message is lost, the stray announces itself again.
 func (hi *history) removeStrays() {
 	for _, q := range hi.group.peers {
-		if q.isMember() || q.info == nil || q.hasNoCopy || !hi.shouldRepeat(q.historySent) || !hi.iv.isStray(q.id) {
+		if q.isMember() || q.info == nil || q.hasNoReplica || !hi.shouldRepeat(q.historySent) || !hi.iv.isStray(q.id) {
 			continue
 		}
 		q.historySent = hi.now.Mono

@@ -21,6 +21,7 @@ type host struct {
 	now      core.Time
 	m        *osdmap.Map // newest map that the PG has processed
 	pool     osdmap.Pool
+	poolType poolType
 	space    *SpaceTracker
 
 	iv          *interval // the current interval; points into the replica's info
@@ -29,7 +30,7 @@ type host struct {
 	effects []core.Effect // effects of the current step
 	tokens  uint64        // last token issued
 	// txns is the number of submitted transactions plus one. Starting at 1 makes the cached store statistics look stale
-	// (see localCopy.statsTxns), so that they are read on the first step.
+	// (see localReplica.statsTxns), so that they are read on the first step.
 	txns           uint64
 	submitted      []submission                       // transactions that are not durable yet, in order
 	durableWaiters []durableWaiter                    // callbacks waiting for earlier transactions to be durable
@@ -50,7 +51,7 @@ type host struct {
 type counts struct {
 	readOps, readBytes, writeOps, writeBytes uint64 // client operations
 	recovered                                uint64 // bytes copied by recovery and backfill
-	damaged                                  uint64 // number of times corruption was detected
+	corrupt                                  uint64 // number of times corruption was detected
 }
 
 // submission is a transaction that is not durable yet.
@@ -311,8 +312,8 @@ func (h *host) fail(r core.Request, e *wire.Error) {
 	h.emit(core.Fail{To: r, Epoch: h.Epoch(), Err: e})
 }
 
-// answerJSON replies to a command with human-readable text and a JSON-encoded value.
-func (h *host) answerJSON(to core.Request, text string, v any) {
+// replyJSON replies to a command with human-readable text and a JSON-encoded value.
+func (h *host) replyJSON(to core.Request, text string, v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
 		h.fail(to, wire.Internal.Errorf("pg %v: %v", h.cfg.PG, err))

@@ -17,10 +17,11 @@ func (pg *PG) open(ev Open) {
 	pg.bounds.assumeAll(pg.own.info.Past)
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
-		pg.pool, _ = pg.m.Pool(pg.cfg.PG.Pool)
+		pool, _ := pg.m.Pool(pg.cfg.PG.Pool)
+		pg.setPool(pool)
 		// This incarnation of the OSD is not a member of the stored interval, so the PG takes the non-primary role
 		// until the next map starts a new interval.
-		pg.rep = newReplica(&pg.own, &pg.bounds)
+		pg.rep = newReplica(pg)
 	}
 	if pg.own.info.BeingRemoved {
 		pg.removing = &removal{slice: firstRemoveSlice}
@@ -31,7 +32,7 @@ func (pg *PG) open(ev Open) {
 // create initializes a PG that is not in the store, reconstructing its past intervals from the old maps (11.1).
 func (pg *PG) create(ev Create) {
 	pool, _ := ev.Views[len(ev.Views)-1].Map.Pool(pg.cfg.PG.Pool)
-	pg.pool = pool
+	pg.setPool(pool)
 	pg.own.info = wire.PGInfo{Created: pool.Created, PGNum: pool.PGNum, Cleared: pool.Created}
 	var t store.Txn
 	t.MakePG(pg.cfg.PG, pool.PGNum)
@@ -48,13 +49,13 @@ func (pg *PG) create(ev Create) {
 		}
 	}
 	if ev.Damaged {
-		pg.createDamaged(&t)
+		pg.createCorrupt(&t)
 		return
 	}
 	pg.intervalSeq++
 	pg.own.putInfo(&t)
 	pg.submit(&t, nil)
-	pg.begin()
+	pg.startInterval()
 }
 
 // newMap processes the next epoch (3.1).
@@ -103,7 +104,7 @@ func (pg *PG) newMap(v View) {
 			pg.submitted[len(pg.submitted)-1].onlyInterval = onlyInterval
 		}
 	}
-	pg.begin()
+	pg.startInterval()
 	if pg.removing != nil {
 		pg.resumeRemoval()
 	}
@@ -193,7 +194,7 @@ func (pg *PG) stop(reason *wire.Error) {
 	}
 	if pg.rep != nil {
 		pg.rep.writer.dropAll()
-		pg.rep.reader.failAll(reason)
+		pg.rep.backend.stop(reason)
 	}
 	pg.pri, pg.rep = nil, nil
 	pg.own.dropTemps()
@@ -204,9 +205,10 @@ func (pg *PG) stop(reason *wire.Error) {
 	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Remote: true, Scrub: true})
 }
 
-// begin starts the new interval, as either primary or replica.
-func (pg *PG) begin() {
-	pg.pool, _ = pg.m.Pool(pg.cfg.PG.Pool)
+// startInterval starts the new interval, as either primary or replica.
+func (pg *PG) startInterval() {
+	pool, _ := pg.m.Pool(pg.cfg.PG.Pool)
+	pg.setPool(pool)
 	iv := pg.iv
 	pg.logInfo("pg interval", "up", iv.Up, "acting", osdsOf(iv.Acting), "primary", iv.Primary)
 	if pg.rejection != nil {
@@ -217,13 +219,13 @@ func (pg *PG) begin() {
 		pg.startPeering(1)
 		return
 	}
-	pg.rep = newReplica(&pg.own, &pg.bounds)
+	pg.rep = newReplica(pg)
 	pg.rep.announce()
 }
 
 // startPeering makes this OSD the primary, for a new interval or for another round of the current one.
 func (pg *PG) startPeering(round uint64) {
-	pg.pri = newPrimary(&pg.own, &pg.bounds, pg, round)
+	pg.pri = newPrimary(pg, round)
 	pg.pri.peering.advance()
 }
 

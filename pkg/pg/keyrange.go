@@ -55,7 +55,7 @@ type page struct {
 
 // readPage lists the first n objects of a range and passes them to the callback. If n is 0, the store chooses the page
 // size.
-func (c *localCopy) readPage(keys keyRange, n int, then func(page)) {
+func (c *localReplica) readPage(keys keyRange, n int, then func(page)) {
 	from, to := keys.bounds(c.span())
 	c.read(func(r store.Reader) any {
 		items, more, err := r.List(from, to, n)

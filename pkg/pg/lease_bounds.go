@@ -89,7 +89,7 @@ func (lb *leaseBounds) noteParticipant(p core.Peer) {
 		lb.participants = append(lb.participants, p.GID)
 	}
 	lb.all = slices.DeleteFunc(lb.all, func(b bound) bool {
-		return b.holder.GID == p.GID && !lb.iv.isPrimaryRun(p.GID)
+		return b.holder.GID == p.GID && !lb.iv.isPrimaryIncarnation(p.GID)
 	})
 }
 
@@ -100,7 +100,7 @@ func (lb *leaseBounds) endInterval() { lb.participants = nil }
 func (lb *leaseBounds) remaining() []wire.PGBound {
 	var left []wire.PGBound
 	for _, b := range lb.all {
-		if b.until > lb.now.Mono && !lb.hasEnded(b) && !lb.iv.isPrimaryRun(b.holder.GID) {
+		if b.until > lb.now.Mono && !lb.hasEnded(b) && !lb.iv.isPrimaryIncarnation(b.holder.GID) {
 			left = append(left, wire.PGBound{Holder: b.holder, Left: uint64((b.until-lb.now.Mono)/time.Microsecond) + 1})
 		}
 	}
@@ -121,7 +121,7 @@ func (lb *leaseBounds) merge(bounds []wire.PGBound) {
 func (lb *leaseBounds) olderLeases() time.Duration {
 	var last time.Duration
 	for _, b := range lb.all {
-		if !lb.hasEnded(b) && !lb.iv.isPrimaryRun(b.holder.GID) {
+		if !lb.hasEnded(b) && !lb.iv.isPrimaryIncarnation(b.holder.GID) {
 			last = max(last, b.until)
 		}
 	}
@@ -149,7 +149,7 @@ func (lb *leaseBounds) isEmpty() bool { return len(lb.all) == 0 }
 // so is stale between steps.
 func (lb *leaseBounds) othersMayServe(now core.Time) bool {
 	return slices.ContainsFunc(lb.all, func(b bound) bool {
-		return now.Mono < b.until && !hasStopped(lb.m, b.holder) && !lb.iv.isPrimaryRun(b.holder.GID)
+		return now.Mono < b.until && !hasStopped(lb.m, b.holder) && !lb.iv.isPrimaryIncarnation(b.holder.GID)
 	})
 }
 
@@ -157,7 +157,7 @@ func (lb *leaseBounds) othersMayServe(now core.Time) bool {
 func (lb *leaseBounds) describe() []QueryBound {
 	var all []QueryBound
 	for _, b := range lb.all {
-		if b.until > lb.now.Mono && !lb.iv.isPrimaryRun(b.holder.GID) {
+		if b.until > lb.now.Mono && !lb.iv.isPrimaryIncarnation(b.holder.GID) {
 			all = append(all, QueryBound{b.holder.OSD, (b.until - lb.now.Mono).Milliseconds()})
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // lister serves client listings. Listings lock no objects, so they wait on different conditions than reads do.
 type lister struct {
 	*host
-	own   *localCopy
+	own   *localReplica
 	group *group
 	queue *queue
 
@@ -50,7 +50,7 @@ func (li *lister) serveLists() {
 	if li.queue.recovery.isRepairingAny() || li.group.mayHaveLostObjects() { // the listing might omit objects
 		return
 	}
-	if li.queue.recovery.listingAwaitsCopies() {
+	if li.queue.recovery.listingAwaitsReplicas() {
 		return
 	}
 	for _, l := range li.lists {
@@ -82,7 +82,7 @@ func (li *lister) endListing(l *listing, res any) {
 		return
 	}
 	page := res.(*listed)
-	if li.repairDamagedListed(page.damaged) {
+	if li.repairListed(page.corrupt) {
 		l.reading = false // retry after the repair
 		return
 	}
@@ -92,18 +92,18 @@ func (li *lister) endListing(l *listing, res any) {
 		return
 	}
 	l.page, l.shownUpto = page.reply, li.own.info.LastUpdate
-	li.answerLists()
+	li.replyToLists()
 }
 
-// repairDamagedListed starts repairing the corrupt objects that a listing found. It reports whether the listing should
+// repairListed starts repairing the corrupt objects that a listing found. It reports whether the listing should
 // wait for the repair.
-func (li *lister) repairDamagedListed(damaged []store.Key) (begun bool) {
-	for _, k := range damaged {
-		if !li.queue.recovery.isDamagedEverywhere(k) && li.queue.recovery.repairOwn(k) {
-			begun = true
+func (li *lister) repairListed(corrupt []store.Key) (started bool) {
+	for _, k := range corrupt {
+		if !li.queue.recovery.isCorruptEverywhere(k) && li.queue.recovery.repairOwn(k) {
+			started = true
 		}
 	}
-	return begun
+	return started
 }
 
 // dropListing removes a listing from the queue.
@@ -111,10 +111,10 @@ func (li *lister) dropListing(l *listing) {
 	li.lists = slices.DeleteFunc(li.lists, func(other *listing) bool { return other == l })
 }
 
-// answerLists sends the pages whose contents can no longer be rolled back. Because listings do not lock objects, a page
-// may reflect writes and removals that other acting OSDs have not stored yet. Such a page is withheld until every
+// replyToLists sends the pages whose contents can no longer be rolled back. Because listings do not lock objects, a
+// page may reflect writes and removals that other acting OSDs have not stored yet. Such a page is withheld until every
 // acting OSD has stored them (8.4).
-func (li *lister) answerLists() {
+func (li *lister) replyToLists() {
 	if !li.isWaiting() {
 		return
 	}
@@ -149,7 +149,7 @@ func (li *lister) failAll(err *wire.Error) {
 // listed is a page of a listing, as read from the store.
 type listed struct {
 	reply   *wire.ListReply
-	damaged []store.Key // objects whose records do not match their checksums
+	corrupt []store.Key // objects whose records do not match their checksums
 	hidden  *store.Key  // an object with a corrupt key, which older clients might silently skip
 }
 
@@ -175,7 +175,7 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			// Record a corrupt item even if the page is already full, because its original key may sort within the
 			// page.
 			if it.Damaged {
-				page.damaged = append(page.damaged, it.Key)
+				page.corrupt = append(page.corrupt, it.Key)
 			}
 			if from = it.Key.Next(); !filter.selects(&it) {
 				continue

@@ -57,6 +57,20 @@ func common(own, other *pglog) (wire.PGVersion, bool) {
 	return own.tail, other.has(own.tail)
 }
 
+func earlier(a, b wire.PGVersion) wire.PGVersion {
+	if b.Compare(a) < 0 {
+		return b
+	}
+	return a
+}
+
+func later(a, b wire.PGVersion) wire.PGVersion {
+	if b.Compare(a) > 0 {
+		return b
+	}
+	return a
+}
+
 func logEntry(e wire.PGEntry) store.LogEntry {
 	const fixed = 80 // typical size of an encoded entry without its object's name
 	b := make([]byte, 0, fixed+len(e.Object.Namespace)+len(e.Object.Name))
@@ -71,13 +85,24 @@ func logEntries(entries []wire.PGEntry) []store.LogEntry {
 	return out
 }
 
+// adoptLog merges the log that an activation carries, or replaces the log with it if the replica is to be backfilled
+// from scratch. It returns false if the logs do not overlap.
+func (c *localReplica) adoptLog(t *store.Txn, a *wire.PGActivate) bool {
+	auth := &pglog{tail: a.Since, entries: a.Entries}
+	if !a.Restart {
+		return c.merge(t, auth)
+	}
+	c.replaceLog(t, auth, a.Dups, a.Info.DupTail)
+	return true
+}
+
 // merge replaces the log with the authoritative one, recording missing objects and removing divergent ones in the same
 // transaction (5.6). auth may be just a suffix of the authoritative log. If the logs do not overlap, merge changes
 // nothing and returns false.
 //
 // If the authoritative log records the deletion of an object, merge deletes the object immediately. Ceph instead marks
 // it as missing and deletes it during recovery.
-func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
+func (c *localReplica) merge(t *store.Txn, auth *pglog) bool {
 	at, ok := common(&c.log, auth)
 	if !ok {
 		return false
@@ -103,10 +128,10 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 			changed[k] = &wire.PGMissing{Object: e.Object, Need: e.Version, Have: e.Prior}
 		}
 	}
-	c.rollBackObjects(t, at, divergent, fresh, changed, removed)
+	restored := c.backend.rollBack(t, &logMerge{at, divergent, fresh, changed, removed})
 	hadAll := wasActive(c.info.LES, c.info.HistoryLES) && !c.isUnconfirmed() && c.missing.degraded() == 0
 	c.changeMissing(t, changed)
-	c.missing.interrupted = hadAll && (len(divergent) == 0 || c.isErasure())
+	c.missing.interrupted = hadAll && restored
 	c.removeResults(divergent)
 	if len(divergent) > 0 {
 		c.sometimes("pg undoes divergent entries")
@@ -132,10 +157,7 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 
 // replaceLog adopts another replica's log. Backfill restarts from scratch, because no object is known to be correct
 // (5.8, 10.2).
-func (c *localCopy) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dupTail wire.PGVersion) {
-	if c.isErasure() {
-		c.undoBeforeReplacing(t, auth)
-	}
+func (c *localReplica) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dupTail wire.PGVersion) {
 	t.RewindLog(c.cfg.PG, store.Version{})
 	t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
 	c.restartBackfill()
@@ -146,7 +168,7 @@ func (c *localCopy) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dup
 }
 
 // restartBackfill marks the replica as incomplete from its first object on, and empties its missing set in memory.
-func (c *localCopy) restartBackfill() {
+func (c *localReplica) restartBackfill() {
 	if !c.info.Incomplete && c.missing.len() == 0 && !c.unsure {
 		c.info.WholeLES = c.info.LES
 	}

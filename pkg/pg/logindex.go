@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"errors"
 	"fmt"
 
 	"zeph/pkg/store"
@@ -15,7 +16,7 @@ type logIndex struct {
 }
 
 // lastLogged returns an object's newest log entry, or nil if it has none.
-func (c *localCopy) lastLogged(k store.Key) *wire.PGEntry {
+func (c *localReplica) lastLogged(k store.Key) *wire.PGEntry {
 	x, entries := &c.index, c.log.entries
 	if x.hashes == nil || !c.log.has(x.upto) || len(x.hashes) > 2*len(entries)+64 {
 		*x = logIndex{hashes: make(map[uint32]struct{}, len(entries)), upto: c.log.tail}
@@ -61,4 +62,22 @@ func (g *group) checkAgainstLog(k store.Key, v wire.PGVersion) error {
 		return nil
 	}
 	return &store.CorruptError{Part: store.PartObject, Key: k, Why: reason}
+}
+
+// storedRecord is the result of reading an object's record.
+type storedRecord struct {
+	store.Info
+	err error
+}
+
+func statRecord(r store.Reader, k store.Key) storedRecord {
+	info, err := r.Stat(k)
+	return storedRecord{info, err}
+}
+
+func (s storedRecord) isAbsent() bool { return errors.Is(s.err, store.ErrNotFound) }
+
+// is reports whether the record has the given version and shard number, which is 0 in a replicated pool.
+func (s storedRecord) is(v wire.PGVersion, shard uint8) bool {
+	return s.err == nil && wire.PGVersion(s.Version) == v && s.Shard == shard
 }

@@ -169,7 +169,7 @@ func isBeyondCursor(info *wire.PGInfo, k store.Key) bool {
 
 // changeMissing updates the missing set both in memory and in a transaction. A nil value removes the object from the
 // set.
-func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMissing) {
+func (c *localReplica) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMissing) {
 	if len(changed) > maxChangedRows {
 		c.rebuildMissing(changed)
 		c.putMissing(t)
@@ -193,7 +193,7 @@ func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMi
 }
 
 // rebuildMissing applies many changes to the in-memory missing set.
-func (c *localCopy) rebuildMissing(changed map[store.Key]*wire.PGMissing) {
+func (c *localReplica) rebuildMissing(changed map[store.Key]*wire.PGMissing) {
 	need, interrupted := c.missing.need, c.missing.interrupted
 	for k, m := range changed {
 		if m == nil {
@@ -207,7 +207,7 @@ func (c *localCopy) rebuildMissing(changed map[store.Key]*wire.PGMissing) {
 }
 
 // putMissing overwrites the stored missing set with the in-memory one.
-func (c *localCopy) putMissing(t *store.Txn) {
+func (c *localReplica) putMissing(t *store.Txn) {
 	t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
 	var rows []store.Row
 	for _, m := range c.missing.list() {
@@ -217,7 +217,7 @@ func (c *localCopy) putMissing(t *store.Txn) {
 }
 
 // setMissingRows adds missing-set entries to a transaction. The entries need not be sorted.
-func (c *localCopy) setMissingRows(t *store.Txn, rows []store.Row) {
+func (c *localReplica) setMissingRows(t *store.Txn, rows []store.Row) {
 	if len(rows) > 0 {
 		slices.SortFunc(rows, func(a, b store.Row) int { return compareStrings(a.Key, b.Key) })
 		t.SetRows(c.cfg.PG, rows...)
@@ -249,33 +249,33 @@ func compareStrings(a, b string) int {
 
 // deleteMissingRow adds the deletion of a missing object's entry to a transaction. The caller must call removeMissing
 // once the transaction is durable.
-func (c *localCopy) deleteMissingRow(t *store.Txn, v wire.PGVersion) {
+func (c *localReplica) deleteMissingRow(t *store.Txn, v wire.PGVersion) {
 	key := missingPrefix + versionKey(v)
 	t.DeleteRows(c.cfg.PG, key, store.AfterRow(key))
 }
 
 // removeMissing removes an object from the missing set if its needed version is v.
-func (c *localCopy) removeMissing(k store.Key, v wire.PGVersion) {
+func (c *localReplica) removeMissing(k store.Key, v wire.PGVersion) {
 	if c.missing.needs(k, v) {
 		c.missing.remove(k)
 	}
 }
 
-// damagedHere returns the missing-set entry for a locally corrupt object. It sets Have equal to Need, because the store
+// corruptHere returns the missing-set entry for a locally corrupt object. It sets Have equal to Need, because the store
 // may still hold the needed version, although with corrupt content.
-func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
+func corruptHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
 	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }
 
 // applyRepair marks a corrupt or inconsistent local object as missing, or deletes it if remove is set. If discard is
 // set it does both, so that a wrong shard with valid checksums cannot become a source for its own repair.
-func (c *localCopy) applyRepair(k store.Key, need wire.PGVersion, remove, discard bool) {
+func (c *localReplica) applyRepair(k store.Key, need wire.PGVersion, remove, discard bool) {
 	var t store.Txn
 	if remove || discard {
 		t.Remove(k)
 	}
 	if !remove {
-		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: damagedHere(k, need)})
+		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: corruptHere(k, need)})
 	}
 	c.submit(&t, nil)
 }

@@ -49,7 +49,7 @@ type rule struct {
 	from, to osdmap.OSDID // -1 matches any OSD
 	typ      string       // empty matches any type
 	drop     bool
-	refuse   bool // calls fail immediately
+	reject   bool // calls fail immediately
 }
 
 func (r *rule) hits(m *message) bool {
@@ -173,7 +173,7 @@ func (n *network) fate(m *message) string {
 	for _, r := range n.rules {
 		if r.hits(m) {
 			switch {
-			case r.refuse:
+			case r.reject:
 				return "refuse"
 			case r.drop:
 				return "drop"
@@ -243,13 +243,13 @@ func (n *network) answered(call *message, body any, failed *wire.Error, err erro
 	o.queue = append(o.queue, a)
 }
 
-func (w *world) answer(o *testOSD, req core.Request, body any, bulk []byte, failed *wire.Error) {
+func (w *world) reply(o *testOSD, req core.Request, body any, bulk []byte, failed *wire.Error) {
 	m := o.reqs[req]
 	delete(o.reqs, req)
 	switch {
 	case m == nil:
 	case m.client != nil:
-		w.clientAnswer(m.client, body, bulk, failed)
+		w.clientReply(m.client, body, bulk, failed)
 	default:
 		a := &message{from: o.id, to: m.from, fromGID: o.gid, toGID: m.fromGID, class: m.class, typ: m.typ, answers: m, err: failed}
 		if body != nil {

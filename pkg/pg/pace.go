@@ -6,13 +6,13 @@ import "time"
 type pace struct {
 	*host
 
-	bytes  int64         // byte budget; may go negative after a large object
-	pushes int64         // push budget, in thousandths of a push
-	at     time.Duration // when bytes and pushes were last refilled
-	ops    uint64        // client operation count at the last refill
-	began  bool          // the budget has been initialized
-	busy   bool          // clients were active at the last refill
-	slow   bool          // the last transfer took so long that a longer queue would cause resends
+	bytes     int64         // byte budget; may go negative after a large object
+	pushes    int64         // push budget, in thousandths of a push
+	at        time.Duration // when bytes and pushes were last refilled
+	ops       uint64        // client operation count at the last refill
+	startedAt bool          // the budget has been initialized
+	busy      bool          // clients were active at the last refill
+	slow      bool          // the last transfer took so long that a longer queue would cause resends
 	// How many objects to copy at once at full speed. It grows with each small object, and is 0 after a large one.
 	window int
 	rest   time.Duration // end of the current pause; recovery pauses only while clients are active
@@ -88,24 +88,24 @@ func (p *pace) batchLimits() batchLimits {
 
 // transferred records that recovery has copied an object of n bytes. If a client was waiting for the object, the usual
 // pause after a large transfer is skipped.
-func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
+func (p *pace) transferred(n uint64, startedAt time.Duration, forClient bool) {
 	p.window = min(p.window+windowStep, int(idleBytes/(n+1)))
-	p.slow = p.now.Mono-began > p.settings.Repeat
+	p.slow = p.now.Mono-startedAt > p.settings.Repeat
 	if n >= longSize {
 		p.window = 0
 	} else if p.slow {
 		p.window = min(p.window, p.settings.RecoveryOps)
 	}
 	if !forClient {
-		p.copied(n, began)
+		p.copied(n, startedAt)
 	}
 }
 
 // copied pauses recovery after an object or batch of n bytes has been copied, unless n is less than longSize. The pause
 // is proportional to the time that the copy took, so it is longer on a loaded machine.
-func (p *pace) copied(n uint64, began time.Duration) {
+func (p *pace) copied(n uint64, startedAt time.Duration) {
 	if n >= longSize {
-		p.rest = max(p.rest, p.now.Mono+restFactor*min(p.now.Mono-began, time.Second))
+		p.rest = max(p.rest, p.now.Mono+restFactor*min(p.now.Mono-startedAt, time.Second))
 	}
 }
 
@@ -121,8 +121,8 @@ func (p *pace) spend(n int) {
 // refill adds the budget that has accrued since the last refill.
 func (p *pace) refill() {
 	bytes, pushes := int64(p.settings.RecoveryBytes), int64(p.settings.RecoveryRate)
-	if !p.began {
-		*p = pace{host: p.host, bytes: bytes / 4, pushes: pushes * 250, at: p.now.Mono, began: true, busy: p.settings.Busy}
+	if !p.startedAt {
+		*p = pace{host: p.host, bytes: bytes / 4, pushes: pushes * 250, at: p.now.Mono, startedAt: true, busy: p.settings.Busy}
 		return
 	}
 	since := p.now.Mono - p.at
@@ -141,5 +141,5 @@ func (p *pace) refill() {
 
 // isFull reports whether the budget is fully replenished.
 func (p *pace) isFull() bool {
-	return p.began && p.bytes >= int64(p.settings.RecoveryBytes) && p.pushes >= int64(p.settings.RecoveryRate)*1000
+	return p.startedAt && p.bytes >= int64(p.settings.RecoveryBytes) && p.pushes >= int64(p.settings.RecoveryRate)*1000
 }

@@ -1,8 +1,6 @@
 package pg
 
 import (
-	"zeph/internal/erasure"
-	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -75,18 +73,17 @@ type healing interface {
 	abandon(store.Key) bool             // stops recovering an object that is to be deleted; false during a transfer
 	isRepairing(store.Key) bool         // a repair has started, but the object is not yet marked missing
 	isRepairingAny() bool               // at least one object is under repair
-	awaitsSecondCopy(store.Key) bool    // a read must wait until another member has the object
-	listingAwaitsCopies() bool          // a listing must wait for the same reason
-	isDecodable(store.Key) bool         // the object has been read from its shards; if not, starts doing so
+	awaitsSecondReplica(store.Key) bool // a read must wait until another member has the object
+	listingAwaitsReplicas() bool        // a listing must wait for the same reason
 	tooFullOSDs() []osdmap.OSDID        // the OSDs on which recovery is waiting for space
 	isUnfound(store.Key) bool           // no reachable replica has the object
-	isDamagedEverywhere(store.Key) bool // the object has replicas, but none is intact
+	isCorruptEverywhere(store.Key) bool // the object has replicas, but none is intact
 	waitsFor(store.Key) (Waits, bool)   // what is delaying the object's recovery to this OSD
 }
 
 // restarter is the interface through which the writer restarts the PG.
 type restarter interface {
-	restartDamaged() // handles data loss in the primary's store; discards the primary and all of its components
+	restartCorrupt() // handles data loss in the primary's store; discards the primary and all of its components
 }
 
 // traffic is the interface through which scrub and recovery access client operations.
@@ -116,32 +113,6 @@ type repairs interface {
 // scrubs is the interface through which recovery accesses the scrubber.
 type scrubs interface {
 	requestUrgentRepair()          // schedules a repair scrub on which blocked clients are waiting
-	noteDamagedCopy()              // reports corruption on a second replica, so that all objects are scrubbed
+	noteCorruptReplica()           // reports corruption on a second replica, so that all objects are scrubbed
 	isUnrepairable(store.Key) bool // the last scrub could not reconstruct the object
-}
-
-// shardReads is the interface through which the queue and recovery access the gatherer.
-type shardReads interface {
-	readObject(store.Key, core.Read, func(any))
-	readRanges(shardedObject, []erasure.Range, func(*gathered))
-	readShard(o shardedObject, shard uint8, columns erasure.Range, then func(*gathered))
-	waitsFor(store.Key) (Waits, bool)
-}
-
-// losses is the interface through which the gatherer accesses recovery.
-type losses interface {
-	markUndecodable(k store.Key, need wire.PGVersion, corrupt bool)
-}
-
-// witnessing is the interface through which the settler accesses peering.
-type witnessing interface {
-	isActive() bool
-	unheard() []osdmap.OSDID // OSDs that may have shards of the writes in doubt
-	askUnheard()
-	wouldShortenLog() bool // replies received since peering show that writes must be undone
-}
-
-// starter is the interface through which the settler accesses the history.
-type starter interface {
-	isStartKnownToActing() bool
 }

@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"go/types"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,16 +15,16 @@ import (
 // parts groups the PG's types into components, called parts. A type's fields may be accessed only by methods of types
 // in the same part.
 var parts = [][]string{
-	{"peering", "authority"},
+	{"peering", "authority", "replicatedPeering", "erasurePeering"},
 	{"lease", "leaseRound"},
 	{"leaseBounds", "bound"},
 	{"history"},
-	{"queue", "object", "operation", "writer", "write", "lister", "listing", "trimmer", "restorer", "encoding"},
-	{"recovery", "transfer", "backfill", "batch", "reverter", "revert", "revertRequest"},
+	{"queue", "object", "operation", "writer", "write", "lister", "listing", "trimmer", "restorer", "encoding", "erasureIO"},
+	{"recovery", "transfer", "backfill", "batch", "reverter", "revert", "revertRequest", "replicatedRecovery", "erasureRecovery"},
 	{"pace"},
 	{"watchers", "watched", "watch", "notify"},
 	{"reservations", "reservation"},
-	{"scrubber", "scrub", "scrubKind", "schedule", "repairOrder"},
+	{"scrubber", "scrub", "scrubKind", "schedule", "repairOrder", "erasureScrub"},
 	{"gatherer", "gathering", "stretch", "shardRequest"},
 	{"settler"},
 	{"subWriter"},
@@ -79,6 +80,57 @@ func TestPartsKeepTheirState(t *testing.T) {
 	}
 	if used == 0 {
 		t.Error("no use of a field was found, so nothing was checked")
+	}
+}
+
+// mayKnowErasure lists the functions outside the erasure*.go files that may use what those files declare.
+var mayKnowErasure = slices.Concat(
+	[]string{"newHost", "PG.setPool"}, // construction
+	[]string{ // validation
+		"PG.checkMessage", "host.checkShardNumber", "host.checkSubWrite", "PG.checkPush", "PG.checkBundle",
+		"PG.handleCommand",
+	},
+	[]string{ // reporting
+		"PG.Stat", "PG.Explain", "PG.waitsFor", "peering.blockedBy", "peering.whyPeered", "peering.waitsFor",
+	},
+	[]string{"PG.handleMessage", "scrubRange"}, // only when given a sub-read or a stored shard
+)
+
+// TestErasureStaysBehindItsSeam checks that all other code reaches erasure coding only through the interfaces in
+// backend.go, and never tests the pool's type.
+func TestErasureStaysBehindItsSeam(t *testing.T) {
+	fset, files, _, info := checkTypes(t)
+	isBehindSeam := func(pos token.Pos) bool { return strings.HasPrefix(fset.Position(pos).Filename, "erasure") }
+	testsType := regexp.MustCompile(`pool\.(K [<>=!]+ \d|Type\b)|\.\((replicated|noExtraParts)`)
+	found := map[string]bool{}
+	for _, file := range files {
+		for _, decl := range file.Decls {
+			fn, ok := decl.(*ast.FuncDecl)
+			if !ok || isBehindSeam(fn.Pos()) {
+				continue
+			}
+			name := fn.Name.Name
+			if fn.Recv != nil {
+				name = nameOf(info.TypeOf(fn.Recv.List[0].Type)) + "." + name
+			}
+			for n := range ast.Preorder(fn) {
+				crosses := false
+				switch n := n.(type) {
+				case *ast.Ident:
+					crosses = info.Uses[n] != nil && isBehindSeam(info.Uses[n].Pos())
+				case *ast.BinaryExpr, *ast.SelectorExpr, *ast.TypeAssertExpr:
+					crosses = testsType.MatchString(types.ExprString(n.(ast.Expr)))
+				}
+				if found[name] = found[name] || crosses; crosses && !slices.Contains(mayKnowErasure, name) {
+					t.Errorf("%v: %s depends on the pool's type: it should call its backend", fset.Position(n.Pos()), name)
+				}
+			}
+		}
+	}
+	for _, name := range mayKnowErasure {
+		if !found[name] {
+			t.Errorf("%s does not depend on the pool's type: remove it from mayKnowErasure", name)
+		}
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 // later interval has been active, only the second remains, for which it is enough that newer intervals name each
 // member. A newer interval with the same primary serves the third, because an OSD's earlier incarnations have stopped.
 // The list also keeps showing which OSDs have served alone, which hasWitnesses relies on.
-func (c *localCopy) compactPast() {
+func (c *localReplica) compactPast() {
 	const keptPerPage = 64
 	if len(c.info.Past) <= max(2, c.settings.PageItems/keptPerPage) {
 		return

@@ -14,12 +14,13 @@ import (
 // one is available.
 type peering struct {
 	*host
-	own      *localCopy
+	own      *localReplica
 	group    *group
 	bounds   *leaseBounds
 	lease    firstLease
 	writes   streams
 	recovery search
+	backend  peeringBackend
 
 	phase    phase
 	disjoint []osdmap.OSDID // OSDs whose logs do not overlap with the authoritative one
@@ -82,7 +83,7 @@ func (p *peering) advance() {
 		case activating:
 			p.awaitActivation()
 		case active:
-			p.renumberDuplicates()
+			p.backend.admitDeferred()
 			p.reviewActing()
 		}
 		if p.phase == before {
@@ -126,23 +127,11 @@ func (p *peering) chooseAuthority() {
 	p.unconfirmed = nil
 	p.mergeHistories()
 	need := p.neededIntervals()
-	for _, id := range p.iv.Up {
-		p.group.addPeer(id)
-	}
-	for _, m := range p.iv.Acting {
-		p.group.addPeer(m.OSD)
-	}
-	for _, iv := range need {
-		for _, m := range iv.Acting {
-			if isUpOnSameStore(p.m, m) {
-				p.group.addPeer(m.OSD)
-			}
-		}
-	}
+	p.addPeers(need)
 	var want []osdmap.OSDID
 	waiting := p.requestInfos()
-	if len(waiting) > 0 && p.canSkipStrays(waiting, need) {
-		want = p.actingWithoutStrays(need)
+	if len(waiting) > 0 {
+		want = p.backend.actingSoFar(waiting, need)
 	}
 	if len(waiting) > 0 && want == nil {
 		if p.keepsActingSet(need) {
@@ -159,21 +148,50 @@ func (p *peering) chooseAuthority() {
 		return
 	}
 	p.assumeLeasesOfLost(need)
-	auth, ok := p.authoritative()
-	if !ok && p.formerSurvivor() == p.cfg.OSD {
+	auth, ok := p.backend.authoritative()
+	if !ok && p.backend.lastResort() == p.cfg.OSD {
 		p.keepObjects()
-		auth, ok = p.authoritative()
+		auth, ok = p.backend.authoritative()
 	}
 	if !ok {
-		if p.wantActing = nil; p.formerSurvivor() != osdmap.NoOSD {
-			p.wantActing = []osdmap.OSDID{p.formerSurvivor()}
-			p.requestTemp()
-		}
-		p.blocked, p.why = nil, "no replica is both complete and recent enough"
-		p.sometimes("pg is incomplete")
-		p.setPhase(incomplete)
+		p.becomeIncomplete()
 		return
 	}
+	p.accept(auth, want)
+}
+
+// addPeers adds the OSDs that peering depends on: the up and acting sets, and the members of the needed intervals.
+func (p *peering) addPeers(need []wire.PGInterval) {
+	for _, id := range p.iv.Up {
+		p.group.addPeer(id)
+	}
+	for _, m := range p.iv.Acting {
+		p.group.addPeer(m.OSD)
+	}
+	for _, iv := range need {
+		for _, m := range iv.Acting {
+			if isUpOnSameStore(p.m, m) {
+				p.group.addPeer(m.OSD)
+			}
+		}
+	}
+}
+
+// becomeIncomplete suspends peering because no log is authoritative, and hands the PG to the last resort, if any.
+func (p *peering) becomeIncomplete() {
+	p.wantActing = nil
+	if id := p.backend.lastResort(); id != osdmap.NoOSD {
+		p.wantActing = []osdmap.OSDID{id}
+		p.requestTemp()
+	}
+	p.blocked, p.why = nil, "no replica is both complete and recent enough"
+	p.sometimes("pg is incomplete")
+	p.setPhase(incomplete)
+}
+
+// accept records the authoritative replica, and moves on to fetch its log unless other OSDs should be acting. want is
+// the desired acting set, or nil if it has yet to be chosen.
+func (p *peering) accept(auth candidate, want []osdmap.OSDID) {
 	p.blocked, p.why = nil, ""
 	p.auth = authority{osd: auth.osd, info: *auth.info, requested: never}
 	p.auth.end, p.auth.settled = auth.info.LastUpdate, auth.info.Settled
@@ -222,7 +240,7 @@ func (p *peering) becomeDown(iv *wire.PGInterval) {
 	for _, id := range p.blocked {
 		if p.group.hasFailed(id) {
 			p.why += "; " + failureText(id)
-		} else if p.group.isDamagedAt(id) {
+		} else if p.group.isCorruptAt(id) {
 			p.why += fmt.Sprintf("; the replica on %v is corrupt: to abandon it, run zeph osd lost and create a new store", id)
 		}
 	}
@@ -231,7 +249,7 @@ func (p *peering) becomeDown(iv *wire.PGInterval) {
 
 // mergeHistories merges in the PG history that the other replicas have reported.
 func (p *peering) mergeHistories() {
-	for _, c := range p.copies() {
+	for _, c := range p.replicas() {
 		p.own.mergeHistory(c.info)
 	}
 }
@@ -295,10 +313,10 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 	if q.isMember() {
 		return // ignore the info, because the member's acknowledgements are more recent
 	}
-	if q.info == nil || q.hasNoCopy != n.None || q.info.LastUpdate != n.Info.LastUpdate {
+	if q.info == nil || q.hasNoReplica != n.None || q.info.LastUpdate != n.Info.LastUpdate {
 		p.recovery.clearUnfound()
 	}
-	q.info, q.hasNoCopy = &n.Info, n.None
+	q.info, q.hasNoReplica = &n.Info, n.None
 	q.shard = n.Info.Shard
 	p.advance()
 }
@@ -313,9 +331,7 @@ func (p *peering) fetchLog() {
 		a.log, a.haveLog = p.own.log, true
 	}
 	if a.haveLog {
-		if p.isErasure() {
-			a.log = a.log.upTo(a.end)
-		}
+		a.log = p.backend.logToKeep(a)
 		if _, ok := common(&p.own.log, &a.log); !ok {
 			p.noteDisjoint(p.cfg.OSD)
 			p.setPhase(getInfo)

@@ -17,12 +17,12 @@ type candidate struct {
 	info *wire.PGInfo
 }
 
-// copies returns all known replicas, including the local one, sorted by id.
-func (p *peering) copies() []candidate {
+// replicas returns all known replicas, including the local one, sorted by id.
+func (p *peering) replicas() []candidate {
 	info := p.own.describe()
 	all := []candidate{{p.cfg.OSD, &info}}
 	for _, q := range p.group.peers {
-		if q.info != nil && !q.hasNoCopy {
+		if q.info != nil && !q.hasNoReplica {
 			all = append(all, candidate{q.id, q.info})
 		}
 	}
@@ -30,12 +30,9 @@ func (p *peering) copies() []candidate {
 	return all
 }
 
-// authoritative returns the replica with the authoritative log (5.5), or false if there is none.
-func (p *peering) authoritative() (candidate, bool) {
-	if p.isErasure() {
-		return p.authoritativeShard()
-	}
-	all := p.copies()
+// newestLog returns the complete replica with the newest log among those that were active last (5.5), if there is one.
+func (p *peering) newestLog() (candidate, bool) {
+	all := p.replicas()
 	minLES := p.own.info.HistoryLES
 	for _, c := range all {
 		if !c.info.Incomplete {
@@ -73,12 +70,12 @@ func (p *peering) bestSurvivor(all []candidate) (best candidate, ok bool) {
 // members acknowledged when its backfill started, or NoOSD. Backfill has only replaced objects with newer versions.
 func (p *peering) formerSurvivor() osdmap.OSDID {
 	best := candidate{osdmap.NoOSD, &wire.PGInfo{}}
-	for _, c := range p.copies() {
+	for _, c := range p.replicas() {
 		if c.info.Incomplete && c.info.WholeLES > best.info.WholeLES {
 			best = c
 		}
 	}
-	if best.osd == osdmap.NoOSD || p.isErasure() || !p.onlyLostServedAfter(best.info.WholeLES) {
+	if best.osd == osdmap.NoOSD || !p.onlyLostServedAfter(best.info.WholeLES) {
 		return osdmap.NoOSD
 	}
 	return best.osd
@@ -87,7 +84,7 @@ func (p *peering) formerSurvivor() osdmap.OSDID {
 // onlyLostServedAfter reports whether the PG has been active since the interval that started at les, but only on single
 // OSDs that are now marked lost. Every other interval needs a member whose reply shows that it was never activated.
 func (p *peering) onlyLostServedAfter(les osdmap.Epoch) (ok bool) {
-	all := p.copies()
+	all := p.replicas()
 	for _, iv := range p.own.info.Past {
 		wasNotActivated := func(m wire.PGMember) bool {
 			replied, _ := p.group.replyOf(m)
@@ -155,20 +152,19 @@ func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 	if q := p.group.peerOf(id); q != nil && q.activated {
 		return !q.info.Incomplete // it has received every entry since its activation
 	}
-	for _, c := range p.copies() {
+	for _, c := range p.replicas() {
 		if c.osd == id {
 			return !c.info.Incomplete && c.info.LastUpdate.Compare(auth.info.LogTail) >= 0
 		}
 	}
 	// A member without a replica starts out empty. It can be recovered from the log if the log was never trimmed.
 	q := p.group.peerOf(id)
-	return q != nil && q.info != nil && q.hasNoCopy && (p.iv.isUp(id) || p.iv.isActing(id)) && auth.info.LogTail.IsZero()
+	return q != nil && q.info != nil && q.hasNoReplica && (p.iv.isUp(id) || p.iv.isActing(id)) && auth.info.LogTail.IsZero()
 }
 
 // chooseActing returns the desired acting set, with at most as many OSDs as the pool's size (10.6). Among the eligible
 // OSDs (see canAct), it picks those that are missing the fewest objects, so a replica is never replaced by one that has
-// yet to receive the data (5.13, H60). The primary is the first OSD of the up set if that OSD was picked. Otherwise
-// it is this OSD if that saves a handover (5.14), or else the OSD with the authoritative log.
+// yet to receive the data (5.13, H60). The primary is the first OSD of the up set if that OSD was picked.
 func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	up, acting := p.iv.Up, osdsOf(p.iv.Acting)
 	var able []osdmap.OSDID // eligible OSDs: the up set first, then the acting set, then strays
@@ -180,7 +176,7 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	for _, id := range slices.Concat(up, acting) {
 		add(id)
 	}
-	for _, c := range p.copies() {
+	for _, c := range p.replicas() {
 		add(c.osd)
 	}
 
@@ -190,7 +186,7 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	if slices.ContainsFunc(up, func(id osdmap.OSDID) bool { return !slices.Contains(able, id) || p.cost(id, auth) > 0 }) {
 		preferred = acting
 	}
-	if len(p.withoutDuplicates(up)) < len(up) { // two members of the up set still have the same shard number
+	if len(p.backend.distinct(up)) < len(up) {
 		preferred = acting
 	}
 	tieBreak := func(id osdmap.OSDID) int {
@@ -202,18 +198,12 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	ranked := slices.SortedStableFunc(slices.Values(able), func(a, b osdmap.OSDID) int {
 		return cmp.Or(cmp.Compare(p.cost(a, auth), p.cost(b, auth)), tieBreak(a)-tieBreak(b))
 	})
-	ranked = p.withoutDuplicates(ranked)
+	ranked = p.backend.distinct(ranked)
 	best := ranked[:min(len(ranked), int(p.iv.Size))]
 
-	first := auth.osd
-	if self := p.cfg.OSD; !p.isErasure() && slices.Contains(best, self) && p.iv.isUp(self) && p.cost(self, auth) == 0 {
-		first = self
-	}
+	first := p.backend.standIn(best, auth)
 	if len(up) > 0 && slices.Contains(best, up[0]) {
 		first = up[0]
-	}
-	if !slices.Contains(best, first) && p.isErasure() {
-		first = best[0] // the authoritative replica may have been dropped as a duplicate of another shard
 	}
 	if !slices.Contains(best, first) {
 		best = best[:len(best)-1] // make room for the primary

@@ -13,15 +13,14 @@ import (
 // canSkipStrays reports whether peering can go on although the waiting OSDs have not replied. They must all be strays,
 // and the replies so far must suffice, which is the rule that would apply if those OSDs were down (5.3).
 func (p *peering) canSkipStrays(waiting []osdmap.OSDID, need []wire.PGInterval) bool {
-	return !p.isErasure() &&
-		!slices.ContainsFunc(waiting, func(id osdmap.OSDID) bool { return !p.iv.isStray(id) }) &&
+	return !slices.ContainsFunc(waiting, func(id osdmap.OSDID) bool { return !p.iv.isStray(id) }) &&
 		!slices.ContainsFunc(need, func(iv wire.PGInterval) bool { return !p.group.witnessesOf(&iv).suffice() })
 }
 
 // actingWithoutStrays returns the desired acting set if it is clear without the replies of the strays, and otherwise
 // nil. It is the up set if that has all the data. If the up set has just changed, it is the previous acting set.
 func (p *peering) actingWithoutStrays(need []wire.PGInterval) []osdmap.OSDID {
-	auth, ok := p.authoritative()
+	auth, ok := p.newestLog()
 	if !ok || len(need) == 0 {
 		return nil
 	}

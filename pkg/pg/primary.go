@@ -12,7 +12,7 @@ import (
 // together and dispatches each event to them in the right order.
 type primary struct {
 	*host
-	own   *localCopy
+	own   *localReplica
 	group *group
 
 	peering  peering
@@ -22,8 +22,7 @@ type primary struct {
 	recovery recovery
 	scrub    scrubber
 	watchers watchers
-	gather   gatherer
-	settler  settler
+	backend  primaryBackend
 
 	counted bool // the store's object count has been read with no objects missing, so it is complete
 	// number of objects that were missing when the active PG last read its object count
@@ -31,25 +30,25 @@ type primary struct {
 }
 
 // newPrimary returns a fully wired primary that is ready to start a round of peering.
-func newPrimary(own *localCopy, bounds *leaseBounds, pg restarter, round uint64) *primary {
-	h := own.host
-	g := &group{host: h, own: own, round: round, inDoubt: h.isErasure()}
+func newPrimary(pg *PG, round uint64) *primary {
+	h, own := &pg.host, &pg.own
+	g := &group{host: h, own: own, round: round}
 	p := &primary{host: h, own: own, group: g}
-	p.peering = peering{host: h, own: own, group: g, bounds: bounds, lease: &p.lease, writes: &p.queue.writer, recovery: &p.recovery}
+	b := pg.poolType.forPrimary(pg, p)
+	p.backend = b.primary
+	p.peering = peering{
+		host: h, own: own, group: g, bounds: &pg.bounds, lease: &p.lease, writes: &p.queue.writer, recovery: &p.recovery,
+		backend: b.peering,
+	}
 	p.lease = lease{host: h, group: g, clients: &p.queue, lastUse: h.now.Mono}
 	p.history = history{host: h, own: own, group: g}
-	p.queue.init(g, &p.peering, &p.lease, &p.recovery, &p.scrub, &p.gather, pg)
-	p.recovery.init(g, &p.queue, &p.queue.writer, &p.scrub, &p.gather)
-	p.gather = gatherer{host: h, own: own, group: g, recovery: &p.recovery, scrub: &p.scrub}
-	p.settler = settler{
-		host: h, own: own, group: g, peering: &p.peering, history: &p.history, recovery: &p.recovery,
-		writes: &p.queue.writer,
-	}
+	p.queue.init(g, &p.peering, &p.lease, &p.recovery, &p.scrub, b.io, pg)
+	p.recovery.init(g, &p.queue, &p.queue.writer, &p.scrub, b.recovery)
 	p.watchers = newWatchers(h, &p.peering, &p.lease, &p.queue, round == 1 && h.iv.First == own.info.Created)
 	p.queue.reportWritesTo(&p.watchers)
 	p.scrub = scrubber{
 		host: h, own: own, group: g, peering: &p.peering, clients: &p.queue, recovery: &p.recovery,
-		reservations: newReservations(g, forScrub),
+		reservations: newReservations(g, forScrub), backend: b.scrub,
 	}
 	return p
 }
@@ -100,8 +99,8 @@ func (p *primary) afterEvent() {
 		p.lease.renew()
 	}
 	p.peering.awaitOlderLeases()
-	if p.isErasure() && p.peering.isActive() {
-		p.settler.proceed()
+	if p.peering.isActive() {
+		p.backend.resolveDoubts()
 	}
 	p.queue.afterEvent()
 	p.watchers.afterEvent()
@@ -113,7 +112,7 @@ func (p *primary) afterEvent() {
 		p.recovery.sendBundles()
 		p.history.proceed(p.peering.clean())
 	}
-	p.gather.afterEvent()
+	p.backend.afterEvent()
 }
 
 // tick resends every unanswered request. A late tick only delays the resend (16.2).
@@ -123,8 +122,7 @@ func (p *primary) tick() {
 	p.queue.writer.completeWrites()
 	p.peering.advance()
 	p.peering.sendActivations()
-	p.settler.tick()
-	p.gather.tick()
+	p.backend.tick()
 	p.recovery.tick()
 	p.readStats()
 	p.queue.runAll()
@@ -138,7 +136,7 @@ func (p *primary) due() time.Duration {
 	if !p.isIdle() {
 		return 0
 	}
-	return min(p.lease.due(), p.watchers.due(), p.statsDue(), p.scrub.due(), p.settler.due())
+	return min(p.lease.due(), p.watchers.due(), p.statsDue(), p.scrub.due(), p.backend.due())
 }
 
 // isIdle reports whether the primary has nothing to do but renew its lease: no operation is waiting, no message needs
@@ -147,11 +145,11 @@ func (p *primary) isIdle() bool {
 	if !p.queue.trimmer.isIdle() {
 		return false
 	}
-	if p.queue.isWaiting() || !p.peering.isIdle() || !p.recovery.isIdle() || !p.scrub.isIdle() || !p.gather.isIdle() {
+	if p.queue.isWaiting() || !p.peering.isIdle() || !p.recovery.isIdle() || !p.scrub.isIdle() {
 		return false
 	}
 	for _, q := range p.group.peers {
-		if q.isMember() && !p.needsNothing(q) || !q.isMember() && q.info != nil && !q.hasNoCopy {
+		if q.isMember() && !p.needsNothing(q) || !q.isMember() && q.info != nil && !q.hasNoReplica {
 			return false
 		}
 	}
@@ -170,5 +168,5 @@ func (p *primary) stop(reason *wire.Error) {
 	p.queue.dropClients(reason)
 	p.recovery.reverter.stop(reason)
 	p.queue.writer.stop()
-	p.gather.stop()
+	p.backend.stop(reason)
 }

@@ -137,7 +137,7 @@ func (p *primary) describe(q *Query) {
 		}
 		qp.Reserved = p.recovery.reservationAt(peer)
 		qp.Slot = qp.Reserved
-		if peer.info != nil && !peer.hasNoCopy {
+		if peer.info != nil && !peer.hasNoReplica {
 			qp.Info = queryInfo(peer.info)
 		}
 		q.Peers = append(q.Peers, qp)

@@ -15,13 +15,13 @@ import (
 // its object. Its writer component orders and replicates writes, and its lister component serves listings.
 type queue struct {
 	*host
-	own      *localCopy
+	own      *localReplica
 	group    *group
 	peering  progress
 	lease    readLease
 	recovery healing
 	observer writeObserver
-	gather   shardReads
+	backend  ioBackend
 
 	writer   writer
 	lister   lister
@@ -37,10 +37,10 @@ type queue struct {
 
 // init wires the queue, its writer and its lister to the primary's other parts.
 func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub locker,
-	gather shardReads, pg restarter) {
+	backend ioBackend, pg restarter) {
 	*qu = queue{
-		host: g.host, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery, gather: gather,
-		writer:  writer{host: g.host, own: g.own, group: g, queue: qu, recovery: recovery, scrub: scrub, pg: pg},
+		host: g.host, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery, backend: backend,
+		writer:  writer{host: g.host, own: g.own, group: g, queue: qu, recovery: recovery, scrub: scrub, backend: backend, pg: pg},
 		lister:  lister{host: g.host, own: g.own, group: g, queue: qu},
 		trimmer: trimmer{host: g.host, own: g.own, group: g, queue: qu},
 		byAsker: map[wire.Asker]*operation{}, objects: map[store.Key]*object{},
@@ -172,19 +172,43 @@ func (qu *queue) object(k store.Key) *object {
 	return o
 }
 
-// run starts an object's queued operations until one has to wait.
+// outcome is the result of an attempt to start the operation at the head of a queue, or of one step of that attempt.
+type outcome uint8
+
+const (
+	undecided outcome = iota // a step has no objection, so the next one decides
+	waiting                  // the operation stays at the head, and is tried again later
+	started                  // it is in flight
+	finished                 // it has been replied to, or merged with an earlier attempt
+	onlyReads                // it is a write that fails or changes nothing; see operation.asRead
+	mustWrite                // it was such a write, but the object has changed since
+)
+
+// run starts an object's queued operations until one has to wait. Nothing else removes operations from the queue.
 func (qu *queue) run(o *object) {
 	if o.restoring != nil && !qu.restorer.proceed(o) {
 		return
 	}
 	for len(o.queue) > 0 {
 		op := o.queue[0]
-		if op.done {
+		if op.done || op.started {
 			o.queue = o.queue[1:]
 			continue
 		}
-		if !qu.peering.serving() || !qu.start(o, op) {
+		if !qu.peering.serving() {
 			return
+		}
+		switch out := qu.start(o, op); out {
+		case waiting:
+			return
+		case started:
+			op.started = true
+		case finished:
+			op.done = true
+		case onlyReads, mustWrite:
+			op.asRead = out == onlyReads
+		default:
+			panic("pg: no step has decided what to do with an operation")
 		}
 	}
 	if o.readers == 0 && o.writers == 0 && !o.loading {
@@ -192,25 +216,30 @@ func (qu *queue) run(o *object) {
 	}
 }
 
-// start starts the operation at the head of a queue. It returns false if the operation has to wait.
-func (qu *queue) start(o *object, op *operation) bool {
+// retry puts a read that has to be repeated back at the head of the queue.
+func (o *object) retry(op *operation) {
+	op.started = false
+	o.queue = append([]*operation{op}, o.queue...)
+}
+
+// start starts the operation at the head of a queue.
+func (qu *queue) start(o *object, op *operation) outcome {
 	switch {
 	// Fail the operation if every replica of the object is corrupt. In a pool of size 1, this applies only if the
 	// object is also marked missing, so that a client can still remove a corrupt object (8.6).
-	case qu.recovery.isDamagedEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)):
+	case qu.recovery.isCorruptEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)):
 		code := wire.Damaged
 		if op.write != nil && op.write.Resend { // an earlier attempt may have been executed
 			code = wire.Forgotten
 		}
-		qu.endOp(op, nil, nil, code.Errorf("object %v: all replicas are corrupt", o.key))
-		return true
+		return qu.failOp(op, code.Errorf("object %v: all replicas are corrupt", o.key))
 	case qu.own.missing.has(o.key):
 		qu.recovery.demand(o.key)
-		return false
+		return waiting
 	case qu.recovery.isRepairing(o.key), qu.recovery.isUnfound(o.key):
-		return false
-	case op.read != nil && qu.recovery.awaitsSecondCopy(o.key):
-		return false
+		return waiting
+	case op.read != nil && qu.recovery.awaitsSecondReplica(o.key):
+		return waiting
 	}
 	if op.read != nil && op.read.Snap != 0 {
 		return qu.startSnapRead(o, op)
@@ -219,7 +248,7 @@ func (qu *queue) start(o *object, op *operation) bool {
 		return qu.startRead(o, op)
 	}
 	if op.asRead {
-		return qu.answerAsRead(o, op)
+		return qu.replyAsRead(o, op)
 	}
 	return qu.writer.startWrite(o, op)
 }
@@ -248,7 +277,7 @@ func (qu *queue) load(o *object) {
 	if removes {
 		pool = new(qu.pool) // a copy, because the read runs on another goroutine
 	}
-	qu.gather.readObject(k, core.Read{Do: func(r store.Reader) any {
+	qu.backend.readObject(k, core.Read{Do: func(r store.Reader) any {
 		p, err := project(r, k)
 		if removes && isCorruptRecord(err) {
 			p.misplaced = findMisplaced(r, span, pool, k)
@@ -268,7 +297,7 @@ func (qu *queue) load(o *object) {
 			got.err = qu.group.checkAgainstLog(k, got.p.version)
 		}
 		switch {
-		case !ok: // the shards needed for the write's comparison steps could not be read
+		case !ok: // the data that the write compares is unavailable
 		case got.err == nil:
 			o.proj, o.known = got.p, true
 			if got.resolved != nil {
@@ -301,6 +330,12 @@ func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
 			qu.emit(core.Reply{To: r, Epoch: qu.Epoch(), Body: body, Bulk: bulk, Sections: op.sections})
 		}
 	}
+}
+
+// failOp completes an operation with an error.
+func (qu *queue) failOp(op *operation, err *wire.Error) outcome {
+	qu.endOp(op, nil, nil, err)
+	return finished
 }
 
 // runAll starts every operation that is ready, in arrival order.

@@ -102,13 +102,13 @@ func (c *chaos) do(format string, args ...any) {
 		if strings.HasSuffix(out, " rows") || strings.HasSuffix(out, " items") {
 			c.fail("a limit was exceeded")
 		}
-		what, answer, _ := strings.Cut(out, ": ")
+		what, reply, _ := strings.Cut(out, ": ")
 		f := strings.Fields(what)
-		if len(f) == 4 && f[1] == "append" && strings.HasPrefix(answer, "done") {
+		if len(f) == 4 && f[1] == "append" && strings.HasPrefix(reply, "done") {
 			c.acked[f[3]] = true
 			delete(c.open, f[3])
 		}
-		if len(f) == 4 && f[1] == "append" && answer == "forgotten" {
+		if len(f) == 4 && f[1] == "append" && reply == "forgotten" {
 			delete(c.open, f[3]) // the append may or may not have been executed
 		}
 	}

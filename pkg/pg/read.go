@@ -11,19 +11,17 @@ import (
 // startRead starts a read if the object can be locked and the lease is held. The lease check is reliable because the
 // clock was read after the current batch of events was dequeued (8.1, 16.2). Without a lease, the read waits instead of
 // failing.
-func (qu *queue) startRead(o *object, op *operation) bool {
+func (qu *queue) startRead(o *object, op *operation) outcome {
 	if o.writers > 0 || !qu.lease.isHeld() {
-		return false
+		return waiting
 	}
-	o.queue = o.queue[1:]
 	o.readers++
-	op.started = true
 	k, steps, bulk, verifies := o.key, op.read.Steps, op.bulk, op.read.Verifies
 	do := func(r store.Reader) any { return readSteps(r, k, steps, bulk, verifies) }
 	op.traced.waited(qu.now)
 	qu.measure(op.traced)
-	qu.gather.readObject(k, core.Read{Do: do, Client: true}, func(res any) {
-		a, ok := res.(*readAnswer)
+	qu.backend.readObject(k, core.Read{Do: do, Client: true}, func(res any) {
+		a, ok := res.(*readResult)
 		o.readers--
 		qu.hasRead(op.traced)
 		if ok && a.err == nil {
@@ -37,35 +35,32 @@ func (qu *queue) startRead(o *object, op *operation) bool {
 			op.sections = a.sections
 			qu.endOp(op, &a.reply, a.bulk, nil)
 		case !ok || qu.handleReadError(k, a.err):
-			op.started = false
-			o.queue = append([]*operation{op}, o.queue...) // retry after the repair
+			o.retry(op) // after the repair
 		default:
 			qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: %v", k, a.err))
 		}
 		qu.run(o)
 	})
-	return true
+	return started
 }
 
-// answerAsRead replies to a write that fails or changes nothing. The reply reveals the object's state without creating
+// replyAsRead replies to a write that fails or changes nothing. The reply reveals the object's state without creating
 // a log entry, so it needs the object's lock and the lease, just as a read does (8.2, H8). If the object changed while
 // the write was waiting for the lock, the write may have to be executed after all.
-func (qu *queue) answerAsRead(o *object, op *operation) bool {
+func (qu *queue) replyAsRead(o *object, op *operation) outcome {
 	if o.writers > 0 || !qu.lease.isHeld() {
-		return false
+		return waiting
 	}
 	if !o.known {
 		qu.load(o)
-		return false
+		return waiting
 	}
 	_, changes, _, results := o.proj.plan(op.write.Steps, op.bulk)
 	if results == nil && len(changes) > 0 {
-		op.asRead = false
-		return true
+		return mustWrite
 	}
-	o.queue = o.queue[1:]
 	qu.endOp(op, &wire.WriteReply{Version: o.proj.version, Results: results, Times: op.traced.result(qu.now)}, nil, nil)
-	return true
+	return finished
 }
 
 // handleReadError starts repairing a corrupt object from another replica, as if the object were missing (8.3). It
@@ -74,14 +69,14 @@ func (qu *queue) handleReadError(k store.Key, err error) bool {
 	if qu.restorer.resume(k, err) {
 		return true
 	}
-	var damage *store.CorruptError
-	if !errors.As(err, &damage) {
+	var corruption *store.CorruptError
+	if !errors.As(err, &corruption) {
 		qu.logWarn("pg cannot read an object", "object", k.String(), "err", err)
 		return false
 	}
-	qu.counts.damaged++
+	qu.counts.corrupt++
 	qu.logWarn("pg found a corrupt object", "object", k.String(), "err", err)
-	if damage.Part == store.PartObject {
+	if corruption.Part == store.PartObject {
 		qu.group.markUnsure(nil)
 	}
 	return qu.recovery.repairOwn(k)

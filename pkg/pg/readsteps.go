@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// readAnswer is the result of a read.
-type readAnswer struct {
+// readResult is the result of a read.
+type readResult struct {
 	reply wire.ReadReply
 	bulk  []byte
 	err   error // the store could not read the object
@@ -29,12 +29,12 @@ const pairOverhead = 16
 
 // readSteps executes a read's steps, including comparisons, against a stored object. It runs on a reader goroutine
 // outside the core, so it may only use the reader and immutable values. verifies is wire.Read.Verifies.
-func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte, verifies bool) *readAnswer {
+func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte, verifies bool) *readResult {
 	p, err := project(r, k)
 	if err != nil {
-		return &readAnswer{err: err}
+		return &readResult{err: err}
 	}
-	a := &readAnswer{reply: wire.ReadReply{Version: p.version, Size: p.size, Modified: p.modified}}
+	a := &readResult{reply: wire.ReadReply{Version: p.version, Size: p.size, Modified: p.modified}}
 	a.reply.Results = make([]wire.Result, 0, len(steps))
 	for i, s := range steps {
 		if verifies && i == len(steps)-1 && a.locate(r, k, &p, s) {
@@ -69,7 +69,7 @@ func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte, veri
 
 // locate tries to answer a step with sections of the store's file, which the OSD neither copies nor verifies (8.3). It
 // does so only if the client can verify them instead: the object has a checksum, and the step reads to its end.
-func (a *readAnswer) locate(r store.Reader, k store.Key, p *projected, s wire.Step) bool {
+func (a *readResult) locate(r store.Reader, k store.Key, p *projected, s wire.Step) bool {
 	n := p.size - min(s.Offset, p.size)
 	sum, _ := p.attr(wire.SumAttr)
 	fits := len(a.reply.Results) < maxSteps && uint64(len(a.bulk))+n <= store.MaxWrite

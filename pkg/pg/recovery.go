@@ -14,12 +14,12 @@ import (
 // missing on other replicas.
 type recovery struct {
 	*host
-	own     *localCopy
+	own     *localReplica
 	group   *group
 	clients traffic
 	writes  ordering
 	scrub   scrubs
-	gather  shardReads
+	backend recoveryBackend
 
 	reservations reservations
 	pace         pace
@@ -33,7 +33,6 @@ type recovery struct {
 	unfound       map[store.Key]lostObject    // objects that no reachable replica has
 	repairing     map[store.Key]bool          // locally corrupt objects whose needed version is not known yet
 	pushNotBefore map[store.Key]time.Duration // earliest retry time for objects that could not be pushed
-	decoded       map[store.Key]bool          // objects that isDecodable has read, or is reading (false)
 	pushRounds    uint64                      // last value assigned to transfer.round
 	// rejectedPart is the store space, in bytes, needed by the last pulled part of an object, if that part was rejected
 	// because the local store is too full. Otherwise it is 0.
@@ -44,9 +43,9 @@ type recovery struct {
 }
 
 // init wires recovery and its inner parts to the primary's other parts.
-func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scrubs, gather shardReads) {
+func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scrubs, backend recoveryBackend) {
 	*rec = recovery{
-		host: g.host, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub, gather: gather,
+		host: g.host, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub, backend: backend,
 		reservations: newReservations(g, forRecovery), pace: pace{host: g.host},
 		backfill: backfill{host: g.host, own: g.own, group: g, clients: clients, recovery: rec},
 		reverter: reverter{host: g.host, own: g.own, group: g, writes: writes, recovery: rec},
@@ -55,39 +54,39 @@ func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scru
 
 // transfer is an object being pulled to the primary, or pushed from it to one replica.
 type transfer struct {
-	key          store.Key
-	need         wire.PGVersion // version that the destination is missing
-	source       storedAs       // what to pull; see isPlain
-	reverts      bool           // the source is pulled in place of the needed version, which stays missing
-	stored       bool           // the pulled object is durable
-	copies       []heldCopy     // what the OSDs have that do not have the needed version
-	to           *peer          // destination; nil for the primary
-	from         osdmap.OSDID   // source of the current part, when pulling
-	tried        []osdmap.OSDID // OSDs that do not have the object
-	damagedAt    []osdmap.OSDID // OSDs on which the current part is corrupt
-	damaged      bool           // an earlier attempt to pull the object from another source met corruption
-	destroys     bool           // the push may start, although the destination will remove its old copy first
-	round        uint64         // distinguishes this transfer from earlier ones with the same object and destination
-	current      part           // the part in flight
-	next         part           // the next part to transfer
-	partBytes    int            // erasure-coded pools: the most data in one part
-	bytes        uint64         // bytes sent so far
-	growth       uint64         // bytes of store space needed by the last part pushed
-	began        time.Duration  // when the transfer started
-	sent         time.Duration  // when the last message was sent
-	sentBytes    int            // data in the last part pushed
-	reading      bool           // the store is being read
-	awaitsAnswer bool           // a message has been sent and is awaiting a reply
-	batch        uint64         // backfill batch number; 0 for recovery
-	delete       bool           // the destination must delete the object
-	client       bool           // a client is waiting for the object
-	attempted    bool           // the transfer has been tried before; retries are never bundled
+	key         store.Key
+	need        wire.PGVersion // version that the destination is missing
+	source      storedAs       // what to pull; see isPlain
+	reverts     bool           // the source is pulled in place of the needed version, which stays missing
+	stored      bool           // the pulled object is durable
+	replicas    []heldVersion  // what the OSDs have that do not have the needed version
+	to          *peer          // destination; nil for the primary
+	from        osdmap.OSDID   // source of the current part, when pulling
+	tried       []osdmap.OSDID // OSDs that do not have the object
+	corruptAt   []osdmap.OSDID // OSDs on which the current part is corrupt
+	corrupt     bool           // an earlier attempt to pull the object from another source met corruption
+	destroys    bool           // the push may start, although the destination will remove its old copy first
+	round       uint64         // distinguishes this transfer from earlier ones with the same object and destination
+	current     part           // the part in flight
+	next        part           // the next part to transfer
+	partBytes   int            // erasure-coded pools: the most data in one part
+	bytes       uint64         // bytes sent so far
+	growth      uint64         // bytes of store space needed by the last part pushed
+	startedAt   time.Duration  // when the transfer started
+	sent        time.Duration  // when the last message was sent
+	sentBytes   int            // data in the last part pushed
+	reading     bool           // the store is being read
+	awaitsReply bool           // a message has been sent and is awaiting a reply
+	batch       uint64         // backfill batch number; 0 for recovery
+	delete      bool           // the destination must delete the object
+	client      bool           // a client is waiting for the object
+	attempted   bool           // the transfer has been tried before; retries are never bundled
 }
 
 // awaits reports whether p, from the OSD id, is the reply to the transfer's current pull.
 func (tr *transfer) awaits(id osdmap.OSDID, p *wire.PGPush) bool {
 	isPart := tr.current.number == p.Part && (p.Absent || p.Damaged || tr.current.offset == p.Offset)
-	return p.Pulled && tr.awaitsAnswer && tr.from == id && isPart &&
+	return p.Pulled && tr.awaitsReply && tr.from == id && isPart &&
 		tr.source == storedAs{keyIn(tr.key.Pool, p.Object), p.Version}
 }
 
@@ -221,7 +220,7 @@ func (rec *recovery) recoverObject(k store.Key, client bool) {
 	}
 	for _, q := range rec.group.members() {
 		if m, ok := q.missing.need[k]; ok && rec.findTransfer(k, q) == nil && rec.writes.mayPush(k, q) {
-			tr := &transfer{key: k, need: m.Need, to: q, client: client, began: rec.now.Mono}
+			tr := &transfer{key: k, need: m.Need, to: q, client: client, startedAt: rec.now.Mono}
 			rec.addTransfer(tr)
 			rec.push(tr)
 		}
@@ -273,7 +272,7 @@ func (rec *recovery) tick() {
 	rec.pace.refill()
 	rec.reservations.renew()
 	for _, tr := range slices.Clone(rec.active) {
-		if !tr.awaitsAnswer || rec.now.Mono < tr.sent+rec.patience(tr) {
+		if !tr.awaitsReply || rec.now.Mono < tr.sent+rec.patience(tr) {
 			continue
 		}
 		if tr.to != nil {
@@ -294,5 +293,5 @@ func (rec *recovery) handleLocalGrant() bool { return rec.reservations.handleLoc
 
 // handleReserve handles a member's reply to a reservation request.
 func (rec *recovery) handleReserve(from osdmap.OSDID, v *wire.PGReserve) {
-	rec.reservations.handleAnswer(from, v.Step)
+	rec.reservations.handleReply(from, v.Step)
 }

@@ -12,7 +12,7 @@ import (
 // partRead is the result of reading one part of an object from a store.
 type partRead struct {
 	absent    bool           // the store does not have the object at the needed version
-	damaged   bool           // the entire part is corrupt
+	corrupt   bool           // the entire part is corrupt
 	have      wire.PGVersion // if absent: the version that the store has instead
 	truncated bool           // the part was cut short by corruption
 	data      []byte
@@ -23,6 +23,12 @@ type partRead struct {
 	last      bool   // this is the object's last part
 	size      uint64 // size of the whole object
 	modified  osdmap.UnixMilli
+}
+
+// partReader returns a function that reads a part of an object.
+func (h *host) partReader(k store.Key, need wire.PGVersion, at part) func(store.Reader) any {
+	pool, max := h.poolType, h.settings.PushBytes
+	return func(r store.Reader) any { return pool.readPart(r, k, need, at, max) }
 }
 
 // readPart reads one part of an object. The first part carries the attributes; data comes next, and the omap last. It
@@ -40,7 +46,7 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		for _, a := range attrs {
 			got.attrs = append(got.attrs, wire.Pair{Name: a.Name, Value: a.Value})
 		}
-		if got.check(info, err, need); got.absent || got.damaged {
+		if got.check(info, err, need); got.absent || got.corrupt {
 			return got
 		}
 	}
@@ -50,7 +56,7 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		got.truncated = true // only the attributes are intact
 		return got
 	}
-	if got.check(info, err, need); got.absent || got.damaged {
+	if got.check(info, err, need); got.absent || got.corrupt {
 		return got
 	}
 	got.next.offset += uint64(len(got.data))
@@ -68,7 +74,7 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		got.truncated = true // everything except the omap is intact
 		return got
 	default:
-		got.damaged = true // treat any error as corruption; if the store has failed, the OSD exits anyway
+		got.corrupt = true // treat any error as corruption; if the store has failed, the OSD exits anyway
 		return got
 	}
 	got.addRows(rows, more)
@@ -84,22 +90,22 @@ func (g *partRead) addRows(rows []store.Row, more bool) {
 	g.last = !more
 }
 
-// check interprets the result of a store read. It sets g.absent or g.damaged if the needed version could not be read,
+// check interprets the result of a store read. It sets g.absent or g.corrupt if the needed version could not be read,
 // and records the object's size otherwise.
 func (g *partRead) check(info store.Info, err error, need wire.PGVersion) {
 	switch {
 	case errors.Is(err, store.ErrNotFound) || err == nil && wire.PGVersion(info.Version) != need:
 		*g = partRead{absent: true, have: wire.PGVersion(info.Version)}
 	case err != nil:
-		*g = partRead{damaged: true} // treat any error as corruption; if the store has failed, the OSD exits anyway
+		*g = partRead{corrupt: true} // treat any error as corruption; if the store has failed, the OSD exits anyway
 	default:
 		g.size, g.modified = info.Size, info.Modified
 	}
 }
 
 func isCorrupt(err error) bool {
-	var damage *store.CorruptError
-	return errors.As(err, &damage)
+	var corruption *store.CorruptError
+	return errors.As(err, &corruption)
 }
 
 // wholeBlocks returns a length close to max such that a read from off ends on a block boundary.
@@ -115,9 +121,9 @@ func wholeBlocks(off uint64, max int) uint64 {
 // may recycle it afterwards.
 func readData(r store.Reader, k store.Key, off, n uint64) ([]byte, store.Info, error) {
 	data, info, err := store.ReadOnce(r, nil, k, off, n)
-	var damage *store.CorruptError
-	if errors.As(err, &damage) && damage.Part == store.PartData && damage.Off > off {
-		return store.ReadOnce(r, nil, k, off, damage.Off-off)
+	var corruption *store.CorruptError
+	if errors.As(err, &corruption) && corruption.Part == store.PartData && corruption.Off > off {
+		return store.ReadOnce(r, nil, k, off, corruption.Off-off)
 	}
 	return data, info, err
 }
@@ -152,7 +158,7 @@ const fewRows = 64
 func (g *partRead) fill(p *wire.PGPush) {
 	p.Offset, p.Attrs, p.Rows, p.Last = g.offset, g.attrs, g.rows, g.last
 	p.Size, p.Modified, p.NextRow = g.size, g.modified, g.next.row
-	p.Absent, p.Damaged, p.Have = g.absent, g.damaged, g.have
+	p.Absent, p.Damaged, p.Have = g.absent, g.corrupt, g.have
 }
 
 // addPart adds a part's writes to a transaction. The first part replaces what is stored under k.

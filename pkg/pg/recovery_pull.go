@@ -17,7 +17,7 @@ func (rec *recovery) sources(k store.Key) []osdmap.OSDID {
 		}
 	}
 	for _, q := range rec.group.peers {
-		if !slices.Contains(ids, q.id) && q.info != nil && !q.hasNoCopy {
+		if !slices.Contains(ids, q.id) && q.info != nil && !q.hasNoReplica {
 			ids = append(ids, q.id)
 		}
 	}
@@ -26,7 +26,7 @@ func (rec *recovery) sources(k store.Key) []osdmap.OSDID {
 
 // startPull adds a transfer to this OSD, and requests its first part.
 func (rec *recovery) startPull(tr *transfer) {
-	tr.from, tr.began = osdmap.NoOSD, rec.now.Mono
+	tr.from, tr.startedAt = osdmap.NoOSD, rec.now.Mono
 	rec.addTransfer(tr)
 	rec.pull(tr)
 }
@@ -44,8 +44,8 @@ func (rec *recovery) pull(tr *transfer) {
 		rec.readOwnPart(tr)
 		return
 	}
-	tr.sent, tr.awaitsAnswer = rec.now.Mono, true
-	if rec.tryBundle(tr, rec.group.peerOf(tr.from)) {
+	tr.sent, tr.awaitsReply = rec.now.Mono, true
+	if rec.backend.bundle(tr, rec.group.peerOf(tr.from)) {
 		return
 	}
 	rec.group.sendTo(tr.from, wire.Control, wire.TypePGPull, &wire.PGPull{
@@ -58,14 +58,14 @@ func (rec *recovery) pull(tr *transfer) {
 // is a clone and some replica still has the version that it preserves (25.9).
 func (rec *recovery) sourcesExhausted(tr *transfer) {
 	rec.endTransfer(tr)
-	k, damaged := tr.key, len(tr.damagedAt) > 0 || tr.damaged
+	k, corrupt := tr.key, len(tr.corruptAt) > 0 || tr.corrupt
 	switch {
 	case tr.reverts:
 	case tr.isPlain() && rec.own.equalsOldHead(k):
 		head := storedAs{k.Head(), wire.PGVersion(k.Clone)}
-		rec.startPull(&transfer{key: k, need: tr.need, source: head, client: tr.client, damaged: damaged})
+		rec.startPull(&transfer{key: k, need: tr.need, source: head, client: tr.client, corrupt: corrupt})
 	default:
-		rec.markUnfound(k, lostObject{need: tr.need, damaged: damaged, copies: tr.copies})
+		rec.markUnfound(k, lostObject{need: tr.need, corrupt: corrupt, replicas: tr.replicas})
 	}
 }
 
@@ -73,7 +73,7 @@ func (rec *recovery) sourcesExhausted(tr *transfer) {
 // are preferred over the local one.
 func (rec *recovery) nextSource(tr *transfer) osdmap.OSDID {
 	for _, id := range append(rec.sources(tr.source.key), rec.cfg.OSD) {
-		if !slices.Contains(tr.tried, id) && !slices.Contains(tr.damagedAt, id) {
+		if !slices.Contains(tr.tried, id) && !slices.Contains(tr.corruptAt, id) {
 			return id
 		}
 	}
@@ -83,14 +83,14 @@ func (rec *recovery) nextSource(tr *transfer) osdmap.OSDID {
 // readOwnPart reads a part from the local replica. It is the fallback when no other replica has an intact copy.
 func (rec *recovery) readOwnPart(tr *transfer) {
 	at := tr.current
-	tr.awaitsAnswer = false
+	tr.awaitsReply = false
 	rec.afterDurable(func() {
 		rec.read(rec.partReader(tr.source.key, tr.source.version, at), func(res any) {
 			push, got := &wire.PGPush{Part: at.number}, res.(*partRead)
 			got.fill(push)
 			switch {
 			case rec.findTransfer(tr.key, nil) != tr:
-			case got.damaged && at.number == 0: // a corrupt record does not show that this OSD ever had the version
+			case got.corrupt && at.number == 0: // a corrupt record does not show that this OSD ever had the version
 				tr.tried, tr.from = append(tr.tried, rec.cfg.OSD), osdmap.NoOSD
 				rec.pull(tr)
 			default:
@@ -105,7 +105,7 @@ func (rec *recovery) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []by
 	rec.cfg.Parts.note(len(bulk), rec.now.Mono)
 	for _, tr := range rec.activeByHash[p.Object.Hash] {
 		if tr.to == nil && tr.awaits(id, p) {
-			tr.awaitsAnswer = false
+			tr.awaitsReply = false
 			rec.acceptPart(tr, p, bulk)
 			return
 		}
@@ -114,9 +114,13 @@ func (rec *recovery) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []by
 
 // acceptPart stores the part that a source has returned, provided that the object is still missing.
 func (rec *recovery) acceptPart(tr *transfer, p *wire.PGPush, bulk []byte) {
-	rec.withData(tr, p, bulk, func(data []byte) {
+	var received []byte // the buffer to recycle once the part is stored
+	if p.Pulled {
+		received = bulk
+	}
+	rec.backend.preparePart(tr, p, bulk, func(data []byte) {
 		if rec.own.missing.needs(tr.key, tr.need) && rec.own.expects(tr.key, p) {
-			rec.storePart(tr, p, data)
+			rec.storePart(tr, p, data, received)
 		} else {
 			rec.endTransfer(tr)
 		}
@@ -126,7 +130,7 @@ func (rec *recovery) acceptPart(tr *transfer, p *wire.PGPush, bulk []byte) {
 // storePart stores a pulled part and requests the next one. If the source reports that the part is corrupt, storePart
 // asks another replica instead. Mixing parts from different replicas is safe because replicas with the same version
 // have identical content.
-func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
+func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []byte) {
 	isMark := func(a wire.Pair) bool { return a.Name == attrRestoring }
 	if p.Absent || p.Damaged || tr.source.key != tr.key && slices.ContainsFunc(p.Attrs, isMark) { // see 25.9
 		rec.skipSource(tr, p)
@@ -150,14 +154,14 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 	t := rec.own.addPart(k, p, bulk)
 	if !p.Last {
 		tr.current = part{p.Part + 1, p.Offset + uint64(len(bulk)), p.NextRow}
-		tr.damagedAt, tr.from = nil, osdmap.NoOSD
-		rec.submit(t, func() { rec.recycleReceived(p, bulk) })
+		tr.corruptAt, tr.from = nil, osdmap.NoOSD
+		rec.submit(t, func() { rec.recycle(received) })
 		rec.pull(tr)
 		return
 	}
 	stored := func() {
 		rec.pulled(tr)
-		rec.recycleReceived(p, bulk)
+		rec.recycle(received)
 	}
 	if tr.reverts {
 		rec.submit(t, stored)
@@ -171,17 +175,17 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 func (rec *recovery) skipSource(tr *transfer, p *wire.PGPush) {
 	k, id, q := tr.key, tr.from, rec.group.peerOf(tr.from)
 	if p.Damaged {
-		tr.damagedAt = append(tr.damagedAt, id)
+		tr.corruptAt = append(tr.corruptAt, id)
 	} else {
 		tr.tried = append(tr.tried, id)
 	}
 	if p.Absent && (q == nil || q.keeps || !p.Have.IsZero()) { // an older release does not say what it has
-		tr.copies = append(tr.copies, heldCopy{id, p.Have})
+		tr.replicas = append(tr.replicas, heldVersion{id, p.Have})
 	}
 	switch {
 	case !tr.isPlain() || q == nil || !q.isMember() || q.target || q.missing.has(k):
 	case p.Damaged: // a second replica is corrupt, so the next scrub checks all objects
-		rec.scrub.noteDamagedCopy()
+		rec.scrub.noteCorruptReplica()
 	case q.activated && !q.info.Unsure:
 		rec.group.markUnsure(q)
 	}
@@ -193,13 +197,6 @@ func (rec *recovery) skipSource(tr *transfer, p *wire.PGPush) {
 func (rec *recovery) pulled(tr *transfer) {
 	tr.stored = true
 	rec.endTransfer(tr)
-	rec.pace.transferred(tr.bytes, tr.began, tr.client)
+	rec.pace.transferred(tr.bytes, tr.startedAt, tr.client)
 	rec.clients.runKey(tr.key)
-}
-
-// recycleReceived releases the data of a stored part if the data arrived in the reply to a pull.
-func (rec *recovery) recycleReceived(p *wire.PGPush, bulk []byte) {
-	if p.Pulled && !rec.isErasure() {
-		rec.recycle(bulk)
-	}
 }

@@ -15,7 +15,7 @@ func (rec *recovery) push(tr *transfer) {
 	if tr.reading {
 		return
 	}
-	tr.reading, tr.awaitsAnswer = true, false
+	tr.reading, tr.awaitsReply = true, false
 	if tr.round == 0 {
 		rec.pushRounds++
 		tr.round = rec.pushRounds
@@ -24,23 +24,19 @@ func (rec *recovery) push(tr *transfer) {
 		rec.pushDelete(tr)
 		return
 	}
-	if rec.tryBundle(tr, tr.to) {
+	if rec.backend.bundle(tr, tr.to) {
 		return
 	}
 	at := tr.current
 	rec.read(rec.partReader(tr.key, tr.need, at), func(res any) {
 		got := res.(*partRead)
-		if got.absent || got.damaged || got.truncated {
+		if got.absent || got.corrupt || got.truncated {
 			rec.cannotPush(tr, got)
-			return
-		}
-		if !got.last && !tr.to.keeps && !tr.destroys && !rec.isErasure() {
-			rec.prepareDestructivePush(tr)
 			return
 		}
 		push := &wire.PGPush{Part: at.number}
 		got.fill(push)
-		rec.withData(tr, push, got.data, func(data []byte) {
+		rec.backend.preparePart(tr, push, got.data, func(data []byte) {
 			tr.reading, tr.next = false, part{got.next.number, at.offset + uint64(len(data)), got.next.row}
 			rec.sendPush(tr, push, data)
 		})
@@ -70,7 +66,7 @@ func (rec *recovery) prepareDestructivePush(tr *transfer) {
 		if tr.reading = false; res.(bool) {
 			rec.push(tr)
 		} else {
-			rec.cannotPush(tr, &partRead{damaged: true})
+			rec.cannotPush(tr, &partRead{corrupt: true})
 		}
 	})
 }
@@ -92,7 +88,7 @@ func (rec *recovery) pushDelete(tr *transfer) {
 	}, func(res any) {
 		tr.reading = false
 		if !res.(bool) || rec.own.missing.has(k) {
-			rec.cannotPush(tr, &partRead{damaged: true})
+			rec.cannotPush(tr, &partRead{corrupt: true})
 			return
 		}
 		rec.sendPush(tr, &wire.PGPush{Delete: true, Last: true}, nil)
@@ -103,7 +99,7 @@ func (rec *recovery) pushDelete(tr *transfer) {
 func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
 	push.Urgent, tr.growth = tr.client, rec.partGrowth(tr.key, push, data)
-	tr.sent, tr.sentBytes, tr.awaitsAnswer = rec.now.Mono, len(data), true
+	tr.sent, tr.sentBytes, tr.awaitsReply = rec.now.Mono, len(data), true
 	rec.pace.spend(len(data))
 	rec.group.sendTo(tr.to.id, wire.Bulk, wire.TypePGPush, push, data)
 	tr.bytes = push.Offset + uint64(len(data))
@@ -121,7 +117,7 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	if got.absent {
 		rec.logWarn("pg cannot push an object: the stored version is different", "object", tr.key.String(), "need", tr.need.String())
 	} else {
-		rec.counts.damaged++
+		rec.counts.corrupt++
 	}
 	last := rec.own.lastLogged(tr.key)
 	switch {
@@ -152,7 +148,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		return
 	}
 	tr := rec.findTransfer(k, q)
-	if tr == nil || tr.need != a.Version || tr.batch != a.Batch || tr.round != a.Go || !tr.awaitsAnswer || !a.Refused && a.Part != tr.current.number {
+	if tr == nil || tr.need != a.Version || tr.batch != a.Batch || tr.round != a.Go || !tr.awaitsReply || !a.Refused && a.Part != tr.current.number {
 		return
 	}
 	rec.cfg.Parts.note(tr.sentBytes, rec.now.Mono)
@@ -175,7 +171,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 			rec.backfill.batches[id].pushDone(tr)
 			return
 		}
-		rec.pace.transferred(tr.bytes, tr.began, tr.client)
+		rec.pace.transferred(tr.bytes, tr.startedAt, tr.client)
 		q.missing.remove(k)
 		q.complete = completeUpto(q.acked, &q.missing)
 		rec.writes.completeWrites()

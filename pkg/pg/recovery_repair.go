@@ -108,14 +108,14 @@ func (rec *recovery) removeStale(k store.Key) {
 // makeMissing marks a corrupt local object as missing, so that recovery replaces it.
 func (rec *recovery) makeMissing(k store.Key, need wire.PGVersion) {
 	var t store.Txn
-	rec.own.changeMissing(&t, map[store.Key]*wire.PGMissing{k: damagedHere(k, need)})
+	rec.own.changeMissing(&t, map[store.Key]*wire.PGMissing{k: corruptHere(k, need)})
 	rec.submit(&t, nil)
 	rec.demand(k)
 }
 
-// isDamagedEverywhere reports whether an object has replicas but none of them is intact.
-func (rec *recovery) isDamagedEverywhere(k store.Key) bool {
-	return rec.unfound[k].damaged && !rec.unfound[k].reverting || rec.scrub.isUnrepairable(k)
+// isCorruptEverywhere reports whether an object has replicas but none of them is intact.
+func (rec *recovery) isCorruptEverywhere(k store.Key) bool {
+	return rec.unfound[k].corrupt && !rec.unfound[k].reverting || rec.scrub.isUnrepairable(k)
 }
 
 // isRepairing reports whether an object is corrupt locally but not yet marked missing.

@@ -9,7 +9,7 @@ import (
 // pushes.
 type recoveryReplica struct {
 	*host
-	own *localCopy
+	own *localReplica
 
 	batch    uint64                  // number of the current backfill batch
 	incoming map[store.Key]*incoming // objects that are being pushed to this replica

@@ -34,7 +34,7 @@ func (rec *recovery) pullsWaitForSpace() bool {
 
 // isTooFull reports whether a member needs objects that it has no space for.
 func (rec *recovery) isTooFull(q *peer) bool {
-	return forRecovery.needs(q) && rec.reservations.isRefusedBy(q)
+	return forRecovery.needs(q) && rec.reservations.isRejectedBy(q)
 }
 
 // tooFullOSDs returns the OSDs on which recovery or backfill is waiting for space.

@@ -35,7 +35,7 @@ func (rec *recovery) states() states {
 		case !q.needsBackfill():
 		case rec.reservations.isGrantedBy(q) && rec.backfill.isAllowed():
 			s |= sBackfilling
-		case rec.reservations.isRefusedBy(q):
+		case rec.reservations.isRejectedBy(q):
 			s |= sBackfillFull
 		default:
 			s |= sBackfillWait
@@ -47,8 +47,8 @@ func (rec *recovery) states() states {
 	return s
 }
 
-// countLacking counts the object replicas that are missing (degraded) or stored on the wrong OSD (misplaced) (10.7).
-func (rec *recovery) countLacking() (degraded, misplaced uint64) {
+// countMissing counts the object replicas that are missing (degraded) or stored on the wrong OSD (misplaced) (10.7).
+func (rec *recovery) countMissing() (degraded, misplaced uint64) {
 	objects := rec.own.stats.Objects
 	degraded = rec.countDegraded()
 	short := max(0, int(rec.iv.Size)-len(rec.iv.Acting))

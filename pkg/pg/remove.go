@@ -126,7 +126,7 @@ func (pg *PG) poolRemoved() {
 		return
 	}
 	pg.stop(wire.NoPool.Errorf("pool %d was removed", pg.cfg.PG.Pool))
-	pg.rep = newReplica(&pg.own, &pg.bounds)
+	pg.rep = newReplica(pg)
 	if pg.removing == nil {
 		pg.startRemoval()
 	} else {

@@ -13,31 +13,29 @@ import (
 // or a stray. It handles peering messages itself and dispatches all other messages to its components.
 type replica struct {
 	*host
-	own    *localCopy
+	own    *localReplica
 	bounds *leaseBounds
 
 	activated     bool          // the transaction that activates this replica has been submitted to the store
 	round         uint64        // peering round of the activation
-	newestRound   uint64        // erasure-coded pools: the newest round that the primary has used; see enterRound
 	lease         wire.PGLease  // lease acknowledgement to send with the activation's reply
 	lastAnnounced time.Duration // when this replica, as a stray, last announced itself to the primary
 
 	pages wire.PGActivate // the pages of an activation that have arrived so far
 
 	writer        subWriter
-	reader        subReader
 	recovery      recoveryReplica
 	scrub         scrubReplica
 	recoveryGrant grant
 	scrubGrant    grant
+	backend       replicaBackend
 }
 
 // newReplica returns a replica whose components are initialized, but which is not yet activated.
-func newReplica(own *localCopy, bounds *leaseBounds) *replica {
-	h := own.host
-	rep := &replica{host: h, own: own, bounds: bounds}
+func newReplica(pg *PG) *replica {
+	h, own := &pg.host, &pg.own
+	rep := &replica{host: h, own: own, bounds: &pg.bounds, backend: pg.poolType.forReplica(pg)}
 	rep.writer = subWriter{host: h, own: own, scrub: &rep.scrub}
-	rep.reader = subReader{host: h, own: own}
 	rep.recovery = recoveryReplica{host: h, own: own, incoming: map[store.Key]*incoming{}}
 	rep.scrub = scrubReplica{host: h, own: own, recovery: &rep.recovery}
 	rep.recoveryGrant = grant{host: h, policy: forRecovery}
@@ -55,8 +53,8 @@ func (rep *replica) handle(r core.Received, round uint64) {
 	case *wire.PGHistory:
 		rep.handleHistory(body)
 	case *wire.PGPull: // the primary pulls from strays too
-		if rep.isErasure() && !rep.activated {
-			rep.own.uncover(rep.keyOf(body.Object), body.Need, func() { rep.recovery.handlePull(body) })
+		if !rep.activated {
+			rep.own.backend.uncover(rep.keyOf(body.Object), body.Need, func() { rep.recovery.handlePull(body) })
 			return
 		}
 		rep.recovery.handlePull(body)
@@ -175,17 +173,11 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 		return
 	}
 	var t store.Txn
-	auth := &pglog{tail: a.Since, entries: a.Entries}
-	ownHead := rep.own.log.head()
 	rep.own.mergeHistory(&a.Info)
-	switch {
-	case a.Restart:
-		rep.own.replaceLog(&t, auth, a.Dups, a.Info.DupTail)
-	case !rep.own.merge(&t, auth):
+	if !rep.own.backend.activate(&t, a) {
 		rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{Apart: true, Info: rep.own.describe()}, nil)
 		return
 	}
-	rep.own.activateShard(&t, a.Shard, a.Info.Settled, ownHead, a.Target)
 	rep.own.info.LES = rep.iv.First
 	rep.own.confirm()
 	rep.own.putInfo(&t)
@@ -206,7 +198,7 @@ func (rep *replica) ackActivation(a *wire.PGActivate) {
 		rep.sendActivated(a)
 		return
 	}
-	rep.own.checkUndone(func() { rep.sendActivated(a) })
+	rep.own.resolveUnchecked(func() { rep.sendActivated(a) })
 }
 
 func (rep *replica) sendActivated(a *wire.PGActivate) {
@@ -229,17 +221,14 @@ func (rep *replica) handleHistory(h *wire.PGHistory) {
 	}
 	newer := h.HistoryLES > rep.own.info.HistoryLES || h.LEC > rep.own.info.LEC || h.Cleared > rep.own.info.Cleared
 	compared := h.Scrubbed > rep.own.info.Scrubbed && h.Inconsistent == 0
-	newer = newer || !rep.own.isSettled(h.Settled)
+	newer = newer || h.Settled.Compare(rep.own.info.Settled) > 0
 	if newer || h.Scrubbed > rep.own.info.Scrubbed || h.DeepScrubbed > rep.own.info.DeepScrubbed {
 		rep.own.mergeHistory(&wire.PGInfo{
 			HistoryLES: h.HistoryLES, LEC: h.LEC, Cleared: h.Cleared,
 			Scrubbed: h.Scrubbed, DeepScrubbed: h.DeepScrubbed, Inconsistent: h.Inconsistent,
 		})
 		var t store.Txn
-		rep.own.settle(&t, h.Settled)
-		if h.HistoryLES >= rep.iv.First {
-			rep.own.forgetOwnHead()
-		}
+		rep.own.backend.settle(&t, h)
 		if compared {
 			rep.own.clearUnsure(&t)
 		}

@@ -36,9 +36,9 @@ var (
 const (
 	reservationRenew    = 2 * time.Second  // interval between renewals
 	reservationLifetime = 10 * time.Second // a reservation expires after this long without a renewal
-	// longestRefusal is the longest that the primary waits before retrying a member that rejected a request for lack of
-	// space. It retries even if the member is still too full, because the next object may be small enough to fit.
-	longestRefusal = time.Minute
+	// longestRejection is the longest that the primary waits before retrying a member that rejected a request for lack
+	// of space. It retries even if the member is still too full, because the next object may be small enough to fit.
+	longestRejection = time.Minute
 )
 
 // reservations tracks the reservations that a primary has requested for one kind of work.
@@ -53,11 +53,11 @@ type reservations struct {
 
 // reservation is the primary's view of one reservation.
 type reservation struct {
-	requested    bool
-	granted      bool
-	sent         time.Duration // when it was last requested or renewed
-	refusedUntil time.Duration // after a rejection, the earliest time to ask again
-	refusedBytes uint64        // size in bytes of the rejected push; 0 if the reservation request itself was rejected
+	requested     bool
+	granted       bool
+	sent          time.Duration // when it was last requested or renewed
+	rejectedUntil time.Duration // after a rejection, the earliest time to ask again
+	rejectedBytes uint64        // size in bytes of the rejected push; 0 if the reservation request itself was rejected
 }
 
 // newReservations returns an empty set of reservations.
@@ -76,7 +76,7 @@ func (rs *reservations) request() {
 		return
 	}
 	for _, q := range rs.group.members() {
-		if !rs.policy.needs(q) || rs.isGrantedBy(q) || rs.isRefusedBy(q) {
+		if !rs.policy.needs(q) || rs.isGrantedBy(q) || rs.isRejectedBy(q) {
 			continue
 		}
 		if r := rs.remote[q.id]; !r.requested || rs.now.Mono >= r.sent+reservationRenew {
@@ -140,7 +140,7 @@ func (rs *reservations) releaseAt(q *peer) {
 // next request to that member.
 func (rs *reservations) backOff(q *peer, bytes uint64) {
 	rs.releaseAt(q)
-	rs.set(q, reservation{refusedUntil: rs.now.Mono + rs.settings.RetryFull, refusedBytes: bytes})
+	rs.set(q, reservation{rejectedUntil: rs.now.Mono + rs.settings.RetryFull, rejectedBytes: bytes})
 }
 
 // handleLocalGrant records that this OSD has granted the local reservation. It returns false if the reservation is no
@@ -150,8 +150,8 @@ func (rs *reservations) handleLocalGrant() bool {
 	return rs.local.granted
 }
 
-// handleAnswer handles a member's grant or rejection. It reports whether the reservation was newly granted.
-func (rs *reservations) handleAnswer(from osdmap.OSDID, step wire.Reserving) bool {
+// handleReply handles a member's grant or rejection. It reports whether the reservation was newly granted.
+func (rs *reservations) handleReply(from osdmap.OSDID, step wire.Reserving) bool {
 	q, r := rs.group.peerOf(from), rs.remote[from]
 	if q == nil || !r.requested {
 		return false
@@ -163,15 +163,15 @@ func (rs *reservations) handleAnswer(from osdmap.OSDID, step wire.Reserving) boo
 		return true
 	case step == wire.ReserveRefuse && rs.policy.takesSpace:
 		rs.sometimes("pg is refused a reservation")
-		rs.set(q, reservation{refusedUntil: rs.now.Mono + rs.settings.RetryFull})
+		rs.set(q, reservation{rejectedUntil: rs.now.Mono + rs.settings.RetryFull})
 	}
 	return false
 }
 
 // mayStart reports whether enough reservations have been granted for the work to start.
 func (rs *reservations) mayStart() bool {
-	lacks := func(q *peer) bool { return rs.policy.needs(q) && !rs.isGrantedBy(q) }
-	return rs.local.granted && !(rs.policy.waitsForAll && slices.ContainsFunc(rs.group.members(), lacks))
+	isMissing := func(q *peer) bool { return rs.policy.needs(q) && !rs.isGrantedBy(q) }
+	return rs.local.granted && !(rs.policy.waitsForAll && slices.ContainsFunc(rs.group.members(), isMissing))
 }
 
 // isIdle reports whether no reservation is requested or held.
@@ -180,13 +180,13 @@ func (rs *reservations) isIdle() bool { return !rs.local.requested }
 // isGrantedBy reports whether a member has granted its reservation.
 func (rs *reservations) isGrantedBy(q *peer) bool { return rs.remote[q.id].granted }
 
-// isRefusedBy reports whether a member's rejection is still in effect. A rejection lasts for Settings.RetryFull, and is
-// extended by up to longestRefusal while the member reports that it is too full, so that the PG's state does not flap
-// with every retry.
-func (rs *reservations) isRefusedBy(q *peer) bool {
+// isRejectedBy reports whether a member's rejection is still in effect. A rejection lasts for Settings.RetryFull, and
+// is extended by up to longestRejection while the member reports that it is too full, so that the PG's state does not
+// flap with every retry.
+func (rs *reservations) isRejectedBy(q *peer) bool {
 	r, now := rs.remote[q.id], rs.now.Mono
-	return now < r.refusedUntil ||
-		r.refusedUntil > 0 && now < r.refusedUntil+longestRefusal && rs.isPeerTooFullFor(q.id, r.refusedBytes)
+	return now < r.rejectedUntil ||
+		r.rejectedUntil > 0 && now < r.rejectedUntil+longestRejection && rs.isPeerTooFullFor(q.id, r.rejectedBytes)
 }
 
 // describe returns the state of a member's reservation for "pg query": granted, asked, refused, or empty.
@@ -196,7 +196,7 @@ func (rs *reservations) describe(q *peer) string {
 		return "granted"
 	case rs.remote[q.id].requested:
 		return "asked"
-	case rs.isRefusedBy(q):
+	case rs.isRejectedBy(q):
 		return "refused"
 	}
 	return ""

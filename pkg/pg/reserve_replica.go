@@ -25,11 +25,11 @@ func (g *grant) handleReserve(v *wire.PGReserve) {
 		g.release()
 	case v.Step == wire.ReserveAsk && g.policy.takesSpace && (g.isTooFullFor(0, false) || g.buggify(30)):
 		g.release()
-		g.answer(wire.ReserveRefuse)
+		g.reply(wire.ReserveRefuse)
 	case v.Step == wire.ReserveAsk:
 		g.renewed = g.now.Mono
 		if g.granted {
-			g.answer(wire.ReserveGrant)
+			g.reply(wire.ReserveGrant)
 			return
 		}
 		g.requested = true
@@ -43,13 +43,13 @@ func (g *grant) handleReserve(v *wire.PGReserve) {
 func (g *grant) handleLocalGrant() bool {
 	if g.requested {
 		g.granted = true
-		g.answer(wire.ReserveGrant)
+		g.reply(wire.ReserveGrant)
 	}
 	return g.requested
 }
 
-// answer replies to the primary's request.
-func (g *grant) answer(step wire.Reserving) {
+// reply replies to the primary's request.
+func (g *grant) reply(step wire.Reserving) {
 	g.send(g.iv.Primary, wire.Control, wire.TypePGReserve, g.round, &wire.PGReserve{Step: step, Scrub: g.policy.scrub}, nil)
 }
 

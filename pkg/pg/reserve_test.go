@@ -38,7 +38,7 @@ func TestPolicies(t *testing.T) {
 			if send, remote := pg.effects[0].(core.Send); remote {
 				id, _ := pg.osdOf(send.To.Peer)
 				got = append(got, fmt.Sprint(id))
-				rs.handleAnswer(id, wire.ReserveGrant)
+				rs.handleReply(id, wire.ReserveGrant)
 			} else {
 				got = append(got, "this OSD")
 				rs.handleLocalGrant()

@@ -26,7 +26,7 @@ type result struct {
 func newResults() results { return results{byAsker: map[wire.Asker]result{}} }
 
 // addResults records the request results carried by the given log entries.
-func (c *localCopy) addResults(entries []wire.PGEntry) {
+func (c *localReplica) addResults(entries []wire.PGEntry) {
 	for _, e := range entries {
 		if e.Asker.GID != 0 {
 			c.results.byAsker[e.Asker] = result{e.Version, e.Code}
@@ -35,7 +35,7 @@ func (c *localCopy) addResults(entries []wire.PGEntry) {
 }
 
 // removeResults removes the results of divergent entries, which were rolled back.
-func (c *localCopy) removeResults(entries []wire.PGEntry) {
+func (c *localReplica) removeResults(entries []wire.PGEntry) {
 	for _, e := range entries {
 		if c.results.byAsker[e.Asker].version == e.Version {
 			delete(c.results.byAsker, e.Asker)
@@ -44,7 +44,7 @@ func (c *localCopy) removeResults(entries []wire.PGEntry) {
 }
 
 // keepTrimmedResults stores the results of entries that are being trimmed, and drops old results.
-func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
+func (c *localReplica) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 	var rows []store.Row
 	for _, e := range cut {
 		if n := len(c.results.trimmed); e.Asker.GID == 0 || n > 0 && e.Version.Compare(c.results.trimmed[n-1].Version) <= 0 {
@@ -65,7 +65,7 @@ func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 // dropOldResults drops the oldest results, keeping at least MinDups and at most MaxDups. Within those limits it drops
 // results older than DupAge, because no client can still be waiting for them. The entries that a degraded PG keeps
 // beyond MinLog do not count, so that results outlive their entries however long the log is.
-func (c *localCopy) dropOldResults(t *store.Txn) {
+func (c *localReplica) dropOldResults(t *store.Txn) {
 	n := 0
 	for n < len(c.results.trimmed) {
 		left := len(c.results.trimmed) - n + min(len(c.log.entries), c.settings.MinLog)
@@ -81,12 +81,12 @@ func (c *localCopy) dropOldResults(t *store.Txn) {
 }
 
 // isExpired reports whether a result is so old that no client can still be waiting for it.
-func (c *localCopy) isExpired(d *wire.PGDup) bool {
+func (c *localReplica) isExpired(d *wire.PGDup) bool {
 	return int64(c.now.Wall)-int64(d.Modified) > c.settings.DupAge.Milliseconds()
 }
 
 // dropResults drops the n oldest results.
-func (c *localCopy) dropResults(t *store.Txn, n int) {
+func (c *localReplica) dropResults(t *store.Txn, n int) {
 	for _, d := range c.results.trimmed[:n] {
 		if c.results.byAsker[d.Asker].version == d.Version {
 			delete(c.results.byAsker, d.Asker)
@@ -99,7 +99,7 @@ func (c *localCopy) dropResults(t *store.Txn, n int) {
 }
 
 // replaceResults adopts another replica's results.
-func (c *localCopy) replaceResults(t *store.Txn, kept []wire.PGDup, tail wire.PGVersion) {
+func (c *localReplica) replaceResults(t *store.Txn, kept []wire.PGDup, tail wire.PGVersion) {
 	t.DeleteRows(c.cfg.PG, resultPrefix, afterPrefix(resultPrefix))
 	c.results = newResults()
 	c.results.trimmed = slices.Clone(kept)
@@ -112,7 +112,7 @@ func (c *localCopy) replaceResults(t *store.Txn, kept []wire.PGDup, tail wire.PG
 }
 
 // putResults adds the results of all trimmed entries to a transaction.
-func (c *localCopy) putResults(t *store.Txn) {
+func (c *localReplica) putResults(t *store.Txn) {
 	rows := make([]store.Row, len(c.results.trimmed))
 	for i, d := range c.results.trimmed {
 		rows[i] = resultRow(d)

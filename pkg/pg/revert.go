@@ -22,7 +22,7 @@ import (
 // The log entry has no steps. It gives the primary's copy a new version, which the other members are then missing.
 type reverter struct {
 	*host
-	own      *localCopy
+	own      *localReplica
 	group    *group
 	writes   ordering
 	recovery *recovery
@@ -77,7 +77,7 @@ func (v *reverter) handleCommand(to core.Request, mode revertMode) {
 	case v.request != nil:
 		v.fail(to, wire.Denied.Errorf("pg %v: another command is still working on its unfound objects", v.cfg.PG))
 	case v.recovery.countUnfound() == 0:
-		v.answerJSON(to, fmt.Sprintf("pg %v has no unfound objects", v.cfg.PG), []string{})
+		v.replyJSON(to, fmt.Sprintf("pg %v has no unfound objects", v.cfg.PG), []string{})
 	case len(unasked) > 0:
 		v.fail(to, wire.Denied.Errorf("pg %v: %v may have the objects: start these OSDs, or mark them lost", v.cfg.PG, unasked))
 	default:
@@ -206,7 +206,7 @@ func (v *reverter) readFor(r *revert, do func(store.Reader) any, then func(any))
 // verifyOwn checks whether the local copy is the fallback and intact, in which case it needs no transfer and no space.
 func (v *reverter) verifyOwn(r *revert) {
 	k, version := r.key, r.fallbacks[0].version
-	v.readFor(r, func(s store.Reader) any { return statShard(s, k).is(version, 0) && isIntact(s, k) }, func(res any) {
+	v.readFor(r, func(s store.Reader) any { return statRecord(s, k).is(version, 0) && isIntact(s, k) }, func(res any) {
 		r.verified, r.fetched, r.since = true, res.(bool), v.now.Mono
 	})
 }
@@ -231,7 +231,7 @@ func (v *reverter) readFamily(r *revert) {
 // verifySource handles a fallback that is in the middle of a rollback. Its clone is a copy of the rollback's source
 // (25.12), so the source joins the family, and is repaired first if necessary.
 func (v *reverter) verifySource(r *revert, k store.Key) {
-	v.readFor(r, func(s store.Reader) any { return statShard(s, k).isAbsent() || isIntact(s, k) }, func(res any) {
+	v.readFor(r, func(s store.Reader) any { return statRecord(s, k).isAbsent() || isIntact(s, k) }, func(res any) {
 		if res.(bool) || v.recovery.isUnfound(k) || !v.recovery.repairOwn(k) {
 			r.source = k
 		}
@@ -239,7 +239,7 @@ func (v *reverter) verifySource(r *revert, k store.Key) {
 }
 
 // versionsOf returns two versions for each object, one of which changes if the object is written or recovered.
-func (c *localCopy) versionsOf(keys []store.Key) (versions []wire.PGVersion) {
+func (c *localReplica) versionsOf(keys []store.Key) (versions []wire.PGVersion) {
 	for _, k := range keys {
 		var logged wire.PGVersion
 		if e := c.lastLogged(k); e != nil {
@@ -377,7 +377,7 @@ func (v *reverter) reply() {
 		names = append(names, k.String())
 	}
 	for _, to := range req.waiting {
-		v.answerJSON(to, text, names)
+		v.replyJSON(to, text, names)
 	}
 }
 

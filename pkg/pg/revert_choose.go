@@ -26,7 +26,7 @@ type fallback struct {
 
 // fallbacks returns the states that an unfound object may fall back to, in the order in which to try them (5.17).
 func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []fallback {
-	if k.IsClone() || v.isErasure() { // an older version of a clone may be incomplete, and a shard is not a version
+	if !v.recovery.backend.mayRevert(k) {
 		e := v.own.lastLogged(k.Head())
 		mayBeRedundant := k.IsClone() && (e == nil || e.Version == wire.PGVersion(k.Clone))
 		if mode == deleteOnRequest || mayBeRedundant && !v.own.missing.has(k.Head()) {
@@ -36,7 +36,7 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 	}
 	history := v.own.historyOf(k)
 	var all []fallback
-	for _, c := range lost.copies {
+	for _, c := range lost.replicas {
 		if f, ok := v.fallbackOf(k, c, lost, history); ok && !slices.Contains(all, f) {
 			all = append(all, f)
 		}
@@ -59,7 +59,7 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 }
 
 // fallbackOf returns the state that an OSD has of an unfound object, or false if it has none.
-func (v *reverter) fallbackOf(k store.Key, c heldCopy, lost *lostObject, history []wire.PGEntry) (fallback, bool) {
+func (v *reverter) fallbackOf(k store.Key, c heldVersion, lost *lostObject, history []wire.PGEntry) (fallback, bool) {
 	f := fallback{version: c.version}
 	if lost.need.Seq >= unknownSeq { // nothing shows whether the copy is current
 		return f, !c.version.IsZero()
@@ -88,7 +88,7 @@ func (v *reverter) fallbackOf(k store.Key, c heldCopy, lost *lostObject, history
 }
 
 // historyOf returns the log's entries for an object since it was last created, oldest first.
-func (c *localCopy) historyOf(k store.Key) (history []wire.PGEntry) {
+func (c *localReplica) historyOf(k store.Key) (history []wire.PGEntry) {
 	obj := objectOf(k)
 	for i := len(c.log.entries) - 1; i >= 0; i-- {
 		if e := &c.log.entries[i]; e.Object == obj {
@@ -121,10 +121,10 @@ func (v *reverter) hasWitnesses(since, written osdmap.Epoch, lost *lostObject,
 		if replied, _ := v.group.replyOf(m); !replied || !v.isTrusted(m.OSD) {
 			return false
 		}
-		if q := v.group.peerOf(m.OSD); q != nil && q.hasNoCopy {
+		if q := v.group.peerOf(m.OSD); q != nil && q.hasNoReplica {
 			return predates(wire.PGVersion{})
 		}
-		return slices.ContainsFunc(lost.copies, func(c heldCopy) bool { return c.osd == m.OSD && predates(c.version) })
+		return slices.ContainsFunc(lost.replicas, func(c heldVersion) bool { return c.osd == m.OSD && predates(c.version) })
 	}
 	suspects := map[memberStore]bool{}
 	for _, iv := range append(slices.Clone(v.own.info.Past), wire.PGInterval{Last: v.Epoch(), Acting: v.iv.Acting}) {

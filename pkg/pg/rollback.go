@@ -16,7 +16,7 @@ import (
 // data and needs little space. If the source's omap does not fit into that write, rollback_omap.go copies the rest.
 type restorer struct {
 	*host
-	own   *localCopy
+	own   *localReplica
 	group *group
 	queue *queue
 
@@ -55,43 +55,39 @@ func checkRollback(steps []wire.Step) *wire.Error {
 
 // start is like startWrite, for a write that ends with a step for which usesSnapshot holds. The object's state is
 // known.
-func (rs *restorer) start(o *object, op *operation) bool {
+func (rs *restorer) start(o *object, op *operation) outcome {
 	qu, last := rs.queue, len(op.write.Steps)-1
 	step, snap := op.write.Steps[last], osdmap.Epoch(op.write.Steps[last].Offset)
 	if _, _, _, results := o.proj.plan(op.write.Steps[:last], op.bulk); results != nil {
 		return rs.decide(o, op, false)
 	}
 	if qu.rejectsSnap(op, snap) {
-		return true
+		return finished
 	}
 	if o.writers > 0 || o.loading || qu.mayMissClone(o.key, snap) {
-		return false
+		return waiting
 	}
 	switch src := op.source; {
 	case src == nil || src.head != o.proj.version || src.exists && rs.group.checkAgainstLog(src.key, src.version) != nil:
 		rs.load(o, op, snap, step.Name)
-		return false
+		return waiting
 	case src.matches || src.exists && step.Op == wire.StepMatchesSnap:
 		return rs.decide(o, op, src.matches)
 	case !src.exists:
-		qu.endOp(op, nil, nil, wire.NotFound.Errorf("snapshot %d does not contain the object", snap))
-		return true
+		return qu.failOp(op, wire.NotFound.Errorf("snapshot %d does not contain the object", snap))
 	}
-	if err := rs.order(o, op, step.Name); err != nil {
-		qu.endOp(op, nil, nil, err)
-	}
-	return op.done || op.started
+	return rs.order(o, op, step.Name)
 }
 
 // decide turns a write that changes nothing into an ordinary comparison, which succeeds only if ok is set.
-func (rs *restorer) decide(o *object, op *operation, ok bool) bool {
+func (rs *restorer) decide(o *object, op *operation, ok bool) outcome {
 	w, check := *op.write, wire.Step{Op: wire.StepIsVersion, Version: o.proj.version}
 	if !ok {
 		check.Version = wire.PGVersion{Seq: math.MaxUint64}
 	}
 	w.Steps = append(slices.Clone(w.Steps[:len(w.Steps)-1]), check)
-	op.write, op.asRead = &w, true
-	return true
+	op.write = &w
+	return onlyReads
 }
 
 // load sets op.source, and retries the object's queue.
@@ -179,13 +175,13 @@ func isSameOmap(r store.Reader, a, b store.Key) bool {
 }
 
 // order orders the log entry that replaces an object with op.source, unless the write has to wait or must fail.
-func (rs *restorer) order(o *object, op *operation, keep string) *wire.Error {
-	ws, src := &rs.queue.writer, op.source
+func (rs *restorer) order(o *object, op *operation, keep string) outcome {
+	qu, ws, src := rs.queue, &rs.queue.writer, op.source
 	if ws.awaitMembers() || !rs.mayWrite(src.key) {
-		return nil
+		return waiting
 	}
 	if old := rs.group.membersWhere(func(q *peer) bool { return !q.restores }); len(old) > 0 {
-		return wire.UnknownStep.Errorf("the release on %s cannot roll back objects", namesOf(old))
+		return qu.failOp(op, wire.UnknownStep.Errorf("the release on %s cannot roll back objects", namesOf(old)))
 	}
 	omap := cloneState{key: o.key, headRows: src.rows, headBytes: src.bytes}
 	mark := restoreMark{Source: wire.PGVersion(src.key.Clone), Asker: op.asker, Keep: keep, Key: op.write.Key}
@@ -196,25 +192,29 @@ func (rs *restorer) order(o *object, op *operation, keep string) *wire.Error {
 		attrs, fits = mark.addTo(attrs)
 	}
 	if !fits {
-		return wire.TooLarge.Errorf("the attributes to restore and those to keep exceed %d bytes", store.MaxAttrs)
+		return qu.failOp(op, wire.TooLarge.Errorf(
+			"the attributes to restore and those to keep exceed %d bytes", store.MaxAttrs))
 	}
 	steps, bulk := attrSteps(src.attrs, attrs)
 	sub.Steps = slices.Concat([]wire.Step{{Op: wire.StepRestore, Version: mark.Source}}, steps, modifiedStep(src.modified))
 	if err := checkSize(o.key, sub.Steps, bulk); err != nil {
-		return err
+		return qu.failOp(op, err)
 	}
 	if err := ws.checkCloneSpace(&omap, false); err != nil {
-		return err
+		return qu.failOp(op, err)
 	}
 	if grows(steps) { // true of a sliced rollback, which starts only if its whole omap fits
-		if ok, err := rs.hasSpace(o.key, rs.growthOf(o.key, steps, bulk)+omap.bytesToCopy()); !ok {
-			return err
+		if ok, err := rs.hasSpace(o.key, rs.growthOf(o.key, steps, bulk)+omap.bytesToCopy()); err != nil {
+			return qu.failOp(op, err)
+		} else if !ok {
+			return waiting
 		}
 	}
-	if !ws.preserve(o, op, false) {
-		return nil
+	if out := ws.preserve(o, op, false); out != undecided {
+		return out
 	}
 	w := &write{sub: sub, bulk: bulk, key: o.key, obj: o, growth: min(omap.bytesToCopy(), store.MaxPageBytes)}
+	out := started
 	if sliced {
 		// The operation stays queued, and finds its result in the log after the last slice, as a resend would. It can
 		// no longer be said not to have been executed.
@@ -222,8 +222,8 @@ func (rs *restorer) order(o *object, op *operation, keep string) *wire.Error {
 		resent.Resend, op.write = true, &resent
 		rs.queue.trimmer.noteCloned(src.key)
 		rs.track(o, mark)
+		out = waiting
 	} else {
-		o.queue, op.started = o.queue[1:], true
 		sub.Asker, w.op = op.asker, op
 	}
 	rs.sometimes("pg rolls an object back")
@@ -231,7 +231,7 @@ func (rs *restorer) order(o *object, op *operation, keep string) *wire.Error {
 	o.writers++
 	o.known = false
 	ws.orderWrite(w)
-	return nil
+	return out
 }
 
 // isLocal reports whether the local store has the current version of an object. If not, it prioritizes its recovery.
@@ -246,7 +246,7 @@ func (rs *restorer) isLocal(k store.Key) bool {
 
 // mayWrite reports whether every member has an object, and nothing has locked it (7.6).
 func (rs *restorer) mayWrite(k store.Key) bool {
-	if rs.group.isLackedByMember(k) {
+	if rs.group.isMissingOnMember(k) {
 		rs.queue.recovery.demand(k)
 		return false
 	}

@@ -129,7 +129,7 @@ func (rs *restorer) proceed(o *object) bool {
 	switch {
 	case o.readers > 0 || o.writers > 0 || o.loading || !rs.queue.peering.serving():
 	case rs.buggify(85): // the next tick tries again
-	case rec.isDamagedEverywhere(o.key) || rec.isDamagedEverywhere(source):
+	case rec.isCorruptEverywhere(o.key) || rec.isCorruptEverywhere(source):
 		rs.fail(o, wire.Damaged.Errorf("object %v: its rollback cannot finish, because all replicas are corrupt", o.key))
 	case rs.mayWrite(o.key) && rs.isLocal(source):
 		k, newest := o.key, rs.newestSnap()

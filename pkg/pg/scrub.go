@@ -21,11 +21,12 @@ import (
 // preference (12.2, H29). If good replicas differ, an operator has to decide which one is correct.
 type scrubber struct {
 	*host
-	own      *localCopy
+	own      *localReplica
 	group    *group
 	peering  progress
 	clients  traffic
 	recovery repairs
+	backend  scrubBackend
 
 	scrub        // the scrub that is running or requested
 	schedule     schedule
@@ -42,7 +43,7 @@ type scrub struct {
 	step      scrubStep
 	chunk     uint64   // current chunk number
 	keys      keyRange // objects in the chunk
-	copies    []chunkCopy
+	replicas  []chunkListing
 	orders    []*repairOrder
 	found     []Inconsistency // in the current chunk
 	result    findings        // in the earlier chunks
@@ -66,8 +67,8 @@ const (
 	scrubRepairing
 )
 
-// chunkCopy holds one acting OSD's listing of the chunk.
-type chunkCopy struct {
+// chunkListing holds one acting OSD's listing of the chunk.
+type chunkListing struct {
 	osd       osdmap.OSDID
 	received  bool          // the OSD's listing has arrived and is stored in the objects field
 	requested time.Duration // when the listing was last requested
@@ -99,7 +100,7 @@ func (s *scrubber) states() states {
 
 // isIdle reports whether no scrub is running or about to be requested.
 func (s *scrubber) isIdle() bool {
-	return s.step == scrubIdle && !s.requested && s.reservations.isIdle() && !s.schedule.damagedCopy && !s.group.anyCopyUnsure()
+	return s.step == scrubIdle && !s.requested && s.reservations.isIdle() && !s.schedule.corruptReplica && !s.group.anyReplicaUnsure()
 }
 
 // isUnrepairable reports whether the last scrub found that an object cannot be reconstructed from any combination of
@@ -161,7 +162,7 @@ func (s *scrubber) handleLocalGrant() bool {
 
 // handleReserve handles a member's reply to a reservation request.
 func (s *scrubber) handleReserve(from osdmap.OSDID, v *wire.PGReserve) {
-	if s.reservations.handleAnswer(from, v.Step) {
+	if s.reservations.handleReply(from, v.Step) {
 		s.tick()
 	}
 }
@@ -204,10 +205,10 @@ func (s *scrubber) drainChunk() {
 	}
 	s.step = scrubComparing
 	chunk := s.renumberChunk()
-	s.copies = []chunkCopy{{osd: s.cfg.OSD}}
+	s.replicas = []chunkListing{{osd: s.cfg.OSD}}
 	for _, q := range s.group.members() {
 		if !q.target {
-			s.copies = append(s.copies, chunkCopy{osd: q.id, requested: never})
+			s.replicas = append(s.replicas, chunkListing{osd: q.id, requested: never})
 		}
 	}
 	from, to := s.keys.bounds(s.own.span())
@@ -226,8 +227,8 @@ func (s *scrubber) requestChunk() {
 	if !s.keys.first {
 		from = cursorAt(s.keys.from)
 	}
-	for i := range s.copies {
-		c := &s.copies[i]
+	for i := range s.replicas {
+		c := &s.replicas[i]
 		if c.received || c.osd == s.cfg.OSD || s.now.Mono < c.requested+4*s.settings.Repeat {
 			continue
 		}
@@ -267,8 +268,8 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 		return
 	}
 	waiting := false
-	for i := range s.copies {
-		c := &s.copies[i]
+	for i := range s.replicas {
+		c := &s.replicas[i]
 		if c.osd == id && !c.received {
 			c.received, c.objects = true, map[store.Key]wire.PGScrubObj{}
 			for _, o := range objects {
@@ -281,13 +282,13 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 		return
 	}
 	all := map[store.Key]bool{}
-	for _, c := range s.copies {
+	for _, c := range s.replicas {
 		for k := range c.objects {
 			all[k] = true
 		}
 	}
 	for _, k := range sortedKeys(all) {
-		s.compareCopies(k)
+		s.compareReplicas(k)
 	}
 	s.removeLeftovers(all)
 	s.step = scrubRepairing
@@ -318,7 +319,7 @@ func (s *scrubber) finish() {
 	s.group.historyChanged()
 	var t store.Txn
 	if s.repair {
-		s.group.copiesCompared(&t, left)
+		s.group.replicasCompared(&t, left)
 	}
 	s.own.putInfo(&t)
 	s.submit(&t, nil)

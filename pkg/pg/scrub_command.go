@@ -30,7 +30,7 @@ func (s *scrubber) handleCommand(to core.Request, c *wire.Command) {
 		return
 	}
 	s.request(scrubKind{deep: c.Name != "pg scrub", repair: c.Name == "pg repair"})
-	s.answerJSON(to, fmt.Sprintf("pg %v: %s started", s.cfg.PG, strings.TrimPrefix(c.Name, "pg ")), struct{}{})
+	s.replyJSON(to, fmt.Sprintf("pg %v: %s started", s.cfg.PG, strings.TrimPrefix(c.Name, "pg ")), struct{}{})
 }
 
 // listInconsistent replies with the inconsistent objects that the last scrub found.
@@ -40,10 +40,10 @@ func (s *scrubber) listInconsistent(to core.Request) {
 			s.cfg.PG, units.CountText(int(s.own.info.Inconsistent), "inconsistent object")))
 		return
 	}
-	answer := status.Inconsistent{PG: s.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(s.own.info.Scrubbed), Objects: []status.InconsistentOne{}}
+	reply := status.Inconsistent{PG: s.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(s.own.info.Scrubbed), Objects: []status.InconsistentOne{}}
 	for _, inc := range s.last.listed {
-		answer.Objects = append(answer.Objects, inc.one())
+		reply.Objects = append(reply.Objects, inc.one())
 	}
-	answer.Unlisted = s.last.left - uint64(len(s.last.listed))
-	s.answerJSON(to, "", answer)
+	reply.Unlisted = s.last.left - uint64(len(s.last.listed))
+	s.replyJSON(to, "", reply)
 }

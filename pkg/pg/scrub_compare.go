@@ -31,8 +31,8 @@ type WrongCopy struct {
 	Length uint64       `json:"length,omitempty"`
 }
 
-// compareCopies decides which replicas of an object are good, and schedules repairs for the rest.
-func (s *scrubber) compareCopies(k store.Key) {
+// compareReplicas decides which replicas of an object are good, and schedules repairs for the rest.
+func (s *scrubber) compareReplicas(k store.Key) {
 	want, deleted := s.authoritativeVersion(k)
 	nothing := "was deleted, and still exists"
 	if !deleted && want.IsZero() && s.isNoObject(k) {
@@ -40,7 +40,7 @@ func (s *scrubber) compareCopies(k store.Key) {
 	}
 	in := Inconsistency{Object: k.String(), key: k, Version: want.String(), deep: s.deep}
 	var right []wire.PGScrubObj
-	for _, c := range s.copies {
+	for _, c := range s.replicas {
 		o, there := c.objects[k]
 		wrong := WrongCopy{OSD: c.osd}
 		switch {
@@ -61,7 +61,7 @@ func (s *scrubber) compareCopies(k store.Key) {
 		}
 		in.Wrong = append(in.Wrong, wrong)
 	}
-	mismatch := s.checkParity(&in)
+	mismatch := s.backend.checkParity(&in)
 	if len(in.Wrong) == 0 && equalObjects(right) && in.Why == "" {
 		return
 	}
@@ -72,15 +72,14 @@ func (s *scrubber) compareCopies(k store.Key) {
 			})
 		}
 	}
-	sharded := s.isErasure() && !deleted && !want.IsZero()
-	switch {
+	switch outlook := s.backend.assess(k, want, deleted, len(right)); {
 	case in.Why != "":
-	case sharded && !s.canDecode(k, want):
+	case outlook == tooFewShards:
 		// A repair makes the object unfound, so that recovery tries the strays and an operator can delete it.
 		if in.Why = "too few shards are intact"; s.repair {
 			order()
 		}
-	case !sharded && len(right) == 0 && !makeWholeTogether(s.copies, k, want) && (!deleted || s.iv.Size > 1): // see 8.6
+	case outlook == noneIntact:
 		in.Why, in.lost = "no replica is intact", true
 	case !equalObjects(right):
 		in.Why = "replicas of the same version differ, although all checksums are correct"
@@ -92,11 +91,28 @@ func (s *scrubber) compareCopies(k store.Key) {
 	s.found = append(s.found, in)
 }
 
+// prognosis says whether the acting OSDs have enough of an object to repair it.
+type prognosis uint8
+
+const (
+	repairable prognosis = iota
+	noneIntact
+	tooFewShards
+)
+
+// assessReplicas returns the prognosis for an object that every member should have in the same form.
+func (s *scrubber) assessReplicas(k store.Key, want wire.PGVersion, deleted bool, intact int) prognosis {
+	if intact == 0 && !makeWholeTogether(s.replicas, k, want) && (!deleted || s.iv.Size > 1) { // see 8.6
+		return noneIntact
+	}
+	return repairable
+}
+
 // removeLeftovers schedules the removal of corrupt local records that belong to deleted objects. An object counts as
 // deleted if no replica lists it any longer. The all argument holds every object in the chunk that at least one replica
 // lists.
 func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
-	if !s.repair || len(s.copies) < 2 {
+	if !s.repair || len(s.replicas) < 2 {
 		return
 	}
 	for _, k := range s.recovery.beingRepaired() {
@@ -108,10 +124,10 @@ func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
 
 // makeWholeTogether reports whether an object's corrupt replicas can be combined into an intact object, because every
 // block is intact on at least one of them (8.3).
-func makeWholeTogether(copies []chunkCopy, k store.Key, want wire.PGVersion) bool {
+func makeWholeTogether(replicas []chunkListing, k store.Key, want wire.PGVersion) bool {
 	var left []wire.PGDamage // corruption common to all replicas seen so far
 	some := false
-	for _, c := range copies {
+	for _, c := range replicas {
 		o, there := c.objects[k]
 		if !there || o.Version != want || slices.ContainsFunc(o.Damage, func(d wire.PGDamage) bool { return d.Part == store.PartObject.String() }) {
 			continue
@@ -120,14 +136,14 @@ func makeWholeTogether(copies []chunkCopy, k store.Key, want wire.PGVersion) boo
 			left, some = o.Damage, true
 			continue
 		}
-		left = damagedInBoth(left, o.Damage)
+		left = corruptInBoth(left, o.Damage)
 	}
 	return some && len(left) == 0
 }
 
-// damagedInBoth returns the corruption that two replicas have in common. There is no way to tell which entries of an
+// corruptInBoth returns the corruption that two replicas have in common. There is no way to tell which entries of an
 // omap are corrupt, so any omap corruption counts as overlapping.
-func damagedInBoth(a, b []wire.PGDamage) []wire.PGDamage {
+func corruptInBoth(a, b []wire.PGDamage) []wire.PGDamage {
 	var both []wire.PGDamage
 	for _, x := range a {
 		for _, y := range b {
@@ -155,8 +171,8 @@ func equalObjects(all []wire.PGScrubObj) bool {
 // and the object is absent from at least one replica. In a pool of size 1, the hash mismatch is enough. The caller has
 // already checked that the log has no entry for k.
 func (s *scrubber) isNoObject(k store.Key) bool {
-	lacks := func(c chunkCopy) bool { _, there := c.objects[k]; return !there }
-	return isMisnamed(k, &s.pool) && (s.iv.Size == 1 || slices.ContainsFunc(s.copies, lacks))
+	isMissing := func(c chunkListing) bool { _, there := c.objects[k]; return !there }
+	return isMisnamed(k, &s.pool) && (s.iv.Size == 1 || slices.ContainsFunc(s.replicas, isMissing))
 }
 
 // authoritativeVersion returns the version that an object should have: the version in the log, or the highest version
@@ -166,7 +182,7 @@ func (s *scrubber) authoritativeVersion(k store.Key) (v wire.PGVersion, deleted 
 	if e := s.own.lastLogged(k); e != nil {
 		return e.Version, e.Delete
 	}
-	for _, c := range s.copies {
+	for _, c := range s.replicas {
 		if o, there := c.objects[k]; there && o.Version.Compare(v) > 0 {
 			v = o.Version
 		}

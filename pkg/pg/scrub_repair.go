@@ -70,7 +70,7 @@ func (s *scrubber) handleRepaired(id osdmap.OSDID, a *wire.PGRepaired) {
 			continue
 		}
 		if a.Refused {
-			s.repairRefused(k)
+			s.repairRejected(k)
 		} else if !o.delete {
 			q.missing.set(k, wire.PGMissing{Object: a.Object, Need: o.need})
 		}
@@ -81,8 +81,8 @@ func (s *scrubber) handleRepaired(id osdmap.OSDID, a *wire.PGRepaired) {
 	}
 }
 
-// repairRefused records that a replica rejected a repair order because the order arrived too late.
-func (s *scrubber) repairRefused(k store.Key) {
+// repairRejected records that a replica rejected a repair order because the order arrived too late.
+func (s *scrubber) repairRejected(k store.Key) {
 	for i := range s.found {
 		if s.found[i].key == k {
 			s.found[i].Repaired = false

@@ -8,7 +8,7 @@ import (
 // scrubReplica is the non-primary side of a scrub. It reads chunks and executes repair orders.
 type scrubReplica struct {
 	*host
-	own      *localCopy
+	own      *localReplica
 	recovery interface{ dropIncoming(store.Key) }
 
 	chunk   uint64             // number of the chunk that was last read

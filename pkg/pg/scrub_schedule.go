@@ -19,9 +19,9 @@ type schedule struct {
 	// repeatDeep is set if an earlier primary found inconsistent objects. Only their count is stored, so a new deep
 	// scrub is needed to identify them.
 	repeatDeep bool
-	// damagedCopy is set if recovery, while repairing an object, found it corrupt on a second replica too. A deep scrub
-	// should then check and repair all objects.
-	damagedCopy bool
+	// corruptReplica is set if recovery, while repairing an object, found it corrupt on a second replica too. A deep
+	// scrub should then check and repair all objects.
+	corruptReplica bool
 }
 
 const (
@@ -43,20 +43,20 @@ func (s *scrubber) requestUrgentRepair() {
 	}
 }
 
-// noteDamagedCopy makes the next scrub a deep scrub with repair.
-func (s *scrubber) noteDamagedCopy() { s.schedule.damagedCopy = true }
+// noteCorruptReplica makes the next scrub a deep scrub with repair.
+func (s *scrubber) noteCorruptReplica() { s.schedule.corruptReplica = true }
 
 // requestIfDue requests a scrub if one is due.
 func (s *scrubber) requestIfDue() {
 	if s.requested && !s.scheduled {
 		return
 	}
-	if s.schedule.damagedCopy {
-		s.schedule.damagedCopy = false
+	if s.schedule.corruptReplica {
+		s.schedule.corruptReplica = false
 		s.request(scrubKind{deep: true, repair: true})
 		return
 	}
-	if s.group.anyCopyUnsure() {
+	if s.group.anyReplicaUnsure() {
 		s.requestUrgentRepair()
 		return
 	}

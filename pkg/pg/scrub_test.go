@@ -10,28 +10,28 @@ import (
 
 // scrubbed returns a cluster with a freshly scrubbed PG, and one of the PG's replicas. The third result, order, is a
 // delayed request for that replica to repair an object in the last scrub chunk.
-func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
+func scrubbed(t *testing.T) (w *world, member *PG, order core.Received) {
 	w = &world{t: t}
 	for _, line := range []string{"cluster 3", "write c1 a 1", "ask pg scrub", "wait 2s"} {
 		w.do(line)
 	}
-	copy, lead := w.osds[1].pg, w.osds[0]
+	member, lead := w.osds[1].pg, w.osds[0]
 	order = core.Received{From: core.Peer{Entity: entityOf(lead.id), GID: lead.gid}, Body: &wire.PGRepair{
-		PGHead: wire.PGHead{PG: wire.PG(thePG), Interval: copy.own.info.Interval.First, Round: copy.rep.round, To: copy.cfg.GID},
-		Chunk:  copy.rep.scrub.chunk, Object: objectOf(w.key("a")), Need: copy.own.lastLogged(w.key("a")).Version,
+		PGHead: wire.PGHead{PG: wire.PG(thePG), Interval: member.own.info.Interval.First, Round: member.rep.round, To: member.cfg.GID},
+		Chunk:  member.rep.scrub.chunk, Object: objectOf(w.key("a")), Need: member.own.lastLogged(w.key("a")).Version,
 	}}
-	return w, copy, order
+	return w, member, order
 }
 
 // TestScrubNotesNoWrites checks that a replica stops tracking writes for a scrub once the scrub has ended.
 func TestScrubNotesNoWrites(t *testing.T) {
-	w, copy, order := scrubbed(t)
-	copy.Step(w.time(w.osds[1]), order)
-	copy.own.removeMissing(w.key("a"), copy.own.lastLogged(w.key("a")).Version)
+	w, member, order := scrubbed(t)
+	member.Step(w.time(w.osds[1]), order)
+	member.own.removeMissing(w.key("a"), member.own.lastLogged(w.key("a")).Version)
 	for i := range 50 {
 		w.do(fmt.Sprintf("write c1 n%d 1", i))
 	}
-	if n := len(copy.rep.scrub.repairs); n != 0 {
+	if n := len(member.rep.scrub.repairs); n != 0 {
 		t.Errorf("%d objects are recorded", n)
 	}
 }
@@ -49,12 +49,12 @@ func TestOrderOfRepairComesLate(t *testing.T) {
 		{"it was written to", []string{"write c1 a 2"}, 0},
 		{"another of the chunk was", []string{"write c1 b 1"}, 0},
 	} {
-		w, copy, order := scrubbed(t)
+		w, member, order := scrubbed(t)
 		for _, line := range test.before {
 			w.do(line)
 		}
-		copy.Step(w.time(w.osds[1]), order)
-		if n := copy.own.missing.len(); n != test.missing {
+		member.Step(w.time(w.osds[1]), order)
+		if n := member.own.missing.len(); n != test.missing {
 			t.Errorf("%s: %d objects are missing, want %d", test.name, n, test.missing)
 		}
 	}
@@ -62,16 +62,16 @@ func TestOrderOfRepairComesLate(t *testing.T) {
 
 // TestOrderOfRepairComesTwice checks that a duplicate repair request has no effect after the repair.
 func TestOrderOfRepairComesTwice(t *testing.T) {
-	w, copy, order := scrubbed(t)
+	w, member, order := scrubbed(t)
 	k := w.key("a")
-	copy.Step(w.time(w.osds[1]), order)
-	copy.own.removeMissing(k, copy.own.lastLogged(k).Version) // simulate the recovery push that repairs the object
-	ask := core.Received{From: order.From, Body: &wire.PGScrub{PGHead: order.Body.(*wire.PGRepair).PGHead, Chunk: copy.rep.scrub.chunk, End: true}}
+	member.Step(w.time(w.osds[1]), order)
+	member.own.removeMissing(k, member.own.lastLogged(k).Version) // simulate the recovery push that repairs the object
+	ask := core.Received{From: order.From, Body: &wire.PGScrub{PGHead: order.Body.(*wire.PGRepair).PGHead, Chunk: member.rep.scrub.chunk, End: true}}
 	// A duplicate scrub request for the chunk must not make the replica forget that it has already handled the repair
 	// request.
-	copy.Step(w.time(w.osds[1]), ask)
-	copy.Step(w.time(w.osds[1]), order)
-	if n := copy.own.missing.len(); n != 0 {
+	member.Step(w.time(w.osds[1]), ask)
+	member.Step(w.time(w.osds[1]), order)
+	if n := member.own.missing.len(); n != 0 {
 		t.Errorf("%d objects are missing", n)
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// snapAnswer is the result of a read at a snapshot.
-type snapAnswer struct {
-	*readAnswer
+// snapResult is the result of a read at a snapshot.
+type snapResult struct {
+	*readResult
 	head  wire.PGVersion // the head's stored version; zero if there is no head
 	found store.Item     // what was read, or failed to be read; zero if the snapshot does not contain the object
 }
@@ -32,7 +32,7 @@ func (qu *queue) rejectsSnap(op *operation, snap osdmap.Epoch) bool {
 		return true
 	}
 	if clone, missing := qu.own.missing.cloneServing(op.key, snap); missing {
-		if qu.recovery.isDamagedEverywhere(clone) {
+		if qu.recovery.isCorruptEverywhere(clone) {
 			qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all replicas are corrupt", clone))
 			return true
 		}
@@ -46,30 +46,27 @@ func (qu *queue) rejectsSnap(op *operation, snap osdmap.Epoch) bool {
 }
 
 // startSnapRead is like startRead, for a read at a snapshot. The head's lock covers all of its clones.
-func (qu *queue) startSnapRead(o *object, op *operation) bool {
+func (qu *queue) startSnapRead(o *object, op *operation) outcome {
 	k, rd, bulk := o.key, op.read, op.bulk
 	if qu.rejectsSnap(op, rd.Snap) {
-		return true
+		return finished
 	}
 	if o.writers > 0 || !qu.lease.isHeld() || qu.mayMissClone(k, rd.Snap) {
-		return false
+		return waiting
 	}
-	o.queue = o.queue[1:]
 	o.readers++
-	op.started = true
 	qu.readWith(core.Read{Client: true, Do: func(r store.Reader) any { return readAtSnap(r, k, rd, bulk) }}, func(res any) {
 		o.readers--
-		if !qu.endSnapRead(op, res.(*snapAnswer)) {
-			op.started = false
-			o.queue = append([]*operation{op}, o.queue...)
+		if !qu.endSnapRead(op, res.(*snapResult)) {
+			o.retry(op)
 		}
 		qu.run(o)
 	})
-	return true
+	return started
 }
 
 // endSnapRead replies to a read at a snapshot. It returns false if the read has to be repeated.
-func (qu *queue) endSnapRead(op *operation, a *snapAnswer) bool {
+func (qu *queue) endSnapRead(op *operation, a *snapResult) bool {
 	// Trimming and recovery do not wait for readers, so they may have changed the clones during the read.
 	if qu.checkSnap(op.read.Snap) != nil || qu.mayMissClone(op.key, op.read.Snap) {
 		return false
@@ -98,14 +95,14 @@ func (qu *queue) endSnapRead(op *operation, a *snapAnswer) bool {
 
 // readAtSnap executes a read against the head or the clone that serves its snapshot. It does I/O, so it runs outside
 // the state machine.
-func readAtSnap(r store.Reader, head store.Key, rd *wire.Read, bulk []byte) *snapAnswer {
+func readAtSnap(r store.Reader, head store.Key, rd *wire.Read, bulk []byte) *snapResult {
 	info, err := r.Stat(head)
-	a := &snapAnswer{head: wire.PGVersion(info.Version), found: store.Item{Key: head, Info: info}}
+	a := &snapResult{head: wire.PGVersion(info.Version), found: store.Item{Key: head, Info: info}}
 	if errors.Is(err, store.ErrNotFound) || err == nil && !serves(head, info.Version, rd.Snap) {
 		a.found, err = findClone(r, head, rd.Snap)
 	}
 	if err != nil {
-		a.readAnswer = &readAnswer{err: err}
+		a.readResult = &readResult{err: err}
 		return a
 	}
 	k := a.found.Key
@@ -113,7 +110,7 @@ func readAtSnap(r store.Reader, head store.Key, rd *wire.Read, bulk []byte) *sna
 		k = head
 		k.Clone = store.LastVersion
 	}
-	a.readAnswer = readSteps(r, k, stepsOn(&a.found, rd.Steps), bulk, rd.Verifies)
+	a.readResult = readSteps(r, k, stepsOn(&a.found, rd.Steps), bulk, rd.Verifies)
 	if a.err == nil && a.reply.Version != wire.PGVersion(a.found.Info.Version) {
 		a.err = &store.CorruptError{Part: store.PartObject, Key: k, Why: "its record changed during the read"}
 	}

@@ -14,12 +14,12 @@ import (
 //   - It has missed a write: its outdated head becomes the clone that the write made.
 //   - It rolls back a write: the clone that the write made becomes the head again.
 //
-// The log merge marks these objects as Unchecked, and checkUndone resolves them.
+// The log merge marks these objects as Unchecked, and resolveUnchecked resolves them.
 //
 // The exception is a version in the middle of a rollback, whose clone has the restored content instead (25.12, H153).
 
 // markSnapshotSources marks the objects of a merge's changes that may be such a source, and defers their removal.
-func (c *localCopy) markSnapshotSources(divergent, fresh []wire.PGEntry, changed map[store.Key]*wire.PGMissing) {
+func (c *localReplica) markSnapshotSources(divergent, fresh []wire.PGEntry, changed map[store.Key]*wire.PGMissing) {
 	if c.m == nil || len(c.snaps()) == 0 {
 		return
 	}
@@ -74,7 +74,7 @@ func (h *host) isInSnapshot(k store.Key, v wire.PGVersion) bool {
 
 // equalsOldHead reports whether k is a missing clone that is known to be a complete copy of the version that it
 // preserves. That is so once the head has changed, provided that a snapshot needed the clone at that time.
-func (c *localCopy) equalsOldHead(k store.Key) bool {
+func (c *localReplica) equalsOldHead(k store.Key) bool {
 	m, ok := c.missing.need[k]
 	if !ok || m.Delete || !k.IsClone() || !c.isInSnapshot(k, m.Need) {
 		return false
@@ -129,7 +129,7 @@ func readLocalSource(r store.Reader, k store.Key, m wire.PGMissing) localSource 
 }
 
 // resolveFromSources recovers what it can from the sources of some Unchecked objects, and applies their removals.
-func (c *localCopy) resolveFromSources(keys []store.Key, sources []localSource) {
+func (c *localReplica) resolveFromSources(keys []store.Key, sources []localSource) {
 	interrupted := c.missing.interrupted
 	for i, k := range keys {
 		m, src, t := c.missing.need[k], sources[i], c.cfg.Txns.get()
@@ -158,7 +158,7 @@ func (c *localCopy) resolveFromSources(keys []store.Key, sources []localSource) 
 }
 
 // hasSpareFor reports whether the local disk has space for a copy of an object's omap; see checkCloneSpace.
-func (c *localCopy) hasSpareFor(k store.Key, omap omapSize) bool {
+func (c *localReplica) hasSpareFor(k store.Key, omap omapSize) bool {
 	copied := cloneState{key: k, headRows: omap.entries, headBytes: omap.bytes}
 	spare := c.ownSpace().Spare
 	return spare == 0 || omapExpansion*copied.bytesToCopy() <= spare
@@ -166,7 +166,7 @@ func (c *localCopy) hasSpareFor(k store.Key, omap omapSize) bool {
 
 // copyLocally copies an object to another key of its family, where it gets version v once it is complete. It continues
 // t, and returns the last transaction, which it does not submit.
-func (c *localCopy) copyLocally(t *store.Txn, src localSource, to store.Key, v wire.PGVersion) *store.Txn {
+func (c *localReplica) copyLocally(t *store.Txn, src localSource, to store.Key, v wire.PGVersion) *store.Txn {
 	t.Clone(src.Key, to)
 	t.SetVersion(to, store.Version{}, 0)
 	t = c.addSlices(t, src.omap, func(t *store.Txn) { t.CloneOmap(src.Key, to) })

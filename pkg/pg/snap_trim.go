@@ -13,7 +13,7 @@ import (
 // It also removes clones that are missing, because recovery may be waiting for the space that garbage takes.
 type trimmer struct {
 	*host
-	own   *localCopy
+	own   *localReplica
 	group *group
 	queue *queue
 

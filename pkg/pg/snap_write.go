@@ -30,28 +30,27 @@ func (ws *writer) cloneFor(o *object) (store.Key, bool) {
 	return k, true
 }
 
-// preserve reports whether a write may replace an object's current version, and clones that version first if a snapshot
-// contains it (25.3). The caller must order the write in the same step, before another snapshot can arrive.
+// preserve clones an object's current version before a write replaces it, if a snapshot contains it (25.3). If the
+// outcome is undecided, the caller must order the write right away, before another snapshot can arrive.
 //
 // An omap is cloned one slice per log entry, so that a large one does not stall the store. The write waits at the head
 // of the object's queue meanwhile, and preserve is called again after each slice. If the copy does not fit on a disk,
 // preserve fails the operation. removes says whether the write removes the object.
-func (ws *writer) preserve(o *object, op *operation, removes bool) bool {
+func (ws *writer) preserve(o *object, op *operation, removes bool) outcome {
 	k, needed := ws.cloneFor(o)
 	if !needed {
-		return true
+		return undecided
 	}
 	if o.writers > 0 || o.loading || !ws.mayWriteClone(k) {
-		return false
+		return waiting
 	}
 	c, snaps := o.clone, ws.snaps()
 	if o.clone = nil; c == nil || c.key != k {
 		ws.queue.loadClone(o, k)
-		return false
+		return waiting
 	}
 	if err := ws.checkCloneSpace(c, removes); err != nil {
-		ws.queue.endOp(op, nil, nil, err)
-		return false
+		return ws.queue.failOp(op, err)
 	}
 	// If the last slice copied nothing, the head object was corrupt. It may have been repaired since, and the other
 	// replicas have copied more, so restart the clone. If copying stalls a second time, the head's omap has lost
@@ -61,16 +60,18 @@ func (ws *writer) preserve(o *object, op *operation, removes bool) bool {
 	case c.version.IsZero(), stalled && !op.recloned:
 		op.clonedRows, op.recloned = 0, op.recloned || !c.version.IsZero()
 		ws.orderClone(o, c, wire.StepClone)
-		return c.headRows == 0
+		if c.headRows > 0 {
+			return waiting
+		}
 	case c.rows < c.headRows && !stalled:
 		op.clonedRows = c.rows + 1
 		ws.orderClone(o, c, wire.StepCloneOmap)
-		return false
+		return waiting
 	// The clone is complete, but needs a newer version to be part of the newest snapshot.
 	case c.version.Epoch < snaps[len(snaps)-1].ID:
 		ws.orderClone(o, c, wire.StepCloneOmap)
 	}
-	return true
+	return undecided
 }
 
 // mayWriteClone reports whether the clone of an object's current version may be written now. If not, it starts
@@ -80,7 +81,7 @@ func (ws *writer) mayWriteClone(k store.Key) bool {
 	case ws.isHeldBack(k), ws.recovery.isRepairing(k):
 	case ws.recovery.isUnfound(k): // the head has the same content, so the clone can be made again
 		ws.recovery.discardLost(k)
-	case ws.own.missing.has(k), ws.group.isLackedByMember(k):
+	case ws.own.missing.has(k), ws.group.isMissingOnMember(k):
 		ws.recovery.demand(k)
 	default:
 		return true
@@ -155,5 +156,5 @@ func (qu *queue) cloneWaitsFor(o *object, op *operation) (Waits, bool) {
 	if o.writers > 0 {
 		return Waits{Text: "for the object to be cloned for a snapshot"}, true
 	}
-	return qu.writer.startWaitsFor(k), qu.group.isLackedByMember(k) || qu.writer.isHeldBack(k)
+	return qu.writer.startWaitsFor(k), qu.group.isMissingOnMember(k) || qu.writer.isHeldBack(k)
 }

@@ -61,7 +61,7 @@ func (h *host) settleSubmitted() {
 // split moves the second half of the replica to child. The parent's stored log and results are not rewritten, so they
 // still contain the child's entries. That is harmless, because load filters those entries out and trimming eventually
 // removes them.
-func (c *localCopy) split(t *store.Txn, child *localCopy) {
+func (c *localReplica) split(t *store.Txn, child *localReplica) {
 	t.SplitPG(c.cfg.PG, c.info.PGNum)
 	c.dropUnassignedResults(t)
 	c.info.PGNum = 1 << (c.span().Bits + 1)
@@ -85,7 +85,7 @@ func (c *localCopy) split(t *store.Txn, child *localCopy) {
 
 // narrow initializes the replica's log, results and missing set from the arguments, keeping only the entries that fall
 // within the replica's span.
-func (c *localCopy) narrow(log pglog, trimmed []wire.PGDup, missing []wire.PGMissing) {
+func (c *localReplica) narrow(log pglog, trimmed []wire.PGDup, missing []wire.PGMissing) {
 	span := c.span()
 	holds := func(hash uint32) bool { return span.Has(store.Key{Pool: span.PG.Pool, Hash: hash}) }
 
@@ -130,7 +130,7 @@ func isMarker(e *wire.PGEntry) bool { return e.Object.Name == "" }
 // dropUnassignedResults drops expired request results that were stored by an older release and therefore have no object
 // hash. Without a hash, a result cannot be assigned to one half of a split, so both halves would have to keep it and
 // every split would double the memory that such results use.
-func (c *localCopy) dropUnassignedResults(t *store.Txn) {
+func (c *localReplica) dropUnassignedResults(t *store.Txn) {
 	for i, d := range slices.Backward(c.results.trimmed) {
 		if d.Hash == 0 && c.isExpired(&d) {
 			c.dropResults(t, i+1)

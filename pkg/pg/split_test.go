@@ -14,15 +14,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// storedCopy is a replica with a store of its own.
-type storedCopy struct {
-	*localCopy
+// storedReplica is a replica with a store of its own.
+type storedReplica struct {
+	*localReplica
 	t     *testing.T
 	store *mem.Store
 }
 
 // submit stores a transaction as the PG would, in slices if necessary.
-func (c storedCopy) submit(txn *store.Txn) {
+func (c storedReplica) submit(txn *store.Txn) {
 	c.t.Helper()
 	c.effects = nil
 	if c.host.submit(txn, nil); c.rejection != nil {
@@ -51,9 +51,9 @@ func mustStore(t *testing.T, s *mem.Store, txns ...*store.Txn) {
 	}
 }
 
-// wholeCopy returns a replica of the only PG of a pool.
-func wholeCopy(t *testing.T, log pglog) storedCopy {
-	c := storedCopy{&New(Config{PG: thePG}).own, t, mem.New(mem.Config{})}
+// wholeReplica returns a replica of the only PG of a pool.
+func wholeReplica(t *testing.T, log pglog) storedReplica {
+	c := storedReplica{&New(Config{PG: thePG}).own, t, mem.New(mem.Config{})}
 	c.info.PGNum = 1
 	var txn store.Txn
 	txn.MakePG(thePG, 1)
@@ -65,17 +65,17 @@ func wholeCopy(t *testing.T, log pglog) storedCopy {
 }
 
 // halves splits the replica's PG in two, and returns both resulting replicas.
-func (c storedCopy) halves() [2]storedCopy {
-	child := storedCopy{&New(Config{PG: osdmap.PGID{Pool: 1, Seed: 1}}).own, c.t, c.store}
+func (c storedReplica) halves() [2]storedReplica {
+	child := storedReplica{&New(Config{PG: osdmap.PGID{Pool: 1, Seed: 1}}).own, c.t, c.store}
 	var txn store.Txn
-	c.split(&txn, child.localCopy)
+	c.split(&txn, child.localReplica)
 	c.submit(&txn)
-	return [2]storedCopy{c, child}
+	return [2]storedReplica{c, child}
 }
 
 // mergeAndReload merges the authoritative log into the replica, and returns the replica as it would be loaded after a
 // restart.
-func (c storedCopy) mergeAndReload(auth *pglog) (reloaded *localCopy, ok bool) {
+func (c storedReplica) mergeAndReload(auth *pglog) (reloaded *localReplica, ok bool) {
 	var txn store.Txn
 	ok = c.merge(&txn, auth)
 	c.putInfo(&txn)
@@ -127,10 +127,10 @@ func TestSplitCommutesWithMerge(t *testing.T) {
 		own := trimmedAtRandom(r, history)
 		auth := trimmedAtRandom(r, extended(r, history[:r.IntN(len(history)+1)], 100, 4))
 
-		want, overlap := wholeCopy(t, own).mergeAndReload(&auth)
-		authHalves := wholeCopy(t, auth).halves()
+		want, overlap := wholeReplica(t, own).mergeAndReload(&auth)
+		authHalves := wholeReplica(t, auth).halves()
 		var missing []wire.PGMissing
-		for i, half := range wholeCopy(t, own).halves() {
+		for i, half := range wholeReplica(t, own).halves() {
 			got, ok := half.mergeAndReload(&authHalves[i].log)
 			if ok != overlap || got.log.head() != want.log.head() || half.log.head() != want.log.head() {
 				t.Fatalf("seed %d: half %d overlaps: %v, and ends at %v; the whole: %v, %v", seed, i, ok, got.log.head(), overlap, want.log.head())
@@ -151,7 +151,7 @@ func TestSplitCommutesWithMerge(t *testing.T) {
 // A long untrimmed log must not make the split transaction too large for the store.
 func TestSplitOfLongLog(t *testing.T) {
 	t.Parallel()
-	c := wholeCopy(t, pglog{})
+	c := wholeReplica(t, pglog{})
 	for seq := range uint64(store.MaxTxnRows + 1) {
 		c.log.entries = append(c.log.entries, wire.PGEntry{
 			Version: wire.PGVersion{Epoch: 1, Seq: seq + 1}, Object: wire.PGObject{Hash: 1, Name: "a"}, Asker: wire.Asker{GID: 1, Request: seq},
@@ -169,7 +169,7 @@ func TestSplitOfLongLog(t *testing.T) {
 // expire.
 func TestSplitOfResultsWithoutHash(t *testing.T) {
 	t.Parallel()
-	c := wholeCopy(t, pglog{})
+	c := wholeReplica(t, pglog{})
 	c.now.Wall = osdmap.UnixMilli(2 * c.settings.DupAge.Milliseconds())
 	expired := wire.PGDup{Asker: wire.Asker{GID: 1, Request: 1}, Version: wire.PGVersion{Epoch: 1, Seq: 1}}
 	recent := wire.PGDup{Asker: wire.Asker{GID: 1, Request: 2}, Version: wire.PGVersion{Epoch: 1, Seq: 2}, Modified: c.now.Wall}

@@ -45,10 +45,10 @@ func (pg *PG) Stat() wire.PGStat {
 		s.Blocked = slices.Compact(s.Blocked)
 	}
 	if pg.pri.peering.isActive() {
-		s.Lacking = pg.pri.lacking()
+		s.Lacking = pg.pri.missingOn()
 		s.Unjoined = pg.pri.group.membersWhere(func(q *peer) bool { return !q.activated })
 	}
-	s.Degraded, s.Misplaced = pg.pri.recovery.countLacking()
+	s.Degraded, s.Misplaced = pg.pri.recovery.countMissing()
 	if s.Objects > 0 {
 		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects) / max(1, uint64(pg.pool.K))
 	}
@@ -69,16 +69,16 @@ func (pg *PG) Stat() wire.PGStat {
 		s.Anew = append(s.Anew, pg.cfg.OSD)
 	}
 	for _, q := range pg.pri.group.peers {
-		if pg.pri.group.isDamagedAt(q.id) {
+		if pg.pri.group.isCorruptAt(q.id) {
 			s.Anew = append(s.Anew, q.id)
 		}
 	}
 	return s
 }
 
-// lacking returns the members that may be missing objects. The monitors rely on the other acting OSDs when they let an
-// operator stop an OSD or give up its disk (15.13).
-func (p *primary) lacking() []osdmap.OSDID {
+// missingOn returns the members that may be missing objects. The monitors rely on the other acting OSDs when they let
+// an operator stop an OSD or give up its disk (15.13).
+func (p *primary) missingOn() []osdmap.OSDID {
 	ids := p.group.membersWhere(func(q *peer) bool {
 		return !q.activated || q.failed || q.missing.len() > 0 || !q.target && q.info.Unsure && !p.group.compared
 	})

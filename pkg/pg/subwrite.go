@@ -12,7 +12,7 @@ import (
 // subWriter applies the primary's writes on a replica, in order, and acknowledges each one once it is durable (7.3).
 type subWriter struct {
 	*host
-	own   *localCopy
+	own   *localReplica
 	scrub interface{ noteWrite(store.Key) }
 
 	// activated is true once the activation transaction has been submitted. Sub-writes can only be applied after that.
@@ -79,7 +79,7 @@ func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
 	case w.Previous != sw.own.info.LastUpdate || sw.buggify(1):
 		sw.sometimes("pg asks for writes again")
 		reply.Ack, reply.Version = wire.AckResend, sw.own.info.LastUpdate
-		sw.answerSubWrite(r.Request, reply)
+		sw.replyToSubWrite(r.Request, reply)
 	default:
 		sw.applyIfPriorMatches(&r, reply, w)
 	}
@@ -115,7 +115,7 @@ func (sw *subWriter) applyIfPriorMatches(r *core.Received, reply *wire.SubWriteR
 				sw.applySubWrite(r, reply, w, how)
 			} else {
 				reply.Ack, reply.Version = wire.AckRefused, newer
-				sw.answerSubWrite(r.Request, reply)
+				sw.replyToSubWrite(r.Request, reply)
 			}
 			queued := sw.queued
 			sw.queued = nil
@@ -211,8 +211,8 @@ func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *w
 	// Tell the primary whether this replica is missing the object. This is unnecessary for a write without steps (see
 	// reverter), because the primary already knows that all other replicas are missing that object.
 	if k := sw.own.keyOfWrite(w); len(w.Steps) > 0 {
-		m, lacks := sw.own.missing.need[k]
-		ack.Lacks = lacks && m.Need.Compare(w.Version) >= 0
+		m, isMissing := sw.own.missing.need[k]
+		ack.Lacks = isMissing && m.Need.Compare(w.Version) >= 0
 	}
 	ack.Times = sw.traced[r.Request].result(sw.now)
 	s := sw.ownSpace()
@@ -221,11 +221,11 @@ func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *w
 		sw.cfg.Trim.noteClient(sw.now.Mono)
 	}
 	ack.Busy = !w.Clone.IsZero() && sw.cfg.Trim.hasClients(sw.now.Mono)
-	sw.answerSubWrite(r.Request, ack)
+	sw.replyToSubWrite(r.Request, ack)
 }
 
-// answerSubWrite replies to a sub-write. Requests still unanswered at the end of the interval are dropped by dropAll.
-func (sw *subWriter) answerSubWrite(to core.Request, reply *wire.SubWriteReply) {
+// replyToSubWrite replies to a sub-write. Requests still unanswered at the end of the interval are dropped by dropAll.
+func (sw *subWriter) replyToSubWrite(to core.Request, reply *wire.SubWriteReply) {
 	delete(sw.traced, to)
 	sw.unanswered = slices.DeleteFunc(sw.unanswered, func(r core.Request) bool { return r == to })
 	sw.emit(core.Reply{To: to, Epoch: sw.Epoch(), Body: reply})

@@ -9,6 +9,9 @@ import (
 // An object that arrives in several parts is assembled in a temporary object, which replaces the stored one only once
 // the last part is there. If the source fails in between, the replica still has its old copy (10.9).
 
+// omapSize is the number of entries in an omap, and the total length of their keys and values.
+type omapSize struct{ entries, bytes uint64 }
+
 // extraSlices returns an upper bound on the omap's slices after the first; see store.Txn.Clone.
 func (s omapSize) extraSlices() uint64 { return s.entries/store.MaxPage + s.bytes/store.MaxPageBytes }
 
@@ -24,16 +27,16 @@ func measureOmap(r store.Reader, k store.Key, info store.Info) (size omapSize, e
 const beingMoved osdmap.UnixMilli = 1
 
 // expects reports whether the replica has the parts that precede p.
-func (c *localCopy) expects(k store.Key, p *wire.PGPush) bool {
+func (c *localReplica) expects(k store.Key, p *wire.PGPush) bool {
 	return p.Part == 0 || c.temps[k] != nil
 }
 
 // addPart returns a transaction that stores a part of an object, for the caller to submit immediately. The last part
 // replaces the object. If its omap is large, addPart itself submits the transactions that precede the returned one.
-func (c *localCopy) addPart(k store.Key, p *wire.PGPush, bulk []byte) *store.Txn {
+func (c *localReplica) addPart(k store.Key, p *wire.PGPush, bulk []byte) *store.Txn {
 	t := c.cfg.Txns.get()
-	if p.Last && c.isErasure() && !c.isSettled(p.Version) {
-		t.Keep(c.cfg.PG, store.Version(p.Version)) // the write may still be undone, which needs the old shard (23.19)
+	if p.Last {
+		c.backend.keep(t, p.Version, wire.PGVersion{}) // the write may still be undone (23.19)
 	}
 	if p.Part == 0 && p.Last {
 		c.dropTemp(k)
@@ -64,7 +67,7 @@ func (c *localCopy) addPart(k store.Key, p *wire.PGPush, bulk []byte) *store.Txn
 
 // finishMove moves the rest of a temporary object's omap, and then gives the object its version. It continues t, and
 // returns the last transaction, which it does not submit.
-func (c *localCopy) finishMove(t *store.Txn, k store.Key, omap omapSize, info store.Info) *store.Txn {
+func (c *localReplica) finishMove(t *store.Txn, k store.Key, omap omapSize, info store.Info) *store.Txn {
 	t = c.addSlices(t, omap, func(t *store.Txn) { t.MoveOmap(k) })
 	t.SetShardVersion(k, info.Version, info.Modified, info.Shard)
 	t.Remove(k.Temp())
@@ -73,7 +76,7 @@ func (c *localCopy) finishMove(t *store.Txn, k store.Key, omap omapSize, info st
 
 // addSlices calls add for each slice of an omap after the first. It submits t and further transactions as they fill up,
 // and returns the last one. They are all submitted in one step, so only a crash can separate them.
-func (c *localCopy) addSlices(t *store.Txn, omap omapSize, add func(*store.Txn)) *store.Txn {
+func (c *localReplica) addSlices(t *store.Txn, omap omapSize, add func(*store.Txn)) *store.Txn {
 	for i := range omap.extraSlices() {
 		if (i+1)%store.MaxTxnClones == 0 {
 			c.submit(t, nil)
@@ -85,7 +88,7 @@ func (c *localCopy) addSlices(t *store.Txn, omap omapSize, add func(*store.Txn))
 }
 
 // dropTemp removes the temporary object of an abandoned transfer, if there is one.
-func (c *localCopy) dropTemp(k store.Key) {
+func (c *localReplica) dropTemp(k store.Key) {
 	if c.temps[k] != nil {
 		delete(c.temps, k)
 		t := c.cfg.Txns.get()
@@ -95,7 +98,7 @@ func (c *localCopy) dropTemp(k store.Key) {
 }
 
 // dropTemps removes all temporary objects, because no transfer outlives its interval.
-func (c *localCopy) dropTemps() {
+func (c *localReplica) dropTemps() {
 	for _, k := range sortedKeys(c.temps) {
 		c.dropTemp(k)
 	}
@@ -136,7 +139,7 @@ func readTemps(r store.Reader, span store.Span) []leftoverTemp {
 
 // clearTemps finishes the moves that a crash has interrupted, because their old copies are gone, and removes all other
 // temporary objects. It must precede every other transaction of the replica.
-func (c *localCopy) clearTemps(temps []leftoverTemp) {
+func (c *localReplica) clearTemps(temps []leftoverTemp) {
 	for _, temp := range temps {
 		t := c.cfg.Txns.get()
 		if k := temp.object; k == (store.Key{}) {

@@ -72,16 +72,16 @@ func (t *traced) sentTo(id osdmap.OSDID, now core.Time) uint64 {
 	if t == nil {
 		return 0
 	}
-	c := t.copyOf(id)
+	c := t.timesOf(id)
 	if c == nil {
 		t.times.Copies = append(t.times.Copies, wire.CopyTimes{OSD: id})
-		c = t.copyOf(id)
+		c = t.timesOf(id)
 	}
 	c.Sent = t.since(now)
 	return t.ID
 }
 
-func (t *traced) copyOf(id osdmap.OSDID) *wire.CopyTimes {
+func (t *traced) timesOf(id osdmap.OSDID) *wire.CopyTimes {
 	for i := range t.times.Copies {
 		if t.times.Copies[i].OSD == id {
 			return &t.times.Copies[i]
@@ -90,13 +90,13 @@ func (t *traced) copyOf(id osdmap.OSDID) *wire.CopyTimes {
 	return nil
 }
 
-// answeredBy records a replica's reply.
-func (t *traced) answeredBy(id osdmap.OSDID, a *core.Answered, now core.Time) {
+// repliedBy records a replica's reply.
+func (t *traced) repliedBy(id osdmap.OSDID, a *core.Answered, now core.Time) {
 	reply, ok := a.Body.(*wire.SubWriteReply)
 	if t == nil || !ok {
 		return
 	}
-	if c := t.copyOf(id); c != nil {
+	if c := t.timesOf(id); c != nil {
 		c.Took = cmp.Or(a.Took, t.since(now)-c.Sent)
 		if r := reply.Times; r != nil {
 			c.Total, c.Inbox, c.Wait, c.Read, c.Commit = r.Total, r.Inbox, r.Wait, r.Read, r.Commit

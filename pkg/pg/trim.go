@@ -44,7 +44,7 @@ const maxOlderTrim = store.MaxTxnRows - 4*maxSteps
 
 // wouldOverflowTrim reports whether an activated member runs an older release, and has such an old log tail that its
 // store would reject the next trim. That member keeps its log until it is upgraded.
-func (c *localCopy) wouldOverflowTrim(q *peer) bool {
+func (c *localReplica) wouldOverflowTrim(q *peer) bool {
 	return !q.paged && c.log.tail.Seq > q.info.LogTail.Seq+maxOlderTrim
 }
 
@@ -63,7 +63,7 @@ func (l *pglog) reaches(v wire.PGVersion) bool {
 
 // trim removes one slice of the log entries up to the given version. Their request results are kept for duplicate
 // detection, up to the retention limits (9.1).
-func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) {
+func (c *localReplica) trim(t *store.Txn, to wire.PGVersion) {
 	if !c.log.reaches(to) {
 		return
 	}
@@ -84,7 +84,7 @@ func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) {
 
 // trimRest trims the remaining entries up to the given version in the background, one slice at a time. It stops when
 // the interval ends, because peering relies on the log tails that the replicas report.
-func (c *localCopy) trimRest(to wire.PGVersion) {
+func (c *localReplica) trimRest(to wire.PGVersion) {
 	if c.trimmingIn == c.intervalSeq || !c.log.reaches(to) {
 		return
 	}

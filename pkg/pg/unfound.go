@@ -13,13 +13,13 @@ import (
 // lostObject describes an unfound object.
 type lostObject struct {
 	need      wire.PGVersion
-	damaged   bool       // the object has replicas, but too few are intact
-	reverting bool       // the primary is resolving it without an operator, so operations wait instead of failing
-	copies    []heldCopy // what the OSDs that do not have the needed version have instead
+	corrupt   bool          // the object has replicas, but too few are intact
+	reverting bool          // the primary is resolving it without an operator, so operations wait instead of failing
+	replicas  []heldVersion // what the OSDs that do not have the needed version have instead
 }
 
-// heldCopy is the version of an object that an OSD has. Zero means that it does not have the object.
-type heldCopy struct {
+// heldVersion is the version of an object that an OSD has. Zero means that it does not have the object.
+type heldVersion struct {
 	osd     osdmap.OSDID
 	version wire.PGVersion
 }
@@ -36,15 +36,6 @@ func (rec *recovery) markUnfound(k store.Key, lost lostObject) {
 	lost.reverting = rec.reverter.consider(k, &lost)
 	rec.unfound[k] = lost
 	rec.clients.runKey(k)
-}
-
-// markUndecodable marks an object of an erasure-coded pool as unfound, which it can be even though the primary has its
-// own shard (23.16).
-func (rec *recovery) markUndecodable(k store.Key, need wire.PGVersion, corrupt bool) {
-	if rec.group.inDoubt {
-		rec.group.undecodable = later(rec.group.undecodable, need)
-	}
-	rec.markUnfound(k, lostObject{need: need, damaged: corrupt})
 }
 
 // clearUnfound makes recovery search for unfound objects again, because another replica has appeared.
@@ -99,7 +90,7 @@ func (rec *recovery) listUnfound(to core.Request) {
 			u.Asked = append(u.Asked, p.id)
 		}
 	}
-	rec.answerJSON(to, "", u)
+	rec.replyJSON(to, "", u)
 }
 
 // mayHaveUnfound returns the OSDs that may have an unfound object but have not been queried.
@@ -155,11 +146,11 @@ func (rec *recovery) askAwaited() {
 // discardLost deletes an unfound clone whose head still has the same content.
 func (rec *recovery) discardLost(k store.Key) { rec.reverter.remove(k, rec.unfound[k].need) }
 
-// awaitsSecondCopy reports whether a read has to wait because no other member has the object, and if so recovers it.
+// awaitsSecondReplica reports whether a read has to wait because no other member has the object, and if so recovers it.
 // The object's last write may never have been acknowledged, and one faulty disk would then undo what the client has
 // read (8.7). A full store may keep the read waiting for long, so it does so only if that write is in question.
-func (rec *recovery) awaitsSecondCopy(k store.Key) bool {
-	if !rec.readsNeedTwoCopies() {
+func (rec *recovery) awaitsSecondReplica(k store.Key) bool {
+	if !rec.backend.readsNeedTwoReplicas() {
 		return false
 	}
 	waits := false
@@ -177,26 +168,23 @@ func (rec *recovery) awaitsSecondCopy(k store.Key) bool {
 }
 
 // wasReplicated reports whether a write is known to have reached more than one replica.
-func (c *localCopy) wasReplicated(v wire.PGVersion) bool {
+func (c *localReplica) wasReplicated(v wire.PGVersion) bool {
 	return v.Epoch < c.info.LEC || v.Compare(c.replicated) <= 0
 }
 
-// readsNeedTwoCopies reports whether rule 8.7 applies. An erasure-coded pool resolves its writes in doubt instead.
-func (h *host) readsNeedTwoCopies() bool { return h.iv.MinSize >= 2 && !h.isErasure() }
-
-// listingAwaitsCopies is like awaitsSecondCopy, for a listing. So that listings do not wait for all of recovery, it
-// considers only the objects that a member is missing although it was acting when they were written. It does not wait
-// for a full member, because freeing space starts with a listing.
-func (rec *recovery) listingAwaitsCopies() bool {
+// listingAwaitsReplicas is like awaitsSecondReplica, for a listing. So that listings do not wait for all of recovery,
+// it considers only the objects that a member is missing although it was acting when they were written. It does not
+// wait for a full member, because freeing space starts with a listing.
+func (rec *recovery) listingAwaitsReplicas() bool {
 	acting := slices.DeleteFunc(rec.group.members(), func(q *peer) bool { return q.target })
-	if !rec.readsNeedTwoCopies() || slices.ContainsFunc(acting, func(q *peer) bool { return q.missing.len() == 0 }) {
+	if !rec.backend.readsNeedTwoReplicas() || slices.ContainsFunc(acting, func(q *peer) bool { return q.missing.len() == 0 }) {
 		return false
 	}
 	waiting := 0
 	for _, q := range acting {
 		for _, k := range q.missing.keys {
 			iv := rec.own.intervalAt(q.missing.need[k].Need.Epoch)
-			if iv == nil || !slices.Contains(osdsOf(iv.Acting), q.id) || rec.isTooFull(q) || !rec.awaitsSecondCopy(k) {
+			if iv == nil || !slices.Contains(osdsOf(iv.Acting), q.id) || rec.isTooFull(q) || !rec.awaitsSecondReplica(k) {
 				continue
 			}
 			if waiting++; waiting == bundleObjects {
@@ -208,11 +196,32 @@ func (rec *recovery) listingAwaitsCopies() bool {
 }
 
 // intervalAt returns the past interval that contains an epoch, or nil if the replica knows none.
-func (c *localCopy) intervalAt(e osdmap.Epoch) *wire.PGInterval {
+func (c *localReplica) intervalAt(e osdmap.Epoch) *wire.PGInterval {
 	for i := range c.info.Past {
 		if iv := &c.info.Past[i]; iv.First <= e && e <= iv.Last {
 			return iv
 		}
 	}
 	return nil
+}
+
+// isRecovered reports whether recovery has done all it can for a replica's missing objects. If backfill may skip them,
+// unfound objects are ignored once the primary is no longer waiting for any OSD that might have them. A PG that has
+// lost more than m shards can thus be backfilled to min_size, and an operator can then delete those objects (23.16).
+func (rec *recovery) isRecovered(m *missing) bool {
+	if len(rec.unfound) == 0 || !rec.backend.passesUnfound() {
+		return m.len() == 0
+	}
+	if slices.ContainsFunc(m.keys, func(k store.Key) bool { return !rec.isUnfound(k) }) {
+		return false
+	}
+	// One corrupt object must not prevent the other objects from regaining their redundancy.
+	onlyCorrupt := !slices.ContainsFunc(rec.unfoundKeys(), func(k store.Key) bool { return !rec.unfound[k].corrupt })
+	return onlyCorrupt || len(rec.mayHaveUnfound()) == 0
+}
+
+// hasRecoveredActing reports whether isRecovered holds for all acting OSDs.
+func (rec *recovery) hasRecoveredActing() bool {
+	isRecovering := func(q *peer) bool { return !q.target && !rec.isRecovered(&q.missing) }
+	return rec.isRecovered(&rec.own.missing) && !slices.ContainsFunc(rec.group.members(), isRecovering)
 }

@@ -47,9 +47,9 @@ func (g *group) mayHaveLostObjects() bool {
 	return g.own.unsure && !g.compared && g.iv.Size > 1
 }
 
-// anyCopyUnsure reports whether any acting replica may have lost objects (is "unsure") and the replicas have not yet
+// anyReplicaUnsure reports whether any acting replica may have lost objects (is "unsure") and the replicas have not yet
 // been compared.
-func (g *group) anyCopyUnsure() bool {
+func (g *group) anyReplicaUnsure() bool {
 	if g.compared || len(g.iv.Acting) < 2 {
 		return false
 	}
@@ -66,13 +66,15 @@ func (g *group) anyCopyUnsure() bool {
 // A primary without other acting members has nobody to compare with, so it waits while a former member may still
 // rejoin. A comparison with the target would prove nothing, and would let the PG discard that member's replica (H151).
 func (f *backfill) awaitsComparison() bool {
-	g := f.group
-	mayRejoin := func(q *peer) bool {
-		return q.info != nil && !q.isMember() && !q.failed && !q.hasNoCopy && !q.info.Incomplete &&
-			q.info.LastUpdate.Compare(f.own.log.tail) >= 0 && !f.isErasure()
-	}
+	g, mayRejoin := f.group, f.recovery.backend.mayRejoin
 	return g.mayHaveLostObjects() &&
 		(len(f.iv.Acting) > 1 || len(g.awaitedForComparison()) > 0 || slices.ContainsFunc(g.peers, mayRejoin))
+}
+
+// canCatchUp reports whether a peer is no member, but has a complete replica that can be recovered from the log.
+func (g *group) canCatchUp(q *peer) bool {
+	return q.info != nil && !q.isMember() && !q.failed && !q.hasNoReplica && !q.info.Incomplete &&
+		q.info.LastUpdate.Compare(g.own.log.tail) >= 0
 }
 
 // awaitedForComparison returns the former members that an unsure primary without other acting members is waiting for.
@@ -102,9 +104,9 @@ func (g *group) markUnsure(q *peer) {
 	g.compared = false
 }
 
-// copiesCompared records that a scrub has repaired the replicas as far as possible. left is the number of objects that
-// are still inconsistent.
-func (g *group) copiesCompared(t *store.Txn, left uint64) {
+// replicasCompared records that a scrub has repaired the replicas as far as possible. left is the number of objects
+// that are still inconsistent.
+func (g *group) replicasCompared(t *store.Txn, left uint64) {
 	g.compared = true
 	if left == 0 {
 		g.own.clearUnsure(t)
@@ -113,7 +115,7 @@ func (g *group) copiesCompared(t *store.Txn, left uint64) {
 
 // clearUnsure records that this replica is now known to have the same objects as the other replicas, and makes the
 // store recount its objects.
-func (c *localCopy) clearUnsure(t *store.Txn) {
+func (c *localReplica) clearUnsure(t *store.Txn) {
 	if c.unsure {
 		c.unsure = false
 		t.MakePG(c.cfg.PG, c.info.PGNum)

@@ -160,12 +160,12 @@ func (pg *PG) checkBundle(b *wire.PGBundle, bulk []byte) error {
 	return t.Check()
 }
 
-// isValidDamage reports whether the corrupt ranges in a sub-read reply lie within the requested range of the shard, and
-// there are no more of them than there are blocks.
-func isValidDamage(damage []wire.PGDamage, columns erasure.Range) bool {
+// areValidRanges reports whether the corrupt ranges in a sub-read reply lie within the requested range of the shard,
+// and there are no more of them than there are blocks.
+func areValidRanges(corruption []wire.PGDamage, columns erasure.Range) bool {
 	const partialBlocks = 2 // the range may start and end in the middle of a block
-	return uint64(len(damage)) <= columns.Len()/store.BlockSize+partialBlocks &&
-		!slices.ContainsFunc(damage, func(d wire.PGDamage) bool {
+	return uint64(len(corruption)) <= columns.Len()/store.BlockSize+partialBlocks &&
+		!slices.ContainsFunc(corruption, func(d wire.PGDamage) bool {
 			return d.Length > 0 && (d.Offset < columns.From || d.Offset > columns.To || d.Length > columns.To-d.Offset)
 		})
 }

@@ -27,7 +27,7 @@ func (pg *PG) WaitsFor(r core.Request, now core.Time) Waits {
 
 func (pg *PG) waitsFor(r core.Request) Waits {
 	switch {
-	case pg.rep != nil && pg.rep.reader.isReading(r):
+	case pg.subReader() != nil && pg.subReader().isReading(r):
 		return ownDisk
 	case pg.rep != nil:
 		return pg.rep.writer.waitsFor(r)
@@ -81,7 +81,7 @@ func (qu *queue) operationWaitsFor(o *operation) Waits {
 	if o.started && o.write != nil {
 		return qu.writer.writeWaitsFor(o)
 	}
-	if w, waits := qu.gather.waitsFor(o.key); waits {
+	if w, waits := qu.backend.waitsFor(o.key); waits {
 		return w
 	}
 	if o.started {
@@ -115,8 +115,8 @@ func (qu *queue) operationWaitsFor(o *operation) Waits {
 
 // startWaitsFor returns what a write is waiting for once it holds its object's lock.
 func (ws *writer) startWaitsFor(k store.Key) Waits {
-	if lacking := ws.group.membersWhere(func(q *peer) bool { return q.missing.has(k) }); len(lacking) > 0 {
-		return Waits{Text: fmt.Sprintf("for the recovery of the object on %s", namesOf(lacking)), OSDs: lacking}
+	if missingOn := ws.group.membersWhere(func(q *peer) bool { return q.missing.has(k) }); len(missingOn) > 0 {
+		return Waits{Text: fmt.Sprintf("for the recovery of the object on %s", namesOf(missingOn)), OSDs: missingOn}
 	}
 	switch {
 	case ws.scrub.locks(k):
@@ -163,20 +163,20 @@ func (ws *writer) writeWaitsFor(o *operation) Waits {
 		if w.durableOnActing {
 			continue
 		}
-		lacking := ws.group.membersWhere(func(q *peer) bool { return q.mustAck() && q.acked.Compare(w.sub.Version) < 0 })
+		missingOn := ws.group.membersWhere(func(q *peer) bool { return q.mustAck() && q.acked.Compare(w.sub.Version) < 0 })
 		what := "it"
 		if w.op != o {
 			what = "an older write"
 		}
 		switch {
-		case len(lacking) > 0:
-			return Waits{fmt.Sprintf("for %s to store %s", namesOf(lacking), what), lacking}
+		case len(missingOn) > 0:
+			return Waits{fmt.Sprintf("for %s to store %s", namesOf(missingOn), what), missingOn}
 		case !w.durableHere && w.op == o:
 			return ownDisk
 		case !w.durableHere:
 			return Waits{Text: "for its own disk to store an older write"}
 		case w.op == o:
-			return Waits{Text: "for the recovery of the object", OSDs: slices.Clone(w.lackedBy)}
+			return Waits{Text: "for the recovery of the object", OSDs: slices.Clone(w.missingOn)}
 		}
 	}
 	return ownDisk

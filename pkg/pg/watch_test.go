@@ -48,8 +48,8 @@ func watchType(body any) wire.Type {
 	return wire.TypeWatchers
 }
 
-// watchAnswer describes the reply to a request that fillWatch has built.
-func watchAnswer(body any, bulk []byte) string {
+// watchReply describes the reply to a request that fillWatch has built.
+func watchReply(body any, bulk []byte) string {
 	switch b := body.(type) {
 	case *wire.WatchReply:
 		if b.Notify == (wire.Asker{}) {

@@ -15,12 +15,12 @@ import (
 // disk is faulty, at most one of the logs is missing entries.
 
 // isUnconfirmed reports whether the store has stopped uncleanly since peering last confirmed this replica's log.
-func (c *localCopy) isUnconfirmed() bool { return c.info.Confirmed != c.cfg.UncleanStops }
+func (c *localReplica) isUnconfirmed() bool { return c.info.Confirmed != c.cfg.UncleanStops }
 
 // confirm records that this replica has the authoritative log; the caller must persist the info. A backfill target
 // stays unconfirmed until it is complete, because peering ignores the log and last_epoch_started of an incomplete
 // replica (5.5).
-func (c *localCopy) confirm() {
+func (c *localReplica) confirm() {
 	if !c.info.Incomplete {
 		c.info.Confirmed = c.cfg.UncleanStops
 	}
@@ -42,7 +42,7 @@ func (g *group) witnessesOf(iv *wire.PGInterval) witnesses {
 	for _, m := range iv.Acting {
 		replied, unconfirmed := g.replyOf(m)
 		switch {
-		case g.isDamagedAt(m.OSD):
+		case g.isCorruptAt(m.OSD):
 			if !isLost(g.m, m, iv.First) {
 				w.silent = append(w.silent, m.OSD)
 			}

@@ -20,10 +20,10 @@ func (ws *writer) isWritingTo(keys keyRange) bool {
 // push.
 func (ws *writer) mayPush(k store.Key, q *peer) bool {
 	return !slices.ContainsFunc(ws.inFlight, func(w *write) bool {
-		if w.key == k && ws.isErasure() && ws.storedOnActing().Compare(w.sub.Version) < 0 {
-			return true // a push now would be decoded from shards that do not have this write yet
+		if w.key == k && !ws.backend.isPushable(w) {
+			return true
 		}
-		return w.key == k && !(w.durableHere && q.acked.Compare(w.sub.Version) >= 0 && slices.Contains(w.lackedBy, q.id))
+		return w.key == k && !(w.durableHere && q.acked.Compare(w.sub.Version) >= 0 && slices.Contains(w.missingOn, q.id))
 	})
 }
 
@@ -39,3 +39,38 @@ func (ws *writer) isLagging(q *peer) bool {
 
 // count returns the number of writes that not all members have stored.
 func (ws *writer) count() int { return len(ws.inFlight) }
+
+// storedOnActing returns the newest version whose log entry is durable on all acting OSDs. Unlike completeOnAll, it
+// ignores missing objects, because a single unfound object would otherwise prevent deletions from freeing any space
+// (23.6).
+func (ws *writer) storedOnActing() wire.PGVersion {
+	low := ws.durableHead()
+	for _, q := range ws.group.peers {
+		if q.isMember() && !q.target {
+			low = earlier(low, q.acked)
+		}
+	}
+	return low
+}
+
+// completeOnAll returns the newest version through which every acting OSD has all objects on disk.
+func (ws *writer) completeOnAll() wire.PGVersion {
+	low := completeUpto(ws.durableHead(), &ws.own.missing)
+	for _, q := range ws.group.members() {
+		if !q.target && q.complete.Compare(low) < 0 {
+			low = q.complete
+		}
+	}
+	return low
+}
+
+// durableHead returns the newest version through which all writes are locally durable.
+func (ws *writer) durableHead() wire.PGVersion {
+	head := ws.own.info.LastUpdate
+	for i := len(ws.inFlight) - 1; i >= 0; i-- {
+		if w := ws.inFlight[i]; !w.durableHere {
+			head = w.sub.Previous
+		}
+	}
+	return head
+}

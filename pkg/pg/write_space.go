@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"zeph/internal/erasure"
 	"zeph/internal/headroom"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -23,7 +22,7 @@ const maxLaggingBytes = 8 << 20
 // mayContinue reports whether a throttled write should be retried, because the free space or the backfill targets'
 // progress has changed since it was throttled, or because there is memory for its shards.
 func (ws *writer) mayContinue() bool {
-	return ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news) || ws.isWokenForMemory()
+	return ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news) || ws.needsMemory && ws.backend.hasMemory()
 }
 
 // unthrottle records that the throttled writes are being retried.
@@ -40,36 +39,34 @@ func (ws *writer) awaitTargets() bool {
 	return true
 }
 
-// throttle decides whether a write may be ordered now, must wait, or must be rejected with err. If the write must wait,
-// throttle records why, so that mayContinue can tell when to retry it. If it may be ordered, growth is an upper bound
-// on the bytes that it adds (see growthOf).
-func (ws *writer) throttle(k store.Key, shards []erasure.Write,
-	changes []wire.Step, data []byte) (growth uint64, v verdict, err *wire.Error) {
+// throttle is the step of startWrite that checks for free space, and sets w.growth. If the write must wait, throttle
+// records why, so that mayContinue can tell when to retry it.
+func (ws *writer) throttle(w *write) outcome {
 	if ws.awaitTargets() {
-		return 0, spaceLater, nil
+		return waiting
 	}
-	steps, bulk := largest(shards, changes, data)
-	growth = ws.growthOf(k, steps, bulk)
-	if !grows(steps) {
-		return growth, enoughSpace, nil
+	steps, bulk := w.largest()
+	if w.growth = ws.growthOf(w.key, steps, bulk); !grows(steps) {
+		return undecided
 	}
 	// Truncating or zeroing part of a stripe writes parity, which needs store space but adds nothing to the pool.
-	addsData := grows(changes)
+	addsData := grows(w.sub.Steps)
 	if addsData && ws.pool.Flags&osdmap.PoolFullQuota != 0 {
-		return 0, noSpace, wire.Full.Errorf("pool '%s' has reached its quota", ws.pool.Name)
+		return ws.queue.failOp(w.op, wire.Full.Errorf("pool '%s' has reached its quota", ws.pool.Name))
 	}
 	ws.spaceNews = ws.space.news
-	v, full := ws.spaceFor(k, growth)
-	switch {
+	switch v, full := ws.spaceFor(w.key, w.growth); {
 	case v == noSpace:
-		return 0, noSpace, ws.rejectFor(full, growth)
+		return ws.queue.failOp(w.op, ws.rejectFor(full, w.growth))
 	case addsData && ws.m.Has(osdmap.FlagFull):
-		return 0, noSpace, ws.fullError("the cluster is full; zeph health names the full OSDs")
+		return ws.queue.failOp(w.op, ws.fullError("the cluster is full; zeph health names the full OSDs"))
 	case addsData && ws.pool.Flags&osdmap.PoolFull != 0:
-		return 0, noSpace, ws.fullError("pool '%s' is full", ws.pool.Name)
+		return ws.queue.failOp(w.op, ws.fullError("pool '%s' is full", ws.pool.Name))
+	case v == spaceLater:
+		ws.throttled = true
+		return waiting
 	}
-	ws.throttled = ws.throttled || v == spaceLater
-	return growth, v, nil
+	return undecided
 }
 
 // spaceFor decides whether every store that applies a write has room for it, and returns the OSDs that do not. A

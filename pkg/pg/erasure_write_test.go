@@ -66,7 +66,7 @@ func (locatingReader) Locate(_ store.Key, off, n uint64) []*io.SectionReader {
 // TestShardIsNeverSentUnverified checks that a read which accepts unverified data (8.3) does not get the local shard in
 // place of the object.
 func TestShardIsNeverSentUnverified(t *testing.T) {
-	read := func(r store.Reader) *readAnswer {
+	read := func(r store.Reader) *readResult {
 		return readSteps(r, store.Key{}, []wire.Step{{Op: wire.StepRead}}, nil, true)
 	}
 	if a := read(locatingReader{}); !a.reply.Unverified {

@@ -1,10 +1,8 @@
 package pg
 
 import (
-	"errors"
 	"slices"
 
-	"zeph/internal/erasure"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -13,37 +11,18 @@ import (
 // A write that reached too few shards cannot be decoded, so the store keeps what each write replaces until the write is
 // settled, which means that no peering can undo it any more (23.6).
 
-// isErasure reports whether the PG belongs to an erasure-coded pool.
-func (h *host) isErasure() bool { return h.pool.K > 0 }
-
-// code returns the pool's erasure code.
-func (h *host) code() erasure.Code {
-	return erasure.Code{K: int(h.pool.K), M: int(h.pool.Size - h.pool.K)}
-}
-
-func earlier(a, b wire.PGVersion) wire.PGVersion {
-	if b.Compare(a) < 0 {
-		return b
-	}
-	return a
-}
-
-func later(a, b wire.PGVersion) wire.PGVersion {
-	if b.Compare(a) > 0 {
-		return b
-	}
-	return a
-}
+// erasureUndo is the undoBackend of an erasure-coded pool.
+type erasureUndo struct{ *localReplica }
 
 // isSettled reports whether this replica knows that a write can no longer be undone.
-func (c *localCopy) isSettled(v wire.PGVersion) bool { return v.Compare(c.info.Settled) <= 0 }
+func (c *localReplica) isSettled(v wire.PGVersion) bool { return v.Compare(c.info.Settled) <= 0 }
 
 // unsettled returns the log entries that may still be undone.
-func (c *localCopy) unsettled() []wire.PGEntry { return c.log.entries[c.log.after(c.info.Settled):] }
+func (c erasureUndo) unsettled() []wire.PGEntry { return c.log.entries[c.log.after(c.info.Settled):] }
 
-// settle makes the writes up to v final by dropping the undo data that the store keeps for them. The caller must
+// settleUpTo makes the writes up to v final by dropping the undo data that the store keeps for them. The caller must
 // persist v, in the info or in a log entry.
-func (c *localCopy) settle(t *store.Txn, v wire.PGVersion) {
+func (c erasureUndo) settleUpTo(t *store.Txn, v wire.PGVersion) {
 	// A backfill target may learn that writes are settled before it has received them.
 	if v = earlier(v, c.log.head()); !c.isSettled(v) {
 		c.info.Settled = v
@@ -51,8 +30,20 @@ func (c *localCopy) settle(t *store.Txn, v wire.PGVersion) {
 	}
 }
 
+func (c erasureUndo) keep(t *store.Txn, v, settled wire.PGVersion) {
+	if c.settleUpTo(t, settled); !c.isSettled(v) {
+		t.Keep(c.cfg.PG, store.Version(v))
+	}
+}
+
+func (c erasureUndo) settle(t *store.Txn, h *wire.PGHistory) {
+	if c.settleUpTo(t, h.Settled); h.HistoryLES >= c.iv.First {
+		c.forgetOwnHead()
+	}
+}
+
 // held returns the version up to which this replica has its shard of every unsettled write.
-func (c *localCopy) held() wire.PGVersion {
+func (c erasureUndo) held() wire.PGVersion {
 	for _, e := range c.unsettled() {
 		m, missing := c.missing.need[c.keyOf(e.Object)]
 		// If the object is missing only because of a newer entry adopted from the authoritative log, the store still
@@ -65,14 +56,23 @@ func (c *localCopy) held() wire.PGVersion {
 	return c.log.head()
 }
 
+func (c erasureUndo) activate(t *store.Txn, a *wire.PGActivate) bool {
+	ownHead := c.log.head()
+	if a.Restart {
+		c.undoBeforeReplacing(t, &pglog{tail: a.Since, entries: a.Entries})
+	}
+	if !c.adoptLog(t, a) {
+		return false
+	}
+	c.activateShard(t, a.Shard, a.Info.Settled, ownHead, a.Target)
+	return true
+}
+
 // activateShard updates a shard's info for an activation, after the log has been merged and before info.les is raised.
 // ownHead is where the log ended before the merge.
-func (c *localCopy) activateShard(t *store.Txn, shard uint8, settled, ownHead wire.PGVersion, target bool) {
-	if !c.isErasure() {
-		return
-	}
+func (c erasureUndo) activateShard(t *store.Txn, shard uint8, settled, ownHead wire.PGVersion, target bool) {
 	c.info.Shard, c.info.Settled = shard, earlier(c.info.Settled, c.log.head())
-	c.settle(t, settled)
+	c.settleUpTo(t, settled)
 
 	// A candidate that is missing a write is evidence that the write was never acknowledged. The merge must not erase
 	// that evidence while the write may still turn out to be undecodable (23.18).
@@ -87,16 +87,13 @@ func (c *localCopy) activateShard(t *store.Txn, shard uint8, settled, ownHead wi
 
 // forgetOwnHead discards the record of where this replica's log ended before it adopted entries from the authoritative
 // log. It must be called before the PG serves, because clients may then see the adopted entries.
-func (c *localCopy) forgetOwnHead() { c.info.Adopted, c.info.OwnHead = false, wire.PGVersion{} }
+func (c erasureUndo) forgetOwnHead() { c.info.Adopted, c.info.OwnHead = false, wire.PGVersion{} }
 
-// undoInsteadOfRemoving adapts a log merge to an erasure-coded pool (23.9). A replicated pool removes the objects of
-// divergent entries and fetches them again, but removing a shard could leave fewer than k. The store therefore undoes
-// those entries instead, and checkUndone later verifies that the objects were restored. checkUndone also applies the
-// unsettled deletions, each of which needs its own transaction to be undoable.
-//
-// changed and removed are merge's changes to the missing set and to the store.
-func (c *localCopy) undoInsteadOfRemoving(t *store.Txn, at wire.PGVersion, divergent, fresh []wire.PGEntry,
-	changed map[store.Key]*wire.PGMissing, removed map[store.Key]bool) {
+// rollBack has the store undo the divergent entries, because removing their shards could leave fewer than k (23.9).
+// check later verifies that the objects were restored. It also applies the unsettled deletions, each of which needs its
+// own transaction to be undoable.
+func (c erasureUndo) rollBack(t *store.Txn, m *logMerge) bool {
+	at, divergent, fresh, changed := m.at, m.divergent, m.fresh, m.changed
 	if len(divergent) > 0 {
 		t.Undo(c.cfg.PG, store.Version(at))
 	}
@@ -108,23 +105,23 @@ func (c *localCopy) undoInsteadOfRemoving(t *store.Txn, at wire.PGVersion, diver
 	for i := range fresh {
 		last[c.keyOf(fresh[i].Object)], settled = &fresh[i], later(settled, fresh[i].Settled)
 	}
-	for _, k := range sortedKeys(removed) {
+	for _, k := range sortedKeys(m.removed) {
 		e := last[k]
 		isFresh := len(fresh) > 0 && (&pglog{at, fresh}).has(e.Version)
 		switch {
 		case isFresh && e.Delete && e.Version.Compare(settled) <= 0:
-			continue
+			t.Remove(k)
 		case changed[k] == nil:
 			changed[k] = &wire.PGMissing{Object: e.Object, Need: e.Version, Delete: true, Unchecked: true}
 		case !isFresh:
 			changed[k].Unchecked = true
 		}
-		delete(removed, k)
 	}
+	return true
 }
 
 // undoBeforeReplacing undoes a shard's divergent writes before its log is replaced by auth.
-func (c *localCopy) undoBeforeReplacing(t *store.Txn, auth *pglog) {
+func (c erasureUndo) undoBeforeReplacing(t *store.Txn, auth *pglog) {
 	at, ok := common(&c.log, auth)
 	// Without a common entry, only the writes past the end of auth are known to be divergent.
 	if !ok || len(c.log.entries) == 0 {
@@ -133,49 +130,18 @@ func (c *localCopy) undoBeforeReplacing(t *store.Txn, auth *pglog) {
 	t.Undo(c.cfg.PG, store.Version(at))
 }
 
-// checkUndone compares the objects that a log merge marked Unchecked with the store, and then runs the callback. An
-// undo does not restore an object if the store never applied the write or has dropped its undo data. Such objects stay
-// missing. Replicated pools mark objects for another reason; see markSnapshotSources.
-func (c *localCopy) checkUndone(then func()) {
-	var keys []store.Key
-	var entries []wire.PGMissing
-	for _, k := range c.missing.keys {
-		if m := c.missing.need[k]; m.Unchecked {
-			if keys, entries = append(keys, k), append(entries, m); len(keys) == maxChangedRows {
-				break
-			}
+// check finds the objects that an undo has not restored, because the store never applied the write or has dropped its
+// undo data.
+func (c erasureUndo) check(keys []store.Key, _ []wire.PGMissing) (func(store.Reader), func()) {
+	stored := make([]storedRecord, len(keys))
+	return func(r store.Reader) {
+		for i, k := range keys {
+			stored[i] = statRecord(r, k)
 		}
-	}
-	if len(keys) == 0 {
-		then()
-		return
-	}
-	txns, sharded := c.txns, c.isErasure()
-	c.afterDurable(func() {
-		stored, sources := make([]storedShard, len(keys)), make([]localSource, len(keys))
-		c.read(func(r store.Reader) any {
-			for i, k := range keys {
-				if sharded {
-					stored[i] = statShard(r, k)
-				} else {
-					sources[i] = readLocalSource(r, k, entries[i])
-				}
-			}
-			return nil
-		}, func(any) {
-			switch {
-			case c.txns != txns: // a transaction submitted during the read may have made the result stale
-			case sharded:
-				c.resolveUnchecked(keys, stored)
-			default:
-				c.resolveFromSources(keys, sources)
-			}
-			c.afterDurable(func() { c.checkUndone(then) })
-		})
-	})
+	}, func() { c.resolveShards(keys, stored) }
 }
 
-func (c *localCopy) resolveUnchecked(keys []store.Key, stored []storedShard) {
+func (c erasureUndo) resolveShards(keys []store.Key, stored []storedRecord) {
 	changed := map[store.Key]*wire.PGMissing{}
 	for i, k := range keys {
 		m := c.missing.need[k]
@@ -198,28 +164,10 @@ func (c *localCopy) resolveUnchecked(keys []store.Key, stored []storedShard) {
 	c.submit(&t, nil)
 }
 
-// storedShard is the result of reading an object's record.
-type storedShard struct {
-	store.Info
-	err error
-}
-
-func statShard(r store.Reader, k store.Key) storedShard {
-	info, err := r.Stat(k)
-	return storedShard{info, err}
-}
-
-func (s storedShard) isAbsent() bool { return errors.Is(s.err, store.ErrNotFound) }
-
-// is reports whether the record has the given version and shard number, which is 0 in a replicated pool.
-func (s storedShard) is(v wire.PGVersion, shard uint8) bool {
-	return s.err == nil && wire.PGVersion(s.Version) == v && s.Shard == shard
-}
-
 // uncover makes version v of an object readable on a replica that was not activated, by undoing the newer writes that
 // replaced it, and then runs the callback. The primary requests only an object's newest version, so its request proves
 // that those writes and all later ones are divergent (23.12).
-func (c *localCopy) uncover(k store.Key, v wire.PGVersion, then func()) {
+func (c erasureUndo) uncover(k store.Key, v wire.PGVersion, then func()) {
 	covers := func(e wire.PGEntry) bool { return e.Object == objectOf(k) && e.Prior == v }
 	if at := slices.IndexFunc(c.unsettled(), covers); at >= 0 {
 		c.sometimes("pg stray undoes a write to uncover a shard")
@@ -229,10 +177,5 @@ func (c *localCopy) uncover(k store.Key, v wire.PGVersion, then func()) {
 		c.putInfo(&t)
 		c.submit(&t, nil)
 	}
-	c.afterDurable(func() { c.checkUndone(then) })
-}
-
-// wholeBlocksEnd rounds an offset up to a block boundary.
-func wholeBlocksEnd(offset uint64) uint64 {
-	return (offset + store.BlockSize - 1) / store.BlockSize * store.BlockSize
+	c.afterDurable(func() { c.resolveUnchecked(then) })
 }

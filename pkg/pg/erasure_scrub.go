@@ -13,6 +13,19 @@ import (
 // Each shard of an object holds different data, so a deep scrub cannot compare their digests. Instead, it reduces each
 // shard to a short summary, called a fold, and checks that the folds form a valid stripe (23.17).
 
+// erasureScrub is the scrubBackend of an erasure-coded pool.
+type erasureScrub struct{ *scrubber }
+
+func (s erasureScrub) assess(k store.Key, want wire.PGVersion, deleted bool, intact int) prognosis {
+	switch {
+	case deleted || want.IsZero():
+		return s.assessReplicas(k, want, deleted, intact)
+	case s.canDecode(k, want):
+		return repairable
+	}
+	return tooFewShards
+}
+
 // foldShard replaces the digest of a shard's data with its fold. The fold includes the hole after the shard's end,
 // which a later write may turn into data. foldShard does I/O, so it runs outside the state machine.
 func foldShard(r store.Reader, k store.Key, o *wire.PGScrubObj) {
@@ -34,12 +47,9 @@ func foldShard(r store.Reader, k store.Key, o *wire.PGScrubObj) {
 
 // checkParity checks the folds of the shards in in.Right. If one of them is wrong, checkParity moves it to in.Wrong and
 // returns its OSD. If it cannot tell which one is wrong, it sets in.Why.
-func (s *scrubber) checkParity(in *Inconsistency) (wrongOSD osdmap.OSDID) {
-	if !s.isErasure() {
-		return osdmap.NoOSD
-	}
+func (s erasureScrub) checkParity(in *Inconsistency) (wrongOSD osdmap.OSDID) {
 	folds, osds := make([][]byte, s.iv.Size), make([]osdmap.OSDID, s.iv.Size)
-	for _, c := range s.copies {
+	for _, c := range s.replicas {
 		if o := c.objects[in.key]; len(o.Fold) == erasure.FoldSize && slices.Contains(in.Right, c.osd) {
 			folds[o.Shard-1], osds[o.Shard-1] = o.Fold, c.osd
 		}
@@ -62,9 +72,9 @@ func (s *scrubber) checkParity(in *Inconsistency) (wrongOSD osdmap.OSDID) {
 }
 
 // canDecode reports whether the acting OSDs have k intact blocks in each stripe of a version of an object.
-func (s *scrubber) canDecode(k store.Key, v wire.PGVersion) bool {
+func (s erasureScrub) canDecode(k store.Key, v wire.PGVersion) bool {
 	object := erasure.Object{Code: s.code()}
-	for _, c := range s.copies {
+	for _, c := range s.replicas {
 		o := c.objects[k]
 		isRecord := func(d wire.PGDamage) bool { return d.Part == store.PartObject.String() }
 		if o.Version != v || o.Shard == 0 || int(o.Shard) > object.Shards() || slices.ContainsFunc(o.Damage, isRecord) {

@@ -14,6 +14,12 @@ import (
 // writes must first read from the object. That read waits for earlier writes and locks the object against later ones,
 // because parity that is computed from stale bytes would be wrong (23.5).
 
+// erasureIO is the ioBackend of an erasure-coded pool.
+type erasureIO struct {
+	*writer
+	gather shardReads
+}
+
 // encoding holds the data gathered so far to erasure-code a write. It is valid only for the object version in base.
 type encoding struct {
 	base     wire.PGVersion
@@ -21,44 +27,31 @@ type encoding struct {
 	replaced [][]byte  // see erasure.Code.Replaced; nil until the bytes are read
 }
 
-// omapSize is the number of entries in an omap, and the total length of their keys and values.
-type omapSize struct{ entries, bytes uint64 }
-
-// encode returns the write for each shard, or nil if the changes are the same for all shards. If ready is false, the
-// operation has failed or must wait. If a write has to wait after it was encoded, it is encoded again later, because
-// its shards are not charged to the memory limit until the write is ordered.
-func (ws *writer) encode(o *object, op *operation, next *projected,
-	changes []wire.Step, data []byte) (shards []erasure.Write, ready bool) {
-	if !ws.isErasure() {
-		return nil, true
-	}
+// encode sets w.shards, unless the changes are the same for all shards. If the write has to wait afterward, it is
+// encoded again later, because its shards are not charged to the memory limit until it is ordered.
+func (ws *erasureIO) encode(w *write) outcome {
+	o, op, changes, data := w.obj, w.op, w.sub.Steps, w.bulk
 	if op.encoding == nil || op.encoding.base != o.proj.version {
 		op.encoding = &encoding{base: o.proj.version}
 	}
-	enc := op.encoding
-	if !ws.checkOmap(o, op, next, changes, data) {
-		return nil, false
+	if out := ws.checkOmap(w); out != undecided || !slices.ContainsFunc(changes, changesData) {
+		return out
 	}
-	if !slices.ContainsFunc(changes, changesData) {
-		return nil, true
-	}
-	if enc.replaced == nil {
+	if op.encoding.replaced == nil {
 		if ranges := ws.code().Replaced(o.proj.size, changes, data); len(ranges) > 0 {
-			ws.readReplaced(o, op, ranges)
-			return nil, false
+			return ws.readReplaced(o, op, ranges)
 		}
 	}
 	if ws.awaitTargets() || ws.awaitMemory() {
-		return nil, false
+		return waiting
 	}
-	shards = ws.code().Encode(o.proj.size, changes, data, enc.replaced, ws.buffer)
-	for _, shard := range shards {
+	w.shards = ws.code().Encode(o.proj.size, changes, data, op.encoding.replaced, ws.buffer)
+	for _, shard := range w.shards {
 		if err := checkSize(o.key, shard.Steps, shard.Bulk); err != nil {
-			ws.queue.endOp(op, nil, nil, err)
-			return nil, false
+			return ws.queue.failOp(op, err)
 		}
 	}
-	return shards, true
+	return undecided
 }
 
 func changesData(s wire.Step) bool {
@@ -74,22 +67,21 @@ func (h *host) buffer(n int) []byte {
 }
 
 // readReplaced reads the old bytes that a write overwrites in partially modified stripes, and then retries the write.
-func (ws *writer) readReplaced(o *object, op *operation, ranges []erasure.Range) {
+func (ws *erasureIO) readReplaced(o *object, op *operation, ranges []erasure.Range) outcome {
 	sum := uint64(0)
 	for _, r := range ranges {
 		sum += r.Len()
 	}
 	if sum > store.MaxWrite {
-		ws.queue.endOp(op, nil, nil, wire.TooLarge.Errorf("the steps change %s in partial stripes, the limit is %s",
+		return ws.queue.failOp(op, wire.TooLarge.Errorf("the steps change %s in partial stripes, the limit is %s",
 			units.SizeText(sum), units.SizeText(store.MaxWrite)))
-		return
 	}
 	if o.writers > 0 {
-		return
+		return waiting
 	}
 	o.readers++
 	enc := op.encoding
-	ws.queue.gather.readRanges(shardedObject{o.key, o.proj.version, o.proj.size}, ranges, func(got *gathered) {
+	ws.gather.readRanges(shardedObject{o.key, o.proj.version, o.proj.size}, ranges, func(got *gathered) {
 		if got.outcome == gatherComplete {
 			for i, r := range ranges {
 				enc.replaced = append(enc.replaced, make([]byte, r.Len()))
@@ -102,35 +94,34 @@ func (ws *writer) readReplaced(o *object, op *operation, ranges []erasure.Range)
 		o.readers--
 		ws.queue.run(o)
 	})
+	return waiting
 }
 
-// checkOmap enforces the limits on the size of an omap, which keep a write small enough to be undone. It returns false
-// if the operation has failed or must wait. The projected size is only an upper bound, so the omap is measured before a
-// write is rejected.
-func (ws *writer) checkOmap(o *object, op *operation, next *projected, changes []wire.Step, data []byte) bool {
-	size, most := op.encoding.omap, store.MaxShardOmapRows(o.key)
+// checkOmap enforces the limits on the size of an omap, which keep a write small enough to be undone. The projected
+// size is only an upper bound, so the omap is measured before a write is rejected.
+func (ws *erasureIO) checkOmap(w *write) outcome {
+	op, next := w.op, &w.next
+	size, most := op.encoding.omap, store.MaxShardOmapRows(w.key)
 	switch {
 	case next.omapBytes <= store.MaxShardOmap && next.rows <= most:
-		return true
+		return undecided
 	case size == nil:
-		ws.measureOmap(o, op, changes, data)
-		return false
+		ws.measureOmap(w.obj, op, w.sub.Steps, w.bulk)
+		return waiting
 	case size.bytes > store.MaxShardOmap:
-		ws.queue.endOp(op, nil, nil, wire.TooLarge.Errorf(
+		return ws.queue.failOp(op, wire.TooLarge.Errorf(
 			"the omap would have %d bytes, but the limit in an erasure-coded pool is %s; use a replicated pool",
 			size.bytes, units.SizeText(store.MaxShardOmap)))
-		return false
 	case size.entries > most:
-		ws.queue.endOp(op, nil, nil, wire.TooLarge.Errorf("the omap would have %d entries, but the limit in an "+
+		return ws.queue.failOp(op, wire.TooLarge.Errorf("the omap would have %d entries, but the limit in an "+
 			"erasure-coded pool is %d for a name of this length; use a replicated pool", size.entries, most))
-		return false
 	}
 	next.rows, next.omapBytes = size.entries, size.bytes
-	return true
+	return undecided
 }
 
 // measureOmap computes the size that the omap will have after a write, and then retries the write.
-func (ws *writer) measureOmap(o *object, op *operation, changes []wire.Step, data []byte) {
+func (ws *erasureIO) measureOmap(o *object, op *operation, changes []wire.Step, data []byte) {
 	if o.writers > 0 {
 		return
 	}
@@ -185,45 +176,20 @@ func omapSizeAfter(sizes map[string]int, t *store.Txn) (size omapSize) {
 	return size
 }
 
-// largest returns the steps and payload that take the most space on any member. For an encoded write, these belong to a
-// parity shard.
-func largest(shards []erasure.Write, changes []wire.Step, data []byte) ([]wire.Step, []byte) {
-	if shards == nil {
-		return changes, data
-	}
-	return shards[len(shards)-1].Steps, shards[len(shards)-1].Bulk
-}
-
-// useShards replaces a write's steps and payload with those for the primary's own shard. The client's payload has been
-// copied into the shards, so it is released.
-func (ws *writer) useShards(w *write, shards []erasure.Write) {
-	if shards == nil {
+// finalize lets a write settle the earlier ones that all acting OSDs have stored, and replaces its steps and payload
+// with those for the primary's own shard. The client's payload has been copied into the shards, so it is released.
+func (ws *erasureIO) finalize(w *write) {
+	if w.sub.Settled = ws.storedOnActing(); w.shards == nil {
 		return
 	}
-	own := shards[ws.own.info.Shard-1]
-	w.shards, w.sub.Steps, w.bulk = shards, own.Steps, own.Bulk
+	own := w.shards[ws.own.info.Shard-1]
+	w.sub.Steps, w.bulk = own.Steps, own.Bulk
 	ws.chargeShards(w)
 	ws.recycle(w.op.bulk)
 	w.op.bulk, w.op.encoding = nil, nil
 }
 
-// stepsFor returns the steps and payload of a member's sub-write.
-func (w *write) stepsFor(q *peer) ([]wire.Step, []byte) {
-	if w.shards == nil {
-		return w.sub.Steps, w.bulk
-	}
-	return w.shards[q.shard-1].Steps, w.shards[q.shard-1].Bulk
-}
-
-// storedOnActing returns the newest version whose log entry is durable on all acting OSDs. Unlike completeOnAll, it
-// ignores missing objects, because a single unfound object would otherwise prevent deletions from freeing any space
-// (23.6).
-func (ws *writer) storedOnActing() wire.PGVersion {
-	low := ws.durableHead()
-	for _, q := range ws.group.peers {
-		if q.isMember() && !q.target {
-			low = earlier(low, q.acked)
-		}
-	}
-	return low
+// isPushable keeps a push from being decoded from shards that do not have the write yet.
+func (ws *erasureIO) isPushable(w *write) bool {
+	return ws.storedOnActing().Compare(w.sub.Version) >= 0
 }

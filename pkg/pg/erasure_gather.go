@@ -18,7 +18,7 @@ import (
 // replica is therefore a safe source, including strays and replicas that list the object as missing.
 type gatherer struct {
 	*host
-	own      *localCopy
+	own      *localReplica
 	group    *group
 	recovery losses
 	scrub    scrubs
@@ -216,7 +216,7 @@ func (ga *gatherer) waitsFor(k store.Key) (Waits, bool) {
 		}
 		for _, s := range job.stretches {
 			for _, r := range s.requests {
-				if r.state != requestAnswered && r.peer != nil && !slices.Contains(ids, r.peer.id) {
+				if r.state != requestReplied && r.peer != nil && !slices.Contains(ids, r.peer.id) {
 					ids = append(ids, r.peer.id)
 				}
 			}

@@ -16,14 +16,14 @@ import (
 //	to min_size members
 //
 // Once the PG serves clients, each sub-write also settles the earlier writes that all acting OSDs have stored, so the
-// settler has to act only when writes pause. In a replicated pool it does nothing.
+// settler has to act only when writes pause.
 type settler struct {
 	*host
-	own      *localCopy
+	own      erasureUndo
 	group    *group
 	peering  witnessing
 	history  starter
-	recovery healing
+	recovery decoding
 	writes   ordering
 
 	raised   bool           // history.les has been raised to this interval
@@ -68,33 +68,33 @@ func (s *settler) recoverDoubts() {
 	unheard := len(s.peering.unheard()) > 0
 	for _, e := range s.own.unsettled() {
 		k := s.keyOf(e.Object)
-		lacking := len(s.group.membersWhere(func(q *peer) bool { return !q.target && q.missing.has(k) }))
+		behind := len(s.group.membersWhere(func(q *peer) bool { return !q.target && q.missing.has(k) }))
 		if s.own.missing.has(k) {
-			lacking++
+			behind++
 		}
-		if lacking > 0 {
+		if behind > 0 {
 			s.recovery.demand(k)
 		}
 		// Once no OSD is left to ask, an unfound object must not hold up the rest of the PG.
 		hopeless := s.recovery.isUnfound(k) && !unheard
-		if !isMarker(&e) && !hopeless && !slices.Contains(s.group.doubts, k) && !s.isSafe(k, lacking, unheard) {
+		if !isMarker(&e) && !hopeless && !slices.Contains(s.group.doubts, k) && !s.isSafe(k, behind, unheard) {
 			s.group.doubts = append(s.group.doubts, k)
 		}
 	}
 }
 
 // isSafe reports whether the writes to an object may be settled, which drops the shards of its previous version.
-// lacking is the number of acting OSDs that are missing the object, and unheard says whether an absent OSD may return.
+// behind is the number of acting OSDs that are missing the object, and unheard says whether an absent OSD may return.
 //
 // If min_size is k, the object may be on only k shards, and one of them may be corrupt. It then has to reach another
 // member first. If none can take it, it at least has to be decoded once.
-func (s *settler) isSafe(k store.Key, lacking int, unheard bool) bool {
-	switch holders := len(s.iv.Acting) - lacking; {
+func (s *settler) isSafe(k store.Key, behind int, unheard bool) bool {
+	switch holders := len(s.iv.Acting) - behind; {
 	case holders < int(s.iv.MinSize):
 		return false
-	case holders > s.code().K || lacking == 0 && !unheard:
+	case holders > s.code().K || behind == 0 && !unheard:
 		return true
-	case lacking > 0 && len(s.recovery.tooFullOSDs()) == 0:
+	case behind > 0 && len(s.recovery.tooFullOSDs()) == 0:
 		return false
 	}
 	return s.recovery.isDecodable(k)
@@ -115,7 +115,7 @@ func (s *settler) raise() {
 func (s *settler) settle(v wire.PGVersion) {
 	if !s.own.isSettled(v) {
 		var t store.Txn
-		s.own.settle(&t, v)
+		s.own.settleUpTo(&t, v)
 		s.own.putInfo(&t)
 		s.submit(&t, nil)
 	}
@@ -137,7 +137,7 @@ func (s *settler) tick() {
 
 // due returns when the settler of a serving PG needs a tick.
 func (s *settler) due() time.Duration {
-	if !s.isErasure() || s.group.settled == s.head {
+	if s.group.settled == s.head {
 		return notDue
 	}
 	return s.headTime + settleAfter

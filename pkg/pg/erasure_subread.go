@@ -14,7 +14,7 @@ import (
 // because each request names the version that it wants.
 type subReader struct {
 	*host
-	own *localCopy
+	own erasureUndo
 
 	unanswered []core.Request
 }
@@ -24,13 +24,13 @@ type subReader struct {
 func (pg *PG) handleSubRead(r core.Received, s *wire.SubRead) {
 	pg.adoptIntervalStart(r)
 	_, from, _ := pg.headFor(r)
-	fromPrimary := pg.isCurrent(r) && pg.rep != nil && from == pg.iv.Primary
-	if pg.isDiscarded() || !pg.isErasure() || !fromPrimary || !pg.enterRound(s.Round) {
+	fromPrimary := pg.isCurrent(r) && from == pg.iv.Primary
+	if pg.isDiscarded() || pg.subReader() == nil || !fromPrimary || !pg.rep.backend.enterRound(s.Round) {
 		pg.fail(r.Request, wire.Busy.Errorf("pg %v: the sender is not its primary in epoch %d", pg.cfg.PG, pg.Epoch()))
 		return
 	}
 	if !pg.rejectMalformed(r) {
-		pg.rep.reader.handle(r, s, pg.rep.activated)
+		pg.subReader().handle(r, s, pg.rep.activated)
 	}
 }
 
@@ -101,8 +101,8 @@ func readShard(r store.Reader, code erasure.Code, k store.Key, v store.Version,
 		if corrupt, ok := errors.AsType[*store.CorruptError](err); ok && corrupt.Part == store.PartData {
 			end := wholeBlocksEnd(corrupt.Off + max(1, corrupt.Len))
 			bad = columns.Intersect(erasure.Range{From: corrupt.Off, To: end})
-			damage := wire.PGDamage{Part: corrupt.Part.String(), Offset: bad.From, Length: bad.Len()}
-			got.Damage = append(got.Damage, damage)
+			corruption := wire.PGDamage{Part: corrupt.Part.String(), Offset: bad.From, Length: bad.Len()}
+			got.Damage = append(got.Damage, corruption)
 			data, info, err = r.Read(got.data, k, columns.From, bad.From-columns.From)
 		}
 		got.data, columns.From = append(data, make([]byte, bad.Len())...), bad.To
@@ -111,4 +111,9 @@ func readShard(r store.Reader, code erasure.Code, k store.Key, v store.Version,
 		err = store.ErrNotFound
 	}
 	return got, err
+}
+
+// wholeBlocksEnd rounds an offset up to a block boundary.
+func wholeBlocksEnd(offset uint64) uint64 {
+	return (offset + store.BlockSize - 1) / store.BlockSize * store.BlockSize
 }

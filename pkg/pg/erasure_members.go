@@ -19,19 +19,8 @@ func (s *shardSet) add(shard uint8) { *s = (*s | 1<<shard) &^ 1 } // 0 is not a 
 
 func (s shardSet) len() int { return bits.OnesCount64(uint64(s)) }
 
-// shardOf returns an OSD's shard number, or 0 if it has none.
-func (g *group) shardOf(id osdmap.OSDID) uint8 {
-	if id == g.cfg.OSD {
-		return g.own.info.Shard
-	}
-	if q := g.peerOf(id); q != nil {
-		return q.shard
-	}
-	return 0
-}
-
 // shardsOf returns the shard numbers of the OSDs that satisfy a predicate.
-func (p *peering) shardsOf(counts func(osdmap.OSDID) bool) (set shardSet) {
+func (p erasurePeering) shardsOf(counts func(osdmap.OSDID) bool) (set shardSet) {
 	if counts(p.cfg.OSD) {
 		set.add(p.own.info.Shard)
 	}
@@ -43,9 +32,8 @@ func (p *peering) shardsOf(counts func(osdmap.OSDID) bool) (set shardSet) {
 	return set
 }
 
-// withoutDuplicates keeps only the first OSD with each shard number, because two replicas with the same number count as
-// one shard.
-func (p *peering) withoutDuplicates(ids []osdmap.OSDID) []osdmap.OSDID {
+// distinct keeps only the first OSD with each shard number, because two replicas with the same number count as one.
+func (p erasurePeering) distinct(ids []osdmap.OSDID) []osdmap.OSDID {
 	var seen shardSet
 	return slices.DeleteFunc(slices.Clone(ids), func(id osdmap.OSDID) bool {
 		defer seen.add(p.group.shardOf(id))
@@ -53,9 +41,18 @@ func (p *peering) withoutDuplicates(ids []osdmap.OSDID) []osdmap.OSDID {
 	})
 }
 
+func (p erasurePeering) standIn(acting []osdmap.OSDID, auth candidate) osdmap.OSDID {
+	if slices.Contains(acting, auth.osd) {
+		return auth.osd
+	}
+	return acting[0] // the authoritative replica may have been dropped as a duplicate of another shard
+}
+
+func (p erasurePeering) admitTarget(q *peer) bool { return !p.mayCoverShards(q) && p.numberTarget(q) }
+
 // freeShard returns the lowest shard number that is not taken. So that the new shard adds redundancy, it prefers a
 // number that neither the up set nor any complete replica uses, and failing that, one that the up set does not use.
-func (p *peering) freeShard(taken shardSet) uint8 {
+func (p erasurePeering) freeShard(taken shardSet) uint8 {
 	up := taken | p.shardsOf(p.iv.isUp)
 	for _, avoid := range []shardSet{up | p.shardsOf(p.isComplete), up, taken} {
 		if shard := bits.TrailingZeros64(^uint64(avoid | 1)); shard <= int(p.iv.Size) {
@@ -66,7 +63,7 @@ func (p *peering) freeShard(taken shardSet) uint8 {
 }
 
 // isComplete reports whether an OSD is known to have a replica that needs no backfill.
-func (p *peering) isComplete(id osdmap.OSDID) bool {
+func (p erasurePeering) isComplete(id osdmap.OSDID) bool {
 	if id == p.cfg.OSD {
 		return !p.own.info.Incomplete
 	}
@@ -75,10 +72,7 @@ func (p *peering) isComplete(id osdmap.OSDID) bool {
 }
 
 // numberActing assigns an unused shard number to each acting OSD that has none.
-func (p *peering) numberActing() {
-	if !p.isErasure() {
-		return
-	}
+func (p erasurePeering) numberActing() {
 	for _, m := range p.iv.Acting {
 		if p.group.shardOf(m.OSD) != 0 {
 			continue
@@ -93,11 +87,8 @@ func (p *peering) numberActing() {
 
 // numberTarget assigns a backfill target a shard number that no other member of the up set has. It returns false if
 // renumbering would discard a complete replica, which may hold shards that the acting set is missing; see
-// renumberDuplicates.
-func (p *peering) numberTarget(q *peer) bool {
-	if !p.isErasure() {
-		return true
-	}
+// admitDeferred.
+func (p erasurePeering) numberTarget(q *peer) bool {
 	taken := p.shardsOf(func(id osdmap.OSDID) bool {
 		other := p.group.peerOf(id)
 		precedes := p.iv.isActing(id) || other != nil && other.isMember() || q.info.Incomplete && p.isComplete(id)
@@ -116,18 +107,15 @@ func (p *peering) numberTarget(q *peer) bool {
 // mayCoverShards reports whether a replica has unsettled writes that the log no longer reaches back to. They may be
 // divergent, and cover shards that recovery needs. An activation could not tell, and would make them final, so the
 // replica remains a source until recovery has asked it (23.12).
-func (p *peering) mayCoverShards(q *peer) bool {
+func (p erasurePeering) mayCoverShards(q *peer) bool {
 	last := q.info.LastUpdate
-	return p.isErasure() && q.info.Settled.Compare(last) < 0 && last.Compare(p.own.log.tail) < 0
+	return q.info.Settled.Compare(last) < 0 && last.Compare(p.own.log.tail) < 0
 }
 
-// renumberDuplicates activates the up set members that activate skipped, once the acting set no longer needs their
+// admitDeferred activates the up set members that activate skipped, once the acting set no longer needs their
 // shards. Those with a duplicate shard number get a new one. It does not wait for the PG to serve clients, because the
 // PG may need these members to reach min_size.
-func (p *peering) renumberDuplicates() {
-	if !p.isErasure() {
-		return
-	}
+func (p erasurePeering) admitDeferred() {
 	for _, q := range p.group.peers {
 		if q.isMember() || q.failed || !p.iv.isUp(q.id) || !p.recovery.hasRecoveredActing() || p.mayUndoWrites(q) {
 			continue

@@ -10,20 +10,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// readObject is like readWith, for a read that may need the data of object k. The caller must hold the object's lock.
-//
-// In an erasure-coded pool the read runs twice: first to learn which ranges it needs, and again once their shards have
-// arrived. If they cannot be collected, the callback gets nil. The caller should then put its operation back into the
-// queue, where it waits or fails like any other operation on a missing object.
-func (ga *gatherer) readObject(k store.Key, read core.Read, then func(any)) {
-	if ga.isErasure() {
-		ga.readThroughView(k, read, then)
-	} else {
-		ga.readWith(read, then)
-	}
+func (ws *erasureIO) readObject(k store.Key, read core.Read, then func(any)) {
+	ws.gather.readObject(k, read, then)
 }
+func (ws *erasureIO) waitsFor(k store.Key) (Waits, bool) { return ws.gather.waitsFor(k) }
 
-func (ga *gatherer) readThroughView(k store.Key, read core.Read, then func(any)) {
+// readObject runs a read twice: first to learn which ranges it needs, and again once their shards have arrived. If they
+// cannot be collected, the callback gets nil.
+func (ga *gatherer) readObject(k store.Key, read core.Read, then func(any)) {
 	through := func(view objectView, then func(*objectView)) {
 		ga.readWith(core.Read{Client: read.Client, Do: func(r store.Reader) any {
 			view := view

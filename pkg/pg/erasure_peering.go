@@ -4,11 +4,28 @@ import (
 	"slices"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
 // In an erasure-coded pool the longest log cannot simply win, because its last writes may be on too few shards to be
 // decoded. Peering instead decides where the log ends, and the members undo the writes after that (23.7, 23.8).
+
+// erasurePeering is the peeringBackend of an erasure-coded pool.
+type erasurePeering struct{ *peering }
+
+func (p erasurePeering) logToKeep(a *authority) pglog { return a.log.upTo(a.end) }
+
+// One shard cannot restore anything, and the reply of any stray may change where the log ends.
+func (erasurePeering) lastResort() osdmap.OSDID                                     { return osdmap.NoOSD }
+func (erasurePeering) actingSoFar([]osdmap.OSDID, []wire.PGInterval) []osdmap.OSDID { return nil }
+
+func (p erasurePeering) adoptLog(t *store.Txn) {
+	ownHead := p.own.log.head()
+	p.mergeAuthoritative(t)
+	p.numberActing()
+	erasureUndo{p.own}.activateShard(t, p.own.info.Shard, p.auth.settled, ownHead, false)
+}
 
 // isCandidate reports whether a shard's log is guaranteed to contain every write that a client has seen. The logs of
 // such candidates never diverge from each other, because no write is accepted before history.les is raised.
@@ -16,12 +33,12 @@ func isCandidate(info *wire.PGInfo, historyLES osdmap.Epoch) bool {
 	return !info.Incomplete && info.LES >= historyLES
 }
 
-// authoritativeShard is like the authoritative method, but for erasure-coded pools. In the returned info, LastUpdate is
-// where the log must end, and Settled is the newest version that is known to be settled.
-func (p *peering) authoritativeShard() (best candidate, ok bool) {
+// authoritative returns a candidate whose log is long enough. In its info, LastUpdate is where the log must end, and
+// Settled is the newest version that is known to be settled.
+func (p erasurePeering) authoritative() (best candidate, ok bool) {
 	var candidates []candidate
 	var settled wire.PGVersion
-	for _, c := range p.copies() {
+	for _, c := range p.replicas() {
 		settled = later(settled, c.info.Settled)
 		if isCandidate(c.info, p.own.info.HistoryLES) {
 			candidates = append(candidates, c)
@@ -43,7 +60,7 @@ func (p *peering) authoritativeShard() (best candidate, ok bool) {
 
 // chooseEnd returns the version at which the authoritative log ends. A write is undone if a candidate's log proves that
 // it was never acknowledged, unless it is settled or already on enough shards.
-func (p *peering) chooseEnd(candidates []candidate, settled wire.PGVersion) wire.PGVersion {
+func (p erasurePeering) chooseEnd(candidates []candidate, settled wire.PGVersion) wire.PGVersion {
 	var longest wire.PGVersion
 	for _, c := range candidates {
 		longest = later(longest, c.info.LastUpdate)
@@ -88,7 +105,7 @@ func (p *peering) chooseEnd(candidates []candidate, settled wire.PGVersion) wire
 // hasLostFragileWrite reports whether the PG last served with only k members, and an unsettled write of that interval
 // is undecodable because one of them is lost. Nobody can tell whether they acknowledged it, but undoing it restores the
 // version before it, which more members may have acknowledged (23.21, H156).
-func (p *peering) hasLostFragileWrite() bool {
+func (p erasurePeering) hasLostFragileWrite() bool {
 	v, iv := p.group.undecodable, p.own.intervalAt(p.own.info.HistoryLES)
 	if iv == nil || len(iv.Acting) > p.code().K || v.Epoch < iv.First || p.own.isSettled(v) || !p.own.log.has(v) {
 		return false
@@ -125,7 +142,7 @@ func (p *peering) unheard() []osdmap.OSDID {
 
 // askUnheard queries the OSDs returned by unheard that have come up since peering. The primary has to ask, because an
 // OSD without a replica of the PG does not contact it unprompted.
-func (p *peering) askUnheard() {
+func (p erasurePeering) askUnheard() {
 	for _, id := range p.unheard() {
 		p.group.addPeer(id)
 	}
@@ -134,14 +151,14 @@ func (p *peering) askUnheard() {
 
 // wouldShortenLog reports whether a new round of peering would undo entries that this round kept, because more replicas
 // have since replied or been marked lost, or because a write has turned out to be undecodable.
-func (p *peering) wouldShortenLog() bool {
-	auth, ok := p.authoritativeShard()
+func (p erasurePeering) wouldShortenLog() bool {
+	auth, ok := p.authoritative()
 	return ok && auth.info.LastUpdate.Compare(p.own.log.head()) < 0
 }
 
 // mayUndoWrites reports whether a replica's shorter log may yet prove that writes in doubt were never acknowledged. A
 // backfill from scratch would replace that log (23.18, H155).
-func (p *peering) mayUndoWrites(q *peer) bool {
+func (p erasurePeering) mayUndoWrites(q *peer) bool {
 	if !p.group.inDoubt || !isCandidate(q.info, p.own.info.HistoryLES) {
 		return false
 	}
@@ -167,34 +184,4 @@ func (l *pglog) upTo(v wire.PGVersion) pglog {
 		cut.entries = append(cut.entries, wire.PGEntry{Version: v})
 	}
 	return cut
-}
-
-// peerAgain starts a new round of peering in the same interval, with every replica that the old round knew (23.11).
-func (pg *PG) peerAgain() {
-	pg.sometimes("pg peers again to undo writes in doubt")
-	old := pg.pri.group
-	if pg.pri.peering.hasLostFragileWrite() {
-		pg.logWarn("pg undoes writes that cannot be decoded without a lost OSD", "version", old.undecodable.String())
-	}
-	pg.stop(wire.Interrupted.Errorf("pg %v is peering again", pg.cfg.PG))
-	pg.pri = newPrimary(&pg.own, &pg.bounds, pg, old.round+1)
-	pg.pri.group.undecodable = old.undecodable
-	for _, q := range old.peers {
-		pg.pri.group.addPeer(q.id)
-	}
-	pg.pri.peering.advance()
-}
-
-// enterRound moves a non-primary replica to the primary's new peering round, in which it will be activated again. It
-// returns false if the given round is stale.
-func (pg *PG) enterRound(round uint64) bool {
-	if !pg.isErasure() {
-		return true
-	}
-	if round > pg.rep.newestRound && pg.rep.activated {
-		pg.stop(wire.Interrupted.Errorf("pg %v is peering again", pg.cfg.PG))
-		pg.rep = newReplica(&pg.own, &pg.bounds)
-	}
-	pg.rep.newestRound = max(pg.rep.newestRound, round)
-	return round == pg.rep.newestRound
 }

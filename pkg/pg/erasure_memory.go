@@ -77,7 +77,7 @@ type encodeMemory struct {
 }
 
 // awaitMemory reports whether a write must wait for memory before it is encoded. If so, the PG will receive an event.
-func (ws *writer) awaitMemory() bool {
+func (ws *erasureIO) awaitMemory() bool {
 	m := &ws.cfg.Shards.writes
 	if m.used < m.limit {
 		return false
@@ -89,13 +89,12 @@ func (ws *writer) awaitMemory() bool {
 	return true
 }
 
-// isWokenForMemory reports whether memory has become free since a write had to wait for it.
-func (ws *writer) isWokenForMemory() bool {
-	return ws.needsMemory && !slices.Contains(ws.cfg.Shards.writes.waiting, ws.cfg.PG)
+func (ws *erasureIO) hasMemory() bool {
+	return !slices.Contains(ws.cfg.Shards.writes.waiting, ws.cfg.PG)
 }
 
 // chargeShards counts the bytes by which a write's shards exceed the client's payload.
-func (ws *writer) chargeShards(w *write) {
+func (ws *erasureIO) chargeShards(w *write) {
 	total := 0
 	for _, shard := range w.shards {
 		total += len(shard.Bulk)
@@ -104,24 +103,13 @@ func (ws *writer) chargeShards(w *write) {
 	ws.cfg.Shards.writes.used += w.charged
 }
 
-// releaseShards undoes chargeShards, and wakes the PGs that may encode again.
-func (ws *writer) releaseShards(w *write) {
+// release undoes chargeShards, and wakes the PGs that may encode again.
+func (ws *erasureIO) release(w *write) {
 	m := &ws.cfg.Shards.writes
 	if m.used, w.charged = m.used-w.charged, 0; m.used < m.limit {
 		for _, pg := range m.waiting {
 			ws.emit(core.Continue{Token: core.Token{PG: pg}})
 		}
 		m.waiting = nil
-	}
-}
-
-// stop releases the memory and disk space charged to in-flight writes when the interval ends.
-func (ws *writer) stop() {
-	if slices.ContainsFunc(ws.group.members(), func(q *peer) bool { return !q.target }) {
-		ws.own.replicated = later(ws.own.replicated, ws.completeOnAll())
-	}
-	ws.clearAllUnacked()
-	for _, w := range ws.inFlight {
-		ws.releaseShards(w)
 	}
 }

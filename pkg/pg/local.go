@@ -10,11 +10,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// localCopy is this OSD's replica of the PG, excluding object data. Its methods update the in-memory fields and add the
-// same change to a transaction, so the fields reflect what has been submitted to the store. A crash can roll back
+// localReplica is this OSD's replica of the PG, excluding object data. Its methods update the in-memory fields and add
+// the same change to a transaction, so the fields reflect what has been submitted to the store. A crash can roll back
 // submitted transactions, so a reply that depends on a transaction must wait until it is durable (5.2).
-type localCopy struct {
+type localReplica struct {
 	*host
+	backend      undoBackend
 	info         wire.PGInfo
 	log          pglog
 	index        logIndex
@@ -31,7 +32,7 @@ type localCopy struct {
 }
 
 // load initializes the replica from its stored image.
-func (c *localCopy) load(img *Image) {
+func (c *localReplica) load(img *Image) {
 	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
 	c.compactPast()
 	c.clearTemps(img.temps)
@@ -43,28 +44,26 @@ func (c *localCopy) load(img *Image) {
 }
 
 // describe returns this replica's info in the form that is sent to peers.
-func (c *localCopy) describe() wire.PGInfo {
+func (c *localReplica) describe() wire.PGInfo {
 	info := c.info
 	info.Epoch = c.Epoch()
 	info.Missing, info.Interrupted = uint64(c.missing.len()), c.missing.len() > 0 && c.missing.interrupted
 	info.Objects, info.Bytes = c.stats.Objects, c.stats.Bytes
 	info.Unsure = c.unsure
 	info.Confirmed, info.Unconfirmed = 0, c.isUnconfirmed()
-	if c.isErasure() {
-		info.Held = c.held()
-	}
+	info.Held = c.backend.held()
 	return info
 }
 
 // putInfo writes the replica's info as part of transaction t.
-func (c *localCopy) putInfo(t *store.Txn) {
+func (c *localReplica) putInfo(t *store.Txn) {
 	// keep the stored epoch if a split happens before the PG has a map (its maps were trimmed)
 	c.info.Epoch = max(c.info.Epoch, c.Epoch())
 	t.SetInfo(c.cfg.PG, wire.AppendBody(nil, &c.info))
 }
 
 // mergeHistory merges in the history from another replica's info. The next putInfo persists it.
-func (c *localCopy) mergeHistory(info *wire.PGInfo) {
+func (c *localReplica) mergeHistory(info *wire.PGInfo) {
 	c.info.HistoryLES = max(c.info.HistoryLES, info.HistoryLES)
 	c.info.LEC = max(c.info.LEC, info.LEC)
 	c.info.Cleared = max(c.info.Cleared, info.Cleared)
@@ -89,10 +88,10 @@ func (c *localCopy) mergeHistory(info *wire.PGInfo) {
 func wasActive(les, historyLES osdmap.Epoch) bool { return les > 0 && les >= historyLES }
 
 // span returns the range of keys that belong to the PG.
-func (c *localCopy) span() store.Span { return store.SpanOf(c.cfg.PG, c.info.PGNum) }
+func (c *localReplica) span() store.Span { return store.SpanOf(c.cfg.PG, c.info.PGNum) }
 
 // keyFor returns the store key of a client's object, and false if the object belongs to another PG.
-func (c *localCopy) keyFor(t *wire.Target) (store.Key, bool) {
+func (c *localReplica) keyFor(t *wire.Target) (store.Key, bool) {
 	o := placement.Object{Name: t.Object, Namespace: t.Namespace, Key: t.Key}
 	k := store.Key{Pool: c.cfg.PG.Pool, Hash: o.Hash(&c.pool), Namespace: t.Namespace, Name: t.Object}
 	return k, c.span().Has(k)
@@ -105,7 +104,7 @@ func isMisnamed(k store.Key, pool *osdmap.Pool) bool {
 }
 
 // nextVersion returns the version to assign to the next write.
-func (c *localCopy) nextVersion() wire.PGVersion {
+func (c *localReplica) nextVersion() wire.PGVersion {
 	return wire.PGVersion{Epoch: c.Epoch(), Seq: c.info.LastUpdate.Seq + 1}
 }
 
@@ -121,7 +120,7 @@ const (
 )
 
 // apply applies a write to this replica, updating the object, the log and the info in one transaction.
-func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how extent, then func()) {
+func (c *localReplica) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how extent, then func()) {
 	e := wire.PGEntry{
 		Version: sub.Version, Object: objectOf(k), Prior: sub.Prior, Delete: deletes(sub.Steps),
 		Asker: sub.Asker, Code: sub.Code, Modified: sub.Modified, Settled: sub.Settled,
@@ -129,10 +128,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 	c.dropTemp(k)
 	t := c.cfg.Txns.get()
 	t.Ops = slices.Grow(t.Ops, len(sub.Steps)+2) // capacity for the steps, version and log entry
-	if c.isErasure() {
-		c.settle(t, sub.Settled)
-		t.Keep(c.cfg.PG, store.Version(sub.Version))
-	}
+	c.backend.keep(t, sub.Version, sub.Settled)
 	if how == logAndMissing {
 		c.changeMissing(t, map[store.Key]*wire.PGMissing{k: {Object: e.Object, Need: e.Version}})
 	}
@@ -164,7 +160,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 
 // applyRevert applies a revert, which is a write with no steps (see reverter). The primary assigns the new version to
 // its existing copy of the object, and the other replicas mark the object as missing.
-func (c *localCopy) applyRevert(t *store.Txn, sub *wire.SubWrite, k store.Key) {
+func (c *localReplica) applyRevert(t *store.Txn, sub *wire.SubWrite, k store.Key) {
 	if c.iv.Primary != c.cfg.OSD {
 		c.changeMissing(t, map[store.Key]*wire.PGMissing{k: {Object: objectOf(k), Need: sub.Version}})
 		return

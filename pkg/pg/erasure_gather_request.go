@@ -30,7 +30,7 @@ type requestState uint8
 
 const (
 	requestPending requestState = iota
-	requestAnswered
+	requestReplied
 	requestFailed // the call failed, and the next tick tries again
 )
 
@@ -38,7 +38,7 @@ const (
 func (ga *gatherer) sources(k store.Key) []source {
 	all := append(make([]source, 0, 1+len(ga.group.peers)), source{nil, ga.own.info.Shard, !ga.own.missing.has(k)})
 	for _, q := range ga.group.peers {
-		if q.info != nil && !q.hasNoCopy {
+		if q.info != nil && !q.hasNoReplica {
 			all = append(all, source{q, q.shard, q.activated && !q.missing.has(k) && !isBeyondCursor(q.info, k)})
 		}
 	}
@@ -83,7 +83,7 @@ func (ga *gatherer) requestMore(job *gathering, s *stretch) bool {
 			ga.request(job, s, from, s.hull)
 		}
 	}
-	return slices.ContainsFunc(s.requests, func(r *shardRequest) bool { return r.state != requestAnswered })
+	return slices.ContainsFunc(s.requests, func(r *shardRequest) bool { return r.state != requestReplied })
 }
 
 func (s *stretch) wants(shard uint8) bool {
@@ -156,7 +156,7 @@ func (ga *gatherer) expectedShards(s *stretch) (set shardSet) {
 // source already covers the range, has failed or is overdue, or showed that the source has no usable shard.
 func (ga *gatherer) request(job *gathering, s *stretch, from source, columns erasure.Range) bool {
 	if slices.ContainsFunc(s.requests, func(r *shardRequest) bool {
-		isStuck := r.state != requestAnswered && !ga.isPrompt(r)
+		isStuck := r.state != requestReplied && !ga.isPrompt(r)
 		return r.peer == from.peer && (r.useless || isStuck || r.columns.Covers(columns))
 	}) {
 		return false
@@ -196,10 +196,10 @@ func (ga *gatherer) handleReply(job *gathering, s *stretch, r *shardRequest, rep
 		r.state = requestFailed
 		return
 	}
-	if !isValidDamage(reply.Damage, r.columns) {
+	if !areValidRanges(reply.Damage, r.columns) {
 		reply = &wire.SubReadReply{} // treat a malformed reply as if the source had no shard
 	}
-	r.state = requestAnswered
+	r.state = requestReplied
 	job.corrupt = job.corrupt || len(reply.Damage) > 0
 	piece := erasure.Piece{Shard: int(reply.Shard), Data: data}
 	if r.useless = piece.Shard == 0 || piece.Shard > s.Shards(); !r.useless {
@@ -229,9 +229,9 @@ func (ga *gatherer) noteBadShard(k store.Key, q *peer, corrupt bool) {
 	switch {
 	case q != nil && q.target: // Ignore backfill targets, because scrubs compare only the acting set.
 	case corrupt:
-		ga.counts.damaged++
+		ga.counts.corrupt++
 		ga.logWarn("pg found a corrupt shard", "object", k.String(), "copy", id)
-		ga.scrub.noteDamagedCopy()
+		ga.scrub.noteCorruptReplica()
 	case !unsure:
 		ga.logWarn("pg replica has lost an object or a write to it", "copy", id, "object", k.String())
 		ga.group.markUnsure(q)
