@@ -29,6 +29,12 @@ func (p Pool) NoteOfPut(ctx context.Context, name string) error {
 // SetTransport replaces the transport that Open uses, so that examples can connect to an in-process cluster.
 func SetTransport(t messenger.Transport) { newTransport = func() messenger.Transport { return t } }
 
+// IsChunkUnverified is like IsUnverified, but asks for as many bytes as a chunk has.
+func (p Pool) IsChunkUnverified(ctx context.Context, name string) (bool, error) {
+	_, a, err := p.verifying(true).read(ctx, name, readRange(0, uint64(p.c.piece)))
+	return a.unverified, err
+}
+
 // IsUnverified reads a plain object with client-side verification, and reports whether the OSD sent it unverified.
 func (p Pool) IsUnverified(ctx context.Context, name string) (bool, error) {
 	_, a, err := p.verifying(true).read(ctx, name, readRange(0, 0))

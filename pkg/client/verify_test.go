@@ -51,8 +51,18 @@ func flipInBlockFile(t *testing.T, osd int, data []byte) {
 func TestUnverifiedDataIsCheckedAndRepaired(t *testing.T) {
 	t.Parallel()
 	needUnverifiedReads(t)
-	const piece = 256 << 10
-	c, ctx, random := zephtest.Start(t, 1, 3, zephtest.Disk()), t.Context(), rand.NewChaCha8([32]byte{})
+	checkCorruptReads(t, 256<<10, zephtest.Disk())
+}
+
+// On an encrypted session, the primary finds the corrupt block only after it has sent the first slices of the reply.
+func TestCorruptLateSliceIsRepaired(t *testing.T) {
+	t.Parallel()
+	needUnverifiedReads(t)
+	checkCorruptReads(t, 1<<20, zephtest.Disk(), zephtest.Auth())
+}
+
+func checkCorruptReads(t *testing.T, piece int, options ...zephtest.Option) {
+	c, ctx, random := zephtest.Start(t, 1, 3, options...), t.Context(), rand.NewChaCha8([32]byte{})
 	pool := c.Pool("demo")
 	pool.Client().SetPiece(piece)
 	get := func(name string, _ int) ([]byte, error) {
@@ -88,7 +98,7 @@ func TestUnverifiedDataIsCheckedAndRepaired(t *testing.T) {
 		}
 		check("from the disk")
 		check("from the page cache")
-		if unverified, err := pool.IsUnverified(ctx, tt.name); tt.size <= piece && !unverified || err != nil {
+		if unverified, err := pool.IsChunkUnverified(ctx, tt.name); tt.size <= piece && !unverified || err != nil {
 			t.Errorf("%s: the OSD verifies cached data itself: %v", tt.name, err)
 		}
 		for osd := range 3 { // corrupt a different block on each OSD, so that it does not matter which is the primary

@@ -29,6 +29,8 @@ type victims struct {
 	link          *messenger.Link
 	clientsParty  *messenger.Party
 	osdsEndpoint  string
+
+	rawOffersSlices bool // newRawPeer sets wire.Hello.Slices
 }
 
 func startVictims(t *testing.T) *victims {
@@ -41,7 +43,7 @@ func startVictims(t *testing.T) *victims {
 	v.osdsEndpoint = v.osd.Addrs()["data"]
 	v.clientsParty = p.party("client.app", true)
 	v.clientsParty.Insist = insist
-	v.client, v.events = (&prover{p.signer, v.relay, p.served}).start(t, "client.app", v.clientsParty)
+	v.client, v.events = (&prover{signer: p.signer, network: v.relay, served: p.served}).start(t, "client.app", v.clientsParty)
 	return v
 }
 

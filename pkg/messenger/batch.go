@@ -1,7 +1,6 @@
 package messenger
 
 import (
-	"zeph/pkg/auth"
 	"zeph/pkg/buffers"
 	"zeph/pkg/wire"
 )
@@ -32,8 +31,8 @@ type pendingFree struct {
 	free func()
 }
 
-// zeros supplies message padding, and placeholders for data that is sent from files. It is never modified, so it needs
-// no physical memory.
+// zeros supplies message padding, and placeholders for data that is sent from files or in slices. It is never modified,
+// so it needs no physical memory.
 var zeros [1 * mib]byte
 
 // chunkSize is the minimum size in bytes of all chunks except the first.
@@ -81,12 +80,15 @@ func (b *batch) addReference(p []byte, free func()) {
 // plainBulk is a part that is not encrypted yet.
 type plainBulk struct {
 	part int
-	key  *auth.LaterBulk
+	key  partSealer
 	free func() // optional; called once the part has been encrypted or is no longer needed
 }
 
+// partSealer encrypts parts of a batch, in order. It is an *auth.LaterBulk or a *slicer.
+type partSealer interface{ Seal(dst, part []byte) []byte }
+
 // addPlain adds plaintext by reference, without copying it. sealNext encrypts it before it is written.
-func (b *batch) addPlain(p []byte, key *auth.LaterBulk, free func()) {
+func (b *batch) addPlain(p []byte, key partSealer, free func()) {
 	b.addReference(p, nil)
 	b.plain = append(b.plain, plainBulk{len(b.parts) - 1, key, free})
 }

@@ -80,14 +80,17 @@
 //	messenger.go, config.go, errors.go          the Messenger, its settings and errors
 //	link.go, redial.go                          the dialling side, and its backoff
 //	session.go, sessionbase.go, hello.go        a session from hello to close
-//	party.go, prove.go                          authentication, and which peers must authenticate
+//	party.go, prove.go, proofqueue.go           authentication, and which peers must authenticate
 //	message.go, buffer.go                       messages and their memory
 //	call.go, calls.go, calltable.go             outstanding requests
 //	outbox.go, batch.go, section.go, write.go   sending
+//	turn.go                                     writing one goroutine's messages together
 //	framereader.go, frame.go, read.go, unread.go   receiving
-//	credit.go, budget.go                        per-session flow control, and the daemon's memory budget
+//	slices.go                                   encrypting and decrypting large payloads one slice at a time
+//	credit.go, budget.go, charge.go             per-session flow control, and the daemon's memory budget
 //	accept.go, stranger.go, inbound.go          connections that peers dialled
 //	publish.go, subscribe.go, report.go         hints and reports, which are outside of sessions
+//	reportseal.go                               encrypting reports
 //	watchdog.go, transit.go                     progress of connections, and closing those that hang
 //	transport.go, peer.go                       what a transport implements, and how peers are named
 //	copy.go                                     keeps a copied cluster apart from its original

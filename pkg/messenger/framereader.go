@@ -85,21 +85,35 @@ func (f *frameReader) skip(fr frame) {
 // readInto copies the frame into two buffers whose lengths add up to the frame's length. It waits for bytes that have
 // not arrived yet.
 func (f *frameReader) readInto(fr frame, front, rest []byte) error {
-	have := f.received(fr)
-	f.r += fr.header + len(have)
-	for _, dst := range [2][]byte{front, rest} {
-		n := copy(dst, have)
-		have = have[n:]
-		for n < len(dst) {
-			k, err := f.read(dst[n:], true)
-			if err != nil {
-				return err
-			}
-			n += k
-		}
+	have, err := f.fill(front, f.begin(fr))
+	if err == nil {
+		_, err = f.fill(rest, have)
 	}
 	f.frames++
-	return nil
+	return err
+}
+
+// begin consumes and returns the part of a frame that has arrived so far. The caller reads the frame with fill, and
+// then increments f.frames.
+func (f *frameReader) begin(fr frame) (have []byte) {
+	have = f.received(fr)
+	f.r += fr.header + len(have)
+	return have
+}
+
+// fill fills dst with the next bytes of a frame: first from have, then from the connection. It returns the rest of
+// have.
+func (f *frameReader) fill(dst, have []byte) ([]byte, error) {
+	n := copy(dst, have)
+	have = have[n:]
+	for n < len(dst) {
+		k, err := f.read(dst[n:], true)
+		if err != nil {
+			return nil, err
+		}
+		n += k
+	}
+	return have, nil
 }
 
 // next waits for the next frame and returns its header and data. It fails if the frame is more than longest bytes long.

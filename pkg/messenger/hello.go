@@ -37,6 +37,7 @@ type terms struct {
 	ticket         wire.CapsDigest // digest of the ticket that the peer presented
 	sent, received uint64          // counter of the handshake's confirm message, if one was sent or received; else 0
 	sealed         bool            // the welcome announced that all further messages are encrypted
+	sliced         bool            // both sides support wire.Sliced, which matters only if channel is set
 	channel        *auth.Channel   // encrypts and decrypts the messages; nil if they are not encrypted
 }
 
@@ -57,6 +58,7 @@ func (hs *handshake) dial(to Peer, proof *wire.HelloProof) error {
 		Class: hs.class, FSID: hs.m.cfg.cluster(to.Entity.Kind()),
 		Max: uint32(hs.limits.Message), Window: uint64(hs.limits.Window),
 		To: to.Entity.String(), ToGID: to.GID, Software: hs.m.cfg.Software, Features: uint64(osdmap.SupportedFeatures()),
+		Slices: proof != nil,
 	}
 	h := wire.Header{Type: wire.TypeHello, Request: 1}
 	greeted, err := hs.greet(&h, wire.AppendBody(nil, &ask), proof)
@@ -106,7 +108,7 @@ func (hs *handshake) checkWelcome(a hello, to Peer) error {
 	hs.terms = terms{
 		peer: Peer{Entity: a.Entity, GID: a.GID}, id: w.Session,
 		longest: clamp(uint64(w.Max)), window: clamp(w.Window), replies: clamp(w.Replies),
-		sealed: w.Features&wire.FeatureSealed != 0,
+		sealed: w.Features&wire.FeatureSealed != 0, sliced: w.Features&wire.FeatureSliced != 0,
 	}
 	return nil
 }
@@ -176,7 +178,7 @@ func (hs *handshake) checkHello(a hello) error {
 	case h.Max < wire.HeaderSize || h.Window == 0:
 		return wire.Malformed.Errorf("the hello grants no bytes")
 	}
-	hs.terms = terms{peer: peer, longest: clamp(uint64(h.Max)), window: clamp(h.Window)}
+	hs.terms = terms{peer: peer, longest: clamp(uint64(h.Max)), window: clamp(h.Window), sliced: h.Slices}
 	hs.terms.lacks, hs.terms.software = osdmap.SupportedFeatures()&^osdmap.Features(h.Features), h.Software
 	rand.Read(hs.terms.id[:]) // never fails
 	return nil

@@ -26,8 +26,9 @@ type Message struct {
 	Bulk []byte // raw bytes after the body; large payloads are not copied
 
 	// Sections are file ranges that are sent after Bulk; the peer receives them as further bulk data. They are allowed
-	// only in replies on unencrypted sessions. The files are read only when the message is written to the connection,
-	// and any bytes that cannot be read at that point are sent as zeros.
+	// only in replies. If the session is encrypted, it must be Sliced, and each file must be a VerifiedReader. The files
+	// are read only when the message is written to the connection, and any bytes that cannot be read or verified at
+	// that point are sent as zeros.
 	Sections []*io.SectionReader
 
 	// Expect is the maximum size, in bytes, of the reply's bulk data. It applies only to requests.

@@ -180,6 +180,9 @@ func (hs *handshake) answerGreeting(met *meeting, h *wire.Header, w *wire.Welcom
 	proof := wire.WelcomeProof{Ticket: met.ticket}
 	if hs.terms.sealed = hs.m.mustSeal(hs.terms.peer, hs.class); hs.terms.sealed {
 		w.Features |= wire.FeatureSealed
+		if hs.terms.sliced {
+			w.Features |= wire.FeatureSliced
+		}
 	}
 	hs.sender.ticket = ticketDigest(met.ticket)
 	message := hs.encodeHello(h, wire.AppendBody(nil, w), auth.AnswerSize(&proof))

@@ -19,10 +19,13 @@ import (
 type prover struct {
 	signer  auth.ClusterKey
 	network messenger.Transport
-	served  *atomic.Int64 // requests that daemons have received
+	served  *atomic.Int64            // requests that daemons have received
+	reply   func(*messenger.Message) // if set, daemons call it instead of echoing a request
 }
 
-func newProver() *prover { return &prover{auth.NewClusterKey(), inproc.New(), new(atomic.Int64)} }
+func newProver() *prover {
+	return &prover{signer: auth.NewClusterKey(), network: inproc.New(), served: new(atomic.Int64)}
+}
 
 // party returns credentials for the named entity: a new key, plus a ticket if ticketed is set.
 func (p *prover) party(name string, ticketed bool) *messenger.Party {
@@ -52,7 +55,11 @@ func (p *prover) start(t *testing.T, name string, a *messenger.Party) (*messenge
 		cfg.Listen = map[string]string{"control": "inproc://*", "data": "inproc://*"}
 		cfg.Handler = func(m *messenger.Message) {
 			p.served.Add(1)
-			m.Reply(&messenger.Message{Body: m.Body, Bulk: m.Bulk, Free: m.Retain().Release})
+			if p.reply != nil {
+				p.reply(m)
+			} else {
+				m.Reply(&messenger.Message{Body: m.Body, Bulk: m.Bulk, Free: m.Retain().Release})
+			}
 			m.Release()
 		}
 	}

@@ -40,7 +40,7 @@ func newRawPeer(t *testing.T, v *victims, change func(*wire.Header)) *rawPeer {
 	raw := &rawPeer{t: t, conn: conn, sender: wire.Header{
 		Kind: wire.Client, Entity: named(t, "client.eve"), GID: auth.GID(party.Key.Public(), party.Salt), Caps: wire.CapsDigest(digest[:16]),
 	}}
-	h, body := raw.sender, wire.AppendBody(nil, &wire.Hello{Class: wire.Data, Max: 1 << 20, Window: 1 << 20})
+	h, body := raw.sender, wire.AppendBody(nil, &wire.Hello{Class: wire.Data, Max: 1 << 20, Window: 1 << 20, Slices: v.rawOffersSlices})
 	h.Type, h.Request, h.Counter = wire.TypeHello, 1, 1
 	h.Body, h.Payload = uint32(len(body)), uint32(len(body)+auth.GreetingSize(proof))
 	change(&h)

@@ -13,8 +13,9 @@ type FileSender interface {
 	SendFile(bufs [][]byte, file io.ReaderAt, off int64, n int, wait bool) (int, error)
 }
 
-// errSealedSections rejects Message.Sections on a session that is encrypted or has not finished its handshake.
-var errSealedSections = errors.New("only an open, unencrypted session can send sections of files")
+// errSealedSections rejects Message.Sections that a session cannot send.
+var errSealedSections = errors.New("sections of files need an open session; if it is encrypted, it must be sliced, " +
+	"and the files must be VerifiedReaders")
 
 // Sealed reports whether the session's messages are encrypted. The session must be open.
 func (s *Session) Sealed() bool { return s.channel != nil }

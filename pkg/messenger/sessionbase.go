@@ -25,6 +25,7 @@ type sessionBase struct {
 	// channel encrypts and decrypts the session's messages, or is nil if they are not encrypted. channel.Out is guarded
 	// by mu, and channel.In is used only by the reading goroutine.
 	channel *auth.Channel
+	sliced  bool // the session is encrypted, and both sides support wire.Sliced
 
 	ctx    context.Context // cancelled when the session closes
 	cancel context.CancelFunc

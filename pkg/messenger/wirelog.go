@@ -110,7 +110,7 @@ func (v *seen) line() WireLine {
 	line := WireLine{
 		Time: v.at, Dir: v.dir, Self: v.self.String(), Peer: v.peer.String(), Class: v.endpoint,
 		Type: h.Type.String(), Flags: flagNames(h.Flags), Session: h.Session.String(), Counter: h.Counter, Request: h.Request,
-		Epoch: uint32(h.Epoch), Body: h.Body, Bulk: h.Payload - h.Body, Trace: h.Trace, Sealed: h.Mode == wire.Sealed,
+		Epoch: uint32(h.Epoch), Body: h.Body, Bulk: h.Payload - h.Body, Trace: h.Trace, Sealed: h.Mode.IsSealed(),
 		Namespace: s.Namespace, Object: s.Object, Command: s.Command, Took: (v.took + time.Microsecond - 1).Microseconds(),
 	}
 	if s.HasPG {

@@ -13,6 +13,16 @@ type Locator interface {
 	Locate(k Key, off, n uint64) []*io.SectionReader
 }
 
+// VerifyingLocator is a Locator whose sections can also be sent to a recipient that may not read the whole store. The
+// file of each section (io.SectionReader.Outer) has this method, which fails unless the bytes are intact and still the
+// ones that were located. It is not safe for concurrent use.
+//
+//	ReadVerified(p []byte, off int64) error
+type VerifyingLocator interface {
+	Locator
+	VerifiesSections() // does nothing
+}
+
 // Locate calls r.Locate if r is a Locator, and returns nil otherwise.
 func Locate(r Reader, k Key, off, n uint64) []*io.SectionReader {
 	if l, ok := r.(Locator); ok {

@@ -12,13 +12,14 @@ type Hello struct {
 	To       string      `cbor:"6,keyasint,omitzero"` // entity that the hello is meant for; empty: any
 	ToGID    GID         `cbor:"7,keyasint,omitzero"` // expected gid of that entity; 0: any
 	Software string      `cbor:"8,keyasint,omitzero"` // name and version, for display
+	Slices   bool        `cbor:"9,keyasint,omitzero"` // the sender supports sliced messages
 }
 
 // Welcome is the reply to a Hello, and starts the session.
 type Welcome struct {
 	Session  SessionID   `cbor:"1,keyasint"`
 	FSID     osdmap.UUID `cbor:"2,keyasint,omitzero"` // this side's cluster; zero: unknown
-	Features uint64      `cbor:"3,keyasint,omitzero"` // feature bits of the session; see FeatureSealed
+	Features uint64      `cbor:"3,keyasint,omitzero"` // feature bits of the session; see FeatureSealed and FeatureSliced
 	Max      uint32      `cbor:"4,keyasint"`          // largest message that this side accepts, in bytes, with header
 	Window   uint64      `cbor:"5,keyasint"`          // bytes of requests that this side can buffer
 	Replies  uint64      `cbor:"6,keyasint"`          // bytes of replies that this side buffers for a slow reader
@@ -30,6 +31,9 @@ type Welcome struct {
 // FeatureSealed is set in Welcome.Features if all further messages in the session are sealed (encrypted and
 // authenticated).
 const FeatureSealed = 1
+
+// FeatureSliced is set in Welcome.Features if both sides of a sealed session may also send messages in mode Sliced.
+const FeatureSliced = 2
 
 // Credit is a flow-control message that lets the peer send more data. Done is the number of bytes processed since the
 // session started, including message headers but excluding credit messages.

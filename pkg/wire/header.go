@@ -162,33 +162,39 @@ const (
 	Sign      Mode = 1 // reserved, and currently rejected
 	Sealed    Mode = 2 // body and bulk are encrypted, each followed by a tag that also covers the header
 	Published Mode = 3 // a hint to all subscribers; the session id is the publisher's gid
+	Sliced    Mode = 6 // like sealed, but each slice of the bulk has its own tag
 )
 
-func (m Mode) known() bool { return m == None || m == Sealed || m == Published }
+func (m Mode) known() bool { return m == None || m == Published || m.IsSealed() }
+
+// IsSealed reports whether the payload is encrypted, in one piece or in slices.
+func (m Mode) IsSealed() bool { return m == Sealed || m == Sliced }
 
 // TagSize is the length in bytes of an authentication tag. In a sealed message, one tag follows the body and another
 // follows the bulk data, if any.
 const TagSize = 16
 
+// SliceSize is the length in bytes of every slice but the last in the bulk data of a Sliced message, without its tag.
+const SliceSize = 256 << 10
+
 // Tags returns the total size of the frame's authentication tags, in bytes.
 func (h *Header) Tags() int {
 	switch {
-	case h.Mode != Sealed:
+	case !h.Mode.IsSealed():
 		return 0
-	case h.Payload > h.Body:
-		return 2 * TagSize
+	case h.Payload <= h.Body:
+		return TagSize
+	case h.Mode == Sliced:
+		return (2 + int((h.Payload-h.Body-1)/SliceSize)) * TagSize
 	}
-	return TagSize
+	return 2 * TagSize
 }
 
-// Parts returns the lengths of the frame's body and bulk data, each including its authentication tag.
+// Parts returns the lengths of the frame's body and bulk data, each including its authentication tags.
 func (h *Header) Parts() (body, bulk int) {
 	body, bulk = int(h.Body), int(h.Payload-h.Body)
-	if h.Mode == Sealed {
-		body += TagSize
-		if bulk > 0 {
-			bulk += TagSize
-		}
+	if h.Mode.IsSealed() {
+		body, bulk = body+TagSize, bulk+h.Tags()-TagSize
 	}
 	return body, bulk
 }

@@ -27,7 +27,7 @@ func TestHeaderIsDecodedAsEncoded(t *testing.T) {
 		h := exampleHeader()
 		entity := h.Entity
 		fill(t, reflect.ValueOf(&h).Elem(), "header")
-		h.Mode = rapid.SampledFrom([]Mode{None, Sealed, Published}).Draw(t, "mode")
+		h.Mode = rapid.SampledFrom([]Mode{None, Sealed, Published, Sliced}).Draw(t, "mode")
 		h.Flags, h.Need, h.Entity, h.Body = h.Flags&allFlags, h.Need&allNeeds, entity, min(h.Body, h.Payload)
 		b := h.Append([]byte("before"))[len("before"):]
 		if len(b) != HeaderSize {

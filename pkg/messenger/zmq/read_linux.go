@@ -6,6 +6,8 @@ import (
 	"os"
 	"syscall"
 	"unsafe"
+
+	"zeph/pkg/wire"
 )
 
 // The Go runtime has a thread (sysmon) that watches for goroutines in long system calls. Every ordinary system call
@@ -14,8 +16,9 @@ import (
 // safely bypass the runtime with RawSyscall.
 
 // maxRaw is the maximum number of bytes to transfer in one RawSyscall. Such a call cannot be preempted, so it delays
-// the thread's other goroutines and the garbage collector; this limit keeps the delay to a few tens of microseconds.
-const maxRaw = 128 << 10
+// the thread's other goroutines and the garbage collector; this limit keeps the delay to about 0.1 ms. It has
+// room for one slice of an encrypted message, with its header and tag.
+const maxRaw = wire.SliceSize + 16<<10
 
 // reader reads from the socket. Only one goroutine may use it at a time.
 type reader struct {

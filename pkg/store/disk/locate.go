@@ -2,7 +2,12 @@ package disk
 
 import (
 	"io"
+	"os"
+	"slices"
 
+	"github.com/cespare/xxhash/v2"
+
+	"zeph/pkg/blockio"
 	"zeph/pkg/store"
 )
 
@@ -21,6 +26,9 @@ func (c cachedReader) Locate(k store.Key, off, n uint64) (sections []*io.Section
 	})
 	return sections
 }
+
+// VerifiesSections implements store.VerifyingLocator.
+func (cachedReader) VerifiesSections() {}
 
 // byteRun is a range of the block file, in bytes.
 type byteRun struct{ at, n uint64 }
@@ -73,9 +81,75 @@ func (r *reader) sections(o *object, off, end uint64) []*io.SectionReader {
 	}
 	sections := make([]*io.SectionReader, len(runs))
 	for i, run := range runs {
-		if sections[i] = r.blocks.CachedSection(int64(run.at), int64(run.n)); sections[i] == nil {
+		cached := r.blocks.CachedSection(int64(run.at), int64(run.n))
+		if cached == nil {
 			return nil
 		}
+		file, at, n := cached.Outer()
+		located := &locatedRun{File: file.(*os.File), first: at / store.BlockSize, sums: r.sums(o, off, off+run.n)}
+		sections[i], off = io.NewSectionReader(located, at, n), off+run.n
 	}
 	return sections
+}
+
+// sums returns the xxhash of each block that holds an object's bytes in [off, end).
+func (r *reader) sums(o *object, off, end uint64) []uint64 {
+	first, last := off/store.BlockSize, blocksOf(end)
+	sums := make([]uint64, 0, last-first)
+	for block := first; block < last; {
+		g, err := o.group(r.view, uint32(block/groupBlocks))
+		if err != nil {
+			break // blocks without a sum fail verification
+		}
+		for i := block % groupBlocks; i < groupBlocks && block < last; i, block = i+1, block+1 {
+			sums = append(sums, g.sum[i]^positionHash(o.seed, block))
+		}
+	}
+	return sums
+}
+
+// locatedRun is the block file, together with the hashes that a run of its blocks had when it was located. It needs no
+// view of the store, so a slow client holds up neither checkpoints nor the reuse of blocks.
+type locatedRun struct {
+	*os.File
+	first int64    // address of the first block
+	sums  []uint64 // xxhash of each block
+	edge  []byte   // buffer for a block of which only a part is wanted
+}
+
+// ReadVerified fills p with the bytes at an offset in the file; see store.VerifyingLocator.
+func (l *locatedRun) ReadVerified(p []byte, off int64) error {
+	for len(p) > 0 {
+		var err error
+		n, skip := min(len(p)-len(p)%store.BlockSize, groupBytes), off%store.BlockSize
+		if n > 0 && skip == 0 {
+			err = l.readBlocks(p[:n], off)
+		} else { // only a whole block can be verified
+			l.edge = slices.Grow(l.edge[:0], store.BlockSize)[:store.BlockSize]
+			err = l.readBlocks(l.edge, off-skip)
+			n = copy(p, l.edge[skip:])
+		}
+		if err != nil {
+			return err
+		}
+		p, off = p[n:], off+int64(n)
+	}
+	return nil
+}
+
+// readBlocks reads and verifies whole blocks.
+func (l *locatedRun) readBlocks(p []byte, off int64) error {
+	if !blockio.ReadCached(l.File, p, off) { // evicted since it was located
+		if _, err := l.ReadAt(p, off); err != nil {
+			return err
+		}
+	}
+	i := off/store.BlockSize - l.first
+	for block := range slices.Chunk(p, store.BlockSize) {
+		if i < 0 || i >= int64(len(l.sums)) || xxhash.Sum64(block) != l.sums[i] {
+			return errChecksum
+		}
+		i++
+	}
+	return nil
 }
