@@ -166,7 +166,8 @@ func TestAttacksOnCluster(t *testing.T) {
 			break
 		}
 		two := s.entity(t, "two", "allow r", "allow r pool=app, allow w pool=app")
-		refused(t, "a put compares and writes", write(t, poolFor(t, two, "app", ""), "x", "1"))
+		_, err := poolFor(t, two, "app", "").Put(t.Context(), "x", strings.NewReader("1"), client.PutOptions{IfAbsent: true})
+		refused(t, "a conditional put compares and writes", err)
 	})
 	t.Run("Attack16_SameAnswerForUnknownObjects", func(t *testing.T) {
 		blind := poolFor(t, s.entity(t, "blind", "allow r", "allow rw pool=other"), "app", "")

@@ -165,10 +165,7 @@ func (l *load) send(ctx context.Context, req workload.Request) (err error) {
 	case workload.Write:
 		_, err = pool.Apply(ctx, req.Object, new(client.Write).WriteAt(uint64(req.Offset), data))
 	case workload.Replace:
-		_, err = pool.Put(ctx, req.Object, bytes.NewReader(data), client.PutOptions{IfExists: true})
-		if errors.Is(err, client.ErrNotFound) {
-			_, err = pool.Put(ctx, req.Object, bytes.NewReader(data), client.PutOptions{})
-		}
+		_, err = pool.Put(ctx, req.Object, bytes.NewReader(data), client.PutOptions{})
 	case workload.Delete:
 		err = pool.Remove(ctx, req.Object)
 	}

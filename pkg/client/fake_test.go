@@ -40,6 +40,34 @@ type fake struct {
 	noModified bool // replies to writes omit the modification time, as in release 0.2
 
 	unknown []wire.StepOp // step operations that the OSDs reject, to simulate an older release
+
+	old       bool // the OSDs run release 0.3: they ignore OrSet, and reject the steps that were added with it
+	failover  bool // after the next write, but before its reply, an old OSD becomes the primary
+	writeOnly bool // the client may not read
+}
+
+// set changes the fake's settings while its OSDs are running.
+func (f *fake) set(change func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	change()
+}
+
+// admit returns the error with which an OSD rejects a write before executing it, and rewrites its steps as an OSD does.
+func (f *fake) admit(w *wire.Write) *wire.Error {
+	for i := range w.Steps {
+		s := &w.Steps[i]
+		if s.OrSet = s.OrSet && !f.old; s.OrSet && f.writeOnly {
+			s.Op, s.OrSet = wire.StepSetXattr, false
+		}
+		switch {
+		case f.writeOnly && s.Op.Compares():
+			return wire.NoAccess.Errorf("client.a may not read and write in one request in pool demo")
+		case slices.Contains(f.unknown, s.Op), f.old && s.Op >= wire.StepInitXattr:
+			return wire.UnknownStep.Errorf("")
+		}
+	}
+	return nil
 }
 
 type fakeKey struct {
@@ -209,10 +237,14 @@ func (f *fake) osd(ev core.Received) core.Effect {
 		if f.before != nil && !f.before(body.Object, body) {
 			return core.Drop{To: ev.Request}
 		}
-		if f.refuses(body) {
-			return core.Fail{To: ev.Request, Err: wire.UnknownStep.Errorf("")}
+		if err := f.admit(body); err != nil {
+			return core.Fail{To: ev.Request, Err: err}
 		}
 		reply := f.write(body, ev.Bulk)
+		if f.failover {
+			f.failover, f.old = false, true
+			return core.Fail{To: ev.Request, Err: wire.Interrupted.Errorf("")}
+		}
 		if f.after != nil && !f.after(body.Object, body) {
 			return core.Drop{To: ev.Request}
 		}
@@ -220,6 +252,9 @@ func (f *fake) osd(ev core.Received) core.Effect {
 	case *wire.Read:
 		if f.before != nil && !f.before(body.Object, body) {
 			return core.Drop{To: ev.Request}
+		}
+		if f.writeOnly {
+			return core.Fail{To: ev.Request, Err: wire.NoAccess.Errorf("client.a may not read from pool demo")}
 		}
 		reply, bulk := f.read(body, ev.Bulk)
 		return core.Reply{To: ev.Request, Epoch: epoch, Body: reply, Bulk: bulk}
@@ -307,6 +342,14 @@ func (f *fake) write(w *wire.Write, bulk []byte) *wire.WriteReply {
 
 // writeStep executes one step of a write.
 func writeStep(o *fakeObject, s wire.Step, data []byte) (*fakeObject, wire.Code) {
+	switch {
+	case s.Op == wire.StepRemoveVoid && o != nil && len(o.attrs) == 1 && string(o.attrs[attrKind]) == kindVoid:
+		return nil, 0
+	case s.Op == wire.StepRemoveVoid, s.Op == wire.StepInitXattr && o != nil:
+		return o, 0
+	case s.Op == wire.StepInitXattr, s.OrSet && (o == nil || o.attrs[s.Name] == nil || string(o.attrs[s.Name]) == kindVoid):
+		s.Op = wire.StepSetXattr
+	}
 	if code := compare(o, s, data); code != 0 {
 		return o, code
 	}

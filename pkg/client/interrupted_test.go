@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"slices"
@@ -194,5 +195,62 @@ func TestRemoveDuringPut(t *testing.T) {
 	mustGet(t, p, "a", data)
 	if len(f.names(wire.PiecesNamespace)) != 2 {
 		t.Errorf("pieces: %q", f.names(wire.PiecesNamespace))
+	}
+}
+
+// TestInterruptedPutWithoutReadPermission checks that a client that cannot read the record still cleans up after a failed
+// put, but never removes chunks that may have become the object's content.
+func TestInterruptedPutWithoutReadPermission(t *testing.T) {
+	t.Parallel()
+	f, p := demo(t)
+	f.set(func() { f.writeOnly = true })
+	data := bytesOf(1, 2*piece)
+	wantNothing := func(when string) {
+		t.Helper()
+		if left := append(f.names(wire.PiecesNamespace), f.names("")...); len(left) > 0 {
+			t.Errorf("left after %s: %q", when, left)
+		}
+	}
+	_, err := p.Put(t.Context(), "a", io.MultiReader(bytes.NewReader(data), failing{}), PutOptions{})
+	wantError(t, err, errFailing)
+	wantNothing("a failed input")
+
+	// loseSwitch cancels the put at the request that commits it, and drops that request or its reply.
+	loseSwitch := func(hook *func(string, any) bool) error {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		f.set(func() {
+			f.before = nil
+			*hook = func(_ string, body any) bool {
+				w, ok := body.(*wire.Write)
+				if ok && slices.ContainsFunc(w.Steps, func(s wire.Step) bool { return s.Name == attrManifest }) {
+					cancel()
+					return false
+				}
+				return true
+			}
+		})
+		_, err := p.Put(ctx, "a", bytes.NewReader(data), PutOptions{})
+		return err
+	}
+	if err := loseSwitch(&f.before); !errors.Is(err, ErrTimeout) || errors.Is(err, ErrUnknown) {
+		t.Errorf("a switch that did not happen ends with %v", err)
+	}
+	wantNothing("a lost switch")
+	wantError(t, loseSwitch(&f.after), ErrUnknown)
+	f.set(func() { f.writeOnly = false })
+	mustGet(t, p, "a", data)
+}
+
+// An old primary rejects the resent note, although the new one before it may have stored it. The put must go on.
+func TestFailoverToOldOSDDuringNote(t *testing.T) {
+	t.Parallel()
+	f, p := demo(t)
+	f.set(func() { f.failover = true })
+	data := bytesOf(1, 2*piece)
+	put(t, p, "a", data)
+	mustGet(t, p, "a", data)
+	if h, _, err := p.readHead(t.Context(), "a"); err != nil || len(h.notes) > 0 {
+		t.Errorf("the record is %+v, %v", h, err)
 	}
 }

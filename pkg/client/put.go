@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -51,6 +52,9 @@ type Info struct {
 //
 // Put is atomic at any size: readers see either the old data or the new data, even if this process crashes. Large
 // objects are streamed, with only a few chunks in memory at a time.
+//
+// An unconditional Put of at most PieceSize bytes takes one round trip, unless it replaces a striped object. At any size
+// it needs only write permission, but a client that may not read leaves the chunks of a replaced object to GC.
 //
 // Put stops when ctx is done, even if r is blocked. In that case one call to r.Read may still be in progress after Put
 // has returned; close r to unblock it. A large Put that fails removes its chunks before it returns. If ctx's deadline
@@ -169,6 +173,14 @@ func (o *PutOptions) guard(h *head, r *retries) steps {
 	return h.sameLayout(r)
 }
 
+// explain tells a client that may not read why its unconditional put had to.
+func (o *PutOptions) explain(err error) error {
+	if o.isConditional() || !errors.Is(err, wire.NoAccess) || !strings.Contains(err.Error(), " may not read ") {
+		return err
+	}
+	return fmt.Errorf("%w; a put needs read permission if the OSD runs release 0.3 or older, or the object is corrupt", err)
+}
+
 // reportProgress calls the Progress callback, if it is set.
 func (o *PutOptions) reportProgress(n int) {
 	if o.Progress != nil {
@@ -184,13 +196,12 @@ func sumText(sum uint64) string {
 	return hex.EncodeToString(binary.BigEndian.AppendUint64(make([]byte, 0, 8), sum))
 }
 
-// blindBytes is the size in bytes up to which Put writes an object without first reading its record. Skipping the read
-// saves a round trip, but the data has to be resent if the OSD rejects the write.
+// blindBytes is the size in bytes up to which a Put with IfAbsent writes an object without first reading its record.
+// Skipping the read saves a round trip, but the data is sent in vain if the object exists.
 const blindBytes = 64 << 10
 
-// putPlain stores an unstriped object. For a small object it optimistically skips reading the record: it first tries to
-// create the object, then tries to overwrite an existing unstriped object, and reads the record only if both writes are
-// rejected.
+// putPlain stores an unstriped object. It reads the object's record only if the writes that need no read are rejected,
+// so an unconditional put takes one round trip unless it replaces a striped object.
 func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOptions) (Info, error) {
 	defer c.free()
 	w := &plainPut{content: c, sum: sumOf(c.bytes), opt: opt}
@@ -203,32 +214,24 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 		c.sent(d.Sends, err)
 		return reply, err
 	}
-	if (len(c.bytes) <= blindBytes || opt.IfExists) && opt.IfVersion == nil {
-		for _, absent := range []bool{true, false} {
-			if absent && opt.IfExists || !absent && opt.IfAbsent {
-				continue
-			}
-			s := w.overPlain
-			if absent {
-				s = func() steps { return w.over(step(wire.StepAbsent)) }
-			}
-			reply, err := write(s())
-			if err == nil {
-				return done(reply)
-			}
-			if errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
-				break
-			}
-			if !isConflict(err) {
-				return Info{}, err
-			}
+	for s := w.blind(); s.steps != nil; {
+		reply, err := write(s)
+		switch {
+		case err == nil:
+			return done(reply)
+		case !needsRecord(err):
+			return Info{}, opt.explain(err)
+		case s.steps[len(s.steps)-1].OrSet && errors.Is(err, ErrNotFound): // an older OSD has ignored OrSet
+			s = w.over(step(wire.StepAbsent))
+		default:
+			s = steps{}
 		}
 	}
 	var before *head
 	for r := (retries{c: p.c}); ; {
 		h, err := opt.readHead(ctx, p, name)
 		if err != nil {
-			return Info{}, err
+			return Info{}, opt.explain(err)
 		}
 		if opt.overtaken(before, h) {
 			// A concurrent put superseded this one and nothing was written. Return the zero version, because any real
@@ -264,10 +267,24 @@ func (w *plainPut) over(guard steps, more ...steps) steps {
 	return w.request(guard, slices.Concat([]steps{setXattr(attrKind, []byte(kindPlain)), setXattr(attrSum, []byte(w.sum)), w.opt.attrs()}, more)...)
 }
 
-// overPlain returns the steps that overwrite an existing unstriped object. The precondition step comes last so that the
-// content is at the start of the request's payload, which keeps it aligned in memory.
-func (w *plainPut) overPlain() steps {
-	return w.request(steps{}, setXattr(attrSum, []byte(w.sum)), w.opt.attrs(), isXattr(attrKind, []byte(kindPlain)))
+// blind returns the steps to try before reading the record, if there are any.
+func (w *plainPut) blind() steps {
+	switch o := &w.opt; {
+	case !o.isConditional():
+		return w.overPlain(unlessStriped())
+	case o.IfVersion != nil, o.IfAbsent && o.IfExists:
+	case o.IfExists:
+		return w.overPlain(isXattr(attrKind, []byte(kindPlain)))
+	case len(w.bytes) <= blindBytes:
+		return w.over(step(wire.StepAbsent))
+	}
+	return steps{}
+}
+
+// overPlain returns the steps that overwrite an object whose kind is plain once guard has passed. The guard comes last
+// so that the content is at the start of the request's payload, which keeps it aligned in memory.
+func (w *plainPut) overPlain(guard steps) steps {
+	return w.request(steps{}, setXattr(attrSum, []byte(w.sum)), w.opt.attrs(), guard)
 }
 
 // overHead returns the steps that replace an object, given its previously read record h.
@@ -276,7 +293,7 @@ func (w *plainPut) overHead(h *head, r *retries) steps {
 	case h.manifest != nil:
 		return w.over(w.opt.guard(h, r), withName(wire.StepRemoveXattr, attrManifest, nil))
 	case h.stored && h.hasKind && h.kind == kindPlain && w.opt.IfVersion == nil:
-		return w.overPlain()
+		return w.overPlain(isXattr(attrKind, []byte(kindPlain)))
 	}
 	return w.over(w.opt.guard(h, r))
 }

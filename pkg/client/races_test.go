@@ -22,6 +22,7 @@ var (
 	raceSizes  = map[string]int{"empty": 0, "small": 5, "medium": 200_000, "full": racePiece, "large": racePiece + 1}
 	raceErrors = map[string]error{
 		"not-found": ErrNotFound, "exists": ErrExists, "mismatch": ErrMismatch, "striped": ErrStriped, "swept": ErrSwept,
+		"no-access": wire.NoAccess,
 	}
 )
 
@@ -34,12 +35,18 @@ func TestRaces(t *testing.T) {
 	}
 	for _, text := range strings.Split(string(text), "\ncase ")[1:] {
 		lines := strings.Split(strings.TrimSpace(text), "\n")
-		t.Run(lines[0], func(t *testing.T) {
-			mine := newRacer(t, map[string]Version{})
-			mine.other = newRacer(t, mine.versions)
-			mine.other.f.objects = mine.f.objects
-			mine.run(lines[1:])
-		})
+		for _, old := range []bool{false, true} {
+			if old && strings.HasSuffix(lines[0], "(new OSDs)") {
+				continue
+			}
+			t.Run(fmt.Sprintf("%s/old=%v", lines[0], old), func(t *testing.T) {
+				mine := newRacer(t, map[string]Version{})
+				mine.other = newRacer(t, mine.versions)
+				mine.other.f.objects = mine.f.objects
+				mine.f.set(func() { mine.f.old = old })
+				mine.run(lines[1:])
+			})
+		}
 	}
 }
 
@@ -51,6 +58,7 @@ type racer struct {
 	p        Pool
 	other    *racer
 	versions map[string]Version
+	requests int // the requests of the current call, other than those for chunks
 }
 
 func newRacer(t *testing.T, versions map[string]Version) *racer {
@@ -74,6 +82,7 @@ func (r *racer) run(lines []string) {
 				args[""] = word
 			}
 		}
+		r.f.set(func() { r.f.writeOnly, r.requests = args["caps"] == "w", 0 })
 		reached := r.interrupt(args["at"], meanwhile)
 		got, err := r.call(words[0], args)
 		if err != nil {
@@ -87,6 +96,9 @@ func (r *racer) run(lines []string) {
 		}
 		if !reached() {
 			r.t.Errorf("%s: the call did not reach that point", line)
+		}
+		if want := args["requests"]; want != "" && !r.f.old && want != fmt.Sprint(r.requests) {
+			r.t.Errorf("%s: sent %d requests", line, r.requests)
 		}
 	}
 }
@@ -107,6 +119,9 @@ func (r *racer) interrupt(point string, lines []string) (reached func() bool) {
 		if _, ok := body.(*wire.Read); ok {
 			reads++
 		}
+		if name == "doc" {
+			r.requests++
+		}
 		return true
 	}
 	return func() bool {
@@ -122,13 +137,16 @@ func racePoint(name string, body any, reads int) string {
 	switch {
 	case name != "doc":
 		return "chunk"
-	case reads == 0:
+	case !ok && reads == 0:
 		return ""
 	case !ok:
 		return "reread"
 	}
 	if last := w.Steps[len(w.Steps)-1]; last.Op == wire.StepSetXattr && strings.HasPrefix(last.Name, attrNote) {
 		return "note"
+	}
+	if reads == 0 {
+		return "blind"
 	}
 	return "commit"
 }

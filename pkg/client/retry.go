@@ -74,6 +74,19 @@ func isConflict(err error) bool {
 	return !errors.Is(err, ErrUnknown) && (errors.Is(err, ErrExists) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrMismatch))
 }
 
+// needsRecord reports whether a write that was sent without reading the object's record had no effect, and might succeed
+// if it were based on that record.
+func needsRecord(err error) bool {
+	return isConflict(err) || errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown)
+}
+
+// unlessStriped returns a step that makes the object's kind plain. If the object is striped, the step fails instead, so
+// that the caller can look up the chunks to remove. It never fails for a client that may not read. On an OSD of release
+// 0.3 or older, it fails unless the kind is already plain.
+func unlessStriped() steps {
+	return one(wire.Step{Op: wire.StepIsXattr, Name: attrKind, OrSet: true}, []byte(kindPlain))
+}
+
 // sameLayout returns steps that fail if the object's kind or manifest has changed since h was read. Other clients can
 // still change a plain object's data, and any object's attributes, omap and notes, without causing a conflict.
 func (h *head) sameLayout(r *retries) steps {

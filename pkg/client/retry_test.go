@@ -147,8 +147,3 @@ func TestConflictsOnOlderOSDs(t *testing.T) {
 		t.Errorf("left: %q", left)
 	}
 }
-
-// refuses reports whether a write has a step that the OSDs do not support.
-func (f *fake) refuses(w *wire.Write) bool {
-	return slices.ContainsFunc(w.Steps, func(s wire.Step) bool { return slices.Contains(f.unknown, s.Op) })
-}

@@ -23,6 +23,7 @@ type stripedPut struct {
 	gen         string  // unique id of this put (its generation); part of each chunk's name
 	note        []byte  // value of the in-progress marker (note) on the object's record
 	noteVersion Version // version of the object after the note was added
+	blind       bool    // the note was added without reading the record, so the commit first tries that too
 	sent        uint64  // number of chunks sent so far; any of them may have been stored
 	parallel    int     // number of chunks in flight, if that is more than Config.Parallel
 }
@@ -38,12 +39,18 @@ func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Re
 	s := &stripedPut{p: p, name: name, opt: opt, gen: hex.EncodeToString(gen[:])}
 	s.note = time.Now().UTC().AppendFormat(nil, time.RFC3339)
 	if err := s.addNote(ctx); err != nil {
-		return Info{}, err
+		if errors.Is(err, ErrUnknown) {
+			// Remove the note in case it was stored. It is harmless, but would otherwise remain until the next GC.
+			s.abandon(ctx)
+			err = asTimeout(fmt.Errorf("note of the put: %w", err))
+		}
+		return Info{}, opt.explain(err)
 	}
 	m, err := s.store(ctx, first, r)
 	var info Info
 	if err == nil {
 		info, err = s.finish(ctx, m)
+		err = opt.explain(err)
 	}
 	if err != nil && !errors.Is(err, ErrUnknown) {
 		s.abandon(ctx)
@@ -54,6 +61,13 @@ func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Re
 // addNote adds the put's in-progress marker (note) to the object's record, creating a placeholder record if there is
 // none.
 func (s *stripedPut) addNote(ctx context.Context) error {
+	if !s.opt.isConditional() {
+		// Adding the note twice does no harm, so it does not matter whether an earlier primary has executed this write.
+		err := s.writeNote(ctx, withName(wire.StepInitXattr, attrKind, []byte(kindVoid)))
+		if s.blind = err == nil; !needsRecord(err) && !errors.Is(err, wire.UnknownStep) {
+			return err
+		}
+	}
 	for r := (retries{c: s.p.c}); ; {
 		h, err := s.opt.readHead(ctx, s.p, s.name)
 		if err != nil {
@@ -71,20 +85,20 @@ func (s *stripedPut) addNote(ctx context.Context) error {
 		default: // the remaining conditions are checked at commit time, in finish
 			list = []steps{step(wire.StepExists)}
 		}
-		reply, _, err := s.p.write(ctx, s.name, all(append(list, setXattr(s.noteName(), s.note))...))
-		if err == nil {
-			s.noteVersion = reply.Version
+		if err = s.writeNote(ctx, all(list...)); err == nil {
 			return nil
-		}
-		if errors.Is(err, ErrUnknown) {
-			// Remove the note in case it was stored. It is harmless, but would otherwise remain until the next GC.
-			s.abandon(ctx)
-			return asTimeout(fmt.Errorf("note of the put: %w", err))
 		}
 		if err := r.retry(ctx, err); err != nil {
 			return err
 		}
 	}
+}
+
+// writeNote sends the write that adds the note, after the steps in first.
+func (s *stripedPut) writeNote(ctx context.Context, first steps) error {
+	reply, _, err := s.p.write(ctx, s.name, all(first, setXattr(s.noteName(), s.note)))
+	s.noteVersion = reply.Version
+	return err
 }
 
 // store uploads the chunks, a few at a time.
@@ -174,6 +188,11 @@ func asTimeout(err error) error {
 
 // finish commits the put by writing a manifest that refers to the new chunks.
 func (s *stripedPut) finish(ctx context.Context, m *manifest) (Info, error) {
+	if s.blind {
+		if info, err := s.commit(ctx, m, unlessStriped()); !isConflict(err) {
+			return info, err
+		}
+	}
 	var before *head
 	for r := (retries{c: s.p.c}); ; {
 		h, _, err := s.p.readHead(ctx, s.name)
@@ -188,28 +207,54 @@ func (s *stripedPut) finish(ctx context.Context, m *manifest) (Info, error) {
 		if err := s.checkFinish(h); err != nil {
 			return Info{}, err
 		}
-		reply, _, err := s.p.write(ctx, s.name, all(
-			s.opt.guard(h, &r), isXattr(s.noteName(), s.note),
-			writeFull(nil), setXattr(attrKind, []byte(kindStriped)), setXattr(attrManifest, m.encode()), setXattr(attrSum, nil),
-			withName(wire.StepRemoveXattr, s.noteName(), nil), s.opt.attrs()))
-		info := Info{Size: m.Size, Version: reply.Version, Modified: modifiedOf(reply), Striped: true, Sum: m.Sum}
-		switch {
-		case err == nil:
-		case errors.Is(err, ErrUnknown):
-			if info.Version, err = s.resolve(ctx, err); err != nil {
-				return Info{}, err
+		info, err := s.commit(ctx, m, s.opt.guard(h, &r))
+		if err == nil {
+			if h.manifest != nil {
+				s.p.removePieces(ctx, s.name, h.manifest)
 			}
-		default:
-			if err := r.retry(ctx, err); err != nil {
-				return Info{}, err
-			}
-			continue
+			return info, nil
 		}
-		if h.manifest != nil {
-			s.p.removePieces(ctx, s.name, h.manifest)
+		if err := r.retry(ctx, err); err != nil {
+			return Info{}, err
 		}
-		return info, nil
 	}
+}
+
+// commit makes one attempt to switch the record to the new chunks. It fails if guard does, or if the note is gone.
+func (s *stripedPut) commit(ctx context.Context, m *manifest, guard steps) (Info, error) {
+	reply, _, err := s.p.write(ctx, s.name, all(
+		guard, s.dropNote(),
+		writeFull(nil), setXattr(attrKind, []byte(kindStriped)), setXattr(attrManifest, m.encode()), setXattr(attrSum, nil),
+		s.opt.attrs()))
+	info := Info{Size: m.Size, Version: reply.Version, Modified: modifiedOf(reply), Striped: true, Sum: m.Sum}
+	switch {
+	case errors.Is(err, ErrUnknown):
+		info.Version, err = s.resolve(ctx, err)
+	case errors.Is(err, ErrNotFound) && failed(reply.Results) == len(guard.steps):
+		err = ErrSwept
+	}
+	if err != nil {
+		return Info{}, err
+	}
+	return info, nil
+}
+
+// dropNote returns a step that removes the put's note, and fails with ErrNotFound if it is missing.
+func (s *stripedPut) dropNote() steps { return withName(wire.StepRemoveXattr, s.noteName(), nil) }
+
+// removeNote is like Pool.removeNote, but also works for a client that may not read or compare. h and err are the result
+// of reading the record.
+func (s *stripedPut) removeNote(ctx context.Context, h *head, err error, r *retries) (found bool, _ error) {
+	if err == nil {
+		found, err = s.p.removeNote(ctx, s.name, h, s.noteName(), r)
+	}
+	if !errors.Is(err, wire.NoAccess) {
+		return found, err
+	}
+	if _, _, err = s.p.write(ctx, s.name, all(s.dropNote(), step(wire.StepRemoveVoid))); isConflict(err) {
+		return false, nil
+	}
+	return true, err
 }
 
 // checkFinish returns an error if the put can no longer commit, because its preconditions no longer hold or its
@@ -239,13 +284,10 @@ func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error
 	defer cancel()
 	for r := (retries{c: s.p.c}); ; {
 		h, _, err := s.p.readHead(ctx, s.name)
-		if err != nil {
-			return Version{}, unknown
-		}
-		if h.manifest != nil && h.manifest.Generation == s.gen {
+		if err == nil && h.hasGeneration(s.gen) {
 			return h.version, nil
 		}
-		out, err := s.p.removeNote(ctx, s.name, h, s.noteName(), &r)
+		out, err := s.removeNote(ctx, h, err, &r)
 		if out && err == nil {
 			return Version{}, fmt.Errorf("%w: %s", ErrTimeout, "the last step of the put got no reply and was canceled")
 		}
@@ -282,10 +324,7 @@ func (s *stripedPut) removeAll(ctx context.Context) {
 	defer cancel()
 	for r := (retries{c: s.p.c}); ; {
 		h, _, err := s.p.readHead(ctx, s.name)
-		if err != nil {
-			return
-		}
-		if _, err = s.p.removeNote(ctx, s.name, h, s.noteName(), &r); err == nil {
+		if _, err = s.removeNote(ctx, h, err, &r); err == nil {
 			s.p.removePieces(ctx, s.name, &manifest{Generation: s.gen, Size: s.sent, PieceSize: 1})
 			return
 		}

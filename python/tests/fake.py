@@ -1,6 +1,7 @@
 """A Connection whose objects are in memory, for tests of what happens between two requests."""
 from __future__ import annotations
 
+import dataclasses
 import itertools
 import threading
 from datetime import datetime, timezone
@@ -10,7 +11,8 @@ from zeph._connection import Reply, Step
 from zeph._wire import Op, Version, dumps
 from zeph.errors import of_code
 
-NOT_FOUND, EXISTS, MISMATCH = 19, 20, 21
+UNKNOWN_STEP, NOT_FOUND, EXISTS, MISMATCH, NO_ACCESS = 18, 19, 20, 21, 35
+COMPARES = (Op.ABSENT, Op.EXISTS, Op.IS_VERSION, Op.IS_XATTR, Op.COUNT_XATTRS, Op.HAD_OMAP, Op.HAD_DATA)
 
 
 class Object:
@@ -36,6 +38,8 @@ class FakeConnection:
         self.before_read: Callable[[str, Sequence[Step]], None] = lambda name, todo: None
         self.before_write: Callable[[str, Sequence[Step]], None] = lambda name, todo: None
         self.after_write: Callable[[str, Sequence[Step]], None] = lambda name, todo: None
+        self.old = False            # the OSD runs release 0.3
+        self.write_only = False     # the client may not read
         self._lock, self._writes = threading.RLock(), itertools.count(1)
 
     def another(self) -> FakeConnection:
@@ -47,6 +51,8 @@ class FakeConnection:
     def read(self, pool: int, namespace: str, name: str, todo: Sequence[Step], *, expect: int = 0, snap: int = 0) -> Reply:
         assert not snap, "the fake has no snapshots"
         self.before_read(name, todo)
+        if self.write_only:
+            raise of_code(NO_ACCESS, "client.a may not read from pool demo")
         with self._lock:
             found = self.objects.get((namespace, name))
             if found is None:
@@ -56,6 +62,14 @@ class FakeConnection:
 
     def write(self, pool: int, namespace: str, name: str, todo: Sequence[Step]) -> Reply:
         self.before_write(name, todo)
+        if self.old:
+            if any(step.op in (Op.INIT_XATTR, Op.REMOVE_VOID) for step in todo):
+                raise of_code(UNKNOWN_STEP, "unknown step")
+            todo = [dataclasses.replace(step, or_set=False) for step in todo]
+        if self.write_only:
+            todo = [Step(Op.SET_XATTR, name=step.name, data=step.data) if step.or_set else step for step in todo]
+            if any(step.op in COMPARES for step in todo):
+                raise of_code(NO_ACCESS, "client.a may not read and write in one request in pool demo")
         with self._lock:
             found = self.objects.get((namespace, name))
             new = found.copy() if found else None
@@ -80,7 +94,7 @@ def _compare(o: Object | None, s: Step, i: int) -> bool:
     if s.op == Op.ABSENT:
         _check(o is None, EXISTS, i)
         return True
-    if s.op in (Op.EXISTS, Op.IS_VERSION, Op.IS_XATTR, Op.COUNT_XATTRS, Op.HAD_OMAP, Op.HAD_DATA):
+    if s.op in COMPARES:
         _check(o is not None, NOT_FOUND, i)
         assert o is not None
         _check(s.op != Op.IS_VERSION or o.version == s.version, MISMATCH, i)
@@ -107,6 +121,12 @@ def _read(o: Object, s: Step, i: int) -> bytes:
 
 
 def _write(o: Object | None, s: Step, i: int) -> Object | None:
+    if s.op == Op.REMOVE_VOID:
+        return None if o and o.xattrs == {"zeph.kind": b"void"} else o
+    if s.op == Op.INIT_XATTR and o:
+        return o
+    if s.op == Op.INIT_XATTR or s.or_set and (not o or o.xattrs.get(s.name, b"void") == b"void"):
+        s = Step(Op.SET_XATTR, name=s.name, data=s.data)
     if _compare(o, s, i):
         return o
     if s.op == Op.REMOVE:

@@ -14,6 +14,7 @@ from tests import lab
 from zeph import _cluster, errors, rados
 from zeph._connection import Connection, Step
 from zeph._placement import next_span, stable_mod
+from zeph._record import PIECE
 from zeph._wire import Code, Op
 
 
@@ -152,6 +153,20 @@ class TestStrictCluster(ConnectionCase):
                           ({"auth_client_required": "cephx"}, "auth_client_required")):
             self.assertRaisesRegex(rados.Error, why, rados.Rados("app", conffile=cluster.file, conf=conf).connect)
 
+    def check_write_only(self, cluster: lab.Lab) -> None:
+        """Write permission is enough to put an object of any size over any other."""
+        ring = self.keyring(cluster.zeph("auth", "get-or-create", "client.drop", "mon", "allow r", "osd", "allow w pool=demo"))
+        with zeph.connect(cluster.file, keyring=ring) as c:
+            pool = c.pool("demo")
+            for data in (b"a", b"b" * (PIECE + 1), b"c" * (PIECE + 2), b"d"):
+                pool.put("dropped", data)
+                self.assertTrue(data == cluster.zeph("get", "demo/dropped", "-"))
+            with pool.open("dropped", "wb") as file:
+                file.write(b"e")
+            self.assertEqual(b"e", cluster.zeph("get", "demo/dropped", "-"))
+            self.assertRaises(errors.NoAccess, pool.get, "dropped")
+            self.assertRaises(errors.NoAccess, pool.put, "dropped", b"", if_exists=True)
+
     def test_strict_cluster(self) -> None:
         cluster = lab.Lab(lab.program(), "--auth", "cephx", "--osds", "2")
         admin = self.connect(cluster)
@@ -176,6 +191,7 @@ class TestStrictCluster(ConnectionCase):
             app.write(pool, "", "a", [Step(Op.REMOVE)])
         self.assertEqual(caught.exception.code, Code.NO_ACCESS)
         self.check_keys_as_options(cluster)
+        self.check_write_only(cluster)
         cluster.zeph("auth", "caps", "client.app", "mon", "allow r", "osd", "allow rw pool=demo")
         while True:     # OSDs learn of new caps within seconds
             try:

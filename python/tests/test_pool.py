@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Callable, Sequence
 
 import zeph
-from tests.fake import FakeConnection
+from tests.fake import UNKNOWN_STEP, FakeConnection
 from zeph._connection import Listed, Page, Step
 from zeph._record import PIECE
 from zeph._wire import Bytes, Op
@@ -59,6 +59,31 @@ class Objects(unittest.TestCase):
         with self.assertRaises(KeyboardInterrupt):
             self.pool.put("film", BIG)
         self.assertEqual(BIG, self.pool.get("film"))
+
+    def test_a_write_only_client_removes_chunks_only_if_they_are_unused(self) -> None:
+        self.osds.write_only = True
+        for error, raised in ((zeph.Unknown("no answer"), zeph.TryAgain), (KeyboardInterrupt(), KeyboardInterrupt)):
+            self.on_write(Op.SET_XATTR, "zeph.manifest", self.fail(error))
+            self.assertRaises(raised, self.pool.put, "film", BIG)
+            self.assertEqual({}, self.osds.objects)
+        for error in (zeph.Unknown("no answer"), KeyboardInterrupt()):
+            self.on_write(Op.SET_XATTR, "zeph.manifest", self.fail(error), after=True)
+            self.assertRaises(type(error), self.pool.put, "film", BIG)
+            self.assertTrue(BIG == zeph.Pool(self.osds.another(), 1, "demo", "", 1).get("film"))  # type: ignore[arg-type]
+
+    def test_a_large_put_goes_on_if_an_old_primary_rejects_its_resent_note(self) -> None:
+        def fail_over() -> None:
+            self.osds.old = True
+            raise zeph.Unknown("no answer") from zeph.errors.of_code(UNKNOWN_STEP, "unknown step")
+
+        self.on_write(Op.INIT_XATTR, "zeph.kind", fail_over, after=True)
+        self.pool.put("film", BIG)
+        self.assertTrue(BIG == self.pool.get("film"))
+
+    def test_a_write_only_client_learns_why_an_old_osd_rejects_it(self) -> None:
+        self.osds.write_only = self.osds.old = True
+        for data in (b"small", BIG):
+            self.assertRaisesRegex(zeph.NoAccess, "put demo/film: .* release 0.3 or older", self.pool.put, "film", data)
 
     def test_a_small_put_without_an_answer_is_unknown(self) -> None:
         self.on_write(Op.WRITE_FULL, "", self.fail(zeph.Unknown("no answer")), after=True)

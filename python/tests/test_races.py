@@ -10,18 +10,19 @@ import zeph
 from tests import lab
 from tests.fake import FakeConnection
 from zeph._connection import Step
-from zeph._record import NOTE, PIECE
+from zeph._record import KIND, MANIFEST, NOTE, PIECE, STRIPED, parse_manifest
 from zeph._wire import Op
 
 SIZES = {"empty": 0, "small": 5, "medium": 200_000, "full": PIECE, "large": PIECE + 1}
-ERRORS = {zeph.NotFound: "not-found", zeph.Exists: "exists", zeph.Mismatch: "mismatch", zeph.Striped: "striped", zeph.TryAgain: "swept"}
+ERRORS = {zeph.NotFound: "not-found", zeph.Exists: "exists", zeph.Mismatch: "mismatch", zeph.Striped: "striped", zeph.TryAgain: "swept",
+          zeph.NoAccess: "no-access"}
 
 
 class Racer:
     """A client in a test case. The other client uses the same objects through a connection without hooks."""
 
     def __init__(self, test: unittest.TestCase, other: Racer | None = None) -> None:
-        self.test, self.other = test, other
+        self.test, self.other, self.requests = test, other, 0
         self.osds: FakeConnection = other.osds.another() if other else FakeConnection()
         self.versions: dict[str, zeph.Version] = other.versions if other else {}
         self.pool = zeph.Pool(self.osds, 1, "demo", "", 30)  # type: ignore[arg-type]
@@ -31,12 +32,15 @@ class Racer:
             call, _, want = line.partition(" -> ")
             verb, *words = call.split()
             args = {key: value for key, _, value in (word.rpartition("=") for word in words)}
+            self.osds.write_only, self.requests = args.get("caps") == "w", 0
             reached = self.interrupt(args.get("at", ""), re.sub(r"(?m)^  ", "", meanwhile))
             try:
                 got = self.call(verb, args)
             except zeph.Error as error:
                 got = ERRORS.get(type(error), repr(error))
             self.test.assertEqual(want or "ok", got, line)
+            if "requests" in args and not self.osds.old:
+                self.test.assertEqual(int(args["requests"]), self.requests, f"{line}: the number of requests")
             self.test.assertEqual("at" in args, reached.is_set(), f"{line}: the call did not reach that point")
 
     def interrupt(self, point: str, text: str) -> threading.Event:
@@ -50,6 +54,7 @@ class Racer:
                     reached.set()
                     self.other.run(text)
                 reads += read
+                self.requests += name == "doc"
 
         self.osds.before_read = lambda name, steps: before(name, steps, True)
         self.osds.before_write = lambda name, steps: before(name, steps, False)
@@ -84,7 +89,12 @@ class Racer:
             case "foreign":
                 self.osds.write(1, "", "doc", [Step(Op.WRITE_FULL, data=data)])
             case "sweep":
-                self.osds.write(1, "", "doc", [Step(Op.REMOVE_XATTR, name=note) for note in notes])
+                for note in notes:
+                    self.osds.write(1, "", "doc", [Step(Op.REMOVE_XATTR, name=note)])
+                record = self.osds.objects[("", "doc")]
+                used = parse_manifest(record.xattrs[MANIFEST]).generation if record.xattrs[KIND] == STRIPED else None
+                for key in [key for key in self.osds.objects if key[0] and key[1].split(".")[0] != used]:
+                    del self.osds.objects[key]
             case "stored":
                 return str(len(self.osds.objects) + len(notes))
             case _:
@@ -96,11 +106,11 @@ def point_of(name: str, last: Step, read: bool, reads: int) -> str | None:
     """Returns the name that races.txt uses for a request, given the number of reads before it."""
     if name != "doc":
         return "chunk"
-    if not reads:
-        return None
     if read:
-        return "reread"
-    return "note" if last.op == Op.SET_XATTR and last.name.startswith(NOTE) else "commit"
+        return "reread" if reads else None
+    if last.op == Op.SET_XATTR and last.name.startswith(NOTE):
+        return "note"
+    return "commit" if reads else "blind"
 
 
 def content(data: bytes) -> str:
@@ -119,5 +129,8 @@ class Races(unittest.TestCase):
         self.assertTrue(cases)
         for case in cases:
             title, _, text = case.partition("\n")
-            with self.subTest(title):
-                Racer(self, Racer(self)).run(text)
+            for old in (False,) if title.endswith("(new OSDs)") else (False, True):
+                with self.subTest(title, old=old):
+                    racer = Racer(self, Racer(self))
+                    racer.osds.old = old
+                    racer.run(text)

@@ -34,7 +34,8 @@ MARGIN = 0.25
 LONGEST_TIMEOUT = 24 * 86400.0      # seconds; a request has 32 bits for its timeout in milliseconds
 MAY_READ, MAY_WRITE = 1, 2          # permissions that a request needs
 NEWEST_SNAP = {Type.WRITE: 5, Type.READ: 7, Type.LIST: 4}   # key of the reply's field that names the newest snapshot
-TAKES_DATA = {Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP, Op.IS_XATTR, Op.REMOVE_OMAP_RANGE, Op.HAD_OMAP, Op.HAD_DATA}
+TAKES_DATA = {Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP, Op.IS_XATTR, Op.REMOVE_OMAP_RANGE, Op.HAD_OMAP, Op.HAD_DATA,
+              Op.INIT_XATTR}
 
 
 @dataclasses.dataclass
@@ -47,10 +48,12 @@ class Step:
     length: int = 0                     # in bytes; derived from data if there is any
     version: Optional[Version] = None   # the version that the object must have
     data: bytes = b""
+    or_set: bool = False                # for IS_XATTR: set the attribute if it is missing or void; see wire.md
 
     def body(self) -> Body:
         """Returns the step as a part of a message."""
-        fields = {2: self.offset, 3: len(self.data) if self.op in TAKES_DATA else self.length, 4: self.name, 5: _version_body(self.version)}
+        fields = {2: self.offset, 3: len(self.data) if self.op in TAKES_DATA else self.length, 4: self.name, 5: _version_body(self.version),
+                  6: self.or_set}
         return {1: int(self.op), **{k: v for k, v in fields.items() if v}}
 
     def __str__(self) -> str:

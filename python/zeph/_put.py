@@ -16,12 +16,18 @@ from zeph import _steps as steps
 from zeph._checksum import checksum
 from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
-from zeph._retry import Retries, is_conflict
-from zeph._wire import Bytes, Op, Version
-from zeph.errors import Damaged, Error, Exists, Mismatch, NoPool, NoSnapshot, NotFound, TryAgain, Unknown
+from zeph._retry import Retries, is_conflict, needs_record
+from zeph._wire import Bytes, Code, Op, Version
+from zeph.errors import Damaged, Error, Exists, Mismatch, NoAccess, NoPool, NoSnapshot, NotFound, TryAgain, Unknown
 
 PARALLEL = 4        # number of chunks sent or read concurrently
-_BLIND = 64 << 10   # largest object that is sent without reading the record first, which saves a round trip
+_BLIND = 64 << 10   # largest object that a put with if_exists or if_absent sends without reading the record first
+
+# Makes an object's kind plain. If the object is striped, the step fails instead, so that the caller can look up the
+# chunks to remove. It never fails for a client that may not read. On an OSD of release 0.3 or older, it fails unless the
+# kind is already plain.
+_UNLESS_STRIPED = Step(Op.IS_XATTR, name=KIND, data=PLAIN, or_set=True)
+_SWEPT = "the put took so long that garbage collection removed it"
 
 Data = Union[Bytes, BinaryIO]
 
@@ -36,13 +42,28 @@ class Conditions:
     xattrs: dict[str, bytes] = field(default_factory=dict)  # attributes to set in the same step
     more: tuple[Step, ...] = ()                             # further steps that change attributes or the omap
 
+    @property
+    def unconditional(self) -> bool:
+        """Reports whether the put replaces any object."""
+        return not self.if_absent and not self.if_exists and self.if_version is None
+
+    @contextmanager
+    def explained(self) -> Iterator[None]:
+        """Tells a client that may not read why its unconditional put had to."""
+        try:
+            yield
+        except NoAccess as error:
+            if self.unconditional and " may not read " in str(error):
+                error.args = (f"{error}; a put needs read permission if the OSD runs release 0.3 or older, or the object is corrupt",)
+            raise
+
     def look(self, records: Records, name: str) -> Record:
         """Reads the object's record. Conditions cannot be checked against a corrupt one, so only an unconditional put
         replaces it."""
         try:
             return records.look(name)[0]
         except Damaged:
-            if self.if_absent or self.if_exists or self.if_version is not None:
+            if not self.unconditional:
                 raise
         remove_corrupt(records, name)
         return records.look(name)[0]
@@ -129,31 +150,34 @@ def put(records: Records, name: str, data: Data, conditions: Conditions) -> Stor
 def put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Stored:
     """Stores an object without striping.
 
-    A small object is sent right away, first as a new object and then as a replacement for a plain one. The object's
-    record is read only if both attempts are rejected.
+    The object's record is read only if the writes that need no read are rejected, so an unconditional put takes one round
+    trip unless it replaces a striped object.
     """
+    with conditions.explained():
+        return _put_plain(records, name, data, conditions)
+
+
+def _put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Stored:
     total = checksum(data)
     content = [steps.with_data(Op.WRITE_FULL, data), steps.set_xattr(SUM, total.encode()), *conditions.extra_steps()]
     mark = steps.set_xattr(KIND, PLAIN)
-    over_plain = [steps.is_xattr(KIND, PLAIN), *content]
+    over_plain, create = [steps.is_xattr(KIND, PLAIN), *content], [Step(Op.ABSENT), *content, mark]
 
     def done(version: Version) -> Stored:
         return Stored(len(data), version, total, striped=False)
 
-    if len(data) <= _BLIND and conditions.if_version is None:
-        attempts = []
-        if not conditions.if_exists:
-            attempts.append([Step(Op.ABSENT), *content, mark])
-        if not conditions.if_absent:
-            attempts.append(over_plain)
-        for attempt in attempts:
-            try:
-                return done(records.write(name, *attempt))
-            except Damaged:
-                break
-            except Error as error:
-                if not is_conflict(error):
-                    raise
+    blind = []
+    if conditions.unconditional:
+        blind = [*content, _UNLESS_STRIPED]
+    elif len(data) <= _BLIND and conditions.if_version is None and conditions.if_absent != conditions.if_exists:
+        blind = create if conditions.if_absent else over_plain
+    while blind:
+        try:
+            return done(records.write(name, *blind))
+        except Error as error:
+            if not needs_record(error):
+                raise
+            blind = create if blind[-1].or_set and isinstance(error, NotFound) else []  # an older OSD has ignored or_set
     before, retries = None, Retries(records.timeout)
     while True:
         record = conditions.look(records, name)
@@ -191,6 +215,8 @@ class StripedPut:
         self._began = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ").encode()
         self._noted = Version()  # version of the object after the note was added
         self._sent = 0           # number of chunks that may have been stored
+        self._blind = False      # the note was added without reading the record, so the switch first tries that too
+        self._switching = False  # the switch was sent, and may have happened
         self._sum, self._size = xxh64(), 0
         self._team = ThreadPoolExecutor(PARALLEL)
         self._running: set[Future[None]] = set()
@@ -199,7 +225,8 @@ class StripedPut:
         """Starts to store the next chunk, and waits if too many are in flight. After an error, call abandon."""
         with _before_the_switch():
             if not self._sent:
-                self._add_note()
+                with self._conditions.explained():
+                    self._add_note()
             self._sent += 1
             self._running.add(self._team.submit(self._store_piece, self._sent - 1, part))
             self._sum.update(part)
@@ -218,7 +245,8 @@ class StripedPut:
                 for piece in self._running:
                     piece.result()
             self._team.shutdown()
-            return self._switch(Manifest(self._generation, self._size, PIECE, self._sum.hexdigest()))
+            with self._conditions.explained():
+                return self._switch(Manifest(self._generation, self._size, PIECE, self._sum.hexdigest()))
         except Unknown:
             raise
         except BaseException:
@@ -226,6 +254,17 @@ class StripedPut:
             raise
 
     def _add_note(self) -> None:
+        note = steps.set_xattr(self._note, self._began)
+        if self._conditions.unconditional:
+            try:
+                self._noted = self._records.write(self._name, steps.with_data(Op.INIT_XATTR, VOID, KIND), note)
+                self._blind = True
+                return
+            except Error as error:
+                # Adding the note twice does no harm, so it does not matter whether an earlier primary has done it.
+                cause = error.__cause__ if isinstance(error, Unknown) else error
+                if not needs_record(error) and getattr(cause, "code", 0) != Code.UNKNOWN_STEP:
+                    raise
         retries = Retries(self._records.timeout)
         while True:
             record = self._conditions.look(self._records, self._name)
@@ -237,7 +276,7 @@ class StripedPut:
             else:
                 todo = [Step(Op.EXISTS)]
             try:
-                self._noted = self._records.write(self._name, *todo, steps.set_xattr(self._note, self._began))
+                self._noted = self._records.write(self._name, *todo, note)
                 return
             except Error as error:
                 retries.after(error)
@@ -251,6 +290,12 @@ class StripedPut:
         def done(version: Version) -> Stored:
             return Stored(manifest.size, version, manifest.sum, striped=True)
 
+        if self._blind:
+            try:
+                return done(self._commit(manifest, [_UNLESS_STRIPED]))
+            except Error as error:
+                if not is_conflict(error):
+                    raise
         before, retries = None, Retries(self._records.timeout)
         while True:
             record, _ = self._records.look(self._name)
@@ -260,19 +305,29 @@ class StripedPut:
             before = record
             self._check(record)
             try:
-                version = self._records.write(
-                    self._name, *self._conditions.guard(record, retries), steps.is_xattr(self._note, self._began),
-                    steps.with_data(Op.WRITE_FULL, b""), steps.set_xattr(KIND, STRIPED),
-                    steps.set_xattr(MANIFEST, manifest.encode()), steps.set_xattr(SUM, b""),
-                    Step(Op.REMOVE_XATTR, name=self._note), *self._conditions.extra_steps())
-            except Unknown as error:
-                version = self._resolve(error)
+                version = self._commit(manifest, self._conditions.guard(record, retries))
             except Error as error:
                 retries.after(error)
                 continue
             if record.manifest:
                 remove_pieces(self._records, self._name, record.manifest)
             return done(version)
+
+    def _commit(self, manifest: Manifest, guard: list[Step]) -> Version:
+        """Makes one attempt to switch the manifest. It fails if guard does, or if the note is gone."""
+        self._switching = True
+        try:
+            return self._records.write(
+                self._name, *guard, Step(Op.REMOVE_XATTR, name=self._note), steps.with_data(Op.WRITE_FULL, b""),
+                steps.set_xattr(KIND, STRIPED), steps.set_xattr(MANIFEST, manifest.encode()), steps.set_xattr(SUM, b""),
+                *self._conditions.extra_steps())
+        except Unknown as error:
+            return self._resolve(error)
+        except Error as error:
+            self._switching = False
+            if isinstance(error, NotFound) and error.step == len(guard):
+                raise TryAgain(_SWEPT) from None
+            raise
 
     def _check(self, record: Record) -> None:
         """Raises an error if the conditions no longer hold, or the note is gone."""
@@ -281,51 +336,61 @@ class StripedPut:
             conditions = Conditions(if_version=self._noted)
         conditions.check(record)
         if self._note not in record.notes:
-            raise TryAgain("the put took so long that garbage collection removed it")
+            raise TryAgain(_SWEPT)
 
     def _resolve(self, unknown: Unknown) -> Version:
         """Determines whether the manifest was switched, after that request got no reply.
 
         If it was not, the note is removed, so that the request fails if an OSD receives it late.
         """
-        retries = Retries(self._records.timeout)
-        while True:
-            try:
+        try:
+            switched, canceled = self._withdraw(Retries(self._records.timeout))
+        except Error:
+            raise unknown from None
+        if switched:
+            return switched
+        if not canceled:
+            raise unknown
+        self._switching = False
+        raise TryAgain("the last step of the put got no reply, and was canceled") from unknown
+
+    def _withdraw(self, retries: Retries) -> tuple[Version | None, bool]:
+        """Removes the put's note. Returns the object's version if the switch has happened, and whether the note was there.
+
+        A client that may not read cannot tell whether the switch has happened.
+        """
+        with suppress(NoAccess):
+            while True:
                 record, _ = self._records.look(self._name)
-            except Error:
-                raise unknown from None
-            if record.manifest and record.manifest.generation == self._generation:
-                return record.version
-            if self._note not in record.notes:
-                raise unknown
-            try:
-                remove_note(self._records, self._name, record, self._note, retries)
-            except Error as error:
+                if record.has_generation(self._generation):
+                    return record.version, False
+                if self._note not in record.notes:
+                    self._switching = False
+                    return None, False
                 try:
+                    remove_note(self._records, self._name, record, self._note, retries)
+                    return None, True
+                except Error as error:
                     retries.after(error)
-                except Error:
-                    raise unknown from None
-            else:
-                raise TryAgain("the last step of the put got no reply, and was canceled") from unknown
+        try:
+            self._records.write(self._name, Step(Op.REMOVE_XATTR, name=self._note), Step(Op.REMOVE_VOID))
+        except Error as error:
+            if not is_conflict(error):
+                raise
+            return None, False
+        return None, True
 
     def abandon(self) -> None:
         """Removes a failed put's note and chunks. Whatever an unresponsive OSD holds is left for `zeph gc`."""
         self._team.shutdown(cancel_futures=True)
-        retries = Retries(min(self._records.timeout, 5))
         try:
-            while True:
-                record, _ = self._records.look(self._name)
-                if record.manifest and record.manifest.generation == self._generation:
-                    return  # the switch has happened, so the chunks are the object's content
-                try:
-                    if self._note in record.notes:
-                        remove_note(self._records, self._name, record, self._note, retries)
-                    break
-                except Error as error:
-                    retries.after(error)
+            switched, canceled = self._withdraw(Retries(min(self._records.timeout, 5)))
         except Error as error:
-            _log_leftovers(self._name, error)
+            if self._sent:
+                _log_leftovers(self._name, error)
             return
+        if switched or self._switching and not canceled:
+            return  # the chunks are, or may be, the object's content
         remove_pieces(self._records, self._name, Manifest(self._generation, self._sent, 1, ""))
 
 
@@ -367,7 +432,8 @@ def remove_pieces(records: Records, name: str, manifest: Manifest) -> None:
 
     try:
         _each_piece(name, manifest, remove)
-        keep_pieces(records, name, manifest)
+        with suppress(NoAccess):    # a client that may not read removes only its own chunks, which no snapshot uses
+            keep_pieces(records, name, manifest)
     except Error as error:
         _log_leftovers(name, error)
 

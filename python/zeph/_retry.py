@@ -5,7 +5,7 @@ import random
 import time
 
 from zeph._wire import Code
-from zeph.errors import Changed, Error, Exists, Failed, Mismatch, NoPool, NotFound, TryAgain
+from zeph.errors import Changed, Damaged, Error, Exists, Failed, Mismatch, NoPool, NotFound, TryAgain
 
 _LONGEST_PAUSE = 0.25
 _MIN_TRIES = 20        # minimum attempts per call, even if its time is up
@@ -14,6 +14,11 @@ _MIN_TRIES = 20        # minimum attempts per call, even if its time is up
 def is_conflict(error: Error) -> bool:
     """Reports whether a write was rejected because the object was not in the expected state."""
     return isinstance(error, (Exists, NotFound, Mismatch)) and not isinstance(error, NoPool)
+
+
+def needs_record(error: Error) -> bool:
+    """Reports whether a write that was sent without reading the object's record might succeed if it were based on it."""
+    return is_conflict(error) or isinstance(error, Damaged)
 
 
 class Retries:

@@ -13,7 +13,7 @@ from zeph import _steps as steps
 from zeph._put import Conditions, Stored, StripedPut, put_plain
 from zeph._reader import Context
 from zeph._record import PIECE, Records
-from zeph.errors import Damaged, Failed
+from zeph.errors import Damaged, Failed, NoAccess
 
 if TYPE_CHECKING:
     from zeph.pool import Info
@@ -24,8 +24,13 @@ class Upload:
 
     def __init__(self, records: Records, name: str, conditions: Conditions) -> None:
         """Checks the pool and the conditions, so that the caller does not produce its data in vain."""
-        with contextlib.suppress(Damaged):  # commit decides whether a corrupt record may be replaced
+        try:
             conditions.check(records.look(name)[0])
+        except Damaged:
+            pass    # commit decides whether a corrupt record may be replaced
+        except NoAccess:
+            if not conditions.unconditional:
+                raise
         self._records, self.name, self._conditions = records, name, conditions
         self._buffer = bytearray()      # at most one chunk; a full one waits, because it may be the whole object
         self.striped: StripedPut | None = None

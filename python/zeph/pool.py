@@ -78,6 +78,9 @@ class Pool:
         If the object exists, its data is replaced and its attributes and omap are kept. Readers see either the old data
         or the new, at any size and even if this program crashes. Only a few chunks of a file are in memory at a time.
 
+        A put without conditions needs only write permission. A client that may not read leaves the chunks of a large
+        object that it replaces for `zeph gc`.
+
         A put without conditions or attributes may be replaced by a concurrent large put before anyone can read it. It
         then returns a version that no cas accepts, which may be zero.
 

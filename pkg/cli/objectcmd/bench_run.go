@@ -3,7 +3,6 @@ package objectcmd
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -90,15 +89,11 @@ func (b *bench) op(ctx context.Context, _, _ int) (err error) {
 
 // write creates the next object or, once all exist, overwrites a random one.
 func (b *bench) write(ctx context.Context) error {
-	i, opt := b.next.Add(1)-1, client.PutOptions{}
+	i := b.next.Add(1) - 1
 	if i >= int64(b.count) {
 		i = rand.Int64N(int64(b.count))
-		opt.IfExists = true // skip Put's initial attempt to create the object
 	}
-	_, err := b.p.Put(ctx, b.object(i), bytes.NewReader(b.data), opt)
-	if opt.IfExists && errors.Is(err, client.ErrNotFound) { // another thread has not finished creating this object
-		_, err = b.p.Put(ctx, b.object(i), bytes.NewReader(b.data), client.PutOptions{})
-	}
+	_, err := b.p.Put(ctx, b.object(i), bytes.NewReader(b.data), client.PutOptions{})
 	return err
 }
 
