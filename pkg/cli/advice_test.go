@@ -114,7 +114,8 @@ func TestAdviceIsAnswered(t *testing.T) {
 		if !slices.Contains([]string{"status", "health", "df", "osd", "pg", "pool", "mon", "flag", "config", "heartbeat", "log", "audit", "whoami"}, group) {
 			continue // skip commands that do not use the cluster or that need objects or files
 		}
-		words := slices.Clone(advice.words)
+		// --watch only repeats a command, and would never return.
+		words := slices.DeleteFunc(slices.Clone(advice.words), func(w string) bool { return w == "--watch" })
 		for i, w := range words {
 			if value, ok := values[w]; ok {
 				words[i] = value

@@ -65,7 +65,7 @@ func open(path string) (*Dir, error) {
 	case err != nil:
 		return nil, err
 	case d.Format != format:
-		return nil, fmt.Errorf("%s: format %d: this version of zeph reads format %d", d.join(studyFile), d.Format, format)
+		return nil, fmt.Errorf("%s: format %d: this release reads only format %d", d.join(studyFile), d.Format, format)
 	}
 	if err := d.check(); err != nil {
 		return nil, fmt.Errorf("%s: %w", d.join(studyFile), err)
