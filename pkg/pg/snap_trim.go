@@ -153,6 +153,7 @@ func (tr *trimmer) listPage() {
 			})
 			tr.queue.restorer.resumeAll(got.marks)
 			tr.found = tr.found || len(tr.garbage) > 0
+			tr.tick() // the budget sets the pace, rather than the number of pages
 		})
 	})
 }
