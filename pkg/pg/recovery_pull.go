@@ -179,7 +179,7 @@ func (rec *recovery) skipSource(tr *transfer, p *wire.PGPush) {
 	} else {
 		tr.tried = append(tr.tried, id)
 	}
-	if p.Absent && (q == nil || q.keeps || !p.Have.IsZero()) { // an older release does not say what it has
+	if p.Absent && (q == nil || q.paged || !p.Have.IsZero()) { // an older release does not say what it has
 		tr.replicas = append(tr.replicas, heldVersion{id, p.Have})
 	}
 	switch {
