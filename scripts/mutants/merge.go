@@ -95,24 +95,11 @@ func (s source) slice(from, to token.Pos) string {
 
 func (s source) of(n ast.Node) string { return s.slice(n.Pos(), n.End()) }
 
-// branch returns a statement that runs the body of f and returns, if the named mutant is active. The body gets its own
-// function and parameters, so that its labels and declarations mean what they did.
+// branch returns a statement that runs the body of f and returns, if the named mutant is active. The body is a function
+// literal, because labels must be unique within a function.
 func (s source) branch(name string, f *ast.FuncDecl) string {
-	var params, args []string
-	for _, p := range f.Type.Params.List {
-		for _, id := range p.Names {
-			if id.Name == "_" {
-				continue
-			}
-			params, args = append(params, id.Name+" "+s.of(p.Type)), append(args, id.Name)
-			if _, variadic := p.Type.(*ast.Ellipsis); variadic {
-				args[len(args)-1] += "..."
-			}
-		}
+	if f.Type.Results == nil {
+		return fmt.Sprintf("if plantedBug == %q { func() %s(); return }\n", name, s.of(f.Body))
 	}
-	format, results := "if plantedBug == %q { func(%s) %s %s(%s); return }\n", ""
-	if f.Type.Results != nil {
-		format, results = "if plantedBug == %q { return func(%s) %s %s(%s) }\n", s.of(f.Type.Results)
-	}
-	return fmt.Sprintf(format, name, strings.Join(params, ", "), results, s.of(f.Body), strings.Join(args, ", "))
+	return fmt.Sprintf("if plantedBug == %q { return func() %s %s() }\n", name, s.of(f.Type.Results), s.of(f.Body))
 }
