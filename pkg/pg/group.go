@@ -40,6 +40,7 @@ type peer struct {
 	shard         uint8         // the replica's shard number, as reported or as assigned in its activation; 0: none
 	paged         bool          // the OSD runs a release after 0.3; see wire.PGNotify.Paged
 	failed        bool          // the replica has failed (5.15)
+	toldToRemove  bool          // the OSD is a stray, and has not announced itself since it was told to remove its replica
 
 	// target is true if the peer is a backfill target. This field and all following fields are only meaningful if the
 	// peer is a member; see isMember.

@@ -94,10 +94,10 @@ func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
 // removeStrays tells strays to remove their replicas. If the message is lost, the stray announces itself again.
 func (hi *history) removeStrays() {
 	for _, q := range hi.group.peers {
-		if q.isMember() || q.info == nil || q.hasNoReplica || !hi.shouldRepeat(q.historySent) || !hi.iv.isStray(q.id) {
+		if q.isMember() || q.info == nil || q.hasNoReplica || q.toldToRemove || !hi.iv.isStray(q.id) {
 			continue
 		}
-		q.historySent = hi.now.Mono
+		q.toldToRemove = true
 		hi.group.sendTo(q.id, wire.Control, wire.TypePGRemove, &wire.PGRemove{}, nil)
 	}
 }

@@ -316,7 +316,7 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 	if q.info == nil || q.hasNoReplica != n.None || q.info.LastUpdate != n.Info.LastUpdate {
 		p.recovery.clearUnfound()
 	}
-	q.info, q.hasNoReplica = &n.Info, n.None
+	q.info, q.hasNoReplica, q.toldToRemove = &n.Info, n.None, false
 	q.shard = n.Info.Shard
 	p.advance()
 }
