@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"zeph/pkg/osdmap"
@@ -17,6 +18,8 @@ const lowersRedundancy = "planned movement lowers redundancy (I11)"
 type redundancyChecker struct {
 	checker
 	calm calm
+	// The first epoch after the norecover flag was last set. It is the maximum while the flag is set.
+	recoversFrom osdmap.Epoch
 }
 
 // calm describes a failure-free period that started with every PG clean. Any data movement in such a period is
@@ -38,6 +41,9 @@ type incarnation struct {
 // are intact.
 func (ck *redundancyChecker) trackCalm() {
 	m := ck.c.state().Map()
+	if ck.recoversFrom = min(ck.recoversFrom, m.Epoch()); m.Has(osdmap.FlagNoRecover) {
+		ck.recoversFrom = math.MaxUint32
+	}
 	if ck.calm.incarnations == nil {
 		if ck.budget.hasFaultyDisk() || !ck.c.allIntact() {
 			return
@@ -101,9 +107,10 @@ func (ck *redundancyChecker) checkRedundancy(pgid osdmap.PGID, p *pg.PG, acked [
 			}
 		}
 	}
-	// Skip this check in runs with full disks. A full disk can block the recovery of an interrupted write, in which
-	// case the PG is correctly reported as degraded.
-	if state := p.State(); status.HasState(state, "degraded") && !ck.c.cfg.hasFault("full") {
+	// A full disk or the norecover flag can block the recovery of an interrupted write, in which case the PG must
+	// report that it is degraded (10.7).
+	mayStall := ck.c.cfg.hasFault("full") || p.Epoch() < ck.recoversFrom
+	if state := p.State(); status.HasState(state, "degraded") && !mayStall {
 		report("it is "+state, "")
 	}
 }
