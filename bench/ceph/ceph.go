@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	crand "crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -12,34 +14,38 @@ import (
 	"strconv"
 	"time"
 
-	"zeph/bench/internal/process"
+	"zeph/bench/ceph/workload"
 )
 
 const (
 	cephName  = "ceph"
-	cephStart = 5 * time.Minute // startup timeout; startup normally takes ten seconds on an idle machine
+	cephStart = 5 * time.Minute // startup timeout; startup normally takes half a minute on an idle machine
 )
-
-const install = "apt-get install --no-install-recommends ceph-mon ceph-osd ceph-mgr ceph-common librados-dev gcc libc6-dev"
 
 // ceph is a Ceph cluster whose daemons (a monitor, a manager and the OSDs) run as child processes.
 type ceph struct {
+	root    cephRoot
 	folder  string
 	pool    string
 	size    int         // number of OSDs
 	daemons []*exec.Cmd // running daemons: the monitor, the manager, and then the OSDs
 }
 
-// cephConf is the ceph.conf template. It overrides Ceph's defaults only as needed to run on one machine without
-// authentication, to report PG states promptly, and to recover without pauses on a disk that claims to be rotational.
+// cephConf is the ceph.conf template. It overrides Ceph's defaults only as needed to run on one machine, to report PG
+// states promptly, and to recover without pauses on a disk that claims to be rotational. Ceph's default is to
+// authenticate without encrypting, so both kinds of sessions need settings.
 const cephConf = `[global]
 fsid = %[1]s
 mon_host = [v2:127.0.0.1:%[2]d]
 public_addr = 127.0.0.1
 cluster_addr = 127.0.0.1
-auth_cluster_required = none
-auth_service_required = none
-auth_client_required = none
+auth_cluster_required = %[4]s
+auth_service_required = %[4]s
+auth_client_required = %[4]s
+ms_cluster_mode = %[5]s
+ms_service_mode = %[5]s
+ms_client_mode = %[5]s
+keyring = %[3]s/keyring
 run_dir = %[3]s
 admin_socket = %[3]s/$name.asok
 log_file = %[3]s/$name.log
@@ -61,39 +67,56 @@ log_file =
 admin_socket =
 `
 
-// startCeph starts a Ceph cluster with a pool configured like the one that startZeph creates.
-func startCeph(ctx context.Context, o options) (*ceph, error) {
-	for _, name := range []string{"monmaptool", "ceph-mon", "ceph-mgr", "ceph-osd", "ceph", "cc"} {
-		if _, err := exec.LookPath(name); err != nil {
-			return nil, fmt.Errorf("%s is not installed: on Debian, run %s; or measure without Ceph, with -ceph=false", name, install)
-		}
+// keyring returns the keys of all daemons and of the client.
+func keyring(osds int) (text []byte) {
+	add := func(name, monCaps string) {
+		// A key consists of its type (AES), creation time and length, in little-endian, and the secret.
+		key := append([]byte{0: 1, 10: 16, 11: 0}, crand.Text()[:16]...)
+		text = fmt.Appendf(text, "[%s]\nkey = %s\ncaps mon = %q\ncaps osd = %[4]q\ncaps mgr = %[4]q\n",
+			name, base64.StdEncoding.EncodeToString(key), monCaps, "allow *")
 	}
+	add("mon.", "allow *")
+	add("client.admin", "allow *")
+	add("mgr.x", "allow profile mgr")
+	for id := range osds {
+		add(fmt.Sprint("osd.", id), "allow profile osd")
+	}
+	return text
+}
+
+// startCeph starts a Ceph cluster. Unless o.erasure is set, it creates a pool like the one that startZeph creates.
+func startCeph(ctx context.Context, root cephRoot, o options, encrypted bool) (*ceph, error) {
 	folder, err := os.MkdirTemp("", "bench-real-ceph-")
 	if err != nil {
 		return nil, err
 	}
-	c := &ceph{folder: folder, pool: "bench", size: o.osds()}
+	c := &ceph{root: root, folder: folder, pool: "bench", size: o.osds()}
 	ctx, cancel := context.WithTimeout(ctx, cephStart)
 	defer cancel()
-	if err := c.start(ctx, o); err != nil {
+	if err := c.start(ctx, o, encrypted); err != nil {
 		return nil, errors.Join(err, c.end())
 	}
 	return c, nil
 }
 
-func (c *ceph) start(ctx context.Context, o options) error {
-	if err := c.buildLoad(ctx); err != nil {
+func (c *ceph) start(ctx context.Context, o options, encrypted bool) error {
+	if err := c.root.buildClient(ctx, filepath.Join(c.folder, "client")); err != nil {
 		return err
 	}
 	port, err := freePort()
 	if err != nil {
 		return err
 	}
-	fsid := newUUID()
-	if err := os.WriteFile(c.conf(), fmt.Appendf(nil, cephConf, fsid, port, c.folder), 0o644); err != nil {
+	fsid, auth, mode := newUUID(), "none", "crc"
+	if encrypted {
+		auth, mode = "cephx", "secure"
+	}
+	conf := fmt.Appendf(nil, cephConf, fsid, port, c.path(""), auth, mode)
+	if err := errors.Join(os.WriteFile(filepath.Join(c.folder, "ceph.conf"), conf, 0o644),
+		os.WriteFile(filepath.Join(c.folder, "keyring"), keyring(c.size), 0o600)); err != nil {
 		return err
 	}
-	monmap := filepath.Join(c.folder, "monmap")
+	monmap := c.path("monmap")
 	if err := c.run(ctx, nil, "monmaptool", "--create", "--fsid", fsid, "--addv", "a", fmt.Sprintf("[v2:127.0.0.1:%d]", port), monmap); err != nil {
 		return err
 	}
@@ -125,7 +148,7 @@ func (c *ceph) start(ctx context.Context, o options) error {
 		}
 	}
 	if o.erasure {
-		return c.createErasurePool(ctx, o.seconds)
+		return nil
 	}
 	pgs := strconv.Itoa(poolPGs)
 	err = c.run(ctx, nil, "ceph", "osd", "pool", "create", c.pool, pgs, pgs, "replicated", "--size", "3")
@@ -169,11 +192,16 @@ func (c *ceph) waitClean(ctx context.Context, pgs int) error {
 	}
 }
 
-func (c *ceph) conf() string { return filepath.Join(c.folder, "ceph.conf") }
+// path returns the path under which Ceph's programs see a file of the cluster.
+func (c *ceph) path(name string) string { return filepath.Join(c.root.inside(c.folder), name) }
+
+func (c *ceph) command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	return c.root.command(ctx, c.folder, program, append([]string{"--conf", c.path("ceph.conf")}, args...)...)
+}
 
 // run runs a Ceph command. If into is not nil, the output is decoded into it as JSON.
 func (c *ceph) run(ctx context.Context, into any, name string, args ...string) error {
-	return output(command(ctx, name, append([]string{"--conf", c.conf()}, args...)...), into)
+	return output(c.command(ctx, name, args...), into)
 }
 
 func (c *ceph) daemon(program, id string) error {
@@ -182,8 +210,8 @@ func (c *ceph) daemon(program, id string) error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.Command(program, "--conf", c.conf(), "-i", id, "-f")
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, process.EndWithParent
+	cmd := c.command(context.Background(), program, "-i", id, "-f")
+	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -212,12 +240,13 @@ func (c *ceph) osds() ([]int, error) {
 	return pids, nil
 }
 
-func (c *ceph) bench(ctx context.Context, r row, objects int, seconds float64) *exec.Cmd {
-	return c.load(ctx, r, objects, seconds)
+func (c *ceph) client(ctx context.Context, j workload.Job) *exec.Cmd {
+	j.Config, j.Pool = c.path("ceph.conf"), c.pool
+	return withJob(c.root.command(ctx, c.folder, c.path("client")), j)
 }
 
-func (c *ceph) clear(ctx context.Context, objects int) error {
-	return output(c.load(ctx, row{"remove", 1, 16}, objects, 0), nil)
+func (c *ceph) dropCaches(ctx context.Context) error {
+	return errors.Join(c.run(ctx, nil, "ceph", "tell", "osd.*", "cache", "drop"), evict(c.folder))
 }
 
 // freePort returns a free port below the kernel's ephemeral range, for the monitor. The other Ceph daemons pick their

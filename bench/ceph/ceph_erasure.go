@@ -7,10 +7,19 @@ import (
 	"time"
 )
 
-// createErasurePool creates a pool for each of Ceph's Reed-Solomon plugins, and keeps the one that writes 4 MiB objects
-// faster. Pools are named after their plugin.
-func (c *ceph) createErasurePool(ctx context.Context, seconds float64) error {
-	plugins, rates := []string{"jerasure", "isa"}, make(map[string]float64)
+// createErasurePool creates the pool under test with a plugin, and returns the plugin's name, which is also the pool's.
+// If want is empty, it tries each of Ceph's Reed-Solomon plugins, and keeps the one that writes 4 MiB objects faster.
+func (c *ceph) createErasurePool(ctx context.Context, want string, seconds float64) (string, error) {
+	plugins := []string{"jerasure", "isa"}
+	if want != "" {
+		plugins = []string{want}
+	}
+	err := c.tryPlugins(ctx, plugins, seconds)
+	return c.pool, err
+}
+
+func (c *ceph) tryPlugins(ctx context.Context, plugins []string, seconds float64) error {
+	rates := make(map[string]float64)
 	for _, plugin := range plugins {
 		for _, args := range [][]string{
 			{"osd", "erasure-code-profile", "set", plugin, "plugin=" + plugin, "crush-failure-domain=osd",
@@ -26,10 +35,10 @@ func (c *ceph) createErasurePool(ctx context.Context, seconds float64) error {
 		return err
 	}
 	for _, c.pool = range plugins {
-		if err := c.run(ctx, nil, "ceph", "osd", "pool", "set", c.pool, "allow_ec_overwrites", "true"); err != nil {
+		if err := c.run(ctx, nil, "ceph", "osd", "pool", "set", c.pool, "allow_ec_overwrites", "true"); err != nil || len(plugins) == 1 {
 			return err
 		}
-		got, err := measureLoad(ctx, c, row{"write", 4 << 20, 4}, seconds)
+		got, err := newSubject(c).measureLoad(ctx, row{"write", 4 << 20, 4}, seconds)
 		if err != nil {
 			return fmt.Errorf("plugin %s: %w", c.pool, err)
 		}

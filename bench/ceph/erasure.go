@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"zeph/bench/ceph/workload"
 )
 
 // The erasure pool that both systems use with -erasure. Each OSD holds one shard of every PG.
@@ -102,11 +104,15 @@ func stopOSD(ctx context.Context, s system) error {
 }
 
 // measureDegraded measures reads while one OSD is down.
-func measureDegraded(ctx context.Context, s system, r row, seconds float64) (reading, error) {
+func (s *subject) measureDegraded(ctx context.Context, r row, seconds float64) (reading, error) {
+	read := row{"read", r.size, r.inFlight}
+	if err := s.fill(ctx, read.job(seconds).Objects); err != nil {
+		return reading{}, err
+	}
 	if err := stopOSD(ctx, s); err != nil {
 		return reading{}, err
 	}
-	got, err := measureLoad(ctx, s, row{"read", r.size, r.inFlight}, seconds)
+	got, err := s.measureLoad(ctx, read, seconds)
 	if err != nil {
 		return reading{}, err
 	}
@@ -119,11 +125,11 @@ func measureDegraded(ctx context.Context, s system, r row, seconds float64) (rea
 
 // measureRebuild writes objects while one OSD is down, and measures how fast that OSD's shards are rebuilt once it is
 // back. The flag norecover keeps the OSD's startup and peering out of the measurement.
-func measureRebuild(ctx context.Context, s system, r row, seconds float64) (reading, error) {
-	objects := max(r.inFlight, min(maxRebuilt, int(seconds*rebuildObjects), int(seconds*rebuildBytes)/r.size))
+func (s *subject) measureRebuild(ctx context.Context, r row, seconds float64) (reading, error) {
+	set := r.objects("rebuild", min(maxRebuilt, int(seconds*rebuildObjects)), int(seconds*rebuildBytes))
 	for _, step := range []func() error{
 		func() error { return stopOSD(ctx, s) },
-		func() error { return output(s.bench(ctx, row{"read", r.size, r.inFlight}, objects, 0.1), nil) },
+		func() error { return s.forAll(ctx, workload.Fill, set) },
 		func() error { return s.setFlag(ctx, "norecover", true) },
 		func() error { return s.startLast(ctx) },
 		func() error { return waitFor(ctx, s, hasAllOSDs) },
@@ -150,7 +156,7 @@ func measureRebuild(ctx context.Context, s system, r row, seconds float64) (read
 		return reading{}, errors.New("the rebuild was too short to measure: raise -seconds")
 	}
 	return reading{System: s.name(), Op: r.op, Size: r.size, InFlight: r.inFlight,
-		Ops:  float64(objects) / ended.Sub(began).Seconds(),
-		OSDs: float64((w.samples[1].osds - w.samples[0].osds).Microseconds()) / float64(objects),
-		Peak: float64(w.peak) / (1 << 20)}, s.clear(ctx, objects)
+		Ops:  float64(set.Count) / ended.Sub(began).Seconds(),
+		OSDs: float64((w.samples[1].osds - w.samples[0].osds).Microseconds()) / float64(set.Count),
+		Peak: float64(w.peak) / (1 << 20)}, s.forAll(ctx, workload.Remove, set)
 }

@@ -23,7 +23,7 @@ func measureLimit(ctx context.Context, r row, erasure bool, d time.Duration) (fl
 		stored.size, copies = (r.size+dataShards-1)/dataShards, erasureOSDs
 	}
 	switch r.op {
-	case "write":
+	case "write", "create", "sustained":
 		return rawWrites(ctx, stored, copies, d)
 	case "rebuild":
 		return rawWrites(ctx, stored, 1, d)

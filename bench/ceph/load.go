@@ -1,24 +1,145 @@
 package main
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os/exec"
 	"path/filepath"
-	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"zeph/bench/ceph/workload"
+	"zeph/bench/internal/process"
+	"zeph/pkg/blockio"
 )
 
-// buildLoad compiles the load generator for Ceph, which is a separate binary because it links against librados.
-func (c *ceph) buildLoad(ctx context.Context) error {
-	build := command(ctx, "go", "build", "-C", "bench", "-buildvcs=false", "-tags", "librados",
-		"-o", filepath.Join(c.folder, "load"), "./ceph/librados")
-	if err := output(build, nil); err != nil {
-		return fmt.Errorf("%w\nrun make bench-ceph at the root of the source tree; on Debian, first run %s", err, install)
-	}
-	return nil
+// subject is a system, along with the objects that have been stored in it. They stay for later rows and turns, which
+// keeps the setup short.
+type subject struct {
+	system
+	filled map[workload.Objects]bool
 }
 
-func (c *ceph) load(ctx context.Context, r row, objects int, seconds float64) *exec.Cmd {
-	return command(ctx, filepath.Join(c.folder, "load"), c.conf(), c.pool, r.op, strconv.Itoa(r.size),
-		strconv.Itoa(r.inFlight), strconv.Itoa(objects), fmt.Sprint(seconds))
+func newSubject(s system) *subject { return &subject{s, make(map[workload.Objects]bool)} }
+
+// withJob gives a client its job.
+func withJob(cmd *exec.Cmd, j workload.Job) *exec.Cmd {
+	text, _ := json.Marshal(j) // cannot fail: the options have been validated
+	cmd.Stdin = bytes.NewReader(text)
+	return cmd
+}
+
+// forAll writes or removes all objects of a set.
+func (s *subject) forAll(ctx context.Context, op workload.Op, set workload.Objects) error {
+	inFlight := max(1, min(64, 16<<20/set.Size))
+	return output(s.client(ctx, workload.Job{Op: op, Objects: set, InFlight: inFlight}), nil)
+}
+
+// fill writes the objects of a set, unless it has done so before.
+func (s *subject) fill(ctx context.Context, set workload.Objects) (err error) {
+	if !s.filled[set] {
+		err = s.forAll(ctx, workload.Fill, set)
+		s.filled[set] = err == nil
+	}
+	return err
+}
+
+// measureLoad measures a client workload, during which no OSD is stopped or rebuilt.
+func (s *subject) measureLoad(ctx context.Context, r row, seconds float64) (reading, error) {
+	j := r.job(seconds)
+	if r.op != "create" && r.op != "sustained" {
+		if err := s.fill(ctx, j.Objects); err != nil {
+			return reading{}, err
+		}
+	}
+	syscall.Sync() // keep the writeback of earlier rows, and of the other systems, out of the result
+	if r.op == "cold" {
+		return s.measureCold(ctx, r, j)
+	}
+	got, _, err := s.run(ctx, r, j)
+	if err == nil && r.op == "create" {
+		j.Objects.Count = got.count
+		err = s.forAll(ctx, workload.Remove, j.Objects)
+	}
+	return got, err
+}
+
+// measureCold empties the caches before it runs a job, and checks that the data then came from the disk.
+func (s *subject) measureCold(ctx context.Context, r row, j workload.Job) (reading, error) {
+	if err := s.dropCaches(ctx); err != nil {
+		return reading{}, fmt.Errorf("drop caches: %w", err)
+	}
+	got, fromDisk, err := s.run(ctx, r, j)
+	if want := int64(got.count) * int64(r.size); err == nil && fromDisk < want*9/10 {
+		err = fmt.Errorf("only %d of %d bytes came from the disk: set TMPDIR to a directory on one", fromDisk, want)
+	}
+	return got, err
+}
+
+// run runs a job, and also returns how many bytes the OSDs read from the disk meanwhile.
+func (s *subject) run(ctx context.Context, r row, j workload.Job) (_ reading, fromDisk int64, err error) {
+	osds, err := s.osds()
+	if err != nil {
+		return reading{}, 0, err
+	}
+	before, err := diskReads(osds)
+	if err != nil {
+		return reading{}, 0, err
+	}
+	cmd := s.client(ctx, j)
+	var stdout, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	w, err := watch(cmd, osds)
+	if err != nil {
+		return reading{}, 0, fmt.Errorf("%w: %s", err, strings.TrimSpace(stderr.String()))
+	}
+	result, err := parseOutput(stdout.Bytes())
+	if err != nil {
+		return reading{}, 0, err
+	}
+	after, err := diskReads(osds)
+	last := w.last(time.Duration(result.Seconds * float64(time.Second)))
+	perOp := func(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1000 / float64(result.Ops) }
+	return reading{System: s.name(), Op: r.op, Size: r.size, InFlight: r.inFlight, count: result.Ops,
+		Ops: float64(result.Ops) / result.Seconds, P50: result.P50, P99: result.P99, P999: result.P999, Max: result.Max,
+		OSDs: perOp(last.osds), Client: perOp(last.client), Peak: float64(w.peak) / (1 << 20)}, after - before, err
+}
+
+func parseOutput(text []byte) (r workload.Result, err error) {
+	if err := json.Unmarshal(text, &r); err != nil {
+		return r, fmt.Errorf("%w in its output %q", err, text)
+	}
+	if r.Ops == 0 {
+		return r, errors.New("no operation completed in time")
+	}
+	return r, nil
+}
+
+func diskReads(pids []int) (total int64, err error) {
+	for _, pid := range pids {
+		n, err := process.DiskReads(pid)
+		if err != nil {
+			return 0, err
+		}
+		total += n
+	}
+	return total, nil
+}
+
+// evict removes the files below dir from the page cache. They must have been synced, because dirty pages stay.
+func evict(dir string) error {
+	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() {
+			err = blockio.DropCache(path)
+		}
+		if errors.Is(err, fs.ErrNotExist) { // a daemon has just removed it
+			return nil
+		}
+		return err
+	})
 }

@@ -30,6 +30,9 @@ func main() {
 }
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
+	if len(args) == 1 && args[0] == clientArgument {
+		return serveJob(ctx)
+	}
 	o, err := parseOptions(args, stderr)
 	if err != nil {
 		return err
@@ -42,7 +45,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return r.show(stdout, o.format)
 	}
 	r := &report{header: header{Command: commandLine(args), Machine: figures.Machine(), Seconds: o.seconds}}
-	r.Erasure = o.erasure
+	r.Erasure, r.Long = o.erasure, o.long.Seconds()
 	save := func(any) error { return nil }
 	if o.format == "json" {
 		save = json.NewEncoder(stdout).Encode

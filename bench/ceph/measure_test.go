@@ -10,21 +10,12 @@ import (
 )
 
 func TestParseOutput(t *testing.T) {
-	write := row{"write", 4096, 1}
-	side, seconds, err := parseOutput([]byte(`{"bench":"write","seconds":2.5,"failed":0,"write":{"ops":10,"ops_per_second":4,"p50_us":250,"p99_us":900.5}}`), write)
-	if err != nil {
-		t.Fatal(err)
+	r, err := parseOutput([]byte(`{"Ops":10,"Seconds":2.5,"P999":0.9}`))
+	if err != nil || r.Ops != 10 || r.Seconds != 2.5 || r.P999 != 0.9 {
+		t.Errorf("%+v: %v", r, err)
 	}
-	if want := (benchSide{Ops: 10, PerSecond: 4, P50: 250, P99: 900.5}); side != want || seconds != 2.5 {
-		t.Errorf("%+v in %v s, expected %+v", side, seconds, want)
-	}
-	for text, want := range map[string]string{
-		"":                             `in its output ""`,
-		`{"seconds":1,"failed":0}`:     "no operation completed in time",
-		`{"read":{"ops":5}}`:           "no operation completed in time",
-		`{"failed":2,"errors":["no"]}`: "2 operations failed no",
-	} {
-		if _, _, err := parseOutput([]byte(text), write); err == nil || !strings.Contains(err.Error(), want) {
+	for text, want := range map[string]string{"": `in its output ""`, `{"Seconds":1}`: "no operation completed in time"} {
+		if _, err := parseOutput([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, expected %q", text, err, want)
 		}
 	}

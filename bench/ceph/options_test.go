@@ -31,6 +31,28 @@ func TestOptions(t *testing.T) {
 	}
 }
 
+// A sustained row runs once, on the last clusters.
+func TestRowsOf(t *testing.T) {
+	for args, want := range map[string]string{
+		"":                 "plain read, plain read, encrypted read, encrypted read, encrypted sustained",
+		"-encrypted=false": "plain read, plain read, plain sustained",
+		"-long 0":          "plain read, plain read, encrypted read, encrypted read",
+	} {
+		o, err := parseOptions(strings.Fields(args+" -turns 2 -rows sustained:4K:1,read:4K:1"), io.Discard)
+		var got []string
+		for _, encrypted := range o.sessions {
+			for turn := range o.turns + 1 {
+				for _, r := range o.rowsOf(turn, encrypted) {
+					got = append(got, sessionName(encrypted)+" "+r.op)
+				}
+			}
+		}
+		if err != nil || strings.Join(got, ", ") != want {
+			t.Errorf("%s: %q, expected %s: %v", args, got, want, err)
+		}
+	}
+}
+
 func TestErasureRowsHaveTargets(t *testing.T) {
 	o, err := parseOptions([]string{"-erasure"}, io.Discard)
 	if err != nil || len(o.rows) != len(erasureTargets) {
@@ -45,21 +67,24 @@ func TestErasureRowsHaveTargets(t *testing.T) {
 
 func TestBadOptions(t *testing.T) {
 	for args, want := range map[string]string{
-		"-zeph new":                 "expected NAME=DIR",
-		"-zeph a=/x -zeph a=/y":     "-zeph a=/y: the name is in use already",
-		"-zeph ceph=/x":             "the name is in use already",
-		"-rows write:4K":            `row "write:4K": expected`,
-		"-rows mixed:4K:1":          "expected write or read",
-		"-rows read:0:1":            "a size of at most 64M",
-		"-rows read:65M:1":          "a size of at most 64M",
-		"-rows read:4K:0":           "1 to 1024 in flight",
-		"-rows overwrite:2M:1":      "at most 1M",
-		"-turns 0":                  "-turns 0: expected 1 to 1000",
-		"-seconds NaN":              "-seconds NaN: expected 0.1 to 3600",
-		"-o xml":                    "expected one of text, markdown, json",
-		"-from run.json -o json":    "the file has that format already",
-		"-turns 3 more":             `unexpected argument "more"`,
-		"-from /none/run.json -o=x": "expected one of",
+		"-zeph new":                     "expected NAME=DIR",
+		"-zeph a=/x -zeph a=/y":         "-zeph a=/y: the name is in use already",
+		"-zeph ceph=/x":                 "the name is in use already",
+		"-rows write:4K":                `row "write:4K": expected`,
+		"-rows scan:4K:1":               "expected write or read",
+		"-rows read:0:1":                "a size of at most 64M",
+		"-rows read:65M:1":              "a size of at most 64M",
+		"-rows read:4K:0":               "1 to 1024 in flight",
+		"-rows overwrite:2M:1":          "at most 1M",
+		"-plain=false -encrypted=false": "nothing to measure",
+		"-long 0 -rows sustained:4K:1":  "nothing to measure",
+		"-long -1s":                     "expected a duration",
+		"-turns 0":                      "-turns 0: expected 1 to 1000",
+		"-seconds NaN":                  "-seconds NaN: expected 0.1 to 3600",
+		"-o xml":                        "expected one of text, markdown, json",
+		"-from run.json -o json":        "the file has that format already",
+		"-turns 3 more":                 `unexpected argument "more"`,
+		"-from /none/run.json -o=x":     "expected one of",
 	} {
 		if _, err := parseOptions(strings.Fields(args), io.Discard); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, expected %q", args, err, want)
@@ -73,7 +98,7 @@ func TestObjects(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := r.objects(); got != want {
+		if got := r.job(1).Objects.Count; got != want {
 			t.Errorf("%s: %d objects, expected %d", text, got, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"slices"
@@ -26,7 +27,9 @@ type report struct {
 type header struct {
 	Command string  `json:"command"`
 	Machine string  `json:"machine"`
-	Seconds float64 `json:"seconds"` // duration of each measurement
+	Seconds float64 `json:"seconds"`                // duration of each measurement
+	Long    float64 `json:"long_seconds,omitempty"` // duration of a sustained row
+	Ceph    string  `json:"ceph,omitempty"`         // Ceph's version
 	Erasure bool    `json:"erasure,omitempty"`
 	Plugin  string  `json:"plugin,omitempty"` // the erasure code plugin that Ceph used
 }
@@ -64,6 +67,12 @@ func readReport(file string) (*report, error) {
 // show prints the tables.
 func (r *report) show(w io.Writer, format string) error {
 	about := fmt.Sprintf("%s s for each measurement, systems in turns. %s", strconv.FormatFloat(r.Seconds, 'f', -1, 64), r.Machine)
+	if slices.ContainsFunc(r.rows(), func(w row) bool { return w.op == "sustained" }) {
+		about = fmt.Sprintf("%v s for sustained writes, otherwise %s", r.Long, about)
+	}
+	if r.Ceph != "" {
+		about = fmt.Sprintf("Ceph %s. %s", r.Ceph, about)
+	}
 	if r.Plugin != "" {
 		about = fmt.Sprintf("Ceph uses %s. %s", r.Plugin, about)
 	}
@@ -73,9 +82,15 @@ func (r *report) show(w io.Writer, format string) error {
 	if format == "markdown" {
 		about = fmt.Sprintf("`%s`: %s", r.Command, about)
 	}
-	tables := []figures.Table{r.medians()}
-	if len(r.systems()) > 1 {
-		tables = append(tables, r.ratios())
+	var tables []figures.Table
+	for _, encrypted := range r.sessions() {
+		tables = append(tables, r.medians(encrypted))
+		if len(r.systems()) > 1 {
+			tables = append(tables, r.ratios(encrypted))
+		}
+	}
+	if len(r.systems()) > 1 && len(r.sessions()) > 1 {
+		tables = append(tables, r.summary())
 	}
 	out := bufio.NewWriter(w)
 	fmt.Fprintln(out, about)
@@ -107,22 +122,27 @@ func (r *report) systems() []string {
 	return distinct(r.readings, func(got reading) string { return got.System })
 }
 
-// of returns the readings for the given workload and system.
-func (r *report) of(w row, system string) []reading {
+func (r *report) sessions() []bool {
+	return distinct(r.readings, func(got reading) bool { return got.Encrypted })
+}
+
+// of returns the readings for the given workload, system and kind of session.
+func (r *report) of(w row, system string, encrypted bool) []reading {
 	var all []reading
 	for _, got := range r.readings {
-		if got.row() == w && got.System == system {
+		if got.row() == w && got.System == system && got.Encrypted == encrypted {
 			all = append(all, got)
 		}
 	}
 	return all
 }
 
-func (r *report) medians() figures.Table {
-	t := figures.Table{Title: "Medians", Words: 2, Head: []string{"", "", "ops/s", "p50 ms", "p99 ms", "OSDs' CPU µs/op", "client's CPU µs/op", "% of limit", "turns"}}
+func (r *report) medians(encrypted bool) figures.Table {
+	t := figures.Table{Title: "Medians, " + sessionName(encrypted), Words: 2,
+		Head: []string{"", "", "ops/s", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "OSDs' CPU µs/op", "client's CPU µs/op", "% of limit", "turns"}}
 	for _, w := range r.rows() {
 		for _, system := range r.systems() {
-			all := r.of(w, system)
+			all := r.of(w, system, encrypted)
 			if len(all) == 0 {
 				continue // the run was interrupted before this workload was measured on this system
 			}
@@ -131,6 +151,8 @@ func (r *report) medians() figures.Table {
 				func(got reading) float64 { return got.Ops },
 				func(got reading) float64 { return got.P50 },
 				func(got reading) float64 { return got.P99 },
+				func(got reading) float64 { return got.P999 },
+				func(got reading) float64 { return got.Max },
 				func(got reading) float64 { return got.OSDs },
 				func(got reading) float64 { return got.Client },
 				func(got reading) float64 { return 100 * got.Ops / cmp.Or(got.Limit, math.Inf(1)) },
@@ -167,12 +189,15 @@ func (r *report) base() string {
 
 // ratios compares each system with the baseline system. It computes the ratios separately for each round of
 // measurements and reports their median, which reduces the effect of background load that lasts a whole round.
-func (r *report) ratios() figures.Table {
-	base, targets := r.base(), rateTargets
+func (r *report) ratios(encrypted bool) figures.Table {
+	base, targets := r.base(), maps.Clone(rateTargets)
 	if r.Erasure {
 		targets = erasureTargets
+	} else if encrypted {
+		maps.Copy(targets, encryptedTargets)
 	}
-	t := figures.Table{Title: "Ratios to " + base, Words: 2, Head: []string{"", "", "ops/s", "p99", "OSDs' CPU", "client's CPU"}}
+	t := figures.Table{Title: "Ratios to " + base + ", " + sessionName(encrypted), Words: 2,
+		Head: []string{"", "", "ops/s", "p99", "p99.9", "OSDs' CPU", "client's CPU"}}
 	if base == cephName {
 		t.Head = append(t.Head, "target for ops/s", "targets")
 	}
@@ -181,11 +206,11 @@ func (r *report) ratios() figures.Table {
 			if system == base {
 				continue
 			}
-			c, ok := compare(r.of(w, system), r.of(w, base))
+			c, ok := compare(r.of(w, system, encrypted), r.of(w, base, encrypted))
 			if !ok {
 				continue
 			}
-			line := []string{w.String(), system, number(c.ops), number(c.p99), number(c.osds), number(c.client)}
+			line := []string{w.String(), system, number(c.ops), number(c.p99), number(c.p999), number(c.osds), number(c.client)}
 			if base == cephName {
 				target := "-"
 				if want, ok := targets[w]; ok {
@@ -199,24 +224,44 @@ func (r *report) ratios() figures.Table {
 	return t
 }
 
+// summary shows the throughput of plain and encrypted sessions side by side, and the latency and CPU time of encrypted
+// ones. docs/internals/performance.md has the same columns.
+func (r *report) summary() figures.Table {
+	base := r.base()
+	t := figures.Table{Title: "Summary: ratios to " + base, Words: 2,
+		Head: []string{"", "", "ops/s, plain", "ops/s, encrypted", "p99", "p99.9", "OSDs' CPU"}}
+	for _, w := range r.rows() {
+		for _, system := range r.systems() {
+			if system == base {
+				continue
+			}
+			plain, _ := compare(r.of(w, system, false), r.of(w, base, false))
+			c, _ := compare(r.of(w, system, true), r.of(w, base, true))
+			t.Rows = append(t.Rows, []string{w.String(), system, number(plain.ops), number(c.ops), number(c.p99), number(c.p999), number(c.osds)})
+		}
+	}
+	return t
+}
+
 // comparison holds the ratios of one system's metrics to the baseline system's.
-type comparison struct{ ops, p99, osds, client float64 }
+type comparison struct{ ops, p99, p999, osds, client float64 }
 
 // compare compares each of a system's readings with the baseline system's reading from the same round. It returns false
 // if the two systems have no round in common.
 func compare(system, base []reading) (comparison, bool) {
-	var ops, p99, osds, client []float64
+	var ops, p99, p999, osds, client []float64
 	for _, a := range system {
 		for _, b := range base {
 			if a.Turn == b.Turn {
 				ops = append(ops, a.Ops/b.Ops)
 				p99 = append(p99, a.P99/b.P99)
+				p999 = append(p999, a.P999/b.P999)
 				osds = append(osds, a.OSDs/b.OSDs)
 				client = append(client, a.Client/b.Client)
 			}
 		}
 	}
-	return comparison{stats.Median(ops), stats.Median(p99), stats.Median(osds), stats.Median(client)}, len(ops) > 0
+	return comparison{stats.Median(ops), stats.Median(p99), stats.Median(p999), stats.Median(osds), stats.Median(client)}, len(ops) > 0
 }
 
 // verdict returns "met", or lists the targets that were missed. rate is the required throughput as a multiple of the
@@ -243,19 +288,21 @@ func (c comparison) verdict(rate float64) string {
 }
 
 func (r *report) memory() figures.Table {
-	t := figures.Table{Title: "Most resident memory of an OSD, after all rows", Words: 1, Head: []string{"", "MiB", "target"}}
-	for _, system := range r.systems() {
-		var peak float64
-		for _, got := range r.readings {
-			if got.System == system {
-				peak = max(peak, got.Peak)
+	t := figures.Table{Title: "Peak resident memory of the largest OSD", Words: 2, Head: []string{"", "", "MiB", "target"}}
+	for _, encrypted := range r.sessions() {
+		for _, system := range r.systems() {
+			var peak float64
+			for _, got := range r.readings {
+				if got.System == system && got.Encrypted == encrypted {
+					peak = max(peak, got.Peak)
+				}
 			}
+			target := "≤ " + strconv.Itoa(memoryTarget)
+			if system == cephName {
+				target = "-"
+			}
+			t.Rows = append(t.Rows, []string{sessionName(encrypted), system, number(peak), target})
 		}
-		target := "≤ " + strconv.Itoa(memoryTarget)
-		if system == cephName {
-			target = "-"
-		}
-		t.Rows = append(t.Rows, []string{system, figures.Number(peak), target})
 	}
 	return t
 }

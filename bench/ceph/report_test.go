@@ -11,13 +11,14 @@ import (
 	"zeph/bench/internal/golden"
 )
 
-// example returns a report with two rounds of measurements, the second of which was interrupted. Zeph meets all targets
-// in the first row (writes) and none in the second (reads).
+// example returns a report in which some measurements are missing. With plain sessions, Zeph meets all targets in the
+// first row (writes) and none in the second (reads).
 func example() *report {
 	r := &report{header: header{Command: "make bench-ceph", Machine: "a machine", Seconds: 2.5}}
+	encrypted := false
 	add := func(turn int, system, op string, ops, other float64) {
-		r.readings = append(r.readings, reading{Turn: turn, System: system, Op: op, Size: 4096, InFlight: 16,
-			Ops: ops, P50: other, P99: 3 * other, OSDs: 100 * other, Client: 10 * other, Peak: 50 * other})
+		r.readings = append(r.readings, reading{Turn: turn, System: system, Encrypted: encrypted, Op: op, Size: 4096, InFlight: 16,
+			Ops: ops, P50: other, P99: 3 * other, P999: 4 * other, Max: 5 * other, OSDs: 100 * other, Client: 10 * other, Peak: 50 * other})
 	}
 	add(1, "ceph", "write", 500, 2)
 	add(1, "zeph", "write", 3000, 1)
@@ -25,6 +26,9 @@ func example() *report {
 	add(1, "zeph", "read", 8000, 1)
 	add(2, "zeph", "write", 1200, 2)
 	add(2, "ceph", "write", 200, 5)
+	encrypted = true
+	add(1, "ceph", "write", 400, 3)
+	add(1, "zeph", "write", 1000, 2)
 	return r
 }
 
@@ -48,8 +52,8 @@ func TestCompareBuilds(t *testing.T) {
 			r.readings[i].System = "old"
 		}
 	}
-	table := r.ratios()
-	if table.Title != "Ratios to old" || len(table.Head) != 6 || table.Rows[0][2] != "6.00" {
+	table := r.ratios(false)
+	if table.Title != "Ratios to old, plain" || len(table.Head) != 7 || table.Rows[0][2] != "6.00" {
 		t.Errorf("%+v", table)
 	}
 }

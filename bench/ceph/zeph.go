@@ -11,13 +11,15 @@ import (
 	"strconv"
 	"time"
 
+	"zeph/bench/ceph/workload"
+	"zeph/internal/cutgate"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
-// zeph is a local Zeph cluster (lab) that runs the daemons of one build. That build's zeph binary is the client.
+// zeph is a local Zeph cluster (lab) that runs the daemons of one build.
 type zeph struct {
 	build build
 	lab   *lab.Scratch
@@ -25,26 +27,43 @@ type zeph struct {
 }
 
 // startZeph starts a lab with one OSD per host, and a pool named demo that has a replica or shard on each OSD.
-func startZeph(ctx context.Context, b build, o options) (*zeph, error) {
+func startZeph(ctx context.Context, b build, o options, encrypted bool) (*zeph, error) {
 	program := func(name string) string { return filepath.Join(b.folder, name) }
 	for _, name := range []string{"zeph", "zeph-mon", "zeph-osd"} {
 		if _, err := os.Stat(program(name)); err != nil {
 			return nil, fmt.Errorf("%w: run make build, or name another directory with -zeph", err)
 		}
 	}
-	opts := lab.Options{OSDs: o.osds(), Hosts: o.osds(), Racks: 1, NoPool: o.erasure, Auth: b.strict,
+	opts := lab.Options{Mons: 1, OSDs: o.osds(), Hosts: o.osds(), Racks: 1, NoPool: o.erasure, Auth: encrypted,
 		Bin: lab.Binaries{Mon: program("zeph-mon"), OSD: program("zeph-osd")}}
 	l, err := lab.NewScratch(ctx, "bench-beside", opts)
 	if err != nil {
 		return nil, err
 	}
 	z := &zeph{b, l, o.osds()}
-	if o.erasure {
-		if err := z.createErasurePool(ctx); err != nil {
-			return nil, errors.Join(err, z.end())
-		}
+	err = z.restartAsInstalled(ctx)
+	if err == nil && o.erasure {
+		err = z.createErasurePool(ctx)
+	}
+	if err == nil {
+		err = waitFor(ctx, z, isClean)
+	}
+	if err != nil {
+		return nil, errors.Join(err, z.end())
 	}
 	return z, nil
+}
+
+// restartAsInstalled removes the two things that distinguish a lab's daemons from those of the systemd units: a share
+// of the CPUs, and the hook for injecting partitions. An empty variable counts as unset.
+func (z *zeph) restartAsInstalled(ctx context.Context) error {
+	daemons, err := z.lab.List()
+	for _, d := range daemons {
+		if err == nil {
+			err = z.lab.SetEnv(ctx, d.Name, "GOMAXPROCS=", cutgate.Env+"=")
+		}
+	}
+	return err
 }
 
 func (z *zeph) createErasurePool(ctx context.Context) error {
@@ -57,7 +76,7 @@ func (z *zeph) createErasurePool(ctx context.Context) error {
 			return err
 		}
 	}
-	return waitFor(ctx, z, isClean)
+	return nil
 }
 
 func (z *zeph) name() string { return z.build.name }
@@ -82,14 +101,13 @@ func (z *zeph) command(ctx context.Context, args ...string) *exec.Cmd {
 	return command(ctx, filepath.Join(z.build.folder, "zeph"), append([]string{"--cluster", z.lab.ClusterFile()}, args...)...)
 }
 
-func (z *zeph) bench(ctx context.Context, r row, objects int, seconds float64) *exec.Cmd {
-	return z.command(ctx, "bench", r.op, "demo", "--keep", "-o", "json", "--size", strconv.Itoa(r.size), "--threads", strconv.Itoa(r.inFlight),
-		"--objects", strconv.Itoa(objects), "--seconds", fmt.Sprint(seconds))
+func (z *zeph) client(ctx context.Context, j workload.Job) *exec.Cmd {
+	j.Config, j.Pool = z.lab.ClusterFile(), "demo"
+	return withJob(command(ctx, "/proc/self/exe", clientArgument), j)
 }
 
-func (z *zeph) clear(ctx context.Context, _ int) error {
-	return output(z.command(ctx, "rm", "-r", "--yes", "demo/bench-"), nil)
-}
+// dropCaches has only the page cache to empty, because an OSD keeps no cache of its own.
+func (z *zeph) dropCaches(context.Context) error { return evict(z.lab.Dir()) }
 
 func (z *zeph) states(ctx context.Context) (pgStates, error) {
 	var list status.PGList

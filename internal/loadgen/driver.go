@@ -19,6 +19,8 @@ type Load struct {
 	// Interval returns the minimum time between the starts of a worker's consecutive operations. It also delays each
 	// worker's first operation. If Interval is nil, workers do not pause.
 	Interval func() time.Duration
+	// Limit ends the load after this many operations; 0 means no limit.
+	Limit int
 	// Trace records the time of every successful operation, which Driver.Between requires.
 	Trace bool
 }
@@ -26,6 +28,7 @@ type Load struct {
 // Driver runs a load in the background.
 type Driver struct {
 	load    Load
+	running context.Context // done once no more operations may start
 	stop    context.CancelFunc
 	workers sync.WaitGroup
 	started atomic.Int64 // number of operations started
@@ -43,22 +46,27 @@ type success struct {
 // Start runs the load until Stop is called or ctx is done.
 func (l Load) Start(ctx context.Context) *Driver {
 	running, stop := context.WithCancel(ctx)
-	d := &Driver{load: l, stop: stop, lap: newResult(time.Now())}
+	d := &Driver{load: l, running: running, stop: stop, lap: newResult(time.Now())}
 	for worker := range l.Workers {
 		d.workers.Go(func() {
 			for began := time.Now(); d.pause(running, began); {
+				n := int(d.started.Add(1) - 1)
+				if l.Limit > 0 && n >= l.Limit {
+					stop()
+					return
+				}
 				began = time.Now()
-				d.record(began, l.Op(ctx, worker, int(d.started.Add(1)-1)))
+				d.record(began, l.Op(ctx, worker, n))
 			}
 		})
 	}
 	return d
 }
 
-// Run runs the load for a duration, or until ctx is done.
+// Run runs the load for a duration, or until it reaches its limit or ctx is done.
 func (l Load) Run(ctx context.Context, duration time.Duration) *Result {
 	d := l.Start(ctx)
-	sleep(ctx, duration)
+	sleep(d.running, duration)
 	return d.Stop()
 }
 

@@ -35,14 +35,23 @@ func OwnMemory(pid int) (int64, error) { return memory(pid, "RssAnon:") }
 func MappedMemory(pid int) (int64, error) { return memory(pid, "RssFile:") }
 
 func memory(pid int, field string) (int64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	kib, err := number(pid, "status", field)
+	return kib << 10, err
+}
+
+// DiskReads returns how many bytes a process has read from storage devices, as opposed to the page cache.
+func DiskReads(pid int) (int64, error) { return number(pid, "io", "read_bytes:") }
+
+// number returns a field of a file in a process's /proc directory.
+func number(pid int, file, field string) (n int64, err error) {
+	path := fmt.Sprintf("/proc/%d/%s", pid, file)
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return 0, err
 	}
-	_, rest, _ := strings.Cut(string(status), field)
-	var kib int64
-	if _, err := fmt.Sscan(rest, &kib); err != nil {
-		return 0, fmt.Errorf("memory of process %d: %w", pid, err)
+	_, rest, _ := strings.Cut(string(text), field)
+	if _, err := fmt.Sscan(rest, &n); err != nil {
+		return 0, fmt.Errorf("%s: %s %w", path, field, err)
 	}
-	return kib << 10, nil
+	return n, nil
 }

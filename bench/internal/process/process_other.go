@@ -24,3 +24,6 @@ func OwnMemory(int) (int64, error) { return 0, errors.ErrUnsupported }
 
 // MappedMemory is only supported on Linux.
 func MappedMemory(int) (int64, error) { return 0, errors.ErrUnsupported }
+
+// DiskReads is only supported on Linux.
+func DiskReads(int) (int64, error) { return 0, errors.ErrUnsupported }

@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# Install Debian 13 with its Ceph 18 in a directory, unless that has been done. make bench-ceph calls this script.
+#
+#   sudo bench/ceph/bootstrap.sh DIR
+#
+# It needs debootstrap and about 1 GB, and downloads from the Debian mirror that apt uses on this machine.
+set -euo pipefail
+
+root=$(realpath -m "${1:?usage: $0 DIR}")
+if [ -x "$root/usr/bin/ceph-osd" ]; then
+	exit 0
+elif [ -e "$root" ]; then
+	echo "$root exists, but has no Ceph: name a new directory" >&2
+	exit 1
+elif ! command -v debootstrap >/dev/null; then
+	echo "debootstrap is not installed: install it, or use the installed Ceph with -ceph-root /" >&2
+	exit 1
+fi
+
+# The tree gets its name only when it is complete, so the next run starts over after an interruption.
+partial=$root.partial
+rm -rf --one-file-system "$partial"
+mkdir -p "$partial"
+# Without apt or a Debian source, debootstrap uses its default mirror.
+mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' 2>/dev/null | sed -n 1p) || true
+echo "installing Debian 13 and Ceph 18 in $root, which takes a few minutes"
+
+# The namespaces take all mounts and processes with them when the installation exits or is killed.
+isolated() { setpriv --pdeathsig KILL unshare --mount --pid --kill-child "$@"; }
+isolated debootstrap --variant=minbase trixie "$partial" ${mirror:+"$mirror"} >/dev/null
+cp /etc/hosts "$partial/etc/"
+install -m 755 /dev/stdin "$partial/usr/sbin/policy-rc.d" <<<$'#!/bin/sh\nexit 101' # packages must not start daemons
+DEBIAN_FRONTEND=noninteractive isolated --root "$partial" --mount-proc apt-get install --yes --no-install-recommends \
+	ceph-mon ceph-osd ceph-mgr ceph-common librados-dev libc6-dev >/dev/null
+mv -T "$partial" "$root"

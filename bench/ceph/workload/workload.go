@@ -1,0 +1,144 @@
+// Package workload is the benchmark's client, apart from the library that it calls. Ceph and Zeph both run this code,
+// so they get the same objects, operations and statistics.
+package workload
+
+import (
+	"context"
+	crand "crypto/rand"
+	"encoding/json"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"strconv"
+	"time"
+
+	"zeph/internal/loadgen"
+)
+
+// Pool is a pool of the system under test.
+type Pool interface {
+	Put(ctx context.Context, name string, data []byte) error
+	WriteAt(ctx context.Context, name string, data []byte, offset int) error
+	// Get reads a whole object and returns its size. buffer has the expected size, and Get may overwrite it.
+	Get(ctx context.Context, name string, buffer []byte) (int, error)
+	Remove(ctx context.Context, name string) error // succeeds if the object does not exist
+}
+
+// Op is what a job does with its objects.
+type Op string
+
+// These operations run for Job.Seconds.
+const (
+	Write     Op = "write"     // writes each object once, and then replaces objects at random
+	Create    Op = "create"    // writes each object once, and ends early when none is left
+	Overwrite Op = "overwrite" // writes parts of objects, at random aligned offsets
+	Read      Op = "read"      // reads objects at random
+	ReadOnce  Op = "read-once" // reads each object once, in random order, and ends early when none is left
+	Mixed     Op = "mixed"     // reads or replaces objects at random; see mixedReads
+)
+
+// These operations process all objects, and measure nothing.
+const (
+	Fill   Op = "fill"
+	Remove Op = "remove"
+)
+
+// mixedReads is the percentage of reads in a Mixed job.
+const mixedReads = 70
+
+// Objects is a set of numbered objects.
+type Objects struct {
+	Prefix string
+	Count  int
+	Size   int // bytes per object
+}
+
+func (o Objects) name(i int) string { return o.Prefix + strconv.Itoa(i) }
+
+// Job is one run of the client.
+type Job struct {
+	Config, Pool string // the cluster's configuration file, and the pool's name
+	Op           Op
+	Objects      Objects
+	Size         int // bytes per operation
+	InFlight     int
+	Seconds      float64
+}
+
+// Result is the outcome of a job in which no operation failed. Latencies are in milliseconds.
+type Result struct {
+	Ops                 int
+	Seconds             float64
+	P50, P99, P999, Max float64
+}
+
+// Serve reads a Job from in, runs it on the pool that connect returns, and writes the Result to out. Both are JSON.
+func Serve(ctx context.Context, in io.Reader, out io.Writer, connect func(Job) (Pool, error)) error {
+	var j Job
+	if err := json.NewDecoder(in).Decode(&j); err != nil {
+		return fmt.Errorf("read the job: %w", err)
+	}
+	p, err := connect(j)
+	if err != nil {
+		return err
+	}
+	r, err := j.run(ctx, p)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(out).Encode(r)
+}
+
+func (j Job) run(ctx context.Context, p Pool) (Result, error) {
+	set := j.Objects
+	data, buffers := make([]byte, set.Size), make([]byte, j.InFlight*set.Size)
+	crand.Read(data)
+	put := func(ctx context.Context, i int) error { return p.Put(ctx, set.name(i), data) }
+	get := func(ctx context.Context, worker, i int) error {
+		n, err := p.Get(ctx, set.name(i), buffers[worker*set.Size:][:set.Size])
+		if err == nil && n != set.Size {
+			err = fmt.Errorf("read %s: got %d bytes, expected %d", set.name(i), n, set.Size)
+		}
+		return err
+	}
+	switch j.Op {
+	case Fill:
+		return Result{}, loadgen.Each(ctx, j.InFlight, set.Count, put)
+	case Remove:
+		remove := func(ctx context.Context, i int) error { return p.Remove(ctx, set.name(i)) }
+		return Result{}, loadgen.Each(ctx, j.InFlight, set.Count, remove)
+	case Write:
+		return j.measure(ctx, 0, func(ctx context.Context, _, n int) error {
+			if n >= set.Count {
+				n = rand.IntN(set.Count)
+			}
+			return put(ctx, n)
+		})
+	case Create:
+		return j.measure(ctx, set.Count, func(ctx context.Context, _, n int) error { return put(ctx, n) })
+	case Overwrite:
+		return j.measure(ctx, 0, func(ctx context.Context, _, _ int) error {
+			return p.WriteAt(ctx, set.name(rand.IntN(set.Count)), data[:j.Size], rand.IntN(set.Size/j.Size)*j.Size)
+		})
+	case Read, Mixed:
+		return j.measure(ctx, 0, func(ctx context.Context, worker, _ int) error {
+			if j.Op == Mixed && rand.IntN(100) >= mixedReads {
+				return put(ctx, rand.IntN(set.Count))
+			}
+			return get(ctx, worker, rand.IntN(set.Count))
+		})
+	case ReadOnce:
+		order := rand.Perm(set.Count)
+		return j.measure(ctx, set.Count, func(ctx context.Context, worker, n int) error { return get(ctx, worker, order[n]) })
+	}
+	return Result{}, fmt.Errorf("unknown operation %q", j.Op)
+}
+
+// measure runs op for the job's duration, but at most limit times unless limit is 0.
+func (j Job) measure(ctx context.Context, limit int, op func(ctx context.Context, worker, n int) error) (Result, error) {
+	r := loadgen.Load{Workers: j.InFlight, Op: op, Limit: limit}.Run(ctx, time.Duration(j.Seconds*float64(time.Second)))
+	ms := func(d time.Duration) float64 { return d.Seconds() * 1000 }
+	h := &r.Latency
+	return Result{Ops: int(h.Count()), Seconds: r.Elapsed.Seconds(),
+		P50: ms(h.Percentile(50)), P99: ms(h.Percentile(99)), P999: ms(h.Percentile(99.9)), Max: ms(h.Max())}, r.Err()
+}
