@@ -322,6 +322,10 @@ bench-ceph: build ## compare with a real Ceph on this machine; see bench/ceph/RE
 	@cd bench && go build -buildvcs=false -o ../bin/bench-ceph ./ceph
 	@bin/bench-ceph $(ARGS)
 
+bench-s3: build s3 ## compare the S3 gateway with MinIO on this machine; see bench/s3.sh
+	@go test -C gateway/s3 -c -o ../../bin/bench-s3 ./clienttest
+	@bench/s3.sh $(ARGS)
+
 bench-growth: build ## measure how speed, memory and CPU scale with clients, OSDs, PGs and objects (ARGS=-quick)
 	@cd bench && go build -buildvcs=false -o ../bin/bench-growth ./growth
 	@bin/bench-growth $(ARGS)
