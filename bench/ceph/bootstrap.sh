@@ -26,10 +26,10 @@ mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' 2>/dev/null
 echo "installing Debian 13 and Ceph 18 in $root, which takes a few minutes"
 
 # The namespaces take all mounts and processes with them when the installation exits or is killed.
-isolated() { setpriv --pdeathsig KILL unshare --mount --pid --kill-child "$@"; }
+isolated() { setpriv --pdeathsig KILL unshare --mount --pid --mount-proc --kill-child "$@"; }
 isolated debootstrap --variant=minbase trixie "$partial" ${mirror:+"$mirror"} >/dev/null
 cp /etc/hosts "$partial/etc/"
 install -m 755 /dev/stdin "$partial/usr/sbin/policy-rc.d" <<<$'#!/bin/sh\nexit 101' # packages must not start daemons
-DEBIAN_FRONTEND=noninteractive isolated --root "$partial" --mount-proc apt-get install --yes --no-install-recommends \
+DEBIAN_FRONTEND=noninteractive isolated --root "$partial" apt-get install --yes --no-install-recommends \
 	ceph-mon ceph-osd ceph-mgr ceph-common librados-dev libc6-dev >/dev/null
 mv -T "$partial" "$root"
