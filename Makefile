@@ -85,7 +85,7 @@ demo-placement: build ## show how placement works on an example cluster
 SEEDS = 1-200
 
 # Long simulations are optimized with a profile, which this command writes:
-# go test -trimpath ./pkg/sim -run '^$$' -bench World -benchtime 8s -cpu 1 -cpuprofile scripts/soak-sim/cpu.pgo
+# go test -trimpath ./pkg/sim -run '^$$' -bench Mixed -benchtime 50x -cpu 1 -cpuprofile scripts/soak-sim/cpu.pgo
 PROFILED = -pgo="$(CURDIR)/scripts/soak-sim/cpu.pgo"
 
 sim: ## simulate clusters with every feature under faults, in virtual time (SEEDS=1-1000)

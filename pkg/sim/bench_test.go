@@ -88,3 +88,10 @@ func cpuTime() time.Duration {
 	}
 	return time.Duration(ticks) * 10 * time.Millisecond
 }
+
+// BenchmarkMixed runs the seeds of make sim, one per iteration.
+func BenchmarkMixed(b *testing.B) {
+	for seed := uint64(1); b.Loop(); seed++ {
+		Run(Options{Seed: seed, Mixed: true, Quiet: true})
+	}
+}
