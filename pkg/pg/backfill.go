@@ -372,6 +372,7 @@ func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool 
 	b.target.info = &info
 	for _, m := range b.unfound {
 		b.target.missing.set(f.keyOf(m.Object), m)
+		info.Held = info.Settled // what it reported at activation did not account for this object
 	}
 	b.step = idle
 	b.objectsDone += uint64(len(b.ownObjects))

@@ -130,6 +130,20 @@ seconds: 7`),
 		instead: &Options{Scenario: narrow("maimed"), FastRecovery: true},
 	},
 	{
+		was:     "a backfill target that had skipped an undecodable write counted as its third shard, so the write was settled",
+		o:       Options{Seed: 2128, Mixed: true},
+		reaches: "pg peers again to undo writes in doubt",
+	},
+	{
+		was:     "an empty backfill target was no witness before its activation, so snapshots lost an unacknowledged write",
+		o:       Options{Seed: 581, Mixed: true},
+		reaches: "pg resolves an unfound object by itself",
+	},
+	{
+		was: "with pages of one key, clones were trimmed too slowly",
+		o:   Options{Seed: 124, Mixed: true},
+	},
+	{
 		was: "checker: an OSD that had announced its shutdown but was still running was assumed to serve under its old lease",
 		o: Options{Seed: 409000072, Seconds: 17, Scenario: soaked("loaded",
 			"all ask bereave churn decay disk double flap grow hang hles late link mute omap out pair recreate refuse rot scrub stop swizzle turn twin")},
