@@ -35,19 +35,19 @@ class Objects(unittest.TestCase):
 
         setattr(self.osds, "after_write" if after else "before_write", watch)
 
-    def fail(self, error: BaseException):
+    def raising(self, error: BaseException):
         def do() -> None:
             raise error
         return do
 
     def test_a_large_put_whose_last_answer_is_lost_has_happened(self) -> None:
-        self.on_write(Op.SET_XATTR, "zeph.manifest", self.fail(zeph.Unknown("no answer")), after=True)
+        self.on_write(Op.SET_XATTR, "zeph.manifest", self.raising(zeph.Unknown("no answer")), after=True)
         self.assertTrue(self.pool.put("film", BIG).striped)
         self.assertEqual(BIG, self.pool.get("film"))
 
     def test_a_large_put_whose_last_request_is_lost_will_never_happen(self) -> None:
         self.pool.put("film", b"old")
-        self.on_write(Op.SET_XATTR, "zeph.manifest", self.fail(zeph.Unknown("no answer")))
+        self.on_write(Op.SET_XATTR, "zeph.manifest", self.raising(zeph.Unknown("no answer")))
         with self.assertRaisesRegex(zeph.TryAgain, "put demo/film: .* was canceled"):
             self.pool.put("film", BIG)
         self.assertEqual(b"old", self.pool.get("film"))
@@ -55,7 +55,7 @@ class Objects(unittest.TestCase):
         self.assertEqual({"zeph.kind", "zeph.xxh64"}, set(self.osds.objects["", "film"].xattrs))
 
     def test_a_large_put_that_is_interrupted_after_its_last_request_has_happened(self) -> None:
-        self.on_write(Op.SET_XATTR, "zeph.manifest", self.fail(KeyboardInterrupt()), after=True)
+        self.on_write(Op.SET_XATTR, "zeph.manifest", self.raising(KeyboardInterrupt()), after=True)
         with self.assertRaises(KeyboardInterrupt):
             self.pool.put("film", BIG)
         self.assertEqual(BIG, self.pool.get("film"))
@@ -63,11 +63,11 @@ class Objects(unittest.TestCase):
     def test_a_write_only_client_removes_chunks_only_if_they_are_unused(self) -> None:
         self.osds.write_only = True
         for error, raised in ((zeph.Unknown("no answer"), zeph.TryAgain), (KeyboardInterrupt(), KeyboardInterrupt)):
-            self.on_write(Op.SET_XATTR, "zeph.manifest", self.fail(error))
+            self.on_write(Op.SET_XATTR, "zeph.manifest", self.raising(error))
             self.assertRaises(raised, self.pool.put, "film", BIG)
             self.assertEqual({}, self.osds.objects)
         for error in (zeph.Unknown("no answer"), KeyboardInterrupt()):
-            self.on_write(Op.SET_XATTR, "zeph.manifest", self.fail(error), after=True)
+            self.on_write(Op.SET_XATTR, "zeph.manifest", self.raising(error), after=True)
             self.assertRaises(type(error), self.pool.put, "film", BIG)
             self.assertTrue(BIG == zeph.Pool(self.osds.another(), 1, "demo", "", 1).get("film"))  # type: ignore[arg-type]
 
@@ -86,7 +86,7 @@ class Objects(unittest.TestCase):
             self.assertRaisesRegex(zeph.NoAccess, "put demo/film: .* release 0.3 or older", self.pool.put, "film", data)
 
     def test_a_small_put_without_an_answer_is_unknown(self) -> None:
-        self.on_write(Op.WRITE_FULL, "", self.fail(zeph.Unknown("no answer")), after=True)
+        self.on_write(Op.WRITE_FULL, "", self.raising(zeph.Unknown("no answer")), after=True)
         with self.assertRaises(zeph.Unknown):
             self.pool.put("hello", b"Hello!")
 
@@ -223,7 +223,7 @@ class Objects(unittest.TestCase):
         self.assertEqual(b"ra", self.pool.read("a"))
 
     def test_a_removed_pool_is_not_a_missing_object(self) -> None:
-        self.osds.before_read = self.osds.before_write = lambda *_: self.fail(zeph.NoPool("pool 1 was removed"))()
+        self.osds.before_read = self.osds.before_write = lambda *_: self.raising(zeph.NoPool("pool 1 was removed"))()
         for call in (self.pool.exists, self.pool.get, lambda name: self.pool.put(name, b""), lambda name: self.pool.append(name, b"")):
             self.assertRaises(zeph.NoPool, call, "a")
 
@@ -265,7 +265,7 @@ class Objects(unittest.TestCase):
 
     def test_a_failed_cleanup_is_logged(self) -> None:
         self.pool.put("film", BIG)
-        self.on_write(Op.REMOVE, "", self.fail(zeph.TryAgain("no answer")))
+        self.on_write(Op.REMOVE, "", self.raising(zeph.TryAgain("no answer")))
         with self.assertLogs("zeph") as logs:
             self.pool.put("film", b"small")
         self.assertIn("zeph gc", logs.output[0])
