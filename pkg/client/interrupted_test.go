@@ -254,3 +254,22 @@ func TestFailoverToOldOSDDuringNote(t *testing.T) {
 		t.Errorf("the record is %+v, %v", h, err)
 	}
 }
+
+// A large put finds out only at the switch that it does not understand the record. It must still clean up, because GC
+// does not understand that record either.
+func TestLargePutOverUnknownKind(t *testing.T) {
+	t.Parallel()
+	f, p := demo(t)
+	_, _, err := p.write(t.Context(), "a", all(writeFull([]byte("x")), setXattr(attrKind, []byte("future"))))
+	wantError(t, err, nil)
+	_, err = p.Put(t.Context(), "a", bytes.NewReader(bytesOf(1, 2*piece)), PutOptions{})
+	if err == nil || !strings.Contains(err.Error(), "unknown kind") {
+		t.Errorf("the put ends with %v", err)
+	}
+	if left := f.names(wire.PiecesNamespace); len(left) > 0 {
+		t.Errorf("chunks are left: %q", left)
+	}
+	if _, _, err = p.write(t.Context(), "a", all(isXattr(attrKind, []byte("future")), countXattrs(attrOwn, 1))); err != nil {
+		t.Errorf("the record has changed: %v", err)
+	}
+}

@@ -242,14 +242,16 @@ func (s *stripedPut) commit(ctx context.Context, m *manifest, guard steps) (Info
 // dropNote returns a step that removes the put's note, and fails with ErrNotFound if it is missing.
 func (s *stripedPut) dropNote() steps { return withName(wire.StepRemoveXattr, s.noteName(), nil) }
 
-// removeNote is like Pool.removeNote, but also works for a client that may not read or compare. h and err are the result
-// of reading the record.
+// removeNote is like Pool.removeNote, but also works for a client that may not read or compare, or that does not
+// understand the record. h and err are the result of reading the record.
 func (s *stripedPut) removeNote(ctx context.Context, h *head, err error, r *retries) (found bool, _ error) {
-	if err == nil {
-		found, err = s.p.removeNote(ctx, s.name, h, s.noteName(), r)
+	if errors.Is(err, ErrTimeout) {
+		return false, err
 	}
-	if !errors.Is(err, wire.NoAccess) {
-		return found, err
+	if err == nil {
+		if found, err = s.p.removeNote(ctx, s.name, h, s.noteName(), r); !errors.Is(err, wire.NoAccess) {
+			return found, err
+		}
 	}
 	if _, _, err = s.p.write(ctx, s.name, all(s.dropNote(), step(wire.StepRemoveVoid))); isConflict(err) {
 		return false, nil

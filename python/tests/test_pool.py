@@ -80,6 +80,15 @@ class Objects(unittest.TestCase):
         self.pool.put("film", BIG)
         self.assertTrue(BIG == self.pool.get("film"))
 
+    def test_a_large_put_over_an_unknown_kind_leaves_nothing(self) -> None:
+        self.pool.put("film", b"old")
+        xattrs = self.osds.objects["", "film"].xattrs
+        xattrs["zeph.kind"] = b"future"
+        before = dict(xattrs)
+        self.assertRaisesRegex(zeph.Failed, "unknown kind", self.pool.put, "film", BIG)
+        self.assertEqual([("", "film")], list(self.osds.objects))
+        self.assertEqual(before, self.osds.objects["", "film"].xattrs)
+
     def test_a_write_only_client_learns_why_an_old_osd_rejects_it(self) -> None:
         self.osds.write_only = self.osds.old = True
         for data in (b"small", BIG):

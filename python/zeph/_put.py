@@ -18,7 +18,7 @@ from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
 from zeph._retry import Retries, is_conflict, needs_record
 from zeph._wire import Bytes, Code, Op, Version
-from zeph.errors import Damaged, Error, Exists, Mismatch, NoAccess, NoPool, NoSnapshot, NotFound, TryAgain, Unknown
+from zeph.errors import Damaged, Error, Exists, Failed, Mismatch, NoAccess, NoPool, NoSnapshot, NotFound, TryAgain, Unknown
 
 PARALLEL = 4        # number of chunks sent or read concurrently
 _BLIND = 64 << 10   # largest object that a put with if_exists or if_absent sends without reading the record first
@@ -357,9 +357,9 @@ class StripedPut:
     def _withdraw(self, retries: Retries) -> tuple[Version | None, bool]:
         """Removes the put's note. Returns the object's version if the switch has happened, and whether the note was there.
 
-        A client that may not read cannot tell whether the switch has happened.
+        A client that may not read the record, or does not understand it, cannot tell whether the switch has happened.
         """
-        with suppress(NoAccess):
+        with suppress(Failed):
             while True:
                 record, _ = self._records.look(self._name)
                 if record.has_generation(self._generation):
