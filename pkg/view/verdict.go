@@ -242,6 +242,8 @@ func dataOf(s *status.Status) Answer {
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: fmt.Sprintf("%d of %d copies missing", p.Degraded, p.Copies)}
 	case pgsWith(p, "undersized") > 0:
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "new objects get fewer copies than they should"}
+	case len(missing(s)) > 0 && pgsWith(p, "peering") > 0:
+		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "the PGs have yet to count the missing copies"}
 	case p.Misplaced > 0:
 		share := status.Share(p.Misplaced, p.Copies).Percent()
 		return Answer{Level: Good, Text: "Safe", Detail: fmt.Sprintf("%d of %d copies misplaced (%s %%)", p.Misplaced, p.Copies, share)}

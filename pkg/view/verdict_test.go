@@ -73,7 +73,7 @@ func TestJudge(t *testing.T) {
 		},
 		{
 			"clients wait", cluster(down(3, 4), states(status.StateCount{State: "peering", Count: 8}, status.StateCount{State: "active+clean", Count: 24})),
-			[4]string{"osd.3 and osd.4 are down", "Safe", "Blocked in 8 of 32 PGs", "Recovery starts in 23 s"},
+			[4]string{"osd.3 and osd.4 are down", "Safe, with fewer copies", "Blocked in 8 of 32 PGs", "Recovery starts in 23 s"},
 		},
 		{
 			"an OSD has just started", cluster(recently, peering, notServing), [4]string{"PGs are peering", "Safe", "Blocked in 17 of 32 PGs", "Nothing to do"},
