@@ -118,14 +118,14 @@ pkg/cli/whatif       io    cli/internal/pgsizes                              cob
 pkg/cli/internal/durabilitycmd io    cli/whatif,cli/internal/durability,internal/placer,cli/internal/report  cobra,pflag
 pkg/cli/internal/kube io    cli/whatif,mon/soft                               cobra
 pkg/cli/clustercmd   io    cli/whatif,cli/internal/balancecmd,internal/cephreply,osd,view  cobra
-pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen            cobra,pflag,progress,xxhash
+pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen            cobra,pflag,xxhash
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why,internal/placer           cobra
 pkg/cli/internal/calibrate io    lab,daemon,blockio,internal/hardware,internal/loadgen  -
 pkg/cli/internal/experiment io    cli/localfile,cli/render,sim,chaos,cli/internal/report  yaml
 pkg/cli/internal/benchmodel io    cli/internal/calibrate,cli/internal/experiment    -
 pkg/cli/simcmd       io    cli/app,play,cli/internal/calibrate,cli/internal/experiment  cobra,pflag
-pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn,internal/lessons,cli/internal/durabilitycmd  cobra,pflag,progress
+pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn,internal/lessons,cli/internal/durabilitycmd  cobra,pflag
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra
 pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon,cli/internal/kube,cli/internal/durabilitycmd  cobra
 internal/testenv     io    -                                                 -
@@ -186,7 +186,6 @@ var libraries = map[string]string{
 	"semaphore":   "golang.org/x/sync/semaphore",
 	"sio":         "github.com/minio/sio",
 	"prometheus":  "github.com/prometheus/client_golang",
-	"progress":    "github.com/cheggaaa/pb/v3",
 	"yaml":        "github.com/goccy/go-yaml",
 	"porcupine":   "github.com/anishathalye/porcupine",
 	"raft":        "github.com/hashicorp/raft",

@@ -36,18 +36,52 @@ const helpWidth = 100
 
 // setUsage makes every command wrap its flag descriptions, and makes the root list its commands by group. Cobra has
 // groups too, but it sorts the commands within each one alphabetically.
+//
+// Nothing in zeph executes a template. Templates call methods by name, so the linker would have to keep every exported
+// method of every library.
 func setUsage(root *cobra.Command) {
-	wrapped := fmt.Sprintf(".FlagUsagesWrapped %d ", helpWidth)
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", wrapped))
 	addHelpAll(root)
-	standard := root.UsageFunc()
 	root.SetUsageFunc(func(cmd *cobra.Command) error {
-		if cmd != root {
-			return standard(cmd)
+		usage := commandUsage
+		if cmd == root {
+			usage = rootUsage
 		}
-		_, err := fmt.Fprint(cmd.OutOrStderr(), rootUsage(root))
+		_, err := fmt.Fprint(cmd.OutOrStderr(), usage(cmd))
 		return err
 	})
+}
+
+// commandUsage returns the text of zeph COMMAND --help, after the description.
+func commandUsage(cmd *cobra.Command) string {
+	var forms, subcommands, sections []string
+	if cmd.Runnable() {
+		forms = append(forms, "  "+cmd.UseLine())
+	}
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			subcommands = append(subcommands, fmt.Sprintf("  %-*s %s", sub.NamePadding(), sub.Name(), sub.Short))
+		}
+	}
+	if subcommands != nil {
+		forms = append(forms, "  "+cmd.CommandPath()+" [command]")
+	}
+	add := func(heading, text string) {
+		if text != "" {
+			sections = append(sections, heading+":\n"+strings.TrimRight(text, " \n"))
+		}
+	}
+	add("Usage", strings.Join(forms, "\n"))
+	if len(cmd.Aliases) > 0 {
+		add("Aliases", "  "+cmd.NameAndAliases())
+	}
+	add("Examples", cmd.Example)
+	add("Available Commands", strings.Join(subcommands, "\n"))
+	add("Flags", cmd.LocalFlags().FlagUsagesWrapped(helpWidth))
+	add("Global Flags", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
+	if subcommands != nil {
+		sections = append(sections, `Use "`+cmd.CommandPath()+` [command] --help" for more information about a command.`)
+	}
+	return strings.Join(sections, "\n\n") + "\n"
 }
 
 // rootUsage returns the text of zeph --help, after the description. It fits on one screen.
@@ -91,7 +125,6 @@ func addHelpAll(root *cobra.Command) {
 	help.Args = cobra.ArbitraryArgs
 	help.AddCommand(cmdline.Verb("all", "List all commands and the global flags", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		root.InitDefaultHelpFlag()
-		root.InitDefaultVersionFlag()
 		_, err := fmt.Fprint(cmd.OutOrStdout(), fullUsage(root))
 		return err
 	}))

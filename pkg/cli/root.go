@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -88,21 +89,24 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	root.AddCommand(labcmd.Commands(a)...)
 	root.AddCommand(cephcmd.NewTranslator(a, p).Commands()...)
 	root.AddCommand(more...)
-	var glance bool
+	var glance, version bool
 	root.RunE = func(cmd *cobra.Command, args []string) error {
-		if glance {
+		switch {
+		case version:
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), "zeph", app.ThisBuild().Version)
+			return err
+		case glance:
 			return clustercmd.RunStatus(a)(cmd, args)
 		}
 		return cmd.Help()
 	}
 	root.Flags().BoolVarP(&glance, "status", "s", false, "same as zeph status")
+	root.Flags().BoolVarP(&version, "version", "v", false, "version for zeph")
 	app.AddWatch(root)
 	root.Example = "  zeph lab up                      start a cluster on this machine\n" +
 		"  zeph put demo/cat.jpg cat.jpg    store a file as the object cat.jpg in the pool demo\n" +
 		"  zeph status                      show a summary of the cluster\n" +
 		"  zeph lab down                    stop the cluster and keep its data"
-	root.Version = app.ThisBuild().Version
-	root.SetVersionTemplate("zeph {{.Version}}\n")
 	root.SilenceErrors = true
 	root.SilenceUsage = true
 	root.SetFlagErrorFunc(cmdline.FlagError)

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -18,7 +17,6 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/cheggaaa/pb/v3"
 	"github.com/spf13/cobra"
 
 	"zeph/internal/textfile"
@@ -175,10 +173,13 @@ func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.
 		debug.SetGCPercent(400) // simulations have a small heap but produce a lot of garbage
 	}
 	a.CleansUp.Store(true) // some labs run the student's program in a temporary directory
-	bar := learnProgress(a)
-	o.Progress = bar.set
+	bar := a.StartProgress("grading", "runs", -1)
+	o.Progress = func(done, total int) {
+		bar.Done.Store(int64(done))
+		bar.Total.Store(int64(total))
+	}
 	grade, err := answer.Check(ctx, o)
-	bar.end()
+	bar.End()
 	if err != nil {
 		return asInvalid(err)
 	}
@@ -271,33 +272,4 @@ func asInvalid(err error) error {
 		return cmdline.Usage(err)
 	}
 	return err
-}
-
-// runsBar is a terminal progress bar that counts the simulation runs completed during grading.
-type runsBar struct {
-	a   *app.App
-	bar *pb.ProgressBar
-}
-
-func learnProgress(a *app.App) *runsBar { return &runsBar{a: a} }
-
-// set updates the number of finished runs.
-func (b *runsBar) set(done, total int) {
-	out := io.Writer(b.a.Stderr)
-	if w, ok := out.(render.PlainWriter); ok {
-		out = w.Writer
-	}
-	switch {
-	case b.bar != nil:
-		b.bar.SetTotal(int64(total)).SetCurrent(int64(done))
-	case render.IsTerminal(out):
-		b.bar = pb.ProgressBarTemplate(`grading {{bar . "[" "=" ">" " " "]"}} {{counters . }} runs {{rtime . "%s left" "%s" ""}}`).
-			New(total).SetWriter(out).SetMaxWidth(100).Set(pb.Terminal, true).Set(pb.CleanOnFinish, true).SetCurrent(int64(done)).Start()
-	}
-}
-
-func (b *runsBar) end() {
-	if b.bar != nil {
-		b.bar.Finish()
-	}
 }

@@ -62,13 +62,12 @@ func (j *archiveJob) addOverwrite(cmd *cobra.Command) {
 }
 
 // start shows the progress towards total bytes of archive, or -1 if that is unknown, and prints failures as they occur.
-func (j *archiveJob) start(what string, total int64) *progress {
-	bar, done := startProgress(j.a, what, total), 0
+func (j *archiveJob) start(what string, total int64) *app.Progress {
+	bar, done := j.a.StartProgress(what, "", total), 0
 	j.fails.bar = bar
 	j.opt.Done = func(err error) error {
-		if done++; bar.bar != nil {
-			bar.label(fmt.Sprintf("%s: %s,", what, objectsText(done)))
-		}
+		done++
+		bar.Label(fmt.Sprintf("%s: %s,", what, objectsText(done)))
 		switch {
 		case errors.Is(err, client.ErrExists):
 			err = cmdline.WithAdvice(err, "to replace the objects that differ: zeph pool import FILE POOL --overwrite; to keep them, use --skip-existing")
@@ -99,11 +98,11 @@ type archiveResult struct {
 
 // end prints the result of a job that ended with err, followed by a note, and returns the command's error.
 func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResult, err error, note string) error {
-	j.fails.bar.end()
+	j.fails.bar.End()
 	if res.Created.IsZero() { // there is no archive to report on
 		return j.adviseOnCaps(err)
 	}
-	took := time.Since(j.fails.bar.begun)
+	took := time.Since(j.fails.bar.Begun)
 	out.Source, out.Snapshot, out.Created, out.Seconds = res.Pool, res.Snapshot, render.Stamp(res.Created), took.Seconds()
 	out.Objects, out.Bytes, out.Identical, out.Skipped, out.Failed = res.Objects, res.Bytes, res.Identical, res.Skipped, res.Failed
 	out.Complete = err == nil
@@ -173,7 +172,7 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 			return localfile.Error(client.QuoteName(file), localfile.Cause(err))
 		}
 		defer f.Discard()
-		w = &fileSink{f: f, to: file, bar: new(progress)}
+		w = &fileSink{f: f, to: file, bar: new(app.Progress)}
 	}
 	finish := func() error { return nil }
 	if f.Replaces() {
@@ -182,7 +181,7 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 	}
 	j.a.CleansUp.Store(f.Replaces()) // otherwise there is no temporary file, and a write may block forever
 	bar := j.start(p.Name(), -1)
-	defer bar.end()
+	defer bar.End()
 	res, err := p.Export(ctx, counted{w, bar}, j.opt.ArchiveOptions)
 	if err := finish(); err != nil {
 		return localfile.Error(client.QuoteName(file), localfile.Cause(err))
@@ -267,7 +266,7 @@ are not in the archive are never removed.`
 func (j *archiveJob) read(in *input, verb string, out archiveResult, work func(io.Reader) (client.ArchiveResult, error)) error {
 	name := client.QuoteName(localfile.DisplayName(in.path))
 	bar := j.start(name, in.size)
-	defer bar.end()
+	defer bar.End()
 	res, err := work(io.TeeReader(in, counted{io.Discard, bar}))
 	if err == nil && res.Objects+res.Identical+res.Skipped == 0 && (j.opt.Prefix != "" || j.opt.Namespace != nil) {
 		err = errors.New("no object in the archive matches --prefix or --namespace")
@@ -301,7 +300,7 @@ func (j *archiveJob) copy(ctx context.Context, from, to client.Pool) error {
 		return fmt.Errorf("pool copy: cannot copy pool %s into itself", render.Plain(from.Name()))
 	}
 	bar := j.start(from.Name(), -1)
-	defer bar.end()
+	defer bar.End()
 	ctx, cancel := context.WithCancel(ctx)
 	r, w := io.Pipe()
 	exported := make(chan struct{})

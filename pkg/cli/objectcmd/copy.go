@@ -83,13 +83,13 @@ func (o *objects) copyOne(cmd *cobra.Command, dest *objects, from, to target) er
 		if err != nil {
 			return err
 		}
-		bar := startProgress(o.a, from.name, int64(stat.Size))
-		defer bar.end()
+		bar := o.a.StartProgress(from.name, "", int64(stat.Size))
+		defer bar.End()
 		info, err := o.copyObject(ctx, src, from.name, dst, to.name, bar)
 		if err != nil {
 			return err
 		}
-		bar.end()
+		bar.End()
 		return printTransfer(o.a, to, "", info, bar)
 	})
 }
@@ -99,15 +99,15 @@ const undoTimeout = 10 * time.Second
 
 // copyObject copies one object. If the copy fails partway through a large omap, it removes the destination object,
 // which would otherwise look complete.
-func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, dst client.Pool, toName string, bar *progress) (client.Info, error) {
-	info, err := src.Copy(ctx, name, dst, toName, client.PutOptions{Progress: bar.add})
+func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, dst client.Pool, toName string, bar *app.Progress) (client.Info, error) {
+	info, err := src.Copy(ctx, name, dst, toName, client.PutOptions{Progress: bar.Add})
 	if err == nil || info.Version == (client.Version{}) || src == dst && name == toName {
 		return info, err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
 	defer cancel()
 	if left := dst.Remove(ctx, toName); left != nil && !errors.Is(left, client.ErrNotFound) {
-		bar.clear()
+		bar.Clear()
 		o.a.Warn("%s has only part of its omap or attributes, and cannot be removed: %v", target{dst.Name(), toName}.shown(), left)
 	}
 	return client.Info{}, err
@@ -168,9 +168,9 @@ func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from, to target, pa
 			err := fmt.Errorf("cp: cannot copy %s into itself: the names of the copies would also start with %q", from.shown(), from.name)
 			return cmdline.WithAdvice(err, "choose another pool, prefix or --%s; a prefix that ends in a slash selects only that directory", flagToNamespace)
 		}
-		t := &treeCopy{o: o, from: from, to: to, src: src, dst: dst, fails: &failures{a: o.a, bar: startProgress(o.a, from.shown(), -1)}}
+		t := &treeCopy{o: o, from: from, to: to, src: src, dst: dst, fails: &failures{a: o.a, bar: o.a.StartProgress(from.shown(), "", -1)}}
 		t.allNamespaces = from.name == "" && !cmd.Flags().Changed("namespace") && !cmd.Flags().Changed(flagToNamespace)
-		defer t.fails.bar.end()
+		defer t.fails.bar.End()
 		return t.run(ctx, parallel)
 	})
 }
@@ -192,7 +192,7 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 		}
 	}
 	stopped := forAllParallel(ctx, parallel, objects, t.copy)
-	t.fails.bar.end()
+	t.fails.bar.End()
 	if stopped == nil {
 		stopped = listErr
 	}
@@ -224,7 +224,7 @@ func (t *treeCopy) copy(ctx context.Context, object client.Info) error {
 	case err == nil:
 		r.Objects++
 		r.Bytes += info.Size
-		t.fails.bar.label(fmt.Sprintf("%s: %s,", t.from.shown(), objectsText(r.Objects)))
+		t.fails.bar.Label(fmt.Sprintf("%s: %s,", t.from.shown(), objectsText(r.Objects)))
 	case !errors.Is(err, context.Canceled):
 		if r.Failed++; r.Failed <= maxFailures {
 			r.Failures = append(r.Failures, copyFailure{object.Name, object.Namespace, err.Error()})
@@ -255,7 +255,7 @@ func (t *treeCopy) copyListed(ctx context.Context, object client.Info) (_ client
 
 // printResult prints what was copied. finished is false if some objects were never attempted.
 func (t *treeCopy) printResult(finished bool) error {
-	r, took := &t.result, time.Since(t.fails.bar.begun)
+	r, took := &t.result, time.Since(t.fails.bar.Begun)
 	r.Source, r.Target, r.Seconds, r.Complete = t.from.String(), t.to.String(), took.Seconds(), finished && r.Failed == 0
 	line := fmt.Sprintf("copied %s, %s in %s, %s", objectsText(r.Objects), render.Size(r.Bytes), render.Took(took), render.Rate(r.Bytes, took))
 	if r.Failed > 0 {

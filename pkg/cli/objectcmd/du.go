@@ -91,8 +91,8 @@ func (o *objects) count(ctx context.Context, c *client.Client, t target, depth i
 	if err != nil {
 		return err
 	}
-	bar := startCounter(o.a, "counting "+t.pool)
-	defer bar.end()
+	bar := o.a.StartProgress("counting "+t.pool+":", "objects", -1)
+	defer bar.End()
 	f := folders{base: strings.LastIndex(t.name, "/") + 1, depth: depth, most: maxFolders, used: map[string]*folderUse{}}
 	total := folderUse{Pool: t.pool, Prefix: t.name}
 	for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name, OmapBytes: true}) {
@@ -101,9 +101,9 @@ func (o *objects) count(ctx context.Context, c *client.Client, t target, depth i
 		}
 		total.add(info.Size + info.OmapBytes)
 		f.add(info.Name, info.Size+info.OmapBytes)
-		bar.add(1)
+		bar.Add(1)
 	}
-	bar.end()
+	bar.End()
 	if f.depth < depth {
 		o.a.Warn("%s has more than %d directories: showing only %s", t.shown(), f.most, render.Plural(f.depth, "level"))
 	}

@@ -64,9 +64,9 @@ func (t *transfer) add(info client.Info, err error) error {
 
 // end prints the result, and returns the command's error.
 func (t *transfer) end(verb string, res *folderResult) error {
-	t.bar.end()
+	t.bar.End()
 	res.Objects, res.Bytes, res.Failed = int(t.objects.Load()), t.bytes.Load(), t.count
-	res.Seconds = time.Since(t.bar.begun).Seconds()
+	res.Seconds = time.Since(t.bar.Begun).Seconds()
 	return errors.Join(t.a.PrintSummary(res.summary(verb)), t.failures.end())
 }
 
@@ -133,9 +133,9 @@ func (o *objects) putFolder(cmd *cobra.Command, t target, root string, opt clien
 		total += f.size
 	}
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
-		fails.bar = startProgress(o.a, root, total)
-		defer fails.bar.end()
-		opt.Progress = fails.bar.add
+		fails.bar = o.a.StartProgress(root, "", total)
+		defer fails.bar.End()
+		opt.Progress = fails.bar.Add
 		all := &transfer{failures: fails}
 		err := forEachParallel(ctx, parallel, files, func(ctx context.Context, f file) error {
 			return all.add(o.putOne(ctx, p, f, opt, fails.bar))
@@ -148,7 +148,7 @@ func (o *objects) putFolder(cmd *cobra.Command, t target, root string, opt clien
 }
 
 // putOne uploads one file of a directory.
-func (o *objects) putOne(ctx context.Context, p client.Pool, f file, opt client.PutOptions, bar *progress) (client.Info, error) {
+func (o *objects) putOne(ctx context.Context, p client.Pool, f file, opt client.PutOptions, bar *app.Progress) (client.Info, error) {
 	in, err := openInput(ctx, o.a, f.path)
 	if err != nil {
 		return client.Info{}, err
@@ -197,8 +197,8 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 		for _, f := range files {
 			total += f.size
 		}
-		fails.bar = startProgress(o.a, folder, total)
-		defer fails.bar.end()
+		fails.bar = o.a.StartProgress(folder, "", total)
+		defer fails.bar.End()
 		all := &transfer{failures: fails}
 		err := forEachParallel(ctx, parallel, files, func(ctx context.Context, f file) error {
 			to := filepath.Join(folder, f.path)

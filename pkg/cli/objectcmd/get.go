@@ -109,8 +109,8 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 		if err != nil {
 			return err
 		}
-		bar := startProgress(o.a, t.name, int64(info.Size))
-		defer bar.end()
+		bar := o.a.StartProgress(t.name, "", int64(info.Size))
+		defer bar.End()
 		if to == "-" {
 			// exit immediately on interrupt: there is no temporary file, and stdout may block forever
 			o.a.CleansUp.Store(false)
@@ -123,14 +123,14 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 		if info, err = fetch(ctx, p, t.name, to, bar, false); err != nil {
 			return err
 		}
-		bar.end()
+		bar.End()
 		return printTransfer(o.a, t, to, info, bar)
 	})
 }
 
 // fetch downloads an object to a file. The file appears under its name only after the whole object has been read and
 // its checksum verified. If private is set, only its owner can read a new file.
-func fetch(ctx context.Context, p client.Pool, name, to string, bar *progress, private bool) (client.Info, error) {
+func fetch(ctx context.Context, p client.Pool, name, to string, bar *app.Progress, private bool) (client.Info, error) {
 	f, err := localfile.Create(to)
 	if err != nil {
 		return client.Info{}, localfile.Unwritable(to, err)
@@ -159,13 +159,13 @@ func fetch(ctx context.Context, p client.Pool, name, to string, bar *progress, p
 type fileSink struct {
 	f       *localfile.Output
 	to      string // destination as given by the user
-	bar     *progress
+	bar     *app.Progress
 	written int
 }
 
 func (s *fileSink) Write(b []byte) (int, error) {
 	n, err := s.f.Write(b)
-	s.bar.add(n)
+	s.bar.Add(n)
 	s.written += n
 	if err != nil {
 		err = localfile.Error(client.QuoteName(s.to), localfile.Cause(err))
@@ -175,7 +175,7 @@ func (s *fileSink) Write(b []byte) (int, error) {
 
 // Restart discards what has been written. It is called when the object is replaced during the read.
 func (s *fileSink) Restart() error {
-	s.bar.add(-s.written)
+	s.bar.Add(-s.written)
 	s.written = 0
 	if err := s.f.Truncate(0); err != nil {
 		return err

@@ -64,7 +64,7 @@ func (in *input) Read(b []byte) (int, error) {
 
 // warnIfChanged prints a warning if the file changed while it was being read, because the object may then be a mix of
 // old and new contents.
-func warnIfChanged(a *app.App, in *input, bar *progress) {
+func warnIfChanged(a *app.App, in *input, bar *app.Progress) {
 	if in.now == nil {
 		return
 	}
@@ -79,7 +79,7 @@ func warnIfChanged(a *app.App, in *input, bar *progress) {
 	default:
 		return
 	}
-	bar.clear()
+	bar.Clear()
 	a.Warn("%s %s while it was read", client.QuoteName(in.path), how)
 }
 

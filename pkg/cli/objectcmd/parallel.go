@@ -23,7 +23,7 @@ type failures struct {
 	// Total number of objects or files, or 0 if unknown. If there is only one, its error is returned instead of
 	// printed.
 	of  int
-	bar *progress // the progress bar on the terminal; may be nil
+	bar *app.Progress // the progress bar on the terminal; may be nil
 
 	mu      sync.Mutex
 	count   int
@@ -54,7 +54,7 @@ func (f *failures) add(err error) error {
 		return err
 	}
 	f.count++
-	f.bar.clear()
+	f.bar.Clear()
 	fmt.Fprintf(f.a.Stderr, "zeph: %s\n", render.OneLine(err.Error()))
 	if advice := cmdline.Advice(err); advice != "" && !slices.Contains(f.advices, advice) {
 		f.advices = append(f.advices, advice)

@@ -118,11 +118,11 @@ func (o *objects) putFile(cmd *cobra.Command, t target, path string, opt client.
 	}
 	defer in.Close()
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
-		bar := startProgress(o.a, t.name, in.size)
-		defer bar.end()
-		opt.Progress = bar.add
+		bar := o.a.StartProgress(t.name, "", in.size)
+		defer bar.End()
+		opt.Progress = bar.Add
 		info, err := p.Put(ctx, t.name, in, opt)
-		bar.end()
+		bar.End()
 		if err != nil {
 			return err
 		}
@@ -132,8 +132,8 @@ func (o *objects) putFile(cmd *cobra.Command, t target, path string, opt client.
 }
 
 // printTransfer reports that an object was uploaded, or downloaded if file is not empty.
-func printTransfer(a *app.App, t target, file string, info client.Info, bar *progress) error {
-	took := time.Since(bar.begun)
+func printTransfer(a *app.App, t target, file string, info client.Info, bar *app.Progress) error {
+	took := time.Since(bar.Begun)
 	i := newObjectInfo(t, info)
 	i.File, i.Seconds = file, took.Seconds()
 	what := t.shown()

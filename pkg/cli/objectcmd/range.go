@@ -131,8 +131,8 @@ func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) 
 			return err
 		}
 		n := min(n, info.Size-min(from, info.Size))
-		bar := startProgress(o.a, t.name, int64(n))
-		defer bar.end()
+		bar := o.a.StartProgress(t.name, "", int64(n))
+		defer bar.End()
 		if to == "-" {
 			// exit immediately on interrupt: there is no temporary file, and stdout may block forever
 			o.a.CleansUp.Store(false)
@@ -149,7 +149,7 @@ func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) 
 		if err := f.Finish(); err != nil {
 			return localfile.Unwritable(to, err)
 		}
-		bar.end()
+		bar.End()
 		return o.a.PrintSummary(app.Summary{
 			JSON: map[string]any{"object": t.String(), "offset": from, "read": n, "version": info.Version.String(), "file": to},
 			Line: fmt.Sprintf("%s → %s  %s from %d   version %v", t.shown(), to, render.Size(n), from, info.Version),

@@ -255,8 +255,8 @@ func (r *rollback) summary(verb string) string {
 // continues past objects that the snapshot cannot provide, because repeating it would not help. The removals come
 // first, because they free the space that an older OSD's copies need.
 func (r *rollback) run(ctx context.Context, todo []*rollbackChange, recursive bool) error {
-	bar := startProgress(r.o.a, r.target.shown(), -1)
-	defer bar.end()
+	bar := r.o.a.StartProgress(r.target.shown(), "", -1)
+	defer bar.End()
 	var restored, removed atomic.Int64
 	var mu sync.Mutex // guards r.lost and the warnings
 	for _, action := range []string{actionRemove, actionRestore} {
@@ -266,7 +266,7 @@ func (r *rollback) run(ctx context.Context, todo []*rollbackChange, recursive bo
 			if err != nil {
 				return err
 			}
-			info, err := p.Rollback(ctx, c.Name, r.snap, client.PutOptions{Progress: bar.add})
+			info, err := p.Rollback(ctx, c.Name, r.snap, client.PutOptions{Progress: bar.Add})
 			switch {
 			case err == nil && info.Name == "":
 				removed.Add(1)
@@ -278,7 +278,7 @@ func (r *rollback) run(ctx context.Context, todo []*rollbackChange, recursive bo
 				mu.Lock()
 				defer mu.Unlock()
 				r.lost = append(r.lost, c.Name)
-				bar.clear()
+				bar.Clear()
 				r.o.a.Warn("%s", render.OneLine(err.Error()))
 				return nil
 			}
@@ -288,7 +288,7 @@ func (r *rollback) run(ctx context.Context, todo []*rollbackChange, recursive bo
 			return err
 		}
 	}
-	bar.end()
+	bar.End()
 	r.Restored, r.Removed = restored.Load(), removed.Load()
 	return r.o.a.PrintSummary(app.Summary{JSON: r, Line: r.summary("rolled back")})
 }

@@ -26,9 +26,9 @@ func snapDiffCommand(a *app.App) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				bar := startCounter(a, t.shown())
-				changes, err := p.Diff(ctx, old, client.DiffOptions{Namespace: o.onlyNamespace(cmd), Prefix: t.name, Progress: func() { bar.add(1) }})
-				if bar.end(); err != nil {
+				bar := a.StartProgress(t.shown()+":", "objects", -1)
+				changes, err := p.Diff(ctx, old, client.DiffOptions{Namespace: o.onlyNamespace(cmd), Prefix: t.name, Progress: func() { bar.Add(1) }})
+				if bar.End(); err != nil {
 					return err
 				}
 				d := &snapDiff{Pool: t.pool, Snap: args[1], Later: cmdline.Optional(args, 2), Changes: []objectChange{}}

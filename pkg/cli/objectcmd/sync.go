@@ -190,8 +190,8 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 	if !s.upload && s.delete {
 		wanted, blocked = splitBlocked(wanted, extra)
 	}
-	s.fails.bar = startProgress(s.a, s.result.Source, -1)
-	defer s.fails.bar.end()
+	s.fails.bar = s.a.StartProgress(s.result.Source, "", -1)
+	defer s.fails.bar.End()
 	transfer := s.download
 	if s.upload {
 		transfer = s.uploadFile
@@ -208,7 +208,7 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 			err = s.each(ctx, blocked, transfer)
 		}
 	} else if len(extra) > 0 {
-		s.fails.bar.clear()
+		s.fails.bar.Clear()
 		s.a.Warn("nothing was deleted, because there were errors")
 	}
 	return errors.Join(s.printResult(), cmp.Or(err, s.fails.end()))
@@ -335,7 +335,7 @@ func (s *syncer) record(action syncAction, p *syncPair) {
 	if s.a.Output != render.FormatTable {
 		s.result.Changes = append(s.result.Changes, syncChange{action, p.path})
 	} else if !s.quiet {
-		s.fails.bar.clear()
+		s.fails.bar.Clear()
 		fmt.Fprintf(s.a.Stdout, "%-8s  %s\n", action, client.QuoteName(p.path))
 	}
 }
@@ -361,8 +361,8 @@ func (s *syncer) remove(ctx context.Context, p *syncPair) (syncAction, error) {
 }
 
 func (s *syncer) printResult() error {
-	s.fails.bar.end()
-	r, took := &s.result, time.Since(s.fails.bar.begun)
+	s.fails.bar.End()
+	r, took := &s.result, time.Since(s.fails.bar.Begun)
 	r.Failed, r.Seconds = s.fails.count, took.Seconds()
 	r.Changes = append([]syncChange{}, r.Changes...) // never null
 	slices.SortFunc(r.Changes, func(a, b syncChange) int { return strings.Compare(a.Path, b.Path) })

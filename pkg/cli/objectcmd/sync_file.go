@@ -122,7 +122,7 @@ func (s *syncer) uploadFile(ctx context.Context, p *syncPair) (syncAction, error
 		return uploaded, nil
 	}
 	// For a small file, a second read costs less than a second write.
-	opt, sum := client.PutOptions{Progress: s.fails.bar.add}, ""
+	opt, sum := client.PutOptions{Progress: s.fails.bar.Add}, ""
 	if in.size <= client.PieceSize {
 		if sum, err = s.sumOfFile(ctx, p); err != nil {
 			return "", err

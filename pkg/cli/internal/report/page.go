@@ -4,9 +4,9 @@ import (
 	"bytes"
 	_ "embed"
 	"encoding/base64"
-	"html/template"
+	"fmt"
+	"html"
 	"strings"
-	"sync"
 )
 
 // Page is a report. All of its text is plain text.
@@ -31,32 +31,105 @@ type Table struct {
 	Rows  [][]string
 }
 
-//go:embed page.html
-var pageText string
+//go:embed page.css
+var styleSheet string
 
-var pageTemplate = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("page").Funcs(template.FuncMap{"image": imageURL, "column": columnOf}).Parse(pageText))
-})
+// markup builds an HTML page. It does without html/template, which would keep the linker from removing unused methods.
+type markup struct{ bytes.Buffer }
+
+// add appends the tags, with each %s replaced by the next of the texts, escaped.
+func (m *markup) add(tags string, texts ...string) {
+	escaped := make([]any, len(texts))
+	for i, text := range texts {
+		escaped[i] = html.EscapeString(text)
+	}
+	fmt.Fprintf(m, tags, escaped...)
+}
 
 // HTML returns the page as a single file that loads nothing else and has no scripts.
 func (p *Page) HTML() ([]byte, error) {
-	var out bytes.Buffer
-	err := pageTemplate().Execute(&out, p)
-	return out.Bytes(), err
+	var m markup
+	m.add(`<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>%s</title>
+`, p.Title)
+	m.WriteString("<style>\n" + styleSheet + "</style>\n")
+	m.add("<main>\n<h1>%s</h1>\n", p.Title)
+	for i := range p.Sections {
+		if err := m.section(&p.Sections[i]); err != nil {
+			return nil, err
+		}
+	}
+	m.add("</main>\n</html>\n")
+	return m.Bytes(), nil
 }
 
-// imageURL returns a figure as a data URL, which lets the reader save it as an SVG file.
-func imageURL(f Figure) (template.URL, error) {
-	svg, err := f.Render("svg")
-	return template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(svg)), err
+func (m *markup) section(s *Section) error {
+	end := "</section>\n"
+	switch {
+	case s.Folded:
+		m.add("<details><summary>%s</summary>\n", s.Heading)
+		end = "</details>\n"
+	case s.Heading != "":
+		m.add("<section><h2>%s</h2>\n", s.Heading)
+	default:
+		m.add("<section>\n")
+	}
+	for _, paragraph := range s.Text {
+		m.add("<p>%s</p>\n", paragraph)
+	}
+	if err := m.figures(s.Figures); err != nil {
+		return err
+	}
+	if s.Table != nil {
+		m.table(s.Table)
+	}
+	if s.Code != "" {
+		m.add("<pre>%s</pre>\n", s.Code)
+	}
+	m.add(end)
+	return nil
 }
 
-type column struct {
-	Head string
-	Left bool
+// figures embeds each figure as a data URL, which lets the reader save it as an SVG file.
+func (m *markup) figures(figures []Figure) error {
+	if len(figures) == 0 {
+		return nil
+	}
+	m.add("<div class=\"figures\">\n")
+	for _, f := range figures {
+		svg, err := f.Render("svg")
+		if err != nil {
+			return err
+		}
+		m.add("<figure><img alt=\"%s by %s\" src=\"data:image/svg+xml;base64,%s\"><figcaption>%s</figcaption></figure>\n",
+			f.Y.Label, f.X.Label, base64.StdEncoding.EncodeToString(svg), f.Caption)
+	}
+	m.add("</div>\n")
+	return nil
 }
 
-func columnOf(t *Table, i int) (c column) {
-	c.Head, c.Left = strings.CutSuffix(t.Heads[i], "<")
-	return c
+func (m *markup) table(t *Table) {
+	heads, classes := make([]string, len(t.Heads)), make([]string, len(t.Heads))
+	for i, head := range t.Heads {
+		var left bool
+		if heads[i], left = strings.CutSuffix(head, "<"); left {
+			classes[i] = ` class="left"`
+		}
+	}
+	row := func(tag string, cells []string) {
+		m.add("<tr>")
+		for i, cell := range cells {
+			m.add("<"+tag+classes[i]+">%s</"+tag+">", cell)
+		}
+		m.add("</tr>\n")
+	}
+	m.add("<div class=\"table\"><table>\n")
+	row("th", heads)
+	for _, cells := range t.Rows {
+		row("td", cells)
+	}
+	m.add("</table></div>\n")
 }
