@@ -25,6 +25,7 @@ type disk struct {
 	crashes         int           // how often the process has crashed
 	uncleanStops    uint64        // number of unclean shutdowns, reported in store.Stats
 	failed          bool          // the disk reported an error, so the process must exit
+	decays          int           // how often PG metadata has been corrupted
 	corruptMetadata bool          // the metadata of some PG is corrupt
 	stale           bool          // the disk was rolled back, or is a clone
 	home            *Node         // the node that last ran an OSD from this disk, or that created it

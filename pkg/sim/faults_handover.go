@@ -48,7 +48,7 @@ func replaceActingSet(f *fault) {
 	away := func(o *Node) {
 		f.operator.command(nil, "osd down", "id", idOf(o))
 		f.operator.command(nil, "osd out", "id", idOf(o))
-		f.after(3*time.Second, 8*time.Second, func() { f.operator.command(nil, "osd in", "id", idOf(o)) })
+		f.after(3*time.Second, 8*time.Second, func() { f.markIn(o) })
 	}
 	f.leaveOnlyClients(acting[0], 3*time.Second, 9*time.Second)
 	away(acting[0])
@@ -113,7 +113,7 @@ func wipeLastReplica(f *fault) {
 				f.kill(o, 3*time.Second, 8*time.Second)
 				f.operator.command(nil, "osd down", "id", idOf(o))
 				f.operator.command(nil, "osd out", "id", idOf(o))
-				f.after(4*time.Second, 9*time.Second, func() { f.operator.command(nil, "osd in", "id", idOf(o)) })
+				f.after(4*time.Second, 9*time.Second, func() { f.markIn(o) })
 			})
 		}
 	}

@@ -127,24 +127,26 @@ func corruptPGMetadata(f *fault) {
 	f.budget.charge(f.budget.faultsOf(o)...) // the OSD may exit, and then its whole disk is replaced
 	f.operator.alert()
 	o.disk.corruptMetadata = true
+	o.disk.decays++
+	decays := o.disk.decays
 	c.w.Note(o.name, "decays", fmt.Sprintf("pg %v: %s", id, what))
 	f.after(0, time.Second, func() {
 		f.kill(o, 100*time.Millisecond, time.Second)
-		f.clearCorruptMetadata(o, o.disk)
+		f.clearCorruptMetadata(o, o.disk, decays)
 	})
 }
 
 // clearCorruptMetadata clears the flag that marks a disk's PG metadata as corrupt, once the node has stayed up long
 // enough to read all of its metadata. If the OSD is still running by then, the corrupt record must have been
-// overwritten before it was read.
-func (inj *injector) clearCorruptMetadata(o *Node, d *disk) {
+// overwritten before it was read. A later corruption clears the flag in its own time.
+func (inj *injector) clearCorruptMetadata(o *Node, d *disk, decays int) {
 	inj.c.w.After(4*time.Second, func() {
 		switch {
-		case o.disk != d:
+		case o.disk != d || d.decays != decays:
 		case o.Up() && !o.paused && !o.hung && !d.stuck:
 			d.corruptMetadata = false
 		default:
-			inj.clearCorruptMetadata(o, d)
+			inj.clearCorruptMetadata(o, d, decays)
 		}
 	})
 }

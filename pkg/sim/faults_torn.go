@@ -125,7 +125,7 @@ func (f *fault) endInterval(primary *Node, reached, missed []*Node) {
 		stop(missed...)
 		if spare := idOf(missed[0]); f.chance(50) {
 			f.operator.command(nil, "osd out", "id", spare)
-			f.after(3*time.Second, 8*time.Second, func() { f.operator.command(nil, "osd in", "id", spare) })
+			f.after(3*time.Second, 8*time.Second, func() { f.markIn(missed[0]) })
 		}
 		f.afterUnlessEnded(50*time.Millisecond, time.Second, func() { stop(pick(f.rand, reached...)) })
 	}

@@ -77,6 +77,13 @@ func (inj *injector) loseOSD(from int) {
 	inj.c.w.Note("nemesis", "ends", "no osd can be lost")
 }
 
+// markIn marks an OSD in again, unless the end of the faults has marked it out for good.
+func (f *fault) markIn(o *Node) {
+	if !f.c.faultsEnded || slices.Index(f.c.osds, o) != f.c.lost {
+		f.operator.command(nil, "osd in", "id", idOf(o))
+	}
+}
+
 // removeAnyOSD removes an OSD permanently while other faults continue (R9).
 func removeAnyOSD(f *fault) { f.remove(f.pickOSD()) }
 
