@@ -50,6 +50,7 @@ type ioBackend interface {
 	finalize(*write)        // completes the sub-write, just before it gets its version
 	release(*write)         // frees what finalize has charged, once the write or its interval has ended
 	isPushable(*write) bool // recovery can read what the write has stored, once it is durable on the primary
+	toleratesLack() bool    // a write can be recovered although one acting member could not apply it
 }
 
 // peeringBackend chooses the authoritative log and the members.

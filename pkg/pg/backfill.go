@@ -220,7 +220,7 @@ func (f *backfill) startScan(b *batch) {
 			return
 		}
 		b.ownObjects, b.haveOwn = items, true
-		f.noteMisnamed(items)
+		f.noteCorruptRecords(items)
 		f.compareBatch(b)
 	})
 }

@@ -78,7 +78,7 @@ func (e *erasurePrimary) reviewLog() {
 	pg, old := e.pg, e.pg.pri.group
 	pg.sometimes("pg peers again to undo writes in doubt")
 	if e.peering.hasLostFragileWrite() {
-		pg.logWarn("pg undoes writes that cannot be decoded without a lost OSD", "version", old.undecodable.String())
+		pg.logWarn("pg undoes writes that too few shards have", "version", old.undecodable.String())
 	}
 	pg.stop(wire.Interrupted.Errorf("pg %v is peering again", pg.cfg.PG))
 	pg.pri = newPrimary(pg, old.round+1)

@@ -103,15 +103,14 @@ func (p erasurePeering) chooseEnd(candidates []candidate, settled wire.PGVersion
 }
 
 // hasLostFragileWrite reports whether the PG last served with only k members, and an unsettled write of that interval
-// is undecodable because one of them is lost. Nobody can tell whether they acknowledged it, but undoing it restores the
-// version before it, which more members may have acknowledged (23.21, H156).
+// is undecodable because one of them is lost or could not apply it. Undoing it restores the version before it, which
+// more members may have acknowledged. After a loss, nobody can tell whether the write was acknowledged (23.21, H156).
 func (p erasurePeering) hasLostFragileWrite() bool {
 	v, iv := p.group.undecodable, p.own.intervalAt(p.own.info.HistoryLES)
 	if iv == nil || len(iv.Acting) > p.code().K || v.Epoch < iv.First || p.own.isSettled(v) || !p.own.log.has(v) {
 		return false
 	}
-	isGone := func(m wire.PGMember) bool { return isLost(p.m, m, iv.First) }
-	return len(p.unheard()) == 0 && slices.ContainsFunc(iv.Acting, isGone)
+	return len(p.unheard()) == 0
 }
 
 // heldBy returns the newest version up to which n distinct shards hold every unsettled write.

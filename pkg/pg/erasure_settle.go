@@ -77,22 +77,22 @@ func (s *settler) recoverDoubts() {
 		}
 		// Once no OSD is left to ask, an unfound object must not hold up the rest of the PG.
 		hopeless := s.recovery.isUnfound(k) && !unheard
-		if !isMarker(&e) && !hopeless && !slices.Contains(s.group.doubts, k) && !s.isSafe(k, behind, unheard) {
+		if !isMarker(&e) && !hopeless && !slices.Contains(s.group.doubts, k) && !s.isSafe(k, behind) {
 			s.group.doubts = append(s.group.doubts, k)
 		}
 	}
 }
 
 // isSafe reports whether the writes to an object may be settled, which drops the shards of its previous version.
-// behind is the number of acting OSDs that are missing the object, and unheard says whether an absent OSD may return.
+// behind is the number of acting OSDs that are missing the object.
 //
 // If min_size is k, the object may be on only k shards, and one of them may be corrupt. It then has to reach another
 // member first. If none can take it, it at least has to be decoded once.
-func (s *settler) isSafe(k store.Key, behind int, unheard bool) bool {
+func (s *settler) isSafe(k store.Key, behind int) bool {
 	switch holders := len(s.iv.Acting) - behind; {
 	case holders < int(s.iv.MinSize):
 		return false
-	case holders > s.code().K || behind == 0 && !unheard:
+	case holders > s.code().K:
 		return true
 	case behind > 0 && len(s.recovery.tooFullOSDs()) == 0:
 		return false
@@ -130,8 +130,8 @@ func (s *settler) tick() {
 	case s.group.inDoubt && s.peering.isActive():
 		s.peering.askUnheard()
 	case s.group.inDoubt || s.now.Mono < s.due():
-	case s.writes.storedOnActing() != s.group.settled:
-		s.settle(s.writes.storedOnActing())
+	case s.writes.mayBeSettled() != s.group.settled:
+		s.settle(s.writes.mayBeSettled())
 	}
 }
 

@@ -179,7 +179,7 @@ func omapSizeAfter(sizes map[string]int, t *store.Txn) (size omapSize) {
 // finalize lets a write settle the earlier ones that all acting OSDs have stored, and replaces its steps and payload
 // with those for the primary's own shard. The client's payload has been copied into the shards, so it is released.
 func (ws *erasureIO) finalize(w *write) {
-	if w.sub.Settled = ws.storedOnActing(); w.shards == nil {
+	if w.sub.Settled = ws.mayBeSettled(); w.shards == nil {
 		return
 	}
 	own := w.shards[ws.own.info.Shard-1]
@@ -188,6 +188,10 @@ func (ws *erasureIO) finalize(w *write) {
 	ws.recycle(w.op.bulk)
 	w.op.bulk, w.op.encoding = nil, nil
 }
+
+// toleratesLack is false with only k members. The next peering then undoes the write along with all later ones, so
+// those must not be acknowledged (23.21).
+func (ws *erasureIO) toleratesLack() bool { return len(ws.iv.Acting) > ws.code().K }
 
 // isPushable keeps a push from being decoded from shards that do not have the write yet.
 func (ws *erasureIO) isPushable(w *write) bool {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -167,10 +168,13 @@ func (c *localReplica) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, 
 	c.info.LastUpdate, c.info.LogTail = c.log.head(), c.log.tail
 }
 
+// neverServed is the WholeLES of a replica that was empty when its backfill started. No PG is active in epoch 1.
+const neverServed osdmap.Epoch = 1
+
 // restartBackfill marks the replica as incomplete from its first object on, and empties its missing set in memory.
 func (c *localReplica) restartBackfill() {
 	if !c.info.Incomplete && c.missing.len() == 0 && !c.unsure {
-		c.info.WholeLES = c.info.LES
+		c.info.WholeLES = max(c.info.LES, neverServed)
 	}
 	c.info.Incomplete, c.info.Cursor, c.missing = true, wire.Cursor{}, newMissing()
 }

@@ -101,7 +101,7 @@ type ordering interface {
 	completeWrites()                       // completes the writes that all acting OSDs now have
 	orderRevert(store.Key, *wire.SubWrite) // assigns a version to a write that gives up an unfound object
 	isHeldBack(store.Key) bool             // reports whether backfill or a scrub blocks writes to the object
-	storedOnActing() wire.PGVersion        // the newest entry that is durable on all acting OSDs
+	mayBeSettled() wire.PGVersion          // the newest entry that is durable on all acting OSDs, and will not be undone
 }
 
 // repairs is the interface through which the scrubber accesses recovery.

@@ -69,7 +69,7 @@ func (p *peering) bestSurvivor(all []candidate) (best candidate, ok bool) {
 // formerSurvivor is the last resort after bestSurvivor. It returns a backfill target that had every write that two
 // members acknowledged when its backfill started, or NoOSD. Backfill has only replaced objects with newer versions.
 func (p *peering) formerSurvivor() osdmap.OSDID {
-	best := candidate{osdmap.NoOSD, &wire.PGInfo{}}
+	best := candidate{osdmap.NoOSD, &wire.PGInfo{WholeLES: neverServed}}
 	for _, c := range p.replicas() {
 		if c.info.Incomplete && c.info.WholeLES > best.info.WholeLES {
 			best = c

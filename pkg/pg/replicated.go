@@ -38,6 +38,7 @@ func (replicatedIO) hasMemory() bool                  { return true }
 func (replicatedIO) finalize(*write)                  {}
 func (replicatedIO) release(*write)                   {}
 func (replicatedIO) isPushable(*write) bool           { return true }
+func (replicatedIO) toleratesLack() bool              { return true }
 
 // replicatedPeering keeps the whole of the newest log, because one replica is enough to recover a write. Members are
 // interchangeable, so any OSD can join at any time.

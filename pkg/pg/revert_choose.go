@@ -41,12 +41,16 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 			all = append(all, f)
 		}
 	}
-	if len(history) > 0 && history[0].Prior.IsZero() {
+	if none, ok := v.absenceOf(k, lost, history); ok {
 		// Older copies predate a removal, so they must not come back.
-		all = slices.DeleteFunc(all, func(f fallback) bool { return f.version.Compare(history[0].Version) < 0 })
-		all = append(all, fallback{history[0].Version, true, v.isUnacknowledged(history, lost)})
+		all = append(slices.DeleteFunc(all, func(f fallback) bool { return f.version.Compare(none.version) < 0 }), none)
 	}
 	slices.SortStableFunc(all, func(a, b fallback) int { return b.version.Compare(a.version) })
+	// Adopting a divergent write takes the unfound version away from the snapshots, while a safe older one costs nothing.
+	isSafeAndOlder := func(f fallback) bool { return f.safe && !f.absent && f.version.Compare(lost.need) < 0 }
+	if at := slices.IndexFunc(all, isSafeAndOlder); at > 0 && len(v.snaps()) > 0 {
+		all = slices.Concat(all[at:at+1], all[:at], all[at+1:])
+	}
 	switch at := slices.IndexFunc(all, func(f fallback) bool { return f.absent }); {
 	case mode == deleteOnRequest:
 		return []fallback{{absent: true, safe: at >= 0 && all[at].safe}}
@@ -56,6 +60,33 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 		all = all[:at]
 	}
 	return slices.DeleteFunc(all, func(f fallback) bool { return mode == revertIfSafe && !f.safe })
+}
+
+// absenceOf returns the state before an unfound object was last created, or false if there is no sign of one.
+func (v *reverter) absenceOf(k store.Key, lost *lostObject, history []wire.PGEntry) (fallback, bool) {
+	if len(history) > 0 && history[0].Prior.IsZero() {
+		return fallback{history[0].Version, true, v.isUnacknowledged(history, lost)}, true
+	}
+	// The creation may have been trimmed (9.5). A write starts only while no acting member is missing the object (7.6),
+	// so a member that has no copy shows that the writes since the creation were all in flight. That does not hold for a
+	// revert, and a client may have read an older copy that a member has.
+	need, results := lost.need, &v.own.results
+	revert, reverted := results.byAsker[revertAsker(k)]
+	isMemberWithOlder := func(c heldVersion) bool {
+		return !c.version.IsZero() && c.version.Compare(need) < 0 && v.hasActedSince(c.osd, need.Epoch)
+	}
+	if need.Seq >= unknownSeq || need.Compare(v.own.info.DupTail) <= 0 || reverted && revert.version.Compare(need) >= 0 ||
+		slices.ContainsFunc(lost.replicas, isMemberWithOlder) {
+		return fallback{}, false
+	}
+	return fallback{need, true, true}, v.hasWitnesses(need.Epoch, need.Epoch, lost, wire.PGVersion.IsZero)
+}
+
+// hasActedSince reports whether an OSD has been an acting member in or after an epoch.
+func (v *reverter) hasActedSince(id osdmap.OSDID, since osdmap.Epoch) bool {
+	return v.iv.isActing(id) || slices.ContainsFunc(v.own.info.Past, func(iv wire.PGInterval) bool {
+		return iv.Last >= since && (*interval)(&iv).isActing(id)
+	})
 }
 
 // fallbackOf returns the state that an OSD has of an unfound object, or false if it has none.

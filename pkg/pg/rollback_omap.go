@@ -357,8 +357,12 @@ func (tr *trimmer) mayBeSource(k store.Key, marks map[store.Key]error, missingBe
 	if !suspect || err != nil {
 		return suspect
 	}
-	// The entries that leave an object marked belong to no client, and neither does one that reverts to such a version.
-	if e := tr.own.lastLogged(k.Head()); e != nil && (e.Delete || e.Asker.GID != 0 && e.Asker.GID != math.MaxUint64) {
+	if tr.mayRevertToMark(k.Head()) {
+		tr.wanted = true
+		tr.queue.recovery.demand(k.Head())
+		return true
+	}
+	if e := tr.own.lastLogged(k.Head()); e != nil && !mayLeaveMark(e) {
 		return false
 	}
 	if tr.own.missing.has(k.Head()) && !tr.own.missing.has(k) {
@@ -367,6 +371,30 @@ func (tr *trimmer) mayBeSource(k store.Key, marks map[store.Key]error, missingBe
 	unread := tr.own.missing.has(k.Head()) || tr.own.missing.len() != missingBefore
 	tr.wanted = tr.wanted || unread
 	return unread
+}
+
+// mayLeaveMark reports whether a log entry may have left its object marked. Such an entry belongs to no client, and
+// neither does one that reverts to a marked version.
+func mayLeaveMark(e *wire.PGEntry) bool {
+	return !e.Delete && (e.Asker.GID == 0 || e.Asker.GID == math.MaxUint64)
+}
+
+// mayRevertToMark reports whether an object's last writes may be on only one disk, and follow a marked version. If
+// that disk is faulty, the object falls back to that version (5.17), whose rollback then needs its source again.
+func (tr *trimmer) mayRevertToMark(head store.Key) bool {
+	isMissing := tr.own.missing.has(head) || tr.group.isMissingOnMember(head)
+	isSafe := func(e *wire.PGEntry) bool {
+		return tr.own.wasReplicated(e.Version) || !isMissing && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0
+	}
+	if last := tr.own.lastLogged(head); last == nil || isSafe(last) {
+		return false
+	}
+	for _, e := range slices.Backward(tr.own.historyOf(head)) {
+		if mayLeaveMark(&e) || isSafe(&e) {
+			return mayLeaveMark(&e)
+		}
+	}
+	return false
 }
 
 // resumeAll continues the unfinished rollbacks that the trimmer's pass has found, whether or not a client needs them.

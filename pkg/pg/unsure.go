@@ -85,9 +85,11 @@ func (g *group) awaitedForComparison() []osdmap.OSDID {
 	return g.unaskedSince(0)
 }
 
-// noteMisnamed makes the primary unsure if one of its records has a corrupt key, which hides the record's object.
-func (f *backfill) noteMisnamed(items []store.Item) {
-	if !f.own.unsure && slices.ContainsFunc(items, func(it store.Item) bool { return it.Damaged && isMisnamed(it.Key, &f.pool) }) {
+// noteCorruptRecords makes the primary unsure if one of its records has a corrupt key, which hides the record's object.
+// Without other acting members any corrupt record counts, because only a former member can tell the object's version.
+func (f *backfill) noteCorruptRecords(items []store.Item) {
+	hidesObject := func(it store.Item) bool { return it.Damaged && (len(f.iv.Acting) == 1 || isMisnamed(it.Key, &f.pool)) }
+	if !f.own.unsure && slices.ContainsFunc(items, hidesObject) {
 		f.group.markUnsure(nil)
 	}
 }

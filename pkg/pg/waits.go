@@ -177,6 +177,8 @@ func (ws *writer) writeWaitsFor(o *operation) Waits {
 			return Waits{Text: "for its own disk to store an older write"}
 		case w.op == o:
 			return Waits{Text: "for the recovery of the object", OSDs: slices.Clone(w.missingOn)}
+		case !ws.backend.toleratesLack():
+			return Waits{Text: "for another OSD to join, because too few shards have an older write", OSDs: slices.Clone(w.missingOn)}
 		}
 	}
 	return ownDisk

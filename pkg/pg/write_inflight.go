@@ -53,6 +53,16 @@ func (ws *writer) storedOnActing() wire.PGVersion {
 	return low
 }
 
+// mayBeSettled is like storedOnActing, but stops at a write that the next peering may have to undo (23.21).
+func (ws *writer) mayBeSettled() wire.PGVersion {
+	if !ws.backend.toleratesLack() {
+		if at := slices.IndexFunc(ws.inFlight, func(w *write) bool { return !w.durableOnActing }); at >= 0 {
+			return earlier(ws.storedOnActing(), ws.inFlight[at].sub.Previous)
+		}
+	}
+	return ws.storedOnActing()
+}
+
 // completeOnAll returns the newest version through which every acting OSD has all objects on disk.
 func (ws *writer) completeOnAll() wire.PGVersion {
 	low := completeUpto(ws.durableHead(), &ws.own.missing)

@@ -144,6 +144,47 @@ seconds: 7`),
 		o:   Options{Seed: 124, Mixed: true},
 	},
 	{
+		was: "the primary waited for the recovery of an object that a backfill target had since removed",
+		o:   Options{Seed: 21654, Mixed: true},
+	},
+	{
+		was: "an empty backfill target did not prove that an interval had never been active, so the PG stayed incomplete",
+		o:   Options{Seed: 3103, Mixed: true},
+	},
+	{
+		was:     "a write that one of k members could not apply was settled, which destroyed the acknowledged version",
+		o:       Options{Seed: 13837, Mixed: true},
+		reaches: "pg peers again to undo writes in doubt",
+	},
+	{
+		was:     "a write on k shards was settled without being decoded, because every OSD had replied",
+		o:       Options{Seed: 24115, Mixed: true},
+		reaches: "pg peers again to undo writes in doubt",
+	},
+	{
+		was:     "the creation of an unfound object had been trimmed, so a revert brought back a copy from before its removal",
+		o:       Options{Seed: 4249, Mixed: true},
+		reaches: "pg resolves an unfound object by itself",
+	},
+	{
+		was:     "a divergent revert was adopted although an older version was safe, so snapshots lost that version",
+		o:       Options{Seed: 18548, Mixed: true},
+		reaches: "pg resolves an unfound object by itself",
+	},
+	{
+		was:     "the source of a rollback was trimmed, and a revert to the middle of that rollback then removed the object",
+		o:       Options{Seed: 19992, Mixed: true},
+		reaches: "pg resolves an unfound object by itself",
+	},
+	{
+		was: "simulator: an OSD was marked in after it had been lost for good",
+		o:   Options{Seed: 9206, Mixed: true},
+	},
+	{
+		was: "simulator: the end of one fault in a PG's metadata also ended the next one",
+		o:   Options{Seed: 10514, Mixed: true},
+	},
+	{
 		was: "checker: an OSD that had announced its shutdown but was still running was assumed to serve under its old lease",
 		o: Options{Seed: 409000072, Seconds: 17, Scenario: soaked("loaded",
 			"all ask bereave churn decay disk double flap grow hang hles late link mute omap out pair recreate refuse rot scrub stop swizzle turn twin")},

@@ -87,6 +87,7 @@ type PGInfo struct {
 	// Held is the version up to which this shard has the data of every unsettled write. Set only in messages.
 	Held PGVersion `cbor:"31,keyasint,omitzero"`
 	// WholeLES is the LES that an incomplete replica had when its backfill started, if it had every object then.
+	// It is 1 if the replica had never been activated.
 	WholeLES osdmap.Epoch `cbor:"32,keyasint,omitzero"`
 }
 
