@@ -2,14 +2,12 @@ package page
 
 import (
 	"fmt"
-	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 
-	"zeph/pkg/play"
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
@@ -184,8 +182,7 @@ cluster: {mons: 3, osds: 6, hosts: 3, racks: 2, pg_num: 32}
 settings: {balancer_interval: 1s, target_max_misplaced_ratio: 100 %}
 workload: {writers: 1, readers: 1, objects: 64, think: 20ms}
 `}
-	server := httptest.NewServer(play.NewServer(lesson))
-	defer server.Close()
+	server := serveSimulator(t, lesson)
 	p := newTab(t, 1366, 768)
 	p.open(server.URL + "#lesson=quick&t=2")
 	eval[any](p, `document.querySelector('#player [aria-label^=speed]').click()`)

@@ -1,21 +1,18 @@
 package page
 
 import (
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 
 	"zeph/pkg/page"
-	"zeph/pkg/play"
 )
 
 // TestWrongAddress opens URLs with invalid parameters. The web UI must display a notice that explains what it shows
 // instead.
 func TestWrongAddress(t *testing.T) {
-	server := httptest.NewServer(play.NewServer())
-	defer server.Close()
+	server := serveSimulator(t)
 	recording := record(t, page.About{Name: "lab"}, sick.frame(1000))
 	for _, c := range []struct {
 		address string
@@ -50,8 +47,7 @@ func TestWrongAddress(t *testing.T) {
 // TestLinkToALaterMoment opens a link to a point in time that the simulator takes a long time to reach. The web UI must
 // show that it is seeking, and the Space key must stop it.
 func TestLinkToALaterMoment(t *testing.T) {
-	server := httptest.NewServer(play.NewServer())
-	defer server.Close()
+	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
 	p.do(chromedp.Navigate(server.URL + "#t=90000"))
 	p.wait(`document.querySelector('h1')?.innerText === 'Simulating until 90000 s' && parseFloat(document.querySelector('.clock').innerText) > 1`)

@@ -1,20 +1,17 @@
 package page
 
 import (
-	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
 
-	"zeph/pkg/play"
 	"zeph/pkg/scenario"
 )
 
 // TestShardsAndDegradedRead opens the lesson on erasure coding at a moment when osd.1 and osd.2 are stopped and clients
 // are served from the four remaining shards.
 func TestShardsAndDegradedRead(t *testing.T) {
-	server := httptest.NewServer(play.NewServer())
-	defer server.Close()
+	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
 	p.open(server.URL + "#lesson=erasure-coding&t=19&pg=1.0")
 	p.wait(`document.querySelector('.decoding')`)
@@ -40,11 +37,10 @@ func TestShardsAndDegradedRead(t *testing.T) {
 
 // TestNewErasurePools adds two erasure pools to a cluster like a new lab, and checks that the shard numbers stay legible.
 func TestNewErasurePools(t *testing.T) {
-	server := httptest.NewServer(play.NewServer(scenario.Lesson{Name: "lab", Look: []string{}, Text: `
+	server := serveSimulator(t, scenario.Lesson{Name: "lab", Look: []string{}, Text: `
 cluster: {mons: 1, osds: 6, hosts: 3, racks: 2, pg_num: 32}
 workload: {writers: 1, objects: 64}
-`}))
-	defer server.Close()
+`})
 	p := newTab(t, 1366, 768)
 	p.open(server.URL + "#lesson=lab&t=2")
 	eval[any](p, `document.querySelector('#player [aria-label^=speed]').click()`)

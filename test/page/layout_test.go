@@ -2,7 +2,6 @@ package page
 
 import (
 	"fmt"
-	"net/http/httptest"
 	"testing"
 
 	"github.com/chromedp/cdproto/input"
@@ -10,15 +9,13 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/page"
-	"zeph/pkg/play"
 	"zeph/pkg/status"
 )
 
 // TestPointerAndTouch checks that hovering over an action shows a preview. On a phone, tapping must bring the selection
 // into view, and an action must ask for confirmation with the same preview.
 func TestPointerAndTouch(t *testing.T) {
-	server := httptest.NewServer(play.NewServer())
-	defer server.Close()
+	server := serveSimulator(t)
 	p := newTab(t, 1366, 768)
 	p.open(server.URL + "#t=1&osd=3")
 	x, y := p.middle(button(".faults", "Drain"))

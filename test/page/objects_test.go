@@ -7,7 +7,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -17,7 +16,6 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"zeph/pkg/play"
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
@@ -151,8 +149,7 @@ func storeAndFollow(p *tab, limit int) {
 // TestObjectsInSimulator exercises the object actions on a simulated cluster, and checks that a run with uploads can be
 // reproduced from its scenario.
 func TestObjectsInSimulator(t *testing.T) {
-	server := httptest.NewServer(play.NewServer())
-	defer server.Close()
+	server := serveSimulator(t)
 	p := newTab(t, 1366, 768)
 	p.open(server.URL + "#t=2")
 	storeAndFollow(p, 4<<20)

@@ -18,11 +18,34 @@ func judged(p *tab) string {
 	return p.text("dialog pre")
 }
 
+// serveSimulator starts the simulator's server. It outlives the tabs that are opened after it.
+func serveSimulator(t *testing.T, lessons ...scenario.Lesson) *httptest.Server {
+	server := httptest.NewServer(play.NewServer(lessons...))
+	t.Cleanup(server.Close)
+	return server
+}
+
+// TestSimulatorStops stops the server under a running page. Playback and each control must report that.
+func TestSimulatorStops(t *testing.T) {
+	server := serveSimulator(t)
+	p := newTab(t, 1440, 900)
+	p.open(server.URL)
+	server.Close()
+	p.says("#outcome.error", "^The simulator failed: ")
+	p.wait(`document.querySelector('.play').ariaLabel === 'play'`)
+	for _, control := range []string{`document.querySelector('[data-osd="3"] .name')`,
+		button("header", "copy as scenario"), button("header", "check run"), button("header", "restart")} {
+		p.click("#outcome")
+		p.wait(`document.querySelector('#outcome.idle')`)
+		eval[any](p, control+".click()")
+		p.says("#outcome.error", "^The simulator failed: ")
+	}
+}
+
 // TestCopiedScenarioHasTheHashOfThePage injects faults into a simulated cluster through the web UI, one of them after
 // rewinding the timeline. The scenario file copied from the UI must reproduce the run.
 func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
-	server := httptest.NewServer(play.NewServer())
-	defer server.Close()
+	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
 	p.open(server.URL)
 	fault := func(osd, button string) {
@@ -68,8 +91,7 @@ func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 // TestLessonHasTheHashOfTheCommandLine plays a shipped scenario to its end in the web UI, without injecting anything.
 // The trace hash must match the hash of a command-line run.
 func TestLessonHasTheHashOfTheCommandLine(t *testing.T) {
-	server := httptest.NewServer(play.NewServer())
-	defer server.Close()
+	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
 	p.open(server.URL + "#lesson=kill-two-of-three&t=30")
 	p.wait(`document.querySelector('.clock').innerText === '30.00 s'`)

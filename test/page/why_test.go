@@ -2,7 +2,6 @@ package page
 
 import (
 	"fmt"
-	"net/http/httptest"
 	"slices"
 	"testing"
 
@@ -10,14 +9,12 @@ import (
 
 	"zeph/internal/lessons"
 	"zeph/pkg/page"
-	"zeph/pkg/play"
 )
 
 // TestWhy goes from the simulator's menu to the recorded lessons, and steps through each of them. Every caption must
 // come up, and the cause must not show before its step.
 func TestWhy(t *testing.T) {
-	server := httptest.NewServer(play.NewServer())
-	defer server.Close()
+	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
 	p.open(server.URL + "#play=0")
 	if value := eval[string](p, `document.querySelector('header select').lastChild.value`); value != "why" {

@@ -1,16 +1,12 @@
 package page
 
 import (
-	"net/http/httptest"
 	"testing"
-
-	"zeph/pkg/play"
 )
 
 // TestZones opens a lesson with zones, partitions a whole zone from its panel, and heals it.
 func TestZones(t *testing.T) {
-	server := httptest.NewServer(play.NewServer())
-	defer server.Close()
+	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
 	p.open(server.URL + "#lesson=three-zones&t=2")
 	p.wait(`document.querySelector('[data-bucket=z1]')?.textContent === 'zone z1'`)

@@ -5,6 +5,7 @@ import { openDialog, textToCopy } from './dialog.js'
 import { h } from './dom.js'
 import { engineOf } from './engine.js'
 import { History } from './history.js'
+import { messageOf } from './query.js'
 import { clock, count, duration, sentence } from './words.js'
 
 /**
@@ -89,7 +90,7 @@ class Simulator {
    */
   async advance(ms) {
     if (this.#ended || ms * 1000 < this.#now + resolution * 1000) return ms
-    await this.#inTurn(async () => {
+    await this.#attempt(async () => {
       this.#now = await this.call('advance', Math.round(ms) * 1000, budget)
       await this.#look()
     })
@@ -128,7 +129,7 @@ class Simulator {
   /** @param {string} pg */
   watch(pg) {
     this.#watched = pg
-    this.#inTurn(async () => {
+    this.#attempt(async () => {
       if (this.#ended) return
       const page = this.#page
       const present = page && !page.past
@@ -174,6 +175,18 @@ class Simulator {
     const done = this.#queue.then(work)
     this.#queue = done.catch(() => {})
     return done
+  }
+
+  /**
+   * attempt is inTurn for work whose caller cannot handle an error. It pauses, and shows the error in the status line.
+   * @param {() => Promise<void>} work
+   */
+  #attempt(work) {
+    return this.#inTurn(work).catch(error => {
+      if (!this.#page) return
+      this.#page.playing = false
+      this.#page.report('error', `The simulator failed: ${messageOf(error)}. If its server has stopped, start it and reload this page`)
+    })
   }
 
   /** @param {Taken} taken */
@@ -262,7 +275,7 @@ class Simulator {
   }
 
   async #undo() {
-    await this.#inTurn(async () => {
+    await this.#attempt(async () => {
       const page = this.#page
       if (!page || !this.#replaced) return
       const { taken, history, at } = this.#replaced
@@ -285,7 +298,7 @@ class Simulator {
       this.#page.outcome = null
       this.#page.playing = false // stops any fast-forward
     }
-    await this.#inTurn(async () => {
+    await this.#attempt(async () => {
       this.#lesson = lesson
       this.#seed = seed
       this.#replaced = null
@@ -297,15 +310,17 @@ class Simulator {
   }
 
   async #copy() {
-    const yaml = this.#ended || (await this.call('done')).yaml
-    openDialog('This run as a scenario',
-      h('p', {}, 'Save it as FILE. To repeat this run from the command line:'),
-      textToCopy(`zeph sim run --seed ${this.#seed} --scenario FILE`),
-      textToCopy(yaml))
+    await this.#attempt(async () => {
+      const yaml = this.#ended || (await this.call('done')).yaml
+      openDialog('This run as a scenario',
+        h('p', {}, 'Save it as FILE. To repeat this run from the command line:'),
+        textToCopy(`zeph sim run --seed ${this.#seed} --scenario FILE`),
+        textToCopy(yaml))
+    })
   }
 
   async #judge() {
-    await this.#inTurn(async () => {
+    await this.#attempt(async () => {
       const page = this.#page
       if (page) page.playing = false
       const { yaml } = await this.call('done')
