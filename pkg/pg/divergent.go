@@ -43,6 +43,23 @@ func (c *localReplica) noteDivergentRemovals(divergent []wire.PGEntry, changed m
 	}
 }
 
+// reportRemoval amends the reply to a pull if this replica has no copy because of a write after the needed version.
+// Otherwise it would seem never to have had that version (H161). A stray still has the removal in its log.
+func (c *localReplica) reportRemoval(k store.Key, need wire.PGVersion, p *wire.PGPush) {
+	if !p.Absent || !p.Have.IsZero() {
+		return
+	}
+	var removal wire.PGVersion
+	if m := c.missing.need[k]; m.Have.Compare(m.Need) > 0 {
+		removal = m.Have
+	} else if e := c.lastLogged(k); e != nil && e.Delete {
+		removal = e.Version
+	}
+	if removal.Compare(need) > 0 {
+		p.Have, p.Delete = removal, true
+	}
+}
+
 // resolveUnchecked has the backend compare the objects that a log merge marked Unchecked with the store, a slice at a
 // time, and then runs the callback. Those that the local store cannot restore stay missing.
 func (c *localReplica) resolveUnchecked(then func()) {

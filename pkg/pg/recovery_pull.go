@@ -88,6 +88,7 @@ func (rec *recovery) readOwnPart(tr *transfer) {
 		rec.read(rec.partReader(tr.source.key, tr.source.version, at), func(res any) {
 			push, got := &wire.PGPush{Part: at.number}, res.(*partRead)
 			got.fill(push)
+			rec.own.reportRemoval(tr.source.key, tr.source.version, push)
 			switch {
 			case rec.findTransfer(tr.key, nil) != tr:
 			case got.corrupt && at.number == 0: // a corrupt record does not show that this OSD ever had the version
@@ -180,7 +181,7 @@ func (rec *recovery) skipSource(tr *transfer, p *wire.PGPush) {
 		tr.tried = append(tr.tried, id)
 	}
 	if p.Absent && (q == nil || q.paged || !p.Have.IsZero()) { // an older release does not say what it has
-		tr.replicas = append(tr.replicas, heldVersion{id, p.Have})
+		tr.replicas = append(tr.replicas, heldVersion{id, p.Have, p.Delete})
 	}
 	switch {
 	case !tr.isPlain() || q == nil || !q.isMember() || q.target || q.missing.has(k):

@@ -37,7 +37,7 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 	history := v.own.historyOf(k)
 	var all []fallback
 	for _, c := range lost.replicas {
-		if f, ok := v.fallbackOf(k, c, lost, history); ok && !slices.Contains(all, f) {
+		if f, ok := v.fallbackOf(c, lost, history); ok && !slices.Contains(all, f) {
 			all = append(all, f)
 		}
 	}
@@ -46,9 +46,10 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 		all = append(slices.DeleteFunc(all, func(f fallback) bool { return f.version.Compare(none.version) < 0 }), none)
 	}
 	slices.SortStableFunc(all, func(a, b fallback) int { return b.version.Compare(a.version) })
-	// Adopting a divergent write takes the unfound version away from the snapshots, while a safe older one costs nothing.
+	// Adopting a divergent write takes the unfound version away from the snapshots between the two, while a safe older one
+	// costs nothing. Without such a snapshot the divergent write is safer, because a witness may have lost writes (H162).
 	isSafeAndOlder := func(f fallback) bool { return f.safe && !f.absent && f.version.Compare(lost.need) < 0 }
-	if at := slices.IndexFunc(all, isSafeAndOlder); at > 0 && len(v.snaps()) > 0 {
+	if at := slices.IndexFunc(all, isSafeAndOlder); at > 0 && v.isInSnapshot(cloneKey(k, lost.need), all[0].version) {
 		all = slices.Concat(all[at:at+1], all[:at], all[at+1:])
 	}
 	switch at := slices.IndexFunc(all, func(f fallback) bool { return f.absent }); {
@@ -90,17 +91,10 @@ func (v *reverter) hasActedSince(id osdmap.OSDID, since osdmap.Epoch) bool {
 }
 
 // fallbackOf returns the state that an OSD has of an unfound object, or false if it has none.
-func (v *reverter) fallbackOf(k store.Key, c heldVersion, lost *lostObject, history []wire.PGEntry) (fallback, bool) {
-	f := fallback{version: c.version}
+func (v *reverter) fallbackOf(c heldVersion, lost *lostObject, history []wire.PGEntry) (fallback, bool) {
+	f := fallback{version: c.version, absent: c.removed || c.version.IsZero()}
 	if lost.need.Seq >= unknownSeq { // nothing shows whether the copy is current
-		return f, !c.version.IsZero()
-	}
-	if c.version.IsZero() { // see noteDivergentRemovals
-		m := v.own.missing.need[k]
-		if q := v.group.peerOf(c.osd); q != nil {
-			m = q.missing.need[k]
-		}
-		f.version, f.absent = m.Have, true
+		return f, !f.absent
 	}
 	// A version above the needed one is divergent. Its primary had every earlier acknowledged write, and the log shows
 	// that none has followed.
@@ -138,7 +132,15 @@ func (c *localReplica) historyOf(k store.Key) (history []wire.PGEntry) {
 func (v *reverter) isUnacknowledged(writes []wire.PGEntry, lost *lostObject) bool {
 	first := writes[0].Version
 	predates := func(held wire.PGVersion) bool { return held.Compare(first) < 0 }
-	return v.hasWitnesses(first.Epoch, first.Epoch, lost, predates)
+	// Unless that write was a creation or a revert, every member had the object when it started (7.6). One that has no
+	// copy now has removed it since, and backfill may have replaced the log that showed this (H161).
+	proof, iv := *lost, v.own.intervalAt(first.Epoch)
+	if iv != nil && !writes[0].Prior.IsZero() && writes[0].Asker != revertAsker(v.own.keyOf(writes[0].Object)) {
+		proof.replicas = slices.DeleteFunc(slices.Clone(lost.replicas), func(c heldVersion) bool {
+			return c.version.IsZero() && (*interval)(iv).isActing(c.osd)
+		})
+	}
+	return v.hasWitnesses(first.Epoch, first.Epoch, &proof, predates)
 }
 
 // hasWitnesses reports whether each interval from the epoch since on has a member whose version of an unfound object

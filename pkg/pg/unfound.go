@@ -22,6 +22,7 @@ type lostObject struct {
 type heldVersion struct {
 	osd     osdmap.OSDID
 	version wire.PGVersion
+	removed bool // version is a divergent removal
 }
 
 // markUnfound records that no reachable OSD has an object. Operations on the object block (5.10).

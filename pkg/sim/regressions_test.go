@@ -177,6 +177,11 @@ seconds: 7`),
 		reaches: "pg resolves an unfound object by itself",
 	},
 	{
+		was:     "an OSD without a copy, which a divergent write had removed, seemed to prove that no write was acknowledged",
+		o:       Options{Seed: 12654, Mixed: true},
+		reaches: "pg resolves an unfound object by itself",
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},

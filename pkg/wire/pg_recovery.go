@@ -36,7 +36,8 @@ type PGPush struct {
 	// Urgent is true if a client is waiting for the object. The receiver then applies a higher fullness limit than for
 	// ordinary recovery.
 	Urgent bool `cbor:"21,keyasint,omitzero"`
-	// With Absent: the version that the replica has instead; zero: none. Releases up to 0.3 never set it.
+	// With Absent: the version that the replica has instead; zero: none. If Delete is also set, it is a later write that
+	// has removed the replica's copy. Releases up to 0.3 never set it.
 	Have PGVersion `cbor:"22,keyasint,omitzero"`
 }
 
