@@ -102,7 +102,7 @@ type replicatedRecovery struct{ *recovery }
 
 func (rec replicatedRecovery) bundle(tr *transfer, q *peer) bool { return rec.tryBundle(tr, q) }
 func (rec replicatedRecovery) mayRejoin(q *peer) bool            { return rec.group.canCatchUp(q) }
-func (rec replicatedRecovery) readsNeedTwoReplicas() bool        { return rec.iv.MinSize >= 2 }
+func (rec replicatedRecovery) readsNeedTwoReplicas() bool        { return true }
 func (rec replicatedRecovery) mayRevert(k store.Key) bool        { return !k.IsClone() } // older ones may be partial
 
 func (rec replicatedRecovery) preparePart(tr *transfer, p *wire.PGPush, bulk []byte, then func([]byte)) {

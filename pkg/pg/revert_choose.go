@@ -37,7 +37,9 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 	history := v.own.historyOf(k)
 	var all []fallback
 	for _, c := range lost.replicas {
-		if f, ok := v.fallbackOf(c, lost, history); ok && !slices.Contains(all, f) {
+		f, ok := v.fallbackOf(c, lost, history)
+		f.safe = f.safe && !v.mayChangeSnapshot(k, lost, f)
+		if ok && !slices.Contains(all, f) {
 			all = append(all, f)
 		}
 	}
@@ -61,6 +63,22 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 		all = all[:at]
 	}
 	return slices.DeleteFunc(all, func(f fallback) bool { return mode == revertIfSafe && !f.safe })
+}
+
+// mayChangeSnapshot reports whether adopting a divergent write would put it into a snapshot in which a client may have
+// seen the unfound version. That takes an OSD that served alone: a second member would have had that version (H165).
+func (v *reverter) mayChangeSnapshot(k store.Key, lost *lostObject, f fallback) bool {
+	if k.IsClone() || f.version.Compare(lost.need) <= 0 {
+		return false
+	}
+	current := wire.PGInterval{Last: v.Epoch(), Acting: v.iv.Acting, Wrote: !v.iv.isBelowMinSize()}
+	return slices.ContainsFunc(append(slices.Clone(v.own.info.Past), current), func(iv wire.PGInterval) bool {
+		hasOther := func(c heldVersion) bool {
+			return c.osd == iv.Acting[0].OSD && !c.version.IsZero() && c.version != lost.need
+		}
+		return iv.Wrote && len(iv.Acting) == 1 && !slices.ContainsFunc(lost.replicas, hasOther) &&
+			v.isInSnapshot(cloneKey(k, f.version), wire.PGVersion{Epoch: iv.Last})
+	})
 }
 
 // absenceOf returns the state before an unfound object was last created, or false if there is no sign of one.

@@ -318,7 +318,7 @@ func (s *scrubber) finish() {
 	}
 	s.group.historyChanged()
 	var t store.Txn
-	if s.repair {
+	if s.repair && s.group.isComparisonConclusive() {
 		s.group.replicasCompared(&t, left)
 	}
 	s.own.putInfo(&t)

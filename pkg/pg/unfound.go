@@ -160,7 +160,8 @@ func (rec *recovery) awaitsSecondReplica(k store.Key) bool {
 		if q.activated && !missing && !isBeyondCursor(q.info, k) {
 			return false
 		}
-		waits = waits || !q.target && !(rec.isTooFull(q) && rec.own.wasReplicated(m.Need))
+		needed := rec.iv.MinSize >= 2 || rec.own.wasActingAt(q.id, m.Need.Epoch) // min_size 1 accepts writes on one disk
+		waits = waits || needed && !q.target && !(rec.isTooFull(q) && rec.own.wasReplicated(m.Need))
 	}
 	if waits {
 		rec.demand(k)
@@ -184,8 +185,7 @@ func (rec *recovery) listingAwaitsReplicas() bool {
 	waiting := 0
 	for _, q := range acting {
 		for _, k := range q.missing.keys {
-			iv := rec.own.intervalAt(q.missing.need[k].Need.Epoch)
-			if iv == nil || !slices.Contains(osdsOf(iv.Acting), q.id) || rec.isTooFull(q) || !rec.awaitsSecondReplica(k) {
+			if !rec.own.wasActingAt(q.id, q.missing.need[k].Need.Epoch) || rec.isTooFull(q) || !rec.awaitsSecondReplica(k) {
 				continue
 			}
 			if waiting++; waiting == bundleObjects {
@@ -194,6 +194,12 @@ func (rec *recovery) listingAwaitsReplicas() bool {
 		}
 	}
 	return waiting > 0
+}
+
+// wasActingAt reports whether an OSD is known to have been an acting member in an epoch of a past interval.
+func (c *localReplica) wasActingAt(id osdmap.OSDID, e osdmap.Epoch) bool {
+	iv := c.intervalAt(e)
+	return iv != nil && (*interval)(iv).isActing(id)
 }
 
 // intervalAt returns the past interval that contains an epoch, or nil if the replica knows none.

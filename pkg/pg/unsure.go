@@ -106,6 +106,13 @@ func (g *group) markUnsure(q *peer) {
 	g.compared = false
 }
 
+// isComparisonConclusive reports whether a scrub of the acting members reveals the objects that one of them has lost. A
+// primary that scrubs alone learns nothing, so its scrub settles the question only if no other replica exists (H163).
+func (g *group) isComparisonConclusive() bool {
+	hasReplica := func(q *peer) bool { return q.isMember() || q.info != nil && !q.hasNoReplica }
+	return len(g.iv.Acting) > 1 || len(g.awaitedForComparison()) == 0 && !slices.ContainsFunc(g.peers, hasReplica)
+}
+
 // replicasCompared records that a scrub has repaired the replicas as far as possible. left is the number of objects
 // that are still inconsistent.
 func (g *group) replicasCompared(t *store.Txn, left uint64) {

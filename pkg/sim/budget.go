@@ -38,6 +38,8 @@ type diskFault struct {
 	disk   osdmap.UUID // tells a replaced disk from its successor
 	span   store.Span  // the PG, including any children that it has since split into
 	object string      // the only object that the fault affects; empty if it affects all
+	// The object's record is corrupt, so the disk can no longer vouch for the absence of any object in the PG (8.5).
+	inRecord bool
 }
 
 // overlaps reports whether two faults can affect the same object.
@@ -108,7 +110,11 @@ func (b *budget) affords(faults ...diskFault) bool {
 
 // exposes reports whether a fault hits a disk that has served an object without redundancy.
 func (b *budget) exposes(f *diskFault, object string) bool {
-	return slices.Contains(b.of(object).fragileOn, f.disk) && b.affects(f, object)
+	if !slices.Contains(b.of(object).fragileOn, f.disk) {
+		return false
+	}
+	isRemoved := b.ledger.acked[object].removed || b.ledger.mayHaveBeenRemoved(object)
+	return b.affects(f, object) || f.inRecord && isRemoved && f.span.Has(b.c.keyOf(object))
 }
 
 // mayFail reports whether a random fault may hit an OSD's whole disk.

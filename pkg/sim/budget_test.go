@@ -46,6 +46,23 @@ func TestBudget(t *testing.T) {
 	}
 }
 
+// TestRemovalsOnOneDisk checks that a corrupt record affects another object only if that disk alone has removed it.
+func TestRemovalsOnOneDisk(t *testing.T) {
+	t.Parallel()
+	for inRecord, want := range map[bool][]string{false: nil, true: {"reg.1"}} {
+		run := idleCluster(t)
+		c, b := run.c, run.budget
+		run.ledger.acked["reg.1"], run.ledger.acked["reg.2"] = ackedWrite{removed: true}, ackedWrite{removed: true}
+		b.of("reg.1").fragileOn, b.of("reg.3").fragileOn = c.stores[:1], c.stores[:1]
+		f := b.faultOf(c.osds[0], c.pgAt(0), "reg.0")
+		f.inRecord = inRecord
+		b.charge(f)
+		if got := slices.DeleteFunc(slices.Clone(c.names), func(name string) bool { return !b.isBeyond(name) }); !slices.Equal(got, want) {
+			t.Errorf("inRecord %v: beyond the budget: %v, want %v", inRecord, got, want)
+		}
+	}
+}
+
 // TestCoveredWrites checks what an object may return after it has lost a write that had no redundancy.
 func TestCoveredWrites(t *testing.T) {
 	t.Parallel()

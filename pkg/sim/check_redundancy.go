@@ -102,7 +102,9 @@ func (ck *redundancyChecker) checkRedundancy(pgid osdmap.PGID, p *pg.PG, acked [
 			// chunk. That can happen here when recovery completes a newer write that was interrupted.
 			info, err := ck.c.osds[m.OSD].Store().Stat(ck.c.keyOf(w.object))
 			if err != nil || info.Version != (store.Version{}) && info.Version.Compare(store.Version(w.version)) < 0 {
-				report(fmt.Sprintf("%v is acting without %v of %s", m.OSD, w.version, w.object), w.object)
+				if !ck.isSuperseded(pgid, iv.First) {
+					report(fmt.Sprintf("%v is acting without %v of %s", m.OSD, w.version, w.object), w.object)
+				}
 				return
 			}
 		}
@@ -113,4 +115,15 @@ func (ck *redundancyChecker) checkRedundancy(pgid osdmap.PGID, p *pg.PG, acked [
 	if state := p.State(); status.HasState(state, "degraded") && !mayStall {
 		report("it is "+state, "")
 	}
+}
+
+// isSuperseded reports whether a PG has been active in a later interval. A partitioned primary does not hear of that,
+// and its members are no longer acting, so they may have removed their replicas. The later interval is checked instead.
+func (ck *redundancyChecker) isSuperseded(pgid osdmap.PGID, interval osdmap.Epoch) bool {
+	for id := range ck.c.osds {
+		if h := ck.c.pgHistory(id, pgid); h != nil && h.HistoryLES > interval {
+			return true
+		}
+	}
+	return false
 }

@@ -71,6 +71,8 @@ func (inj *injector) corrupt(o *Node, key store.Key, corrupt corruptFunc) bool {
 	if !inj.budget.affords(f) || !corrupt(o.Store(), key) {
 		return false
 	}
+	_, err := o.Store().Stat(key)
+	f.inRecord = err != nil
 	inj.budget.charge(f)
 	inj.budget.corrupted = append(inj.budget.corrupted, corruptObject{o, key, key.Name})
 	if _, err := o.Store().Stat(corruptKey(key)); !errors.Is(err, store.ErrNotFound) {

@@ -182,6 +182,18 @@ seconds: 7`),
 		reaches: "pg resolves an unfound object by itself",
 	},
 	{
+		was: "with min_size 1, a listing showed an interrupted write that one of two members had, and that was then given up",
+		o:   Options{Seed: 15686, Mixed: true},
+	},
+	{
+		was: "an interrupted write was adopted into a snapshot that a lone OSD had served without it",
+		o:   Options{Seed: 19392, Mixed: true},
+	},
+	{
+		was: "checker: a corrupt key undid the removals that one disk had acknowledged, and the verdict did not name the budget",
+		o:   Options{Seed: 8845, Mixed: true},
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},
@@ -262,6 +274,23 @@ func TestLaterWritesAreNotRequired(t *testing.T) {
 		if run.checkers.replicas.checkActivation(0, id, p, []write{{"reg.0", ackedWrite{version: v}}}); len(run.findings.violations) != want {
 			t.Errorf("a write at %v, in e%d: %v", v, p.Epoch(), run.findings.violations)
 		}
+	}
+}
+
+// TestOnlyTheNewestIntervalIsActing checks that I11 blames the members of an interval for lacking a write until the PG
+// has been active in a later one.
+func TestOnlyTheNewestIntervalIsActing(t *testing.T) {
+	t.Parallel()
+	run := idleCluster(t)
+	id, ck := run.c.pgAt(0), run.checkers.replicas.redundancy
+	p := run.c.osdCore(0).PG(id)
+	absent := []write{{"reg.0", ackedWrite{version: wire.PGVersion{Epoch: p.Epoch(), Seq: 1}}}}
+	ck.trackCalm()
+	if ck.checkRedundancy(id, p, absent); len(run.findings.violations) != 1 {
+		t.Errorf("the newest interval lacks a write: %v", run.findings.violations)
+	}
+	if older := p.History().Interval.First - 1; !ck.isSuperseded(id, older) {
+		t.Errorf("the interval of e%d still counts as acting", older)
 	}
 }
 
