@@ -36,6 +36,7 @@ type batch struct {
 	keys          keyRange // objects in the batch, starting at the target's cursor
 	ownObjects    []store.Item
 	targetObjects []wire.PGScanObj
+	corrupt       []store.Key      // the primary's corrupt records that last made it compare the replicas
 	scanFrom      wire.Cursor      // where the next page of the target's listing starts
 	haveOwn       bool             // the batch's objects on the primary have all been listed
 	haveTarget    bool             // the batch's objects on the target have all been listed
@@ -220,7 +221,7 @@ func (f *backfill) startScan(b *batch) {
 			return
 		}
 		b.ownObjects, b.haveOwn = items, true
-		f.noteCorruptRecords(items)
+		f.noteCorruptRecords(b)
 		f.compareBatch(b)
 	})
 }

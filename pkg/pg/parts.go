@@ -115,4 +115,5 @@ type scrubs interface {
 	requestUrgentRepair()          // schedules a repair scrub on which blocked clients are waiting
 	noteCorruptReplica()           // reports corruption on a second replica, so that all objects are scrubbed
 	isUnrepairable(store.Key) bool // the last scrub could not reconstruct the object
+	isRunning() bool
 }

@@ -103,6 +103,9 @@ func (s *scrubber) isIdle() bool {
 	return s.step == scrubIdle && !s.requested && s.reservations.isIdle() && !s.schedule.corruptReplica && !s.group.anyReplicaUnsure()
 }
 
+// isRunning reports whether a scrub has started and not yet ended.
+func (s *scrubber) isRunning() bool { return s.step != scrubIdle }
+
 // isUnrepairable reports whether the last scrub found that an object cannot be reconstructed from any combination of
 // replicas.
 func (s *scrubber) isUnrepairable(k store.Key) bool {

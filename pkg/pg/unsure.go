@@ -87,10 +87,20 @@ func (g *group) awaitedForComparison() []osdmap.OSDID {
 
 // noteCorruptRecords makes the primary unsure if one of its records has a corrupt key, which hides the record's object.
 // Without other acting members any corrupt record counts, because only a former member can tell the object's version.
-func (f *backfill) noteCorruptRecords(items []store.Item) {
-	hidesObject := func(it store.Item) bool { return it.Damaged && (len(f.iv.Acting) == 1 || isMisnamed(it.Key, &f.pool)) }
-	if !f.own.unsure && slices.ContainsFunc(items, hidesObject) {
+// An earlier comparison does not cover a record that has been corrupted since, so each one is compared once (H166).
+func (f *backfill) noteCorruptRecords(b *batch) {
+	var corrupt []store.Key
+	for _, it := range b.ownObjects {
+		if it.Damaged && (len(f.iv.Acting) == 1 || isMisnamed(it.Key, &f.pool)) {
+			corrupt = append(corrupt, it.Key)
+		}
+	}
+	isNew := func(k store.Key) bool { return !f.own.unsure || !slices.Contains(b.corrupt, k) }
+	if slices.ContainsFunc(corrupt, isNew) {
 		f.group.markUnsure(nil)
+		if !f.recovery.scrub.isRunning() { // a running scrub may have passed these records
+			b.corrupt = corrupt
+		}
 	}
 }
 
