@@ -187,6 +187,9 @@ func (p *peering) becomeIncomplete() {
 	p.blocked, p.why = nil, "no replica is both complete and recent enough"
 	p.sometimes("pg is incomplete")
 	p.setPhase(incomplete)
+	if id := p.forgetfulOSD(); id != osdmap.NoOSD {
+		p.why += fmt.Sprintf("; %v served alone, and its disk has lost those writes: stop it, and run zeph osd lost", id)
+	}
 }
 
 // accept records the authoritative replica, and moves on to fetch its log unless other OSDs should be acting. want is

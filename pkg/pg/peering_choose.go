@@ -84,14 +84,8 @@ func (p *peering) formerSurvivor() osdmap.OSDID {
 // onlyLostServedAfter reports whether the PG has been active since the interval that started at les, but only on single
 // OSDs that are now marked lost. Every other interval needs a member whose reply shows that it was never activated.
 func (p *peering) onlyLostServedAfter(les osdmap.Epoch) (ok bool) {
-	all := p.replicas()
 	for _, iv := range p.own.info.Past {
-		wasNotActivated := func(m wire.PGMember) bool {
-			replied, _ := p.group.replyOf(m)
-			return replied && !slices.ContainsFunc(all, func(c candidate) bool {
-				return c.osd == m.OSD && (c.info.Damaged || lastServed(c.info) >= iv.First)
-			})
-		}
+		wasNotActivated := func(m wire.PGMember) bool { return p.deniesActivation(m, iv.First) }
 		switch {
 		case !iv.Wrote || iv.First <= les:
 		case len(iv.Acting) == 1 && isLost(p.m, iv.Acting[0], iv.First):
@@ -101,6 +95,27 @@ func (p *peering) onlyLostServedAfter(les osdmap.Epoch) (ok bool) {
 		}
 	}
 	return ok
+}
+
+// forgetfulOSD returns the OSD that served alone at history.les if its replica has no record of that, or NoOSD. Its disk
+// has lost writes, and no replica is authoritative until the OSD is marked lost (5.19, H167).
+func (p *peering) forgetfulOSD() osdmap.OSDID {
+	if p.phase != incomplete {
+		return osdmap.NoOSD
+	}
+	iv := p.own.intervalAt(p.own.info.HistoryLES)
+	if iv == nil || len(iv.Acting) != 1 || isLost(p.m, iv.Acting[0], iv.First) || !p.deniesActivation(iv.Acting[0], iv.First) {
+		return osdmap.NoOSD
+	}
+	return iv.Acting[0].OSD
+}
+
+// deniesActivation reports whether a member has replied that it has not been activated since an epoch.
+func (p *peering) deniesActivation(m wire.PGMember, since osdmap.Epoch) bool {
+	replied, _ := p.group.replyOf(m)
+	return replied && !slices.ContainsFunc(p.replicas(), func(c candidate) bool {
+		return c.osd == m.OSD && (c.info.Damaged || lastServed(c.info) >= since)
+	})
 }
 
 // lastServed returns an upper bound on the last interval in which a replica was activated as an acting member.

@@ -73,6 +73,9 @@ func (pg *PG) Stat() wire.PGStat {
 			s.Anew = append(s.Anew, q.id)
 		}
 	}
+	if id := pg.pri.peering.forgetfulOSD(); id != osdmap.NoOSD {
+		s.Anew = append(s.Anew, id)
+	}
 	return s
 }
 

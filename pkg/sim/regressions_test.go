@@ -194,6 +194,11 @@ seconds: 7`),
 		o:   Options{Seed: 8845, Mixed: true},
 	},
 	{
+		was:     "an OSD that had served alone lost its newest writes, and health had no advice for the incomplete PG",
+		o:       Options{Seed: 40312, Mixed: true},
+		reaches: "pg is incomplete",
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},

@@ -241,7 +241,7 @@ type PGStat struct {
 	Scrubbed   uint64         `cbor:"23,keyasint,omitzero"`  // time of the last scrub, in milliseconds since 1970
 	DeepScrub  uint64         `cbor:"24,keyasint,omitzero"`  // time of the last deep scrub, in milliseconds since 1970
 	Log        uint64         `cbor:"25,keyasint,omitzero"`  // entries in the log
-	Anew       []osdmap.OSDID `cbor:"26,keyasint,omitempty"` // OSDs whose replica was unreadable and is being rebuilt
+	Anew       []osdmap.OSDID `cbor:"26,keyasint,omitempty"` // OSDs whose replica was unreadable or has lost writes
 	// Uncounted is true if Objects and Bytes are underestimates, because the primary is missing objects or has not
 	// counted them yet.
 	Uncounted bool `cbor:"27,keyasint,omitzero"`
