@@ -2,7 +2,6 @@ package history
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -80,24 +79,6 @@ func byObject(ops []Operation) [][]Operation {
 		all = all[n:]
 	}
 	return objects
-}
-
-// check checks the history of one object.
-func check(ops []Operation, patience time.Duration) porcupine.CheckResult {
-	history := make([]porcupine.Operation, 0, len(ops))
-	seen := evidenceOf(ops)
-	for i := range ops {
-		op := &ops[i]
-		if op.Outcome == Unknown && !seen.mayMatter(op) {
-			continue
-		}
-		end := int64(op.End)
-		if op.Outcome == Unknown {
-			end = math.MaxInt64
-		}
-		history = append(history, porcupine.Operation{ClientId: i, Input: op, Call: int64(op.Begin), Return: end})
-	}
-	return porcupine.CheckOperationsTimeout(model, history, patience)
 }
 
 // explain finds the first operation that cannot be linearized, by binary search over prefixes of the history. In each

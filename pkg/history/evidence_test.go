@@ -10,8 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// TestWithoutTraces checks that pruning the operations that had no observable effect does not change the result of the
-// linearizability check.
+// TestWithoutTraces checks that pruning the search does not change the result of the linearizability check.
 func TestWithoutTraces(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
@@ -43,21 +42,54 @@ func TestWithoutTraces(t *testing.T) {
 	}
 }
 
+// TestManyUnknownOutcomes checks a history whose unknown operations have far too many subsets to try.
+func TestManyUnknownOutcomes(t *testing.T) {
+	t.Parallel()
+	var ops []Operation
+	add := func(kind Kind, value string, outcome Outcome) {
+		at := time.Duration(2 * len(ops))
+		ops = append(ops, Operation{Object: "x", Kind: kind, Value: value, Expected: "never;", Outcome: outcome, Begin: at, End: at + 1})
+	}
+	for i := range 20 {
+		add(Write, fmt.Sprintf("lost%d;", i), Unknown)
+		add(Swap, fmt.Sprintf("swap%d;", i), Unknown)
+		add(Remove, "", Unknown)
+		add(Write, fmt.Sprintf("kept%d;", i), Done)
+		add(Swap, "other;", Differs)
+	}
+	add(Read, "kept19;", Done)
+	if v := Check(ops, 0); !v.OK() {
+		t.Errorf("the newest value is rejected: %v", v.Violations)
+	}
+	add(Read, "kept18;", Done)
+	if v := Check(ops, 0); v.OK() {
+		t.Error("an old value is accepted")
+	}
+}
+
 // randomHistory returns a short history, which may or may not be linearizable.
 func randomHistory(r *rand.Rand) []Operation {
 	kinds := []Kind{Write, Append, Append, Read, Read}
-	if r.IntN(4) == 0 {
+	switch r.IntN(4) {
+	case 0:
 		kinds = append(kinds, Swap, Remove)
+	case 1, 2:
+		kinds = []Kind{Write, Write, Remove, Remove, Swap, Read}
 	}
 	var ops []Operation
-	for i := range 3 + r.IntN(4) {
+	for i := range 3 + r.IntN(6) {
 		op := Operation{Client: fmt.Sprint(i), Object: "x", Kind: kinds[r.IntN(len(kinds))], Outcome: Done, Begin: time.Duration(r.IntN(12))}
 		op.End = op.Begin + 1 + time.Duration(r.IntN(8))
 		if op.Kind != Read {
-			op.Value = fmt.Sprintf("%d;", i)
+			op.Value = fmt.Sprintf("%d;", i/(1+r.IntN(8)/7)) // a few values repeat
 		}
-		if r.IntN(3) == 0 {
+		switch {
+		case r.IntN(5) < 2:
 			op.Outcome = Unknown
+		case op.Kind == Swap:
+			op.Outcome = []Outcome{Done, Missing, Differs}[r.IntN(3)]
+		case op.Kind == Remove && r.IntN(3) == 0:
+			op.Outcome = Missing
 		}
 		ops = append(ops, op)
 	}

@@ -12,7 +12,7 @@ type value struct {
 // model is the sequential specification of an object: the legal outcomes of each operation, and the resulting state.
 var model = porcupine.Model{
 	Init:  func() any { return value{} },
-	Step:  step,
+	Step:  func(s, op, _ any) (bool, any) { return s.(value).after(op.(*Operation)) },
 	Equal: func(a, b any) bool { return a.(value) == b.(value) },
 	Hash:  func(s any) uint64 { return s.(value).hash },
 }
@@ -34,9 +34,8 @@ func addToHash(sum uint64, text string) uint64 {
 	return sum
 }
 
-// step reports whether an operation's outcome is possible in the given state, and returns the next state.
-func step(state, input, _ any) (bool, any) {
-	s, op := state.(value), input.(*Operation)
+// after reports whether an operation's outcome is possible in this state, and returns the next state.
+func (s value) after(op *Operation) (bool, value) {
 	unknown := op.Outcome == Unknown
 	switch op.Kind {
 	case Write:
