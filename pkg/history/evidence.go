@@ -1,31 +1,52 @@
 package history
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
 
-// evidence summarizes what clients observed of one object, in order to decide which operations with an unknown outcome
-// may have taken effect. Operations whose effects were never observed can be omitted from the linearizability search.
-// This matters because each unknown operation multiplies the number of orders to try.
+// evidence summarizes what clients observed of one object, which limits the orders that the search has to try.
 type evidence struct {
-	valuesOnly bool     // no compare or remove occurred, so only reads reveal which operations took effect
-	seenValues []string // all values that were read, or that a compare expected
+	valuesOnly    bool           // no compare or remove occurred, so only reads reveal which operations took effect
+	appendsOnly   bool           // no write occurred either, so the value only grows
+	seenValues    []string       // all values that were read, or that a compare expected; sorted
+	reads         int            // how many reads returned a value
+	readsOfUnique map[string]int // the same by value, for the values that can occur only once
 }
 
 // evidenceOf collects the evidence in the history of one object.
 func evidenceOf(ops []Operation) evidence {
-	t := evidence{valuesOnly: true}
+	t := evidence{valuesOnly: true, appendsOnly: true, readsOfUnique: map[string]int{}}
+	written, lengths := map[string]int{}, map[int]bool{}
 	for i := range ops {
-		switch op := &ops[i]; {
-		case op.Kind == Remove:
-			t.valuesOnly = false
-		case op.Kind == Swap:
-			t.valuesOnly, t.seenValues = false, append(t.seenValues, op.Expected)
+		op := &ops[i]
+		t.valuesOnly = t.valuesOnly && op.Kind != Remove && op.Kind != Swap
+		t.appendsOnly = t.appendsOnly && (op.Kind == Append || op.Kind == Read)
+		switch {
 		case op.Kind == Read && op.Outcome == Done:
-			t.seenValues = append(t.seenValues, op.Value)
+			t.reads++
+			t.readsOfUnique[op.Value]++
+		case op.Kind == Swap:
+			t.seenValues = append(t.seenValues, op.Expected)
+			fallthrough
+		case op.Kind == Write || op.Kind == Append:
+			written[op.Value]++
+			lengths[len(op.Value)] = true
 		}
 	}
+	t.seenValues = slices.AppendSeq(t.seenValues, maps.Keys(t.readsOfUnique))
+	slices.Sort(t.seenValues)
+	// A value ends with the data of the operation that produced it, so it recurs only if that fits two operations.
+	maps.DeleteFunc(t.readsOfUnique, func(v string, _ int) bool {
+		producers := 0
+		for n := range lengths {
+			if n <= len(v) {
+				producers += written[v[len(v)-n:]]
+			}
+		}
+		return producers > 1
+	})
 	return t
 }
 
@@ -39,18 +60,13 @@ func (t *evidence) mayMatter(op *Operation) bool {
 	return op.Kind != Read && (!t.valuesOnly || t.hasSeen(op.Value))
 }
 
-// hasSeen reports whether some value that was read or expected contains the given data.
+// hasSeen reports whether some seen value contains the given data.
 func (t *evidence) hasSeen(data string) bool {
 	return slices.ContainsFunc(t.seenValues, func(v string) bool { return strings.Contains(v, data) })
 }
 
-// groupOf returns the group of an operation with an unknown outcome.
-func (t *evidence) groupOf(op *Operation) group {
-	switch {
-	case op.Kind == Remove:
-		return removals
-	case op.Kind == Write && !t.hasSeen(op.Value):
-		return unseenWrites
-	}
-	return ungrouped
+// hasSeenPrefix reports whether some seen value starts with the given one.
+func (t *evidence) hasSeenPrefix(v string) bool {
+	at, _ := slices.BinarySearch(t.seenValues, v)
+	return at < len(t.seenValues) && strings.HasPrefix(t.seenValues[at], v)
 }

@@ -16,8 +16,11 @@ func TestWithoutTraces(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	verdicts := make(map[porcupine.CheckResult]int)
 	left := 0
-	for range 20_000 {
+	for n := range 20_000 {
 		ops := randomHistory(r)
+		if n%2 == 0 {
+			makeAlmostLegal(r, ops)
+		}
 		traces := evidenceOf(ops)
 		whole := make([]porcupine.Operation, len(ops))
 		for i := range ops {
@@ -81,7 +84,7 @@ func randomHistory(r *rand.Rand) []Operation {
 		op := Operation{Client: fmt.Sprint(i), Object: "x", Kind: kinds[r.IntN(len(kinds))], Outcome: Done, Begin: time.Duration(r.IntN(12))}
 		op.End = op.Begin + 1 + time.Duration(r.IntN(8))
 		if op.Kind != Read {
-			op.Value = fmt.Sprintf("%d;", i/(1+r.IntN(8)/7)) // a few values repeat
+			op.Value = fmt.Sprintf("%d;", i/(1+r.IntN(8)/7))[r.IntN(16)/15*(1+r.IntN(2)):] // a few repeat, or end with another
 		}
 		switch {
 		case r.IntN(5) < 2:
@@ -114,4 +117,37 @@ func randomHistory(r *rand.Rand) []Operation {
 	}
 	slices.SortStableFunc(ops, func(a, b Operation) int { return int(a.Begin - b.Begin) })
 	return ops
+}
+
+// makeAlmostLegal gives the operations the outcomes of an order that may be slightly out of step with their times. Some
+// of those with an unknown outcome are skipped.
+func makeAlmostLegal(r *rand.Rand, ops []Operation) {
+	at := make([]time.Duration, len(ops))
+	for i, op := range ops {
+		at[i] = op.Begin + time.Duration(r.IntN(int(op.End-op.Begin)+1)+r.IntN(4)/3*(r.IntN(21)-10))
+	}
+	order := r.Perm(len(ops))
+	slices.SortStableFunc(order, func(a, b int) int { return int(at[a] - at[b]) })
+	var s value
+	for _, i := range order {
+		op := &ops[i]
+		if op.Kind == Swap && r.IntN(2) == 0 {
+			op.Expected = s.text
+		}
+		if op.Outcome == Unknown {
+			if r.IntN(3) > 0 {
+				_, s = s.after(op)
+			}
+			continue
+		}
+		if op.Kind == Read {
+			op.Value = s.text
+		}
+		for _, op.Outcome = range []Outcome{Done, Missing, Differs} {
+			if ok, next := s.after(op); ok {
+				s = next
+				break
+			}
+		}
+	}
 }
