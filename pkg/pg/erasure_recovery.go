@@ -104,7 +104,13 @@ func (rec *erasureRecovery) isDecodable(k store.Key) bool {
 	}
 	rec.decoded[k] = false
 	rec.read(func(r store.Reader) any { return statRecord(r, k) }, func(res any) {
-		own := res.(storedRecord) // without a record, the size is 0 and there is nothing to read
+		own, last := res.(storedRecord), rec.own.lastLogged(k) // a removed object has size 0, so there is nothing to read
+		if last != nil && !last.Delete && wire.PGVersion(own.Version) != last.Version && !rec.own.missing.has(k) {
+			delete(rec.decoded, k) // the record is corrupt or stale, so the object has to be recovered instead (H168)
+			rec.group.markUnsure(nil)
+			rec.makeMissing(k, last.Version)
+			return
+		}
 		rec.decodeFrom(shardedObject{k, wire.PGVersion(own.Version), own.Size}, 0)
 	})
 	return false

@@ -199,6 +199,11 @@ seconds: 7`),
 		reaches: "pg is incomplete",
 	},
 	{
+		was:     "a write on k shards was settled, because a corrupt record made its object seem empty",
+		o:       Options{Seed: 40913, Mixed: true},
+		reaches: "pg peers again to undo writes in doubt",
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},
