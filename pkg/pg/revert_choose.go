@@ -168,22 +168,18 @@ func (v *reverter) isUnacknowledged(writes []wire.PGEntry, lost *lostObject) boo
 // them all (4.6). One of them is a witness if at most one of the named OSDs is not (H152).
 func (v *reverter) hasWitnesses(since, written osdmap.Epoch, lost *lostObject,
 	predates func(wire.PGVersion) bool) bool {
-	isWitness := func(m wire.PGMember) bool {
-		if replied, _ := v.group.replyOf(m); !replied || !v.isTrusted(m.OSD) {
-			return false
-		}
-		if q := v.group.peerOf(m.OSD); q != nil && q.hasNoReplica {
-			return predates(wire.PGVersion{})
-		}
-		return slices.ContainsFunc(lost.replicas, func(c heldVersion) bool { return c.osd == m.OSD && predates(c.version) })
-	}
 	suspects := map[memberStore]bool{}
-	for _, iv := range append(slices.Clone(v.own.info.Past), wire.PGInterval{Last: v.Epoch(), Acting: v.iv.Acting}) {
+	current := wire.PGInterval{First: v.iv.First, Last: v.Epoch(), Acting: v.iv.Acting}
+	for _, iv := range append(slices.Clone(v.own.info.Past), current) {
 		if iv.Last < since {
 			continue
 		}
-		others := slices.DeleteFunc(slices.Clone(iv.Acting), isWitness)
-		if len(others) == len(iv.Acting) {
+		others := slices.DeleteFunc(slices.Clone(iv.Acting), func(m wire.PGMember) bool { return v.holds(m, lost, predates) })
+		// After the last write, only resends can be acknowledged, and only once every member has the object (9.2, H169).
+		blockedResends := func(m wire.PGMember) bool {
+			return iv.First > lost.need.Epoch && v.holds(m, lost, wire.PGVersion.IsZero)
+		}
+		if len(others) == len(iv.Acting) && !slices.ContainsFunc(others, blockedResends) {
 			return false
 		}
 		for _, m := range storesOf(others) {
@@ -192,6 +188,18 @@ func (v *reverter) hasWitnesses(since, written osdmap.Epoch, lost *lostObject,
 	}
 	isKnown := written >= v.iv.First || v.own.intervalAt(written) != nil
 	return isKnown || written >= v.own.info.Cleared && len(suspects) <= 1
+}
+
+// holds reports whether a trusted member has replied with a matching version of an unfound object. The version is
+// zero if the member has no copy.
+func (v *reverter) holds(m wire.PGMember, lost *lostObject, matches func(wire.PGVersion) bool) bool {
+	if replied, _ := v.group.replyOf(m); !replied || !v.isTrusted(m.OSD) {
+		return false
+	}
+	if q := v.group.peerOf(m.OSD); q != nil && q.hasNoReplica {
+		return matches(wire.PGVersion{})
+	}
+	return slices.ContainsFunc(lost.replicas, func(c heldVersion) bool { return c.osd == m.OSD && matches(c.version) })
 }
 
 // isTrusted reports whether an OSD has replied, and has given no sign that its store has lost writes.

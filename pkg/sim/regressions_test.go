@@ -204,6 +204,11 @@ seconds: 7`),
 		reaches: "pg peers again to undo writes in doubt",
 	},
 	{
+		was:     "a new member without a copy was no witness for a trimmed write, so a snapshot lost the object",
+		o:       Options{Seed: 43610, Mixed: true},
+		reaches: "pg resolves an unfound object by itself",
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},
