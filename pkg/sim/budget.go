@@ -213,19 +213,29 @@ func (b *budget) noteInherited(object string) {
 	}
 }
 
-// noteServedAlone handles the objects that an operator is about to revert, if a single disk has served their PG since
-// their last covered write. No other replica can know whether that disk has acknowledged the resend of a later write,
-// so the snapshots must report that write as lost (protocol 25.10).
-func (b *budget) noteServedAlone(id osdmap.PGID) {
+// noteRevert handles the objects that an operator is about to revert, which the snapshots must report as lost (protocol
+// 25.10). That is beyond the budget in two cases, in which no replica can prove what was acknowledged:
+//
+//   - A single disk has served the PG since the object's last covered write.
+//   - The object is corrupt on one disk, and a corrupt record has made a second disk of the PG untrustworthy (8.5).
+func (b *budget) noteRevert(id osdmap.PGID) {
 	primary := b.c.osdCore(b.c.mapping(id).ActingPrimary)
 	if primary == nil || primary.PG(id) == nil {
 		return
 	}
 	for _, name := range b.c.names {
+		if !primary.PG(id).Lacks(b.c.keyOf(name)) {
+			continue
+		}
 		for _, iv := range primary.PG(id).History().Past {
-			servedAlone := iv.Wrote && len(iv.Acting) == 1 && iv.Last >= b.of(name).covered.Epoch
-			if servedAlone && primary.PG(id).Lacks(b.c.keyOf(name)) {
+			if iv.Wrote && len(iv.Acting) == 1 && iv.Last >= b.of(name).covered.Epoch {
 				b.noteFragile(name, iv.Acting)
+			}
+		}
+		for _, f := range b.faults {
+			isSecond := func(g diskFault) bool { return g.inRecord && g.disk != f.disk && g.span.Has(b.c.keyOf(name)) }
+			if at := slices.IndexFunc(b.faults, isSecond); at >= 0 && f.object == name {
+				b.exceedFor(name, &f, fmt.Sprintf("%v, while pg %s also had %v", &f, b.c.pgName(id), &b.faults[at]))
 			}
 		}
 	}

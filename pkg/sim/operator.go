@@ -110,7 +110,7 @@ func (op *operator) runAdvised(text, name, arg string) bool {
 		return true
 	}
 	if name == "pg unfound revert" {
-		op.budget.noteServedAlone(id)
+		op.budget.noteRevert(id)
 	}
 	op.commandPGThen(id, name, func(d objecter.Done) {
 		var objects []string

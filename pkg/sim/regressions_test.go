@@ -209,6 +209,10 @@ seconds: 7`),
 		reaches: "pg resolves an unfound object by itself",
 	},
 	{
+		was: "checker: a revert that two faulty disks in one PG had made necessary counted as within the budget",
+		o:   Options{Seed: 45681, Mixed: true},
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},
