@@ -59,7 +59,8 @@ type abandonedTarget struct {
 	t    *testing.T
 }
 
-func (l abandonedTarget) Down(ctx context.Context) error {
+func (l abandonedTarget) Down(context.Context) error {
+	ctx := l.t.Context() // the caller's deadline is meant for the teardown alone, which is only the last step here
 	must := func(err error) {
 		l.t.Helper()
 		if err != nil {
