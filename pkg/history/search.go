@@ -13,7 +13,7 @@ import (
 //
 //   - An operation with an unknown outcome moves to the end of the history if it would change nothing, or if a write
 //     would replace its result before anything has depended on it.
-//   - Among those, removals are interchangeable, and so are writes of data that nobody saw. They take effect in the
+//   - Among those, removals are interchangeable, and so are writes of data that no client saw. They take effect in the
 //     order in which they started.
 //   - All values that appends cannot turn into a seen value count as one. If the history has only appends and reads, no
 //     read can follow such a value.
