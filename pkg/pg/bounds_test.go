@@ -76,7 +76,7 @@ func TestStagedChangeIsAtomic(t *testing.T) {
 	}
 	for name, change := range map[string]func(*localReplica, *store.Txn){
 		"replace": func(c *localReplica, t *store.Txn) {
-			c.replaceLog(t, &pglog{auth.entries[4].Version, auth.entries[5:]}, nil, wire.PGVersion{})
+			c.replaceLog(t, &pglog{auth.entries[4].Version, auth.entries[5:]}, nil, &wire.PGInfo{})
 		},
 		"merge": func(c *localReplica, t *store.Txn) { c.merge(t, &auth) },
 		"split": func(c *localReplica, t *store.Txn) { c.split(t, &New(Config{PG: theChild}).own) },

@@ -93,7 +93,7 @@ func (c *localReplica) adoptLog(t *store.Txn, a *wire.PGActivate) bool {
 	if !a.Restart {
 		return c.merge(t, auth)
 	}
-	c.replaceLog(t, auth, a.Dups, a.Info.DupTail)
+	c.replaceLog(t, auth, a.Dups, &a.Info)
 	return true
 }
 
@@ -158,13 +158,13 @@ func (c *localReplica) merge(t *store.Txn, auth *pglog) bool {
 
 // replaceLog adopts another replica's log. Backfill restarts from scratch, because no object is known to be correct
 // (5.8, 10.2).
-func (c *localReplica) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dupTail wire.PGVersion) {
+func (c *localReplica) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, from *wire.PGInfo) {
 	t.RewindLog(c.cfg.PG, store.Version{})
 	t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
 	c.restartBackfill()
 	c.log = pglog{tail: auth.tail, entries: slices.Clone(auth.entries)}
 	t.AppendLog(c.cfg.PG, logEntries(auth.entries)...)
-	c.replaceResults(t, dups, dupTail)
+	c.replaceResults(t, dups, from)
 	c.info.LastUpdate, c.info.LogTail = c.log.head(), c.log.tail
 }
 

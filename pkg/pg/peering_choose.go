@@ -132,7 +132,7 @@ func (p *peering) keepObjects() {
 	p.logWarn("pg gives up the writes that only a lost OSD acknowledged", "since", p.own.info.WholeLES)
 	var t store.Txn
 	start := wire.PGVersion{Epoch: p.Epoch(), Seq: p.own.info.LastUpdate.Seq + 1}
-	p.own.replaceLog(&t, &pglog{tail: start}, nil, start)
+	p.own.replaceLog(&t, &pglog{tail: start}, nil, &wire.PGInfo{DupTail: start, RevertTail: start})
 	p.own.info.Incomplete, p.own.info.WholeLES = false, 0
 	p.own.putInfo(&t)
 	p.submit(&t, nil)

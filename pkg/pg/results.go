@@ -91,6 +91,9 @@ func (c *localReplica) dropResults(t *store.Txn, n int) {
 		if c.results.byAsker[d.Asker].version == d.Version {
 			delete(c.results.byAsker, d.Asker)
 		}
+		if d.Asker.GID == revertGID {
+			c.info.RevertTail = d.Version
+		}
 	}
 	last := c.results.trimmed[n-1].Version
 	c.results.trimmed = trimFront(c.results.trimmed, n)
@@ -99,11 +102,11 @@ func (c *localReplica) dropResults(t *store.Txn, n int) {
 }
 
 // replaceResults adopts another replica's results.
-func (c *localReplica) replaceResults(t *store.Txn, kept []wire.PGDup, tail wire.PGVersion) {
+func (c *localReplica) replaceResults(t *store.Txn, kept []wire.PGDup, from *wire.PGInfo) {
 	t.DeleteRows(c.cfg.PG, resultPrefix, afterPrefix(resultPrefix))
 	c.results = newResults()
 	c.results.trimmed = slices.Clone(kept)
-	c.info.DupTail = tail
+	c.info.DupTail, c.info.RevertTail = from.DupTail, from.RevertTail
 	for _, d := range kept {
 		c.results.byAsker[d.Asker] = result{d.Version, d.Code}
 	}

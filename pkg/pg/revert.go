@@ -399,10 +399,13 @@ func (v *reverter) stop(err *wire.Error) {
 	v.queue, v.running, v.request = nil, nil, nil
 }
 
-// revertAsker returns the request id under which an object's latest revert is logged. No client has its gid. Thanks to
-// it, the revert is remembered like any request's result, and by replicas of every release.
+// revertGID is a gid that no client has.
+const revertGID = math.MaxUint64
+
+// revertAsker returns the request id under which an object's latest revert is logged. Thanks to it, the revert is
+// remembered like any request's result, and by replicas of every release.
 func revertAsker(k store.Key) wire.Asker {
-	return wire.Asker{GID: math.MaxUint64, Request: uint64(k.Hash)}
+	return wire.Asker{GID: revertGID, Request: uint64(k.Hash)}
 }
 
 // predatesRevert reports whether a write may have been executed before its object was last reverted. Its outcome is

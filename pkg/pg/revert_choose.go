@@ -71,8 +71,7 @@ func (v *reverter) mayChangeSnapshot(k store.Key, lost *lostObject, f fallback) 
 	if k.IsClone() || f.version.Compare(lost.need) <= 0 {
 		return false
 	}
-	current := wire.PGInterval{Last: v.Epoch(), Acting: v.iv.Acting, Wrote: !v.iv.isBelowMinSize()}
-	return slices.ContainsFunc(append(slices.Clone(v.own.info.Past), current), func(iv wire.PGInterval) bool {
+	return slices.ContainsFunc(v.intervalsSince(0), func(iv wire.PGInterval) bool {
 		hasOther := func(c heldVersion) bool {
 			return c.osd == iv.Acting[0].OSD && !c.version.IsZero() && c.version != lost.need
 		}
@@ -94,18 +93,20 @@ func (v *reverter) absenceOf(k store.Key, lost *lostObject, history []wire.PGEnt
 	isMemberWithOlder := func(c heldVersion) bool {
 		return !c.version.IsZero() && c.version.Compare(need) < 0 && v.hasActedSince(c.osd, need.Epoch)
 	}
-	if need.Seq >= unknownSeq || need.Compare(v.own.info.DupTail) <= 0 || reverted && revert.version.Compare(need) >= 0 ||
-		slices.ContainsFunc(lost.replicas, isMemberWithOlder) {
+	if need.Seq >= unknownSeq || need.Compare(v.own.info.RevertTail) <= 0 ||
+		reverted && revert.version.Compare(need) >= 0 || slices.ContainsFunc(lost.replicas, isMemberWithOlder) {
 		return fallback{}, false
 	}
-	return fallback{need, true, true}, v.hasWitnesses(need.Epoch, need.Epoch, lost, wire.PGVersion.IsZero)
+	// Even if a resend may have been acknowledged since, the older copies of other OSDs predate a removal (H170). Older
+	// releases do not maintain RevertTail, so it is not enough for removing the object.
+	safe := need.Compare(v.own.info.DupTail) > 0 && v.hasWitnesses(need.Epoch, need.Epoch, lost, wire.PGVersion.IsZero)
+	return fallback{need, true, safe}, v.hasWitnessAt(need.Epoch, need.Epoch, lost, wire.PGVersion.IsZero)
 }
 
 // hasActedSince reports whether an OSD has been an acting member in or after an epoch.
 func (v *reverter) hasActedSince(id osdmap.OSDID, since osdmap.Epoch) bool {
-	return v.iv.isActing(id) || slices.ContainsFunc(v.own.info.Past, func(iv wire.PGInterval) bool {
-		return iv.Last >= since && (*interval)(&iv).isActing(id)
-	})
+	isMember := func(iv wire.PGInterval) bool { return (*interval)(&iv).isActing(id) }
+	return slices.ContainsFunc(v.intervalsSince(since), isMember)
 }
 
 // fallbackOf returns the state that an OSD has of an unfound object, or false if it has none.
@@ -163,31 +164,44 @@ func (v *reverter) isUnacknowledged(writes []wire.PGEntry, lost *lostObject) boo
 
 // hasWitnesses reports whether each interval from the epoch since on has a member whose version of an unfound object
 // predates the writes in question, one of which is from the epoch written.
-//
-// Compaction may have dropped that epoch's interval, but then it had at least two members, and later intervals name
-// them all (4.6). One of them is a witness if at most one of the named OSDs is not (H152).
 func (v *reverter) hasWitnesses(since, written osdmap.Epoch, lost *lostObject,
 	predates func(wire.PGVersion) bool) bool {
-	suspects := map[memberStore]bool{}
-	current := wire.PGInterval{First: v.iv.First, Last: v.Epoch(), Acting: v.iv.Acting}
-	for _, iv := range append(slices.Clone(v.own.info.Past), current) {
-		if iv.Last < since {
-			continue
+	for _, iv := range v.intervalsSince(since) {
+		isWitness := func(m wire.PGMember) bool {
+			// After the last write, only resends can be acknowledged, and only once every member has the object (9.2, H169).
+			return v.holds(m, lost, predates) || iv.First > lost.need.Epoch && v.holds(m, lost, wire.PGVersion.IsZero)
 		}
-		others := slices.DeleteFunc(slices.Clone(iv.Acting), func(m wire.PGMember) bool { return v.holds(m, lost, predates) })
-		// After the last write, only resends can be acknowledged, and only once every member has the object (9.2, H169).
-		blockedResends := func(m wire.PGMember) bool {
-			return iv.First > lost.need.Epoch && v.holds(m, lost, wire.PGVersion.IsZero)
-		}
-		if len(others) == len(iv.Acting) && !slices.ContainsFunc(others, blockedResends) {
+		if !slices.ContainsFunc(iv.Acting, isWitness) {
 			return false
+		}
+	}
+	return v.hasWitnessAt(since, written, lost, predates)
+}
+
+// hasWitnessAt is like hasWitnesses, for the interval of the epoch written alone.
+//
+// Compaction may have dropped that interval, but then it had at least two members, and later intervals name them all
+// (4.6). One of them is a witness if at most one of the named OSDs is not (H152).
+func (v *reverter) hasWitnessAt(since, written osdmap.Epoch, lost *lostObject,
+	predates func(wire.PGVersion) bool) bool {
+	suspects := map[memberStore]bool{}
+	for _, iv := range v.intervalsSince(since) {
+		others := slices.DeleteFunc(slices.Clone(iv.Acting), func(m wire.PGMember) bool { return v.holds(m, lost, predates) })
+		if iv.First <= written && written <= iv.Last {
+			return len(others) < len(iv.Acting)
 		}
 		for _, m := range storesOf(others) {
 			suspects[m] = true
 		}
 	}
-	isKnown := written >= v.iv.First || v.own.intervalAt(written) != nil
-	return isKnown || written >= v.own.info.Cleared && len(suspects) <= 1
+	return written >= v.own.info.Cleared && len(suspects) <= 1
+}
+
+// intervalsSince returns the known intervals from an epoch on, including the current one.
+func (v *reverter) intervalsSince(since osdmap.Epoch) []wire.PGInterval {
+	current := wire.PGInterval{First: v.iv.First, Last: v.Epoch(), Acting: v.iv.Acting, Wrote: !v.iv.isBelowMinSize()}
+	all := append(slices.Clone(v.own.info.Past), current)
+	return slices.DeleteFunc(all, func(iv wire.PGInterval) bool { return iv.Last < since })
 }
 
 // holds reports whether a trusted member has replied with a matching version of an unfound object. The version is

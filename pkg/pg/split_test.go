@@ -57,7 +57,7 @@ func wholeReplica(t *testing.T, log pglog) storedReplica {
 	c.info.PGNum = 1
 	var txn store.Txn
 	txn.MakePG(thePG, 1)
-	c.replaceLog(&txn, &log, nil, wire.PGVersion{})
+	c.replaceLog(&txn, &log, nil, &wire.PGInfo{})
 	c.info.Incomplete = false
 	c.putInfo(&txn)
 	c.submit(&txn)

@@ -213,6 +213,11 @@ seconds: 7`),
 		o:   Options{Seed: 45681, Mixed: true},
 	},
 	{
+		was:     "a revert restored a copy from before an acknowledged removal that had been trimmed",
+		o:       Options{Seed: 45999, Mixed: true},
+		reaches: "pg trims the log past a missing object",
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},

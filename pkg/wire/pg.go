@@ -89,6 +89,8 @@ type PGInfo struct {
 	// WholeLES is the LES that an incomplete replica had when its backfill started, if it had every object then.
 	// It is 1 if the replica had never been activated.
 	WholeLES osdmap.Epoch `cbor:"32,keyasint,omitzero"`
+	// RevertTail is like DupTail, for the entries that gave up an unfound version.
+	RevertTail PGVersion `cbor:"33,keyasint,omitzero"`
 }
 
 // PGBound is an upper bound on how much longer an OSD incarnation may hold a read lease.
