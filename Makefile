@@ -71,6 +71,7 @@ test-all: image-binaries ## run all tests: race detector, containers, browser, P
 		-- -race $(GOTEST) -short -skip 'PowerLoss|Rot|Format1|Compact' ./pkg/store/disk \
 		-- -race $(GOTEST) -short -run 'Copy|Folders|Prefix|Bench|Watch|Follow|Interrupt$$|SimSearch$$' ./pkg/cli \
 		-- -C gateway/s3 -race $(GOTEST) ./index ./bucket \
+		-- nice $(GOTEST) ./pkg/sim -run TestReached -reached 400 \
 		-- $(GOTEST) ./pkg/client -erasure -- make python-test ZEPH_TEST_ERASURE=1 \
 		-- make python-test -- -C test/metrics $(GOTEST) . -- -C bench $(GOTEST) ./...
 

@@ -34,7 +34,7 @@ var asked = []struct {
 }{
 	{"pg is incomplete", []string{"deceive", "crash", "out"}},
 	{"osd waits before it boots again", []string{"mute", "out"}},
-	{"pg continues a removal in a new interval", []string{"replace", "crash", "out"}},
+	{"pg continues a removal in a new interval", []string{"pool", "out", "disk"}}, // a slow disk prolongs the removal
 }
 
 // TestReached checks that a fixed set of seeds reaches every rare state.
