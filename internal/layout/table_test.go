@@ -36,7 +36,7 @@ internal/cephreply   core  status,wire                                       -
 internal/shortpool   core  units                                             -
 pkg/view             core  placement,status,internal/shortpool               -
 internal/erasure     core  store,wire                                        reedsolomon
-pkg/pg               core  core,placement,status,units,internal/headroom,internal/erasure  -
+pkg/pg               core  core,placement,status,units,internal/headroom,internal/erasure  xxhash
 internal/top         core  wire,store,caps,placement,status                  xxhash
 internal/compat      core  core                                              -
 pkg/mon/soft         core  core,status,internal/balance,internal/headroom    -

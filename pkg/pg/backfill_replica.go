@@ -61,6 +61,7 @@ func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 		rr.own.info.Cursor, rr.own.info.Incomplete = c.To, !c.Done
 		if c.Done {
 			rr.own.info.Cursor, rr.own.info.Damaged, rr.own.info.WholeLES = wire.Cursor{}, false, 0
+			rr.own.info.Removals = nil
 			rr.own.confirm()
 		}
 		rr.own.putInfo(&t)
@@ -78,9 +79,12 @@ func (rr *recoveryReplica) noteUnfound(t *store.Txn, unfound *wire.PGUnfound) {
 		return
 	}
 	changed := map[store.Key]*wire.PGMissing{}
-	for i, m := range unfound.Objects {
+	for _, m := range unfound.Objects {
 		if k := rr.keyOf(m.Object); isBeyondCursor(&rr.own.info, k) { // otherwise the message is a duplicate
-			changed[k] = &unfound.Objects[i]
+			if removal := rr.own.removalBeforeBackfill(k); removal.Compare(m.Need) > 0 && !m.Unchecked {
+				m.Have = removal
+			}
+			changed[k] = &m
 			rr.dropIncoming(k)
 		}
 	}

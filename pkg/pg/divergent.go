@@ -1,6 +1,10 @@
 package pg
 
 import (
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -54,11 +58,49 @@ func (c *localReplica) reportRemoval(k store.Key, need wire.PGVersion, p *wire.P
 		removal = m.Have
 	} else if e := c.lastLogged(k); e != nil && e.Delete {
 		removal = e.Version
+	} else {
+		removal = c.removalBeforeBackfill(k)
 	}
 	if removal.Compare(need) > 0 {
 		p.Have, p.Delete = removal, true
 	}
 }
+
+// maxRemovals limits PGInfo.Removals. Only the newest entries of a log can be divergent.
+const maxRemovals = 128
+
+// lastRemovals returns the removals that reportRemoval needs once backfill has replaced the log and the missing set.
+func (c *localReplica) lastRemovals() (removals []wire.PGRemoval) {
+	add := func(k store.Key, v wire.PGVersion) {
+		if !k.IsClone() && len(removals) < maxRemovals {
+			removals = append(removals, wire.PGRemoval{Name: nameHash(k), Version: v})
+		}
+	}
+	for _, k := range c.missing.keys {
+		if m := c.missing.need[k]; m.Have.Compare(m.Need) > 0 {
+			add(k, m.Have)
+		}
+	}
+	for _, e := range slices.Backward(c.log.entries) {
+		if e.Delete {
+			add(c.keyOf(e.Object), e.Version)
+		}
+	}
+	return removals
+}
+
+// removalBeforeBackfill returns the version at which this replica last removed an object before it became a backfill
+// target, or zero (H171).
+func (c *localReplica) removalBeforeBackfill(k store.Key) wire.PGVersion {
+	for _, r := range c.info.Removals {
+		if r.Name == nameHash(k) && !k.IsClone() {
+			return r.Version
+		}
+	}
+	return wire.PGVersion{}
+}
+
+func nameHash(k store.Key) uint64 { return xxhash.Sum64String(k.Namespace + "\x00" + k.Name) }
 
 // resolveUnchecked has the backend compare the objects that a log merge marked Unchecked with the store, a slice at a
 // time, and then runs the callback. Those that the local store cannot restore stay missing.

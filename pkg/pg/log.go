@@ -176,6 +176,9 @@ func (c *localReplica) restartBackfill() {
 	if !c.info.Incomplete && c.missing.len() == 0 && !c.unsure {
 		c.info.WholeLES = max(c.info.LES, neverServed)
 	}
+	if !c.info.Incomplete {
+		c.info.Removals = c.lastRemovals()
+	}
 	c.info.Incomplete, c.info.Cursor, c.missing = true, wire.Cursor{}, newMissing()
 }
 

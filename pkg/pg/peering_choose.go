@@ -133,7 +133,7 @@ func (p *peering) keepObjects() {
 	var t store.Txn
 	start := wire.PGVersion{Epoch: p.Epoch(), Seq: p.own.info.LastUpdate.Seq + 1}
 	p.own.replaceLog(&t, &pglog{tail: start}, nil, &wire.PGInfo{DupTail: start, RevertTail: start})
-	p.own.info.Incomplete, p.own.info.WholeLES = false, 0
+	p.own.info.Incomplete, p.own.info.WholeLES, p.own.info.Removals = false, 0, nil
 	p.own.putInfo(&t)
 	p.submit(&t, nil)
 }

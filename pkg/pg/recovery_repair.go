@@ -68,22 +68,39 @@ func (rec *recovery) searchBeyondActing(k store.Key, need wire.PGVersion) {
 // unknownSeq is above the sequence number of every write.
 const unknownSeq = 1 << 62
 
-// searchUnknownVersion is like searchBeyondActing, for a head whose record is corrupt, and which was written in the
-// given epoch or later. It makes up a version that no replica has and no other object shares. That version follows the
-// object's clones, so that its loss marker does not hide them.
+// searchUnknownVersion is like searchBeyondActing, for an object whose record is corrupt, and which was written in the
+// given epoch or later. It makes up a version that no replica has and no other object shares. That version keeps the
+// object's place among its clones, so that its loss marker does not hide them.
 func (rec *recovery) searchUnknownVersion(k store.Key, since osdmap.Epoch) {
 	if rec.iv.Size == 1 || !rec.scrub.isUnrepairable(k) {
 		return
 	}
 	end := cloneKey(k, wire.PGVersion(store.LastVersion))
-	rec.read(func(r store.Reader) any { return listAll(r, k, end) }, func(res any) {
+	rec.read(func(r store.Reader) any { return listAll(r, k.Head(), end) }, func(res any) {
 		family, _ := res.([]store.Item)
 		for _, it := range family {
 			since = max(since, it.Key.Clone.Epoch)
 		}
-		name := crc32.ChecksumIEEE([]byte(k.Namespace + "/" + k.Name))
+		if k.IsClone() {
+			since = replacedBy(k, family, rec.Epoch())
+		}
+		name := crc32.ChecksumIEEE([]byte(k.Namespace+"/"+k.Name)) + uint32(k.Clone.Seq)<<2
 		rec.searchBeyondActing(k, wire.PGVersion{Epoch: since, Seq: unknownSeq | uint64(name>>2)<<32 | uint64(k.Hash)})
 	})
+}
+
+// replacedBy returns the epoch of the version that follows a clone in its family, or latest if there is none.
+func replacedBy(clone store.Key, family []store.Item, latest osdmap.Epoch) osdmap.Epoch {
+	for _, it := range family {
+		v := it.Key.Clone
+		if !it.Key.IsClone() {
+			v = it.Info.Version
+		}
+		if v.Compare(clone.Clone) > 0 {
+			latest = min(latest, v.Epoch)
+		}
+	}
+	return latest
 }
 
 // startRepairing marks an object as under repair.

@@ -76,7 +76,7 @@ func (h *host) isInSnapshot(k store.Key, v wire.PGVersion) bool {
 // preserves. That is so once the head has changed, provided that a snapshot needed the clone at that time.
 func (c *localReplica) equalsOldHead(k store.Key) bool {
 	m, ok := c.missing.need[k]
-	if !ok || m.Delete || !k.IsClone() || !c.isInSnapshot(k, m.Need) {
+	if !ok || m.Delete || !k.IsClone() || m.Need.Seq >= unknownSeq || !c.isInSnapshot(k, m.Need) {
 		return false
 	}
 	if e := c.lastLogged(k); e != nil && isLossMarker(e.Modified) {

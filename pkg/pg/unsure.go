@@ -65,10 +65,27 @@ func (g *group) anyReplicaUnsure() bool {
 //
 // A primary without other acting members has nobody to compare with, so it waits while a former member may still
 // rejoin. A comparison with the target would prove nothing, and would let the PG discard that member's replica (H151).
-func (f *backfill) awaitsComparison() bool {
-	g, mayRejoin := f.group, f.recovery.backend.mayRejoin
+// If the former members need backfill themselves, the one that served last goes first, and is then compared (H172).
+func (f *backfill) awaitsComparison(target *peer) bool {
+	g := f.group
+	knowsMore := func(q *peer) bool {
+		return f.recovery.backend.mayRejoin(q) || q.target && !q.failed && g.servedAt(q) > g.servedAt(target)
+	}
 	return g.mayHaveLostObjects() &&
-		(len(f.iv.Acting) > 1 || len(g.awaitedForComparison()) > 0 || slices.ContainsFunc(g.peers, mayRejoin))
+		(len(f.iv.Acting) > 1 || len(g.awaitedForComparison()) > 0 || slices.ContainsFunc(g.peers, knowsMore))
+}
+
+// servedAt estimates the last interval in which a backfill target was active as an acting member.
+func (g *group) servedAt(q *peer) osdmap.Epoch {
+	if q.info.WholeLES > 0 {
+		return q.info.WholeLES
+	}
+	for _, iv := range slices.Backward(g.own.info.Past) {
+		if iv.Wrote && (*interval)(&iv).isActing(q.id) {
+			return iv.First
+		}
+	}
+	return neverServed
 }
 
 // canCatchUp reports whether a peer is no member, but has a complete replica that can be recovered from the log.

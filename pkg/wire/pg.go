@@ -91,6 +91,14 @@ type PGInfo struct {
 	WholeLES osdmap.Epoch `cbor:"32,keyasint,omitzero"`
 	// RevertTail is like DupTail, for the entries that gave up an unfound version.
 	RevertTail PGVersion `cbor:"33,keyasint,omitzero"`
+	// Removals lists the last removals in the log that a backfill has replaced. It is persisted but never sent.
+	Removals []PGRemoval `cbor:"34,keyasint,omitempty"`
+}
+
+// PGRemoval records that a replica has removed an object.
+type PGRemoval struct {
+	Name    uint64    `cbor:"1,keyasint"` // XXH64 of the object's namespace, a zero byte and its name
+	Version PGVersion `cbor:"2,keyasint"`
 }
 
 // PGBound is an upper bound on how much longer an OSD incarnation may hold a read lease.
