@@ -86,6 +86,12 @@ func (li *lister) endListing(l *listing, res any) {
 		l.reading = false // retry after the repair
 		return
 	}
+	hidesObject := func(k store.Key) bool { return isMisnamed(k, &li.pool) }
+	if !li.own.unsure && li.iv.Size > 1 && slices.ContainsFunc(page.corrupt, hidesObject) { // the page omits it (H174)
+		li.group.markUnsure(nil)
+		l.reading = false
+		return
+	}
 	if page.hidden != nil && !l.list.Corrupt {
 		li.dropListing(l)
 		li.fail(l.request, wire.Damaged.Errorf("pg %v: the key of the record %v is corrupt", li.cfg.PG, *page.hidden))
