@@ -281,7 +281,7 @@ func (f *backfill) compareBatch(b *batch) {
 		f.abandonBatch(b)
 		return
 	}
-	if f.awaitsComparison(b.target) {
+	if f.awaitsComparison() {
 		f.sometimes("pg backfill waits for a comparison of the replicas")
 		f.abandonBatch(b)
 		return

@@ -76,7 +76,7 @@ func (qu *queue) handleReadError(k store.Key, err error) bool {
 	}
 	qu.counts.corrupt++
 	qu.logWarn("pg found a corrupt object", "object", k.String(), "err", err)
-	if corruption.Part == store.PartObject {
+	if corruption.Part == store.PartObject && !qu.recovery.isCorruptEverywhere(k) {
 		qu.group.markUnsure(nil)
 	}
 	return qu.recovery.repairOwn(k)

@@ -58,6 +58,12 @@ func (rep *replica) handle(r core.Received, round uint64) {
 			return
 		}
 		rep.recovery.handlePull(body)
+	case *wire.PGScrub:
+		if !rep.activated { // an unsure primary consults strays too
+			rep.scrub.sendListing(body)
+		} else if round == rep.round {
+			rep.scrub.handleScrub(body)
+		}
 	default:
 		if rep.activated && round == rep.round {
 			rep.handleAsMember(r)
@@ -78,8 +84,6 @@ func (rep *replica) handleAsMember(r core.Received) {
 		rep.recovery.handleScan(body)
 	case *wire.PGCursor:
 		rep.recovery.handleCursor(body)
-	case *wire.PGScrub:
-		rep.scrub.handleScrub(body)
 	case *wire.PGRepair:
 		rep.scrub.handleRepair(body)
 	}

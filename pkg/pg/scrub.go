@@ -44,6 +44,7 @@ type scrub struct {
 	chunk     uint64   // current chunk number
 	keys      keyRange // objects in the chunk
 	replicas  []chunkListing
+	consulted []osdmap.OSDID // OSDs outside the acting set that are asked too; see scrub_former.go
 	orders    []*repairOrder
 	found     []Inconsistency // in the current chunk
 	result    findings        // in the earlier chunks
@@ -122,7 +123,7 @@ func (s *scrubber) locks(k store.Key) bool {
 func (s *scrubber) tick() {
 	if s.step != scrubIdle {
 		s.reservations.renew()
-		if s.scheduled && !s.mayScrub(s.deep) {
+		if s.scheduled && !s.mayScrub(s.deep) || s.hasLostConsulted() {
 			s.interrupt()
 			return
 		}
@@ -141,6 +142,9 @@ func (s *scrubber) tick() {
 		if s.urgent || s.reservations.mayStart() {
 			s.requested, s.keys.first, s.result, s.repaired = false, true, findings{}, 0
 			s.keys.from, _ = s.own.span().Bounds()
+			if s.repair {
+				s.consulted = s.group.toConsult()
+			}
 			s.logInfo("pg scrub started", "deep", s.deep, "repair", s.repair)
 			s.chooseChunk()
 		}
@@ -209,10 +213,8 @@ func (s *scrubber) drainChunk() {
 	s.step = scrubComparing
 	chunk := s.renumberChunk()
 	s.replicas = []chunkListing{{osd: s.cfg.OSD}}
-	for _, q := range s.group.members() {
-		if !q.target {
-			s.replicas = append(s.replicas, chunkListing{osd: q.id, requested: never})
-		}
+	for _, id := range append(s.group.membersWhere(func(q *peer) bool { return !q.target }), s.consulted...) {
+		s.replicas = append(s.replicas, chunkListing{osd: id, requested: never})
 	}
 	from, to := s.keys.bounds(s.own.span())
 	deep := s.deep
@@ -237,7 +239,7 @@ func (s *scrubber) requestChunk() {
 		}
 		c.requested = s.now.Mono
 		s.group.sendTo(c.osd, wire.Control, wire.TypePGScrub, &wire.PGScrub{
-			Chunk: s.chunk, From: from, To: cursorAt(s.keys.to), End: s.keys.end, Deep: s.deep,
+			Chunk: s.chunk, From: from, To: cursorAt(s.keys.to), End: s.keys.end, Deep: s.deep && len(s.consulted) == 0,
 			Limit: uint64(min(s.settings.PageItems, maxScrubChunk)),
 		}, nil)
 	}
@@ -281,9 +283,12 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 		}
 		waiting = waiting || !c.received
 	}
-	if waiting {
+	if waiting || s.hasLostConsulted() { // in that case the next tick interrupts the scrub
 		return
 	}
+	acting := len(s.replicas) - len(s.consulted)
+	others := s.replicas[acting:]
+	s.replicas = s.replicas[:acting]
 	all := map[store.Key]bool{}
 	for _, c := range s.replicas {
 		for k := range c.objects {
@@ -294,6 +299,7 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 		s.compareReplicas(k)
 	}
 	s.removeLeftovers(all)
+	s.restoreFrom(others, all)
 	s.step = scrubRepairing
 	s.orderRepairs()
 }
@@ -321,7 +327,7 @@ func (s *scrubber) finish() {
 	}
 	s.group.historyChanged()
 	var t store.Txn
-	if s.repair && s.group.isComparisonConclusive() {
+	if s.repair && s.group.isComparisonConclusive(s.consulted) {
 		s.group.replicasCompared(&t, left)
 	}
 	s.own.putInfo(&t)

@@ -22,11 +22,15 @@ func (s *scrubReplica) handleScrub(q *wire.PGScrub) {
 	if q.Chunk < s.chunk {
 		return
 	}
-	keys := rangeIn(s.cfg.PG.Pool, q.From, q.To, q.End)
 	if q.Chunk > s.chunk {
-		s.chunk, s.keys, s.written, s.repairs = q.Chunk, keys, false, nil
+		s.chunk, s.keys, s.written, s.repairs = q.Chunk, rangeIn(s.cfg.PG.Pool, q.From, q.To, q.End), false, nil
 	}
-	from, to := keys.bounds(s.own.span())
+	s.sendListing(q)
+}
+
+// sendListing reads a chunk and sends the result to the primary.
+func (s *scrubReplica) sendListing(q *wire.PGScrub) {
+	from, to := rangeIn(s.cfg.PG.Pool, q.From, q.To, q.End).bounds(s.own.span())
 	s.afterDurable(func() {
 		s.read(func(r store.Reader) any { return scrubReply(r, from, to, q) }, func(res any) {
 			s.send(s.iv.Primary, wire.Data, wire.TypePGScrubbed, q.Round, res.(*wire.PGScrubbed), nil)

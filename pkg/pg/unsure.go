@@ -51,7 +51,7 @@ func (g *group) mayHaveLostObjects() bool {
 // been compared.
 func (g *group) anyReplicaUnsure() bool {
 	if g.compared || len(g.iv.Acting) < 2 {
-		return false
+		return len(g.toConsult()) > 0
 	}
 	unsure := g.own.unsure
 	for _, q := range g.members() {
@@ -65,27 +65,12 @@ func (g *group) anyReplicaUnsure() bool {
 //
 // A primary without other acting members has nobody to compare with, so it waits while a former member may still
 // rejoin. A comparison with the target would prove nothing, and would let the PG discard that member's replica (H151).
-// If the former members need backfill themselves, the one that served last goes first, and is then compared (H172).
-func (f *backfill) awaitsComparison(target *peer) bool {
-	g := f.group
-	knowsMore := func(q *peer) bool {
-		return f.recovery.backend.mayRejoin(q) || q.target && !q.failed && g.servedAt(q) > g.servedAt(target)
-	}
+// It then waits for the scrub that consults them, unless unfound objects keep that scrub from starting.
+func (f *backfill) awaitsComparison() bool {
+	g, mayRejoin := f.group, f.recovery.backend.mayRejoin
 	return g.mayHaveLostObjects() &&
-		(len(f.iv.Acting) > 1 || len(g.awaitedForComparison()) > 0 || slices.ContainsFunc(g.peers, knowsMore))
-}
-
-// servedAt estimates the last interval in which a backfill target was active as an acting member.
-func (g *group) servedAt(q *peer) osdmap.Epoch {
-	if q.info.WholeLES > 0 {
-		return q.info.WholeLES
-	}
-	for _, iv := range slices.Backward(g.own.info.Past) {
-		if iv.Wrote && (*interval)(&iv).isActing(q.id) {
-			return iv.First
-		}
-	}
-	return neverServed
+		(len(f.iv.Acting) > 1 || len(g.awaitedForComparison()) > 0 || slices.ContainsFunc(g.peers, mayRejoin) ||
+			len(g.toConsult()) > 0 && len(f.recovery.unfound) == 0)
 }
 
 // canCatchUp reports whether a peer is no member, but has a complete replica that can be recovered from the log.
@@ -134,10 +119,10 @@ func (g *group) markUnsure(q *peer) {
 }
 
 // isComparisonConclusive reports whether a scrub of the acting members reveals the objects that one of them has lost. A
-// primary that scrubs alone learns nothing, so its scrub settles the question only if no other replica exists (H163).
-func (g *group) isComparisonConclusive() bool {
-	hasReplica := func(q *peer) bool { return q.isMember() || q.info != nil && !q.hasNoReplica }
-	return len(g.iv.Acting) > 1 || len(g.awaitedForComparison()) == 0 && !slices.ContainsFunc(g.peers, hasReplica)
+// primary that scrubs alone learns nothing, so it must have consulted every other replica (H163).
+func (g *group) isComparisonConclusive(consulted []osdmap.OSDID) bool {
+	isLeftOut := func(q *peer) bool { return q.hasReplica() && !slices.Contains(consulted, q.id) }
+	return len(g.iv.Acting) > 1 || len(g.awaitedForComparison()) == 0 && !slices.ContainsFunc(g.peers, isLeftOut)
 }
 
 // replicasCompared records that a scrub has repaired the replicas as far as possible. left is the number of objects
