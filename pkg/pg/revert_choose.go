@@ -180,8 +180,8 @@ func (v *reverter) hasWitnesses(since, written osdmap.Epoch, lost *lostObject,
 
 // hasWitnessAt is like hasWitnesses, for the interval of the epoch written alone.
 //
-// Compaction may have dropped that interval, but then it had at least two members, and later intervals name them all
-// (4.6). One of them is a witness if at most one of the named OSDs is not (H152).
+// Compaction may have dropped that interval, but then later intervals name all its members, and repeat it if it had
+// only one (4.6). Otherwise one of them is a witness if at most one of the named OSDs is not (H152).
 func (v *reverter) hasWitnessAt(since, written osdmap.Epoch, lost *lostObject,
 	predates func(wire.PGVersion) bool) bool {
 	suspects := map[memberStore]bool{}
@@ -189,6 +189,9 @@ func (v *reverter) hasWitnessAt(since, written osdmap.Epoch, lost *lostObject,
 		others := slices.DeleteFunc(slices.Clone(iv.Acting), func(m wire.PGMember) bool { return v.holds(m, lost, predates) })
 		if iv.First <= written && written <= iv.Last {
 			return len(others) < len(iv.Acting)
+		}
+		if iv.Wrote && iv.First < v.iv.First && len(iv.Acting) == 1 && len(others) == 1 {
+			return false // H175
 		}
 		for _, m := range storesOf(others) {
 			suspects[m] = true
