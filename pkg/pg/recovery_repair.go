@@ -47,6 +47,9 @@ func (rec *recovery) repairOwn(k store.Key) bool {
 		}
 		// The object's record is corrupt and the log has no entry for it, so only a comparison with the other replicas
 		// can tell which version it had.
+		if len(rec.iv.Acting) == 1 {
+			rec.group.markUnsure(nil) // so that the scrub consults them
+		}
 		rec.scrub.requestUrgentRepair()
 	})
 	return true

@@ -298,8 +298,8 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 	for _, k := range sortedKeys(all) {
 		s.compareReplicas(k)
 	}
-	s.removeLeftovers(all)
 	s.restoreFrom(others, all)
+	s.removeLeftovers(all)
 	s.step = scrubRepairing
 	s.orderRepairs()
 }

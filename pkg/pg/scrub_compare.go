@@ -112,7 +112,7 @@ func (s *scrubber) assessReplicas(k store.Key, want wire.PGVersion, deleted bool
 // deleted if no replica lists it any longer. The all argument holds every object in the chunk that at least one replica
 // lists.
 func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
-	if !s.repair || len(s.replicas) < 2 {
+	if !s.repair || len(s.replicas)+len(s.consulted) < 2 {
 		return
 	}
 	for _, k := range s.recovery.beingRepaired() {

@@ -43,6 +43,7 @@ func (s *scrubber) hasLostConsulted() bool {
 }
 
 // restoreFrom schedules the repair of each object that only the consulted OSDs have, unless it was removed (H172).
+// It adds these objects to own.
 func (s *scrubber) restoreFrom(others []chunkListing, own map[store.Key]bool) {
 	newest := map[store.Key]wire.PGVersion{}
 	for _, c := range others {
@@ -62,6 +63,7 @@ func (s *scrubber) restoreFrom(others []chunkListing, own map[store.Key]bool) {
 		if need.IsZero() || k.IsClone() && !s.isInSnapshot(k, need) {
 			continue
 		}
+		own[k] = true
 		wrong := []WrongCopy{{OSD: s.cfg.OSD, What: "missing"}}
 		s.sometimes("pg restores an object from a former member")
 		s.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(wrong), "why", "")
