@@ -275,12 +275,12 @@ func (f *backfill) compareBatch(b *batch) {
 		return
 	}
 	b.ownObjects = slices.DeleteFunc(b.ownObjects, func(it store.Item) bool { return !b.keys.holds(it.Key) })
-	f.passUnfound(b)
 	if f.recovery.backend.wouldOverwriteSource(b) {
 		f.sometimes("pg backfill waits for recovery to read a shard")
 		f.abandonBatch(b)
 		return
 	}
+	f.passUnfound(b)
 	if f.awaitsComparison() {
 		f.sometimes("pg backfill waits for a comparison of the replicas")
 		f.abandonBatch(b)

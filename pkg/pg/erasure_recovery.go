@@ -142,10 +142,20 @@ func (b *batch) pushUnfound(tr *transfer) {
 
 // wouldOverwriteSource protects the shards that a renumbered target keeps from its old number. While an acting member
 // is missing an object, the target's old shard may be one of only k that exist (23.2).
+//
+// Backfill skips an unfound object, but recovery would then replace that shard with a copy from an OSD that returns. So
+// backfill also waits while there may be such an OSD (H178).
 func (rec *erasureRecovery) wouldOverwriteSource(b *batch) bool {
 	return slices.ContainsFunc(b.targetObjects, func(o wire.PGScanObj) bool {
-		isMissing := func(q *peer) bool { return !q.target && q.missing.has(rec.keyOf(o.Object)) }
-		return o.Shard != b.target.shard && slices.ContainsFunc(rec.group.members(), isMissing)
+		k := rec.keyOf(o.Object)
+		switch {
+		case o.Shard == b.target.shard:
+			return false
+		case rec.isUnfound(k):
+			return len(rec.group.unaskedSince(o.Version.Epoch)) > 0
+		}
+		isMissing := func(q *peer) bool { return !q.target && q.missing.has(k) }
+		return rec.own.missing.has(k) || slices.ContainsFunc(rec.group.members(), isMissing)
 	})
 }
 

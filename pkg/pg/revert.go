@@ -220,6 +220,11 @@ func (v *reverter) readFamily(r *revert) {
 		if !v.recovery.isUnfound(r.key) || !v.mayChange(r) || !slices.Equal(before, v.own.versionsOf(keys)) {
 			return
 		}
+		// A clone may get a new version, which would outdate its intact replicas if the local one is corrupt (H177).
+		isRepaired := func(k store.Key) bool { return stored[k].corrupt && !v.own.missing.has(k) && v.recovery.repairOwn(k) }
+		if slices.ContainsFunc(keys, isRepaired) {
+			return
+		}
 		if mark, ok := markIn(stored[r.key].attrs); ok && r.fetched && !r.source.IsClone() {
 			v.verifySource(r, cloneKey(r.key, mark.Source))
 			return
@@ -250,12 +255,13 @@ func (c *localReplica) versionsOf(keys []store.Key) (versions []wire.PGVersion) 
 	return versions
 }
 
-// readRecords returns the objects that exist and have an intact record. It does I/O, so it runs outside the state
-// machine.
+// readRecords returns the objects that exist and have an intact record, and verifies those that are clones. It does I/O,
+// so it runs outside the state machine.
 func readRecords(r store.Reader, keys []store.Key) map[store.Key]localSource {
 	stored := map[store.Key]localSource{}
 	for _, k := range keys {
 		if record, ok := readRecord(r, k); ok {
+			record.corrupt = k.IsClone() && !isIntact(r, k)
 			stored[k] = record
 		}
 	}

@@ -386,15 +386,19 @@ func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 	isSafe := func(e *wire.PGEntry) bool {
 		return tr.own.wasReplicated(e.Version) || !isMissing && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0
 	}
-	if last := tr.own.lastLogged(head); last == nil || isSafe(last) {
+	if last := tr.own.lastLogged(head); last == nil {
+		lacksOnlyCopy := func(q *peer) bool { return q.missing.has(head) && !tr.own.wasReplicated(q.missing.need[head].Need) }
+		return slices.ContainsFunc(tr.group.members(), lacksOnlyCopy)
+	} else if isSafe(last) {
 		return false
 	}
-	for _, e := range slices.Backward(tr.own.historyOf(head)) {
+	history := tr.own.historyOf(head)
+	for _, e := range slices.Backward(history) {
 		if mayLeaveMark(&e) || isSafe(&e) {
 			return mayLeaveMark(&e)
 		}
 	}
-	return false
+	return !history[0].Prior.IsZero() // the entry before has been trimmed (H176)
 }
 
 // resumeAll continues the unfinished rollbacks that the trimmer's pass has found, whether or not a client needs them.

@@ -92,8 +92,9 @@ func (c *localReplica) equalsOldHead(k store.Key) bool {
 // localSource is a stored object from which a missing one may be copied. The zero value means that there is none.
 type localSource struct {
 	store.Item
-	attrs []store.Attr
-	omap  omapSize
+	attrs   []store.Attr
+	omap    omapSize
+	corrupt bool // set only by readRecords
 }
 
 // isMarked reports whether the object is in the middle of a rollback.
@@ -110,7 +111,7 @@ func readRecord(r store.Reader, k store.Key) (localSource, bool) {
 	if err != nil || omapErr != nil {
 		return localSource{}, false
 	}
-	return localSource{store.Item{Key: k, Info: info}, attrs, omap}, true
+	return localSource{Item: store.Item{Key: k, Info: info}, attrs: attrs, omap: omap}, true
 }
 
 // readLocalSource returns the source for an Unchecked head: its clone if it has to be rolled back, and otherwise the
