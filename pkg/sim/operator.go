@@ -119,6 +119,9 @@ func (op *operator) runAdvised(text, name, arg string) bool {
 		case name != "pg repair" && json.Unmarshal(d.Bulk, &objects) == nil && len(objects) == 0:
 			op.onCall.useless = text
 		default:
+			if name == "pg unfound delete" { // objects that become unfound later may have a version to revert to
+				op.onCall.useless = ""
+			}
 			op.c.countRareState("operator runs " + name)
 			op.story.narrate("sim", "as health advises, the operator runs "+text)
 		}
