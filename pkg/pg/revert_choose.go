@@ -180,24 +180,22 @@ func (v *reverter) hasWitnesses(since, written osdmap.Epoch, lost *lostObject,
 
 // hasWitnessAt is like hasWitnesses, for the interval of the epoch written alone.
 //
-// Compaction may have dropped that interval, but then later intervals name all its members, and repeat it if it had
-// only one (4.6). Otherwise one of them is a witness if at most one of the named OSDs is not (H152).
+// Compaction may have dropped that interval, but then later intervals name all its members (4.6). If it had several,
+// one of them is a witness if at most one of the named OSDs is not (H152). If none is, it had only one (H175).
 func (v *reverter) hasWitnessAt(since, written osdmap.Epoch, lost *lostObject,
 	predates func(wire.PGVersion) bool) bool {
-	suspects := map[memberStore]bool{}
+	suspects, some := map[memberStore]bool{}, false
 	for _, iv := range v.intervalsSince(since) {
 		others := slices.DeleteFunc(slices.Clone(iv.Acting), func(m wire.PGMember) bool { return v.holds(m, lost, predates) })
 		if iv.First <= written && written <= iv.Last {
 			return len(others) < len(iv.Acting)
 		}
-		if iv.Wrote && iv.First < v.iv.First && len(iv.Acting) == 1 && len(others) == 1 {
-			return false // H175
-		}
+		some = some || len(others) < len(iv.Acting)
 		for _, m := range storesOf(others) {
 			suspects[m] = true
 		}
 	}
-	return written >= v.own.info.Cleared && len(suspects) <= 1
+	return some && written >= v.own.info.Cleared && len(suspects) <= 1
 }
 
 // intervalsSince returns the known intervals from an epoch on, including the current one.

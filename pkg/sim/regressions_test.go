@@ -148,8 +148,9 @@ seconds: 7`),
 		o:   Options{Seed: 21654, Mixed: true},
 	},
 	{
-		was: "an empty backfill target did not prove that an interval had never been active, so the PG stayed incomplete",
-		o:   Options{Seed: 3103, Mixed: true},
+		was:     "an empty backfill target did not prove that an interval had never been active, so the PG stayed incomplete",
+		o:       Options{Seed: 3103, Mixed: true},
+		reaches: "operator runs osd lost",
 	},
 	{
 		was:     "a write that one of k members could not apply was settled, which destroyed the acknowledged version",
@@ -182,16 +183,19 @@ seconds: 7`),
 		reaches: "pg resolves an unfound object by itself",
 	},
 	{
-		was: "with min_size 1, a listing showed an interrupted write that one of two members had, and that was then given up",
-		o:   Options{Seed: 15686, Mixed: true},
+		was:     "with min_size 1, a listing showed an interrupted write that one of two members had, and that was then given up",
+		o:       Options{Seed: 15686, Mixed: true},
+		reaches: "pg finds no copy of an object",
 	},
 	{
-		was: "an interrupted write was adopted into a snapshot that a lone OSD had served without it",
-		o:   Options{Seed: 19392, Mixed: true},
+		was:     "an interrupted write was adopted into a snapshot that a lone OSD had served without it",
+		o:       Options{Seed: 19392, Mixed: true},
+		reaches: "pg resolves an unfound object by itself",
 	},
 	{
-		was: "checker: a corrupt key undid the removals that one disk had acknowledged, and the verdict did not name the budget",
-		o:   Options{Seed: 8845, Mixed: true},
+		was:     "checker: a corrupt key undid the removals that one disk had acknowledged, and the verdict did not name the budget",
+		o:       Options{Seed: 8845, Mixed: true},
+		reaches: "pg restores an object from a former member",
 	},
 	{
 		was:     "an OSD that had served alone lost its newest writes, and health had no advice for the incomplete PG",
@@ -209,13 +213,44 @@ seconds: 7`),
 		reaches: "pg resolves an unfound object by itself",
 	},
 	{
-		was: "checker: a revert that two faulty disks in one PG had made necessary counted as within the budget",
-		o:   Options{Seed: 45681, Mixed: true},
+		was:     "checker: a revert that two faulty disks in one PG had made necessary counted as within the budget",
+		o:       Options{Seed: 45681, Mixed: true},
+		reaches: "operator runs pg unfound revert",
 	},
 	{
 		was:     "a revert restored a copy from before an acknowledged removal that had been trimmed",
 		o:       Options{Seed: 45999, Mixed: true},
 		reaches: "pg trims the log past a missing object",
+	},
+	{
+		was:     "an unsure primary that served alone left removed objects on a stale backfill target",
+		o:       Options{Seed: 6410, Mixed: true},
+		reaches: "pg restores an object from a former member",
+	},
+	{
+		was:     "a clone with a corrupt record stopped the backfill of a primary that served alone",
+		o:       Options{Seed: 16161, Mixed: true},
+		reaches: "pg restores an object from a former member",
+	},
+	{
+		was:     "a revert gave a corrupt clone a new version",
+		o:       Options{Seed: 24, Mixed: true, Scenario: decaying(2)},
+		reaches: "pg resolves an unfound object by itself",
+	},
+	{
+		was:     "the source of a rollback was trimmed after the log had lost the entry that marked the object",
+		o:       Options{Seed: 1408, Mixed: true, Scenario: decaying(2)},
+		reaches: "pg resolves an unfound object by itself",
+	},
+	{
+		was:     "a revert rejected the older copies, because the interval of an OSD that served alone had been compacted away",
+		o:       Options{Seed: 574, Mixed: true, Scenario: decaying(1)},
+		reaches: "operator runs pg unfound revert",
+	},
+	{
+		was:     "recovery replaced a renumbered member's old shard, which was one of the last two",
+		o:       Options{Seed: 3194, Mixed: true, Scenario: decaying(1)},
+		reaches: "pg backfill waits for recovery to read a shard",
 	},
 	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
@@ -265,6 +300,23 @@ func aimed(text string) *Options {
 		panic(err)
 	}
 	return &Options{Scenario: s}
+}
+
+// decaying returns a scenario in which disks corrupt objects while OSDs come and go, and the log is short.
+func decaying(minSize int) *scenario.Scenario {
+	return aimed(fmt.Sprintf(`
+swarm: true
+cluster: {mons: 1, osds: 4, hosts: 4, pg_num: 1, size: 3, min_size: %d}
+settings: {osd_min_pg_log_entries: 8}
+workload: {writers: 2, readers: 1, objects: 16, think: 100ms}
+seconds: 20
+faults:
+  - {kind: rot, every: 4s}
+  - {kind: maim, every: 8s}
+  - {kind: away, every: 5s}
+  - {kind: stop, every: 3s}
+  - {kind: crash, every: 4s}
+  - {kind: out, every: 12s}`, minSize)).Scenario
 }
 
 // soaked returns the named "make soak" scenario, with the fault kinds that were enabled in the run that exposed a bug.
