@@ -35,9 +35,13 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 		return nil
 	}
 	history := v.own.historyOf(k)
+	writes := history
+	if len(history) == 0 {
+		writes = v.trimmedWrite(k, lost.need)
+	}
 	var all []fallback
 	for _, c := range lost.replicas {
-		f, ok := v.fallbackOf(c, lost, history)
+		f, ok := v.fallbackOf(c, lost, writes)
 		f.safe = f.safe && !v.mayChangeSnapshot(k, lost, f)
 		if ok && !slices.Contains(all, f) {
 			all = append(all, f)
@@ -143,6 +147,21 @@ func (c *localReplica) historyOf(k store.Key) (history []wire.PGEntry) {
 	}
 	slices.Reverse(history)
 	return history
+}
+
+// trimmedWrite reconstructs the log entry of an unfound version from a missing set that names its prior version, or
+// returns nil (H179).
+func (v *reverter) trimmedWrite(k store.Key, need wire.PGVersion) []wire.PGEntry {
+	entries := []wire.PGMissing{v.own.missing.need[k]}
+	for _, q := range v.group.members() {
+		entries = append(entries, q.missing.need[k])
+	}
+	for _, m := range entries {
+		if m.Need == need && !m.Have.IsZero() && m.Have.Compare(need) < 0 {
+			return []wire.PGEntry{{Object: m.Object, Version: need, Prior: m.Have}}
+		}
+	}
+	return nil
 }
 
 // isUnacknowledged reports whether none of an object's last writes can have been acknowledged. That takes every acting

@@ -253,6 +253,11 @@ seconds: 7`),
 		reaches: "pg backfill waits for recovery to read a shard",
 	},
 	{
+		was:     "a revert could not rule out a removal before a trimmed write, so snapshots lost the object",
+		o:       Options{Seed: 954, Mixed: true},
+		reaches: "pg resolves an unfound object by itself",
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},

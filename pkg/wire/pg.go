@@ -142,7 +142,7 @@ type PGMissing struct {
 	Object PGObject  `cbor:"1,keyasint"`
 	Need   PGVersion `cbor:"2,keyasint"`           // version that the replica should have
 	Delete bool      `cbor:"3,keyasint,omitzero"`  // the object should not exist
-	Have   PGVersion `cbor:"4,keyasint,omitempty"` // version that the replica has, for display
+	Have   PGVersion `cbor:"4,keyasint,omitempty"` // version before Need, if known; see also 5.17
 	// The stored object may already be correct, because a write to this shard was undone. This flag is persisted but
 	// never sent.
 	Unchecked bool `cbor:"5,keyasint,omitzero"`
