@@ -221,7 +221,9 @@ func (v *reverter) readFamily(r *revert) {
 			return
 		}
 		// A clone may get a new version, which would outdate its intact replicas if the local one is corrupt (H177).
-		isRepaired := func(k store.Key) bool { return stored[k].corrupt && !v.own.missing.has(k) && v.recovery.repairOwn(k) }
+		isRepaired := func(k store.Key) bool {
+			return stored[k].corrupt && !v.own.missing.has(k) && v.recovery.repairOwn(k)
+		}
 		if slices.ContainsFunc(keys, isRepaired) {
 			return
 		}

@@ -387,7 +387,9 @@ func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 		return tr.own.wasReplicated(e.Version) || !isMissing && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0
 	}
 	if last := tr.own.lastLogged(head); last == nil {
-		lacksOnlyCopy := func(q *peer) bool { return q.missing.has(head) && !tr.own.wasReplicated(q.missing.need[head].Need) }
+		lacksOnlyCopy := func(q *peer) bool {
+			return q.missing.has(head) && !tr.own.wasReplicated(q.missing.need[head].Need)
+		}
 		return slices.ContainsFunc(tr.group.members(), lacksOnlyCopy)
 	} else if isSafe(last) {
 		return false

@@ -67,7 +67,9 @@ func (s *scrubber) restoreFrom(others []chunkListing, own map[store.Key]bool) {
 		wrong := []WrongCopy{{OSD: s.cfg.OSD, What: "missing"}}
 		s.sometimes("pg restores an object from a former member")
 		s.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(wrong), "why", "")
-		s.found = append(s.found, Inconsistency{Object: k.String(), key: k, Version: need.String(), Wrong: wrong, Repaired: true})
+		s.found = append(s.found, Inconsistency{
+			Object: k.String(), key: k, Version: need.String(), Wrong: wrong, Repaired: true,
+		})
 		s.orders = append(s.orders, &repairOrder{osd: s.cfg.OSD, key: k, need: need})
 	}
 }

@@ -87,7 +87,8 @@ func (v *reverter) updateSnapshots(r *revert, l loss, stored map[store.Key]local
 		from, attrs = source, restoredAttrs(source.attrs, head.attrs, mark.Keep)
 	}
 	c, exists := stored[k]
-	complete := exists && !c.corrupt && !v.own.missing.has(k) && c.omap == from.omap && !isLossMarker(c.Info.Modified) && !c.isMarked()
+	complete := exists && !c.corrupt && !v.own.missing.has(k) && c.omap == from.omap &&
+		!isLossMarker(c.Info.Modified) && !c.isMarked()
 	isUnserved := func(s osdmap.Snap) bool { return s.ID > f.version.Epoch && (!complete || s.ID > c.Info.Version.Epoch) }
 	if !slices.ContainsFunc(v.snaps(), isUnserved) {
 		return
