@@ -75,6 +75,7 @@ type undoBackend interface {
 	keep(t *store.Txn, v, settled wire.PGVersion)
 	settle(*store.Txn, *wire.PGHistory) // drops what was kept for the writes that the primary has declared final
 	held() wire.PGVersion               // see wire.PGInfo.Held
+	storesCopies() bool                 // a replica has whole objects, so one other replica can restore what it has lost
 
 	// activate adopts the log of an activation. It returns false if the logs do not overlap.
 	activate(*store.Txn, *wire.PGActivate) bool

@@ -179,3 +179,5 @@ func (c erasureUndo) uncover(k store.Key, v wire.PGVersion, then func()) {
 	}
 	c.afterDurable(func() { c.resolveUnchecked(then) })
 }
+
+func (erasureUndo) storesCopies() bool { return false }

@@ -73,6 +73,7 @@ type replicatedUndo struct{ c *localReplica }
 func (replicatedUndo) keep(_ *store.Txn, _, _ wire.PGVersion)             {}
 func (replicatedUndo) settle(*store.Txn, *wire.PGHistory)                 {}
 func (replicatedUndo) held() wire.PGVersion                               { return wire.PGVersion{} }
+func (replicatedUndo) storesCopies() bool                                 { return true }
 func (replicatedUndo) uncover(_ store.Key, _ wire.PGVersion, then func()) { then() }
 
 func (u replicatedUndo) activate(t *store.Txn, a *wire.PGActivate) bool { return u.c.adoptLog(t, a) }

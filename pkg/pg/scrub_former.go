@@ -19,7 +19,8 @@ func (q *peer) hasReplica() bool {
 
 // toConsult returns the OSDs that such a scrub consults. It returns none unless all that have a replica can answer.
 func (g *group) toConsult() (ids []osdmap.OSDID) {
-	if !g.mayHaveLostObjects() || len(g.iv.Acting) > 1 || g.pool.K > 0 || len(g.awaitedForComparison()) > 0 {
+	if !g.mayHaveLostObjects() || len(g.iv.Acting) > 1 || len(g.awaitedForComparison()) > 0 ||
+		!g.own.backend.storesCopies() {
 		return nil
 	}
 	for _, q := range g.peers {
