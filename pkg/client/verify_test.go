@@ -97,8 +97,13 @@ func checkCorruptReads(t *testing.T, piece int, options ...zephtest.Option) {
 			}
 		}
 		check("from the disk")
-		check("from the page cache")
-		if unverified, err := pool.IsChunkUnverified(ctx, tt.name); tt.size <= piece && !unverified || err != nil {
+		var unverified bool
+		var err error
+		for try := 0; try < 5 && !unverified && err == nil; try++ { // the kernel may evict the pages at any time
+			check("from the page cache")
+			unverified, err = pool.IsChunkUnverified(ctx, tt.name)
+		}
+		if tt.size <= piece && !unverified || err != nil {
 			t.Errorf("%s: the OSD verifies cached data itself: %v", tt.name, err)
 		}
 		for osd := range 3 { // corrupt a different block on each OSD, so that it does not matter which is the primary
