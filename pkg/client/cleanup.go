@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"time"
 
 	"zeph/pkg/wire"
 )
@@ -38,7 +37,7 @@ func (p Pool) removeNote(ctx context.Context, name string, h *head, note string,
 // cleanupContext returns a context that ignores ctx's cancellation and has a short timeout of its own, so that cleanup
 // can finish.
 func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.WithoutCancel(ctx), min(c.cfg.Timeout, 5*time.Second))
+	return context.WithTimeout(context.WithoutCancel(ctx), min(c.cfg.Timeout, c.cleanupTime))
 }
 
 // removePieces removes the chunks listed in a manifest that is no longer in use. Chunks on an unresponsive OSD remain

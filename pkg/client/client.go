@@ -65,6 +65,8 @@ type Client struct {
 	mons  atomic.Pointer[world.Cluster] // newest monitor addresses; nil while the ones in cfg still apply
 	piece int                           // chunk size in bytes: PieceSize, unless a test overrides it
 
+	cleanupTime time.Duration // limits the cleanup after a timeout or cancellation
+
 	mu      sync.Mutex
 	lastTok uint64
 	waiting map[core.Token]*waiter // keyed by the operation's token
@@ -107,6 +109,7 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	c := &Client{cfg: cfg, noKey: noKey, piece: PieceSize, ended: make(chan struct{}), waiting: map[core.Token]*waiter{}}
+	c.cleanupTime = 5 * time.Second
 	mons := (&world.Cluster{Mons: seeds}).Dests()
 	hints := []wire.Type{wire.TypeMapHint}
 	if cfg.Deaf {

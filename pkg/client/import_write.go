@@ -92,14 +92,15 @@ func (w *objectWriter) writeStriped(ctx context.Context, h *head, r io.Reader) e
 		m, err = s.store(ctx, first.bytes, r)
 	}
 	if err != nil {
-		s.abandon(ctx)
-		return asTimeout(err)
+		err = asTimeout(err)
+		s.abandon(ctx, err)
+		return err
 	}
 	w.replace(&head{stored: true, version: reply.Version})
 	w.add(ctx, setXattr(attrKind, []byte(kindStriped)))
 	w.add(ctx, setXattr(attrManifest, m.encode()))
 	if err = w.finish(ctx, h); err != nil && !w.started && !errors.Is(err, ErrUnknown) {
-		s.abandon(ctx)
+		s.abandon(ctx, err)
 	}
 	return err
 }

@@ -38,6 +38,7 @@ func TestPutGivesUp(t *testing.T) {
 	}
 
 	p = connectAgain(t, f)
+	p.c.cleanupTime = 0 // does not apply while the OSDs reply
 	_, err = p.Put(t.Context(), "b", io.MultiReader(bytes.NewReader(bytesOf(2, 2*piece)), failing{}), PutOptions{})
 	wantError(t, err, errFailing)
 	if left := f.names(""); !slices.Equal(left, []string{"a"}) {

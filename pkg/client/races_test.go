@@ -63,7 +63,7 @@ type racer struct {
 
 func newRacer(t *testing.T, versions map[string]Version) *racer {
 	f, p := demo(t)
-	p.c.piece = racePiece
+	p.c.piece, p.c.cleanupTime = racePiece, 0 // no race may depend on the time that cleanup takes
 	return &racer{t: t, f: f, p: p, versions: versions}
 }
 

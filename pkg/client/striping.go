@@ -41,8 +41,8 @@ func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Re
 	if err := s.addNote(ctx); err != nil {
 		if errors.Is(err, ErrUnknown) {
 			// Remove the note in case it was stored. It is harmless, but would otherwise remain until the next GC.
-			s.abandon(ctx)
 			err = asTimeout(fmt.Errorf("note of the put: %w", err))
+			s.abandon(ctx, err)
 		}
 		return Info{}, opt.explain(err)
 	}
@@ -53,7 +53,7 @@ func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Re
 		err = opt.explain(err)
 	}
 	if err != nil && !errors.Is(err, ErrUnknown) {
-		s.abandon(ctx)
+		s.abandon(ctx, err)
 	}
 	return info, err
 }
@@ -200,7 +200,7 @@ func (s *stripedPut) finish(ctx context.Context, m *manifest) (Info, error) {
 			return Info{}, err
 		}
 		if s.opt.overtaken(before, h) {
-			s.abandon(ctx)
+			s.abandon(ctx, nil)
 			return Info{Size: m.Size, Version: s.noteVersion, Striped: true, Sum: m.Sum}, nil
 		}
 		before = h
@@ -299,12 +299,19 @@ func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error
 	}
 }
 
-// abandon removes the note and chunks of a failed Put. If an OSD does not reply, whatever was not removed remains until
-// the next GC. Once the deadline of ctx has passed, abandon waits only briefly and leaves the removal running.
-func (s *stripedPut) abandon(ctx context.Context) {
+// abandon removes the note and chunks of a Put that has failed with err, or has been superseded if err is nil. If an
+// OSD does not reply, whatever was not removed remains until the next GC. The removal gets little time only after a
+// timeout or once ctx is done, because it may otherwise be queued behind many other puts. Once the deadline of ctx has
+// passed, abandon waits only briefly and leaves the removal running.
+func (s *stripedPut) abandon(ctx context.Context, err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+		if !errors.Is(err, ErrTimeout) && (s.removeAll(ctx) || ctx.Err() == nil) {
+			return
+		}
+		ctx, cancel := s.p.c.cleanupContext(ctx)
+		defer cancel()
 		s.removeAll(ctx)
 	}()
 	var overdue <-chan time.Time
@@ -320,18 +327,16 @@ func (s *stripedPut) abandon(ctx context.Context) {
 // overtime is how long past its deadline a failed Put waits for cleanup to finish.
 const overtime = time.Second
 
-// removeAll removes the put's note and then its chunks.
-func (s *stripedPut) removeAll(ctx context.Context) {
-	ctx, cancel := s.p.c.cleanupContext(ctx)
-	defer cancel()
+// removeAll removes the put's note and then its chunks. It reports whether the note is gone.
+func (s *stripedPut) removeAll(ctx context.Context) bool {
 	for r := (retries{c: s.p.c}); ; {
 		h, _, err := s.p.readHead(ctx, s.name)
 		if _, err = s.removeNote(ctx, h, err, &r); err == nil {
 			s.p.removePieces(ctx, s.name, &manifest{Generation: s.gen, Size: s.sent, PieceSize: 1})
-			return
+			return true
 		}
 		if r.retry(ctx, err) != nil {
-			return
+			return false
 		}
 	}
 }
