@@ -12,6 +12,7 @@ import (
 // merges the authoritative log and sets its last_epoch_started (info.les) to this interval (5.4, 5.6).
 func (p *peering) activate() {
 	var t store.Txn
+	p.own.noteWhole()
 	p.backend.adoptLog(&t)
 	p.own.info.LES = p.iv.First
 	p.own.confirm()

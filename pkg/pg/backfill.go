@@ -83,16 +83,6 @@ func (b *batch) pushFailed(tr *transfer) {
 	}
 }
 
-// hasCompleteClone reports whether k, which the target has, is a clone that is known to be complete there. That is so
-// if the write for which it was made has replaced the target's head (25.3, H173).
-func (b *batch) hasCompleteClone(k store.Key) bool {
-	head := objectOf(k.Head())
-	isOldHead := func(o wire.PGScanObj) bool {
-		return o.Object == head && o.Version.Compare(wire.PGVersion(k.Clone)) <= 0
-	}
-	return k.IsClone() && b.keys.holds(k.Head()) && !slices.ContainsFunc(b.targetObjects, isOldHead)
-}
-
 // locks reports whether writes to an object have to wait for backfill.
 func (f *backfill) locks(k store.Key) bool {
 	for _, q := range f.group.members() {
@@ -303,11 +293,7 @@ func (f *backfill) compareBatch(b *batch) {
 		if it.Damaged || v.IsZero() {
 			f.counts.corrupt++
 			f.logWarn("pg cannot backfill a corrupt object", "object", it.Key.String())
-			switch {
-			case f.recovery.repairOwn(it.Key):
-			case there && b.hasCompleteClone(it.Key):
-				f.recovery.searchBeyondActing(it.Key, have)
-			default:
+			if !f.recovery.repairOwn(it.Key) {
 				f.recovery.searchUnknownVersion(it.Key, max(have.Epoch, f.own.info.Created))
 			}
 			f.abandonBatch(b)

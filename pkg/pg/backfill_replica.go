@@ -81,7 +81,7 @@ func (rr *recoveryReplica) noteUnfound(t *store.Txn, unfound *wire.PGUnfound) {
 	changed := map[store.Key]*wire.PGMissing{}
 	for _, m := range unfound.Objects {
 		if k := rr.keyOf(m.Object); isBeyondCursor(&rr.own.info, k) { // otherwise the message is a duplicate
-			if removal := rr.own.removalBeforeBackfill(k); removal.Compare(m.Need) > 0 && !m.Unchecked {
+			if removal := removalOf(k, rr.own.info.Removals); removal.Compare(m.Need) > 0 && !m.Unchecked {
 				m.Have = removal
 			}
 			changed[k] = &m

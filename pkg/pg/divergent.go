@@ -47,8 +47,8 @@ func (c *localReplica) noteDivergentRemovals(divergent []wire.PGEntry, changed m
 	}
 }
 
-// reportRemoval amends the reply to a pull if this replica has no copy because of a write after the needed version.
-// Otherwise it would seem never to have had that version (H161). A stray still has the removal in its log.
+// reportRemoval amends the reply to a pull if this replica has no copy because of a removal. Otherwise it would
+// seem never to have had the object (H161, H181). A stray still has the removal in its log.
 func (c *localReplica) reportRemoval(k store.Key, need wire.PGVersion, p *wire.PGPush) {
 	if !p.Absent || !p.Have.IsZero() {
 		return
@@ -59,18 +59,23 @@ func (c *localReplica) reportRemoval(k store.Key, need wire.PGVersion, p *wire.P
 	} else if e := c.lastLogged(k); e != nil && e.Delete {
 		removal = e.Version
 	} else {
-		removal = c.removalBeforeBackfill(k)
+		removal = removalOf(k, c.info.Removals)
 	}
 	if removal.Compare(need) > 0 {
 		p.Have, p.Delete = removal, true
+	} else {
+		p.Removed = removal
 	}
 }
 
 // maxRemovals limits PGInfo.Removals. Only the newest entries of a log can be divergent.
 const maxRemovals = 128
 
-// lastRemovals returns the removals that reportRemoval needs once backfill has replaced the log and the missing set.
+// lastRemovals returns this replica's last removals. A backfill target keeps those from before its log was replaced.
 func (c *localReplica) lastRemovals() (removals []wire.PGRemoval) {
+	if c.info.Incomplete {
+		return c.info.Removals
+	}
 	add := func(k store.Key, v wire.PGVersion) {
 		if !k.IsClone() && len(removals) < maxRemovals {
 			removals = append(removals, wire.PGRemoval{Name: nameHash(k), Version: v})
@@ -89,10 +94,9 @@ func (c *localReplica) lastRemovals() (removals []wire.PGRemoval) {
 	return removals
 }
 
-// removalBeforeBackfill returns the version at which this replica last removed an object before it became a backfill
-// target, or zero (H171).
-func (c *localReplica) removalBeforeBackfill(k store.Key) wire.PGVersion {
-	for _, r := range c.info.Removals {
+// removalOf returns the version at which a list from lastRemovals says that an object was removed, or zero (H171).
+func removalOf(k store.Key, removals []wire.PGRemoval) wire.PGVersion {
+	for _, r := range removals {
 		if r.Name == nameHash(k) && !k.IsClone() {
 			return r.Version
 		}

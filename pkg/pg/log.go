@@ -176,9 +176,7 @@ func (c *localReplica) restartBackfill() {
 	if !c.info.Incomplete && c.missing.len() == 0 && !c.unsure {
 		c.info.WholeLES = max(c.info.LES, neverServed)
 	}
-	if !c.info.Incomplete {
-		c.info.Removals = c.lastRemovals()
-	}
+	c.info.Removals = c.lastRemovals()
 	c.info.Incomplete, c.info.Cursor, c.missing = true, wire.Cursor{}, newMissing()
 }
 

@@ -276,6 +276,8 @@ func (c *localReplica) applyRepair(k store.Key, need wire.PGVersion, remove, dis
 	}
 	if !remove {
 		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: corruptHere(k, need)})
+		c.info.WholeAt = wire.PGVersion{} // the object may have been lost, which must not look like a removal
+		c.putInfo(&t)
 	}
 	c.submit(&t, nil)
 }

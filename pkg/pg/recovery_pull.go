@@ -181,7 +181,7 @@ func (rec *recovery) skipSource(tr *transfer, p *wire.PGPush) {
 		tr.tried = append(tr.tried, id)
 	}
 	if p.Absent && (q == nil || q.paged || !p.Have.IsZero()) { // an older release does not say what it has
-		tr.replicas = append(tr.replicas, heldVersion{id, p.Have, p.Delete})
+		tr.replicas = append(tr.replicas, heldVersion{id, p.Have, p.Delete, p.Removed})
 	}
 	switch {
 	case !tr.isPlain() || q == nil || !q.isMember() || q.target || q.missing.has(k):

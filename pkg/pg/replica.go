@@ -178,6 +178,7 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	}
 	var t store.Txn
 	rep.own.mergeHistory(&a.Info)
+	rep.own.noteWhole()
 	if !rep.own.backend.activate(&t, a) {
 		rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{Apart: true, Info: rep.own.describe()}, nil)
 		return

@@ -43,7 +43,7 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 	for _, c := range lost.replicas {
 		f, ok := v.fallbackOf(c, lost, writes)
 		f.safe = f.safe && !v.mayChangeSnapshot(k, lost, f)
-		if ok && !slices.Contains(all, f) {
+		if ok && (f.safe || f.absent || !v.wasRemoved(f.version, lost)) && !slices.Contains(all, f) {
 			all = append(all, f)
 		}
 	}
@@ -67,6 +67,16 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 		all = all[:at]
 	}
 	return slices.DeleteFunc(all, func(f fallback) bool { return mode == revertIfSafe && !f.safe })
+}
+
+// wasRemoved reports whether an OSD without a copy of an unfound object shows that it was removed after version old
+// (H181).
+func (v *reverter) wasRemoved(old wire.PGVersion, lost *lostObject) bool {
+	return old.Compare(lost.need) < 0 && slices.ContainsFunc(lost.replicas, func(c heldVersion) bool {
+		q := v.group.peerOf(c.osd)
+		return c.gone.Compare(old) > 0 ||
+			q != nil && c.version.IsZero() && v.isTrusted(c.osd) && wholeAt(q.info).Compare(old) >= 0
+	})
 }
 
 // mayChangeSnapshot reports whether adopting a divergent write would put it into a snapshot in which a client may have

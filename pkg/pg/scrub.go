@@ -74,6 +74,7 @@ type chunkListing struct {
 	received  bool          // the OSD's listing has arrived and is stored in the objects field
 	requested time.Duration // when the listing was last requested
 	objects   map[store.Key]wire.PGScrubObj
+	removals  []wire.PGRemoval // only of an OSD that is consulted
 }
 
 // The number of objects in a chunk. Deep scrubs use smaller chunks because they read every byte.
@@ -220,7 +221,7 @@ func (s *scrubber) drainChunk() {
 	deep := s.deep
 	s.read(func(r store.Reader) any { return scrubRange(r, from, to, deep) }, func(res any) {
 		if s.chunk == chunk {
-			s.chunkReceived(s.cfg.OSD, res)
+			s.chunkReceived(s.cfg.OSD, res, nil)
 		}
 	})
 	s.requestChunk()
@@ -262,11 +263,11 @@ func (s *scrubber) handleScrubbed(id osdmap.OSDID, a *wire.PGScrubbed) {
 		}
 		return
 	}
-	s.chunkReceived(id, a.Objects)
+	s.chunkReceived(id, a.Objects, a.Removals)
 }
 
 // chunkReceived records one replica's listing, and compares the listings once all have arrived.
-func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
+func (s *scrubber) chunkReceived(id osdmap.OSDID, res any, removals []wire.PGRemoval) {
 	objects, ok := res.([]wire.PGScrubObj)
 	if !ok {
 		s.interrupt()
@@ -276,7 +277,7 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 	for i := range s.replicas {
 		c := &s.replicas[i]
 		if c.osd == id && !c.received {
-			c.received, c.objects = true, map[store.Key]wire.PGScrubObj{}
+			c.received, c.objects, c.removals = true, map[store.Key]wire.PGScrubObj{}, removals
 			for _, o := range objects {
 				c.objects[s.keyOf(o.Object)] = o
 			}
@@ -296,7 +297,9 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 		}
 	}
 	for _, k := range sortedKeys(all) {
-		s.compareReplicas(k)
+		if !s.restoreClone(k, others) {
+			s.compareReplicas(k)
+		}
 	}
 	s.restoreFrom(others, all)
 	s.removeLeftovers(all)

@@ -10,7 +10,7 @@ import (
 )
 
 // An unsure primary without other acting members consults the strays and backfill targets in its repair scrub, if none
-// of them can rejoin from the log. They are out of date, so they matter only for objects that it does not have (8.5).
+// of them can rejoin from the log. They are out of date, so they matter only for clones and lost objects (8.5).
 
 // hasReplica reports whether a peer is known to have a replica that it keeps.
 func (q *peer) hasReplica() bool {
@@ -59,48 +59,70 @@ func (s *scrubber) restoreFrom(others []chunkListing, own map[store.Key]bool) {
 		if e := s.own.lastLogged(k); e != nil {
 			need = versionAfter(e)
 		} else if s.wasRemoved(k, need, others) {
+			s.sometimes("pg finds that an object on a former member was removed")
 			continue
 		}
 		if need.IsZero() || k.IsClone() && !s.isInSnapshot(k, need) {
 			continue
 		}
 		own[k] = true
-		wrong := []WrongCopy{{OSD: s.cfg.OSD, What: "missing"}}
-		s.sometimes("pg restores an object from a former member")
-		s.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(wrong), "why", "")
-		s.found = append(s.found, Inconsistency{
-			Object: k.String(), key: k, Version: need.String(), Wrong: wrong, Repaired: true,
-		})
-		s.orders = append(s.orders, &repairOrder{osd: s.cfg.OSD, key: k, need: need})
+		s.restore(k, need, "missing")
 	}
 }
 
-// wasRemoved reports whether an OSD has no copy of an object, although it had every object when version v was current
-// or later.
-func (s *scrubber) wasRemoved(k store.Key, v wire.PGVersion, others []chunkListing) bool {
-	written := v.Epoch // at the end, the start of an interval that is not before the write's
-	if iv := s.own.intervalAt(v.Epoch); iv != nil {
-		written = iv.First
+// restoreClone schedules the repair of a clone whose local record is corrupt, if a consulted OSD has a copy that is
+// known to be complete. That is so if the write for which it was made has replaced that OSD's head (25.3, H173).
+func (s *scrubber) restoreClone(k store.Key, others []chunkListing) bool {
+	if !k.IsClone() || !s.replicas[0].objects[k].Version.IsZero() || s.own.lastLogged(k) != nil || !s.keys.holds(k.Head()) {
+		return false
 	}
-	var absent osdmap.Epoch
 	for _, c := range others {
-		whole := wholeAt(s.group.peerOf(c.osd).info)
-		if o, there := c.objects[k]; !there {
-			absent = max(absent, whole)
-		} else if o.Version == v && whole > neverServed {
-			written = min(written, whole)
+		clone, whole := c.objects[k], wholeAt(s.group.peerOf(c.osd).info)
+		complete := clone.Rows == 0 // a removed head has no version, but only an omap is cloned in several steps
+		if head, there := c.objects[k.Head()]; there {
+			complete = head.Version.Compare(wire.PGVersion(k.Clone)) > 0 && head.Version.Compare(whole) <= 0
+		}
+		if complete && !clone.Version.IsZero() && clone.Version.Compare(whole) <= 0 {
+			s.restore(k, clone.Version, "record damaged")
+			return true
 		}
 	}
-	return absent >= written
+	return false
 }
 
-// wholeAt returns the last interval in which a replica is known to have had every object, or 0.
-func wholeAt(info *wire.PGInfo) osdmap.Epoch {
+// restore schedules the repair of a local object from the consulted OSDs.
+func (s *scrubber) restore(k store.Key, need wire.PGVersion, what string) {
+	wrong := []WrongCopy{{OSD: s.cfg.OSD, What: what}}
+	s.sometimes("pg restores an object from a former member")
+	s.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(wrong), "why", "")
+	s.found = append(s.found, Inconsistency{
+		Object: k.String(), key: k, Version: need.String(), Wrong: wrong, Repaired: true,
+	})
+	s.orders = append(s.orders, &repairOrder{osd: s.cfg.OSD, key: k, need: need})
+}
+
+// wasRemoved reports whether an OSD without a copy of an object shows that it was removed after version v (H180).
+func (s *scrubber) wasRemoved(k store.Key, v wire.PGVersion, others []chunkListing) bool {
+	return slices.ContainsFunc(others, func(c chunkListing) bool {
+		_, there := c.objects[k]
+		return !there && later(wholeAt(s.group.peerOf(c.osd).info), removalOf(k, c.removals)).Compare(v) >= 0
+	})
+}
+
+// wholeAt returns the last version at which a replica is known to have had every object, or zero. Recovery and backfill
+// keep an outdated copy, so if an object that existed then has no copy now, it has been removed.
+func wholeAt(info *wire.PGInfo) wire.PGVersion {
 	switch {
-	case info.Incomplete:
-		return info.WholeLES
-	case info.Missing > 0 || info.Unsure:
-		return 0
+	case info.Unsure:
+		return wire.PGVersion{}
+	case info.Incomplete || info.Missing > 0:
+		return info.WholeAt
 	}
-	return info.LES
+	return info.LastUpdate
+}
+
+// noteWhole updates WholeAt before an activation changes the log. The caller must persist the info.
+func (c *localReplica) noteWhole() {
+	info := c.describe()
+	c.info.WholeAt = wholeAt(&info)
 }

@@ -33,7 +33,11 @@ func (s *scrubReplica) sendListing(q *wire.PGScrub) {
 	from, to := rangeIn(s.cfg.PG.Pool, q.From, q.To, q.End).bounds(s.own.span())
 	s.afterDurable(func() {
 		s.read(func(r store.Reader) any { return scrubReply(r, from, to, q) }, func(res any) {
-			s.send(s.iv.Primary, wire.Data, wire.TypePGScrubbed, q.Round, res.(*wire.PGScrubbed), nil)
+			reply := res.(*wire.PGScrubbed)
+			if !s.iv.isActing(s.cfg.OSD) {
+				reply.Removals = s.own.lastRemovals()
+			}
+			s.send(s.iv.Primary, wire.Data, wire.TypePGScrubbed, q.Round, reply, nil)
 		})
 	})
 }

@@ -22,7 +22,8 @@ type lostObject struct {
 type heldVersion struct {
 	osd     osdmap.OSDID
 	version wire.PGVersion
-	removed bool // version is a divergent removal
+	removed bool           // version is a divergent removal
+	gone    wire.PGVersion // a removal before the needed version, or zero
 }
 
 // markUnfound records that no reachable OSD has an object. Operations on the object block (5.10).

@@ -253,6 +253,21 @@ seconds: 7`),
 		reaches: "pg backfill waits for recovery to read a shard",
 	},
 	{
+		was:     "an object came back, because the second member to remove it had since been missing other objects",
+		o:       Options{Seed: 3926, Mixed: true, Scenario: decaying(1)},
+		reaches: "pg finds that an object on a former member was removed",
+	},
+	{
+		was:     "a revert restored a copy from before a removal that only a former member's log still had",
+		o:       Options{Seed: 3934, Mixed: true, Scenario: decaying(1)},
+		reaches: "operator runs pg unfound revert",
+	},
+	{
+		was:     "a clone with a corrupt record was given up, because the first target to reply had no copy",
+		o:       Options{Seed: 4578, Mixed: true, Scenario: decaying(1)},
+		reaches: "pg restores an object from a former member",
+	},
+	{
 		was:     "a revert could not rule out a removal before a trimmed write, so snapshots lost the object",
 		o:       Options{Seed: 954, Mixed: true},
 		reaches: "pg resolves an unfound object by itself",

@@ -83,6 +83,7 @@ func (p *PGPush) AppendCBOR(b []byte) []byte {
 	m.unlessZero(20, p.Go)
 	m.ifTrue(21, p.Urgent)
 	m.versionUnlessZero(22, p.Have)
+	m.versionUnlessZero(23, p.Removed)
 	return m.b
 }
 
@@ -127,6 +128,8 @@ func (p *PGPush) scan(b []byte) bool {
 			p.Urgent = s.bool()
 		case 22:
 			p.Have = s.version()
+		case 23:
+			p.Removed = s.version()
 		default:
 			s.pgHeadField(&p.PGHead, f.key)
 		}

@@ -91,8 +91,10 @@ type PGInfo struct {
 	WholeLES osdmap.Epoch `cbor:"32,keyasint,omitzero"`
 	// RevertTail is like DupTail, for the entries that gave up an unfound version.
 	RevertTail PGVersion `cbor:"33,keyasint,omitzero"`
-	// Removals lists the last removals in the log that a backfill has replaced. It is persisted but never sent.
+	// Removals lists the last removals in the log that a backfill has replaced. It is not set in messages.
 	Removals []PGRemoval `cbor:"34,keyasint,omitempty"`
+	// WholeAt is the LastUpdate at which the replica last started an interval with every object.
+	WholeAt PGVersion `cbor:"35,keyasint,omitzero"`
 }
 
 // PGRemoval records that a replica has removed an object.

@@ -39,6 +39,8 @@ type PGPush struct {
 	// With Absent: the version that the replica has instead; zero: none. If Delete is also set, it is a later write that
 	// has removed the replica's copy. Releases up to 0.3 never set it.
 	Have PGVersion `cbor:"22,keyasint,omitzero"`
+	// With Absent: a write before the needed version that has removed the replica's copy; zero: none is known.
+	Removed PGVersion `cbor:"23,keyasint,omitzero"`
 }
 
 // PGPushed acknowledges one part of a push once it is stored.

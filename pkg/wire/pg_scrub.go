@@ -22,6 +22,8 @@ type PGScrubbed struct {
 
 	// Upto is set instead of Objects if the chunk exceeds the request's Limit. It is the last object within the limit.
 	Upto Cursor `cbor:"20,keyasint,omitzero"`
+	// Removals lists the last removals of a replica that is not acting.
+	Removals []PGRemoval `cbor:"21,keyasint,omitempty"`
 }
 
 // PGScrubObj describes one replica of an object.
