@@ -66,7 +66,7 @@ func (s *scrubber) restoreFrom(others []chunkListing, own map[store.Key]bool) {
 			continue
 		}
 		own[k] = true
-		s.restore(k, need, "missing")
+		s.restore(k, need, "missing", others)
 	}
 }
 
@@ -83,15 +83,16 @@ func (s *scrubber) restoreClone(k store.Key, others []chunkListing) bool {
 			complete = head.Version.Compare(wire.PGVersion(k.Clone)) > 0 && head.Version.Compare(whole) <= 0
 		}
 		if complete && !clone.Version.IsZero() && clone.Version.Compare(whole) <= 0 {
-			s.restore(k, clone.Version, "record damaged")
+			s.restore(k, clone.Version, "record damaged", others)
 			return true
 		}
 	}
 	return false
 }
 
-// restore schedules the repair of a local object from the consulted OSDs.
-func (s *scrubber) restore(k store.Key, need wire.PGVersion, what string) {
+// restore schedules the repair of a local object from the consulted OSDs. The log does not show the repair, so it also
+// covers the targets whose backfill has passed the object (H182).
+func (s *scrubber) restore(k store.Key, need wire.PGVersion, what string, others []chunkListing) {
 	wrong := []WrongCopy{{OSD: s.cfg.OSD, What: what}}
 	s.sometimes("pg restores an object from a former member")
 	s.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(wrong), "why", "")
@@ -99,6 +100,11 @@ func (s *scrubber) restore(k store.Key, need wire.PGVersion, what string) {
 		Object: k.String(), key: k, Version: need.String(), Wrong: wrong, Repaired: true,
 	})
 	s.orders = append(s.orders, &repairOrder{osd: s.cfg.OSD, key: k, need: need})
+	for _, c := range others {
+		if q := s.group.peerOf(c.osd); q.activated && !isBeyondCursor(q.info, k) && c.objects[k].Version != need {
+			s.orders = append(s.orders, &repairOrder{osd: c.osd, key: k, need: need, sent: never})
+		}
+	}
 }
 
 // wasRemoved reports whether an OSD without a copy of an object shows that it was removed after version v (H180).

@@ -12,6 +12,7 @@ import (
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/wire"
 )
 
 // After a disk fault, the simulated operator reads "zeph health" and runs the commands that it advises. Apart from
@@ -115,7 +116,7 @@ func (op *operator) runAdvised(text, name, arg string) bool {
 	op.commandPGThen(id, name, func(d objecter.Done) {
 		var objects []string
 		switch {
-		case d.Err != nil:
+		case d.Err != nil, strings.HasSuffix(d.Body.(*wire.CommandReply).Text, "has no unfound objects"): // the report was stale
 		case name != "pg repair" && json.Unmarshal(d.Bulk, &objects) == nil && len(objects) == 0:
 			op.onCall.useless = text
 		default:

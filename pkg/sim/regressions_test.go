@@ -268,6 +268,16 @@ seconds: 7`),
 		reaches: "pg restores an object from a former member",
 	},
 	{
+		was:     "a target became complete without an object that was restored behind its cursor",
+		o:       Options{Seed: 7249, Mixed: true, Scenario: decaying(1)},
+		reaches: "pg restores an object from a former member",
+	},
+	{
+		was:     "an OSD finished a rollback alone and trimmed its source, which a revert then needed",
+		o:       Options{Seed: 5780, Mixed: true, Scenario: decaying(1)},
+		reaches: "operator runs pg unfound revert",
+	},
+	{
 		was:     "a revert could not rule out a removal before a trimmed write, so snapshots lost the object",
 		o:       Options{Seed: 954, Mixed: true},
 		reaches: "pg resolves an unfound object by itself",
