@@ -49,9 +49,10 @@ func TestKilled(t *testing.T) {
 					t.Errorf("a call while the server is down: %v", err)
 				}
 			}
-			if refused := client.waitFor(t, "unreachable data osd.1"); !strings.Contains(refused, "refused") {
-				t.Errorf("unreachable: %s", refused)
-			}
+			// A dying process may close its listener after its connections, so an earlier dial can be reset instead.
+			until(t, "a refused dial", func() bool {
+				return strings.Contains(client.waitFor(t, "unreachable data osd.1"), "refused")
+			})
 
 			startServer(t, 8, s.endpoint)
 			client.callUntilAnswered(t, link, "listening again")
