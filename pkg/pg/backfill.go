@@ -209,9 +209,8 @@ func (f *backfill) startScan(b *batch) {
 	b.ownObjects, b.targetObjects, b.haveOwn, b.haveTarget, b.failedPush, b.queue, b.pushes, b.pushed = nil, nil, false, false, false, nil, 0, 0
 	b.scanFrom = b.target.info.Cursor
 	f.requestScan(b)
-	from, to := b.keys.bounds(f.own.span())
-	number := b.number
-	f.read(func(r store.Reader) any { return listAll(r, from, to) }, func(res any) {
+	number, keys, span := b.number, b.keys, f.own.span()
+	f.read(func(r store.Reader) any { return listWithCorruptNeighbors(r, keys, span) }, func(res any) {
 		if b.number != number || b.step != scanning {
 			return
 		}

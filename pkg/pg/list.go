@@ -87,7 +87,8 @@ func (li *lister) endListing(l *listing, res any) {
 		return
 	}
 	hidesObject := func(k store.Key) bool { return isMisnamed(k, &li.pool) }
-	if !li.own.unsure && li.iv.Size > 1 && slices.ContainsFunc(page.corrupt, hidesObject) { // the page omits it (H174)
+	isCompared := li.own.unsure && li.group.compared
+	if !isCompared && li.iv.Size > 1 && slices.ContainsFunc(page.corrupt, hidesObject) { // the page omits it (H174)
 		li.group.markUnsure(nil)
 		l.reading = false
 		return

@@ -392,7 +392,7 @@ func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 		}
 		return slices.ContainsFunc(tr.group.members(), lacksOnlyCopy)
 	} else if isSafe(last) {
-		return len(tr.iv.Acting) == 1 && tr.iv.Size > 1 && tr.mayHaveLeftMark(head)
+		return (len(tr.iv.Acting) == 1 || isMissing) && tr.mayHaveLeftMark(head)
 	}
 	history := tr.own.historyOf(head)
 	for _, e := range slices.Backward(history) {
@@ -403,17 +403,13 @@ func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 	return !history[0].Prior.IsZero() // the entry before has been trimmed (H176)
 }
 
-// mayHaveLeftMark reports whether a former member of a PG that now serves alone may have an object's marked version,
-// and not the writes after it (H183).
+// mayHaveLeftMark reports whether another replica may have an object's marked version, while an OSD has stored the
+// writes after it alone. Those count as replicated, although no second disk has them (H183).
 func (tr *trimmer) mayHaveLeftMark(head store.Key) bool {
-	for _, e := range slices.Backward(tr.own.historyOf(head)) {
-		if iv := tr.own.intervalAt(e.Version.Epoch); mayLeaveMark(&e) && iv != nil && len(iv.Acting) > 1 {
-			return true
-		} else if tr.own.wasReplicated(e.Version) {
-			break
-		}
-	}
-	return false
+	return tr.iv.MinSize == 1 && tr.iv.Size > 1 && slices.ContainsFunc(tr.own.historyOf(head), func(e wire.PGEntry) bool {
+		iv := tr.own.intervalAt(e.Version.Epoch)
+		return mayLeaveMark(&e) && iv != nil && len(iv.Acting) > 1
+	})
 }
 
 // resumeAll continues the unfinished rollbacks that the trimmer's pass has found, whether or not a client needs them.

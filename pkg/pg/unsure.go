@@ -5,6 +5,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
+	"zeph/pkg/wire"
 )
 
 // A replica is "unsure" if its store may have lost objects (8.5). That happens when a record fails its checksum (so its
@@ -85,6 +86,30 @@ func (g *group) awaitedForComparison() []osdmap.OSDID {
 		return nil
 	}
 	return g.unaskedSince(0)
+}
+
+// listWithCorruptNeighbors is like listAll. It adds the corrupt records just outside a range that share a hash with one
+// of its bounds, because they may hide objects inside it (H184).
+func listWithCorruptNeighbors(r store.Reader, keys keyRange, span store.Span) any {
+	from, to := keys.bounds(span)
+	items, ok := listAll(r, from, to).([]store.Item)
+	if !ok {
+		return nil
+	}
+	const neighbors = 16
+	add := func(from, to store.Key) {
+		page, _, _ := r.List(from, to, neighbors)
+		items = append(items, slices.DeleteFunc(page, func(it store.Item) bool {
+			return !it.Damaged || it.Key.Hash != from.Hash || !span.Has(it.Key)
+		})...)
+	}
+	if !keys.first {
+		add(store.Key{Pool: keys.from.Pool, Hash: keys.from.Hash}, keys.from.Head())
+	}
+	if !keys.end {
+		add(cloneKey(keys.to, wire.PGVersion(store.LastVersion)), store.Key{Pool: keys.to.Pool + 1})
+	}
+	return items
 }
 
 // noteCorruptRecords makes the primary unsure if one of its records has a corrupt key, which hides the record's object.

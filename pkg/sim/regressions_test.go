@@ -273,9 +273,9 @@ seconds: 7`),
 		reaches: "pg restores an object from a former member",
 	},
 	{
-		was:     "an OSD finished a rollback alone and trimmed its source, which a revert then needed",
-		o:       Options{Seed: 5780, Mixed: true, Scenario: decaying(1)},
-		reaches: "operator runs pg unfound revert",
+		was:     "backfill passed a clone whose corrupt key sorted into the next batch",
+		o:       Options{Seed: 10182, Mixed: true, Scenario: decaying(1)},
+		reaches: "pg backfill waits for a comparison of the replicas",
 	},
 	{
 		was:     "a revert could not rule out a removal before a trimmed write, so snapshots lost the object",
