@@ -277,10 +277,16 @@ func (f *backfill) compareBatch(b *batch) {
 	}
 	theirs := map[store.Key]wire.PGVersion{}
 	for _, o := range b.targetObjects {
+		// A corrupt key may be all that is left of an object behind the cursor, so it stays for a scrub to find (H185).
+		k := f.keyOf(o.Object)
+		if o.Version.IsZero() && !b.keys.first && o.Object.Hash == b.keys.from.Hash && isMisnamed(k, &f.pool) {
+			f.sometimes("pg backfill keeps a corrupt key on the target")
+			continue
+		}
 		if o.Shard != b.target.shard { // the object is left over from another shard number, so no version matches
 			o.Version = wire.PGVersion{}
 		}
-		theirs[f.keyOf(o.Object)] = o.Version
+		theirs[k] = o.Version
 	}
 	for _, it := range b.ownObjects {
 		v := wire.PGVersion(it.Info.Version)

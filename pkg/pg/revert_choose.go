@@ -43,7 +43,9 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 	for _, c := range lost.replicas {
 		f, ok := v.fallbackOf(c, lost, writes)
 		f.safe = f.safe && !v.mayChangeSnapshot(k, lost, f)
-		if ok && (f.safe || f.absent || !v.wasRemoved(f.version, lost)) && !slices.Contains(all, f) {
+		if ok && !f.safe && !f.absent && v.wasRemoved(f.version, lost) {
+			v.sometimes("pg rejects a fallback that a former member has removed")
+		} else if ok && !slices.Contains(all, f) {
 			all = append(all, f)
 		}
 	}

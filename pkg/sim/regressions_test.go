@@ -260,7 +260,12 @@ seconds: 7`),
 	{
 		was:     "a revert restored a copy from before a removal that only a former member's log still had",
 		o:       Options{Seed: 3934, Mixed: true, Scenario: decaying(1)},
-		reaches: "operator runs pg unfound revert",
+		reaches: "pg rejects a fallback that a former member has removed",
+	},
+	{
+		was:     "backfill deleted a target's corrupt key, whose object was behind the cursor",
+		o:       Options{Seed: 3934, Luck: 52, Mixed: true, Scenario: decaying(1)},
+		reaches: "pg backfill keeps a corrupt key on the target",
 	},
 	{
 		was:     "a clone with a corrupt record was given up, because the first target to reply had no copy",
