@@ -384,7 +384,7 @@ class StripedPut:
         """Removes a failed put's note and chunks. Whatever an unresponsive OSD holds is left for `zeph gc`."""
         self._team.shutdown(cancel_futures=True)
         try:
-            switched, canceled = self._withdraw(Retries(min(self._records.timeout, 5)))
+            switched, canceled = self._withdraw(Retries(self._records.timeout))
         except Error as error:
             if self._sent:
                 _log_leftovers(self._name, error)
