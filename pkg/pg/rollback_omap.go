@@ -382,9 +382,9 @@ func mayLeaveMark(e *wire.PGEntry) bool {
 // mayRevertToMark reports whether an object's last writes may be on only one disk, and follow a marked version. If
 // that disk is faulty, the object falls back to that version (5.17), whose rollback then needs its source again.
 func (tr *trimmer) mayRevertToMark(head store.Key) bool {
-	isMissing := tr.own.missing.has(head) || tr.group.isMissingOnMember(head)
+	isScarce := tr.awaitsSecondCopy(head)
 	isSafe := func(e *wire.PGEntry) bool {
-		return tr.own.wasReplicated(e.Version) || !isMissing && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0
+		return tr.own.wasReplicated(e.Version) || !isScarce && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0
 	}
 	if last := tr.own.lastLogged(head); last == nil {
 		lacksOnlyCopy := func(q *peer) bool {
@@ -392,15 +392,25 @@ func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 		}
 		return slices.ContainsFunc(tr.group.members(), lacksOnlyCopy)
 	} else if isSafe(last) {
-		return (len(tr.iv.Acting) == 1 || isMissing) && tr.mayHaveLeftMark(head)
+		return (len(tr.iv.Acting) == 1 || isScarce) && tr.mayHaveLeftMark(head)
 	}
 	history := tr.own.historyOf(head)
 	for _, e := range slices.Backward(history) {
-		if mayLeaveMark(&e) || isSafe(&e) {
+		// A missing set names only an object's newest version, so the earlier ones merely seem replicated (H186).
+		if mayLeaveMark(&e) || isSafe(&e) && (!isScarce || e.Version.Epoch < tr.own.info.LEC) {
 			return mayLeaveMark(&e)
 		}
 	}
 	return !history[0].Prior.IsZero() // the entry before has been trimmed (H176)
+}
+
+// awaitsSecondCopy reports whether a member is missing an object, and fewer than two acting members have it.
+func (tr *trimmer) awaitsSecondCopy(k store.Key) bool {
+	copies := len(tr.group.membersWhere(func(q *peer) bool { return !q.target && q.activated && !q.missing.has(k) }))
+	if tr.own.missing.has(k) {
+		return copies < 2
+	}
+	return copies == 0 && tr.group.isMissingOnMember(k)
 }
 
 // mayHaveLeftMark reports whether another replica may have an object's marked version, while an OSD has stored the

@@ -283,6 +283,11 @@ seconds: 7`),
 		reaches: "pg backfill waits for a comparison of the replicas",
 	},
 	{
+		was:     "the source of a rollback was trimmed, because a later write hid that a member lacked the last slice",
+		o:       Options{Seed: 5780, Mixed: true, Scenario: decaying(1)},
+		reaches: "pg resumes a rollback",
+	},
+	{
 		was:     "a revert could not rule out a removal before a trimmed write, so snapshots lost the object",
 		o:       Options{Seed: 954, Mixed: true},
 		reaches: "pg resolves an unfound object by itself",
