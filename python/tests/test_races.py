@@ -1,10 +1,12 @@
 """Executes pkg/client/testdata/races.txt, which the Go client must pass too."""
 from __future__ import annotations
 
+import itertools
 import re
 import threading
 import unittest
 from typing import Sequence
+from unittest import mock
 
 import zeph
 from tests import lab
@@ -134,3 +136,22 @@ class Races(unittest.TestCase):
                     racer = Racer(self, Racer(self))
                     racer.osds.old = old
                     racer.run(text)
+
+    def test_cleanup_outlasts_other_writers(self) -> None:
+        """A rejected put removes its chunks, even if the removal of its note meets conflicts for most of the timeout."""
+        racer, conflicts = Racer(self, Racer(self)), list(range(25))
+        racer.interrupt("chunk", "put a:small\n")
+        interrupt = racer.osds.before_write
+
+        def before(name: str, steps: Sequence[Step]) -> None:
+            interrupt(name, steps)
+            if steps[-1].op == Op.REMOVE_XATTR and conflicts:
+                conflicts.pop()
+                raise zeph.Mismatch("another client has changed the object")
+
+        racer.osds.before_write = before
+        clock = mock.Mock(monotonic=itertools.count(1).__next__)  # each reading takes a second, and sleep returns at once
+        with mock.patch("zeph._retry.time", clock), self.assertRaises(zeph.Exists):
+            racer.pool.put("doc", bytes(SIZES["large"]), if_absent=True)
+        self.assertEqual([], conflicts)
+        self.assertEqual([("", "doc")], list(racer.osds.objects))
