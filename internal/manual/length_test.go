@@ -1,35 +1,25 @@
 package manual
 
 import (
-	"io/fs"
-	"os"
 	"strings"
 	"testing"
-	"unicode/utf8"
 )
 
-// maxWords limits the size of the manual, so that a new page has to displace something less useful.
-const maxWords = 80_000
+// maxWords limits the size of the user's guide, so that a new page has to displace something less useful.
+const maxWords = 30_000
 
-// TestLength counts the words of every text file under docs as "wc -w" does, including tables, schemas and examples.
+// TestLength counts the words of the user's guide as "wc -w" does. The reference and the internals have no limit,
+// because they must be complete.
 func TestLength(t *testing.T) {
-	tree, words := os.DirFS(root), 0
-	err := fs.WalkDir(tree, "docs", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
+	words := 0
+	for page, text := range documents(t) {
+		if inGuide.MatchString(page) {
+			words += len(strings.Fields(text))
 		}
-		text, err := fs.ReadFile(tree, name)
-		if utf8.Valid(text) || strings.HasSuffix(name, ".md") {
-			words += len(strings.Fields(string(text)))
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 	t.Logf("%d words", words)
 	if words > maxWords {
-		t.Errorf("docs has %d words, and the limit is %d: explain each feature once, and leave the details to --help and doc.go",
+		t.Errorf("the guide has %d words, and the limit is %d: explain each feature once, and leave the details to --help and doc.go",
 			words, maxWords)
 	}
 }

@@ -1,4 +1,3 @@
-// Package manual tests the repository's Markdown files: every link, file, function and command they mention must exist.
 package manual
 
 import (

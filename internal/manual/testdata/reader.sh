@@ -1,0 +1,105 @@
+# The functions of a walk. Any command that fails ends the walk; as always in bash, "! COMMAND" does not, so use "fails".
+set -eE
+trap '((BASH_SUBSHELL)) || echo "FAILED: $BASH_COMMAND, at line $LINENO ${BASH_LINENO[*]}" >&8' ERR
+trap 'test -z "$TYPING" || tail -n 60 "$OUTPUT" >&8' EXIT
+shopt -s expand_aliases
+exec 8>&2
+TYPING= CTRL_C=()
+
+# installed puts Zeph's binaries on the PATH, and leaves the checkout for the home directory.
+installed() { PATH=$BIN:$PATH && cd; }
+
+# text PAGE 'PART' [PLACEHOLDER VALUE]... prints a block, with its placeholders filled in.
+text() {
+	local text=${BLOCKS[$1 $2]:?is not a block}
+	printf '%s\0' "$1 $2" >>"$WALK/used"
+	shift 2
+	while (($#)); do
+		[[ $text == *"$1"* ]] || { echo "the block has no placeholder $1" >&2 && return 1; }
+		text=${text//"$1"/"$2"}
+		shift 2
+	done
+	printf %s "$text"
+}
+
+# block PAGE 'PART' [PLACEHOLDER VALUE]... types a block into this shell. Its output goes to the file $OUTPUT.
+block() {
+	TYPING=$(text "$@")
+	printf '\n[%d s] %s\n%s\n' $SECONDS "$1" "$TYPING" >&8
+	for N in "${!CTRL_C[@]}"; do
+		[[ $'\n'$TYPING == *$'\n'"${CTRL_C[N]%%$'\n'*}"* ]] || { echo "ctrl_c: no such line" >&2 && return 1; }
+		TYPING=$'\n'$TYPING
+		TYPING=${TYPING/$'\n'"${CTRL_C[N]%%$'\n'*}"/$'\n'"interrupt $N ${CTRL_C[N]%%$'\n'*}"}
+	done
+	OUTPUT=$(mktemp)
+	set -o pipefail
+	eval "$TYPING" >>"$OUTPUT" 2>&1
+	set +o pipefail
+	TYPING= CTRL_C=()
+	tail -n 30 "$OUTPUT" | cut -c1-200 >&8
+}
+
+# ctrl_c COMMAND CONDITION: in the next block, the line that starts with COMMAND runs until the reader presses Ctrl-C,
+# which is when the shell command CONDITION succeeds.
+ctrl_c() { CTRL_C+=("$1"$'\n'"$2"); }
+
+interrupt() {
+	local condition=${CTRL_C[$1]#*$'\n'} job status=0
+	set -m # gives the command a process group of its own, as a terminal would
+	"${@:2}" &
+	job=$!
+	set +m
+	await eval "$condition"
+	kill -INT -- -$job
+	wait $job || status=$?
+	((status == 0 || status == 130))
+}
+
+# printed TEXT... succeeds if the last block has printed each text.
+printed() {
+	local text
+	for text; do grep -qaF -e "$text" "$OUTPUT" || { echo "the block did not print '$text'" >&2 && return 1; }; done
+}
+
+# says TEXT COMMAND... succeeds if the command prints the text, whatever its exit code.
+says() {
+	local out
+	out=$(set +o pipefail; "${@:2}" 2>&1 || true)
+	[[ $out == *"$1"* ]] || { echo "${*:2}: no '$1' in: $out" >&2 && return 1; }
+}
+
+# fails COMMAND... succeeds if the command does not.
+fails() { if "$@"; then echo "$*: succeeded" >&2 && return 1; fi; }
+
+# await COMMAND... repeats a command until it succeeds, for up to three minutes.
+await() {
+	local end=$((SECONDS + 180)) out
+	out=$(mktemp)
+	until "$@" >"$out" 2>&1; do
+		((SECONDS < end)) || { echo "gave up waiting for $*: $(cat "$out")" >&2 && return 1; }
+		sleep 0.2
+	done
+}
+
+# clean succeeds if the cluster is healthy, and all of its PGs are active+clean.
+clean() { zeph health --check && zeph status | grep -E '\b([0-9]+): +\1 active\+clean$'; }
+
+# samples prints a directory of random files: an empty one, small ones, and one that takes several chunks.
+samples() {
+	if mkdir "$WALK/samples" 2>/dev/null; then
+		for size in 0 1 100 4096 5000 70000 300000 9000000; do head -c $size /dev/urandom >"$WALK/samples/$size"; done
+	fi
+	echo "$WALK/samples"
+}
+
+# same DIR DIR succeeds if two directories have the same files with the same hashes.
+same() { test -n "$(ls "$1")" && diff <(hashes "$1") <(hashes "$2"); }
+hashes() { (cd "$1" && find . -type f -print0 | sort -z | xargs -0 sha256sum); }
+
+# store POOL stores the samples, and stored POOL compares them with what the pool has.
+store() { zeph put "$1/samples/" "$(samples)" >/dev/null; }
+stored() {
+	local got
+	got=$(mktemp -d)
+	zeph get -r "$1/samples/" "$got" >/dev/null && same "$(samples)" "$got" && rm -r "$got"
+}
