@@ -21,7 +21,6 @@ import (
 // join ensures that the OSD has an id and a store. With --mkfs it creates the store if necessary, so the same command
 // works for the first start and for every later one.
 func (s *settings) join(ctx context.Context, stderr io.Writer) error {
-	s.adopt(stderr)
 	had, err := disk.ReadSuper(s.Data)
 	switch {
 	case err == nil:
@@ -123,23 +122,4 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	}
 	s.id = int32(given.ID)
 	return nil
-}
-
-// adopt moves an unused store from a sibling directory into the data directory, if --adopt is set and the data
-// directory has no store yet. This reclaims a store left behind by a container that no longer exists. The OSD's id
-// comes from the store, not from the directory's name.
-func (s *settings) adopt(stderr io.Writer) {
-	if _, err := disk.ReadSuper(s.Data); !s.adopts || !errors.Is(err, disk.ErrNoStore) {
-		return
-	}
-	beside, _ := filepath.Glob(filepath.Join(filepath.Dir(s.Data), "*", "super"))
-	for _, super := range beside {
-		dir := filepath.Dir(super)
-		id, err := disk.ReadSuper(dir)
-		if err != nil || s.id >= 0 && int32(id.OSD) != s.id || disk.Move(dir, s.Data) != nil {
-			continue
-		}
-		s.Logger(stderr).Info("took over an unused store", "osd", int32(id.OSD), "from", dir)
-		return
-	}
 }

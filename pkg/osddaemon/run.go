@@ -33,7 +33,10 @@ func runCommand() *cobra.Command {
 The OSD authenticates with the key in the file "keyring" in its directory. At its first start it generates that key
 and registers it using the key of client.bootstrap-osd, whose keyring must be next to the cluster file (for
 zeph.yaml, that is zeph.client.bootstrap-osd.keyring). Neither key is needed if the cluster does not require
-authentication.`,
+authentication.
+
+With --adopt, the OSD runs only a store that the monitors know. It leaves the directories of purged and destroyed
+OSDs untouched, and exits with an error if its own directory is one of them.`,
 		Args: daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, v := range daemon.Settings(cmd.Flags()) {
@@ -59,6 +62,15 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	cluster, err := s.ReadCluster()
 	if err != nil {
 		return err
+	}
+	if s.adopts {
+		if s.siblings, err = lockSiblings(ctx, s.Data); err != nil {
+			return err
+		}
+		defer s.unlockSiblings()
+		if err := s.adopt(ctx, cluster, s.Logger(stderr)); err != nil {
+			return err
+		}
 	}
 	if err := s.join(ctx, stderr); err != nil {
 		return err
@@ -86,6 +98,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		return err
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
+	s.unlockSiblings() // the store's own lock protects it now
 	if _, err := begin(st, st.Identity()); err != nil {
 		return err
 	}
