@@ -58,6 +58,7 @@ pkg/sim              core  internal/sequence,core,mon,osd,objecter,store/mem,his
 internal/why         io    placement                                         -
 internal/placer      io    placement                                         -
 pkg/cli/internal/durability io    internal/hardware                                 -
+internal/terminal    io    -                                                 unix
 internal/script      io    -                                                 -
 internal/cephmap     io    osdmap                                            -
 internal/stats       io    -                                                 -
@@ -106,11 +107,11 @@ pkg/serve            io    page,metrics,chaos,trace,internal/loadgen,internal/wh
 pkg/learn/internal/osdlab io    sim,internal/sequence                             -
 pkg/learn            io    page,lab,learn/internal/osdlab,internal/placer    yaml
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
-pkg/osddaemon        io    osd,daemon,client,store/disk,salvage              cobra,pflag
+pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/terminal  cobra,pflag
 pkg/cli/render       io    client,units                                      -
 pkg/cli/cmdline      io    client,scenario                                   cobra,pflag
 pkg/cli/localfile    io    cli/cmdline                                       -
-pkg/cli/app          io    cli/localfile,cli/render,daemon,view              cobra,unix
+pkg/cli/app          io    cli/localfile,cli/render,daemon,view,internal/terminal  cobra
 pkg/cli/mapinput     io    cli/app                                           cobra
 pkg/cli/internal/pgsizes io    cli/mapinput,internal/balance                     cobra
 pkg/cli/internal/balancecmd io    cli/internal/pgsizes                              cobra

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/terminal"
 	"zeph/pkg/daemon"
 	"zeph/pkg/durable"
 	"zeph/pkg/salvage"
@@ -31,7 +32,7 @@ the cluster requires authentication. The file contains no objects.`,
 				return fmt.Errorf("export maps: %w", err)
 			}
 			if len(args) == 0 {
-				_, err := cmd.OutOrStdout().Write(kept.Encode())
+				_, err := terminal.Output(cmd.OutOrStdout()).Write(kept.Encode())
 				return err
 			}
 			if err := durable.WriteFile(args[0], kept.Encode(), 0o600); err != nil {

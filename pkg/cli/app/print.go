@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"zeph/internal/terminal"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 )
@@ -57,7 +58,7 @@ func (a *App) PrintSummary(s Summary) error {
 // WriteFile writes a file with localfile.Write, or writes to stdout if path is "-".
 func (a *App) WriteFile(path string, content []byte) error {
 	if path == "-" {
-		_, err := a.Stdout.Write(content)
+		_, err := terminal.Output(a.Stdout).Write(content)
 		return err
 	}
 	return localfile.Write(path, content)

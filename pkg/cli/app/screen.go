@@ -2,6 +2,7 @@ package app
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"io"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/terminal"
 	"zeph/pkg/cli/render"
 )
 
@@ -103,3 +105,9 @@ func linesOf(r render.Result) []string {
 
 // The size that is assumed for a terminal that does not report one.
 const defaultRows, defaultColumns = 24, 80
+
+// terminalSize returns the size of the terminal that w writes to.
+func terminalSize(w io.Writer) (rows, columns int) {
+	rows, columns, _ = terminal.Size(w)
+	return cmp.Or(rows, defaultRows), cmp.Or(columns, defaultColumns)
+}

@@ -32,8 +32,7 @@ func monBackupCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			if args[0] == "-" {
-				_, err := a.Stdout.Write(append(raw, '\n'))
-				return err
+				return a.WriteFile("-", append(raw, '\n'))
 			}
 			if err := localfile.WriteSecret(args[0], append(raw, '\n')); err != nil {
 				return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
@@ -147,7 +148,7 @@ func exportCommand(a *app.App) *cobra.Command {
 			}
 			switch {
 			case file == "-" && render.IsTerminal(a.Stdout):
-				return cmdline.Usagef(cmd, "stdout is a terminal: give a file, or pipe the archive into a command")
+				return cmdline.Usagef(cmd, "stdout is a terminal: give a file, or pipe the archive into a command; %s", terminal.ContainerAdvice)
 			case slices.Contains([]string{".zst", ".gz", ".tgz", ".xz", ".bz2", ".lz4", ".zip"}, filepath.Ext(file)):
 				return cmdline.WithAdvice(cmdline.Usagef(cmd, "%s: the archive would not be compressed", file),
 					"pipe it through a compressor: zeph pool export %s - | zstd >%s.tar.zst", pool, pool)
@@ -172,6 +173,9 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 			return localfile.Error(client.QuoteName(file), localfile.Cause(err))
 		}
 		defer f.Discard()
+		if terminal.Is(f.File) {
+			return localfile.Error(client.QuoteName(file), terminal.ErrBinary)
+		}
 		w = &fileSink{f: f, to: file, bar: new(app.Progress)}
 	}
 	finish := func() error { return nil }

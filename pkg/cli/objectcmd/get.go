@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
@@ -55,6 +56,7 @@ func getCommand(a *app.App) *cobra.Command {
 		})
 	cmd.Long = `Download an object to a file. The file appears only after the object's checksum has been verified.
 Output to stdout (-) starts immediately, so a checksum mismatch is reported at the end.
+If stdout is a terminal, binary data is rejected.
 
 With -r, download all objects whose names start with NAME into the directory given as the second
 argument, using the rest of each name as its path. If two objects conflict as files, such as a and
@@ -79,7 +81,7 @@ func catCommand(a *app.App) *cobra.Command {
 			}
 			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
 				a.CleansUp.Store(false)
-				w := bufio.NewWriterSize(a.Stdout, 1<<16)
+				w := bufio.NewWriterSize(terminal.Output(a.Stdout), 1<<16)
 				return o.each(ctx, c, targets, func(p client.Pool, t target) error {
 					_, err := p.GetTo(ctx, t.name, w)
 					if cut := w.Flush(); cut != nil {
@@ -109,12 +111,12 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 		if err != nil {
 			return err
 		}
-		bar := o.a.StartProgress(t.name, "", int64(info.Size))
+		bar := startTransfer(o.a, t.name, int64(info.Size), to == "-" && terminal.Is(o.a.Stdout))
 		defer bar.End()
 		if to == "-" {
 			// exit immediately on interrupt: there is no temporary file, and stdout may block forever
 			o.a.CleansUp.Store(false)
-			_, err = p.GetTo(ctx, t.name, counted{o.a.Stdout, bar})
+			_, err = p.GetTo(ctx, t.name, counted{terminal.Output(o.a.Stdout), bar})
 			return err
 		}
 		if special, err := os.Stat(to); err == nil && !special.Mode().IsRegular() {
@@ -141,7 +143,7 @@ func fetch(ctx context.Context, p client.Pool, name, to string, bar *app.Progres
 			return client.Info{}, localfile.Unwritable(to, err)
 		}
 	}
-	w := io.Writer(counted{f, bar})
+	w := io.Writer(counted{terminal.Output(f.File), bar})
 	if f.Replaces() {
 		w = &fileSink{f: f, to: to, bar: bar}
 	}

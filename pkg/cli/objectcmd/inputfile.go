@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 
+	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/client"
@@ -16,8 +17,9 @@ import (
 // input is a file, or stdin, that is stored as an object.
 type input struct {
 	io.ReadCloser
-	path string
-	size int64 // in bytes; -1 if unknown
+	path  string
+	size  int64 // in bytes; -1 if unknown
+	typed bool  // whether it comes from a terminal
 
 	file *os.File    // nil unless it is a regular file
 	was  fs.FileInfo // file info at the time the file was opened
@@ -28,13 +30,14 @@ type input struct {
 // canceled.
 func openInput(ctx context.Context, a *app.App, path string) (*input, error) {
 	if path == "-" {
+		stdin := terminal.Input(a.Stdin, a.Stderr)
 		r, w := io.Pipe()
 		go func() {
-			_, err := io.CopyBuffer(w, a.Stdin, make([]byte, 1<<20))
+			_, err := io.CopyBuffer(w, stdin, make([]byte, 1<<20))
 			w.CloseWithError(err)
 		}()
 		context.AfterFunc(ctx, func() { r.CloseWithError(ctx.Err()) })
-		return &input{ReadCloser: r, path: path, size: -1}, nil
+		return &input{ReadCloser: r, path: path, size: -1, typed: terminal.Is(a.Stdin)}, nil
 	}
 	f, err := os.Open(path)
 	if err != nil {
@@ -49,7 +52,11 @@ func openInput(ctx context.Context, a *app.App, path string) (*input, error) {
 		return nil, localfile.Error(client.QuoteName(path), localfile.Cause(err))
 	}
 	if !info.Mode().IsRegular() {
-		return &input{ReadCloser: f, path: path, size: -1}, nil
+		checked := struct {
+			io.Reader
+			io.Closer
+		}{terminal.Input(f, a.Stderr), f}
+		return &input{ReadCloser: checked, path: path, size: -1, typed: terminal.Is(f)}, nil
 	}
 	return &input{ReadCloser: f, path: path, size: info.Size(), file: f, was: info}, nil
 }

@@ -118,7 +118,7 @@ func (o *objects) putFile(cmd *cobra.Command, t target, path string, opt client.
 	}
 	defer in.Close()
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
-		bar := o.a.StartProgress(t.name, "", in.size)
+		bar := startTransfer(o.a, t.name, in.size, in.typed)
 		defer bar.End()
 		opt.Progress = bar.Add
 		info, err := p.Put(ctx, t.name, in, opt)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
@@ -131,19 +132,19 @@ func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) 
 			return err
 		}
 		n := min(n, info.Size-min(from, info.Size))
-		bar := o.a.StartProgress(t.name, "", int64(n))
+		bar := startTransfer(o.a, t.name, int64(n), to == "-" && terminal.Is(o.a.Stdout))
 		defer bar.End()
 		if to == "-" {
 			// exit immediately on interrupt: there is no temporary file, and stdout may block forever
 			o.a.CleansUp.Store(false)
-			return copyPart(ctx, p, info, counted{o.a.Stdout, bar}, from, n)
+			return copyPart(ctx, p, info, counted{terminal.Output(o.a.Stdout), bar}, from, n)
 		}
 		f, err := localfile.Create(to)
 		if err != nil {
 			return localfile.Unwritable(to, err)
 		}
 		defer f.Discard()
-		if err := copyPart(ctx, p, info, counted{f, bar}, from, n); err != nil {
+		if err := copyPart(ctx, p, info, counted{terminal.Output(f.File), bar}, from, n); err != nil {
 			return err
 		}
 		if err := f.Finish(); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -36,7 +37,7 @@ func value(a *app.App, arg string) ([]byte, error) {
 	if arg != "-" {
 		return []byte(arg), nil
 	}
-	return io.ReadAll(io.LimitReader(a.Stdin, maxAppend))
+	return io.ReadAll(io.LimitReader(terminal.Input(a.Stdin, a.Stderr), maxAppend))
 }
 
 // oneObjectCommand returns a command for one object. run gets the arguments after POOL/NAME.
@@ -91,7 +92,7 @@ func raw(a *app.App, v []byte) error {
 	if render.IsTerminal(a.Stdout) {
 		v = append([]byte(render.Plain(string(v))), '\n')
 	}
-	_, err := a.Stdout.Write(v)
+	_, err := terminal.Output(a.Stdout).Write(v)
 	return err
 }
 
