@@ -15,10 +15,11 @@ import (
 )
 
 const (
-	waitThreshold = time.Second // operations that take longer than this count as stalled
-	// delayThreshold is the latency above which an operation counts as delayed by a fault, provided that the fault
-	// started during the operation or shortly before it.
+	// delayThreshold is the latency above which an operation counts as delayed.
 	delayThreshold = 250 * time.Millisecond
+	// onsetTime is how soon after a fault a delayed operation must start for the outage to be dated from the fault.
+	// Until a client sends a request to the victim, nobody notices that it cannot be served.
+	onsetTime = time.Second
 	// effectTime is the time window within which events are still attributed to a fault.
 	effectTime = 15 * time.Second
 )
@@ -48,29 +49,37 @@ func (w *Wait) UnmarshalJSON(text []byte) error {
 // measureFaults measures how long each fault affected the cluster and its clients.
 func (v *Verdict) measureFaults(r *run) {
 	strikes := r.faultGroups()
-	ops := r.connectedOps(strikes)
+	delayed := slices.DeleteFunc(r.connectedOps(strikes), func(op *record.Op) bool { return op.End-op.Begin <= delayThreshold })
 	v.measureActive(r)
 	v.Heal = never
 	if r.Facts.Clean > 0 {
 		v.Heal = Wait(max(0, r.Facts.Clean-r.Facts.Undone))
 	}
+	// Every delayed operation counts against availability, whether or not a fault explains it. The journal cannot
+	// tell, because a fault may take effect long after its entry, and undos and operator commands delay clients too.
+	var outages []span
+	for _, op := range delayed {
+		if op.Begin < r.Facts.FaultsEnd {
+			outages = append(outages, span{op.Begin, op.End})
+		}
+	}
 	for i, s := range strikes {
 		f := FaultEffect{What: s.text, At: s.start, Detect: r.detectTime(s, strikes[i+1:]), Heal: r.healTime(s)}
-		next := time.Duration(1 << 62)
+		until := min(s.end, s.start+effectTime)
 		if i+1 < len(strikes) {
-			next = strikes[i+1].start
+			until = min(until, strikes[i+1].start)
 		}
-		// effectEnd is the latest time at which the fault is known to have had an effect. If an operation starts after
-		// effectEnd, its delay is not attributed to the fault.
-		effectEnd := s.start + waitThreshold
 		held := 0
-		for _, op := range ops {
-			if op.End-op.Begin >= delayThreshold && op.End > s.start && op.Begin < min(next, s.end, s.start+effectTime, effectEnd) {
-				held++
-				effectEnd = max(effectEnd, op.End)
-				if op.IsAnswered() {
-					f.Serve = max(f.Serve, Wait(op.End-s.start))
-				}
+		for _, op := range delayed {
+			if op.End <= s.start || op.Begin >= until {
+				continue
+			}
+			held++
+			if op.IsAnswered() {
+				f.Serve = max(f.Serve, Wait(op.End-s.start))
+			}
+			if op.Begin < s.start+onsetTime {
+				outages = append(outages, span{s.start, op.End})
 			}
 		}
 		// If all delayed operations timed out, report no duration, since it would only measure the clients' timeout.
@@ -79,8 +88,11 @@ func (v *Verdict) measureFaults(r *run) {
 		}
 		v.Faults = append(v.Faults, f)
 	}
-	v.measureAvailability(r, ops)
+	v.measureAvailability(r, outages)
 }
+
+// span is a period of a run.
+type span struct{ from, to time.Duration }
 
 // connectedOps returns the run's operations, except those whose client shared a network namespace with a daemon that
 // was partitioned during the operation.
@@ -100,20 +112,8 @@ func (r *run) connectedOps(strikes []faultGroup) []*record.Op {
 }
 
 // measureAvailability measures the fraction of the fault phase in which clients were served, and the longest period in
-// which they were not: a fault was delaying them (see FaultEffect.Serve), or an operation took longer than a second.
-func (v *Verdict) measureAvailability(r *run, ops []*record.Op) {
-	type span struct{ from, to time.Duration }
-	var spans []span
-	for _, f := range v.Faults {
-		if f.Serve > 0 {
-			spans = append(spans, span{f.At, f.At + time.Duration(f.Serve)})
-		}
-	}
-	for _, op := range ops {
-		if op.End-op.Begin > waitThreshold && op.Begin < r.Facts.FaultsEnd {
-			spans = append(spans, span{op.Begin, op.End})
-		}
-	}
+// which they were not. The spans in which clients waited may overlap.
+func (v *Verdict) measureAvailability(r *run, spans []span) {
 	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.from, b.from) })
 	var lost, from, to time.Duration
 	end := func() {

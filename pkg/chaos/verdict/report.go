@@ -48,9 +48,9 @@ func (r *Report) Text() string {
 	line("operations    %d in %.1f s, %.0f per second; %s acknowledged, %d unknown, %d failed without a change; %s",
 		v.Operations, f.FaultsEnd.Seconds(), v.Rate, units.CountText(v.Acked, "write"), v.Unknown, v.Unchanged,
 		units.CountText(v.Objects, "object"))
-	line("available     clients served %.2f %% of the time, longest gap %s", 100*v.Availability, seconds(v.ClientGap))
+	line("available     clients served %.2f %% of the time, longest gap %s", percent(v.Availability), seconds(v.ClientGap))
 	if v.InactiveGap > 0 {
-		line("PG states     all active %.2f %% of the time, some inactive for up to %s", 100*v.Active, seconds(v.InactiveGap))
+		line("PG states     all active %.2f %% of the time, some inactive for up to %s", percent(v.Active), seconds(v.InactiveGap))
 	} else {
 		line("PG states     all active in every poll, which misses brief outages and waits for a lease")
 	}
@@ -58,7 +58,7 @@ func (r *Report) Text() string {
 	if f.Moved >= f.LeastMoved {
 		line("moved         %s between OSDs, of which %s was necessary", mib(f.Moved), mib(f.LeastMoved))
 	} else {
-		line("moved         %s counted, but %s was necessary; an OSD that dies takes its latest count with it", mib(f.Moved), mib(f.LeastMoved))
+		line("moved         %s counted, but %s was necessary; an OSD that crashes takes its latest count with it", mib(f.Moved), mib(f.LeastMoved))
 	}
 	line("copies        %s compared, %d inconsistent", units.CountText(f.Scrubbed, "PG"), len(f.Inconsistent))
 	line("false downs   %d", len(v.Downs))
@@ -78,6 +78,14 @@ func (r *Report) Text() string {
 	}
 	line("%s", strings.ToUpper(string(v.Result)))
 	return b.String()
+}
+
+// percent converts a fraction for printing with two decimals, so that an outage in a long run is not rounded away.
+func percent(fraction float64) float64 {
+	if fraction < 1 {
+		return min(100*fraction, 99.99)
+	}
+	return 100
 }
 
 func mib(bytes uint64) string { return fmt.Sprintf("%.2f MiB", float64(bytes)/(1<<20)) }

@@ -49,7 +49,7 @@ type Verdict struct {
 	Unchanged  int     `json:"failed"` // operations that failed without changing anything
 	Objects    int     `json:"objects"`
 
-	// Fraction of the fault phase in which no fault delayed clients, and no operation took longer than a second.
+	// Fraction of the fault phase in which no client waited for an operation that took over 250 ms.
 	Availability float64       `json:"availability"`
 	ClientGap    time.Duration `json:"longest_gap_ns"` // longest period that counts against Availability
 	// Fraction of the fault phase in which the monitors reported every PG active.

@@ -329,9 +329,9 @@ func TestCutOffClientsDoNotCount(t *testing.T) {
 		Facts: record.Facts{FaultsEnd: 20 * s, Beside: map[string]string{"r0": "osd.1"}},
 		Marks: []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &targets.Fault{Verb: "cut", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 12 * s}},
 		Ops: []record.Op{
-			// These operations start after the partition.
+			// Only the first of these operations overlaps the partition.
 			{Client: "r0.1.0", Begin: 5 * s, End: 13 * s}, {Client: "r0.1.1", Begin: 14 * s, End: 16 * s},
-			// These operations are slow although no fault is active.
+			// This client is not partitioned. Its second operation is just fast enough.
 			{Client: "w0.1.0", Begin: 4*s + s/2, End: 7*s + s/2}, {Client: "w0.1.0", Begin: 10 * s, End: 10*s + delayThreshold},
 		},
 	}
@@ -424,6 +424,39 @@ func TestReportNamesImage(t *testing.T) {
 		r := Report{Facts: record.Facts{Image: i, Source: c.source}, Verdict: &Verdict{}}
 		if text := r.Text(); !strings.Contains(text, "zeph:latest is sha256:1\n") || !strings.Contains(text, c.doubt) || (r.Facts.ImageWarning() == "") != (c.doubt == "") {
 			t.Errorf("%+v: %s", c, text)
+		}
+	}
+}
+
+// A client's wait counts against availability whenever it starts, and for no longer than it lasted.
+func TestEveryWaitCounts(t *testing.T) {
+	t.Parallel()
+	const s, wait = time.Second, 870 * time.Millisecond
+	kill := []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &targets.Fault{Verb: "kill", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 30 * s}}
+	for _, c := range []struct {
+		name    string
+		marks   []record.Mark
+		begin   time.Duration
+		outcome string
+		serve   Wait
+	}{
+		{"the fault takes effect late", kill, 5200 * time.Millisecond, "done", Wait(1200*time.Millisecond + wait)},
+		{"the operation fails", kill, 6 * s, record.Unchanged, never},
+		{"long after the fault", kill, 25 * s, "done", 0},
+		{"after the undo", kill, 31 * s, "done", 0},
+		{"before the fault", kill, s, "done", 0},
+		{"after an operator's command", []record.Mark{{What: "say", Step: 1, At: 4 * s, Text: "out osd.1"}}, 4 * s, "done", 0},
+	} {
+		// At this length, the wait would be rounded away.
+		r := &run{Facts: record.Facts{FaultsEnd: 10 * time.Hour}, Marks: c.marks}
+		r.Ops = []record.Op{{Begin: c.begin, End: c.begin + wait, Outcome: c.outcome}}
+		v := &Verdict{}
+		v.measureFaults(r)
+		if text := (&Report{Verdict: v}).Text(); !strings.Contains(text, "served 99.99 % of the time, longest gap 0.87 s") {
+			t.Errorf("%s: %s", c.name, text)
+		}
+		if len(v.Faults) > 0 && v.Faults[0].Serve != c.serve {
+			t.Errorf("%s: served after %s, want %s", c.name, seconds(v.Faults[0].Serve), seconds(c.serve))
 		}
 	}
 }
