@@ -96,7 +96,7 @@ pkg/chaos/targets    io    lab,scenario                                      yam
 pkg/chaos/record     io    chaos/targets,history                             -
 pkg/chaos/workload   io    chaos/record                                      -
 pkg/chaos/watch      io    chaos/workload                                    -
-pkg/chaos/faults     io    chaos/watch,internal/preview                      -
+pkg/chaos/faults     io    chaos/watch,internal/preview,internal/erasure     -
 pkg/chaos/verdict    io    chaos/workload                                    -
 pkg/chaos            io    chaos/faults,chaos/verdict,internal/workload,internal/measure,internal/loadgen  -
 internal/lessons     io    internal/sequence                                 -

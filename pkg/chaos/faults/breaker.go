@@ -62,9 +62,11 @@ type cluster struct {
 
 // New returns a Breaker for the given configuration.
 func New(c Config) *Breaker {
+	in := newInjector(c.Target, c.Journal)
+	in.counter, _ = c.Watch.(movedCounter)
 	return &Breaker{seed: c.Seed, cluster: &cluster{
 		scenario: c.Scenario, target: c.Target, clients: c.Clients, watch: c.Watch, journal: c.Journal,
-		injector: newInjector(c.Target, c.Journal), operator: &operator{client: c.Operator},
+		injector: in, operator: &operator{client: c.Operator},
 	}}
 }
 

@@ -2,8 +2,6 @@ package faults
 
 import (
 	"context"
-	"crypto/rand"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,10 +11,8 @@ import (
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/placement"
 	"zeph/pkg/scenario"
 	"zeph/pkg/status"
-	"zeph/pkg/store"
 	"zeph/pkg/view"
 )
 
@@ -103,46 +99,4 @@ func (h *Hands) addOSDs(ctx context.Context, step *scenario.Step, c *client.Clie
 		_, err := h.lab.AddOSD(ctx, id, now.Locate(step.HostOf(id)))
 		return err
 	})
-}
-
-// rotNamespace is the namespace of the objects that Hands.rot creates and corrupts.
-const rotNamespace = "bit-rot"
-
-// rot corrupts one block on an OSD's disk to simulate bit rot. It writes a new object for this purpose, so that no user
-// data is put at risk, and so that the block can be located by its unique random content while the OSD is running.
-func (h *Hands) rot(ctx context.Context, c *client.Client, osd string) error {
-	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
-	if err != nil {
-		return err
-	}
-	poolName, name := objectOn(m, osd)
-	if name == "" {
-		return errors.New(osd + " serves no PG, so it has no data to corrupt")
-	}
-	pool, err := c.Pool(ctx, poolName)
-	if err == nil {
-		pool, err = pool.Namespace(rotNamespace)
-	}
-	if err != nil {
-		return err
-	}
-	data := make([]byte, 64<<10) // large enough to bypass the journal, whose replay would repair the block
-	_, _ = rand.Read(data)       // never fails
-	if _, err := pool.WriteAt(ctx, name, 0, data); err != nil {
-		return fmt.Errorf("store an object to corrupt: %w", err)
-	}
-	return h.target.FlipBit(osd, data[:store.BlockSize])
-}
-
-// objectOn returns a pool and a random object name that map to the given OSD, or empty strings if it finds none.
-func objectOn(m *osdmap.Map, osd string) (pool, name string) {
-	for p := range m.Pools() {
-		for range 20 * p.PGNum { // with this many random names, the chance of missing a given PG is below 1e-4
-			name := rand.Text()
-			if slices.Contains(actingNames(m, placement.Object{Namespace: rotNamespace, Name: name}.PG(&p)), osd) {
-				return p.Name, name
-			}
-		}
-	}
-	return "", ""
 }

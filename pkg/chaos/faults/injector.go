@@ -20,6 +20,7 @@ import (
 type injector struct {
 	target  targets.Target
 	journal *Journal
+	counter movedCounter // nil if nothing counts moved bytes
 
 	mu     sync.Mutex
 	active map[string][]record.Mark // faults that have been injected and not yet undone, keyed by daemon name
@@ -37,6 +38,13 @@ type undoFunc = func(context.Context) error
 
 // inject injects faults in parallel. It returns a function that undoes the ones that are still active.
 func (in *injector) inject(ctx context.Context, faults []targets.Fault) undoFunc {
+	var names []string
+	for _, f := range faults {
+		names = append(names, f.Daemon)
+		defer in.exclude(f.Daemon)() // no random fault may pick the daemon while it is being counted
+	}
+	in.countMoved(ctx, names)
+	defer in.keepCounting(ctx, names)()
 	var done []record.Mark
 	for _, f := range faults {
 		done = append(done, in.journal.mark(record.Mark{What: "do", Fault: &f}))
@@ -96,6 +104,11 @@ func (in *injector) undoFaults(ctx context.Context, done []record.Mark) error {
 		if !on {
 			return nil
 		}
+		names := []string{m.Fault.Daemon}
+		if isUndoneByRestart(m) {
+			in.countMoved(ctx, names)
+		}
+		defer in.keepCounting(ctx, names)()
 		in.journal.mark(record.Mark{What: "undo", N: m.N, Fault: m.Fault})
 		err := in.target.Undo(ctx, *m.Fault)
 		in.mu.Lock()
@@ -154,6 +167,16 @@ func (in *injector) undoVerbs(ctx context.Context, names []string, verbs ...stri
 // undoAll undoes all faults, including those that were not injected through this injector. Afterwards, every daemon
 // counts as healthy.
 func (in *injector) undoAll(ctx context.Context) error {
+	var restarting []string
+	in.mu.Lock()
+	for name, marks := range in.active {
+		if slices.ContainsFunc(marks, isUndoneByRestart) {
+			restarting = append(restarting, name)
+		}
+	}
+	in.mu.Unlock()
+	in.countMoved(ctx, restarting)
+	defer in.keepCounting(ctx, restarting)()
 	err := in.target.Mend(ctx)
 	in.mu.Lock()
 	defer in.mu.Unlock()

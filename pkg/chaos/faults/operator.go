@@ -62,10 +62,10 @@ func (o *operator) send(ctx context.Context, all ...scenario.Command) error {
 	return targets.InParallel(all, func(c scenario.Command) error {
 		if c.PG != "" {
 			id, err := osdmap.ParsePGID(c.PG)
-			if err == nil {
-				_, err = o.client.PGCommand(ctx, id, c.Name, nil)
+			if err != nil {
+				return err
 			}
-			return err
+			return o.scrub(ctx, id, c.Name)
 		}
 		args := client.Args{}
 		for pair := range slices.Chunk(c.Args, 2) {
@@ -73,6 +73,19 @@ func (o *operator) send(ctx context.Context, all ...scenario.Command) error {
 		}
 		return o.command(ctx, c.Name, args)
 	})
+}
+
+// scrub starts a scrub or repair. A PG rejects that while an earlier scrub is running, so it retries for up to
+// targets.OpTimeout.
+func (o *operator) scrub(ctx context.Context, id osdmap.PGID, command string) error {
+	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
+	defer cancel()
+	for {
+		_, err := o.client.PGCommand(ctx, id, command, nil)
+		if !errors.Is(err, client.ErrDenied) || lab.Sleep(ctx, 100*time.Millisecond) != nil {
+			return err
+		}
+	}
 }
 
 // command sends a command to the monitors. While there is no leader it retries, for up to targets.OpTimeout.

@@ -21,6 +21,7 @@ type stepper struct {
 
 	// Functions that undo the network faults injected by steps, keyed by the partitioned side (see sideOf).
 	partitions map[string][]undoFunc
+	rotten     []string // the static objects that a step has corrupted
 }
 
 // takeSteps executes a scenario's steps in order, each when it is due.
@@ -136,14 +137,6 @@ func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario
 	side, undo := sideOf(s, daemons), st.injector.inject(ctx, all)
 	st.partitions[side] = append(st.partitions[side], undo)
 	return undo, nil
-}
-
-func (st *stepper) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	all := faultsOf(s, l.Select(s.Selectors()...))
-	for i := range all {
-		all[i].Text = st.clients.TextOnDisk(st.watch.NewestMap(), all[i].Daemon, st.rand)
-	}
-	return st.injector.inject(ctx, all), nil
 }
 
 func (st *stepper) start(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {

@@ -46,7 +46,7 @@ func (t *composeTarget) Do(ctx context.Context, f Fault) error {
 		}
 		return t.resize(ctx, c, capacity)
 	case "rot":
-		return flipBits(c.dataDir(), f.Text)
+		return f.rot(c.dataDir())
 	}
 	return fmt.Errorf("%v: %w", f, ErrCannot)
 }

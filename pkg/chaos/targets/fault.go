@@ -32,9 +32,11 @@ type Fault struct {
 	// Power makes a "kill" fault simulate a power loss, so that connections to the daemon hang instead of being
 	// refused.
 	Power bool `json:"power,omitempty"`
-	// Text depends on the verb: a string that identifies the block to corrupt (rot), the PG state in which to crash
+	// Text depends on the verb: the text with which the object to corrupt starts (rot), the PG state in which to crash
 	// (point), or the name of the port (block).
 	Text string `json:"text,omitempty"`
+	// Block holds the bytes that a "rot" fault looks for on the OSD's disk. If it is nil, the fault looks for Text.
+	Block []byte `json:"-"`
 }
 
 // String describes the fault in human-readable form.

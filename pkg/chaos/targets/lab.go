@@ -138,7 +138,7 @@ func (t *labTarget) Do(ctx context.Context, f Fault) error {
 		}
 		return l.Resize(ctx, f.Daemon, capacity)
 	case "rot":
-		return flipBits(filepath.Join(t.dir(), f.Daemon), f.Text)
+		return f.rot(filepath.Join(t.dir(), f.Daemon))
 	}
 	return fmt.Errorf("%v: %w", f, ErrCannot)
 }

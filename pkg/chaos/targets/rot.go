@@ -1,7 +1,6 @@
 package targets
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -9,69 +8,72 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 )
 
-// flipBits flips one bit in every occurrence of text in the database files under folder. As with real bit rot, the OSD
-// sees no I/O error. Most occurrences are stale copies, in pages that the database no longer uses.
-func flipBits(folder, text string) error {
-	if text == "" {
-		return errors.New("rot: this OSD has no object to corrupt")
+// rot injects a "rot" fault into the store under dir.
+func (f Fault) rot(dir string) error {
+	if f.Block == nil {
+		return flipBits(dir, []byte(f.Text))
 	}
-	places := 0
-	err := filepath.WalkDir(folder, func(path string, e fs.DirEntry, err error) error {
-		if err == nil && strings.HasSuffix(path, ".db") {
-			n, e := flipBitsInFile(path, text)
-			places, err = places+n, e
+	return flipBits(dir, f.Block)
+}
+
+// FlipBit finds the data block with the given content in an OSD's store, and flips one bit in it.
+func (t Attached) FlipBit(osd string, content []byte) error {
+	return flipBits(filepath.Join(t.dir(), osd), content)
+}
+
+// flipBits flips one bit in every occurrence of content in the object data of the store under dir. As with real bit
+// rot, the OSD sees no I/O error. All occurrences but one are stale, in space that the store has freed.
+//
+// The journal is left alone. A small write passes through it, but reaches the block file before it is acknowledged, and
+// that is where the OSD reads it.
+func flipBits(dir string, content []byte) error {
+	if len(content) == 0 {
+		return errors.New("the fault names no data to corrupt")
+	}
+	flipped := 0
+	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.Name() != "block" && e.Name() != "kv.db" { // store format 1 keeps object data in kv.db
+			return err
 		}
+		n, err := flipBitsInFile(path, content)
+		flipped += n
 		return err
 	})
-	if err == nil && places == 0 {
-		err = fmt.Errorf("rot: %q is in no database under %s", text, folder)
+	if err == nil && flipped == 0 {
+		err = fmt.Errorf("the block to corrupt is not stored under %s: try again when the OSD's PGs are clean", dir)
 	}
 	return err
 }
 
-func flipBitsInFile(path, text string) (places int, err error) {
+// searchWindow is how many bytes of a file flipBitsInFile searches at a time.
+const searchWindow = 1 << 20
+
+func flipBitsInFile(path string, content []byte) (flipped int, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return 0, err
 	}
 	defer f.Close()
-	all, err := os.ReadFile(path)
-	if err != nil {
-		return 0, err
-	}
-	for at := 0; ; places++ {
-		n := bytes.Index(all[at:], []byte(text))
-		if n < 0 {
-			return places, nil
+	window := make([]byte, searchWindow+len(content)-1) // holds every occurrence that starts within searchWindow
+	for at := int64(0); ; {
+		n, err := f.ReadAt(window, at)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return flipped, err
 		}
-		at += n
-		if _, err := f.WriteAt([]byte{all[at] ^ 0x20}, int64(at)); err != nil {
-			return places, err
-		}
-		at += len(text)
-	}
-}
-
-// FlipBit finds the data block with the given content in an OSD's store, and flips one bit in it.
-func (t Attached) FlipBit(osd string, content []byte) error {
-	f, err := os.OpenFile(filepath.Join(t.dir(), osd, "block"), os.O_RDWR, 0)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	blocks, block := bufio.NewReaderSize(f, 1<<20), make([]byte, len(content))
-	for at := int64(0); ; at += int64(len(block)) {
-		if _, err := io.ReadFull(blocks, block); errors.Is(err, io.EOF) {
-			return fmt.Errorf("%s has not stored the block to corrupt: try again when its PGs are clean", osd)
-		} else if err != nil {
-			return err
-		}
-		if bytes.Equal(block, content) {
-			_, err := f.WriteAt([]byte{block[0] ^ 1}, at)
-			return errors.Join(err, f.Sync())
+		switch i := bytes.Index(window[:n], content); {
+		case i >= 0:
+			if _, err := f.WriteAt([]byte{content[0] ^ 1}, at+int64(i)); err != nil {
+				return flipped, err
+			}
+			flipped, at = flipped+1, at+int64(i+len(content))
+		case n == len(window):
+			at += searchWindow
+		case flipped == 0:
+			return 0, nil
+		default:
+			return flipped, f.Sync()
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"zeph/pkg/chaos/targets"
+	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 )
 
@@ -22,6 +23,10 @@ type osdTotal struct {
 	Txns      uint64 `json:"txns"`
 }
 
+func (t osdTotal) isBehind(other *osdTotal) bool {
+	return t.Recovered < other.Recovered || t.Txns < other.Txns
+}
+
 // start names the OSDs whose first reply covers the time before the run. Only the first call has an effect.
 func (t *osdTotals) start(running []osdmap.OSDID) {
 	if t.last == nil {
@@ -36,7 +41,7 @@ func (t *osdTotals) start(running []osdmap.OSDID) {
 func (t *osdTotals) update(id osdmap.OSDID, now osdTotal) {
 	switch before, known := t.last[id]; {
 	case known && before == nil:
-	case !known || now.Recovered < before.Recovered || now.Txns < before.Txns: // a new process
+	case !known || now.isBehind(before): // a new process
 		t.copied += now.Recovered
 	default:
 		t.copied += now.Recovered - before.Recovered
@@ -44,31 +49,56 @@ func (t *osdTotals) update(id osdmap.OSDID, now osdTotal) {
 	t.last[id] = &now
 }
 
-// pollOSDs asks the OSDs that are up for their totals. It does not wait long, because a later reply makes up for a
-// missing one.
+// pollOSDs asks all OSDs that are up for their totals.
 func (w *Watcher) pollOSDs(ctx context.Context) {
-	m := w.NewestMap()
-	if m == nil {
-		return
+	targets.InParallel(w.upOSDs(ctx), func(id osdmap.OSDID) error {
+		w.pollOSD(ctx, id)
+		return nil
+	})
+}
+
+// CountMoved asks an OSD how many bytes it has copied, unless it is down. Call it before ending the OSD's process,
+// which takes its count with it.
+func (w *Watcher) CountMoved(ctx context.Context, osd string) {
+	for _, id := range w.upOSDs(ctx) {
+		if id.String() == osd {
+			w.pollOSD(ctx, id)
+		}
 	}
-	var up []osdmap.OSDID
+}
+
+// upOSDs returns the OSDs that are up. Those of the first call count as running since before the run.
+func (w *Watcher) upOSDs(ctx context.Context) (up []osdmap.OSDID) {
+	m, err := w.client.Map(ctx, client.MapOptions{})
+	if err != nil {
+		return nil
+	}
 	for id := range m.OSDs() {
 		if m.IsUp(id) {
 			up = append(up, id)
 		}
 	}
 	w.mu.Lock()
+	defer w.mu.Unlock()
 	w.totals.start(up)
-	w.mu.Unlock()
+	return up
+}
+
+// pollOSD asks an OSD for its total. It does not wait long, because a later reply makes up for a missing one.
+func (w *Watcher) pollOSD(ctx context.Context, id osdmap.OSDID) {
 	ctx, cancel := context.WithTimeout(ctx, 2*statusInterval)
 	defer cancel()
-	targets.InParallel(up, func(id osdmap.OSDID) error {
-		var total osdTotal
-		if answer, err := w.client.OSDCommand(ctx, id, "osd stats", nil); err == nil && json.Unmarshal(answer.JSON, &total) == nil {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.totals.update(id, total)
-		}
-		return nil
-	})
+	w.mu.Lock()
+	before := w.totals.last[id]
+	w.mu.Unlock()
+	var total osdTotal
+	if answer, err := w.client.OSDCommand(ctx, id, "osd stats", nil); err != nil || json.Unmarshal(answer.JSON, &total) != nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	// A reply that a concurrent poll has overtaken would look like the reply of a new process.
+	if last := w.totals.last[id]; last == before || !total.isBehind(last) {
+		w.totals.update(id, total)
+	}
 }

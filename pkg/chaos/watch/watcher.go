@@ -86,7 +86,7 @@ func (w *Watcher) Run(ctx context.Context) {
 		}
 	})
 	wg.Go(func() {
-		for lab.Sleep(ctx, statusInterval) == nil {
+		for pause := time.Duration(0); lab.Sleep(ctx, pause) == nil; pause = statusInterval {
 			w.pollOSDs(ctx)
 		}
 	})
@@ -304,8 +304,8 @@ func (w *Watcher) DiskEmptied(osd string) {
 }
 
 // Moved returns how many bytes were copied between OSDs, and the minimum necessary given the operations and faults of
-// the run. The count misses what an OSD copied between the last poll and its death. poolOf returns the name of an
-// object's pool.
+// the run. The count misses what an OSD copied between the last poll and its death; see CountMoved. poolOf returns the
+// name of an object's pool.
 func (w *Watcher) Moved(poolOf func(object string) string, ops []record.Op, marks []record.Mark) (copied, least uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -61,8 +61,19 @@ func (w *Workload) objectsLedBy(m *osdmap.Map, osd string) []string {
 	return all
 }
 
+// StaticValues returns the value of each static object, by the object's name.
+func StaticValues() map[string]string {
+	values := map[string]string{}
+	for i := range staticObjects {
+		values[fmt.Sprint("still.", i)] = fmt.Sprint("s.", i, ";")
+	}
+	return values
+}
+
 // TextOnDisk returns a string that is stored on the given OSD's disk as part of a static object. It returns "" if the
 // OSD holds no static object or m is nil.
+//
+// Deprecated: the result is wrong for erasure pools. Use StaticValues and ValueBody.
 func (w *Workload) TextOnDisk(m *osdmap.Map, osd string, r *rand.Rand) string {
 	if m == nil {
 		return ""
@@ -77,7 +88,8 @@ func (w *Workload) TextOnDisk(m *osdmap.Map, osd string, r *rand.Rand) string {
 		}
 		for _, id := range targets.Acting(m, placement.Object{Name: object}.PG(&pool)) {
 			if id.String() == osd {
-				return valueRecord(fmt.Sprint("s.", i, ";"), r.IntN(3000))
+				value := StaticValues()[object]
+				return valueRecord(value, r.IntN(recordCount(value)))
 			}
 		}
 	}

@@ -26,6 +26,10 @@ func BodySize(value string) int { return len(value) + recordCount(value)*len(val
 // largePrefix marks a value that is padded with records to 1 MiB.
 const largePrefix = "large."
 
+// firstSmallStatic is the value of the first static object that is small enough to pass through an OSD's journal. The
+// earlier ones bypass it.
+const firstSmallStatic = "s.5;"
+
 // recordCount returns how many padding records follow a value. Most values have none, since small objects are the
 // common case. Values that start with largePrefix are padded to 1 MiB, and the rest have up to about 100 KiB of
 // padding.
@@ -34,6 +38,9 @@ func recordCount(value string) int {
 		return 1<<20/len(valueRecord(value, 0)) + 1
 	}
 	if strings.HasPrefix(value, "s.") {
+		if value >= firstSmallStatic {
+			return 100
+		}
 		return 4000
 	}
 	if h := Hash(value); h%8 == 0 {
