@@ -92,7 +92,7 @@ PROFILED = -pgo="$(CURDIR)/scripts/soak-sim/cpu.pgo"
 sim: ## simulate clusters with every feature under faults, in virtual time (SEEDS=1-1000)
 	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client && bin/zeph sim search --mixed --seeds $(SEEDS)
 
-chaos: build $(if $(filter compose,$(TARGET)),image-tar) ## run every scenario on real processes, seed after seed (HOURS=1, TARGET=lab, ARGS=directory)
+chaos: build $(if $(filter compose,$(TARGET)),image-tar) ## run every scenario on real processes, seed after seed (HOURS=1, ROUNDS=1, TARGET=lab, ARGS=directory)
 	@PATH="$(CURDIR)/bin:$$PATH" sh scripts/chaos/hours.sh "$(or $(HOURS),1)" "$(or $(TARGET),lab)" $(ARGS)
 
 # Inlining outside the runtime would make the WebAssembly download more than a tenth larger.

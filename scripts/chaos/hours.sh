@@ -3,14 +3,20 @@
 #
 #   scripts/chaos/hours.sh HOURS [TARGET [DIR]]      HOURS may be a fraction, such as 0.1
 #
-# SEED is the first seed (default 1). The directories of all runs are kept. The exit code is 1 if a run failed, except
-# when only an expectation was not met: most of these are time limits, which need an idle machine. A run without a
-# report has failed.
+# SEED is the first seed (default 1). A round runs each scenario once, and ROUNDS limits their number. The directories
+# of all runs are kept. The exit code is 1 if a run failed, except when only an expectation was not met: most of these
+# are time limits, which need an idle machine. A run without a report has failed.
 set -eu
 hours=$1
 target=${2:-lab}
 folder=${3:-chaos-$(date +%Y%m%d-%H%M%S)}
 here=$(dirname "$0")
+case ${ROUNDS:-} in
+0* | *[!0-9]*)
+	echo "ROUNDS=$ROUNDS: expected a number above zero" >&2
+	exit 2
+	;;
+esac
 if [ "$target" = compose ] && [ -z "${ZEPH_NO_UPLINK:-}" ]; then # one container engine for all runs, without access to other machines
 	exec "$here/../no-uplink.sh" sh "$0" "$@"
 fi
@@ -29,14 +35,19 @@ names=$(zeph chaos ls --target "$target" -o json | awk -F '"' '
 seed=$((${SEED:-1} - 1))
 runs=$folder/runs.txt # one directory per line
 : >"$runs"
-while [ "$(date +%s)" -lt "$end" ]; do
+round=0
+while [ "$(date +%s)" -lt "$end" ] && [ "$round" != "${ROUNDS:-}" ]; do
+	round=$((round + 1))
 	seed=$((seed + 1))
-	for what in $names "$here"/*-osd.sh "$here"/flip-bits.sh "$here"/roll.sh "$here"/storm.sh; do
+	for what in $names "$here"/*.sh; do
 		[ "$(date +%s)" -lt "$end" ] || break
 		name=$(basename "$what" .sh)
 		run=$folder/$name-$seed
 		case $what in
-		*.sh) set -- sh "$what" ;;
+		*.sh)
+			grep -q '^exec .* chaos run ' "$what" || continue # the script holds no scenario
+			set -- sh "$what"
+			;;
 		*) set -- zeph chaos run "$what" ;;
 		esac
 		code=0
