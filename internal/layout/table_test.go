@@ -68,7 +68,8 @@ pkg/buffers          io    -                                                 -
 pkg/auth             io    wire,caps                                         noise
 pkg/login            io    wire                                              oidc,oauth2
 pkg/messenger        io    wire,buffers,auth                                 -
-pkg/messenger/zmq    io    messenger                                         zmq4,unix
+internal/socks       io    messenger                                         -
+pkg/messenger/zmq    io    internal/socks                                    zmq4,unix
 pkg/messenger/inproc io    messenger                                         -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
 pkg/messenger/messengertest/script io wire,internal/script                   -
@@ -83,7 +84,7 @@ pkg/boltmeta         io    blockio                                           bbo
 pkg/store/journal    io    blockio,durable                                   xxhash
 pkg/consensus        io    core,messenger,boltmeta,durable,units             raft,hclog,bbolt
 pkg/store/disk       io    store,store/journal,boltmeta,durable              bbolt,xxhash,btree
-pkg/world            io    core,messenger,store,durable,internal/yamlfile,internal/compat yaml,unix
+pkg/world            io    core,internal/socks,store,durable,internal/yamlfile,internal/compat yaml,unix
 pkg/lab/running      io    durable,internal/textfile                         -
 internal/moncache    io    world,status,lab/running                          -
 pkg/client/internal/archive io    store                                             xxhash
@@ -118,7 +119,8 @@ pkg/cli/internal/balancecmd io    cli/internal/pgsizes                          
 pkg/cli/whatif       io    cli/internal/pgsizes                              cobra
 pkg/cli/internal/durabilitycmd io    cli/whatif,cli/internal/durability,internal/placer,cli/internal/report  cobra,pflag
 pkg/cli/internal/kube io    cli/whatif,mon/soft                               cobra
-pkg/cli/clustercmd   io    cli/whatif,cli/internal/balancecmd,internal/cephreply,osd,view  cobra
+pkg/cli/internal/relay io    client                                           unix
+pkg/cli/clustercmd   io    cli/whatif,cli/internal/balancecmd,internal/cephreply,cli/internal/relay,osd,view  cobra
 pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen            cobra,pflag,xxhash
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why,internal/placer           cobra

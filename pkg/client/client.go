@@ -162,7 +162,7 @@ func (c *Client) Cluster() *world.Cluster {
 // clusterOf builds a cluster file from an updated monmap.
 func (c *Client) clusterOf(m *wire.Monmap) *world.Cluster {
 	now := world.ClusterOf(c.cfg.Cluster.FSID, m)
-	now.Keys = c.cfg.Cluster.Keys
+	now.Keys, now.Proxy = c.cfg.Cluster.Keys, c.cfg.Cluster.Proxy
 	return now
 }
 
@@ -178,7 +178,7 @@ func (c *Client) effect(e core.Effect) {
 		w := c.waiting[e.Token]
 		delete(c.waiting, e.Token)
 		c.mu.Unlock()
-		e.Err = c.explainRefusal(e.Err)
+		e.Err = withProxy(c.explainRefusal(e.Err), c.cfg.Cluster.Proxy)
 		w.done <- e
 	case objecter.NewMap:
 		c.now.Store(e.Map)

@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 
 	"zeph/pkg/objecter"
 	"zeph/pkg/wire"
@@ -38,6 +40,14 @@ var (
 	ErrClosed  = errors.New("client is closed")                      // Close was called
 	ErrName    = errors.New("name cannot be used")
 )
+
+// withProxy adds the proxy, if there is one, to a timeout error, because a dead proxy looks like a dead daemon.
+func withProxy(err error, proxy string) error {
+	if proxy != "" && errors.Is(err, ErrTimeout) && !strings.Contains(err.Error(), proxy) {
+		return fmt.Errorf("%w; also check that the proxy %s is running", err, proxy)
+	}
+	return err
+}
 
 // withDeadline makes a timeout error match context.DeadlineExceeded, regardless of whether the deadline came from the
 // context or from Config.Timeout.

@@ -56,5 +56,8 @@ func (c *Client) explainRefusal(err error) error {
 	if refused, ok := errors.AsType[*wire.Error](err); c.noKey == nil || !ok || !refused.Keys {
 		return err
 	}
+	if c.cfg.Cluster.Proxy != "" {
+		return fmt.Errorf("%w; to include the key in the cluster file: zeph relay config --with-key", &keyError{err, c.noKey})
+	}
 	return &keyError{err, c.noKey}
 }

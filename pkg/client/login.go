@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"zeph/internal/socks"
 	"zeph/pkg/auth"
 	"zeph/pkg/core"
 	"zeph/pkg/wire"
@@ -33,6 +34,9 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 	}
 	cluster, err := cfg.Cluster.Keys.ClusterKeys(name)
 	if err != nil {
+		return nil, fmt.Errorf("log in: %w", err)
+	}
+	if cfg.Transport, err = socks.Route(cfg.Transport, cfg.Cluster.Proxy); err != nil {
 		return nil, fmt.Errorf("log in: %w", err)
 	}
 	e := &auth.Entry{Name: name, Key: l.Key, Cluster: cluster}

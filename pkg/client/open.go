@@ -76,6 +76,9 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 		return nil, o.adviseOnKeys(err)
 	case errors.Is(err, wire.NoAccess), errors.Is(err, context.Canceled):
 		return nil, err
+	case o.Cluster.Proxy != "":
+		return nil, &OpenError{err, "check that the proxy " + o.Cluster.Proxy + " and the cluster are running; their addresses are from " + path +
+			"; if the cluster was recreated, replace that file with the output of zeph relay config"}
 	}
 	return nil, &OpenError{err, "check that the cluster is running; the monitors' addresses are from " + path +
 		"; if all were replaced: zeph mon refresh --from HOST"}

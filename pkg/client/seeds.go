@@ -3,11 +3,13 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
 
 	"zeph/internal/moncache"
+	"zeph/internal/socks"
 	"zeph/pkg/world"
 )
 
@@ -21,13 +23,18 @@ type renamed struct{ world.ClusterMon }
 
 func (r renamed) Error() string { return "mon." + r.Name + " is now at " + r.Control }
 
-// Connect connects to a cluster. It returns once a monitor has sent the osdmap.
+// Connect connects to a cluster. It returns once a monitor has sent the osdmap. If cfg.Cluster names a
+// proxy, cfg.Transport must come from zmq.New.
 //
 // If the cluster has monitors that are missing from cfg.Cluster, the client saves their addresses in the user's state
 // directory, so that later connections work even after all the monitors in cfg.Cluster have been replaced.
 func Connect(ctx context.Context, cfg Config) (*Client, error) {
 	if cfg.Cluster == nil || cfg.Transport == nil {
 		return nil, errors.New("connect: the Config needs a Cluster and a Transport")
+	}
+	var err error
+	if cfg.Transport, err = socks.Route(cfg.Transport, cfg.Cluster.Proxy); err != nil {
+		return nil, fmt.Errorf("connect: %w", err)
 	}
 	seeds := moncache.Seeds(cfg.Cluster)
 	attempt, cancel := context.WithCancelCause(ctx)

@@ -194,6 +194,9 @@ func (c *Common) ReadCluster() (*world.Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster file: %w", err)
 	}
+	if f.Proxy != "" || f.Keys.Inline != nil {
+		return nil, fmt.Errorf(`cluster file: %s: "proxy" and "keyring" are only for clients: give daemons a file without them`, c.Cluster)
+	}
 	return f, nil
 }
 

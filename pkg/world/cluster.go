@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/pkg/auth"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -25,7 +26,10 @@ type Cluster struct {
 
 	Version uint64 // version of the monmap that Mons comes from; 0 if the file was written by hand
 
-	Keys Keyrings // where to find client keys; not part of the file
+	Keys Keyrings // where to find client keys; only Keys.Inline is part of the file
+
+	// Proxy is the socks5://HOST:PORT through which clients dial every daemon. If it is empty, they dial directly.
+	Proxy string
 }
 
 // ClusterMon is one monitor's entry in a cluster file.
@@ -50,7 +54,9 @@ func ReadCluster(path string) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+	inline := c.Keys.Inline
 	c.Keys = KeyringsFor(path, c.FSID)
+	c.Keys.Inline = inline
 	return c, nil
 }
 
@@ -58,12 +64,15 @@ func (c *Cluster) sort() {
 	slices.SortFunc(c.Mons, func(a, b ClusterMon) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// Encode returns the text of the cluster file.
+// Encode returns the text of the cluster file. It contains a secret if Keys.Inline is set.
 func (c *Cluster) Encode() []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "fsid: %v\n", c.FSID)
 	if c.Version > 0 {
 		fmt.Fprintf(&b, "version: %d\n", c.Version)
+	}
+	if c.Proxy != "" {
+		fmt.Fprintf(&b, "proxy: %s\n", c.Proxy)
 	}
 	b.WriteString("mons:\n")
 	for _, m := range c.Mons {
@@ -77,6 +86,12 @@ func (c *Cluster) Encode() []byte {
 			fields = append(fields, fmt.Sprintf("store: %v", m.Store))
 		}
 		fmt.Fprintf(&b, "  %s: {%s}\n", QuoteName(m.Name), strings.Join(fields, ", "))
+	}
+	if c.Keys.Inline != nil {
+		b.WriteString("keyring: |\n")
+		for line := range bytes.Lines((&auth.Keyring{Entries: []auth.Entry{*c.Keys.Inline}}).Encode()) {
+			fmt.Fprintf(&b, "  %s", bytes.TrimLeft(line, "\t"))
+		}
 	}
 	return b.Bytes()
 }

@@ -15,8 +15,10 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 
+	"zeph/internal/socks"
 	"zeph/internal/textfile"
 	"zeph/internal/yamlfile"
+	"zeph/pkg/auth"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -35,7 +37,7 @@ func ParseCluster(text []byte) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	file, err := fieldsOf(body, "the file", "fsid: UUID", "fsid", "version", "mons")
+	file, err := fieldsOf(body, "the file", "fsid: UUID", "fsid", "version", "mons", "proxy", "keyring")
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +68,48 @@ func ParseCluster(text []byte) (*Cluster, error) {
 	if len(c.Mons) == 0 {
 		return nil, errors.New("mons: expected at least one monitor")
 	}
+	if err := c.parseClientFields(file); err != nil {
+		return nil, err
+	}
 	return c, nil
+}
+
+// parseClientFields parses the fields that only a client's cluster file has. An empty value is an error, because a
+// client must not silently connect without the proxy or the key.
+func (c *Cluster) parseClientFields(file yamlFields) error {
+	var keyring string
+	if err := cmp.Or(file.text("proxy", &c.Proxy), file.text("keyring", &keyring)); err != nil {
+		return err
+	}
+	if n, ok := file["proxy"]; ok {
+		if _, err := socks.ParseProxy(c.Proxy); err != nil {
+			return yamlfile.Errorf(n, "proxy: %v", err)
+		}
+		for _, m := range c.Mons {
+			for _, a := range m.Dest().Addrs {
+				if !strings.HasPrefix(a.Addr, "tcp://") {
+					return fmt.Errorf("mon.%s: %s %q: a proxy can reach only tcp:// addresses", m.Name, a.Name, a.Addr)
+				}
+			}
+		}
+	}
+	if n, ok := file["keyring"]; ok {
+		const expected = "keyring: expected the text of a keyring with one client's key, as zeph relay config --with-key prints it (to name a file, use $ZEPH_KEYRING)"
+		ring, err := auth.ParseKeyring([]byte(keyring))
+		if err != nil {
+			return yamlfile.Errorf(n, "%s: its %v", expected, err)
+		}
+		if len(ring.Entries) != 1 || !isCompleteClient(&ring.Entries[0]) {
+			return yamlfile.Errorf(n, "%s", expected)
+		}
+		c.Keys.Inline = &ring.Entries[0]
+	}
+	return nil
+}
+
+// isCompleteClient reports whether a keyring section has all that a client needs to authenticate without a login.
+func isCompleteClient(e *auth.Entry) bool {
+	return strings.HasPrefix(e.Name, "client.") && !e.Key.IsZero() && len(e.Cluster) > 0 && len(e.Ticket) == 0
 }
 
 // clusterDocument parses the YAML of a cluster file. It treats tabs as spaces, because YAML libraries disagree about

@@ -20,6 +20,8 @@ type Keyrings struct {
 	// Path is a keyring file, or a directory of keyring files. If it is empty, Find searches the keyrings next to the
 	// cluster file and those written by "zeph login".
 	Path string
+	// Inline is the client key in the cluster file itself, if any. It is used unless Path is set.
+	Inline *auth.Entry
 
 	cluster string // path of the cluster file, if any
 	fsid    osdmap.UUID
@@ -89,6 +91,9 @@ func (k *Keyrings) find(name string, complete bool) (*auth.Entry, error) {
 			return e, nil
 		}
 	}
+	if e := k.inline(); e != nil && e.Name == name {
+		return e, nil
+	}
 	missing := &NoKeyError{Name: name}
 	files := k.Files(name)
 	for i := 0; i < len(files); i++ {
@@ -123,6 +128,14 @@ func (k *Keyrings) find(name string, complete bool) (*auth.Entry, error) {
 	return nil, missing
 }
 
+// inline returns the key in the cluster file, or nil if there is none or the user has selected a keyring.
+func (k *Keyrings) inline() *auth.Entry {
+	if k.Path != "" {
+		return nil
+	}
+	return k.Inline
+}
+
 // ClusterKeys returns the public keys that an entity uses to authenticate the monitors. They come from the entity's
 // keyring section, which need not contain the entity's own key. If there is no such section, ClusterKeys falls back to
 // client.admin's section, which belongs to the same cluster and so lists the same public keys.
@@ -141,12 +154,18 @@ func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 			first = cmp.Or(first, fmt.Errorf("%s: it has no section [%s] with a \"cluster = …\" line", file, entity))
 		}
 	}
+	if e := k.inline(); e != nil {
+		return e.Cluster, nil
+	}
 	return nil, fmt.Errorf("the public key of the cluster is not known: select the keyring file that zeph auth get %s prints (%w)", name, first)
 }
 
-// OnlyClient returns the name, without the "client." prefix, of the sole client in the user's selected keyring file. It
-// returns "" if no keyring file is selected or the file contains several clients.
+// OnlyClient returns the name, without the "client." prefix, of the sole client in the user's selected keyring file or,
+// if none is selected, in the cluster file. It returns "" unless there is exactly one such client.
 func (k *Keyrings) OnlyClient() string {
+	if e := k.inline(); e != nil {
+		return strings.TrimPrefix(e.Name, "client.")
+	}
 	if k.Path == "" {
 		return ""
 	}

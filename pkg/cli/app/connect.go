@@ -1,9 +1,12 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"runtime"
 	"sync"
 
 	"zeph/pkg/cli/cmdline"
@@ -30,7 +33,18 @@ func (a *App) ReadCluster() (*world.Cluster, string, error) {
 // OpenClient connects to the cluster. The client reports on stderr whenever an operation has to wait.
 func OpenClient(ctx context.Context, a *App) (*client.Client, error) {
 	c, err := client.Open(ctx, func(o *client.OpenOptions) { *o = a.Options() })
+	if err == nil && c.Cluster().Keys.Inline != nil {
+		a.warnIfExposed(cmp.Or(a.Cluster, client.SelectedClusterFile(), client.InstalledClusterFile))
+	}
 	return c, splitAdvice(err)
+}
+
+// warnIfExposed warns if every user can read a cluster file that contains a key, as they can after a shell redirection
+// with the usual umask.
+func (a *App) warnIfExposed(path string) {
+	if info, err := os.Stat(path); err == nil && info.Mode()&0o004 != 0 && runtime.GOOS != "windows" {
+		a.Warn("%s contains a secret key, and other users can read it; run: chmod 600 %[1]s", path)
+	}
 }
 
 // splitAdvice separates the advice in a client.OpenError (what the user should try next) from the error text, so that

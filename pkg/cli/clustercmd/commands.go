@@ -13,6 +13,6 @@ func Commands(a *app.App) []*cobra.Command {
 		withScrubs(a, osdCommand(a), "OSD", "the PGs whose primary is one of these OSDs; also accepts a bucket, or all", pgsOfPrimary),
 		withScrubs(a, poolCommand(a), "POOL", "all PGs of these pools", pgsOfPool),
 		hostCommand(a), pgCommand(a), monCommand(a), flagCommand(a), configCommand(a),
-		logCommand(a), tapCommand(a), topCommand(a), mapCommand(a),
+		logCommand(a), tapCommand(a), topCommand(a), mapCommand(a), relayCommand(a),
 	}
 }

@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -60,7 +61,7 @@ This command is rarely needed, because a monitor adds itself when it is started 
 	return cmdline.Group("mon", "Show, add and remove monitors",
 		app.AddWatch(cmdline.Verb("ls", "List the monitors", cmdline.ExactArgs(), app.RunQuery(a, "mon ls", nil, showMons))),
 		cmdline.Verb("dump", "List the monitors with their addresses and stores", cmdline.ExactArgs(), app.RunQuery(a, "mon dump", nil, showMonDump)),
-		cmdline.Verb("file", "Print a cluster file with the current monitors", cmdline.ExactArgs(), app.RunQuery(a, "mon dump", nil, showMonFile)),
+		cmdline.Verb("file", "Print a cluster file with the current monitors", cmdline.ExactArgs(), runMonFile(a)),
 		monRefreshCommand(a), join, remove, transfer, ok, monBackupCommand(a),
 	)
 }
@@ -93,6 +94,24 @@ func heardText(m *status.Mon) string {
 		return "now"
 	}
 	return units.SecondsText(m.Seconds) + " ago"
+}
+
+// runMonFile prints the current monitors as a cluster file, with the proxy that this client uses, if any.
+func runMonFile(a *app.App) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, _ []string) error {
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+			raw, _, err := c.MonCommand(ctx, "mon dump", nil)
+			if err != nil {
+				return nil, err
+			}
+			return app.NewAnswer(raw, func(w *bufio.Writer, l *status.MonList) {
+				showMonFile(w, l)
+				if conn, ok := c.(app.ClusterConnection); ok && conn.Cluster().Proxy != "" {
+					fmt.Fprintf(w, "proxy: %s\n", conn.Cluster().Proxy)
+				}
+			}, new(status.MonList))
+		})
+	}
 }
 
 // showMonFile prints the monitor list in the format of a cluster file, for use as in "zeph mon file > zeph.yaml".

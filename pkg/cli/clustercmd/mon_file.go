@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/moncache"
+	"zeph/internal/socks"
 	"zeph/internal/textfile"
 	"zeph/pkg/auth"
 	"zeph/pkg/cli/app"
@@ -43,6 +44,7 @@ func monRefreshCommand(a *app.App) *cobra.Command {
 		}
 		changed, verb := !slices.Equal(file.Mons, current.Mons), "already"
 		if changed {
+			current.Proxy, current.Keys = file.Proxy, file.Keys
 			if err := rewriteClusterFile(path, current); err != nil {
 				return err
 			}
@@ -67,8 +69,11 @@ func currentMonitors(ctx context.Context, a *app.App, file world.Cluster, seed w
 	ctx, cancel := a.WithTimeout(ctx)
 	defer cancel()
 	if seed.Control != "" {
-		var err error
-		if seed.Name, err = moncache.Identify(ctx, zmq.New(zmq.Settings{}), file.FSID, seed.Control); err != nil {
+		transport, err := socks.Route(zmq.New(zmq.Settings{}), file.Proxy)
+		if err != nil {
+			return nil, err
+		}
+		if seed.Name, err = moncache.Identify(ctx, transport, file.FSID, seed.Control); err != nil {
 			return nil, cmdline.WithAdvice(fmt.Errorf("mon refresh: %s: %w", seed.Control, err), "--from must name a running monitor of cluster %v", file.FSID)
 		}
 		file.Mons = moncache.Merge([]world.ClusterMon{seed}, file.Mons)
@@ -101,7 +106,7 @@ func currentMonitors(ctx context.Context, a *app.App, file world.Cluster, seed w
 // not specified a key and no client.admin key is available.
 func useDaemonKey(o *client.OpenOptions) {
 	keys := &o.Cluster.Keys
-	if _, err := keys.Find(auth.AdminName); err == nil || o.Name != "" || o.KeyFile != "" || keys.Path != "" {
+	if _, err := keys.Find(auth.AdminName); err == nil || o.Name != "" || o.KeyFile != "" || keys.Path != "" || keys.Inline != nil {
 		return
 	}
 	if _, err := keys.Find(auth.BootstrapName); err == nil {

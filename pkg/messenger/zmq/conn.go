@@ -1,6 +1,7 @@
 package zmq
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -17,6 +18,7 @@ import (
 // conn implements messenger.Conn over a TCP or Unix socket.
 type conn struct {
 	net             net.Conn
+	remote          string // describes the peer if the socket's own peer is a proxy; otherwise empty
 	pattern         messenger.Pattern
 	handshakeCalled atomic.Bool // Handshake may be called only once
 	reader          reader
@@ -84,7 +86,7 @@ func (c *conn) Close() error {
 }
 
 func (c *conn) Local() string  { return endpointOf(c.net.LocalAddr()) }
-func (c *conn) Remote() string { return endpointOf(c.net.RemoteAddr()) }
+func (c *conn) Remote() string { return cmp.Or(c.remote, endpointOf(c.net.RemoteAddr())) }
 
 func (c *conn) Writev(bufs [][]byte, wait bool) (int, error) {
 	n, err := c.writer.write(bufs, wait)

@@ -6,13 +6,15 @@ import (
 	"fmt"
 	"net"
 
+	"zeph/internal/socks"
 	"zeph/pkg/messenger"
 )
 
 // transport creates connections that share the same settings.
 type transport struct {
 	settings    Settings
-	settingsErr error // from Settings.Validate; Listen and Dial return it
+	settingsErr error       // from Settings.Validate; Listen and Dial return it
+	proxy       socks.Proxy // if set, every connection is dialled through it
 }
 
 // New returns a transport with the given settings. If they are not valid, Listen and Dial return an error.
@@ -21,6 +23,13 @@ func New(s Settings) messenger.Transport {
 }
 
 func (t *transport) Name() string { return "zmq" }
+
+// Through implements socks.Tunneler.
+func (t *transport) Through(p socks.Proxy) messenger.Transport {
+	through := *t
+	through.proxy = p
+	return &through
+}
 
 func (t *transport) Listen(endpoint string, p messenger.Pattern) (messenger.Listener, error) {
 	l, err := t.listen(endpoint, p)
@@ -80,21 +89,31 @@ func (t *transport) dial(ctx context.Context, endpoint string, p messenger.Patte
 	if err := a.dialable(); err != nil {
 		return nil, err
 	}
-	nc, err := t.settings.connect(ctx, a)
+	nc, err := t.connect(ctx, a)
 	if err != nil {
 		return nil, err
 	}
-	return newConn(nc, p, t.settings)
+	c, err := newConn(nc, p, t.settings)
+	if err == nil && t.proxy != "" {
+		c.remote = fmt.Sprintf("%s through the proxy %v", endpoint, t.proxy)
+	}
+	return c, err
 }
 
-func (s Settings) connect(ctx context.Context, a address) (net.Conn, error) {
-	if s.Dial == nil || a.scheme != "tcp" {
-		d := net.Dialer{Timeout: s.DialTimeout, KeepAlive: -1}
-		return d.DialContext(ctx, a.network, a.addr)
-	}
-	ctx, cancel := context.WithTimeout(ctx, s.DialTimeout)
+func (t *transport) connect(ctx context.Context, a address) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, t.settings.DialTimeout)
 	defer cancel()
-	return s.Dial(ctx, a.network, a.addr)
+	dial := t.settings.Dial
+	if dial == nil || a.scheme != "tcp" {
+		dial = (&net.Dialer{KeepAlive: -1}).DialContext
+	}
+	switch {
+	case t.proxy == "":
+		return dial(ctx, a.network, a.addr)
+	case a.scheme != "tcp":
+		return nil, fmt.Errorf("proxy %v: it can reach only tcp:// addresses; make the daemon listen on one", t.proxy)
+	}
+	return t.proxy.Dial(ctx, dial, a.addr)
 }
 
 // withoutAddress removes the operation and the addresses from a *net.OpError. The caller adds the endpoint, which
