@@ -58,7 +58,7 @@ while [ "$(date +%s)" -lt "$end" ] && [ "$round" != "${ROUNDS:-}" ]; do
 		fi
 		echo "$run" >>"$runs"
 		echo "$(date +%H:%M:%S)  $name, seed $seed: exit code $code"
-		[ $code = 0 ] || grep -E '^(✗|–|zeph:)' "$run.txt" | cut -c1-200 || true
+		[ $code = 0 ] || grep -E '^(✗|–|zeph: )' "$run.txt" | cut -c1-200 || true
 	done
 done
 zeph chaos clean >/dev/null || true # zeph prints any error itself

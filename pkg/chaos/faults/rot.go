@@ -42,6 +42,9 @@ func (st *stepper) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout
 
 // staticBlock picks an intact static object that an OSD holds. It returns the object's value and one of its blocks on
 // that OSD, or nil if there is no such object.
+//
+// A client's read repairs a block before any scrub sees it. The run's first block is therefore one that reads do not
+// touch, so that a scenario can rely on a scrub finding corruption.
 func (st *stepper) staticBlock(m *osdmap.Map, osd string) (value string, block []byte) {
 	values := workload.StaticValues()
 	names := slices.Sorted(maps.Keys(values))
@@ -51,7 +54,8 @@ func (st *stepper) staticBlock(m *osdmap.Map, osd string) (value string, block [
 		if !ok || !isRedundant(&pool) || slices.Contains(st.rotten, name) {
 			continue
 		}
-		if blocks := blocksOn(m, &pool, placement.Object{Name: name}, workload.ValueBody(values[name]), osd); blocks != nil {
+		blocks, servesReads := blocksOn(m, &pool, placement.Object{Name: name}, workload.ValueBody(values[name]), osd)
+		if blocks != nil && (!servesReads || len(st.rotten) > 0) {
 			st.rotten = append(st.rotten, name)
 			return values[name], blocks[st.rand.IntN(len(blocks))]
 		}
@@ -94,7 +98,8 @@ func newBlock(ctx context.Context, c *client.Client, m *osdmap.Map, osd string) 
 	if _, err := pool.WriteAt(ctx, object.Name, 0, data); err != nil {
 		return nil, fmt.Errorf("store an object to corrupt: %w", err)
 	}
-	return blocksOn(m, &p, object, data, osd)[0], nil
+	blocks, _ := blocksOn(m, &p, object, data, osd)
+	return blocks[0], nil
 }
 
 // objectOn returns a pool and a random object that map to the given OSD. It prefers pools that can repair the object.
@@ -118,20 +123,23 @@ func objectOn(m *osdmap.Map, osd string) (osdmap.Pool, placement.Object, bool) {
 func isRedundant(p *osdmap.Pool) bool { return p.Size > max(1, p.K) }
 
 // blocksOn returns the blocks that an OSD stores of an object with the given data: all of them in a replicated pool,
-// and the blocks of a data or parity shard in an erasure pool. It returns nil if the OSD stores none.
-func blocksOn(m *osdmap.Map, p *osdmap.Pool, object placement.Object, data []byte, osd string) [][]byte {
+// and the blocks of a data or parity shard in an erasure pool. It returns nil if the OSD stores none. servesReads is set
+// if the blocks are the primary's replica or a data shard.
+func blocksOn(m *osdmap.Map, p *osdmap.Pool, object placement.Object, data []byte, osd string) (blocks [][]byte, servesReads bool) {
 	mapper, err := placement.New(m)
 	if err != nil {
-		return nil
+		return nil, false
 	}
-	acting := mapper.Map(new(placement.Scratch), p, object.PG(p)).Acting
-	position := slices.IndexFunc(acting, func(id osdmap.OSDID) bool { return id.String() == osd })
+	at := mapper.Map(new(placement.Scratch), p, object.PG(p))
+	position := slices.IndexFunc(at.Acting, func(id osdmap.OSDID) bool { return id.String() == osd })
 	if position < 0 {
-		return nil
+		return nil, false
 	}
+	servesReads = at.Acting[position] == at.ActingPrimary
 	if p.K > 0 {
 		code, write := erasure.Code{K: int(p.K), M: int(p.Size - p.K)}, wire.Step{Op: wire.StepWriteFull, Length: uint64(len(data))}
 		data = code.Encode(0, []wire.Step{write}, data, nil, func(n int) []byte { return make([]byte, n) })[position].Bulk
+		servesReads = position < code.K
 	}
-	return slices.Collect(slices.Chunk(data, store.BlockSize))
+	return slices.Collect(slices.Chunk(data, store.BlockSize)), servesReads
 }

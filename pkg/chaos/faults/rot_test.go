@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/scenario"
 	"zeph/pkg/status"
 )
@@ -73,6 +75,12 @@ func testRot(t *testing.T, layout string) {
 	}
 	if failures := b.journal.Failures(); len(failures) > 0 || len(st.rotten) != len(workload.StaticValues()) {
 		t.Fatalf("corrupted %q; failures: %q", st.rotten, failures)
+	}
+	m, err := c.Map(ctx, client.MapOptions{})
+	must(t, err)
+	p, _ := m.PoolNamed(s.AllPools()[0].Name)
+	if at := slices.Index(actingNames(m, placement.Object{Name: st.rotten[0]}.PG(&p)), "osd.0"); at < max(1, int(p.K)) {
+		t.Errorf("a read could repair the first block: it belongs to %s, and osd.0 is at position %d", st.rotten[0], at)
 	}
 	l, err := lab.Open(filepath.Join(dir, "cluster"))
 	must(t, err)

@@ -71,14 +71,16 @@ func (v *Verdict) measureFaults(r *run) {
 		}
 		held := 0
 		for _, op := range delayed {
-			if op.End <= s.start || op.Begin >= until {
+			// A late operation that was merely in flight at the undo or the next fault was delayed by that event.
+			early := op.Begin < s.start+onsetTime
+			if op.End <= s.start || op.Begin >= until || !early && op.Begin+delayThreshold > until {
 				continue
 			}
 			held++
 			if op.IsAnswered() {
 				f.Serve = max(f.Serve, Wait(op.End-s.start))
 			}
-			if op.Begin < s.start+onsetTime {
+			if early {
 				outages = append(outages, span{s.start, op.End})
 			}
 		}

@@ -444,6 +444,7 @@ func TestEveryWaitCounts(t *testing.T) {
 		{"the operation fails", kill, 6 * s, record.Unchanged, never},
 		{"long after the fault", kill, 25 * s, "done", 0},
 		{"after the undo", kill, 31 * s, "done", 0},
+		{"in flight at the undo", []record.Mark{kill[0], {What: "undo", N: 1, At: 8 * s}}, 8*s - time.Millisecond, "done", 0},
 		{"before the fault", kill, s, "done", 0},
 		{"after an operator's command", []record.Mark{{What: "say", Step: 1, At: 4 * s, Text: "out osd.1"}}, 4 * s, "done", 0},
 	} {
