@@ -42,7 +42,11 @@ func TestWalks(t *testing.T) {
 			t.Parallel()
 			for _, need := range strings.Fields(strings.Join(matches(needsLine, w.script), " ")) {
 				program, debian, _ := strings.Cut(need, ":")
-				testenv.Program(t, program, debian)
+				if variable, ok := strings.CutPrefix(program, "$"); !ok {
+					testenv.Program(t, program, debian)
+				} else if os.Getenv(variable) == "" {
+					testenv.Needs(t, fmt.Errorf("%s is not set; see CONTRIBUTING.md", variable))
+				}
 			}
 			w.run(t)
 		})

@@ -4,7 +4,7 @@ trap '((BASH_SUBSHELL)) || echo "FAILED: $BASH_COMMAND, at line $LINENO ${BASH_L
 trap 'test -z "$TYPING" || tail -n 60 "$OUTPUT" >&8' EXIT
 shopt -s expand_aliases
 exec 8>&2
-TYPING= CTRL_C=()
+OUTPUT=$WALK/output TYPING= CTRL_C=()
 
 # installed puts Zeph's binaries on the PATH, and leaves the checkout for the home directory.
 installed() { PATH=$BIN:$PATH && cd; }
@@ -31,7 +31,7 @@ block() {
 		TYPING=$'\n'$TYPING
 		TYPING=${TYPING/$'\n'"${CTRL_C[N]%%$'\n'*}"/$'\n'"interrupt $N ${CTRL_C[N]%%$'\n'*}"}
 	done
-	OUTPUT=$(mktemp)
+	rm -f "$OUTPUT" # daemons from earlier blocks keep writing to the old file
 	set -o pipefail
 	eval "$TYPING" >>"$OUTPUT" 2>&1
 	set +o pipefail

@@ -1,4 +1,4 @@
-# The README's first lines and the quick start, from a fresh clone.
+# The quick start, from a fresh clone.
 # needs: make:make curl:curl
 block docs/start/quick-start.md 'make build'
 says 'mon  3 of 3' zeph status

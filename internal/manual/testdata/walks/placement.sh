@@ -1,0 +1,63 @@
+# The placement tools and zeph durability, on a lab and on the maps of a real Ceph monitor.
+# needs: ceph-mon:ceph-mon ceph:ceph-common python3:python3
+installed
+ln -s "$CHECKOUT/docs" .
+zeph lab up --no-page
+store demo
+zeph osd dump >before
+
+block docs/use/placement-tools.md 'osd drain 4 5'
+printed osd.3 osd.4
+zeph osd dump | cmp - before
+
+zeph() { # the reader edits the file after the dump
+	command zeph "$@"
+	if [ "$2" = dump ]; then sed -i -E 's/(item osd.0 weight) .*/\1 0.5/' map.txt; fi
+}
+block docs/use/placement-tools.md 'zeph crush set'
+unset -f zeph
+says 'item osd.0 weight 0.5' zeph crush dump --to text
+await clean
+stored demo
+
+fsid=$(cat /proc/sys/kernel/random/uuid)
+cat >/etc/ceph/ceph.conf <<END
+[global]
+fsid = $fsid
+mon_host = [v2:127.0.0.1:3300]
+mon_data = $HOME/ceph-mon
+mon_data_avail_crit = 0
+run_dir = /run
+auth_cluster_required = none
+auth_service_required = none
+auth_client_required = none
+END
+monmaptool --create --fsid "$fsid" --addv a '[v2:127.0.0.1:3300]' monmap
+ceph-mon --mkfs -i a --monmap monmap
+ceph-mon -f -i a &
+for id in 0 1 2 3; do
+	echo osd create
+	echo osd crush add osd.$id 4 root=default host=h$id
+done | ceph
+ceph osd pool create data 32 32
+block docs/use/placement-tools.md 'ceph report'
+printed osd.35 osd.3
+kill $!
+
+block docs/experiment/durability.md 'the running cluster'
+printed demo data
+text docs/experiment/durability.md 'LOSS/YEAR' | while IFS= read -r line; do printed "$line"; done
+block docs/experiment/durability.md '--repair-time 24h'
+printed "$(text docs/experiment/durability.md '--repair-time 24h' | sed 's/.*# //')"
+cat >place.py <<'END'
+import os, random, sys
+
+nodes = []
+for words in map(str.split, sys.stdin):
+    if words[0] == "node":
+        nodes.append(words[1])
+    else:
+        print(*random.Random(words[1]).sample(nodes, int(os.environ["ZEPH_REPLICAS"])), flush=True)
+END
+block docs/experiment/durability.md 'copyset:10'
+printed '0.16 %' '0.78 %' place.py

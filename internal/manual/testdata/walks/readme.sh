@@ -1,0 +1,7 @@
+# The README's first lines, from a fresh clone.
+# needs: make:make
+block README.md 'make demo'
+printed http://127.0.0.1: "$(tail -n 1 README.md)"
+grep -E '^PASS +[0-9]+ objects' "$OUTPUT"
+test ! -e ~/.local/state/zeph/lab
+fails grep -s '^zeph-' /proc/[0-9]*/comm

@@ -1,0 +1,31 @@
+# Studies, scenarios, and the simulator in a browser.
+# needs: make:make curl:curl
+# limit: 20m
+installed
+rows() { test "$(grep -c ',ok,' "$2/results.csv")" = "$1"; }
+
+block README.md 'zeph experiment'
+rows 40 study
+ls study/report.html study/figures/*.svg study/figures/*.pdf
+cp study/results.csv first.csv
+block docs/experiment/simulator.md 'host-loss' # the same command, which finds its runs complete
+cmp first.csv study/results.csv
+
+text docs/experiment/simulator.md 'zipf' >own.yaml
+zeph experiment own.yaml --seeds 1 --out own
+rows 1 own
+
+block docs/experiment/simulator.md 'zeph sim calibrate'
+for study in predicted real; do grep 4MiB $study/results.csv && fails grep ,failed, $study/results.csv; done
+
+text docs/experiment/simulator.md 'two-hosts-quarrel' >quarrel.yaml
+zeph sim run --seed 1 --scenario quarrel.yaml
+sed -i 's/from: osd.2/from: [osd.2, osd.3]/' quarrel.yaml
+fails zeph sim run --seed 1 --scenario quarrel.yaml
+
+cd "$CHECKOUT"
+ctrl_c 'zeph sim play' 'says "<html" curl -fsS "$(grep -o -m 1 "http://[^ ]*" "$OUTPUT")"'
+block docs/experiment/simulator.md 'zeph sim play'
+says rack-loss grep -o rack-loss run.html
+test "$(head -c 4 dist/page/play.wasm | tail -c 3)" = asm
+test -s dist/page/index.html
