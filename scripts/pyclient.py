@@ -36,6 +36,9 @@ PIECE = 4 << 20                                       # bytes that one read requ
 # and primary before every attempt, and sends that answer's epoch with the request.
 FEATURES = 1 << 1 | 1 << 2
 
+# Sockets whose proxy has not connected. libzmq 4.3.5 aborts the process if one is closed after the proxy has failed.
+UNCLOSABLE = []
+
 
 class Gone(Exception):
     """No reply was received. The request may or may not have been executed."""
@@ -49,8 +52,15 @@ class Link:
         self.socket = s = client.context.socket(zmq.DEALER)
         s.linger, s.immediate = 0, 1
         s.reconnect_ivl = -1  # a new connection would need a new hello
+        if client.proxy:
+            if not endpoint.startswith("tcp://"):
+                raise Gone(f"{endpoint} is not a TCP address")
+            s.socks_proxy, s.ipv6 = client.proxy.encode(), "[" in client.proxy
+            UNCLOSABLE.append(s)
         s.connect(endpoint)
         self._send(self.session.hello(of, features=FEATURES), deadline)
+        if client.proxy:
+            UNCLOSABLE.remove(s)
         self.session.welcomed(self._receive(deadline))
 
     def call(self, type, body, bulk, request, need, expect, epoch, deadline):
@@ -94,6 +104,12 @@ class Client:
             text = f.read()
         self.fsid = bytes.fromhex(re.search(r"^fsid:\s*([0-9a-f-]{36})", text, re.M)[1].replace("-", ""))
         self.monitors = re.findall(r"\bcontrol:\s*\"?(tcp://[^\s,\"}]+)", text)
+        self.proxy = None
+        if re.search(r"^[^#\n]*\bproxy[\"']?\s*:(?!\d)", text, re.M):
+            line = re.search(r"^proxy:\s*[\"']?socks5://([\w.:\[\]-]+:\d+)[\"']?\s*(#.*)?$", text, re.M)
+            if not line:
+                sys.exit(f"pyclient: {cluster}: expected a line such as proxy: socks5://127.0.0.1:7180")
+            self.proxy = line[1]
         self.name, self.gid, self.patience = name, random.SystemRandom().getrandbits(63) + 1, patience
         self.context, self.requests, self.links = zmq.Context(), 0, {}
 
@@ -244,7 +260,16 @@ def main():
 
 
 if __name__ == "__main__":
+    status = 0
     try:
         main()
     except (Refused, Gone) as e:
-        sys.exit(f"pyclient: {e}")
+        print(f"pyclient: {e}", file=sys.stderr)
+        status = 1
+    if UNCLOSABLE:  # a normal exit would close them
+        if status:
+            print(f"  check that the proxy socks5://{UNCLOSABLE[0].socks_proxy.decode()} and the daemons are running", file=sys.stderr)
+        if not sys.stdout.closed:
+            sys.stdout.flush()
+        os._exit(status)
+    sys.exit(status)

@@ -3,6 +3,7 @@ package world
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -111,6 +112,15 @@ func TestClusterFileCorpus(t *testing.T) {
 		var all []string
 		for _, m := range c.Mons {
 			all = append(all, m.Name+"="+m.Control)
+		}
+		if c.Proxy != "" {
+			all = append(all, c.Proxy)
+		}
+		if e := c.Keys.Inline; e != nil {
+			all = append(all, e.Name+"="+e.Key.Text()[:4])
+		}
+		if again, err := ParseCluster(c.Encode()); err != nil || again.Proxy != c.Proxy || !reflect.DeepEqual(again.Keys.Inline, c.Keys.Inline) {
+			t.Errorf("Encode loses the proxy or the key: %v\n%s", err, c.Encode())
 		}
 		return strings.Join(all, " "), nil
 	})

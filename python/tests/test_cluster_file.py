@@ -55,7 +55,7 @@ class TestClusterFile(unittest.TestCase):
         for text, why in {"": "fsid", "fsid: x\n": "fsid", FSID: "mons", FSID + "mons: {a: {}}": "mon.a", FSID + "mons: [1]": "mons",
                           FSID + "mons:\n  a {control": "line 3", FSID + "mons: {a: {control: x": "line 2", FSID + FSID: "twice",
                           FSID + "  mons: 1": "line 2", FSID + "mons:\n  a: {control: 10.0.0.1:7100}": "tcp://",
-                          FLOW + "keyring: k": "unknown key 'keyring'", FLOW.replace("bulk", "blk"): "mon.a: unknown key 'blk'",
+                          FLOW + "keyrings: k": "unknown key 'keyrings'", FLOW.replace("bulk", "blk"): "mon.a: unknown key 'blk'",
                           FLOW + "---\nversion: 2": "line 6: a second YAML document", JSON + "\nversion: 2": "line 4",
                           JSON.replace('"b"', '"a"'): "a is there twice", BLOCK.replace("03'", "03"): "closing quote"}.items():
             with self.subTest(text), self.assertRaises(errors.Failed) as caught:

@@ -21,7 +21,9 @@ def as_saved(content: bytes) -> dict[str, bytes]:
 
 
 def monitors(path: str) -> str:
-    return " ".join(f"{name[4:]}={control}" for name, control in sorted(_cluster.find(path).monitors.items()))
+    file = _cluster.find(path)
+    words = [f"{name[4:]}={control}" for name, control in sorted(file.monitors.items())]
+    return " ".join(filter(None, [*words, file.proxy, file.key and f"{file.key.name}={file.key.key[:4]}"]))
 
 
 def entities(path: str) -> str:

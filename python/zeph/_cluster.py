@@ -8,20 +8,24 @@ The Go client accepts the same files, and the tests of both run pkg/world/testda
 """
 from __future__ import annotations
 
+import contextlib
 import dataclasses
+import ipaddress
+import logging
 import os
 import re
 import shlex
 import uuid
 from typing import Any, Optional
 
-from zeph import _lab, errors
+from zeph import _keyring, _lab, errors
 from zeph._files import read_text
 from zeph._yaml import Map, line_of, parse
 
 INSTALLED = "/etc/zeph/zeph.yaml"   # the cluster file of daemons run by systemd
 _UUID = "[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}"
 _ENDPOINT = r"(?a)tcp://([\w.-]+|\[[\w:.%-]+\]):[0-9]+|(ipc|inproc)://.+"
+_PROXY = r"socks5://(?:[A-Za-z0-9_.-]{1,253}|\[([0-9A-Fa-f:.]+)\]):([1-9][0-9]{0,4})"    # as in internal/socks/client.go
 
 
 @dataclasses.dataclass
@@ -31,13 +35,25 @@ class ClusterFile:
     path: str
     fsid: bytes
     monitors: dict[str, str]    # control endpoints by entity, such as mon.a
+    proxy: str = ""             # socks5://HOST:PORT, through which every daemon is dialled; empty to dial directly
+    key: Optional[_keyring.Entry] = dataclasses.field(default=None, repr=False)     # the client key in the file itself
 
     def advice(self) -> str:
         """Returns advice for when no monitor responds."""
+        if self.proxy:
+            return (f"check that the proxy {self.proxy} and the cluster are running; their addresses are from {self.path}; "
+                    "if the cluster was recreated, replace that file with the output of zeph relay config")
         folder = os.path.dirname(os.path.abspath(self.path))
         if os.path.exists(os.path.join(folder, "lab.json")):
             return f"if the lab has stopped, start it again: zeph lab up --dir {shlex.quote(folder)}"
         return f"check that the cluster is running; the monitors' addresses are from {self.path}; if all were replaced: zeph mon refresh --from HOST"
+
+    def warn_if_exposed(self) -> None:
+        """Logs a warning if every user can read the file. Call it if the file contains a key."""
+        with contextlib.suppress(OSError):
+            if os.name == "posix" and os.stat(self.path).st_mode & 0o004:
+                logging.getLogger("zeph").warning("zeph: %s contains a secret key, and other users can read it; run: chmod 600 %s",
+                                                  self.path, shlex.quote(self.path))
 
 
 def find(path: Optional[str] = None) -> ClusterFile:
@@ -75,13 +91,49 @@ def _read(path: str) -> ClusterFile:
     fsid = content.get("fsid") if isinstance(content, dict) else None
     if not _matches(_UUID, fsid):
         raise ValueError("expected a line such as fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11")
-    _check_keys("", content, ("fsid", "version", "mons"))
+    _check_keys("", content, ("fsid", "version", "mons", "proxy", "keyring"))
     version, mons = content.get("version"), content.get("mons")
     if version not in (None, "") and not (_matches("[0-9]+", version) and int(version) < 1 << 64):
         raise ValueError(f"version {version!r}: expected a whole number")
     if not isinstance(mons, dict) or not mons:
         raise ValueError(line_of(mons) + "mons: expected a line for each monitor, such as a: {control: tcp://10.0.0.1:7100}")
-    return ClusterFile(path, uuid.UUID(fsid).bytes, {f"mon.{name}": _control(f"mon.{name}", mons[name]) for name in mons})
+    file = ClusterFile(path, uuid.UUID(fsid).bytes, {f"mon.{name}": _control(f"mon.{name}", mons[name]) for name in mons})
+    if "proxy" in content:
+        file.proxy = _proxy(content["proxy"], mons)
+    if "keyring" in content:
+        file.key = _key(content["keyring"])
+        file.key.file = path
+    return file
+
+
+def _proxy(url: Any, mons: Map) -> str:
+    """Checks the proxy's URL, and that it can reach the monitors. Errors do not quote the URL, which may contain a
+    password."""
+    found = re.fullmatch(_PROXY, url) if isinstance(url, str) else None
+    try:
+        valid = found and int(found[2]) < 1 << 16 and (not found[1] or ipaddress.IPv6Address(found[1]))
+    except ValueError:
+        valid = False
+    if not valid:
+        raise ValueError(line_of(url) + "proxy: expected socks5://HOST:PORT without a user or path, such as socks5://127.0.0.1:7180")
+    for name, line in mons.items():
+        for key, value in line.items():
+            if key != "store" and value and not value.startswith("tcp://"):
+                raise ValueError(f"mon.{name}: {key} {value!r}: a proxy can reach only tcp:// addresses")
+    return str(url)
+
+
+def _key(text: Any) -> _keyring.Entry:
+    """Returns the only section of the keyring in a cluster file."""
+    expected = ("keyring: expected the text of a keyring with one client's key, as zeph relay config --with-key prints it "
+                "(to name a file, use $ZEPH_KEYRING)")
+    try:
+        entries = [e for e in _keyring.parse(text if isinstance(text, str) else "").values() if not e.of_ceph]
+    except ValueError as e:
+        raise ValueError(f"{expected}: its {e}") from e
+    if len(entries) != 1 or not (entries[0].name.startswith("client.") and entries[0].key and entries[0].cluster_keys()) or entries[0].ticket:
+        raise ValueError(expected)
+    return entries[0]
 
 
 def _control(name: str, line: Any) -> str:

@@ -106,17 +106,19 @@ class Connection:
         if not timeout > 0:
             raise ValueError(f"timeout {timeout}: expected a positive number of seconds")
         file = _cluster.find(cluster)
-        keyrings = Keyrings(keyring, file.path, file.fsid)
+        keyrings = Keyrings(keyring, file.path, file.fsid, file.key)
         self.name = "client." + (name or keyrings.only_client() or "admin").removeprefix("client.")
         entry, no_key = (keyrings.with_key(self.name, key), "") if key else keyrings.find(self.name)
         if entry is None and keyring:
             raise errors.Failed(no_key)
+        if entry is not None and entry is file.key:
+            file.warn_if_exposed()
         sender = _sender(self.name, file.fsid, entry)
         tickets = Tickets(sender, functools.partial(keyrings.find, self.name) if entry and entry.ticket else None)
         self.fsid = file.fsid
         self.no_key = no_key                    # the places searched for a key; empty if one was found
         self.osd_timeout = self.mon_timeout = timeout
-        self._client = Client(Network(sender), tickets, no_key)
+        self._client = Client(Network(sender, file.proxy), tickets, no_key)
         closed = threading.Event()
         self._finalizer = weakref.finalize(self, _close, self._client.network, closed)
         self._monitors = Monitors(self._client, file.monitors, file.advice())

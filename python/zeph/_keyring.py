@@ -212,14 +212,17 @@ def _sign_own(name: str, cluster_key: bytes) -> Entry:
 class Keyrings:
     """The files that may hold a client's key."""
 
-    def __init__(self, path: Optional[str], cluster: str, fsid: bytes) -> None:
+    def __init__(self, path: Optional[str], cluster: str, fsid: bytes, inline: Optional[Entry] = None) -> None:
         # A file or directory; if empty, look next to the cluster file and among logins.
         self.path = path or os.environ.get("ZEPH_KEYRING") or ""
         self._cluster, self._fsid = cluster, fsid
+        self._inline = None if self.path else inline    # the key in the cluster file itself
         self._own: Optional[Entry] = None       # see _with_cluster_key
 
     def only_client(self) -> str:
-        """Returns the only entity of the selected file, if that is a client. Otherwise returns ""."""
+        """Returns the only entity of the selected file, or of the cluster file, if that is a client. Otherwise returns ""."""
+        if self._inline:
+            return self._inline.name
         try:
             names = [name for name, entry in read(self.path).items() if not entry.of_ceph] if os.path.isfile(self.path) else []
         except OSError:
@@ -255,6 +258,8 @@ class Keyrings:
         """Returns the section with an entity's key or, if there is none, the places that were searched."""
         if own := self._with_cluster_key(name):
             return own, ""
+        if self._inline and self._inline.name == name:
+            return self._inline, ""
         tried, files = [], self._files(name)
         for path in files:
             try:
@@ -281,6 +286,8 @@ class Keyrings:
                 entry = read(path).get(entity) if os.access(path, os.R_OK) else None
                 if entry and entry.cluster:
                     return Entry(name, key, entry.cluster, file=f"{path} with the given key")
+        if self._inline:
+            return Entry(name, key, self._inline.cluster, file=f"{self._cluster} with the given key")
         raise errors.Failed(f"a key alone cannot authenticate the monitors, and there is no readable keyring with a line cluster = … "
                             f"at {', '.join(self._files(name))} (select the keyring that this prints: zeph auth get {name})")
 

@@ -11,13 +11,14 @@ import socket
 import threading
 import time
 from collections.abc import Callable
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple, Optional, Union
 
 import zmq
 
 from zeph import errors
 from zeph._noise import Unsealed
 from zeph._session import Answer, Call, Lost, Refused, Sender, Session
+from zeph._tunnel import Tunnel
 from zeph._wire import Class, Malformed
 
 # Seconds for a daemon to reply to the hello; with thousands of clients, new connections queue up.
@@ -56,17 +57,19 @@ class _Link:
         with contextlib.suppress(zmq.Again):
             s.send(session.hello(), zmq.NOBLOCK)
 
-    def receive(self) -> None:
-        """Handles the frames that have arrived."""
-        while True:
-            try:
-                frame = self.socket.recv(zmq.NOBLOCK)
-            except zmq.Again:
-                return
-            if self.session.open:
-                self.session.take(frame)
-            else:
-                self.session.welcomed(frame)
+    def interests(self) -> list[tuple[Any, int]]:
+        """Returns the sockets to poll, each with its events."""
+        return [(self.socket, zmq.POLLIN), (self.monitor, zmq.POLLIN)]
+
+    def serve(self, ready: dict[Any, int]) -> None:
+        """Handles the events of a poll. Raises Lost if the connection has ended."""
+        if self.socket in ready or self.monitor in ready:
+            with contextlib.suppress(zmq.Again):
+                while True:
+                    _take(self.session, self.socket.recv(zmq.NOBLOCK))
+            self.send()
+        if self.monitor in ready:
+            raise Lost(f"the connection to {self.to} has ended" if self.session.open else f"cannot connect to {self.to}")
 
     def send(self) -> None:
         """Sends the requests for which there is credit."""
@@ -81,14 +84,53 @@ class _Link:
         self.session.end(error)
 
 
+class _ProxiedLink:
+    """Like _Link, for a connection through a proxy."""
+
+    def __init__(self, proxy: str, to: Peer, session: Session) -> None:
+        self.to, self.session, self.began = to, session, time.monotonic()
+        self._tunnel = Tunnel(proxy, to.endpoint, DEAD_AFTER)
+        self._tunnel.send(session.hello())
+
+    def interests(self) -> list[tuple[Any, int]]:
+        return [(self._tunnel.socket.fileno(), zmq.POLLIN | zmq.POLLERR | (zmq.POLLOUT if self._tunnel.wants_write else 0))]
+
+    def serve(self, ready: dict[Any, int]) -> None:
+        if self._tunnel.socket.fileno() in ready:
+            for frame in self._tunnel.receive():
+                _take(self.session, frame)
+            self.send()
+
+    def send(self) -> None:
+        for frame in self.session.outgoing():
+            self._tunnel.send(frame)
+        self._tunnel.flush()
+
+    def close(self, error: Exception) -> None:
+        self._tunnel.socket.close()
+        self.session.end(error)
+
+
+_AnyLink = Union[_Link, _ProxiedLink]
+
+
+def _take(session: Session, frame: bytes) -> None:
+    """Passes a received frame to its session."""
+    if session.open:
+        session.take(frame)
+    else:
+        session.welcomed(frame)
+
+
 class Network:
     """The connections of one client."""
 
-    def __init__(self, sender: Sender) -> None:
-        self.sender = sender
+    def __init__(self, sender: Sender, proxy: str = "") -> None:
+        """If proxy, a socks5://HOST:PORT, is given, every connection goes through it."""
+        self.sender, self.proxy = sender, proxy
         self._process = os.getpid()
         self._context: zmq.Context[Any] = zmq.Context()
-        self._links: dict[Peer, _Link] = {}
+        self._links: dict[Peer, _AnyLink] = {}
         self._jobs: collections.deque[Callable[[], None]] = collections.deque()     # queued for the network thread
         self._wake, self._woken = socket.socketpair()
         self._wake.setblocking(False)
@@ -153,14 +195,18 @@ class Network:
             return
         link = self._links.get(to)
         if link and not link.session.open and time.monotonic() - link.began > HELLO_TIMEOUT:
-            self._drop(link, Lost(f"{to} does not reply to the hello"))
+            self._drop(link, Lost(f"{self._describe(to)} does not reply to the hello"))
             link = None
         if link is None and ticket is None:
             call.end(error=Lost(f"the session with {to} has ended"))
             return
         if link is None:
+            session = Session(self.sender, to.of, to.entity, ticket or b"")
             try:
-                link = self._links[to] = _Link(self._context, to, Session(self.sender, to.of, to.entity, ticket or b""))
+                link = self._links[to] = _ProxiedLink(self.proxy, to, session) if self.proxy else _Link(self._context, to, session)
+            except Lost as e:
+                call.end(error=e)
+                return
             except zmq.ZMQError as e:
                 call.end(error=errors.Failed(f"connect to {to}: {e}"))
                 return
@@ -171,13 +217,16 @@ class Network:
         if not call.ended.is_set():
             if to in self._links:
                 self._links[to].session.cancel(call)
-            call.end(error=Lost(f"{to} does not answer"))
+            call.end(error=Lost(f"{self._describe(to)} does not answer"))
 
-    def _use(self, link: _Link, *steps: Callable[[], None]) -> None:
-        """Runs steps on a link, and drops the link if one fails."""
+    def _describe(self, to: Peer) -> str:
+        """Names a daemon that is silent, and the proxy, which may be the cause."""
+        return f"{to} through the proxy {self.proxy}" if self.proxy else str(to)
+
+    def _use(self, link: _AnyLink, step: Callable[..., None], *args: Any) -> None:
+        """Runs a step on a link, and drops the link if it fails."""
         try:
-            for step in steps:
-                step()
+            step(*args)
         except (Lost, Refused) as e:
             self._drop(link, e)
         except (Malformed, Unsealed) as e:
@@ -185,7 +234,7 @@ class Network:
         except zmq.ZMQError as e:
             self._drop(link, Lost(f"send to {link.to.endpoint}: {e}"))
 
-    def _drop(self, link: _Link, error: Exception) -> None:
+    def _drop(self, link: _AnyLink, error: Exception) -> None:
         if self._links.get(link.to) is link:
             del self._links[link.to]
             link.close(error)
@@ -194,7 +243,7 @@ class Network:
         """Serves the sockets until close."""
         try:
             while not self._closed:
-                self._serve(list(self._links.values()))
+                self._serve()
         finally:
             self._closed = True
             for link in list(self._links.values()):
@@ -205,24 +254,18 @@ class Network:
             self._wake.close()
             self._woken.close()
 
-    def _serve(self, links: list[_Link]) -> None:
-        """Handles jobs, frames and disconnects until the set of links changes."""
-        poller = zmq.Poller()
-        poller.register(self._woken, zmq.POLLIN)
+    def _serve(self) -> None:
+        """Waits for jobs, frames and disconnects, and handles them."""
+        links = list(self._links.values())
+        interests = [(self._woken.fileno(), zmq.POLLIN), *(interest for link in links for interest in link.interests())]
+        ready: dict[Any, int] = dict(zmq.zmq_poll(interests))
+        if self._woken.fileno() in ready:
+            self._woken.recv(4096)
+            while self._jobs:
+                self._jobs.popleft()()
         for link in links:
-            poller.register(link.socket, zmq.POLLIN)
-            poller.register(link.monitor, zmq.POLLIN)
-        while links == list(self._links.values()) and not self._closed:
-            ready = dict(poller.poll())
-            if self._woken.fileno() in ready:
-                self._woken.recv(4096)
-                while self._jobs:
-                    self._jobs.popleft()()
-            for link in links:
-                if link.socket in ready or link.monitor in ready:
-                    self._use(link, link.receive, link.send)
-                if link.monitor in ready:
-                    self._drop(link, Lost(f"the connection to {link.to} has ended" if link.session.open else f"cannot connect to {link.to}"))
+            if self._links.get(link.to) is link:    # a job may have dropped it
+                self._use(link, link.serve, ready)
 
     def close(self) -> None:
         """Closes all connections. Requests in flight fail with errors.Closed."""

@@ -129,7 +129,8 @@ class Client:
                 self.network.drop(to, call.session)
             if e.wants_key:
                 name = self.network.sender.entity
-                raise errors.NoAccess(f"{e}: {self._no_key} (an administrator prints one: zeph auth get {name})") from e
+                inline = "; to include the key in the cluster file: zeph relay config --with-key" if self.network.proxy else ""
+                raise errors.NoAccess(f"{e}: {self._no_key} (an administrator prints one: zeph auth get {name}{inline})") from e
             request.refused(call, to, e)
         request.pause()
         return None

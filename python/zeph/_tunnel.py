@@ -1,0 +1,193 @@
+"""A ZeroMQ DEALER connection through a SOCKS5 proxy, on a plain non-blocking socket.
+
+libzmq has a SOCKS5 client, but in versions 4.3.4 and 4.3.5 it aborts the process when a socket is closed after the
+proxy has failed or rejected a request. It also does not report why. So this module speaks both protocols itself:
+SOCKS5 as in RFC 1928, and then ZMTP 3.0 with the NULL mechanism.
+"""
+from __future__ import annotations
+
+import collections
+import errno
+import ipaddress
+import os
+import socket
+from collections.abc import Generator, Iterator
+from typing import Any, Optional
+
+from zeph._session import Lost
+from zeph._wire import LONGEST_FRAME, Malformed
+
+_LONG, _COMMAND = 2, 4      # flags of a ZMTP frame
+_GREETING = b"\xff" + bytes(8) + b"\x7f\x03\x00" + b"NULL".ljust(52, b"\0")
+_READY = b"\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
+_NOT_ALLOWED = 2
+_REPLIES = {1: "general failure", _NOT_ALLOWED: "not allowed", 3: "network unreachable", 4: "host unreachable",
+            5: "connection refused", 6: "timed out", 7: "command not supported", 8: "address type not supported"}
+
+# A parser yields the number of bytes that it needs next, and is resumed with exactly that many.
+_Parser = Generator[int, bytearray, None]
+
+
+def _split(address: str) -> tuple[str, int]:
+    """Splits a URL such as tcp://[::1]:7100 into its host and port."""
+    host, _, port = address.partition("://")[2].rpartition(":")
+    return host.strip("[]"), int(port)
+
+
+def _request(endpoint: str) -> bytes:
+    """Returns the CONNECT request for an endpoint. A host name is left for the proxy to resolve."""
+    if not endpoint.startswith("tcp://"):
+        raise ValueError("it can reach only tcp:// addresses")
+    host, port = _split(endpoint)
+    try:
+        ip = None if "%" in host else ipaddress.ip_address(host)
+    except ValueError:
+        ip = None
+    if len(host.encode()) > 255 or not 0 < port < 1 << 16:
+        raise ValueError("the host name is too long, or the port is out of range")
+    address = bytes([1 if ip.version == 4 else 4]) + ip.packed if ip else bytes([3, len(host.encode())]) + host.encode()
+    return b"\x05\x01\x00" + address + port.to_bytes(2, "big")
+
+
+class Tunnel:
+    """One connection to a daemon. Its methods raise Lost or Malformed if the connection fails.
+
+    The caller polls socket, for writing too if wants_write is set, and then calls receive and flush.
+    """
+
+    def __init__(self, proxy: str, endpoint: str, dead_after: int) -> None:
+        """Starts to connect. dead_after is the number of seconds after which a silent proxy counts as gone."""
+        self._proxy, self._endpoint, self._dead_after = proxy, endpoint, dead_after
+        self._connected = False                                         # the TCP connection to the proxy is established
+        self._output: collections.deque[memoryview] = collections.deque()
+        self._held: Optional[list[memoryview]] = []                     # output that waits for the ZMTP handshake
+        self._frames: collections.deque[bytes] = collections.deque()
+        try:
+            self._parser = self._parse(_request(endpoint))
+        except ValueError as e:
+            raise self._error(str(e), "correct the daemon's address") from e
+        self._input, self._filled = bytearray(next(self._parser)), 0
+        try:
+            self._addresses: list[Any] = socket.getaddrinfo(*_split(proxy), type=socket.SOCK_STREAM)
+        except (OSError, UnicodeError) as e:
+            raise self._error(str(e), "correct the proxy in the cluster file") from e
+        self._connect("it has no address")
+
+    @property
+    def wants_write(self) -> bool:
+        """Whether there is output to flush."""
+        return bool(self._output)
+
+    def _connect(self, why: str) -> None:
+        """Starts to connect to the proxy's next address. why is the error to raise if there is none left."""
+        while self._addresses:
+            family, kind, protocol, _, address = self._addresses.pop(0)
+            try:
+                self.socket = s = socket.socket(family, kind, protocol)
+            except OSError as e:
+                why = str(e.strerror)
+                continue
+            s.setblocking(False)
+            s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+            probe = self._dead_after // 3
+            for option, value in {"TCP_NODELAY": 1, "TCP_KEEPIDLE": probe, "TCP_KEEPINTVL": probe, "TCP_KEEPCNT": 2,
+                                  "TCP_USER_TIMEOUT": self._dead_after * 1000}.items():
+                if hasattr(socket, option):
+                    s.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
+            code = s.connect_ex(address)
+            if code in (0, errno.EINPROGRESS, errno.EWOULDBLOCK):
+                return
+            s.close()
+            why = os.strerror(code)
+        raise self._error(why, "start the relay or tunnel, or correct the proxy in the cluster file")
+
+    def _is_connected(self) -> bool:
+        """Completes the connection to the proxy if it can. This may replace self.socket."""
+        if not self._connected:
+            if code := self.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+                self.socket.close()
+                self._connect(os.strerror(code))
+            try:
+                self._connected = bool(self.socket.getpeername())
+            except OSError:
+                pass    # still in progress
+        return self._connected
+
+    def _error(self, why: str, advice: str = "check that both the proxy and the daemon are running") -> Lost:
+        return Lost(f"connection to {self._endpoint}: proxy {self._proxy}: {why}; {advice}")
+
+    def send(self, frame: bytes) -> None:
+        """Queues a frame. The session limits how much is queued."""
+        head = bytes([0, len(frame)]) if len(frame) < 256 else bytes([_LONG]) + len(frame).to_bytes(8, "big")
+        parts = [head + frame] if len(frame) < 1 << 16 else [head, frame]
+        (self._output if self._held is None else self._held).extend(map(memoryview, parts))
+
+    def flush(self) -> None:
+        """Writes as much as the socket accepts."""
+        while self._output and self._is_connected():
+            try:
+                sent = self.socket.send(self._output[0])
+            except BlockingIOError:
+                return
+            except OSError as e:
+                raise self._error(str(e.strerror)) from e
+            rest = self._output.popleft()[sent:]
+            if rest:
+                self._output.appendleft(rest)
+
+    def receive(self) -> Iterator[bytes]:
+        """Yields the frames that have arrived."""
+        while self._is_connected():
+            if self._filled == len(self._input):
+                self._input, self._filled = bytearray(self._parser.send(self._input)), 0
+                while self._frames:
+                    yield self._frames.popleft()
+                continue
+            try:
+                count = self.socket.recv_into(memoryview(self._input)[self._filled:])
+            except BlockingIOError:
+                return
+            except OSError as e:
+                raise self._error(str(e.strerror)) from e
+            if not count:
+                raise self._error("it closed the connection")
+            self._filled += count
+
+    def _parse(self, request: bytes) -> _Parser:
+        """Runs both handshakes, and then reads frames forever."""
+        yield from self._socks(request)
+        self._output.append(memoryview(_GREETING + bytes([_COMMAND, len(_READY)]) + _READY))
+        greeting = yield len(_GREETING)
+        if (greeting[0], greeting[9]) != (0xff, 0x7f) or greeting[10] < 3 or greeting[12:32] != _GREETING[12:32]:
+            raise Malformed("expected a greeting of ZMTP 3 with the NULL mechanism")
+        while True:
+            flags, size = yield 2
+            if flags & _LONG:
+                size = int.from_bytes(bytes([size]) + (yield 7), "big")
+            if flags & ~_LONG != (0 if self._held is None else _COMMAND) or size > LONGEST_FRAME:
+                raise Malformed(f"unexpected ZMTP frame with flags {flags:#x} and {size} bytes")
+            body = bytes((yield size))
+            if self._held is None:
+                self._frames.append(body)
+            elif body.startswith(b"\x05READY"):
+                self._output.extend(self._held)
+                self._held = None
+            else:
+                raise Malformed("expected the ZMTP command READY")
+
+    def _socks(self, request: bytes) -> _Parser:
+        """Asks the proxy for the connection, without authentication."""
+        self._output.append(memoryview(b"\x05\x01\x00"))
+        version, method = yield 2
+        if (version, method) != (5, 0):
+            why = "it does not speak SOCKS5" if version != 5 else "it requires authentication, which is not supported"
+            raise self._error(why, "correct the proxy in the cluster file")
+        self._output.append(memoryview(request))
+        version, reply, reserved, kind = yield 4
+        if version != 5 or reserved or not reply and kind not in (1, 3, 4):
+            raise self._error("it does not speak SOCKS5", "correct the proxy in the cluster file")
+        if reply:
+            raise self._error(_REPLIES.get(reply, f"unknown reply {reply}"),
+                              "check that it serves this cluster, and that the daemon is up" if reply == _NOT_ALLOWED
+                              else "check that the daemon is running, and that the proxy can reach it")
+        yield 2 + ((yield 1)[0] if kind == 3 else 4 if kind == 1 else 16)   # the bound address and port
