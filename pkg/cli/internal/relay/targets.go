@@ -123,11 +123,7 @@ func (t *targets) followClient(ctx context.Context, c *client.Client) error {
 // up in m, which may be nil. A down OSD is left out because another program may have taken its port.
 func addresses(m *osdmap.Map, monitors ...*world.Cluster) map[string]bool {
 	all := make(map[string]bool)
-	add := func(a osdmap.Addr) {
-		if addr, ok := strings.CutPrefix(a.Addr, "tcp://"); ok {
-			all[canonical(addr)] = true
-		}
-	}
+	add := func(a osdmap.Addr) { all[canonical(strings.TrimPrefix(a.Addr, "tcp://"))] = true }
 	for _, list := range monitors {
 		for _, mon := range list.Dests() {
 			for _, a := range mon.Addrs {
