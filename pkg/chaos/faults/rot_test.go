@@ -70,8 +70,7 @@ func testRot(t *testing.T, layout string) {
 	b := testBreaker(t, Config{Scenario: s, Target: target, Operator: c, Clients: workload.New(target, s, 1, nil)})
 	st := &stepper{cluster: b.cluster, rand: rand.New(rand.NewPCG(1, 1))}
 	for range 3 {
-		_, err := st.takeStep(ctx, &s.Steps[0])
-		must(t, err)
+		must(t, st.takeStep(ctx, &s.Steps[0], 0))
 	}
 	if failures := b.journal.Failures(); len(failures) > 0 || len(st.rotten) != len(workload.StaticValues()) {
 		t.Fatalf("corrupted %q; failures: %q", st.rotten, failures)

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -22,6 +23,14 @@ type stepper struct {
 	// Functions that undo the network faults injected by steps, keyed by the partitioned side (see sideOf).
 	partitions map[string][]undoFunc
 	rotten     []string // the static objects that a step has corrupted
+	timed      []timedUndo
+}
+
+// timedUndo is the undo of a step with a `for` duration.
+type timedUndo struct {
+	daemons []string
+	due     time.Duration   // when the scenario has it happen, however long the target takes for each action
+	done    <-chan struct{} // closed when the undo has finished
 }
 
 // takeSteps executes a scenario's steps in order, each when it is due.
@@ -42,12 +51,8 @@ func (st *stepper) takeSteps(ctx context.Context) {
 			text = step.When.String() + ": " + text
 		}
 		st.journal.logMark(record.Mark{Text: text, Step: i + 1})
-		undo, err := st.takeStep(ctx, step)
-		if err != nil && ctx.Err() == nil {
+		if err := st.takeStep(ctx, step, cmp.Or(step.At, last)); err != nil && ctx.Err() == nil {
 			st.journal.Fail("step %d, %v: %v", i+1, step, err)
-		}
-		if undo != nil && (step.For > 0 || step.Until != nil) {
-			st.background.Go(func() { st.undoLater(ctx, step, undo) })
 		}
 	}
 }
@@ -84,16 +89,40 @@ func (st *stepper) undoLater(ctx context.Context, step *scenario.Step, undo func
 	}
 }
 
-// takeStep executes a step, and returns a function that undoes it, or nil if there is nothing to undo.
-func (st *stepper) takeStep(ctx context.Context, s *scenario.Step) (undoFunc, error) {
+// takeStep executes a step that is due at the given time, and schedules its undo if the step asks for one.
+func (st *stepper) takeStep(ctx context.Context, s *scenario.Step, due time.Duration) error {
 	l, err := awaitVictims(ctx, s, func() (*scenario.Layout, error) { return st.layout(st.rand) })
 	if err != nil {
-		return nil, err
+		return err
 	}
+	daemons := l.Select(s.Selectors()...)
+	st.awaitUndos(daemons, due)
+	var undo undoFunc
 	if scenario.VerbNamed(s.Do).ByCommand {
-		return st.operator.takeStep(ctx, s, l)
+		undo, err = st.operator.takeStep(ctx, s, l)
+	} else {
+		undo, err = stepFuncs[s.Do](st, ctx, s, l)
 	}
-	return stepFuncs[s.Do](st, ctx, s, l)
+	if undo != nil && (s.For > 0 || s.Until != nil) {
+		done := make(chan struct{})
+		if s.For > 0 {
+			st.timed = append(st.timed, timedUndo{daemons, due + s.For, done})
+		}
+		st.background.Go(func() { st.undoLater(ctx, s, undo); close(done) })
+	}
+	return err
+}
+
+// awaitUndos waits for the undos that the scenario has happen to any of the daemons by the given time. A target can take
+// seconds to stop and start a daemon, so a step could otherwise kill one that an earlier step has not restarted yet.
+func (st *stepper) awaitUndos(daemons []string, due time.Duration) {
+	st.timed = slices.DeleteFunc(st.timed, func(u timedUndo) bool {
+		if u.due > due || !slices.ContainsFunc(u.daemons, func(name string) bool { return slices.Contains(daemons, name) }) {
+			return false
+		}
+		<-u.done // an undo also ends when the run does
+		return true
+	})
 }
 
 // stepFuncs maps each verb in scenario.Verbs that works on real processes to its implementation. Operator commands are

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"zeph/internal/bubble"
 	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/workload"
 	"zeph/pkg/scenario"
 )
 
@@ -111,5 +113,44 @@ func TestDaemonOnBothSides(t *testing.T) {
 	one := scenario.Selectors{{Kind: scenario.OneOSD}}
 	if all, err := linkFaultsOf(&scenario.Step{Do: "cut", On: one, From: one}, layoutOf("", "mon.a", "osd.0"), []string{"osd.0"}); len(all) > 0 || err == nil {
 		t.Errorf("%v", all)
+	}
+}
+
+// sluggish is a target that takes two seconds for each action, and lists them as they finish.
+type sluggish struct {
+	fakeDaemons
+	mu      sync.Mutex
+	actions []string
+}
+
+func (s *sluggish) act(text string) error {
+	time.Sleep(2 * time.Second)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.actions = append(s.actions, text)
+	return nil
+}
+
+func (s *sluggish) Do(_ context.Context, f targets.Fault) error   { return s.act(f.Verb) }
+func (s *sluggish) Undo(_ context.Context, f targets.Fault) error { return s.act("undo " + f.Verb) }
+
+// However slow the target, a daemon's faults and undos keep the order that the scenario gives them.
+func TestStepsKeepTheirOrder(t *testing.T) {
+	for steps, want := range map[string]string{
+		"{at: 1s, do: kill, osd: 0, for: 1s}, {at: 3s, do: stop, osd: 0, for: 1s}": "kill, undo kill, stop, undo stop",
+		"{at: 1s, do: cut, osd: 0, for: 9s}, {at: 3s, do: stop, osd: 0, for: 1s}":  "cut, stop, undo stop, undo cut",
+		"{at: 1s, do: kill, osd: 0, for: 1s}, {at: 3s, do: stop, osd: 1, for: 1s}": "kill, stop, undo kill, undo stop",
+	} {
+		s, err := scenario.Parse("f", []byte("cluster: {mons: 1, osds: 3}\nseconds: 30\nsteps: ["+steps+"]"))
+		must(t, err)
+		bubble.Test(t, func(t *testing.T) {
+			target := &sluggish{fakeDaemons: fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1", "osd.2"}}}
+			b := testBreaker(t, Config{Scenario: s, Target: target, Clients: workload.New(target, s, 1, nil)})
+			b.injector.counter = nil // there is no cluster to ask
+			b.Strike(t.Context())()
+			if got := strings.Join(target.actions, ", "); got != want {
+				t.Errorf("%s: %s, want %s", steps, got, want)
+			}
+		})
 	}
 }

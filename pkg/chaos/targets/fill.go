@@ -17,14 +17,17 @@ import (
 // A `fill` fault writes no data. Instead, it restarts the OSD with a reduced capacity, chosen so that the data already
 // stored brings the disk to the requested utilization.
 
-// writeBallast writes some filler objects if the scenario has a `fill` step. That step derives an OSD's reduced
-// capacity from the amount of data stored, so a nearly empty OSD would get an unusably small capacity.
+// ballastObjects of 2 MiB make the clients' objects, which keep changing in size, a small part of what an OSD stores.
+const ballastObjects = 48
+
+// writeBallast writes filler objects if the scenario has a `fill` step. That step derives an OSD's reduced capacity
+// from the amount of data stored, so the utilization of a nearly empty OSD would drift away while it restarts.
 func writeBallast(ctx context.Context, c *client.Client, s *scenario.Scenario) error {
 	if !slices.ContainsFunc(s.Steps, func(step scenario.Step) bool { return step.Do == "fill" }) {
 		return nil
 	}
 	pool, err := c.Pool(ctx, s.AllPools()[0].Name)
-	for i := 0; i < 8 && err == nil; i++ {
+	for i := 0; i < ballastObjects && err == nil; i++ {
 		_, err = pool.Put(ctx, fmt.Sprint("ballast.", i), bytes.NewReader(make([]byte, 2<<20)), client.PutOptions{})
 	}
 	return err
