@@ -60,4 +60,4 @@ for words in map(str.split, sys.stdin):
         print(*random.Random(words[1]).sample(nodes, int(os.environ["ZEPH_REPLICAS"])), flush=True)
 END
 block docs/experiment/durability.md 'copyset:10'
-printed '0.16 %' '0.78 %' place.py
+printed '0.16 %' '0.78 %' 'program  '
