@@ -136,14 +136,15 @@ func (d *Daemon) hasStore() bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// currentState returns the actual state of the process, whereas d.State is its state when lab.json was written.
+// currentState returns the actual state of the process, whereas d.State is its state when lab.json was written. A
+// process that cannot be identified counts as running, although signal does not touch it.
 func (d *Daemon) currentState() State {
 	if d.Pid == 0 {
 		return d.State
 	}
-	p, ok := running.FindDaemon(d.Pid, d.Began, d.Folder)
+	p, err := running.IdentifyDaemon(d.Pid, d.Began, d.Folder)
 	switch {
-	case !ok:
+	case errors.Is(err, os.ErrProcessDone):
 		return Dead
 	case p.Stopped:
 		return Paused

@@ -49,12 +49,13 @@ func (l *Lab) List() ([]Daemon, error) {
 	return list, nil
 }
 
-// Down stops all daemons with SIGTERM, falling back to SIGKILL after a timeout. The data is kept.
+// Down stops all daemons with SIGTERM, falling back to SIGKILL after a timeout. The data is kept. It returns an
+// error if a daemon may still be running.
 func (l *Lab) Down(ctx context.Context) error {
 	err := l.update(ctx, func(s *state) error {
 		err := l.removeNetworkFaults(s)
 		for _, d := range s.Daemons {
-			err = errors.Join(err, d.endTwin())
+			err = errors.Join(err, d.endTwin(), d.checkUnlocked())
 		}
 		for _, d := range s.running() {
 			if d.isDiskHeld() {

@@ -282,6 +282,29 @@ func TestReusedPid(t *testing.T) {
 	}
 }
 
+// Down fails while a daemon that it cannot find still holds its directory.
+func TestDownWithInvisibleDaemon(t *testing.T) {
+	f := &fakeMons{}
+	opts := f.options(t, t.TempDir())
+	opts.Mons, opts.OSDs = 1, 1
+	l := up(t, f, opts)
+	d := find(t, l, "osd.0")
+	lock, err := os.Create(filepath.Join(d.Folder, "lock"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	if err := errors.Join(kill(&d), syscall.Flock(int(lock.Fd()), syscall.LOCK_EX)); err != nil {
+		t.Fatal(err)
+	}
+	if err := l.Down(t.Context()); err == nil || !strings.Contains(err.Error(), "osd.0 is still running") {
+		t.Errorf("with the lock held: %v", err)
+	}
+	if err := errors.Join(syscall.Flock(int(lock.Fd()), syscall.LOCK_UN), l.Down(t.Context())); err != nil {
+		t.Error(err)
+	}
+}
+
 // If Up fails, it leaves nothing behind.
 func TestUpFails(t *testing.T) {
 	for _, tt := range []struct {

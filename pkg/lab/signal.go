@@ -2,8 +2,10 @@ package lab
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"syscall"
 	"time"
 
@@ -21,8 +23,11 @@ func (d *Daemon) signal(sig syscall.Signal) error {
 		return nil
 	}
 	defer p.Release()
-	if _, ok := running.FindDaemon(d.Pid, d.Began, d.Folder); !ok {
+	if _, err := running.IdentifyDaemon(d.Pid, d.Began, d.Folder); errors.Is(err, os.ErrProcessDone) {
 		return nil
+	} else if err != nil {
+		return fmt.Errorf("%s may still be running as pid %d, which cannot be identified: %w; if that is the daemon, stop it: kill %[2]d",
+			d.Name, d.Pid, err)
 	}
 	if err := p.Signal(sig); err != nil && err != os.ErrProcessDone {
 		return fmt.Errorf("%s: pid %d: %w", d.Name, d.Pid, err)
@@ -52,27 +57,45 @@ const exitTimeout = 8 * time.Second
 // terminate sends SIGTERM to all the daemons without waiting in between, then SIGKILL to those that have not exited
 // after timeout.
 func terminate(ctx context.Context, daemons []*Daemon, timeout time.Duration) error {
-	var first error
-	note := func(err error) {
-		if first == nil {
-			first = err
-		}
-	}
+	var errs []error
+	var signaled []*Daemon
 	for _, d := range daemons {
 		if d.currentState() == Paused {
-			note(d.signal(syscall.SIGCONT))
+			errs = append(errs, d.signal(syscall.SIGCONT))
 		}
-		note(d.signal(syscall.SIGTERM))
+		if err := d.signal(syscall.SIGTERM); err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		signaled = append(signaled, d)
 	}
 	until := time.Now().Add(timeout)
-	for _, d := range daemons {
+	for _, d := range signaled {
 		if d.awaitExit(ctx, time.Until(until)) {
 			d.setExited(Stopped)
 			continue
 		}
-		note(kill(d))
+		errs = append(errs, kill(d))
 	}
-	return first
+	return errors.Join(errs...)
+}
+
+// checkUnlocked returns an error if the daemon's process seems to be gone, but its data directory is still locked. That
+// happens if the process is not visible from here, for example because it runs in another PID namespace.
+func (d *Daemon) checkUnlocked() error {
+	if !d.endedByItself() {
+		return nil
+	}
+	f, err := os.Open(filepath.Join(d.Folder, "lock"))
+	if err != nil {
+		return nil // no daemon has opened the directory, or it is gone
+	}
+	defer f.Close()
+	if syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) == syscall.EWOULDBLOCK {
+		return fmt.Errorf("%s is still running, but not as pid %d: stop the process that has locked %s, or run this command where the lab was started",
+			d.Name, d.Pid, f.Name())
+	}
+	return syscall.Flock(int(f.Fd()), syscall.LOCK_UN) // closing is not enough if a child has inherited the descriptor
 }
 
 // kill sends SIGKILL and waits for the process to exit. It takes no context, because the wait is short and canceling it

@@ -33,6 +33,15 @@ func FindProcess(pid int) (Process, bool) {
 	return p, true
 }
 
+// identify implements IdentifyDaemon with the process's start time and working directory.
+func identify(pid int, began, folder string) (Process, error) {
+	p, ok := FindProcess(pid)
+	if !ok || p.Began != began || folder != "" && !worksIn(pid, folder) {
+		return Process{}, os.ErrProcessDone
+	}
+	return p, nil
+}
+
 // worksIn reports whether a process's working directory is the given directory. It also returns true if that cannot be
 // determined, because the directory was removed or the process belongs to another user.
 func worksIn(pid int, folder string) bool {

@@ -2,12 +2,6 @@
 
 package running
 
-import (
-	"os/exec"
-	"strconv"
-	"strings"
-)
-
 // Process is what the OS reports about a process.
 type Process struct {
 	Began   string
@@ -18,13 +12,10 @@ type Process struct {
 
 // FindProcess looks up a process by pid.
 func FindProcess(pid int) (Process, bool) {
-	out, err := exec.Command("ps", "-o", "state=,lstart=", "-p", strconv.Itoa(pid)).Output()
-	state, began, ok := strings.Cut(strings.TrimSpace(string(out)), " ")
-	if err != nil || !ok {
-		return Process{}, false
-	}
-	return Process{Began: strings.TrimSpace(began), Stopped: state[0] == 'T', Exited: state[0] == 'Z'}, true
+	p, err := findWithPS(pid)
+	return p, err == nil
 }
 
-// worksIn always returns true, because a process's working directory can be checked only on Linux.
-func worksIn(int, string) bool { return true }
+func identify(pid int, began, folder string) (Process, error) {
+	return identifyWithPS(pid, began, folder)
+}

@@ -4,6 +4,7 @@
 //	running.go    Labs and Lab: the directories of the running labs
 //	registry.go   where labs are registered while they run
 //	process_*.go  what the OS reports about a process
+//	ps.go         how a process is identified outside Linux
 //	folder*.go    directory ids, which tell a copy from the original
 package running
 
@@ -50,7 +51,7 @@ func Labs() ([]string, error) {
 	return dirs, err
 }
 
-// hasDaemon reports whether any daemon of the lab in dir is running or paused.
+// hasDaemon reports whether any daemon of the lab in dir may be running or paused.
 func hasDaemon(dir string) bool {
 	var lab struct { // a subset of lab.json
 		Home    FolderID
@@ -67,7 +68,7 @@ func hasDaemon(dir string) bool {
 		return false // a copied directory; the processes belong to the original lab
 	}
 	for _, d := range lab.Daemons {
-		if _, ok := FindDaemon(d.Pid, d.Began, filepath.Join(dir, d.Name)); ok {
+		if _, err := IdentifyDaemon(d.Pid, d.Began, filepath.Join(dir, d.Name)); !errors.Is(err, os.ErrProcessDone) {
 			return true
 		}
 	}
@@ -77,12 +78,22 @@ func hasDaemon(dir string) bool {
 // FindDaemon returns a daemon's process if it has not exited. The start time and the working directory distinguish it
 // from another process that has reused the pid. The directory is not checked if folder is empty.
 func FindDaemon(pid int, began, folder string) (Process, bool) {
-	if pid == 0 {
-		return Process{}, false
+	p, err := IdentifyDaemon(pid, began, folder)
+	return p, err == nil
+}
+
+// IdentifyDaemon is like FindDaemon, but tells two failures apart. The error is os.ErrProcessDone if the daemon has
+// exited. Any other error means that the process with this pid may or may not be the daemon.
+func IdentifyDaemon(pid int, began, folder string) (Process, error) {
+	if pid <= 0 {
+		return Process{}, os.ErrProcessDone
 	}
-	p, ok := FindProcess(pid)
-	if !ok || p.Exited || p.Began != began || folder != "" && !worksIn(pid, folder) {
-		return Process{}, false
+	p, err := identify(pid, began, folder)
+	if p.Exited {
+		err = os.ErrProcessDone
 	}
-	return p, true
+	if err != nil {
+		return Process{}, err
+	}
+	return p, nil
 }
