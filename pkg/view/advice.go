@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -51,12 +52,31 @@ var (
 	// startAdvice matches the monitors' advice to start daemons that are down.
 	startAdvice = regexp.MustCompile(`^((resume or |re)?start |if osd\.\d+ is paused|if its process is running)`)
 	daemonName  = regexp.MustCompile(`\b(osd\.\d+|mon\.\w+)`)
+	// notForLab matches the part of some advice that applies only to installed daemons.
+	notForLab = regexp.MustCompile(`(:| with) [^:;]*, or in a lab:`)
 )
 
 // Advise returns the health checks with advice that allows for partitions. It replaces advice to start a daemon that
 // daemons shows to be partitioned. If daemons is empty, as it is outside labs and the simulator, the advice names both
-// possibilities. A pool with too few failure domains comes first, because it causes other checks.
+// possibilities; otherwise it names only a lab's commands. A pool with too few failure domains comes first, because it
+// causes other checks.
 func Advise(checks []status.Check, daemons []Daemon) []status.Check {
+	checks = reviseAdvice(checks, daemons)
+	for _, c := range checks {
+		if c.Code != "OSD_DOWN" && c.Code != "MON_DOWN" {
+			continue
+		}
+		for i, text := range c.Next {
+			if startAdvice.MatchString(text) && !strings.HasSuffix(text, "empty data directory") {
+				c.Next[i] = cmp.Or(labCommand(daemonName.FindString(text), daemons), text)
+			}
+		}
+	}
+	return checks
+}
+
+// reviseAdvice is the part of Advise that also suits the simulator, because it adds no lab commands.
+func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 	checks = slices.Clone(checks)
 	if short, at := shortPool(checks); at >= 0 {
 		cause := checks[at]
@@ -69,6 +89,9 @@ func Advise(checks []status.Check, daemons []Daemon) []status.Check {
 	for i := range checks {
 		next := slices.Clone(checks[i].Next)
 		for j, text := range next {
+			if len(daemons) > 0 {
+				next[j] = notForLab.ReplaceAllString(text, ":")
+			}
 			if !startAdvice.MatchString(text) {
 				continue
 			}
@@ -138,6 +161,17 @@ func remedyFor(name string, daemons []Daemon) string {
 		return heal
 	}
 	return await
+}
+
+// labCommand returns advice with the command that brings back a lab's daemon, or "" if it is neither dead nor paused.
+func labCommand(name string, daemons []Daemon) string {
+	d := daemonNamed(daemons, name)
+	if d == nil || d.State != Dead && d.State != Paused {
+		return ""
+	}
+	verb := map[State]string{Dead: "start", Paused: "resume"}[d.State]
+	kind, id, _ := strings.Cut(name, ".")
+	return verb + " " + name + ": zeph lab " + kind + " " + verb + " " + id
 }
 
 // remedies lists the daemons that need each remedy.

@@ -56,6 +56,33 @@ func TestAdvise(t *testing.T) {
 	}
 }
 
+func TestLabAdvisesItsOwnCommands(t *testing.T) {
+	t.Parallel()
+	const start = "start osd.1 again on host h2: systemctl start zeph-osd@1, or in a lab: zeph lab osd start 1"
+	for _, c := range []struct {
+		code, given string
+		state       State
+		want        string
+	}{
+		{"OSD_DOWN", start, Dead, "start osd.1: zeph lab osd start 1"},
+		{"OSD_DOWN", start, Runs, "start osd.1 again on host h2: zeph lab osd start 1"},
+		{"OSD_DOWN", start, Paused, "resume osd.1: zeph lab osd resume 1"},
+		{"OSD_DOWN", "if its process is running, find out why; otherwise " + start, Dead, "start osd.1: zeph lab osd start 1"},
+		{"OSD_DOWN", "start osd.1 with an empty data directory", Dead, "start osd.1 with an empty data directory"},
+		{"MON_DOWN", "restart mon.c, resume it if it is paused, or find out why mon.a cannot reach it", Dead, "start mon.c: zeph lab mon start c"},
+		{"TOO_FEW_OSDS", "add OSDs with zeph-osd mkfs, or in a lab: zeph lab osd add", Runs, "add OSDs: zeph lab osd add"},
+	} {
+		given := []status.Check{{Code: c.code, Next: []string{c.given}}}
+		daemons := []Daemon{{Name: "osd.1", State: c.state}, {Name: "mon.c", State: c.state}}
+		if got := Advise(given, daemons)[0].Next[0]; got != c.want {
+			t.Errorf("%s: got %q, want %q", c.state, got, c.want)
+		}
+		if got := Advise(given, nil)[0].Next[0]; got != c.given {
+			t.Errorf("outside a lab: got %q, want %q", got, c.given)
+		}
+	}
+}
+
 func TestShortPoolComesFirst(t *testing.T) {
 	t.Parallel()
 	s := cluster(states(status.StateCount{State: "undersized+peered", Count: 32}), checks(

@@ -362,7 +362,7 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 	if short, at := shortPool(checksOf(s)); at >= 0 {
 		return Answer{Level: Warn, Text: "Needs your action", Detail: short.Advice()}
 	}
-	checks := Advise(checksOf(s), daemons)
+	checks := reviseAdvice(checksOf(s), daemons)
 	if agree(s) && !hasError(checks) {
 		return Answer{Level: Busy, Text: "Nothing to do", Detail: "the PGs will serve again once they finish peering"}
 	}

@@ -22,6 +22,8 @@ import (
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/view"
 	"zeph/pkg/wire"
 )
 
@@ -94,7 +96,7 @@ func (a *cephAnswer) command(ap *app.App, given arguments, t *translation) *cobr
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var last cephreply.Reply
 		err := ap.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (_ render.Result, err error) {
-			if last, err = cephreply.Run(source{ctx, c}, prefix, args); err != nil {
+			if last, err = cephreply.Run(labSource{source{ctx, c}, ap}, prefix, args); err != nil {
 				return nil, err
 			}
 			return t.formatted(last)
@@ -129,6 +131,29 @@ func (s source) Query(name string, args cephreply.Args) (any, error) {
 		raw, _, err = s.c.MonCommand(s.ctx, name, app.Arguments(maps.Clone(args)).Given())
 	}
 	return raw, err
+}
+
+// labSource is a source whose health checks advise a lab's commands if the cluster is a lab.
+type labSource struct {
+	source
+	a *app.App
+}
+
+func (s labSource) Query(name string, args cephreply.Args) (any, error) {
+	reply, err := s.source.Query(name, args)
+	var h status.Health
+	if err != nil || name != "health" || s.a.LabDaemons == nil || json.Unmarshal(reply.(json.RawMessage), &h) != nil {
+		return reply, err
+	}
+	daemons := s.a.LabDaemons()
+	if len(daemons) == 0 {
+		return reply, nil
+	}
+	for i := range h.Checks {
+		h.Checks[i].Next = view.Advise(h.Checks[i:i+1], daemons)[0].Next
+	}
+	raw, err := json.Marshal(h)
+	return json.RawMessage(raw), err
 }
 
 // cephText is text that is printed verbatim, with a trailing newline unless it is empty.

@@ -279,6 +279,9 @@ func (d *drain) remove(ctx context.Context) error {
 		if time.Now().After(end) {
 			numbers := app.Numbers(up)
 			err := fmt.Errorf("%s: %s holds no data, but cannot be removed while its OSDs are running", verbOf(d.cmd), d.name())
+			if len(labDaemons(d.a, true)) > 0 {
+				return cmdline.WithAdvice(err, "stop them and repeat the command: zeph lab osd stop %s", strings.Join(numbers, " "))
+			}
 			return cmdline.WithAdvice(err, "stop them and repeat the command: systemctl disable --now zeph-osd@%s, or in a lab: zeph lab osd stop %s",
 				strings.Join(numbers, " zeph-osd@"), strings.Join(numbers, " "))
 		}

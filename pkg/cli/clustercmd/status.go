@@ -25,7 +25,7 @@ func statusCommand(a *app.App) *cobra.Command {
 // RunStatus returns the function that runs "zeph status".
 func RunStatus(a *app.App) func(*cobra.Command, []string) error {
 	return app.RunQuery(a, "status", nil, func(w *bufio.Writer, s *status.Status) {
-		showStatus(w, s, labDaemons(a, len(s.OSDs.Down)+len(s.Mons.Missing) > 0))
+		showStatus(w, s, labDaemons(a, len(s.OSDs.Down)+len(s.Mons.Missing)+len(s.Health.Checks) > 0))
 	})
 }
 
