@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/signal"
 	"runtime"
@@ -22,7 +23,9 @@ type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// Usage marks an error as a usage error, which results in exit code 2. It returns nil if err is nil.
+// Usage marks an error as a usage error, which results in exit code 2. It returns nil if err is nil. The systemd
+// units do not restart a daemon after that code, so Usage is not for errors that depend on the machine's addresses,
+// names or mounts, which may be late after a reboot.
 func Usage(err error) error {
 	if err == nil {
 		return nil
@@ -52,7 +55,11 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return Usage(err) })
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		warnOfVariables(cmd, os.Environ())
-		return Usage(applySettings(cmd.Flags(), os.LookupEnv))
+		err := applySettings(cmd.Flags(), os.LookupEnv)
+		if errors.As(err, new(*fs.PathError)) && os.Getenv("NOTIFY_SOCKET") != "" {
+			return err // let systemd try again, because the --config file may be on a disk that is not mounted yet
+		}
+		return Usage(err)
 	}
 	ctx, cancel := withShutdown(ctx)
 	defer cancel()

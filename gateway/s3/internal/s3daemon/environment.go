@@ -3,6 +3,7 @@ package s3daemon
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -49,7 +50,11 @@ func useEnvironment(cmd *cobra.Command) {
 				}
 			}
 		})
-		return daemon.Usage(errors.Join(errs...))
+		err := errors.Join(errs...)
+		if errors.As(err, new(*fs.PathError)) {
+			return err // a secret's file may appear later, so let systemd try again
+		}
+		return daemon.Usage(err)
 	}
 }
 
