@@ -86,11 +86,12 @@ pkg/consensus        io    core,messenger,boltmeta,durable,units             raf
 pkg/store/disk       io    store,store/journal,boltmeta,durable              bbolt,xxhash,btree
 pkg/world            io    core,internal/socks,store,durable,internal/yamlfile,internal/compat yaml,unix
 pkg/lab/running      io    durable,internal/textfile                         -
+internal/hostaddr    io    -                                                 -
 internal/moncache    io    world,status,lab/running                          -
 pkg/client/internal/archive io    store                                             xxhash
 pkg/client           io    objecter,messenger/zmq,internal/moncache,client/internal/archive  xxhash
 pkg/trace            io    client,view                                       -
-pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate  cobra,pflag,yaml
+pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
 pkg/lab              io    client,internal/diskspace,internal/cutgate        unix
 pkg/chaos/targets    io    lab,scenario                                      yaml

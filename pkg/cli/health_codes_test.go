@@ -25,6 +25,7 @@ type healthScript struct {
 	Workload map[string]any `yaml:"workload"`
 	Run      []string       `yaml:"run"`
 	Restore  bool           `yaml:"restore"`
+	Machines []string       `yaml:"machines"`
 	Steps    []any          `yaml:"steps"`
 	Faults   []any          `yaml:"faults"`
 	Says     string         `yaml:"says"`
@@ -82,6 +83,10 @@ func (s *healthScript) start(t *testing.T) simulated {
 	}
 	if s.Restore {
 		c.RestoreMonitors()
+	}
+	for _, host := range s.Machines {
+		c.RestartOn(0, host)
+		c.Advance(c.Now() + 3*time.Second)
 	}
 	return c
 }

@@ -8,11 +8,11 @@ import (
 
 // AddrIn returns this machine's address in a network such as 10.0.0.0/24. Like Ceph's public_network and
 // cluster_network, it lets a setting name a network instead of an address, which is useful when a machine has several
-// dynamically assigned addresses.
+// dynamically assigned addresses. The error satisfies IsUsage only if the network is malformed.
 func AddrIn(network string) (string, error) {
 	prefix, err := netip.ParsePrefix(network)
 	if err != nil {
-		return "", fmt.Errorf("%q: expected a network, such as 10.0.0.0/24", network)
+		return "", Usage(fmt.Errorf("%q: expected a network, such as 10.0.0.0/24", network))
 	}
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {

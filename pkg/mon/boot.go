@@ -105,7 +105,7 @@ func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	}
 	s := l.soft.OSD(ask.OSD)
 	if !o.Up {
-		s.BootWaits, s.BootWaitsAt = ask.Waits, l.c.now.Mono
+		s.BootWaits, s.BootWaitsAt, s.Beacon.LostAddr = ask.Waits, l.c.now.Mono, ask.LostAddr
 	} else if v := l.view(); slices.Contains(v.SilentOSDs(), ask.OSD) && !l.c.st.m.Has(osdmap.FlagNoDown) {
 		l.enqueue(&markDown{osd: ask.OSD, gid: s.GID, why: "no beacon for " + units.TenthsText(l.c.now.Mono-v.LastContact(s)) + ", and its store has been started again", how: wire.Silent}, gathered)
 	}
@@ -175,10 +175,18 @@ func (b *boot) markUp(l *leader, d *draft, o *osdmap.OSD, exists bool) (string, 
 			c.Crush = crushMap
 		}
 	})
-	if w := weightFor(b.ask); err == nil && crushMap != nil && soft.Fits(w, b.ask.Size) {
-		d.recordFit(id, w)
+	if err != nil {
+		return "", err
 	}
-	return text + where, err
+	site := l.view().Sites[id]
+	if crushMap != nil {
+		site = soft.Site{} // any record is about an earlier OSD with this id
+		if w := weightFor(b.ask); soft.Fits(w, b.ask.Size) {
+			d.recordFit(id, w)
+		}
+	}
+	d.recordSite(site, b.ask, l.treeOf(d).Name(id, "host"))
+	return text + where, nil
 }
 
 // isFirstBoot reports whether an OSD has never been up, or has been destroyed since.

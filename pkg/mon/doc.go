@@ -61,6 +61,7 @@
 //	fullness.go                                 sets the full flags of the cluster and of pools
 //	quota.go                                    whether omap data counts against a quota
 //	weight.go                                   records the CRUSH weights that fit their OSD's capacity
+//	site.go                                     records the machine on which each OSD boots
 //	watch.go, mute.go                           logs health changes; mutes checks
 //	resize.go                                   moves pg_num and pgp_num to their targets
 //	autoscale.go                                raises the targets of pools that have too few PGs

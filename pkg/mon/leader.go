@@ -29,12 +29,13 @@ type leader struct {
 
 	soft       *soft.State   // unreplicated state built from the reports of daemons and clients
 	mappings   soft.Mappings // current mapping of every PG
-	viewed     *State        // state from which settings, modes, noOut, fitted and tree were computed
+	viewed     *State        // state from which settings, modes, noOut, fitted, sites and tree were computed
 	settings   soft.Settings
 	modes      map[osdmap.PoolID]string // autoscale modes
 	noOut      []string                 // OSDs and buckets with the noout flag
 	omapQuotas map[osdmap.PoolID]uint64 // each pool's byte quota, if omaps count toward it; see omapQuotaKey
 	fitted     map[osdmap.OSDID]crush.Weight
+	sites      map[osdmap.OSDID]soft.Site
 	tree       *soft.Tree
 
 	poolKeyMons map[string]bool // monitors that have reported pool key support in this term

@@ -34,6 +34,9 @@ func (l *leader) view() *soft.View {
 func (l *leader) newView() soft.View {
 	c, st := l.c, l.c.st
 	if l.viewed != st {
+		if l.viewed == nil || l.viewed.configVersion != st.configVersion {
+			l.sites = st.sites() // too costly to decode for every map
+		}
 		l.viewed, l.settings, l.modes = st, st.softSettings(), st.autoscaleModes()
 		l.noOut, l.fitted = st.noOut(), st.fitted()
 		l.omapQuotas = st.omapQuotas()
@@ -45,7 +48,7 @@ func (l *leader) newView() soft.View {
 		Now: c.now, Self: soft.Self{Name: c.cfg.Name, Software: c.cfg.Software, Heartbeats: c.ownHeartbeats()},
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, OmapQuotas: l.omapQuotas, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
-		NoOut: l.noOut, Fitted: l.fitted,
+		NoOut: l.noOut, Fitted: l.fitted, Sites: l.sites,
 	}
 }
 

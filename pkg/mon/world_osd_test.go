@@ -181,7 +181,7 @@ func (w *world) boot(o *fakeOSD, opts options) {
 	}
 	o.alive = true
 	b := &wire.Boot{
-		OSD: o.id, GID: gid, Store: o.store, GIDs: append(notes, gid), Weight: uint32(opts.number("weight", 1) << 16), Size: opts.number("size", 0), Host: opts["host"],
+		OSD: o.id, GID: gid, Store: o.store, GIDs: append(notes, gid), Weight: uint32(opts.number("weight", 1) << 16), Size: opts.number("size", 0), Host: opts["machine"],
 		Epoch: osdmap.Epoch(opts.number("epoch", 0)), ZeroWeight: opts["zero_weight"] != "",
 		Addrs: []osdmap.Addr{{Name: "public.control", Addr: fmt.Sprintf("inproc://osd.%d/%d", o.id, gid)}, {Name: "public.data", Addr: fmt.Sprintf("tcp://10.0.0.%d:7001", o.id)}},
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/hostaddr"
 	"zeph/internal/moncache"
 	"zeph/pkg/daemon"
 	"zeph/pkg/durable"
@@ -56,6 +57,11 @@ Clients without a key are still served. With --auth cephx, all clients and daemo
 				return err
 			case made:
 				fmt.Fprintf(cmd.OutOrStdout(), "cluster %v, monitors %s, in %s\n", c.FSID, strings.Join(args, " "), k.Cluster)
+				for _, m := range c.Mons {
+					if err := hostaddr.CheckName(cmd.Context(), m.Control); err != nil {
+						fmt.Fprintf(cmd.ErrOrStderr(), "warning: mon.%s: %v\n", m.Name, err)
+					}
+				}
 			default:
 				fmt.Fprintf(cmd.OutOrStdout(), "%s already exists and was not changed\n", k.Cluster)
 			}

@@ -12,11 +12,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/pflag"
 
+	"zeph/internal/hostaddr"
 	"zeph/internal/moncache"
 	"zeph/pkg/auth"
 	"zeph/pkg/client"
@@ -76,15 +76,6 @@ func hostOf(m world.ClusterMon) string {
 	return ""
 }
 
-// isElsewhere reports whether a monitor's address belongs to another machine.
-func isElsewhere(m world.ClusterMon) bool {
-	l, err := net.Listen("tcp", net.JoinHostPort(hostOf(m), "0"))
-	if err == nil {
-		l.Close()
-	}
-	return errors.Is(err, syscall.EADDRNOTAVAIL)
-}
-
 // create creates the data directory for "run --mkfs". If the cluster file describes this monitor correctly, the monitor
 // may become a founding member of a new cluster, which is decided at startup. Otherwise it can only join an existing
 // cluster.
@@ -95,6 +86,9 @@ func (s *settings) create(ctx context.Context, log *slog.Logger) error {
 	}
 	me, why, err := s.joinsAs(file)
 	if err != nil {
+		return err
+	}
+	if err := s.checkReachable(ctx, &me, file); err != nil {
 		return err
 	}
 	if why != "" {
@@ -119,13 +113,13 @@ func (s *settings) joinsAs(file *world.Cluster) (me world.ClusterMon, why string
 	case !ok:
 		why = "the cluster file does not list this monitor"
 	case s.public.apply(*listed) != *listed,
-		hasAddr && !s.public.overrides && len(s.Listen) == 0 && len(moncache.Seeds(file)) > 1 && isElsewhere(*listed):
+		hasAddr && !s.public.overrides && len(s.Listen) == 0 && len(moncache.Seeds(file)) > 1 && hostaddr.IsMissing(hostOf(*listed)):
 		why = "the cluster file lists this monitor at " + listed.Control
 	case len(moncache.Seeds(file)) > len(file.Mons):
 		// Without this check, the monitors in an outdated file could create a second cluster with the same fsid.
 		return *listed, "the cluster has had other monitors according to " + moncache.Path(file) + "; to create a new cluster, remove that file", nil
 	default:
-		return me, "", nil
+		return *listed, "", nil
 	}
 	addr := s.public.addr
 	if addr == "" {

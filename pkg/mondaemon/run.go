@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/hostaddr"
 	"zeph/internal/moncache"
 	"zeph/pkg/client"
 	"zeph/pkg/consensus"
@@ -52,7 +53,7 @@ address, which the directory then remembers. If the cluster has keys, put zeph.m
 					return err
 				}
 			}
-			return s.run(ctx, serves, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return hostaddr.Explain(s.run(ctx, serves, cmd.OutOrStdout(), cmd.ErrOrStderr()), "correct the cluster file on every host")
 		},
 	}
 	s.flags(cmd.Flags())
@@ -136,6 +137,9 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 		return err
 	}
 	s.MakePrivate(s.Logger(stderr))
+	if err := s.checkLoopback(ctx, m); err != nil {
+		s.Logger(stderr).Warn(err.Error())
+	}
 	cfg := mon.Config{
 		Name: s.name, FSID: cluster.FSID, Seed: world.NewSeed(), Mons: mons(cluster), Settings: keys.settings, Store: id.store, Joins: id.joins,
 		Auth: keys.core, Archive: true, Logins: true, Software: daemon.Software("zeph-mon"),

@@ -122,6 +122,9 @@ func (c *Core) handle(event core.Event) {
 	case core.StoreStats:
 		c.stats = ev.Stats
 		c.space.SetOwn(ev.Stats)
+	case AddressLost:
+		c.lostAddr = ev.Addr
+		c.beacons.hurry()
 	case core.Stop:
 		c.stop()
 	default:

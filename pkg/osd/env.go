@@ -26,6 +26,8 @@ type env struct {
 	space  *pg.SpaceTracker // free space in the stores of this OSD and of its peers
 	shards *pg.ShardMemory  // shared by all PGs
 
+	lostAddr string // see AddressLost
+
 	out []core.Effect // the effects of the current step
 
 	// These fields map tokens to the callbacks that await the results of the OSD's own calls and I/O. PGs track their

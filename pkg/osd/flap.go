@@ -69,7 +69,7 @@ func (l *lifecycle) reportWait(why string) {
 	}
 	if f.sent == 0 || l.now.Mono-f.sent >= waitsEvery {
 		f.sent = max(l.now.Mono, 1)
-		l.mons.ask(wire.TypeBoot, &wire.Boot{OSD: l.cfg.ID, GID: l.gid, Store: l.super.Store, Waits: why}, time.Second, func(core.Answered) {})
+		l.mons.ask(wire.TypeBoot, &wire.Boot{OSD: l.cfg.ID, GID: l.gid, Store: l.super.Store, Waits: why, LostAddr: l.lostAddr}, time.Second, func(core.Answered) {})
 	}
 }
 
@@ -77,6 +77,9 @@ func (l *lifecycle) reportWait(why string) {
 func (l *lifecycle) whyWait() string {
 	if len(l.falls.at) == 0 {
 		return ""
+	}
+	if l.lostAddr != "" {
+		return "its machine no longer has the address " + l.lostAddr
 	}
 	since := l.now.Mono - l.falls.last()
 	if left := l.falls.delay() - since; left > 0 {

@@ -13,6 +13,12 @@ import (
 // An OSD cannot tell that a firewall is blocking its own ports, because its outgoing connections still work. So after
 // being marked down, it asks peers to connect to its ports before it boots again (protocol 15.8).
 
+// AddressLost is the event that tells an OSD that its machine no longer has one of its addresses. The OSD reports that
+// to the monitors, and once it is marked down, it does not boot until the address is back.
+type AddressLost struct {
+	Addr string // an IP address; empty if the machine has all of the OSD's addresses again
+}
+
 // mustReach lists the classes whose ports a peer must reach before this OSD boots again.
 var mustReach = []wire.Class{wire.Control, wire.Data}
 

@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"slices"
 	"strings"
-	"time"
 
+	"zeph/internal/hostaddr"
 	"zeph/pkg/core"
-	"zeph/pkg/daemon"
 	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -20,48 +18,6 @@ import (
 
 // An OSD listens on loopback by default. That works as long as the whole cluster is on one machine, regardless of the
 // monitors' addresses (docs/decisions/0025-weights-and-loopback.md).
-
-// distance classifies an endpoint as loopback, on this machine, or on another machine.
-type distance uint8
-
-const (
-	unresolved   distance = iota // an inherited socket, or a name that does not resolve
-	loopback                     // only this machine can connect to it
-	thisMachine                  // an address of this machine that others can connect to
-	otherMachine                 // none of this machine's addresses
-)
-
-// lookupWait limits each name lookup, so that a broken resolver does not delay the start for long.
-const lookupWait = 2 * time.Second
-
-// distanceOf classifies an endpoint as loopback, local or remote. The own argument lists this machine's addresses.
-func distanceOf(ctx context.Context, endpoint string, own []net.Addr) distance {
-	if strings.HasPrefix(endpoint, "ipc://") {
-		return loopback
-	}
-	hostPort, isTCP := strings.CutPrefix(endpoint, "tcp://")
-	host, _, err := net.SplitHostPort(hostPort)
-	if !isTCP || err != nil {
-		return unresolved
-	}
-	ctx, cancel := context.WithTimeout(ctx, lookupWait)
-	defer cancel()
-	ips, err := net.DefaultResolver.LookupIP(ctx, "ip", host)
-	if err != nil {
-		return unresolved
-	}
-	// Treat wildcard addresses as loopback, because connecting to one reaches the caller's own machine.
-	ips = slices.DeleteFunc(ips, func(ip net.IP) bool { return ip.IsLoopback() || ip.IsUnspecified() })
-	if len(ips) == 0 {
-		return loopback
-	}
-	for _, a := range own {
-		if network, ok := a.(*net.IPNet); ok && slices.ContainsFunc(ips, network.IP.Equal) {
-			return thisMachine
-		}
-	}
-	return otherMachine
-}
 
 // checkLoopback compares the addresses that the OSD advertises with the addresses of other daemons. It returns a
 // warning if the OSD advertises a loopback address and some other daemon does not. If the OSD is new and that daemon is
@@ -77,7 +33,7 @@ func (s *settings) checkLoopback(ctx context.Context, addrs []osdmap.Addr, other
 	}
 	var mine osdmap.Addr
 	for _, a := range addrs {
-		if !isPublic(mine) && distanceOf(ctx, a.Addr, own) == loopback {
+		if !isPublic(mine) && hostaddr.DistanceOf(ctx, a.Addr, own) == hostaddr.Loopback {
 			mine = a
 		}
 	}
@@ -86,16 +42,17 @@ func (s *settings) checkLoopback(ctx context.Context, addrs []osdmap.Addr, other
 	}
 	for _, other := range others {
 		for _, a := range other.Addrs {
-			far := distanceOf(ctx, a.Addr, own)
-			if far <= loopback {
+			far := hostaddr.DistanceOf(ctx, a.Addr, own)
+			if far <= hostaddr.Loopback {
 				continue
 			}
 			text := fmt.Sprintf("this OSD's %s address %s is on loopback, which other machines cannot reach, but %v is at %s: %s",
-				mine.Name, hostOf(mine.Addr), other.Entity, hostOf(a.Addr), s.loopbackAdvice(mine.Name))
+				mine.Name, hostaddr.Host(mine.Addr), other.Entity, hostaddr.Host(a.Addr), s.loopbackAdvice(mine.Name))
 			// A loopback address on the cluster network is acceptable even if a monitor is remote, because only OSDs
 			// use that network and they may all be on this machine.
-			if far == otherMachine && isNew && (isPublic(mine) || other.Entity.Kind() == wire.OSD) {
-				return "", daemon.Usage(errors.New(text))
+			if far == hostaddr.OtherMachine && isNew && (isPublic(mine) || other.Entity.Kind() == wire.OSD) {
+				// This is no usage error, because the other daemon may be on this machine, at an address that is late.
+				return "", errors.New(text)
 			}
 			warning = cmp.Or(warning, text)
 		}
@@ -104,16 +61,6 @@ func (s *settings) checkLoopback(ctx context.Context, addrs []osdmap.Addr, other
 }
 
 func isPublic(a osdmap.Addr) bool { return strings.HasPrefix(a.Name, "public.") }
-
-// hostOf returns the host of a TCP endpoint, and any other endpoint unchanged.
-func hostOf(endpoint string) string {
-	if hostPort, isTCP := strings.CutPrefix(endpoint, "tcp://"); isTCP {
-		if host, _, err := net.SplitHostPort(hostPort); err == nil {
-			return host
-		}
-	}
-	return endpoint
-}
 
 // loopbackAdvice returns advice on which setting to change so that a listener no longer uses loopback.
 func (s *settings) loopbackAdvice(name string) string {
@@ -137,7 +84,7 @@ func (s *settings) pinned(name string) string {
 }
 
 func isWildcard(endpoint string) bool {
-	ip, err := netip.ParseAddr(hostOf(endpoint))
+	ip, err := netip.ParseAddr(hostaddr.Host(endpoint))
 	return err == nil && ip.IsUnspecified()
 }
 

@@ -1,7 +1,6 @@
 package osddaemon
 
 import (
-	"net"
 	"strings"
 	"testing"
 
@@ -11,21 +10,6 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/world"
 )
-
-func TestDistanceOf(t *testing.T) {
-	t.Parallel()
-	own := []net.Addr{&net.IPNet{IP: net.ParseIP("192.0.2.1")}, &net.IPNet{IP: net.ParseIP("2001:db8::1")}}
-	for endpoint, want := range map[string]distance{
-		"tcp://127.0.1.1:1": loopback, "tcp://[::1]:1": loopback, "tcp://localhost:1": loopback, "tcp://0.0.0.0:1": loopback,
-		"tcp://[::ffff:127.0.0.1]:1": loopback, "ipc:///run/a": loopback, "fd://3": unresolved,
-		"tcp://192.0.2.1:1": thisMachine, "tcp://[2001:db8::1]:1": thisMachine,
-		"tcp://192.0.2.2:1": otherMachine, "tcp://[2001:db8::2]:1": otherMachine,
-	} {
-		if got := distanceOf(t.Context(), endpoint, own); got != want {
-			t.Errorf("%s: got %d, want %d", endpoint, got, want)
-		}
-	}
-}
 
 // TestCheckLoopback tests the check for loopback addresses. It only compares addresses, and opens no sockets.
 func TestCheckLoopback(t *testing.T) {

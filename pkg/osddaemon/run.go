@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/hostaddr"
 	"zeph/pkg/buffers"
 	"zeph/pkg/client"
 	"zeph/pkg/core"
@@ -45,7 +46,7 @@ OSDs untouched, and exits with an error if its own directory is one of them.`,
 			if err := s.complete(); err != nil {
 				return err
 			}
-			return s.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return hostaddr.Explain(s.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr()), addressAdvice)
 		},
 	}
 	s.flags(cmd.Flags())
@@ -84,7 +85,15 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 		fmt.Fprintf(stdout, "ready %v\n", id)
 		serves()
 	})
-	return s.Supervise(ctx, log, func() error { return s.serve(ctx, cluster, log, ready) })
+	for {
+		err := s.Supervise(ctx, log, func() error { return s.serve(ctx, cluster, log, ready) })
+		if !errors.Is(err, errNewAddress) {
+			return err
+		}
+		if err := s.findAddrs(); err != nil {
+			return err
+		}
+	}
 }
 
 // serve opens the store and runs one incarnation of the OSD.
@@ -153,6 +162,8 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	}
 	if warning != "" {
 		log.Warn(warning)
+	} else if err := hostaddr.CheckName(ctx, s.endpoint("public.data")); err != nil && !s.allowsLoopback {
+		log.Warn("--public-addr: " + err.Error())
 	}
 	machine, err := s.core(cluster, mons, known, w, st, keys != nil)
 	if err != nil {
@@ -165,7 +176,19 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		return err
 	}
 	s.StopWhenDispensable(ctx, cluster, log, "osd ok-to-stop", client.Args{"id": strconv.Itoa(int(id))})
-	return s.Serve(ctx, w, machine)
+	serving, stop := context.WithCancelCause(ctx)
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	defer stop(nil)
+	watch.Go(func() {
+		if err := s.watchAddrs(serving, w, log); err != nil {
+			stop(err)
+		}
+	})
+	if err := s.Serve(serving, w, machine); err != nil || ctx.Err() != nil {
+		return err
+	}
+	return context.Cause(serving)
 }
 
 // idleRecoveryDepth is the number of small objects that a PG recovers concurrently while clients are idle. At this

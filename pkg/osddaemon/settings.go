@@ -70,22 +70,6 @@ func (s *settings) complete() error {
 	if s.id < -1 || s.id >= osdmap.MaxOSDs {
 		wrong("--id: expected a number from 0 to %d", osdmap.MaxOSDs-1)
 	}
-	for _, n := range []struct {
-		flag, network string
-		addr          *string
-	}{{"--public-network", s.publicNet, &s.publicAddr}, {"--cluster-network", s.clusterNet, &s.clusterAddr}} {
-		if n.network == "" {
-			continue
-		}
-		addr, err := daemon.AddrIn(n.network)
-		if err != nil {
-			wrong("%s: %w", n.flag, err)
-		}
-		if *n.addr != addr && *n.addr != "" && *n.addr != defaultAddr {
-			s.overridden = append(s.overridden, fmt.Sprintf("%s %s overrides the address %s", n.flag, n.network, *n.addr))
-		}
-		*n.addr = addr
-	}
 	if size, err := s.size(); err != nil {
 		wrong("--capacity %w", err)
 	} else if size > 0 && size < disk.MinSize {
@@ -107,7 +91,29 @@ func (s *settings) complete() error {
 		}
 		kinds[kind] = true
 	}
-	return daemon.Usage(errors.Join(errs...))
+	return errors.Join(daemon.Usage(errors.Join(errs...)), s.findAddrs())
+}
+
+// findAddrs resolves --public-network and --cluster-network to this machine's current addresses.
+func (s *settings) findAddrs() error {
+	var errs []error
+	for _, n := range []struct {
+		flag, network string
+		addr          *string
+	}{{"--public-network", s.publicNet, &s.publicAddr}, {"--cluster-network", s.clusterNet, &s.clusterAddr}} {
+		if n.network == "" {
+			continue
+		}
+		addr, err := daemon.AddrIn(n.network)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", n.flag, err))
+		}
+		if *n.addr != addr && *n.addr != "" && *n.addr != defaultAddr {
+			s.overridden = append(s.overridden, fmt.Sprintf("%s %s overrides the address %s", n.flag, n.network, *n.addr))
+		}
+		*n.addr = addr
+	}
+	return errors.Join(errs...)
 }
 
 // size returns how many bytes the store may use, or 0 if the settings impose no limit.

@@ -66,6 +66,8 @@ type Cluster struct {
 	held   []*Node       // nodes stopped by a scenario step; only a step may restart them
 	lost   int           // the OSD that was removed permanently, or -1
 
+	machines map[int]string // by OSD id, the host names set by Live.RestartOn
+
 	pools           []createdPool    // the scenario's pools; makePools sets their ids
 	laterPools      []string         // names of the pools that steps create; the workload does not use them
 	longestSetLease time.Duration    // longest read_lease_interval set on any pool during the run
@@ -190,6 +192,9 @@ func (c *Cluster) osdSpec(id int) Spec {
 				Rare:     c.countRareState,
 				Moved:    s.Moved,
 				HasKey:   c.cfg.UsesKeys(),
+			}
+			if host := c.machines[id]; host != "" {
+				cfg.Host, cfg.Location = host, []string{"host=" + host}
 			}
 			if c.cfg.Hardware != nil {
 				cfg.ShardBytes, cfg.Buffer = shardMemory, c.osds[id].shardBuffer

@@ -20,6 +20,18 @@ func (l *Live) Ask(request func(core.Token) core.Event) objecter.Done {
 	return *reply
 }
 
+// RestartOn restarts an OSD as if its disk had been put into the machine of a CRUSH host. Only the names that the OSD
+// reports change, not its place in the simulated network.
+func (l *Live) RestartOn(osd int, host string) {
+	c := l.run.c
+	if c.machines == nil {
+		c.machines = make(map[int]string)
+	}
+	c.machines[osd] = host
+	c.osds[osd].Crash(false)
+	c.osds[osd].Start()
+}
+
 // RestoreMonitors simulates restoring every monitor's data directory from a backup that is one map epoch old.
 func (l *Live) RestoreMonitors() {
 	c := l.run.c

@@ -29,6 +29,8 @@ type Boot struct {
 	Waits string `cbor:"13,keyasint,omitempty"`
 
 	ZeroWeight bool `cbor:"14,keyasint,omitzero"` // give a new OSD CRUSH weight 0, regardless of Weight and Size
+
+	LostAddr string `cbor:"15,keyasint,omitempty"` // with Waits: an address of the OSD that its machine no longer has
 }
 
 // Done is the reply to requests that change the osdmap.
@@ -147,6 +149,8 @@ type Beacon struct {
 
 	FailedPGs  uint32     `cbor:"40,keyasint,omitzero"`  // replicas that are down because the store rejected a transaction
 	FailedSome []FailedPG `cbor:"41,keyasint,omitempty"` // the first few of these replicas
+
+	LostAddr string `cbor:"42,keyasint,omitempty"` // an address of the OSD that its machine no longer has
 }
 
 // FailedPG is a replica that is down because the store rejected one of its transactions.

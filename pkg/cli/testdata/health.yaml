@@ -7,6 +7,7 @@
 #   workload  changes to the workload, as in a scenario
 #   run       commands, before the steps
 #   restore   the monitors' directories are replaced by a backup
+#   machines  the machines on which osd.0 is started, one after the other
 #   steps     faults and operator actions, as in a scenario: docs/reference/scenario-keys.md
 #   faults    random faults, as in a scenario
 #   says      the summary of the check; … stands for what differs from run to run
@@ -79,6 +80,11 @@ OSD_HEARTBEAT:
   cluster: {osds: 5}
   steps: [{at: 1s, do: cut, osd: 1, from: osd.2}]
   says: …cannot reach…
+
+OSD_HOST_MISMATCH:
+  about: A disk is put into a neighboring machine.
+  machines: [h1, h2]
+  says: osd.0 has moved to another machine, but is still in its old CRUSH host
 
 OSD_NEARFULL:
   about: A disk is filled beyond the nearfull ratio, 85 %.

@@ -52,7 +52,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 		checkDamagedReads(v), checkSlowDisks(v), checkSlowOps(v, mayName),
 		checkAvailability(v, pgs), checkDegraded(v, pgs), checkUnfound(v, pgs), checkDamaged(v, pgs), checkDamagedCopies(v, pgs),
 		checkRedundancy(v), checkTooFewDomains(v), checkUnmapped(v), checkResizes(v), checkTooFewPGs(v),
-		checkPGPNum(v), checkWeights(v), checkFailedReplicas(v),
+		checkPGPNum(v), checkWeights(v), checkHosts(v), checkFailedReplicas(v),
 	} {
 		if c == nil {
 			continue

@@ -253,12 +253,22 @@ var checkCases = []struct {
 		[]string{"has shrunk to 512 GiB", "zeph crush weight osd.1 0.500"}},
 	{name: "shared file system fills", setup: sizes(500, 600, 700, 900)},
 
+	{"disk moved next to an OSD without a record", func(c *cluster) {
+		c.Sites = map[osdmap.OSDID]soft.Site{3: {Bucket: "h3", Home: soft.Machine{Name: "h3", Host: "h3"}, Now: soft.Machine{Name: "h1", Host: "h1"}}}
+	}, []string{"WARN OSD_HOST_MISMATCH 1: osd.3 has moved to another machine, but is still in its old CRUSH host"},
+		[]string{"together with osd.1 (host h1)", "zeph crush move osd.3 host=h1\n"}},
+
 	{"client cut off from loopback", func(c *cluster) { onLoopback(c); cutOff(3000, 0)(c) },
 		[]string{"WARN OSD_UNREACHABLE 1: clients cannot reach osd.2"}, []string{"loopback address of osd.2: set --public-network"}},
 	{"pings lost to loopback", func(c *cluster) {
 		onLoopback(c)
 		c.Beacons[0].Unheard = []wire.Unheard{{OSD: 2, Reason: wire.Refused, For: 2500}}
 	}, []string{"WARN OSD_HEARTBEAT 1: osd.0 cannot reach another OSD that is up"}, []string{"loopback address of osd.2"}},
+	{"client cut off from a lost address", func(c *cluster) { c.Beacons[2].LostAddr = "10.0.0.2"; cutOff(3000, 0)(c) },
+		[]string{"WARN OSD_UNREACHABLE 1: clients cannot reach osd.2"}, []string{"osd.2 (host h2) no longer has the address 10.0.0.2"}},
+	{"pings lost to a lost address", func(c *cluster) {
+		c.Beacons[2].LostAddr, c.Beacons[0].Unheard = "10.0.0.2", []wire.Unheard{{OSD: 2, Reason: wire.Silent, For: 2500}}
+	}, []string{"WARN OSD_HEARTBEAT 1: osd.0 cannot reach another OSD that is up"}, []string{"no longer has the address 10.0.0.2"}},
 	{name: "loopback that everyone reaches", setup: onLoopback},
 }
 

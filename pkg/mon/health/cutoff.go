@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -52,7 +53,7 @@ func checkUnreachable(v *soft.View) *status.Check {
 		},
 	}
 	reported := func(id osdmap.OSDID, a osdmap.Addr) bool { return by[id] != nil && a.Name == "public.data" }
-	if advice := loopbackAdvice(v, reported); advice != "" {
+	if advice := cmp.Or(lostAddrAdvice(v, ids...), loopbackAdvice(v, reported)); advice != "" {
 		c.Next = []string{c.Next[0], advice}
 	}
 	return c

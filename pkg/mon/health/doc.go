@@ -19,6 +19,7 @@
 //	quota.go, shards.go, snap.go quota checks; advice on erasure pools and snapshots
 //	failed.go                replicas whose store has rejected a transaction
 //	rule.go, weight.go       CRUSH rules that are not satisfied; weights that no longer fit
-//	loopback.go              advice for OSDs that advertise a loopback address
+//	site.go                  disks that have moved to another machine
+//	loopback.go              advice for OSDs that advertise a loopback or lost address
 //	text.go                  message conventions and formatting
 package health

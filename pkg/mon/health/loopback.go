@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"zeph/pkg/mon/soft"
@@ -37,8 +38,21 @@ func loopbackAdvice(v *soft.View, match func(osdmap.OSDID, osdmap.Addr) bool) st
 	return "other machines cannot reach the loopback address of " + status.OSDNames(ids) + ": set " + setting + ", and restart"
 }
 
-// peersAdvice returns advice for OSDs that cannot reach each other. If any OSD advertises a loopback address, it
-// suggests fixing that; if not, it returns the default advice given in otherwise.
+// lostAddrAdvice returns advice for the first of the OSDs whose machine no longer has its address, or "" if there is
+// none.
+func lostAddrAdvice(v *soft.View, ids ...osdmap.OSDID) string {
+	for _, id := range ids {
+		if s := v.OSD(id); s.Beacon.LostAddr != "" && (s.Up || s.BootWaitReason(v.Now.Mono) != "") {
+			return fmt.Sprintf("the machine of %s no longer has the address %s: restore it, or restart the OSD with "+
+				"the new --public-addr or --cluster-addr, or with --public-network, which follows changes", withHost(v, id), s.Beacon.LostAddr)
+		}
+	}
+	return ""
+}
+
+// peersAdvice returns advice for OSDs that cannot reach each other. If any OSD advertises a lost or loopback address,
+// it suggests fixing that; if not, it returns the default advice given in otherwise.
 func peersAdvice(v *soft.View, otherwise string) string {
-	return cmp.Or(loopbackAdvice(v, func(osdmap.OSDID, osdmap.Addr) bool { return true }), otherwise)
+	all := func(osdmap.OSDID, osdmap.Addr) bool { return true }
+	return cmp.Or(lostAddrAdvice(v, v.SortedOSDs()...), loopbackAdvice(v, all), otherwise)
 }

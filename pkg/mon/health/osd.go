@@ -93,6 +93,8 @@ func downAdvice(v *soft.View, g *status.Going) string {
 	switch reason := v.OSD(g.OSD).Reason; {
 	case g.Destroyed:
 		return fmt.Sprintf("start %v with an empty data directory", g.OSD)
+	case lostAddrAdvice(v, g.OSD) != "":
+		return lostAddrAdvice(v, g.OSD)
 	case reason == wire.NoProgress:
 		return fmt.Sprintf("check the log and disk of %v: it replies to pings but is making no progress; it will rejoin once it recovers", g.OSD)
 	case g.Waits != "" && reason != 0:

@@ -14,7 +14,7 @@ import (
 type OSD struct {
 	GID        wire.GID      // incarnation that the other fields describe
 	BeaconAt   time.Duration // when its last beacon arrived; 0 if none in this term
-	Beacon     wire.Beacon   // the last beacon, without its PGs
+	Beacon     wire.Beacon   // the last beacon, without its PGs; while the OSD waits to boot, LostAddr is kept current
 	Complete   bool          // the OSD has reported all PGs for which it is primary
 	Proven     bool          // the OSD has authenticated
 	Reports    []*Report     // failure reports about this OSD, sorted by reporter

@@ -32,6 +32,7 @@ type View struct {
 	Members       []core.Member                 // members of the replicated log
 	Down          map[osdmap.OSDID]DownTime     // every OSD that is down
 	Fitted        map[osdmap.OSDID]crush.Weight // each OSD's CRUSH weight when it last matched the OSD's capacity
+	Sites         map[osdmap.OSDID]Site         // the machine of each OSD, if it is known
 
 	Facts
 }

@@ -28,6 +28,7 @@ type Cluster struct {
 	Settings  soft.Settings // initialized to the default settings
 	Autoscale map[osdmap.PoolID]string
 	Fitted    map[osdmap.OSDID]crush.Weight
+	Sites     map[osdmap.OSDID]soft.Site
 	State     *soft.State
 	Log       []wire.LogLine // cluster log, oldest line first
 
@@ -190,7 +191,7 @@ func (c *Cluster) View() *soft.View {
 	v := &soft.View{
 		Now: c.Now, Self: soft.Self{Name: "a"}, Map: c.Map, Mappings: &c.mappings, Tree: new(soft.Tree).Of(c.Map.Crush()),
 		Settings: c.Settings, Autoscale: c.Autoscale, NoOut: c.NoOut, History: c, MonmapVersion: 1, Down: c.down, Facts: c.State.Facts,
-		Fitted: c.Fitted,
+		Fitted: c.Fitted, Sites: c.Sites,
 	}
 	for _, name := range []string{"a", "b", "c"} {
 		v.Monmap = append(v.Monmap, wire.MonInfo{Name: name, Control: "tcp://" + name + ":7401"})

@@ -1,0 +1,53 @@
+package mon
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// The monitors record the machine on which each OSD boots. This lets them distinguish a disk that has moved from a
+// CRUSH location that an operator chose. Like the fitted weights, the records are stored as settings of a
+// pseudo-daemon, so that monitors of older releases preserve them.
+
+const siteTarget = "site"
+
+// maxHostName is the length of the longest DNS name. It bounds the size of a record.
+const maxHostName = 255
+
+// sites returns the record of each OSD that has one.
+func (s *State) sites() map[osdmap.OSDID]soft.Site {
+	all := make(map[osdmap.OSDID]soft.Site)
+	for _, e := range s.config {
+		if e.Who != siteTarget {
+			continue
+		}
+		var site soft.Site
+		if id, isOSD := osdNamed(e.Name); isOSD && json.Unmarshal([]byte(e.Value), &site) == nil {
+			all[id] = site
+		}
+	}
+	return all
+}
+
+// recordSite updates the record of a booting OSD, which is in the given CRUSH host.
+func (d *draft) recordSite(old soft.Site, b *wire.Boot, bucket string) {
+	m := soft.Machine{Name: b.Host}
+	for _, place := range b.Location {
+		if host, ok := strings.CutPrefix(place, "host="); ok {
+			m.Host = host
+		}
+	}
+	m.Host = cmp.Or(m.Host, m.Name)
+	site := old.Booted(m, bucket)
+	if site == old || m.Name == "" || max(len(m.Name), len(m.Host)) > maxHostName {
+		return
+	}
+	text, _ := json.Marshal(site) // cannot fail for strings
+	d.config = append(slices.Clip(d.config), configEdit{Who: siteTarget, Name: b.OSD.String(), Value: string(text)})
+}
