@@ -8,6 +8,9 @@
 #
 # docker-compose takes the target from ZEPH_BUILD_TARGET.
 
+# The target, if it is known. Only BuildKit sets BUILDARCH, and it reaches "local" only if that is the target.
+ARG TARGET=${BUILDARCH:+local}
+
 FROM scratch AS base
 ARG VERSION=unknown
 ARG REVISION=unknown
@@ -27,9 +30,15 @@ USER 65532:65532
 EXPOSE 9283 9000
 CMD ["zeph", "lab", "up", "--foreground", "--page-listen", "0.0.0.0:9283"]
 
-FROM base AS local
-COPY dist/ca-certificates.crt /etc/ssl/certs/
-COPY dist/image/ /usr/bin/
+# The legacy builder runs every stage above the target. So "local" has to precede the Go image, and has to tolerate a
+# missing dist/ unless it is known to be the target. A pattern may match nothing if another source exists.
+FROM base AS for-image
+FROM base AS for-local
+ONBUILD COPY dist/ca-certificates.crt /etc/ssl/certs/
+
+FROM for-${TARGET:-image} AS local
+COPY deploy/data dist/ca-certificates.cr[t] /etc/ssl/certs/
+COPY deploy/data dist/imag[e] /usr/bin/
 
 FROM golang:1.26 AS build
 WORKDIR /src
@@ -40,11 +49,12 @@ COPY cmd cmd
 COPY internal internal
 COPY pkg pkg
 COPY gateway gateway
-# git is not available here, so the binary takes its version from the labels.
+COPY scripts/image-version.sh .gi[t] .git/
 ARG VERSION=unknown
 ARG REVISION=unknown
-ENV CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false"
-RUN go -C gateway/s3 build -ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$VERSION+$REVISION" -o /out/zeph ./cmd/image && \
+ENV CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false $GOFLAGS"
+RUN version=$(sh .git/image-version.sh "$VERSION" "$REVISION") && \
+      go -C gateway/s3 build -ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$version" -o /out/zeph ./cmd/image && \
       for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph /out/$link; done
 
 FROM base AS image

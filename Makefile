@@ -120,7 +120,8 @@ release-trial: ## install the Debian package on a fresh Debian with systemd, and
 # Aligning functions to 16 bytes instead of 32 makes the image smaller.
 image-binaries: ## build the static binary of the container image into dist/image/
 	@rm -rf dist/image && mkdir -p dist/image
-	@cd gateway/s3 && CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w -funcalign=16' -o ../../dist/image/zeph ./cmd/image
+	@CGO_ENABLED=0 go build -C gateway/s3 $(TRIMPATH) -buildvcs=$(VCS) -o ../../dist/image/zeph \
+		-ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$$(scripts/image-version.sh)" ./cmd/image
 	@for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph dist/image/$$link; done
 	@go run ./scripts/image-tar -certificates dist/ca-certificates.crt
 

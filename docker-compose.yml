@@ -3,6 +3,7 @@
 #   docker-compose up -d --build                    start the cluster; its data outlives the containers
 #   docker-compose exec client zeph status          print its state
 #   echo ZEPH_EXTRA=2 >>.env; docker-compose up -d  add two OSDs, which join without a command
+#   docker-compose --profile relay up -d            also start a relay on port 7180, for clients on the host
 #   docker-compose --profile metrics up -d          also start the web UI on port 9283 and Prometheus on port 9090
 #   docker-compose --profile s3 up -d               also start the S3 gateway on port 9000
 #   docker-compose down -v                          remove everything, data included
@@ -14,6 +15,7 @@
 
 x-zeph: &zeph
   image: zeph:${ZEPH_VERSION:-latest}
+  pull_policy: never # the setup service builds it
   read_only: true
   restart: unless-stopped
   init: false
@@ -56,7 +58,10 @@ services:
     build:
       context: .
       target: ${ZEPH_BUILD_TARGET:-image}
-      args: {VERSION: "${ZEPH_VERSION:-latest}", REVISION: "${ZEPH_REVISION:-unknown}"}
+      args:
+        TARGET: ${ZEPH_BUILD_TARGET:-image}
+        VERSION: ${ZEPH_VERSION:-unknown}
+        REVISION: ${ZEPH_REVISION:-unknown}
     command: [zeph-mon, new-cluster, --keep, --keys, --cluster, /cluster/zeph.yaml, a=mon-a, b=mon-b, c=mon-c]
     environment: {ZEPH_AUTH: "${ZEPH_AUTH:-none}", ZEPH_KEYRING: /keys}
     restart: "no"
@@ -107,7 +112,7 @@ services:
   # ZEPH_EXTRA is the number of these OSDs. Keep it in the file .env: an "up" without it removes them all at once, and
   # so does one after --scale osd-extra=N. docs/operate/install.md explains how to remove one. Each counts as a separate
   # host, asks the monitors for an id, and has a data directory named after the container: /data/HOSTNAME. A new
-  # container takes over the directory of a container that no longer exists.
+  # container takes over the directory of a container that no longer exists, unless its OSD was purged.
   osd-extra:
     <<: *osd
     command: [zeph-osd, run, --mkfs, --adopt]
@@ -122,8 +127,18 @@ services:
     networks: [public]
     depends_on: {mon-a: {condition: service_started}}
     environment: {ZEPH_KEYRING: /keys}
+    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", /tmp] # not a tmpfs, which would count against mem_limit
+
+  # Lets clients on the host reach all daemons through one port. It has no login, so it admits every user of the host.
+  relay:
+    <<: *zeph
+    profiles: [relay]
+    command: [zeph, relay, --listen, "0.0.0.0:7180"]
+    networks: [public]
+    ports: ["127.0.0.1:${ZEPH_RELAY_PORT:-7180}:7180"]
+    depends_on: {mon-a: {condition: service_started}}
+    environment: {ZEPH_KEYRING: /keys, ZEPH_RELAY_ADDRESS: "127.0.0.1:${ZEPH_RELAY_PORT:-7180}"}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro"]
-    tmpfs: [/tmp]
 
   # The web UI and the metrics endpoint.
   serve:
@@ -134,8 +149,7 @@ services:
     ports: ["127.0.0.1:${ZEPH_PAGE_PORT:-9283}:9283"]
     depends_on: {mon-a: {condition: service_started}}
     environment: {ZEPH_KEYRING: /keys}
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro"]
-    tmpfs: [/tmp]
+    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", /tmp]
 
   # The S3 gateway. Try aws --endpoint-url http://127.0.0.1:9000 s3 ls.
   s3:
@@ -154,15 +168,14 @@ services:
       ZEPH_S3_ACLS: "${ZEPH_S3_ACLS:-false}"
       ZEPH_S3_KMS_KEY: "${ZEPH_S3_KMS_KEY:-}"
       ZEPH_S3_MASTER_KEY: "${ZEPH_S3_MASTER_KEY:-}"
-      TMPDIR: /data # uploads are spooled here, because a tmpfs would count against mem_limit
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "/data"]
-    tmpfs: [/tmp]
+    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", /tmp] # uploads are spooled there
 
   # Keeps its data until the container is removed.
   prometheus:
     <<: *zeph
     profiles: [metrics]
     image: ${ZEPH_PROMETHEUS_IMAGE:-prom/prometheus:v3.13.2}
+    pull_policy: if_not_present
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_PROMETHEUS_PORT:-9090}:9090"]
     volumes: ["./deploy/prometheus:/etc/prometheus:ro", "/prometheus"]
