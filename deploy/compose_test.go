@@ -1,21 +1,17 @@
 // Package deploy tests the deployment files: docker-compose.yml and the Dockerfile in the repository root,
-// stack.yml for Docker Swarm, and the Helm chart. One test starts the whole cluster with Docker Compose.
+// stack.yml for Docker Swarm, and the Helm chart. The walks in internal/manual start the containers.
 package deploy
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/goccy/go-yaml"
 
@@ -24,38 +20,6 @@ import (
 )
 
 const root = ".."
-
-// TestCompose brings up docker-compose.yml from scratch. The cluster must become healthy, accept OSDs that request an
-// id from the monitors, and keep its data when all containers are replaced. Container faults are covered by the tests
-// in pkg/chaos.
-func TestCompose(t *testing.T) {
-	testenv.Long(t, "starts containers")
-	needsDocker(t)
-	p := newProject(t)
-	p.compose("up", "-d", "--build")
-	p.healthy(6)
-
-	if me := p.zeph(nil, "whoami", "-o", "json"); !bytes.Contains(me, []byte(`"proof": "key"`)) {
-		t.Errorf("the client has not proven who it is: %s", me)
-	}
-	p.zeph(nil, "pool", "create", "demo", "--pg-num", "16")
-	data := make([]byte, 6<<20)
-	for i := range data {
-		data[i] = byte(rand.Uint32())
-	}
-	p.zeph(data, "put", "demo/before", "-")
-
-	p.env = append(p.env, "ZEPH_EXTRA=2")
-	p.compose("up", "-d")
-	p.healthy(8)
-
-	p.down() // without -v, "down" keeps the data volumes
-	p.compose("up", "-d")
-	p.healthy(8)
-	if got := p.zeph(nil, "get", "demo/before", "-"); !bytes.Equal(got, data) {
-		t.Errorf("read %d bytes, which differ from the %d written", len(got), len(data))
-	}
-}
 
 // ZEPH_EXTRA in .env sets the number of extra OSDs for every "docker-compose up", so that a later "up" does not remove
 // those OSDs. The test needs no container engine.
@@ -72,7 +36,7 @@ func TestExtra(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		out, err := command(nil, nil, "docker-compose", "--project-directory", folder, "-f", filepath.Join(folder, "docker-compose.yml"), "config")
+		out, err := command("docker-compose", "--project-directory", folder, "-f", filepath.Join(folder, "docker-compose.yml"), "config")
 		if err != nil || !strings.Contains(string(out), want) {
 			t.Errorf(".env %q: %v, no %q: %s", env, err, want, out)
 		}
@@ -82,11 +46,11 @@ func TestExtra(t *testing.T) {
 // maxImage is the size limit for an image, in bytes.
 const maxImage = 52e6
 
-// TestProfiles checks that optional services start only when their compose profile is enabled, and that Prometheus is
-// configured to scrape "zeph serve".
+// TestProfiles checks that optional services start only when their compose profile is enabled, that they publish
+// ports only on loopback, and that Prometheus is configured to scrape "zeph serve".
 func TestProfiles(t *testing.T) {
 	var compose struct {
-		Services map[string]struct{ Profiles, Command []string }
+		Services map[string]struct{ Profiles, Command, Ports []string }
 	}
 	var config struct {
 		Jobs []struct {
@@ -103,8 +67,11 @@ func TestProfiles(t *testing.T) {
 		}
 	}
 	for name, s := range compose.Services {
-		if want := map[string]string{"serve": "metrics", "prometheus": "metrics", "s3": "s3"}[name]; strings.Join(s.Profiles, " ") != want {
+		if want := map[string]string{"serve": "metrics", "prometheus": "metrics", "s3": "s3", "relay": "relay"}[name]; strings.Join(s.Profiles, " ") != want {
 			t.Errorf("%s has the profiles %v", name, s.Profiles)
+		}
+		if slices.ContainsFunc(s.Ports, func(p string) bool { return !strings.HasPrefix(p, "127.0.0.1:") }) {
+			t.Errorf("%s publishes %v", name, s.Ports)
 		}
 	}
 	target := config.Jobs[0].Static[0].Targets[0]
@@ -123,9 +90,9 @@ func TestImage(t *testing.T) {
 	tarred, built := name("tar"), name("built")
 	t.Cleanup(func() { exec.Command("docker", "image", "rm", "-f", tarred, built).Run() })
 	file := filepath.Join(t.TempDir(), "image.tar")
-	run(t, root, nil, "go", "run", "./scripts/image-tar", "-name", tarred, "-o", file, "-version", "v", "-revision", "r")
-	run(t, root, nil, "docker", "load", "-i", file)
-	run(t, root, nil, "docker", "build", "-q", "-t", built, "--target", "local", "--build-arg", "VERSION=v", "--build-arg", "REVISION=r", ".")
+	run(t, "go", "run", "./scripts/image-tar", "-name", tarred, "-o", file, "-version", "v", "-revision", "r")
+	run(t, "docker", "load", "-i", file)
+	run(t, "docker", "build", "-q", "-t", built, "--target", "local", "--build-arg", "VERSION=v", "--build-arg", "REVISION=r", ".")
 
 	type image struct {
 		Size   int64
@@ -137,7 +104,7 @@ func TestImage(t *testing.T) {
 		}
 	}
 	var images []image
-	if err := json.Unmarshal(run(t, root, nil, "docker", "inspect", tarred, built), &images); err != nil || len(images) != 2 {
+	if err := json.Unmarshal(run(t, "docker", "inspect", tarred, built), &images); err != nil || len(images) != 2 {
 		t.Fatalf("docker inspect: %v", err)
 	}
 	if a, b := fmt.Sprint(images[0].Config), fmt.Sprint(images[1].Config); a != b {
@@ -152,171 +119,18 @@ func TestImage(t *testing.T) {
 		}
 	}
 	for _, image := range []string{tarred, built} {
-		id := strings.TrimSpace(string(run(t, root, nil, "docker", "create", image)))
+		id := strings.TrimSpace(string(run(t, "docker", "create", image)))
 		t.Cleanup(func() { exec.Command("docker", "rm", "-v", id).Run() })
-		certs := run(t, root, nil, "docker", "cp", id+":/etc/ssl/certs/ca-certificates.crt", "-")
+		certs := run(t, "docker", "cp", id+":/etc/ssl/certs/ca-certificates.crt", "-")
 		if !strings.Contains(string(certs), "BEGIN CERTIFICATE") {
 			t.Errorf("%s has no root certificates", image)
 		}
 	}
-	testRun(t, tarred)
-	testS3(t, tarred)
 }
 
-// testRun checks that the image is sufficient to run a healthy cluster, whose web UI is reachable from outside the
-// container.
-func testRun(t *testing.T, image string) {
-	id := strings.TrimSpace(string(run(t, root, nil, "docker", "run", "-d", "-p", "127.0.0.1::9283", image)))
-	t.Cleanup(func() { exec.Command("docker", "rm", "-f", "-v", id).Run() })
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	for exec.CommandContext(ctx, "docker", "exec", id, "zeph", "health", "--check").Run() != nil {
-		if ctx.Err() != nil {
-			t.Fatalf("the container is not healthy after a minute: %s", run(t, root, nil, "docker", "logs", id))
-		}
-	}
-	address, _, _ := strings.Cut(string(run(t, root, nil, "docker", "port", id, "9283/tcp")), "\n")
-	answer, err := http.Get("http://" + address)
-	for err != nil && ctx.Err() == nil { // the web UI starts last
-		answer, err = http.Get("http://" + address)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		t.Errorf("the page answers %s", answer.Status)
-	}
-}
-
-// testS3 checks that the image is sufficient to run an S3 server that is reachable from outside the container and takes
-// its keys from MinIO's environment variables.
-func testS3(t *testing.T, image string) {
-	id := strings.TrimSpace(string(run(t, root, nil, "docker", "run", "-d", "-p", "127.0.0.1::9000", "-e", "MINIO_ROOT_USER=app", "-e", "MINIO_ROOT_PASSWORD=long-secret",
-		"-e", "MINIO_DEFAULT_BUCKETS=open:download", image, "s3")))
-	t.Cleanup(func() { exec.Command("docker", "rm", "-f", "-v", id).Run() })
-	address, _, _ := strings.Cut(string(run(t, root, nil, "docker", "port", id, "9000/tcp")), "\n")
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		answer, err := http.Get("http://" + address + "/open") // this bucket allows anonymous listings
-		if err == nil {
-			answer.Body.Close()
-			if answer.StatusCode == http.StatusOK {
-				return
-			}
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatalf("no bucket after a minute: %v, %s", err, run(t, root, nil, "docker", "logs", id))
-		case <-tick.C:
-		}
-	}
-}
-
-// project is a cluster from docker-compose.yml, with its own name, image and networks.
-type project struct {
-	t   *testing.T
-	env []string
-}
-
-func newProject(t *testing.T) *project {
-	binaries(t)
-	id := fmt.Sprintf("zephtest%d", os.Getpid())
-	net := rand.N(250) // The subnets below avoid 10.77 and 10.78, which other tests and docker-compose.yml itself use.
-	p := &project{t, append(os.Environ(),
-		"COMPOSE_PROJECT_NAME="+id, "ZEPH_VERSION="+id, "ZEPH_BUILD_TARGET=local", "ZEPH_CAPACITY=1G",
-		fmt.Sprintf("ZEPH_PUBLIC_NETWORK=10.75.%d.0/24", net), fmt.Sprintf("ZEPH_CLUSTER_NETWORK=10.76.%d.0/24", net))}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("%s", p.run(nil, "docker-compose", "logs", "--tail", "30", "--no-color"))
-		}
-		p.down("-t", "5")
-		for _, volume := range strings.Fields(string(p.run(nil, "docker", "volume", "ls", "-q", "--filter", "label=com.docker.compose.project="+id))) {
-			p.run(nil, "docker", "volume", "rm", volume)
-		}
-		p.run(nil, "docker", "image", "rm", "-f", "zeph:"+id)
-	})
-	return p
-}
-
-func (p *project) compose(args ...string) {
-	p.t.Helper()
-	p.run(nil, "docker-compose", args...)
-}
-
-// down removes the containers and networks. Docker 20.10 sometimes counts stale endpoints in an empty network, and then
-// cannot remove the network until the engine restarts (github.com/moby/moby/issues/42119). In that case docker-compose
-// fails, although only networks and volumes remain.
-func (p *project) down(args ...string) {
-	p.t.Helper()
-	if _, err := command(p.env, nil, "docker-compose", append([]string{"down"}, args...)...); err != nil && !strings.Contains(err.Error(), "active endpoints") {
-		p.t.Errorf("%v", err)
-	}
-}
-
-// zeph runs the zeph CLI in the client container.
-func (p *project) zeph(in []byte, args ...string) []byte {
-	p.t.Helper()
-	return p.run(in, "docker-compose", append([]string{"exec", "-T", "client", "zeph"}, args...)...)
-}
-
-func (p *project) run(in []byte, program string, args ...string) []byte {
-	p.t.Helper()
-	out, err := command(p.env, in, program, args...)
-	if err != nil {
-		p.t.Errorf("%v", err)
-	}
-	return out
-}
-
-// clusterStatus is the part of zeph status that the test uses.
-type clusterStatus struct {
-	Health struct{ Status string }
-	OSDs   struct{ Up, In int }
-}
-
-// healthy waits for a healthy cluster with the given number of OSDs.
-func (p *project) healthy(osds int) {
-	p.t.Helper()
-	p.until("healthy", func(s clusterStatus) bool {
-		return s.Health.Status == "HEALTH_OK" && s.OSDs.Up == osds && s.OSDs.In == osds
-	})
-}
-
-// until polls the cluster's status until the given condition holds.
-func (p *project) until(what string, is func(clusterStatus) bool) {
-	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.t.Context(), 2*time.Minute)
-	defer cancel()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	var last []byte
-	for {
-		out, err := command(p.env, nil, "docker-compose", "exec", "-T", "client", "zeph", "-o", "json", "status")
-		var s clusterStatus
-		if err == nil {
-			last = out
-			if err := json.Unmarshal(out, &s); err != nil {
-				p.t.Fatalf("status: %v: %s", err, out)
-			}
-			if is(s) {
-				return
-			}
-		}
-		select {
-		case <-ctx.Done():
-			p.t.Fatalf("not %s in two minutes: %v %s", what, err, last)
-		case <-tick.C:
-		}
-	}
-}
-
-func command(env []string, in []byte, program string, args ...string) ([]byte, error) {
+func command(program string, args ...string) ([]byte, error) {
 	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.Env, cmd.Stdin = root, env, bytes.NewReader(in)
+	cmd.Dir = root
 	var out, diag bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &diag
 	if err := cmd.Run(); err != nil {
@@ -325,9 +139,9 @@ func command(env []string, in []byte, program string, args ...string) ([]byte, e
 	return out.Bytes(), nil
 }
 
-func run(t *testing.T, dir string, in []byte, program string, args ...string) []byte {
+func run(t *testing.T, program string, args ...string) []byte {
 	t.Helper()
-	out, err := command(nil, in, program, args...)
+	out, err := command(program, args...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -348,7 +162,7 @@ func name(what string) string { return fmt.Sprintf("zeph-test:%s-%d", what, os.G
 func needsDocker(t *testing.T) {
 	t.Helper()
 	for _, try := range [][]string{{"docker", "info"}, {"docker-compose", "version"}} {
-		if _, err := command(nil, nil, try[0], try[1:]...); err != nil {
+		if _, err := command(try[0], try[1:]...); err != nil {
 			testenv.Needs(t, fmt.Errorf("install Debian's docker.io and docker-compose, and start dockerd: %w", err))
 		}
 	}

@@ -1,0 +1,127 @@
+# Docker Compose from a fresh clone: version 1.29 with the legacy builder, and beside it a current one with BuildKit.
+# needs: dockerd:docker.io docker-compose:docker-compose socat:socat script:bsdutils prometheus:prometheus curl:curl
+# limit: 30m
+. "$TESTDATA/containers.sh"
+installed
+clone
+import_golang
+programs prometheus | import "$(grep -o 'prom/prometheus:[^}]*' docker-compose.yml)" \
+	'CMD ["/usr/bin/prometheus", "--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus"]'
+export DOCKER_BUILDKIT=0
+
+# runs OSDS succeeds if the cluster is clean, has that many OSDs, and runs the checked-out version on every daemon.
+runs() {
+	clean && says "osd  $1 up, $1 in" zeph status && says 'mon  3 of 3' zeph status &&
+		test "$(zeph versions | awk 'NR > 1 { print $2 }' | sort -u)" = "$(scripts/image-version.sh)"
+}
+
+# outside PORT runs zeph, a Go program and Python in a network namespace that can reach only this port, as on a Mac.
+mkdir "$CHECKOUT/reader"
+text docs/use/go.md 'client.Open(ctx)' >"$CHECKOUT/reader/main.go"
+go -C "$CHECKOUT" build -buildvcs=false -o ~/bin/go-client ./reader
+text docs/use/python.md 'pool.put("notes/hello"' >~/python-client.py
+outside() {
+	socat "UNIX-LISTEN:$HOME/$1,fork,backlog=128" "TCP:127.0.0.1:$1" &
+	await test -S ~/"$1"
+	unshare --net --pid --fork bash -c '. "$TESTDATA/reader.sh"
+		ip link set lo up
+		socat "TCP-LISTEN:$0,bind=127.0.0.1,fork,backlog=128" "UNIX-CONNECT:$HOME/$0" &
+		store demo
+		stored demo
+		says "notes/hello 6" go-client
+		zeph rm demo/notes/hello
+		PYTHONPATH=python says "Hello!" /usr/bin/python3 ~/python-client.py
+		says "Hello!" zeph cat demo/notes/hello' "$1"
+}
+
+block README.md 'docker-compose kill h2-osd-3'
+printed 'FROM golang' Killing
+same docs ~/docs-copy
+test -z "$(docker ps -aq)$(git status --porcelain --ignored)"
+
+cp "$(samples)/9000000" ~/file
+ctrl_c 'docker-compose logs -f client' 'printed "client_1  "'
+block docs/operate/install.md 'docker-compose logs -f client' FILE ~/file COPY ~/copy \
+	'# add an S3 gateway on port 9000' '
+	await says "\"health\":\"up\"" curl -fsS 127.0.0.1:9090/api/v1/targets
+	await says "<html" curl -fsS 127.0.0.1:9283
+	await curl -fsS 127.0.0.1:9000/minio/health/ready
+	for service in client serve s3; do docker-compose exec -T $service zeph get demo/a /tmp/a; done
+	docker cp "$(docker-compose ps -q client):/tmp/a" ~/from-tmp'
+cmp ~/file ~/copy
+cmp ~/file ~/from-tmp
+
+printf 'COMPOSE_PROFILES=relay\n' >.env
+block docs/operate/install.md 'relay config --with-key'
+await runs 6
+says 'client.admin' zeph whoami
+zeph cat demo/a | cmp - ~/file
+zeph put demo/readme README.md
+
+# Without -T, a terminal shows text, and a redirection fails.
+says "$(tail -n 1 README.md)" script -qec 'stty rows 24 cols 80; docker-compose exec client zeph get demo/readme -' /dev/null
+for command in 'get demo/a -' 'get demo/readme -' 'pool export demo -'; do
+	fails docker-compose exec client zeph $command >~/copy
+	grep 'exec -T' ~/copy
+done
+fails docker-compose exec client zeph put demo/b - <~/file
+
+echo ZEPH_EXTRA=2 >>.env
+docker-compose up -d
+await runs 8
+outside 7180
+for id in $(docker-compose ps -q osd-extra); do
+	if docker logs "$id" 2>&1 | grep -q 'ready osd.6'; then container=$id; fi
+done
+block docs/operate/install.md 'zeph osd purge 6' CONTAINER "$container"
+printed '| ready osd.6'
+
+# The upgrade replaces the remaining extra container, which must take over osd.7 instead of the purged osd.6.
+old=$(scripts/image-version.sh)
+git -C ~/upstream commit -q --allow-empty -m 'the next version'
+block docs/operate/upgrade.md 'git pull'
+test "$(scripts/image-version.sh)" != "$old"
+await runs 7
+says 'osd.7' docker-compose exec -T osd-extra zeph-osd check
+says "$(git rev-parse --short=12 HEAD)" docker-compose exec -T relay zeph version
+stored demo
+
+docker-compose rm -sf mon-a mon-b
+docker volume rm zeph_mon-a zeph_mon-b
+block docs/operate/install.md 'zeph-mon recover'
+await runs 7
+stored demo
+
+if [ -z "${ZEPH_TEST_COMPOSE:-}" ]; then
+	echo 'not tested with a current Compose: ZEPH_TEST_COMPOSE is not set'
+	test -z "${CI:-}"
+	exit
+fi
+git clone -q ~/upstream ~/second
+cd ~/second
+cat >.env <<END
+COMPOSE_PROFILES=relay
+ZEPH_AUTH=cephx
+ZEPH_RELAY_PORT=7181
+ZEPH_PUBLIC_NETWORK=10.78.1.0/24
+ZEPH_CLUSTER_NETWORK=10.78.2.0/24
+END
+ln -s "$ZEPH_TEST_COMPOSE/docker-compose" ~/bin
+hash -r
+mkdir -p ~/.docker
+echo "{\"cliPluginsExtraDirs\": [\"$ZEPH_TEST_COMPOSE\"]}" >~/.docker/config.json
+unset DOCKER_BUILDKIT
+docker image rm -f zeph:latest
+block docs/operate/install.md 'relay config --with-key'
+fails grep -iE 'pull(ing|ed)' "$OUTPUT"
+zeph pool create demo --pg-num 8
+await runs 6
+outside 7181
+docker-compose exec -T relay zeph relay config >~/keyless.yaml
+says 'demands a key' zeph --cluster ~/keyless.yaml status
+git -C ~/upstream commit -q --allow-empty -m 'the third version'
+block docs/operate/upgrade.md 'git pull'
+await runs 6
+stored demo
+cd ~/zeph
+zeph cat demo/a | cmp - ~/file
