@@ -72,6 +72,21 @@ class Watching(unittest.TestCase):
             self.assertEqual((0, [], []), results.get())
             self.assertRaises(TypeError, cluster.create_pool, 42)
 
+    def test_rados_callback_results(self) -> None:
+        """No result of a callback is an error, and only text and bytes are replies."""
+        sent: list[tuple[Any, bytes]] = [("\xe9", b"\xc3\xa9"), (b"a", b"a"), (bytearray(b"b"), b"b"), (memoryview(b"c"), b"c")]
+        ignored = [None, 0, 7, True, False, 1.5, [1], {"a": 1}, object()]
+        unsendable = [bytes(4097), "x" * 4097, "\udc80"]
+        returned: queue.Queue[Any] = queue.Queue()
+        with rados.Rados(conffile=lab.start().file) as cluster, cluster.open_ioctx("demo") as io, zeph.connect(lab.start().file) as other:
+            with mock.patch("threading.excepthook") as traceback, self.assertLogs("zeph") as logged:
+                with io.watch("results", lambda *_: returned.get()):
+                    for result, reply in sent + [(result, b"") for result in [*ignored, *unsendable]]:
+                        returned.put(result)
+                        self.assertEqual([reply], [watcher.reply for watcher in other.pool("demo").notify("results")])
+        traceback.assert_not_called()
+        self.assertEqual(len(unsendable), len(logged.output))
+
     def test_resends_and_lapses(self) -> None:
         """Plays the primary's replies, each after a delay in seconds."""
         notify = {2: {1: 9, 2: 7}, 3: "client.x", 4: 7}

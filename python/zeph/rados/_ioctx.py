@@ -377,7 +377,8 @@ class Ioctx:
 
     def watch(self, obj: str, callback: Callback, error_callback: Callback | None = None, timeout: int | None = None) -> Watch:
         """Calls callback(notify_id, notifier_id, watch_id, data) for each notify, and error_callback(watch_id, error)
-        if the watch lapses. A string or bytes that callback returns is its reply to the notifier.
+        if the watch lapses. A string or bytes of up to 4 KiB that callback returns is its reply to the notifier. A longer
+        one is logged instead of sent, and a result of any other type is ignored.
         """
         if timeout not in (None, 0, 5):
             raise unsupported(f"watch: timeout {timeout}: Zeph's watches always lapse after 5 s")

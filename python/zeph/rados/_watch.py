@@ -3,13 +3,13 @@ from __future__ import annotations
 
 import datetime
 import errno
+import logging
 import threading
 from types import TracebackType
 from typing import Any, Callable, Iterator
 
 from zeph import Pool, errors
 from zeph._watch import LEASE, Subscription, WatchEvent, now
-from zeph.rados._arguments import as_bytes
 from zeph.rados._completion import Callback, Result, _report
 from zeph.rados._errors import IoctxStateError, NotConnected, translate, translated
 
@@ -51,8 +51,13 @@ class Watch:
     def _deliver(self, event: WatchEvent) -> None:
         gid, number = event.notify_id
         callback: Callable[..., Any] = self._callback
-        if (reply := callback(number, gid, self.get_id(), event.payload or None)) is not None:
-            event.reply(as_bytes(reply, "the reply of a watch's callback"))
+        reply = callback(number, gid, self.get_id(), event.payload or None)
+        # A callback such as `lambda *args: log.write(...)` returns a value without meaning to reply.
+        if isinstance(reply, (str, bytes, bytearray, memoryview)):
+            try:
+                event.reply(reply.encode() if isinstance(reply, str) else reply)
+            except (errors.TooLarge, ValueError) as error:
+                logging.getLogger("zeph").warning("zeph: the result of a watch's callback was not sent: %s", error)
 
     def _fail(self, number: int) -> None:
         self._broken = True
