@@ -21,6 +21,7 @@ type Recovery struct {
 	Time    osdmap.UnixMilli // the current time
 	OSDs    *Rebuilt         // maps and settings from OSDs; if nil, the monitor's own are used
 	Backup  *State           // if not nil, replaces the monitor's own state
+	Auth    *Auth            // if not nil, supplies the first entities to a state that has no auth database
 }
 
 // Recover returns the state after a recovery. s is the monitor's own state, which is empty for a new monitor.
@@ -49,6 +50,9 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	if r.Backup != nil {
 		text += ", with the keys and cluster log from a backup"
 		next.mons = []Mon{r.Mon}
+	}
+	if next.auth == nil && r.Auth != nil { // without a database, the monitor would admit everyone until it had created one
+		next.auth = next.auth.edited(r.Auth.firstEdit("mon."+r.Mon.Name), next.version, next.time)
 	}
 	next.monsVersion += recoveryGap
 	if next.auth != nil {

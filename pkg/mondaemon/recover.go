@@ -101,6 +101,10 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 			return fmt.Errorf("recover mon.%s: %w", r.name, err)
 		}
 		report.rebuilt(plan.OSDs)
+		if plan.Auth, err = r.remainingKeys(); err != nil {
+			return fmt.Errorf("recover mon.%s: %w", r.name, err)
+		}
+		report.KeysLost = plan.Auth != nil
 	}
 	if r.backup != "" {
 		if plan.Backup, err = r.readBackup(cluster); err != nil {
@@ -147,6 +151,20 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 	}
 	report.log = done
 	return report.write(out, r.output)
+}
+
+// remainingKeys returns the keys in the monitors' keyring if they are all that is left, because the OSDs store none. It
+// returns nil if the cluster has no keys, or if a backup or the monitor's old directory has all of them.
+func (r *recovery) remainingKeys() (*mon.Auth, error) {
+	if _, err := os.Stat(filepath.Join(r.Data, identityName)); err == nil || r.backup != "" {
+		return nil, nil
+	}
+	from, ring, err := r.findKeyring()
+	if from == "" {
+		return nil, err
+	}
+	keys, _ := coreKeys(ring)
+	return keys, keys.Validate()
 }
 
 // othersStopped returns an error if another monitor is still running, because it would keep serving independently of

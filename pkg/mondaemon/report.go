@@ -25,6 +25,8 @@ type report struct {
 	Settings *int `json:"settings_found,omitempty"`
 
 	Backup osdmap.Epoch `json:"backup_epoch,omitempty"` // epoch of the newest map in the backup; 0 without a backup
+	// KeysLost is set if the cluster has keys, and neither a backup nor the monitor's directory supplies them.
+	KeysLost bool `json:"keys_lost,omitempty"`
 
 	Recovered bool         `json:"recovered"`
 	Epoch     osdmap.Epoch `json:"epoch,omitempty"` // first epoch of the recovered monitor
@@ -63,6 +65,10 @@ func (r *report) write(out io.Writer, form string) error {
 	}
 	if r.osds {
 		r.writeOSDs(&b)
+	}
+	if r.KeysLost {
+		b.WriteString("keys: lost, except those in the monitors' keyring. Delete the file keyring from each OSD's directory, and restart " +
+			"the OSD with the client.bootstrap-osd keyring; then give the clients new keys. --backup would keep all keys\n")
 	}
 	if r.log != nil {
 		_ = r.log.Report(&b) // writing to a strings.Builder cannot fail

@@ -103,12 +103,20 @@ func (s *settings) register(ctx context.Context, cluster *world.Cluster, key aut
 		return false, err
 	}
 	defer c.Close()
-	_, err = c.MonCommand(ctx, "osd enroll", client.Args{"osd": osdmap.OSDID(s.id).String(), "key": key.Public().String()})
+	return sendEnroll(ctx, c.MonCommand, client.Args{"osd": osdmap.OSDID(s.id).String(), "key": key.Public().String()})
+}
+
+// commandFunc is the type of client.Client.MonCommand, which tests can replace.
+type commandFunc func(context.Context, string, client.Args) (*client.Answer, error)
+
+// sendEnroll sends the command that registers a key. known is false if the cluster has no keys yet.
+func sendEnroll(ctx context.Context, command commandFunc, args client.Args) (known bool, err error) {
+	_, err = command(ctx, "osd enroll", args)
 	if err == nil || !errors.Is(err, wire.Denied) {
 		return err == nil, err
 	}
 	// The monitors also reject this command if the cluster has no keys, so check for that case.
-	answer, err2 := c.MonCommand(ctx, "auth whoami", nil)
+	answer, err2 := command(ctx, "auth whoami", nil)
 	if err2 != nil {
 		return false, err
 	}
@@ -116,7 +124,9 @@ func (s *settings) register(ctx context.Context, cluster *world.Cluster, key aut
 	if json.Unmarshal(answer.JSON, &me) == nil && me.Proof == "none" {
 		return false, nil
 	}
-	return false, err
+	// The cluster has keys now, but may have got them only after it rejected the command.
+	_, err = command(ctx, "osd enroll", args)
+	return err == nil, err
 }
 
 // connect connects to the monitors as client.bootstrap-osd, which is allowed to add OSDs. If that client's key is not

@@ -11,6 +11,7 @@ import (
 
 	"zeph/internal/bubble"
 	"zeph/pkg/auth"
+	"zeph/pkg/client"
 	"zeph/pkg/wire"
 	"zeph/pkg/world"
 )
@@ -102,5 +103,25 @@ func TestEnrollAnswers(t *testing.T) {
 	s, _ := bootstrapped(t)
 	if err := s.enroll(t.Context(), new(world.Cluster), slog.New(slog.DiscardHandler), nil); err != nil {
 		t.Errorf("without a bootstrap key: %v", err)
+	}
+}
+
+// TestEnrollWhileKeysAppear lets the cluster get its keys before each of the OSD's commands in turn. The OSD must never
+// take the rejection by a cluster without keys as final.
+func TestEnrollWhileKeysAppear(t *testing.T) {
+	for keyless, want := range []bool{true, true, false} {
+		sent := 0
+		known, err := sendEnroll(t.Context(), func(_ context.Context, name string, _ client.Args) (*client.Answer, error) {
+			switch sent++; {
+			case sent > keyless:
+				return &client.Answer{JSON: []byte(`{"proof": "key"}`)}, nil
+			case name == "auth whoami":
+				return &client.Answer{JSON: []byte(`{"proof": "none"}`)}, nil
+			}
+			return nil, wire.Denied.Errorf("this cluster has no keys yet")
+		}, nil)
+		if known != want || err != nil {
+			t.Errorf("keys after %d commands: got %v, %v, want %v", keyless, known, err, want)
+		}
 	}
 }
