@@ -23,9 +23,9 @@ import (
 func TestAPI(t *testing.T) {
 	begin(t)
 	const gateway = "gateway/s3"
-	v03.source(t) // skips the test if the history is missing
+	v01.source(t) // skips the test if the history is missing
 	now, nowGateway := readPackages(t, root), readPackages(t, filepath.Join(root, gateway))
-	for _, r := range []release{v02, v03} {
+	for _, r := range since(v02) {
 		t.Run(r.name, func(t *testing.T) {
 			for _, change := range incompatible(readPackages(t, r.source(t)), now) {
 				t.Error(change)

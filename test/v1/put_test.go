@@ -20,7 +20,7 @@ var putSizes = []int{10, 20, client.PieceSize + 1, client.PieceSize + 2, 200_000
 func TestPutsInMixedPGs(t *testing.T) {
 	begin(t)
 	now := current.programs(t)
-	for _, r := range []release{v01, v02, v03} {
+	for _, r := range releases {
 		t.Run(r.name, func(t *testing.T) {
 			old := r.programs(t)
 			flags := []string{"--mons", "1", "--osds", "3"}

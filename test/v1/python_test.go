@@ -32,7 +32,7 @@ func pythonChanges(t *testing.T, old, now string) string {
 func TestPythonAPI(t *testing.T) {
 	begin(t)
 	needPython(t, "zmq, cryptography, yaml, cbor2, xxhash")
-	for _, r := range []release{v02, v03} {
+	for _, r := range since(v02) {
 		if changes := pythonChanges(t, filepath.Join(r.source(t), "python"), filepath.Join(root, "python")); changes != "" {
 			t.Errorf("incompatible with %s:\n%s", r.name, changes)
 		}
@@ -89,19 +89,19 @@ unittest.main(module=None)
 `
 
 // TestReleasedPython runs the released Python packages against the current daemons, using each release's own tests. They
-// cover objects, zeph.rados, a killed OSD and a cluster that requires authentication, and in 0.3 snapshots and watches.
+// cover objects, zeph.rados, a killed OSD and a cluster that requires authentication, and since 0.3 snapshots and watches.
 func TestReleasedPython(t *testing.T) {
-	begin(t)
-	needPython(t, "zmq, cryptography")
-	for r, args := range map[release][]string{
-		v02: {"-c", unittest02, "tests.test_pool", "tests.test_rados", "tests.test_examples", "tests.test_keys"},
-		v03: {"-m", "unittest", "tests.test_pool", "tests.test_rados", "tests.test_snap", "tests.test_watch"},
-	} {
+	forEachSince(t, v02, func(t *testing.T, r release) {
+		needPython(t, "zmq, cryptography")
+		args := []string{"-m", "unittest", "tests.test_pool", "tests.test_rados", "tests.test_snap", "tests.test_watch"}
+		if r == v02 {
+			args = []string{"-c", unittest02, "tests.test_pool", "tests.test_rados", "tests.test_examples", "tests.test_keys"}
+		}
 		cmd := exec.Command(python, append([]string{"-B"}, args...)...)
 		cmd.Dir = filepath.Join(r.source(t), "python")
 		cmd.Env = append(os.Environ(), "ZEPH_TEST_PROGRAMS=", "PATH="+string(current.programs(t))+":"+os.Getenv("PATH"))
 		if out, err := cmd.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), "\nOK\n") {
-			t.Errorf("%s: %v: %s", r.name, err, out)
+			t.Errorf("%v: %s", err, out)
 		}
-	}
+	})
 }

@@ -1,4 +1,4 @@
-// Package v1 tests backward compatibility with releases 0.1 to 0.3: existing programs, scripts, files and data
+// Package v1 tests backward compatibility with releases 0.1 to 0.4: existing programs, scripts, files and data
 // directories must keep working, and clusters must support rolling upgrades. Most tests need the released binaries,
 // which are built once from the release commits.
 package v1
@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -31,8 +32,26 @@ var (
 	v01     = release{"0.1", "4f25ed0"}
 	v02     = release{"0.2", "0ec64774"}
 	v03     = release{"0.3", "01b2745c"}
+	v04     = release{"0.4", "147cb23b"}
 	current = release{name: "current"}
 )
+
+// releases lists every release, oldest first.
+var releases = []release{v01, v02, v03, v04}
+
+// since returns a release and all later ones.
+func since(first release) []release { return releases[slices.Index(releases, first):] }
+
+// forEachSince runs a parallel subtest for a release and for each later one.
+func forEachSince(t *testing.T, first release, test func(*testing.T, release)) {
+	begin(t)
+	for _, r := range since(first) {
+		t.Run(r.name, func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
+	}
+}
 
 // work is a temporary directory for artifacts shared between tests. It is removed after all tests have run.
 var work string

@@ -65,9 +65,9 @@ func (c *cluster) addAccessKey(p programs, gateway string) (key accessKey) {
 }
 
 // fill fills buckets through a gateway. check verifies that a gateway serves their contents, and then runs more steps.
-func (k accessKey) fill(t *testing.T, url string) (check func(when, url string, more ...string)) {
+func (k accessKey) fill(t *testing.T, url string, steps ...string) (check func(when, url string, more ...string)) {
 	t.Helper()
-	want := k.use(t, url, "fill", "dump")
+	want := k.use(t, url, slices.Concat([]string{"fill"}, steps, []string{"dump"})...)
 	if len(want) < 50 {
 		t.Fatalf("the dump is incomplete: %q", want)
 	}

@@ -14,7 +14,7 @@ func TestReleasedScenarios(t *testing.T) {
 	begin(t)
 	description := regexp.MustCompile(`(?m)^about:.*\n|^\s*#.*\n|\s+#.*`)
 	seen := make(map[string]bool)
-	for _, r := range []release{v01, v02, v03} {
+	for _, r := range releases {
 		for _, pattern := range []string{"pkg/scenario/shipped/*.yaml", "scripts/soak-sim/*.yaml"} {
 			files, _ := filepath.Glob(filepath.Join(r.source(t), pattern))
 			if len(files) == 0 {

@@ -119,12 +119,16 @@ def scribble(s3: Any) -> None:
     s3.put_object(Bucket=PLAIN, Key="small", Body=b"small")
 
 
+def encrypt(s3: Any) -> None:
+    s3.put_object(Bucket=PLAIN, Key="encrypted", Body=PART, ServerSideEncryption="AES256")
+
+
 def main(endpoint: str, access_key: str, secret_key: str, *steps: str) -> None:
     config = botocore.config.Config(retries={"total_max_attempts": 1}, proxies={})  # a retry would hide a failed request
     s3 = boto3.client("s3", endpoint_url=endpoint, aws_access_key_id=access_key, aws_secret_access_key=secret_key,
                       region_name="us-east-1", config=config)
     for step in steps:
-        {"fill": fill, "dump": dump, "resume": resume, "scribble": scribble}[step](s3)
+        {"fill": fill, "dump": dump, "resume": resume, "scribble": scribble, "encrypt": encrypt}[step](s3)
 
 
 if __name__ == "__main__":

@@ -9,19 +9,20 @@ import (
 	"zeph/pkg/lab"
 )
 
-// lab03 is a cluster that release 0.3 has filled: a replicated pool with a snapshot, an erasure pool, and S3 buckets.
-type lab03 struct {
+// filled is a cluster that one release has created and filled: a replicated pool with a snapshot, an erasure pool, and S3 buckets.
+type filled struct {
 	*cluster
 	pools        map[string]objects
 	monday       objects // the pool demo in its snapshot
 	checkBuckets func(when, url string, more ...string)
 }
 
-func start03(t *testing.T, mons string) *lab03 {
+// startFilled starts and fills a cluster. more names further steps of testdata/buckets.py.
+func startFilled(t *testing.T, r release, mons string, more ...string) *filled {
 	t.Helper()
 	needPython(t, "boto3")
-	old, gateway := v03.programs(t), v03.gateway(t)
-	c := &lab03{cluster: startReleased(t, old, "--mons", mons, "--osds", "4", "--hosts", "4", "--auth", "cephx", "--no-page")}
+	old, gateway := r.programs(t), r.gateway(t)
+	c := &filled{cluster: startReleased(t, old, "--mons", mons, "--osds", "4", "--hosts", "4", "--auth", "cephx", "--no-page")}
 	c.run(old.zeph(), "pool", "create", "cold", "erasure", "--pg-num", "4")
 	c.run(old.zeph(), "pool", "create", "s3", "--pg-num", "4")
 	c.pools = map[string]objects{"demo": c.fill(), "cold": {}}
@@ -36,11 +37,11 @@ func start03(t *testing.T, mons string) *lab03 {
 	key := c.addAccessKey(old, gateway)
 	url, stop := c.startGateway(gateway)
 	defer stop()
-	c.checkBuckets = key.fill(t, url)
+	c.checkBuckets = key.fill(t, url, more...)
 	return c
 }
 
-func (c *lab03) eachPool(do func(client.Pool, objects)) {
+func (c *filled) eachPool(do func(client.Pool, objects)) {
 	c.t.Helper()
 	conn := c.connect()
 	defer conn.Close()
@@ -52,7 +53,7 @@ func (c *lab03) eachPool(do func(client.Pool, objects)) {
 }
 
 // change overwrites a small and a striped object in each pool, with data that depends on n.
-func (c *lab03) change(n int) {
+func (c *filled) change(n int) {
 	c.t.Helper()
 	c.eachPool(func(pool client.Pool, stored objects) {
 		stored.put(c.t, pool, "small 20", 500+n)
@@ -61,7 +62,7 @@ func (c *lab03) change(n int) {
 }
 
 // check compares the pools and the snapshot with what was written.
-func (c *lab03) check() {
+func (c *filled) check() {
 	c.t.Helper()
 	c.eachPool(func(pool client.Pool, stored objects) { stored.check(c.t, pool) })
 	c.withPool(func(pool client.Pool) {
@@ -72,7 +73,7 @@ func (c *lab03) check() {
 }
 
 // recoverOSD stops an OSD, writes while it is down, and starts it from the binaries of a release.
-func (c *lab03) recoverOSD(name string, p programs, n int) {
+func (c *filled) recoverOSD(name string, p programs, n int) {
 	c.t.Helper()
 	must(c.t, c.Stop(c.t.Context(), name))
 	c.change(n)
@@ -81,15 +82,16 @@ func (c *lab03) recoverOSD(name string, p programs, n int) {
 	c.waitHealthy(0)
 }
 
-// TestRollingUpgrade03 upgrades a 0.3 cluster one daemon at a time, under load from an old and a new client. While the
-// releases are mixed, OSDs of each one recover from the other, and gateways of both serve the same buckets.
-func TestRollingUpgrade03(t *testing.T) {
-	begin(t)
-	old, now := v03.programs(t), current.programs(t)
-	oldNotes, newNotes, newGateway := v03.notes(t), current.notes(t), current.gateway(t)
-	c := start03(t, "3")
+// TestRollingUpgrade upgrades a released cluster one daemon at a time, under load from an old and a new client. While
+// the releases are mixed, OSDs of each one recover from the other, and gateways of both serve the same buckets.
+func TestRollingUpgrade(t *testing.T) { forEachSince(t, v03, testRollingUpgrade) }
+
+func testRollingUpgrade(t *testing.T, r release) {
+	old, now := r.programs(t), current.programs(t)
+	oldNotes, newNotes, newGateway := r.notes(t), current.notes(t), current.gateway(t)
+	c := startFilled(t, r, "3")
 	printed := c.output(old)
-	oldURL, _ := c.startGateway(v03.gateway(t))
+	oldURL, _ := c.startGateway(r.gateway(t))
 	newURL, _ := c.startGateway(newGateway)
 	c.checkBuckets("with old daemons", newURL)
 
@@ -120,12 +122,13 @@ func TestRollingUpgrade03(t *testing.T) {
 	c.checkBuckets("after the upgrade", newURL, "resume")
 }
 
-// TestKilled03 kills all daemons of a 0.3 cluster while one OSD has missed writes, and starts the current daemons on
+// TestKilled kills all daemons of a released cluster while one OSD has missed writes, and starts the current daemons on
 // their directories.
-func TestKilled03(t *testing.T) {
-	begin(t)
+func TestKilled(t *testing.T) { forEachSince(t, v03, testKilled) }
+
+func testKilled(t *testing.T, r release) {
 	now, gateway := current.programs(t), current.gateway(t)
-	c := start03(t, "1")
+	c := startFilled(t, r, "1")
 	must(t, c.Stop(t.Context(), "osd.3"))
 	c.change(2)
 	for _, name := range []string{"osd.0", "osd.1", "osd.2", "mon.a"} {
