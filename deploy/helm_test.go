@@ -179,3 +179,40 @@ func TestChartAsOptionalDependency(t *testing.T) {
 		}
 	}
 }
+
+// TestManualsHelmLines checks as much of kubernetes.md's blocks as Helm can without a cluster: it accepts their flags,
+// their values take effect, and the chart has the objects that they name.
+func TestManualsHelmLines(t *testing.T) {
+	page, err := os.ReadFile("../docs/operate/kubernetes.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	effects := map[string]string{
+		"image.repository=registry.example.com/zeph,image.tag=v1": "registry.example.com/zeph:v1",
+		"osd.replicas=5": "replicas: 5",
+		"image.tag=v2":   "zeph:v2",
+	}
+	lines := regexp.MustCompile(`(?m)^helm (\w+ (\S+) (\S+) .*--set (\S+).*)$`).FindAllStringSubmatch(string(page), -1)
+	if len(lines) != len(effects) || len(lines) != strings.Count(string(page), "\nhelm ") {
+		t.Errorf("the page's helm lines are not the %d that this test knows: %q", len(effects), lines)
+	}
+	for _, m := range lines {
+		out, err := helm(t, "template", m[2], filepath.Join("..", m[3]), "--set", m[4])
+		if want := effects[m[4]]; err != nil || want == "" || !strings.Contains(out, want) {
+			t.Errorf("%s: does not render %q: %v", m[0], want, err)
+		}
+		if out, err := exec.Command("helm", append(strings.Fields(m[1]), "--help")...).CombinedOutput(); err != nil {
+			t.Errorf("%s: %v: %s", m[0], err, out)
+		}
+	}
+
+	names := make(map[string]bool)
+	for _, o := range render(t, "zeph", "osd.replicas=3") {
+		names[o.Metadata.Name] = true
+	}
+	for _, m := range regexp.MustCompile(`(?:deploy/|job/|data-|pod )(zeph-[a-z][a-z0-9]*)`).FindAllSubmatch(page, -1) {
+		if !names[string(m[1])] {
+			t.Errorf("the page names %s, which the chart does not have", m[0])
+		}
+	}
+}

@@ -13,7 +13,18 @@ import (
 // notRun lists the blocks that no walk can run.
 var notRun = []struct{ page, part, reason string }{
 	{"README.md", "make test", "it would run itself; .ci/run runs it"},
+	{kubernetes, "helm install", "needs Kubernetes and a registry; " + rendersHelm},
+	{kubernetes, "alias zeph", "needs Kubernetes; make k8s-test uses the toolbox in the same way"},
+	{kubernetes, "osd.replicas=5", "needs Kubernetes; " + rendersHelm},
+	{kubernetes, "image.tag=v2", "needs Kubernetes; " + rendersHelm},
+	{kubernetes, "kubectl delete pvc", "needs Kubernetes; make k8s-test deletes the same claim and pod"},
+	{kubernetes, "kind: Pod", "needs Kubernetes; make k8s-test runs it from the page"},
 }
+
+const (
+	kubernetes  = "docs/operate/kubernetes.md"
+	rendersHelm = "TestManualsHelmLines in deploy renders it from the page, and make k8s-test runs an equivalent"
+)
 
 // maxNotRun keeps notRun an exception.
 const maxNotRun = 15

@@ -38,8 +38,12 @@ func (r *release) build(dir, platform string) (*program, error) {
 // buildOne builds one command of the module in a directory and returns the binary.
 func (r *release) buildOne(p *program, module, name string) ([]byte, error) {
 	path := filepath.Join(filepath.Dir(p.path), name)
+	args := []string{"build", "-C", module, "-buildvcs=false", "-ldflags=-s -w -X zeph/pkg/daemon.release=v" + r.version}
+	if r.trimpath {
+		args = append(args, "-trimpath")
+	}
 	_, err := command(r.ctx, []string{"CGO_ENABLED=0", "GOOS=" + p.os, "GOARCH=" + p.arch},
-		"go", "build", "-C", module, "-trimpath", "-buildvcs=false", "-ldflags=-s -w -X zeph/pkg/daemon.release=v"+r.version, "-o", path, "./cmd/"+name)
+		"go", append(args, "-o", path, "./cmd/"+name)...)
 	if err != nil {
 		return nil, err
 	}

@@ -29,10 +29,11 @@ func main() {
 	out := flag.String("o", "dist/release", "`directory` to write to; it is emptied first")
 	on := flag.String("platforms", platforms, "`platforms` to build for")
 	module := flag.String("module", "", "also write a copy of the tree as a module with this `path`, such as example.org/storage/zeph")
+	reproducible := flag.Bool("reproducible", true, "leave this directory's path out of the binaries; false reuses what go build has cached")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx, *out, strings.Split(*on, ","), *module); err != nil {
+	if err := run(&release{ctx: ctx, out: *out, trimpath: *reproducible}, strings.Split(*on, ","), *module); err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}
@@ -42,6 +43,7 @@ func main() {
 type release struct {
 	ctx      context.Context
 	out      string // output directory
+	trimpath bool   // build with -trimpath
 	version  string // without the tag's leading v
 	revision string
 	at       time.Time // commit time
@@ -50,8 +52,7 @@ type release struct {
 	sums     strings.Builder
 }
 
-func run(ctx context.Context, out string, platforms []string, module string) error {
-	r := &release{ctx: ctx, out: out}
+func run(r *release, platforms []string, module string) error {
 	if err := r.identify(); err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func run(ctx context.Context, out string, platforms []string, module string) err
 	if r.pages, err = collectManual(os.DirFS(".")); err != nil {
 		return err
 	}
-	if err := errors.Join(os.RemoveAll(out), os.MkdirAll(out, 0o755)); err != nil {
+	if err := errors.Join(os.RemoveAll(r.out), os.MkdirAll(r.out, 0o755)); err != nil {
 		return err
 	}
 	work, err := os.MkdirTemp("", "zeph-release-")
@@ -96,7 +97,7 @@ func run(ctx context.Context, out string, platforms []string, module string) err
 	if err := r.write("zeph-"+r.version+".cdx.json", list); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(out, "SHA256SUMS"), []byte(r.sums.String()), 0o644); err != nil || module == "" {
+	if err := os.WriteFile(filepath.Join(r.out, "SHA256SUMS"), []byte(r.sums.String()), 0o644); err != nil || module == "" {
 		return err
 	}
 	return r.copyModule(module)
