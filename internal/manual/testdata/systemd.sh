@@ -19,6 +19,7 @@ boot() {
 		exec systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --console=pipe \
 			--bind="$WALK" --bind-ro="$TESTDATA" --directory="$root" --boot -- --unit=multi-user.target
 	) >"$WALK/console" 2>&1 &
+	disown
 	trap 'halt $?' EXIT
 	await inside systemctl is-active multi-user.target
 	inside env -i HOME=/root PATH=/usr/sbin:/usr/bin WALK="$WALK" TESTDATA="$TESTDATA" \
