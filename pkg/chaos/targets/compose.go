@@ -35,7 +35,9 @@ type composeTarget struct {
 	opts Options
 
 	// result of the latest container inspection, which provides the addresses that clients dial
-	inspected atomic.Pointer[[]container]
+	inspected  atomic.Pointer[[]container]
+	recent     atomic.Pointer[inspection] // see recentContainers
+	generation atomic.Uint64              // increases when an inspection starts or the state changes, which makes recent obsolete
 
 	delays delayQueues // packet queues that implement the active delay faults
 
@@ -98,6 +100,7 @@ func (t *composeTarget) update(change func(*composeState)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	change(&t.state)
+	t.generation.Add(1)
 	return t.writeFile("compose.json", t.state)
 }
 
@@ -507,7 +510,7 @@ func (t *composeTarget) releaseAll(ctx context.Context) error {
 
 // Daemons returns the containers that run monitors and OSDs.
 func (t *composeTarget) Daemons(ctx context.Context) ([]Daemon, error) {
-	containers, err := t.inspect(ctx)
+	containers, err := t.recentContainers(ctx)
 	var all []Daemon
 	for _, c := range containers {
 		if c.daemon != "" {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"time"
 )
 
 // container holds the container engine's inspection output for one container.
@@ -72,8 +73,28 @@ func (c *container) dataDir() string {
 	return ""
 }
 
+// inspection is a result of inspect.
+type inspection struct {
+	containers []container
+	generation uint64 // see composeTarget.generation
+	ended      time.Time
+}
+
+// inspectionLife is how long a daemon that has exited by itself may still be listed as running.
+const inspectionLife = 2 * time.Second
+
+// recentContainers is like inspect, but reuses the newest result, because the target inspects the containers after each
+// of its own actions. Running the engine's commands for every poll would use more CPU than the cluster does.
+func (t *composeTarget) recentContainers(ctx context.Context) ([]container, error) {
+	if last := t.recent.Load(); last != nil && last.generation == t.generation.Load() && time.Since(last.ended) < inspectionLife {
+		return last.containers, nil
+	}
+	return t.inspect(ctx)
+}
+
 // inspect returns all containers of the project.
 func (t *composeTarget) inspect(ctx context.Context) ([]container, error) {
+	generation := t.generation.Add(1)
 	now := t.current()
 	list, err := t.docker(ctx, "ps", "-aq", "--no-trunc", "--filter", "label=com.docker.compose.project="+now.Project)
 	if err != nil {
@@ -95,6 +116,7 @@ func (t *composeTarget) inspect(ctx context.Context) ([]container, error) {
 		c.daemon = now.daemonOf(c.service)
 	}
 	t.inspected.Store(&all)
+	t.recent.Store(&inspection{all, generation, time.Now()})
 	return all, nil
 }
 

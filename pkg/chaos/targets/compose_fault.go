@@ -14,7 +14,7 @@ import (
 // Do injects a fault, either through the container engine or by acting directly on the container's process, packets or
 // volume from the host.
 func (t *composeTarget) Do(ctx context.Context, f Fault) error {
-	if _, err := t.inspect(ctx); err != nil {
+	if _, err := t.recentContainers(ctx); err != nil {
 		return err
 	}
 	c, err := t.containerOf(f.Daemon)
