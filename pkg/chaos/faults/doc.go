@@ -16,6 +16,8 @@
 //	steps.go, step_faults.go    steps; layout.go describes the cluster for their selectors
 //	random.go, random_*.go      random faults: when they occur, and what each kind does
 //	injector.go, operator.go    the two ways to change a cluster
+//	rot.go                      bit rot: which block to corrupt
+//	moved.go                    reading an OSD's count of moved bytes before a fault ends its process
 //	journal.go                  Journal
 //	support.go                  which scenarios a target can run on this machine
 //	hands.go                    individual steps on a running cluster
