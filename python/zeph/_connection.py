@@ -111,7 +111,7 @@ class Connection:
         entry, no_key = (keyrings.with_key(self.name, key), "") if key else keyrings.find(self.name)
         if entry is None and keyring:
             raise errors.Failed(no_key)
-        if entry is not None and entry is file.key:
+        if file.key:
             file.warn_if_exposed()
         sender = _sender(self.name, file.fsid, entry)
         tickets = Tickets(sender, functools.partial(keyrings.find, self.name) if entry and entry.ticket else None)

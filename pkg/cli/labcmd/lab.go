@@ -20,6 +20,7 @@ import (
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
+	"zeph/pkg/lab/running"
 )
 
 func labCommand(a *app.App) *cobra.Command {
@@ -126,6 +127,17 @@ func (f *labFlags) dirToStart() (string, error) {
 	return lab.DefaultDir()
 }
 
+// warnIfShadowed warns if commands would use ./zeph.yaml, such as a Compose cluster's, instead of the lab in dir.
+func warnIfShadowed(a *app.App, dir string) {
+	here, err := os.Stat("zeph.yaml")
+	if err != nil || os.Getenv("ZEPH_CLUSTER") != "" {
+		return
+	}
+	if own, err := os.Stat(running.ClusterFile(dir)); err != nil || !os.SameFile(here, own) {
+		a.Warn("commands in this directory use ./zeph.yaml, not this lab; remove that file, or set ZEPH_CLUSTER=%s", running.ClusterFile(dir))
+	}
+}
+
 func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 	var opts lab.Options
 	var settings []string
@@ -175,6 +187,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		if err := opts.Check(); err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
+		warnIfShadowed(a, opts.Dir)
 		opts.Note = flagsOfNewLab(cmd)
 		opts.Progress = a.Stderr
 		if a.Output == render.FormatTable {

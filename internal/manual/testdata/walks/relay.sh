@@ -36,6 +36,12 @@ says 'only for clients' zeph-osd run --mkfs --id 9 --data osd.9 --cluster outsid
 says 'only for clients' zeph-mon run --mkfs --name a --data mon.a --cluster outside.yaml
 says 'names the proxy' zeph relay
 
+# In ./zeph.yaml, the file takes precedence over a lab, which says so.
+cp outside.yaml zeph.yaml
+says 'proxy: socks5://' "$BIN/zeph" mon file
+says 'use ./zeph.yaml, not this lab' "$BIN/zeph" lab up
+rm zeph.yaml
+
 # A refresh keeps the proxy and the key.
 control=$(sed -n 's|^  a: {control: "tcp://\([^"]*\)".*|\1|p' outside.yaml)
 sed -i '/^  [bc]: /d' outside.yaml

@@ -3,6 +3,7 @@ package relay
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -12,6 +13,7 @@ import (
 
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
 	"zeph/pkg/world"
 )
 
@@ -20,6 +22,8 @@ const (
 	// relay's client gives up on one monitor and asks the next.
 	refreshTimeout = 3 * time.Second
 	reconnectPause = 500 * time.Millisecond
+	// deniedPause replaces reconnectPause if the relay's key is missing or rejected, because the monitors audit denials.
+	deniedPause = 15 * time.Second
 )
 
 // targets tracks the addresses that clients may connect to.
@@ -92,7 +96,11 @@ func (t *targets) follow(ctx context.Context, connect func(context.Context) (*cl
 		if ctx.Err() == nil {
 			failures.warn("cannot read the maps; only daemons that are already known are reachable", "err", err)
 		}
-		sleep(ctx, reconnectPause)
+		if client.WantsKey(err) || errors.Is(err, wire.NoAccess) {
+			sleep(ctx, deniedPause)
+		} else {
+			sleep(ctx, reconnectPause)
+		}
 	}
 }
 
