@@ -23,11 +23,7 @@ import (
 // name. A purged OSD leaves its directory behind too, so adopt waits for the monitors, and takes only a store that they
 // know.
 func (s *settings) adopt(ctx context.Context, cluster *world.Cluster, log *slog.Logger) error {
-	own, err := disk.ReadSuper(s.Data)
-	if err == nil && s.id < 0 && own.FSID == cluster.FSID {
-		return s.checkOwnStore(ctx, cluster, log, own)
-	}
-	if !errors.Is(err, disk.ErrNoStore) {
+	if _, err := disk.ReadSuper(s.Data); !errors.Is(err, disk.ErrNoStore) {
 		return nil // join uses the store, or reports what is wrong with it
 	}
 	parent := filepath.Dir(filepath.Clean(s.Data))
@@ -69,20 +65,52 @@ func (s *settings) adopt(ctx context.Context, cluster *world.Cluster, log *slog.
 	return nil
 }
 
-// checkOwnStore rejects the store in the data directory if its OSD has been purged. The OSD would wait forever for the
-// monitors to accept its key, and pass its health check meanwhile.
-func (s *settings) checkOwnStore(ctx context.Context, cluster *world.Cluster, log *slog.Logger, own disk.Identity) error {
-	c, err := s.connectToAdopt(ctx, cluster, log, s.Data)
-	if err != nil {
-		return err
+// errUnknownStore stops an OSD whose own directory belongs to a purged OSD. It would wait forever for the monitors to
+// accept its key, and pass its health check meanwhile.
+var errUnknownStore = errors.New("the cluster no longer has this store: if its OSD was purged or destroyed, remove this container or move the directory away")
+
+// ownStoreWait is how long an OSD delays its start for checkOwnStore. Without a quorum it then starts anyway, so that
+// it responds to zeph-osd check and export-maps.
+const ownStoreWait = 5 * time.Second
+
+// checkOwnStore calls stop if the monitors do not know the store that is already in the data directory. If they are
+// slow to reply, it continues in the background until ctx is done.
+func (s *settings) checkOwnStore(ctx context.Context, cluster *world.Cluster, log *slog.Logger, stop func(error)) {
+	own, err := disk.ReadSuper(s.Data)
+	if err != nil || s.id >= 0 || own.FSID != cluster.FSID {
+		return
 	}
-	defer c.Close()
-	if known, err := isKnown(ctx, c, own); err != nil || known {
-		return err
+	before, done := *s, make(chan struct{}) // a copy, because the starting OSD changes its settings
+	ask := func() (bool, error) {
+		c, err := before.connectToAdopt(ctx, cluster, log, before.Data)
+		if err != nil {
+			return false, err
+		}
+		defer c.Close()
+		return isKnown(ctx, c, own)
 	}
-	return fmt.Errorf("--adopt: %s holds a store of %v that the cluster no longer has: if the OSD was purged or destroyed, remove this container or move the directory away",
-		s.Data, own.OSD)
+	go func() {
+		defer close(done)
+		known, err := ask()
+		for ; err != nil && !isRejected(err); known, err = ask() {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(enrollPause):
+			}
+		}
+		if !known {
+			stop(errors.Join(fmt.Errorf("--adopt: %v in %s: %w", own.OSD, before.Data, errUnknownStore), err))
+		}
+	}()
+	select {
+	case <-done:
+	case <-time.After(ownStoreWait):
+	}
 }
+
+// isRejected reports whether the monitors have rejected a client's key, or its lack of one.
+func isRejected(err error) bool { return errors.Is(err, wire.NoAccess) || errors.Is(err, wire.Denied) }
 
 // connectToAdopt connects to the monitors. If they require a key and there is none for client.bootstrap-osd, it tries
 // the keys of the OSDs in dirs.
@@ -90,7 +118,7 @@ func (s *settings) connectToAdopt(ctx context.Context, cluster *world.Cluster, l
 	log.Info("asking the monitors which stores they know", "cluster", s.Cluster)
 	c, err := s.connect(ctx, cluster)
 	for _, dir := range dirs {
-		if !errors.Is(err, wire.NoAccess) && !errors.Is(err, wire.Denied) {
+		if !isRejected(err) {
 			break
 		}
 		other := s.Common

@@ -97,6 +97,21 @@ func TestAdopt(t *testing.T) {
 	if c := runs("a", ""); !strings.Contains(c.log.String(), "the cluster no longer has") {
 		t.Errorf("a purged OSD's own container: %s", c.log)
 	}
+	// Without a quorum, that container starts, and exits once the monitors are back.
+	must(l.Stop(ctx, "mon.a"))
+	purged = start("a")
+	for {
+		out, code := zephOSD(t, "check", "--data", filepath.Join(volume, "a"), "--cluster", cluster)
+		if code == 0 {
+			break
+		} else if lab.Sleep(ctx, 100*time.Millisecond) != nil {
+			t.Fatalf("check: %s\n%s", out, purged.log)
+		}
+	}
+	must(l.Start(ctx, "mon.a"))
+	if purged.awaitReady() != "" || !strings.Contains(purged.log.String(), "the cluster no longer has") {
+		t.Errorf("a purged OSD's own container, started without monitors: %s", purged.log)
+	}
 	live = runs("d", "osd.3")
 
 	// A new store gets the purged id, and its container is replaced before the OSD's first boot.

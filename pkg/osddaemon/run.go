@@ -56,7 +56,7 @@ OSDs untouched, and exits with an error if its own directory is one of them.`,
 }
 
 // run runs the OSD until ctx is done or something fails.
-func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
+func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
 	serves := daemon.ReportStart()
 	daemon.AddHeapHeadroom()
 	daemon.LimitHeapGrowth()
@@ -65,6 +65,16 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 	if s.adopts {
+		var stop context.CancelCauseFunc
+		ctx, stop = context.WithCancelCause(ctx)
+		defer func() {
+			if stop(nil); errors.Is(context.Cause(ctx), errUnknownStore) {
+				err = context.Cause(ctx)
+			}
+		}()
+		if s.checkOwnStore(ctx, cluster, s.Logger(stderr), stop); ctx.Err() != nil {
+			return nil
+		}
 		if s.siblings, err = lockSiblings(ctx, s.Data); err != nil {
 			return err
 		}
