@@ -1,5 +1,6 @@
-# Docker Compose from a fresh clone: version 1.29 with the legacy builder, and beside it a current one with BuildKit.
+# Docker Compose from a fresh clone: version 1.29 with both builders, and beside it a current version.
 # needs: dockerd:docker.io docker-compose:docker-compose socat:socat script:bsdutils prometheus:prometheus curl:curl
+# needs: $ZEPH_TEST_COMPOSE
 # limit: 30m
 . "$TESTDATA/containers.sh"
 installed
@@ -65,6 +66,9 @@ for command in 'get demo/a -' 'get demo/readme -' 'pool export demo -'; do
 	grep 'exec -T' ~/copy
 done
 fails docker-compose exec client zeph put demo/b - <~/file
+fails docker-compose exec h1-osd-0 zeph-osd export-maps >~/copy
+docker-compose exec -T h1-osd-0 zeph-osd export-maps >~/osd.0.maps # as in recover.md
+test -s ~/osd.0.maps
 
 echo ZEPH_EXTRA=2 >>.env
 docker-compose up -d
@@ -74,12 +78,13 @@ for id in $(docker-compose ps -q osd-extra); do
 	if docker logs "$id" 2>&1 | grep -q 'ready osd.6'; then container=$id; fi
 done
 block docs/operate/install.md 'zeph osd purge 6' CONTAINER "$container"
-printed '| ready osd.6'
+printed osd-extra_ 'ready osd.6'
 
 # The upgrade replaces the remaining extra container, which must take over osd.7 instead of the purged osd.6.
 old=$(scripts/image-version.sh)
 git -C ~/upstream commit -q --allow-empty -m 'the next version'
-block docs/operate/upgrade.md 'git pull'
+DOCKER_BUILDKIT=1 block docs/operate/upgrade.md 'git pull'
+printed 'exporting to image'
 test "$(scripts/image-version.sh)" != "$old"
 await runs 7
 says 'osd.7' docker-compose exec -T osd-extra zeph-osd check
@@ -92,11 +97,7 @@ block docs/operate/install.md 'zeph-mon recover'
 await runs 7
 stored demo
 
-if [ -z "${ZEPH_TEST_COMPOSE:-}" ]; then
-	echo 'not tested with a current Compose: ZEPH_TEST_COMPOSE is not set'
-	test -z "${CI:-}"
-	exit
-fi
+# A second project, which requires authentication, with the current Compose.
 git clone -q ~/upstream ~/second
 cd ~/second
 cat >.env <<END
@@ -106,11 +107,8 @@ ZEPH_RELAY_PORT=7181
 ZEPH_PUBLIC_NETWORK=10.78.1.0/24
 ZEPH_CLUSTER_NETWORK=10.78.2.0/24
 END
-ln -s "$ZEPH_TEST_COMPOSE/docker-compose" ~/bin
+ln -s "$ZEPH_TEST_COMPOSE" ~/bin/docker-compose
 hash -r
-mkdir -p ~/.docker
-echo "{\"cliPluginsExtraDirs\": [\"$ZEPH_TEST_COMPOSE\"]}" >~/.docker/config.json
-unset DOCKER_BUILDKIT
 docker image rm -f zeph:latest
 block docs/operate/install.md 'relay config --with-key'
 fails grep -iE 'pull(ing|ed)' "$OUTPUT"
