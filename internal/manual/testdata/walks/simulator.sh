@@ -26,6 +26,6 @@ fails zeph sim run --seed 1 --scenario quarrel.yaml
 cd "$CHECKOUT"
 ctrl_c 'zeph sim play' 'says "<html" curl -fsS "$(grep -o -m 1 "http://[^ ]*" "$OUTPUT")"'
 block docs/experiment/simulator.md 'zeph sim play'
-says rack-loss grep -o rack-loss run.html
+grep -q 'id="recording".*a rack loses power' run.html
 test "$(head -c 4 dist/page/play.wasm | tail -c 3)" = asm
 test -s dist/page/index.html

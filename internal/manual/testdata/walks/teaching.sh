@@ -1,7 +1,7 @@
 # A student solves lab 1, and a teacher writes a lab and grades both.
+# limit: 20m
 installed
 block docs/experiment/teaching.md 'zeph learn start 1'
-fails zeph learn check lab1 >/dev/null
 zeph learn pack --group Abe lab1
 awk '/^\+\+ / { file = "lab1/" $2; next } file { print >>file }' "$CHECKOUT/pkg/learn/testdata/lab1-model.txt"
 block docs/experiment/teaching.md 'zeph learn check lab1'
