@@ -134,6 +134,7 @@ pkg/cli/cephcmd      io    cli/clustercmd                                    cob
 pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon,cli/internal/kube,cli/internal/durabilitycmd  cobra
 internal/testenv     io    -                                                 -
 internal/idp         io    internal/testenv                                  -
+internal/manual      io    -                                                 -
 internal/smalldisk   io    -                                                 -
 internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
