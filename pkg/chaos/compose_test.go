@@ -18,8 +18,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestCompose injects every fault into containers under client load. Afterwards, another process undoes the faults that
-// are still active.
+// TestCompose injects the faults that TestScripts does not into containers under client load. Afterwards, another
+// process undoes the faults that are still active.
 func TestCompose(t *testing.T) {
 	testenv.Long(t, "starts containers")
 	needsCompose(t)
@@ -37,16 +37,14 @@ func TestCompose(t *testing.T) {
 cluster: {mons: 3, osds: 4, pg_num: 8}
 workload: {writers: 3, readers: 2, objects: 12, think: 20ms}
 steps:
-  - {at: 2s, do: kill, osd: 0, until: osd.0 not up}
-  - {after: 1s, do: wait}
-  - {when: all pgs clean, within: 2m, do: cut, osd: 1, way: out, until: osd.1 not up}
+  - {at: 2s, do: cut, osd: 1, way: out, until: osd.1 not up}
   - {after: 2s, do: wait}
   - {when: all pgs clean, within: 2m, do: refuse, osd: 2, until: osd.2 not up}
   - {after: 2s, do: wait}
   - {when: all pgs clean, within: 2m, do: stick, osd: 3, until: osd.3 not up}
   - {after: 2s, do: wait}
-  - {when: all pgs clean, within: 2m, do: add, count: 1}
-  - {when: osd.4 up, within: 2m, do: wait}
+  - {when: all pgs clean, within: 2m, do: add, count: 2}
+  - {when: osd.5 up, within: 2m, do: wait}
 seconds: 10
 `)
 }
@@ -57,6 +55,12 @@ type abandonedTarget struct {
 	targets.Containers
 	opts targets.Options
 	t    *testing.T
+}
+
+func (l abandonedTarget) AddTogether(ctx context.Context, host string, count int) ([]string, error) {
+	return l.Target.(interface {
+		AddTogether(context.Context, string, int) ([]string, error)
+	}).AddTogether(ctx, host, count)
 }
 
 func (l abandonedTarget) Down(context.Context) error {
@@ -75,7 +79,7 @@ func (l abandonedTarget) Down(context.Context) error {
 	must(other.Mend(ctx))
 	daemons, err := other.Daemons(ctx)
 	must(err)
-	if len(daemons) != 3+4+1 || daemons[7].Name != "osd.4" || daemons[0].Name != "mon.a" {
+	if len(daemons) != 3+4+2 || daemons[7].Name != "osd.4" || daemons[0].Name != "mon.a" {
 		l.t.Errorf("daemons: %+v", daemons)
 	}
 	for _, d := range daemons {

@@ -201,12 +201,23 @@ func (st *stepper) check(ctx context.Context, s *scenario.Step, _ *scenario.Layo
 	return nil, err
 }
 
-// addOSDs adds OSDs in parallel if the target supports it. Adding them one at a time would trigger another round of
-// peering for each.
+// batchAdder is a target that cannot run several calls of Add in parallel.
+type batchAdder interface {
+	AddTogether(ctx context.Context, host string, count int) (names []string, err error)
+}
+
+// addOSDs adds OSDs in parallel. Adding them one at a time would trigger another round of peering for each.
 func (st *stepper) addOSDs(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
 	host := ""
 	for _, t := range s.Selectors() {
 		host = fmt.Sprint("h", t.N)
+	}
+	if t, ok := st.target.(batchAdder); ok {
+		names, err := t.AddTogether(ctx, host, s.Count)
+		for _, name := range names {
+			st.journal.Log("%s has joined", name)
+		}
+		return nil, err
 	}
 	return nil, targets.InParallel(make([]struct{}, s.Count), func(struct{}) error {
 		name, err := st.target.Add(ctx, host)

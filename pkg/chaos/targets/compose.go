@@ -316,43 +316,57 @@ const pollInterval = 100 * time.Millisecond
 
 // Add adds an OSD by starting a copy of the osd-extra Compose service. The monitors assign the new OSD's ID.
 func (t *composeTarget) Add(ctx context.Context, host string) (string, error) {
-	t.networkMu.Lock()
-	defer t.networkMu.Unlock()
-	now := t.current()
-	service := fmt.Sprint("extra-", len(now.Extra))
-	if err := t.setDaemon(service, ""); err != nil { // the OSD's id is not known yet
+	names, err := t.AddTogether(ctx, host, 1)
+	if len(names) == 0 {
 		return "", err
 	}
-	var file composeFile
-	if err := t.readFile("docker-compose.json", &file); err != nil {
-		return "", err
-	}
-	file.addExtra(service, now.location(host))
-	if err := t.writeFile("docker-compose.json", file); err != nil {
-		return "", err
-	}
-	if err := t.startService(ctx, service); err != nil {
-		return "", err
-	}
-	name, err := t.awaitName(ctx, service)
-	if err != nil {
-		return "", err
-	}
-	if err := t.setDaemon(service, name); err != nil {
-		return "", err
-	}
-	return name, t.applyCuts(ctx)
+	return names[0], err
 }
 
-// startService creates a service's container, or replaces it if the service definition has changed. Cancelling ctx does
-// not interrupt this, because that could leave the service with a half-created container.
-func (t *composeTarget) startService(ctx context.Context, service string) error {
+// AddTogether is like Add for several OSDs, which it starts with one run of docker-compose.
+func (t *composeTarget) AddTogether(ctx context.Context, host string, count int) (names []string, err error) {
+	t.networkMu.Lock()
+	defer t.networkMu.Unlock()
+	var file composeFile
+	if err := t.readFile("docker-compose.json", &file); err != nil {
+		return nil, err
+	}
+	now, services := t.current(), make([]string, count)
+	for i := range services {
+		services[i] = fmt.Sprint("extra-", len(now.Extra)+i)
+		if err := t.setDaemon(services[i], ""); err != nil { // the OSD's id is not known yet
+			return nil, err
+		}
+		file.addExtra(services[i], now.location(host))
+	}
+	if err := t.writeFile("docker-compose.json", file); err != nil {
+		return nil, err
+	}
+	if err := t.startService(ctx, services...); err != nil {
+		return nil, err
+	}
+	for _, service := range services {
+		name, err := t.awaitName(ctx, service)
+		if err == nil {
+			err = t.setDaemon(service, name)
+		}
+		if err != nil {
+			return names, err
+		}
+		names = append(names, name)
+	}
+	return names, t.applyCuts(ctx)
+}
+
+// startService creates the services' containers, or replaces those whose definition has changed. Cancelling ctx does
+// not interrupt this, because that could leave a service with a half-created container.
+func (t *composeTarget) startService(ctx context.Context, services ...string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ReadyTimeout)
 	defer cancel()
-	_, err := t.compose(ctx, "up", "-d", "--no-deps", service)
+	_, err := t.compose(ctx, append([]string{"up", "-d", "--no-deps"}, services...)...)
 	return err
 }
 
@@ -391,10 +405,12 @@ func (t *composeTarget) awaitName(ctx context.Context, service string) (string, 
 	ctx, cancel := context.WithTimeout(ctx, ReadyTimeout)
 	defer cancel()
 	for {
-		if _, err := t.inspect(ctx); err != nil {
-			return "", err
-		}
 		c, err := t.serviceContainer(service)
+		if err != nil { // the last inspection predates the container
+			if _, err = t.inspect(ctx); err == nil {
+				c, err = t.serviceContainer(service)
+			}
+		}
 		if err != nil {
 			return "", err
 		}
