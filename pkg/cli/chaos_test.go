@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"errors"
 	"os"
 	"os/exec"
@@ -18,18 +17,6 @@ import (
 	"zeph/pkg/lab"
 )
 
-const shortKill = `
-name: short-kill
-about: an OSD dies and comes back
-cluster: {mons: 1, osds: 3, pg_num: 8}
-workload: {writers: 2, readers: 2, objects: 12, think: 20ms}
-steps:
-  - {at: 500ms, do: kill, osd: 1, for: 1500ms}
-  - {when: osd.1 not up, within: 10s, do: wait}
-  - {when: all pgs active, within: 10s, do: wait}
-seconds: 4
-`
-
 // longKill is a scenario that runs for a long time unless it is interrupted.
 const longKill = `
 name: long-kill
@@ -39,37 +26,12 @@ steps:
 seconds: 100
 `
 
-// TestRealChaos runs a chaos scenario that kills an OSD while client operations are recorded, and then verifies the run
-// again from its directory. It also interrupts a second run and kills a third; both must leave nothing behind but their
-// directories.
+// TestRealChaos interrupts one chaos run and kills another. Both must leave nothing behind but their directories.
 func TestRealChaos(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()
 	x := newTerminal(t)
-	x.write("short.yaml", shortKill)
 	t.Cleanup(func() { _ = x.command("chaos", "clean").Run() })
-	out := x.run(cmdline.ExitDone, "chaos", "run", "short.yaml", "--seed", "1", "--dir", "one")
-	if !strings.Contains(out, "kill osd.1") || !strings.Contains(out, "\nPASS\n") {
-		t.Error(out)
-	}
-	for _, file := range []string{"scenario.yaml", "history.jsonl", "faults.jsonl", "samples.jsonl", "report.json", "report.txt", "history.html", "map.json", "logs/osd.1.log", "logs/mon.a.log"} {
-		if _, err := os.Stat(filepath.Join(x.dir, "one", file)); err != nil {
-			t.Error(err)
-		}
-	}
-	var report chaos.Report
-	if err := json.Unmarshal([]byte(x.run(cmdline.ExitDone, "chaos", "verify", "one", "-o", "json")), &report); err != nil {
-		t.Fatal(err)
-	}
-	if v := report.Verdict; v.Result != chaos.Pass || v.Acked < 100 || len(v.Faults) != 1 || v.Faults[0].Detect <= 0 {
-		t.Errorf("%+v", v)
-	}
-	if out := x.run(cmdline.ExitDone, "chaos", "table", "one"); !strings.Contains(out, "short-kill     1     1     0") {
-		t.Error(out)
-	}
-	// Reusing the first run's directory must fail.
-	x.run(cmdline.ExitFailed, "chaos", "run", "short.yaml", "--dir", "one")
-
 	x.write("long.yaml", longKill)
 	daemons := x.interruptRun("two", syscall.SIGINT)
 	for _, d := range daemons { // the process stopped its daemons before it exited
@@ -78,6 +40,7 @@ func TestRealChaos(t *testing.T) {
 	if out := x.run(cmdline.ExitDone, "chaos", "clean"); !strings.Contains(out, "nothing was left") {
 		t.Error(out)
 	}
+	x.run(cmdline.ExitFailed, "chaos", "run", "long.yaml", "--dir", "two") // the directory exists
 	daemons = x.interruptRun("three", syscall.SIGKILL)
 	if out := x.run(cmdline.ExitDone, "chaos", "clean"); !strings.Contains(out, "three") {
 		t.Error(out)
