@@ -1,0 +1,25 @@
+# Chaos runs on a lab and on containers. TestScripts in pkg/chaos runs every script.
+# needs: make:make iptables:iptables dockerd:docker.io docker-compose:docker-compose
+# limit: 25m
+
+# patiently COMMAND... repeats a chaos run that has only missed a deadline, as it may on a busy machine.
+patiently() {
+	local out
+	out=$(mktemp)
+	for _ in 1 2 3; do
+		if "$@" | tee "$out"; then return; fi
+		fails grep -E '^✗ (linearizable|lost|returned|read back|copies)' "$out"
+		if [[ $* == *run1 ]]; then rm -r run1; fi
+	done
+	return 1
+}
+
+PATH=$BIN:$PATH
+ctrl_c 'make chaos' 'grep -s say chaos-*/add-ten-osds-1/faults.jsonl'
+block docs/experiment/chaos.md 'zeph chaos ls' 'zeph chaos run' 'patiently zeph chaos run' scripts/ 'patiently scripts/'
+printed bit-rot-hunt 'kill-two-of-three on lab, seed 4' 'nothing was left' 'kill-osd on lab' 'add-ten-osds, seed 1: interrupted'
+grep -E '^kill-two-of-three +1 +1 +0 ' "$OUTPUT"
+fails grep -s '^zeph-' /proc/[0-9]*/comm
+
+block docs/experiment/chaos.md 'make build image-tar' 'sudo ' 'patiently '
+printed 'kill-two-of-three on compose' 'zeph:latest is sha256:' PASS
