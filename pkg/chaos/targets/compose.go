@@ -38,6 +38,7 @@ type composeTarget struct {
 	inspected  atomic.Pointer[[]container]
 	recent     atomic.Pointer[inspection] // see recentContainers
 	generation atomic.Uint64              // increases when an inspection starts or the state changes, which makes recent obsolete
+	starting   atomic.Int32               // number of containers being started, whose daemons serve before the engine's command returns
 
 	delays delayQueues // packet queues that implement the active delay faults
 
@@ -366,6 +367,7 @@ func (t *composeTarget) startService(ctx context.Context, services ...string) er
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ReadyTimeout)
 	defer cancel()
+	defer t.noteStart()()
 	_, err := t.compose(ctx, append([]string{"up", "-d", "--no-deps"}, services...)...)
 	return err
 }

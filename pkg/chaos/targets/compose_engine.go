@@ -86,10 +86,20 @@ const inspectionLife = 2 * time.Second
 // recentContainers is like inspect, but reuses the newest result, because the target inspects the containers after each
 // of its own actions. Running the engine's commands for every poll would use more CPU than the cluster does.
 func (t *composeTarget) recentContainers(ctx context.Context) ([]container, error) {
-	if last := t.recent.Load(); last != nil && last.generation == t.generation.Load() && time.Since(last.ended) < inspectionLife {
+	last := t.recent.Load()
+	if last != nil && t.starting.Load() == 0 && last.generation == t.generation.Load() && time.Since(last.ended) < inspectionLife {
 		return last.containers, nil
 	}
 	return t.inspect(ctx)
+}
+
+// noteStart keeps recentContainers from reusing an inspection until the returned function is called.
+func (t *composeTarget) noteStart() (done func()) {
+	t.starting.Add(1)
+	return func() {
+		t.generation.Add(1)
+		t.starting.Add(-1)
+	}
 }
 
 // inspect returns all containers of the project.

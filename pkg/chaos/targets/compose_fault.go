@@ -147,7 +147,9 @@ func (t *composeTarget) recreate(ctx context.Context, c container, capacity uint
 
 // startContainer starts a container and waits until its daemon responds. The container's addresses and pid may change.
 func (t *composeTarget) startContainer(ctx context.Context, c container) error {
-	if _, err := t.docker(ctx, "start", c.ID); err != nil {
+	started := t.noteStart()
+	_, err := t.docker(ctx, "start", c.ID)
+	if started(); err != nil {
 		return err
 	}
 	if err := t.updateAddresses(ctx); err != nil {
