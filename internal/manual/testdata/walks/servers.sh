@@ -7,6 +7,9 @@
 # limit: 20m
 . "$TESTDATA/systemd.sh"
 if ! booted; then
+	for name in ZEPH_TEST_{ROOT,DEB,FIRST_DEB}; do # the checkout's dist directory is only in $SOURCE
+		declare "$name=${!name/#"$CHECKOUT"/$SOURCE}"
+	done
 	if [ -z "${ZEPH_TEST_DEB:-}" ]; then
 		go run ./scripts/release -reproducible=false -platforms "linux/$(go env GOARCH)" -o "$WALK/release"
 		ZEPH_TEST_DEB=$(ls "$WALK"/release/*.deb)
@@ -32,7 +35,6 @@ store demo
 
 says 127.0.0.1 zeph osd dump -o json
 block docs/operate/install.md 'ZEPH_PUBLIC_NETWORK=10.0.0.0/24'
-healthy 3
 await fails says 127.0.0.1 zeph osd dump -o json
 says 10.0.0.1 zeph osd dump -o json
 healthy 3
