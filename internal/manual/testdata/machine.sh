@@ -19,9 +19,11 @@ mount --bind -o ro "$CHECKOUT" "$SOURCE"
 for dir in /etc /usr /var /srv "$CHECKOUT"; do
 	layer=$(mktemp -d "$WALK/layer.XXXX")
 	mkdir "$layer/upper" "$layer/work"
+	if [ "$dir" = "$CHECKOUT" ]; then # whiteouts hide these directories at once, however large they are
+		for built in bin dist; do mknod "$layer/upper/$built" c 0 0; done
+	fi
 	mount -t overlay overlay -o "lowerdir=$dir,upperdir=$layer/upper,workdir=$layer/work" "$dir"
 done
-rm -rf "$CHECKOUT/bin" "$CHECKOUT/dist"
 mount -t tmpfs -o mode=755 run /run
 ip link set lo up
 echo h1 >/proc/sys/kernel/hostname
