@@ -117,7 +117,7 @@ services:
     <<: *osd
     command: [zeph-osd, run, --mkfs, --adopt]
     scale: ${ZEPH_EXTRA:-0}
-    environment: {<<: *osd-env, ZEPH_DATA: /data/%h}
+    environment: {<<: *osd-env, ZEPH_DATA: /data/%h, ZEPH_MIN_ID: 6} # ids 0 to 5 belong to the services above
     volumes: ["cluster:/cluster:ro", "osd-extra:/data"]
 
   # Prints the cluster log, for docker-compose logs client. Run commands here with docker-compose exec client zeph …

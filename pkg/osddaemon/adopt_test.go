@@ -61,8 +61,9 @@ func TestAdopt(t *testing.T) {
 	defer admin.Close()
 
 	cluster := l.ClusterFile()
-	start := func(name string) container {
+	start := func(name string, flags ...string) container {
 		cmd := exec.CommandContext(ctx, built, "run", "--mkfs", "--adopt", "--data", filepath.Join(volume, name), "--cluster", cluster, "--capacity", "1G")
+		cmd.Args = append(cmd.Args, flags...)
 		c := container{log: new(output), exited: make(chan struct{})}
 		cmd.Stdout, cmd.Stderr, cmd.Env = c.log, c.log, []string{}
 		must(cmd.Start())
@@ -129,6 +130,13 @@ func TestAdopt(t *testing.T) {
 	g, h := start("g"), start("h")
 	if got := g.awaitReady() + h.awaitReady(); got != "osd.1osd.3" && got != "osd.3osd.1" {
 		t.Errorf("two containers run %q:\n%s\n%s", got, g.log, h.log)
+	}
+
+	// New containers leave the lower ids to OSDs that have not started yet.
+	cluster = l.ClusterFile()
+	i, j := start("i", "--min-id", "6"), start("j", "--min-id", "6")
+	if got := i.awaitReady() + j.awaitReady(); got != "osd.6osd.7" && got != "osd.7osd.6" {
+		t.Errorf("two new containers run %q:\n%s\n%s", got, i.log, j.log)
 	}
 	for _, name := range []string{"a", "b"} {
 		if _, err := disk.ReadSuper(filepath.Join(volume, name)); err != nil {

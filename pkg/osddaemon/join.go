@@ -112,7 +112,20 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	if s.store, err = s.reserveStore(); err != nil {
 		return err
 	}
-	answer, err := c.MonCommand(ctx, "osd new", client.Args{"store": s.store.String()})
+	args := client.Args{"store": s.store.String()}
+	if s.minID > 0 {
+		m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+		if err != nil {
+			return fmt.Errorf("ask the monitors for an id: %w", err)
+		}
+		if id := freeID(m, osdmap.OSDID(s.minID)); id != freeID(m, 0) { // the monitors pick the lowest free id
+			args["id"] = id.String()
+		}
+	}
+	answer, err := c.MonCommand(ctx, "osd new", args)
+	if errors.Is(err, client.ErrExists) && args["id"] != "" { // an interrupted attempt has reserved another id
+		answer, err = c.MonCommand(ctx, "osd new", client.Args{"store": s.store.String()})
+	}
 	if err != nil {
 		return fmt.Errorf("ask the monitors for an id: %w", err)
 	}
@@ -122,4 +135,12 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	}
 	s.id = int32(given.ID)
 	return nil
+}
+
+// freeID returns the lowest unused OSD id that is not below from.
+func freeID(m *osdmap.Map, from osdmap.OSDID) osdmap.OSDID {
+	for m.Exists(from) {
+		from++
+	}
+	return from
 }

@@ -43,6 +43,9 @@ OSDs untouched, and exits with an error if its own directory is one of them.`,
 			for _, v := range daemon.Settings(cmd.Flags()) {
 				s.started = append(s.started, osd.ShownSetting(v))
 			}
+			if s.minID < 0 || s.minID >= osdmap.MaxOSDs {
+				return daemon.Usage(fmt.Errorf("--min-id %d: expected 0 to %d", s.minID, osdmap.MaxOSDs-1))
+			}
 			if err := s.complete(); err != nil {
 				return err
 			}
@@ -51,6 +54,7 @@ OSDs untouched, and exits with an error if its own directory is one of them.`,
 	}
 	s.flags(cmd.Flags())
 	cmd.Flags().BoolVar(&s.make, "mkfs", false, "create the store first if there is none")
+	cmd.Flags().Int32Var(&s.minID, "min-id", 0, "the lowest `id` to request for a new store, which leaves lower ids to OSDs with --id")
 	cmd.Flags().BoolVar(&s.adopts, "adopt", false, "if there is no store, take over an unused one from a sibling directory")
 	return cmd
 }

@@ -32,7 +32,7 @@ const crushNameText = "letters, digits, '-', '_' and '.'"
 // settings holds an OSD's configuration.
 type settings struct {
 	daemon.Common
-	id                      int32
+	id, minID               int32
 	make, adopts            bool
 	publicAddr, clusterAddr string
 	publicNet, clusterNet   string

@@ -75,7 +75,7 @@ func (f *composeFile) add(name string, like, changed service, env map[string]any
 // addExtra adds a service for one OSD whose id is assigned by the monitors. place is the OSD's CRUSH location; if it is
 // empty, the OSD gets a CRUSH host of its own.
 func (f *composeFile) addExtra(name, place string) {
-	env := map[string]any{}
+	env := map[string]any{"ZEPH_MIN_ID": 0} // the scenario's own OSDs have joined by now
 	if place != "" {
 		env["ZEPH_CRUSH_LOCATION"] = place
 	}

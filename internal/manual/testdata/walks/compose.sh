@@ -103,6 +103,7 @@ cd ~/second
 cat >.env <<END
 COMPOSE_PROFILES=relay
 ZEPH_AUTH=cephx
+ZEPH_EXTRA=1
 ZEPH_RELAY_PORT=7181
 ZEPH_PUBLIC_NETWORK=10.78.1.0/24
 ZEPH_CLUSTER_NETWORK=10.78.2.0/24
@@ -113,13 +114,13 @@ docker image rm -f zeph:latest
 block docs/operate/install.md 'relay config --with-key'
 fails grep -iE 'pull(ing|ed)' "$OUTPUT"
 zeph pool create demo --pg-num 8
-await runs 6
+await runs 7
 outside 7181
 docker-compose exec -T relay zeph relay config >~/keyless.yaml
 says 'demands a key' zeph --cluster ~/keyless.yaml status
 git -C ~/upstream commit -q --allow-empty -m 'the third version'
 block docs/operate/upgrade.md 'git pull'
-await runs 6
+await runs 7
 stored demo
 cd ~/zeph
 zeph cat demo/a | cmp - ~/file
