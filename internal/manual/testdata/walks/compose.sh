@@ -87,7 +87,7 @@ DOCKER_BUILDKIT=1 block docs/operate/upgrade.md 'git pull'
 printed 'exporting to image'
 test "$(scripts/image-version.sh)" != "$old"
 await runs 7
-says 'osd.7' docker-compose exec -T osd-extra zeph-osd check
+says osd.7 docker exec "$(docker-compose ps -q osd-extra)" zeph-osd check
 says "$(git rev-parse --short=12 HEAD)" docker-compose exec -T relay zeph version
 stored demo
 
