@@ -4,7 +4,7 @@ trap '((BASH_SUBSHELL)) || echo "FAILED: $BASH_COMMAND, at line $LINENO ${BASH_L
 trap 'test -z "$TYPING" || tail -n 60 "$OUTPUT" >&8' EXIT
 shopt -s expand_aliases
 exec 8>&2
-OUTPUT=$WALK/output TYPING= CTRL_C=()
+OUTPUT=$WALK/output TYPING= AT_LINE=() ACTION=()
 
 # installed puts Zeph's binaries on the PATH, and leaves the checkout for the home directory.
 installed() { PATH=$BIN:$PATH && cd; }
@@ -26,25 +26,28 @@ text() {
 block() {
 	TYPING=$(text "$@")
 	printf '\n[%d s] %s\n%s\n' $SECONDS "$1" "$TYPING" >&8
-	for N in "${!CTRL_C[@]}"; do
-		[[ $'\n'$TYPING == *$'\n'"${CTRL_C[N]%%$'\n'*}"* ]] || { echo "ctrl_c: no such line" >&2 && return 1; }
-		TYPING=$'\n'$TYPING
-		TYPING=${TYPING/$'\n'"${CTRL_C[N]%%$'\n'*}"/$'\n'"interrupt $N ${CTRL_C[N]%%$'\n'*}"}
+	TYPING=$'\n'$TYPING
+	for N in "${!AT_LINE[@]}"; do
+		[[ $TYPING == *$'\n'"${AT_LINE[N]}"* ]] || { echo "no line starts with ${AT_LINE[N]}" >&2 && return 1; }
+		TYPING=${TYPING/$'\n'"${AT_LINE[N]}"/$'\n'"${ACTION[N]}${AT_LINE[N]}"}
 	done
 	rm -f "$OUTPUT" # daemons from earlier blocks keep writing to the old file
 	set -o pipefail
 	eval "$TYPING" >>"$OUTPUT" 2>&1
 	set +o pipefail
-	TYPING= CTRL_C=()
+	TYPING= AT_LINE=() ACTION=()
 	tail -n 30 "$OUTPUT" | cut -c1-200 >&8
 }
 
+# before COMMAND SCRIPT: in the next block, the reader does something else before the line that starts with COMMAND.
+before() { AT_LINE+=("$1") ACTION+=("$2"$'\n'); }
+
 # ctrl_c COMMAND CONDITION: in the next block, the line that starts with COMMAND runs until the reader presses Ctrl-C,
 # which is when the shell command CONDITION succeeds.
-ctrl_c() { CTRL_C+=("$1"$'\n'"$2"); }
+ctrl_c() { AT_LINE+=("$1") ACTION+=("interrupt ${2@Q} "); }
 
 interrupt() {
-	local condition=${CTRL_C[$1]#*$'\n'} job status=0
+	local condition=$1 job status=0
 	set -m # gives the command a process group of its own, as a terminal would
 	"${@:2}" &
 	job=$!

@@ -42,13 +42,13 @@ test -z "$(docker ps -aq)$(git status --porcelain --ignored)"
 
 cp "$(samples)/9000000" ~/file
 ctrl_c 'docker-compose logs -f client' 'printed "client_1  "'
-block docs/operate/install.md 'docker-compose logs -f client' FILE ~/file COPY ~/copy \
-	'# add an S3 gateway on port 9000' '
+before 'docker-compose --profile metrics --profile s3 down' '
 	await says "\"health\":\"up\"" curl -fsS 127.0.0.1:9090/api/v1/targets
 	await says "<html" curl -fsS 127.0.0.1:9283
 	await curl -fsS 127.0.0.1:9000/minio/health/ready
 	for service in client serve s3; do docker-compose exec -T $service zeph get demo/a /tmp/a; done
 	docker cp "$(docker-compose ps -q client):/tmp/a" ~/from-tmp'
+block docs/operate/install.md 'docker-compose logs -f client' FILE ~/file COPY ~/copy
 cmp ~/file ~/copy
 cmp ~/file ~/from-tmp
 

@@ -17,8 +17,10 @@ for builder in 0 1; do
 done
 cd
 
-block docs/operate/install.md 'docker load' 'docker exec' 'await docker exec' # a reader types more slowly
-await docker exec zeph zeph health --check
+block docs/operate/install.md 'docker load'
+await says 'ready in' docker logs zeph
+block docs/operate/install.md 'docker exec zeph'
+printed 'osd  6 up, 6 in'
 await says '<html' curl -fsS http://localhost:9283
 docker exec -i zeph zeph put demo/large - <"$(samples)/9000000"
 docker stop zeph

@@ -10,12 +10,8 @@ block docs/use/placement-tools.md 'osd drain 4 5'
 printed osd.3 osd.4
 zeph osd dump | cmp - before
 
-zeph() { # the reader edits the file after the dump
-	command zeph "$@"
-	if [ "$2" = dump ]; then sed -i -E 's/(item osd.0 weight) .*/\1 0.5/' map.txt; fi
-}
+before 'zeph crush set map.txt --dry-run' "sed -i -E 's/(item osd.0 weight) .*/\1 0.5/' map.txt"
 block docs/use/placement-tools.md 'zeph crush set'
-unset -f zeph
 says 'item osd.0 weight 0.5' zeph crush dump --to text
 await clean
 stored demo
