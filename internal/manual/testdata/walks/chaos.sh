@@ -8,7 +8,7 @@ patiently() {
 	out=$(mktemp)
 	for _ in 1 2 3; do
 		if "$@" | tee "$out"; then return; fi
-		fails grep -E '^✗ (linearizable|lost|returned|read back|copies)' "$out"
+		if grep '^✗' "$out" | grep -vE '^✗ (expected|steps|failure reports):'; then return 1; fi
 		if [[ $* == *run1 ]]; then rm -r run1; fi
 	done
 	return 1
