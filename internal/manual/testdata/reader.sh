@@ -42,20 +42,20 @@ block() {
 # before COMMAND SCRIPT: in the next block, the reader does something else before the line that starts with COMMAND.
 before() { AT_LINE+=("$1") ACTION+=("$2"$'\n'); }
 
-# ctrl_c COMMAND CONDITION: in the next block, the line that starts with COMMAND runs until the reader presses Ctrl-C,
-# which is when the shell command CONDITION succeeds.
-ctrl_c() { AT_LINE+=("$1") ACTION+=("interrupt ${2@Q} "); }
+# ctrl_c COMMAND CONDITION [CODE]: in the next block, the line that starts with COMMAND runs until the reader presses
+# Ctrl-C, which is when the shell command CONDITION succeeds. It must then exit with 0 or CODE, which defaults to 130.
+ctrl_c() { AT_LINE+=("$1") ACTION+=("interrupt ${2@Q} ${3:-130} "); }
 
 interrupt() {
 	local condition=$1 job status=0
 	set -m # gives the command a process group of its own, as a terminal would
-	"${@:2}" &
+	"${@:3}" &
 	job=$!
 	set +m
 	await eval "$condition"
 	kill -INT -- -$job
 	wait $job || status=$?
-	((status == 0 || status == 130))
+	((status == 0 || status == $2))
 }
 
 # printed TEXT... succeeds if the last block has printed each text.
