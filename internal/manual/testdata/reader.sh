@@ -55,7 +55,7 @@ interrupt() {
 	await eval "$condition"
 	kill -INT -- -$job
 	wait $job || status=$?
-	((status == 0 || status == $2))
+	((status == 0 || status == $2)) || { echo "exit code $status after Ctrl-C" >&8 && return 1; }
 }
 
 # printed TEXT... succeeds if the last block has printed each text.

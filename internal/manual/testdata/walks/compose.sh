@@ -41,7 +41,7 @@ same docs ~/docs-copy
 test -z "$(docker ps -aq)$(git status --porcelain --ignored)"
 
 cp "$(samples)/9000000" ~/file
-ctrl_c 'docker-compose logs -f client' 'printed "client_1  "' 1
+ctrl_c 'docker-compose logs -f client' 'grep -aE "client_1 +\|.*pool" "$OUTPUT"' 1
 before 'docker-compose --profile metrics --profile s3 down' '
 	await says "\"health\":\"up\"" curl -fsS 127.0.0.1:9090/api/v1/targets
 	await says "<html" curl -fsS 127.0.0.1:9283
