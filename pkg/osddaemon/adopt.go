@@ -67,7 +67,9 @@ func (s *settings) adopt(ctx context.Context, cluster *world.Cluster, log *slog.
 
 // errUnknownStore stops an OSD whose own directory belongs to a purged OSD. It would wait forever for the monitors to
 // accept its key, and pass its health check meanwhile.
-var errUnknownStore = errors.New("the cluster no longer has this store: if its OSD was purged or destroyed, remove this container or move the directory away")
+var errUnknownStore = errors.New("the cluster no longer has this store or its key: if you purged or destroyed its OSD, " +
+	"remove this container or move the directory away; otherwise keep the directory, because the monitors may have lost " +
+	"state, and see zeph-mon recover --help")
 
 // ownStoreWait is how long an OSD delays its start for checkOwnStore. Without a quorum it then starts anyway, so that
 // it responds to zeph-osd check and export-maps.
@@ -141,12 +143,12 @@ func isKnown(ctx context.Context, c *client.Client, id disk.Identity) (bool, err
 	if o, exists := m.OSD(id.OSD); !exists || o.Destroyed || !o.Store.IsZero() {
 		return exists && !o.Destroyed && o.Store == id.Store, nil
 	}
-	// The OSD has never booted, so only the monitors know for which store its id is reserved. A dry run returns no JSON.
-	reply, err := c.MonCommand(ctx, "osd new", client.Args{"store": id.Store.String(), "dry_run": "true"})
+	// The OSD has never booted, so only the monitors know for which store its id is reserved.
+	reply, err := lookUpStore(ctx, c, id.Store)
 	if err != nil {
 		return false, fmt.Errorf("--adopt: look up the store of %v: %w", id.OSD, err)
 	}
-	return strings.Contains(reply.Text, fmt.Sprintf("%v has this store", id.OSD)), nil
+	return strings.Contains(reply, id.OSD.String()+hasStore), nil
 }
 
 // lockSiblings locks the parent of the data directory. An OSD with --adopt holds this lock until it has opened its

@@ -2,9 +2,11 @@ package osddaemon
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -137,6 +139,18 @@ func TestAdopt(t *testing.T) {
 	i, j := start("i", "--min-id", "6"), start("j", "--min-id", "6")
 	if got := i.awaitReady() + j.awaitReady(); got != "osd.6osd.7" && got != "osd.7osd.6" {
 		t.Errorf("two new containers run %q:\n%s\n%s", got, i.log, j.log)
+	}
+	// Without --adopt, no lock orders their requests.
+	var crowd []container
+	for n := range 6 {
+		crowd = append(crowd, start(fmt.Sprint("k", n), "--min-id", "20", "--adopt=false"))
+	}
+	var ids []string
+	for _, c := range crowd {
+		ids = append(ids, c.awaitReady())
+	}
+	if slices.Sort(ids); strings.Join(ids, " ") != "osd.20 osd.21 osd.22 osd.23 osd.24 osd.25" {
+		t.Errorf("six new OSDs run %q", ids)
 	}
 	for _, name := range []string{"a", "b"} {
 		if _, err := disk.ReadSuper(filepath.Join(volume, name)); err != nil {

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"zeph/pkg/client"
 	"zeph/pkg/durable"
@@ -112,20 +113,12 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	if s.store, err = s.reserveStore(); err != nil {
 		return err
 	}
-	args := client.Args{"store": s.store.String()}
 	if s.minID > 0 {
-		m, err := c.Map(ctx, client.MapOptions{Fresh: true})
-		if err != nil {
+		if err := reserveFrom(ctx, c, s.store, osdmap.OSDID(s.minID)); err != nil {
 			return fmt.Errorf("ask the monitors for an id: %w", err)
 		}
-		if id := freeID(m, osdmap.OSDID(s.minID)); id != freeID(m, 0) { // the monitors pick the lowest free id
-			args["id"] = id.String()
-		}
 	}
-	answer, err := c.MonCommand(ctx, "osd new", args)
-	if errors.Is(err, client.ErrExists) && args["id"] != "" { // an interrupted attempt has reserved another id
-		answer, err = c.MonCommand(ctx, "osd new", client.Args{"store": s.store.String()})
-	}
+	answer, err := c.MonCommand(ctx, "osd new", client.Args{"store": s.store.String()})
 	if err != nil {
 		return fmt.Errorf("ask the monitors for an id: %w", err)
 	}
@@ -137,10 +130,36 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	return nil
 }
 
-// freeID returns the lowest unused OSD id that is not below from.
-func freeID(m *osdmap.Map, from osdmap.OSDID) osdmap.OSDID {
-	for m.Exists(from) {
-		from++
+// reserveFrom reserves the lowest unused id that is not below least, unless the store has an id already. A request for
+// a specific id can succeed without reserving it, if another OSD was faster, so it repeats until the monitors confirm.
+func reserveFrom(ctx context.Context, c *client.Client, store osdmap.UUID, least osdmap.OSDID) error {
+	for {
+		m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+		if err != nil {
+			return err
+		}
+		id := least
+		for m.Exists(id) {
+			id++
+		}
+		_, err = c.MonCommand(ctx, "osd new", client.Args{"store": store.String(), "id": id.String()})
+		if err != nil && !errors.Is(err, client.ErrExists) {
+			return err
+		}
+		if reply, err := lookUpStore(ctx, c, store); err != nil || strings.Contains(reply, hasStore) {
+			return err
+		}
 	}
-	return from
+}
+
+// hasStore follows the OSD's name in the reply of lookUpStore, if an OSD has the store or is reserved for it.
+const hasStore = " has this store"
+
+// lookUpStore asks the monitors which OSD a store belongs to. It returns text, because a dry run has no JSON.
+func lookUpStore(ctx context.Context, c *client.Client, store osdmap.UUID) (string, error) {
+	reply, err := c.MonCommand(ctx, "osd new", client.Args{"store": store.String(), "dry_run": "true"})
+	if err != nil {
+		return "", err
+	}
+	return reply.Text, nil
 }
