@@ -95,7 +95,7 @@ func (st *stepper) takeStep(ctx context.Context, s *scenario.Step, due time.Dura
 	if err != nil {
 		return err
 	}
-	daemons := l.Select(s.Selectors()...)
+	daemons := candidates(s, l)
 	st.awaitUndos(daemons, due)
 	var undo undoFunc
 	if scenario.VerbNamed(s.Do).ByCommand {
@@ -111,6 +111,18 @@ func (st *stepper) takeStep(ctx context.Context, s *scenario.Step, due time.Dura
 		st.background.Go(func() { st.undoLater(ctx, s, undo); close(done) })
 	}
 	return err
+}
+
+// candidates returns the daemons that a step may affect. It does not resolve "any osd", because each selection picks
+// another OSD.
+func candidates(s *scenario.Step, l *scenario.Layout) []string {
+	selectors := s.Selectors()
+	for i := range selectors {
+		if selectors[i].Kind == scenario.AnyOSD {
+			selectors[i].Kind = scenario.AllOSDs
+		}
+	}
+	return l.Select(selectors...)
 }
 
 // awaitUndos waits for the undos that the scenario has happen to any of the daemons by the given time. A target can take
@@ -155,7 +167,7 @@ func (st *stepper) breakDaemons(ctx context.Context, s *scenario.Step, l *scenar
 }
 
 func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	daemons := l.Select(s.Selectors()...)
+	daemons := candidates(s, l)
 	all, err := linkFaultsOf(s, l, daemons)
 	if err != nil {
 		return nil, err
