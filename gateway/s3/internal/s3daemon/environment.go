@@ -51,7 +51,7 @@ func useEnvironment(cmd *cobra.Command) {
 			}
 		})
 		err := errors.Join(errs...)
-		if errors.As(err, new(*fs.PathError)) {
+		if errors.As(err, new(*fs.PathError)) && os.Getenv("NOTIFY_SOCKET") != "" {
 			return err // a secret's file may appear later, so let systemd try again
 		}
 		return daemon.Usage(err)
