@@ -104,9 +104,13 @@ func runMonFile(a *app.App) func(*cobra.Command, []string) error {
 			if err != nil {
 				return nil, err
 			}
+			conn, ok := c.(app.ClusterConnection)
+			if ok && conn.Cluster().Keys.Inline != nil {
+				a.Warn("the output omits the key in this cluster file; zeph mon refresh updates the file and keeps the key")
+			}
 			return app.NewAnswer(raw, func(w *bufio.Writer, l *status.MonList) {
 				showMonFile(w, l)
-				if conn, ok := c.(app.ClusterConnection); ok && conn.Cluster().Proxy != "" {
+				if ok && conn.Cluster().Proxy != "" {
 					fmt.Fprintf(w, "proxy: %s\n", conn.Cluster().Proxy)
 				}
 			}, new(status.MonList))

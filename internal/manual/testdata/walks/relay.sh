@@ -20,6 +20,7 @@ store demo
 stored demo
 says client.admin zeph whoami
 says 'proxy: socks5://10.0.0.1:7180' zeph mon file
+says 'omits the key' zeph mon file
 
 # The relay changes nothing about authentication.
 inside relay config 10.0.0.1:7180 >anonymous.yaml
