@@ -6,7 +6,7 @@
 #   docker-compose --profile relay up -d            also start a relay on port 7180, for clients on the host
 #   docker-compose --profile metrics up -d          also start the web UI on port 9283 and Prometheus on port 9090
 #   docker-compose --profile s3 up -d               also start the S3 gateway on port 9000
-#   docker-compose down -v                          remove everything, data included
+#   docker-compose down -v                          remove everything, data included; repeat any --profile
 #
 # The cluster has keys, which the daemons and the "client" service use. It also accepts unauthenticated clients, unless
 # it is created with ZEPH_AUTH=cephx docker-compose up -d --build.
@@ -127,7 +127,7 @@ services:
     networks: [public]
     depends_on: {mon-a: {condition: service_started}}
     environment: {ZEPH_KEYRING: /keys}
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", /tmp] # not a tmpfs, which would count against mem_limit
+    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "tmp:/tmp"] # not a tmpfs, which would count against mem_limit
 
   # Lets clients on the host reach all daemons through one port. It has no login, so it admits every user of the host.
   relay:
@@ -149,7 +149,7 @@ services:
     ports: ["127.0.0.1:${ZEPH_PAGE_PORT:-9283}:9283"]
     depends_on: {mon-a: {condition: service_started}}
     environment: {ZEPH_KEYRING: /keys}
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", /tmp]
+    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "tmp:/tmp"]
 
   # The S3 gateway. Try aws --endpoint-url http://127.0.0.1:9000 s3 ls.
   s3:
@@ -168,7 +168,7 @@ services:
       ZEPH_S3_ACLS: "${ZEPH_S3_ACLS:-false}"
       ZEPH_S3_KMS_KEY: "${ZEPH_S3_KMS_KEY:-}"
       ZEPH_S3_MASTER_KEY: "${ZEPH_S3_MASTER_KEY:-}"
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", /tmp] # uploads are spooled there
+    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "tmp:/tmp"] # uploads are spooled there
 
   # Keeps its data until the container is removed.
   prometheus:
@@ -184,4 +184,4 @@ networks:
   public: {ipam: {config: [{subnet: "${ZEPH_PUBLIC_NETWORK:-10.77.1.0/24}"}]}}
   cluster: {internal: true, ipam: {config: [{subnet: "${ZEPH_CLUSTER_NETWORK:-10.77.2.0/24}"}]}}
 
-volumes: {cluster: , keys: , mon-a: , mon-b: , mon-c: , osd-0: , osd-1: , osd-2: , osd-3: , osd-4: , osd-5: , osd-extra: }
+volumes: {cluster: , keys: , mon-a: , mon-b: , mon-c: , osd-0: , osd-1: , osd-2: , osd-3: , osd-4: , osd-5: , osd-extra: , tmp: }

@@ -40,7 +40,7 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 	}
 	build["context"] = source
 	file.Services = map[string]service{"client": like["client"]}
-	file.Volumes = map[string]any{"cluster": nil, "keys": nil}
+	file.Volumes = map[string]any{"cluster": nil, "keys": nil, "tmp": nil}
 
 	created, _ := like["setup"]["command"].([]any)
 	created = slices.DeleteFunc(slices.Clone(created), func(arg any) bool { return strings.Contains(fmt.Sprint(arg), "=mon-") })

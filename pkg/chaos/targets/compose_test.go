@@ -48,7 +48,7 @@ func TestBuildComposeFile(t *testing.T) {
 	if err := json.Unmarshal(text, &got); err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Services) != 1+3+4+1+1+1 || len(got.Volumes) != 2+3+4+1+1 {
+	if len(got.Services) != 1+3+4+1+1+1 || len(got.Volumes) != 3+3+4+1+1 {
 		t.Errorf("%d services, %d volumes: %s", len(got.Services), len(got.Volumes), text)
 	}
 	if s := got.Services["setup"]; s.Build.Context != "/src" || !strings.HasSuffix(strings.Join(s.Command, " "), " /cluster/zeph.yaml a=mon-a b=mon-b c=mon-c") {
