@@ -92,6 +92,7 @@ cp -p keys/zeph.mon.keyring . && monitor
 cp -p keys/zeph.client.bootstrap-osd.keyring . && osds
 cp -p keys/zeph.client.admin.keyring .
 monitor # forgets the anonymous clients, as it would after an hour
+await clean
 block docs/operate/secure.md 'auth_service_required'
 stored demo
 rm zeph.client.admin.keyring
