@@ -13,7 +13,7 @@ make image-binaries TRIMPATH= # with the flags of the other tests, whose build c
 go run ./scripts/image-tar -o ~/zeph-1.0-image-amd64.tar.gz # as make release does
 for builder in 0 1; do
 	DOCKER_BUILDKIT=$builder docker build -q -t local$builder --target local .
-	says "zeph $(scripts/image-version.sh)," docker run --rm local$builder zeph version
+	test "$(docker run --rm local$builder zeph version)" = "$(dist/image/zeph version)"
 done
 cd
 
