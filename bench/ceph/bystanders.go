@@ -39,7 +39,8 @@ func (s *subject) startBystanders(ctx context.Context, r row) (*bystanders, erro
 // bystanderJob returns the job of a rebuild row's client.
 func bystanderJob(r row) workload.Job {
 	j := row{"mixed", 4 << 10, r.inFlight}.job(0)
-	if j.Open = true; r.op == "rebuild-light" {
+	j.Open = true
+	if r.op == "rebuild-light" {
 		j.Op, j.Interval = workload.Read, time.Second/lightReads
 	}
 	return j

@@ -37,14 +37,16 @@ const fastestRevolution = 3500 * time.Microsecond
 
 // chooseDisk records in the header which settings Ceph gets, given the value of -ceph-disk.
 func (h *header) chooseDisk(disk string, measure func() (time.Duration, error)) error {
-	if h.CephDisk = disk; disk != diskMeasured {
+	h.CephDisk = disk
+	if disk != diskMeasured {
 		return nil
 	}
 	took, err := measure()
 	if err != nil {
 		return fmt.Errorf("measure whether the disk rotates: %w; -ceph-disk %s or %s skips that", err, diskFlash, diskReported)
 	}
-	if h.CephDisk, h.Overwrite = diskReported, took.Seconds()*1000; took < fastestRevolution {
+	h.CephDisk, h.Overwrite = diskReported, took.Seconds()*1000
+	if took < fastestRevolution {
 		h.CephDisk = diskFlash
 	}
 	return nil

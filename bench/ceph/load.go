@@ -56,7 +56,8 @@ func (s *subject) fill(ctx context.Context, set workload.Objects) (err error) {
 // removeLeftover removes the objects that only the previous row needed.
 func (s *subject) removeLeftover(ctx context.Context) error {
 	set := s.leftover
-	if s.leftover = (workload.Objects{}); set.Count == 0 {
+	s.leftover = (workload.Objects{})
+	if set.Count == 0 {
 		return nil
 	}
 	return s.forAll(ctx, workload.Remove, set)

@@ -137,7 +137,8 @@ func (z *zeph) awaitClean(ctx context.Context) (ended time.Time, err error) {
 		if wasRecovering {
 			ended = time.Now()
 		}
-		if wasRecovering = recovering; recovering {
+		wasRecovering = recovering
+		if recovering {
 			continue
 		}
 		if states, err := z.states(ctx); err != nil || isClean(states) {

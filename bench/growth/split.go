@@ -144,7 +144,8 @@ type listing struct {
 func (s *listing) read(n int) {
 	for range n {
 		info, err, ok := s.next()
-		if s.err = errors.Join(s.err, err); !ok || err != nil {
+		s.err = errors.Join(s.err, err)
+		if !ok || err != nil {
 			return
 		}
 		s.seen[info.Name]++

@@ -46,7 +46,7 @@ func (c *cluster) returns(p *pg, mapping []osdmap.OSDID) []way {
 		}
 		for i, has := range p.acting {
 			switch {
-			case c.osdmap.IsDown(has) || p.holds(mapping, i, has) || i != at && p.pool.ShardsByPosition():
+			case c.osdmap.IsDown(has) || p.holds(mapping, i, has) || (i != at && p.pool.ShardsByPosition()):
 			case p.pool.reaches(at, has):
 				ways = append(ways, way{at, has})
 			default:

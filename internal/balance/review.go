@@ -143,7 +143,7 @@ func (pl *planner) repair() {
 		p := pl.pg(f.PG)
 		// Never skip the removal of a pg_upmap, because it can activate upmap items that the pg_upmap was overriding.
 		_, whole := pl.osdmap.Upmap(f.PG)
-		if p.pool.skipped || f.Kind == SetPrimary || slices.Equal(f.mapping, p.start) && !whole {
+		if p.pool.skipped || f.Kind == SetPrimary || (slices.Equal(f.mapping, p.start) && !whole) {
 			continue
 		}
 		f.Reason = "removes an invalid upmap: " + f.Reason

@@ -195,7 +195,7 @@ func osdsBelow(q *request) Reply     { return listed(osdsIn(q.hierarchy().from(q
 // crushChildren lists the items of a bucket. As in Ceph, an OSD lists itself.
 func crushChildren(q *request) Reply {
 	nodes := q.hierarchy().from(q, q.args["node"])
-	nodes = only(nodes, func(n node) bool { return n.depth == 1 || n.id >= 0 && len(nodes) == 1 })
+	nodes = only(nodes, func(n node) bool { return n.depth == 1 || (n.id >= 0 && len(nodes) == 1) })
 	return listed(each(nodes, func(n node) string { return n.name }))
 }
 

@@ -151,7 +151,8 @@ func poolApplications(q *request) Reply {
 	pool, app := q.args["pool"], q.args["app"]
 	byPool := make(map[string]object)
 	for _, p := range q.pools(pool) {
-		if byPool[p.Name] = (object{}); p.Application != "" {
+		byPool[p.Name] = (object{})
+		if p.Application != "" {
 			byPool[p.Name][p.Application] = object{}
 		}
 	}

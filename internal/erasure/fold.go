@@ -46,7 +46,8 @@ func (c Code) isStripe(pieces []Piece) bool {
 	n := min(c.K, len(pieces))
 	first, want := Object{Code: c, Size: c.stripe(), Pieces: pieces[:n]}, make([]byte, FoldSize)
 	for _, p := range pieces[n:] {
-		if first.ReadShard(want, p.Shard, p.Range); !bytes.Equal(want, p.Data) {
+		first.ReadShard(want, p.Shard, p.Range)
+		if !bytes.Equal(want, p.Data) {
 			return false
 		}
 	}

@@ -62,7 +62,7 @@ func NeedsYes(format string, args ...any) error {
 // administrators returns the clients that can manage keys, and have a key or a login rule with which to authenticate.
 func administrators(entities []status.AuthEntity) (names []string) {
 	for _, e := range entities {
-		if !strings.HasPrefix(e.Entity, "client.") || !e.HasKey && len(e.Trust) == 0 {
+		if !strings.HasPrefix(e.Entity, "client.") || (!e.HasKey && len(e.Trust) == 0) {
 			continue
 		}
 		if c, err := caps.Parse(caps.Mon, e.Caps[string(caps.Mon)]); err == nil && c.AllowsMon(caps.Read|caps.Exec) {

@@ -38,7 +38,7 @@ func (s Spread) IsSet() bool { return s != Spread{} }
 
 // IsValid reports whether the spread is unset, or has all of its percentiles in ascending order.
 func (s Spread) IsValid() bool {
-	return !s.IsSet() || Once <= s.P90 && s.P90 <= s.P99 && s.P99 <= s.P999 && s.P999 <= MaxFactor
+	return !s.IsSet() || (Once <= s.P90 && s.P90 <= s.P99 && s.P99 <= s.P999 && s.P999 <= MaxFactor)
 }
 
 // Ranks is the number of equally likely values that a Spread has.

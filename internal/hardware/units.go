@@ -43,7 +43,7 @@ func (r *Rate) UnmarshalText(text []byte) error {
 	millionths, err := units.ParseMillionths(all[:len(all)-len(unit)])
 	unit = strings.TrimSpace(unit)
 	for _, u := range rateUnits {
-		if err != nil || unit != u.name+"/s" && unit != u.name+"ps" {
+		if err != nil || (unit != u.name+"/s" && unit != u.name+"ps") {
 			continue
 		}
 		n := Rate(scale(millionths, uint64(u.rate), 1_000_000))

@@ -58,7 +58,8 @@ const (
 // Op records an operation that was due at one time and ended at another.
 func (r *Recorder) Op(write bool, due, ended time.Duration, o Outcome) {
 	took := max(0, ended-due)
-	if r.at(ended).add(write, took, o); ended < r.Warmup {
+	r.at(ended).add(write, took, o)
+	if ended < r.Warmup {
 		return
 	}
 	r.whole.add(write, took, o)

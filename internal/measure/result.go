@@ -127,7 +127,7 @@ func (r *Result) Upgrade() {
 		r.RecoveryAtLeast = r.RecoveryLoad.Duration
 	}
 	for _, l := range []*Load{&r.Load, r.RecoveryLoad} {
-		if l == nil || l.Failed == 0 && l.Unfinished <= (l.Reads.Count+l.Writes.Count)/negligible {
+		if l == nil || (l.Failed == 0 && l.Unfinished <= (l.Reads.Count+l.Writes.Count)/negligible) {
 			continue
 		}
 		for _, of := range []*Latency{&l.Reads, &l.Writes} {
@@ -175,7 +175,7 @@ const ReleasedColumns = 24
 func (r *Result) Columns() []Column {
 	cut := r.IsRecoveryCut()
 	count := func(name string, n *uint64) Column {
-		if n == nil || r.Recovery == nil && !cut {
+		if n == nil || (r.Recovery == nil && !cut) {
 			return Column{Name: name}
 		}
 		return Column{name, strconv.FormatUint(*n, 10), cut}
@@ -227,7 +227,8 @@ func (l *Load) columns(prefix string) (first, later []Column) {
 		}
 		first = append(first, cell("_mean_ms", of.Mean, of.AtLeast.Mean), cell("_p50_ms", of.P50, of.AtLeast.P50),
 			cell("_p99_ms", of.P99, of.AtLeast.P99))
-		if later = append(later, cell("_p999_ms", of.P999, of.AtLeast.P999)); of.P999 < of.P99 { // it was not recorded
+		later = append(later, cell("_p999_ms", of.P999, of.AtLeast.P999))
+		if of.P999 < of.P99 { // it was not recorded
 			later[len(later)-1].Value = ""
 		}
 	}

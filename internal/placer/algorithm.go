@@ -166,7 +166,7 @@ func (h domainHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
 func (h *domainHeap) Push(x any)   { *h = append(*h, x.([]int)) }
 
 func (h domainHeap) Less(i, j int) bool {
-	return len(h[i]) > len(h[j]) || len(h[i]) == len(h[j]) && h[i][0] < h[j][0]
+	return len(h[i]) > len(h[j]) || (len(h[i]) == len(h[j]) && h[i][0] < h[j][0])
 }
 
 func (h *domainHeap) Pop() (last any) {

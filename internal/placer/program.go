@@ -109,7 +109,7 @@ func Parse(output io.Reader, nodes []placement.Node, replicas int, inputs uint32
 	lines := bufio.NewScanner(output)
 	for n := 1; lines.Scan(); n++ {
 		words := strings.Fields(lines.Text())
-		if len(words) > 0 && len(placed) == int(inputs) || n > mostPerInput*int(inputs) {
+		if (len(words) > 0 && len(placed) == int(inputs)) || n > mostPerInput*int(inputs) {
 			return nil, fmt.Errorf("the program printed more than %d lines for %d inputs: %s", inputs, inputs, expected)
 		}
 		if len(words) == 0 {

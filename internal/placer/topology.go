@@ -77,7 +77,8 @@ func (t *Topology) Count(level string) int {
 func (t *Topology) Domain(given string, n int) (string, error) {
 	domain := given
 	if given == "" {
-		if domain = "host"; t.Count("host") == 1 {
+		domain = "host"
+		if t.Count("host") == 1 {
 			domain = "osd"
 		}
 	}

@@ -167,7 +167,8 @@ func (s *Scheduler) Excuse(since, now time.Duration) {
 // objects. That cannot starve it, because a pause is extended only within a round of the last large object.
 func (s *Scheduler) Hurry(since, now time.Duration) {
 	const tolerated, linger = 25 * time.Millisecond, 200 * time.Millisecond
-	if s.Advance(now); now < s.largeUntil && (now-since > tolerated || since < s.pausedUntil) {
+	s.Advance(now)
+	if now < s.largeUntil && (now-since > tolerated || since < s.pausedUntil) {
 		s.pausedUntil = max(s.pausedUntil, now+min(now-since, Round/2)+linger)
 	}
 }

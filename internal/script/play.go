@@ -108,7 +108,7 @@ func play(t testing.TB, name, path string, m Machine, update bool) {
 func (s Step) run(t testing.TB, name string, m Machine) []string {
 	failedBefore, returned := t.Failed(), false
 	defer func() {
-		if !returned || t.Failed() && !failedBefore {
+		if !returned || (t.Failed() && !failedBefore) {
 			t.Logf("%s:%d: in the command: %s", name, s.Line, s.Command)
 		}
 	}()

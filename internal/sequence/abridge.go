@@ -99,7 +99,8 @@ func operationsIn(steps []Step, isEvent []bool) []*operation {
 	afterEvent := false
 	for i, s := range steps {
 		if isEvent[i] {
-			if afterEvent = true; lastAcked != nil {
+			afterEvent = true
+			if lastAcked != nil {
 				lastAcked.notable = true
 			}
 		}

@@ -83,7 +83,7 @@ func (f *Filter) Add(e *Event) {
 	case "cut", "refuse", "heal":
 		f.link(e)
 	case "command":
-		if f.showsAll() || e.PG == f.PG && e.PG != "" || changesPlacement(e.Text) {
+		if f.showsAll() || (e.PG == f.PG && e.PG != "") || changesPlacement(e.Text) {
 			f.add(&Event{T: e.T}, Fault, "operator: "+strings.TrimSpace(e.Text))
 		}
 	case "VIOLATION":
@@ -137,7 +137,7 @@ func (f *Filter) concerns(e *Event) bool {
 	if f.Object != "" && e.Object != "" {
 		return e.Object == f.Object
 	}
-	return f.showsAll() || f.PG != "" && e.PG == f.PG
+	return f.showsAll() || (f.PG != "" && e.PG == f.PG)
 }
 
 // hasJustReplied reports whether one of the last few steps is a reply that has told a client its result.
@@ -196,7 +196,7 @@ func (f *Filter) log(e *Event) {
 	pg, object := e.arg("pg"), e.arg("object")
 	key := e.Node + " " + pg
 	switch {
-	case !f.showsAll() && (pg == "" || f.PG != "" && pg != f.PG):
+	case !f.showsAll() && (pg == "" || (f.PG != "" && pg != f.PG)):
 	case e.Message == "pg state":
 		f.state(e, key)
 	case e.Message == "pg active":

@@ -102,7 +102,7 @@ func (in *input) Read(data []byte) (int, error) {
 // isBinary reports whether data has a control character other than those in text: BEL, BS, whitespace and ESC. It
 // ignores the encoding, because a byte range or a single write may start in the middle of a character.
 func isBinary(data []byte) bool {
-	return slices.ContainsFunc(data, func(b byte) bool { return b < '\a' || b > '\r' && b < ' ' && b != '\x1b' })
+	return slices.ContainsFunc(data, func(b byte) bool { return b < '\a' || (b > '\r' && b < ' ' && b != '\x1b') })
 }
 
 // isRedirected reports whether a container engine has made this terminal for a client whose output is not a terminal.

@@ -12,7 +12,7 @@ func Lines(r io.Reader) *bufio.Scanner {
 	s := bufio.NewScanner(r)
 	var mark []byte // the byte-order mark of the file's encoding; nil until it is known
 	s.Split(func(data []byte, atEOF bool) (int, []byte, error) {
-		if len(data) == 0 || mark == nil && len(data) < 4 && !atEOF {
+		if len(data) == 0 || (mark == nil && len(data) < 4 && !atEOF) {
 			return 0, nil, nil
 		}
 		if mark == nil {

@@ -70,13 +70,14 @@ func PlainSpaces(src []byte) []byte {
 func isInvisible(r rune) bool { return r == '\ufeff' || r == '\u200b' || r == '\u2060' }
 
 func isAlphanumeric(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')
 }
 
 // toUTF8 converts UTF-16 to UTF-8, and removes the byte-order mark.
 func toUTF8(src []byte) []byte {
 	mark := markOf(src)
-	if src = bytes.TrimPrefix(src, mark); len(mark) == 2 {
+	src = bytes.TrimPrefix(src, mark)
+	if len(mark) == 2 {
 		return decodeUTF16(src, bytes.IndexByte(mark, 0xfe))
 	}
 	return src

@@ -98,7 +98,7 @@ func (b *Board) missing(now time.Duration, m *osdmap.Map, addr string) []string 
 		// allow two beacons, because the reply that tells the OSD the endpoint may be lost
 		case s != nil && s.ignored > 2:
 			old = append(old, id.String())
-		case s == nil || !s.enabled && s.report == nil:
+		case s == nil || (!s.enabled && s.report == nil):
 			unheard = append(unheard, id.String())
 		case s.awaited && now-s.since >= lostAfter:
 			lost = append(lost, id.String())

@@ -172,7 +172,8 @@ func (k *objectKey) isValid() bool {
 // Take returns the summary of the interval, without its times, and starts a new interval. It returns nil if there were
 // no operations.
 func (r *Recorder) Take() *wire.Top {
-	if r.countBatch(); len(r.pgs) == 0 {
+	r.countBatch()
+	if len(r.pgs) == 0 {
 		return nil
 	}
 	t := new(wire.Top)

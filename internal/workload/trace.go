@@ -75,7 +75,8 @@ func (p *Plan) readTrace(yield func(*row) bool) (*reader, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s:%d: %w", name, number, err)
 	}
-	if t.release(0); t.rows == 0 {
+	t.release(0)
+	if t.rows == 0 {
 		return nil, fmt.Errorf("%s: it has no requests for objects; expected rows such as 0.25,read,photo-17,65536", name)
 	}
 	return t, nil
@@ -102,7 +103,8 @@ func (t *reader) release(keep int) bool {
 		}
 		step := t.clock.unit / time.Duration(end-start)
 		for i := start; i < end; i++ {
-			if rows[i].Due = at - t.origin + time.Duration(i-start)*step; !t.emit(&rows[i]) {
+			rows[i].Due = at - t.origin + time.Duration(i-start)*step
+			if !t.emit(&rows[i]) {
 				return false
 			}
 		}
@@ -115,7 +117,8 @@ func (t *reader) release(keep int) bool {
 
 // emit completes a row and passes it on.
 func (t *reader) emit(r *row) bool {
-	if t.rows++; r.Due < t.due {
+	t.rows++
+	if r.Due < t.due {
 		t.late++
 	}
 	t.due = max(t.due, r.Due)

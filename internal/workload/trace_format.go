@@ -51,7 +51,7 @@ var publicFormats = []format{{
 }, {
 	name: "msr", columns: mapping{{0}, {3}, {1, 2}, {5}, {4}}, unit: 100 * time.Nanosecond,
 	matches: func(f []string) bool {
-		return len(f) == 7 && (strings.EqualFold(f[2], "DiskNumber") || isFileTime(f[0]) && isOp(f[3]))
+		return len(f) == 7 && (strings.EqualFold(f[2], "DiskNumber") || (isFileTime(f[0]) && isOp(f[3])))
 	},
 	note: "the recorded response times are ignored",
 }, {
@@ -90,7 +90,8 @@ func isFileTime(text string) bool {
 
 // refineIBM applies a range, whose end is inclusive.
 func refineIBM(r *row, f []string) (string, error) {
-	if r.total = r.Size; len(f) <= 4 || r.Op != Read || len(f) == 6 && f[5] == "-1" { // 0 -1 is all of an empty object
+	r.total = r.Size
+	if len(f) <= 4 || r.Op != Read || (len(f) == 6 && f[5] == "-1") { // 0 -1 is all of an empty object
 		return "", nil
 	}
 	first, err := parseBytes(f[4], maxOffset)
@@ -114,7 +115,8 @@ func refineS3(r *row, f []string) (string, error) {
 		return "", fmt.Errorf("%d fields: expected at least %d in an access log", len(f), s3Fields)
 	}
 	status, name := f[s3Status], strings.ToUpper(f[6])
-	switch r.total = r.Size; {
+	r.total = r.Size
+	switch {
 	case !r.Op.Writes() && (status == "304" || status == "404"):
 		r.Op, r.isNew = Stat, status == "404"
 	case status != "-" && !strings.HasPrefix(status, "2"):

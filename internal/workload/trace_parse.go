@@ -31,7 +31,8 @@ const (
 
 // setRange limits a read or write to a range. An empty range moves no data.
 func (r *row) setRange(offset, size int64) {
-	if r.Offset, r.Size, r.unsized = offset, size, false; size == 0 {
+	r.Offset, r.Size, r.unsized = offset, size, false
+	if size == 0 {
 		r.Op = Stat
 	}
 }
@@ -105,7 +106,8 @@ func (p *parser) parse(line string, r *row) (ok bool, err error) {
 	skip, err := p.request(r)
 	if skip != "" {
 		const mostReasons = 4
-		if p.skipped++; len(p.reasons) < mostReasons && !slices.Contains(p.reasons, skip) {
+		p.skipped++
+		if len(p.reasons) < mostReasons && !slices.Contains(p.reasons, skip) {
 			p.reasons = append(p.reasons, strings.Clone(skip))
 		}
 	}
@@ -147,7 +149,7 @@ func (p *parser) start(line string) (isRow bool, err error) {
 		if f.rejoin != nil && !slices.ContainsFunc(p.fields[:min(len(p.fields), sizeColumn+1)], isOp) { // or else it is CSV
 			p.fields = f.rejoin(p.fields)
 		}
-		if name == f.name || name == "" && err == nil && f.matches(p.fields) {
+		if name == f.name || (name == "" && err == nil && f.matches(p.fields)) {
 			p.format, p.comma, p.width, p.clock.unit = f, separator, len(p.fields), cmp.Or(p.w.TraceTimeUnit, f.unit)
 			if !strings.ContainsAny(line, "0123456789") {
 				p.header = line
@@ -254,7 +256,7 @@ func (p *parser) findColumn(column int, name string) (int, error) {
 	at := -1
 	for i, field := range p.fields {
 		plain, _ := cutUnit(field)
-		if p.header == "" || name != "" && !strings.EqualFold(field, name) || name == "" && !slices.Contains(columnNames[column], plain) {
+		if p.header == "" || (name != "" && !strings.EqualFold(field, name)) || (name == "" && !slices.Contains(columnNames[column], plain)) {
 			continue
 		}
 		if at >= 0 {
@@ -285,7 +287,8 @@ func (p *parser) split(line string, comma byte) error {
 				if !closed {
 					return errQuotes
 				}
-				if field, line = field+text, rest; strings.HasPrefix(rest, `"`) {
+				field, line = field+text, rest
+				if strings.HasPrefix(rest, `"`) {
 					field += `"`
 				}
 			}
@@ -352,7 +355,7 @@ func (p *parser) request(r *row) (skip string, err error) {
 		return "", fmt.Errorf("size or offset %s: expected whole bytes, without a thousands separator", p.grouped)
 	}
 	// A read without a size reads the whole object.
-	if r.unsized = size == "" || size == "-"; !r.unsized || !p.format.spaces && (r.Op == Write || r.Op == Replace) {
+	if r.unsized = size == "" || size == "-"; !r.unsized || (!p.format.spaces && (r.Op == Write || r.Op == Replace)) {
 		if r.Size, err = parseBytes(size, maxSize); err != nil {
 			return "", fmt.Errorf("size %w", err)
 		}
@@ -362,7 +365,8 @@ func (p *parser) request(r *row) (skip string, err error) {
 		if err != nil {
 			return "", fmt.Errorf("offset %w", err)
 		}
-		if r.Offset = at; r.Op == Replace && at > 0 {
+		r.Offset = at
+		if r.Op == Replace && at > 0 {
 			r.Op = Write
 		}
 		if !r.unsized && r.Op != Replace {
@@ -373,7 +377,7 @@ func (p *parser) request(r *row) (skip string, err error) {
 	} else if r.Op == Read && r.Size == 0 && !p.isPublic() {
 		r.unsized = true
 	}
-	if r.Op == Delete || r.Op == Stat && r.Offset == 0 {
+	if r.Op == Delete || (r.Op == Stat && r.Offset == 0) {
 		r.total = r.Size
 	}
 	if p.format.refine != nil {

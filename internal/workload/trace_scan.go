@@ -74,7 +74,7 @@ func (s *scan) addChunk(r *row, i int) {
 	if r.Op.Writes() {
 		s.TraceWrites++
 	}
-	if _, isData := s.poolOf(part.Object); isData || r.isNew && r.Op == Stat {
+	if _, isData := s.poolOf(part.Object); isData || (r.isNew && r.Op == Stat) {
 		return
 	}
 	start := (r.Offset/chunkSize + int64(i)) * chunkSize
@@ -84,7 +84,8 @@ func (s *scan) addChunk(r *row, i int) {
 		at = notPreloaded
 	}
 	if !seen && !r.isNew && r.Op != Replace && (r.Op != Delete || size > 0) {
-		if at = len(s.traced); r.unsized && size == 0 {
+		at = len(s.traced)
+		if r.unsized && size == 0 {
 			s.unsized, size = s.unsized+1, defaultSize
 		}
 		s.traced = append(s.traced, Object{part.Object, r.Pool, cmp.Or(size, 1)})

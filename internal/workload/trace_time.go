@@ -30,7 +30,7 @@ func (c *clock) parse(text string) (time.Duration, bool) {
 	first := !c.started
 	c.started = true
 	whole, part, _ := strings.Cut(withoutExponent(strings.Replace(text, ",", ".", 1)), ".")
-	if !isNumber(whole) || part != "" && !isNumber(part) {
+	if !isNumber(whole) || (part != "" && !isNumber(part)) {
 		at, ok := parseTime(text)
 		if ok && whole == "" && isNumber(part) { // such as .5
 			at, ok = scale(at, uint64(c.unit), uint64(time.Second))

@@ -105,7 +105,7 @@ func Data(s *scenario.Scenario) scenario.Data {
 	if w.Size != nil {
 		d.Size.List[0].Bytes = w.Size.Largest()
 	}
-	if w.Trace != "" || w.Reads != nil && *w.Reads == 0 && (w.Size == nil || len(w.Size.List) == 1) {
+	if w.Trace != "" || (w.Reads != nil && *w.Reads == 0 && (w.Size == nil || len(w.Size.List) == 1)) {
 		d.Objects = 0
 	}
 	return d
@@ -193,7 +193,8 @@ func (p *Plan) Arrivals() iter.Seq2[Request, error] {
 		for n, due := 0, time.Duration(0); ; n++ {
 			due += time.Duration(exponential(r.Uint64(), mean))
 			req := p.Next(r, n%clients)
-			if req.Due = due; !yield(req, nil) {
+			req.Due = due
+			if !yield(req, nil) {
 				return
 			}
 		}

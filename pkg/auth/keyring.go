@@ -111,7 +111,7 @@ func ParseKeyring(text []byte) (*Keyring, error) {
 	}
 	k := new(Keyring)
 	for _, s := range sections {
-		if _, err := wire.ParseEntity(s.name); err != nil && s.name != MonName || s.hasCephKey() {
+		if _, err := wire.ParseEntity(s.name); (err != nil && s.name != MonName) || s.hasCephKey() {
 			k.foreign = append(k.foreign, *s)
 			continue
 		}

@@ -59,7 +59,8 @@ func splitKeyring(src []byte) (lines []line, newline string, err error) {
 	if err != nil {
 		return nil, "", fmt.Errorf("not a keyring: %w", err)
 	}
-	if newline = "\n"; strings.Contains(string(text), "\r\n") {
+	newline = "\n"
+	if strings.Contains(string(text), "\r\n") {
 		newline = "\r\n"
 	}
 	physical := strings.Split(strings.TrimSuffix(strings.ReplaceAll(string(text), "\r\n", "\n"), "\n"), "\n")
@@ -115,7 +116,7 @@ var errSyntax = errors.New("expected a section such as [client.app], then lines 
 func UpdateKeyring(old []byte, e *Entry) (text []byte, ok bool) {
 	lines, newline, err := splitKeyring(old)
 	hasSection := slices.ContainsFunc(lines, func(l line) bool { return l.kind == headingLine })
-	if err != nil || len(old) == 0 || !hasSection && slices.ContainsFunc(lines, func(l line) bool { return l.kind != blankLine }) {
+	if err != nil || len(old) == 0 || (!hasSection && slices.ContainsFunc(lines, func(l line) bool { return l.kind != blankLine })) {
 		return nil, false
 	}
 	fresh, _, _ := splitKeyring((&Keyring{Entries: []Entry{*e}}).Encode())
@@ -143,7 +144,8 @@ func UpdateKeyring(old []byte, e *Entry) (text []byte, ok bool) {
 		case l.kind == invalidLine || (&Entry{Name: e.Name}).set(l.name, l.value) != nil:
 			l.raw = "# " + strings.ReplaceAll(l.raw, "\n", "\n# ")
 		}
-		if out = append(out, l.raw); l.section == e.Name && l.kind != blankLine {
+		out = append(out, l.raw)
+		if l.section == e.Name && l.kind != blankLine {
 			end = len(out)
 		}
 	}

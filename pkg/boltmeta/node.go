@@ -48,7 +48,7 @@ func parseNode(body []byte) (n node, used int, err error) {
 	}
 	n, kind := nodeOf(body), binary.NativeEndian.Uint16(body[8:])
 	used = unit * (1 + n.count)
-	if kind != leafType && kind != branchType || used > len(body) {
+	if (kind != leafType && kind != branchType) || used > len(body) {
 		return n, 0, fmt.Errorf("type %#x with %d elements", kind, n.count)
 	}
 	for i := range n.count {

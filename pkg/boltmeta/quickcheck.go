@@ -100,7 +100,7 @@ func (t *tree) checkFree(id uint64) error {
 	for i := range count {
 		t.limitResident()
 		page := binary.NativeEndian.Uint64(ids[8*i:])
-		if page-id < own || t.isUsed(page) || page != last+1 && t.isInLeaf(page) {
+		if page-id < own || t.isUsed(page) || (page != last+1 && t.isInLeaf(page)) {
 			return errSuspect
 		}
 		last = page

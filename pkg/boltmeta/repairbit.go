@@ -63,7 +63,8 @@ func (t *tree) repairKey(p position, above *parent) bool {
 	for a := start; a < end; a++ {
 		t.flip(a)
 		for b := a + 1; b < end; b++ {
-			if t.flip(b); isIntact(i) {
+			t.flip(b)
+			if isIntact(i) {
 				if _, ok := t.isRight(p, above); ok {
 					t.flipped = append(t.flipped, a, b)
 					return true
@@ -80,7 +81,7 @@ func (t *tree) repairKey(p position, above *parent) bool {
 // their children. bad is the number of invalid key-value pairs, as counted by badRows.
 func (t *tree) isRight(p position, above *parent) (bad int, ok bool) {
 	n, err := t.check(p)
-	if err != nil || !t.agrees(n, p) || above != nil && !t.agrees(above.node, above.position) {
+	if err != nil || !t.agrees(n, p) || (above != nil && !t.agrees(above.node, above.position)) {
 		return 0, false
 	}
 	return t.badRows(n, p), true

@@ -121,7 +121,7 @@ func (n node) fits(p position) error {
 func (n node) fitBuckets() error {
 	for i := range n.count {
 		value := n.value(i)
-		if len(value) < unit || n.child(i) != 0 && len(value) != unit {
+		if len(value) < unit || (n.child(i) != 0 && len(value) != unit) {
 			return fmt.Errorf("bucket %q has a value of %d bytes", n.key(i), len(value))
 		}
 		if n.child(i) != 0 {
@@ -210,7 +210,7 @@ func (t *tree) get(bucket, key []byte) []byte {
 			want = bucket
 		}
 		i, exact := n.search(want)
-		if i < 0 || n.leaf && !exact {
+		if i < 0 || (n.leaf && !exact) {
 			return nil
 		}
 		if n.leaf && (p.bucket != nil || len(n.value(i)) < unit) {

@@ -173,7 +173,7 @@ func (c *Caps) WithPool(pool, other string) *Caps {
 // includes reports whether condition, a grant's restriction such as its namespace, permits everything that the
 // restriction other permits. That is the case if condition is nil (unrestricted) or equal to other.
 func includes(condition, other *string) bool {
-	return condition == nil || other != nil && *condition == *other
+	return condition == nil || (other != nil && *condition == *other)
 }
 
 func (g *grant) covers(s *Scope) bool {

@@ -57,7 +57,7 @@ type word struct {
 
 const spaces = " \t\r\n"
 
-func isControl(r rune) bool { return r < ' ' && !strings.ContainsRune(spaces, r) || r == 0x7f }
+func isControl(r rune) bool { return (r < ' ' && !strings.ContainsRune(spaces, r)) || r == 0x7f }
 
 // isSpecial reports whether a word that contains r must be quoted.
 func isSpecial(r rune) bool { return strings.ContainsRune(spaces+`=,;"'`, r) }
@@ -121,7 +121,7 @@ func (p *parser) peek() string {
 
 func (p *parser) grant() (g grant, err error) {
 	first := p.next()
-	if first == "profile" || first == "allow" && p.peek() == "profile" {
+	if first == "profile" || (first == "allow" && p.peek() == "profile") {
 		if first == "allow" {
 			p.next()
 		}

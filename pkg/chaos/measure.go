@@ -56,7 +56,8 @@ func CheckMeasurable(s *scenario.Scenario) error {
 			keys = append(keys, step.Do+" on clients")
 		}
 	}
-	if slices.Sort(keys); len(keys) > 0 {
+	slices.Sort(keys)
+	if len(keys) > 0 {
 		return fmt.Errorf("an experiment on a lab does not support: %s", strings.Join(slices.Compact(keys), ", "))
 	}
 	t, err := openTarget(scenario.Lab, targets.Options{})
@@ -80,7 +81,8 @@ func Measure(ctx context.Context, p Plan, s *scenario.Scenario) (_ *Measurement,
 	if p.Folder, err = filepath.Abs(p.Folder); err != nil {
 		return nil, err
 	}
-	if p.Target = scenario.Lab; p.Progress == nil {
+	p.Target = scenario.Lab
+	if p.Progress == nil {
 		p.Progress = func(string, ...any) {}
 	}
 	free, err := durable.FreeSpace(filepath.Dir(p.Folder))

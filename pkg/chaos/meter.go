@@ -114,7 +114,7 @@ func (m *meter) look(state measure.State, copying bool, copied uint64) {
 		return
 	}
 	now := m.now()
-	if copied > 0 || copying && !m.recorder.Recovering() {
+	if copied > 0 || (copying && !m.recorder.Recovering()) {
 		m.progress = now
 		m.recorder.Recovered(now, copied)
 	}

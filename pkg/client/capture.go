@@ -98,7 +98,8 @@ func omapPageStep(op wire.StepOp, after string, size uint64) steps {
 // and first bytes of the data.
 func (c *captured) read(ctx context.Context, p Pool, first uint64, omap steps, scan wire.StepOp, opt captureOptions) error {
 	h, a, err := p.readHead(ctx, c.Name, omap, readRange(0, first))
-	if c.head, c.memory = h, a.memory; err != nil {
+	c.head, c.memory = h, a.memory
+	if err != nil {
 		return err
 	}
 	if !h.exists() {
@@ -129,7 +130,8 @@ func (c *captured) read(ctx context.Context, p Pool, first uint64, omap steps, s
 		c.data = a.last()
 		g.sum.Write(c.data)
 	} else {
-		if c.memory = nil; use == keepData {
+		c.memory = nil
+		if use == keepData {
 			c.memory = buffers.Get(int(h.size))
 			c.data, g.w = c.memory, bytes.NewBuffer(c.memory[:0])
 		}
@@ -172,7 +174,8 @@ func (c *captured) readOmap(ctx context.Context, p Pool, encoded []byte, scan wi
 			}
 		}
 		after := page.rows[len(page.rows)-1].Key
-		if a.free(); !page.more {
+		a.free()
+		if !page.more {
 			return nil
 		}
 		_, a, err = p.read(ctx, c.Name, all(isVersion(c.head.version), omapPageStep(scan, after, scanBytes)))

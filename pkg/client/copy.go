@@ -27,7 +27,8 @@ func (p Pool) Copy(ctx context.Context, name string, to Pool, toName string, opt
 	for r := (retries{c: p.c}); ; {
 		info, err := p.copyOnce(ctx, name, to, toName, opt)
 		if info.Version != (Version{}) {
-			if created = info; opt.isConditional() { // another attempt may replace only this attempt's copy
+			created = info
+			if opt.isConditional() { // another attempt may replace only this attempt's copy
 				opt.IfAbsent, opt.IfVersion = false, &info.Version
 			}
 		}
@@ -91,7 +92,7 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 	putCtx := ctx
 	// If follow-up writes are needed, keep waiting for the put's reply after ctx is canceled. Otherwise Copy could not
 	// tell the caller that it left an incomplete copy behind.
-	if len(later) > 0 || opt.omap != nil && opt.omap.more {
+	if len(later) > 0 || (opt.omap != nil && opt.omap.more) {
 		var cancel context.CancelFunc
 		putCtx, cancel = withGrace(ctx)
 		defer cancel()

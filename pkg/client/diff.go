@@ -113,7 +113,8 @@ func compareListed(ctx context.Context, pools [2]Pool, pair [2]*wire.Listed) (*C
 			}
 			return skipData
 		}})
-		switch c.free(); {
+		c.free()
+		switch {
 		case err == nil:
 			found[i] = &c.Object
 		case errors.Is(err, ErrDamaged), errors.Is(err, ErrChanged) && ctx.Err() == nil:
@@ -130,7 +131,8 @@ func compareListed(ctx context.Context, pools [2]Pool, pair [2]*wire.Listed) (*C
 		c.After = found[1].Size
 	}
 	if !c.Added && !c.Removed {
-		if c.Parts = differences(found[0], found[1]); unreadable {
+		c.Parts = differences(found[0], found[1])
+		if unreadable {
 			c.Parts = []string{"unreadable"}
 		}
 	}

@@ -47,7 +47,8 @@ func (p Pool) Export(ctx context.Context, w io.Writer, opt ArchiveOptions) (Arch
 		}
 	}()
 	for x := range line {
-		if <-x.fetched; ctx.Err() == nil {
+		<-x.fetched
+		if ctx.Err() == nil {
 			if err := e.write(ctx, x); err != nil {
 				cancel(err)
 			}
@@ -149,7 +150,8 @@ func (e *exporter) write(ctx context.Context, x *exported) error {
 			return err
 		}
 		if errors.Is(x.err, errReplaced) {
-			if x.err = fmt.Errorf("%w, %d times", ErrChanged, attempt); attempt < maxStreams {
+			x.err = fmt.Errorf("%w, %d times", ErrChanged, attempt)
+			if attempt < maxStreams {
 				x.free()
 				e.fetch(ctx, x, &wire.Listed{Name: x.Name})
 			}

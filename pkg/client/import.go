@@ -104,7 +104,8 @@ func readArchive(ctx context.Context, in io.Reader, opt *ArchiveOptions, im *imp
 	for err == nil && ctx.Err() == nil {
 		err = run.next(ctx)
 		if lost, ok := errors.AsType[*archive.Lost](err); ok {
-			if err = nil; lost.Name == "" {
+			err = nil
+			if lost.Name == "" {
 				run.report(lost, nil)
 			} else if opt.selects(lost.Namespace, lost.Name) {
 				run.report(Pool{name: cmp.Or(r.Info.Pool, "?"), ns: lost.Namespace}.wrap("read", lost.Name, lost), nil)
@@ -113,7 +114,8 @@ func readArchive(ctx context.Context, in io.Reader, opt *ArchiveOptions, im *imp
 			err = nil
 		}
 	}
-	if run.team.wait(); err == io.EOF || ctx.Err() != nil {
+	run.team.wait()
+	if err == io.EOF || ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
 	return run.end(err)
@@ -229,7 +231,7 @@ func (im *importer) restore(ctx context.Context, o *archive.Object, data *conten
 			err = w.writeStriped(ctx, h, r) // consumes r, so it cannot be repeated
 		default:
 			err = w.writePlain(ctx, h, data)
-			if isConflict(err) && !w.started || errors.Is(err, ErrDamaged) && !look {
+			if (isConflict(err) && !w.started) || (errors.Is(err, ErrDamaged) && !look) {
 				if !look {
 					continue
 				}
@@ -268,7 +270,7 @@ func (im *importer) check(o *archive.Object) error {
 func (im *importer) inspect(ctx context.Context, p Pool, o *archive.Object) (*head, outcome, error) {
 	// Read the data even if its stored checksum matches, or a corrupt object would pass for a restored one.
 	c, err := p.capture(ctx, o.Name, captureOptions{size: min(o.Size, PieceSize), use: func(h *head) dataUse {
-		if sum := h.info("").Sum; h.size != o.Size || sum != "" && sum != o.Sum || im.opt.SkipExisting {
+		if sum := h.info("").Sum; h.size != o.Size || (sum != "" && sum != o.Sum) || im.opt.SkipExisting {
 			return skipData
 		}
 		return hashData
@@ -286,7 +288,7 @@ func (im *importer) inspect(ctx context.Context, p Pool, o *archive.Object) (*he
 		return new(head), restored, p.removeHalfImported(ctx, o.Name, h)
 	case im.opt.SkipExisting:
 		return nil, skipped, nil
-	case err == nil && len(differs) == 0 && (!im.opt.Overwrite || c.Modified == o.Modified && c.Layout == o.Layout):
+	case err == nil && len(differs) == 0 && (!im.opt.Overwrite || (c.Modified == o.Modified && c.Layout == o.Layout)):
 		return nil, identical, nil
 	case !im.opt.Overwrite && err != nil:
 		return nil, 0, fmt.Errorf("%w, but is unreadable: %v", ErrExists, err)

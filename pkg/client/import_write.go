@@ -107,7 +107,8 @@ func (w *objectWriter) writeStriped(ctx context.Context, h *head, r io.Reader) e
 
 // replace makes the first request replace the record h, and fail if the record has changed.
 func (w *objectWriter) replace(h *head) {
-	if w.guard = h.unchanged(); h.stored {
+	w.guard = h.unchanged()
+	if h.stored {
 		w.guard = all(w.guard, step(wire.StepRemove), step(wire.StepCreate))
 	}
 }
@@ -149,7 +150,7 @@ func (w *objectWriter) finish(ctx context.Context, old *head) error {
 
 // add appends a step to the next request, after sending that request if it is full.
 func (w *objectWriter) add(ctx context.Context, s steps) {
-	if len(w.list) >= maxSets || w.size >= maxBatch && len(s.bulk) > sumSpace {
+	if len(w.list) >= maxSets || (w.size >= maxBatch && len(s.bulk) > sumSpace) {
 		w.send(ctx, false)
 	}
 	w.list, w.size = append(w.list, s), w.size+len(s.bulk)
@@ -158,7 +159,8 @@ func (w *objectWriter) add(ctx context.Context, s steps) {
 // send sends the steps that have been added.
 func (w *objectWriter) send(ctx context.Context, last bool) {
 	list := w.list
-	if w.list, w.size = nil, 0; w.err != nil {
+	w.list, w.size = nil, 0
+	if w.err != nil {
 		return
 	}
 	if !w.started && !last {
@@ -175,7 +177,8 @@ func (w *objectWriter) send(ctx context.Context, last bool) {
 		w.noTimes.Store(true)
 		reply, err = w.request(ctx, list[:len(list)-1])
 	}
-	if w.err = err; err == nil {
+	w.err = err
+	if err == nil {
 		w.guard, w.whole, w.started = isVersion(reply.Version), nil, true
 	}
 }

@@ -62,7 +62,7 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 				if info.err == nil {
 					left--
 				}
-				if !yield(info.Info, info.err) || left == 0 && opt.Limit > 0 {
+				if !yield(info.Info, info.err) || (left == 0 && opt.Limit > 0) {
 					return
 				}
 			}
@@ -126,7 +126,7 @@ func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions)
 	infos := make([]listedInfo, len(page))
 	team := newTeam(ctx, 4*p.c.cfg.Parallel)
 	for i, o := range page {
-		if !strings.HasPrefix(o.Name, opt.Prefix) || opt.AllNamespaces && strings.HasPrefix(o.Namespace, wire.PiecesNamespace) {
+		if !strings.HasPrefix(o.Name, opt.Prefix) || (opt.AllNamespaces && strings.HasPrefix(o.Namespace, wire.PiecesNamespace)) {
 			continue
 		}
 		in := p

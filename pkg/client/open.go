@@ -166,7 +166,7 @@ func SelectedClusterFile() string {
 // CheckKeyring returns an error if Keyring names a file that has no key for the client, because a user who selects a
 // keyring does not intend to connect without a key.
 func (o *OpenOptions) CheckKeyring(c *world.Cluster) error {
-	if o.Keyring == "" || o.Name == "" && c.Keys.OnlyClient() != "" {
+	if o.Keyring == "" || (o.Name == "" && c.Keys.OnlyClient() != "") {
 		return nil
 	}
 	_, err := c.Keys.Find(o.Entity())
@@ -185,7 +185,7 @@ func (o *OpenOptions) Entity() string {
 // unauthenticated, or the client's key was not found.
 func WantsKey(err error) bool {
 	refused := (*wire.Error)(nil)
-	return errors.As(err, &refused) && refused.Keys || errors.As(err, new(*world.NoKeyError))
+	return (errors.As(err, &refused) && refused.Keys) || errors.As(err, new(*world.NoKeyError))
 }
 
 func (o *OpenOptions) adviseOnKeys(err error) error {

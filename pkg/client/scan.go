@@ -92,7 +92,8 @@ func (p Pool) scan(ctx context.Context, opt *ArchiveOptions) iter.Seq2[*wire.Lis
 			ranges = ranges[1:]
 			var o *wire.Listed
 			if o, err = s.next(ctx); o != nil {
-				if ranges = append(ranges, s); !yield(o, nil) {
+				ranges = append(ranges, s)
+				if !yield(o, nil) {
 					return
 				}
 			}

@@ -64,7 +64,7 @@ func (p Pool) appendShards(ctx context.Context, bulk []byte, name string, steps 
 	from := steps[last].Offset
 	n := reply.Size - min(from, reply.Size)
 	if steps[last].Op != wire.StepRead || len(reply.Results) != len(steps) || len(reply.Holders) > maxShards ||
-		n > store.MaxWrite || steps[last].Length > 0 && n > steps[last].Length {
+		n > store.MaxWrite || (steps[last].Length > 0 && n > steps[last].Length) {
 		return nil, wire.Malformed.Errorf("the reply refers to shards that do not match the request")
 	}
 	select {

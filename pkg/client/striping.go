@@ -64,7 +64,8 @@ func (s *stripedPut) addNote(ctx context.Context) error {
 	if !s.opt.isConditional() {
 		// Adding the note twice does no harm, so it does not matter whether an earlier primary has executed this write.
 		err := s.writeNote(ctx, withName(wire.StepInitXattr, attrKind, []byte(kindVoid)))
-		if s.blind = err == nil; !needsRecord(err) && !errors.Is(err, wire.UnknownStep) {
+		s.blind = err == nil
+		if !needsRecord(err) && !errors.Is(err, wire.UnknownStep) {
 			return err
 		}
 	}

@@ -112,7 +112,7 @@ func (s *logStore) GetLog(index uint64, e *raft.Log) error {
 	s.mu.Unlock()
 	if index < b.first || index > b.last || index == 0 {
 		switch {
-		case index == 0 || s.isLeader != nil && s.isLeader():
+		case index == 0 || (s.isLeader != nil && s.isLeader()):
 			return raft.ErrLogNotFound
 		case index == a.index:
 			*e = raft.Log{Index: a.index, Term: a.term, Type: placeholder}

@@ -89,7 +89,8 @@ func (n *Node) askFounders(ctx context.Context, c raft.Configuration, own folder
 			q.others[a.from] = a
 		case <-remind.C:
 			remind.Reset(reminderInterval)
-			if q.majorityIsEnough = vouched; vouched && q.isNew() {
+			q.majorityIsEnough = vouched
+			if vouched && q.isNew() {
 				continue
 			}
 			n.cfg.Log.Warn("this monitor's directory is new; waiting for the other monitors to find out whether the cluster is new too", "missing", q.missing())
@@ -130,7 +131,7 @@ type inquiry struct {
 // has reported that it may have voted.
 func (q *inquiry) isNew() bool {
 	n := len(q.withStatus(statusNew))
-	return n == q.size-1 || q.majorityIsEnough && 1+n > q.size/2 && len(q.withStatus(statusMember)) == 0
+	return n == q.size-1 || (q.majorityIsEnough && 1+n > q.size/2 && len(q.withStatus(statusMember)) == 0)
 }
 
 // verdict decides whether this member is a founder, that is, one of the log's initial members. If so, it returns the
@@ -238,7 +239,7 @@ func (t *transport) originByTerm(id raft.ServerID, addr raft.ServerAddress) (ori
 	err := t.request(id, addr, &raft.RequestPreVoteRequest{RPCHeader: t.header()}, &resp, askTimeout)
 	var other *wrongMemberError
 	switch {
-	case errors.As(err, &other) || err == nil && resp.Term > 1:
+	case errors.As(err, &other) || (err == nil && resp.Term > 1):
 		return origin{status: statusMember}, nil
 	case err != nil || resp.Term == 0:
 		return origin{}, err

@@ -103,7 +103,7 @@ func (n *Node) origin() (origin, error) {
 	last := n.store.currentBounds().last
 	switch {
 	case o.status == statusMember:
-	case len(snaps) > 0 || last > 1 || last == 1 && term > 1:
+	case len(snaps) > 0 || last > 1 || (last == 1 && term > 1):
 		o = origin{status: statusMember}
 	case last == 1:
 		// A directory created by Make or by an earlier release has no directory id, so confirmNewLog does not query the

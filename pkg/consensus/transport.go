@@ -183,7 +183,7 @@ func isHeartbeat(r *raft.AppendEntriesRequest) bool {
 func fitting(entries []*raft.Log) int {
 	size := 0
 	for i, e := range entries {
-		if size += entrySize(e); i > 0 && size > appendBulk || i == maxEntries {
+		if size += entrySize(e); (i > 0 && size > appendBulk) || i == maxEntries {
 			return i
 		}
 	}
@@ -228,7 +228,8 @@ func (t *transport) answered(id raft.ServerID, follows bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c := t.contact(id)
-	if c.last = time.Now(); follows {
+	c.last = time.Now()
+	if follows {
 		c.followed = c.last
 	}
 	close(c.nextAnswer)

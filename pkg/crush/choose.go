@@ -56,8 +56,8 @@ func (c *chooser) place(from *bucket, first uint32, out, leaves []ItemID, placed
 		}
 		failed++
 		failedHere++
-		retryHere := f.outcome == Collision && failedHere <= c.localTries ||
-			c.localFallback > 0 && failedHere <= len(f.in.items)+c.localFallback
+		retryHere := (f.outcome == Collision && failedHere <= c.localTries) ||
+			(c.localFallback > 0 && failedHere <= len(f.in.items)+c.localFallback)
 		switch {
 		case retryHere:
 			at = f.in
@@ -290,7 +290,7 @@ func (c *chooser) testOut(item ItemID) Outcome {
 		return Out
 	}
 	w := c.reweight[item]
-	if w >= One || w > 0 && Weight(Hash2(c.x, uint32(item))&0xffff) < w {
+	if w >= One || (w > 0 && Weight(Hash2(c.x, uint32(item))&0xffff) < w) {
 		return Accepted
 	}
 	return Out

@@ -21,7 +21,7 @@ func isOtherText(line []byte) bool {
 		return true
 	}
 	isNumber := func(s string) bool { return strings.Trim(s, "-0123456789") == "" }
-	declares := len(words) >= 3 && (isNumber(words[1]) || len(words) == 3 && isNumber(words[2]))
+	declares := len(words) >= 3 && (isNumber(words[1]) || (len(words) == 3 && isNumber(words[2])))
 	return !declares && !bytes.ContainsAny(line, punctuation) && !slices.Contains(mapWords, words[0])
 }
 

@@ -107,7 +107,7 @@ func (v *validator) names() {
 	types := make(map[string]bool)
 	for i, t := range v.m.Types {
 		v.name("type", t.Name)
-		if t.ID < 0 || i > 0 && v.m.Types[i-1].ID >= t.ID {
+		if t.ID < 0 || (i > 0 && v.m.Types[i-1].ID >= t.ID) {
 			v.fail("type %q: id %d is negative, appears twice or out of order", t.Name, t.ID)
 		}
 		if types[t.Name] {
@@ -118,7 +118,7 @@ func (v *validator) names() {
 	rules := make(map[string]bool)
 	for i, r := range v.m.Rules {
 		v.name("rule", r.Name)
-		if r.ID < 0 || r.ID > MaxRuleID || i > 0 && v.m.Rules[i-1].ID >= r.ID {
+		if r.ID < 0 || r.ID > MaxRuleID || (i > 0 && v.m.Rules[i-1].ID >= r.ID) {
 			v.fail("rule %q: id %d must be 0 to %d, unique, and in ascending order", r.Name, r.ID, MaxRuleID)
 		}
 		if r.Name != "" && rules[r.Name] {

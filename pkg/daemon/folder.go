@@ -119,7 +119,7 @@ func (c *Common) checkFolder() error {
 		now, err := os.Stat(path)
 		gone := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 		// Other errors may be temporary. If they persist, the store will also hit them and stop the daemon.
-		if gone || err == nil && !os.SameFile(was, now) {
+		if gone || (err == nil && !os.SameFile(was, now)) {
 			return fmt.Errorf("%s: %w", path, ErrFolderGone)
 		}
 	}

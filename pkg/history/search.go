@@ -75,11 +75,11 @@ func (s *search) after(n *node, index int32) (bool, *node) {
 		return true, &node{position: position{ended: true}}
 	}
 	m, p := &s.moves[index], n.position
-	if n.first[observers] != noMove && n.first[observers] != index || m.group != ungrouped && n.first[m.group] != index {
+	if (n.first[observers] != noMove && n.first[observers] != index) || (m.group != ungrouped && n.first[m.group] != index) {
 		return false, n
 	}
 	ok, next := p.value.after(m.Operation)
-	if !ok || p.unused && m.Kind == Write {
+	if !ok || (p.unused && m.Kind == Write) {
 		return false, n
 	}
 	if next != p.value && next.exists && !s.hasSeenPrefix(next.text) {
@@ -113,7 +113,7 @@ func (s *search) newNode(p position, open []int32, started int32) *node {
 	}
 	for _, i := range n.open {
 		m := &s.moves[i]
-		if m.group == ungrouped || n.first[m.group] != noMove && s.moves[n.first[m.group]].end <= m.end {
+		if m.group == ungrouped || (n.first[m.group] != noMove && s.moves[n.first[m.group]].end <= m.end) {
 			continue
 		}
 		if ok, _ := p.value.after(m.Operation); ok {
@@ -129,7 +129,8 @@ func (s *search) addMoves(ops []Operation) []porcupine.Operation {
 	for i := range ops {
 		op, end := &ops[i], ops[i].End
 		if op.Outcome == Unknown {
-			if end = math.MaxInt64; !s.mayMatter(op) {
+			end = math.MaxInt64
+			if !s.mayMatter(op) {
 				continue
 			}
 		}

@@ -159,7 +159,7 @@ func (l *Lab) Rejoin(ctx context.Context, name string) error {
 // client only if the lab uses network namespaces.
 func (s *state) checkCut(c Cut) error {
 	for i, name := range append([]string{c.Daemon}, c.From...) {
-		if name == Clients && (i > 0 || s.Netns) || s.Netns && strings.HasPrefix(name, clientPrefix) {
+		if (name == Clients && (i > 0 || s.Netns)) || (s.Netns && strings.HasPrefix(name, clientPrefix)) {
 			continue
 		}
 		if _, err := s.find(name); err != nil {

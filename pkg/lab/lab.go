@@ -38,7 +38,8 @@ func (l *Lab) List() ([]Daemon, error) {
 	}
 	list := []Daemon{}
 	for _, d := range s.Daemons {
-		if d.State = d.currentState(); d.hasExited() {
+		d.State = d.currentState()
+		if d.hasExited() {
 			d.setExited(d.State)
 		}
 		d.Faults = s.faults(d)

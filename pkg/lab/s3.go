@@ -128,7 +128,8 @@ func (l *Lab) startS3(s *state, at string, acls bool, env ...string) error {
 		}
 		env = append(env, "ZEPH_S3_MASTER_KEY_FILE="+file)
 	}
-	if d.ACLs = acls; acls {
+	d.ACLs = acls
+	if acls {
 		env = append(env, "ZEPH_S3_ACLS=true")
 	}
 	if os.Getenv("TMPDIR") == "" { // the gateway spools uploads there, and a container may have no writable /tmp

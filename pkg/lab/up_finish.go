@@ -268,7 +268,8 @@ func waitStatus(ctx context.Context, conn commander, wanted func(*status.Status)
 			if err := json.Unmarshal(text, st); err != nil {
 				return nil, fmt.Errorf("status: %w", err)
 			}
-			if last = st; wanted(st) {
+			last = st
+			if wanted(st) {
 				return st, nil
 			}
 		}

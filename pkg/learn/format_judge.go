@@ -117,7 +117,8 @@ func (j *judging) judgeScenario(d *definition, claims []*demanded) error {
 	next := 0 // index in s.Expect
 	expectation := func(mustBeTight bool) Claim {
 		c := judgeLossClaim(labScenario, &s, &s.Expect[next], runs)
-		if next++; c.Result == TooLoose && !mustBeTight {
+		next++
+		if c.Result == TooLoose && !mustBeTight {
 			c.Result, c.Why = Holds, ""
 		}
 		c.Try = "" // those hints are about lab 1
@@ -131,7 +132,8 @@ func (j *judging) judgeScenario(d *definition, claims []*demanded) error {
 		case c == nil:
 		case c.Expect != "":
 			result := expectation(d.Claims[i].Expect != c.Expect) // a bound that the student chose must be tight
-			if result.Text = cmp.Or(c.Text, result.Text); result.Result != Holds {
+			result.Text = cmp.Or(c.Text, result.Text)
+			if result.Result != Holds {
 				result.Try = c.Hint
 			}
 			j.addTo(d.groupOf(i), result)
@@ -215,7 +217,8 @@ func (d *demanded) judgeValues(values []float64) (c Claim, outside []int) {
 	least, most := number(d.AtLeast, "at least", math.Inf(-1)), number(d.AtMost, "at most", math.Inf(1))
 	mean := 0.0
 	for i, v := range values {
-		if mean += v / float64(len(values)); !(least <= v && v <= most) {
+		mean += v / float64(len(values))
+		if !(least <= v && v <= most) {
 			outside = append(outside, i)
 		}
 	}

@@ -53,7 +53,7 @@ func (d *definition) groups() (names []string) {
 	if text, ok := d.files[labScenario]; ok {
 		names = append(names, guaranteesGroup)
 		_, predicts := d.Editable["expect"]
-		if s, err := scenario.Parse(labScenario, text); predicts || err == nil && len(s.Expect) > 0 {
+		if s, err := scenario.Parse(labScenario, text); predicts || (err == nil && len(s.Expect) > 0) {
 			names = append(names, expectGroup)
 		}
 	}

@@ -129,7 +129,7 @@ func (s *growthStep) unfit() string {
 			return "the pool cannot be changed in this lab"
 		}
 		for _, word := range words {
-			if n, err := strconv.ParseUint(strings.TrimPrefix(word, "osd."), 10, 64); err == nil && n > mostID || err != nil && strings.Contains(err.Error(), "out of range") {
+			if n, err := strconv.ParseUint(strings.TrimPrefix(word, "osd."), 10, 64); (err == nil && n > mostID) || (err != nil && strings.Contains(err.Error(), "out of range")) {
 				return fmt.Sprintf("%s: expected a number up to %d", word, mostID)
 			}
 		}
@@ -230,7 +230,7 @@ func (g *growth) judgeMoved() Claim {
 		s := &g.steps[i]
 		sum += s.moved
 		each = append(each, strconv.Itoa(s.moved/g.runs))
-		again = again || s.moved > 0 && strings.Contains(s.text, "osd remove") && s.taken == osdmap.NoOSD
+		again = again || (s.moved > 0 && strings.Contains(s.text, "osd remove") && s.taken == osdmap.NoOSD)
 	}
 	c.Value = fmt.Sprintf("your steps moved %d replicas; a single step would move %d", sum/g.runs, g.direct/g.runs)
 	if 10*sum <= mostTenths*g.direct {

@@ -134,7 +134,7 @@ func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 		return e, err
 	}
 	l, err := lab.Open(filepath.Join(a.Path, clusterFolder))
-	if info, statErr := os.Stat(a.Path); errors.Is(err, lab.ErrNoLab) || statErr == nil && !info.IsDir() {
+	if info, statErr := os.Stat(a.Path); errors.Is(err, lab.ErrNoLab) || (statErr == nil && !info.IsDir()) {
 		return e, nil
 	}
 	if err != nil {

@@ -172,7 +172,8 @@ func judgeOSD(j *judging) error {
 	if first := slices.IndexFunc(failed, func(results []*osdlab.Result) bool { return len(results) > 0 }); first >= 0 {
 		switch r, err := j.shrink(slices.MinFunc(failed[first], osdlab.Simpler), runs); {
 		case err == nil:
-			if shrunk = r; len(failed[r.Failure.Kind]) == 0 { // the repeated run has failed in another way
+			shrunk = r
+			if len(failed[r.Failure.Kind]) == 0 { // the repeated run has failed in another way
 				failed[r.Failure.Kind], j.provisional = []*osdlab.Result{r}, true
 			}
 			if r.IsCostly() {

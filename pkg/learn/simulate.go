@@ -42,7 +42,8 @@ func (j *judging) steps(total int) func() {
 	return func() {
 		mu.Lock()
 		defer mu.Unlock()
-		if done++; j.Progress != nil {
+		done++
+		if j.Progress != nil {
 			j.Progress(done, total)
 		}
 	}

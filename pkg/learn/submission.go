@@ -221,9 +221,9 @@ func (a *Answer) isStarter() bool {
 		given, err := a.Lab.Starter(language)
 		maps.DeleteFunc(given, func(name string, text []byte) bool {
 			own, ok := a.files[name]
-			isInstructions := name == TaskFile || buildsOSD(a.Lab.Number) && path.Ext(name) == ".md"
+			isInstructions := name == TaskFile || (buildsOSD(a.Lab.Number) && path.Ext(name) == ".md")
 			// The search asks repeatedly, so a file that has grown a lot is not split into words.
-			return isInstructions || ok && len(own) < 2*len(text)+1024 && slices.Equal(wordsOf(own), wordsOf(text))
+			return isInstructions || (ok && len(own) < 2*len(text)+1024 && slices.Equal(wordsOf(own), wordsOf(text)))
 		})
 		if err == nil && len(given) == 0 {
 			return true

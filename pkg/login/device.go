@@ -134,7 +134,8 @@ func (d deviceLogin) next(err error) (*wire.TicketReply, error) {
 	}
 	var delay time.Duration
 	if busy, ok := errors.AsType[*busyError](err); ok {
-		if delay = busy.wait; busy.code == http.StatusTooManyRequests {
+		delay = busy.wait
+		if busy.code == http.StatusTooManyRequests {
 			code = "slow_down" // some issuers send slow_down with HTTP status 429
 		}
 	}

@@ -169,11 +169,12 @@ func read(token string) (claims, error) {
 // find returns the Trust that matches a token's issuer and audience.
 func (c *Checker) find(all claims, trusted []Trust) (Trust, error) {
 	issuer, audience := all.one("iss"), all.get("aud")
-	acceptable := len(audience) == 1 || c.anyParty && all.one("azp") != ""
+	acceptable := len(audience) == 1 || (c.anyParty && all.one("azp") != "")
 	known := false
 	for _, t := range trusted {
 		if t.Issuer != "" && t.Issuer == issuer {
-			if known = true; acceptable && slices.Contains(audience, t.Audience) {
+			known = true
+			if acceptable && slices.Contains(audience, t.Audience) {
 				return t, nil
 			}
 		}
@@ -194,7 +195,7 @@ func (c *Checker) validate(all claims, from Trust) error {
 		return err
 	case all.one("sub") == "":
 		return errors.New("it names no subject (sub)")
-	case len(party) > 0 && (len(party) != 1 || party[0] != from.Audience && !c.anyParty):
+	case len(party) > 0 && (len(party) != 1 || (party[0] != from.Audience && !c.anyParty)):
 		return fmt.Errorf("it was issued to another client, %.200q", strings.Join(party, ", "))
 	case !ok || !ok2:
 		return errors.New("it does not say when it was issued (iat) and when it expires (exp)")

@@ -165,8 +165,8 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 // issuer's identity cannot be verified.
 func checkAddress(u *url.URL) error {
 	ip := net.ParseIP(u.Hostname())
-	local := u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
-	if u.Host == "" || u.Scheme != "https" && !(u.Scheme == "http" && local) {
+	local := u.Hostname() == "localhost" || (ip != nil && ip.IsLoopback())
+	if u.Host == "" || (u.Scheme != "https" && !(u.Scheme == "http" && local)) {
 		return errors.New("expected a URL that starts with https://")
 	}
 	return nil

@@ -184,14 +184,14 @@ func skipScalar(text []byte, i int) int {
 	}
 	const longestNumber = 400 // more digits than any floating-point number needs
 	word := string(text[i:min(end, i+longestNumber)])
-	if end-i > longestNumber || !isNumber(word) && !isWord(word) {
+	if end-i > longestNumber || (!isNumber(word) && !isWord(word)) {
 		return -1
 	}
 	return end
 }
 
 func isWordByte(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("+-._#()", c) >= 0
+	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') || strings.IndexByte("+-._#()", c) >= 0
 }
 
 // isWord reports whether an unquoted token is non-numeric: true, false, null, or a C library's spelling of a non-finite

@@ -66,7 +66,7 @@ func (s *Server) changesAfter(src Source, e osdmap.Epoch) (changes [][]byte) {
 	for s.MaxChanges == 0 || len(changes) < s.MaxChanges {
 		e++
 		b, ok := src.Change(e)
-		if !ok || len(changes) > 0 && size+len(b) > MaxBytes {
+		if !ok || (len(changes) > 0 && size+len(b) > MaxBytes) {
 			break
 		}
 		size += len(b) + changeOverhead

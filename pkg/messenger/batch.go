@@ -99,7 +99,7 @@ func (b *batch) isSealed() bool { return b.sealed == len(b.plain) }
 // sealNext encrypts the next plaintext part once the previous one has been written, so a batch needs memory for only
 // one encrypted part at a time. A part is never encrypted twice, even if it takes several writes.
 func (b *batch) sealNext() {
-	if b.isSealed() || b.sealed > 0 && b.plain[b.sealed-1].part >= b.next {
+	if b.isSealed() || (b.sealed > 0 && b.plain[b.sealed-1].part >= b.next) {
 		return
 	}
 	p := &b.plain[b.sealed]

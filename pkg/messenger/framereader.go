@@ -58,7 +58,7 @@ func (f *frameReader) read(p []byte, begun bool) (int, error) {
 
 func (f *frameReader) makeSpace() {
 	rest := f.buf[f.r:f.w]
-	if len(f.buf) == 0 || f.filled && len(f.buf) < maxReadBuffer {
+	if len(f.buf) == 0 || (f.filled && len(f.buf) < maxReadBuffer) {
 		f.buf = make([]byte, min(maxReadBuffer, max(minReadBuffer, 4*len(f.buf))))
 	}
 	f.r, f.w = 0, copy(f.buf, rest)

@@ -73,8 +73,8 @@ type TapFilter struct {
 func (f *TapFilter) selects(v *seen) bool {
 	s := &v.subject
 	return (len(f.Types) == 0 || slices.Contains(f.Types, v.header.Type)) &&
-		(!f.HasPG || s.HasPG && osdmap.PGID(s.PG) == f.PG) &&
-		(f.Pool == 0 || s.HasPG && s.PG.Pool == f.Pool) &&
+		(!f.HasPG || (s.HasPG && osdmap.PGID(s.PG) == f.PG)) &&
+		(f.Pool == 0 || (s.HasPG && s.PG.Pool == f.Pool)) &&
 		(f.Object == "" || s.Object == f.Object)
 }
 

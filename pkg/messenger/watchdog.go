@@ -194,7 +194,8 @@ func (m *Messenger) runWatchdog() {
 			}
 			idle = idle && queued == 0
 		}
-		if pause = every; idle {
+		pause = every
+		if idle {
 			// Align the wakeup to a multiple of the idle interval (one second by default), so that it coincides with
 			// the periodic work in package daemon and the process wakes less often.
 			long := 4 * every

@@ -64,7 +64,7 @@ func (w *writer) unlockAndCall() {
 // returns nil if there is nothing to write, if another goroutine is already writing, or if the flusher goroutine takes
 // over. The caller must hold mu.
 func (w *writer) startWriting(inline bool) *batch {
-	if w.writing || w.state != open || w.ready.empty() || w.corked && !w.ready.isWorthSending() {
+	if w.writing || w.state != open || w.ready.empty() || (w.corked && !w.ready.isWorthSending()) {
 		return nil
 	}
 	w.writing = true

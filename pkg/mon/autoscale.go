@@ -101,7 +101,8 @@ func (s *autoscaler) plan(l *leader, d *draft) verdict {
 	for _, advice := range v.TooFewPGs(soft.AutoscaleOn) {
 		p, _ := d.m.Pool(advice.Pool)
 		if err := growTowards(d, &p, advice.Ideal); err != nil {
-			if blocked[p.ID] = true; !s.blocked[p.ID] {
+			blocked[p.ID] = true
+			if !s.blocked[p.ID] {
 				d.note("warn", l.c.entity.String(),
 					fmt.Sprintf("autoscaler: pool %s should have %d PGs, but cannot grow: %v", p.Name, advice.Ideal, err))
 			}

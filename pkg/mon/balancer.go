@@ -93,7 +93,8 @@ func (b *balancer) startRound(st *State, v *soft.View) {
 			b.state, b.reason = status.BalancerResting, b.rest.describe(report)
 		}
 	}
-	if opt.KeepData = !b.working; b.working || opt.Primaries {
+	opt.KeepData = !b.working
+	if b.working || opt.Primaries {
 		b.round = &balanceRound{search: balance.NewSearch(in, opt), epoch: v.Epoch(), opt: opt, moving: moving}
 	}
 }
@@ -191,7 +192,8 @@ func (r *balanceRound) conclude(l *leader, d *draft) {
 			b.rest.obstacle = plan.Obstacles[0].Reason
 		}
 		wasResting := b.state == status.BalancerResting
-		if b.state, b.reason = status.BalancerResting, b.rest.describe(plan.After); !wasResting {
+		b.state, b.reason = status.BalancerResting, b.rest.describe(plan.After)
+		if !wasResting {
 			d.note("info", l.c.entity.String(), "balancer: "+b.reason)
 		}
 	}

@@ -21,7 +21,8 @@ func (l *leader) markSilentDown(v *soft.View) {
 	if held != l.silentStayUp && held != "" {
 		l.c.log(core.Warn, "silent OSDs are not being marked down", "err", held)
 	}
-	if l.silentStayUp = held; held != "" {
+	l.silentStayUp = held
+	if held != "" {
 		return
 	}
 	for _, id := range silent {

@@ -176,7 +176,7 @@ func authCreate(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, err
 	}
 	if old != nil {
-		if old.Mon != e.Mon && e.Mon != "" || old.OSD != e.OSD && e.OSD != "" {
+		if (old.Mon != e.Mon && e.Mon != "") || (old.OSD != e.OSD && e.OSD != "") {
 			return outcome{}, wire.Exists.Errorf("%s already exists with the caps mon %q, osd %q; change them with zeph auth caps", name, old.Mon, old.OSD)
 		}
 		if a.isTrue("no_key") && !old.Public.IsZero() {

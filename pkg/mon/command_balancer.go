@@ -74,7 +74,8 @@ func setBalancerMode(v *view, d *draft, a args) (outcome, error) {
 		if err != nil {
 			return outcome{}, err
 		}
-		if o.unchanged = !d.store(balancerTarget, balancerMode, mode); optIn != "" {
+		o.unchanged = !d.store(balancerTarget, balancerMode, mode)
+		if optIn != "" {
 			o.text += "; " + optIn
 		}
 	default:

@@ -43,7 +43,7 @@ func cephQuery(v *view, a args) (any, error) {
 		given[arg.Name] = arg.Value
 	}
 	format := cmp.Or(given["format"], "plain")
-	if format == "plain" && cephreply.Commands[prefix].OwnText || !slices.Contains([]string{"plain", "json", "json-pretty"}, format) {
+	if (format == "plain" && cephreply.Commands[prefix].OwnText) || !slices.Contains([]string{"plain", "json", "json-pretty"}, format) {
 		return cephResult{Errno: cephreply.EINVAL, Text: prefix + ": format " + format + " is not supported; use json"}, nil
 	}
 	given["format"] = format

@@ -261,7 +261,7 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 		if err := setPool(d, &p, s.Name, s.Value, a.isTrue("yes")); err != nil {
 			return outcome{}, fmt.Errorf("pool %s: %w", p.Name, err)
 		}
-		if s.Name == "pg_num" && p.PGNumTarget != 0 || s.Name == "pgp_num" && p.PGPNumTarget != 0 {
+		if (s.Name == "pg_num" && p.PGNumTarget != 0) || (s.Name == "pgp_num" && p.PGPNumTarget != 0) {
 			s.Name = "the target " + s.Name
 		}
 		words = append(words, s.Name+" "+s.Value)
@@ -317,7 +317,8 @@ func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error 
 		if p.Flags&osdmap.PoolNoSizeChange != 0 {
 			return fmt.Errorf("it has the nosizechange flag")
 		}
-		if p.Size = n; p.MinSize > n || p.MinSize < n-n/2 {
+		p.Size = n
+		if p.MinSize > n || p.MinSize < n-n/2 {
 			p.MinSize = n - n/2 // reset min_size to the default for the new size
 		}
 		return nil

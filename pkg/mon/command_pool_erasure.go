@@ -45,7 +45,8 @@ func initErasure(d *draft, p *osdmap.Pool, a args) error {
 	}
 	name := a.text("rule")
 	if name == "" {
-		if name = p.Name; profile.Name == defaultProfile {
+		name = p.Name
+		if profile.Name == defaultProfile {
 			name = defaultErasureRule
 		}
 		if err := d.ensureErasureRule(name, &profile); err != nil {

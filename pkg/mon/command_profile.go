@@ -158,7 +158,7 @@ func parseProfile(name string, words []string) (status.ErasureProfile, error) {
 	for _, word := range words {
 		key, value, ok := strings.Cut(word, "=")
 		switch {
-		case !ok || value == "" && key != "crush-device-class":
+		case !ok || (value == "" && key != "crush-device-class"):
 			return p, fmt.Errorf("%q: expected KEY=VALUE, such as k=4", word)
 		case seen[key]:
 			return p, fmt.Errorf("%s is given twice", key)

@@ -133,7 +133,7 @@ func (d *draft) addMoves(moves []balance.Move) error {
 	moves = slices.DeleteFunc(slices.Clone(moves), func(m balance.Move) bool {
 		if m.Kind == balance.SetPrimary {
 			primary, has := d.m.UpmapPrimary(m.PG)
-			return has && primary == m.Primary || !has && m.Primary == osdmap.NoOSD
+			return (has && primary == m.Primary) || (!has && m.Primary == osdmap.NoOSD)
 		}
 		items, _ := d.m.UpmapItems(m.PG)
 		return slices.Equal(items, m.Items)

@@ -77,7 +77,7 @@ func (c *Core) Step(now core.Time, ev core.Event) []core.Effect {
 	}
 	passed := now.Mono - c.lastStep
 	c.lastStep = now.Mono
-	if passed > suspendedAfter || c.leader.IsZero() && c.hadLeader {
+	if passed > suspendedAfter || (c.leader.IsZero() && c.hadLeader) {
 		// pause the auto-out countdown: OSDs cannot boot while this monitor is suspended or there is no leader
 		c.down.skip(passed)
 	}
@@ -146,7 +146,8 @@ const tickEvery = 200 * time.Millisecond // tick interval on the leader
 
 // armTick sets the timer for the next tick. A follower only needs to tick once a second.
 func (c *Core) armTick() {
-	if c.tickAt = c.now.Next(tickEvery); c.lead == nil {
+	c.tickAt = c.now.Next(tickEvery)
+	if c.lead == nil {
 		c.tickAt = (c.now.Mono/time.Second + 1) * time.Second
 	}
 	c.emit(core.SetTimer{Key: tickKey{}, At: c.tickAt})

@@ -15,7 +15,7 @@ type downTimes map[osdmap.OSDID]soft.DownTime
 // update synchronizes the down times with the map in st after the state has changed from old to st. fromDisk indicates
 // that st may have been committed before this monitor started.
 func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
-	if st.m == nil || st.m == old.m && !fromDisk {
+	if st.m == nil || (st.m == old.m && !fromDisk) {
 		return
 	}
 	for id, o := range st.m.OSDs() {
@@ -49,7 +49,8 @@ func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.Dow
 	d.Counted = d.Since
 	if fromDisk {
 		quiet := millisBetween(st.time, now.Wall)
-		if d.Since -= quiet; quiet <= ticketPeriod {
+		d.Since -= quiet
+		if quiet <= ticketPeriod {
 			d.Counted = d.Since
 		}
 	}

@@ -128,7 +128,7 @@ func (e *enrolment) joinWithList(me Mon, list []byte) {
 	case !e.c.cfg.Joins:
 		e.done = true
 		e.c.log(core.Warn, "this monitor is not a member of the cluster; add it with zeph mon add, or restart it with --mkfs and an empty directory", "store", store)
-	case listed.Name == "" || listed.Store == none && e.ownMember().ID != "":
+	case listed.Name == "" || (listed.Store == none && e.ownMember().ID != ""):
 		e.askAny(addCommand(me), nil)
 	default:
 		e.replace(me, listed)

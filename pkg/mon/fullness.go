@@ -65,7 +65,7 @@ func wrongFullness(v *soft.View) *fullness {
 	unreported := false
 	for _, id := range v.SortedOSDs() {
 		s := v.OSDs[id]
-		unreported = unreported || s.Up && s.BeaconAt == 0
+		unreported = unreported || (s.Up && s.BeaconAt == 0)
 		count[v.Fullness(s)]++
 	}
 	m := v.Map
@@ -104,7 +104,7 @@ func (f *fullness) addPool(v *soft.View, pool osdmap.Pool) string {
 	}
 	u := v.QuotaUse(&pool)
 	bytes := v.QuotaBytes(&pool, &u)
-	over := q.MaxBytes > 0 && bytes >= q.MaxBytes || q.MaxObjects > 0 && u.Objects >= q.MaxObjects
+	over := (q.MaxBytes > 0 && bytes >= q.MaxBytes) || (q.MaxObjects > 0 && u.Objects >= q.MaxObjects)
 	switch {
 	case over && !has:
 		pool.Flags |= osdmap.PoolFullQuota

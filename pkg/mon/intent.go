@@ -59,7 +59,7 @@ func (l *leader) enqueue(in intent, u urgency) {
 	if first && u == urgent {
 		l.continueSent = true
 		l.c.emit(core.Continue{Token: core.Token{N: l.term}})
-	} else if first || !l.gathering && !l.continueSent {
+	} else if first || (!l.gathering && !l.continueSent) {
 		l.gather()
 	}
 }

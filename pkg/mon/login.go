@@ -150,7 +150,8 @@ func escaped(text string, most int) string {
 	var b strings.Builder
 	for _, r := range text {
 		q := strconv.QuoteRune(r)
-		if q = q[1 : len(q)-1]; r == '\'' {
+		q = q[1 : len(q)-1]
+		if r == '\'' {
 			q = "'"
 		}
 		if b.Len()+len(q) > most-len(cut) {

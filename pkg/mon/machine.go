@@ -121,7 +121,8 @@ func (s *State) applyChange(e *entry) error {
 	if m, err = m.Apply(c); err != nil {
 		return err
 	}
-	if s.m = m; e.Create != nil {
+	s.m = m
+	if e.Create != nil {
 		s.base, s.changes = m, listFrom[[]byte](uint64(m.Epoch())+1)
 		return nil
 	}

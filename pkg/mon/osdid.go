@@ -24,7 +24,7 @@ func (d *draft) runsAt(id osdmap.OSDID) string {
 // freeID returns the lowest OSD id that is in neither the osdmap nor the auth database.
 func (d *draft) freeID() osdmap.OSDID {
 	free := osdmap.OSDID(0)
-	for d.m.Exists(free) || d.st.auth != nil && d.st.auth.entity(free.String()) != nil {
+	for d.m.Exists(free) || (d.st.auth != nil && d.st.auth.entity(free.String()) != nil) {
 		free++
 	}
 	return free

@@ -73,7 +73,8 @@ func Rebuild(fsid osdmap.UUID, sources []Source) (*Rebuilt, error) {
 			found.Problem = fmt.Sprintf("its maps end at epoch %d, not %d: %v", h.epoch(), s.Kept.Newest, err)
 		}
 		r.Found = append(r.Found, found)
-		if histories[i] = h; h.epoch() > 0 && (best < 0 || h.epoch() > histories[best].epoch()) {
+		histories[i] = h
+		if h.epoch() > 0 && (best < 0 || h.epoch() > histories[best].epoch()) {
 			best = i
 		}
 	}
@@ -177,7 +178,7 @@ func (r *Rebuilt) compare(sources []Source, histories []osdHistory) error {
 	m := r.maps.base
 	for i := 0; ; i++ {
 		for j, h := range histories {
-			conflicts[j] = conflicts[j] || h.epoch() == m.Epoch() && !sameMap(h.newest, m)
+			conflicts[j] = conflicts[j] || (h.epoch() == m.Epoch() && !sameMap(h.newest, m))
 		}
 		if i == len(r.maps.changes) {
 			break

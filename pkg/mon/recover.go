@@ -48,7 +48,8 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 		if next.useMaps(o) {
 			unconfirmed = 0
 		}
-		if unconfirmed = max(unconfirmed, o.Seen); len(o.Missing) == 0 {
+		unconfirmed = max(unconfirmed, o.Seen)
+		if len(o.Missing) == 0 {
 			unconfirmed = 0
 		}
 		next.useSettings(o, diverged)
@@ -78,7 +79,8 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	next.time = next.nextModified(r.Time, recoverySpread)
 	// A recovery without OSDs may turn out to be stale. The recovery from OSDs that corrects it must then reach a higher
 	// epoch even in a new directory, because clients have taken the stale maps.
-	if above += recoveryGap; r.OSDs == nil {
+	above += recoveryGap
+	if r.OSDs == nil {
 		above -= recoveryGap / 2
 	}
 	if err := next.skipTo(above); err != nil {
@@ -137,7 +139,7 @@ func (s *State) includes(m *osdmap.Map) bool {
 // useSettings adopts the OSDs' settings, unless the monitor's own are newer. If the histories may have diverged,
 // their versions cannot be compared.
 func (s *State) useSettings(o *Rebuilt, diverged bool) {
-	if o.settings == nil || o.settings.Version < s.configVersion && !diverged {
+	if o.settings == nil || (o.settings.Version < s.configVersion && !diverged) {
 		return
 	}
 	s.config = nil

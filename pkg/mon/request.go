@@ -140,7 +140,8 @@ func (c *Core) forwarded(a asker, f *wire.Forward) {
 		return
 	}
 	origin := asker{req: a.req, entity: entity, key: wire.Asker{GID: f.GID, Request: f.ID}, forwarded: true}
-	if origin.lacks = osdmap.SupportedFeatures() &^ f.Features; c.rejectOld(origin, body) {
+	origin.lacks = osdmap.SupportedFeatures() &^ f.Features
+	if c.rejectOld(origin, body) {
 		return
 	}
 	if !f.Who.Key.IsZero() {
@@ -261,7 +262,7 @@ func (c *Core) reportToLeader() {
 	to, ok := c.monitor(c.leader)
 	// A joining monitor does not report to the leader. It has the same name as the lost monitor that it replaces, so a
 	// report would make the lost monitor appear to be alive.
-	if !ok || c.leader == c.entity || c.cfg.Joins && !c.enrolment.ownMember().Voter {
+	if !ok || c.leader == c.entity || (c.cfg.Joins && !c.enrolment.ownMember().Voter) {
 		return
 	}
 	body := &wire.Follow{Name: c.cfg.Name, Epoch: c.st.Epoch(), Clock: c.now.Wall, Term: c.term, Hears: c.ownHeartbeats(), Software: c.cfg.Software}

@@ -131,7 +131,7 @@ func (s *Setting) canonical(value string) (string, error) {
 		}
 		return value, err
 	case Word:
-		if value == "" || len(s.Words) > 0 && !slices.Contains(s.Words, value) {
+		if value == "" || (len(s.Words) > 0 && !slices.Contains(s.Words, value)) {
 			err = fmt.Errorf("%q: expected one of %s", value, strings.Join(s.Words, ", "))
 		}
 		return value, err

@@ -26,7 +26,7 @@ func (r *authRule) objection(token []wire.Claim) string {
 	// If the token has several audiences or was issued to another application, the rule must name the authorized party
 	// (azp). Otherwise another application that holds the token could replay it to log in to this cluster.
 	party, audience := valuesOf(token, "azp"), valuesOf(token, "aud")
-	if r.claim("azp") == "" && (len(audience) > 1 || len(party) > 0 && !slices.Equal(party, audience)) {
+	if r.claim("azp") == "" && (len(audience) > 1 || (len(party) > 0 && !slices.Equal(party, audience))) {
 		return "its token was issued to another program or for several audiences, so the rule must include azp=" +
 			escaped(strings.Join(party, ","), maxPerson)
 	}
@@ -39,7 +39,7 @@ func (r *authRule) objection(token []wire.Claim) string {
 // Okta omits the flag from most ID tokens.
 func unverified(token []wire.Claim, name string) string {
 	for _, c := range token {
-		isFlag := c.Name == name+"_verified" || name == "email" && c.Name == "xms_edov"
+		isFlag := c.Name == name+"_verified" || (name == "email" && c.Name == "xms_edov")
 		isTrue := len(c.Values) == 1 && (strings.EqualFold(c.Values[0], "true") || c.Values[0] == "1")
 		if isFlag && !isTrue {
 			return c.Name

@@ -17,7 +17,7 @@ const removalsLogged = 8
 // epoch contains an invalid upmap (protocol 22.2). A new leader also checks the map that it inherits, because monitors
 // of older releases do not remove such upmaps.
 func (l *leader) removeBadUpmaps(d *draft) {
-	if d.m == nil || !balance.HasUpmaps(d.m) || l.upmapsReviewed && !remaps(d.c) {
+	if d.m == nil || !balance.HasUpmaps(d.m) || (l.upmapsReviewed && !remaps(d.c)) {
 		return
 	}
 	d.onCommit = append(d.onCommit, func(osdmap.Epoch) { l.upmapsReviewed = true })

@@ -70,7 +70,7 @@ func parseIdentity(text string) (id identity, err error) {
 	if len(lines) < 2 || lines[0] != "zeph-mon" {
 		return id, errors.New("it does not belong to a monitor")
 	}
-	if f, ok := strings.CutPrefix(lines[1], "format "); !ok || f != format && f != formatFeatures {
+	if f, ok := strings.CutPrefix(lines[1], "format "); !ok || (f != format && f != formatFeatures) {
 		return id, fmt.Errorf("%.40q: this release supports format 1 and format 2", lines[1])
 	}
 	for _, line := range lines[2:] {
@@ -167,7 +167,8 @@ func (f *identityFile) update(edit func(*identity)) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	next := f.id
-	if edit(&next); next == f.id {
+	edit(&next)
+	if next == f.id {
 		return nil
 	}
 	if err := next.write(f.dir); err != nil {

@@ -61,7 +61,8 @@ func (p *publicAddr) apply(m world.ClusterMon) world.ClusterMon {
 		return m
 	}
 	at, _ := moncache.At(m.Name, p.addr) // already validated by complete
-	if at.Store = m.Store; at.Control == m.Control {
+	at.Store = m.Store
+	if at.Control == m.Control {
 		return m
 	}
 	return at

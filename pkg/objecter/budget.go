@@ -30,7 +30,7 @@ func (o *Objecter) admit(op *op) bool {
 // fitsBudget reports whether an operation fits in the remaining budget. It always fits if nothing else is in flight.
 func (o *Objecter) fitsBudget(op *op) bool {
 	b := &o.budget
-	return b.ops == 0 || b.ops < o.cfg.MaxOps && b.bytes+op.cost() <= o.cfg.MaxBytes
+	return b.ops == 0 || (b.ops < o.cfg.MaxOps && b.bytes+op.cost() <= o.cfg.MaxBytes)
 }
 
 func (o *Objecter) charge(op *op) {

@@ -127,7 +127,8 @@ func (o *Objecter) askMaps() {
 		ms.askedAfter = ms.m.Modified()
 	}
 	ask := ms.follower.Request(o.epoch(), ms.monmap)
-	if s.Body = ask; ms.askedMon && !ask.Whole && ms.lagging > len(o.cfg.Mons) {
+	s.Body = ask
+	if ms.askedMon && !ask.Whole && ms.lagging > len(o.cfg.Mons) {
 		ask.Verify, ms.lagging = o.committedEpoch(), 0
 	}
 	o.lastID++
@@ -194,7 +195,8 @@ func (o *Objecter) takeReply(reply *wire.GetMapsReply, bulk []byte) error {
 	ms := &o.maps
 	ms.follower.Mention(reply.Newest)
 	o.newMonmap(&reply.Monmap)
-	if ms.lagging++; !ms.askedMon || reply.Newest >= o.committedEpoch() {
+	ms.lagging++
+	if !ms.askedMon || reply.Newest >= o.committedEpoch() {
 		ms.lagging = 0
 	}
 	switch {

@@ -39,7 +39,8 @@ func (o *Objecter) heardFrom(osd core.Peer) {
 	if p == nil {
 		return
 	}
-	if p.silentSince = 0; !p.pinging && p.lostSince == 0 {
+	p.silentSince = 0
+	if !p.pinging && p.lostSince == 0 {
 		delete(o.paths.to, osd)
 	}
 }

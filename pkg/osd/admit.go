@@ -90,7 +90,8 @@ func (g *gate) beyondCaps(m *core.Received) string {
 	}
 	id, need, scope := needsOf(m.Body)
 	pool, ok := g.cur.Map().Pool(id.Pool)
-	if scope.Pool = pool.Name; !ok || m.Who.OSD.AllowsOSD(need, &scope) {
+	scope.Pool = pool.Name
+	if !ok || m.Who.OSD.AllowsOSD(need, &scope) {
 		return "" // if there is no such pool, checkTarget rejects the operation
 	}
 	switch {

@@ -197,7 +197,8 @@ func (h *heartbeats) ping(p *peer) {
 // reports how long ago each of them last made progress.
 func (h *heartbeats) pong(p *peer, sent time.Duration, pong *wire.Pong) {
 	rtt := h.now.Mono - sent
-	if p.last = rtt; p.answered {
+	p.last = rtt
+	if p.answered {
 		rtt = p.rtt + (rtt-p.rtt)/8
 	}
 	if h.now.Mono-p.heard > h.set.HeartbeatGrace {

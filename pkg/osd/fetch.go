@@ -171,7 +171,7 @@ func (f *fetcher) answered(a core.Answered, ours *osdmap.Map) {
 		f.follower.EndWhole() // changes have arrived meanwhile, and the reply says nothing about their history
 	case f.follower.FetchesWhole():
 		f.addPart(a.From, r, a.Bulk)
-	case tip == 0 && r.Newest > 0 || mapsync.Trimmed(r, tip):
+	case (tip == 0 && r.Newest > 0) || mapsync.Trimmed(r, tip):
 		// Start from the oldest map that is still available, because PGs compute their past intervals from old maps.
 		first := max(1, r.Oldest-1)
 		if f.takeNewest {

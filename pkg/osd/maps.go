@@ -187,7 +187,8 @@ func (ms *maps) replay(pgs []*localPG, t *placement.Table) error {
 			if replayed[i] != 0 && replayed[i] != prev.Epoch() { // an interval is closed with its last map
 				pgs[i].pg.Replay(pools[i], pg.View{Map: prev, Mapping: before})
 			}
-			if replayed[i] = m.Epoch(); m.Epoch() < to {
+			replayed[i] = m.Epoch()
+			if m.Epoch() < to {
 				pgs[i].pg.Replay(pools[i], pg.View{Map: m, Mapping: after})
 			}
 		})

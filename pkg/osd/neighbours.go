@@ -122,7 +122,7 @@ func hostsOf(m *crush.Map) map[crush.ItemID]crush.ItemID {
 	for i := range m.Buckets {
 		b := &m.Buckets[i]
 		for _, item := range b.Items {
-			if _, known := hosts[item.ID]; item.ID >= 0 && (!known || named && b.Type == host) {
+			if _, known := hosts[item.ID]; item.ID >= 0 && (!known || (named && b.Type == host)) {
 				hosts[item.ID] = b.ID
 			}
 		}

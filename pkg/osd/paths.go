@@ -55,7 +55,7 @@ func (h *heartbeats) tryPaths(p *peer) {
 
 // inUse reports whether a class should be pinged.
 func (h *heartbeats) inUse(w *path, class wire.Class) bool {
-	return class == wire.Control || w.used != 0 && h.now.Mono-w.used < pathUsed || w.since != 0 || h.listens() && class == wire.Data
+	return class == wire.Control || (w.used != 0 && h.now.Mono-w.used < pathUsed) || w.since != 0 || (h.listens() && class == wire.Data)
 }
 
 func (h *heartbeats) tryPath(p *peer, class wire.Class) {
@@ -72,7 +72,8 @@ func (h *heartbeats) tryPath(p *peer, class wire.Class) {
 		if h.peer(p.id) != p {
 			return
 		}
-		if w.record(sent, a.Err); w.since != 0 {
+		w.record(sent, a.Err)
+		if w.since != 0 {
 			w.next = min(w.next, h.now.Mono+every/2)
 		}
 		h.judge(p)

@@ -79,7 +79,8 @@ func (t *portTester) answer(m core.Received, b *wire.Reach) {
 	left, reached := len(mustReach), wire.Classes(0)
 	for _, class := range mustReach {
 		t.callPort(core.Dest{Peer: m.From, Addrs: b.Addrs}, class, func(err error) {
-			if left--; err == nil {
+			left--
+			if err == nil {
 				reached = reached.With(class)
 			}
 			if left == 0 {

@@ -151,7 +151,7 @@ func (d *setting) set(s *Settings, value string) error {
 		return nil
 	}
 	n, err := strconv.ParseUint(value, 10, 64)
-	if err != nil || n == 0 && !d.optional {
+	if err != nil || (n == 0 && !d.optional) {
 		return fmt.Errorf("%q: expected a number above 0", value)
 	}
 	*d.number(s) = n

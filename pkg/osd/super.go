@@ -99,7 +99,7 @@ func readSuper(r store.Reader) (superblock, error) {
 	if err != nil {
 		return superblock{}, fmt.Errorf("read superblock: %w", err)
 	}
-	if len(b) == 0 || b[0] != superVersion && b[0] != superVersionFeatures {
+	if len(b) == 0 || (b[0] != superVersion && b[0] != superVersionFeatures) {
 		return superblock{}, errors.New("superblock: unknown version; it may come from a newer release")
 	}
 	var s superblock

@@ -72,11 +72,13 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) (err error
 		var stop context.CancelCauseFunc
 		ctx, stop = context.WithCancelCause(ctx)
 		defer func() {
-			if stop(nil); errors.Is(context.Cause(ctx), errUnknownStore) {
+			stop(nil)
+			if errors.Is(context.Cause(ctx), errUnknownStore) {
 				err = context.Cause(ctx)
 			}
 		}()
-		if s.checkOwnStore(ctx, cluster, s.Logger(stderr), stop); ctx.Err() != nil {
+		s.checkOwnStore(ctx, cluster, s.Logger(stderr), stop)
+		if ctx.Err() != nil {
 			return nil
 		}
 		if s.siblings, err = lockSiblings(ctx, s.Data); err != nil {

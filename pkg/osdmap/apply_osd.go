@@ -139,7 +139,7 @@ func (c *OSDChange) checkDown(old *OSD) error {
 	if (c.Remove || c.Destroy) && old.Up {
 		return invalid("remove or destroy: the osd is up; mark it down first")
 	}
-	stays := old.Up && !c.Down || c.Up != nil
+	stays := (old.Up && !c.Down) || c.Up != nil
 	if (c.Lost || c.Destroy || c.Goodbye) && stays {
 		return invalid("lost, destroy or goodbye: the osd is up")
 	}

@@ -217,7 +217,7 @@ func (o *OSD) dumpAddr(name string) (dumpAddrs, string) {
 	if !found {
 		host = addr
 	}
-	if host == "" || found && scheme != "tcp" {
+	if host == "" || (found && scheme != "tcp") {
 		return dumpAddrs{List: []dumpAddr{}}, ":/0"
 	}
 	nonce := uint32(o.GID)

@@ -50,7 +50,8 @@ func parseOffset(s string) (minutes int, ok bool) {
 		return 0, true
 	}
 	n, err := strconv.ParseUint(strings.Replace(s[1:], ":", "", 1), 10, 16)
-	if minutes = int(n/100*60 + n%100); s[0] == '-' {
+	minutes = int(n/100*60 + n%100)
+	if s[0] == '-' {
 		minutes = -minutes
 	}
 	return minutes, err == nil && len(s) >= len("+0000") && n <= 1500 && n%100 < 60

@@ -102,7 +102,7 @@ func (m *Map) checkSnaps() error {
 			why = fmt.Sprintf("the map does not require %v", FeatureSnapshots)
 		case p == nil || p.Type != Replicated:
 			why = "there is no such replicated pool"
-		case s.ID == 0 || s.ID > m.epoch || i > 0 && compareSnaps(m.snaps[i-1], s) >= 0:
+		case s.ID == 0 || s.ID > m.epoch || (i > 0 && compareSnaps(m.snaps[i-1], s) >= 0):
 			why = "ids must be unique, in ascending order, and at most the map's epoch"
 		case i-first >= MaxSnaps:
 			why = fmt.Sprintf("a pool can have at most %d snapshots", MaxSnaps)

@@ -109,7 +109,7 @@ func (v *validator) pools() {
 	pgs := uint64(0)
 	for i := range v.m.pools {
 		p := &v.m.pools[i]
-		if p.ID < 0 || p.ID > v.m.poolMax || i > 0 && v.m.pools[i-1].ID >= p.ID {
+		if p.ID < 0 || p.ID > v.m.poolMax || (i > 0 && v.m.pools[i-1].ID >= p.ID) {
 			v.fail("pool %d: the id must be 0 to pool_max %d, unique, and in ascending order", p.ID, v.m.poolMax)
 		}
 		if other, dup := names[p.Name]; dup {

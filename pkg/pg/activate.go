@@ -26,7 +26,7 @@ func (p *peering) activate() {
 	})
 	lease := p.startFirstLease()
 	for _, q := range p.group.peers {
-		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || up && !q.failed && p.backend.admitTarget(q) {
+		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || (up && !q.failed && p.backend.admitTarget(q)) {
 			q.target = !act
 			p.prepareActivation(q)
 			if act {
@@ -72,7 +72,7 @@ func (p *peering) prepareActivation(q *peer) {
 	renumbered := q.info.Shard != 0 && q.info.Shard != q.shard
 	switch {
 	case renumbered, leftOut,
-		slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || q.hasNoReplica && !p.own.log.tail.IsZero():
+		slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || (q.hasNoReplica && !p.own.log.tail.IsZero()):
 		p.sometimes("pg backfills a member from the start")
 		a.Restart, a.Full, a.Since = true, true, p.own.log.tail
 		a.Dups = slices.Clone(p.own.results.trimmed)

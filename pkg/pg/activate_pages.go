@@ -117,11 +117,12 @@ func (p *peering) assembleReply(q *peer, r *wire.PGActivated) bool {
 			return false
 		}
 		a.Skip = r.Received
-	case r.MissingAfter != a.MissingAfter || r.More && len(r.Missing) == 0:
+	case r.MissingAfter != a.MissingAfter || (r.More && len(r.Missing) == 0):
 		return false
 	default:
 		a.Entries, a.Dups, a.Skip = nil, nil, 0 // the member has stored them
-		if q.listed = append(q.listed, r.Missing...); !r.More {
+		q.listed = append(q.listed, r.Missing...)
+		if !r.More {
 			return true
 		}
 		p.sometimes("pg receives a missing set in pages")

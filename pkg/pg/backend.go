@@ -32,7 +32,8 @@ type backends struct {
 
 // setPool records the PG's pool, and chooses the backends for its type.
 func (pg *PG) setPool(pool osdmap.Pool) {
-	if pg.pool, pg.poolType = pool, (replicated{}); pg.isErasure() {
+	pg.pool, pg.poolType = pool, (replicated{})
+	if pg.isErasure() {
 		pg.poolType = erasureCoded{}
 	}
 	pg.own.backend = pg.poolType.forLocal(&pg.own)

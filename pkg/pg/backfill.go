@@ -143,7 +143,7 @@ func (f *backfill) isAllowed() bool { return f.recovery.reservations.mayStart() 
 // isHeldByFlag reports whether a cluster flag forbids this PG's backfill.
 func (f *backfill) isHeldByFlag() bool {
 	return f.m.Has(osdmap.FlagNoRecover) || f.m.Has(osdmap.FlagNoBackfill) ||
-		f.m.Has(osdmap.FlagNoRebalance) && !f.iv.isUndersized()
+		(f.m.Has(osdmap.FlagNoRebalance) && !f.iv.isUndersized())
 }
 
 // stepBatch advances a batch to its next step if possible.
@@ -176,7 +176,7 @@ func (f *backfill) chooseBatch(b *batch) {
 	b.step = choosing
 	limits := f.recovery.pace.batchLimits()
 	f.own.readPage(b.keys, limits.objects, func(got page) {
-		if got.err != nil || len(got.items) == 0 && got.more {
+		if got.err != nil || (len(got.items) == 0 && got.more) {
 			f.abandonBatch(b)
 			return
 		}
@@ -345,7 +345,8 @@ func (f *backfill) pushBatch(b *batch) {
 	case len(b.queue) == 0:
 		// Once its backfill is complete, the target may join the acting set. It must therefore have every acknowledged
 		// write before the last batch completes (H61).
-		if b.target.finishing = b.keys.end; b.keys.end && rec.writes.isLagging(b.target) {
+		b.target.finishing = b.keys.end
+		if b.keys.end && rec.writes.isLagging(b.target) {
 			return
 		}
 		b.step = moving

@@ -110,7 +110,8 @@ func (c *localReplica) bundleTxn(b *wire.PGBundle, bulk []byte, isExpected func(
 		k := c.keyOf(o.Object)
 		expected = expected && isExpected(k, o)
 		addBundled(t, k, o, data)
-		if c.addDeduplication(t, k); o.Batch == 0 {
+		c.addDeduplication(t, k)
+		if o.Batch == 0 {
 			recovered = append(recovered, o.Version)
 		}
 	}

@@ -48,7 +48,8 @@ func (rec *recovery) sendBundles() {
 func (rec *recovery) pushBundle(transfers []*transfer, got *bundleRead) {
 	objects := got.objects
 	for i, tr := range transfers {
-		if tr.reading = false; slices.Contains(got.left, i) {
+		tr.reading = false
+		if slices.Contains(got.left, i) {
 			rec.push(tr)
 			continue
 		}

@@ -89,7 +89,7 @@ func originalKey(k store.Key, pool *osdmap.Pool) store.Key {
 		}
 		return k, false
 	}
-	for flips := 0; flips < mostFlips || flips == mostFlips && len(text) <= mostFlipBytes; flips++ {
+	for flips := 0; flips < mostFlips || (flips == mostFlips && len(text) <= mostFlipBytes); flips++ {
 		if c, ok := search(0, flips, flips); ok {
 			return c
 		}

@@ -45,7 +45,8 @@ func (pg *PG) SetBusy(now core.Time, busy bool) bool {
 	if now.After(pg.Due()) {
 		return false
 	}
-	if pg.now = now; pg.states() != pg.lastState {
+	pg.now = now
+	if pg.states() != pg.lastState {
 		return false
 	}
 	pg.settings.Busy = busy

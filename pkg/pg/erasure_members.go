@@ -91,7 +91,7 @@ func (p erasurePeering) numberActing() {
 func (p erasurePeering) numberTarget(q *peer) bool {
 	taken := p.shardsOf(func(id osdmap.OSDID) bool {
 		other := p.group.peerOf(id)
-		precedes := p.iv.isActing(id) || other != nil && other.isMember() || q.info.Incomplete && p.isComplete(id)
+		precedes := p.iv.isActing(id) || (other != nil && other.isMember()) || (q.info.Incomplete && p.isComplete(id))
 		return id != q.id && p.iv.isUp(id) && precedes
 	})
 	switch {
@@ -120,7 +120,8 @@ func (p erasurePeering) admitDeferred() {
 		if q.isMember() || q.failed || !p.iv.isUp(q.id) || !p.recovery.hasRecoveredActing() || p.mayUndoWrites(q) {
 			continue
 		}
-		if q.target = true; !p.mayCoverShards(q) || !p.numberTarget(q) {
+		q.target = true
+		if !p.mayCoverShards(q) || !p.numberTarget(q) {
 			q.shard = p.freeShard(p.shardsOf(p.iv.isUp))
 			p.logInfo("pg gives a replica another shard number", "osd", q.id, "shard", q.shard)
 		}

@@ -39,7 +39,8 @@ type claim struct {
 // claimMemory requests memory. If the claim has to wait, the PG receives an event once it is granted.
 func (h *host) claimMemory(c *claim) {
 	m := &h.cfg.Shards.reads
-	if c.pg = h.cfg.PG; len(m.waiting) > 0 || !m.grant(c) {
+	c.pg = h.cfg.PG
+	if len(m.waiting) > 0 || !m.grant(c) {
 		h.sometimes("pg waits for memory to gather shards")
 		m.waiting = append(m.waiting, c)
 	}
@@ -83,7 +84,8 @@ func (ws *erasureIO) awaitMemory() bool {
 		return false
 	}
 	ws.sometimes("pg waits for memory to encode a write")
-	if ws.needsMemory = true; !slices.Contains(m.waiting, ws.cfg.PG) {
+	ws.needsMemory = true
+	if !slices.Contains(m.waiting, ws.cfg.PG) {
 		m.waiting = append(m.waiting, ws.cfg.PG)
 	}
 	return true

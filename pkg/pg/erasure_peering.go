@@ -51,7 +51,8 @@ func (p erasurePeering) authoritative() (best candidate, ok bool) {
 		}
 		info := *c.info
 		info.LastUpdate, info.Settled = end, earlier(settled, end)
-		if c.info = &info; best.info == nil || p.isBetter(c, best) {
+		c.info = &info
+		if best.info == nil || p.isBetter(c, best) {
 			best = c
 		}
 	}
@@ -119,7 +120,8 @@ func heldBy(candidates []candidate, n int) wire.PGVersion {
 	for _, c := range slices.SortedStableFunc(slices.Values(candidates), func(a, b candidate) int {
 		return b.info.Held.Compare(a.info.Held)
 	}) {
-		if shards.add(c.info.Shard); shards.len() == n {
+		shards.add(c.info.Shard)
+		if shards.len() == n {
 			return c.info.Held
 		}
 	}
@@ -162,7 +164,7 @@ func (p erasurePeering) mayUndoWrites(q *peer) bool {
 		return false
 	}
 	isShorter := q.info.Adopted || q.info.LastUpdate.Compare(p.group.undecodable) < 0
-	return p.wouldShortenLog() || isShorter && !p.group.undecodable.IsZero() && len(p.unheard()) > 0
+	return p.wouldShortenLog() || (isShorter && !p.group.undecodable.IsZero() && len(p.unheard()) > 0)
 }
 
 // before returns the version that precedes the entry with version v in the PG's history.

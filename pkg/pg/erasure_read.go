@@ -23,7 +23,8 @@ func (ga *gatherer) holders(k store.Key) []osdmap.OSDID {
 	for _, from := range ga.sources(k) {
 		if from.trusted && from.shard != 0 && int(from.shard) <= len(ids) && !found.has(from.shard) {
 			found.add(from.shard)
-			if ids[from.shard-1] = ga.cfg.OSD; from.peer != nil {
+			ids[from.shard-1] = ga.cfg.OSD
+			if from.peer != nil {
 				ids[from.shard-1] = from.peer.id
 			}
 		}

@@ -35,7 +35,8 @@ func (erasureCoded) readPart(r store.Reader, k store.Key, need wire.PGVersion, a
 	got := &partRead{offset: at.offset, next: part{at.number + 1, at.offset, at.row}}
 	rows, more, rowsErr := readRows(r, k, at.row)
 	attrs, info, err := r.Attrs(k) // last, so that the version check covers the omap too
-	if got.check(info, err, need); got.absent || got.corrupt {
+	got.check(info, err, need)
+	if got.absent || got.corrupt {
 		return got
 	}
 	if rowsErr != nil {
@@ -124,7 +125,8 @@ func (rec *erasureRecovery) decodeFrom(o shardedObject, offset uint64) {
 	}
 	end := min(o.size, offset+wholeBlocks(offset, rec.settings.PushBytes))
 	rec.gather.readRanges(o, []erasure.Range{{From: offset, To: end}}, func(got *gathered) {
-		if got.release(); got.outcome == gatherUndecodable {
+		got.release()
+		if got.outcome == gatherUndecodable {
 			delete(rec.decoded, o.key) // so that it is tried again if another replica appears
 		} else {
 			rec.decodeFrom(o, end)

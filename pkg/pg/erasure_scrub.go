@@ -29,7 +29,8 @@ func (s erasureScrub) assess(k store.Key, want wire.PGVersion, deleted bool, int
 // foldShard replaces the digest of a shard's data with its fold. The fold includes the hole after the shard's end,
 // which a later write may turn into data. foldShard does I/O, so it runs outside the state machine.
 func foldShard(r store.Reader, k store.Key, o *wire.PGScrubObj) {
-	if o.Data = 0; len(o.Damage) > 0 {
+	o.Data = 0
+	if len(o.Damage) > 0 {
 		return
 	}
 	fold := make([]byte, erasure.FoldSize)

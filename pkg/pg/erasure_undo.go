@@ -31,13 +31,15 @@ func (c erasureUndo) settleUpTo(t *store.Txn, v wire.PGVersion) {
 }
 
 func (c erasureUndo) keep(t *store.Txn, v, settled wire.PGVersion) {
-	if c.settleUpTo(t, settled); !c.isSettled(v) {
+	c.settleUpTo(t, settled)
+	if !c.isSettled(v) {
 		t.Keep(c.cfg.PG, store.Version(v))
 	}
 }
 
 func (c erasureUndo) settle(t *store.Txn, h *wire.PGHistory) {
-	if c.settleUpTo(t, h.Settled); h.HistoryLES >= c.iv.First {
+	c.settleUpTo(t, h.Settled)
+	if h.HistoryLES >= c.iv.First {
 		c.forgetOwnHead()
 	}
 }

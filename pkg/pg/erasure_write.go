@@ -104,7 +104,8 @@ func (*erasureIO) omapLimit(k store.Key) (omapSize, string) {
 // finalize lets a write settle the earlier ones that all acting OSDs have stored, and replaces its steps and payload
 // with those for the primary's own shard. The client's payload has been copied into the shards, so it is released.
 func (ws *erasureIO) finalize(w *write) {
-	if w.sub.Settled = ws.mayBeSettled(); w.shards == nil {
+	w.sub.Settled = ws.mayBeSettled()
+	if w.shards == nil {
 		return
 	}
 	own := w.shards[ws.own.info.Shard-1]

@@ -85,7 +85,8 @@ func (pg *PG) reportFailure(round uint64) {
 func (pg *PG) replyAsFailed(r core.Received) {
 	switch body := r.Body.(type) {
 	case *wire.PGQuery:
-		if pg.adoptIntervalStart(r); pg.isCurrent(r) {
+		pg.adoptIntervalStart(r)
+		if pg.isCurrent(r) {
 			pg.reportFailure(body.Round)
 		}
 	case *wire.Command:

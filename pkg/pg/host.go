@@ -178,7 +178,8 @@ func (h *host) submitChecked(t *store.Txn, then, always func()) {
 // transactionDurable handles the completion of the oldest transaction and runs the callbacks that were waiting for it.
 func (h *host) transactionDurable(d core.Durable) {
 	if rejectionIn(d.Err) != nil {
-		if h.space.withdraw(); h.rejection == nil {
+		h.space.withdraw()
+		if h.rejection == nil {
 			h.reject(d.Err)
 		}
 		return
@@ -307,7 +308,7 @@ func (h *host) send(id osdmap.OSDID, class wire.Class, t wire.Type, round uint64
 
 // shouldRepeat reports whether a request last sent at the given time is due to be resent (2.3).
 func (h *host) shouldRepeat(sent time.Duration) bool {
-	return h.now.Mono >= sent+h.settings.Repeat || h.now.Mono > sent && h.buggify(2)
+	return h.now.Mono >= sent+h.settings.Repeat || (h.now.Mono > sent && h.buggify(2))
 }
 
 // never is the send time of a request that has not been sent yet. It is far in the past, so the request is due

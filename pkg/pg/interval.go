@@ -51,7 +51,8 @@ func (pg *PG) create(ev Create) {
 // the PG's pool in the current map. The caller may leave out any epoch in which no interval can start or end.
 func (pg *PG) Replay(pool osdmap.Pool, v View) {
 	prev := pg.m
-	if pg.m = v.Map; prev == nil {
+	pg.m = v.Map
+	if prev == nil {
 		pg.setPool(pool)
 		pg.own.info = wire.PGInfo{Created: pool.Created, PGNum: pool.PGNum, Cleared: pool.Created, Interval: pg.intervalOf(v)}
 		pg.own.info.Interval.CutOff = v.Map.Epoch() > pool.Created
@@ -103,7 +104,8 @@ func (pg *PG) newMap(v View) {
 	if pg.removing == nil {
 		onlyInterval := len(t.Ops) == 0
 		pg.own.putInfo(&t)
-		if pg.submit(&t, nil); pg.rejection == nil {
+		pg.submit(&t, nil)
+		if pg.rejection == nil {
 			pg.submitted[len(pg.submitted)-1].onlyInterval = onlyInterval
 		}
 	}
@@ -178,7 +180,7 @@ func (pg *PG) mayHaveWritten(iv *wire.PGInterval, last *osdmap.Map) bool {
 	if len(iv.Acting) == 0 {
 		return false
 	}
-	if iv.CutOff || iv.First <= pg.own.info.LEC && pg.own.info.LEC <= iv.Last {
+	if iv.CutOff || (iv.First <= pg.own.info.LEC && pg.own.info.LEC <= iv.Last) {
 		return true
 	}
 	if len(iv.Acting) < int(iv.MinSize) {

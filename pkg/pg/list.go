@@ -184,7 +184,8 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			if it.Damaged {
 				page.corrupt = append(page.corrupt, it.Key)
 			}
-			if from = it.Key.Next(); !filter.selects(&it) {
+			from = it.Key.Next()
+			if !filter.selects(&it) {
 				continue
 			}
 			if len(reply.Objects) == limit {

@@ -55,7 +55,8 @@ func (p *pace) refill() {
 		return
 	}
 	// The scheduler's budget is shared, so its rates must not depend on the PG.
-	if p.busy = ops != p.ops || s.Busy; s.isScheduled() {
+	p.busy = ops != p.ops || s.Busy
+	if s.isScheduled() {
 		p.busy = p.cfg.Sched.Turn() > 0
 	}
 	r := sched.Rates{Bytes: int64(s.RecoveryBytes), Pushes: int64(s.RecoveryRate)}
@@ -148,7 +149,7 @@ func (p *pace) idleTransfers() int {
 	if p.size > 0 {
 		part = int(min(p.size-1, uint64(part)))
 	}
-	if p.slow || s.TransferBytes > 0 && 2*s.RecoveryOps*part > s.TransferBytes {
+	if p.slow || (s.TransferBytes > 0 && 2*s.RecoveryOps*part > s.TransferBytes) {
 		return s.RecoveryOps
 	}
 	return 2 * s.RecoveryOps
@@ -218,7 +219,8 @@ func (p *pace) batchBeside(turn time.Duration, transfers int) int {
 
 // batchDone records the end of a backfill batch.
 func (p *pace) batchDone(objects int, startedAt time.Duration) {
-	if p.done(startedAt); objects >= p.settings.RecoveryOps {
+	p.done(startedAt)
+	if objects >= p.settings.RecoveryOps {
 		p.cfg.Sched.PerObject = max(p.took/time.Duration(objects), time.Microsecond)
 	}
 }
@@ -246,7 +248,8 @@ func (p *pace) transferred(n uint64, startedAt time.Duration) {
 
 // pulledForClient records that a client has waited for an object of n bytes.
 func (p *pace) pulledForClient(n uint64, startedAt time.Duration) {
-	if p.cfg.Sched.Excuse(startedAt, p.now.Mono); n < bundledBytes {
+	p.cfg.Sched.Excuse(startedAt, p.now.Mono)
+	if n < bundledBytes {
 		p.cfg.Sched.Hurry(startedAt, p.now.Mono)
 	}
 }

@@ -309,7 +309,8 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 		return
 	}
 	p.bounds.merge(n.Bounds)
-	if q.release = max(q.release, releaseOfNotify(n)); n.Failed || q.failed {
+	q.release = max(q.release, releaseOfNotify(n))
+	if n.Failed || q.failed {
 		p.noteFailed(q)
 		return
 	}
@@ -330,7 +331,7 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 func (p *peering) fetchLog() {
 	a := &p.auth
 	sameLog := p.own.info.LastUpdate == a.info.LastUpdate && p.own.info.LogTail.Compare(a.info.LogTail) <= 0
-	if a.osd == p.cfg.OSD || sameLog && !p.own.info.Incomplete {
+	if a.osd == p.cfg.OSD || (sameLog && !p.own.info.Incomplete) {
 		a.log, a.haveLog = p.own.log, true
 	}
 	if a.haveLog {

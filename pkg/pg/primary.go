@@ -151,7 +151,7 @@ func (p *primary) isIdle() bool {
 		return false
 	}
 	for _, q := range p.group.peers {
-		if q.isMember() && !p.needsNothing(q) || !q.isMember() && q.info != nil && !q.hasNoReplica {
+		if (q.isMember() && !p.needsNothing(q)) || (!q.isMember() && q.info != nil && !q.hasNoReplica) {
 			return false
 		}
 	}

@@ -382,7 +382,7 @@ func (qu *queue) isWaiting() bool {
 // start serving, by granting the lease, or by freeing space.
 func (qu *queue) afterEvent() {
 	served, leased := qu.peering.serving(), qu.lease.isHeld()
-	if served && !qu.wasServing || leased && !qu.hadLease || qu.writer.mayContinue() {
+	if (served && !qu.wasServing) || (leased && !qu.hadLease) || qu.writer.mayContinue() {
 		qu.writer.unthrottle()
 		qu.runAll()
 	}

@@ -47,7 +47,8 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		for _, a := range attrs {
 			got.attrs = append(got.attrs, wire.Pair{Name: a.Name, Value: a.Value})
 		}
-		if got.check(info, err, need); got.absent || got.corrupt {
+		got.check(info, err, need)
+		if got.absent || got.corrupt {
 			return got
 		}
 	}
@@ -57,7 +58,8 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		got.truncated = true // only the attributes are intact
 		return got
 	}
-	if got.check(info, err, need); got.absent || got.corrupt {
+	got.check(info, err, need)
+	if got.absent || got.corrupt {
 		return got
 	}
 	got.next.offset += uint64(len(got.data))
@@ -95,7 +97,7 @@ func (g *partRead) addRows(rows []store.Row, more bool) {
 // and records the object's size otherwise.
 func (g *partRead) check(info store.Info, err error, need wire.PGVersion) {
 	switch {
-	case errors.Is(err, store.ErrNotFound) || err == nil && wire.PGVersion(info.Version) != need:
+	case errors.Is(err, store.ErrNotFound) || (err == nil && wire.PGVersion(info.Version) != need):
 		*g = partRead{absent: true, exists: err == nil, have: wire.PGVersion(info.Version)}
 	case err != nil:
 		*g = partRead{corrupt: true} // treat any error as corruption; if the store has failed, the OSD exits anyway

@@ -141,7 +141,7 @@ func (rec *recovery) acceptPart(tr *transfer, p *wire.PGPush, bulk []byte) {
 // have identical content.
 func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []byte) {
 	isMark := func(a wire.Pair) bool { return a.Name == attrRestoring }
-	if p.Absent || p.Damaged || tr.source.key != tr.key && slices.ContainsFunc(p.Attrs, isMark) { // see 25.9
+	if p.Absent || p.Damaged || (tr.source.key != tr.key && slices.ContainsFunc(p.Attrs, isMark)) { // see 25.9
 		rec.skipSource(tr, p)
 		return
 	}
@@ -157,7 +157,8 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []by
 	rec.pace.spend(len(bulk), tr.client)
 	rec.counts.recovered += uint64(len(bulk))
 	tr.bytes += uint64(len(bulk))
-	if p.Version = tr.need; tr.reverts {
+	p.Version = tr.need
+	if tr.reverts {
 		p.Version = tr.source.version
 	}
 	t := rec.own.addPart(k, p, bulk)

@@ -63,7 +63,8 @@ func (rec *recovery) prepareDestructivePush(tr *transfer) {
 	}
 	tr.destroys = true
 	rec.read(func(r store.Reader) any { return isIntact(r, k) }, func(res any) {
-		if tr.reading = false; res.(bool) {
+		tr.reading = false
+		if res.(bool) {
 			rec.push(tr)
 		} else {
 			rec.cannotPush(tr, &partRead{corrupt: true})
@@ -128,7 +129,7 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	case tr.batch != 0 && !got.absent && rec.scrub.isUnrepairable(tr.key):
 		rec.searchBeyondActing(tr.key, tr.need)
 	// The log has an entry for the object, but the local store has lost that write.
-	case last != nil && (!got.absent || tr.batch == 0 && last.Version == tr.need):
+	case last != nil && (!got.absent || (tr.batch == 0 && last.Version == tr.need)):
 		rec.repairOwn(tr.key)
 	case last == nil && tr.batch == 0 && !rec.own.missing.has(tr.key) && !rec.scrub.isUnrepairable(tr.key) && len(rec.sources(tr.key)) > 0:
 		rec.makeMissing(tr.key, tr.need)
@@ -156,7 +157,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		rec.setAside(tr, a.Malformed)
 		return
 	}
-	if tr == nil || tr.need != a.Version || tr.batch != a.Batch || tr.round != a.Go || !tr.awaitsReply || !a.Refused && a.Part != tr.current.number {
+	if tr == nil || tr.need != a.Version || tr.batch != a.Batch || tr.round != a.Go || !tr.awaitsReply || (!a.Refused && a.Part != tr.current.number) {
 		return
 	}
 	rec.cfg.Parts.note(tr.sentBytes, rec.now.Mono)
@@ -172,7 +173,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		if tr.batch != 0 {
 			rec.backfill.batches[id].pushFailed(tr)
 		}
-	case a.Last || a.Refused && tr.batch == 0: // the replica is no longer missing the object
+	case a.Last || (a.Refused && tr.batch == 0): // the replica is no longer missing the object
 		rec.endTransfer(tr)
 		rec.counts.recovered += tr.bytes
 		if tr.batch != 0 {

@@ -24,7 +24,7 @@ func (rec *recovery) states() states {
 		switch {
 		case rec.pullsWaitForSpace() || slices.ContainsFunc(rec.group.members(), waitsForSpace):
 			s |= sRecoveryFull
-		case rec.reservations.mayStart() && !rec.m.Has(osdmap.FlagNoRecover) || len(rec.active) > 0:
+		case (rec.reservations.mayStart() && !rec.m.Has(osdmap.FlagNoRecover)) || len(rec.active) > 0:
 			s |= sRecovering
 		default:
 			s |= sRecoveryWait

@@ -25,7 +25,7 @@ var (
 	// forRecovery is the policy for recovery and backfill. The primary can start pulling objects before the other OSDs
 	// have replied.
 	forRecovery = &policy{
-		needs:      func(q *peer) bool { return q.activated && q.missing.len() > 0 || q.needsBackfill() },
+		needs:      func(q *peer) bool { return (q.activated && q.missing.len() > 0) || q.needsBackfill() },
 		takesSpace: true,
 	}
 
@@ -237,7 +237,7 @@ func (rs *reservations) isGrantedBy(q *peer) bool { return rs.remote[q.id].grant
 func (rs *reservations) isRejectedBy(q *peer) bool {
 	r, now := rs.remote[q.id], rs.now.Mono
 	return now < r.rejectedUntil ||
-		r.rejectedUntil > 0 && now < r.rejectedUntil+longestRejection && rs.isPeerTooFullFor(q.id, r.rejectedBytes)
+		(r.rejectedUntil > 0 && now < r.rejectedUntil+longestRejection && rs.isPeerTooFullFor(q.id, r.rejectedBytes))
 }
 
 // describe returns the state of a member's reservation for "pg query": granted, asked, refused, or empty.

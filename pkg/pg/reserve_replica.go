@@ -58,7 +58,8 @@ func (g *grant) revoke() {
 		return
 	}
 	g.release()
-	if g.revoked = g.revocable; g.revocable {
+	g.revoked = g.revocable
+	if g.revocable {
 		g.reply(wire.ReserveRevoke)
 	} else {
 		g.reply(wire.ReserveRefuse)

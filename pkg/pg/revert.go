@@ -128,7 +128,7 @@ func (v *reverter) start(k store.Key) {
 // advance takes the next step for an object.
 func (v *reverter) advance(r *revert) {
 	rec := v.recovery
-	if r.reading || r.pull != nil && rec.findTransfer(r.key, nil) == r.pull || !slices.Contains(v.running, r) {
+	if r.reading || (r.pull != nil && rec.findTransfer(r.key, nil) == r.pull) || !slices.Contains(v.running, r) {
 		return
 	}
 	if tr := r.pull; tr != nil {
@@ -215,7 +215,8 @@ func (v *reverter) readFor(r *revert, do func(store.Reader) any, then func(any))
 	r.reading = true
 	v.afterDurable(func() {
 		v.read(do, func(res any) {
-			if r.reading = false; slices.Contains(v.running, r) {
+			r.reading = false
+			if slices.Contains(v.running, r) {
 				then(res)
 			}
 		})
@@ -299,7 +300,7 @@ func (v *reverter) finish(r *revert, stored map[store.Key]localSource) {
 		v.abandon(r, "")
 		return
 	// An older release would serve a loss marker as an empty object, and cannot address an object by its hash.
-	case len(older) > 0 && (loss.until != 0 || !k.IsClone() && isMisnamed(k, &v.pool)):
+	case len(older) > 0 && (loss.until != 0 || (!k.IsClone() && isMisnamed(k, &v.pool))):
 		v.abandon(r, fmt.Sprintf("upgrade %s first", namesOf(older)))
 		return
 	}
@@ -374,7 +375,8 @@ func (v *reverter) relabel(k store.Key, prior wire.PGVersion, modified osdmap.Un
 // reply completes the operator's command.
 func (v *reverter) reply() {
 	req, what := v.request, "reverted"
-	if v.request = nil; req.mode == deleteOnRequest {
+	v.request = nil
+	if req.mode == deleteOnRequest {
 		what = "deleted"
 	}
 	text := fmt.Sprintf("pg %v: %s %s", v.cfg.PG, units.CountText(len(req.resolved), "object"), what)

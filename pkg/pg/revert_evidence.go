@@ -144,7 +144,8 @@ func (c *localReplica) historyOf(k store.Key) (history []wire.PGEntry) {
 	obj := objectOf(k)
 	for i := len(c.log.entries) - 1; i >= 0; i-- {
 		if e := &c.log.entries[i]; e.Object == obj {
-			if history = append(history, *e); e.Prior.IsZero() {
+			history = append(history, *e)
+			if e.Prior.IsZero() {
 				break
 			}
 		}

@@ -68,10 +68,10 @@ func (rs *restorer) start(o *object, op *operation) outcome {
 		return waiting
 	}
 	switch src := op.source; {
-	case src == nil || src.head != o.proj.version || src.exists && rs.group.checkAgainstLog(src.key, src.version) != nil:
+	case src == nil || src.head != o.proj.version || (src.exists && rs.group.checkAgainstLog(src.key, src.version) != nil):
 		rs.load(o, op, snap, step.Name)
 		return waiting
-	case src.matches || src.exists && step.Op == wire.StepMatchesSnap:
+	case src.matches || (src.exists && step.Op == wire.StepMatchesSnap):
 		return rs.decide(o, op, src.matches)
 	case !src.exists:
 		return qu.failOp(op, wire.NotFound.Errorf("snapshot %d does not contain the object", snap))
@@ -190,7 +190,7 @@ func (rs *restorer) order(o *object, op *operation, keep string) outcome {
 	mark := restoreMark{Source: wire.PGVersion(src.key.Clone), Asker: op.asker, Keep: keep, Key: op.write.Key}
 	attrs := restoredAttrs(src.attrs, o.proj.attrs, keep)
 	sub := &wire.SubWrite{Target: op.write.Target, Prior: o.proj.version, Source: src.version}
-	fits, sliced := sizeOfAttrs(attrs) <= store.MaxAttrs, !omap.fitsOneSlice() || src.rows > 0 && rs.buggify(50)
+	fits, sliced := sizeOfAttrs(attrs) <= store.MaxAttrs, !omap.fitsOneSlice() || (src.rows > 0 && rs.buggify(50))
 	if fits && sliced {
 		attrs, fits = mark.addTo(attrs)
 	}

@@ -242,7 +242,8 @@ func (c *omapCursor) pageAfter(r store.Reader, k store.Key, n uint64) ([]store.R
 		if err != nil || len(rows) == 0 {
 			return nil, err
 		}
-		if *c = (omapCursor{c.rows + uint64(len(rows)), store.AfterRow(rows[len(rows)-1].Key)}); skips == 0 {
+		*c = (omapCursor{c.rows + uint64(len(rows)), store.AfterRow(rows[len(rows)-1].Key)})
+		if skips == 0 {
 			return rows, nil
 		}
 	}
@@ -399,7 +400,7 @@ func mayLeaveMark(e *wire.PGEntry) bool {
 func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 	isScarce := tr.awaitsSecondCopy(head)
 	isSafe := func(e *wire.PGEntry) bool {
-		return tr.own.wasReplicated(e.Version) || !isScarce && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0
+		return tr.own.wasReplicated(e.Version) || (!isScarce && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0)
 	}
 	if last := tr.own.lastLogged(head); last == nil {
 		lacksOnlyCopy := func(q *peer) bool {
@@ -412,7 +413,7 @@ func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 	history := tr.own.historyOf(head)
 	for _, e := range slices.Backward(history) {
 		// A missing set names only an object's newest version, so the earlier ones merely seem replicated (H186).
-		if mayLeaveMark(&e) || isSafe(&e) && (!isScarce || e.Version.Epoch < tr.own.info.LEC) {
+		if mayLeaveMark(&e) || (isSafe(&e) && (!isScarce || e.Version.Epoch < tr.own.info.LEC)) {
 			return mayLeaveMark(&e)
 		}
 	}

@@ -128,7 +128,7 @@ func (s *scrubber) locks(k store.Key) bool {
 func (s *scrubber) tick() {
 	if s.step != scrubIdle {
 		s.reservations.renew()
-		if s.scheduled && !s.mayScrub(s.deep) || s.hasLostConsulted() {
+		if (s.scheduled && !s.mayScrub(s.deep)) || s.hasLostConsulted() {
 			s.interrupt()
 			return
 		}

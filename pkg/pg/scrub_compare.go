@@ -77,7 +77,8 @@ func (s *scrubber) compareReplicas(k store.Key) {
 	case in.Why != "":
 	case outlook == tooFewShards:
 		// A repair makes the object unfound, so that recovery tries the strays and an operator can delete it.
-		if in.Why = "too few shards are intact"; s.repair {
+		in.Why = "too few shards are intact"
+		if s.repair {
 			order()
 		}
 	case outlook == noneIntact:

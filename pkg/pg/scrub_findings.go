@@ -23,7 +23,8 @@ const maxListedBytes = wire.MaxControlFrame - 16<<10
 
 // add records a finding whose repair, if any, is over.
 func (f *findings) add(in *Inconsistency) {
-	if f.inconsistent++; in.Repaired {
+	f.inconsistent++
+	if in.Repaired {
 		return
 	}
 	f.left++

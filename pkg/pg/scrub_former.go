@@ -15,7 +15,7 @@ import (
 
 // hasReplica reports whether a peer is known to have a replica that it keeps.
 func (q *peer) hasReplica() bool {
-	return q.isMember() || q.info != nil && !q.hasNoReplica && !q.info.BeingRemoved && !q.toldToRemove
+	return q.isMember() || (q.info != nil && !q.hasNoReplica && !q.info.BeingRemoved && !q.toldToRemove)
 }
 
 // toConsult returns the OSDs that such a scrub consults. It returns none unless all that have a replica can answer.

@@ -44,7 +44,8 @@ func (s *scrubber) orderRepairs() {
 	for i := range s.found {
 		s.result.add(&s.found[i])
 	}
-	if s.found = nil; s.keys.end {
+	s.found = nil
+	if s.keys.end {
 		s.finish()
 		return
 	}

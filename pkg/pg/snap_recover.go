@@ -134,7 +134,8 @@ func (c *localReplica) resolveFromSources(keys []store.Key, sources []localSourc
 	interrupted := c.missing.interrupted
 	for i, k := range keys {
 		m, src, t := c.missing.need[k], sources[i], c.cfg.Txns.get()
-		if m.Unchecked = false; hasHadNeeded(m) {
+		m.Unchecked = false
+		if hasHadNeeded(m) {
 			m.Have = wire.PGVersion{}
 		}
 		changed := map[store.Key]*wire.PGMissing{k: &m}

@@ -33,7 +33,7 @@ func (c *cloneState) fitsOneSlice() bool {
 // copy takes.
 func (ws *writer) checkCloneSpace(c *cloneState, removes bool) *wire.Error {
 	rest := c.bytesToCopy()
-	if rest == 0 || removes && c.fitsOneSlice() {
+	if rest == 0 || (removes && c.fitsOneSlice()) {
 		return nil
 	}
 	ids := []osdmap.OSDID{ws.cfg.OSD}

@@ -48,7 +48,8 @@ func (ws *writer) preserve(o *object, op *operation, removes bool) outcome {
 		return waiting
 	}
 	c, snaps := o.clone, ws.snaps()
-	if o.clone = nil; c == nil || c.key != k {
+	o.clone = nil
+	if c == nil || c.key != k {
 		ws.queue.loadClone(o, k)
 		return waiting
 	}

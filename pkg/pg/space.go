@@ -172,7 +172,7 @@ func (r *SpaceTracker) check(id, self osdmap.OSDID, n uint64, m *osdmap.Map) ver
 	switch {
 	case s.unacked+n <= limits.Share(s.reported.Used+s.reported.Coming, s.reported.Size):
 		return enoughSpace
-	case s.unacked > 0 || s.reported.Coming > 0 || id == self && r.comingSum > 0:
+	case s.unacked > 0 || s.reported.Coming > 0 || (id == self && r.comingSum > 0):
 		return spaceLater
 	}
 	return noSpace

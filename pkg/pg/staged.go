@@ -55,7 +55,7 @@ func historyRows(t *store.Txn) (n int) {
 // objects. A client's write is never staged: the primary rejects it if it is too large.
 func isDivisible(t *store.Txn) bool {
 	return !slices.ContainsFunc(t.Ops, func(op store.Op) bool {
-		return op.Kind.OnObject() && op.Kind != store.OpRemove || op.Kind == store.OpKeep || op.Kind == store.OpRemovePG
+		return (op.Kind.OnObject() && op.Kind != store.OpRemove) || op.Kind == store.OpKeep || op.Kind == store.OpRemovePG
 	})
 }
 
@@ -142,7 +142,7 @@ func readStaged(r store.Reader, id osdmap.PGID) ([]*store.Txn, error) {
 		return nil
 	})
 	switch {
-	case err != nil || count == "" && len(encoded) == 0:
+	case err != nil || (count == "" && len(encoded) == 0):
 		return nil, err
 	case count == "": // nothing was committed, so one empty slice discards what was staged
 		return applySlices(id, [][]store.Op{nil}), nil

@@ -49,7 +49,7 @@ func (h *host) noteOmapChanges(t *store.Txn) {
 				u.changed[op.Key] = h.txns
 			}
 		case store.OpRemove:
-			if !u.scanned && !op.Key.IsTemp() || u.sizes[op.Key] > 0 || u.changed[op.Key] > 0 {
+			if (!u.scanned && !op.Key.IsTemp()) || u.sizes[op.Key] > 0 || u.changed[op.Key] > 0 {
 				u.changed[op.Key] = h.txns
 			}
 		// These operations can drop or change objects without naming them, so restart the tracking from scratch.
@@ -130,7 +130,8 @@ func (u *omapUsage) record(s *omapSlice) (more bool) {
 		if k.IsClone() {
 			u.ofClones += s.sizes[i] - u.sizes[k]
 		}
-		if u.sizes[k] = s.sizes[i]; s.sizes[i] == 0 {
+		u.sizes[k] = s.sizes[i]
+		if s.sizes[i] == 0 {
 			delete(u.sizes, k)
 		}
 		// An omap that changed after transaction s.txns stays in u.changed, because this measurement may be stale.

@@ -100,7 +100,7 @@ func (sw *subWriter) applyIfPriorMatches(r *core.Received, reply *wire.SubWriteR
 	switch {
 	case w.EntryOnly:
 		sw.applySubWrite(r, reply, w, logOnly)
-	case deletes(w.Steps) || len(w.Steps) == 0 || unstored && last.version == w.Prior:
+	case deletes(w.Steps) || len(w.Steps) == 0 || (unstored && last.version == w.Prior):
 		sw.applySubWrite(r, reply, w, fullWrite)
 	case sw.own.missing.has(k), sw.own.missing.has(k.Head()):
 		sw.applySubWrite(r, reply, w, logAndMissing)
@@ -135,7 +135,7 @@ func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how 
 	stat := func(r store.Reader) any {
 		info, err := r.Stat(k)
 		// a shard with a different shard number counts as absent
-		if errors.Is(err, store.ErrNotFound) || err == nil && info.Shard != shard {
+		if errors.Is(err, store.ErrNotFound) || (err == nil && info.Shard != shard) {
 			return storedVersion{}
 		}
 		return storedVersion{wire.PGVersion(info.Version), err}

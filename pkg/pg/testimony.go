@@ -27,7 +27,8 @@ func forgottenUpTo(tail wire.PGVersion) wire.PGVersion {
 
 // testify fills in the reply to a pull, and adds what this replica knows if it does not have the version.
 func (c *localReplica) testify(k store.Key, need wire.PGVersion, got *partRead, p *wire.PGPush) {
-	if got.fill(p); !p.Absent {
+	got.fill(p)
+	if !p.Absent {
 		return
 	}
 	m, isMissing := c.missing.need[k]
@@ -127,7 +128,8 @@ func (c *localReplica) lastRemovals() ([]wire.PGRemoval, wire.PGVersion) {
 // because its log shows why it has no copy of the others. The caller must persist the info.
 func (c *localReplica) noteWhole() {
 	info := c.describe()
-	if c.info.WholeAt = wholeAt(&info); isWhole(&info) {
+	c.info.WholeAt = wholeAt(&info)
+	if isWhole(&info) {
 		c.info.Removals, c.info.RemovalTail = nil, nothingForgotten
 	}
 }

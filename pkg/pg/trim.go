@@ -90,7 +90,8 @@ func (c *localReplica) trimRest(to wire.PGVersion) {
 	}
 	c.trimmingIn = c.intervalSeq
 	c.afterDurable(func() {
-		if c.trimmingIn = 0; c.log.reaches(to) {
+		c.trimmingIn = 0
+		if c.log.reaches(to) {
 			var t store.Txn
 			c.trim(&t, to)
 			c.submit(&t, nil)

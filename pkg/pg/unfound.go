@@ -99,7 +99,8 @@ func (rec *recovery) listUnfound(to core.Request) {
 func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
 	since := store.LastVersion.Epoch
 	for _, lost := range rec.unfound {
-		if since = min(since, lost.need.Epoch); len(lost.history.Writes) > 0 {
+		since = min(since, lost.need.Epoch)
+		if len(lost.history.Writes) > 0 {
 			since = min(since, lost.history.Since())
 		}
 	}
@@ -147,7 +148,7 @@ func (rec *recovery) awaitedOSDs() []osdmap.OSDID {
 // askAwaited queries those of the awaitedOSDs that are running. Peering may not have needed them, and an OSD without a
 // replica of the PG does not contact the primary unprompted.
 func (rec *recovery) askAwaited() {
-	if len(rec.unfound) == 0 && !rec.own.unsure || !rec.shouldRepeat(rec.lastAsked) {
+	if (len(rec.unfound) == 0 && !rec.own.unsure) || !rec.shouldRepeat(rec.lastAsked) {
 		return
 	}
 	rec.lastAsked = rec.now.Mono
@@ -175,7 +176,7 @@ func (rec *recovery) awaitsSecondReplica(k store.Key) bool {
 			return false
 		}
 		needed := rec.iv.MinSize >= 2 || rec.own.wasActingAt(q.id, m.Need.Epoch) // min_size 1 accepts writes on one disk
-		waits = waits || needed && !q.target && !((rec.isTooFull(q) || rec.isRejected(k)) && rec.own.wasReplicated(m.Need))
+		waits = waits || (needed && !q.target && !((rec.isTooFull(q) || rec.isRejected(k)) && rec.own.wasReplicated(m.Need)))
 	}
 	if waits {
 		rec.demand(k)

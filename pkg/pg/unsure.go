@@ -56,7 +56,7 @@ func (g *group) anyReplicaUnsure() bool {
 	}
 	unsure := g.own.unsure
 	for _, q := range g.members() {
-		unsure = unsure || !q.target && q.activated && q.info.Unsure
+		unsure = unsure || (!q.target && q.activated && q.info.Unsure)
 	}
 	return unsure
 }
@@ -71,7 +71,7 @@ func (f *backfill) awaitsComparison() bool {
 	g, mayRejoin := f.group, f.recovery.backend.mayRejoin
 	return g.mayHaveLostObjects() &&
 		(len(f.iv.Acting) > 1 || len(g.awaitedForComparison()) > 0 || slices.ContainsFunc(g.peers, mayRejoin) ||
-			len(g.toConsult()) > 0 && len(f.recovery.unfound) == 0)
+			(len(g.toConsult()) > 0 && len(f.recovery.unfound) == 0))
 }
 
 // canCatchUp reports whether a peer is no member, but has a complete replica that can be recovered from the log.
@@ -147,7 +147,7 @@ func (g *group) markUnsure(q *peer) {
 // primary that scrubs alone learns nothing, so it must have consulted every other replica (H163).
 func (g *group) isComparisonConclusive(consulted []osdmap.OSDID) bool {
 	isLeftOut := func(q *peer) bool { return q.hasReplica() && !slices.Contains(consulted, q.id) }
-	return len(g.iv.Acting) > 1 || len(g.awaitedForComparison()) == 0 && !slices.ContainsFunc(g.peers, isLeftOut)
+	return len(g.iv.Acting) > 1 || (len(g.awaitedForComparison()) == 0 && !slices.ContainsFunc(g.peers, isLeftOut))
 }
 
 // replicasCompared records that a scrub has repaired the replicas as far as possible. left is the number of objects

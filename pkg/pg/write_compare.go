@@ -38,7 +38,8 @@ func (p *projected) resolve(r store.Reader, k store.Key, w *wire.Write, bulk []b
 		if err != nil {
 			return nil, err
 		}
-		if s.Version = p.version; !bytes.Equal(have, want) {
+		s.Version = p.version
+		if !bytes.Equal(have, want) {
 			s.Version = wire.PGVersion{Seq: math.MaxUint64}
 		}
 	}

@@ -68,7 +68,8 @@ func (ws *writer) checkFits(w *write, changes []wire.Step, bulk []byte) outcome 
 		return undecided
 	}
 	var t store.Txn
-	if addSteps(&t, w.key, changes, bulk); t.Bytes() > maxOlderBytes {
+	addSteps(&t, w.key, changes, bulk)
+	if t.Bytes() > maxOlderBytes {
 		return ws.requireFullLimits(w.op, "apply this many steps with such long names")
 	}
 	return undecided

@@ -129,7 +129,8 @@ func omapEffect(ops []store.Op) (written omapSize, touched []rowRange) {
 				sizes[row.Key], touched = len(row.Value), append(touched, rowRange{row.Key, store.AfterRow(row.Key)})
 			}
 		case store.OpDeleteOmap, store.OpRemove:
-			if touched = append(touched, rowRange{op.From, op.To}); op.To == store.AfterRow(op.From) {
+			touched = append(touched, rowRange{op.From, op.To})
+			if op.To == store.AfterRow(op.From) {
 				delete(sizes, op.From)
 				continue
 			}

@@ -22,7 +22,7 @@ const maxLaggingBytes = 8 << 20
 // mayContinue reports whether a throttled write should be retried, because the free space or the backfill targets'
 // progress has changed since it was throttled, or because there is memory for its shards.
 func (ws *writer) mayContinue() bool {
-	return ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news) || ws.needsMemory && ws.backend.hasMemory()
+	return (ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news)) || (ws.needsMemory && ws.backend.hasMemory())
 }
 
 // unthrottle records that the throttled writes are being retried.
@@ -46,7 +46,8 @@ func (ws *writer) throttle(w *write) outcome {
 		return waiting
 	}
 	steps, bulk := w.largest()
-	if w.growth = ws.growthOf(w.key, steps, bulk); !grows(steps) {
+	w.growth = ws.growthOf(w.key, steps, bulk)
+	if !grows(steps) {
 		return undecided
 	}
 	// Truncating or zeroing part of a stripe writes parity, which needs store space but adds nothing to the pool.
@@ -74,7 +75,8 @@ func (ws *writer) throttle(w *write) outcome {
 func (ws *writer) spaceFor(k store.Key, growth uint64) (v verdict, full []osdmap.OSDID) {
 	check := func(id osdmap.OSDID) {
 		one := ws.space.check(id, ws.cfg.OSD, headroom.WithOverhead(growth), ws.m)
-		if v = max(v, one); one == noSpace {
+		v = max(v, one)
+		if one == noSpace {
 			full = append(full, id)
 		}
 	}

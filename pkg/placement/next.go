@@ -122,7 +122,7 @@ func (mp *Mapper) updatePool(s *Scratch, old poolTable, pool osdmap.Pool, d *dif
 // d cannot affect the PG.
 func (mp *Mapper) update(s *Scratch, pool *osdmap.Pool, pg osdmap.PGID, raw []osdmap.OSDID, d *difference) (Mapping, bool) {
 	switch {
-	case d.anyReduced && (containsMarked(d.reduced, raw) || mp.crush != nil && mp.emitsRepeatedly(pool.Rule)):
+	case d.anyReduced && (containsMarked(d.reduced, raw) || (mp.crush != nil && mp.emitsRepeatedly(pool.Rule))):
 		return mp.Map(s, pool, pg), true
 	case containsMarked(d.changed, raw) || d.corrected[pg]:
 		return mp.finish(pool, pg, raw), true

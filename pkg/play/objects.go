@@ -31,7 +31,7 @@ func (e *Engine) objects(a arguments) (any, error) {
 		return nil, err
 	}
 	for key := range args {
-		if op == "list" && key != "after" && key != "match" || op != "list" && key != "object" {
+		if (op == "list" && key != "after" && key != "match") || (op != "list" && key != "object") {
 			return nil, fmt.Errorf("%s: unknown argument %q", op, key)
 		}
 	}

@@ -155,7 +155,7 @@ func (c *Condition) holdsWithoutNot(s State) bool {
 	case "balancer":
 		return s.(GrowthState).BalancerState() == c.Is
 	case "osd":
-		return c.Is == "up" && s.IsUp(c.OSD) || c.Is == "in" && s.IsIn(c.OSD)
+		return (c.Is == "up" && s.IsUp(c.OSD)) || (c.Is == "in" && s.IsIn(c.OSD))
 	}
 	codes, known := s.HealthCodes()
 	if c.Is == "ok" {

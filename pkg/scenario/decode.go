@@ -72,7 +72,7 @@ func fields(t reflect.Type, prefix string) (names []string, index map[string]int
 	index = make(map[string]int)
 	for i := range t.NumField() {
 		tag, ok := strings.CutPrefix(t.Field(i).Tag.Get("yaml"), prefix)
-		if !ok || tag == "-" || tag == "" || t.Field(i).Type.Kind() == reflect.Map && prefix == settingsKey+"." {
+		if !ok || tag == "-" || tag == "" || (t.Field(i).Type.Kind() == reflect.Map && prefix == settingsKey+".") {
 			continue
 		}
 		name, _, deeper := strings.Cut(tag, ".")
@@ -281,7 +281,8 @@ func parseScalar(text string, into reflect.Value) error {
 		return parseInt(text, "", into)
 	case into.Kind() == reflect.Bool:
 		truth, ok := parseBool(text)
-		if into.SetBool(truth); !ok {
+		into.SetBool(truth)
+		if !ok {
 			return fmt.Errorf("%q: expected true or false", text)
 		}
 	default:

@@ -104,7 +104,8 @@ type Decimal int64
 // UnmarshalText parses a number, such as 0.99.
 func (d *Decimal) UnmarshalText(text []byte) error {
 	n, err := units.ParseMillionths(strings.TrimSpace(string(text)))
-	if *d = Decimal(n); err != nil {
+	*d = Decimal(n)
+	if err != nil {
 		return fmt.Errorf("%q: expected a number with at most six decimals, such as 0.99", text)
 	}
 	return nil
@@ -203,7 +204,7 @@ func (s *Scenario) checkExperiment(c *checker) {
 	c.want(w.Warmup == 0 || s.IsExperiment(), "workload.warmup", "warmup: requires hardware, data or sized requests")
 	c.want(w.Warmup >= 0 && (s.Seconds == 0 || w.Warmup < time.Duration(s.Seconds)*time.Second), "workload.warmup",
 		"warmup %v: expected less than the run's %d s, which include it", w.Warmup, s.Seconds)
-	c.want(w.Trace != "" || w.TraceFormat == "" && w.TraceColumns == TraceColumns{} && w.TraceTimeUnit == 0 && w.Speedup == 0,
+	c.want(w.Trace != "" || (w.TraceFormat == "" && w.TraceColumns == TraceColumns{} && w.TraceTimeUnit == 0 && w.Speedup == 0),
 		"workload", "trace_format, trace_columns, trace_time_unit and speedup require the key trace")
 	c.want(w.Speedup >= 0 && w.TraceTimeUnit >= 0, "workload", "speedup and trace_time_unit: expected values above zero")
 	if keys == nil {
@@ -217,9 +218,9 @@ func (s *Scenario) checkExperiment(c *checker) {
 	c.want(w.Zipf == nil || *w.Zipf <= maxZipf, "workload.zipf", "zipf: expected 0 to 10")
 	c.want(w.Zipf == nil || w.Hot == 0, "workload.zipf", "zipf and hot: expected only one of them")
 	c.want(w.Arrivals == 0 || w.Rate == 0, "workload.arrivals", "arrivals and rate: expected only one of them")
-	c.want(w.Arrivals == 0 && w.Trace == "" || w.Writers+w.Readers > 0, "workload",
+	c.want((w.Arrivals == 0 && w.Trace == "") || w.Writers+w.Readers > 0, "workload",
 		"no writers and no readers: arrivals and trace need at least one client")
-	c.want(w.Trace == "" || w.Size == nil && w.Reads == nil && w.Zipf == nil && w.Arrivals == 0 && w.Hot == 0 && w.Rate == 0,
+	c.want(w.Trace == "" || (w.Size == nil && w.Reads == nil && w.Zipf == nil && w.Arrivals == 0 && w.Hot == 0 && w.Rate == 0),
 		"workload.trace", "trace: it defines every request, so size, reads, zipf, hot, arrivals and rate do not apply")
 	c.want(w.Append+w.Swap+w.Remove == 0 && w.Tenants+w.Watchers == 0, "workload",
 		"append, cas, remove, tenants and watchers cannot be combined with %s", keys[0])
@@ -233,7 +234,7 @@ func hasCost(cpu hardware.CPU) bool {
 func (s *Scenario) checkHardware(c *checker) {
 	h := s.Hardware
 	check := func(path string, d hardware.Disk, cpu hardware.CPU, uplink hardware.Rate) {
-		c.want(d == hardware.Disk{} || d.Read > 0 && d.Write > 0, path+".disk", "disk: expected read and write, or a preset")
+		c.want(d == hardware.Disk{} || (d.Read > 0 && d.Write > 0), path+".disk", "disk: expected read and write, or a preset")
 		c.want(d.Depth >= 0 && d.Depth <= maxParallel, path+".disk.depth", "depth %d: expected 1 to %d", d.Depth, maxParallel)
 		c.want(d.WriteIOPS >= 0, path+".disk.write_iops", "write_iops %d: expected a number above zero", d.WriteIOPS)
 		c.want(cpu.Cores >= 0 && cpu.Cores <= maxParallel, path+".cpu.cores", "%d cores: expected 1 to %d", cpu.Cores, maxParallel)
@@ -249,7 +250,7 @@ func (s *Scenario) checkHardware(c *checker) {
 		c.want(uplink == 0 || s.Racks > 0, path+".uplink", "uplink: the cluster has no racks; set cluster.racks")
 	}
 	check("hardware", h.Disk, h.CPU, h.Uplink)
-	c.want(!h.Shared || h.Uplink == 0 && len(h.Overrides) == 0, "hardware.shared", "shared: one machine has no uplink or overrides")
+	c.want(!h.Shared || (h.Uplink == 0 && len(h.Overrides) == 0), "hardware.shared", "shared: one machine has no uplink or overrides")
 	for i, o := range h.Overrides {
 		path := fmt.Sprintf("hardware.overrides[%d]", i)
 		check(path, o.Disk, o.CPU, o.Uplink)

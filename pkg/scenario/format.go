@@ -72,7 +72,8 @@ func (s *Scenario) dropDefaults() {
 			kept := reflect.ValueOf(f.Interface())
 			f.SetZero()
 			again := *s
-			if again.Fill(); !reflect.DeepEqual(again, full) {
+			again.Fill()
+			if !reflect.DeepEqual(again, full) {
 				f.Set(kept)
 			}
 		}
@@ -97,7 +98,7 @@ func flowMapping(v reflect.Value, prefix string, zeros []string) string {
 	for i := range v.NumField() {
 		key, ok := strings.CutPrefix(v.Type().Field(i).Tag.Get("yaml"), prefix)
 		f := v.Field(i)
-		if !ok || key == "-" || f.IsZero() && !slices.Contains(zeros, prefix+key) {
+		if !ok || key == "-" || (f.IsZero() && !slices.Contains(zeros, prefix+key)) {
 			continue
 		}
 		if settings, ok := f.Interface().(map[string]string); ok {

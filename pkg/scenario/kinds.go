@@ -140,7 +140,7 @@ func KindLabel(name string) string {
 // KindNamed returns the kind with the given Name or Label, or nil.
 func KindNamed(name string) *Kind {
 	for i := range Kinds {
-		if k := &Kinds[i]; k.Name == name || k.Label == name && name != "" {
+		if k := &Kinds[i]; k.Name == name || (k.Label == name && name != "") {
 			return k
 		}
 	}

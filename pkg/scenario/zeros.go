@@ -75,7 +75,7 @@ func orDefault[T comparable](s *Scenario, key string, value, otherwise T) T {
 
 // IsIdle reports whether the scenario has no client load, because it sets the rate or the number of clients to zero.
 func (s *Scenario) IsIdle() bool {
-	return s.SetsZero("workload.rate") || s.Workload.Writers == 0 && s.SetsZero("workload.readers")
+	return s.SetsZero("workload.rate") || (s.Workload.Writers == 0 && s.SetsZero("workload.readers"))
 }
 
 // WriteShares returns the shares of compare-and-swap and of removes among the writes that are not appends.

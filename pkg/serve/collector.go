@@ -92,7 +92,7 @@ func (c *collector) turn() time.Duration {
 	defer c.mu.Unlock()
 	c.turned = time.Now()
 	lost := c.answers.Err != nil && time.Since(c.answered) > lostTime
-	if c.cluster != nil && (lost || !watched && time.Since(c.used) > idleTime) {
+	if c.cluster != nil && (lost || (!watched && time.Since(c.used) > idleTime)) {
 		_ = c.cluster.Close()
 		c.cluster = nil
 	}
@@ -153,7 +153,7 @@ func (c *collector) fresh(ctx context.Context, maxAge time.Duration, complete bo
 		c.mu.Lock()
 		state, asked := c.answers, c.asked
 		ok := !c.began.Before(oldest) && !c.began.Before(c.changed) && (c.complete || !complete)
-		c.wanted = c.wanted || complete && !ok
+		c.wanted = c.wanted || (complete && !ok)
 		c.mu.Unlock()
 		if ok {
 			return state, nil

@@ -184,7 +184,7 @@ func (f *feed) removeOld(now time.Time) {
 		// A group consists of a complete frame and the deltas that follow it. A group's deltas all expire together,
 		// once the start of the next group is older than allFor.
 		closed := next < len(f.frames) && now.Sub(f.frames[next].at) > allFor
-		if i < newestWhole && (over > 0 || age > keysFor || !e.whole && closed) {
+		if i < newestWhole && (over > 0 || age > keysFor || (!e.whole && closed)) {
 			f.bytes, over = f.bytes-len(e.json), over-len(e.json)
 			continue
 		}

@@ -119,7 +119,7 @@ func (b *budget) exposes(f *diskFault, object string) bool {
 		return false
 	}
 	isRemoved := b.ledger.acked[object].removed || b.ledger.mayHaveBeenRemoved(object)
-	return b.affects(f, object) || f.inRecord && isRemoved && f.span.Has(b.c.keyOf(object))
+	return b.affects(f, object) || (f.inRecord && isRemoved && f.span.Has(b.c.keyOf(object)))
 }
 
 // mayFail reports whether a random fault may hit an OSD's whole disk.
@@ -269,7 +269,7 @@ func (b *budget) renew() {
 
 // isOver reports whether a fault's PG is clean and repaired.
 func (b *budget) isOver(f diskFault) bool {
-	if o := f.node; o != nil && (o.twin != nil || o.disk.corruptMetadata && b.c.stores[slices.Index(b.c.osds, o)] == f.disk) {
+	if o := f.node; o != nil && (o.twin != nil || (o.disk.corruptMetadata && b.c.stores[slices.Index(b.c.osds, o)] == f.disk)) {
 		return false
 	}
 	if !b.c.isIntactSpan(f.span) {
@@ -315,7 +315,7 @@ func (d corruptObject) hasCorruptRelative() bool {
 
 // forgetRepaired drops repaired objects from b.corrupted.
 func (b *budget) forgetRepaired() {
-	b.corrupted = slices.DeleteFunc(b.corrupted, func(d corruptObject) bool { return b.c.lost >= 0 && d.n == b.c.osds[b.c.lost] || !d.isCorrupt() })
+	b.corrupted = slices.DeleteFunc(b.corrupted, func(d corruptObject) bool { return (b.c.lost >= 0 && d.n == b.c.osds[b.c.lost]) || !d.isCorrupt() })
 }
 
 // mayCopyDisk reports whether a fault may copy an OSD's disk in order to bring the copy back later. The copy must not

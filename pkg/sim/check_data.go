@@ -24,7 +24,7 @@ type durabilityChecker struct{ checker }
 // checkDurability checks that a write is durable on enough disks by the time the client receives its acknowledgement
 // (I3).
 func (ck *durabilityChecker) checkDurability(op *history.Operation, v wire.PGVersion) {
-	if at, ever := ck.ledger.lastRemove[op.Object]; op.Kind == history.Remove || ever && at+20*time.Second > op.Begin {
+	if at, ever := ck.ledger.lastRemove[op.Object]; op.Kind == history.Remove || (ever && at+20*time.Second > op.Begin) {
 		return // another client may have removed the object meanwhile
 	}
 	key := ck.c.keyOf(op.Object)

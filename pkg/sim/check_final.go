@@ -140,7 +140,8 @@ func (ck *finalChecker) readBack(name string, timeout time.Duration) {
 // from.
 func (ck *finalChecker) repairAll() {
 	for range 6 {
-		if ck.budget.forgetRepaired(); len(ck.budget.corrupted) == 0 {
+		ck.budget.forgetRepaired()
+		if len(ck.budget.corrupted) == 0 {
 			return
 		}
 		for _, id := range ck.c.allPGs() {
@@ -182,7 +183,8 @@ func (ck *finalChecker) awaitRest() {
 	var b status.Balancer
 	for end := ck.c.w.now + ck.limit + quiet; ck.c.w.now < end; {
 		ck.operator.command(func(d objecter.Done) {
-			if b = (status.Balancer{}); d.Err == nil {
+			b = (status.Balancer{})
+			if d.Err == nil {
 				d.Err = json.Unmarshal(d.Bulk, &b)
 			}
 			if d.Err != nil {
@@ -220,7 +222,8 @@ func (ck *finalChecker) endSnapshots() {
 			if r := (snapReading{snap: snap, object: object}); ck.c.poolOf(object).id == snap.Pool {
 				unread = append(unread, r)
 				s.read(snap, object, func(err error) {
-					if unread = slices.DeleteFunc(unread, func(other snapReading) bool { return other == r }); err != nil {
+					unread = slices.DeleteFunc(unread, func(other snapReading) bool { return other == r })
+					if err != nil {
 						s.changed(snap, object, "it cannot be read: "+err.Error())
 					}
 				})

@@ -72,7 +72,7 @@ func (ck *historyChecker) checkCoveredWrites(ops []history.Operation) {
 			continue
 		}
 		explains := func(w history.Operation) bool {
-			if w.Object != read.Object || w.Kind == history.Read || w.Outcome != history.Unknown && w.End < last.Begin {
+			if w.Object != read.Object || w.Kind == history.Read || (w.Outcome != history.Unknown && w.End < last.Begin) {
 				return false
 			}
 			if read.Outcome == history.Missing {

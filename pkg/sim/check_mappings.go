@@ -31,7 +31,7 @@ type mappingChecker struct {
 // checkUpmaps checks a state that the monitors have committed. byCommand is true if the state resulted from a command.
 func (ck *mappingChecker) checkUpmaps(s *mon.State, byCommand bool) {
 	m, before := s.Map(), ck.table
-	if m == nil || before != nil && before.Map() == m || !ck.c.cfg.hasFault("balance") {
+	if m == nil || (before != nil && before.Map() == m) || !ck.c.cfg.hasFault("balance") {
 		return
 	}
 	after, err := placement.NewTable(m)
@@ -82,7 +82,7 @@ func ruleProblem(t *placement.Table, pg osdmap.PGID) string {
 	var walk func(id, domain crush.ItemID, kind crush.TypeID)
 	walk = func(id, domain crush.ItemID, kind crush.TypeID) {
 		b, ok := m.Crush().Bucket(id)
-		if ok && b.Type == kind || !ok && kind == 0 {
+		if (ok && b.Type == kind) || (!ok && kind == 0) {
 			domain = id
 		}
 		if !ok {

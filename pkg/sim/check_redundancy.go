@@ -41,7 +41,8 @@ type incarnation struct {
 // are intact.
 func (ck *redundancyChecker) trackCalm() {
 	m := ck.c.state().Map()
-	if ck.recoversFrom = min(ck.recoversFrom, m.Epoch()); m.Has(osdmap.FlagNoRecover) {
+	ck.recoversFrom = min(ck.recoversFrom, m.Epoch())
+	if m.Has(osdmap.FlagNoRecover) {
 		ck.recoversFrom = math.MaxUint32
 	}
 	if ck.calm.incarnations == nil {
@@ -58,7 +59,7 @@ func (ck *redundancyChecker) trackCalm() {
 		inMap, _ := m.OSD(osdmap.OSDID(id))
 		now := incarnation{o.starts, inMap.GID}
 		healthy := inMap.Up && o.Up() && !o.disk.corruptMetadata && o.twin == nil && !o.hasFailedReplica()
-		if before, wasUp := ck.calm.incarnations[id]; wasUp && now != before || !healthy && (wasUp || inMap.Up) {
+		if before, wasUp := ck.calm.incarnations[id]; (wasUp && now != before) || (!healthy && (wasUp || inMap.Up)) {
 			failed = true
 		} else if healthy {
 			ck.calm.incarnations[id] = now
@@ -101,7 +102,7 @@ func (ck *redundancyChecker) checkRedundancy(pgid osdmap.PGID, p *pg.PG, acked [
 			// Tolerate a zero version, because an object has no version while recovery is overwriting it chunk by
 			// chunk. That can happen here when recovery completes a newer write that was interrupted.
 			info, err := ck.c.osds[m.OSD].Store().Stat(ck.c.keyOf(w.object))
-			if err != nil || info.Version != (store.Version{}) && info.Version.Compare(store.Version(w.version)) < 0 {
+			if err != nil || (info.Version != (store.Version{}) && info.Version.Compare(store.Version(w.version)) < 0) {
 				if ck.isSuperseded(pgid, iv.First) || report(fmt.Sprintf("%v is acting without %v of %s", m.OSD, w.version, w.object), w.object) {
 					return
 				}

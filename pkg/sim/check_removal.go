@@ -109,7 +109,8 @@ func (ck *removalChecker) record(o *Node) *osdmap.Map {
 		return m
 	}
 	// Stale monitors may have misled this OSD, which staleWatch decides at its next poll.
-	if ck.maps[o] = m; ck.c.followed != nil && !ck.c.isFollowed(m) {
+	ck.maps[o] = m
+	if ck.c.followed != nil && !ck.c.isFollowed(m) {
 		return m
 	}
 	for p := range m.Pools() {

@@ -64,7 +64,7 @@ func (s *snapshots) record(r snapReading) {
 		return
 	}
 	switch first := &s.readings[at]; {
-	case first.version != r.version || first.hasValue && r.hasValue && first.value != r.value:
+	case first.version != r.version || (first.hasValue && r.hasValue && first.value != r.value):
 		s.changed(r.snap, r.object, fmt.Sprintf("%v %q, after %v %q", r.version, r.value, first.version, first.value))
 	case r.hasValue:
 		*first = r
@@ -104,7 +104,7 @@ func (s *snapshots) checkReadings() {
 		case r.version.IsZero():
 			ok = last.version.IsZero() || last.Kind == history.Remove || slices.ContainsFunc(s.set.ledger.history, mayBeRemoved)
 		case r.version == last.version:
-			ok = last.Kind == history.Append || last.Kind != history.Remove && (!r.hasValue || r.value == last.Value)
+			ok = last.Kind == history.Append || (last.Kind != history.Remove && (!r.hasValue || r.value == last.Value))
 		default:
 			ok = r.version.Compare(last.version) > 0 && r.version.Epoch < r.snap.ID
 		}

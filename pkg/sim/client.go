@@ -58,7 +58,7 @@ func (cl *client) execute(_ *Node, e core.Effect) {
 			panic(fmt.Sprintf("sim: %s: operation %v ended twice", cl.n.name, e.Token))
 		}
 		delete(cl.open, e.Token.N)
-		if newest := cl.c.highestEpoch(); e.Epoch < cl.epoch && cl.epoch > cl.c.highestLost || e.Epoch > newest {
+		if newest := cl.c.highestEpoch(); (e.Epoch < cl.epoch && cl.epoch > cl.c.highestLost) || e.Epoch > newest {
 			cl.set.violation("a map went back (I6)", fmt.Sprintf("%s: e%d after e%d, the newest is e%d", cl.n.name, e.Epoch, cl.epoch, newest))
 		}
 		cl.epoch = e.Epoch
@@ -321,7 +321,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "ended").str("type", op.Kind.String()).str("object", op.Object).str("value", op.Value).num("outcome", uint64(op.Outcome)).text("error", errorText(d.Err)).end(nil)
 	cl.set.ledger.count(&op)
 	cl.set.onEnd(cl.c.poolOf(op.Object).id, &op)
-	if cl.tenant != nil && !cl.set.checkAccess(cl.tenant, &op, d.Err) || op.Outcome == 0 {
+	if (cl.tenant != nil && !cl.set.checkAccess(cl.tenant, &op, d.Err)) || op.Outcome == 0 {
 		return // the operation definitely had no effect, so leave it out of the history
 	}
 	cl.set.primaries.checkSinglePrimary(op.Object)

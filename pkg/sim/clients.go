@@ -42,7 +42,7 @@ type clientSet struct {
 func (cs *clientSet) addAll() {
 	cfg := &cs.c.cfg
 	cs.capsDelay, cs.useLarge = capsDelayFaulty, cfg.hasFault("maim")
-	cs.useOmap = cfg.hasFault("omap", "backlog") || cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0 || cs.c.hasErasurePool()
+	cs.useOmap = cfg.hasFault("omap", "backlog") || (cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0) || cs.c.hasErasurePool()
 	for i := range cfg.Workload.Writers + cfg.Workload.Readers {
 		var cl *client
 		if reader := i - cfg.Workload.Writers; reader < 0 {
@@ -52,7 +52,8 @@ func (cs *clientSet) addAll() {
 			cl = cs.add(fmt.Sprint("r", reader), false)
 			cl.readsPerMillion = 950_000
 		}
-		if cl.longestPause = cfg.Workload.Think; !cfg.IsIdle() {
+		cl.longestPause = cfg.Workload.Think
+		if !cfg.IsIdle() {
 			cl.lanes = cfg.Workload.Lanes
 		}
 		cs.all = append(cs.all, cl)

@@ -211,7 +211,8 @@ func (n *Node) Unstick() {
 
 // SlowDisk adds d to the latency of each commit. Zero restores normal speed.
 func (n *Node) SlowDisk(d time.Duration) {
-	if n.fault().slow = d; d == 0 {
+	n.fault().slow = d
+	if d == 0 {
 		n.faults.edit(func(f *nodeFaults) { f.slow = 0 })
 	}
 	n.setSlow(d)
@@ -224,7 +225,8 @@ func (n *Node) setSlow(d time.Duration) {
 
 // limitDisk limits the size of the disk. Zero removes all limits.
 func (n *Node) limitDisk(size uint64) {
-	if n.fault().size = size; size == 0 {
+	n.fault().size = size
+	if size == 0 {
 		n.faults.edit(func(f *nodeFaults) { f.size = 0 })
 	}
 	n.wasLimited = n.wasLimited || size > 0

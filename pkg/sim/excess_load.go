@@ -31,7 +31,7 @@ func (c *Cluster) loadKey(id objectID) store.Key {
 func (b *budget) noteLoadWrite(about subject, acting []wire.PGMember) {
 	pool, exists := b.c.state().Map().Pool(about.pg.Pool)
 	isRedundant := len(acting) > int(pool.ReadsNeed())
-	if !exists || pool.Size <= pool.ReadsNeed() || isRedundant && len(b.load.fragile) == 0 {
+	if !exists || pool.Size <= pool.ReadsNeed() || (isRedundant && len(b.load.fragile) == 0) {
 		return // a pool without redundancy counts as a fault of its own
 	}
 	key := b.c.loadKey(objectID{pool.ID, about.object})
@@ -48,7 +48,8 @@ func (b *budget) noteLoadWrite(about subject, acting []wire.PGMember) {
 	faulty := b.faultyDisks(key)
 	var disks []osdmap.UUID
 	for _, m := range acting {
-		if disks = append(disks, m.Store); slices.Contains(faulty, m.Store) {
+		disks = append(disks, m.Store)
+		if slices.Contains(faulty, m.Store) {
 			b.load.exposed[key] = diskFault{node: b.c.osds[m.OSD]}
 		}
 	}

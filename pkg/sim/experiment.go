@@ -41,12 +41,14 @@ func (r *Running) reportProgress(p Progress) {
 		return
 	}
 	if p.Phase == "" {
-		if p.Phase = Faulting; !r.injector.started {
+		p.Phase = Faulting
+		if !r.injector.started {
 			return
 		} else if r.c.faultsEnded {
 			p.Phase = Healing
 		}
-		if p.Time = r.c.w.now - r.c.began; r.gauge.isRunning() {
+		p.Time = r.c.w.now - r.c.began
+		if r.gauge.isRunning() {
 			p.UncleanPGs, p.RecoveredBytes = r.gauge.unclean, r.gauge.recovered
 		}
 	}

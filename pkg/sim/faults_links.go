@@ -38,7 +38,8 @@ func rollingPartition(f *fault) {
 // mtuMismatch makes the links of an OSD or a monitor drop large packets for a while, like an MTU mismatch.
 func mtuMismatch(f *fault) {
 	var o *Node
-	if o = f.pickOSD(); f.chance(20) {
+	o = f.pickOSD()
+	if f.chance(20) {
 		o = f.c.mons[f.rand.IntN(len(f.c.mons))]
 	}
 	others := slices.Concat(f.c.osds, f.c.mons)

@@ -55,7 +55,8 @@ func clockDrift(f *fault) {
 // LateTimers adds a random delay to each timer that the node sets from now on. The argument is the maximum delay; zero
 // ends the fault.
 func (n *Node) LateTimers(by time.Duration) {
-	if n.fault().late = by; by == 0 {
+	n.fault().late = by
+	if by == 0 {
 		n.faults.edit(func(f *nodeFaults) { f.late = 0 })
 	}
 	n.setLate(by)

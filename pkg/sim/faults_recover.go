@@ -86,7 +86,8 @@ func (d *disaster) stopMonitors(then func()) {
 	}
 	var wait func(calm int)
 	wait = func(calm int) {
-		if calm++; slices.ContainsFunc(c.osds, mayStoreMore) && !slices.ContainsFunc(c.osds, hasNewest) {
+		calm++
+		if slices.ContainsFunc(c.osds, mayStoreMore) && !slices.ContainsFunc(c.osds, hasNewest) {
 			calm = 0
 		}
 		if calm == 2 {
@@ -152,7 +153,8 @@ func (d *disaster) start(base int, recovered *mon.State, mons ...*Node) {
 		c.restart(m)
 	}
 	d.stale = &staleWatch{disaster: d, base: base, isCopy: recovered == nil, maps: map[*Node]osdView{}}
-	if d.stale.begin(); d.stale != nil {
+	d.stale.begin()
+	if d.stale != nil {
 		c.countRareState("the monitors have lost epochs")
 		d.makeChanges()
 		d.readHealth(d.stale)
@@ -225,10 +227,11 @@ func (d *disaster) readOSDs() *mon.Rebuilt {
 	newest := osdmap.Epoch(0)
 	for id, o := range c.osds {
 		kept := must(osd.ReadKept(o.Store()))
-		if id == c.lost || kept.Newest <= newest && d.chance(20) {
+		if id == c.lost || (kept.Newest <= newest && d.chance(20)) {
 			continue
 		}
-		if sources = append(sources, mon.Source{Name: "/" + o.name + "/", Kept: kept}); !slices.Contains(d.misled, id) {
+		sources = append(sources, mon.Source{Name: "/" + o.name + "/", Kept: kept})
+		if !slices.Contains(d.misled, id) {
 			newest = max(newest, kept.Newest)
 		}
 	}
@@ -257,7 +260,8 @@ func (d *disaster) readOSDs() *mon.Rebuilt {
 func (d *disaster) end() {
 	c := d.c
 	for id, o := range c.osds {
-		if o.isWithheld = false; slices.Contains(d.misled, id) {
+		o.isWithheld = false
+		if slices.Contains(d.misled, id) {
 			d.operator.loseDisk(o)
 		} else if !o.Up() {
 			d.after(0, time.Second, func() { c.restart(o) })

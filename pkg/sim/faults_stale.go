@@ -59,7 +59,8 @@ type contact struct {
 // begin keeps the run within the assumptions of I15. Where the monitors cannot know that they are stale, it stops the
 // OSDs that are no witnesses, except for one whose disk the fault budget can spare.
 func (w *staleWatch) begin() {
-	if w.poll(); w.stale == nil || !w.mayMislead {
+	w.poll()
+	if w.stale == nil || !w.mayMislead {
 		return
 	}
 	spare := w.chance(50)
@@ -158,7 +159,7 @@ func (w *staleWatch) areMajority(witnesses []*Node) bool {
 func (w *staleWatch) checkHealth(witnesses []*Node) {
 	c, leader := w.c, w.c.log.servingLeader()
 	isWell := func(n *Node) bool {
-		return n.Up() && !n.paused && !n.hung && n.timerDelay == 0 && (n.disk == nil || !n.disk.stuck && n.disk.slow == 0)
+		return n.Up() && !n.paused && !n.hung && n.timerDelay == 0 && (n.disk == nil || (!n.disk.stuck && n.disk.slow == 0))
 	}
 	canTalk := func(o *Node) bool {
 		return leader != nil && isWell(o) && !slices.ContainsFunc(c.mons, func(m *Node) bool {
@@ -167,7 +168,8 @@ func (w *staleWatch) checkHealth(witnesses []*Node) {
 	}
 	k := &w.contact
 	if k.witness == nil || !k.witness.alive() || !canTalk(k.witness.n) || k.leader != leader.process || k.term != c.log.term {
-		if *k = (contact{}); slices.ContainsFunc(witnesses, canTalk) {
+		*k = (contact{})
+		if slices.ContainsFunc(witnesses, canTalk) {
 			*k = contact{witnesses[slices.IndexFunc(witnesses, canTalk)].process, leader.process, c.log.term, c.w.now}
 		}
 	}

@@ -132,7 +132,8 @@ func (g *gauge) watchRecovery(effect core.Effect) {
 
 func (g *gauge) countRecovered(n uint64) {
 	w, first := g.c.w, g.lastRecovered == 0
-	if g.recovered += n; n > 0 || g.isRunning() && !g.recorder.Recovering() {
+	g.recovered += n
+	if n > 0 || (g.isRunning() && !g.recorder.Recovering()) {
 		g.lastRecovered = w.now
 	}
 	if !g.isRunning() {
@@ -190,7 +191,8 @@ func (g *gauge) poll() {
 	}
 	c := g.c
 	if warmup := g.recorder.Warmup; !g.isWarm && warmup > 0 && g.now() >= warmup {
-		if g.isWarm = true; c.w.machines != nil && g.lastRecovered == 0 {
+		g.isWarm = true
+		if c.w.machines != nil && g.lastRecovered == 0 {
 			c.w.machines.Reset(c.w.now)
 		}
 	}
@@ -204,21 +206,24 @@ func (g *gauge) poll() {
 			continue
 		}
 		unclean = append(unclean, id)
-		if g.unclean++; !serves {
+		g.unclean++
+		if !serves {
 			s.Unavailable++
 		}
 		if g.isDegraded(id) {
 			s.Degraded++
 		}
 	}
-	if s.Clean = g.unclean == 0; s.Unavailable > 0 {
+	s.Clean = g.unclean == 0
+	if s.Unavailable > 0 {
 		g.watchUntil = max(g.watchUntil, c.w.now+2*pollInterval)
 	}
 	was := g.recorder.Recovering()
 	if was && c.w.machines != nil {
 		g.limits.add(c, unclean)
 	}
-	if g.recorder.Look(g.now(), s); was && s.Clean && c.w.machines != nil {
+	g.recorder.Look(g.now(), s)
+	if was && s.Clean && c.w.machines != nil {
 		c.w.machines.Measure(c.w.now, false)
 	}
 }
@@ -266,7 +271,8 @@ func (g *gauge) finish() {
 	}
 	g.result = g.recorder.Finish(g.now())
 	g.result.Notes = notes
-	if g.result.NetworkBytes = &g.network; c.cfg.Racks > 0 {
+	g.result.NetworkBytes = &g.network
+	if c.cfg.Racks > 0 {
 		g.result.UplinkBytes = &g.uplink
 	}
 	if c.w.machines != nil {

@@ -28,7 +28,8 @@ func (t *limitTally) add(c *Cluster, unclean []osdmap.PGID) {
 		seen[s.Limit] = true
 		queued = queued || status.HasState(s.State, "recovery_wait") || status.HasState(s.State, "backfill_wait")
 	}
-	if t.polls++; t.held == nil {
+	t.polls++
+	if t.held == nil {
 		t.held = map[string]int{}
 	}
 	for limit := range seen {

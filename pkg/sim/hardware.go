@@ -124,7 +124,8 @@ func (o *outbox) count(bytes int) {
 	o.bytes += bytes
 	if s := o.p.s; s.class == wire.Bulk {
 		n := s.process[o.p.from].n
-		if n.machine().unsentBulk += bytes; bytes < 0 && n.disk != nil {
+		n.machine().unsentBulk += bytes
+		if bytes < 0 && n.disk != nil {
 			n.disk.startReads()
 		}
 	}
@@ -158,7 +159,8 @@ func (o *outbox) pump() {
 		if o.sent < m.size {
 			continue
 		}
-		if done, o.sent = done+1, 0; p.s.up[p.from] {
+		done, o.sent = done+1, 0
+		if p.s.up[p.from] {
 			p.put(m.message, arrives, 0)
 		}
 		o.count(-m.size)
@@ -186,7 +188,7 @@ func (proc *process) isOutboxFull(e *core.Send) bool {
 // hasMovedData reports whether the hardware has carried a payload for the session since the given time.
 func (s *session) hasMovedData(since time.Duration) bool {
 	out, in := s.pipe[dialler].outbox, s.pipe[listener].outbox
-	return out != nil && out.movedUntil > since || in != nil && in.movedUntil > since
+	return (out != nil && out.movedUntil > since) || (in != nil && in.movedUntil > since)
 }
 
 // extend postpones the timeout of a call whose peer is slow but still working, as the real messenger does, and reports

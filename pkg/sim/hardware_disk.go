@@ -57,7 +57,7 @@ func writesData(op *store.Op) bool {
 
 // noteSubmitted adds a transaction to the last batch, and updates the host's cache.
 func (d *disk) noteSubmitted(t *store.Txn) {
-	if n := len(d.work.batches); n == 0 || d.work.batches[n-1].txns == batchTxns && d.n.w.machines.on {
+	if n := len(d.work.batches); n == 0 || (d.work.batches[n-1].txns == batchTxns && d.n.w.machines.on) {
 		d.work.batches = append(d.work.batches, batchBytes{})
 	}
 	m, b, metadata := d.n.machine(), &d.work.batches[len(d.work.batches)-1], t.Bytes()
@@ -221,7 +221,7 @@ func (d *disk) startReads() {
 		r := work.reads[i]
 		if used := work.readingBytes + d.n.machine().unsentBulk; r.memory > 0 {
 			// A little slack, because the queued messages have headers that the daemon does not count.
-			if outOfMemory = outOfMemory || used > 0 && used+r.memory > recoveryMemory+smallPacket*8; outOfMemory {
+			if outOfMemory = outOfMemory || (used > 0 && used+r.memory > recoveryMemory+smallPacket*8); outOfMemory {
 				continue
 			}
 		}

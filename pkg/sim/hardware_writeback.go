@@ -41,7 +41,7 @@ func (d *disk) noteOverwrites(b *batchBytes, op *store.Op) (fresh uint64) {
 	for ; at < min(end, info.Size); at += store.BlockSize {
 		block, length := resource.Extent{OSD: m.osd, Key: op.Key, Offset: at}, min(store.BlockSize, info.Size-at)
 		b.overwrites = append(b.overwrites, block)
-		keepsData := op.Kind == store.OpXor || op.Kind == store.OpWrite && (op.Off > at || end < at+length)
+		keepsData := op.Kind == store.OpXor || (op.Kind == store.OpWrite && (op.Off > at || end < at+length))
 		if keepsData && !m.host.Cache.Has(block, length) {
 			b.partialBlocks++
 			m.host.Cache.Add(block, length)
@@ -53,7 +53,7 @@ func (d *disk) noteOverwrites(b *batchBytes, op *store.Op) (fresh uint64) {
 // addDirty queues the blocks that a commit has overwritten. synced tells whether it has synced the block file.
 func (d *disk) addDirty(blocks []resource.Extent, journal uint64, synced bool) {
 	wb := &d.work.writeback
-	if wb.journal += journal; wb.paid == nil || synced && len(wb.paid) > 0 || wb.journal >= checkpointJournal {
+	if wb.journal += journal; wb.paid == nil || (synced && len(wb.paid) > 0) || wb.journal >= checkpointJournal {
 		wb.paid, wb.journal = make(map[resource.Extent]bool), 0
 	}
 	for _, block := range blocks {
@@ -61,7 +61,8 @@ func (d *disk) addDirty(blocks []resource.Extent, journal uint64, synced bool) {
 			continue
 		}
 		before := block
-		if before.Offset -= store.BlockSize; !wb.paid[before] {
+		before.Offset -= store.BlockSize
+		if !wb.paid[before] {
 			wb.places++
 		}
 		wb.paid[block] = true

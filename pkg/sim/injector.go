@@ -296,7 +296,7 @@ func (inj *injector) endFaults() {
 		m.Start()
 	}
 	for id, o := range c.osds {
-		c.gone[id] = c.gone[id] || slices.Contains(leftOut, id) && !o.Up()
+		c.gone[id] = c.gone[id] || (slices.Contains(leftOut, id) && !o.Up())
 		o.onEvent = nil
 		o.Unstick()
 		o.SlowDisk(0)

@@ -85,7 +85,8 @@ func rejectTransaction(f *fault) {
 	o := f.pickOSD()
 	o.rejectNext = true
 	f.after(time.Second, 4*time.Second, func() {
-		if o.rejectNext = false; o.hasFailedReplica() && o.Up() {
+		o.rejectNext = false
+		if o.hasFailedReplica() && o.Up() {
 			f.kill(o, 100*time.Millisecond, time.Second)
 		}
 	})

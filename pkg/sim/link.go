@@ -124,7 +124,7 @@ func (l *link) dialFailed(refused bool) {
 
 // sessionEnded is called when one of the link's sessions closes.
 func (l *link) sessionEnded(s *session) {
-	if l.closed || l.session != s && l.opening != s {
+	if l.closed || (l.session != s && l.opening != s) {
 		return
 	}
 	l.session, l.opening, l.dialing = nil, nil, false

@@ -104,7 +104,7 @@ func (w *World) passesLargePackets(from, to *Node, c wire.Class) bool {
 // isBlocked reports whether a link fault blocks the message at the head of a queue.
 func (w *World) isBlocked(from, to *Node, c wire.Class, queue []*message) bool {
 	r := &w.linkFaults[from.index][to.index]
-	return r.cut.Has(c) || r.shrink && len(queue) > 0 && queue[0].isLarge()
+	return r.cut.Has(c) || (r.shrink && len(queue) > 0 && queue[0].isLarge())
 }
 
 // resumePipes restarts delivery on every pipe (one direction of a session) that a fault had blocked. Pipes that are

@@ -85,7 +85,8 @@ func (st *stepper) put(s *scenario.Step) {
 	st.operator.submit(func(t core.Token) core.Event {
 		return objecter.Write{Token: t, Object: object, Steps: []wire.Step{{Op: wire.StepWriteFull, Length: uint64(len(data))}}, Bulk: data}
 	}, func(d objecter.Done) {
-		if *result = (putResult{true, d.Err}); d.Err != nil {
+		*result = (putResult{true, d.Err})
+		if d.Err != nil {
 			st.story.narrate("sim", fmt.Sprintf("%v failed: %v", s, d.Err))
 		}
 		st.gauge.countOp(history.Write, began, outcomeOf(&history.Operation{Outcome: outcomeFor(d.Err)}))

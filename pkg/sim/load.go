@@ -77,7 +77,8 @@ func (l *load) preload(progress func(Progress)) bool {
 		}
 		l.inFlight++
 		l.set.admin.submit(func(t core.Token) core.Event { write.Token = t; return write }, func(d objecter.Done) {
-			if l.inFlight, done = l.inFlight-1, done+1; d.Err != nil {
+			l.inFlight, done = l.inFlight-1, done+1
+			if d.Err != nil {
 				l.findings.violation("the cluster does not start", fmt.Sprintf("preloading %s: %v", o.Name, d.Err))
 			}
 			l.noteWrite(l.set.admin, objectID{write.Object.Pool.ID, o.Name}, &d)
@@ -155,7 +156,8 @@ func (l *load) startArrivals() {
 	var schedule func()
 	schedule = func() {
 		req, err, ok := next()
-		if l.hasMore = ok && err == nil; err != nil {
+		l.hasMore = ok && err == nil
+		if err != nil {
 			l.findings.violation("the workload cannot continue", err.Error())
 		}
 		if !l.hasMore {
@@ -210,7 +212,8 @@ func (l *load) begin(cl *client, req workload.Request, lane bool) {
 		for ; sent < chunks && inFlight < workload.ChunkWindow && whole.op.Outcome == history.Done && !cl.stopped; sent++ {
 			inFlight++
 			l.send(cl, req.Chunk(sent), func(op *history.Operation) {
-				if inFlight--; outcomeOf(op) != measure.Done {
+				inFlight--
+				if outcomeOf(op) != measure.Done {
 					whole.op.Outcome = op.Outcome
 				}
 				fill()
@@ -255,7 +258,8 @@ func (l *load) send(cl *client, req workload.Request, ended func(*history.Operat
 		if reply, ok := d.Body.(*wire.ReadReply); ok && outcomeOf(&op) == measure.Done && before.by != nil {
 			l.checkVersion(&before, reply.Version, cl.n.name+" read")
 		}
-		switch l.noteWrite(cl, id, &d); {
+		l.noteWrite(cl, id, &d)
+		switch {
 		case op.Kind == history.Remove && op.Outcome != history.Unknown:
 			l.object(id).ended++
 		case op.Kind == history.Write && op.Outcome == history.Done && l.object(id).deletes == before.ended:

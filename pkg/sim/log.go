@@ -125,8 +125,8 @@ func (m *member) isRunning() bool {
 
 // reaches reports whether two members can exchange messages.
 func (m *member) reaches(o *member) bool {
-	return m == o || m.isRunning() && o.isRunning() &&
-		m.l.w.passesLargePackets(m.n, o.n, wire.Control) && m.l.w.passesLargePackets(o.n, m.n, wire.Control)
+	return m == o || (m.isRunning() && o.isRunning() &&
+		m.l.w.passesLargePackets(m.n, o.n, wire.Control) && m.l.w.passesLargePackets(o.n, m.n, wire.Control))
 }
 
 // hasMajority reports whether the member can exchange messages with a majority, itself included.
@@ -243,7 +243,7 @@ func (l *Log) commitDue() {
 // catchUp schedules the member to apply committed commands after a short delay.
 func (m *member) catchUp() {
 	l := m.l
-	if m.applying || !m.isRunning() || m.applied >= l.last() && len(m.committed) == 0 || l.leader == nil || !m.reaches(l.leader) {
+	if m.applying || !m.isRunning() || (m.applied >= l.last() && len(m.committed) == 0) || l.leader == nil || !m.reaches(l.leader) {
 		return
 	}
 	m.applying = true
@@ -395,7 +395,8 @@ func (m *member) change(e core.ChangeMembers) {
 
 // StickLog makes a monitor's disk hang, or ends the hang.
 func (n *Node) StickLog(stuck bool) {
-	if n.fault().logStuck = stuck; !stuck {
+	n.fault().logStuck = stuck
+	if !stuck {
 		n.faults.edit(func(f *nodeFaults) { f.logStuck = false })
 	}
 	n.member.stuck = stuck

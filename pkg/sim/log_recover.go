@@ -40,7 +40,8 @@ func (l *Log) admit(id string) bool {
 	if !m.isOutside {
 		return true
 	}
-	if m.isOutside = false; !l.leader.reaches(m) {
+	m.isOutside = false
+	if !l.leader.reaches(m) {
 		m.isOutside = true
 		return false
 	}

@@ -112,7 +112,7 @@ const smallPacket = 1000
 
 // isLarge reports whether a message is too big to get through a link that drops large packets.
 func (m *message) isLarge() bool {
-	return m.padded || len(m.bulk) > smallPacket || m.body != nil && m.size() > smallPacket
+	return m.padded || len(m.bulk) > smallPacket || (m.body != nil && m.size() > smallPacket)
 }
 
 // size returns the encoded size of a message that has a body, without padding.

@@ -325,7 +325,8 @@ func (proc *process) takeTurn() {
 			}
 		}
 		if n.onEvent != nil {
-			if n.onEvent(ev); !proc.alive() {
+			n.onEvent(ev)
+			if !proc.alive() {
 				return
 			}
 		}

@@ -107,7 +107,7 @@ func (op *operator) runAdvised(text, name, arg string) bool {
 	}
 	// Before it suggests giving up objects, health advises starting the OSDs that are down.
 	id, err := osdmap.ParsePGID(arg)
-	if err != nil || name != "pg repair" && !op.allSurvivorsAreUp() {
+	if err != nil || (name != "pg repair" && !op.allSurvivorsAreUp()) {
 		return true
 	}
 	if name == "pg unfound revert" {

@@ -79,7 +79,8 @@ func (op *operator) makePools() bool {
 		op.makePool(&p.Pool)
 		m := op.c.state().Map()
 		made, ok := m.PoolNamed(p.Name)
-		if p.id = made.ID; !ok {
+		p.id = made.ID
+		if !ok {
 			op.violation("the cluster does not start", "pool "+p.Name+" was not created: "+op.setback)
 			return false
 		}

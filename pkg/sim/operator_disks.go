@@ -40,7 +40,7 @@ func (op *operator) expectedExit(n *Node, err error) (expected bool, repair func
 	case n.disk == nil:
 		return false, nil
 	// A duplicate daemon (twin) exited because of its disk. No repair is needed, since endTwin removes it.
-	case n.isTwin && (n.disk.corruptMetadata || n.disk.stale && errors.Is(err, wire.WrongStore)):
+	case n.isTwin && (n.disk.corruptMetadata || (n.disk.stale && errors.Is(err, wire.WrongStore))):
 		return true, nil
 	case n.disk.failed && errors.Is(err, store.ErrDead):
 		return true, func() { n.disk.failed = false }

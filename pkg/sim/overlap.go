@@ -106,7 +106,7 @@ func (n *Node) fault() *nodeFaults { return n.faults.of(n.w.injecting, n.faultsE
 // faultsEnded undoes a removed layer's faults, except those that another layer still applies.
 func (n *Node) faultsEnded(gone nodeFaults) {
 	rest := sumOfNodeFaults(n.faults)
-	if gone.paused && !rest.paused || gone.hung && !rest.hung {
+	if (gone.paused && !rest.paused) || (gone.hung && !rest.hung) {
 		n.paused, n.hung = rest.paused, rest.hung
 		n.wake()
 	}

@@ -105,5 +105,5 @@ func (q *queue) isFree(at time.Duration) bool {
 
 // before reports whether e runs before other.
 func (e *event) before(other *event) bool {
-	return e.at < other.at || e.at == other.at && e.seq < other.seq
+	return e.at < other.at || (e.at == other.at && e.seq < other.seq)
 }

@@ -23,7 +23,8 @@ func (r *Running) runFaults() {
 		t.viewer = newViewer(r)
 	}
 	for at := c.began; ; at += frameEvery {
-		if c.w.Run(at); r.record != nil {
+		c.w.Run(at)
+		if r.record != nil {
 			r.record(t.next())
 		}
 		if r.isFaultPhaseOver() {

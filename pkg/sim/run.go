@@ -281,7 +281,8 @@ func (r *Running) startCluster() bool {
 // poll runs the checkers and the measurements, and reschedules itself after pollInterval.
 func (r *Running) poll() {
 	defer r.c.w.After(pollInterval, r.poll)
-	if r.reportProgress(Progress{}); r.gauge.skipsPoll() { // all PGs are active
+	r.reportProgress(Progress{})
+	if r.gauge.skipsPoll() { // all PGs are active
 		r.availability.note(r.c.w.now, true)
 		return
 	}

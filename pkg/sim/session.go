@@ -97,7 +97,7 @@ func (p *pipe) deliver() {
 	p.scheduled = false
 	s, w := p.s, p.s.w
 	from, to := s.process[p.from], s.process[1-p.from]
-	if w.isBlocked(from.n, to.n, s.class, p.queue) || to.alive() && to.n.paused {
+	if w.isBlocked(from.n, to.n, s.class, p.queue) || (to.alive() && to.n.paused) {
 		p.stop()
 		return
 	}

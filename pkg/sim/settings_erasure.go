@@ -48,7 +48,8 @@ func (s *settings) pickErasure(o *Options) {
 // replicated.
 func codeOf(given scenario.Scenario) []scenario.Code {
 	given.Pools, given.Faults = slices.Clone(given.Pools), nil
-	if given.Fill(); given.K == 0 {
+	given.Fill()
+	if given.K == 0 {
 		return nil
 	}
 	return []scenario.Code{{K: given.K, M: given.Size - given.K}}

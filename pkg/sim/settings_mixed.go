@@ -38,7 +38,8 @@ func (m mix) has(percent int) bool { return m.IntN(100) < percent || m.everythin
 // Snapshots need the first pool to be replicated, so a run with every feature gets its erasure pool from addFeatures.
 func (m mix) pickFirstPool(o *Options) {
 	if m.has(20) && !m.everything && o.Scenario == nil && o.Erasure == nil && !o.Snapshots {
-		if o.Erasure = mixedCodes; o.OSDs != 0 {
+		o.Erasure = mixedCodes
+		if o.OSDs != 0 {
 			o.Erasure = codesWithin(o.OSDs - 1) // leave a spare, in case the run ends with a lost OSD
 		}
 	}

@@ -152,7 +152,7 @@ func (s *snapshots) read(snap osdmap.Snap, object string, done func(error)) {
 			case ok:
 				s.changed(snap, object, fmt.Sprintf("version %v is incomplete: %v", reply.Version, d.Err))
 			// The intact replicas of a corrupt clone may be unreachable for a while, but a loss marker is permanent.
-			case errors.Is(d.Err, wire.Damaged) && (!wasFaulty && !isFaulty() || strings.Contains(d.Err.Error(), lossMarkerText)):
+			case errors.Is(d.Err, wire.Damaged) && ((!wasFaulty && !isFaulty()) || strings.Contains(d.Err.Error(), lossMarkerText)):
 				s.lost(snap, object, d.Err)
 			default:
 				failure = d.Err

@@ -80,7 +80,7 @@ func (a *around) matters(line []byte) bool {
 	case bytes.Contains(flat, []byte(`"event":"session",`)), bytes.Contains(flat, []byte(`"event":"durable",`)):
 		return false
 	case bytes.Contains(flat, []byte(`"object":`)):
-		return a.object == nil && (a.pg == nil || bytes.Contains(flat, a.pg)) || a.object != nil && bytes.Contains(flat, a.object)
+		return (a.object == nil && (a.pg == nil || bytes.Contains(flat, a.pg))) || (a.object != nil && bytes.Contains(flat, a.object))
 	case bytes.Contains(flat, []byte(`"event":"step",`)):
 		return false // the message was already traced when it arrived
 	case bytes.Contains(flat, []byte(`"peer":`)):

@@ -31,7 +31,7 @@ const mostDrawn = 1500
 // Write consumes one trace line.
 func (d *Diagram) Write(line []byte) (int, error) {
 	at := timeOf(line)
-	if d.To > 0 && at > d.To || bytes.Contains(line, []byte(`"event":"step",`)) {
+	if (d.To > 0 && at > d.To) || bytes.Contains(line, []byte(`"event":"step",`)) {
 		return len(line), nil
 	}
 	var e sequence.Event
@@ -120,5 +120,5 @@ func (d *Diagram) bars() []bar {
 		}
 	}
 	from := d.From.Microseconds()
-	return slices.DeleteFunc(all, func(b bar) bool { return b.to >= 0 && b.to < from || b.from == b.to })
+	return slices.DeleteFunc(all, func(b bar) bool { return (b.to >= 0 && b.to < from) || b.from == b.to })
 }

@@ -126,7 +126,8 @@ func (w *World) traceMessage(s *session, side int, m *message) {
 			concerns = m.call.subject
 		}
 	}
-	if t.subject(concerns); t.asides != nil {
+	t.subject(concerns)
+	if t.asides != nil {
 		t.summary(m)
 	}
 	if w.onMessage != nil {

@@ -122,7 +122,7 @@ func (s *session) traceIfBlocked(side int, m *message) {
 	if m.call != nil && m.kind != requested {
 		about = m.call.subject
 	}
-	if about.pg == (osdmap.PGID{}) || to.alive() && w.Reaches(from.n, to.n, s.class) {
+	if about.pg == (osdmap.PGID{}) || (to.alive() && w.Reaches(from.n, to.n, s.class)) {
 		return
 	}
 	t := w.trace.asides.begin(w.now, to.n.name, "blocked").word("peer", from.n.name).word("type", m.typ.String())

@@ -244,11 +244,12 @@ func (cs *clientSet) checkWatchedVersion(w *watcher) {
 		})
 	}
 	agrees := func() bool { return done && (read == nil || read.Version == w.version) }
-	if stat(); !cs.c.runUntil(15*time.Second, agrees) && done {
+	stat()
+	if !cs.c.runUntil(15*time.Second, agrees) && done {
 		stat() // a rollback may have changed the object in the meantime
 	}
 	switch isAgreed := cs.c.runUntil(time.Second, agrees); {
-	case !done || outcomeFor(err) != history.Done && outcomeFor(err) != history.Missing:
+	case !done || (outcomeFor(err) != history.Done && outcomeFor(err) != history.Missing):
 		text := fmt.Sprintf("%s cannot stat %s after the faults: %s", w.n.name, w.object, cmp.Or(errorText(err), "no reply"))
 		cs.violation(unreadable, text, cs.c.objectSubject(w.object))
 	case !isAgreed:

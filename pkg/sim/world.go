@@ -88,7 +88,7 @@ func New(cfg Config) *World {
 	w.linkLayers = make(map[[2]*Node]*layers[linkFaults])
 	if !cfg.NoTrace {
 		w.trace = newTrace(cfg.Trace)
-		if _, draws := cfg.Trace.(drawer); draws || cfg.Summaries && cfg.Trace != nil {
+		if _, draws := cfg.Trace.(drawer); draws || (cfg.Summaries && cfg.Trace != nil) {
 			w.trace.asides = newTrace(cfg.Trace)
 		}
 	}

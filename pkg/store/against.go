@@ -60,7 +60,8 @@ func (t *Txn) attrsSurelyFit(s State) bool {
 	for i := range t.Ops {
 		switch op := &t.Ops[i]; op.Kind {
 		case OpSetAttr:
-			if added += uint64(len(op.Name) + len(op.Data)); measured == nil || *measured != op.Key {
+			added += uint64(len(op.Name) + len(op.Data))
+			if measured == nil || *measured != op.Key {
 				largest, measured = max(largest, attrBytes(s.ObjectAttrs(op.Key))), &op.Key
 			}
 		case OpSetAttrs:
@@ -172,7 +173,8 @@ func (j *checker) setHead(pg osdmap.PGID, v Version) {
 func (j *checker) addToObject(op *Op) error {
 	switch op.Kind {
 	case OpRemove:
-		if j.setAttrs(op.Key, nil); j.rowsOf(op.Key) > 0 {
+		j.setAttrs(op.Key, nil)
+		if j.rowsOf(op.Key) > 0 {
 			j.setRows(op.Key, 0)
 		}
 	case OpClone, OpMove:
@@ -203,7 +205,8 @@ func (j *checker) setAttr(op *Op) error {
 		return nil
 	}
 	attrs := j.editAttrs(op.Key)
-	if attrs.set(op.Name, op.Data); attrs.bytes > MaxAttrs {
+	attrs.set(op.Name, op.Data)
+	if attrs.bytes > MaxAttrs {
 		return fmt.Errorf("object %v: %w", op.Key, limit("attributes", attrs.bytes, MaxAttrs))
 	}
 	return nil

@@ -76,7 +76,7 @@ func (t *Txn) checkKeep(keep *Op) error {
 	var object *Key
 	for i := range t.Ops {
 		switch op := &t.Ops[i]; {
-		case op.Kind == OpUndo || op.Kind == OpSplitPG || op.Kind == OpKeep && op != keep:
+		case op.Kind == OpUndo || op.Kind == OpSplitPG || (op.Kind == OpKeep && op != keep):
 			return fmt.Errorf("it cannot be combined with operation %d, %v: %w", i, op.Kind, ErrInvalid)
 		case !op.Kind.OnObject() || op.Key.Pool == 0:
 		case object == nil:

@@ -85,7 +85,7 @@ func (k OpKind) String() string {
 
 // OnObject reports whether the operation applies to an object rather than a PG.
 func (k OpKind) OnObject() bool {
-	return k >= OpTouch && k <= OpSetVersion || k == OpXor || k >= OpClone && k < opKinds
+	return (k >= OpTouch && k <= OpSetVersion) || k == OpXor || (k >= OpClone && k < opKinds)
 }
 
 // Makes reports whether the operation creates its object if necessary.

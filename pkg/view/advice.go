@@ -35,7 +35,8 @@ func isPartitioned(daemons []Daemon, name string) bool {
 			return true
 		}
 		if strings.HasPrefix(other.Name, "mon.") {
-			if mons++; isCut {
+			mons++
+			if isCut {
 				lost++
 			}
 		}
@@ -81,7 +82,8 @@ func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 	if short, at := shortPool(checks); at >= 0 {
 		cause := checks[at]
 		_, others, _ := strings.Cut(cause.Summary, " (and ")
-		if cause.Summary = short.String(); others != "" {
+		cause.Summary = short.String()
+		if others != "" {
 			cause.Summary += " (and " + others
 		}
 		checks = slices.Insert(slices.Delete(checks, at, at+1), 0, cause)
@@ -166,7 +168,7 @@ func remedyFor(name string, daemons []Daemon) string {
 // labCommand returns advice with the command that brings back a lab's daemon, or "" if it is neither dead nor paused.
 func labCommand(name string, daemons []Daemon) string {
 	d := daemonNamed(daemons, name)
-	if d == nil || d.State != Dead && d.State != Paused {
+	if d == nil || (d.State != Dead && d.State != Paused) {
 		return ""
 	}
 	verb := map[State]string{Dead: "start", Paused: "resume"}[d.State]

@@ -108,7 +108,7 @@ func headline(s *status.Status, daemons []Daemon) Verdict {
 		return Verdict{Level: Bad, Headline: sentence(checks[0].Summary), Detail: checks[0].Why}
 	case len(down) > 0:
 		return Verdict{Level: Warn, Headline: downForMaintenance + strings.Join(maintained(down), ", ")}
-	case len(s.Resizing) > 0 && s.Known && s.PGs.Degraded == 0 && (len(checks) == 0 || agree(s) && checks[0].Code == "PG_AVAILABILITY"):
+	case len(s.Resizing) > 0 && s.Known && s.PGs.Degraded == 0 && (len(checks) == 0 || (agree(s) && checks[0].Code == "PG_AVAILABILITY")):
 		r := &s.Resizing[0]
 		return Verdict{Level: Busy, Headline: "Pool " + r.Pool + " is being resized", Detail: r.Progress()}
 	case copies(s) && onlyMisplaced(&s.PGs):
@@ -450,8 +450,8 @@ func recovery(s *status.Status) (Answer, bool) {
 func checksOf(s *status.Status) []status.Check {
 	var all []status.Check
 	for _, c := range s.Health.Checks {
-		over := c.Muted || c.Code == "PG_AVAILABILITY" && waitingPGs(&s.PGs) == 0 ||
-			c.Code == "PG_DEGRADED" && pgsWith(&s.PGs, "clean") == s.PGs.Total
+		over := c.Muted || (c.Code == "PG_AVAILABILITY" && waitingPGs(&s.PGs) == 0) ||
+			(c.Code == "PG_DEGRADED" && pgsWith(&s.PGs, "clean") == s.PGs.Total)
 		if !over {
 			all = append(all, c)
 		}

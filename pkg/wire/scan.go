@@ -188,7 +188,7 @@ func (s *scanner) int() int64 {
 }
 
 func (s *scanner) bool() bool {
-	if s.left() == 0 || s.b[s.at] != cborTrue && s.b[s.at] != cborFalse {
+	if s.left() == 0 || (s.b[s.at] != cborTrue && s.b[s.at] != cborFalse) {
 		s.decline()
 		return false
 	}

@@ -190,7 +190,7 @@ func (t Type) NewBody(f Flags) any {
 	switch {
 	case f&Failed != 0:
 		return new(Error)
-	case !t.Known() || f&Reply != 0 && types[t].reply == nil:
+	case !t.Known() || (f&Reply != 0 && types[t].reply == nil):
 		return nil
 	case f&Reply != 0:
 		return types[t].reply()

@@ -25,7 +25,8 @@ func checkRoute(t wire.Type, from, to wire.Entity) error {
 	case wire.TypeForward, wire.TypeFollow, wire.TypeLog:
 		wantSender, wantReceiver = wire.Mon, wire.Mon
 	case wire.TypeMaps:
-		if wantReceiver = receiver; sender == wire.Mon {
+		wantReceiver = receiver
+		if sender == wire.Mon {
 			wantSender = sender
 		}
 	}

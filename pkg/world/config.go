@@ -80,7 +80,7 @@ func (c *Config) Validate() error {
 		wrong("the transport is missing")
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Listen)) {
-		if net, _ := split(name); (net != "") != (c.Entity.Kind() == wire.OSD) || net != "" && !isNetwork(net) {
+		if net, _ := split(name); (net != "") != (c.Entity.Kind() == wire.OSD) || (net != "" && !isNetwork(net)) {
 			wrong("cannot listen for %q: an OSD listens for %s and %s, others for control, bulk, hints", name, "public.CLASS", "cluster.CLASS")
 		}
 	}

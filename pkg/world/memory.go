@@ -46,7 +46,8 @@ func (w *World) limitConnections(l *messenger.Limits) {
 	}
 	n, most := connlimit.Clients(), messenger.DefaultLimits()
 	l.Strangers = cmp.Or(l.Strangers, min(most.Strangers, max(2, n/4/len(w.cfg.Listen))))
-	if n -= n / 4; w.cfg.Listen[messenger.Hints] != "" {
+	n -= n / 4
+	if w.cfg.Listen[messenger.Hints] != "" {
 		l.Subscribers = cmp.Or(l.Subscribers, min(most.Subscribers, n/2))
 		n /= 2
 	}

@@ -49,7 +49,8 @@ func (r *run) publishers() map[string][]messenger.Peer {
 // newMonmap applies a newer monmap from the core, and passes it to Config.Monmap.
 func (l *loop) newMonmap(e core.NewMonmap) {
 	mons := core.MonDests(&e.Monmap)
-	if l.cfg.Monitors = mons; l.identity != nil {
+	l.cfg.Monitors = mons
+	if l.identity != nil {
 		l.identity.mons.Store(&mons)
 	}
 	l.currentRun().subscribe()

@@ -13,7 +13,7 @@ import (
 // warnIfOpen logs a one-time warning if this daemon serves clients without authentication and is reachable from other
 // machines.
 func (w *World) warnIfOpen() {
-	if id := w.identity; w.cfg.Entity.Kind() == wire.Client || id != nil && (id.isStarting() || id.demand.Load().Clients) {
+	if id := w.identity; w.cfg.Entity.Kind() == wire.Client || (id != nil && (id.isStarting() || id.demand.Load().Clients)) {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.listeners.byName)) {

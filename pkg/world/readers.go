@@ -270,7 +270,7 @@ func (m *meteredReader) readPooled(dst []byte, k store.Key, off, n uint64) ([]by
 	outgrows := m.once && size > cap(dst) && len(dst) > 0 && unsafe.SliceData(dst) == unsafe.SliceData(m.buffer)
 	if outgrows {
 		size = grownBuffer(size)
-	} else if n < store.BlockSize || m.budget != &m.r.budgets[0] && !m.once || m.buffer != nil {
+	} else if n < store.BlockSize || (m.budget != &m.r.budgets[0] && !m.once) || m.buffer != nil {
 		return read(m.Reader, dst, k, off, n)
 	}
 	into := append(buffers.Get(size)[:0], dst...)

@@ -62,20 +62,20 @@ func (c *testCase) chance(percent int) bool { return c.rand.IntN(100) < percent 
 func (c *testCase) between(low, high int) int { return low + c.rand.IntN(high-low+1) }
 
 func (c *testCase) build() {
-	c.classes = c.feature == "classes" || c.feature != "plain" && c.kind != "uniform" && c.chance(25)
+	c.classes = c.feature == "classes" || (c.feature != "plain" && c.kind != "uniform" && c.chance(25))
 	c.weights = c.rand.IntN(numWeights)
 	c.lie, c.sparse = c.chance(30), c.chance(40)
 	for c.hierarchy(); len(c.m.Devices) == 0; {
 		c.hierarchy()
 	}
 	c.m = c.m.RebuildShadows()
-	if c.feature == "weight-sets" || c.pgs() && c.chance(25) {
+	if c.feature == "weight-sets" || (c.pgs() && c.chance(25)) {
 		c.weightSets()
 		c.m = c.m.RebuildShadows() // rebuild, because the weight sets now have entries for shadow buckets
 	}
 	c.rules()
 	c.reweight = nil
-	if c.feature == "reweight" || c.feature != "plain" && c.chance(25) {
+	if c.feature == "reweight" || (c.feature != "plain" && c.chance(25)) {
 		c.reweights()
 	}
 	c.pool, c.firstX = -1, 0
@@ -198,7 +198,7 @@ func (c *testCase) alg(size int) crush.Alg {
 	}
 	for {
 		alg := crush.Uniform + crush.Alg(c.rand.IntN(int(crush.Straw2)))
-		if c.classes && (alg == crush.Uniform || alg == crush.Tree && size > 2) {
+		if c.classes && (alg == crush.Uniform || (alg == crush.Tree && size > 2)) {
 			continue
 		}
 		return alg

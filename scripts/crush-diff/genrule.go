@@ -13,7 +13,8 @@ func (c *testCase) rules() {
 	id := crush.RuleID(0)
 	for shape := range numShapes {
 		for range 2 {
-			if c.count = c.between(2, 5); c.chance(30) {
+			c.count = c.between(2, 5)
+			if c.chance(30) {
 				c.count = c.between(1, 12)
 			}
 			c.m.Rules = append(c.m.Rules, crush.Rule{
@@ -112,7 +113,7 @@ func (c *testCase) take() crush.Step {
 		from = c.byLevel[len(c.types)-1]
 	}
 	id := from[c.rand.IntN(len(from))]
-	if c.feature == "classes" || c.classes && c.chance(50) {
+	if c.feature == "classes" || (c.classes && c.chance(50)) {
 		id = c.shadow(id)
 	}
 	return crush.Step{Op: crush.OpTake, Arg1: int32(id)}

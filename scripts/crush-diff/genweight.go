@@ -41,7 +41,7 @@ func (c *testCase) weight() crush.Weight {
 // itemWeight returns an item's weight in its parent bucket. For an item that is itself a bucket, this is usually the
 // sum of its items' weights, but sometimes an arbitrary value.
 func (c *testCase) itemWeight(id crush.ItemID) crush.Weight {
-	if id.IsDevice() || c.lie && c.chance(60) {
+	if id.IsDevice() || (c.lie && c.chance(60)) {
 		return c.weight()
 	}
 	return c.sums[id]

@@ -64,7 +64,8 @@ func (st *stage) act(words []string) error {
 		st.request(n, history.Read, "")
 	case "cut", "mute":
 		for _, peer := range nodes[1:] {
-			if st.cut(n, peer); verb == "cut" {
+			st.cut(n, peer)
+			if verb == "cut" {
 				st.cut(peer, n)
 			}
 		}
@@ -142,7 +143,8 @@ func (st *stage) request(client *sim.Node, kind history.Kind, value string) {
 	st.waiting++
 	token := st.token(func(d objecter.Done) {
 		op := &st.history[i]
-		switch op.End = st.w.Now(); {
+		op.End = st.w.Now()
+		switch {
 		case errors.Is(d.Err, wire.NotFound):
 			op.Outcome = history.Missing
 		case d.Err != nil:

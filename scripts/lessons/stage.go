@@ -232,7 +232,8 @@ func (st *stage) noteMap() {
 			}
 		}
 	}
-	if st.shown = m; len(changes) > 0 {
+	st.shown = m
+	if len(changes) > 0 {
 		slices.Sort(changes)
 		st.filter.Add(&sequence.Event{
 			T: st.w.Now().Microseconds(), Node: "mon.a", Event: "log", Args: "pg=" + thePG.String(),
@@ -252,7 +253,8 @@ func (st *stage) command(c objecter.MonCommand) error {
 	err := errors.New("no reply")
 	c.Token = st.token(func(d objecter.Done) { err = d.Err })
 	st.nodes["operator"].Put(c)
-	if st.pass(time.Second); err != nil {
+	st.pass(time.Second)
+	if err != nil {
 		return fmt.Errorf("%s: %w", c.Name, err)
 	}
 	return nil

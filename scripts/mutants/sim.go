@@ -88,7 +88,7 @@ func (m *mutant) simulate(ctx context.Context, v variant, known bool) (s simulat
 	if known {
 		s.found, s.err = v.search(ctx, m.sim.scenario, m.sim.seed, m.sim.seed)
 	}
-	if !known || s.err == nil && s.Judge == "" {
+	if !known || (s.err == nil && s.Judge == "") {
 		s.found, s.err = v.search(ctx, m.sim.scenario, 1, maxSeeds)
 	}
 	if s.err == nil && s.Judge == "" {

@@ -88,7 +88,8 @@ func (s *soak) watch(ctx context.Context, handle func(*client.Event), names ...s
 		ended.Go(func() {
 			start := sync.OnceFunc(started.Done)
 			for ev, err := range s.watcher.Watch(ctx, name) {
-				if start(); err == nil {
+				start()
+				if err == nil {
 					handle(ev)
 				} else if ctx.Err() == nil {
 					errs[i] = err

@@ -152,7 +152,7 @@ func (e *encrypter) encrypt(ctx context.Context) error {
 		return err
 	}
 	info, err := e.keys.pool.Stat(ctx, keysObject)
-	if errors.Is(err, client.ErrNotFound) || err == nil && info.Version == e.checked {
+	if errors.Is(err, client.ErrNotFound) || (err == nil && info.Version == e.checked) {
 		return nil
 	}
 	if err != nil {

@@ -74,7 +74,8 @@ func (r *recent[T]) renew(done chan struct{}) {
 	value, err := r.read(context.Background())
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.err = err; err == nil {
+	r.err = err
+	if err == nil {
 		r.value, r.at = value, began
 	}
 	r.reading = nil

@@ -50,7 +50,8 @@ func (r *request) headerACL(owner, bucketOwner string) (*authz.ACL, error) {
 				kind, value = "id", item
 			}
 			g := authz.Grant{Permission: authz.Permissions[i]}
-			switch value = strings.Trim(value, `" `); strings.ToLower(strings.TrimSpace(kind)) {
+			value = strings.Trim(value, `" `)
+			switch strings.ToLower(strings.TrimSpace(kind)) {
 			case "id":
 				g.Account = value
 			case "uri":

@@ -37,7 +37,8 @@ func shownACL(acl authz.ACL) any {
 		shown := shownGrant{Permission: g.Permission}
 		who := &shown.Grantee
 		who.Namespace, who.Type = "http://www.w3.org/2001/XMLSchema-instance", "CanonicalUser"
-		if who.ID, who.DisplayName, who.URI = g.Account, g.Account, string(g.Group); g.Group != "" {
+		who.ID, who.DisplayName, who.URI = g.Account, g.Account, string(g.Group)
+		if g.Group != "" {
 			who.Type = "Group"
 		}
 		doc.AccessControlList.Grant = append(doc.AccessControlList.Grant, shown)
@@ -76,7 +77,7 @@ func (r *request) chooseBucketACL() error {
 		return err
 	}
 	ownership := r.Get(ownershipHeader)
-	if (ownership == authz.BucketOwnerEnforced || ownership == "" && !r.backend.acls) && acl.GrantsBeyond(owner) {
+	if (ownership == authz.BucketOwnerEnforced || (ownership == "" && !r.backend.acls)) && acl.GrantsBeyond(owner) {
 		return s3err.GetAPIError(s3err.ErrInvalidBucketAclWithObjectOwnership)
 	}
 	if acl.GrantsBeyond(owner) {
@@ -201,7 +202,7 @@ func (r *request) putObjectACL() (*response, error) {
 		// and the new ACL names that version's owner.
 		replaced := o.Version != old.Version || !o.Modified.Equal(old.Modified)
 		now := o.Extra[extraACL]
-		if replaced || !admin && !bytes.Equal(now, old.Extra[extraACL]) && !bytes.Equal(now, doc) {
+		if replaced || (!admin && !bytes.Equal(now, old.Extra[extraACL]) && !bytes.Equal(now, doc)) {
 			return errConcurrentChange
 		}
 		o.Extra = with(o.Extra, extraACL, doc)

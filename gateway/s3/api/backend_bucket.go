@@ -149,16 +149,17 @@ func (b *s3Backend) recreate(r *request, old, n *bucket.Bucket) error {
 	if r == nil || utils.ContextKeyRegion.Get(r) != DefaultRegion {
 		return owned
 	}
-	if r.target = old; r.acl != nil {
+	r.target = old
+	if r.acl != nil {
 		if err := r.authorize(r.subject(), auth.PutBucketAclAction); err != nil {
 			return err
 		}
 	}
 	return b.store.Change(b.ctx, n.Name, func(e *bucket.Bucket) error {
 		differs := func(setting string) bool { return !bytes.Equal(n.Settings[setting], e.Settings[setting]) }
-		if e.Owner != n.Owner || r.has(ownershipHeader) && differs(settingOwnership) ||
-			n.Settings[settingTags] != nil && differs(settingTags) ||
-			n.Settings[settingLock] != nil && e.Settings[settingLock] == nil {
+		if e.Owner != n.Owner || (r.has(ownershipHeader) && differs(settingOwnership)) ||
+			(n.Settings[settingTags] != nil && differs(settingTags)) ||
+			(n.Settings[settingLock] != nil && e.Settings[settingLock] == nil) {
 			return owned
 		}
 		rules, err := aclRules(e)

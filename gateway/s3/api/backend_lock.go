@@ -144,7 +144,8 @@ func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) er
 	}
 	return b.edit(of, func(o *bucket.Object) error {
 		old := retentionOf(o.Extra)
-		if o.Extra = without(o.Extra, name); doc != nil {
+		o.Extra = without(o.Extra, name)
+		if doc != nil {
 			o.Extra = with(o.Extra, name, doc)
 		}
 		if weakens(old, retentionOf(o.Extra), bypass) {

@@ -173,7 +173,7 @@ type selected struct {
 // checkVersion rejects a malformed version ID.
 func checkVersion(id string) error {
 	for _, r := range id {
-		if !('0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z') {
+		if !(('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z')) {
 			return s3err.GetInvalidArgumentErr(s3err.InvalidArgVersionId, id)
 		}
 	}

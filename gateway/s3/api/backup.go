@@ -119,7 +119,8 @@ func (s *Secrets) StoreAccessKeys(ctx context.Context, pool client.Pool, dry boo
 		key.AccessKey = name
 		e, err := keys.entry(ctx, name)
 		if err == nil && e == nil {
-			if err = ErrNoKey; !dry {
+			err = ErrNoKey
+			if !dry {
 				err = keys.Add(ctx, key)
 			}
 		}

@@ -229,7 +229,8 @@ func (p *pass) versions(ctx context.Context) error {
 		}
 		last = o
 		if len(batch) >= passPage {
-			if flush(); slices.Contains(errs, errNewRules) {
+			flush()
+			if slices.Contains(errs, errNewRules) {
 				return errNewRules
 			}
 		}

@@ -66,7 +66,7 @@ func (l *lifecycle) nextClass(o *bucket.Object, since time.Time, newer int, now 
 		}
 		for _, t := range actions {
 			days := cmp.Or(t.Days, t.OlderDays)
-			isDue := days != nil && due(since, *days, now) || t.Date != nil && !now.Before(t.Date.Time)
+			isDue := (days != nil && due(since, *days, now)) || (t.Date != nil && !now.Before(t.Date.Time))
 			if isDue && !o.Marker && r.selects(o) && (t.Keep == nil || newer >= *t.Keep) &&
 				l.allowsSize(r, o.Size, t.Class) && coldness(t.Class) > coldness(cmp.Or(to, classOf(o))) {
 				to = t.Class
@@ -80,5 +80,5 @@ func (l *lifecycle) nextClass(o *bucket.Object, since time.Time, newer int, now 
 func (l *lifecycle) allowsSize(r *rule, size int64, to types.StorageClass) bool {
 	_, _, above, below := r.filter()
 	return size >= smallObject || above != nil || below != nil ||
-		l.minimumSize == minimumSizes[1] && coldness(to) >= coldness(types.StorageClassGlacier)
+		(l.minimumSize == minimumSizes[1] && coldness(to) >= coldness(types.StorageClassGlacier))
 }

@@ -236,7 +236,7 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 	if err != nil {
 		return err
 	}
-	if decision == authz.Allowed || decision == authz.NotAllowed && r.initiated(of, action) {
+	if decision == authz.Allowed || (decision == authz.NotAllowed && r.initiated(of, action)) {
 		r.premises.allowed = append(r.premises.allowed, permission{of, action, stage})
 		return nil
 	}
@@ -256,7 +256,7 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 // still allowed to continue. As on AWS, these actions need no separate permission, so a client that may only upload can
 // clean up after a failure.
 func (r *request) initiated(of subject, action auth.Action) bool {
-	if action != auth.AbortMultipartUploadAction && action != auth.ListMultipartUploadPartsAction || r.anonymous() ||
+	if (action != auth.AbortMultipartUploadAction && action != auth.ListMultipartUploadPartsAction) || r.anonymous() ||
 		r.decide(of, auth.PutObjectAction, authz.Continuing) != nil {
 		return false
 	}

@@ -75,7 +75,8 @@ func authorizeTagCopy(ctx context.Context, from, to subject, src *bucket.Object)
 
 // pin makes later authorization decisions about the subject use o, an object version that the request has already read.
 func (r *request) pin(of subject, o *bucket.Object) {
-	if r.seen = (&lookup{of: of, object: *o}); r.premises.objects[of] != nil {
+	r.seen = (&lookup{of: of, object: *o})
+	if r.premises.objects[of] != nil {
 		r.premises.objects[of] = &r.seen.object
 	}
 }

@@ -27,8 +27,8 @@ func parseDeletes(doc []byte) (objects []types.ObjectIdentifier, quiet bool, err
 	for i, e := range parsed.Object {
 		o := types.ObjectIdentifier{Key: e.Key, VersionId: e.VersionId, ETag: e.ETag}
 		o.LastModifiedTime, o.Size = parseDate(text(e.LastModifiedTime)), parseCount(text(e.Size))
-		if text(e.Key) == "" || e.ETag != nil && !isETag(*e.ETag) ||
-			e.LastModifiedTime != nil && o.LastModifiedTime == nil || e.Size != nil && o.Size == nil {
+		if text(e.Key) == "" || (e.ETag != nil && !isETag(*e.ETag)) ||
+			(e.LastModifiedTime != nil && o.LastModifiedTime == nil) || (e.Size != nil && o.Size == nil) {
 			return nil, false, invalid("MalformedXML", "Object %d has no key or an invalid condition.", i+1)
 		}
 		objects = append(objects, o)
@@ -59,7 +59,8 @@ func (r *request) deleteObjects() (*response, error) {
 	result, err := r.backend.DeleteObjects(r.RequestCtx(), &s3.DeleteObjectsInput{
 		Bucket: &r.bucket, Delete: &types.Delete{Objects: allowed},
 	})
-	if result = utils.MergeDeleteObjectsResult(objects, errs, result); quiet {
+	result = utils.MergeDeleteObjectsResult(objects, errs, result)
+	if quiet {
 		result.Deleted = nil
 	}
 	return &response{Data: result}, err

@@ -60,7 +60,8 @@ func (f *facts) Object() authz.Object {
 	o := f.r.premises.objects[f.of]
 	if o == nil {
 		read, err := f.r.lookup(f.of)
-		if o = &read; isAbsent(err) {
+		o = &read
+		if isAbsent(err) {
 			o = &bucket.Object{}
 		} else if err != nil {
 			f.err = err

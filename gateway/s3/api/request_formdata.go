@@ -77,7 +77,7 @@ func (f *form) add(part *multipart.Part) error {
 	switch {
 	case name == "":
 		return s3err.GetAPIError(s3err.ErrMalformedPOSTRequest)
-	case name == "file" || filename != "" && filename != part.FormName():
+	case name == "file" || (filename != "" && filename != part.FormName()):
 		if f.file != nil {
 			return s3err.GetInvalidArgumentErr(s3err.InvalidArgPOSTFileRequired, "2")
 		}
@@ -149,7 +149,8 @@ func (f *formFile) fill(data io.Reader) error {
 
 // Write appends to the file on disk, unless all forms together would exceed maxFormDisk.
 func (f *formFile) Write(p []byte) (int, error) {
-	if f.written += int64(len(p)); f.used.Add(int64(len(p))) > maxFormDisk {
+	f.written += int64(len(p))
+	if f.used.Add(int64(len(p))) > maxFormDisk {
 		return 0, s3err.GetAPIError(s3err.ErrSlowDown)
 	}
 	return f.disk.Write(p)

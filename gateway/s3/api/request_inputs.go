@@ -119,7 +119,7 @@ func (r *request) checkInputs() error {
 	seen := inputSet{}
 	for n, v := range r.Request().Header.All() {
 		name := strings.ToLower(string(n))
-		if !lists(gatedHeaders, name) && (r.reads() || !lists(gatedOnWrite, name)) || lists(commonHeaders, name) {
+		if (!lists(gatedHeaders, name) && (r.reads() || !lists(gatedOnWrite, name))) || lists(commonHeaders, name) {
 			continue
 		}
 		if err := r.checkInput("header", name, string(v), r.op.takes(name)); err != nil {

@@ -266,7 +266,7 @@ func (r *request) selects(query string) bool {
 	args := r.Request().URI().QueryArgs()
 	for selector := range strings.FieldsFuncSeq(query, func(c rune) bool { return c == '&' }) {
 		name, value, exact := strings.Cut(selector, "=")
-		if !args.Has(name) || exact && string(args.Peek(name)) != value {
+		if !args.Has(name) || (exact && string(args.Peek(name)) != value) {
 			return false
 		}
 	}
@@ -319,7 +319,7 @@ func (op *operation) takes(name string) bool {
 		return true
 	}
 	document := slices.Contains([]bodyKind{optionalBody, requiredBody, summedBody}, op.body)
-	return lists(op.inputs, name) || document && lists("x-amz-checksum-* x-amz-sdk-checksum-algorithm content-md5", name)
+	return lists(op.inputs, name) || (document && lists("x-amz-checksum-* x-amz-sdk-checksum-algorithm content-md5", name))
 }
 
 // selectedBy reports whether a query parameter is part of the operation's route.
@@ -336,7 +336,7 @@ func (op *operation) selectedBy(name string) bool {
 // lists reports whether name matches an entry in inputs, a space-separated list in which a trailing * is a wildcard.
 func lists(inputs, name string) bool {
 	for input := range strings.FieldsSeq(inputs) {
-		if prefix, wild := strings.CutSuffix(input, "*"); input == name || wild && strings.HasPrefix(name, prefix) {
+		if prefix, wild := strings.CutSuffix(input, "*"); input == name || (wild && strings.HasPrefix(name, prefix)) {
 			return true
 		}
 	}

@@ -95,15 +95,15 @@ func (r *request) recheck(key string, was, now *bucket.Bucket) error {
 	}
 	// These choices were made before the write, and are not made again. The client's retry makes them afresh.
 	completes := r.op.name == "CompleteMultipartUpload"
-	if changed(settingEncryption) && (completes || r.stage() == authz.Creating) ||
-		r.premises.plaintext && (changed(settingPolicy) || changed(settingEncryption)) ||
-		changed(settingPublicBlock) && completes ||
-		r.op.name == "PutObjectAcl" && (changed(settingPublicBlock) || changed(settingOwnership) || changed(settingACL)) {
+	if (changed(settingEncryption) && (completes || r.stage() == authz.Creating)) ||
+		(r.premises.plaintext && (changed(settingPolicy) || changed(settingEncryption))) ||
+		(changed(settingPublicBlock) && completes) ||
+		(r.op.name == "PutObjectAcl" && (changed(settingPublicBlock) || changed(settingOwnership) || changed(settingACL))) {
 		return errReconfigured
 	}
 	// Without versioning, a copy onto itself edits the object in place.
 	if r.op.name == "CopyObject" && was.Versioning == "" && now.Versioning != "" {
-		if from, err := r.copySubject(); err != nil || from.bucket == r.bucket && from.key == r.key {
+		if from, err := r.copySubject(); err != nil || (from.bucket == r.bucket && from.key == r.key) {
 			return errReconfigured
 		}
 	}

@@ -199,7 +199,8 @@ func (r *request) pathsV2() []string {
 func (r *request) subresourcesV2() (all, common string) {
 	params := map[string]string{}
 	for name, value := range r.Request().URI().QueryArgs().All() {
-		if params[string(name)] = ""; len(value) > 0 {
+		params[string(name)] = ""
+		if len(value) > 0 {
 			params[string(name)] = "=" + string(value)
 		}
 	}
@@ -207,7 +208,7 @@ func (r *request) subresourcesV2() (all, common string) {
 		if lists(v2Subresources, name) {
 			common += "&" + name + params[name]
 		}
-		if lists(v2Subresources, name) || r.op.selectedBy(name) && name != "list-type" {
+		if lists(v2Subresources, name) || (r.op.selectedBy(name) && name != "list-type") {
 			all += "&" + name + params[name]
 		}
 	}
@@ -259,7 +260,7 @@ func (r *request) payloadHash() string {
 func (r *request) openPayload() error {
 	hash := r.payloadHash()
 	stream, chunked := r.op.body == streamBody, utils.IsUnsignedStreamingPayload(hash)
-	if !utils.IsValidSha256PayloadHeader(hash) || utils.IsStreamingPayload(hash) && !(stream && chunked) {
+	if !utils.IsValidSha256PayloadHeader(hash) || (utils.IsStreamingPayload(hash) && !(stream && chunked)) {
 		return s3err.GetInvalidArgumentErr(s3err.InvalidArgSHA256Payload, hash)
 	}
 	body, length := r.bodyReader(), int64(r.Request().Header.ContentLength())

@@ -59,7 +59,8 @@ func (r *regions) handler(name string) (fasthttp.RequestHandler, error) {
 // parameter.
 func regionOf(ctx fiber.Ctx) string {
 	_, scope, found := strings.Cut(ctx.Get(fiber.HeaderAuthorization), "Credential=")
-	if scope, _, _ = strings.Cut(scope, ","); !found {
+	scope, _, _ = strings.Cut(scope, ",")
+	if !found {
 		scope = ctx.Query("X-Amz-Credential")
 	}
 	parts := strings.Split(scope, "/")

@@ -42,7 +42,7 @@ type encryptionRule struct {
 func (rule *encryptionRule) check() error {
 	if rule.Blocked != nil {
 		for _, kind := range rule.Blocked.EncryptionType {
-			if kind != modeCustomer && kind != "NONE" || kind != rule.Blocked.EncryptionType[0] {
+			if (kind != modeCustomer && kind != "NONE") || kind != rule.Blocked.EncryptionType[0] {
 				return invalid("MalformedXML", "<EncryptionType> must be either %s or NONE.", modeCustomer)
 			}
 		}

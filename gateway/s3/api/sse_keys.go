@@ -139,7 +139,8 @@ func (k *kms) key(ctx context.Context, name string, create bool) ([]byte, error)
 	}
 	var key []byte
 	err := changeRow(ctx, k.pool, kmsObject, name, func(value []byte) (_ []byte, err error) {
-		switch key = nil; {
+		key = nil
+		switch {
 		case value != nil:
 			_, key, err = k.decrypt(ctx, name, value)
 		case create:

@@ -219,7 +219,7 @@ func (k *kms) adopt(ctx context.Context) error {
 		case !stored.Operator && stored.Master != k.poolKeys.currentID(): // the monitors hand out both pool keys
 			stored.wrapping = k.poolKeys.wrap(name, key)
 		}
-		unused = unused || !stored.Operator && len(k.masters) > 0
+		unused = unused || (!stored.Operator && len(k.masters) > 0)
 		rotating = rotating || len(stored.Also) > 0
 	})
 	if unused {

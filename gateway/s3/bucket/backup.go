@@ -217,7 +217,8 @@ func (s *saver) findData(ctx context.Context, e *Entry) error {
 		err = client.ErrNotFound
 	}
 	for i := 0; i < len(names) && err == nil; i++ {
-		if err = client.ErrNotFound; exists {
+		err = client.ErrNotFound
+		if exists {
 			_, err = pool.Stat(ctx, names[i])
 		}
 	}
@@ -388,7 +389,7 @@ func (s *Store) apply(ctx context.Context, c *changeRecord, data io.ReaderAt) er
 	for err == nil && c.Upload == "" {
 		err = b.change(ctx, c.Key, c.step)
 	}
-	if errors.Is(err, errApplied) || errors.Is(err, ErrNoUpload) || c.Now == nil && errors.Is(err, ErrNoBucket) {
+	if errors.Is(err, errApplied) || errors.Is(err, ErrNoUpload) || (c.Now == nil && errors.Is(err, ErrNoBucket)) {
 		return nil
 	}
 	return err
@@ -419,11 +420,11 @@ func (c *changeRecord) step(v *versions) error {
 		return err
 	case err == nil && old.Data == c.Data:
 		return drop(*old, place)
-	case !c.Current || c.Now == nil && v.current == nil:
+	case !c.Current || (c.Now == nil && v.current == nil):
 		return errApplied
 	case v.current != nil && v.current.Modified.After(c.Modified): // not from the snapshot, so a client may have written it
 		return errApplied
-	case c.Now == nil || v.current != nil && v.current.Modified.After(c.Now.Object.Modified):
+	case c.Now == nil || (v.current != nil && v.current.Modified.After(c.Now.Object.Modified)):
 		return drop(v.current.Object, "")
 	case v.current != nil && v.current.Modified.Equal(c.Now.Object.Modified) && v.current.Version == c.Now.Object.Version:
 		return errApplied
@@ -458,7 +459,8 @@ func (v *versions) reinstate(o *Object) error {
 	}
 	null := ""
 	if c := v.current; c != nil {
-		if null = c.Null; c.Version == "" {
+		null = c.Null
+		if c.Version == "" {
 			null = c.place()
 		}
 		if err := v.set(kindOlder, c.place(), c.Object); err != nil {

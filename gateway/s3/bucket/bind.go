@@ -122,7 +122,8 @@ func (s *Store) examine(ctx context.Context, l link, candidate client.Pool) (e e
 	}
 	created := map[string]time.Time{}
 	for i := range mine {
-		if created[mine[i].Name] = mine[i].Created; mine[i].DataPool == l.label && !e.found {
+		created[mine[i].Name] = mine[i].Created
+		if mine[i].DataPool == l.label && !e.found {
 			if err := s.sample(ctx, &mine[i], candidate, &e); err != nil {
 				return e, err
 			}
@@ -146,12 +147,13 @@ func (s *Store) examine(ctx context.Context, l link, candidate client.Pool) (e e
 			return e, err
 		}
 		related := slices.ContainsFunc(theirs, func(b Bucket) bool { return b.Created.Equal(created[b.Name]) })
-		isCopy := u.tenure == borrowed || u.tenure == unproven && isLater(u.pool.ID())
-		if e.found && !related || isCopy && !e.copied { // it merely shares the pool, or it is a copy of this one
+		isCopy := u.tenure == borrowed || (u.tenure == unproven && isLater(u.pool.ID()))
+		if (e.found && !related) || (isCopy && !e.copied) { // it merely shares the pool, or it is a copy of this one
 			continue
 		}
 		e.rival = fmt.Errorf("the pool %s uses it too", u.pool.Name())
-		if e.writer = e.writer || related && !isCopy; related && u.tenure == owned {
+		e.writer = e.writer || (related && !isCopy)
+		if related && u.tenure == owned {
 			e.owner = u.pool.Name()
 		}
 	}
@@ -287,7 +289,7 @@ func (s *Store) settle(ctx context.Context, l link) error {
 		return err
 	case e.rival == nil && e.unread == nil && s.mayInherit(ctx, l, &e):
 		return s.writeBinding(ctx, l, s.cfg.Pool.ID(), l.pool)
-	case l.tenure == unproven && (e.owner != "" || e.copied && e.writer):
+	case l.tenure == unproven && (e.owner != "" || (e.copied && e.writer)):
 		err = s.writeBinding(ctx, l, 0, l.pool)
 	case l.binding == (binding{}) && e.copied: // record it, because deletes and new writes erase this evidence
 		err = s.putBinding(ctx, l, binding{Unproven: true}, l.pool)
@@ -300,11 +302,11 @@ func (s *Store) settle(ctx context.Context, l link) error {
 // there the pool must have the buckets' data, and must not have had it before this pool existed.
 func (s *Store) mayInherit(ctx context.Context, l link, e *evidence) bool {
 	if l.binding == (binding{}) {
-		return !e.sampled || e.found && !e.copied
+		return !e.sampled || (e.found && !e.copied)
 	}
 	m, err := s.cfg.Pool.Client().Map(ctx, client.MapOptions{})
 	return err == nil &&
-		(l.binding.Name == s.cfg.Pool.Name() || l.binding.Cluster == clusterOf(m) && l.binding.Home == s.cfg.Pool.ID())
+		(l.binding.Name == s.cfg.Pool.Name() || (l.binding.Cluster == clusterOf(m) && l.binding.Home == s.cfg.Pool.ID()))
 }
 
 // settleAll calls settle for each label that needs it. It returns a warning for each data pool that buckets use but

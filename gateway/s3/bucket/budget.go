@@ -113,7 +113,8 @@ func (s *spool) add(in *input) bool {
 		s.buf = make([]byte, readSize)
 	}
 	n, end := in.Read(s.buf)
-	if s.unwritten = s.buf[:n]; end != nil || !s.budget.disk.TryAcquire(int64(n)) {
+	s.unwritten = s.buf[:n]
+	if end != nil || !s.budget.disk.TryAcquire(int64(n)) {
 		return false
 	}
 	if _, err := s.file.Write(s.unwritten); err != nil {

@@ -139,7 +139,8 @@ func (b *space) checkStamp(ctx context.Context, rows *index.Rows) error {
 	if !now.Created.Equal(b.Created) || now.sealed { // a slow Create may have restored a shard without its seal
 		return ErrNoBucket
 	}
-	if rows.SetStamp(now.stamp); now.stamp != b.stamp {
+	rows.SetStamp(now.stamp)
+	if now.stamp != b.stamp {
 		return &reconfigured{now}
 	}
 	return nil
@@ -178,7 +179,8 @@ func (s *Store) otherGateways(ctx context.Context) (running, older int, err erro
 		if r.Ended || r.Dead {
 			continue
 		}
-		if running++; r.Revision < revision {
+		running++
+		if r.Revision < revision {
 			older++
 		}
 	}

@@ -80,7 +80,7 @@ func (s *Store) AnnounceIf(ctx context.Context, masterKeys []string, check func(
 		mine.MasterKeys, mine.Starting = masterKeys, false
 		return mine
 	})
-	if rejected != nil || err != nil && !errors.Is(err, errRefused) {
+	if rejected != nil || (err != nil && !errors.Is(err, errRefused)) {
 		return cmp.Or(rejected, err)
 	}
 	s.run.masterKeys.Store(&masterKeys)

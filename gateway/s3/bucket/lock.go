@@ -36,7 +36,7 @@ func (o *Object) Locked(now time.Time, bypass bool) bool {
 	}
 	doc, ok := o.Extra[ExtraRetention]
 	var r retention
-	return ok && (json.Unmarshal(doc, &r) != nil || now.Before(r.RetainUntilDate) && !(bypass && r.Mode == "GOVERNANCE"))
+	return ok && (json.Unmarshal(doc, &r) != nil || (now.Before(r.RetainUntilDate) && !(bypass && r.Mode == "GOVERNANCE")))
 }
 
 // retainByDefault gives a new version or upload the bucket's default retention, unless it has a retention of its own.

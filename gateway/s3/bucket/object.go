@@ -171,7 +171,7 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 	return b.change(ctx, key, func(v *versions) error {
 		o, place, err := v.find(version)
 		switch {
-		case version == "" && (errors.Is(err, ErrNoVersion) || err == nil && o.Marker):
+		case version == "" && (errors.Is(err, ErrNoVersion) || (err == nil && o.Marker)):
 			return ErrNoKey
 		case err != nil:
 			return err

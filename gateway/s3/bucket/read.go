@@ -22,7 +22,8 @@ func (s *Store) ReadEncoded(
 	ctx context.Context, bucket string, o Object, stored func(int64) int64, offset, length int64,
 ) (io.ReadCloser, error) {
 	var parts []Part
-	if o.Size = stored(o.Size); o.Parts > 0 && length > 0 {
+	o.Size = stored(o.Size)
+	if o.Parts > 0 && length > 0 {
 		list, err := s.PartList(ctx, bucket, o)
 		if err != nil {
 			return nil, err

@@ -63,7 +63,8 @@ func (r *reader) Read(p []byte) (int, error) {
 func (r *reader) WriteTo(w io.Writer) (total int64, _ error) {
 	for {
 		n, err := w.Write(r.left)
-		if total, r.left = total+int64(n), r.left[n:]; err != nil {
+		total, r.left = total+int64(n), r.left[n:]
+		if err != nil {
 			return total, err
 		}
 		if err := r.advance(); err == io.EOF {
@@ -121,7 +122,7 @@ func (r *reader) request() {
 		go func() {
 			defer close(c.done)
 			c.data, c.release, c.err = r.pool.ReadChunk(r.ctx, name, offset, int(n))
-			if c.err == io.EOF || c.err == nil && int64(len(c.data)) < n {
+			if c.err == io.EOF || (c.err == nil && int64(len(c.data)) < n) {
 				c.err = fmt.Errorf("%w: %s ends before byte %d", client.ErrDamaged, name, offset+uint64(n))
 			}
 		}()

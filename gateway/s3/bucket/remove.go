@@ -164,7 +164,8 @@ func (b *space) resume(ctx context.Context) (removed bool, err error) {
 	}
 	if committed && removal == "" { // the first shard is missing, which proves nothing if others hold versions
 		_, err = b.index.Seal(ctx, func() error { return ErrNoBucket }, kindCurrent)
-		if committed = err == nil; err != nil && !errors.Is(err, index.ErrNotEmpty) && !errors.Is(err, ErrNoBucket) {
+		committed = err == nil
+		if err != nil && !errors.Is(err, index.ErrNotEmpty) && !errors.Is(err, ErrNoBucket) {
 			return false, err
 		}
 	}

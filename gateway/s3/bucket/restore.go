@@ -90,7 +90,8 @@ type restore struct {
 func (r *restore) count(update func(*Restored)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if update(&r.result); r.opt.Progress != nil {
+	update(&r.result)
+	if r.opt.Progress != nil {
 		r.opt.Progress(r.result)
 	}
 }
@@ -138,7 +139,7 @@ func (r *restore) rollBack(ctx context.Context) error {
 			if err != nil {
 				return cmp.Or(team.Wait(), err)
 			}
-			if isData(info) || isShard(info) || info.Namespace == "" && info.Name == catalogueObject {
+			if isData(info) || isShard(info) || (info.Namespace == "" && info.Name == catalogueObject) {
 				team.Go(func() error { return r.rollBackObject(ctx, snap, info) })
 			}
 		}
@@ -276,7 +277,8 @@ func (c *dataCheck) check(ctx context.Context, row index.Row) error {
 		return fmt.Errorf("%q: %w", o.Key, err)
 	}
 	c.count(func(c *Restored) {
-		if c.Versions++; !missing {
+		c.Versions++
+		if !missing {
 			return
 		}
 		if c.Missing++; c.Missing <= MaxShownMissing {

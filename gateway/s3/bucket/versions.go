@@ -47,7 +47,8 @@ func (b *space) change(ctx context.Context, key string, f func(*versions) error)
 	}
 	for changed := (*Object)(nil); ; {
 		holds, err := verify(ctx, key, changed)
-		if changed = nil; err != nil {
+		changed = nil
+		if err != nil {
 			return err
 		}
 		err = b.tryChange(ctx, key, func(v *versions) error {

@@ -103,7 +103,7 @@ func (x *Index) Seal(ctx context.Context, confirm func() error, unless ...byte) 
 func (s *shard) mark(ctx context.Context, name string, unless []byte) error {
 	for {
 		now, err := s.stateIfEmpty(ctx, unless)
-		if errors.Is(err, ErrRemoved) || err == nil && string(now.Xattrs[attrMark]) == name {
+		if errors.Is(err, ErrRemoved) || (err == nil && string(now.Xattrs[attrMark]) == name) {
 			return nil
 		}
 		if err != nil {

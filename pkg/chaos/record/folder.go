@@ -52,7 +52,7 @@ func Read(folder string) (*Record, error) {
 		return nil, err
 	}
 	for i := range r.Ops {
-		if op := &r.Ops[i]; kinds[op.Kind] == 0 || outcomes[op.Outcome] == 0 && op.Outcome != Unchanged {
+		if op := &r.Ops[i]; kinds[op.Kind] == 0 || (outcomes[op.Outcome] == 0 && op.Outcome != Unchanged) {
 			return nil, fmt.Errorf("%s:%d: kind %q, outcome %q: expected one of write, read, append, swap, remove and one of done, missing, differs, unknown, nothing",
 				filepath.Join(folder, HistoryFile), i+1, op.Kind, op.Outcome)
 		}

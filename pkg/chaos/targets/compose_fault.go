@@ -149,7 +149,8 @@ func (t *composeTarget) recreate(ctx context.Context, c container, capacity uint
 func (t *composeTarget) startContainer(ctx context.Context, c container) error {
 	started := t.noteStart()
 	_, err := t.docker(ctx, "start", c.ID)
-	if started(); err != nil {
+	started()
+	if err != nil {
 		return err
 	}
 	if err := t.updateAddresses(ctx); err != nil {

@@ -34,7 +34,7 @@ func flipBits(dir string, content []byte) error {
 	}
 	flipped := 0
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		if err != nil || e.Name() != "block" && e.Name() != "kv.db" { // store format 1 keeps object data in kv.db
+		if err != nil || (e.Name() != "block" && e.Name() != "kv.db") { // store format 1 keeps object data in kv.db
 			return err
 		}
 		n, err := flipBitsInFile(path, content)

@@ -81,7 +81,7 @@ func (a *cephAnswer) replaces(format string) bool {
 		return false
 	}
 	prefix, _ := a.request(nil)
-	return a.run != nil || prefix != "" && (format != "" || !cephreply.Commands[prefix].OwnText)
+	return a.run != nil || (prefix != "" && (format != "" || !cephreply.Commands[prefix].OwnText))
 }
 
 // command returns a command that prints the answer.
@@ -275,7 +275,7 @@ func checkFormat(l *cephLine, c *cephCommand, t *translation) error {
 	case c.answer == nil:
 		err := fmt.Errorf("%s: -f %s is not supported, because the output would not have Ceph's keys", line, t.format)
 		return cmdline.WithAdvice(cmdline.Usage(err), "for Zeph's own keys: zeph %s", quotedLine(t.args))
-	case c.answer.convert != nil && (t.watch != nil || l.given["OUT"] != nil && t.out == ""):
+	case c.answer.convert != nil && (t.watch != nil || (l.given["OUT"] != nil && t.out == "")):
 		return cmdline.Usage(fmt.Errorf("%s: -f %s cannot be combined with --watch, or with -o for a keyring", line, t.format))
 	}
 	return nil

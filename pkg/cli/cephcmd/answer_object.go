@@ -117,7 +117,8 @@ var radosOmap = reading(func(ctx context.Context, r *objectRead) error {
 		if err != nil {
 			return err
 		}
-		if r.line(entry.Key); r.given[literals][0] == "listomapvals" {
+		r.line(entry.Key)
+		if r.given[literals][0] == "listomapvals" {
 			r.dump(entry.Value)
 		}
 	}

@@ -70,7 +70,7 @@ func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
 	case "THREADS", "BLOCK", "OBJECT_SIZE":
 		return verb == "put" || verb == "get" || verb == "append"
 	case "POOL": // rados accepts a pool with every command
-		return l.inherited[name] || c != nil && slices.Contains(radosCommands, *c)
+		return l.inherited[name] || (c != nil && slices.Contains(radosCommands, *c))
 	}
 	return false
 }
@@ -134,7 +134,8 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 				return nil, refuse("--format %q: expected json, json-pretty, yaml or plain", value)
 			}
 		case name == "OUT":
-			if t.out = value; !l.strict && slices.Contains(render.FormatNames, value) {
+			t.out = value
+			if !l.strict && slices.Contains(render.FormatNames, value) {
 				t.out, t.format = "", strings.TrimPrefix(value, "table")
 			}
 		case name == "YES" || name == "FORCE" || name == "WATCH" || name == "DRY-RUN" || name == "STICKY":

@@ -135,7 +135,7 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	case err != nil:
 		return err
 	// the unknown flag may be a zeph flag, so pass the line to zeph untranslated
-	case (c == nil || c.zeph == asTyped && !c.answer.replaces("json")) && l.odd != "":
+	case (c == nil || (c.zeph == asTyped && !c.answer.replaces("json"))) && l.odd != "":
 		env := &cephLine{given: make(map[string][]string)}
 		for name := range l.inherited {
 			env.given[name] = l.given[name]
@@ -270,7 +270,7 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 // runHere prints the equivalent zeph command and then runs it. If there is no equivalent, or the equivalent cannot take
 // all of the arguments, runHere prints Ceph-style output instead. c may be nil.
 func (tr *translator) runHere(ctx context.Context, t *translation, c *cephCommand, given arguments) error {
-	if c != nil && !slices.Contains(t.args, "--help") && (c.zeph == "" || len(t.dropped) > 0 && t.format == "") {
+	if c != nil && !slices.Contains(t.args, "--help") && (c.zeph == "" || (len(t.dropped) > 0 && t.format == "")) {
 		return tr.runTranslation(ctx, t, c.answer, given)
 	}
 	if len(t.dropped) > 0 {

@@ -64,7 +64,7 @@ func (f logFilter) check() error {
 }
 
 func (f logFilter) hides(l status.LogLine) bool {
-	return slices.Index(logLevels, l.Level) < slices.Index(logLevels, f.level) || f.channel != "" && f.channel != "*" && f.channel != l.Channel
+	return slices.Index(logLevels, l.Level) < slices.Index(logLevels, f.level) || (f.channel != "" && f.channel != "*" && f.channel != l.Channel)
 }
 
 // logPause is how often --follow polls for new lines.

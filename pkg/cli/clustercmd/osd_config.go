@@ -82,7 +82,7 @@ func sameSetting(a, b string) bool {
 	}
 	x, err := units.ParseDuration(a)
 	y, other := units.ParseDuration(b)
-	return a == b || err == nil && other == nil && x == y
+	return a == b || (err == nil && other == nil && x == y)
 }
 
 func (c *osdConfig) WriteText(w *bufio.Writer) {

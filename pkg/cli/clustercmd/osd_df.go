@@ -47,7 +47,7 @@ func AskOSDDF(ctx context.Context, c app.Commander, name string) (*status.OSDDF,
 		below[n.ID] = true
 	}
 	d.OSDs = slices.DeleteFunc(d.OSDs, func(o status.OSDUse) bool {
-		return !below[int32(o.ID)] && (isItem || o.Class != name && o.ID.String() != name)
+		return !below[int32(o.ID)] && (isItem || (o.Class != name && o.ID.String() != name))
 	})
 	if len(d.OSDs) == 0 && !isItem {
 		return nil, cmdline.WithAdvice(fmt.Errorf("osd df: %q is not an OSD, a bucket or a device class", name), "list them: zeph osd tree")

@@ -103,7 +103,8 @@ func requestScrubs(ctx context.Context, a *app.App, c app.Commander, verb string
 				a.Warn("%s", render.OneLine(err.Error()))
 			}
 		}
-		if pgs = busy; len(busy) > 0 {
+		pgs = busy
+		if len(busy) > 0 {
 			select {
 			case <-ctx.Done():
 				return ctx.Err()

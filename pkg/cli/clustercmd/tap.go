@@ -39,7 +39,8 @@ func tapCommand(a *app.App) *cobra.Command {
 			return err
 		}
 		defer c.Close()
-		if t.cluster = c; f.object != "" || f.pg != "" {
+		t.cluster = c
+		if f.object != "" || f.pg != "" {
 			if err := t.find(cmd.Context(), f.object); err != nil {
 				return err
 			}

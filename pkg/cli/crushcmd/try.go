@@ -224,7 +224,7 @@ func deviceWeights(values, args []string) ([]deviceWeight, error) {
 			weight, args = args[0], args[1:]
 		}
 		id, err := strconv.ParseUint(strings.TrimPrefix(device, "osd."), 10, 31)
-		if err == nil && id > crush.MaxDeviceID || errors.Is(err, strconv.ErrRange) {
+		if (err == nil && id > crush.MaxDeviceID) || errors.Is(err, strconv.ErrRange) {
 			return nil, fmt.Errorf("--weight %s %s: the OSD must be 0 to %d", device, weight, crush.MaxDeviceID)
 		}
 		w, err := strconv.ParseFloat(weight, 32) // parse as float32 to match crushtool's rounding

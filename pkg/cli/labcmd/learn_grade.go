@@ -79,7 +79,8 @@ this machine prevented one.`,
 			if g.seeds, err = seeds.list(a, cmd, g.lab); err != nil {
 				return err
 			}
-			if g.hidden = cmd.Flags().Changed("secret"); g.out == "" {
+			g.hidden = cmd.Flags().Changed("secret")
+			if g.out == "" {
 				g.out = strings.TrimSuffix(g.lab.Dir(), "-answer") + "-grades"
 			}
 			paths, err := g.listSubmissions(args[0])
@@ -364,7 +365,8 @@ func (g *grader) score(submission, group string, v verdict) *gradeRow {
 		}
 		row.Scores = append(row.Scores, s)
 	}
-	switch row.Points = points(earned); {
+	row.Points = points(earned)
+	switch {
 	case errors.As(v.err, new(*learn.Problem)):
 		row.Result, row.Reason = invalid, v.err.Error()
 	case v.err != nil:

@@ -105,7 +105,8 @@ func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResul
 		return j.adviseOnCaps(err)
 	}
 	took := time.Since(j.fails.bar.Begun)
-	if out.Source, out.Snapshot, out.Seconds = res.Pool, res.Snapshot, took.Seconds(); !res.Created.IsZero() {
+	out.Source, out.Snapshot, out.Seconds = res.Pool, res.Snapshot, took.Seconds()
+	if !res.Created.IsZero() {
 		out.Created = render.Stamp(res.Created)
 	}
 	out.Objects, out.Bytes, out.Identical, out.Skipped, out.Failed = res.Objects, res.Bytes, res.Identical, res.Skipped, res.Failed
@@ -311,11 +312,13 @@ func (j *archiveJob) read(in *input, verb string, out archiveResult, work func(i
 	if res.Snapshot != "" {
 		note += ", snapshot " + render.Plain(res.Snapshot) + ","
 	}
-	if note += " at " + render.Stamp(res.Created); res.Created.IsZero() {
+	note += " at " + render.Stamp(res.Created)
+	if res.Created.IsZero() {
 		note = "the archive's origin is unknown, because its start is corrupt"
 	}
 	if err != nil {
-		if err = fmt.Errorf("%s: %w", name, err); !out.DryRun {
+		err = fmt.Errorf("%s: %w", name, err)
+		if !out.DryRun {
 			note = "the import is incomplete; once the cause is fixed, repeat the command to continue"
 		}
 	}

@@ -101,7 +101,7 @@ const undoTimeout = 10 * time.Second
 // which would otherwise look complete, unless another client has written to it.
 func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, dst client.Pool, toName string, bar *app.Progress) (client.Info, error) {
 	info, err := src.Copy(ctx, name, dst, toName, client.PutOptions{Progress: bar.Add})
-	if err == nil || info.Version == (client.Version{}) || src == dst && name == toName {
+	if err == nil || info.Version == (client.Version{}) || (src == dst && name == toName) {
 		return info, err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)

@@ -96,7 +96,7 @@ func escapeName(name string) string {
 	var b strings.Builder
 	for size := 0; name != ""; name = name[size:] {
 		var r rune
-		if r, size = utf8.DecodeRuneInString(name); isEscape(r) || r == utf8.RuneError && size == 1 {
+		if r, size = utf8.DecodeRuneInString(name); isEscape(r) || (r == utf8.RuneError && size == 1) {
 			r, size = escapeBase+rune(name[0]), 1
 		}
 		b.WriteRune(r)

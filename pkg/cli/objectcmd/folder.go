@@ -235,7 +235,8 @@ func locateFiles(root string, files []file) (located []file, refused []refusal) 
 	names, owners := newSpeller(top), make(map[string]string) // owners has the object of each existing file
 	for _, f := range files {
 		at, info, _, err := localfile.FollowLinks(filepath.Join(top, f.path))
-		if f.path, f.info = localPath(root, f.path), info; err != nil || info == nil {
+		f.path, f.info = localPath(root, f.path), info
+		if err != nil || info == nil {
 			located = append(located, f) // the download checks the path again
 			continue
 		}

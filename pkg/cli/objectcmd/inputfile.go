@@ -76,7 +76,8 @@ func openInput(ctx context.Context, a *app.App, path string) (*input, error) {
 // Read fails instead of returning io.EOF if the file has changed, so that a put does not commit a mix of two versions.
 func (in *input) Read(b []byte) (int, error) {
 	n, err := in.ReadCloser.Read(b)
-	if in.read += int64(n); in.sum != nil {
+	in.read += int64(n)
+	if in.sum != nil {
 		in.sum.Write(b[:n])
 	}
 	if err == io.EOF && in.file != nil {

@@ -27,7 +27,7 @@ func lsCommand(a *app.App) *cobra.Command {
 		}
 		t := parseTarget(args[0])
 		paged := cmd.Flags().Changed("limit") || after != ""
-		if limit < 0 || limit == 0 && cmd.Flags().Changed("limit") {
+		if limit < 0 || (limit == 0 && cmd.Flags().Changed("limit")) {
 			return cmdline.Usagef(cmd, "--limit %d: expected a number of at least 1", limit)
 		}
 		opt := client.ListOptions{Prefix: t.name}

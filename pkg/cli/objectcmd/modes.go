@@ -32,7 +32,7 @@ func (m *modeSupport) stores(path string, info fs.FileInfo) bool {
 	if err != nil { // in a read-only directory, two files must differ in more than FAT's read-only flag
 		for _, f := range m.listed {
 			other, _ := inodeOf(f.info)
-			stores = stores || other == device && (f.info.Mode()^info.Mode())&0o555 != 0
+			stores = stores || (other == device && (f.info.Mode()^info.Mode())&0o555 != 0)
 		}
 	}
 	if m.known == nil {

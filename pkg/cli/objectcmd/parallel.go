@@ -50,7 +50,8 @@ func (f *failures) add(err error) error {
 			return err
 		}
 	}
-	if err = withLibraryAdvice(err); f.of == 1 {
+	err = withLibraryAdvice(err)
+	if f.of == 1 {
 		return err
 	}
 	f.count++

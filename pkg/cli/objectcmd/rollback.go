@@ -150,7 +150,8 @@ func (r *rollback) findAll(ctx context.Context) (todo []*rollbackChange, err err
 		if err != nil && !isCorrupt(info, err) {
 			return nil, err
 		}
-		if inSnap[name{info.Namespace, info.Name}] = info; info.Lost {
+		inSnap[name{info.Namespace, info.Name}] = info
+		if info.Lost {
 			r.lost = append(r.lost, info.Name)
 		}
 	}

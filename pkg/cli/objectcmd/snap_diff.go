@@ -28,7 +28,8 @@ func snapDiffCommand(a *app.App) *cobra.Command {
 				}
 				bar := a.StartProgress(t.shown()+":", "objects", -1)
 				changes, err := p.Diff(ctx, old, client.DiffOptions{Namespace: o.onlyNamespace(cmd), Prefix: t.name, Progress: func() { bar.Add(1) }})
-				if bar.End(); err != nil {
+				bar.End()
+				if err != nil {
 					return err
 				}
 				d := &snapDiff{Pool: t.pool, Snap: args[1], Later: cmdline.Optional(args, 2), Changes: []objectChange{}}

@@ -192,7 +192,7 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 	}
 	var wanted, extra, blocked []*syncPair
 	for _, name := range slices.Sorted(maps.Keys(pairs)) {
-		if p := pairs[name]; s.upload && p.file != nil || !s.upload && p.listed {
+		if p := pairs[name]; (s.upload && p.file != nil) || (!s.upload && p.listed) {
 			wanted = append(wanted, p)
 		} else if s.delete {
 			extra = append(extra, p)
@@ -271,7 +271,8 @@ func (s *syncer) list(ctx context.Context) (map[string]*syncPair, error) {
 		if err != nil && !isCorrupt(info, err) { // a corrupt object fails on its own, when it is compared
 			return nil, err
 		}
-		if empty = false; !s.exclude.match(unescapeName(info.Name[len(s.remote.name):])) {
+		empty = false
+		if !s.exclude.match(unescapeName(info.Name[len(s.remote.name):])) {
 			found = append(found, info)
 		}
 	}
@@ -280,7 +281,7 @@ func (s *syncer) list(ctx context.Context) (map[string]*syncPair, error) {
 			t := target{s.remote.pool, name}.shown()
 			return nil, cmdline.WithAdvice(fmt.Errorf("sync: %s is an object, not a prefix", t), "download it: zeph get %s", t)
 		}
-		if !s.delete || !s.yes && (len(files) == 0 || s.result.DryRun) { // otherwise run asks for --yes
+		if !s.delete || (!s.yes && (len(files) == 0 || s.result.DryRun)) { // otherwise run asks for --yes
 			return nil, noMatchError("sync", s.remote)
 		}
 	}

@@ -62,8 +62,8 @@ func (s *syncer) compare(ctx context.Context, p *syncPair, object *client.State)
 	}
 	ours, theirs := statOfFile(p.file), statOfObject(object.Info, object.Xattrs[statAttr])
 	sameTime := ours.modified.Equal(theirs.modified)
-	sameStat = sameTime && (ours.mode == theirs.mode || !theirs.known) ||
-		ours.modified.Sub(theirs.modified).Abs() < coarsestTime && !s.modes.stores(s.local(p.path), p.file)
+	sameStat = (sameTime && (ours.mode == theirs.mode || !theirs.known)) ||
+		(ours.modified.Sub(theirs.modified).Abs() < coarsestTime && !s.modes.stores(s.local(p.path), p.file))
 	if sameTime && !s.checksum {
 		return true, sameStat, nil
 	}
@@ -75,7 +75,7 @@ func (s *syncer) compare(ctx context.Context, p *syncPair, object *client.State)
 // show that the data is still there.
 func (s *syncer) sameContent(ctx context.Context, p *syncPair, object *client.State) (bool, error) {
 	sum, err := s.sumOfFile(ctx, p)
-	if err != nil || object.Sum != "" && (sum != object.Sum || !s.checksum) {
+	if err != nil || (object.Sum != "" && (sum != object.Sum || !s.checksum)) {
 		return err == nil && sum == object.Sum, err
 	}
 	hash := xxhash.New() // an object that was appended to has no stored checksum
@@ -132,7 +132,8 @@ func (s *syncer) uploadFile(ctx context.Context, p *syncPair) (syncAction, error
 			return updated, s.setStat(ctx, object.Info, stat)
 		}
 	}
-	if p.size = uint64(in.size); s.result.DryRun {
+	p.size = uint64(in.size)
+	if s.result.DryRun {
 		return uploaded, nil
 	}
 	// For a small file, a second read costs less than a second write.
@@ -147,7 +148,8 @@ func (s *syncer) uploadFile(ctx context.Context, p *syncPair) (syncAction, error
 	if err != nil {
 		return "", err
 	}
-	if p.size = info.Size; info.Sum != sum {
+	p.size = info.Size
+	if info.Sum != sum {
 		err = s.setStat(ctx, info, stat)
 	}
 	return uploaded, err
@@ -169,7 +171,7 @@ func (s *syncer) download(ctx context.Context, p *syncPair) (syncAction, error) 
 	if err == nil && p.file != nil {
 		sameData, sameStat, err = s.compare(ctx, p, object)
 	}
-	if err != nil || sameData && sameStat {
+	if err != nil || (sameData && sameStat) {
 		return unchanged, err
 	}
 	action, info, to := updated, object.Info, s.local(p.path)
@@ -177,7 +179,8 @@ func (s *syncer) download(ctx context.Context, p *syncPair) (syncAction, error) 
 		_, links := inodeOf(p.file)
 		sameData = links <= 1
 	}
-	if p.size = info.Size; !sameData {
+	p.size = info.Size
+	if !sameData {
 		action = fetched
 	}
 	if s.result.DryRun {

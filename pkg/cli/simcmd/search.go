@@ -43,7 +43,7 @@ func simSearchCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if during < 0 || during == 0 && last == noEnd {
+			if during < 0 || (during == 0 && last == noEnd) {
 				return cmdline.Usagef(cmd, "--for %v: without a last seed, expected a duration, such as 2h", during)
 			}
 			return simSearch(cmd.Context(), a, &f, o, last, jobs, during)

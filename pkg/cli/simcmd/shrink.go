@@ -60,7 +60,8 @@ func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs
 		Strikes: s.Last.Strikes, Mons: s.Best.Mons, OSDs: s.Best.OSDs, PGs: s.Best.PGs, Hash: s.Last.TraceHash}
 	for _, v := range s.Last.Violations {
 		if v.What == s.What {
-			if r.Text = v.Text; v.PG != "" {
+			r.Text = v.Text
+			if v.PG != "" {
 				_, d := sim.Explain(s.Best, &v, 1)
 				r.Diagram = string(d.Text())
 			}

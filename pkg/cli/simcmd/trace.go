@@ -109,7 +109,7 @@ func (t *simTrace) begin(o *sim.Options) (end func() error, err error) {
 	var d *sim.Diagram
 	if t.diagram != "" && !t.drawsViolation() {
 		d = &sim.Diagram{Title: t.title(o.Seed), From: t.from, To: t.to, PG: t.pg, Object: t.object, Messages: t.messages}
-		if t.messages == 0 && (t.from == 0 && t.to == 0 || t.object != "") {
+		if t.messages == 0 && ((t.from == 0 && t.to == 0) || t.object != "") {
 			d.Messages = sequence.Readable
 		}
 		o.Trace = d

@@ -36,7 +36,7 @@ func FindProcess(pid int) (Process, bool) {
 // identify implements IdentifyDaemon with the process's start time and working directory.
 func identify(pid int, began, folder string) (Process, error) {
 	p, ok := FindProcess(pid)
-	if !ok || p.Began != began || folder != "" && !worksIn(pid, folder) {
+	if !ok || p.Began != began || (folder != "" && !worksIn(pid, folder)) {
 		return Process{}, os.ErrProcessDone
 	}
 	return p, nil

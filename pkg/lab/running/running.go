@@ -64,7 +64,7 @@ func hasDaemon(dir string) bool {
 	if err != nil || json.Unmarshal(textfile.Decode(text), &lab) != nil {
 		return false
 	}
-	if id, err := FolderIDOf(dir); err != nil || lab.Home != (FolderID{}) && lab.Home != id {
+	if id, err := FolderIDOf(dir); err != nil || (lab.Home != (FolderID{}) && lab.Home != id) {
 		return false // a copied directory; the processes belong to the original lab
 	}
 	for _, d := range lab.Daemons {

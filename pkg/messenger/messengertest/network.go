@@ -150,7 +150,7 @@ func (n *network) block(from, to string, on bool) {
 func (n *network) cut(a, b, endpoint string) {
 	n.closeConns(func(c *conn) bool {
 		from, to := c.host.node, c.to.node
-		between := from == a && to == b || from == b && to == a
+		between := (from == a && to == b) || (from == b && to == a)
 		return c.dialled && between && (endpoint == "" || endpoint == c.to.name)
 	})
 }

@@ -51,7 +51,7 @@ func openWorld(transport messenger.Transport, endpoint func() string, keys Keys,
 	return func(log *script.Log, needs []string) (script.World, bool) {
 		for _, need := range needs {
 			// Reports are not authenticated, so they are dropped when keys are in use.
-			if !slices.Contains(features, need) || need == "reports" && keys != NoKeys {
+			if !slices.Contains(features, need) || (need == "reports" && keys != NoKeys) {
 				return nil, false
 			}
 		}

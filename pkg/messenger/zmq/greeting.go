@@ -41,7 +41,7 @@ func readGreeting(r io.Reader) ([]byte, error) {
 
 // checkGreeting returns an error if b cannot be a prefix of a valid greeting.
 func checkGreeting(b []byte) error {
-	if len(b) > 0 && b[0] != 0xFF || len(b) > 9 && b[9] != 0x7F {
+	if (len(b) > 0 && b[0] != 0xFF) || (len(b) > 9 && b[9] != 0x7F) {
 		return fmt.Errorf("not ZMTP: starts with %q", b[:min(len(b), 10)])
 	}
 	if len(b) > 10 && b[10] < 3 {

@@ -29,7 +29,7 @@ func lockDir(dir string) (unlock func()) {
 	}
 	for end := time.Now().Add(lockWait); ; time.Sleep(lockPause) {
 		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		if err != syscall.EWOULDBLOCK && err != syscall.EINTR || time.Now().After(end) {
+		if (err != syscall.EWOULDBLOCK && err != syscall.EINTR) || time.Now().After(end) {
 			return func() { _ = f.Close() }
 		}
 	}

@@ -53,7 +53,8 @@ type transfer struct {
 func (t *transfer) try(to, from int) {
 	if len(t.bufs) > 0 {
 		n, err := t.front.writeMore(to, t.bufs)
-		if t.note(n, err); n < total(t.bufs) {
+		t.note(n, err)
+		if n < total(t.bufs) {
 			return
 		}
 	}

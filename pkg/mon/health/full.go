@@ -19,7 +19,7 @@ func fullCheck(v *soft.View, also []osdmap.OSDID, level soft.Fullness, how strin
 	var ids []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
-		if is := v.Fullness(v.OSDs[id]); is == level || is < level && slices.Contains(also, id) {
+		if is := v.Fullness(v.OSDs[id]); is == level || (is < level && slices.Contains(also, id)) {
 			ids = append(ids, id)
 			d.add("%s", usedText(v, id))
 		}

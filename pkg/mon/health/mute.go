@@ -22,7 +22,7 @@ type Mute struct {
 
 // isExceeded reports whether a problem is worse than when it was muted.
 func (m *Mute) isExceeded(c *status.Check) bool {
-	return !m.Sticky && (c.Count > m.Count || c.Severity == status.Err && m.Severity != status.Err)
+	return !m.Sticky && (c.Count > m.Count || (c.Severity == status.Err && m.Severity != status.Err))
 }
 
 func (m *Mute) hasExpired(now osdmap.UnixMilli) bool { return m.Until > 0 && now >= m.Until }

@@ -43,7 +43,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		pool, pg, state := one.pool, one.pg, one.state
 		unjoined := v.Unjoined(pg)
 		active := status.HasState(state, "active") && !status.HasState(state, "stale")
-		if active && len(unjoined) == 0 || waiting && state == "unknown" {
+		if (active && len(unjoined) == 0) || (waiting && state == "unknown") {
 			continue
 		}
 		if v.IsSwitchingOver(pg) {
@@ -316,7 +316,7 @@ func checkDamaged(v *soft.View, pgs []pgWithState) *status.Check {
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
 		p := v.PGs[pg]
-		if p == nil || p.PGStat.Damaged == 0 && !status.HasState(state, "inconsistent") {
+		if p == nil || (p.PGStat.Damaged == 0 && !status.HasState(state, "inconsistent")) {
 			continue
 		}
 		if d.all == 0 {

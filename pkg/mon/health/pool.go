@@ -70,7 +70,8 @@ func checkPGPNum(v *soft.View) *status.Check {
 	if d.all == 0 {
 		return nil
 	}
-	if c.Detail = d.list(); d.all > 1 {
+	c.Detail = d.list()
+	if d.all > 1 {
 		c.Summary = fmt.Sprintf("%d pools have a pgp_num below their pg_num", d.all)
 	}
 	return c
@@ -96,7 +97,8 @@ func checkResizes(v *soft.View) *status.Check {
 	if d.all == 0 {
 		return nil
 	}
-	if c.Detail = d.list(); d.all > 1 {
+	c.Detail = d.list()
+	if d.all > 1 {
 		c.Summary = fmt.Sprintf("the resizes of %d pools make no progress", d.all)
 	}
 	return c
@@ -118,7 +120,8 @@ func checkTooFewPGs(v *soft.View) *status.Check {
 	if d.all == 0 {
 		return nil
 	}
-	if c.Detail = d.list(); d.all > 1 {
+	c.Detail = d.list()
+	if d.all > 1 {
 		c.Summary = fmt.Sprintf("%d pools have too few PGs", d.all)
 	}
 	return c

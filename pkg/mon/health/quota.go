@@ -65,7 +65,8 @@ func checkPoolNearFull(v *soft.View) *status.Check {
 	if d.all == 0 {
 		return nil
 	}
-	if c.Detail = d.list(); d.all > 1 {
+	c.Detail = d.list()
+	if d.all > 1 {
 		c.Summary = fmt.Sprintf("%d pools are close to their quotas", d.all)
 	}
 	return c

@@ -23,7 +23,8 @@ func withRejected(c *status.Check, v *soft.View, pgs []pgWithState, mayName func
 		if mayName(one.pool.Name) {
 			what, why = "object "+path.Join(one.pool.Name, printable(r.Namespace))+"/"+printable(r.Object), ": "+printable(r.Why)
 		}
-		if total += int(r.Count); first == "" {
+		total += int(r.Count)
+		if first == "" {
 			first, query = what, fmt.Sprintf("zeph pg query %v", one.pg)
 		}
 		d.add("pg %v: %s cannot be copied to %v%s", one.pg, what, r.OSD, why)

@@ -107,7 +107,7 @@ func (v *View) nextPGNum(pool *osdmap.Pool, caughtUp bool) uint32 {
 		for _, id := range holders(&mapping) {
 			replicas[id]++
 			work[id] += splitWork(v.PGs[parent].Objects, v.PGs[parent].Version.Seq)
-			if replicas[id] > limit || work[id] > maxSplitWork && n > pool.PGNum {
+			if replicas[id] > limit || (work[id] > maxSplitWork && n > pool.PGNum) {
 				return n
 			}
 		}

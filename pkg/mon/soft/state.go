@@ -64,7 +64,7 @@ func (s *State) Resume(now time.Duration) {
 func (s *State) Beacon(m *osdmap.Map, h History, now time.Duration, b *wire.Beacon, proven bool) {
 	o := s.OSD(b.OSD)
 	o.BeaconAt, o.Proven = now, proven
-	o.Complete = o.Complete || b.Complete && b.Term == s.Term
+	o.Complete = o.Complete || (b.Complete && b.Term == s.Term)
 	for i := range b.PGs {
 		if m.HasPG(osdmap.PGID(b.PGs[i].PG)) {
 			s.storePG(m, h, now, b, &b.PGs[i])

@@ -22,7 +22,7 @@ func (s *State) NoteWitness(id osdmap.OSDID, epoch osdmap.Epoch, now time.Durati
 func (v *View) Witnesses() (heard, silent []osdmap.OSDID) {
 	for id, o := range v.Map.OSDs() {
 		switch {
-		case o.GID == 0 || v.IsGivenUp(id) || !o.Up && o.Weight == 0 && o.DownAt <= v.Unconfirmed:
+		case o.GID == 0 || v.IsGivenUp(id) || (!o.Up && o.Weight == 0 && o.DownAt <= v.Unconfirmed):
 		case v.OSD(id).witness:
 			heard = append(heard, id)
 		default:
@@ -45,5 +45,5 @@ func (v *View) MayConfirm() bool {
 		return false
 	}
 	heard, silent := v.Witnesses()
-	return len(silent) == 0 || len(heard) > len(silent) && v.Now.After(v.witnessAt+witnessPatience)
+	return len(silent) == 0 || (len(heard) > len(silent) && v.Now.After(v.witnessAt+witnessPatience))
 }

@@ -84,7 +84,8 @@ func (b *blockFile) writePieces(pieces []piece) error {
 	var run [][]byte
 	start := 0
 	for i, p := range pieces {
-		if run = append(run, p.data); i+1 < len(pieces) && pieces[i+1].start == p.end() {
+		run = append(run, p.data)
+		if i+1 < len(pieces) && pieces[i+1].start == p.end() {
 			continue
 		}
 		if err := b.WriteGathered(run, int64(pieces[start].start*store.BlockSize)); err != nil {

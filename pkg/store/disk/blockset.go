@@ -15,7 +15,8 @@ func (b blockSet) set(e extent, value bool) {
 	for block, end := e.start, e.end(); block < end; {
 		n := min(end-block, 64-block%64)
 		mask := ^uint64(0) >> (64 - n) << (block % 64)
-		if b[block/64] &^= mask; value {
+		b[block/64] &^= mask
+		if value {
 			b[block/64] |= mask
 		}
 		block += n

@@ -15,7 +15,8 @@ func (e *emptyRange) has(key []byte) bool {
 
 // deleting records that the rows in [from, to) are being deleted, and returns the key at which to start deleting.
 func (e *emptyRange) deleting(from, to []byte) (start []byte) {
-	if start = from; e.has(from) {
+	start = from
+	if e.has(from) {
 		start = e.to
 	}
 	*e = emptyRange{from, to}

@@ -40,7 +40,7 @@ func removeUnused(dir string) error {
 		return err
 	}
 	used, err := holdsData(name)
-	if used || err != nil && info.Size() > mostUnused {
+	if used || (err != nil && info.Size() > mostUnused) {
 		return errors.Join(ErrLostSuper, err)
 	}
 	return os.RemoveAll(name)

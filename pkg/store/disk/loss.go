@@ -53,7 +53,8 @@ func AcceptLoss(dir string, cfg Config) (*LossError, error) {
 // coverLoss writes a checkpoint that covers the lost batches, so that Open no longer looks for them.
 func (s *Store) coverLoss() error {
 	stops, unclean := s.wal.countStops()
-	if s.wal.uncleanStops = stops; !unclean {
+	s.wal.uncleanStops = stops
+	if !unclean {
 		s.wal.uncleanStops++
 	}
 	s.views.working.set(numberRow(stopsKey, s.wal.uncleanStops))

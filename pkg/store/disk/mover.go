@@ -31,7 +31,7 @@ func (m *migration) start() {
 func (m *migration) run() {
 	for from, refused := []byte(nil), false; ; {
 		k, next, err := m.nextChunked(from)
-		if err != nil || next == nil && !refused {
+		if err != nil || (next == nil && !refused) {
 			m.migrating.Store(err != nil)
 			m.wakeCommitter() // so that the committer reclaims the space of the last objects migrated
 			return

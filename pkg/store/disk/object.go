@@ -84,7 +84,8 @@ func (v *view) object(key []byte) (value []byte, lost bool, err error) {
 		_, changed := v.changed(bucketObjects, c.Key())
 		return !changed
 	}
-	if c.Seek(key); c.Valid() && string(c.Key()) == string(key) {
+	c.Seek(key)
+	if c.Valid() && string(c.Key()) == string(key) {
 		return bytes.Clone(c.Value()), false, nil
 	}
 	lost = isStrange()
@@ -193,7 +194,8 @@ func (b *batch) removeLeftovers(o *object) error {
 				break
 			}
 			k, _, keyErr := splitObject(rows[0])
-			if from = append(rows[0], 0); keyErr != nil {
+			from = append(rows[0], 0)
+			if keyErr != nil {
 				continue
 			}
 			owner, err := b.object(k)

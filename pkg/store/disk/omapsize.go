@@ -53,7 +53,8 @@ func (vs *views) omapBytes(k store.Key) (uint64, error) {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 	if first && vs.omapSizes[k] == size {
-		if size.bytes, size.measured = size.bytes+bytes, true; err != nil || rows <= smallOmap {
+		size.bytes, size.measured = size.bytes+bytes, true
+		if err != nil || rows <= smallOmap {
 			delete(vs.omapSizes, k)
 		}
 	}

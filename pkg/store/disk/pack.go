@@ -61,7 +61,8 @@ func (s *Store) pack(ctx context.Context, progress func(step string, done, all u
 	}
 	b := s.committer.newBatch()
 	err := s.checkpoints.runNow(b)
-	if s.views.release(b.view); err != nil || s.checkpoints.replayed {
+	s.views.release(b.view)
+	if err != nil || s.checkpoints.replayed {
 		return err
 	}
 	progress("truncate the file "+blockName, 0, 0)

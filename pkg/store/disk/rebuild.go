@@ -33,7 +33,7 @@ func (x *indexDB) isRebuildDue(diskFree uint64) bool {
 	}
 	hasRoom := diskFree > 2*(used+reserve)+x.blocks.kept()*store.BlockSize
 	isOverSize := x.cfg.Size > 0 && x.disk+x.blocks.backedBlocks()*store.BlockSize > x.cfg.Size
-	return hasRoom && (free > reserve+2*used || isOverSize && free > reserve)
+	return hasRoom && (free > reserve+2*used || (isOverSize && free > reserve))
 }
 
 // rebuild replaces the index with a copy that has no free pages. It runs as the last step of a checkpoint, so
@@ -72,7 +72,8 @@ func (x *indexDB) prepareCopy(copied string) (owned int64, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	err = x.copyView(ctx, &view{recent: newTable(), index: v.index}, copied, func(uint64) {
-		if x.keepAlive(); x.isClosing() {
+		x.keepAlive()
+		if x.isClosing() {
 			cancel()
 		}
 	})

@@ -81,8 +81,8 @@ func (r *releaser) reviewSpace() {
 	}
 	r.index.closeRetired()
 	r.checkpoints.rebuilding = r.index.isRebuildDue(r.capacity.free)
-	freesBlocks := r.blocks.holdsBack(r.demand) || r.checkpoints.replayed && r.blocks.excess(r.demand) > 0
-	freesPages := r.checkpoints.rebuilding || now.txns-then.txns < quietTxns && r.checkpoints.deleted > quietDeleted
+	freesBlocks := r.blocks.holdsBack(r.demand) || (r.checkpoints.replayed && r.blocks.excess(r.demand) > 0)
+	freesPages := r.checkpoints.rebuilding || (now.txns-then.txns < quietTxns && r.checkpoints.deleted > quietDeleted)
 	if freesBlocks || freesPages {
 		r.checkpoints.begin(nil)
 	}

@@ -42,7 +42,7 @@ func (s *stager) start(t *store.Txn) *staged {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.waiting, s.bytes = append(s.waiting, st), s.bytes+t.Bytes()
-	if s.running == 0 || s.running < mostStagers && s.bytes >= groupedSize {
+	if s.running == 0 || (s.running < mostStagers && s.bytes >= groupedSize) {
 		s.running++
 		go s.run()
 	}

@@ -99,7 +99,8 @@ func (j *Journal) prepare() error {
 	for len(j.used)+len(j.free) < fewestSegments {
 		j.makeNext(0, true)
 		m := <-j.next
-		if j.next = nil; diskspace.IsFull(m.err) {
+		j.next = nil
+		if diskspace.IsFull(m.err) {
 			break
 		} else if m.err != nil {
 			return m.err
@@ -186,7 +187,7 @@ func (j *Journal) firstOf(s *segment) (uint64, error) {
 		return 0, nil
 	}
 	isActive := i == len(known)-1
-	off, _, err := s.find(0, j.cfg.ID, func(n uint64) bool { return n == j.last+1 || isActive && n == j.last })
+	off, _, err := s.find(0, j.cfg.ID, func(n uint64) bool { return n == j.last+1 || (isActive && n == j.last) })
 	if off < 0 {
 		return 0, err
 	}

@@ -45,7 +45,7 @@ func (s *Store) Damage(k store.Key, off, n uint64) bool {
 	done := false
 	for b := off / store.BlockSize; b <= last; b++ {
 		for _, other := range s.sharers(k) {
-			if id := o.block(b); id == 0 && (other != o || o.info.Shard != 0) || other.block(b) != id {
+			if id := o.block(b); (id == 0 && (other != o || o.info.Shard != 0)) || other.block(b) != id {
 				continue
 			}
 			if at, found := slices.BinarySearch(other.damagedBlocks, b); !found {
@@ -72,7 +72,7 @@ func (s *Store) DamageRecord(k store.Key) bool {
 func (s *Store) DamageKey(k, as store.Key) bool {
 	o, none := s.object(k), as == store.Key{}
 	to, taken := s.find(as)
-	if o == nil || o.lost || !none && (taken || s.owner(k) != s.owner(as)) {
+	if o == nil || o.lost || (!none && (taken || s.owner(k) != s.owner(as))) {
 		return false
 	}
 	o.broken, o.lost = true, true

@@ -127,7 +127,8 @@ func (f *Filler) write(o *object, op *store.Op) bool {
 		} else {
 			add(end, data[0])
 		}
-		if data = data[n:]; len(runs) > maxRuns {
+		data = data[n:]
+		if len(runs) > maxRuns {
 			return false
 		}
 	}
@@ -165,7 +166,8 @@ func runsIn(runs []run, off, end uint64) func(yield func(run) bool) {
 	return func(yield func(run) bool) {
 		for _, r := range runs {
 			if r.end = min(r.end, end); r.end > off {
-				if off = r.end; !yield(r) {
+				off = r.end
+				if !yield(r) {
 					return
 				}
 			}

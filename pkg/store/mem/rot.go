@@ -21,7 +21,7 @@ func (r *damagedRows) add(rows []store.Row, key string) bool {
 // between returns the first corrupt key with from <= key < to. If to is empty, there is no upper limit.
 func (r damagedRows) between(from, to string) (key string, found bool) {
 	at, _ := slices.BinarySearch(r, from)
-	if at == len(r) || to != "" && r[at] >= to {
+	if at == len(r) || (to != "" && r[at] >= to) {
 		return "", false
 	}
 	return r[at], true

@@ -240,7 +240,8 @@ func rowsOf(m map[string]string, from, to string) []store.Row {
 
 func (o modelObject) info() store.Info {
 	info := store.Info{Size: uint64(len(o.data)), OmapRows: uint64(len(o.omap)), Version: o.version, Modified: o.modified}
-	if info.Shard = o.shard; o.shard != 0 {
+	info.Shard = o.shard
+	if o.shard != 0 {
 		for key, value := range o.omap {
 			info.OmapBytes += uint64(len(key) + len(value))
 		}

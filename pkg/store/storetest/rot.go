@@ -47,7 +47,8 @@ func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCo
 		}
 		if !r.write(c, rng(int(seed))) {
 			t.Logf("seed %d, %s: the store failed at a write", seed, where)
-			if c.Reopen(t); !r.write(c, rng(int(seed))) {
+			c.Reopen(t)
+			if !r.write(c, rng(int(seed))) {
 				t.Errorf("seed %d, %s: the store failed again", seed, where)
 				continue
 			}
@@ -161,7 +162,7 @@ func (r *rot) undo(f *fixture) error {
 		if err != nil || rowsErr != nil || info.Version != version(1, 1) {
 			continue
 		}
-		if differ(data, want) >= 0 || len(rows) > 0 && string(rows[0].Value) != "old" {
+		if differ(data, want) >= 0 || (len(rows) > 0 && string(rows[0].Value) != "old") {
 			return fmt.Errorf("%v has the wrong content after an undo", k)
 		}
 	}
@@ -172,7 +173,8 @@ func (r *rot) undo(f *fixture) error {
 func (r *rot) look(f *fixture) map[string]string {
 	seen := map[string]string{}
 	note := func(name string, err error, what ...any) {
-		if seen[name] = fmt.Sprint(what...); err != nil {
+		seen[name] = fmt.Sprint(what...)
+		if err != nil {
 			seen[name] = ""
 		}
 	}

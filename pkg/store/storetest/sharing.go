@@ -52,7 +52,8 @@ func (m *model) undo(pg osdmap.PGID, after store.Version) {
 }
 
 func (m *model) set(k store.Key, o modelObject, exists bool) {
-	if m.objects[k] = o; !exists {
+	m.objects[k] = o
+	if !exists {
 		delete(m.objects, k)
 	}
 }

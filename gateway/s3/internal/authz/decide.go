@@ -153,7 +153,7 @@ func (b *Bucket) allows(r *Request, owner bool) bool {
 
 // IsPublic reports whether the bucket's policy or ACL is public.
 func (b *Bucket) IsPublic() bool {
-	return b.Policy.IsPublic() || b.ACL.IsPublic() && !b.Block.IgnorePublicAcls
+	return b.Policy.IsPublic() || (b.ACL.IsPublic() && !b.Block.IgnorePublicAcls)
 }
 
 // ObjectACL returns the ACL in effect for an object. stored is the object's own ACL, or nil.
@@ -172,7 +172,7 @@ func (b *Bucket) ObjectACL(stored *ACL) ACL {
 // object acts on behalf of the bucket's owner, like a user in the owner's AWS account.
 func (b *Bucket) NewOwner(account string, caps Caps, canned string) string {
 	if account == "" || caps == CapsPermit || b.LegacyACL || b.Ownership == BucketOwnerEnforced ||
-		b.Ownership == BucketOwnerPreferred && canned == "bucket-owner-full-control" {
+		(b.Ownership == BucketOwnerPreferred && canned == "bucket-owner-full-control") {
 		return b.ACL.Owner
 	}
 	return account

@@ -31,7 +31,8 @@ func members(doc []byte) []member {
 	for d.More() {
 		var m member
 		t, err := d.Token()
-		if m.name, _ = t.(string); err != nil || d.Decode(&m.value) != nil {
+		m.name, _ = t.(string)
+		if err != nil || d.Decode(&m.value) != nil {
 			return nil
 		}
 		all = append(all, m)
@@ -92,7 +93,7 @@ func scalars(value json.RawMessage) []string {
 	var all []string
 	for _, e := range elements(value) {
 		text := string(e)
-		if strings.ContainsAny(text[:1], "{[n") || text[0] == '"' && json.Unmarshal(e, &text) != nil {
+		if strings.ContainsAny(text[:1], "{[n") || (text[0] == '"' && json.Unmarshal(e, &text) != nil) {
 			return nil
 		}
 		all = append(all, text)

@@ -63,7 +63,7 @@ func (k Key) appliesTo(action string) bool {
 	case "s3:prefix", "s3:delimiter", "s3:max-keys":
 		return action == "s3:ListBucket" || action == "s3:ListBucketVersions"
 	case "s3:x-amz-acl":
-		return action == "s3:PutObject" || strings.HasPrefix(action, "s3:Put") && strings.HasSuffix(action, "Acl")
+		return action == "s3:PutObject" || (strings.HasPrefix(action, "s3:Put") && strings.HasSuffix(action, "Acl"))
 	case "s3:versionid":
 		return strings.Contains(action, "ObjectVersion")
 	}

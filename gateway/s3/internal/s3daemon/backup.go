@@ -95,7 +95,8 @@ func (b *backup) progress(checked int) {
 func (b *backup) count(ctx context.Context, e *bucket.Entry, err error) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.visited++; err != nil && ctx.Err() == nil {
+	b.visited++
+	if err != nil && ctx.Err() == nil {
 		b.failed++
 		fmt.Fprintf(b.stderr, "%v: %v\n", e, err)
 	}

@@ -26,7 +26,7 @@ func checkCommand() *cobra.Command {
 		Args:    daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			u, err := url.Parse(endpoint)
-			if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+			if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
 				return daemon.Usage(fmt.Errorf("--endpoint %q: expected a URL, such as http://127.0.0.1:9000", endpoint))
 			}
 			for deadline := time.Now().Add(wait); ; {

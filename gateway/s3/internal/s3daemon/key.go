@@ -94,7 +94,7 @@ func keyAddCommand() *cobra.Command {
 				if err := checkEntity(ctx, cl, name, c.pool); err != nil {
 					return err
 				}
-			} else if strings.HasPrefix(name, "client.") || existing != "" && existing != name {
+			} else if strings.HasPrefix(name, "client.") || (existing != "" && existing != name) {
 				return daemon.Usage(errors.New("--user: a user's name is also its access key, " +
 					"and cannot start with \"client.\""))
 			} else {

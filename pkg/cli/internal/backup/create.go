@@ -232,7 +232,8 @@ func (d *Directory) export(ctx context.Context, g *Generation, s *source) error 
 	return g.add(s.Archive(), s.buckets, func(w io.Writer) error {
 		w = io.MultiWriter(w, counter(d.Report.Step("exporting pool "+s.Name, -1)))
 		res, err := s.from.Export(ctx, w, client.ArchiveOptions{Done: reportFailures(d.Report)})
-		if s.Objects, s.Bytes = res.Objects, res.Bytes; errors.Is(err, client.ErrIncomplete) {
+		s.Objects, s.Bytes = res.Objects, res.Bytes
+		if errors.Is(err, client.ErrIncomplete) {
 			err = fmt.Errorf("%w; repair or remove them, or save the others with zeph pool export", err)
 		}
 		return err

@@ -162,13 +162,14 @@ func (g *Generation) save() error { return durable.WriteFile(g.file(manifestFile
 
 // Partial reports whether the generation is still being written, or is being removed.
 func (g *Generation) Partial() bool {
-	return strings.HasSuffix(g.Path, partialSuffix) || g.Manifest != nil && g.Finished.IsZero()
+	return strings.HasSuffix(g.Path, partialSuffix) || (g.Manifest != nil && g.Finished.IsZero())
 }
 
 func open(path string) *Generation {
 	g := &Generation{Path: filepath.Clean(path)}
 	text, err := os.ReadFile(g.file(manifestFile))
-	if g.Err = err; err == nil {
+	g.Err = err
+	if err == nil {
 		if g.Manifest, err = parseManifest(text); err != nil {
 			g.Err = fmt.Errorf("%s: %w", g.file(manifestFile), err)
 		}
@@ -185,7 +186,7 @@ func List(dir string) ([]*Generation, error) {
 	if err != nil {
 		return nil, err
 	}
-	if g := open(dir); !errors.Is(g.Err, fs.ErrNotExist) || generationName.MatchString(filepath.Base(dir)) && find(entries, isArchive) != nil {
+	if g := open(dir); !errors.Is(g.Err, fs.ErrNotExist) || (generationName.MatchString(filepath.Base(dir)) && find(entries, isArchive) != nil) {
 		return []*Generation{g}, nil
 	}
 	var good, bad []*Generation

@@ -17,7 +17,8 @@ func lockFile(path string) (io.Closer, error) {
 	if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
 		return f, nil
 	}
-	if f.Close(); err == syscall.EWOULDBLOCK {
+	f.Close()
+	if err == syscall.EWOULDBLOCK {
 		err = errLocked
 	}
 	return nil, err

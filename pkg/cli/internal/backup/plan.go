@@ -68,7 +68,8 @@ func (r *restore) selectPools() error {
 		if slices.ContainsFunc(r.targets, func(o *target) bool { return o.to == t.to }) {
 			return fmt.Errorf("two pools would be named %s; restore all pools into a new cluster", t.to)
 		}
-		if r.targets = append(r.targets, t); p.S3 != nil {
+		r.targets = append(r.targets, t)
+		if p.S3 != nil {
 			r.services = append(r.services, t)
 		}
 	}
@@ -80,7 +81,7 @@ func (r *restore) selectPools() error {
 
 // withData returns p and its data pools, or nothing if p is nil.
 func (m *Manifest) withData(p *Pool) []*Pool {
-	return slices.DeleteFunc(slices.Clone(m.Pools), func(q *Pool) bool { return p == nil || q != p && !p.hasData(q) })
+	return slices.DeleteFunc(slices.Clone(m.Pools), func(q *Pool) bool { return p == nil || (q != p && !p.hasData(q)) })
 }
 
 // hasData reports whether q is a data pool of p's buckets.
@@ -159,7 +160,8 @@ func (r *restore) inspect(ctx context.Context, t *target, now status.Pool) (err 
 		return fmt.Errorf("pool %s holds an unfinished restore of the generation with the id %s; finish that, or remove the pool",
 			t.to, strings.TrimPrefix(now.Application, markRunning))
 	case len(t.service) == 0:
-		if t.state = complete; !r.hasAll(ctx, t) {
+		t.state = complete
+		if !r.hasAll(ctx, t) {
 			return cmp.Or(ctx.Err(), fmt.Errorf("%w; --pool %s alone adds the objects that are missing", occupied, t.Name))
 		}
 	case t.service[0].state == absent && t.S3 == nil:
@@ -253,7 +255,7 @@ func (r *restore) planCredentials(ctx context.Context, l *layout) (err error) {
 	}
 	r.Credentials = false
 	hasAll := !slices.ContainsFunc(r.users, func(e status.AuthEntity) bool { return !isInitial(e.Entity) && !hasUser(now, e) }) &&
-		!slices.ContainsFunc(r.targets, func(t *target) bool { return t.state == absent || t.state == empty && t.Objects > 0 })
+		!slices.ContainsFunc(r.targets, func(t *target) bool { return t.state == absent || (t.state == empty && t.Objects > 0) })
 	for _, s := range r.services {
 		hasAll = hasAll && r.runGateway(ctx, nil, "load-access-keys", r.g.file(s.stem()), "--pool="+s.to, "--check") == nil
 	}

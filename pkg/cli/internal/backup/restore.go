@@ -98,7 +98,8 @@ func (r *restore) createPools(ctx context.Context) (err error) {
 func (r *restore) importPools(ctx context.Context) error {
 	for _, t := range r.targets {
 		result := &PoolResult{Pool: t.to, Source: t.Name}
-		if r.result.Pools = append(r.result.Pools, result); t.state == complete {
+		r.result.Pools = append(r.result.Pools, result)
+		if t.state == complete {
 			if result.NotCompared = len(t.service) > 0; !result.NotCompared {
 				result.Present = t.Objects
 			}
@@ -157,7 +158,8 @@ func (r *restore) loadBuckets(ctx context.Context) error {
 				return fmt.Errorf("the manifest has no data pool %s", label)
 			}
 			shared := len(t.service) > 1
-			if exclusive = exclusive && !shared; !shared || !slices.Contains(s.S3.Borrowed, label) {
+			exclusive = exclusive && !shared
+			if !shared || !slices.Contains(s.S3.Borrowed, label) {
 				args = append(args, "--bind="+t.to+"/"+label)
 			}
 		}
@@ -170,7 +172,7 @@ func (r *restore) loadBuckets(ctx context.Context) error {
 		if err == nil && len(r.losses) == 0 {
 			err = r.recordRestored(ctx, s)
 		}
-		if err != nil && len(r.losses) == 0 || ctx.Err() != nil { // the generation is intact, so another attempt can succeed
+		if (err != nil && len(r.losses) == 0) || ctx.Err() != nil { // the generation is intact, so another attempt can succeed
 			return fmt.Errorf("pool %s: %w", s.to, cmp.Or(err, ctx.Err()))
 		} else if err != nil {
 			r.losses = append(r.losses, fmt.Errorf("pool %s: %w", s.to, err))

@@ -102,7 +102,8 @@ func verifyCommand(a *app.App) *cobra.Command {
 				if cmd.Context().Err() != nil {
 					return err
 				}
-				if s.State = "verified"; err != nil {
+				s.State = "verified"
+				if err != nil {
 					s.State, s.Error, errs = "corrupt", err.Error(), append(errs, err)
 				}
 				out.Generations = append(out.Generations, s)
@@ -134,7 +135,8 @@ func restoreCommand(a *app.App) *cobra.Command {
 				a.CleansUp.Store(true)
 				report.Note("restoring from %s, written at %s", g.Path, render.Stamp(g.Started))
 				result, err := c.Restore(cmd.Context(), g, opt)
-				if report.end(); result == nil {
+				report.end()
+				if result == nil {
 					return err
 				}
 				return errors.Join(a.Print(restored{result}), err)

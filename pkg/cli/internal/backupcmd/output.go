@@ -37,7 +37,8 @@ func (r *reporter) Step(label string, total int64) func(int) {
 	r.Note("%s", label)
 	logged := bar.Begun
 	return func(n int) {
-		if bar.Add(n); time.Since(logged) >= logEvery {
+		bar.Add(n)
+		if time.Since(logged) >= logEvery {
 			logged = time.Now()
 			done := render.Size(uint64(bar.Done.Load()))
 			if total > 0 {

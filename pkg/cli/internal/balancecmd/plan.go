@@ -148,7 +148,7 @@ func (f *planFlags) skipped(s *snapshot) ([]osdmap.PoolID, error) {
 	only, err1 := findPools(m, "--pool", f.pools)
 	skip, err2 := findPools(m, "--skip-pool", f.skipPools)
 	for p := range m.Pools() {
-		if len(only) > 0 && !slices.Contains(only, p.ID) || slices.Contains(s.unknown, p.Name) {
+		if (len(only) > 0 && !slices.Contains(only, p.ID)) || slices.Contains(s.unknown, p.Name) {
 			skip = append(skip, p.ID)
 		}
 	}

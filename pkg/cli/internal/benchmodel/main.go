@@ -33,13 +33,15 @@ var (
 
 func main() {
 	log.SetFlags(0)
-	if flag.Parse(); flag.NArg() > 0 || *seeds == 0 || *labOnly && *dir == "" {
+	flag.Parse()
+	if flag.NArg() > 0 || *seeds == 0 || (*labOnly && *dir == "") {
 		flag.Usage()
 		os.Exit(2)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx)
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		log.Fatal("bench-model: ", err)
 	}
 }
@@ -172,7 +174,8 @@ func conclusion(rows []*row) string {
 	count := func(what string, ratios []float64, limit float64) string {
 		near, worst := 0, 1.0
 		for _, r := range ratios {
-			if worst = max(worst, r, 1/r); max(r, 1/r) <= limit {
+			worst = max(worst, r, 1/r)
+			if max(r, 1/r) <= limit {
 				near++
 			}
 		}

@@ -79,7 +79,8 @@ func (q *question) tallies(m method, budget int) (all []*tally) {
 	}}
 	if m == automatic && bound >= common {
 		pilot := plain // its samples are dropped, because they decide whether they would be used
-		if pilot.run(q.history, budget/10); pilot.sum >= common*pilot.n {
+		pilot.run(q.history, budget/10)
+		if pilot.sum >= common*pilot.n {
 			m = alwaysPlain
 		}
 	}

@@ -57,7 +57,8 @@ func (h *history) advance(t float64) {
 		h.isFailed[f.unit] = f.until > t
 		return f.until <= t
 	})
-	if h.work += eventWork + before; len(h.failures) == before {
+	h.work += eventWork + before
+	if len(h.failures) == before {
 		return
 	}
 	h.work += len(h.down)

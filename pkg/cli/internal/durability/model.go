@@ -139,7 +139,8 @@ func (m *model) addUnits(kind Cause, r *Risks, members [][]int32, repairs []repa
 		}
 		inPool := 0
 		for _, osd := range osds {
-			if m.unitOf[kind][osd] = int32(len(m.units)); m.pool.Domain[osd] >= 0 {
+			m.unitOf[kind][osd] = int32(len(m.units))
+			if m.pool.Domain[osd] >= 0 {
 				inPool++
 			}
 		}

@@ -50,7 +50,8 @@ func (h *history) outstanding(hits []hit, shards int, pgs float64) []hit {
 		if i+1 < len(hits) {
 			until = hits[i+1].at
 		}
-		if open = append(open, latest); until == latest.at {
+		open = append(open, latest)
+		if until == latest.at {
 			continue
 		}
 		if up := shards - shardsOf(open); up >= h.pool.K {
@@ -76,11 +77,11 @@ func (h *history) isCasualty(hits []hit, shards int, pgs float64, critical bool)
 	for _, x := range h.outstanding(hits, shards, pgs) {
 		// A shard that is only away cannot serve clients, and is of no use for what they have written since. It still
 		// has the old data, though, which is what bad sectors threaten.
-		if !h.units[x.unit].kind.isTemporary() || h.needsUp || x.stale && !critical {
+		if !h.units[x.unit].kind.isTemporary() || h.needsUp || (x.stale && !critical) {
 			left -= x.shards
 		}
 	}
-	return left < h.keep || critical && left == h.keep
+	return left < h.keep || (critical && left == h.keep)
 }
 
 // queue describes the PGs that are rebuilt no later than a group, because they have no more shards to spare.
@@ -96,7 +97,8 @@ func (h *history) queueOf(open []hit, shards int, pgs float64) queue {
 	q, missing := queue{history: h, pgs: pgs, overlap: 1}, 0
 	for _, x := range open {
 		for range x.shards {
-			if q.overlap *= h.sizeOf(x.unit); missing > 0 { // each shard rules out a failure domain for the next
+			q.overlap *= h.sizeOf(x.unit)
+			if missing > 0 { // each shard rules out a failure domain for the next
 				q.overlap *= float64(h.pool.Size-missing) / (1 - float64(missing)/h.domainCount)
 			}
 			missing++
@@ -141,7 +143,8 @@ func (h *history) longestGaps(hits []hit, shards int, pgs float64) []float64 {
 		}
 		for _, x := range open {
 			u := &h.units[x.unit]
-			if gaps[i] = min(gaps[i], u.window); canRebuild {
+			gaps[i] = min(gaps[i], u.window)
+			if canRebuild {
 				gaps[i] = min(gaps[i], u.repair.wait+q.time(x.unit, 1))
 			}
 		}
@@ -177,7 +180,8 @@ func (h *history) schedule(g *group, shards int, p *pattern, units []int32, hori
 		at := 0.0
 		for i, gap := range slices.Backward(h.longestGaps(hits, shards, g.pgs)) {
 			at -= gap * h.rand.Float64()
-			if hits[i].at = at; -at > window(hits[i]) {
+			hits[i].at = at
+			if -at > window(hits[i]) {
 				return nil, 0
 			}
 		}
@@ -203,7 +207,7 @@ func (h *history) schedule(g *group, shards int, p *pattern, units []int32, hori
 // shardsOn returns how many of the OSDs one of a pattern's units takes down.
 func (h *history) shardsOn(u int32, osds []int32, p *pattern) (n int) {
 	for _, osd := range osds {
-		if u == h.power && slices.Contains(p.hit, h.OSDs[osd].Host) || u != h.power && h.unitOf[h.units[u].kind][osd] == u {
+		if (u == h.power && slices.Contains(p.hit, h.OSDs[osd].Host)) || (u != h.power && h.unitOf[h.units[u].kind][osd] == u) {
 			n++
 		}
 	}

@@ -41,7 +41,8 @@ type pattern struct {
 // prepare lists the choices of a group, and returns the total weight of its patterns: their expected number.
 func (p *patterns) prepare(s *stratum, g *group) float64 {
 	osds := g.osds[:s.shards(g)]
-	if p.needed = len(osds) - p.keep + 1; s.sector {
+	p.needed = len(osds) - p.keep + 1
+	if s.sector {
 		p.needed--
 	}
 	if p.needed < 1 {
@@ -146,7 +147,8 @@ func (p *patterns) outcomes(i int, at progress) (next [3]progress, weight [3]flo
 	}
 	for o := range weight {
 		if i+1 == p.leading {
-			if next[o].hosts = 0; next[o].shards == 0 {
+			next[o].hosts = 0
+			if next[o].shards == 0 {
 				weight[o] = 0
 			}
 		}
@@ -203,7 +205,8 @@ func (p *patterns) pick() (picked pattern) {
 		for w[o] == 0 && o > skipped { // after a rounding error
 			o--
 		}
-		switch at = next[o]; {
+		at = next[o]
+		switch {
 		case c.host != none && o == taken:
 			picked.hit = append(picked.hit, c.host)
 		case c.host != none:

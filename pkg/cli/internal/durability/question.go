@@ -248,7 +248,8 @@ func (q *question) randomMoment() {
 func (q *question) plain() (lost bool, cause Cause) {
 	q.advance(math.Inf(1))
 	if q.span != wholeYear {
-		if q.randomMoment(); q.span == afterOutage {
+		q.randomMoment()
+		if q.span == afterOutage {
 			q.begin(q.power, 0)
 			q.strike(q.power, &pattern{})
 		}

@@ -113,14 +113,15 @@ func (b *rebuilder) repairs(ctx context.Context, units [][]int32) ([][]repair, e
 		}
 		wanted := b.cost < remapBudget
 		for pool := range all {
-			wanted = wanted || len(known[pool]) < leastRebuilds && b.holds(pool, units[u])
+			wanted = wanted || (len(known[pool]) < leastRebuilds && b.holds(pool, units[u]))
 		}
 		if !wanted {
 			skipped = append(skipped, u)
 			continue
 		}
 		for pool, r := range b.rebuild(units[u], false) {
-			if all[pool][u] = r; b.holds(pool, units[u]) {
+			all[pool][u] = r
+			if b.holds(pool, units[u]) {
 				known[pool] = append(known[pool], u)
 			}
 		}
@@ -207,7 +208,8 @@ func (b *rebuilder) rebuild(out []int32, backlog bool) []repair {
 		r, slowest := &repairs[pool], now
 		r.wait, r.transfer, r.window, r.overflow, r.held = wait, first+fixed, wait+first+fixed, overflow, held && !r.stuck
 		if r.stuck {
-			if r.transfer = max(first, second); replace+second > r.window {
+			r.transfer = max(first, second)
+			if replace+second > r.window {
 				r.wait, r.window, slowest = replace, replace+second, later
 			}
 		}
@@ -277,7 +279,8 @@ func (b *rebuilder) spread(pool int, osds []int32, n int, failed map[int32]bool)
 	domain, eligible := b.Pools[pool].Domain, b.eligible[pool]
 	osds = slices.Clone(osds)
 	for try, at := 0, 0; len(eligible) > 0 && len(osds) < n && try < randomTries+len(eligible); try++ {
-		if at++; try < randomTries {
+		at++
+		if try < randomTries {
 			at = b.rand.IntN(len(eligible))
 		}
 		osd := eligible[at%len(eligible)]

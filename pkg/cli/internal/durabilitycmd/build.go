@@ -302,7 +302,8 @@ func (b *poolBuilder) placeByOther() error {
 			shared++
 		}
 	}
-	if b.row.Usable = b.usable(share); shared > 0 {
+	b.row.Usable = b.usable(share)
+	if shared > 0 {
 		b.row.note("%d PGs have two shards in one failure domain.", shared)
 	}
 	return nil

@@ -173,7 +173,8 @@ func duration(to *time.Duration) pflag.Value {
 func disk(to *hardware.Disk) pflag.Value {
 	return value[hardware.Disk]{to, func(text string) (hardware.Disk, error) {
 		d, err := hardware.Preset(text)
-		if d.Preset = text; err != nil && d.Read.UnmarshalText([]byte(text)) != nil {
+		d.Preset = text
+		if err != nil && d.Read.UnmarshalText([]byte(text)) != nil {
 			return d, errors.New("expected hdd, ssd, nvme, or a rate such as 150MB/s")
 		} else if err != nil {
 			d.Write = d.Read
@@ -314,7 +315,8 @@ func (f *flags) assumptions(s *source, c *durability.Cluster) (all []assumption,
 		if text == "" {
 			text = unset
 		}
-		if warn(name, void); void == "" {
+		warn(name, void)
+		if void == "" {
 			all = append(all, assumption{"--" + name, text, fmt.Sprintf(meaning, args...)})
 		}
 	}

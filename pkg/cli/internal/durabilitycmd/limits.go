@@ -45,7 +45,7 @@ func (s *source) recovery() durability.Recovery {
 	case s.load == saturatingLoad:
 		// Recovery gets about half of the hardware while it runs beside the clients.
 		r.Yielded = 1 - float64(sched.Round-profile.Longest+overrun)/float64(sched.Round)/2
-	case r.Bytes > 0 && r.Bytes < lowRecoveryBytes || r.Objects > 0 && r.Objects < lowRecoveryOps:
+	case (r.Bytes > 0 && r.Bytes < lowRecoveryBytes) || (r.Objects > 0 && r.Objects < lowRecoveryOps):
 		r.Bytes, r.Objects = r.Bytes*idleFactor, r.Objects*idleFactor
 	default:
 		r.Bytes, r.Objects = 0, 0

@@ -75,7 +75,8 @@ func (r *run) writeReport(ctx context.Context) error {
 			write(filepath.Join("figures", f.name+"."+format), image, failure)
 		}
 	}
-	if r.progress(""); err == nil {
+	r.progress("")
+	if err == nil {
 		fmt.Fprintf(r.a.Stderr, "wrote %s\n", filepath.Join(r.out, "report.html"))
 	}
 	return err

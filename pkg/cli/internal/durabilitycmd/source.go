@@ -53,7 +53,8 @@ type source struct {
 
 // read returns the real cluster, from files or from its monitors.
 func (f *flags) read(a *app.App, cmd *cobra.Command) (s *source, err error) {
-	if s = (&source{flags: f}); f.maps.Given(cmd) {
+	s = (&source{flags: f})
+	if f.maps.Given(cmd) {
 		err = s.readFiles(a, cmd)
 	} else {
 		err = mapinput.WithMapSource(a, cmd, func(ctx context.Context, c app.Commander) error { return s.readCluster(ctx, a, c) })
@@ -69,7 +70,8 @@ func (f *flags) read(a *app.App, cmd *cobra.Command) (s *source, err error) {
 func (f *flags) sources(cmd *cobra.Command, actual *source) (all []*source, err error) {
 	schemes := f.pools
 	if actual == nil {
-		if f.diskSize = cmp.Or(f.diskSize, defaultDiskSize); len(schemes) == 0 {
+		f.diskSize = cmp.Or(f.diskSize, defaultDiskSize)
+		if len(schemes) == 0 {
 			schemes = []string{"3"}
 		}
 	} else if schemes, all, err = actual.selectPools(cmd); err != nil {
@@ -134,7 +136,7 @@ func parsePool(name string) (osdmap.Pool, error) {
 	if isErasure {
 		p.Type, p.K, p.Profile, p.Size, p.MinSize = osdmap.Erasure, uint32(k), "generated", uint32(k+m), uint32(min(k+1, k+m-1))
 	}
-	if err != nil || k < 1 || p.Size > osdmap.MaxShards || isErasure && (errParity != nil || k < osdmap.MinDataShards || m < 1) {
+	if err != nil || k < 1 || p.Size > osdmap.MaxShards || (isErasure && (errParity != nil || k < osdmap.MinDataShards || m < 1)) {
 		return p, fmt.Errorf("expected a number of replicas such as 3, or K+M such as 4+2 with K ≥ 2 and M ≥ 1; at most %d shards", osdmap.MaxShards)
 	}
 	return p, nil
@@ -293,7 +295,7 @@ func (s *source) finish() (err error) {
 	s.assumed = make(map[osdmap.PoolID]float64)
 	var unknown []string
 	for pool := range s.m.Pools() {
-		if s.sizes.Of != nil && !slices.Contains(s.sizes.Unknown, pool.Name) && !s.Changed("fill") || s.skipped[pool.ID] != nil {
+		if (s.sizes.Of != nil && !slices.Contains(s.sizes.Unknown, pool.Name) && !s.Changed("fill")) || s.skipped[pool.ID] != nil {
 			continue
 		}
 		s.assumed[pool.ID], unknown = 0, append(unknown, render.OneLine(pool.Name))

@@ -95,7 +95,8 @@ func (n *node) with(name string, path []string, value *node) (*node, error) {
 		return nil, fmt.Errorf("the scenario has no list %s", name)
 	case isIndex:
 		i, _ = strconv.Atoi(strings.Trim(path[0], "[]")) // keyPattern has checked it
-		if inner = name + path[0]; i >= len(n.values) {
+		inner = name + path[0]
+		if i >= len(n.values) {
 			return nil, fmt.Errorf("the scenario has no %s: the list has %d items, counted from 0", inner, len(n.values))
 		}
 	case n.kind == list:
@@ -153,7 +154,8 @@ func (n *node) String() string {
 	}
 	var items []string
 	for i, v := range n.values {
-		if items = append(items, v.String()); n.kind == mapping {
+		items = append(items, v.String())
+		if n.kind == mapping {
 			items[i] = quoted(n.keys[i]) + ": " + items[i]
 		}
 	}

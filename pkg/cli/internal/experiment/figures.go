@@ -78,7 +78,7 @@ func (s *Summary) figures() (all []figure) {
 // of its first point.
 func (s *Study) facetLabels(facet, series int) (labels []string) {
 	for i, value := range s.values(facet) {
-		if i > 1 || i == 1 && series == 1 {
+		if i > 1 || (i == 1 && series == 1) {
 			labels = append(labels, s.Vary[i].Key+" = "+value)
 		}
 	}

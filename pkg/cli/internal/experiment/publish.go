@@ -24,7 +24,7 @@ func (d *Dir) Publish() (*Summary, error) {
 			return nil, err
 		}
 		s, err := d.summarize()
-		if err != nil || published != nil && published.Finished == s.Finished && published.Runs == s.Runs {
+		if err != nil || (published != nil && published.Finished == s.Finished && published.Runs == s.Runs) {
 			return s, err
 		}
 		if err := d.write(s); err != nil {
@@ -84,7 +84,8 @@ func (s *Summary) csv() []byte {
 			row := append(s.values(i), strconv.FormatUint(r.seed, 10), r.Verdict)
 			var bounds []string
 			for _, c := range r.cells() {
-				if row = append(row, c.Value); c.AtLeast {
+				row = append(row, c.Value)
+				if c.AtLeast {
 					bounds = append(bounds, c.Name)
 				}
 			}

@@ -68,7 +68,8 @@ func (d *Dir) summarize() (*Summary, error) {
 		if err != nil {
 			return nil, err
 		}
-		if s.Runs++; result == nil {
+		s.Runs++
+		if result == nil {
 			continue
 		}
 		s.Finished++
@@ -189,7 +190,7 @@ func (q quantity) at(p *Point) report.Estimate {
 func (s *Study) shortKey(i int) string {
 	last := func(v Vary) string { return v.Key[strings.LastIndexByte(v.Key, '.')+1:] }
 	for j, other := range s.Vary {
-		if j != i && last(other) == last(s.Vary[i]) || strings.Contains(s.Vary[i].Key, "[") {
+		if (j != i && last(other) == last(s.Vary[i])) || strings.Contains(s.Vary[i].Key, "[") {
 			return s.Vary[i].Key
 		}
 	}

@@ -43,7 +43,7 @@ func bucketName(m *crush.Map, kind, name string) string {
 	prefixed := kind + "_" + name
 	_, hasPrefixed := m.ItemNamed(prefixed)
 	id, taken := m.ItemNamed(name)
-	if hasPrefixed || osdName.MatchString(name) || taken && kindOf(m, id) != kind {
+	if hasPrefixed || osdName.MatchString(name) || (taken && kindOf(m, id) != kind) {
 		return prefixed
 	}
 	return name
@@ -78,7 +78,7 @@ func renameHost(m *crush.Map, osd crush.ItemID, name string, alone bool) *crush.
 	old := above(m, osd, "host")
 	host, ok := m.ItemNamed(old)
 	other, taken := m.ItemNamed(name)
-	if !ok || old == name || len(m.DevicesBelow(host)) > 1 || taken && !alone {
+	if !ok || old == name || len(m.DevicesBelow(host)) > 1 || (taken && !alone) {
 		return nil
 	}
 	next := m.Clone()

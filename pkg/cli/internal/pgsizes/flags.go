@@ -100,7 +100,7 @@ func combine(m *osdmap.Map, byPG map[osdmap.PGID]uint64, byPool, shards map[osdm
 		if !pool.ShardsByPosition() {
 			shards[pool.ID] = uint64(pool.ReadsNeed())
 		}
-		if !dumped && !given || shards[pool.ID] == 0 {
+		if (!dumped && !given) || shards[pool.ID] == 0 {
 			unknown = append(unknown, pool.Name)
 		}
 	}

@@ -48,7 +48,7 @@ func (e Estimate) String() string {
 		return "-"
 	case e.AtLeast:
 		return "≥ " + Number(e.Mean)
-	case e.N == 1 || e.Mean == 0 && e.Margin == 0:
+	case e.N == 1 || (e.Mean == 0 && e.Margin == 0):
 		return Number(e.Mean)
 	}
 	digits := decimals(max(math.Abs(e.Mean), e.Margin))

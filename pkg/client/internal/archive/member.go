@@ -107,7 +107,8 @@ func (s *source) peekMember() (m member) {
 	end, comment, large := block, "", ""
 	for !intact || uint64(end-block) < paxSize {
 		key, value, n := s.peekPAX(end)
-		if end += n; n == 0 {
+		end += n
+		if n == 0 {
 			break
 		}
 		switch text, isEcho := strings.CutPrefix(value, echoFormat); {
@@ -137,13 +138,13 @@ func (s *source) peekMember() (m member) {
 	}
 	if sized && size == 0 { // the size may be too large for a ustar header, or the PAX record that says so may be lost
 		size, _ = strconv.ParseUint(large, 10, 64)
-		sized = m.record != nil || large == "" && comment != ""
+		sized = m.record != nil || (large == "" && comment != "")
 	}
 	switch {
 	case len(second) < block:
 		m.err = io.ErrUnexpectedEOF
 		return m
-	case !intact || !sized && m.err == nil:
+	case !intact || (!sized && m.err == nil):
 		m.err = errHeader
 	case m.err != nil:
 	// The holes of a sparse member take time but no input, so only objects of a limited size may have them.

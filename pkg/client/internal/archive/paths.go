@@ -29,14 +29,15 @@ const (
 func (p *paths) of(namespace, name string) string {
 	root := "objects/"
 	if namespace != "" {
-		if root = "namespaces/" + namespace + "/"; !isElement(namespace) {
+		root = "namespaces/" + namespace + "/"
+		if !isElement(namespace) {
 			return "escaped/" + escape(namespace, name)
 		}
 	}
 	path, end := root+name, len(root)
 	var dirs []string // each ends in a slash, which tells it from a file
 	for element := range strings.SplitSeq(name, "/") {
-		if end += len(element); !isElement(element) || end < len(path) && p.probe(path[:end], false) {
+		if end += len(element); !isElement(element) || (end < len(path) && p.probe(path[:end], false)) {
 			return "escaped/" + escape(namespace, name)
 		}
 		if end++; end < len(path) {

@@ -99,7 +99,8 @@ func NewReader(in io.Reader) (*Reader, error) {
 		}
 		return r, nil
 	case err == nil:
-		if r.peeked = true; !r.skipped {
+		r.peeked = true
+		if !r.skipped {
 			r.queued = append(r.queued, &Lost{Err: fmt.Errorf("%w: it does not start with archive.json", ErrCorrupt)})
 		}
 		return r, nil
@@ -134,7 +135,8 @@ func (r *Reader) Next() (*Object, error) {
 		}
 		if err == nil && (r.current.Kind != kindObject || r.current.OmapSum == "") { // the omap's object is lost
 			omap.Close()
-			if r.peeked = true; r.skipped {
+			r.peeked = true
+			if r.skipped {
 				return r.Next()
 			}
 			return nil, fmt.Errorf("%w: the omap before byte %d has no object", ErrCorrupt, r.in.offset)
@@ -159,7 +161,8 @@ func (r *Reader) Next() (*Object, error) {
 			err = &Lost{o.Namespace, o.Name, omapErr}
 		}
 	}
-	if omap.Close(); err != nil {
+	omap.Close()
+	if err != nil {
 		return nil, err
 	}
 	switch note := r.current; note.Kind {
@@ -225,7 +228,8 @@ func (r *Reader) mismatch() error {
 		r.objects--
 		return ErrRetracted
 	}
-	if r.peeked = true; err != nil {
+	r.peeked = true
+	if err != nil {
 		r.queued = append(r.queued, err)
 	}
 	return &Lost{o.Namespace, o.Name, fmt.Errorf("%w: the data does not match its checksum", ErrCorrupt)}
@@ -233,7 +237,8 @@ func (r *Reader) mismatch() error {
 
 // nextMember makes the next member the current one. If that reveals losses, it first returns them, one at a time.
 func (r *Reader) nextMember() error {
-	if r.ended = nil; !r.peeked {
+	r.ended = nil
+	if !r.peeked {
 		if err := r.advance(); err != nil {
 			r.queued = append(r.queued, err)
 		}
@@ -267,7 +272,8 @@ func (r *Reader) advance() (err error) {
 	r.sum.Reset()
 	r.current, r.padding = m.record, len(padding(m.stored))
 	r.stored = io.LimitedReader{R: r.in, N: int64(m.stored)}
-	if r.content = &r.stored; m.sparse {
+	r.content = &r.stored
+	if m.sparse {
 		r.content = expand(&r.stored, m.Size, r.framing)
 	}
 	return nil

@@ -65,7 +65,8 @@ func (r *Reader) noteNumber(m *member) {
 		}
 		r.unnamed, r.skipped = append(r.unnamed, span{r.number, m.stamp.number, r.gap}), true
 	}
-	if r.number, r.last, r.gap = m.stamp.number, m.stamp, nil; m.Kind == kindObject {
+	r.number, r.last, r.gap = m.stamp.number, m.stamp, nil
+	if m.Kind == kindObject {
 		r.number++
 	}
 	for i := range m.echo.names {
@@ -198,7 +199,7 @@ func (r *Reader) markNested(from int64) error {
 	if own.begins && len(others) == 0 && from == 0 && found == total {
 		return errForeign
 	}
-	if !own.begins && (found < total || found == total && len(others) == 0 && r.lostNoObject(own)) {
+	if !own.begins && (found < total || (found == total && len(others) == 0 && r.lostNoObject(own))) {
 		return nil
 	}
 	for i := range others {

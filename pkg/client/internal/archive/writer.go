@@ -141,12 +141,14 @@ func (w *Writer) begin(path string, r *record, modified uint64, sparse []Extent)
 	pad := padding(w.size)
 	w.next.offset += int64(w.size) + int64(len(pad))
 	w.headers = appendHeaders(append(w.headers[:0], pad...), path, r, modified, sparse, w.next, w.echoFor(r))
-	if w.next.offset += int64(len(w.headers) - len(pad)); r.Kind == kindObject {
+	w.next.offset += int64(len(w.headers) - len(pad))
+	if r.Kind == kindObject {
 		w.next.number++
 	}
 	w.framing.Write(w.headers)
 	w.out.Write(w.headers)
-	if w.size = r.Size; sparse != nil {
+	w.size = r.Size
+	if sparse != nil {
 		w.size = 0
 		for _, e := range sparse {
 			w.size += uint64(e.End - e.Start)

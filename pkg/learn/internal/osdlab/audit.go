@@ -32,7 +32,8 @@ func audit(ctx context.Context, o Options) (*Result, error) {
 		return nil, err
 	}
 	lives := r.lives
-	if r.audited, r.lives = false, nil; r.IsCostly() {
+	r.audited, r.lives = false, nil
+	if r.IsCostly() {
 		return r, nil
 	}
 	defer o.withDirectories()()
@@ -42,7 +43,8 @@ func audit(ctx context.Context, o Options) (*Result, error) {
 			return nil, err
 		}
 		f := l.repeat(p)
-		if p.stop(); f != nil {
+		p.stop()
+		if f != nil {
 			return &Result{Options: r.Options, Failure: f}, ctx.Err()
 		}
 	}

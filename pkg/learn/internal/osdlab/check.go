@@ -86,7 +86,8 @@ func Check(ctx context.Context, s Suite) (*Report, error) {
 		}
 		confirmed[r.Failure.Kind] = true
 		r.launch, r.pace, r.quiet = s.launch, exact, false
-		if g.Failed = append(g.Failed, r); r.IsCostly() {
+		g.Failed = append(g.Failed, r)
+		if r.IsCostly() {
 			report.Aborted = r
 			break
 		}
@@ -148,13 +149,16 @@ func (s *Suite) runAll(ctx context.Context, o Options, seeds []uint64) ([]*Resul
 					r, err = Run(ctx, o)
 				}
 				mu.Lock()
-				if firstErr = cmp.Or(firstErr, err); err != nil {
+				firstErr = cmp.Or(firstErr, err)
+				if err != nil {
 					return
 				}
-				if results[i] = r; r.IsCostly() && !r.skipped {
+				results[i] = r
+				if r.IsCostly() && !r.skipped {
 					end = min(end, i+1)
 				}
-				if done++; s.Progress != nil {
+				done++
+				if s.Progress != nil {
 					s.Progress(done, len(seeds))
 				}
 			}

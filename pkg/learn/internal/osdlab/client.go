@@ -104,7 +104,8 @@ func (c *client) complete(k *call, by server, result string) {
 	if op.Kind != history.Read {
 		return
 	}
-	if op.Value = result; result == "" {
+	op.Value = result
+	if result == "" {
 		op.Outcome = history.Missing
 	}
 	// Only a read can make a history wrong, so checking after each one stops the run at the culprit.

@@ -28,7 +28,7 @@ func (a agenda) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
 func (a *agenda) Push(x any)   { *a = append(*a, x.(*action)) }
 
 func (a agenda) Less(i, j int) bool {
-	return a[i].at < a[j].at || a[i].at == a[j].at && a[i].number < a[j].number
+	return a[i].at < a[j].at || (a[i].at == a[j].at && a[i].number < a[j].number)
 }
 
 func (a *agenda) Pop() any {

@@ -114,7 +114,8 @@ func (h *host) sendMap() {
 // follow gives the map of an epoch to the process.
 func (h *host) follow(epoch int) {
 	r, w := h.run, mapChange
-	if h.epoch = epoch; epoch == 1 {
+	h.epoch = epoch
+	if epoch == 1 {
 		w = minor // every run starts with it
 	}
 	r.note(w, fmt.Sprint("gets the map of epoch ", epoch), h.name)

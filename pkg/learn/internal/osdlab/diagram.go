@@ -75,7 +75,8 @@ func (r *Result) ShortDiagram() string {
 		} else if i > next {
 			steps = append(steps, sequence.Step{Kind: sequence.Gap, Text: fmt.Sprintf("(%d omitted)", i-next)})
 		}
-		if next = i + 1; i < len(lines) {
+		next = i + 1
+		if i < len(lines) {
 			steps = append(steps, lines[i].step(shortLabel))
 		}
 	}
@@ -103,10 +104,10 @@ func (r *Result) distinctLines() []Line {
 	seen := map[Line]int{}
 	for _, l := range r.Lines {
 		key, most := Line{From: l.From, Node: l.Node, Text: l.Text, Lost: l.Lost, Remark: l.Remark[:min(2, len(l.Remark))]}, 1
-		if !l.Lost && l.weight == clientTraffic || l.weight == printed {
+		if (!l.Lost && l.weight == clientTraffic) || l.weight == printed {
 			most = 2 // a request's first resend may be the one that does harm
 		}
-		if seen[key]++; l.weight == essential || l.weight != minor && seen[key] <= most {
+		if seen[key]++; l.weight == essential || (l.weight != minor && seen[key] <= most) {
 			lines = append(lines, l)
 		}
 	}

@@ -38,7 +38,7 @@ func (h *host) mayCrash() bool {
 // is the worst that could follow each: after a store, the disk has all stores so far, so the process got halfway. After
 // a message, it has only the synced ones, so the process may have promised too much.
 func (h *host) afterEffect(e *effect) {
-	if h.armed == nil || e.Effect != "store" && e.Effect != "send" && e.Effect != "reply" {
+	if h.armed == nil || (e.Effect != "store" && e.Effect != "send" && e.Effect != "reply") {
 		return
 	}
 	if h.fuse--; h.fuse >= 0 || !h.mayCrash() {

@@ -73,7 +73,8 @@ var scripts = sync.OnceValue(func() map[int][]script {
 				if perRun == 1 {
 					at, added = len(added), append(added, script{group: g})
 				}
-				if added[at].trials = append(added[at].trials, t); i == 0 && slices.Contains(auditedGroups, g) {
+				added[at].trials = append(added[at].trials, t)
+				if i == 0 && slices.Contains(auditedGroups, g) {
 					added[at].audited = len(added[at].trials)
 				}
 			}

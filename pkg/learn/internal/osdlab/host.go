@@ -67,7 +67,8 @@ func (h *host) start() {
 	default:
 		r.note(minor, "starts", h.name)
 	}
-	if h.hasRun = true; r.audited {
+	h.hasRun = true
+	if r.audited {
 		h.life = new(life)
 		r.lives = append(r.lives, h.life)
 	}
@@ -129,7 +130,7 @@ func (h *host) execute(e *effect) error {
 	r := h.run
 	switch e.Effect {
 	case "send":
-		if e.To < 0 || e.To >= mostOSDs || e.To >= poolSize && !r.rejoins {
+		if e.To < 0 || e.To >= mostOSDs || (e.To >= poolSize && !r.rejoins) {
 			return fmt.Errorf("there is no osd.%d", e.To)
 		}
 		r.send(&packet{from: h.id, to: e.To, body: e.Message, arrive: func() {
@@ -148,7 +149,8 @@ func (h *host) execute(e *effect) error {
 		h.after(r.timerDelay(h.id, time.Duration(e.MS)*ms), func() { h.handle(&event{kind: "timer", id: e.ID}) })
 	case "store":
 		h.unsynced = append(h.unsynced, e.Set)
-		if h.stores++; !r.quiet {
+		h.stores++
+		if !r.quiet {
 			r.note(minor, "stores "+strings.Join(slices.Sorted(maps.Keys(e.Set)), ", "), h.name)
 		}
 	case "sync":
@@ -172,7 +174,8 @@ func (h *host) sync(id int64) {
 	if h.stalled && upTo > h.lastSynced { // a sync with nothing to write is not affected
 		h.syncsLeft--
 	}
-	if h.lastSynced = upTo; h.stalled && h.syncsLeft < 0 {
+	h.lastSynced = upTo
+	if h.stalled && h.syncsLeft < 0 {
 		h.stalledSyncs = append(h.stalledSyncs, complete)
 	} else {
 		h.after(h.syncTime, complete)
@@ -205,7 +208,8 @@ func (h *host) after(d time.Duration, do func()) {
 func (h *host) persist(n int) {
 	for _, txn := range h.unsynced[:n] {
 		for key, value := range txn {
-			if h.durable[key] = value; string(value) == "null" {
+			h.durable[key] = value
+			if string(value) == "null" {
 				delete(h.durable, key)
 			}
 		}

@@ -42,12 +42,13 @@ type linkFault struct {
 
 // hits counts a packet, and reports whether the fault applies to it.
 func (f *linkFault) hits(p *packet) bool {
-	onLink := f.who.has(p.from) && f.whom.has(p.to) || f.kind == partition && f.who.has(p.to) && f.whom.has(p.from)
+	onLink := (f.who.has(p.from) && f.whom.has(p.to)) || (f.kind == partition && f.who.has(p.to) && f.whom.has(p.from))
 	if !onLink || p.from == p.to || !bytes.Contains(p.body, []byte(f.value)) {
 		return false
 	}
 	f.seen[p.from][p.to]++
-	if f.total++; f.once {
+	f.total++
+	if f.once {
 		return f.total == f.skip+1
 	}
 	return f.seen[p.from][p.to] > f.skip

@@ -109,7 +109,7 @@ func (p *planner) update(client int, object string, patience time.Duration) {
 	case client == c2 && p.overwritten:
 		object = x
 	default:
-		kind, p.overwritten = history.Write, p.overwritten || client == c1 && object == x
+		kind, p.overwritten = history.Write, p.overwritten || (client == c1 && object == x)
 	}
 	p.ask(client, kind, object, patience)
 }
@@ -246,10 +246,10 @@ func (p *planner) play(s stage) {
 		}
 	}
 	p.work(s, patience)
-	if blocked || s.isLong && p.longWait > 0 {
+	if blocked || (s.isLong && p.longWait > 0) {
 		p.hold(s.isLong)
 	}
-	if s.echoes || s.acting != nil && p.oneIn(4) {
+	if s.echoes || (s.acting != nil && p.oneIn(4)) {
 		whom := osds
 		if k := s.obstacle.kind; k == deaf || k == gap || k == starved {
 			whom &^= setOf(s.obstacle.osd)
@@ -267,7 +267,7 @@ func (p *planner) enter(s stage) {
 	if !p.rejoins {
 		s.away = setOf(firstActing...) &^ setOf(s.acting...)
 	}
-	if leaving := s.away &^ p.away & setOf(p.acting...); leaving != 0 && !s.informed && (!p.rejoins && p.oneIn(2) || p.oneIn(8)) {
+	if leaving := s.away &^ p.away & setOf(p.acting...); leaving != 0 && !s.informed && ((!p.rejoins && p.oneIn(2)) || p.oneIn(8)) {
 		p.add(step{kind: crash, who: setOf(pick(p.Rand, leaving.ids()...)), gone: true})
 	}
 	if !s.persists {

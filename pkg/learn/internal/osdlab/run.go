@@ -172,11 +172,13 @@ func (r *run) probe(op history.Operation) {
 	if r.isOver() {
 		return
 	}
-	if r.settle(); !r.awaitReplies() {
+	r.settle()
+	if !r.awaitReplies() {
 		return
 	}
 	start := len(r.Lines)
-	if r.clients[0].begin(op); r.awaitReplies() {
+	r.clients[0].begin(op)
+	if r.awaitReplies() {
 		for i := range r.Lines[start:] {
 			r.Lines[start+i].probe = op.Object
 		}

@@ -47,7 +47,8 @@ func Shrink(ctx context.Context, failed *Result, progress func(done, total int))
 		if err != nil {
 			return nil, err
 		}
-		if r.launch = failed.launch; r.Failure != nil {
+		r.launch = failed.launch
+		if r.Failure != nil {
 			return r, nil
 		}
 	}
@@ -108,7 +109,8 @@ func (s *shrinker) try(steps []int) bool {
 	o := s.options
 	o.Steps = steps
 	r, err := Run(s.ctx, o)
-	if s.err = err; err != nil {
+	s.err = err
+	if err != nil {
 		return false
 	}
 	s.spent += r.cost()

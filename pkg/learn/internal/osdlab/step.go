@@ -95,7 +95,7 @@ type step struct {
 // take takes a step, if it has any effect at this moment.
 func (r *run) take(s *step) {
 	took := true
-	if s.kind == probe || s.kind == remap || s.kind == heal && s.who&osds != 0 {
+	if s.kind == probe || s.kind == remap || (s.kind == heal && s.who&osds != 0) {
 		r.isBlocked = false
 	}
 	switch s.kind {
@@ -123,7 +123,7 @@ func (r *run) take(s *step) {
 	case stall, crash, arm:
 		took = false
 		for _, h := range r.hosts {
-			took = s.who.has(h.id) && h.suffer(s) || took
+			took = (s.who.has(h.id) && h.suffer(s)) || took
 		}
 	case heal:
 		took = r.heal(s.who)

@@ -161,7 +161,8 @@ func (r rules) failovers() (all []trial) {
 			all = append(all, stages(writing(o)).then(id))
 		}
 	}
-	if all = append(all, r.takeovers()...); r.rejoins {
+	all = append(all, r.takeovers()...)
+	if r.rejoins {
 		return all
 	}
 	for n := range 8 {
@@ -225,7 +226,8 @@ func (c coup) trial() trial {
 			p.add(step{kind: drop, who: osds, whom: primary})
 			p.ask(c2, pick(p.Rand, history.Read, history.Append), y, pick(p.Rand, 40*ms, 400*ms))
 		}
-		if p.add(step{kind: stale, who: setOf(c2, c3)}); !c.informed {
+		p.add(step{kind: stale, who: setOf(c2, c3)})
+		if !c.informed {
 			p.add(step{kind: stale, who: old})
 		}
 		if c.apart {
@@ -243,10 +245,12 @@ func (c coup) trial() trial {
 		}
 		p.acting, p.away = c.acting, old
 		p.add(step{kind: remap, acting: c.acting})
-		if p.update(c1, x, Patience); c.quiet {
+		p.update(c1, x, Patience)
+		if c.quiet {
 			p.hold(true)
 		}
-		if p.ask(c3, history.Read, x, 20*ms); c.pending || p.oneIn(3) {
+		p.ask(c3, history.Read, x, 20*ms)
+		if c.pending || p.oneIn(3) {
 			p.add(step{kind: replay, who: osds, whom: primary, lasts: 20 * ms})
 			p.ask(c3, history.Read, x, 20*ms)
 		}
@@ -256,7 +260,8 @@ func (c coup) trial() trial {
 		if p.longWait > 0 || p.oneIn(3) {
 			p.add(step{kind: replay, who: old, whom: osds, lasts: 30 * ms})
 		}
-		if p.ask(c1, history.Read, y, time.Second); len(c.acting) > 1 && p.oneIn(2) {
+		p.ask(c1, history.Read, y, time.Second)
+		if len(c.acting) > 1 && p.oneIn(2) {
 			p.play(p.leaving(c.acting[1]))
 		}
 	}
@@ -558,7 +563,8 @@ func (r rules) overwriting(g Group) (all []trial) {
 // longOutages repeats each kind of wait with a duration that outlasts any timeout.
 func (r rules) longOutages() (all []trial) {
 	for _, o := range r.writeObstacles() {
-		if all = append(all, stages(writing(o))); r.remaps && o.kind != mute {
+		all = append(all, stages(writing(o)))
+		if r.remaps && o.kind != mute {
 			all = append(all, stages(writing(o)).then(o.osd))
 		}
 	}
@@ -580,7 +586,8 @@ func (r rules) longOutages() (all []trial) {
 	}
 	// Some waits have any duration.
 	return append(all, slices.Repeat([]trial{func(p *planner) {
-		if p.longWait = p.between(1, 1000<<p.IntN(10)); r.remaps {
+		p.longWait = p.between(1, 1000<<p.IntN(10))
+		if r.remaps {
 			wander(networkKinds...)(p)
 		} else {
 			p.play(writing(obstacle{kind: tangle}))

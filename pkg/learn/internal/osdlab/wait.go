@@ -71,7 +71,8 @@ func (r *run) wait(s *step) {
 		return
 	}
 	w := &longWait{end: r.now + s.lasts - margin, punctual: osds, passed: map[packetKey]copies{}, lines: map[Line]bool{}}
-	if r.runFor(margin); r.isOver() {
+	r.runFor(margin)
+	if r.isOver() {
 		return
 	}
 	r.note(essential, "a long wait starts, in which most resends are lost", "")
@@ -121,7 +122,8 @@ func (w *longWait) count(ev *event, bytes int) {
 	if w == nil {
 		return
 	}
-	if w.bytes += bytes; ev.kind == "timer" && w.named.has(ev.osd) {
+	w.bytes += bytes
+	if ev.kind == "timer" && w.named.has(ev.osd) {
 		w.timers++
 	}
 }
@@ -146,7 +148,7 @@ func (w *longWait) omits(l Line) bool {
 	if w == nil || l.weight == essential {
 		return false
 	}
-	if w.lines[l] || len(w.lines) >= mostWaitLines && (l.weight != clientTraffic || l.Lost) {
+	if w.lines[l] || (len(w.lines) >= mostWaitLines && (l.weight != clientTraffic || l.Lost)) {
 		return true
 	}
 	w.lines[l] = true

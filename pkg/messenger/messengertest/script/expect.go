@@ -49,7 +49,7 @@ func (x *expectation) missing(w World) string {
 		return fmt.Sprintf("%s %d", x.state, n)
 	}
 	busy := x.state == "idle" && (st.Held != 0 || st.Calls != 0)
-	if busy || (x.state == "idle" || x.state == "sent") && st.Queued != 0 {
+	if busy || ((x.state == "idle" || x.state == "sent") && st.Queued != 0) {
 		return fmt.Sprintf("has %d bytes to send, %d bytes not released and %d open calls", st.Queued, st.Held, st.Calls)
 	}
 	return ""

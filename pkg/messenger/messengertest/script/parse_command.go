@@ -83,7 +83,7 @@ func (p *parser) argument(c *Command, arg string, words []string) ([]string, err
 	var err error
 	switch arg {
 	case "class", "endpoint":
-		if !slices.Contains(endpoints, word) || arg == "class" && !isClass(word) {
+		if !slices.Contains(endpoints, word) || (arg == "class" && !isClass(word)) {
 			if arg == "class" {
 				c.Endpoint = wire.Data.String()
 			}

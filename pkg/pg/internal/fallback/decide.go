@@ -85,7 +85,8 @@ func Decide(c *Case) Decision {
 		if isBefore(c.lastWrite().Version, f.Version) {
 			d.Reason = "a later write, which was interrupted, includes every acknowledged write"
 		}
-		if f.Safe = true; f.Absent {
+		f.Safe = true
+		if f.Absent {
 			d.Action = Remove
 		}
 		d.Fallbacks = []Fallback{f}

@@ -93,7 +93,8 @@ func (c *Cache) Add(e Extent, n uint64) {
 	if n == 0 || pages(n) > c.limit || c.Has(e, n) {
 		return
 	}
-	if c.Drop(e); c.entries == nil {
+	c.Drop(e)
+	if c.entries == nil {
 		c.entries = make(map[Extent]*list.Element)
 	}
 	c.entries[e], c.used = c.order.PushFront(cached{e, n}), c.used+pages(n)

@@ -146,7 +146,8 @@ func (m *Model) Measure(now time.Duration, on bool) {
 		return
 	}
 	sign := time.Duration(1)
-	if m.measuring = on; on {
+	m.measuring = on
+	if on {
 		sign = -1
 	}
 	m.measured += sign * now
