@@ -26,7 +26,9 @@ func (p *peering) activate() {
 	})
 	lease := p.startFirstLease()
 	for _, q := range p.group.peers {
-		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || (up && !q.failed && p.backend.admitTarget(q)) {
+		act := p.iv.isActing(q.id)
+		mayBeTarget := p.iv.isUp(q.id) && !q.failed
+		if act || (mayBeTarget && p.backend.admitTarget(q)) {
 			q.target = !act
 			p.prepareActivation(q)
 			if act {
@@ -70,9 +72,9 @@ func (p *peering) prepareActivation(q *peer) {
 	}
 	leftOut := q.target && !q.info.Incomplete && p.isBehind(q.info, q.degraded(), p.own.log.head())
 	renumbered := q.info.Shard != 0 && q.info.Shard != q.shard
+	needsTrimmed := last.Compare(p.own.log.tail) < 0 || (q.hasNoReplica && !p.own.log.tail.IsZero())
 	switch {
-	case renumbered, leftOut,
-		slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || (q.hasNoReplica && !p.own.log.tail.IsZero()):
+	case renumbered, leftOut, needsTrimmed, slices.Contains(p.disjoint, q.id):
 		p.sometimes("pg backfills a member from the start")
 		a.Restart, a.Full, a.Since = true, true, p.own.log.tail
 		a.Dups = slices.Clone(p.own.results.trimmed)

@@ -117,7 +117,9 @@ func (p *peering) assembleReply(q *peer, r *wire.PGActivated) bool {
 			return false
 		}
 		a.Skip = r.Received
-	case r.MissingAfter != a.MissingAfter || (r.More && len(r.Missing) == 0):
+	case r.MissingAfter != a.MissingAfter: // not the page that was requested
+		return false
+	case r.More && len(r.Missing) == 0: // no object for the next page to start after
 		return false
 	default:
 		a.Entries, a.Dups, a.Skip = nil, nil, 0 // the member has stored them

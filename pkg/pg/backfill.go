@@ -142,8 +142,8 @@ func (f *backfill) isAllowed() bool { return f.recovery.reservations.mayStart() 
 
 // isHeldByFlag reports whether a cluster flag forbids this PG's backfill.
 func (f *backfill) isHeldByFlag() bool {
-	return f.m.Has(osdmap.FlagNoRecover) || f.m.Has(osdmap.FlagNoBackfill) ||
-		(f.m.Has(osdmap.FlagNoRebalance) && !f.iv.isUndersized())
+	isHeldRebalance := f.m.Has(osdmap.FlagNoRebalance) && !f.iv.isUndersized()
+	return f.m.Has(osdmap.FlagNoRecover) || f.m.Has(osdmap.FlagNoBackfill) || isHeldRebalance
 }
 
 // stepBatch advances a batch to its next step if possible.
@@ -176,7 +176,8 @@ func (f *backfill) chooseBatch(b *batch) {
 	b.step = choosing
 	limits := f.recovery.pace.batchLimits()
 	f.own.readPage(b.keys, limits.objects, func(got page) {
-		if got.err != nil || (len(got.items) == 0 && got.more) {
+		madeNoProgress := len(got.items) == 0 && got.more
+		if got.err != nil || madeNoProgress {
 			f.abandonBatch(b)
 			return
 		}

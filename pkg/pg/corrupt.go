@@ -89,7 +89,11 @@ func originalKey(k store.Key, pool *osdmap.Pool) store.Key {
 		}
 		return k, false
 	}
-	for flips := 0; flips < mostFlips || (flips == mostFlips && len(text) <= mostFlipBytes); flips++ {
+	limit := mostFlips
+	if len(text) > mostFlipBytes {
+		limit--
+	}
+	for flips := range limit + 1 {
 		if c, ok := search(0, flips, flips); ok {
 			return c
 		}

@@ -106,7 +106,8 @@ func (ga *gatherer) requestWanted(job *gathering, s *stretch) bool {
 	var found shardSet
 	for _, from := range ga.sources(job.key) {
 		// Recovery also tries a stray, because copying a shard takes k times less traffic than decoding it.
-		isWorthTrying := from.trusted || (job.class == wire.Bulk && from.peer != nil && !from.peer.isMember())
+		isStray := from.peer != nil && !from.peer.isMember()
+		isWorthTrying := from.trusted || (isStray && job.class == wire.Bulk)
 		if s.wants(from.shard) && !found.has(from.shard) && isWorthTrying {
 			holders = append(holders, from)
 			found.add(from.shard)

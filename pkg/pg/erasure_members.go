@@ -77,7 +77,8 @@ func (p erasurePeering) numberActing() {
 		if p.group.shardOf(m.OSD) != 0 {
 			continue
 		}
-		if shard := p.freeShard(p.shardsOf(p.iv.isActing)); m.OSD == p.cfg.OSD {
+		shard := p.freeShard(p.shardsOf(p.iv.isActing))
+		if m.OSD == p.cfg.OSD {
 			p.own.info.Shard = shard
 		} else {
 			p.group.peerOf(m.OSD).shard = shard
@@ -91,7 +92,9 @@ func (p erasurePeering) numberActing() {
 func (p erasurePeering) numberTarget(q *peer) bool {
 	taken := p.shardsOf(func(id osdmap.OSDID) bool {
 		other := p.group.peerOf(id)
-		precedes := p.iv.isActing(id) || (other != nil && other.isMember()) || (q.info.Incomplete && p.isComplete(id))
+		isMember := other != nil && other.isMember()
+		hasMoreData := q.info.Incomplete && p.isComplete(id)
+		precedes := p.iv.isActing(id) || isMember || hasMoreData
 		return id != q.id && p.iv.isUp(id) && precedes
 	})
 	switch {

@@ -164,7 +164,8 @@ func (p erasurePeering) mayUndoWrites(q *peer) bool {
 		return false
 	}
 	isShorter := q.info.Adopted || q.info.LastUpdate.Compare(p.group.undecodable) < 0
-	return p.wouldShortenLog() || (isShorter && !p.group.undecodable.IsZero() && len(p.unheard()) > 0)
+	mayPredateUndecodable := isShorter && !p.group.undecodable.IsZero()
+	return p.wouldShortenLog() || (mayPredateUndecodable && len(p.unheard()) > 0)
 }
 
 // before returns the version that precedes the entry with version v in the PG's history.

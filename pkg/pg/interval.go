@@ -180,7 +180,8 @@ func (pg *PG) mayHaveWritten(iv *wire.PGInterval, last *osdmap.Map) bool {
 	if len(iv.Acting) == 0 {
 		return false
 	}
-	if iv.CutOff || (iv.First <= pg.own.info.LEC && pg.own.info.LEC <= iv.Last) {
+	wasClean := iv.First <= pg.own.info.LEC && pg.own.info.LEC <= iv.Last
+	if iv.CutOff || wasClean {
 		return true
 	}
 	if len(iv.Acting) < int(iv.MinSize) {

@@ -24,7 +24,10 @@ type GapsChanged struct{}
 
 // IsKept reports whether the replica, or some of its clones, seem to be obsolete but are kept because that is not
 // proven.
-func (pg *PG) IsKept() bool { return pg.kept || (pg.pri != nil && pg.pri.queue.trimmer.hasKept()) }
+func (pg *PG) IsKept() bool {
+	keepsClones := pg.pri != nil && pg.pri.queue.trimmer.hasKept()
+	return pg.kept || keepsClones
+}
 
 // poolAbsent handles a map that does not have the PG. witnessed is set if the preceding epoch's map had it, which proves
 // that this epoch removed the pool.

@@ -149,7 +149,8 @@ func (p *pace) idleTransfers() int {
 	if p.size > 0 {
 		part = int(min(p.size-1, uint64(part)))
 	}
-	if p.slow || (s.TransferBytes > 0 && 2*s.RecoveryOps*part > s.TransferBytes) {
+	exceedsBudget := s.TransferBytes > 0 && 2*s.RecoveryOps*part > s.TransferBytes
+	if p.slow || exceedsBudget {
 		return s.RecoveryOps
 	}
 	return 2 * s.RecoveryOps

@@ -35,7 +35,11 @@ func (c *localReplica) compactPast() {
 		primary := members[0]
 		set := setKey(members)
 		allNamed := len(members) > 1 && !slices.ContainsFunc(members, func(m memberStore) bool { return !named[m] })
-		if lease, led := leases[primary]; led && lease >= iv.Lease && (sets[set] || (iv.Last < c.info.HistoryLES && allNamed)) {
+		onlyNamesMembers := iv.Last < c.info.HistoryLES
+		membersCovered := sets[set] || (onlyNamesMembers && allNamed)
+		lease, led := leases[primary]
+		leaseCovered := led && lease >= iv.Lease
+		if membersCovered && leaseCovered {
 			c.sometimes("pg compacts its past intervals")
 			continue
 		}

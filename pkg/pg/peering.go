@@ -331,7 +331,8 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 func (p *peering) fetchLog() {
 	a := &p.auth
 	sameLog := p.own.info.LastUpdate == a.info.LastUpdate && p.own.info.LogTail.Compare(a.info.LogTail) <= 0
-	if a.osd == p.cfg.OSD || (sameLog && !p.own.info.Incomplete) {
+	isEquivalent := sameLog && !p.own.info.Incomplete
+	if a.osd == p.cfg.OSD || isEquivalent {
 		a.log, a.haveLog = p.own.log, true
 	}
 	if a.haveLog {

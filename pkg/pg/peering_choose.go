@@ -58,7 +58,8 @@ func (p *peering) newestLog() (candidate, bool) {
 // can reach that OSD's history.les, but a complete one may still have every write that two members acknowledged.
 func (p *peering) bestSurvivor(all []candidate) (best candidate, ok bool) {
 	for _, c := range all {
-		isNewer := best.info == nil || c.info.LES > best.info.LES || (c.info.LES == best.info.LES && p.isBetter(c, best))
+		winsTie := best.info != nil && c.info.LES == best.info.LES && p.isBetter(c, best)
+		isNewer := best.info == nil || c.info.LES > best.info.LES || winsTie
 		if !c.info.Incomplete && c.info.LES > 0 && isNewer {
 			best = c
 		}

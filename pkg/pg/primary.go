@@ -151,7 +151,9 @@ func (p *primary) isIdle() bool {
 		return false
 	}
 	for _, q := range p.group.peers {
-		if (q.isMember() && !p.needsNothing(q)) || (!q.isMember() && q.info != nil && !q.hasNoReplica) {
+		needsWork := q.isMember() && !p.needsNothing(q)
+		isStray := !q.isMember() && q.info != nil && !q.hasNoReplica
+		if needsWork || isStray {
 			return false
 		}
 	}

@@ -382,7 +382,9 @@ func (qu *queue) isWaiting() bool {
 // start serving, by granting the lease, or by freeing space.
 func (qu *queue) afterEvent() {
 	served, leased := qu.peering.serving(), qu.lease.isHeld()
-	if (served && !qu.wasServing) || (leased && !qu.hadLease) || qu.writer.mayContinue() {
+	startedServing := served && !qu.wasServing
+	gotLease := leased && !qu.hadLease
+	if startedServing || gotLease || qu.writer.mayContinue() {
 		qu.writer.unthrottle()
 		qu.runAll()
 	}

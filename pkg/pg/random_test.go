@@ -16,8 +16,10 @@ var random = flag.Int("random", 30, "how many random scripts are played")
 // slow disks and corrupt objects, and the PG moves and is scrubbed. After all faults are healed, each acknowledged word
 // must exist exactly once and all replicas must be equal.
 func TestRandom(t *testing.T) {
+	t.Parallel()
 	for seed := range *random {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
 			c := newChaos(t, uint64(seed), 3, "size=3 min=2")
 			c.run(100)
 			c.finish()
@@ -27,8 +29,10 @@ func TestRandom(t *testing.T) {
 
 // TestRandomBundles is like TestRandom, but recovery copies the objects in bundles.
 func TestRandomBundles(t *testing.T) {
+	t.Parallel()
 	for seed := range *random {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
 			c := newChaos(t, uint64(seed), 3, "size=3 min=2 bundles")
 			c.run(100)
 			c.finish()
@@ -38,8 +42,10 @@ func TestRandomBundles(t *testing.T) {
 
 // TestRandomSmallLimits is like TestRandom, but with limits so low that logs are merged, sent and trimmed in slices.
 func TestRandomSmallLimits(t *testing.T) {
+	t.Parallel()
 	for seed := range *random {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
 			size, pool := 3, "size=3 min=2"
 			if seed%2 == 1 {
 				size, pool = 4, "k=2 size=4 min=3 raw=0,1,2,3"
@@ -54,8 +60,10 @@ func TestRandomSmallLimits(t *testing.T) {
 // TestRandomErasure is like TestRandom, but for erasure-coded pools. Its payloads are long enough to fill several
 // stripes.
 func TestRandomErasure(t *testing.T) {
+	t.Parallel()
 	for seed := range *random {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
 			code := []struct{ k, size, minSize int }{{2, 3, 2}, {2, 4, 3}, {4, 6, 5}}[seed%3]
 			c := newChaos(t, uint64(seed), code.size, fmt.Sprintf("k=%d size=%d min=%d raw=%s",
 				code.k, code.size, code.minSize, "0,1,2,3,4,5"[:2*code.size-1]))

@@ -91,7 +91,9 @@ const minLocated = 32 << 10
 // that the object has a checksum, and that the step reads to its end.
 func (p *projected) verifiable(s wire.Step) uint64 {
 	n := p.size - min(s.Offset, p.size)
-	if sum, _ := p.attr(wire.SumAttr); s.Op != wire.StepRead || (s.Length > 0 && s.Length < n) || len(sum) == 0 {
+	sum, _ := p.attr(wire.SumAttr)
+	stopsEarly := s.Length > 0 && s.Length < n
+	if s.Op != wire.StepRead || stopsEarly || len(sum) == 0 {
 		return 0
 	}
 	return n

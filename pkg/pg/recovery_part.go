@@ -96,8 +96,9 @@ func (g *partRead) addRows(rows []store.Row, more bool) {
 // check interprets the result of a store read. It sets g.absent or g.corrupt if the needed version could not be read,
 // and records the object's size otherwise.
 func (g *partRead) check(info store.Info, err error, need wire.PGVersion) {
+	isOtherVersion := err == nil && wire.PGVersion(info.Version) != need
 	switch {
-	case errors.Is(err, store.ErrNotFound) || (err == nil && wire.PGVersion(info.Version) != need):
+	case errors.Is(err, store.ErrNotFound) || isOtherVersion:
 		*g = partRead{absent: true, exists: err == nil, have: wire.PGVersion(info.Version)}
 	case err != nil:
 		*g = partRead{corrupt: true} // treat any error as corruption; if the store has failed, the OSD exits anyway

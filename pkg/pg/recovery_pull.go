@@ -141,7 +141,8 @@ func (rec *recovery) acceptPart(tr *transfer, p *wire.PGPush, bulk []byte) {
 // have identical content.
 func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []byte) {
 	isMark := func(a wire.Pair) bool { return a.Name == attrRestoring }
-	if p.Absent || p.Damaged || (tr.source.key != tr.key && slices.ContainsFunc(p.Attrs, isMark)) { // see 25.9
+	isHalfRestored := tr.source.key != tr.key && slices.ContainsFunc(p.Attrs, isMark) // see 25.9
+	if p.Absent || p.Damaged || isHalfRestored {
 		rec.skipSource(tr, p)
 		return
 	}

@@ -125,11 +125,12 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 		rec.counts.corrupt++
 	}
 	last := rec.own.lastLogged(tr.key)
+	isLoggedVersion := last != nil && tr.batch == 0 && last.Version == tr.need
 	switch {
 	case tr.batch != 0 && !got.absent && rec.scrub.isUnrepairable(tr.key):
 		rec.searchBeyondActing(tr.key, tr.need)
 	// The log has an entry for the object, but the local store has lost that write.
-	case last != nil && (!got.absent || (tr.batch == 0 && last.Version == tr.need)):
+	case last != nil && (!got.absent || isLoggedVersion):
 		rec.repairOwn(tr.key)
 	case last == nil && tr.batch == 0 && !rec.own.missing.has(tr.key) && !rec.scrub.isUnrepairable(tr.key) && len(rec.sources(tr.key)) > 0:
 		rec.makeMissing(tr.key, tr.need)
@@ -157,10 +158,16 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		rec.setAside(tr, a.Malformed)
 		return
 	}
-	if tr == nil || tr.need != a.Version || tr.batch != a.Batch || tr.round != a.Go || !tr.awaitsReply || (!a.Refused && a.Part != tr.current.number) {
+	if tr == nil || !tr.awaitsReply {
+		return
+	}
+	isSameTransfer := tr.need == a.Version && tr.batch == a.Batch && tr.round == a.Go
+	isAboutCurrentPart := a.Refused || a.Part == tr.current.number
+	if !isSameTransfer || !isAboutCurrentPart {
 		return
 	}
 	rec.cfg.Parts.note(tr.sentBytes, rec.now.Mono)
+	hasItAlready := a.Refused && tr.batch == 0
 	switch {
 	case a.NoRoom:
 		rec.endTransfer(tr)
@@ -173,7 +180,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		if tr.batch != 0 {
 			rec.backfill.batches[id].pushFailed(tr)
 		}
-	case a.Last || (a.Refused && tr.batch == 0): // the replica is no longer missing the object
+	case a.Last || hasItAlready: // the replica is no longer missing the object
 		rec.endTransfer(tr)
 		rec.counts.recovered += tr.bytes
 		if tr.batch != 0 {

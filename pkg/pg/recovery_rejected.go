@@ -118,7 +118,8 @@ func (rec *recovery) isRejected(k store.Key) bool {
 
 // whyRejected returns the reason why an object has been set aside, or "" if isRejected does not hold.
 func (rec *recovery) whyRejected(k store.Key) string {
-	if r := rec.rejected[k]; rec.isRejected(k) {
+	if rec.isRejected(k) {
+		r := rec.rejected[k]
 		return fmt.Sprintf("it cannot be copied to %v: %s", r.by, r.why)
 	}
 	return ""

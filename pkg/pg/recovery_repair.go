@@ -135,7 +135,8 @@ func (rec *recovery) makeMissing(k store.Key, need wire.PGVersion) {
 
 // isCorruptEverywhere reports whether an object has replicas but none of them is intact.
 func (rec *recovery) isCorruptEverywhere(k store.Key) bool {
-	return (rec.unfound[k].corrupt && !rec.unfound[k].reverting) || rec.scrub.isUnrepairable(k)
+	foundNoneIntact := rec.unfound[k].corrupt && !rec.unfound[k].reverting
+	return foundNoneIntact || rec.scrub.isUnrepairable(k)
 }
 
 // isRepairing reports whether an object is corrupt locally but not yet marked missing.

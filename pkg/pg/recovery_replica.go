@@ -57,7 +57,9 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 	if in != nil && p.Go < in.round {
 		return // superseded by a newer transfer
 	}
-	if whole := in != nil && in.done && in.version == p.Version && in.batch == p.Batch; in == nil || (in.round != p.Go && !whole) {
+	isStored := in != nil && in.done && in.version == p.Version && in.batch == p.Batch
+	isNewTransfer := in == nil || in.round != p.Go
+	if isNewTransfer && !isStored {
 		in = &incoming{version: p.Version, batch: p.Batch, round: p.Go}
 		rr.incoming[k] = in
 	}

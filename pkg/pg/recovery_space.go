@@ -24,7 +24,8 @@ func (rec *recovery) isOwnStoreFull(urgent bool) bool {
 	if rec.rejectedPart == 0 {
 		return false
 	}
-	return (!urgent && rec.now.Mono < rec.tooFullUntil) || rec.isTooFullFor(rec.rejectedPart, urgent)
+	isBackingOff := !urgent && rec.now.Mono < rec.tooFullUntil
+	return isBackingOff || rec.isTooFullFor(rec.rejectedPart, urgent)
 }
 
 // pullsWaitForSpace reports whether the primary is missing objects that it has no space for.

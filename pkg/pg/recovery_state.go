@@ -21,10 +21,11 @@ func (rec *recovery) states() states {
 	}
 	if rec.group.someMissing() {
 		waitsForSpace := func(q *peer) bool { return q.missing.len() > 0 && rec.isTooFull(q) }
+		mayRecover := rec.reservations.mayStart() && !rec.m.Has(osdmap.FlagNoRecover)
 		switch {
 		case rec.pullsWaitForSpace() || slices.ContainsFunc(rec.group.members(), waitsForSpace):
 			s |= sRecoveryFull
-		case (rec.reservations.mayStart() && !rec.m.Has(osdmap.FlagNoRecover)) || len(rec.active) > 0:
+		case mayRecover || len(rec.active) > 0:
 			s |= sRecovering
 		default:
 			s |= sRecoveryWait

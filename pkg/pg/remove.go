@@ -123,7 +123,9 @@ func (pg *PG) cancelRemoval(t *store.Txn) {
 // about such a replica are ignored. They can still arrive, because the OSD may have held them back until it received
 // the map that removes the pool.
 func (pg *PG) isDiscarded() bool {
-	return pg.removed || (pg.removing != nil && pg.removing.poolRemoved) || (pg.kept && !pg.m.HasPG(pg.cfg.PG))
+	goesWithPool := pg.removing != nil && pg.removing.poolRemoved
+	isKeptWithoutPool := pg.kept && !pg.m.HasPG(pg.cfg.PG)
+	return pg.removed || goesWithPool || isKeptWithoutPool
 }
 
 // poolRemoved fails all operations and removes the replica after its pool has been removed (11.4).

@@ -236,8 +236,11 @@ func (rs *reservations) isGrantedBy(q *peer) bool { return rs.remote[q.id].grant
 // flap with every retry.
 func (rs *reservations) isRejectedBy(q *peer) bool {
 	r, now := rs.remote[q.id], rs.now.Mono
-	return now < r.rejectedUntil ||
-		(r.rejectedUntil > 0 && now < r.rejectedUntil+longestRejection && rs.isPeerTooFullFor(q.id, r.rejectedBytes))
+	if now < r.rejectedUntil {
+		return true
+	}
+	mayBeExtended := r.rejectedUntil > 0 && now < r.rejectedUntil+longestRejection
+	return mayBeExtended && rs.isPeerTooFullFor(q.id, r.rejectedBytes)
 }
 
 // describe returns the state of a member's reservation for "pg query": granted, asked, refused, or empty.

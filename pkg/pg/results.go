@@ -47,7 +47,9 @@ func (c *localReplica) removeResults(entries []wire.PGEntry) {
 func (c *localReplica) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 	var rows []store.Row
 	for _, e := range cut {
-		if n := len(c.results.trimmed); e.Asker.GID == 0 || (n > 0 && e.Version.Compare(c.results.trimmed[n-1].Version) <= 0) {
+		n := len(c.results.trimmed)
+		wasTrimmed := n > 0 && e.Version.Compare(c.results.trimmed[n-1].Version) <= 0
+		if e.Asker.GID == 0 || wasTrimmed {
 			// Skip entries that have no client request, and entries that were trimmed before and then restored by a log
 			// merge.
 			continue
@@ -69,7 +71,8 @@ func (c *localReplica) dropOldResults(t *store.Txn) {
 	n := 0
 	for n < len(c.results.trimmed) {
 		left := len(c.results.trimmed) - n + min(len(c.log.entries), c.settings.MinLog)
-		if left > c.settings.MaxDups || (left > c.settings.MinDups && c.isExpired(&c.results.trimmed[n])) {
+		isDispensable := left > c.settings.MinDups && c.isExpired(&c.results.trimmed[n])
+		if left > c.settings.MaxDups || isDispensable {
 			n++
 			continue
 		}

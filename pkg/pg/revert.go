@@ -128,7 +128,8 @@ func (v *reverter) start(k store.Key) {
 // advance takes the next step for an object.
 func (v *reverter) advance(r *revert) {
 	rec := v.recovery
-	if r.reading || (r.pull != nil && rec.findTransfer(r.key, nil) == r.pull) || !slices.Contains(v.running, r) {
+	isPulling := r.pull != nil && rec.findTransfer(r.key, nil) == r.pull
+	if r.reading || isPulling || !slices.Contains(v.running, r) {
 		return
 	}
 	if tr := r.pull; tr != nil {
@@ -295,12 +296,13 @@ func (v *reverter) finish(r *revert, stored map[store.Key]localSource) {
 	k, f := r.key, r.fallbacks[0]
 	loss := v.lossOf(r, stored)
 	older := v.group.membersWhere(func(q *peer) bool { return q.predates(release04) })
+	isAddressedByHash := !k.IsClone() && isMisnamed(k, &v.pool)
 	switch {
 	case k.IsClone() && r.mode != deleteOnRequest && loss.until != 0:
 		v.abandon(r, "")
 		return
 	// An older release would serve a loss marker as an empty object, and cannot address an object by its hash.
-	case len(older) > 0 && (loss.until != 0 || (!k.IsClone() && isMisnamed(k, &v.pool))):
+	case len(older) > 0 && (loss.until != 0 || isAddressedByHash):
 		v.abandon(r, fmt.Sprintf("upgrade %s first", namesOf(older)))
 		return
 	}

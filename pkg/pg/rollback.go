@@ -67,14 +67,19 @@ func (rs *restorer) start(o *object, op *operation) outcome {
 	if o.writers > 0 || o.loading || qu.mayMissClone(o.key, snap) {
 		return waiting
 	}
-	switch src := op.source; {
-	case src == nil || src.head != o.proj.version || (src.exists && rs.group.checkAgainstLog(src.key, src.version) != nil):
+	src := op.source
+	isLoaded := src != nil && src.head == o.proj.version
+	contradictsLog := isLoaded && src.exists && rs.group.checkAgainstLog(src.key, src.version) != nil
+	switch {
+	case !isLoaded || contradictsLog:
 		rs.load(o, op, snap, step.Name)
 		return waiting
-	case src.matches || (src.exists && step.Op == wire.StepMatchesSnap):
-		return rs.decide(o, op, src.matches)
+	case src.matches:
+		return rs.decide(o, op, true)
 	case !src.exists:
 		return qu.failOp(op, wire.NotFound.Errorf("snapshot %d does not contain the object", snap))
+	case step.Op == wire.StepMatchesSnap:
+		return rs.decide(o, op, false)
 	}
 	return rs.order(o, op, step.Name)
 }
@@ -190,7 +195,8 @@ func (rs *restorer) order(o *object, op *operation, keep string) outcome {
 	mark := restoreMark{Source: wire.PGVersion(src.key.Clone), Asker: op.asker, Keep: keep, Key: op.write.Key}
 	attrs := restoredAttrs(src.attrs, o.proj.attrs, keep)
 	sub := &wire.SubWrite{Target: op.write.Target, Prior: o.proj.version, Source: src.version}
-	fits, sliced := sizeOfAttrs(attrs) <= store.MaxAttrs, !omap.fitsOneSlice() || (src.rows > 0 && rs.buggify(50))
+	fits := sizeOfAttrs(attrs) <= store.MaxAttrs
+	sliced := !omap.fitsOneSlice() || (src.rows > 0 && rs.buggify(50))
 	if fits && sliced {
 		attrs, fits = mark.addTo(attrs)
 	}

@@ -295,10 +295,13 @@ func (rs *restorer) orderSlice(o *object, s *slice) bool {
 		rs.sometimes("pg gets a snapshot during a rollback")
 		qu.trimmer.noteCloned(k)
 		sub.Code = fillsClone
-	} else if sub.Key = o.restoring.mark.Key; s.last {
-		sub.Asker = o.restoring.mark.Asker
-		qu.trimmer.wanted = true // it has spared the source, whose snapshot may be gone
-		rs.untrack(o)
+	} else {
+		sub.Key = o.restoring.mark.Key
+		if s.last {
+			sub.Asker = o.restoring.mark.Asker
+			qu.trimmer.wanted = true // it has spared the source, whose snapshot may be gone
+			rs.untrack(o)
+		}
 	}
 	o.writers++
 	qu.writer.orderWrite(&write{sub: sub, bulk: s.bulk, key: k, obj: o, growth: growth})
@@ -400,7 +403,10 @@ func mayLeaveMark(e *wire.PGEntry) bool {
 func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 	isScarce := tr.awaitsSecondCopy(head)
 	isSafe := func(e *wire.PGEntry) bool {
-		return tr.own.wasReplicated(e.Version) || (!isScarce && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0)
+		if tr.own.wasReplicated(e.Version) {
+			return true
+		}
+		return !isScarce && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0
 	}
 	if last := tr.own.lastLogged(head); last == nil {
 		lacksOnlyCopy := func(q *peer) bool {
@@ -413,8 +419,12 @@ func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 	history := tr.own.historyOf(head)
 	for _, e := range slices.Backward(history) {
 		// A missing set names only an object's newest version, so the earlier ones merely seem replicated (H186).
-		if mayLeaveMark(&e) || (isSafe(&e) && (!isScarce || e.Version.Epoch < tr.own.info.LEC)) {
-			return mayLeaveMark(&e)
+		mayOnlySeemSafe := isScarce && e.Version.Epoch >= tr.own.info.LEC
+		if mayLeaveMark(&e) {
+			return true
+		}
+		if isSafe(&e) && !mayOnlySeemSafe {
+			return false
 		}
 	}
 	return !history[0].Prior.IsZero() // the entry before has been trimmed (H176)

@@ -114,6 +114,7 @@ import (
 //	                     explanation from "pg query"
 func TestScripts(t *testing.T) {
 	script.Play(t, func(t *testing.T) script.Machine {
+		t.Parallel()
 		w := &world{t: t}
 		return func(command string) script.Result { return script.Lines(w.do(command)) }
 	})

@@ -128,7 +128,8 @@ func (s *scrubber) locks(k store.Key) bool {
 func (s *scrubber) tick() {
 	if s.step != scrubIdle {
 		s.reservations.renew()
-		if (s.scheduled && !s.mayScrub(s.deep)) || s.hasLostConsulted() {
+		isForbidden := s.scheduled && !s.mayScrub(s.deep)
+		if isForbidden || s.hasLostConsulted() {
 			s.interrupt()
 			return
 		}
@@ -267,9 +268,9 @@ func (s *scrubber) handleScrubbed(id osdmap.OSDID, a *wire.PGScrubbed) {
 		s.interrupt()
 		return
 	}
-	if upto := keyAt(s.cfg.PG.Pool, a.Upto); a.Upto != (wire.Cursor{}) {
+	if a.Upto != (wire.Cursor{}) {
 		s.sometimes("pg shortens a scrub chunk")
-		if s.keys.holds(upto) {
+		if upto := keyAt(s.cfg.PG.Pool, a.Upto); s.keys.holds(upto) {
 			s.keys.to, s.keys.end, s.step = upto, false, scrubDraining
 			s.drainChunk()
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/store"
@@ -202,7 +201,7 @@ func (inc *Inconsistency) one() status.InconsistentOne {
 	for _, w := range inc.Wrong {
 		one.Copies = append(one.Copies, status.CopyState{OSD: w.OSD, Errors: []string{w.What}, From: w.Offset, To: w.Offset + w.Length})
 	}
-	sorts.Stable(one.Copies, func(a, b status.CopyState) int { return int(a.OSD) - int(b.OSD) })
+	slices.SortStableFunc(one.Copies, func(a, b status.CopyState) int { return int(a.OSD) - int(b.OSD) })
 	return one
 }
 

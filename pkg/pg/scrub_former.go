@@ -15,7 +15,9 @@ import (
 
 // hasReplica reports whether a peer is known to have a replica that it keeps.
 func (q *peer) hasReplica() bool {
-	return q.isMember() || (q.info != nil && !q.hasNoReplica && !q.info.BeingRemoved && !q.toldToRemove)
+	reportedReplica := q.info != nil && !q.hasNoReplica
+	keepsIt := reportedReplica && !q.info.BeingRemoved && !q.toldToRemove
+	return q.isMember() || keepsIt
 }
 
 // toConsult returns the OSDs that such a scrub consults. It returns none unless all that have a replica can answer.

@@ -85,7 +85,9 @@ func (s *scrubber) untilScrub() time.Duration {
 func (s *scrubber) scrubDue() (deep, due bool) {
 	sch := &s.schedule
 	deep = s.mayScrub(true) && (sch.repeatDeep || s.scrubIntervalPassed(sch.lastDeep, s.settings.DeepScrub))
-	light := s.mayScrub(false) && ((!s.settings.Busy && s.scrubIntervalPassed(sch.lastLight, s.settings.ScrubMin)) || s.scrubIntervalPassed(sch.lastLight, s.settings.ScrubMax))
+	isConvenient := !s.settings.Busy && s.scrubIntervalPassed(sch.lastLight, s.settings.ScrubMin)
+	isOverdue := s.scrubIntervalPassed(sch.lastLight, s.settings.ScrubMax)
+	light := s.mayScrub(false) && (isConvenient || isOverdue)
 	return deep, deep || light
 }
 

@@ -102,7 +102,8 @@ func (qu *queue) endSnapRead(op *operation, a *snapResult) bool {
 func readAtSnap(r store.Reader, head store.Key, rd *wire.Read, bulk []byte) *snapResult {
 	info, err := r.Stat(head)
 	a := &snapResult{head: wire.PGVersion(info.Version), found: store.Item{Key: head, Info: info}}
-	if errors.Is(err, store.ErrNotFound) || (err == nil && !serves(head, info.Version, rd.Snap)) {
+	headIsNewer := err == nil && !serves(head, info.Version, rd.Snap)
+	if errors.Is(err, store.ErrNotFound) || headIsNewer {
 		a.found, err = findClone(r, head, rd.Snap)
 	}
 	if err != nil {

@@ -33,7 +33,8 @@ func (c *cloneState) fitsOneSlice() bool {
 // copy takes.
 func (ws *writer) checkCloneSpace(c *cloneState, removes bool) *wire.Error {
 	rest := c.bytesToCopy()
-	if rest == 0 || (removes && c.fitsOneSlice()) {
+	freesAtOnce := removes && c.fitsOneSlice()
+	if rest == 0 || freesAtOnce {
 		return nil
 	}
 	ids := []osdmap.OSDID{ws.cfg.OSD}

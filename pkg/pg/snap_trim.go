@@ -54,7 +54,8 @@ func (tr *trimmer) afterEvent() {
 	if !tr.knowsVersions() || missing > tr.missing { // a version that this pass has listed may be wrong
 		tr.wanted, tr.passing, tr.garbage = true, false, nil
 	}
-	tr.wanted = tr.wanted || (missing == 0 && tr.missing > 0)
+	justRecovered := missing == 0 && tr.missing > 0
+	tr.wanted = tr.wanted || justRecovered
 	tr.missing = missing
 }
 
@@ -222,7 +223,9 @@ func (tr *trimmer) isGarbage(it *store.Item) bool {
 // has to wait.
 func (tr *trimmer) remove(it *store.Item) bool {
 	qu, k, v := tr.queue, it.Key, wire.PGVersion(it.Info.Version)
-	if o := qu.objects[k.Head()]; (o != nil && o.loading) || qu.writer.isHeldBack(k) || qu.writer.count() >= maxTrimInFlight {
+	o := qu.objects[k.Head()]
+	headIsLoading := o != nil && o.loading
+	if headIsLoading || qu.writer.isHeldBack(k) || qu.writer.count() >= maxTrimInFlight {
 		return false
 	}
 	if tr.own.missing.has(k) && !tr.own.missing.needs(k, v) {

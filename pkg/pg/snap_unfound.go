@@ -40,9 +40,10 @@ type loss struct {
 // lossOf returns what the snapshots lose if an object gets its first fallback. stored has the records of its family.
 func (v *reverter) lossOf(r *revert, stored map[store.Key]localSource) loss {
 	l, f := loss{clone: cloneKey(r.key, r.need), until: v.Epoch()}, r.fallbacks[0]
-	switch head := r.key.Head(); {
+	switch {
 	case r.key.IsClone():
 		l.clone, l.until = r.key, r.need.Epoch
+		head := r.key.Head()
 		if stored[head].Info.Version == r.key.Clone && !v.own.missing.has(head) {
 			return loss{} // the head still has the same content
 		}

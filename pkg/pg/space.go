@@ -169,10 +169,11 @@ func (r *SpaceTracker) check(id, self osdmap.OSDID, n uint64, m *osdmap.Map) ver
 	if limits.IsFull(s.reported.Used+n, s.reported.Size) {
 		return noSpace
 	}
+	awaitsOwnCommits := id == self && r.comingSum > 0
 	switch {
 	case s.unacked+n <= limits.Share(s.reported.Used+s.reported.Coming, s.reported.Size):
 		return enoughSpace
-	case s.unacked > 0 || s.reported.Coming > 0 || (id == self && r.comingSum > 0):
+	case s.unacked > 0 || s.reported.Coming > 0 || awaitsOwnCommits:
 		return spaceLater
 	}
 	return noSpace

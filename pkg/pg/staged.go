@@ -55,7 +55,8 @@ func historyRows(t *store.Txn) (n int) {
 // objects. A client's write is never staged: the primary rejects it if it is too large.
 func isDivisible(t *store.Txn) bool {
 	return !slices.ContainsFunc(t.Ops, func(op store.Op) bool {
-		return (op.Kind.OnObject() && op.Kind != store.OpRemove) || op.Kind == store.OpKeep || op.Kind == store.OpRemovePG
+		writesObject := op.Kind.OnObject() && op.Kind != store.OpRemove
+		return writesObject || op.Kind == store.OpKeep || op.Kind == store.OpRemovePG
 	})
 }
 
@@ -141,8 +142,9 @@ func readStaged(r store.Reader, id osdmap.PGID) ([]*store.Txn, error) {
 		encoded[key] = append(encoded[key], row.Value...)
 		return nil
 	})
+	nothingStaged := count == "" && len(encoded) == 0
 	switch {
-	case err != nil || (count == "" && len(encoded) == 0):
+	case err != nil || nothingStaged:
 		return nil, err
 	case count == "": // nothing was committed, so one empty slice discards what was staged
 		return applySlices(id, [][]store.Op{nil}), nil

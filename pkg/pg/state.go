@@ -68,7 +68,7 @@ func (pg *PG) states() states {
 		return sRemoving
 	case pg.rejection != nil:
 		return sDown
-	case (pg.pri == nil && pg.m == nil) || pg.intervalSeq == 0:
+	case pg.pri == nil && pg.m == nil, pg.intervalSeq == 0:
 		return sStarting
 	case pg.pri == nil && pg.iv.isStray(pg.cfg.OSD):
 		return sStray
@@ -92,7 +92,8 @@ func (p *primary) states() states {
 		s |= sRemapped
 	}
 	scrub := p.scrub.states()
-	if p.own.info.Inconsistent > 0 || (p.group.mayHaveLostObjects() && scrub == 0) {
+	isSuspect := p.group.mayHaveLostObjects() && scrub == 0
+	if p.own.info.Inconsistent > 0 || isSuspect {
 		s |= sInconsistent
 	}
 	return s | scrub | p.queue.trimmer.states()

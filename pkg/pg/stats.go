@@ -27,7 +27,8 @@ func (pg *PG) Stat() wire.PGStat {
 	if pg.pri.group.mayHaveLostObjects() { // the number of lost objects is unknown, so report at least one
 		s.Damaged = max(s.Damaged, 1)
 	}
-	s.Uncounted = (!pg.pri.counted && pg.own.statsTxns != pg.txns) || pg.own.missing.len() > 0
+	awaitsFirstCount := !pg.pri.counted && pg.own.statsTxns != pg.txns
+	s.Uncounted = awaitsFirstCount || pg.own.missing.len() > 0
 	if s.Uncounted {
 		s.Missing = pg.pri.missingAtCount
 	}
@@ -85,7 +86,11 @@ func (pg *PG) Stat() wire.PGStat {
 // an operator stop an OSD or give up its disk (15.13).
 func (p *primary) missingOn() []osdmap.OSDID {
 	ids := p.group.membersWhere(func(q *peer) bool {
-		return !q.activated || q.failed || q.missing.len() > 0 || (!q.target && q.info.Unsure && !p.group.compared)
+		if !q.activated || q.failed {
+			return true
+		}
+		mayHaveLost := !q.target && q.info.Unsure && !p.group.compared
+		return q.missing.len() > 0 || mayHaveLost
 	})
 	if p.own.missing.len() > 0 || p.recovery.isRepairingAny() || p.group.mayHaveLostObjects() {
 		ids = append(ids, p.cfg.OSD)

@@ -49,7 +49,8 @@ func (h *host) noteOmapChanges(t *store.Txn) {
 				u.changed[op.Key] = h.txns
 			}
 		case store.OpRemove:
-			if (!u.scanned && !op.Key.IsTemp()) || u.sizes[op.Key] > 0 || u.changed[op.Key] > 0 {
+			mayBeInScan := !u.scanned && !op.Key.IsTemp()
+			if mayBeInScan || u.sizes[op.Key] > 0 || u.changed[op.Key] > 0 {
 				u.changed[op.Key] = h.txns
 			}
 		// These operations can drop or change objects without naming them, so restart the tracking from scratch.

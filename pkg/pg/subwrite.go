@@ -97,10 +97,11 @@ func (sw *subWriter) applyIfPriorMatches(r *core.Received, reply *wire.SubWriteR
 	k := sw.own.keyOfWrite(w)
 	last, unstored := sw.unstored[k]
 	unstored = unstored && !copiesHead(w) && !restores(w) // these also depend on their source, so read the store
+	followsUnstored := unstored && last.version == w.Prior
 	switch {
 	case w.EntryOnly:
 		sw.applySubWrite(r, reply, w, logOnly)
-	case deletes(w.Steps) || len(w.Steps) == 0 || (unstored && last.version == w.Prior):
+	case deletes(w.Steps) || len(w.Steps) == 0 || followsUnstored:
 		sw.applySubWrite(r, reply, w, fullWrite)
 	case sw.own.missing.has(k), sw.own.missing.has(k.Head()):
 		sw.applySubWrite(r, reply, w, logAndMissing)
@@ -134,8 +135,8 @@ func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how 
 	shard := sw.own.info.Shard
 	stat := func(r store.Reader) any {
 		info, err := r.Stat(k)
-		// a shard with a different shard number counts as absent
-		if errors.Is(err, store.ErrNotFound) || (err == nil && info.Shard != shard) {
+		isOtherShard := err == nil && info.Shard != shard // counts as absent
+		if errors.Is(err, store.ErrNotFound) || isOtherShard {
 			return storedVersion{}
 		}
 		return storedVersion{wire.PGVersion(info.Version), err}
@@ -192,8 +193,10 @@ func (sw *subWriter) applySubWrite(r *core.Received, reply *wire.SubWriteReply, 
 	sw.measure(sw.traced[r.Request])
 	sw.own.apply(w, k, r.Bulk, how, func() {
 		sw.hasCommitted(sw.traced[r.Request])
-		if last := sw.unstored[k]; how == fullWrite {
-			if last.count--; last.count == 0 {
+		if how == fullWrite {
+			last := sw.unstored[k]
+			last.count--
+			if last.count == 0 {
 				delete(sw.unstored, k)
 			} else {
 				sw.unstored[k] = last
@@ -210,8 +213,8 @@ func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *w
 	ack.Complete = completeUpto(w.Version, &sw.own.missing)
 	// Tell the primary whether this replica is missing the object. This is unnecessary for a write without steps (see
 	// reverter), because the primary already knows that all other replicas are missing that object.
-	if k := sw.own.keyOfWrite(w); len(w.Steps) > 0 {
-		m, isMissing := sw.own.missing.need[k]
+	if len(w.Steps) > 0 {
+		m, isMissing := sw.own.missing.need[sw.own.keyOfWrite(w)]
 		ack.Lacks = isMissing && m.Need.Compare(w.Version) >= 0
 	}
 	ack.Times = sw.traced[r.Request].result(sw.now)

@@ -148,7 +148,8 @@ func (rec *recovery) awaitedOSDs() []osdmap.OSDID {
 // askAwaited queries those of the awaitedOSDs that are running. Peering may not have needed them, and an OSD without a
 // replica of the PG does not contact the primary unprompted.
 func (rec *recovery) askAwaited() {
-	if (len(rec.unfound) == 0 && !rec.own.unsure) || !rec.shouldRepeat(rec.lastAsked) {
+	isSearching := len(rec.unfound) > 0 || rec.own.unsure
+	if !isSearching || !rec.shouldRepeat(rec.lastAsked) {
 		return
 	}
 	rec.lastAsked = rec.now.Mono
@@ -176,7 +177,11 @@ func (rec *recovery) awaitsSecondReplica(k store.Key) bool {
 			return false
 		}
 		needed := rec.iv.MinSize >= 2 || rec.own.wasActingAt(q.id, m.Need.Epoch) // min_size 1 accepts writes on one disk
-		waits = waits || (needed && !q.target && !((rec.isTooFull(q) || rec.isRejected(k)) && rec.own.wasReplicated(m.Need)))
+		if waits || !needed || q.target {
+			continue
+		}
+		isStalled := rec.isTooFull(q) || rec.isRejected(k)
+		waits = !isStalled || !rec.own.wasReplicated(m.Need)
 	}
 	if waits {
 		rec.demand(k)

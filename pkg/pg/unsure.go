@@ -56,7 +56,10 @@ func (g *group) anyReplicaUnsure() bool {
 	}
 	unsure := g.own.unsure
 	for _, q := range g.members() {
-		unsure = unsure || (!q.target && q.activated && q.info.Unsure)
+		isActing := !q.target && q.activated
+		if isActing && q.info.Unsure {
+			unsure = true
+		}
 	}
 	return unsure
 }
@@ -69,9 +72,15 @@ func (g *group) anyReplicaUnsure() bool {
 // It then waits for the scrub that consults them, unless unfound objects keep that scrub from starting.
 func (f *backfill) awaitsComparison() bool {
 	g, mayRejoin := f.group, f.recovery.backend.mayRejoin
-	return g.mayHaveLostObjects() &&
-		(len(f.iv.Acting) > 1 || len(g.awaitedForComparison()) > 0 || slices.ContainsFunc(g.peers, mayRejoin) ||
-			(len(g.toConsult()) > 0 && len(f.recovery.unfound) == 0))
+	if !g.mayHaveLostObjects() {
+		return false
+	}
+	if len(f.iv.Acting) > 1 {
+		return true
+	}
+	awaitsFormerMember := len(g.awaitedForComparison()) > 0 || slices.ContainsFunc(g.peers, mayRejoin)
+	awaitsScrub := len(g.toConsult()) > 0 && len(f.recovery.unfound) == 0
+	return awaitsFormerMember || awaitsScrub
 }
 
 // canCatchUp reports whether a peer is no member, but has a complete replica that can be recovered from the log.
@@ -146,8 +155,11 @@ func (g *group) markUnsure(q *peer) {
 // isComparisonConclusive reports whether a scrub of the acting members reveals the objects that one of them has lost. A
 // primary that scrubs alone learns nothing, so it must have consulted every other replica (H163).
 func (g *group) isComparisonConclusive(consulted []osdmap.OSDID) bool {
+	if len(g.iv.Acting) > 1 {
+		return true
+	}
 	isLeftOut := func(q *peer) bool { return q.hasReplica() && !slices.Contains(consulted, q.id) }
-	return len(g.iv.Acting) > 1 || (len(g.awaitedForComparison()) == 0 && !slices.ContainsFunc(g.peers, isLeftOut))
+	return len(g.awaitedForComparison()) == 0 && !slices.ContainsFunc(g.peers, isLeftOut)
 }
 
 // replicasCompared records that a scrub has repaired the replicas as far as possible. left is the number of objects

@@ -95,7 +95,8 @@ func (r *rejectedWrite) holdsBack(v wire.PGVersion) bool { return r != nil && v.
 // noteRejected records that a member has rejected a write.
 func (ws *writer) noteRejected(q *peer, w *write, why error) {
 	v := w.sub.Version
-	if v.Compare(q.acked) <= 0 || (q.rejectedWrite != nil && v.Compare(q.rejectedWrite.version) >= 0) {
+	isCovered := q.rejectedWrite != nil && v.Compare(q.rejectedWrite.version) >= 0
+	if v.Compare(q.acked) <= 0 || isCovered {
 		return
 	}
 	q.rejectedWrite = &rejectedWrite{v, w.key, why.Error()}

@@ -22,7 +22,9 @@ const maxLaggingBytes = 8 << 20
 // mayContinue reports whether a throttled write should be retried, because the free space or the backfill targets'
 // progress has changed since it was throttled, or because there is memory for its shards.
 func (ws *writer) mayContinue() bool {
-	return (ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news)) || (ws.needsMemory && ws.backend.hasMemory())
+	hasNews := ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news)
+	gotMemory := ws.needsMemory && ws.backend.hasMemory()
+	return hasNews || gotMemory
 }
 
 // unthrottle records that the throttled writes are being retried.
