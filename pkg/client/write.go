@@ -177,15 +177,12 @@ func (w *Write) stepsFor(h *head, r *retries) (steps, error) {
 	parts = nil
 	creates := false
 	for _, part := range w.parts {
-		switch op := part.steps[0].Op; op {
-		case wire.StepAbsent:
+		switch op := part.steps[0].Op; {
+		case op == wire.StepAbsent:
 			continue
-		case wire.StepExists, wire.StepIsVersion, wire.StepIsXattr:
-			if !creates {
-				return steps{}, ErrNotFound
-			}
-		case wire.StepRemoveXattr, wire.StepRemoveOmap, wire.StepClearOmap, wire.StepZero, wire.StepTruncate, wire.StepRemove:
-		default:
+		case op.Compares() && !creates:
+			return steps{}, ErrNotFound
+		case op.Creates() && op != wire.StepTruncate: // unlike an OSD, the library truncates only an object that exists
 			creates = true
 		}
 		parts = append(parts, part)

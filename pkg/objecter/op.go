@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"zeph/pkg/core"
@@ -225,21 +224,6 @@ func expect(steps []wire.Step) int {
 		}
 	}
 	return min(n, wire.MaxDataFrame-wire.HeaderSize-wire.ReplyAllowance)
-}
-
-// grows reports whether a write may need additional space. A write that needs none is sent even if the cluster is full,
-// because it may free space.
-func (op *op) grows() bool {
-	removes := slices.ContainsFunc(op.steps, func(s wire.Step) bool { return s.Op == wire.StepRemove })
-	return slices.ContainsFunc(op.steps, func(s wire.Step) bool {
-		switch s.Op {
-		case wire.StepWrite, wire.StepWriteFull, wire.StepAppend, wire.StepSetOmap:
-			return true
-		case wire.StepCreate, wire.StepSetXattr:
-			return !removes // a write that also removes the object frees more space than these steps consume
-		}
-		return false
-	})
 }
 
 // cost returns the number of bytes that the operation charges to the budget.

@@ -157,7 +157,7 @@ func blockedBy(op *op, m *osdmap.Map, pool *osdmap.Pool) (string, wire.Code) {
 		return "", 0
 	case m.Has(osdmap.FlagPauseWrite):
 		return "the cluster is paused for writes (flag pausewr)", 0
-	case !op.grows():
+	case !wire.NeedsSpace(op.steps):
 		return "", 0
 	case m.Has(osdmap.FlagFull):
 		return "the cluster is full" + m.SnapSpaceHint(pool.ID), wire.Full

@@ -14,6 +14,13 @@ const (
 	release05 // see wire.PGActivated.FullLimits
 )
 
+// releaseFor returns the oldest release whose replicas apply a step. A step that is newer than every release above needs
+// a constant there and a capability that announces it. Until it has them, all members count as too old for it.
+func releaseFor(op wire.StepOp) release {
+	const minorOfRelease02 = 2
+	return release02 + release(max(0, op.ReplicatedSince()-minorOfRelease02))
+}
+
 // releaseOfNotify returns the release that a peer's info shows. Only its activation tells the releases apart exactly.
 func releaseOfNotify(n *wire.PGNotify) release {
 	if n.Paged {

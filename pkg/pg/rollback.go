@@ -212,7 +212,7 @@ func (rs *restorer) order(o *object, op *operation, keep string) outcome {
 	if err := ws.checkCloneSpace(&omap, false); err != nil {
 		return qu.failOp(op, err)
 	}
-	if grows(steps) { // true of a sliced rollback, which starts only if its whole omap fits
+	if wire.NeedsSpace(steps) { // true of a sliced rollback, which starts only if its whole omap fits
 		if ok, err := rs.hasSpace(o.key, rs.growthOf(o.key, steps, bulk)+omap.bytesToCopy()); err != nil {
 			return qu.failOp(op, err)
 		} else if !ok {

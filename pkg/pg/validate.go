@@ -80,10 +80,8 @@ func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 	}
 	left := uint64(len(bulk))
 	for i, s := range w.Steps {
-		isChange := s.Op.Uses()&wire.InWrite != 0 && !s.Op.Compares()
+		isChange := s.Op.ReplicatedSince() > 0
 		switch s.Op {
-		case wire.StepAppend, wire.StepInitXattr, wire.StepRemoveVoid: // the primary rewrites these
-			isChange = false
 		case wire.StepXor:
 			isChange = h.isErasure()
 		case wire.StepClone, wire.StepCloneOmap:

@@ -15,7 +15,7 @@ import (
 
 // comparesContent reports whether any of the steps compares the object's data or omap.
 func comparesContent(steps []wire.Step) bool {
-	return slices.ContainsFunc(steps, func(s wire.Step) bool { return s.Op == wire.StepHadOmap || s.Op == wire.StepHadData })
+	return slices.ContainsFunc(steps, func(s wire.Step) bool { return s.Op.ComparesContent() })
 }
 
 // resolve evaluates a write's data and omap comparisons against the store. It returns a copy of the write in which they
@@ -31,7 +31,7 @@ func (p *projected) resolve(r store.Reader, k store.Key, w *wire.Write, bulk []b
 		if s.Op.Uses()&wire.SendsBulk != 0 {
 			want, bulk = bulk[:s.Length], bulk[s.Length:]
 		}
-		if !comparesContent(resolved.Steps[i : i+1]) {
+		if !s.Op.ComparesContent() {
 			continue
 		}
 		have, err := p.content(r, k, s)

@@ -30,7 +30,7 @@ const (
 // maxOps steps.
 func isExtended(changes []wire.Step) bool {
 	return len(changes) > maxOps || slices.ContainsFunc(changes, func(s wire.Step) bool {
-		return s.Op == wire.StepRemoveOmapRange || s.Op == wire.StepSetModified
+		return releaseFor(s.Op) > release02
 	})
 }
 
@@ -54,6 +54,10 @@ func (ws *writer) checkExtended(changes []wire.Step) *wire.Error {
 		if q.predates(release03) {
 			return wire.UnknownStep.Errorf("%v runs an older release, which cannot remove an omap range, set a modification time, "+
 				"or apply more than %d steps; upgrade it", q.id, maxOps)
+		}
+		if i := slices.IndexFunc(changes, func(s wire.Step) bool { return q.predates(releaseFor(s.Op)) }); i >= 0 {
+			return wire.UnknownStep.Errorf("%v runs an older release, which cannot apply the step %q; upgrade it",
+				q.id, changes[i].Op)
 		}
 	}
 	return nil

@@ -44,6 +44,23 @@ func TestExtendedWritesReachEveryReplica(t *testing.T) {
 	}
 }
 
+// TestStepsNeedTheirRelease checks that the step table alone keeps a step from a member that is too old for it.
+func TestStepsNeedTheirRelease(t *testing.T) {
+	w := &world{t: t}
+	w.do("cluster 3")
+	ws := &w.osds[0].pg.pri.queue.writer
+	for op, needed := range map[wire.StepOp]release{
+		wire.StepWrite: release02, wire.StepSetModified: release03, wire.StepRestore: release04,
+	} {
+		for r := range release05 + 1 {
+			ws.group.peerOf(1).release = r
+			if err := ws.checkExtended([]wire.Step{{Op: op}}); (err != nil) != (r < needed) {
+				t.Errorf("%v for a member with release number %d: got %v", op, r, err)
+			}
+		}
+	}
+}
+
 func TestExtendedWriteWaitsForTheActivationOfATarget(t *testing.T) {
 	w := &world{t: t}
 	for _, command := range []string{"cluster 4", "write c1 a x", "hold 3>* pg activated", "map raw 0,1,3, temp 0,1,2"} {

@@ -49,11 +49,11 @@ func (ws *writer) throttle(w *write) outcome {
 	}
 	steps, bulk := w.largest()
 	w.growth = ws.growthOf(w.key, steps, bulk)
-	if !grows(steps) {
+	if !wire.NeedsSpace(steps) {
 		return undecided
 	}
 	// Truncating or zeroing part of a stripe writes parity, which needs store space but adds nothing to the pool.
-	addsData := grows(w.sub.Steps)
+	addsData := wire.NeedsSpace(w.sub.Steps)
 	if addsData && ws.pool.Flags&osdmap.PoolFullQuota != 0 {
 		return ws.queue.failOp(w.op, wire.Full.Errorf("pool '%s' has reached its quota", ws.pool.Name))
 	}

@@ -1,7 +1,5 @@
 package wire
 
-import "fmt"
-
 // Step is one operation on an object. The steps of a request are applied in order, atomically.
 type Step struct {
 	Op StepOp `cbor:"1,keyasint"`
@@ -18,7 +16,7 @@ type Step struct {
 // StepOp is the operation of a step. Operations may be added, but a number never changes its meaning.
 type StepOp uint8
 
-// The step operations. If one step fails, the whole request fails.
+// The step operations. If one step fails, the whole request fails. Each has a row in stepOps.
 const (
 	StepCreate      StepOp = 1  // creates an empty object unless it exists
 	StepWrite       StepOp = 2  // writes at the offset; a hole before it reads as zeros
@@ -80,83 +78,6 @@ const (
 	SendsBulk                    // the step consumes Step.Length bytes of the request's bulk payload
 	GetsBulk                     // the step returns data in the reply's bulk payload
 )
-
-// stepOps holds each operation's name and Uses flags.
-var stepOps = []struct {
-	name string
-	uses Uses
-}{
-	StepCreate:      {"create", InWrite},
-	StepWrite:       {"write", InWrite | UsesOffset | UsesLength | SendsBulk},
-	StepWriteFull:   {"write full", InWrite | UsesLength | SendsBulk},
-	StepAppend:      {"append", InWrite | UsesLength | SendsBulk},
-	StepTruncate:    {"truncate", InWrite | UsesOffset},
-	StepZero:        {"zero", InWrite | UsesOffset | UsesLength},
-	StepRemove:      {"remove", InWrite},
-	StepSetXattr:    {"set xattr", InWrite | UsesName | UsesLength | SendsBulk},
-	StepRemoveXattr: {"remove xattr", InWrite | UsesName},
-	StepSetOmap:     {"set omap", InWrite | UsesName | UsesLength | SendsBulk},
-	StepRemoveOmap:  {"remove omap", InWrite | UsesName},
-	StepClearOmap:   {"clear omap", InWrite},
-	StepExists:      {"exists", InWrite | InRead},
-	StepAbsent:      {"absent", InWrite | InRead},
-	StepIsVersion:   {"is version", InWrite | InRead | UsesVersion},
-	StepIsXattr:     {"is xattr", InWrite | InRead | UsesName | UsesLength | SendsBulk},
-	StepRead:        {"read", InRead | UsesOffset | UsesLength | GetsBulk},
-	StepStat:        {"stat", InRead},
-	StepGetXattr:    {"get xattr", InRead | UsesName | GetsBulk},
-	StepListXattrs:  {"list xattrs", InRead | GetsBulk},
-	StepGetOmap:     {"get omap", InRead | UsesName | GetsBulk},
-	StepListOmap:    {"list omap", InRead | UsesName | UsesLength | GetsBulk},
-	StepCountXattrs: {"count xattrs", InWrite | UsesName | UsesLength},
-
-	StepRemoveOmapRange: {"remove omap range", InWrite | UsesName | UsesLength | SendsBulk},
-	StepSetModified:     {"set modified", InWrite | UsesOffset},
-	StepScanOmap:        {"scan omap", InRead | UsesOffset | UsesLength | UsesName | GetsBulk},
-	StepHadOmap:         {"had omap", InWrite | UsesName | UsesLength | SendsBulk},
-	StepHadData:         {"had data", InWrite | UsesOffset | UsesLength | SendsBulk},
-
-	StepXor: {"xor", UsesOffset | UsesLength | SendsBulk},
-
-	StepClone:     {"clone", 0},
-	StepCloneOmap: {"clone omap", 0},
-
-	StepRollback:    {"rollback", InWrite | UsesOffset | UsesName},
-	StepMatchesSnap: {"matches snap", InWrite | UsesOffset | UsesName},
-	StepRestore:     {"restore", UsesVersion},
-
-	StepInitXattr:  {"init xattr", InWrite | UsesName | UsesLength | SendsBulk},
-	StepRemoveVoid: {"remove void", InWrite},
-}
-
-// Known reports whether this package defines the operation.
-func (op StepOp) Known() bool { return int(op) < len(stepOps) && stepOps[op].name != "" }
-
-// String returns the step's name.
-func (op StepOp) String() string {
-	if op.Known() {
-		return stepOps[op].name
-	}
-	return fmt.Sprintf("step %d", uint8(op))
-}
-
-// Uses returns the operation's flags, or 0 if the operation is unknown.
-func (op StepOp) Uses() Uses {
-	if op.Known() {
-		return stepOps[op].uses
-	}
-	return 0
-}
-
-// Compares reports whether the step's success depends on the object's state, and thus reveals something about it.
-func (op StepOp) Compares() bool {
-	switch op {
-	case StepExists, StepAbsent, StepIsVersion, StepIsXattr, StepCountXattrs, StepHadOmap, StepHadData,
-		StepRollback, StepMatchesSnap:
-		return true
-	}
-	return false
-}
 
 // CheckSteps validates the steps of a request. The parameter "in" gives the kind of request, InWrite or InRead, and
 // bulk is the size of its payload in bytes. CheckSteps returns an *Error if a step is unknown or not allowed in that

@@ -8,11 +8,10 @@ from datetime import datetime, timezone
 from typing import Callable, Sequence
 
 from zeph._connection import Reply, Step
-from zeph._wire import Op, Version, dumps
+from zeph._wire import COMPARES, Op, Version, dumps
 from zeph.errors import of_code
 
 UNKNOWN_STEP, NOT_FOUND, EXISTS, MISMATCH, NO_ACCESS = 18, 19, 20, 21, 35
-COMPARES = (Op.ABSENT, Op.EXISTS, Op.IS_VERSION, Op.IS_XATTR, Op.COUNT_XATTRS, Op.HAD_OMAP, Op.HAD_DATA)
 
 
 class Object:
@@ -94,7 +93,7 @@ def _compare(o: Object | None, s: Step, i: int) -> bool:
     if s.op == Op.ABSENT:
         _check(o is None, EXISTS, i)
         return True
-    if s.op in COMPARES:
+    if s.op in COMPARES - {Op.ROLLBACK}:    # the fake has no snapshots
         _check(o is not None, NOT_FOUND, i)
         assert o is not None
         _check(s.op != Op.IS_VERSION or o.version == s.version, MISMATCH, i)

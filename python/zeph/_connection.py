@@ -25,7 +25,7 @@ from zeph._places import PG, Place, Places, removed
 from zeph._request import Client, Request
 from zeph._session import Answer, Call, Sender
 from zeph._tickets import Tickets
-from zeph._wire import Body, Op, Type, Version
+from zeph._wire import TAKES_DATA, Body, Op, Type, Version
 
 CLOSE_TIMEOUT = 1.0     # seconds for removing watches, which would also expire by themselves
 
@@ -34,8 +34,6 @@ MARGIN = 0.25
 LONGEST_TIMEOUT = 24 * 86400.0      # seconds; a request has 32 bits for its timeout in milliseconds
 MAY_READ, MAY_WRITE = 1, 2          # permissions that a request needs
 NEWEST_SNAP = {Type.WRITE: 5, Type.READ: 7, Type.LIST: 4}   # key of the reply's field that names the newest snapshot
-TAKES_DATA = {Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP, Op.IS_XATTR, Op.REMOVE_OMAP_RANGE, Op.HAD_OMAP, Op.HAD_DATA,
-              Op.INIT_XATTR}
 
 
 @dataclasses.dataclass

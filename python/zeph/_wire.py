@@ -64,6 +64,13 @@ class Op(enum.IntEnum):
     ROLLBACK, INIT_XATTR, REMOVE_VOID = 32, 35, 36
 
 
+# What the steps are. A test in pkg/wire holds these sets to the table there.
+TAKES_DATA = {Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP, Op.IS_XATTR, Op.REMOVE_OMAP_RANGE,
+              Op.HAD_OMAP, Op.HAD_DATA, Op.INIT_XATTR}
+COMPARES = {Op.EXISTS, Op.ABSENT, Op.IS_VERSION, Op.IS_XATTR, Op.COUNT_XATTRS, Op.HAD_OMAP, Op.HAD_DATA, Op.ROLLBACK}
+CREATES = {Op.CREATE, Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.TRUNCATE, Op.SET_XATTR, Op.SET_OMAP, Op.INIT_XATTR}
+
+
 class Code(enum.IntEnum):
     """The error codes that this client handles. docs/reference/wire.md lists all of them."""
 

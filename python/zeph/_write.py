@@ -5,11 +5,9 @@ from zeph import _steps as steps
 from zeph._connection import Step
 from zeph._record import KIND, OWN, PLAIN, STRIPED, SUM, Record, Records
 from zeph._retry import Retries, is_conflict
-from zeph._wire import Bytes, Op, Version
+from zeph._wire import COMPARES, CREATES, Bytes, Op, Version
 from zeph.errors import BadName, Error, NotFound, Striped
 
-_CONDITIONS = (Op.EXISTS, Op.IS_VERSION, Op.IS_XATTR)                  # conditions that a missing object cannot meet
-_CREATES_NOTHING = (Op.REMOVE_XATTR, Op.REMOVE_OMAP, Op.CLEAR_OMAP, Op.ZERO, Op.TRUNCATE)
 _ON_BYTES = (Op.WRITE, Op.APPEND, Op.TRUNCATE, Op.ZERO)
 
 
@@ -110,10 +108,9 @@ class Write:
         for step in self._steps:
             if step.op == Op.ABSENT:
                 continue
-            if step.op in _CONDITIONS:
-                if not creates:
-                    raise NotFound("the object does not exist")
-            elif step.op not in _CREATES_NOTHING:
+            if step.op in COMPARES and not creates:
+                raise NotFound("the object does not exist")
+            if step.op in CREATES and step.op != Op.TRUNCATE:   # unlike an OSD, the library truncates only what exists
                 creates = True
             todo.append(step)
         if not creates:

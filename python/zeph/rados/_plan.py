@@ -8,10 +8,10 @@ from typing import Callable
 from zeph import Exists, NotFound, Version
 from zeph._connection import Step
 from zeph._record import Record
-from zeph._wire import Op
+from zeph._wire import CREATES, Op
 from zeph.rados._errors import Error, OSError, invalid
 
-_CREATES = (Op.CREATE, Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP)
+_CREATES = CREATES - {Op.TRUNCATE}      # Ceph does not create an object to truncate it
 _LONGEST_COMPARISON = 1 << 20   # bytes that are sent back to the OSD for comparing
 
 
