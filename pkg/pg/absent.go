@@ -24,19 +24,19 @@ func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 			Object: b.Object, Version: b.Need, Pulled: true, Part: b.Part, Absent: true,
 		})
 	case *wire.SubRead:
-		pg.emit(core.Reply{To: r.Request, Epoch: pg.Epoch(), Body: &wire.SubReadReply{}})
+		pg.host.emit(core.Reply{To: r.Request, Epoch: pg.Epoch(), Body: &wire.SubReadReply{}})
 	default:
 		if r.Request != 0 {
-			pg.emit(core.Drop{To: r.Request})
+			pg.host.emit(core.Drop{To: r.Request})
 		}
 	}
-	return pg.effects
+	return pg.host.effects
 }
 
 // sendAbsent sends a reply tagged with the request's interval and round.
 func (pg *PG) sendAbsent(r core.Received, asked *wire.PGHead, class wire.Class, t wire.Type, body interface{ Head() *wire.PGHead }) {
-	if id, ok := pg.osdOf(r.From); ok && asked.To == pg.cfg.GID {
+	if id, ok := pg.host.osdOf(r.From); ok && asked.To == pg.cfg.GID {
 		pg.iv.First = asked.Interval
-		pg.send(id, class, t, asked.Round, body, nil)
+		pg.host.send(id, class, t, asked.Round, body, nil)
 	}
 }

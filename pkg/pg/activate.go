@@ -18,7 +18,7 @@ func (p *peering) activate() {
 	p.own.confirm()
 	p.own.putInfo(&t)
 	p.setPhase(activating)
-	p.submit(&t, func() {
+	p.host.submit(&t, func() {
 		p.own.resolveUnchecked(func() {
 			p.selfActivated = true
 			p.advance()
@@ -75,7 +75,7 @@ func (p *peering) prepareActivation(q *peer) {
 	needsTrimmed := last.Compare(p.own.log.tail) < 0 || (q.hasNoReplica && !p.own.log.tail.IsZero())
 	switch {
 	case renumbered, leftOut, needsTrimmed, slices.Contains(p.disjoint, q.id):
-		p.sometimes("pg backfills a member from the start")
+		p.host.sometimes("pg backfills a member from the start")
 		a.Restart, a.Full, a.Since = true, true, p.own.log.tail
 		a.Dups = slices.Clone(p.own.results.trimmed)
 		info := *q.info
@@ -91,14 +91,14 @@ func (p *peering) prepareActivation(q *peer) {
 	a.Entries = slices.Clone(p.own.log.entries[p.own.log.after(a.Since):])
 	q.activation, q.activationSent, q.listed = a, never, nil
 	if q.mustUpgrade = isTooLongForOlder(q); q.mustUpgrade {
-		p.logWarn("pg cannot activate a member: its release cannot receive so long a log; upgrade it", "osd", q.id)
+		p.host.logWarn("pg cannot activate a member: its release cannot receive so long a log; upgrade it", "osd", q.id)
 	}
 }
 
 // sendActivations sends every unacknowledged activation that is due to be sent or resent (2.3).
 func (p *peering) sendActivations() {
 	for _, q := range p.group.members() {
-		if q.activated || q.mustUpgrade || !p.shouldRepeat(q.activationSent) {
+		if q.activated || q.mustUpgrade || !p.host.shouldRepeat(q.activationSent) {
 			continue
 		}
 		q.activationSent = p.now.Mono
@@ -129,7 +129,7 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	q.activated = true
 	q.info, q.hasNoReplica = &a.Info, false
 	for _, m := range q.listed {
-		q.missing.set(p.keyOf(m.Object), m)
+		q.missing.set(p.host.keyOf(m.Object), m)
 	}
 	q.listed = nil
 	q.missing.interrupted = a.Info.Interrupted
@@ -174,7 +174,7 @@ func (p *peering) awaitActivation() {
 		p.own.info.HistoryLES = p.iv.First
 		var t store.Txn
 		p.own.putInfo(&t)
-		p.submit(&t, nil)
+		p.host.submit(&t, nil)
 	}
-	p.logInfo("pg active", "acting", osdsOf(p.iv.Acting), "version", p.own.info.LastUpdate.String())
+	p.host.logInfo("pg active", "acting", osdsOf(p.iv.Acting), "version", p.own.info.LastUpdate.String())
 }

@@ -47,13 +47,13 @@ func (p *peering) activationPage(q *peer) *wire.PGActivate {
 	}
 	total, skip := len(a.Entries)+len(a.Dups), int(a.Skip)
 	dups := a.Dups[max(0, skip-len(a.Entries)):]
-	a.Entries = p.entryPage(a.Entries[min(skip, len(a.Entries)):])
+	a.Entries = p.host.entryPage(a.Entries[min(skip, len(a.Entries)):])
 	a.Dups = nil
 	if skip+len(a.Entries) >= len(q.activation.Entries) {
 		a.Dups = dups[:min(len(dups), p.settings.PageItems-len(a.Entries))]
 	}
 	if a.More = skip+len(a.Entries)+len(a.Dups) < total; a.More {
-		p.sometimes("pg activates a member in pages")
+		p.host.sometimes("pg activates a member in pages")
 	}
 	return &a
 }
@@ -80,7 +80,7 @@ func (rep *replica) assembleActivation(a *wire.PGActivate) *wire.PGActivate {
 	}
 	if a.More || a.Skip+uint64(len(a.Entries)+len(a.Dups)) != received() {
 		if received() > 0 {
-			rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round,
+			rep.host.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round,
 				&wire.PGActivated{Number: a.Number, Received: received()}, nil)
 		}
 		return nil
@@ -98,10 +98,10 @@ func (c *localReplica) missingPage(a *wire.PGActivate) (page []wire.PGMissing, m
 	}
 	keys := c.missing.keys
 	if a.MissingAfter != (wire.PGObject{}) {
-		at, _ := slices.BinarySearchFunc(keys, c.keyOf(a.MissingAfter).Next(), store.Key.Compare)
+		at, _ := slices.BinarySearchFunc(keys, c.host.keyOf(a.MissingAfter).Next(), store.Key.Compare)
 		keys = keys[at:]
 	}
-	for _, k := range keys[:c.pageLen(len(keys), func(i int) int { return len(keys[i].Namespace) + len(keys[i].Name) })] {
+	for _, k := range keys[:c.host.pageLen(len(keys), func(i int) int { return len(keys[i].Namespace) + len(keys[i].Name) })] {
 		page = append(page, c.missing.need[k])
 	}
 	return page, len(page) < len(keys)
@@ -127,7 +127,7 @@ func (p *peering) assembleReply(q *peer, r *wire.PGActivated) bool {
 		if !r.More {
 			return true
 		}
-		p.sometimes("pg receives a missing set in pages")
+		p.host.sometimes("pg receives a missing set in pages")
 		a.MissingAfter = r.Missing[len(r.Missing)-1].Object
 	}
 	q.activationSent = never

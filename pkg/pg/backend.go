@@ -33,7 +33,7 @@ type backends struct {
 // setPool records the PG's pool, and chooses the backends for its type.
 func (pg *PG) setPool(pool osdmap.Pool) {
 	pg.pool, pg.poolType = pool, (replicated{})
-	if pg.isErasure() {
+	if pg.host.isErasure() {
 		pg.poolType = erasureCoded{}
 	}
 	pg.own.backend = pg.poolType.forLocal(&pg.own)

@@ -20,7 +20,7 @@ import (
 //
 // From the draining step until the batch completes, writes to the batch's objects are blocked.
 type backfill struct {
-	*host
+	*env
 	own      *localReplica
 	group    *group
 	clients  traffic
@@ -210,7 +210,7 @@ func (f *backfill) startScan(b *batch) {
 	b.scanFrom = b.target.info.Cursor
 	f.requestScan(b)
 	number, keys, span := b.number, b.keys, f.own.span()
-	f.read(func(r store.Reader) any { return listWithCorruptNeighbors(r, keys, span) }, func(res any) {
+	f.host.read(func(r store.Reader) any { return listWithCorruptNeighbors(r, keys, span) }, func(res any) {
 		if b.number != number || b.step != scanning {
 			return
 		}
@@ -246,7 +246,7 @@ func (f *backfill) handleScanned(from osdmap.OSDID, s *wire.PGScanned) {
 	}
 	b.targetObjects = append(b.targetObjects, s.Objects...)
 	if upto := keyAt(f.cfg.PG.Pool, s.Upto); s.More && len(b.targetObjects) >= f.settings.PageItems && b.keys.holds(upto) {
-		f.sometimes("pg shortens a backfill batch")
+		f.host.sometimes("pg shortens a backfill batch")
 		b.keys.to, b.keys.end = upto, false // the target has many objects that were deleted while it was away
 	} else if s.More {
 		b.scanFrom = s.Upto
@@ -265,22 +265,22 @@ func (f *backfill) compareBatch(b *batch) {
 	}
 	b.ownObjects = slices.DeleteFunc(b.ownObjects, func(it store.Item) bool { return !b.keys.holds(it.Key) })
 	if f.recovery.backend.wouldOverwriteSource(b) {
-		f.sometimes("pg backfill waits for recovery to read a shard")
+		f.host.sometimes("pg backfill waits for recovery to read a shard")
 		f.abandonBatch(b)
 		return
 	}
 	f.passUnfound(b)
 	if f.awaitsComparison() {
-		f.sometimes("pg backfill waits for a comparison of the replicas")
+		f.host.sometimes("pg backfill waits for a comparison of the replicas")
 		f.abandonBatch(b)
 		return
 	}
 	theirs := map[store.Key]wire.PGVersion{}
 	for _, o := range b.targetObjects {
 		// A corrupt key may be all that is left of an object behind the cursor, so it stays for a scrub to find (H185).
-		k := f.keyOf(o.Object)
+		k := f.host.keyOf(o.Object)
 		if o.Version.IsZero() && !b.keys.first && o.Object.Hash == b.keys.from.Hash && isMisnamed(k, &f.pool) {
-			f.sometimes("pg backfill keeps a corrupt key on the target")
+			f.host.sometimes("pg backfill keeps a corrupt key on the target")
 			continue
 		}
 		if o.Shard != b.target.shard { // the object is left over from another shard number, so no version matches
@@ -297,7 +297,7 @@ func (f *backfill) compareBatch(b *batch) {
 		}
 		if it.Damaged || v.IsZero() {
 			f.counts.corrupt++
-			f.logWarn("pg cannot backfill a corrupt object", "object", it.Key.String())
+			f.host.logWarn("pg cannot backfill a corrupt object", "object", it.Key.String())
 			if !f.recovery.repairOwn(it.Key) {
 				f.recovery.searchUnknownVersion(it.Key, max(have.Epoch, f.own.info.Created))
 			}
@@ -388,14 +388,14 @@ func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool 
 	info.Cursor, info.Incomplete, info.Damaged = a.To, !a.Done, info.Damaged && !a.Done
 	b.target.info = &info
 	for _, m := range b.unfound {
-		b.target.missing.set(f.keyOf(m.Object), m)
+		b.target.missing.set(f.host.keyOf(m.Object), m)
 		info.Held = info.Settled // what it reported at activation did not account for this object
 	}
 	b.step = idle
 	b.objectsDone += uint64(len(b.ownObjects))
 	f.recovery.pace.batchDone(len(b.ownObjects), b.startedAt)
 	if a.Done {
-		f.logInfo("pg backfilled", "osd", from)
+		f.host.logInfo("pg backfilled", "osd", from)
 		f.recovery.reservations.releaseAt(b.target)
 	}
 	f.clients.runAll()
@@ -434,13 +434,13 @@ func (f *backfill) passUnfound(b *batch) {
 	}
 	for _, k := range sortedKeys(passed) {
 		if b.keys.holds(k) {
-			f.sometimes("pg backfill passes an unfound object")
+			f.host.sometimes("pg backfill passes an unfound object")
 			b.unfound = append(b.unfound, f.recovery.backend.asMissing(k, passed[k]))
 		}
 	}
 	isPassed := func(k store.Key) bool { return !passed[k].IsZero() }
 	b.ownObjects = slices.DeleteFunc(b.ownObjects, func(it store.Item) bool { return isPassed(it.Key) })
 	b.targetObjects = slices.DeleteFunc(b.targetObjects, func(o wire.PGScanObj) bool {
-		return isPassed(f.keyOf(o.Object))
+		return isPassed(f.host.keyOf(o.Object))
 	})
 }

@@ -11,14 +11,14 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 		return
 	}
 	reply := &wire.PGScanned{Batch: s.Batch, From: s.From}
-	sendReply := func() { rr.send(rr.iv.Primary, wire.Data, wire.TypePGScanned, s.Round, reply, nil) }
-	if rr.isTooFullFor(0, false) {
+	sendReply := func() { rr.host.send(rr.iv.Primary, wire.Data, wire.TypePGScanned, s.Round, reply, nil) }
+	if rr.host.isTooFullFor(0, false) {
 		reply.NoRoom = true
 		sendReply()
 		return
 	}
 	rr.startBatch(s.Batch)
-	rr.afterDurable(func() {
+	rr.host.afterDurable(func() {
 		rr.own.readPage(rangeIn(rr.cfg.PG.Pool, s.From, s.To, s.End), 0, func(got page) {
 			if got.err != nil {
 				return // the store has failed, so the OSD is about to exit
@@ -64,10 +64,10 @@ func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 			rr.own.confirm()
 		}
 		rr.own.putInfo(&t)
-		rr.submit(&t, nil)
+		rr.host.submit(&t, nil)
 	}
-	rr.afterDurable(func() {
-		rr.send(rr.iv.Primary, wire.Control, wire.TypePGCursorAck, c.Round, &wire.PGCursorAck{Batch: c.Batch, To: c.To, Done: c.Done}, nil)
+	rr.host.afterDurable(func() {
+		rr.host.send(rr.iv.Primary, wire.Control, wire.TypePGCursorAck, c.Round, &wire.PGCursorAck{Batch: c.Batch, To: c.To, Done: c.Done}, nil)
 	})
 }
 
@@ -79,7 +79,7 @@ func (rr *recoveryReplica) noteUnfound(t *store.Txn, unfound *wire.PGUnfound) {
 	}
 	changed := map[store.Key]*wire.PGMissing{}
 	for _, m := range unfound.Objects {
-		if k := rr.keyOf(m.Object); isBeyondCursor(&rr.own.info, k) { // otherwise the message is a duplicate
+		if k := rr.host.keyOf(m.Object); isBeyondCursor(&rr.own.info, k) { // otherwise the message is a duplicate
 			changed[k] = &m
 			rr.dropIncoming(k)
 		}

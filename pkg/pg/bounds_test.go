@@ -112,11 +112,11 @@ func TestInvalidTransaction(t *testing.T) {
 	invalid.Touch(store.Key{Pool: 1})
 	valid.SetInfo(thePG, nil)
 	durable := func() { t.Error("a callback ran after the rejection") }
-	pg.submit(&invalid, durable)
-	pg.submit(&valid, durable)
-	pg.afterDurable(durable)
-	if _, logged := pg.effects[0].(core.Log); !logged || len(pg.effects) > 1 || pg.Failure() != store.ErrInvalid {
-		t.Errorf("failure %v, effects %+v", pg.Failure(), pg.effects)
+	pg.host.submit(&invalid, durable)
+	pg.host.submit(&valid, durable)
+	pg.host.afterDurable(durable)
+	if _, logged := pg.host.effects[0].(core.Log); !logged || len(pg.host.effects) > 1 || pg.Failure() != store.ErrInvalid {
+		t.Errorf("failure %v, effects %+v", pg.Failure(), pg.host.effects)
 	}
 }
 
@@ -142,13 +142,13 @@ func TestBrokenInvariant(t *testing.T) {
 		c.info.LastUpdate, c.info.LES = c.log.tail, 5
 		c.info.Interval = wire.PGInterval{First: 5, MinSize: 1, Acting: []wire.PGMember{{}}}
 		change(c)
-		isStored := pg.Failure() == nil && len(pg.submitted) == 1
-		isRejected := pg.Failure() == errInvariant && strings.Contains(pg.rejection.Error(), want) && len(pg.submitted) == 0
+		isStored := pg.Failure() == nil && len(pg.host.submitted) == 1
+		isRejected := pg.Failure() == errInvariant && strings.Contains(pg.rejection.Error(), want) && len(pg.host.submitted) == 0
 		switch {
 		case want == "" && !isStored:
-			t.Errorf("a valid write: failure %v, %d transactions", pg.rejection, len(pg.submitted))
+			t.Errorf("a valid write: failure %v, %d transactions", pg.rejection, len(pg.host.submitted))
 		case want != "" && !isRejected:
-			t.Errorf("%s: failure %v, %d transactions", want, pg.rejection, len(pg.submitted))
+			t.Errorf("%s: failure %v, %d transactions", want, pg.rejection, len(pg.host.submitted))
 		}
 	}
 }

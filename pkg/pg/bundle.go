@@ -107,7 +107,7 @@ func (c *localReplica) bundleTxn(b *wire.PGBundle, bulk []byte, isExpected func(
 	t, expected := c.cfg.Txns.getLarge(), true
 	recovered := make([]wire.PGVersion, 0, bundleObjects)
 	for o, data := range unbundle(b, bulk) {
-		k := c.keyOf(o.Object)
+		k := c.host.keyOf(o.Object)
 		expected = expected && isExpected(k, o)
 		addBundled(t, k, o, data)
 		c.addDeduplication(t, k)
@@ -119,7 +119,7 @@ func (c *localReplica) bundleTxn(b *wire.PGBundle, bulk []byte, isExpected func(
 	for _, v := range recovered {
 		c.deleteMissingRow(t, v)
 	}
-	if expected && !c.isTooFullFor(t.Growth(), false) {
+	if expected && !c.host.isTooFullFor(t.Growth(), false) {
 		return t
 	}
 	c.cfg.Txns.put(t)

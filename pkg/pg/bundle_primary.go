@@ -39,7 +39,7 @@ func (rec *recovery) sendBundles() {
 			pull := &wire.PGBundle{Step: wire.BundlePull, Objects: objects}
 			rec.group.sendTo(first.from, wire.Bulk, wire.TypePGBundle, pull, nil)
 		} else {
-			rec.readBundle(objects, func(got *bundleRead) { rec.pushBundle(transfers, got) })
+			rec.host.readBundle(objects, func(got *bundleRead) { rec.pushBundle(transfers, got) })
 		}
 	}
 }
@@ -91,11 +91,11 @@ func (rec *recovery) storePulled(id osdmap.OSDID, b *wire.PGBundle, bulk []byte)
 	}
 	rec.rejectedPart = 0
 	rec.counts.recovered += uint64(len(bulk))
-	rec.submitAcrossIntervals(t, func() {
+	rec.host.submitAcrossIntervals(t, func() {
 		for _, tr := range transfers {
 			rec.pulled(tr)
 		}
-		rec.recycle(bulk)
+		rec.host.recycle(bulk)
 	}, func() {
 		for _, tr := range transfers {
 			rec.own.removeMissing(tr.key, tr.need)

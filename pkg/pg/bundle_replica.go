@@ -21,20 +21,20 @@ func (rr *recoveryReplica) replyToPulls(b *wire.PGBundle) {
 	}
 	wanted := make([]wire.PGBundled, 0, len(b.Objects))
 	for _, o := range b.Objects {
-		if rr.own.missing.has(rr.keyOf(o.Object)) {
+		if rr.own.missing.has(rr.host.keyOf(o.Object)) {
 			single(o)
 		} else {
 			wanted = append(wanted, wire.PGBundled{Object: o.Object, Version: o.Version})
 		}
 	}
-	rr.afterDurable(func() {
-		rr.readBundle(wanted, func(got *bundleRead) {
+	rr.host.afterDurable(func() {
+		rr.host.readBundle(wanted, func(got *bundleRead) {
 			for _, i := range got.left {
 				single(wanted[i])
 			}
 			if len(got.objects) > 0 {
 				reply := &wire.PGBundle{Step: wire.BundlePulled, Objects: got.objects}
-				rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGBundle, b.Round, reply, got.data)
+				rr.host.send(rr.iv.Primary, wire.Bulk, wire.TypePGBundle, b.Round, reply, got.data)
 			}
 		})
 	})
@@ -53,15 +53,15 @@ func (rr *recoveryReplica) storePushed(b *wire.PGBundle, bulk []byte) {
 	for i, o := range b.Objects {
 		ack.Objects[i] = wire.PGBundled{Object: o.Object, Version: o.Version, Batch: o.Batch, Go: o.Go}
 		arrived[i] = incoming{version: o.Version, batch: o.Batch, round: o.Go, nextPart: 1, done: true}
-		rr.incoming[rr.keyOf(o.Object)] = &arrived[i]
+		rr.incoming[rr.host.keyOf(o.Object)] = &arrived[i]
 	}
-	rr.submitAcrossIntervals(t, func() {
-		rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGBundle, b.Round, ack, nil)
-		rr.recycle(bulk)
+	rr.host.submitAcrossIntervals(t, func() {
+		rr.host.send(rr.iv.Primary, wire.Bulk, wire.TypePGBundle, b.Round, ack, nil)
+		rr.host.recycle(bulk)
 	}, func() {
 		for i, o := range b.Objects {
 			if o.Batch == 0 {
-				rr.recovered(rr.keyOf(o.Object), &arrived[i])
+				rr.recovered(rr.host.keyOf(o.Object), &arrived[i])
 			}
 		}
 	})

@@ -17,17 +17,17 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	}
 	switch c.Name {
 	case "pg query":
-		pg.replyJSON(r.Request, "", pg.Explain())
+		pg.host.replyJSON(r.Request, "", pg.Explain())
 	case "pg unfound list":
 		pg.pri.recovery.listUnfound(r.Request)
 	case "pg unfound delete", "pg unfound revert":
-		if c.Name == "pg unfound revert" && pg.isErasure() {
-			pg.fail(r.Request, wire.Denied.Errorf("pg %v is erasure-coded, so it has no older version to revert to: "+
-				"bring back the OSDs that have the shards, or use pg unfound delete", pg.cfg.PG))
+		if c.Name == "pg unfound revert" && pg.host.isErasure() {
+			pg.host.fail(r.Request, wire.Denied.Errorf("pg %v is erasure-coded, so it has no older version "+
+				"to revert to: bring back the OSDs that have the shards, or use pg unfound delete", pg.cfg.PG))
 			return
 		}
 		if pg.pri.recovery.countUnfound() > 0 && !pg.pri.peering.serving() {
-			pg.fail(r.Request, wire.Denied.Errorf("pg %v is %s", pg.cfg.PG, pg.State()))
+			pg.host.fail(r.Request, wire.Denied.Errorf("pg %v is %s", pg.cfg.PG, pg.State()))
 			return
 		}
 		mode := deleteOnRequest
@@ -50,7 +50,7 @@ func (pg *PG) Explain() status.Query {
 		panic("pg: query: " + err.Error()) // every type in Query can be marshaled
 	}
 	s := status.Query{PG: q.PG, State: q.State, Epoch: q.Epoch, Up: notNil(q.Up), Acting: notNil(q.Acting), Blocked: notNil(q.Blocked), Why: []string{}, Detail: detail}
-	if pg.pri != nil && pg.isErasure() {
+	if pg.pri != nil && pg.host.isErasure() {
 		s.K = int(pg.pool.K)
 		for _, id := range s.Acting {
 			s.Shards = append(s.Shards, int(pg.pri.group.shardOf(id)))

@@ -59,7 +59,7 @@ func (ws *writer) removeMisplaced(keys []store.Key) {
 	for _, k := range keys {
 		t.Remove(k)
 	}
-	ws.submit(&t, nil)
+	ws.host.submit(&t, nil)
 }
 
 const (

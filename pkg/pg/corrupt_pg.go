@@ -32,7 +32,7 @@ func (c *localReplica) forgetContents(t *store.Txn) {
 	t.RewindLog(c.cfg.PG, store.Version{})
 	t.DeleteRows(c.cfg.PG, "", "")
 	c.putInfo(t)
-	c.submit(t, nil)
+	c.host.submit(t, nil)
 }
 
 // restartCorrupt marks the primary's own replica as corrupt and starts a new round of peering. It is called when

@@ -18,7 +18,7 @@ func (c *localReplica) divergentObjects(divergent []wire.PGEntry) (map[store.Key
 	changed := map[store.Key]*wire.PGMissing{}
 	removed := map[store.Key]bool{}
 	for _, e := range divergent { // an object's oldest divergent entry names the version to roll back to
-		k := c.keyOf(e.Object)
+		k := c.host.keyOf(e.Object)
 		if _, seen := changed[k]; seen || isMarker(&e) || isBeyondCursor(&c.info, k) {
 			continue
 		}
@@ -47,14 +47,14 @@ func (c *localReplica) resolveUnchecked(then func()) {
 		then()
 		return
 	}
-	txns := c.txns
-	c.afterDurable(func() {
+	txns := c.host.txns
+	c.host.afterDurable(func() {
 		read, resolve := c.backend.check(keys, entries)
-		c.read(func(r store.Reader) any { read(r); return nil }, func(any) {
-			if c.txns == txns { // otherwise a transaction submitted during the read may have made the result stale
+		c.host.read(func(r store.Reader) any { read(r); return nil }, func(any) {
+			if c.host.txns == txns { // otherwise a transaction submitted during the read may have made the result stale
 				resolve()
 			}
-			c.afterDurable(func() { c.resolveUnchecked(then) })
+			c.host.afterDurable(func() { c.resolveUnchecked(then) })
 		})
 	})
 }

@@ -32,11 +32,11 @@
 //	    ├─ replica ─── subWriter, recoveryReplica, scrubReplica, and grants of reservations
 //	    └─ leaseBounds            leases that other incarnations may hold; outlives intervals
 //
-// The parts share three values: the host (clock, settings, map, effects), the localReplica (info, log, missing objects)
-// and, on a primary, the group (the other replicas). All other state is private to one part; TestPartsKeepTheirState
-// enforces this. The parts of a primary call each other through the interfaces in parts.go. When a new interval starts,
-// the role and all of its parts are recreated. Files are named after their part, and *_replica.go
-// implements its non-primary side.
+// The parts share three values: the env (clock, settings, map, and the host, which collects effects), the localReplica
+// (info, log, missing objects) and, on a primary, the group (the other replicas). All other state is private to one
+// part; TestPartsKeepTheirState enforces this. The parts of a primary call each other through the interfaces in
+// parts.go. When a new interval starts, the role and all of its parts are recreated. Files are named after their part,
+// and *_replica.go implements its non-primary side.
 //
 // # Pool types
 //

@@ -32,9 +32,9 @@ func (erasureCoded) forLocal(c *localReplica) undoBackend { return erasureUndo{c
 func (erasureCoded) forPrimary(pg *PG, p *primary) backends {
 	e := &erasurePrimary{pg: pg, peering: erasurePeering{&p.peering}}
 	rec := &erasureRecovery{recovery: &p.recovery, gather: &e.gather}
-	e.gather = gatherer{host: p.host, own: p.own, group: p.group, recovery: rec, scrub: &p.scrub}
+	e.gather = gatherer{env: p.env, own: p.own, group: p.group, recovery: rec, scrub: &p.scrub}
 	e.settler = settler{
-		host: p.host, own: erasureUndo{p.own}, group: p.group, peering: e.peering, history: &p.history, recovery: rec,
+		env: p.env, own: erasureUndo{p.own}, group: p.group, peering: e.peering, history: &p.history, recovery: rec,
 		writes: &p.queue.writer,
 	}
 	p.group.inDoubt = true
@@ -42,7 +42,7 @@ func (erasureCoded) forPrimary(pg *PG, p *primary) backends {
 }
 
 func (erasureCoded) forReplica(pg *PG) replicaBackend {
-	return &erasureReplica{pg: pg, reader: subReader{host: &pg.host, own: erasureUndo{&pg.own}}}
+	return &erasureReplica{pg: pg, reader: subReader{env: pg.env, own: erasureUndo{&pg.own}}}
 }
 
 // erasurePrimary is the primaryBackend of an erasure-coded pool.
@@ -76,9 +76,9 @@ func (e *erasurePrimary) reviewLog() {
 		return
 	}
 	pg, old := e.pg, e.pg.pri.group
-	pg.sometimes("pg peers again to undo writes in doubt")
+	pg.host.sometimes("pg peers again to undo writes in doubt")
 	if e.peering.hasLostFragileWrite() {
-		pg.logWarn("pg undoes writes that too few shards have", "version", old.undecodable.String())
+		pg.host.logWarn("pg undoes writes that too few shards have", "version", old.undecodable.String())
 	}
 	pg.stop(wire.Interrupted.Errorf("pg %v is peering again", pg.cfg.PG))
 	pg.pri = newPrimary(pg, old.round+1)

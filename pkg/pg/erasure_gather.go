@@ -17,7 +17,7 @@ import (
 // A reply is accepted only if it has the requested version, and its shard number is the one stored with the object. Any
 // replica is therefore a safe source, including strays and replicas that list the object as missing.
 type gatherer struct {
-	*host
+	*env
 	own      *localReplica
 	group    *group
 	recovery losses
@@ -80,7 +80,7 @@ func (ga *gatherer) readRanges(o shardedObject, ranges []erasure.Range, then fun
 		}
 		then(got)
 	}}
-	code := ga.code()
+	code := ga.host.code()
 	for _, r := range ranges {
 		wanted := make([]erasure.Range, code.K)
 		for i := range wanted {
@@ -100,11 +100,11 @@ func (ga *gatherer) readShard(o shardedObject, shard uint8, columns erasure.Rang
 // add queues a job. It starts in afterEvent, so its callback never runs before the caller has returned.
 func (ga *gatherer) add(job *gathering) {
 	for _, s := range job.stretches {
-		s.Code, s.Size = ga.code(), job.size
+		s.Code, s.Size = ga.host.code(), job.size
 		job.memory.bytes += uint64(s.K) * s.hull.Len()
 	}
 	ga.jobs = append(ga.jobs, job)
-	ga.claimMemory(&job.memory)
+	ga.host.claimMemory(&job.memory)
 }
 
 // afterEvent starts the jobs that have been granted their memory.
@@ -187,17 +187,17 @@ func (ga *gatherer) finish(job *gathering, outcome gatherOutcome) {
 func (ga *gatherer) release(job *gathering) {
 	for _, s := range job.stretches {
 		for _, p := range s.Pieces {
-			ga.recycle(p.Data)
+			ga.host.recycle(p.Data)
 		}
 	}
 	ga.jobs = slices.DeleteFunc(ga.jobs, func(other *gathering) bool { return other == job })
-	ga.releaseMemory(&job.memory)
+	ga.host.releaseMemory(&job.memory)
 }
 
 // stop abandons all jobs at the end of the interval.
 func (ga *gatherer) stop() {
 	for _, job := range slices.Backward(ga.jobs) { // newest first, so that no waiting job is granted memory
-		ga.releaseMemory(&job.memory)
+		ga.host.releaseMemory(&job.memory)
 	}
 }
 

@@ -63,7 +63,7 @@ func (ga *gatherer) requestMore(job *gathering, s *stretch) bool {
 		return true
 	}
 	if !s.decoding {
-		ga.sometimes("pg decodes a shard")
+		ga.host.sometimes("pg decodes a shard")
 		s.decoding = true
 	}
 	// The wanted shards come first, because they need no decoding.
@@ -165,19 +165,19 @@ func (ga *gatherer) request(job *gathering, s *stretch, from source, columns era
 	r := &shardRequest{source: from, columns: columns, slowAt: ga.now.Mono + job.patience(columns)}
 	s.requests = append(s.requests, r)
 	if from.peer == nil {
-		ga.readColumns(job.key, job.version, columns, job.class, func(got *columnsRead) {
+		ga.host.readColumns(job.key, job.version, columns, job.class, func(got *columnsRead) {
 			ga.handleReply(job, s, r, &got.SubReadReply, got.data)
 		})
 		return true
 	}
-	to, _ := ga.dest(from.peer.id) // cannot fail, because only OSDs that are up are peers
+	to, _ := ga.host.dest(from.peer.id) // cannot fail, because only OSDs that are up are peers
 	body := &wire.SubRead{
 		PGHead: wire.PGHead{PG: wire.PG(ga.cfg.PG), Interval: ga.iv.First, Round: ga.group.round, To: to.GID},
 		Object: objectOf(job.key), Version: job.version, Offset: columns.From, Length: columns.Len(),
 	}
 	send := core.Send{To: to, Class: job.class, Type: wire.TypeSubRead, Epoch: ga.Epoch(), Body: body}
 	send.Reserved = job.class == wire.Data
-	ga.call(core.Call{
+	ga.host.call(core.Call{
 		Send: send, Expect: int(columns.Len()), Timeout: subWriteTimeout, Patience: 12 * subWriteTimeout,
 	}, func(a core.Answered) {
 		reply, _ := a.Body.(*wire.SubReadReply)
@@ -189,7 +189,7 @@ func (ga *gatherer) request(job *gathering, s *stretch, from source, columns era
 // handleReply handles the outcome of a request. reply is nil if the call failed.
 func (ga *gatherer) handleReply(job *gathering, s *stretch, r *shardRequest, reply *wire.SubReadReply, data []byte) {
 	if job.then == nil {
-		ga.recycle(data)
+		ga.host.recycle(data)
 		return
 	}
 	defer ga.advance(job, s)
@@ -231,10 +231,10 @@ func (ga *gatherer) noteBadShard(k store.Key, q *peer, corrupt bool) {
 	case q != nil && q.target: // Ignore backfill targets, because scrubs compare only the acting set.
 	case corrupt:
 		ga.counts.corrupt++
-		ga.logWarn("pg found a corrupt shard", "object", k.String(), "copy", id)
+		ga.host.logWarn("pg found a corrupt shard", "object", k.String(), "copy", id)
 		ga.scrub.noteCorruptReplica()
 	case !unsure:
-		ga.logWarn("pg replica has lost an object or a write to it", "copy", id, "object", k.String())
+		ga.host.logWarn("pg replica has lost an object or a write to it", "copy", id, "object", k.String())
 		ga.group.markUnsure(q)
 	}
 }

@@ -99,7 +99,7 @@ func (p erasurePeering) numberTarget(q *peer) bool {
 	})
 	switch {
 	case taken.has(q.shard) && !q.info.Incomplete:
-		p.sometimes("pg has two members with the same shard number")
+		p.host.sometimes("pg has two members with the same shard number")
 		return false
 	case taken.has(q.shard) || q.shard == 0:
 		q.shard = p.freeShard(taken)
@@ -126,7 +126,7 @@ func (p erasurePeering) admitDeferred() {
 		q.target = true
 		if !p.mayCoverShards(q) || !p.numberTarget(q) {
 			q.shard = p.freeShard(p.shardsOf(p.iv.isUp))
-			p.logInfo("pg gives a replica another shard number", "osd", q.id, "shard", q.shard)
+			p.host.logInfo("pg gives a replica another shard number", "osd", q.id, "shard", q.shard)
 		}
 		p.prepareActivation(q)
 		p.sendActivations()

@@ -83,7 +83,7 @@ func (ws *erasureIO) awaitMemory() bool {
 	if m.used < m.limit {
 		return false
 	}
-	ws.sometimes("pg waits for memory to encode a write")
+	ws.host.sometimes("pg waits for memory to encode a write")
 	ws.needsMemory = true
 	if !slices.Contains(m.waiting, ws.cfg.PG) {
 		m.waiting = append(m.waiting, ws.cfg.PG)
@@ -110,7 +110,7 @@ func (ws *erasureIO) release(w *write) {
 	m := &ws.cfg.Shards.writes
 	if m.used, w.charged = m.used-w.charged, 0; m.used < m.limit {
 		for _, pg := range m.waiting {
-			ws.emit(core.Continue{Token: core.Token{PG: pg}})
+			ws.host.emit(core.Continue{Token: core.Token{PG: pg}})
 		}
 		m.waiting = nil
 	}

@@ -87,7 +87,7 @@ func (p erasurePeering) chooseEnd(candidates []candidate, settled wire.PGVersion
 	// If all members have replied and a write is on fewer than k of them, keeping it could only make its object
 	// unfound.
 	if len(suspect) > 0 && len(p.unheard()) == 0 {
-		end = earlier(end, later(suspect[0], heldBy(candidates, p.code().K)))
+		end = earlier(end, later(suspect[0], heldBy(candidates, p.host.code().K)))
 		// The same goes for a write that k members have, but that recovery has failed to decode. One of their disks is
 		// then the faulty one, so the suspect log can be trusted.
 		if p.group.undecodable.Compare(suspect[0]) > 0 {
@@ -97,9 +97,9 @@ func (p erasurePeering) chooseEnd(candidates []candidate, settled wire.PGVersion
 	if p.hasLostFragileWrite() {
 		log := &p.own.log
 		older := log.tailKeeping(len(log.entries) - log.after(wire.PGVersion{Epoch: p.own.info.HistoryLES}))
-		end = earlier(end, later(older, heldBy(candidates, p.code().K)))
+		end = earlier(end, later(older, heldBy(candidates, p.host.code().K)))
 	}
-	floor := later(settled, heldBy(candidates, max(int(p.iv.MinSize), p.code().K+1)))
+	floor := later(settled, heldBy(candidates, max(int(p.iv.MinSize), p.host.code().K+1)))
 	return earlier(longest, later(end, floor))
 }
 
@@ -108,7 +108,7 @@ func (p erasurePeering) chooseEnd(candidates []candidate, settled wire.PGVersion
 // more members may have acknowledged. After a loss, nobody can tell whether the write was acknowledged (23.21, H156).
 func (p erasurePeering) hasLostFragileWrite() bool {
 	v, iv := p.group.undecodable, p.own.intervalAt(p.own.info.HistoryLES)
-	if iv == nil || len(iv.Acting) > p.code().K || v.Epoch < iv.First || p.own.isSettled(v) || !p.own.log.has(v) {
+	if iv == nil || len(iv.Acting) > p.host.code().K || v.Epoch < iv.First || p.own.isSettled(v) || !p.own.log.has(v) {
 		return false
 	}
 	return len(p.unheard()) == 0

@@ -19,7 +19,7 @@ func (ws *erasureIO) waitsFor(k store.Key) (Waits, bool) { return ws.gather.wait
 
 // holders returns the members that have an object's data shards, in order, or nil if a shard has to be decoded.
 func (ga *gatherer) holders(k store.Key) []osdmap.OSDID {
-	ids, found := make([]osdmap.OSDID, ga.code().K), shardSet(0)
+	ids, found := make([]osdmap.OSDID, ga.host.code().K), shardSet(0)
 	for _, from := range ga.sources(k) {
 		if from.trusted && from.shard != 0 && int(from.shard) <= len(ids) && !found.has(from.shard) {
 			found.add(from.shard)
@@ -39,7 +39,7 @@ func (ga *gatherer) holders(k store.Key) []osdmap.OSDID {
 // cannot be collected, the callback gets nil.
 func (ga *gatherer) readObject(k store.Key, read core.Read, then func(any)) {
 	through := func(view objectView, then func(*objectView)) {
-		ga.readWith(core.Read{Client: read.Client, Do: func(r store.Reader) any {
+		ga.host.readWith(core.Read{Client: read.Client, Do: func(r store.Reader) any {
 			view := view
 			view.Reader = r
 			view.result = read.Do(&view)

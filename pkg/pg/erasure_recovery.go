@@ -61,7 +61,7 @@ func (rec *erasureRecovery) preparePart(tr *transfer, p *wire.PGPush, bulk []byt
 		then(bulk)
 		return
 	}
-	code, shard := rec.code(), rec.own.info.Shard
+	code, shard := rec.host.code(), rec.own.info.Shard
 	if tr.to != nil {
 		shard = tr.to.shard
 	}
@@ -104,7 +104,7 @@ func (rec *erasureRecovery) isDecodable(k store.Key) bool {
 		rec.decoded = map[store.Key]bool{}
 	}
 	rec.decoded[k] = false
-	rec.read(func(r store.Reader) any { return statRecord(r, k) }, func(res any) {
+	rec.host.read(func(r store.Reader) any { return statRecord(r, k) }, func(res any) {
 		own, last := res.(storedRecord), rec.own.lastLogged(k) // a removed object has size 0, so there is nothing to read
 		if last != nil && !last.Delete && wire.PGVersion(own.Version) != last.Version && !rec.own.missing.has(k) {
 			delete(rec.decoded, k) // the record is corrupt or stale, so the object has to be recovered instead (H168)
@@ -141,7 +141,7 @@ func (rec *erasureRecovery) decodeFrom(o shardedObject, offset uint64) {
 // backfill also waits while there may be such an OSD (H178).
 func (rec *erasureRecovery) wouldOverwriteSource(b *batch) bool {
 	return slices.ContainsFunc(b.targetObjects, func(o wire.PGScanObj) bool {
-		k := rec.keyOf(o.Object)
+		k := rec.host.keyOf(o.Object)
 		switch {
 		case o.Shard == b.target.shard:
 			return false

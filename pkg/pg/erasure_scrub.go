@@ -55,7 +55,7 @@ func (s erasureScrub) checkParity(in *Inconsistency) (wrongOSD osdmap.OSDID) {
 			folds[o.Shard-1], osds[o.Shard-1] = o.Fold, c.osd
 		}
 	}
-	shard, ok := s.code().CheckFolds(folds)
+	shard, ok := s.host.code().CheckFolds(folds)
 	switch {
 	case ok:
 		return osdmap.NoOSD
@@ -64,7 +64,7 @@ func (s erasureScrub) checkParity(in *Inconsistency) (wrongOSD osdmap.OSDID) {
 			"and too few shards agree to tell which is wrong"
 		return osdmap.NoOSD
 	}
-	s.sometimes("pg scrub finds a wrong shard with valid checksums")
+	s.host.sometimes("pg scrub finds a wrong shard with valid checksums")
 	wrongOSD = osds[shard-1]
 	in.Right = slices.DeleteFunc(in.Right, func(id osdmap.OSDID) bool { return id == wrongOSD })
 	what := fmt.Sprintf("shard %d does not match the other shards", shard)
@@ -74,7 +74,7 @@ func (s erasureScrub) checkParity(in *Inconsistency) (wrongOSD osdmap.OSDID) {
 
 // canDecode reports whether the acting OSDs have k intact blocks in each stripe of a version of an object.
 func (s erasureScrub) canDecode(k store.Key, v wire.PGVersion) bool {
-	object := erasure.Object{Code: s.code()}
+	object := erasure.Object{Code: s.host.code()}
 	for _, c := range s.replicas {
 		o := c.objects[k]
 		isRecord := func(d wire.PGDamage) bool { return d.Part == store.PartObject.String() }

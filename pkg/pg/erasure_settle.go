@@ -18,7 +18,7 @@ import (
 // Once the PG serves clients, each sub-write also settles the earlier writes that all acting OSDs have stored, so the
 // settler has to act only when writes pause.
 type settler struct {
-	*host
+	*env
 	own      erasureUndo
 	group    *group
 	peering  witnessing
@@ -67,7 +67,7 @@ func (s *settler) recoverDoubts() {
 	s.group.doubts = nil
 	unheard := len(s.peering.unheard()) > 0
 	for _, e := range s.own.unsettled() {
-		k := s.keyOf(e.Object)
+		k := s.host.keyOf(e.Object)
 		behind := len(s.group.membersWhere(func(q *peer) bool { return !q.target && q.missing.has(k) }))
 		if s.own.missing.has(k) {
 			behind++
@@ -92,7 +92,7 @@ func (s *settler) isSafe(k store.Key, behind int) bool {
 	switch holders := len(s.iv.Acting) - behind; {
 	case holders < int(s.iv.MinSize):
 		return false
-	case holders > s.code().K:
+	case holders > s.host.code().K:
 		return true
 	case behind > 0 && len(s.recovery.tooFullOSDs()) == 0:
 		return false
@@ -107,7 +107,7 @@ func (s *settler) raise() {
 	s.own.forgetOwnHead()
 	var t store.Txn
 	s.own.putInfo(&t)
-	s.submit(&t, func() { s.durable = true })
+	s.host.submit(&t, func() { s.durable = true })
 	s.group.historyChanged()
 }
 
@@ -117,7 +117,7 @@ func (s *settler) settle(v wire.PGVersion) {
 		var t store.Txn
 		s.own.settleUpTo(&t, v)
 		s.own.putInfo(&t)
-		s.submit(&t, nil)
+		s.host.submit(&t, nil)
 	}
 	s.group.settled = v
 	s.group.historyChanged()

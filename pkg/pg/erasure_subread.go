@@ -13,7 +13,7 @@ import (
 // subReader serves the primary's reads of this replica's shards (23.13). It needs neither a lease nor an activation,
 // because each request names the version that it wants.
 type subReader struct {
-	*host
+	*env
 	own erasureUndo
 
 	unanswered []core.Request
@@ -26,7 +26,8 @@ func (pg *PG) handleSubRead(r core.Received, s *wire.SubRead) {
 	_, from, _ := pg.headFor(r)
 	fromPrimary := pg.isCurrent(r) && from == pg.iv.Primary
 	if pg.isDiscarded() || pg.subReader() == nil || !fromPrimary || !pg.rep.backend.enterRound(s.Round) {
-		pg.fail(r.Request, wire.Busy.Errorf("pg %v: the sender is not its primary in epoch %d", pg.cfg.PG, pg.Epoch()))
+		pg.host.fail(r.Request, wire.Busy.Errorf("pg %v: the sender is not its primary in epoch %d",
+			pg.cfg.PG, pg.Epoch()))
 		return
 	}
 	if !pg.rejectMalformed(r) {
@@ -36,11 +37,11 @@ func (pg *PG) handleSubRead(r core.Received, s *wire.SubRead) {
 
 func (sr *subReader) handle(r core.Received, s *wire.SubRead, activated bool) {
 	sr.unanswered = append(sr.unanswered, r.Request)
-	k, columns := sr.keyOf(s.Object), erasure.Range{From: s.Offset, To: s.Offset + s.Length}
+	k, columns := sr.host.keyOf(s.Object), erasure.Range{From: s.Offset, To: s.Offset + s.Length}
 	read := func() {
-		sr.readColumns(k, s.Version, columns, r.Class, func(got *columnsRead) {
+		sr.host.readColumns(k, s.Version, columns, r.Class, func(got *columnsRead) {
 			sr.unanswered = slices.DeleteFunc(sr.unanswered, func(id core.Request) bool { return id == r.Request })
-			sr.emit(core.Reply{To: r.Request, Epoch: sr.Epoch(), Body: &got.SubReadReply, Bulk: got.data})
+			sr.host.emit(core.Reply{To: r.Request, Epoch: sr.Epoch(), Body: &got.SubReadReply, Bulk: got.data})
 		})
 	}
 	if activated {
@@ -56,7 +57,7 @@ func (sr *subReader) isReading(r core.Request) bool { return slices.Contains(sr.
 // failAll rejects all unanswered sub-reads at the end of the interval.
 func (sr *subReader) failAll(err *wire.Error) {
 	for _, r := range sr.unanswered {
-		sr.fail(r, err)
+		sr.host.fail(r, err)
 	}
 }
 

@@ -47,7 +47,7 @@ func (c erasureUndo) settle(t *store.Txn, h *wire.PGHistory) {
 // held returns the version up to which this replica has its shard of every unsettled write.
 func (c erasureUndo) held() wire.PGVersion {
 	for _, e := range c.unsettled() {
-		m, missing := c.missing.need[c.keyOf(e.Object)]
+		m, missing := c.missing.need[c.host.keyOf(e.Object)]
 		// If the object is missing only because of a newer entry adopted from the authoritative log, the store still
 		// has the shard that e wrote.
 		isOwn := c.info.Adopted && e.Version.Compare(c.info.OwnHead) <= 0 && m.Need != e.Version
@@ -101,11 +101,11 @@ func (c erasureUndo) rollBack(t *store.Txn, m *logMerge) bool {
 	}
 	last := map[store.Key]*wire.PGEntry{} // each object's newest fresh entry, or else its oldest divergent one
 	for i := range slices.Backward(divergent) {
-		last[c.keyOf(divergent[i].Object)] = &divergent[i]
+		last[c.host.keyOf(divergent[i].Object)] = &divergent[i]
 	}
 	settled := c.info.Settled
 	for i := range fresh {
-		last[c.keyOf(fresh[i].Object)], settled = &fresh[i], later(settled, fresh[i].Settled)
+		last[c.host.keyOf(fresh[i].Object)], settled = &fresh[i], later(settled, fresh[i].Settled)
 	}
 	for _, k := range sortedKeys(m.removed) {
 		e := last[k]
@@ -155,15 +155,15 @@ func (c erasureUndo) resolveShards(keys []store.Key, stored []storedRecord) {
 				t.Keep(c.cfg.PG, store.Version(m.Need))
 			}
 			t.Remove(k)
-			c.submit(&t, nil)
+			c.host.submit(&t, nil)
 		case !m.Delete && !stored[i].is(m.Need, c.info.Shard):
-			c.sometimes("pg cannot restore a shard by undoing a write")
+			c.host.sometimes("pg cannot restore a shard by undoing a write")
 			changed[k] = &wire.PGMissing{Object: m.Object, Need: m.Need}
 		}
 	}
 	var t store.Txn
 	c.changeMissing(&t, changed)
-	c.submit(&t, nil)
+	c.host.submit(&t, nil)
 }
 
 // uncover makes version v of an object readable on a replica that was not activated, by undoing the newer writes that
@@ -172,14 +172,14 @@ func (c erasureUndo) resolveShards(keys []store.Key, stored []storedRecord) {
 func (c erasureUndo) uncover(k store.Key, v wire.PGVersion, then func()) {
 	covers := func(e wire.PGEntry) bool { return e.Object == objectOf(k) && e.Prior == v }
 	if at := slices.IndexFunc(c.unsettled(), covers); at >= 0 {
-		c.sometimes("pg stray undoes a write to uncover a shard")
+		c.host.sometimes("pg stray undoes a write to uncover a shard")
 		end := c.log.before(c.unsettled()[at].Version)
 		var t store.Txn
 		c.merge(&t, &pglog{tail: end})
 		c.putInfo(&t)
-		c.submit(&t, nil)
+		c.host.submit(&t, nil)
 	}
-	c.afterDurable(func() { c.resolveUnchecked(then) })
+	c.host.afterDurable(func() { c.resolveUnchecked(then) })
 }
 
 func (erasureUndo) storesCopies() bool { return false }

@@ -36,14 +36,14 @@ func (ws *erasureIO) encode(w *write) outcome {
 		return undecided
 	}
 	if op.encoding.replaced == nil {
-		if ranges := ws.code().Replaced(o.proj.size, changes, data); len(ranges) > 0 {
+		if ranges := ws.host.code().Replaced(o.proj.size, changes, data); len(ranges) > 0 {
 			return ws.readReplaced(o, op, ranges)
 		}
 	}
 	if ws.awaitTargets() || ws.awaitMemory() {
 		return waiting
 	}
-	w.shards = ws.code().Encode(o.proj.size, changes, data, op.encoding.replaced, ws.buffer)
+	w.shards = ws.host.code().Encode(o.proj.size, changes, data, op.encoding.replaced, ws.host.buffer)
 	for _, shard := range w.shards {
 		if out := ws.checkFits(w, shard.Steps, shard.Bulk); out != undecided {
 			return out
@@ -111,13 +111,13 @@ func (ws *erasureIO) finalize(w *write) {
 	own := w.shards[ws.own.info.Shard-1]
 	w.sub.Steps, w.bulk = own.Steps, own.Bulk
 	ws.chargeShards(w)
-	ws.recycle(w.op.bulk)
+	ws.host.recycle(w.op.bulk)
 	w.op.bulk, w.op.encoding = nil, nil
 }
 
 // toleratesLack is false with only k members. The next peering then undoes the write along with all later ones, so
 // those must not be acknowledged (23.21).
-func (ws *erasureIO) toleratesLack() bool { return len(ws.iv.Acting) > ws.code().K }
+func (ws *erasureIO) toleratesLack() bool { return len(ws.iv.Acting) > ws.host.code().K }
 
 // isPushable keeps a push from being decoded from shards that do not have the write yet.
 func (ws *erasureIO) isPushable(w *write) bool {

@@ -129,7 +129,7 @@ type Removed struct {
 // TimerKey is the key of a PG's timers.
 type TimerKey struct {
 	PG  osdmap.PGID
-	Gen uint64 // the interval in which the timer was set; see host.intervalSeq
+	Gen uint64 // the interval in which the timer was set; see env.intervalSeq
 }
 
 // PGOf returns the PG that a message body is addressed to. It returns false for messages that the OSD handles itself,

@@ -46,7 +46,7 @@ func (pg *PG) takeDown() {
 		return
 	}
 	pg.stop(wire.Interrupted.Errorf("pg %v: the replica on %v has failed", pg.cfg.PG, pg.cfg.OSD))
-	pg.emit(Changed{PG: pg.cfg.PG})
+	pg.host.emit(Changed{PG: pg.cfg.PG})
 	pg.stepAside()
 }
 
@@ -65,7 +65,7 @@ func (pg *PG) stepAside() {
 	if !pg.iv.isPrimaryIncarnation(pg.cfg.GID) {
 		pg.reportFailure(0)
 	} else if others := osdsOf(pg.iv.Acting[1:]); len(others) > 0 {
-		pg.emit(WantTemp{PG: pg.cfg.PG, Interval: pg.iv.First, OSDs: others})
+		pg.host.emit(WantTemp{PG: pg.cfg.PG, Interval: pg.iv.First, OSDs: others})
 	}
 }
 
@@ -75,7 +75,7 @@ func (pg *PG) nextStepAside() time.Duration { return pg.steppedAside + pg.settin
 // reportFailure tells the primary that this replica has failed. A primary of an older release sees a corrupt replica,
 // so it does not rely on this one either.
 func (pg *PG) reportFailure(round uint64) {
-	pg.send(pg.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{
+	pg.host.send(pg.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{
 		Info: wire.PGInfo{Incomplete: true, Damaged: true}, Bounds: pg.bounds.remaining(), K: uint8(pg.pool.K),
 		Paged: true, Failed: true,
 	}, nil)
@@ -90,13 +90,13 @@ func (pg *PG) replyAsFailed(r core.Received) {
 			pg.reportFailure(body.Round)
 		}
 	case *wire.Command:
-		pg.fail(r.Request, wire.Denied.Errorf("pg %v: %s", pg.cfg.PG, pg.whyFailed()))
+		pg.host.fail(r.Request, wire.Denied.Errorf("pg %v: %s", pg.cfg.PG, pg.whyFailed()))
 	case *wire.Write, *wire.Read, *wire.List, *wire.Watch, *wire.Notify, *wire.Watchers:
 		if r.Request != 0 {
-			pg.fail(r.Request, wire.Busy.Errorf("pg %v: %s", pg.cfg.PG, pg.whyFailed()))
+			pg.host.fail(r.Request, wire.Busy.Errorf("pg %v: %s", pg.cfg.PG, pg.whyFailed()))
 		}
 	default:
-		pg.effects = append(pg.effects, AnswerWithoutCopy(pg.cfg, View{Map: pg.m}, r)...)
+		pg.host.effects = append(pg.host.effects, AnswerWithoutCopy(pg.cfg, View{Map: pg.m}, r)...)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 // group is the primary's view of all replicas during one round of peering. It is shared by the primary's parts.
 type group struct {
-	*host
+	*env
 	own        *localReplica
 	round      uint64  // peering round within this interval, starting at 1
 	peers      []*peer // sorted by id; excludes this OSD
@@ -167,7 +167,7 @@ func (g *group) isCorruptAt(id osdmap.OSDID) bool {
 
 // sendTo sends a peer a message tagged with the current round.
 func (g *group) sendTo(id osdmap.OSDID, class wire.Class, t wire.Type, body interface{ Head() *wire.PGHead }, bulk []byte) {
-	g.send(id, class, t, g.round, body, bulk)
+	g.host.send(id, class, t, g.round, body, bulk)
 }
 
 // newNumber returns an id for a backfill batch or a scrub chunk. Ids are unique within a round, so that late replies

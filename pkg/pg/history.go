@@ -12,7 +12,7 @@ import (
 // active, and last_epoch_clean once it is clean. When all acting members have stored these epochs, the past intervals
 // are cleared and stray replicas are removed (11.2).
 type history struct {
-	*host
+	*env
 	own   *localReplica
 	group *group
 
@@ -36,7 +36,7 @@ func (hi *history) proceed(clean bool) {
 		}
 	}
 	for _, q := range hi.group.members() {
-		if hi.isKnownTo(q) || !q.activated || !hi.shouldRepeat(q.historySent) {
+		if hi.isKnownTo(q) || !q.activated || !hi.host.shouldRepeat(q.historySent) {
 			continue
 		}
 		q.historySent = hi.now.Mono
@@ -75,7 +75,7 @@ func (hi *history) save() {
 	hi.own.putInfo(&t)
 	hi.saving = true
 	lec, cleared := hi.own.info.LEC, hi.own.info.Cleared
-	hi.submit(&t, func() {
+	hi.host.submit(&t, func() {
 		hi.durableLEC, hi.durableCleared, hi.saving = lec, cleared, false
 		hi.group.historyChanged()
 	})

@@ -1,32 +1,21 @@
 package pg
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
-	"zeph/internal/sched"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
-// host is the PG's interface to its OSD. It provides the clock, the settings and the osdmap, and collects the PG's
-// effects. It discards callbacks from older intervals. The PG and all of its components embed the same host.
+// host is the PG's interface to its OSD. It collects the PG's effects, and passes their results to callbacks, unless
+// the interval has changed in the meantime.
 type host struct {
-	cfg      Config
-	settings Settings
-	now      core.Time
-	m        *osdmap.Map // newest map that the PG has processed
-	pool     osdmap.Pool
-	poolType poolType
-	space    *SpaceTracker
-
-	iv          *interval // the current interval; points into the replica's info
-	intervalSeq uint64    // incremented for each new interval; callbacks from older ones are ignored
+	env
 
 	effects []core.Effect // effects of the current step
 	tokens  uint64        // last token issued
@@ -38,21 +27,11 @@ type host struct {
 	reads          map[uint64]callback[any]           // callbacks of in-flight reads, by token
 	calls          map[uint64]callback[core.Answered] // callbacks of in-flight calls, by token
 
-	chain     *store.Chain // makes the store reject every transaction after a rejected one
-	rejection error        // why a transaction was rejected; if set, the replica has failed
-
-	counts      counts
-	omaps       *omapUsage  // nil unless this OSD is the primary
-	measureNext bool        // whether to time the next store operation, for a traced request
-	took        wire.Micros // duration of the last completed store operation; 0 if not timed
-	buggifyRand *core.Rand  // random source for fault injection (buggify); created on first use
-}
-
-// counts holds statistics since the OSD started.
-type counts struct {
-	readOps, readBytes, writeOps, writeBytes uint64 // client operations
-	recovered                                uint64 // bytes copied by recovery and backfill
-	corrupt                                  uint64 // number of times corruption was detected
+	chain       *store.Chain // makes the store reject every transaction after a rejected one
+	omaps       *omapUsage   // nil unless this OSD is the primary
+	measureNext bool         // whether to time the next store operation, for a traced request
+	took        wire.Micros  // duration of the last completed store operation; 0 if not timed
+	buggifyRand *core.Rand   // random source for fault injection (buggify); created on first use
 }
 
 // submission is a transaction that is not durable yet.
@@ -75,47 +54,6 @@ type durableWaiter struct {
 type callback[T any] struct {
 	intervalSeq uint64 // the callback is dropped if the interval changes
 	then        func(T)
-}
-
-// newHost returns a host for a PG. iv must point to the PG's current interval.
-func newHost(cfg Config, iv *wire.PGInterval) host {
-	if cfg.Space = cmp.Or(cfg.Space, cfg.Room); cfg.Space == nil {
-		cfg.Space = NewSpaceTracker()
-	}
-	if cfg.Shards == nil {
-		cfg.Shards = NewShardMemory(0)
-	}
-	if cfg.Watches == nil {
-		cfg.Watches = new(WatchLoad)
-	}
-	if cfg.Txns == nil {
-		cfg.Txns = new(TxnPool)
-	}
-	if cfg.Trim == nil {
-		cfg.Trim = new(TrimPace)
-	}
-	if cfg.Gaps == nil {
-		cfg.Gaps = new(Gaps)
-	}
-	if cfg.Sched == nil {
-		cfg.Sched = new(sched.Scheduler)
-	}
-	if cfg.Parts == nil {
-		cfg.Parts = new(PartTraffic)
-	}
-	return host{
-		cfg: cfg, settings: cfg.Settings.withDefaults(), space: cfg.Space, iv: (*interval)(iv), txns: 1,
-		chain: new(store.Chain),
-		reads: map[uint64]callback[any]{}, calls: map[uint64]callback[core.Answered]{},
-	}
-}
-
-// Epoch returns the newest epoch that the PG has processed.
-func (h *host) Epoch() osdmap.Epoch {
-	if h.m == nil {
-		return 0
-	}
-	return h.m.Epoch()
 }
 
 // emit adds an effect to the result of the current step.

@@ -43,7 +43,7 @@ func (pg *PG) create(ev Create) {
 	}
 	pg.intervalSeq++
 	pg.own.putInfo(&t)
-	pg.submit(&t, nil)
+	pg.host.submit(&t, nil)
 	pg.startInterval()
 }
 
@@ -104,9 +104,9 @@ func (pg *PG) newMap(v View) {
 	if pg.removing == nil {
 		onlyInterval := len(t.Ops) == 0
 		pg.own.putInfo(&t)
-		pg.submit(&t, nil)
+		pg.host.submit(&t, nil)
 		if pg.rejection == nil {
-			pg.submitted[len(pg.submitted)-1].onlyInterval = onlyInterval
+			pg.host.submitted[len(pg.host.submitted)-1].onlyInterval = onlyInterval
 		}
 	}
 	pg.startInterval()
@@ -205,10 +205,10 @@ func (pg *PG) stop(reason *wire.Error) {
 	pg.pri, pg.rep = nil, nil
 	pg.own.dropTemps()
 	pg.bounds.endInterval()
-	pg.emit(ReleaseReservation{PG: pg.cfg.PG})
-	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Remote: true})
-	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Scrub: true})
-	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Remote: true, Scrub: true})
+	pg.host.emit(ReleaseReservation{PG: pg.cfg.PG})
+	pg.host.emit(ReleaseReservation{PG: pg.cfg.PG, Remote: true})
+	pg.host.emit(ReleaseReservation{PG: pg.cfg.PG, Scrub: true})
+	pg.host.emit(ReleaseReservation{PG: pg.cfg.PG, Remote: true, Scrub: true})
 }
 
 // startInterval starts the new interval, as either primary or replica.
@@ -216,7 +216,7 @@ func (pg *PG) startInterval() {
 	pool, _ := pg.m.Pool(pg.cfg.PG.Pool)
 	pg.setPool(pool)
 	iv := pg.iv
-	pg.logInfo("pg interval", "up", iv.Up, "acting", osdsOf(iv.Acting), "primary", iv.Primary)
+	pg.host.logInfo("pg interval", "up", iv.Up, "acting", osdsOf(iv.Acting), "primary", iv.Primary)
 	if pg.rejection != nil {
 		pg.stepAside()
 		return
@@ -252,7 +252,7 @@ func (pg *PG) headFor(r core.Received) (h *wire.PGHead, from osdmap.OSDID, ok bo
 	if !ok || pg.m == nil {
 		return nil, osdmap.NoOSD, false
 	}
-	from, known := pg.osdOf(r.From)
+	from, known := pg.host.osdOf(r.From)
 	return body.Head(), from, known && body.Head().To == pg.cfg.GID
 }
 

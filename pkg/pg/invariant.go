@@ -24,24 +24,25 @@ func (c *localReplica) checkWrite(v wire.PGVersion) {
 	isActive := c.info.LES == c.iv.First && !c.info.Incomplete
 	switch isPrimary := c.iv.Primary == c.cfg.OSD; {
 	case v.Compare(c.log.head()) <= 0:
-		c.violate("write %v does not follow the log's head %v", v, c.log.head())
+		c.host.violate("write %v does not follow the log's head %v", v, c.log.head())
 	case isPrimary && c.iv.isBelowMinSize():
-		c.violate("write %v has %d members, but min_size is %d", v, len(c.iv.Acting), c.iv.MinSize)
+		c.host.violate("write %v has %d members, but min_size is %d", v, len(c.iv.Acting), c.iv.MinSize)
 	case isPrimary && !isActive:
-		c.violate("write %v is ordered by a replica that is not active in the interval from epoch %d", v, c.iv.First)
+		c.host.violate("write %v is ordered by a replica that is not active in the interval from epoch %d",
+			v, c.iv.First)
 	}
 }
 
 // checkMerged checks that a merge has left this replica with the authoritative history (I2).
 func (c *localReplica) checkMerged(auth *pglog) {
 	if c.log.head() != auth.head() {
-		c.violate("the merged log ends at %v, but the authoritative one at %v", c.log.head(), auth.head())
+		c.host.violate("the merged log ends at %v, but the authoritative one at %v", c.log.head(), auth.head())
 	}
 }
 
 // checkInfo checks the info that is about to be stored.
 func (c *localReplica) checkInfo() {
 	if c.info.LogTail.Compare(c.info.LastUpdate) > 0 {
-		c.violate("the log's tail %v is past its head %v", c.info.LogTail, c.info.LastUpdate)
+		c.host.violate("the log's tail %v is past its head %v", c.info.LogTail, c.info.LastUpdate)
 	}
 }

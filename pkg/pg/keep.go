@@ -38,7 +38,7 @@ func (pg *PG) poolAbsent(witnessed bool) {
 		return
 	}
 	if !pg.kept {
-		pg.logInfo("keeping a pg replica: its pool is not in the map, but nothing proves that it was removed")
+		pg.host.logInfo("keeping a pg replica: its pool is not in the map, but nothing proves that it was removed")
 	}
 	pg.stop(wire.NoPool.Errorf("pool %d is not in the osdmap", pg.cfg.PG.Pool))
 	pg.rep, pg.kept = newReplica(pg), true

@@ -57,7 +57,7 @@ type page struct {
 // size.
 func (c *localReplica) readPage(keys keyRange, n int, then func(page)) {
 	from, to := keys.bounds(c.span())
-	c.read(func(r store.Reader) any {
+	c.host.read(func(r store.Reader) any {
 		items, more, err := r.List(from, to, n)
 		return page{items, more, err}
 	}, func(res any) { then(res.(page)) })

@@ -11,7 +11,7 @@ import (
 // lease is the primary's right to serve reads. Every acting OSD grants the lease for a short time, and the primary
 // renews it by periodically sending them a round of requests (6.1).
 type lease struct {
-	*host
+	*env
 	group   *group
 	clients leaseUsers
 
@@ -84,8 +84,8 @@ func (ls *lease) renew() {
 	}
 	l := ls.newRound()
 	for _, m := range ls.iv.Acting {
-		if to, ok := ls.dest(m.OSD); ok && m.OSD != ls.cfg.OSD {
-			ls.emit(SendLease{To: to, Lease: l})
+		if to, ok := ls.host.dest(m.OSD); ok && m.OSD != ls.cfg.OSD {
+			ls.host.emit(SendLease{To: to, Lease: l})
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // from peers. It is kept across intervals, because a new primary must not serve until the leases of earlier primaries
 // have expired (6.5).
 type leaseBounds struct {
-	*host
+	*env
 	all []bound
 	// OSD incarnations that take part in this interval, whose earlier leases are therefore void (6.5)
 	participants []wire.GID

@@ -13,7 +13,7 @@ import (
 
 // lister serves client listings. Listings lock no objects, so they wait on different conditions than reads do.
 type lister struct {
-	*host
+	*env
 	own   *localReplica
 	group *group
 	queue *queue
@@ -59,7 +59,7 @@ func (li *lister) serveLists() {
 		}
 		l.reading = true
 		span, list, pool := li.own.span(), *l.list, li.pool
-		li.read(func(r store.Reader) any { return listPage(r, span, &pool, &list) }, func(res any) {
+		li.host.read(func(r store.Reader) any { return listPage(r, span, &pool, &list) }, func(res any) {
 			li.endListing(l, res)
 		})
 	}
@@ -72,13 +72,13 @@ func (li *lister) endListing(l *listing, res any) {
 	}
 	if err, failed := res.(error); failed {
 		li.dropListing(l)
-		li.fail(l.request, wire.Internal.Errorf("pg %v: list: %v", li.cfg.PG, err))
+		li.host.fail(l.request, wire.Internal.Errorf("pg %v: list: %v", li.cfg.PG, err))
 		return
 	}
 	// Check the snapshot after the read, because it may have been removed and its clones trimmed in the meantime.
-	if err := li.checkSnap(l.list.Snap); err != nil {
+	if err := li.host.checkSnap(l.list.Snap); err != nil {
 		li.dropListing(l)
-		li.fail(l.request, err)
+		li.host.fail(l.request, err)
 		return
 	}
 	page := res.(*listed)
@@ -95,7 +95,8 @@ func (li *lister) endListing(l *listing, res any) {
 	}
 	if page.hidden != nil && !l.list.Corrupt {
 		li.dropListing(l)
-		li.fail(l.request, wire.Damaged.Errorf("pg %v: the key of the record %v is corrupt", li.cfg.PG, *page.hidden))
+		li.host.fail(l.request, wire.Damaged.Errorf("pg %v: the key of the record %v is corrupt",
+			li.cfg.PG, *page.hidden))
 		return
 	}
 	l.page, l.shownUpto = page.reply, li.own.info.LastUpdate
@@ -128,8 +129,8 @@ func (li *lister) replyToLists() {
 	for _, l := range slices.Clone(li.lists) {
 		if l.page != nil && !li.queue.writer.hasUnackedWrites(l.shownUpto) {
 			li.dropListing(l)
-			li.stampSnap(l.page)
-			li.emit(core.Reply{To: l.request, Epoch: li.Epoch(), Body: l.page})
+			li.host.stampSnap(l.page)
+			li.host.emit(core.Reply{To: l.request, Epoch: li.Epoch(), Body: l.page})
 		}
 	}
 }
@@ -139,7 +140,7 @@ func (li *lister) expire() {
 	li.lists = slices.DeleteFunc(li.lists, func(l *listing) bool {
 		late := (!l.reading || l.page != nil) && li.now.After(l.expires)
 		if late {
-			li.fail(l.request, wire.Expired.Errorf("the listing waited %s", li.listsWaitFor().Text))
+			li.host.fail(l.request, wire.Expired.Errorf("the listing waited %s", li.listsWaitFor().Text))
 		}
 		return late
 	})
@@ -148,7 +149,7 @@ func (li *lister) expire() {
 // failAll fails every listing with err.
 func (li *lister) failAll(err *wire.Error) {
 	for _, l := range li.lists {
-		li.fail(l.request, err)
+		li.host.fail(l.request, err)
 	}
 	li.lists = nil
 }

@@ -15,7 +15,7 @@ import (
 // the same change to a transaction, so the fields reflect what has been submitted to the store. A crash can roll back
 // submitted transactions, so a reply that depends on a transaction must wait until it is durable (5.2).
 type localReplica struct {
-	*host
+	*env
 	backend      undoBackend
 	info         wire.PGInfo
 	log          pglog
@@ -160,7 +160,7 @@ func (c *localReplica) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how e
 	}
 	c.addResults([]wire.PGEntry{e})
 	c.trim(t, sub.Trim)
-	c.submit(t, then)
+	c.host.submit(t, then)
 	c.trimRest(sub.Trim)
 }
 

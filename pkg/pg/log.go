@@ -111,7 +111,7 @@ func (c *localReplica) merge(t *store.Txn, auth *pglog) bool {
 	divergent := slices.Clone(c.log.entries[c.log.after(at):])
 	fresh := auth.entries[auth.after(at):]
 	if kept := (pglog{c.log.tail, c.log.entries[:c.log.after(at)]}); kept.head() != at {
-		c.sometimes("pg undoes entries up to a gap in its log")
+		c.host.sometimes("pg undoes entries up to a gap in its log")
 		// A split removed the entry for the newest common version. After the rollback that version is the last of its
 		// epoch, so insert a marker entry for it.
 		fresh = slices.Concat([]wire.PGEntry{{Version: at}}, fresh)
@@ -119,7 +119,7 @@ func (c *localReplica) merge(t *store.Txn, auth *pglog) bool {
 	}
 	changed, removed := c.divergentObjects(divergent)
 	for _, e := range fresh {
-		k := c.keyOf(e.Object)
+		k := c.host.keyOf(e.Object)
 		if isMarker(&e) || isBeyondCursor(&c.info, k) {
 			continue
 		}
@@ -135,15 +135,15 @@ func (c *localReplica) merge(t *store.Txn, auth *pglog) bool {
 	c.missing.interrupted = hadAll && restored
 	c.removeResults(divergent)
 	if len(divergent) > 0 {
-		c.sometimes("pg undoes divergent entries")
-		c.logInfo("pg rolls back divergent entries", "entries", len(divergent), "after", at.String())
+		c.host.sometimes("pg undoes divergent entries")
+		c.host.logInfo("pg rolls back divergent entries", "entries", len(divergent), "after", at.String())
 		t.RewindLog(c.cfg.PG, store.Version(at))
 	}
 	c.log.entries = c.log.entries[:c.log.after(at)]
 	// Adopt the whole authoritative log if it has older entries than the local log, so that more replicas can recover
 	// from the log instead of needing backfill.
 	if auth.tail.Compare(c.log.tail) < 0 {
-		c.sometimes("pg takes over a log that reaches further back")
+		c.host.sometimes("pg takes over a log that reaches further back")
 		t.RewindLog(c.cfg.PG, store.Version{})
 		c.log = pglog{tail: auth.tail, entries: slices.Clone(auth.entries)}
 		t.AppendLog(c.cfg.PG, logEntries(auth.entries)...)

@@ -309,5 +309,5 @@ func (c *localReplica) applyRepair(k store.Key, need wire.PGVersion, remove, dis
 		c.info.WholeAt = wire.PGVersion{} // the object may have been lost, which must not look like a removal
 		c.putInfo(&t)
 	}
-	c.submit(&t, nil)
+	c.host.submit(&t, nil)
 }

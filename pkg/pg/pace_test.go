@@ -5,12 +5,13 @@ import (
 
 	"zeph/internal/sched"
 	"zeph/pkg/core"
+	"zeph/pkg/wire"
 )
 
 // newPace returns the pace of a PG without other members, on an OSD without clients.
 func newPace(s Settings) *pace {
-	h := &host{settings: s.withDefaults(), cfg: Config{Sched: &sched.Scheduler{Profile: sched.Profiles[0]}}, iv: &interval{}}
-	return &pace{turns: turns{host: h, group: &group{host: h}}}
+	e := newEnv(Config{Settings: s, Sched: &sched.Scheduler{Profile: sched.Profiles[0]}}, &wire.PGInterval{})
+	return &pace{turns: turns{env: e, group: &group{env: e}}}
 }
 
 // TestWorkWaitsForTheClientsTurn checks that background work is woken when the turn ends, by a single timer.
@@ -22,8 +23,8 @@ func TestWorkWaitsForTheClientsTurn(t *testing.T) {
 	p.cfg.Sched.Begin(0, 0)
 	turn := p.cfg.Sched.Turn()
 	first, second := p.mayStart(), p.mayStart()
-	if first || second || len(p.effects) != 1 || p.effects[0].(core.SetTimer).At != turn {
-		t.Errorf("in the clients' turn: effects %v", p.effects)
+	if first || second || len(p.host.effects) != 1 || p.host.effects[0].(core.SetTimer).At != turn {
+		t.Errorf("in the clients' turn: effects %v", p.host.effects)
 	}
 	if p.now.Mono = turn; !p.mayStart() {
 		t.Error("recovery waits after the clients' turn")

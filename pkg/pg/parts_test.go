@@ -85,7 +85,7 @@ func TestPartsKeepTheirState(t *testing.T) {
 
 // mayKnowErasure lists the functions outside the erasure*.go files that may use what those files declare.
 var mayKnowErasure = slices.Concat(
-	[]string{"newHost", "PG.setPool"}, // construction
+	[]string{"newEnv", "PG.setPool"}, // construction
 	[]string{ // validation
 		"PG.checkMessage", "host.checkShardNumber", "host.checkSubWrite", "PG.checkPush", "PG.checkBundle",
 		"PG.handleCommand",

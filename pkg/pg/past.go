@@ -40,7 +40,7 @@ func (c *localReplica) compactPast() {
 		lease, led := leases[primary]
 		leaseCovered := led && lease >= iv.Lease
 		if membersCovered && leaseCovered {
-			c.sometimes("pg compacts its past intervals")
+			c.host.sometimes("pg compacts its past intervals")
 			continue
 		}
 		kept = append(kept, iv)

@@ -13,7 +13,7 @@ import (
 // members of the interval (section 5 of the protocol). After activation, it requests a new acting set whenever a better
 // one is available.
 type peering struct {
-	*host
+	*env
 	own      *localReplica
 	group    *group
 	bounds   *leaseBounds
@@ -185,7 +185,7 @@ func (p *peering) becomeIncomplete() {
 		p.requestTemp()
 	}
 	p.blocked, p.why = nil, "no replica is both complete and recent enough"
-	p.sometimes("pg is incomplete")
+	p.host.sometimes("pg is incomplete")
 	p.setPhase(incomplete)
 	if id := p.forgetfulOSD(); id != osdmap.NoOSD {
 		p.why += fmt.Sprintf("; %v served alone, and its disk has lost those writes: stop it, and run zeph osd lost", id)
@@ -232,9 +232,9 @@ func (p *peering) checkWitnesses(need []wire.PGInterval) bool {
 // becomeDown suspends peering until a member of a past interval comes back up, and records the reason for "pg query".
 func (p *peering) becomeDown(iv *wire.PGInterval) {
 	p.why = fmt.Sprintf("there may have been writes in epochs %d to %d, and ", iv.First, iv.Last)
-	p.sometimes("pg is down")
+	p.host.sometimes("pg is down")
 	if len(p.unconfirmed) > 0 {
-		p.sometimes("pg waits for a second log after an unclean stop")
+		p.host.sometimes("pg waits for a second log after an unclean stop")
 		p.why += fmt.Sprintf("%s may have lost the newest ones in an unclean stop: a second OSD that served then must return, "+
 			"or all others be marked lost", namesOf(p.unconfirmed))
 	} else {
@@ -281,7 +281,7 @@ func (p *peering) requestInfos() []osdmap.OSDID {
 			continue
 		}
 		waiting = append(waiting, q.id)
-		if p.shouldRepeat(q.infoRequested) {
+		if p.host.shouldRepeat(q.infoRequested) {
 			q.infoRequested = p.now.Mono
 			p.group.sendTo(q.id, wire.Control, wire.TypePGQuery, &wire.PGQuery{K: uint8(p.pool.K)}, nil)
 		}
@@ -345,7 +345,7 @@ func (p *peering) fetchLog() {
 		p.setPhase(waitUpThru)
 		return
 	}
-	if p.shouldRepeat(a.requested) {
+	if p.host.shouldRepeat(a.requested) {
 		a.requested = p.now.Mono
 		after := wire.PGVersion{}
 		if len(a.log.entries) > 0 {
@@ -360,7 +360,7 @@ func (p *peering) fetchLog() {
 // acting set.
 func (p *peering) noteDisjoint(id osdmap.OSDID) {
 	if !slices.Contains(p.disjoint, id) {
-		p.sometimes("pg finds a log that does not overlap with its own")
+		p.host.sometimes("pg finds a log that does not overlap with its own")
 		p.disjoint = append(p.disjoint, id)
 	}
 }
@@ -407,8 +407,8 @@ func (p *peering) needsUpThru() bool {
 
 // requestUpThru asks the monitors to record up_thru, if that is needed and the request is due.
 func (p *peering) requestUpThru() {
-	if p.needsUpThru() && (p.shouldRepeat(p.upThruSent) || p.upThruSent == 0) {
+	if p.needsUpThru() && (p.host.shouldRepeat(p.upThruSent) || p.upThruSent == 0) {
 		p.upThruSent = p.now.Mono
-		p.emit(WantUpThru{PG: p.cfg.PG, Epoch: p.iv.First})
+		p.host.emit(WantUpThru{PG: p.cfg.PG, Epoch: p.iv.First})
 	}
 }

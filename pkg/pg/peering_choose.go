@@ -130,13 +130,13 @@ func lastServed(info *wire.PGInfo) osdmap.Epoch {
 // keepObjects makes this backfill target complete with the objects that it has; see formerSurvivor. They do not match
 // its log, so it starts a new one. That also makes the other targets start over, and the outcome of resends unknown.
 func (p *peering) keepObjects() {
-	p.logWarn("pg gives up the writes that only a lost OSD acknowledged", "since", p.own.info.WholeLES)
+	p.host.logWarn("pg gives up the writes that only a lost OSD acknowledged", "since", p.own.info.WholeLES)
 	var t store.Txn
 	start := wire.PGVersion{Epoch: p.Epoch(), Seq: p.own.info.LastUpdate.Seq + 1}
 	p.own.replaceLog(&t, &pglog{tail: start}, nil, &wire.PGInfo{DupTail: start, RevertTail: start})
 	p.own.info.Incomplete, p.own.info.WholeLES, p.own.info.Removals = false, 0, nil
 	p.own.putInfo(&t)
-	p.submit(&t, nil)
+	p.host.submit(&t, nil)
 }
 
 // isBetter reports whether a is a better choice of authoritative replica than b.
@@ -267,7 +267,7 @@ func (p *peering) becomeTarget(want []osdmap.OSDID, auth candidate) {
 	var t store.Txn
 	p.own.putMissing(&t)
 	p.own.putInfo(&t)
-	p.submit(&t, nil)
+	p.host.submit(&t, nil)
 }
 
 // isActingSet reports whether want is the current acting set, with the same primary.
@@ -287,7 +287,7 @@ func (p *peering) isActingSet(want []osdmap.OSDID) bool {
 // requestTemp asks the monitors to set a pg_temp with the desired OSDs, or to remove it if they equal the up set
 // (10.6).
 func (p *peering) requestTemp() {
-	if p.wantActing == nil || !p.shouldRepeat(p.wantSent) {
+	if p.wantActing == nil || !p.host.shouldRepeat(p.wantSent) {
 		return
 	}
 	p.wantSent = p.now.Mono
@@ -295,7 +295,7 @@ func (p *peering) requestTemp() {
 	if slices.Equal(ask, p.iv.Up) {
 		ask = nil
 	}
-	p.emit(WantTemp{PG: p.cfg.PG, Interval: p.iv.First, OSDs: ask})
+	p.host.emit(WantTemp{PG: p.cfg.PG, Interval: p.iv.First, OSDs: ask})
 }
 
 // reviewActing requests a new acting set if a better one is available. This clears the undersized state when a complete

@@ -27,9 +27,9 @@ func (p *peering) awaitOlderLeases() {
 		return
 	}
 	if until := p.bounds.olderLeases(); until > 0 {
-		p.sometimes("pg waits for an older lease to run out")
+		p.host.sometimes("pg waits for an older lease to run out")
 		p.waitsForLeases = true
-		p.wakeAt(until)
+		p.host.wakeAt(until)
 	}
 }
 
@@ -88,7 +88,7 @@ func (p *peering) blockedBy() []osdmap.OSDID {
 // whyPeered explains why a peered PG serves no clients.
 func (p *peering) whyPeered() (why []string) {
 	have := fmt.Sprintf("copies available: %d", len(p.iv.Acting))
-	if p.isErasure() {
+	if p.host.isErasure() {
 		have = fmt.Sprintf("shards available: %d of %d; reads need %d", len(p.iv.Acting), p.iv.Size, p.pool.K)
 	}
 	if p.iv.isBelowMinSize() {
@@ -129,7 +129,7 @@ func (p *peering) waitsFor() (Waits, bool) {
 		return Waits{fmt.Sprintf("for pg %v to peer, which needs %s", p.cfg.PG, namesOf(p.blocked)), slices.Clone(p.blocked)}, true
 	case p.phase != active || p.state() == sActivating:
 		return Waits{Text: fmt.Sprintf("for pg %v to peer", p.cfg.PG)}, true
-	case p.iv.isBelowMinSize() && p.isErasure():
+	case p.iv.isBelowMinSize() && p.host.isErasure():
 		return Waits{Text: fmt.Sprintf("for more shards of pg %v: it has %d, and min_size is %d",
 			p.cfg.PG, len(p.iv.Acting), p.iv.MinSize)}, true
 	case p.iv.isBelowMinSize():

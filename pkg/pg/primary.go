@@ -11,7 +11,7 @@ import (
 // primary is this OSD's role as primary for one interval, or for one round of peering within it. It wires the parts
 // together and dispatches each event to them in the right order.
 type primary struct {
-	*host
+	*env
 	own   *localReplica
 	group *group
 
@@ -31,24 +31,24 @@ type primary struct {
 
 // newPrimary returns a fully wired primary that is ready to start a round of peering.
 func newPrimary(pg *PG, round uint64) *primary {
-	h, own := &pg.host, &pg.own
-	g := &group{host: h, own: own, round: round}
-	p := &primary{host: h, own: own, group: g}
+	e, own := pg.env, &pg.own
+	g := &group{env: e, own: own, round: round}
+	p := &primary{env: e, own: own, group: g}
 	b := pg.poolType.forPrimary(pg, p)
 	p.backend = b.primary
 	p.peering = peering{
-		host: h, own: own, group: g, bounds: &pg.bounds, lease: &p.lease, writes: &p.queue.writer, recovery: &p.recovery,
+		env: e, own: own, group: g, bounds: &pg.bounds, lease: &p.lease, writes: &p.queue.writer, recovery: &p.recovery,
 		backend: b.peering,
 	}
-	p.lease = lease{host: h, group: g, clients: &p.queue, lastUse: h.now.Mono}
-	p.history = history{host: h, own: own, group: g}
+	p.lease = lease{env: e, group: g, clients: &p.queue, lastUse: e.now.Mono}
+	p.history = history{env: e, own: own, group: g}
 	p.queue.init(g, &p.peering, &p.lease, &p.recovery, &p.scrub, b.io, pg)
 	p.recovery.init(g, &p.queue, &p.queue.writer, &p.scrub, b.recovery)
-	p.watchers = newWatchers(h, &p.peering, &p.lease, &p.queue, round == 1 && h.iv.First == own.info.Created)
+	p.watchers = newWatchers(e, &p.peering, &p.lease, &p.queue, round == 1 && e.iv.First == own.info.Created)
 	p.queue.reportWritesTo(&p.watchers)
 	p.scrub = scrubber{
-		host: h, own: own, group: g, peering: &p.peering, clients: &p.queue, recovery: &p.recovery,
-		reservations: newReservations(g, forScrub), turns: turns{host: h, group: g}, backend: b.scrub,
+		env: e, own: own, group: g, peering: &p.peering, clients: &p.queue, recovery: &p.recovery,
+		reservations: newReservations(g, forScrub), turns: turns{env: e, group: g}, backend: b.scrub,
 	}
 	return p
 }

@@ -14,7 +14,7 @@ import (
 // queue tracks client reads and writes on the primary from arrival to reply, and starts each operation once it can lock
 // its object. Its writer component orders and replicates writes, and its lister component serves listings.
 type queue struct {
-	*host
+	*env
 	own      *localReplica
 	group    *group
 	peering  progress
@@ -39,13 +39,13 @@ type queue struct {
 func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub locker,
 	backend ioBackend, pg restarter) {
 	*qu = queue{
-		host: g.host, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery, backend: backend,
-		writer:  writer{host: g.host, own: g.own, group: g, queue: qu, recovery: recovery, scrub: scrub, backend: backend, pg: pg},
-		lister:  lister{host: g.host, own: g.own, group: g, queue: qu},
-		trimmer: trimmer{host: g.host, own: g.own, group: g, queue: qu},
+		env: g.env, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery, backend: backend,
+		writer:  writer{env: g.env, own: g.own, group: g, queue: qu, recovery: recovery, scrub: scrub, backend: backend, pg: pg},
+		lister:  lister{env: g.env, own: g.own, group: g, queue: qu},
+		trimmer: trimmer{env: g.env, own: g.own, group: g, queue: qu},
 		byAsker: map[wire.Asker]*operation{}, objects: map[store.Key]*object{},
 	}
-	qu.restorer = restorer{host: g.host, own: g.own, group: g, queue: qu}
+	qu.restorer = restorer{env: g.env, own: g.own, group: g, queue: qu}
 }
 
 // object is the lock and FIFO queue of an object that has client operations. Several reads or several writes may be
@@ -98,7 +98,7 @@ func (qu *queue) handleWrite(r core.Received, w *wire.Write) {
 		err = checkRollback(w.Steps)
 	}
 	if err != nil {
-		qu.fail(r.Request, err)
+		qu.host.fail(r.Request, err)
 		return
 	}
 	asker := wire.Asker{GID: r.From.GID, Request: r.ID}
@@ -115,7 +115,7 @@ func (qu *queue) handleWrite(r core.Received, w *wire.Write) {
 func (qu *queue) handleRead(r core.Received, rd *wire.Read) {
 	k, err := qu.check(&rd.Target, rd.Steps, wire.InRead, len(r.Bulk))
 	if err != nil {
-		qu.fail(r.Request, err)
+		qu.host.fail(r.Request, err)
 		return
 	}
 	qu.enqueue(r, &operation{key: k, read: rd, bulk: r.Bulk}, rd.Timeout)
@@ -263,7 +263,7 @@ func (qu *queue) load(o *object) {
 	}
 	o.loading = true
 	o.queue[0].traced.waited(qu.now)
-	qu.measure(o.queue[0].traced)
+	qu.host.measure(o.queue[0].traced)
 	type loaded struct {
 		p        projected
 		err      error
@@ -293,7 +293,7 @@ func (qu *queue) load(o *object) {
 	}}, func(res any) {
 		got, ok := res.(loaded)
 		if len(o.queue) > 0 {
-			qu.hasRead(o.queue[0].traced)
+			qu.host.hasRead(o.queue[0].traced)
 		}
 		o.loading = false
 		if ok && got.err == nil {
@@ -319,7 +319,7 @@ func (qu *queue) load(o *object) {
 // endOp completes an operation by replying to all of its requests.
 func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
 	op.done = true
-	qu.stampSnap(body)
+	qu.host.stampSnap(body)
 	if qu.byAsker[op.asker] == op {
 		delete(qu.byAsker, op.asker)
 	}
@@ -328,9 +328,9 @@ func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
 	}
 	for _, r := range op.requests {
 		if err != nil {
-			qu.fail(r, err)
+			qu.host.fail(r, err)
 		} else {
-			qu.emit(core.Reply{To: r, Epoch: qu.Epoch(), Body: body, Bulk: bulk, Sections: op.sections})
+			qu.host.emit(core.Reply{To: r, Epoch: qu.Epoch(), Body: body, Bulk: bulk, Sections: op.sections})
 		}
 	}
 }

@@ -24,11 +24,11 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 		}
 	}
 	op.traced.waited(qu.now)
-	qu.measure(op.traced)
+	qu.host.measure(op.traced)
 	qu.backend.readObject(k, core.Read{Do: do, Client: true}, func(res any) {
 		a, ok := res.(*readResult)
 		o.readers--
-		qu.hasRead(op.traced)
+		qu.host.hasRead(op.traced)
 		if ok && a.err == nil {
 			a.err = qu.group.checkAgainstLog(k, a.reply.Version)
 		}
@@ -76,11 +76,11 @@ func (qu *queue) handleReadError(k store.Key, err error) bool {
 	}
 	var corruption *store.CorruptError
 	if !errors.As(err, &corruption) {
-		qu.logWarn("pg cannot read an object", "object", k.String(), "err", err)
+		qu.host.logWarn("pg cannot read an object", "object", k.String(), "err", err)
 		return false
 	}
 	qu.counts.corrupt++
-	qu.logWarn("pg found a corrupt object", "object", k.String(), "err", err)
+	qu.host.logWarn("pg found a corrupt object", "object", k.String(), "err", err)
 	if corruption.Part == store.PartObject && !qu.recovery.isCorruptEverywhere(k) {
 		qu.group.markUnsure(nil)
 	}

@@ -13,7 +13,7 @@ import (
 // order: those that clients are waiting for, those missing on the primary (which can only push what it has), and those
 // missing on other replicas.
 type recovery struct {
-	*host
+	*env
 	own     *localReplica
 	group   *group
 	clients traffic
@@ -47,10 +47,10 @@ type recovery struct {
 // init wires recovery and its inner parts to the primary's other parts.
 func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scrubs, backend recoveryBackend) {
 	*rec = recovery{
-		host: g.host, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub, backend: backend,
-		reservations: newReservations(g, forRecovery), pace: pace{turns: turns{host: g.host, group: g}},
-		backfill: backfill{host: g.host, own: g.own, group: g, clients: clients, recovery: rec},
-		reverter: reverter{host: g.host, own: g.own, group: g, writes: writes, recovery: rec},
+		env: g.env, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub, backend: backend,
+		reservations: newReservations(g, forRecovery), pace: pace{turns: turns{env: g.env, group: g}},
+		backfill: backfill{env: g.env, own: g.own, group: g, clients: clients, recovery: rec},
+		reverter: reverter{env: g.env, own: g.own, group: g, writes: writes, recovery: rec},
 	}
 }
 

@@ -8,7 +8,7 @@ import "zeph/pkg/store"
 
 // addDeduplication makes an object that t stores share blocks with its family, if it can have one.
 func (c *localReplica) addDeduplication(t *store.Txn, k store.Key) {
-	if k.IsClone() || len(c.snaps()) > 0 {
+	if k.IsClone() || len(c.host.snaps()) > 0 {
 		t.Deduplicate(k)
 	}
 }
@@ -38,7 +38,7 @@ func (rec *recovery) takeTurn(tr *transfer) bool {
 	switch {
 	case tr.turn != noTurn:
 	case rec.findSibling(tr, holdsTurn) != nil:
-		rec.sometimes("pg recovers the clones of an object in turn")
+		rec.host.sometimes("pg recovers the clones of an object in turn")
 		tr.turn = awaitsTurn
 	default:
 		tr.turn = holdsTurn

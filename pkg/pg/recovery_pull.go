@@ -92,8 +92,8 @@ func (rec *recovery) nextSource(tr *transfer) osdmap.OSDID {
 func (rec *recovery) readOwnPart(tr *transfer) {
 	at := tr.current
 	tr.awaitsReply = false
-	rec.afterDurable(func() {
-		rec.read(rec.partReader(tr.source.key, tr.source.version, at), func(res any) {
+	rec.host.afterDurable(func() {
+		rec.host.read(rec.host.partReader(tr.source.key, tr.source.version, at), func(res any) {
 			push, got := &wire.PGPush{Part: at.number}, res.(*partRead)
 			rec.own.testify(tr.source.key, tr.source.version, got, push)
 			switch {
@@ -147,7 +147,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []by
 		return
 	}
 	k := tr.key
-	if growth := rec.partGrowth(k, p, bulk); rec.isTooFullFor(growth, tr.client) {
+	if growth := rec.host.partGrowth(k, p, bulk); rec.host.isTooFullFor(growth, tr.client) {
 		rec.endTransfer(tr)
 		rec.rejectedPart, rec.tooFullUntil = max(growth, 1), rec.now.Mono+rec.settings.RetryFull
 		return
@@ -166,20 +166,20 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []by
 	if !p.Last {
 		tr.current = part{p.Part + 1, p.Offset + uint64(len(bulk)), p.NextRow}
 		tr.corruptAt, tr.malformed, tr.from = nil, "", osdmap.NoOSD
-		rec.submit(t, func() { rec.recycle(received) })
+		rec.host.submit(t, func() { rec.host.recycle(received) })
 		rec.pull(tr)
 		return
 	}
 	stored := func() {
 		rec.pulled(tr)
-		rec.recycle(received)
+		rec.host.recycle(received)
 	}
 	if tr.reverts {
-		rec.submit(t, stored)
+		rec.host.submit(t, stored)
 		return
 	}
 	rec.own.deleteMissingRow(t, tr.need)
-	rec.submitAcrossIntervals(t, stored, func() { rec.own.removeMissing(k, tr.need) })
+	rec.host.submitAcrossIntervals(t, stored, func() { rec.own.removeMissing(k, tr.need) })
 }
 
 // skipSource asks the next source for a part that the current one does not have, or has only with corruption.

@@ -28,7 +28,7 @@ func (rec *recovery) push(tr *transfer) {
 		return
 	}
 	at := tr.current
-	rec.read(rec.partReader(tr.key, tr.need, at), func(res any) {
+	rec.host.read(rec.host.partReader(tr.key, tr.need, at), func(res any) {
 		got := res.(*partRead)
 		if got.absent || got.corrupt || got.truncated {
 			rec.cannotPush(tr, got)
@@ -62,7 +62,7 @@ func (rec *recovery) prepareDestructivePush(tr *transfer) {
 		return
 	}
 	tr.destroys = true
-	rec.read(func(r store.Reader) any { return isIntact(r, k) }, func(res any) {
+	rec.host.read(func(r store.Reader) any { return isIntact(r, k) }, func(res any) {
 		tr.reading = false
 		if res.(bool) {
 			rec.push(tr)
@@ -83,7 +83,7 @@ func isIntact(r store.Reader, k store.Key) bool {
 // the object really does not exist on the primary.
 func (rec *recovery) pushDelete(tr *transfer) {
 	k := tr.key
-	rec.read(func(r store.Reader) any {
+	rec.host.read(func(r store.Reader) any {
 		_, err := r.Stat(k)
 		return errors.Is(err, store.ErrNotFound)
 	}, func(res any) {
@@ -103,7 +103,7 @@ func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 		return
 	}
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
-	push.Urgent, tr.growth = tr.client, rec.partGrowth(tr.key, push, data)
+	push.Urgent, tr.growth = tr.client, rec.host.partGrowth(tr.key, push, data)
 	tr.sent, tr.sentBytes, tr.awaitsReply = rec.now.Mono, len(data), true
 	rec.pace.spend(len(data), tr.client)
 	rec.group.sendTo(tr.to.id, wire.Bulk, wire.TypePGPush, push, data)
@@ -120,7 +120,7 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 		rec.delayPush(tr.key)
 	}
 	if got.absent {
-		rec.logWarn("pg cannot push an object: the stored version is different", "object", tr.key.String(), "need", tr.need.String())
+		rec.host.logWarn("pg cannot push an object: the stored version is different", "object", tr.key.String(), "need", tr.need.String())
 	} else {
 		rec.counts.corrupt++
 	}
@@ -149,7 +149,7 @@ func (rec *recovery) delayPush(k store.Key) {
 
 // handlePushed handles the acknowledgement or rejection of a pushed part.
 func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
-	q, k := rec.group.peerOf(id), rec.keyOf(a.Object)
+	q, k := rec.group.peerOf(id), rec.host.keyOf(a.Object)
 	if q == nil {
 		return
 	}

@@ -40,7 +40,7 @@ func (pg *PG) rejectPush(from osdmap.OSDID, p *wire.PGPush, why error) {
 	case pg.pri != nil && p.Round == pg.pri.group.round:
 		pg.pri.recovery.pullRejected(from, p, why.Error())
 	case pg.pri == nil && from == pg.iv.Primary:
-		pg.send(from, wire.Bulk, wire.TypePGPushed, p.Round, &wire.PGPushed{
+		pg.host.send(from, wire.Bulk, wire.TypePGPushed, p.Round, &wire.PGPushed{
 			Object: p.Object, Version: p.Version, Batch: p.Batch, Go: p.Go, Part: noPart, Malformed: clipText(why.Error()),
 		}, nil)
 	}
@@ -48,7 +48,7 @@ func (pg *PG) rejectPush(from osdmap.OSDID, p *wire.PGPush, why error) {
 
 func (rec *recovery) pullRejected(from osdmap.OSDID, p *wire.PGPush, why string) {
 	for _, tr := range rec.activeByHash[p.Object.Hash] {
-		if tr.to == nil && tr.awaitsReply && tr.from == from && tr.source.key == rec.keyOf(p.Object) {
+		if tr.to == nil && tr.awaitsReply && tr.from == from && tr.source.key == rec.host.keyOf(p.Object) {
 			tr.corruptAt, tr.malformed = append(tr.corruptAt, from), why
 			tr.from, tr.awaitsReply = osdmap.NoOSD, false
 			rec.pull(tr)
@@ -86,7 +86,8 @@ func (rec *recovery) setAside(tr *transfer, why string) {
 		rec.rejected = map[store.Key]rejection{}
 	}
 	rec.rejected[k] = rejection{by, tr.need, why, pause, rec.now.Mono + pause}
-	rec.logWarn("pg cannot recover an object", "object", k.String(), "rejected by", by, "error", why, "retry", pause)
+	rec.host.logWarn("pg cannot recover an object",
+		"object", k.String(), "rejected by", by, "error", why, "retry", pause)
 	switch {
 	case tr.batch == 0:
 	case !tr.to.predates(release04) && !tr.delete && by != rec.iv.Up[0] && len(rec.rejected) <= maxSkipped:

@@ -33,7 +33,7 @@ func (rec *recovery) repairOwn(k store.Key) bool {
 		return true
 	}
 	rec.startRepairing(k)
-	rec.read(func(r store.Reader) any {
+	rec.host.read(func(r store.Reader) any {
 		info, err := r.Stat(k)
 		if err != nil {
 			return wire.PGVersion{}
@@ -79,7 +79,7 @@ func (rec *recovery) searchUnknownVersion(k store.Key, since osdmap.Epoch) {
 		return
 	}
 	end := cloneKey(k, wire.PGVersion(store.LastVersion))
-	rec.read(func(r store.Reader) any { return listAll(r, k.Head(), end) }, func(res any) {
+	rec.host.read(func(r store.Reader) any { return listAll(r, k.Head(), end) }, func(res any) {
 		family, _ := res.([]store.Item)
 		for _, it := range family {
 			since = max(since, it.Key.Clone.Epoch)
@@ -119,7 +119,7 @@ func (rec *recovery) removeStale(k store.Key) {
 	rec.startRepairing(k)
 	var t store.Txn
 	t.Remove(k)
-	rec.submit(&t, func() {
+	rec.host.submit(&t, func() {
 		delete(rec.repairing, k)
 		rec.clients.runKey(k)
 	})
@@ -129,7 +129,7 @@ func (rec *recovery) removeStale(k store.Key) {
 func (rec *recovery) makeMissing(k store.Key, need wire.PGVersion) {
 	var t store.Txn
 	rec.own.changeMissing(&t, map[store.Key]*wire.PGMissing{k: corruptHere(k, need)})
-	rec.submit(&t, nil)
+	rec.host.submit(&t, nil)
 	rec.demand(k)
 }
 

@@ -8,7 +8,7 @@ import (
 // recoveryReplica is the non-primary side of recovery and backfill. It serves the primary's pulls and stores its
 // pushes.
 type recoveryReplica struct {
-	*host
+	*env
 	own *localReplica
 
 	batch    uint64                  // number of the current backfill batch
@@ -28,14 +28,14 @@ type incoming struct {
 // handlePull replies to a pull with one part of an object that the primary is missing. The replica may be missing
 // the object too, and still have the requested version: an older one, a divergent one, or one that is partly corrupt.
 func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
-	k := rr.keyOf(p.Object)
+	k := rr.host.keyOf(p.Object)
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
-	read := rr.partReader(k, p.Need, part{p.Part, p.Offset, p.Row})
-	rr.afterDurable(func() {
-		rr.read(read, func(res any) {
+	read := rr.host.partReader(k, p.Need, part{p.Part, p.Offset, p.Row})
+	rr.host.afterDurable(func() {
+		rr.host.read(read, func(res any) {
 			got := res.(*partRead)
 			rr.own.testify(k, p.Need, got, push)
-			rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, got.data)
+			rr.host.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, got.data)
 		})
 	})
 }
@@ -45,12 +45,12 @@ func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 // Otherwise a delayed push could overwrite a newer write with old data (H25).
 func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 	rr.cfg.Parts.note(len(bulk), rr.now.Mono)
-	k := rr.keyOf(p.Object)
+	k := rr.host.keyOf(p.Object)
 	ack := &wire.PGPushed{Object: p.Object, Version: p.Version, Batch: p.Batch, Part: p.Part, Last: p.Last, Go: p.Go}
-	sendAck := func() { rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPushed, p.Round, ack, nil) }
+	sendAck := func() { rr.host.send(rr.iv.Primary, wire.Bulk, wire.TypePGPushed, p.Round, ack, nil) }
 	if !rr.acceptsPush(k, p) {
 		ack.Refused = true
-		rr.afterDurable(sendAck)
+		rr.host.afterDurable(sendAck)
 		return
 	}
 	in := rr.incoming[k]
@@ -65,11 +65,11 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 	}
 	switch {
 	case p.Part < in.nextPart || in.done: // a duplicate part: acknowledge it again
-		rr.afterDurable(sendAck)
+		rr.host.afterDurable(sendAck)
 		return
 	case p.Part > in.nextPart:
 		return // an earlier part was lost
-	case !rr.own.expects(k, p), !p.Delete && rr.isTooFullFor(rr.partGrowth(k, p, bulk), p.Urgent):
+	case !rr.own.expects(k, p), !p.Delete && rr.host.isTooFullFor(rr.host.partGrowth(k, p, bulk), p.Urgent):
 		rr.own.dropTemp(k) // the primary starts over once there is space
 		ack.NoRoom = true
 		sendAck()
@@ -85,19 +85,19 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 	}
 	stored := func() {
 		sendAck()
-		rr.recycle(bulk)
+		rr.host.recycle(bulk)
 	}
 	if !p.Last {
-		rr.submit(t, stored)
+		rr.host.submit(t, stored)
 		return
 	}
 	in.done = true
 	if p.Batch != 0 {
-		rr.submit(t, stored)
+		rr.host.submit(t, stored)
 		return
 	}
 	rr.own.deleteMissingRow(t, p.Version)
-	rr.submitAcrossIntervals(t, stored, func() { rr.recovered(k, in) })
+	rr.host.submitAcrossIntervals(t, stored, func() { rr.recovered(k, in) })
 }
 
 // recovered completes a recovery push whose object is durable.

@@ -25,7 +25,7 @@ func (rec *recovery) isOwnStoreFull(urgent bool) bool {
 		return false
 	}
 	isBackingOff := !urgent && rec.now.Mono < rec.tooFullUntil
-	return isBackingOff || rec.isTooFullFor(rec.rejectedPart, urgent)
+	return isBackingOff || rec.host.isTooFullFor(rec.rejectedPart, urgent)
 }
 
 // pullsWaitForSpace reports whether the primary is missing objects that it has no space for.

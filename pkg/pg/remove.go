@@ -36,7 +36,7 @@ func (r *removal) adapt(took time.Duration) {
 
 // removeSliceSize returns the number of objects to remove next.
 func (pg *PG) removeSliceSize() uint32 {
-	if pg.buggify(50) {
+	if pg.host.buggify(50) {
 		return 1
 	}
 	return pg.removing.slice
@@ -51,8 +51,8 @@ func (pg *PG) handleRemove() {
 	if pg.kept = pg.isBehindUnprovenGap(); pg.kept {
 		return
 	}
-	pg.sometimes("pg stray is removed")
-	pg.logInfo("removing stray pg replica", "by", pg.iv.Primary)
+	pg.host.sometimes("pg stray is removed")
+	pg.host.logInfo("removing stray pg replica", "by", pg.iv.Primary)
 	pg.startRemoval()
 }
 
@@ -70,7 +70,7 @@ func (pg *PG) startRemoval() {
 	pg.own.info.LES, pg.own.info.WholeLES, pg.own.info.Incomplete, pg.own.info.Cursor = 0, 0, true, wire.Cursor{}
 	pg.own.info.BeingRemoved = true
 	pg.own.putInfo(&t)
-	pg.submit(&t, nil)
+	pg.host.submit(&t, nil)
 	pg.removeSlice()
 }
 
@@ -78,11 +78,11 @@ func (pg *PG) startRemoval() {
 // have deleted the PG's record from the store, but the new interval is never told how that transaction ended.
 // resumeRemoval therefore recreates the record, so that the next transaction can safely delete it again.
 func (pg *PG) resumeRemoval() {
-	pg.sometimes("pg continues a removal in a new interval")
+	pg.host.sometimes("pg continues a removal in a new interval")
 	var t store.Txn
 	t.MakePG(pg.cfg.PG, pg.own.info.PGNum)
 	pg.own.putInfo(&t)
-	pg.submit(&t, nil)
+	pg.host.submit(&t, nil)
 	pg.removeSlice()
 }
 
@@ -91,10 +91,10 @@ func (pg *PG) removeSlice() {
 	var t store.Txn
 	t.RemovePG(pg.cfg.PG, pg.removeSliceSize())
 	removing, started := pg.removing, pg.now.Mono
-	pg.submit(&t, func() {
+	pg.host.submit(&t, func() {
 		removing.adapt(pg.now.Mono - started)
 		id := pg.cfg.PG
-		pg.read(func(r store.Reader) any {
+		pg.host.read(func(r store.Reader) any {
 			_, err := r.PG(id)
 			return errors.Is(err, store.ErrNotFound)
 		}, func(res any) {
@@ -103,7 +103,7 @@ func (pg *PG) removeSlice() {
 				return
 			}
 			pg.removed = true
-			pg.emit(Removed{PG: id})
+			pg.host.emit(Removed{PG: id})
 		})
 	})
 }
@@ -114,7 +114,7 @@ func (pg *PG) cancelRemoval(t *store.Txn) {
 	if pg.removing == nil || pg.iv.isStray(pg.cfg.OSD) {
 		return
 	}
-	pg.sometimes("pg cancels the removal of a copy")
+	pg.host.sometimes("pg cancels the removal of a copy")
 	pg.removing, pg.own.info.BeingRemoved = nil, false
 	t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last removal transaction may have deleted the PG's record
 }

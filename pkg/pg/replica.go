@@ -12,7 +12,7 @@ import (
 // replica is this OSD's role for one interval in which it is not the primary: it is an acting member, a backfill target
 // or a stray. It handles peering messages itself and dispatches all other messages to its components.
 type replica struct {
-	*host
+	*env
 	own    *localReplica
 	bounds *leaseBounds
 
@@ -33,13 +33,13 @@ type replica struct {
 
 // newReplica returns a replica whose components are initialized, but which is not yet activated.
 func newReplica(pg *PG) *replica {
-	h, own := &pg.host, &pg.own
-	rep := &replica{host: h, own: own, bounds: &pg.bounds, backend: pg.poolType.forReplica(pg)}
-	rep.writer = subWriter{host: h, own: own, scrub: &rep.scrub}
-	rep.recovery = recoveryReplica{host: h, own: own, incoming: map[store.Key]*incoming{}}
-	rep.scrub = scrubReplica{host: h, own: own, recovery: &rep.recovery}
-	rep.recoveryGrant = grant{host: h, policy: forRecovery}
-	rep.scrubGrant = grant{host: h, policy: forScrub}
+	e, own := pg.env, &pg.own
+	rep := &replica{env: e, own: own, bounds: &pg.bounds, backend: pg.poolType.forReplica(pg)}
+	rep.writer = subWriter{env: e, own: own, scrub: &rep.scrub}
+	rep.recovery = recoveryReplica{env: e, own: own, incoming: map[store.Key]*incoming{}}
+	rep.scrub = scrubReplica{env: e, own: own, recovery: &rep.recovery}
+	rep.recoveryGrant = grant{env: e, policy: forRecovery}
+	rep.scrubGrant = grant{env: e, policy: forScrub}
 	return rep
 }
 
@@ -54,7 +54,7 @@ func (rep *replica) handle(r core.Received, round uint64) {
 		rep.handleHistory(body)
 	case *wire.PGPull: // the primary pulls from strays too
 		if !rep.activated {
-			rep.own.backend.uncover(rep.keyOf(body.Object), body.Need, func() { rep.recovery.handlePull(body) })
+			rep.own.backend.uncover(rep.host.keyOf(body.Object), body.Need, func() { rep.recovery.handlePull(body) })
 			return
 		}
 		rep.recovery.handlePull(body)
@@ -96,7 +96,7 @@ func (rep *replica) tick() {
 	}
 	rep.scrubGrant.expire()
 	if rep.recoveryGrant.expire() {
-		rep.sometimes("pg releases a reservation that is not renewed")
+		rep.host.sometimes("pg releases a reservation that is not renewed")
 	}
 }
 
@@ -131,12 +131,12 @@ func (rep *replica) announce() {
 		return
 	}
 	rep.lastAnnounced = rep.now.Mono
-	rep.afterDurable(func() { rep.sendNotify(0) })
+	rep.host.afterDurable(func() { rep.sendNotify(0) })
 }
 
 // sendNotify sends this replica's info to the primary. Round 0 marks an unsolicited announcement.
 func (rep *replica) sendNotify(round uint64) {
-	rep.send(rep.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{
+	rep.host.send(rep.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{
 		Info: rep.own.describe(), Bounds: rep.bounds.remaining(), K: uint8(rep.pool.K), Paged: true,
 	}, nil)
 }
@@ -149,17 +149,17 @@ func (rep *replica) handleQuery(q *wire.PGQuery) {
 	if uint32(q.K) != rep.pool.K {
 		return
 	}
-	rep.afterWrites(func() {
+	rep.host.afterWrites(func() {
 		if !q.Log {
 			rep.sendNotify(q.Round)
 			return
 		}
 		rest := rep.own.log.entries[rep.own.log.after(q.After):]
-		l := &wire.PGLog{Info: rep.own.describe(), Entries: rep.entryPage(rest)}
+		l := &wire.PGLog{Info: rep.own.describe(), Entries: rep.host.entryPage(rest)}
 		if l.More = len(l.Entries) < len(rest); l.More {
-			rep.sometimes("pg sends its log in pages")
+			rep.host.sometimes("pg sends its log in pages")
 		}
-		rep.send(rep.iv.Primary, wire.Data, wire.TypePGLog, q.Round, l, nil)
+		rep.host.send(rep.iv.Primary, wire.Data, wire.TypePGLog, q.Round, l, nil)
 	})
 }
 
@@ -180,13 +180,13 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	rep.own.mergeHistory(&a.Info)
 	rep.own.noteWhole()
 	if !rep.own.backend.activate(&t, a) {
-		rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{Apart: true, Info: rep.own.describe()}, nil)
+		rep.host.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{Apart: true, Info: rep.own.describe()}, nil)
 		return
 	}
 	rep.own.info.LES = rep.iv.First
 	rep.own.confirm()
 	rep.own.putInfo(&t)
-	rep.submit(&t, nil)
+	rep.host.submit(&t, nil)
 	rep.activated, rep.round, rep.pages = true, a.Round, wire.PGActivate{}
 	// Record the lease's expiry bound now. The lease is acknowledged later, in the reply to the activation.
 	rep.lease = rep.bounds.grant(from, a.Lease)
@@ -209,9 +209,9 @@ func (rep *replica) ackActivation(a *wire.PGActivate) {
 func (rep *replica) sendActivated(a *wire.PGActivate) {
 	info, lease := rep.own.describe(), rep.lease
 	page, more := rep.own.missingPage(a)
-	rep.afterDurable(func() {
-		s := rep.ownSpace()
-		rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{
+	rep.host.afterDurable(func() {
+		s := rep.host.ownSpace()
+		rep.host.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{
 			Info: info, Missing: page, MissingAfter: a.MissingAfter, More: more, Bounds: rep.bounds.remaining(), Lease: lease,
 			Used: s.Used, Size: s.Size, Coming: s.Coming, Spare: s.Spare, At: s.At, Extended: true,
 			Bundles: rep.settings.Bundles, Restores: true, Keeps: true, FullLimits: true,
@@ -238,11 +238,13 @@ func (rep *replica) handleHistory(h *wire.PGHistory) {
 			rep.own.clearUnsure(&t)
 		}
 		rep.own.putInfo(&t)
-		rep.submit(&t, nil)
+		rep.host.submit(&t, nil)
 	}
 	ack := wire.PGHistoryAck{
 		HistoryLES: rep.own.info.HistoryLES, LEC: rep.own.info.LEC, Cleared: rep.own.info.Cleared,
 		Scrubbed: rep.own.info.Scrubbed, DeepScrubbed: rep.own.info.DeepScrubbed, Settled: rep.own.info.Settled,
 	}
-	rep.afterDurable(func() { rep.send(rep.iv.Primary, wire.Control, wire.TypePGHistoryAck, h.Round, &ack, nil) })
+	rep.host.afterDurable(func() {
+		rep.host.send(rep.iv.Primary, wire.Control, wire.TypePGHistoryAck, h.Round, &ack, nil)
+	})
 }

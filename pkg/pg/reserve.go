@@ -43,7 +43,7 @@ const (
 
 // reservations tracks the reservations that a primary has requested for one kind of work.
 type reservations struct {
-	*host
+	*env
 	group  *group
 	policy *policy
 
@@ -65,14 +65,15 @@ type reservation struct {
 
 // newReservations returns an empty set of reservations.
 func newReservations(g *group, p *policy) reservations {
-	return reservations{host: g.host, group: g, policy: p}
+	return reservations{env: g.env, group: g, policy: p}
 }
 
 // request asks for the next reservation that is still needed, resending the request if it is unanswered.
 func (rs *reservations) request() {
 	if p := rs.currentPriority(); !rs.local.requested || p != rs.priority {
 		rs.local.requested, rs.priority = true, p
-		rs.emit(RequestReservation{PG: rs.cfg.PG, Scrub: rs.policy.scrub, Urgent: p > misplacedPriority, Priority: p})
+		urgent := p > misplacedPriority
+		rs.host.emit(RequestReservation{PG: rs.cfg.PG, Scrub: rs.policy.scrub, Urgent: urgent, Priority: p})
 	}
 	if !rs.local.granted {
 		return
@@ -120,7 +121,7 @@ func (rs *reservations) currentPriority() uint8 {
 			complete--
 		}
 	}
-	return rs.priorityFor(complete)
+	return rs.host.priorityFor(complete)
 }
 
 // setStuck records whether the work cannot use its reservations, which gives it the lowest priority.
@@ -129,7 +130,7 @@ func (rs *reservations) setStuck(stuck bool) { rs.isStuck = stuck }
 // preempted gives up all reservations because one has been taken over. Keeping the others would block further PGs, and
 // break the order of acquisition. The next call to request starts over.
 func (rs *reservations) preempted() {
-	rs.sometimes("pg loses a reservation to a more urgent PG")
+	rs.host.sometimes("pg loses a reservation to a more urgent PG")
 	rs.release()
 }
 
@@ -171,7 +172,7 @@ func (rs *reservations) release() {
 		return
 	}
 	rs.local = reservation{}
-	rs.emit(ReleaseReservation{PG: rs.cfg.PG, Scrub: rs.policy.scrub})
+	rs.host.emit(ReleaseReservation{PG: rs.cfg.PG, Scrub: rs.policy.scrub})
 	for _, q := range rs.group.members() {
 		rs.releaseAt(q)
 	}
@@ -213,7 +214,7 @@ func (rs *reservations) handleReply(from osdmap.OSDID, step wire.Reserving) bool
 	case step == wire.ReserveRevoke:
 		rs.preempted()
 	case step == wire.ReserveRefuse && rs.policy.takesSpace:
-		rs.sometimes("pg is refused a reservation")
+		rs.host.sometimes("pg is refused a reservation")
 		rs.set(q, reservation{rejectedUntil: rs.now.Mono + rs.settings.RetryFull})
 	}
 	return false
@@ -240,7 +241,7 @@ func (rs *reservations) isRejectedBy(q *peer) bool {
 		return true
 	}
 	mayBeExtended := r.rejectedUntil > 0 && now < r.rejectedUntil+longestRejection
-	return mayBeExtended && rs.isPeerTooFullFor(q.id, r.rejectedBytes)
+	return mayBeExtended && rs.host.isPeerTooFullFor(q.id, r.rejectedBytes)
 }
 
 // describe returns the state of a member's reservation for "pg query": granted, asked, refused, or empty.

@@ -8,7 +8,7 @@ import (
 
 // grant is the replica's side of a reservation that the primary holds on this OSD for one kind of work.
 type grant struct {
-	*host
+	*env
 	policy *policy
 
 	requested bool          // the primary has requested the reservation
@@ -27,12 +27,12 @@ func (g *grant) handleReserve(v *wire.PGReserve) {
 		g.release()
 	case v.Step == wire.ReserveAsk && g.revoked: // the revocation or its confirmation was lost
 		g.reply(wire.ReserveRevoke)
-	case v.Step == wire.ReserveAsk && g.policy.takesSpace && (g.isTooFullFor(0, false) || g.buggify(30)):
+	case v.Step == wire.ReserveAsk && g.policy.takesSpace && (g.host.isTooFullFor(0, false) || g.host.buggify(30)):
 		g.release()
 		g.reply(wire.ReserveRefuse)
 	case v.Step == wire.ReserveAsk:
 		g.requested, g.renewed, g.revocable = true, g.now.Mono, v.Priority != 0
-		g.emit(g.requestFor(v)) // if it is already granted, this updates its priority and repeats the grant
+		g.host.emit(g.requestFor(v)) // if it is already granted, this updates its priority and repeats the grant
 	}
 }
 
@@ -44,9 +44,9 @@ func (g *grant) requestFor(v *wire.PGReserve) RequestReservation {
 	switch {
 	case r.Scrub || r.Priority != 0:
 	case v.Backfill:
-		r.Priority = g.priorityFor(len(g.iv.Acting))
+		r.Priority = g.host.priorityFor(len(g.iv.Acting))
 	default:
-		r.Priority, r.Pinned = g.priorityFor(len(g.iv.Acting)-1), true
+		r.Priority, r.Pinned = g.host.priorityFor(len(g.iv.Acting)-1), true
 	}
 	r.Urgent = r.Priority > misplacedPriority
 	return r
@@ -77,14 +77,14 @@ func (g *grant) handleLocalGrant() bool {
 
 // reply replies to the primary's request.
 func (g *grant) reply(step wire.Reserving) {
-	g.send(g.iv.Primary, wire.Control, wire.TypePGReserve, g.round, &wire.PGReserve{Step: step, Scrub: g.policy.scrub}, nil)
+	g.host.send(g.iv.Primary, wire.Control, wire.TypePGReserve, g.round, &wire.PGReserve{Step: step, Scrub: g.policy.scrub}, nil)
 }
 
 // release releases the reservation or cancels the pending request.
 func (g *grant) release() {
 	if g.requested {
 		g.requested = false
-		g.emit(ReleaseReservation{PG: g.cfg.PG, Remote: true, Scrub: g.policy.scrub})
+		g.host.emit(ReleaseReservation{PG: g.cfg.PG, Remote: true, Scrub: g.policy.scrub})
 	}
 }
 

@@ -28,15 +28,15 @@ func TestPolicies(t *testing.T) {
 		rs := newReservations(pg.pri.group, test.policy)
 		var got []string
 		for {
-			pg.effects = nil
-			if rs.request(); len(pg.effects) == 0 {
+			pg.host.effects = nil
+			if rs.request(); len(pg.host.effects) == 0 {
 				break
 			}
-			if len(pg.effects) > 1 {
-				t.Fatalf("%s: %d requests at once, expected one", test.name, len(pg.effects))
+			if len(pg.host.effects) > 1 {
+				t.Fatalf("%s: %d requests at once, expected one", test.name, len(pg.host.effects))
 			}
-			if send, remote := pg.effects[0].(core.Send); remote {
-				id, _ := pg.osdOf(send.To.Peer)
+			if send, remote := pg.host.effects[0].(core.Send); remote {
+				id, _ := pg.host.osdOf(send.To.Peer)
 				got = append(got, fmt.Sprint(id))
 				rs.handleReply(id, wire.ReserveGrant)
 			} else {
@@ -50,8 +50,8 @@ func TestPolicies(t *testing.T) {
 		if !slices.Equal(got, test.want) {
 			t.Errorf("%s: %q, expected %q", test.name, got, test.want)
 		}
-		if rs.release(); !rs.isIdle() || len(pg.effects) != len(slices.DeleteFunc(got, func(s string) bool { return s == "may start" })) {
-			t.Errorf("%s: release has the effects %v, expected one for each reservation", test.name, pg.effects)
+		if rs.release(); !rs.isIdle() || len(pg.host.effects) != len(slices.DeleteFunc(got, func(s string) bool { return s == "may start" })) {
+			t.Errorf("%s: release has the effects %v, expected one for each reservation", test.name, pg.host.effects)
 		}
 	}
 }

@@ -22,7 +22,7 @@ import (
 //
 // The log entry has no steps. It gives the primary's copy a new version, which the other members are then missing.
 type reverter struct {
-	*host
+	*env
 	own      *localReplica
 	group    *group
 	writes   ordering
@@ -77,11 +77,11 @@ func (v *reverter) handleCommand(to core.Request, mode revertMode) {
 	case v.request != nil && v.request.mode == mode:
 		v.request.waiting = append(v.request.waiting, to)
 	case v.request != nil:
-		v.fail(to, wire.Denied.Errorf("pg %v: another command is still working on its unfound objects", v.cfg.PG))
+		v.host.fail(to, wire.Denied.Errorf("pg %v: another command is still working on its unfound objects", v.cfg.PG))
 	case v.recovery.countUnfound() == 0:
-		v.replyJSON(to, fmt.Sprintf("pg %v has no unfound objects", v.cfg.PG), []string{})
+		v.host.replyJSON(to, fmt.Sprintf("pg %v has no unfound objects", v.cfg.PG), []string{})
 	case len(unasked) > 0:
-		v.fail(to, wire.Denied.Errorf("pg %v: %v may have the objects: start these OSDs, or mark them lost", v.cfg.PG, unasked))
+		v.host.fail(to, wire.Denied.Errorf("pg %v: %v may have the objects: start these OSDs, or mark them lost", v.cfg.PG, unasked))
 	default:
 		v.stop(nil) // the command covers the objects that are being resolved automatically
 		v.request, v.queue = &revertRequest{mode: mode, waiting: []core.Request{to}}, v.recovery.unfoundKeys()
@@ -214,8 +214,8 @@ func (r *revert) family() []store.Key {
 // readFor is like read, but drops the result if the work on the object has ended in the meantime.
 func (v *reverter) readFor(r *revert, do func(store.Reader) any, then func(any)) {
 	r.reading = true
-	v.afterDurable(func() {
-		v.read(do, func(res any) {
+	v.host.afterDurable(func() {
+		v.host.read(do, func(res any) {
 			r.reading = false
 			if slices.Contains(v.running, r) {
 				then(res)
@@ -315,8 +315,8 @@ func (v *reverter) finish(r *revert, stored map[store.Key]localSource) {
 		v.relabel(k, r.need, 0)
 	}
 	if r.mode == revertIfSafe && !k.IsClone() {
-		v.sometimes("pg resolves an unfound object by itself")
-		v.logWarn("pg replaces an unfound version, losing no acknowledged write", "object", k.String(), "with", f.String())
+		v.host.sometimes("pg resolves an unfound object by itself")
+		v.host.logWarn("pg replaces an unfound version, losing no acknowledged write", "object", k.String(), "with", f.String())
 	}
 	if v.request != nil {
 		v.request.resolved = append(v.request.resolved, k)
@@ -400,7 +400,7 @@ func (v *reverter) reply() {
 		names = append(names, k.String())
 	}
 	for _, to := range req.waiting {
-		v.replyJSON(to, text, names)
+		v.host.replyJSON(to, text, names)
 	}
 }
 
@@ -416,7 +416,7 @@ func (v *reverter) stop(err *wire.Error) {
 	}
 	if v.request != nil {
 		for _, to := range v.request.waiting {
-			v.fail(to, err)
+			v.host.fail(to, err)
 		}
 	}
 	v.queue, v.running, v.request = nil, nil, nil

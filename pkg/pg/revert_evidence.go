@@ -24,7 +24,7 @@ const (
 func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []fallback.Fallback {
 	d := v.decide(k, lost)
 	if d.RejectsCopy {
-		v.sometimes("pg rejects a fallback that a former member has removed")
+		v.host.sometimes("pg rejects a fallback that a former member has removed")
 	}
 	switch {
 	case d.Action == fallback.Wait:

@@ -15,7 +15,7 @@ import (
 // source. Every replica does that locally, and the object shares its blocks with the source, so a rollback sends no
 // data and needs little space. If the source's omap does not fit into that write, rollback_omap.go copies the rest.
 type restorer struct {
-	*host
+	*env
 	own   *localReplica
 	group *group
 	queue *queue
@@ -99,14 +99,14 @@ func (rs *restorer) decide(o *object, op *operation, ok bool) outcome {
 func (rs *restorer) load(o *object, op *operation, snap osdmap.Epoch, keep string) {
 	qu, k, head := rs.queue, o.key, o.proj
 	o.loading = true
-	rs.read(func(r store.Reader) any { return readSource(r, k, &head, snap, keep) }, func(res any) {
+	rs.host.read(func(r store.Reader) any { return readSource(r, k, &head, snap, keep) }, func(res any) {
 		o.loading = false
 		src := res.(*rollbackSource)
 		if src.err == nil && src.exists {
 			src.err = rs.group.checkAgainstLog(src.key, src.version)
 		}
 		switch {
-		case op.done || rs.checkSnap(snap) != nil || qu.mayMissClone(k, snap): // the clones may have changed
+		case op.done || rs.host.checkSnap(snap) != nil || qu.mayMissClone(k, snap): // the clones may have changed
 		case src.err == nil:
 			op.source = src
 		case !qu.handleReadError(src.key, src.err):
@@ -196,7 +196,7 @@ func (rs *restorer) order(o *object, op *operation, keep string) outcome {
 	attrs := restoredAttrs(src.attrs, o.proj.attrs, keep)
 	sub := &wire.SubWrite{Target: op.write.Target, Prior: o.proj.version, Source: src.version}
 	fits := sizeOfAttrs(attrs) <= store.MaxAttrs
-	sliced := !omap.fitsOneSlice() || (src.rows > 0 && rs.buggify(50))
+	sliced := !omap.fitsOneSlice() || (src.rows > 0 && rs.host.buggify(50))
 	if fits && sliced {
 		attrs, fits = mark.addTo(attrs)
 	}
@@ -213,7 +213,7 @@ func (rs *restorer) order(o *object, op *operation, keep string) outcome {
 		return qu.failOp(op, err)
 	}
 	if wire.NeedsSpace(steps) { // true of a sliced rollback, which starts only if its whole omap fits
-		if ok, err := rs.hasSpace(o.key, rs.growthOf(o.key, steps, bulk)+omap.bytesToCopy()); err != nil {
+		if ok, err := rs.hasSpace(o.key, rs.host.growthOf(o.key, steps, bulk)+omap.bytesToCopy()); err != nil {
 			return qu.failOp(op, err)
 		} else if !ok {
 			return waiting
@@ -235,7 +235,7 @@ func (rs *restorer) order(o *object, op *operation, keep string) outcome {
 	} else {
 		sub.Asker, w.op = op.asker, op
 	}
-	rs.sometimes("pg rolls an object back")
+	rs.host.sometimes("pg rolls an object back")
 	rs.counts.writeOps++
 	o.writers++
 	o.known = false

@@ -97,7 +97,7 @@ func (rs *restorer) resume(k store.Key, err error) bool {
 		return false
 	}
 	if o := rs.queue.object(k); o.restoring == nil {
-		rs.sometimes("pg resumes a rollback")
+		rs.host.sometimes("pg resumes a rollback")
 		rs.track(o, mark)
 	}
 	return true
@@ -128,7 +128,7 @@ func (rs *restorer) proceed(o *object) bool {
 	rec, state, source := rs.queue.recovery, *o.restoring, cloneKey(o.key, o.restoring.mark.Source)
 	switch {
 	case o.readers > 0 || o.writers > 0 || o.loading || !rs.queue.peering.serving():
-	case rs.buggify(85): // the next tick tries again
+	case rs.host.buggify(85): // the next tick tries again
 	case rec.isCorruptEverywhere(o.key) || rec.isCorruptEverywhere(source):
 		rs.fail(o, wire.Damaged.Errorf("object %v: its rollback cannot finish, because all replicas are corrupt", o.key),
 			startsWithRemoval)
@@ -137,12 +137,13 @@ func (rs *restorer) proceed(o *object) bool {
 	case rs.queue.isRejectedHere(source):
 		rs.failRejected(o, source)
 	case rs.mayWrite(o.key) && rs.isLocal(source):
-		k, newest := o.key, rs.newestSnap()
+		k, newest := o.key, rs.host.newestSnap()
 		o.loading = true
-		rs.read(func(r store.Reader) any { return readSlice(r, k, state, newest) }, func(res any) {
+		rs.host.read(func(r store.Reader) any { return readSlice(r, k, state, newest) }, func(res any) {
 			o.loading = false
 			// Recovery does not wait for readers, and a new snapshot changes what has to be written next.
-			if newest != rs.newestSnap() || !rs.mayWrite(k) || !rs.isLocal(source) || rs.orderSlice(o, res.(*slice)) {
+			if newest != rs.host.newestSnap() || !rs.mayWrite(k) || !rs.isLocal(source) ||
+				rs.orderSlice(o, res.(*slice)) {
 				rs.queue.run(o)
 			}
 		})
@@ -281,7 +282,7 @@ func (rs *restorer) orderSlice(o *object, s *slice) bool {
 	if len(s.seen) > 2 && !k.IsClone() && !qu.writer.mayWriteClone(s.seen[1].key) {
 		return rs.failRejected(o, s.seen[1].key)
 	}
-	growth := rs.growthOf(k, s.steps, s.bulk)
+	growth := rs.host.growthOf(k, s.steps, s.bulk)
 	if ok, err := rs.hasSpace(k, growth); !ok {
 		if err != nil {
 			rs.fail(o, wire.Full.Errorf(
@@ -292,7 +293,7 @@ func (rs *restorer) orderSlice(o *object, s *slice) bool {
 	sub := subWriteTo(k, s.target.version)
 	sub.Steps, o.restoring.cursor = s.steps, s.cursor
 	if k.IsClone() {
-		rs.sometimes("pg gets a snapshot during a rollback")
+		rs.host.sometimes("pg gets a snapshot during a rollback")
 		qu.trimmer.noteCloned(k)
 		sub.Code = fillsClone
 	} else {
@@ -340,13 +341,13 @@ func (rs *restorer) fail(o *object, err *wire.Error, removes func([]wire.Step) b
 func (rs *restorer) abandon(o *object) {
 	key := o.restoring.mark.Key
 	o.loading = true
-	rs.read(func(r store.Reader) any {
+	rs.host.read(func(r store.Reader) any {
 		info, _ := r.Stat(o.key) // a corrupt record has no version
 		return wire.PGVersion(info.Version)
 	}, func(res any) {
 		o.loading = false
 		if rs.mayWrite(o.key) {
-			rs.logWarn("pg removes an object because the source of its unfinished rollback is lost", "object", o.key.String())
+			rs.host.logWarn("pg removes an object because the source of its unfinished rollback is lost", "object", o.key.String())
 			sub := subWriteTo(o.key, res.(wire.PGVersion))
 			sub.Key, sub.Steps = key, []wire.Step{{Op: wire.StepRemove}}
 			rs.queue.trimmer.wanted = true

@@ -20,7 +20,7 @@ import (
 // or the highest version on any replica if the log has no entry for the object. The primary's replica is not given
 // preference (12.2, H29). If good replicas differ, an operator has to decide which one is correct.
 type scrubber struct {
-	*host
+	*env
 	own      *localReplica
 	group    *group
 	peering  progress
@@ -151,7 +151,7 @@ func (s *scrubber) tick() {
 			if s.repair {
 				s.consulted = s.group.toConsult()
 			}
-			s.logInfo("pg scrub started", "deep", s.deep, "repair", s.repair)
+			s.host.logInfo("pg scrub started", "deep", s.deep, "repair", s.repair)
 			s.step = scrubYielding
 			s.proceed()
 		}
@@ -232,7 +232,7 @@ func (s *scrubber) drainChunk() {
 	}
 	from, to := s.keys.bounds(s.own.span())
 	deep := s.deep
-	s.read(func(r store.Reader) any { return scrubRange(r, from, to, deep) }, func(res any) {
+	s.host.read(func(r store.Reader) any { return scrubRange(r, from, to, deep) }, func(res any) {
 		if s.chunk == chunk {
 			s.chunkReceived(s.cfg.OSD, res, nil, wire.PGVersion{})
 		}
@@ -269,7 +269,7 @@ func (s *scrubber) handleScrubbed(id osdmap.OSDID, a *wire.PGScrubbed) {
 		return
 	}
 	if a.Upto != (wire.Cursor{}) {
-		s.sometimes("pg shortens a scrub chunk")
+		s.host.sometimes("pg shortens a scrub chunk")
 		if upto := keyAt(s.cfg.PG.Pool, a.Upto); s.keys.holds(upto) {
 			s.keys.to, s.keys.end, s.step = upto, false, scrubDraining
 			s.drainChunk()
@@ -292,7 +292,7 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any, removals []wire.PGRem
 		if c.osd == id && !c.received {
 			c.received, c.objects, c.removals, c.forgotten = true, map[store.Key]wire.PGScrubObj{}, removals, forgotten
 			for _, o := range objects {
-				c.objects[s.keyOf(o.Object)] = o
+				c.objects[s.host.keyOf(o.Object)] = o
 			}
 		}
 		waiting = waiting || !c.received
@@ -347,8 +347,9 @@ func (s *scrubber) finish() {
 		s.group.replicasCompared(&t, left)
 	}
 	s.own.putInfo(&t)
-	s.submit(&t, nil)
-	s.logInfo("pg scrub finished", "deep", s.deep, "inconsistent", s.result.inconsistent, "copies_repaired", s.repaired)
+	s.host.submit(&t, nil)
+	s.host.logInfo("pg scrub finished",
+		"deep", s.deep, "inconsistent", s.result.inconsistent, "copies_repaired", s.repaired)
 	s.scheduleNext()
 	s.end()
 }

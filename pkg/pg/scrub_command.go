@@ -19,24 +19,25 @@ func (s *scrubber) handleCommand(to core.Request, c *wire.Command) {
 		return
 	case "pg scrub", "pg deep-scrub", "pg repair":
 	default:
-		s.fail(to, wire.NoHandler.Errorf("unknown command %q", c.Name))
+		s.host.fail(to, wire.NoHandler.Errorf("unknown command %q", c.Name))
 		return
 	}
 	if s.scheduled && s.step < scrubRepairing { // operator requests take priority
 		s.interrupt()
 	}
 	if s.step != scrubIdle || s.requested {
-		s.fail(to, wire.Denied.Errorf("pg %v is already being scrubbed", s.cfg.PG))
+		s.host.fail(to, wire.Denied.Errorf("pg %v is already being scrubbed", s.cfg.PG))
 		return
 	}
 	s.request(scrubKind{deep: c.Name != "pg scrub", repair: c.Name == "pg repair"})
-	s.replyJSON(to, fmt.Sprintf("pg %v: %s started", s.cfg.PG, strings.TrimPrefix(c.Name, "pg ")), struct{}{})
+	s.host.replyJSON(to, fmt.Sprintf("pg %v: %s started", s.cfg.PG, strings.TrimPrefix(c.Name, "pg ")), struct{}{})
 }
 
 // listInconsistent replies with the inconsistent objects that the last scrub found.
 func (s *scrubber) listInconsistent(to core.Request) {
 	if s.learnSchedule().repeatDeep {
-		s.fail(to, wire.Denied.Errorf("pg %v: an earlier primary found %s; the next deep scrub will list them by name",
+		s.host.fail(to, wire.Denied.Errorf("pg %v: an earlier primary found %s; "+
+			"the next deep scrub will list them by name",
 			s.cfg.PG, units.CountText(int(s.own.info.Inconsistent), "inconsistent object")))
 		return
 	}
@@ -45,5 +46,5 @@ func (s *scrubber) listInconsistent(to core.Request) {
 		reply.Objects = append(reply.Objects, inc.one())
 	}
 	reply.Unlisted = s.last.left - uint64(len(s.last.listed))
-	s.replyJSON(to, "", reply)
+	s.host.replyJSON(to, "", reply)
 }

@@ -88,7 +88,7 @@ func (s *scrubber) compareReplicas(k store.Key) {
 		in.Repaired = true
 		order()
 	}
-	s.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(in.Wrong), "why", in.Why)
+	s.host.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(in.Wrong), "why", in.Why)
 	s.found = append(s.found, in)
 }
 

@@ -63,12 +63,12 @@ func (s *scrubber) restoreFrom(others []chunkListing, own map[store.Key]bool) {
 		if e := s.own.lastLogged(k); e != nil {
 			need = versionAfter(e)
 		} else if !exists {
-			s.sometimes("pg finds that an object on a former member was removed")
+			s.host.sometimes("pg finds that an object on a former member was removed")
 			continue
 		} else if !survivor.Safe && !k.IsClone() { // an operator can remove it again, but could not bring it back
 			what = "missing, and may have been removed"
 		}
-		isUnusedClone := k.IsClone() && !s.isInSnapshot(k, need)
+		isUnusedClone := k.IsClone() && !s.host.isInSnapshot(k, need)
 		if need.IsZero() || isUnusedClone {
 			continue
 		}
@@ -101,8 +101,8 @@ func (s *scrubber) restoreClone(k store.Key, others []chunkListing) bool {
 // covers the targets whose backfill has passed the object (H182).
 func (s *scrubber) restore(k store.Key, need wire.PGVersion, what string, others []chunkListing) {
 	wrong := []WrongCopy{{OSD: s.cfg.OSD, What: what}}
-	s.sometimes("pg restores an object from a former member")
-	s.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(wrong), "why", "")
+	s.host.sometimes("pg restores an object from a former member")
+	s.host.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(wrong), "why", "")
 	s.found = append(s.found, Inconsistency{
 		Object: k.String(), key: k, Version: need.String(), Wrong: wrong, Repaired: true,
 	})

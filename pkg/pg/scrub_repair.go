@@ -67,7 +67,7 @@ func (s *scrubber) handleRepaired(id osdmap.OSDID, a *wire.PGRepaired) {
 	if a.Chunk != s.chunk {
 		return
 	}
-	q, k := s.group.peerOf(id), s.keyOf(a.Object)
+	q, k := s.group.peerOf(id), s.host.keyOf(a.Object)
 	for _, o := range slices.Clone(s.orders) {
 		if o.osd != id || o.key != k || q == nil {
 			continue

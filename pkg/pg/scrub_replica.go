@@ -7,7 +7,7 @@ import (
 
 // scrubReplica is the non-primary side of a scrub. It reads chunks and executes repair orders.
 type scrubReplica struct {
-	*host
+	*env
 	own      *localReplica
 	recovery interface{ dropIncoming(store.Key) }
 
@@ -31,13 +31,13 @@ func (s *scrubReplica) handleScrub(q *wire.PGScrub) {
 // sendListing reads a chunk and sends the result to the primary.
 func (s *scrubReplica) sendListing(q *wire.PGScrub) {
 	from, to := rangeIn(s.cfg.PG.Pool, q.From, q.To, q.End).bounds(s.own.span())
-	s.afterDurable(func() {
-		s.read(func(r store.Reader) any { return scrubReply(r, from, to, q) }, func(res any) {
+	s.host.afterDurable(func() {
+		s.host.read(func(r store.Reader) any { return scrubReply(r, from, to, q) }, func(res any) {
 			reply := res.(*wire.PGScrubbed)
 			if !s.iv.isActing(s.cfg.OSD) {
 				reply.Removals, reply.RemovalTail = s.own.lastRemovals()
 			}
-			s.send(s.iv.Primary, wire.Data, wire.TypePGScrubbed, q.Round, reply, nil)
+			s.host.send(s.iv.Primary, wire.Data, wire.TypePGScrubbed, q.Round, reply, nil)
 		})
 	})
 }
@@ -56,7 +56,7 @@ func scrubReply(r store.Reader, from, to store.Key, q *wire.PGScrub) *wire.PGScr
 
 // handleRepair marks a bad object as missing, unless an object in the chunk has been written since the chunk was read.
 func (s *scrubReplica) handleRepair(q *wire.PGRepair) {
-	k := s.keyOf(q.Object)
+	k := s.host.keyOf(q.Object)
 	ack := &wire.PGRepaired{Chunk: q.Chunk, Object: q.Object}
 	switch {
 	case q.Chunk != s.chunk || s.written:
@@ -71,7 +71,7 @@ func (s *scrubReplica) handleRepair(q *wire.PGRepair) {
 			s.recovery.dropIncoming(k)
 		}
 	}
-	s.afterDurable(func() { s.send(s.iv.Primary, wire.Control, wire.TypePGRepaired, q.Round, ack, nil) })
+	s.host.afterDurable(func() { s.host.send(s.iv.Primary, wire.Control, wire.TypePGRepaired, q.Round, ack, nil) })
 }
 
 // noteWrite records a write to k. If k is in the most recently scrubbed chunk, the replica rejects any further repair

@@ -82,9 +82,9 @@ func TestOrderOfRepairComesTwice(t *testing.T) {
 func TestScrubCutOffWhileItReads(t *testing.T) {
 	w, _, _ := scrubbed(t)
 	lead := w.osds[0].pg
-	lead.effects, lead.pri.scrub.scrub = nil, scrub{keys: keyRange{first: true}, scheduled: true}
+	lead.host.effects, lead.pri.scrub.scrub = nil, scrub{keys: keyRange{first: true}, scheduled: true}
 	lead.pri.scrub.chooseChunk()
-	look := lead.effects[0].(core.Read)
+	look := lead.host.effects[0].(core.Read)
 	lead.pri.scrub.interrupt()
 	lead.Step(w.time(w.osds[0]), core.ReadDone{Token: look.Token, Result: look.Do(w.osds[0].store)})
 	if step := lead.pri.scrub.step; step != scrubIdle {

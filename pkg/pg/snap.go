@@ -66,7 +66,7 @@ func subWriteTo(k store.Key, prior wire.PGVersion) *wire.SubWrite {
 // keyOfWrite returns the key of the object that a sub-write changes.
 func (c *localReplica) keyOfWrite(w *wire.SubWrite) store.Key {
 	if !w.Clone.IsZero() || w.Hash != 0 {
-		return c.keyOf(wire.PGObject{Hash: w.Hash, Namespace: w.Namespace, Name: w.Object, Clone: w.Clone})
+		return c.host.keyOf(wire.PGObject{Hash: w.Hash, Namespace: w.Namespace, Name: w.Object, Clone: w.Clone})
 	}
 	k, _ := c.keyFor(&w.Target)
 	return k

@@ -27,7 +27,7 @@ func (qu *queue) mayMissClone(head store.Key, snap osdmap.Epoch) bool {
 // rejectsSnap fails an operation whose object cannot be read from a snapshot, and reports whether it did. Otherwise it
 // starts the recovery of the clone that the operation needs.
 func (qu *queue) rejectsSnap(op *operation, snap osdmap.Epoch) bool {
-	if err := qu.checkSnap(snap); err != nil {
+	if err := qu.host.checkSnap(snap); err != nil {
 		qu.endOp(op, nil, nil, err)
 		return true
 	}
@@ -59,7 +59,7 @@ func (qu *queue) startSnapRead(o *object, op *operation) outcome {
 		return waiting
 	}
 	o.readers++
-	qu.readWith(core.Read{Client: true, Do: func(r store.Reader) any { return readAtSnap(r, k, rd, bulk) }}, func(res any) {
+	qu.host.readWith(core.Read{Client: true, Do: func(r store.Reader) any { return readAtSnap(r, k, rd, bulk) }}, func(res any) {
 		o.readers--
 		if !qu.endSnapRead(op, res.(*snapResult)) {
 			o.retry(op)
@@ -72,7 +72,7 @@ func (qu *queue) startSnapRead(o *object, op *operation) outcome {
 // endSnapRead replies to a read at a snapshot. It returns false if the read has to be repeated.
 func (qu *queue) endSnapRead(op *operation, a *snapResult) bool {
 	// Trimming and recovery do not wait for readers, so they may have changed the clones during the read.
-	if qu.checkSnap(op.read.Snap) != nil || qu.mayMissClone(op.key, op.read.Snap) {
+	if qu.host.checkSnap(op.read.Snap) != nil || qu.mayMissClone(op.key, op.read.Snap) {
 		return false
 	}
 	k := a.found.Key

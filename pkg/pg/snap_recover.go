@@ -20,13 +20,13 @@ import (
 
 // markSnapshotSources marks the objects of a merge's changes that may be such a source, and defers their removal.
 func (c *localReplica) markSnapshotSources(divergent, fresh []wire.PGEntry, changed map[store.Key]*wire.PGMissing) {
-	if c.m == nil || len(c.snaps()) == 0 {
+	if c.m == nil || len(c.host.snaps()) == 0 {
 		return
 	}
 	last := map[store.Key]wire.PGVersion{}
 	cloned := map[store.Key]bool{}
 	for _, e := range slices.Concat(divergent, fresh) {
-		k := c.keyOf(e.Object)
+		k := c.host.keyOf(e.Object)
 		last[k] = e.Version
 		cloned[k.Head()] = cloned[k.Head()] || k.IsClone()
 	}
@@ -43,7 +43,7 @@ func (c *localReplica) markSnapshotSources(divergent, fresh []wire.PGEntry, chan
 		}
 	}
 	for _, e := range divergent {
-		k := c.keyOf(e.Object)
+		k := c.host.keyOf(e.Object)
 		m := changed[k]
 		if k.IsClone() || m == nil || m.Delete || m.Need != e.Prior {
 			continue
@@ -76,7 +76,7 @@ func (h *host) isInSnapshot(k store.Key, v wire.PGVersion) bool {
 // preserves. That is so once the head has changed, provided that a snapshot needed the clone at that time.
 func (c *localReplica) equalsOldHead(k store.Key) bool {
 	m, ok := c.missing.need[k]
-	if !ok || m.Delete || !k.IsClone() || m.Need.Seq >= unknownSeq || !c.isInSnapshot(k, m.Need) {
+	if !ok || m.Delete || !k.IsClone() || m.Need.Seq >= unknownSeq || !c.host.isInSnapshot(k, m.Need) {
 		return false
 	}
 	if e := c.lastLogged(k); e != nil && isLossMarker(e.Modified) {
@@ -143,10 +143,10 @@ func (c *localReplica) resolveFromSources(keys []store.Key, sources []localSourc
 		switch clone := cloneKey(k, version); {
 		case version.IsZero() || src.isMarked() || !c.hasSpareFor(k, src.omap):
 		case src.Key == k && c.equalsOldHead(clone):
-			c.sometimes("pg recovers a clone from its outdated head")
+			c.host.sometimes("pg recovers a clone from its outdated head")
 			t, changed[clone] = c.copyLocally(t, src, clone, c.missing.need[clone].Need), nil
-		case src.Key != k && c.isInSnapshot(src.Key, version) && !isLossMarker(src.Info.Modified):
-			c.sometimes("pg rolls an object back to its clone")
+		case src.Key != k && c.host.isInSnapshot(src.Key, version) && !isLossMarker(src.Info.Modified):
+			c.host.sometimes("pg rolls an object back to its clone")
 			t, changed[k] = c.copyLocally(t, src, k, m.Need), nil
 		}
 		if m.Delete {
@@ -154,7 +154,7 @@ func (c *localReplica) resolveFromSources(keys []store.Key, sources []localSourc
 			changed[k] = nil
 		}
 		c.changeMissing(t, changed)
-		c.submit(t, nil)
+		c.host.submit(t, nil)
 	}
 	c.missing.interrupted = interrupted
 }
@@ -162,7 +162,7 @@ func (c *localReplica) resolveFromSources(keys []store.Key, sources []localSourc
 // hasSpareFor reports whether the local disk has space for a copy of an object's omap; see checkCloneSpace.
 func (c *localReplica) hasSpareFor(k store.Key, omap omapSize) bool {
 	copied := cloneState{key: k, headRows: omap.entries, headBytes: omap.bytes}
-	spare := c.ownSpace().Spare
+	spare := c.host.ownSpace().Spare
 	return spare == 0 || omapExpansion*copied.bytesToCopy() <= spare
 }
 

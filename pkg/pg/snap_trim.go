@@ -12,7 +12,7 @@ import (
 // keys in each interval, after a snapshot was removed, and after a recovery, which can bring clones back.
 // It also removes clones that are missing, because recovery may be waiting for the space that garbage takes.
 type trimmer struct {
-	*host
+	*env
 	own   *localReplica
 	group *group
 	queue *queue
@@ -42,11 +42,11 @@ func (tr *trimmer) afterEvent() {
 		return
 	}
 	if tr.epoch != tr.Epoch() {
-		snaps := tr.snaps()
+		snaps := tr.host.snaps()
 		removed := slices.ContainsFunc(tr.known, func(s osdmap.Snap) bool { return !tr.m.HasSnap(s.Pool, s.ID) })
 		tr.wanted = tr.wanted || removed || tr.epoch == 0
 		if len(snaps) > 0 && snaps[len(snaps)-1].ID == tr.Epoch() {
-			tr.emit(Changed{PG: tr.cfg.PG}) // the snapshot's creator is waiting for this PG's report (25.8)
+			tr.host.emit(Changed{PG: tr.cfg.PG}) // the snapshot's creator is waiting for this PG's report (25.8)
 		}
 		tr.epoch, tr.known = tr.Epoch(), snaps
 	}
@@ -130,8 +130,8 @@ func (tr *trimmer) listPage() {
 		marks map[store.Key]error
 	}
 	missingBefore := tr.own.missing.len()
-	tr.afterDurable(func() {
-		tr.read(func(r store.Reader) any {
+	tr.host.afterDurable(func() {
+		tr.host.read(func(r store.Reader) any {
 			if st, err := r.PG(id); err == nil && st.Stats.Clones == 0 {
 				return markedPage{marks: readMarks(r, missing, nil)}
 			}
@@ -176,10 +176,10 @@ func (tr *trimmer) noteLoss(it *store.Item) {
 		return
 	}
 	tr.incomplete = tr.incompleteSnaps() // drops those that were removed
-	for _, s := range tr.snaps() {
+	for _, s := range tr.host.snaps() {
 		if itemServes(it, s.ID) && !slices.Contains(tr.incomplete, s.ID) {
 			tr.incomplete = append(tr.incomplete, s.ID)
-			tr.emit(Changed{PG: tr.cfg.PG})
+			tr.host.emit(Changed{PG: tr.cfg.PG})
 		}
 	}
 }
@@ -187,7 +187,7 @@ func (tr *trimmer) noteLoss(it *store.Item) {
 // incompleteSnaps returns the ids of the snapshots that have lost an object, oldest first. A new primary knows all of
 // them after its first pass.
 func (tr *trimmer) incompleteSnaps() (ids []osdmap.Epoch) {
-	for _, s := range tr.snaps() {
+	for _, s := range tr.host.snaps() {
 		if slices.Contains(tr.incomplete, s.ID) {
 			ids = append(ids, s.ID)
 		}
@@ -216,7 +216,8 @@ func (tr *trimmer) missingClones() (clones []store.Item, keys keyRange) {
 // isGarbage reports whether an item is a clone that serves no snapshot. A later snapshot cannot change that, because
 // its id is above the clone's version.
 func (tr *trimmer) isGarbage(it *store.Item) bool {
-	return it.Key.IsClone() && !slices.ContainsFunc(tr.snaps(), func(s osdmap.Snap) bool { return itemServes(it, s.ID) })
+	return it.Key.IsClone() &&
+		!slices.ContainsFunc(tr.host.snaps(), func(s osdmap.Snap) bool { return itemServes(it, s.ID) })
 }
 
 // remove issues the removal of a clone, or starts its repair if one is needed first. It returns false if the removal

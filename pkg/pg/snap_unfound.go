@@ -52,7 +52,7 @@ func (v *reverter) lossOf(r *revert, stored map[store.Key]localSource) loss {
 	case f.Safe:
 		return loss{} // the write was never acknowledged, so the snapshots get the version before it
 	}
-	if !v.isInSnapshot(l.clone, wire.PGVersion{Epoch: l.until}) {
+	if !v.host.isInSnapshot(l.clone, wire.PGVersion{Epoch: l.until}) {
 		return loss{}
 	}
 	// Only a clone that is made in one step is known to be complete. Any other may have been interrupted (25.3).
@@ -66,8 +66,8 @@ func (v *reverter) lossOf(r *revert, stored map[store.Key]localSource) loss {
 func (v *reverter) updateSnapshots(r *revert, l loss, stored map[store.Key]localSource) {
 	switch {
 	case l.until != 0:
-		v.sometimes("pg records that a snapshot has lost an object")
-		v.logWarn("pg records that snapshots have lost an object", "object", l.clone.String())
+		v.host.sometimes("pg records that a snapshot has lost an object")
+		v.host.logWarn("pg records that snapshots have lost an object", "object", l.clone.String())
 		v.relabel(l.clone, v.versionOf(l.clone, stored), lossMarkers+osdmap.UnixMilli(l.until))
 	case l.kept:
 		v.relabel(l.clone, v.versionOf(l.clone, stored), stored[l.clone].Info.Modified)
@@ -94,14 +94,14 @@ func (v *reverter) updateSnapshots(r *revert, l loss, stored map[store.Key]local
 		isServed := complete && s.ID <= c.Info.Version.Epoch
 		return s.ID > f.Version.Epoch && !isServed
 	}
-	if !slices.ContainsFunc(v.snaps(), isUnserved) {
+	if !slices.ContainsFunc(v.host.snaps(), isUnserved) {
 		return
 	}
 	if !complete {
 		t := v.own.copyLocally(v.cfg.Txns.get(), from, k, wire.PGVersion{})
 		steps, bulk := attrSteps(from.attrs, attrs)
 		addSteps(t, k, steps, bulk)
-		v.submit(t, nil)
+		v.host.submit(t, nil)
 	}
 	v.relabel(k, v.versionOf(k, stored), head.Info.Modified)
 }

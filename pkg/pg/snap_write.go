@@ -21,7 +21,7 @@ type cloneState struct {
 // cloneFor returns the key of the clone that must preserve an object before its next write, and false if no snapshot
 // contains the object's current version.
 func (ws *writer) cloneFor(o *object) (store.Key, bool) {
-	snaps := ws.snaps()
+	snaps := ws.host.snaps()
 	if len(snaps) == 0 || !o.proj.exists || o.proj.corrupt || o.proj.version.Epoch >= snaps[len(snaps)-1].ID {
 		return store.Key{}, false
 	}
@@ -47,7 +47,7 @@ func (ws *writer) preserve(o *object, op *operation, removes bool) outcome {
 	if o.writers > 0 || o.loading || !ws.mayWriteClone(k) {
 		return waiting
 	}
-	c, snaps := o.clone, ws.snaps()
+	c, snaps := o.clone, ws.host.snaps()
 	o.clone = nil
 	if c == nil || c.key != k {
 		ws.queue.loadClone(o, k)
@@ -97,7 +97,7 @@ func (ws *writer) mayWriteClone(k store.Key) bool {
 // recovery and trimming never have to invalidate it.
 func (qu *queue) loadClone(o *object, k store.Key) {
 	o.loading = true
-	qu.read(func(r store.Reader) any {
+	qu.host.read(func(r store.Reader) any {
 		head, headErr := r.Stat(k.Head())
 		clone, err := r.Stat(k)
 		if errors.Is(err, store.ErrNotFound) {

@@ -26,22 +26,22 @@ func (pg *PG) Span() store.Span { return pg.own.span() }
 
 // split handles a Split event by moving the second half of the replica to child.
 func (pg *PG) split(child *PG) {
-	pg.sometimes("pg splits")
-	pg.logInfo("pg splits", "child", child.cfg.PG)
+	pg.host.sometimes("pg splits")
+	pg.host.logInfo("pg splits", "child", child.cfg.PG)
 	pg.stop(wire.Interrupted.Errorf("pg %v has split", pg.cfg.PG))
-	pg.settleSubmitted()
+	pg.host.settleSubmitted()
 
 	child.now, child.m, child.cause = pg.now, pg.m, pg.cause
 	child.bounds.inherit(&pg.bounds)
 
 	var t store.Txn
 	if pg.removing != nil { // NewMap resumes or cancels the removal of each half
-		pg.sometimes("pg splits while it is being removed")
+		pg.host.sometimes("pg splits while it is being removed")
 		t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last removal transaction may have deleted the PG's record
 		child.removing = new(*pg.removing)
 	}
 	pg.own.split(&t, &child.own)
-	pg.submit(&t, nil) // the store preserves order, so the child's first transaction waits for this one (5.2)
+	pg.host.submit(&t, nil) // the store preserves order, so the child's first transaction waits for this one (5.2)
 	child.rejection = pg.rejection
 }
 
@@ -93,7 +93,7 @@ func (c *localReplica) narrow(log pglog, trimmed []wire.PGDup, missing []wire.PG
 	need := map[store.Key]wire.PGMissing{}
 	for _, m := range missing {
 		if holds(m.Object.Hash) {
-			need[c.keyOf(m.Object)] = m
+			need[c.host.keyOf(m.Object)] = m
 		}
 	}
 	c.missing = missingOf(need)

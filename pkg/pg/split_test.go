@@ -24,11 +24,11 @@ type storedReplica struct {
 // submit stores a transaction as the PG would, in slices if necessary.
 func (c storedReplica) submit(txn *store.Txn) {
 	c.t.Helper()
-	c.effects = nil
+	c.host.effects = nil
 	if c.host.submit(txn, nil); c.rejection != nil {
 		c.t.Fatal(c.rejection)
 	}
-	for _, e := range c.effects {
+	for _, e := range c.host.effects {
 		if s, ok := e.(core.Submit); ok {
 			mustStore(c.t, c.store, s.Txn)
 		}

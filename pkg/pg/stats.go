@@ -27,13 +27,13 @@ func (pg *PG) Stat() wire.PGStat {
 	if pg.pri.group.mayHaveLostObjects() { // the number of lost objects is unknown, so report at least one
 		s.Damaged = max(s.Damaged, 1)
 	}
-	awaitsFirstCount := !pg.pri.counted && pg.own.statsTxns != pg.txns
+	awaitsFirstCount := !pg.pri.counted && pg.own.statsTxns != pg.host.txns
 	s.Uncounted = awaitsFirstCount || pg.own.missing.len() > 0
 	if s.Uncounted {
 		s.Missing = pg.pri.missingAtCount
 	}
 	s.Omap = wire.OmapCounting
-	if u := pg.omaps; u != nil && u.scanned && (!s.Uncounted || s.Missing > 0) && pg.pri.peering.isActive() {
+	if u := pg.host.omaps; u != nil && u.scanned && (!s.Uncounted || s.Missing > 0) && pg.pri.peering.isActive() {
 		s.Omap, s.OmapBytes, s.CloneOmapBytes = wire.OmapCounted, u.bytes, u.ofClones
 	}
 	s.Blocked, s.Unconfirmed = pg.pri.peering.blockedBy(), pg.pri.peering.unconfirmedOSDs()
@@ -55,7 +55,7 @@ func (pg *PG) Stat() wire.PGStat {
 	if s.Objects > 0 {
 		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects) / max(1, uint64(pg.pool.K))
 	}
-	if pg.isErasure() {
+	if pg.host.isErasure() {
 		s.InDoubt = uint64(len(pg.pri.group.doubts))
 		for _, id := range s.Acting {
 			s.Shards = append(s.Shards, uint32(pg.pri.group.shardOf(id)))
@@ -115,7 +115,8 @@ const statsInterval = time.Second
 // statsDue returns when stats should be reread, or notDue if nothing has been written since the last read.
 func (p *primary) statsDue() time.Duration {
 	switch {
-	case p.own.statsTxns == p.txns && p.omaps.isSettled(), p.omaps != nil && p.omaps.reading == p.intervalSeq:
+	case p.own.statsTxns == p.host.txns && p.host.omaps.isSettled(),
+		p.host.omaps != nil && p.host.omaps.reading == p.intervalSeq:
 		return notDue
 	case p.outrunsQuota():
 		return 0
@@ -138,16 +139,16 @@ func (p *primary) readStats() {
 	}
 	urgent := p.outrunsQuota()
 	p.own.statsRead, p.own.statsWritten = p.now.Mono, p.counts.writeBytes
-	id, of := p.cfg.PG, p.txns-uint64(len(p.submitted))
+	id, of := p.cfg.PG, p.host.txns-uint64(len(p.host.submitted))
 	active, missing := p.peering.isActive(), uint64(p.own.missing.len())
-	omaps := p.trackedOmaps()
+	omaps := p.host.trackedOmaps()
 	slice := omaps.nextSlice(of)
 	omaps.reading = p.intervalSeq
 	type result struct {
 		stats store.PGStats
 		omaps omapSlice
 	}
-	p.read(func(r store.Reader) any {
+	p.host.read(func(r store.Reader) any {
 		st, err := r.PG(id)
 		if err != nil {
 			return nil
@@ -167,7 +168,7 @@ func (p *primary) readStats() {
 			p.own.statsRead = never
 		}
 		if urgent {
-			p.emit(Changed{PG: id})
+			p.host.emit(Changed{PG: id})
 		}
 	})
 }

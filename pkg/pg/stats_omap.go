@@ -18,7 +18,7 @@ type omapUsage struct {
 	since   uint64
 	next    store.Key // where the initial scan continues
 	scanned bool      // the initial scan is complete
-	reading uint64    // host.intervalSeq when the in-flight read started; 0 if no read is in flight
+	reading uint64    // env.intervalSeq when the in-flight read started; 0 if no read is in flight
 }
 
 // These limits bound the work in one store read, so that measuring omaps does not delay client reads.

@@ -11,7 +11,7 @@ import (
 
 // subWriter applies the primary's writes on a replica, in order, and acknowledges each one once it is durable (7.3).
 type subWriter struct {
-	*host
+	*env
 	own   *localReplica
 	scrub interface{ noteWrite(store.Key) }
 
@@ -40,8 +40,8 @@ const maxEarlyBytes = 1 << 20
 
 // handleSubWrite applies a write from the primary if it is the next one in sequence (7.3).
 func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
-	drop := func() { sw.emit(core.Drop{To: r.Request}) }
-	id, ok := sw.osdOf(r.From)
+	drop := func() { sw.host.emit(core.Drop{To: r.Request}) }
+	id, ok := sw.host.osdOf(r.From)
 	stale := !ok || w.To != sw.cfg.GID || w.Interval != sw.iv.First || id != sw.iv.Primary
 	if stale || sw.iv.isStray(sw.cfg.OSD) {
 		drop()
@@ -50,10 +50,10 @@ func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
 	if !sw.activated {
 		size := len(r.Bulk) + 512
 		if sw.earlyBytes+size > maxEarlyBytes {
-			sw.fail(r.Request, wire.Busy.Errorf("pg %v: this replica is not activated yet", sw.cfg.PG))
+			sw.host.fail(r.Request, wire.Busy.Errorf("pg %v: this replica is not activated yet", sw.cfg.PG))
 			return
 		}
-		sw.sometimes("pg gets a write before its activation")
+		sw.host.sometimes("pg gets a write before its activation")
 		sw.early, sw.earlyBytes = append(sw.early, earlyWrite{r, w}), sw.earlyBytes+size
 		return
 	}
@@ -75,9 +75,9 @@ func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
 	}
 	switch {
 	case w.Version.Compare(sw.own.info.LastUpdate) <= 0: // a duplicate: acknowledge it again
-		sw.afterDurable(func() { sw.ackSubWrite(&r, reply, w) })
-	case w.Previous != sw.own.info.LastUpdate || sw.buggify(1):
-		sw.sometimes("pg asks for writes again")
+		sw.host.afterDurable(func() { sw.ackSubWrite(&r, reply, w) })
+	case w.Previous != sw.own.info.LastUpdate || sw.host.buggify(1):
+		sw.host.sometimes("pg asks for writes again")
 		reply.Ack, reply.Version = wire.AckResend, sw.own.info.LastUpdate
 		sw.replyToSubWrite(r.Request, reply)
 	default:
@@ -108,10 +108,10 @@ func (sw *subWriter) applyIfPriorMatches(r *core.Received, reply *wire.SubWriteR
 	default:
 		sw.checkingPrior = true
 		sw.traced[r.Request].waited(sw.now)
-		sw.measure(sw.traced[r.Request])
+		sw.host.measure(sw.traced[r.Request])
 		sw.readPriors(k, w, func(how extent, newer wire.PGVersion) {
 			sw.checkingPrior = false
-			sw.hasRead(sw.traced[r.Request])
+			sw.host.hasRead(sw.traced[r.Request])
 			if newer.IsZero() || !w.MayRefuse {
 				sw.applySubWrite(r, reply, w, how)
 			} else {
@@ -141,14 +141,14 @@ func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how 
 		}
 		return storedVersion{wire.PGVersion(info.Version), err}
 	}
-	sw.read(stat, func(res any) {
+	sw.host.read(stat, func(res any) {
 		if res.(storedVersion).is(prior) {
 			then(fullWrite, wire.PGVersion{})
 			return
 		}
 		// Wait for in-flight writes to become durable, because they may be the cause of the mismatch.
-		sw.afterDurable(func() {
-			sw.read(stat, func(res any) {
+		sw.host.afterDurable(func() {
+			sw.host.read(stat, func(res any) {
 				have, last := res.(storedVersion), sw.own.lastLogged(k)
 				switch {
 				case have.is(prior):
@@ -190,9 +190,9 @@ func (sw *subWriter) applySubWrite(r *core.Received, reply *wire.SubWriteReply, 
 		sw.unstored[k] = unstoredWrites{v, sw.unstored[k].count + 1}
 	}
 	sw.traced[r.Request].waited(sw.now)
-	sw.measure(sw.traced[r.Request])
+	sw.host.measure(sw.traced[r.Request])
 	sw.own.apply(w, k, r.Bulk, how, func() {
-		sw.hasCommitted(sw.traced[r.Request])
+		sw.host.hasCommitted(sw.traced[r.Request])
 		if how == fullWrite {
 			last := sw.unstored[k]
 			last.count--
@@ -203,7 +203,7 @@ func (sw *subWriter) applySubWrite(r *core.Received, reply *wire.SubWriteReply, 
 			}
 		}
 		sw.ackSubWrite(r, reply, w)
-		sw.recycle(r.Bulk)
+		sw.host.recycle(r.Bulk)
 	})
 }
 
@@ -218,7 +218,7 @@ func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *w
 		ack.Lacks = isMissing && m.Need.Compare(w.Version) >= 0
 	}
 	ack.Times = sw.traced[r.Request].result(sw.now)
-	s := sw.ownSpace()
+	s := sw.host.ownSpace()
 	ack.Used, ack.Size, ack.Coming, ack.Spare, ack.At = s.Used, s.Size, s.Coming, s.Spare, s.At
 	if w.Asker != (wire.Asker{}) {
 		sw.cfg.Trim.noteClient(sw.now.Mono)
@@ -231,7 +231,7 @@ func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *w
 func (sw *subWriter) replyToSubWrite(to core.Request, reply *wire.SubWriteReply) {
 	delete(sw.traced, to)
 	sw.unanswered = slices.DeleteFunc(sw.unanswered, func(r core.Request) bool { return r == to })
-	sw.emit(core.Reply{To: to, Epoch: sw.Epoch(), Body: reply})
+	sw.host.emit(core.Reply{To: to, Epoch: sw.Epoch(), Body: reply})
 }
 
 // activate applies the sub-writes that were buffered until activation, and stops buffering.
@@ -246,9 +246,9 @@ func (sw *subWriter) activate(round uint64) {
 // dropAll drops all unanswered sub-writes at the end of the interval.
 func (sw *subWriter) dropAll() {
 	for _, w := range slices.Concat(sw.early, sw.queued) {
-		sw.emit(core.Drop{To: w.r.Request})
+		sw.host.emit(core.Drop{To: w.r.Request})
 	}
 	for _, r := range sw.unanswered {
-		sw.emit(core.Drop{To: r})
+		sw.host.emit(core.Drop{To: r})
 	}
 }

@@ -81,7 +81,7 @@ func (c *localReplica) finishMove(t *store.Txn, k store.Key, omap omapSize, info
 func (c *localReplica) addSlices(t *store.Txn, omap omapSize, add func(*store.Txn)) *store.Txn {
 	for i := range omap.extraSlices() {
 		if (i+1)%store.MaxTxnClones == 0 {
-			c.submit(t, nil)
+			c.host.submit(t, nil)
 			t = c.cfg.Txns.get()
 		}
 		add(t)
@@ -95,7 +95,7 @@ func (c *localReplica) dropTemp(k store.Key) {
 		delete(c.temps, k)
 		t := c.cfg.Txns.get()
 		t.Remove(k.Temp())
-		c.submit(t, nil)
+		c.host.submit(t, nil)
 	}
 }
 
@@ -147,10 +147,10 @@ func (c *localReplica) clearTemps(temps []leftoverTemp) {
 		if k := temp.object; k == (store.Key{}) {
 			t.Remove(temp.Key)
 		} else {
-			c.sometimes("pg finishes moving an object after a crash")
+			c.host.sometimes("pg finishes moving an object after a crash")
 			t.MoveOmap(k)
 			t = c.finishMove(t, k, temp.omap, temp.Info)
 		}
-		c.submit(t, nil)
+		c.host.submit(t, nil)
 	}
 }

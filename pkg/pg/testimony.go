@@ -94,7 +94,7 @@ const maxRemovals = 128
 func (c *localReplica) withRemovals(entries []wire.PGEntry) (kept []wire.PGRemoval, tail wire.PGVersion) {
 	all, tail := slices.Clone(c.info.Removals), c.info.RemovalTail
 	for _, e := range entries {
-		if k := c.keyOf(e.Object); e.Delete && !k.IsClone() {
+		if k := c.host.keyOf(e.Object); e.Delete && !k.IsClone() {
 			all = append(all, wire.PGRemoval{Name: nameHash(k), Version: e.Version})
 		}
 	}

@@ -26,13 +26,13 @@ func (ws *writer) trimTo() wire.PGVersion {
 	to := earlier(log.tailKeeping(keep), ws.completeOnAll())
 	if slices.ContainsFunc(ws.group.members(), func(q *peer) bool { return q.predates(release04) }) {
 		// An older release trims everything in one transaction, and expects a log entry for each missing object.
-		return earlier(to, log.tailKeeping(len(log.entries)-ws.trimSlice()))
+		return earlier(to, log.tailKeeping(len(log.entries)-ws.host.trimSlice()))
 	}
 	if limit := ws.settings.MaxLog; len(log.entries) >= limit {
 		// The missing sets are stored separately, so a member only needs to have the entries, not their objects.
 		forced := earlier(log.tailKeeping(limit-max(1, limit/16)), ws.storedOnActing())
 		if forced.Compare(later(to, log.tail)) > 0 {
-			ws.sometimes("pg trims the log past a missing object")
+			ws.host.sometimes("pg trims the log past a missing object")
 			return forced
 		}
 	}
@@ -68,9 +68,9 @@ func (c *localReplica) trim(t *store.Txn, to wire.PGVersion) {
 		return
 	}
 	n := c.log.after(to)
-	if n > c.trimSlice() {
-		c.sometimes("pg trims the log in slices")
-		n = c.trimSlice()
+	if n > c.host.trimSlice() {
+		c.host.sometimes("pg trims the log in slices")
+		n = c.host.trimSlice()
 		to = c.log.entries[n-1].Version
 	}
 	cut := c.log.entries[:n]
@@ -89,12 +89,12 @@ func (c *localReplica) trimRest(to wire.PGVersion) {
 		return
 	}
 	c.trimmingIn = c.intervalSeq
-	c.afterDurable(func() {
+	c.host.afterDurable(func() {
 		c.trimmingIn = 0
 		if c.log.reaches(to) {
 			var t store.Txn
 			c.trim(&t, to)
-			c.submit(&t, nil)
+			c.host.submit(&t, nil)
 			c.trimRest(to)
 		}
 	})

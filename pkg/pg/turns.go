@@ -9,7 +9,7 @@ import (
 // turns tells one kind of a primary's background work when the OSD's scheduler lets it start a piece of work: a group
 // of transfers, a backfill batch or a scrub chunk (10.4).
 type turns struct {
-	*host
+	*env
 	group *group
 
 	took       time.Duration // how long the last piece took
@@ -59,7 +59,7 @@ func (t *turns) take() bool {
 	}
 	if t.wake <= now || next < t.wake {
 		t.wake = next
-		t.wakeAt(next)
+		t.host.wakeAt(next)
 	}
 	return false
 }

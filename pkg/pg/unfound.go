@@ -29,8 +29,8 @@ func (rec *recovery) markUnfound(k store.Key, lost lostObject) {
 		rec.unfound = map[store.Key]lostObject{}
 	}
 	if !rec.isUnfound(k) { // pushes to several members may fail for the same reason
-		rec.sometimes("pg finds no copy of an object")
-		rec.logWarn("pg object unfound", "object", k.String(), "version", lost.need.String())
+		rec.host.sometimes("pg finds no copy of an object")
+		rec.host.logWarn("pg object unfound", "object", k.String(), "version", lost.need.String())
 	}
 	if rec.backend.mayRevert(k) {
 		lost.history = rec.reverter.historyFor(k, lost.need)
@@ -92,7 +92,7 @@ func (rec *recovery) listUnfound(to core.Request) {
 			u.Asked = append(u.Asked, p.id)
 		}
 	}
-	rec.replyJSON(to, "", u)
+	rec.host.replyJSON(to, "", u)
 }
 
 // mayHaveUnfound returns the OSDs that may have an unfound object, or its fallback, but have not been queried.
@@ -149,7 +149,7 @@ func (rec *recovery) awaitedOSDs() []osdmap.OSDID {
 // replica of the PG does not contact the primary unprompted.
 func (rec *recovery) askAwaited() {
 	isSearching := len(rec.unfound) > 0 || rec.own.unsure
-	if !isSearching || !rec.shouldRepeat(rec.lastAsked) {
+	if !isSearching || !rec.host.shouldRepeat(rec.lastAsked) {
 		return
 	}
 	rec.lastAsked = rec.now.Mono

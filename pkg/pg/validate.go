@@ -19,14 +19,14 @@ func (pg *PG) rejectMalformed(r core.Received) bool {
 	if err == nil {
 		return false
 	}
-	pg.logWarn("pg rejects a malformed message",
+	pg.host.logWarn("pg rejects a malformed message",
 		"from", r.From.Entity.String(), "type", r.Type.String(), "error", err.Error())
 	if push, ok := r.Body.(*wire.PGPush); ok {
 		_, from, _ := pg.headFor(r)
 		pg.rejectPush(from, push, err)
 	}
 	if r.Request != 0 {
-		pg.fail(r.Request, wire.Malformed.Errorf("pg %v: %v: %v", pg.cfg.PG, r.Type, err))
+		pg.host.fail(r.Request, wire.Malformed.Errorf("pg %v: %v: %v", pg.cfg.PG, r.Type, err))
 	}
 	return true
 }
@@ -34,7 +34,7 @@ func (pg *PG) rejectMalformed(r core.Received) bool {
 func (pg *PG) checkMessage(r core.Received) error {
 	switch b := r.Body.(type) {
 	case *wire.SubWrite:
-		return pg.checkSubWrite(b, r.Bulk)
+		return pg.host.checkSubWrite(b, r.Bulk)
 	case *wire.SubRead:
 		if b.Offset > store.MaxObject || b.Length > store.MaxWrite {
 			return fmt.Errorf("cannot read %d bytes at offset %d of a shard", b.Length, b.Offset)
@@ -44,20 +44,20 @@ func (pg *PG) checkMessage(r core.Received) error {
 	case *wire.PGBundle:
 		return pg.checkBundle(b, r.Bulk)
 	case *wire.PGNotify:
-		return pg.checkShardNumber(b.Info.Shard)
+		return pg.host.checkShardNumber(b.Info.Shard)
 	case *wire.PGLog:
-		return pg.checkShardNumber(b.Info.Shard)
+		return pg.host.checkShardNumber(b.Info.Shard)
 	case *wire.PGActivated:
-		return pg.checkShardNumber(b.Info.Shard)
+		return pg.host.checkShardNumber(b.Info.Shard)
 	case *wire.PGActivate:
-		if b.Shard == 0 && pg.isErasure() {
+		if b.Shard == 0 && pg.host.isErasure() {
 			return fmt.Errorf("no shard number, but pool %d is erasure-coded", pg.cfg.PG.Pool)
 		}
-		return pg.checkShardNumber(b.Shard)
+		return pg.host.checkShardNumber(b.Shard)
 	case *wire.PGScrubbed: // a wrong shard number on an object is left for the scrub to report and repair
 		for _, o := range b.Objects {
 			if len(o.Fold) > 0 && (len(o.Fold) != erasure.FoldSize || o.Shard == 0) {
-				return fmt.Errorf("shard %d of %v has a fold of %d bytes", o.Shard, pg.keyOf(o.Object), len(o.Fold))
+				return fmt.Errorf("shard %d of %v has a fold of %d bytes", o.Shard, pg.host.keyOf(o.Object), len(o.Fold))
 			}
 		}
 	}
@@ -115,15 +115,15 @@ func (pg *PG) checkPush(p *wire.PGPush, bulk []byte) error {
 		return nil
 	}
 	end := uint64(store.MaxObject)
-	if rep := pg.rep; pg.isErasure() && rep != nil && rep.activated && rep.round == p.Round && len(bulk) > 0 {
-		end = pg.code().Length(int(pg.own.info.Shard), p.Size)
+	if rep := pg.rep; pg.host.isErasure() && rep != nil && rep.activated && rep.round == p.Round && len(bulk) > 0 {
+		end = pg.host.code().Length(int(pg.own.info.Shard), p.Size)
 	}
 	if p.Size > store.MaxObject || p.Offset > end || uint64(len(bulk)) > end-p.Offset {
 		return fmt.Errorf("%d bytes at offset %d do not fit an object of %d bytes", len(bulk), p.Offset, p.Size)
 	}
 	t := pg.cfg.Txns.get()
 	defer pg.cfg.Txns.put(t)
-	addPart(t, pg.keyOf(p.Object), p, bulk, 0)
+	addPart(t, pg.host.keyOf(p.Object), p, bulk, 0)
 	return t.Check()
 }
 
@@ -134,7 +134,7 @@ func (pg *PG) checkBundle(b *wire.PGBundle, bulk []byte) error {
 	if pg.pri != nil {
 		expected = []wire.Bundling{wire.BundlePulled, wire.BundlePushed}
 	}
-	if pg.isErasure() || !slices.Contains(expected, b.Step) {
+	if pg.host.isErasure() || !slices.Contains(expected, b.Step) {
 		return fmt.Errorf("unexpected bundle of kind %d", b.Step)
 	}
 	left, attrs := uint64(len(bulk)), 0
@@ -157,7 +157,7 @@ func (pg *PG) checkBundle(b *wire.PGBundle, bulk []byte) error {
 	t := pg.cfg.Txns.getLarge()
 	defer pg.cfg.Txns.put(t)
 	for o, data := range unbundle(b, bulk) {
-		addBundled(t, pg.keyOf(o.Object), o, data)
+		addBundled(t, pg.host.keyOf(o.Object), o, data)
 	}
 	return t.Check()
 }

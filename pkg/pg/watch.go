@@ -14,7 +14,7 @@ import (
 // watchers implements watch and notify on the primary (24). A watch is a lease that the client renews with a long poll.
 // Nothing is stored or replicated: after an interval change, the clients resend their requests to the new primary.
 type watchers struct {
-	*host
+	*env
 	peering progress
 	lease   readLease
 	queue   versions
@@ -71,19 +71,19 @@ const (
 )
 
 // newWatchers returns the watchers of a new primary. first is set if no other primary can have served the PG.
-func newWatchers(h *host, peering progress, lease readLease, queue versions, first bool) watchers {
+func newWatchers(e *env, peering progress, lease readLease, queue versions, first bool) watchers {
 	graceEnd := notDue
 	if first {
 		graceEnd = 0
 	}
-	return watchers{host: h, peering: peering, lease: lease, queue: queue, graceEnd: graceEnd}
+	return watchers{env: e, peering: peering, lease: lease, queue: queue, graceEnd: graceEnd}
 }
 
 // handle accepts a wire.Watch, wire.Notify or wire.Watchers request.
 func (ws *watchers) handle(r core.Received) {
 	k, err := ws.queue.checkTarget(wire.WatchTarget(r.Body))
 	if err != nil {
-		ws.fail(r.Request, err)
+		ws.host.fail(r.Request, err)
 		return
 	}
 	ws.lease.noteUse()
@@ -106,7 +106,7 @@ func (ws *watchers) handle(r core.Received) {
 		}
 	}
 	if err != nil {
-		ws.fail(r.Request, err)
+		ws.host.fail(r.Request, err)
 	}
 	ws.proceed(o)
 }
@@ -136,14 +136,14 @@ func (ws *watchers) handleWatch(o *watched, r core.Received, body *wire.Watch) *
 		return superseded()
 	// Drop the first attempt of a resent request, because its reply could be mistaken for the reply to the resend.
 	case w.renewal != nil && r.ID == w.newestID:
-		ws.emit(core.Drop{To: w.request})
+		ws.host.emit(core.Drop{To: w.request})
 	case w.renewal != nil:
-		ws.fail(w.request, superseded())
+		ws.host.fail(w.request, superseded())
 	}
 	w.renewal, w.parked, w.newestID = body, ws.park(r, body.Timeout), r.ID
 	w.acknowledge(body.Ack, r.Bulk)
 	if body.Close {
-		ws.emit(core.Reply{To: r.Request, Epoch: ws.Epoch(), Body: &wire.WatchReply{}})
+		ws.host.emit(core.Reply{To: r.Request, Epoch: ws.Epoch(), Body: &wire.WatchReply{}})
 		ws.remove(o, w)
 	} else if !o.known {
 		ws.invalidate(o)
@@ -206,7 +206,7 @@ func (ws *watchers) versionRead(o *watched, v wire.PGVersion, err *wire.Error) {
 		case errors.Is(err, wire.Expired):
 			ws.invalidate(o)
 		default:
-			ws.fail(w.request, err)
+			ws.host.fail(w.request, err)
 			w.renewal = nil
 		}
 	}
@@ -253,7 +253,7 @@ func (ws *watchers) grant(o *watched, w *watch) {
 		reply.Notify, reply.From, reply.Floor, payload = n.asker, n.from, n.floor, n.payload
 		reply.Left = wire.Millis(max(0, n.deadline-ws.now.Mono) / time.Millisecond)
 	}
-	ws.emit(core.Reply{To: w.request, Epoch: ws.Epoch(), Body: reply, Bulk: payload})
+	ws.host.emit(core.Reply{To: w.request, Epoch: ws.Epoch(), Body: reply, Bulk: payload})
 	w.renewal, w.granted = nil, ws.now.Mono
 }
 
@@ -299,7 +299,7 @@ func (ws *watchers) tick() {
 func (ws *watchers) expireWatches(o *watched) {
 	for _, w := range slices.Backward(o.watches) {
 		if w.renewal != nil && ws.now.After(w.deadline) {
-			ws.fail(w.request, wire.Expired.Errorf("object %v: it waited %s", o.key, ws.waitsFor("for the object")))
+			ws.host.fail(w.request, wire.Expired.Errorf("object %v: it waited %s", o.key, ws.waitsFor("for the object")))
 			w.renewal = nil
 		}
 		if w.renewal == nil && ws.now.After(w.granted+ws.settings.plusDrift(wire.WatchLease)) {
@@ -338,16 +338,16 @@ func (ws *watchers) stop(reason *wire.Error) {
 	for _, o := range ws.objects {
 		for _, w := range o.watches {
 			if w.renewal != nil {
-				ws.fail(w.request, reason)
+				ws.host.fail(w.request, reason)
 			}
 		}
 		ws.cfg.Watches.watches -= len(o.watches)
 		for _, n := range o.notifies {
-			ws.fail(n.request, reason)
+			ws.host.fail(n.request, reason)
 			ws.release(len(n.payload))
 		}
 		for _, l := range o.listings {
-			ws.fail(l.request, reason)
+			ws.host.fail(l.request, reason)
 			ws.release(0)
 		}
 		*o = watched{}

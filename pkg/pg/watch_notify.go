@@ -48,7 +48,7 @@ func (ws *watchers) handleNotify(o *watched, r core.Received, body *wire.Notify)
 	}
 	asker := wire.Asker{GID: r.From.GID, Request: r.ID}
 	if i := slices.IndexFunc(o.notifies, func(n *notify) bool { return n.asker == asker }); i >= 0 {
-		ws.emit(core.Drop{To: o.notifies[i].request}) // the client has given up on the earlier attempt
+		ws.host.emit(core.Drop{To: o.notifies[i].request}) // the client has given up on the earlier attempt
 		o.notifies[i].request = r.Request
 		return nil
 	}
@@ -100,7 +100,7 @@ func (ws *watchers) completeNotifies(o *watched) {
 		for _, w := range o.watches {
 			reply.Watchers = append(reply.Watchers, w.who)
 		}
-		ws.emit(core.Reply{To: l.request, Epoch: ws.Epoch(), Body: reply})
+		ws.host.emit(core.Reply{To: l.request, Epoch: ws.Epoch(), Body: reply})
 		ws.release(0)
 	}
 	o.listings = nil
@@ -108,7 +108,8 @@ func (ws *watchers) completeNotifies(o *watched) {
 
 // endNotify replies to a notify. waits is empty unless the notify has timed out.
 func (ws *watchers) endNotify(n *notify, waits string) {
-	ws.emit(core.Reply{To: n.request, Epoch: ws.Epoch(), Body: &wire.NotifyReply{Watchers: n.results, Waits: waits}})
+	reply := &wire.NotifyReply{Watchers: n.results, Waits: waits}
+	ws.host.emit(core.Reply{To: n.request, Epoch: ws.Epoch(), Body: reply})
 	ws.release(len(n.payload))
 }
 
@@ -129,7 +130,7 @@ func (ws *watchers) expireNotifies(o *watched) {
 		if !ws.now.After(l.deadline) {
 			return false
 		}
-		ws.fail(l.request, wire.Expired.Errorf("object %v: it waited %s", o.key, ws.waitsFor(ws.graceText())))
+		ws.host.fail(l.request, wire.Expired.Errorf("object %v: it waited %s", o.key, ws.waitsFor(ws.graceText())))
 		ws.release(0)
 		return true
 	})

@@ -172,7 +172,7 @@ func (w *world) wait(d time.Duration) {
 				o.queue = append(o.queue, core.StoreStats{Stats: st}, Tick{})
 				for _, other := range w.osds { // an OSD shares its usage with its peers
 					if other != o && other.pg != nil {
-						other.pg.space.SetPeer(o.id, o.gid, o.pg.ownSpace())
+						other.pg.space.SetPeer(o.id, o.gid, o.pg.host.ownSpace())
 					}
 				}
 			}

@@ -67,7 +67,7 @@ func (ws *writer) measureOmap(w *write) {
 	k, base := o.key, o.proj.version
 	var t store.Txn
 	addSteps(&t, k, w.sub.Steps, w.bulk)
-	ws.read(func(r store.Reader) any {
+	ws.host.read(func(r store.Reader) any {
 		before, after, err := omapSizes(r, k, t.Ops)
 		if err != nil {
 			return err

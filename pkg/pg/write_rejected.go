@@ -100,7 +100,7 @@ func (ws *writer) noteRejected(q *peer, w *write, why error) {
 		return
 	}
 	q.rejectedWrite = &rejectedWrite{v, w.key, why.Error()}
-	ws.logWarn("pg replica rejects a write", "copy", q.id, "object", w.key.String(), "error", why.Error())
+	ws.host.logWarn("pg replica rejects a write", "copy", q.id, "object", w.key.String(), "error", why.Error())
 }
 
 // maySkipSteps reports whether a member has rejected a write whose object can be recovered from the other members.

@@ -48,7 +48,7 @@ func (ws *writer) throttle(w *write) outcome {
 		return waiting
 	}
 	steps, bulk := w.largest()
-	w.growth = ws.growthOf(w.key, steps, bulk)
+	w.growth = ws.host.growthOf(w.key, steps, bulk)
 	if !wire.NeedsSpace(steps) {
 		return undecided
 	}
