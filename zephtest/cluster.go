@@ -192,9 +192,8 @@ func (c *Cluster) WaitHealthy() {
 	c.t.Helper()
 	one := len(c.names(wire.OSD)) == 1
 	c.Wait("healthy", func(st *status.Status) bool {
-		return st.Health.Status == status.OK || (one && !slices.ContainsFunc(st.Health.Checks, func(c status.Check) bool {
-			return c.Code != "POOL_NO_REDUNDANCY"
-		}))
+		isUnexpected := func(c status.Check) bool { return c.Code != "POOL_NO_REDUNDANCY" }
+		return st.Health.Status == status.OK || (one && !slices.ContainsFunc(st.Health.Checks, isUnexpected))
 	})
 }
 

@@ -16,8 +16,9 @@ import (
 	"zeph/pkg/play"
 )
 
-// maxSize is the limit for the compressed size of what a browser has to download, in bytes.
-const maxSize = 4608 << 10
+// maxSize is the limit for the compressed size of what a browser has to download, in bytes. It is there to catch a
+// large dependency, not ordinary growth, so keep it about a tenth above the actual size.
+const maxSize = 5120 << 10
 
 // TestWasm checks that the WebAssembly and native builds of the simulator produce the same results, and therefore the
 // same trace, for the same sequence of user actions.

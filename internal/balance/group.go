@@ -63,7 +63,8 @@ func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	})
 	for _, g := range c.groups {
 		for i := range c.osds {
-			if o := &c.osds[i]; g.osds.Bit(i) == 1 {
+			if g.osds.Bit(i) == 1 {
+				o := &c.osds[i]
 				o.group, o.share = g, mulDiv(g.load, o.weight, g.weight)
 				o.limit = mulDiv(o.share, uint64(osdmap.Whole+tolerance), uint64(osdmap.Whole))
 			}

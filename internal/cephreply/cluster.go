@@ -157,7 +157,11 @@ func health(q *request) Reply {
 			return text
 		}
 		for _, c := range checks {
-			muted, level := map[bool]string{true: "(MUTED) "}[c.Muted], map[string]string{status.Err: "ERR", status.Warn: "WRN"}[c.Severity]
+			muted := ""
+			if c.Muted {
+				muted = "(MUTED) "
+			}
+			level := map[string]string{status.Err: "ERR", status.Warn: "WRN"}[c.Severity]
 			text += fmt.Sprintf("\n%s[%s] %s: %s", muted, level, c.Code, c.Summary)
 			for _, line := range slices.Concat(c.Detail, each(c.Next, func(next string) string { return "next: " + next })) {
 				text += "\n    " + line
@@ -190,7 +194,8 @@ func df(q *request) Reply {
 	d, osds := ask[status.DF](q, "df", nil), ask[status.OSDDF](q, "osd df", nil)
 	byClass := make(map[string]space)
 	for _, o := range osds.OSDs {
-		if sum := byClass[o.Class]; o.Class != "" {
+		if o.Class != "" {
+			sum := byClass[o.Class]
 			sum.add(&o)
 			byClass[o.Class] = sum
 		}

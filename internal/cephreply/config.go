@@ -94,7 +94,12 @@ func configShow(q *request) Reply {
 	if q.args["key"] != "" {
 		return bareValue(all)
 	}
-	source := func(s status.Setting) string { return map[bool]string{true: "mon", false: "default"}[isChanged(s)] }
+	source := func(s status.Setting) string {
+		if isChanged(s) {
+			return "mon"
+		}
+		return "default"
+	}
 	return Reply{
 		JSON: each(all, func(s status.Setting) object { return object{"name": s.Name, "value": s.Value, "source": source(s)} }),
 		Text: sprintf("%s", table("NAME<|VALUE<|SOURCE<|OVERRIDES<|IGNORES<", each(all, func(s status.Setting) []any {

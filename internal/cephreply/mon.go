@@ -89,8 +89,12 @@ func monStatus(q *request) Reply {
 	case !slices.Contains(ranks, rank):
 		return q.fail(ENXIO, "%s does not respond; to find out why: zeph health detail", q.args["who"])
 	}
+	state := "peon"
+	if l.Mons[rank].Leader {
+		state = "leader"
+	}
 	return Reply{JSON: object{
-		"name": l.Mons[rank].Name, "rank": rank, "state": map[bool]string{true: "leader", false: "peon"}[l.Mons[rank].Leader],
+		"name": l.Mons[rank].Name, "rank": rank, "state": state,
 		"election_epoch": l.Term, "quorum": ranks, "monmap": monmap(l), "stretch_mode": false,
 	}}
 }

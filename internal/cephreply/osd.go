@@ -251,7 +251,10 @@ func osdOkToStop(q *request) Reply {
 				lists["bad_already_inactive"] = append(lists["bad_already_inactive"], p.PG)
 			}
 		case ok.OK && slices.ContainsFunc(ok.OSDs, func(id osdmap.OSDID) bool { return slices.Contains(p.Acting, id) }):
-			key := map[bool]string{true: "ok_become_more_degraded", false: "ok_become_degraded"}[hasState(p.State, "degraded")]
+			key := "ok_become_degraded"
+			if hasState(p.State, "degraded") {
+				key = "ok_become_more_degraded"
+			}
 			lists[key] = append(lists[key], p.PG)
 		}
 	}
@@ -281,7 +284,10 @@ func safeToDestroy(q *request) Reply {
 		case len(safe.Bad) == 0:
 			key, unsafe = "missing_stats", &Error{EAGAIN, "cannot tell yet: " + safe.Unknown}
 		default:
-			key = map[bool]string{true: "active", false: "stored_pgs"}[slices.ContainsFunc(pgs, func(p status.PG) bool { return holds(&p, id) })]
+			key = "stored_pgs"
+			if slices.ContainsFunc(pgs, func(p status.PG) bool { return holds(&p, id) }) {
+				key = "active"
+			}
 			unsafe = &Error{EBUSY, fmt.Sprintf("%v is still needed; to see why: zeph osd safe-to-destroy %d", id, id)}
 		}
 		lists[key] = append(lists[key], id)

@@ -159,7 +159,8 @@ func askIfAble[T any](q *request, name string) *T {
 
 // osdmap returns the map that the argument "epoch" selects, or nil after an error.
 func (q *request) osdmap() (m *osdmap.Map) {
-	if epoch := q.number("epoch", 0); q.err == nil {
+	epoch := q.number("epoch", 0)
+	if q.err == nil {
 		m, q.err = q.cluster.Map(osdmap.Epoch(epoch))
 	}
 	return m

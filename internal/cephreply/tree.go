@@ -59,7 +59,10 @@ func osdTree(q *request) Reply {
 		o, row := h.object(n), []any{n.id, n.class, fixed(n.weight, 5), n.label()}
 		if n.id >= 0 {
 			word, reweight, affinity := h.osdState(n.id)
-			exists := map[bool]int{true: 1}[word != "DNE"]
+			exists := 1
+			if word == "DNE" {
+				exists = 0
+			}
 			maps.Copy(o, object{"exists": exists, "status": word, "reweight": reweight, "primary_affinity": affinity})
 			row = append(row, word, fixed(reweight, 5), fixed(affinity, 5))
 		}

@@ -56,7 +56,8 @@ func (c Code) solve(target int, sources []int) []byte {
 			rows[i][j] = product(scale, v)
 		}
 		for other, row := range rows {
-			if factor := row[i]; other != i {
+			if other != i {
+				factor := row[i]
 				for j, v := range rows[i] {
 					row[j] ^= product(factor, v)
 				}

@@ -62,7 +62,8 @@ func NeedsYes(format string, args ...any) error {
 // administrators returns the clients that can manage keys, and have a key or a login rule with which to authenticate.
 func administrators(entities []status.AuthEntity) (names []string) {
 	for _, e := range entities {
-		if !strings.HasPrefix(e.Entity, "client.") || (!e.HasKey && len(e.Trust) == 0) {
+		canAuthenticate := e.HasKey || len(e.Trust) > 0
+		if !strings.HasPrefix(e.Entity, "client.") || !canAuthenticate {
 			continue
 		}
 		if c, err := caps.Parse(caps.Mon, e.Caps[string(caps.Mon)]); err == nil && c.AllowsMon(caps.Read|caps.Exec) {
@@ -83,7 +84,10 @@ func lostRedundancy(old, pool *osdmap.Pool, was, is places) string {
 	if int(pool.Size) <= needed || room.in.Least > needed || room.up >= was.of(old).up {
 		return ""
 	}
-	unit := map[bool]string{false: "replicas", true: "shards"}[pool.K > 0]
+	unit := "replicas"
+	if pool.K > 0 {
+		unit = "shards"
+	}
 	return fmt.Sprintf("pool %s would have room for only %d of its %d %s, so its redundancy could not be rebuilt: %s",
 		pool.Name, room.in.Least, pool.Size, unit, room.in.Limit)
 }

@@ -15,7 +15,6 @@ package              kind  ours, without pkg/                                lib
 pkg/units            core  -                                                 -
 internal/hardware    core  units                                             -
 internal/measure     core  -                                                 -
-internal/sorts       pure  -                                                 -
 internal/connlimit   io    -                                                 -
 internal/textfile    pure  -                                                 -
 pkg/mapfile          pure  internal/textfile                                 -
@@ -38,13 +37,13 @@ pkg/status           core  osdmap                                            -
 internal/guard       core  status,wire,caps,placement                        -
 internal/cephreply   core  internal/guard                                    -
 internal/shortpool   core  units                                             -
-pkg/view             core  placement,status,internal/shortpool,internal/sorts -
+pkg/view             core  placement,status,internal/shortpool -
 internal/erasure     core  store,wire                                        reedsolomon
 pkg/pg/internal/fallback core wire                                           -
-pkg/pg               core  pg/internal/fallback,core,placement,status,units,internal/headroom,internal/erasure,internal/sched,internal/sorts  xxhash
+pkg/pg               core  pg/internal/fallback,core,placement,status,units,internal/headroom,internal/erasure,internal/sched  xxhash
 internal/top         core  wire,store,caps,placement,status                  xxhash
 internal/compat      core  core                                              -
-pkg/mon/soft         core  core,status,internal/balance,internal/headroom,internal/sorts -
+pkg/mon/soft         core  core,status,internal/balance,internal/headroom -
 pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft                                          -
 pkg/mon/query        core  mon/health,internal/guard                         -

@@ -114,7 +114,8 @@ func (r *Recorder) at(t time.Duration) *interval {
 	for t >= maxIntervals*r.intervalLength() {
 		r.doublings++
 		for i, in := range r.intervals {
-			if to := &r.intervals[i/2]; i%2 == 0 {
+			to := &r.intervals[i/2]
+			if i%2 == 0 {
 				*to = in
 			} else {
 				to.merge(&in)

@@ -28,7 +28,8 @@ func At(name, addr string) (world.ClusterMon, error) {
 		}
 		host = h
 	}
-	if host == "" || strings.ContainsAny(host, "/\"' \t\n") || (host == addr && strings.Contains(host, ":") && net.ParseIP(host) == nil) {
+	strayColon := host == addr && strings.Contains(host, ":") && net.ParseIP(host) == nil
+	if host == "" || strings.ContainsAny(host, "/\"' \t\n") || strayColon {
 		return world.ClusterMon{}, errors.New("expected HOST or HOST:PORT, such as 10.0.0.1")
 	}
 	endpoint := func(port int) string { return "tcp://" + net.JoinHostPort(host, strconv.Itoa(port)) }

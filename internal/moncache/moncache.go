@@ -130,7 +130,9 @@ func Save(file *world.Cluster, m *wire.Monmap) {
 			mons[i] = *listed
 		}
 	}
-	if m.Version <= max(cached.Version, file.Version) || (cached.Version == 0 && len(Merge(file.Mons, mons)) == len(file.Mons)) {
+	isNewer := m.Version > max(cached.Version, file.Version)
+	fileSuffices := cached.Version == 0 && len(Merge(file.Mons, mons)) == len(file.Mons)
+	if !isNewer || fileSuffices {
 		return
 	}
 	text, _ := json.Marshal(entry{m.Version, encodeMons(file.Mons), encodeMons(mons)}) // cannot fail for these types

@@ -18,7 +18,8 @@ func Names() string { return strings.Join(placement.AlgorithmNames(), ", ") + ",
 
 // Check returns an error unless name is an algorithm.
 func Check(name string) error {
-	if _, err := scatterWidth(name); IsCopyset(name) {
+	if IsCopyset(name) {
+		_, err := scatterWidth(name)
 		return err
 	}
 	if name != "random" && !slices.Contains(placement.AlgorithmNames(), name) {

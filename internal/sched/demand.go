@@ -55,7 +55,8 @@ const (
 func (d *demand) add(phases [3]sample, background bool) {
 	all := phases[settling].plus(phases[alone]).plus(phases[shared])
 	d.peak = max(d.peak-d.peak/8, all.rate(all.clientBytes+all.otherBytes))
-	if p := phases[shared]; background {
+	if background {
+		p := phases[shared]
 		d.alone, d.beside = d.alone.over(2).plus(phases[alone]), d.beside.over(2).plus(p)
 		d.peak = max(d.peak, p.rate(p.clientBytes+p.otherBytes))
 	} else { // the whole round counts, but with the weight of a usual turn

@@ -117,7 +117,8 @@ func readMessage(r io.Reader) (code byte, addr string, err error) {
 		return head[1], "", err
 	}
 	name := string(host)
-	if ip, _ := netip.AddrFromSlice(host); head[3] != typeName {
+	if head[3] != typeName {
+		ip, _ := netip.AddrFromSlice(host)
 		name = ip.String()
 	}
 	return head[1], net.JoinHostPort(name, strconv.Itoa(int(binary.BigEndian.Uint16(port)))), nil

@@ -80,7 +80,8 @@ type operation struct {
 // when the number of active PGs or the total length of the buffered names exceeds its previous maximum.
 func (r *Recorder) Record(pg wire.PG, client *wire.Entity, on *wire.Target, load *wire.Load) {
 	r.batch = append(r.batch, operation{pg: pg, client: *client, load: *load})
-	if op := &r.batch[len(r.batch)-1]; on != nil {
+	if on != nil {
+		op := &r.batch[len(r.batch)-1]
 		key := objectKey{namespace: on.Namespace, name: on.Object}
 		if key.namespace != "" {
 			if p, ok := wire.PieceOf(key.namespace, key.name); ok {

@@ -160,7 +160,8 @@ func (p *parser) start(line string) (isRow bool, err error) {
 	if name != "" && name != csvFormat {
 		return false, fmt.Errorf("trace_format %q: expected csv, ibm, msr, twitter or s3", name)
 	}
-	if words := strings.Fields(line); !strings.Contains(line, string(comma)) {
+	if !strings.Contains(line, string(comma)) {
+		words := strings.Fields(line)
 		if strings.Count(line, "|") >= sizeColumn {
 			comma = '|'
 		} else if len(words) > sizeColumn && p.hasTime(words) {
@@ -256,7 +257,11 @@ func (p *parser) findColumn(column int, name string) (int, error) {
 	at := -1
 	for i, field := range p.fields {
 		plain, _ := cutUnit(field)
-		if p.header == "" || (name != "" && !strings.EqualFold(field, name)) || (name == "" && !slices.Contains(columnNames[column], plain)) {
+		matches := strings.EqualFold(field, name)
+		if name == "" {
+			matches = slices.Contains(columnNames[column], plain)
+		}
+		if p.header == "" || !matches {
 			continue
 		}
 		if at >= 0 {
@@ -355,7 +360,9 @@ func (p *parser) request(r *row) (skip string, err error) {
 		return "", fmt.Errorf("size or offset %s: expected whole bytes, without a thousands separator", p.grouped)
 	}
 	// A read without a size reads the whole object.
-	if r.unsized = size == "" || size == "-"; !r.unsized || (!p.format.spaces && (r.Op == Write || r.Op == Replace)) {
+	r.unsized = size == "" || size == "-"
+	needsSize := !p.format.spaces && (r.Op == Write || r.Op == Replace)
+	if !r.unsized || needsSize {
 		if r.Size, err = parseBytes(size, maxSize); err != nil {
 			return "", fmt.Errorf("size %w", err)
 		}

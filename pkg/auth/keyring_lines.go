@@ -116,7 +116,8 @@ var errSyntax = errors.New("expected a section such as [client.app], then lines 
 func UpdateKeyring(old []byte, e *Entry) (text []byte, ok bool) {
 	lines, newline, err := splitKeyring(old)
 	hasSection := slices.ContainsFunc(lines, func(l line) bool { return l.kind == headingLine })
-	if err != nil || len(old) == 0 || (!hasSection && slices.ContainsFunc(lines, func(l line) bool { return l.kind != blankLine })) {
+	hasText := slices.ContainsFunc(lines, func(l line) bool { return l.kind != blankLine })
+	if err != nil || len(old) == 0 || (hasText && !hasSection) {
 		return nil, false
 	}
 	fresh, _, _ := splitKeyring((&Keyring{Entries: []Entry{*e}}).Encode())

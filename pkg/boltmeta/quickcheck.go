@@ -100,7 +100,8 @@ func (t *tree) checkFree(id uint64) error {
 	for i := range count {
 		t.limitResident()
 		page := binary.NativeEndian.Uint64(ids[8*i:])
-		if page-id < own || t.isUsed(page) || (page != last+1 && t.isInLeaf(page)) {
+		startsRun := page != last+1
+		if page-id < own || t.isUsed(page) || (startsRun && t.isInLeaf(page)) {
 			return errSuspect
 		}
 		last = page

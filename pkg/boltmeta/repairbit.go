@@ -81,7 +81,10 @@ func (t *tree) repairKey(p position, above *parent) bool {
 // their children. bad is the number of invalid key-value pairs, as counted by badRows.
 func (t *tree) isRight(p position, above *parent) (bad int, ok bool) {
 	n, err := t.check(p)
-	if err != nil || !t.agrees(n, p) || (above != nil && !t.agrees(above.node, above.position)) {
+	if err != nil || !t.agrees(n, p) {
+		return 0, false
+	}
+	if above != nil && !t.agrees(above.node, above.position) {
 		return 0, false
 	}
 	return t.badRows(n, p), true

@@ -40,7 +40,8 @@ type meter struct {
 func (m *meter) op(req workload.Request, outcome measure.Outcome) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	switch write := req.Op.Writes(); {
+	write := req.Op.Writes()
+	switch {
 	case m.end == 0:
 		m.recorder.Op(write, req.Due, m.now(), outcome)
 	case req.Due < m.end:

@@ -294,8 +294,8 @@ func (r *run) awaitHealthy(ctx context.Context) bool {
 		}
 		if r.breaker.IsHealthy(&s) {
 			r.facts.Clean = s.At
-			if now := r.clients.Now(); r.facts.Clean < r.facts.Undone {
-				r.facts.Clean = now
+			if r.facts.Clean < r.facts.Undone {
+				r.facts.Clean = r.clients.Now()
 			}
 			r.journal.Log("every PG is active+clean")
 			return true

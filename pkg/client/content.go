@@ -55,7 +55,8 @@ func (c *content) request(guard steps, more ...steps) steps {
 // sent records the outcome of a request that used the buffer and was transmitted n times. The buffer is safe to modify
 // only if the request was sent once and got a reply; otherwise a queued message may still reference it.
 func (c *content) sent(n int, err error) {
-	c.inUse = c.inUse || n != 1 || (err != nil && !isConflict(err))
+	replied := err == nil || isConflict(err)
+	c.inUse = c.inUse || n != 1 || !replied
 }
 
 // free releases the buffer for reuse, unless it may still be in use.

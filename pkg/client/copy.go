@@ -92,7 +92,8 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 	putCtx := ctx
 	// If follow-up writes are needed, keep waiting for the put's reply after ctx is canceled. Otherwise Copy could not
 	// tell the caller that it left an incomplete copy behind.
-	if len(later) > 0 || (opt.omap != nil && opt.omap.more) {
+	hasMoreOmap := opt.omap != nil && opt.omap.more
+	if len(later) > 0 || hasMoreOmap {
 		var cancel context.CancelFunc
 		putCtx, cancel = withGrace(ctx)
 		defer cancel()

@@ -231,7 +231,9 @@ func (im *importer) restore(ctx context.Context, o *archive.Object, data *conten
 			err = w.writeStriped(ctx, h, r) // consumes r, so it cannot be repeated
 		default:
 			err = w.writePlain(ctx, h, data)
-			if (isConflict(err) && !w.started) || (errors.Is(err, ErrDamaged) && !look) {
+			conflictsAtStart := isConflict(err) && !w.started
+			corruptUnseen := errors.Is(err, ErrDamaged) && !look
+			if conflictsAtStart || corruptUnseen {
 				if !look {
 					continue
 				}
@@ -270,7 +272,9 @@ func (im *importer) check(o *archive.Object) error {
 func (im *importer) inspect(ctx context.Context, p Pool, o *archive.Object) (*head, outcome, error) {
 	// Read the data even if its stored checksum matches, or a corrupt object would pass for a restored one.
 	c, err := p.capture(ctx, o.Name, captureOptions{size: min(o.Size, PieceSize), use: func(h *head) dataUse {
-		if sum := h.info("").Sum; h.size != o.Size || (sum != "" && sum != o.Sum) || im.opt.SkipExisting {
+		sum := h.info("").Sum
+		otherContent := h.size != o.Size || (sum != "" && sum != o.Sum)
+		if otherContent || im.opt.SkipExisting {
 			return skipData
 		}
 		return hashData
@@ -279,6 +283,7 @@ func (im *importer) inspect(ctx context.Context, p Pool, o *archive.Object) (*he
 	h := c.head
 	im.lookFirst.Store(h == nil || h.stored)
 	differs := differences(o, &c.Object)
+	sameTimeAndLayout := c.Modified == o.Modified && c.Layout == o.Layout
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return h, restored, nil
@@ -288,7 +293,7 @@ func (im *importer) inspect(ctx context.Context, p Pool, o *archive.Object) (*he
 		return new(head), restored, p.removeHalfImported(ctx, o.Name, h)
 	case im.opt.SkipExisting:
 		return nil, skipped, nil
-	case err == nil && len(differs) == 0 && (!im.opt.Overwrite || (c.Modified == o.Modified && c.Layout == o.Layout)):
+	case err == nil && len(differs) == 0 && (!im.opt.Overwrite || sameTimeAndLayout):
 		return nil, identical, nil
 	case !im.opt.Overwrite && err != nil:
 		return nil, 0, fmt.Errorf("%w, but is unreadable: %v", ErrExists, err)

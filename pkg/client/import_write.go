@@ -150,7 +150,8 @@ func (w *objectWriter) finish(ctx context.Context, old *head) error {
 
 // add appends a step to the next request, after sending that request if it is full.
 func (w *objectWriter) add(ctx context.Context, s steps) {
-	if len(w.list) >= maxSets || (w.size >= maxBatch && len(s.bulk) > sumSpace) {
+	overflows := w.size >= maxBatch && len(s.bulk) > sumSpace
+	if len(w.list) >= maxSets || overflows {
 		w.send(ctx, false)
 	}
 	w.list, w.size = append(w.list, s), w.size+len(s.bulk)

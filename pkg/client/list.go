@@ -126,7 +126,8 @@ func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions)
 	infos := make([]listedInfo, len(page))
 	team := newTeam(ctx, 4*p.c.cfg.Parallel)
 	for i, o := range page {
-		if !strings.HasPrefix(o.Name, opt.Prefix) || (opt.AllNamespaces && strings.HasPrefix(o.Namespace, wire.PiecesNamespace)) {
+		isChunk := opt.AllNamespaces && strings.HasPrefix(o.Namespace, wire.PiecesNamespace)
+		if !strings.HasPrefix(o.Name, opt.Prefix) || isChunk {
 			continue
 		}
 		in := p

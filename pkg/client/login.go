@@ -133,7 +133,8 @@ func (c *ticketCore) Step(now core.Time, ev core.Event) []core.Effect {
 	case core.Answered:
 		reply, _ := ev.Body.(*wire.TicketReply)
 		refused := (*wire.Error)(nil)
-		if ev.Err == nil || (errors.As(ev.Err, &refused) && refused.Code.Outcome() == wire.Definite) || now.After(c.until) {
+		rejected := errors.As(ev.Err, &refused) && refused.Code.Outcome() == wire.Definite
+		if ev.Err == nil || rejected || now.After(c.until) {
 			return []core.Effect{ticketAnswer{reply, ev.Err}}
 		}
 		return []core.Effect{core.SetTimer{At: now.Mono + ticketPause}}

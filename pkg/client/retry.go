@@ -77,7 +77,8 @@ func isConflict(err error) bool {
 // needsRecord reports whether a write that was sent without reading the object's record had no effect, and might succeed
 // if it were based on that record.
 func needsRecord(err error) bool {
-	return isConflict(err) || (errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown))
+	rejectedAsCorrupt := errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown)
+	return isConflict(err) || rejectedAsCorrupt
 }
 
 // unlessStriped returns a step that makes the object's kind plain. If the object is striped, the step fails instead, so

@@ -63,8 +63,9 @@ func (p Pool) appendShards(ctx context.Context, bulk []byte, name string, steps 
 	last := len(steps) - 1
 	from := steps[last].Offset
 	n := reply.Size - min(from, reply.Size)
-	if steps[last].Op != wire.StepRead || len(reply.Results) != len(steps) || len(reply.Holders) > maxShards ||
-		n > store.MaxWrite || (steps[last].Length > 0 && n > steps[last].Length) {
+	matchesSteps := steps[last].Op == wire.StepRead && len(reply.Results) == len(steps)
+	tooLong := n > store.MaxWrite || (steps[last].Length > 0 && n > steps[last].Length)
+	if !matchesSteps || len(reply.Holders) > maxShards || tooLong {
 		return nil, wire.Malformed.Errorf("the reply refers to shards that do not match the request")
 	}
 	select {

@@ -16,7 +16,8 @@ type bounds struct {
 // extend records that the entry at index was appended. It returns false if index does not directly follow the last
 // entry.
 func (b *bounds) extend(index uint64) bool {
-	if index == 0 || (b.first > 0 && index != b.last+1) {
+	follows := b.first == 0 || index == b.last+1
+	if index == 0 || !follows {
 		return false
 	}
 	if b.first == 0 {

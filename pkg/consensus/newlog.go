@@ -131,7 +131,9 @@ type inquiry struct {
 // has reported that it may have voted.
 func (q *inquiry) isNew() bool {
 	n := len(q.withStatus(statusNew))
-	return n == q.size-1 || (q.majorityIsEnough && 1+n > q.size/2 && len(q.withStatus(statusMember)) == 0)
+	allAreNew := n == q.size-1
+	mostAreNew := 1+n > q.size/2 && len(q.withStatus(statusMember)) == 0
+	return allAreNew || (q.majorityIsEnough && mostAreNew)
 }
 
 // verdict decides whether this member is a founder, that is, one of the log's initial members. If so, it returns the
@@ -238,8 +240,9 @@ func (t *transport) originByTerm(id raft.ServerID, addr raft.ServerAddress) (ori
 	var resp raft.RequestPreVoteResponse
 	err := t.request(id, addr, &raft.RequestPreVoteRequest{RPCHeader: t.header()}, &resp, askTimeout)
 	var other *wrongMemberError
+	hadElection := err == nil && resp.Term > 1
 	switch {
-	case errors.As(err, &other) || (err == nil && resp.Term > 1):
+	case errors.As(err, &other) || hadElection:
 		return origin{status: statusMember}, nil
 	case err != nil || resp.Term == 0:
 		return origin{}, err

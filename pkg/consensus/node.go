@@ -204,7 +204,9 @@ func (n *Node) startRaft(ctx context.Context) error {
 // timeout and then restores it.
 func (n *Node) electEarly() {
 	members := n.raft.GetConfiguration().Configuration().Servers
-	if len(members) == 0 || string(members[0].ID) != n.cfg.id() || (len(members) > 1 && n.raft.CurrentTerm() > 1) {
+	isFirst := len(members) > 0 && string(members[0].ID) == n.cfg.id()
+	otherMayLead := len(members) > 1 && n.raft.CurrentTerm() > 1
+	if !isFirst || otherMayLead {
 		return
 	}
 	normal := n.raft.ReloadableConfig()

@@ -101,9 +101,11 @@ func (n *Node) origin() (origin, error) {
 	}
 	snaps, err := n.snaps.ids()
 	last := n.store.currentBounds().last
+	hasHistory := len(snaps) > 0 || last > 1
+	sawElection := last == 1 && term > 1
 	switch {
 	case o.status == statusMember:
-	case len(snaps) > 0 || last > 1 || (last == 1 && term > 1):
+	case hasHistory || sawElection:
 		o = origin{status: statusMember}
 	case last == 1:
 		// A directory created by Make or by an earlier release has no directory id, so confirmNewLog does not query the

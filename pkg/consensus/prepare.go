@@ -79,7 +79,8 @@ func staleEntries(s *logStore, b bounds, newest *raft.SnapshotMeta) (bool, error
 // replay these entries itself.
 func replay(s *logStore, snaps *snapshots, machine core.Machine, newest *raft.SnapshotMeta, commit uint64) error {
 	configuration, index, found, err := lastConfiguration(s, newest, commit)
-	if err != nil || (!found && commit-newest.Index <= maxReplay) {
+	raftCanReplay := err == nil && !found && commit-newest.Index <= maxReplay
+	if err != nil || raftCanReplay {
 		return err
 	}
 	f := newFSM(machine, func(core.Event) {})

@@ -183,7 +183,8 @@ func isHeartbeat(r *raft.AppendEntriesRequest) bool {
 func fitting(entries []*raft.Log) int {
 	size := 0
 	for i, e := range entries {
-		if size += entrySize(e); (i > 0 && size > appendBulk) || i == maxEntries {
+		size += entrySize(e)
+		if (i > 0 && size > appendBulk) || i == maxEntries {
 			return i
 		}
 	}

@@ -99,7 +99,8 @@ func (m *Map) Remove(id ItemID) (*Map, error) {
 	}
 	e.removeFromParents(id)
 	e.m.Devices = slices.DeleteFunc(e.m.Devices, func(d Device) bool { return d.ID == id })
-	e.m.Buckets = slices.DeleteFunc(e.m.Buckets, func(b Bucket) bool { return b.ID == id || (id < 0 && b.ShadowOf == id) })
+	isItemOrShadow := func(b Bucket) bool { return b.ID == id || (id < 0 && b.ShadowOf == id) }
+	e.m.Buckets = slices.DeleteFunc(e.m.Buckets, isItemOrShadow)
 	for i := range e.m.ChooseArgs {
 		args := &e.m.ChooseArgs[i].Args
 		*args = slices.DeleteFunc(*args, func(a ChooseArg) bool { _, ok := e.m.Bucket(a.Bucket); return !ok })

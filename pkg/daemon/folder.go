@@ -118,8 +118,9 @@ func (c *Common) checkFolder() error {
 		path := filepath.Join(c.Data, was.Name())
 		now, err := os.Stat(path)
 		gone := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+		replaced := err == nil && !os.SameFile(was, now)
 		// Other errors may be temporary. If they persist, the store will also hit them and stop the daemon.
-		if gone || (err == nil && !os.SameFile(was, now)) {
+		if gone || replaced {
 			return fmt.Errorf("%s: %w", path, ErrFolderGone)
 		}
 	}

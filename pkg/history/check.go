@@ -143,7 +143,8 @@ func reason(ops []Operation, bad *Operation) string {
 		if op.Kind == Append && strings.Count(bad.Value, op.Value) > 1 {
 			return fmt.Sprintf("%s was appended once and is in the value %d times", op.Value, strings.Count(bad.Value, op.Value))
 		}
-		written = written || op.Value == bad.Value || (op.Kind == Append && strings.HasSuffix(bad.Value, op.Value))
+		endsValue := op.Kind == Append && strings.HasSuffix(bad.Value, op.Value)
+		written = written || op.Value == bad.Value || endsValue
 		if op.Outcome == Done && op.End < bad.Begin && (newest == nil || op.End > newest.End) {
 			newest = op
 		}

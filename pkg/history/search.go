@@ -75,7 +75,9 @@ func (s *search) after(n *node, index int32) (bool, *node) {
 		return true, &node{position: position{ended: true}}
 	}
 	m, p := &s.moves[index], n.position
-	if (n.first[observers] != noMove && n.first[observers] != index) || (m.group != ungrouped && n.first[m.group] != index) {
+	skipsObserver := n.first[observers] != noMove && n.first[observers] != index
+	skipsOwnGroup := m.group != ungrouped && n.first[m.group] != index
+	if skipsObserver || skipsOwnGroup {
 		return false, n
 	}
 	ok, next := p.value.after(m.Operation)

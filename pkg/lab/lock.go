@@ -57,7 +57,8 @@ func (l *Lab) update(ctx context.Context, change func(*state) error) error {
 		return err
 	}
 	err = change(s)
-	if saved := l.save(s); err == nil {
+	saved := l.save(s)
+	if err == nil {
 		err = saved
 	}
 	return err

@@ -129,7 +129,9 @@ func (s *growthStep) unfit() string {
 			return "the pool cannot be changed in this lab"
 		}
 		for _, word := range words {
-			if n, err := strconv.ParseUint(strings.TrimPrefix(word, "osd."), 10, 64); (err == nil && n > mostID) || (err != nil && strings.Contains(err.Error(), "out of range")) {
+			n, err := strconv.ParseUint(strings.TrimPrefix(word, "osd."), 10, 64)
+			overflows := err != nil && strings.Contains(err.Error(), "out of range")
+			if (err == nil && n > mostID) || overflows {
 				return fmt.Sprintf("%s: expected a number up to %d", word, mostID)
 			}
 		}

@@ -169,7 +169,8 @@ func read(token string) (claims, error) {
 // find returns the Trust that matches a token's issuer and audience.
 func (c *Checker) find(all claims, trusted []Trust) (Trust, error) {
 	issuer, audience := all.one("iss"), all.get("aud")
-	acceptable := len(audience) == 1 || (c.anyParty && all.one("azp") != "")
+	namesParty := c.anyParty && all.one("azp") != ""
+	acceptable := len(audience) == 1 || namesParty
 	known := false
 	for _, t := range trusted {
 		if t.Issuer != "" && t.Issuer == issuer {
@@ -190,12 +191,13 @@ func (c *Checker) validate(all claims, from Trust) error {
 	issued, ok := all.seconds("iat")
 	end, ok2 := all.seconds("exp")
 	party := all.get("azp")
+	partyAccepted := len(party) == 1 && (party[0] == from.Audience || c.anyParty)
 	switch t, err := c.find(all, []Trust{from}); {
 	case err != nil || t != from:
 		return err
 	case all.one("sub") == "":
 		return errors.New("it names no subject (sub)")
-	case len(party) > 0 && (len(party) != 1 || (party[0] != from.Audience && !c.anyParty)):
+	case len(party) > 0 && !partyAccepted:
 		return fmt.Errorf("it was issued to another client, %.200q", strings.Join(party, ", "))
 	case !ok || !ok2:
 		return errors.New("it does not say when it was issued (iat) and when it expires (exp)")

@@ -166,7 +166,8 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 func checkAddress(u *url.URL) error {
 	ip := net.ParseIP(u.Hostname())
 	local := u.Hostname() == "localhost" || (ip != nil && ip.IsLoopback())
-	if u.Host == "" || (u.Scheme != "https" && !(u.Scheme == "http" && local)) {
+	secure := u.Scheme == "https" || (u.Scheme == "http" && local)
+	if u.Host == "" || !secure {
 		return errors.New("expected a URL that starts with https://")
 	}
 	return nil

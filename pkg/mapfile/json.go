@@ -191,7 +191,8 @@ func skipScalar(text []byte, i int) int {
 }
 
 func isWordByte(c byte) bool {
-	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') || strings.IndexByte("+-._#()", c) >= 0
+	alphanumeric := ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')
+	return alphanumeric || strings.IndexByte("+-._#()", c) >= 0
 }
 
 // isWord reports whether an unquoted token is non-numeric: true, false, null, or a C library's spelling of a non-finite

@@ -131,11 +131,15 @@ func (c *Core) isMonitor(a *asker) bool {
 	if a.entity.Kind() != wire.Mon {
 		return false
 	}
-	return !c.wantsProvenMons() || (a.who != nil && a.who.Claims.Entity == a.name() && a.who.Claims.Version == 0)
+	if !c.wantsProvenMons() {
+		return true
+	}
+	return a.who != nil && a.who.Claims.Entity == a.name() && a.who.Claims.Version == 0
 }
 
 func (c *Core) wantsProvenMons() bool {
-	return c.st.auth != nil || (c.cfg.Auth != nil && c.st.version == 0)
+	emptyWithKey := c.cfg.Auth != nil && c.st.version == 0
+	return c.st.auth != nil || emptyWithKey
 }
 
 // demand emits a core.Demand whenever the set of peers that must authenticate changes, so that the runtime can enforce

@@ -223,7 +223,9 @@ func newEntity(name, key, mon, osd string) (authEntity, error) {
 	if err != nil {
 		return e, err
 	}
-	if id, _ := osdNamed(name); entity.Kind() == wire.Mon || (entity.Kind() == wire.OSD && id.String() != name) {
+	id, _ := osdNamed(name)
+	misspelledOSD := entity.Kind() == wire.OSD && id.String() != name
+	if entity.Kind() == wire.Mon || misspelledOSD {
 		return e, fmt.Errorf("entity %q: expected a client such as client.app, or an OSD such as osd.3; monitors use the cluster key", name)
 	}
 	if key != "" {

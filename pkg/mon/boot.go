@@ -198,7 +198,11 @@ func (b *boot) markUp(l *leader, d *draft, o *osdmap.OSD, exists bool) (string, 
 
 // isFirstBoot reports whether an OSD has never been up, or has been destroyed since.
 func isFirstBoot(o *osdmap.OSD, exists bool) bool {
-	return !exists || (o.GID == 0 && o.UpFrom == 0) || o.Destroyed
+	if !exists {
+		return true
+	}
+	neverUp := o.GID == 0 && o.UpFrom == 0
+	return neverUp || o.Destroyed
 }
 
 // addToCrush returns a CRUSH map that includes the OSD, or nil if m includes it already. An existing OSD keeps its

@@ -235,8 +235,9 @@ var switches = []string{dryRun, guard.Arg, "yes", "force", "sticky", "claim", "n
 func (c *command) check(cmd *wire.Command) *wire.Error {
 	names := strings.Fields(c.args)
 	for i, a := range cmd.Args {
-		known := slices.Contains(names, a.Name) || (a.Name == "offset" && c.query != nil) ||
-			((a.Name == dryRun || a.Name == guard.Arg) && c.change != nil)
+		ofEveryQuery := a.Name == "offset" && c.query != nil
+		ofEveryChange := (a.Name == dryRun || a.Name == guard.Arg) && c.change != nil
+		known := slices.Contains(names, a.Name) || ofEveryQuery || ofEveryChange
 		switch {
 		case !known && len(names) == 0:
 			return wire.Denied.Errorf("%s: unknown argument %q; the command takes no arguments", cmd.Name, a.Name)

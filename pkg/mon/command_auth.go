@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/caps"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -176,7 +175,9 @@ func authCreate(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, err
 	}
 	if old != nil {
-		if (old.Mon != e.Mon && e.Mon != "") || (old.OSD != e.OSD && e.OSD != "") {
+		otherMonCaps := e.Mon != "" && e.Mon != old.Mon
+		otherOSDCaps := e.OSD != "" && e.OSD != old.OSD
+		if otherMonCaps || otherOSDCaps {
 			return outcome{}, wire.Exists.Errorf("%s already exists with the caps mon %q, osd %q; change them with zeph auth caps", name, old.Mon, old.OSD)
 		}
 		if a.isTrue("no_key") && !old.Public.IsZero() {
@@ -256,7 +257,7 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 	if rule.claim("iss") == "" || rule.claim("aud") == "" || len(rule.Claims) < 3 {
 		return outcome{}, errors.New("expected the claims iss, aud and one more, such as groups=writers or sub=…; otherwise any user of the issuer could log in")
 	}
-	sorts.Stable(rule.Claims, func(a, b wire.Setting) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(rule.Claims, func(a, b wire.Setting) int { return strings.Compare(a.Name, b.Name) })
 	// The new rule replaces any rule with the same claims. If both were kept, the TTL could never be shortened, because
 	// the longest TTL wins when several rules match.
 	others := slices.DeleteFunc(slices.Clone(e.Trust), func(r authRule) bool { return slices.Equal(r.Claims, rule.Claims) })

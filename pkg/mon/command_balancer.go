@@ -91,7 +91,8 @@ func balancerStatus(v *view, _ args) (any, error) {
 		Tolerance: status.OfRatio(v.st.share("balancer_tolerance")),
 	}
 	r.Upmaps, r.UpmapPrimaries = balance.CountUpmaps(v.Map)
-	if b := v.balancer; r.Active {
+	if r.Active {
+		b := v.balancer
 		r.State, r.Reason = cmp.Or(b.state, status.BalancerWorking), cmp.Or(b.reason, "plans its first moves")
 		r.PlannedMS = b.plannedAt
 	}

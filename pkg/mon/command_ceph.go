@@ -43,7 +43,8 @@ func cephQuery(v *view, a args) (any, error) {
 		given[arg.Name] = arg.Value
 	}
 	format := cmp.Or(given["format"], "plain")
-	if (format == "plain" && cephreply.Commands[prefix].OwnText) || !slices.Contains([]string{"plain", "json", "json-pretty"}, format) {
+	knownFormat := slices.Contains([]string{"plain", "json", "json-pretty"}, format)
+	if !knownFormat || (format == "plain" && cephreply.Commands[prefix].OwnText) {
 		return cephResult{Errno: cephreply.EINVAL, Text: prefix + ": format " + format + " is not supported; use json"}, nil
 	}
 	given["format"] = format

@@ -39,8 +39,11 @@ func setFlag(d *draft, a args, on bool) (outcome, error) {
 	if f&(osdmap.FlagFull|osdmap.FlagNearFull) != 0 {
 		return outcome{}, fmt.Errorf("flag %s cannot be set by hand: it reflects how full the OSDs are", name)
 	}
-	state := map[bool]string{true: "set", false: "not set"}[on]
-	if (on && d.m.Has(f)) || (!on && d.m.Flags()&f == 0) {
+	state, already := "not set", d.m.Flags()&f == 0
+	if on {
+		state, already = "set", d.m.Has(f)
+	}
+	if already {
 		return outcome{text: fmt.Sprintf("flag %s is already %s", name, state), unchanged: true}, nil
 	}
 	return outcome{text: fmt.Sprintf("flag %s is %s", name, state)}, d.edit(func(c *osdmap.Change) {
@@ -152,7 +155,11 @@ func configGet(v *view, a args) (*status.Config, error) {
 	}
 	r := &status.Config{Version: v.st.configVersion, Settings: []status.Setting{}}
 	for _, s := range settings {
-		if name := a.text("name"); (name != "" && name != s.Name) || (name == "" && kind != global && kind != s.Reader) {
+		selected := kind == global || kind == s.Reader
+		if name := a.text("name"); name != "" {
+			selected = name == s.Name
+		}
+		if !selected {
 			continue
 		}
 		one := status.Setting{Who: "default", Name: s.Name, Value: s.Default, Default: s.Default, Doc: s.Doc}

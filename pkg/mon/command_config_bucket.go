@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -63,6 +62,6 @@ func configGetEach(v *view, a args) (any, error) {
 			}
 		}
 	}
-	sorts.Stable(all.Settings, func(a, b status.Setting) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(all.Settings, func(a, b status.Setting) int { return strings.Compare(a.Name, b.Name) })
 	return all, nil
 }

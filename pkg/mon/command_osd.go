@@ -245,7 +245,8 @@ func (d *draft) purge(id osdmap.OSDID) error {
 	})
 	d.setNoOut(id.String(), false)
 	for _, e := range d.st.config {
-		if e.Who == id.String() || (isOSDRecord(e) && e.Name == id.String()) {
+		isItsRecord := isOSDRecord(e) && e.Name == id.String()
+		if e.Who == id.String() || isItsRecord {
 			d.config = append(d.config, configEdit{Who: e.Who, Name: e.Name, Remove: true})
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -57,7 +56,7 @@ func profilesIn(config []configEdit, m *osdmap.Map) []status.ErasureProfile {
 			}
 		}
 	}
-	sorts.Stable(all, func(a, b status.ErasureProfile) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(all, func(a, b status.ErasureProfile) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }
 

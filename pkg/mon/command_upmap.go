@@ -133,7 +133,10 @@ func (d *draft) addMoves(moves []balance.Move) error {
 	moves = slices.DeleteFunc(slices.Clone(moves), func(m balance.Move) bool {
 		if m.Kind == balance.SetPrimary {
 			primary, has := d.m.UpmapPrimary(m.PG)
-			return (has && primary == m.Primary) || (!has && m.Primary == osdmap.NoOSD)
+			if !has {
+				return m.Primary == osdmap.NoOSD
+			}
+			return m.Primary == primary
 		}
 		items, _ := d.m.UpmapItems(m.PG)
 		return slices.Equal(items, m.Items)

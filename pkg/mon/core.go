@@ -77,7 +77,8 @@ func (c *Core) Step(now core.Time, ev core.Event) []core.Effect {
 	}
 	passed := now.Mono - c.lastStep
 	c.lastStep = now.Mono
-	if passed > suspendedAfter || (c.leader.IsZero() && c.hadLeader) {
+	lostLeader := c.leader.IsZero() && c.hadLeader
+	if passed > suspendedAfter || lostLeader {
 		// pause the auto-out countdown: OSDs cannot boot while this monitor is suspended or there is no leader
 		c.down.skip(passed)
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
@@ -43,7 +42,8 @@ func (l *leader) markReportedDown(v *soft.View) {
 		}
 	}
 	for _, id := range j.confirmed {
-		if s := v.OSDs[id]; !queued[id] {
+		if !queued[id] {
+			s := v.OSDs[id]
 			why := "reported by " + j.describe(s)
 			l.enqueue(&markDown{osd: id, gid: s.GID, why: why, how: strongestReason(s)}, gathered)
 		}
@@ -72,7 +72,7 @@ func (j *reportCheck) findUnreachable() {
 		}
 	}
 	slices.Sort(reported)
-	sorts.Stable(reported, func(a, b osdmap.OSDID) int {
+	slices.SortStableFunc(reported, func(a, b osdmap.OSDID) int {
 		return cmp.Or(cmp.Compare(len(j.OSDs[b].Reports), len(j.OSDs[a].Reports)), cmp.Compare(j.firstReport(a), j.firstReport(b)))
 	})
 	for again := true; again; {

@@ -104,7 +104,9 @@ func (f *fullness) addPool(v *soft.View, pool osdmap.Pool) string {
 	}
 	u := v.QuotaUse(&pool)
 	bytes := v.QuotaBytes(&pool, &u)
-	over := (q.MaxBytes > 0 && bytes >= q.MaxBytes) || (q.MaxObjects > 0 && u.Objects >= q.MaxObjects)
+	overBytes := q.MaxBytes > 0 && bytes >= q.MaxBytes
+	overObjects := q.MaxObjects > 0 && u.Objects >= q.MaxObjects
+	over := overBytes || overObjects
 	switch {
 	case over && !has:
 		pool.Flags |= osdmap.PoolFullQuota

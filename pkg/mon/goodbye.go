@@ -29,7 +29,8 @@ func (g *goodbye) cancel(l *leader, err *wire.Error) { l.c.fail(g.asker, err) }
 
 func (g *goodbye) plan(l *leader, d *draft) verdict {
 	o, exists := d.st.m.OSD(g.osd)
-	if !exists || wire.GID(o.GID) != g.gid || (!o.Up && o.Goodbye) {
+	sameIncarnation := exists && wire.GID(o.GID) == g.gid
+	if !sameIncarnation || (!o.Up && o.Goodbye) {
 		l.c.reply(g.asker, &wire.Done{Epoch: d.st.Epoch()}, nil)
 		return done
 	}

@@ -51,7 +51,8 @@ func (s *State) identify(entity wire.Entity, who *wire.Who) identity {
 
 // isProven reports whether the sender has authenticated as the entity that it claims to be.
 func (id *identity) isProven() bool {
-	return id.proof == proofKey || id.proof == proofCluster || (id.proof == proofLogin && !id.ended)
+	loggedIn := id.proof == proofLogin && !id.ended
+	return id.proof == proofKey || id.proof == proofCluster || loggedIn
 }
 
 // demandsDaemons reports whether daemons must authenticate.

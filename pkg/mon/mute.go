@@ -63,7 +63,10 @@ func healthMute(v *view, d *draft, a args) (outcome, error) {
 			return outcome{}, notFound("%s is not currently raised (see zeph health); to mute it in advance, add --sticky", m.Code)
 		}
 		m.Count, m.Severity = faults[i].Count, faults[i].Severity
-		text += map[bool]string{true: ", or", false: ""}[m.Until > 0] + " until it gets worse or clears"
+		if m.Until > 0 {
+			text += ", or"
+		}
+		text += " until it gets worse or clears"
 	}
 	d.config = append(d.config[:len(d.config):len(d.config)], muteEdit(&m))
 	return outcome{text: text}, nil

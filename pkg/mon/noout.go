@@ -75,7 +75,10 @@ func changeGroup(d *draft, a args, on bool) (outcome, error) {
 		if err != nil {
 			return outcome{}, err
 		}
-		state := map[bool]string{true: "set", false: "not set"}[on]
+		state := "not set"
+		if on {
+			state = "set"
+		}
 		if d.setNoOut(name, on) {
 			o.unchanged = false
 		} else {

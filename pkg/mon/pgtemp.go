@@ -88,7 +88,9 @@ func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ 
 	if slices.Equal(wanted, mapping.UpMembers()) {
 		wanted = nil // without a pg_temp, the acting set is the up set
 	}
-	if (!has && len(wanted) == 0) || (has && slices.Equal(old, wanted)) {
+	staysUnset := !has && len(wanted) == 0
+	staysSame := has && slices.Equal(old, wanted)
+	if staysUnset || staysSame {
 		return false, nil
 	}
 	for _, id := range wanted {

@@ -178,7 +178,8 @@ func (r *Rebuilt) compare(sources []Source, histories []osdHistory) error {
 	m := r.maps.base
 	for i := 0; ; i++ {
 		for j, h := range histories {
-			conflicts[j] = conflicts[j] || (h.epoch() == m.Epoch() && !sameMap(h.newest, m))
+			diverges := h.epoch() == m.Epoch() && !sameMap(h.newest, m)
+			conflicts[j] = conflicts[j] || diverges
 		}
 		if i == len(r.maps.changes) {
 			break

@@ -77,9 +77,9 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 		next.configVersion += recoveryGap
 	}
 	next.time = next.nextModified(r.Time, recoverySpread)
-	// A recovery without OSDs may turn out to be stale. The recovery from OSDs that corrects it must then reach a higher
-	// epoch even in a new directory, because clients have taken the stale maps.
 	above += recoveryGap
+	// A recovery without OSDs may turn out to be stale. The recovery from OSDs that corrects it must then reach a
+	// higher epoch even in a new directory, because clients have taken the stale maps.
 	if r.OSDs == nil {
 		above -= recoveryGap / 2
 	}
@@ -139,7 +139,11 @@ func (s *State) includes(m *osdmap.Map) bool {
 // useSettings adopts the OSDs' settings, unless the monitor's own are newer. If the histories may have diverged,
 // their versions cannot be compared.
 func (s *State) useSettings(o *Rebuilt, diverged bool) {
-	if o.settings == nil || (o.settings.Version < s.configVersion && !diverged) {
+	if o.settings == nil {
+		return
+	}
+	ownAreNewer := o.settings.Version < s.configVersion && !diverged
+	if ownAreNewer {
 		return
 	}
 	s.config = nil

@@ -2,9 +2,9 @@ package mon
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
@@ -75,6 +75,8 @@ func (r refusals) end(now time.Duration) []wire.LogLine {
 		l.Text += " (" + units.CountText(int(one.more), "more request") + ")"
 		lines = append(lines, l)
 	}
-	sorts.Stable(lines, func(a, b wire.LogLine) int { return cmp.Or(cmp.Compare(a.Who, b.Who), cmp.Compare(a.Text, b.Text)) })
+	slices.SortStableFunc(lines, func(a, b wire.LogLine) int {
+		return cmp.Or(cmp.Compare(a.Who, b.Who), cmp.Compare(a.Text, b.Text))
+	})
 	return lines
 }

@@ -26,7 +26,8 @@ func (r *authRule) objection(token []wire.Claim) string {
 	// If the token has several audiences or was issued to another application, the rule must name the authorized party
 	// (azp). Otherwise another application that holds the token could replay it to log in to this cluster.
 	party, audience := valuesOf(token, "azp"), valuesOf(token, "aud")
-	if r.claim("azp") == "" && (len(audience) > 1 || (len(party) > 0 && !slices.Equal(party, audience))) {
+	otherParty := len(party) > 0 && !slices.Equal(party, audience)
+	if r.claim("azp") == "" && (len(audience) > 1 || otherParty) {
 		return "its token was issued to another program or for several audiences, so the rule must include azp=" +
 			escaped(strings.Join(party, ","), maxPerson)
 	}

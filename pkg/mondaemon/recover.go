@@ -223,7 +223,9 @@ func (r *recovery) identity(m *world.ClusterMon, cluster *world.Cluster) (identi
 	if err == nil {
 		return id, id.check(r.Data, r.name, cluster.FSID, m.Store)
 	}
-	if _, missing := os.Stat(filepath.Join(r.Data, identityName)); (!r.fromOSDs && r.backup == "") || !errors.Is(missing, fs.ErrNotExist) {
+	_, statErr := os.Stat(filepath.Join(r.Data, identityName))
+	hasSource := r.fromOSDs || r.backup != ""
+	if !hasSource || !errors.Is(statErr, fs.ErrNotExist) {
 		return id, err
 	}
 	id = identity{fsid: cluster.FSID, name: r.name, store: m.Store}

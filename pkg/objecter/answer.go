@@ -103,7 +103,8 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	op.lastError, op.lastErrorBy = failed, op.sentTo.Entity
 	op.loggedOut = failed.Code == wire.LogInAgain
 	outcome := failed.Code.Outcome()
-	if failed.Code == wire.Expired || (failed.Code == wire.Forgotten && op.kind == write) {
+	forgottenWrite := failed.Code == wire.Forgotten && op.kind == write
+	if failed.Code == wire.Expired || forgottenWrite {
 		outcome = wire.Retry // retry, because an earlier attempt may have succeeded despite this error
 	}
 	if outcome != wire.Ambiguous {

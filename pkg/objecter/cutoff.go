@@ -122,7 +122,9 @@ func (o *Objecter) pingPath(to core.Dest) {
 // reportCutOff reports an OSD to the monitors if pings have not reached it for a while.
 func (o *Objecter) reportCutOff(osd core.Peer, p *path) {
 	n, _ := osd.Entity.Number(wire.OSD)
-	if p.lostSince == 0 || o.now.Mono-p.lostSince < reportAfter || (p.reportedAt != 0 && o.now.Mono-p.reportedAt < reportEvery) || !o.isUp(osd) {
+	lostForLong := p.lostSince != 0 && o.now.Mono-p.lostSince >= reportAfter
+	reportedRecently := p.reportedAt != 0 && o.now.Mono-p.reportedAt < reportEvery
+	if !lostForLong || reportedRecently || !o.isUp(osd) {
 		return
 	}
 	p.reportedAt = o.now.Mono

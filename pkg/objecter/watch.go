@@ -130,7 +130,8 @@ func (k kind) isAboutWatchers() bool { return k == watch || k == notify || k == 
 
 // beginWatchOp prepares an operation that has just been assigned its id and deadline.
 func (o *Objecter) beginWatchOp(op *op) {
-	switch s := op.watch; op.kind {
+	s := op.watch
+	switch op.kind {
 	case notify:
 		o.notifies = append(o.notifies, op.id)
 	case watch:

@@ -75,7 +75,8 @@ func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target, request *core.Receiv
 		}
 	}
 	at, _ := c.cur.PG(id)
-	if c.phase != up || (at.ActingPrimary != c.cfg.ID && !isShardRead(request.Body)) || c.pgs.get(id) == nil {
+	mayServe := at.ActingPrimary == c.cfg.ID || isShardRead(request.Body)
+	if c.phase != up || !mayServe || c.pgs.get(id) == nil {
 		return wire.WrongPrimary.Errorf("pg %v in epoch %d: its primary is %v", id, m.Epoch(), at.ActingPrimary)
 	}
 	return nil

@@ -25,7 +25,8 @@ type op struct {
 
 // servesClient reports whether a client is waiting for the request, either directly or through its primary.
 func (op *op) servesClient() bool {
-	return op.client || (op.class == wire.Data && (op.typ == wire.TypeSubWrite || op.typ == wire.TypeSubRead))
+	isSubOp := op.class == wire.Data && (op.typ == wire.TypeSubWrite || op.typ == wire.TypeSubRead)
+	return op.client || isSubOp
 }
 
 // ops tracks the requests in progress. Only client requests are limited, because requests from another OSD are already
@@ -67,7 +68,8 @@ func (o *ops) has(r core.Request) bool {
 
 // checkLimits returns an error if admitting another client operation with the given write size would exceed the limits.
 func (o *ops) checkLimits(bytes uint64) *wire.Error {
-	if o.clients >= o.set.ClientOps || (o.clients > 0 && o.bytes+bytes > o.set.ClientBytes) {
+	overBytes := o.clients > 0 && o.bytes+bytes > o.set.ClientBytes
+	if o.clients >= o.set.ClientOps || overBytes {
 		return wire.Busy.Errorf("osd.%d has %s with %s in progress", int32(o.cfg.ID),
 			units.CountText(int(o.clients), "operation"), units.CountText(int(o.bytes), "byte"))
 	}

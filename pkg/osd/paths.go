@@ -55,7 +55,8 @@ func (h *heartbeats) tryPaths(p *peer) {
 
 // inUse reports whether a class should be pinged.
 func (h *heartbeats) inUse(w *path, class wire.Class) bool {
-	return class == wire.Control || (w.used != 0 && h.now.Mono-w.used < pathUsed) || w.since != 0 || (h.listens() && class == wire.Data)
+	usedRecently := w.used != 0 && h.now.Mono-w.used < pathUsed
+	return class == wire.Control || usedRecently || w.since != 0 || (h.listens() && class == wire.Data)
 }
 
 func (h *heartbeats) tryPath(p *peer, class wire.Class) {

@@ -36,10 +36,10 @@ func (c *Core) ticked() {
 	idle := c.pgs.given == c.rest.given
 	c.tick()
 	c.rest.given = c.pgs.given
-	if next := c.now.Next(tickEvery); idle {
+	if idle {
 		c.setTick(c.nextTick())
 	} else {
-		c.setTick(next)
+		c.setTick(c.now.Next(tickEvery))
 	}
 }
 

@@ -132,7 +132,8 @@ func (m *Map) preparePool(p *Pool) error {
 		if p.Type != old.Type || p.ObjectHash != old.ObjectHash {
 			return invalid("type %v, object hash %v: they are %v and %v, and cannot be changed in an existing pool", p.Type, p.ObjectHash, old.Type, old.ObjectHash)
 		}
-		if p.K != old.K || (p.K != 0 && p.Size != old.Size) {
+		resizesErasure := p.K != 0 && p.Size != old.Size
+		if p.K != old.K || resizesErasure {
 			return invalid("k %d, size %d: they are %d and %d, and cannot be changed in an erasure pool",
 				p.K, p.Size, old.K, old.Size)
 		}

@@ -54,7 +54,8 @@ func (o *dumpObject) at(key string) string { return strings.TrimPrefix(o.path+".
 
 // failExpected reports that a field is missing, or is not what was expected.
 func (o *dumpObject) failExpected(key, what string) {
-	if value := o.fields[key]; o.has(key) {
+	if o.has(key) {
+		value := o.fields[key]
 		o.fail(value, o.at(key), "%v: expected %s", value, what)
 	} else {
 		o.fail(o.value, o.at(key), "is missing")

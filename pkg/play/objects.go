@@ -39,7 +39,8 @@ func (e *Engine) objects(a arguments) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch name := args["object"]; op {
+	name := args["object"]
+	switch op {
 	case "list":
 		return browse.Page(pool.List(args["after"]), args["match"]), nil
 	case "place":

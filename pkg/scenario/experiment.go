@@ -179,7 +179,8 @@ func (s *Scenario) fillExperiment() {
 	if s.Hardware != nil && s.Hardware.File == "" {
 		s.Hardware = new(s.Hardware.Filled())
 	}
-	switch w := &s.Workload; {
+	w := &s.Workload
+	switch {
 	case s.Data != nil:
 		s.Data = &Data{s.Data.Objects, cmp.Or(s.Data.Size, oneSize(MaxPut))}
 		w.Objects = cmp.Or(w.Objects, s.Data.Objects)
@@ -204,7 +205,8 @@ func (s *Scenario) checkExperiment(c *checker) {
 	c.want(w.Warmup == 0 || s.IsExperiment(), "workload.warmup", "warmup: requires hardware, data or sized requests")
 	c.want(w.Warmup >= 0 && (s.Seconds == 0 || w.Warmup < time.Duration(s.Seconds)*time.Second), "workload.warmup",
 		"warmup %v: expected less than the run's %d s, which include it", w.Warmup, s.Seconds)
-	c.want(w.Trace != "" || (w.TraceFormat == "" && w.TraceColumns == TraceColumns{} && w.TraceTimeUnit == 0 && w.Speedup == 0),
+	hasTraceOptions := w.TraceFormat != "" || w.TraceColumns != TraceColumns{} || w.TraceTimeUnit != 0 || w.Speedup != 0
+	c.want(w.Trace != "" || !hasTraceOptions,
 		"workload", "trace_format, trace_columns, trace_time_unit and speedup require the key trace")
 	c.want(w.Speedup >= 0 && w.TraceTimeUnit >= 0, "workload", "speedup and trace_time_unit: expected values above zero")
 	if keys == nil {
@@ -220,7 +222,8 @@ func (s *Scenario) checkExperiment(c *checker) {
 	c.want(w.Arrivals == 0 || w.Rate == 0, "workload.arrivals", "arrivals and rate: expected only one of them")
 	c.want((w.Arrivals == 0 && w.Trace == "") || w.Writers+w.Readers > 0, "workload",
 		"no writers and no readers: arrivals and trace need at least one client")
-	c.want(w.Trace == "" || (w.Size == nil && w.Reads == nil && w.Zipf == nil && w.Arrivals == 0 && w.Hot == 0 && w.Rate == 0),
+	shapesRequests := w.Size != nil || w.Reads != nil || w.Zipf != nil || w.Arrivals != 0 || w.Hot != 0 || w.Rate != 0
+	c.want(w.Trace == "" || !shapesRequests,
 		"workload.trace", "trace: it defines every request, so size, reads, zipf, hot, arrivals and rate do not apply")
 	c.want(w.Append+w.Swap+w.Remove == 0 && w.Tenants+w.Watchers == 0, "workload",
 		"append, cas, remove, tenants and watchers cannot be combined with %s", keys[0])
@@ -234,7 +237,8 @@ func hasCost(cpu hardware.CPU) bool {
 func (s *Scenario) checkHardware(c *checker) {
 	h := s.Hardware
 	check := func(path string, d hardware.Disk, cpu hardware.CPU, uplink hardware.Rate) {
-		c.want(d == hardware.Disk{} || (d.Read > 0 && d.Write > 0), path+".disk", "disk: expected read and write, or a preset")
+		hasRates := d.Read > 0 && d.Write > 0
+		c.want(d == hardware.Disk{} || hasRates, path+".disk", "disk: expected read and write, or a preset")
 		c.want(d.Depth >= 0 && d.Depth <= maxParallel, path+".disk.depth", "depth %d: expected 1 to %d", d.Depth, maxParallel)
 		c.want(d.WriteIOPS >= 0, path+".disk.write_iops", "write_iops %d: expected a number above zero", d.WriteIOPS)
 		c.want(cpu.Cores >= 0 && cpu.Cores <= maxParallel, path+".cpu.cores", "%d cores: expected 1 to %d", cpu.Cores, maxParallel)
@@ -250,7 +254,8 @@ func (s *Scenario) checkHardware(c *checker) {
 		c.want(uplink == 0 || s.Racks > 0, path+".uplink", "uplink: the cluster has no racks; set cluster.racks")
 	}
 	check("hardware", h.Disk, h.CPU, h.Uplink)
-	c.want(!h.Shared || (h.Uplink == 0 && len(h.Overrides) == 0), "hardware.shared", "shared: one machine has no uplink or overrides")
+	fitsOneMachine := h.Uplink == 0 && len(h.Overrides) == 0
+	c.want(!h.Shared || fitsOneMachine, "hardware.shared", "shared: one machine has no uplink or overrides")
 	for i, o := range h.Overrides {
 		path := fmt.Sprintf("hardware.overrides[%d]", i)
 		check(path, o.Disk, o.CPU, o.Uplink)

@@ -42,11 +42,14 @@ func (d *decoder) fillDisk(n ast.Node, at string, disk *hardware.Disk) {
 	known := len(d.problems)
 	if isText {
 		disk.Preset, _ = d.scalar(n, at)
-	} else if d.fillStruct(n, at, "", reflect.ValueOf(disk).Elem()); disk.Preset == "" || len(d.problems) > known {
-		if *disk == (hardware.Disk{}) && len(d.problems) == known {
-			d.problem(position(n), "disk: expected read and write, or a preset")
+	} else {
+		d.fillStruct(n, at, "", reflect.ValueOf(disk).Elem())
+		if disk.Preset == "" || len(d.problems) > known {
+			if *disk == (hardware.Disk{}) && len(d.problems) == known {
+				d.problem(position(n), "disk: expected read and write, or a preset")
+			}
+			return
 		}
-		return
 	}
 	var err error
 	if *disk, err = hardware.Preset(disk.Preset); err != nil {

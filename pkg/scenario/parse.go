@@ -8,7 +8,6 @@ import (
 
 	"github.com/goccy/go-yaml/token"
 
-	"zeph/internal/sorts"
 	"zeph/internal/textfile"
 	"zeph/internal/yamlfile"
 )
@@ -58,7 +57,7 @@ func newDecoder(text []byte) *decoder {
 func Parse(file string, text []byte) (s *Scenario, err error) {
 	d := newDecoder(text)
 	fail := func() error {
-		sorts.Stable(d.problems, func(a, b Problem) int {
+		slices.SortStableFunc(d.problems, func(a, b Problem) int {
 			if a.Line != b.Line {
 				return a.Line - b.Line
 			}
@@ -133,7 +132,11 @@ func (d *decoder) checkShortSelectors(path string, step *Step) {
 	} {
 		for _, name := range k.names {
 			if _, err := ParseSelector(k.prefix + name); err != nil {
-				d.problem(d.positionOf(path+"."+k.key), "%s %q: expected a %s", k.key, name, map[bool]string{true: "name", false: "number"}[k.key == "mon"])
+				expected := "number"
+				if k.key == "mon" {
+					expected = "name"
+				}
+				d.problem(d.positionOf(path+"."+k.key), "%s %q: expected a %s", k.key, name, expected)
 			}
 		}
 	}

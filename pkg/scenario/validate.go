@@ -82,7 +82,8 @@ func (s *Scenario) problems() []problem {
 	c.want(validLease(s.Lease), "cluster.read_lease_interval", "%s", leaseProblem(s.Lease))
 	c.want(s.Seconds >= 0, "seconds", "%d seconds: expected zero or more", s.Seconds)
 	c.want(s.Heal >= 0, "heal", "%d seconds: expected zero or more", s.Heal)
-	c.want(s.Pace == 0 || (s.Pace > 0 && s.Swarm), "pace", "pace %v: expected a duration above zero, and swarm: true", s.Pace)
+	validPace := s.Pace == 0 || (s.Pace > 0 && s.Swarm)
+	c.want(validPace, "pace", "pace %v: expected a duration above zero, and swarm: true", s.Pace)
 	c.want(s.BalancerInterval == 0 || s.BalancerInterval >= 100*time.Millisecond, "settings.balancer_interval",
 		"balancer_interval %v: expected at least 100ms", s.BalancerInterval)
 	c.want(s.MinHealthy == 0 || s.MinHealthy >= 1_00, "settings.osd_heartbeat_min_healthy_ratio",
@@ -93,7 +94,8 @@ func (s *Scenario) problems() []problem {
 	c.want(w.Objects > 0 && w.Lanes > 0, "workload", "objects %d, lanes %d: expected at least one of each", w.Objects, w.Lanes)
 	c.want(w.Watchers >= 0 && w.Watchers <= 100, "workload.watchers", "watchers %d: expected 0 to 100", w.Watchers)
 	c.want(w.Swap+w.Remove <= 100_00, "workload.cas", "cas %v and remove %v: together more than 100 %%", w.Swap, w.Remove)
-	c.want(slices.Contains(Ends, s.End) || (s.End == "" && s.IsExperiment()), "end", "end %q: expected one of %v", s.End, Ends)
+	validEnd := slices.Contains(Ends, s.End) || (s.End == "" && s.IsExperiment())
+	c.want(validEnd, "end", "end %q: expected one of %v", s.End, Ends)
 	for i, f := range s.Faults {
 		path := fmt.Sprintf("faults[%d]", i)
 		s.checkKind(c, path+".kind", f.Kind)
@@ -361,8 +363,9 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 		c.want(err == nil, path+".to", "to: %v", err)
 	case step.Do == "reweight":
 		whole, part, _ := strings.Cut(step.To, ".")
-		ok := (whole == "1" && strings.Trim(part, "0") == "") || (whole == "0" && strings.Trim(part, "0123456789") == "")
-		c.want(ok, path+".to", "to %q: expected a weight from 0 to 1", step.To)
+		isOne := whole == "1" && strings.Trim(part, "0") == ""
+		isFraction := whole == "0" && strings.Trim(part, "0123456789") == ""
+		c.want(isOne || isFraction, path+".to", "to %q: expected a weight from 0 to 1", step.To)
 	}
 	if step.Flag != "" {
 		_, err := osdmap.ParseFlag(step.Flag)
@@ -387,7 +390,8 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 		c.want(step.Size+step.Min > 0 || step.PGs != 0 || step.Lease > 0, path+".do", "pool: expected size, min_size, pg_num or read_lease_interval")
 		if i := slices.Index(names, cmp.Or(step.Pool, names[0])); i >= 0 && step.PGs != 0 {
 			least := s.mostPGs(i, step)
-			c.want(step.PGs >= least || (c.anyCluster && step.PGs > 0), path+".pg_num", "pg_num %d: expected at least %d, because PGs cannot be merged", step.PGs, least)
+			c.want(step.PGs >= least || (c.anyCluster && step.PGs > 0), path+".pg_num",
+				"pg_num %d: expected at least %d, because PGs cannot be merged", step.PGs, least)
 		}
 		c.want(step.Lease == 0 || validLease(step.Lease), path+".read_lease_interval", "%s", leaseProblem(step.Lease))
 	}

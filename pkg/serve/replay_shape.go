@@ -91,7 +91,8 @@ func (sh *shape) withSettings() (*scenario.Scenario, error) {
 	values := make(map[string]string)
 	for _, set := range sh.settings { // a value for a daemon type is listed after the global one, and replaces it
 		hasOtherDefault := set.Who == "default" && set.Name == "mon_osd_down_out_interval"
-		if hasOtherDefault || (slices.Contains([]string{"global", "mon", "osd"}, set.Who) && !strings.HasPrefix(set.Name, "auth_")) {
+		forAllDaemons := slices.Contains([]string{"global", "mon", "osd"}, set.Who)
+		if hasOtherDefault || (forAllDaemons && !strings.HasPrefix(set.Name, "auth_")) {
 			values[set.Name] = set.Value
 		}
 	}

@@ -269,8 +269,14 @@ func (b *budget) renew() {
 
 // isOver reports whether a fault's PG is clean and repaired.
 func (b *budget) isOver(f diskFault) bool {
-	if o := f.node; o != nil && (o.twin != nil || (o.disk.corruptMetadata && b.c.stores[slices.Index(b.c.osds, o)] == f.disk)) {
-		return false
+	if o := f.node; o != nil {
+		if o.twin != nil {
+			return false
+		}
+		stillCorrupt := o.disk.corruptMetadata && b.c.stores[slices.Index(b.c.osds, o)] == f.disk
+		if stillCorrupt {
+			return false
+		}
 	}
 	if !b.c.isIntactSpan(f.span) {
 		return false
@@ -315,7 +321,10 @@ func (d corruptObject) hasCorruptRelative() bool {
 
 // forgetRepaired drops repaired objects from b.corrupted.
 func (b *budget) forgetRepaired() {
-	b.corrupted = slices.DeleteFunc(b.corrupted, func(d corruptObject) bool { return (b.c.lost >= 0 && d.n == b.c.osds[b.c.lost]) || !d.isCorrupt() })
+	b.corrupted = slices.DeleteFunc(b.corrupted, func(d corruptObject) bool {
+		onLostOSD := b.c.lost >= 0 && d.n == b.c.osds[b.c.lost]
+		return onLostOSD || !d.isCorrupt()
+	})
 }
 
 // mayCopyDisk reports whether a fault may copy an OSD's disk in order to bring the copy back later. The copy must not

@@ -24,7 +24,9 @@ type durabilityChecker struct{ checker }
 // checkDurability checks that a write is durable on enough disks by the time the client receives its acknowledgement
 // (I3).
 func (ck *durabilityChecker) checkDurability(op *history.Operation, v wire.PGVersion) {
-	if at, ever := ck.ledger.lastRemove[op.Object]; op.Kind == history.Remove || (ever && at+20*time.Second > op.Begin) {
+	at, ever := ck.ledger.lastRemove[op.Object]
+	removedRecently := ever && at+20*time.Second > op.Begin
+	if op.Kind == history.Remove || removedRecently {
 		return // another client may have removed the object meanwhile
 	}
 	key := ck.c.keyOf(op.Object)

@@ -49,7 +49,8 @@ func (h *holders) count() int { return h.replicas + bits.OnesCount64(h.numbers) 
 // shards that the store can still restore by undoing a write.
 func (c *Cluster) shardsByVersion(except int, key store.Key) (versions []store.Version, shards []holders) {
 	for id, o := range c.osds {
-		if id == except || (c.gone[id] && id == c.lost) {
+		isLost := c.gone[id] && id == c.lost
+		if id == except || isLost {
 			continue
 		}
 		for _, info := range o.Store().Versions(key) {
@@ -101,7 +102,8 @@ func (ck *erasureChecker) checkDecodable() {
 // isBeingRemoved reports whether a remove may have taken effect after the newest version that a client has seen.
 func (ck *erasureChecker) isBeingRemoved(name string) bool {
 	began, unknown := ck.ledger.unknownRemoves[name]
-	return (unknown && ck.ledger.seen[name].begun < began+lateOperation) || ck.clients.isRemoving(name)
+	mayApplyLate := unknown && ck.ledger.seen[name].begun < began+lateOperation
+	return mayApplyLate || ck.clients.isRemoving(name)
 }
 
 // checkShards checks that each intact shard of an object has the bytes that the erasure code defines for its shard

@@ -219,7 +219,8 @@ func (ck *finalChecker) endSnapshots() {
 	var unread []snapReading
 	for _, snap := range s.existing() {
 		for _, object := range ck.c.names {
-			if r := (snapReading{snap: snap, object: object}); ck.c.poolOf(object).id == snap.Pool {
+			if ck.c.poolOf(object).id == snap.Pool {
+				r := snapReading{snap: snap, object: object}
 				unread = append(unread, r)
 				s.read(snap, object, func(err error) {
 					unread = slices.DeleteFunc(unread, func(other snapReading) bool { return other == r })

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/history"
 )
 
@@ -36,7 +35,7 @@ func (ck *historyChecker) checkHistory(timeout time.Duration) history.Verdict {
 		text := fmt.Sprintf("the history of %s was not checked within %v; use more objects or fewer clients", object, timeout)
 		ck.violation("a history is undecided", text, ck.c.objectSubject(object))
 	}
-	sorts.Stable(ck.violations, func(a, b Violation) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(ck.violations, func(a, b Violation) int { return cmp.Compare(a.At, b.At) })
 	return v
 }
 
@@ -72,7 +71,8 @@ func (ck *historyChecker) checkCoveredWrites(ops []history.Operation) {
 			continue
 		}
 		explains := func(w history.Operation) bool {
-			if w.Object != read.Object || w.Kind == history.Read || (w.Outcome != history.Unknown && w.End < last.Begin) {
+			endedBefore := w.Outcome != history.Unknown && w.End < last.Begin
+			if w.Object != read.Object || w.Kind == history.Read || endedBefore {
 				return false
 			}
 			if read.Outcome == history.Missing {

@@ -29,7 +29,8 @@ func (ck *primaryChecker) checkMapsAndPrimaries() (allActive bool) {
 			continue
 		}
 		e := core.Epoch()
-		if (ck.starts[id] == o.starts && e < ck.epochs[id]) || e > newest {
+		wentBack := ck.starts[id] == o.starts && e < ck.epochs[id]
+		if wentBack || e > newest {
 			ck.violation("a map went back (I6)", fmt.Sprintf("%s: e%d after e%d, the newest is e%d", o.name, e, ck.epochs[id], newest))
 		}
 		ck.epochs[id], ck.starts[id] = e, o.starts

@@ -59,7 +59,10 @@ func (ck *redundancyChecker) trackCalm() {
 		inMap, _ := m.OSD(osdmap.OSDID(id))
 		now := incarnation{o.starts, inMap.GID}
 		healthy := inMap.Up && o.Up() && !o.disk.corruptMetadata && o.twin == nil && !o.hasFailedReplica()
-		if before, wasUp := ck.calm.incarnations[id]; (wasUp && now != before) || (!healthy && (wasUp || inMap.Up)) {
+		before, wasUp := ck.calm.incarnations[id]
+		restarted := wasUp && now != before
+		unwell := !healthy && (wasUp || inMap.Up)
+		if restarted || unwell {
 			failed = true
 		} else if healthy {
 			ck.calm.incarnations[id] = now
@@ -102,7 +105,8 @@ func (ck *redundancyChecker) checkRedundancy(pgid osdmap.PGID, p *pg.PG, acked [
 			// Tolerate a zero version, because an object has no version while recovery is overwriting it chunk by
 			// chunk. That can happen here when recovery completes a newer write that was interrupted.
 			info, err := ck.c.osds[m.OSD].Store().Stat(ck.c.keyOf(w.object))
-			if err != nil || (info.Version != (store.Version{}) && info.Version.Compare(store.Version(w.version)) < 0) {
+			outdated := info.Version != (store.Version{}) && info.Version.Compare(store.Version(w.version)) < 0
+			if err != nil || outdated {
 				if ck.isSuperseded(pgid, iv.First) || report(fmt.Sprintf("%v is acting without %v of %s", m.OSD, w.version, w.object), w.object) {
 					return
 				}

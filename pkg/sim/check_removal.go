@@ -108,8 +108,8 @@ func (ck *removalChecker) record(o *Node) *osdmap.Map {
 	if m == nil || m == ck.maps[o] {
 		return m
 	}
-	// Stale monitors may have misled this OSD, which staleWatch decides at its next poll.
 	ck.maps[o] = m
+	// Stale monitors may have misled this OSD, which staleWatch decides at its next poll.
 	if ck.c.followed != nil && !ck.c.isFollowed(m) {
 		return m
 	}

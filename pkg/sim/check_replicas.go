@@ -151,7 +151,8 @@ func (ck *replicaChecker) hasChanged(id, pgIndex int, pgid osdmap.PGID, p *pg.PG
 		return false
 	}
 	now := p.Look()
-	return (now.Active && now.Interval > ck.newestChecked(pgIndex, pgid)) || now.Removing != was.removing || now.Head.Compare(was.acked) < 0
+	newlyActive := now.Active && now.Interval > ck.newestChecked(pgIndex, pgid)
+	return newlyActive || now.Removing != was.removing || now.Head.Compare(was.acked) < 0
 }
 
 // recordOf returns a replica's record, resetting it first if it belongs to a PG whose pool no longer exists.
@@ -186,7 +187,8 @@ func (ck *replicaChecker) checkReplica(id, pgIndex int, pgid osdmap.PGID, p *pg.
 		*was = replicaRecord{pg: pgid, store: ck.c.stores[id], seenAt: was.seenAt}
 	}
 	recreated := now.Head.IsZero() && !was.acked.IsZero() // the replica was removed and recreated since the last poll
-	if (now.Removing && !was.removing) || recreated {
+	startedRemoval := now.Removing && !was.removing
+	if startedRemoval || recreated {
 		ck.checkRemoval(id, pgid, acked)
 	}
 	was.removing = now.Removing

@@ -63,8 +63,10 @@ func (s *snapshots) record(r snapReading) {
 		s.readings = append(s.readings, r)
 		return
 	}
-	switch first := &s.readings[at]; {
-	case first.version != r.version || (first.hasValue && r.hasValue && first.value != r.value):
+	first := &s.readings[at]
+	otherValue := first.hasValue && r.hasValue && first.value != r.value
+	switch {
+	case first.version != r.version || otherValue:
 		s.changed(r.snap, r.object, fmt.Sprintf("%v %q, after %v %q", r.version, r.value, first.version, first.value))
 	case r.hasValue:
 		*first = r
@@ -104,7 +106,8 @@ func (s *snapshots) checkReadings() {
 		case r.version.IsZero():
 			ok = last.version.IsZero() || last.Kind == history.Remove || slices.ContainsFunc(s.set.ledger.history, mayBeRemoved)
 		case r.version == last.version:
-			ok = last.Kind == history.Append || (last.Kind != history.Remove && (!r.hasValue || r.value == last.Value))
+			sameValue := !r.hasValue || r.value == last.Value
+			ok = last.Kind == history.Append || (last.Kind != history.Remove && sameValue)
 		default:
 			ok = r.version.Compare(last.version) > 0 && r.version.Epoch < r.snap.ID
 		}

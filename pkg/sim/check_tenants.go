@@ -52,7 +52,8 @@ func (t *tenant) permits(op *history.Operation) (always, ever bool) {
 	scope := caps.Scope{Pool: t.c.poolOf(op.Object).Name, Object: op.Object}
 	candidates := 0
 	for _, g := range t.grants {
-		if g.begin > op.End || (g.ended != 0 && g.ended+t.set.capsDelay < op.Begin) {
+		expiredBefore := g.ended != 0 && g.ended+t.set.capsDelay < op.Begin
+		if g.begin > op.End || expiredBefore {
 			continue
 		}
 		candidates++

@@ -58,7 +58,9 @@ func (cl *client) execute(_ *Node, e core.Effect) {
 			panic(fmt.Sprintf("sim: %s: operation %v ended twice", cl.n.name, e.Token))
 		}
 		delete(cl.open, e.Token.N)
-		if newest := cl.c.highestEpoch(); (e.Epoch < cl.epoch && cl.epoch > cl.c.highestLost) || e.Epoch > newest {
+		newest := cl.c.highestEpoch()
+		wentBack := e.Epoch < cl.epoch && cl.epoch > cl.c.highestLost
+		if wentBack || e.Epoch > newest {
 			cl.set.violation("a map went back (I6)", fmt.Sprintf("%s: e%d after e%d, the newest is e%d", cl.n.name, e.Epoch, cl.epoch, newest))
 		}
 		cl.epoch = e.Epoch

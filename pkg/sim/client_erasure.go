@@ -32,7 +32,8 @@ func (cs *clientSet) stepsToEdit(op *history.Operation) ([]wire.Step, []byte) {
 	r := core.RandFor(cs.c.cfg.Seed, op.Value)
 	stripe := cs.c.poolOf(op.Object).K * store.BlockSize
 	e := edits{rand: r, limit: pick(r, 100, 2*store.BlockSize, stripe+store.BlockSize, 3*stripe)}
-	switch size := max(1, e.offset()); {
+	size := max(1, e.offset())
+	switch {
 	case op.Kind == history.Swap:
 		e.data = slices.Clone(cs.ledger.dataOf[op.Expected])
 	case r.IntN(2) == 0:

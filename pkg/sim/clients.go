@@ -42,7 +42,8 @@ type clientSet struct {
 func (cs *clientSet) addAll() {
 	cfg := &cs.c.cfg
 	cs.capsDelay, cs.useLarge = capsDelayFaulty, cfg.hasFault("maim")
-	cs.useOmap = cfg.hasFault("omap", "backlog") || (cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0) || cs.c.hasErasurePool()
+	omapBySeed := cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0
+	cs.useOmap = cfg.hasFault("omap", "backlog") || omapBySeed || cs.c.hasErasurePool()
 	for i := range cfg.Workload.Writers + cfg.Workload.Readers {
 		var cl *client
 		if reader := i - cfg.Workload.Writers; reader < 0 {

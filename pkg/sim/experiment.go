@@ -202,12 +202,13 @@ func (r *Running) isFaultPhaseOver() bool {
 		return planned || r.c.w.halted
 	}
 	over, t := planned, r.timeline
-	if hasTrace := r.c.cfg.Workload.Trace != ""; t != nil && t.taken == len(r.c.cfg.Steps) {
+	hasTrace := r.c.cfg.Workload.Trace != ""
+	if t != nil && t.taken == len(r.c.cfg.Steps) {
 		over = r.c.w.now >= max(t.busyUntil, r.c.began+r.c.cfg.Workload.Warmup)+afterSteps && (t.untils == 0 || planned)
 	} else if t == nil && hasTrace {
 		over = true
 	}
-	if r.c.cfg.Workload.Trace != "" {
+	if hasTrace {
 		over = over && !r.clients.load.hasMore && !r.clients.isBusy()
 	}
 	stalled := !r.gauge.isRecovering(scenario.DefaultHeal * time.Second)

@@ -295,7 +295,8 @@ func replaceAnyDisk(f *fault) { f.replaceDiskOf(f.pickOSD()) }
 
 // replaceDiskOf swaps an OSD's disk for an empty one under the same id, and has an operator declare the old disk lost.
 func (f *fault) replaceDiskOf(o *Node) {
-	if c := f.c; f.budget.mayFail(o) {
+	if f.budget.mayFail(o) {
+		c := f.c
 		o.Crash(f.chance(50))
 		f.operator.replaceDisk(slices.Index(c.osds, o), func(start func()) { f.after(0, 2*time.Second, start) })
 		f.operator.alert()

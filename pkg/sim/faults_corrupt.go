@@ -13,7 +13,13 @@ func corruptAnyObject(f *fault) { f.corruptObject(f.corruptAnyPart) }
 
 // corruptAnyPart corrupts a data block, the object's record, or a bit in the record's key.
 func (f *fault) corruptAnyPart(s *mem.Store, key store.Key) bool {
-	return (f.chance(25) && s.DamageRecord(key)) || (f.chance(25) && s.DamageKey(key, corruptKey(key))) || f.corruptBlock(s, key)
+	if f.chance(25) && s.DamageRecord(key) {
+		return true
+	}
+	if f.chance(25) && s.DamageKey(key, corruptKey(key)) {
+		return true
+	}
+	return f.corruptBlock(s, key)
 }
 
 // corruptBlock corrupts a random data block. A shard is shorter than its object, so the first block is the fallback.
@@ -64,7 +70,9 @@ func (f *fault) corruptObjectOn(o *Node, pg osdmap.PGID, corrupt corruptFunc) {
 // corrupt corrupts one of the workload's objects on one disk, if the fault budget allows it, and reports whether it
 // did.
 func (inj *injector) corrupt(o *Node, key store.Key, corrupt corruptFunc) bool {
-	if _, known := inj.c.nameIndex[key.Name]; (!known && !inj.clients.load.has(key)) || key.Head() != inj.c.keyOf(key.Name) {
+	_, known := inj.c.nameIndex[key.Name]
+	inWorkload := known || inj.clients.load.has(key)
+	if !inWorkload || key.Head() != inj.c.keyOf(key.Name) {
 		return false
 	}
 	f := inj.budget.faultOf(o, inj.c.pgOf(key.Name), key.Name)

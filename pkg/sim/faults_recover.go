@@ -269,7 +269,8 @@ func (d *disaster) end() {
 	}
 	c.monList = slices.Clone(c.monList) // running monitors share it
 	for i, n := range c.mons {
-		if m := &c.monList[i]; n.member.isOutside {
+		if n.member.isOutside {
+			m := &c.monList[i]
 			m.Store = randomUUID(d.rand)
 			n.spec.Member, n.isWithheld = mon.MemberID(m.Name, m.Store), false
 			c.restart(n)

@@ -46,7 +46,8 @@ func blackout(f *fault) {
 	isUsable := f.budget.mayCopyDisk(faulty)
 	ago := randomDuration(f.rand, time.Millisecond, pick(f.rand, 50*time.Millisecond, time.Second, 4*time.Second))
 	// Sometimes crash another member early, so that fewer replicas receive the writes that the faulty disk loses.
-	if other := acting[(at+1)%len(acting)]; f.chance(40) {
+	if f.chance(40) {
+		other := acting[(at+1)%len(acting)]
 		f.afterUnlessEnded(0, ago/2, func() { other.Crash(false) })
 	}
 	f.afterUnlessEnded(ago, ago, func() {

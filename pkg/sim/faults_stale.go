@@ -159,7 +159,8 @@ func (w *staleWatch) areMajority(witnesses []*Node) bool {
 func (w *staleWatch) checkHealth(witnesses []*Node) {
 	c, leader := w.c, w.c.log.servingLeader()
 	isWell := func(n *Node) bool {
-		return n.Up() && !n.paused && !n.hung && n.timerDelay == 0 && (n.disk == nil || (!n.disk.stuck && n.disk.slow == 0))
+		diskIsWell := n.disk == nil || (!n.disk.stuck && n.disk.slow == 0)
+		return n.Up() && !n.paused && !n.hung && n.timerDelay == 0 && diskIsWell
 	}
 	canTalk := func(o *Node) bool {
 		return leader != nil && isWell(o) && !slices.ContainsFunc(c.mons, func(m *Node) bool {

@@ -123,7 +123,8 @@ func (f *fault) endInterval(primary *Node, reached, missed []*Node) {
 	default:
 		// Let the PG peer with the write and perhaps copy it to a spare OSD, then take away a member that has it.
 		stop(missed...)
-		if spare := idOf(missed[0]); f.chance(50) {
+		if f.chance(50) {
+			spare := idOf(missed[0])
 			f.operator.command(nil, "osd out", "id", spare)
 			f.after(3*time.Second, 8*time.Second, func() { f.markIn(missed[0]) })
 		}

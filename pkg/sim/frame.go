@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -115,7 +114,7 @@ func (v *viewer) updateStates(f *view.Frame) {
 	for state, n := range counts {
 		states = append(states, status.StateCount{State: state, Count: n})
 	}
-	sorts.Stable(states, func(a, b status.StateCount) int {
+	slices.SortStableFunc(states, func(a, b status.StateCount) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.State, b.State))
 	})
 	f.Status.PGs.States = states

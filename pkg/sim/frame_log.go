@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
 	"zeph/pkg/status"
@@ -42,7 +41,7 @@ func (g *frameLog) update(story *story, injected []*Strike) {
 		fresh = append(fresh, status.LogLine{TimeMS: osdmap.UnixMilli(s.At / time.Millisecond), Level: "info", Channel: "step", Who: "fault", Text: text})
 	}
 	g.narrated, g.injected = len(story.lines), len(injected)
-	sorts.Stable(fresh, func(a, b status.LogLine) int { return int(a.TimeMS - b.TimeMS) })
+	slices.SortStableFunc(fresh, func(a, b status.LogLine) int { return int(a.TimeMS - b.TimeMS) })
 	for _, line := range fresh {
 		line.Seq = uint64(len(g.lines)) + 1
 		g.lines = append(g.lines, line)

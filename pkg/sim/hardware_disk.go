@@ -219,9 +219,12 @@ func (d *disk) startReads() {
 	work, outOfMemory := &d.work, false
 	for i := 0; i < len(work.reads) && work.reading < diskReaders; i++ {
 		r := work.reads[i]
-		if used := work.readingBytes + d.n.machine().unsentBulk; r.memory > 0 {
+		if r.memory > 0 {
+			used := work.readingBytes + d.n.machine().unsentBulk
 			// A little slack, because the queued messages have headers that the daemon does not count.
-			if outOfMemory = outOfMemory || (used > 0 && used+r.memory > recoveryMemory+smallPacket*8); outOfMemory {
+			exceeds := used > 0 && used+r.memory > recoveryMemory+smallPacket*8
+			outOfMemory = outOfMemory || exceeds
+			if outOfMemory {
 				continue
 			}
 		}

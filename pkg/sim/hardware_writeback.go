@@ -53,7 +53,8 @@ func (d *disk) noteOverwrites(b *batchBytes, op *store.Op) (fresh uint64) {
 // addDirty queues the blocks that a commit has overwritten. synced tells whether it has synced the block file.
 func (d *disk) addDirty(blocks []resource.Extent, journal uint64, synced bool) {
 	wb := &d.work.writeback
-	if wb.journal += journal; wb.paid == nil || (synced && len(wb.paid) > 0) || wb.journal >= checkpointJournal {
+	wb.journal += journal
+	if wb.paid == nil || (synced && len(wb.paid) > 0) || wb.journal >= checkpointJournal {
 		wb.paid, wb.journal = make(map[resource.Extent]bool), 0
 	}
 	for _, block := range blocks {

@@ -124,5 +124,7 @@ const lateOperation = 30 * time.Second
 func (l *ledger) mayHaveBeenRemoved(name string) bool {
 	at, ever := l.lastRemove[name]
 	began, unknown := l.unknownRemoves[name]
-	return (ever && l.c.w.now < at+lateOperation) || (unknown && l.acked[name].begun < began+lateOperation)
+	triedRecently := ever && l.c.w.now < at+lateOperation
+	mayApplyLate := unknown && l.acked[name].begun < began+lateOperation
+	return triedRecently || mayApplyLate
 }

@@ -303,7 +303,8 @@ func (inj *injector) endFaults() {
 		o.limitDisk(0)
 		o.Resume()
 		c.restart(o)
-		if name := strconv.Itoa(id); id == c.lost {
+		name := strconv.Itoa(id)
+		if id == c.lost {
 			inj.operator.commandUntilDone("osd out", "id", name)
 		} else if !slices.Contains(leftOut, id) {
 			inj.operator.commandUntilDone("osd reweight", "id", name, "weight", "1")

@@ -243,7 +243,8 @@ func (l *Log) commitDue() {
 // catchUp schedules the member to apply committed commands after a short delay.
 func (m *member) catchUp() {
 	l := m.l
-	if m.applying || !m.isRunning() || (m.applied >= l.last() && len(m.committed) == 0) || l.leader == nil || !m.reaches(l.leader) {
+	caughtUp := m.applied >= l.last() && len(m.committed) == 0
+	if m.applying || !m.isRunning() || caughtUp || l.leader == nil || !m.reaches(l.leader) {
 		return
 	}
 	m.applying = true
@@ -400,5 +401,9 @@ func (n *Node) StickLog(stuck bool) {
 		n.faults.edit(func(f *nodeFaults) { f.logStuck = false })
 	}
 	n.member.stuck = stuck
-	n.w.Note(n.name, "log disk", map[bool]string{true: "stuck", false: "moves"}[stuck])
+	state := "moves"
+	if stuck {
+		state = "stuck"
+	}
+	n.w.Note(n.name, "log disk", state)
 }

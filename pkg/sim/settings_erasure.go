@@ -38,7 +38,8 @@ func (s *settings) pickErasure(o *Options) {
 		kind    string
 		percent int // percentage of runs that get this fault
 	}{{"torn", 60}, {"resize", 25}, {"balance", 10}} {
-		if every := randomDuration(r, time.Second, 4*time.Second); r.IntN(100) < extra.percent {
+		every := randomDuration(r, time.Second, 4*time.Second)
+		if r.IntN(100) < extra.percent {
 			s.Faults = append(s.Faults, scenario.Fault{Kind: extra.kind, Every: every})
 		}
 	}

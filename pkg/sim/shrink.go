@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/scenario"
 )
 
@@ -279,7 +278,7 @@ func (s *Shrinking) withTimes(to func(time.Duration) time.Duration) Options {
 	for i := range o.Ops {
 		o.Ops[i].At = to(o.Ops[i].At)
 	}
-	sorts.Stable(o.Strikes, func(a, b Strike) int { return cmp.Compare(a.At, b.At) })
-	sorts.Stable(o.Ops, func(a, b Op) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(o.Strikes, func(a, b Strike) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(o.Ops, func(a, b Op) int { return cmp.Compare(a.At, b.At) })
 	return o
 }

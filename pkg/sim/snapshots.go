@@ -113,7 +113,8 @@ func (s *snapshots) browse() {
 		s.browse()
 		const maxOpen = 8
 		if all := s.existing(); len(all) > 0 && len(s.open) < maxOpen {
-			if snap := pick(s.rand, all...); s.rand.IntN(10) == 0 {
+			snap := pick(s.rand, all...)
+			if s.rand.IntN(10) == 0 {
 				s.list(snap, wire.Cursor{}, nil)
 			} else {
 				s.read(snap, pick(s.rand, s.c.names...), nil)
@@ -151,8 +152,9 @@ func (s *snapshots) read(snap osdmap.Snap, object string, done func(error)) {
 				s.record(snapReading{snap: snap, object: object})
 			case ok:
 				s.changed(snap, object, fmt.Sprintf("version %v is incomplete: %v", reply.Version, d.Err))
-			// The intact replicas of a corrupt clone may be unreachable for a while, but a loss marker is permanent.
-			case errors.Is(d.Err, wire.Damaged) && ((!wasFaulty && !isFaulty()) || strings.Contains(d.Err.Error(), lossMarkerText)):
+				// The intact replicas of a corrupt clone may be unreachable for a while, but a loss marker is permanent.
+			case errors.Is(d.Err, wire.Damaged) &&
+				((!wasFaulty && !isFaulty()) || strings.Contains(d.Err.Error(), lossMarkerText)):
 				s.lost(snap, object, d.Err)
 			default:
 				failure = d.Err

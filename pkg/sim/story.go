@@ -91,8 +91,8 @@ func (n *narrator) start() {
 	poll = func() {
 		n.narrateMap()
 		n.narrateMons()
-		// The end of an experiment moves its data back, which is a long story that nobody has asked for.
 		n.narratePGs()
+		// The end of an experiment moves its data back, which is a long story that nobody has asked for.
 		if !n.c.cfg.IsExperiment() || !n.c.faultsEnded {
 			n.c.w.After(every, poll)
 		}
@@ -185,7 +185,8 @@ func (n *narrator) narratePGs() {
 		if state == "active+clean" {
 			continue
 		}
-		stalls := !isActive(state) || strings.Contains(state, "laggy") || (strings.Contains(state, "wait") && !strings.Contains(state, "_wait"))
+		waits := strings.Contains(state, "wait") && !strings.Contains(state, "_wait")
+		stalls := !isActive(state) || strings.Contains(state, "laggy") || waits
 		// An OSD serves while it stores a new map, which takes long enough on a modeled disk to be seen every time.
 		if stalls && !(n.c.w.machines != nil && n.c.canWrite(id)) {
 			inactive++

@@ -80,7 +80,10 @@ func (a *around) matters(line []byte) bool {
 	case bytes.Contains(flat, []byte(`"event":"session",`)), bytes.Contains(flat, []byte(`"event":"durable",`)):
 		return false
 	case bytes.Contains(flat, []byte(`"object":`)):
-		return (a.object == nil && (a.pg == nil || bytes.Contains(flat, a.pg))) || (a.object != nil && bytes.Contains(flat, a.object))
+		if a.object != nil {
+			return bytes.Contains(flat, a.object)
+		}
+		return a.pg == nil || bytes.Contains(flat, a.pg)
 	case bytes.Contains(flat, []byte(`"event":"step",`)):
 		return false // the message was already traced when it arrived
 	case bytes.Contains(flat, []byte(`"peer":`)):

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
 )
@@ -108,7 +107,8 @@ func headline(s *status.Status, daemons []Daemon) Verdict {
 		return Verdict{Level: Bad, Headline: sentence(checks[0].Summary), Detail: checks[0].Why}
 	case len(down) > 0:
 		return Verdict{Level: Warn, Headline: downForMaintenance + strings.Join(maintained(down), ", ")}
-	case len(s.Resizing) > 0 && s.Known && s.PGs.Degraded == 0 && (len(checks) == 0 || (agree(s) && checks[0].Code == "PG_AVAILABILITY")):
+	case len(s.Resizing) > 0 && s.Known && s.PGs.Degraded == 0 &&
+		(len(checks) == 0 || (agree(s) && checks[0].Code == "PG_AVAILABILITY")):
 		r := &s.Resizing[0]
 		return Verdict{Level: Busy, Headline: "Pool " + r.Pool + " is being resized", Detail: r.Progress()}
 	case copies(s) && onlyMisplaced(&s.PGs):
@@ -165,7 +165,7 @@ func missing(s *status.Status) []status.Going {
 			down = append(down, g)
 		}
 	}
-	sorts.Stable(down, func(a, b status.Going) int { return cmp.Compare(b.Seconds, a.Seconds) })
+	slices.SortStableFunc(down, func(a, b status.Going) int { return cmp.Compare(b.Seconds, a.Seconds) })
 	return down
 }
 

@@ -42,7 +42,8 @@ func (a *alarm) set(at, now time.Duration) {
 	}
 	a.at = at
 	a.rung.Store(false)
-	if in := max(at-now, 1); a.file != nil {
+	in := max(at-now, 1)
+	if a.file != nil {
 		a.file.set(in)
 	} else {
 		a.timer.Reset(in)

@@ -137,7 +137,8 @@ func (b *mailbox) open() []Request {
 	defer b.mu.Unlock()
 	var all []Request
 	for _, r := range slices.Sorted(maps.Keys(b.held)) {
-		if m := b.held[r]; r&oneWay == 0 {
+		if r&oneWay == 0 {
+			m := b.held[r]
 			all = append(all, Request{From: core.Peer{Entity: m.Entity, GID: m.GID}, Type: m.Type, ID: m.Request})
 		}
 	}

@@ -13,7 +13,9 @@ import (
 // warnIfOpen logs a one-time warning if this daemon serves clients without authentication and is reachable from other
 // machines.
 func (w *World) warnIfOpen() {
-	if id := w.identity; w.cfg.Entity.Kind() == wire.Client || (id != nil && (id.isStarting() || id.demand.Load().Clients)) {
+	id := w.identity
+	isGuarded := id != nil && (id.isStarting() || id.demand.Load().Clients)
+	if w.cfg.Entity.Kind() == wire.Client || isGuarded {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.listeners.byName)) {

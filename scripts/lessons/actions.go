@@ -55,7 +55,8 @@ func (st *stage) act(words []string) error {
 	if len(nodes) == 0 {
 		return st.actOnCluster(verb)
 	}
-	switch n := nodes[0]; verb {
+	n := nodes[0]
+	switch verb {
 	case "write":
 		st.request(n, history.Write, value)
 	case "append":

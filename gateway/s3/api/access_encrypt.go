@@ -152,7 +152,8 @@ func (e *encrypter) encrypt(ctx context.Context) error {
 		return err
 	}
 	info, err := e.keys.pool.Stat(ctx, keysObject)
-	if errors.Is(err, client.ErrNotFound) || (err == nil && info.Version == e.checked) {
+	alreadyChecked := err == nil && info.Version == e.checked
+	if errors.Is(err, client.ErrNotFound) || alreadyChecked {
 		return nil
 	}
 	if err != nil {

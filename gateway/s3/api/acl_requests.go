@@ -77,7 +77,8 @@ func (r *request) chooseBucketACL() error {
 		return err
 	}
 	ownership := r.Get(ownershipHeader)
-	if (ownership == authz.BucketOwnerEnforced || (ownership == "" && !r.backend.acls)) && acl.GrantsBeyond(owner) {
+	aclsDisabled := ownership == authz.BucketOwnerEnforced || (ownership == "" && !r.backend.acls)
+	if aclsDisabled && acl.GrantsBeyond(owner) {
 		return s3err.GetAPIError(s3err.ErrInvalidBucketAclWithObjectOwnership)
 	}
 	if acl.GrantsBeyond(owner) {
@@ -202,7 +203,8 @@ func (r *request) putObjectACL() (*response, error) {
 		// and the new ACL names that version's owner.
 		replaced := o.Version != old.Version || !o.Modified.Equal(old.Modified)
 		now := o.Extra[extraACL]
-		if replaced || (!admin && !bytes.Equal(now, old.Extra[extraACL]) && !bytes.Equal(now, doc)) {
+		aclChanged := !bytes.Equal(now, old.Extra[extraACL]) && !bytes.Equal(now, doc)
+		if replaced || (aclChanged && !admin) {
 			return errConcurrentChange
 		}
 		o.Extra = with(o.Extra, extraACL, doc)

@@ -157,9 +157,10 @@ func (b *s3Backend) recreate(r *request, old, n *bucket.Bucket) error {
 	}
 	return b.store.Change(b.ctx, n.Name, func(e *bucket.Bucket) error {
 		differs := func(setting string) bool { return !bytes.Equal(n.Settings[setting], e.Settings[setting]) }
-		if e.Owner != n.Owner || (r.has(ownershipHeader) && differs(settingOwnership)) ||
-			(n.Settings[settingTags] != nil && differs(settingTags)) ||
-			(n.Settings[settingLock] != nil && e.Settings[settingLock] == nil) {
+		otherOwnership := r.has(ownershipHeader) && differs(settingOwnership)
+		otherTags := n.Settings[settingTags] != nil && differs(settingTags)
+		addsLock := n.Settings[settingLock] != nil && e.Settings[settingLock] == nil
+		if e.Owner != n.Owner || otherOwnership || otherTags || addsLock {
 			return owned
 		}
 		rules, err := aclRules(e)

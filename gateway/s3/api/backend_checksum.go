@@ -115,7 +115,8 @@ func uploadAlgorithm(ctx context.Context, in *s3response.PutObjectInput) (string
 	given, _, _ := givenChecksum(in)
 	given = cmp.Or(given, text(&in.ChecksumAlgorithm))
 	named := strings.ToUpper(header(ctx, "x-amz-checksum-algorithm"))
-	if named != "" && (!slices.Contains(algorithms, named) || (given != "" && given != named)) {
+	conflicts := given != "" && given != named
+	if named != "" && (!slices.Contains(algorithms, named) || conflicts) {
 		return "", s3err.GetInvalidChecksumHeaderErr("x-amz-checksum-algorithm")
 	}
 	kind := header(ctx, "x-amz-checksum-type")

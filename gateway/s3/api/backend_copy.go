@@ -143,7 +143,8 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 func (b *s3Backend) describe(of subject, old, o bucket.Object, c bucket.Conditions) (bucket.Object, error) {
 	var changed bucket.Object
 	err := b.edit(of, func(current *bucket.Object) error {
-		if c.IfNoneMatch != "" || (c.IfMatch != "" && c.IfMatch != "*" && c.IfMatch != current.ETag) {
+		otherETag := c.IfMatch != "" && c.IfMatch != "*" && c.IfMatch != current.ETag
+		if c.IfNoneMatch != "" || otherETag {
 			return writeError(bucket.ErrCondition, of, c)
 		}
 		if current.ETag != old.ETag || !current.Modified.Equal(old.Modified) {

@@ -125,7 +125,9 @@ func parseLifecycle(doc []byte) (*lifecycle, error) {
 // check returns an error if a rule is invalid or needs a feature that Zeph does not support.
 func (r *rule) check() error {
 	malformed := s3err.GetAPIError(s3err.ErrMalformedXML)
-	if (r.Status != "Enabled" && r.Status != "Disabled") || (r.Prefix != nil && r.Filter != nil) {
+	validStatus := r.Status == "Enabled" || r.Status == "Disabled"
+	twoFilters := r.Prefix != nil && r.Filter != nil
+	if !validStatus || twoFilters {
 		return malformed
 	}
 	if len(r.ID) > 255 {
@@ -171,7 +173,8 @@ func (r *rule) check() error {
 		}
 	}
 	if n := r.Noncurrent; n != nil {
-		if n.Days == nil || (n.Keep != nil && (*n.Keep < 1 || *n.Keep > maxKeep)) {
+		badKeep := n.Keep != nil && (*n.Keep < 1 || *n.Keep > maxKeep)
+		if n.Days == nil || badKeep {
 			return malformed
 		}
 		days["NoncurrentVersionExpiration"] = n.Days
@@ -211,7 +214,9 @@ func (r *rule) filter() (prefix string, tags []ruleTag, above, below *int64) {
 // selects reports whether a rule applies to a version of an object.
 func (r *rule) selects(o *bucket.Object) bool {
 	prefix, tags, above, below := r.filter()
-	if r.Status != "Enabled" || !strings.HasPrefix(o.Key, prefix) || (above != nil && o.Size <= *above) || (below != nil && o.Size >= *below) {
+	tooSmall := above != nil && o.Size <= *above
+	tooLarge := below != nil && o.Size >= *below
+	if r.Status != "Enabled" || !strings.HasPrefix(o.Key, prefix) || tooSmall || tooLarge {
 		return false
 	}
 	for _, t := range tags {
@@ -241,7 +246,9 @@ func (l *lifecycle) expiresCurrent(o *bucket.Object, now time.Time) bool {
 		if e == nil || !r.selects(o) {
 			continue
 		}
-		if (e.Days != nil && due(o.Modified, *e.Days, now)) || (e.Date != nil && !now.Before(e.Date.Time)) {
+		oldEnough := e.Days != nil && due(o.Modified, *e.Days, now)
+		dateReached := e.Date != nil && !now.Before(e.Date.Time)
+		if oldEnough || dateReached {
 			return true
 		}
 	}
@@ -252,7 +259,13 @@ func (l *lifecycle) expiresCurrent(o *bucket.Object, now time.Time) bool {
 func (l *lifecycle) expiresMarker(o *bucket.Object, now time.Time) bool {
 	for i := range l.Rules {
 		r := &l.Rules[i]
-		if e := r.Expiration; e != nil && r.selects(o) && ((e.Markers != nil && *e.Markers) || (e.Days != nil && due(o.Modified, *e.Days, now))) {
+		e := r.Expiration
+		if e == nil || !r.selects(o) {
+			continue
+		}
+		removesMarkers := e.Markers != nil && *e.Markers
+		oldEnough := e.Days != nil && due(o.Modified, *e.Days, now)
+		if removesMarkers || oldEnough {
 			return true
 		}
 	}

@@ -66,7 +66,9 @@ func (l *lifecycle) nextClass(o *bucket.Object, since time.Time, newer int, now 
 		}
 		for _, t := range actions {
 			days := cmp.Or(t.Days, t.OlderDays)
-			isDue := (days != nil && due(since, *days, now)) || (t.Date != nil && !now.Before(t.Date.Time))
+			oldEnough := days != nil && due(since, *days, now)
+			dateReached := t.Date != nil && !now.Before(t.Date.Time)
+			isDue := oldEnough || dateReached
 			if isDue && !o.Marker && r.selects(o) && (t.Keep == nil || newer >= *t.Keep) &&
 				l.allowsSize(r, o.Size, t.Class) && coldness(t.Class) > coldness(cmp.Or(to, classOf(o))) {
 				to = t.Class
@@ -79,6 +81,7 @@ func (l *lifecycle) nextClass(o *bucket.Object, since time.Time, newer int, now 
 // allowsSize reports whether an object is large enough for a transition. A size filter overrides the default minimum.
 func (l *lifecycle) allowsSize(r *rule, size int64, to types.StorageClass) bool {
 	_, _, above, below := r.filter()
-	return size >= smallObject || above != nil || below != nil ||
-		(l.minimumSize == minimumSizes[1] && coldness(to) >= coldness(types.StorageClassGlacier))
+	hasSizeFilter := above != nil || below != nil
+	classTakesAnySize := l.minimumSize == minimumSizes[1] && coldness(to) >= coldness(types.StorageClassGlacier)
+	return size >= smallObject || hasSizeFilter || classTakesAnySize
 }

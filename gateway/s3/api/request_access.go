@@ -236,7 +236,8 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 	if err != nil {
 		return err
 	}
-	if decision == authz.Allowed || (decision == authz.NotAllowed && r.initiated(of, action)) {
+	allowedAsInitiator := decision == authz.NotAllowed && r.initiated(of, action)
+	if decision == authz.Allowed || allowedAsInitiator {
 		r.premises.allowed = append(r.premises.allowed, permission{of, action, stage})
 		return nil
 	}
@@ -256,8 +257,8 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 // still allowed to continue. As on AWS, these actions need no separate permission, so a client that may only upload can
 // clean up after a failure.
 func (r *request) initiated(of subject, action auth.Action) bool {
-	if (action != auth.AbortMultipartUploadAction && action != auth.ListMultipartUploadPartsAction) || r.anonymous() ||
-		r.decide(of, auth.PutObjectAction, authz.Continuing) != nil {
+	abortsOrLists := action == auth.AbortMultipartUploadAction || action == auth.ListMultipartUploadPartsAction
+	if !abortsOrLists || r.anonymous() || r.decide(of, auth.PutObjectAction, authz.Continuing) != nil {
 		return false
 	}
 	u, err := r.backend.store.Upload(r.backend.ctx, of.bucket, of.key, strings.Clone(r.Query("uploadId")))

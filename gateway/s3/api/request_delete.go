@@ -27,8 +27,10 @@ func parseDeletes(doc []byte) (objects []types.ObjectIdentifier, quiet bool, err
 	for i, e := range parsed.Object {
 		o := types.ObjectIdentifier{Key: e.Key, VersionId: e.VersionId, ETag: e.ETag}
 		o.LastModifiedTime, o.Size = parseDate(text(e.LastModifiedTime)), parseCount(text(e.Size))
-		if text(e.Key) == "" || (e.ETag != nil && !isETag(*e.ETag)) ||
-			(e.LastModifiedTime != nil && o.LastModifiedTime == nil) || (e.Size != nil && o.Size == nil) {
+		badETag := e.ETag != nil && !isETag(*e.ETag)
+		badTime := e.LastModifiedTime != nil && o.LastModifiedTime == nil
+		badSize := e.Size != nil && o.Size == nil
+		if text(e.Key) == "" || badETag || badTime || badSize {
 			return nil, false, invalid("MalformedXML", "Object %d has no key or an invalid condition.", i+1)
 		}
 		objects = append(objects, o)

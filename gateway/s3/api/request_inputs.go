@@ -119,7 +119,8 @@ func (r *request) checkInputs() error {
 	seen := inputSet{}
 	for n, v := range r.Request().Header.All() {
 		name := strings.ToLower(string(n))
-		if (!lists(gatedHeaders, name) && (r.reads() || !lists(gatedOnWrite, name))) || lists(commonHeaders, name) {
+		gated := lists(gatedHeaders, name) || (!r.reads() && lists(gatedOnWrite, name))
+		if !gated || lists(commonHeaders, name) {
 			continue
 		}
 		if err := r.checkInput("header", name, string(v), r.op.takes(name)); err != nil {

@@ -319,7 +319,8 @@ func (op *operation) takes(name string) bool {
 		return true
 	}
 	document := slices.Contains([]bodyKind{optionalBody, requiredBody, summedBody}, op.body)
-	return lists(op.inputs, name) || (document && lists("x-amz-checksum-* x-amz-sdk-checksum-algorithm content-md5", name))
+	const checksumHeaders = "x-amz-checksum-* x-amz-sdk-checksum-algorithm content-md5"
+	return lists(op.inputs, name) || (document && lists(checksumHeaders, name))
 }
 
 // selectedBy reports whether a query parameter is part of the operation's route.

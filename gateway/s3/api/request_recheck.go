@@ -95,15 +95,19 @@ func (r *request) recheck(key string, was, now *bucket.Bucket) error {
 	}
 	// These choices were made before the write, and are not made again. The client's retry makes them afresh.
 	completes := r.op.name == "CompleteMultipartUpload"
-	if (changed(settingEncryption) && (completes || r.stage() == authz.Creating)) ||
-		(r.premises.plaintext && (changed(settingPolicy) || changed(settingEncryption))) ||
-		(changed(settingPublicBlock) && completes) ||
-		(r.op.name == "PutObjectAcl" && (changed(settingPublicBlock) || changed(settingOwnership) || changed(settingACL))) {
+	staleEncryption := changed(settingEncryption) && (completes || r.stage() == authz.Creating)
+	stalePlaintext := r.premises.plaintext && (changed(settingPolicy) || changed(settingEncryption))
+	stalePublicBlock := changed(settingPublicBlock) && completes
+	staleACL := r.op.name == "PutObjectAcl" &&
+		(changed(settingPublicBlock) || changed(settingOwnership) || changed(settingACL))
+	if staleEncryption || stalePlaintext || stalePublicBlock || staleACL {
 		return errReconfigured
 	}
 	// Without versioning, a copy onto itself edits the object in place.
 	if r.op.name == "CopyObject" && was.Versioning == "" && now.Versioning != "" {
-		if from, err := r.copySubject(); err != nil || (from.bucket == r.bucket && from.key == r.key) {
+		from, err := r.copySubject()
+		ontoItself := err == nil && from.bucket == r.bucket && from.key == r.key
+		if err != nil || ontoItself {
 			return errReconfigured
 		}
 	}

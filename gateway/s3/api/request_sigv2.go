@@ -260,7 +260,8 @@ func (r *request) payloadHash() string {
 func (r *request) openPayload() error {
 	hash := r.payloadHash()
 	stream, chunked := r.op.body == streamBody, utils.IsUnsignedStreamingPayload(hash)
-	if !utils.IsValidSha256PayloadHeader(hash) || (utils.IsStreamingPayload(hash) && !(stream && chunked)) {
+	unsupportedStream := utils.IsStreamingPayload(hash) && !(stream && chunked)
+	if !utils.IsValidSha256PayloadHeader(hash) || unsupportedStream {
 		return s3err.GetInvalidArgumentErr(s3err.InvalidArgSHA256Payload, hash)
 	}
 	body, length := r.bodyReader(), int64(r.Request().Header.ContentLength())

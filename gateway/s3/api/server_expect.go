@@ -27,7 +27,8 @@ func expectContinue(serve fasthttp.RequestHandler) func(*fasthttp.RequestCtx) in
 		if decoded := parseCount(string(header.Peek("x-amz-decoded-content-length"))); decoded != nil {
 			size = *decoded
 		}
-		if !header.IsPut() || (size < dryRunFrom && len(header.Peek(fasthttp.HeaderAuthorization)) > 0) {
+		smallAndSigned := size < dryRunFrom && len(header.Peek(fasthttp.HeaderAuthorization)) > 0
+		if !header.IsPut() || smallAndSigned {
 			return http.StatusContinue
 		}
 		var dry fasthttp.RequestCtx

@@ -34,8 +34,8 @@ func (b *s3Backend) mayFallBack(ctx context.Context, of subject) bool {
 	// Search the document, because the parser omits what it cannot enforce from a policy that release 0.2 stored.
 	doc, err := unpack(e.Settings[settingPolicy])
 	var unescaped any
-	if err != nil || (doc != nil && json.Unmarshal(doc, &unescaped) != nil) ||
-		strings.Contains(strings.ToLower(fmt.Sprint(string(doc), unescaped)), sseHeader) {
+	unreadable := err != nil || (doc != nil && json.Unmarshal(doc, &unescaped) != nil)
+	if unreadable || strings.Contains(strings.ToLower(fmt.Sprint(string(doc), unescaped)), sseHeader) {
 		return false
 	}
 	requestOf(ctx).premises.plaintext = true
@@ -46,7 +46,11 @@ func (b *s3Backend) mayFallBack(ctx context.Context, of subject) bool {
 // the request or the upload asked for encryption.
 func (b *s3Backend) checkPlainUpload(ctx context.Context, of subject, u *bucket.Object, s sseRequest) error {
 	r := requestOf(ctx)
-	if r == nil || r.reads() || (s.Mode == "" && u.Extra[extraPlaintext] == nil) || b.mayFallBack(ctx, of) {
+	if r == nil || r.reads() {
+		return nil
+	}
+	askedForEncryption := s.Mode != "" || u.Extra[extraPlaintext] != nil
+	if !askedForEncryption || b.mayFallBack(ctx, of) {
 		return nil
 	}
 	return invalid("InvalidRequest", "Encryption was requested, but the upload was created without it. "+

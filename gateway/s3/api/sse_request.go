@@ -100,7 +100,8 @@ func parseEncryption(ctx context.Context) (sseRequest, error) {
 // 0.2, it tolerates AES256 if the object is not encrypted.
 func checkReadEncryption(ctx context.Context, o *bucket.Object) error {
 	mode := header(ctx, sseHeader)
-	if (mode != "" && (mode != modeS3 || o.Extra[extraEncryption] != nil)) || header(ctx, kmsKeyHeader) != "" {
+	invalidMode := mode != "" && (mode != modeS3 || o.Extra[extraEncryption] != nil)
+	if invalidMode || header(ctx, kmsKeyHeader) != "" {
 		return invalidArgument("%s is not valid in a read request. The object is decrypted without it.", sseHeader)
 	}
 	return nil
@@ -144,8 +145,12 @@ func keyMD5(key []byte) string {
 // agrees reports whether the request's KMS headers, if any, match the encryption that the multipart upload was created
 // with. It accepts AES256, which some clients add to every request; see also checkPlainUpload.
 func (s sseRequest) agrees(e encryption) bool {
-	return s.Mode != modeKMS || (e.Mode == modeKMS && (s.KeyID == "" || s.keyName() == e.keyName()) &&
-		(s.Context == "" || s.Context == e.Context))
+	if s.Mode != modeKMS {
+		return true
+	}
+	sameKey := s.KeyID == "" || s.keyName() == e.keyName()
+	sameContext := s.Context == "" || s.Context == e.Context
+	return e.Mode == modeKMS && sameKey && sameContext
 }
 
 // report adds the object's encryption to the response headers. It must be called only for a request that succeeds.

@@ -183,7 +183,9 @@ func (d *decrypter) Read(p []byte) (n int, _ error) {
 	if d.err == nil {
 		n, d.err = d.current.Read(p)
 	}
-	if _, ok := errors.AsType[sio.Error](d.err); ok || (d.err == io.EOF && d.current.N > 0) {
+	_, undecryptable := errors.AsType[sio.Error](d.err)
+	truncated := d.err == io.EOF && d.current.N > 0
+	if undecryptable || truncated {
 		d.err = d.fail(fmt.Errorf("the object's data is corrupt or was modified: %w", d.err))
 	}
 	return n, d.err

@@ -389,7 +389,8 @@ func (s *Store) apply(ctx context.Context, c *changeRecord, data io.ReaderAt) er
 	for err == nil && c.Upload == "" {
 		err = b.change(ctx, c.Key, c.step)
 	}
-	if errors.Is(err, errApplied) || errors.Is(err, ErrNoUpload) || (c.Now == nil && errors.Is(err, ErrNoBucket)) {
+	removedWithBucket := c.Now == nil && errors.Is(err, ErrNoBucket)
+	if errors.Is(err, errApplied) || errors.Is(err, ErrNoUpload) || removedWithBucket {
 		return nil
 	}
 	return err
@@ -415,16 +416,18 @@ func (c *changeRecord) step(v *versions) error {
 		return v.remove(&o, place)
 	}
 	old, place, err := v.find(cmp.Or(c.Version, nullVersion))
+	alreadyRemoved := c.Now == nil && v.current == nil
+	hidesWanted := c.Now != nil && v.current != nil && v.current.Modified.After(c.Now.Object.Modified)
 	switch {
 	case err != nil && !errors.Is(err, ErrNoVersion):
 		return err
 	case err == nil && old.Data == c.Data:
 		return drop(*old, place)
-	case !c.Current || (c.Now == nil && v.current == nil):
+	case !c.Current || alreadyRemoved:
 		return errApplied
 	case v.current != nil && v.current.Modified.After(c.Modified): // not from the snapshot, so a client may have written it
 		return errApplied
-	case c.Now == nil || (v.current != nil && v.current.Modified.After(c.Now.Object.Modified)):
+	case c.Now == nil || hidesWanted:
 		return drop(v.current.Object, "")
 	case v.current != nil && v.current.Modified.Equal(c.Now.Object.Modified) && v.current.Version == c.Now.Object.Version:
 		return errApplied

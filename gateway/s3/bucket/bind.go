@@ -148,11 +148,14 @@ func (s *Store) examine(ctx context.Context, l link, candidate client.Pool) (e e
 		}
 		related := slices.ContainsFunc(theirs, func(b Bucket) bool { return b.Created.Equal(created[b.Name]) })
 		isCopy := u.tenure == borrowed || (u.tenure == unproven && isLater(u.pool.ID()))
-		if (e.found && !related) || (isCopy && !e.copied) { // it merely shares the pool, or it is a copy of this one
+		onlySharesPool := e.found && !related
+		isOurCopy := isCopy && !e.copied
+		if onlySharesPool || isOurCopy {
 			continue
 		}
 		e.rival = fmt.Errorf("the pool %s uses it too", u.pool.Name())
-		e.writer = e.writer || (related && !isCopy)
+		isOriginal := related && !isCopy
+		e.writer = e.writer || isOriginal
 		if related && u.tenure == owned {
 			e.owner = u.pool.Name()
 		}
@@ -284,12 +287,13 @@ func (s *Store) settle(ctx context.Context, l link) error {
 			}
 		}
 	}
+	belongsToRival := e.owner != "" || (e.copied && e.writer)
 	switch {
 	case err != nil:
 		return err
 	case e.rival == nil && e.unread == nil && s.mayInherit(ctx, l, &e):
 		return s.writeBinding(ctx, l, s.cfg.Pool.ID(), l.pool)
-	case l.tenure == unproven && (e.owner != "" || (e.copied && e.writer)):
+	case l.tenure == unproven && belongsToRival:
 		err = s.writeBinding(ctx, l, 0, l.pool)
 	case l.binding == (binding{}) && e.copied: // record it, because deletes and new writes erase this evidence
 		err = s.putBinding(ctx, l, binding{Unproven: true}, l.pool)
@@ -302,11 +306,16 @@ func (s *Store) settle(ctx context.Context, l link) error {
 // there the pool must have the buckets' data, and must not have had it before this pool existed.
 func (s *Store) mayInherit(ctx context.Context, l link, e *evidence) bool {
 	if l.binding == (binding{}) {
-		return !e.sampled || (e.found && !e.copied)
+		hasOwnData := e.found && !e.copied
+		return !e.sampled || hasOwnData
 	}
 	m, err := s.cfg.Pool.Client().Map(ctx, client.MapOptions{})
-	return err == nil &&
-		(l.binding.Name == s.cfg.Pool.Name() || (l.binding.Cluster == clusterOf(m) && l.binding.Home == s.cfg.Pool.ID()))
+	if err != nil {
+		return false
+	}
+	sameName := l.binding.Name == s.cfg.Pool.Name()
+	sameID := l.binding.Cluster == clusterOf(m) && l.binding.Home == s.cfg.Pool.ID()
+	return sameName || sameID
 }
 
 // settleAll calls settle for each label that needs it. It returns a warning for each data pool that buckets use but

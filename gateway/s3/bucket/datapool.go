@@ -117,7 +117,8 @@ func readLink(ctx context.Context, home client.Pool, label string) (l link, err 
 // openPool returns a handle to a pool of the osdmap.
 func openPool(ctx context.Context, c *client.Client, p *osdmap.Pool) (client.Pool, error) {
 	pool, err := c.Pool(ctx, p.Name)
-	if errors.Is(err, client.ErrNoPool) || (err == nil && pool.ID() != p.ID) {
+	replaced := err == nil && pool.ID() != p.ID
+	if errors.Is(err, client.ErrNoPool) || replaced {
 		return client.Pool{}, fmt.Errorf("the pool %s has just been renamed or removed; try again", p.Name)
 	}
 	return pool, err
@@ -151,7 +152,9 @@ func (s *Store) link(ctx context.Context, label string) (link, error) {
 		if err != nil {
 			return l, err
 		}
-		if _, exists := m.Pool(l.pool.ID()); (exists && l.tenure == owned) || age(l.read) < bucketLifetime {
+		_, exists := m.Pool(l.pool.ID())
+		stillOwned := exists && l.tenure == owned
+		if stillOwned || age(l.read) < bucketLifetime {
 			return l, nil
 		}
 	}

@@ -186,7 +186,8 @@ func Enable(ctx context.Context, pool client.Pool, features ...Feature) error {
 			w.IsVersion(info.Version) // makes the write fail if another gateway registers in the meantime
 		}
 		now, err := ReadFormat(ctx, pool)
-		if err != nil || (now.exists && supports(now.Used, features)) {
+		recorded := err == nil && now.exists && supports(now.Used, features)
+		if err != nil || recorded {
 			return err
 		}
 		runs, err := readRuns(ctx, pool)

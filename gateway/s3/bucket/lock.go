@@ -35,8 +35,15 @@ func (o *Object) Locked(now time.Time, bypass bool) bool {
 		return true
 	}
 	doc, ok := o.Extra[ExtraRetention]
+	if !ok {
+		return false
+	}
 	var r retention
-	return ok && (json.Unmarshal(doc, &r) != nil || (now.Before(r.RetainUntilDate) && !(bypass && r.Mode == "GOVERNANCE")))
+	if json.Unmarshal(doc, &r) != nil {
+		return true
+	}
+	bypassed := bypass && r.Mode == "GOVERNANCE"
+	return now.Before(r.RetainUntilDate) && !bypassed
 }
 
 // retainByDefault gives a new version or upload the bucket's default retention, unless it has a retention of its own.

@@ -170,8 +170,9 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 	}
 	return b.change(ctx, key, func(v *versions) error {
 		o, place, err := v.find(version)
+		absent := errors.Is(err, ErrNoVersion) || (err == nil && o.Marker)
 		switch {
-		case version == "" && (errors.Is(err, ErrNoVersion) || (err == nil && o.Marker)):
+		case version == "" && absent:
 			return ErrNoKey
 		case err != nil:
 			return err

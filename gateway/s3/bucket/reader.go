@@ -122,7 +122,8 @@ func (r *reader) request() {
 		go func() {
 			defer close(c.done)
 			c.data, c.release, c.err = r.pool.ReadChunk(r.ctx, name, offset, int(n))
-			if c.err == io.EOF || (c.err == nil && int64(len(c.data)) < n) {
+			short := c.err == nil && int64(len(c.data)) < n
+			if c.err == io.EOF || short {
 				c.err = fmt.Errorf("%w: %s ends before byte %d", client.ErrDamaged, name, offset+uint64(n))
 			}
 		}()

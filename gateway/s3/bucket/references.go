@@ -108,7 +108,8 @@ func (s *Store) isGone(ctx context.Context, bucket, key string) (bool, error) {
 		return false, unlessNotFound(err)
 	}
 	r, err := s.record(ctx, bucket)
-	if err != nil || (r != nil && r.State != removing) {
+	inCatalogue := err == nil && r != nil && r.State != removing
+	if err != nil || inCatalogue {
 		return false, err
 	}
 	pool, err := s.cfg.Pool.Namespace(bucket)
@@ -139,12 +140,17 @@ func (w *sweeper) sweepIn(ctx context.Context, b *space, pool client.Pool, name 
 		return false, err
 	}
 	now, err := b.current(ctx, key)
-	if err != nil || (now != nil && now.Data == name) { // the usual case
+	isCurrent := err == nil && now != nil && now.Data == name // the usual case
+	if err != nil || isCurrent {
 		return false, err
 	}
 	refs, err := w.referencesOf(ctx, b, key)
-	if err != nil || refs.data[name] || (refs.unsure && upload != "") {
+	if err != nil {
 		return false, err
+	}
+	mayBeReferenced := refs.unsure && upload != ""
+	if refs.data[name] || mayBeReferenced {
+		return false, nil
 	}
 	named, change := false, b.change
 	if w.dry {
@@ -173,7 +179,8 @@ func (w *sweeper) leaveToUpload(ctx context.Context, b *space, upload, data stri
 		write.SetOmap(foundRow+dataID(data), []byte(data))
 	}
 	_, err := b.pool.Apply(ctx, upload, write)
-	if errors.Is(err, client.ErrUnknown) || (!errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrMismatch)) {
+	notOpen := errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrMismatch)
+	if errors.Is(err, client.ErrUnknown) || !notOpen {
 		return err == nil, err
 	}
 	return false, nil
@@ -201,7 +208,8 @@ func (w *sweeper) referencesOf(ctx context.Context, b *space, key string) (*refe
 		if err == nil && o.Parts > 0 {
 			parts, err = b.parts(ctx, o.Data)
 		}
-		if err != nil && (o.Parts == 0 || (!errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrNoPool))) {
+		partsGone := errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrNoPool)
+		if err != nil && (o.Parts == 0 || !partsGone) {
 			return nil, err
 		}
 		refs.data[o.Data], refs.places[o.place()], refs.unsure = true, true, refs.unsure || err != nil

@@ -139,7 +139,8 @@ func (r *restore) rollBack(ctx context.Context) error {
 			if err != nil {
 				return cmp.Or(team.Wait(), err)
 			}
-			if isData(info) || isShard(info) || (info.Namespace == "" && info.Name == catalogueObject) {
+			isCatalogue := info.Namespace == "" && info.Name == catalogueObject
+			if isData(info) || isShard(info) || isCatalogue {
 				team.Go(func() error { return r.rollBackObject(ctx, snap, info) })
 			}
 		}

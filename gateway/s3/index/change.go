@@ -127,7 +127,8 @@ func (s *shard) run() {
 
 // end delivers the change's result to the caller of Index.Change. err is the error from the whole batch, if any.
 func (c *change) end(err error) {
-	if err == nil || (c.err != nil && !c.open) {
+	failedForCertain := c.err != nil && !c.open
+	if err == nil || failedForCertain {
 		err = c.err
 	} else if !errors.Is(err, ErrRemoved) {
 		err = fmt.Errorf("change the index: %w", err)

@@ -48,7 +48,8 @@ func rowKey(kind byte, key, sub string) string {
 // parseRow converts an omap entry to a Row.
 func parseRow(omapKey string, value []byte) (Row, error) {
 	key, sub, ok := strings.Cut(omapKey, "\x00")
-	if !ok || key == "" || (sub != "" && !strings.HasSuffix(sub, "\x00")) {
+	unterminated := sub != "" && !strings.HasSuffix(sub, "\x00")
+	if !ok || key == "" || unterminated {
 		return Row{}, fmt.Errorf("the index has an invalid row %q: another application may have stored it", omapKey)
 	}
 	return Row{Kind: key[0], Key: key[1:], Sub: strings.TrimSuffix(sub, "\x00"), Value: value}, nil

@@ -103,7 +103,8 @@ func (x *Index) Seal(ctx context.Context, confirm func() error, unless ...byte) 
 func (s *shard) mark(ctx context.Context, name string, unless []byte) error {
 	for {
 		now, err := s.stateIfEmpty(ctx, unless)
-		if errors.Is(err, ErrRemoved) || (err == nil && string(now.Xattrs[attrMark]) == name) {
+		alreadyMarked := err == nil && string(now.Xattrs[attrMark]) == name
+		if errors.Is(err, ErrRemoved) || alreadyMarked {
 			return nil
 		}
 		if err != nil {

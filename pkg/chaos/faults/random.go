@@ -139,7 +139,8 @@ func (st *striker) strikeOSDs(ctx context.Context, r *rand.Rand, n int, f target
 // backfill.
 func (st *striker) strikeCrash(ctx context.Context, r *rand.Rand) {
 	f := targets.Fault{Verb: "kill"}
-	if points := []string{"peering", "activating", "backfilling", "recovering"}; r.IntN(2) == 0 && st.target.Can("point") == nil {
+	if r.IntN(2) == 0 && st.target.Can("point") == nil {
+		points := []string{"peering", "activating", "backfilling", "recovering"}
 		f = targets.Fault{Verb: "point", Text: points[r.IntN(len(points))]}
 	}
 	st.strikeOSDs(ctx, r, 1, f, 50, 8000)

@@ -73,7 +73,9 @@ func (v *Verdict) measureFaults(r *run) {
 		for _, op := range delayed {
 			// A late operation that was merely in flight at the undo or the next fault was delayed by that event.
 			early := op.Begin < s.start+onsetTime
-			if op.End <= s.start || op.Begin >= until || (!early && op.Begin+delayThreshold > until) {
+			overlaps := op.End > s.start && op.Begin < until
+			beganTooLate := !early && op.Begin+delayThreshold > until
+			if !overlaps || beganTooLate {
 				continue
 			}
 			held++

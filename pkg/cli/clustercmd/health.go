@@ -111,7 +111,11 @@ func showHealth(w *bufio.Writer, h *status.Health, detail bool) {
 			fmt.Fprintf(w, "Why    %s\n", render.OneLine(c.Why))
 		}
 		for i, next := range c.Next {
-			fmt.Fprintf(w, "%-6s %d %s\n", map[bool]string{true: "Next"}[i == 0], i+1, render.OneLine(next))
+			label := ""
+			if i == 0 {
+				label = "Next"
+			}
+			fmt.Fprintf(w, "%-6s %d %s\n", label, i+1, render.OneLine(next))
 		}
 	}
 }

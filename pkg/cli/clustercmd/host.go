@@ -50,11 +50,15 @@ func maintenanceCommand(a *app.App, name, short, forced string, enter bool) *cob
 
 // changeGroupFlag sets or unsets a flag on individual OSDs and CRUSH buckets.
 func changeGroupFlag(a *app.App, cmd *cobra.Command, flag string, who []string, on bool) error {
-	name := map[bool]string{true: "osd set-group", false: "osd unset-group"}[on]
+	verb := "unset"
+	if on {
+		verb = "set"
+	}
+	name := "osd " + verb + "-group"
 	err := a.RunChange(cmd, name, app.Arguments{"flags": flag, "who": strings.Join(who, ",")})
 	if isUnknownCommand(err) {
 		err = fmt.Errorf("%s: the leading monitor runs an older release, which has only flags for the whole cluster", verbOf(cmd))
-		return cmdline.WithAdvice(err, "upgrade the monitors, or use: zeph flag %s %s", map[bool]string{true: "set", false: "unset"}[on], flag)
+		return cmdline.WithAdvice(err, "upgrade the monitors, or use: zeph flag %s %s", verb, flag)
 	}
 	return err
 }

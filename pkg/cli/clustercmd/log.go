@@ -64,7 +64,9 @@ func (f logFilter) check() error {
 }
 
 func (f logFilter) hides(l status.LogLine) bool {
-	return slices.Index(logLevels, l.Level) < slices.Index(logLevels, f.level) || (f.channel != "" && f.channel != "*" && f.channel != l.Channel)
+	belowLevel := slices.Index(logLevels, l.Level) < slices.Index(logLevels, f.level)
+	otherChannel := f.channel != "" && f.channel != "*" && f.channel != l.Channel
+	return belowLevel || otherChannel
 }
 
 // logPause is how often --follow polls for new lines.

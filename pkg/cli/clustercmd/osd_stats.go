@@ -67,7 +67,12 @@ func showPeers(w *bufio.Writer, peers []osd.PeerState) {
 			wrong = append(wrong, fmt.Sprintf("%v: %s", p.OSD, render.OneLine(p.Unwell)))
 		}
 		if p.Drift != 0 {
-			wrong = append(wrong, fmt.Sprintf("%v's clock runs %.2f %% %s", p.OSD, math.Abs(float64(p.Drift))/1e4, map[bool]string{true: "faster", false: "slower"}[p.Drift > 0]))
+			pace := "slower"
+			if p.Drift > 0 {
+				pace = "faster"
+			}
+			percent := math.Abs(float64(p.Drift)) / 1e4
+			wrong = append(wrong, fmt.Sprintf("%v's clock runs %.2f %% %s", p.OSD, percent, pace))
 		}
 	}
 	fmt.Fprintf(w, "peers  %d of %s responding to its pings\n", well, render.Plural(len(peers), "OSD"))

@@ -114,7 +114,8 @@ func AskOSDTree(ctx context.Context, c app.Commander, states []string) (*status.
 // hasStates reports whether an OSD matches every one of the given states. A bucket matches no state.
 func hasStates(n *status.TreeNode, states []string) bool {
 	for _, state := range states {
-		if n.Type != "osd" || (state != n.Status && (state != "in" || n.Reweight == 0) && (state != "out" || n.Reweight != 0)) {
+		matches := state == n.Status || (state == "in" && n.Reweight != 0) || (state == "out" && n.Reweight == 0)
+		if n.Type != "osd" || !matches {
 			return false
 		}
 	}

@@ -100,7 +100,11 @@ func showQuery(w *bufio.Writer, q *status.Query) {
 		fmt.Fprintf(w, "  waits for  %s\n", osdsText(q.Blocked))
 	}
 	for i, why := range q.Why {
-		fmt.Fprintf(w, "  %-9s  %s\n", map[bool]string{true: "why"}[i == 0], render.OneLine(why))
+		label := ""
+		if i == 0 {
+			label = "why"
+		}
+		fmt.Fprintf(w, "  %-9s  %s\n", label, render.OneLine(why))
 	}
 	if len(q.Detail) > 0 {
 		var detail bytes.Buffer

@@ -41,10 +41,14 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 			args.autoscale = ""
 		}
 		isErasure := cmdline.Optional(given, 1) == "erasure"
+		poolType := ""
+		if isErasure {
+			poolType = "erasure"
+		}
 		err := createPool(a, cmd, app.Arguments{
 			"name": given[0], "size": args.size, "min_size": args.minSize, "pg_num": args.pgNum, "rule": args.rule,
 			"pg_autoscale_mode": args.autoscale, "yes": app.BoolArg(yes && (args.autoscale != "" || isErasure)),
-			"type": map[bool]string{true: "erasure"}[isErasure], "profile": cmdline.Optional(given, 2),
+			"type": poolType, "profile": cmdline.Optional(given, 2),
 		})
 		// Monitors from releases 0.1 and 0.2 do not support erasure pools, and reject the request with "unknown
 		// argument".

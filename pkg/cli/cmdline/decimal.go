@@ -16,7 +16,8 @@ type decimal struct{ pflag.Value }
 // Set strips leading zeros and parses the number.
 func (d decimal) Set(text string) error {
 	digits := strings.TrimLeft(text, "+-")
-	if sign := text[:len(text)-len(digits)]; strings.Trim(digits, "0123456789") == "" && len(digits) > 1 {
+	if strings.Trim(digits, "0123456789") == "" && len(digits) > 1 {
+		sign := text[:len(text)-len(digits)]
 		text = sign + strings.TrimLeft(digits[:len(digits)-1], "0") + digits[len(digits)-1:]
 	}
 	return d.Value.Set(text)

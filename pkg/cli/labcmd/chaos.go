@@ -259,7 +259,8 @@ func chaosTableCommand(a *app.App) *cobra.Command {
 		var reports []*chaos.Report
 		for _, folder := range folders {
 			report, err := chaos.ReadReport(folder)
-			switch none := errors.Is(err, os.ErrNotExist) || (err == nil && report.Verdict == nil); {
+			none := errors.Is(err, os.ErrNotExist) || (err == nil && report.Verdict == nil)
+			switch {
 			case none && named:
 				a.Warn("%s: the run has no verdict and counts as failed", folder)
 				reports = append(reports, chaos.MissingReport(folder))

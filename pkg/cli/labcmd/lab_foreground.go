@@ -75,9 +75,9 @@ func reportRunning(a *app.App, opts lab.Options, running *lab.RunningError) erro
 		return errors.Join(running, printAddresses(a, opts.Dir))
 	}
 	s3, page := l.S3(), l.PageAddress()
-	if (opts.S3 && s3 == nil) || (opts.S3At != "" && (s3 == nil || !listensAt(s3.Endpoint, opts.S3At))) ||
-		!l.HasKMSKeys(opts.S3KMSKeys) || (opts.S3ACLs && !l.HasS3ACLs()) ||
-		(!opts.Page && page != "") || (opts.PageAt != "" && !listensAt(page, opts.PageAt)) {
+	otherS3 := (opts.S3 && s3 == nil) || (opts.S3At != "" && (s3 == nil || !listensAt(s3.Endpoint, opts.S3At)))
+	otherPage := (!opts.Page && page != "") || (opts.PageAt != "" && !listensAt(page, opts.PageAt))
+	if otherS3 || !l.HasKMSKeys(opts.S3KMSKeys) || (opts.S3ACLs && !l.HasS3ACLs()) || otherPage {
 		err := fmt.Errorf("%s: the lab is already running with other options", l.Dir())
 		return errors.Join(cmdline.WithAdvice(err, "stop it first, which keeps its data: zeph lab down --dir %s", l.Dir()), printAddresses(a, opts.Dir))
 	}

@@ -122,7 +122,8 @@ func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResul
 	} else {
 		printErr = j.a.PrintSummary(app.Summary{JSON: out, Line: line + "\n" + note})
 	}
-	if failed := j.fails.end(); errors.Is(err, client.ErrIncomplete) {
+	failed := j.fails.end()
+	if errors.Is(err, client.ErrIncomplete) {
 		err = failed
 	}
 	return errors.Join(printErr, err)

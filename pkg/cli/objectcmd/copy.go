@@ -101,7 +101,9 @@ const undoTimeout = 10 * time.Second
 // which would otherwise look complete, unless another client has written to it.
 func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, dst client.Pool, toName string, bar *app.Progress) (client.Info, error) {
 	info, err := src.Copy(ctx, name, dst, toName, client.PutOptions{Progress: bar.Add})
-	if err == nil || info.Version == (client.Version{}) || (src == dst && name == toName) {
+	wroteNothing := info.Version == client.Version{}
+	ontoItself := src == dst && name == toName
+	if err == nil || wroteNothing || ontoItself {
 		return info, err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
@@ -186,7 +188,10 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 			// object's copy fails.
 			if err != nil && info.Name == "" {
 				listErr = err
-			} else if listed++; !yield(info) {
+				continue
+			}
+			listed++
+			if !yield(info) {
 				return
 			}
 		}
@@ -207,7 +212,8 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 	if err := t.printResult(stopped == nil); err != nil {
 		return err
 	}
-	if failed := t.fails.end(); stopped == nil {
+	failed := t.fails.end()
+	if stopped == nil {
 		return failed
 	}
 	return stopped
@@ -220,7 +226,8 @@ func (t *treeCopy) copy(ctx context.Context, object client.Info) error {
 		return nil // the source object was removed after it was listed
 	}
 	t.mu.Lock()
-	switch r := &t.result; {
+	r := &t.result
+	switch {
 	case err == nil:
 		r.Objects++
 		r.Bytes += info.Size

@@ -192,7 +192,12 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 	}
 	var wanted, extra, blocked []*syncPair
 	for _, name := range slices.Sorted(maps.Keys(pairs)) {
-		if p := pairs[name]; (s.upload && p.file != nil) || (!s.upload && p.listed) {
+		p := pairs[name]
+		inSource := p.listed
+		if s.upload {
+			inSource = p.file != nil
+		}
+		if inSource {
 			wanted = append(wanted, p)
 		} else if s.delete {
 			extra = append(extra, p)
@@ -200,8 +205,12 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 	}
 	if len(wanted) == 0 && s.fails.count == 0 {
 		if len(extra) > 0 && !s.result.DryRun {
+			unit := "file"
+			if s.upload {
+				unit = "object"
+			}
 			err = cmdline.RequireYes(cmd, s.yes, "%s is empty, so --delete would remove all %s in %s",
-				s.result.Source, render.Plural(len(extra), map[bool]string{true: "object", false: "file"}[s.upload]), s.result.Destination)
+				s.result.Source, render.Plural(len(extra), unit), s.result.Destination)
 		} else if len(extra) == 0 {
 			s.a.Warn("%s is empty, or all of it is excluded", s.result.Source)
 		}
@@ -281,7 +290,8 @@ func (s *syncer) list(ctx context.Context) (map[string]*syncPair, error) {
 			t := target{s.remote.pool, name}.shown()
 			return nil, cmdline.WithAdvice(fmt.Errorf("sync: %s is an object, not a prefix", t), "download it: zeph get %s", t)
 		}
-		if !s.delete || (!s.yes && (len(files) == 0 || s.result.DryRun)) { // otherwise run asks for --yes
+		asksForYes := len(files) > 0 && !s.result.DryRun // run does, before it deletes every file
+		if !s.delete || !(s.yes || asksForYes) {
 			return nil, noMatchError("sync", s.remote)
 		}
 	}
@@ -382,7 +392,8 @@ func (s *syncer) each(ctx context.Context, pairs []*syncPair, work func(context.
 func (s *syncer) record(action syncAction, p *syncPair) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch r := &s.result; action {
+	r := &s.result
+	switch action {
 	case unchanged:
 		r.Unchanged++
 		return

@@ -62,8 +62,9 @@ func (s *syncer) compare(ctx context.Context, p *syncPair, object *client.State)
 	}
 	ours, theirs := statOfFile(p.file), statOfObject(object.Info, object.Xattrs[statAttr])
 	sameTime := ours.modified.Equal(theirs.modified)
-	sameStat = (sameTime && (ours.mode == theirs.mode || !theirs.known)) ||
-		(ours.modified.Sub(theirs.modified).Abs() < coarsestTime && !s.modes.stores(s.local(p.path), p.file))
+	sameMode := ours.mode == theirs.mode || !theirs.known
+	closeInTime := ours.modified.Sub(theirs.modified).Abs() < coarsestTime
+	sameStat = (sameTime && sameMode) || (closeInTime && !s.modes.stores(s.local(p.path), p.file))
 	if sameTime && !s.checksum {
 		return true, sameStat, nil
 	}
@@ -75,7 +76,8 @@ func (s *syncer) compare(ctx context.Context, p *syncPair, object *client.State)
 // show that the data is still there.
 func (s *syncer) sameContent(ctx context.Context, p *syncPair, object *client.State) (bool, error) {
 	sum, err := s.sumOfFile(ctx, p)
-	if err != nil || (object.Sum != "" && (sum != object.Sum || !s.checksum)) {
+	sumDecides := object.Sum != "" && (sum != object.Sum || !s.checksum)
+	if err != nil || sumDecides {
 		return err == nil && sum == object.Sum, err
 	}
 	hash := xxhash.New() // an object that was appended to has no stored checksum
@@ -91,9 +93,11 @@ func (s *syncer) sumOfFile(ctx context.Context, p *syncPair) (string, error) {
 	defer f.Close()
 	defer context.AfterFunc(ctx, func() { f.Close() })() // interrupts the copy
 	hash := xxhash.New()
-	if _, err := io.Copy(hash, f); ctx.Err() != nil {
+	_, err = io.Copy(hash, f)
+	if ctx.Err() != nil {
 		return "", ctx.Err()
-	} else if err != nil {
+	}
+	if err != nil {
 		return "", s.fileError(p, err)
 	}
 	return fmt.Sprintf("%016x", hash.Sum64()), nil

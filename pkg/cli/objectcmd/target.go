@@ -118,7 +118,8 @@ func withClient(a *app.App, cmd *cobra.Command, work func(context.Context, *clie
 
 // withLibraryAdvice adds advice to an error from the client library.
 func withLibraryAdvice(err error) error {
-	if cmdline.Advice(err) != "" || (errors.Is(err, client.ErrNoSnap) && strings.Contains(err.Error(), "zeph snap ls")) {
+	includesAdvice := errors.Is(err, client.ErrNoSnap) && strings.Contains(err.Error(), "zeph snap ls")
+	if cmdline.Advice(err) != "" || includesAdvice {
 		return err
 	}
 	if e := new(wire.Error); errors.As(err, &e) && e.Code == wire.Full && !strings.Contains(e.Text, "its quota") {

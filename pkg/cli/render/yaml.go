@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"regexp"
+	"strconv"
 	"strings"
 )
 
@@ -43,7 +44,7 @@ func (y *yamlWriter) value(depth int, lead string) error {
 	case nil:
 		y.line(depth, lead, "null")
 	case bool:
-		y.line(depth, lead, map[bool]string{true: "true", false: "false"}[t])
+		y.line(depth, lead, strconv.FormatBool(t))
 	case json.Number:
 		y.line(depth, lead, t.String())
 	}

@@ -236,7 +236,8 @@ func (s *searchResult) WriteText(w *bufio.Writer) {
 	if s.Wall > 0 {
 		speed = int(s.Virtual / s.Wall)
 	}
-	if all := s.Last - s.First + 1; s.Last == noEnd {
+	all := s.Last - s.First + 1
+	if s.Last == noEnd {
 		fmt.Fprint(w, "interrupted: ")
 	} else if uint64(s.Runs) < all {
 		fmt.Fprintf(w, "interrupted after %d of %d: ", s.Runs, all)

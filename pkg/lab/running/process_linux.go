@@ -36,7 +36,8 @@ func FindProcess(pid int) (Process, bool) {
 // identify implements IdentifyDaemon with the process's start time and working directory.
 func identify(pid int, began, folder string) (Process, error) {
 	p, ok := FindProcess(pid)
-	if !ok || p.Began != began || (folder != "" && !worksIn(pid, folder)) {
+	isSame := ok && p.Began == began && (folder == "" || worksIn(pid, folder))
+	if !isSame {
 		return Process{}, os.ErrProcessDone
 	}
 	return p, nil

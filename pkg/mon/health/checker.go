@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/core"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/status"
@@ -68,7 +67,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 		}
 		faults = append(faults, *c)
 	}
-	sorts.Stable(faults, func(a, b status.Check) int {
+	slices.SortStableFunc(faults, func(a, b status.Check) int {
 		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Code, b.Code)) // HEALTH_ERR before HEALTH_WARN
 	})
 	return faults

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -22,7 +21,8 @@ type Mute struct {
 
 // isExceeded reports whether a problem is worse than when it was muted.
 func (m *Mute) isExceeded(c *status.Check) bool {
-	return !m.Sticky && (c.Count > m.Count || (c.Severity == status.Err && m.Severity != status.Err))
+	becameError := c.Severity == status.Err && m.Severity != status.Err
+	return !m.Sticky && (c.Count > m.Count || becameError)
 }
 
 func (m *Mute) hasExpired(now osdmap.UnixMilli) bool { return m.Until > 0 && now >= m.Until }
@@ -33,7 +33,7 @@ func applyMutes(faults []status.Check, mutes []Mute, now osdmap.UnixMilli) {
 		c := &faults[i]
 		c.Muted = slices.ContainsFunc(mutes, func(m Mute) bool { return m.Code == c.Code && !m.hasExpired(now) && !m.isExceeded(c) })
 	}
-	sorts.Stable(faults, func(a, b status.Check) int {
+	slices.SortStableFunc(faults, func(a, b status.Check) int {
 		switch {
 		case a.Muted == b.Muted:
 			return 0

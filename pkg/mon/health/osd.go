@@ -201,7 +201,8 @@ func checkClockDrift(v *soft.View) *status.Check {
 	suspect := osdmap.NoOSD // the OSD that appears in the most drifting pairs
 	for _, id := range v.SortedOSDs() {
 		for _, other := range v.OSDs[id].Beacon.Drifts {
-			if (other.Parts <= promisedDrift && other.Parts >= -promisedDrift) || !v.OSDs[id].Up || !v.OSD(other.OSD).Up {
+			tolerable := other.Parts <= promisedDrift && other.Parts >= -promisedDrift
+			if tolerable || !v.OSDs[id].Up || !v.OSD(other.OSD).Up {
 				continue
 			}
 			parts, how := uint64(other.Parts), "faster"

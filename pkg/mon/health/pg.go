@@ -43,7 +43,9 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		pool, pg, state := one.pool, one.pg, one.state
 		unjoined := v.Unjoined(pg)
 		active := status.HasState(state, "active") && !status.HasState(state, "stale")
-		if (active && len(unjoined) == 0) || (waiting && state == "unknown") {
+		serves := active && len(unjoined) == 0
+		notYetReported := waiting && state == "unknown"
+		if serves || notYetReported {
 			continue
 		}
 		if v.IsSwitchingOver(pg) {

@@ -3,10 +3,10 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -50,7 +50,7 @@ func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 		c.Next = []string{fmt.Sprintf("zeph osd stats %d", int32(ids[0])), "check the disks and the load on the hosts of these OSDs"}
 		return c
 	}
-	sorts.Stable(named, func(a, b slowOp) int { return cmp.Compare(b.age, a.age) })
+	slices.SortStableFunc(named, func(a, b slowOp) int { return cmp.Compare(b.age, a.age) })
 	var d details
 	for i := range named {
 		if d.next() {

@@ -100,7 +100,8 @@ func withHost(v *soft.View, id osdmap.OSDID) string {
 // shellWord quotes name for a shell if it contains special characters.
 func shellWord(name string) string {
 	isPlain := func(r rune) bool {
-		return (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || strings.ContainsRune("._-+@%:,=", r)
+		alphanumeric := (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9')
+		return alphanumeric || strings.ContainsRune("._-+@%:,=", r)
 	}
 	if name != "" && strings.IndexFunc(name, func(r rune) bool { return !isPlain(r) }) < 0 {
 		return name

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/mon/health"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
@@ -96,7 +95,9 @@ func Heartbeats(v *soft.View) *status.Heartbeats {
 			}
 		}
 	}
-	sorts.Stable(h.OSDs, func(a, b status.Heartbeat) int { return cmp.Or(cmp.Compare(a.OSD, b.OSD), cmp.Compare(a.Peer, b.Peer)) })
+	slices.SortStableFunc(h.OSDs, func(a, b status.Heartbeat) int {
+		return cmp.Or(cmp.Compare(a.OSD, b.OSD), cmp.Compare(a.Peer, b.Peer))
+	})
 	return h
 }
 

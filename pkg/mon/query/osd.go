@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"zeph/internal/balance"
-	"zeph/internal/sorts"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
@@ -72,7 +71,7 @@ func OSDTree(v *soft.View) *status.OSDTree {
 		b, _ := c.Bucket(id)
 		n := status.TreeNode{ID: int32(id), Name: b.Name, Type: c.TypeName(b.Type), Depth: depth, CrushWeight: status.OfWeight(w), Children: []int32{}}
 		items := slices.Clone(b.Items)
-		sorts.Stable(items, func(a, b crush.Item) int {
+		slices.SortStableFunc(items, func(a, b crush.Item) int {
 			if a.ID.IsDevice() && b.ID.IsDevice() {
 				return cmp.Compare(a.ID, b.ID)
 			}

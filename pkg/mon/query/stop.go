@@ -63,7 +63,8 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	for _, id := range ids {
 		s := v.OSD(id)
 		o, _ := v.Map.OSD(id)
-		down = down || (!s.Up && o.GID != 0) // an OSD that was never up has no data
+		wasUp := o.GID != 0 // an OSD that was never up has no data
+		down = down || (!s.Up && wasUp)
 		if s.Up && s.Beacon.Copies > 0 {
 			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: fmt.Sprintf("%v still holds replicas of %s", id, units.CountText(int(s.Beacon.Copies), "PG"))})
 		}

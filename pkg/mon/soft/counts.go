@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
@@ -137,7 +136,7 @@ func (v *View) PGCounts() status.PGCounts {
 	for state, n := range counts {
 		r.States = append(r.States, status.StateCount{State: state, Count: n})
 	}
-	sorts.Stable(r.States, func(a, b status.StateCount) int {
+	slices.SortStableFunc(r.States, func(a, b status.StateCount) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.State, b.State))
 	})
 	return r

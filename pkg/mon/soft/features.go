@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -24,9 +23,9 @@ func (v *View) Daemons(m *osdmap.Map) []Peer {
 	var list []Peer
 	for _, mon := range v.Monmap {
 		p := Peer{Name: "mon." + mon.Name, Age: v.Now.Mono - v.Since}
-		if s := v.Mons[mon.Name]; mon.Name == v.Self.Name {
+		if mon.Name == v.Self.Name {
 			p = Peer{Name: p.Name, Software: v.Self.Software, Known: true, Features: osdmap.SupportedFeatures()}
-		} else if s != nil {
+		} else if s := v.Mons[mon.Name]; s != nil {
 			p = Peer{p.Name, s.Software, true, osdmap.SupportedFeatures() &^ s.Lacks, v.Now.Mono - s.LastContact}
 		}
 		list = append(list, p)
@@ -70,6 +69,6 @@ func (v *View) OldClients(own []wire.OldClient, within time.Duration) []Peer {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Software, b.Software),
 			cmp.Compare(a.Features, b.Features))
 	}
-	sorts.Stable(list, func(a, b Peer) int { return cmp.Or(identity(a, b), cmp.Compare(a.Age, b.Age)) })
+	slices.SortStableFunc(list, func(a, b Peer) int { return cmp.Or(identity(a, b), cmp.Compare(a.Age, b.Age)) })
 	return slices.CompactFunc(list, func(a, b Peer) bool { return identity(a, b) == 0 })
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -66,7 +65,7 @@ func (v *View) LostHeartbeats() []LostHeartbeat {
 			continue
 		}
 		lost := slices.Clone(s.Beacon.Unheard)
-		sorts.Stable(lost, func(a, b wire.Unheard) int { return cmp.Compare(a.OSD, b.OSD) })
+		slices.SortStableFunc(lost, func(a, b wire.Unheard) int { return cmp.Compare(a.OSD, b.OSD) })
 		for _, u := range lost {
 			if v.Map.IsUp(u.OSD) {
 				list = append(list, LostHeartbeat{id, u.OSD, u.Reason, u.Class, s.BeaconAt - time.Duration(u.For)*time.Millisecond})

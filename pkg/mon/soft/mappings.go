@@ -72,7 +72,8 @@ func (p *Mappings) Advance(m *osdmap.Map) {
 // IsCurrentInterval reports whether a PG's current interval started in epoch e, as far as the leader can tell.
 func (p *Mappings) IsCurrentInterval(pg osdmap.PGID, e osdmap.Epoch) bool {
 	start, ok := p.intervalStart[pg]
-	return ok && (e == start || (start == p.firstEpoch && e <= start))
+	mayBeEarlier := start == p.firstEpoch // the leader has seen no older map
+	return ok && (e == start || (mayBeEarlier && e <= start))
 }
 
 // IntervalStart returns the epoch in which a PG's current interval started. If the interval predates the first map that

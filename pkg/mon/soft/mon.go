@@ -44,7 +44,8 @@ func (v *View) MonResponds(name string) bool {
 // MonHeard is like MonResponds, but assumes nothing after an election. Guards use it.
 func (v *View) MonHeard(name string) bool {
 	s := v.Mons[name]
-	return name == v.Self.Name || (s != nil && !v.Now.After(s.LastContact+ContactLifetime))
+	heardRecently := s != nil && !v.Now.After(s.LastContact+ContactLifetime)
+	return name == v.Self.Name || heardRecently
 }
 
 // MonHeartbeats returns the ping results between monitors, both the leader's own and those that followers reported.

@@ -126,7 +126,8 @@ func (v *View) MayBePaused(id osdmap.OSDID) bool {
 		return false
 	}
 	s := v.OSD(id)
-	return s.Reason == wire.Silent || (s.WhyDown == "" && v.Down[id].Since < v.Since)
+	reasonUnknown := s.WhyDown == "" && v.Down[id].Since < v.Since
+	return s.Reason == wire.Silent || reasonUnknown
 }
 
 // LastContact returns the latest of three times: when the OSD's last beacon arrived, when the OSD came up, and when

@@ -91,7 +91,9 @@ func (v *View) PGState(pg osdmap.PGID) string {
 			return "peering" // the new primary has not reported yet
 		}
 		return "stale+" + p.State
-	case p.Primary != mapping.ActingPrimary || (p.Interval < v.Mappings.IntervalStart(pg) && v.Mappings.IntervalStart(pg) > v.Mappings.firstEpoch):
+	case p.Primary != mapping.ActingPrimary:
+		return "peering"
+	case p.Interval < v.Mappings.IntervalStart(pg) && v.Mappings.IntervalStart(pg) > v.Mappings.firstEpoch:
 		return "peering"
 	}
 	return p.State

@@ -25,7 +25,9 @@ func (v *View) WhySilentStayUp(silent []osdmap.OSDID) string {
 	all, up := uint64(0), uint64(0)
 	for id, o := range v.Map.OSDs() {
 		all++
-		if s := v.OSDs[id]; o.Up || (s != nil && s.BootWaitReason(v.Now.Mono) != "") {
+		s := v.OSDs[id]
+		waitsToBoot := !o.Up && s != nil && s.BootWaitReason(v.Now.Mono) != ""
+		if o.Up || waitsToBoot {
 			up++
 		}
 	}

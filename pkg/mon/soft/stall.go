@@ -81,8 +81,9 @@ func MakeSpaceOn(id osdmap.OSDID) string {
 // isStranded reports whether a PG's missing or misplaced replicas have no source or target OSD for recovery. Such
 // replicas cannot be included in an ETA.
 func isStranded(state string) bool {
-	return hasAny(state, "down", "incomplete", "stale") || (hasAny(state, "undersized", "remapped") &&
-		!hasAny(state, "recovering", "recovery_wait", "backfilling", "backfill_wait", "peering", "activating"))
+	progresses := hasAny(state, "recovering", "recovery_wait", "backfilling", "backfill_wait", "peering", "activating")
+	hasNoTarget := hasAny(state, "undersized", "remapped") && !progresses
+	return hasAny(state, "down", "incomplete", "stale") || hasNoTarget
 }
 
 // noteStalls clears the ETA of a data movement that cannot finish, and records the reason. pgs lists the PGs that the

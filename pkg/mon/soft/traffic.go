@@ -3,9 +3,9 @@ package soft
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"time"
 
-	"zeph/internal/sorts"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -141,7 +141,7 @@ func (v *View) Moving() []status.Moving {
 		v.noteLimit(mv, pgs[cause])
 		list = append(list, *mv)
 	}
-	sorts.Stable(list, func(a, b status.Moving) int {
+	slices.SortStableFunc(list, func(a, b status.Moving) int {
 		return cmp.Or(cmp.Compare(b.LeftBytes, a.LeftBytes), cmp.Compare(a.Cause, b.Cause))
 	})
 	return list

@@ -21,8 +21,9 @@ func (s *State) NoteWitness(id osdmap.OSDID, epoch osdmap.Epoch, now time.Durati
 // have shown that they did not, and the rest.
 func (v *View) Witnesses() (heard, silent []osdmap.OSDID) {
 	for id, o := range v.Map.OSDs() {
+		leftBefore := !o.Up && o.Weight == 0 && o.DownAt <= v.Unconfirmed
 		switch {
-		case o.GID == 0 || v.IsGivenUp(id) || (!o.Up && o.Weight == 0 && o.DownAt <= v.Unconfirmed):
+		case o.GID == 0 || v.IsGivenUp(id) || leftBefore:
 		case v.OSD(id).witness:
 			heard = append(heard, id)
 		default:
@@ -45,5 +46,6 @@ func (v *View) MayConfirm() bool {
 		return false
 	}
 	heard, silent := v.Witnesses()
-	return len(silent) == 0 || (len(heard) > len(silent) && v.Now.After(v.witnessAt+witnessPatience))
+	majoritySuffices := len(heard) > len(silent) && v.Now.After(v.witnessAt+witnessPatience)
+	return len(silent) == 0 || majoritySuffices
 }

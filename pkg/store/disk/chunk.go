@@ -40,7 +40,8 @@ func checks(seed uint64, n uint32, i int, data, sums []byte) bool {
 		return true // the block has no data
 	}
 	to := min(from+store.BlockSize, length)
-	if to > len(data) || (i == (length-1)/store.BlockSize && len(data) != length) {
+	isLast := i == (length-1)/store.BlockSize
+	if to > len(data) || (isLast && len(data) != length) {
 		return false
 	}
 	want := binary.LittleEndian.Uint64(sums[4+8*i:])

@@ -115,7 +115,9 @@ func (b *batch) writeBlock(o *object, off uint64, data []byte, n uint64) error {
 	}
 	i := int(block % groupBlocks)
 	content, damaged := []byte(nil), false
-	if at > 0 || (off+n < o.record.info.Size && n < store.BlockSize) {
+	keepsHead := at > 0
+	keepsTail := off+n < o.record.info.Size && n < store.BlockSize
+	if keepsHead || keepsTail {
 		if content, damaged, err = b.content(o, g, i, block); err != nil {
 			return err
 		}

@@ -84,7 +84,8 @@ func (s *space) excess(demand uint64) uint64 {
 func (s *space) holdsBack(demand uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.waiting > s.step+demand || (s.waiting > s.step/2 && s.backed() > s.ceiling(0))
+	exceedsDemand := s.waiting > s.step+demand
+	return exceedsDemand || (s.waiting > s.step/2 && s.backed() > s.ceiling(0))
 }
 
 // shed returns up to n adjacent free blocks to the file system, taking the highest ones below end. It returns the

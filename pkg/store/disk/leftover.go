@@ -40,7 +40,8 @@ func removeUnused(dir string) error {
 		return err
 	}
 	used, err := holdsData(name)
-	if used || (err != nil && info.Size() > mostUnused) {
+	mayBeUsed := err != nil && info.Size() > mostUnused
+	if used || mayBeUsed {
 		return errors.Join(ErrLostSuper, err)
 	}
 	return os.RemoveAll(name)

@@ -56,7 +56,8 @@ func (p location) is(other location) bool {
 	case p.inode != other.inode:
 		return false
 	case p.boot != "" && p.boot == other.boot:
-		return p.device == other.device || (p.volume != "" && p.volume == other.volume)
+		sameVolume := p.volume != "" && p.volume == other.volume
+		return p.device == other.device || sameVolume
 	}
 	return !differ(p.machine, other.machine) && !differ(p.hardware, other.hardware)
 }

@@ -31,7 +31,8 @@ func (m *migration) start() {
 func (m *migration) run() {
 	for from, refused := []byte(nil), false; ; {
 		k, next, err := m.nextChunked(from)
-		if err != nil || (next == nil && !refused) {
+		finished := next == nil && !refused
+		if err != nil || finished {
 			m.migrating.Store(err != nil)
 			m.wakeCommitter() // so that the committer reclaims the space of the last objects migrated
 			return

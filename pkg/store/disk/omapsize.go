@@ -85,7 +85,8 @@ func (o *object) entryBytes(n uint64, stored int) int64 {
 
 // changeOmap records a change to the size of an object's omap.
 func (b *batch) changeOmap(o *object, c omapChange) {
-	if info := &o.record.info; c.cleared {
+	info := &o.record.info
+	if c.cleared {
 		info.OmapBytes = 0
 	} else if info.Shard != 0 {
 		info.OmapBytes = uint64(max(0, int64(info.OmapBytes)+c.bytes))

@@ -26,7 +26,8 @@ func (t *pgTable) update(pgs map[osdmap.PGID]*pgState) {
 	for id, p := range pgs {
 		if p.gone {
 			delete(t.all, id)
-		} else if old := t.all[id]; p.dirty {
+		} else if p.dirty {
+			old := t.all[id]
 			if old == nil {
 				old = new(pgRecord)
 			}

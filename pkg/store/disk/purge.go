@@ -65,7 +65,10 @@ func firstKeys(c *cursor, from []byte, limit int) (keys [][]byte, size int, more
 // isPurgeDue reports whether a batch should purge rows even if it has no transactions. Purging pauses during a
 // checkpoint, so that it never causes writers to stall. It also pauses if it would use up the remaining disk space.
 func (c *committer) isPurgeDue() bool {
-	return !c.views.tombstones.isEmpty() && !c.capacity.diskLow.Load() && (c.checkpoints.running == nil || (c.isClosing() && !c.index.full.Load()))
+	if c.views.tombstones.isEmpty() || c.capacity.diskLow.Load() {
+		return false
+	}
+	return c.checkpoints.running == nil || (c.isClosing() && !c.index.full.Load())
 }
 
 // purgeBeforeClose briefly purges deleted rows, so that a clean shutdown rarely leaves tombstones behind. Release 0.2

@@ -22,7 +22,8 @@ const (
 // only while the store is over quota. That is sufficient because a strict store (see Config.Strict) must be reopened
 // after a write hits the quota, and reopening probes again.
 func (c *capacity) isOverQuota(free uint64) bool {
-	if c.cfg.Strict && (c.probedAt.IsZero() || (c.overQuota && time.Since(c.probedAt) >= probeEvery)) {
+	probeDue := c.probedAt.IsZero() || (c.overQuota && time.Since(c.probedAt) >= probeEvery)
+	if c.cfg.Strict && probeDue {
 		c.probedAt = time.Now()
 		c.overQuota = errors.Is(probe(filepath.Join(c.dir, probeName), min(probeBytes, int64(free/2))), syscall.EDQUOT)
 	}

@@ -33,7 +33,8 @@ func (x *indexDB) isRebuildDue(diskFree uint64) bool {
 	}
 	hasRoom := diskFree > 2*(used+reserve)+x.blocks.kept()*store.BlockSize
 	isOverSize := x.cfg.Size > 0 && x.disk+x.blocks.backedBlocks()*store.BlockSize > x.cfg.Size
-	return hasRoom && (free > reserve+2*used || (isOverSize && free > reserve))
+	isWorthwhile := free > reserve+2*used || (isOverSize && free > reserve)
+	return hasRoom && isWorthwhile
 }
 
 // rebuild replaces the index with a copy that has no free pages. It runs as the last step of a checkpoint, so

@@ -217,7 +217,8 @@ func (s *space) grow(least, more, keep uint64) (err error) {
 		free := s.disk()
 		more = min(more, free-min(free, keep))
 	}
-	switch size := s.size + more; {
+	size := s.size + more
+	switch {
 	case more < least:
 		err = syscall.ENOSPC
 	case s.inHoles > 0:

@@ -19,7 +19,9 @@ func (w *wal) countStops() (stops uint64, unclean bool) {
 	covered, _ := w.views.shown.number(checkpointKey) // cannot fail: wal.open has already read this key
 	// Release 0.2 does not update the state file. If it shut down uncleanly, the journal has batches that are newer
 	// than both the last checkpoint and the last batch recorded in the state file.
-	unclean = w.journal.Last() > max(covered, st.Durable) || (w.journal.Torn() && !(st.Torn && w.journal.Last() == st.Durable))
+	hasNewerBatches := w.journal.Last() > max(covered, st.Durable)
+	newlyTorn := w.journal.Torn() && !(st.Torn && w.journal.Last() == st.Durable)
+	unclean = hasNewerBatches || newlyTorn
 	if st.saved {
 		unclean = unclean || !st.Closed || backup > st.UncleanStops
 	} else {

@@ -187,7 +187,8 @@ func (j *Journal) firstOf(s *segment) (uint64, error) {
 		return 0, nil
 	}
 	isActive := i == len(known)-1
-	off, _, err := s.find(0, j.cfg.ID, func(n uint64) bool { return n == j.last+1 || (isActive && n == j.last) })
+	isWanted := func(n uint64) bool { return n == j.last+1 || (isActive && n == j.last) }
+	off, _, err := s.find(0, j.cfg.ID, isWanted)
 	if off < 0 {
 		return 0, err
 	}

@@ -123,7 +123,8 @@ func (s *segment) startsBatch(off int64, number, id, before uint64) (bool, error
 	}
 	field := func(at int) uint64 { return binary.LittleEndian.Uint64(b[at:]) }
 	isOurs := binary.LittleEndian.Uint32(b[:]) == magic || field(16) == id
-	return isOurs && (field(8) == number || (before != 0 && field(24) == before)), nil
+	follows := before != 0 && field(24) == before
+	return isOurs && (field(8) == number || follows), nil
 }
 
 // find returns the offset of the first complete batch at or after from whose number satisfies want, or -1. It examines

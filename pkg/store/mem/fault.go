@@ -45,7 +45,9 @@ func (s *Store) Damage(k store.Key, off, n uint64) bool {
 	done := false
 	for b := off / store.BlockSize; b <= last; b++ {
 		for _, other := range s.sharers(k) {
-			if id := o.block(b); (id == 0 && (other != o || o.info.Shard != 0)) || other.block(b) != id {
+			id := o.block(b)
+			skipsHole := id == 0 && (other != o || o.info.Shard != 0)
+			if skipsHole || other.block(b) != id {
 				continue
 			}
 			if at, found := slices.BinarySearch(other.damagedBlocks, b); !found {

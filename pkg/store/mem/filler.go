@@ -122,7 +122,8 @@ func (f *Filler) write(o *object, op *store.Op) bool {
 	addOld(op.Off, 0)
 	for data := op.Data; len(data) > 0; {
 		n := f.leadingRun(data)
-		if end := lengthOf(runs) + uint64(n); op.Kind == store.OpXor {
+		end := lengthOf(runs) + uint64(n)
+		if op.Kind == store.OpXor {
 			addOld(end, data[0])
 		} else {
 			add(end, data[0])

@@ -146,7 +146,8 @@ func testAttrLimit(f *fixture) {
 	var rows []store.Row
 	var attrs []store.Attr
 	for i := range store.MaxAttrs / 2 {
-		if name := string([]byte{byte(i >> 8), byte(i)}); i > 0 {
+		if i > 0 {
+			name := string([]byte{byte(i >> 8), byte(i)})
 			rows, attrs = append(rows, store.Row{Key: name}), append(attrs, store.Attr{Name: name})
 		}
 	}

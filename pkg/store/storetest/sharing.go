@@ -102,7 +102,8 @@ func (w *walk) sharingTxn() *store.Txn {
 		}
 	}
 	for range 1 + w.below(4) {
-		switch off, n := w.extent(); w.below(12) {
+		off, n := w.extent()
+		switch w.below(12) {
 		case 0, 1:
 			t.Clone(member(i+1+w.below(2)), k)
 		case 2:

@@ -101,6 +101,7 @@ func (b *Bucket) grants(acl ACL, account string, p Permission) bool {
 		case g.Group == "":
 			return account != "" && g.Account == account
 		}
-		return !b.Block.IgnorePublicAcls && (g.Group == AllUsers || (g.Group == AuthenticatedUsers && account != ""))
+		inGroup := g.Group == AllUsers || (g.Group == AuthenticatedUsers && account != "")
+		return inGroup && !b.Block.IgnorePublicAcls
 	})
 }

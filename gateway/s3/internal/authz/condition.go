@@ -113,7 +113,9 @@ func (p *parser) conditions(element json.RawMessage) ([]condition, error) {
 			return nil, err
 		}
 		for _, key := range keys {
-			if c.key, ok = parseKey(key.name); !ok || (p.legacy && !slices.Contains(legacyKeys, c.key.Name)) {
+			c.key, ok = parseKey(key.name)
+			tooNew := p.legacy && !slices.Contains(legacyKeys, c.key.Name)
+			if !ok || tooNew {
 				return nil, awsError("Policy has an invalid condition key")
 			}
 			if c.operands, err = p.operands(&c, key.value); err != nil {
@@ -131,7 +133,8 @@ func parseOperator(name string) (c condition, ok bool) {
 	}
 	c.name, c.ifExists = strings.CutSuffix(name, "IfExists")
 	c.operator, ok = operators[c.name]
-	return c, ok && (c.name != "Null" || (!c.ifExists && c.qualifier == ""))
+	hasModifier := c.ifExists || c.qualifier != ""
+	return c, ok && (c.name != "Null" || !hasModifier)
 }
 
 func (p *parser) operands(c *condition, element json.RawMessage) ([]template, error) {
@@ -189,7 +192,8 @@ func (c *condition) limitsCallers() bool {
 	}
 	return !slices.ContainsFunc(c.operands, func(t template) bool {
 		text := t[0].text.String()
-		if network := parseNetwork(text); c.key.Name == "aws:sourceip" {
+		if c.key.Name == "aws:sourceip" {
+			network := parseNetwork(text)
 			return network.Bits() < widestIPv4 || (network.Addr().Is6() && network.Bits() < widestIPv6)
 		}
 		return !slices.Contains(callerKeys, c.key.Name) || len(t) > 1 || strings.ContainsAny(text, "*?") ||

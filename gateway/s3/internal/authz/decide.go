@@ -153,7 +153,8 @@ func (b *Bucket) allows(r *Request, owner bool) bool {
 
 // IsPublic reports whether the bucket's policy or ACL is public.
 func (b *Bucket) IsPublic() bool {
-	return b.Policy.IsPublic() || (b.ACL.IsPublic() && !b.Block.IgnorePublicAcls)
+	publicByACL := b.ACL.IsPublic() && !b.Block.IgnorePublicAcls
+	return b.Policy.IsPublic() || publicByACL
 }
 
 // ObjectACL returns the ACL in effect for an object. stored is the object's own ACL, or nil.
@@ -171,8 +172,8 @@ func (b *Bucket) ObjectACL(stored *ACL) ACL {
 // object in someone else's bucket only if its write access comes from a policy or an ACL. A caller whose caps cover the
 // object acts on behalf of the bucket's owner, like a user in the owner's AWS account.
 func (b *Bucket) NewOwner(account string, caps Caps, canned string) string {
-	if account == "" || caps == CapsPermit || b.LegacyACL || b.Ownership == BucketOwnerEnforced ||
-		(b.Ownership == BucketOwnerPreferred && canned == "bucket-owner-full-control") {
+	handedOver := b.Ownership == BucketOwnerPreferred && canned == "bucket-owner-full-control"
+	if account == "" || caps == CapsPermit || b.LegacyACL || b.Ownership == BucketOwnerEnforced || handedOver {
 		return b.ACL.Owner
 	}
 	return account

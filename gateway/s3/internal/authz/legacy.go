@@ -51,7 +51,10 @@ const bypassAction = "s3:BypassGovernanceRetention"
 // ownerAllowed reports whether owning the bucket is enough for an action. In release 0.2, only a policy could allow
 // bypassing a lock, and a bucket with a policy gave its owner only what the policy allowed.
 func (b *Bucket) ownerAllowed(action string) bool {
-	return !b.LegacyACL || (action != bypassAction && !b.Policy.IsLegacy())
+	if !b.LegacyACL {
+		return true
+	}
+	return action != bypassAction && !b.Policy.IsLegacy()
 }
 
 // legacyAnonymous lists the actions that a legacy ACL can allow to anonymous callers.
@@ -63,8 +66,9 @@ var legacyAnonymous = []string{
 // legacyACLAllows applies a bucket's ACL as release 0.2 did: READ allows every read and WRITE every write, of both the
 // bucket and its objects, but a policy overrides the ACL for signed requests.
 func (b *Bucket) legacyACLAllows(r *Request) bool {
-	if (r.Account == "" && !slices.Contains(legacyAnonymous, r.Action)) || (r.Account != "" && b.Policy != nil) ||
-		r.Action == bypassAction {
+	needsAccount := r.Account == "" && !slices.Contains(legacyAnonymous, r.Action)
+	policyOverrides := r.Account != "" && b.Policy != nil
+	if needsAccount || policyOverrides || r.Action == bypassAction {
 		return false
 	}
 	reads := strings.HasPrefix(r.Action, "s3:Get") || strings.HasPrefix(r.Action, "s3:List")

@@ -93,7 +93,8 @@ func (p *parser) statement(doc json.RawMessage) (*statement, error) {
 		s.resources.parse(p, all, "Resource", p.resources))
 	// Release 0.2 treated a null Condition as absent.
 	element := only(all, "Condition")
-	if element != nil || (!p.legacy && slices.ContainsFunc(all, func(m member) bool { return m.is("Condition") })) {
+	mentioned := slices.ContainsFunc(all, func(m member) bool { return m.is("Condition") })
+	if element != nil || (mentioned && !p.legacy) {
 		var bad error
 		s.conditions, bad = p.conditions(element)
 		err = cmp.Or(err, bad)
@@ -144,7 +145,11 @@ func (p *parser) principals(element json.RawMessage) ([]principal, error) {
 	var all []principal
 	for _, list := range lists {
 		names := scalars(list.value)
-		if names == nil || slices.Contains(names, "") || (slices.Contains(names, "*") && len(slices.Compact(names)) > 1) {
+		if names == nil || slices.Contains(names, "") {
+			return nil, ErrPrincipal
+		}
+		mixesWildcard := slices.Contains(names, "*") && len(slices.Compact(names)) > 1
+		if mixesWildcard {
 			return nil, ErrPrincipal
 		}
 		for _, name := range scalars(list.value) {
@@ -166,7 +171,8 @@ func (p *parser) actions(element json.RawMessage) ([]actionSet, error) {
 	for _, text := range scalars(element) {
 		wildcard := strings.ContainsAny(text, "*?")
 		a := actionSet{matchActions(text, objectActions), matchActions(text, bucketActions), wildcard}
-		if len(a.object)+len(a.bucket) == 0 || (text != "*" && !strings.HasPrefix(strings.ToLower(text), "s3:")) {
+		otherService := text != "*" && !strings.HasPrefix(strings.ToLower(text), "s3:")
+		if len(a.object)+len(a.bucket) == 0 || otherService {
 			return nil, errAction
 		}
 		all = append(all, a)
@@ -183,7 +189,8 @@ func (p *parser) resources(element json.RawMessage) (all []resource, flaw error)
 	for _, text := range scalars(element) {
 		text, ok := strings.CutPrefix(text, arnPrefix)
 		name, _, slash := strings.Cut(text, "/")
-		if !ok || (!p.legacy && !globOf(name).matches(p.bucket) && !strings.HasPrefix(name, p.bucket+"*")) {
+		otherBucket := ok && !p.legacy && !globOf(name).matches(p.bucket) && !strings.HasPrefix(name, p.bucket+"*")
+		if !ok || otherBucket {
 			return nil, errResource
 		}
 		t, err := p.template(text)

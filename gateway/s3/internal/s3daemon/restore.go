@@ -138,7 +138,10 @@ func (r *restore) keysToRemove(ctx context.Context, keys api.Keys) ([]api.Key, e
 
 func (r *restore) writeText(w io.Writer) {
 	const shown = 20
-	missing := map[bool]string{false: "missing", true: "dropped"}[r.opt.DropMissing]
+	missing := "missing"
+	if r.opt.DropMissing {
+		missing = "dropped"
+	}
 	for _, m := range r.SomeMissing[:min(len(r.SomeMissing), shown)] {
 		fmt.Fprintf(w, "%s\t%s\t%q\t%s\n", missing, m.Bucket, m.Key, m.Version+m.Upload)
 	}
@@ -150,7 +153,8 @@ func (r *restore) writeText(w io.Writer) {
 	if len(r.RemovedKeys) > 0 {
 		fmt.Fprintf(w, "removed the access keys %s\n", strings.Join(r.RemovedKeys, ", "))
 	}
-	if size := units.SizeText(r.UnreferencedBytes); r.Unreferenced > 0 && r.opt.DropUnreferenced {
+	size := units.SizeText(r.UnreferencedBytes)
+	if r.Unreferenced > 0 && r.opt.DropUnreferenced {
 		fmt.Fprintf(w, "removed %s of unreferenced data\n", size)
 	} else if r.Unreferenced > 0 {
 		fmt.Fprintf(w, "no bucket references %s of data; to remove it, repeat with --drop-unreferenced\n", size)

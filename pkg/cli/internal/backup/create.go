@@ -191,7 +191,9 @@ func (d *Directory) takeSnapshots(ctx context.Context, m *Manifest) ([]*source, 
 		}
 		if s.buckets = err == nil; s.buckets {
 			first = append(first, s)
-		} else if rest = append(rest, s); !errors.Is(err, client.ErrNotFound) {
+		} else if errors.Is(err, client.ErrNotFound) {
+			rest = append(rest, s)
+		} else {
 			return nil, fmt.Errorf("pool %s: %w", p.Name, err)
 		}
 	}

@@ -47,7 +47,8 @@ func (c *Cluster) runGateway(ctx context.Context, reply any, args ...string) err
 	// A gateway's settings must not select another pool or client here.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		isKey := strings.HasPrefix(v, "ZEPH_S3_MASTER_KEY") && c.Gateway.MasterKeyFile == ""
-		return (strings.HasPrefix(v, "ZEPH_S3_") && !isKey) || strings.HasPrefix(v, "NOTIFY_SOCKET=")
+		isSetting := strings.HasPrefix(v, "ZEPH_S3_") && !isKey
+		return isSetting || strings.HasPrefix(v, "NOTIFY_SOCKET=")
 	})
 	if c.Gateway.MasterKeyFile != "" {
 		cmd.Env = append(cmd.Env, "ZEPH_S3_MASTER_KEY_FILE="+c.Gateway.MasterKeyFile)

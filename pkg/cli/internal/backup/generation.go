@@ -162,7 +162,8 @@ func (g *Generation) save() error { return durable.WriteFile(g.file(manifestFile
 
 // Partial reports whether the generation is still being written, or is being removed.
 func (g *Generation) Partial() bool {
-	return strings.HasSuffix(g.Path, partialSuffix) || (g.Manifest != nil && g.Finished.IsZero())
+	unfinished := g.Manifest != nil && g.Finished.IsZero()
+	return strings.HasSuffix(g.Path, partialSuffix) || unfinished
 }
 
 func open(path string) *Generation {
@@ -186,7 +187,10 @@ func List(dir string) ([]*Generation, error) {
 	if err != nil {
 		return nil, err
 	}
-	if g := open(dir); !errors.Is(g.Err, fs.ErrNotExist) || (generationName.MatchString(filepath.Base(dir)) && find(entries, isArchive) != nil) {
+	g := open(dir)
+	hasManifest := !errors.Is(g.Err, fs.ErrNotExist)
+	looksLikeOne := generationName.MatchString(filepath.Base(dir)) && find(entries, isArchive) != nil
+	if hasManifest || looksLikeOne {
 		return []*Generation{g}, nil
 	}
 	var good, bad []*Generation

@@ -254,8 +254,9 @@ func (r *restore) planCredentials(ctx context.Context, l *layout) (err error) {
 		return err
 	}
 	r.Credentials = false
-	hasAll := !slices.ContainsFunc(r.users, func(e status.AuthEntity) bool { return !isInitial(e.Entity) && !hasUser(now, e) }) &&
-		!slices.ContainsFunc(r.targets, func(t *target) bool { return t.state == absent || (t.state == empty && t.Objects > 0) })
+	isMissing := func(e status.AuthEntity) bool { return !isInitial(e.Entity) && !hasUser(now, e) }
+	needsRestore := func(t *target) bool { return t.state == absent || (t.state == empty && t.Objects > 0) }
+	hasAll := !slices.ContainsFunc(r.users, isMissing) && !slices.ContainsFunc(r.targets, needsRestore)
 	for _, s := range r.services {
 		hasAll = hasAll && r.runGateway(ctx, nil, "load-access-keys", r.g.file(s.stem()), "--pool="+s.to, "--check") == nil
 	}

@@ -172,7 +172,8 @@ func (r *restore) loadBuckets(ctx context.Context) error {
 		if err == nil && len(r.losses) == 0 {
 			err = r.recordRestored(ctx, s)
 		}
-		if (err != nil && len(r.losses) == 0) || ctx.Err() != nil { // the generation is intact, so another attempt can succeed
+		retryable := err != nil && len(r.losses) == 0 // the generation is intact, so another attempt can succeed
+		if retryable || ctx.Err() != nil {
 			return fmt.Errorf("pool %s: %w", s.to, cmp.Or(err, ctx.Err()))
 		} else if err != nil {
 			r.losses = append(r.losses, fmt.Errorf("pool %s: %w", s.to, err))

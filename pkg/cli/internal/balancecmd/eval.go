@@ -92,7 +92,8 @@ func (r *evalResult) WriteText(w *bufio.Writer) {
 	if !r.BytesKnown {
 		w.WriteString("the sizes of PGs are unknown, so PGs are counted (see --pg-dump, --bytes)\n")
 	}
-	switch moves := render.Plural(r.Moves, "move"); {
+	moves := render.Plural(r.Moves, "move")
+	switch {
 	case r.Moves > 0 && r.BytesKnown:
 		fmt.Fprintf(w, "balancing takes %s with %s; to see them: zeph balancer optimize\n", moves, render.Size(r.Bytes))
 	case r.Moves > 0:

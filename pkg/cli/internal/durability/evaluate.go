@@ -226,7 +226,8 @@ func (e *evaluation) blocked() {
 		years float64
 	}{{true, early}, {false, 1 - early}} {
 		share := exactly(1)
-		if period.years > 0 && !slices.ContainsFunc(e.groups, func(g group) bool { return len(g.osds) < keep || (period.asIs && g.intact < keep) }) {
+		isShort := func(g group) bool { return len(g.osds) < keep || (period.asIs && g.intact < keep) }
+		if period.years > 0 && !slices.ContainsFunc(e.groups, isShort) {
 			q := question{span: anyMoment, kinds: allKinds(), asIs: period.asIs}
 			share, _ = e.ask(q, keep, e.HostsIn(e.risks.PowerLoss))
 		}

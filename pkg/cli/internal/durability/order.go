@@ -207,7 +207,9 @@ func (h *history) schedule(g *group, shards int, p *pattern, units []int32, hori
 // shardsOn returns how many of the OSDs one of a pattern's units takes down.
 func (h *history) shardsOn(u int32, osds []int32, p *pattern) (n int) {
 	for _, osd := range osds {
-		if (u == h.power && slices.Contains(p.hit, h.OSDs[osd].Host)) || (u != h.power && h.unitOf[h.units[u].kind][osd] == u) {
+		losesPower := u == h.power && slices.Contains(p.hit, h.OSDs[osd].Host)
+		inUnit := u != h.power && h.unitOf[h.units[u].kind][osd] == u
+		if losesPower || inUnit {
 			n++
 		}
 	}

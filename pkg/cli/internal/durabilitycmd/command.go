@@ -157,7 +157,8 @@ func (r *run) evaluatePoint(cmd *cobra.Command, actual *source, point []string) 
 			return err
 		}
 	}
-	if rows := r.result.Pools[before:]; r.change != "" && actual != nil { // put each pool's before and after next to each other
+	if r.change != "" && actual != nil { // put each pool's before and after next to each other
+		rows := r.result.Pools[before:]
 		original := slices.Clone(rows)
 		first := func(p *poolResult) int {
 			return slices.IndexFunc(original, func(q *poolResult) bool { return q.Name == p.Name })

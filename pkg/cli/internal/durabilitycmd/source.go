@@ -136,7 +136,8 @@ func parsePool(name string) (osdmap.Pool, error) {
 	if isErasure {
 		p.Type, p.K, p.Profile, p.Size, p.MinSize = osdmap.Erasure, uint32(k), "generated", uint32(k+m), uint32(min(k+1, k+m-1))
 	}
-	if err != nil || k < 1 || p.Size > osdmap.MaxShards || (isErasure && (errParity != nil || k < osdmap.MinDataShards || m < 1)) {
+	badCode := isErasure && (errParity != nil || k < osdmap.MinDataShards || m < 1)
+	if err != nil || k < 1 || p.Size > osdmap.MaxShards || badCode {
 		return p, fmt.Errorf("expected a number of replicas such as 3, or K+M such as 4+2 with K ≥ 2 and M ≥ 1; at most %d shards", osdmap.MaxShards)
 	}
 	return p, nil
@@ -295,7 +296,8 @@ func (s *source) finish() (err error) {
 	s.assumed = make(map[osdmap.PoolID]float64)
 	var unknown []string
 	for pool := range s.m.Pools() {
-		if (s.sizes.Of != nil && !slices.Contains(s.sizes.Unknown, pool.Name) && !s.Changed("fill")) || s.skipped[pool.ID] != nil {
+		usesKnownSize := s.sizes.Of != nil && !slices.Contains(s.sizes.Unknown, pool.Name) && !s.Changed("fill")
+		if usesKnownSize || s.skipped[pool.ID] != nil {
 			continue
 		}
 		s.assumed[pool.ID], unknown = 0, append(unknown, render.OneLine(pool.Name))

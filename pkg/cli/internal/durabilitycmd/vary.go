@@ -48,11 +48,12 @@ func (f *flags) parseVary() (points [][]string, err error) {
 // checkKey returns an error unless a key can be varied.
 func (f *flags) checkKey(key string) error {
 	flag := f.Lookup(key)
+	isListed := slices.Contains(poolFlags, key) || key == "pool" || key == "algo" || key == "seed"
 	switch {
 	case slices.Contains(levels, key) && !f.topology.IsSet():
 		return errors.New("needs --topology; to modify a real cluster, use --change")
 	case slices.Contains(levels, key):
-	case flag == nil || (flag.Value.Type() != valueType && !slices.Contains(poolFlags, key) && key != "pool" && key != "algo" && key != "seed"):
+	case flag == nil || (flag.Value.Type() != valueType && !isListed):
 		return errors.New("expected racks, hosts, osds, or a flag that describes the pool, the hardware or the failures, such as pool, pg-num or disk-size")
 	case flag.Changed:
 		return fmt.Errorf("--%s is given too: use only one", key)

@@ -102,7 +102,8 @@ func (p *Plan) addPoint(doc *node, point int) error {
 
 // Jobs returns how many runs can be executed at once: one per core as far as they fit into memory, but only one lab.
 func (p *Plan) Jobs() int {
-	switch cores := runtime.GOMAXPROCS(0); {
+	cores := runtime.GOMAXPROCS(0)
+	switch {
 	case p.Target == scenario.Lab:
 		return 1
 	case p.memory == 0 || p.need == 0:

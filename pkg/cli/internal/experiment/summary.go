@@ -80,7 +80,8 @@ func (d *Dir) summarize() (*Summary, error) {
 			p.writes.add(m.WriteHistogram, m.Load.Writes)
 			m.ReadHistogram, m.WriteHistogram = nil, nil
 		}
-		switch f := (Failure{s.label(r.point), r.seed, result.Problem, s.replay(r)}); result.Verdict {
+		f := Failure{s.label(r.point), r.seed, result.Problem, s.replay(r)}
+		switch result.Verdict {
 		case verdictOK:
 			p.OK++
 		case verdictUnfinished:

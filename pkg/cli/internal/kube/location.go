@@ -43,7 +43,8 @@ func bucketName(m *crush.Map, kind, name string) string {
 	prefixed := kind + "_" + name
 	_, hasPrefixed := m.ItemNamed(prefixed)
 	id, taken := m.ItemNamed(name)
-	if hasPrefixed || osdName.MatchString(name) || (taken && kindOf(m, id) != kind) {
+	takenByOtherKind := taken && kindOf(m, id) != kind
+	if hasPrefixed || osdName.MatchString(name) || takenByOtherKind {
 		return prefixed
 	}
 	return name

@@ -126,5 +126,6 @@ func isCatchingUp(state string) bool {
 	has := func(word string) bool { return status.HasState(state, word) }
 	// Every recovery and backfill state counts as unfinished work, including those that wait for space.
 	recovers, backfills := strings.Contains(state, "recover"), strings.Contains(state, "backfill")
-	return !has("active") || has("stale") || recovers || (has("degraded") && (backfills || !has("undersized")))
+	regainsReplicas := has("degraded") && (backfills || !has("undersized"))
+	return !has("active") || has("stale") || recovers || regainsReplicas
 }

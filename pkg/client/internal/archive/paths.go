@@ -37,7 +37,9 @@ func (p *paths) of(namespace, name string) string {
 	path, end := root+name, len(root)
 	var dirs []string // each ends in a slash, which tells it from a file
 	for element := range strings.SplitSeq(name, "/") {
-		if end += len(element); !isElement(element) || (end < len(path) && p.probe(path[:end], false)) {
+		end += len(element)
+		isDir := end < len(path)
+		if !isElement(element) || (isDir && p.probe(path[:end], false)) {
 			return "escaped/" + escape(namespace, name)
 		}
 		if end++; end < len(path) {

@@ -37,7 +37,8 @@ func (m *medium) Read(b []byte) (n int, err error) {
 	}
 	n, err = m.Reader.Read(b)
 	if errors.Is(err, syscall.EIO) && m.seeker != nil {
-		if at := m.base + m.offset; n > 0 {
+		at := m.base + m.offset
+		if n > 0 {
 			err = nil
 		} else if end, seekErr := m.seeker.Seek(0, io.SeekEnd); seekErr == nil && at < end {
 			n = int(min(int64(len(b)), sector-at%sector, end-at))

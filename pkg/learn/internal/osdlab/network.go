@@ -42,7 +42,8 @@ type linkFault struct {
 
 // hits counts a packet, and reports whether the fault applies to it.
 func (f *linkFault) hits(p *packet) bool {
-	onLink := (f.who.has(p.from) && f.whom.has(p.to)) || (f.kind == partition && f.who.has(p.to) && f.whom.has(p.from))
+	forward := f.who.has(p.from) && f.whom.has(p.to)
+	onLink := forward || (f.kind == partition && f.who.has(p.to) && f.whom.has(p.from))
 	if !onLink || p.from == p.to || !bytes.Contains(p.body, []byte(f.value)) {
 		return false
 	}
@@ -193,7 +194,8 @@ func (r *run) notePacket(p *packet, lost bool, remark string) {
 // noteInFlight records the packets that OSDs have sent but that have not arrived, which a diagram would not show.
 func (r *run) noteInFlight() {
 	for _, p := range r.inFlight {
-		if l := p.line(); p.from < mostOSDs {
+		if p.from < mostOSDs {
+			l := p.line()
 			r.record(Line{Node: l.From, Text: "has sent to " + l.Node + ": " + l.Text, Remark: "still on its way", weight: l.weight})
 		}
 	}
@@ -215,7 +217,8 @@ func describeMessage(message json.RawMessage) string {
 		if d.Decode(&value) != nil {
 			break
 		}
-		if text := strings.ReplaceAll(string(value), `"`, ""); key == "type" {
+		text := strings.ReplaceAll(string(value), `"`, "")
+		if key == "type" {
 			words[0] = text
 		} else {
 			words = append(words, fmt.Sprintf("%s=%s", key, text))

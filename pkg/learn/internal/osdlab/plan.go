@@ -241,7 +241,10 @@ func (p *planner) play(s stage) {
 		p.enter(s)
 		if blocked && !s.patient {
 			p.ask(c3, history.Read, x, patience)
-		} else if p.ask(c3, history.Read, x, Patience); !blocked {
+		} else {
+			p.ask(c3, history.Read, x, Patience)
+		}
+		if !blocked {
 			p.ask(c3, history.Read, y, Patience)
 		}
 	}
@@ -255,7 +258,11 @@ func (p *planner) play(s stage) {
 			whom &^= setOf(s.obstacle.osd)
 		}
 		// An OSD that must wait needs time to be led astray, and any other must not have time to recover.
-		p.add(step{kind: replay, who: osds, whom: whom, lasts: map[bool]time.Duration{true: 300 * ms, false: 30 * ms}[blocked]})
+		lasts := 30 * ms
+		if blocked {
+			lasts = 300 * ms
+		}
+		p.add(step{kind: replay, who: osds, whom: whom, lasts: lasts})
 	}
 }
 
@@ -267,7 +274,8 @@ func (p *planner) enter(s stage) {
 	if !p.rejoins {
 		s.away = setOf(firstActing...) &^ setOf(s.acting...)
 	}
-	if leaving := s.away &^ p.away & setOf(p.acting...); leaving != 0 && !s.informed && ((!p.rejoins && p.oneIn(2)) || p.oneIn(8)) {
+	leaving := s.away &^ p.away & setOf(p.acting...)
+	if leaving != 0 && !s.informed && ((!p.rejoins && p.oneIn(2)) || p.oneIn(8)) {
 		p.add(step{kind: crash, who: setOf(pick(p.Rand, leaving.ids()...)), gone: true})
 	}
 	if !s.persists {

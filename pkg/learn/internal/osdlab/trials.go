@@ -254,7 +254,11 @@ func (c coup) trial() trial {
 			p.add(step{kind: replay, who: osds, whom: primary, lasts: 20 * ms})
 			p.ask(c3, history.Read, x, 20*ms)
 		}
-		p.ask(c2, map[bool]history.Kind{false: history.Append, true: history.Write}[p.overwrites], y, 0)
+		update := history.Append
+		if p.overwrites {
+			update = history.Write
+		}
+		p.ask(c2, update, y, 0)
 		p.hold(!c.quiet)
 		p.add(step{kind: drop, who: setOf(c2), whom: osds})
 		if p.longWait > 0 || p.oneIn(3) {
@@ -532,7 +536,10 @@ func (r rules) overwriting(g Group) (all []trial) {
 		for _, o := range obstacles {
 			all = append(all, stages(writing(o)).then(0), stages(writing(o)).then(2))
 		}
-		acting, o := map[bool][]int{false: {1, 2}, true: {1, 0, 2}}[r.rejoins], obstacle{kind: starved, osd: 2}
+		acting, o := []int{1, 2}, obstacle{kind: starved, osd: 2}
+		if r.rejoins {
+			acting = []int{1, 0, 2}
+		}
 		all = append(all, stages(writing(obstacle{kind: deaf, osd: 1})).then(1), takeover(acting, o, idle).then(2), takeover(acting, o, resends).then(2))
 	case staleReads:
 		all = []trial{coup{acting: r.successors()[0], apart: true}.trial(), coup{acting: r.successors()[1], pending: true}.trial()}

@@ -78,7 +78,8 @@ func (r *run) wait(s *step) {
 	r.note(essential, "a long wait starts, in which most resends are lost", "")
 	start, isExact := r.work, r.pace == exact || r.trial == r.exactTrial
 	isSpent := func() bool { return r.work-start > quickWork }
-	if n := len(s.who.ids()); isExact {
+	n := len(s.who.ids())
+	if isExact {
 		w.named = s.who
 		isSpent = func() bool { return r.work-start > exactWork }
 	} else if r.pace == thorough && n > 0 {

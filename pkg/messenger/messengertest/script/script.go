@@ -57,7 +57,8 @@ func (s *Script) Run(open Open) (bool, error) {
 		return false, nil
 	}
 	err := s.play(w, log)
-	if endErr := w.End(); err == nil {
+	endErr := w.End()
+	if err == nil {
 		err = endErr
 	}
 	if failure := log.Err(); err == nil && failure != nil {
