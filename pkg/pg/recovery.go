@@ -60,6 +60,7 @@ type transfer struct {
 	need        wire.PGVersion // version that the destination is missing
 	source      storedAs       // what to pull; see isPlain
 	reverts     bool           // the source is pulled in place of the needed version, which stays missing
+	rescue      *rescue        // set if the source is the clone of the needed version
 	stored      bool           // the pulled object is durable
 	replies     replies        // what the OSDs have that do not have the needed version
 	to          *peer          // destination; nil for the primary
@@ -100,8 +101,8 @@ type storedAs struct {
 	version wire.PGVersion
 }
 
-// isPlain reports whether a transfer copies the needed version of the object itself, rather than another version or a
-// clone's head.
+// isPlain reports whether a transfer copies the needed version of the object itself, rather than another version, a
+// clone's head or a head's clone.
 func (tr *transfer) isPlain() bool { return tr.to != nil || tr.source == storedAs{tr.key, tr.need} }
 
 // part identifies a position within an object, which is transferred in parts.

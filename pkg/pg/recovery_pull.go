@@ -58,8 +58,8 @@ func (rec *recovery) pull(tr *transfer) {
 	}, nil)
 }
 
-// sourcesExhausted handles a pull whose current part no reachable OSD has intact. The object is then unfound, unless it
-// is a clone and some replica still has the version that it preserves (25.9).
+// sourcesExhausted handles a pull whose current part no reachable OSD has intact. The object is then unfound, unless
+// some replica has the same content in a clone's head, or in a head's clone (25.9).
 func (rec *recovery) sourcesExhausted(tr *transfer) {
 	if tr.malformed != "" { // that source may well have the object intact, so it is not unfound
 		rec.setAside(tr, tr.malformed)
@@ -67,13 +67,18 @@ func (rec *recovery) sourcesExhausted(tr *transfer) {
 	}
 	rec.endTransfer(tr)
 	k, corrupt := tr.key, len(tr.corruptAt) > 0 || tr.corrupt
+	lost := lostObject{need: tr.need, corrupt: corrupt, replies: tr.replies}
 	switch {
 	case tr.reverts:
+	case tr.rescue != nil:
+		rec.continueRescue(tr)
+	case tr.isPlain() && rec.mayBeCloned(k, &lost):
+		rec.pullClone(tr, tr.need, &rescue{lost: lost})
 	case tr.isPlain() && rec.own.equalsOldHead(k):
 		head := storedAs{k.Head(), wire.PGVersion(k.Clone)}
 		rec.startPull(&transfer{key: k, need: tr.need, source: head, client: tr.client, corrupt: corrupt})
 	default:
-		rec.markUnfound(k, lostObject{need: tr.need, corrupt: corrupt, replies: tr.replies})
+		rec.markUnfound(k, lost)
 	}
 }
 
@@ -142,7 +147,7 @@ func (rec *recovery) acceptPart(tr *transfer, p *wire.PGPush, bulk []byte) {
 func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []byte) {
 	isMark := func(a wire.Pair) bool { return a.Name == attrRestoring }
 	isHalfRestored := tr.source.key != tr.key && slices.ContainsFunc(p.Attrs, isMark) // see 25.9
-	if p.Absent || p.Damaged || isHalfRestored {
+	if p.Absent || p.Damaged || isHalfRestored || tr.rescue.rejects(p) {
 		rec.skipSource(tr, p)
 		return
 	}

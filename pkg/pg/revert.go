@@ -301,6 +301,9 @@ func (v *reverter) finish(r *revert, stored map[store.Key]localSource) {
 	case k.IsClone() && r.mode != deleteOnRequest && loss.until != 0:
 		v.abandon(r, "")
 		return
+	case r.mode == revertIfSafe && loss.until != 0:
+		v.leaveToOperator(r)
+		return
 	// An older release would serve a loss marker as an empty object, and cannot address an object by its hash.
 	case len(older) > 0 && (loss.until != 0 || isAddressedByHash):
 		v.abandon(r, fmt.Sprintf("upgrade %s first", namesOf(older)))
@@ -321,6 +324,14 @@ func (v *reverter) finish(r *revert, stored map[store.Key]localSource) {
 	if v.request != nil {
 		v.request.resolved = append(v.request.resolved, k)
 	}
+	v.abandon(r, "")
+}
+
+// leaveToOperator ends the work on an object whose fallback would make a snapshot lose a version (25.10).
+func (v *reverter) leaveToOperator(r *revert) {
+	lost := v.recovery.unfound[r.key]
+	lost.costsSnapshot = true
+	v.recovery.unfound[r.key] = lost
 	v.abandon(r, "")
 }
 

@@ -46,7 +46,11 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 // decide returns the decision about an unfound object. A clone or a shard has no older version to go back to.
 func (v *reverter) decide(k store.Key, lost *lostObject) fallback.Decision {
 	if v.recovery.backend.mayRevert(k) {
-		return fallback.Decide(v.caseOf(k, lost))
+		d := fallback.Decide(v.caseOf(k, lost))
+		if lost.costsSnapshot && d.Action != fallback.Wait {
+			d.Action, d.Reason = fallback.Ask, "a snapshot contains the unfound version, and would lose it"
+		}
+		return d
 	}
 	e := v.own.lastLogged(k.Head())
 	mayEqualHead := e == nil || e.Version == wire.PGVersion(k.Clone)

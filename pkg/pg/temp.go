@@ -12,6 +12,14 @@ import (
 // omapSize is the number of entries in an omap, and the total length of their keys and values.
 type omapSize struct{ entries, bytes uint64 }
 
+// add counts some more entries.
+func (s *omapSize) add(rows []wire.Pair) {
+	for _, row := range rows {
+		s.entries++
+		s.bytes += uint64(len(row.Name) + len(row.Value))
+	}
+}
+
 // extraSlices returns an upper bound on the omap's slices after the first; see store.Txn.Clone.
 func (s omapSize) extraSlices() uint64 { return s.entries/store.MaxPage + s.bytes/store.MaxPageBytes }
 
@@ -52,9 +60,7 @@ func (c *localReplica) addPart(k store.Key, p *wire.PGPush, bulk []byte) *store.
 	}
 	addPart(t, k.Temp(), p, bulk, c.info.Shard)
 	omap := c.temps[k]
-	for _, row := range p.Rows {
-		omap.entries, omap.bytes = omap.entries+1, omap.bytes+uint64(len(row.Name)+len(row.Value))
-	}
+	omap.add(p.Rows)
 	if !p.Last {
 		return t
 	}

@@ -13,11 +13,12 @@ import (
 
 // lostObject describes an unfound object.
 type lostObject struct {
-	need      wire.PGVersion
-	history   fallback.History // set by markUnfound if the object can be reverted
-	corrupt   bool             // the object has replicas, but too few are intact
-	reverting bool             // the primary is resolving it without an operator, so operations wait instead of failing
-	replies   replies          // what the OSDs that do not have the needed version have instead
+	need          wire.PGVersion
+	history       fallback.History // set by markUnfound if the object can be reverted
+	corrupt       bool             // the object has replicas, but too few are intact
+	reverting     bool             // the primary is resolving it without an operator, so operations wait instead of failing
+	costsSnapshot bool             // adopting its fallback would leave a snapshot without its version
+	replies       replies          // what the OSDs that do not have the needed version have instead
 }
 
 // replies holds the testimony of the OSDs that could not serve a pull.
@@ -195,8 +196,8 @@ func (c *localReplica) wasReplicated(v wire.PGVersion) bool {
 }
 
 // listingAwaitsReplicas is like awaitsSecondReplica, for a listing. So that listings do not wait for all of recovery,
-// it considers only the objects that a member is missing although it may have been acting when they were written. It
-// does not wait for a full member, because freeing space starts with a listing, or for an object that has been set aside.
+// it considers only the objects whose last write may have been interrupted. It does not wait for a full member, because
+// freeing space starts with a listing, or for an object that has been set aside.
 func (rec *recovery) listingAwaitsReplicas() bool {
 	acting := slices.DeleteFunc(rec.group.members(), func(q *peer) bool { return q.target })
 	if !rec.backend.readsNeedTwoReplicas() || slices.ContainsFunc(acting, func(q *peer) bool { return q.missing.len() == 0 }) {
@@ -219,11 +220,10 @@ func (rec *recovery) listingAwaitsReplicas() bool {
 	return waiting > 0
 }
 
-// mayHaveInterrupted reports whether a write may have been sent to an OSD that is missing it, and so may never have been
-// acknowledged. Compaction can drop the interval that would tell (4.6).
+// mayHaveInterrupted reports whether a write that an OSD is missing may never have been acknowledged. Even if it was not
+// sent to that OSD, it may have reached no other one either (H241).
 func (c *localReplica) mayHaveInterrupted(id osdmap.OSDID, v wire.PGVersion) bool {
-	isForgotten := c.intervalAt(v.Epoch) == nil && !c.wasReplicated(v)
-	return isForgotten || c.wasActingAt(id, v.Epoch)
+	return !c.wasReplicated(v) || c.wasActingAt(id, v.Epoch)
 }
 
 // wasActingAt reports whether an OSD is known to have been an acting member in an epoch of a past interval.
