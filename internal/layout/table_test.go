@@ -105,9 +105,10 @@ pkg/chaos/record     io    chaos/targets,history                             -
 pkg/chaos/workload   io    chaos/record                                      -
 pkg/chaos/watch      io    chaos/workload                                    -
 pkg/chaos/faults     io    chaos/watch,internal/preview,internal/erasure,internal/guard/guarded  -
+pkg/chaos/internal/live io chaos/record,internal/preview,internal/guard/guarded,internal/headroom,internal/loadgen  -
 pkg/chaos/verdict    io    chaos/workload                                    -
 internal/tracefile   io    -                                                 -
-pkg/chaos            io    chaos/faults,chaos/verdict,internal/tracefile,internal/workload,internal/measure,internal/loadgen  -
+pkg/chaos            io    chaos/faults,chaos/verdict,chaos/internal/live,internal/tracefile,internal/workload,internal/measure,internal/loadgen  -
 internal/lessons     io    internal/sequence                                 -
 pkg/page             io    view                                              -
 pkg/play             io    page,sim,trace,internal/why                       -

@@ -43,18 +43,23 @@ func markOf(dir, registered string) string {
 	return filepath.Join(dir, "."+filepath.Base(registered))
 }
 
-// register cleans up after earlier runs, and then creates the new run's directory and registers it.
-func register(p Plan) (*registration, error) {
+// createFolder creates a new run's directory, with a copy of the scenario.
+func createFolder(p Plan) error {
 	if err := os.MkdirAll(filepath.Dir(p.Folder), 0o755); err != nil {
-		return nil, err
+		return err
 	}
 	if err := os.Mkdir(p.Folder, 0o755); err != nil {
 		if errors.Is(err, os.ErrExist) {
-			return nil, fmt.Errorf("%s already exists: a run needs a new directory", p.Folder)
+			return fmt.Errorf("%s already exists: a run needs a new directory", p.Folder)
 		}
-		return nil, err
+		return err
 	}
-	if err := os.WriteFile(filepath.Join(p.Folder, record.ScenarioFile), p.Text, 0o644); err != nil {
+	return os.WriteFile(filepath.Join(p.Folder, record.ScenarioFile), p.Text, 0o644)
+}
+
+// register cleans up after earlier runs, and then creates the new run's directory and registers it.
+func register(p Plan) (*registration, error) {
+	if err := createFolder(p); err != nil {
 		return nil, err
 	}
 	if _, err := Clean(context.Background()); err != nil {

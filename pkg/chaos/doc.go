@@ -8,6 +8,7 @@
 // This package sequences the phases of a run. The work is done by these packages, each of which imports only packages
 // listed below it:
 //
+//	live       the user's running cluster as a target, in internal/
 //	verdict    checks a record
 //	faults     executes the steps, injects random faults, and undoes them
 //	watch      polls the cluster's state
@@ -18,6 +19,7 @@
 // Files:
 //
 //	run.go       Run: the phases of a run, from creating the cluster to the report
+//	running.go   the additional phases of a run on the user's cluster
 //	measure.go   Measure: a run of zeph experiment, with the clients in load.go and the recording in meter.go
 //	stalls.go    detects stalls of the machine itself
 //	scrub.go     the last phase, which compares all replicas

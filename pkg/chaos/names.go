@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"zeph/pkg/chaos/faults"
+	"zeph/pkg/chaos/internal/live"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/chaos/verdict"
@@ -11,11 +12,14 @@ import (
 
 // This file re-exports names from the subpackages, so that callers need to import only package chaos.
 
-// Targets returns the sorted names of all target types.
+// Targets returns the sorted names of the targets that create a cluster, which are all but RunningTarget.
 func Targets() []string { return targets.Names() }
 
 // Unsupported returns the steps and random faults of a scenario that a kind of target does not support.
 func Unsupported(target string, s *scenario.Scenario) (steps, kinds []string) {
+	if target == RunningTarget {
+		return live.Unsupported(s), nil
+	}
 	return s.Unsupported(target)
 }
 

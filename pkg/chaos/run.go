@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"zeph/pkg/chaos/faults"
+	"zeph/pkg/chaos/internal/live"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/chaos/verdict"
@@ -24,7 +25,7 @@ import (
 
 // Plan describes a run.
 type Plan struct {
-	Target      string // kind of target: "lab", "compose" or "netns"
+	Target      string // kind of target: "lab", "compose", "netns" or RunningTarget
 	Name        string // the scenario file's name, for errors
 	Text        []byte // the scenario file's content
 	Seed        uint64
@@ -35,6 +36,11 @@ type Plan struct {
 	LargeValues bool                             // clients also write 1 MiB values
 	Progress    func(format string, args ...any) // prints progress messages; may be nil
 
+	// Client selects the cluster for RunningTarget. Only ClusterFile, Keyring and Name are used.
+	Client client.OpenOptions
+	// Confirm is called after Progress has said which running cluster will be disturbed. An error cancels the run.
+	Confirm func(context.Context) error
+
 	// Deprecated: use Progress.
 	Talk func(format string, args ...any)
 }
@@ -43,7 +49,8 @@ type Plan struct {
 // also matches ErrClusterLeft.
 var ErrInterrupted = errors.New("interrupted")
 
-// ErrClusterLeft means that the cluster could not be removed completely. Call Clean to remove the rest.
+// ErrClusterLeft means that the cluster could not be removed completely. Call Clean to remove the rest. On
+// RunningTarget, it means that some changes could not be undone, and CleanRunning tries again.
 var ErrClusterLeft = errors.New("part of the cluster could not be removed")
 
 // openTarget opens the target of a run. Tests replace it.
@@ -52,10 +59,10 @@ var openTarget = targets.Open
 // extraTime is how long a run may exceed the sum of the durations in its scenario.
 const extraTime = 5 * time.Minute
 
-// Run runs a scenario and checks the result. It always removes the cluster at the end. If this process is killed first,
-// a later call to Clean removes the cluster.
+// Run runs a scenario and checks the result. At the end, it removes the cluster or, on RunningTarget, undoes its
+// changes. If this process is killed first, a later call to Clean or CleanRunning does so.
 func Run(ctx context.Context, p Plan) (*Report, error) {
-	s, err := Parse(p.Name, p.Text)
+	s, err := ParseFor(p.Target, p.Name, p.Text)
 	if err != nil {
 		return nil, err
 	}
@@ -71,38 +78,15 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	if p.Progress == nil {
 		p.Progress = func(string, ...any) {}
 	}
-	t, err := openTarget(p.Target, targets.Options{Folder: p.Folder, Progress: p.Progress})
-	if err != nil {
-		return nil, err
+	r := &run{plan: p, scenario: s}
+	r.facts = record.Facts{
+		Scenario: s.Name, Target: p.Target, Seed: p.Seed, Version: p.Version, Source: p.Source,
+		Failures: []string{}, Inconsistent: []string{},
 	}
-	leftOut, err := faults.CheckSupport(p.Target, t, s)
-	if err != nil {
-		return nil, err
-	}
-	entry, err := register(p)
-	if err != nil {
-		return nil, err
-	}
-	defer entry.close()
-	r := &run{plan: p, scenario: s, target: t}
-	r.facts = record.Facts{Scenario: s.Name, Target: p.Target, Seed: p.Seed, Version: p.Version, Source: p.Source, Began: time.Now(), LeftOut: leftOut, Failures: []string{}, Inconsistent: []string{}}
-	bound := time.Duration(s.Seconds+s.Heal)*time.Second + extraTime
-	ctx, cancel := context.WithTimeoutCause(ctx, bound, fmt.Errorf("not within %v", bound))
-	defer cancel()
-	if err = r.createFiles(); err == nil {
-		err = r.execute(ctx)
-	}
-	if err != nil && !errors.Is(err, ErrInterrupted) && (r.created || ctx.Err() != nil) {
-		r.endEarly(ctx, err)
-		err = nil
-	}
-	err = errors.Join(err, r.closeFiles())
-	if failure := r.takeDown(); failure != nil {
-		entry.keep = true // keep the registry entry, so that zeph chaos clean can find this run
-		p.Progress("%v; to remove it later: zeph chaos clean", failure)
-		if err != nil {
-			err = fmt.Errorf("%w, and %w", err, ErrClusterLeft)
-		}
+	if p.Target == RunningTarget {
+		err = r.onRunningCluster(ctx)
+	} else {
+		err = r.onNewCluster(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -110,9 +94,62 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	return r.report()
 }
 
+// onNewCluster performs the run on a cluster that it creates and removes.
+func (r *run) onNewCluster(ctx context.Context) (err error) {
+	p, s := r.plan, r.scenario
+	if r.target, err = openTarget(p.Target, targets.Options{Folder: p.Folder, Progress: p.Progress}); err != nil {
+		return err
+	}
+	if r.facts.LeftOut, err = faults.CheckSupport(p.Target, r.target, s); err != nil {
+		return err
+	}
+	entry, err := register(p)
+	if err != nil {
+		return err
+	}
+	defer entry.close()
+	p.Progress("%s: %s, %s, target %s, seed %d", s.Name, units.CountText(s.Mons, "monitor"),
+		units.CountText(s.OSDs, "OSD"), p.Target, p.Seed)
+	err = r.record(ctx)
+	if failure := r.takeDown(); failure != nil {
+		entry.keep = true // keep the registry entry, so that zeph chaos clean can find this run
+		p.Progress("%v; to remove it later: zeph chaos clean", failure)
+		if err != nil {
+			err = fmt.Errorf("%w, and %w", err, ErrClusterLeft)
+		}
+	}
+	return err
+}
+
+// record executes the run within its time limit, and writes its files. If it returns nil, the run can be checked.
+func (r *run) record(ctx context.Context) error {
+	r.facts.Began = time.Now()
+	bound := time.Duration(r.scenario.Seconds+r.scenario.Heal)*time.Second + extraTime
+	ctx, cancel := context.WithTimeoutCause(ctx, bound, fmt.Errorf("not within %v", bound))
+	defer cancel()
+	err := r.createFiles()
+	if err == nil {
+		err = r.execute(ctx)
+	}
+	if err != nil && !errors.Is(err, ErrInterrupted) && (r.created || ctx.Err() != nil) {
+		r.endEarly(ctx, err)
+		err = nil
+	}
+	return errors.Join(err, r.closeFiles())
+}
+
 // Parse parses a scenario. An unnamed scenario takes the name of its file.
 func Parse(file string, text []byte) (*scenario.Scenario, error) {
-	s, err := scenario.Parse(file, text)
+	return ParseFor(scenario.Lab, file, text)
+}
+
+// ParseFor is like Parse. On RunningTarget, steps may also name daemons that the scenario's cluster does not have.
+func ParseFor(target, file string, text []byte) (*scenario.Scenario, error) {
+	parse := scenario.Parse
+	if target == RunningTarget {
+		parse = scenario.ParseForAnyCluster
+	}
+	s, err := parse(file, text)
 	if err == nil && s.Name == "" {
 		s.Name = strings.ReplaceAll(strings.TrimSuffix(filepath.Base(file), ".yaml"), " ", "-")
 	}
@@ -124,6 +161,7 @@ type run struct {
 	plan     Plan
 	scenario *scenario.Scenario
 	target   targets.Target
+	shared   *live.Cluster // the same as target if that is the user's cluster, and otherwise nil
 	facts    record.Facts
 	files    []*record.Lines
 	watch    *watch.Watcher
@@ -171,13 +209,15 @@ func (r *run) endEarly(ctx context.Context, err error) {
 
 // execute performs the run, from creating the cluster to comparing all replicas.
 func (r *run) execute(ctx context.Context) error {
-	r.plan.Progress("%s: %s, %s, target %s, seed %d", r.scenario.Name, units.CountText(r.scenario.Mons, "monitor"),
-		units.CountText(r.scenario.OSDs, "OSD"), r.plan.Target, r.plan.Seed)
 	r.phase = "the cluster was being created"
 	if err := r.target.Up(ctx, r.scenario); err != nil {
 		return r.asInterrupted(ctx, err)
 	}
 	r.created, r.phase = true, "clients were connecting"
+	if r.shared != nil {
+		r.facts.Cluster = r.shared.Record()
+		r.facts.Cluster.Bind(r.scenario)
+	}
 	if t, ok := r.target.(targets.Containers); ok {
 		var err error
 		if r.facts.Image, err = t.Image(ctx); err != nil {
@@ -203,7 +243,7 @@ func (r *run) execute(ctx context.Context) error {
 	if err != nil {
 		return r.asInterrupted(ctx, err)
 	}
-	if r.plan.Target != scenario.Lab { // on the lab target, daemons have no network namespaces for clients to share
+	if r.plan.Target == scenario.Netns || r.plan.Target == scenario.Compose { // elsewhere, clients share no namespaces
 		r.facts.Beside = r.clients.ClientsBeside()
 	}
 	wg.Go(func() { r.watch.Run(watching) })
@@ -221,6 +261,7 @@ func (r *run) execute(ctx context.Context) error {
 		{"faults were being undone and the cluster was healing", r.heal},
 		{"objects were being read back", r.readBack},
 		{"replicas were being compared", r.deepScrub},
+		{"your objects were being compared", r.checkUserObjects},
 	} {
 		r.phase = part.phase
 		err := part.do(ctx)

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -62,23 +63,29 @@ func (x *terminal) write(name, text string) {
 	}
 }
 
-// interruptRun starts a long run and signals the process after an OSD has been killed. It returns the daemons that the
-// process had started.
-func (x *terminal) interruptRun(folder string, how syscall.Signal) []lab.Daemon {
+// startUntilFault starts a run, and returns when it injects its first fault.
+func (x *terminal) startUntilFault(folder string, words ...string) *exec.Cmd {
 	x.t.Helper()
-	cmd := x.command("chaos", "run", "long.yaml", "--seed", "2", "--dir", folder)
+	cmd := x.command(append(words, "--dir", folder)...)
 	if err := cmd.Start(); err != nil {
 		x.t.Fatal(err)
 	}
 	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		if text, _ := os.ReadFile(filepath.Join(x.dir, folder, "faults.jsonl")); strings.Contains(string(text), `"do"`) {
-			break
+		if text, _ := os.ReadFile(filepath.Join(folder, "faults.jsonl")); strings.Contains(string(text), `"do"`) {
+			return cmd
 		}
 		if time.Now().After(end) {
 			_ = cmd.Process.Kill()
 			x.t.Fatal("no fault within a minute")
 		}
 	}
+}
+
+// interruptRun starts a long run and signals the process after an OSD has been killed. It returns the daemons that the
+// process had started.
+func (x *terminal) interruptRun(folder string, how syscall.Signal) []lab.Daemon {
+	x.t.Helper()
+	cmd := x.startUntilFault(filepath.Join(x.dir, folder), "chaos", "run", "long.yaml", "--seed", "2")
 	l, err := lab.Open(filepath.Join(x.dir, folder, "cluster"))
 	if err != nil {
 		x.t.Fatal(err)
@@ -115,6 +122,8 @@ func TestChaosRefuses(t *testing.T) {
 		{[]string{"chaos", "run", "no-such"}, cmdline.ExitFailed, `scenario "no-such"`},
 		{[]string{"chaos", "run", "kill-two-of-three", "--target", "moon"}, cmdline.ExitUsage, `--target "moon": expected one of: compose, lab, netns`},
 		{[]string{"chaos", "run", nameless}, cmdline.ExitUsage, "scenario stands-still: target lab does not support: hang"},
+		{[]string{"chaos", "run", "bit-rot-hunt", "--target", "running"}, cmdline.ExitUsage, "rot (corrupts a disk)"},
+		{[]string{"chaos", "run", "lost-quorum", "--target", "running", "--keep"}, cmdline.ExitUsage, "--keep"},
 		{[]string{"chaos", "verify"}, cmdline.ExitUsage, "DIR is missing"},
 		{[]string{"chaos", "verify", t.TempDir()}, cmdline.ExitFailed, "not a run's directory"},
 		{[]string{"chaos", "ls", "--target", "moon"}, cmdline.ExitUsage, "expected one of"},
@@ -144,23 +153,42 @@ func TestChaosVerify(t *testing.T) {
 	}
 }
 
-// TestScriptsFindZeph checks that the shell scripts use the zeph binary built in their own checkout, or else explain
-// how to build it.
+// fakeDocker is an engine whose only image has the id in $HOME/image, and a zeph that prints that id.
+const fakeDocker = `#!/bin/sh
+case $1 in
+image) cat ~/image ;;
+cp) printf '#!/bin/sh\necho from %s\n' "$(cat ~/image)" >"$3" && chmod +x "$3" ;;
+esac
+`
+
+// TestScriptsFindZeph checks that the shell scripts use the zeph binary built in their own checkout or the one in the
+// current image, or else explain how to build it.
 func TestScriptsFindZeph(t *testing.T) {
 	t.Parallel()
 	clone := t.TempDir()
 	if err := os.CopyFS(filepath.Join(clone, "scripts/chaos"), os.DirFS("../../scripts/chaos")); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(filepath.Join(clone, "docker"), []byte(fakeDocker), 0o755); err != nil {
+		t.Fatal(err)
+	}
 	script := func(name string) string {
 		cmd := exec.Command("/bin/sh", filepath.Join(clone, "scripts/chaos", name), "0")
-		cmd.Env = []string{"PATH=/usr/bin:/bin"}
+		cmd.Env = []string{"PATH=" + clone + ":/usr/bin:/bin", "HOME=" + clone}
 		out, _ := cmd.CombinedOutput()
 		return string(out)
 	}
 	for _, name := range []string{"kill-osd.sh", "hours.sh"} {
 		if out := script(name); !strings.Contains(out, "make build") {
 			t.Errorf("%s without a zeph: %s", name, out)
+		}
+	}
+	for _, image := range []string{"old", "rebuilt"} {
+		if err := os.WriteFile(filepath.Join(clone, "image"), []byte(image), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if out := script("kill-osd.sh"); runtime.GOOS == "linux" && !strings.Contains(out, "from "+image+"\n") {
+			t.Errorf("with the image %s: %s", image, out)
 		}
 	}
 	if err := os.Mkdir(filepath.Join(clone, "bin"), 0o755); err != nil {

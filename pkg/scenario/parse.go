@@ -54,7 +54,15 @@ func newDecoder(text []byte) *decoder {
 
 // Parse parses and validates a scenario and fills in its defaults. The error is a *Problems that lists every problem
 // found, not just the first.
-func Parse(file string, text []byte) (s *Scenario, err error) {
+func Parse(file string, text []byte) (s *Scenario, err error) { return parse(file, text, &checker{}) }
+
+// ParseForAnyCluster is like Parse, but lets steps name daemons, hosts and racks that the scenario's cluster does not
+// have. It is for runs on an existing cluster, which check the names against that cluster.
+func ParseForAnyCluster(file string, text []byte) (*Scenario, error) {
+	return parse(file, text, &checker{anyDaemons: true})
+}
+
+func parse(file string, text []byte, c *checker) (s *Scenario, err error) {
 	d := newDecoder(text)
 	fail := func() error {
 		slices.SortStableFunc(d.problems, func(a, b Problem) int {
@@ -83,7 +91,7 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 		s.Steps[i].Line = d.positions[fmt.Sprintf("steps[%d]", i)].Line
 	}
 	misread := len(d.problems)
-	d.checkWhole(s)
+	d.checkWhole(s, c)
 	problems := slices.Clone(d.problems[:misread])
 	// Skip validation problems on lines that already have a decoding problem, since they are follow-on errors.
 	for _, p := range d.problems[misread:] {
@@ -99,7 +107,7 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 }
 
 // checkWhole runs the checks that involve the entire scenario.
-func (d *decoder) checkWhole(s *Scenario) {
+func (d *decoder) checkWhole(s *Scenario, c *checker) {
 	d.checkWritten(s)
 	one := s.PGs != 0 || s.Size != 0 || s.MinSize != 0 || s.K != 0
 	if one && len(s.Pools) > 0 {
@@ -116,7 +124,7 @@ func (d *decoder) checkWhole(s *Scenario) {
 		return // the simulator validates the rest after generating the missing values
 	}
 	s.Fill()
-	for _, p := range s.problems() {
+	for _, p := range s.problems(c) {
 		d.problem(d.positionOf(p.path), "%s", p.text)
 	}
 }

@@ -24,7 +24,7 @@ type problem struct {
 // Validate checks a scenario after Fill. The error lists every problem.
 func (s *Scenario) Validate() error {
 	var errs []error
-	for _, p := range s.problems() {
+	for _, p := range s.problems(&checker{}) {
 		errs = append(errs, errors.New(p.text))
 	}
 	return errors.Join(errs...)
@@ -52,12 +52,18 @@ func (s *Step) Validate() error {
 type checker struct {
 	problems   []problem
 	anyCluster bool // the cluster is unknown, so assume that everything exists
+	anyDaemons bool // like anyCluster, but only for daemons, hosts and racks
 }
 
 // exists records a problem if ok, the result of an existence check, is false. It records nothing if the cluster is
 // unknown.
 func (c *checker) exists(ok bool, path, format string, args ...any) {
 	c.want(ok || c.anyCluster, path, format, args...)
+}
+
+// hasDaemons is like exists, for a daemon, host or rack.
+func (c *checker) hasDaemons(ok bool, path, format string, args ...any) {
+	c.exists(ok || c.anyDaemons, path, format, args...)
 }
 
 // want records a problem unless ok is true.
@@ -68,8 +74,7 @@ func (c *checker) want(ok bool, path, format string, args ...any) {
 }
 
 // problems returns everything that is wrong with the scenario.
-func (s *Scenario) problems() []problem {
-	c := &checker{}
+func (s *Scenario) problems(c *checker) []problem {
 	c.want(s.Name == "" || strings.Trim(s.Name, "abcdefghijklmnopqrstuvwxyz0123456789-") == "" || strings.HasPrefix(s.Name, "seed "), "name", "name %q: expected lowercase letters, digits and dashes", s.Name)
 	c.want(s.Mons >= 1 && s.Mons%2 == 1 && s.Mons <= 9, "cluster.mons", "%d monitors: expected an odd number up to 9", s.Mons)
 	c.want(s.OSDs >= 1, "cluster.osds", "%d osds: expected at least one", s.OSDs)
@@ -255,15 +260,16 @@ func (s *Scenario) checkSelectors(c *checker, path string, verb *Verb, ts Select
 		c.want(slices.Contains(may, t.Kind), path, "%s: this verb cannot act on %s", verb.Name, t)
 		switch t.Kind {
 		case OneOSD:
-			c.exists(t.N < s.OSDs+s.addedOSDs(), path, "%s: the cluster has %s, numbered from osd.0", t, units.CountText(s.OSDs+s.addedOSDs(), "osd"))
+			c.hasDaemons(t.N < s.OSDs+s.addedOSDs(), path, "%s: the cluster has %s, numbered from osd.0", t,
+				units.CountText(s.OSDs+s.addedOSDs(), "osd"))
 		case OneMon:
-			c.exists(len(t.Name) == 1 && int(t.Name[0]-'a') < s.Mons, path, "%s: the cluster has %s, named from mon.a", t,
+			c.hasDaemons(len(t.Name) == 1 && int(t.Name[0]-'a') < s.Mons, path, "%s: the cluster has %s, named from mon.a", t,
 				units.CountText(s.Mons, "monitor"))
 		case Host:
-			c.exists(verb.Name == "add" || s.hasHost(t.N), path, "%s: the cluster has %s, numbered from h0", t,
+			c.hasDaemons(verb.Name == "add" || s.hasHost(t.N), path, "%s: the cluster has %s, numbered from h0", t,
 				units.CountText(s.Hosts, "host"))
 		case Rack:
-			c.exists(t.N < s.Racks, path, "%s: the cluster has %s", t, units.CountText(s.Racks, "rack"))
+			c.hasDaemons(t.N < s.Racks, path, "%s: the cluster has %s", t, units.CountText(s.Racks, "rack"))
 		case Zone:
 			c.exists(t.N < s.Zones, path, "%s: the cluster has %s, numbered from z0", t, units.CountText(s.Zones, "zone"))
 		case Primary, Replicas, Members, PG:
@@ -409,7 +415,7 @@ func (s *Scenario) checkCondition(c *checker, path string, cond *Condition) {
 	case "pg":
 		s.checkPG(c, path, cond.PG)
 	case "osd":
-		c.want(cond.OSD < s.OSDs+s.addedOSDs(), path, "osd.%d: the cluster has %s, numbered from osd.0", cond.OSD,
+		c.hasDaemons(cond.OSD < s.OSDs+s.addedOSDs(), path, "osd.%d: the cluster has %s, numbered from osd.0", cond.OSD,
 			units.CountText(s.OSDs+s.addedOSDs(), "osd"))
 	}
 }

@@ -11,12 +11,22 @@ hours=$1
 target=${2:-lab}
 folder=${3:-chaos-$(date +%Y%m%d-%H%M%S)}
 here=$(dirname "$0")
+case $hours in
+'' | *[!0-9.]*)
+	echo "$hours: expected a number of hours; this script creates its own clusters" >&2
+	exit 2
+	;;
+esac
 case ${ROUNDS:-} in
 0* | *[!0-9]*)
 	echo "ROUNDS=$ROUNDS: expected a number above zero" >&2
 	exit 2
 	;;
 esac
+if [ "$target" = running ] || [ "$target" = --target ]; then
+	echo "expected HOURS [lab|netns|compose [DIR]]; on a running cluster, run one script or scenario at a time" >&2
+	exit 2
+fi
 if [ "$target" = compose ] && [ -z "${ZEPH_NO_UPLINK:-}" ]; then # one container engine for all runs, without access to other machines
 	exec "$here/../no-uplink.sh" sh "$0" "$@"
 fi

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Kill an OSD (SIGKILL) while clients write. No acknowledged write is lost, and other OSDs serve after about 1.5 s.
 #
-#   scripts/chaos/kill-osd.sh [flags of zeph chaos run, such as --seed 7 or --target netns]
+#   scripts/chaos/kill-osd.sh [flags of zeph chaos run, such as --seed 7 or --target running]
 set -eu
 exec sh "$(dirname "$0")/zeph.sh" chaos run "$@" - <<'END'
 name: kill-osd

@@ -4,6 +4,12 @@
 #
 #   scripts/chaos/recovery.sh [MiB of data, default 1024]
 set -eu
+case $* in
+*[!0-9]*)
+	echo "$*: expected MiB of data; this script drains an OSD, so it always creates its own lab" >&2
+	exit 2
+	;;
+esac
 here=$(dirname "$0")
 zeph() { sh "$here/zeph.sh" "$@"; }
 dir=$(mktemp -d)

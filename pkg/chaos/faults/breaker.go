@@ -64,9 +64,10 @@ type cluster struct {
 func New(c Config) *Breaker {
 	in := newInjector(c.Target, c.Journal)
 	in.counter, _ = c.Watch.(movedCounter)
+	shared, _ := c.Target.(sharedCluster)
 	return &Breaker{seed: c.Seed, cluster: &cluster{
 		scenario: c.Scenario, target: c.Target, clients: c.Clients, watch: c.Watch, journal: c.Journal,
-		injector: in, operator: &operator{client: c.Operator},
+		injector: in, operator: &operator{client: c.Operator, shared: shared},
 	}}
 }
 

@@ -21,9 +21,15 @@ import (
 // reverted at the end of a run.
 type operator struct {
 	client *client.Client
+	shared sharedCluster // nil if the run created the cluster
 
 	mu       sync.Mutex
 	restores []restore
+}
+
+// sharedCluster is a target that belongs to the user. It vets each command, and records what it has to undo.
+type sharedCluster interface {
+	Command(ctx context.Context, name string, args client.Args) error
 }
 
 // restore undoes a change that was made with commands.
@@ -110,9 +116,12 @@ func (o *operator) command(ctx context.Context, name string, args client.Args) e
 	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
 	var err error
-	if guarded.IsWanted(ctx) {
+	switch {
+	case o.shared != nil:
+		err = o.shared.Command(ctx, name, args)
+	case guarded.IsWanted(ctx):
 		_, err = guarded.Command(ctx, o.client, name, args)
-	} else {
+	default:
 		_, err = o.client.MonCommand(ctx, name, args)
 	}
 	if err != nil {

@@ -192,6 +192,9 @@ func (st *striker) strikeDelay(ctx context.Context, r *rand.Rand) {
 func (st *striker) strikeIsolate(ctx context.Context, r *rand.Rand) {
 	pg := st.watch.PGs()[r.IntN(len(st.watch.PGs()))]
 	f := targets.Fault{Verb: []string{"cut", "cut", "refuse"}[r.IntN(3)]}
+	if st.target.Can(f.Verb) != nil { // a lab without a packet filter can only drop messages
+		f.Verb = "cut"
+	}
 	restart, duration := r.IntN(2) == 0, randomDuration(r, 1500, 5000)
 	acting := actingNames(st.watch.NewestMap(), pg)
 	names := st.injector.pickHealthy(r, 1, true, acting[:min(1, len(acting))]...)

@@ -13,7 +13,12 @@ import (
 // CheckSupport returns an error if a target cannot run a scenario on this machine. Otherwise it returns the parts of
 // the scenario that will be skipped.
 func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []string, err error) {
-	steps, faults := s.Unsupported(name)
+	like := name
+	_, isShared := t.(sharedCluster)
+	if isShared { // t.Can decides which of a lab's faults it allows
+		like = scenario.Lab
+	}
+	steps, faults := s.Unsupported(like)
 	if len(steps) > 0 {
 		return nil, fmt.Errorf("scenario %s: target %s does not support: %s", s.Name, name, strings.Join(steps, ", "))
 	}
@@ -25,7 +30,7 @@ func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []s
 		if err := t.Can(step.Do); err != nil {
 			return nil, fmt.Errorf("scenario %s: %s: %w", s.Name, step.Do, err)
 		}
-		if step.Power {
+		if step.Power && !isShared { // a shared cluster freezes the process instead
 			if err := t.Can("cut"); err != nil {
 				return nil, fmt.Errorf("scenario %s: %s with power: true requires partitions, or the kernel would refuse connections to the killed process: %w", s.Name, step.Do, err)
 			}

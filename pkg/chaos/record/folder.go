@@ -33,15 +33,21 @@ func Read(folder string) (*Record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("not a run's directory: %w", err)
 	}
-	r := &Record{}
-	if r.Scenario, err = scenario.Parse(filepath.Join(folder, ScenarioFile), text); err != nil {
-		return nil, err
-	}
 	var report struct{ Facts Facts }
 	if err := ReadReport(folder, &report); err != nil {
 		return nil, err
 	}
-	r.Facts = report.Facts
+	r := &Record{Facts: report.Facts}
+	parse := scenario.Parse
+	if r.Facts.Cluster != nil {
+		parse = scenario.ParseForAnyCluster
+	}
+	if r.Scenario, err = parse(filepath.Join(folder, ScenarioFile), text); err != nil {
+		return nil, err
+	}
+	if r.Facts.Cluster != nil {
+		r.Facts.Cluster.Bind(r.Scenario)
+	}
 	if r.Ops, err = ReadLines[Op](filepath.Join(folder, HistoryFile)); err != nil {
 		return nil, err
 	}

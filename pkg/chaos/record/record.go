@@ -95,6 +95,8 @@ type Facts struct {
 	// the baseline for Moved.
 	LeastMoved   uint64   `json:"least_bytes"`
 	Inconsistent []string `json:"unequal"` // inconsistencies found by the final scrubs
+
+	Cluster *Cluster `json:"cluster,omitempty"` // nil if the run created its own cluster
 }
 
 // Stall is a period in which the machine was unresponsive.

@@ -27,6 +27,9 @@ type Sample struct {
 	// HealthUnknown is set if no health problem is known, but some OSDs have not reported to the leader monitor yet.
 	HealthUnknown bool `json:"health_unknown,omitempty"`
 
+	// OtherUnclean counts the PGs in the user's pools that are not active+clean. PGs omits those pools.
+	OtherUnclean int `json:"other_unclean,omitempty"`
+
 	Resizing []string `json:"resizing,omitempty"` // the progress of each pool that is being resized
 	Balancer string   `json:"balancer,omitempty"` // balancer state; set only if the scenario uses the balancer
 }
@@ -50,6 +53,9 @@ func (s *Sample) Summary() string {
 	for _, state := range slices.Sorted(maps.Keys(count)) {
 		text += fmt.Sprintf(" %d %s,", count[state], state)
 	}
+	if s.OtherUnclean > 0 {
+		text += fmt.Sprintf(" %d not clean in other pools,", s.OtherUnclean)
+	}
 	for _, pool := range s.Resizing {
 		text += " " + pool + ","
 	}
@@ -66,7 +72,7 @@ func (s *Sample) IsClean() bool {
 			return false
 		}
 	}
-	return true
+	return s.OtherUnclean == 0
 }
 
 // PGState returns the state of a PG. Together with the methods below, it implements scenario.GrowthState.

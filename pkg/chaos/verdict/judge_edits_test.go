@@ -132,3 +132,22 @@ func TestNoEditPasses(t *testing.T) {
 		})
 	}
 }
+
+// A run on the user's cluster passes only if it has compared the user's objects and found none of them wrong.
+func TestUserObjects(t *testing.T) {
+	t.Parallel()
+	r, err := record.Read(recorded)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for objects, want := range map[*record.Objects]Result{
+		nil:                   Fail,
+		{Same: 3, Changed: 1}: Pass,
+		{Same: 3, Wrong: 1, Problems: []string{"demo/a: its content differs"}}: Fail,
+	} {
+		r.Facts.Cluster = &record.Cluster{Objects: objects}
+		if v := Judge(r); v.Result != want {
+			t.Errorf("%+v: %s: %v", objects, v.Result, v.Problems)
+		}
+	}
+}

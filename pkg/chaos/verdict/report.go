@@ -35,6 +35,9 @@ func (r *Report) Text() string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("%s on %s, seed %d, %s", f.Scenario, f.Target, f.Seed, f.Began.UTC().Format(time.RFC3339))
+	if f.Cluster != nil {
+		line("used %v", f.Cluster)
+	}
 	if f.Image != nil {
 		line("%s is %s", f.Image.Name, f.Image.ID)
 	}
@@ -61,6 +64,9 @@ func (r *Report) Text() string {
 		line("moved         %s counted, but %s was necessary; an OSD that crashes takes its latest count with it", mib(f.Moved), mib(f.LeastMoved))
 	}
 	line("copies        %s compared, %d inconsistent", units.CountText(f.Scrubbed, "PG"), len(f.Inconsistent))
+	if f.Cluster != nil && f.Cluster.Objects != nil {
+		line("your objects  %s", objectsText(f.Cluster.Objects))
+	}
 	line("false downs   %d", len(v.Downs))
 	if len(v.Faults) > 0 {
 		line("")
@@ -78,6 +84,15 @@ func (r *Report) Text() string {
 	}
 	line("%s", strings.ToUpper(string(v.Result)))
 	return b.String()
+}
+
+func objectsText(o *record.Objects) string {
+	text := fmt.Sprintf("%d the same (%s), %d changed by other clients, %d wrong",
+		o.Same, mib(o.Bytes), o.Changed, o.Wrong)
+	if o.Sample != "" {
+		text += "; this is a sample, because " + o.Sample
+	}
+	return text
 }
 
 // percent converts a fraction for printing with two decimals, so that an outage in a long run is not rounded away.

@@ -63,8 +63,8 @@ type Verdict struct {
 
 // Problem is a violation, along with the checker that found it.
 type Problem struct {
-	// Judge names the checker: "linearizable", "lost", "returned", "read back", "copies", "expected", "steps" or
-	// "failure reports".
+	// Judge names the checker: "linearizable", "lost", "returned", "read back", "copies", "expected", "steps",
+	// "failure reports" or "your objects".
 	Judge string `json:"judge"`
 	Text  string `json:"text"`
 }
@@ -118,6 +118,7 @@ func Judge(recorded *record.Record) *Verdict {
 	for _, text := range r.Facts.Failures {
 		v.addProblem("steps", "%s", text)
 	}
+	v.checkUserObjects(r)
 	v.measureFaults(r)
 	v.checkClaims(r)
 	v.findFalseDowns(r)
@@ -130,6 +131,25 @@ func Judge(recorded *record.Record) *Verdict {
 		v.Result = Pass
 	}
 	return v
+}
+
+// checkUserObjects fails a run on the user's cluster unless the objects that no client changed are still the same.
+func (v *Verdict) checkUserObjects(r *run) {
+	const judge = "your objects"
+	if r.Facts.Cluster == nil {
+		return
+	}
+	objects := r.Facts.Cluster.Objects
+	if objects == nil {
+		v.addProblem(judge, "they were not compared")
+		return
+	}
+	for _, text := range objects.Problems {
+		v.addProblem(judge, "%s", text)
+	}
+	if more := objects.Wrong - len(objects.Problems); more > 0 {
+		v.addProblem(judge, "%d more are not the same", more)
+	}
 }
 
 // countOperations counts operations by outcome, and marks the run as inconclusive if too little happened.

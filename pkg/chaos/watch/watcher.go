@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -23,6 +24,7 @@ type Watcher struct {
 	now      func() time.Duration
 	file     *record.Lines
 	scenario *scenario.Scenario
+	own      []osdmap.PoolID // the ids of the scenario's pools in the user's cluster; nil if the run created the cluster
 
 	mu        sync.Mutex
 	last      record.Sample
@@ -48,15 +50,30 @@ const (
 
 // New returns a watcher that observes a scenario's cluster and writes samples to file. now is the run's clock.
 func New(t targets.Target, c *client.Client, s *scenario.Scenario, now func() time.Duration, file *record.Lines) *Watcher {
-	return &Watcher{target: t, client: c, now: now, file: file, scenario: s, updated: make(chan struct{})}
+	w := &Watcher{target: t, client: c, now: now, file: file, scenario: s, updated: make(chan struct{})}
+	if shared, ok := t.(interface{ PoolIDs() []osdmap.PoolID }); ok {
+		w.own = shared.PoolIDs()
+	}
+	return w
+}
+
+// isUsers reports whether a PG is in one of the user's pools. A scenario's conditions and expectations do not cover
+// such PGs, because it knows nothing about their size and min_size.
+func (w *Watcher) isUsers(pg string) bool {
+	id, err := osdmap.ParsePGID(pg)
+	return err == nil && w.own != nil && !slices.Contains(w.own, id.Pool)
 }
 
 // pgsOf returns the PGs of a scenario's pools in m, including the pools that its steps have created, or the initial PGs
 // if m is nil.
-func pgsOf(s *scenario.Scenario, m *osdmap.Map) []osdmap.PGID {
+func (w *Watcher) pgsOf(m *osdmap.Map) []osdmap.PGID {
+	s := w.scenario
 	var all []osdmap.PGID
 	for i, p := range s.AllPools() {
 		id, n := osdmap.PoolID(i+1), uint32(p.PGs)
+		if w.own != nil {
+			id = w.own[i]
+		}
 		if m != nil {
 			pool, _ := m.Pool(id)
 			n = max(n, pool.PGNum)
@@ -140,7 +157,7 @@ func (w *Watcher) pollStatus(ctx context.Context) {
 	short, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	pgs := map[string]string{}
-	leader, health := "", []string(nil)
+	leader, health, otherUnclean := "", []string(nil), 0
 	st, err := targets.Query[status.Status](short, w.client, "status", nil)
 	var list *status.PGList
 	if err == nil {
@@ -158,7 +175,12 @@ func (w *Watcher) pollStatus(ctx context.Context) {
 			health = append(health, c.Code)
 		}
 		for i := range list.PGs {
-			if pg := &list.PGs[i]; pg.Pool != IgnoredPool {
+			switch pg := &list.PGs[i]; {
+			case w.isUsers(pg.PG):
+				if !scenario.HasWord(pg.State, "active") || !scenario.HasWord(pg.State, "clean") {
+					otherUnclean++
+				}
+			case pg.Pool != IgnoredPool:
 				pgs[pg.PG] = pg.State
 			}
 		}
@@ -179,13 +201,15 @@ func (w *Watcher) pollStatus(ctx context.Context) {
 		}
 	}
 	if w.osdMap != nil {
-		markStopped(pgs, w.osdMap, pgsOf(w.scenario, w.osdMap), gone)
+		markStopped(pgs, w.osdMap, w.pgsOf(w.osdMap), gone)
 	}
 	if err == nil {
 		w.moved.updatePGs(w.now(), list)
-		s.Resizing = nil
+		s.Resizing, s.OtherUnclean = nil, otherUnclean
 		for _, r := range st.Resizing {
-			s.Resizing = append(s.Resizing, "pool "+r.Pool+": "+r.Progress())
+			if w.own == nil { // in the user's cluster, only the user resizes pools
+				s.Resizing = append(s.Resizing, "pool "+r.Pool+": "+r.Progress())
+			}
 		}
 	}
 	s.PGs, s.Health, s.Leader, s.Balancer = pgs, health, leader, balancer.State
@@ -259,14 +283,16 @@ func (w *Watcher) NextSample(ctx context.Context) (record.Sample, error) {
 }
 
 // AwaitCondition waits until a condition holds. Samples from before the call do not count, because the previous step
-// may have changed the state.
+// may have changed the state. "all pgs clean" also waits for the user's pools, since it decides when the next
+// fault is safe.
 func (w *Watcher) AwaitCondition(ctx context.Context, c *scenario.Condition) error {
+	wantsAllClean := c.Of == "pgs" && c.Is == "clean" && !c.Not
 	for {
 		s, err := w.NextSample(ctx)
 		if err != nil {
 			return fmt.Errorf("%w: condition %q does not hold: %s", err, c, s.Summary())
 		}
-		if c.Holds(&s) {
+		if c.Holds(&s) && (!wantsAllClean || s.OtherUnclean == 0) {
 			return nil
 		}
 	}
@@ -294,7 +320,7 @@ func (w *Watcher) NewestMap() *osdmap.Map {
 }
 
 // PGs returns the PGs of the scenario's pools in the newest map.
-func (w *Watcher) PGs() []osdmap.PGID { return pgsOf(w.scenario, w.NewestMap()) }
+func (w *Watcher) PGs() []osdmap.PGID { return w.pgsOf(w.NewestMap()) }
 
 // DiskEmptied records that an OSD has lost all its data, which therefore has to be copied again.
 func (w *Watcher) DiskEmptied(osd string) {

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
+	"zeph/internal/guard"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -30,7 +32,7 @@ func (a *App) Change(ctx context.Context, c Commander, name string, args Argumen
 	if err != nil {
 		return nil, "", err
 	}
-	if !a.confirm(ctx, rejected.Text) {
+	if !a.confirm(ctx, a.Stdin, rejected.Text) {
 		return nil, "", fmt.Errorf("%s: not confirmed, so nothing has changed", name)
 	}
 	// The user may have taken any time to reply.
@@ -64,12 +66,30 @@ func (a *App) isInteractive() bool {
 	return ok && render.IsTerminal(in) && render.IsTerminal(a.Stdout)
 }
 
+// ConfirmOnTerminal prints a warning and returns nil if the user wants to continue. It reads the reply from the
+// controlling terminal, so it also works for a command whose standard input is data.
+func (a *App) ConfirmOnTerminal(ctx context.Context, warning string) error {
+	errNoTerminal := errors.New("there is no terminal to ask on, so nothing has changed" + guard.ConfirmAdvice)
+	if !render.IsTerminal(a.rawStderr()) {
+		return errNoTerminal
+	}
+	terminal, err := os.Open("/dev/tty")
+	if err != nil {
+		return errNoTerminal
+	}
+	defer terminal.Close()
+	if !a.confirm(ctx, terminal, warning) {
+		return errors.New("not confirmed, so nothing has changed")
+	}
+	return nil
+}
+
 // confirm prints a warning and reports whether the user wants to continue. Ctrl-C counts as no.
-func (a *App) confirm(ctx context.Context, warning string) bool {
+func (a *App) confirm(ctx context.Context, in io.Reader, warning string) bool {
 	fmt.Fprintf(a.Stderr, "%s\nContinue? [y/N] ", render.OneLine(warning))
 	reply := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(a.Stdin).ReadString('\n')
+		line, _ := bufio.NewReader(in).ReadString('\n')
 		reply <- strings.ToLower(strings.TrimSpace(line))
 	}()
 	select {

@@ -35,10 +35,7 @@ const (
 func (a *App) StartProgress(label, unit string, total int64) *Progress {
 	p := &Progress{Begun: time.Now(), unit: unit, label: label}
 	p.Total.Store(total)
-	out := io.Writer(a.Stderr)
-	if w, ok := out.(render.PlainWriter); ok {
-		out = w.Writer // render.PlainWriter would escape the control characters that draw the line
-	}
+	out := a.rawStderr()
 	if render.IsTerminal(out) && total != 0 {
 		p.out = out
 		go func() {
@@ -119,4 +116,12 @@ func (p *Progress) line(width int, elapsed time.Duration) string {
 		figures = "[" + strings.Repeat("=", full) + strings.Repeat(" ", room-full) + "] " + figures
 	}
 	return string(label) + " " + figures
+}
+
+// rawStderr returns stderr without the wrapper that escapes control characters.
+func (a *App) rawStderr() io.Writer {
+	if plain, ok := a.Stderr.(render.PlainWriter); ok {
+		return plain.Writer
+	}
+	return a.Stderr
 }

@@ -5,6 +5,7 @@ package labcmd
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -16,17 +17,22 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/pkg/chaos"
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/cli/simcmd"
+	"zeph/pkg/client"
 	"zeph/pkg/scenario"
 )
 
 // exitVoid is the exit code for a chaos run that exercised the cluster too little to be conclusive.
 const exitVoid = 5
 
-const targetUsage = "`TARGET` to run on: lab (processes), netns (processes in network namespaces) or compose (containers)"
+const targetUsage = "`TARGET` to run on: lab (processes), netns (processes in network namespaces), " +
+	"compose (containers), or running (your own lab or Compose project)"
+
+func allTargets() []string { return append(chaos.Targets(), chaos.RunningTarget) }
 
 func chaosCommand(a *app.App) *cobra.Command {
 	return cmdline.Group("chaos", "Inject faults into a cluster of real processes and check the results",
@@ -34,32 +40,38 @@ func chaosCommand(a *app.App) *cobra.Command {
 		chaosVerifyCommand(a),
 		chaosListCommand(a),
 		chaosTableCommand(a),
-		cmdline.Verb("clean", "Remove clusters left behind by killed runs", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		cmdline.Verb("clean", "Undo what killed runs have left behind", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 			a.CleansUp.Store(true)
-			folders, err := chaos.Clean(cmd.Context())
-			if err != nil {
+			undone, errUndo := chaos.CleanRunning(cmd.Context())
+			removed, err := chaos.Clean(cmd.Context())
+			if err := errors.Join(errUndo, err); err != nil {
 				return err
 			}
-			return a.Print(cleaned(folders))
+			return a.Print(cleaned{undone, removed})
 		}),
 	)
 }
 
 func chaosRunCommand(a *app.App) *cobra.Command {
 	p := chaos.Plan{Version: app.ThisBuild().Version, Source: app.Source()}
+	var yes bool
 	cmd := &cobra.Command{
 		Use:   "run SCENARIO",
-		Short: "Run a scenario on a new cluster and check the results",
-		Long: `Run a scenario on a new cluster and check the results.
+		Short: "Run a scenario on a new or running cluster and check the results",
+		Long: `Run a scenario on a new or running cluster and check the results.
 
 The command starts a cluster, and clients record every result while the scenario's steps and random
 faults are applied. Then all faults are undone, the cluster heals, and every object is read back.
 Finally, checkers look for incorrect results and unmet expectations. The records are kept in a
 directory, which "zeph chaos verify DIR" can check again.
 
+With --target running, it uses the lab or Compose project that your other commands use. It asks
+first, writes only to a pool of its own, rejects steps that could endanger your data, and verifies
+your objects afterwards.
+
 Exit codes:
   0  the run passed
-  1  a check failed, or a tool that the scenario needs is missing
+  1  a check failed, a required tool is missing, or the running cluster is not fit for a run
   2  the scenario is invalid, or the target does not support it
   5  the run is inconclusive: fewer than 50 operations per second, or no fault`,
 		Args:              cmdline.ExactArgs("SCENARIO"),
@@ -72,12 +84,22 @@ Exit codes:
 			if p.Name, p.Text, err = simcmd.ScenarioText(a, args[0]); err != nil {
 				return err
 			}
-			s, err := chaos.Parse(p.Name, p.Text)
+			s, err := chaos.ParseFor(p.Target, p.Name, p.Text)
 			if err != nil {
 				return cmdline.Usage(err)
 			}
 			if steps, _ := chaos.Unsupported(p.Target, s); len(steps) > 0 {
 				return cmdline.Usagef(cmd, "scenario %s: target %s does not support: %s", s.Name, p.Target, strings.Join(steps, ", "))
+			}
+			if p.Keep && p.Target == chaos.RunningTarget {
+				return cmdline.Usagef(cmd, "--keep: target running always removes its pool, and keeps the rest of the cluster")
+			}
+			p.Client = a.Options()
+			p.Confirm = func(ctx context.Context) error {
+				if yes {
+					return nil
+				}
+				return a.ConfirmOnTerminal(ctx, "Your objects are only read, and Ctrl-C undoes every fault.")
 			}
 			if !cmd.Flags().Changed("seed") {
 				p.Seed = uint64(time.Now().UnixNano()) % 1_000_000
@@ -94,14 +116,15 @@ Exit codes:
 	f.StringVar(&p.Target, "target", scenario.Lab, targetUsage)
 	f.Uint64Var(&p.Seed, "seed", 0, "`number` that determines the clients' operations and the random faults (default a new one for each run)")
 	f.StringVar(&p.Folder, "dir", "", "new `DIR` for the run's records (default one under the user's state directory)")
+	f.BoolVar(&yes, "yes", false, "do not ask before disturbing a running cluster")
 	f.BoolVar(&p.Keep, "keep", false, "also keep the cluster's data in that directory")
-	_ = cmd.RegisterFlagCompletionFunc("target", cobra.FixedCompletions(chaos.Targets(), cobra.ShellCompDirectiveNoFileComp))
+	_ = cmd.RegisterFlagCompletionFunc("target", cobra.FixedCompletions(allTargets(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 
 func knownTarget(cmd *cobra.Command, name string) error {
-	if !slices.Contains(chaos.Targets(), name) {
-		return cmdline.Usagef(cmd, "--target %q: expected one of: %s", name, strings.Join(chaos.Targets(), ", "))
+	if !slices.Contains(allTargets(), name) {
+		return cmdline.Usagef(cmd, "--target %q: expected one of: %s", name, strings.Join(allTargets(), ", "))
 	}
 	return nil
 }
@@ -121,7 +144,10 @@ func chaosRun(ctx context.Context, a *app.App, p chaos.Plan) error {
 	a.BreaksCluster.Store(true)
 	p.Progress = func(format string, args ...any) { fmt.Fprintf(a.Stderr, format+"\n", args...) }
 	report, err := chaos.Run(ctx, p)
-	if err != nil {
+	switch {
+	case err != nil && p.Target == chaos.RunningTarget:
+		return afterRunOnOwn(err, p.Folder)
+	case err != nil:
 		return afterRun(err, p.Folder)
 	}
 	return printVerdict(a, report, p.Folder)
@@ -134,6 +160,22 @@ func afterRun(err error, folder string) error {
 		return cmdline.WithAdvice(err, "to remove it: zeph chaos clean; the run's records are in %s", folder)
 	case errors.Is(err, chaos.ErrInterrupted):
 		return cmdline.WithAdvice(err, "all faults were undone and the cluster was removed; the run's records are in %s", folder)
+	}
+	return err
+}
+
+// afterRunOnOwn is afterRun for the user's own cluster.
+func afterRunOnOwn(err error, folder string) error {
+	var unopened *client.OpenError
+	switch {
+	case errors.Is(err, chaos.ErrClusterLeft):
+		return cmdline.WithAdvice(err, "to try again: zeph chaos clean; the run's records are in %s", folder)
+	case errors.Is(err, chaos.ErrInterrupted):
+		return cmdline.WithAdvice(err, "all faults were undone and the run's pool was removed; its records are in %s", folder)
+	case errors.Is(err, targets.ErrCannot):
+		return cmdline.Usage(err)
+	case errors.As(err, &unopened) && err == error(unopened):
+		return cmdline.WithAdvice(unopened.Err, "%s", unopened.Next)
 	}
 	return err
 }
@@ -207,7 +249,7 @@ func chaosListCommand(a *app.App) *cobra.Command {
 		return a.Print(list)
 	})
 	cmd.Flags().StringVar(&target, "target", target, targetUsage)
-	_ = cmd.RegisterFlagCompletionFunc("target", cobra.FixedCompletions(chaos.Targets(), cobra.ShellCompDirectiveNoFileComp))
+	_ = cmd.RegisterFlagCompletionFunc("target", cobra.FixedCompletions(allTargets(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 
@@ -230,6 +272,8 @@ func (l runnable) WriteText(w *bufio.Writer) {
 	var lacking []string
 	for _, s := range l.Scenarios {
 		switch {
+		case len(s.Lacks) > 0 && l.Target == chaos.RunningTarget: // each part comes with its reason
+			lacking = append(lacking, "\n  "+s.Name+": "+strings.Join(s.Lacks, ", "))
 		case len(s.Lacks) > 0:
 			lacking = append(lacking, s.Name+" ("+strings.Join(s.Lacks, ", ")+")")
 		case len(s.Without) > 0:
@@ -239,7 +283,12 @@ func (l runnable) WriteText(w *bufio.Writer) {
 		}
 	}
 	t.Write(w)
-	if len(lacking) > 0 {
+	switch {
+	case len(lacking) == 0:
+	case l.Target == chaos.RunningTarget:
+		fmt.Fprintf(w, "\n%s supports network and disk faults only in a lab, and rejects:%s\n", l.Target,
+			strings.Join(lacking, ""))
+	default:
 		fmt.Fprintf(w, "\n%s does not support: %s\n", l.Target, strings.Join(lacking, ", "))
 	}
 }
@@ -306,14 +355,21 @@ func (rows chaosTable) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
-// cleaned lists the directories of the runs whose clusters were removed.
-type cleaned []string
+// cleaned lists the directories of the runs whose changes were undone, and of those whose clusters were removed.
+type cleaned struct{ undone, removed []string }
+
+func (c cleaned) MarshalJSON() ([]byte, error) {
+	return json.Marshal(append(append([]string{}, c.undone...), c.removed...))
+}
 
 func (c cleaned) WriteText(w *bufio.Writer) {
-	if len(c) == 0 {
+	if len(c.undone)+len(c.removed) == 0 {
 		fmt.Fprintln(w, "nothing was left behind")
 	}
-	for _, folder := range c {
+	for _, folder := range c.undone {
+		fmt.Fprintf(w, "undid the changes of %s in your cluster\n", folder)
+	}
+	for _, folder := range c.removed {
 		fmt.Fprintf(w, "removed the cluster of %s; the run's records and logs are kept\n", folder)
 	}
 }

@@ -1,0 +1,29 @@
+// Package live is the chaos target "running": a lab or Compose project that the user has started and keeps data in.
+//
+//	Open ──▶ the user confirms ──▶ Up ──▶ Do, Undo, Command ──▶ Mend ──▶ CheckObjects ──▶ Down
+//	  │                             │            │                                          │
+//	  checks, changes nothing       └────────────┴──▶ journal ◀── Clean, after a crash      removes the pools
+//
+// Unlike the other targets, it owns nothing but its pools, so it follows three rules:
+//
+//   - It acts on a process or container only if its data directory has the store id that the monitors list for that
+//     daemon. An OSD must also have its address in the osdmap, which rules out a copy of the directory.
+//   - Every change is synced to a journal before it is made. The journal is in the user's state directory, because the
+//     run's directory may be deleted. Its lock keeps a second run off the cluster, and the run's pools do the same for
+//     other users.
+//   - It undoes only what the journal lists, and only if nobody else has changed that daemon, flag or weight since.
+//
+// Files:
+//
+//	cluster.go                 Cluster: opening, starting and ending a run
+//	support.go                 which steps and random faults are allowed
+//	preflight.go, room.go      whether the cluster is fit for a run
+//	connect.go                 finding the cluster file, and connecting
+//	deployment.go              proving which processes belong to the cluster; lab.go and compose.go do so for each kind
+//	engine.go                  the container engine's commands
+//	journal.go                 the journal, its lock, and Clean
+//	faults.go                  faults in daemons
+//	commands.go                flags and weights
+//	pools.go                   the workload's pools
+//	objects.go                 verifying the user's objects
+package live
