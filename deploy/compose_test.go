@@ -168,9 +168,9 @@ func needsDocker(t *testing.T) {
 	}
 }
 
-// TestAttack35_KeysInContainers checks that no OSD or Prometheus container can read the cluster key or client.admin's
-// key, either of which would give it full access.
-func TestAttack35_KeysInContainers(t *testing.T) {
+// TestContainersCannotReadAdminKeys checks that no OSD or Prometheus container can read the cluster key or
+// client.admin's key, either of which would give it full access.
+func TestContainersCannotReadAdminKeys(t *testing.T) {
 	var files [2]struct {
 		Services map[string]struct {
 			Volumes []string

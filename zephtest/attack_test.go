@@ -104,15 +104,15 @@ func allowed(t *testing.T, what string, err error) {
 	}
 }
 
-// TestAttacksOnCluster tries forbidden operations as authenticated clients on a running cluster.
-func TestAttacksOnCluster(t *testing.T) {
+// TestForbiddenOperationsAreDenied tries forbidden operations as authenticated clients on a running cluster.
+func TestForbiddenOperationsAreDenied(t *testing.T) {
 	t.Parallel()
 	s := strict{zephtest.Start(t, 1, 3, zephtest.Auth()), t}
 	s.Pool("app")
 	s.Pool("other")
 	admin := s.Client()
 	allowed(t, "admin", errors.Join(write(t, poolFor(t, admin, "app", ""), "user/a", "1"), write(t, poolFor(t, admin, "other", ""), "x", "1")))
-	t.Run("Attack12_MapsFromClient", func(t *testing.T) {
+	t.Run("maps from a client are ignored", func(t *testing.T) {
 		m, err := admin.Map(t.Context(), client.MapOptions{})
 		allowed(t, "map", err)
 		osd, _ := m.OSD(1)
@@ -133,7 +133,7 @@ func TestAttacksOnCluster(t *testing.T) {
 			t.Errorf("the OSD believes a client: %+v, %v", reply, err)
 		}
 	})
-	t.Run("Attack13_OtherPoolsNamespacesAndNames", func(t *testing.T) {
+	t.Run("caps limit pools, namespaces and names", func(t *testing.T) {
 		none := s.entity(t, "none", "allow r", "")
 		_, _, err := poolFor(t, none, "app", "").Get(t.Context(), "user/a")
 		refused(t, "without osd caps", err)
@@ -147,7 +147,7 @@ func TestAttacksOnCluster(t *testing.T) {
 			refused(t, name, write(t, poolFor(t, user, "app", ""), name, "1"))
 		}
 	})
-	t.Run("Attack14_LargeObjectOfAnotherNamespace", func(t *testing.T) {
+	t.Run("caps cover only the chunks of their namespace", func(t *testing.T) {
 		data := bytes.Repeat([]byte("zeph"), 3<<20)
 		prod := s.entity(t, "prod", "allow r", "allow rw pool=app namespace=prod")
 		allowed(t, "a large object of one's own", write(t, poolFor(t, prod, "app", "prod"), "large", string(data)))
@@ -159,7 +159,7 @@ func TestAttacksOnCluster(t *testing.T) {
 		_, _, err = poolFor(t, test, "app", "prod").Get(t.Context(), "large")
 		refused(t, "a large object of another namespace", err)
 	})
-	t.Run("Attack15_ListsAndSeparateGrants", func(t *testing.T) {
+	t.Run("separate grants do not add up", func(t *testing.T) {
 		prefix := s.entity(t, "prefix", "allow r", "allow r object_prefix=user/")
 		for _, err := range poolFor(t, prefix, "app", "").List(t.Context(), client.ListOptions{}) {
 			refused(t, "list with a prefix grant", err)
@@ -169,7 +169,7 @@ func TestAttacksOnCluster(t *testing.T) {
 		_, err := poolFor(t, two, "app", "").Put(t.Context(), "x", strings.NewReader("1"), client.PutOptions{IfAbsent: true})
 		refused(t, "a conditional put compares and writes", err)
 	})
-	t.Run("Attack16_SameAnswerForUnknownObjects", func(t *testing.T) {
+	t.Run("a denial hides whether an object exists", func(t *testing.T) {
 		blind := poolFor(t, s.entity(t, "blind", "allow r", "allow rw pool=other"), "app", "")
 		_, _, known := blind.Get(t.Context(), "user/a")
 		_, _, unknown := blind.Get(t.Context(), "nothing")
@@ -177,7 +177,7 @@ func TestAttacksOnCluster(t *testing.T) {
 			t.Errorf("%s\n%s", a, b)
 		}
 	})
-	t.Run("Attack17_CommandsWithoutCaps", func(t *testing.T) {
+	t.Run("commands need caps", func(t *testing.T) {
 		reader, writer := s.entity(t, "reader", "allow r", ""), s.entity(t, "writer", "allow rw", "")
 		for name, args := range map[string]client.Args{
 			"osd out": {"id": "0"}, "pool create": {"name": "mine"}, "flag set": {"flag": "noout"}, "auth get": {"name": "client.admin"},
@@ -194,7 +194,7 @@ func TestAttacksOnCluster(t *testing.T) {
 		_, err = writer.MonCommand(t.Context(), "tap", nil)
 		refused(t, "watch the messages of a monitor", err)
 	})
-	t.Run("Attack18_BootstrapKey", func(t *testing.T) {
+	t.Run("the bootstrap key has no other access", func(t *testing.T) {
 		bootstrap := s.entity(t, "bootstrap-osd", "profile bootstrap-osd", "")
 		for name, args := range map[string]client.Args{
 			"status": nil, "auth get": {"name": "client.admin"}, "osd enroll": {"osd": "0", "key": auth.NewKey().Public().String()},
@@ -205,7 +205,7 @@ func TestAttacksOnCluster(t *testing.T) {
 		_, err := bootstrap.MonCommand(t.Context(), "osd enroll", client.Args{"osd": "77", "key": auth.NewKey().Public().String()})
 		allowed(t, "enroll a new OSD", err)
 	})
-	t.Run("Attack20_InvalidCaps", func(t *testing.T) {
+	t.Run("invalid caps are rejected", func(t *testing.T) {
 		for _, caps := range []string{"allow rw tag x y=z", "allow rw pool='a", "allow r\x00", strings.Repeat("allow r, ", 200) + "allow r"} {
 			_, err := admin.MonCommand(t.Context(), "auth get-or-create", client.Args{"name": "client.bad", "key": auth.NewKey().Text(), "osd": caps})
 			if !errors.Is(err, wire.Denied) {
@@ -213,7 +213,7 @@ func TestAttacksOnCluster(t *testing.T) {
 			}
 		}
 	})
-	t.Run("Attack21_OSDWithoutKey", func(t *testing.T) {
+	t.Run("an OSD without a key is rejected", func(t *testing.T) {
 		m, err := admin.Map(t.Context(), client.MapOptions{})
 		allowed(t, "map", err)
 		osd, _ := m.OSD(0)
@@ -234,7 +234,7 @@ func TestAttacksOnCluster(t *testing.T) {
 			}
 		}
 	})
-	t.Run("Attack24_CapsNarrowed", func(t *testing.T) {
+	t.Run("narrowed caps take effect", func(t *testing.T) {
 		app := s.entity(t, "narrow", "allow r", "allow rw pool=app")
 		pool := poolFor(t, app, "app", "")
 		allowed(t, "before", write(t, pool, "narrow", "1"))
@@ -253,7 +253,7 @@ func TestAttacksOnCluster(t *testing.T) {
 			}
 		}
 	})
-	t.Run("Attack37_ManyRefusals", func(t *testing.T) {
+	t.Run("rejections are logged at a limited rate", func(t *testing.T) {
 		var before, after status.LogLines
 		s.Command(&before, "log", nil)
 		for i := range 100 {

@@ -69,7 +69,7 @@ func TestClientWithoutKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	roundTrip(t, cl, "object")
-	for name, args := range map[string]client.Args{ // attack 19: no unauthenticated client may read or change keys
+	for name, args := range map[string]client.Args{ // no unauthenticated client may read or change keys
 		"auth get": {"name": "client.admin"}, "auth rm": {"name": "client.admin", "yes": "true"},
 		"config set": {"who": "global", "name": "auth_cluster_required", "value": "cephx", "force": "true"},
 	} {

@@ -24,7 +24,7 @@ func TestTicketKeepsClaims(t *testing.T) {
 	}
 }
 
-func TestAttack06_ChangedTicket(t *testing.T) {
+func TestTamperedTicketIsRejected(t *testing.T) {
 	t.Parallel()
 	signer := NewClusterKey()
 	ticket, keys := signer.Sign(exampleClaims()), []ClusterPublic{signer.Public()}

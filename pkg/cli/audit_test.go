@@ -44,9 +44,9 @@ func chain(n, changed int) []string {
 	return lines
 }
 
-// TestAttack36_ChangedAuditFiles tampers with monitors' audit files in various ways, and checks that "zeph audit
+// TestAuditVerifyFindsTamperedRecord tampers with monitors' audit files in various ways, and checks that "zeph audit
 // verify" identifies the tampered record.
-func TestAttack36_ChangedAuditFiles(t *testing.T) {
+func TestAuditVerifyFindsTamperedRecord(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write := func(name string, lines ...string) string {
@@ -143,9 +143,9 @@ func (c loggingCluster) MonCommand(_ context.Context, _ string, args map[string]
 	return b, "", err
 }
 
-// TestAttack36_EndsOfAuditFiles checks the first and last records of files, which are not protected by a neighboring
+// TestAuditVerifyChecksEndsOfFiles checks the first and last records of files, which are not protected by a neighboring
 // record in the hash chain.
-func TestAttack36_EndsOfAuditFiles(t *testing.T) {
+func TestAuditVerifyChecksEndsOfFiles(t *testing.T) {
 	t.Parallel()
 	lines, log := linkedChain(t)
 	jan, feb := strings.Join(lines[:4], ""), strings.Join(lines[4:], "")

@@ -100,9 +100,9 @@ func TestRotationWithUnknownOutcome(t *testing.T) {
 	}
 }
 
-// TestAttack13_Refusals checks that a client cannot do more than its caps permit, that the exit code is 3, and that the
-// message names the missing cap.
-func TestAttack13_Refusals(t *testing.T) {
+// TestDeniedCommandNamesMissingCap checks that a client cannot do more than its caps permit, that the exit code is 3,
+// and that the message names the missing cap.
+func TestDeniedCommandNamesMissingCap(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3, zephtest.Auth())
 	c.Pool("app")

@@ -15,9 +15,9 @@ import (
 	"zeph/pkg/world"
 )
 
-// TestAttack35_SecretsInFiles searches a cluster's files for keys. Only keyrings and monitor data may contain them, and
-// only their owner may read those files. An OSD has no key but its own.
-func TestAttack35_SecretsInFiles(t *testing.T) {
+// TestKeysAreOnlyInPrivateFiles searches a cluster's files for keys. Only keyrings and monitor data may contain them,
+// and only their owner may read those files. An OSD has no key but its own.
+func TestKeysAreOnlyInPrivateFiles(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	debug := []string{"--log-level", "debug"}
 	opts := Options{Dir: filepath.Join(t.TempDir(), "lab"), Mons: 1, OSDs: 1, Auth: true, MonArgs: debug, OSDArgs: debug, Bin: daemons(t), Progress: progressLog{t}}

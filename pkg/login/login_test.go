@@ -16,7 +16,7 @@ import (
 	"zeph/internal/bubble"
 )
 
-func TestAttack30_TokenThatIsNotGood(t *testing.T) {
+func TestInvalidTokensAreRejected(t *testing.T) {
 	t.Parallel()
 	f, other := newFakeIssuer(t, ownKey()), newFakeIssuer(t, otherKey())
 	c := newLocalChecker(t, f, time.Now)
@@ -78,7 +78,7 @@ func TestAttack30_TokenThatIsNotGood(t *testing.T) {
 	}
 }
 
-func TestAttack31_ClaimsOfOtherForms(t *testing.T) {
+func TestDuplicateAndUnusualClaims(t *testing.T) {
 	t.Parallel()
 	f := newFakeIssuer(t, ownKey())
 	c := newLocalChecker(t, f, time.Now)
@@ -120,7 +120,7 @@ func TestAttack31_ClaimsOfOtherForms(t *testing.T) {
 	}
 }
 
-func TestAttack32_IssuerThatMisbehaves(t *testing.T) {
+func TestMisbehavingIssuerFailsLogin(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		serve http.HandlerFunc
@@ -162,9 +162,9 @@ func TestAttack32_IssuerThatMisbehaves(t *testing.T) {
 	}
 }
 
-// TestAttack32_ManyBadTokens checks that a flood of tokens signed with unknown keys causes no extra requests to the
+// TestBadTokensDoNotFloodIssuer checks that a flood of tokens signed with unknown keys causes no extra requests to the
 // issuer.
-func TestAttack32_ManyBadTokens(t *testing.T) {
+func TestBadTokensDoNotFloodIssuer(t *testing.T) {
 	t.Parallel()
 	f, other := newFakeIssuer(t, ownKey()), newFakeIssuer(t, otherKey())
 	c := newLocalChecker(t, f, time.Now)
@@ -191,9 +191,9 @@ func (s slow) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// TestAttack32_SlowIssuer checks that a request to an issuer times out after five seconds, and that at most eight run
-// concurrently.
-func TestAttack32_SlowIssuer(t *testing.T) {
+// TestIssuerRequestsAreBounded checks that a request to an issuer times out after five seconds, and that at most eight
+// run concurrently.
+func TestIssuerRequestsAreBounded(t *testing.T) {
 	t.Parallel()
 	const address = "https://issuer.test/" // nothing is sent: slow fakes the response
 	bubble.Test(t, func(t *testing.T) {

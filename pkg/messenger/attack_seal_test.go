@@ -44,7 +44,7 @@ func (v *victims) tamper(w way, change func([]byte) [][]byte) (served int64) {
 	return v.prover.served.Load() - before
 }
 
-func TestAttack07_ChangedFrame(t *testing.T) {
+func TestTamperedFrameIsRejected(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
@@ -84,7 +84,7 @@ func TestAttack07_ChangedFrame(t *testing.T) {
 	})
 }
 
-func TestAttack08_MovedFrame(t *testing.T) {
+func TestReplayedFrameIsRejected(t *testing.T) {
 	t.Parallel()
 	var earlier [][]byte // frames of an earlier session
 	for _, tt := range []struct {
@@ -131,7 +131,7 @@ func TestAttack08_MovedFrame(t *testing.T) {
 }
 
 // A dropped or reordered frame is detected when the next frame arrives.
-func TestAttack08_RemovedFrame(t *testing.T) {
+func TestDroppedFrameIsDetected(t *testing.T) {
 	t.Parallel()
 	for name, later := range map[string]bool{"removed": false, "swapped": true} {
 		t.Run(name, func(t *testing.T) {
@@ -174,7 +174,7 @@ func TestAttack08_RemovedFrame(t *testing.T) {
 
 // Tampering with a request id must be detected. Otherwise an attacker could redirect a genuine error reply to a request
 // that succeeded, and the client would believe that the request had failed.
-func TestAttack09_ChangedRequestID(t *testing.T) {
+func TestTamperedRequestIDIsDetected(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
@@ -198,7 +198,7 @@ func TestAttack09_ChangedRequestID(t *testing.T) {
 }
 
 // When the connection accepts only part of a write, the write resumes with the same ciphertext.
-func TestAttack10_BlockedWrites(t *testing.T) {
+func TestPartialWriteResumesWithSameCiphertext(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
@@ -246,7 +246,7 @@ func TestAttack10_BlockedWrites(t *testing.T) {
 	})
 }
 
-func TestAttack11_LyingHeader(t *testing.T) {
+func TestHeaderMustMatchSession(t *testing.T) {
 	t.Parallel()
 	for name, lie := range map[string]func(*wire.Header){
 		"another entity":  func(h *wire.Header) { h.Entity[7] = 'f' },

@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Each test in this file and in attack_seal_test.go is named after the attack that it simulates.
+// Each test in this file and in attack_seal_test.go simulates an attack on a session.
 
 // victims holds a client and an OSD that authenticate each other and encrypt (seal) all their traffic. The traffic
 // passes through a man in the middle.
@@ -99,7 +99,7 @@ func flip(w way, message, at int) func(way, int, []byte) [][]byte {
 	}
 }
 
-func TestAttack01_RecordedHello(t *testing.T) {
+func TestReplayedHelloOpensNoSession(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		v := startVictims(t)
@@ -132,7 +132,7 @@ func TestAttack01_RecordedHello(t *testing.T) {
 	})
 }
 
-func TestAttack02_ChangedHandshake(t *testing.T) {
+func TestTamperedHandshakeFails(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "tries every byte of the handshake")
 	bubble.Test(t, func(t *testing.T) {
@@ -164,7 +164,7 @@ func TestAttack02_ChangedHandshake(t *testing.T) {
 }
 
 // Low-order curve points must be rejected as peer keys, because they would let anyone compute the session keys.
-func TestAttack02_LowOrderPoints(t *testing.T) {
+func TestLowOrderPointsAreRejected(t *testing.T) {
 	t.Parallel()
 	one := make([]byte, 32)
 	one[0] = 1
@@ -221,7 +221,7 @@ func unsealed(t *testing.T, body []byte) []byte {
 	return wire.AppendBody(nil, &w)
 }
 
-func TestAttack03_ProofRemoved(t *testing.T) {
+func TestStrippedCredentialsAreDetected(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*testing.T, way, []byte) []byte{
 		"from the hello": func(t *testing.T, w way, m []byte) []byte {
@@ -272,7 +272,7 @@ func TestAttack03_ProofRemoved(t *testing.T) {
 }
 
 // An impostor daemon receives nothing but the hello.
-func TestAttack04_FalseDaemon(t *testing.T) {
+func TestImpostorDaemonGetsOnlyTheHello(t *testing.T) {
 	t.Parallel()
 	for name, party := range map[string]func(*prover) *messenger.Party{
 		"without a key": func(*prover) *messenger.Party { return nil },
@@ -302,7 +302,7 @@ func TestAttack04_FalseDaemon(t *testing.T) {
 	}
 }
 
-func TestAttack05_ForeignGID(t *testing.T) {
+func TestGIDMustFollowFromKey(t *testing.T) {
 	t.Parallel()
 	key := auth.NewKey()
 	_, err := messenger.New(messenger.Config{Entity: named(t, "client.a"), GID: 5, Transport: newProver().network, Auth: &messenger.Party{Key: key}})
@@ -319,7 +319,7 @@ func TestAttack05_ForeignGID(t *testing.T) {
 }
 
 // A peer that authenticated with another key, or not at all, cannot close an authenticated peer's session.
-func TestAttack05_SameNameWithoutKey(t *testing.T) {
+func TestNamesakeWithoutKeyCannotCloseSession(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newProver()
@@ -345,7 +345,7 @@ func TestAttack05_SameNameWithoutKey(t *testing.T) {
 
 // A daemon needs no ticket to connect to a monitor, because monitors store all keys. A peer with the same name and gid
 // but a different key cannot close that daemon's session.
-func TestAttack05_SameNameWithAnotherKey(t *testing.T) {
+func TestNamesakeWithAnotherKeyCannotCloseSession(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newProver()

@@ -18,7 +18,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// check runs a single script, so that the manual can cite it by the name of the calling test.
+// check runs a single script, so that a test can be named after what the script shows.
 func check(t *testing.T, file string) {
 	testenv.Long(t, "repeats a script of TestScripts")
 	script.PlayFile(t, file, newMachine(t))

@@ -59,7 +59,7 @@ func (w *world) checkLogin(n *node, e CheckLogin) {
 	w.queueEvent(n, ev)
 }
 
-func TestAttack33_Persons(t *testing.T) {
+func TestPersonIsOnePrintableLine(t *testing.T) {
 	t.Parallel()
 	claims := func(pairs ...string) (all []wire.Claim) {
 		for i := 0; i < len(pairs); i += 2 {

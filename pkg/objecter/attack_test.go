@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// These tests cover the attacks whose defenses can be observed at the client. Attacks are numbered across all packages.
+// These tests cover the attacks whose defenses can be observed at the client.
 
 // all executes the given script commands and returns the trace of the client's actions.
 func (p *play) all(lines ...string) string {
@@ -16,7 +16,7 @@ func (p *play) all(lines ...string) string {
 	return p.trace.String()
 }
 
-func TestAttack12_HintWithFalseEpoch(t *testing.T) {
+func TestFalseEpochHintDoesNotStallClient(t *testing.T) {
 	t.Parallel()
 	p := newPlay(t)
 	p.all("monitors answer", "getmap m", "hint mon.b 4294967295", "at 10ms")
@@ -30,7 +30,7 @@ func TestAttack12_HintWithFalseEpoch(t *testing.T) {
 
 // A client gets a new ticket when its caps change or its key is replaced. The caller sees an error only if the new caps
 // forbid the operation.
-func TestAttack24_NewTicketDuringWrites(t *testing.T) {
+func TestWritesContinueWithNewTicket(t *testing.T) {
 	t.Parallel()
 	p := newPlay(t)
 	p.all("write w1 demo/a full=x", "maps 1")

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// These tests cover the attacks whose defenses can be observed at an OSD. Attacks are numbered across all packages.
+// These tests cover the attacks whose defenses can be observed at an OSD.
 
 // newGuarded returns osd.0 in a cluster that requires authentication and has the pools 1, "app", and 2, "other".
 func newGuarded(t *testing.T) *play {
@@ -42,7 +42,7 @@ func (p *play) expect(line, want string) {
 	}
 }
 
-func TestAttack12_MapsFromClientAndFalseEpoch(t *testing.T) {
+func TestClientMapsAndFalseEpochsAreIgnored(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket client.x 5 73 allow *"))
@@ -59,7 +59,7 @@ func TestAttack12_MapsFromClientAndFalseEpoch(t *testing.T) {
 	}
 }
 
-func TestAttack13_OtherPoolsNamespacesAndObjects(t *testing.T) {
+func TestCapsLimitPoolsNamespacesAndObjects(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	for _, c := range []struct{ caps, message, want string }{
@@ -78,7 +78,7 @@ func TestAttack13_OtherPoolsNamespacesAndObjects(t *testing.T) {
 	}
 }
 
-func TestAttack14_PieceOfAnotherNamespace(t *testing.T) {
+func TestCapsCoverOnlyChunksOfTheirNamespace(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket client.bob 5 73 allow rw pool=app namespace=prod"))
@@ -89,7 +89,7 @@ func TestAttack14_PieceOfAnotherNamespace(t *testing.T) {
 	p.expect("client.bob 7 9 read ns=.zeph.piecesprod object="+piece, "no access")
 }
 
-func TestAttack15_ListsAndSeparateGrants(t *testing.T) {
+func TestOneGrantMustCoverTheRequest(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket client.bob 5 73 allow r pool=app object_prefix=user/"))
@@ -102,7 +102,7 @@ func TestAttack15_ListsAndSeparateGrants(t *testing.T) {
 	p.expect("client.bob 7 9 write", wrongPrimary)
 }
 
-func TestAttack16_SameAnswerForUnknownObjects(t *testing.T) {
+func TestDenialHidesWhetherObjectExists(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 3)
 	m.begin()
@@ -123,7 +123,7 @@ func TestAttack16_SameAnswerForUnknownObjects(t *testing.T) {
 	}
 }
 
-func TestAttack18_BootstrapKeyAtOSD(t *testing.T) {
+func TestBootstrapKeyHasNoAccessToOSD(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket client.bootstrap-osd 5 73"))
@@ -132,7 +132,7 @@ func TestAttack18_BootstrapKeyAtOSD(t *testing.T) {
 	}
 }
 
-func TestAttack21_UnprovenOSD(t *testing.T) {
+func TestUnauthenticatedOSDIsRejected(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	for _, what := range []string{"subwrite", "write", "read", "getmaps", "stats"} {
@@ -146,7 +146,7 @@ func TestAttack21_UnprovenOSD(t *testing.T) {
 	}
 }
 
-func TestAttack22_OSDActsAsClientOrPrimary(t *testing.T) {
+func TestOSDCannotPoseAsClientOrPrimary(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket osd.1 5 73 allow *"))
@@ -162,7 +162,7 @@ func TestAttack22_OSDActsAsClientOrPrimary(t *testing.T) {
 	t.Error("osd.1 leads all PGs: choose another one")
 }
 
-func TestAttack24_CapsNarrowed(t *testing.T) {
+func TestNarrowedCapsTakeEffect(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket client.bob 5 73 allow rw pool=app"))
@@ -174,7 +174,7 @@ func TestAttack24_CapsNarrowed(t *testing.T) {
 	p.expect("client.bob 7 9 write", "no access")
 }
 
-func TestAttack25_OldTicket(t *testing.T) {
+func TestTicketOfRemovedEntityIsRejected(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket client.gone 5 73 allow *"))
@@ -186,7 +186,7 @@ func TestAttack25_OldTicket(t *testing.T) {
 	p.expect("osd.9 109 9 getmaps", "log in again")
 }
 
-func TestAttack28_MonitorsAwayForLong(t *testing.T) {
+func TestTicketOutlastsMonitorOutage(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket client.bob 5 73 allow rw pool=app"))

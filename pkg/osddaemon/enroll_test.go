@@ -27,9 +27,9 @@ func bootstrapped(t *testing.T) (*settings, *world.Cluster) {
 	return s, &world.Cluster{Keys: world.Keyrings{Ring: auth.FirstKeys(nil)}}
 }
 
-// TestAttack29_EnrollAfterCrash crashes the OSD at each step between generating and registering its key. The next start
+// TestEnrollKeepsKeyAfterCrash crashes the OSD at each step between generating and registering its key. The next start
 // must continue with the same key, because the monitors may already know it and would accept no other.
-func TestAttack29_EnrollAfterCrash(t *testing.T) {
+func TestEnrollKeepsKeyAfterCrash(t *testing.T) {
 	t.Parallel()
 	s, cluster := bootstrapped(t)
 	var registered auth.Key

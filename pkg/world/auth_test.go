@@ -132,9 +132,9 @@ func TestTicketIsRenewed(t *testing.T) {
 	})
 }
 
-// TestAttack34_LoginEnds uses a ticket obtained by a user login. Once the ticket expires, requests are rejected until
-// the login's keyring file contains a newer ticket.
-func TestAttack34_LoginEnds(t *testing.T) {
+// TestExpiredLoginNeedsNewTicket uses a ticket obtained by a user login. Once the ticket expires, requests are rejected
+// until the login's keyring file contains a newer ticket.
+func TestExpiredLoginNeedsNewTicket(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()
 		server := c.member("osd.1", func(ev core.Event) []core.Effect {

@@ -23,10 +23,10 @@ type service struct {
 	root        string // the directory that its process sees as /
 }
 
-// TestAttack38_ComposeFile runs the services in release 0.1's docker-compose.yml with the current binaries. It needs no
+// TestComposeFile01 runs the services in release 0.1's docker-compose.yml with the current binaries. It needs no
 // container engine: mounts provide each service's volumes, and all services share an isolated network namespace. The
 // tests in deploy/ cover real containers.
-func TestAttack38_ComposeFile(t *testing.T) {
+func TestComposeFile01(t *testing.T) {
 	begin(t)
 	namespaces := []string{"unshare", "--net", "--mount", "--pid", "--fork", "--kill-child"}
 	if err := exec.Command(namespaces[0], append(namespaces[1:], "true")...).Run(); err != nil {

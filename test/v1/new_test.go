@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack38_NewCluster starts a current cluster and checks that it works with the scripts and programs of both older
-// releases, and with the Python client of 0.1. An OSD of each release also joins it.
-func TestAttack38_NewCluster(t *testing.T) {
+// TestNewClusterServesOldReleases starts a current cluster and checks that it works with the scripts and programs of
+// both older releases, and with the Python client of 0.1. An OSD of each release also joins it.
+func TestNewClusterServesOldReleases(t *testing.T) {
 	begin(t)
 	oldest, previous := v01.programs(t), v02.programs(t)
 	notes := map[string]string{v01.name: v01.notes(t), v02.name: v02.notes(t), current.name: current.notes(t)}

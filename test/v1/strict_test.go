@@ -10,10 +10,10 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack38_StrictCluster starts a cluster that requires authentication. Client programs built with release 0.1 are
+// TestAuthenticationRejects01 starts a cluster that requires authentication. Client programs built with release 0.1 are
 // rejected and print the reason. A 0.1 OSD is also rejected but does not print the reason, so the monitors log it. The
 // same program works once rebuilt with the current tree, because it finds its key next to the cluster file.
-func TestAttack38_StrictCluster(t *testing.T) {
+func TestAuthenticationRejects01(t *testing.T) {
 	begin(t)
 	old := v01.programs(t)
 	newNotes := current.notes(t)

@@ -14,12 +14,12 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack39_DaemonsReplacedOneByOne fills a cluster of release 0.1, and upgrades its daemons one by one under load
+// TestRollingUpgrade01 fills a cluster of release 0.1, and upgrades its daemons one by one under load
 // from an old and a new client. No operation may fail. The last OSD is upgraded while the cluster is down, and killed
 // several times while its store migrates to the current format. A user's script must keep working throughout, and
 // commands must print the same JSON afterwards. Finally the test enables authentication, as docs/operate/secure.md
 // describes.
-func TestAttack39_DaemonsReplacedOneByOne(t *testing.T) {
+func TestRollingUpgrade01(t *testing.T) {
 	begin(t)
 	old, now := v01.programs(t), current.programs(t)
 	oldNotes, newNotes := v01.notes(t), current.notes(t)

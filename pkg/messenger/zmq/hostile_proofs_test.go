@@ -29,7 +29,7 @@ func partyOf(signer auth.ClusterKey, name string) *messenger.Party {
 
 // Each hello with a key costs the daemon four elliptic-curve multiplications. Unauthenticated peers that replay such a
 // hello endlessly must not lock out honest clients.
-func TestAttack23_HellosWithoutEnd(t *testing.T) {
+func TestHelloFloodDoesNotLockOutClients(t *testing.T) {
 	signer := auth.NewClusterKey()
 	s := startTarget(t, messenger.Limits{}, func(cfg *messenger.Config) { cfg.Auth = partyOf(signer, daemonName) })
 	raw := s.dialRaw("data")
