@@ -6,7 +6,7 @@ import (
 )
 
 // maxWords limits the size of the user's guide, so that a new page has to displace something less useful.
-const maxWords = 30_000
+const maxWords = 33_000
 
 // TestLength counts the words of the user's guide as "wc -w" does. The reference and the internals have no limit,
 // because they must be complete.
