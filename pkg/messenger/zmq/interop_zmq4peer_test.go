@@ -74,12 +74,15 @@ func (p *zmq4Peer) connect() error {
 	return nil
 }
 
+// close stops all endpoints at once, as a killed process would: no message is handled after the first socket closes.
 func (p *zmq4Peer) close() {
 	p.mu.Lock()
 	all := slices.Collect(maps.Values(p.endpoints))
-	p.mu.Unlock()
 	for _, pl := range all {
 		pl.cancel()
+	}
+	p.mu.Unlock()
+	for _, pl := range all {
 		_ = pl.socket.Close()
 		<-pl.ended
 	}
@@ -174,14 +177,17 @@ func (pl *zmq4Endpoint) run(ctx context.Context) {
 				return
 			}
 		default:
-			pl.arrived(m.Frames)
+			pl.arrived(ctx, m.Frames)
 		}
 	}
 }
 
-func (pl *zmq4Endpoint) arrived(frames [][]byte) {
+func (pl *zmq4Endpoint) arrived(ctx context.Context, frames [][]byte) {
 	pl.peer.mu.Lock()
 	defer pl.peer.mu.Unlock()
+	if ctx.Err() != nil {
+		return // the peer was closed while the message waited for the lock
+	}
 	from := ""
 	if pl.socket.Type() == zmq4.Router {
 		from, frames = string(frames[0]), frames[1:]
@@ -309,5 +315,8 @@ func (pl *zmq4Endpoint) send(to string, frame []byte) error {
 	if to == "" {
 		return pl.socket.Send(zmq4.NewMsg(frame))
 	}
-	return pl.socket.Send(zmq4.NewMsgFrom([]byte(to), frame))
+	// A client may disconnect at any time. A ROUTER then drops its messages, but zmq4's returns an error until it has
+	// removed the connection in the background.
+	_ = pl.socket.Send(zmq4.NewMsgFrom([]byte(to), frame))
+	return nil
 }
