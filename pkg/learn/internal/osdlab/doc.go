@@ -27,7 +27,8 @@
 //
 //	check.go     all runs of a check, and its report
 //	group.go     the groups of scenarios, and the runs that a seed stands for
-//	trials.go    the scenarios of each group
+//	trials.go    the parts that all trials are built from
+//	trials_*.go  the scenarios of each group
 //	plan.go      obstacles, stages and loads, and the steps that they generate
 //	step.go      the kinds of step
 //	run.go       the phases of a run, and its result
