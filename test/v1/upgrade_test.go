@@ -1,6 +1,7 @@
 package v1
 
 import (
+	"encoding/json"
 	"maps"
 	"path/filepath"
 	"testing"
@@ -105,6 +106,7 @@ func testRollingUpgrade(t *testing.T, r release) {
 		c.replace(name, old)
 	}
 	c.check()
+	c.checkMixedVersions(old, now)
 	c.script(now)
 	for _, name := range []string{"mon.c", "osd.2", "osd.3", "mon.a", "osd.0"} {
 		c.replace(name, now)
@@ -120,6 +122,18 @@ func testRollingUpgrade(t *testing.T, r release) {
 	}
 	c.checkBuckets("through the old gateway, with upgraded daemons", oldURL)
 	c.checkBuckets("after the upgrade", newURL, "resume")
+}
+
+// checkMixedVersions checks that the CLIs of both releases show two versions for each kind of daemon.
+func (c *cluster) checkMixedVersions(old, now programs) {
+	c.t.Helper()
+	for _, p := range []programs{old, now} {
+		c.waitFor("ceph versions lists two releases", func() bool {
+			var versions struct{ Mon, OSD map[string]int }
+			must(c.t, json.Unmarshal(c.run(p.zeph(), "ceph", "versions"), &versions))
+			return len(versions.Mon) == 2 && len(versions.OSD) == 2
+		})
+	}
 }
 
 // TestKilled kills all daemons of a released cluster while one OSD has missed writes, and starts the current daemons on
