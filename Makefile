@@ -114,6 +114,9 @@ page: ## write the simulator with its web UI to dist/page/, for any web server
 release: ## write archives and packages to dist/release/ (PLATFORMS=linux/amd64, MODULE=example.org/zeph)
 	@go run ./scripts/release $(if $(PLATFORMS),-platforms $(PLATFORMS)) $(if $(MODULE),-module $(MODULE))
 
+tags: ## tag the releases in this clone, as v0.1.0 and so on
+	@scripts/release/tags.sh
+
 release-check: ## check that the same commit gives the same release in another directory
 	@rm -rf dist/again && git clone -q . dist/again && $(MAKE) --silent release && $(MAKE) --silent -C dist/again release
 	@diff dist/release/SHA256SUMS dist/again/dist/release/SHA256SUMS && rm -rf dist/again && echo "the same bytes twice"
@@ -130,12 +133,12 @@ image-binaries: ## build the static binary of the container image into dist/imag
 	@go run ./scripts/image-tar -certificates dist/ca-certificates.crt
 
 image-tar: image-binaries ## write dist/zeph-image.tar for docker load, without a container engine
-	@go run ./scripts/image-tar -version "$$(git describe --tags --always --dirty 2>/dev/null || echo unknown)" \
+	@go run ./scripts/image-tar -version "$$(scripts/image-version.sh)" \
 		-revision "$$(git rev-parse HEAD 2>/dev/null || echo unknown)"
 
-wheel: ## build the Python package into dist/, with the version of git's tag if there is one
+wheel: ## build the Python package into dist/, with the version of the commit's tag if it has one
 	@rm -rf dist/python && mkdir -p dist && cp -r python dist/python && cp LICENSE dist/python
-	@version=$$(git describe --tags --exact-match 2>/dev/null) && echo "__version__ = \"$${version#v}\"" >dist/python/zeph/_version.py; \
+	@version=$$(git describe --tags --exact-match --match 'v[0-9]*' 2>/dev/null) && echo "__version__ = \"$${version#v}\"" >dist/python/zeph/_version.py; \
 	cd dist/python && $(PYTHON) -W ignore -c "import setuptools.build_meta as b; print('dist/' + b.build_wheel('..'))" | tail -1 && rm -r ../python
 
 picture: ## regenerate the README's screenshot of the web UI (best with Debian's fonts-inter)

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,8 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
-	"runtime"
-	"runtime/debug"
 	"strings"
 	"syscall"
 	"time"
@@ -130,20 +127,4 @@ func OneOf(cmd *cobra.Command, args []string) error {
 		return Usage(fmt.Errorf("unknown command %q: expected one of %s", args[0], strings.Join(names, ", ")))
 	}
 	return Usage(fmt.Errorf("expected one of the commands %s", strings.Join(names, ", ")))
-}
-
-// release is the version to report when the build has no version from git. The Dockerfile sets it through the linker.
-var release string
-
-// Version returns the version of this binary.
-func Version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" && (release == "" || info.Main.Version != "(devel)") {
-		return info.Main.Version
-	}
-	return cmp.Or(release, "unknown")
-}
-
-// Software returns a binary's name and version, as sent to peers.
-func Software(program string) string {
-	return fmt.Sprintf("%s %s, %s, %s/%s", program, Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }

@@ -1,9 +1,10 @@
 // Command release writes the release artifacts to a directory: an archive for each platform, Debian packages, container
 // images, a software bill of materials, and checksums.
 //
-//	git tag v1.2.0 && make release    writes dist/release/
+//	make release    writes dist/release/
 //
-// The version and all file times come from git, so the same commit and Go version produce identical artifacts in any
+// The version is the commit's tag, such as v1.2.0. Without one, it is the version in the source with the commit's time
+// and hash. All file times come from git, so the same commit and Go version produce identical artifacts in any
 // directory.
 package main
 

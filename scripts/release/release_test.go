@@ -100,21 +100,6 @@ func TestManPage(t *testing.T) {
 	}
 }
 
-func TestVersion(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct{ described, version, debian string }{
-		{"v1.2.0", "1.2.0", "1.2.0"},
-		{"v1.2.0-rc1", "1.2.0-rc1", "1.2.0~rc1"},
-		{"v1.2.0-3-g88fa0ca", "1.2.0+3.g88fa0ca", "1.2.0+3.g88fa0ca"},
-		{"", "0.0.0-20260102030405-88fa0ca1b2c3", "0.0.0~20260102030405~88fa0ca1b2c3"},
-	} {
-		got := versionOf(c.described, "88fa0ca1b2c3d4e5", released)
-		if got != c.version || debianVersion(got) != c.debian {
-			t.Errorf("%q: %s and %s, want %s and %s", c.described, got, debianVersion(got), c.version, c.debian)
-		}
-	}
-}
-
 // TestBill checks that the software bill of materials has the fields that its consumers need.
 func TestBill(t *testing.T) {
 	t.Parallel()

@@ -3,13 +3,14 @@ package main
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"zeph/pkg/daemon"
 )
 
-// identify reads the release's version, revision and time from git.
+// identify reads the release's revision and time from git. The version is the commit's tag, or else the source's.
 func (r *release) identify() error {
 	last, err := command(r.ctx, nil, "git", "log", "-1", "--format=%H %ct")
 	if err != nil {
@@ -21,31 +22,32 @@ func (r *release) identify() error {
 		return fmt.Errorf("git log: %w", err)
 	}
 	r.revision, r.at = revision, time.Unix(at, 0).UTC()
-	tag, err := command(r.ctx, nil, "git", "describe", "--tags", "--match", "v[0-9]*")
+	tag, err := command(r.ctx, nil, "git", "describe", "--tags", "--exact-match", "--match", "v[0-9]*")
 	if r.ctx.Err() != nil {
 		return errors.New("interrupted")
 	}
-	if err != nil { // there is no tag
-		tag = nil
+	r.version = untagged(sourceVersion(), revision, r.at)
+	if err == nil {
+		r.version = strings.TrimPrefix(strings.TrimSpace(string(tag)), "v")
 	}
-	r.version = versionOf(strings.TrimSpace(string(tag)), revision, r.at)
 	changed, err := command(r.ctx, nil, "git", "status", "--porcelain")
-	if len(changed) > 0 {
-		r.version += "+dirty" // the same suffix that Go uses
+	switch {
+	case len(changed) == 0:
+	case strings.Contains(r.version, "+"): // a semantic version has at most one plus sign
+		r.version += ".dirty"
+	default:
+		r.version += "+dirty"
 	}
 	return err
 }
 
-// later matches the suffix that git describe appends for a commit after a tag: the number of commits since the tag, and
-// the revision.
-var later = regexp.MustCompile(`-(\d+)-(g[0-9a-f]+)$`)
+// sourceVersion returns the version that the source tree declares.
+func sourceVersion() string {
+	version, _, _ := strings.Cut(daemon.Version(), "+")
+	return version
+}
 
-// versionOf converts the output of git describe to a version: 1.2.0 for a tagged commit, or 1.2.0+3.g88fa0ca for the
-// third commit after that tag. Without a tag, the version is built from the commit time and revision, like a Go
-// pseudo-version.
-func versionOf(described, revision string, at time.Time) string {
-	if described == "" {
-		return "0.0.0-" + at.Format("20060102150405") + "-" + revision[:12]
-	}
-	return later.ReplaceAllString(strings.TrimPrefix(described, "v"), "+$1.$2")
+// untagged returns the version of a commit without a tag. The time makes a later commit's package an upgrade.
+func untagged(version, revision string, at time.Time) string {
+	return version + "+" + at.Format("20060102150405") + "." + revision[:12]
 }

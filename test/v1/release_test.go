@@ -1,8 +1,8 @@
 // Package v1 tests backward compatibility with every release: existing programs, scripts, files and data directories
 // must keep working, and clusters must support rolling upgrades.
 //
-// Most tests need the released binaries, which are built from the commits in scripts/release/releases.txt. Their sources
-// stay in zeph/releases in the user's cache directory, which is safe to delete.
+// Most tests need the released binaries, which are built from the commits in scripts/release/releases.txt. Their
+// sources stay in zeph/releases in the user's cache directory, which is safe to delete.
 package v1
 
 import (

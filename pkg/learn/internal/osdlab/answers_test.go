@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// The files answers*_test.go have a family of answers to labs 8 to 10 that run inside the test. A design selects a right
-// one, and a bug breaks one of its rules. mutants_test.go lists the bugs.
+// The files answers*_test.go have a family of answers to labs 8 to 10 that run inside the test. A design selects a
+// right one, and a bug breaks one of its rules. mutants_test.go lists the bugs.
 //
 // In each epoch, the primary peers (in lab 10), and then sends a numbered stream of operations, the first of which is its
 // whole state. It replies once every acting OSD has acknowledged the operations up to the request.
