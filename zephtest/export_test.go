@@ -5,7 +5,9 @@ import (
 	"path/filepath"
 
 	"zeph/pkg/buffers"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
+	"zeph/pkg/wire"
 )
 
 func init() { buffers.Poison.Store(true) }
@@ -35,6 +37,23 @@ func (c *Cluster) Open() []string {
 		}
 	}
 	return all
+}
+
+// Recreate replaces the cluster with an empty one that has the same addresses and keys, and the given fsid.
+func (c *Cluster) Recreate(fsid osdmap.UUID) {
+	osds := len(c.names(wire.OSD))
+	c.end()
+	file := *c.file
+	file.FSID = fsid
+	c.file, c.dir, c.daemons, c.admin = &file, c.t.TempDir(), nil, nil
+	for _, m := range c.file.Mons {
+		c.add(c.newMon(m))
+	}
+	c.admin = c.Client()
+	for range osds {
+		c.AddOSD()
+	}
+	c.WaitHealthy()
 }
 
 // Dir returns the directory of an OSD's store.

@@ -15,6 +15,7 @@ package              kind  ours, without pkg/                                lib
 pkg/units            core  -                                                 -
 internal/hardware    core  units                                             -
 internal/measure     core  -                                                 -
+internal/logcap      io    -                                                 -
 internal/connlimit   io    -                                                 -
 internal/textfile    pure  -                                                 -
 pkg/mapfile          pure  internal/textfile                                 -
@@ -97,9 +98,9 @@ pkg/client           io    objecter,messenger/zmq,internal/moncache,client/inter
 internal/guard/guarded io  client,internal/guard                             -
 internal/s3backup    io    osdmap                                            -
 pkg/trace            io    client,view                                       -
-pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr  cobra,pflag,yaml
+pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr,internal/logcap  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
-pkg/lab              io    client,internal/diskspace,internal/cutgate        unix
+pkg/lab              io    client,internal/diskspace,internal/cutgate,internal/logcap  unix
 pkg/chaos/targets    io    lab,scenario                                      yaml
 pkg/chaos/record     io    chaos/targets,history                             -
 pkg/chaos/workload   io    chaos/record                                      -
@@ -128,7 +129,7 @@ pkg/cli/internal/balancecmd io    cli/internal/pgsizes                          
 pkg/cli/whatif       io    cli/internal/pgsizes                              cobra
 pkg/cli/internal/kube io    cli/whatif,mon/soft                               cobra
 pkg/cli/internal/relay io    client                                           unix
-pkg/cli/clustercmd   io    cli/whatif,cli/internal/balancecmd,internal/cephreply,cli/internal/relay,osd,view  cobra
+pkg/cli/clustercmd   io    cli/whatif,cli/internal/balancecmd,internal/cephreply,cli/internal/relay,osd,view,mon/soft,internal/placer  cobra
 pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen,internal/s3backup            cobra,pflag,xxhash,unix
 pkg/cli/internal/backup io    client,internal/s3backup                          xxhash,unix
 pkg/cli/internal/backupcmd io    cli/app,cli/internal/backup                       cobra

@@ -21,7 +21,7 @@ import (
 )
 
 // ContainerAdvice says how to run a command in a container without a terminal.
-const ContainerAdvice = "in a container, use docker-compose exec -T, or docker exec without -t"
+const ContainerAdvice = "in a container, use docker compose exec -T, or docker exec without -t"
 
 var (
 	// ErrBinary means that the data is not text.

@@ -71,6 +71,8 @@ type Client struct {
 	shardReads  chan struct{}              // semaphore with one element per read that is fetching shards
 	expectLarge atomic.Bool                // see firstSize
 
+	replaced atomic.Bool // an operation has failed with ErrNewCluster, so the map is void
+
 	cleanupTime time.Duration // limits the cleanup after a timeout or cancellation
 
 	mu      sync.Mutex
@@ -134,7 +136,7 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	o := objecter.New(objecter.Config{Mons: mons, FSID: cfg.Cluster.FSID, Seed: world.NewSeed(), Timeout: cfg.Timeout,
-		RefuseQuota: cfg.RefuseQuota, Unreachable: cfg.Unreachable})
+		RefuseQuota: cfg.RefuseQuota, Unreachable: cfg.Unreachable, NameCluster: true})
 	run, stop := context.WithCancel(context.Background())
 	c.stop = stop
 	go func() {
@@ -185,6 +187,9 @@ func (c *Client) effect(e core.Effect) {
 		delete(c.waiting, e.Token)
 		c.mu.Unlock()
 		e.Err = withProxy(c.explainRefusal(e.Err), c.cfg.Cluster.Proxy)
+		if errors.Is(e.Err, ErrNewCluster) {
+			c.replaced.Store(true)
+		}
 		w.done <- e
 	case objecter.NewMap:
 		c.now.Store(e.Map)
@@ -282,7 +287,7 @@ type MapOptions struct {
 
 // Map returns the osdmap.
 func (c *Client) Map(ctx context.Context, opt MapOptions) (*osdmap.Map, error) {
-	if m := c.now.Load(); m != nil && !opt.Fresh && m.Epoch() >= opt.AtLeast {
+	if m := c.now.Load(); m != nil && !opt.Fresh && m.Epoch() >= opt.AtLeast && !c.replaced.Load() {
 		return m, nil
 	}
 	d, err := c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {

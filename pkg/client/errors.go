@@ -33,6 +33,10 @@ var (
 	ErrDamaged  = error(wire.Damaged)
 	ErrTooLarge = error(wire.TooLarge) // an object or a request would exceed a limit
 
+	// ErrNewCluster means that the monitors now belong to a new cluster, in which this client's pool ids mean nothing.
+	// All later calls fail with it too, so close the client and connect again.
+	ErrNewCluster = objecter.ErrNewCluster
+
 	ErrStriped = errors.New("object is striped") // the operation needs an unstriped object
 	// The object changed after part of its old data had already been returned to the caller.
 	ErrChanged = errors.New("object changed while it was being read")

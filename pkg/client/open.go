@@ -133,6 +133,10 @@ func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
 			return nil, "", &OpenError{fmt.Errorf("no cluster file: $ZEPH_CLUSTER is not set, there is no ./zeph.yaml, and %w", err), "to start a lab: zeph lab up"}
 		}
 	}
+	if isEmptyFile(path) {
+		return nil, path, &OpenError{fmt.Errorf("cluster file %s is empty", path),
+			"the command that was to write it may have failed: repeat that command, or remove the file"}
+	}
 	c, err = world.ReadCluster(path)
 	if missing := (*fs.PathError)(nil); errors.Is(err, fs.ErrNotExist) && errors.As(err, &missing) {
 		return nil, path, &OpenError{fmt.Errorf("cluster file %s: %w", path, missing.Err), "a lab's directory has one: zeph lab up"}
@@ -150,17 +154,29 @@ func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
 const InstalledClusterFile = "/etc/zeph/zeph.yaml"
 
 // SelectedClusterFile returns the path of the cluster file that the user has selected through $ZEPH_CLUSTER or
-// ./zeph.yaml, or "" if there is none.
+// ./zeph.yaml, or "" if there is none. An empty ./zeph.yaml, which a failed command's redirection leaves behind, does
+// not hide a running lab. It does hide an installed cluster, which must not get commands that were meant for another.
 func SelectedClusterFile() string {
 	if path := os.Getenv("ZEPH_CLUSTER"); path != "" {
 		return path
 	}
 	const here = "zeph.yaml"
 	// Use Lstat so that a dangling symlink causes an error instead of a fallback to another cluster.
-	if _, err := os.Lstat(here); err == nil {
-		return here
+	if _, err := os.Lstat(here); err != nil {
+		return ""
 	}
-	return ""
+	if isEmptyFile(here) {
+		if _, err := running.Lab(); err == nil {
+			return ""
+		}
+	}
+	return here
+}
+
+// isEmptyFile reports whether path is a regular file without content.
+func isEmptyFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular() && info.Size() == 0
 }
 
 // CheckKeyring returns an error if Keyring names a file that has no key for the client, because a user who selects a

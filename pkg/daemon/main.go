@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"zeph/internal/logcap"
 )
 
 // usageError marks an invalid command line or setting, detected before any work was done.
@@ -38,6 +40,7 @@ func Main(root *cobra.Command) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // so that a second signal kills the process immediately
 	keepWithinMemory(ctx)
+	go logcap.Watch(ctx)
 	return execute(ctx, root, os.Args[1:], os.Stdout, os.Stderr)
 }
 

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 
+	"zeph/internal/diskspace"
+	"zeph/internal/logcap"
 	"zeph/pkg/durable"
 	"zeph/pkg/lab/running"
 )
@@ -25,12 +27,16 @@ func (d *Daemon) startBeside(cmd *exec.Cmd, socks *sockets) error {
 	if err := durable.MkdirAll(d.Folder, 0o755); err != nil {
 		return err
 	}
-	log, err := os.OpenFile(d.Log(), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o644)
+	log, err := os.OpenFile(d.Log(), os.O_CREATE|os.O_WRONLY|os.O_TRUNC|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	out, err := os.Create(d.stdout())
+	// Allocate the space for its address now, because a sidecar that cannot print it would seem to hang.
+	if err := diskspace.Overwrite(d.stdout(), paddedToFile([]byte("\n"), d.stdout()), 0o666); err != nil {
+		return err
+	}
+	out, err := os.OpenFile(d.stdout(), os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
@@ -46,6 +52,7 @@ func (d *Daemon) startBeside(cmd *exec.Cmd, socks *sockets) error {
 
 // start starts the daemon's process and records its pid.
 func (d *Daemon) start(cmd *exec.Cmd) error {
+	cmd.Env = append(cmd.Environ(), logcap.Env+"="+d.Log())
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%s: %w", d.Name, err)
 	}

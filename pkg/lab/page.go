@@ -16,19 +16,12 @@ func (l *Lab) startPage(s *state, at string) error {
 		return err
 	}
 	d := s.Page
-	if d == nil {
-		d = l.newBeside(pageKind)
-	}
 	socks, err := d.bindBeside(at, "")
 	if err != nil {
 		return err
 	}
 	defer socks.close()
-	if err := d.startBeside(exec.Command(program, "serve", "--cluster", l.ClusterFile(), "--listen", "fd://3"), socks); err != nil {
-		return err
-	}
-	s.Page = d
-	return nil
+	return d.startBeside(exec.Command(program, "serve", "--cluster", l.ClusterFile(), "--listen", "fd://3"), socks)
 }
 
 // PageAddress returns the URL of the lab's web UI, such as http://127.0.0.1:12345. It returns "" if the lab has no web
@@ -50,7 +43,7 @@ func (l *Lab) HasPage(pid int) bool {
 
 // printPage starts the web UI if it was requested and prints its URL. A failure to start is not fatal, because the
 // cluster works without the web UI.
-func (u *startup) printPage(ctx context.Context) {
+func (u *startup) printPage(ctx context.Context, conn commander) {
 	// First stop the previous web UI process, which is still running if only the daemons were killed.
 	if err := terminate(ctx, withProcess(u.s.page()), time.Second); err != nil {
 		u.print("%-11s %v", "page", err)
@@ -58,9 +51,21 @@ func (u *startup) printPage(ctx context.Context) {
 	if !u.opts.Page {
 		return
 	}
-	if err := u.l.startPage(u.s, u.opts.PageAt); err != nil {
+	if err := u.runPage(ctx, conn); err != nil {
 		u.print("%-11s not started: %v", "page", err)
 		return
 	}
 	u.print("%-11s %s", "page", u.s.Page.url())
+}
+
+// runPage starts the web UI and waits until it is ready. A failure is recorded, so that the next Up tries again.
+func (u *startup) runPage(ctx context.Context, conn commander) error {
+	if u.s.Page == nil {
+		u.s.Page = u.l.newBeside(pageKind)
+	}
+	if err := u.l.startPage(u.s, u.opts.PageAt); err != nil {
+		u.s.Page.setExited(Dead)
+		return err
+	}
+	return u.awaitBeside(ctx, conn, u.s.Page)
 }

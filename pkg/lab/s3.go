@@ -3,7 +3,6 @@ package lab
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -149,21 +148,6 @@ func (l *Lab) startS3(s *state, at string, acls bool, env ...string) error {
 	return nil
 }
 
-// awaitS3 waits until the server has printed its address.
-func (d *s3Server) awaitS3(ctx context.Context) error {
-	for {
-		if out, _ := os.ReadFile(d.stdout()); bytes.HasPrefix(out, []byte("s3 http")) {
-			return nil
-		}
-		if d.hasExited() {
-			return fmt.Errorf("%s exited before it was ready: %s", s3Program, d.logTail())
-		}
-		if err := Sleep(ctx, pollInterval); err != nil {
-			return fmt.Errorf("%s is not ready: %w: %s", s3Program, context.Cause(ctx), d.logTail())
-		}
-	}
-}
-
 // wantsS3 reports whether to start an S3 gateway, because the caller asked for one or the lab had one before.
 func (u *startup) wantsS3() bool { return u.opts.S3 || u.s.S3 != nil }
 
@@ -182,12 +166,12 @@ func (u *startup) createS3Pool(ctx context.Context, conn commander) error {
 // printS3 starts the S3 gateway if wantsS3 is true, and prints its address. A failure to start is returned as an error
 // only if the caller explicitly asked for the gateway. If the gateway is being started only because the lab had one
 // before, the lab comes up without it.
-func (u *startup) printS3(ctx context.Context) error {
+func (u *startup) printS3(ctx context.Context, conn commander) error {
 	if !u.wantsS3() {
 		return nil
 	}
 	first := u.s.S3 == nil
-	s3, err := u.runS3(ctx)
+	s3, err := u.runS3(ctx, conn)
 	// If the cluster has a health warning, that problem may be why the gateway failed to start. Do not return an error
 	// in that case, so that the daemons stay up and the user can fix the problem.
 	if err != nil && u.opts.S3 && !u.warned {
@@ -205,7 +189,7 @@ func (u *startup) printS3(ctx context.Context) error {
 	return nil
 }
 
-func (u *startup) runS3(ctx context.Context) (*S3, error) {
+func (u *startup) runS3(ctx context.Context, conn commander) (*S3, error) {
 	// First stop the previous gateway process, which is still running if only the daemons were killed.
 	if err := terminate(ctx, withProcess(u.s.s3()), time.Second); err != nil {
 		return nil, err
@@ -224,8 +208,8 @@ func (u *startup) runS3(ctx context.Context) (*S3, error) {
 	if err := u.l.startS3(u.s, u.opts.S3At, u.opts.S3ACLs, env...); err != nil {
 		return nil, err
 	}
-	if err := u.s.S3.awaitS3(ctx); err != nil {
-		return nil, errors.Join(err, terminate(context.WithoutCancel(ctx), withProcess(u.s.s3()), time.Second))
+	if err := u.awaitBeside(ctx, conn, &u.s.S3.Daemon); err != nil {
+		return nil, err
 	}
 	u.s.S3.KMSKeys = slices.Compact(slices.Sorted(slices.Values(append(u.s.S3.KMSKeys, u.opts.S3KMSKeys...))))
 	return u.s.S3.describe(), nil

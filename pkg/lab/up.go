@@ -17,8 +17,8 @@ import (
 
 // Up starts a cluster in a directory and waits until it is healthy. If the directory holds a stopped lab, Up restarts
 // it and ignores all options except Dir, Bin, Page, PageAt, Unlisted, Foreground, Progress, Timeout and those for S3.
-// If an earlier Up was interrupted, it creates whatever is missing. If the lab is running, the error is a
-// *RunningError.
+// If an earlier Up was interrupted, it creates whatever is missing. If the lab is running, Up only starts a web
+// UI or gateway that is down; unless that fails, the error is a *RunningError.
 //
 // When restarting a lab that was healthy before, Up does not wait for full health: it returns as soon as the cluster
 // can serve clients, or when the number of active PGs stops growing. Health warnings and daemons that failed to start
@@ -79,7 +79,7 @@ type startup struct {
 func (u *startup) run(ctx context.Context) error {
 	limited, cancel := u.withTimeout(ctx)
 	defer cancel()
-	if err := u.prepare(); err != nil {
+	if err := u.prepare(limited); err != nil {
 		return err
 	}
 	if !u.opts.Unlisted {
@@ -108,14 +108,20 @@ func (u *startup) run(ctx context.Context) error {
 }
 
 // prepare loads the lab in the directory or creates a new one.
-func (u *startup) prepare() error {
+func (u *startup) prepare(ctx context.Context) error {
 	s, err := u.l.load()
 	switch {
 	case err == nil:
 		if alive := s.running(); len(alive) > 0 {
 			advice := s.adviseToStart()
+			isComplete := s.Complete && advice == ""
+			if isComplete && !u.opts.Foreground {
+				if err := u.l.reviveBeside(ctx, s, u.opts); err != nil {
+					return err
+				}
+			}
 			return &RunningError{
-				Complete: s.Complete && advice == "",
+				Complete: isComplete,
 				text:     fmt.Sprintf("%s: a lab is already running here: %s has pid %d%s", u.l.dir, alive[0].Name, alive[0].Pid, advice),
 			}
 		}

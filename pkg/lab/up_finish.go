@@ -37,13 +37,13 @@ func (u *startup) finish(ctx context.Context, conn commander) error {
 	if err := u.awaitHealthy(ctx, conn); err != nil {
 		return err
 	}
-	return u.announce(ctx)
+	return u.announce(ctx, conn)
 }
 
 // announce starts the web UI and the S3 gateway, and prints that the lab is ready.
-func (u *startup) announce(ctx context.Context) error {
-	u.printPage(ctx)
-	if err := u.printS3(ctx); err != nil {
+func (u *startup) announce(ctx context.Context, conn commander) error {
+	u.printPage(ctx, conn)
+	if err := u.printS3(ctx, conn); err != nil {
 		return err
 	}
 	stop := "zeph lab down"

@@ -58,7 +58,7 @@ func (u *startup) resume(ctx context.Context, conn commander) error {
 	}
 	limited, cancel = u.withTimeout(ctx) // start a new timeout, since the first may have expired
 	defer cancel()
-	return u.announce(limited)
+	return u.announce(limited, conn)
 }
 
 // resumeMons waits for a quorum, which need not include every monitor.

@@ -103,7 +103,8 @@ func (hs *handshake) checkWelcome(a hello, to Peer) error {
 	case w.Max < wire.HeaderSize || w.Window == 0:
 		return wire.Malformed.Errorf("the welcome grants no bytes")
 	case !hs.m.joinCopy(w.Copy):
-		return wire.WrongCluster.Errorf("%v belongs to another copy of cluster %v", to, w.FSID)
+		// Not a *wire.Error, which would mean that the peer has another fsid.
+		return fmt.Errorf("%w: %v belongs to another copy of cluster %v", wire.WrongCluster, to, w.FSID)
 	}
 	hs.terms = terms{
 		peer: Peer{Entity: a.Entity, GID: a.GID}, id: w.Session,

@@ -32,6 +32,9 @@ type Config struct {
 	// Reports is the address at which OSDs reach this monitor's reports endpoint. If it is empty, the "top" command
 	// fails while this monitor is the leader.
 	Reports string
+
+	// Deployment is the tool whose commands advice names: "compose", "kubernetes", or empty for systemd and labs.
+	Deployment string
 }
 
 // Validate checks the configuration and returns all errors found.

@@ -19,6 +19,7 @@ type asker struct {
 	lacks      osdmap.Features // see core.Received.Lacks
 	forwarded  bool
 	repeatable bool // the request is read-only or idempotent, so it is safe to retry
+	identify   bool // see wire.Command.Identify
 }
 
 func (a asker) name() string { return a.entity.String() }
@@ -27,6 +28,9 @@ func (a asker) name() string { return a.entity.String() }
 func (c *Core) reply(a asker, body any, bulk []byte) {
 	if a.req == 0 {
 		return
+	}
+	if a.identify {
+		body = c.withCreated(body)
 	}
 	if a.forwarded {
 		body = &wire.Forwarded{Body: wire.AppendBody(nil, body)}
@@ -55,7 +59,8 @@ func (c *Core) received(ev core.Received) {
 	if ev.Who != nil {
 		a.who = &ev.Who.Who
 	}
-	if c.rejectOld(a, ev.Body) {
+	a.identify = asksIdentity(ev.Body)
+	if c.rejectOtherCluster(a, ev.Body) || c.rejectOld(a, ev.Body) {
 		return
 	}
 	c.noteOldClient(a, &ev)
@@ -141,7 +146,8 @@ func (c *Core) forwarded(a asker, f *wire.Forward) {
 	}
 	origin := asker{req: a.req, entity: entity, key: wire.Asker{GID: f.GID, Request: f.ID}, forwarded: true}
 	origin.lacks = osdmap.SupportedFeatures() &^ f.Features
-	if c.rejectOld(origin, body) {
+	origin.identify = asksIdentity(body)
+	if c.rejectOtherCluster(origin, body) || c.rejectOld(origin, body) {
 		return
 	}
 	if !f.Who.Key.IsZero() {

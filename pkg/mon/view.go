@@ -45,7 +45,9 @@ func (l *leader) newView() soft.View {
 		}
 	}
 	return soft.View{
-		Now: c.now, Self: soft.Self{Name: c.cfg.Name, Software: c.cfg.Software, Heartbeats: c.ownHeartbeats()},
+		Now: c.now, Self: soft.Self{
+			Name: c.cfg.Name, Software: c.cfg.Software, Deployment: c.cfg.Deployment, Heartbeats: c.ownHeartbeats(),
+		},
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, OmapQuotas: l.omapQuotas, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
 		NoOut: l.noOut, Fitted: l.fitted, Sites: l.sites, Unconfirmed: l.unconfirmed, Ahead: l.ahead,

@@ -9,6 +9,7 @@ import (
 
 	"zeph/pkg/daemon"
 	"zeph/pkg/mon"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/wire"
 	"zeph/pkg/world"
 )
@@ -23,6 +24,8 @@ type settings struct {
 	name   string
 	public publicAddr
 	isNew  bool // this process created the data directory
+
+	deployment string
 }
 
 func (s *settings) flags(f *pflag.FlagSet) {
@@ -35,6 +38,9 @@ func (s *settings) validate() error {
 	errs := []error{s.Common.Complete(listenerNames)}
 	if err := checkName(s.name); err != nil {
 		errs = append(errs, fmt.Errorf("--name: %w", err))
+	}
+	if d := s.deployment; d != "" && d != soft.Compose && d != soft.Kubernetes {
+		errs = append(errs, fmt.Errorf("--deployment %q: expected %s or %s", d, soft.Compose, soft.Kubernetes))
 	}
 	return daemon.Usage(errors.Join(errs...))
 }

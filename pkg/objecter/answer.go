@@ -114,6 +114,8 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 		op.openSends = 0 // "expired" means that this OSD executed none of the attempts that it received
 	}
 	switch {
+	case failed.Code == wire.WrongCluster && op.kind.forMons():
+		o.leaveCluster(failed.Text)
 	case outcome == wire.Definite && (c.n == op.lastCall || op.kind == read || op.kind == list):
 		o.refused(op, ev.Body, failed)
 	case failed.Code == wire.Forgotten && op.kind == write && op.openSends > len(op.calledPeers):

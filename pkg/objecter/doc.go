@@ -53,6 +53,7 @@
 //	limit.go               error messages for steps that are too large
 //	budget.go, timer.go    limits on operations in flight; one timer for everything
 //	maps.go, monmap.go     which daemon to ask for the osdmap (see package mapsync); the list of monitors
+//	newcluster.go          what happens if a new cluster takes the monitors' addresses
 //	watch.go               watches, their leases, and notifies
 //	cutoff.go              OSDs that only this client cannot reach
 //	unreachable.go         failing operations early during an outage

@@ -111,6 +111,9 @@ const failurePause = 100 * time.Millisecond
 // another one is sent after it.
 func (o *Objecter) askMaps() {
 	ms := &o.maps
+	if o.replaced != nil {
+		return
+	}
 	ms.askAgain = true
 	if ms.call != 0 || ms.processing || !o.now.After(ms.pauseEnd) {
 		return
@@ -127,6 +130,7 @@ func (o *Objecter) askMaps() {
 		ms.askedAfter = ms.m.Modified()
 	}
 	ask := ms.follower.Request(o.epoch(), ms.monmap)
+	ask.Created = o.clusterCreated()
 	s.Body = ask
 	if ms.askedMon && !ask.Whole && ms.lagging > len(o.cfg.Mons) {
 		ask.Verify, ms.lagging = o.committedEpoch(), 0
@@ -143,6 +147,12 @@ func (o *Objecter) askMaps() {
 func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	ms := &o.maps
 	ms.call = 0
+	if failed, ok := errors.AsType[*wire.Error](ev.Err); ok && failed.Code == wire.WrongCluster {
+		o.leaveCluster(failed.Text)
+	}
+	if o.replaced != nil {
+		return
+	}
 	reply, ok := ev.Body.(*wire.GetMapsReply)
 	if ev.Err == nil && !ok {
 		ev.Err = fmt.Errorf("unexpected reply of type %T", ev.Body)
@@ -249,6 +259,9 @@ func (o *Objecter) mapsFailed(c *call, err error) {
 		}
 		ms.monErrs[c.to.Entity] = err
 		ms.mon = (ms.mon + 1) % len(o.cfg.Mons)
+		if ms.m != nil && o.allHaveOtherFSID() {
+			o.leaveCluster("no monitor has its fsid any more, so the cluster file is outdated")
+		}
 	}
 	if round := ms.failures / len(o.cfg.Mons); round > 0 {
 		const least, most = 50 * time.Millisecond, 500 * time.Millisecond
@@ -282,6 +295,11 @@ func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
 	}
 	if fsid := o.cfg.FSID; !fsid.IsZero() && m.FSID() != fsid {
 		return fmt.Errorf("the osdmap belongs to cluster %v, not %v", m.FSID(), fsid)
+	}
+	if ours := o.maps.m; ours != nil && m.Created() != ours.Created() {
+		o.leaveCluster(fmt.Sprintf("the monitors' cluster was created at %s, not at %s",
+			m.Created().Timestamp(), ours.Created().Timestamp()))
+		return nil
 	}
 	if m.Epoch() <= o.epoch() && !o.maps.isLost {
 		return nil

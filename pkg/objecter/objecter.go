@@ -31,6 +31,10 @@ type Config struct {
 	// default, such a write blocks.
 	RefuseQuota bool
 
+	// NameCluster adds the cluster's creation time to requests for the monitors, so that those of a new cluster with the
+	// same fsid reject them. Without it, the client notices a new cluster only when it fetches a full map.
+	NameCluster bool
+
 	MaxOps   int // maximum number of operations in flight; default 1024
 	MaxBytes int // maximum bytes in flight, counting requests and expected replies; default 64 MiB
 	MaxQueue int // maximum number of waiting operations; default 16384
@@ -78,6 +82,9 @@ type Objecter struct {
 	budget   budget
 	paths    paths
 	notifies []uint64 // request ids of the pending notifies, ascending
+
+	// replaced is nil until the client finds a new cluster in place of its own. It then fails every operation.
+	replaced error
 
 	// madeEpoch is the newest osdmap epoch produced by one of this client's commands, or by a snapshot that an OSD has
 	// reported. Later operations use that map or a newer one. With an older map, a pool name could still refer to a

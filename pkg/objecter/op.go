@@ -105,7 +105,7 @@ func (o *Objecter) begin(ev core.Event) {
 	if o.byToken[op.token] != nil {
 		panic(fmt.Sprintf("objecter: token %v is in use", op.token))
 	}
-	if err := op.check(); err != nil {
+	if err := cmp.Or(o.replaced, op.check()); err != nil {
 		o.emit(Done{Token: op.token, Err: err, Epoch: o.epoch()})
 		return
 	}

@@ -173,7 +173,13 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 		typ, body := o.watchMessage(op, target, millis(left))
 		return wire.Data, typ, body
 	case askMons:
-		return wire.Control, wire.TypeGetMaps, op.body
+		body := *op.body.(*wire.GetMaps)
+		body.Created = o.clusterCreated()
+		return wire.Control, wire.TypeGetMaps, &body
+	case monCommand:
+		body := *op.body.(*wire.Command)
+		body.Created = o.clusterCreated()
+		return wire.Control, wire.TypeCommand, &body
 	}
 	return wire.Control, wire.TypeCommand, op.body
 }

@@ -76,7 +76,8 @@ func codeOf(err error) int {
 		return http.StatusForbidden
 	case errors.Is(err, wire.NotFound):
 		return http.StatusNotFound
-	case errors.Is(err, wire.NoQuorum), errors.Is(err, client.ErrTimeout), errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, wire.NoQuorum), errors.Is(err, client.ErrTimeout), errors.Is(err, context.DeadlineExceeded),
+		errors.Is(err, client.ErrNewCluster):
 		return http.StatusServiceUnavailable
 	}
 	return http.StatusBadRequest

@@ -50,6 +50,7 @@ type collector struct {
 	answered time.Time     // when a monitor last replied, or the connection was opened
 
 	// The remaining fields are accessed only by the loop's goroutine, so they need no lock.
+	source clusterID     // the cluster that logSeq, epoch and home belong to
 	took   time.Duration // time to poll the monitors and build the frame; 0 if they did not reply
 	logSeq uint64        // sequence number of the newest log line read so far
 	epoch  osdmap.Epoch
@@ -58,6 +59,12 @@ type collector struct {
 
 	balancer *status.Balancer // nil unless the cluster is a lab
 	top      *status.Top      // nil if the leader collects no live statistics
+}
+
+// clusterID tells a cluster from a new one at the same addresses.
+type clusterID struct {
+	fsid    osdmap.UUID
+	created osdmap.UnixMilli
 }
 
 func newCollector(cfg Config, f *feed) *collector {
@@ -175,6 +182,9 @@ func (c *collector) collect(ctx context.Context) {
 	c.wanted = false
 	c.mu.Unlock()
 	a, log := c.ask(ctx, complete)
+	if errors.Is(a.Err, client.ErrNewCluster) { // connected replaces the connection
+		a, log = c.ask(ctx, complete)
+	}
 	a.Took = time.Since(began)
 	if ctx.Err() != nil {
 		return
@@ -234,6 +244,9 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 	defer cancel()
 	c.took = 0
 	cluster, err := c.connected(ctx)
+	if err == nil {
+		err = c.noteSource(ctx, cluster)
+	}
 	if err != nil {
 		return metrics.State{Err: err}, nil
 	}
@@ -273,7 +286,7 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 	}
 	// Replace ErrUnknown's message, which warns that the command may have taken effect. That is misleading for a
 	// read-only query.
-	if errors.Is(err, client.ErrUnknown) {
+	if errors.Is(err, client.ErrUnknown) && !errors.Is(err, client.ErrNewCluster) {
 		err = fmt.Errorf("no reply within %v", monTimeout)
 	}
 	if err != nil {
@@ -287,6 +300,18 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 		a.OSDs = askOSDs(ctx, cluster, a.Tree)
 	}
 	return a, log.Lines
+}
+
+// noteSource forgets the position in the cluster log and the cached placement if they are from another cluster.
+func (c *collector) noteSource(ctx context.Context, cluster *client.Client) error {
+	m, err := cluster.Map(ctx, client.MapOptions{})
+	if err != nil {
+		return err
+	}
+	if now := (clusterID{m.FSID(), m.Created()}); now != c.source {
+		c.source, c.logSeq, c.home = now, 0, nil
+	}
+	return nil
 }
 
 // findHome recomputes c.home if the map has changed. A PG's home is the set of OSDs that it would map to if every "in"
@@ -363,14 +388,17 @@ func query[T any](ctx context.Context, cluster *client.Client, name string, args
 	return nil
 }
 
-// connected returns the connection to the cluster, connecting if necessary.
+// connected returns the connection to the cluster, connecting if there is none or if the cluster was replaced.
 func (c *collector) connected(ctx context.Context) (*client.Client, error) {
 	c.mu.Lock()
 	cluster := c.cluster
 	c.used = time.Now()
 	c.mu.Unlock()
 	if cluster != nil {
-		return cluster, nil
+		if _, err := cluster.Map(ctx, client.MapOptions{}); !errors.Is(err, client.ErrNewCluster) {
+			return cluster, nil
+		}
+		c.drop(cluster)
 	}
 	cluster, err := c.cfg.Connect(ctx)
 	if err != nil {
@@ -384,6 +412,16 @@ func (c *collector) connected(ctx context.Context) (*client.Client, error) {
 	}
 	c.cluster, c.answered = cluster, time.Now()
 	return cluster, nil
+}
+
+// drop closes a connection, which another request may have replaced already.
+func (c *collector) drop(cluster *client.Client) {
+	_ = cluster.Close()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.cluster == cluster {
+		c.cluster = nil
+	}
 }
 
 func (c *collector) disconnect() {

@@ -95,6 +95,10 @@ func (l *load) run(ctx context.Context, c *client.Client) {
 	for {
 		select {
 		case <-laps.C:
+			if _, err := c.Map(ctx, client.MapOptions{}); errors.Is(err, client.ErrNewCluster) {
+				l.say("load off, because a new cluster has replaced the old one")
+				return
+			}
 			if lap := driver.Lap(); lap.Failed > 0 {
 				l.say(fmt.Sprintf("load: %d failed: %v", lap.Failed, lap.Errors[0]))
 			}

@@ -27,6 +27,8 @@ type Status struct {
 	Waiting []osdmap.OSDID `json:"waiting"`
 
 	Resizing []Resize `json:"resizing,omitempty"` // pools with a pg_num or pgp_num change in progress
+
+	Deployment string `json:"deployment,omitempty"` // the tool that runs the daemons: compose, kubernetes, or unknown
 }
 
 // Mons is the state of the monitors.

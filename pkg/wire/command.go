@@ -6,6 +6,12 @@ import "zeph/pkg/osdmap"
 type Command struct {
 	Name string    `cbor:"1,keyasint"`
 	Args []Setting `cbor:"2,keyasint,omitempty"` // each name at most once
+
+	// Creation time of the cluster that the command is for, as recorded in its osdmap; 0: any cluster. The monitors of a
+	// cluster that was created at another time reply "wrong cluster".
+	Created osdmap.UnixMilli `cbor:"3,keyasint,omitzero"`
+	// Asks a monitor for its cluster's creation time, which a client without the osdmap cannot know.
+	Identify bool `cbor:"4,keyasint,omitzero"`
 }
 
 // Arg returns the value of an argument, and whether it was given.
@@ -25,6 +31,8 @@ type CommandReply struct {
 	// Total length of the JSON result. If the bulk data is shorter, fetch the rest by repeating the command with an
 	// "offset" argument.
 	Size uint64 `cbor:"3,keyasint,omitzero"`
+	// Creation time of the monitor's cluster, if the command asked for it.
+	Created osdmap.UnixMilli `cbor:"4,keyasint,omitzero"`
 }
 
 // Forward wraps a request that a monitor relays to the leader. The request's bulk data is forwarded with it.

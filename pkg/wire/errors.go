@@ -17,7 +17,7 @@ const (
 	UnknownFlag    Code = 5  // unknown flag in the header
 	UnknownField   Code = 6  // unknown key in the body of a request with the MustUnderstand flag
 	TooLarge       Code = 7  // the message, or its reply, is too large for its class
-	WrongCluster   Code = 8  // the fsids differ
+	WrongCluster   Code = 8  // the fsids differ, or the times at which the clusters were created
 	WrongPeer      Code = 9  // the hello was meant for another entity or incarnation
 	BadSession     Code = 10 // the header does not match the session
 	WrongClass     Code = 11 // messages of this type are not allowed in this class

@@ -25,6 +25,8 @@ type GetMaps struct {
 	// Verify is an epoch that a client knows to have been committed, but that no monitor seems to have. The leader
 	// replies to such a request.
 	Verify osdmap.Epoch `cbor:"7,keyasint,omitzero"`
+	// Creation time of the client's cluster, as in Command.
+	Created osdmap.UnixMilli `cbor:"8,keyasint,omitzero"`
 }
 
 // GetMapsReply is the reply to a GetMaps. It carries either as many changes as fit, or part of a full map as bulk data.

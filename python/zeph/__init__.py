@@ -18,14 +18,15 @@ from zeph._wire import Version
 from zeph._write import Write
 from zeph._writer import ObjectWriter, TextWriter
 from zeph.cluster import Cluster, connect
-from zeph.errors import (BadName, Changed, Closed, Damaged, Denied, Error, Exists, Failed, Full, Mismatch, NoAccess, NoPool, NoSnapshot,
-                         NotFound, Striped, TooLarge, TryAgain, Unknown)
+from zeph.errors import (BadName, Changed, Closed, Damaged, Denied, Error, Exists, Failed, Full, Mismatch,
+                         NewCluster, NoAccess, NoPool, NoSnapshot, NotFound, Striped, TooLarge, TryAgain, Unknown)
 from zeph.pool import Info, Pool
 
 __all__ = [
-    "BadName", "Changed", "Closed", "Cluster", "Damaged", "Denied", "Error", "Exists", "Failed", "Full", "Info", "Mismatch", "NoAccess",
-    "NoPool", "NoSnapshot", "NotFound", "ObjectReader", "ObjectWriter", "Pool", "Snap", "Striped", "TextWriter", "TooLarge",
-    "TryAgain", "Unknown", "Version", "WatchEvent", "Watcher", "Write", "__version__", "connect", "register_fsspec",
+    "BadName", "Changed", "Closed", "Cluster", "Damaged", "Denied", "Error", "Exists", "Failed", "Full", "Info",
+    "Mismatch", "NewCluster", "NoAccess", "NoPool", "NoSnapshot", "NotFound", "ObjectReader", "ObjectWriter", "Pool",
+    "Snap", "Striped", "TextWriter", "TooLarge", "TryAgain", "Unknown", "Version", "WatchEvent", "Watcher", "Write",
+    "__version__", "connect", "register_fsspec",
 ]
 
 

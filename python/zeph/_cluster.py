@@ -74,6 +74,9 @@ def find(path: Optional[str] = None) -> ClusterFile:
 
 def _default() -> str:
     """Returns the path of ./zeph.yaml, or of the running lab's file, or of the installed one."""
+    if _is_empty("zeph.yaml") and len(labs := _lab.running()) == 1:     # as left by a failed command's redirection
+        logging.getLogger("zeph").warning("zeph: ./zeph.yaml is empty, so the running lab is used; remove the file")
+        return os.path.join(labs[0], "zeph.yaml")
     if os.path.lexists("zeph.yaml"):  # a dangling link is an error, not a reason to use another cluster
         return "zeph.yaml"
     labs = _lab.running()
@@ -86,8 +89,15 @@ def _default() -> str:
     raise errors.Failed("no cluster file: $ZEPH_CLUSTER is not set, there is no ./zeph.yaml, and no lab is running (to start a lab: zeph lab up)")
 
 
+def _is_empty(path: str) -> bool:
+    return os.path.isfile(path) and os.path.getsize(path) == 0
+
+
 def _read(path: str) -> ClusterFile:
     content = parse(read_text(path))
+    if _is_empty(path):
+        raise ValueError("it is empty, without an fsid (the command that was to write it may have failed: "
+                         "repeat that command, or remove the file)")
     fsid = content.get("fsid") if isinstance(content, dict) else None
     if not _matches(_UUID, fsid):
         raise ValueError("expected a line such as fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11")

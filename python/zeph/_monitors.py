@@ -12,12 +12,14 @@ from zeph._moncache import MonitorCache
 from zeph._network import Peer
 from zeph._request import Client, Request
 from zeph._session import Answer, Call
-from zeph._wire import Body, Class, Type
+from zeph._wire import Body, Class, Code, Type
 
 SILENCE = 2.5           # seconds before trying another monitor
 LEARN_EVERY = 15.0      # seconds between checks for new monitors
 JSON_PART = 1 << 19     # bytes of a command's reply expected at a time
 ADMIN = 8               # permission that a command needs
+CREATED, IDENTIFY = 3, 4    # keys of a command: the creation time of its cluster, or the request to be told it
+REPLY_CREATED = 4           # key of that time in the reply
 
 
 @dataclasses.dataclass
@@ -43,6 +45,9 @@ class Monitors:
         self._peers = [Peer(endpoint, Class.CONTROL, mon) for mon, endpoint in endpoints.items()]
         self._current: list[Peer] = []      # the monitors in the newest monmap; empty until that is known
         self._cache: MonitorCache | None = None
+        self._created = 0                   # when the cluster was created; 0 until a monitor has said so
+        self._foreign: set[Peer] = set()    # those whose address has led to another fsid since the last reply
+        self._has_replied = False
 
     def follow(self, cache: MonitorCache, closed: threading.Event) -> None:
         """Tries the cached monitors first, and keeps the cache and the list up to date until closed is set. This happens
@@ -68,7 +73,9 @@ class Monitors:
         text, raw = None, b""
         while True:
             given = {**args, "offset": str(len(raw))} if raw else args
-            answer = self._ask(Type.COMMAND, {1: name, 2: [{1: k, 2: v} for k, v in sorted(given.items())]}, deadline, changes, to)
+            body: Body = {1: name, 2: [{1: k, 2: v} for k, v in sorted(given.items())]}
+            body.update({CREATED: self._created} if self._created else {IDENTIFY: True})
+            answer = self._ask(Type.COMMAND, body, deadline, changes, to)
             text = answer.body.get(1) or "" if text is None else text
             raw += bytes(answer.bulk)
             if len(raw) >= (answer.body.get(3) or 0) or not answer.bulk:
@@ -101,7 +108,7 @@ class Monitors:
                 with self._lock:
                     monitor = to or self._peers[0]
                 call = Call(type, body, request=request.id, expect=JSON_PART, need=ADMIN if type == Type.COMMAND else 0)
-                answer = self._client.send(monitor, call, request, SILENCE)
+                answer = self._send(monitor, call, request)
                 if answer:
                     break
                 seeds = self._seeds()   # another process may have learned of new monitors
@@ -113,6 +120,28 @@ class Monitors:
         except errors.Error as e:
             raise request.outcome(e) from e
         self._learn()
+        return answer
+
+    def _send(self, to: Peer, call: Call, request: Request) -> Answer | None:
+        """Like Client.send, but also notices if the monitors have become a new cluster (protocol 14.13)."""
+        try:
+            answer = self._client.send(to, call, request, SILENCE)
+        except errors.Failed as e:
+            if e.code != Code.WRONG_CLUSTER or not self._has_replied:
+                raise
+            if call.sent:   # the handshake has succeeded, so it is the creation time that differs
+                self._client.leave_cluster(str(e))
+            with self._lock:    # one address proves nothing, because it may have been reused
+                self._foreign.add(to)
+                all_foreign = self._foreign.issuperset(self._current or self._peers)
+            if all_foreign:
+                self._client.leave_cluster("no monitor has its fsid any more, so the cluster file is outdated")
+            request.pause()
+            return None
+        if answer:
+            with self._lock:
+                self._has_replied, self._foreign = True, set()
+                self._created = self._created or answer.body.get(REPLY_CREATED) or 0
         return answer
 
     def _learn(self, now: bool = False) -> None:

@@ -35,6 +35,7 @@ class Peer(NamedTuple):
     endpoint: str       # such as tcp://10.0.0.1:7101
     of: Class
     entity: str         # such as osd.3
+    gid: int = 0        # the incarnation that is meant; 0 for any
 
     def __str__(self) -> str:
         return f"{self.entity} at {self.endpoint}"
@@ -201,7 +202,7 @@ class Network:
             call.end(error=Lost(f"the session with {to} has ended"))
             return
         if link is None:
-            session = Session(self.sender, to.of, to.entity, ticket or b"")
+            session = Session(self.sender, to.of, to.entity, ticket or b"", to.gid)
             try:
                 link = self._links[to] = _ProxiedLink(self.proxy, to, session) if self.proxy else _Link(self._context, to, session)
             except Lost as e:

@@ -127,7 +127,9 @@ class Places:
         endpoint = at["primary_addrs"].get("public.data")
         if not endpoint or at["primary"] < 0:
             return None
-        return Place((pool.id, pg), pool.pg_num, at["epoch"], Peer(endpoint, Class.DATA, f"osd.{at['primary']}"))
+        # Name the incarnation, because an OSD of a new cluster may take the same name and address.
+        primary = Peer(endpoint, Class.DATA, f"osd.{at['primary']}", int(at.get("primary_gid", "0"), 16))
+        return Place((pool.id, pg), pool.pg_num, at["epoch"], primary)
 
     def forget(self, place: Place) -> None:
         """Forgets where a PG is served, unless there is newer information."""
@@ -141,11 +143,11 @@ class Places:
             self._places, self._flags_at = {}, -1
 
     def has_moved(self, hash: int, place: Place) -> bool:
-        """Reports whether another OSD serves a hash now, or its pool was removed."""
+        """Reports whether another OSD serves a hash now, or its pool or cluster is gone."""
         try:
             now = self._find(place.pg[0], hash, time.monotonic() + SILENCE)
         except errors.Error as error:
-            return isinstance(error, errors.NoPool)
+            return isinstance(error, (errors.NoPool, errors.NewCluster))
         return now is not None and now.primary != place.primary
 
     def is_removed(self, pool_id: int) -> bool:

@@ -5,7 +5,7 @@ import itertools
 import logging
 import time
 from collections.abc import Callable
-from typing import Optional
+from typing import NoReturn, Optional
 
 from zeph import errors
 from zeph._network import Network, Peer
@@ -108,12 +108,21 @@ class Client:
         self.network, self._tickets = network, tickets
         self._no_key = no_key       # the places searched for a key, if none was found
         self.ids = itertools.count(1)
+        self._replaced = ""         # the proof that a new cluster has replaced this one; empty until there is any
+
+    def leave_cluster(self, proof: str) -> NoReturn:
+        """Raises NewCluster, as all later requests will, because their pool ids mean nothing in the new cluster."""
+        self._replaced = proof
+        raise errors.NewCluster(f"a new cluster has replaced the one that this client connected to: {proof} "
+                                "(connect again to use it)")
 
     def send(self, to: Peer, call: Call, request: Request, silence: float, moved: Optional[Callable[[], bool]] = None) -> Optional[Answer]:
         """Sends a request once.
 
         Returns None, after a pause, if it should be sent again. Network.call describes silence and moved.
         """
+        if self._replaced:
+            self.leave_cluster(self._replaced)
         began = request.sent = time.monotonic()
         ticket = None if self.network.is_connected(to) else self._tickets.show(to.entity, request.deadline)
         try:
@@ -131,6 +140,9 @@ class Client:
                 name = self.network.sender.entity
                 inline = "; to include the key in the cluster file: zeph relay config --with-key" if self.network.proxy else ""
                 raise errors.NoAccess(f"{e}: {self._no_key} (an administrator prints one: zeph auth get {name}{inline})") from e
-            request.refused(call, to, e)
+            if to.entity.startswith("osd.") and e.code in (Code.WRONG_CLUSTER, Code.WRONG_PEER):
+                request.lost(call, Lost(f"another daemon has taken the place of {to}: {e}"))   # ask the monitors again
+            else:
+                request.refused(call, to, e)
         request.pause()
         return None

@@ -96,8 +96,9 @@ class Call:
 class Session:
     """One session with a daemon. Requests wait in it until the daemon has space for them."""
 
-    def __init__(self, sender: Sender, of: Class, to: str, ticket: bytes = b"") -> None:
+    def __init__(self, sender: Sender, of: Class, to: str, ticket: bytes = b"", to_gid: int = 0) -> None:
         self.sender, self.of, self.to, self.ticket = sender, of, to, ticket
+        self.to_gid = to_gid                        # the incarnation that the hello is for; 0 for any
         self.caps = hashlib.sha256(ticket).digest()[:16] if ticket else bytes(16)
         self.handshake: Optional[Handshake] = None
         self.channel: Optional[Channel] = None      # only if the session is sealed
@@ -121,6 +122,8 @@ class Session:
         body: Body = {1: int(self.of), 3: FEATURES, 4: LONGEST_FRAME, 5: WINDOW, 8: SOFTWARE}
         if not self.to.startswith("mon."):  # any monitor will do, such as one that has taken over this one's address
             body[6] = self.to
+        if self.to_gid:
+            body[7] = self.to_gid
         if self.sender.fsid:
             body[2] = self.sender.fsid
         header, encoded, key = Header(type=Type.HELLO, request=1), dumps(body), self.sender.key

@@ -114,6 +114,10 @@ class BadName(Failed, ValueError):
     """The name of an object, namespace or attribute is invalid."""
 
 
+class NewCluster(Failed):
+    """A new cluster has replaced the one that was connected to. All later calls fail too, so connect again."""
+
+
 class Closed(Failed):
     """The connection was closed by this program."""
 

@@ -57,6 +57,8 @@ func apiError(err error, of subject) error {
 		return e
 	}
 	switch {
+	case errors.Is(err, client.ErrNewCluster):
+		return errNewCluster
 	case errors.Is(err, bucket.ErrNoBucket):
 		return s3err.GetBucketErr(s3err.ErrNoSuchBucket, of.bucket)
 	case errors.Is(err, bucket.ErrBucketExists):

@@ -25,6 +25,8 @@ type router struct {
 	domain    string // Config.Domain
 	origin    string // Config.Origin
 	anyRegion bool   // Config.Region is empty
+
+	replacement *replacement
 }
 
 // request is an S3 request in flight. It presents itself to versitygw as a path-style request that was matched by
@@ -85,7 +87,7 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 	utils.ContextKeyAccount.Set(r, auth.Account{})
 	utils.ContextKeyIsRoot.Set(r, false)
 	return controllers.ProcessController(r, func(fiber.Ctx) (*response, error) {
-		res, err := r.serve()
+		res, err := rt.replacement.guard(r.serve)
 		return cmp.Or(res, &response{}), err
 	}, "", &controllers.Services{})
 }

@@ -79,7 +79,8 @@ type Server struct {
 	root    string // access key of the root user
 	log     *slog.Logger
 
-	draining atomic.Bool // set by Drain
+	replacement *replacement
+	draining    atomic.Bool // set by Drain
 }
 
 // setGlobals applies the versitygw settings that all servers in a process share.
@@ -104,10 +105,11 @@ func New(cfg Config) (*Server, error) {
 	}
 	s := &Server{backend: &permitted{newBackend(cfg.Store), access}, root: cfg.Root.AccessKey, log: cfg.Log}
 	s.backend.acls = cfg.ACLs
+	s.replacement = &replacement{client: cfg.Client, log: cfg.Log}
 	if s.backend.kms, err = openKMS(s.backend.ctx, cfg.Store, access.keys.cipher, cfg.Encryption, cfg.Log); err != nil {
 		return nil, err
 	}
-	checks := &health{cfg: &cfg, kms: s.backend.kms}
+	checks := &health{cfg: &cfg, kms: s.backend.kms, replacement: s.replacement}
 	first := []s3api.Option{s3api.WithMiddleware("/", s.closeAfter), s3api.WithMiddleware("/", checks.handle)}
 	if cfg.Region == "" {
 		other := &regions{handlers: map[string]fasthttp.RequestHandler{}}
@@ -129,7 +131,7 @@ func New(cfg Config) (*Server, error) {
 // newApp returns an HTTP server for a region. The extra options passed in "more" are applied before the standard ones.
 func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fiber.App, error) {
 	root := middlewares.RootUserConfig{Access: cfg.Root.AccessKey, Secret: cfg.Root.SecretKey}
-	requests := &router{s.backend, root, region, cfg.Domain, cfg.Origin, cfg.Region == ""}
+	requests := &router{s.backend, root, region, cfg.Domain, cfg.Origin, cfg.Region == "", s.replacement}
 	options := append(more,
 		s3api.WithQuiet(), s3api.WithKeepAlive(), s3api.WithAdminServer(), s3api.WithConcurrencyLimiter(maxConnections, cfg.requests()),
 		s3api.WithMiddleware("/", requests.handle))

@@ -29,6 +29,8 @@ type health struct {
 	cfg *Config
 	kms *kms
 
+	replacement *replacement
+
 	mu    sync.Mutex // held during a check, so that concurrent requests share its result
 	last  poolHealth
 	ended time.Time // when the last check ended
@@ -70,6 +72,9 @@ func (h *health) handle(ctx fiber.Ctx) error {
 		err = h.state().read
 	default:
 		return ctx.Next()
+	}
+	if err != nil && h.replacement.check() != nil {
+		return ctx.Status(http.StatusServiceUnavailable).SendString(errNewCluster.Description + "\n")
 	}
 	if err != nil {
 		return ctx.Status(http.StatusServiceUnavailable).SendString(err.Error() + "; see zeph status\n")

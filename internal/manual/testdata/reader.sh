@@ -5,6 +5,7 @@ trap 'test -z "$TYPING" || tail -n 60 "$OUTPUT" >&8' EXIT
 shopt -s expand_aliases
 exec 8>&2
 OUTPUT=$WALK/output TYPING= AT_LINE=() ACTION=()
+touch "$WALK/used"
 
 # installed puts Zeph's binaries on the PATH, and leaves the checkout for the home directory.
 installed() { PATH=$BIN:$PATH && cd; }

@@ -33,6 +33,9 @@ func (a *App) ReadCluster() (*world.Cluster, string, error) {
 
 // OpenClient connects to the cluster. The client reports on stderr whenever an operation has to wait.
 func OpenClient(ctx context.Context, a *App) (*client.Client, error) {
+	if _, err := os.Lstat("zeph.yaml"); err == nil && cmp.Or(a.Cluster, client.SelectedClusterFile()) == "" {
+		a.Warn("./zeph.yaml is empty, so this command uses the running lab; to silence this, remove the file")
+	}
 	c, err := client.Open(ctx, func(o *client.OpenOptions) { *o = a.Options() })
 	if err == nil && c.Cluster().Keys.Inline != nil {
 		a.warnIfExposed(cmp.Or(a.Cluster, client.SelectedClusterFile(), client.InstalledClusterFile))

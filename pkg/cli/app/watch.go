@@ -3,6 +3,7 @@ package app
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
 )
 
 // AddWatch adds the --watch flag to a read-only command.
@@ -80,6 +82,9 @@ func (a *App) printOnce(ctx context.Context, fetch func(context.Context) (render
 	r, err := fetch(limited)
 	if ctx.Err() != nil {
 		return nil
+	}
+	if errors.Is(err, client.ErrNewCluster) {
+		return err
 	}
 	if err != nil {
 		fmt.Fprintf(a.Stderr, "zeph: %v\n", err)

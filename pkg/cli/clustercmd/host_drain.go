@@ -10,12 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/placer"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/cli/whatif"
 	"zeph/pkg/client"
 	"zeph/pkg/crush"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -273,6 +275,28 @@ func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
 	return text
 }
 
+// stopCommand returns the command that stops OSDs in the deployment at hand.
+func (d *drain) stopCommand(ctx context.Context, osds []osdmap.OSDID) string {
+	numbers := app.Numbers(osds)
+	inLab := "zeph lab osd stop " + strings.Join(numbers, " ")
+	if len(labDaemons(d.a, true)) > 0 {
+		return inLab
+	}
+	st, err := app.Ask[status.Status](ctx, d.c, "status", nil)
+	if err != nil || st.Deployment != soft.Compose {
+		return "systemctl disable --now zeph-osd@" + strings.Join(numbers, " zeph-osd@") + ", or in a lab: " + inLab
+	}
+	hosts := placer.Ancestors(d.m.Crush(), "host")
+	var services []string
+	for _, id := range osds {
+		services = append(services, soft.ComposeService(id, hosts[crush.ItemID(id)]))
+	}
+	if slices.Contains(services, soft.ExtraOSDs) { // stopping that service would stop all of its OSDs
+		return "docker stop CONTAINER; docker compose logs " + soft.ExtraOSDs + " shows which runs which OSD"
+	}
+	return "docker compose stop " + strings.Join(services, " ")
+}
+
 // remove purges the drained OSDs and removes their buckets. The OSDs must have stopped.
 func (d *drain) remove(ctx context.Context) error {
 	for end := time.Now().Add(stopGrace); ; pause(ctx, drainPoll) {
@@ -284,13 +308,8 @@ func (d *drain) remove(ctx context.Context) error {
 			break
 		}
 		if time.Now().After(end) {
-			numbers := app.Numbers(up)
 			err := fmt.Errorf("%s: %s holds no data, but cannot be removed while its OSDs are running", verbOf(d.cmd), d.name())
-			if len(labDaemons(d.a, true)) > 0 {
-				return cmdline.WithAdvice(err, "stop them and repeat the command: zeph lab osd stop %s", strings.Join(numbers, " "))
-			}
-			return cmdline.WithAdvice(err, "stop them and repeat the command: systemctl disable --now zeph-osd@%s, or in a lab: zeph lab osd stop %s",
-				strings.Join(numbers, " zeph-osd@"), strings.Join(numbers, " "))
+			return cmdline.WithAdvice(err, "stop them and repeat the command: %s", d.stopCommand(ctx, up))
 		}
 	}
 	if len(d.osds) > 0 {

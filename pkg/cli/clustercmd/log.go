@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
 
@@ -89,6 +91,9 @@ func printLog(ctx context.Context, a *app.App, c app.Commander, asked app.Argume
 		lines, err := logLines(ctx, a, c, asked)
 		if ctx.Err() != nil {
 			return nil // interrupted by the user
+		}
+		if errors.Is(err, client.ErrNewCluster) {
+			return err
 		}
 		if err != nil {
 			fmt.Fprintf(a.Stderr, "zeph: %v\n", err) // keep going: the cluster may elect a leader soon

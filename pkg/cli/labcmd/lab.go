@@ -130,7 +130,7 @@ func (f *labFlags) dirToStart() (string, error) {
 // warnIfShadowed warns if commands would use ./zeph.yaml, such as a Compose cluster's, instead of the lab in dir.
 func warnIfShadowed(a *app.App, dir string) {
 	here, err := os.Stat("zeph.yaml")
-	if err != nil || os.Getenv("ZEPH_CLUSTER") != "" {
+	if err != nil || here.Size() == 0 || os.Getenv("ZEPH_CLUSTER") != "" {
 		return
 	}
 	if own, err := os.Stat(running.ClusterFile(dir)); err != nil || !os.SameFile(here, own) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/logcap"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
@@ -63,6 +64,7 @@ func serveCommand(a *app.App) *cobra.Command {
 		ctx := cmd.Context()
 		if strings.HasPrefix(listen, daemon.Inherited) {
 			ctx = untilLabEnds(ctx, filepath.Dir(path))
+			go logcap.Watch(ctx)
 		}
 		return server.Run(ctx, at)
 	})

@@ -22,5 +22,6 @@
 //	rule.go, weight.go       CRUSH rules that are not satisfied; weights that no longer fit
 //	site.go                  disks that have moved to another machine
 //	loopback.go              advice for OSDs that advertise a loopback or lost address
+//	deployment.go            advice whose commands depend on the tool that runs the daemons
 //	text.go                  message conventions and formatting
 package health

@@ -22,7 +22,7 @@ func checkMonsDown(v *soft.View) *status.Check {
 		Why:     fmt.Sprintf("a quorum needs %d of the monitors, and %d can be reached", needed, len(m.Quorum)),
 		Next: []string{
 			"zeph mon ls",
-			fmt.Sprintf("restart mon.%s, resume it if it is paused, or find out why mon.%s cannot reach it", m.Missing[0], v.Self.Name),
+			missingMonAdvice(v, m.Missing[0]),
 			"if it is permanently lost, remove it and then add a replacement: zeph mon rm " + shellWord(m.Missing[0]),
 		},
 	}

@@ -85,11 +85,7 @@ func downText(g *status.Going, earlier []status.Going) string {
 
 // downAdvice returns what to do about an OSD that is down.
 func downAdvice(v *soft.View, g *status.Going) string {
-	id := int32(g.OSD)
-	start := fmt.Sprintf("start %v again: systemctl start zeph-osd@%d, or in a lab: zeph lab osd start %d", g.OSD, id, id)
-	if g.Host != "" {
-		start = fmt.Sprintf("start %v again on host %s: systemctl start zeph-osd@%d, or in a lab: zeph lab osd start %d", g.OSD, g.Host, id, id)
-	}
+	start := startOSDAdvice(v, g)
 	switch reason := v.OSD(g.OSD).Reason; {
 	case g.Destroyed:
 		return fmt.Sprintf("start %v with an empty data directory", g.OSD)
@@ -104,8 +100,7 @@ func downAdvice(v *soft.View, g *status.Going) string {
 	case reason == wire.Blocked:
 		return peersAdvice(v, fmt.Sprintf("check the network between %v and its peers: %s", g.OSD, fullPackets))
 	case g.Silent:
-		return fmt.Sprintf("if %v is paused, resume it: kill -CONT its process, or in a lab: zeph lab osd resume %d; "+
-			"otherwise check its host and network, and restart it if it has exited", g.OSD, id)
+		return silentOSDAdvice(v, g)
 	case reason == wire.Refused:
 		return "if its process is running, find out what is refusing connections to it; otherwise " + start
 	}
@@ -182,7 +177,7 @@ func checkTooFewOSDs(v *soft.View) *status.Check {
 		Why: "each replica needs its own OSD, so such a pool would be undersized",
 		Next: []string{
 			"zeph osd tree",
-			"add OSDs with zeph-osd mkfs, or in a lab: zeph lab osd add",
+			addOSDsAdvice(v),
 			fmt.Sprintf("if the cluster will stay this small, lower the default pool size: zeph config set mon osd_pool_default_size %d", max(1, n)),
 		},
 	}

@@ -19,7 +19,7 @@ func Status(v *soft.View, h status.Health, auth string) *status.Status {
 		FSID: m.FSID().String(), Epoch: m.Epoch(), TimeMS: v.Now.Wall, Changed: m.Modified(), Flags: status.List(m.Flags().String()), Auth: auth,
 		Health: h, Mons: v.MonCounts(), OSDs: v.OSDCounts(), Data: v.Data(), PGs: v.PGCounts(),
 		IO: v.ClientIO(), Moving: v.Moving(), Recovery: v.RecoveryRate(), Waiting: v.Unreported(),
-		Resizing: v.Resizes(),
+		Resizing: v.Resizes(), Deployment: v.Self.Deployment,
 	}
 	s.Known = len(s.Waiting) == 0
 	return s

@@ -31,6 +31,7 @@
 //	cutoff.go                         OSDs that clients cannot reach
 //	mappings.go, shortage.go, tree.go derived from the map: mappings, unplaceable replicas, an OSD's buckets
 //	misfit.go, weight.go              why a rule is not satisfied; CRUSH weights that no longer fit their disks
+//	deployment.go                     the tools that run daemons, and the names of Compose's services
 //	site.go                           OSDs whose disks have moved to another machine
 //	balance.go, resize.go             the balancer's input; the next step in resizing a pool
 package soft

@@ -43,6 +43,7 @@ type View struct {
 type Self struct {
 	Name       string          // monitor name, such as "a"
 	Software   string          // binary name and version
+	Deployment string          // the tool that runs the daemons, such as "compose"; empty if unknown
 	Heartbeats []wire.HeardMon // how each of the other monitors responds to its pings
 }
 

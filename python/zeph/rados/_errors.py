@@ -132,6 +132,7 @@ _TRANSLATED: list[tuple[type[errors.Error], type[Error], int]] = [
     (errors.Striped, OSError, _errno.EOPNOTSUPP),
     (errors.BadName, InvalidArgumentError, _errno.EINVAL),
     (errors.Denied, PermissionError, _errno.EPERM),
+    (errors.NewCluster, OSError, _errno.ESTALE),
     (errors.Failed, InvalidArgumentError, _errno.EINVAL),
     (errors.Error, TimedOut, _errno.ETIMEDOUT),  # TryAgain and Unknown
 ]

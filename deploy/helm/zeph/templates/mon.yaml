@@ -34,6 +34,7 @@ spec:
           env:
             - {name: ZEPH_NAME, valueFrom: {{ include "zeph.ordinal" . }}}
             - {name: ZEPH_DATA, value: /data/mon}
+            - {name: ZEPH_DEPLOYMENT, value: kubernetes}
           ports:
             - {name: control, containerPort: 7100}
             - {name: bulk, containerPort: 7101}

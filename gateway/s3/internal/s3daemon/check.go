@@ -1,9 +1,11 @@
 package s3daemon
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"time"
@@ -60,7 +62,9 @@ func probe(ctx context.Context, u *url.URL) error {
 	}
 	defer reply.Body.Close()
 	if reply.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s responds with %s; zeph health shows the state of the cluster", u, reply.Status)
+		why, _ := io.ReadAll(io.LimitReader(reply.Body, 1<<10)) // the status suffices if this fails
+		return fmt.Errorf("%s responds with %s: %q; zeph health shows the state of the cluster",
+			u, reply.Status, bytes.TrimSpace(why))
 	}
 	return nil
 }

@@ -82,8 +82,8 @@ func (t *targets) update(ctx context.Context, c *client.Client, want client.MapO
 	return nil
 }
 
-// follow keeps the addresses current until ctx is done. It reconnects whenever the monitors stop replying, which also
-// picks up a rotated key.
+// follow keeps the addresses current until ctx is done. It reconnects whenever the monitors stop replying or turn out
+// to be a new cluster, which also picks up a rotated key.
 func (t *targets) follow(ctx context.Context, connect func(context.Context) (*client.Client, error), log *slog.Logger) {
 	failures := &limitedLog{to: log}
 	for ctx.Err() == nil {

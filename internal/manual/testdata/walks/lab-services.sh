@@ -1,0 +1,29 @@
+# What local-cluster.md and cli.md promise about a lab's web UI, gateway and logs, and about an empty cluster file.
+# needs: curl:curl
+installed
+: >zeph.yaml
+says 'zeph.yaml is empty' zeph status
+zeph lab up --dir lab --mons 1 --osds 1 --no-pool --s3 --page-listen 127.0.0.1:9283
+says 'uses the running lab' zeph status
+zeph status
+
+# end NAME kills the web UI or the gateway.
+end() {
+	local pid
+	pid=$(tr -d ' \t\n' <lab/lab.json | sed "s/.*\"name\":\"$1\"[^}]*\"pid\":\([0-9]*\).*/\1/")
+	kill -KILL "$pid"
+	await test ! -e "/proc/$pid/cwd"
+}
+end page
+end s3
+ZEPH_S3_BUCKETS=Not_Valid fails zeph lab up --dir lab 2>error
+grep 's3: not started' error
+grep Not_Valid error
+zeph lab up --dir lab
+curl -fsS 127.0.0.1:9283/livez
+zeph-s3 check
+
+isShort() { test "$(stat -c %s "lab/$1/log")" -lt 9000000; }
+for name in mon.a osd.0 page s3; do seq 2500000 >>lab/$name/log; done
+for name in mon.a osd.0 page s3; do await isShort $name; done
+grep -x 2500000 lab/osd.0/log

@@ -1,0 +1,40 @@
+package health
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/status"
+)
+
+// Advice names the commands of the deployment at hand, and no others.
+func TestAdviceOfDeployments(t *testing.T) {
+	tools := regexp.MustCompile(`docker compose|kubectl|helm|systemctl|kill -CONT|zeph lab`)
+	for name, want := range map[string][]string{
+		"": {"on host h2: systemctl start zeph-osd@3", "kill -CONT", "zeph lab osd start 3"},
+		soft.Compose: {
+			"docker compose start h2-osd-3", "docker compose unpause h2-osd-3", "docker compose start osd-extra",
+			"docker compose start mon-b",
+		},
+		soft.Kubernetes: {"kubectl describe pod", "component=osd", "component=mon", "helm upgrade"},
+	} {
+		v := &soft.View{Self: soft.Self{Name: "a", Deployment: name}}
+		own, extra := &status.Going{OSD: 3, Host: "h2"}, &status.Going{OSD: 6, Host: "3f9c1a7be204"}
+		all := strings.Join([]string{
+			startOSDAdvice(v, own), silentOSDAdvice(v, own), silentOSDAdvice(v, extra), missingMonAdvice(v, "b"),
+			addOSDsAdvice(v),
+		}, "\n")
+		for _, text := range want {
+			if !strings.Contains(all, text) {
+				t.Errorf("deployment %q: no %q in\n%s", name, text, all)
+			}
+		}
+		for _, tool := range tools.FindAllString(all, -1) {
+			if !strings.Contains(strings.Join(want, "\n"), tool) {
+				t.Errorf("deployment %q: the advice names %s:\n%s", name, tool, all)
+			}
+		}
+	}
+}
