@@ -6,7 +6,7 @@
 #   docker build -t zeph .                                    builds inside a Go image
 #   make image-binaries && docker build -t zeph --target local .    takes the binaries that this machine built
 #
-# docker-compose takes the target from ZEPH_BUILD_TARGET.
+# docker compose takes the target from ZEPH_BUILD_TARGET.
 
 # The target, if it is known. Only BuildKit sets BUILDARCH, and it reaches "local" only if that is the target.
 ARG TARGET=${BUILDARCH:+local}

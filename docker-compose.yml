@@ -1,15 +1,18 @@
 # Three monitors and six OSDs on three hosts in two racks, each in a container with its own addresses.
 #
-#   docker-compose up -d --build                    start the cluster; its data outlives the containers
-#   docker-compose exec client zeph status          print its state
-#   echo ZEPH_EXTRA=2 >>.env; docker-compose up -d  add two OSDs, which join without a command
-#   docker-compose --profile relay up -d            also start a relay on port 7180, for clients on the host
-#   docker-compose --profile metrics up -d          also start the web UI on port 9283 and Prometheus on port 9090
-#   docker-compose --profile s3 up -d               also start the S3 gateway on port 9000
-#   docker-compose down -v                          remove everything, data included; repeat any --profile
+#   docker compose up -d --build                    start the cluster; its data outlives the containers
+#   docker compose --profile demo up -d --build     the same, with the web UI on port 9283 and the relay
+#   docker compose exec client zeph status          print its state
+#   echo ZEPH_EXTRA=2 >>.env; docker compose up -d  add two OSDs, which join without a command
+#   docker compose --profile relay up -d            also start a relay on port 7180, for clients on the host
+#   docker compose --profile metrics up -d          also start the web UI and Prometheus on port 9090
+#   docker compose --profile s3 up -d               also start the S3 gateway on port 9000
+#   docker compose down -v                          remove everything, data included; repeat any --profile
+#
+# With Compose 1.29, the command is docker-compose.
 #
 # The cluster has keys, which the daemons and the "client" service use. It also accepts unauthenticated clients, unless
-# it is created with ZEPH_AUTH=cephx docker-compose up -d --build.
+# it is created with ZEPH_AUTH=cephx docker compose up -d --build.
 #
 # If no image can be pulled: run make image-binaries, and put ZEPH_BUILD_TARGET=local in front of the first command.
 
@@ -71,19 +74,20 @@ services:
   mon-a:
     <<: *mon
     command: [zeph-mon, run, --mkfs, --name, a]
-    environment: {ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys}
+    environment: {ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-a:/data"]
   mon-b:
     <<: *mon
     command: [zeph-mon, run, --mkfs, --name, b]
-    environment: {ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys}
+    environment: {ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-b:/data"]
   mon-c:
     <<: *mon
     command: [zeph-mon, run, --mkfs, --name, c]
-    environment: {ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys}
+    environment: {ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-c:/data"]
 
+  # Health advice derives the name of an OSD's service from its host and id.
   h1-osd-0:
     <<: *osd
     environment: {<<: *osd-env, ZEPH_ID: 0, ZEPH_CRUSH_LOCATION: host=h1 rack=r1}
@@ -120,7 +124,7 @@ services:
     environment: {<<: *osd-env, ZEPH_DATA: /data/%h, ZEPH_MIN_ID: 6} # ids 0 to 5 belong to the services above
     volumes: ["cluster:/cluster:ro", "osd-extra:/data"]
 
-  # Prints the cluster log, for docker-compose logs client. Run commands here with docker-compose exec client zeph …
+  # Prints the cluster log, for docker compose logs client. Run commands here with docker compose exec client zeph …
   client:
     <<: *zeph
     command: [zeph, log, -f]
@@ -132,7 +136,7 @@ services:
   # Lets clients on the host reach all daemons through one port. It has no login, so it admits every user of the host.
   relay:
     <<: *zeph
-    profiles: [relay]
+    profiles: [relay, demo]
     command: [zeph, relay, --listen, "0.0.0.0:7180"]
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_RELAY_PORT:-7180}:7180"]
@@ -143,7 +147,7 @@ services:
   # The web UI and the metrics endpoint.
   serve:
     <<: *zeph
-    profiles: [metrics]
+    profiles: [metrics, demo]
     command: [zeph, serve, --listen, "0.0.0.0:9283"]
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_PAGE_PORT:-9283}:9283"]
@@ -151,7 +155,9 @@ services:
     environment: {ZEPH_KEYRING: /keys}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "tmp:/tmp"]
 
-  # The S3 gateway. Try aws --endpoint-url http://127.0.0.1:9000 s3 ls.
+  # The S3 gateway. It has no access key until you create one, or set the first two variables below in .env:
+  #   docker compose exec s3 zeph-s3 key add client.admin
+  #   AWS_ACCESS_KEY_ID=KEY AWS_SECRET_ACCESS_KEY=SECRET aws --endpoint-url http://127.0.0.1:9000 s3 ls
   s3:
     <<: *zeph
     profiles: [s3]

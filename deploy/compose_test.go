@@ -17,11 +17,13 @@ import (
 
 	"zeph/internal/programs"
 	"zeph/internal/testenv"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
 )
 
 const root = ".."
 
-// ZEPH_EXTRA in .env sets the number of extra OSDs for every "docker-compose up", so that a later "up" does not remove
+// ZEPH_EXTRA in .env sets the number of extra OSDs for every "docker compose up", so that a later "up" does not remove
 // those OSDs. The test needs no container engine.
 func TestExtra(t *testing.T) {
 	testenv.Program(t, "docker-compose", "docker-compose")
@@ -66,9 +68,13 @@ func TestProfiles(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 	}
+	profiles := map[string]string{"serve": "metrics demo", "prometheus": "metrics", "s3": "s3", "relay": "relay demo"}
 	for name, s := range compose.Services {
-		if want := map[string]string{"serve": "metrics", "prometheus": "metrics", "s3": "s3", "relay": "relay"}[name]; strings.Join(s.Profiles, " ") != want {
+		if strings.Join(s.Profiles, " ") != profiles[name] {
 			t.Errorf("%s has the profiles %v", name, s.Profiles)
+		}
+		if len(s.Ports) > 0 && len(s.Profiles) == 0 {
+			t.Errorf("%s publishes a port without a profile, so two projects cannot run side by side", name)
 		}
 		if slices.ContainsFunc(s.Ports, func(p string) bool { return !strings.HasPrefix(p, "127.0.0.1:") }) {
 			t.Errorf("%s publishes %v", name, s.Ports)
@@ -78,6 +84,35 @@ func TestProfiles(t *testing.T) {
 	service, port, _ := strings.Cut(target, ":")
 	if command := strings.Join(compose.Services[service].Command, " "); !strings.HasPrefix(command, "zeph serve ") || !strings.HasSuffix(command, ":"+port) {
 		t.Errorf("Prometheus asks %s, where the command is %q", target, command)
+	}
+}
+
+// Health advice names Compose's commands, and finds the service of each OSD.
+func TestAdviceNamesServices(t *testing.T) {
+	var compose struct {
+		Services map[string]struct{ Environment map[string]any }
+	}
+	text, err := os.ReadFile(filepath.Join(root, "docker-compose.yml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.UnmarshalWithOptions(text, &compose, yaml.AllowDuplicateMapKey()); err != nil {
+		t.Fatal(err)
+	}
+	for name, s := range compose.Services {
+		if got := s.Environment["ZEPH_DEPLOYMENT"]; strings.HasPrefix(name, "mon-") && got != soft.Compose {
+			t.Errorf("%s has ZEPH_DEPLOYMENT=%v", name, got)
+		}
+		if !strings.Contains(name, "osd") {
+			continue
+		}
+		var id osdmap.OSDID
+		host := "3f9c1a7be204" // without a location, it is the container's name
+		given := fmt.Sprint(s.Environment["ZEPH_ID"], " ", s.Environment["ZEPH_CRUSH_LOCATION"])
+		fmt.Sscanf(given, "%d host=%s", &id, &host)
+		if got := soft.ComposeService(id, host); got != name {
+			t.Errorf("the advice calls the service %s %s", name, got)
+		}
 	}
 }
 

@@ -9,12 +9,20 @@ mkdir ~/bin
 PATH=~/bin:$PATH
 test ! -x /usr/bin/docker || ln -s /usr/bin/docker ~/bin
 
+# compose runs Compose 1.29, unless the walk has installed the current one at $PLUGIN.
+PLUGIN=~/.docker/cli-plugins/docker-compose
+mkdir -p "${PLUGIN%/*}"
+compose() { if test -e "$PLUGIN"; then command docker compose "$@"; else docker-compose "$@"; fi; }
+
+# This function lets the reader type "docker compose" for either version.
+#
 # Docker 20.10 sometimes counts stale endpoints in an empty network, and then cannot remove the network until the engine
 # restarts (github.com/moby/moby/issues/42119). In that case "down" fails before it removes the volumes.
-docker-compose() {
+docker() {
 	local out
-	[[ " $* " == *" down "* ]] || { command docker-compose "$@"; return; }
-	out=$(command docker-compose "$@" 2>&1) && return
+	[[ $1 == compose ]] || { command docker "$@"; return; }
+	[[ " $* " == *" down "* ]] || { "$@"; return; }
+	out=$("$@" 2>&1) && return
 	echo "$out" >&2
 	[[ $out == *"active endpoints"* ]] || return
 	[[ " $* " != *" -v "* ]] || docker volume ls -q --filter "name=^${PWD##*/}_" | xargs -r docker volume rm

@@ -35,20 +35,27 @@ outside() {
 		says "Hello!" zeph cat demo/notes/hello' "$1"
 }
 
-block README.md 'docker-compose kill h2-osd-3'
-printed 'FROM golang' Killing
+# The README's lines with the current Compose, and then the guide's with 1.29.
+ln -s "$ZEPH_TEST_COMPOSE" "$PLUGIN"
+before 'docker compose kill' 'await says "<html" curl -fsS localhost:9283'
+block README.md 'docker compose kill h2-osd-3'
+printed 'FROM golang' Kill
+rm "$PLUGIN"
 same docs ~/docs-copy
 test -z "$(docker ps -aq)$(git status --porcelain --ignored)"
 
 cp "$(samples)/9000000" ~/file
-ctrl_c 'docker-compose logs -f client' 'grep -aE "client_1 +\|.*pool" "$OUTPUT"' 1
-before 'docker-compose --profile metrics --profile s3 down' '
+ctrl_c 'docker compose logs -f client' 'grep -aE "client_1 +\|.*pool" "$OUTPUT"' 1
+before 'docker compose --profile metrics --profile s3 down' '
 	await says "\"health\":\"up\"" curl -fsS 127.0.0.1:9090/api/v1/targets
 	await says "<html" curl -fsS 127.0.0.1:9283
 	await curl -fsS 127.0.0.1:9000/minio/health/ready
-	for service in client serve s3; do docker-compose exec -T $service zeph get demo/a /tmp/a; done
-	docker cp "$(docker-compose ps -q client):/tmp/a" ~/from-tmp'
-block docs/operate/install.md 'docker-compose logs -f client' FILE ~/file COPY ~/copy
+	key=$(awk "/^(access|secret) key/ { print \$3 }" "$OUTPUT" | tr -d "\r" | paste -sd:)
+	says ListAllMyBuckets curl -sS --aws-sigv4 aws:amz:us-east-1:s3 -u "$key" \
+		-H "x-amz-content-sha256: UNSIGNED-PAYLOAD" 127.0.0.1:9000
+	for service in client serve s3; do docker compose exec -T $service zeph get demo/a /tmp/a; done
+	docker cp "$(docker compose ps -q client):/tmp/a" ~/from-tmp'
+block docs/operate/install.md 'docker compose logs -f client' FILE ~/file COPY ~/copy
 cmp ~/file ~/copy
 cmp ~/file ~/from-tmp
 
@@ -59,25 +66,25 @@ says 'client.admin' zeph whoami
 zeph cat demo/a | cmp - ~/file
 zeph put demo/readme README.md
 
-block docs/operate/backup.md 'docker-compose run'
+block docs/operate/backup.md 'docker compose run'
 says verified zeph backup verify /var/backups/zeph
 
 # Without -T, a terminal shows text, and a redirection fails.
 says "$(tail -n 1 README.md)" script -qec 'stty rows 24 cols 80; docker-compose exec client zeph get demo/readme -' /dev/null
 for command in 'get demo/a -' 'get demo/readme -' 'pool export demo -'; do
-	fails docker-compose exec client zeph $command >~/copy
+	fails docker compose exec client zeph $command >~/copy
 	grep 'exec -T' ~/copy
 done
-fails docker-compose exec client zeph put demo/b - <~/file
-fails docker-compose exec h1-osd-0 zeph-osd export-maps >~/copy
-docker-compose exec -T h1-osd-0 zeph-osd export-maps >~/osd.0.maps # as in recover.md
+fails docker compose exec client zeph put demo/b - <~/file
+fails docker compose exec h1-osd-0 zeph-osd export-maps >~/copy
+docker compose exec -T h1-osd-0 zeph-osd export-maps >~/osd.0.maps # as in recover.md
 test -s ~/osd.0.maps
 
 echo ZEPH_EXTRA=2 >>.env
-docker-compose up -d
+docker compose up -d
 await runs 8
 outside 7180
-for id in $(docker-compose ps -q osd-extra); do
+for id in $(docker compose ps -q osd-extra); do
 	if docker logs "$id" 2>&1 | grep -q 'ready osd.6'; then container=$id; fi
 done
 block docs/operate/install.md 'zeph osd purge 6' CONTAINER "$container"
@@ -90,11 +97,11 @@ DOCKER_BUILDKIT=1 block docs/operate/upgrade.md 'git pull'
 printed 'exporting to image'
 test "$(scripts/image-version.sh)" != "$old"
 await runs 7
-says osd.7 docker exec "$(docker-compose ps -q osd-extra)" zeph-osd check
-says "$(git rev-parse --short=12 HEAD)" docker-compose exec -T relay zeph version
+says osd.7 docker exec "$(docker compose ps -q osd-extra)" zeph-osd check
+says "$(git rev-parse --short=12 HEAD)" docker compose exec -T relay zeph version
 stored demo
 
-docker-compose rm -sf mon-a mon-b
+docker compose rm -sf mon-a mon-b
 docker volume rm zeph_mon-a zeph_mon-b
 block docs/operate/install.md 'zeph-mon recover'
 await runs 7
@@ -111,15 +118,14 @@ ZEPH_RELAY_PORT=7181
 ZEPH_PUBLIC_NETWORK=10.78.1.0/24
 ZEPH_CLUSTER_NETWORK=10.78.2.0/24
 END
-ln -s "$ZEPH_TEST_COMPOSE" ~/bin/docker-compose
-hash -r
+ln -s "$ZEPH_TEST_COMPOSE" "$PLUGIN"
 docker image rm -f zeph:latest
 block docs/operate/install.md 'relay config --with-key'
 fails grep -iE 'pull(ing|ed)' "$OUTPUT"
 zeph pool create demo --pg-num 8
 await runs 7
 outside 7181
-docker-compose exec -T relay zeph relay config >~/keyless.yaml
+docker compose exec -T relay zeph relay config >~/keyless.yaml
 says 'demands a key' zeph --cluster ~/keyless.yaml status
 git -C ~/upstream commit -q --allow-empty -m 'the third version'
 block docs/operate/upgrade.md 'git pull'

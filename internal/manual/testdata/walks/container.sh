@@ -6,7 +6,7 @@ clone
 
 # Without the binaries, a build that is known to need them fails.
 DOCKER_BUILDKIT=1 says 'dist/ca-certificates.crt' docker build --target local .
-DOCKER_BUILDKIT=0 ZEPH_BUILD_TARGET=local says 'COPY failed' docker-compose build
+DOCKER_BUILDKIT=0 ZEPH_BUILD_TARGET=local says 'COPY failed' docker compose build
 
 cd "$CHECKOUT"
 make image-binaries TRIMPATH= # with the flags of the other tests, whose build cache it then shares
@@ -33,15 +33,15 @@ docker stop zeph
 mkdir ~/app
 cd ~/app
 text docs/use/coming-from-minio.md 'image: zeph' >docker-compose.yml
-healthy() { test "$(docker inspect -f '{{.State.Health.Status}}' "$(docker-compose ps -q minio)")" = healthy; }
+healthy() { test "$(docker inspect -f '{{.State.Health.Status}}' "$(docker compose ps -q minio)")" = healthy; }
 export AWS_ACCESS_KEY_ID=app AWS_SECRET_ACCESS_KEY=long-secret AWS_DEFAULT_REGION=us-east-1 AWS_EC2_METADATA_DISABLED=true
 s3() { aws --endpoint-url http://127.0.0.1:9000 s3 "$@" --only-show-errors; }
-docker-compose up -d
+docker compose up -d
 await healthy
 s3 sync "$(samples)" s3://uploads
 s3 cp "$(samples)/70000" s3://assets/logo
-docker-compose down
-docker-compose up -d
+docker compose down
+docker compose up -d
 await healthy
 s3 sync s3://uploads got
 same "$(samples)" got
