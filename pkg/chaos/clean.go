@@ -167,7 +167,7 @@ func cleanOne(ctx context.Context, path string) (string, error) {
 // removalCommand returns the command that removes a target's cluster, given its directory.
 func removalCommand(target, dir string) string {
 	if target == "compose" {
-		return "docker-compose -p PROJECT down -v, with the project in " + filepath.Join(dir, "compose.json")
+		return "docker compose -p PROJECT down -v, with the project in " + filepath.Join(dir, "compose.json")
 	}
 	return "zeph lab down --rm --dir " + dir
 }

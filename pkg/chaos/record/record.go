@@ -112,9 +112,9 @@ func (f *Facts) ImageWarning() string {
 	case i == nil:
 		return ""
 	case i.Revision == "" || i.Revision == "unknown":
-		return fmt.Sprintf("image %s has no label with its source revision; to set it: docker-compose build --build-arg REVISION=$(git rev-parse HEAD)", i.Name)
+		return fmt.Sprintf("image %s has no label with its source revision; to set it: docker compose build --build-arg REVISION=$(git rev-parse HEAD)", i.Name)
 	case !strings.HasPrefix(f.Source, i.Revision):
-		return fmt.Sprintf("image %s was built from %s, but this binary from %s; to rebuild it: docker-compose build", i.Name, i.Revision, f.Source)
+		return fmt.Sprintf("image %s was built from %s, but this binary from %s; to rebuild it: docker compose build", i.Name, i.Revision, f.Source)
 	}
 	return ""
 }
