@@ -37,9 +37,9 @@ outside() {
 
 # The README's lines with the current Compose, and then the guide's with 1.29.
 ln -s "$ZEPH_TEST_COMPOSE" "$PLUGIN"
-before 'docker compose kill' 'await says "<html" curl -fsS localhost:9283'
-block README.md 'docker compose kill h2-osd-3'
-printed 'FROM golang' Kill
+before scripts/chaos 'await says "<html" curl -fsS localhost:9283'
+block README.md 'kill-osd.sh --target running'
+printed 'FROM golang' PASS
 rm "$PLUGIN"
 same docs ~/docs-copy
 test -z "$(docker ps -aq)$(git status --porcelain --ignored)"
