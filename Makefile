@@ -3,11 +3,17 @@
 TRIMPATH = -trimpath
 VCS      = $(shell git status >/dev/null 2>&1 && echo true || echo false)
 
+# HELP prints the targets by section, up to the line that matches $(1).
+HELP = awk -F ':.*\#\# ' '/$(1)/ { exit } /^\#\#@ / { printf "%s%s\n", n++ ? "\n" : "", substr($$0, 5) } \
+	/^[a-z0-9-]+:.*\#\# / { printf "  make %-22s %s\n", $$1, $$2 }' Makefile
+
 ##@ Start here
 
-help: ## list the targets
-	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", n++ ? "\n" : "", substr($$0, 5) } \
-		/^[a-z0-9-]+:.*## / { printf "  make %-22s %s\n", $$1, $$2 }' Makefile
+help: # list the main targets
+	@$(call HELP,^##@ Package)
+
+help-all: ## list all targets: packages, single checks, soak tests and benchmarks
+	@$(call HELP,^.PHONY)
 
 demo: build ## store files on a local cluster, inject faults, and verify every byte (SIZE=1G, ARGS=directory)
 	@go build -buildvcs=false -o bin/demo ./scripts/demo
@@ -21,26 +27,31 @@ build: ## build zeph, zeph-mon and zeph-osd into bin/
 s3: ## build the S3 gateway, zeph-s3, into bin/
 	@cd gateway/s3 && go build -buildvcs=$(VCS) -o ../../bin/zeph-s3 ./cmd/zeph-s3
 
-# The three suites share one set of compiler flags, because Go compiles every package again for each set. The flags
-# favor compile time, so there is no debug information. -trimpath is omitted, because it would make each module that
-# depends on this one compile it again. Only the tools get GOGC, because it would switch off the heap tuning of the
-# daemons under test.
-SUITES = test lint test-all
-$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false '-toolexec=env GOGC=400' -gcflags=all=-dwarf=false
+# Go compiles every package again for each set of compiler flags, so the suites set none, and share the build cache
+# with make build, go test and editors. For the same reason, the image that test-all tries is built without -trimpath.
+# Only the tools get GOGC, because it would switch off the heap tuning of the daemons under test.
+SUITES = test-binaries test lint test-all
+$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false '-toolexec=env GOGC=400'
 $(SUITES): TRIMPATH =
-$(SUITES): export CGO_ENABLED := 0
-lint: export GOGC := 400
 $(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/bin/test
+lint: export GOGC := 400
+
+# Go's test cache does not see the binaries that a test starts, but it sees their hashes in the environment; see
+# internal/programs. The binaries have no commit stamp, so that a commit does not change them.
+HASHES = $(foreach name,client mon osd,ZEPH_TEST_HASH_$(name)="$$(cksum <bin/test/$(name))")
+
+test-binaries: # build the binaries that the tests start
+	@echo "building the binaries"
+	@go build -ldflags='-s -w' -o bin/test/ ./cmd/client ./cmd/mon ./cmd/osd ./scripts/testsum
 
 # Many quick tests mostly wait, so more of them run at a time than there are CPUs.
-JOBS   = $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
-GOTEST = -count=1 -vet=off -timeout=60m
-QUICK  = $(GOTEST) -short -p=$(JOBS) -parallel=$(JOBS)
-BUILD_TOOLS = echo "building the binaries"; go build -ldflags='-s -w' -o bin/test/ ./cmd/client ./cmd/mon ./cmd/osd ./scripts/testsum
+JOBS    = $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
+QUICK   = -vet=off -timeout=60m -short -p=$(JOBS) -parallel=$(JOBS)
+GOTEST  = -vet=off -timeout=60m -count=1
+TESTSUM = $(HASHES) bin/test/testsum -shortened bin/test/shortened.txt
 
-test: ## run the quick tests; needs only Go
-	@$(BUILD_TOOLS)
-	@bin/test/testsum -- $(QUICK) ./... -- -C gateway/s3 $(QUICK) ./api ./bucket ./index ./internal/... ./s3test
+test: test-binaries ## run the quick tests that an edit can have affected; needs only Go
+	@$(TESTSUM) -- main: $(QUICK) ./... -- gateway: -C gateway/s3 $(QUICK) ./api ./bucket ./index ./internal/... ./s3test
 
 CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet k8s-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
 
@@ -52,32 +63,42 @@ lint: ## run the static checks, and cross-compile
 	@bin/lint/testsum $(CHECKS:%=-- make %)
 
 # make test-all sorts the packages by what their tests do:
-#   COMPUTE    They only compute, so they run at low priority beside the others. PURE lists the packages without I/O or
-#              goroutines; internal/layout checks that list.
+#   COMPUTE    They only compute, so they run at low priority beside the others. PURE are the packages without I/O or
+#              goroutines, according to the table of internal/layout.
 #   PROCESSES  They drive other processes, where the race detector would see little.
 #   HEAVY      They are too slow for the race detector, which therefore gets only their tests of concurrent code.
 #   CHAOS      They check deadlines on real processes and containers, so they run last, one at a time.
 #   RACE       All others run with the race detector.
 # All but COMPUTE run real daemons on the wall clock, so only two groups run at a time, longest first. RACE runs alone:
 # Linux gives each detached daemon of another group as much CPU time as all of its tests together, which then time out.
-PURE      = ./internal/hardware ./internal/measure ./internal/sched ./pkg/sim/internal/resource ./internal/workload ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/guard ./internal/cephreply ./internal/browse ./internal/preview ./internal/compat ./internal/top ./internal/headroom ./internal/erasure ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./internal/shortpool ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg/internal/fallback ./pkg/pg ./pkg/osd ./pkg/history ./internal/sequence ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
+# A job marked "rest" leaves out the tests that make test has run in full.
+PURE      = $(shell awk '/^[a-z]/ && $$2 ~ /^(pure|core)$$/ { print "./" $$1 }' internal/layout/table_test.go)
 COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./pkg/cli/internal/durabilitycmd ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn/...
 HEAVY     = ./pkg/store/disk ./pkg/cli ./test/limits
 CHAOS     = ./pkg/chaos
 RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY) $(CHAOS)),$(shell go list ./...))
 
-test-all: image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
-	@$(BUILD_TOOLS)
-	@bin/test/testsum -- nice $(GOTEST) $(COMPUTE) -- alone -race $(GOTEST) $(RACE) -- $(GOTEST) -skip TestWalks/chaos $(PROCESSES) $(HEAVY) \
-		-- -C gateway/s3 $(GOTEST) ./api ./clienttest ./internal/... ./s3test -- -C test/page $(GOTEST) . \
-		-- -race $(GOTEST) -short -skip 'PowerLoss|Rot|Format1|Compact' ./pkg/store/disk \
-		-- -race $(GOTEST) -short -run 'Copy|Folders|Prefix|Bench|Watch|Follow|Interrupt$$|SimSearch$$' ./pkg/cli \
-		-- -C gateway/s3 -race $(GOTEST) ./index ./bucket \
-		-- nice $(GOTEST) ./pkg/sim -run TestReached -reached 400 \
-		-- $(GOTEST) ./pkg/client -erasure -- make python-test ZEPH_TEST_ERASURE=1 \
-		-- make python-test -- -C test/metrics $(GOTEST) . -- -C bench $(GOTEST) ./... \
-		-- alone -race $(GOTEST) $(CHAOS) -- alone $(GOTEST) -run TestWalks/chaos ./internal/manual
+test-all: test image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
+	@$(TESTSUM) \
+		-- compute: nice rest $(GOTEST) $(COMPUTE) \
+		-- race: alone -race $(GOTEST) $(RACE) \
+		-- processes: rest $(GOTEST) -skip TestWalks $(PROCESSES) $(HEAVY) \
+		-- walks: $(GOTEST) -parallel=$(JOBS) -run TestWalks -skip TestWalks/chaos ./internal/manual \
+		-- gateway: rest -C gateway/s3 $(GOTEST) ./api ./internal/... ./s3test \
+		-- s3-clients: -C gateway/s3 $(GOTEST) ./clienttest \
+		-- web-ui: -C test/page $(GOTEST) . \
+		-- race-store: -race $(GOTEST) -short -skip 'PowerLoss|Rot|Format1|Compact' ./pkg/store/disk \
+		-- race-cli: -race $(GOTEST) -short -run 'Copy|Folders|Prefix|Bench|Watch|Follow|Interrupt$$|SimSearch$$' ./pkg/cli \
+		-- race-gateway: -C gateway/s3 -race $(GOTEST) ./index ./bucket \
+		-- rare-states: nice $(GOTEST) ./pkg/sim -run TestReached -reached 400 \
+		-- erasure: $(GOTEST) ./pkg/client -erasure \
+		-- python-erasure: make python-test ZEPH_TEST_ERASURE=1 \
+		-- python: make python-test \
+		-- metrics: -C test/metrics $(GOTEST) . \
+		-- bench: -C bench $(GOTEST) ./... \
+		-- chaos: alone -race $(GOTEST) $(CHAOS) \
+		-- chaos-walk: alone $(GOTEST) -run TestWalks/chaos ./internal/manual
 
 clean: ## remove everything that was built
 	@rm -rf bin dist
@@ -211,11 +232,11 @@ python-types: ## type-check the Python package
 
 ##@ Parts of make test-all
 
-race: ## test the main module with the race detector, using cached results
-	@go test -race ./...
+race: ## test the main module with the race detector
+	@go test -race -count=1 ./...
 
-s3-test: s3-vet s3-staticcheck ## check and test the S3 gateway, using cached results
-	@go test -C gateway/s3 ./...
+s3-test: s3-vet s3-staticcheck ## check and test the S3 gateway
+	@go test -C gateway/s3 -count=1 ./...
 
 PYTHON_MODULES  = zmq,cryptography,yaml,cbor2,xxhash
 PYTHON_PACKAGES = python3-zmq python3-cryptography python3-yaml python3-cbor2 python3-xxhash
@@ -250,6 +271,9 @@ model: ## explore the large configurations of the model of lost data (several mi
 
 grader: ## check the right answers to labs 8 to 10 with more seeds (MORE=40)
 	@go test -timeout 0 ./pkg/learn/internal/osdlab -run 'TestRightAnswers|TestModelSolutions' -more-seeds $(or $(MORE),40)
+
+readme-study: ## run the simulator's walk with all five seeds of the README's study, instead of two; needs root
+	@ZEPH_TEST_STUDY_SEEDS=5 go test -count=1 -timeout 0 -run TestWalks/simulator ./internal/manual
 
 lessons: ## record the lessons of zeph learn why again, from the planted bugs
 	@go run ./scripts/mutants -lessons

@@ -38,7 +38,8 @@ func ourPackages(t *testing.T) map[string]parsed {
 			return err
 		}
 		if entry.IsDir() {
-			if name != "." && (ignoredByGo(entry.Name()) || name != gateway && isModule(tree, name)) {
+			isOtherModule := name != gateway && isModule(tree, name)
+			if name != "." && (hasNoSource(entry.Name()) || isOtherModule) {
 				return fs.SkipDir
 			}
 			return nil
@@ -135,25 +136,6 @@ func TestTestsAreIsolated(t *testing.T) {
 		exposed := uses("pkg/messenger") || uses("pkg/lab/running") || uses("internal/programs")
 		if strings.HasSuffix(name, ".test") && exposed && !uses("internal/testenv") {
 			t.Errorf(`%s: add import _ "zeph/internal/testenv" to one test file`, name)
-		}
-	}
-}
-
-// TestMakefileListsPurePackages checks that the Makefile's PURE variable lists all pure packages. The Makefile compiles
-// these packages for the browser.
-func TestMakefileListsPurePackages(t *testing.T) {
-	makefile, err := os.ReadFile(root + "/Makefile")
-	if err != nil {
-		t.Fatal(err)
-	}
-	line := regexp.MustCompile(`(?m)^PURE *= *(.*)$`).FindSubmatch(makefile)
-	if line == nil {
-		t.Fatal("Makefile: no line PURE = …")
-	}
-	listed := strings.Fields(string(line[1]))
-	for name := range purePackages(t, readTable(t)) {
-		if !slices.Contains(listed, "./"+name) {
-			t.Errorf("Makefile: PURE lacks ./%s", name)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func goFiles(t *testing.T) []string {
 		switch {
 		case err != nil:
 			return err
-		case entry.IsDir() && name != "." && (ignoredByGo(entry.Name()) || slices.Contains(generated, entry.Name())):
+		case entry.IsDir() && name != "." && hasNoSource(entry.Name()):
 			return fs.SkipDir
 		case strings.HasSuffix(name, ".go"):
 			names = append(names, name)
@@ -87,7 +87,8 @@ func goFiles(t *testing.T) []string {
 	return names
 }
 
-// generated are the directories that builds and npm create.
-var generated = []string{"bin", "dist", "node_modules"}
-
-func ignoredByGo(dir string) bool { return dir[0] == '.' || dir[0] == '_' || dir == "testdata" }
+// hasNoSource reports whether the go command ignores a directory, or a build or npm creates it. A test that read a
+// generated directory would lose its cached result with every build.
+func hasNoSource(dir string) bool {
+	return dir[0] == '.' || dir[0] == '_' || slices.Contains([]string{"testdata", "bin", "dist", "node_modules"}, dir)
+}

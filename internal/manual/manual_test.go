@@ -31,7 +31,8 @@ func documents(t *testing.T) map[string]string {
 		if err != nil {
 			return err
 		}
-		if entry.IsDir() && name != "." && (strings.HasPrefix(entry.Name(), ".") || entry.Name() == "node_modules" || name == "dist") {
+		isGenerated := entry.Name() == "node_modules" || name == "dist" || name == "bin"
+		if entry.IsDir() && name != "." && (strings.HasPrefix(entry.Name(), ".") || isGenerated) {
 			return fs.SkipDir
 		}
 		if !strings.HasSuffix(name, ".md") {

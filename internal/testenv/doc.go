@@ -6,5 +6,6 @@
 //
 // Tests come in two sizes. "go test -short" runs the tests that need only Go and finish quickly. Every other test
 // starts by calling [Long] or, if it has a prerequisite, [Needs], [Program] or [Python]. A missing prerequisite skips
-// the test, except in CI, where all prerequisites are installed and a missing one is a failure.
+// the test, except in CI, where all prerequisites are installed and a missing one is a failure. A test that only
+// does less under -short asks [Short] or [Size].
 package testenv

@@ -3,6 +3,7 @@ package testenv
 import (
 	"os"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,10 @@ var setting = regexp.MustCompile(`^((ZEPH|CEPH|AWS|MINIO|RCLONE|COMPOSE|LC)_.*|L
 
 // forTests matches the environment variables that configure the tests themselves, which isolation leaves set.
 var forTests = regexp.MustCompile(`^ZEPH_(TEST_.*|NO_UPLINK|VERSION)$`)
+
+// ballast counts as live heap, but is never touched, so it takes no memory. Most tests allocate much and keep little,
+// and without it the collector would run after every 4 MB.
+var ballast []byte
 
 func init() {
 	time.Local = time.UTC
@@ -40,4 +45,6 @@ func init() {
 		os.Setenv(name, value)
 	}
 	resetUmask()
+	ballast = make([]byte, 32<<20)
+	runtime.KeepAlive(ballast)
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// ShortReason is the prefix of the skip message of every test that -short skips, so that a summary can omit those
-// tests.
+// ShortReason starts a message of every test that -short skips or shortens. By this, scripts/testsum knows which tests
+// have more to do in "make test-all".
 const ShortReason = "not with -short: "
 
 // Long skips the test under -short. The reason says what makes the test slow, such as "compiles the simulator".
@@ -58,9 +58,20 @@ func Python(t testing.TB, modules, debian string) string {
 	return ""
 }
 
-// Size selects an iteration count for a test. It returns the quick count under -short and the full count otherwise.
-func Size(quick, full int) int {
+// Short reports whether the test should do less because of -short. Tests use it instead of testing.Short, because
+// "make test-all" runs a test again only if the test has said that it was shortened.
+func Short(t testing.TB) bool {
+	t.Helper()
 	if testing.Short() {
+		t.Log(ShortReason + "the full size")
+	}
+	return testing.Short()
+}
+
+// Size selects an iteration count for a test. It returns the quick count under -short and the full count otherwise.
+func Size(t testing.TB, quick, full int) int {
+	t.Helper()
+	if Short(t) {
 		return quick
 	}
 	return full

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/auth"
 	"zeph/pkg/client"
 	"zeph/pkg/messenger"
@@ -149,9 +150,7 @@ func TestShardReadsAreChecked(t *testing.T) {
 // A read goes through the primary if a shard is corrupt, or if the client cannot reach its OSD.
 func TestShardReadsFallBack(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("waits for a timeout")
-	}
+	testenv.Long(t, "waits for a timeout")
 	c := zephtest.Start(t, 1, 3, zephtest.Disk())
 	pool := c.ErasurePool("cold", 2, 1)
 	want, referral := putForShards(t, pool, "a", 1<<20, 2)
@@ -194,9 +193,7 @@ func TestShardReadsFallBack(t *testing.T) {
 // point during the read.
 func TestShardReadsAreLinearizable(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("restarts an OSD")
-	}
+	testenv.Long(t, "restarts an OSD")
 	c, ctx := zephtest.Start(t, 1, 3, zephtest.Disk()), t.Context()
 	pool := c.ErasurePool("cold", 2, 1)
 	const size = 700_001

@@ -64,7 +64,7 @@ func (m *trio) folder(name string) string { return filepath.Join(m.dir, "mon."+n
 func (m *trio) start(names ...string) {
 	m.t.Helper()
 	for _, name := range names {
-		p := &process{cmd: exec.Command(built, "run", "--mkfs", "--name", name, "--data", m.folder(name), "--cluster", m.file)}
+		p := &process{cmd: exec.Command(built(), "run", "--mkfs", "--name", name, "--data", m.folder(name), "--cluster", m.file)}
 		p.cmd.Env, p.cmd.Stderr = []string{}, p
 		if err := p.cmd.Start(); err != nil {
 			m.t.Fatal(err)
@@ -155,7 +155,7 @@ func TestEmptiedMonitor(t *testing.T) {
 
 	m.kill("c")
 	m.empty("c")
-	out, err := exec.Command(built, "mkfs", "--name", "c", "--data", m.folder("c"), "--cluster", m.file).CombinedOutput()
+	out, err := exec.Command(built(), "mkfs", "--name", "c", "--data", m.folder("c"), "--cluster", m.file).CombinedOutput()
 	if err != nil {
 		t.Fatalf("mkfs by hand: %v: %s", err, out)
 	}

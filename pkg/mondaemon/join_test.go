@@ -29,7 +29,7 @@ func TestOutgrowTheClusterFile(t *testing.T) {
 		return append([]string{"run", "--mkfs", "--name", name, "--data", m.folder(name), "--cluster", m.file}, more...)
 	}
 	start := func(name string, more ...string) {
-		p := &process{cmd: exec.Command(built, args(name, more...)...)}
+		p := &process{cmd: exec.Command(built(), args(name, more...)...)}
 		p.cmd.Stdout, p.cmd.Stderr = p, p
 		if err := p.cmd.Start(); err != nil {
 			t.Fatal(err)
@@ -53,7 +53,7 @@ func TestOutgrowTheClusterFile(t *testing.T) {
 	}
 	rejected := func(want, name string, more ...string) {
 		t.Helper()
-		out, err := exec.CommandContext(t.Context(), built, args(name, more...)...).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), built(), args(name, more...)...).CombinedOutput()
 		if _, made := os.Stat(m.folder(name)); err == nil || made == nil || !strings.Contains(string(out), want) {
 			t.Errorf("mon.%s %v: %v, expected %q and no directory: %s", name, more, err, want, out)
 		}

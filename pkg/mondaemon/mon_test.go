@@ -9,34 +9,38 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
 	"zeph/internal/programs"
 )
 
-// built is the path of zeph-mon, which is built once for all tests.
-var built string
+// bin is the temporary directory for the binary.
+var bin string
+
+// built returns the path of zeph-mon, which is built once for all tests.
+var built = sync.OnceValue(func() string {
+	file := filepath.Join(bin, "zeph-mon")
+	if err := programs.Put("mon", file); err != nil {
+		panic(err)
+	}
+	return file
+})
 
 func TestMain(m *testing.M) {
-	os.Exit(func() int {
-		dir, err := os.MkdirTemp("", "zeph-mon")
-		if err != nil {
-			panic(err)
-		}
-		defer os.RemoveAll(dir)
-		built = filepath.Join(dir, "zeph-mon")
-		if err := programs.Put("mon", built); err != nil {
-			panic(err)
-		}
-		return m.Run()
-	}())
+	var err error
+	if bin, err = os.MkdirTemp("", "zeph-mon"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(bin)
+	m.Run()
 }
 
 // zephMon runs the binary until it exits.
 func zephMon(t *testing.T, args ...string) (out string, code int) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), built, args...)
+	cmd := exec.CommandContext(t.Context(), built(), args...)
 	cmd.Env = []string{}
 	b, err := cmd.CombinedOutput()
 	if err != nil && cmd.ProcessState == nil {
@@ -74,7 +78,7 @@ func shortDir(t *testing.T) string {
 // running starts the binary and waits until it prints that it is ready.
 func running(t *testing.T, args ...string) (cmd *exec.Cmd, stderr *bytes.Buffer) {
 	t.Helper()
-	cmd, stderr = exec.Command(built, args...), new(bytes.Buffer)
+	cmd, stderr = exec.Command(built(), args...), new(bytes.Buffer)
 	cmd.Env, cmd.Stderr = []string{}, stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -160,7 +164,7 @@ func TestFolderGone(t *testing.T) {
 	if out, code := zephMon(t, "mkfs", "--name", "a", "--data", data, "--cluster", file); code != 0 {
 		t.Fatal(out)
 	}
-	p := &process{cmd: exec.Command(built, "run", "--name", "a", "--data", data, "--cluster", file)}
+	p := &process{cmd: exec.Command(built(), "run", "--name", "a", "--data", data, "--cluster", file)}
 	p.cmd.Env, p.cmd.Stderr = []string{}, p
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)

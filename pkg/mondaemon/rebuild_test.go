@@ -36,7 +36,7 @@ func newLostMons(t *testing.T) *lostMons {
 	if err := programs.Put("osd", osd); err != nil {
 		t.Fatal(err)
 	}
-	l, err := lab.Up(t.Context(), lab.Options{Dir: filepath.Join(t.TempDir(), "lab"), OSDs: 3, Pool: lab.Pool{PGs: 4}, Bin: lab.Binaries{Mon: built, OSD: osd},
+	l, err := lab.Up(t.Context(), lab.Options{Dir: filepath.Join(t.TempDir(), "lab"), OSDs: 3, Pool: lab.Pool{PGs: 4}, Bin: lab.Binaries{Mon: built(), OSD: osd},
 		Config: []lab.Setting{{Who: "global", Name: "osd_max_backfills", Value: "5"}}})
 	if err != nil {
 		t.Fatal(err)
@@ -190,7 +190,7 @@ func TestAllMonitorsLost(t *testing.T) {
 	l.c = nil
 	l.must(os.RemoveAll(l.folder("mon.a")))
 	l.recover(l.folder("osd.0"), l.folder("osd.1"), l.folder("osd.2"))
-	_, err = lab.Up(t.Context(), lab.Options{Dir: l.Dir(), Bin: lab.Binaries{Mon: built, OSD: l.osd}})
+	_, err = lab.Up(t.Context(), lab.Options{Dir: l.Dir(), Bin: lab.Binaries{Mon: built(), OSD: l.osd}})
 	l.must(err)
 	l.readAll()
 	l.write("demo", "again")
@@ -301,7 +301,7 @@ func (l *lostMons) wait(code string) {
 func (l *lostMons) excluded(names ...string) {
 	l.t.Helper()
 	run := func(name string) *exec.Cmd {
-		cmd := exec.CommandContext(l.t.Context(), built, "run", "--name", name, "--data", l.folder("mon."+name), "--cluster", l.ClusterFile())
+		cmd := exec.CommandContext(l.t.Context(), built(), "run", "--name", name, "--data", l.folder("mon."+name), "--cluster", l.ClusterFile())
 		cmd.Env, cmd.Stderr = []string{}, new(bytes.Buffer)
 		return cmd
 	}

@@ -55,7 +55,7 @@ func TestAdopt(t *testing.T) {
 	}
 	mon, volume := filepath.Join(t.TempDir(), "mon"), t.TempDir()
 	must(programs.Put("mon", mon))
-	l, err := lab.Up(ctx, lab.Options{Dir: filepath.Join(t.TempDir(), "lab"), Mons: 1, OSDs: 1, Auth: true, NoPool: true, Bin: lab.Binaries{Mon: mon, OSD: built}})
+	l, err := lab.Up(ctx, lab.Options{Dir: filepath.Join(t.TempDir(), "lab"), Mons: 1, OSDs: 1, Auth: true, NoPool: true, Bin: lab.Binaries{Mon: mon, OSD: built()}})
 	must(err)
 	t.Cleanup(func() { must(l.Down(context.Background())) })
 	admin, err := l.Connect(ctx)
@@ -64,7 +64,7 @@ func TestAdopt(t *testing.T) {
 
 	cluster := l.ClusterFile()
 	start := func(name string, flags ...string) container {
-		cmd := exec.CommandContext(ctx, built, "run", "--mkfs", "--adopt", "--data", filepath.Join(volume, name), "--cluster", cluster, "--capacity", "1G")
+		cmd := exec.CommandContext(ctx, built(), "run", "--mkfs", "--adopt", "--data", filepath.Join(volume, name), "--cluster", cluster, "--capacity", "1G")
 		cmd.Args = append(cmd.Args, flags...)
 		c := container{log: new(output), exited: make(chan struct{})}
 		cmd.Stdout, cmd.Stderr, cmd.Env = c.log, c.log, []string{}

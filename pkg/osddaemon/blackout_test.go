@@ -32,7 +32,7 @@ func TestBlackout(t *testing.T) {
 	mon := filepath.Join(t.TempDir(), "mon")
 	must(programs.Put("mon", mon))
 	l, err := lab.Up(ctx, lab.Options{
-		Dir: filepath.Join(t.TempDir(), "lab"), Mons: 1, OSDs: 3, Pool: lab.Pool{PGs: 4}, Bin: lab.Binaries{Mon: mon, OSD: built},
+		Dir: filepath.Join(t.TempDir(), "lab"), Mons: 1, OSDs: 3, Pool: lab.Pool{PGs: 4}, Bin: lab.Binaries{Mon: mon, OSD: built()},
 	})
 	must(err)
 	t.Cleanup(func() { must(l.Down(context.Background())) })

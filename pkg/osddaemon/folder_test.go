@@ -33,7 +33,7 @@ func TestFolderGone(t *testing.T) {
 				t.Fatal(out)
 			}
 			var log strings.Builder
-			cmd := exec.CommandContext(t.Context(), built, "run", "--data", data, "--cluster", file)
+			cmd := exec.CommandContext(t.Context(), built(), "run", "--data", data, "--cluster", file)
 			cmd.Env, cmd.Stderr = []string{}, &log
 			if err := cmd.Start(); err != nil {
 				t.Fatal(err)

@@ -44,7 +44,7 @@ func TestCopiedFolder(t *testing.T) {
 	if err := programs.Put("mon", mon); err != nil {
 		t.Fatal(err)
 	}
-	l, err := lab.Up(t.Context(), lab.Options{Dir: filepath.Join(t.TempDir(), "lab"), Mons: 1, OSDs: 3, NoPool: true, Bin: lab.Binaries{Mon: mon, OSD: built}})
+	l, err := lab.Up(t.Context(), lab.Options{Dir: filepath.Join(t.TempDir(), "lab"), Mons: 1, OSDs: 3, NoPool: true, Bin: lab.Binaries{Mon: mon, OSD: built()}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestCopiedFolder(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 
-	second := exec.Command(built, "run", "--data", copied, "--cluster", l.ClusterFile())
+	second := exec.Command(built(), "run", "--data", copied, "--cluster", l.ClusterFile())
 	log := new(output)
 	second.Stdout, second.Stderr, second.Env = log, log, []string{}
 	must(second.Start())
@@ -110,7 +110,7 @@ func TestCopiedFolder(t *testing.T) {
 	must(l.Kill(t.Context(), "osd.2"))
 	says("ready osd.2")
 
-	first := exec.CommandContext(t.Context(), built, "run", "--data", folder, "--cluster", l.ClusterFile())
+	first := exec.CommandContext(t.Context(), built(), "run", "--data", folder, "--cluster", l.ClusterFile())
 	first.Env = []string{}
 	if out, err := first.CombinedOutput(); err == nil || !strings.Contains(string(out), "has no record of it") {
 		t.Errorf("the first daemon: %v: %s", err, out)

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -16,27 +17,31 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-var built string
+// bin is the temporary directory for the binary.
+var bin string
+
+// built returns the path of zeph-osd, which is built once for all tests.
+var built = sync.OnceValue(func() string {
+	file := filepath.Join(bin, "zeph-osd")
+	if err := programs.Put("osd", file); err != nil {
+		panic(err)
+	}
+	return file
+})
 
 func TestMain(m *testing.M) {
-	os.Exit(func() int {
-		dir, err := os.MkdirTemp("", "zeph-osd")
-		if err != nil {
-			panic(err)
-		}
-		defer os.RemoveAll(dir)
-		built = filepath.Join(dir, "zeph-osd")
-		if err := programs.Put("osd", built); err != nil {
-			panic(err)
-		}
-		return m.Run()
-	}())
+	var err error
+	if bin, err = os.MkdirTemp("", "zeph-osd"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(bin)
+	m.Run()
 }
 
 // zephOSD runs the binary until it exits.
 func zephOSD(t *testing.T, args ...string) (out string, code int) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), built, args...)
+	cmd := exec.CommandContext(t.Context(), built(), args...)
 	cmd.Env = []string{}
 	b, err := cmd.CombinedOutput()
 	if err != nil && cmd.ProcessState == nil {
@@ -156,7 +161,7 @@ func TestSIGTERM(t *testing.T) {
 
 func testSIGTERM(t *testing.T, data, file string) {
 	var log strings.Builder
-	cmd := exec.Command(built, "run", "--data", data)
+	cmd := exec.Command(built(), "run", "--data", data)
 	cmd.Env = []string{"ZEPH_ID=3", "ZEPH_CLUSTER=" + file}
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {

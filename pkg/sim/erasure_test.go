@@ -17,7 +17,7 @@ var codes = []scenario.Code{{K: 2, M: 1}, {K: 2, M: 2}, {K: 4, M: 2}}
 // TestErasure is like TestSeeds, with erasure pools.
 func TestErasure(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(testenv.Size(6, 30)) {
+	for seed := range uint64(testenv.Size(t, 6, 30)) {
 		simulate(t, Options{Seed: seed + 1, Erasure: codes, Quiet: true})
 	}
 	// In this run, a renumbered backfill target holds one of an object's last k shards (protocol 23.2).

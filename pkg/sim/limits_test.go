@@ -9,7 +9,7 @@ import (
 // TestSmallLimits is like TestSeeds, for short runs whose limits are scaled down.
 func TestSmallLimits(t *testing.T) {
 	t.Parallel()
-	for i := range uint64(testenv.Size(3, 30)) {
+	for i := range uint64(testenv.Size(t, 3, 30)) {
 		simulate(t, Options{Seed: scaledEvery*(i+1) - 1, Mons: 1, PGs: 2, Seconds: 6, Quiet: true})
 	}
 }

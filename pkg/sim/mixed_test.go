@@ -11,9 +11,9 @@ import (
 // TestMixed is like TestSeeds, with every feature at once.
 func TestMixed(t *testing.T) {
 	t.Parallel()
-	for n := range uint64(testenv.Size(2, 10)) {
+	for n := range uint64(testenv.Size(t, 2, 10)) {
 		o := Options{Seed: (n + 1) * everythingEvery, Mixed: true, Mons: 1, OSDs: 5, Seconds: 6, Quiet: true}
-		if testing.Short() { // recovering monitors takes too long
+		if testenv.Short(t) { // recovering monitors takes too long
 			o = withoutMistakes(o)
 		}
 		simulate(t, o)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"zeph/internal/testenv"
 )
 
 // rebuild is an experiment in which osd.2 gets an empty disk after two seconds.
@@ -41,9 +43,7 @@ func kept(m *Measured) float64 {
 
 // TestRecoveryUsesWhatClientsLeave compares recovery under a light and a saturating load with recovery alone.
 func TestRecoveryUsesWhatClientsLeave(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	testenv.Long(t, "simulates several recoveries")
 	t.Parallel()
 	for name, c := range map[string]struct {
 		rebuild
@@ -74,9 +74,7 @@ func TestRecoveryUsesWhatClientsLeave(t *testing.T) {
 }
 
 func TestRecoveryProfiles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	testenv.Long(t, "simulates several recoveries")
 	t.Parallel()
 	var last *Measured
 	for _, profile := range []string{"clients", "balanced", "recovery"} {
@@ -90,9 +88,7 @@ func TestRecoveryProfiles(t *testing.T) {
 
 // TestRecoveryLimits checks that a limit covers all PGs of an OSD together, and is named as the bottleneck.
 func TestRecoveryLimits(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	testenv.Long(t, "simulates several recoveries")
 	t.Parallel()
 	const primaries = 3 // at most
 	for _, c := range []struct {

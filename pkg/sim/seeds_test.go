@@ -108,7 +108,7 @@ func listed[T any](all []T, name func(T) string) string {
 
 // TestSeeds simulates clusters under faults. Every violation is a bug, either in the cores or in this package.
 func TestSeeds(t *testing.T) {
-	first, last := uint64(1), uint64(testenv.Size(6, 18))
+	first, last := uint64(1), uint64(testenv.Size(t, 6, 18))
 	if *seeds != "" {
 		if _, err := fmt.Sscanf(*seeds, "%d-%d", &first, &last); err != nil {
 			t.Fatalf("-seeds %s: %v", *seeds, err)
@@ -189,7 +189,7 @@ func TestGeneratedScenariosAreValid(t *testing.T) {
 // holds several objects.
 func TestFastRecovery(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(testenv.Size(4, 30)) {
+	for seed := range uint64(testenv.Size(t, 4, 30)) {
 		simulate(t, Options{Seed: seed + 1, FastRecovery: true, Mons: 1, OSDs: 4, PGs: 2, Seconds: 5, Quiet: true})
 	}
 }

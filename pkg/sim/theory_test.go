@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/scenario"
 )
 
@@ -54,8 +55,8 @@ func TestRecoveryTakesBytesOverRate(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			if testing.Short() && c.name != "disk" && c.name != "card" && c.name != "uplink" {
-				t.Skip("slow")
+			if c.name != "disk" && c.name != "card" && c.name != "uplink" {
+				testenv.Long(t, "a long simulation")
 			}
 			m := experiment(t, fmt.Sprintf(`
 cluster: {mons: 1, osds: 4, racks: 4, pg_num: 8, %s}
@@ -112,8 +113,8 @@ func TestSmallWritesPayTheirSeeks(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			if testing.Short() && c.most > 150 && c.name != "random overwrites" {
-				t.Skip("slow")
+			if c.most > 150 && c.name != "random overwrites" {
+				testenv.Long(t, "a long simulation")
 			}
 			m := experiment(t, fmt.Sprintf(`
 cluster: {mons: 1, osds: 1, size: 1, min_size: 1, pg_num: 4}
@@ -163,8 +164,8 @@ func TestReadLatencyIsMD1(t *testing.T) {
 	for _, c := range []struct{ percent, seconds int }{{20, 100}, {50, 100}, {80, 600}} {
 		t.Run(fmt.Sprint(c.percent), func(t *testing.T) {
 			t.Parallel()
-			if testing.Short() && c.percent != 50 {
-				t.Skip("slow")
+			if c.percent != 50 {
+				testenv.Long(t, "a long simulation")
 			}
 			m := experiment(t, fmt.Sprintf(`
 cluster: {mons: 1, osds: 1, size: 1, min_size: 1, pg_num: 4}

@@ -30,7 +30,7 @@ workload: {writers: 1, watchers: 2, objects: 1, think: 4s}
 	running := NewRunning(Options{Seed: 1, Scenario: s, Faults: []string{}, Quiet: true})
 	c := running.c
 	running.begin()
-	for range testenv.Size(10, 100) {
+	for range testenv.Size(t, 10, 100) {
 		c.w.Run(c.w.now + randomDuration(c.rand, 5500*time.Millisecond, 7*time.Second))
 		primary := c.osds[c.mapping(c.pgOf("reg.0")).ActingPrimary]
 		primary.Crash(false)

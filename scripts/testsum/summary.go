@@ -21,13 +21,14 @@ type event struct {
 	Elapsed float64 // seconds
 }
 
-// shortReason is the prefix of the skip message of a test that is skipped under -short; see internal/testenv.
+// shortReason starts a message of each test that -short skips or shortens; see internal/testenv.
 const shortReason = "not with -short: "
 
 // tally holds the test counts for one job or for all jobs.
 type tally struct {
 	passed, failed, skipped int
 	long                    int      // tests skipped by -short, which make test-all runs
+	shortened               []string // top-level tests that were not run in full; may have duplicates
 	notes                   []string // skipped and failed tests
 }
 
@@ -112,13 +113,22 @@ func (s *summary) parent(e event) *test {
 }
 
 func (s *summary) end(e event, t *test) {
+	ranInFull := e.Action == "pass" && !strings.Contains(t.output.String(), shortReason)
+	if e.Test != "" && !ranInFull {
+		top, _, _ := strings.Cut(e.Test, "/")
+		s.shortened = append(s.shortened, top)
+	}
 	if e.Action == "fail" {
 		s.fail(e, t)
 	} else if e.Test != "" && !t.hasTests {
 		s.settle(e, t)
 	}
 	if e.Test == "" && e.Action != "skip" { // skipped packages have no tests
-		fmt.Fprintf(s.out, "%-4s %s %.1fs\n", e.Action, e.Package, e.Elapsed)
+		took := fmt.Sprintf("%.1fs", e.Elapsed)
+		if strings.Contains(t.output.String(), "\t(cached)") {
+			took = "(cached)"
+		}
+		fmt.Fprintf(s.out, "%-4s %s %s\n", e.Action, e.Package, took)
 	}
 }
 
@@ -184,6 +194,7 @@ func (t *tally) add(other tally) {
 	t.failed += other.failed
 	t.skipped += other.skipped
 	t.long += other.long
+	t.shortened = append(t.shortened, other.shortened...)
 	t.notes = append(t.notes, other.notes...)
 }
 

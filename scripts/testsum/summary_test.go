@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -127,12 +129,50 @@ func TestChecksCount(t *testing.T) {
 	}
 }
 
+// TestShortened checks that every test that did not run in full is listed, by its top-level name.
+func TestShortened(t *testing.T) {
+	t.Parallel()
+	s := newSummary(io.Discard)
+	events := stream("start",
+		"run Full", "run Full/1", "pass Full/1", "pass Full",
+		"run Sized", "output Sized a_test.go:7: "+testenv.ShortReason+"the full size\n", "pass Sized",
+		"run Part", "run Part/1", "pass Part/1", "run Part/2", "skip Part/2", "pass Part",
+		"run Failed", "fail Failed", "fail")
+	if err := s.read(strings.NewReader(events)); err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(t.TempDir(), "shortened")
+	quick, rest := parseJobs(strings.Fields("-- -short ./a")), parseJobs(strings.Fields("-- rest ./a -- ./b"))
+	if err := selectRest(rest, file); err == nil {
+		t.Error("the rest was selected without a quick run")
+	}
+	// A run without -short leaves the list as it is.
+	err := errors.Join(writeShortened(quick, s.tally, file), writeShortened(rest, tally{}, file), selectRest(rest, file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := fmt.Sprint(rest[0].args, rest[1].args), "[./a -run=^(Failed|Part|Sized)$] [./b]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestJobs(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
-		"-- -race ./a -- make vet": "[[-race ./a] [make vet]]", "./a": "[]", "-- ./a --": "[]", "-- -- ./a": "[]", "": "[]",
+		"-- -race ./a -- make vet": "-race ./a, 1: go test -json -race ./a; make vet, 1: make --silent --no-print-directory vet",
+		"-- s3: nice -C s3 ./a":    "s3, 0: nice -n 10 go test -C s3 -json ./a",
+		"-- alone ./a":             "./a, 2: go test -json ./a",
+		"-- nice":                  "",
+		"./a":                      "",
+		"-- ./a --":                "",
+		"-- -- ./a":                "",
+		"":                         "",
 	} {
-		if got := fmt.Sprint(jobs(strings.Fields(args))); got != want {
+		var jobs []string
+		for _, j := range parseJobs(strings.Fields(args)) {
+			jobs = append(jobs, fmt.Sprintf("%s, %d: %s", j.name, j.slots(2), strings.Join(j.command(), " ")))
+		}
+		if got := strings.Join(jobs, "; "); got != want {
 			t.Errorf("%q: got %s, want %s", args, got, want)
 		}
 	}

@@ -153,7 +153,7 @@ func wantRefused(t *testing.T, s *target, n int) {
 
 func TestHostileMutatedHandshakes(t *testing.T) {
 	const workers = 8
-	n := testenv.Size(500, 10_000)
+	n := testenv.Size(t, 500, 10_000)
 	s := startTarget(t, messenger.Limits{Hello: maxWait})
 	work := make(chan []byte, n)
 	for _, sent := range zmq.MutatedHandshakes(rand.New(rand.NewPCG(4, 7)), n) {

@@ -30,7 +30,7 @@ func TestPowerLoss(t *testing.T) {
 }
 
 func crashCount(t *testing.T) int {
-	crashes := testenv.Size(4, 30)
+	crashes := testenv.Size(t, 4, 30)
 	if text := os.Getenv(crashesEnv); text != "" {
 		var err error
 		if crashes, err = strconv.Atoi(text); err != nil {
@@ -100,7 +100,7 @@ func cutPower(t *testing.T, work workload, crashes int) {
 	// Drop all unsynced writes right after each checkpoint commit. This shows whether the blocks were durable before
 	// the index entries that refer to them.
 	commits := recording.Commits()
-	for i := len(commits) - 1; i > 0 && commits[i] > recording.first; i -= max(1, len(commits)/testenv.Size(2, 10)) {
+	for i := len(commits) - 1; i > 0 && commits[i] > recording.first; i -= max(1, len(commits)/testenv.Size(t, 2, 10)) {
 		left := t.TempDir()
 		acked, err := recording.Leave(left, commits[i], nil)
 		if err != nil {

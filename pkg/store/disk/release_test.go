@@ -329,7 +329,7 @@ func TestPowerLossWhileReleasing(t *testing.T) {
 	must(t, s.Close())
 
 	draw := rand.New(rand.NewPCG(1, 1))
-	for at := r.Len(); at >= first; at -= 1 + draw.IntN(testenv.Size(30, 6)) {
+	for at := r.Len(); at >= first; at -= 1 + draw.IntN(testenv.Size(t, 30, 6)) {
 		left := t.TempDir()
 		mark, err := r.Leave(left, at, draw)
 		must(t, err)

@@ -39,7 +39,7 @@ func (b rotBits) String() string { return fmt.Sprint(b.from, " ", b.end, " ", b.
 // a consistency check must report. The test runs in a child process, because corrupt pages can crash bbolt's check.
 func TestRot(t *testing.T) {
 	t.Parallel()
-	flips := testenv.Size(20, 200)
+	flips := testenv.Size(t, 20, 200)
 	dir := t.TempDir()
 	bits := rotBits{end: flips, high: fillForRot(t, dir)}
 	whole, err := os.ReadFile(filepath.Join(dir, dbName))

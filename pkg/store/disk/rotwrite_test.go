@@ -22,7 +22,7 @@ import (
 const rotSeedsEnv = "ZEPH_TEST_ROT_SEEDS"
 
 func TestRotThenWrite(t *testing.T) {
-	seeds := testenv.Size(3, 24)
+	seeds := testenv.Size(t, 3, 24)
 	if text := os.Getenv(rotSeedsEnv); text != "" {
 		var err error
 		if seeds, err = strconv.Atoi(text); err != nil {

@@ -122,7 +122,7 @@ func TestSharingLeaksNothing(t *testing.T) {
 			}
 		}
 		return sub
-	}, testenv.Size(2, 6), 60)
+	}, testenv.Size(t, 2, 6), 60)
 }
 
 // TestCompactMovesSharedBlocks compacts a store in which the blocks of kept writes and clones are located after a large

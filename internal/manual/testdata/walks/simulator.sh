@@ -4,11 +4,14 @@
 installed
 rows() { test "$(grep -c ',ok,' "$2/results.csv")" = "$1"; }
 
-block README.md 'zeph experiment'
-rows 40 study
+# More seeds only repeat the same eight configurations. make readme-study runs all five.
+seeds=${ZEPH_TEST_STUDY_SEEDS:-2}
+block README.md 'zeph experiment' '--seeds 1-5' "--seeds 1-$seeds"
+rows $((8 * seeds)) study
 ls study/report.html study/figures/*.svg study/figures/*.pdf
 cp study/results.csv first.csv
-block docs/experiment/simulator.md 'host-loss' # the same command, which finds its runs complete
+# This is the same command, which finds its runs complete.
+block docs/experiment/simulator.md 'host-loss' '--seeds 1-5' "--seeds 1-$seeds"
 cmp first.csv study/results.csv
 
 text docs/experiment/simulator.md 'zipf' >own.yaml

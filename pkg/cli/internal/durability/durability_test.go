@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"zeph/internal/hardware"
-	_ "zeph/internal/testenv"
+	"zeph/internal/testenv"
 )
 
 const (
@@ -197,9 +197,7 @@ func bruteForce(n, m int, rate, repair float64, years int) float64 {
 
 func TestIntervalsCoverTheTruth(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("takes seconds")
-	}
+	testenv.Long(t, "takes seconds")
 	truth, covered := bruteForce(6, 2, 1.5, 20*oneDay, 500_000), 0 // about 30 %, to within 0.4 % of that
 	c := oneGroup(4, 2)
 	c.Pools[0].PGs[0].Bytes = 0 // saves the samples for the bytes lost
@@ -225,7 +223,7 @@ func agree(t *testing.T, what string, a, b Estimate) {
 func TestPlantingAgreesWithPlainMonteCarlo(t *testing.T) {
 	t.Parallel()
 	precision := 0.05
-	if testing.Short() {
+	if testenv.Short(t) {
 		precision = 0.25
 	}
 	sharedHosts := uniform(2, 3, 3, 2, 2)
@@ -259,9 +257,7 @@ func TestPlantingAgreesWithPlainMonteCarlo(t *testing.T) {
 
 func TestUnlistedAgreesWithListed(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("takes a second")
-	}
+	testenv.Long(t, "takes a second")
 	const pgs = 2000
 	for name, r := range map[string]Risks{
 		"disks":   {DiskLoss: 0.1},

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/internal/hardware"
+	"zeph/internal/testenv"
 )
 
 func withMinSize(c *Cluster, n int) *Cluster {
@@ -66,9 +67,7 @@ func slow(c *Cluster) *Cluster {
 
 func TestPlantingAgreesWithPlainMonteCarloInOrder(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("takes a second")
-	}
+	testenv.Long(t, "takes a second")
 	const precision = 0.15
 	for name, c := range map[string]*Cluster{
 		"replicas":   scattered(uniform(1, 8, 2, 1, 2), 60),
@@ -86,9 +85,7 @@ func TestPlantingAgreesWithPlainMonteCarloInOrder(t *testing.T) {
 
 func TestUnlistedAgreesWithListedInOrder(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("takes a second")
-	}
+	testenv.Long(t, "takes a second")
 	const pgs = 2000
 	r := Risks{DiskLoss: 0.1, HostLoss: 0.05, HostOutages: 1, Downtime: time.Hour, Writes: true}
 	unlisted := uniform(1, 30, 3, 1, 2)

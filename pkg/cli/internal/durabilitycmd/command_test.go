@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	_ "zeph/internal/testenv"
+	"zeph/internal/testenv"
 	"zeph/pkg/cli/app"
 )
 
@@ -66,9 +66,7 @@ func TestOutageMatchesTheCopysetsPaper(t *testing.T) {
 
 func TestRareLossesReachThePrecision(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("takes a second")
-	}
+	testenv.Long(t, "takes a second")
 	p := pools(t, "--topology racks=10,hosts=10,osds=10 --pool 8+3 --pg-num 8192 --repair-time 24h")[0]
 	// Hardly any two PGs share four disks, so their risks add up.
 	sum := 8192 * 11 * 0.02 * 120 * math.Pow(0.02*p.Repair/(365*86400), 3)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
@@ -13,9 +14,7 @@ import (
 // hardware.
 func TestRebuildTimeMatchesTheSimulator(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("simulates several recoveries")
-	}
+	testenv.Long(t, "simulates several recoveries")
 	workloads := map[string]string{
 		idleLoad:       "writers: 0, readers: 0",
 		lightLoad:      "size: 4KiB, arrivals: 20/s",

@@ -201,7 +201,7 @@ func TestEveryFaultIsDetected(t *testing.T) {
 	t.Parallel()
 	archive, want := write(t, small), texts(small)
 	step := 3
-	if testing.Short() {
+	if testenv.Short(t) {
 		step = 37
 	}
 	for at := len(archive) - 1; at >= 0; at -= step {

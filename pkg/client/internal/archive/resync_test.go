@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // numbered returns n objects, some of which have omaps or holes.
@@ -84,7 +86,7 @@ func TestResync(t *testing.T) {
 		archive := write(t, samples)
 		all := starts(archive)
 		step := 3 * block
-		if testing.Short() {
+		if testenv.Short(t) {
 			step = 13 * block
 		}
 		for at := 0; at+sector <= all[len(all)-1]; at += step {

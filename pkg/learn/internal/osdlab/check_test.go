@@ -55,7 +55,7 @@ func (o *observed) react(ev *event) reaction {
 func TestMapsKeepTheTasksPromises(t *testing.T) {
 	t.Parallel()
 	for lab := 9; lab <= 10; lab++ {
-		for i, seed := range runsOf(lab, seedsUpTo(testenv.Size(2, coveringSeeds))) {
+		for i, seed := range runsOf(lab, seedsUpTo(testenv.Size(t, 2, coveringSeeds))) {
 			var newest []interval
 			var given, crashedIn [mostOSDs]int
 			launch := variant{design: designs[0], lab: lab}.launcher()

@@ -173,7 +173,7 @@ func TestRightAnswers(t *testing.T) {
 		t.Run(v.String(), func(t *testing.T) {
 			t.Parallel()
 			seeds := seedsUpTo(coveringSeeds + *moreSeeds)
-			if testing.Short() {
+			if testenv.Short(t) {
 				seeds = []uint64{coveringSeeds + 1}
 			}
 			mustPass(t, Suite{Lab: v.lab, Seeds: seeds, Jobs: 1, launch: v.launcher()})

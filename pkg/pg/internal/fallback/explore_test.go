@@ -3,6 +3,8 @@ package fallback
 import (
 	"flag"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 var large = flag.Bool("large", false, "explore the large configurations of the model; see make model")
@@ -24,9 +26,7 @@ var (
 )
 
 func TestModel(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores millions of cases")
-	}
+	testenv.Long(t, "explores millions of cases")
 	configs := smallConfigs
 	if *large {
 		configs = largeConfigs
@@ -50,9 +50,7 @@ func TestModel(t *testing.T) {
 
 // TestEveryRuleIsNeeded disables one rule at a time. Run it with -v to read the counterexamples.
 func TestEveryRuleIsNeeded(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores millions of cases")
-	}
+	testenv.Long(t, "explores millions of cases")
 	tests := []struct {
 		name string
 		m    model
