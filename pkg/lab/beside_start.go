@@ -26,7 +26,7 @@ func (u *startup) awaitBeside(ctx context.Context, conn commander, d *Daemon) er
 	defer giveUp(nil)
 	check := time.AfterFunc(stuckWait, func() {
 		if _, isFull := u.findObstacle(patient, conn); isFull {
-			giveUp(errors.New("there is no space"))
+			giveUp(fmt.Errorf("gave up after %v", stuckWait))
 		}
 	})
 	defer check.Stop()

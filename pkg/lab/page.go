@@ -67,5 +67,9 @@ func (u *startup) runPage(ctx context.Context, conn commander) error {
 		u.s.Page.setExited(Dead)
 		return err
 	}
-	return u.awaitBeside(ctx, conn, u.s.Page)
+	if err := u.awaitBeside(ctx, conn, u.s.Page); err != nil {
+		return err
+	}
+	// The web UI exits unless it finds its pid in lab.json, which cannot wait for a gateway that is slow to start.
+	return u.l.save(u.s)
 }
