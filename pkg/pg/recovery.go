@@ -61,6 +61,7 @@ type transfer struct {
 	source      storedAs       // what to pull; see isPlain
 	reverts     bool           // the source is pulled in place of the needed version, which stays missing
 	rescue      *rescue        // set if the source is the clone of the needed version
+	outdated    bool           // a replica has appeared since the object was pulled under its own key and version
 	stored      bool           // the pulled object is durable
 	replies     replies        // what the OSDs have that do not have the needed version
 	to          *peer          // destination; nil for the primary

@@ -70,6 +70,8 @@ func (rec *recovery) sourcesExhausted(tr *transfer) {
 	lost := lostObject{need: tr.need, corrupt: corrupt, replies: tr.replies}
 	switch {
 	case tr.reverts:
+	case tr.outdated: // the new replica may have the object itself; each replica that appears causes one more attempt
+		rec.startPull(&transfer{key: k, need: tr.need, source: storedAs{k, tr.need}, client: tr.client})
 	case tr.rescue != nil:
 		rec.continueRescue(tr)
 	case tr.isPlain() && rec.mayBeCloned(k, &lost):

@@ -90,8 +90,12 @@ func (v *reverter) handleCommand(to core.Request, mode revertMode) {
 
 // proceed advances the work on the unfound objects. The PG must be serving.
 func (v *reverter) proceed() {
-	if v.epoch != v.Epoch() && v.request == nil { // an OSD may have been marked lost
+	if v.epoch != v.Epoch() && v.request == nil { // an OSD may have been marked lost, or a snapshot removed
 		v.epoch, v.queue = v.Epoch(), v.recovery.unfoundKeys()
+		for k, lost := range v.recovery.unfound {
+			lost.costsSnapshot = false // finish finds out again
+			v.recovery.unfound[k] = lost
+		}
 	}
 	v.advanceAll()
 	for n := 0; n < maxReverts && len(v.queue) > 0 && len(v.running) < maxReverts; n++ {

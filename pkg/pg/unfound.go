@@ -43,6 +43,9 @@ func (rec *recovery) markUnfound(k store.Key, lost lostObject) {
 
 // clearUnfound makes recovery search for unfound objects again, because another replica has appeared.
 func (rec *recovery) clearUnfound() {
+	for _, tr := range rec.active {
+		tr.outdated = !tr.isPlain()
+	}
 	if len(rec.unfound) > 0 {
 		rec.unfound, rec.group.undecodable = nil, wire.PGVersion{}
 		rec.reverter.stop(wire.Interrupted.Errorf("pg %v is searching another OSD for its unfound objects", rec.cfg.PG))
