@@ -40,27 +40,28 @@ func Watch(ctx context.Context) {
 
 // trim drops the oldest lines of a log that is longer than limit, unless path names another file. The log must be open
 // for appending. Trimming in place needs no free space, but loses what is written between the read and the truncation.
+// The truncation comes last, so that a crash or a failed write leaves the newest lines in the file.
 func trim(log *os.File, path string, limit int64) error {
 	info, err := log.Stat()
 	if err != nil || info.Size() <= limit {
 		return err
 	}
-	source, err := os.Open(path)
+	file, err := os.OpenFile(path, os.O_RDWR, 0) // writes through log can only append
 	if err != nil {
 		return err
 	}
-	defer source.Close()
-	if named, err := source.Stat(); err != nil || !os.SameFile(info, named) {
+	defer file.Close()
+	if named, err := file.Stat(); err != nil || !os.SameFile(info, named) {
 		return err
 	}
-	newest, err := io.ReadAll(io.NewSectionReader(source, info.Size()-limit/2, limit))
+	newest, err := io.ReadAll(io.NewSectionReader(file, info.Size()-limit/2, limit))
 	if err != nil {
-		return err
-	}
-	if err := log.Truncate(0); err != nil {
 		return err
 	}
 	_, lines, _ := bytes.Cut(newest, []byte("\n"))
-	_, err = log.Write(append([]byte(notice), lines...))
-	return err
+	kept := append([]byte(notice), lines...)
+	if _, err := file.WriteAt(kept, 0); err != nil {
+		return err
+	}
+	return file.Truncate(int64(len(kept)))
 }
