@@ -33,6 +33,8 @@ type s3Server struct {
 
 	KMSKeys []string `json:"kms_keys,omitempty"` // the keys that Options.S3KMSKeys has created so far
 	ACLs    bool     `json:"acls,omitempty"`     // Options.S3ACLs of the latest Up; applies when the gateway is restarted
+
+	NeedsBucket bool `json:"needs_bucket,omitempty"` // s3Bucket is still to be created, because no start has succeeded
 }
 
 // S3 describes the lab's S3 gateway.
@@ -109,9 +111,6 @@ func (l *Lab) startS3(s *state, at string, acls bool, env ...string) error {
 		return err
 	}
 	d := s.S3
-	if d == nil {
-		d = &s3Server{Daemon: *l.newBeside(s3Kind)}
-	}
 	if d.Given = givenS3Keys(); d.Given == nil {
 		keys, err := ownS3Keys(d.Folder)
 		if err != nil {
@@ -141,11 +140,7 @@ func (l *Lab) startS3(s *state, at string, acls bool, env ...string) error {
 	defer socks.close()
 	cmd := exec.Command(program, "run", "--cluster", l.ClusterFile(), "--pool", s3Pool, "--listen", "fd://3")
 	cmd.Env = append(os.Environ(), env...)
-	if err := d.startBeside(cmd, socks); err != nil {
-		return err
-	}
-	s.S3 = d
-	return nil
+	return d.startBeside(cmd, socks)
 }
 
 // wantsS3 reports whether to start an S3 gateway, because the caller asked for one or the lab had one before.
@@ -189,13 +184,17 @@ func (u *startup) printS3(ctx context.Context, conn commander) error {
 	return nil
 }
 
+// runS3 starts the gateway and waits until it is ready. A failure is recorded, so that the next Up tries again.
 func (u *startup) runS3(ctx context.Context, conn commander) (*S3, error) {
 	// First stop the previous gateway process, which is still running if only the daemons were killed.
 	if err := terminate(ctx, withProcess(u.s.s3()), time.Second); err != nil {
 		return nil, err
 	}
+	if u.s.S3 == nil {
+		u.s.S3 = &s3Server{Daemon: *u.l.newBeside(s3Kind), ACLs: u.opts.S3ACLs, NeedsBucket: !u.opts.NoPool}
+	}
 	var env []string
-	if u.s.S3 == nil && !u.opts.NoPool && variableOf("ZEPH_S3_BUCKETS", "MINIO_DEFAULT_BUCKETS") == "" {
+	if u.s.S3.NeedsBucket && variableOf("ZEPH_S3_BUCKETS", "MINIO_DEFAULT_BUCKETS") == "" {
 		env = append(env, "ZEPH_S3_BUCKETS="+s3Bucket)
 	}
 	if variableOf("ZEPH_S3_CORS_ORIGIN", "MINIO_API_CORS_ALLOW_ORIGIN") == "" {
@@ -206,11 +205,13 @@ func (u *startup) runS3(ctx context.Context, conn commander) (*S3, error) {
 		env = append(env, "ZEPH_S3_KMS_KEY="+strings.Join(u.opts.S3KMSKeys, ","))
 	}
 	if err := u.l.startS3(u.s, u.opts.S3At, u.opts.S3ACLs, env...); err != nil {
+		u.s.S3.setExited(Dead)
 		return nil, err
 	}
 	if err := u.awaitBeside(ctx, conn, &u.s.S3.Daemon); err != nil {
 		return nil, err
 	}
+	u.s.S3.NeedsBucket = false
 	u.s.S3.KMSKeys = slices.Compact(slices.Sorted(slices.Values(append(u.s.S3.KMSKeys, u.opts.S3KMSKeys...))))
 	return u.s.S3.describe(), nil
 }

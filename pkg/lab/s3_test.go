@@ -129,6 +129,24 @@ func TestS3WithGivenKeys(t *testing.T) {
 	checkS3Output(t, l, "access key \n") // zeph-s3 reads MINIO_ROOT_USER itself
 }
 
+// TestS3AfterFailedFirstStart checks that a later Up, without the option, starts a gateway whose first start has failed
+// before or after its process was created, and that it still creates the first bucket.
+func TestS3AfterFailedFirstStart(t *testing.T) {
+	for name, variable := range map[string]string{"no process": "PATH", "the process exits": "MINIO_ROOT_USER"} {
+		t.Run(name, func(t *testing.T) {
+			opts, _ := s3Lab(t)
+			before := os.Getenv(variable)
+			t.Setenv(variable, "wrong")
+			if _, err := Up(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "s3: ") {
+				t.Fatalf("the first start: %v", err)
+			}
+			t.Setenv(variable, before)
+			opts.S3 = false
+			checkS3Output(t, up(t, &fakeMons{}, opts), "buckets demo\n")
+		})
+	}
+}
+
 // TestS3Fails checks that Up fails and leaves no process behind if the requested S3 server does not start.
 func TestS3Fails(t *testing.T) {
 	opts, _ := s3Lab(t)
