@@ -65,7 +65,7 @@ type tally struct {
 func (t *tally) add(err error, count func(*ArchiveResult)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	fatal := []error{context.Canceled, ErrClosed, ErrNoPool, ErrNoSnap, ErrFull, wire.NoAccess}
+	fatal := []error{context.Canceled, ErrClosed, ErrNewCluster, ErrNoPool, ErrNoSnap, ErrFull, wire.NoAccess}
 	switch {
 	case err == nil:
 		count(&t.ArchiveResult)

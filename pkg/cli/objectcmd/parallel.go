@@ -45,7 +45,8 @@ func (f *failures) add(err error) error {
 	if stop := (stopError{}); errors.As(err, &stop) {
 		return stop.error
 	}
-	for _, end := range []error{context.Canceled, client.ErrClosed, syscall.EPIPE, io.ErrClosedPipe} {
+	fatal := []error{context.Canceled, client.ErrClosed, client.ErrNewCluster, syscall.EPIPE, io.ErrClosedPipe}
+	for _, end := range fatal {
 		if errors.Is(err, end) {
 			return err
 		}
