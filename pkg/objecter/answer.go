@@ -115,7 +115,8 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	}
 	switch {
 	case failed.Code == wire.WrongCluster && op.kind.forMons():
-		o.leaveCluster(failed.Text)
+		o.askMaps() // the map requests find out whether this monitor is a stray or the cluster is gone
+		o.retry(op, failed, ev)
 	case outcome == wire.Definite && (c.n == op.lastCall || op.kind == read || op.kind == list):
 		o.refused(op, ev.Body, failed)
 	case failed.Code == wire.Forgotten && op.kind == write && op.openSends > len(op.calledPeers):

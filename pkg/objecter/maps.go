@@ -40,6 +40,7 @@ type maps struct {
 	failures    int                   // number of failed requests since the last success
 	timeouts    int                   // number of requests that timed out since the last success
 	monErrs     map[wire.Entity]error // the last error of each monitor since the last success
+	strays      map[wire.Entity]bool  // monitors that must get no commands; see noteStray
 	polls       int                   // number of periodic map requests since the current map arrived; see pollMaps
 	lagging     int                   // number of consecutive replies from monitors that lack a committed epoch
 	isLost      bool                  // the monitors have discarded m's epoch, so the next full map replaces it
@@ -147,9 +148,6 @@ func (o *Objecter) askMaps() {
 func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	ms := &o.maps
 	ms.call = 0
-	if failed, ok := errors.AsType[*wire.Error](ev.Err); ok && failed.Code == wire.WrongCluster {
-		o.leaveCluster(failed.Text)
-	}
 	if o.replaced != nil {
 		return
 	}
@@ -162,6 +160,7 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 		ms.processing = true
 		err = o.takeReply(reply, ev.Bulk)
 		ms.processing = false
+		ms.noteStray(c.to.Entity, reply, err)
 	}
 	if err == nil && ms.askedMon && o.epoch() == had && reply.Newest < ms.follower.Mentioned() {
 		o.missed()
@@ -257,10 +256,14 @@ func (o *Objecter) mapsFailed(c *call, err error) {
 		if ms.monErrs == nil {
 			ms.monErrs = make(map[wire.Entity]error)
 		}
+		rejectsAgain := isRejection(ms.monErrs[c.to.Entity]) && isRejection(err)
 		ms.monErrs[c.to.Entity] = err
 		ms.mon = (ms.mon + 1) % len(o.cfg.Mons)
-		if ms.m != nil && o.allHaveOtherFSID() {
+		switch {
+		case ms.m != nil && o.allHaveOtherFSID():
 			o.leaveCluster("no monitor has its fsid any more, so the cluster file is outdated")
+		case rejectsAgain && o.isQuorumImpossible():
+			o.leaveCluster(err.Error())
 		}
 	}
 	if round := ms.failures / len(o.cfg.Mons); round > 0 {
@@ -297,9 +300,8 @@ func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
 		return fmt.Errorf("the osdmap belongs to cluster %v, not %v", m.FSID(), fsid)
 	}
 	if ours := o.maps.m; ours != nil && m.Created() != ours.Created() {
-		o.leaveCluster(fmt.Sprintf("the monitors' cluster was created at %s, not at %s",
-			m.Created().Timestamp(), ours.Created().Timestamp()))
-		return nil
+		return wire.WrongCluster.Errorf("the monitor's cluster was created at %s, not at %s",
+			m.Created().Timestamp(), ours.Created().Timestamp())
 	}
 	if m.Epoch() <= o.epoch() && !o.maps.isLost {
 		return nil

@@ -16,6 +16,7 @@ func (o *Objecter) newMonmap(m *wire.Monmap) {
 	asked := o.cfg.Mons[o.maps.mon].Entity
 	o.cfg.Mons, o.maps.monmap = dests, m.Version
 	o.maps.mon = max(0, slices.IndexFunc(dests, func(d core.Dest) bool { return d.Entity == asked }))
+	o.maps.forgetRejections()
 	for op := o.ops.first; op != nil; op = op.next {
 		op.mon = -1 // the index referred to the old monitor list
 	}

@@ -2,6 +2,8 @@ package objecter
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,70 +12,180 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestProofOfNewCluster gives a client of the monitors a and b the outcomes of its next map requests.
-func TestProofOfNewCluster(t *testing.T) {
-	const created = 1000
-	whole := func(created osdmap.UnixMilli) core.Answered {
-		empty := osdmap.New(fsid, created)
-		c := empty.Next(created)
-		firstChange(c)
-		m, err := empty.Apply(c)
-		if err != nil {
-			t.Fatal(err)
-		}
-		encoded, err := m.Encode()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return core.Answered{Body: &wire.GetMapsReply{Newest: 1, Epoch: 1, Size: uint64(len(encoded))}, Bulk: encoded}
+const oldCreated, newCreated osdmap.UnixMilli = 1000, 2000
+
+// addresses runs a client against fake monitors. Each letter of at says what is at one monitor's address:
+//
+//	o  a monitor of the client's cluster
+//	r  a recovered monitor of the client's cluster, with another map history
+//	n  a monitor of a new cluster
+//	5  a monitor of a new cluster that runs release 0.5, and so ignores the creation time
+//	f  a monitor with another fsid
+//	-  nothing
+type addresses struct {
+	t        *testing.T
+	o        *Objecter
+	at       string
+	now      time.Duration
+	token    uint64
+	calls    []core.Call
+	done     *Done
+	executed string // the letters of the monitors that have executed a command
+}
+
+// connectTo returns a client that has the map of a cluster with n monitors.
+func connectTo(t *testing.T, n int, seed uint64) *addresses {
+	var mons []core.Dest
+	for i := range n {
+		mons = append(mons, core.Dest{Peer: core.Peer{Entity: entity(fmt.Sprintf("mon.%c", 'a'+i))}})
 	}
-	otherHistory := core.Answered{Body: &wire.GetMapsReply{Newest: 2, Made: created + 1}}
-	otherFSID := core.Answered{Err: errors.Join(core.ErrDown, wire.WrongCluster)}
-	for _, c := range []struct {
-		name     string
-		outcomes []core.Answered
-		isProof  bool
-	}{
-		{"a monitor rejects the creation time", []core.Answered{{Err: wire.WrongCluster.Errorf("created later")}}, true},
-		{"an older release sends a new cluster's map", []core.Answered{otherHistory, whole(created + 1)}, true},
-		{"recovered monitors send another history", []core.Answered{otherHistory, whole(created)}, false},
-		{"recovered monitors have lost the epoch", []core.Answered{{Body: &wire.GetMapsReply{Lost: true}}}, false},
-		{"every address leads to another fsid", []core.Answered{otherFSID, otherFSID}, true},
-		{"one address leads to another fsid", []core.Answered{otherFSID, {Err: core.ErrDown}}, false},
+	a := &addresses{t: t, o: New(Config{Mons: mons, Seed: seed, NameCluster: true}), at: strings.Repeat("o", n)}
+	if err := a.getMap(); err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+func (a *addresses) step(ev core.Event) {
+	for _, e := range a.o.Step(core.Time{Mono: a.now}, ev) {
+		switch e := e.(type) {
+		case core.Call:
+			a.calls = append(a.calls, e)
+		case Done:
+			a.done = &e
+		}
+	}
+}
+
+// run starts an operation, and returns its error.
+func (a *addresses) run(start func(core.Token) core.Event) error {
+	a.token++
+	a.now += time.Second
+	a.done = nil
+	a.step(start(core.Token{N: a.token}))
+	for a.done == nil {
+		a.now += 10 * time.Millisecond
+		a.step(core.Fired{})
+		if len(a.calls) > 0 {
+			call := a.calls[0]
+			a.calls = a.calls[1:]
+			reply := a.reply(call)
+			reply.Token = call.Token
+			a.step(reply)
+		}
+	}
+	return a.done.Err
+}
+
+func (a *addresses) getMap() error {
+	return a.run(func(token core.Token) core.Event { return GetMap{Token: token, Fresh: true} })
+}
+
+func (a *addresses) command() error {
+	return a.run(func(token core.Token) core.Event { return MonCommand{Token: token, Name: "pool rm"} })
+}
+
+func (a *addresses) reply(call core.Call) core.Answered {
+	kind := a.at[call.To.Entity.String()[len("mon.")]-'a']
+	ask, _ := call.Body.(*wire.GetMaps)
+	command, _ := call.Body.(*wire.Command)
+	namesCluster := (ask != nil && ask.Created == oldCreated) || (command != nil && command.Created == oldCreated)
+	created := newCreated
+	if kind == 'o' || kind == 'r' {
+		created = oldCreated
+	}
+	switch {
+	case kind == '-':
+		return core.Answered{Err: core.ErrDown}
+	case kind == 'f':
+		return core.Answered{Err: errors.Join(core.ErrDown, wire.WrongCluster)}
+	case kind == 'n' && namesCluster:
+		return core.Answered{Err: wire.WrongCluster.Errorf("created later")}
+	case command != nil:
+		a.executed += string(kind)
+		return core.Answered{Body: &wire.CommandReply{}}
+	case kind == 'o' && !ask.Whole:
+		return core.Answered{Body: &wire.GetMapsReply{Newest: 1, Made: created}}
+	case kind == 'o':
+		return a.whole(created, 1)
+	case !ask.Whole:
+		return core.Answered{Body: &wire.GetMapsReply{Newest: 2, Made: created + 1}}
+	}
+	return a.whole(created, 2)
+}
+
+// whole returns the reply that carries a cluster's full map.
+func (a *addresses) whole(created osdmap.UnixMilli, epoch osdmap.Epoch) core.Answered {
+	m := osdmap.New(fsid, created)
+	for m.Epoch() < epoch {
+		c := m.Next(created + osdmap.UnixMilli(m.Epoch()))
+		if m.Epoch() == 0 {
+			firstChange(c)
+		}
+		var err error
+		if m, err = m.Apply(c); err != nil {
+			a.t.Fatal(err)
+		}
+	}
+	encoded, err := m.Encode()
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	reply := &wire.GetMapsReply{Newest: epoch, Epoch: epoch, Size: uint64(len(encoded))}
+	return core.Answered{Body: reply, Bulk: encoded}
+}
+
+// TestProofOfNewCluster changes what is at the monitors' addresses. The seeds vary the monitor that is asked first.
+func TestProofOfNewCluster(t *testing.T) {
+	for want, all := range map[error][]string{
+		nil:           {"noo", "no-", "no", "nno", "nnoo", "foo", "r", "rr-"},
+		ErrTimeout:    {"n--", "nn---", "f-", "ff-", "---"},
+		ErrNewCluster: {"n", "nnn", "nn-", "n-", "n-n-", "nf-", "f", "ff"},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			mons := []core.Dest{{Peer: core.Peer{Entity: entity("mon.a")}}, {Peer: core.Peer{Entity: entity("mon.b")}}}
-			o := New(Config{Mons: mons, NameCluster: true})
-			var request core.Call
-			var result error
-			step := func(ev core.Event) {
-				for _, e := range o.Step(core.Time{Mono: time.Second}, ev) {
-					switch e := e.(type) {
-					case core.Call:
-						request = e
-					case Done:
-						result = e.Err
+		for _, at := range all {
+			for seed := range uint64(8) {
+				for _, operation := range []func(*addresses) error{(*addresses).getMap, (*addresses).command} {
+					a := connectTo(t, len(at), seed)
+					a.at = at
+					err := operation(a)
+					if !errors.Is(err, want) || strings.Contains(a.executed, "n") {
+						t.Fatalf("%s, seed %d: %v, executed by %q; want %v", at, seed, err, a.executed, want)
+					}
+					mustNameStray := want == ErrTimeout && at[0] == 'n'
+					if mustNameStray && !strings.Contains(err.Error(), "mon.a belongs to a new cluster") {
+						t.Errorf("%s, seed %d: %v", at, seed, err)
+					}
+					a.at = strings.Repeat("r", len(at))
+					if err := a.command(); errors.Is(err, ErrNewCluster) != (want == ErrNewCluster) {
+						t.Fatalf("%s, seed %d: after a recovery: %v", at, seed, err)
 					}
 				}
 			}
-			step(GetMap{Token: core.Token{N: 1}, AtLeast: 5})
-			for i, outcome := range append([]core.Answered{whole(created)}, c.outcomes...) {
-				outcome.Token = request.Token
-				step(outcome)
-				if i == 0 {
-					step(core.Received{Body: &wire.MapHint{Epoch: 2}})
-				}
+		}
+	}
+}
+
+// TestStaleRejection checks that the rejections of monitors that were strays at different times do not add up.
+func TestStaleRejection(t *testing.T) {
+	for seed := range uint64(8) {
+		a := connectTo(t, 3, seed)
+		for _, a.at = range []string{"n--", "-n-", "--n", "ooo"} {
+			if err := a.getMap(); errors.Is(err, ErrNewCluster) {
+				t.Fatalf("%s, seed %d: %v", a.at, seed, err)
 			}
-			if got := request.Body.(*wire.GetMaps).Created; got != created {
-				t.Errorf("the last request names the creation time %d, want %d", got, created)
+		}
+	}
+}
+
+// TestNewClusterOfOlderRelease checks that a full map counts as a rejection, and that its sender gets no commands.
+func TestNewClusterOfOlderRelease(t *testing.T) {
+	for at, want := range map[string]error{"5": ErrNewCluster, "55-": ErrNewCluster, "5--": ErrTimeout} {
+		a := connectTo(t, len(at), 1)
+		a.at = at
+		for _, err := range []error{a.getMap(), a.command()} {
+			if !errors.Is(err, want) || a.executed != "" {
+				t.Errorf("%s: %v, executed by %q; want %v", at, err, a.executed, want)
 			}
-			if errors.Is(result, ErrNewCluster) != c.isProof {
-				t.Errorf("the pending operation: %v; want ErrNewCluster: %v", result, c.isProof)
-			}
-			step(GetMap{Token: core.Token{N: 2}})
-			if errors.Is(result, ErrNewCluster) != c.isProof {
-				t.Errorf("a later operation: %v; want ErrNewCluster: %v", result, c.isProof)
-			}
-		})
+		}
 	}
 }

@@ -253,6 +253,7 @@ func (o *Objecter) giveUp(op *op, reason error) {
 	if op.whyCode == 0 {
 		detail = errors.New(o.describe(op))
 	}
+	detail = o.withRejection(detail)
 	switch {
 	case op.openSends > 0 && op.kind.changes():
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w; %w", ErrUnknown, reason, detail)})

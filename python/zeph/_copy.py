@@ -14,7 +14,7 @@ from zeph._record import Record, Records, parse_pairs
 from zeph._retry import Retries, is_conflict
 from zeph._wire import Op
 from zeph._writer import Upload
-from zeph.errors import Changed, Error, Unknown
+from zeph.errors import Changed, Error, unknown_after
 
 _MAX_STEPS = 1000       # attributes and omap entries in one write; OSDs accept 1024 steps
 _MAX_BYTES = 1 << 20    # of their names and values, unless a single one is larger
@@ -49,7 +49,8 @@ def copy(source: Records, name: str, target: Records, to_name: str, conditions: 
                 retries.pause()
     except Error as error:
         if stored:  # the other classes promise that nothing happened
-            raise Unknown(f"the copy was created, but some attributes or omap entries may be missing (copy it again): {error}") from error
+            text = "the copy was created, but some attributes or omap entries may be missing (copy it again)"
+            raise unknown_after(error, f"{text}: {error}") from error
         raise
 
 

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import dataclasses
+import enum
 import json
 import threading
 import time
@@ -20,6 +21,14 @@ JSON_PART = 1 << 19     # bytes of a command's reply expected at a time
 ADMIN = 8               # permission that a command needs
 CREATED, IDENTIFY = 3, 4    # keys of a command: the creation time of its cluster, or the request to be told it
 REPLY_CREATED = 4           # key of that time in the reply
+
+
+class Miss(enum.Enum):
+    """Why a monitor's address has not served a request."""
+
+    NO_REPLY = enum.auto()      # it is down, or has no quorum
+    OTHER_FSID = enum.auto()
+    OTHER_TIME = enum.auto()    # its cluster has the same fsid, but was created at another time
 
 
 @dataclasses.dataclass
@@ -46,7 +55,8 @@ class Monitors:
         self._current: list[Peer] = []      # the monitors in the newest monmap; empty until that is known
         self._cache: MonitorCache | None = None
         self._created = 0                   # when the cluster was created; 0 until a monitor has said so
-        self._foreign: set[Peer] = set()    # those whose address has led to another fsid since the last reply
+        self._is_undated = False            # pool ids are in use, although the creation time could not be learned
+        self._misses: dict[Peer, Miss] = {}     # the latest of each monitor since the last reply to a command
         self._has_replied = False
 
     def follow(self, cache: MonitorCache, closed: threading.Event) -> None:
@@ -65,6 +75,20 @@ class Monitors:
     def query(self, name: str, args: dict[str, str], deadline: float) -> Any:
         """Sends a read-only command. Returns the decoded JSON."""
         return self.command(name, args, deadline, changes=False).json()
+
+    def list_pools(self, deadline: float) -> Any:
+        """Returns the reply to "pool ls". Its ids are valid in one cluster only, so this also learns which that is."""
+        pools = self.query("pool ls", {}, deadline)
+        if self._created or self._is_undated:
+            return pools
+        try:    # the replies of monitors up to release 0.5 do not have the creation time
+            created = self.query("osd dump", {}, deadline)["created_ms"]
+        except errors.NoAccess:
+            created = 0
+        with self._lock:
+            self._created = self._created or created
+            self._is_undated = not self._created
+        return self.query("pool ls", {}, deadline)  # the first list may be from an earlier cluster
 
     def command(self, name: str, args: dict[str, str], deadline: float, changes: bool = True, only: str | None = None) -> CommandAnswer:
         """Sends a command to any monitor, or to a given one. A long reply is fetched in parts by repeating the
@@ -111,38 +135,69 @@ class Monitors:
                 answer = self._send(monitor, call, request)
                 if answer:
                     break
-                seeds = self._seeds()   # another process may have learned of new monitors
                 with self._lock:
-                    self._learn_at = 0.0
-                    self._peers += [peer for peer in seeds if peer not in self._peers]
-                    if self._peers[0] == monitor:
-                        self._peers.append(self._peers.pop(0))
+                    is_stray = self._misses.get(monitor) is Miss.OTHER_TIME
+                if to and is_stray:
+                    self._learn(now=True)   # only the other monitors can show whether the cluster is gone
         except errors.Error as e:
-            raise request.outcome(e) from e
+            raise request.outcome(self._with_rejection(e)) from e
         self._learn()
         return answer
+
+    def _with_rejection(self, error: errors.Error) -> errors.Error:
+        """Makes a timeout name a monitor of a new cluster, which may have too few monitors to be proven."""
+        with self._lock:
+            strays = [peer.entity for peer, miss in self._misses.items() if miss is Miss.OTHER_TIME]
+        if not strays or not isinstance(error, errors.TryAgain):
+            return error
+        advice = "if that has replaced this one, connect again"
+        return errors.TryAgain(f"{error}; {strays[0]} belongs to a new cluster: {advice}")
 
     def _send(self, to: Peer, call: Call, request: Request) -> Answer | None:
         """Like Client.send, but also notices if the monitors have become a new cluster (protocol 14.13)."""
         try:
             answer = self._client.send(to, call, request, SILENCE)
+        except errors.TryAgain:     # the time is up, and the next request should not wait for the same monitor
+            self._note_miss(to, Miss.NO_REPLY)
+            raise
         except errors.Failed as e:
             if e.code != Code.WRONG_CLUSTER or not self._has_replied:
                 raise
-            if call.sent:   # the handshake has succeeded, so it is the creation time that differs
-                self._client.leave_cluster(str(e))
-            with self._lock:    # one address proves nothing, because it may have been reused
-                self._foreign.add(to)
-                all_foreign = self._foreign.issuperset(self._current or self._peers)
-            if all_foreign:
-                self._client.leave_cluster("no monitor has its fsid any more, so the cluster file is outdated")
+            # If the request was sent, the handshake has succeeded, so it is the creation time that differs.
+            self._note_miss(to, Miss.OTHER_TIME if call.sent else Miss.OTHER_FSID, str(e))
             request.pause()
             return None
-        if answer:
-            with self._lock:
-                self._has_replied, self._foreign = True, set()
-                self._created = self._created or answer.body.get(REPLY_CREATED) or 0
+        if not answer:
+            self._note_miss(to, Miss.NO_REPLY)
+            return None
+        created = answer.body.get(REPLY_CREATED) if call.type == Type.COMMAND else None
+        with self._lock:
+            self._has_replied = True
+            if call.type == Type.COMMAND:   # a request for a ticket names no cluster, so a new one serves it too
+                self._misses = {}
+            if created and not self._is_undated:
+                self._created = self._created or created
+        if created and self._is_undated and not request.changes:
+            self._client.leave_cluster('the monitors have a newer release, and without access to "osd dump" that looks '
+                                       "the same", is_proof=False)
         return answer
+
+    def _note_miss(self, monitor: Peer, miss: Miss, rejection: str = "") -> None:
+        """Moves on to the next monitor. Raises NewCluster on the proof that pkg/objecter/newcluster.go describes."""
+        seeds = self._seeds()   # another process may have learned of new monitors
+        with self._lock:
+            self._learn_at = 0.0
+            self._peers += [peer for peer in seeds if peer not in self._peers]
+            if self._peers[0] == monitor:
+                self._peers.append(self._peers.pop(0))
+            rejects_again = miss is Miss.OTHER_TIME and self._misses.get(monitor) is Miss.OTHER_TIME
+            self._misses[monitor] = miss
+            misses = [self._misses.get(peer) for peer in self._current or self._peers]
+        if set(misses) == {Miss.OTHER_FSID}:
+            self._client.leave_cluster("no monitor has its fsid any more, so the cluster file is outdated")
+        is_quorum_impossible = None not in misses and misses.count(Miss.NO_REPLY) <= len(misses) // 2
+        if rejects_again and is_quorum_impossible:
+            self._client.leave_cluster(rejection)
 
     def _learn(self, now: bool = False) -> None:
         """Discovers monitors that are not in the cluster file, periodically and after one has failed to respond."""

@@ -84,7 +84,7 @@ class Places:
         return pools[id]
 
     def _learn_pools(self, deadline: float) -> dict[int, Pool]:
-        answer = self._monitors.query("pool ls", {}, deadline)
+        answer = self._monitors.list_pools(deadline)
         pools = {p["id"]: Pool(p["id"], p["name"], p["pg_num"]) for p in answer["pools"]}
         with self._lock:
             self._pools = pools

@@ -18,7 +18,8 @@ from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
 from zeph._retry import Retries, is_conflict, needs_record
 from zeph._wire import Bytes, Code, Op, Version
-from zeph.errors import Damaged, Error, Exists, Failed, Mismatch, NoAccess, NoPool, NoSnapshot, NotFound, TryAgain, Unknown
+from zeph.errors import (Damaged, Error, Exists, Failed, Mismatch, NoAccess, NoPool, NoSnapshot, NotFound, TryAgain,
+                         Unknown, without_effect)
 
 PARALLEL = 4        # number of chunks sent or read concurrently
 _BLIND = 64 << 10   # largest object that a put with if_exists or if_absent sends without reading the record first
@@ -400,7 +401,7 @@ def _before_the_switch() -> Iterator[None]:
     try:
         yield
     except Unknown as error:
-        raise TryAgain(str(error)) from error
+        raise without_effect(error, str(error)) from error
 
 
 def remove_note(records: Records, name: str, record: Record, note: str, retries: Retries) -> None:

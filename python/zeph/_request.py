@@ -98,7 +98,7 @@ class Request:
         """Returns the error for the caller, who must know whether the request may have been executed."""
         if not self.changes or not self.open or isinstance(error, errors.Unknown) or error.code in HARMLESS:
             return error
-        return errors.Unknown(f"the request may have been executed: {error}")
+        return errors.unknown_after(error, f"the request may have been executed: {error}")
 
 
 class Client:
@@ -108,13 +108,13 @@ class Client:
         self.network, self._tickets = network, tickets
         self._no_key = no_key       # the places searched for a key, if none was found
         self.ids = itertools.count(1)
-        self._replaced = ""         # the proof that a new cluster has replaced this one; empty until there is any
+        self._replaced = ""         # the text of NewCluster; empty until there is reason to raise it
 
-    def leave_cluster(self, proof: str) -> NoReturn:
+    def leave_cluster(self, reason: str, is_proof: bool = True) -> NoReturn:
         """Raises NewCluster, as all later requests will, because their pool ids mean nothing in the new cluster."""
-        self._replaced = proof
-        raise errors.NewCluster(f"a new cluster has replaced the one that this client connected to: {proof} "
-                                "(connect again to use it)")
+        self._replaced = (f"a new cluster {'has' if is_proof else 'may have'} replaced the one that this client "
+                          f"connected to: {reason} (connect again to use it)")
+        raise errors._NewClusterFailed(self._replaced)
 
     def send(self, to: Peer, call: Call, request: Request, silence: float, moved: Optional[Callable[[], bool]] = None) -> Optional[Answer]:
         """Sends a request once.
@@ -122,7 +122,7 @@ class Client:
         Returns None, after a pause, if it should be sent again. Network.call describes silence and moved.
         """
         if self._replaced:
-            self.leave_cluster(self._replaced)
+            raise errors._NewClusterFailed(self._replaced)
         began = request.sent = time.monotonic()
         ticket = None if self.network.is_connected(to) else self._tickets.show(to.entity, request.deadline)
         try:

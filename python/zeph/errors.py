@@ -114,8 +114,19 @@ class BadName(Failed, ValueError):
     """The name of an object, namespace or attribute is invalid."""
 
 
-class NewCluster(Failed):
-    """A new cluster has replaced the one that was connected to. All later calls fail too, so connect again."""
+class NewCluster(Error):
+    """A new cluster has replaced the one that was connected to. All later calls fail too, so connect again.
+
+    It is also an Unknown if the old cluster may have executed the call, and otherwise a Failed.
+    """
+
+
+class _NewClusterFailed(NewCluster, Failed):
+    """The call had no effect on either cluster."""
+
+
+class _NewClusterUnknown(NewCluster, Unknown):
+    """The call may have had an effect on the old cluster."""
 
 
 class Closed(Failed):
@@ -133,6 +144,16 @@ _CLASSES: dict[int, type[Error]] = {
 
 # What a code means as the result of a step, which has no text of its own.
 _RESULTS = {7: "it would be too large", 19: "not found", 20: "the object exists", 21: "the condition does not hold", 26: "no space"}
+
+
+def unknown_after(cause: Error, text: str) -> Unknown:
+    """Returns the error for a call that may have had an effect before cause ended it."""
+    return _NewClusterUnknown(text) if isinstance(cause, NewCluster) else Unknown(text)
+
+
+def without_effect(cause: Error, text: str) -> Error:
+    """Returns the error for a call that had no visible effect, although cause may be an Unknown."""
+    return _NewClusterFailed(text) if isinstance(cause, NewCluster) else TryAgain(text)
 
 
 def of_code(code: int, text: str, step: int = -1) -> Error:
