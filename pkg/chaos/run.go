@@ -262,6 +262,7 @@ func (r *run) execute(ctx context.Context) error {
 		{"objects were being read back", r.readBack},
 		{"replicas were being compared", r.deepScrub},
 		{"your objects were being compared", r.checkUserObjects},
+		{"your cluster was being checked", r.checkUserCluster},
 	} {
 		r.phase = part.phase
 		err := part.do(ctx)

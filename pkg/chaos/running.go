@@ -91,6 +91,18 @@ func (r *run) checkUserObjects(ctx context.Context) error {
 	return err
 }
 
+// checkUserCluster fails the run unless the user's cluster is whole again.
+func (r *run) checkUserCluster(ctx context.Context) error {
+	if r.shared == nil {
+		return nil
+	}
+	r.facts.Cluster.Untouched = r.shared.Untouched()
+	if err := r.shared.CheckRestored(ctx); err != nil && ctx.Err() == nil {
+		r.journal.Fail("after the run: %s; see zeph health detail", strings.ReplaceAll(err.Error(), "\n", ", "))
+	}
+	return nil
+}
+
 // leaveShared undoes the run's changes to the user's cluster, even if the run's context is done, and saves the logs.
 func (r *run) leaveShared() error {
 	ctx, cancel := context.WithTimeout(context.Background(), live.DownTimeout)

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Restart the OSDs one at a time, as in an upgrade. Each shuts down gracefully (SIGTERM), and the next one waits until
-# all replicas have recovered.
+# all replicas have recovered. With --target running, it restarts as many OSDs as your cluster has.
 #
 #   scripts/chaos/roll.sh [flags of zeph chaos run]
 set -eu

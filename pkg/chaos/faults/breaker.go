@@ -74,8 +74,13 @@ func New(c Config) *Breaker {
 // Strike executes the scenario's steps and injects random faults, until the scenario's duration has elapsed and all
 // steps have been executed. Faults still in progress at that point continue until the caller calls the returned stop
 // function, which stops their goroutines but does not undo the faults.
+//
+// On the user's cluster, Strike ends at the first failure, because the next fault could hit degraded PGs.
 func (b *Breaker) Strike(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
+	if b.operator.shared != nil {
+		b.journal.cancelOnFailure(cancel)
+	}
 	steps := &stepper{cluster: b.cluster, rand: rand.New(rand.NewPCG(b.seed, 1))}
 	strikes := &striker{cluster: b.cluster}
 	var wg sync.WaitGroup

@@ -19,6 +19,7 @@ type Journal struct {
 	marks     []record.Mark
 	lastFault int // sequence number of the most recent fault
 	failures  []string
+	onFailure func() // called by Fail if not nil
 }
 
 // NewJournal returns a journal that writes to file and prints messages through progress. now is the run's clock.
@@ -58,6 +59,16 @@ func (j *Journal) Fail(format string, args ...any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.failures = append(j.failures, text)
+	if j.onFailure != nil {
+		j.onFailure()
+	}
+}
+
+// cancelOnFailure makes every later failure call cancel.
+func (j *Journal) cancelOnFailure(cancel func()) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.onFailure = cancel
 }
 
 // Marks returns all marks so far.

@@ -119,7 +119,7 @@ func (st *striker) runStrikes(ctx context.Context, all []strike) {
 		if !ok || st.target.Can(kind.needs) != nil {
 			continue
 		}
-		if lab.Sleep(ctx, s.at-st.clients.Now()) != nil {
+		if lab.Sleep(ctx, s.at-st.clients.Now()) != nil || ctx.Err() != nil {
 			return
 		}
 		st.background.Go(func() { kind.do(st, ctx, s.rand) })
@@ -251,6 +251,8 @@ func (st *striker) strikeMon(ctx context.Context, r *rand.Rand) {
 		_ = st.operator.command(ctx, "mon transfer", client.Args{"name": strings.TrimPrefix(names[0], "mon.")})
 		return
 	case st.target.Can(f.Verb) != nil:
+		f.Verb = "pause"
+	case f.Verb == "stick" && st.operator.shared != nil: // the user's monitor could exit, and would stay down
 		f.Verb = "pause"
 	case f.Verb == "cut":
 		f.From = st.injector.otherDaemons(names[0], "mon.")

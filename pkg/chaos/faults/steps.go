@@ -45,6 +45,9 @@ func (st *stepper) takeSteps(ctx context.Context) {
 			}
 			return
 		}
+		if ctx.Err() != nil { // a step that is already due does not wait, and so may not have noticed
+			return
+		}
 		last = st.clients.Now()
 		text := step.String()
 		if step.When != nil {
@@ -97,6 +100,9 @@ func (st *stepper) takeStep(ctx context.Context, s *scenario.Step, due time.Dura
 	}
 	daemons := candidates(s, l)
 	st.awaitUndos(daemons, due)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	var undo undoFunc
 	if scenario.VerbNamed(s.Do).ByCommand {
 		undo, err = st.operator.takeStep(ctx, s, l)

@@ -13,6 +13,7 @@ import (
 	"zeph/internal/bubble"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/chaos/workload"
+	"zeph/pkg/client"
 	"zeph/pkg/scenario"
 )
 
@@ -133,6 +134,32 @@ func (s *sluggish) act(text string) error {
 
 func (s *sluggish) Do(_ context.Context, f targets.Fault) error   { return s.act(f.Verb) }
 func (s *sluggish) Undo(_ context.Context, f targets.Fault) error { return s.act("undo " + f.Verb) }
+
+// usersCluster is a sluggish target that belongs to the user.
+type usersCluster struct{ *sluggish }
+
+func (usersCluster) Command(context.Context, string, client.Args) error { return nil }
+
+// After a condition has timed out, a run continues on its own cluster, but injects nothing more into the user's.
+func TestFailureEndsFaultsOnUsersCluster(t *testing.T) {
+	s, err := scenario.Parse("f", []byte("steps: [{do: kill, osd: 0}, {when: clean, do: wait}, {do: stop, osd: 1}]"))
+	must(t, err)
+	for isUsers, want := range map[bool]string{false: "kill, stop", true: "kill"} {
+		bubble.Test(t, func(t *testing.T) {
+			daemons := &sluggish{fakeDaemons: fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1"}}}
+			var target targets.Target = daemons
+			if isUsers {
+				target = usersCluster{daemons}
+			}
+			b := testBreaker(t, Config{Scenario: s, Target: target, Clients: workload.New(target, s, 1, nil)})
+			b.injector.counter = nil // there is no cluster to ask
+			b.Strike(t.Context())()
+			if got := strings.Join(daemons.actions, ", "); got != want || len(b.journal.Failures()) != 1 {
+				t.Errorf("%s, want %s; failures: %q", got, want, b.journal.Failures())
+			}
+		})
+	}
+}
 
 // However slow the target, a daemon's faults and undos keep the order that the scenario gives them.
 func TestStepsKeepTheirOrder(t *testing.T) {

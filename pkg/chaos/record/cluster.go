@@ -17,7 +17,8 @@ type Cluster struct {
 	OSDs  int    `json:"osds"`
 	Pools []Pool `json:"pools"` // the pools that stand in for the scenario's, in the same order
 
-	Objects *Objects `json:"objects,omitempty"` // nil if the run ended before it had checked the user's objects
+	Untouched []string `json:"untouched,omitempty"` // the OSDs that no fault or command was applied to
+	Objects   *Objects `json:"objects,omitempty"`   // nil if the run ended before it had checked the user's objects
 }
 
 // Pool is a pool that a run has created in the user's cluster.
@@ -30,10 +31,15 @@ type Pool struct {
 type Objects struct {
 	Same     int      `json:"same"`
 	Bytes    uint64   `json:"same_bytes"`
-	Changed  int      `json:"changed"`          // written or removed by other clients, and therefore not compared
+	Changed  int      `json:"changed"`          // written by other clients, and therefore not compared
 	Wrong    int      `json:"wrong"`            // different, missing or unreadable
 	Problems []string `json:"problems"`         // describes the first wrong objects
 	Sample   string   `json:"sample,omitempty"` // why only a sample was compared; empty if all objects were
+
+	// Missing counts the objects that are gone while other clients were active. The run cannot tell whether a client has
+	// removed them or the cluster has lost them.
+	Missing      int      `json:"missing,omitempty"`
+	MissingNames []string `json:"missing_names,omitempty"` // names the first of them
 }
 
 // String identifies the cluster for the user.

@@ -27,7 +27,7 @@ type Sample struct {
 	// HealthUnknown is set if no health problem is known, but some OSDs have not reported to the leader monitor yet.
 	HealthUnknown bool `json:"health_unknown,omitempty"`
 
-	// OtherUnclean counts the PGs in the user's pools that are not active+clean. PGs omits those pools.
+	// OtherUnclean counts the PGs in the user's pools that are corrupt or not active+clean. PGs omits those pools.
 	OtherUnclean int `json:"other_unclean,omitempty"`
 
 	Resizing []string `json:"resizing,omitempty"` // the progress of each pool that is being resized

@@ -39,6 +39,9 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 		return nil, fmt.Errorf("service setup has no build section")
 	}
 	build["context"] = source
+	// Health advice for that deployment would name the OSD services of docker-compose.yml, which do not exist here.
+	monEnv, _ := like["mon-a"]["environment"].(map[string]any)
+	delete(monEnv, "ZEPH_DEPLOYMENT")
 	file.Services = map[string]service{"client": like["client"]}
 	file.Volumes = map[string]any{"cluster": nil, "keys": nil, "tmp": nil}
 

@@ -57,6 +57,9 @@ func TestBuildComposeFile(t *testing.T) {
 	if s := got.Services["mon-c"]; strings.Join(s.Command, " ") != "zeph-mon run --mkfs --name c" || strings.Join(s.Volumes, " ") != "cluster:/cluster:ro keys:/keys:ro mon-c:/data" {
 		t.Errorf("mon-c: %+v", s)
 	}
+	if env := got.Services["mon-c"].Environment; env["ZEPH_DEPLOYMENT"] != nil || env["ZEPH_DATA"] == nil {
+		t.Errorf("mon-c: %v", env)
+	}
 	if s := got.Services["osd-3"]; s.Environment["ZEPH_ID"] != 3.0 || s.Environment["ZEPH_CRUSH_LOCATION"] != "host=h3 rack=r1" || strings.Join(s.Volumes, " ") != "cluster:/cluster:ro osd-3:/data" || len(s.Depends_On) != 4 {
 		t.Errorf("osd-3: %+v", s)
 	}

@@ -144,6 +144,7 @@ func TestUserObjects(t *testing.T) {
 		nil:                   Fail,
 		{Same: 3, Changed: 1}: Pass,
 		{Same: 3, Wrong: 1, Problems: []string{"demo/a: its content differs"}}: Fail,
+		{Same: 3, Missing: 1, MissingNames: []string{"demo/a"}}:                Void,
 	} {
 		r.Facts.Cluster = &record.Cluster{Objects: objects}
 		if v := Judge(r); v.Result != want {

@@ -67,6 +67,9 @@ func (r *Report) Text() string {
 	if f.Cluster != nil && f.Cluster.Objects != nil {
 		line("your objects  %s", objectsText(f.Cluster.Objects))
 	}
+	if f.Cluster != nil && len(f.Cluster.Untouched) > 0 {
+		line("untouched     %s", strings.Join(f.Cluster.Untouched, ", "))
+	}
 	line("false downs   %d", len(v.Downs))
 	if len(v.Faults) > 0 {
 		line("")
@@ -89,6 +92,9 @@ func (r *Report) Text() string {
 func objectsText(o *record.Objects) string {
 	text := fmt.Sprintf("%d the same (%s), %d changed by other clients, %d wrong",
 		o.Same, mib(o.Bytes), o.Changed, o.Wrong)
+	if o.Missing > 0 {
+		text += fmt.Sprintf(", %d missing (possibly removed by a client)", o.Missing)
+	}
 	if o.Sample != "" {
 		text += "; this is a sample, because " + o.Sample
 	}

@@ -134,6 +134,7 @@ func Judge(recorded *record.Record) *Verdict {
 }
 
 // checkUserObjects fails a run on the user's cluster unless the objects that no client changed are still the same.
+// The run is inconclusive if an object is gone and a client may have removed it.
 func (v *Verdict) checkUserObjects(r *run) {
 	const judge = "your objects"
 	if r.Facts.Cluster == nil {
@@ -149,6 +150,12 @@ func (v *Verdict) checkUserObjects(r *run) {
 	}
 	if more := objects.Wrong - len(objects.Problems); more > 0 {
 		v.addProblem(judge, "%d more are not the same", more)
+	}
+	for _, name := range objects.MissingNames {
+		v.Void = append(v.Void, fmt.Sprintf("%s: %s is missing; unless a client removed it, it was lost", judge, name))
+	}
+	if more := objects.Missing - len(objects.MissingNames); more > 0 {
+		v.Void = append(v.Void, fmt.Sprintf("%s: %d more are missing", judge, more))
 	}
 }
 

@@ -64,6 +64,12 @@ func (w *Watcher) isUsers(pg string) bool {
 	return err == nil && w.own != nil && !slices.Contains(w.own, id.Pool)
 }
 
+// isSound reports whether one of the user's PGs is active+clean and has no corrupt or missing objects.
+func isSound(pg *status.PG) bool {
+	has := func(word string) bool { return scenario.HasWord(pg.State, word) }
+	return has("active") && has("clean") && !has("inconsistent") && pg.Damaged+pg.Unfound+pg.InDoubt == 0
+}
+
 // pgsOf returns the PGs of a scenario's pools in m, including the pools that its steps have created, or the initial PGs
 // if m is nil.
 func (w *Watcher) pgsOf(m *osdmap.Map) []osdmap.PGID {
@@ -177,7 +183,7 @@ func (w *Watcher) pollStatus(ctx context.Context) {
 		for i := range list.PGs {
 			switch pg := &list.PGs[i]; {
 			case w.isUsers(pg.PG):
-				if !scenario.HasWord(pg.State, "active") || !scenario.HasWord(pg.State, "clean") {
+				if !isSound(pg) {
 					otherUnclean++
 				}
 			case pg.Pool != IgnoredPool:

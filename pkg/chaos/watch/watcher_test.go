@@ -8,7 +8,21 @@ import (
 	"zeph/internal/bubble"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/scenario"
+	"zeph/pkg/status"
 )
+
+func TestCorruptPGsAreNotSound(t *testing.T) {
+	for pg, want := range map[*status.PG]bool{
+		{State: "active+clean+scrubbing"}:    true,
+		{State: "active+clean+inconsistent"}: false,
+		{State: "active+clean", Damaged: 1}:  false,
+		{State: "active+degraded"}:           false,
+	} {
+		if isSound(pg) != want {
+			t.Errorf("%+v: want %v", pg, want)
+		}
+	}
+}
 
 // Waiting for a condition ignores samples taken before the wait started. Otherwise the wait could succeed right after a
 // kill, when the latest sample still shows all PGs clean.

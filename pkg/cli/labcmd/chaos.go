@@ -42,6 +42,7 @@ func chaosCommand(a *app.App) *cobra.Command {
 		chaosTableCommand(a),
 		cmdline.Verb("clean", "Undo what killed runs have left behind", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 			a.CleansUp.Store(true)
+			surviveClosedPipe()
 			undone, errUndo := chaos.CleanRunning(cmd.Context())
 			removed, err := chaos.Clean(cmd.Context())
 			if err := errors.Join(errUndo, err); err != nil {
@@ -73,7 +74,8 @@ Exit codes:
   0  the run passed
   1  a check failed, a required tool is missing, or the running cluster is not fit for a run
   2  the scenario is invalid, or the target does not support it
-  5  the run is inconclusive: fewer than 50 operations per second, or no fault`,
+  5  the run is inconclusive: fewer than 50 operations per second, no fault, or an object of
+     yours is gone and a client may have removed it`,
 		Args:              cmdline.ExactArgs("SCENARIO"),
 		ValidArgsFunction: simcmd.CompleteScenarios,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -142,6 +144,7 @@ func runFolder(name, target string, seed uint64) (string, error) {
 func chaosRun(ctx context.Context, a *app.App, p chaos.Plan) error {
 	a.CleansUp.Store(true)
 	a.BreaksCluster.Store(true)
+	surviveClosedPipe()
 	p.Progress = func(format string, args ...any) { fmt.Fprintf(a.Stderr, format+"\n", args...) }
 	report, err := chaos.Run(ctx, p)
 	switch {

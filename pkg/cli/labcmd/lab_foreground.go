@@ -146,12 +146,15 @@ func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove boo
 	return a.PrintDone(nil, stillThere(l))
 }
 
+// surviveClosedPipe catches SIGPIPE, so that writing to a closed stdout or stderr does not kill this process before it
+// has stopped its daemons or undone its faults.
+func surviveClosedPipe() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
+
 // twoSignals returns two contexts, which are canceled by the first and the second termination signal respectively.
 func twoSignals(ctx context.Context) (first, second context.Context, stop func()) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	// Catch SIGPIPE, so that writing to a closed stdout does not kill this process and orphan the daemons.
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	surviveClosedPipe()
 	if !signal.Ignored(syscall.SIGHUP) { // respect nohup
 		signal.Notify(signals, syscall.SIGHUP)
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -44,11 +45,13 @@ type Cluster struct {
 	baseline   *baseline // set by Up
 
 	daemonLocks sync.Map   // a *sync.Mutex for each daemon's name
+	touched     sync.Map   // has the name of each daemon that a fault or command was applied to
 	commandMu   sync.Mutex // serializes commands, and with them all edits of the journal's flags and weights
 }
 
 // Open finds the cluster and its processes, and checks that the scenario may run there. It changes nothing, except that
-// it undoes what a crashed run has left in this cluster. The caller must call Close.
+// it undoes what a crashed run has left in this cluster. It adapts a rolling restart in s to the cluster's OSDs. The
+// caller must call Close.
 func Open(ctx context.Context, s *scenario.Scenario, o Options) (*Cluster, error) {
 	source, fsid, err := findCluster(ctx, o.Client)
 	if err != nil {
@@ -97,7 +100,15 @@ func (c *Cluster) open(ctx context.Context) error {
 	for _, name := range c.members.names() {
 		c.daemons = append(c.daemons, targets.Daemon{Name: name, Location: locations[name]})
 	}
+	if osds := c.osds(); fitRollingRestart(c.scenario, osds) {
+		c.warnings = append(c.warnings, "the rolling restart covers "+strings.Join(osds, ", "))
+	}
 	return c.checkSteps(s)
+}
+
+// osds returns the names of the OSDs that were up at the start.
+func (c *Cluster) osds() []string {
+	return slices.DeleteFunc(c.members.names(), func(name string) bool { return !isOSD(name) })
 }
 
 // Close disconnects and releases the lock. It undoes nothing.
@@ -122,7 +133,7 @@ func (c *Cluster) Record() *record.Cluster {
 	return r
 }
 
-// Warnings describes the user's pools that the faults affect more than others.
+// Warnings describes the user's pools that the faults affect more than others, and steps that were adapted.
 func (c *Cluster) Warnings() []string { return c.warnings }
 
 // Up reads the user's objects and creates the workload's pools. It repeats the checks of Open before and afterwards,

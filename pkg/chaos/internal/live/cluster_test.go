@@ -57,6 +57,9 @@ func TestUnsupported(t *testing.T) {
 		"steps: [{do: lose, osd: 1}]":                                         "lose (destroys a disk)",
 		"faults: [{kind: crash}, {kind: purge}]":                              "purge (tries to purge an OSD)",
 		"faults: [{kind: clock-jump}]":                                        "(needs a cluster that the run creates)",
+		"steps: [{do: stick, on: the leader}]":                                "stick on a monitor",
+		"steps: [{do: stick, mon: a}]":                                        "stick on a monitor",
+		"steps: [{do: stick, osd: 1}]":                                        "",
 		"steps: [{do: pool, pg_num: 64}]":                                     "pool with pg_num",
 	} {
 		got := strings.Join(Unsupported(parse(t, text)), ", ")
@@ -118,6 +121,19 @@ func TestRemovesItsPoolByID(t *testing.T) {
 	if got := strings.Join(left, " "); got != "demo "+name {
 		t.Error(got)
 	}
+}
+
+func TestCheckRestored(t *testing.T) {
+	c, s := attach(t, zephtest.Start(t, 3, 3))
+	must(t, s.checkRestored(c.members))
+	c.members["osd.7"] = member{}
+	s.mons.Mons[2].Leader, s.mons.Mons[2].Heard = false, false
+	s.pgs.PGs[0].Damaged = 1
+	for _, want := range []string{"osd.7 is down", "mon.c is not in the quorum", "of pool demo has corrupt"} {
+		expectError(t, s.checkRestored(c.members), want)
+	}
+	c.members, c.deployment = members{"mon.a": {}}, &oneDaemon{others: targets.Gone}
+	expectError(t, c.checkProcesses(t.Context()), "mon.a is not running")
 }
 
 func TestPreflight(t *testing.T) {

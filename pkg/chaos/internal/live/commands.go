@@ -26,6 +26,9 @@ func (c *Cluster) Command(ctx context.Context, name string, args client.Args) er
 	if err != nil {
 		return err
 	}
+	if id := args["id"]; id != "" {
+		c.touched.Store("osd."+id, true)
+	}
 	switch name {
 	case "flag set", "flag unset":
 		return c.changeFlags(ctx, m, args["flag"], name == "flag set")

@@ -97,6 +97,7 @@ func (c *Cluster) Do(ctx context.Context, f targets.Fault) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	entry.isActive = true
+	c.touched.Store(f.Daemon, true)
 	return nil
 }
 

@@ -214,8 +214,11 @@ func (o *object) readContent(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// compare reads an object again. It returns client.ErrChanged if a client has changed the object, and another error if
-// the object is not the same although none has.
+// errMissing means that an object is gone, and that a client may or may not have removed it.
+var errMissing = errors.New("missing")
+
+// compare reads an object again. It returns client.ErrChanged if a client has changed the object, errMissing if one may
+// have removed it, and another error if the object is not the same although no client has touched it.
 func (b *baseline) compare(ctx context.Context, conn *client.Client, o *object) error {
 	if o.version.IsZero() {
 		return client.ErrChanged
@@ -226,7 +229,7 @@ func (b *baseline) compare(ctx context.Context, conn *client.Client, o *object) 
 	version, digest, err := o.read(ctx)
 	switch order := version.Compare(o.version); {
 	case errors.Is(err, client.ErrNoPool):
-		return client.ErrChanged
+		return errMissing
 	case errors.Is(err, client.ErrNotFound):
 		return b.explainAbsence(ctx, conn, o)
 	case err != nil:
@@ -249,7 +252,7 @@ func (b *baseline) explainAbsence(ctx context.Context, conn *client.Client, o *o
 	}
 	pool, ok := m.Pool(o.pg.Pool)
 	if !ok {
-		return client.ErrChanged
+		return errMissing
 	}
 	pg := placement.Object{Name: o.name, Namespace: o.namespace}.PG(&pool) // differs from o.pg after a split
 	head, err := headOf(ctx, conn, pg)
@@ -257,7 +260,7 @@ func (b *baseline) explainAbsence(ctx context.Context, conn *client.Client, o *o
 		return err
 	}
 	if head.Compare(b.heads[o.pg]) > 0 {
-		return client.ErrChanged
+		return errMissing
 	}
 	return fmt.Errorf("it is missing, although nothing was written to pg %v", pg)
 }
@@ -276,6 +279,11 @@ func (b *baseline) check(ctx context.Context, conn *client.Client) (*record.Obje
 			result.Bytes += o.size
 		case errors.Is(err, client.ErrChanged):
 			result.Changed++
+		case errors.Is(err, errMissing):
+			result.Missing++
+			if len(result.MissingNames) < maxProblems {
+				result.MissingNames = append(result.MissingNames, o.String())
+			}
 		default:
 			result.Wrong++
 			if len(result.Problems) < maxProblems {
@@ -285,6 +293,7 @@ func (b *baseline) check(ctx context.Context, conn *client.Client) (*record.Obje
 		return nil
 	})
 	slices.Sort(result.Problems)
+	slices.Sort(result.MissingNames)
 	if b.isSample {
 		result.Sample = fmt.Sprintf("the cluster has more than %d objects or %s",
 			defaultLimits.objects, units.SizeText(defaultLimits.bytes))

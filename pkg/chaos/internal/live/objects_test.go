@@ -60,7 +60,10 @@ func TestCheckObjects(t *testing.T) {
 	must(t, demo.Remove(ctx, "removed"))
 	result, err := c.CheckObjects(ctx)
 	must(t, err)
-	if result.Same != 2 || result.Changed != 2 || result.Wrong != 0 || result.Sample != "" {
+	if result.Same != 2 || result.Changed != 1 || result.Wrong != 0 || result.Sample != "" {
+		t.Errorf("%+v", result)
+	}
+	if result.Missing != 1 || fmt.Sprint(result.MissingNames) != "[demo/removed]" {
 		t.Errorf("%+v", result)
 	}
 

@@ -40,18 +40,21 @@ func (o *ownPool) find(m *osdmap.Map) (osdmap.Pool, bool) {
 const maxSize = 3
 
 // poolShape returns the first CRUSH rule that can place the most replicas, and their number.
-func poolShape(m *osdmap.Map) (rule string, size int) {
+func poolShape(m *osdmap.Map) (rule crush.Rule, size int) {
 	for _, r := range m.Crush().Rules {
 		if r.Type != crush.Replicated {
 			continue
 		}
 		pool := osdmap.Pool{Type: osdmap.Replicated, Rule: r.ID, Size: maxSize}
 		if n := min(maxSize, placement.NewConstraints(m, &pool).Capacity(m.IsIn).Least); n > size {
-			rule, size = r.Name, n
+			rule, size = r, n
 		}
 	}
 	return rule, size
 }
+
+// majority returns the min_size of the workload's pools.
+func majority(size int) int { return size/2 + 1 }
 
 // createPools creates one pool for each of the scenario's. Only their pg_num is taken from it, because steps name PGs.
 func (c *Cluster) createPools(ctx context.Context, m *osdmap.Map) error {
@@ -63,7 +66,7 @@ func (c *Cluster) createPools(ctx context.Context, m *osdmap.Map) error {
 			return err
 		}
 		err := c.send(ctx, "pool create", client.Args{
-			"name": own.Name, "rule": rule, "size": strconv.Itoa(size), "min_size": strconv.Itoa(size/2 + 1),
+			"name": own.Name, "rule": rule.Name, "size": strconv.Itoa(size), "min_size": strconv.Itoa(majority(size)),
 			"pg_num": strconv.Itoa(like.PGs), "application": application,
 		})
 		if errors.Is(err, client.ErrExists) || errors.Is(err, client.ErrDenied) {

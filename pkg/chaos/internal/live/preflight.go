@@ -74,7 +74,7 @@ const obstructingFlags = osdmap.FlagPause | osdmap.FlagNoUp | osdmap.FlagNoDown 
 
 func (s *snapshot) checkHealth() error {
 	for _, mon := range s.mons.Mons {
-		if !mon.Leader && !(mon.Heard && mon.Voter) {
+		if !isInQuorum(&mon) {
 			return fmt.Errorf("mon.%s is not in the quorum", mon.Name)
 		}
 	}
@@ -100,11 +100,16 @@ func (s *snapshot) checkHealth() error {
 	return nil
 }
 
+func isInQuorum(mon *status.Mon) bool { return mon.Leader || (mon.Heard && mon.Voter) }
+
+func isIntact(pg *status.PG) bool {
+	return !scenario.HasWord(pg.State, "inconsistent") && pg.Damaged+pg.Unfound+pg.InDoubt == 0
+}
+
 func isClean(pg *status.PG) bool {
 	has := func(word string) bool { return scenario.HasWord(pg.State, word) }
-	isIntact := !has("inconsistent") && pg.Damaged+pg.Unfound+pg.InDoubt == 0
 	isCurrent := pg.Epoch >= pg.Interval
-	return has("active") && has("clean") && isIntact && isCurrent
+	return has("active") && has("clean") && isIntact(pg) && isCurrent
 }
 
 // A run waits for a PG that is in one of startingStates, or has been in its state for less than briefState.
@@ -153,7 +158,8 @@ func (s *snapshot) warnings() (lines []string) {
 	return lines
 }
 
-// checkSteps returns an error if a step names something that the cluster does not have, or that is not the run's.
+// checkSteps returns an error if a step names something that the cluster does not have or that is not the run's, or if
+// it relies on another topology.
 func (c *Cluster) checkSteps(s *snapshot) error {
 	layout := &scenario.Layout{}
 	for _, d := range c.daemons {
@@ -167,7 +173,11 @@ func (c *Cluster) checkSteps(s *snapshot) error {
 			return fmt.Errorf("scenario %s: step %d, %v: %w", c.scenario.Name, i+1, step, err)
 		}
 	}
-	return nil
+	f, err := newForecast(s.m, layout, c.scenario)
+	if err != nil {
+		return err
+	}
+	return f.checkConditions(c.scenario)
 }
 
 // namingSelectors lists the kinds of selectors whose daemons are known before the run.

@@ -28,6 +28,8 @@ var allowedKinds = []string{
 	"scrub", "stop",
 }
 
+var monSelectors = []scenario.SelectorKind{scenario.OneMon, scenario.AllMons, scenario.Leader}
+
 // hazards says why a verb or random fault is not allowed.
 var hazards = map[string]string{
 	"add":      "leaves new OSDs behind",
@@ -75,6 +77,9 @@ func Unsupported(s *scenario.Scenario) (parts []string) {
 		isAllowed := slices.Contains(commonVerbs, step.Do) || slices.Contains(labVerbs, step.Do)
 		if !isAllowed && !slices.Contains(simulated, step.Do) {
 			reject(step.Do, hazards[step.Do])
+		}
+		if step.Do == "stick" && slices.ContainsFunc(monSelectors, step.Selectors().Has) {
+			reject("stick on a monitor", "it may exit, and stay down")
 		}
 		if step.Do == "pool" && step.PGs > 0 {
 			reject("pool with pg_num", "the first PG split locks out old releases")
