@@ -76,3 +76,6 @@ func (p Pool) ReadUnverified(ctx context.Context, name string, off uint64) ([]by
 	}
 	return a.last(), err
 }
+
+// ShardTimeout is the longest wait for a shard.
+const ShardTimeout = shardTimeout

@@ -176,10 +176,11 @@ func TestShardReadsFallBack(t *testing.T) {
 		t.Error("every read would wait for the unreachable OSD")
 	}
 
-	// A caller with a short deadline gets its data too. It tries several times, because the machine may stall.
+	// A caller whose deadline is no longer than the usual wait for a shard gets its data too. It tries several times,
+	// because the machine may stall.
 	for range 20 {
 		pool = poolWith(t, c, partitioned)
-		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		ctx, cancel := context.WithTimeout(t.Context(), client.ShardTimeout)
 		_, _, err = pool.Get(ctx, "b")
 		err = errors.Join(err, ctx.Err()) // a reply may still arrive just after the deadline
 		if cancel(); err == nil {
