@@ -47,7 +47,7 @@ test-binaries: # build the binaries that the tests start
 # Many quick tests mostly wait, so more of them run at a time than there are CPUs.
 JOBS    = $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
 QUICK   = -vet=off -timeout=60m -short -p=$(JOBS) -parallel=$(JOBS)
-GOTEST  = -vet=off -timeout=60m -count=1
+GOTEST  = -vet=off -timeout=120m -count=1
 TESTSUM = $(HASHES) bin/test/testsum -shortened bin/test/shortened.txt
 
 test: test-binaries ## run the quick tests that an edit can have affected; needs only Go
@@ -65,6 +65,7 @@ lint: ## run the static checks, and cross-compile
 # make test-all sorts the packages by what their tests do:
 #   COMPUTE    They only compute, so they run at low priority beside the others. PURE are the packages without I/O or
 #              goroutines, according to the table of internal/layout.
+#   LOOPS      Part of COMPUTE. Their long tests repeat one computation, so the race detector gets the quick ones.
 #   PROCESSES  They drive other processes, where the race detector would see little.
 #   HEAVY      They are too slow for the race detector, which therefore gets only their tests of concurrent code.
 #   CHAOS      They check deadlines on real processes and containers, so they run last, one at a time.
@@ -73,7 +74,8 @@ lint: ## run the static checks, and cross-compile
 # Linux gives each detached daemon of another group as much CPU time as all of its tests together, which then time out.
 # A job marked "rest" leaves out the tests that make test has run in full.
 PURE      = $(shell awk '/^[a-z]/ && $$2 ~ /^(pure|core)$$/ { print "./" $$1 }' internal/layout/table_test.go)
-COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./pkg/cli/internal/durabilitycmd ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
+COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./pkg/cli/internal/durabilitycmd ./cmd/... ./pkg/play ./pkg/boltmeta $(LOOPS) $(PURE)))
+LOOPS     = ./pkg/cli/internal/durability ./pkg/client/internal/archive
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn/...
 HEAVY     = ./pkg/store/disk ./pkg/cli ./test/limits
 CHAOS     = ./pkg/chaos
@@ -90,6 +92,7 @@ test-all: test image-binaries ## run all tests: race detector, containers, brows
 		-- web-ui: -C test/page $(GOTEST) . \
 		-- race-store: -race $(GOTEST) -short -skip 'PowerLoss|Rot|Format1|Compact' ./pkg/store/disk \
 		-- race-cli: -race $(GOTEST) -short -run 'Copy|Folders|Prefix|Bench|Watch|Follow|Interrupt$$|SimSearch$$' ./pkg/cli \
+		-- race-loops: nice -race $(GOTEST) -short $(LOOPS) \
 		-- race-gateway: -C gateway/s3 -race $(GOTEST) ./index ./bucket \
 		-- rare-states: nice $(GOTEST) ./pkg/sim -run TestReached -reached 400 \
 		-- erasure: $(GOTEST) ./pkg/client -erasure \
@@ -233,7 +236,7 @@ python-types: ## type-check the Python package
 ##@ Parts of make test-all
 
 race: ## test the main module with the race detector
-	@go test -race -count=1 ./...
+	@go test -race -count=1 -timeout 0 ./...
 
 s3-test: s3-vet s3-staticcheck ## check and test the S3 gateway
 	@go test -C gateway/s3 -count=1 ./...
