@@ -11,7 +11,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"zeph/internal/testenv"
 	"zeph/pkg/auth"
