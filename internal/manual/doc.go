@@ -23,7 +23,7 @@
 //
 // A block is identified by its page and by a part of its text that no other block on that page has, or else by its
 // whole text. testdata/reader.sh describes the functions that a walk can use. The "needs" line lists programs with
-// their Debian packages, or variables ($NAME) that must be set. "# limit: 20m" raises the time limit.
+// their Debian packages, or variables ($NAME) that must be set. "# limit: 30m" raises the time limit.
 //
 // Each walk runs as root on a machine of its own (testdata/machine.sh), which has private processes, a host name, and a
 // network with only loopback. Its changes to the system directories and to the checkout are discarded. A page's ports,

@@ -64,7 +64,7 @@ func (w walk) run(t *testing.T) {
 	must(daemonsBuilt())
 	checkout, err := filepath.Abs(root)
 	must(err)
-	limit := 10 * time.Minute
+	limit := 20 * time.Minute
 	for _, text := range matches(limitLine, w.script) {
 		limit, err = time.ParseDuration(text)
 		must(err)

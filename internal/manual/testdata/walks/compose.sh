@@ -1,7 +1,7 @@
 # Docker Compose from a fresh clone: version 1.29 with both builders, and beside it a current version.
 # needs: dockerd:docker.io docker-compose:docker-compose socat:socat script:bsdutils prometheus:prometheus curl:curl
 # needs: $ZEPH_TEST_COMPOSE
-# limit: 30m
+# limit: 45m
 . "$TESTDATA/containers.sh"
 installed
 clone

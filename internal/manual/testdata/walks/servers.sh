@@ -4,7 +4,6 @@
 # scripts/release/trial.sh sets ZEPH_TEST_ROOT to a fresh Debian, ZEPH_TEST_DEB to the package to test, and
 # ZEPH_TEST_FIRST_DEB to the one that creates the cluster.
 # needs: systemd-nspawn:systemd-container apt:apt curl:curl git:git
-# limit: 20m
 . "$TESTDATA/systemd.sh"
 if ! booted; then
 	for name in ZEPH_TEST_{ROOT,DEB,FIRST_DEB}; do # the checkout's dist directory is only in $SOURCE

@@ -1,6 +1,5 @@
 # Studies, scenarios, and the simulator in a browser.
 # needs: make:make curl:curl
-# limit: 20m
 installed
 rows() { test "$(grep -c ',ok,' "$2/results.csv")" = "$1"; }
 

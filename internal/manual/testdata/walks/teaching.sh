@@ -1,7 +1,6 @@
 # A student solves lab 1, and a teacher grades it, writes a lab, and follows each recipe for grading. The recipes get
 # answers to lab 5, which is the fastest to check.
 # needs: dockerd:docker.io git:git
-# limit: 20m
 . "$TESTDATA/containers.sh"
 installed
 block docs/experiment/teaching.md 'zeph learn start 1'
