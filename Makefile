@@ -84,8 +84,9 @@ RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY) $(CHAO
 test-all: test image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
 	@$(TESTSUM) \
 		-- compute: nice rest $(GOTEST) $(COMPUTE) \
+		-- old-scenarios: nice $(GOTEST) -run TestReleasedScenarios ./test/v1 \
 		-- race: alone -race $(GOTEST) $(RACE) \
-		-- processes: rest $(GOTEST) -skip TestWalks $(PROCESSES) $(HEAVY) \
+		-- processes: rest $(GOTEST) -skip 'TestWalks|TestReleasedScenarios' $(PROCESSES) $(HEAVY) \
 		-- walks: $(GOTEST) -parallel=$(JOBS) -run TestWalks -skip TestWalks/chaos ./internal/manual \
 		-- gateway: rest -C gateway/s3 $(GOTEST) ./api ./internal/... ./s3test \
 		-- s3-clients: -C gateway/s3 $(GOTEST) ./clienttest \
