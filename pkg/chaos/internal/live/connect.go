@@ -52,7 +52,7 @@ func (s clientSource) open(ctx context.Context, keepOldMap bool) (*client.Client
 	})
 }
 
-// errReplaced means that the monitors at the cluster's addresses have been created anew.
+// errReplaced means that the monitors at the cluster's addresses belong to a new cluster.
 var errReplaced = errors.New("the cluster has been replaced by a new one")
 
 // Connect connects a client in the same way as the user's commands do.
