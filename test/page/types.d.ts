@@ -383,6 +383,7 @@ interface Status {
   known: boolean
   waiting: number[]
   resizing?: Resize[]
+  deployment?: string
 }
 
 interface Step {
