@@ -22,7 +22,8 @@ type waiting struct {
 type held struct {
 	core.Received
 	since time.Duration // arrival time
-	// Its client has since sent an older epoch, so this one came from stale monitors and may never be reached.
+	// Its client has since sent an older epoch. Either this one came from stale monitors and may never be reached, or
+	// the client's threads overtook each other. In both cases the client should retry with the map that it has now.
 	isOrphaned bool
 }
 
@@ -59,7 +60,7 @@ func (w *waiting) holdSince(m held) {
 		share = 2
 	}
 	if w.bytes+size > maxWaiting/share || len(w.list) >= maxWaitingCount/share {
-		w.fail(m.Request, wire.Busy.Errorf("osd.%d is waiting for osdmap %d", int32(w.cfg.ID), m.Epoch))
+		w.rejectBusy(m)
 		return
 	}
 	w.list = append(w.list, m)
@@ -68,6 +69,11 @@ func (w *waiting) holdSince(m held) {
 		w.sessions = map[uint64]int{}
 	}
 	w.sessions[m.Session]++
+}
+
+// rejectBusy tells the sender of a message to retry it.
+func (w *waiting) rejectBusy(m held) {
+	w.fail(m.Request, wire.Busy.Errorf("osd.%d is waiting for osdmap %d", int32(w.cfg.ID), m.Epoch))
 }
 
 // takeAll removes and returns all messages.
@@ -105,9 +111,10 @@ func (w *waiting) dropSession(session uint64) {
 // expire fails operations that have waited longer than their timeout. They fail with wire.Expired, which tells the
 // client that they never started. A resent write fails with wire.Interrupted (outcome unknown) instead, because its
 // first attempt may have been executed elsewhere. The exception is a resend whose first attempt also expires in this
-// queue: both then fail with wire.Expired. It passes the messages that only waited behind them to deliver.
+// queue: both then fail with wire.Expired. Orphaned operations fail with wire.Busy, so that the client retries them.
+// expire passes the messages that only waited behind the failed ones to deliver.
 func (w *waiting) expire(deliver func(core.Received)) {
-	if !slices.ContainsFunc(w.list, w.expired) {
+	if !slices.ContainsFunc(w.list, func(m held) bool { return m.isOrphaned || w.expired(m) }) {
 		return
 	}
 	list := w.takeAll()
@@ -118,8 +125,11 @@ func (w *waiting) expire(deliver func(core.Received)) {
 		}
 	}
 	for _, m := range list {
+		isDue := w.expired(m) || first[m.asker()]
 		switch {
-		case !w.expired(m) && !first[m.asker()]:
+		case !isDue && m.isOrphaned:
+			w.rejectBusy(m)
+		case !isDue:
 			w.holdSince(m)
 		case m.From.Entity.Kind() != wire.Client:
 			w.drop(m.Request)
@@ -141,7 +151,7 @@ func (m *held) isResend() bool {
 	return ok && w.Resend
 }
 
-// expired reports whether a message has waited longer than its timeout, or waits in vain.
+// expired reports whether a message has waited longer than its timeout.
 func (w *waiting) expired(m held) bool {
 	patience := wire.Millis(maxHeld / time.Millisecond)
 	switch b := m.Body.(type) {
@@ -150,7 +160,7 @@ func (w *waiting) expired(m held) bool {
 	case *wire.Read:
 		patience = cmp.Or(b.Timeout, patience)
 	}
-	return m.isOrphaned || w.now.Mono-m.since > patience.Duration()
+	return w.now.Mono-m.since > patience.Duration()
 }
 
 // dropAll drops all waiting messages. They were sent to an incarnation that was marked down or is stopping.
