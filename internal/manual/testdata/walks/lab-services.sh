@@ -7,10 +7,12 @@ zeph lab up --dir lab --mons 1 --osds 1 --no-pool --s3 --page-listen 127.0.0.1:9
 says 'uses the running lab' zeph status
 zeph status
 
+pidOf() { tr -d ' \t\n' <lab/lab.json | sed "s/.*\"name\":\"$1\"[^}]*\"pid\":\([0-9]*\).*/\1/"; }
+
 # end NAME kills the web UI or the gateway.
 end() {
 	local pid
-	pid=$(tr -d ' \t\n' <lab/lab.json | sed "s/.*\"name\":\"$1\"[^}]*\"pid\":\([0-9]*\).*/\1/")
+	pid=$(pidOf "$1")
 	kill -KILL "$pid"
 	await test ! -e "/proc/$pid/cwd"
 }
@@ -24,6 +26,11 @@ curl -fsS 127.0.0.1:9283/livez
 zeph-s3 check
 
 isShort() { test "$(stat -c %s "lab/$1/log")" -lt 9000000; }
-for name in mon.a osd.0 page s3; do seq 2500000 >>lab/$name/log; done
+# A process is stopped while its log grows, so that it does not trim half of the lines.
+for name in mon.a osd.0 page s3; do
+	kill -STOP "$(pidOf $name)"
+	seq 2500000 >>lab/$name/log
+	kill -CONT "$(pidOf $name)"
+done
 for name in mon.a osd.0 page s3; do await isShort $name; done
 grep -x 2500000 lab/osd.0/log
