@@ -117,6 +117,7 @@ pkg/metrics          io    status                                            pro
 pkg/serve            io    page,metrics,chaos,trace,internal/loadgen,internal/why,internal/browse  -
 pkg/learn/internal/osdlab io    core,history,internal/sequence                    -
 pkg/learn            io    page,lab,sim,learn/internal/osdlab,internal/placer    yaml
+internal/s3pools     io    client,internal/s3backup                          -
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
 pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/terminal  cobra,pflag
 pkg/cli/render       io    client,units                                      -
@@ -129,7 +130,7 @@ pkg/cli/internal/balancecmd io    cli/internal/pgsizes                          
 pkg/cli/whatif       io    cli/internal/pgsizes                              cobra
 pkg/cli/internal/kube io    cli/whatif,mon/soft                               cobra
 pkg/cli/internal/relay io    client                                           unix
-pkg/cli/clustercmd   io    cli/whatif,cli/internal/balancecmd,internal/cephreply,cli/internal/relay,osd,view,mon/soft,internal/placer  cobra
+pkg/cli/clustercmd   io    cli/whatif,cli/internal/balancecmd,internal/cephreply,cli/internal/relay,osd,view,mon/soft,internal/placer,internal/s3pools  cobra
 pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen,internal/s3backup            cobra,pflag,xxhash,unix
 pkg/cli/internal/backup io    client,internal/s3backup                          xxhash,unix
 pkg/cli/internal/backupcmd io    cli/app,cli/internal/backup                       cobra
@@ -151,7 +152,7 @@ internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
 
 gateway/s3/index     io    client                                            errgroup
-gateway/s3/bucket    io    gateway/s3/index,internal/s3backup                errgroup,semaphore
+gateway/s3/bucket    io    gateway/s3/index,internal/s3pools,units           errgroup,semaphore
 gateway/s3/internal/authz  io    -                                           -
 gateway/s3/api       io    gateway/s3/bucket,gateway/s3/internal/authz       versitygw,fiber,fasthttp,aws,crc64nvme,sio
 gateway/s3/s3test    io    gateway/s3/api,zephtest                           -

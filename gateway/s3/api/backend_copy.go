@@ -42,8 +42,8 @@ func (b *s3Backend) source(ctx context.Context, path, owner *string, cond backen
 func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInput) (s3response.CopyObjectOutput, error) {
 	var none s3response.CopyObjectOutput
 	to := subject{bucket: text(in.Bucket), key: text(in.Key)}
-	from, src, err := b.source(ctx, in.CopySource, in.ExpectedSourceBucketOwner,
-		sourceConditions(ctx, in.CopySourceIfMatch, in.CopySourceIfNoneMatch))
+	onSource := sourceConditions(ctx, in.CopySourceIfMatch, in.CopySourceIfNoneMatch)
+	from, src, err := b.source(ctx, in.CopySource, in.ExpectedSourceBucketOwner, onSource)
 	if err != nil {
 		return none, err
 	}
@@ -109,8 +109,9 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 			return none, err
 		}
 	}
+	self := &selfCopy{of: to, source: src, onSource: onSource, onTarget: c}
 	if same && target.Versioning == "" && (wanted == "" || wanted == algorithm) && key.sameAs(srcKey) {
-		changed, err := b.describe(to, src, o, c)
+		changed, err := b.describe(self, o)
 		if err != nil {
 			return none, err
 		}
@@ -127,7 +128,11 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 		return none, err
 	}
 	defer r.Close()
-	stored, err := b.put(to, o, key, r, &struct{}{}, algorithm, &src.Size, c)
+	writer := b
+	if replacesSource(from, to, &src, target) {
+		writer = b.guardedBy(self)
+	}
+	stored, err := writer.put(to, o, key, r, &struct{}{}, algorithm, &src.Size, c)
 	if err != nil {
 		return none, err
 	}
@@ -140,15 +145,11 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 
 // describe replaces an object's headers, metadata and tags without copying its data. Clients do this often, for example
 // to set a file's modification time.
-func (b *s3Backend) describe(of subject, old, o bucket.Object, c bucket.Conditions) (bucket.Object, error) {
+func (b *s3Backend) describe(self *selfCopy, o bucket.Object) (bucket.Object, error) {
 	var changed bucket.Object
-	err := b.edit(of, func(current *bucket.Object) error {
-		otherETag := c.IfMatch != "" && c.IfMatch != "*" && c.IfMatch != current.ETag
-		if c.IfNoneMatch != "" || otherETag {
-			return writeError(bucket.ErrCondition, of, c)
-		}
-		if current.ETag != old.ETag || !current.Modified.Equal(old.Modified) {
-			return errConcurrentChange
+	err := b.edit(self.of, func(current *bucket.Object) error {
+		if err := self.check(current); err != nil {
+			return err
 		}
 		if current.Locked(time.Now(), false) { // replacing Extra would drop the lock
 			return bucket.ErrLocked

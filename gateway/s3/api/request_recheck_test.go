@@ -34,6 +34,7 @@ func TestRecheck(t *testing.T) {
 		"late-completion": testLateCompletion, "complete-again": testCompleteAgain, "remove-retention": testRemoveRetention,
 		"pass-rules": testPassRules, "pass-versions": testPassVersions,
 		"slow-tag": testSlowTag, "slow-key": testSlowKey, "late-policy": testLatePolicy,
+		"self-copy": testLateSelfCopy,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := base

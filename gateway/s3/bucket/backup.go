@@ -16,6 +16,7 @@ import (
 
 	"zeph/gateway/s3/index"
 	"zeph/internal/s3backup"
+	"zeph/internal/s3pools"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 )
@@ -174,7 +175,7 @@ func (s *saver) findSources(ctx context.Context, snap client.Pool) error {
 			s.summary.Borrowed = append(s.summary.Borrowed, l.label)
 			// A label also counts as borrowed if only its name matches, as it does after its pool was recreated.
 			_, hasHome := m.Pool(l.binding.Home)
-			s.borrowed[l.label] = l.binding.Cluster == clusterOf(m) && l.binding.Pool == l.pool.ID() &&
+			s.borrowed[l.label] = l.binding.Cluster == s3pools.ClusterOf(m) && l.binding.Pool == l.pool.ID() &&
 				(hasHome || l.binding.Home == 0)
 		}
 	}

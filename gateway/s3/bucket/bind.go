@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"zeph/gateway/s3/index"
+	"zeph/internal/s3pools"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 )
@@ -56,8 +57,19 @@ var ErrUnproven = errors.New("it is not certain to belong to these buckets")
 
 // Bind makes dataPool the data pool of the buckets that refer to label, and lets their gateways remove data from it. It
 // fails if that pool is bound to another copy of the buckets. Unless force is set, it returns ErrUnproven if another
-// copy may be using the pool, or if the pool does not have the buckets' data.
+// copy may be using the pool, or if the pool does not have all of the buckets' data.
 func Bind(ctx context.Context, pool client.Pool, label, dataPool string, force bool) error {
+	return BindWith(ctx, pool, label, dataPool, BindOptions{Force: force})
+}
+
+// BindOptions are the options of BindWith.
+type BindOptions struct {
+	Force    bool              // see Bind
+	Progress func(checked int) // called after each version that is checked, never concurrently; may be nil
+}
+
+// BindWith is like Bind, with more options.
+func BindWith(ctx context.Context, pool client.Pool, label, dataPool string, opt BindOptions) error {
 	s := newStore(Config{Pool: pool}, defaultTimes)
 	if _, err := ReadFormat(ctx, pool); err != nil {
 		return err
@@ -78,11 +90,19 @@ func Bind(ctx context.Context, pool client.Pool, label, dataPool string, force b
 	case target.ID() == pool.ID():
 		return fmt.Errorf("the pool %s cannot be its own data pool", dataPool)
 	case target.ID() == l.pool.ID() && l.tenure == owned:
-		return nil
+		if l.binding.PoolName == target.Name() {
+			return nil
+		}
+		return s.writeBinding(ctx, l, pool.ID(), target) // records the new name, which ends the warning of Store.swaps
 	case target.ID() != l.pool.ID() && l.pool.ID() != 0 && l.tenure != borrowed: // gateways write to the other pool
-		if err := checkIdle(ctx, pool); err != nil {
+		runs, err := pool.Stat(ctx, runsObject)
+		if err == nil {
+			err = checkIdle(ctx, pool)
+		}
+		if err != nil {
 			return err
 		}
+		l.idleAt = runs.Version
 	}
 	e, err := s.examine(ctx, l, target)
 	if err != nil {
@@ -91,12 +111,14 @@ func Bind(ctx context.Context, pool client.Pool, label, dataPool string, force b
 	if e.owner != "" {
 		return fmt.Errorf("it belongs to the pool %s, which has the same buckets; import a copy of it and bind that", e.owner)
 	}
-	doubt := cmp.Or(e.rival, e.unread)
-	if e.sampled && !e.found {
-		doubt = errors.New("their data is not in it")
-	}
-	if doubt != nil && !force {
-		return fmt.Errorf("%w: %w", ErrUnproven, doubt)
+	if !opt.Force {
+		incomplete := s.checkComplete(ctx, l, target, opt.Progress)
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := e.doubt(incomplete); err != nil {
+			return fmt.Errorf("%w: %w", ErrUnproven, err)
+		}
 	}
 	return s.writeBinding(ctx, l, pool.ID(), target)
 }
@@ -112,6 +134,18 @@ type evidence struct {
 	writer bool   // a pool with the same buckets uses the candidate, and has no record of being a copy
 	rival  error  // names a pool that may own the data; nil if there is none
 	unread error  // names a pool that could not be checked; nil if there is none
+}
+
+// doubt returns all reasons not to bind the candidate, or nil. incomplete is the result of checkComplete.
+func (e *evidence) doubt(incomplete error) error {
+	if incomplete == nil && e.sampled && !e.found {
+		incomplete = errors.New("their data is not in it")
+	}
+	shared := cmp.Or(e.rival, e.unread)
+	if incomplete != nil && shared != nil {
+		return fmt.Errorf("%w, and %w", shared, incomplete)
+	}
+	return cmp.Or(incomplete, shared)
 }
 
 // examine gathers the evidence about a candidate.
@@ -138,7 +172,7 @@ func (s *Store) examine(ctx context.Context, l link, candidate client.Pool) (e e
 	var users []user
 	users, e.unread = s.usersOf(ctx, candidate)
 	if home, ok := m.Pool(l.binding.Home); ok && e.unread != nil && home.ID != s.cfg.Pool.ID() &&
-		l.binding.Cluster == clusterOf(m) && l.binding.Pool == candidate.ID() {
+		l.binding.Cluster == s3pools.ClusterOf(m) && l.binding.Pool == candidate.ID() {
 		e.owner = home.Name // the copied binding shows that without access to the original
 	}
 	for _, u := range users {
@@ -280,6 +314,7 @@ func (s *Store) settle(ctx context.Context, l link) error {
 			}
 			switch o, err := s.examine(ctx, l, other); {
 			case err != nil || !o.found || o.rival != nil:
+			case l.pool.ID() != 0 && s.checkComplete(ctx, l, other, nil) != nil: // a stale copy would hide objects
 			case o.unread == nil:
 				return s.writeBinding(ctx, l, s.cfg.Pool.ID(), other)
 			case name != l.label && (l.tenure == borrowed || l.pool.ID() == 0): // it may have an owner, so only read it
@@ -314,7 +349,7 @@ func (s *Store) mayInherit(ctx context.Context, l link, e *evidence) bool {
 		return false
 	}
 	sameName := l.binding.Name == s.cfg.Pool.Name()
-	sameID := l.binding.Cluster == clusterOf(m) && l.binding.Home == s.cfg.Pool.ID()
+	sameID := l.binding.Cluster == s3pools.ClusterOf(m) && l.binding.Home == s.cfg.Pool.ID()
 	return sameName || sameID
 }
 
@@ -366,7 +401,7 @@ func (s *Store) writeBinding(ctx context.Context, l link, home osdmap.PoolID, da
 	return s.putBinding(ctx, l, next, data)
 }
 
-// putBinding completes a binding with the ids of the cluster and the data pool, and stores it.
+// putBinding completes a binding with the cluster and the data pool, and stores it.
 func (s *Store) putBinding(ctx context.Context, l link, next binding, data client.Pool) error {
 	pool := s.cfg.Pool
 	defer s.links.Delete(l.label)
@@ -374,15 +409,18 @@ func (s *Store) putBinding(ctx context.Context, l link, next binding, data clien
 	if err != nil {
 		return err
 	}
-	next.Cluster, next.Pool = clusterOf(m), data.ID()
+	next.Cluster, next.Pool, next.PoolName = s3pools.ClusterOf(m), data.ID(), data.Name()
 	value, _ := json.Marshal(next) // cannot fail
 	for {
 		info, err := pool.Stat(ctx, runsObject)
 		if err != nil {
 			return err
 		}
-		if now, err := readBinding(ctx, pool, l.label); err != nil || now != l.binding {
+		if now, err := s3pools.ReadBinding(ctx, pool, l.label); err != nil || now != l.binding {
 			return cmp.Or(err, errRebound)
+		}
+		if l.idleAt != (client.Version{}) && l.idleAt != info.Version {
+			return errors.New("a gateway has started meanwhile; stop all gateways, and try again")
 		}
 		w := new(client.Write).IsVersion(info.Version).SetOmap(rowPool+l.label, nil).SetOmap(rowBound+l.label, value)
 		// An older gateway would follow the label to another pool. Enable cannot lock it out, because a copy lists the

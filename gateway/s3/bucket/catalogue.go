@@ -14,12 +14,13 @@ import (
 	"unicode/utf8"
 
 	"zeph/gateway/s3/index"
+	"zeph/internal/s3pools"
 	"zeph/pkg/client"
 )
 
 // catalogueObject is the object, in the default namespace, that lists the buckets. Its omap has one JSON record per
 // bucket.
-const catalogueObject = "buckets"
+const catalogueObject = s3pools.Catalog
 
 // record is a bucket's entry in the catalogue.
 type record struct {

@@ -2,12 +2,12 @@ package bucket
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"zeph/internal/s3pools"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 )
@@ -21,27 +21,15 @@ import (
 
 // Key prefixes of entries in runsObject. They are separate because older gateways overwrite the first kind.
 const (
-	rowPool  = "pool/"  // every label ever used, so that a sweep finds the data of a bucket that has been removed
-	rowBound = "bound/" // the label's binding
+	rowPool  = "pool/"               // every label ever used, so that a sweep finds the data of a removed bucket
+	rowBound = s3pools.BindingPrefix // the label's binding
 )
 
 // ErrNotOwned is returned instead of changing a data pool that may belong to another pool's buckets.
 var ErrNotOwned = errors.New("the data pool may belong to another copy of these buckets")
 
-// binding records that a pool owns its buckets' data in a data pool. An import copies it unchanged, so in the copy it
-// names another home and grants nothing. The zero value stands for a label that an older release recorded.
-type binding struct {
-	Cluster string        `json:"cluster"`        // see clusterOf
-	Home    osdmap.PoolID `json:"home"`           // the pool with the buckets; 0 if it is only known to be another pool
-	Pool    osdmap.PoolID `json:"pool"`           // the data pool
-	Name    string        `json:"name,omitempty"` // Home's name at the time; see Store.mayInherit
-
-	// Unproven marks an imported pool of an older release. It may have replaced its original, so it can still write.
-	Unproven bool `json:"unproven,omitempty"`
-}
-
-// clusterOf identifies a cluster, even among clusters that were set up with the same FSID.
-func clusterOf(m *osdmap.Map) string { return fmt.Sprintf("%v/%d", m.FSID(), int64(m.Created())) }
+// binding ties a label to the ids of the pool with the buckets and of the data pool.
+type binding = s3pools.Binding
 
 // tenure is what a pool's gateways may do in a data pool.
 type tenure int
@@ -53,36 +41,15 @@ const (
 )
 
 // resolve returns the data pool that a label stands for in the pool home. Its ID is 0 if there is none.
-func (b binding) resolve(m *osdmap.Map, home osdmap.PoolID, label string) (osdmap.Pool, tenure) {
-	if p, ok := m.Pool(b.Pool); ok && b.Cluster == clusterOf(m) && p.ID != home {
-		switch {
-		case b.Home == home:
-			return p, owned
-		case b.Unproven:
-			return p, unproven
-		}
-		return p, borrowed
-	}
-	p, ok := m.PoolNamed(label)
-	if !ok || p.ID == home {
-		p = osdmap.Pool{}
-	}
-	if b == (binding{}) {
+func resolve(b binding, m *osdmap.Map, home osdmap.PoolID, label string) (osdmap.Pool, tenure) {
+	p, byID := b.Resolve(m, home, label)
+	switch {
+	case byID && b.Home == home:
+		return p, owned
+	case byID && b.Unproven, b == (binding{}):
 		return p, unproven
 	}
 	return p, borrowed
-}
-
-// readBinding returns the binding of a label.
-func readBinding(ctx context.Context, home client.Pool, label string) (b binding, err error) {
-	value, err := home.GetOmap(ctx, runsObject, rowBound+label)
-	if err == nil {
-		err = json.Unmarshal(value, &b)
-	}
-	if err = unlessNotFound(err); err != nil {
-		return b, fmt.Errorf("read the binding of the data pool %s: %w", label, err)
-	}
-	return b, nil
 }
 
 // link is a label and what it stands for at the moment.
@@ -92,12 +59,16 @@ type link struct {
 	tenure  tenure
 	pool    client.Pool // the zero value if the pool does not exist
 	read    time.Time
+
+	// idleAt is a version of runsObject at which no gateway was running. If it is set, the binding is replaced only if
+	// no gateway has started since.
+	idleAt client.Version
 }
 
 // readLink resolves a label of the pool home.
 func readLink(ctx context.Context, home client.Pool, label string) (l link, err error) {
 	l.label, l.read = label, time.Now()
-	if l.binding, err = readBinding(ctx, home, label); err != nil {
+	if l.binding, err = s3pools.ReadBinding(ctx, home, label); err != nil {
 		return l, err
 	}
 	for _, fresh := range []bool{false, true} { // only a current map shows that a pool does not exist
@@ -106,7 +77,7 @@ func readLink(ctx context.Context, home client.Pool, label string) (l link, err 
 			return l, err
 		}
 		var p osdmap.Pool
-		if p, l.tenure = l.binding.resolve(m, home.ID(), label); p.ID != 0 && (fresh || l.binding.Pool <= m.PoolMax()) {
+		if p, l.tenure = resolve(l.binding, m, home.ID(), label); p.ID != 0 && (fresh || l.binding.Pool <= m.PoolMax()) {
 			l.pool, err = openPool(ctx, home.Client(), &p)
 			return l, err
 		}
@@ -143,8 +114,8 @@ func readLinks(ctx context.Context, home client.Pool) (all []link, err error) {
 	return all, nil
 }
 
-// link is like readLink, but uses a cache. An owned pool is cached for as long as it exists, because Bind replaces it
-// only while no gateway is running.
+// link is like readLink, but uses a cache. An owned pool is cached for longer, because Bind replaces it only while no
+// gateway is running, which it cannot tell from a long pause.
 func (s *Store) link(ctx context.Context, label string) (link, error) {
 	if cached, ok := s.links.Load(label); ok {
 		l := cached.(link)
@@ -153,7 +124,7 @@ func (s *Store) link(ctx context.Context, label string) (link, error) {
 			return l, err
 		}
 		_, exists := m.Pool(l.pool.ID())
-		stillOwned := exists && l.tenure == owned
+		stillOwned := exists && l.tenure == owned && age(l.read) < s.run.times.dead/2
 		if stillOwned || age(l.read) < bucketLifetime {
 			return l, nil
 		}

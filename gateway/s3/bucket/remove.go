@@ -64,6 +64,7 @@ func (b *space) seal(ctx context.Context) (removal string, err error) {
 
 // destroy removes a bucket whose index is sealed.
 func (b *space) destroy(ctx context.Context, removal string) error {
+	defer b.store.forgetSpace(b.Name)
 	err := b.editRecord(ctx, func(r *record) error {
 		r.State, r.Sealed = removing, true
 		return nil

@@ -47,7 +47,7 @@ type Store struct {
 	guarded  atomic.Bool // Require has succeeded at least once; see guardText
 
 	mu     sync.Mutex
-	spaces map[string]*space // by bucket name
+	spaces map[string]*space // by bucket name; see maxSpaces
 }
 
 // Open opens the buckets of a pool and starts background garbage collection.
@@ -84,6 +84,7 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 		return nil, fmt.Errorf("open the buckets: %w", err)
 	}
 	s.checkLinks(ctx)
+	names := s.warnOfSwaps(ctx)
 	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	s.work.Go(func() {
 		if err := s.finish(ctx); err != nil && ctx.Err() == nil {
@@ -92,6 +93,8 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 		s.cleaner.run(ctx)
 	})
 	s.work.Go(func() { s.watchOlder(ctx) })
+	s.work.Go(func() { s.watchSwaps(ctx, names) })
+	s.work.Go(func() { s.watchRemovals(ctx) })
 	s.work.Go(func() {
 		for wait := t.beat; ; wait = min(2*wait, warnBeats*t.beat) {
 			select {
@@ -159,6 +162,6 @@ func (s *Store) spaceOf(b *Bucket) (*space, error) {
 		return nil, err
 	}
 	now := &space{*b, s, pool, index.New(pool, b.Shards)}
-	s.spaces[b.Name] = now
+	s.keepSpace(now)
 	return now, nil
 }

@@ -111,14 +111,26 @@ func poolCreateArgs(cmd *cobra.Command, args []string) error {
 func poolRemoveCommand(a *app.App) *cobra.Command {
 	var yes bool
 	cmd := cmdline.Verb("rm POOL POOL --yes", "Remove a pool and all of its objects; type its name twice", cmdline.ArgRange(1, "POOL", "POOL"), func(cmd *cobra.Command, args []string) error {
-		if len(args) == 1 || args[0] != args[1] {
+		typedTwice := len(args) == 2 && args[0] == args[1]
+		if !typedTwice || !yes {
+			previewS3Removal(cmd.Context(), a, args[0])
+		}
+		if !typedTwice {
 			return cmdline.WithAdvice(fmt.Errorf("pool rm: refused: pool %s and all its objects would be removed", render.Plain(args[0])),
 				"to confirm, type its name twice and add --yes: zeph pool rm %s %s --yes", args[0], args[0])
 		}
 		if err := cmdline.RequireYes(cmd, yes, "pool %s and all its objects would be removed", args[0]); err != nil {
 			return err
 		}
-		return a.RunChange(cmd, "pool rm", app.Arguments{"name": args[0], "name2": args[1], "yes": "true"})
+		return a.WithCluster(cmd, func(_ context.Context, c app.Commander) error {
+			warnOfS3Removal(cmd.Context(), a, c, args[0])
+			remove := app.Arguments{"name": args[0], "name2": args[1], "yes": "true"}
+			raw, text, err := a.Change(cmd.Context(), c, "pool rm", remove)
+			if err != nil {
+				return err
+			}
+			return a.PrintDone(raw, text)
+		})
 	})
 	cmd.ValidArgsFunction = a.CompletePools
 	return cmdline.AddYes(cmd, &yes)
@@ -195,7 +207,15 @@ func poolQuotaCommand(a *app.App) *cobra.Command {
 func poolRenameCommand(a *app.App) *cobra.Command {
 	var yes bool
 	cmd := cmdline.Verb("rename POOL NEW", "Rename a pool", cmdline.ExactArgs("POOL", "NEW"), func(cmd *cobra.Command, args []string) error {
-		return a.RunChange(cmd, "pool rename", app.Arguments{"name": args[0], "to": args[1], "yes": app.BoolArg(yes)})
+		return a.WithCluster(cmd, func(_ context.Context, c app.Commander) error {
+			rename := app.Arguments{"name": args[0], "to": args[1], "yes": app.BoolArg(yes)}
+			raw, text, err := a.Change(cmd.Context(), c, "pool rename", rename)
+			if err != nil {
+				return err
+			}
+			warnOfS3Rename(cmd.Context(), a, c, args[1])
+			return a.PrintDone(raw, text)
+		})
 	})
 	cmd.Long = `Rename a pool. Programs that are using it are not interrupted, because they refer to it by id.
 

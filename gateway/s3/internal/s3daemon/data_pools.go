@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -53,8 +54,11 @@ func bindCommand() *cobra.Command {
 	var c cluster
 	var yes bool
 	cmd := &cobra.Command{
-		Use:     "bind LABEL=POOL...",
-		Short:   "Name the pools that hold the buckets' data, after an import under other names",
+		Use:   "bind LABEL=POOL...",
+		Short: "Name the pools that hold the buckets' data, after a copy or an import",
+		Long: "Name the pools that hold the buckets' data, after a copy or an import.\n\n" +
+			"The command checks that each pool has the data of every object version and upload. To switch buckets to\n" +
+			"another pool, stop their gateways first.",
 		Example: "  zeph-s3 data-pools bind --pool drill s3-data=drill-data",
 		Args: func(cmd *cobra.Command, pairs []string) error {
 			malformed := func(pair string) bool { label, pool, _ := strings.Cut(pair, "="); return label == "" || pool == "" }
@@ -66,11 +70,7 @@ func bindCommand() *cobra.Command {
 		RunE: c.withPool(c.existingPool, func(cmd *cobra.Command, pool client.Pool, pairs []string) error {
 			for _, pair := range pairs {
 				label, data, _ := strings.Cut(pair, "=")
-				err := bucket.Bind(cmd.Context(), pool, label, data, yes)
-				if errors.Is(err, bucket.ErrUnproven) {
-					err = fmt.Errorf("%w; to let their gateways remove data from it anyway, add --yes", err)
-				}
-				if err != nil {
+				if err := bindLabel(cmd, pool, label, data, yes); err != nil {
 					return fmt.Errorf("bind the data pool %s to the pool %s: %w", data, pool.Name(), err)
 				}
 				fmt.Fprintf(cmd.OutOrStdout(), "%s is bound to the pool %s\n", label, data)
@@ -79,7 +79,27 @@ func bindCommand() *cobra.Command {
 		}),
 	}
 	c.flags(cmd.Flags())
-	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that no other copy of the buckets needs the data in these pools")
+	cmd.Flags().BoolVar(&yes, "yes", false,
+		"bind pools that are missing data, or whose data another copy of the buckets may need")
 	useEnvironment(cmd)
 	return cmd
+}
+
+// bindLabel binds one label. If yes is set, the lack of proof is only a warning.
+func bindLabel(cmd *cobra.Command, pool client.Pool, label, data string, yes bool) error {
+	shown := time.Now()
+	err := bucket.BindWith(cmd.Context(), pool, label, data, bucket.BindOptions{Progress: func(checked int) {
+		if time.Since(shown) >= progressEvery {
+			shown = time.Now()
+			fmt.Fprintf(cmd.ErrOrStderr(), "%d versions checked\n", checked)
+		}
+	}})
+	if !errors.Is(err, bucket.ErrUnproven) {
+		return err
+	}
+	if !yes {
+		return fmt.Errorf("%w; to use it as it is, and let their gateways remove data from it, add --yes", err)
+	}
+	fmt.Fprintf(cmd.ErrOrStderr(), "zeph-s3: warning: the data pool %s: %v\n", data, err)
+	return bucket.Bind(cmd.Context(), pool, label, data, true)
 }
