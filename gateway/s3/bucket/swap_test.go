@@ -116,7 +116,7 @@ func TestSwappedDataPool(t *testing.T) {
 
 	err = BindWith(ctx, v.pool, "data", "data", BindOptions{Progress: func(checked int) {
 		if checked == 1 {
-			r := newRun(v.pool, quick)
+			r := newStore(Config{Pool: v.pool}, quick).run
 			want(t, "start and stop a gateway", errors.Join(r.beat(ctx), r.end(ctx, nil)), nil)
 		}
 	}})
