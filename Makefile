@@ -381,6 +381,9 @@ bench-crowd: build ## measure how fast thousands of clients connect at once (ARG
 	@go build -buildvcs=false -o bin/bench-crowd ./scripts/bench-crowd
 	@bin/bench-crowd $(ARGS)
 
+bench-restic: build ## measure what restic stores for successive backups of 1 GiB
+	@scripts/bench-restic.sh
+
 bench-model: build ## compare the simulator's predictions with a lab, on twenty workloads from a seed
 	@go build -buildvcs=false -o bin/bench-model ./pkg/cli/internal/benchmodel
 	@bin/bench-model $(ARGS)

@@ -8,6 +8,8 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -132,6 +134,23 @@ func TestArchiveKeepsEverything(t *testing.T) {
 			fmt.Sprintf("restored %d, identical %d, skipped 0, failed 0: <nil>", len(want)-len(part), len(part)))
 		expectObjects(t, dst, want)
 		mustApply(t, dst, "log", new(client.Write).Append([]byte("it is still unstriped")))
+	}
+}
+
+// TestExportOrderIsStable checks that new objects do not reorder the others, which would defeat deduplication.
+func TestExportOrderIsStable(t *testing.T) {
+	t.Parallel()
+	p := zephtest.Start(t, 1, 3).Pool("demo")
+	oldNames := regexp.MustCompile(`"name":"old\d+"`)
+	for i := range 60 {
+		mustPut(t, p, fmt.Sprint("old", i), nil)
+	}
+	before := oldNames.FindAllString(string(exported(t, p)), -1)
+	for i := range 10 {
+		mustPut(t, p, fmt.Sprint("new", i), nil)
+	}
+	if after := oldNames.FindAllString(string(exported(t, p)), -1); len(before) != 60 || !slices.Equal(before, after) {
+		t.Errorf("the order was %s, and is %s", before, after)
 	}
 }
 

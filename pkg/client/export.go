@@ -20,6 +20,8 @@ import (
 // object that is corrupt, or that changes too often to be read, is a failure that the archive records. If the error is
 // neither nil nor ErrIncomplete, the archive has no closing record, so Import reports it as truncated.
 //
+// Two archives of a pool differ only at their ends and near the objects that have changed, so they deduplicate well.
+//
 // Memory does not grow with the pool. An omap of more than 1 MiB passes through a temporary file.
 func (p Pool) Export(ctx context.Context, w io.Writer, opt ArchiveOptions) (ArchiveResult, error) {
 	e := &exporter{p: p, tally: tally{done: opt.Done}, budget: newBudget()}

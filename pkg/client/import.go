@@ -29,8 +29,8 @@ type ImportOptions struct {
 // before anyone can read it, skips objects that the pool already has, and never removes other objects. An Import that
 // was interrupted therefore continues when it is repeated.
 //
-// After a corrupt record, Import continues with the next intact one. In an archive of release 0.4, that may take a
-// second pass, for which the rest of the archive goes into a temporary file unless r is an io.Seeker.
+// After a corrupt record, Import continues with the next intact one. That may take a second pass, for which the rest of
+// the archive goes into a temporary file unless r is an io.Seeker.
 //
 // An object appears atomically, unless it has more than 1,000 attributes and omap entries, or more than 8 MiB of omap
 // and unstriped data. If Import fails partway through such an object, it removes the object. If it cannot, or if the

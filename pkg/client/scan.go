@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"math/bits"
@@ -79,27 +80,47 @@ func (s *scanner) next(ctx context.Context) (*wire.Listed, error) {
 	return o, nil
 }
 
-// scanRanges is the number of ranges that scan takes turns between. Neighbors in the listing order share a PG, so
-// working through that order would keep only one primary OSD busy at a time.
+// scanRanges is the number of ranges that scan merges. Neighbors in the listing order share a PG, so working through
+// that order would keep only one primary OSD busy at a time.
 const scanRanges = 16
 
+// scanHead is the first record of a range that scan has not returned yet.
+type scanHead struct {
+	from     *scanner
+	record   *wire.Listed // nil at the end of the range
+	position uint32       // how far into its range the record is
+}
+
+func (h *scanHead) advance(ctx context.Context) (err error) {
+	if h.record, err = h.from.next(ctx); h.record != nil {
+		h.position = bits.Reverse32(h.from.key(h.record).Hash) * scanRanges // shifts out the number of the range
+	}
+	return err
+}
+
 // scan iterates over the selected records, in an order that spreads the work over the PGs. It stops at the first error.
+//
+// The order of two records depends only on their names, so that a new object leaves the rest of an archive as it was.
+// Taking turns between the ranges would instead give every later object new neighbors.
 func (p Pool) scan(ctx context.Context, opt *ArchiveOptions) iter.Seq2[*wire.Listed, error] {
 	return func(yield func(*wire.Listed, error) bool) {
 		ranges, err := p.scanners(ctx, opt, scanRanges)
-		for err == nil && len(ranges) > 0 {
-			s := ranges[0]
-			ranges = ranges[1:]
-			var o *wire.Listed
-			if o, err = s.next(ctx); o != nil {
-				ranges = append(ranges, s)
-				if !yield(o, nil) {
-					return
-				}
+		var heads []*scanHead
+		for i := 0; i < len(ranges) && err == nil; i++ {
+			heads = append(heads, &scanHead{from: ranges[i]})
+			err = heads[i].advance(ctx)
+		}
+		for err == nil {
+			heads = slices.DeleteFunc(heads, func(h *scanHead) bool { return h.record == nil })
+			if len(heads) == 0 {
+				return
 			}
+			first := slices.MinFunc(heads, func(a, b *scanHead) int { return cmp.Compare(a.position, b.position) })
+			if !yield(first.record, nil) {
+				return
+			}
+			err = first.advance(ctx)
 		}
-		if err != nil {
-			yield(nil, err)
-		}
+		yield(nil, err)
 	}
 }

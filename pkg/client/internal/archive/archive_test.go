@@ -51,9 +51,11 @@ var small = []sample{
 	newSample("", "a/b", Striped, nil, nil),
 }
 
-func write(t testing.TB, samples []sample) []byte {
+func write(t testing.TB, samples []sample) []byte { return writePool(t, "demo", samples) }
+
+func writePool(t testing.TB, pool string, samples []sample) []byte {
 	var b bytes.Buffer
-	w := NewWriter(&b, Info{Pool: "demo", Created: time.Unix(1_700_000_000, 0).UTC()})
+	w := NewWriter(&b, Info{Pool: pool, Created: time.Unix(1_700_000_000, 0).UTC()})
 	for _, s := range samples {
 		s.Omap = NewOmap(true)
 		for _, key := range slices.Sorted(maps.Keys(s.omap)) {
@@ -264,6 +266,7 @@ func TestRejectedInput(t *testing.T) {
 // FuzzReader checks that no input makes the reader panic or hang, and that no mutation yields a changed object.
 func FuzzReader(f *testing.F) {
 	f.Add(write(f, small))
+	f.Add(writeStamped(f, small))
 	f.Add(writeUnstamped(f, small))
 	want := texts(small)
 	f.Fuzz(func(t *testing.T, archive []byte) {

@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"strconv"
 	"strings"
-
-	"github.com/cespare/xxhash/v2"
 )
 
 // stamp ties a member to its place in one archive, so that the members of an archive that is stored as an object cannot
-// pass for members of the outer one. Release 0.4 wrote no stamps, so its members have the zero value.
+// pass for members of the outer one. Only release 0.5 wrote stamps, so other members have the zero value.
 type stamp struct {
 	archive uint64 // random, and never 0
 	offset  int64  // where the member's headers start
@@ -22,54 +19,13 @@ type stamp struct {
 
 const stampFormat = "%016x %d %d"
 
-// echoLag is the distance, in objects, at which a header repeats an object's name. That is at least 96 KiB.
-const echoLag = 64
-
-// echo repeats the names of earlier objects, so that a reader can name the ones whose own headers are corrupt.
-type echo struct {
-	first uint64   // the number of the object names[0]
-	names []string // see echoName
-}
-
-const echoFormat = "zeph-earlier "
-
-func echoName(namespace, name string) string {
-	return url.PathEscape(namespace) + "/" + url.PathEscape(name)
-}
-
-// comment returns the echo as the value of a PAX comment, or "" if it is empty.
-func (e echo) comment() string {
-	if len(e.names) == 0 {
-		return ""
-	}
-	text := fmt.Sprint(e.first, " ", strings.Join(e.names, " "))
-	return echoFormat + Sum(xxhash.Sum64String(text)) + " " + text
-}
-
-// parseEcho returns an empty echo if the text is corrupt.
-func parseEcho(text string) echo {
-	sum, text, _ := strings.Cut(text, " ")
-	words := strings.Split(text, " ")
-	first, err := strconv.ParseUint(words[0], 10, 64)
-	if err != nil || sum != Sum(xxhash.Sum64String(text)) {
-		return echo{}
-	}
-	return echo{first, words[1:]}
-}
-
-// object returns the namespace and name of one of the echo's objects.
-func (e echo) object(i int) (namespace, name string) {
-	namespace, name, _ = strings.Cut(e.names[i], "/")
-	namespace, _ = url.PathUnescape(namespace)
-	name, _ = url.PathUnescape(name)
-	return namespace, name
-}
-
 // member is what could be parsed of a member's headers.
 type member struct {
 	*record // nil if it is corrupt or invalid
+	label   label
 	stamp   stamp
 	echo    echo
+	summary *summary // nil except in a closing member with a label
 	path    string
 	sparse  bool
 
@@ -77,6 +33,9 @@ type member struct {
 	stored  uint64 // length of what follows them, without padding
 	err     error  // nil if the headers are intact
 }
+
+// isUnmarked reports whether a member has neither a label nor a stamp, as in an archive of release 0.4.
+func (m *member) isUnmarked() bool { return m.label.pool == 0 && m.stamp.archive == 0 }
 
 // length returns the distance to the next member, or 0 if it is unknown.
 func (m *member) length() int64 {
@@ -102,6 +61,8 @@ func (s *source) peekMember() (m member) {
 		if link := field(first[linkAt:][:100]); link != "" {
 			_, err := fmt.Sscanf(link, stampFormat, &m.stamp.archive, &m.stamp.offset, &m.stamp.number)
 			intact = err == nil
+		} else if text := field(first[prefixAt:][:prefixBytes]); text != "" {
+			m.label, intact = parseLabel(text)
 		}
 	}
 	end, comment, large := block, "", ""
@@ -111,9 +72,13 @@ func (s *source) peekMember() (m member) {
 		if n == 0 {
 			break
 		}
-		switch text, isEcho := strings.CutPrefix(value, echoFormat); {
-		case key == "comment" && isEcho:
-			m.echo = parseEcho(text)
+		switch word, text, _ := strings.Cut(value, " "); {
+		case key == "comment" && word == echoFormat:
+			m.echo.names = unseal(text)
+		case key == "comment" && word == numberedEchoFormat:
+			m.echo = parseNumberedEcho(text)
+		case key == "comment" && word == summaryFormat:
+			m.summary = parseSummary(text)
 		case key == "comment":
 			comment = value
 		case key == "size":

@@ -36,7 +36,7 @@ type Reader struct {
 
 	current *record          // the member being read
 	stored  io.LimitedReader // what is left of it in the input
-	padding int              // the number of zeros after that
+	padding int              // the length of the padding after that
 	content io.Reader        // its content, including holes
 	sum     *xxhash.Digest   // covers what has been read of its content
 	ended   error            // what Read returns from now on; nil until the end of the content
@@ -44,14 +44,19 @@ type Reader struct {
 	peeked bool    // current has not been returned yet
 	queued []error // errors to return before current
 
-	// See resync.go.
-	last    stamp   // the stamp of the last intact member
-	number  uint64  // the number of the next object
-	skipped bool    // some members were skipped, so framing is incomplete
-	gap     error   // describes the bytes that were just skipped
-	unnamed []span  // skipped objects whose names may still follow
-	named   uint64  // number of skipped objects that were reported by name
-	chains  []chain // the members after the first corruption, in an archive without stamps
+	// See resync.go and trail.go.
+	skipped bool   // some members were skipped, so framing is incomplete
+	named   uint64 // number of skipped objects that were reported by name
+	trail   trail
+
+	// For an archive of release 0.5.
+	last    stamp  // the stamp of the last intact member
+	number  uint64 // the number of the next object
+	gap     error  // describes the bytes that were just skipped
+	unnamed []span // skipped objects whose names may still follow
+
+	// For an archive of release 0.4.
+	chains  []chain // the members after the first corruption
 	doubted uint64  // number of objects to reject next, because they may be nested
 }
 
@@ -90,7 +95,8 @@ func NewReader(in io.Reader) (*Reader, error) {
 	case isTar && !ours:
 		return nil, errForeign
 	}
-	r.last.archive = r.in.peekMember().stamp.archive
+	first := r.in.peekMember()
+	r.last.archive, r.trail.pool, r.trail.run = first.stamp.archive, first.label.pool, first.label.run
 	err := r.advance()
 	switch {
 	case err == nil && r.current.Kind == kindBegin && !r.skipped:
@@ -253,6 +259,11 @@ func (r *Reader) nextMember() error {
 
 // advance reads the headers of the next intact member. Its errors are final.
 func (r *Reader) advance() (err error) {
+	defer func() {
+		if err != nil {
+			r.closeGaps(r.in.offset)
+		}
+	}()
 	io.Copy(io.Discard, &r.stored)
 	if len(r.in.peek(r.padding+block)) < r.padding+block {
 		return r.in.ended()
@@ -267,7 +278,11 @@ func (r *Reader) advance() (err error) {
 			return err
 		}
 	}
-	r.noteNumber(&m)
+	if r.trail.pool != 0 {
+		r.noteLabel(&m)
+	} else {
+		r.noteNumber(&m)
+	}
 	r.frame(m.headers)
 	r.sum.Reset()
 	r.current, r.padding = m.record, len(padding(m.stored))

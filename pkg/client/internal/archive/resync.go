@@ -14,7 +14,13 @@ type span struct {
 
 // belongs reports whether a member with intact headers can be the next one of this archive.
 func (r *Reader) belongs(m *member) bool {
-	return m.stamp.archive == r.last.archive && (m.stamp.archive == 0 || m.stamp.offset > r.last.offset)
+	switch {
+	case r.trail.pool != 0:
+		return r.in.offset == 0 || r.trail.isLinked(m, r.in.offset)
+	case r.last.archive != 0:
+		return m.stamp.archive == r.last.archive && m.stamp.offset > r.last.offset
+	}
+	return m.isUnmarked()
 }
 
 // resync advances from a member with corrupt headers to the next one that belongs to this archive, and queues the
@@ -22,31 +28,68 @@ func (r *Reader) belongs(m *member) bool {
 func (r *Reader) resync(bad member) (m member, err error) {
 	from := r.in.offset
 	r.skipped = true
-	if r.last.archive != 0 {
-		for found := false; !found || !r.belongs(&m); {
-			r.in.drop(1)
-			if m, found = r.in.findMember(); !found {
-				return m, r.noMore(from)
-			}
-		}
-	} else if m, err = r.resyncUnstamped(bad); err != nil {
+	switch {
+	case r.trail.pool != 0:
+		m, err = r.resyncLabeled()
+	case r.last.archive != 0:
+		m, err = r.resyncStamped()
+	default:
+		m, err = r.resyncUnmarked(bad)
+	}
+	if err != nil {
 		return m, err
 	}
-	r.gap = fmt.Errorf("%w: bytes %d to %d hold no intact record", ErrCorrupt, from, r.in.offset)
-	if bad.err != nil {
-		r.gap = fmt.Errorf("%w (%v)", r.gap, bad.err)
+	r.trail.pool = m.label.pool // unknown until now if the start is corrupt
+	r.gap = r.describeGap(from, &bad)
+	lost := &Lost{Err: r.gap}
+	if bad.record != nil && bad.Kind == kindObject && bad.length() == r.in.offset-from {
+		lost.Namespace, lost.Name = bad.Namespace, bad.Name
+	} else if bad.path != "" && r.in.offset > from {
+		lost.Err = fmt.Errorf("%w, starting with the member %.200q", r.gap, bad.path)
 	}
-	switch {
-	case m.stamp.number > r.number && from > 0: // noteNumber reports the objects
-	case bad.record != nil && bad.Kind == kindObject && bad.length() == r.in.offset-from:
-		r.queued = append(r.queued, &Lost{bad.Namespace, bad.Name, r.gap})
-		r.named++
-	case bad.path != "":
-		r.queued = append(r.queued, &Lost{Err: fmt.Errorf("%w, starting with the member %.200q", r.gap, bad.path)})
-	default:
-		r.queued = append(r.queued, &Lost{Err: r.gap})
+	// Echoes name the objects in a gap. A gap at the start also has archive.json, so it is always reported.
+	awaitsEcho := from > 0 && (m.label.pool != 0 || m.stamp.number > r.number)
+	if !awaitsEcho {
+		r.report(lost)
+	}
+	if m.label.pool != 0 {
+		r.trail.gaps = append(r.trail.gaps, gap{end: r.in.offset, cause: r.gap, lost: lost, reported: !awaitsEcho})
 	}
 	return m, nil
+}
+
+// describeGap returns the error for the bytes from a bad member at an offset to the current position.
+func (r *Reader) describeGap(from int64, bad *member) error {
+	if from == r.in.offset {
+		return errMissing(from)
+	}
+	err := fmt.Errorf("%w: bytes %d to %d hold no intact record", ErrCorrupt, from, r.in.offset)
+	if bad.err != nil {
+		err = fmt.Errorf("%w (%v)", err, bad.err)
+	}
+	return err
+}
+
+// report queues a loss.
+func (r *Reader) report(lost *Lost) {
+	r.queued = append(r.queued, lost)
+	if lost.Name != "" {
+		r.named++
+	}
+}
+
+// resyncStamped is resync for an archive of release 0.5.
+func (r *Reader) resyncStamped() (member, error) {
+	for from := r.in.offset; ; {
+		r.in.drop(1)
+		m, found := r.in.findMember()
+		if !found {
+			return m, r.noMore(from)
+		}
+		if r.belongs(&m) {
+			return m, nil
+		}
+	}
 }
 
 // noMore returns the error for an archive that has no usable member after an offset.
@@ -57,11 +100,17 @@ func (r *Reader) noMore(from int64) error {
 	return fmt.Errorf("%w or truncated: it has no intact record after byte %d", ErrCorrupt, from)
 }
 
+// errNoClosing returns the error for an archive whose members after a gap only its closing record could vouch for.
+func errNoClosing(from int64) error {
+	return fmt.Errorf("%w at byte %d, and has no closing record, so the later records cannot be told from the "+
+		"records of an archive that is stored as an object; tar -ixf extracts their data", ErrCorrupt, from)
+}
+
 // noteNumber notices the objects that were skipped before a stamped member, and names the ones in its echo.
 func (r *Reader) noteNumber(m *member) {
 	if m.stamp.number > r.number {
 		if r.gap == nil {
-			r.gap = fmt.Errorf("%w: members are missing before byte %d", ErrCorrupt, r.in.offset)
+			r.gap = errMissing(r.in.offset)
 		}
 		r.unnamed, r.skipped = append(r.unnamed, span{r.number, m.stamp.number, r.gap}), true
 	}
@@ -74,13 +123,12 @@ func (r *Reader) noteNumber(m *member) {
 		r.unnamed = slices.DeleteFunc(r.unnamed, func(s span) bool { return s.to <= n })
 		if len(r.unnamed) > 0 && r.unnamed[0].from <= n {
 			namespace, name := m.echo.object(i)
-			r.queued = append(r.queued, &Lost{namespace, name, r.unnamed[0].cause})
-			r.named++
+			r.report(&Lost{namespace, name, r.unnamed[0].cause})
 		}
 	}
 }
 
-// chain is a sequence of adjacent members without stamps.
+// chain is a sequence of adjacent members without labels or stamps.
 type chain struct {
 	start   int64
 	objects uint64
@@ -89,9 +137,9 @@ type chain struct {
 	nested  bool    // it may be part of an object's data
 }
 
-// resyncUnstamped is resync for an archive of release 0.4, or for one whose start is corrupt and whose kind is
+// resyncUnmarked is resync for an archive of release 0.4, or for one whose start is corrupt and whose kind is
 // therefore unknown.
-func (r *Reader) resyncUnstamped(bad member) (m member, err error) {
+func (r *Reader) resyncUnmarked(bad member) (m member, err error) {
 	from := r.in.offset
 	if r.chains == nil {
 		if bad.length() > 0 && from > 0 { // the intact part of the headers says where the next member is
@@ -102,7 +150,7 @@ func (r *Reader) resyncUnstamped(bad member) (m member, err error) {
 				return m, nil
 			}
 		}
-		if m, err = r.survey(from); err != nil || m.stamp.archive != 0 {
+		if m, err = r.survey(from); err != nil || !m.isUnmarked() {
 			return m, err
 		}
 	}
@@ -119,14 +167,16 @@ func (r *Reader) resyncUnstamped(bad member) (m member, err error) {
 }
 
 // survey follows the headers from a corrupt member at an offset to the end of the input, and decides which chains are
-// this archive's own. If the start of the archive is corrupt, it instead returns the first member whose stamp has its
-// true offset, because a nested archive's offsets are always lower.
+// this archive's own. If the start of the archive is corrupt, it instead returns the first member whose label or stamp
+// proves that it is not nested.
 func (r *Reader) survey(from int64) (member, error) {
 	var chains []chain
 	for m, found := r.in.findMember(); found; m, found = r.in.findMember() {
-		if m.stamp.archive != 0 {
-			if from == 0 && m.stamp.offset == r.in.offset {
-				return m, nil
+		if !m.isUnmarked() {
+			if from == 0 {
+				if own, err := r.ownsAfterLostStart(&m); own || err != nil {
+					return m, err
+				}
 			}
 			r.in.drop(1)
 			continue
@@ -135,7 +185,7 @@ func (r *Reader) survey(from int64) (member, error) {
 			return m, err
 		}
 		c, last := chain{start: r.in.offset}, r.in.offset
-		for ; m.err == nil && m.stamp.archive == 0 && c.closing == nil; m = r.in.peekMember() {
+		for ; m.err == nil && m.isUnmarked() && c.closing == nil; m = r.in.peekMember() {
 			c.add(&m)
 			if last = r.in.offset; r.in.moveTo(last+m.length()) != nil {
 				break
@@ -153,8 +203,16 @@ func (r *Reader) survey(from int64) (member, error) {
 	if err := r.noMore(from); len(chains) == 0 || r.in.medium.err != io.EOF {
 		return member{}, err
 	}
-	return member{}, fmt.Errorf("%w at byte %d, and has no closing record, so the later records cannot be told from the "+
-		"records of an archive that is stored as an object; tar -ixf extracts their data", ErrCorrupt, from)
+	return member{}, errNoClosing(from)
+}
+
+// ownsAfterLostStart reports whether the member at the current position, which has a label or a stamp, is the own
+// member of an archive about which nothing is known.
+func (r *Reader) ownsAfterLostStart(m *member) (bool, error) {
+	if m.label.pool != 0 {
+		return r.owns(m)
+	}
+	return m.stamp.offset == r.in.offset, nil // a nested archive's offsets are always lower
 }
 
 func (c *chain) add(m *member) {

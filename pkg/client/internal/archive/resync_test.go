@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"syscall"
@@ -28,19 +29,54 @@ func numbered(prefix string, n int) (all []sample) {
 	return all
 }
 
-// writeUnstamped writes the members as release 0.4 did. The closing record's checksum is wrong, which matters only in
-// an intact archive.
-func writeUnstamped(t testing.TB, samples []sample) []byte {
-	archive := write(t, samples)
-	for _, at := range starts(archive) {
-		h := archive[at:][:block]
-		clear(h[linkAt:][:100])
-		octal(h[148:154], checksum(h))
-		if i := bytes.Index(archive[at:][:2*block], []byte(echoFormat)); i >= 0 {
-			archive[at+i+len(echoFormat)] = '-' // makes the echo corrupt, and thus empty
+// writeUnstamped and writeStamped write the members as releases 0.4 and 0.5 did. The closing record's checksum is
+// wrong, which matters only in an intact archive.
+func writeUnstamped(t testing.TB, samples []sample) []byte { return restamp(write(t, samples), 0) }
+func writeStamped(t testing.TB, samples []sample) []byte {
+	return restamp(write(t, samples), rand.Uint64()|1)
+}
+
+// restamp removes an archive's labels and all comments but the records. Unless id is 0, it adds stamps and echoes.
+func restamp(archive []byte, id uint64) (out []byte) {
+	var names []string
+	echoed := 0
+	s := newSource(bytes.NewReader(archive))
+	for m := s.peekMember(); m.err == nil; m = s.peekMember() {
+		number, due := len(names), echoed
+		switch m.Kind {
+		case kindObject:
+			names = append(names, echoName(m.Namespace, m.Name))
+			due = len(names) - echoLag
+		case kindEnd:
+			due = len(names)
 		}
+		var pax []byte
+		if id != 0 && due > echoed {
+			words := append([]string{fmt.Sprint(echoed)}, names[echoed:due]...)
+			pax = appendPAX(pax, "comment", seal(numberedEchoFormat, words))
+			echoed = due
+		}
+		for at := block; ; {
+			key, value, n := s.peekPAX(at)
+			isRecord := strings.HasPrefix(value, format)
+			if key != "comment" || isRecord {
+				pax = appendPAX(pax, key, value)
+			}
+			if isRecord {
+				break
+			}
+			at += n
+		}
+		h := appendUstar(nil, paxName, "", 'x', uint64(len(pax)), 0)
+		if id != 0 {
+			setField(h[linkAt:][:100], fmt.Sprintf(stampFormat, id, len(out), number))
+			octal(h[148:154], checksum(h))
+		}
+		rest := archive[s.offset:][m.headers-block : m.length()]
+		out = append(out, slices.Concat(h, pax, padding(uint64(len(pax))), rest)...)
+		s.moveTo(s.offset + m.length())
 	}
-	return archive
+	return append(out, zeros[:2*block]...)
 }
 
 // starts returns the offsets of an intact archive's members.
@@ -53,7 +89,9 @@ func starts(archive []byte) (all []int) {
 	return all
 }
 
-var writers = map[string]func(testing.TB, []sample) []byte{"stamped": write, "unstamped": writeUnstamped}
+var writers = map[string]func(testing.TB, []sample) []byte{
+	"labeled": write, "stamped": writeStamped, "unstamped": writeUnstamped,
+}
 
 func zeroed(archive []byte, at ...int) []byte {
 	archive = slices.Clone(archive)
@@ -79,8 +117,8 @@ func expectLoss(t *testing.T, what string, in io.Reader, samples []sample, most 
 func TestResync(t *testing.T) {
 	t.Parallel()
 	for outer, write := range writers {
-		samples := numbered("own", 14)
-		for i, inner := range []string{"stamped", "unstamped"} {
+		samples := numbered("own", 20)
+		for i, inner := range []string{"stamped", "unstamped", "labeled"} {
 			samples[4+6*i] = newSample("", inner+".tar", Plain, writers[inner](t, numbered("nested", 8)), nil)
 		}
 		archive := write(t, samples)
@@ -100,7 +138,7 @@ func TestResync(t *testing.T) {
 			}
 			lost, err := expectLoss(t, fmt.Sprintf("%s, byte %d", outer, at), in, samples, 4)
 			for _, s := range lost {
-				if outer == "stamped" && !strings.Contains(err.Error(), "<"+s.Name+">") {
+				if outer != "unstamped" && !strings.Contains(err.Error(), "<"+s.Name+">") {
 					t.Fatalf("byte %d: %s is lost, but not named: %v", at, s.Name, err)
 				}
 			}
@@ -127,7 +165,7 @@ func TestResyncRepeatedly(t *testing.T) {
 	for name, write := range writers {
 		archive := write(t, samples)
 		lost, err := expectLoss(t, name, bytes.NewReader(zeroed(archive, 2*sector, 20*sector, 60*sector)), samples, 10)
-		if name == "stamped" && strings.Count(err.Error(), "<own") != len(lost) {
+		if name != "unstamped" && strings.Count(err.Error(), "<own") != len(lost) {
 			t.Errorf("%d objects are lost: %v", len(lost), err)
 		}
 		expectLoss(t, name+" with dropped bytes", bytes.NewReader(slices.Delete(archive, 9000, 9777)), samples, 3)

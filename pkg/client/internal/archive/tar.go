@@ -14,13 +14,22 @@ const (
 	maxOctal = 1<<33 - 1 // the largest size or time that a ustar header can hold
 
 	paxName = "PaxHeader" // the name in each PAX header
-	linkAt  = 157         // offset of a header's link name, which tar ignores in a PAX header
+
+	// Fields that tar ignores in a PAX header.
+	linkAt      = 157 // offset of the link name, which holds a stamp
+	prefixAt    = 345 // offset of the name's prefix, which holds a label
+	prefixBytes = 155
 )
 
 var zeros [store.BlockSize]byte
 
-// padding returns the zeros that follow n bytes of content.
-func padding(n uint64) []byte { return zeros[:-n%block] }
+// filler takes the place of the zeros that usually follow text and content in a tar stream. Readers stop at its first
+// byte. restic ends a chunk at any 64 zeros, so among small objects its chunks would have a fixed size, and one new
+// object would shift all later ones.
+var filler = append([]byte{0}, bytes.Repeat([]byte{'.'}, block-1)...)
+
+// padding returns the bytes that follow n bytes of content.
+func padding(n uint64) []byte { return filler[:-n%block] }
 
 // Extent is a range of an object's data that is not a hole.
 type Extent struct{ Start, End int }
@@ -40,9 +49,12 @@ func Extents(data []byte) (all []Extent) {
 	return all
 }
 
-// appendHeaders appends all that precedes a member's content: a PAX header with the record, and a ustar header. If
-// sparse is not nil, the member is a sparse file in GNU's PAX format 1.0, and its content is only these extents.
-func appendHeaders(b []byte, path string, r *record, modified uint64, sparse []Extent, s stamp, e echo) []byte {
+// appendHeaders appends all that precedes a member's content: a PAX header with the label, the comments and the record,
+// and a ustar header. If sparse is not nil, the member is a sparse file in GNU's PAX format 1.0, and its content is
+// only these extents.
+func appendHeaders(
+	b []byte, path string, r *record, modified uint64, sparse []Extent, l label, comments []string,
+) []byte {
 	var pax, sparseMap []byte
 	name, size := path, r.Size
 	if sparse != nil {
@@ -62,12 +74,12 @@ func appendHeaders(b []byte, path string, r *record, modified uint64, sparse []E
 		size, pax = 0, appendPAX(pax, "size", strconv.FormatUint(size, 10))
 	}
 	pax = appendPAX(pax, "mtime", fmt.Sprintf("%d.%03d", modified/1000, modified%1000))
-	if text := e.comment(); text != "" { // tar readers, including release 0.4, use only the last comment
+	for _, text := range comments {
 		pax = appendPAX(pax, "comment", text)
 	}
 	pax = appendPAX(pax, "comment", r.comment())
 	seconds := min(modified/1000, maxOctal)
-	b = appendUstar(b, paxName, fmt.Sprintf(stampFormat, s.archive, s.offset, s.number), 'x', uint64(len(pax)), seconds)
+	b = appendUstar(b, paxName, l.String(), 'x', uint64(len(pax)), seconds)
 	b = append(append(b, pax...), padding(uint64(len(pax)))...)
 	return append(appendUstar(b, name, "", '0', size, seconds), sparseMap...)
 }
@@ -81,18 +93,21 @@ func appendPAX(b []byte, key, value string) []byte {
 }
 
 // appendUstar appends a header block, with the fields at the offsets that POSIX specifies.
-func appendUstar(b []byte, name, link string, typ byte, size, seconds uint64) []byte {
+func appendUstar(b []byte, name, prefix string, typ byte, size, seconds uint64) []byte {
 	b = append(b, zeros[:block]...)
 	h := b[len(b)-block:]
-	copy(h, name)
+	setField(h[:100], name)
 	octal(h[100:107], 0o644)
 	octal(h[108:115], 0) // owner
 	octal(h[116:123], 0) // group
 	octal(h[124:135], size)
 	octal(h[136:147], seconds)
 	h[156] = typ
-	copy(h[linkAt:], link)
+	setField(h[linkAt:][:100], "")
 	copy(h[257:], "ustar\x0000")
+	setField(h[265:297], "") // owner
+	setField(h[297:329], "") // group
+	setField(h[prefixAt:][:prefixBytes], prefix)
 	octal(h[148:154], checksum(h))
 	h[155] = ' '
 	return b
@@ -125,6 +140,11 @@ func parseUstar(h []byte, typ byte) (size uint64, ok bool) {
 func field(b []byte) string {
 	text, _, _ := bytes.Cut(b, zeros[:1])
 	return string(text)
+}
+
+func setField(b []byte, text string) {
+	n := copy(b, text)
+	copy(b[n:], filler)
 }
 
 func octal(field []byte, n uint64) {

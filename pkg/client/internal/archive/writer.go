@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"math/rand/v2"
 
 	"github.com/cespare/xxhash/v2"
 )
@@ -22,8 +21,9 @@ type Writer struct {
 	paths   paths
 	created uint64 // in milliseconds since 1970
 	objects uint64
-	next    stamp // the stamp of the next member, whose offset does not yet include the current member's content
-	recent  echo  // the objects whose names have not been repeated yet
+	labels  labeler
+	nesting nestingDetector
+	start   int64 // the offset of the current member's content
 
 	size, left uint64 // size of the current member's content, and how much of it is still to be written
 }
@@ -31,7 +31,8 @@ type Writer struct {
 // NewWriter starts an archive.
 func NewWriter(out io.Writer, info Info) *Writer {
 	w := &Writer{out: bufio.NewWriterSize(out, bufferBytes), framing: xxhash.New(), created: uint64(info.Created.UnixMilli())}
-	w.next.archive = rand.Uint64() | 1
+	w.labels = newLabeler(info)
+	w.nesting.id = []byte(Sum(w.labels.pool))
 	text, err := json.Marshal(info)
 	if err != nil {
 		panic(err)
@@ -89,14 +90,15 @@ func (w *Writer) Write(data []byte) (int, error) {
 		panic("archive: more data than the member's size")
 	}
 	w.left -= uint64(len(data))
+	w.nesting.scan(data, byteRange{w.start, w.start + int64(w.size)})
 	return w.out.Write(data)
 }
 
 // Retract withdraws the object that Begin started. Its header has already promised a size, so the rest of its data is
 // filled with text.
 func (w *Writer) Retract(o *Object) error {
-	for filler := bytes.Repeat([]byte("retracted\n"), bufferBytes/8); w.left > 0 && w.Err() == nil; {
-		w.Write(filler[:min(w.left, uint64(len(filler)))])
+	for text := bytes.Repeat([]byte("retracted\n"), bufferBytes/8); w.left > 0 && w.Err() == nil; {
+		w.Write(text[:min(w.left, uint64(len(text)))])
 	}
 	w.objects--
 	return w.noteAbout(kindRetracted, o.Namespace, o.Name, "the object could not be read to its end; a later member replaces it, unless it was removed")
@@ -139,14 +141,7 @@ func (w *Writer) begin(path string, r *record, modified uint64, sparse []Extent)
 		panic("archive: less data than the member's size")
 	}
 	pad := padding(w.size)
-	w.next.offset += int64(w.size) + int64(len(pad))
-	w.headers = appendHeaders(append(w.headers[:0], pad...), path, r, modified, sparse, w.next, w.echoFor(r))
-	w.next.offset += int64(len(w.headers) - len(pad))
-	if r.Kind == kindObject {
-		w.next.number++
-	}
-	w.framing.Write(w.headers)
-	w.out.Write(w.headers)
+	offset := w.start + int64(w.size) + int64(len(pad))
 	w.size = r.Size
 	if sparse != nil {
 		w.size = 0
@@ -155,17 +150,17 @@ func (w *Writer) begin(path string, r *record, modified uint64, sparse []Extent)
 		}
 	}
 	w.left = w.size
-}
 
-// echoFor returns the names that a member repeats.
-func (w *Writer) echoFor(r *record) (e echo) {
-	switch r.Kind {
-	case kindEnd:
-		return w.recent
-	case kindObject:
-		names := append(w.recent.names, echoName(r.Namespace, r.Name))
-		n := max(len(names)-echoLag, 0)
-		e, w.recent = echo{w.recent.first, names[:n]}, echo{w.recent.first + uint64(n), names[n:]}
+	var comments []string
+	l, names := w.labels.next(r, offset, w.size)
+	if names != nil {
+		comments = append(comments, seal(echoFormat, names))
 	}
-	return e
+	if r.Kind == kindEnd {
+		comments = append(comments, (&summary{offset, w.nesting.found}).comment())
+	}
+	w.headers = appendHeaders(append(w.headers[:0], pad...), path, r, modified, sparse, l, comments)
+	w.start = offset + int64(len(w.headers)-len(pad))
+	w.framing.Write(w.headers)
+	w.out.Write(w.headers)
 }
