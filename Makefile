@@ -337,9 +337,9 @@ soak-lab: build ## inject random faults into real processes, and check every rep
 	@go build -buildvcs=false -o bin/soak-lab ./scripts/soak-lab
 	@bin/soak-lab $(ARGS)
 
-soak-s3: ## crash and reconfigure S3 gateways, and compare the buckets with the replies (MINUTES=10)
+soak-s3: ## crash and reconfigure S3 gateways, move their clocks, and compare the buckets with the replies (MINUTES=10)
 	@cd gateway/s3 && go test ./bucket -run TestChaos -soak $(or $(MINUTES),10)m -timeout 0 -v
-	@cd gateway/s3 && go test ./api -run TestModel -soak $(or $(MINUTES),10)m -timeout 0 -v
+	@cd gateway/s3 && go test ./api -run 'TestModel|TestClockJumps' -soak $(or $(MINUTES),10)m -timeout 0 -v
 
 soak-update: ## swap daemons between release 0.1 and this tree under load (MINUTES=10)
 	@go test ./test/v1 -run TestSoakUpdate -soak $(or $(MINUTES),10)m -timeout 0 -v

@@ -19,17 +19,18 @@ import (
 
 // healthScript describes how to trigger one health check. Its fields are explained in testdata/health.yaml.
 type healthScript struct {
-	About    string         `yaml:"about"`
-	Cluster  map[string]any `yaml:"cluster"`
-	Settings map[string]any `yaml:"settings"`
-	Workload map[string]any `yaml:"workload"`
-	Run      []string       `yaml:"run"`
-	Restore  bool           `yaml:"restore"`
-	Recover  []int          `yaml:"recover"`
-	Machines []string       `yaml:"machines"`
-	Steps    []any          `yaml:"steps"`
-	Faults   []any          `yaml:"faults"`
-	Says     string         `yaml:"says"`
+	About    string            `yaml:"about"`
+	Cluster  map[string]any    `yaml:"cluster"`
+	Settings map[string]any    `yaml:"settings"`
+	Workload map[string]any    `yaml:"workload"`
+	Run      []string          `yaml:"run"`
+	Gateway  map[string]string `yaml:"gateway"`
+	Restore  bool              `yaml:"restore"`
+	Recover  []int             `yaml:"recover"`
+	Machines []string          `yaml:"machines"`
+	Steps    []any             `yaml:"steps"`
+	Faults   []any             `yaml:"faults"`
+	Says     string            `yaml:"says"`
 }
 
 // healthScripts returns the scripts, keyed by health code, and checks that every code has one.
@@ -82,6 +83,11 @@ func (s *healthScript) start(t *testing.T) simulated {
 			t.Fatalf("%s: exit code %d: %s", command, code, said)
 		}
 	}
+	if s.Gateway != nil {
+		if _, _, err := c.MonCommand(t.Context(), "s3 clock", s.Gateway); err != nil {
+			t.Fatal(err)
+		}
+	}
 	if s.Restore {
 		c.RestoreMonitors()
 	}
@@ -117,7 +123,7 @@ func documentedLooks(t *testing.T) map[string]string {
 	}
 	looks := make(map[string]string)
 	var codes []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `([A-Z_]+)` \\| .* \\| `(zeph [^`]+)` \\| .* \\|$").FindAllStringSubmatch(string(page), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `([A-Z0-9_]+)` \\| .* \\| `(zeph [^`]+)` \\| .* \\|$").FindAllStringSubmatch(string(page), -1) {
 		codes = append(codes, row[1])
 		looks[row[1]] = row[2]
 	}

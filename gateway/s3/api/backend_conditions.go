@@ -53,7 +53,7 @@ func sourceConditions(ctx context.Context, match, noneMatch *string) backend.Pre
 
 // lastModified returns an object's modification time as clients see it. As on AWS, it is rounded down to a whole second.
 // Rounded up, it would lie in the future, and aws s3 sync would never upload an edit made just after the upload.
-func lastModified(o *bucket.Object) *time.Time { return new(o.Modified.Truncate(time.Second)) }
+func lastModified(o *bucket.Object) *time.Time { return new(o.Written().Truncate(time.Second)) }
 
 // readConditions returns the preconditions of a GET or HEAD request.
 func readConditions(ctx context.Context, o *bucket.Object, match, noneMatch *string) backend.PreConditions {
@@ -68,6 +68,14 @@ func readConditions(ctx context.Context, o *bucket.Object, match, noneMatch *str
 
 // checkRead returns an error if an object does not meet the conditions of a read.
 func checkRead(o *bucket.Object, c backend.PreConditions) error {
+	longAgo := &time.Time{} // every object has been modified since
+	if date := c.IfModSince; date != nil && o.MayHaveReplaced(*date) {
+		c.IfModSince = longAgo
+	}
+	// The object's own date passes, or else a client that has read it could never meet the condition.
+	if date := c.IfUnmodeSince; date != nil && o.MayHaveReplaced(*date) && date.Unix() != lastModified(o).Unix() {
+		c.IfUnmodeSince = longAgo
+	}
 	if c.IfUnmodeSince != nil { // versitygw wrongly fails If-Unmodified-Since when the times are equal
 		c.IfUnmodeSince = new(c.IfUnmodeSince.Add(time.Nanosecond))
 	}
@@ -121,5 +129,5 @@ func rangeApplies(ifRange string, o *bucket.Object) bool {
 		return true
 	}
 	date := parseDate(ifRange)
-	return date != nil && date.Unix() == lastModified(o).Unix()
+	return date != nil && date.Unix() == lastModified(o).Unix() && !o.MayHaveReplaced(*date)
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
@@ -151,11 +150,15 @@ func (b *s3Backend) describe(self *selfCopy, o bucket.Object) (bucket.Object, er
 		if err := self.check(current); err != nil {
 			return err
 		}
-		if current.Locked(time.Now(), false) { // replacing Extra would drop the lock
-			return bucket.ErrLocked
+		if err := b.store.CheckUnlocked(current, false); err != nil { // replacing Extra would drop the lock
+			return err
 		}
+		previous := *current
 		current.Headers, current.Meta, current.Tags, current.Owner = o.Headers, o.Meta, o.Tags, o.Owner
-		current.Extra, current.Modified = keepEnvelope(o.Extra, current.Extra), time.Now().UTC()
+		current.Extra = keepEnvelope(o.Extra, current.Extra)
+		if err := b.store.Date(current, &previous); err != nil {
+			return err
+		}
 		changed = *current
 		return nil
 	})

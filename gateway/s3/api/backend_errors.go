@@ -11,6 +11,7 @@ import (
 
 	"zeph/gateway/s3/bucket"
 	"zeph/gateway/s3/index"
+	"zeph/gateway/s3/internal/clock"
 	"zeph/pkg/client"
 )
 
@@ -95,6 +96,12 @@ func apiError(err error, of subject) error {
 		return invalid("MetadataTooLarge", "%v", err)
 	case errors.Is(err, bucket.ErrOlderGateway):
 		return notImplemented("Cannot %v. Upgrade or stop that gateway, then retry.", err)
+	case errors.Is(err, clock.ErrSkew), errors.Is(err, clock.ErrUnknown):
+		return s3err.APIError{
+			Code:           "ServiceUnavailable",
+			Description:    fmt.Sprintf("Cannot %v. Retry once the clocks are synchronized; see zeph health.", err),
+			HTTPStatusCode: http.StatusServiceUnavailable,
+		}
 	case errors.Is(err, bucket.ErrBodyTooLong),
 		errors.Is(err, io.ErrUnexpectedEOF): // returned by the request body when the client's connection breaks
 		return s3err.GetAPIError(s3err.ErrContentLengthMismatch)

@@ -107,15 +107,9 @@ func retentionOf(extra map[string][]byte) *types.ObjectLockRetention {
 	return &r
 }
 
-// retains reports whether retention r is in force. r may be nil.
-func retains(r *types.ObjectLockRetention, now time.Time, bypass bool) bool {
-	return r != nil && r.RetainUntilDate != nil && now.Before(*r.RetainUntilDate) &&
-		(!bypass || r.Mode != types.ObjectLockRetentionModeGovernance)
-}
-
-// weakens reports whether a new retention would shorten one that is in force, or change its mode.
-func weakens(old, next *types.ObjectLockRetention, bypass bool) bool {
-	return retains(old, time.Now(), bypass) &&
+// weakens reports whether a new retention would shorten the old one, or change its mode. Either may be nil.
+func weakens(old, next *types.ObjectLockRetention) bool {
+	return old != nil && old.RetainUntilDate != nil &&
 		(next == nil || next.Mode != old.Mode || next.RetainUntilDate.Before(*old.RetainUntilDate))
 }
 
@@ -143,13 +137,13 @@ func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) er
 		return s3err.GetAPIError(s3err.ErrMissingObjectLockConfiguration)
 	}
 	return b.edit(of, func(o *bucket.Object) error {
-		old := retentionOf(o.Extra)
+		retained := bucket.Object{Extra: without(o.Extra, extraHold)} // a legal hold does not protect the retention
 		o.Extra = without(o.Extra, name)
 		if doc != nil {
 			o.Extra = with(o.Extra, name, doc)
 		}
-		if weakens(old, retentionOf(o.Extra), bypass) {
-			return s3err.GetAPIError(s3err.ErrObjectLocked)
+		if weakens(retentionOf(retained.Extra), retentionOf(o.Extra)) {
+			return b.store.CheckUnlocked(&retained, bypass)
 		}
 		return nil
 	})

@@ -246,7 +246,7 @@ func (l *lifecycle) expiresCurrent(o *bucket.Object, now time.Time) bool {
 		if e == nil || !r.selects(o) {
 			continue
 		}
-		oldEnough := e.Days != nil && due(o.Modified, *e.Days, now)
+		oldEnough := e.Days != nil && due(o.Written(), *e.Days, now)
 		dateReached := e.Date != nil && !now.Before(e.Date.Time)
 		if oldEnough || dateReached {
 			return true
@@ -264,7 +264,7 @@ func (l *lifecycle) expiresMarker(o *bucket.Object, now time.Time) bool {
 			continue
 		}
 		removesMarkers := e.Markers != nil && *e.Markers
-		oldEnough := e.Days != nil && due(o.Modified, *e.Days, now)
+		oldEnough := e.Days != nil && due(o.Written(), *e.Days, now)
 		if removesMarkers || oldEnough {
 			return true
 		}

@@ -34,12 +34,11 @@ var (
 
 // runLifecycles expires objects according to their buckets' lifecycle rules until ctx is done.
 func (b *s3Backend) runLifecycles(ctx context.Context, log *slog.Logger) {
-	tick := time.NewTicker(passCheck)
+	tick := time.NewTicker(clockCheck)
 	defer tick.Stop()
+	var checked time.Time
 	for {
-		if err := b.expire(ctx, time.Now(), log); err != nil && ctx.Err() == nil {
-			log.Warn("cannot look for expired objects; it is tried again", "err", err)
-		}
+		checked = b.expireIfClocksAgree(ctx, checked, log)
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -60,7 +59,9 @@ func (b *s3Backend) expire(ctx context.Context, now time.Time, log *slog.Logger)
 				continue
 			}
 			p := pass{store: b.store, bucket: page[i].Name, now: now}
-			if err := p.run(ctx); err != nil {
+			if err := p.run(ctx); errors.Is(err, errClocks) {
+				return err
+			} else if err != nil {
 				log.Warn("cannot remove all expired objects; it is tried again in an hour", "bucket", p.bucket, "removed", p.removed, "err", err)
 			} else if p.removed > 0 {
 				log.Info("removed expired objects", "bucket", p.bucket, "count", p.removed)
@@ -79,7 +80,7 @@ func needsPass(e *bucket.Bucket, now time.Time) bool {
 		return false
 	}
 	next, err := time.Parse(time.RFC3339, string(e.Settings[settingNextPass]))
-	return err != nil || !now.Before(next)
+	return err != nil || !now.Before(next) || isMisdated(next, now)
 }
 
 // pass is one scan of a bucket that removes whatever has expired.
@@ -103,6 +104,9 @@ func (p *pass) run(ctx context.Context) error {
 	})
 	if err == nil {
 		err = p.apply(bucket.WithDecisions(ctx, sameRules))
+		if errors.Is(err, errClocks) {
+			return errors.Join(errClocks, p.release(ctx))
+		}
 	}
 	if errors.Is(err, errNotDue) || errors.Is(err, errNewRules) || errors.Is(err, bucket.ErrNoBucket) {
 		return nil
@@ -136,8 +140,7 @@ func (p *pass) apply(ctx context.Context) error {
 		// A nil settingNextPass means that the rules were set again during this pass, so another pass must remain due
 		// immediately.
 		if e.Settings[settingNextPass] != nil {
-			midnight := p.now.UTC().Truncate(24*time.Hour).AddDate(0, 0, 1)
-			setSetting(e, settingNextPass, []byte(midnight.Format(time.RFC3339)))
+			setSetting(e, settingNextPass, []byte(nextMidnight(p.now).Format(time.RFC3339)))
 		}
 		return nil
 	})
@@ -209,18 +212,19 @@ func (p *pass) versions(ctx context.Context) error {
 				marker = &o
 			} else if p.rules.expiresCurrent(&o, p.now) {
 				batch = append(batch, removal{Object: o})
-			} else if to := p.rules.nextClass(&o, o.Modified, 0, p.now); to != "" {
+			} else if to := p.rules.nextClass(&o, o.Written(), 0, p.now); to != "" {
 				batch = append(batch, removal{Object: o, id: versionOf(&o), to: to})
 			}
 		case len(newest) == 0 || o.Key != newest[0].Key:
 			// The key's current version was replaced during the listing. Leave the key to the next pass.
 		default:
 			marker = nil
+			replaced := last.Written()
 			// keep is the smallest number of newer noncurrent versions with which o expires.
-			keep := sort.Search(len(newest), func(n int) bool { return p.rules.expiresOlder(&o, last.Modified, n, p.now) })
+			keep := sort.Search(len(newest), func(n int) bool { return p.rules.expiresOlder(&o, replaced, n, p.now) })
 			if keep < len(newest) && !o.Locked(p.now, false) {
 				batch = append(batch, removal{Object: o, id: versionOf(&o), newer: newest[:1+keep]})
-			} else if to := p.rules.nextClass(&o, last.Modified, len(newest)-1, p.now); to != "" {
+			} else if to := p.rules.nextClass(&o, replaced, len(newest)-1, p.now); to != "" {
 				batch = append(batch, removal{Object: o, id: versionOf(&o), to: to})
 			}
 			if len(newest) <= maxKeep {
@@ -230,8 +234,8 @@ func (p *pass) versions(ctx context.Context) error {
 		last = o
 		if len(batch) >= passPage {
 			flush()
-			if slices.Contains(errs, errNewRules) {
-				return errNewRules
+			if i := slices.IndexFunc(errs, endsPass); i >= 0 {
+				return errs[i]
 			}
 		}
 	}
@@ -239,6 +243,9 @@ func (p *pass) versions(ctx context.Context) error {
 	flush()
 	return errors.Join(errs...)
 }
+
+// endsPass reports whether an error means that all further changes of a pass would fail too.
+func endsPass(err error) bool { return errors.Is(err, errNewRules) || errors.Is(err, errClocks) }
 
 // versionOf returns an object's version ID in the form that the store expects.
 func versionOf(o *bucket.Object) string {

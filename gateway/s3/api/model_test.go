@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-var soak = flag.Duration("soak", 3*time.Second, "how long TestModel keeps starting new buckets")
+var soak = flag.Duration("soak", 3*time.Second, "how long TestModel and TestClockJumps keep starting new buckets")
 
 // TestModel runs configuration changes, lifecycle passes, listings and slow uploads concurrently with writes, through
 // two gateways, and checks every reply against a model. The model knows only that a setting is in force from the moment

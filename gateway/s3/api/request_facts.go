@@ -122,9 +122,9 @@ func (f *facts) value(key string) string {
 	r := f.r
 	switch key {
 	case "aws:currenttime":
-		return time.Now().UTC().Format(time.RFC3339)
+		return f.now().Format(time.RFC3339)
 	case "aws:epochtime":
-		return strconv.FormatInt(time.Now().Unix(), 10)
+		return strconv.FormatInt(f.now().Unix(), 10)
 	case "aws:referer":
 		return r.Get("referer")
 	case "aws:useragent":
@@ -168,12 +168,15 @@ func (f *facts) value(key string) string {
 		return f.lockInput("x-amz-object-lock-retain-until-date", "RetainUntilDate")
 	case "s3:object-lock-remaining-retention-days":
 		if until := parseDate(f.value("s3:object-lock-retain-until-date")); until != nil {
-			return strconv.Itoa(int(math.Ceil(time.Until(*until).Hours() / 24)))
+			return strconv.Itoa(int(math.Ceil(until.Sub(f.now()).Hours() / 24)))
 		}
 		return ""
 	}
 	return r.option(strings.TrimPrefix(key, "s3:")) // the remaining keys are named after their headers
 }
+
+// now returns the time for conditions on dates. It is the cluster's, so that all gateways decide alike.
+func (f *facts) now() time.Time { return f.r.backend.store.Times().Cluster() }
 
 // signature returns the value of a condition key that describes the request's signature.
 func (f *facts) signature(key string) string {

@@ -89,7 +89,10 @@ func serve(t *testing.T) wire {
 }
 
 // serveOn starts a gateway on a cluster that has the pool s3.
-func serveOn(t *testing.T, cluster *zephtest.Cluster) wire {
+func serveOn(t *testing.T, cluster *zephtest.Cluster) wire { return serveWithClock(t, cluster, nil) }
+
+// serveWithClock is like serveOn, for a gateway with its own clock. Signatures still use the machine's.
+func serveWithClock(t *testing.T, cluster *zephtest.Cluster, now func() time.Time) wire {
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -98,7 +101,7 @@ func serveOn(t *testing.T, cluster *zephtest.Cluster) wire {
 	}
 	pool, err := cluster.Client().Pool(t.Context(), "s3")
 	check(err)
-	store, err := bucket.Open(t.Context(), bucket.Config{Pool: pool})
+	store, err := bucket.Open(t.Context(), bucket.Config{Pool: pool, Now: now})
 	check(err)
 	t.Cleanup(func() { check(store.Close()) })
 	s, err := New(Config{Store: store, Client: cluster.Client(), Pool: "s3", Root: Credentials{root, testSecret}, Domain: testDomain})

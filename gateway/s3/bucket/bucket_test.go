@@ -24,7 +24,7 @@ func TestStore(t *testing.T) {
 		"list": testList, "null": testListNull, "catalogue": testCatalogue, "removal": testInterruptedRemoval,
 		"inline": testInline, "locks": testLocks, "fence": testFence, "resume": testListResume,
 		"slow-removal": testSlowRemoval, "rejected-removal": testRejectedRemoval, "creation": testConcurrentCreation,
-		"part-list": testMissingPartList, "forget": testForget,
+		"part-list": testMissingPartList, "forget": testForget, "misdated": testMisdated,
 	} {
 		pool := cluster.Pool(name)
 		t.Run(name, func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/md5"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -20,15 +21,17 @@ import (
 
 var soak = flag.Duration("soak", time.Second, "duration of TestChaos")
 
-// TestChaos crashes gateways and kills OSDs while objects are put, uploaded in parts and removed. Afterwards each
-// object must reflect the last acknowledged request, or a later request that got no response. No orphaned data may
-// remain in the cluster.
+// TestChaos crashes gateways and kills OSDs while objects are put, uploaded in parts and removed, and while the
+// gateways' clocks jump by years. Afterwards each object must reflect the last acknowledged request, or a later request
+// that got no response, and must not be dated before the test. No orphaned data may remain in the cluster.
 func TestChaos(t *testing.T) {
 	t.Parallel()
+	started := time.Now()
 	cluster := zephtest.Start(t, 1, 3)
 	s := openQuick(t, cluster.Pool("s3"))
 	defer s.Close()
 	want(t, "create", s.Create(t.Context(), Bucket{Name: "b"}), nil)
+	cluster.Command(nil, "health mute", client.Args{"code": "S3_CLOCK_SKEW", "sticky": "true"})
 	ctx, cancel := context.WithTimeout(t.Context(), *soak)
 	defer cancel()
 	users := make([]*chaosUser, 3)
@@ -59,6 +62,9 @@ func TestChaos(t *testing.T) {
 			if got := get(t, s, key, ""); !slices.Contains(u.possible[key], got) {
 				t.Errorf("%s has %.20q, and may have %.20q", key, got, u.possible[key])
 			}
+			if o, err := s.Head(t.Context(), "b", key, ""); err == nil && o.Written().Before(started.Add(-time.Minute)) {
+				t.Errorf("%s is dated %v", key, o.Written())
+			}
 		}
 	}
 	waitClean(t, s)
@@ -84,7 +90,7 @@ func (u *chaosUser) run(ctx context.Context, cluster *zephtest.Cluster) error {
 	if err != nil {
 		return err
 	}
-	s, err := open(context.Background(), Config{Pool: pool, Grace: time.Millisecond}, quick)
+	s, err := open(context.Background(), Config{Pool: pool, Grace: time.Millisecond, Now: jumpingClock}, quick)
 	if err != nil {
 		return err
 	}
@@ -104,12 +110,20 @@ func (u *chaosUser) run(ctx context.Context, cluster *zephtest.Cluster) error {
 			u.possible[key] = []string{ErrNoKey.Error()}
 		}
 		u.possible[key] = append(u.possible[key], text)
-		if err := change(s, key, text); err == nil {
+		if err := change(s, key, text); errors.Is(err, ErrPart) {
+			return fmt.Errorf("the earlier upload of a part has won: %w", err)
+		} else if err == nil {
 			u.possible[key] = []string{text}
 			u.answers++
 		}
 	}
 	return nil
+}
+
+// jumpingClock is a clock that is right, minutes ahead, or years off, at random.
+func jumpingClock() time.Time {
+	skews := []time.Duration{0, 10 * time.Minute, decade, -5 * decade}
+	return time.Now().Add(skews[rand.N(len(skews))])
 }
 
 // change sets an object's content to text, choosing randomly between a put and a multipart upload. If text is the
@@ -134,6 +148,10 @@ func change(s *Store, key, text string) error {
 	half := len(text) / 2
 	var parts []Part
 	for i, body := range []string{text[:half], text[half:]} {
+		_, err := s.PutPart(ctx, "b", key, up.ID, Part{Number: i + 1}, strings.NewReader("replaced"), nil)
+		if err != nil {
+			return err
+		}
 		p, err := s.PutPart(ctx, "b", key, up.ID, Part{Number: i + 1}, bytes.NewReader([]byte(body)), nil)
 		if err != nil {
 			return err

@@ -22,7 +22,7 @@ type garbage struct {
 	Listed bool      `json:"listed,omitempty"` // Data is a part list, and the parts' data is removed too
 	Upload bool      `json:"upload,omitempty"` // Data is an upload object, and its parts are removed too
 	Needed string    `json:"needed,omitempty"` // for an upload, the name of the part list whose parts must be kept
-	After  time.Time `json:"after"`
+	After  time.Time `json:"after"`            // by the cluster's time
 	// Unstarted is set if Data names a multipart upload's tracking object that was never added to the index, in which
 	// case the upload has no parts.
 	Unstarted bool `json:"unstarted,omitempty"`
@@ -36,7 +36,7 @@ type cleaner struct {
 	wake  chan struct{} // signaled when the due map changes
 
 	mu    sync.Mutex
-	due   map[string]time.Time // the time at which each bucket's next garbage becomes removable
+	due   map[string]time.Time // when each bucket's next garbage becomes removable, by the monotonic clock
 	alive map[string]sighting  // the other gateway incarnations that are believed to be alive, by run ID
 }
 
@@ -62,6 +62,12 @@ func (c *cleaner) expect(bucket string, at time.Time) {
 	case c.wake <- struct{}{}:
 	default:
 	}
+}
+
+// monotonic converts the cluster's time to the monotonic clock, which is never stepped.
+func (c *cleaner) monotonic(at time.Time) time.Time {
+	left := at.Sub(c.store.Times().Cluster())
+	return time.Now().Add(left)
 }
 
 // next returns a bucket whose garbage can be removed now. If there is none, it returns how long to wait before trying
@@ -114,6 +120,10 @@ func (c *cleaner) run(ctx context.Context) {
 // cleanParallel is how many data objects the cleaner removes concurrently.
 const cleanParallel = 8
 
+// misdated is how far beyond the grace period a garbage entry's time must be to show that a wrong clock wrote it. Such
+// garbage is due, because it would otherwise stay until that time.
+const misdated = 24 * time.Hour
+
 // clean removes a bucket's garbage that is due.
 func (c *cleaner) clean(ctx context.Context, bucket string) error {
 	b, err := c.store.space(ctx, bucket)
@@ -124,8 +134,11 @@ func (c *cleaner) clean(ctx context.Context, bucket string) error {
 		return err
 	}
 	var next time.Time
-	now := time.Now()
+	now := c.store.Times().Cluster()
 	err = b.sweep(ctx, func(g *garbage) bool {
+		if g.After.Sub(now) > c.store.cfg.Grace+misdated {
+			g.After = now
+		}
 		switch {
 		case c.isAlive(g.Run): // the gateway responsible for this garbage is alive and will remove it
 			return false
@@ -146,7 +159,7 @@ func (c *cleaner) clean(ctx context.Context, bucket string) error {
 	if !next.IsZero() {
 		// Delay the next sweep so that more garbage accumulates, because each sweep reads all of the bucket's garbage
 		// entries.
-		c.expect(bucket, maxTime(next, time.Now().Add(c.store.cfg.Grace/4)))
+		c.expect(bucket, maxTime(c.monotonic(next), time.Now().Add(c.store.cfg.Grace/4)))
 	}
 	return err
 }

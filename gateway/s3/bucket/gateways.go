@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/gateway/s3/internal/clock"
 	"zeph/pkg/client"
 )
 
@@ -33,13 +34,20 @@ func Gateways(ctx context.Context, pool client.Pool) ([]Gateway, error) {
 		return nil, err
 	}
 	runs, err := readRuns(ctx, pool)
-	return running(runs, home), err
+	all := running(runs, home, time.Now())
+	if anyAge := running(runs, home, time.Time{}); len(anyAge) > len(all) {
+		// A heartbeat is old only if the monitors' clocks say so too. If they do not respond, this machine's decides.
+		c := clock.New(pool.Client(), nil)
+		c.Sync(ctx)
+		all = running(runs, home, c.Now().Earliest())
+	}
+	return all, err
 }
 
 // running returns the gateways whose entries show that they serve the pool home.
-func running(runs map[string]runRow, home string) (all []Gateway) {
+func running(runs map[string]runRow, home string, now time.Time) (all []Gateway) {
 	for _, id := range slices.Sorted(maps.Keys(runs)) {
-		if r := runs[id]; !r.Ended && !r.Dead && !r.isForeign(home) && time.Since(r.Last) < defaultTimes.dead {
+		if r := runs[id]; !r.Ended && !r.Dead && !r.isForeign(home) && now.Sub(r.Last) < defaultTimes.dead {
 			all = append(all, Gateway{r.Begun, r.Revision < revision, r.MasterKeys, r.Starting})
 		}
 	}
@@ -72,7 +80,7 @@ func (s *Store) AnnounceIf(ctx context.Context, masterKeys []string, check func(
 	err := changeRun(ctx, s.cfg.Pool, id, func(mine *runRow) *runRow {
 		var others map[string]runRow
 		if others, rejected = s.run.others(ctx); rejected == nil {
-			rejected = check(running(others, s.run.home))
+			rejected = check(running(others, s.run.home, s.Times().Earliest()))
 		}
 		if rejected != nil || mine == nil {
 			return nil

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"time"
+
+	"zeph/gateway/s3/internal/clock"
 )
 
 // The documents that the Store interprets in order to enforce object lock. Their names are persisted.
@@ -46,9 +48,25 @@ func (o *Object) Locked(now time.Time, bypass bool) bool {
 	return now.Before(r.RetainUntilDate) && !bypassed
 }
 
+// CheckUnlocked returns ErrLocked unless a version may be removed by both the gateway's clock and the cluster's time.
+// It returns another error if that depends on a time that the monitors have not confirmed.
+func (s *Store) CheckUnlocked(o *Object, bypass bool) error {
+	if everLocked := o.Locked(time.Time{}, bypass); !everLocked {
+		return nil
+	}
+	now, err := s.Times().Passed()
+	if o.Locked(now, bypass) {
+		return ErrLocked
+	}
+	if err != nil {
+		return fmt.Errorf("tell whether the retention has expired: %w", err)
+	}
+	return nil
+}
+
 // retainByDefault gives a new version or upload the bucket's default retention, unless it has a retention of its own.
 // It replaces o.Extra instead of modifying it.
-func (b *Bucket) retainByDefault(o *Object) error {
+func (b *Bucket) retainByDefault(o *Object, now clock.Times) error {
 	if o.Extra[extraDefaulted] != nil {
 		o.Extra = withoutExtra(o.Extra, extraDefaulted, ExtraRetention)
 	}
@@ -70,7 +88,11 @@ func (b *Bucket) retainByDefault(o *Object) error {
 	if !config.Enabled || d == nil {
 		return nil
 	}
-	doc, err := json.Marshal(retention{d.Mode, time.Now().UTC().AddDate(d.Years, 0, d.Days)})
+	from, err := now.RetainFrom()
+	if err != nil {
+		return fmt.Errorf("apply the default retention of the bucket %s: %w", b.Name, err)
+	}
+	doc, err = json.Marshal(retention{d.Mode, from.AddDate(d.Years, 0, d.Days)})
 	if err != nil {
 		return fmt.Errorf("bucket %s: apply its default retention: %w", b.Name, err)
 	}

@@ -123,6 +123,9 @@ func (s *Store) Head(ctx context.Context, bucket, key, version string) (Object, 
 	case o.Marker:
 		return *o, ErrMarker
 	}
+	if version != "" && version != nullVersion { // a version ID has never referred to other content
+		o.setDates(dates{Written: o.dates().Written})
+	}
 	return *o, nil
 }
 

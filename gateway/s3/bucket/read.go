@@ -149,7 +149,7 @@ func (s *Store) PartOf(ctx context.Context, bucket string, o Object, number int)
 		if number != 1 {
 			return 0, Part{}, ErrPart
 		}
-		return 0, Part{Number: 1, Size: o.Size, ETag: o.ETag, Modified: o.Modified, Checksums: o.Checksums}, nil
+		return 0, Part{Number: 1, Size: o.Size, ETag: o.ETag, Modified: o.Written(), Checksums: o.Checksums}, nil
 	}
 	parts, err := s.PartList(ctx, bucket, o)
 	if err != nil {

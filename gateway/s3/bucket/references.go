@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -160,7 +159,7 @@ func (w *sweeper) sweepIn(ctx context.Context, b *space, pool client.Pool, name 
 		if named, err = v.names(ctx, name, upload != "", refs.places); err != nil || named || w.dry || elsewhere {
 			return err
 		}
-		return v.discardData(garbage{Data: name, Unstarted: tracksUpload, After: time.Now().UTC()})
+		return v.discardData(garbage{Data: name, Unstarted: tracksUpload, After: w.store.Times().Cluster()})
 	})
 	if err == nil && !named && !w.dry && elsewhere {
 		err = removeData(ctx, pool, name)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"zeph/gateway/s3/internal/clock"
 	"zeph/pkg/client"
 )
 
@@ -32,6 +33,7 @@ const (
 type run struct {
 	pool  client.Pool // the default namespace
 	home  string      // see homeOf
+	clock *clock.Clock
 	times times
 	names atomic.Uint64 // number of data object names generated so far
 	// set if this run may have left behind unreferenced data that is older than the unnamedFor window
@@ -84,8 +86,8 @@ func (r *runRow) encode() []byte {
 	return b
 }
 
-func newRun(pool client.Pool, t times) *run {
-	return &run{pool: pool, times: t, id: randomText(10), buckets: map[string]*touched{}}
+func newRun(pool client.Pool, c *clock.Clock, t times) *run {
+	return &run{pool: pool, clock: c, times: t, id: randomText(10), buckets: map[string]*touched{}}
 }
 
 // now returns the run's current ID and start time.
@@ -99,9 +101,12 @@ func (r *run) now() (id string, begun time.Time) {
 // exits.
 func (r *run) leave() { r.left.Store(true) }
 
-// row returns the run's entry for a heartbeat at the given time.
-func (r *run) row(begun, at time.Time) runRow {
-	row := runRow{Begun: begun, Last: at.UTC(), Left: r.left.Load(), Features: knownFeatures, Revision: revision,
+// row returns the run's entry for a heartbeat. It has the later of the two times, so that no reader takes the gateway
+// for gone. If the clocks disagree, that time says nothing about the age of the run's data.
+func (r *run) row(begun time.Time) runRow {
+	now := r.clock.Now()
+	left := r.left.Load() || now.Skewed()
+	row := runRow{Begun: begun, Last: now.Latest(), Left: left, Features: knownFeatures, Revision: revision,
 		Home: r.home, Starting: true}
 	if keys := r.masterKeys.Load(); keys != nil {
 		row.MasterKeys, row.Starting = *keys, false
@@ -113,7 +118,7 @@ func (r *run) row(begun, at time.Time) runRow {
 func (r *run) beat(ctx context.Context) error {
 	start := time.Now()
 	id, begun := r.now()
-	next := r.row(begun, start)
+	next := r.row(begun)
 	if begun.IsZero() {
 		next.Begun = next.Last
 	}
@@ -222,7 +227,7 @@ func (r *run) touch(ctx context.Context, bucket string) (id string, err error) {
 func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	id, begun := r.now()
 	if left := r.left.Load(); left || len(garbage) > 0 {
-		next := r.row(begun, time.Now())
+		next := r.row(begun)
 		next.Left, next.Ended = left, !left
 		if err := r.pool.SetOmap(ctx, runsObject, map[string][]byte{rowRun + id: next.encode()}); err != nil || left {
 			return err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"zeph/gateway/s3/index"
+	"zeph/gateway/s3/internal/clock"
 	"zeph/pkg/client"
 )
 
@@ -23,12 +24,15 @@ type Config struct {
 
 	DataPool string // pool for the data of new buckets; default Pool
 	Memory   int64  // process memory limit in bytes, or 0 for none; a low limit shrinks the buffers
+
+	Now func() time.Time // the gateway's clock, which is compared with the monitors'; default time.Now
 }
 
 // Store provides access to all buckets in a pool.
 type Store struct {
 	cfg       Config
 	catalogue catalogue
+	clock     *clock.Clock
 	run       *run
 	cleaner   *cleaner
 	stop      context.CancelFunc
@@ -62,7 +66,9 @@ func newStore(cfg Config, t times) *Store {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Store{cfg: cfg, run: newRun(cfg.Pool, t), spaces: map[string]*space{}, readers: readers{byData: map[string]int{}}, minPart: minPartSize}
+	s := &Store{cfg: cfg, spaces: map[string]*space{}, readers: readers{byData: map[string]int{}}, minPart: minPartSize}
+	s.clock = clock.New(cfg.Pool.Client(), cfg.Now)
+	s.run = newRun(cfg.Pool, s.clock, t)
 	s.cleaner, s.shardInline = newCleaner(s), shardInline
 	memory := cmp.Or(cfg.Memory, math.MaxInt64)
 	s.ahead = make(chan struct{}, min(memory/4/chunkSize, sharedChunks))
@@ -78,6 +84,7 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 		s.run.home, err = homeOf(ctx, cfg.Pool)
 	}
 	if err == nil {
+		s.clock.Sync(ctx) // reads do not need the time, so the gateway starts even if this fails
 		err = s.run.beat(ctx)
 	}
 	if err != nil {
@@ -92,6 +99,7 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 		}
 		s.cleaner.run(ctx)
 	})
+	s.work.Go(func() { s.clock.Run(ctx, cfg.Log) })
 	s.work.Go(func() { s.watchOlder(ctx) })
 	s.work.Go(func() { s.watchSwaps(ctx, names) })
 	s.work.Go(func() { s.watchRemovals(ctx) })

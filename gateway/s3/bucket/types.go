@@ -65,7 +65,7 @@ type Object struct {
 	Marker   bool              `json:"marker,omitempty"` // whether this is a delete marker
 	Size     int64             `json:"size"`
 	ETag     string            `json:"etag,omitempty"` // without quotes
-	Modified time.Time         `json:"modified"`
+	Modified time.Time         `json:"modified"`       // orders the versions of a key; see also Written
 	Owner    string            `json:"owner,omitempty"`
 	Headers  map[string]string `json:"headers,omitempty"` // Content-Type, Cache-Control, …: returned with the object
 	Meta     map[string]string `json:"meta,omitempty"`    // x-amz-meta-…, without that prefix

@@ -11,7 +11,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"zeph/gateway/s3/index"
 	"zeph/pkg/client"
@@ -47,7 +46,13 @@ func (s *Store) Begin(ctx context.Context, bucket string, o Object) (*Upload, er
 	if err != nil {
 		return nil, err
 	}
-	o.Modified, o.Inline, o.body = time.Now().UTC(), 0, nil
+	if s.Date(&o, nil) != nil {
+		s.clock.Await(ctx)
+		if err := s.Date(&o, nil); err != nil {
+			return nil, err
+		}
+	}
+	o.Inline, o.body = 0, nil
 	s.guard(&o.Guard)
 	u := &Upload{ID: newUploadID(o.Modified), Begun: o.Modified, Object: o}
 	w := new(client.Write).Absent().SetXattr(attrState, []byte(uploadOpen)).SetXattr(attrKey, []byte(o.Key))
@@ -60,7 +65,7 @@ func (s *Store) Begin(ctx context.Context, bucket string, o Object) (*Upload, er
 			return err
 		}
 		u.Object = o
-		if err := v.b.retainByDefault(&u.Object); err != nil {
+		if err := v.b.retainByDefault(&u.Object, s.Times()); err != nil {
 			return err
 		}
 		return v.set(kindUpload, u.ID, u.Object)
@@ -111,7 +116,9 @@ func (b *space) upload(ctx context.Context, key, id string) (*Upload, error) {
 const foundRow = "~"
 
 // partRow returns the omap key of a part. The keys sort by part number.
-func partRow(p *Part) string { return fmt.Sprintf("%05d.%s", p.Number, dataID(p.Data)) }
+func partRow(p *Part) string { return partPrefix(p.Number) + dataID(p.Data) }
+
+func partPrefix(number int) string { return fmt.Sprintf("%05d.", number) }
 
 // PutPart stores a part. It replaces an earlier one with the same number. finish has the same meaning as for Put.
 func (s *Store) PutPart(ctx context.Context, bucket, key, id string, p Part, body io.Reader, finish func(*Part) error) (Part, error) {
@@ -130,7 +137,7 @@ func (s *Store) PutPart(ctx context.Context, bucket, key, id string, p Part, bod
 	if err != nil {
 		return Part{}, fmt.Errorf("store part %d of %s/%s: %w", p.Number, bucket, key, err)
 	}
-	p.Data, p.Size, p.Modified, p.MaxSize = d.name, d.size, time.Now().UTC(), 0
+	p.Data, p.Size, p.MaxSize = d.name, d.size, 0
 	if p.ETag == "" {
 		p.ETag = d.md5
 	}
@@ -158,8 +165,32 @@ func (s *Store) PutPart(ctx context.Context, bucket, key, id string, p Part, bod
 	return p, nil
 }
 
-// addPart adds a part's entry to an upload, unless the upload has been completed or aborted.
+// datePart dates a part after all others with its number, whichever clocks dated those, because the latest one counts.
+func (b *space) datePart(ctx context.Context, u *Upload, p *Part) error {
+	p.Modified = b.store.Times().Cluster()
+	// Most parts replace nothing, which one entry shows.
+	state, err := b.pool.State(ctx, u.Data, client.OmapRange{After: partPrefix(p.Number), Limit: 1})
+	if errors.Is(err, client.ErrNotFound) {
+		return ErrNoUpload
+	}
+	if err != nil {
+		return err
+	}
+	if rows := state.Omap[0].Rows; len(rows) == 0 || !strings.HasPrefix(rows[0].Key, partPrefix(p.Number)) {
+		return nil
+	}
+	replaced, err := b.partsAfter(ctx, u, p.Number-1, 1)
+	for _, old := range replaced {
+		p.Modified = maxTime(p.Modified, old.Modified.Add(1))
+	}
+	return err
+}
+
+// addPart dates a part and adds its entry to an upload, unless the upload has been completed or aborted.
 func (b *space) addPart(ctx context.Context, u *Upload, p *Part) error {
+	if err := b.datePart(ctx, u, p); err != nil {
+		return err
+	}
 	value, err := json.Marshal(p)
 	if err != nil {
 		return err
@@ -300,7 +331,8 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 			return err
 		}
 		v.rows.Set(kindUpload, id, nil)
-		if err := v.discardData(garbage{Data: u.Data, Upload: true, Needed: o.Data, After: time.Now().UTC()}); err != nil {
+		unused := garbage{Data: u.Data, Upload: true, Needed: o.Data, After: s.Times().Cluster()}
+		if err := v.discardData(unused); err != nil {
 			return err
 		}
 		done, err = v.name(ctx, o)
@@ -379,6 +411,6 @@ func (b *space) abort(ctx context.Context, key, id string) error {
 			return err
 		}
 		v.rows.Set(kindUpload, id, nil)
-		return v.discardData(garbage{Data: u.Data, Upload: true, After: time.Now().UTC()})
+		return v.discardData(garbage{Data: u.Data, Upload: true, After: b.store.Times().Cluster()})
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"zeph/gateway/s3/index"
+	"zeph/gateway/s3/internal/clock"
 	"zeph/pkg/client"
 )
 
@@ -45,6 +46,7 @@ func (b *space) change(ctx context.Context, key string, f func(*versions) error)
 			return err
 		}
 	}
+	waited := false
 	for changed := (*Object)(nil); ; {
 		holds, err := verify(ctx, key, changed)
 		changed = nil
@@ -59,6 +61,11 @@ func (b *space) change(ctx context.Context, key string, f func(*versions) error)
 		})
 		if e, ok := errors.AsType[*superseded](err); ok {
 			changed = &e.now
+			continue
+		}
+		if errors.Is(err, clock.ErrUnknown) && !waited { // the gateway may have only just started
+			b.store.clock.Await(ctx)
+			waited = true
 			continue
 		}
 		stale, ok := errors.AsType[*reconfigured](err)
@@ -101,7 +108,7 @@ func (b *space) tryChange(ctx context.Context, key string, f func(*versions) err
 		return ErrNoBucket
 	}
 	if !due.IsZero() && (err == nil || errors.Is(err, client.ErrUnknown)) {
-		b.store.cleaner.expect(b.Name, due)
+		b.store.cleaner.expect(b.Name, b.store.cleaner.monotonic(due))
 	}
 	if len(now) > 0 {
 		b.removeNow(ctx, now, err)
@@ -160,7 +167,7 @@ func (v *versions) set(kind byte, sub string, value any) error {
 func (v *versions) name(ctx context.Context, o Object) (Object, error) {
 	err := v.confirm(ctx, o.Data, false)
 	if err == nil {
-		err = v.b.retainByDefault(&o)
+		err = v.b.retainByDefault(&o, v.b.store.Times())
 	}
 	if err == nil {
 		o.Extra = withoutExtra(o.Extra, extraDefaulted)
@@ -198,15 +205,17 @@ func (v *versions) confirm(ctx context.Context, data string, upload bool) error 
 // current version becomes noncurrent. Otherwise o replaces the null version.
 func (v *versions) add(o *Object) error {
 	versioning := v.b.Versioning
-	o.Key, o.Latest, o.Version, o.Modified = v.key, true, "", time.Now().UTC()
+	o.Key, o.Latest, o.Version = v.key, true, ""
+	var previous *Object
+	if v.current != nil {
+		previous = &v.current.Object
+	}
+	if err := v.b.store.Date(o, previous); err != nil {
+		return err
+	}
 	v.b.store.guard(&o.Guard)
 	null := ""
 	if c := v.current; c != nil {
-		// Versions sort by modification time, so make the new version later than the current one, even if that was
-		// written by a gateway whose clock is ahead.
-		if !o.Modified.After(c.Modified) {
-			o.Modified = c.Modified.Add(1)
-		}
 		null = c.Null
 		if c.Version != "" || versioning == Enabled {
 			if c.Version == "" {
@@ -252,14 +261,15 @@ func (v *versions) older(place string) (*Object, error) {
 // discard marks the data of a version for removal after the grace period. Every removal of a version goes through it,
 // so this is where locks are enforced.
 func (v *versions) discard(o *Object) error {
-	if o.Locked(time.Now(), v.bypass) {
-		return ErrLocked
+	if err := v.b.store.CheckUnlocked(o, v.bypass); err != nil {
+		return err
 	}
 	v.removeBody(o)
 	if o.Data == "" {
 		return nil
 	}
-	return v.discardData(garbage{Data: o.Data, Listed: o.Parts > 0, After: time.Now().Add(v.b.grace()).UTC()})
+	after := v.b.store.Times().Cluster().Add(v.b.grace())
+	return v.discardData(garbage{Data: o.Data, Listed: o.Parts > 0, After: after})
 }
 
 // discardData schedules data for removal. A full cluster cannot store the garbage entry, so in that case the data is
@@ -325,6 +335,7 @@ func (v *versions) remove(o *Object, place string) error {
 	if err != nil {
 		return err
 	}
+	up.replaces(o, v.b.store.Times().Cluster())
 	null := v.current.Null
 	if null == next.Sub {
 		null = ""

@@ -6,6 +6,7 @@
 #   settings  settings, as in a scenario
 #   workload  changes to the workload, as in a scenario
 #   run       commands, before the steps
+#   gateway   what an S3 gateway reports about its clock
 #   restore   the monitors' directories are replaced by a backup
 #   recover   the seconds at which all monitors are lost, and one is recovered from the running OSDs
 #   machines  the machines on which osd.0 is started, one after the other
@@ -230,6 +231,11 @@ POOL_TOO_FEW_PLACES:
   about: Someone creates a pool of size 4 in a cluster with three hosts.
   run: [zeph pool create wide --size 4 --pg-num 4]
   says: "pool wide needs 4 copies, but rule … finds OSDs for only 3: root default has 3 usable hosts"
+
+S3_CLOCK_SKEW:
+  about: An S3 gateway starts with a clock that is a day ahead.
+  gateway: {host: gw1, skew_ms: "86400000"}
+  says: the clock of an S3 gateway is far from the monitors' time
 
 SLOW_OPS:
   about: A disk hangs, but not long enough for its OSD to be marked down.

@@ -68,6 +68,16 @@ func cutOff(long wire.Millis, ago time.Duration) func(*cluster) {
 	}
 }
 
+// gatewayClock makes one gateway report the given skews, in milliseconds.
+func gatewayClock(ago time.Duration, skews ...int64) func(*cluster) {
+	return func(c *cluster) {
+		for _, skew := range skews {
+			c.State.NoteGatewayClock(c.Now, soft.GatewayClock{By: 9, Name: "client.s3", Host: "gw", SkewMS: skew})
+		}
+		c.Pass(ago)
+	}
+}
+
 // checkCases lists cluster states and the health checks that they raise. A case that raises no check stays just below
 // the threshold that the preceding case crosses.
 var checkCases = []struct {
@@ -146,6 +156,11 @@ var checkCases = []struct {
 		[]string{"WARN OSD_UNREACHABLE 1: clients cannot reach osd.2"}, []string{"at h2:6800: no connection from 1 client for 3.0 s", "nc -vz h2 6800"}},
 	{name: "client briefly cut off", setup: cutOff(2999, 0)},
 	{name: "client no longer cut off", setup: cutOff(3000, 12*time.Second)},
+	{"gateway clock", gatewayClock(0, 1, -3_600_000),
+		[]string{"WARN S3_CLOCK_SKEW 1: the clock of an S3 gateway is far from the monitors' time"},
+		[]string{"client.s3 on gw is 60 min 0 s behind the monitors'"}},
+	{name: "gateway clock corrected", setup: gatewayClock(0, -3_600_000, 0)},
+	{name: "gateway with a wrong clock gone", setup: gatewayClock(21*time.Second, -3_600_000)},
 
 	{"full", used(95), []string{"ERR OSD_FULL 1: osd.1 is full"}, []string{"osd.1 (host h1) has used 95", "zeph balancer eval"}},
 	{"too full for backfill", used(94), []string{"WARN OSD_BACKFILLFULL 1: osd.1 is too full for backfill"}, nil},

@@ -14,6 +14,7 @@
 //	mon.go, osd.go           daemon checks
 //	heartbeat.go, cutoff.go  network checks, between OSDs and from clients
 //	noout.go                 OSDs and buckets with their own noout flag
+//	gateway.go               the clocks of S3 gateways
 //	disk.go, full.go         disk and quota checks
 //	pool.go, pg.go, slow.go  pool, PG and slow operation checks
 //	quota.go, shards.go, snap.go quota checks; advice on erasure pools and snapshots

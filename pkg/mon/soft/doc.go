@@ -28,7 +28,7 @@
 //	mon.go, outdated.go               the other monitors; evidence that the state was rolled back
 //	witness.go                        the OSDs that have confirmed a disaster recovery
 //	features.go, noout.go             the features of daemons and clients; noout flags of OSDs and buckets
-//	cutoff.go                         OSDs that clients cannot reach
+//	cutoff.go, gateway.go             OSDs that clients cannot reach; S3 gateways whose clocks are far off
 //	mappings.go, shortage.go, tree.go derived from the map: mappings, unplaceable replicas, an OSD's buckets
 //	misfit.go, weight.go              why a rule is not satisfied; CRUSH weights that no longer fit their disks
 //	deployment.go                     the tools that run daemons, and the names of Compose's services

@@ -20,6 +20,8 @@ type Facts struct {
 	Outdated Outdated
 	StopTurn StopTurn
 
+	GatewayClocks []GatewayClock // S3 gateways whose clocks are far off
+
 	witnessAt time.Duration // when the last OSD confirmed a recovery; 0 until any OSD has responded
 	traffic   *traffic
 	resizedAt map[osdmap.PoolID]time.Duration // when each pool's resize was requested or most recently advanced
