@@ -106,7 +106,7 @@ class Client:
         self.monitors = re.findall(r"\bcontrol:\s*\"?(tcp://[^\s,\"}]+)", text)
         self.proxy = None
         if re.search(r"^[^#\n]*\bproxy[\"']?\s*:(?!\d)", text, re.M):
-            line = re.search(r"^proxy:\s*[\"']?socks5://([\w.:\[\]-]+:\d+)[\"']?\s*(#.*)?$", text, re.M)
+            line = re.search(r"^proxy:\s*[\"']?socks5h?://([\w.:\[\]-]+:\d+)[\"']?\s*(#.*)?$", text, re.M)
             if not line:
                 sys.exit(f"pyclient: {cluster}: expected a line such as proxy: socks5://127.0.0.1:7180")
             self.proxy = line[1]

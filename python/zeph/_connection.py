@@ -117,12 +117,13 @@ class Connection:
         self.no_key = no_key                    # the places searched for a key; empty if one was found
         self.osd_timeout = self.mon_timeout = timeout
         self._client = Client(Network(sender, file.proxy), tickets, no_key)
-        closed = threading.Event()
-        self._finalizer = weakref.finalize(self, _close, self._client.network, closed)
+        self._closed = threading.Event()
+        # The connection stays open at exit, because atexit functions that were registered earlier run later.
+        weakref.finalize(self, _close, self._client.network, self._closed).atexit = False
         self._monitors = Monitors(self._client, file.monitors, file.advice())
         self._places = Places(self._monitors)
         tickets.ask = self._monitors.ticket
-        self._monitors.follow(MonitorCache(file), closed)
+        self._monitors.follow(MonitorCache(file), self._closed)
         self._lock = threading.Lock()           # guards the fields below
         self._closers: list[weakref.WeakMethod[Callable[[float], None]]] = []
         self._notifies: set[int] = set()        # request ids of the pending notifies
@@ -139,7 +140,7 @@ class Connection:
         for reference in closers:
             if (closer := reference()) and (left := deadline - time.monotonic()) > 0:
                 closer(left)
-        self._finalizer()
+        _close(self._client.network, self._closed)
 
     def at_close(self, method: Callable[[float], None]) -> None:
         """Makes close call a method with the seconds that it may take, as long as the method's object exists."""
@@ -246,7 +247,11 @@ class Connection:
                 place = self._places.place(pool, hash, request)
                 self._complete(type, body, place, request)
                 call = Call(type, body, bulk, request=request.id, expect=expect, need=need, epoch=place.epoch)
-                answer = self._client.send(place.primary, call, request, SILENCE, functools.partial(self._has_moved, hash, place, request))
+                try:
+                    answer = self._client.send(place.primary, call, request, SILENCE, functools.partial(self._has_moved, hash, place, request))
+                except errors.TryAgain:
+                    self._places.doubt(place)   # or else requests with a short timeout would never find a new primary
+                    raise
                 if answer:
                     self._places.note(answer.header.epoch)
                     if type in NEWEST_SNAP:     # keeps snapshots consistent (protocol 25.7)
@@ -255,7 +260,7 @@ class Connection:
                         self._see(place.pg, _version(answer.body.get(1)))
                     _check_results(answer.body.get(2 if request.changes else 4) if steps else None, steps)
                     return answer, place
-                self._places.forget(place)
+                self._places.doubt(place)
         except errors.Error as e:
             # Caps name their pools, so an OSD replies to a restricted client that it has no access to a removed pool.
             if isinstance(e, errors.NoPool) or isinstance(e, errors.NoAccess) and self._places.is_removed(pool):

@@ -2,8 +2,6 @@
 from __future__ import annotations
 
 import io
-from collections import deque
-from concurrent.futures import Future, ThreadPoolExecutor
 from typing import BinaryIO, Callable, Iterator, TypeVar
 
 from xxhash import xxh64
@@ -15,6 +13,7 @@ from zeph._put import PARALLEL
 from zeph._record import PIECE, SUM, Manifest, Record, Records, piece_name
 from zeph._retry import Retries
 from zeph._wire import Op
+from zeph._workers import Team
 from zeph.errors import Changed, Damaged, Mismatch, NoPool, NotFound
 
 _FIRST = 128 << 10                   # bytes read along with an object's record; enough for most objects
@@ -145,21 +144,7 @@ class Snapshot:
 
 def _in_order(n: int, fetch: Callable[[int], T]) -> Iterator[T]:
     """Fetches n parts, a few at a time, and returns them in order."""
-    if n <= 1:
-        yield from map(fetch, range(n))
-        return
-    with ThreadPoolExecutor(min(n, PARALLEL)) as team:
-        running: deque[Future[T]] = deque()
-        try:
-            for i in range(n):
-                running.append(team.submit(fetch, i))
-                if len(running) == PARALLEL:
-                    yield running.popleft().result()
-            while running:
-                yield running.popleft().result()
-        finally:
-            for part in running:
-                part.cancel()
+    return map(fetch, range(n)) if n <= 1 else Team(PARALLEL).map(fetch, range(n))
 
 
 def read(records: Records, name: str, offset: int, length: int | None) -> tuple[bytes, Record]:

@@ -14,6 +14,7 @@ import glob
 import hashlib
 import os
 import re
+import shlex
 import secrets
 from typing import Iterator, Optional
 
@@ -91,7 +92,7 @@ class Entry:
 
     def check(self) -> None:
         """Raises an error that says what is wrong if the section has a key that cannot be used to authenticate."""
-        advice = f"(zeph auth get {self.name} prints a complete keyring)"
+        advice = f"(zeph auth get {shlex.quote(self.name)} prints a complete keyring)"
         if self.of_ceph:
             raise errors.Failed(f"keyring {self.file}: [{self.name}] has the key of a Ceph cluster, which Zeph cannot use {advice}")
         if self.key and not self.cluster_keys():
@@ -272,7 +273,7 @@ class Keyrings:
                 entry.check()
                 if entry.key:
                     return entry, ""
-                tried.append(f"{path}: {name} has no key, so log in first: zeph login {name}" if entry.cluster
+                tried.append(f"{path}: {name} has no key, so log in first: zeph login {shlex.quote(name)}" if entry.cluster
                              else f'{path}: [{name}] has no line "key = …"')
                 files += [login for login in self._login(name) if login not in files]
             else:
@@ -289,7 +290,7 @@ class Keyrings:
         if self._inline:
             return Entry(name, key, self._inline.cluster, file=f"{self._cluster} with the given key")
         raise errors.Failed(f"a key alone cannot authenticate the monitors, and there is no readable keyring with a line cluster = … "
-                            f"at {', '.join(self._files(name))} (select the keyring that this prints: zeph auth get {name})")
+                            f"at {', '.join(self._files(name))} (select the keyring that this prints: zeph auth get {shlex.quote(name)})")
 
     def _others(self) -> str:
         """Returns an error suffix that names the clients whose keys are next to the cluster file."""

@@ -1,12 +1,12 @@
 """Lists objects."""
 from __future__ import annotations
 
-from concurrent.futures import ThreadPoolExecutor
 from itertools import islice
 from typing import Iterator, Optional
 
 from zeph._connection import Listed
 from zeph._record import PLAIN, Record, Records
+from zeph._workers import Team
 from zeph.errors import Damaged
 
 _PAGE = 1000        # maximum objects that an OSD returns at a time
@@ -20,9 +20,8 @@ def objects(records: Records, prefix: str, after: str, limit: int) -> Iterator[t
     A generator cannot continue after an exception, so corrupt records are reported together, after the last object.
     """
     corrupt: list[str] = []
-    with ThreadPoolExecutor(_PARALLEL) as team:
-        found = _objects(records, prefix, after, 0 if prefix else min(limit, _PAGE), team, corrupt)
-        yield from islice(found, limit) if limit else found
+    found = _objects(records, prefix, after, 0 if prefix else min(limit, _PAGE), corrupt)
+    yield from islice(found, limit) if limit else found
     if corrupt:
         more = f" and {len(corrupt) - _NAMED} more" if len(corrupt) > _NAMED else ""
         error = Damaged(f"the records of {', '.join(map(repr, corrupt[:_NAMED]))}{more} are corrupt, so only the other objects were listed "
@@ -31,8 +30,7 @@ def objects(records: Records, prefix: str, after: str, limit: int) -> Iterator[t
         raise error
 
 
-def _objects(records: Records, prefix: str, after: str, page_size: int, team: ThreadPoolExecutor,
-             corrupt: list[str]) -> Iterator[tuple[str, Record]]:
+def _objects(records: Records, prefix: str, after: str, page_size: int, corrupt: list[str]) -> Iterator[tuple[str, Record]]:
     def describe(listed: Listed) -> tuple[str, Optional[Record]]:
         """Returns None for a corrupt record."""
         if listed.corrupt:
@@ -48,7 +46,9 @@ def _objects(records: Records, prefix: str, after: str, page_size: int, team: Th
     def describe_all(page: list[Listed]) -> Iterator[tuple[str, Optional[Record]]]:
         """Describes the first object alone, because the caller may only want to know whether there is one."""
         yield from map(describe, page[:1])
-        yield from team.map(describe, page[1:])
+        looked_up = Team(_PARALLEL).map(describe, (listed for listed in page[1:] if not listed.size))
+        for listed in page[1:]:
+            yield describe(listed) if listed.size else next(looked_up)
 
     connection = records.connection
     position = connection.position_after(records.namespace, after) if after else None

@@ -1,6 +1,7 @@
 """Sends commands and queries to the monitors."""
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import enum
 import json
@@ -67,7 +68,8 @@ class Monitors:
                 self._learn(now=True)
         self._cache, self._learn_at = cache, 0.0
         self._peers = self._seeds()
-        threading.Thread(target=learn, name="zeph-monitors", daemon=True).start()
+        with contextlib.suppress(RuntimeError):     # the program is exiting, so it will not be idle for long
+            threading.Thread(target=learn, name="zeph-monitors", daemon=True).start()
 
     def _seeds(self) -> list[Peer]:
         return [Peer(endpoint, Class.CONTROL, mon) for mon, endpoint in self._cache.seeds()] if self._cache else []

@@ -1,6 +1,7 @@
 """Sends the requests of all threads, over one session per daemon and class.
 
 A ZeroMQ socket belongs to one thread, so the Network's own thread holds all sockets and callers wait for their replies.
+If that thread cannot be started, as in an atexit function, the callers take turns to serve the sockets while they wait.
 """
 from __future__ import annotations
 
@@ -8,6 +9,7 @@ import collections
 import contextlib
 import os
 import socket
+import sys
 import threading
 import time
 from collections.abc import Callable
@@ -26,6 +28,7 @@ HELLO_TIMEOUT = 10.0
 SILENCE = 5.0           # seconds without a sign of progress after which a request counts as lost
 LOOK_AFTER = 1.5        # seconds without a reply before checking whether another daemon has taken over
 DEAD_AFTER = 15         # seconds after which a connection to an unresponsive host is closed
+TURN = 0.01             # seconds for which a caller serves the sockets, if the network has no thread
 GONE = zmq.EVENT_DISCONNECTED | zmq.EVENT_CLOSED | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
 
 
@@ -44,8 +47,9 @@ class Peer(NamedTuple):
 class _Link:
     """A connection to a daemon, and the session on it."""
 
-    def __init__(self, context: zmq.Context[Any], to: Peer, session: Session) -> None:
+    def __init__(self, context: zmq.Context[Any], to: Peer, session: Session, has_threads: bool = True) -> None:
         self.to, self.session, self.began = to, session, time.monotonic()
+        self._has_threads = has_threads
         self.socket = s = context.socket(zmq.DEALER)
         s.linger, s.sndhwm, s.rcvhwm = 0, 0, 0      # the session limits what is in flight
         s.reconnect_ivl = -1                        # a new connection needs a new hello
@@ -75,7 +79,9 @@ class _Link:
     def send(self) -> None:
         """Sends the requests for which there is credit."""
         for frame in self.session.outgoing():
-            self.socket.send(frame, zmq.NOBLOCK, copy=len(frame) < 1 << 16)
+            # To send without a copy, pyzmq needs a thread that keeps the frame alive, and it stops that thread at exit.
+            zero_copy = len(frame) >= 1 << 16 and self._has_threads and threading.main_thread().is_alive()
+            self.socket.send(frame, zmq.NOBLOCK, copy=not zero_copy)
 
     def close(self, error: Exception) -> None:
         """Closes the connection and fails its requests with the error."""
@@ -136,8 +142,12 @@ class Network:
         self._wake, self._woken = socket.socketpair()
         self._wake.setblocking(False)
         self._closed = False
-        self._thread = threading.Thread(target=self._run, name="zeph", daemon=True)
-        self._thread.start()
+        self._turn = threading.Lock()   # held by the caller that serves the sockets, if there is no thread
+        self._thread: Optional[threading.Thread] = threading.Thread(target=self._run, name="zeph", daemon=True)
+        try:
+            self._thread.start()
+        except RuntimeError:
+            self._thread = None
 
     def is_connected(self, to: Peer) -> bool:
         """Reports whether there is a session with a daemon, or one that is being opened."""
@@ -162,23 +172,40 @@ class Network:
         self._do(lambda: self._post(to, call, ticket))
         try:
             look = time.monotonic() + LOOK_AFTER if moved else until
-            while not call.ended.wait(max(0.0, min(until, call.sign + silence, look) - time.monotonic())):
+            while not self._wait(call, min(until, call.sign + silence, look)):
                 if time.monotonic() >= min(until, call.sign + silence) or moved and moved():
                     break
                 look = time.monotonic() + LOOK_AFTER
         finally:    # also on KeyboardInterrupt
             if not call.ended.is_set():
                 self._do(lambda: self._cancel(to, call))
-        call.ended.wait()
+        self._wait(call, None)
         if call.error:
             raise call.error
         assert call.answer
         return call.answer
 
+    def _wait(self, call: Call, until: Optional[float]) -> bool:
+        """Waits for a call to end, until a deadline if there is one. Reports whether it has ended."""
+        if self._thread:
+            return call.ended.wait(None if until is None else max(0.0, until - time.monotonic()))
+        while not call.ended.is_set() and (until is None or time.monotonic() < until):
+            if self._turn.acquire(timeout=TURN):
+                try:
+                    if self._closed:
+                        self._end()
+                    else:
+                        self._serve(TURN)
+                finally:
+                    self._turn.release()
+        return call.ended.is_set()
+
     def _do(self, job: Callable[[], None]) -> None:
         """Passes a job to the thread."""
         if os.getpid() != self._process:
             raise errors.Closed("the connection belongs to the parent process: connect again after a fork")
+        if sys.is_finalizing():     # the thread is frozen
+            raise errors.Closed("the interpreter is shutting down: use the connection before that, such as in an atexit function")
         self._jobs.append(job)  # before the check, because the thread runs all queued jobs after it sees the flag
         if self._closed:
             raise errors.Closed("the connection is closed")
@@ -204,7 +231,8 @@ class Network:
         if link is None:
             session = Session(self.sender, to.of, to.entity, ticket or b"", to.gid)
             try:
-                link = self._links[to] = _ProxiedLink(self.proxy, to, session) if self.proxy else _Link(self._context, to, session)
+                link = _ProxiedLink(self.proxy, to, session) if self.proxy else _Link(self._context, to, session, bool(self._thread))
+                self._links[to] = link
             except Lost as e:
                 call.end(error=e)
                 return
@@ -246,20 +274,24 @@ class Network:
             while not self._closed:
                 self._serve()
         finally:
-            self._closed = True
-            for link in list(self._links.values()):
-                self._drop(link, errors.Closed("the connection was closed"))
-            while self._jobs:
-                self._jobs.popleft()()
-            self._context.term()
-            self._wake.close()
-            self._woken.close()
+            self._end()
 
-    def _serve(self) -> None:
-        """Waits for jobs, frames and disconnects, and handles them."""
+    def _end(self) -> None:
+        """Closes the sockets and fails all requests. It may be called again."""
+        self._closed = True
+        for link in list(self._links.values()):
+            self._drop(link, errors.Closed("the connection was closed"))
+        while self._jobs:
+            self._jobs.popleft()()
+        self._context.term()
+        self._wake.close()
+        self._woken.close()
+
+    def _serve(self, timeout: Optional[float] = None) -> None:
+        """Waits for jobs, frames and disconnects, and handles them. timeout is in seconds."""
         links = list(self._links.values())
         interests = [(self._woken.fileno(), zmq.POLLIN), *(interest for link in links for interest in link.interests())]
-        ready: dict[Any, int] = dict(zmq.zmq_poll(interests))
+        ready: dict[Any, int] = dict(zmq.zmq_poll(interests, -1 if timeout is None else int(1000 * timeout)))
         if self._woken.fileno() in ready:
             self._woken.recv(4096)
             while self._jobs:
@@ -270,9 +302,15 @@ class Network:
 
     def close(self) -> None:
         """Closes all connections. Requests in flight fail with errors.Closed."""
-        if os.getpid() != self._process:
+        if os.getpid() != self._process or sys.is_finalizing():
             return
         self._closed = True
         self._wake_up()
-        if threading.current_thread() is not self._thread:
+        if self._thread is None:
+            if self._turn.acquire(blocking=False):  # otherwise a caller is waiting, and will see the flag
+                try:
+                    self._end()
+                finally:
+                    self._turn.release()
+        elif threading.current_thread() is not self._thread:
             self._thread.join()

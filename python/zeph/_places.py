@@ -48,6 +48,7 @@ class Place:
     pg_num: int     # of its pool, in the same osdmap
     epoch: int      # epoch of the osdmap that this comes from
     primary: Peer
+    in_doubt: bool = False  # a request to it has failed, so it must be looked up again
 
 
 class Places:
@@ -97,8 +98,10 @@ class Places:
             pg = stable_mod(hash, pg_num)
             with self._lock:
                 place = self._places.get((pool_id, pg))
-            if place is None or place.pg_num != pg_num or place.epoch < self._least:
-                place = self._find(pool_id, hash, request.deadline)
+            if place is None or place.in_doubt or place.pg_num != pg_num or place.epoch < self._least:
+                old, place = place, self._find(pool_id, hash, request.deadline)
+                if old and (place is None or place.primary != old.primary):
+                    self._forget_primary(old.primary)
             if place:
                 with self._lock:
                     self._places[place.pg] = place
@@ -131,11 +134,15 @@ class Places:
         primary = Peer(endpoint, Class.DATA, f"osd.{at['primary']}", int(at.get("primary_gid", "0"), 16))
         return Place((pool.id, pg), pool.pg_num, at["epoch"], primary)
 
-    def forget(self, place: Place) -> None:
-        """Forgets where a PG is served, unless there is newer information."""
+    def doubt(self, place: Place) -> None:
+        """Makes the next request for a PG ask the monitors, unless there is newer information."""
         with self._lock:
-            if self._places.get(place.pg) is place:
-                del self._places[place.pg]
+            place.in_doubt = True
+
+    def _forget_primary(self, primary: Peer) -> None:
+        """Forgets all PGs of an OSD that has lost one of them, because it may have stopped or changed its address."""
+        with self._lock:
+            self._places = {pg: place for pg, place in self._places.items() if place.primary != primary}
 
     def forget_all(self) -> None:
         """Forgets the locations of all PGs, and the flags."""
@@ -148,7 +155,10 @@ class Places:
             now = self._find(place.pg[0], hash, time.monotonic() + SILENCE)
         except errors.Error as error:
             return isinstance(error, (errors.NoPool, errors.NewCluster))
-        return now is not None and now.primary != place.primary
+        if now is None or now.primary == place.primary:
+            return False
+        self.require(now.epoch)     # other OSDs may have gone silent too, and each would cost another wait
+        return True
 
     def is_removed(self, pool_id: int) -> bool:
         """Asks the monitors whether a pool was removed. Returns False if they do not say."""

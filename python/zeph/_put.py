@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import logging
 import secrets
-from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from concurrent.futures import FIRST_COMPLETED, Future, wait
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
@@ -18,6 +18,7 @@ from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
 from zeph._retry import Retries, is_conflict, needs_record
 from zeph._wire import Bytes, Code, Op, Version
+from zeph._workers import Team
 from zeph.errors import (Damaged, Error, Exists, Failed, Mismatch, NoAccess, NoPool, NoSnapshot, NotFound, TryAgain,
                          Unknown, without_effect)
 
@@ -219,7 +220,7 @@ class StripedPut:
         self._blind = False      # the note was added without reading the record, so the switch first tries that too
         self._switching = False  # the switch was sent, and may have happened
         self._sum, self._size = xxh64(), 0
-        self._team = ThreadPoolExecutor(PARALLEL)
+        self._team = Team(PARALLEL)
         self._running: set[Future[None]] = set()
 
     def add(self, part: memoryview) -> None:
@@ -245,7 +246,6 @@ class StripedPut:
                     self.add(part)
                 for piece in self._running:
                     piece.result()
-            self._team.shutdown()
             with self._conditions.explained():
                 return self._switch(Manifest(self._generation, self._size, PIECE, self._sum.hexdigest()))
         except Unknown:
@@ -383,7 +383,7 @@ class StripedPut:
 
     def abandon(self) -> None:
         """Removes a failed put's note and chunks. Whatever an unresponsive OSD holds is left for `zeph gc`."""
-        self._team.shutdown(cancel_futures=True)
+        self._team.stop()
         try:
             switched, canceled = self._withdraw(Retries(self._records.timeout))
         except Error as error:
@@ -472,12 +472,8 @@ def keep_pieces(records: Records, name: str, manifest: Manifest) -> None:
 
 def _each_piece(name: str, manifest: Manifest, do: Callable[[str], None]) -> None:
     """Calls do with the name of each chunk, several at a time, until one call fails."""
-    with ThreadPoolExecutor(2 * PARALLEL) as team:
-        try:
-            for _ in team.map(do, (piece_name(manifest.generation, i, name) for i in range(manifest.pieces()))):
-                pass
-        finally:
-            team.shutdown(cancel_futures=True)
+    for _ in Team(2 * PARALLEL).map(do, (piece_name(manifest.generation, i, name) for i in range(manifest.pieces()))):
+        pass
 
 
 def _log_leftovers(name: str, error: Error) -> None:

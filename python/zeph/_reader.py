@@ -4,7 +4,7 @@ from __future__ import annotations
 import io
 import operator
 import threading
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from typing import TYPE_CHECKING, Callable, ContextManager
 
 from xxhash import xxh64
@@ -12,6 +12,7 @@ from xxhash import xxh64
 from zeph import _steps as steps
 from zeph._get import Snapshot
 from zeph._record import PIECE, Record, Records
+from zeph._workers import Team
 from zeph.errors import Damaged
 
 if TYPE_CHECKING:
@@ -31,7 +32,7 @@ class Stream:
         """first is the data that was read along with the record."""
         self._snapshot, self._record = Snapshot(records, name, record), record
         self._chunk = record.manifest.piece_size if record.manifest else PIECE
-        self._team = ThreadPoolExecutor(_AHEAD, "zeph-read-ahead")
+        self._team = Team(_AHEAD)
         self._ahead: dict[int, Future[bytes]] = {}  # by chunk index
         self._start, self._data = 0, b""            # the range that was fetched last
         self._run = 0                               # consecutive bytes fetched, up to the end of that range
@@ -73,8 +74,9 @@ class Stream:
 
     def close(self) -> None:
         """Stops the read-ahead and frees the buffers."""
-        self._team.shutdown(wait=False, cancel_futures=True)
-        self._ahead, self._data = {}, b""
+        for chunk in self._ahead.values():
+            chunk.cancel()
+        self._team, self._ahead, self._data = Team(_AHEAD), {}, b""    # a team refers to its latest results
 
 
 def open_stream(records: Records, name: str) -> tuple[Stream, Record]:

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import itertools
 import logging
+import shlex
 import time
 from collections.abc import Callable
 from typing import NoReturn, Optional
@@ -137,7 +138,7 @@ class Client:
                 self._tickets.expire(began)
                 self.network.drop(to, call.session)
             if e.wants_key:
-                name = self.network.sender.entity
+                name = shlex.quote(self.network.sender.entity)
                 inline = "; to include the key in the cluster file: zeph relay config --with-key" if self.network.proxy else ""
                 raise errors.NoAccess(f"{e}: {self._no_key} (an administrator prints one: zeph auth get {name}{inline})") from e
             if to.entity.startswith("osd.") and e.code in (Code.WRONG_CLUSTER, Code.WRONG_PEER):

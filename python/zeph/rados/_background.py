@@ -2,12 +2,11 @@
 
 Operations on one object execute in the order of their calls, whichever Ioctx makes them, and a synchronous call waits
 for those before it. Callbacks run one at a time in a separate thread, so a callback may make further calls, even on its
-own object.
+own object. If no thread can be started, as in an atexit function, the caller runs both operations and callbacks.
 """
 from __future__ import annotations
 
 import collections
-import contextlib
 import dataclasses
 import errno
 import threading
@@ -15,6 +14,7 @@ import time
 from typing import Any, Callable
 
 from zeph import Pool
+from zeph._workers import Workers
 from zeph.rados._completion import Completion, Result
 from zeph.rados._errors import TimedOut
 
@@ -27,43 +27,6 @@ _MOST_IN_FLIGHT = 1024      # as objecter_inflight_ops in Ceph; further calls bl
 def key_of(pool: Pool, name: str) -> Key:
     """Identifies an object."""
     return pool.id, pool.namespace, name
-
-
-class _Workers:
-    """Runs jobs in order of arrival, in threads that exist only while there is work.
-
-    Unlike an executor it accepts jobs after the main thread has returned, so the interpreter waits for all of them.
-    """
-
-    def __init__(self, most: int) -> None:
-        self._lock, self._most = threading.Lock(), most
-        self._jobs: collections.deque[Callable[[], None]] = collections.deque()
-        self._threads: set[threading.Thread] = set()
-
-    def submit(self, job: Callable[[], None]) -> None:
-        with self._lock:
-            if len(self._threads) < self._most:
-                thread = threading.Thread(target=self._run, name="zeph.rados", daemon=False)
-                try:
-                    thread.start()
-                    self._threads.add(thread)
-                except RuntimeError:
-                    if not self._threads:  # otherwise one of them will run the job
-                        raise
-            self._jobs.append(job)
-
-    def is_current(self) -> bool:
-        """Reports whether the caller is one of the jobs."""
-        return threading.current_thread() in self._threads
-
-    def _run(self) -> None:
-        while True:
-            with self._lock:
-                if not self._jobs:
-                    self._threads.discard(threading.current_thread())
-                    return
-                job = self._jobs.popleft()
-            job()
 
 
 @dataclasses.dataclass
@@ -84,7 +47,8 @@ class Background:
 
     def __init__(self) -> None:
         self.timeout: float | None = None   # seconds that an operation may wait for its turn; None for no limit
-        self._workers, self._callbacks = _Workers(_THREADS), _Workers(1)
+        self._workers = Workers(_THREADS, "zeph.rados", daemon=False)
+        self._callbacks = Workers(1, "zeph.rados", daemon=False)
         self._lock = threading.Condition()  # guards the fields below; notified when an operation completes
         self._queues: dict[Key, collections.deque[_Operation]] = {}     # the first of each is being executed
         self._owners: dict[Completion, object] = {}                     # until the callbacks have returned
@@ -100,6 +64,7 @@ class Background:
             self._queues[key].append(_Operation(completion, work, failed, self.timeout and time.monotonic() + self.timeout))
             self._owners[completion] = owner
             self._in_flight += 1
+        self._workers.run_stranded()
 
     def _run_first(self, key: Key) -> None:
         with self._lock:
@@ -115,13 +80,13 @@ class Background:
                 del self._queues[key]
             self._in_flight -= 1
             self._lock.notify()
-            if completion.oncomplete or completion.onsafe:
-                with contextlib.suppress(RuntimeError):
-                    # Python 3.12 starts no thread after the main one, so call back here.
-                    # Under the lock, which keeps their order.
-                    self._callbacks.submit(lambda: self._call_back(completion))
-                    return
-        self._call_back(completion)
+            has_callbacks = completion.oncomplete or completion.onsafe
+            if has_callbacks:   # under the lock, which keeps their order
+                self._callbacks.submit(lambda: self._call_back(completion))
+        if has_callbacks:
+            self._callbacks.run_stranded()
+        else:
+            self._call_back(completion)
 
     def _call_back(self, completion: Completion) -> None:
         completion._call_back()

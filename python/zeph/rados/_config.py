@@ -5,6 +5,7 @@ import dataclasses
 import errno
 import os
 import re
+import shlex
 import socket
 import uuid
 from typing import Sequence
@@ -187,7 +188,7 @@ class Config:
         defaults = {f"{CEPH}/{file}" for file in (f"{cluster}.{name}.keyring", f"{cluster}.keyring", "keyring", "keyring.bin")}
         found = next(filter(os.path.lexists, paths), None)
         if not found and not defaults.issuperset(paths):
-            raise ObjectNotFound(f"keyring {value}: no such file (to print one: zeph auth get {name})", errno.ENOENT)
+            raise ObjectNotFound(f"keyring {value}: no such file (to print one: zeph auth get {shlex.quote(name)})", errno.ENOENT)
         return found
 
 

@@ -28,7 +28,11 @@ class Watch:
             events = self._subscription.events()
             next(events)    # the watch has started
         self._thread = threading.Thread(target=self._run, args=(events,), name="zeph.rados watch", daemon=True)
-        self._thread.start()
+        try:
+            self._thread.start()
+        except RuntimeError as error:
+            self._subscription.close()
+            raise RuntimeError(f"a watch needs a thread for its callbacks: {error} (create it before the program exits)") from None
 
     def __enter__(self) -> Watch:
         return self
