@@ -39,15 +39,13 @@ func Check(before, after State) (warning string, err error) {
 	was, is := newPlaces(before.Map), newPlaces(after.Map)
 	for pool := range after.Map.Pools() {
 		old, existed := before.Map.Pool(pool.ID)
-		if existed {
-			if why := lostRedundancy(&old, &pool, was, is); why != "" {
-				return "", NeedsYes("%s", why)
-			}
+		if !existed {
+			continue // it holds no data yet, and pool create has its own warnings
 		}
-		switch {
-		case pool.Size == 1 && !existed:
-			warning = "; but each object has only one copy, and is lost with its OSD"
-		case pool.K == 0 && pool.MinSize == 1 && pool.Size > 2 && old.MinSize != 1:
+		if why := lostRedundancy(&old, &pool, was, is); why != "" {
+			return "", NeedsYes("%s", why)
+		}
+		if pool.K == 0 && pool.MinSize == 1 && pool.Size > 2 && old.MinSize != 1 {
 			warning = "; but while OSDs are down, a write may have only one copy, and is then lost with its OSD"
 		}
 	}

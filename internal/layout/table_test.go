@@ -18,10 +18,12 @@ internal/measure     core  -                                                 -
 internal/logcap      io    -                                                 -
 internal/connlimit   io    -                                                 -
 internal/textfile    pure  -                                                 -
+internal/shell       pure  -                                                 -
+internal/closedpipe  io    -                                                 -
 pkg/mapfile          pure  internal/textfile                                 -
 internal/yamlfile    core  internal/textfile                                 yaml
 pkg/crush            pure  mapfile                                           xxhash,cbor
-pkg/osdmap           pure  crush                                             cbor
+pkg/osdmap           pure  crush,internal/shell                              cbor
 pkg/placement        pure  osdmap                                            -
 internal/balance     core  placement,units                                   -
 pkg/wire             core  osdmap                                            cbor
@@ -98,7 +100,7 @@ pkg/client           io    objecter,messenger/zmq,internal/moncache,client/inter
 internal/guard/guarded io  client,internal/guard                             -
 internal/s3backup    io    osdmap                                            -
 pkg/trace            io    client,view                                       -
-pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr,internal/logcap  cobra,pflag,yaml
+pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr,internal/logcap,internal/closedpipe  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
 pkg/lab              io    client,internal/diskspace,internal/cutgate,internal/logcap  unix
 pkg/chaos/targets    io    lab,scenario                                      yaml

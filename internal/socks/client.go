@@ -25,14 +25,23 @@ type Proxy string
 func (p Proxy) String() string { return Scheme + string(p) }
 
 // urlPattern must match the one in python/zeph/_cluster.py.
-var urlPattern = regexp.MustCompile(`^socks5://(?:[A-Za-z0-9_.-]{1,253}|\[([0-9A-Fa-f:.]+)\]):([1-9][0-9]{0,4})$`)
+var urlPattern = regexp.MustCompile(`^socks5h?://(?:[A-Za-z0-9_.-]{1,253}|\[([0-9A-Fa-f:.]+)\]):([1-9][0-9]{0,4})$`)
+
+// TrimScheme removes the scheme from a proxy's URL, if it has one. Other tools use socks5h:// for a proxy that resolves
+// host names, which this package always leaves to the proxy, so both schemes mean the same.
+func TrimScheme(url string) string {
+	if addr, ok := strings.CutPrefix(url, "socks5h://"); ok {
+		return addr
+	}
+	return strings.TrimPrefix(url, Scheme)
+}
 
 // ParseProxy parses socks5://HOST:PORT. Its error does not quote the URL, which may contain a password.
 func ParseProxy(url string) (Proxy, error) {
 	if m := urlPattern.FindStringSubmatch(url); m != nil {
 		ip, _ := netip.ParseAddr(m[1])
 		if _, err := strconv.ParseUint(m[2], 10, 16); err == nil && (m[1] == "" || ip.Is6()) {
-			return Proxy(strings.TrimPrefix(url, Scheme)), nil
+			return Proxy(TrimScheme(url)), nil
 		}
 	}
 	return "", errors.New("expected socks5://HOST:PORT without a user or path, such as socks5://127.0.0.1:7180")

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/caps"
 	"zeph/pkg/wire"
 )
@@ -68,7 +69,7 @@ func (k *Keyring) Entry(name string) (*Entry, bool) {
 // Check returns a descriptive error if the named entity's section has a key that cannot be used to authenticate. A
 // missing section or key is not an error.
 func (k *Keyring) Check(name string) error {
-	next := "zeph auth get " + name + " prints a complete keyring"
+	next := "zeph auth get " + shell.Quote(name) + " prints a complete keyring"
 	if name == MonName {
 		next = "use the monitors' keyring that zeph-mon new-cluster wrote"
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 
+	"zeph/internal/shell"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/durable"
@@ -169,5 +170,5 @@ func removalCommand(target, dir string) string {
 	if target == "compose" {
 		return "docker compose -p PROJECT down -v, with the project in " + filepath.Join(dir, "compose.json")
 	}
-	return "zeph lab down --rm --dir " + dir
+	return "zeph lab down --rm --dir " + shell.Quote(dir)
 }

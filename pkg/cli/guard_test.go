@@ -84,7 +84,8 @@ func TestFrontEndsShareGuards(t *testing.T) {
 			x.run(cmdline.ExitDone, splitWords(c.undo)...)
 		}
 	}
-	if out, ok := command("pool create scratch --size 1 --pg-num 1", ""); !ok || !strings.Contains(out, "only one copy") {
+	if out, ok := command("pool create scratch --size 1 --pg-num 1", ""); !ok || !strings.Contains(out, "one faulty disk loses data") ||
+		strings.Count(out, ";") != 1 {
 		t.Errorf("a new pool of size 1: accepted: %t, output: %s", ok, out)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"zeph/internal/closedpipe"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -32,7 +33,9 @@ func Main() int {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	context.AfterFunc(ctx, stop) // a second interrupt kills the process immediately
-	return run(ctx, calledAs(os.Args[0], os.Args[1:]), os.Stdout, os.Stderr)
+	return closedpipe.Run(ctx, func(ctx context.Context, stdout, stderr io.Writer) int {
+		return run(ctx, calledAs(os.Args[0], os.Args[1:]), stdout, stderr)
+	})
 }
 
 // run runs zeph with the given arguments and returns the exit code.
@@ -65,8 +68,16 @@ func await(ctx context.Context, a *app.App, done <-chan int) int {
 	case code := <-done:
 		return code
 	case <-time.After(long):
-		return a.Report(err)
+		return exitCode(ctx, a, err)
 	}
+}
+
+// exitCode prints a command's error and returns the exit code. A closed pipe is not worth a message.
+func exitCode(ctx context.Context, a *app.App, err error) int {
+	if closedpipe.Caused(ctx, err) {
+		return cmdline.ExitFailed
+	}
+	return a.Report(err)
 }
 
 // Grace periods for interrupted commands. A command that has injected faults into a cluster gets faultsGrace instead.

@@ -38,7 +38,7 @@ func runApp(ctx context.Context, a *app.App, args []string) int {
 	if cmdline.IsUsage(err) {
 		err = cephcmd.NewTranslator(a, p).Understand(ctx, args, err)
 	}
-	return a.Report(err)
+	return exitCode(ctx, a, err)
 }
 
 // Execute runs a command line. The commands in more are added to the tree for this call only.

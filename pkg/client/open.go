@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/internal/textfile"
 	"zeph/pkg/auth"
 	"zeph/pkg/lab/running"
@@ -205,5 +206,5 @@ func WantsKey(err error) bool {
 }
 
 func (o *OpenOptions) adviseOnKeys(err error) error {
-	return &OpenError{err, "select a keyring: ZEPH_KEYRING=FILE; an administrator prints one: zeph auth get " + o.Entity()}
+	return &OpenError{err, "select a keyring: ZEPH_KEYRING=FILE; an administrator prints one: zeph auth get " + shell.Quote(o.Entity())}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/closedpipe"
 	"zeph/internal/logcap"
 )
 
@@ -41,7 +42,9 @@ func Main(root *cobra.Command) int {
 	context.AfterFunc(ctx, stop) // so that a second signal kills the process immediately
 	keepWithinMemory(ctx)
 	go logcap.Watch(ctx)
-	return execute(ctx, root, os.Args[1:], os.Stdout, os.Stderr)
+	return closedpipe.Run(ctx, func(ctx context.Context, stdout, stderr io.Writer) int {
+		return execute(ctx, root, os.Args[1:], stdout, stderr)
+	})
 }
 
 func execute(ctx context.Context, root *cobra.Command, args []string, stdout, stderr io.Writer) int {
@@ -66,6 +69,9 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	err := runWithin(ctx, endTimeout, func() error { return root.ExecuteContext(ctx) })
 	if err == nil {
 		return 0
+	}
+	if closedpipe.Caused(ctx, err) {
+		return 1
 	}
 	fmt.Fprintf(stderr, "%s: %v\n", root.Name(), err)
 	if IsUsage(err) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -50,7 +51,7 @@ func (u *startup) announce(ctx context.Context, conn commander) error {
 	if u.opts.Foreground {
 		stop = "Ctrl-C"
 	} else if l, err := RunningLab(); err != nil || l.dir != u.l.dir { // other labs are running, or this one is not registered
-		stop += " --dir " + u.l.dir
+		stop += " --dir " + shell.Quote(u.l.dir)
 	}
 	u.print("ready in %s   stop: %s", u.elapsed(), stop)
 	return nil
@@ -238,6 +239,7 @@ func (u *startup) isHealthy(h status.Health) bool {
 	for _, c := range h.Checks {
 		switch c.Code {
 		case "TOO_FEW_OSDS", "POOL_NO_REDUNDANCY": // expected when the lab's options ask for a small cluster
+		case "POOL_SHARED_HOST": // follows from a pool's rule, so waiting would not help
 		case "MON_DOWN":
 			if len(u.removed) == 0 {
 				return false

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/core"
 	"zeph/pkg/lab"
@@ -144,7 +145,7 @@ func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	defer cancel()
 	c, err := l.Connect(limited)
 	if err != nil {
-		return nil, a.problemf(clusterFolder, 0, "the cluster is not responding: %v. To restart stopped daemons: zeph lab up --dir %s", err, a.at(clusterFolder))
+		return nil, a.problemf(clusterFolder, 0, "the cluster is not responding: %v. To restart stopped daemons: zeph lab up --dir %s", err, shell.Quote(a.at(clusterFolder)))
 	}
 	defer c.Close()
 	e.Health = new(status.Health)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/internal/textfile"
 )
 
@@ -115,7 +116,7 @@ func (l *Lab) Solution(dir string) (*Answer, error) {
 	d := l.definition()
 	own := d.under(solutionDir)
 	if len(own) == 0 {
-		return nil, &Problem{File: dir, Text: "this is a lab without a solution, not an answer. To answer it: zeph learn start " + dir}
+		return nil, &Problem{File: dir, Text: "this is a lab without a solution, not an answer. To answer it: zeph learn start " + shell.Quote(dir)}
 	}
 	a := &Answer{Lab: l, Path: filepath.Join(dir, solutionDir), files: d.handout()}
 	maps.Copy(a.files, own)

@@ -3,6 +3,7 @@ package mon
 import (
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/caps"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
@@ -80,13 +81,14 @@ func (s *State) wantsKey(a *asker) *wire.Error {
 }
 
 func loginEnded(code wire.Code, a *asker, id *identity) *wire.Error {
-	return code.Errorf("the login of %s as %v has expired; log in again: zeph login %v", id.login, a.entity, a.entity)
+	return code.Errorf("the login of %s as %v has expired; log in again: zeph login %s",
+		id.login, a.entity, shell.Quote(a.name()))
 }
 
 func (s *State) unknownKey(a *asker) *wire.Error {
-	next := "zeph auth get " + a.name() + " prints the correct one"
+	next := "zeph auth get " + shell.Quote(a.name()) + " prints the correct one"
 	if a.entity.Kind() == wire.OSD {
-		next = "to let it register a new one, run zeph auth rm " + a.name() + " --yes, remove the keyring file from its data directory, and restart it"
+		next = "to let it register a new one, run zeph auth rm " + shell.Quote(a.name()) + " --yes, remove the keyring file from its data directory, and restart it"
 		if id, ok := a.entity.Number(wire.OSD); ok && s.m != nil {
 			if o, _ := s.m.OSD(osdmap.OSDID(id)); o.Destroyed {
 				next = "its old disk has been given up, so start it with an empty data directory"

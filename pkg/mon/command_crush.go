@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/query"
 	"zeph/pkg/mon/soft"
@@ -264,7 +265,7 @@ func ruleRemove(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, notFound("rule %q does not exist", name)
 	}
 	if pool := poolWithRule(d.m, r.ID); pool != "" {
-		return outcome{}, fmt.Errorf("rule %s is in use by pool %s: choose another rule for it first (zeph pool set %s rule RULE)", name, pool, pool)
+		return outcome{}, fmt.Errorf("rule %s is in use by pool %s: choose another rule for it first (zeph pool set %s rule RULE)", name, pool, shell.Quote(pool))
 	}
 	return outcome{text: "rule " + name + " was removed"}, d.removeRule(r.ID)
 }

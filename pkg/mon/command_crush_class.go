@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"zeph/internal/shell"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -68,7 +69,7 @@ func withClass(now *osdmap.Map, m *crush.Map, ids []osdmap.OSDID, class string) 
 			b, isBucket := m.Bucket(crush.ItemID(s.Arg1))
 			if isBucket && wasBucket && b.IsShadow() && b.Weight() == 0 && before.Weight() > 0 {
 				return nil, fmt.Errorf("rule %s of pool %s uses only OSDs of class %s, and none would be left; first choose another rule: zeph pool set %s rule RULE",
-					rule.Name, p.Name, b.Class, p.Name)
+					rule.Name, p.Name, b.Class, shell.Quote(p.Name))
 			}
 		}
 	}

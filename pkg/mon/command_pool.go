@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/health"
 	"zeph/pkg/mon/query"
@@ -211,7 +212,7 @@ func poolRemove(_ *view, d *draft, a args) (outcome, error) {
 	case a.text("name2") != name || !a.isTrue("yes"):
 		return outcome{}, fmt.Errorf("pool %s and all its objects would be permanently removed; to confirm, name the pool twice and add --yes", name)
 	case p.Flags&osdmap.PoolNoDelete != 0:
-		return outcome{}, fmt.Errorf("pool %s has the nodelete flag; to clear it: zeph pool set %s nodelete false", name, name)
+		return outcome{}, fmt.Errorf("pool %s has the nodelete flag; to clear it: zeph pool set %s nodelete false", name, shell.Quote(name))
 	}
 	d.retireName(&p)
 	d.store(targetOf(p.ID), autoscaleKey, "")

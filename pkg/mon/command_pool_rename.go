@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/wire"
 )
 
@@ -29,8 +30,9 @@ func poolRename(_ *view, d *draft, a args) (outcome, error) {
 	lose, gain := d.st.entitiesFor(p.Name, to), d.st.entitiesFor(to, p.Name)
 	if len(lose) > 0 && !a.isTrue("yes") {
 		e := d.st.auth.entity(lose[0])
-		return outcome{}, fmt.Errorf("pool %s: %s would be locked out, because caps name the pool; first permit both names: zeph auth caps %s mon '%s' osd '%v'; to rename it anyway, add --yes",
-			p.Name, strings.Join(lose, ", "), e.Name, e.Mon, e.osd.WithPool(p.Name, to))
+		return outcome{}, fmt.Errorf("pool %s: %s would be locked out, because caps name the pool; first permit both names: zeph auth caps %s mon %s osd %s; to rename it anyway, add --yes",
+			p.Name, strings.Join(lose, ", "), shell.Quote(e.Name), shell.Quote(e.Mon),
+			shell.Quote(fmt.Sprint(e.osd.WithPool(p.Name, to))))
 	}
 	o := outcome{text: fmt.Sprintf("pool %s (id %d) is now called %s", p.Name, p.ID, to)}
 	if len(lose) > 0 {

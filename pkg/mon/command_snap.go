@@ -7,6 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"zeph/internal/shell"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -31,7 +32,7 @@ func (a args) snap(m *osdmap.Map) (osdmap.Pool, osdmap.Snap, error) {
 	name, err := a.required("snap")
 	s, ok := m.SnapNamed(p.ID, name)
 	if err == nil && !ok {
-		err = wire.NoSnapshot.Errorf("pool %s has no snapshot %q; zeph snap ls %[1]s lists them", p.Name, name)
+		err = wire.NoSnapshot.Errorf("pool %s has no snapshot %q; zeph snap ls %s lists them", p.Name, name, shell.Quote(p.Name))
 	}
 	return p, s, err
 }

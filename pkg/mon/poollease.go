@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/shell"
 	"zeph/pkg/osdmap"
 )
 
@@ -80,7 +81,8 @@ func (d *draft) checkGrace(edit configEdit) error {
 	for p := range d.m.Pools() {
 		if long := leaseDuration(&p); long > will && long <= was {
 			return fmt.Errorf("%s would be %s: pool %s has a %s of %s, which should be at most 0.4 of that; first run zeph pool set %s %s %s",
-				graceSetting, formatDuration(after.shortestGrace()), p.Name, leaseKey, formatDuration(long), p.Name, leaseKey, formatDuration(will))
+				graceSetting, formatDuration(after.shortestGrace()), p.Name, leaseKey, formatDuration(long),
+				shell.Quote(p.Name), leaseKey, formatDuration(will))
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"zeph/internal/shell"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -19,7 +20,7 @@ func setPGTarget(p *osdmap.Pool, key string, n uint32) error {
 	case key == "pg_num" && n == pgs, key == "pgp_num" && n == placed:
 		return nil
 	case p.Flags&osdmap.PoolNoPGChange != 0:
-		return fmt.Errorf("it has the flag nopgchange; to clear it: zeph pool set %s nopgchange false", p.Name)
+		return fmt.Errorf("it has the flag nopgchange; to clear it: zeph pool set %s nopgchange false", shell.Quote(p.Name))
 	case key == "pgp_num" && (n < 1 || n > pgs):
 		return fmt.Errorf("pgp_num %d: must be 1 to pg_num, which is %d", n, pgs)
 	case key == "pgp_num":

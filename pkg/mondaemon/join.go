@@ -18,6 +18,7 @@ import (
 
 	"zeph/internal/hostaddr"
 	"zeph/internal/moncache"
+	"zeph/internal/shell"
 	"zeph/pkg/auth"
 	"zeph/pkg/client"
 	"zeph/pkg/consensus"
@@ -153,7 +154,8 @@ func (s *settings) join(ctx context.Context, file *world.Cluster, me world.Clust
 	}
 	for _, m := range current.Mons {
 		if m.Control == me.Control {
-			return fmt.Errorf("%s is the address of mon.%s: to replace that monitor, use --name %[2]s, or remove it first: zeph mon rm %[2]s --yes", me.Control, m.Name)
+			return fmt.Errorf("%s is the address of mon.%s: to replace that monitor, use --name %s, or remove it first: zeph mon rm %[3]s --yes",
+				me.Control, m.Name, shell.Quote(m.Name))
 		}
 	}
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
 	"zeph/pkg/durable"
@@ -172,5 +173,5 @@ func (r *acceptedLoss) show(w io.Writer) {
 	if r.Partial {
 		fmt.Fprintln(w, "parts of the lost writes had reached kv.db, so some objects may be inconsistent")
 	}
-	fmt.Fprintf(w, "next, list the affected objects, then start the OSD: zeph-osd store fsck --deep --data %s\n", r.Folder)
+	fmt.Fprintf(w, "next, list the affected objects, then start the OSD: zeph-osd store fsck --deep --data %s\n", shell.Quote(r.Folder))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/crush"
 )
 
@@ -29,7 +30,7 @@ func (m *Map) CheckCrush(next *crush.Map) error {
 	for _, p := range m.pools {
 		if _, ok := next.Rule(p.Rule); !ok {
 			return fmt.Errorf("the new crush map is missing rule %d (%s), which pool %s uses: choose a different rule for it first (zeph pool set %s rule RULE)",
-				p.Rule, m.ruleName(p.Rule), p.Name, p.Name)
+				p.Rule, m.ruleName(p.Rule), p.Name, shell.Quote(p.Name))
 		}
 	}
 	return nil

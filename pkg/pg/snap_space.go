@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"zeph/internal/shell"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/units"
@@ -48,7 +49,7 @@ func (ws *writer) checkCloneSpace(c *cloneState, removes bool) *wire.Error {
 		if spare > 0 && omapExpansion*(rest+ws.space.unackedAt(id)) > spare {
 			return wire.Full.Errorf("a snapshot needs a copy of the object's omap, which takes about %s more "+
 				"on the disk of %v; free that space, or remove the snapshot: zeph snap ls %s",
-				units.SizeText(omapExpansion*rest), id, ws.pool.Name)
+				units.SizeText(omapExpansion*rest), id, shell.Quote(ws.pool.Name))
 		}
 	}
 	return nil

@@ -230,7 +230,7 @@ func sentence(text string) string {
 // dataOf returns the answer to "is the data safe?".
 func dataOf(s *status.Status) Answer {
 	p := &s.PGs
-	lost := pgsWith(p, "down", "incomplete", "stale")
+	lost, shared := pgsWith(p, "down", "incomplete", "stale"), activeCheck(s, "POOL_SHARED_HOST")
 	switch {
 	case p.Unfound > 0:
 		return Answer{Level: Bad, Text: count(p.Unfound, "object") + " cannot be found", Detail: "no running OSD has the newest version"}
@@ -254,6 +254,8 @@ func dataOf(s *status.Status) Answer {
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "new objects get fewer copies than they should"}
 	case len(missing(s)) > 0 && pgsWith(p, "peering") > 0:
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "the PGs have yet to count the missing copies"}
+	case shared != nil:
+		return Answer{Level: Warn, Text: "Copies share a host in " + pgsText(shared.Count, p)}
 	case p.Misplaced > 0:
 		share := status.Share(p.Misplaced, p.Copies).Percent()
 		return Answer{Level: Good, Text: "Safe", Detail: fmt.Sprintf("%d of %d copies misplaced (%s %%)", p.Misplaced, p.Copies, share)}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/auth"
 	"zeph/pkg/osdmap"
 )
@@ -116,7 +117,7 @@ func (k *Keyrings) find(name string, complete bool) (*auth.Entry, error) {
 			missing.Tried = append(missing.Tried, fmt.Errorf("%s: it has no section [%s]", files[i], name))
 			continue
 		}
-		why := fmt.Errorf("%s: %s has no key, so log in first: zeph login %s", files[i], name, name)
+		why := fmt.Errorf("%s: %s has no key, so log in first: zeph login %s", files[i], name, shell.Quote(name))
 		if len(e.Cluster) == 0 { // no cluster public keys either, so the section is not meant for "zeph login"
 			why = fmt.Errorf(`%s: [%s] has no line "key = …"`, files[i], name)
 		}
@@ -157,7 +158,7 @@ func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 	if e := k.inline(); e != nil {
 		return e.Cluster, nil
 	}
-	return nil, fmt.Errorf("the public key of the cluster is not known: select the keyring file that zeph auth get %s prints (%w)", name, first)
+	return nil, fmt.Errorf("the public key of the cluster is not known: select the keyring file that zeph auth get %s prints (%w)", shell.Quote(name), first)
 }
 
 // OnlyClient returns the name, without the "client." prefix, of the sole client in the user's selected keyring file or,

@@ -13,6 +13,7 @@ import (
 
 	"zeph/gateway/s3/index"
 	"zeph/internal/s3pools"
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 )
@@ -80,7 +81,7 @@ func BindWith(ctx context.Context, pool client.Pool, label, dataPool string, opt
 	}
 	i := slices.IndexFunc(links, func(l link) bool { return l.label == label })
 	if i < 0 {
-		return fmt.Errorf("no data pool has the label %s; to list them: zeph-s3 data-pools --pool %s", label, pool.Name())
+		return fmt.Errorf("no data pool has the label %s; to list them: zeph-s3 data-pools --pool %s", label, shell.Quote(pool.Name()))
 	}
 	l := links[i]
 	target, err := pool.Client().Pool(ctx, dataPool)

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/units"
 )
@@ -53,7 +54,7 @@ func (s *Store) checkComplete(ctx context.Context, l link, candidate client.Pool
 	}
 	remedy := "import the rest"
 	if c.hasCurrent.Load() {
-		remedy = fmt.Sprintf("to complete it: zeph pool copy %s %s", l.pool.Name(), candidate.Name())
+		remedy = fmt.Sprintf("to complete it: zeph pool copy %s %s", shell.Quote(l.pool.Name()), shell.Quote(candidate.Name()))
 	}
 	if c.hasCurrent.Load() && c.differs.Load() {
 		remedy += " --overwrite"

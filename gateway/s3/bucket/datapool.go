@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/internal/s3pools"
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 )
@@ -138,7 +139,7 @@ func (s *Store) link(ctx context.Context, label string) (link, error) {
 
 // bindCommand returns the command that binds a label.
 func (s *Store) bindCommand(label string) string {
-	return fmt.Sprintf("zeph-s3 data-pools bind --pool %s %s=POOL", s.cfg.Pool.Name(), label)
+	return fmt.Sprintf("zeph-s3 data-pools bind --pool %s %s=POOL", shell.Quote(s.cfg.Pool.Name()), shell.Quote(label))
 }
 
 // notOwned returns an ErrNotOwned that names the next step.

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"zeph/gateway/s3/index"
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 )
 
@@ -101,7 +102,8 @@ func checkIdle(ctx context.Context, pool client.Pool) error {
 	if f, err := ReadFormat(ctx, pool); err != nil {
 		return err
 	} else if !f.exists {
-		return fmt.Errorf("the pool %s holds no buckets; import it first: zeph pool import FILE %[1]s", pool.Name())
+		return fmt.Errorf("the pool %s holds no buckets; import it first: zeph pool import FILE %s",
+			pool.Name(), shell.Quote(pool.Name()))
 	}
 	running, err := Gateways(ctx, pool)
 	if err == nil && len(running) > 0 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 )
@@ -79,21 +80,21 @@ func (s *Store) swaps(ctx context.Context, names map[string]osdmap.PoolID) (warn
 		}
 		buckets, _ := allBuckets(ctx, home)
 		buckets = slices.DeleteFunc(buckets, func(b Bucket) bool { return b.DataPool != l.label })
-		bind := fmt.Sprintf("zeph-s3 data-pools bind --pool %s %s=", home.Name(), l.label)
+		bind := fmt.Sprintf("zeph-s3 data-pools bind --pool %s %s=", shell.Quote(home.Name()), shell.Quote(l.label))
 		var cause, keep string
 		switch {
 		case other != "" && len(buckets) > 0:
-			cause, keep = fmt.Sprintf("the name %s now means another pool", other), bind+l.pool.Name()
+			cause, keep = fmt.Sprintf("the name %s now means another pool", other), bind+shell.Quote(l.pool.Name())
 		case s.hasCopy(ctx, buckets):
 			other = s.cfg.DataPool
 			cause = fmt.Sprintf("--data-pool %s has a copy of their data", other)
-			keep = "pass --data-pool " + l.pool.Name()
+			keep = "pass --data-pool " + shell.Quote(l.pool.Name())
 		default:
 			continue
 		}
 		warnings = append(warnings, fmt.Errorf("existing buckets still write to the pool %s, although %s; "+
-			"to move them, stop the gateways and run: zeph pool copy %[1]s %[3]s && %[4]s%[3]s; "+
-			"to keep that pool: %[5]s", l.pool.Name(), cause, other, bind, keep))
+			"to move them, stop the gateways and run: zeph pool copy %[6]s %[3]s && %[4]s%[3]s; "+
+			"to keep that pool: %[5]s", l.pool.Name(), cause, shell.Quote(other), bind, keep, shell.Quote(l.pool.Name())))
 	}
 	return warnings
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"zeph/internal/guard/guarded"
+	"zeph/internal/shell"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
@@ -47,7 +48,7 @@ func OpenClient(ctx context.Context, a *App) (*client.Client, error) {
 // with the usual umask.
 func (a *App) warnIfExposed(path string) {
 	if info, err := os.Stat(path); err == nil && info.Mode()&0o004 != 0 && runtime.GOOS != "windows" {
-		a.Warn("%s contains a secret key, and other users can read it; run: chmod 600 %[1]s", path)
+		a.Warn("%s contains a secret key, and other users can read it; run: chmod 600 %s", path, shell.Quote(path))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 
+	"zeph/internal/shell"
 	"zeph/pkg/auth"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
@@ -58,7 +59,7 @@ func (a *App) adviseOnKeys(err error) error {
 	case client.WantsKey(err) && a.ClientName() == auth.AdminName:
 		return cmdline.WithAdvice(err, "select its keyring: --keyring FILE; if the key is lost, print it on a monitor's host: zeph --keyring DATA/keyring auth get %s", auth.AdminName)
 	case client.WantsKey(err):
-		return cmdline.WithAdvice(err, "select a keyring: --keyring FILE; an administrator can create one: zeph auth get-or-create %s mon 'allow r' osd 'allow rw pool=POOL'", a.ClientName())
+		return cmdline.WithAdvice(err, "select a keyring: --keyring FILE; an administrator can create one: zeph auth get-or-create %s mon 'allow r' osd 'allow rw pool=POOL'", shell.Quote(a.ClientName()))
 	case cmdline.Advice(err) != "":
 		return err
 	}

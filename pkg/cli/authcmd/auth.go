@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/internal/textfile"
 	"zeph/pkg/auth"
 	"zeph/pkg/caps"
@@ -119,7 +120,7 @@ func authCapsCommand(a *app.App) *cobra.Command {
 			return err
 		}
 		if len(asked) == 1 {
-			return cmdline.WithAdvice(cmdline.Usagef(cmd, "the caps are missing"), "to revoke all caps: zeph auth caps %s mon ''", args[0])
+			return cmdline.WithAdvice(cmdline.Usagef(cmd, "the caps are missing"), "to revoke all caps: zeph auth caps %s mon ''", shell.Quote(args[0]))
 		}
 		// Validate the caps on the client, because older monitors accept any caps that are syntactically valid.
 		for _, service := range []caps.Service{caps.Mon, caps.OSD} {

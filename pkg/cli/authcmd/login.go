@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/internal/textfile"
 	"zeph/pkg/auth"
 	"zeph/pkg/cli/app"
@@ -71,7 +72,7 @@ func loginCommand(a *app.App) *cobra.Command {
 			Name: strings.TrimPrefix(name, "client."), Cluster: cluster, Transport: zmq.New(zmq.Settings{}), Timeout: a.Timeout, Software: "zeph " + app.ThisBuild().Version,
 		}, l)
 		if errors.Is(err, wire.NoAccess) {
-			return cmdline.WithAdvice(err, "an administrator decides who may log in: zeph auth trust %s", name)
+			return cmdline.WithAdvice(err, "an administrator decides who may log in: zeph auth trust %s", shell.Quote(name))
 		}
 		if err != nil {
 			return err
@@ -132,7 +133,7 @@ func clientNamed(cmd *cobra.Command, name string) (string, error) {
 func loginFile(cluster *world.Cluster, name string) (string, error) {
 	file := world.LoginKeyring(cluster.FSID, name)
 	if file == "" {
-		return "", cmdline.WithAdvice(errors.New("there is no directory for the keyring: $XDG_RUNTIME_DIR is not set"), "name a file, and use it with --keyring or $ZEPH_KEYRING: zeph login %s --out FILE", name)
+		return "", cmdline.WithAdvice(errors.New("there is no directory for the keyring: $XDG_RUNTIME_DIR is not set"), "name a file, and use it with --keyring or $ZEPH_KEYRING: zeph login %s --out FILE", shell.Quote(name))
 	}
 	return file, nil
 }

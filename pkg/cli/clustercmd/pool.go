@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/internal/shortpool"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
@@ -117,7 +118,7 @@ func poolRemoveCommand(a *app.App) *cobra.Command {
 		}
 		if !typedTwice {
 			return cmdline.WithAdvice(fmt.Errorf("pool rm: refused: pool %s and all its objects would be removed", render.Plain(args[0])),
-				"to confirm, type its name twice and add --yes: zeph pool rm %s %s --yes", args[0], args[0])
+				"to confirm, type its name twice and add --yes: zeph pool rm %s %s --yes", shell.Quote(args[0]), shell.Quote(args[0]))
 		}
 		if err := cmdline.RequireYes(cmd, yes, "pool %s and all its objects would be removed", args[0]); err != nil {
 			return err

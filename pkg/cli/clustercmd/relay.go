@@ -9,7 +9,6 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -87,7 +86,7 @@ func relayConfigCommand(a *app.App) *cobra.Command {
 		} else if addr == "" {
 			return cmdline.Usagef(cmd, "HOST:PORT is missing, and %s is not set", from)
 		}
-		proxy, err := socks.ParseProxy(socks.Scheme + strings.TrimPrefix(addr, socks.Scheme))
+		proxy, err := socks.ParseProxy(socks.Scheme + socks.TrimScheme(addr))
 		if err != nil {
 			return cmdline.Usagef(cmd, "%s is invalid: expected HOST:PORT with a port from 1 to 65535, such as 127.0.0.1:7180", from)
 		}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"zeph/internal/shell"
 )
 
 // Require returns an error if any of the flags is missing.
@@ -50,7 +52,7 @@ func FlagError(cmd *cobra.Command, err error) error {
 	usage := Usagef(cmd, "%w", err)
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) && invalid.GetFlag().Name == "output" && cmd.Flags().Lookup("out") != nil {
-		return WithAdvice(usage, "to write to a file: --out %s", invalid.GetValue())
+		return WithAdvice(usage, "to write to a file: --out %s", shell.Quote(invalid.GetValue()))
 	}
 	if invalid != nil {
 		if wanted := expectedOf[invalid.GetFlag().Value.Type()]; wanted != "" {

@@ -42,7 +42,6 @@ func chaosCommand(a *app.App) *cobra.Command {
 		chaosTableCommand(a),
 		cmdline.Verb("clean", "Undo what killed runs have left behind", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 			a.CleansUp.Store(true)
-			surviveClosedPipe()
 			undone, errUndo := chaos.CleanRunning(cmd.Context())
 			removed, err := chaos.Clean(cmd.Context())
 			if err := errors.Join(errUndo, err); err != nil {
@@ -144,7 +143,6 @@ func runFolder(name, target string, seed uint64) (string, error) {
 func chaosRun(ctx context.Context, a *app.App, p chaos.Plan) error {
 	a.CleansUp.Store(true)
 	a.BreaksCluster.Store(true)
-	surviveClosedPipe()
 	p.Progress = func(format string, args ...any) { fmt.Fprintf(a.Stderr, format+"\n", args...) }
 	report, err := chaos.Run(ctx, p)
 	switch {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -65,7 +66,7 @@ func (f *labFlags) open() (*lab.Lab, error) {
 	if f.dir != "" {
 		l, err := lab.Open(f.dir)
 		if errors.Is(err, lab.ErrNoLab) {
-			err = cmdline.WithAdvice(err, "to start one: zeph lab up --dir %s", f.dir)
+			err = cmdline.WithAdvice(err, "to start one: zeph lab up --dir %s", shell.Quote(f.dir))
 		}
 		return l, err
 	}
@@ -134,7 +135,7 @@ func warnIfShadowed(a *app.App, dir string) {
 		return
 	}
 	if own, err := os.Stat(running.ClusterFile(dir)); err != nil || !os.SameFile(here, own) {
-		a.Warn("commands in this directory use ./zeph.yaml, not this lab; remove that file, or set ZEPH_CLUSTER=%s", running.ClusterFile(dir))
+		a.Warn("commands in this directory use ./zeph.yaml, not this lab; remove that file, or set ZEPH_CLUSTER=%s", shell.Quote(running.ClusterFile(dir)))
 	}
 }
 
@@ -285,7 +286,7 @@ func removeLab(a *app.App, l *lab.Lab) error {
 
 // stillThere returns the message for a lab that has been stopped with its data kept.
 func stillThere(l *lab.Lab) string {
-	return fmt.Sprintf("down; the data is still in %s   to start it again: zeph lab up --dir %s", l.Dir(), l.Dir())
+	return fmt.Sprintf("down; the data is still in %s   to start it again: zeph lab up --dir %s", l.Dir(), shell.Quote(l.Dir()))
 }
 
 func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"zeph/internal/shell"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/lab"
 )
@@ -45,7 +46,7 @@ func refuseFlagsOfNewLab(cmd *cobra.Command, dir string) error {
 	visitFlagsOfNewLab(cmd, func(f *pflag.Flag, line string) {
 		if f.Changed && err == nil && !slices.Contains(created, line) {
 			err = cmdline.WithAdvice(cmdline.Usagef(cmd, "--%s applies only to a new lab, and %s already has one", f.Name, dir),
-				"omit the flag to use that lab, or remove it and its data first: zeph lab down --rm --dir %s", dir)
+				"omit the flag to use that lab, or remove it and its data first: zeph lab down --rm --dir %s", shell.Quote(dir))
 		}
 	})
 	return err

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/clustercmd"
 	"zeph/pkg/cli/cmdline"
@@ -79,7 +80,7 @@ func reportRunning(a *app.App, opts lab.Options, running *lab.RunningError) erro
 	otherPage := (!opts.Page && page != "") || (opts.PageAt != "" && !listensAt(page, opts.PageAt))
 	if otherS3 || !l.HasKMSKeys(opts.S3KMSKeys) || (opts.S3ACLs && !l.HasS3ACLs()) || otherPage {
 		err := fmt.Errorf("%s: the lab is already running with other options", l.Dir())
-		return errors.Join(cmdline.WithAdvice(err, "stop it first, which keeps its data: zeph lab down --dir %s", l.Dir()), printAddresses(a, opts.Dir))
+		return errors.Join(cmdline.WithAdvice(err, "stop it first, which keeps its data: zeph lab down --dir %s", shell.Quote(l.Dir())), printAddresses(a, opts.Dir))
 	}
 	if a.Output == render.FormatTable {
 		fmt.Fprintln(a.Stderr, "the lab is already running")
@@ -146,15 +147,10 @@ func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove boo
 	return a.PrintDone(nil, stillThere(l))
 }
 
-// surviveClosedPipe catches SIGPIPE, so that writing to a closed stdout or stderr does not kill this process before it
-// has stopped its daemons or undone its faults.
-func surviveClosedPipe() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
-
 // twoSignals returns two contexts, which are canceled by the first and the second termination signal respectively.
 func twoSignals(ctx context.Context) (first, second context.Context, stop func()) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	surviveClosedPipe()
 	if !signal.Ignored(syscall.SIGHUP) { // respect nohup
 		signal.Notify(signals, syscall.SIGHUP)
 	}

@@ -4,8 +4,6 @@ package labcmd
 
 import (
 	"bufio"
-	"bytes"
-	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,10 +11,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"zeph/pkg/cli/internal/report"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/learn"
@@ -115,10 +113,7 @@ func (b gradeBook) WriteText(w *bufio.Writer) {
 
 // csv returns the content of gradesFile. A submission that was not graded has no points, rather than 0.
 func (b gradeBook) csv() []byte {
-	// A spreadsheet takes a cell for a formula unless it starts with an apostrophe. In many locales, it also starts a new
-	// cell at a semicolon.
-	formula := regexp.MustCompile(`(^|;)([ "]*[-+=@])`)
-	text := func(s string) string { return formula.ReplaceAllString(render.OneLine(s), "$1'$2") }
+	text := render.OneLine
 	head := []string{"submission", "group", "result", "points", "max_points"}
 	for _, s := range b[0].Scores {
 		head = append(head, s.Name)
@@ -131,9 +126,7 @@ func (b gradeBook) csv() []byte {
 		}
 		records = append(records, append(record, text(flatten(r.Reason)), text(r.Report)))
 	}
-	var out bytes.Buffer
-	_ = csv.NewWriter(&out).WriteAll(records) // writing to memory cannot fail
-	return out.Bytes()
+	return report.CSV(records)
 }
 
 // writeReports writes the files for one submission to dir, and sets row.Report.

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/s3backup"
+	"zeph/internal/shell"
 	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
@@ -156,7 +157,7 @@ func exportCommand(a *app.App) *cobra.Command {
 				return cmdline.Usagef(cmd, "stdout is a terminal: give a file, or pipe the archive into a command; %s", terminal.ContainerAdvice)
 			case slices.Contains([]string{".zst", ".gz", ".tgz", ".xz", ".bz2", ".lz4", ".zip"}, filepath.Ext(file)):
 				return cmdline.WithAdvice(cmdline.Usagef(cmd, "%s: the archive would not be compressed", file),
-					"pipe it through a compressor: zeph pool export %s - | zstd >%s.tar.zst", pool, pool)
+					"pipe it through a compressor: zeph pool export %s - | zstd >%s.tar.zst", shell.Quote(pool), shell.Quote(pool))
 			}
 			return j.with(cmd, pool, func(ctx context.Context, p client.Pool) error { return j.export(ctx, p, file) })
 		})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
@@ -41,7 +42,7 @@ func (r *folderResult) summary(verb string) app.Summary {
 		line += fmt.Sprintf("   failed: %s", render.Count(uint64(r.Failed)))
 	}
 	if len(r.LeftOut) > 0 {
-		line += fmt.Sprintf("\nleft out: %s; for a backup, use: zeph pool export %s FILE", strings.Join(r.LeftOut, ", "), parseTarget(r.Target).pool)
+		line += fmt.Sprintf("\nleft out: %s; for a backup, use: zeph pool export %s FILE", strings.Join(r.LeftOut, ", "), shell.Quote(parseTarget(r.Target).pool))
 	}
 	return app.Summary{JSON: r, Line: line}
 }
@@ -173,7 +174,7 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 		return cmdline.Usagef(cmd, "a pool is missing")
 	}
 	if folder == "-" {
-		return cmdline.WithAdvice(cmdline.Usagef(cmd, "-r: several objects cannot be written to stdout"), "write them to a directory: zeph get -r %s DIR; or concatenate them: zeph cat", t.shown())
+		return cmdline.WithAdvice(cmdline.Usagef(cmd, "-r: several objects cannot be written to stdout"), "write them to a directory: zeph get -r %s DIR; or concatenate them: zeph cat", shell.Quote(t.shown()))
 	}
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 		var found []client.Info
@@ -186,7 +187,7 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 		res := &folderResult{Folder: folder, Target: t.String(), LeftOut: []string{"attributes", "omaps", "modification times"}}
 		if t.name == "" && !cmd.Flags().Changed("namespace") {
 			if others := otherNamespaces(ctx, p); others != "" && len(found) == 0 {
-				return cmdline.WithAdvice(noMatchError("get", t), "this leaves out %s; for a backup, use: zeph pool export %s FILE", others, t.pool)
+				return cmdline.WithAdvice(noMatchError("get", t), "this leaves out %s; for a backup, use: zeph pool export %s FILE", others, shell.Quote(t.pool))
 			} else if others != "" {
 				res.LeftOut = append(res.LeftOut, others)
 			}
@@ -274,5 +275,5 @@ func otherNamespaces(ctx context.Context, p client.Pool) string {
 
 // noMatchError returns the error for a prefix that matches no object.
 func noMatchError(verb string, t target) error {
-	return cmdline.WithAdvice(fmt.Errorf("%s: pool %s has no object whose name starts with %q", verb, t.pool, t.name), "list the objects: zeph ls %s", t.pool)
+	return cmdline.WithAdvice(fmt.Errorf("%s: pool %s has no object whose name starts with %q", verb, t.pool, t.name), "list the objects: zeph ls %s", shell.Quote(t.pool))
 }

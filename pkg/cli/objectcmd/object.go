@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -253,7 +254,7 @@ func casCommand(a *app.App) *cobra.Command {
 			}
 			err = o.putFile(cmd, t, args[1], opt)
 			if errors.Is(err, client.ErrMismatch) || errors.Is(err, client.ErrExists) || errors.Is(err, client.ErrNotFound) {
-				return cmdline.WithAdvice(err, "nothing was changed; to see the object: zeph stat %s", t)
+				return cmdline.WithAdvice(err, "nothing was changed; to see the object: zeph stat %s", shell.Quote(t.shown()))
 			}
 			return err
 		})

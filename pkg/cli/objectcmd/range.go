@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
@@ -111,10 +112,10 @@ must not be striped, which means that it was stored with at most 4 MiB.`
 // adviseOnParts adds advice to err if a partial write failed because the object is striped or would become too large.
 func adviseOnParts(err error, t target) error {
 	if errors.Is(err, client.ErrStriped) {
-		return cmdline.WithAdvice(err, "it is larger than 4 MiB and can only be replaced as a whole: zeph get %s FILE, change the file, zeph put %s FILE", t.shown(), t.shown())
+		return cmdline.WithAdvice(err, "it is larger than 4 MiB and can only be replaced as a whole: zeph get %s FILE, change the file, zeph put %s FILE", shell.Quote(t.shown()), shell.Quote(t.shown()))
 	}
 	if errors.Is(err, client.ErrTooLarge) {
-		return cmdline.WithAdvice(err, "an object that is not striped can hold at most 128 MiB; to store a larger one as a whole: zeph put %s FILE", t.shown())
+		return cmdline.WithAdvice(err, "an object that is not striped can hold at most 128 MiB; to store a larger one as a whole: zeph put %s FILE", shell.Quote(t.shown()))
 	}
 	return err
 }

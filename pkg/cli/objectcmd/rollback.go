@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -199,7 +200,8 @@ func (r *rollback) lostError() error {
 func (r *rollback) warnOfS3(ctx context.Context) {
 	if holdsBuckets(ctx, r.pool) {
 		r.o.a.Warn("pool %s holds S3 buckets, and this command can revive removed access keys and ignores data pools; "+
-			"stop the gateways and use: zeph-s3 restore --pool %[1]s --snap %s", r.target.pool, r.Snap)
+			"stop the gateways and use: zeph-s3 restore --pool %s --snap %s",
+			r.target.pool, shell.Quote(r.target.pool), shell.Quote(r.Snap))
 	}
 }
 

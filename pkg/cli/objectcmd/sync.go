@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
@@ -288,7 +289,7 @@ func (s *syncer) list(ctx context.Context) (map[string]*syncPair, error) {
 	if name := strings.TrimSuffix(s.remote.name, "/"); !s.upload && empty && name != "" {
 		if _, err := s.p.Stat(ctx, name); err == nil {
 			t := target{s.remote.pool, name}.shown()
-			return nil, cmdline.WithAdvice(fmt.Errorf("sync: %s is an object, not a prefix", t), "download it: zeph get %s", t)
+			return nil, cmdline.WithAdvice(fmt.Errorf("sync: %s is an object, not a prefix", t), "download it: zeph get %s", shell.Quote(t))
 		}
 		asksForYes := len(files) > 0 && !s.result.DryRun // run does, before it deletes every file
 		if !s.delete || !(s.yes || asksForYes) {

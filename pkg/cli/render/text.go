@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/units"
@@ -105,10 +106,4 @@ func Rate(bytes uint64, took time.Duration) string {
 }
 
 // Quoted quotes a word for a shell, if necessary.
-func Quoted(word string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=,@%+"
-	if strings.Trim(word, plain) == "" && word != "" {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
+func Quoted(word string) string { return shell.Quote(word) }

@@ -222,6 +222,14 @@ POOL_RESIZE_WAITS:
   run: [zeph config set mon mon_warn_on_resize_wait 5s, zeph flag set norebalance, zeph pool set sim pgp_num 2]
   says: the resize of pool sim waits while the flag norebalance is set
 
+POOL_SHARED_HOST:
+  about: A rule takes the primary from the SSDs and the other replicas from the hard disks, and one host has both.
+  cluster: {osds: 4}
+  run:
+    - zeph crush set testdata/crush_set/ssd_primary.txt --yes
+    - zeph pool create fast --size 4 --pg-num 2 --rule ssd_primary
+  says: pool fast has several copies on one host in 2 PGs
+
 POOL_TOO_FEW_PGS:
   about: Somebody creates a pool with a single PG, and asks the autoscaler for warnings.
   run: [zeph pool create tiny --pg-num 1, zeph pool set tiny pg_autoscale_mode warn]

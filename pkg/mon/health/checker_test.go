@@ -264,6 +264,9 @@ var checkCases = []struct {
 	{"too few OSDs in", func(c *cluster) { c.Out(1, 2) },
 		[]string{"WARN PG_NO_PLACE 2: rule by_host is not satisfied in 2 PGs of pool data: root default has 2 usable hosts, and osd.1, osd.2 are out"},
 		[]string{"pg 1.0 has up [osd.", "zeph osd in 1 2"}},
+	{"two take steps", shareHost,
+		[]string{"WARN POOL_SHARED_HOST 1: pool data has several copies on one host in 1 PG"},
+		[]string{"maps pg 1.0 to osd.0 (host h0) and osd.1 (host h0)"}},
 	{"pgp_num left behind", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.PGPNum = 1 }) },
 		[]string{"WARN SMALLER_PGP_NUM 1: pool data has pg_num 2, but pgp_num 1"}, []string{"zeph pool set data pgp_num 2"}},
 	{name: "pgp_num being raised", setup: func(c *cluster) {

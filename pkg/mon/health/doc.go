@@ -21,6 +21,7 @@
 //	failed.go, rejected.go   replicas whose store has rejected a transaction; objects that a member rejects
 //	kept.go                  obsolete data whose removal is not proven
 //	rule.go, weight.go       CRUSH rules that are not satisfied; weights that no longer fit
+//	sharedhost.go            replicas that separate take steps put on one host
 //	site.go                  disks that have moved to another machine
 //	loopback.go              advice for OSDs that advertise a loopback or lost address
 //	deployment.go            advice whose commands depend on the tool that runs the daemons

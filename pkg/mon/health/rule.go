@@ -90,11 +90,12 @@ func otherPools(n int) string {
 	return fmt.Sprintf(" (and %s)", units.CountText(n-1, "more pool"))
 }
 
-// PoolWarning describes the problem and the remedy if a pool has too few failure domains, and otherwise returns "".
+// PoolWarning describes the problem and the remedy if a pool has too few failure domains, or replicas that share a
+// host. Otherwise it returns "".
 func PoolWarning(m *osdmap.Map, pool *osdmap.Pool) string {
 	c, short := soft.FindShortPool(m, pool)
 	if !short {
-		return ""
+		return sharedHostsWarning(m, pool)
 	}
 	advice := shortPoolAdvice(m, &c)
 	return fmt.Sprintf("%s; %s, %s", shortPoolText(m, &c), advice[0], advice[len(advice)-1])

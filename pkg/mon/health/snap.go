@@ -2,7 +2,9 @@ package health
 
 import (
 	"fmt"
+	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/units"
 )
@@ -12,9 +14,13 @@ func snapAdvice(v *soft.View) (next []string) {
 	const most = 3
 	for p := range v.Map.Pools() {
 		if snaps := v.Map.Snaps(p.ID); len(snaps) > 0 && len(next) < most {
-			u := v.PoolUse(&p)
+			u, oldest := v.PoolUse(&p), shell.Quote(snaps[0].Name)
+			if strings.HasPrefix(snaps[0].Name, "-") {
+				oldest = "-- " + oldest
+			}
 			next = append(next, fmt.Sprintf("deleting objects that are in a snapshot frees no space; snapshots keep %s in pool %s, "+
-				"and this removes the oldest: zeph snap rm %[2]s %s", units.SizeText(u.InSnapshots()), p.Name, snaps[0].Name))
+				"and this removes the oldest: zeph snap rm %s %s",
+				units.SizeText(u.InSnapshots()), p.Name, shell.Quote(p.Name), oldest))
 		}
 	}
 	return next

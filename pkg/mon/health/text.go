@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/shell"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -98,13 +99,4 @@ func withHost(v *soft.View, id osdmap.OSDID) string {
 }
 
 // shellWord quotes name for a shell if it contains special characters.
-func shellWord(name string) string {
-	isPlain := func(r rune) bool {
-		alphanumeric := (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9')
-		return alphanumeric || strings.ContainsRune("._-+@%:,=", r)
-	}
-	if name != "" && strings.IndexFunc(name, func(r rune) bool { return !isPlain(r) }) < 0 {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
-}
+func shellWord(name string) string { return shell.Quote(name) }

@@ -31,6 +31,7 @@
 //	cutoff.go, gateway.go             OSDs that clients cannot reach; S3 gateways whose clocks are far off
 //	mappings.go, shortage.go, tree.go derived from the map: mappings, unplaceable replicas, an OSD's buckets
 //	misfit.go, weight.go              why a rule is not satisfied; CRUSH weights that no longer fit their disks
+//	sharedhost.go                     replicas that separate take steps put on one host
 //	deployment.go                     the tools that run daemons, and the names of Compose's services
 //	site.go                           OSDs whose disks have moved to another machine
 //	balance.go, resize.go             the balancer's input; the next step in resizing a pool

@@ -40,9 +40,10 @@ func shortPool(m *osdmap.Map, pool *osdmap.Pool, rule *placement.Constraints) (S
 // shortages caches replica shortages for one map. Finding them requires running CRUSH, so each result is computed on
 // first use.
 type shortages struct {
-	hasPools bool // the pools and misfits fields are valid
+	hasPools bool // the pools, misfits and shared fields are valid
 	pools    []ShortPool
 	misfits  []Misfit
+	shared   []SharedHosts
 
 	hasNoPlace bool // noPlace has been computed for the OSDs in out
 	out        []osdmap.OSDID
@@ -58,15 +59,25 @@ func (p *Mappings) ShortPools() []ShortPool {
 // requires.
 func (p *Mappings) Misfits() []Misfit { return p.examineRules().misfits }
 
-// examineRules finds the pools whose CRUSH rule is not satisfied. The result is cached for the current map.
+// examineRules finds the pools whose CRUSH rule is not satisfied, or lets replicas share a host. The result is cached
+// for the current map.
 func (p *Mappings) examineRules() *shortages {
 	known, m := &p.shortages, p.Table.Map()
 	if known.hasPools {
 		return known
 	}
 	known.hasPools = true
+	var hosts hostIndex // built on first use, because few rules have several take steps
 	for pool := range m.Pools() {
 		rule := placement.NewConstraints(m, &pool)
+		if takes := rule.Takes(); len(takes) > 1 {
+			if hosts == nil {
+				hosts = hostsOf(m)
+			}
+			if found := findSharedHosts(p.Table, &pool, takes, hosts); found.PGs > 0 {
+				known.shared = append(known.shared, found)
+			}
+		}
 		bad := badPGs(p.Table, &pool, rule)
 		if len(bad) == 0 {
 			continue

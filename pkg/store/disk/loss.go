@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"zeph/internal/shell"
 	"zeph/pkg/store/journal"
 )
 
@@ -18,7 +19,7 @@ type LossError struct {
 // Error describes the file, the loss and what the operator can do next.
 func (e *LossError) Error() string {
 	return fmt.Sprintf("%v; %s; otherwise continue without the lost writes: zeph-osd store accept-loss --data %s",
-		e.Journal, replaceAdvice, e.Dir)
+		e.Journal, replaceAdvice, shell.Quote(e.Dir))
 }
 
 // Unwrap returns the journal's error.

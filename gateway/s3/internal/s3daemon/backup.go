@@ -20,6 +20,7 @@ import (
 	"zeph/gateway/s3/api"
 	"zeph/gateway/s3/bucket"
 	"zeph/internal/s3backup"
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
 	"zeph/pkg/durable"
@@ -229,7 +230,7 @@ func (b *backup) load(cmd *cobra.Command, pool client.Pool, args []string) error
 	var out s3backup.Loaded
 	if result.Missing > 0 {
 		out.Losses = append(out.Losses, fmt.Sprintf("the data of %s is missing; to remove them from their buckets: zeph-s3 restore --pool %s "+
-			"--keep-keys all --drop-missing", units.CountText(result.Missing, "version"), pool.Name()))
+			"--keep-keys all --drop-missing", units.CountText(result.Missing, "version"), shell.Quote(pool.Name())))
 	}
 	decrypter := api.NewDecrypter(pool, masters)
 	_, err = bucket.Walk(ctx, pool, func(ctx context.Context, s *bucket.Store, e *bucket.Entry) error {

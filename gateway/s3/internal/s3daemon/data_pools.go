@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/gateway/s3/bucket"
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
 )
@@ -36,7 +37,7 @@ func dataPoolsCommand() *cobra.Command {
 				for _, d := range all {
 					state := "yes"
 					if !d.Owned {
-						state = fmt.Sprintf("no; to bind it: zeph-s3 data-pools bind --pool %s %s=POOL", pool.Name(), d.Label)
+						state = fmt.Sprintf("no; to bind it: zeph-s3 data-pools bind --pool %s %s=POOL", shell.Quote(pool.Name()), shell.Quote(d.Label))
 					}
 					fmt.Fprintf(w, "%s\t%s\t%d\t%s\n", d.Label, cmp.Or(d.Pool, "(missing)"), d.Buckets, state)
 				}

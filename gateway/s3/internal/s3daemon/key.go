@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/gateway/s3/api"
+	"zeph/internal/shell"
 	"zeph/internal/textfile"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
@@ -214,5 +215,6 @@ func checkEntity(ctx context.Context, cl *client.Client, name, pool string) erro
 	if slices.ContainsFunc(list.Entities, func(e status.AuthEntity) bool { return e.Entity == name }) {
 		return nil
 	}
-	return fmt.Errorf("%s does not exist; to create it: zeph auth get-or-create %s --no-key mon 'allow r' osd 'allow rw pool=%s namespace=BUCKET'", name, name, pool)
+	return fmt.Errorf("%s does not exist; to create it: zeph auth get-or-create %s --no-key mon 'allow r' osd %s",
+		name, shell.Quote(name), shell.Quote("allow rw pool="+pool+" namespace=BUCKET"))
 }

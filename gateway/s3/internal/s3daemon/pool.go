@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/wire"
 )
@@ -28,7 +29,7 @@ func (c *cluster) findPool(ctx context.Context, cl *client.Client) (client.Pool,
 	}
 	if err != nil && !errors.Is(err, client.ErrExists) {
 		return client.Pool{}, fmt.Errorf("there is no pool %s, and it cannot be created: %w; "+
-			"an administrator can create an empty one: zeph pool create %[1]s", c.pool, err)
+			"an administrator can create an empty one: zeph pool create %s", c.pool, err, shell.Quote(c.pool))
 	}
 	if answer != nil {
 		if _, err := cl.Map(ctx, client.MapOptions{AtLeast: answer.Epoch}); err != nil {
@@ -58,13 +59,13 @@ func (c *cluster) checkHistory(ctx context.Context, cl *client.Client) error {
 		}
 		was, ok := m.PoolNamed(c.pool)
 		if p, exists := now.Pool(was.ID); ok && exists {
-			gone = fmt.Errorf("the pool %s was renamed to %s; pass --pool %[2]s", c.pool, p.Name)
+			gone = fmt.Errorf("the pool %s was renamed to %s; pass --pool %s", c.pool, p.Name, shell.Quote(p.Name))
 		} else if ok {
 			gone = fmt.Errorf("the pool %s was removed; restore it from a backup", c.pool)
 		}
 	}
 	if gone != nil {
-		return fmt.Errorf("%w, or to start without any buckets: zeph pool create %s", gone, c.pool)
+		return fmt.Errorf("%w, or to start without any buckets: zeph pool create %s", gone, shell.Quote(c.pool))
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"zeph/gateway/s3/api"
 	"zeph/gateway/s3/bucket"
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
 )
@@ -234,7 +235,7 @@ func (s *settings) checkDataPool(ctx context.Context, c *client.Client) error {
 	}
 	pool, err := c.Pool(ctx, s.dataPool)
 	if errors.Is(err, client.ErrNoPool) {
-		return fmt.Errorf("--data-pool: %w; create it with: zeph pool create %s", err, s.dataPool)
+		return fmt.Errorf("--data-pool: %w; create it with: zeph pool create %s", err, shell.Quote(s.dataPool))
 	}
 	if err == nil {
 		_, err = pool.Stat(ctx, "probe")

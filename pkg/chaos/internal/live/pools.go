@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
@@ -107,7 +108,7 @@ func checkOnlyRun(m *osdmap.Map, own []osdmap.PoolID) error {
 		isEarlier := len(own) == 0 || p.ID < own[0]
 		if p.Application == application && isEarlier && !slices.Contains(own, p.ID) {
 			return fmt.Errorf("pool %s belongs to another chaos run: wait until it has finished, or have its user run "+
-				"zeph chaos clean; if its journal is lost: zeph pool rm %[1]s %[1]s --yes", p.Name)
+				"zeph chaos clean; if its journal is lost: zeph pool rm %s %[2]s --yes", p.Name, shell.Quote(p.Name))
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/shell"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -137,7 +138,7 @@ func (s *snapshot) checkRedundancy(own []osdmap.PoolID) error {
 		hasData := slices.ContainsFunc(s.pgs.PGs, func(pg status.PG) bool { return pg.Pool == p.Name && pg.Objects > 0 })
 		if p.Size <= p.ReadsNeed() && hasData && !slices.Contains(own, p.ID) {
 			return fmt.Errorf("pool %s has no redundancy, so a fault would hit the only copy of its objects; "+
-				"to add a replica: zeph pool set %[1]s size 2", p.Name)
+				"to add a replica: zeph pool set %s size 2", p.Name, shell.Quote(p.Name))
 		}
 	}
 	return nil

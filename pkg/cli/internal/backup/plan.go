@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"zeph/internal/s3backup"
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -52,7 +53,7 @@ func (r *restore) selectPools() error {
 	if r.Pool != "" {
 		p := find(pools, func(p *Pool) bool { return p.Name == r.Pool })
 		if p == nil {
-			return fmt.Errorf("%s has no pool %s; zeph backup ls %[1]s lists its pools", r.g.Path, r.Pool)
+			return fmt.Errorf("%s has no pool %s; zeph backup ls %s lists its pools", r.g.Path, r.Pool, shell.Quote(r.g.Path))
 		}
 		pools = r.g.withData(p)
 		for _, q := range pools {
@@ -146,7 +147,7 @@ func (r *restore) inspect(ctx context.Context, t *target, now status.Pool) (err 
 		return err
 	}
 	occupied := fmt.Errorf("pool %s is not empty; restore into a new cluster, or beside it with --pool %s --as NAME",
-		t.to, append(t.service, t)[0].Name)
+		t.to, shell.Quote(append(t.service, t)[0].Name))
 	switch {
 	case now.Application == markRunning+r.g.ID:
 		t.state = running
@@ -162,7 +163,7 @@ func (r *restore) inspect(ctx context.Context, t *target, now status.Pool) (err 
 	case len(t.service) == 0:
 		t.state = complete
 		if !r.hasAll(ctx, t) {
-			return cmp.Or(ctx.Err(), fmt.Errorf("%w; --pool %s alone adds the objects that are missing", occupied, t.Name))
+			return cmp.Or(ctx.Err(), fmt.Errorf("%w; --pool %s alone adds the objects that are missing", occupied, shell.Quote(t.Name)))
 		}
 	case t.service[0].state == absent && t.S3 == nil:
 		return occupied
@@ -209,7 +210,7 @@ func (r *restore) checkStillRestored(ctx context.Context, t *target) (err error)
 		}
 		if !ok {
 			return cmp.Or(err, fmt.Errorf("pool %s was restored earlier, but its data pool %s has been removed or emptied since; "+
-				"remove both and repeat the command, or restore beside them with --pool %s --as NAME", s.to, t.to, s.Name))
+				"remove both and repeat the command, or restore beside them with --pool %s --as NAME", s.to, t.to, shell.Quote(s.Name)))
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"zeph/internal/s3backup"
+	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/durable"
 	"zeph/pkg/status"
@@ -65,13 +66,13 @@ func (d *Directory) removeLeftovers(ctx context.Context, earlier []*Generation) 
 		if err == nil {
 			d.Report.Note("removed %s, which an interrupted backup had left", g.Path)
 		} else {
-			d.Report.Note("kept %s: %v; to free its space: rm -r %[1]s", g.Path, err)
+			d.Report.Note("kept %s: %v; to free its space: rm -r %s", g.Path, err, shell.Quote(g.Path))
 		}
 	}
 	for _, s := range list.Snaps {
 		if id, ok := strings.CutPrefix(s.Name, "backup-"); ok && len(id) == 16 {
 			d.Report.Note("kept the snapshot %s of pool %s, which is from a backup into another directory; "+
-				"unless that is still running: zeph snap rm %[2]s %[1]s", s.Name, s.Pool)
+				"unless that is still running: zeph snap rm %s %s", s.Name, s.Pool, shell.Quote(s.Pool), shell.Quote(s.Name))
 		}
 	}
 }

@@ -2,9 +2,7 @@ package durabilitycmd
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
-	"encoding/csv"
 	"fmt"
 	"math"
 	"slices"
@@ -13,6 +11,7 @@ import (
 
 	"zeph/pkg/cli/internal/durability"
 	"zeph/pkg/cli/internal/experiment"
+	"zeph/pkg/cli/internal/report"
 	"zeph/pkg/cli/render"
 )
 
@@ -350,7 +349,5 @@ func (r *result) csv() []byte {
 		}
 		rows = append(rows, row)
 	}
-	var out bytes.Buffer
-	_ = csv.NewWriter(&out).WriteAll(rows) // writing to memory cannot fail
-	return out.Bytes()
+	return report.CSV(rows)
 }

@@ -1,9 +1,7 @@
 package experiment
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/csv"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +9,7 @@ import (
 	"strings"
 
 	"zeph/internal/measure"
+	"zeph/pkg/cli/internal/report"
 	"zeph/pkg/cli/localfile"
 )
 
@@ -93,7 +92,5 @@ func (s *Summary) csv() []byte {
 			rows = append(rows, append(row, strings.Join(bounds, " "), cmp.Or(r.Build, s.build())))
 		}
 	}
-	var out bytes.Buffer
-	_ = csv.NewWriter(&out).WriteAll(rows) // writing to memory cannot fail
-	return out.Bytes()
+	return report.CSV(rows)
 }

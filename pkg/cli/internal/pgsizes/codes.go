@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strconv"
 
+	"zeph/internal/shell"
 	"zeph/pkg/mapfile"
 	"zeph/pkg/osdmap"
 )
@@ -29,9 +30,9 @@ func (f *Flags) DataShards(m *osdmap.Map, osdmapFile []byte) (known map[osdmap.P
 		case isGiven && (given[pool.ID] != k || k > uint64(pool.Size)):
 			return nil, nil, fmt.Errorf("--data-shards %s=%d does not fit that pool, which is %v with size %d", pool.Name, given[pool.ID], pool.Type, pool.Size)
 		case k == 0 || k > uint64(pool.Size):
-			unknown[pool.ID] = fmt.Errorf("the input lacks its erasure code profile: add --data-shards %s=K", pool.Name)
+			unknown[pool.ID] = fmt.Errorf("the input lacks its erasure code profile: add --data-shards %s=K", shell.Quote(pool.Name))
 		case !isGiven && (plugin == "lrc" || plugin == "shec"):
-			unknown[pool.ID] = fmt.Errorf("its %s code cannot be read from just any k shards: add --data-shards %s=K, with a K that always suffices", plugin, pool.Name)
+			unknown[pool.ID] = fmt.Errorf("its %s code cannot be read from just any k shards: add --data-shards %s=K, with a K that always suffices", plugin, shell.Quote(pool.Name))
 		default:
 			known[pool.ID] = int(k)
 		}
