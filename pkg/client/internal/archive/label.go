@@ -30,13 +30,20 @@ type place struct {
 	offset int64
 }
 
-// tagOf returns the hash by which links identify a member. name is from echoName.
+// tagOf returns the hash by which links identify a member. name is from echoName, or is an omap's path.
 func tagOf(kind, name string) uint64 { return xxhash.Sum64String(kind + " " + name) }
 
-func (r *record) tag() uint64 { return tagOf(r.Kind, echoName(r.Namespace, r.Name)) }
+// tag returns the tag of the member at a path. An omap's record has no name, and if all omaps had the same tag, a link
+// that leads out of a nested archive would often find one of the outer archive's.
+func (r *record) tag(path string) uint64 {
+	if r.Kind == kindOmap {
+		return tagOf(r.Kind, path)
+	}
+	return tagOf(r.Kind, echoName(r.Namespace, r.Name))
+}
 
 // origin is the place of every archive's first member, which a reader knows even if that member is lost.
-var origin = place{tag: (&record{Kind: kindBegin}).tag()}
+var origin = place{tag: (&record{Kind: kindBegin}).tag("")}
 
 func (l label) String() string {
 	text := fmt.Appendf(nil, "%016x %x", l.pool, l.run)
@@ -106,7 +113,7 @@ func newLabeler(info Info) labeler {
 }
 
 // next returns the label of a member that starts at offset and has size bytes of content, and the names to repeat.
-func (l *labeler) next(r *record, offset int64, size uint64) (out label, names []string) {
+func (l *labeler) next(path string, r *record, offset int64, size uint64) (out label, names []string) {
 	for len(l.near) > 0 {
 		oldest := l.near[0]
 		isDistant := len(l.near) >= echoLag || l.content-oldest.content >= echoBytes
@@ -125,7 +132,7 @@ func (l *labeler) next(r *record, offset int64, size uint64) (out label, names [
 	for i, to := range []place{l.previous, l.anchors[0], l.anchors[1]} {
 		out.links[i] = link{to.tag, offset - to.offset}
 	}
-	m := nearMember{place: place{r.tag(), offset}, anchor: l.anchors[0], content: l.content}
+	m := nearMember{place: place{r.tag(path), offset}, anchor: l.anchors[0], content: l.content}
 	if r.Kind == kindObject {
 		m.name = echoName(r.Namespace, r.Name)
 	}

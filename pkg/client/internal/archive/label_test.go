@@ -140,6 +140,28 @@ func TestSelfNested(t *testing.T) {
 	}
 }
 
+// TestSelfNestedOmaps hides the tail of an archive of the same pool. Its first links lead out of the object that holds
+// it, and must not take one of the outer archive's omaps for their own.
+func TestSelfNestedOmaps(t *testing.T) {
+	t.Parallel()
+	withOmaps := func(prefix string) []sample {
+		all := sized(prefix, echoLag, 100)
+		for i := range all {
+			all[i].omap = map[string]string{"state": "ok"}
+		}
+		return all
+	}
+	inner := write(t, withOmaps("removed"))
+	cuts := starts(inner)
+	for cut := cuts[echoLag+10]; cut < cuts[echoLag+12]; cut += block {
+		samples := slices.Insert(withOmaps("own"), echoLag-1, newSample("", "part.tar", Plain, inner[cut:], nil))
+		archive := write(t, samples)
+		at := objectAt(archive, "part.tar")
+		clear(archive[at:][:3*block])
+		expectLoss(t, fmt.Sprint("from byte ", cut), bytes.NewReader(archive), samples, 1)
+	}
+}
+
 // TestLinksBridgeGap checks that a short gap needs neither the closing record nor a second pass.
 func TestLinksBridgeGap(t *testing.T) {
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))

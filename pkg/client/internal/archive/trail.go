@@ -35,7 +35,8 @@ func (t *trail) mayOwn(m *member) bool {
 }
 
 // isLinked reports whether a member at an offset links to one of the archive's own members, which makes it one too. The
-// links of a nested member lead into the data of the object that holds it.
+// links of a nested member lead into the data of the object that holds it, or, if that is only a part of an archive,
+// to bytes that have the right member only by coincidence.
 func (t *trail) isLinked(m *member, at int64) bool {
 	return t.mayOwn(m) && slices.ContainsFunc(m.label.links[:], func(l link) bool {
 		to := place{l.tag, at - l.distance}
@@ -122,7 +123,7 @@ func (r *Reader) noteLabel(m *member) {
 	if m.Kind == kindEnd {
 		r.closeGaps(r.in.offset)
 	}
-	t.seen = append(t.seen[max(len(t.seen)-2*echoLag, 0):], place{m.tag(), r.in.offset})
+	t.seen = append(t.seen[max(len(t.seen)-2*echoLag, 0):], place{m.tag(m.path), r.in.offset})
 }
 
 // closeGaps forgets the gaps before an offset, and reports the ones in which no object was named.

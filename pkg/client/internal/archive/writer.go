@@ -152,7 +152,7 @@ func (w *Writer) begin(path string, r *record, modified uint64, sparse []Extent)
 	w.left = w.size
 
 	var comments []string
-	l, names := w.labels.next(r, offset, w.size)
+	l, names := w.labels.next(path, r, offset, w.size)
 	if names != nil {
 		comments = append(comments, seal(echoFormat, names))
 	}
