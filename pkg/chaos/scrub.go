@@ -51,7 +51,9 @@ func (r *run) deepScrub(ctx context.Context) error {
 		}
 		if list, err := targets.Query[status.PGList](ctx, r.operator, "pg ls", nil); err == nil {
 			for i := range list.PGs {
-				if pg := &list.PGs[i]; pg.DeepMS > before[pg.PG] && !scenario.HasWord(pg.State, "scrubbing") {
+				pg := &list.PGs[i]
+				isNew := pg.DeepMS != 0 && pg.DeepMS != before[pg.PG] // a date can go back with a clock
+				if isNew && !scenario.HasWord(pg.State, "scrubbing") {
 					id, _ := osdmap.ParsePGID(pg.PG)
 					if left[id] {
 						delete(left, id)

@@ -110,10 +110,15 @@ func TestAuditVerifyFindsTamperedRecord(t *testing.T) {
 
 // linkedChain returns records as monitors write them, numbered from 3: four from January, then five from February.
 func linkedChain(t *testing.T) (lines []string, log []status.LogLine) {
+	return linkedChainWith(t, func(i int) time.Time { return time.Date(2020, 1, 28+i, 12, 0, 0, 0, time.UTC) })
+}
+
+// linkedChainWith is like linkedChain with other dates.
+func linkedChainWith(t *testing.T, date func(i int) time.Time) (lines []string, log []status.LogLine) {
 	var head []byte
 	var before status.LogLine
 	for i := range 9 {
-		at := time.Date(2020, 1, 28+i, 12, 0, 0, 0, time.UTC).UnixMilli()
+		at := date(i).UnixMilli()
 		l := status.LogLine{Seq: uint64(3 + i), TimeMS: osdmap.UnixMilli(at), Text: "created", Prev: before.Head, PrevTimeMS: before.TimeMS}
 		record, err := json.Marshal(l)
 		if err != nil {
@@ -207,6 +212,34 @@ func TestAuditVerifyChecksEndsOfFiles(t *testing.T) {
 		code := runApp(t.Context(), &app.App{Stdout: &out, Stderr: &out, Connect: connect}, args)
 		if (code == cmdline.ExitDone) != c.ok || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%s: exit code %d, no %q in\n%s", name, code, c.want, &out)
+		}
+	}
+}
+
+// TestAuditVerifyNamesMisdatedFile checks the advice for a record that a wrong clock has put into another month's file.
+func TestAuditVerifyNamesMisdatedFile(t *testing.T) {
+	t.Parallel()
+	lines, _ := linkedChainWith(t, func(i int) time.Time {
+		if i == 4 {
+			return time.Date(2030, 5, 1, 12, 0, 0, 0, time.UTC)
+		}
+		return time.Date(2020, 1, 1+i, 12, 0, 0, 0, time.UTC)
+	})
+	dir := t.TempDir()
+	right, wrong := filepath.Join(dir, "2020-01.jsonl"), filepath.Join(dir, "2030-05.jsonl")
+	others := strings.Join(slices.Concat(lines[:4], lines[5:]), "")
+	err := errors.Join(os.WriteFile(right, []byte(others), 0o600), os.WriteFile(wrong, []byte(lines[4]), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, files := range map[string][]string{
+		"a clock was wrong, so add 2030-05.jsonl": {right},
+		"records 3 to 11 are unchanged":           {right, wrong},
+	} {
+		var out bytes.Buffer
+		runApp(t.Context(), &app.App{Stdout: &out, Stderr: &out}, append([]string{"audit", "verify", "--offline"}, files...))
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("no %q in\n%s", want, &out)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"zeph/pkg/core"
@@ -28,6 +29,8 @@ type fake struct {
 	omap      *osdmap.Map
 	past      []*osdmap.Map // older maps that the monitor still stores, oldest first
 	unapplied *osdmap.Map   // a newer map, which the monitor serves only after it has replied to "pool get"
+
+	monTime atomic.Int64 // the monitor's clock, in milliseconds since 1970
 
 	mu      sync.Mutex
 	objects map[fakeKey]*fakeObject
@@ -215,11 +218,15 @@ func (f *fake) mon(ev core.Received) core.Effect {
 	return core.Fail{To: ev.Request, Err: wire.NoHandler.Errorf("")}
 }
 
-// command handles the "echo" command, whose JSON reply it sends in several parts, and "pool get" for unapplied.
+// command handles the "echo" command, whose JSON reply it sends in several parts, "status" and "pool get".
 func (f *fake) command(ev core.Received, c *wire.Command) core.Effect {
 	if c.Name == "pool get" && f.unapplied != nil {
 		f.past, f.omap, f.unapplied = append(f.past, f.omap), f.unapplied, nil
 		return core.Reply{To: ev.Request, Body: &wire.CommandReply{Epoch: f.omap.Epoch()}}
+	}
+	if c.Name == "status" {
+		json := fmt.Appendf(nil, `{"time_ms":%d}`, f.monTime.Load())
+		return core.Reply{To: ev.Request, Body: &wire.CommandReply{Size: uint64(len(json))}, Bulk: json}
 	}
 	if c.Name != "echo" {
 		return core.Fail{To: ev.Request, Err: wire.Denied.Errorf("no such command")}

@@ -2,10 +2,13 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
+	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
@@ -60,6 +63,7 @@ type sweep struct {
 	gens     map[generation]*pieceStats
 	voids    []generation        // zero-length records, which may be placeholders (kindVoid)
 	toRemove map[generation]bool // generations whose chunks will be removed
+	monTime  time.Time           // the leading monitor's clock when it was first needed
 	result   GCResult
 }
 
@@ -148,7 +152,9 @@ func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error 
 			g.markForRemoval(gen, f)
 			return nil
 		}
-		if g.mayBeUnderWay(note, f.last) {
+		if young, err := g.mayBeUnderWay(ctx, lastActive(h, note, f)); err != nil {
+			return p.wrap("sweep", gen.object, err)
+		} else if young {
 			g.result.Young++
 			return nil
 		}
@@ -196,13 +202,41 @@ func (g *sweep) noteOf(h *head, gen generation) *wire.Pair {
 	return nil
 }
 
-// mayBeUnderWay reports whether a put was active recently and so may still be running.
-func (g *sweep) mayBeUnderWay(note *wire.Pair, lastPiece time.Time) bool {
-	last := lastPiece
-	if at, err := time.Parse(time.RFC3339, string(note.Value)); err == nil && at.After(last) {
+// lastActive returns when a put was last active, by the clocks of its client and of the OSDs.
+func lastActive(h *head, note *wire.Pair, f *pieceStats) time.Time {
+	last := f.last
+	if f.pieces == 0 {
+		last = h.modified
+	}
+	// A start in the future comes from a clock that was ahead, and must not keep the chunks forever.
+	at, err := time.Parse(time.RFC3339, string(note.Value))
+	if err == nil && at.After(last) && time.Until(at) < 0 {
 		last = at
 	}
-	return g.opt.Older > 0 && time.Since(last) < g.opt.Older
+	return last
+}
+
+// mayBeUnderWay reports whether a put was active recently and so may still be running. It counts as idle only if the
+// leading monitor's clock says so too, because this machine's clock may be ahead.
+func (g *sweep) mayBeUnderWay(ctx context.Context, last time.Time) (bool, error) {
+	switch {
+	case g.opt.Older <= 0:
+		return false, nil
+	case time.Since(last) < g.opt.Older:
+		return true, nil
+	}
+	if g.monTime.IsZero() {
+		answer, err := g.p.c.MonCommand(ctx, "status", nil)
+		var s status.Status
+		if err == nil {
+			err = json.Unmarshal(answer.JSON, &s)
+		}
+		if err != nil {
+			return false, fmt.Errorf("ask the monitors for the time: %w", err)
+		}
+		g.monTime = time.UnixMilli(int64(s.TimeMS))
+	}
+	return g.monTime.Sub(last) < g.opt.Older, nil
 }
 
 // clear removes the chunks of the generations in toRemove.

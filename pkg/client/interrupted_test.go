@@ -274,3 +274,24 @@ func TestLargePutOverUnknownKind(t *testing.T) {
 		t.Errorf("the record has changed: %v", err)
 	}
 }
+
+// TestSweepNeedsTwoClocks checks that GC cancels a put only if the monitor agrees that it has been idle for long.
+func TestSweepNeedsTwoClocks(t *testing.T) {
+	t.Parallel()
+	f, p := demo(t)
+	started := time.Now().Add(-48 * time.Hour)
+	note := setXattr(attrNote+"00", started.UTC().AppendFormat(nil, time.RFC3339))
+	reply, _, err := p.write(t.Context(), "a", all(setXattr(attrKind, []byte(kindVoid)), note))
+	if err != nil || modifiedOf(reply).After(started) {
+		t.Fatalf("the fake's clock must be before %v: %+v, %v", started, reply, err)
+	}
+	for _, tc := range []struct {
+		idle time.Duration // according to the monitor
+		want GCResult
+	}{{time.Minute, GCResult{Young: 1}}, {2 * time.Hour, GCResult{Notes: 1}}} {
+		f.monTime.Store(started.Add(tc.idle).UnixMilli())
+		if res, err := p.GC(t.Context(), GCOptions{Older: time.Hour}); err != nil || res != tc.want {
+			t.Errorf("after %v: %+v, %v", tc.idle, res, err)
+		}
+	}
+}

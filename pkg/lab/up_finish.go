@@ -233,13 +233,14 @@ func (u *startup) printHealth(h status.Health) {
 	}
 }
 
-// isHealthy reports whether the cluster is healthy, ignoring warnings that are expected given its size and any removed
-// monitors.
+// isHealthy reports whether the cluster is healthy, ignoring warnings that are expected given its size, any removed
+// monitors, or the time for which it was stopped.
 func (u *startup) isHealthy(h status.Health) bool {
 	for _, c := range h.Checks {
 		switch c.Code {
 		case "TOO_FEW_OSDS", "POOL_NO_REDUNDANCY": // expected when the lab's options ask for a small cluster
 		case "POOL_SHARED_HOST": // follows from a pool's rule, so waiting would not help
+		case "OSD_CLOCK_SKEW", "PG_NOT_DEEP_SCRUBBED", "PG_NOT_SCRUBBED": // no reason to wait: the lab serves anyway
 		case "MON_DOWN":
 			if len(u.removed) == 0 {
 				return false

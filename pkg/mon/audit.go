@@ -37,11 +37,14 @@ func (a *audit) noteRefused(now time.Duration, line wire.LogLine, count uint64) 
 
 // noteUsed queues an update of an entity's last-used time, which the auth database tracks with a resolution of one
 // hour.
-func (a *audit) noteUsed(db *authDB, now osdmap.UnixMilli, name string) {
-	if e := db.entity(name); e != nil && e.Used < hourOf(now) && !slices.Contains(a.used, name) {
+func (a *audit) noteUsed(st *State, now osdmap.UnixMilli, name string) {
+	if e := st.auth.entity(name); e != nil && e.lastUse(st.leads()) != hourOf(now) && !slices.Contains(a.used, name) {
 		a.used = append(a.used, name)
 	}
 }
+
+// lastUse returns the date of the entity's last use, to the hour, or 0 if it was never used.
+func (e *authEntity) lastUse(all leads) osdmap.UnixMilli { return hourOf(all.dateOf(e.Used)) }
 
 // hourOf truncates t to the hour.
 func hourOf(t osdmap.UnixMilli) osdmap.UnixMilli {
@@ -82,7 +85,7 @@ func (a *audit) noteBeacon(st *State, now core.Time, b *wire.Beacon) {
 		key := clientUse{u.Entity, u.Login, name}
 		sum := a.uses[key]
 		a.uses[key] = useCount{sum.reads + u.Reads, sum.writes + u.Writes}
-		a.noteUsed(st.auth, now.Wall, u.Entity)
+		a.noteUsed(st, now.Wall, u.Entity)
 	}
 }
 
@@ -136,19 +139,18 @@ func (l *leader) writeNotes() {
 		l.enqueue(&logMessages{lines}, urgent)
 	}
 	if len(used) > 0 {
-		l.enqueue(&entityUses{names: used, hour: hourOf(l.c.now.Wall)}, urgent)
+		l.enqueue(&entityUses{used}, urgent)
 	}
 }
 
 // entityUses is an intent (a queued state change) that updates the last-used time of entities.
 type entityUses struct {
 	names []string
-	hour  osdmap.UnixMilli
 }
 
 func (u *entityUses) absorb(_ *leader, other intent) bool {
 	o, ok := other.(*entityUses)
-	if !ok || o.hour != u.hour {
+	if !ok {
 		return false
 	}
 	u.names = append(u.names, o.names...)
@@ -161,7 +163,7 @@ func (u *entityUses) plan(_ *leader, d *draft) verdict {
 	slices.Sort(u.names)
 	u.names = slices.DeleteFunc(slices.Compact(u.names), func(name string) bool {
 		e := d.st.auth.entity(name)
-		return e == nil || e.Used >= u.hour
+		return e == nil || e.Used >= d.time || e.lastUse(d.st.leads()) == hourOf(d.date)
 	})
 	if len(u.names) == 0 {
 		return done
@@ -169,7 +171,7 @@ func (u *entityUses) plan(_ *leader, d *draft) verdict {
 	edit := d.authEdit()
 	edit.Used = slices.Clip(edit.Used)
 	for _, name := range u.names {
-		edit.Used = append(edit.Used, entityUse{name, u.hour})
+		edit.Used = append(edit.Used, entityUse{name, d.time})
 	}
 	return planned
 }

@@ -57,7 +57,7 @@ type authEntity struct {
 	Logins  uint64           `cbor:"8,keyasint"` // login tickets with a lower version are revoked
 	Changed osdmap.UnixMilli `cbor:"9,keyasint"`
 	By      string           `cbor:"10,keyasint,omitempty"` // who made the last change
-	Used    osdmap.UnixMilli `cbor:"11,keyasint,omitempty"` // last use, to the hour; 0 if never used
+	Used    osdmap.UnixMilli `cbor:"11,keyasint,omitempty"` // the state's time at a use in the last hour of use; or 0
 
 	mon, osd *caps.Caps // parsed from Mon and OSD
 }

@@ -3,6 +3,7 @@ package mon
 import (
 	"time"
 
+	"zeph/pkg/core"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/wire"
 )
@@ -26,7 +27,9 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 	l.soft.OSD(b.OSD).Lacks = a.lacks
 	l.soft.OSD(b.OSD).NoteEpoch(has, l.c.st.Epoch(), l.c.now.Mono)
 	l.live.board.Beacon(l.c.now.Mono, b.OSD, b.GID, b.Reporting)
-	l.audit.noteBeacon(l.c.st, l.c.now, b)
+	now := core.Time{Mono: l.c.now.Mono, Wall: l.date()}
+	l.soft.OSD(b.OSD).NoteClock(now, l.c.cfg.ClockTolerance)
+	l.audit.noteBeacon(l.c.st, now, b)
 	l.c.reply(a, l.beaconReply(b), nil)
 }
 

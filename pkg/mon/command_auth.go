@@ -33,9 +33,10 @@ var authCommands = map[string]command{
 var errNoAuth = errors.New("this cluster has no keys yet: every monitor needs the cluster key first; see zeph-mon new-keys --help")
 
 // describe returns the entity's description for a command reply, omitting its key.
-func (e *authEntity) describe() status.AuthEntity {
+func (e *authEntity) describe(all leads) status.AuthEntity {
 	d := status.AuthEntity{
-		Entity: e.Name, Caps: map[string]string{}, HasKey: !e.Public.IsZero(), Changed: int64(e.Changed), By: e.By, LastUsed: int64(e.Used),
+		Entity: e.Name, Caps: map[string]string{}, HasKey: !e.Public.IsZero(), By: e.By,
+		Changed: int64(all.dateOf(e.Changed)), LastUsed: int64(e.lastUse(all)),
 	}
 	for service, text := range map[caps.Service]string{caps.Mon: e.Mon, caps.OSD: e.OSD} {
 		if text != "" {
@@ -58,7 +59,7 @@ func authList(v *view, _ args) (any, error) {
 	}
 	r := &status.AuthList{Entities: []status.AuthEntity{}}
 	for i := range v.st.auth.Entities {
-		r.Entities = append(r.Entities, v.st.auth.Entities[i].describe())
+		r.Entities = append(r.Entities, v.st.auth.Entities[i].describe(v.st.leads()))
 	}
 	return r, nil
 }
@@ -146,7 +147,7 @@ func authGet(_ *view, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	return outcome{text: "the key of " + e.Name + " was read", value: e.describe()}, nil
+	return outcome{text: "the key of " + e.Name + " was read", value: e.describe(d.st.leads())}, nil
 }
 
 // authCreate creates an entity. If the entity already exists with the same caps, its existing key is kept.
@@ -183,10 +184,10 @@ func authCreate(_ *view, d *draft, a args) (outcome, error) {
 		if a.isTrue("no_key") && !old.Public.IsZero() {
 			return outcome{}, wire.Exists.Errorf("%s already exists and has a key; omit --no-key, or choose another name", name)
 		}
-		return outcome{text: "the key of " + name + " was read", value: old.describe()}, nil
+		return outcome{text: "the key of " + name + " was read", value: old.describe(d.st.leads())}, nil
 	}
 	text := fmt.Sprintf("%s was created with the caps mon %q, osd %q", name, e.Mon, e.OSD)
-	return outcome{text: text, value: e.describe()}, d.editEntity(a, entityEdit{Entity: e})
+	return outcome{text: text, value: e.describe(d.st.leads())}, d.editEntity(a, entityEdit{Entity: e})
 }
 
 // authCaps replaces all caps of an entity, as in Ceph.
@@ -215,7 +216,8 @@ func authRotate(_ *view, d *draft, a args) (outcome, error) {
 	if e.Public, err = publicOf(e.Secret); err != nil {
 		return outcome{}, err
 	}
-	return outcome{text: e.Name + " has a new key; the old one is no longer accepted", value: e.describe()}, d.editEntity(a, entityEdit{Entity: e})
+	text := e.Name + " has a new key; the old one is no longer accepted"
+	return outcome{text: text, value: e.describe(d.st.leads())}, d.editEntity(a, entityEdit{Entity: e})
 }
 
 func authRemove(_ *view, d *draft, a args) (outcome, error) {

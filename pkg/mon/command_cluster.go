@@ -190,7 +190,9 @@ func logLines(v *view, a args) (any, error) {
 		lines = lines.last(int(last))
 	}
 	r := &status.LogLines{Lines: []status.LogLine{}}
+	all := v.st.leads()
 	for _, line := range lines.slice() {
+		line = all.dated(line)
 		described, err := v.st.describe(&line)
 		if err != nil {
 			return nil, err

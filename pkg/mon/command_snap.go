@@ -103,7 +103,7 @@ func snapCreate(v *view, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	s := osdmap.Snap{Pool: p.ID, ID: d.c.Epoch(), Name: name, Created: d.time}
+	s := osdmap.Snap{Pool: p.ID, ID: d.c.Epoch(), Name: name, Created: d.date}
 	o := outcome{text: fmt.Sprintf("created snapshot %s of pool %s", name, p.Name), value: describeSnap(&p, s)}
 	if notice != "" {
 		o.text += "; " + notice

@@ -3,7 +3,7 @@ package mon
 import "zeph/pkg/mon/query"
 
 var statusCommands = map[string]command{
-	"status":           {query: func(v *view, _ args) (any, error) { return query.Status(v.View, v.health(), v.st.demands()), nil }},
+	"status":           {query: statusQuery},
 	"health":           {args: "detail", query: func(v *view, _ args) (any, error) { return v.health(), nil }},
 	"health mute":      {args: "code duration sticky", change: healthMute},
 	"health unmute":    {args: "code", change: healthUnmute},
@@ -14,4 +14,10 @@ var statusCommands = map[string]command{
 	"osd ls":           {query: answerWith(query.OSDList)},
 	"osd tree":         {query: answerWith(query.OSDTree)},
 	"osd df":           {query: answerWith(query.OSDDF)},
+}
+
+func statusQuery(v *view, _ args) (any, error) {
+	s := query.Status(v.View, v.health(), v.st.demands())
+	s.Changed = v.st.leads().dateOf(s.Changed)
+	return s, nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
@@ -35,6 +36,10 @@ type Config struct {
 
 	// Deployment is the tool whose commands advice names: "compose", "kubernetes", or empty for systemd and labs.
 	Deployment string
+
+	// ClockTolerance, if it is above the defaults, is how far clocks may differ before the leader corrects for a
+	// monitor's or reports an OSD's. It is for simulations whose machines do not agree on the time of day.
+	ClockTolerance time.Duration
 }
 
 // Validate checks the configuration and returns all errors found.

@@ -40,6 +40,8 @@ type Core struct {
 	enrolment enrolment
 	transfers []transfer // leadership transfers waiting for the next leader
 
+	dateOffset osdmap.UnixMilli // the date in the last reply of a leader, minus the monotonic clock; 0 if unknown
+
 	down     downTimes
 	lastStep time.Duration // when the last event was handled
 
@@ -236,7 +238,7 @@ func (c *Core) publishLines(old *State) {
 		message := &wire.LogLines{}
 		for len(message.Lines) < linesPerHint && c.nextLine < c.st.lines.end() {
 			line, _ := c.st.lines.at(c.nextLine)
-			message.Lines = append(message.Lines, line)
+			message.Lines = append(message.Lines, c.st.leads().dated(line))
 			c.nextLine++
 		}
 		c.emit(core.Publish{Type: wire.TypeLogLines, Epoch: c.st.Epoch(), Body: message})

@@ -39,9 +39,9 @@
 //
 // # Units
 //
-// Times are monotonic (time.Duration), except for timestamps shown to users (osdmap.UnixMilli). The leader writes these
-// timestamps into log entries, and they never decrease from one entry to the next. Ratios are in parts per million. All
-// settings are listed in settings.go.
+// Times are monotonic (time.Duration), except for timestamps (osdmap.UnixMilli). The leader writes the state's time
+// into each entry. That time never decreases, and date.go converts it to the date that users see. Ratios are in parts
+// per million. All settings are listed in settings.go.
 //
 // # Files
 //
@@ -49,6 +49,7 @@
 //	machine.go, state.go, entry.go, snapshot.go the replicated state, its entries and its encoding
 //	list.go                                     the immutable lists that the state is built from
 //	leader.go, intent.go, draft.go              the leader's work: from an intent to an entry
+//	date.go                                     the time of day, and what happens when it goes back
 //	view.go, look.go                            the view that plans and commands read; queries for simulations
 //	create.go                                   the first entry of a cluster
 //	boot.go, goodbye.go, upthru.go, pgtemp.go   requests from OSDs

@@ -45,13 +45,17 @@ func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.Dow
 	if made == 0 {
 		made = st.base.Modified() // epoch e has been trimmed, so use the oldest map
 	}
-	d.Since -= millisBetween(made, st.time)
-	d.Counted = d.Since
+	logged := millisBetween(made, st.time)
+	d.Since -= logged
+	// After the full interval, a leader would have marked the OSD out, unless it was held back or a clock has jumped.
+	if logged <= st.duration("mon_osd_down_out_interval") {
+		d.Counted -= logged
+	}
 	if fromDisk {
-		quiet := millisBetween(st.time, now.Wall)
+		quiet := millisBetween(st.leads().dateOf(st.time), now.Wall)
 		d.Since -= quiet
 		if quiet <= ticketPeriod {
-			d.Counted = d.Since
+			d.Counted -= quiet
 		}
 	}
 	return d

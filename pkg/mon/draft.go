@@ -12,8 +12,10 @@ import (
 // draft is the next replicated log entry while it is being built. It collects the changes that intents make on top of
 // the latest state. The draft's map includes these changes, so each intent sees the changes of earlier ones.
 type draft struct {
+	stamp
+	preface []wire.LogLine // lines that start the entry, but are no reason to make one
+
 	st      *State
-	time    osdmap.UnixMilli
 	c       *osdmap.Change
 	m       *osdmap.Map // the state's map with c applied
 	changed bool        // whether c contains any changes
@@ -30,11 +32,11 @@ type draft struct {
 	onCommit []func(e osdmap.Epoch) // called on commit with the resulting epoch
 }
 
-// newDraft returns an empty draft. Draft timestamps never decrease, even if the clock goes backwards.
-func newDraft(st *State, now osdmap.UnixMilli) *draft {
-	d := &draft{st: st, m: st.m, time: max(st.time, now)}
+// newDraft returns an empty draft for the given date; see State.stampAt.
+func newDraft(st *State, now, tolerance osdmap.UnixMilli) *draft {
+	d := &draft{stamp: st.stampAt(now, tolerance), st: st, m: st.m}
 	if d.m != nil {
-		d.c = d.m.Next(st.nextModified(now, epochSpread))
+		d.c = d.m.Next(d.mapTime)
 	}
 	return d
 }
@@ -123,8 +125,8 @@ func (s *State) auditLine(a *asker, text string) wire.LogLine {
 // entry returns the draft as an entry of the replicated log.
 func (d *draft) entry() (*entry, error) {
 	e := &entry{
-		Base: d.st.version, Time: d.time, Create: d.create, Config: d.config, Mons: d.mons, Trim: d.trim,
-		Lines: d.lines, Answers: d.answers, Auth: d.auth,
+		Base: d.st.version, Time: d.time, Create: d.create, Config: slices.Concat(d.edits, d.config), Mons: d.mons,
+		Trim: d.trim, Lines: slices.Concat(d.preface, d.lines), Answers: d.answers, Auth: d.auth,
 	}
 	if d.changed {
 		b, err := d.c.Encode()
@@ -140,7 +142,7 @@ func (d *draft) entry() (*entry, error) {
 		before := d.st.lastLine()
 		for i := range e.Lines {
 			l := &e.Lines[i]
-			l.Seq, l.Time = d.st.lines.end()+uint64(i), d.time
+			l.Seq, l.Time = d.st.lines.end()+uint64(i), d.date
 			record := recordOf(l, before)
 			e.Records = append(e.Records, record)
 			before = &wire.LogLine{Time: l.Time, Head: chainHead(before.Head, record)}

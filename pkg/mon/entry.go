@@ -11,7 +11,7 @@ import (
 // encoded as deterministic CBOR. Entries outlive releases, so every new field must get a new, higher number.
 type entry struct {
 	Base    uint64           `cbor:"1,keyasint"` // state version that the entry is based on
-	Time    osdmap.UnixMilli `cbor:"2,keyasint"` // leader's clock; never decreases
+	Time    osdmap.UnixMilli `cbor:"2,keyasint"` // the state's time; never decreases (see date.go)
 	Create  *create          `cbor:"3,keyasint,omitempty"`
 	Change  []byte           `cbor:"4,keyasint,omitempty"` // encoded osdmap.Change
 	Config  []configEdit     `cbor:"5,keyasint,omitempty"`

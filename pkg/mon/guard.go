@@ -22,7 +22,7 @@ func (d *draft) entities() (all []status.AuthEntity) {
 		db = db.edited(d.auth, d.st.version+1, d.time)
 	}
 	for i := range db.Entities {
-		all = append(all, db.Entities[i].describe())
+		all = append(all, db.Entities[i].describe(nil))
 	}
 	return all
 }

@@ -103,7 +103,7 @@ func (l *leader) flush() {
 	if frozen {
 		l.cancelChanges()
 	}
-	d := newDraft(l.c.st, l.c.now.Wall)
+	d := l.newDraft()
 	queue := l.queue
 	l.queue = nil
 	for _, in := range queue {

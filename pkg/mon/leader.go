@@ -42,6 +42,9 @@ type leader struct {
 	unconfirmed osdmap.Epoch
 	ahead       map[osdmap.OSDID]osdmap.Epoch
 
+	dated   *State           // the state from which datedAt was computed
+	datedAt osdmap.UnixMilli // see lastDate
+
 	poolKeyMons map[string]bool // monitors that have reported pool key support in this term
 
 	upmapsReviewed bool // the map's upmaps have been checked in this term
@@ -137,7 +140,7 @@ func (l *leader) ask(a asker, typ wire.Type, body any) {
 // carryOut executes an authorized request.
 func (l *leader) carryOut(a asker, body any) {
 	if id := l.c.st.identify(a.entity, a.who); id.isProven() {
-		l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, a.name())
+		l.audit.noteUsed(l.c.st, l.date(), a.name())
 	}
 	if cmd, ok := body.(*wire.Command); ok {
 		l.command(a, cmd)
@@ -193,7 +196,8 @@ func (l *leader) follow(a asker, f *wire.Follow) {
 		l.soft.Mons[f.Name].Lacks = a.lacks
 		l.poolKeyMons[f.Name] = f.PoolKeys
 	}
-	l.c.reply(a, &wire.Followed{Term: l.term, Epoch: l.c.st.Epoch(), Outdated: l.view().IsOutdated()}, nil)
+	v := l.view()
+	l.c.reply(a, &wire.Followed{Term: l.term, Epoch: l.c.st.Epoch(), Outdated: v.IsOutdated(), Date: v.Now.Wall}, nil)
 }
 
 // checkSender reports whether a message about OSD id came from that OSD. If not, it rejects the message.
@@ -236,6 +240,7 @@ func (l *leader) tick() {
 	l.balance(v)
 	l.autoscale(v)
 	l.trim()
+	l.watchDate()
 	l.watchHealth(v)
 	l.beginAuthWhenReady()
 	l.countTicketTime()

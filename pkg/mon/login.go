@@ -111,7 +111,7 @@ func (in *login) plan(l *leader, d *draft) verdict {
 	// Add one period, because the current ticket period may be almost over and must not count toward the TTL.
 	until := db.Time + min(1+uint32(time.Duration(ttl)*time.Second/ticketPeriod), ticketLife)
 	claims := &wire.Claims{Entity: in.name(), Key: in.who.Key, OSD: e.osd.String(), Version: db.Version, Until: until, Login: person}
-	l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, in.name())
+	l.audit.noteUsed(l.c.st, l.date(), in.name())
 	line := d.st.auditLine(&in.asker, "logged in with a token from "+strings.Join(valuesOf(in.claims, "iss"), ""))
 	line.Proof, line.Login = proofLogin, person
 	d.lines = append(d.lines[:len(d.lines):len(d.lines)], line)

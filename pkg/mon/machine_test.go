@@ -18,7 +18,7 @@ func fsidOf(n byte) osdmap.UUID { return osdmap.UUID{0: n, 15: 1} }
 func createdState(t interface{ Fatal(...any) }) *State {
 	st := Machine().New().(*State)
 	c := New(Config{Name: "a", FSID: fsidOf(1), Mons: []Mon{{Name: "a", Control: "inproc://a"}}})
-	d := newDraft(st, 1000)
+	d := newDraft(st, 1000, farBehind)
 	(&createCluster{}).plan(newLeader(c, 1), d)
 	e, err := d.entry()
 	if err != nil {

@@ -18,7 +18,8 @@ import (
 
 const muteTarget = "health"
 
-// mutes returns the muted checks, sorted by code.
+// mutes returns the muted checks, sorted by code. The end of a timed mute is stored in the state's time, so that the
+// mute keeps its length if the date goes back, and is returned as a date.
 func (s *State) mutes() []health.Mute {
 	var all []health.Mute
 	for _, e := range s.config {
@@ -26,9 +27,13 @@ func (s *State) mutes() []health.Mute {
 			continue
 		}
 		m := health.Mute{Code: e.Name}
-		if json.Unmarshal([]byte(e.Value), &m) == nil {
-			all = append(all, m)
+		if json.Unmarshal([]byte(e.Value), &m) != nil {
+			continue
 		}
+		if m.Until > 0 {
+			m.Until = max(m.Until-s.leads().at(s.time), 1)
+		}
+		all = append(all, m)
 	}
 	return all
 }

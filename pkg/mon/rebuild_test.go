@@ -205,7 +205,8 @@ func TestRecoverStaleFromOSDs(t *testing.T) {
 func TestHistoriesDifferWithSlowClock(t *testing.T) {
 	t.Parallel()
 	st := &State{time: 1_000_000, m: osdmap.New(rebuiltFSID, 1_000_000), changes: listFrom[[]byte](1), lines: listFrom[wireLine](1)}
-	if a, b := newDraft(st, 500).c.Modified, newDraft(st, 507).c.Modified; a == b || min(a, b) < st.time {
+	a, b := newDraft(st, 500, farBehind).c.Modified, newDraft(st, 507, farBehind).c.Modified
+	if a == b || min(a, b) < st.time {
 		t.Errorf("drafts at %d and %d", a, b)
 	}
 	recoverAt := func(now osdmap.UnixMilli) osdmap.UnixMilli {

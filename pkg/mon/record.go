@@ -120,6 +120,7 @@ func chainHead(before, record []byte) []byte {
 func (s *State) addLine(l wireLine) error {
 	l.Seq, l.Time = s.lines.end(), s.time
 	if s.auth != nil {
+		l.Time = s.leads().dateOf(l.Time)
 		return s.addRecord(recordOf(&l, s.lastLine()))
 	}
 	s.lines = s.lines.appended(l)

@@ -77,6 +77,7 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 		next.configVersion += recoveryGap
 	}
 	next.time = next.nextModified(r.Time, recoverySpread)
+	next.redate(r.Time)
 	above += recoveryGap
 	// A recovery without OSDs may turn out to be stale. The recovery from OSDs that corrects it must then reach a
 	// higher epoch even in a new directory, because clients have taken the stale maps.

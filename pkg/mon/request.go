@@ -278,6 +278,7 @@ func (c *Core) reportToLeader() {
 		func(ev core.Answered) {
 			if r, ok := ev.Body.(*wire.Followed); ok {
 				c.outdated = r.Outdated
+				c.noteDate(r.Date)
 			}
 		})
 }

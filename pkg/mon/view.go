@@ -2,9 +2,12 @@ package mon
 
 import (
 	"iter"
+	"math"
+	"time"
 
 	"zeph/internal/compat"
 	"zeph/pkg/caps"
+	"zeph/pkg/core"
 	"zeph/pkg/mon/health"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/status"
@@ -45,8 +48,10 @@ func (l *leader) newView() soft.View {
 		}
 	}
 	return soft.View{
-		Now: c.now, Self: soft.Self{
+		Now: core.Time{Mono: c.now.Mono, Wall: l.date()},
+		Self: soft.Self{
 			Name: c.cfg.Name, Software: c.cfg.Software, Deployment: c.cfg.Deployment, Heartbeats: c.ownHeartbeats(),
+			Clock: c.now.Wall,
 		},
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, OmapQuotas: l.omapQuotas, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
@@ -96,7 +101,27 @@ func (s *State) softSettings() soft.Settings {
 		TargetPGsPerOSD: uint32(s.number("mon_target_pg_per_osd")),
 		QuotaWarning:    s.number("mon_pool_quota_warn_threshold"),
 		DefaultPGNum:    uint32(s.number("osd_pool_default_pg_num")),
+
+		ScrubOverdue:     s.overdueAfter("osd_scrub_max_interval", "mon_warn_pg_not_scrubbed_ratio"),
+		DeepScrubOverdue: s.overdueAfter("osd_deep_scrub_interval", "mon_warn_pg_not_deep_scrubbed_ratio"),
 	}
+}
+
+// overdueAfter returns the longest value that any OSD has for an interval, extended by a ratio. It returns 0 if the
+// ratio is 0.
+func (s *State) overdueAfter(interval, ratio string) time.Duration {
+	longest, _ := parseDuration(s.value(interval, "osd"))
+	for _, e := range s.config {
+		if e.Name == interval && e.Who != global {
+			d, _ := parseDuration(e.Value)
+			longest = max(longest, d)
+		}
+	}
+	share := time.Duration(s.share(ratio))
+	if share == 0 || longest > math.MaxInt64/2 {
+		return 0
+	}
+	return longest + longest/1_000_000*share
 }
 
 // history adapts a State to soft.History.
@@ -104,8 +129,9 @@ type history struct{ *State }
 
 func (h history) Lines() iter.Seq[wire.LogLine] {
 	return func(yield func(wire.LogLine) bool) {
+		all := h.leads()
 		for n := h.lines.end(); n > h.lines.start; n-- {
-			if line, _ := h.lines.at(n - 1); !yield(line) {
+			if line, _ := h.lines.at(n - 1); !yield(all.dated(line)) {
 				return
 			}
 		}

@@ -20,7 +20,8 @@ func (l *leader) watchHealth(v *soft.View) {
 	h := l.checker.Health(v, mutes, func(string) bool { return false })
 	lines, ended := l.watch.Compare(v, h, mutes)
 	for _, m := range ended {
-		l.enqueue(&endMute{muteEdit(&m.Mute), m.Why}, gathered)
+		stored := configEdit{Who: muteTarget, Name: m.Code, Value: l.c.st.setFor(m.Code, muteTarget)}
+		l.enqueue(&endMute{stored, m.Why}, gathered)
 	}
 	if len(lines) > 0 {
 		l.enqueue(&logMessages{lines}, gathered)

@@ -188,6 +188,6 @@ func (w *world) showOSDs() {
 func (w *world) showLines(opts options) {
 	st := w.mons[w.order[0]].state.(*State)
 	for _, l := range st.lines.last(int(opts.number("last", 10))).slice() {
-		w.printf("%d %s", l.Time, l.Text)
+		w.printf("%d %s", st.leads().dated(l).Time, l.Text)
 	}
 }

@@ -51,7 +51,8 @@ import (
 //	                                                   another map of that epoch; made=same: it has the same map
 //	recover                          run disaster recovery on the monitors' state, and restart them; lead must follow
 //	stall 15s                        let time pass without any event
-//	wall -1h                         set all wall clocks
+//	wall -1h [only=b]                step all wall clocks, or one monitor's
+//	delayed b 2s                     the leader gets a report from b that was sent so long ago
 //	cut a, mend a                    isolate a monitor; reconnect it
 //	old osd.1 client.x mon.b         these peers now claim no features, like release 0.2; old: none does
 //	warnings on                      also print warnings from the monitors' logs; off
@@ -105,6 +106,7 @@ type node struct {
 	core    *Core
 	state   core.State
 	applied int
+	wall    osdmap.UnixMilli // offset added to its wall clock
 	cut     bool
 	lags    bool
 }
@@ -259,8 +261,21 @@ func (w *world) do(words []string) error {
 		return err
 	case "wall":
 		d, err := time.ParseDuration(plain[0])
-		w.wall += osdmap.UnixMilli(d / time.Millisecond)
+		offset := &w.wall
+		if n := w.mons[opts["only"]]; n != nil {
+			offset = &n.wall
+		}
+		*offset += osdmap.UnixMilli(d / time.Millisecond)
 		return err
+	case "delayed":
+		d, err := time.ParseDuration(plain[1])
+		if err != nil {
+			return err
+		}
+		report := &wire.Follow{Name: plain[0], Clock: w.time().Wall - monoMillis(d)}
+		w.receive(w.mons[w.leader], request{quiet: true}, core.Received{
+			From: core.Peer{Entity: entityOf(plain[0])}, Class: wire.Control, Type: wire.TypeFollow, Body: report,
+		})
 	case "health":
 		w.health(opts)
 	case "hosts":
@@ -363,7 +378,9 @@ func (w *world) handleEvents() {
 		i = max(i, 0) // a Continue is handled after all other events
 		q := w.events[i]
 		w.events = slices.Delete(w.events, i, i+1)
-		for _, e := range q.node.core.Step(w.time(), q.ev) {
+		now := w.time()
+		now.Wall += q.node.wall
+		for _, e := range q.node.core.Step(now, q.ev) {
 			w.effect(q.node, e)
 		}
 	}

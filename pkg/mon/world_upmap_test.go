@@ -42,7 +42,7 @@ func (w *world) leaveUpmap(words []string) error {
 	if err != nil {
 		return err
 	}
-	d := newDraft(w.mons[w.leader].state.(*State), w.time().Wall)
+	d := newDraft(w.mons[w.leader].state.(*State), w.time().Wall, farBehind)
 	err = d.addMoves([]balance.Move{m})
 	w.late = append(w.late, must(d.entry()).encode())
 	return err

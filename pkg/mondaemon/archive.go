@@ -25,13 +25,14 @@ type archive struct {
 	mu      sync.Mutex
 	waiting []mon.Record
 
-	known   map[string]bool // hashes of the newest archived records at startup; nil until loaded
+	month   string          // the month of the last write
+	known   map[string]bool // hashes of the newest records in that month's file when it was chosen
 	warning string          // the last warning logged
 }
 
 const (
 	maxWaiting  = 10_000          // maximum records buffered while the disk is full
-	archiveTail = 2 << 20         // bytes read at startup; covers more records than the monitor state keeps
+	archiveTail = 2 << 20         // bytes read of a file; covers more records than the monitor state keeps
 	archiveSync = 1 * time.Second // interval between syncs
 )
 
@@ -120,12 +121,12 @@ func monthOf(r *mon.Record) string { return time.UnixMilli(int64(r.Time)).UTC().
 
 // write appends records to a month's file and syncs it.
 func (a *archive) write(month string, records []mon.Record) error {
-	if a.known == nil {
-		known, err := a.readKnown()
+	if month != a.month {
+		known, err := a.readKnown(month)
 		if err != nil {
 			return err
 		}
-		a.known = known
+		a.month, a.known = month, known
 	}
 	var text []byte
 	for i := range records {
@@ -178,29 +179,23 @@ func readTail(f *os.File) (tail []byte, from int64, err error) {
 	return tail, from, err
 }
 
-// readKnown returns the hashes of the newest records in the directory.
-func (a *archive) readKnown() (map[string]bool, error) {
-	files, err := filepath.Glob(filepath.Join(a.dir, "*.jsonl"))
+// readKnown returns the hashes of the newest records in a month's file. That is not always the last file, because a
+// clock may have been ahead.
+func (a *archive) readKnown(month string) (map[string]bool, error) {
+	f, err := os.Open(filepath.Join(a.dir, month+".jsonl"))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}
-	slices.Sort(files)
+	defer f.Close()
+	tail, _, err := readTail(f)
 	known := make(map[string]bool)
-	for _, file := range files[max(0, len(files)-2):] {
-		f, err := os.Open(file)
-		if err != nil {
-			return nil, err
-		}
-		tail, _, err := readTail(f)
-		f.Close()
-		if err != nil {
-			return nil, err
-		}
-		for line := range bytes.Lines(tail) {
-			if r, err := mon.ParseRecord(line); err == nil {
-				known[string(r.Head)] = true
-			}
+	for line := range bytes.Lines(tail) {
+		if r, err := mon.ParseRecord(line); err == nil {
+			known[string(r.Head)] = true
 		}
 	}
-	return known, nil
+	return known, err
 }

@@ -108,3 +108,22 @@ func TestArchiveWaitsForTheDisk(t *testing.T) {
 	a.run(done) // on shutdown, the archiver flushes the remaining records
 	checkArchive(t, dir, records)
 }
+
+// TestArchiveAfterWrongClock checks that a restart repeats no record although later months have files.
+func TestArchiveAfterWrongClock(t *testing.T) {
+	t.Parallel()
+	dir, records := t.TempDir(), chain(8)
+	for _, month := range []string{"2036-01", "2036-02"} {
+		if err := os.WriteFile(filepath.Join(dir, month+".jsonl"), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for range 2 {
+		a := newArchive(dir, slog.New(slog.DiscardHandler))
+		a.add(records)
+		if err := a.flush(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	checkArchive(t, dir, records)
+}

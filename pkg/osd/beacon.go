@@ -89,7 +89,7 @@ func (b *beacons) send() {
 		Drifts: b.beats.drifts(), Damaged: b.stats.Damaged, Mons: b.mons.version,
 		Commit: uint32(min(b.commits.typical()/time.Microsecond, math.MaxUint32)), Auth: b.gate.keys.version, Software: b.cfg.Software,
 		OldClients: b.gate.old.Report(b.now.Mono), Rejected: b.space.Rejected(b.now.Mono), LostAddr: b.lostAddr,
-		Epoch: b.epoch(), Made: b.cur.Map().Modified(), KeptPGs: uint32(len(b.gaps.kept())),
+		Epoch: b.epoch(), Made: b.cur.Map().Modified(), KeptPGs: uint32(len(b.gaps.kept())), Clock: b.now.Wall,
 	}
 	msg.Reporting = b.ops.top.state()
 	b.addFailedPGs(msg)

@@ -111,6 +111,12 @@ func (w *world) command(name string, args []string) {
 		}
 	case "clock":
 		w.osd(args[0]).rate, _ = strconv.ParseInt(args[1], 10, 64)
+	case "wall":
+		d, err := time.ParseDuration(args[1])
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		w.osd(args[0]).wall += d
 	case "suspend":
 		d, err := time.ParseDuration(args[1])
 		if err != nil {

@@ -43,7 +43,7 @@ func (hi *history) proceed(clean bool) {
 		hi.group.sendTo(q.id, wire.Control, wire.TypePGHistory, &wire.PGHistory{
 			HistoryLES: hi.own.info.HistoryLES, LEC: hi.own.info.LEC, Cleared: hi.own.info.Cleared,
 			Scrubbed: hi.own.info.Scrubbed, DeepScrubbed: hi.own.info.DeepScrubbed, Inconsistent: hi.own.info.Inconsistent,
-			Settled: hi.group.settled,
+			ScrubLead: hi.own.info.ScrubLead, DeepLead: hi.own.info.DeepLead, Settled: hi.group.settled,
 		}, nil)
 	}
 	if clean && hi.durableCleared >= first {

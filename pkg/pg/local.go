@@ -61,6 +61,7 @@ func (c *localReplica) describe() wire.PGInfo {
 func (c *localReplica) putInfo(t *store.Txn) {
 	// keep the stored epoch if a split happens before the PG has a map (its maps were trimmed)
 	c.info.Epoch = max(c.info.Epoch, c.Epoch())
+	c.noteBorn()
 	c.checkInfo()
 	t.SetInfo(c.cfg.PG, wire.AppendBody(nil, &c.info))
 }
@@ -70,10 +71,7 @@ func (c *localReplica) mergeHistory(info *wire.PGInfo) {
 	c.info.HistoryLES = max(c.info.HistoryLES, info.HistoryLES)
 	c.info.LEC = max(c.info.LEC, info.LEC)
 	c.info.Cleared = max(c.info.Cleared, info.Cleared)
-	if info.Scrubbed > c.info.Scrubbed {
-		c.info.Scrubbed, c.info.Inconsistent = info.Scrubbed, info.Inconsistent
-	}
-	c.info.DeepScrubbed = max(c.info.DeepScrubbed, info.DeepScrubbed)
+	c.mergeScrubs(info)
 	past := slices.Clone(c.info.Past)
 	for _, iv := range info.Past {
 		has := func(own wire.PGInterval) bool { return iv.First <= own.Last && own.First <= iv.Last }

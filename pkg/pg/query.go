@@ -156,11 +156,12 @@ func (p *primary) describe(q *Query) {
 
 // queryInfo converts a replica's info to a QueryInfo.
 func queryInfo(info *wire.PGInfo) *QueryInfo {
+	scrubbed, deepScrubbed := scrubDates(info)
 	q := &QueryInfo{
 		LastUpdate: info.LastUpdate.String(), LogTail: info.LogTail.String(), LES: info.LES, HistoryLES: info.HistoryLES,
 		LEC: info.LEC, Created: info.Created, Missing: info.Missing, Incomplete: info.Incomplete, Damaged: info.Damaged,
 		Objects: info.Objects, Bytes: info.Bytes,
-		ScrubMS: info.Scrubbed, DeepMS: info.DeepScrubbed, Inconsistent: info.Inconsistent,
+		ScrubMS: scrubbed, DeepMS: deepScrubbed, Inconsistent: info.Inconsistent,
 	}
 	if info.Shard != 0 {
 		q.Shard, q.Settled = info.Shard, info.Settled.String()

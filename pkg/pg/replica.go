@@ -231,6 +231,7 @@ func (rep *replica) handleHistory(h *wire.PGHistory) {
 		rep.own.mergeHistory(&wire.PGInfo{
 			HistoryLES: h.HistoryLES, LEC: h.LEC, Cleared: h.Cleared,
 			Scrubbed: h.Scrubbed, DeepScrubbed: h.DeepScrubbed, Inconsistent: h.Inconsistent,
+			ScrubLead: h.ScrubLead, DeepLead: h.DeepLead,
 		})
 		var t store.Txn
 		rep.own.backend.settle(&t, h)

@@ -59,6 +59,7 @@ import (
 //	rot 0 pg             corrupts the PG's record, which the next incarnation finds
 //	lie 0 NAME           changes a byte of an object on osd.0, but keeps its checksums valid
 //	clock 0 +10000       makes osd.0's clock faster, by parts per million
+//	wall 0 +1h           steps osd.0's wall clock
 //	suspend 0 12s        stops its monotonic clock for a while, as in a paused virtual machine
 //	pause 0              makes the OSD process no events; "resume 0" ends that
 //	older 0              makes osd.0 reply to peering messages as release 0.2 does; "upgrade 0" ends that

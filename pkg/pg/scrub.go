@@ -335,12 +335,7 @@ func (s *scrubber) finish() {
 	}
 	left += s.result.left
 	s.own.info.Inconsistent = left
-	// The scrub timestamp must increase with every scrub, even if this OSD's clock is behind, because replicas always
-	// adopt the highest timestamp that they see.
-	s.own.info.Scrubbed = max(uint64(s.now.Wall), s.own.info.Scrubbed+1)
-	if s.deep {
-		s.own.info.DeepScrubbed = s.own.info.Scrubbed
-	}
+	s.own.stampScrub(s.deep)
 	s.group.historyChanged()
 	var t store.Txn
 	if s.repair && s.group.isComparisonConclusive(s.consulted) {

@@ -41,7 +41,10 @@ func (s *scrubber) listInconsistent(to core.Request) {
 			s.cfg.PG, units.CountText(int(s.own.info.Inconsistent), "inconsistent object")))
 		return
 	}
-	reply := status.Inconsistent{PG: s.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(s.own.info.Scrubbed), Objects: []status.InconsistentOne{}}
+	date, _ := scrubDates(&s.own.info)
+	reply := status.Inconsistent{
+		PG: s.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(date), Objects: []status.InconsistentOne{},
+	}
 	for _, inc := range s.last.listed {
 		reply.Objects = append(reply.Objects, inc.one())
 	}

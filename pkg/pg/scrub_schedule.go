@@ -9,8 +9,9 @@ import (
 )
 
 // schedule decides when a primary starts scrubs automatically (12.3). It measures time with this OSD process's
-// monotonic clock. The scrub timestamps in the PG's info may come from other OSDs' clocks, so they are read only when
-// the schedule is initialized for an interval, to compute how long ago the last scrubs ran.
+// monotonic clock. The scrub timestamps in the PG's info may come from other OSDs' clocks, so they are read when the
+// schedule is initialized for an interval, to compute how long ago the last scrubs ran. Afterwards they can only make a
+// scrub due earlier (12.5).
 type schedule struct {
 	known               bool          // lastLight, lastDeep, spread and repeatDeep have been initialized
 	lastLight, lastDeep time.Duration // when the last scrub and the last deep scrub ended
@@ -84,10 +85,11 @@ func (s *scrubber) untilScrub() time.Duration {
 // scrubDue reports whether a scrub is due, and whether it should be a deep one.
 func (s *scrubber) scrubDue() (deep, due bool) {
 	sch := &s.schedule
-	deep = s.mayScrub(true) && (sch.repeatDeep || s.scrubIntervalPassed(sch.lastDeep, s.settings.DeepScrub))
-	isConvenient := !s.settings.Busy && s.scrubIntervalPassed(sch.lastLight, s.settings.ScrubMin)
-	isOverdue := s.scrubIntervalPassed(sch.lastLight, s.settings.ScrubMax)
-	light := s.mayScrub(false) && (isConvenient || isOverdue)
+	lightDate, deepDate := scrubDates(&s.own.info)
+	deep = s.mayScrub(true) && (sch.repeatDeep || s.scrubIntervalPassed(sch.lastDeep, deepDate, s.settings.DeepScrub))
+	dueIfIdle := !s.settings.Busy && s.scrubIntervalPassed(sch.lastLight, lightDate, s.settings.ScrubMin)
+	pastDeadline := s.now.Mono >= sch.lastLight+s.settings.ScrubMax || s.isOverdue(lightDate, s.settings.ScrubMax)
+	light := s.mayScrub(false) && (dueIfIdle || pastDeadline)
 	return deep, deep || light
 }
 
@@ -100,9 +102,9 @@ func (s *scrubber) mayScrub(deep bool) bool {
 }
 
 // scrubIntervalPassed reports whether the given interval, plus this PG's random delay, has elapsed since the last
-// scrub.
-func (s *scrubber) scrubIntervalPassed(last, interval time.Duration) bool {
-	return s.now.Mono >= s.nextScrub(last, interval)
+// scrub, or the scrub's date is out of range for any delay.
+func (s *scrubber) scrubIntervalPassed(last time.Duration, date uint64, interval time.Duration) bool {
+	return s.now.Mono >= s.nextScrub(last, interval) || s.isOverdue(date, interval+interval/1_000_000*scrubSpread)
 }
 
 // nextScrub returns when the next scrub is due: one interval after the last, plus this PG's random delay.
@@ -117,8 +119,9 @@ func (s *scrubber) learnSchedule() *schedule {
 		// Until the PG is active, peering may still bring newer timestamps from other replicas, so the schedule is
 		// recomputed on every call.
 		sch.known = s.peering.isActive()
-		sch.lastLight = s.now.Mono - s.sinceScrub(s.own.info.Scrubbed, s.settings.ScrubMin)
-		sch.lastDeep = s.now.Mono - s.sinceScrub(s.own.info.DeepScrubbed, s.settings.DeepScrub)
+		light, deep := scrubDates(&s.own.info)
+		sch.lastLight = s.now.Mono - s.sinceScrub(light, s.settings.ScrubMin)
+		sch.lastDeep = s.now.Mono - s.sinceScrub(deep, s.settings.DeepScrub)
 		sch.repeatDeep = s.own.info.Inconsistent > 0
 		sch.spread = s.drawSpread()
 	}

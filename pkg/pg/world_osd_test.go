@@ -36,6 +36,7 @@ type testOSD struct {
 	reqs              map[core.Request]*message
 	rate              int64
 	missed            time.Duration // how long its monotonic clock was stopped
+	wall              time.Duration // how far its wall clock is ahead
 	spare             uint64        // reported as store.Stats.Spare
 	used              uint64        // reported bytes used, out of 1,000,000; 0 means nearly empty
 	ownReservation    bool          // local recovery reservation, held as primary
@@ -104,7 +105,10 @@ func (w *world) crash(o *testOSD, keep int) {
 }
 
 func (w *world) time(o *testOSD) core.Time {
-	return core.Time{Mono: w.now - o.missed + (w.now-time.Hour)*time.Duration(o.rate)/1_000_000, Wall: osdmap.UnixMilli(w.now / time.Millisecond)}
+	return core.Time{
+		Mono: w.now - o.missed + (w.now-time.Hour)*time.Duration(o.rate)/1_000_000,
+		Wall: osdmap.UnixMilli((w.now + o.wall) / time.Millisecond),
+	}
 }
 
 func (w *world) step(o *testOSD, ev any) {

@@ -8,7 +8,11 @@ type clock struct {
 	base  time.Duration // the clock's reading at start
 	ppm   int64         // drift relative to world time, in parts per million
 	wall  time.Duration // offset of the wall clock from world time
+	leap  time.Duration // a further offset, while the wall clock is wrong by years
 }
+
+// firstWall is the time of day at which a run starts, since 1970.
+const firstWall = 1_700_000_000 * time.Second
 
 // monoAt returns the monotonic clock's reading at the given world time.
 func (c *clock) monoAt(now time.Duration) time.Duration {

@@ -49,6 +49,7 @@ type Cluster struct {
 	rand        *core.Rand
 	began       time.Duration // virtual time at which the workload and the faults started
 	faultsEnded bool
+	hasLeapt    bool           // a wall clock has been wrong by years
 	reached     map[string]int // number of times the daemons hit each rare code path, by name
 
 	fsid    osdmap.UUID
@@ -135,7 +136,10 @@ func (c *Cluster) addMon(i int) {
 		Member: mon.MemberID(m.Name, m.Store),
 		Hints:  true,
 		Make: func(s Start) (core.Core, []core.Event) {
-			return mon.New(mon.Config{Name: m.Name, FSID: c.fsid, Seed: s.Seed, Mons: c.monList, Settings: c.cfg.monSettings(), Auth: c.monAuth()}), nil
+			return mon.New(mon.Config{
+				Name: m.Name, FSID: c.fsid, Seed: s.Seed, Mons: c.monList, Settings: c.cfg.monSettings(),
+				Auth: c.monAuth(), ClockTolerance: c.clockTolerance(),
+			}), nil
 		},
 		Identity: c.cfg.identityOf("mon." + m.Name),
 	}))

@@ -44,6 +44,7 @@ var faultFuncs = map[string]func(*fault){
 	"hles":     crashAfterActivation,
 	"isolate":  isolatePrimary,
 	"late":     delayTimers,
+	"leap":     leapClocks,
 	"lie":      rollbackDisk,
 	"link":     flapLink,
 	"load":     raiseLoad,

@@ -38,7 +38,7 @@ func delayTimers(f *fault) {
 	f.injectFor(500*time.Millisecond, 6*time.Second, func() { o.LateTimers(randomDuration(f.rand, 10*time.Millisecond, 2*time.Second)) })
 }
 
-// clockJump makes a node's wall clock jump. Nothing may depend on wall clocks, so this must have no effect.
+// clockJump makes a node's wall clock jump. Only dates and schedules may depend on wall clocks.
 func clockJump(f *fault) {
 	w := f.c.w
 	o := w.nodes[f.rand.IntN(len(w.nodes))]

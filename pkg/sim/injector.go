@@ -276,6 +276,9 @@ func (inj *injector) endFaults() {
 	leftOut := inj.osdsLeftOut()
 	c.w.Note("nemesis", "ends", fmt.Sprint(inj.count))
 	c.w.HealAll()
+	for _, n := range c.w.nodes {
+		n.setLeap(0)
+	}
 	inj.operator.alert()
 	inj.endAllTwins()
 	c.log.Tune(func(l *LogConfig) { l.Depose, l.Slow = 0, 2*time.Millisecond })

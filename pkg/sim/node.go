@@ -118,9 +118,9 @@ func (w *World) Add(spec Spec) *Node {
 // randomClock generates a random clock for the node.
 func (n *Node) randomClock() clock {
 	c := clock{start: n.w.now, base: randomDuration(n.rand, time.Second, time.Hour),
-		wall: 1_700_000_000*time.Second + randomDuration(n.rand, 0, 2*time.Hour)} // no code may rely on wall clocks
+		wall: firstWall + randomDuration(n.rand, 0, 2*time.Hour)} // no code may rely on wall clocks
 	if n.w.cfg.SameWallClocks {
-		c.wall = 1_700_000_000 * time.Second
+		c.wall = firstWall
 	}
 	if d := n.w.cfg.DriftPPM; d > 0 {
 		c.ppm = int64(n.rand.IntN(2*d+1) - d)
@@ -160,7 +160,7 @@ func (n *Node) Store() *mem.Store { return n.disk.store }
 func (n *Node) Time() core.Time {
 	return core.Time{
 		Mono: n.clock.monoAt(n.w.now),
-		Wall: osdmap.UnixMilli((n.clock.wall + n.w.now) / time.Millisecond),
+		Wall: osdmap.UnixMilli((n.clock.wall + n.clock.leap + n.w.now) / time.Millisecond),
 	}
 }
 

@@ -368,6 +368,7 @@ func (r *Running) endAndCheck() {
 	r.checkers.contents.compareReplicas(clean)
 	r.checkers.replicas.checkMaps()
 	r.checkers.erasure.checkKept(clean)
+	final.checkDates()
 	for _, id := range final.unchecked {
 		r.unchecked = append(r.unchecked, r.c.pgName(id))
 	}

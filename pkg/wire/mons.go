@@ -29,4 +29,6 @@ type Followed struct {
 	Epoch osdmap.Epoch `cbor:"2,keyasint,omitzero"` // epoch of the leader's map
 
 	Outdated bool `cbor:"3,keyasint,omitzero"` // the monitors have lost epochs, so OSDs must not get their maps
+
+	Date osdmap.UnixMilli `cbor:"8,keyasint,omitzero"` // median of the monitors' clocks; zero from releases up to 0.5
 }

@@ -156,6 +156,8 @@ type Beacon struct {
 	Epoch   osdmap.Epoch     `cbor:"43,keyasint,omitzero"` // epoch of the map that the OSD acts on
 	Made    osdmap.UnixMilli `cbor:"44,keyasint,omitzero"` // creation time of that map
 	KeptPGs uint32           `cbor:"45,keyasint,omitzero"` // replicas with obsolete data whose removal is not proven
+
+	Clock osdmap.UnixMilli `cbor:"50,keyasint,omitzero"` // its wall clock; zero from releases up to 0.5
 }
 
 // FailedPG is a replica that is down because the store rejected one of its transactions.
@@ -293,6 +295,8 @@ type PGStat struct {
 	Incomplete []osdmap.Epoch `cbor:"50,keyasint,omitempty"`
 	// What holds recovery or backfill back: "clients", or the name of a setting. Empty: neither.
 	Limit string `cbor:"55,keyasint,omitempty"`
+	// As in PGInfo; zero from releases up to 0.5.
+	Born uint64 `cbor:"60,keyasint,omitzero"`
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
@@ -311,7 +315,7 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.Degraded == o.Degraded && s.Misplaced == o.Misplaced && s.Unfound == o.Unfound && s.Damaged == o.Damaged &&
 		s.ReadOps == o.ReadOps && s.ReadBytes == o.ReadBytes && s.WriteOps == o.WriteOps && s.WriteBytes == o.WriteBytes &&
 		s.Recovered == o.Recovered && s.ToRecover == o.ToRecover && s.Cause == o.Cause && s.Limit == o.Limit &&
-		s.Scrubbed == o.Scrubbed &&
+		s.Scrubbed == o.Scrubbed && s.Born == o.Born &&
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
 		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed) &&

@@ -99,6 +99,13 @@ type PGInfo struct {
 	// RemovalTail is the version after which Removals has every tombstone. Zero means that this is unknown: releases up
 	// to 0.4 drop the field when they store the info. It is not set in messages.
 	RemovalTail PGVersion `cbor:"36,keyasint,omitzero"`
+	// ScrubLead and DeepLead are how many milliseconds Scrubbed and DeepScrubbed, which never decrease, were ahead of
+	// the clock at those scrubs. Releases up to 0.5 drop them, and Born.
+	ScrubLead uint64 `cbor:"45,keyasint,omitzero"`
+	DeepLead  uint64 `cbor:"46,keyasint,omitzero"`
+	// Born stands in for the time of a scrub that has yet to run. It is when the PG was first stored without a deep
+	// scrub, in milliseconds since 1970.
+	Born uint64 `cbor:"47,keyasint,omitzero"`
 }
 
 // PGRemoval records that a replica has removed an object.

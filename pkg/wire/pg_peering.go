@@ -135,6 +135,9 @@ type PGHistory struct {
 	Inconsistent uint64 `cbor:"10,keyasint,omitzero"` // number of inconsistent objects
 
 	Settled PGVersion `cbor:"11,keyasint,omitzero"` // as in SubWrite; used when no later write carries it
+
+	ScrubLead uint64 `cbor:"15,keyasint,omitzero"` // as in PGInfo
+	DeepLead  uint64 `cbor:"16,keyasint,omitzero"`
 }
 
 // PGHistoryAck acknowledges that a replica has stored a PGHistory.

@@ -192,6 +192,17 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 	return nil, false
 }
 
+// misdatedHint names the file to add if a wrong clock has put the records between two others into another month.
+func (t *trail) misdatedHint(before, after uint64) string {
+	first, last := &t.records[before][0], &t.records[after][0]
+	hash, at := last.previous()
+	isBetween := monthOf(first.Time) <= monthOf(at) && monthOf(at) <= monthOf(last.Time)
+	if hash == "" || isBetween {
+		return ""
+	}
+	return fmt.Sprintf("; a clock was wrong, so add %s.jsonl", monthOf(at))
+}
+
 // verify follows the hash chain and compares it with the expected hashes.
 func (t *trail) verify() *trailVerdict {
 	v := &trailVerdict{Records: len(t.records)}
@@ -202,7 +213,7 @@ func (t *trail) verify() *trailVerdict {
 			v.First = seq
 			head, known = t.anchor(v)
 		} else if seq > v.Last+1 {
-			t.problem("records %d to %d are missing", v.Last+1, seq-1)
+			t.problem("records %d to %d are missing%s", v.Last+1, seq-1, t.misdatedHint(v.Last, seq))
 			known = false
 		}
 		v.Last = seq

@@ -98,17 +98,44 @@ func (l *mapLog) addLines(ctx context.Context, c app.Commander) error {
 			break
 		}
 	}
+	dates := make(map[osdmap.Epoch]osdmap.UnixMilli)
 	for _, line := range lines.Lines {
 		if line.Epoch < first || line.Epoch >= first+osdmap.Epoch(len(l.Epochs)) {
 			continue
 		}
 		e := &l.Epochs[line.Epoch-first]
+		if len(e.Log) == 0 {
+			dates[e.Epoch] = line.TimeMS
+		}
 		e.Log = append(e.Log, line.Text)
 		if !slices.Contains(e.Who, line.Who) {
 			e.Who = append(e.Who, line.Who)
 		}
 	}
+	l.redate(dates)
 	return nil
+}
+
+// redate corrects the times of maps, which stay ahead after a clock was wrong, by the dates of their first log lines.
+// An epoch without a line is taken to be as far ahead as the previous one.
+func (l *mapLog) redate(dates map[osdmap.Epoch]osdmap.UnixMilli) {
+	const leastLead = 1000 // milliseconds
+	var lead osdmap.UnixMilli
+	for _, e := range l.Epochs { // the first line also counts for the epochs before it
+		if date, ok := dates[e.Epoch]; ok {
+			lead = e.TimeMS - date
+			break
+		}
+	}
+	for i := range l.Epochs {
+		e := &l.Epochs[i]
+		if date, ok := dates[e.Epoch]; ok {
+			lead = e.TimeMS - date
+		}
+		if lead > leastLead {
+			e.TimeMS -= lead
+		}
+	}
 }
 
 func (l *mapLog) WriteText(w *bufio.Writer) {

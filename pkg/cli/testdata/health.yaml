@@ -69,6 +69,11 @@ OSD_CLOCK_DRIFT:
   faults: [{kind: clock-drift, every: 2s}]
   says: …clock…rate…
 
+OSD_CLOCK_SKEW:
+  about: The clock of an OSD's machine is wrong by hours.
+  faults: [{kind: clock-jump, every: 500ms}]
+  says: …far from the monitors' time…
+
 OSD_DOWN:
   about: An OSD process dies.
   steps: [{at: 1s, do: kill, osd: 1}]
@@ -182,6 +187,16 @@ PG_DEGRADED:
   about: One of three OSDs dies, so each PG lacks a replica.
   steps: [{at: 1s, do: kill, osd: 1}]
   says: …4 PGs…
+
+PG_NOT_DEEP_SCRUBBED:
+  about: Deep scrubs are turned off for longer than their interval.
+  run: [zeph flag set nodeep-scrub, zeph config set osd osd_deep_scrub_interval 2s]
+  says: …PG… not been deep-scrubbed in time
+
+PG_NOT_SCRUBBED:
+  about: Scrubs are turned off for longer than their interval.
+  run: [zeph flag set noscrub, zeph config set osd osd_scrub_max_interval 2s]
+  says: …PG… not been scrubbed in time
 
 PG_NO_PLACE:
   about: An operator marks an OSD out, and no other host is left for its replicas.

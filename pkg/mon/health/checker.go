@@ -46,6 +46,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 	for _, c := range []*status.Check{
 		checkOutdated(v), checkUnconfirmed(v), checkMonsDown(v), checkMonNetsplit(v), checkMonClocks(v),
 		checkDown(v), checkSilent(v), checkFlags(v), checkOSDFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
+		checkOSDClocks(v), checkScrubs(v, pgs), checkDeepScrubs(v, pgs),
 		checkHeartbeat(v), checkSlowPings(v), checkUnreachable(v),
 		checkFull(v), checkWriteFull(v), checkBackfillFull(v, blocking), checkNearFull(v), checkPoolFull(v),
 		checkRecoveryFull(v, pgs), checkPGBackfillFull(v, pgs), checkPoolNearFull(v),

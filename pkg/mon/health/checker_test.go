@@ -78,6 +78,15 @@ func gatewayClock(ago time.Duration, skews ...int64) func(*cluster) {
 	}
 }
 
+// scrubbed returns a setup in which the last scrub and the last deep scrub of PG 1.1 ran so long ago.
+func scrubbed(light, deep time.Duration) func(*cluster) {
+	return func(c *cluster) {
+		c.Pass(1000 * time.Hour)
+		now := int64(c.Now.Wall)
+		c.PGs[1].Scrubbed, c.PGs[1].DeepScrub = uint64(now-light.Milliseconds()), uint64(now-deep.Milliseconds())
+	}
+}
+
 // checkCases lists cluster states and the health checks that they raise. A case that raises no check stays just below
 // the threshold that the preceding case crosses.
 var checkCases = []struct {
@@ -91,8 +100,12 @@ var checkCases = []struct {
 	{"monitor down", func(c *cluster) { c.Pass(0); c.Now.Mono += 3 * time.Second; delete(c.Follows, "c") },
 		[]string{"WARN MON_DOWN 1: mon.c is not responding"}, []string{"mon.c last responded 3.0 s ago", "if one more fails", "zeph mon rm c"}},
 	{name: "monitor late", setup: func(c *cluster) { delete(c.Follows, "c"); c.Pass(2999 * time.Millisecond) }},
-	{"clock behind", func(c *cluster) { c.Follows["b"].Clock = -600 },
+	{"clock behind", func(c *cluster) { c.Follows["b"].Clock = -600; c.Pass(time.Second); c.Pass(time.Second) },
 		[]string{"WARN MON_CLOCK_SKEW 1: the clock of mon.b differs from the leader's"}, []string{"is 0.6 s behind the leader, mon.a"}},
+	{name: "clock behind, or two reports delayed", setup: func(c *cluster) { c.Follows["b"].Clock = -600; c.Pass(time.Second) }},
+	{name: "reports delayed together", setup: func(c *cluster) { c.Follows["b"].Clock = -600; c.Pass(0); c.Pass(0); c.Pass(0) }},
+	{"clock ahead", func(c *cluster) { c.Follows["b"].Clock = 600 },
+		[]string{"WARN MON_CLOCK_SKEW 1: the clock of mon.b differs from the leader's"}, []string{"is 0.6 s ahead of the leader"}},
 	{name: "clock ahead as allowed", setup: func(c *cluster) { c.Follows["b"].Clock = 500 }},
 	{"monitors apart", func(c *cluster) { c.Follows["b"].Hears = []wire.HeardMon{{Name: "c", Age: 5000}} },
 		[]string{"WARN MON_NETSPLIT 1: mon.b and mon.c cannot reach each other"}, []string{"mon.b cannot reach mon.c: no reply for 5.0 s"}},
@@ -131,6 +144,33 @@ var checkCases = []struct {
 	{"too few OSDs", func(c *cluster) { c.Settings.DefaultSize = 5 },
 		[]string{"WARN TOO_FEW_OSDS 1: the cluster has 4 OSDs, but a new pool needs 5 by default"}, []string{"osd_pool_default_size 4"}},
 	{name: "just enough OSDs", setup: func(c *cluster) { c.Settings.DefaultSize = 4 }},
+	{"OSD clock far off", func(c *cluster) { c.Beacons[2].Clock = -301_000; c.Pass(3 * time.Second) },
+		[]string{"WARN OSD_CLOCK_SKEW 1: osd.2 has a clock that is far from the monitors' time"}, []string{"osd.2 (host h2) is 5 min 1 s behind the monitors"}},
+	{name: "OSD clock a little off", setup: func(c *cluster) { c.Beacons[2].Clock = 300_000; c.Pass(3 * time.Second) }},
+	{name: "OSD clock briefly off", setup: func(c *cluster) { c.Beacons[2].Clock = -301_000; c.Pass(2 * time.Second) }},
+	{"scrub overdue", scrubbed(253*time.Hour, 294*time.Hour),
+		[]string{"WARN PG_NOT_SCRUBBED 1: 1 PG has not been scrubbed in time"}, []string{"pg 1.1 was last scrubbed 10 d 13 h ago", "zeph pg scrub 1.1"}},
+	{"deep scrub overdue", func(c *cluster) {
+		scrubbed(252*time.Hour, 295*time.Hour)(c)
+		c.EditPool(func(p *osdmap.Pool) { p.Flags = osdmap.PoolNoDeepScrub })
+	}, []string{"WARN PG_NOT_DEEP_SCRUBBED 1: 1 PG has not been deep-scrubbed in time"}, []string{"zeph pool set data nodeep-scrub false"}},
+	{name: "scrub warnings off", setup: func(c *cluster) {
+		scrubbed(300*time.Hour, 300*time.Hour)(c)
+		c.Settings.ScrubOverdue, c.Settings.DeepScrubOverdue = 0, 0
+	}},
+	{"deep scrub in the future", scrubbed(-24*time.Hour, -25*time.Hour),
+		[]string{"WARN PG_NOT_DEEP_SCRUBBED 1: 1 PG has not been deep-scrubbed in time"}, []string{"by a clock that was ahead"}},
+	{"never deep-scrubbed", func(c *cluster) {
+		scrubbed(0, 295*time.Hour)(c)
+		c.PGs[1].Born, c.PGs[1].DeepScrub = c.PGs[1].DeepScrub, 0
+	},
+		[]string{"WARN PG_NOT_DEEP_SCRUBBED 1: 1 PG has not been deep-scrubbed in time"}, []string{"pg 1.1 has never been deep-scrubbed"}},
+	{name: "new PG", setup: func(c *cluster) { c.PGs[1].Born = uint64(c.Now.Wall) }},
+	{"scrubbed on time by a wrong clock", func(c *cluster) {
+		scrubbed(400*time.Hour, 400*time.Hour)(c)
+		c.Beacons[1].Clock = -400 * 3600_000
+		c.Pass(3 * time.Second)
+	}, []string{"WARN OSD_CLOCK_SKEW 1: osd.1 has a clock that is far from the monitors' time"}, nil},
 	{"clock drifts", func(c *cluster) {
 		c.Beacons[0].Drifts, c.Beacons[1].Drifts = []wire.Drift{{OSD: 2, Parts: -20_000}}, []wire.Drift{{OSD: 2, Parts: -20_000}}
 	}, []string{"ERR OSD_CLOCK_DRIFT 2: the clock of osd.2 runs at a different rate than other OSDs' clocks"}, []string{"slower than the clock of osd.0", "stop osd.2 (host h2)"}},

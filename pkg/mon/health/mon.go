@@ -47,39 +47,6 @@ func checkMonsDown(v *soft.View) *status.Check {
 	return c
 }
 
-func checkMonClocks(v *soft.View) *status.Check {
-	allowed := v.Settings.ClockDrift
-	c := &status.Check{
-		Code: "MON_CLOCK_SKEW", Severity: status.Warn,
-		Why:  "data is not at risk, but log timestamps are hard to compare",
-		Next: []string{"zeph mon ls", "synchronize the clocks of all machines (NTP)"},
-	}
-	var names []string
-	for _, m := range v.Monmap {
-		s := v.Mons[m.Name]
-		if s == nil || !v.MonResponds(m.Name) {
-			continue
-		}
-		skew, how := time.Duration(s.Skew)*time.Millisecond, "ahead of"
-		if skew < 0 {
-			skew, how = -skew, "behind"
-		}
-		if skew > allowed {
-			names = append(names, "mon."+m.Name)
-			c.Detail = append(c.Detail, fmt.Sprintf("the clock of mon.%s is %s %s the leader, mon.%s", m.Name, durationText(skew), how, v.Self.Name))
-		}
-	}
-	switch len(names) {
-	case 0:
-		return nil
-	case 1:
-		c.Summary = fmt.Sprintf("the clock of %s differs from the leader's", names[0])
-	default:
-		c.Summary = fmt.Sprintf("the clocks of %d monitors differ from the leader's: %s", len(names), strings.Join(names, ", "))
-	}
-	return c
-}
-
 // apartFor is how long one monitor's pings to another must go unanswered before the link counts as broken. It is longer
 // than the leader needs to notice a stopped monitor, so that a stopped monitor is not reported as a broken link.
 const apartFor = soft.ContactLifetime + 2*time.Second

@@ -16,7 +16,8 @@ import (
 func Status(v *soft.View, h status.Health, auth string) *status.Status {
 	m := v.Map
 	s := &status.Status{
-		FSID: m.FSID().String(), Epoch: m.Epoch(), TimeMS: v.Now.Wall, Changed: m.Modified(), Flags: status.List(m.Flags().String()), Auth: auth,
+		FSID: m.FSID().String(), Epoch: m.Epoch(), TimeMS: v.Self.Clock, Changed: m.Modified(),
+		Flags: status.List(m.Flags().String()), Auth: auth,
 		Health: h, Mons: v.MonCounts(), OSDs: v.OSDCounts(), Data: v.Data(), PGs: v.PGCounts(),
 		IO: v.ClientIO(), Moving: v.Moving(), Recovery: v.RecoveryRate(), Waiting: v.Unreported(),
 		Resizing: v.Resizes(), Deployment: v.Self.Deployment,

@@ -26,6 +26,7 @@
 //	traffic.go, meter.go, cause.go    rates of clients and recovery, and why data moves
 //	quota.go, stall.go                quota use; why recovery has stalled
 //	mon.go, outdated.go               the other monitors; evidence that the state was rolled back
+//	clock.go                          the median of the monitors' clocks; clocks that are off
 //	witness.go                        the OSDs that have confirmed a disaster recovery
 //	features.go, noout.go             the features of daemons and clients; noout flags of OSDs and buckets
 //	cutoff.go, gateway.go             OSDs that clients cannot reach; S3 gateways whose clocks are far off

@@ -19,6 +19,8 @@ type Mon struct {
 
 	Lacks      osdmap.Features // features that the leader supports and this monitor does not
 	OldClients []wire.OldClient
+
+	clock monClock
 }
 
 // StopTurn records the monitor that was most recently given permission to stop.
@@ -29,9 +31,14 @@ type StopTurn struct {
 
 // Follow stores a follower's periodic report.
 func (s *State) Follow(now core.Time, f *wire.Follow) {
+	var clock monClock
+	if old := s.Mons[f.Name]; old != nil {
+		clock = old.clock
+	}
+	clock.note(now, f.Clock)
 	s.Mons[f.Name] = &Mon{
-		LastContact: now.Mono, Epoch: f.Epoch, Skew: int64(f.Clock) - int64(now.Wall), Heartbeats: f.Hears,
-		Software: f.Software, OldClients: f.OldClients,
+		LastContact: now.Mono, Epoch: f.Epoch, Skew: int64(clock.at(now.Mono) - now.Wall), Heartbeats: f.Hears,
+		Software: f.Software, OldClients: f.OldClients, clock: clock,
 	}
 }
 

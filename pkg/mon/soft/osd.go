@@ -34,6 +34,9 @@ type OSD struct {
 	witness  bool          // see NoteWitness
 	epoch    osdmap.Epoch  // epoch in its last beacon; 0 if unknown
 	behindAt time.Duration // when it first reported that epoch although there was a newer one; 0 if it is current
+
+	skew     time.Duration // how far its clock was ahead in its last beacon
+	skewedAt time.Duration // since when its clock has been far off; 0 if it is not
 }
 
 // stuckAfter is how long an OSD may stay at an old epoch before its reports no longer count. Clients use the newest map,
@@ -105,7 +108,7 @@ func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
 	if o.Up {
 		s.WhyDown, s.WhyNotOut, s.Reason, s.BootWaits = "", "", 0, ""
 		s.UpAt, s.BeaconAt, s.Complete, s.Beacon = now.Mono, 0, false, wire.Beacon{}
-		s.behindAt = 0
+		s.behindAt, s.skewedAt = 0, 0
 	}
 	s.GID, s.Up, s.Reports, s.Heartbeats, s.Beacon.Rejected = wire.GID(o.GID), o.Up, nil, nil, nil
 }

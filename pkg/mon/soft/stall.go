@@ -33,8 +33,7 @@ func (v *View) Stall(pg osdmap.PGID) Stall {
 	}
 	// Cap the idle time at the age of the map: the last map change may have cleared a flag that blocked recovery, which
 	// then needs time to resume.
-	mapAge := time.Duration(v.Now.Wall-v.Map.Modified()) * time.Millisecond
-	switch idle := min(v.Now.Mono-max(v.traffic.progressAt, p.Since), mapAge); {
+	switch idle := v.Now.Mono - max(v.traffic.progressAt, p.Since, v.mapAt); {
 	case hasAny(state, "recovery_toofull", "backfill_toofull"):
 		return SpaceStall(v.TooFullFor(pg))
 	case p.Rejected.Count > 0:

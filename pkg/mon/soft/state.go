@@ -23,6 +23,7 @@ type Facts struct {
 	GatewayClocks []GatewayClock // S3 gateways whose clocks are far off
 
 	witnessAt time.Duration // when the last OSD confirmed a recovery; 0 until any OSD has responded
+	mapAt     time.Duration // when this leader first saw the newest map
 	traffic   *traffic
 	resizedAt map[osdmap.PoolID]time.Duration // when each pool's resize was requested or most recently advanced
 }
@@ -48,6 +49,9 @@ func (s *State) Update(m *osdmap.Map, now core.Time) {
 	s.updateOSDs(m, now)
 	if s.updated != nil {
 		s.noteResizes(m, now.Mono)
+	}
+	if s.updated != m {
+		s.mapAt = now.Mono
 	}
 	s.updated = m
 	s.forgetPGs(m)

@@ -16,7 +16,7 @@ import (
 // View is a snapshot of the cluster as the leader sees it: the replicated state combined with the soft state. Its
 // methods are read-only. A View shares memory with the State and is valid only until the State changes.
 type View struct {
-	Now  core.Time
+	Now  core.Time // Wall is the median of the monitors' clocks
 	Self Self
 
 	Map           *osdmap.Map // the newest map; nil before the cluster is created
@@ -45,6 +45,8 @@ type Self struct {
 	Software   string          // binary name and version
 	Deployment string          // the tool that runs the daemons, such as "compose"; empty if unknown
 	Heartbeats []wire.HeardMon // how each of the other monitors responds to its pings
+
+	Clock osdmap.UnixMilli // its own wall clock
 }
 
 // Settings holds the cluster settings that a View depends on. docs/reference/settings.md describes them.
@@ -67,6 +69,9 @@ type Settings struct {
 	TargetPGsPerOSD uint32        // mon_target_pg_per_osd
 	QuotaWarning    uint64        // mon_pool_quota_warn_threshold, in percent
 	DefaultPGNum    uint32        // osd_pool_default_pg_num
+
+	// The ages at which a PG's last scrub and last deep scrub are reported as overdue; 0 means never.
+	ScrubOverdue, DeepScrubOverdue time.Duration
 }
 
 // History gives access to the map changes and log lines that the monitors retain.

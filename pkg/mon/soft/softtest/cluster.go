@@ -35,9 +35,10 @@ type Cluster struct {
 	Log         []wire.LogLine // cluster log, oldest line first
 
 	// The reports that the daemons send. Delete a daemon's entry to simulate a daemon that has stopped reporting.
+	// Each Clock holds an offset from the leader's clock.
 	Beacons map[osdmap.OSDID]*wire.Beacon
 	PGs     []wire.PGStat           // indexed by seed; each is reported by its acting primary
-	Follows map[string]*wire.Follow // follower reports; Clock holds an offset from the leader's clock
+	Follows map[string]*wire.Follow // follower reports
 
 	mappings soft.Mappings
 	down     map[osdmap.OSDID]soft.DownTime
@@ -62,6 +63,7 @@ func New() *Cluster {
 			Grace: 2 * time.Second, AdjustGrace: true, ReportTimeout: 10 * time.Second, MinUpRatio: 300_000, MinReporters: 2, ReporterLevel: "host",
 			DownOutInterval: time.Minute, MaxAutoOutRatio: 250_000, SubtreeLimit: "rack", SlowPingRatio: 250_000, ClockDrift: 500 * time.Millisecond, DefaultSize: 3,
 			MaxPGsPerOSD: 250, MaxMisplaced: 50_000, ResizePatience: 10 * time.Minute,
+			ScrubOverdue: 252 * time.Hour, DeepScrubOverdue: 294 * time.Hour,
 		},
 		Beacons: make(map[osdmap.OSDID]*wire.Beacon), Follows: map[string]*wire.Follow{"b": {Name: "b", Epoch: 1}, "c": {Name: "c", Epoch: 1}},
 		down: make(map[osdmap.OSDID]soft.DownTime), changes: make(map[osdmap.Epoch][]byte),
@@ -178,7 +180,9 @@ func (c *Cluster) report() {
 				b.PGs = append(b.PGs, stat)
 			}
 		}
+		b.Clock += c.Now.Wall
 		c.State.Beacon(c.Map, c, c.Now.Mono, &b, false)
+		c.State.OSD(id).NoteClock(c.Now, 0)
 	}
 	for _, f := range c.Follows {
 		sent := *f
@@ -191,7 +195,7 @@ func (c *Cluster) report() {
 func (c *Cluster) View() *soft.View {
 	c.report()
 	v := &soft.View{
-		Now: c.Now, Self: soft.Self{Name: "a"}, Map: c.Map, Mappings: &c.mappings, Tree: new(soft.Tree).Of(c.Map.Crush()),
+		Now: c.Now, Self: soft.Self{Name: "a", Clock: c.Now.Wall}, Map: c.Map, Mappings: &c.mappings, Tree: new(soft.Tree).Of(c.Map.Crush()),
 		Settings: c.Settings, Autoscale: c.Autoscale, NoOut: c.NoOut, History: c, MonmapVersion: 1, Down: c.down, Facts: c.State.Facts,
 		Fitted: c.Fitted, Sites: c.Sites, Unconfirmed: c.Unconfirmed,
 	}
