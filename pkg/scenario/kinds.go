@@ -58,7 +58,7 @@ var Kinds = []Kind{
 	{Name: "hles", Label: "crash-after-activation", Where: onlySim, Doc: "a primary activates, the next interval's members learn of the activation, and the primary then stays down for a long time"},
 	{Name: "isolate", Where: everywhere, Doc: "a primary is partitioned from everything except clients; its replicas restart during its lease"},
 	{Name: "late", Label: "late-timers", Where: onlySim, Doc: "timers on an OSD or monitor fire late"},
-	{Name: "leap", Label: "clock-leap", Where: onlySim, OnlyOnRequest: true, Doc: "the wall clocks of one or many nodes are wrong by years, and then right again; never picked by a seed"},
+	{Name: "leap", Label: "clock-leap", Where: onlySim, OnlyOnRequest: true, Doc: "the wall clocks of one or many nodes are wrong by years, and then right again; picked by a seed only in mixed runs"},
 	{Name: "lie", Label: "rollback-disk", Where: onlySim, Doc: "a disk loses writes that it reported as durable, reverting to an older state after a crash"},
 	{Name: "link", Where: onlySim, Doc: "the link between two OSDs, or every link of one OSD, flaps"},
 	{Name: "load", Where: everywhere, Doc: "clients issue a burst of concurrent operations"},

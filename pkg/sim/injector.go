@@ -98,24 +98,24 @@ func (inj *injector) newFault(name string, s *Strike) *fault {
 // start schedules all random faults.
 func (inj *injector) start() {
 	inj.started = true
-	for _, s := range inj.plan() {
+	for _, s := range inj.c.plan() {
 		inj.c.w.After(s.At, inj.newFault("strike/"+s.id(), s).execute)
 	}
 }
 
 // plan returns a run's random faults in chronological order. They come from Options.Strikes or are generated
 // independently for each fault kind.
-func (inj *injector) plan() []*Strike {
+func (c *Cluster) plan() []*Strike {
 	var all []*Strike
-	if inj.c.opt.Strikes != nil {
-		for _, s := range inj.c.opt.Strikes {
+	if c.opt.Strikes != nil {
+		for _, s := range c.opt.Strikes {
 			all = append(all, &Strike{Kind: s.Kind, Number: s.Number, At: s.At})
 		}
 	} else {
-		for _, f := range inj.c.cfg.Faults {
-			r := core.RandFor(inj.c.cfg.Seed, "plan/"+scenario.KindName(f.Kind))
+		for _, f := range c.cfg.Faults {
+			r := core.RandFor(c.cfg.Seed, "plan/"+scenario.KindName(f.Kind))
 			at := randomDuration(r, 0, 2*f.Every)
-			for n := 1; at < time.Duration(inj.c.cfg.Seconds)*time.Second; n++ {
+			for n := 1; at < time.Duration(c.cfg.Seconds)*time.Second; n++ {
 				all = append(all, &Strike{Kind: f.Kind, Number: n, At: at})
 				at += randomDuration(r, 0, 2*f.Every)
 			}

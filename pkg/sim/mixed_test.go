@@ -46,6 +46,7 @@ func TestMixedSettings(t *testing.T) {
 				count(kind, s.hasFault(kind))
 			}
 			count("all", all)
+			count("leap", s.hasFault("leap"))
 		}
 		for feature, n := range runs {
 			if n < seeds/20 || n > seeds*9/10 {

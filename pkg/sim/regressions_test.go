@@ -341,7 +341,7 @@ func TestRegressions(t *testing.T) {
 	for _, g := range regressions {
 		t.Run(fmt.Sprint(g.o.Seed), func(t *testing.T) {
 			t.Parallel()
-			o := g.o
+			o := withoutFaults(g.o, "leap") // none was recorded with leaps
 			if !g.mistakes {
 				o = withoutMistakes(o)
 			}
@@ -361,14 +361,17 @@ func TestRegressions(t *testing.T) {
 }
 
 // withoutMistakes leaves the operator's mistakes out of a mixed run, because most regressions were recorded without them.
-func withoutMistakes(o Options) Options {
+func withoutMistakes(o Options) Options { return withoutFaults(o, mistakes...) }
+
+// withoutFaults leaves some kinds of faults out of a mixed run.
+func withoutFaults(o Options, kinds ...string) Options {
 	if !o.Mixed {
 		return o
 	}
-	plan := NewRunning(o).injector.plan()
+	plan := NewRunning(o).c.plan()
 	o.Strikes = []Strike{}
 	for _, s := range plan {
-		if !slices.Contains(mistakes, s.Kind) {
+		if !slices.Contains(kinds, s.Kind) {
 			o.Strikes = append(o.Strikes, *s)
 		}
 	}

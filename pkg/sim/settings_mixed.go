@@ -74,6 +74,11 @@ func (m mix) addFeatures(s *settings) {
 			s.addFault(kind, 4*every)
 		}
 	}
+	// Leaps have their own generator, and stay out of the runs with every feature, so that recorded seeds of those keep
+	// their runs.
+	if !m.everything && core.RandFor(s.Seed, "draw/leap").IntN(100) < 30 {
+		s.addFault("leap", 2*every)
+	}
 }
 
 // addErasurePool adds an erasure pool, if the cluster has enough hosts for one.
