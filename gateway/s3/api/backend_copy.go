@@ -39,6 +39,19 @@ func (b *s3Backend) source(ctx context.Context, path, owner *string, cond backen
 
 // CopyObject copies an object, or updates its metadata in place.
 func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInput) (s3response.CopyObjectOutput, error) {
+	for attempt := 1; ; attempt++ {
+		out, err := b.copyOnce(ctx, in)
+		if attempt == selfCopyAttempts || !b.mayRepeatCopy(err) {
+			return out, err
+		}
+		if err := b.request.rereadObjects(); err != nil {
+			return out, err
+		}
+	}
+}
+
+// copyOnce is like CopyObject, but returns errConcurrentChange as soon as a selfCopy loses a race.
+func (b *s3Backend) copyOnce(ctx context.Context, in s3response.CopyObjectInput) (s3response.CopyObjectOutput, error) {
 	var none s3response.CopyObjectOutput
 	to := subject{bucket: text(in.Bucket), key: text(in.Key)}
 	onSource := sourceConditions(ctx, in.CopySourceIfMatch, in.CopySourceIfNoneMatch)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"maps"
 
 	"github.com/versity/versitygw/backend"
@@ -66,4 +67,25 @@ func (b *s3Backend) guardedBy(c *selfCopy) *s3Backend {
 		return func(now bucket.Object) bool { return c.isSource(&now) && (authorized == nil || authorized(now)) }, err
 	})
 	return &guarded
+}
+
+// selfCopyAttempts limits how often a selfCopy starts. It starts over after losing a race, because S3 does not fail a
+// copy whose conditions hold, and SDKs do not retry errConcurrentChange.
+const selfCopyAttempts = 4
+
+// mayRepeatCopy reports whether a copy that has failed with err may start over with the key's new current version.
+func (b *s3Backend) mayRepeatCopy(err error) bool {
+	if b.request == nil || !errors.Is(err, errConcurrentChange) {
+		return false
+	}
+	from, err := b.request.copySubject()
+	return err == nil && from.version == ""
+}
+
+// rereadObjects forgets the versions that a request has read, and authorizes it again with the current ones.
+func (r *request) rereadObjects() error {
+	r.premises.mu.Lock()
+	defer r.premises.mu.Unlock()
+	r.seen, r.premises.objects = nil, nil
+	return r.reauthorize(r.key)
 }

@@ -9,9 +9,15 @@ func testLateSelfCopy(w *wire, hook *commitHook) {
 	}
 	start := func() string { return w.want("200", "PUT /k", "old").header.Get("ETag") }
 	replace := func() { w.want("200", "PUT /k", "precious") }
+	var lose func(times int)
+	lose = func(times int) {
+		if times > 0 {
+			hook.before(func() { replace(); lose(times - 1) })
+		}
+	}
 	races := func(how string) {
 		for _, c := range [][2]string{{"x-amz-copy-source-if-match", "PreconditionFailed"},
-			{"If-Match", "PreconditionFailed"}, {"x-amz-meta-unconditional", "OperationAborted"}} {
+			{"If-Match", "PreconditionFailed"}, {"x-amz-meta-unconditional", "200"}} {
 			etag := start()
 			hook.before(replace)
 			copyOnto(c[1], "k", how, c[0]+": "+etag)
@@ -21,8 +27,12 @@ func testLateSelfCopy(w *wire, hook *commitHook) {
 		hook.before(func() {
 			w.want("200", "PUT /k?tagging", "<Tagging><TagSet><Tag><Key>late</Key><Value/></Tag></TagSet></Tagging>")
 		})
-		copyOnto("OperationAborted", "k", how)
+		copyOnto("200", "k", how)
 		w.has(w.want("200", "GET /k?tagging", "").body, "late")
+
+		lose(selfCopyAttempts)
+		copyOnto("OperationAborted", "k", how)
+		w.intact()
 
 		hook.before(func() { w.want("204", "DELETE /k", "") })
 		copyOnto("NoSuchKey", "k", how)

@@ -313,9 +313,14 @@ func (s *Store) settle(ctx context.Context, l link) error {
 			if err != nil {
 				continue
 			}
-			switch o, err := s.examine(ctx, l, other); {
-			case err != nil || !o.found || o.rival != nil:
-			case l.pool.ID() != 0 && s.checkComplete(ctx, l, other, nil) != nil: // a stale copy would hide objects
+			o, err := s.examine(ctx, l, other)
+			if err != nil || !o.found || o.rival != nil {
+				continue
+			}
+			switch risk := s.checkSwitch(ctx, l, other); {
+			case errors.Is(risk, errOutOfTime) && l.tenure == borrowed: // settleLarge decides
+				return risk
+			case risk != nil: // a stale copy would hide objects
 			case o.unread == nil:
 				return s.writeBinding(ctx, l, s.cfg.Pool.ID(), other)
 			case name != l.label && (l.tenure == borrowed || l.pool.ID() == 0): // it may have an owner, so only read it

@@ -46,6 +46,9 @@ type Store struct {
 	shardInline int64                     // defaults to the constant shardInline; tests override it
 	retryInline atomic.Pointer[time.Time] // when to check again whether the pool allows inline objects
 
+	compareFor time.Duration // limits checkSwitch if its caller is in a hurry; tests override it
+	outOfTime  atomic.Bool   // checkSwitch has run out of time; see settleLarge
+
 	links    sync.Map    // the link of each label; see Store.link
 	features sync.Map    // the set of Features for which Require has succeeded
 	guarded  atomic.Bool // Require has succeeded at least once; see guardText
@@ -73,6 +76,7 @@ func newStore(cfg Config, t times) *Store {
 	memory := cmp.Or(cfg.Memory, math.MaxInt64)
 	s.ahead = make(chan struct{}, min(memory/4/chunkSize, sharedChunks))
 	s.uploads = newUploadBudget(min(memory/4, uploadMemory), cfg.Log)
+	s.compareFor = settleTimeout / 2
 	return s
 }
 
@@ -105,6 +109,7 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 	s.work.Go(func() { s.watchRemovals(ctx) })
 	s.work.Go(func() {
 		for wait := t.beat; ; wait = min(2*wait, warnBeats*t.beat) {
+			s.settleLarge(ctx)
 			select {
 			case <-time.After(wait):
 				s.checkLinks(ctx)

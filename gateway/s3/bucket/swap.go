@@ -65,8 +65,8 @@ func (s *Store) swaps(ctx context.Context, names map[string]osdmap.PoolID) (warn
 	for name, id := range names {
 		if other := names[home.Name()]; id == home.ID() && other != 0 && other != id {
 			warnings = append(warnings, fmt.Errorf("the name %s now means another pool, but this gateway still writes "+
-				"to the pool %s; stop the gateways, and either restart them with --pool %[2]s, or copy that pool "+
-				"into an empty one named %[1]s", home.Name(), name))
+				"to the pool %s; stop the gateways, and either restart them with --pool %s, or copy that pool "+
+				"into an empty one named %[1]s", home.Name(), name, shell.Quote(name)))
 		}
 	}
 	links, _ := readLinks(ctx, home)

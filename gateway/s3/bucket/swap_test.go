@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"zeph/internal/s3pools"
 	"zeph/pkg/client"
@@ -150,4 +151,43 @@ func TestSwappedDataPool(t *testing.T) {
 	if got := s3pools.Users(expired, c, "data"); got != nil {
 		t.Errorf("without time to read, the users are %+v", got)
 	}
+}
+
+// TestIncompleteCopies binds pools that take long to compare, and pools that are missing data.
+func TestIncompleteCopies(t *testing.T) {
+	t.Parallel()
+	ctx, cluster := t.Context(), zephtest.Start(t, 1, 1)
+	v := newService(t, cluster.Pool("s3"), cluster.Pool("data"), true)
+	drill, copied := cluster.Pool("drill"), cluster.Pool("copied")
+	v.restore(drill, copied)
+	uses := func(pool client.Pool, expected tenure) {
+		t.Helper()
+		if l, err := readLink(ctx, drill, "data"); err != nil || l.pool.ID() != pool.ID() || l.tenure != expected {
+			t.Fatalf("the label means %s with the tenure %d, want %s with %d: %v",
+				l.pool.Name(), l.tenure, pool.Name(), expected, err)
+		}
+	}
+
+	// A gateway that cannot compare the pools while it starts keeps out of the original, and binds the copy later.
+	s := newStore(Config{Pool: drill, DataPool: "copied"}, defaultTimes)
+	s.compareFor = 0
+	patient, cancel := context.WithTimeout(ctx, time.Hour)
+	defer cancel()
+	_, err := s.settleAll(patient)
+	want(t, "settle", err, nil)
+	uses(v.data, borrowed)
+	s.settleLarge(ctx)
+	uses(copied, owned)
+
+	// An empty current pool does not vouch for a copy that is missing data.
+	stale := cluster.Pool("stale")
+	data, _ := copied.Namespace("b")
+	want(t, "remove", data.Remove(ctx, v.stored[len(v.stored)-1]), nil)
+	copyPool(t, copied, stale)
+	for _, name := range v.stored[:len(v.stored)-1] {
+		want(t, "empty the current pool", data.Remove(ctx, name), nil)
+	}
+	want(t, "bind a stale copy", Bind(ctx, drill, "data", "stale", false), errLostAlready)
+	want(t, "insist", Bind(ctx, drill, "data", "stale", true), nil)
+	uses(stale, owned)
 }
