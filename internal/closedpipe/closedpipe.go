@@ -25,16 +25,28 @@ func Run(ctx context.Context, main func(ctx context.Context, stdout, stderr io.W
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	var closed atomic.Bool
+	var closed, ignored atomic.Bool
 	onClosed := func() {
-		closed.Store(true)
-		cancel(errClosed)
+		if !ignored.Load() {
+			closed.Store(true)
+			cancel(errClosed)
+		}
 	}
+	ctx = context.WithValue(ctx, ignoredKey{}, &ignored)
 	code := main(ctx, watch(os.Stdout, onClosed), watch(os.Stderr, onClosed))
 	if closed.Load() {
 		return exitCode
 	}
 	return code
+}
+
+type ignoredKey struct{}
+
+// Ignore keeps the command running if its output loses its reader from now on. Its writes then just fail.
+func Ignore(ctx context.Context) {
+	if ignored, ok := ctx.Value(ignoredKey{}).(*atomic.Bool); ok {
+		ignored.Store(true)
+	}
 }
 
 // errClosed is the cause of the cancellation. It is a context.Canceled, so that it is handled like Ctrl-C.

@@ -23,6 +23,8 @@ func TestRun(t *testing.T) {
 			switch closed {
 			case "stderr":
 				broken, other = stderr, stdout
+			case "ignored stdout":
+				Ignore(ctx)
 			case "another pipe":
 				broken = pipeWithoutReader(t)
 			}
@@ -32,9 +34,10 @@ func TestRun(t *testing.T) {
 		}))
 	}
 	for closed, want := range map[string]string{
-		"stdout":       "canceled: true, caused: true, exit status 141",
-		"stderr":       "canceled: true, caused: true, exit status 141",
-		"another pipe": "canceled: false, caused: false, exit status 7",
+		"stdout":         "canceled: true, caused: true, exit status 141",
+		"stderr":         "canceled: true, caused: true, exit status 141",
+		"another pipe":   "canceled: false, caused: false, exit status 7",
+		"ignored stdout": "canceled: false, caused: false, exit status 7",
 	} {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestRun$")
 		cmd.Env = append(os.Environ(), "CLOSED_STREAM="+closed)

@@ -24,4 +24,8 @@ func TestAdviceQuotesNames(t *testing.T) {
 			t.Errorf("zeph %q: got %q, want %q", args, stderr, want)
 		}
 	}
+	dir := t.TempDir() + "/week 3"
+	if stdout, _, _ := s.run(nil, "learn", "new", dir); !strings.Contains(stdout, "zeph learn check '"+dir+"'\n") {
+		t.Errorf("zeph learn new: got %q, want the directory in one pair of quotes", stdout)
+	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/closedpipe"
 	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/clustercmd"
@@ -114,6 +115,7 @@ func printAddresses(a *app.App, dir string) error {
 // upUntilSignal starts a lab, supervises it and prints the cluster log. The first signal stops the lab gracefully; a
 // second one kills the daemons immediately.
 func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove bool) error {
+	closedpipe.Ignore(ctx) // a script may read only up to the ready line, and then use the lab
 	ctx, hurry, stop := twoSignals(ctx)
 	defer stop()
 	if err := upLab(ctx, a, opts); err != nil {

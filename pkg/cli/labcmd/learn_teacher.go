@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/internal/durabilitycmd"
@@ -42,8 +41,7 @@ the format.`,
 				return err
 			}
 			dir := render.Quoted(args[0])
-			fmt.Fprintf(a.Stdout, "Edit the files in %s, starting with lab.yaml. To test your solution:\n\n    zeph learn check %s\n",
-				dir, shell.Quote(dir))
+			fmt.Fprintf(a.Stdout, "Edit the files in %s, starting with lab.yaml. To test your solution:\n\n    zeph learn check %[1]s\n", dir)
 			return nil
 		},
 	}
