@@ -25,6 +25,7 @@ internal/yamlfile    core  internal/textfile                                 yam
 pkg/crush            pure  mapfile                                           xxhash,cbor
 pkg/osdmap           pure  crush,internal/shell                              cbor
 pkg/placement        pure  osdmap                                            -
+internal/restoremark pure  osdmap                                            -
 internal/balance     core  placement,units                                   -
 pkg/wire             core  osdmap                                            cbor
 pkg/store            core  osdmap                                            -
@@ -48,7 +49,7 @@ internal/top         core  wire,store,caps,placement,status                  xxh
 internal/compat      core  core                                              -
 pkg/mon/soft         core  core,status,internal/balance,internal/headroom -
 pkg/mon/soft/softtest core mon/soft                                          -
-pkg/mon/health       core  mon/soft                                          -
+pkg/mon/health       core  mon/soft,internal/restoremark                     -
 pkg/mon/query        core  mon/health,internal/guard                         -
 pkg/mon              core  mapsync,mon/query,internal/compat,internal/cephreply,internal/top  cbor
 pkg/objecter         core  core,mapsync,placement,units                      -
@@ -134,7 +135,7 @@ pkg/cli/internal/kube io    cli/whatif,mon/soft                               co
 pkg/cli/internal/relay io    client                                           unix
 pkg/cli/clustercmd   io    cli/whatif,cli/internal/balancecmd,internal/cephreply,cli/internal/relay,osd,view,mon/soft,internal/placer,internal/s3pools  cobra
 pkg/cli/objectcmd    io    cli/app,trace,buffers,internal/loadgen,internal/s3backup            cobra,pflag,xxhash,unix
-pkg/cli/internal/backup io    client,internal/s3backup                          xxhash,unix
+pkg/cli/internal/backup io    client,internal/s3backup,internal/restoremark,internal/diskspace,internal/shell,units  xxhash,unix
 pkg/cli/internal/backupcmd io    cli/app,cli/internal/backup                       cobra
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why,internal/placer           cobra
@@ -160,7 +161,7 @@ gateway/s3/internal/authz  io    -                                           -
 gateway/s3/api       io    gateway/s3/bucket,gateway/s3/internal/authz       versitygw,fiber,fasthttp,aws,crc64nvme,sio
 gateway/s3/s3test    io    gateway/s3/api,zephtest                           -
 gateway/s3/clienttest      io  -                                             -
-gateway/s3/internal/s3daemon  io  gateway/s3/api,daemon                      cobra,pflag,unix
+gateway/s3/internal/s3daemon  io  gateway/s3/api,daemon,internal/restoremark  cobra,pflag,unix
 gateway/s3/cmd/zeph-s3     io  gateway/s3/internal/s3daemon                  -
 gateway/s3/cmd/image       io  gateway/s3/internal/s3daemon,cli              -
 

@@ -10,6 +10,16 @@ const (
 	AttrFormat = "s3.format"
 	// AttrRestored has the id of the generation that was completely restored, and the ids of the pools that it filled.
 	AttrRestored = "s3.restored"
+	// AttrImported has a generation's id and the pool's own, once a restore has shown that the buckets are the
+	// generation's. From then on they may differ from the archive, because the restore adapts them.
+	AttrImported = "s3.imported"
+)
+
+// The other objects of the default namespace, which are all that a gateway stores until it has a bucket.
+const (
+	Catalog        = "buckets" // its omap has an entry for each bucket
+	AccessKeys     = "keys"
+	EncryptionKeys = "kms"
 )
 
 // The suffixes of the files that "zeph-s3 backup save" writes.
@@ -18,6 +28,12 @@ const (
 	ChangesFile = ".s3-changes.jsonl" // the versions and uploads whose data was removed during the backup
 	DataFile    = ".s3-data"          // the data of the versions that replaced them
 )
+
+// Counted is the output of "zeph-s3 backup count", which counts as Summary does.
+type Counted struct {
+	Buckets  int `json:"buckets"`
+	Versions int `json:"versions"`
+}
 
 // Loaded is the output of "zeph-s3 backup load".
 type Loaded struct {

@@ -239,6 +239,7 @@ func (u *startup) isHealthy(h status.Health) bool {
 	for _, c := range h.Checks {
 		switch c.Code {
 		case "TOO_FEW_OSDS", "POOL_NO_REDUNDANCY": // expected when the lab's options ask for a small cluster
+		case "POOL_RESTORE_UNFINISHED": // waiting does not end it
 		case "POOL_SHARED_HOST": // follows from a pool's rule, so waiting would not help
 		case "OSD_CLOCK_SKEW", "PG_NOT_DEEP_SCRUBBED", "PG_NOT_SCRUBBED": // no reason to wait: the lab serves anyway
 		case "MON_DOWN":

@@ -14,6 +14,7 @@ var (
 	mapEpoch     = gauge("zeph_osdmap_epoch", "Epoch of the newest osdmap.")
 	monTerm      = gauge("zeph_mon_term", "Term of the leading monitor; it increases with each election.")
 	flag         = gauge("zeph_flag", "Whether a cluster flag, such as noout, is set: 1 yes, 0 no.", "name")
+	backupAge    = gauge("zeph_backup_age_seconds", "Time since the last complete backup; absent if there is none.")
 
 	degraded    = gauge("zeph_num_objects_degraded", "Object replicas that are missing.")
 	misplaced   = gauge("zeph_num_objects_misplaced", "Object replicas that are not yet where CRUSH maps them.")
@@ -49,6 +50,9 @@ func (out output) cluster(s *status.Status) {
 	out.set(monTerm, float64(s.Mons.Term))
 	for _, name := range osdmap.FlagNames() {
 		out.set(flag, number(slices.Contains(s.Flags, name)), name)
+	}
+	if s.BackupAge != nil {
+		out.set(backupAge, float64(*s.BackupAge))
 	}
 	out.set(degraded, float64(s.PGs.Degraded))
 	out.set(misplaced, float64(s.PGs.Misplaced))

@@ -34,7 +34,7 @@ func TestHandler(t *testing.T) {
 	lines := scrape(t, State{
 		Took: 62 * time.Millisecond, Version: "v1",
 		Status: &status.Status{
-			Epoch: 15, Flags: []string{"noout"}, Mons: status.Mons{Term: 2},
+			Epoch: 15, Flags: []string{"noout"}, Mons: status.Mons{Term: 2}, BackupAge: new(int64(90)),
 			Health: status.Health{Status: status.Warn, Checks: []status.Check{{Code: "OSD_DOWN", Severity: status.Warn}}},
 			PGs:    status.PGCounts{Degraded: 240, Misplaced: 3, Unfound: 2, Damaged: 1},
 			Moving: []status.Moving{{LeftBytes: 70}, {LeftBytes: 7}},
@@ -73,7 +73,7 @@ func TestHandler(t *testing.T) {
 		`zeph_pool_objects{pool="demo"} 9`, `zeph_pool_stored_bytes{pool="demo"} 3`, `zeph_pool_max_avail_bytes{pool="demo"} 30`,
 		`zeph_cluster_bytes 100`, `zeph_cluster_used_bytes 10`,
 		`zeph_num_objects_degraded 240`, `zeph_num_objects_misplaced 3`, `zeph_num_objects_unfound 2`, `zeph_num_objects_inconsistent 1`,
-		`zeph_recovery_left_bytes 77`,
+		`zeph_recovery_left_bytes 77`, `zeph_backup_age_seconds 90`,
 	} {
 		if !slices.Contains(lines, want) {
 			t.Errorf("no line %s", want)

@@ -17,6 +17,10 @@ var monCommands = map[string]command{
 	"mon add":        {args: "name store control bulk hints", member: (*membership).add},
 	"mon rm":         {args: "name yes force", member: (*membership).remove},
 	"mon transfer":   {args: "name", member: (*membership).transfer},
+
+	"backup record":   {change: recordBackup},
+	"backup copy set": {args: "name pool_id source", change: recordCopy},
+	"backup copy get": {args: "name pool_id", query: getCopy},
 }
 
 // monOkToStop reports whether a monitor can safely stop now.

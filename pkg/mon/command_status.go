@@ -19,5 +19,6 @@ var statusCommands = map[string]command{
 func statusQuery(v *view, _ args) (any, error) {
 	s := query.Status(v.View, v.health(), v.st.demands())
 	s.Changed = v.st.leads().dateOf(s.Changed)
+	s.BackupAge = v.backupAge()
 	return s, nil
 }

@@ -29,6 +29,9 @@ type Status struct {
 	Resizing []Resize `json:"resizing,omitempty"` // pools with a pg_num or pgp_num change in progress
 
 	Deployment string `json:"deployment,omitempty"` // the tool that runs the daemons: compose, kubernetes, or unknown
+
+	// BackupAge is the time since zeph backup create last wrote a complete generation; nil if there is no record of one.
+	BackupAge *int64 `json:"backup_age_seconds,omitempty"`
 }
 
 // Mons is the state of the monitors.

@@ -127,6 +127,9 @@ func store(t *testing.T, l *lab.Lab) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if _, err := c.MonCommand(t.Context(), "backup record", nil); err != nil {
+		t.Fatal(err)
+	}
 	for i := range objects {
 		name := fmt.Sprint(i)
 		if _, err := pool.Put(t.Context(), name, strings.NewReader(content), client.PutOptions{}); err != nil {

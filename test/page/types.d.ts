@@ -384,6 +384,7 @@ interface Status {
   waiting: number[]
   resizing?: Resize[]
   deployment?: string
+  backup_age_seconds?: number
 }
 
 interface Step {

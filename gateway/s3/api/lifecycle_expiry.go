@@ -76,7 +76,7 @@ func (b *s3Backend) expire(ctx context.Context, now time.Time, log *slog.Logger)
 
 // needsPass reports whether a bucket has a lifecycle whose next pass is due.
 func needsPass(e *bucket.Bucket, now time.Time) bool {
-	if _, ok := e.Settings[settingLifecycle]; !ok {
+	if _, ok := e.Settings[settingLifecycle]; !ok || isPaused(e) {
 		return false
 	}
 	next, err := time.Parse(time.RFC3339, string(e.Settings[settingNextPass]))

@@ -22,6 +22,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/encrypt"
+	"github.com/minio/minio-go/v7/pkg/lifecycle"
 
 	"zeph/gateway/s3/api"
 	"zeph/gateway/s3/bucket"
@@ -173,6 +174,10 @@ func TestDrill(t *testing.T) {
 	if err := s3.RemoveObject(ctx, "locked", "plain", minio.RemoveObjectOptions{}); err != nil {
 		t.Fatal(err)
 	}
+	rules := lifecycle.Configuration{Rules: []lifecycle.Rule{{ID: "r", Status: "Enabled", Expiration: lifecycle.Expiration{Days: 9}}}}
+	if err := s3.SetBucketLifecycle(ctx, "busy", &rules); err != nil {
+		t.Fatal(err)
+	}
 	before := d.values(c, s3)
 
 	// In each round, the load overwrites the key "hot", and replaces the key with the last round's number by a new one.
@@ -195,7 +200,7 @@ func TestDrill(t *testing.T) {
 	defer load.Wait()
 	defer done.Store(true)
 	first := round.Load()
-	var created struct{ Path string }
+	var created struct{ Path, ID string }
 	if err := json.Unmarshal([]byte(d.zeph("backup create backup -o json")), &created); err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +220,9 @@ func TestDrill(t *testing.T) {
 		}
 	}
 
-	d.zeph("backup restore backup --pool s3 --as drill")
+	if out := d.zeph("backup restore backup --pool s3 --as drill"); !strings.Contains(out, "rules of 1 bucket are paused") {
+		t.Errorf("the restore of a copy has printed:\n%s", out)
+	}
 	beside, stopBeside := d.serve(c, "drill", root)
 	check(c, beside)
 	stopBeside()
@@ -230,6 +237,24 @@ func TestDrill(t *testing.T) {
 	c.Close()
 	d.zeph("lab down --rm --dir lab")
 	c = d.up()
+
+	// A gateway ignores the marker of an interrupted restore, as one of release 0.5 does. Its bucket blocks the restore,
+	// but its other objects do not.
+	d.zeph("pool create s3 --pg-num 2")
+	d.zeph("pool create s3-data --pg-num 2")
+	d.zeph("pool set s3 application restoring:" + created.ID)
+	early, stopEarly := d.serve(c, "s3", root)
+	if err := early.MakeBucket(ctx, "busy", minio.MakeBucketOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	d.fails("backup restore backup --credentials", "stop all gateways")
+	stopEarly()
+	d.fails("backup restore backup --credentials", "its list of buckets is not the generation's")
+	early, stopEarly = d.serve(c, "s3", root)
+	if err := early.RemoveBucket(ctx, "busy"); err != nil {
+		t.Fatal(err)
+	}
+	stopEarly()
 	d.zeph("backup restore backup --credentials")
 	d.zeph("pool create imported --pg-num 2")
 	d.zeph("pool import " + created.Path + "/s3.tar imported")

@@ -237,6 +237,11 @@ POOL_RESIZE_WAITS:
   run: [zeph config set mon mon_warn_on_resize_wait 5s, zeph flag set norebalance, zeph pool set sim pgp_num 2]
   says: the resize of pool sim waits while the flag norebalance is set
 
+POOL_RESTORE_UNFINISHED:
+  about: A restore was interrupted, and has left its marker.
+  run: ["zeph pool set sim application restoring:0123456789abcdef"]
+  says: the restore of pool sim has not finished
+
 POOL_SHARED_HOST:
   about: A rule takes the primary from the SSDs and the other replicas from the hard disks, and one host has both.
   cluster: {osds: 4}

@@ -291,6 +291,11 @@ var checkCases = []struct {
 
 	{"one copy", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size, p.MinSize = 1, 1 }) },
 		[]string{"WARN POOL_NO_REDUNDANCY 1: pool data has only one copy of each object"}, []string{"zeph pool set data size 3"}},
+	{"unfinished restore", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Application = "restoring:ab,s3" }) },
+		[]string{"WARN POOL_RESTORE_UNFINISHED 1: the restore of pool data has not finished"},
+		[]string{"the id ab has not finished, and S3 gateways wait", "zeph backup abandon"}},
+	{"restore with losses", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Application = "restored-in-part:ab" }) },
+		[]string{"WARN POOL_RESTORE_UNFINISHED 1: the restore of pool data has ended without some objects"}, nil},
 	{"resize that waits", func(c *cluster) { pauseResize(c); c.Pass(10 * time.Minute) },
 		[]string{"WARN POOL_RESIZE_WAITS 1: the resize of pool data waits while the pool has the flag nopgchange"},
 		[]string{"growing to 8 PGs: 2 split, 2 placed; no step for 10", "zeph pool set data nopgchange false"}},

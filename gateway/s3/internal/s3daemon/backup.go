@@ -81,6 +81,7 @@ func backupCommand() *cobra.Command {
 		}
 		return keys.StoreAccessKeys(cmd.Context(), pool, b.check)
 	})).Flags().BoolVar(&b.check, "check", false, "change nothing, and fail if a key is missing")
+	group.AddCommand(poolSteps()...)
 	return group
 }
 

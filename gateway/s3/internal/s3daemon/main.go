@@ -19,7 +19,7 @@ func Main() int { return daemon.Main(command()) }
 func command() *cobra.Command {
 	root := &cobra.Command{Use: "zeph-s3", Short: "An S3 server in front of a Zeph cluster", RunE: daemon.OneOf}
 	root.AddCommand(runCommand(), keyCommand(), masterKeyCommand(), featuresCommand(), dataPoolsCommand(),
-		restoreCommand(), backupCommand(), checkCommand())
+		restoreCommand(), backupCommand(), lifecycleCommand(), checkCommand())
 	return root
 }
 

@@ -111,6 +111,13 @@ func (s *settings) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer c.Close()
+	l, err = s.awaitRestore(ctx, c, l, log)
+	if ctx.Err() != nil {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
 	pool, err := s.findPool(ctx, c)
 	if err != nil {
 		return err
@@ -123,6 +130,9 @@ func (s *settings) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer closeStore(store, log)
+	if err := s.checkNoRestore(ctx, c); err != nil {
+		return err
+	}
 	server, err := api.New(api.Config{
 		Store: store, Client: c, Pool: s.pool, Root: s.root, Region: s.region, Domain: s.domain, Origin: s.origin, Memory: daemon.Memory(), Log: log,
 		Encryption: &api.EncryptionConfig{

@@ -33,12 +33,21 @@ says secret cat extracted/namespaces/tenant/notes
 zeph rm -r demo --yes
 says 'pool demo had 11 objects then' zeph backup create backup --keep 1
 says "restore from backup/$generation," zeph backup restore backup --pool demo
-rm -r "backup/$(ls backup | tail -n 1)"
+says 'add --yes' zeph backup rm "backup/$(ls backup | tail -n 1)"
+zeph backup rm "backup/$(ls backup | tail -n 1)" --yes
 says 'pool demo is not empty' zeph backup restore backup
 
 block docs/operate/backup.md '--as yesterday'
 intact
 stored yesterday
+
+# The copy looks as it would after an interrupted restore.
+zeph pool set yesterday application restoring:0123456789abcdef
+says POOL_RESTORE_UNFINISHED zeph health detail
+fails zeph backup create other --exclude demo
+says incomplete zeph backup ls other
+zeph backup abandon --yes
+zeph backup create other --exclude demo
 zeph pool rm yesterday yesterday --yes
 echo dog | zeph put demo/photos/cat -
 says 'differs in its data' zeph backup restore backup --pool demo

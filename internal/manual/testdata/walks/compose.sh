@@ -73,7 +73,9 @@ says 'client.admin' zeph whoami
 zeph cat demo/a | cmp - ~/file
 zeph put demo/readme README.md
 
+mkdir -p /etc/cron.d
 block docs/operate/backup.md 'docker compose run'
+(cd / && eval "$(sed -n 's/^30 4 \* \* \* root //p' /etc/cron.d/zeph-backup)") # cron does not start in the checkout
 says verified zeph backup verify /var/backups/zeph
 
 # Without -T, a terminal shows text, and a redirection fails.

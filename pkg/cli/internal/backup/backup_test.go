@@ -252,8 +252,8 @@ func TestRestoreContinues(t *testing.T) {
 	s.onStep = func(string) { stop() }
 	_, err := s.Restore(interrupted, g, opt)
 	s.expect(err, "repeat the command")
-	if meanwhile := must(s.lock(t.TempDir()).Create(ctx)); len(meanwhile.Pools) > 0 || !strings.Contains(s.notes, "demo is left out") {
-		t.Errorf("a backup has saved %d unfinished pools; notes:\n%s", len(meanwhile.Pools), s.notes)
+	if meanwhile := must(s.lock(t.TempDir()).Create(ctx)); len(meanwhile.Pools) > 0 || meanwhile.omission("demo") == nil {
+		t.Errorf("a backup has saved %d unfinished pools, and left out %v", len(meanwhile.Pools), meanwhile.Omitted)
 	}
 
 	archive := must(os.ReadFile(g.file("demo.tar")))
@@ -283,10 +283,14 @@ func TestRestoreContinues(t *testing.T) {
 
 // FuzzManifest checks that a manifest is either rejected, or is the one that was written.
 func FuzzManifest(f *testing.F) {
-	m := &Manifest{ID: "1", Pools: []*Pool{{}}, Files: []File{{Name: "demo.tar"}}}
+	m := &Manifest{ID: "1", Pools: []*Pool{{}}, Files: []File{{Name: "demo.tar"}}, Omitted: []Omission{{Pool: "a"}}}
 	f.Add(m.encode())
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if got, err := parseManifest(text); err == nil && !reflect.DeepEqual(got, m) || err != nil && bytes.Equal(text, m.encode()) {
+		got, err := parseManifest(text)
+		if err == nil && got.Omitted == nil { // as if release 0.5 had written it
+			got.Omitted = m.Omitted
+		}
+		if err == nil && !reflect.DeepEqual(got, m) || err != nil && bytes.Equal(text, m.encode()) {
 			t.Errorf("got %+v, %v", got, err)
 		}
 	})

@@ -18,6 +18,7 @@ import (
 	"zeph/internal/s3backup"
 	"zeph/pkg/client"
 	"zeph/pkg/durable"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -33,8 +34,10 @@ func (c *Cluster) identify(ctx context.Context) (ClusterID, error) {
 	if err != nil {
 		return ClusterID{}, err
 	}
-	return ClusterID{m.FSID().String(), m.Created()}, nil
+	return clusterOf(m), nil
 }
+
+func clusterOf(m *osdmap.Map) ClusterID { return ClusterID{m.FSID().String(), m.Created()} }
 
 // Directory is a directory of generations that this process has locked.
 type Directory struct {
@@ -53,7 +56,7 @@ func (c *Cluster) Lock(dir string) (*Directory, error) {
 	}
 	lock, err := lockFile(filepath.Join(dir, ".lock"))
 	if errors.Is(err, errLocked) {
-		return nil, fmt.Errorf("another zeph backup create is writing to %s; wait for it to finish", dir)
+		return nil, fmt.Errorf("another zeph backup is changing %s; wait for it to finish", dir)
 	} else if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", dir, err)
 	}
@@ -68,15 +71,15 @@ func (d *Directory) Unlock() { d.lock.Close() }
 // cleanupTime limits the removal of snapshots after a failure or an interrupt.
 const cleanupTime = 20 * time.Second
 
-// Create writes, verifies and publishes a generation. If it fails, it leaves the directory and the cluster as they
-// were.
-func (d *Directory) Create(ctx context.Context) (_ *Generation, err error) {
+// Create writes, verifies and publishes a generation without the excluded pools. It also leaves out the pools that it
+// cannot save; see Manifest.CheckComplete. If it fails, it leaves the directory and the cluster as they were.
+func (d *Directory) Create(ctx context.Context, exclude ...string) (_ *Generation, err error) {
 	earlier, err := List(d.path)
 	if err != nil {
 		return nil, err
 	}
 	d.removeLeftovers(ctx, earlier)
-	g, err := d.begin(ctx, earlier)
+	g, err := d.begin(ctx, earlier, exclude...)
 	if err != nil {
 		return nil, err
 	}
@@ -97,14 +100,25 @@ func (d *Directory) Create(ctx context.Context) (_ *Generation, err error) {
 	if err == nil {
 		if err = durable.Rename(g.Path, filepath.Join(d.path, g.Name)); err == nil {
 			g.Path = filepath.Join(d.path, g.Name)
+			d.record(ctx, g)
 			return g, nil
 		}
 	}
 	return nil, errors.Join(err, g.removeFiles(left == nil))
 }
 
+// record tells the monitors about a complete generation, for the metric of its age.
+func (d *Directory) record(ctx context.Context, g *Generation) {
+	if g.CheckComplete() != nil {
+		return
+	}
+	if err := ask(ctx, d.Client, "backup record", nil, nil); err != nil && !isUnknownCommand(err) {
+		d.Report.Note("zeph_backup_age_seconds does not count this backup: %v", err)
+	}
+}
+
 // begin creates a partial generation whose manifest lists the pools.
-func (d *Directory) begin(ctx context.Context, earlier []*Generation) (*Generation, error) {
+func (d *Directory) begin(ctx context.Context, earlier []*Generation, exclude ...string) (*Generation, error) {
 	var id [8]byte
 	rand.Read(id[:])
 	m := &Manifest{ID: hex.EncodeToString(id[:]), Sequence: 1, Started: time.Now().UTC().Truncate(time.Second)}
@@ -124,6 +138,7 @@ func (d *Directory) begin(ctx context.Context, earlier []*Generation) (*Generati
 	if m.Pools, err = d.readPools(ctx); err != nil {
 		return nil, err
 	}
+	d.selectPools(m, exclude)
 	g := &Generation{Manifest: m, Path: filepath.Join(d.path, m.Name+partialSuffix)}
 	if err := os.Mkdir(g.Path, 0o700); err != nil {
 		return nil, err
@@ -159,18 +174,23 @@ func (d *Directory) write(ctx context.Context, g *Generation) error {
 			return err
 		}
 	}
-	all, err := d.takeSnapshots(ctx, g.Manifest)
+	hadPools := len(g.Pools) > 0
+	all, err := d.takeSnapshots(ctx, g)
 	if err != nil {
 		return err
 	}
 	// The gateway compares its snapshot with the data pools after they are exported. The sooner that happens for the
 	// ones without a snapshot, the fewer keys have changed.
 	for _, step := range []func(context.Context, *Generation, *source) error{d.exportLive, d.saveBuckets, d.exportSnapshot} {
-		for _, s := range all {
-			if err := step(ctx, g, s); err != nil {
-				return fmt.Errorf("pool %s: %w", s.Name, err)
-			}
+		if err := d.eachPool(ctx, g, all, step); err != nil {
+			return err
 		}
+	}
+	if err := d.eachPool(ctx, g, all, checkDataPools); err != nil {
+		return err
+	}
+	if hadPools && len(g.Pools) == 0 {
+		return g.CheckComplete()
 	}
 	slices.SortFunc(g.Files, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
 	return nil
@@ -178,42 +198,56 @@ func (d *Directory) write(ctx context.Context, g *Generation) error {
 
 // takeSnapshots takes a snapshot of each replicated pool. Pools with buckets come first, because a gateway writes data
 // before the index entry that refers to it.
-func (d *Directory) takeSnapshots(ctx context.Context, m *Manifest) ([]*source, error) {
-	var first, rest []*source
-	for _, p := range m.Pools {
-		s := &source{Pool: p}
-		var err error
-		if s.from, err = d.Pool(ctx, p.Name); err == nil && s.from.ID() != p.ID {
-			err = errors.New("it has just been replaced; repeat the backup")
-		}
-		if err == nil {
-			_, err = s.from.GetXattr(ctx, s3backup.Object, s3backup.AttrFormat)
-		}
-		if s.buckets = err == nil; s.buckets {
-			first = append(first, s)
-		} else if errors.Is(err, client.ErrNotFound) {
-			rest = append(rest, s)
-		} else {
-			return nil, fmt.Errorf("pool %s: %w", p.Name, err)
-		}
+func (d *Directory) takeSnapshots(ctx context.Context, g *Generation) ([]*source, error) {
+	var all, first, rest []*source
+	for _, p := range g.Pools {
+		all = append(all, &source{Pool: p})
 	}
-	all := append(first, rest...)
+	if err := d.eachPool(ctx, g, all, d.openSource); err != nil {
+		return nil, err
+	}
 	for _, s := range all {
-		if s.Consistent = s.K == 0; !s.Consistent {
-			continue
-		}
-		snap, err := s.from.CreateSnap(ctx, m.snapshot(), client.SnapOptions{})
-		if err == nil {
-			s.from, err = s.from.At(ctx, snap)
-		}
-		if err != nil && strings.Contains(err.Error(), "--yes") {
-			err = fmt.Errorf("%w (there: zeph features enable snapshots --yes)", err)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("take a snapshot of pool %s: %w", s.Name, err)
+		if s.buckets {
+			first = append(first, s)
+		} else {
+			rest = append(rest, s)
 		}
 	}
-	return all, nil
+	all = append(first, rest...)
+	return all, d.eachPool(ctx, g, all, d.takeSnapshot)
+}
+
+func (d *Directory) openSource(ctx context.Context, _ *Generation, s *source) (err error) {
+	if s.from, err = d.Pool(ctx, s.Name); err != nil {
+		return err
+	}
+	if s.from.ID() != s.ID {
+		return errors.New("it has just been replaced; repeat the backup")
+	}
+	_, err = s.from.GetXattr(ctx, s3backup.Object, s3backup.AttrFormat)
+	s.buckets = err == nil
+	return unlessNotFound(err)
+}
+
+// errNoSnapshots marks a failure that all replicated pools would share.
+var errNoSnapshots = errors.New("there: zeph features enable snapshots --yes")
+
+func (d *Directory) takeSnapshot(ctx context.Context, g *Generation, s *source) error {
+	s.Consistent = s.K == 0
+	if !s.Consistent {
+		return nil
+	}
+	snap, err := s.from.CreateSnap(ctx, g.snapshot(), client.SnapOptions{})
+	if err == nil {
+		s.from, err = s.from.At(ctx, snap)
+	}
+	if err != nil && strings.Contains(err.Error(), "--yes") {
+		err = fmt.Errorf("%w (%w)", err, errNoSnapshots)
+	}
+	if err != nil {
+		return fmt.Errorf("take a snapshot: %w", err)
+	}
+	return nil
 }
 
 func (d *Directory) exportLive(ctx context.Context, g *Generation, s *source) error {
@@ -236,7 +270,7 @@ func (d *Directory) export(ctx context.Context, g *Generation, s *source) error 
 		res, err := s.from.Export(ctx, w, client.ArchiveOptions{Done: reportFailures(d.Report)})
 		s.Objects, s.Bytes = res.Objects, res.Bytes
 		if errors.Is(err, client.ErrIncomplete) {
-			err = fmt.Errorf("%w; repair or remove them, or save the others with zeph pool export", err)
+			err = fmt.Errorf("%w; repair or remove them, or save its other objects with zeph pool export", err)
 		}
 		return err
 	})
@@ -254,11 +288,6 @@ func (d *Directory) saveBuckets(ctx context.Context, g *Generation, s *source) e
 	s.S3 = new(s3backup.Summary)
 	if err := d.runGateway(ctx, s.S3, "save", g.file(s.stem()), "--pool="+s.Name, "--snap="+g.snapshot()); err != nil {
 		return err
-	}
-	for label, id := range s.S3.DataPools {
-		if g.pool(id) == nil {
-			return fmt.Errorf("its data pool %s is new, or is being restored; repeat the backup once it is complete", label)
-		}
 	}
 	for _, suffix := range s3Files {
 		f, err := g.measure(ctx, s.stem()+suffix, io.Discard)

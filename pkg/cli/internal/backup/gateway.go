@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // Gateway says how to run zeph-s3.
@@ -34,16 +35,18 @@ func findGateway() (string, error) {
 	return path, nil
 }
 
-// runGateway runs a subcommand of "zeph-s3 backup", and decodes its output unless reply is nil.
-func (c *Cluster) runGateway(ctx context.Context, reply any, args ...string) error {
+// runGateway runs a subcommand of "zeph-s3 backup", and decodes its output unless reply is nil. files is the path of an
+// S3 pool's files without a suffix, or empty if the subcommand needs none.
+func (c *Cluster) runGateway(ctx context.Context, reply any, verb, files string, flags ...string) error {
 	path, err := findGateway()
 	if err != nil {
 		return err
 	}
-	if strings.HasPrefix(args[1], "-") {
-		args[1] = "./" + args[1]
+	args := slices.Concat([]string{"backup", verb}, flags, c.Gateway.Flags)
+	if files != "" {
+		args = append(args, "--", files)
 	}
-	cmd := exec.CommandContext(ctx, path, slices.Concat([]string{"backup"}, args, c.Gateway.Flags)...)
+	cmd := exec.CommandContext(ctx, path, args...)
 	// A gateway's settings must not select another pool or client here.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		isKey := strings.HasPrefix(v, "ZEPH_S3_MASTER_KEY") && c.Gateway.MasterKeyFile == ""
@@ -76,6 +79,8 @@ func (c *Cluster) runGateway(ctx context.Context, reply any, args ...string) err
 		return context.Cause(ctx)
 	case err != nil && strings.HasPrefix(cause, "unknown "):
 		return fmt.Errorf("%s is from an older release; upgrade it (%s)", path, cause)
+	case err != nil && strings.HasSuffix(cause, syscall.ENOSPC.Error()):
+		return fmt.Errorf("%s%w", strings.TrimSuffix(cause, syscall.ENOSPC.Error()), syscall.ENOSPC)
 	case err != nil && cause != "":
 		return errors.New(cause)
 	case err != nil:

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -37,13 +36,15 @@ const (
 type Manifest struct {
 	Name     string `json:"name"`     // the directory's original name
 	ID       string `json:"id"`       // random
-	Sequence int    `json:"sequence"` // orders the generations of a directory, even if the clock was wrong
+	Sequence int    `json:"sequence"` // above that of all generations that the directory had before
 	ClusterID
 	Started  time.Time `json:"started"`
 	Finished time.Time `json:"finished,omitzero"` // zero until all files are written
 	Users    int       `json:"users"`
 	Pools    []*Pool   `json:"pools"`
 	Files    []File    `json:"files"`
+
+	Omitted []Omission `json:"-"` // stored in the envelope, because release 0.5 rejects unknown keys here
 }
 
 // ClusterID identifies a cluster, even among clusters that were set up from the same cluster file.
@@ -83,6 +84,15 @@ func (p *Pool) stem() string {
 	return fmt.Sprintf("pool@%d", p.ID)
 }
 
+// files returns the names that the pool's files can have.
+func (p *Pool) files() []string {
+	names := []string{p.Archive(), p.stem() + s3backup.KeysFile + durable.Suffix}
+	for _, suffix := range s3Files {
+		names = append(names, p.stem()+suffix)
+	}
+	return names
+}
+
 // Archive returns the name of the pool's archive.
 func (p *Pool) Archive() string { return p.stem() + ".tar" }
 
@@ -94,6 +104,15 @@ func (m *Manifest) snapshot() string { return "backup-" + m.ID }
 
 func (m *Manifest) pool(id osdmap.PoolID) *Pool {
 	return find(m.Pools, func(p *Pool) bool { return p.ID == id })
+}
+
+func (m *Manifest) poolNamed(name string) *Pool {
+	return find(m.Pools, func(p *Pool) bool { return p.Name == name })
+}
+
+// archiveSize returns the size of a pool's archive.
+func (m *Manifest) archiveSize(p *Pool) int64 {
+	return find(m.Files, func(f File) bool { return f.Name == p.Archive() }).Size
 }
 
 // find returns the first element that matches, or the zero value.
@@ -117,30 +136,61 @@ type envelope struct {
 	Format   int             `json:"zeph_backup"`
 	Sum      string          `json:"xxh64"` // checksum of Manifest without white space
 	Manifest json.RawMessage `json:"generation"`
+
+	OmittedSum string          `json:"omitted_xxh64,omitempty"`
+	Omitted    json.RawMessage `json:"omitted,omitempty"`
 }
 
 func sumText(sum uint64) string { return fmt.Sprintf("%016x", sum) }
 
+// encodePart returns a part of the envelope with its checksum.
+func encodePart(part any) (json.RawMessage, string) {
+	text, _ := json.Marshal(part) // cannot fail: it has no floats, and its times are from the clock
+	return text, sumText(xxhash.Sum64(text))
+}
+
 func (m *Manifest) encode() []byte {
-	text, _ := json.Marshal(m) // cannot fail: it has no floats, and its times are from the clock
-	text, _ = json.MarshalIndent(envelope{formatVersion, sumText(xxhash.Sum64(text)), text}, "", "  ")
+	e := envelope{Format: formatVersion}
+	e.Manifest, e.Sum = encodePart(m)
+	if len(m.Omitted) > 0 {
+		e.Omitted, e.OmittedSum = encodePart(m.Omitted)
+	}
+	text, _ := json.MarshalIndent(e, "", "  ") // cannot fail: its parts are valid
 	return append(text, '\n')
+}
+
+var errCorruptManifest = errors.New("it is corrupt; zeph pool import can still read the archives")
+
+// decodePart is the inverse of encodePart.
+func decodePart(text json.RawMessage, sum string, part any) error {
+	var compact bytes.Buffer
+	if json.Compact(&compact, text) != nil || sum != sumText(xxhash.Sum64(compact.Bytes())) {
+		return errCorruptManifest
+	}
+	dec := json.NewDecoder(&compact)
+	dec.DisallowUnknownFields()
+	if err := dec.Decode(part); err != nil {
+		return fmt.Errorf("%w: upgrade zeph", err)
+	}
+	return nil
 }
 
 func parseManifest(text []byte) (*Manifest, error) {
 	var e envelope
-	var compact bytes.Buffer
 	err := json.Unmarshal(text, &e)
 	if err == nil && e.Format > formatVersion {
 		return nil, fmt.Errorf("it has format %d, and this release reads only %d: upgrade zeph", e.Format, formatVersion)
 	}
-	if err != nil || e.Format != formatVersion || json.Compact(&compact, e.Manifest) != nil || e.Sum != sumText(xxhash.Sum64(compact.Bytes())) {
-		return nil, errors.New("it is corrupt; zeph pool import can still read the archives")
+	if err != nil || e.Format != formatVersion {
+		return nil, errCorruptManifest
 	}
-	m, dec := new(Manifest), json.NewDecoder(&compact)
-	dec.DisallowUnknownFields()
-	if err := dec.Decode(m); err != nil {
-		return nil, fmt.Errorf("%w: upgrade zeph", err)
+	m := new(Manifest)
+	err = decodePart(e.Manifest, e.Sum, m)
+	if err == nil && (e.Omitted != nil || e.OmittedSum != "") {
+		err = decodePart(e.Omitted, e.OmittedSum, &m.Omitted)
+	}
+	if err != nil {
+		return nil, err
 	}
 	outside := func(f File) bool { return !filepath.IsLocal(f.Name) || filepath.Base(f.Name) != f.Name }
 	if m.ID == "" || slices.Contains(m.Pools, nil) || slices.ContainsFunc(m.Files, outside) {
@@ -180,8 +230,8 @@ func open(path string) *Generation {
 
 var generationName = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d{6}Z`)
 
-// List returns the generations in a directory, oldest first and unreadable ones last. If the directory is itself a
-// generation, List returns only that.
+// List returns the generations in a directory, by sequence number and unreadable ones last. If the directory is itself
+// a generation, List returns only that.
 func List(dir string) ([]*Generation, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -201,9 +251,7 @@ func List(dir string) ([]*Generation, error) {
 			bad = append(bad, g)
 		}
 	}
-	slices.SortStableFunc(good, func(a, b *Generation) int {
-		return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), a.Started.Compare(b.Started))
-	})
+	slices.SortStableFunc(good, bySequence)
 	return append(good, bad...), nil
 }
 
@@ -216,35 +264,4 @@ func Published(dir string) ([]*Generation, error) {
 		err = fmt.Errorf("%s has no complete generation; zeph backup create writes one", dir)
 	}
 	return all, err
-}
-
-// Newest returns the newest generation in a directory, or the directory itself. It does not guess if a generation is
-// unreadable, if they are from several clusters, or if the pool to restore has lost most of its content since an older
-// one. An empty name stands for all pools.
-func Newest(dir, pool string) (*Generation, error) {
-	all, err := Published(dir)
-	if err != nil {
-		return nil, err
-	}
-	const advice = "name a generation's own directory; zeph backup ls lists them"
-	last := all[len(all)-1]
-	switch {
-	case last.Err != nil && len(all) == 1:
-		return nil, last.Err
-	case last.Err != nil:
-		return nil, fmt.Errorf("%w; %s", last.Err, advice)
-	case slices.ContainsFunc(all, func(g *Generation) bool { return g.ClusterID != last.ClusterID }):
-		return nil, fmt.Errorf("%s has generations of several clusters; %s", dir, advice)
-	}
-	for _, g := range slices.Backward(all) {
-		pools := g.Pools
-		if pool != "" {
-			pools = g.withData(find(pools, func(p *Pool) bool { return p.Name == pool || last.successor(p).Name == pool }))
-		}
-		if lost := lostIn(last.Manifest, pools); lost != nil {
-			return nil, fmt.Errorf("the newest generation has losses since %s: %s; restore from %s, or from %s if that is intended",
-				g.Name, strings.Join(lost, "; "), g.Path, last.Path)
-		}
-	}
-	return last, nil
 }

@@ -10,19 +10,12 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/restoremark"
 	"zeph/internal/s3backup"
 	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
-)
-
-// Until a restore has finished, each pool that it fills has a marker as its application: a prefix and the generation's
-// id. Creating a pool sets the marker atomically, so a repeated restore can prove that the pool is its own.
-const (
-	markRunning = "restoring:"
-	// markFailed is set if the restore reached its end without some objects. The operator may use the pool anyway.
-	markFailed = "restored-in-part:"
 )
 
 // state is what a restore finds under the name of a pool.
@@ -31,8 +24,9 @@ type state int
 const (
 	absent   state = iota
 	empty          // the restore takes it over, and keeps its type, size, pg_num and rule
-	running        // it has markRunning
-	failed         // it has markFailed
+	running        // it has this restore's marker
+	failed         // it has the marker that this restore leaves after losses
+	loaded         // release 0.5 has finished its buckets, and left the marker; they may have been in use since
 	existing       // the operator has selected it by name, so the restore adds the objects that are missing
 	complete       // it has every object, or holds buckets that an earlier restore has finished; it is left alone
 )
@@ -45,15 +39,49 @@ type target struct {
 	handle  client.Pool // unset while the pool is absent
 	service []*target   // the S3 pools whose buckets it holds, possibly including itself
 	corrupt []string    // the suffixes of its S3 files that cannot be used
+	lossy   bool        // its import has ended without some objects
+
+	hasArchive bool // this or an earlier attempt has started to import it
+}
+
+func (t *target) isNew() bool     { return t.state == absent || t.state == empty }
+func (t *target) isFilled() bool  { return t.state == loaded || t.state == complete }
+func (t *target) isRenamed() bool { return t.to != t.Name }
+
+// selectedBy returns the pool that --pool must name in order to restore t.
+func (t *target) selectedBy() string {
+	if len(t.service) > 0 {
+		return shell.Quote(t.service[0].Name)
+	}
+	return shell.Quote(t.Name)
+}
+
+// mark returns the marker that a pool has while it is being filled.
+func (r *restore) mark(t *target) restoremark.Mark {
+	m := restoremark.Mark{Generation: r.g.ID, Waits: len(t.service) > 0}
+	if t.isRenamed() {
+		m.Source = t.ID
+	}
+	return m
+}
+
+// owns reports whether a marker is from an earlier attempt to restore the same pool of the same generation.
+func (r *restore) owns(t *target, m restoremark.Mark) bool {
+	// Release 0.5 did not record the source of a copy. Its marker can also stand for the pool that had the copy's name.
+	isOldCopy := m.Source == 0 && !m.Waits && r.g.poolNamed(t.to) == nil
+	return m.Generation == r.g.ID && (m.Source == r.mark(t).Source || isOldCopy)
 }
 
 // selectPools returns the pools that the options select, with their new names.
 func (r *restore) selectPools() error {
 	pools, names := r.g.Pools, map[osdmap.PoolID]string{}
 	if r.Pool != "" {
-		p := find(pools, func(p *Pool) bool { return p.Name == r.Pool })
-		if p == nil {
-			return fmt.Errorf("%s has no pool %s; zeph backup ls %s lists its pools", r.g.Path, r.Pool, shell.Quote(r.g.Path))
+		p := r.g.poolNamed(r.Pool)
+		if o := r.g.omission(r.Pool); o != nil {
+			return fmt.Errorf("%s has no pool %s, because %s; name another generation", r.g.Path, r.Pool, o.Reason)
+		} else if p == nil {
+			return fmt.Errorf("%s has no pool %s; zeph backup ls %s lists its pools",
+				r.g.Path, r.Pool, shell.Quote(r.g.Path))
 		}
 		pools = r.g.withData(p)
 		for _, q := range pools {
@@ -118,8 +146,11 @@ func (r *restore) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := r.checkRoom(l); err != nil { // before any read, which would time out in a pool without enough OSDs
+		return err
+	}
 	for _, t := range slices.Concat(r.services, r.targets) { // a data pool's state depends on its S3 pool's
-		if err := r.inspect(ctx, t, l.pool(t.to)); err != nil {
+		if err := r.inspect(ctx, l, t); err != nil {
 			return err
 		}
 	}
@@ -128,42 +159,59 @@ func (r *restore) plan(ctx context.Context) error {
 			return err
 		}
 	}
-	if r.Credentials {
-		return r.planCredentials(ctx, l)
+	if err := r.checkPools(ctx, l); err != nil {
+		return err
 	}
-	return nil
+	if r.Credentials {
+		if err := r.planCredentials(ctx, l); err != nil {
+			return err
+		}
+	}
+	return r.planBuckets(ctx)
 }
 
 // inspect sets a target's state.
-func (r *restore) inspect(ctx context.Context, t *target, now status.Pool) (err error) {
+func (r *restore) inspect(ctx context.Context, l *layout, t *target) (err error) {
+	now := l.pool(t.to)
 	if now.Name == "" || t.state != absent {
 		return nil
 	}
 	if t.handle, err = r.Cluster.Pool(ctx, t.to); err != nil {
 		return err
 	}
-	isEmpty, err := isEmpty(ctx, t.handle)
+	isUnused, err := isEmpty(ctx, t.handle)
+	if err == nil && !isUnused && t.S3 != nil {
+		isUnused, err = hasOnlyBookkeeping(ctx, t.handle)
+	}
 	if err != nil {
 		return err
 	}
 	occupied := fmt.Errorf("pool %s is not empty; restore into a new cluster, or beside it with --pool %s --as NAME",
-		t.to, shell.Quote(append(t.service, t)[0].Name))
+		t.to, t.selectedBy())
+	if t.isRenamed() {
+		occupied = fmt.Errorf("pool %s exists, and is not a copy of pool %s of this generation; choose another name "+
+			"with --as, or remove that pool; zeph pool import merges an archive into a pool", t.to, t.Name)
+	}
+	mark, isMarked := restoremark.Parse(now.Application)
+	isOriginal := !t.isRenamed() || (l.cluster() == r.g.ClusterID && now.ID == t.ID)
+	isSelected := r.Pool != "" && len(t.service) == 0
 	switch {
-	case now.Application == markRunning+r.g.ID:
-		t.state = running
-	case now.Application == markFailed+r.g.ID:
-		t.state = failed
-	case r.Pool != "" && len(t.service) == 0 && !strings.HasPrefix(now.Application, markRunning):
+	case isMarked && r.owns(t, mark):
+		return r.inspectMarked(ctx, t, mark)
+	case isSelected && isOriginal && (!isMarked || mark.Failed):
 		t.state = existing
-	case isEmpty:
+	case isUnused:
 		t.state = empty
-	case strings.HasPrefix(now.Application, markRunning):
-		return fmt.Errorf("pool %s holds an unfinished restore of the generation with the id %s; finish that, or remove the pool",
-			t.to, strings.TrimPrefix(now.Application, markRunning))
+	case isMarked:
+		return fmt.Errorf("pool %s holds another restore, of the generation with the id %s; finish that, "+
+			"or to start over: zeph pool rm %s %[3]s", t.to, mark.Generation, shell.Quote(t.to))
+	case t.isRenamed() && len(t.service) == 0:
+		return r.inspectCopy(ctx, t, occupied)
 	case len(t.service) == 0:
 		t.state = complete
 		if !r.hasAll(ctx, t) {
-			return cmp.Or(ctx.Err(), fmt.Errorf("%w; --pool %s alone adds the objects that are missing", occupied, shell.Quote(t.Name)))
+			err := fmt.Errorf("%w; --pool %s alone adds the objects that are missing", occupied, t.selectedBy())
+			return cmp.Or(ctx.Err(), err)
 		}
 	case t.service[0].state == absent && t.S3 == nil:
 		return occupied
@@ -171,49 +219,64 @@ func (r *restore) inspect(ctx context.Context, t *target, now status.Pool) (err 
 		if ok, err := r.wasRestored(ctx, t.service[0], t); !ok {
 			return cmp.Or(err, occupied)
 		}
+		if source, err := r.recordedSource(ctx, t); err != nil || (source != "" && source != r.source(t)) {
+			return cmp.Or(err, occupied)
+		}
 		t.state = complete
 	}
 	return nil
 }
 
-// recordRestored records in the S3 pool s that it is restored, and from which generation into which pools.
-func (r *restore) recordRestored(ctx context.Context, s *target) error {
-	record := r.g.ID
-	for _, t := range r.targets {
-		if slices.Contains(t.service, s) {
-			record += fmt.Sprint(" ", t.handle.ID())
-		}
+// inspectMarked sets the state of a target that has this restore's marker.
+func (r *restore) inspectMarked(ctx context.Context, t *target, mark restoremark.Mark) error {
+	t.state, t.hasArchive = running, true
+	if mark.Failed {
+		t.state = failed
+		return nil
 	}
-	return s.handle.SetXattr(ctx, s3backup.Object, s3backup.AttrRestored, []byte(record))
+	gatewaysWereFree := len(t.service) > 0 && !mark.Waits
+	if !gatewaysWereFree || t.service[0].state == absent {
+		return nil
+	}
+	ok, err := r.wasRestored(ctx, t.service[0], t)
+	if ok {
+		t.state = loaded
+	}
+	return err
 }
 
-// wasRestored reports whether the record in the S3 pool s names this generation and the pool t.
-func (r *restore) wasRestored(ctx context.Context, s, t *target) (bool, error) {
-	record, err := s.handle.GetXattr(ctx, s3backup.Object, s3backup.AttrRestored)
-	if errors.Is(err, client.ErrNotFound) {
-		return false, nil
+// inspectCopy sets the state of a target whose new name belongs to a pool with objects. It returns occupied unless that
+// pool is an earlier copy of the same source.
+func (r *restore) inspectCopy(ctx context.Context, t *target, occupied error) error {
+	source, err := r.recordedSource(ctx, t)
+	if err != nil {
+		return err
 	}
-	pools, ok := strings.CutPrefix(string(record), r.g.ID+" ")
-	return ok && slices.Contains(strings.Fields(pools), fmt.Sprint(t.handle.ID())), err
-}
-
-// checkStillRestored returns an error if t is a data pool that buckets have lost since their restore finished.
-// Importing it is not enough, and their index may have changed since, so the saved changes cannot be applied again.
-func (r *restore) checkStillRestored(ctx context.Context, t *target) (err error) {
-	for _, s := range t.service {
-		if s.state != complete {
-			continue
-		}
-		ok := t.state != absent && (t.state != empty || t.Objects == 0)
-		if ok {
-			ok, err = r.wasRestored(ctx, s, t)
-		}
-		if !ok {
-			return cmp.Or(err, fmt.Errorf("pool %s was restored earlier, but its data pool %s has been removed or emptied since; "+
-				"remove both and repeat the command, or restore beside them with --pool %s --as NAME", s.to, t.to, shell.Quote(s.Name)))
-		}
+	if source == r.source(t) {
+		t.state = existing
+		return nil
 	}
+	// Without that record, only a pool that equals the archive is known to be a copy.
+	objects, err := countObjects(ctx, t.handle, t.Objects+1)
+	if err != nil || objects != t.Objects || !r.hasAll(ctx, t) {
+		return cmp.Or(err, ctx.Err(), occupied)
+	}
+	t.state = complete
 	return nil
+}
+
+// source identifies a target's pool among those of all generations.
+func (r *restore) source(t *target) string { return fmt.Sprintf("%s/%d", r.g.ID, t.ID) }
+
+// recordedSource returns the source that the monitors have recorded for a pool, or "".
+func (r *restore) recordedSource(ctx context.Context, t *target) (string, error) {
+	var record status.PoolCopy
+	args := client.Args{"name": t.to, "pool_id": fmt.Sprint(t.handle.ID())}
+	err := ask(ctx, r.Client, "backup copy get", args, &record)
+	if isUnknownCommand(err) {
+		return "", nil
+	}
+	return record.Source, err
 }
 
 func isEmpty(ctx context.Context, p client.Pool) (bool, error) {
@@ -221,6 +284,20 @@ func isEmpty(ctx context.Context, p client.Pool) (bool, error) {
 		return false, err
 	}
 	return true, nil
+}
+
+// countObjects returns the number of readable objects in a pool, up to a limit.
+func countObjects(ctx context.Context, p client.Pool, limit int) (n int, err error) {
+	for _, err := range p.List(ctx, client.ListOptions{AllNamespaces: true}) {
+		if errors.Is(err, client.ErrDamaged) {
+			continue
+		}
+		if err != nil || n >= limit {
+			return n, err
+		}
+		n++
+	}
+	return n, nil
 }
 
 // hasAll reports whether a pool has every object of its archive already, as it does after a restore.
@@ -237,65 +314,7 @@ func (r *restore) hasAll(ctx context.Context, t *target) bool {
 		}
 		return err != nil
 	}
-	err := r.importArchive(ctx, t, "comparing", client.ImportOptions{ArchiveOptions: client.ArchiveOptions{Exclude: isMissing}}, new(PoolResult))
+	opt := client.ImportOptions{ArchiveOptions: client.ArchiveOptions{Exclude: isMissing}}
+	err := r.importArchive(ctx, t, "comparing", opt, new(PoolResult))
 	return err == nil && ctx.Err() == nil
-}
-
-// planCredentials returns an error unless the cluster has never been in use, or has all of the credentials already.
-func (r *restore) planCredentials(ctx context.Context, l *layout) (err error) {
-	if r.users, err = r.g.users(ctx); err != nil {
-		return err
-	}
-	now, err := r.readUsers(ctx)
-	if err != nil {
-		return err
-	}
-	sign, err := r.signOfUse(ctx, l, now)
-	if err != nil || sign == "" {
-		return err
-	}
-	r.Credentials = false
-	isMissing := func(e status.AuthEntity) bool { return !isInitial(e.Entity) && !hasUser(now, e) }
-	needsRestore := func(t *target) bool { return t.state == absent || (t.state == empty && t.Objects > 0) }
-	hasAll := !slices.ContainsFunc(r.users, isMissing) && !slices.ContainsFunc(r.targets, needsRestore)
-	for _, s := range r.services {
-		hasAll = hasAll && r.runGateway(ctx, nil, "load-access-keys", r.g.file(s.stem()), "--pool="+s.to, "--check") == nil
-	}
-	if !hasAll {
-		return fmt.Errorf("--credentials could bring back keys that were revoked, because this cluster is in use: %s; "+
-			"nothing was changed; omit the flag, and add the users and S3 keys that are still valid", sign)
-	}
-	return nil
-}
-
-// signOfUse says why a cluster does not look new, or returns "".
-func (r *restore) signOfUse(ctx context.Context, l *layout, users []status.AuthEntity) (string, error) {
-	if cluster, err := r.identify(ctx); err != nil || cluster == r.g.ClusterID {
-		return "it is the one that was backed up", err
-	}
-	resumed := false
-	for _, p := range l.Pools.Pools {
-		if p.Application == markRunning+r.g.ID {
-			resumed = true
-			continue
-		}
-		handle, err := r.Cluster.Pool(ctx, p.Name)
-		if err != nil {
-			return "", err
-		}
-		if ok, err := isEmpty(ctx, handle); !ok {
-			return "pool " + p.Name + " has objects", err
-		}
-	}
-	var self status.Identity
-	if err := ask(ctx, r.Client, "auth whoami", nil, &self); err != nil {
-		return "", err
-	}
-	for _, e := range users {
-		isOperator := e.Entity == self.Entity && find(r.users, func(o status.AuthEntity) bool { return o.Entity == e.Entity }).Entity == ""
-		if !isInitial(e.Entity) && !isOperator && !(resumed && hasUser(r.users, e)) {
-			return "it has the user " + e.Entity, nil
-		}
-	}
-	return "", nil
 }

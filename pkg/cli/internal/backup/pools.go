@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -18,6 +19,7 @@ type layout struct {
 	status.Pools
 	status.Rules
 	status.ErasureProfiles
+	osdmap *osdmap.Map
 }
 
 func (c *Cluster) readLayout(ctx context.Context) (*layout, error) {
@@ -29,9 +31,12 @@ func (c *Cluster) readLayout(ctx context.Context) (*layout, error) {
 			return nil, err
 		}
 	}
-	_, err := c.Map(ctx, client.MapOptions{Fresh: true})
+	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+	l.osdmap = m
 	return l, err
 }
+
+func (l *layout) cluster() ClusterID { return clusterOf(l.osdmap) }
 
 // The lookups return the zero value for a name that does not exist.
 func (l *layout) pool(name string) status.Pool {
@@ -46,7 +51,7 @@ func (l *layout) profile(name string) status.ErasureProfile {
 	return find(l.Profiles, func(p status.ErasureProfile) bool { return p.Name == name })
 }
 
-// readPools returns the pools to back up.
+// readPools returns the settings of all pools.
 func (c *Cluster) readPools(ctx context.Context) ([]*Pool, error) {
 	l, err := c.readLayout(ctx)
 	if err != nil {
@@ -54,10 +59,6 @@ func (c *Cluster) readPools(ctx context.Context) ([]*Pool, error) {
 	}
 	pools := []*Pool{}
 	for _, settings := range l.Pools.Pools {
-		if strings.HasPrefix(settings.Application, markRunning) {
-			c.Report.Note("pool %s is left out, because a restore into it has not finished; finish that, or remove the pool", settings.Name)
-			continue
-		}
 		p := &Pool{Pool: settings, RuleSteps: l.rule(settings.Rule).Steps}
 		if p.K > 0 {
 			p.Code = new(l.profile(p.Profile))
@@ -70,19 +71,42 @@ func (c *Cluster) readPools(ctx context.Context) ([]*Pool, error) {
 // simpleRule matches the steps of a rule that "crush rule create-replicated" can create.
 var simpleRule = regexp.MustCompile(`^take (\S+)(?: class (\S+))?;choose(?:leaf)? firstn 0 type (\S+);emit$`)
 
-// createPool creates a pool like p, with its rule and profile if they are missing. A rule or profile that exists is
-// used as it is, because it describes this cluster's hardware.
-func (c *Cluster) createPool(ctx context.Context, p *Pool, name, application string, yes bool) error {
-	l, err := c.readLayout(ctx)
-	if err != nil {
-		return err
+// scope is where a simple rule places replicas: each in another bucket of the type domain.
+type scope struct{ root, class, domain string }
+
+// scopeOf returns the scope of the rule that a restore would create for a pool, or false if it cannot create one.
+func (l *layout) scopeOf(p *Pool) (scope, bool) {
+	if code := p.Code; code != nil {
+		if now := l.profile(p.Profile); now.Name != "" {
+			code = &now
+		}
+		return scope{code.Root, code.DeviceClass, code.FailureDomain}, true
 	}
+	s := simpleRule.FindStringSubmatch(strings.Join(p.RuleSteps, ";"))
+	if s == nil {
+		return scope{}, false
+	}
+	return scope{s[1], s[2], s[3]}, true
+}
+
+// command is a command for the monitors.
+type command struct {
+	name string
+	args client.Args
+}
+
+// ownSettings is the advice for a pool that cannot be created as it was.
+const ownSettings = "to choose other settings, create the pool yourself, and repeat the command"
+
+// poolCommands returns the commands that create a pool like p, after its rule and profile if they are missing. A rule
+// or profile that exists is used as it is, because it describes this cluster's hardware.
+func (l *layout) poolCommands(p *Pool, name, application string, yes bool) (all []command, err error) {
 	args := client.Args{
-		"name": name, "type": p.Type, "size": fmt.Sprint(p.Size), "pg_num": fmt.Sprint(cmp.Or(p.PGNumTarget, p.PGNum)),
+		"name": name, "type": p.Type, "size": fmt.Sprint(p.Size), "pg_num": fmt.Sprint(p.finalPGNum()),
 		"rule": p.Rule, "application": application,
 		"yes": fmt.Sprint(yes || p.Code == nil), // only erasure coding can lock out older clients
 	}
-	rule := l.rule(p.Rule)
+	hasRule := l.rule(p.Rule).Name != ""
 	if code := p.Code; code != nil {
 		args["profile"] = p.Profile
 		if now := l.profile(p.Profile); now.Name == "" {
@@ -91,28 +115,45 @@ func (c *Cluster) createPool(ctx context.Context, p *Pool, name, application str
 			if code.DeviceClass != "" {
 				words += " crush-device-class=" + code.DeviceClass
 			}
-			err = ask(ctx, c.Client, "osd erasure-code-profile set", client.Args{"name": p.Profile, "profile": words}, nil)
+			all = append(all, command{"osd erasure-code-profile set", client.Args{"name": p.Profile, "profile": words}})
 		} else if now.K != p.K || now.M != p.M {
-			err = fmt.Errorf("the profile %s has k=%d m=%d here, instead of k=%d m=%d", p.Profile, now.K, now.M, p.K, p.M)
+			return nil, fmt.Errorf("the profile %s has k=%d m=%d here, instead of k=%d m=%d",
+				p.Profile, now.K, now.M, p.K, p.M)
 		}
-		if err == nil && rule.Name == "" {
-			err = ask(ctx, c.Client, "crush rule create-erasure", client.Args{"name": p.Rule, "profile": p.Profile}, nil)
+		if !hasRule {
+			all = append(all, command{"crush rule create-erasure", client.Args{"name": p.Rule, "profile": p.Profile}})
 		}
-	} else if rule.Name == "" {
-		if s := simpleRule.FindStringSubmatch(strings.Join(p.RuleSteps, ";")); s != nil {
-			err = ask(ctx, c.Client, "crush rule create-replicated", client.Args{"name": p.Rule, "root": s[1], "class": s[2], "type": s[3]}, nil)
-		} else {
-			err = errors.New("its rule " + p.Rule + " does not exist")
-		}
+		return append(all, command{"pool create", args}), nil
 	}
-	if err == nil {
-		err = ask(ctx, c.Client, "pool create", args, nil)
+	args["min_size"] = fmt.Sprint(p.MinSize)
+	if !hasRule {
+		s, ok := l.scopeOf(p)
+		if !ok {
+			return nil, errors.New("its rule " + p.Rule + " does not exist")
+		}
+		rule := client.Args{"name": p.Rule, "root": s.root, "class": s.class, "type": s.domain}
+		all = append(all, command{"crush rule create-replicated", rule})
+	}
+	return append(all, command{"pool create", args}), nil
+}
+
+func (p *Pool) finalPGNum() uint32 { return cmp.Or(p.PGNumTarget, p.PGNum) }
+
+// createPool runs poolCommands.
+func (c *Cluster) createPool(ctx context.Context, p *Pool, name, application string, yes bool) error {
+	l, err := c.readLayout(ctx)
+	if err != nil {
+		return err
+	}
+	commands, err := l.poolCommands(p, name, application, yes)
+	for i := 0; i < len(commands) && err == nil; i++ {
+		err = ask(ctx, c.Client, commands[i].name, commands[i].args, nil)
 	}
 	if err == nil {
 		l, err = c.readLayout(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; to choose other settings, create the pool yourself, and repeat the command", err)
+		return fmt.Errorf("%w; %s", err, ownSettings)
 	}
 	if steps := l.rule(p.Rule).Steps; !slices.Equal(steps, p.RuleSteps) {
 		c.Report.Note("pool %s: the rule %s is %q here, and was %q", name, p.Rule, steps, p.RuleSteps)
@@ -125,11 +166,13 @@ func (c *Cluster) setPool(ctx context.Context, name, key string, value any) erro
 	return ask(ctx, c.Client, "pool set", client.Args{"name": name, "key": key, "value": fmt.Sprint(value), "yes": "true"}, nil)
 }
 
-// applySettings gives a pool the settings that createPool leaves out, some of which could obstruct an import.
-func (c *Cluster) applySettings(ctx context.Context, p *Pool, now status.Pool) error {
-	var errs []error
+// applySettings gives a pool the settings that createPool leaves out, some of which could obstruct an import. It
+// returns the error of each one that has failed.
+func (c *Cluster) applySettings(ctx context.Context, l *layout, p *Pool, now status.Pool) (errs []error) {
 	set := func(key string, value any) { errs = append(errs, c.setPool(ctx, now.Name, key, value)) }
-	if now.K == p.K && now.Size == p.Size && now.MinSize != p.MinSize {
+	sameRedundancy := now.K == p.K && now.Size == p.Size
+	staysWritable := p.MinSize < now.MinSize || l.roomFor(p, now.Name).found >= int(p.MinSize)
+	if sameRedundancy && now.MinSize != p.MinSize && staysWritable {
 		set("min_size", p.MinSize)
 	}
 	if now.ReadLeaseMS != p.ReadLeaseMS {
@@ -147,5 +190,5 @@ func (c *Cluster) applySettings(ctx context.Context, p *Pool, now status.Pool) e
 		args := client.Args{"name": now.Name, "bytes": fmt.Sprint(p.QuotaBytes), "objects": fmt.Sprint(p.QuotaCount)}
 		errs = append(errs, ask(ctx, c.Client, "pool quota", args, nil))
 	}
-	return errors.Join(errs...)
+	return slices.DeleteFunc(errs, func(err error) bool { return err == nil })
 }

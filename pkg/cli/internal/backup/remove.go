@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/internal/s3backup"
+	"zeph/internal/diskspace"
 	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/durable"
@@ -72,7 +71,8 @@ func (d *Directory) removeLeftovers(ctx context.Context, earlier []*Generation) 
 	for _, s := range list.Snaps {
 		if id, ok := strings.CutPrefix(s.Name, "backup-"); ok && len(id) == 16 {
 			d.Report.Note("kept the snapshot %s of pool %s, which is from a backup into another directory; "+
-				"unless that is still running: zeph snap rm %s %s", s.Name, s.Pool, shell.Quote(s.Pool), shell.Quote(s.Name))
+				"unless that is still running: zeph snap rm %s %s",
+				s.Name, s.Pool, shell.Quote(s.Pool), shell.Quote(s.Name))
 		}
 	}
 }
@@ -81,10 +81,7 @@ func (d *Directory) removeLeftovers(ctx context.Context, earlier []*Generation) 
 func (m *Manifest) ownFiles() []string {
 	names := []string{manifestFile + durable.Suffix, monitorsFile, usersFile}
 	for _, p := range m.Pools {
-		names = append(names, p.Archive(), p.stem()+s3backup.KeysFile+durable.Suffix)
-		for _, suffix := range s3Files {
-			names = append(names, p.stem()+suffix)
-		}
+		names = append(names, p.files()...)
 	}
 	return names
 }
@@ -113,6 +110,11 @@ func (g *Generation) removeFiles(all bool) error {
 	if all {
 		names = append(names, manifestFile, "")
 	}
+	return g.removeNamed(names)
+}
+
+// removeNamed removes those of the files that exist, in order. The empty name stands for the directory.
+func (g *Generation) removeNamed(names []string) error {
 	for _, name := range names {
 		if err := os.Remove(g.file(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -121,86 +123,58 @@ func (g *Generation) removeFiles(all bool) error {
 	return nil
 }
 
-// Pruned is the result of Prune.
-type Pruned struct {
-	Removed []string `json:"removed,omitempty"`
-	Held    []string `json:"held,omitempty"` // kept because a pool has lost most of its content since
-}
-
-// Prune removes all but the last keep generations of this cluster. newest is the one that Create has just published.
-// Unless confirmed is set, Prune keeps those that may have the last copy of what a pool has lost, and returns an error.
-func (d *Directory) Prune(newest *Generation, keep int, confirmed bool) (Pruned, error) {
-	var result Pruned
-	all, err := Published(d.path)
-	if err != nil {
-		return result, err
-	}
-	var losses []string
-	for _, g := range slices.Backward(all) {
-		err := g.Err
-		if err == nil && g.ClusterID != newest.ClusterID {
-			err = errors.New("it is from another cluster")
-		} else if err == nil {
-			err = g.checkOwned(g.Name)
+// remove removes a generation that has passed checkOwned. The caller holds the directory's lock.
+func (g *Generation) remove() error {
+	// The rename comes first, so that a crash cannot leave a published generation with missing files. A disk that is too
+	// full even for that must still be freed.
+	if !strings.HasSuffix(g.Path, partialSuffix) {
+		err := durable.Rename(g.Path, g.Path+partialSuffix)
+		if err != nil && !diskspace.IsFull(err) {
+			return err
 		}
-		if err != nil {
-			d.Report.Note("--keep ignores %s: %v", g.Path, err)
-			continue
-		}
-		keep--
-		// Repeating the command adds a generation, so --yes also applies to the oldest one that is kept now.
-		lost := lostIn(newest.Manifest, g.Pools)
-		if lost != nil && keep <= 0 {
-			losses = append(losses, "since "+g.Name+": "+strings.Join(lost, "; "))
-		}
-		if keep >= 0 || g.ID == newest.ID {
-			continue
-		}
-		if lost != nil && !confirmed {
-			result.Held = append(result.Held, g.Name)
-			continue
-		}
-		// The rename comes first, so that a crash cannot leave a published generation with missing files.
-		if err = durable.Rename(g.Path, g.Path+partialSuffix); err == nil {
+		if _, err := os.Lstat(g.Path); errors.Is(err, fs.ErrNotExist) {
 			g.Path += partialSuffix
-			err = g.removeFiles(true)
-		}
-		if err != nil {
-			return result, fmt.Errorf("remove the generation %s: %w", g.Name, err)
-		}
-		result.Removed = append(result.Removed, g.Name)
-	}
-	if result.Held != nil {
-		return result, fmt.Errorf("the backup is complete, but --keep has not removed %s, because of losses %s; "+
-			"if all of that is intended, repeat the command with --yes", strings.Join(result.Held, ", "), strings.Join(losses, "; "))
-	}
-	return result, nil
-}
-
-// lostIn describes each of the pools that has less than half of its content in a later generation.
-func lostIn(later *Manifest, pools []*Pool) (losses []string) {
-	for _, p := range pools {
-		switch now := later.successor(p); {
-		case 2*now.Objects < p.Objects:
-			losses = append(losses, fmt.Sprintf("pool %s had %d objects then, and has %d now", p.Name, p.Objects, now.Objects))
-		case 2*now.versions() < p.versions(): // this hardly shows in the pool's objects, because the index holds the small ones
-			losses = append(losses, fmt.Sprintf("the buckets in pool %s had %d objects then, and have %d now", p.Name, p.versions(), now.versions()))
-		case 2*now.Bytes < p.Bytes:
-			losses = append(losses, fmt.Sprintf("pool %s had %d bytes then, and has %d now", p.Name, p.Bytes, now.Bytes))
 		}
 	}
-	return losses
+	return g.removeFiles(true)
 }
 
-// successor returns what has become of a pool of an earlier generation, which is an empty pool if it is gone.
-func (m *Manifest) successor(p *Pool) *Pool {
-	restored := find(m.Pools, func(q *Pool) bool { return q.Name == p.Name })
-	return cmp.Or(m.pool(p.ID), restored, new(Pool))
-}
-
-func (p *Pool) versions() int {
-	if p.S3 == nil {
-		return 0
+// Removable returns the generation in a directory, or an error unless Remove can prove that all of it is a backup's.
+func Removable(path string) (*Generation, error) {
+	abs, err := filepath.Abs(path)
+	if err == nil {
+		_, err = os.Lstat(abs)
 	}
-	return p.S3.Versions
+	if err != nil {
+		return nil, err
+	}
+	g := open(abs)
+	if errors.Is(g.Err, fs.ErrNotExist) && !generationName.MatchString(filepath.Base(abs)) {
+		return nil, fmt.Errorf("%s is not a generation; name one of the directories that zeph backup ls shows", path)
+	}
+	err = g.Err
+	if err == nil {
+		err = g.checkOwned(filepath.Base(abs))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s stays: %w; if you are sure: rm -r %s", path, err, shell.Quote(filepath.Clean(path)))
+	}
+	return g, nil
+}
+
+// Remove removes a generation from Removable, unless it has been replaced since. It needs no cluster.
+func (g *Generation) Remove() error {
+	d, err := new(Cluster).Lock(filepath.Dir(g.Path))
+	if err != nil {
+		return err
+	}
+	defer d.Unlock()
+	now, err := Removable(g.Path)
+	if err != nil {
+		return err
+	}
+	if now.ID != g.ID {
+		return fmt.Errorf("%s has just been replaced", g.Path)
+	}
+	return now.remove()
 }

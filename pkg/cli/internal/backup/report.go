@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"zeph/pkg/client"
 )
@@ -50,6 +51,18 @@ func ask(ctx context.Context, c *client.Client, command string, args client.Args
 		return fmt.Errorf("%s: %w", command, err)
 	}
 	return nil
+}
+
+// isUnknownCommand reports whether the monitors are from a release that does not have a command.
+func isUnknownCommand(err error) bool {
+	return errors.Is(err, client.ErrDenied) && strings.Contains(err.Error(), "have no such command")
+}
+
+func unlessNotFound(err error) error {
+	if errors.Is(err, client.ErrNotFound) {
+		return nil
+	}
+	return err
 }
 
 // counter adapts the result of Reporter.Step to an io.Writer.

@@ -4,11 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"strings"
 
-	"zeph/pkg/auth"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
@@ -46,31 +43,4 @@ func (g *Generation) users(ctx context.Context) ([]status.AuthEntity, error) {
 		err = json.Unmarshal(text.Bytes(), &list)
 	}
 	return list.Entities, err
-}
-
-// isInitial reports whether every new cluster has its own user of this name. A restore leaves its key alone, or it
-// would lock out the operator and the new OSDs.
-func isInitial(name string) bool { return name == auth.AdminName || name == auth.BootstrapName }
-
-// hasUser reports whether a list has a user with the same name and key.
-func hasUser(list []status.AuthEntity, e status.AuthEntity) bool {
-	return find(list, func(o status.AuthEntity) bool { return o.Entity == e.Entity && o.Key == e.Key }).Entity != ""
-}
-
-// addUser creates a user unless it exists, and adds its login rules.
-func (c *Cluster) addUser(ctx context.Context, e status.AuthEntity) error {
-	var err error
-	if !isInitial(e.Entity) {
-		args := client.Args{"name": e.Entity, "key": e.Key, "no_key": fmt.Sprint(e.Key == ""), "mon": e.Caps["mon"], "osd": e.Caps["osd"]}
-		err = ask(ctx, c.Client, "auth get-or-create", args, nil)
-	}
-	for _, rule := range e.Trust {
-		var claims string
-		for name, value := range rule.Claims {
-			claims += name + "=" + value + "\n"
-		}
-		args := client.Args{"name": e.Entity, "claims": claims, "ttl": fmt.Sprintf("%ds", rule.TTL)}
-		err = errors.Join(err, ask(ctx, c.Client, "auth trust", args, nil))
-	}
-	return err
 }

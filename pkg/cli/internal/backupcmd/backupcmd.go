@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/internal/backup"
@@ -16,7 +17,7 @@ import (
 // Command returns "zeph backup".
 func Command(a *app.App) *cobra.Command {
 	return cmdline.Group("backup", "Back up the whole cluster into a directory, and restore it",
-		createCommand(a), lsCommand(a), verifyCommand(a), restoreCommand(a))
+		createCommand(a), lsCommand(a), verifyCommand(a), rmCommand(a), restoreCommand(a), abandonCommand(a))
 }
 
 // withCluster connects, and runs work.
@@ -36,6 +37,7 @@ func withCluster(cmd *cobra.Command, a *app.App, work func(*backup.Cluster, *rep
 func createCommand(a *app.App) *cobra.Command {
 	var keep int
 	var yes bool
+	var exclude []string
 	cmd := cmdline.Verb("create DIR", "Write a new generation", cmdline.ExactArgs("DIR"), func(cmd *cobra.Command, args []string) error {
 		if cmd.Flags().Changed("keep") && keep < 1 {
 			return cmdline.Usagef(cmd, "--keep %d: expected at least 1", keep)
@@ -47,12 +49,19 @@ func createCommand(a *app.App) *cobra.Command {
 			}
 			defer dir.Unlock()
 			a.CleansUp.Store(true)
-			g, err := dir.Create(cmd.Context())
+			g, err := dir.Create(cmd.Context(), exclude...)
+			if diskspace.IsFull(err) {
+				err = fmt.Errorf("%w; --keep removes old generations only afterwards, so make room for a new one with "+
+					"zeph backup rm, and keep fewer", err)
+			}
 			if err != nil {
 				return fmt.Errorf("no generation was written: %w", err)
 			}
 			out := created{shown: show(g)}
-			if keep > 0 {
+			if err = g.CheckComplete(); err != nil {
+				err = fmt.Errorf("the backup is incomplete, and no older generation was removed: %w; "+
+					"to do without a pool, add --exclude POOL", err)
+			} else if keep > 0 {
 				out.Pruned, err = dir.Prune(g, keep, yes)
 			}
 			report.end()
@@ -64,9 +73,11 @@ their settings, users with their keys and caps, and S3 buckets with the cluster'
 An operator's master key is not included. Clients and gateways can keep running.
 
 The generation gets its name only after it has been read back. Nothing is removed without --keep,
-except what an interrupted run has left.`
+except what an interrupted run has left. If a pool cannot be saved, the generation has the others,
+no older one is removed, and the exit code is 1.`
 	cmd.Example = "  zeph backup create /mnt/backup --keep 7"
-	cmd.Flags().IntVar(&keep, "keep", 0, "afterwards, remove all but the newest `N` generations of this cluster")
+	cmd.Flags().IntVar(&keep, "keep", 0, "afterwards, remove all but the newest `N` complete generations")
+	cmd.Flags().StringArrayVar(&exclude, "exclude", nil, "leave out the pool `NAME`; repeatable")
 	cmd.Flags().BoolVar(&yes, "yes", false, "let --keep remove a generation although a pool has lost most of its content since")
 	return cmd
 }
@@ -79,6 +90,9 @@ func lsCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			out := listing{Generations: []shown{}, dir: args[0]}
+			if err := backup.CheckOrder(all); err != nil {
+				out.Warning = err.Error()
+			}
 			for _, g := range all {
 				out.Generations = append(out.Generations, show(g))
 			}
@@ -105,6 +119,8 @@ func verifyCommand(a *app.App) *cobra.Command {
 				s.State = "verified"
 				if err != nil {
 					s.State, s.Error, errs = "corrupt", err.Error(), append(errs, err)
+				} else if err := g.CheckComplete(); err != nil {
+					s.State, errs = stateIncomplete, append(errs, fmt.Errorf("%s is incomplete: %w", g.Path, err))
 				}
 				out.Generations = append(out.Generations, s)
 			}
@@ -146,10 +162,12 @@ func restoreCommand(a *app.App) *cobra.Command {
 choose others, create them first. Without --pool, the pools must be empty.
 
 --pool selects one pool, which gets the objects that it is missing. A pool with S3 buckets brings its
-data pools, and they must all be new, so use --as beside the original.
+data pools, and they must all be new, so use --as beside the original. --as needs a new or empty pool,
+and pauses the copy's lifecycle rules. S3 gateways that start meanwhile wait.
 
-Repeat the command to continue after an interruption. It fails if any object cannot be read or
-decrypted, and restores the others.`
+If another generation is beside it, this one is verified before anything is written. Otherwise, or
+with --partial, the command restores what it can, and fails if any object cannot be read or decrypted.
+Repeat it to continue after an interruption, or give it up with zeph backup abandon.`
 	cmd.Example = "  zeph backup restore /mnt/backup --credentials           into a new cluster\n" +
 		"  zeph backup restore /mnt/backup --pool s3 --as drill    as drill and drill-data"
 	f := cmd.Flags()
@@ -157,6 +175,8 @@ decrypted, and restores the others.`
 	f.StringVar(&opt.As, "as", "", "give that pool another `NAME`, which also starts the names of its data pools")
 	f.BoolVar(&opt.Overwrite, "overwrite", false, "replace that pool's objects if they differ")
 	f.BoolVar(&opt.Credentials, "credentials", false, "also restore users and S3 access keys, even if they were revoked later; only in a new cluster")
+	f.BoolVar(&opt.Partial, "partial", false, "restore what is possible, even if files are corrupt or do not fit")
+	f.BoolVar(&opt.PauseLifecycle, "pause-lifecycle", false, "pause the buckets' lifecycle rules even without --as")
 	f.StringVar(&masterKeyFile, "master-key-file", "", "`FILE` with the operator's S3 master key (default $ZEPH_S3_MASTER_KEY_FILE)")
 	f.BoolVar(&opt.Yes, "yes", false, "create erasure-coded pools even if that locks out older clients")
 	return cmd

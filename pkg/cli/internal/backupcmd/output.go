@@ -64,20 +64,31 @@ func (r *reporter) end() {
 	}
 }
 
+const (
+	stateComplete   = "complete"
+	stateIncomplete = "incomplete" // a pool was left out, although it was not excluded
+)
+
 // shown is a generation as the commands print it.
 type shown struct {
 	Path  string `json:"path"`
-	State string `json:"state"` // complete, partial or corrupt; after verify, verified or corrupt
+	State string `json:"state"` // complete, incomplete, partial or corrupt; verify turns complete into verified
 	Error string `json:"error,omitempty"`
 	*backup.Manifest
+	Omitted []backup.Omission `json:"omitted,omitempty"`
 }
 
 func show(g *backup.Generation) shown {
-	s := shown{Path: g.Path, State: "complete", Manifest: g.Manifest}
+	s := shown{Path: g.Path, State: stateComplete, Manifest: g.Manifest}
+	if g.Manifest != nil {
+		s.Omitted = g.Omitted
+	}
 	if g.Partial() {
 		s.State = "partial"
 	} else if err := g.CheckSizes(); err != nil {
 		s.State, s.Error = "corrupt", err.Error()
+	} else if err := g.CheckComplete(); err != nil {
+		s.State, s.Error = stateIncomplete, g.Path+": "+err.Error()
 	}
 	return s
 }
@@ -94,6 +105,9 @@ func (s shown) WriteText(w *bufio.Writer) {
 		t.Row(render.Plain(p.Name), fmt.Sprint(p.Objects), render.Size(p.Bytes), cut, p.Archive())
 	}
 	t.Write(w)
+	for _, o := range s.Omitted {
+		fmt.Fprintf(w, "left out pool %s: %s\n", render.Plain(o.Pool), render.OneLine(o.Reason))
+	}
 	if live != nil {
 		fmt.Fprintf(w, "not a consistent cut, because erasure-coded pools have no snapshots: %s\n", strings.Join(live, ", "))
 	}
@@ -128,7 +142,11 @@ type created struct {
 
 func (c created) WriteText(w *bufio.Writer) {
 	c.shown.WriteText(w)
-	fmt.Fprintf(w, "wrote and verified %s, %s\n", render.Plain(c.Path), render.Size(uint64(c.Size())))
+	did := "wrote and verified"
+	if c.State == stateIncomplete {
+		did = "wrote the incomplete generation"
+	}
+	fmt.Fprintf(w, "%s %s, %s\n", did, render.Plain(c.Path), render.Size(uint64(c.Size())))
 	for _, name := range c.Removed {
 		fmt.Fprintf(w, "removed %s\n", render.Plain(name))
 	}
@@ -137,6 +155,7 @@ func (c created) WriteText(w *bufio.Writer) {
 // listing is the result of ls and verify.
 type listing struct {
 	Generations []shown `json:"generations"`
+	Warning     string  `json:"warning,omitempty"` // the order of the generations is in doubt
 	dir         string  // the argument of ls
 }
 
@@ -159,12 +178,15 @@ func (l listing) WriteText(w *bufio.Writer) {
 	for _, s := range l.Generations {
 		switch {
 		case l.dir == "":
-		case s.Error != "":
-			fmt.Fprintln(w, render.OneLine(s.Error))
-		case s.State == "complete" && s.Path == filepath.Clean(l.dir):
+		case s.Path == filepath.Clean(l.dir) && (s.State == stateComplete || s.State == stateIncomplete):
 			w.WriteString("\n")
 			s.WriteText(w)
+		case s.Error != "":
+			fmt.Fprintln(w, render.OneLine(s.Error))
 		}
+	}
+	if l.Warning != "" {
+		fmt.Fprintln(w, render.OneLine(l.Warning))
 	}
 }
 
@@ -188,6 +210,16 @@ func (r restored) WriteText(w *bufio.Writer) {
 	}
 	if r.Users > 0 {
 		w.WriteString("their keyring files work only if the monitors have the old zeph.mon.keyring; otherwise write new ones: zeph auth get NAME --out FILE\n")
+	}
+	if r.KeptUsers != nil {
+		fmt.Fprintf(w, "kept this cluster's own keys of %s\n", render.OneLine(strings.Join(r.KeptUsers, ", ")))
+	}
+	for _, p := range r.Pools {
+		if p.Paused > 0 {
+			fmt.Fprintf(w, "the lifecycle rules of %s are paused; to let them delete objects: "+
+				"zeph-s3 lifecycle enable --pool %s\n",
+				render.Plural(p.Paused, "bucket"), render.Quoted(p.Pool))
+		}
 	}
 	if skipped != nil {
 		fmt.Fprintf(w, "restored earlier, and not compared: %s; for S3 objects that were deleted since, use --pool with --as NAME\n",
