@@ -116,6 +116,9 @@ func Seeds(file *world.Cluster) []world.ClusterMon {
 	return Merge(decodeMons(read(Path(file)).Mons), file.Mons)
 }
 
+// Current is like Seeds, but also returns the monitors that have been added to the cluster file since it was read.
+func Current(file *world.Cluster) []world.ClusterMon { return Merge(file.Reread().Mons, Seeds(file)) }
+
 // Save caches a monmap if the cluster file is missing one of its monitors, or if an older monmap is cached.
 func Save(file *world.Cluster, m *wire.Monmap) {
 	path := Path(file)

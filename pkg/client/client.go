@@ -126,6 +126,7 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 	c.world, err = world.New(world.Config{
 		Entity: entity, Auth: keys, FSID: cfg.Cluster.FSID, Transport: cfg.Transport,
 		Monitors: mons, Hear: hints,
+		MoreMonitors: func() []world.ClusterMon { return moncache.Current(cfg.Cluster) }, Map: c.now.Load,
 		Monmap: func(m *wire.Monmap) {
 			c.mons.Store(c.clusterOf(m))
 			moncache.Save(cfg.Cluster, m)

@@ -99,19 +99,15 @@ func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter
 
 // cursorAfter returns the listing cursor that follows the named object, or the start of the pool if name is empty.
 func (p Pool) cursorAfter(ctx context.Context, namespace, name string) (wire.Cursor, error) {
-	m, err := p.c.Map(ctx, MapOptions{})
+	_, pool, err := p.inMap(ctx, MapOptions{})
 	if err != nil {
-		return wire.Cursor{}, err
+		return wire.Cursor{}, p.wrap("list", "", err)
 	}
-	pool, ok := m.Pool(p.id)
-	switch {
-	case !ok:
-		return wire.Cursor{}, p.wrap("list", "", wire.NoPool.Errorf("'%s'", p.name))
-	case name == "":
+	if name == "" {
 		return wire.Cursor{}, nil
 	}
 	last := placement.Object{Name: name, Namespace: namespace}
-	return wire.Cursor{Hash: last.Hash(&pool), Namespace: namespace, Name: name + "\x00"}, nil
+	return wire.Cursor{Hash: last.Hash(pool), Namespace: namespace, Name: name + "\x00"}, nil
 }
 
 // listedInfo is an element of a listing. err is set for an object whose record is corrupt.

@@ -69,6 +69,29 @@ func (c *Client) leaderHasPool(ctx context.Context, name string) bool {
 	return err == nil
 }
 
+// inMap returns an osdmap that has the pool, and the pool's entry in it. A map without the pool does not prove that it
+// was removed, so the objecter decides that, and waits while the monitors cannot tell.
+func (p Pool) inMap(ctx context.Context, opt MapOptions) (*osdmap.Map, *osdmap.Pool, error) {
+	for {
+		m, err := p.c.Map(ctx, opt)
+		if err != nil {
+			return nil, nil, err
+		}
+		if pool, ok := m.Pool(p.id); ok {
+			return m, &pool, nil
+		}
+		_, err = p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
+			return objecter.LookUp{Token: tok, Pool: objecter.Pool{ID: p.id, Name: p.name}, Timeout: timeout}
+		})
+		if errors.Is(err, ErrNoPool) {
+			err = wire.NoPool.Errorf("'%s'", p.name)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+}
+
 // Client returns the client that the pool belongs to.
 func (p Pool) Client() *Client { return p.c }
 

@@ -31,17 +31,13 @@ type scanner struct {
 
 // scanners divides the listing into n ranges, where n is a power of two.
 func (p Pool) scanners(ctx context.Context, opt *ArchiveOptions, n uint64) ([]*scanner, error) {
-	m, err := p.c.Map(ctx, MapOptions{})
+	_, pool, err := p.inMap(ctx, MapOptions{})
 	if err != nil {
 		return nil, err
 	}
-	pool, ok := m.Pool(p.id)
-	if !ok {
-		return nil, wire.NoPool.Errorf("'%s'", p.name)
-	}
 	var all []*scanner
 	for i := range n {
-		all = append(all, &scanner{p: p, pool: pool, opt: opt, last: uint32((i+1)<<32/n - 1), more: true,
+		all = append(all, &scanner{p: p, pool: *pool, opt: opt, last: uint32((i+1)<<32/n - 1), more: true,
 			from: wire.Cursor{Hash: bits.Reverse32(uint32(i << 32 / n))}})
 	}
 	return all, nil

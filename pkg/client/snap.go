@@ -35,13 +35,9 @@ type SnapOptions struct {
 // snapCommand sends a snapshot command to the monitors and decodes the reply. It looks up the pool's current name
 // first, because the pool may have been renamed, and sends its id, because another pool may take that name meanwhile.
 func (p Pool) snapCommand(ctx context.Context, command string, args Args, reply any) error {
-	m, err := p.c.Map(ctx, MapOptions{Fresh: true})
+	_, pool, err := p.inMap(ctx, MapOptions{Fresh: true})
 	if err != nil {
 		return named(command, err)
-	}
-	pool, ok := m.Pool(p.id)
-	if !ok {
-		return named(command, wire.NoPool.Errorf("'%s'", p.name))
 	}
 	args["name"], args["pool_id"] = pool.Name, fmt.Sprint(p.id)
 	answer, err := p.c.MonCommand(ctx, command, args)
@@ -120,15 +116,19 @@ func (p Pool) Snaps(ctx context.Context) ([]Snap, error) {
 // through the handle fail with ErrDenied. Once the snapshot is removed, reads fail with ErrNoSnap, even if a new
 // snapshot has the same name.
 func (p Pool) Snap(ctx context.Context, name string) (Pool, error) {
-	snaps, err := p.Snaps(ctx)
-	if err != nil {
+	var list status.Snaps
+	if err := p.snapCommand(ctx, "snap ls", Args{}, &list); err != nil {
 		return Pool{}, err
 	}
-	at := slices.IndexFunc(snaps, func(s Snap) bool { return s.Name == name })
-	if at < 0 {
-		return Pool{}, wire.NoSnapshot.Errorf("'%s' of pool '%s'", name, p.name)
+	at := slices.IndexFunc(list.Snaps, func(s status.Snap) bool { return s.Name == name })
+	switch {
+	case at >= 0:
+		return p.At(ctx, snapOf(&list.Snaps[at]))
+	case list.Doubt != "":
+		return Pool{}, wire.Busy.Errorf("cannot tell whether pool '%s' has the snapshot '%s': %s",
+			p.name, name, list.Doubt)
 	}
-	return p.At(ctx, snaps[at])
+	return Pool{}, wire.NoSnapshot.Errorf("'%s' of pool '%s'", name, p.name)
 }
 
 // At is like Snap, for a snapshot that Snaps or CreateSnap has returned.

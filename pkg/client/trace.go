@@ -133,7 +133,7 @@ func (p Pool) trace(ctx context.Context, t *Traced, opt TraceOptions) error {
 
 // acting returns the OSDs that serve an object, primary first.
 func (p Pool) acting(ctx context.Context, name string) ([]osdmap.OSDID, error) {
-	m, pool, err := p.mapped(ctx)
+	m, pool, err := p.inMap(ctx, MapOptions{})
 	if err != nil {
 		return nil, err
 	}
@@ -145,26 +145,13 @@ func (p Pool) acting(ctx context.Context, name string) ([]osdmap.OSDID, error) {
 	return at.ActingMembers(), nil
 }
 
-// mapped returns the osdmap and this pool's entry in it.
-func (p Pool) mapped(ctx context.Context) (*osdmap.Map, *osdmap.Pool, error) {
-	m, err := p.c.Map(ctx, MapOptions{})
-	if err != nil {
-		return nil, nil, err
-	}
-	pool, ok := m.Pool(p.id)
-	if !ok {
-		return nil, nil, ErrNoPool
-	}
-	return m, &pool, nil
-}
-
 // probeMark appears in the name of every probe object that Trace writes.
 const probeMark = ".zeph-trace."
 
 // probeName returns an unused object name that maps to the same PG. The name starts with the object's own name, so that
 // caps that are limited to a name prefix cover the probe as well.
 func (p Pool) probeName(ctx context.Context, name string) (string, error) {
-	_, pool, err := p.mapped(ctx)
+	_, pool, err := p.inMap(ctx, MapOptions{})
 	if err != nil {
 		return "", err
 	}

@@ -29,6 +29,10 @@ type command struct {
 
 	secret bool // the reply describes an entity and must include its key
 	open   bool // any client may run the command, regardless of its caps
+
+	// inDoubt allows a change before a disaster recovery is confirmed. Such a command either helps to finish the
+	// recovery, or changes keys, which a second recovery in the same directory keeps.
+	inDoubt bool
 }
 
 // queryFunc runs a read-only command and returns a value from package status.
@@ -264,7 +268,7 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
 		return
 	}
 	if err != nil {
-		l.c.fail(a, commandError(cmd, err))
+		l.c.fail(a, commandError(cmd, doubted(l.view(), err)))
 		return
 	}
 	if c.answered != nil {
@@ -346,6 +350,12 @@ func (w *change) plan(l *leader, d *draft) verdict {
 		w.answer(l, an)
 		return done
 	}
+	if err := w.command.whyPostponed(l.view()); err != nil {
+		for _, a := range w.askers {
+			l.refuse(a, commandError(w.cmd, err))
+		}
+		return done
+	}
 	before := *d
 	given := args{w.cmd, &w.askers[0]}
 	o, err := w.command.change(l.viewFor(given.from, &l.checker), d, given)
@@ -361,9 +371,12 @@ func (w *change) plan(l *leader, d *draft) verdict {
 			return later // the draft's other pending changes may have caused the failure, so retry in a later draft
 		}
 		for _, a := range w.askers {
-			l.refuse(a, commandError(w.cmd, err))
+			l.refuse(a, commandError(w.cmd, doubted(l.view(), err)))
 		}
 		return done
+	}
+	if l.view().Unconfirmed != 0 && !w.command.inDoubt && !o.unchanged {
+		o.warning += "; but no OSD has confirmed the monitors' recovery, so this change is lost if one has a newer map"
 	}
 	if given.isTrue(dryRun) {
 		*d = before

@@ -18,15 +18,15 @@ import (
 var authCommands = map[string]command{
 	"auth ls":            {query: authList},
 	"auth whoami":        {open: true, query: whoami},
-	"auth get":           {args: "name", change: authGet, secret: true},
-	"auth get-or-create": {args: "name key mon osd no_key", change: authCreate, secret: true},
-	"auth caps":          {args: "name mon osd", change: authCaps},
-	"auth rotate":        {args: "name key", change: authRotate, secret: true},
-	"auth rm":            {args: "name yes", change: authRemove},
-	"auth trust":         {args: "name claims ttl", change: authTrust},
-	"auth untrust":       {args: "name iss", change: authUntrust},
+	"auth get":           {args: "name", change: authGet, secret: true, inDoubt: true},
+	"auth get-or-create": {args: "name key mon osd no_key", change: authCreate, secret: true, inDoubt: true},
+	"auth caps":          {args: "name mon osd", change: authCaps, inDoubt: true},
+	"auth rotate":        {args: "name key", change: authRotate, secret: true, inDoubt: true},
+	"auth rm":            {args: "name yes", change: authRemove, inDoubt: true},
+	"auth trust":         {args: "name claims ttl", change: authTrust, inDoubt: true},
+	"auth untrust":       {args: "name iss", change: authUntrust, inDoubt: true},
 	poolKeysCommand:      {args: "pool force", query: poolKeys, answered: notePoolKeys},
-	"osd enroll":         {args: "osd key", change: osdEnroll},
+	"osd enroll":         {args: "osd key", change: osdEnroll, inDoubt: true},
 }
 
 // errNoAuth is returned by auth commands if the cluster has no auth database.

@@ -420,7 +420,9 @@ func count(n uint64, what string) string {
 }
 
 func poolList(v *view, _ args) (any, error) {
-	return v.st.withAutoscaleModes(query.Pools(v.Map, "").Pools), nil
+	list := v.st.withAutoscaleModes(query.Pools(v.Map, "").Pools)
+	list.Doubt = v.Doubt()
+	return list, nil
 }
 
 func poolGet(v *view, a args) (any, error) {

@@ -51,7 +51,7 @@ func snapList(v *view, a args) (any, error) {
 		}
 		pools = []osdmap.Pool{p}
 	}
-	list := &status.Snaps{Snaps: []status.Snap{}}
+	list := &status.Snaps{Snaps: []status.Snap{}, Doubt: v.Doubt()}
 	for _, p := range pools {
 		incomplete := map[osdmap.Epoch]bool{}
 		for seed := range p.PGNum {

@@ -5,8 +5,8 @@ import "zeph/pkg/mon/query"
 var statusCommands = map[string]command{
 	"status":           {query: statusQuery},
 	"health":           {args: "detail", query: func(v *view, _ args) (any, error) { return v.health(), nil }},
-	"health mute":      {args: "code duration sticky", change: healthMute},
-	"health unmute":    {args: "code", change: healthUnmute},
+	"health mute":      {args: "code duration sticky", change: healthMute, inDoubt: true},
+	"health unmute":    {args: "code", change: healthUnmute, inDoubt: true},
 	"df":               {query: answerWith(query.DF)},
 	"heartbeat matrix": {query: answerWith(query.Heartbeats)},
 	"pool io":          {query: func(v *view, _ args) (any, error) { return v.PoolsIO(), nil }},

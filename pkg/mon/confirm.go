@@ -1,11 +1,13 @@
 package mon
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -16,6 +18,9 @@ const (
 
 	// unconfirmedKey holds the last epoch before a recovery, until the OSDs have confirmed that it was the newest.
 	unconfirmedKey = "unconfirmed_after"
+	// recoveredAtKey holds the epoch at which the latest unconfirmed recovery started. It is higher than unconfirmedKey
+	// if the state was unconfirmed already.
+	recoveredAtKey = "recovered_at"
 	// firstPoolKey holds the lowest id for a new pool, which is above any that the lost epochs may have used.
 	firstPoolKey = "first_pool_id"
 )
@@ -70,6 +75,50 @@ func (s *State) record(key string, n uint32) {
 // unconfirmed returns the last epoch before a recovery that the OSDs have yet to confirm, or 0 (protocol 14.12).
 func (s *State) unconfirmed() osdmap.Epoch { return osdmap.Epoch(s.recorded(unconfirmedKey)) }
 
+// neverIssued reports whether unconfirmed monitors cannot have given an OSD its map, which must then be from the lost
+// monitors. They give out no epochs, but a survivor may have missed the confirmation of an earlier recovery.
+func (s *State) neverIssued(epoch osdmap.Epoch, made osdmap.UnixMilli) bool {
+	if s.unconfirmed() == 0 || epoch <= s.unconfirmed() {
+		return false
+	}
+	precedesRecovery := epoch <= osdmap.Epoch(s.recorded(recoveredAtKey))
+	isOurs := made != 0 && made == s.madeAt(epoch)
+	return !precedesRecovery || !isOurs
+}
+
+// recovered reports whether the monitors have been through a disaster recovery.
+func (s *State) recovered() bool { return s.recorded(firstPoolKey) != 0 }
+
+// whyPostponed returns an error if a command must not change the state, because the change would vanish if the monitors
+// have to be recovered again (protocol 14.22). The client retries as long as the OSDs may still confirm the recovery.
+func (c *command) whyPostponed(v *soft.View) *wire.Error {
+	switch {
+	case c.inDoubt:
+		return nil
+	case v.HasLostEpochs():
+		return outdatedError(v, wire.Denied)
+	case v.AwaitsWitnesses():
+		return wire.Busy.Errorf("%s", v.Doubt())
+	}
+	return nil
+}
+
+// doubted qualifies an error that says that something does not exist, if the monitors may have lost it.
+func doubted(v *soft.View, err error) error {
+	e, ok := errors.AsType[*wire.Error](err)
+	switch {
+	case !ok || v.Doubt() == "":
+		return err
+	case e.Code == wire.NoPool:
+		return wire.Busy.Errorf("cannot tell whether the pool exists: %s", v.Doubt())
+	case e.Code == wire.NoSnapshot:
+		return wire.Busy.Errorf("cannot tell whether the snapshot exists: %s", v.Doubt())
+	case e.Code == wire.NotFound:
+		return wire.NotFound.Errorf("%s; but %s", e.Text, v.Doubt())
+	}
+	return err
+}
+
 // poolIDAfter returns the id for a pool that is added to m.
 func (s *State) poolIDAfter(m *osdmap.Map) osdmap.PoolID {
 	if m == nil {
@@ -91,6 +140,7 @@ func (confirmation) plan(l *leader, d *draft) verdict {
 		return done
 	}
 	d.store(historyTarget, unconfirmedKey, "")
+	d.store(historyTarget, recoveredAtKey, "")
 	for _, id := range slices.Sorted(maps.Keys(v.Ahead)) {
 		d.store(aheadTarget, id.String(), "")
 	}

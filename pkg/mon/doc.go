@@ -84,5 +84,6 @@
 //	audit.go, refusals.go, record.go            the audit log and its hash chain
 //	outdated.go                                 detecting a rolled-back state
 //	rebuild.go, recover.go, confirm.go          disaster recovery, and its confirmation by the OSDs
+//	recover_keys.go                             the keys that a recovery is missing
 //	backup.go                                   backups of the state
 package mon

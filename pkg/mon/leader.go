@@ -41,6 +41,7 @@ type leader struct {
 	// These fields are cached like the ones above; see the methods of State with the same names.
 	unconfirmed osdmap.Epoch
 	ahead       map[osdmap.OSDID]osdmap.Epoch
+	recovered   bool
 
 	dated   *State           // the state from which datedAt was computed
 	datedAt osdmap.UnixMilli // see lastDate
@@ -130,6 +131,7 @@ func (l *leader) ask(a asker, typ wire.Type, body any) {
 	}
 	l.afterBarrier(a, func() {
 		if err := l.c.st.admit(&a, typ, body); err != nil {
+			l.noteUnknownKey(&a)
 			l.refused(&a, err)
 			return
 		}
@@ -137,10 +139,21 @@ func (l *leader) ask(a asker, typ wire.Type, body any) {
 	})
 }
 
+// noteUnknownKey records for health that an OSD is locked out, if that is why its request was rejected.
+func (l *leader) noteUnknownKey(a *asker) {
+	st := l.c.st
+	if osd, isOSD := a.entity.Number(wire.OSD); isOSD && st.identify(a.entity, a.who).proof == proofUnknown {
+		l.soft.NoteUnknownKey(osdmap.OSDID(osd), st.auth.entity(a.name()) != nil, l.c.now.Mono)
+	}
+}
+
 // carryOut executes an authorized request.
 func (l *leader) carryOut(a asker, body any) {
 	if id := l.c.st.identify(a.entity, a.who); id.isProven() {
 		l.audit.noteUsed(l.c.st, l.date(), a.name())
+		if osd, isOSD := a.entity.Number(wire.OSD); isOSD {
+			l.soft.NoteKnownKey(osdmap.OSDID(osd))
+		}
 	}
 	if cmd, ok := body.(*wire.Command); ok {
 		l.command(a, cmd)

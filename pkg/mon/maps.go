@@ -39,7 +39,23 @@ func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 		r.Changes = nil
 	}
 	r.Monmap = c.monmap(ask.Mons)
+	if a.entity.Kind() == wire.Client {
+		r.Doubt = c.doubt()
+	}
 	c.reply(a, r, part)
+}
+
+// doubt explains why the monitors may have lost epochs, or returns "" (protocol 14.22).
+func (c *Core) doubt() string {
+	switch {
+	case c.lead != nil && c.lead.ready:
+		return c.lead.view().Doubt()
+	case c.st.unconfirmed() != 0:
+		return "the monitors' recovery is unconfirmed, so they may have lost recent changes; see zeph health detail"
+	case c.outdated:
+		return "the monitors have an old state; see zeph health detail"
+	}
+	return ""
 }
 
 // verifyEpoch tells a client whether an epoch that this monitor does not have is lost (protocol 14.12). Only the leader
@@ -52,7 +68,7 @@ func (c *Core) verifyEpoch(a asker, ask *wire.GetMaps) {
 	}
 	l.afterBarrier(a, func() {
 		lost := ask.Verify > c.st.Epoch() && !l.view().Withholds()
-		c.reply(a, &wire.GetMapsReply{Newest: c.st.Epoch(), Lost: lost}, nil)
+		c.reply(a, &wire.GetMapsReply{Newest: c.st.Epoch(), Lost: lost, Doubt: c.doubt()}, nil)
 	})
 }
 

@@ -17,18 +17,18 @@ func (s *State) differsAt(e osdmap.Epoch, made osdmap.UnixMilli) bool {
 // checkMap compares an OSD's newest map with the monitors' history, and reports whether that history has diverged from
 // the OSD's (protocol 14.13). If the OSD only appears to be ahead, checkMap decides after a barrier.
 func (l *leader) checkMap(id osdmap.OSDID, epoch osdmap.Epoch, made osdmap.UnixMilli) (diverged bool) {
-	switch st, recovered := l.c.st, l.c.st.unconfirmed(); {
+	l.soft.NoteKnownKey(id) // the request was admitted
+	switch st := l.c.st; {
 	case epoch > st.Epoch():
 		l.afterBarrier(asker{}, func() {
 			if epoch > l.c.st.Epoch() {
 				l.noteOutdated(id, epoch, false)
 			}
 		})
-	// No OSD has been given an epoch since the recovery, so it can only have one from the lost monitors.
-	case st.differsAt(epoch, made), recovered != 0 && epoch > recovered:
+	case st.differsAt(epoch, made), st.neverIssued(epoch, made):
 		l.noteOutdated(id, epoch, true)
 		return true
-	case recovered != 0:
+	case st.unconfirmed() != 0:
 		l.soft.NoteWitness(id, epoch, l.c.now.Mono)
 	}
 	return false

@@ -32,7 +32,8 @@ type Rebuilt struct {
 
 	maps     osdHistory
 	settings *wire.AllSettings
-	monmap   uint64 // version of the list in Mons
+	monmap   uint64                         // version of the list in Mons
+	keys     map[osdmap.UUID]wire.PublicKey // the OSDs' keys by store, as far as the sources have them
 }
 
 // Found describes what Rebuild found in a Source.
@@ -53,7 +54,7 @@ type osdHistory struct {
 // Rebuild reconstructs a cluster's state from what its OSDs have stored, using the newest map. It fails if the sources
 // belong to different clusters or have different maps for the same epoch.
 func Rebuild(fsid osdmap.UUID, sources []Source) (*Rebuilt, error) {
-	r := &Rebuilt{Settings: -1}
+	r := &Rebuilt{Settings: -1, keys: make(map[osdmap.UUID]wire.PublicKey)}
 	histories := make([]osdHistory, len(sources))
 	best := -1
 	for i, s := range sources {
@@ -65,6 +66,9 @@ func Rebuild(fsid osdmap.UUID, sources []Source) (*Rebuilt, error) {
 			return nil, fmt.Errorf("%s belongs to cluster %v, not %v: leave it out", s.Name, s.Kept.FSID, fsid)
 		}
 		r.Seen = max(r.Seen, s.Kept.Newest)
+		if !s.Kept.Key.IsZero() {
+			r.keys[s.Kept.Store] = s.Kept.Key
+		}
 		r.takeSettings(s.Kept)
 		r.takeMonmap(&s.Kept.Monmap)
 		h, err := historyOf(s.Kept)

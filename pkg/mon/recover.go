@@ -73,6 +73,9 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	}
 	if next.m != nil {
 		next.record(unconfirmedKey, uint32(unconfirmed))
+		if unconfirmed != 0 {
+			next.record(recoveredAtKey, uint32(next.Epoch()))
+		}
 		next.record(firstPoolKey, uint32(max(pool, next.poolIDAfter(next.m))+recoveryGap))
 		next.configVersion += recoveryGap
 	}

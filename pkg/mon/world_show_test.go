@@ -124,7 +124,11 @@ func bodyText(body any, bulk []byte) string {
 		if body.Lost {
 			return fmt.Sprintf("maps: that epoch is lost, newest %d", body.Newest)
 		}
-		return fmt.Sprintf("maps: oldest change %d, newest %d, %d changes, whole %d", body.Oldest, body.Newest, len(body.Changes), body.Epoch)
+		text := fmt.Sprintf("maps: oldest change %d, newest %d, %d changes, whole %d", body.Oldest, body.Newest, len(body.Changes), body.Epoch)
+		if body.Doubt != "" {
+			text += "; in doubt: " + body.Doubt
+		}
+		return text
 	}
 	return fmt.Sprintf("%+v", body)
 }

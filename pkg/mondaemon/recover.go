@@ -48,7 +48,8 @@ directories as possible, or files that zeph-osd export-maps wrote on other hosts
 With --backup, the client keys, cluster log, maps and settings come from a file written by zeph mon backup. It
 creates the monitor's directory, which must not exist yet. If the maps have changed since the backup, add
 --from-osds to take the newer maps from the OSDs. Otherwise health reports MON_OLD_STATE, and the directory has to
-be recovered again with --from-osds.
+be recovered again with --from-osds. Keys return to their state in the backup, so removed keys work again, and
+newer OSDs must register new keys. The report names those OSDs.
 
 Without --yes, the command only reports what it would do.`,
 		Example: `  zeph-mon recover --name a --data /var/lib/zeph/mon.a --cluster zeph.yaml --yes
@@ -103,16 +104,18 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 			return fmt.Errorf("recover mon.%s: %w", r.name, err)
 		}
 		report.rebuilt(plan.OSDs)
-		if plan.Auth, err = r.remainingKeys(); err != nil {
-			return fmt.Errorf("recover mon.%s: %w", r.name, err)
-		}
-		report.KeysLost = plan.Auth != nil
 	}
 	if r.backup != "" {
 		if plan.Backup, err = r.readBackup(cluster); err != nil {
 			return fmt.Errorf("recover mon.%s: %s: %w", r.name, r.backup, err)
 		}
-		report.Backup = plan.Backup.Epoch()
+		report.Backup, report.Keys = plan.Backup.Epoch(), plan.Keys(nil)
+	}
+	if report.Keys == nil && (r.fromOSDs || r.backup != "") {
+		if plan.Auth, err = r.remainingKeys(); err != nil {
+			return fmt.Errorf("recover mon.%s: %w", r.name, err)
+		}
+		report.KeysLost = plan.Auth != nil
 	}
 	if !r.yes {
 		if r.fromOSDs || r.backup != "" {
@@ -136,6 +139,7 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 		if err := noteRemoved(r.Data, plan.Without); err != nil {
 			return nil, err
 		}
+		report.Keys = plan.Keys(s.(*mon.State))
 		next, err := mon.Recover(s, plan)
 		if err == nil {
 			report.recovered(next.(*mon.State), plan.Without)
@@ -156,9 +160,9 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 }
 
 // remainingKeys returns the keys in the monitors' keyring if they are all that is left, because the OSDs store none. It
-// returns nil if the cluster has no keys, or if a backup or the monitor's old directory has all of them.
+// returns nil if the cluster has no keys, or if the monitor's old directory has all of them.
 func (r *recovery) remainingKeys() (*mon.Auth, error) {
-	if _, err := os.Stat(filepath.Join(r.Data, identityName)); err == nil || r.backup != "" {
+	if _, err := os.Stat(filepath.Join(r.Data, identityName)); err == nil {
 		return nil, nil
 	}
 	from, ring, err := r.findKeyring()

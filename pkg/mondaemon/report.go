@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"zeph/pkg/consensus"
 	"zeph/pkg/mon"
@@ -27,6 +28,8 @@ type report struct {
 	Backup osdmap.Epoch `json:"backup_epoch,omitempty"` // epoch of the newest map in the backup; 0 without a backup
 	// KeysLost is set if the cluster has keys, and neither a backup nor the monitor's directory supplies them.
 	KeysLost bool `json:"keys_lost,omitempty"`
+	// Keys describes the keys in the backup or, except in a dry run, in the monitor's directory.
+	Keys *mon.RecoveredKeys `json:"keys,omitempty"`
 
 	Recovered bool         `json:"recovered"`
 	Epoch     osdmap.Epoch `json:"epoch,omitempty"` // first epoch of the recovered monitor
@@ -68,7 +71,11 @@ func (r *report) write(out io.Writer, form string) error {
 	}
 	if r.KeysLost {
 		b.WriteString("keys: lost, except those in the monitors' keyring. Delete the file keyring from each OSD's directory, and restart " +
-			"the OSD with the client.bootstrap-osd keyring; then give the clients new keys. --backup would keep all keys\n")
+			"the OSD with the client.bootstrap-osd keyring; then give the clients new keys. " +
+			"A recent --backup would keep all keys\n")
+	}
+	if r.Keys != nil {
+		r.writeKeys(&b)
 	}
 	if r.log != nil {
 		_ = r.log.Report(&b) // writing to a strings.Builder cannot fail
@@ -76,6 +83,38 @@ func (r *report) write(out io.Writer, form string) error {
 	}
 	_, err := io.WriteString(out, b.String())
 	return err
+}
+
+func (r *report) writeKeys(b *strings.Builder) {
+	source := "from the monitor's directory, and the newest is from"
+	if r.Backup > 0 {
+		source = "from the backup, as of"
+	}
+	fmt.Fprintf(b, "keys: %s %s. Any later change is lost, so removed or rotated keys work again: check zeph auth ls\n",
+		source, time.UnixMilli(int64(r.Keys.Time)).UTC().Format("2006-01-02 15:04:05 UTC"))
+	if !r.osds {
+		b.WriteString("  The monitor rejects OSDs that were added or got a new disk since then; " +
+			"zeph health detail names them\n")
+	}
+	if len(r.Keys.Unknown) == 0 {
+		return
+	}
+	fmt.Fprintf(b, "unknown keys: %s. Their data is intact, but the monitor rejects them. Once it runs:\n",
+		osdNames(r.Keys.Unknown))
+	for _, id := range r.Keys.Outdated {
+		fmt.Fprintf(b, "  zeph auth rm %v --yes\n", id)
+	}
+	b.WriteString("  Delete the file keyring from the directory of each of these OSDs, and restart the OSD with the " +
+		"client.bootstrap-osd keyring\n")
+}
+
+// osdNames lists OSDs without abbreviating, because the operator has to act on each one.
+func osdNames(ids []osdmap.OSDID) string {
+	var all []string
+	for _, id := range ids {
+		all = append(all, id.String())
+	}
+	return strings.Join(all, ", ")
 }
 
 func (r *report) writeOSDs(b *strings.Builder) {
@@ -96,10 +135,6 @@ func (r *report) writeOSDs(b *strings.Builder) {
 		fmt.Fprintf(b, "settings: %d\n", *r.Settings)
 	}
 	if len(r.Missing) > 0 {
-		var names []string
-		for _, id := range r.Missing {
-			names = append(names, id.String())
-		}
-		fmt.Fprintf(b, "not read: %s. If one of them has newer maps, it cannot rejoin with its data: add it to the command if you can\n", strings.Join(names, ", "))
+		fmt.Fprintf(b, "not read: %s. If one of them has newer maps, it cannot rejoin with its data: add it to the command if you can\n", osdNames(r.Missing))
 	}
 }

@@ -222,7 +222,11 @@ func (o *Objecter) retry(op *op, failed *wire.Error, ev core.Answered) {
 			// Use a new request id, because the monitors would treat the old id as a duplicate and repeat their reply.
 			op.id = o.lastID
 		}
-		o.chooseMon(op)
+		if failed.Code == wire.Busy && o.maps.doubt != "" { // the other monitors would say the same, or are lost
+			o.emit(Waiting{Token: op.token, Why: failed.Text})
+		} else {
+			o.chooseMon(op)
+		}
 		o.pause(op)
 	case ev.Epoch > o.epoch():
 		op.needEpoch = max(op.needEpoch, ev.Epoch)

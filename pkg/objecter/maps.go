@@ -1,6 +1,7 @@
 package objecter
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -44,6 +45,7 @@ type maps struct {
 	polls       int                   // number of periodic map requests since the current map arrived; see pollMaps
 	lagging     int                   // number of consecutive replies from monitors that lack a committed epoch
 	isLost      bool                  // the monitors have discarded m's epoch, so the next full map replaces it
+	doubt       string                // why m may be missing pools that exist; see wire.GetMapsReply.Doubt
 	confirmedAt time.Duration         // when a monitor last confirmed that m is the newest map; -1 if never
 }
 
@@ -157,6 +159,7 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	}
 	had, err := o.epoch(), ev.Err
 	if err == nil {
+		ms.doubt = cmp.Or(reply.Doubt, ms.doubt)
 		ms.processing = true
 		err = o.takeReply(reply, ev.Bulk)
 		ms.processing = false
@@ -180,6 +183,10 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 		ms.failures, ms.timeouts, ms.monErrs, ms.askAgain = 0, 0, nil, false
 		if ms.askedMon {
 			ms.confirmedAt = ms.askedAt
+		}
+		isMonitorsMap := ms.askedMon && reply.Newest == o.epoch() && mapsync.SameHistory(reply.Made, ms.askedAfter)
+		if isMonitorsMap { // otherwise m may still be from monitors that had doubts
+			ms.doubt = reply.Doubt
 		}
 		o.review()
 	}

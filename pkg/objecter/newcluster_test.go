@@ -18,6 +18,7 @@ const oldCreated, newCreated osdmap.UnixMilli = 1000, 2000
 //
 //	o  a monitor of the client's cluster
 //	r  a recovered monitor of the client's cluster, with another map history
+//	u  a monitor of the client's cluster whose recovery is unconfirmed
 //	n  a monitor of a new cluster
 //	5  a monitor of a new cluster that runs release 0.5, and so ignores the creation time
 //	f  a monitor with another fsid
@@ -87,6 +88,9 @@ func (a *addresses) command() error {
 
 func (a *addresses) reply(call core.Call) core.Answered {
 	kind := a.at[call.To.Entity.String()[len("mon.")]-'a']
+	if kind == 'u' {
+		return a.unconfirmed(call)
+	}
 	ask, _ := call.Body.(*wire.GetMaps)
 	command, _ := call.Body.(*wire.Command)
 	namesCluster := (ask != nil && ask.Created == oldCreated) || (command != nil && command.Created == oldCreated)
@@ -112,6 +116,14 @@ func (a *addresses) reply(call core.Call) core.Answered {
 		return core.Answered{Body: &wire.GetMapsReply{Newest: 2, Made: created + 1}}
 	}
 	return a.whole(created, 2)
+}
+
+// unconfirmed returns the reply of a monitor that has the client's map, but may have lost later ones.
+func (a *addresses) unconfirmed(call core.Call) core.Answered {
+	if call.Type == wire.TypeCommand {
+		return core.Answered{Err: wire.Busy.Errorf("unconfirmed")}
+	}
+	return core.Answered{Body: &wire.GetMapsReply{Newest: 1, Made: oldCreated, Doubt: "unconfirmed"}}
 }
 
 // whole returns the reply that carries a cluster's full map.
@@ -185,6 +197,26 @@ func TestNewClusterOfOlderRelease(t *testing.T) {
 		for _, err := range []error{a.getMap(), a.command()} {
 			if !errors.Is(err, want) || a.executed != "" {
 				t.Errorf("%s: %v, executed by %q; want %v", at, err, a.executed, want)
+			}
+		}
+	}
+}
+
+// TestDoubt checks that a pool is reported as missing only by monitors that can tell.
+func TestDoubt(t *testing.T) {
+	for seed := range uint64(4) {
+		for _, pool := range []Pool{{Name: "lost"}, {ID: 7}} {
+			a := connectTo(t, 3, seed)
+			lookUp := func(token core.Token) core.Event { return LookUp{Token: token, Pool: pool} }
+			a.at = "u--"
+			for _, err := range []error{a.run(lookUp), a.command()} {
+				if !errors.Is(err, ErrTimeout) || !strings.Contains(err.Error(), "unconfirmed") {
+					t.Errorf("%v, seed %d: %v", pool, seed, err)
+				}
+			}
+			a.at = "o--"
+			if err := a.run(lookUp); !errors.Is(err, wire.NoPool) {
+				t.Errorf("%v, seed %d: after the confirmation: %v", pool, seed, err)
 			}
 		}
 	}

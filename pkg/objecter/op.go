@@ -274,6 +274,8 @@ func (o *Objecter) describe(op *op) string {
 		return "queued: too many operations are in flight"
 	case op.sends > 0 && len(op.calledPeers) == 0 && op.lastError != nil:
 		return fmt.Sprintf("%v replied: %v", op.lastErrorBy, op.lastError)
+	case op.sends > 0 && o.maps.doubt != "":
+		return fmt.Sprintf("no answer from %v; %s", op.sentTo.Entity, o.maps.doubt)
 	case op.sends > 0 && op.kind.forMons():
 		return fmt.Sprintf("no answer from %v", op.sentTo.Entity)
 	case op.sends > 0:

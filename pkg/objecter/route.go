@@ -123,13 +123,16 @@ func (o *Objecter) findPool(op *op) (osdmap.Pool, *route) {
 	if op.needEpoch > o.epoch() {
 		return osdmap.Pool{}, ptr(waiting("osdmap e%d is needed, the client has e%d: %s", op.needEpoch, o.epoch(), o.maps.describeSearch(o)))
 	}
+	pool, ok := o.maps.m.Pool(op.pool.ID)
+	if !ok && o.maps.doubt != "" { // protocol 14.22
+		return osdmap.Pool{}, ptr(waiting("cannot tell whether pool %s exists: %s", op.pool.label(), o.maps.doubt))
+	}
 	if op.pool.ID == 0 {
 		if o.maps.confirmedSince(op.begun) {
 			return osdmap.Pool{}, &route{err: wire.NoPool.Errorf("'%s'", op.pool.Name)}
 		}
 		return osdmap.Pool{}, ptr(waiting("checking whether pool '%s' exists: %s", op.pool.Name, o.maps.describeSearch(o)))
 	}
-	pool, ok := o.maps.m.Pool(op.pool.ID)
 	switch {
 	case ok:
 		return pool, nil
@@ -139,6 +142,14 @@ func (o *Objecter) findPool(op *op) (osdmap.Pool, *route) {
 		return osdmap.Pool{}, &route{err: wire.NoPool.Errorf("pool %d%s does not exist", op.pool.ID, named(op.pool.Name))}
 	}
 	return osdmap.Pool{}, ptr(waiting("checking whether pool %d exists: %s", op.pool.ID, o.maps.describeSearch(o)))
+}
+
+// label returns the pool's name if it is known, and otherwise its id.
+func (p Pool) label() string {
+	if p.Name == "" {
+		return fmt.Sprint(p.ID)
+	}
+	return "'" + p.Name + "'"
 }
 
 func named(name string) string {

@@ -34,8 +34,12 @@ func (m *monitors) update(monmap *wire.Monmap) {
 // selected returns the selected monitor.
 func (m *monitors) selected() core.Dest { return m.all[m.at] }
 
-// prefer selects the monitor with the given name, if there is one.
+// prefer selects the monitor with the given name, if there is one. Until the first monmap arrives, a name may have
+// several addresses, and the selected one is then kept, because failures have moved the selection past the stale ones.
 func (m *monitors) prefer(name string) {
+	if m.selected().Entity.String() == name {
+		return
+	}
 	for i, d := range m.all {
 		if d.Entity.String() == name {
 			m.at = i

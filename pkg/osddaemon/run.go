@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/hostaddr"
+	"zeph/internal/moncache"
 	"zeph/pkg/buffers"
 	"zeph/pkg/client"
 	"zeph/pkg/core"
@@ -145,11 +146,14 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	}
 	software := daemon.Software("zeph-osd")
 	messageBytes, _ := memoryBudget(daemon.Memory())
+	var machine *osd.Core
 	w, err := world.New(world.Config{
 		Entity: osd.Entity(id), Auth: keys, FSID: cluster.FSID, Copy: s.Copy(), Transport: transport,
 		Listen:     s.Endpoints(listenerNames, s.endpoint),
 		PublicHost: s.publicAddr, ClusterHost: s.clusterHost(),
 		Monitors: mons, Hear: []wire.Type{wire.TypeMapHint},
+		MoreMonitors: func() []world.ClusterMon { return moncache.Current(cluster) },
+		Map:          func() *osdmap.Map { return machine.Map() },
 		Monmap: func(m *wire.Monmap) {
 			if err := s.KeepMonmap(cluster, m); err != nil {
 				log.Warn("cannot store the monmap: the next start uses the old monitor addresses", "err", err)
@@ -181,7 +185,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	} else if err := hostaddr.CheckName(ctx, s.endpoint("public.data")); err != nil && !s.allowsLoopback {
 		log.Warn("--public-addr: " + err.Error())
 	}
-	machine, err := s.core(cluster, mons, known, w, st, keys != nil)
+	machine, err = s.core(cluster, mons, known, w, st, keys != nil)
 	if err != nil {
 		return err
 	}

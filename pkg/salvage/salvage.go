@@ -45,6 +45,7 @@ func Read(ctx context.Context, common daemon.Common, path string) (*wire.Kept, e
 		return nil, err
 	}
 	addMonmap(path, kept)
+	addKey(path, kept)
 	return kept, nil
 }
 
@@ -95,5 +96,14 @@ func addMonmap(dir string, kept *wire.Kept) {
 	kept.Monmap.Version = c.Version
 	for _, m := range c.Mons {
 		kept.Monmap.Mons = append(kept.Monmap.Mons, wire.MonInfo{Name: m.Name, Store: m.Store, Control: m.Control, Bulk: m.Bulk, Hints: m.Hints})
+	}
+}
+
+// addKey adds the public key from the daemon's keyring to kept. It ignores errors, because the key only improves the
+// advice of a recovery.
+func addKey(dir string, kept *wire.Kept) {
+	keys, err := (&daemon.Common{Data: dir}).Auth(kept.OSD.String())
+	if err == nil && keys != nil && keys.Signer.IsZero() {
+		kept.Key = keys.Key.Public()
 	}
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -30,6 +31,8 @@ type disaster struct {
 	// The OSDs that have taken maps from stale monitors, where nothing could prevent that. They stay down until their
 	// disks are replaced.
 	misled []int
+
+	isRegisteringKeys bool // OSDs are locked out, and the operator is reading health to find them
 }
 
 // maxDisasters limits the disasters in a run, because each recovery makes the OSDs process 1,000 epochs.
@@ -53,6 +56,7 @@ func restoreMonitors(f *fault) {
 		}
 		old := d.pickState(f.monsSince)
 		d.narrate(fmt.Sprintf("the monitors start from copies of their directories, at epoch %d", d.epochOf(old)))
+		d.revertKeys(d.c.followed[old].(*mon.State))
 		d.start(old, nil, d.c.mons...)
 	})
 }
@@ -60,9 +64,9 @@ func restoreMonitors(f *fault) {
 // rebuildMonitors loses all monitors, and recovers one from the OSDs.
 func rebuildMonitors(f *fault) { f.loseMonitors((*disaster).recoverFromOSDs) }
 
-// loseMonitors starts a disaster. Runs with keys have none, because the simulated OSDs cannot register new keys.
+// loseMonitors starts a disaster.
 func (f *fault) loseMonitors(recover func(*disaster)) {
-	if f.disaster != nil || f.disasters == maxDisasters || f.c.cfg.UsesKeys() || f.budget.hasTwins() {
+	if f.disaster != nil || f.disasters == maxDisasters || f.budget.hasTwins() {
 		return
 	}
 	d := &disaster{fault: f, first: f.rand.IntN(len(f.c.mons))}
@@ -128,6 +132,8 @@ func reloaded(s core.State) *mon.State {
 func (d *disaster) recover(base int, own core.State, plan *mon.Recovery, from string) {
 	c := d.c
 	plan.Mon, plan.Time = c.monList[d.first], c.mons[d.first].Time().Wall
+	plan.Auth = c.monAuth()
+	d.revertKeys(cmp.Or(plan.Backup, own.(*mon.State)))
 	for _, m := range c.mons {
 		plan.Without = append(plan.Without, m.spec.Member)
 	}
@@ -281,6 +287,10 @@ func (d *disaster) end() {
 
 // addMonitors adds the monitors from index i on, one at a time, and then ends the disaster.
 func (d *disaster) addMonitors(i int) {
+	if i == len(d.c.mons) && d.isRegisteringKeys {
+		d.after(adviceEvery, adviceEvery, func() { d.addMonitors(i) })
+		return
+	}
 	if i == len(d.c.mons) {
 		d.disaster, d.monsSince = nil, len(d.c.states())-1
 		return

@@ -163,7 +163,7 @@ func (w *staleWatch) checkHealth(witnesses []*Node) {
 		return n.Up() && !n.paused && !n.hung && n.timerDelay == 0 && diskIsWell
 	}
 	canTalk := func(o *Node) bool {
-		return leader != nil && isWell(o) && !slices.ContainsFunc(c.mons, func(m *Node) bool {
+		return leader != nil && isWell(o) && !o.isLockedOut && !slices.ContainsFunc(c.mons, func(m *Node) bool {
 			return !m.member.isOutside && (!isWell(m) || m.member.stuck || !c.w.hasSoundLinks(m, o) || !c.w.hasSoundLinks(m, leader))
 		})
 	}

@@ -49,10 +49,10 @@ func whoOf(c *wire.Claims) *core.Who {
 }
 
 // shownTo returns the identity that the process presents to a peer. Clients need no ticket for monitors, because the
-// monitors know every client's key.
+// monitors know every client's key. An OSD that is locked out presents a key that they do not know.
 func (proc *process) shownTo(peer *Node) *core.Who {
 	id := proc.n.spec.Identity
-	if id != nil && len(id.Mons) > 0 && peer.entity.Kind() == wire.Mon {
+	if id != nil && (len(id.Mons) > 0 || proc.n.isLockedOut) && peer.entity.Kind() == wire.Mon {
 		return &core.Who{Who: wire.Who{Key: id.Key}}
 	}
 	return proc.tickets.who

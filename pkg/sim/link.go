@@ -228,7 +228,7 @@ func (proc *process) call(e *core.Call) {
 		proc.put(core.Answered{Token: e.Token, From: e.To.Peer, Err: core.ErrDown})
 		return
 	}
-	l := proc.linkTo(e.To.Peer, e.Class)
+	l := proc.linkTo(proc.locate(e.To.Peer), e.Class)
 	l.lastUsed = w.now
 	c := &call{token: e.Token, id: e.ID, typ: e.Type, link: l, began: w.now, patience: w.now + e.Patience}
 	if c.id == 0 {

@@ -15,7 +15,7 @@ type LogConfig struct {
 	Lag     time.Duration // maximum delay between a commit and a member applying it; default 5 ms
 	Refuse  int           // number of proposals per million that are spuriously rejected
 	Depose  int           // probability, in parts per million, of a spurious leader change every 50 ms
-	Skip    int           // number of leader announcements per million that are lost
+	Skip    int           // number of leader announcements per million that are held back for lateAnnouncement
 	Install int           // probability, in parts per million, that a lagging member installs a snapshot
 }
 
@@ -24,7 +24,7 @@ type LogConfig struct {
 //   - A proposal is committed, is rejected, or has an unknown outcome. A proposal with an unknown outcome either
 //     commits before any proposal of the next term or never commits.
 //   - Two members may both believe that they are the leader. Proposals to the stale leader never commit.
-//   - Leader announcements may be late, coalesced with later ones, or lost.
+//   - Leader announcements may be late, or coalesced with later ones.
 //   - Members apply commands at different times, regress when they restart, and install snapshots.
 //   - Without a majority nothing is committed.
 //
@@ -324,16 +324,26 @@ func (m *member) stepDown() {
 	m.n.process.put(core.Leading{Term: m.knownTerm})
 }
 
-// learnLeader informs a member of a new term. Occasionally the announcement to its core is dropped; see LogConfig.Skip.
+// lateAnnouncement is long enough to look like a loss. The real log announces the current leader eventually.
+const lateAnnouncement = 30 * time.Second
+
+// learnLeader informs a member of a new term. Occasionally the announcement to its core is late; see LogConfig.Skip.
 func (m *member) learnLeader() {
 	l := m.l
 	if m.ledTerm != 0 {
 		m.stepDown()
 	}
 	m.knownTerm = l.term
+	proc, leading := m.n.process, core.Leading{Term: l.term, Leader: l.leader.n.entity}
 	if !l.rand.Chance(l.cfg.Skip) {
-		m.n.process.put(core.Leading{Term: l.term, Leader: l.leader.n.entity})
+		proc.put(leading)
+		return
 	}
+	l.w.After(lateAnnouncement, func() {
+		if proc.alive() && m.knownTerm == leading.Term {
+			proc.put(leading)
+		}
+	})
 }
 
 // start restarts the member. It recovers all the commands that it had persisted, and possibly a few later ones.

@@ -36,6 +36,22 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
+// TestDisasterWithKeys loses the monitors of clusters with tenants, until health has led the operator to OSDs whose
+// keys were lost.
+func TestDisasterWithKeys(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "each recovery takes the OSDs through 1,000 epochs")
+	const state = "a locked-out osd registers a new key"
+	given := read("testdata/mutants/tenants.yaml")
+	for seed := uint64(1); seed <= 10; seed++ {
+		o := Options{Seed: seed, Scenario: given, Seconds: 6, Faults: []string{"rebuild", "restore"}, Quiet: true}
+		if mustPass(t, o).Reached[state] > 0 {
+			return
+		}
+	}
+	t.Errorf("no run has reached %q", state)
+}
+
 // TestRemovalChecker shows the checker deletions that no OSD makes. They need an order for the very pool or snapshot,
 // and not just for its name.
 func TestRemovalChecker(t *testing.T) {

@@ -43,32 +43,33 @@ type Start struct {
 
 // Node is a machine with one process, which may be down.
 type Node struct {
-	w          *World
-	index      int
-	name       string
-	entity     wire.Entity
-	zone       int // noZone if the node is not in a zone
-	spec       Spec
-	disk       *disk
-	hardware   *machine // see Node.machine
-	clock      clock
-	member     *member
-	process    *process // nil while the node is down
-	silent     bool     // while it is down, connection attempts time out instead of being refused
-	isWithheld bool     // the operator keeps it down during a disaster, so Start does nothing
-	starts     int
-	rand       *core.Rand
-	faults     layers[nodeFaults]
-	paused     bool
-	hung       bool // the event loop is stalled, but the messenger still answers pings
-	hungSince  time.Duration
-	timerDelay time.Duration    // maximum delay added to timers
-	onEvent    func(core.Event) // called after each event that the core has handled; may be nil
-	exited     error
-	renamedTo  []wire.GID // gids that the node's processes adopted through core.Rename
-	twin       *Node      // a second node that runs the same entity, if any
-	isTwin     bool       // whether it is another node's twin
-	wasLimited bool       // a fault has limited the size of its disk at some time
+	w           *World
+	index       int
+	name        string
+	entity      wire.Entity
+	zone        int // noZone if the node is not in a zone
+	spec        Spec
+	disk        *disk
+	hardware    *machine // see Node.machine
+	clock       clock
+	member      *member
+	process     *process // nil while the node is down
+	silent      bool     // while it is down, connection attempts time out instead of being refused
+	isWithheld  bool     // the operator keeps it down during a disaster, so Start does nothing
+	isLockedOut bool     // the monitors have lost the key of this OSD; see disaster.revertKeys
+	starts      int
+	rand        *core.Rand
+	faults      layers[nodeFaults]
+	paused      bool
+	hung        bool // the event loop is stalled, but the messenger still answers pings
+	hungSince   time.Duration
+	timerDelay  time.Duration    // maximum delay added to timers
+	onEvent     func(core.Event) // called after each event that the core has handled; may be nil
+	exited      error
+	renamedTo   []wire.GID // gids that the node's processes adopted through core.Rename
+	twin        *Node      // a second node that runs the same entity, if any
+	isTwin      bool       // whether it is another node's twin
+	wasLimited  bool       // a fault has limited the size of its disk at some time
 	txnFaults
 }
 
@@ -85,6 +86,7 @@ type process struct {
 	sessions      []*session
 	index         index
 	tickets       tickets
+	search        monSearch
 	requests      map[core.Request]*call // never iterated
 	lastReq       core.Request
 	event         func() // takeTurn as a func value, cached so that scheduling it does not allocate
@@ -378,6 +380,7 @@ func (proc *process) execute(e core.Effect) {
 	case core.Demand: // ignored: simulated sessions never require authentication; see Identity
 	case core.Recycle: // ignored: sender and receiver share a message's buffer, so it cannot be reused
 	case core.NewMonmap: // the addresses of simulated monitors never change
+		proc.search = monSearch{known: core.MonDests(&e.Monmap)}
 	case core.Ready:
 		if n.disk != nil {
 			n.disk.home = n

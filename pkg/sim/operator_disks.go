@@ -42,6 +42,8 @@ func (op *operator) expectedExit(n *Node, err error) (expected bool, repair func
 	// A duplicate daemon (twin) exited because of its disk. No repair is needed, since endTwin removes it.
 	case n.isTwin && (n.disk.corruptMetadata || (n.disk.stale && errors.Is(err, wire.WrongStore))):
 		return true, nil
+	case n.isLockedOut && errors.Is(err, wire.NoAccess): // the error has the remedy
+		return true, func() { op.registerKey(n) }
 	case n.disk.failed && errors.Is(err, store.ErrDead):
 		return true, func() { n.disk.failed = false }
 	case n.twin != nil && errors.Is(err, wire.WrongStore): // a duplicate daemon (twin) took over this OSD's id
@@ -87,7 +89,7 @@ func (op *operator) declareLost(id int, then func(start func())) {
 	var say func()
 	say = func() {
 		op.command(func(d objecter.Done) {
-			if d.Err != nil {
+			if d.Err != nil && !errors.Is(d.Err, wire.NotFound) { // an OSD that never booted has no disk in the map
 				op.c.w.After(500*time.Millisecond, say)
 				return
 			}

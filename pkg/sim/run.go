@@ -242,8 +242,8 @@ func (r *Running) begin() bool {
 
 // startCluster starts all nodes, creates the pools, and waits until they are clean.
 func (r *Running) startCluster() bool {
-	// Creating an erasure-coded pool requires a feature report from every monitor. Drop no leader announcements during
-	// startup, because a monitor that misses the first one would not report until the next election.
+	// Creating an erasure-coded pool requires a feature report from every monitor. Delay no leader announcements during
+	// startup, because a monitor does not report until it has one.
 	if r.c.hasErasurePool() {
 		defer func(skip int) { r.c.log.cfg.Skip = skip }(r.c.log.cfg.Skip)
 		r.c.log.cfg.Skip = 0

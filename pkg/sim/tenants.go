@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"slices"
@@ -103,12 +104,17 @@ func (t *tenant) changeCaps(then func()) {
 }
 
 func (t *tenant) sendCaps(next *caps.Caps, then func()) {
+	recoveries := t.c.recoveries
 	t.set.admin.command(func(d objecter.Done) {
-		if d.Err != nil {
+		// OSDs do not learn the change from monitors that are stale, or have been lost since.
+		mayBeLost := t.c.followed != nil || t.c.recoveries != recoveries
+		if d.Err != nil || mayBeLost {
 			t.c.w.After(time.Second, func() { t.sendCaps(next, then) })
 			return
 		}
-		t.grants[len(t.grants)-2].ended = t.c.w.now
+		for i := range len(t.grants) - 1 {
+			t.grants[i].ended = cmp.Or(t.grants[i].ended, t.c.w.now)
+		}
 		then()
 	}, "auth caps", "name", t.n.name, "mon", "allow r", "osd", next.String())
 }

@@ -64,6 +64,9 @@ type IOTotal struct {
 // Pools lists pools.
 type Pools struct {
 	Pools []Pool `json:"pools"`
+
+	// Doubt is set by "pool ls" while the monitors may have lost changes, and explains why. Other pools may exist.
+	Doubt string `json:"doubt,omitempty"`
 }
 
 // Pool is a pool's entry in the osdmap.

@@ -15,6 +15,7 @@ type Snap struct {
 // Snaps is the reply to "snap ls". The snapshots are ordered by pool, and then oldest first.
 type Snaps struct {
 	Snaps []Snap `json:"snapshots"`
+	Doubt string `json:"doubt,omitempty"` // as in Pools
 }
 
 // SnapPending is the reply to "snap pending".

@@ -25,6 +25,8 @@ type Kept struct {
 	// nil if the store was written by an older release that did not save settings
 	Settings *AllSettings `cbor:"8,keyasint,omitempty"`
 	Monmap   Monmap       `cbor:"9,keyasint,omitzero"` // the monitors; the daemon saves this list outside the store
+
+	Key PublicKey `cbor:"10,keyasint,omitzero"` // the OSD's public key; zero if it has none, or it could not be read
 }
 
 // keptMagic starts an export file.

@@ -45,6 +45,8 @@ type GetMapsReply struct {
 	Made osdmap.UnixMilli `cbor:"7,keyasint,omitzero"`
 	// Lost means that a disaster recovery has discarded the epoch GetMaps.Verify, so the client must go back to Newest.
 	Lost bool `cbor:"8,keyasint,omitzero"`
+	// Doubt is set while the monitors may have lost epochs, and explains why. Pools may be missing from the map.
+	Doubt string `cbor:"9,keyasint,omitzero"`
 }
 
 // MapHint announces a newer osdmap epoch and the current monitor leader.

@@ -60,6 +60,20 @@ func ReadCluster(path string) (*Cluster, error) {
 	return c, nil
 }
 
+// Reread returns the current contents of the file that c was read from. It returns c if there is no such file, or if
+// the file is now invalid or describes another cluster.
+func (c *Cluster) Reread() *Cluster {
+	path := c.Keys.cluster
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+		return c
+	}
+	now, err := ReadCluster(path)
+	if err != nil || now.FSID != c.FSID {
+		return c
+	}
+	return now
+}
+
 func (c *Cluster) sort() {
 	slices.SortFunc(c.Mons, func(a, b ClusterMon) int { return cmp.Compare(a.Name, b.Name) })
 }

@@ -42,6 +42,11 @@ type Config struct {
 	Hear     []wire.Type        // the types of hints (messages that monitors broadcast) to subscribe to
 	Monmap   func(*wire.Monmap) // optional; called on the loop goroutine whenever the core learns a newer monmap
 
+	// MoreMonitors, if set, returns the monitors to try while none of the known ones serves. It is called outside the
+	// loop, so it may read files. Only a monitor of the cluster that Map belongs to is used.
+	MoreMonitors func() []ClusterMon
+	Map          func() *osdmap.Map // returns the core's map, or nil; called on the loop; required with MoreMonitors
+
 	Store   store.Store   // nil if the core does not use a store
 	Readers int           // number of concurrent reads of the store; default 4
 	Goodbye time.Duration // how long the core may take to stop once Run's context is done; default 5 s
@@ -89,6 +94,9 @@ func (c *Config) Validate() error {
 	}
 	if c.Memory < 0 {
 		wrong("Memory %d: must not be negative", c.Memory)
+	}
+	if c.MoreMonitors != nil && c.Map == nil {
+		wrong("MoreMonitors requires Map")
 	}
 	if len(c.Hear) > 0 && len(c.Monitors) == 0 {
 		wrong("there are hints to subscribe to, but no monitors")

@@ -65,6 +65,7 @@
 //   - cachedreads.go: reads that the store's cache can serve at once
 //   - measured.go: how long effects take, for traced requests
 //   - replog.go, monaddrs.go: the member of the replicated log, and where the other monitors are
+//   - monsearch.go: how OSDs and clients find a monitor that is not in their monmap
 //   - auth.go, ticket.go, open.go, keyrings.go, newkeys.go: keys, tickets and keyring files
 //   - cluster.go, cluster_parse.go, yaml.go: the cluster file
 package world

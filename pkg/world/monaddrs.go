@@ -113,13 +113,19 @@ func (k *knownAddrs) choose() core.Dest {
 	return all[i]
 }
 
-// locate returns d updated with the addresses currently in use for that monitor. Only monitors track these addresses;
-// in other processes d is returned unchanged.
+// locate returns where to send a message for d. A monitor tracks the addresses of the other monitors. Other processes
+// use d, unless they have had to search for a monitor.
 func (w *World) locate(d core.Dest) core.Dest {
-	if w.log == nil || d.Entity.Kind() != wire.Mon {
+	if d.Entity.Kind() != wire.Mon {
 		return d
 	}
-	return w.log.mons.current(d)
+	if w.log != nil {
+		return w.log.mons.current(d)
+	}
+	if found := w.search.found.Load(); found != nil {
+		return *found
+	}
+	return d
 }
 
 // noteResult switches to a monitor's next address if a call to that monitor got no reply.

@@ -50,6 +50,7 @@ func (r *run) publishers() map[string][]messenger.Peer {
 func (l *loop) newMonmap(e core.NewMonmap) {
 	mons := core.MonDests(&e.Monmap)
 	l.cfg.Monitors = mons
+	l.search.found.Store(nil)
 	if l.identity != nil {
 		l.identity.mons.Store(&mons)
 	}

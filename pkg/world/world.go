@@ -29,6 +29,7 @@ type World struct {
 	store     *storage       // nil if the core has no store
 	readers   *readers
 	measured  measured
+	search    monSearch
 	log       *replog // nil if the core has no log
 	// messageMemory is the budget for received messages, which all incarnations of an OSD share. If it is nil, each
 	// messenger has its own limits.
@@ -155,6 +156,7 @@ func (w *World) Run(ctx context.Context, c core.Core) error {
 		w.log.stop()
 	}
 	w.endRuns()
+	w.search.running.Wait()
 	if w.readers != nil {
 		w.readers.close()
 	}

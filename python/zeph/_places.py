@@ -67,7 +67,7 @@ class Places:
 
     def pool_named(self, name: str, deadline: float) -> Pool:
         """Returns the pool that currently has a name."""
-        pools = {pool.name: pool for pool in self._learn_pools(deadline).values()}
+        pools = {pool.name: pool for pool in self._learn_pools(deadline, name).values()}
         if name in pools:
             return pools[name]
         similar = difflib.get_close_matches(str(name), pools, n=1)
@@ -79,13 +79,20 @@ class Places:
         with self._lock:
             pools = self._pools
         if id not in pools:
-            pools = self._learn_pools(deadline)
+            pools = self._learn_pools(deadline, id)
         if id not in pools:
             raise removed(id)
         return pools[id]
 
-    def _learn_pools(self, deadline: float) -> dict[int, Pool]:
-        answer = self._monitors.list_pools(deadline)
+    def _learn_pools(self, deadline: float, wanted: int | str) -> dict[int, Pool]:
+        """Asks the monitors for the pools. Waits while they may have lost the pool with the wanted id or name."""
+        request = Request(0, False, deadline)
+        while True:
+            answer = self._monitors.list_pools(deadline)
+            if not answer.get("doubt") or any(wanted in (p["id"], p["name"]) for p in answer["pools"]):
+                break
+            request.last = f"cannot tell whether pool {wanted!r} exists: {answer['doubt']}"
+            request.pause()
         pools = {p["id"]: Pool(p["id"], p["name"], p["pg_num"]) for p in answer["pools"]}
         with self._lock:
             self._pools = pools
@@ -120,7 +127,7 @@ class Places:
         except errors.NoPool:
             at = {}
         if at.get("pool_id") != pool.id:    # it was removed or renamed
-            self._learn_pools(deadline)
+            self._learn_pools(deadline, pool.id)
             self.pool(pool.id, deadline)
             return None
         if at.get("pg_num", pool.pg_num) != pool.pg_num:    # PGs have split; monitors that cannot split omit the key
@@ -163,7 +170,7 @@ class Places:
     def is_removed(self, pool_id: int) -> bool:
         """Asks the monitors whether a pool was removed. Returns False if they do not say."""
         try:
-            return pool_id not in self._learn_pools(time.monotonic() + SILENCE)
+            return pool_id not in self._learn_pools(time.monotonic() + SILENCE, pool_id)
         except errors.Error:
             return False
 
@@ -174,7 +181,7 @@ class Places:
 
     def current_name(self, pool_id: int, deadline: float) -> str:
         """Asks the monitors for the name of a pool, which may have been renamed."""
-        self._learn_pools(deadline)
+        self._learn_pools(deadline, pool_id)
         return self.pool(pool_id, deadline).name
 
     def note(self, epoch: int) -> None:

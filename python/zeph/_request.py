@@ -32,6 +32,7 @@ class Request:
         self.open = 0                       # sends that may still have an effect
         self.runs: set[int] = set()         # gids of the daemons that may have received them
         self.last = "it was not sent"       # what happened to the last send
+        self._busy = ""                     # a monitor's last reason for postponing the request
         self.sent = 0.0                     # when the last send started
         self.longest_wait: Optional[float] = None   # seconds that one send may wait at an OSD, if limited
         self._tries = 0
@@ -67,7 +68,8 @@ class Request:
             logging.getLogger("zeph").warning("zeph: waiting for %.0f s: %s (%s)", now - self._began, why, self._advice)
 
     def _late(self) -> errors.TryAgain:
-        return errors.TryAgain(f"no answer in time: {self.last} ({self._advice})")
+        earlier = f"; earlier, {self._busy}" if self._busy not in self.last else ""
+        return errors.TryAgain(f"no answer in time: {self.last}{earlier} ({self._advice})")
 
     def lost(self, call: Call, why: Lost) -> None:
         """Records that a send got no reply."""
@@ -77,6 +79,8 @@ class Request:
     def refused(self, call: Call, to: Peer, why: Refused) -> None:
         """Records that a send was rejected. Raises an error unless a retry may succeed."""
         self.last = f"{to.entity} replied: {why}"
+        if why.code == Code.BUSY and to.entity.startswith("mon."):  # the next send may go to a monitor that is lost
+            self._busy = self.last
         error = why.error()
         self._note(call, call.sent and isinstance(error, errors.Unknown))
         if why.code == Code.EXPIRED:

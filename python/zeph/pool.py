@@ -18,7 +18,7 @@ from zeph._watch import Watcher, WatchEvent
 from zeph._wire import Bytes, Op, Version
 from zeph._write import Write, apply, check_xattr
 from zeph._writer import ObjectWriter, TextWriter, Upload
-from zeph.errors import BadName, Denied, Error, NoPool, NoSnapshot, NotFound
+from zeph.errors import BadName, Denied, Error, NoPool, NoSnapshot, NotFound, TryAgain
 
 _MAX_NAME = 1024 - 42       # bytes; the names of chunks are 42 bytes longer
 _MAX_NAMESPACE = 255 - len(PIECES)
@@ -390,9 +390,12 @@ class Pool:
 
     def at(self, snap: str) -> Pool:
         """Returns the pool as it was in a snapshot, read-only. Its calls raise NoSnapshot once that is removed."""
-        for one in self.snaps():
-            if one.name == snap:
-                return self._at(one.id)
+        reply = _snap.command(self._records, "snap ls")
+        for one in reply["snapshots"]:
+            if one["name"] == snap:
+                return self._at(one["id"])
+        if reply.get("doubt"):
+            raise TryAgain(f"cannot tell whether pool '{self.name}' has the snapshot '{snap}': {reply['doubt']}")
         raise NoSnapshot(f"pool '{self.name}' has no snapshot '{snap}' (to list them: zeph snap ls)")
 
     def _at(self, snap: int) -> Pool:

@@ -227,7 +227,12 @@ fails and explains what to do first.`
 	return cmd
 }
 
-func showPools(w *bufio.Writer, p *status.Pools) { poolTable(w, p.Pools) }
+func showPools(w *bufio.Writer, p *status.Pools) {
+	poolTable(w, p.Pools)
+	if p.Doubt != "" {
+		fmt.Fprintf(w, "other pools may exist: %s\n", p.Doubt)
+	}
+}
 
 func poolTable(w *bufio.Writer, pools []status.Pool) {
 	t := render.Columns("ID", "POOL<", "TYPE<", "SIZE", "MIN", "PGS", "RULE<", "FLAGS<", "QUOTA<")

@@ -21,6 +21,7 @@
 //	quota.go, shards.go, snap.go quota checks; advice on erasure pools and snapshots
 //	failed.go, rejected.go   replicas whose store has rejected a transaction; objects that a member rejects
 //	restore.go               pools that a restore has not filled completely
+//	lockout.go               advice for OSDs whose keys the monitors do not know
 //	kept.go                  obsolete data whose removal is not proven
 //	rule.go, weight.go       CRUSH rules that are not satisfied; weights that no longer fit
 //	sharedhost.go            replicas that separate take steps put on one host

@@ -106,19 +106,33 @@ func checkUnconfirmed(v *soft.View) *status.Check {
 		return nil
 	}
 	_, silent := v.Witnesses()
-	if len(silent) == 0 {
+	_, absent := splitLockedOut(v, silent)
+	locked := v.LockedOut() // includes OSDs that are newer than the map
+	awaited := slices.Sorted(slices.Values(slices.Concat(absent, locked)))
+	if len(awaited) == 0 {
 		return nil
 	}
-	ids := idList(silent[:min(len(silent), maxDetails)])
-	return &status.Check{
-		Code: "MON_UNCONFIRMED", Severity: status.Err, Count: len(silent),
-		Summary: "the recovered monitors are waiting for " + status.OSDNames(silent),
-		Why: fmt.Sprintf("these OSDs may have maps after epoch %d, which only the lost monitors had. No OSD gets a map or boots "+
-			"until most OSDs have shown that they have none", v.Unconfirmed),
-		Next: []string{
-			"zeph osd tree",
-			"start " + status.OSDNames(silent),
-			fmt.Sprintf("if they are permanently gone: zeph osd lost %s --yes", ids),
-		},
+	c := &status.Check{
+		Code: "MON_UNCONFIRMED", Severity: status.Err, Count: len(awaited),
+		Summary: "the recovered monitors are waiting for " + status.OSDNames(awaited),
+		Why: fmt.Sprintf("these OSDs may have maps after epoch %d, which only the lost monitors had. "+
+			"No OSD gets a map or boots, and most changes wait, until most OSDs have shown that they have none",
+			v.Unconfirmed),
+		Next: append([]string{"zeph osd tree"}, lockedOutAdvice(v, locked)...),
 	}
+	if len(locked) > 0 {
+		c.Why += "; " + lockedOutWhy(locked)
+	}
+	if len(absent) > 0 {
+		ids := idList(absent[:min(len(absent), maxDetails)])
+		c.Next = append(c.Next, "start "+status.OSDNames(absent), findAdvice(v),
+			fmt.Sprintf("if they are permanently gone: zeph osd lost %s --yes", ids))
+	}
+	return c
+}
+
+// findAdvice returns what to do about running OSDs that have not found a recovered monitor (protocol 14.21).
+func findAdvice(v *soft.View) string {
+	return "if they are running, put the current address of mon." + v.Self.Name + " into their cluster files, " +
+		"and restart the OSDs of release 0.5 or older"
 }

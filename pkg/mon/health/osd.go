@@ -36,13 +36,20 @@ func checkDown(v *soft.View) *status.Check {
 		}
 	}
 	c.Detail = d.list()
+	locked, others := splitLockedOut(v, ids)
+	c.Next = append([]string{"zeph osd tree"}, lockedOutAdvice(v, locked)...)
+	if len(others) == 0 {
+		c.Why = lockedOutWhy(locked)
+		return c
+	}
+	in = slices.DeleteFunc(in, func(g status.Going) bool { return v.IsLockedOut(g.OSD) })
 	// Base the advice on a failed OSD, if there is one, rather than on one that is down for maintenance.
 	first := &in[max(0, slices.IndexFunc(in, func(g status.Going) bool { return g.Maintenance == "" }))]
 	if i := slices.IndexFunc(in, func(g status.Going) bool { return g.IfFailed != "" }); i >= 0 && first.IfFailed == "" {
 		first = &in[i] // an OSD that PGs depend on is more urgent
 	}
 	c.Why = "the affected PGs continue with fewer replicas, or block if too few are left; "
-	c.Next = []string{"zeph osd tree", downAdvice(v, first)}
+	c.Next = append(c.Next, downAdvice(v, first))
 	switch {
 	case first.IfFailed != "":
 		c.Why += first.OSD.String() + " may hold data that no other OSD has"
@@ -237,13 +244,24 @@ func checkSilent(v *soft.View) *status.Check {
 	c := &status.Check{
 		Code: "OSD_SILENT", Severity: status.Warn,
 		Summary: aboutOSDs(silent, "is sending no beacons but is still marked up", "are sending no beacons but are still marked up"),
-		Why:     "the leader, mon." + v.Self.Name + ", gets no beacons from them but does not mark them down: " + held + ". It is more likely that the network to the leader is broken",
-		Next: []string{
-			"zeph heartbeat matrix",
-			"check the network between these OSDs and mon." + v.Self.Name,
+	}
+	locked, others := splitLockedOut(v, silent)
+	c.Why = lockedOutWhy(locked)
+	if len(locked) > 0 {
+		c.Next = append([]string{"zeph osd tree"}, lockedOutAdvice(v, locked)...)
+	}
+	if len(others) > 0 {
+		c.Why = "the leader, mon." + v.Self.Name + ", gets no beacons from them but does not mark them down: " + held +
+			". It is more likely that the network to the leader is broken"
+		c.Next = append(c.Next, "zeph heartbeat matrix")
+		if v.Recovered && v.OSD(others[0]).BeaconAt == 0 {
+			c.Why += ", or that they do not know the recovered monitors"
+			c.Next = append(c.Next, findAdvice(v))
+		}
+		c.Next = append(c.Next,
+			"check the network between these OSDs and mon."+v.Self.Name,
 			"make another monitor the leader: zeph mon transfer",
-			"if they are really down, mark them down: zeph osd down " + idList(silent[:min(len(silent), maxDetails)]),
-		},
+			"if they are really down, mark them down: zeph osd down "+idList(others[:min(len(others), maxDetails)]))
 	}
 	var d details
 	for _, id := range silent {

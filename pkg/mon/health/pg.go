@@ -102,7 +102,10 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	c.Next = []string{cmp.Or(look, "zeph osd tree")}
 	slices.Sort(needed)
 	needed = slices.Compact(needed)
+	locked, others := splitLockedOut(v, needed)
+	c.Next = append(c.Next, lockedOutAdvice(v, locked)...)
 	switch {
+	case len(locked) > 0 && len(others) == 0: // they are running already
 	case tooFew == d.all && len(needed) == 0:
 		c.Next = append(c.Next, "their pool's rule cannot place all replicas; see "+ruleCheck)
 	case agreeing == d.all && len(needed) == 0:

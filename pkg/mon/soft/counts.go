@@ -50,7 +50,7 @@ func (v *View) OSDCounts() status.OSDCounts {
 		left, held := v.UntilOut(id)
 		g := status.Going{
 			OSD: id, Host: host, In: o.Weight > 0, OutSeconds: int64((left + time.Second - 1) / time.Second), Held: held,
-			Seconds: int64((v.Now.Mono - v.Down[id].Since) / time.Second), Why: s.WhyDown, Waits: s.BootWaitReason(v.Now.Mono), Goodbye: o.Goodbye,
+			Seconds: int64((v.Now.Mono - v.Down[id].Since) / time.Second), Why: s.WhyDown, Waits: v.waitReason(id), Goodbye: o.Goodbye,
 			Silent: v.MayBePaused(id), IfFailed: needs[id].IfFailed(id), Destroyed: o.Destroyed,
 		}
 		if held != "" {

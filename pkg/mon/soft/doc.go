@@ -28,6 +28,7 @@
 //	mon.go, outdated.go               the other monitors; evidence that the state was rolled back
 //	clock.go                          the median of the monitors' clocks; clocks that are off
 //	witness.go                        the OSDs that have confirmed a disaster recovery
+//	lockout.go                        the OSDs whose keys the monitors do not know
 //	features.go, noout.go             the features of daemons and clients; noout flags of OSDs and buckets
 //	cutoff.go, gateway.go             OSDs that clients cannot reach; S3 gateways whose clocks are far off
 //	mappings.go, shortage.go, tree.go derived from the map: mappings, unplaceable replicas, an OSD's buckets

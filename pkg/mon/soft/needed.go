@@ -19,11 +19,12 @@ const (
 	Awaited               // PGs or unfound objects wait for it until it starts or is marked lost
 )
 
-// Needs returns the need for each OSD that is down, omitting the OSDs that are not needed.
+// Needs returns the need for each OSD that is down, omitting the OSDs that are not needed. It also omits the ones that
+// are locked out, because nobody should be advised to give up their disks.
 func (v *View) Needs() map[osdmap.OSDID]Need {
 	var down []osdmap.OSDID
 	for id, o := range v.Map.OSDs() {
-		if !o.Up && !o.Destroyed && !o.Store.IsZero() {
+		if !o.Up && !o.Destroyed && !o.Store.IsZero() && !v.IsLockedOut(id) {
 			down = append(down, id)
 		}
 	}

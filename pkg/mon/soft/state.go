@@ -24,6 +24,7 @@ type Facts struct {
 
 	witnessAt time.Duration // when the last OSD confirmed a recovery; 0 until any OSD has responded
 	mapAt     time.Duration // when this leader first saw the newest map
+	lockouts  map[osdmap.OSDID]lockout
 	traffic   *traffic
 	resizedAt map[osdmap.PoolID]time.Duration // when each pool's resize was requested or most recently advanced
 }
@@ -41,6 +42,7 @@ func New(term uint64, now time.Duration) *State {
 	return &State{Facts: Facts{
 		Term: term, Since: now, traffic: newTraffic(), resizedAt: make(map[osdmap.PoolID]time.Duration),
 		OSDs: make(map[osdmap.OSDID]*OSD), PGs: make(map[osdmap.PGID]*PG), Mons: make(map[string]*Mon),
+		lockouts: make(map[osdmap.OSDID]lockout),
 	}}
 }
 

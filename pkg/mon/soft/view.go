@@ -35,6 +35,7 @@ type View struct {
 	Sites         map[osdmap.OSDID]Site         // the machine of each OSD, if it is known
 	Unconfirmed   osdmap.Epoch                  // the last epoch before a recovery that the OSDs have yet to confirm; otherwise 0
 	Ahead         map[osdmap.OSDID]osdmap.Epoch // while Unconfirmed is set, the OSDs that have shown a later epoch
+	Recovered     bool                          // the monitors have been through a disaster recovery
 
 	Facts
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 )
 
 // witnessPatience is how long recovered monitors wait for the remaining OSDs after the last one has responded.
@@ -37,6 +38,32 @@ func (v *View) Witnesses() (heard, silent []osdmap.OSDID) {
 func (v *View) IsMissingWitness(id osdmap.OSDID) bool {
 	s := v.OSD(id)
 	return v.Unconfirmed != 0 && !s.witness && s.BeaconAt == 0 && v.Ahead[id] == 0 && v.Now.After(v.Since+witnessPatience)
+}
+
+// Doubt explains why the monitors may have lost recent changes, or returns "" if nothing suggests that.
+func (v *View) Doubt() string {
+	if v.HasLostEpochs() {
+		return v.OutdatedSummary() + "; see zeph health detail"
+	}
+	if v.Unconfirmed == 0 {
+		return ""
+	}
+	awaited := "an OSD to start"
+	if _, silent := v.Witnesses(); len(silent) > 0 {
+		awaited = status.OSDNames(silent)
+	}
+	return "the monitors' recovery is unconfirmed, so they may have lost recent changes: " +
+		"they are waiting for " + awaited + "; see zeph health detail"
+}
+
+// AwaitsWitnesses reports whether a recovery is unconfirmed, and any OSD is known that can confirm it. Otherwise the
+// operator must be able to add one.
+func (v *View) AwaitsWitnesses() bool {
+	if v.Unconfirmed == 0 {
+		return false
+	}
+	_, silent := v.Witnesses()
+	return len(silent) > 0 || v.witnessAt != 0
 }
 
 // MayConfirm reports whether the OSDs have confirmed a recovery (protocol 14.12). The disaster that took the monitors

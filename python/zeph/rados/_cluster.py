@@ -261,8 +261,11 @@ class Rados:
     def pool_reverse_lookup(self, pool_id: int) -> str | None:
         """Returns the name of the pool with an id, or None if there is none."""
         with translated():
-            pools = self._connected().command("pool ls")["pools"]
-        return next((pool["name"] for pool in pools if pool["id"] == pool_id), None)
+            reply = self._connected().command("pool ls")
+            name: str | None = next((pool["name"] for pool in reply["pools"] if pool["id"] == pool_id), None)
+            if name is None and reply.get("doubt"):
+                raise errors.TryAgain(f"cannot tell whether pool {pool_id} exists: {reply['doubt']}")
+        return name
 
     def _pool_name(self, pool_id: int) -> str:
         name = self.pool_reverse_lookup(pool_id)

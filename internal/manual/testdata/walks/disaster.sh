@@ -40,6 +40,15 @@ zeph pool create after --pg-num 4
 await clean
 stored demo
 
+# The monitor's host is replaced, and the running OSDs find its new address in the cluster file.
+stop mon.a
+sed -i 's/10\.0\.0\.1:/10.0.0.4:/g' zeph.yaml
+zeph-mon recover --name a --data /var/lib/zeph/mon.a --cluster zeph.yaml --yes
+mon a
+await says 10.0.0.4:7100 zeph mon ls
+zeph pool create moved --pg-num 1
+await clean
+
 stop mon.a osd.{0,1,2,3}
 rm -r /var/lib/zeph/mon.a
 block docs/operate/recover.md 'zeph-osd export-maps'

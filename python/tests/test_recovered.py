@@ -1,0 +1,25 @@
+"""Tests that a pool is reported as missing only by monitors that can tell."""
+import time
+import unittest
+from unittest import mock
+
+from zeph import errors
+from zeph._places import Places
+
+POOL = {"id": 1, "name": "demo", "pg_num": 4}
+DOUBTED = {"pools": [], "doubt": "the recovery is unconfirmed"}
+
+
+class TestDoubt(unittest.TestCase):
+    def places(self, *replies: object) -> Places:
+        return Places(mock.Mock(list_pools=mock.Mock(side_effect=replies)))
+
+    def test_waits_for_the_pool(self) -> None:
+        later = time.monotonic() + 600
+        self.assertEqual(self.places(DOUBTED, {"pools": [POOL]}).pool(1, later).name, "demo")
+        self.assertEqual(self.places({**DOUBTED, "pools": [POOL]}).pool_named("demo", later).id, 1)
+        self.assertRaises(errors.NoPool, self.places(DOUBTED, {"pools": []}).pool_named, "demo", later)
+
+    def test_timeout_names_the_state(self) -> None:
+        with self.assertRaisesRegex(errors.TryAgain, "cannot tell whether pool 'demo' exists: .* unconfirmed"):
+            self.places(DOUBTED).pool_named("demo", 0.0)
