@@ -21,6 +21,7 @@ import (
 	"github.com/versity/versitygw/auth"
 
 	"zeph/gateway/s3/bucket"
+	"zeph/gateway/s3/internal/clock"
 	"zeph/zephtest"
 )
 
@@ -89,10 +90,12 @@ func serve(t *testing.T) wire {
 }
 
 // serveOn starts a gateway on a cluster that has the pool s3.
-func serveOn(t *testing.T, cluster *zephtest.Cluster) wire { return serveWithClock(t, cluster, nil) }
+func serveOn(t *testing.T, cluster *zephtest.Cluster) wire {
+	return serveWithClock(t, cluster, time.Now)
+}
 
 // serveWithClock is like serveOn, for a gateway with its own clock. Signatures still use the machine's.
-func serveWithClock(t *testing.T, cluster *zephtest.Cluster, now func() time.Time) wire {
+func serveWithClock(t *testing.T, cluster *zephtest.Cluster, now clock.Func) wire {
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -101,7 +104,7 @@ func serveWithClock(t *testing.T, cluster *zephtest.Cluster, now func() time.Tim
 	}
 	pool, err := cluster.Client().Pool(t.Context(), "s3")
 	check(err)
-	store, err := bucket.Open(t.Context(), bucket.Config{Pool: pool, Now: now})
+	store, err := bucket.Open(t.Context(), bucket.Config{Pool: pool, Clock: now})
 	check(err)
 	t.Cleanup(func() { check(store.Close()) })
 	s, err := New(Config{Store: store, Client: cluster.Client(), Pool: "s3", Root: Credentials{root, testSecret}, Domain: testDomain})

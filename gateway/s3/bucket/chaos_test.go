@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/gateway/s3/internal/clock"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )
@@ -90,7 +91,8 @@ func (u *chaosUser) run(ctx context.Context, cluster *zephtest.Cluster) error {
 	if err != nil {
 		return err
 	}
-	s, err := open(context.Background(), Config{Pool: pool, Grace: time.Millisecond, Now: jumpingClock}, quick)
+	cfg := Config{Pool: pool, Grace: time.Millisecond, Clock: clock.Func(jumpingClock)}
+	s, err := open(context.Background(), cfg, quick)
 	if err != nil {
 		return err
 	}

@@ -85,7 +85,7 @@ func testMisdated(t *testing.T, s *Store) {
 	want(t, "an expired lock without the cluster's time", unsynced.CheckUnlocked(expired, false), clock.ErrUnknown)
 
 	cfg := s.cfg
-	cfg.Now = func() time.Time { return time.Unix(0, 0) }
+	cfg.Clock = clock.Func(func() time.Time { return time.Unix(0, 0) })
 	behind, err := open(ctx, cfg, quick)
 	if err != nil {
 		t.Fatal(err)

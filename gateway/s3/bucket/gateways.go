@@ -37,7 +37,7 @@ func Gateways(ctx context.Context, pool client.Pool) ([]Gateway, error) {
 	all := running(runs, home, time.Now())
 	if anyAge := running(runs, home, time.Time{}); len(anyAge) > len(all) {
 		// A heartbeat is old only if the monitors' clocks say so too. If they do not respond, this machine's decides.
-		c := clock.New(pool.Client(), nil)
+		c := clock.New(pool.Client(), time.Now)
 		c.Sync(ctx)
 		all = running(runs, home, c.Now().Earliest())
 	}

@@ -25,7 +25,9 @@ type Config struct {
 	DataPool string // pool for the data of new buckets; default Pool
 	Memory   int64  // process memory limit in bytes, or 0 for none; a low limit shrinks the buffers
 
-	Now func() time.Time // the gateway's clock, which is compared with the monitors'; default time.Now
+	// Clock is the gateway's clock, which is compared with the monitors'. The default is the machine's. It is an
+	// interface so that Config stays comparable.
+	Clock interface{ Now() time.Time }
 }
 
 // Store provides access to all buckets in a pool.
@@ -69,8 +71,11 @@ func newStore(cfg Config, t times) *Store {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
+	if cfg.Clock == nil {
+		cfg.Clock = clock.Func(time.Now)
+	}
 	s := &Store{cfg: cfg, spaces: map[string]*space{}, readers: readers{byData: map[string]int{}}, minPart: minPartSize}
-	s.clock = clock.New(cfg.Pool.Client(), cfg.Now)
+	s.clock = clock.New(cfg.Pool.Client(), cfg.Clock.Now)
 	s.run = newRun(cfg.Pool, s.clock, t)
 	s.cleaner, s.shardInline = newCleaner(s), shardInline
 	memory := cmp.Or(cfg.Memory, math.MaxInt64)

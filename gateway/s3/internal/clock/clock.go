@@ -33,17 +33,21 @@ type Clock struct {
 	local func() time.Time
 
 	mu        sync.RWMutex
-	best      *reading // the last confirmed reading or, until there is one, the last reading; nil before the first
-	confirmed bool     // whether best was confirmed
-	candidate *reading // the reading that the next one must match
-	failure   error    // why the last reading failed, or nil
+	best      *reading  // the last confirmed reading or, until there is one, the last reading; nil before the first
+	confirmed bool      // whether best was confirmed
+	candidate *reading  // the reading that the next one must match
+	failure   error     // why the last reading failed, or nil
+	first     time.Time // when the first reading arrived
 }
 
-// New returns a Clock that does not know the cluster's time yet. If local is nil, it uses the machine's clock.
+// Func makes a function usable as bucket.Config.Clock.
+type Func func() time.Time
+
+// Now calls f.
+func (f Func) Now() time.Time { return f() }
+
+// New returns a Clock that does not know the cluster's time yet. local is the gateway's clock.
 func New(mons Monitors, local func() time.Time) *Clock {
-	if local == nil {
-		local = time.Now
-	}
 	return &Clock{mons: mons, local: local}
 }
 
@@ -55,6 +59,7 @@ func (c *Clock) Now() Times {
 	if r := c.best; r != nil {
 		t.cluster, t.lead = r.now(), r.lead
 		t.confirmed = c.confirmed && time.Since(r.received) < trustFor
+		t.tentative = !c.confirmed && time.Since(c.first) < interval
 	}
 	t.local = c.local().Round(0).UTC()
 	return t
@@ -70,6 +75,9 @@ func (c *Clock) Sync(ctx context.Context) bool {
 	c.failure = err
 	if err != nil {
 		return false
+	}
+	if c.best == nil {
+		c.first = r.received
 	}
 	if !c.confirmed {
 		c.best = r

@@ -161,6 +161,24 @@ func TestLeaderJumps(t *testing.T) {
 	}
 }
 
+// TestStartDuringElection starts a gateway while only one right monitor has reported to a wrong leader. Writes must
+// wait for the third monitor, instead of getting the leader's date for good.
+func TestStartDuringElection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &machines{mons: []time.Duration{decade, 0, down}}
+		c := m.start(t, slog.DiscardHandler)
+		pass(retry)
+		if stamp, err := c.Now().Stamp(); !errors.Is(err, ErrUnknown) {
+			t.Errorf("before the third report, a write is dated %v ahead, %v", time.Until(stamp), err)
+		}
+		m.do(func() { m.mons[2], m.measured = 0, time.Time{} })
+		c.Await(t.Context())
+		if stamp, err := c.Now().Stamp(); err != nil || !stamp.Equal(time.Now()) {
+			t.Errorf("a write is dated %v ahead, %v", time.Until(stamp), err)
+		}
+	})
+}
+
 // TestOutage checks that without monitors, writes go on once the time has been read, but nothing expires.
 func TestOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -28,6 +28,7 @@ type Times struct {
 	local     time.Time
 	cluster   time.Time     // zero if the monitors have never reported their time
 	confirmed bool          // a majority of the monitors has recently confirmed cluster
+	tentative bool          // cluster is from the first few seconds of readings, none of which has been confirmed
 	lead      time.Duration // how far the gateway's clock was ahead, at least, when cluster was read
 	failure   error         // why the last reading failed, or nil
 }
@@ -67,11 +68,18 @@ func (t Times) Latest() time.Time {
 	return t.local
 }
 
+// canDate reports whether a date may be stored. The first readings can show the time of one wrong monitor, if another
+// has yet to report after an election, so they count only if the gateway's clock agrees.
+func (t Times) canDate() bool {
+	doubtful := t.tentative && t.Skewed()
+	return !t.cluster.IsZero() && !doubtful
+}
+
 // Stamp returns the date for a write, which is never before the cluster's time. A gateway that is minutes ahead dates
 // by the cluster's time, because sync tools compare dates. Beyond Tolerance, it may be the monitors that are wrong, and
 // the later time is the one that cannot make an object expire early.
 func (t Times) Stamp() (time.Time, error) {
-	if t.cluster.IsZero() {
+	if !t.canDate() {
 		return time.Time{}, t.unknown()
 	}
 	if t.lead > noise && t.lead <= Tolerance {
@@ -82,7 +90,7 @@ func (t Times) Stamp() (time.Time, error) {
 
 // RetainFrom returns the start of a default retention. That cannot be corrected later, so the clocks must agree.
 func (t Times) RetainFrom() (time.Time, error) {
-	if t.cluster.IsZero() {
+	if !t.canDate() {
 		return time.Time{}, t.unknown()
 	}
 	return t.Latest(), t.checkSkew()
