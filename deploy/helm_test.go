@@ -77,7 +77,8 @@ func render(t *testing.T, release, set string) (objects []object) {
 
 func TestChartLints(t *testing.T) {
 	t.Parallel()
-	if _, err := helm(t, "lint", "--strict", chart, "--set", "prometheus.enabled=true,failureDomain=zone"); err != nil {
+	const set = "prometheus.enabled=true,failureDomain=zone,backup.enabled=true"
+	if _, err := helm(t, "lint", "--strict", chart, "--set", set); err != nil {
 		t.Error(err)
 	}
 }
@@ -99,7 +100,7 @@ func TestChartObjects(t *testing.T) {
 		t.Fatalf("cannot read the alerts: %v", err)
 	}
 	kinds := map[string]int{}
-	for _, o := range render(t, "zeph", "prometheus.enabled=true") {
+	for _, o := range render(t, "zeph", "prometheus.enabled=true,backup.enabled=true") {
 		kinds[o.Kind]++
 		if o.Kind == "PrometheusRule" && !reflect.DeepEqual(o.Spec.Groups, rules.Groups) {
 			t.Errorf("the chart's alerts differ from rules.yml: %v", o.Spec.Groups)
@@ -124,7 +125,8 @@ func TestChartNames(t *testing.T) {
 	valid, seen := regexp.MustCompile(`^[a-z][a-z0-9-]{0,50}[a-z0-9]$`), map[string]bool{}
 	long := strings.Repeat("x", 52)
 	for _, release := range []string{"zeph", "1.a", "1-a", long + "1", long + "2", long[:39]} {
-		for _, o := range render(t, release, "failureDomain=pod,scaleGuard=false,podSecurityContext.runAsUser=null") {
+		const set = "failureDomain=pod,scaleGuard=false,podSecurityContext.runAsUser=null,backup.enabled=true"
+		for _, o := range render(t, release, set) {
 			key := o.Kind + "/" + o.Metadata.Name
 			if !valid.MatchString(o.Metadata.Name) || seen[key] || strings.HasPrefix(o.Kind, "Cluster") {
 				t.Errorf("the release %s has %s", release, key)
@@ -139,6 +141,9 @@ func TestChartRejectsBadValues(t *testing.T) {
 	for set, want := range map[string]string{
 		"enabled=false":                                 "parent chart",
 		"s3.buckets={10.0.0.1}":                         "IP address",
+		"backup.restoring=true":                         "needs backup.enabled",
+		"backup.keep=0":                                 "keep",
+		"backup.schedule=nightly":                       "schedule",
 		"osds=5":                                        "osds",
 		"osd.replica=5":                                 "replica",
 		"osd.replicas=2":                                "replicas",
@@ -189,15 +194,24 @@ func TestManualsHelmLines(t *testing.T) {
 	}
 	effects := map[string]string{
 		"image.repository=registry.example.com/zeph,image.tag=v1": "registry.example.com/zeph:v1",
-		"osd.replicas=5": "replicas: 5",
-		"image.tag=v2":   "zeph:v2",
+		"osd.replicas=5":         "replicas: 5",
+		"image.tag=v2":           "zeph:v2",
+		"backup.enabled=true":    "kind: CronJob",
+		"backup.restoring=true":  "suspend: true",
+		"backup.restoring=false": "suspend: false",
 	}
-	lines := regexp.MustCompile(`(?m)^helm (\w+ (\S+) (\S+) .*--set (\S+).*)$`).FindAllStringSubmatch(string(page), -1)
-	if len(lines) != len(effects) || len(lines) != strings.Count(string(page), "\nhelm ") {
+	command := regexp.MustCompile(`(?m)^ *helm (\w+ (?:--install )?(\S+) (\S+) .*--set (\S+).*)$`)
+	lines := command.FindAllStringSubmatch(string(page), -1)
+	all := regexp.MustCompile(`(?m)^ *helm (install|upgrade) `).FindAll(page, -1)
+	if len(lines) != len(effects) || len(lines) != len(all) {
 		t.Errorf("the page's helm lines are not the %d that this test knows: %q", len(effects), lines)
 	}
 	for _, m := range lines {
-		out, err := helm(t, "template", m[2], filepath.Join("..", m[3]), "--set", m[4])
+		set := m[4]
+		if strings.HasPrefix(set, "backup.restoring") {
+			set += ",backup.enabled=true" // from the saved values
+		}
+		out, err := helm(t, "template", m[2], filepath.Join("..", m[3]), "--set", set)
 		if want := effects[m[4]]; err != nil || want == "" || !strings.Contains(out, want) {
 			t.Errorf("%s: does not render %q: %v", m[0], want, err)
 		}
@@ -207,7 +221,7 @@ func TestManualsHelmLines(t *testing.T) {
 	}
 
 	names := make(map[string]bool)
-	for _, o := range render(t, "zeph", "osd.replicas=3") {
+	for _, o := range render(t, "zeph", "backup.enabled=true") {
 		names[o.Metadata.Name] = true
 	}
 	for _, m := range regexp.MustCompile(`(?:deploy/|job/|data-|pod )(zeph-[a-z][a-z0-9]*)`).FindAllSubmatch(page, -1) {

@@ -17,6 +17,8 @@ var notRun = []struct{ page, part, reason string }{
 	{kubernetes, "alias zeph", "needs Kubernetes; make k8s-test uses the toolbox in the same way"},
 	{kubernetes, "osd.replicas=5", "needs Kubernetes; " + rendersHelm},
 	{kubernetes, "image.tag=v2", "needs Kubernetes; " + rendersHelm},
+	{kubernetes, "backup.enabled=true", "needs Kubernetes; make k8s-test runs it from the page"},
+	{kubernetes, "backup.restoring=true", "needs Kubernetes; make k8s-test runs it from the page"},
 	{kubernetes, "kubectl delete pvc", "needs Kubernetes; make k8s-test deletes the same claim and pod"},
 	{kubernetes, "kind: Pod", "needs Kubernetes; make k8s-test runs it from the page"},
 }

@@ -19,11 +19,12 @@ for program in etcd kube-{apiserver,controller-manager,scheduler,proxy} kubelet 
 	command -v "$program" >/dev/null || { echo "$0: $program is missing; see CONTRIBUTING.md" >&2; exit 1; }
 done
 
-# start runs a daemon in the background, with its output in /var/log/NAME.log.
+# start runs a daemon in the background, with its output in /var/log/NAME.log and its process id in /run/NAME.pid.
 start() {
 	local name=$1
 	shift
 	"$@" >"/var/log/$name.log" 2>&1 &
+	echo $! >"/run/$name.pid"
 }
 
 # await repeats a command until it succeeds. If it never does, await prints the end of /var/log/NAME.log.

@@ -4,15 +4,16 @@
 //
 // A Go client and an S3 client that never retries write throughout, and every acknowledged write is read back after
 // its step and again at the end. Requests may fail only when pods are killed or all restarted at once, during a
-// reinstall, and while two monitor volumes are lost. Only the install, scaling, upgrade and reinstall steps have also
-// been run with Helm 3. docs/operate/kubernetes.md lists what is not tested.
+// reinstall, and while a node or two monitor volumes are lost. Only the install, scaling, upgrade and reinstall steps
+// have also been run with Helm 3. docs/operate/kubernetes.md lists what is not tested.
+//
+// Each subtest can run alone, as in make k8s-test ARGS=-test.run=TestChart/LostNode.
 package k8s
 
 import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -36,9 +37,7 @@ const nodeD = "node-d.example.org"
 const values = "--set image.tag=old,osd.capacity=4Gi,stopWaitSeconds=20"
 
 func TestChart(t *testing.T) {
-	if os.Getenv("K8S_STATE") == "" {
-		t.Fatal("this test needs its own Kubernetes: run make k8s-test")
-	}
+	setUp(t)
 	defer func() {
 		if t.Failed() {
 			describe(t)
@@ -56,10 +55,14 @@ func TestChart(t *testing.T) {
 		{"ScaleUp", s.scaleUp, false},
 		{"ScaleDownRefused", s.scaleDownRefused, false},
 		{"ScaleDownCalledOff", s.scaleDownCalledOff, false},
+		{"TooFewNodes", s.tooFewNodes, false},
+		{"PendingOSD", s.pendingOSD, false},
+		{"UnreadyOnce", s.unreadyOnce, false},
 		{"RollingUpgrade", s.rollingUpgrade, false},
 		{"NewAddresses", s.newAddresses, false},
 		{"KilledPods", s.killedPods, true},
 		{"LostVolumes", s.lostVolumes, false},
+		{"LostNode", s.lostNode, true},
 		{"NodeDrain", s.nodeDrain, false},
 		{"Zones", s.failureDomainZone, false},
 		{"RestartAll", s.restartAll, true},
@@ -88,9 +91,6 @@ func TestChart(t *testing.T) {
 
 // start installs the release, and starts the clients.
 func (s *suite) start(t *testing.T) {
-	run(t, "kubectl create namespace %s", namespace)
-	run(t, "kubectl label namespace %s pod-security.kubernetes.io/enforce=restricted", namespace)
-	createVolumes(t)
 	rejected(t, "needs 3 zones", "helm install zeph %s --set failureDomain=zone", chart)
 	rejected(t, "set failureDomain=pod", "helm install zeph %s --set mon.replicas=5", chart)
 	rejected(t, "set osd.onePerNode=false", "helm install zeph %s --set osd.replicas=5", chart)

@@ -9,9 +9,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"os"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -263,18 +261,6 @@ func (s *suite) restartAll(t *testing.T) {
 	}
 }
 
-// uninstall removes the release, and waits until its pods are gone.
-func (s *suite) uninstall(t *testing.T) {
-	t.Helper()
-	run(t, "helm uninstall zeph")
-	eventually(t, func() error {
-		if n := len(s.pods(t, allComponents)); n > 0 {
-			return fmt.Errorf("%d pods are left", n)
-		}
-		return nil
-	})
-}
-
 func (s *suite) reinstall(t *testing.T) {
 	s.upgrade(t, "osd.replicas=4")
 	s.checkGrown(t)
@@ -282,14 +268,18 @@ func (s *suite) reinstall(t *testing.T) {
 	rejected(t, "install with osd.replicas=4", "helm install zeph %s %s", chart, s.values)
 	run(t, "helm uninstall zeph")
 
-	backup := run(t, "kubectl get secret zeph-mon -o yaml")
-	run(t, "kubectl delete secret zeph-mon")
-	rejected(t, "restore the Secret", "helm install zeph %s %s,osd.replicas=4", chart, s.values)
+	backup, root := run(t, "kubectl get secret zeph-mon -o yaml"), s.secret(t, "s3-root")
+	run(t, "kubectl delete secret -l zeph/cluster=zeph")
+	_, err := try("", line("helm install zeph %s %s,osd.replicas=4", chart, s.values)...)
+	wantError(t, err, "restore the Secret", "helm uninstall zeph -n "+namespace)
 	run(t, "helm uninstall zeph")
-	_, err := try(backup, line("kubectl create -f -")...)
+	_, err = try(backup, line("kubectl create -f -")...)
 	check(t, err)
 
 	run(t, "helm install zeph %s %s,osd.replicas=4", chart, s.values)
+	if !reflect.DeepEqual(root, s.secret(t, "s3-root")) {
+		t.Error("the S3 root credentials have changed")
+	}
 	s.checkGrown(t)
 	s.scaleDown(t)
 }
@@ -300,10 +290,7 @@ func (s *suite) lostMonitors(t *testing.T) {
 	run(t, "kubectl delete pod zeph-mon-0 zeph-mon-1 --grace-period 1")
 	s.uninstall(t)
 	run(t, "kubectl delete pvc data-zeph-mon-0 data-zeph-mon-1 --ignore-not-found")
-	manual, err := os.ReadFile("../../docs/operate/kubernetes.md")
-	check(t, err)
-	manifest := regexp.MustCompile("(?s)```yaml\n(apiVersion: v1\nkind: Pod\n.*?)```").FindSubmatch(manual)[1]
-	apply(t, strings.Replace(string(manifest), "zeph:latest", "zeph:old", 1))
+	apply(t, strings.Replace(manualBlock(t, "kind: Pod"), "zeph:latest", "zeph:old", 1))
 	run(t, "kubectl wait pod/recover --for jsonpath={.status.phase}=Succeeded --timeout %v", patience)
 	run(t, "kubectl delete pod recover")
 	s.install(t)

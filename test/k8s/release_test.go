@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,9 +61,17 @@ func run(t *testing.T, format string, args ...any) string {
 // rejected runs a kubectl or helm command line that must fail with the given text.
 func rejected(t *testing.T, want, format string, args ...any) {
 	t.Helper()
-	words := line(format, args...)
-	if _, err := try("", words...); err == nil || !strings.Contains(err.Error(), want) {
-		t.Fatalf("%s: got %v, want an error with %q", words, err, want)
+	_, err := try("", line(format, args...)...)
+	wantError(t, err, want)
+}
+
+// wantError checks that err contains all of the given texts.
+func wantError(t *testing.T, err error, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if err == nil || !strings.Contains(err.Error(), text) {
+			t.Fatalf("got %v, want an error with %q", err, text)
+		}
 	}
 }
 
@@ -93,8 +102,18 @@ func eventually(t *testing.T, f func() error) {
 	}
 }
 
-// createVolumes stands in for a storage provider. Every node can mount the volumes, as with network storage.
-func createVolumes(t *testing.T) {
+// setUp creates the namespace, and stands in for a storage provider, unless an earlier test has. Every node can mount
+// the volumes, as with network storage.
+func setUp(t *testing.T) {
+	if os.Getenv("K8S_STATE") == "" {
+		t.Fatal("this test needs its own Kubernetes: run make k8s-test")
+	}
+	if run(t, "kubectl get namespace %s --ignore-not-found", namespace) != "" {
+		return
+	}
+	run(t, "kubectl create namespace %s", namespace)
+	run(t, "kubectl label namespace %s pod-security.kubernetes.io/enforce=restricted", namespace)
+	run(t, "kubectl config set-context --current --namespace %s", namespace) // for the manual's commands
 	manifest := `
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
@@ -102,7 +121,7 @@ metadata: {name: test, annotations: {storageclass.kubernetes.io/is-default-class
 provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 `
-	for i := range 40 {
+	for i := range 80 {
 		dir := filepath.Join(os.Getenv("K8S_STATE"), "volumes", strconv.Itoa(i))
 		check(t, os.MkdirAll(dir, 0o755))
 		manifest += fmt.Sprintf(`---
@@ -137,6 +156,18 @@ func (r *release) install(t *testing.T) string {
 func (r *release) upgrade(t *testing.T, set string) {
 	t.Helper()
 	run(t, "helm upgrade %s %s --reuse-values --wait --set %s", r.name, chart, set)
+}
+
+// uninstall removes the release, and waits until its pods are gone.
+func (r *release) uninstall(t *testing.T) {
+	t.Helper()
+	run(t, "helm uninstall %s", r.name)
+	eventually(t, func() error {
+		if n := len(r.pods(t, allComponents+",backup,backup-job")); n > 0 {
+			return fmt.Errorf("%d pods are left", n)
+		}
+		return nil
+	})
 }
 
 // secret returns the files in one of the release's Secrets.
@@ -251,6 +282,20 @@ func location(m *osdmap.Map, id int) string {
 		names = append(names, m.Crush().TypeName(b.Type)+"="+b.Name)
 	}
 	return strings.Join(names, " ")
+}
+
+// manualBlock returns the block of the Kubernetes page that contains part.
+func manualBlock(t *testing.T, part string) string {
+	t.Helper()
+	page, err := os.ReadFile("../../docs/operate/kubernetes.md")
+	check(t, err)
+	for _, m := range regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+		if strings.Contains(m[1], part) {
+			return m[1]
+		}
+	}
+	t.Fatalf("the page has no block with %q", part)
+	return ""
 }
 
 // describe logs the state of the namespace, for a test that has failed.

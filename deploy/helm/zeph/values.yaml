@@ -17,10 +17,11 @@ failureDomain: host
 # Install an admission policy that rejects a scale-down that has not been drained, such as one by kubectl scale.
 scaleGuard: true
 
-# Make helm install wait for HEALTH_OK.
+# Make helm install wait for HEALTH_OK and helm upgrade for new OSDs, and reject values that need more nodes than exist.
 waitForHealth: true
 
 # Let helm upgrade restart pods although a monitor or OSD is not ready. That can make data unavailable for a while.
+# It applies to one upgrade. For another, set a higher number (true counts as 1), or set it to false in between.
 allowUnready: false
 
 # Seconds that a stopping pod keeps serving while the cluster, or a gateway's clients, still need it.
@@ -97,10 +98,30 @@ web:
 
 # A pod with the administrator's key, for kubectl exec.
 toolbox:
-  # Also applies to the hooks.
+  # Also applies to the hooks and the backups.
   resources:
     requests: {cpu: 10m, memory: 32Mi}
     limits: {cpu: "2", memory: 512Mi}
+
+# A CronJob that runs zeph backup create, and a pod with the same volume at /backup, for kubectl exec.
+backup:
+  enabled: false
+  # In cron's syntax, and in UTC.
+  schedule: "0 2 * * *"
+  # The number of generations to keep. The volume needs room for one more.
+  keep: 7
+  # More arguments of zeph backup create, such as [--exclude=scratch].
+  args: []
+  # A volume claim of your own, preferably on storage that outlives the Kubernetes cluster. Empty creates one, which
+  # helm uninstall keeps.
+  existingClaim: ""
+  storage:
+    size: 100Gi
+    className: ""
+  # Adds to nodeSelector.
+  nodeSelector: {}
+  # Stop the gateways and suspend the CronJob, so that a backup can be restored into this cluster.
+  restoring: false
 
 # A ServiceMonitor and a PrometheusRule with Zeph's alerts. They need the Prometheus Operator.
 prometheus:

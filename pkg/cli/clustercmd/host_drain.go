@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/placer"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -32,6 +31,9 @@ func hostDrainCommand(a *app.App) *cobra.Command {
 			}
 			if err := d.run(ctx); err != nil {
 				return err
+			}
+			if len(d.osds) > 0 && d.deployment(ctx) == soft.Kubernetes {
+				return d.done(d.name() + " holds no data; " + chartAdvice(d.osds, d.m.OSDs()))
 			}
 			return d.done(fmt.Sprintf("%s holds no data; to remove it, stop its OSDs and run: zeph host rm %s --yes", d.name(), strings.Join(hosts, " ")))
 		})
@@ -275,28 +277,6 @@ func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
 	return text
 }
 
-// stopCommand returns the command that stops OSDs in the deployment at hand.
-func (d *drain) stopCommand(ctx context.Context, osds []osdmap.OSDID) string {
-	numbers := app.Numbers(osds)
-	inLab := "zeph lab osd stop " + strings.Join(numbers, " ")
-	if len(labDaemons(d.a, true)) > 0 {
-		return inLab
-	}
-	st, err := app.Ask[status.Status](ctx, d.c, "status", nil)
-	if err != nil || st.Deployment != soft.Compose {
-		return "systemctl disable --now zeph-osd@" + strings.Join(numbers, " zeph-osd@") + ", or in a lab: " + inLab
-	}
-	hosts := placer.Ancestors(d.m.Crush(), "host")
-	var services []string
-	for _, id := range osds {
-		services = append(services, soft.ComposeService(id, hosts[crush.ItemID(id)]))
-	}
-	if slices.Contains(services, soft.ExtraOSDs) { // stopping that service would stop all of its OSDs
-		return "docker stop CONTAINER; docker compose logs " + soft.ExtraOSDs + " shows which runs which OSD"
-	}
-	return "docker compose stop " + strings.Join(services, " ")
-}
-
 // remove purges the drained OSDs and removes their buckets. The OSDs must have stopped.
 func (d *drain) remove(ctx context.Context) error {
 	for end := time.Now().Add(stopGrace); ; pause(ctx, drainPoll) {
@@ -309,7 +289,7 @@ func (d *drain) remove(ctx context.Context) error {
 		}
 		if time.Now().After(end) {
 			err := fmt.Errorf("%s: %s holds no data, but cannot be removed while its OSDs are running", verbOf(d.cmd), d.name())
-			return cmdline.WithAdvice(err, "stop them and repeat the command: %s", d.stopCommand(ctx, up))
+			return cmdline.WithAdvice(err, "%s", d.stopAdvice(ctx, up))
 		}
 	}
 	if len(d.osds) > 0 {

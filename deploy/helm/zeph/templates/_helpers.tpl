@@ -15,6 +15,29 @@ for a StatefulSet, or invalid for a Service, is shortened and gets a hash to kee
 {{ include "zeph.name" . }}.{{ .Release.Namespace }}
 {{- end }}
 
+{{/*
+The backup values as JSON, with the defaults of values.yaml. helm upgrade --reuse-values does not read that file, so a
+release that an older chart installed has only the backup values that the operator sets.
+*/}}
+{{- define "zeph.backup" -}}
+{{- $defaults := dict "restoring" false "schedule" "0 2 * * *" "keep" 7 "storage" (dict "size" "100Gi") -}}
+{{- mergeOverwrite $defaults (.Values.backup | default dict) | toJson -}}
+{{- end }}
+
+{{/*
+The highest allowUnready that has been applied since it was last false, with true as 1. Helm cannot tell a reused value
+from one that the operator has just set, so only a higher one skips the readiness check.
+*/}}
+{{- define "zeph.usedWaiver" -}}
+{{- $name := print (include "zeph.name" .) "-osd" -}}
+{{- dig "metadata" "annotations" "zeph/allow-unready" "0" (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name) -}}
+{{- end }}
+
+{{/* "true" if this upgrade skips the readiness check, and otherwise empty. */}}
+{{- define "zeph.waived" -}}
+{{- if gt (int .Values.allowUnready) (include "zeph.usedWaiver" . | int) }}true{{ end -}}
+{{- end }}
+
 {{/* The following templates take a list of the root context and a component, such as (list . "mon"). */}}
 
 {{- define "zeph.selector" -}}

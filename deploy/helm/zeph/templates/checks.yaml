@@ -51,21 +51,7 @@
 {{- end }}
 {{- end }}
 
-{{- /* Fail at once if the pods could not be scheduled. lookup finds no nodes under helm template, which skips this. */}}
-{{- if and .Release.IsInstall .Values.waitForHealth (ne .Values.failureDomain "pod") }}
-{{- with (lookup "v1" "Node" "" "").items }}
-{{- $advice := "if nodes will be added on demand, set waitForHealth=false" }}
-{{- $need := max $.Values.mon.replicas (ternary $.Values.osd.replicas 3 $.Values.osd.onePerNode) }}
-{{- if lt (len .) (int $need) }}
-{{- $fix := lt (len .) (max 3 $.Values.mon.replicas | int) | ternary "failureDomain=pod" "osd.onePerNode=false" }}
-{{- fail (printf "these values need %d nodes, but there are only %d: to let pods share a node, set %s; %s" $need (len .) $fix $advice) }}
-{{- end }}
-{{- $zones := list }}
-{{- range . }}
-{{- $zones = append $zones (dig "metadata" "labels" "topology.kubernetes.io/zone" "" .) | compact | uniq }}
-{{- end }}
-{{- if and (eq $.Values.failureDomain "zone") (lt (len $zones) 3) }}
-{{- fail (printf "failureDomain=zone needs 3 zones, but the nodes' topology.kubernetes.io/zone labels name %d; %s" (len $zones) $advice) }}
-{{- end }}
-{{- end }}
+{{- $backup := include "zeph.backup" . | fromJson }}
+{{- if and $backup.restoring (not $backup.enabled) }}
+{{- fail "backup.restoring needs backup.enabled, which mounts the volume with the backups" }}
 {{- end }}

@@ -29,6 +29,7 @@ rules:
       {{- range list "mon" "admin" "bootstrap-osd" "init-osd" "s3" "s3-root" "web" }}
       - {{ $name }}-{{ . }}
       {{- end }}
+  - {apiGroups: [""], resources: [secrets], verbs: [patch], resourceNames: [{{ $name }}-mon]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [list]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ $name }}-mon, {{ $name }}-osd]}
@@ -42,7 +43,8 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-prepare}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}-prepare, namespace: {{ .Release.Namespace | quote }}}
-{{- if not .Values.allowUnready }}
+{{- $waived := include "zeph.waived" . }}
+{{- if not $waived }}
 ---
 {{- $check := list . "check" }}
 # A rollback skips this check, because it is the way out of an upgrade whose pods do not start.
@@ -65,6 +67,9 @@ spec:
         - name: check
           {{- include "zeph.container" (list . "toolbox") | nindent 10 }}
           command: [zeph-kube, all-ready, --prefix={{ $name }}, --osds={{ int .Values.osd.replicas }}]
+          {{- with include "zeph.usedWaiver" . | int }}
+          env: [{name: ZEPH_WAIVER, value: {{ add1 . | quote }}}]
+          {{- end }}
 {{- end }}
 ---
 apiVersion: batch/v1
@@ -92,6 +97,7 @@ spec:
             - --mons={{ int .Values.mon.replicas }}
             - --osds={{ int .Values.osd.replicas }}
             - --zones={{ eq .Values.failureDomain "zone" }}
+          env: [{name: ZEPH_HELM_RELEASE, value: {{ quote .Release.Name }}}]
 ---
 {{- $finish := list . "finish" }}
 apiVersion: batch/v1
@@ -117,9 +123,12 @@ spec:
             - --osds={{ int .Values.osd.replicas }}
             - --zones={{ eq .Values.failureDomain "zone" }}
             - --healthy={{ and .Release.IsInstall .Values.waitForHealth }}
-            {{- if .Values.s3.enabled }}
+            {{- if and .Values.s3.enabled (not (include "zeph.backup" . | fromJson).restoring) }}
             - --pool=s3
             {{- end }}
+          {{- if and .Values.waitForHealth (not $waived) }}
+          env: [{name: ZEPH_JOINED, value: "true"}]
+          {{- end }}
           volumeMounts:
             - {name: admin-keys, mountPath: /cluster, readOnly: true}
       volumes:

@@ -5,7 +5,11 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "zeph.metadata" $osd | nindent 2 }}
-  annotations: {zeph/failure-domain: {{ .Values.failureDomain }}} # for the hook of the next upgrade
+  annotations: # for the next upgrade
+    zeph/failure-domain: {{ .Values.failureDomain }}
+    {{- if .Values.allowUnready }}
+    zeph/allow-unready: {{ max (int .Values.allowUnready) (include "zeph.usedWaiver" .) | quote }}
+    {{- end }}
 spec:
   serviceName: {{ $name }}-osd
   replicas: {{ int .Values.osd.replicas }}

@@ -5,7 +5,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "zeph.metadata" $s3 | nindent 2 }}
 spec:
-  replicas: {{ int .Values.s3.replicas }}
+  replicas: {{ (include "zeph.backup" . | fromJson).restoring | ternary 0 (int .Values.s3.replicas) }}
   strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
   selector:
     matchLabels: {{- include "zeph.selector" $s3 | nindent 6 }}

@@ -101,6 +101,7 @@ func (a *api) do(ctx context.Context, method, path string, in, out any) error {
 type metadata struct {
 	Name        string            `json:"name"`
 	UID         string            `json:"uid,omitempty"`
+	Version     string            `json:"resourceVersion,omitempty"`
 	Labels      map[string]string `json:"labels,omitempty"`
 	Annotations map[string]string `json:"annotations,omitempty"`
 	Created     time.Time         `json:"creationTimestamp,omitzero"`
@@ -110,6 +111,20 @@ type metadata struct {
 type secret struct {
 	Metadata metadata          `json:"metadata"`
 	Data     map[string][]byte `json:"data"`
+}
+
+type volumeClaim struct {
+	metadata `json:"metadata"`
+	Spec     struct {
+		VolumeName    string
+		DataSourceRef any
+	}
+	Status struct{ Phase string }
+}
+
+// neverBound reports whether a claim has never had a volume, and names no volume or snapshot to get data from.
+func (c volumeClaim) neverBound() bool {
+	return c.Status.Phase == "Pending" && c.Spec.VolumeName == "" && c.Spec.DataSourceRef == nil
 }
 
 type statefulSet struct {
@@ -138,15 +153,11 @@ func find[T any](ctx context.Context, a *api, path string) (*T, error) {
 }
 
 // claims returns the volume claims that match a label selector.
-func (a *api) claims(ctx context.Context, selector string) ([]metadata, error) {
-	var list struct{ Items []struct{ Metadata metadata } }
+func (a *api) claims(ctx context.Context, selector string) ([]volumeClaim, error) {
+	var list struct{ Items []volumeClaim }
 	path := a.path("persistentvolumeclaims?labelSelector=" + url.QueryEscape(selector))
 	err := a.do(ctx, http.MethodGet, path, nil, &list)
-	var all []metadata
-	for _, item := range list.Items {
-		all = append(all, item.Metadata)
-	}
-	return all, err
+	return list.Items, err
 }
 
 // zoneOf returns a node's zone, or "" if it has none.

@@ -9,6 +9,7 @@ import (
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -16,15 +17,36 @@ import (
 type goal struct {
 	osds    int
 	zones   bool   // the failure domain is the zone instead of the host
+	joined  bool   // every OSD is in the map, although it may be down
 	healthy bool   // all OSDs are up, and the status is HEALTH_OK
 	pool    string // if healthy is set, a pool that must exist; may be empty
 }
 
 func (g *goal) reach(ctx context.Context, c app.Commander, log *slog.Logger) error {
+	if g.joined {
+		if err := await(ctx, log, func() error { return g.checkJoined(ctx, c) }); err != nil {
+			return err
+		}
+	}
 	if err := await(ctx, log, func() error { return g.setFailureDomain(ctx, c, log) }); err != nil || !g.healthy {
 		return err
 	}
 	return await(ctx, log, func() error { return g.checkHealth(ctx, c) })
+}
+
+// checkJoined returns an error if an OSD has never started, for example because no node or volume is left for its pod.
+func (g *goal) checkJoined(ctx context.Context, c app.Commander) error {
+	m, err := c.Map(ctx)
+	if err != nil {
+		return err
+	}
+	for id := range osdmap.OSDID(g.osds) {
+		if !m.Exists(id) {
+			return fmt.Errorf("%v has not joined the cluster; kubectl describe pod shows why its pod is not running; "+
+				"fix that, or go back to the previous osd.replicas", id)
+		}
+	}
+	return nil
 }
 
 // setFailureDomain switches the default rule between hosts and zones. It leaves the rule alone if an operator has

@@ -1,9 +1,11 @@
 package kube
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -71,12 +73,36 @@ func (r *release) ensureKeys(ctx context.Context) (*world.Cluster, error) {
 	if cluster.Keys.Ring == nil {
 		return nil, fmt.Errorf("the Secret %s-mon has no keyring with %s: restore it", r.name, auth.AdminName)
 	}
-	_, err = r.ensureSecret(ctx, "s3-root", func() (map[string][]byte, error) {
-		return map[string][]byte{
-			"AWS_ACCESS_KEY_ID": []byte(rand.Text()[:20]), "AWS_SECRET_ACCESS_KEY": []byte(rand.Text()),
-		}, nil
+	return cluster, r.ensureS3Root(ctx, data)
+}
+
+// The keys of the S3 root credentials, in their own Secret and in the monitors' copy.
+const (
+	accessKey = "AWS_ACCESS_KEY_ID"
+	secretKey = "AWS_SECRET_ACCESS_KEY"
+)
+
+// ensureS3Root creates the Secret with the S3 root credentials if it is missing. It keeps a copy of them in the
+// monitors' Secret, whose content is mon, so that restoring that Secret alone brings them back.
+func (r *release) ensureS3Root(ctx context.Context, mon map[string][]byte) error {
+	credentials := func(from map[string][]byte) map[string][]byte {
+		return map[string][]byte{accessKey: from[accessKey], secretKey: from[secretKey]}
+	}
+	current, err := r.ensureSecret(ctx, "s3-root", func() (map[string][]byte, error) {
+		if len(mon[accessKey]) > 0 && len(mon[secretKey]) > 0 {
+			return credentials(mon), nil
+		}
+		return map[string][]byte{accessKey: []byte(rand.Text()[:20]), secretKey: []byte(rand.Text())}, nil
 	})
-	return cluster, err
+	if err != nil || maps.EqualFunc(credentials(current), credentials(mon), bytes.Equal) {
+		return err
+	}
+	patch := map[string]any{"data": credentials(current)}
+	if err := r.api.do(ctx, http.MethodPatch, r.api.path("secrets/"+r.name+"-mon"), patch, nil); err != nil {
+		// The cluster works without the copy. The Secret may be immutable, or an older chart may not allow the patch.
+		r.log.Warn("cannot copy the S3 root credentials; also back up the Secret "+r.name+"-s3-root", "err", err)
+	}
+	return nil
 }
 
 // ensureSecret returns the contents of the release's Secret for a role. If the Secret does not exist, ensureSecret
@@ -130,6 +156,7 @@ func (r *release) newCluster(ctx context.Context) (map[string][]byte, error) {
 // time as this hook.
 func (r *release) checkNoData(ctx context.Context) error {
 	claims, err := r.api.claims(ctx, clusterLabel+"="+r.name)
+	claims = slices.DeleteFunc(claims, volumeClaim.neverBound)
 	if err != nil || len(claims) == 0 {
 		return err
 	}
@@ -137,7 +164,7 @@ func (r *release) checkNoData(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	predatesSet := func(claim metadata) bool { return claim.Created.Before(set.Metadata.Created) }
+	predatesSet := func(claim volumeClaim) bool { return claim.Created.Before(set.Metadata.Created) }
 	if set != nil && set.Status.ReadyReplicas == 0 && !slices.ContainsFunc(claims, predatesSet) {
 		return nil
 	}

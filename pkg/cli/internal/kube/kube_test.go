@@ -31,6 +31,7 @@ func init() { retryPause = 20 * time.Millisecond }
 type fakeAPI struct {
 	secrets map[string]secret
 	claims  map[string]metadata
+	unbound string    // the claim that has no volume
 	osds    int       // replicas of the StatefulSets; 0 if they do not exist
 	down    string    // the pod that is not ready
 	scaled  chan bool // signals that the osds field has changed
@@ -46,12 +47,20 @@ func (f *fakeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		var s secret
 		err = in.Decode(&s)
 		f.secrets[s.Metadata.Name] = s
+	case isSecret && r.Method == http.MethodPatch:
+		s := secret{Metadata: f.secrets[name].Metadata, Data: maps.Clone(f.secrets[name].Data)}
+		err = in.Decode(&s)
+		f.secrets[name] = s
 	case isSecret && strings.Contains(r.URL.Path, "/secrets/"):
 		err = out.Encode(f.secrets[name])
 	case name == "persistentvolumeclaims":
 		var items []any
 		for _, c := range f.claims {
-			items = append(items, map[string]any{"metadata": c})
+			phase := "Bound"
+			if c.Name == f.unbound {
+				phase = "Pending"
+			}
+			items = append(items, map[string]any{"metadata": c, "status": map[string]string{"phase": phase}})
 		}
 		err = out.Encode(map[string]any{"items": items})
 	case name == "pods":
@@ -148,6 +157,46 @@ func TestKeys(t *testing.T) {
 	}
 }
 
+func TestS3RootReturnsWithTheMonitorsSecret(t *testing.T) {
+	t.Parallel()
+	r, f := newRelease(t)
+	restore := func() {
+		t.Helper()
+		wantError(t, r.prepare(t.Context()), "")
+		before := f.secrets
+		f.secrets = map[string]secret{"zeph-mon": before["zeph-mon"]}
+		wantError(t, r.prepare(t.Context()), "")
+		if !reflect.DeepEqual(before, f.secrets) {
+			t.Errorf("the Secrets differ; the root credentials are %q", f.secrets["zeph-s3-root"].Data)
+		}
+	}
+	restore()
+
+	f.secrets["zeph-s3-root"].Data[secretKey] = []byte("rotated")
+	restore()
+
+	delete(f.secrets["zeph-mon"].Data, accessKey) // as in release 0.5
+	delete(f.secrets["zeph-mon"].Data, secretKey)
+	restore()
+}
+
+func TestUninstallAdvice(t *testing.T) {
+	t.Parallel()
+	r, f := newRelease(t)
+	r.helmName = "mine"
+	f.addClaims(1)
+	wantError(t, r.withUninstallAdvice(t.Context(), r.prepare(t.Context())), "helm uninstall mine -n store")
+	f.osds = 3
+	err := r.withUninstallAdvice(t.Context(), r.prepare(t.Context()))
+	if err == nil || strings.Contains(err.Error(), "uninstall") {
+		t.Errorf("an upgrade is rejected with %v", err)
+	}
+
+	// A claim without a volume has no data that would need the old keys.
+	f.osds, f.unbound = 0, "data-zeph-osd-0"
+	wantError(t, r.withUninstallAdvice(t.Context(), r.prepare(t.Context())), "")
+}
+
 func TestScaleDown(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 4)
@@ -207,6 +256,34 @@ func TestUnknownOSDKeepsItsClaim(t *testing.T) {
 	admin := client.OpenOptions{Config: client.Config{Cluster: c.File(), Transport: c.Transport()}}
 	wantError(t, r.resize(t.Context(), admin), "")
 	if f.osds != 3 || len(f.claims) != 4 {
+		t.Errorf("%d pods, and the claims are %v", f.osds, f.claims)
+	}
+
+	// The claim does not block a reinstall, until an OSD uses it again.
+	f.osds = 0
+	wantError(t, r.resize(t.Context(), admin), "")
+	r.osds = 4
+	wantError(t, r.resize(t.Context(), admin), "")
+	r.osds = 3
+	wantError(t, r.resize(t.Context(), admin), "install with osd.replicas=4")
+}
+
+// TestPodThatNeverRan goes back after a scale-up whose pod found no node.
+func TestPodThatNeverRan(t *testing.T) {
+	t.Parallel()
+	c := zephtest.Start(t, 1, 3)
+	conn := app.ClusterConnection{Client: c.Client()}
+	wantError(t, (&goal{osds: 3}).checkJoined(t.Context(), conn), "")
+	wantError(t, (&goal{osds: 4}).checkJoined(t.Context(), conn), "osd.3 has not joined")
+
+	r, f := newRelease(t)
+	r.open, f.unbound = client.Open, "data-zeph-osd-3"
+	f.addClaims(4)
+	admin := client.OpenOptions{Config: client.Config{Cluster: c.File(), Transport: c.Transport()}}
+	wantError(t, r.resize(t.Context(), admin), "") // an install
+	f.osds = 4
+	wantError(t, r.resize(t.Context(), admin), "")
+	if _, left := f.claims[f.unbound]; left || f.osds != 3 || len(f.claims) != 3 {
 		t.Errorf("%d pods, and the claims are %v", f.osds, f.claims)
 	}
 }

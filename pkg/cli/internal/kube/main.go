@@ -7,11 +7,14 @@
 //	caught-up   startup probe of an OSD
 //	in-quorum   readiness probe of a monitor
 //	await-osds  init container of a gateway
-//	finish      hook after an install, upgrade or rollback: sets the failure domain, and waits for HEALTH_OK
+//	finish      hook after an install, upgrade or rollback: waits for new OSDs, and sets the failure domain
 //	idle        main process of the toolbox, because the image has no sleep command
 //
 // The pod NAME-osd-N runs osd.N, and the pod NAME-mon-N runs mon.N. Every command derives its work from the current
 // state of Kubernetes and the cluster, so it can be interrupted and run again.
+//
+// The chart passes flags that release 0.5 does not have as environment variables, which an older image ignores: an
+// upgrade that reuses its values keeps the old image.
 package kube
 
 import (
@@ -71,9 +74,10 @@ func prepareCommand() *cobra.Command {
 				return err
 			}
 			r.log, r.open = log, client.Open
-			return r.prepare(ctx)
+			return r.withUninstallAdvice(ctx, r.prepare(ctx))
 		})
 	cmd.Flags().StringVar(&r.name, "prefix", "", "`prefix` of the names of the release's objects")
+	cmd.Flags().StringVar(&r.helmName, "helm-release", "", "`name` of the Helm release")
 	cmd.Flags().IntVar(&r.mons, "mons", 0, "`number` of monitors")
 	cmd.Flags().IntVar(&r.osds, "osds", 0, "`number` of OSDs")
 	cmd.Flags().BoolVar(&r.zones, "zones", false, "the failure domain is the zone")
@@ -165,6 +169,7 @@ const readyWait = time.Minute
 
 func allReadyCommand() *cobra.Command {
 	var r release
+	var waiver string
 	cmd := command("all-ready", "Exit with status 0 if the pods of all monitors and OSDs are ready",
 		func(ctx context.Context, log *slog.Logger) (err error) {
 			if r.api, err = inCluster(); err != nil {
@@ -174,13 +179,14 @@ func allReadyCommand() *cobra.Command {
 			return await(ctx, log, func() error {
 				err := r.checkReady(ctx)
 				if err != nil && time.Now().After(end) {
-					return permanent{err}
+					return permanent{fmt.Errorf("%w; to skip this check once, add --set allowUnready=%s", err, waiver)}
 				}
 				return err
 			})
 		})
 	cmd.Flags().StringVar(&r.name, "prefix", "", "`prefix` of the names of the release's objects")
 	cmd.Flags().IntVar(&r.osds, "osds", 0, "`number` of OSDs after the upgrade")
+	cmd.Flags().StringVar(&waiver, "waiver", "true", "`value` of allowUnready that would skip this check")
 	return require(cmd, "prefix", "osds")
 }
 
@@ -205,6 +211,7 @@ func finishCommand() *cobra.Command {
 	f.IntVar(&g.osds, "osds", 0, "`number` of OSDs")
 	f.BoolVar(&g.zones, "zones", false, "put replicas in different zones instead of on different hosts")
 	f.BoolVar(&g.healthy, "healthy", false, "wait for HEALTH_OK")
+	f.BoolVar(&g.joined, "joined", false, "wait until every OSD has joined the cluster")
 	f.StringVar(&g.pool, "pool", "", "with --healthy, also wait for this `pool` to be created")
 	return require(cmd, "osds")
 }

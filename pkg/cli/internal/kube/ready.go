@@ -60,7 +60,7 @@ func (r *release) checkReady(ctx context.Context) error {
 	}
 	if len(down) > 0 {
 		return fmt.Errorf("these pods are not ready: %s; an upgrade would stop other pods at the same time, so fix them "+
-			"first (kubectl describe pod shows why), or add --set allowUnready=true", strings.Join(down, ", "))
+			"first (kubectl describe pod shows why)", strings.Join(down, ", "))
 	}
 	return nil
 }

@@ -1,7 +1,9 @@
 package kube
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"strconv"
 	"strings"
@@ -12,6 +14,7 @@ import (
 // release is one installation of the chart, as its values describe it.
 type release struct {
 	name       string // prefix of the names of its objects
+	helmName   string // its name in Helm, for advice; empty if the chart does not pass it
 	mons, osds int
 	zones      bool // the failure domain is the zone
 
@@ -33,6 +36,20 @@ func (r *release) prepare(ctx context.Context) error {
 	return r.resize(ctx, admin)
 }
 
+// withUninstallAdvice completes the advice in an error of prepare. Helm records an install that a hook has rejected,
+// and does not install under that name again.
+func (r *release) withUninstallAdvice(ctx context.Context, cause error) error {
+	if cause == nil {
+		return nil
+	}
+	set, err := find[statefulSet](ctx, r.api, r.api.setPath(r.name+"-mon"))
+	if err != nil || set != nil {
+		return cause
+	}
+	return fmt.Errorf("%w; before you install again, remove the failed release, which keeps the volume claims and "+
+		"Secrets: helm uninstall %s -n %s", cause, cmp.Or(r.helmName, "RELEASE"), r.api.namespace)
+}
+
 // leaveZones switches the default CRUSH rule back to hosts when an upgrade turns off failureDomain=zone. This must
 // happen before the pods restart, because they may then be scheduled into too few zones for the old rule.
 func (r *release) leaveZones(ctx context.Context, admin client.OpenOptions) error {
@@ -52,9 +69,9 @@ func (r *release) leaveZones(ctx context.Context, admin client.OpenOptions) erro
 const clusterLabel = "zeph/cluster"
 
 // claims returns the volume claims of the component "mon" or "osd", keyed by the ordinal of their pod.
-func (r *release) claims(ctx context.Context, component string) (map[int]metadata, error) {
+func (r *release) claims(ctx context.Context, component string) (map[int]volumeClaim, error) {
 	all, err := r.api.claims(ctx, clusterLabel+"="+r.name)
-	byOrdinal := make(map[int]metadata)
+	byOrdinal := make(map[int]volumeClaim)
 	for _, claim := range all {
 		if text, ok := strings.CutPrefix(claim.Name, "data-"+r.name+"-"+component+"-"); ok {
 			if n, err := strconv.Atoi(text); err == nil {

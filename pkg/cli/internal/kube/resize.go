@@ -26,6 +26,10 @@ const weightAnnotation = "zeph/crush-weight"
 // claim is deleted: an OSD can also be missing from the map because the monitors were restored from an old state.
 const drainedAnnotation = "zeph/drained"
 
+// retainedAnnotation is set on a volume claim that a scale-down has kept because the monitors do not know its OSD. The
+// claim no longer counts as an OSD of the release, so it does not block a reinstall.
+const retainedAnnotation = "zeph/retained"
+
 // resize changes the number of OSD pods to r.osds. Surplus OSDs are drained before their pods stop, and their volume
 // claims are deleted last. It connects to the cluster only if it has OSDs to drain or restore, so that a broken cluster
 // can still be upgraded.
@@ -40,14 +44,25 @@ func (r *release) resize(ctx context.Context, admin client.OpenOptions) error {
 	}
 	had, interrupted := 0, false
 	for n, claim := range claims {
-		if claim.Deleted.IsZero() {
+		retained := claim.Annotations[retainedAnnotation] != ""
+		hasPod := n < r.osds || (set != nil && n < set.Spec.Replicas)
+		if retained && hasPod {
+			retained = false
+			if err := r.annotate(ctx, osdmap.OSDID(n), map[string]*string{retainedAnnotation: nil}); err != nil {
+				return err
+			}
+		}
+		// An install leaves a claim without a volume to the next upgrade, which can ask the monitors about its OSD.
+		postponed := set == nil && claim.neverBound()
+		if claim.Deleted.IsZero() && !retained && !postponed {
 			had, interrupted = max(had, n+1), interrupted || isScalingDown(claim)
 		}
 	}
 	if set == nil {
 		if had > r.osds {
 			return fmt.Errorf("there are volume claims for %d OSDs, but osd.replicas is %d: install with "+
-				"osd.replicas=%[1]d, and then scale down with helm upgrade, which drains them", had, r.osds)
+				"osd.replicas=%[1]d, and then scale down with helm upgrade, which drains them; or delete the claims "+
+				"of pods that never ran", had, r.osds)
 		}
 		return nil
 	}
@@ -78,7 +93,7 @@ func (r *release) resize(ctx context.Context, admin client.OpenOptions) error {
 }
 
 // isScalingDown reports whether a hook has started to remove a claim's OSD.
-func isScalingDown(claim metadata) bool {
+func isScalingDown(claim volumeClaim) bool {
 	return claim.Annotations[weightAnnotation] != "" || claim.Annotations[drainedAnnotation] != ""
 }
 
@@ -97,7 +112,7 @@ func (r *release) scale(ctx context.Context, set *statefulSet) error {
 type shrink struct {
 	*release
 	c       app.Commander
-	claims  map[int]metadata // the OSDs' volume claims when the hook started
+	claims  map[int]volumeClaim // the OSDs' volume claims when the hook started
 	surplus []osdmap.OSDID
 }
 
@@ -196,10 +211,25 @@ func (s *shrink) remove(ctx context.Context) error {
 	claims, err := s.release.claims(ctx, "osd")
 	for _, id := range s.surplus {
 		if claim, ok := claims[int(id)]; ok && err == nil {
-			err = s.deleteClaim(ctx, id, claim)
+			err = s.discardClaim(ctx, id, claim)
 		}
 	}
 	return err
+}
+
+// discardClaim deletes the volume claim of a surplus OSD that is not in the map, or else marks it as retained.
+func (s *shrink) discardClaim(ctx context.Context, id osdmap.OSDID, claim volumeClaim) error {
+	if claim.neverBound() {
+		s.log.Info("deleting the unbound volume claim of " + id.String())
+		unchanged := map[string]string{"uid": claim.UID, "resourceVersion": claim.Version} // so it is still unbound
+		return s.editClaim(ctx, http.MethodDelete, id, map[string]any{"preconditions": unchanged})
+	}
+	if claim.Annotations[drainedAnnotation] == "" {
+		if err := s.annotate(ctx, id, map[string]*string{retainedAnnotation: new("true")}); err != nil {
+			return err
+		}
+	}
+	return s.deleteClaim(ctx, id, claim)
 }
 
 // existing returns the surplus OSDs that are in the map.
@@ -208,13 +238,13 @@ func (s *shrink) existing(m *osdmap.Map) []osdmap.OSDID {
 }
 
 // annotate sets annotations on an OSD's volume claim, and removes those that are nil.
-func (s *shrink) annotate(ctx context.Context, id osdmap.OSDID, values map[string]*string) error {
-	return s.editClaim(ctx, http.MethodPatch, id, map[string]any{"metadata": map[string]any{"annotations": values}})
+func (r *release) annotate(ctx context.Context, id osdmap.OSDID, values map[string]*string) error {
+	return r.editClaim(ctx, http.MethodPatch, id, map[string]any{"metadata": map[string]any{"annotations": values}})
 }
 
 // deleteClaim deletes the volume claim of an OSD that is not in the map, provided that the claim is the one that was
 // drained.
-func (s *shrink) deleteClaim(ctx context.Context, id osdmap.OSDID, claim metadata) error {
+func (s *shrink) deleteClaim(ctx context.Context, id osdmap.OSDID, claim volumeClaim) error {
 	if claim.Annotations[drainedAnnotation] == "" {
 		s.log.Warn(fmt.Sprintf("keeping the volume claim of %v, which is not in the map but is not known to be drained; "+
 			"to release its space: kubectl delete pvc --namespace %s %s", id, s.api.namespace, claim.Name))
@@ -226,9 +256,9 @@ func (s *shrink) deleteClaim(ctx context.Context, id osdmap.OSDID, claim metadat
 
 // editClaim sends a request for an OSD's volume claim. A missing claim is not an error, because the OSD may have lost
 // its volume.
-func (s *shrink) editClaim(ctx context.Context, method string, id osdmap.OSDID, body any) error {
-	path := s.api.path(fmt.Sprintf("persistentvolumeclaims/data-%s-osd-%d", s.name, int32(id)))
-	if err := s.api.do(ctx, method, path, body, nil); !errors.Is(err, errNotFound) {
+func (r *release) editClaim(ctx context.Context, method string, id osdmap.OSDID, body any) error {
+	path := r.api.path(fmt.Sprintf("persistentvolumeclaims/data-%s-osd-%d", r.name, int32(id)))
+	if err := r.api.do(ctx, method, path, body, nil); !errors.Is(err, errNotFound) {
 		return err
 	}
 	return nil

@@ -1,0 +1,78 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"zeph/internal/placer"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/crush"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+// This file has the advice for a drained host, which depends on the tool that runs its OSDs.
+
+// deployment returns the tool that runs the daemons, or "" if the monitors do not say.
+func (d *drain) deployment(ctx context.Context) string {
+	st, err := app.Ask[status.Status](ctx, d.c, "status", nil)
+	if err != nil {
+		return ""
+	}
+	return st.Deployment
+}
+
+// stopAdvice says what to do about drained OSDs that are still running.
+func (d *drain) stopAdvice(ctx context.Context, osds []osdmap.OSDID) string {
+	const stop = "stop them and repeat the command: "
+	numbers := app.Numbers(osds)
+	inLab := "zeph lab osd stop " + strings.Join(numbers, " ")
+	if len(labDaemons(d.a, true)) > 0 {
+		return stop + inLab
+	}
+	switch d.deployment(ctx) {
+	case soft.Compose:
+		return stop + composeStop(d.m, osds)
+	case soft.Kubernetes:
+		return chartAdvice(d.osds, d.m.OSDs())
+	}
+	return stop + "systemctl disable --now zeph-osd@" + strings.Join(numbers, " zeph-osd@") + ", or in a lab: " + inLab
+}
+
+// composeStop returns the command that stops OSDs in a Compose project.
+func composeStop(m *osdmap.Map, osds []osdmap.OSDID) string {
+	hosts := placer.Ancestors(m.Crush(), "host")
+	var services []string
+	for _, id := range osds {
+		services = append(services, soft.ComposeService(id, hosts[crush.ItemID(id)]))
+	}
+	if slices.Contains(services, soft.ExtraOSDs) { // stopping that service would stop all of its OSDs
+		return "docker stop CONTAINER; docker compose logs " + soft.ExtraOSDs + " shows which runs which OSD"
+	}
+	return "docker compose stop " + strings.Join(services, " ")
+}
+
+// chartMinOSDs is the lowest osd.replicas that the Helm chart accepts.
+const chartMinOSDs = 3
+
+// chartAdvice says how to get drained OSDs off their node on Kubernetes. A StatefulSet restarts any pod that stops, and
+// can give up only its highest-numbered ones.
+func chartAdvice(osds []osdmap.OSDID, all iter.Seq2[osdmap.OSDID, osdmap.OSD]) string {
+	lowest := slices.Min(osds)
+	removable := lowest >= chartMinOSDs
+	for id := range all {
+		if id > lowest && !slices.Contains(osds, id) {
+			removable = false
+		}
+	}
+	if removable {
+		return fmt.Sprintf("to remove its OSDs: helm upgrade RELEASE CHART --reuse-values --set osd.replicas=%d", lowest)
+	}
+	return "the Helm chart can remove only the highest-numbered OSDs, so move these to another node: " +
+		"kubectl drain NODE --ignore-daemonsets --delete-emptydir-data; if their volumes are local, also delete " +
+		"their claims and pods; then restore their weights with zeph crush weight"
+}
