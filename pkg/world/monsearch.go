@@ -14,7 +14,8 @@ import (
 )
 
 // monSearch finds a monitor that is not in the core's monmap, after a disaster recovery has given it another name or
-// address (protocol 14.21). That monitor then gets all messages for monitors, until the core has learned its monmap.
+// address (protocol 14.21). That monitor then gets all messages for monitors, until the core has learned its monmap,
+// or a known monitor serves again.
 // The core never sees an address that has not shown that it serves the core's cluster.
 type monSearch struct {
 	found   atomic.Pointer[core.Dest] // nil unless messages are redirected
@@ -63,7 +64,8 @@ func (s *monSearch) note(to core.Dest, sent time.Duration, err error) {
 	}
 }
 
-// searchIfDue starts a search if calls to the monitors keep failing. It runs on the loop.
+// searchIfDue starts a search if calls to the monitors keep failing. It repeats the search while they are redirected,
+// because the monitor that was found may be a stale one, which would never send a newer monmap. It runs on the loop.
 func (r *run) searchIfDue() {
 	w, s := r.w, &r.w.search
 	if w.cfg.MoreMonitors == nil {
@@ -71,7 +73,9 @@ func (r *run) searchIfDue() {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.isFailing || s.isRunning || s.found.Load() != nil || w.cfg.Clock() < s.due {
+	isRedirected := s.found.Load() != nil
+	isNeeded := s.isFailing || isRedirected
+	if !isNeeded || s.isRunning || w.cfg.Clock() < s.due {
 		return
 	}
 	m, known := w.cfg.Map(), w.cfg.Monitors
@@ -80,9 +84,12 @@ func (r *run) searchIfDue() {
 	}
 	s.isRunning = true
 	s.running.Go(func() {
-		found := r.findMonitor(known, m.Created())
+		found, knownServes := r.findMonitor(known, m)
 		s.mu.Lock()
 		s.isRunning, s.due = false, w.cfg.Clock()+searchEvery
+		if knownServes {
+			s.found.Store(nil)
+		}
 		redirects := found != nil && s.isFailing
 		if redirects {
 			s.found.Store(found)
@@ -96,9 +103,9 @@ func (r *run) searchIfDue() {
 	})
 }
 
-// findMonitor returns one of Config.MoreMonitors that serves the cluster with the given creation time. It returns nil
-// if there is none, or if a known monitor serves after all.
-func (r *run) findMonitor(known []core.Dest, created osdmap.UnixMilli) *core.Dest {
+// findMonitor returns one of Config.MoreMonitors that serves the cluster of the core's map. It returns nil if there is
+// none, or if a known monitor serves after all.
+func (r *run) findMonitor(known []core.Dest, ours *osdmap.Map) (found *core.Dest, knownServes bool) {
 	all := slices.Clone(known)
 	for _, m := range r.w.cfg.MoreMonitors() {
 		d := m.Dest()
@@ -106,25 +113,33 @@ func (r *run) findMonitor(known []core.Dest, created osdmap.UnixMilli) *core.Des
 			all = append(all, d)
 		}
 	}
-	if len(all) == len(known) {
-		return nil
+	if len(all) == len(known) && r.w.search.found.Load() == nil {
+		return nil, false
 	}
-	times, errs := make([]osdmap.UnixMilli, len(all)), make([]error, len(all))
+	replies, errs := make([]wire.CommandReply, len(all)), make([]error, len(all))
 	var asking sync.WaitGroup
 	for i, d := range all {
-		asking.Go(func() { times[i], errs[i] = r.askCreated(d, created) })
+		asking.Go(func() { replies[i], errs[i] = r.askCreated(d, ours.Created()) })
 	}
 	asking.Wait()
-	at := slices.Index(times, created)
-	if at < 0 || slices.ContainsFunc(errs[:len(known)], isServed) {
-		return nil
+	if slices.ContainsFunc(errs[:len(known)], isServed) {
+		return nil, true
 	}
-	return &all[at]
+	// A recovery skips epochs, so a monitor that is behind the core is stale. It could accept a client's commands and
+	// declare its map lost. An OSD does use it, because its map shows the monitor that it is stale (protocol 14.13).
+	isOSD := r.w.cfg.Entity.Kind() == wire.OSD
+	for i, reply := range replies {
+		isCurrent := reply.Epoch >= ours.Epoch()
+		if reply.Created == ours.Created() && (isCurrent || isOSD) {
+			return &all[i], false
+		}
+	}
+	return nil, false
 }
 
 // askCreated asks a monitor when its cluster was created. The command needs a quorum but no caps, so it also works for
 // an OSD whose key the monitors have lost. Monitors up to release 0.5 reply without the time.
-func (r *run) askCreated(mon core.Dest, ours osdmap.UnixMilli) (osdmap.UnixMilli, error) {
+func (r *run) askCreated(mon core.Dest, ours osdmap.UnixMilli) (reply wire.CommandReply, err error) {
 	ctx, cancel := context.WithTimeout(background, searchTimeout)
 	defer cancel()
 	link, end := r.probe(mon.Entity, findAddr(mon.Addrs, "", wire.Control), wire.Control)
@@ -135,14 +150,11 @@ func (r *run) askCreated(mon core.Dest, ours osdmap.UnixMilli) (osdmap.UnixMilli
 		Expect: identityBytes,
 	})
 	if err != nil {
-		return 0, err
+		return reply, err
 	}
 	defer a.Release()
-	var reply wire.CommandReply
-	if err := a.Parse(&reply); err != nil {
-		return 0, err
-	}
-	return reply.Created, nil
+	err = a.Parse(&reply)
+	return reply, err
 }
 
 // abandon ends the calls to silent monitors, so that the core repeats them without waiting for their timeouts.

@@ -3,6 +3,7 @@ package world
 import (
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -88,6 +89,58 @@ func TestMonitorSearch(t *testing.T) {
 					t.Error("calls are still redirected after a new monmap")
 				}
 			})
+		})
+	}
+}
+
+// TestStaleMonitor has the cluster file list a monitor of the same cluster that is behind the core's map, while the
+// known monitor has no quorum. A client must not use it, and an OSD must return to the known monitor.
+func TestStaleMonitor(t *testing.T) {
+	empty := osdmap.New(osdmap.UUID{1}, ourCreated)
+	newer, err := empty.Apply(empty.Next(ourCreated + 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for entity, mayUseIt := range map[string]bool{"client.x": false, "osd.0": true} {
+		bubble.Test(t, func(t *testing.T) {
+			start := time.Now()
+			s := &stage{t, inproc.New(), "inproc://*", func() time.Duration { return time.Since(start) }}
+			var hasQuorum atomic.Bool
+			known := s.actor("mon.a", func(ev core.Event) []core.Effect {
+				if hasQuorum.Load() {
+					return monitorOf(ourCreated, 0)(ev)
+				}
+				return monitorOf(0, wire.NoQuorum)(ev)
+			})
+			stale := s.actor("mon.d", monitorOf(ourCreated, 0))
+			listed := ClusterMon{Name: "d", Control: findAddr(stale.Addrs(), "", wire.Control)}
+			caller := s.actor(entity, nil, func(cfg *Config) {
+				cfg.Monitors = []core.Dest{known.dest(0)}
+				cfg.MoreMonitors = func() []ClusterMon { return []ClusterMon{listed} }
+				cfg.Map = func() *osdmap.Map { return newer }
+			})
+			reachesStale := func(calls int) (reached bool) {
+				for range calls {
+					status := &wire.Command{Name: "status"}
+					send := core.Send{To: known.dest(0), Class: wire.Control, Type: wire.TypeCommand, Body: status}
+					caller.does(core.Call{Send: send, Timeout: time.Second})
+					time.Sleep(time.Second) // on the bubble's clock
+				}
+				for len(stale.events) > 0 {
+					if r, ok := (<-stale.events).(core.Received); ok && r.Body.(*wire.Command).Name == "status" {
+						reached = true
+					}
+				}
+				return reached
+			}
+			if got := reachesStale(10); got != mayUseIt {
+				t.Errorf("%s used the stale monitor: %v, want %v", entity, got, mayUseIt)
+			}
+			hasQuorum.Store(true)
+			reachesStale(10)
+			if reachesStale(1) {
+				t.Errorf("%s stays with the stale monitor although the known one serves", entity)
+			}
 		})
 	}
 }
