@@ -191,6 +191,17 @@ func TestChecksBeforeWriting(t *testing.T) {
 	g := open(path)
 	s.expect(os.Truncate(g.file("last.tar"), 10), "")
 	s.restore(g, RestoreOptions{}, "has 10 bytes")
+	old.put("o0", "new")
+	alone := &Generation{Manifest: g.Manifest, Path: filepath.Join(t.TempDir(), g.Name)}
+	s.expect(os.CopyFS(alone.Path, os.DirFS(path)), "")
+	s.restore(alone, RestoreOptions{}, "has 10 bytes")
+	s.expect(os.Truncate(alone.file("demo.tar"), alone.archiveSize(alone.poolNamed("demo"))-1), "")
+	old.restore(alone, RestoreOptions{Pool: "demo", Overwrite: true}, "nothing was changed")
+	s.expect(os.Remove(alone.file("demo.tar")), "")
+	s.restore(alone, RestoreOptions{Pool: "demo", As: "copy"}, "add --partial")
+	if old.get("demo", "o0") != "new" {
+		t.Error("a truncated archive has replaced an object")
+	}
 	if names := s.poolNames(); names != nil {
 		t.Fatalf("the pools %q were created", names)
 	}

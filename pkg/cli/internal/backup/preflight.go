@@ -201,13 +201,41 @@ func (r *restore) checkSpace(ctx context.Context, l *layout) error {
 	return nil
 }
 
-// alternative returns another generation that the operator could restore if this one is corrupt. It returns nil if
-// there is none, or if a partial restore would not be in the way of the next one.
-func (r *restore) alternative() *Generation {
+// needsIntactFiles reports whether stopping now is better than a partial restore, which would be in the way of the next
+// one, or would replace only some objects of a pool.
+func (r *restore) needsIntactFiles() bool {
 	hasStarted := slices.ContainsFunc(r.targets, func(t *target) bool { return t.state == running || t.state == failed })
-	if r.Partial || hasStarted || !slices.ContainsFunc(r.targets, (*target).isNew) {
-		return nil
+	if r.Partial || hasStarted {
+		return false
 	}
+	return r.Overwrite || slices.ContainsFunc(r.targets, (*target).isNew)
+}
+
+// checkArchiveSizes returns an error if an archive that the restore would import is missing or truncated. That is what
+// an interrupted copy leaves, so an intact one may exist elsewhere.
+func (r *restore) checkArchiveSizes() error {
+	needed := r.part(func(t *target, file string) bool { return !t.isFilled() && file == t.Archive() })
+	if err := needed.CheckSizes(); err != nil {
+		return fmt.Errorf("%w; nothing was changed; restore from another copy or generation, %s", err, partialAdvice)
+	}
+	return nil
+}
+
+const partialAdvice = "or add --partial to restore what is intact"
+
+// part returns the generation with only the files that a target needs.
+func (r *restore) part(needs func(t *target, file string) bool) *Generation {
+	g := &Generation{Manifest: new(Manifest), Path: r.g.Path}
+	for _, f := range r.g.Files {
+		if slices.ContainsFunc(r.targets, func(t *target) bool { return needs(t, f.Name) }) {
+			g.Files = append(g.Files, f)
+		}
+	}
+	return g
+}
+
+// alternative returns another generation that the operator could restore if this one is corrupt, or nil.
+func (r *restore) alternative() *Generation {
 	all, _ := Published(filepath.Join(r.g.Path, "..")) // an unreadable directory offers none
 	for _, g := range slices.Backward(all) {
 		isOther := g.Err == nil && g.ID != r.g.ID && g.ClusterID == r.g.ClusterID
@@ -220,12 +248,7 @@ func (r *restore) alternative() *Generation {
 
 // verifyFirst reads the files of the selected pools, and returns an error that names other if one of them is corrupt.
 func (r *restore) verifyFirst(ctx context.Context, other *Generation) error {
-	needed := &Generation{Manifest: new(Manifest), Path: r.g.Path}
-	for _, f := range r.g.Files {
-		if slices.ContainsFunc(r.targets, func(t *target) bool { return slices.Contains(t.files(), f.Name) }) {
-			needed.Files = append(needed.Files, f)
-		}
-	}
+	needed := r.part(func(t *target, file string) bool { return slices.Contains(t.files(), file) })
 	err := needed.CheckSizes()
 	if err == nil {
 		progress := counter(r.Report.Step("verifying "+r.g.Name, needed.Size()))
@@ -236,6 +259,5 @@ func (r *restore) verifyFirst(ctx context.Context, other *Generation) error {
 	if err == nil || ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return fmt.Errorf("%w; nothing was changed; restore from %s, or add --partial to restore what is intact",
-		err, shell.Quote(other.Path))
+	return fmt.Errorf("%w; nothing was changed; restore from %s, %s", err, shell.Quote(other.Path), partialAdvice)
 }

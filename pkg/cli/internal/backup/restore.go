@@ -72,8 +72,10 @@ type restore struct {
 func (c *Cluster) Restore(ctx context.Context, g *Generation, opt RestoreOptions) (*Restored, error) {
 	r := c.newRestore(g, opt)
 	err := r.plan(ctx)
-	if other := r.alternative(); err == nil && other != nil {
-		if err = r.verifyFirst(ctx, other); err == nil {
+	if err == nil && r.needsIntactFiles() {
+		if other := r.alternative(); other == nil {
+			err = r.checkArchiveSizes()
+		} else if err = r.verifyFirst(ctx, other); err == nil {
 			r = c.newRestore(g, opt) // that may have taken hours
 			err = r.plan(ctx)
 		}

@@ -165,8 +165,9 @@ choose others, create them first. Without --pool, the pools must be empty.
 data pools, and they must all be new, so use --as beside the original. --as needs a new or empty pool,
 and pauses the copy's lifecycle rules. S3 gateways that start meanwhile wait.
 
-If another generation is beside it, this one is verified before anything is written. Otherwise, or
-with --partial, the command restores what it can, and fails if any object cannot be read or decrypted.
+A missing or truncated archive stops the command before it writes. If another generation is beside
+this one, any corruption does. Otherwise, or with --partial, the command restores what it can, and
+fails if any object cannot be read or decrypted.
 Repeat it to continue after an interruption, or give it up with zeph backup abandon.`
 	cmd.Example = "  zeph backup restore /mnt/backup --credentials           into a new cluster\n" +
 		"  zeph backup restore /mnt/backup --pool s3 --as drill    as drill and drill-data"
