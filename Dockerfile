@@ -54,7 +54,9 @@ ARG VERSION=unknown
 ARG REVISION=unknown
 ENV CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false $GOFLAGS"
 RUN version=$(sh .git/image-version.sh "$VERSION" "$REVISION") && \
-      go -C gateway/s3 build -ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$version" -o /out/zeph ./cmd/image && \
+      go -C gateway/s3 build -ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$version" \
+        -gcflags=zeph/pkg/cli/...=-l -gcflags=zeph/pkg/chaos/...=-l -gcflags=zeph/pkg/learn/...=-l \
+        -gcflags=zeph/pkg/cli/internal/durability= -o /out/zeph ./cmd/image && \
       for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph /out/$link; done
 
 FROM base AS image
