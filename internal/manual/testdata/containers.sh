@@ -62,7 +62,8 @@ import_golang() {
 	} | import toolchain "ENV PATH=$goroot/bin:/usr/bin:/bin GOMODCACHE=$GOMODCACHE GOCACHE=/cache GOPROXY=off GOTMPDIR=/" \
 		"ENV GOFLAGS=\"-trimpath=false $GOFLAGS\""
 	docker run --name warm --network none -v "$PWD:/src:ro" -v "$GOCACHE:/all" -w /src -e CGO_ENABLED=0 toolchain sh -ec '
-		GOCACHE=/all go -C gateway/s3 list -buildvcs=false -deps -export -f "{{.Export}}" ./cmd/image >/exports
+		flags=$(grep -o -e "-gcflags=[^ ]*" Dockerfile)
+		GOCACHE=/all go -C gateway/s3 list -buildvcs=false $flags -deps -export -f "{{.Export}}" ./cmd/image >/exports
 		mkdir -p /cache
 		sed -n "s|.*/\(.*\)-d$|\1|p" /exports >/ids
 		cd /all
