@@ -78,6 +78,13 @@ func (c *catalogue) keep(b *Bucket, changes int, asked time.Time) {
 	c.known[b.Name] = knownBucket{b, asked}
 }
 
+// drop evicts a bucket whose record was read again but cannot be cached, so that the older record is not used after it.
+func (c *catalogue) drop(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.known, name)
+}
+
 // forget evicts a bucket that this gateway has changed.
 func (c *catalogue) forget(name string) {
 	c.mu.Lock()
@@ -182,6 +189,8 @@ func (s *Store) uncached(ctx context.Context, name string) (*Bucket, error) {
 	// Other gateways wait for this cache to expire only if this gateway is registered; see awaitCaches.
 	if r != nil && r.State == "" && registered {
 		s.catalogue.keep(&r.Bucket, changes, asked)
+	} else {
+		s.catalogue.drop(name)
 	}
 	if r == nil || r.State == creating {
 		return nil, ErrNoBucket
