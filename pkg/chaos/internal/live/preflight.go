@@ -10,6 +10,7 @@ import (
 
 	"zeph/internal/shell"
 	"zeph/pkg/chaos/targets"
+	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
@@ -27,7 +28,7 @@ type snapshot struct {
 func (c *Cluster) snapshot(ctx context.Context) (*snapshot, error) {
 	s := &snapshot{}
 	var err error
-	if s.m, err = c.freshMap(ctx); err != nil {
+	if s.m, err = c.leadersMap(ctx); err != nil {
 		return nil, err
 	}
 	if s.mons, err = targets.Query[status.MonList](ctx, c.admin, "mon ls", nil); err != nil {
@@ -38,6 +39,22 @@ func (c *Cluster) snapshot(ctx context.Context) (*snapshot, error) {
 	}
 	s.use, err = targets.Query[status.OSDDF](ctx, c.admin, "osd df", nil)
 	return s, err
+}
+
+// leadersMap returns an osdmap with every change that was committed before the call. A follower's may lack the latest.
+func (c *Cluster) leadersMap(ctx context.Context) (*osdmap.Map, error) {
+	if _, err := c.freshMap(ctx); err != nil {
+		return nil, err
+	}
+	leader, err := targets.Query[status.Status](ctx, c.admin, "status", nil)
+	if err != nil {
+		return nil, err
+	}
+	m, err := c.admin.Map(ctx, client.MapOptions{AtLeast: leader.Epoch})
+	if err != nil {
+		return nil, err
+	}
+	return m, c.checkIdentity(m)
 }
 
 // A cluster that has just started, or has just got a pool, has settleTime to activate its PGs.
