@@ -44,7 +44,9 @@ even_if_late() {
 
 # The README's lines with the current Compose, and then the guide's with 1.29.
 ln -s "$ZEPH_TEST_COMPOSE" "$PLUGIN"
-before even_if_late 'await says "<html" curl -fsS localhost:9283'
+before even_if_late 'await says "<html" curl -fsS localhost:9283
+	await says "osd  6 up, 6 in" zeph status
+	await clean'
 block README.md 'kill-osd.sh --target running' scripts/ 'even_if_late scripts/'
 printed 'FROM golang' "your objects  $(find docs -type f | wc -l) the same" ' 0 inconsistent'
 rm "$PLUGIN"

@@ -154,7 +154,7 @@ func TestPreflight(t *testing.T) {
 			}
 		},
 	} {
-		s, err := c.snapshot(t.Context())
+		s, err := c.preflight(t.Context())
 		must(t, err)
 		spoil(s)
 		expectError(t, errors.Join(s.checkHealth(), s.checkRoom(0)), want)
