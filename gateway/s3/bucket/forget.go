@@ -13,7 +13,7 @@ import (
 // gateway may remove the bucket, so each Store compares its memory with the catalogue whenever that has changed.
 
 // maxSpaces limits Store.spaces, whose entries take about 4 KB. Dropping one is safe even while it is in use, because
-// two Indexes of one bucket interact like those of two gateways.
+// two Indexes of one bucket interact like two gateways' Indexes.
 const maxSpaces = 4096
 
 // keepSpace caches a space, and evicts an arbitrary one if there are too many. The caller must hold s.mu.

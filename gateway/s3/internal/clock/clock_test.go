@@ -162,7 +162,7 @@ func TestLeaderJumps(t *testing.T) {
 }
 
 // TestStartDuringElection starts a gateway while only one right monitor has reported to a wrong leader. Writes must
-// wait for the third monitor, instead of getting the leader's date for good.
+// wait for the third monitor, instead of permanently getting the leader's date.
 func TestStartDuringElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &machines{mons: []time.Duration{decade, 0, down}}

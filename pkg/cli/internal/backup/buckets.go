@@ -103,7 +103,7 @@ func (r *restore) planBuckets(ctx context.Context) error {
 	return nil
 }
 
-// compareCatalog returns an error unless the buckets in an S3 pool, if it has any, are those of the archive.
+// compareCatalog returns an error unless the buckets in an S3 pool, if it has any, are the archive's buckets.
 func (r *restore) compareCatalog(ctx context.Context, s *target) error {
 	if imported, err := r.wasImported(ctx, s); imported || err != nil {
 		return err

@@ -36,7 +36,7 @@ const (
 type Manifest struct {
 	Name     string `json:"name"`     // the directory's original name
 	ID       string `json:"id"`       // random
-	Sequence int    `json:"sequence"` // above that of all generations that the directory had before
+	Sequence int    `json:"sequence"` // above every number that the directory had before
 	ClusterID
 	Started  time.Time `json:"started"`
 	Finished time.Time `json:"finished,omitzero"` // zero until all files are written

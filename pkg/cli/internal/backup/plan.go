@@ -265,7 +265,7 @@ func (r *restore) inspectCopy(ctx context.Context, t *target, occupied error) er
 	return nil
 }
 
-// source identifies a target's pool among those of all generations.
+// source identifies a target's pool among the pools of all generations.
 func (r *restore) source(t *target) string { return fmt.Sprintf("%s/%d", r.g.ID, t.ID) }
 
 // recordedSource returns the source that the monitors have recorded for a pool, or "".

@@ -113,7 +113,7 @@ func (g *Generation) removeFiles(all bool) error {
 	return g.removeNamed(names)
 }
 
-// removeNamed removes those of the files that exist, in order. The empty name stands for the directory.
+// removeNamed removes the named files that exist, in order. The empty name stands for the directory.
 func (g *Generation) removeNamed(names []string) error {
 	for _, name := range names {
 		if err := os.Remove(g.file(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
