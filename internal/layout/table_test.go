@@ -71,7 +71,7 @@ internal/script      io    -                                                 -
 internal/cephmap     io    osdmap                                            -
 internal/stats       io    -                                                 -
 internal/loadgen     io    internal/stats                                    -
-pkg/cli/internal/report io    -                                                 gonum,plot
+pkg/cli/internal/report io    -                                                 gonum,plot,fonts,opentype
 pkg/buffers          io    -                                                 -
 pkg/auth             io    wire,caps                                         noise
 pkg/login            io    wire                                              oidc,oauth2
@@ -197,6 +197,8 @@ var libraries = map[string]string{
 	"errgroup":    "golang.org/x/sync/errgroup",
 	"fasthttp":    "github.com/valyala/fasthttp", // fiber's requests
 	"fiber":       "github.com/gofiber/fiber/v3", // versitygw's HTTP server
+	"fonts":       "codeberg.org/go-fonts/liberation",
+	"opentype":    "golang.org/x/image/font/opentype",
 	"gonum":       "gonum.org/v1/gonum",
 	"plot":        "gonum.org/v1/plot",
 	"hclog":       "github.com/hashicorp/go-hclog", // raft's own log

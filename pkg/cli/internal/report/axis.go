@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"gonum.org/v1/plot"
 )
 
 // Axis describes one axis of a figure. A linear axis includes zero, so that it does not exaggerate differences.
@@ -27,8 +25,15 @@ func (a *Axis) shows(v float64) bool {
 	return !math.IsNaN(v) && !math.IsInf(v, 0) && (!a.Log || v > 0)
 }
 
-// apply sets up the range and the ticks of a gonum axis, so that it covers the values.
-func (a *Axis) apply(to *plot.Axis, values []float64) {
+// scale is an axis with its range and its ticks. A tick without a label is a minor one.
+type scale struct {
+	low, high float64
+	log       bool
+	ticks     []Tick
+}
+
+// covering returns the scale of the axis that covers the values.
+func (a *Axis) covering(values []float64) scale {
 	for _, t := range a.Ticks {
 		values = append(values, t.At)
 	}
@@ -36,25 +41,27 @@ func (a *Axis) apply(to *plot.Axis, values []float64) {
 		values = []float64{1}
 	}
 	low, high := slices.Min(values), slices.Max(values)
-	var ticks plot.ConstantTicks
+	s := scale{log: a.Log}
 	switch {
 	case a.Ticks != nil:
-		for _, t := range a.Ticks {
-			ticks = append(ticks, plot.Tick{Value: t.At, Label: t.Label})
-		}
-		to.Min, to.Max = a.withMargin(low, high)
+		s.ticks = slices.DeleteFunc(slices.Clone(a.Ticks), func(t Tick) bool { return !a.shows(t.At) })
+		s.low, s.high = a.withMargin(low, high)
+		return s
 	case a.Log:
-		ticks = logTicks(low, high)
+		s.ticks = logTicks(low, high)
 	default:
-		ticks = linearTicks(min(low, 0), max(high, 0))
+		s.ticks = linearTicks(min(low, 0), max(high, 0))
 	}
-	if a.Ticks == nil {
-		to.Min, to.Max = ticks[0].Value, ticks[len(ticks)-1].Value
+	s.low, s.high = s.ticks[0].At, s.ticks[len(s.ticks)-1].At
+	return s
+}
+
+// share returns the position of v, from 0 at the low end to 1 at the high end.
+func (s scale) share(v float64) float64 {
+	if s.log {
+		return (math.Log(v) - math.Log(s.low)) / (math.Log(s.high) - math.Log(s.low))
 	}
-	if a.Log {
-		to.Scale = plot.LogScale{}
-	}
-	to.Tick.Marker, to.Tick.Label.Font, to.Tick.Length, to.Padding = ticks, sans(9), 4, 0
+	return (v - s.low) / (s.high - s.low)
 }
 
 // withMargin widens a range, so that no point lies on the edge of the figure.
@@ -73,7 +80,7 @@ func (a *Axis) withMargin(low, high float64) (float64, float64) {
 }
 
 // linearTicks returns about five round numbers. The first is at most low, and the last is at least high.
-func linearTicks(low, high float64) (ticks []plot.Tick) {
+func linearTicks(low, high float64) (ticks []Tick) {
 	if low == high {
 		high = low + 1
 	}
@@ -85,14 +92,14 @@ func linearTicks(low, high float64) (ticks []plot.Tick) {
 		}
 	}
 	for i := math.Floor(low / step); i <= math.Ceil(high/step); i++ {
-		ticks = append(ticks, plot.Tick{Value: i * step, Label: roundNumber(i * step)})
+		ticks = append(ticks, Tick{At: i * step, Label: roundNumber(i * step)})
 	}
 	return ticks
 }
 
 // logTicks returns ticks from a round number at or below low to one at or above high. It labels at most eight powers of
 // ten, and the multiples 2 and 5 if the range is narrow.
-func logTicks(low, high float64) (ticks []plot.Tick) {
+func logTicks(low, high float64) (ticks []Tick) {
 	if high < 2*low {
 		low, high = low/1.5, high*1.5
 	}
@@ -103,21 +110,21 @@ func logTicks(low, high float64) (ticks []plot.Tick) {
 		if !narrow && (first < -3 || last > 5) {
 			label = "1e" + strconv.Itoa(power)
 		}
-		ticks = append(ticks, plot.Tick{Value: math.Pow10(power), Label: label})
+		ticks = append(ticks, Tick{At: math.Pow10(power), Label: label})
 		for m := 2.0; m < 10 && power < last && every == 1; m++ {
-			minor := plot.Tick{Value: m * math.Pow10(power)}
+			minor := Tick{At: m * math.Pow10(power)}
 			if narrow && (m == 2 || m == 5) {
-				minor.Label = roundNumber(minor.Value)
+				minor.Label = roundNumber(minor.At)
 			}
 			ticks = append(ticks, minor)
 		}
 	}
 	from, to := 0, len(ticks)-1
 	for i, t := range slices.Backward(ticks) {
-		if t.Label != "" && t.Value >= high {
+		if t.Label != "" && t.At >= high {
 			to = i
 		}
-		if t.Label != "" && t.Value <= low {
+		if t.Label != "" && t.At <= low {
 			from = max(from, i)
 		}
 	}

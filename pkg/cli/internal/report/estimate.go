@@ -1,6 +1,6 @@
 // Package report presents the results of experiments: means with confidence intervals, figures, and self-contained HTML
-// pages. It is the only package that imports gonum, whose fonts take several megabytes, so the daemons and the
-// WebAssembly build must not import it.
+// pages. It is the only package that imports gonum, which is large, so the daemons and the WebAssembly build must not
+// import it.
 package report
 
 import (

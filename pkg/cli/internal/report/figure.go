@@ -8,11 +8,11 @@ import (
 	"regexp"
 	"strings"
 
-	"gonum.org/v1/plot"
-	"gonum.org/v1/plot/font"
-	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
+	_ "gonum.org/v1/plot/vg/vgimg" // these three register the formats
+	_ "gonum.org/v1/plot/vg/vgpdf"
+	_ "gonum.org/v1/plot/vg/vgsvg"
 )
 
 // Figure is a plot of one or more series. It is as wide as one column of a paper.
@@ -73,13 +73,8 @@ var (
 	dashes = [][]vg.Length{nil, {4, 2}, {1.2, 1.6}, {5, 1.5, 1.2, 1.5}}
 )
 
-func sans(size vg.Length) font.Font {
-	return font.Font{Typeface: "Liberation", Variant: "Sans", Size: size}
-}
-
 // Render returns the figure as a file in the given format: svg, pdf or png.
 func (f *Figure) Render(format string) ([]byte, error) {
-	p := plot.New()
 	var xs, ys []float64
 	yLabel := f.Y.Label
 	for _, m := range f.Marks {
@@ -99,14 +94,8 @@ func (f *Figure) Render(format string) ([]byte, error) {
 			}
 		}
 	}
-	f.X.apply(&p.X, xs)
-	f.Y.apply(&p.Y, ys)
-	grid := plotter.NewGrid()
-	grid.Vertical.Color, grid.Horizontal.Color = nil, color.Gray{225}
-	p.Add(grid, marks{f})
 	var named []curve
 	for i, s := range f.Series {
-		p.Add(curve{f, i})
 		if s.Name != "" {
 			named = append(named, curve{f, i})
 		}
@@ -119,9 +108,9 @@ func (f *Figure) Render(format string) ([]byte, error) {
 	all := draw.New(canvas)
 	all.SetColor(color.White)
 	all.Fill(all.Rectangle.Path())
-	f.drawWithLabels(p, yLabel, draw.Crop(all, border, -2*border, border, -border-rows))
-	for _, l := range legend {
-		l.Draw(all)
+	f.drawWithLabels(f.X.covering(xs), f.Y.covering(ys), yLabel, draw.Crop(all, border, -2*border, border, -border-rows))
+	for _, entry := range legend {
+		entry.draw(all)
 	}
 	var out bytes.Buffer
 	if _, err := canvas.WriteTo(&out); err != nil {
@@ -139,9 +128,8 @@ func (f *Figure) Render(format string) ([]byte, error) {
 
 var pdfDate = regexp.MustCompile(`Date \(D:\d{14}\)`)
 
-// drawWithLabels draws the plot and the labels of its axes. gonum would clip a long label, and reserve space for it in
-// the wrong place on a logarithmic axis.
-func (f *Figure) drawWithLabels(p *plot.Plot, yLabel string, canvas draw.Canvas) {
+// drawWithLabels draws the plot and the labels of its axes.
+func (f *Figure) drawWithLabels(xScale, yScale scale, yLabel string, canvas draw.Canvas) {
 	const gap = 6
 	style := textStyle(10, color.Black)
 	x, y := wrapped(f.X.Label, style, figureWidth*3/4), wrapped(yLabel, style, figureHeight*2/3)
@@ -149,16 +137,15 @@ func (f *Figure) drawWithLabels(p *plot.Plot, yLabel string, canvas draw.Canvas)
 	if len(f.Marks) > 0 {
 		inner.Max.Y -= gap
 	}
-	p.Draw(inner)
-	data := p.DataCanvas(inner)
+	data := newFrame(inner, xScale, yScale)
+	data.drawAxes()
+	f.drawMarks(data)
+	for i := range f.Series {
+		curve{f, i}.draw(data)
+	}
 	canvas.FillText(style, vg.Point{X: data.Center().X, Y: canvas.Min.Y}, x)
 	style.Rotation, style.YAlign = math.Pi/2, draw.YTop
 	canvas.FillText(style, vg.Point{X: canvas.Min.X, Y: data.Center().Y}, y)
-}
-
-// textStyle returns the style of text that is centered above its position.
-func textStyle(size vg.Length, c color.Color) draw.TextStyle {
-	return draw.TextStyle{Font: sans(size), Color: c, XAlign: draw.XCenter, Handler: plot.DefaultTextHandler}
 }
 
 // wrapped breaks a text that is wider than width at a space near its middle.
@@ -170,23 +157,28 @@ func wrapped(text string, style draw.TextStyle, width vg.Length) string {
 	return text[:middle] + strings.Replace(text[middle:], " ", "\n", 1)
 }
 
-// layOutLegend arranges the legend in rows above the plot, where it cannot hide a point. It returns one gonum legend
-// per entry, the width of the figure, and the height of the rows.
-func layOutLegend(curves []curve) (entries []plot.Legend, width, height vg.Length) {
+// legendEntry is the name of a series, after a sample of its line and marker.
+type legendEntry struct {
+	curve
+	left, down vg.Length // from the top left corner of the figure to the start of the sample
+}
+
+// The widths of a legend entry's sample, and of the space after it.
+const sampleWidth, sampleGap = 18, 3
+
+// layOutLegend arranges the legend in rows above the plot, where it cannot hide a point. It returns the entries, the
+// width of the figure, and the height of the rows.
+func layOutLegend(curves []curve) (entries []legendEntry, width, height vg.Length) {
 	const indent, gap = 24, 14
 	width = figureWidth
 	x := width
 	for _, c := range curves {
-		l := plot.NewLegend()
-		l.TextStyle.Font, l.ThumbnailWidth, l.Top, l.Left = sans(9), 18, true, true
-		l.Add(c.Series[c.index].Name, c)
-		size := l.Rectangle(draw.Canvas{}).Size().X
+		size := sampleWidth + sampleGap + smallText(draw.XLeft, draw.YCenter).Width(c.Series[c.index].Name)
 		if x+size > width {
 			x, height = indent, height+legendRow
 		}
-		l.XOffs, l.YOffs = x, legendRow-height
+		entries = append(entries, legendEntry{c, x, height - legendRow/2 + 1})
 		width, x = max(width, x+size+border), x+size+gap
-		entries = append(entries, l)
 	}
 	if height > 0 {
 		height += border
@@ -194,8 +186,19 @@ func layOutLegend(curves []curve) (entries []plot.Legend, width, height vg.Lengt
 	return entries, width, height
 }
 
-// curve draws one series of a figure. Unlike gonum's plotters, it allows gaps and intervals that reach below a
-// logarithmic axis.
+func (e legendEntry) draw(canvas draw.Canvas) {
+	x, y := canvas.Min.X+e.left, canvas.Max.Y-e.down
+	if e.Style != Dots {
+		canvas.StrokeLine2(e.line(), x, y, x+sampleWidth, y)
+	}
+	if e.Style != Lines {
+		canvas.DrawGlyph(e.marker(), vg.Point{X: x + sampleWidth/2, Y: y})
+	}
+	name := vg.Point{X: x + sampleWidth + sampleGap, Y: y}
+	canvas.FillText(smallText(draw.XLeft, draw.YCenter), name, e.Series[e.index].Name)
+}
+
+// curve draws one series of a figure. It allows gaps, and intervals that reach below a logarithmic axis.
 type curve struct {
 	*Figure
 	index int
@@ -209,9 +212,8 @@ func (c curve) marker() draw.GlyphStyle {
 	return draw.GlyphStyle{Color: c.line().Color, Radius: 2.5, Shape: markers[c.index%len(markers)]}
 }
 
-// Plot implements plot.Plotter.
-func (c curve) Plot(canvas draw.Canvas, p *plot.Plot) {
-	toX, toY := p.Transforms(&canvas)
+func (c curve) draw(canvas frame) {
+	toX, toY := canvas.toX, canvas.toY
 	var shift vg.Length
 	if c.Style == Dots && c.X.Ticks != nil {
 		shift = vg.Length(2*c.index-len(c.Series)+1) * min(4, 12/vg.Length(len(c.Series)))
@@ -232,9 +234,9 @@ func (c curve) Plot(canvas draw.Canvas, p *plot.Plot) {
 		}
 		lines[len(lines)-1] = append(lines[len(lines)-1], at)
 		if pt.Low < pt.High {
-			canvas.StrokeLine2(thin, at.X, toY(max(pt.Low, p.Y.Min)), at.X, toY(min(pt.High, p.Y.Max)))
+			canvas.StrokeLine2(thin, at.X, toY(max(pt.Low, canvas.y.low)), at.X, toY(min(pt.High, canvas.y.high)))
 			for _, end := range []float64{pt.Low, pt.High} {
-				if p.Y.Min <= end && end <= p.Y.Max {
+				if canvas.y.low <= end && end <= canvas.y.high {
 					canvas.StrokeLine2(thin, at.X-3, toY(end), at.X+3, toY(end))
 				}
 			}
@@ -256,30 +258,15 @@ func (c curve) Plot(canvas draw.Canvas, p *plot.Plot) {
 	}
 }
 
-// Thumbnail implements plot.Thumbnailer.
-func (c curve) Thumbnail(canvas *draw.Canvas) {
-	middle := canvas.Center()
-	if c.Style != Dots {
-		canvas.StrokeLine2(c.line(), canvas.Min.X, middle.Y, canvas.Max.X, middle.Y)
-	}
-	if c.Style != Lines {
-		canvas.DrawGlyph(c.marker(), middle)
-	}
-}
-
-// marks draws the vertical lines of a figure. A label is left out if it would overlap the one before it.
-type marks struct{ *Figure }
-
-// Plot implements plot.Plotter.
-func (m marks) Plot(canvas draw.Canvas, p *plot.Plot) {
-	toX, _ := p.Transforms(&canvas)
+// drawMarks draws the vertical lines of a figure. A label is left out if it would overlap the one before it.
+func (f *Figure) drawMarks(canvas frame) {
 	gray := color.Gray{110}
 	style, free := textStyle(7, gray), vg.Length(0)
-	for _, mark := range m.Marks {
-		if !m.X.shows(mark.At) {
+	for _, mark := range f.Marks {
+		if !f.X.shows(mark.At) {
 			continue
 		}
-		x, half := toX(mark.At), style.Width(mark.Label)/2
+		x, half := canvas.toX(mark.At), style.Width(mark.Label)/2
 		canvas.StrokeLine2(draw.LineStyle{Color: gray, Width: 0.5, Dashes: dashes[2]}, x, canvas.Min.Y, x, canvas.Max.Y)
 		if x-half >= free {
 			canvas.FillText(style, vg.Point{X: x, Y: canvas.Max.Y + 1}, mark.Label)

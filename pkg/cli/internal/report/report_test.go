@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"gonum.org/v1/plot"
-
 	_ "zeph/internal/testenv"
 )
 
@@ -50,7 +48,7 @@ func TestEstimateText(t *testing.T) {
 
 func TestTicks(t *testing.T) {
 	t.Parallel()
-	for want, ticks := range map[string][]plot.Tick{
+	for want, ticks := range map[string][]Tick{
 		"0 20 40 60 80":                    linearTicks(0, 73),
 		"0 0.05 0.1 0.15 0.2 0.25":         linearTicks(0, 0.21),
 		"0 0.2 0.4 0.6 0.8 1":              linearTicks(0, 0),
