@@ -19,13 +19,18 @@ const (
 	healthTimeout = 2 * time.Second // how long the monitors have to explain why a sidecar is not ready
 )
 
-// awaitBeside waits until a sidecar has printed its address. If it does not, awaitBeside stops it and names the cause.
-// A full disk or cluster does not clear by itself, so it ends the wait after stuckWait.
+// errStillStarting means that the gateway of a lab in the foreground is waiting for the cluster, and was left running.
+var errStillStarting = errors.New("still starting")
+
+// awaitBeside waits until a sidecar has printed its address. If it does not, awaitBeside stops it and names the cause,
+// or returns errStillStarting. A full disk or cluster does not clear by itself, so it ends the wait after stuckWait.
 func (u *startup) awaitBeside(ctx context.Context, conn commander, d *Daemon) error {
 	patient, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
+	mayStay := u.opts.Foreground && d.Kind == s3Kind
+	needsOperator := mayStay && u.warned // the lab's commands wait for Up, so it must return soon
 	check := time.AfterFunc(stuckWait, func() {
-		if _, isFull := u.findObstacle(patient, conn); isFull {
+		if _, isFull := u.findObstacle(patient, conn); isFull || needsOperator {
 			giveUp(fmt.Errorf("gave up after %v", stuckWait))
 		}
 	})
@@ -38,6 +43,9 @@ func (u *startup) awaitBeside(ctx context.Context, conn commander, d *Daemon) er
 	if !errors.Is(err, context.Canceled) {
 		// A sidecar that has exited gives its own reason, if it can, and the cluster's health may be unrelated.
 		obstacle, isFull := u.findObstacle(stopping, conn)
+		if mayStay && !isFull && !d.hasExited() {
+			return errStillStarting
+		}
 		if isFull || (obstacle != "" && !d.hasExited()) {
 			err = fmt.Errorf("%s; %w", obstacle, err)
 		}

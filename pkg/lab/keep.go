@@ -92,7 +92,7 @@ func (k *keeper) restart(s *state, d *Daemon) {
 	case pageKind:
 		start = func() error { return k.l.startPage(s, d.Addresses[0].hostPort()) }
 	case s3Kind:
-		start = func() error { return k.l.startS3(s, d.Addresses[0].hostPort(), s.S3.ACLs) }
+		start = func() error { return k.l.startS3(s, d.Addresses[0].hostPort(), s.S3.ACLs, waitForCluster()...) }
 	}
 	if err := start(); err != nil {
 		k.report(fmt.Sprintf("%s exited unexpectedly and cannot be restarted: %v", d.Name, err))

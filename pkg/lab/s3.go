@@ -3,6 +3,7 @@ package lab
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -126,6 +127,10 @@ func (l *Lab) startS3(s *state, at string, acls bool, env ...string) error {
 		}
 		env = append(env, "ZEPH_S3_MASTER_KEY_FILE="+file)
 	}
+	if variableOf("ZEPH_S3_CORS_ORIGIN", "MINIO_API_CORS_ALLOW_ORIGIN") == "" {
+		// Allow any origin, because web apps under development are served from other ports.
+		env = append(env, "ZEPH_S3_CORS_ORIGIN=*")
+	}
 	d.ACLs = acls
 	if acls {
 		env = append(env, "ZEPH_S3_ACLS=true")
@@ -141,6 +146,15 @@ func (l *Lab) startS3(s *state, at string, acls bool, env ...string) error {
 	cmd := exec.Command(program, "run", "--cluster", l.ClusterFile(), "--pool", s3Pool, "--listen", "fd://3")
 	cmd.Env = append(os.Environ(), env...)
 	return d.startBeside(cmd, socks)
+}
+
+// waitForCluster returns the environment that keeps a gateway trying until the cluster serves. A lab in the foreground
+// needs that, because there is no later Up that would start the gateway again.
+func waitForCluster() []string {
+	if variableOf("ZEPH_S3_START_WAIT") != "" {
+		return nil
+	}
+	return []string{"ZEPH_S3_START_WAIT=8760h"}
 }
 
 // wantsS3 reports whether to start an S3 gateway, because the caller asked for one or the lab had one before.
@@ -167,6 +181,11 @@ func (u *startup) printS3(ctx context.Context, conn commander) error {
 	}
 	first := u.s.S3 == nil
 	s3, err := u.runS3(ctx, conn)
+	if errors.Is(err, errStillStarting) {
+		u.print("%-11s %s", "s3", u.s.S3.describe())
+		u.print("%-11s serves as soon as the cluster does; its log: %s", "", u.s.S3.Log())
+		return nil
+	}
 	// If the cluster has a health warning, that problem may be why the gateway failed to start. Do not return an error
 	// in that case, so that the daemons stay up and the user can fix the problem.
 	if err != nil && u.opts.S3 && !u.warned {
@@ -197,9 +216,8 @@ func (u *startup) runS3(ctx context.Context, conn commander) (*S3, error) {
 	if u.s.S3.NeedsBucket && variableOf("ZEPH_S3_BUCKETS", "MINIO_DEFAULT_BUCKETS") == "" {
 		env = append(env, "ZEPH_S3_BUCKETS="+s3Bucket)
 	}
-	if variableOf("ZEPH_S3_CORS_ORIGIN", "MINIO_API_CORS_ALLOW_ORIGIN") == "" {
-		// Allow any origin, because web apps under development are served from other ports.
-		env = append(env, "ZEPH_S3_CORS_ORIGIN=*")
+	if u.opts.Foreground {
+		env = append(env, waitForCluster()...)
 	}
 	if len(u.opts.S3KMSKeys) > 0 {
 		env = append(env, "ZEPH_S3_KMS_KEY="+strings.Join(u.opts.S3KMSKeys, ","))

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"os"
@@ -20,6 +21,10 @@ func fakeS3() int {
 	}
 	term := make(chan os.Signal, 1)
 	signal.Notify(term, syscall.SIGTERM)
+	if os.Getenv("FAKE_S3_WAITS") != "" && os.Getenv("ZEPH_S3_START_WAIT") != "" {
+		<-term
+		return 0
+	}
 	master, _ := os.ReadFile(os.Getenv("ZEPH_S3_MASTER_KEY_FILE"))
 	fmt.Printf("s3 http://127.0.0.1\nbuckets %s\naccess key %s\nmaster key %s\n",
 		os.Getenv("ZEPH_S3_BUCKETS"), os.Getenv("ZEPH_S3_ACCESS_KEY"), master)
@@ -148,6 +153,30 @@ func TestS3AfterFailedFirstStart(t *testing.T) {
 }
 
 // TestS3Fails checks that Up fails and leaves no process behind if the requested S3 server does not start.
+// TestS3WaitsInForeground checks that a gateway that is waiting for the cluster outlasts Up's timeout.
+func TestS3WaitsInForeground(t *testing.T) {
+	opts, talk := s3Lab(t)
+	l := up(t, &fakeMons{}, opts)
+	if err := l.Down(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("FAKE_S3_WAITS", "1")
+	opts.Foreground = true
+	expired, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	conn, err := opts.dial()(t.Context(), l)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	err = l.update(t.Context(), func(s *state) error {
+		return (&startup{l: l, opts: opts, s: s}).printS3(expired, conn)
+	})
+	if err != nil || l.S3() == nil || !strings.Contains(talk.String(), "serves as soon as the cluster does") {
+		t.Errorf("gateway %v, error %v, after\n%s", l.S3(), err, talk)
+	}
+}
+
 func TestS3Fails(t *testing.T) {
 	opts, _ := s3Lab(t)
 	t.Setenv("MINIO_ROOT_USER", "app")

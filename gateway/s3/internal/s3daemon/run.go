@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/gateway/s3/api"
-	"zeph/gateway/s3/bucket"
 	"zeph/internal/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
@@ -34,7 +33,7 @@ type settings struct {
 	kmsKeys, masterKeys []string
 	plaintextFallback   bool
 	dataPool            string
-	stopWait            time.Duration
+	startWait, stopWait time.Duration
 }
 
 func runCommand() *cobra.Command {
@@ -67,6 +66,7 @@ func runCommand() *cobra.Command {
 		"that it replaces; prefer $ZEPH_S3_MASTER_KEY_FILE (default: the monitors provide one)")
 	f.BoolVar(&s.plaintextFallback, "plaintext-fallback", false, "store uploads that ask for AES256 unencrypted "+
 		"while encryption is unavailable (default: reject them)")
+	f.DurationVar(&s.startWait, "start-wait", 0, "maximum `time` to keep trying to start while the cluster does not respond")
 	f.DurationVar(&s.stopWait, "stop-wait", 0, "maximum `time` to keep serving after SIGTERM while clients are connected")
 	useEnvironment(cmd)
 	return cmd
@@ -85,6 +85,9 @@ func (s *settings) run(cmd *cobra.Command) error {
 	}
 	if err := s.checkNames(); err != nil {
 		return daemon.Usage(err)
+	}
+	if s.startWait < 0 {
+		return daemon.Usage(fmt.Errorf("--start-wait %v: expected a positive time, such as 5m", s.startWait))
 	}
 	if s.stopWait < 0 {
 		return daemon.Usage(fmt.Errorf("--stop-wait %v: expected a positive time, such as 30s", s.stopWait))
@@ -106,51 +109,16 @@ func (s *settings) run(cmd *cobra.Command) error {
 	if l, err = s.tls.listener(l); err != nil {
 		return err
 	}
-	c, err := s.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	l, err = s.awaitRestore(ctx, c, l, log)
+	g := &gateway{settings: s, log: log, buckets: buckets, masterKeys: masterKeys, listener: l}
+	defer g.close()
+	err = retryTimeouts(ctx, s.startWait, log, g.start)
 	if ctx.Err() != nil {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	pool, err := s.findPool(ctx, c)
-	if err != nil {
-		return err
-	}
-	if err := s.checkDataPool(ctx, c); err != nil {
-		return err
-	}
-	store, err := bucket.Open(ctx, bucket.Config{Pool: pool, DataPool: s.dataPool, Memory: daemon.Memory(), Log: log})
-	if err != nil {
-		return err
-	}
-	defer closeStore(store, log)
-	if err := s.checkNoRestore(ctx, c); err != nil {
-		return err
-	}
-	server, err := api.New(api.Config{
-		Store: store, Client: c, Pool: s.pool, Root: s.root, Region: s.region, Domain: s.domain, Origin: s.origin, Memory: daemon.Memory(), Log: log,
-		Encryption: &api.EncryptionConfig{
-			KMSKeys: s.kmsKeys, MasterKeys: masterKeys, PlaintextFallback: s.plaintextFallback,
-		},
-		ACLs: s.acls,
-	})
-	if err != nil {
-		return err
-	}
-	for _, b := range buckets {
-		if err := server.CreateBucket(ctx, b); err != nil {
-			return err
-		}
-	}
-	if err := s.advise(ctx, log, pool); err != nil {
-		return err
-	}
+	server, l := g.server, g.listener
 	if s.stopWait > 0 {
 		daemon.BeforeEnd(ctx, func(ctx context.Context) {
 			log.Info("received a stop signal; continuing until all clients have disconnected", "most", s.stopWait)
@@ -209,22 +177,6 @@ func (s *settings) checkKeys() (masters []api.MasterKey, err error) {
 // endTimeout limits each of the two shutdown waits: first for in-flight requests, then for the store. Together they fit
 // within a process's shutdown grace period.
 const endTimeout = 2 * time.Second
-
-// closeStore stops the store's background work. If the cluster does not respond, other gateways take over the
-// unfinished work.
-func closeStore(store *bucket.Store, log *slog.Logger) {
-	ended := make(chan error, 1)
-	go func() { ended <- store.Close() }()
-	var err error
-	select {
-	case err = <-ended:
-	case <-time.After(endTimeout):
-		err = errors.New("the cluster is too slow")
-	}
-	if err != nil {
-		log.Warn("another server, or the next start, removes the data of interrupted requests", "err", err)
-	}
-}
 
 // advise logs instructions for creating an access key if none exists yet.
 func (s *settings) advise(ctx context.Context, log *slog.Logger, pool client.Pool) error {

@@ -33,7 +33,11 @@ docker stop zeph
 mkdir ~/app
 cd ~/app
 text docs/use/coming-from-minio.md 'image: zeph' >docker-compose.yml
-healthy() { test "$(docker inspect -f '{{.State.Health.Status}}' "$(docker compose ps -q minio)")" = healthy; }
+healthy() {
+	local id
+	id=$(docker compose ps -q minio)
+	test "$(docker inspect -f '{{.State.Health.Status}}' "$id")" = healthy || { docker logs --tail 20 "$id" && false; }
+}
 export AWS_ACCESS_KEY_ID=app AWS_SECRET_ACCESS_KEY=long-secret AWS_DEFAULT_REGION=us-east-1 AWS_EC2_METADATA_DISABLED=true
 s3() { aws --endpoint-url http://127.0.0.1:9000 s3 "$@" --only-show-errors; }
 docker compose up -d
