@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sort"
+	"strings"
 	"time"
 
 	"zeph/internal/textfile"
@@ -59,6 +60,10 @@ func (p *Plan) readTrace(yield func(*row) bool) (*reader, error) {
 		case err != nil:
 			return nil, fmt.Errorf("%s:%d: %w", name, number, err)
 		case ok && !t.isPublic():
+			if t.rows == 0 && p.startsLate(r.Due) {
+				t.origin = r.Due
+			}
+			r.Due -= t.origin
 			goOn = t.emit(r)
 		case ok:
 			if t.pending = append(t.pending, *r); len(t.pending) == t.flushAt {
@@ -76,10 +81,38 @@ func (p *Plan) readTrace(yield func(*row) bool) (*reader, error) {
 		return nil, fmt.Errorf("%s:%d: %w", name, number, err)
 	}
 	t.release(0)
+	if t.rows == 0 && t.skipped > 0 {
+		return nil, fmt.Errorf("%s: it has no requests that can be replayed, only %s",
+			name, strings.Join(t.reasons, ", "))
+	}
 	if t.rows == 0 {
 		return nil, fmt.Errorf("%s: it has no requests for objects; expected rows such as 0.25,read,photo-17,65536", name)
 	}
 	return t, nil
+}
+
+// The times of a CSV file count from the start of the run, so that they can be matched with a scenario's steps. But if
+// the first one is this late, the file has a clock of its own, such as a machine's uptime.
+const (
+	lateStart          = time.Minute
+	lateStartWithSteps = time.Hour
+)
+
+// startsLate reports whether the first row of a CSV file, which has the given time, should start the run.
+func (p *Plan) startsLate(first time.Duration) bool {
+	limit := lateStart
+	if p.hasSteps {
+		limit = lateStartWithSteps
+	}
+	missesRun := p.length > 0 && p.spedUp(first) >= p.length
+	return first >= limit || missesRun
+}
+
+// spedUp converts a time in the trace to a time in the run.
+func (p *Plan) spedUp(at time.Duration) time.Duration {
+	const one = 1_000_000
+	at, _ = scale(at, one, uint64(cmp.Or(p.w.Speedup, one)))
+	return at
 }
 
 // release emits the pending rows except for about keep of the latest, and reports whether to go on.
@@ -122,8 +155,7 @@ func (t *reader) emit(r *row) bool {
 		t.late++
 	}
 	t.due = max(t.due, r.Due)
-	const one = 1_000_000
-	r.Due, _ = scale(t.due, one, uint64(cmp.Or(t.w.Speedup, one)))
+	r.Due = t.plan.spedUp(t.due)
 	r.Pool, _ = t.plan.poolOf(r.Object)
 
 	size := cmp.Or(r.total, t.large[r.Object]) // of the object after the request

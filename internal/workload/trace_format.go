@@ -29,8 +29,10 @@ type mapping [columnCount][]int
 type format struct {
 	name    string
 	columns mapping
-	unit    time.Duration // of its times, and also their resolution
-	spaces  bool          // fields are separated by spaces, and may be in brackets
+	unit    time.Duration      // of its times, and also their resolution
+	factors [columnCount]int64 // the bytes that a size or offset counts; 0 if the trace does not say, which means 1
+	isSCSI  bool               // every operation is a SCSI code
+	spaces  bool               // fields are separated by spaces, and may be in brackets
 	// matches reports whether a first row is in this format.
 	matches func(fields []string) bool
 	// rejoin undoes the split of a name that contains the separator, if the format does not quote names.
@@ -60,6 +62,9 @@ var publicFormats = []format{{
 		return len(f) == 7 && isNumber(f[0]) && isNumber(f[2]) && isOp(f[5]) && !isOp(f[1])
 	},
 	note: "TTLs, client ids and the conditions of writes are ignored, and appends overwrite",
+}, {
+	name: "cloudphysics", columns: mapping{{1}, {2}, nil, {3}, {4}}, unit: time.Second, matches: isCloudPhysics,
+	factors: [columnCount]int64{offsetColumn: sectorSize}, isSCSI: true,
 }}
 
 // opNames maps the operations of all formats, in lowercase. A Write without an offset replaces its object.

@@ -158,7 +158,7 @@ func (p *parser) start(line string) (isRow bool, err error) {
 		}
 	}
 	if name != "" && name != csvFormat {
-		return false, fmt.Errorf("trace_format %q: expected csv, ibm, msr, twitter or s3", name)
+		return false, fmt.Errorf("trace_format %q: expected csv, cloudphysics, ibm, msr, twitter or s3", name)
 	}
 	if !strings.Contains(line, string(comma)) {
 		words := strings.Fields(line)
@@ -206,19 +206,15 @@ var timeUnits = map[string]time.Duration{"s": time.Second, "ms": time.Millisecon
 // mapColumns finds the columns of a CSV file whose first line is in p.fields.
 func (p *parser) mapColumns() error {
 	c, used := &p.w.TraceColumns, make([]bool, p.width)
-	for column, given := range [columnCount]string{c.Time, c.Operation, c.Object, c.Size, c.Offset} {
-		key := columnNames[column][0]
-		for name := range strings.SplitSeq(given, "+") {
-			at, err := p.findColumn(column, strings.TrimSpace(name))
-			switch {
-			case err != nil:
+	selected := [columnCount]string{c.Time, c.Operation, c.Object, c.Size, c.Offset}
+	// Selected columns come before those that are found by default. The offset decides if the object is optional.
+	for _, isSelected := range []bool{true, false} {
+		for _, column := range []int{timeColumn, opColumn, offsetColumn, objectColumn, sizeColumn} {
+			if isSelected != (selected[column] != "") {
+				continue
+			}
+			if err := p.mapColumn(column, selected[column], used); err != nil {
 				return err
-			case at < 0 && (given != "" || column != offsetColumn):
-				return fmt.Errorf("the first row has no column %s; select one with workload.trace_columns, such as {%s: 2}", cmp.Or(name, key), key)
-			case at >= 0 && used[at]:
-				return fmt.Errorf("column %d is used twice; select the column for %s with workload.trace_columns", at+1, key)
-			case at >= 0:
-				p.format.columns[column], used[at] = append(p.format.columns[column], at), true
 			}
 		}
 	}
@@ -236,11 +232,43 @@ func (p *parser) mapColumns() error {
 	return nil
 }
 
+// mapColumn finds the fields of a column, and marks them as used. given is its value in trace_columns.
+func (p *parser) mapColumn(column int, given string, used []bool) (err error) {
+	f, key := p.format, columnNames[column][0]
+	countsBytes := column == sizeColumn || column == offsetColumn
+	if countsBytes {
+		if given, f.factors[column], err = cutFactor(given); err != nil {
+			return err
+		}
+	}
+	isBlockTrace := f.factors[offsetColumn] != 0
+	isOptional := given == "" && (column == offsetColumn || (column == objectColumn && isBlockTrace))
+	for name := range strings.SplitSeq(given, "+") {
+		at, err := p.findColumn(column, strings.TrimSpace(name))
+		switch {
+		case err != nil:
+			return err
+		case isOptional && (at < 0 || used[at]):
+			return nil
+		case at < 0:
+			return fmt.Errorf("the first row has no column %s; select one with workload.trace_columns, such as {%s: 2}",
+				cmp.Or(name, key), key)
+		case used[at]:
+			return fmt.Errorf("column %d is used twice; select the column for %s with workload.trace_columns", at+1, key)
+		}
+		f.columns[column], used[at] = append(f.columns[column], at), true
+		if countsBytes && p.header != "" && at < len(p.fields) && countsSectors(p.fields[at]) {
+			f.factors[column] = cmp.Or(f.factors[column], sectorSize)
+		}
+	}
+	return nil
+}
+
 // cutUnit splits a heading such as "Time (ms)" or size_bytes into a name and a unit, in lowercase.
 func cutUnit(heading string) (name, unit string) {
 	heading = strings.TrimRight(strings.ToLower(heading), ")]")
 	i := strings.LastIndexAny(heading, "_ ([")
-	if unit = heading[i+1:]; i > 0 && (timeUnits[unit] != 0 || unit == "bytes") {
+	if unit = heading[i+1:]; i > 0 && (timeUnits[unit] != 0 || unit == "bytes" || unit == "sectors") {
 		return strings.TrimSpace(heading[:i]), unit
 	}
 	return heading, ""
@@ -269,6 +297,11 @@ func (p *parser) findColumn(column int, name string) (int, error) {
 				p.fields[at], field, columnNames[column][0])
 		}
 		at = i
+	}
+	if at < 0 && name == "" && p.header != "" {
+		at = slices.IndexFunc(p.fields, func(field string) bool {
+			return slices.Contains(sectorNames[column], strings.ToLower(field))
+		})
 	}
 	return at, nil
 }
@@ -327,6 +360,25 @@ func (p *parser) column(column int) (text string) {
 	return text
 }
 
+// operation parses an operation. It returns a reason if the row is not to be replayed.
+func (p *parser) operation(name string) (op Op, skip string, err error) {
+	if op, known := opNames[strings.ToLower(name)]; known && !p.format.isSCSI {
+		return op, "", nil
+	}
+	code, hasPrefix, isCode := scsiCode(name)
+	op, transfers := scsiOps[code]
+	switch {
+	case isCode && transfers:
+		return op, "", nil
+	case isCode && (hasPrefix || p.format.isSCSI): // any other number could be decimal, in which 42 is a write
+		return 0, fmt.Sprintf("SCSI command 0x%02x", code), nil
+	case p.format.spaces && strings.Count(name, ".") >= 2: // such as a listing
+		return 0, name, nil
+	}
+	return 0, "", fmt.Errorf("operation %.40q: expected read, write, head, delete, or a hexadecimal SCSI code such as 2a",
+		name)
+}
+
 // request parses the current line. It returns a reason if the row is not to be replayed.
 func (p *parser) request(r *row) (skip string, err error) {
 	if text := p.column(timeColumn); text != p.lastText || text == "" {
@@ -342,11 +394,11 @@ func (p *parser) request(r *row) (skip string, err error) {
 	}
 	*r = row{Request: Request{Due: p.last, Object: strings.Clone(p.column(objectColumn))}, isPublic: p.isPublic()}
 	name, size, offset := p.column(opColumn), p.column(sizeColumn), p.column(offsetColumn)
-	var known bool
-	if r.Op, known = opNames[strings.ToLower(name)]; !known && p.format.spaces && strings.Count(name, ".") >= 2 {
-		return name, nil // such as a listing
-	} else if !known {
-		return "", fmt.Errorf("operation %.40q: expected read, write, head or delete", name)
+	if r.Op, skip, err = p.operation(name); skip != "" || err != nil {
+		return skip, err
+	}
+	if p.format.columns[objectColumn] == nil {
+		r.Object = onlyDisk
 	}
 	if r.Object == "" {
 		return "", errors.New("object: expected a name")
@@ -363,12 +415,12 @@ func (p *parser) request(r *row) (skip string, err error) {
 	r.unsized = size == "" || size == "-"
 	needsSize := !p.format.spaces && (r.Op == Write || r.Op == Replace)
 	if !r.unsized || needsSize {
-		if r.Size, err = parseBytes(size, maxSize); err != nil {
+		if r.Size, err = p.bytesIn(sizeColumn, size, maxSize); err != nil {
 			return "", fmt.Errorf("size %w", err)
 		}
 	}
 	if offset != "" && offset != "-" && r.Op != Stat && r.Op != Delete {
-		at, err := parseBytes(offset, maxOffset)
+		at, err := p.bytesIn(offsetColumn, offset, maxOffset)
 		if err != nil {
 			return "", fmt.Errorf("offset %w", err)
 		}

@@ -18,7 +18,7 @@ type scan struct {
 	*Plan
 	index map[string]int // by chunk: its position in Plan.traced, or notPreloaded; never iterated
 
-	last                                     time.Duration
+	first, last                              time.Duration
 	requests, stats, striped, unsized, burst int  // numbers of requests; burst counts those due with the previous one
 	isCut                                    bool // the trace is longer than the run
 }
@@ -59,6 +59,9 @@ func (s *scan) count(r *row) {
 	if s.requests > 0 && r.Due == s.last {
 		s.burst++
 	}
+	if s.requests == 0 {
+		s.first = r.Due
+	}
 	s.requests, s.last = s.requests+1, r.Due
 	if r.Op == Stat {
 		s.stats++
@@ -98,6 +101,9 @@ func (s *scan) addChunk(r *row, i int) {
 	s.index[part.Object] = at
 }
 
+// notableWait is the time before the first request from which it gets a note.
+const notableWait = 5 * time.Second
+
 // notes says how the trace was understood, and where the replay differs from it.
 func (s *scan) notes(t *reader, length time.Duration) (all []string) {
 	note := func(applies bool, format string, args ...any) {
@@ -108,6 +114,12 @@ func (s *scan) notes(t *reader, length time.Duration) (all []string) {
 	requests := func(n int) string { return units.CountText(n, "request") }
 	note(true, "read as %s: %s in %v, after preloading %s that they use", t.format.name, requests(s.requests),
 		s.last.Round(time.Millisecond), units.CountText(len(s.traced), "object"))
+	note(!t.isPublic() && t.origin > 0, "its clock starts at %v, so its first request starts the run", t.origin)
+	note(s.first >= notableWait, "its first request is due after %v, and the wait lowers the throughput", s.first)
+	note(t.format.columns[objectColumn] == nil, "it names no objects, so all requests go to one disk")
+	for column, factor := range t.format.factors {
+		note(factor > 1, "the %s is in units of %d bytes", columnNames[column][0], factor)
+	}
 	note(s.isCut, "it is longer than the run's %v, so the rest is not replayed; to replay all, leave out seconds", length)
 	note(t.format.note != "", "%s", t.format.note)
 	note(t.ignored != nil, "ignored columns: %s", strings.Join(t.ignored, ", "))

@@ -85,6 +85,30 @@ var traceCases = []struct {
 	requests:  []string{"1s replace a 0 512", "2s replace b 0 4", "3s read c 0 0"},
 	preloaded: []string{"c 4096"},
 	notes:     []string{"such as 512.000 is read as a decimal point"},
+}, {
+	name:      "cloudphysics",
+	text:      "version,time,op,size,lbn\n1,7000000,2a,512,8193\n1,7000000,28,4096,16\n1,7000001,35,0,0\n1,7000002,88,512,0\n",
+	requests:  []string{"0s write disk 4194816 512", "500ms read disk 8192 4096", "2s read disk 0 512"},
+	preloaded: []string{"disk.chunk.1 1024", "disk 12288"},
+	notes:     []string{"read as cloudphysics: 3 requests", "such as SCSI command 0x35", "offset is in units of 512 bytes"},
+}, {
+	name: "cloudphysics without a header", text: "2,70,A,512,1\n",
+	requests: []string{"0s write disk 512 512"}, preloaded: []string{"disk 1024"},
+}, {
+	name: "blocks as objects", keys: "trace_columns: {object: lbn}",
+	text:     "version,time,op,size,lbn\n1,7000000,2a,512,9\n1,7000002,28,512,9\n",
+	requests: []string{"0s replace 9 0 512", "2s read 9 0 512"},
+	notes:    []string{"its clock starts at 1944h26m40s"},
+}, {
+	name: "sectors by their headings", text: "time,op,sectors,LBA\n7,0x2A,8,2\n8,0x35,0,0\n",
+	requests: []string{"7s write disk 1024 4096"}, preloaded: []string{"disk 5120"},
+	notes: []string{"one disk", "size is in units of 512", "due after 7s", "0x35"},
+}, {
+	name: "sectors as a unit", text: "time,op,name,size (sectors),offset_sectors,lba\n0,R,a,1,2,3\n",
+	requests: []string{"0s read a 1024 512"}, preloaded: []string{"a 1536"},
+}, {
+	name: "given units", keys: "trace_columns: {size: 4*512, offset: 3 * 4KiB}", text: "0,28,3,2\n",
+	requests: []string{"0s read disk 12288 1024"}, preloaded: []string{"disk 13312"},
 }}
 
 func TestTraceFormats(t *testing.T) {
@@ -130,6 +154,29 @@ func TestTraceAndTheLengthOfTheRun(t *testing.T) {
 	}
 	if _, err := plan(t, "workload: {trace: t, warmup: 10s}", text); !strings.Contains(fmt.Sprint(err), "within the warmup") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestLateClock(t *testing.T) {
+	t.Parallel()
+	const steps = "steps: [{at: 1s, do: wait}],"
+	for _, tt := range []struct {
+		keys, first string
+		want        time.Duration
+	}{
+		{"", "59", 59 * time.Second}, {"", "60", 0}, {"", "1h", 0}, {"seconds: 10,", "5633898", 0},
+		{"seconds: 10,", "9", 9 * time.Second}, {"seconds: 10,", "10", 0},
+		{steps, "90", 90 * time.Second}, {steps, "3600", 0}, {steps + "seconds: 80,", "90", 0},
+	} {
+		p, err := plan(t, "{"+tt.keys+" workload: {trace: t}}", tt.first+",write,a,1\n")
+		if err != nil || !strings.Contains(p.Notes[0], ": 1 request") {
+			t.Fatalf("%+v: got %+v, %v", tt, p, err)
+		}
+		for r := range p.Arrivals() {
+			if r.Due != tt.want {
+				t.Errorf("%+v: the request is due at %v", tt, r.Due)
+			}
+		}
 	}
 }
 
@@ -183,6 +230,7 @@ func FuzzTrace(f *testing.F) {
 	workloads := []scenario.Workload{
 		{}, {TraceFormat: "msr", Speedup: 1}, {TraceFormat: "twitter"}, {TraceFormat: "s3"}, {TraceFormat: "ibm", TraceTimeUnit: time.Hour},
 		{TraceColumns: scenario.TraceColumns{Time: "5", Object: "1+3", Offset: "at"}, TraceTimeUnit: 1},
+		{TraceFormat: "cloudphysics"}, {TraceColumns: scenario.TraceColumns{Size: "4*512", Offset: "3*1T"}},
 	}
 	f.Fuzz(func(t *testing.T, text string, kind uint8) {
 		p := &Plan{w: workloads[int(kind)%len(workloads)], pools: 1}

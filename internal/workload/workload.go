@@ -63,6 +63,8 @@ type Plan struct {
 	data       scenario.Data // the objects obj.N that exist at the start
 	popularity []uint64      // cumulative Zipf weights; nil if access is uniform
 
+	length   time.Duration // of the run; 0 if it waits for the trace
+	hasSteps bool          // the scenario has steps, which the trace's times may refer to
 	traced   []Object      // objects that the trace reads before it writes them
 	traceEnd time.Duration // if not 0, later rows are not replayed, because traced is missing their objects
 
@@ -82,7 +84,8 @@ func New(s *scenario.Scenario, seed uint64, open Open) (*Plan, error) {
 	p := &Plan{w: s.Workload, seed: seed, pools: len(s.AllPools()), open: open, data: Data(s)}
 	p.Objects = p.data.Objects
 	if p.w.Trace != "" {
-		if err := p.scanTrace(time.Duration(s.Seconds) * time.Second); err != nil {
+		p.length, p.hasSteps = time.Duration(s.Seconds)*time.Second, len(s.Steps) > 0
+		if err := p.scanTrace(p.length); err != nil {
 			return nil, fmt.Errorf("trace %w", err)
 		}
 		return p, nil

@@ -115,7 +115,8 @@ func TestBadTraces(t *testing.T) {
 	}
 	for text, want := range map[string]string{"": "no requests", "time,op,object": "no column size", "time,op,user": "no column object",
 		"time,op,key,name,size": "could both be", "1700000000000,read,a,1": "trace_time_unit", "1 REST.GET.OBJECT a 9 5 2": "range",
-		"0.5,rea\n1,read,a,1": "operation", "0,5;write;a;4.096": "thousands",
+		"0.5,rea\n1,read,a,1": "operation", "0,5;write;a;4.096": "thousands", "0,42,a,1": "SCSI code", "1,5,35,0,0": "only SCSI command 0x35",
+		"1,5,28,512,9007199254740992": "512-byte units", "time,op,size,offset,volume": "no column object",
 	} {
 		if _, err := plan(t, traced, text); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)

@@ -174,6 +174,9 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	}
 	result := m.recorder.Finish(m.end)
 	result.Notes = l.plan.Notes
+	if l.scenario.Workload.Trace != "" && result.Load.Reads.Count+result.Load.Writes.Count == 0 {
+		problems = append(problems, "the trace was not replayed: no request ended after the warm-up; lengthen the run")
+	}
 	return &Measurement{result, problems}, nil
 }
 

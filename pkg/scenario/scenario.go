@@ -166,7 +166,7 @@ type Workload struct {
 	Arrivals Frequency `json:"arrivals,omitempty" yaml:"arrivals"`
 	// A [file of requests](traces.md) to replay: a public trace, or CSV with the columns time, operation, object and size.
 	Trace string `json:"trace,omitempty" yaml:"trace"`
-	// The format of the trace: csv, ibm, msr, twitter or s3. By default, its first row decides.
+	// The format of the trace: csv, cloudphysics, ibm, msr, twitter or s3. By default, its first row decides.
 	TraceFormat string `json:"trace_format,omitempty" yaml:"trace_format"`
 	// Which columns of a CSV trace to use; see below.
 	TraceColumns TraceColumns `json:"trace_columns,omitzero" yaml:"trace_columns"`
@@ -187,9 +187,9 @@ type TraceColumns struct {
 	Operation string `json:"operation,omitempty" yaml:"operation"`
 	// The column with the object's name, or several that form it together, such as bucket+key.
 	Object string `json:"object,omitempty" yaml:"object"`
-	// The column with the number of bytes.
+	// The column with the number of bytes. A unit may follow, as in 4*512 for sectors.
 	Size string `json:"size,omitempty" yaml:"size"`
-	// The column with the offset in bytes, if there is one.
+	// The column with the offset in bytes, if there is one. A unit may follow, as for size.
 	Offset string `json:"offset,omitempty" yaml:"offset"`
 }
 

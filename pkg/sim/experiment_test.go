@@ -67,6 +67,20 @@ workload: {writers: 1, trace: t.csv}
 	within(t, "the read of a preloaded object", r.Measured.Load.Reads.Max, 10*time.Millisecond, 0.1)
 }
 
+func TestTraceThatIsNotReplayedFails(t *testing.T) {
+	t.Parallel()
+	o := experimentOptions(t, `
+cluster: {mons: 1, osds: 3, pg_num: 1}
+workload: {writers: 1, trace: t}
+steps: [{do: kill, on: clients, for: 2s}]
+seconds: 3
+`)
+	o.Open = func(string) (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("1,write,a,1")), nil }
+	if r := Run(o); r.OK || r.Violations[0].What != "the trace was not replayed" {
+		t.Errorf("got %v", r.Violations)
+	}
+}
+
 // TestLargeObjectIsOneRequest replays 40 MB through a card of 100 MB/s, after a slower request in the warm-up.
 func TestLargeObjectIsOneRequest(t *testing.T) {
 	t.Parallel()

@@ -260,7 +260,7 @@ func (g *gauge) finish() {
 	}
 	var notes []string
 	if l := g.clients.load; l != nil {
-		notes = slices.Clone(l.plan.Notes)
+		notes = slices.Concat(l.plan.Notes, l.checkReplay())
 	}
 	for _, line := range g.story.lines {
 		if line.Who == "step" {

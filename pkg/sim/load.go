@@ -35,6 +35,7 @@ type load struct {
 	stopArrivals func() // nil in a closed loop
 	inFlight     int    // requests of the preload
 	hasMore      bool   // the open loop has more requests
+	replayed     replayed
 }
 
 // loadObject is the newest acknowledged write to an object.
@@ -164,8 +165,13 @@ func (l *load) startArrivals() {
 			return
 		}
 		c.w.After(c.began+req.Due-c.w.now, func() {
-			if cl := l.set.all[req.Client]; !l.set.idle && cl.n.Up() {
+			cl := l.set.all[req.Client]
+			isSent := !l.set.idle && cl.n.Up()
+			if isSent {
 				l.begin(cl, req, false)
+			}
+			if req.Due >= c.cfg.Workload.Warmup {
+				l.replayed.count(isSent)
 			}
 			schedule()
 		})
