@@ -41,7 +41,8 @@ func TestTrialShowsDifferences(t *testing.T) {
 	by := make(map[string]Score)
 	for _, s := range scores {
 		by[s.Algorithm] = s
-		if s.Add.Least > s.Add.Moved || s.Remove.Least > s.Remove.Moved || s.Add.Least == 0 || s.Remove.Least == 0 || s.Spread < 0 || s.Most < 1 {
+		sameLeast := s.Add.Least == scores[0].Add.Least && s.Remove.Least == scores[0].Remove.Least
+		if !sameLeast || s.Add.Least == 0 || s.Remove.Least == 0 || s.Spread < 0 || s.Most < 1 {
 			t.Errorf("%+v", s)
 		}
 	}

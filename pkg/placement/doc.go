@@ -29,5 +29,5 @@
 //	capacity.go    how many replicas a rule can place
 //	unreached.go   OSDs that no rule can choose
 //	compare.go     other placement algorithms, to compare with CRUSH
-//	score.go       the measurements of that comparison
+//	score.go       the measurements of that comparison; score_change.go adds and removes a device for it
 package placement

@@ -255,9 +255,8 @@ func TestScoreOfFourInputs(t *testing.T) {
 	if math.Abs(s.Spread-want.Spread) > 1e-9 || s.Most != want.Most || s.Shared != want.Shared {
 		t.Errorf("%+v, want %+v", s, want)
 	}
-	m := movement(placed, [][]crush.ItemID{{0, 2}, {0, 2}, {2, 0}, {0, 2}})
-	if m != (Movement{Moved: 1, Least: 1}) {
-		t.Errorf("%+v", m)
+	if n := moved(placed, [][]crush.ItemID{{0, 2}, {0, 2}, {2, 0}, {0, 2}}); n != 1 {
+		t.Errorf("%d replicas moved, want 1", n)
 	}
 }
 

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -27,8 +28,8 @@ type Score struct {
 // Movement counts the replicas that a change moved.
 type Movement struct {
 	Moved int `json:"moved"`
-	// Least is the sum of the devices' net gains in replicas. It is a lower bound: no algorithm can reach the same
-	// distribution with fewer moves.
+	// Least is the fair share, by weight, of the device that is added or removed, which an even placement has to move.
+	// It is the same for all algorithms. One that gives the device less than its share can move less.
 	Least int `json:"least"`
 }
 
@@ -61,14 +62,12 @@ func (t Trial) Run(stopped func() error) ([]Score, error) {
 	if len(now.nodes) < 2 {
 		return nil, fmt.Errorf("rule %d can choose too few devices (%d): expected at least 2", t.Rule, len(now.nodes))
 	}
-	more, err := t.Map.AddDevice(
-		crush.Device{ID: crush.ItemID(t.Map.MaxDevices()), Name: "one-more", Class: t.class(now.nodes[0].ID)},
-		now.nodes[0].Weight, t.location(now.nodes[0].ID))
+	more, extra, err := withDevice(t.Map, now.nodes[0])
 	if err != nil {
 		return nil, err
 	}
 	middle := now.nodes[len(now.nodes)/2].ID
-	less, err := t.Map.Reweight(middle, 0)
+	less, err := withoutDevice(t.Map, middle)
 	if err != nil {
 		return nil, err
 	}
@@ -79,6 +78,10 @@ func (t Trial) Run(stopped func() error) ([]Score, error) {
 	removed, err := t.candidates(less)
 	if err != nil {
 		return nil, err
+	}
+	leastAdd, leastRemove := t.fairCopies(added.nodes, extra), t.fairCopies(now.nodes, middle)
+	if len(removed.nodes) < t.Copies { // the device's replicas have nowhere to go
+		leastRemove = 0
 	}
 	scores := make([]Score, 0, len(now.algorithms))
 	for i, algo := range now.algorithms {
@@ -91,8 +94,8 @@ func (t Trial) Run(stopped func() error) ([]Score, error) {
 		s := Score{Algorithm: algo.Name()}
 		before := t.place(algo)
 		t.measure(&s, now.nodes, before)
-		s.Add = movement(before, t.place(added.algorithms[i]))
-		s.Remove = movement(before, t.place(removed.algorithms[i]))
+		s.Add = Movement{moved(before, t.place(added.algorithms[i])), leastAdd}
+		s.Remove = Movement{moved(before, t.place(removed.algorithms[i])), leastRemove}
 		scores = append(scores, s)
 	}
 	return scores, nil
@@ -114,25 +117,6 @@ func (t Trial) candidates(m *crush.Map) (g candidates, err error) {
 		g.algorithms = append(g.algorithms, own)
 	}
 	return g, err
-}
-
-func (t Trial) class(id crush.ItemID) string {
-	d, _ := t.Map.Device(id)
-	if d == nil {
-		return ""
-	}
-	return d.Class
-}
-
-// location returns the bucket that contains a device.
-func (t Trial) location(id crush.ItemID) crush.Location {
-	for i := range t.Map.Buckets {
-		b := &t.Map.Buckets[i]
-		if !b.IsShadow() && slices.ContainsFunc(b.Items, func(it crush.Item) bool { return it.ID == id }) {
-			return crush.Location{{Type: t.Map.TypeName(b.Type), Name: b.Name}}
-		}
-	}
-	return nil
 }
 
 func (t Trial) place(algo Algorithm) [][]crush.ItemID {
@@ -182,25 +166,36 @@ func (t Trial) measure(s *Score, nodes []Node, placed [][]crush.ItemID) {
 	s.Spread = math.Sqrt(variance)
 }
 
-// movement compares two placements of the same inputs.
-func movement(was, is [][]crush.ItemID) Movement {
-	var m Movement
-	more := make(map[crush.ItemID]int)
+// moved counts the replicas that are on another device in the second of two placements of the same inputs.
+func moved(was, is [][]crush.ItemID) (n int) {
 	for x := range was {
-		for _, id := range was[x] {
-			more[id]--
-		}
 		for _, id := range is[x] {
-			more[id]++
 			if !slices.Contains(was[x], id) {
-				m.Moved++
+				n++
 			}
 		}
 	}
-	for _, n := range more {
-		m.Least += max(0, n)
+	return n
+}
+
+// fairCopies returns the number of replicas that a node holds in an even placement. No node can hold more than one
+// replica of each input, so the excess of very heavy nodes goes to the others.
+func (t Trial) fairCopies(nodes []Node, id crush.ItemID) int {
+	copies, total := float64(t.Copies), 0.0
+	for _, n := range nodes {
+		total += n.Weight.Float()
 	}
-	return m
+	heaviestFirst := func(a, b Node) int { return cmp.Compare(b.Weight, a.Weight) }
+	for _, n := range slices.SortedFunc(slices.Values(nodes), heaviestFirst) {
+		share := copies * n.Weight.Float() / total
+		if n.ID == id {
+			return int(math.Round(min(1, share) * float64(t.Inputs)))
+		}
+		if share > 1 {
+			copies, total = copies-1, total-n.Weight.Float()
+		}
+	}
+	return 0
 }
 
 // fairShares returns the fraction of all replicas that each node should hold, by weight.

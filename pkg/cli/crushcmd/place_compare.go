@@ -171,6 +171,8 @@ func (r comparisonResult) WriteText(w *bufio.Writer) {
 		}
 	}
 	w.WriteString("\nspread: standard deviation of the devices' load, relative to their fair share; fullest: highest load, relative to the fair share\n")
-	w.WriteString("add: a device is added next to the first one; remove: the middle device is removed; both count the copies that move, followed by the minimum possible\n")
+	w.WriteString("add: a device is added next to the first one; remove: the middle device is removed; both count the copies that move\n")
+	w.WriteString("least: that device's fair share, which an even placement must move; " +
+		"fewer moves mean that it holds less than its share\n")
 	w.WriteString("copysets: distinct sets of devices that hold an input; the fewer, the less likely it is that simultaneous failures lose data\n")
 }
