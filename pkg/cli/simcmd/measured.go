@@ -58,13 +58,13 @@ func writeMeasured(w *bufio.Writer, s *scenario.Scenario, m *sim.Measured) {
 	if why := m.Unfinished(); why != "" {
 		fmt.Fprintf(w, "unfinished  %s; ≥ marks a lower bound\n", why)
 	}
-	for _, line := range experiment.ModelError(s) {
-		fmt.Fprintf(w, "model       %s\n", line)
-	}
 	for _, note := range experiment.Notes(s, scenario.Sim, m) {
 		if note != experiment.NoHardware {
 			fmt.Fprintf(w, "note        %s\n", note)
 		}
+	}
+	for _, line := range experiment.ModelError(s) {
+		fmt.Fprintf(w, "model       %s\n", line)
 	}
 }
 

@@ -3,6 +3,7 @@ package experiment
 import (
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"zeph/internal/hardware"
@@ -12,6 +13,28 @@ import (
 // measuredError is the result of make bench-model. A test compares it with docs/reference/hardware-model.md.
 const measuredError = "against a lab on one calibrated machine, 18 of 20 throughputs and recovery times were within a factor of 1.5, " +
 	"and 19 of 20 p99 latencies within 2; other hardware is unverified"
+
+// constantTimes applies to all of the presets.
+const constantTimes = "without a spread in hardware.disk or hardware.cpu, service times are constant, " +
+	"so tail latencies are optimistic"
+
+// briefly shortens the model's error for a terminal. What is true of nearly every study becomes one last line, so that
+// it does not bury what is true of this one.
+func briefly(modelError []string) []string {
+	isUsual := func(line string) bool { return line == measuredError || line == constantTimes }
+	lines := slices.DeleteFunc(slices.Clone(modelError), isUsual)
+	var last []string
+	if slices.Contains(modelError, measuredError) {
+		last = append(last, "usually within a factor of 1.5 on calibrated hardware")
+	}
+	if slices.Contains(modelError, constantTimes) {
+		last = append(last, "tail latencies are optimistic")
+	}
+	if last != nil {
+		lines = append(lines, strings.Join(last, "; ")+" (see the report)")
+	}
+	return lines
+}
 
 // ModelError says how far the simulator's predictions may be off for a filled scenario, whose files have been read: the
 // measured error, and then whatever the hardware omits that adds to it. It returns nil without hardware.
@@ -24,7 +47,7 @@ func ModelError(s *scenario.Scenario) []string {
 	hasFlash := isFlash(h.Disk) || slices.ContainsFunc(h.Overrides, func(o hardware.Override) bool { return isFlash(o.Disk) })
 	all := []string{measuredError}
 	if !h.Disk.Spread.IsSet() && !h.CPU.Spread.IsSet() {
-		all = append(all, "without a spread in hardware.disk or hardware.cpu, service times are constant, so tail latencies are optimistic")
+		all = append(all, constantTimes)
 	}
 	if hasFlash && h.CPU == (hardware.CPU{}) {
 		all = append(all, "without hardware.cpu, processors take no time, although they usually limit small requests on flash; see zeph sim calibrate")

@@ -37,9 +37,11 @@ func TestModelError(t *testing.T) {
 	d := must(must(newPlan("small.yaml", small, "cluster.osds=6,7")).Open(t.TempDir()))
 	must(0, d.runWith(t.Context(), fake(new(atomic.Int32)), Options{Jobs: 1, Progress: func(string) {}}))
 	s := must(d.summarize())
-	for what, text := range map[string]string{"summary": textOf(s), "report": string(must(s.page(nil, nil).HTML()))} {
-		if n := strings.Count(text, measuredError); n != 1 {
-			t.Errorf("the %s states the model's error %d times", what, n)
-		}
+	if n := strings.Count(string(must(s.page(nil, nil).HTML())), measuredError); n != 1 {
+		t.Errorf("the report states the model's error %d times", n)
+	}
+	s.Notes = []string{"this matters"}
+	if text := textOf(s); !strings.Contains(text, "note     this matters\nmodel    usually within a factor of 1.5") {
+		t.Errorf("the note should come first, and then one line about the model:\n%s", text)
 	}
 }

@@ -62,6 +62,38 @@ func TestUnfinishedRunsGiveLowerBounds(t *testing.T) {
 	}
 }
 
+// TestSummaryShowsClientsDuringRecovery has 20 requests in a recovery of 4 s, and 90 in the other 7 s.
+func TestSummaryShowsClientsDuringRecovery(t *testing.T) {
+	t.Parallel()
+	s := must(runStudy(t.Context(), t.TempDir(), func(context.Context, *job) (*Result, error) {
+		var r measure.Recorder
+		read := func(n int, at time.Duration) {
+			for range n {
+				r.Op(false, at, at+time.Millisecond, measure.Done)
+			}
+		}
+		r.Look(0, measure.State{Degraded: 1})
+		r.Recovered(time.Second, 100)
+		read(20, 2*time.Second)
+		r.Look(5*time.Second, measure.State{Clean: true})
+		read(90, 6*time.Second)
+		return newResult(r.Finish(11*time.Second), ""), nil
+	}, Shard{}))
+	during, whole, _ := strings.Cut(textOf(s), "during the whole run")
+	if !strings.Contains(during, " 5.00") || !strings.Contains(whole, " 10.0") || strings.Contains(whole, "OK") {
+		t.Errorf("want 5 ops/s during recovery, and then 10:\n%s", textOf(s))
+	}
+}
+
+func TestReleasedRunWithoutRequestsFails(t *testing.T) {
+	t.Parallel()
+	d := must(must(newPlan("small.yaml", small)).Open(t.TempDir()))
+	must(0, d.add(run{0, 1}.file(), []byte(`{"verdict":"ok","measured":{"notes":["trace: read as csv: 0 requests in 0s"]}}`)))
+	if s := must(d.summarize()); len(s.Failures) != 1 {
+		t.Errorf("got %+v", s)
+	}
+}
+
 func TestReleasedResultsGetTheirBounds(t *testing.T) {
 	t.Parallel()
 	d := must(must(newPlan("small.yaml", small)).Open(t.TempDir()))

@@ -165,6 +165,7 @@ func (d *Dir) result(r run) (*Result, error) {
 	case result.Measured != nil: // it may be from release 0.4
 		result.Measured.Upgrade()
 		result.markUnfinished()
+		result.markNotReplayed()
 	}
 	return result, nil
 }

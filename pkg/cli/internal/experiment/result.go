@@ -2,6 +2,7 @@ package experiment
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -40,6 +41,14 @@ func newResult(measured *measure.Result, problem string) *Result {
 func (r *Result) markUnfinished() {
 	if r.Verdict == verdictOK && r.Measured != nil && r.Measured.Unfinished() != "" {
 		r.Verdict, r.Problem = verdictUnfinished, r.Measured.Unfinished()
+	}
+}
+
+// markNotReplayed corrects the verdict of a run from release 0.5, which did not fail if its trace started too late.
+func (r *Result) markNotReplayed() {
+	isEmpty := func(note string) bool { return strings.HasPrefix(note, "trace: read as csv: 0 requests") }
+	if r.Verdict != verdictFailed && slices.ContainsFunc(r.Measured.Notes, isEmpty) {
+		r.Verdict, r.Problem = verdictFailed, "the trace was not replayed; repeat the study with another --out"
 	}
 }
 
@@ -104,9 +113,9 @@ var columns = []column{
 	{aboutRecovery, "recovered_bytes", "recovered data", "bytes", ""},
 	{aboutRecovery, "network_bytes", "recovery traffic", "bytes", ""},
 	{aboutRecovery, "uplink_bytes", "recovery traffic between racks", "bytes", ""},
-	{aboutClientsInRecovery, "recovery_ops_per_second", "throughput during recovery", "ops/s", ""},
-	{aboutClientsInRecovery, "recovery_read_p99_ms", "p99 read latency during recovery", "ms", ""},
-	{aboutClientsInRecovery, "recovery_write_p99_ms", "p99 write latency during recovery", "ms", ""},
+	{aboutClientsInRecovery, "recovery_ops_per_second", "throughput during recovery", "ops/s", "RATE"},
+	{aboutClientsInRecovery, "recovery_read_p99_ms", "p99 read latency during recovery", "ms", "READ P99"},
+	{aboutClientsInRecovery, "recovery_write_p99_ms", "p99 write latency during recovery", "ms", "WRITE P99"},
 	{aboutClientsInRecovery, "recovery_read_p999_ms", "p99.9 read latency during recovery", "ms", ""},
 	{aboutClientsInRecovery, "recovery_write_p999_ms", "p99.9 write latency during recovery", "ms", ""},
 	{aboutClientsInRecovery, "recovery_read_p50_ms", "median read latency during recovery", "ms", ""},

@@ -266,26 +266,12 @@ func (s *Summary) hasBounds() bool {
 
 // WriteText prints the most important columns.
 func (s *Summary) WriteText(w *bufio.Writer) {
-	quantities := slices.DeleteFunc(s.quantities(), func(q quantity) bool { return q.head == "" })
-	table := s.table(quantities, func(q quantity) string { q.label = q.head; return q.title() })
-	for i, head := range table.Heads {
-		if i >= len(s.Vary) && !strings.Contains(head, "(") {
-			table.Heads[i] = strings.ToUpper(head)
-		}
-	}
-	t := render.Columns(table.Heads...)
-	for _, row := range table.Rows {
-		t.Row(row...)
-	}
-	t.Write(w)
+	s.writeTables(w)
 	fmt.Fprintf(w, "\n%s", s.extent())
 	if s.seeds() > 1 {
 		fmt.Fprint(w, "; means with 95 % confidence intervals")
 	}
 	fmt.Fprintln(w)
-	for _, line := range s.ModelError {
-		fmt.Fprintf(w, "model    %s\n", line)
-	}
 	if s.hasBounds() {
 		fmt.Fprintln(w, boundsLegend)
 	}
@@ -303,6 +289,9 @@ func (s *Summary) WriteText(w *bufio.Writer) {
 	}
 	if len(s.Failures) > most {
 		fmt.Fprintf(w, "failed   %s\n", render.Plural(len(s.Failures)-most, "more run"))
+	}
+	for _, line := range briefly(s.ModelError) {
+		fmt.Fprintf(w, "model    %s\n", line)
 	}
 	fmt.Fprintf(w, "results  %s\nreport   %s\n", filepath.Join(s.Dir, resultsFile), filepath.Join(s.Dir, reportFile))
 }
