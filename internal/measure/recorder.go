@@ -9,6 +9,7 @@ type Recorder struct {
 	Warmup time.Duration
 
 	whole, during loadCounts // operations in the whole run, and in the recoveries
+	workloads     []workloadCounts
 
 	state    State
 	stateAt  time.Duration
@@ -63,9 +64,14 @@ func (r *Recorder) Op(write bool, due, ended time.Duration, o Outcome) {
 		return
 	}
 	r.whole.add(write, took, o)
-	if r.recovering || due < r.recoveryEnded {
+	if r.overlapsRecovery(due) {
 		r.during.add(write, took, o)
 	}
+}
+
+// overlapsRecovery reports whether an operation that ends now was in flight during a recovery.
+func (r *Recorder) overlapsRecovery(due time.Duration) bool {
+	return r.recovering || due < r.recoveryEnded
 }
 
 // Recovered records that recovery or backfill has copied n bytes, which starts a recovery unless one is in progress.
@@ -159,6 +165,7 @@ func (r *Recorder) Finish(now time.Duration) *Result {
 			result.RecoveryAtLeast = r.recovery
 		}
 	}
+	result.Workloads = r.workloadResults(&result)
 	for i := range r.intervals {
 		in, at := &r.intervals[i], time.Duration(i)*r.intervalLength()
 		if at < now {

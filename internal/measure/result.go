@@ -35,6 +35,8 @@ type Result struct {
 
 	Load         Load  `json:"load"`                    // the workload during the whole run
 	RecoveryLoad *Load `json:"recovery_load,omitempty"` // the workload during recovery; nil if there was none
+	// Workloads splits Load and RecoveryLoad by workload, if the scenario has the key workloads.
+	Workloads []Workload `json:"workloads,omitempty"`
 
 	// Resources lists the busiest resources, in descending order. It covers the time of recovery if there was one, and
 	// the whole run otherwise. It is empty without a hardware model.
@@ -143,20 +145,27 @@ func (r *Result) IsRecoveryCut() bool { return r.EndedUnclean || r.RecoveryUnfin
 
 // Unfinished says what the end of the run has cut short, or returns "".
 func (r *Result) Unfinished() string {
-	l := &r.Load
-	backlog := l.Reads.AtLeast.Mean || l.Writes.AtLeast.Mean
-	if l.Failed > 0 { // the bounds may be due to the failures alone
-		backlog = l.Unfinished > (l.Reads.Count+l.Writes.Count)/negligible
-	}
 	switch {
 	case r.RecoveryUnfinished:
 		return "the run ended before recovery did"
 	case r.EndedUnclean:
 		return "the run ended before the PGs were clean"
-	case backlog:
+	case r.Load.hasBacklog():
 		return "the run ended with a backlog of requests"
 	}
+	for _, w := range r.Workloads {
+		if w.Load.hasBacklog() {
+			return "the run ended with a backlog of requests in workload " + w.Name
+		}
+	}
 	return ""
+}
+
+func (l *Load) hasBacklog() bool {
+	if l.Failed > 0 { // the bounds may be due to the failures alone
+		return l.Unfinished > (l.Reads.Count+l.Writes.Count)/negligible
+	}
+	return l.Reads.AtLeast.Mean || l.Writes.AtLeast.Mean
 }
 
 // Column is a cell of results.csv. Its Value is empty if it does not apply, or is unknown.

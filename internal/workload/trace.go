@@ -156,6 +156,7 @@ func (t *reader) emit(r *row) bool {
 	}
 	t.due = max(t.due, r.Due)
 	r.Due = t.plan.spedUp(t.due)
+	r.Object = t.plan.prefix + r.Object
 	r.Pool, _ = t.plan.poolOf(r.Object)
 
 	size := cmp.Or(r.total, t.large[r.Object]) // of the object after the request

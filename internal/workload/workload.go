@@ -43,7 +43,7 @@ type Object struct {
 // Request is a client's request. One from a trace may span several chunks; see Chunk.
 type Request struct {
 	Due          time.Duration // time since the start of the workload; 0 in a closed loop
-	Client       int           // in an open loop, the index of the client; writers come first
+	Client       int           // index in Clients
 	Op           Op
 	Object       string
 	Pool         int // index in Scenario.AllPools
@@ -60,6 +60,11 @@ type Plan struct {
 	pools int
 	open  Open
 
+	parts       []*Plan // of the scenario's Workloads; the plan itself then has only the scenario's data
+	pool        int     // index of the only pool that the workload uses, or -1
+	prefix      string  // see prefixOf
+	firstClient int     // index in Clients
+
 	data       scenario.Data // the objects obj.N that exist at the start
 	popularity []uint64      // cumulative Zipf weights; nil if access is uniform
 
@@ -68,7 +73,7 @@ type Plan struct {
 	traced   []Object      // objects that the trace reads before it writes them
 	traceEnd time.Duration // if not 0, later rows are not replayed, because traced is missing their objects
 
-	// Objects is the number of distinct objects in the run.
+	// Objects is the number of distinct objects in the run. Like TraceWrites, it leaves out any other Parts.
 	Objects int
 	// TraceWrites is the number of writes and deletes in the trace.
 	TraceWrites int
@@ -82,7 +87,11 @@ const defaultSize = 4 << 10
 // New plans the workload of a valid, filled scenario. If it has a trace, New reads it once to check every row.
 func New(s *scenario.Scenario, seed uint64, open Open) (*Plan, error) {
 	p := &Plan{w: s.Workload, seed: seed, pools: len(s.AllPools()), open: open, data: Data(s)}
-	p.Objects = p.data.Objects
+	p.Objects, p.prefix = p.data.Objects, prefixOf(s)
+	p.pool = slices.IndexFunc(s.AllPools(), func(pool scenario.Pool) bool { return pool.Name == p.w.Pool })
+	if len(s.Workloads) > 0 {
+		return p, p.addParts(s)
+	}
 	if p.w.Trace != "" {
 		p.length, p.hasSteps = time.Duration(s.Seconds)*time.Second, len(s.Steps) > 0
 		if err := p.scanTrace(p.length); err != nil {
@@ -117,20 +126,33 @@ func Data(s *scenario.Scenario) scenario.Data {
 // Preloaded iterates over the objects that must exist before the first request.
 func (p *Plan) Preloaded() iter.Seq[Object] {
 	return func(yield func(Object) bool) {
-		for i := range p.data.Objects {
-			if !yield(p.object(i)) {
-				return
+		for _, part := range append([]*Plan{p}, p.parts...) {
+			if part != p && part.prefix == "" {
+				continue // it uses the objects of p
+			}
+			for i := range part.data.Objects {
+				if !yield(part.object(i)) {
+					return
+				}
+			}
+			for _, o := range part.traced {
+				if !yield(o) {
+					return
+				}
 			}
 		}
-		slices.Values(p.traced)(yield)
 	}
 }
 
 const objectPrefix = "obj."
 
-// object returns the object obj.i.
+// object returns the workload's ith object. The object obj.N is always in pool N modulo the number of pools, so a
+// workload with one pool skips some numbers.
 func (p *Plan) object(i int) Object {
-	o := Object{objectPrefix + strconv.Itoa(i), i % p.pools, p.data.Size.List[0].Bytes}
+	if p.pool >= 0 {
+		i = i*p.pools + p.pool
+	}
+	o := Object{p.prefix + objectPrefix + strconv.Itoa(i), i % p.pools, p.data.Size.List[0].Bytes}
 	if len(p.data.Size.List) > 1 {
 		o.Size = p.data.Size.Pick(core.RandFor(p.seed, o.Name))
 	}
@@ -139,6 +161,9 @@ func (p *Plan) object(i int) Object {
 
 // poolOf returns the pool of an object in a trace, and whether it is one of the objects obj.N that exist at the start.
 func (p *Plan) poolOf(name string) (pool int, isData bool) {
+	if p.pool >= 0 {
+		return p.pool, false
+	}
 	i, err := strconv.Atoi(name[min(len(name), len(objectPrefix)):])
 	if err == nil && i >= 0 && i < p.data.Objects && name == objectPrefix+strconv.Itoa(i) {
 		return i % p.pools, true
@@ -147,11 +172,14 @@ func (p *Plan) poolOf(name string) (pool int, isData bool) {
 }
 
 // IsOpen reports whether requests are due at fixed times, and so come from Arrivals. Otherwise each lane of each client
-// gets them from Next.
-func (p *Plan) IsOpen() bool { return p.w.Arrivals != 0 || p.w.Trace != "" }
+// gets them from Next. Each of the Parts has its own answer and its own Arrivals.
+func (p *Plan) IsOpen() bool { return isOpen(&p.w) }
+
+func isOpen(w *scenario.Workload) bool { return w.Arrivals != 0 || w.Trace != "" }
 
 // Next generates a request for the client with the given index.
 func (p *Plan) Next(r *core.Rand, client int) Request {
+	p = p.PartOf(client)
 	var o Object
 	if n := len(p.popularity); n > 0 {
 		i, _ := slices.BinarySearch(p.popularity, 1+r.Uint64()%p.popularity[n-1])
@@ -167,7 +195,7 @@ func (p *Plan) Next(r *core.Rand, client int) Request {
 		req.Op, req.Offset = Write, int64(r.IntN(o.Size/size)*size)
 	}
 	reads := scenario.Percent(95_00)
-	if client < p.w.Writers {
+	if client-p.firstClient < p.w.Writers {
 		reads = 30_00
 	}
 	if r.IntN(100_00) < int(*cmp.Or(p.w.Reads, &reads)) {
@@ -184,7 +212,7 @@ func (p *Plan) Arrivals() iter.Seq2[Request, error] {
 		if p.w.Trace != "" {
 			n := 0
 			_, err := p.readTrace(func(r *row) bool {
-				r.Client, n = n%clients, n+1
+				r.Client, n = p.firstClient+n%clients, n+1
 				return (p.traceEnd == 0 || r.Due <= p.traceEnd) && yield(r.Request, nil)
 			})
 			if err != nil {
@@ -192,10 +220,10 @@ func (p *Plan) Arrivals() iter.Seq2[Request, error] {
 			}
 			return
 		}
-		r, mean := core.RandFor(p.seed, "arrivals"), uint64(time.Second*1_000_000)/uint64(p.w.Arrivals)
+		r, mean := core.RandFor(p.seed, "arrivals"+p.w.Name), uint64(time.Second*1_000_000)/uint64(p.w.Arrivals)
 		for n, due := 0, time.Duration(0); ; n++ {
 			due += time.Duration(exponential(r.Uint64(), mean))
-			req := p.Next(r, n%clients)
+			req := p.Next(r, p.firstClient+n%clients)
 			req.Due = due
 			if !yield(req, nil) {
 				return

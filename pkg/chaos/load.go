@@ -39,6 +39,7 @@ type load struct {
 	plan     *workload.Plan
 	seed     uint64
 	payload  []byte // every write takes its data from here
+	planned  []workload.Client
 	clients  []*client.Client
 	pools    [][]client.Pool // by client, then as in Scenario.AllPools
 }
@@ -47,9 +48,10 @@ type load struct {
 func (l *load) connect(ctx context.Context, t targets.Target) error {
 	l.payload = make([]byte, scenario.MaxPut)
 	rand.Read(l.payload)
-	w := &l.scenario.Workload
-	for i := range max(1, w.Writers+w.Readers) {
-		c, err := t.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("c", i), KeepOldMap: i >= w.Writers && w.Readers > 0})
+	l.planned = workload.Clients(l.scenario)
+	for i := range max(1, len(l.planned)) {
+		isReader := i < len(l.planned) && !l.planned[i].IsWriter
+		c, err := t.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("c", i), KeepOldMap: isReader})
 		if err != nil {
 			return err
 		}
@@ -101,38 +103,65 @@ func (l *load) preload(ctx context.Context, progress func(string, ...any)) error
 	return lab.Sleep(ctx, settleTime)
 }
 
-// run sends requests until running is done. Unless ctx is done too, it then records those that are overdue.
-func (l *load) run(ctx, running context.Context, m *meter) error {
+// run sends requests until running is done. Unless ctx is done too, it then records those that are overdue. It closes
+// replayed once all traces have ended.
+func (l *load) run(ctx, running context.Context, m *meter, replayed chan<- struct{}) error {
+	var endless, traces sync.WaitGroup
+	lane := 0
+	for i, c := range l.planned {
+		for range c.Lanes {
+			r := core.RandFor(l.seed, fmt.Sprint("lane ", lane))
+			endless.Go(func() { l.runLane(running, m, i, r) })
+			lane++
+		}
+	}
+	errs := make([]error, len(l.plan.Parts()))
+	for i, part := range l.plan.Parts() {
+		group := &endless
+		if part.IsTrace() {
+			group = &traces
+		}
+		if part.IsOpen() {
+			group.Go(func() { errs[i] = l.runOpenLoop(ctx, running, m, part) })
+		}
+	}
+	traces.Wait()
+	close(replayed)
+	endless.Wait()
+	return errors.Join(errs...)
+}
+
+// measure sends a request and records its outcome.
+func (l *load) measure(running context.Context, m *meter, req workload.Request) {
+	outcome := measure.Done
+	switch err := l.send(running, req); {
+	case errors.Is(err, client.ErrNotFound) && !l.plan.PartOf(req.Client).IsTrace(): // only a trace removes objects
+		m.lose(err)
+	case err != nil && !errors.Is(err, client.ErrNotFound):
+		outcome = measure.Failed
+	}
+	m.op(l.planned[req.Client].Workload, req, outcome)
+}
+
+// runLane runs one of a client's closed loops.
+func (l *load) runLane(running context.Context, m *meter, client int, r *core.Rand) {
+	think := l.planned[client].Think
+	for running.Err() == nil {
+		if think > 0 && lab.Sleep(running, time.Duration(r.Uint64()%uint64(think))) != nil {
+			return
+		}
+		req := l.plan.Next(r, client)
+		req.Due = m.now()
+		l.measure(running, m, req)
+	}
+}
+
+// runOpenLoop sends each request of one workload when it is due, and waits for them.
+func (l *load) runOpenLoop(ctx, running context.Context, m *meter, part *workload.Plan) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	send := func(req workload.Request) {
-		outcome := measure.Done
-		switch err := l.send(running, req); {
-		case errors.Is(err, client.ErrNotFound) && l.scenario.Workload.Trace == "": // only a trace removes objects
-			m.lose(err)
-		case err != nil && !errors.Is(err, client.ErrNotFound):
-			outcome = measure.Failed
-		}
-		m.op(req, outcome)
-	}
-	w := &l.scenario.Workload
-	if !l.plan.IsOpen() {
-		for lane := range (w.Writers + w.Readers) * w.Lanes {
-			wg.Go(func() {
-				for r := core.RandFor(l.seed, fmt.Sprint("lane ", lane)); running.Err() == nil; {
-					if w.Think > 0 && lab.Sleep(running, time.Duration(r.Uint64()%uint64(w.Think))) != nil {
-						return
-					}
-					req := l.plan.Next(r, lane/w.Lanes)
-					req.Due = m.now()
-					send(req)
-				}
-			})
-		}
-		return nil
-	}
 	slots := make(chan struct{}, openDepth)
-	for req, err := range l.plan.Arrivals() {
+	for req, err := range part.Arrivals() {
 		if err != nil {
 			return err
 		}
@@ -141,9 +170,9 @@ func (l *load) run(ctx, running context.Context, m *meter) error {
 		}
 		select {
 		case slots <- struct{}{}:
-			wg.Go(func() { send(req); <-slots })
+			wg.Go(func() { l.measure(running, m, req); <-slots })
 		case <-running.Done():
-			if ctx.Err() != nil || !m.op(req, measure.Unfinished) {
+			if ctx.Err() != nil || !m.op(l.planned[req.Client].Workload, req, measure.Unfinished) {
 				return nil
 			}
 		}

@@ -32,6 +32,7 @@ type Measurement struct {
 func withoutLoad(s *scenario.Scenario) *scenario.Scenario {
 	plain := *s
 	plain.Hardware, plain.Data, plain.Workload = nil, nil, scenario.Workload{Writers: 1}
+	plain.Workloads = nil
 	return &plain
 }
 
@@ -134,6 +135,7 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	defer r.operator.Close()
 	r.plan.Progress("measuring")
 	m := &meter{now: r.clients.Now, recorder: measure.Recorder{Warmup: l.scenario.Workload.Warmup}}
+	m.recorder.NameWorkloads(workload.Names(l.scenario))
 	running, stop := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	var loadErr error
@@ -144,7 +146,7 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 		wg.Go(func() { r.watch.Run(running) })
 	}
 	wg.Go(func() { m.follow(running, r.operator, minPause) })
-	wg.Go(func() { loadErr = l.run(ctx, running, m); close(sent) })
+	wg.Go(func() { loadErr = l.run(ctx, running, m, sent) })
 	stopFaults := r.breaker.Strike(ctx)
 	if l.scenario.Seconds == 0 {
 		r.awaitEnd(ctx, l.scenario, sent, m)
@@ -174,18 +176,25 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	}
 	result := m.recorder.Finish(m.end)
 	result.Notes = l.plan.Notes
-	if l.scenario.Workload.Trace != "" && result.Load.Reads.Count+result.Load.Writes.Count == 0 {
-		problems = append(problems, "the trace was not replayed: no request ended after the warm-up; lengthen the run")
+	for i, part := range l.plan.Parts() {
+		measured := result.Load
+		if result.Workloads != nil {
+			measured = result.Workloads[i].Load
+		}
+		if part.IsTrace() && measured.Reads.Count+measured.Writes.Count == 0 {
+			problems = append(problems,
+				part.Label()+"the trace was not replayed: no request ended after the warm-up; lengthen the run")
+		}
 	}
 	return &Measurement{result, problems}, nil
 }
 
 // awaitEnd waits for the end of a scenario without a fixed length, whose steps have all been taken; see
-// scenario.Scenario.PlannedSeconds. sent is closed when a trace has ended.
+// scenario.Scenario.PlannedSeconds. sent is closed when all traces have ended.
 func (r *run) awaitEnd(ctx context.Context, s *scenario.Scenario, sent <-chan struct{}, m *meter) {
 	const afterSteps = 10 * time.Second
 	planned, end := time.Duration(s.PlannedSeconds())*time.Second, time.Duration(0)
-	if len(s.Steps) == 0 && s.Workload.Trace == "" {
+	if len(s.Steps) == 0 && !s.HasTrace() {
 		end = planned
 	}
 	for _, mark := range r.journal.Marks() {
@@ -202,7 +211,7 @@ func (r *run) awaitEnd(ctx context.Context, s *scenario.Scenario, sent <-chan st
 		end = max(end, mark.At+step.For+afterSteps, s.Workload.Warmup+afterSteps)
 	}
 	_ = lab.Sleep(ctx, end-m.now())
-	if s.Workload.Trace != "" {
+	if s.HasTrace() {
 		<-sent
 	}
 	for m.isRecovering(scenario.DefaultHeal*time.Second) && lab.Sleep(ctx, 100*time.Millisecond) == nil {

@@ -35,17 +35,17 @@ type meter struct {
 	lost     error         // of the first request whose object had disappeared
 }
 
-// op records a request that has just ended. After stop, it records the request as unfinished instead, and reports
-// whether the request was due before the end.
-func (m *meter) op(req workload.Request, outcome measure.Outcome) bool {
+// op records a request that has just ended, for the workload with the index part. After stop, it records the request as
+// unfinished instead, and reports whether the request was due before the end.
+func (m *meter) op(part int, req workload.Request, outcome measure.Outcome) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	write := req.Op.Writes()
 	switch {
 	case m.end == 0:
-		m.recorder.Op(write, req.Due, m.now(), outcome)
+		m.recorder.WorkloadOp(part, write, req.Due, m.now(), outcome)
 	case req.Due < m.end:
-		m.recorder.Op(write, req.Due, m.end, measure.Unfinished)
+		m.recorder.WorkloadOp(part, write, req.Due, m.end, measure.Unfinished)
 	default:
 		return false
 	}

@@ -93,3 +93,32 @@ steps:
 		t.Errorf("left behind: %v", left)
 	}
 }
+
+// The lab must end the run with the trace, although the other workloads never end.
+func TestLabMeasuresEachWorkload(t *testing.T) {
+	testenv.Long(t, "starts processes")
+	t.Parallel()
+	x := newTerminal(t)
+	t.Cleanup(func() { _ = x.command("chaos", "clean").Run() })
+	x.write("t.csv", "time,operation,object,size\n0,read,x,4096\n1,write,x,4096\n")
+	x.write("three.yaml", `
+cluster: {mons: 1, osds: 1, pools: [{name: a, pg_num: 1, size: 1}, {name: b, pg_num: 1, size: 1}]}
+workloads:
+  - {name: open, pool: a, objects: 2, reads: 100 %, arrivals: 50/s}
+  - {name: closed, pool: b, objects: 2, reads: 0 %, writers: 1, think: 10ms}
+  - {name: replay, pool: b, trace: t.csv, writers: 1}
+`)
+	var s experiment.Summary
+	out := x.run(cmdline.ExitDone, "experiment", "three.yaml", "--seeds", "1", "--target", "lab", "-o", "json")
+	if err := json.Unmarshal([]byte(out), &s); err != nil {
+		t.Fatal(err)
+	}
+	for column, runs := range map[string]int{
+		"open.read_p50_ms": 1, "open.write_p50_ms": 0, "closed.read_p50_ms": 0, "closed.write_p50_ms": 1,
+		"replay.read_p50_ms": 1, "replay.write_p50_ms": 1,
+	} {
+		if s.Points[0].Means[column].N != runs {
+			t.Errorf("expected %d values of %s: %s", runs, column, out)
+		}
+	}
+}

@@ -64,6 +64,9 @@ func (s *Scenario) AllPools() []Pool {
 
 // fillWorkload sets the workload's defaults. Writers and Readers get defaults only if there are none of either.
 func (s *Scenario) fillWorkload() {
+	if len(s.Workloads) > 0 {
+		return // see ByWorkload
+	}
 	w := &s.Workload
 	if w.Writers == 0 && w.Readers == 0 {
 		w.Writers, w.Readers = orDefault(s, "workload.writers", 0, 2), orDefault(s, "workload.readers", 0, 2)

@@ -18,7 +18,8 @@
 //	settings.go, zeros.go               cluster settings; keys that are set to zero
 //	topology.go                         which OSDs share a host, and which hosts a rack
 //	zones.go                            zones, and the distances between them
-//	experiment*.go                      hardware, data and workloads
+//	experiment*.go                      hardware, data and sized requests
+//	workloads.go                        several workloads in one run
 //	selector.go, layout.go              what a step acts on
 //	commands.go                         steps that are operator commands
 //	erasure.go, put.go                  erasure codes; steps that write an object

@@ -137,15 +137,16 @@ func (f Frequency) MarshalText() ([]byte, error) {
 	return append(number, "/s"...), err
 }
 
-// LoadKeys returns the keys that are set among those that give data and requests their true sizes: data, and the
-// workload's size, reads, zipf, arrivals and trace. With any of them, clients only read and write, and their requests
-// follow these keys.
+// LoadKeys returns the keys that are set among those that give data and requests their true sizes: workloads,
+// data, and the workload's size, reads, zipf, arrivals and trace. With any of them, clients only read and write, and
+// their requests follow these keys.
 func (s *Scenario) LoadKeys() (keys []string) {
 	w := &s.Workload
 	for _, k := range []struct {
 		name  string
 		given bool
 	}{
+		{"workloads", len(s.Workloads) > 0 || w.Name != ""},
 		{"data", s.Data != nil}, {"workload.size", w.Size != nil}, {"workload.reads", w.Reads != nil},
 		{"workload.zipf", w.Zipf != nil}, {"workload.arrivals", w.Arrivals != 0}, {"workload.trace", w.Trace != ""},
 	} {
@@ -180,9 +181,12 @@ func (s *Scenario) fillExperiment() {
 		s.Hardware = new(s.Hardware.Filled())
 	}
 	w := &s.Workload
-	switch {
-	case s.Data != nil:
+	if s.Data != nil {
 		s.Data = &Data{s.Data.Objects, cmp.Or(s.Data.Size, oneSize(MaxPut))}
+	}
+	switch {
+	case len(s.Workloads) > 0: // see ByWorkload
+	case s.Data != nil:
 		w.Objects = cmp.Or(w.Objects, s.Data.Objects)
 	case s.LoadKeys() != nil:
 		w.Objects = cmp.Or(w.Objects, defaultLoadObjects)

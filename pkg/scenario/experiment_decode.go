@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
@@ -90,38 +91,37 @@ func (d *decoder) sizesText(n ast.Node, at string) (string, bool) {
 	return strings.Join(items, ","), ok
 }
 
+// reject records a problem if the file has a key.
+func (d *decoder) reject(key, why string) {
+	if at, ok := d.positions[key]; ok {
+		d.problem(at, "%s: %s", lastKey(key), why)
+	}
+}
+
 // checkWritten rejects keys that an experiment would ignore. Only the file can tell them from defaults.
 func (d *decoder) checkWritten(s *Scenario) {
-	reject := func(key, why string) {
-		if at, ok := d.positions[key]; ok {
-			d.problem(at, "%s: %s", key[strings.LastIndexByte(key, '.')+1:], why)
-		}
-	}
 	if s.Swarm && s.IsExperiment() {
-		reject("swarm", "it cannot be combined with hardware, data, or the workload's size, reads, zipf, arrivals and trace")
+		d.reject("swarm", "it cannot be combined with hardware, data, workloads, "+
+			"or the workload's size, reads, zipf, arrivals and trace")
 	}
-	if w := &s.Workload; w.Arrivals != 0 || w.Trace != "" {
-		const why = "it does not apply to arrivals or a trace, whose requests do not wait for each other"
-		reject("workload.think", why)
-		reject("workload.lanes", why)
-	}
-	if s.Workload.Trace != "" {
-		reject("workload.objects", "it does not apply to a trace, which names its objects")
+	d.checkWrittenWorkload("workload", &s.Workload)
+	for i := range s.Workloads {
+		d.checkWrittenWorkload(workloadPath(i), &s.Workloads[i])
 	}
 	const inherits = "a zero cannot override another value; use a small value instead"
 	if h := s.Hardware; h != nil {
 		if h.File != "" && h.Cache == 0 {
-			reject("hardware.cache", inherits)
+			d.reject("hardware.cache", inherits)
 		}
 		if h.File != "" && !h.Shared {
-			reject("hardware.shared", "false cannot override a file; remove the key from the file instead")
+			d.reject("hardware.shared", "false cannot override a file; remove the key from the file instead")
 		}
 		if h.File != "" && h.CPU.Message == 0 {
-			reject("hardware.cpu.message", inherits)
+			d.reject("hardware.cpu.message", inherits)
 		}
 		for i, o := range h.Overrides {
 			if o.CPU.Message == 0 {
-				reject(fmt.Sprintf("hardware.overrides[%d].cpu.message", i), inherits)
+				d.reject(fmt.Sprintf("hardware.overrides[%d].cpu.message", i), inherits)
 			}
 		}
 	}
@@ -138,6 +138,12 @@ func (s *Scenario) ReadFiles(dir string, read func(name string) ([]byte, error))
 	}
 	if s.Workload.Trace != "" {
 		s.Workload.Trace = resolve(s.Workload.Trace)
+	}
+	s.Workloads = slices.Clone(s.Workloads) // copies of a scenario share the list
+	for i, w := range s.Workloads {
+		if w.Trace != "" {
+			s.Workloads[i].Trace = resolve(w.Trace)
+		}
 	}
 	if s.Hardware == nil || s.Hardware.File == "" {
 		return nil

@@ -46,7 +46,11 @@ func (s *Scenario) Format() []byte {
 		case f.Kind() == reflect.Slice:
 			fmt.Fprintf(&b, "%s:\n", key)
 			for j := range f.Len() {
-				fmt.Fprintf(&b, "  - %s\n", flowValue(f.Index(j)))
+				item := flowValue(f.Index(j))
+				if zeros := short.zerosUnder(fmt.Sprintf("%s[%d].", key, j)); zeros != nil {
+					item = flowMapping(f.Index(j), "", zeros)
+				}
+				fmt.Fprintf(&b, "  - %s\n", item)
 			}
 		default:
 			fmt.Fprintf(&b, "%s: %s\n", key, flowValue(f))

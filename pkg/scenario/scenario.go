@@ -81,6 +81,9 @@ type Scenario struct {
 
 	// What the clients do during the run.
 	Workload Workload `json:"workload" yaml:"workload"`
+	// A list of up to 16 [workloads that run together](experiments.md#several-workloads) and are measured separately.
+	// Each has the keys of workload, which then takes only warmup.
+	Workloads []Workload `json:"workloads,omitempty" yaml:"workloads"`
 
 	// Duration of the fault phase, such as 20 or 2m. By default it ends ten seconds after the last step, or after 30
 	// seconds if there are no steps. With hardware or data, it then also waits for a recovery or trace to finish.
@@ -177,6 +180,13 @@ type Workload struct {
 	// Requests that end within this time from the start are left out of the results. It is part of seconds, does not
 	// delay the steps, and does not shorten the measured recovery. Default 0.
 	Warmup time.Duration `json:"warmup,omitempty" yaml:"warmup" zero:"plain"`
+
+	// Only in workloads: the prefix of its columns, as in web.read_p99_ms. Default: the name of its pool.
+	Name string `json:"name,omitempty" yaml:"name"`
+	// Only in workloads: the pool that it uses. Default: all pools.
+	Pool string `json:"pool,omitempty" yaml:"pool"`
+	// Only in workloads: objects of its own, with the keys of data. Default: the objects that data has in its pool.
+	Data *Data `json:"data,omitempty" yaml:"data"`
 }
 
 // TraceColumns selects the columns of a CSV trace.

@@ -93,12 +93,7 @@ func (s *Scenario) problems(c *checker) []problem {
 		"balancer_interval %v: expected at least 100ms", s.BalancerInterval)
 	c.want(s.MinHealthy == 0 || s.MinHealthy >= 1_00, "settings.osd_heartbeat_min_healthy_ratio",
 		"osd_heartbeat_min_healthy_ratio %v: expected at least 1 %%, such as 90 %%", s.MinHealthy)
-	w := &s.Workload
-	c.want(w.Writers+w.Readers > 0 || s.IsIdle(), "workload", "no writers and no readers: expected at least one client")
-	c.want(w.Tenants == 0 || !s.IsIdle(), "workload.tenants", "tenants: requires a writer or a reader, and a rate above zero")
-	c.want(w.Objects > 0 && w.Lanes > 0, "workload", "objects %d, lanes %d: expected at least one of each", w.Objects, w.Lanes)
-	c.want(w.Watchers >= 0 && w.Watchers <= 100, "workload.watchers", "watchers %d: expected 0 to 100", w.Watchers)
-	c.want(w.Swap+w.Remove <= 100_00, "workload.cas", "cas %v and remove %v: together more than 100 %%", w.Swap, w.Remove)
+	s.checkWorkloads(c)
 	validEnd := slices.Contains(Ends, s.End) || (s.End == "" && s.IsExperiment())
 	c.want(validEnd, "end", "end %q: expected one of %v", s.End, Ends)
 	for i, f := range s.Faults {

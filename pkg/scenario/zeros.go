@@ -41,9 +41,6 @@ func (d *decoder) checkZeros(s *Scenario) {
 		}
 		latest = max(latest, s.Steps[i].At)
 	}
-	if s.Workload.Rate > 0 && s.SetsZero("workload.think") {
-		d.problem(d.positionOf("workload.think"), "think and rate: expected only one of them")
-	}
 }
 
 // SetsZero reports whether the scenario sets a key, such as workload.think, to zero instead of leaving it at its default.

@@ -1,10 +1,10 @@
 package sim
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"zeph/internal/workload"
 	"zeph/pkg/core"
 	"zeph/pkg/history"
 	"zeph/pkg/objecter"
@@ -31,6 +31,8 @@ type clientSet struct {
 	load     *load      // nil if the clients run the usual workload
 	writes   writeLog
 
+	workloadByClient map[string]int // see workloadOf; never iterated
+
 	capsDelay time.Duration // how long OSDs may keep honoring old caps after a change
 	lastCaps  time.Duration // when the final check of the caps started; 0 until then
 	idle      bool          // a step has turned the workload off
@@ -44,19 +46,14 @@ func (cs *clientSet) addAll() {
 	cs.capsDelay, cs.useLarge = capsDelayFaulty, cfg.hasFault("maim")
 	omapBySeed := cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0
 	cs.useOmap = cfg.hasFault("omap", "backlog") || omapBySeed || cs.c.hasErasurePool()
-	for i := range cfg.Workload.Writers + cfg.Workload.Readers {
-		var cl *client
-		if reader := i - cfg.Workload.Writers; reader < 0 {
-			cl = cs.add(fmt.Sprint("w", i), true)
+	cs.workloadByClient = make(map[string]int)
+	for _, planned := range workload.Clients(&cfg.Scenario) {
+		cl := cs.add(planned.Name, planned.IsWriter)
+		cl.readsPerMillion, cl.longestPause, cl.lanes = 950_000, planned.Think, planned.Lanes
+		if planned.IsWriter {
 			cl.readsPerMillion = 300_000
-		} else {
-			cl = cs.add(fmt.Sprint("r", reader), false)
-			cl.readsPerMillion = 950_000
 		}
-		cl.longestPause = cfg.Workload.Think
-		if !cfg.IsIdle() {
-			cl.lanes = cfg.Workload.Lanes
-		}
+		cs.workloadByClient[cl.n.name] = planned.Workload
 		cs.all = append(cs.all, cl)
 	}
 	if len(cs.all) == 0 { // the final checks need a client

@@ -94,22 +94,33 @@ func (s *settings) planWorkload(open workload.Open) (*workload.Plan, error) {
 // trace, if there is one.
 func (o *Options) EstimateMemory() (uint64, error) {
 	s := o.settings()
+	if len(s.Workloads) > 0 {
+		return s.memoryForWorkloads(o.Open)
+	}
+	objects, writes, err := s.demand(o.Open)
+	if err != nil {
+		return 0, err
+	}
+	return s.memoryFor(objects, writes), nil
+}
+
+// demand returns the number of objects in a run with one workload, and of its writes as far as they are known.
+func (s *settings) demand(open workload.Open) (objects, writes int, err error) {
 	w := &s.Workload
 	if w.Trace != "" {
-		plan, err := s.planWorkload(o.Open)
+		plan, err := s.planWorkload(open)
 		if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
-		return s.memoryFor(plan.Objects, plan.TraceWrites), nil
+		return plan.Objects, plan.TraceWrites, nil
 	}
-	writes := 0
 	if !s.openEnded {
 		writes = int(w.Arrivals/1_000_000) * s.Seconds
 	}
 	if s.Data != nil {
-		return s.memoryFor(s.Data.Objects, writes), nil
+		return s.Data.Objects, writes, nil
 	}
-	return s.memoryFor(w.Objects, writes), nil
+	return w.Objects, writes, nil
 }
 
 // valueFaults lists the kinds of random faults that need the values which the usual workload writes.
@@ -176,11 +187,6 @@ func (r *Running) startExperiment() bool {
 		}
 		r.clients.load = &load{c: r.c, set: r.clients, findings: r.findings, plan: plan, index: make(map[objectID]int), shardBytes: make(map[[2]int]byte)}
 		r.budget.load = loadExcess{isUsed: true, fragile: map[store.Span]map[store.Key][]osdmap.UUID{}, exposed: map[store.Key]diskFault{}}
-		for _, cl := range r.clients.all {
-			if plan.IsOpen() {
-				cl.lanes = 0
-			}
-		}
 		if !r.clients.load.preload(r.reportProgress) {
 			return false
 		}
@@ -202,14 +208,14 @@ func (r *Running) isFaultPhaseOver() bool {
 		return planned || r.c.w.halted
 	}
 	over, t := planned, r.timeline
-	hasTrace := r.c.cfg.Workload.Trace != ""
+	hasTrace := r.c.cfg.HasTrace()
 	if t != nil && t.taken == len(r.c.cfg.Steps) {
 		over = r.c.w.now >= max(t.busyUntil, r.c.began+r.c.cfg.Workload.Warmup)+afterSteps && (t.untils == 0 || planned)
 	} else if t == nil && hasTrace {
 		over = true
 	}
 	if hasTrace {
-		over = over && !r.clients.load.hasMore && !r.clients.isBusy()
+		over = over && !r.clients.load.isReplaying()
 	}
 	stalled := !r.gauge.isRecovering(scenario.DefaultHeal * time.Second)
 	if over = over && elapsed > 0 && elapsed%time.Second == 0 && (!r.gauge.recorder.Recovering() || stalled); over {
@@ -218,11 +224,13 @@ func (r *Running) isFaultPhaseOver() bool {
 	return over
 }
 
-// endExperiment ends the measurements and the open loop.
+// endExperiment ends the measurements and the open loops.
 func (r *Running) endExperiment() {
 	r.gauge.finish()
-	if r.clients.load != nil && r.clients.load.stopArrivals != nil {
-		r.clients.load.stopArrivals()
+	if r.clients.load != nil {
+		for _, stop := range r.clients.load.stopArrivals {
+			stop()
+		}
 	}
 }
 

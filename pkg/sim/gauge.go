@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/internal/measure"
+	"zeph/internal/workload"
 	"zeph/pkg/core"
 	"zeph/pkg/history"
 	"zeph/pkg/osdmap"
@@ -72,6 +73,7 @@ func (r *Running) startGauge() {
 	w := r.c.w
 	g := &gauge{c: r.c, story: r.story, clients: r.clients, injector: r.injector, availability: &r.availability}
 	r.gauge, g.recorder.Warmup = g, r.c.cfg.Workload.Warmup
+	g.recorder.NameWorkloads(workload.Names(&r.c.cfg.Scenario))
 	onEffect, onArrival := w.onEffect, w.onArrival
 	w.onEffect = func(n *Node, e core.Effect) {
 		onEffect(n, e)
@@ -93,9 +95,9 @@ func (g *gauge) isRunning() bool { return g != nil && g.result == nil }
 func (g *gauge) now() time.Duration { return g.c.w.now - g.c.began }
 
 // countOp records an operation that has just ended.
-func (g *gauge) countOp(kind history.Kind, began time.Duration, o measure.Outcome) {
+func (g *gauge) countOp(op *history.Operation, o measure.Outcome) {
 	if g.isRunning() {
-		g.recorder.Op(kind != history.Read, began-g.c.began, g.now(), o)
+		g.recorder.WorkloadOp(g.clients.workloadOf(op.Client), op.Kind != history.Read, op.Begin-g.c.began, g.now(), o)
 	}
 }
 
@@ -254,7 +256,7 @@ func (g *gauge) finish() {
 	for _, cl := range g.clients.all {
 		for _, token := range slices.Sorted(maps.Keys(cl.open)) {
 			if op := &cl.open[token].op; op.Client != "" {
-				g.countOp(op.Kind, op.Begin, measure.Unfinished)
+				g.countOp(op, measure.Unfinished)
 			}
 		}
 	}

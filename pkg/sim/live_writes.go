@@ -89,7 +89,8 @@ func (st *stepper) put(s *scenario.Step) {
 		if d.Err != nil {
 			st.story.narrate("sim", fmt.Sprintf("%v failed: %v", s, d.Err))
 		}
-		st.gauge.countOp(history.Write, began, outcomeOf(&history.Operation{Outcome: outcomeFor(d.Err)}))
+		op := &history.Operation{Kind: history.Write, Begin: began, Outcome: outcomeFor(d.Err)}
+		st.gauge.countOp(op, outcomeOf(op))
 		log.complete(object.Name, c.w.now-began, &d)
 	})
 }

@@ -32,10 +32,10 @@ type load struct {
 	index      map[objectID]int // position in objects; never iterated
 	shardBytes map[[2]int]byte  // see shardByte; never iterated
 
-	stopArrivals func() // nil in a closed loop
-	inFlight     int    // requests of the preload
-	hasMore      bool   // the open loop has more requests
-	replayed     replayed
+	stopArrivals []func()    // one for each open loop
+	inFlight     int         // requests of the preload
+	tracesLeft   int         // number of traces that have more requests
+	replayed     []*replayed // one for each trace
 }
 
 // loadObject is the newest acknowledged write to an object.
@@ -146,22 +146,37 @@ func (l *load) shardByte(k, shard int) byte {
 	return value
 }
 
-// startArrivals starts the open loop, if the workload is one.
+// startArrivals starts the workloads that are open loops.
 func (l *load) startArrivals() {
-	if l == nil || !l.plan.IsOpen() {
+	if l == nil {
 		return
 	}
+	for _, part := range l.plan.Parts() {
+		if part.IsOpen() {
+			l.startOpenLoop(part)
+		}
+	}
+}
+
+func (l *load) startOpenLoop(part *workload.Plan) {
 	c := l.c
-	next, stop := iter.Pull2(l.plan.Arrivals())
-	l.stopArrivals = stop
+	next, stop := iter.Pull2(part.Arrivals())
+	l.stopArrivals = append(l.stopArrivals, stop)
+	tally := &replayed{label: part.Label()}
+	if part.IsTrace() {
+		l.tracesLeft++
+		l.replayed = append(l.replayed, tally)
+	}
 	var schedule func()
 	schedule = func() {
 		req, err, ok := next()
-		l.hasMore = ok && err == nil
 		if err != nil {
 			l.findings.violation("the workload cannot continue", err.Error())
 		}
-		if !l.hasMore {
+		if !ok || err != nil {
+			if part.IsTrace() {
+				l.tracesLeft--
+			}
 			return
 		}
 		c.w.After(c.began+req.Due-c.w.now, func() {
@@ -171,7 +186,7 @@ func (l *load) startArrivals() {
 				l.begin(cl, req, false)
 			}
 			if req.Due >= c.cfg.Workload.Warmup {
-				l.replayed.count(isSent)
+				tally.count(isSent)
 			}
 			schedule()
 		})

@@ -66,7 +66,7 @@ func newRunning(cfg settings, o Options) *Running {
 	}
 	r.clients.onEnd = func(pool osdmap.PoolID, op *history.Operation) {
 		r.meter.countWrite(pool, op)
-		r.gauge.countOp(op.Kind, op.Begin, outcomeOf(op))
+		r.gauge.countOp(op, outcomeOf(op))
 	}
 	return r
 }

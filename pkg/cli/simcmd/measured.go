@@ -45,6 +45,10 @@ func writeMeasured(w *bufio.Writer, s *scenario.Scenario, m *sim.Measured) {
 	}
 	writeLoad(w, "clients    ", &m.Load)
 	writeLoad(w, "  recovery ", m.RecoveryLoad)
+	for _, one := range m.Workloads {
+		writeLoad(w, "workload    "+one.Name+":", &one.Load)
+		writeLoad(w, "  recovery ", one.RecoveryLoad)
+	}
 	var busiest []string
 	for _, u := range m.Resources[:min(3, len(m.Resources))] {
 		busiest = append(busiest, fmt.Sprintf("%s %.1f %%", u.Name, float64(u.Busy)/10))

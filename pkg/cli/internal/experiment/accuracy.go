@@ -52,7 +52,8 @@ func ModelError(s *scenario.Scenario) []string {
 	if hasFlash && h.CPU == (hardware.CPU{}) {
 		all = append(all, "without hardware.cpu, processors take no time, although they usually limit small requests on flash; see zeph sim calibrate")
 	}
-	if w := &s.Workload; h.Cache == 0 && ((w.Zipf != nil && *w.Zipf > 0) || w.Hot > 0 || w.Trace != "") {
+	isSkewed := func(w scenario.Workload) bool { return (w.Zipf != nil && *w.Zipf > 0) || w.Hot > 0 || w.Trace != "" }
+	if h.Cache == 0 && (isSkewed(s.Workload) || slices.ContainsFunc(s.Workloads, isSkewed)) {
 		all = append(all, "without hardware.cache, even the most popular objects are read from a disk every time")
 	}
 	return all

@@ -67,13 +67,20 @@ var keyPattern = regexp.MustCompile(`^[\w-]+(\.[\w-]+|\[(0|[1-9]\d{0,5})\])*$`)
 // pathOf splits a key into names and list indexes, which keep their brackets.
 func pathOf(key string) []string { return strings.Split(strings.ReplaceAll(key, "[", ".["), ".") }
 
-// get returns the value at a path of names, or nil.
+// get returns the value at a path, or nil.
 func (n *node) get(path []string) *node {
 	for _, key := range path {
-		if n == nil || !slices.Contains(n.keys, key) {
+		if n == nil {
 			return nil
 		}
-		n = n.values[slices.Index(n.keys, key)]
+		i := slices.Index(n.keys, key)
+		if index, err := strconv.Atoi(strings.Trim(key, "[]")); err == nil && n.kind == list {
+			i = index
+		}
+		if i < 0 || i >= len(n.values) {
+			return nil
+		}
+		n = n.values[i]
 	}
 	return n
 }

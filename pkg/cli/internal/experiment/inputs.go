@@ -6,12 +6,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"zeph/internal/yamlfile"
 	"zeph/pkg/scenario"
 )
 
-// fileKeys are the scenario keys that can name a file.
+// fileKeys are the scenario keys that can name a file, besides the trace of each item in workloads.
 var fileKeys = []string{"hardware", "hardware.file", "workload.trace"}
 
 // load parses a scenario, and reads the files that it names.
@@ -43,7 +44,13 @@ func readHardware(name string) ([]byte, error) {
 
 // withFiles returns the scenario with each file name replaced. It returns n itself if there is none.
 func (n *node) withFiles(replace func(file string) (string, error)) (*node, error) {
-	for _, key := range fileKeys {
+	keys := slices.Clone(fileKeys)
+	if workloads := n.get([]string{"workloads"}); workloads != nil {
+		for i := range workloads.values {
+			keys = append(keys, fmt.Sprintf("workloads[%d].trace", i))
+		}
+	}
+	for _, key := range keys {
 		if old := n.get(pathOf(key)); old != nil && old.kind == scalar {
 			file, err := replace(old.text)
 			if err == nil {

@@ -41,13 +41,23 @@ func Notes(s *scenario.Scenario, target string, m *measure.Result) []string {
 	note(s.End != "" && s.End != scenario.Healed, "end: %s happens after the measurements, so it affects only the verdict", s.End)
 	note(takes("fill"), "fill makes disks report that they are full, but adds no data to move")
 	note(takes("create"), "create: the workload does not use the new pool, so it stays empty")
-	note(len(s.Pools) > 1, "cluster.pools: the pools share the objects evenly, and the results combine them")
+	note(len(s.Pools) > 1 && len(s.Workloads) == 0,
+		"cluster.pools: the pools share the objects evenly, and the results combine them")
 	note(m.IsRecoveryCut() && takes("kill", "stop", "pause", "cut") && !takes("out") && s.DownOut == defaults.DownOut,
 		"OSDs are marked out after %v, a scenario's default for settings.mon_osd_down_out_interval; a real cluster waits one minute", s.DownOut)
 	note(!sim && (s.Racks > 0 || s.Hosts < s.OSDs), "cluster.hosts and cluster.racks affect only placement, because a lab is one machine")
 	note(!sim && s.Hardware != nil, "hardware: a lab measures this machine, whatever the file says")
+	return slices.Concat(all, workloadNotes(s, m), m.Notes)
+}
 
-	w, load := &s.Workload, &m.Load
+// loadNotes returns the Notes about a scenario's Workload, whose operations are in load.
+func loadNotes(s *scenario.Scenario, m *measure.Result, load *measure.Load) (all []string) {
+	note := func(applies bool, format string, args ...any) {
+		if applies {
+			all = append(all, fmt.Sprintf(format, args...))
+		}
+	}
+	w := &s.Workload
 	open, lanes := w.Arrivals != 0 || w.Trace != "", (w.Writers+w.Readers)*w.Lanes
 	closed := s.IsExperiment() && !open && !s.IsIdle()
 	latency := max(load.Reads.Mean, load.Writes.Mean)
@@ -64,7 +74,7 @@ func Notes(s *scenario.Scenario, target string, m *measure.Result) []string {
 		"the workload has no clients or a rate of 0, so its other keys have no effect")
 	note(s.Data != nil && w.Size != nil && slices.ContainsFunc(s.Data.Size.List, func(d scenario.WeightedSize) bool { return d.Bytes < w.Size.Largest() }),
 		"workload.size exceeds the size of some objects in data: a read returns only what is there, and a write enlarges the object")
-	return append(all, m.Notes...)
+	return all
 }
 
 // maxNotes limits the notes of a study, because some depend on the seed.

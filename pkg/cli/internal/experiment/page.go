@@ -50,7 +50,7 @@ func (s *Summary) page(figures []figure, source []byte) *report.Page {
 		intro.Text = append(intro.Text, fmt.Sprintf("Only the first %d of %d figures are drawn for each column.", maxFacets, facets))
 	}
 	p := &report.Page{Title: s.Name, Sections: []report.Section{intro}}
-	for _, topic := range []string{aboutRecovery, aboutClientsInRecovery, aboutClients} {
+	for _, topic := range append([]string{aboutRecovery, aboutClientsInRecovery, aboutClients}, s.workloadTopics()...) {
 		if section := s.topicSection(topic, figures); section != nil {
 			p.Sections = append(p.Sections, *section)
 		}

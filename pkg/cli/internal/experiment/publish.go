@@ -78,18 +78,23 @@ func (s *Summary) csv() []byte {
 		heads = append(heads, c.Name)
 	}
 	rows := [][]string{append(slices.Insert(heads, released, "problem", "scenario"), "lower_bounds", "build")}
+	workloadHeads := s.workloadHeads()
+	rows[0] = append(rows[0], workloadHeads...)
 	for i, p := range s.Points {
 		for _, r := range p.results {
 			row := append(s.values(i), strconv.FormatUint(r.seed, 10), r.Verdict)
 			var bounds []string
 			for _, c := range r.cells() {
 				row = append(row, c.Value)
+			}
+			for _, c := range append(r.cells(), r.workloadCells()...) {
 				if c.AtLeast {
 					bounds = append(bounds, c.Name)
 				}
 			}
 			row = slices.Insert(row, released, r.Problem, filepath.ToSlash(pointFile(i)))
-			rows = append(rows, append(row, strings.Join(bounds, " "), cmp.Or(r.Build, s.build())))
+			row = append(row, strings.Join(bounds, " "), cmp.Or(r.Build, s.build()))
+			rows = append(rows, append(row, r.workloadValues(workloadHeads)...))
 		}
 	}
 	return report.CSV(rows)

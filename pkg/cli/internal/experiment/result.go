@@ -72,7 +72,7 @@ type number struct {
 // numbers returns the numeric cells that have a value, by column. A recovery that was cut short has its lower bound.
 func (r *Result) numbers() map[string]number {
 	all := make(map[string]number)
-	for _, c := range r.cells() {
+	for _, c := range append(r.cells(), r.workloadCells()...) {
 		if c.Name == measure.RecoveryBound {
 			c.Name, c.AtLeast = "recovery_seconds", true
 		}

@@ -154,7 +154,7 @@ type quantity struct {
 
 // quantities returns the columns in which some run has a value other than zero.
 func (s *Summary) quantities() (all []quantity) {
-	for _, c := range columns {
+	for _, c := range slices.Concat(columns, s.workloadColumns()) {
 		var largest float64
 		for _, p := range s.Points {
 			largest = max(largest, p.Means[c.name].Mean)
@@ -259,14 +259,16 @@ func (s *Summary) advice() string {
 
 // hasBounds reports whether some value in the report is only a lower bound.
 func (s *Summary) hasBounds() bool {
+	shown := slices.Concat(columns, s.workloadColumns())
 	return slices.ContainsFunc(s.Points, func(p Point) bool {
-		return slices.ContainsFunc(columns, func(c column) bool { return p.Means[c.name].AtLeast })
+		return slices.ContainsFunc(shown, func(c column) bool { return p.Means[c.name].AtLeast })
 	})
 }
 
 // WriteText prints the most important columns.
 func (s *Summary) WriteText(w *bufio.Writer) {
 	s.writeTables(w)
+	s.writeWorkloads(w)
 	fmt.Fprintf(w, "\n%s", s.extent())
 	if s.seeds() > 1 {
 		fmt.Fprint(w, "; means with 95 % confidence intervals")
