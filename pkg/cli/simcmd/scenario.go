@@ -60,7 +60,7 @@ func ScenarioText(a *app.App, name string) (string, []byte, error) {
 	case !errors.Is(err, fs.ErrNotExist) || strings.ContainsAny(name, "/.\\"):
 		return "", nil, fmt.Errorf("scenario %s: %w", name, localfile.Cause(err))
 	}
-	if text, err = scenario.Text(name); err != nil {
+	if text, err = builtInText(name); err != nil {
 		return "", nil, cmdline.WithAdvice(err, "to list the names: zeph sim scenarios; for your own file, give its path")
 	}
 	return name + ".yaml", text, nil
@@ -69,7 +69,7 @@ func ScenarioText(a *app.App, name string) (string, []byte, error) {
 // CompleteScenarios completes the name of a built-in scenario or a file.
 func CompleteScenarios(_ *cobra.Command, _ []string, begin string) ([]string, cobra.ShellCompDirective) {
 	var fit []string
-	for _, name := range scenario.Shipped() {
+	for _, name := range builtInNames() {
 		if strings.HasPrefix(name, begin) {
 			fit = append(fit, name)
 		}
@@ -101,7 +101,7 @@ Then run it:                           zeph sim run --seed 1 --scenario mine.yam
 				}
 				return a.Print(list)
 			}
-			text, err := scenario.Text(args[0])
+			text, err := builtInText(args[0])
 			if err != nil {
 				return err
 			}
@@ -124,8 +124,8 @@ type scenarioLine struct {
 
 func shippedScenarios() (scenarioList, error) {
 	var list scenarioList
-	for _, name := range scenario.Shipped() {
-		text, err := scenario.Text(name)
+	for _, name := range builtInNames() {
+		text, err := builtInText(name)
 		if err != nil {
 			return nil, err
 		}
