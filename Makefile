@@ -277,7 +277,7 @@ model: ## explore the large configurations of the model of lost data (several mi
 	@go test ./pkg/pg/internal/fallback -run TestModel -large -timeout 0 -v
 
 grader: ## check the right answers to labs 8 to 10 with more seeds (MORE=40)
-	@go test -timeout 0 ./pkg/learn/internal/osdlab -run 'TestRightAnswers|TestModelSolutions' -more-seeds $(or $(MORE),40)
+	@go test -timeout 0 ./pkg/learn/internal/osdlab -run 'TestRightAnswers|TestModelSolutions|TestEachStep' -more-seeds $(or $(MORE),40)
 
 readme-study: ## run the simulator's walk with all five seeds of the README's study, instead of two; needs root
 	@ZEPH_TEST_STUDY_SEEDS=5 go test -count=1 -timeout 0 -run TestWalks/simulator ./internal/manual

@@ -193,6 +193,40 @@ func TestLearnGradeMisbehavingPrograms(t *testing.T) {
 	c.expect(c.learn(0, "grade", "--lab", "8", "--single", "--time-limit", "200ms", "hangs"), "aborted", "time limit of 200ms")
 }
 
+// TestLearnGradeCauses checks that grades.csv tells programs that do not start apart, and keeps its columns in place.
+func TestLearnGradeCauses(t *testing.T) {
+	python := testenv.Python(t, "json", "python3")
+	c := newClassroom(t)
+	submissions := []struct{ name, file, code, cause string }{
+		{"Ada", "osd.py", "\ndef f(:\n", "Syntax error in osd.py, line 2: SyntaxError: "},
+		{"Ben", "osd.py", "import nod", "Missing module in osd.py, line 1: ModuleNotFoundError: No module named 'nod'"},
+		{"Cy", "osd.py", "print(nmae)", "Error in osd.py, line 1: NameError: "},
+		{"Zoë", "my_osd.py", "", "Missing file: "},
+	}
+	for _, s := range submissions {
+		c.write("class/"+s.name+"/osd.yaml", "lab: 8\nrun: "+python+" -S osd.py")
+		c.write("class/"+s.name+"/"+s.file, s.code)
+	}
+	c.learn(0, "grade", "--lab", "8", "--bom", "class")
+	text, hasMark := strings.CutPrefix(c.read("lab8-grades/grades.csv"), "\ufeff")
+	records, err := csv.NewReader(strings.NewReader(text)).ReadAll()
+	if err != nil || !hasMark || len(records) != 1+len(submissions) {
+		t.Fatalf("byte order mark: %v, error: %v, records: %q", hasMark, err, records)
+	}
+	const head = "submission group result points max_points no-faults message-loss old-messages long-outages " +
+		"reason report ordering resending"
+	if got := strings.Join(records[0], " "); got != head {
+		t.Errorf("the columns are %s", got)
+	}
+	for i, s := range submissions {
+		r := records[i+1]
+		if r[0] != s.name || r[2] != "aborted" || !strings.HasPrefix(r[9], "Your program crashed") {
+			t.Errorf("%s has the row %q", s.name, r)
+		}
+		c.expect(r[9], "). "+s.cause)
+	}
+}
+
 // TestLearnGradeMissingTool checks that an error of the machine never looks like 0 points.
 func TestLearnGradeMissingTool(t *testing.T) {
 	c := newClassroom(t)

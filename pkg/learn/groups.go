@@ -73,7 +73,7 @@ func (d *definition) groupOf(i int) string {
 // addGroups adds a claim for each group of scenarios of labs 8 to 10. Their other claims span all groups.
 func (j *judging) addGroups(report *osdlab.Report) {
 	if report.Aborted != nil {
-		j.aborted = report.Aborted.Failure.Why
+		j.aborted = report.Aborted.Failure.WithCause()
 	}
 	for _, g := range report.Groups {
 		if g.Runs == 0 {

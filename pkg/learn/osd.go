@@ -177,7 +177,7 @@ func judgeOSD(j *judging) error {
 				failed[r.Failure.Kind], j.provisional = []*osdlab.Result{r}, true
 			}
 			if r.IsCostly() {
-				j.aborted = r.Failure.Why
+				j.aborted = r.Failure.WithCause()
 			}
 		case errors.Is(j.Err(), context.DeadlineExceeded): // the groups are decided, so only the diagram is lost
 			j.provisional = true

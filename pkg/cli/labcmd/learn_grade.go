@@ -96,6 +96,7 @@ this machine prevented one.`,
 	flags.StringSliceVar(&weights, "weights", nil, "`GROUP=WEIGHT,...` for groups of scenarios whose weight is not 1")
 	flags.Float64Var(&g.points, "points", 100, "the `POINTS` for an answer that passes every group")
 	flags.BoolVar(&g.single, "single", false, "DIR is one submission, whose report and results.json go directly into --out")
+	flags.BoolVar(&g.bom, "bom", false, "start grades.csv with a byte order mark, which Excel needs to read it as UTF-8")
 	flags.DurationVar(&g.limit, "time-limit", 10*time.Minute, "give 0 points to a submission whose check takes longer than `DURATION`")
 	seeds.add(cmd)
 	return cmd
@@ -151,6 +152,7 @@ type grader struct {
 	limit   time.Duration // for the check of one answer
 	out     string        // the output directory
 	single  bool
+	bom     bool // whether gradesFile starts with a byte order mark
 
 	verdicts map[string]verdict // of this run, by the path in checkedDir
 }
@@ -226,7 +228,7 @@ func (g *grader) gradeAll(ctx context.Context, paths []string) error {
 		book = append(book, row)
 		fmt.Fprintf(g.app.Stderr, "%s: %s, %s points\n", label, row.Result, row.format(row.Points, "no"))
 	}
-	if err := g.app.WriteFile(filepath.Join(g.out, gradesFile), book.csv()); err != nil {
+	if err := g.app.WriteFile(filepath.Join(g.out, gradesFile), g.csv(book)); err != nil {
 		return err
 	}
 	if err := g.app.Print(book); err != nil {

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -111,20 +112,36 @@ func (b gradeBook) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
+// leadingGroups are the groups of labs 8 to 10 whose columns come before "reason" and "report". The columns of their
+// other groups come last, because scripts may rely on the positions that the columns had in release 0.5.
+var leadingGroups = []string{
+	"no-faults", "message-loss", "old-messages", "failover", "stale-reads", "recovery", "power-loss", "long-outages",
+}
+
 // csv returns the content of gradesFile. A submission that was not graded has no points, rather than 0.
-func (b gradeBook) csv() []byte {
-	text := render.OneLine
-	head := []string{"submission", "group", "result", "points", "max_points"}
-	for _, s := range b[0].Scores {
-		head = append(head, s.Name)
+func (g *grader) csv(b gradeBook) []byte {
+	text, buildsOSD := render.OneLine, g.lab.Number >= 8 && g.lab.Number <= 10
+	// rest returns the cells from the first group on.
+	rest := func(r *gradeRow, cell func(groupScore) string, reason, report string) []string {
+		var leading, trailing []string
+		for _, s := range r.Scores {
+			if buildsOSD && !slices.Contains(leadingGroups, s.Name) {
+				trailing = append(trailing, cell(s))
+			} else {
+				leading = append(leading, cell(s))
+			}
+		}
+		return slices.Concat(leading, []string{reason, report}, trailing)
 	}
-	records := [][]string{append(head, "reason", "report")}
+	head := []string{"submission", "group", "result", "points", "max_points"}
+	records := [][]string{append(head, rest(b[0], func(s groupScore) string { return s.Name }, "reason", "report")...)}
 	for _, r := range b {
 		record := []string{text(r.Submission), text(flatten(r.Group)), string(r.Result), r.format(r.Points, ""), formatPoints(r.MaxPoints)}
-		for _, s := range r.Scores {
-			record = append(record, r.format(s.Points, ""))
-		}
-		records = append(records, append(record, text(flatten(r.Reason)), text(r.Report)))
+		points := func(s groupScore) string { return r.format(s.Points, "") }
+		records = append(records, append(record, rest(r, points, text(flatten(r.Reason)), text(r.Report))...))
+	}
+	if g.bom {
+		return append([]byte("\ufeff"), report.CSV(records)...)
 	}
 	return report.CSV(records)
 }

@@ -45,13 +45,18 @@ func (a *answer) pastIntervals() (sets [][]int) {
 			since = max(since, info.started)
 		}
 	}
+	past := a.intervals[:a.epoch-1]
 	switch {
+	case a.has("looks only at the last 16 intervals"):
+		since = max(since, a.epoch-16)
+	case a.has("looks only at the first 16 intervals"):
+		past = past[:min(len(past), 16)]
 	case a.has("looks only at the previous interval"):
 		since = a.epoch - 1
 	case a.has("ignores past intervals"), a.timedOut("stops waiting for a past interval", a.since):
 		return nil
 	}
-	for _, in := range a.intervals[:a.epoch-1] {
+	for _, in := range past {
 		if in.Epoch >= since && (len(in.Acting) >= a.minSize || len(in.Acting) == 1 && (a.has("waits for intervals below min_size") || a.has("serves alone, and waits for such intervals"))) {
 			sets = append(sets, in.Acting)
 		}

@@ -18,6 +18,8 @@ func (a *answer) onRequest(e *entry) {
 	switch {
 	case a.has("ignores request ids"), a.has("remembers only 100 requests") && e.id < last-100:
 		isRepeat = false
+	case a.has("remembers only 1,000 requests") && e.id < last-1000:
+		isRepeat = false
 	case a.has("recognizes only the latest request"):
 		isRepeat = e.id == last
 	case a.has("recognizes a request only after its reply") && isWaiting:

@@ -63,7 +63,9 @@ func (c *client) attempt(k *call, op *history.Operation, text string) {
 		return
 	}
 	h := r.hosts[c.known.Acting[0]]
-	r.send(&packet{from: c.id, to: h.id, text: text, arrive: func() { h.handle(&event{kind: "request", id: int64(k.id), op: op}) }})
+	r.send(&packet{from: c.id, to: h.id, text: text, isResend: r.now > op.Begin, arrive: func() {
+		h.handle(&event{kind: "request", id: int64(k.id), op: op})
+	}})
 }
 
 // describe returns a request in a few words.

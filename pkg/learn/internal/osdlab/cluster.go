@@ -92,14 +92,14 @@ func (r *run) start(set nodes) {
 }
 
 // sendMap sends the newest map to a running OSD. While a fault is counting messages or effects, no message overtakes the
-// map, so that the same count always means the same point of the protocol.
+// map, so that the same count always means the same point of the protocol. The same holds throughout an orderly run.
 func (h *host) sendMap() {
 	r := h.run
 	if h.process == nil {
 		return
 	}
 	epoch, latency := len(r.intervals), ms
-	if r.isCounting() {
+	if r.isOrderly || r.isCounting() {
 		latency /= 2
 	} else {
 		latency += time.Duration(r.luck(h.id, h.id)%2000) * time.Microsecond

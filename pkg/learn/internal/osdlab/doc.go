@@ -19,9 +19,12 @@
 // program may have passed over, and checks what clients see. The public seeds together run every trial; the details, and
 // some whole trials, are random. The writes in flight are appends, except in a few trials of each group.
 //
-// The tests measure this by mutation: answers_test.go has right answers of four designs, and mutants_test.go breaks each
-// rule in each. "make grader" runs them with more seeds. A mistake that passes belongs on that list first, and then needs
-// the kind of fault that is missing, not a trial of its own.
+// A few small groups instead test one step of a task each, and have no fault that needs a later step, so that an
+// unfinished answer earns points. testdata/steps.txt cuts the model solutions off after each step to test that.
+//
+// The tests measure the other groups by mutation: answers_test.go has right answers of four designs, and
+// mutants_test.go breaks each rule in each. "make grader" runs them with more seeds. A mistake that passes belongs on
+// that list first, and then needs the kind of fault that is missing, not a trial of its own.
 //
 // Files:
 //
@@ -33,6 +36,7 @@
 //	step.go      the kinds of step
 //	run.go       the phases of a run, and its result
 //	clock.go     virtual time
+//	burst.go     a thousand writes in one step, paced to stay within the limits
 //	wait.go      long waits, and how a check skips them
 //	cluster.go   the labs' rules, and the PG's epochs
 //	host.go      an OSD's effects and store
@@ -43,6 +47,7 @@
 //	faults.go    crashes, stalled disks and stale maps
 //	client.go    requests, resends, and the checks on replies
 //	explain.go   the sentence that explains a wrong read
+//	cause.go     the cause of a crash, from the program's last output
 //	audit.go     the check for determinism
 //	shrink.go    minimization of a failing run
 //	diagram.go   sequence diagrams as text

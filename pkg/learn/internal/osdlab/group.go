@@ -25,14 +25,36 @@ var (
 	longOutages = Group{"long-outages", "faults that outlast any timeout"}
 )
 
+// The groups that each test one step of a task; see trials_steps.go.
+var (
+	ordering  = Group{"ordering", "messages between OSDs are reordered and repeated, but not lost"}
+	resending = Group{"resending", "messages between OSDs are lost, but no request arrives twice"}
+
+	newRoles   = Group{"new-roles", "OSDs crash while all replicas are equal"}
+	requestIDs = Group{"request-ids", "a new primary gets requests that the old one has executed"}
+	divergence = Group{"divergence", "the primary crashes after a write has reached only one backup"}
+	fencing    = Group{"fencing", "a replaced primary still gets writes"}
+
+	restarts      = Group{"restarts", "all OSDs lose power between two writes"}
+	pastIntervals = Group{"past-intervals", "the OSDs with the latest writes cannot be reached"}
+	authority     = Group{"authoritative-log", "a primary with an old or divergent log must not serve it"}
+	catchUp       = Group{"catch-up", "OSDs that are behind take over, and none crashes"}
+)
+
 // Groups returns the groups of a lab, from easy to hard.
 func Groups(lab int) []Group {
 	return map[int][]Group{
-		8:  {noFaults, messageLoss, oldMessages, longOutages},
-		9:  {noFaults, messageLoss, oldMessages, failover, staleReads, longOutages},
-		10: {noFaults, messageLoss, oldMessages, failover, staleReads, recovery, powerLoss, longOutages},
+		8: {noFaults, ordering, resending, messageLoss, oldMessages, longOutages},
+		9: {noFaults, messageLoss, newRoles, requestIDs, divergence, fencing,
+			oldMessages, failover, staleReads, longOutages},
+		10: {noFaults, messageLoss, restarts, pastIntervals, authority, catchUp,
+			oldMessages, failover, staleReads, recovery, powerLoss, longOutages},
 	}[lab]
 }
+
+// isOrderly reports whether the group's runs have no trouble but what their trials name: each link delivers in order, a
+// map reaches all OSDs at once, and a trial does not end with old requests or another map.
+func (g Group) isOrderly() bool { return g == noFaults || stepTrials[g] != nil }
 
 // A seed of a check stands for a share of the lab's scripts. The run of script i for the seed s has the seed
 // s*runsPerSeed + i, which also decides whatever the script leaves to chance.
@@ -53,7 +75,8 @@ type script struct {
 // one in a failover.
 var auditedGroups = []Group{staleReads, recovery, powerLoss}
 
-// scripts returns the scripts of each lab, in the order of their groups.
+// scripts returns the scripts of each lab. The seed of a run contains the index of its script, so add new scripts at
+// the end, where they change no other run.
 var scripts = sync.OnceValue(func() map[int][]script {
 	all := map[int][]script{}
 	for lab, r := range labs {
@@ -91,6 +114,15 @@ var scripts = sync.OnceValue(func() map[int][]script {
 		for _, t := range shuffled(core.RandFor(0, longOutages.Name), r.thoroughOutages()) {
 			all[lab] = append(all[lab], script{group: longOutages, trials: []trial{t}})
 		}
+		all[lab] = append(all[lab], script{group: oldMessages, trials: []trial{longMarathon}})
+		if r.rejoins {
+			all[lab] = append(all[lab], script{group: recovery, trials: []trial{flapping(3, 4), flapping(0, 1, 2)}})
+		}
+		for _, g := range Groups(lab) {
+			for _, trials := range stepTrials[g] {
+				all[lab] = append(all[lab], script{group: g, trials: trials})
+			}
+		}
 	}
 	return all
 })
@@ -104,20 +136,23 @@ func scriptOf(lab int, seed uint64) script {
 // groupOf returns the group of a run.
 func groupOf(lab int, seed uint64) Group { return scriptOf(lab, seed).group }
 
-// runsOf returns the seeds of the runs that some seeds stand for, by script. Each group has at least one.
+// runsOf returns the seeds of the runs that some seeds stand for, by group and script. Each group has at least one.
 func runsOf(lab int, seeds []uint64) (runs []uint64) {
 	all := scripts()[lab]
-	for i, s := range all {
-		run := func(seed uint64) uint64 { return seed%seedLimit*runsPerSeed + uint64(i) }
-		for _, seed := range seeds {
-			// Other seeds only repeat the scripts with different luck, so they get half a share.
-			if shares := coveringSeeds * (1 + min(1, (seed-1)/coveringSeeds)); seed%shares == uint64(i+1)%shares {
-				runs = append(runs, run(seed))
+	run := func(seed uint64, script int) uint64 { return seed%seedLimit*runsPerSeed + uint64(script) }
+	for _, g := range Groups(lab) {
+		before := len(runs)
+		for i, s := range all {
+			for _, seed := range seeds {
+				// Other seeds only repeat the scripts with different luck, so they get half a share.
+				shares := coveringSeeds * (1 + min(1, (seed-1)/coveringSeeds))
+				if s.group == g && seed%shares == uint64(i+1)%shares {
+					runs = append(runs, run(seed, i))
+				}
 			}
 		}
-		isLast := i+1 == len(all) || all[i+1].group != s.group
-		if isLast && len(seeds) > 0 && (len(runs) == 0 || groupOf(lab, runs[len(runs)-1]) != s.group) {
-			runs = append(runs, run(seeds[0]))
+		if len(runs) == before && len(seeds) > 0 {
+			runs = append(runs, run(seeds[0], slices.IndexFunc(all, func(s script) bool { return s.group == g })))
 		}
 	}
 	return runs

@@ -46,6 +46,7 @@ var mutations = []mutation{
 	{"recognizes only the latest request", 8, oldMessages, nil},
 	{"recognizes a request only after its reply", 8, messageLoss, nil},
 	{"remembers only 100 requests", 8, oldMessages, nil},
+	{"remembers only 1,000 requests", 8, oldMessages, nil},
 	{"replies to a repeated write at once", 8, failover, nil},
 	{"ignores a repeated write", 8, messageLoss, nil},
 	{"never resends: active", 8, messageLoss, nil},
@@ -87,6 +88,8 @@ var mutations = []mutation{
 	{"first stores only its activation", 10, powerLoss, nil},
 	{"ignores past intervals", 10, recovery, nil},
 	{"looks only at the previous interval", 10, recovery, nil},
+	{"looks only at the last 16 intervals", 10, recovery, nil},
+	{"looks only at the first 16 intervals", 10, recovery, nil},
 	{"needs only one of the past intervals", 10, recovery, nil},
 	{"waits for every member of an interval", 10, recovery, nil},
 	{"waits for intervals below min_size", 10, recovery, nil},
@@ -248,7 +251,8 @@ func TestMutants(t *testing.T) {
 			t.Parallel()
 			failed := catch(t, Options{Lab: v.lab, launch: v.launcher()}, func(seed uint64) bool {
 				if v.counts != "" && g == longOutages {
-					return int(seed%runsPerSeed) >= len(scripts()[v.lab])-len(labs[v.lab].thoroughOutages())
+					isThorough := func(s *step) bool { return s.kind == wait && s.who != 0 }
+					return slices.ContainsFunc(planOf(v.lab, seed), isThorough)
 				}
 				return groupOf(v.lab, seed) == g
 			}, "")

@@ -23,6 +23,7 @@ type packet struct {
 	from, to int
 	text     string          // describes a request or reply
 	body     json.RawMessage // of a message
+	isResend bool            // whether it is a request that the client has sent before
 	arrive   func()
 
 	sent    time.Duration
@@ -45,6 +46,9 @@ func (f *linkFault) hits(p *packet) bool {
 	forward := f.who.has(p.from) && f.whom.has(p.to)
 	onLink := forward || (f.kind == partition && f.who.has(p.to) && f.whom.has(p.from))
 	if !onLink || p.from == p.to || !bytes.Contains(p.body, []byte(f.value)) {
+		return false
+	}
+	if f.resends && !p.isResend {
 		return false
 	}
 	f.seen[p.from][p.to]++
@@ -102,6 +106,10 @@ func (r *run) send(p *packet) {
 		return
 	}
 	latency := ms + time.Duration((r.luck(p.from, p.to)+uint64(r.now/time.Microsecond)*7919)%2000)*time.Microsecond
+	if r.isOrderly {
+		latency = max(latency, r.lastArrival[p.from][p.to]-r.now)
+		r.lastArrival[p.from][p.to] = r.now + latency
+	}
 	r.deliver(p, latency+late)
 	if again > 0 {
 		r.deliver(p, latency+late+again)

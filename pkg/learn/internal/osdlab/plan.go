@@ -27,6 +27,8 @@ type planner struct {
 	trial    int
 	writes   int
 	isPublic bool // whether the run belongs to one of the seeds that cover all trials
+	// hasLongLog rules out another map, because a message for each entry would exceed the limit on effects.
+	hasLongLog bool
 
 	acting   []int
 	away     nodes         // the OSDs that the acting set cannot rely on
@@ -41,7 +43,8 @@ type planner struct {
 // planOf returns the steps of a run.
 func planOf(lab int, seed uint64) []*step {
 	p := &planner{Rand: core.RandFor(seed, fmt.Sprint("osdlab/plan/", lab)), rules: labs[lab], isPublic: seed/runsPerSeed <= coveringSeeds}
-	for _, plan := range scriptOf(lab, seed).trials {
+	s := scriptOf(lab, seed)
+	for _, plan := range s.trials {
 		p.trial++
 		p.acting, p.away, p.armed, p.longWait, p.punctual = firstActing, 0, 0, 0, 0
 		p.overwrites, p.overwritten = !p.isPublic && p.oneIn(4), false
@@ -51,7 +54,12 @@ func planOf(lab int, seed uint64) []*step {
 		p.probe(pick(p.Rand, history.Append, history.Append, history.Write), x)
 		p.probe(pick(p.Rand, history.Append, history.Write), y)
 		plan(p)
-		p.verify()
+		if s.group.isOrderly() {
+			p.probe(history.Read, y)
+			p.probe(history.Read, x)
+		} else {
+			p.verify()
+		}
 	}
 	return p.steps
 }
@@ -86,10 +94,13 @@ func (p *planner) operation(kind history.Kind, object string) history.Operation 
 	op := history.Operation{Kind: kind, Object: object}
 	if kind != history.Read {
 		p.writes++
-		op.Value = fmt.Sprintf("(%d)", p.writes) // unique, and not part of any other value
+		op.Value = valueOf(p.writes)
 	}
 	return op
 }
+
+// valueOf returns the value of a run's nth write, which is not part of any other write's value.
+func valueOf(n int) string { return fmt.Sprintf("(%d)", n) }
 
 func (p *planner) probe(kind history.Kind, object string) {
 	p.add(step{kind: probe, op: p.operation(kind, object)})
@@ -133,7 +144,7 @@ func (p *planner) hold(isLong bool) {
 func (p *planner) verify() {
 	p.probe(history.Read, x)
 	p.add(step{kind: replay, who: clients, whom: osds, lasts: 5 * ms})
-	if p.rejoins && len(p.acting) > 1 && p.oneIn(2) {
+	if p.rejoins && !p.hasLongLog && len(p.acting) > 1 && p.oneIn(2) {
 		n := 1 + p.IntN(len(p.acting)-1)
 		p.add(step{kind: remap, acting: slices.Concat(p.acting[n:], p.acting[:n])})
 	}
@@ -172,10 +183,10 @@ func (p *planner) block(o obstacle) {
 	case mute:
 		p.add(step{kind: drop, who: who, whom: osds, skip: o.skip})
 	case gap:
-		p.add(step{kind: drop, who: osds, whom: who, value: fmt.Sprintf("(%d)", p.writes+1)})
+		p.add(step{kind: drop, who: osds, whom: who, value: valueOf(p.writes + 1)})
 		p.add(step{kind: delay, who: osds, whom: setOf(p.acting[0]), lasts: 15 * ms}) // lets the write overtake a read
 	case starved:
-		p.add(step{kind: drop, who: osds, whom: who, value: fmt.Sprintf("(%d)", p.writes)})
+		p.add(step{kind: drop, who: osds, whom: who, value: valueOf(p.writes)})
 	case noReplies:
 		p.add(step{kind: drop, who: osds, whom: clients})
 	case unaware:

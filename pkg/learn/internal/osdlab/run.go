@@ -102,6 +102,9 @@ type run struct {
 	history []history.Operation
 	servers []server // who replied to each operation of history
 
+	isOrderly   bool                   // see Group.isOrderly
+	lastArrival perLink[time.Duration] // in an orderly run, when the latest packet arrives unless a fault delays it
+
 	linkFaults  []*linkFault
 	inFlight    []*packet
 	lastDelayed time.Duration // when the last packet that was delayed or repeated arrives
@@ -121,6 +124,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 		plan = slices.DeleteFunc(plan, func(s *step) bool { return !slices.Contains(o.Steps, s.number) })
 	}
 	r := &run{Result: Result{Options: o}, rules: labs[o.Lab], ctx: ctx}
+	r.isOrderly = groupOf(o.Lab, o.Seed).isOrderly()
 	defer o.withDirectories()()
 	r.launchProgram = o.launch
 	defer func() {
@@ -187,12 +191,21 @@ func (r *run) probe(op history.Operation) {
 
 // awaitReplies waits until no client has an open request, and reports whether the run goes on.
 func (r *run) awaitReplies() bool {
-	busy := func() int { return slices.IndexFunc(r.clients, func(c *client) bool { return !c.isIdle() }) }
-	if !r.runUntil(Patience+slack, func() bool { return busy() < 0 }) && !r.isOver() {
-		r.fail(r.clients[busy()].explainStuck())
+	if !r.runUntil(Patience+slack, func() bool { return r.busyClient() == nil }) && !r.isOver() {
+		r.fail(r.busyClient().explainStuck())
 	}
 	r.runFor(ms) // so that the history orders the next request after these
 	return !r.isOver()
+}
+
+// busyClient returns the first client that has an open request, or nil.
+func (r *run) busyClient() *client {
+	for _, c := range r.clients {
+		if !c.isIdle() {
+			return c
+		}
+	}
+	return nil
 }
 
 func (r *run) isOver() bool { return r.Failure != nil || r.err != nil || r.ctx.Err() != nil }

@@ -99,6 +99,19 @@ Primary.serve = share`, filepath.Join(t.TempDir(), "state")) + cheat
 	}
 }
 
+// edited applies pairs of lines, "- old" and "+ new", to a solution. In both, \n stands for a newline.
+func edited(t *testing.T, source string, edits []string) string {
+	t.Helper()
+	for edit := range slices.Chunk(edits, 2) {
+		from, to := strings.ReplaceAll(edit[0][2:], `\n`, "\n"), strings.ReplaceAll(edit[1][2:], `\n`, "\n")
+		if n := strings.Count(source, from); n != 1 {
+			t.Fatalf("the solution contains %q %d times, want once", from, n)
+		}
+		source = strings.Replace(source, from, to, 1)
+	}
+	return source
+}
+
 // wrongSolution is a paragraph of testdata/wrong.txt.
 type wrongSolution struct {
 	name, group, says, source string
@@ -113,13 +126,8 @@ func wrongSolutions(t *testing.T) (all []wrongSolution) {
 			t.Fatalf("%s: %v", lines[0], err)
 		}
 		_, name, _ := strings.Cut(lines[0], ": ")
-		w.name, w.source = fmt.Sprint("lab ", w.lab, " ", name), model(t, w.lab)
-		for edit := range slices.Chunk(lines[2:], 2) {
-			if n := strings.Count(w.source, edit[0][2:]); n != 1 {
-				t.Fatalf("%s: the model solution contains %q %d times, want once", w.name, edit[0][2:], n)
-			}
-			w.source = strings.Replace(w.source, edit[0][2:], strings.ReplaceAll(edit[1][2:], `\n`, "\n"), 1)
-		}
+		w.name = fmt.Sprint("lab ", w.lab, " ", name)
+		w.source = edited(t, model(t, w.lab), lines[2:])
 		all = append(all, w)
 	}
 	return all

@@ -60,6 +60,8 @@ type kind uint8
 const (
 	request   kind = iota // a client gives up its open request and starts op; the run waits for the reply, at most for lasts
 	probe                 // all faults end, and then every open request, and op, must get a reply
+	burst                 // who writes op's object burstWrites times; skip is the number of the run's earlier writes
+	drain                 // the run waits until no client has an open request, at most for lasts
 	wait                  // time passes; see thorough for who
 	remap                 // the monitors publish acting, whose members are started if necessary
 	drop                  // messages from who to whom are lost
@@ -85,11 +87,12 @@ type step struct {
 	op        history.Operation // Kind, Object and Value
 	acting    []int
 
-	skip  int    // the messages on each link, the syncs or the effects that come before the fault
-	once  bool   // the fault hits only one message, and skip counts the messages of all links together
-	value string // the fault hits only messages that contain this
-	lossy bool   // a crash loses all unsynced stores, instead of a random number
-	gone  bool   // a crashed OSD stays down during probes
+	skip    int    // the messages on each link, the syncs or the effects that come before the fault
+	once    bool   // the fault hits only one message, and skip counts the messages of all links together
+	value   string // the fault hits only messages that contain this
+	resends bool   // the fault hits only requests that a client has sent before
+	lossy   bool   // a crash loses all unsynced stores, instead of a random number
+	gone    bool   // a crashed OSD stays down during probes
 }
 
 // take takes a step, if it has any effect at this moment.
@@ -110,6 +113,10 @@ func (r *run) take(s *step) {
 		r.runFor(ms) // so that the history orders the next request after this one
 	case probe:
 		r.probe(s.op)
+	case burst:
+		r.burst(s)
+	case drain:
+		r.runUntil(s.lasts, func() bool { return r.busyClient() == nil })
 	case wait:
 		r.wait(s)
 	case remap:

@@ -85,6 +85,15 @@ func marathon(p *planner) {
 	}
 }
 
+// longMarathon is like marathon with ten times the writes. It needs a run of its own, because a long log would slow
+// down every later trial.
+func longMarathon(p *planner) {
+	p.ask(c1, history.Append, x, Patience)
+	p.add(step{kind: burst, who: setOf(c1), op: history.Operation{Kind: history.Write, Object: y}, skip: p.writes})
+	p.writes += burstWrites
+	p.hasLongLog = true
+}
+
 func (r rules) noFaults() []trial { return slices.Repeat([]trial{crowd}, 6) }
 
 // wander is a random sequence of stages. It supplies the combinations that the other trials do not have.

@@ -61,6 +61,33 @@ func missingIntervals() (all []trial) {
 	return all
 }
 
+// flaps is how many past intervals a program must look beyond.
+const flaps = 16
+
+// flapping is like missingInterval, but many intervals of the other OSDs come before and after the one that has served.
+func flapping(served ...int) trial {
+	return func(p *planner) {
+		away := setOf(served...)
+		others := (osds &^ away).ids()
+		another := func() []int {
+			for {
+				if acting := shuffled(p.Rand, others)[:2+p.IntN(len(others)-1)]; !slices.Equal(acting, p.acting) {
+					return acting
+				}
+			}
+		}
+		for range flaps {
+			p.move(another()...)
+		}
+		p.play(stage{acting: served, load: twoWrites})
+		p.enter(stage{acting: another(), away: away})
+		for range flaps {
+			p.move(another()...)
+		}
+		p.play(stage{acting: another(), away: away, blocked: true, patient: true, load: oneWrite})
+	}
+}
+
 // alone leaves one OSD in the acting set, which is then gone forever.
 func alone(id int) trial {
 	return func(p *planner) {
