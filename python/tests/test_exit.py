@@ -69,7 +69,7 @@ def child(when: str, namespace: str) -> None:
     if when != "first import":
         import zeph
         opened.append(zeph.connect())
-        opened[0].pool("demo").in_namespace(namespace).put("b", bytes(1 << 20))    # starts a thread of pyzmq
+        opened[0].pool("demo").in_namespace(namespace).put("b", bytes(1 << 20))
 
 
 class Exit(unittest.TestCase):

@@ -8,9 +8,9 @@ from typing import Any, Optional
 from unittest import mock
 
 from zeph import _cluster
+from zeph._link import Peer
 from zeph._moncache import MonitorCache
 from zeph._monitors import Monitors
-from zeph._network import Peer
 from zeph._session import Answer, Call
 from zeph._wire import Header, Type, loads
 

@@ -11,7 +11,8 @@ from unittest import mock
 import zmq
 
 from zeph import errors
-from zeph._network import Network, Peer, _Link
+from zeph._link import Peer, ZmqLink
+from zeph._network import Network
 from zeph._request import Client, Request
 from zeph._session import Call, Lost, Sender
 from zeph._tickets import Tickets
@@ -88,7 +89,7 @@ class TestLink(unittest.TestCase):
     def test_a_daemon_that_dies_before_the_hello(self) -> None:
         with socket.create_server(("127.0.0.1", 0)) as daemon, zmq.Context() as context:
             context.sndtimeo = 5000     # makes a blocking send raise instead of hang
-            link = _Link.__new__(_Link)
+            link = ZmqLink.__new__(ZmqLink)
 
             def hello() -> bytes:
                 daemon.accept()[0].close()
@@ -99,6 +100,6 @@ class TestLink(unittest.TestCase):
 
             peer = Peer(f"tcp://127.0.0.1:{daemon.getsockname()[1]}", Class.DATA, "osd.1")
             try:
-                _Link.__init__(link, context, peer, mock.Mock(hello=hello))
+                ZmqLink.__init__(link, context, peer, mock.Mock(hello=hello))
             finally:
                 link.close(Exception())

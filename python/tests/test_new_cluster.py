@@ -7,8 +7,8 @@ from typing import Any
 from unittest import mock
 
 from zeph import errors
+from zeph._link import Peer
 from zeph._monitors import CREATED, REPLY_CREATED, Monitors
-from zeph._network import Peer
 from zeph._put import _before_the_switch
 from zeph._request import Client, Request
 from zeph._session import Answer, Call, Lost, Refused

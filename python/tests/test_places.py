@@ -6,7 +6,7 @@ from unittest import mock
 
 from zeph import errors
 from zeph._connection import Connection
-from zeph._network import Peer
+from zeph._link import Peer
 from zeph._placement import pg_of
 from zeph._places import Places
 from zeph._request import Request

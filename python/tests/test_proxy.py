@@ -14,13 +14,14 @@ from concurrent import futures
 
 import lab
 import zeph
-from zeph import _tunnel, rados
-from zeph._network import Network, Peer
+from zeph import _zmtp, rados
+from zeph._link import Peer
+from zeph._network import Network
 from zeph._session import Call, Lost, Sender
 from zeph._wire import Class, Malformed, Type
 
 ACCEPT, CONNECTED = b"\x05\x00", b"\x05\x00\x00\x01" + bytes(6)
-ZMTP = _tunnel._GREETING + b"\x04\x06\x05READY"
+ZMTP = _zmtp._GREETING + b"\x04\x06\x05READY"
 
 
 class TestRelay(unittest.TestCase):
@@ -134,21 +135,21 @@ class TestTunnel(unittest.TestCase):
 
     def test_mutated_input(self) -> None:
         """The parser ends with one of its two errors, or asks for more input."""
-        tunnel, rand = _tunnel.Tunnel(self.proxy, "tcp://mon-a:7100", 15), random.Random(1)
+        tunnel, rand = _zmtp.Dealer(self.proxy, "tcp://mon-a:7100", 15), random.Random(1)
         self.addCleanup(lambda: tunnel.socket.close())
         valid, frames = ACCEPT + CONNECTED + ZMTP + b"\x00\x01a\x02" + (1).to_bytes(8, "big") + b"b", set()
         for _ in range(3000):
             data = bytearray(valid)
             data[rand.randrange(len(data))] = rand.choice([0, 1, 2, 3, 4, 5, 6, 255])
             tunnel._held = []
-            tunnel._frames.clear()
+            tunnel.frames.clear()
             parser = tunnel._parse(b"")
             try:
                 need = next(parser)
                 while need <= len(data):
-                    need, data = parser.send(data[:need]), data[need:]
+                    need, data = parser.send(bytes(data[:need])), data[need:]
             except (Lost, Malformed):
                 continue
-            self.assertLessEqual(need, _tunnel.LONGEST_FRAME)
-            frames.add(tuple(tunnel._frames))
+            self.assertLessEqual(need, _zmtp.LONGEST_FRAME)
+            frames.add(tuple(tunnel.frames))
         self.assertIn((b"a", b"b"), frames)

@@ -4,7 +4,7 @@ from typing import Optional, Union
 from unittest import mock
 
 from zeph import errors
-from zeph._network import Peer
+from zeph._link import Peer
 from zeph._request import Request
 from zeph._session import Call, Lost, Refused, Sender, Session
 from zeph._wire import Class, Code, Type, Version

@@ -15,7 +15,7 @@ import weakref
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple, NoReturn, Optional
 
-from zeph import _cluster, errors
+from zeph import _buffers, _cluster, errors
 from zeph._keyring import Entry, Keyrings
 from zeph._moncache import MonitorCache
 from zeph._monitors import CommandAnswer, Monitors
@@ -33,6 +33,8 @@ CLOSE_TIMEOUT = 1.0     # seconds for removing watches, which would also expire 
 MARGIN = 0.25
 LONGEST_TIMEOUT = 24 * 86400.0      # seconds; a request has 32 bits for its timeout in milliseconds
 MAY_READ, MAY_WRITE = 1, 2          # permissions that a request needs
+NEEDS = {Type.WRITE: MAY_READ | MAY_WRITE, Type.NOTIFY: MAY_WRITE}  # other types need MAY_READ
+HAS_STEPS = {Type.READ, Type.WRITE}
 NEWEST_SNAP = {Type.WRITE: 5, Type.READ: 7, Type.LIST: 4}   # key of the reply's field that names the newest snapshot
 
 
@@ -47,12 +49,22 @@ class Step:
     version: Optional[Version] = None   # the version that the object must have
     data: bytes = b""
     or_set: bool = False                # for IS_XATTR: set the attribute if it is missing or void; see wire.md
+    verifies: bool = False              # for a last READ from offset 0: the caller handles Reply.unverified
 
     def body(self) -> Body:
         """Returns the step as a part of a message."""
-        fields = {2: self.offset, 3: len(self.data) if self.op in TAKES_DATA else self.length, 4: self.name, 5: _version_body(self.version),
-                  6: self.or_set}
-        return {1: int(self.op), **{k: v for k, v in fields.items() if v}}
+        body: Body = {1: int(self.op)}
+        if self.offset:
+            body[2] = self.offset
+        if length := len(self.data) if self.op in TAKES_DATA else self.length:
+            body[3] = length
+        if self.name:
+            body[4] = self.name
+        if self.version is not None:
+            body[5] = _version_body(self.version)
+        if self.or_set:
+            body[6] = self.or_set
+        return body
 
     def __str__(self) -> str:
         text = Op(self.op).name.lower().replace("_", " ")
@@ -67,6 +79,7 @@ class Reply:
     size: int                                   # the object's size; 0 after a write
     modified: Optional[datetime.datetime]       # None after a write
     parts: list[bytes]                          # the data read by each step
+    unverified: bool = False                    # the last part is the whole object, and its checksum must be checked
 
 
 @dataclasses.dataclass
@@ -183,13 +196,15 @@ class Connection:
         snap is the id of the snapshot to read from, or 0.
         """
         length = expect or sum(s.length for s in steps if s.op == Op.READ)
-        body, bulk = self._on_object(Type.READ, pool, namespace, name, steps, length, snap)
+        verifies = bool(steps) and steps[-1].verifies
+        body, bulk = self._on_object(Type.READ, pool, namespace, name, steps, length, snap, verifies)
         parts, at = [], 0
         for result in body.get(4) or []:
             n = result.get(2) or 0
             parts.append(bytes(bulk[at:at + n]))
             at += n
-        return Reply(_version(body.get(1)), body.get(2) or 0, _time(body.get(3)), parts)
+        _buffers.recycle(bulk)
+        return Reply(_version(body.get(1)), body.get(2) or 0, _time(body.get(3)), parts, verifies and bool(body.get(6)))
 
     def write(self, pool: int, namespace: str, name: str, steps: Sequence[Step]) -> Reply:
         """Executes writes and conditions on an object, at most once."""
@@ -197,11 +212,13 @@ class Connection:
         return Reply(_version(body.get(1)), 0, None, [])
 
     def _on_object(self, type: Type, pool: int, namespace: str, name: str, steps: Sequence[Step], expect: int,
-                   snap: int = 0) -> tuple[Body, Any]:
+                   snap: int = 0, verifies: bool = False) -> tuple[Body, Any]:
         """Sends steps to the primary of an object's PG. Returns the reply's body and bulk."""
         body: Body = {4: name, 6: [s.body() for s in steps]}
         if namespace:
             body[2] = namespace
+        if verifies:
+            body[7] = True
         if snap:
             body[8] = snap
             self._places.require(snap)
@@ -238,8 +255,8 @@ class Connection:
         Each send looks the PG up again, because it may have split. The result includes the place that replied.
         """
         request = request or self.new_request(self.osd_timeout, type == Type.WRITE)
-        need = {Type.WRITE: MAY_READ | MAY_WRITE, Type.NOTIFY: MAY_WRITE}.get(type, MAY_READ)
-        bulk, has_steps = bulk or b"".join(s.data for s in steps), type in (Type.READ, Type.WRITE)
+        need = NEEDS.get(type, MAY_READ)
+        bulk, has_steps = bulk or b"".join([s.data for s in steps]), type in HAS_STEPS
         try:
             while True:
                 if has_steps:
@@ -254,8 +271,8 @@ class Connection:
                     raise
                 if answer:
                     self._places.note(answer.header.epoch)
-                    if type in NEWEST_SNAP:     # keeps snapshots consistent (protocol 25.7)
-                        self._places.require(answer.body.get(NEWEST_SNAP[type]) or 0)
+                    if type in NEWEST_SNAP and (snap := answer.body.get(NEWEST_SNAP[type])):
+                        self._places.require(snap)  # keeps snapshots consistent (protocol 25.7)
                     if has_steps:
                         self._see(place.pg, _version(answer.body.get(1)))
                     _check_results(answer.body.get(2 if request.changes else 4) if steps else None, steps)

@@ -17,6 +17,7 @@ from zeph._workers import Team
 from zeph.errors import Changed, Damaged, Mismatch, NoPool, NotFound
 
 _FIRST = 128 << 10                   # bytes read along with an object's record; enough for most objects
+_AGAIN = 1 << 20                     # size from which reading those bytes again is cheaper than joining two parts
 _ANSWER = (16 << 20) - (64 << 10)    # maximum bytes read by one request, not counting attributes
 _GONE = "the object was changed or removed after it was opened (open it again)"
 
@@ -27,16 +28,25 @@ class _Replaced(Exception):
     """The object was replaced while it was being read."""
 
 
-def get(records: Records, name: str, file: BinaryIO | None = None) -> tuple[bytes, Record]:
+def get(records: Records, name: str, file: BinaryIO | None = None, limit: int | None = None) -> tuple[bytes, Record]:
     """Reads a whole object into file, or returns its bytes if there is no file.
 
     If the object is replaced during the read, the read restarts, provided that nothing has been written to the file.
+    Of an object with more than limit bytes, only the record is returned.
     """
     if file is not None and (not hasattr(file, "write") or isinstance(file, io.TextIOBase) or hasattr(file, "writable") and not file.writable()):
         raise TypeError('the file must be open for writing in binary mode: open(path, "wb")')
     first, retries = _FIRST, Retries(records.timeout)
     while True:
-        record, results = records.find(name, steps.read_range(0, first))
+        record, results = records.find(name, Step(Op.READ, length=first, verifies=first > _FIRST))
+        if limit is not None and record.size > limit:
+            return b"", record
+        if record.manifest is None and first == _FIRST and _AGAIN < record.size <= PIECE:
+            first = PIECE
+            continue
+        if record.manifest is None and file is None and len(results[0]) == record.size:
+            _check_sum(record, checksum(results[0]))
+            return results[0], record
         small = record.manifest is None and record.size <= _ANSWER
         memory = io.BytesIO()
         out = memory if file is None or small else file
@@ -56,12 +66,16 @@ def get(records: Records, name: str, file: BinaryIO | None = None) -> tuple[byte
             continue
         if size != record.size:
             raise Damaged(f"{size} bytes of {record.size}")
-        if record.sum and record.sum != total.hexdigest():
-            raise Damaged(f"the object's checksum is {total.hexdigest()}, not {record.sum}")
+        _check_sum(record, total.hexdigest())
         if file is None:
             return memory.getvalue(), record
         _write(file, memory.getbuffer())
         return b"", record
+
+
+def _check_sum(record: Record, found: str) -> None:
+    if record.sum and record.sum != found:
+        raise Damaged(f"the object's checksum is {found}, not {record.sum}")
 
 
 def _write(file: BinaryIO, data: bytes | memoryview) -> None:
@@ -97,15 +111,18 @@ def _parts(records: Records, name: str, record: Record, first: bytes, length: in
 
 def _piece(records: Records, name: str, manifest: Manifest, i: int) -> bytes:
     """Reads a chunk and verifies its checksum."""
-    try:
-        reply = records.pieces().read(piece_name(manifest.generation, i, name), Step(Op.GET_XATTR, name=SUM),
-                                      steps.read_range(0, manifest.piece_size))
-    except NotFound:
-        raise _missing(records, name, manifest, i) from None
-    total, data = reply.parts
-    if len(data) != manifest.length(i) or checksum(data).encode() != total:
-        raise Damaged(f"piece {i} does not match its checksum")
-    return data
+    for verifies in True, False:    # an OSD that verifies the data itself can repair it
+        try:
+            reply = records.pieces().read(piece_name(manifest.generation, i, name), Step(Op.GET_XATTR, name=SUM),
+                                          Step(Op.READ, length=manifest.piece_size, verifies=verifies))
+        except NotFound:
+            raise _missing(records, name, manifest, i) from None
+        total, data = reply.parts
+        if len(data) == manifest.length(i) and checksum(data).encode() == total:
+            return data
+        if not reply.unverified:
+            break
+    raise Damaged(f"piece {i} does not match its checksum")
 
 
 def _missing(records: Records, name: str, manifest: Manifest, i: int) -> Exception:
@@ -152,7 +169,8 @@ def read(records: Records, name: str, offset: int, length: int | None) -> tuple[
     most, retries = PIECE, Retries(records.timeout)
     while True:
         try:
-            record, results = records.find(name, steps.read_range(offset, most if length is None else max(1, min(length, most))))
+            size = most if length is None else max(1, min(length, most))
+            record, results = records.find(name, Step(Op.READ, offset=offset, length=size, verifies=offset == 0))
             return _read(records, name, record, results[0], offset, length), record
         except _Replaced:
             most = _ANSWER  # a single request cannot conflict with a write
@@ -166,6 +184,8 @@ def _read(records: Records, name: str, record: Record, first: bytes, offset: int
         return b""
     if not record.manifest:
         first = first[:end - offset]
+        if offset + len(first) == end:
+            return first
         guard = steps.is_version(record.version)
         rest = range(offset + len(first), end, PIECE)
 

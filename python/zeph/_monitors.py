@@ -10,8 +10,8 @@ import time
 from typing import Any
 
 from zeph import errors
+from zeph._link import Peer
 from zeph._moncache import MonitorCache
-from zeph._network import Peer
 from zeph._request import Client, Request
 from zeph._session import Answer, Call
 from zeph._wire import Body, Class, Code, Type

@@ -1,132 +1,41 @@
 """Sends the requests of all threads, over one session per daemon and class.
 
-A ZeroMQ socket belongs to one thread, so the Network's own thread holds all sockets and callers wait for their replies.
+A link belongs to one thread at a time, so the Network's own thread holds the links and callers wait for their replies.
 If that thread cannot be started, as in an atexit function, the callers take turns to serve the sockets while they wait.
+
+Handing a request to that thread and back takes about as long as a small read. So while the requests to an OSD do not
+overlap, the thread lends its link to the callers for their reads; see zeph._loan.
 """
 from __future__ import annotations
 
 import collections
-import contextlib
+import math
 import os
+import select
 import socket
 import sys
 import threading
 import time
 from collections.abc import Callable
-from typing import Any, NamedTuple, Optional, Union
+from typing import Any, Optional
 
 import zmq
 
-from zeph import errors
+from zeph import _zmtp, errors
+from zeph._link import READABLE, Link, Peer, PlainLink, ZmqLink
+from zeph._loan import Loan
 from zeph._noise import Unsealed
 from zeph._session import Answer, Call, Lost, Refused, Sender, Session
-from zeph._tunnel import Tunnel
-from zeph._wire import Class, Malformed
+from zeph._wire import Class, Malformed, Type
 
 # Seconds for a daemon to reply to the hello; with thousands of clients, new connections queue up.
 HELLO_TIMEOUT = 10.0
 SILENCE = 5.0           # seconds without a sign of progress after which a request counts as lost
 LOOK_AFTER = 1.5        # seconds without a reply before checking whether another daemon has taken over
-DEAD_AFTER = 15         # seconds after which a connection to an unresponsive host is closed
 TURN = 0.01             # seconds for which a caller serves the sockets, if the network has no thread
-GONE = zmq.EVENT_DISCONNECTED | zmq.EVENT_CLOSED | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
-
-
-class Peer(NamedTuple):
-    """A daemon, and the class of the session with it."""
-
-    endpoint: str       # such as tcp://10.0.0.1:7101
-    of: Class
-    entity: str         # such as osd.3
-    gid: int = 0        # the incarnation that is meant; 0 for any
-
-    def __str__(self) -> str:
-        return f"{self.entity} at {self.endpoint}"
-
-
-class _Link:
-    """A connection to a daemon, and the session on it."""
-
-    def __init__(self, context: zmq.Context[Any], to: Peer, session: Session, has_threads: bool = True) -> None:
-        self.to, self.session, self.began = to, session, time.monotonic()
-        self._has_threads = has_threads
-        self.socket = s = context.socket(zmq.DEALER)
-        s.linger, s.sndhwm, s.rcvhwm = 0, 0, 0      # the session limits what is in flight
-        s.reconnect_ivl = -1                        # a new connection needs a new hello
-        s.ipv6 = "[" in to.endpoint
-        s.tcp_keepalive, s.tcp_keepalive_idle, s.tcp_keepalive_intvl, s.tcp_keepalive_cnt = 1, DEAD_AFTER // 3, DEAD_AFTER // 3, 2
-        s.tcp_maxrt = DEAD_AFTER * 1000
-        self.monitor = s.get_monitor_socket(GONE)
-        s.connect(to.endpoint)
-        # If the daemon has died since it accepted, a blocking send would wait forever. self.monitor reports that.
-        with contextlib.suppress(zmq.Again):
-            s.send(session.hello(), zmq.NOBLOCK)
-
-    def interests(self) -> list[tuple[Any, int]]:
-        """Returns the sockets to poll, each with its events."""
-        return [(self.socket, zmq.POLLIN), (self.monitor, zmq.POLLIN)]
-
-    def serve(self, ready: dict[Any, int]) -> None:
-        """Handles the events of a poll. Raises Lost if the connection has ended."""
-        if self.socket in ready or self.monitor in ready:
-            with contextlib.suppress(zmq.Again):
-                while True:
-                    _take(self.session, self.socket.recv(zmq.NOBLOCK))
-            self.send()
-        if self.monitor in ready:
-            raise Lost(f"the connection to {self.to} has ended" if self.session.open else f"cannot connect to {self.to}")
-
-    def send(self) -> None:
-        """Sends the requests for which there is credit."""
-        for frame in self.session.outgoing():
-            # To send without a copy, pyzmq needs a thread that keeps the frame alive, and it stops that thread at exit.
-            zero_copy = len(frame) >= 1 << 16 and self._has_threads and threading.main_thread().is_alive()
-            self.socket.send(frame, zmq.NOBLOCK, copy=not zero_copy)
-
-    def close(self, error: Exception) -> None:
-        """Closes the connection and fails its requests with the error."""
-        self.socket.disable_monitor()
-        self.monitor.close()
-        self.socket.close()
-        self.session.end(error)
-
-
-class _ProxiedLink:
-    """Like _Link, for a connection through a proxy."""
-
-    def __init__(self, proxy: str, to: Peer, session: Session) -> None:
-        self.to, self.session, self.began = to, session, time.monotonic()
-        self._tunnel = Tunnel(proxy, to.endpoint, DEAD_AFTER)
-        self._tunnel.send(session.hello())
-
-    def interests(self) -> list[tuple[Any, int]]:
-        return [(self._tunnel.socket.fileno(), zmq.POLLIN | zmq.POLLERR | (zmq.POLLOUT if self._tunnel.wants_write else 0))]
-
-    def serve(self, ready: dict[Any, int]) -> None:
-        if self._tunnel.socket.fileno() in ready:
-            for frame in self._tunnel.receive():
-                _take(self.session, frame)
-            self.send()
-
-    def send(self) -> None:
-        for frame in self.session.outgoing():
-            self._tunnel.send(frame)
-        self._tunnel.flush()
-
-    def close(self, error: Exception) -> None:
-        self._tunnel.socket.close()
-        self.session.end(error)
-
-
-_AnyLink = Union[_Link, _ProxiedLink]
-
-
-def _take(session: Session, frame: bytes) -> None:
-    """Passes a received frame to its session."""
-    if session.open:
-        session.take(frame)
-    else:
-        session.welcomed(frame)
+REMIND_AFTER = 0.05     # seconds without a reply after which a caller makes sure that the thread is awake
+LEND_AFTER = 4          # consecutive requests that must have had a link to themselves before it is lent
+LEND_FOR = 1.0          # seconds after which all links are recalled, so that disconnects are noticed
 
 
 class Network:
@@ -137,10 +46,14 @@ class Network:
         self.sender, self.proxy = sender, proxy
         self._process = os.getpid()
         self._context: zmq.Context[Any] = zmq.Context()
-        self._links: dict[Peer, _AnyLink] = {}
+        self._links: dict[Peer, Link] = {}
+        self._loans: dict[Peer, Loan] = {}      # the links that are lent; only the thread changes this
+        self._recall_at = 0.0                   # when they are due
+        self._settled: list[Call] = []          # calls that have a reply, and whose callers have yet to be woken
         self._jobs: collections.deque[Callable[[], None]] = collections.deque()     # queued for the network thread
         self._wake, self._woken = socket.socketpair()
         self._wake.setblocking(False)
+        self._is_awake = False          # the thread is running or being woken, so it will look at the jobs
         self._closed = False
         self._turn = threading.Lock()   # held by the caller that serves the sockets, if there is no thread
         self._thread: Optional[threading.Thread] = threading.Thread(target=self._run, name="zeph", daemon=True)
@@ -156,7 +69,7 @@ class Network:
     def drop(self, to: Peer, session: Optional[Session]) -> None:
         """Closes a session with a daemon, unless it has already been replaced."""
         def drop() -> None:
-            link = self._links.get(to)
+            link = self._own_link(to)
             if link and link.session is session:
                 self._drop(link, Lost(f"the session with {to} was replaced"))
         self._do(drop)
@@ -169,27 +82,51 @@ class Network:
         request needs an existing session. Raises Refused if the reply is an error, and Lost if there is no reply.
         call.sent tells whether the daemon may have received the request.
         """
-        self._do(lambda: self._post(to, call, ticket))
-        try:
-            look = time.monotonic() + LOOK_AFTER if moved else until
-            while not self._wait(call, min(until, call.sign + silence, look)):
-                if time.monotonic() >= min(until, call.sign + silence) or moved and moved():
-                    break
-                look = time.monotonic() + LOOK_AFTER
-        finally:    # also on KeyboardInterrupt
-            if not call.ended.is_set():
-                self._do(lambda: self._cancel(to, call))
-        self._wait(call, None)
+        if not self._send_directly(to, call):
+            self._do(lambda: self._post(to, call, ticket), is_urgent=False)
+        if not call.has_ended:
+            self._await(to, call, until, silence, moved)
         if call.error:
             raise call.error
         assert call.answer
         return call.answer
 
+    def _send_directly(self, to: Peer, call: Call) -> bool:
+        """Sends a read from this thread if the link is lent. Reports whether it has dealt with the call.
+
+        Writes always go through the thread: an interrupt closes a lent link, and the next write could then overtake.
+        """
+        loan = self._loans.get(to)
+        if loan is None or call.type != Type.READ or self._closed:
+            return False
+        self._check_process()
+        if not loan.use(call):
+            return False
+        if not call.has_ended:
+            self._do(lambda: self._resume(to, call))
+        return True
+
+    def _await(self, to: Peer, call: Call, until: float, silence: float, moved: Optional[Callable[[], bool]]) -> None:
+        """Waits until a call has ended, and cancels it if that takes too long."""
+        try:
+            look = time.monotonic() + LOOK_AFTER if moved else until
+            if self._wait(call, min(until, call.sign + REMIND_AFTER)):
+                return
+            self._wake_up()     # in case the caller that was about to do so has been interrupted
+            while not self._wait(call, min(until, call.sign + silence, look)):
+                if time.monotonic() >= min(until, call.sign + silence) or moved and moved():
+                    break
+                look = time.monotonic() + LOOK_AFTER
+        finally:    # also on KeyboardInterrupt
+            if not call.has_ended:
+                self._do(lambda: self._cancel(to, call))
+        self._wait(call, None)
+
     def _wait(self, call: Call, until: Optional[float]) -> bool:
         """Waits for a call to end, until a deadline if there is one. Reports whether it has ended."""
         if self._thread:
-            return call.ended.wait(None if until is None else max(0.0, until - time.monotonic()))
-        while not call.ended.is_set() and (until is None or time.monotonic() < until):
+            return call.wait(None if until is None else until - time.monotonic())
+        while not call.has_ended and (until is None or time.monotonic() < until):
             if self._turn.acquire(timeout=TURN):
                 try:
                     if self._closed:
@@ -198,30 +135,38 @@ class Network:
                         self._serve(TURN)
                 finally:
                     self._turn.release()
-        return call.ended.is_set()
+        return call.has_ended
 
-    def _do(self, job: Callable[[], None]) -> None:
-        """Passes a job to the thread."""
+    def _check_process(self) -> None:
+        """Raises Closed if the threads do not run in this process."""
         if os.getpid() != self._process:
             raise errors.Closed("the connection belongs to the parent process: connect again after a fork")
         if sys.is_finalizing():     # the thread is frozen
             raise errors.Closed("the interpreter is shutting down: use the connection before that, such as in an atexit function")
+
+    def _do(self, job: Callable[[], None], is_urgent: bool = True) -> None:
+        """Passes a job to the thread. Unless it is urgent, this relies on another caller that is waking the thread."""
+        self._check_process()
         self._jobs.append(job)  # before the check, because the thread runs all queued jobs after it sees the flag
         if self._closed:
             raise errors.Closed("the connection is closed")
-        self._wake_up()
+        if is_urgent or not self._is_awake:
+            self._is_awake = True
+            self._wake_up()
 
     def _wake_up(self) -> None:
         try:
             self._wake.send(b"\0")
-        except OSError:
-            pass  # the thread has exited, or already has plenty of wakeups pending
+        except OSError as e:    # the thread has exited, or already has plenty of wakeups pending
+            if _zmtp.is_from_signal_handler(e):
+                raise
 
     def _post(self, to: Peer, call: Call, ticket: Optional[bytes]) -> None:
         if self._closed:
             call.end(error=errors.Closed("the connection is closed"))
             return
-        link = self._links.get(to)
+        is_contended = call.type == Type.READ and to in self._loans     # or else the caller would have borrowed it
+        link = self._own_link(to)
         if link and not link.session.open and time.monotonic() - link.began > HELLO_TIMEOUT:
             self._drop(link, Lost(f"{self._describe(to)} does not reply to the hello"))
             link = None
@@ -231,28 +176,54 @@ class Network:
         if link is None:
             session = Session(self.sender, to.of, to.entity, ticket or b"", to.gid)
             try:
-                link = _ProxiedLink(self.proxy, to, session) if self.proxy else _Link(self._context, to, session, bool(self._thread))
-                self._links[to] = link
+                link = self._links[to] = self._connect(to, session)
             except Lost as e:
                 call.end(error=e)
                 return
             except zmq.ZMQError as e:
                 call.end(error=errors.Failed(f"connect to {to}: {e}"))
                 return
+        if isinstance(link, PlainLink):
+            link.streak = link.streak + 1 if link.session.is_idle and not is_contended else 0
         link.session.post(call)
-        self._use(link, link.send)
+
+    def _connect(self, to: Peer, session: Session) -> Link:
+        """Starts to connect.
+
+        Host names are left to libzmq, because a lookup in this thread would delay all timeouts. So are the links that
+        callers have to serve, because libzmq sends a write in full even if its caller is interrupted.
+        """
+        is_osd_address = to.of == Class.DATA and _zmtp.is_numeric(to.endpoint)
+        if self.proxy or (is_osd_address and self._thread):
+            return PlainLink(self.proxy, to, session)
+        return ZmqLink(self._context, to, session, bool(self._thread))
+
+    def _own_link(self, to: Peer) -> Optional[Link]:
+        """Returns the link to a daemon for the thread's use. If it is lent, this waits until it has been returned."""
+        if loan := self._loans.pop(to, None):
+            if loan.recall():
+                self._use(loan.link, loan.resume, self._settled)
+            else:
+                del self._links[to]
+        return self._links.get(to)
+
+    def _resume(self, to: Peer, call: Call) -> None:
+        """Takes over a call that its caller has sent directly."""
+        link = self._own_link(to)
+        if link is None or link.session is not call.session:
+            call.end(error=Lost(f"the session with {to} has ended"))
 
     def _cancel(self, to: Peer, call: Call) -> None:
-        if not call.ended.is_set():
-            if to in self._links:
-                self._links[to].session.cancel(call)
+        if not call.has_ended:
+            if link := self._own_link(to):
+                link.session.cancel(call)
             call.end(error=Lost(f"{self._describe(to)} does not answer"))
 
     def _describe(self, to: Peer) -> str:
         """Names a daemon that is silent, and the proxy, which may be the cause."""
         return f"{to} through the proxy {self.proxy}" if self.proxy else str(to)
 
-    def _use(self, link: _AnyLink, step: Callable[..., None], *args: Any) -> None:
+    def _use(self, link: Link, step: Callable[..., None], *args: Any) -> None:
         """Runs a step on a link, and drops the link if it fails."""
         try:
             step(*args)
@@ -263,7 +234,7 @@ class Network:
         except zmq.ZMQError as e:
             self._drop(link, Lost(f"send to {link.to.endpoint}: {e}"))
 
-    def _drop(self, link: _AnyLink, error: Exception) -> None:
+    def _drop(self, link: Link, error: Exception) -> None:
         if self._links.get(link.to) is link:
             del self._links[link.to]
             link.close(error)
@@ -279,26 +250,74 @@ class Network:
     def _end(self) -> None:
         """Closes the sockets and fails all requests. It may be called again."""
         self._closed = True
-        for link in list(self._links.values()):
-            self._drop(link, errors.Closed("the connection was closed"))
+        for to in list(self._links):
+            if link := self._own_link(to):
+                self._drop(link, errors.Closed("the connection was closed"))
         while self._jobs:
             self._jobs.popleft()()
+        self._wake_callers()
         self._context.term()
         self._wake.close()
         self._woken.close()
 
     def _serve(self, timeout: Optional[float] = None) -> None:
         """Waits for jobs, frames and disconnects, and handles them. timeout is in seconds."""
-        links = list(self._links.values())
-        interests = [(self._woken.fileno(), zmq.POLLIN), *(interest for link in links for interest in link.interests())]
-        ready: dict[Any, int] = dict(zmq.zmq_poll(interests, -1 if timeout is None else int(1000 * timeout)))
+        ready = self._poll(timeout)
+        try:
+            for _ in range(len(self._jobs)):
+                self._jobs.popleft()()
+            if self._loans and time.monotonic() >= self._recall_at:
+                for to in list(self._loans):
+                    self._own_link(to)
+            for link in self._own_links():
+                self._serve_link(link, ready)
+        finally:
+            self._wake_callers()
+
+    def _own_links(self) -> list[Link]:
+        """Returns the links that are not lent."""
+        return [link for to, link in self._links.items() if to not in self._loans]
+
+    def _poll(self, timeout: Optional[float]) -> dict[Any, int]:
+        """Waits until there is work, and returns the events by socket."""
+        interests = [(self._woken.fileno(), READABLE)]
+        for link in self._own_links():
+            interests += link.interests()
+        if self._loans:
+            timeout = max(0.0, self._recall_at - time.monotonic())
+        self._is_awake = False  # before the check, because callers add their job before they read the flag
+        if self._jobs:
+            timeout = 0
+        ready: dict[Any, int] = dict(zmq.zmq_poll(interests, -1 if timeout is None else math.ceil(1000 * timeout)))
+        self._is_awake = True
         if self._woken.fileno() in ready:
             self._woken.recv(4096)
-            while self._jobs:
-                self._jobs.popleft()()
-        for link in links:
-            if self._links.get(link.to) is link:    # a job may have dropped it
-                self._use(link, link.serve, ready)
+        return ready
+
+    def _serve_link(self, link: Link, ready: dict[Any, int]) -> None:
+        """Handles the events of a poll on a link, sends what the jobs have posted, and lends it after a lone read."""
+        before = len(self._settled)
+        self._use(link, link.serve, ready, self._settled)
+        if link.session.queue:  # a link that was dropped has none
+            self._use(link, link.send)
+        has_read = len(self._settled) > before and self._settled[-1].type == Type.READ
+        if has_read and isinstance(link, PlainLink) and self._may_lend(link):
+            if not self._loans:
+                self._recall_at = time.monotonic() + LEND_FOR
+            self._loans[link.to] = Loan(link)
+
+    def _may_lend(self, link: PlainLink) -> bool:
+        """Reports whether a link on which a read has just ended may be lent.
+
+        The streak proves that the read was the last request, so the OSD has also received any write that was canceled.
+        """
+        is_supported = self._thread is not None and hasattr(select, "poll")
+        return is_supported and self._links.get(link.to) is link and link.session.is_idle and link.streak >= LEND_AFTER
+
+    def _wake_callers(self) -> None:
+        """Ends a round. If callers woke earlier, they would take the GIL at each system call for the other links."""
+        while self._settled:
+            self._settled.pop(0).wake()
 
     def close(self) -> None:
         """Closes all connections. Requests in flight fail with errors.Closed."""

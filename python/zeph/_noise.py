@@ -14,15 +14,19 @@ import hmac
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey, X25519PublicKey
+from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
+from zeph import _buffers
 from zeph._wire import TAG, Bytes
 
 NAME = b"Noise_IX_25519_AESGCM_SHA256"
 GREETING = 32 + 32              # bytes of message 1 without its payload: two public keys
 REKEY_EVERY = 1 << 16           # frames after which both sides rekey
 LAST_NUMBER = (1 << 64) - 1
+LARGE = 256 << 10               # bytes of bulk from which avoiding copies is worth a slower setup
+_MODIFIED = "the message was modified in transit, or is out of order"
 
 
 class Unsealed(ValueError):
@@ -42,19 +46,32 @@ def _open(cipher: AESGCM, number: int, sealed: Bytes, header: Bytes) -> bytes:
     try:
         return cipher.decrypt(_nonce(number), bytes(sealed), bytes(header))
     except InvalidTag as e:
-        raise Unsealed("the message was modified in transit, or is out of order") from e
+        raise Unsealed(_MODIFIED) from e
+
+
+def _open_large(key: bytes, number: int, sealed: Bytes) -> memoryview:
+    """Like _open without a header. It avoids the copies that AESGCM needs in older versions of cryptography."""
+    decryptor = Cipher(algorithms.AES(key), modes.GCM(_nonce(number), bytes(sealed[-TAG:]))).decryptor()
+    opened = _buffers.take(len(sealed))     # update_into requires room for almost one more block
+    size = decryptor.update_into(sealed[:-TAG], opened)
+    try:
+        decryptor.finalize()
+    except InvalidTag as e:
+        raise Unsealed(_MODIFIED) from e
+    return opened[:size]
 
 
 class Sealer:
     """Encrypts or decrypts the frames of one direction of a session. Nonces are derived from the counter."""
 
     def __init__(self, key: bytes) -> None:
-        self._cipher, self._rekeys = AESGCM(key), 0
+        self._key, self._cipher, self._rekeys = key, AESGCM(key), 0
 
     def _turn_to(self, counter: int) -> None:
         """Rekeys as many times as needed to reach this counter."""
         while self._rekeys < counter // REKEY_EVERY:
-            self._cipher = AESGCM(self._cipher.encrypt(_nonce(LAST_NUMBER), bytes(32), b"")[:32])
+            self._key = self._cipher.encrypt(_nonce(LAST_NUMBER), bytes(32), b"")[:32]
+            self._cipher = AESGCM(self._key)
             self._rekeys += 1
 
     def seal(self, counter: int, header: bytes, body: bytes, bulk: Bytes) -> tuple[bytes, ...]:
@@ -63,11 +80,13 @@ class Sealer:
         sealed = self._cipher.encrypt(_nonce(2 * counter), body, header)
         return (header, sealed, self._cipher.encrypt(_nonce(2 * counter + 1), bytes(bulk), b"")) if len(bulk) else (header, sealed)
 
-    def open(self, counter: int, header: Bytes, body: int, sealed: Bytes) -> tuple[bytes, bytes]:
+    def open(self, counter: int, header: Bytes, body: int, sealed: Bytes) -> tuple[Bytes, Bytes]:
         """Returns the body, which has the given length, and the bulk."""
         self._turn_to(counter)
         opened = _open(self._cipher, 2 * counter, sealed[:body + TAG], header)
         rest = sealed[body + TAG:]
+        if len(rest) >= LARGE:
+            return opened, _open_large(self._key, 2 * counter + 1, rest)
         return opened, _open(self._cipher, 2 * counter + 1, rest, b"") if len(rest) else b""
 
 

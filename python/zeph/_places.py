@@ -9,8 +9,8 @@ import time
 from typing import Optional
 
 from zeph import errors
+from zeph._link import Peer
 from zeph._monitors import SILENCE, Monitors
-from zeph._network import Peer
 from zeph._placement import pg_of, stable_mod
 from zeph._request import Request
 from zeph._wire import Class, Code
@@ -105,10 +105,11 @@ class Places:
             pg = stable_mod(hash, pg_num)
             with self._lock:
                 place = self._places.get((pool_id, pg))
-            if place is None or place.in_doubt or place.pg_num != pg_num or place.epoch < self._least:
-                old, place = place, self._find(pool_id, hash, request.deadline)
-                if old and (place is None or place.primary != old.primary):
-                    self._forget_primary(old.primary)
+            if place and not place.in_doubt and place.pg_num == pg_num and place.epoch >= self._least:
+                return place
+            old, place = place, self._find(pool_id, hash, request.deadline)
+            if old and (place is None or place.primary != old.primary):
+                self._forget_primary(old.primary)
             if place:
                 with self._lock:
                     self._places[place.pg] = place

@@ -3,10 +3,11 @@ from __future__ import annotations
 
 import json
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 
 from zeph import _steps as steps
+from zeph._checksum import checksum
 from zeph._connection import Connection, Reply, Step
 from zeph._wire import Op, Version, loads
 from zeph.errors import Denied, Failed, NoPool, NotFound
@@ -136,6 +137,8 @@ class Records:
         attributes, incomplete = parse_pairs(reply.parts[0])
         if incomplete:
             raise Failed("the object has more attributes than fit in a reply")
+        if reply.unverified and checksum(reply.parts[-1]).encode() != attributes.get(SUM):
+            return self.look(name, *more[:-1], replace(more[-1], verifies=False))   # the OSD can then repair it
         record = Record(stored=True, kind=PLAIN, version=reply.version, size=reply.size, modified=reply.modified)
         for key, value in attributes.items():
             if key == KIND:

@@ -9,7 +9,8 @@ from collections.abc import Callable
 from typing import NoReturn, Optional
 
 from zeph import errors
-from zeph._network import Network, Peer
+from zeph._link import Peer
+from zeph._network import Network
 from zeph._session import Answer, Call, Lost, Refused
 from zeph._tickets import Tickets
 from zeph._wire import Code, Version

@@ -7,7 +7,7 @@ It opens no socket. Frames are passed as bytes:
     s.welcomed(receive())
     s.post(Call(Type.PING, {1: 0}, request=1))
     for frame in s.outgoing(): send(frame)
-    s.take(receive())                        # completes the call that the frame replies to
+    s.take(receive())                        # settles the call that the frame replies to
 """
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ import time
 from collections.abc import Iterator
 from typing import Optional
 
-from zeph import errors
+from zeph import _buffers, errors
 from zeph._keyring import Key
 from zeph._noise import GREETING, Channel, Handshake, Unsealed
 from zeph._wire import HEADER, LONGEST_FRAME, Body, Bytes, Class, Flag, Header, Malformed, Mode, Type, body_of, dumps, parse
@@ -83,14 +83,30 @@ class Call:
         self.session: Optional[Session] = None
         self.sent = False                   # the daemon may have received the request
         self.sign = time.monotonic()        # when the daemon last showed progress on the request
-        self.ended = threading.Event()
+        self.has_ended = False
+        self._pending = threading.Lock()    # held until the call ends; an Event costs several times as much
+        self._pending.acquire()
         self.answer: Optional[Answer] = None
         self.error: Optional[Exception] = None
 
     def end(self, answer: Optional[Answer] = None, error: Optional[Exception] = None) -> None:
-        """Sets the result, and wakes the thread that waits for it."""
+        """Sets the result, unless there is one, and wakes the thread that waits for it."""
+        if not self.has_ended:
+            self.settle(answer, error)
+            self.wake()
+
+    def settle(self, answer: Optional[Answer] = None, error: Optional[Exception] = None) -> None:
+        """Sets the result of a call that has none. If another thread waits for it, wake must follow."""
         self.answer, self.error = answer, error
-        self.ended.set()
+        self.has_ended = True
+
+    def wake(self) -> None:
+        """Wakes the thread that waits for a settled call."""
+        self._pending.release()
+
+    def wait(self, timeout: Optional[float]) -> bool:
+        """Waits for the call to end, for some seconds or without a limit. Only one thread may wait."""
+        return self.has_ended or self._pending.acquire(timeout=-1 if timeout is None else max(0.0, timeout))
 
 
 class Session:
@@ -116,6 +132,11 @@ class Session:
     def open(self) -> bool:
         """Whether the daemon has replied to the hello."""
         return self.window > 0
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether no request is queued or in flight."""
+        return not self.calls and not self.queue
 
     def hello(self) -> bytes:
         """Returns the first frame."""
@@ -224,31 +245,35 @@ class Session:
         in_flight = self.sent - self.done
         return (not in_flight or in_flight + size <= self.window) and (not self.expected or self.expected + cost <= self.replies)
 
-    def take(self, frame: Bytes) -> None:
-        """Handles a frame of the open session. It completes the call that the frame replies to."""
+    def take(self, frame: Bytes) -> Optional[Call]:
+        """Handles a frame of the open session. It settles and returns the call that the frame replies to."""
         h = parse(frame)
         mode = Mode.SEALED if self.channel else Mode.NONE
         late = h.counter != self.last_received + 1 if self.channel else h.counter <= self.last_received
         if (h.session, h.entity, h.gid, h.mode) != (self.id, self.to, self.gid, mode) or late:
             raise Malformed(f"message of another session: {h}")
         self.last_received = h.counter
-        header, rest = memoryview(frame)[:HEADER.size], memoryview(frame)[HEADER.size:]
-        bulk: Bytes
-        encoded, bulk = self.channel.incoming.open(h.counter, header, h.body, rest) if self.channel else (rest[:h.body], rest[h.body:])
+        rest = memoryview(frame)[HEADER.size:]
+        if self.channel:
+            encoded, bulk = self.channel.incoming.open(h.counter, frame[:HEADER.size], h.body, rest)
+            _buffers.recycle(frame)
+        else:
+            encoded, bulk = rest[:h.body], rest[h.body:]
         body = body_of(encoded)
         if h.flags & Flag.FAILED and not h.request:
             raise Lost(f"{self.to} closed the session: {Refused(body)}")
         if h.type == Type.CREDIT:
             self._credit(body)
-            return
+            return None
         self.received += HEADER.size + h.payload
         call = self._close(h.request) if h.flags & Flag.REPLY else None
         if call is None:
-            return  # a late reply, or a one-way message such as an osdmap update
+            return None     # a late reply, or a one-way message such as an osdmap update
         if h.flags & Flag.FAILED:
-            call.end(error=Refused(body))
+            call.settle(error=Refused(body))
         else:
-            call.end(Answer(h, body, bulk))
+            call.settle(Answer(h, body, bulk))
+        return call
 
     def _credit(self, body: Body) -> None:
         done = body.get(1) or 0

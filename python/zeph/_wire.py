@@ -5,8 +5,10 @@
 """
 from __future__ import annotations
 
+import collections
 import dataclasses
 import enum
+import io
 import struct
 from typing import Any, NamedTuple, Union
 
@@ -25,6 +27,12 @@ LONGEST_FRAME = (16 << 20) + (64 << 10)               # on the data class, in by
 _DEEPEST = 8                                          # levels of nesting in a body
 _BYTES, _TEXT, _ARRAY, _MAP, _SIMPLE = 2, 3, 4, 5, 7  # CBOR's major types; 0 and 1 are integers
 
+# By an item's first byte: its size if that byte is all that needs checking, as for integers, and otherwise 0.
+_SIZES = bytes(([1] * 24 + [2, 3, 5, 9] + [0] * 4) * 2 + [*range(1, 25)]).ljust(256, b"\0")
+
+# Idle encoders, because creating one takes longer than encoding a request. pop and append are atomic.
+_encoders: collections.deque[Any] = collections.deque(maxlen=4)
+
 
 class Mode(enum.IntEnum):
     """How body and bulk are protected."""
@@ -41,8 +49,8 @@ class Type(enum.IntEnum):
     WATCH, NOTIFY, WATCHERS = 45, 46, 47
 
 
-class Flag(enum.IntFlag):
-    """The flags of a header."""
+class Flag(enum.IntEnum):
+    """The flags of a header. Operators are slow on an IntFlag."""
 
     REPLY, FAILED = 1, 2
 
@@ -138,7 +146,12 @@ def parse(frame: Bytes) -> Header:
 
 def dumps(value: Any) -> bytes:
     """Returns the deterministic CBOR of an int, bool, bytes, str, list or dict of these."""
-    encoded: bytes = cbor2.dumps(value, canonical=True)
+    try:
+        encoder = _encoders.pop()
+    except IndexError:
+        encoder = cbor2.CBOREncoder(io.BytesIO(), canonical=True)
+    encoded: bytes = encoder.encode_to_bytes(value)
+    _encoders.append(encoder)   # not after an error, which may leave state in it
     _check(encoded)     # cbor2 also encodes floats and integers over 64 bits, which daemons reject
     return encoded
 
@@ -193,12 +206,17 @@ def _skip(data: bytes, at: int, depth: int) -> tuple[int | None, int]:
         data[at:at + n].decode()
     if major < _ARRAY:
         return None, at + n
-    keys = set()
-    for _ in range(n):
-        if major == _MAP:
-            key, at = _skip(data, at, depth - 1)
+    keys, is_map = set(), major == _MAP
+    for _ in range(n):  # small keys and simple values are the most common by far, so they need no call
+        if is_map:
+            key: int | None = data[at]
+            if data[at] < 24 and depth:
+                at += 1
+            else:
+                key, at = _skip(data, at, depth - 1)
             if key is None or key in keys:
                 raise Malformed("a CBOR map has a duplicate key, or one that is not an integer")
             keys.add(key)
-        at = _skip(data, at, depth - 1)[1]
+        size = _SIZES[data[at]]
+        at = at + size if size and depth else _skip(data, at, depth - 1)[1]
     return None, at

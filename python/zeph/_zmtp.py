@@ -1,8 +1,10 @@
-"""A ZeroMQ DEALER connection through a SOCKS5 proxy, on a plain non-blocking socket.
+"""A ZeroMQ DEALER connection on a plain non-blocking socket: ZMTP 3.0 with the NULL mechanism.
 
-libzmq has a SOCKS5 client, but in versions 4.3.4 and 4.3.5 it aborts the process when a socket is closed after the
-proxy has failed or rejected a request. It also does not report why. So this module speaks both protocols itself:
-SOCKS5 as in RFC 1928, and then ZMTP 3.0 with the NULL mechanism.
+The client uses this instead of libzmq in two cases:
+
+- For OSDs, because libzmq passes every message through a thread of its own, which doubles the time of a round trip.
+- Through a SOCKS5 proxy (RFC 1928). libzmq has a SOCKS5 client, but in versions 4.3.4 and 4.3.5 it aborts the process
+  when a socket is closed after the proxy has failed or rejected a request. It also does not report why.
 """
 from __future__ import annotations
 
@@ -11,12 +13,17 @@ import errno
 import ipaddress
 import os
 import socket
-from collections.abc import Generator, Iterator
+import threading
+import weakref
+from collections.abc import Generator
 from typing import Any, Optional
 
+from zeph import _buffers
 from zeph._session import Lost
-from zeph._wire import LONGEST_FRAME, Malformed
+from zeph._wire import LONGEST_FRAME, Bytes, Malformed
 
+_BATCH = 64 << 10           # bytes up to which frames share a system call; longer ones are not copied
+_NO_SIGPIPE = getattr(socket, "MSG_NOSIGNAL", 0)    # the program may have restored the signal's default action
 _LONG, _COMMAND = 2, 4      # flags of a ZMTP frame
 _GREETING = b"\xff" + bytes(8) + b"\x7f\x03\x00" + b"NULL".ljust(52, b"\0")
 _READY = b"\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
@@ -25,7 +32,35 @@ _REPLIES = {1: "general failure", _NOT_ALLOWED: "not allowed", 3: "network unrea
             5: "connection refused", 6: "timed out", 7: "command not supported", 8: "address type not supported"}
 
 # A parser yields the number of bytes that it needs next, and is resumed with exactly that many.
-_Parser = Generator[int, bytearray, None]
+_Parser = Generator[int, Bytes, None]
+
+_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+
+
+def _close_inherited() -> None:
+    """Keeps a child out of its parent's sessions, even if a signal handler has forked in the middle of a read."""
+    for inherited in list(_sockets):
+        inherited.close()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_inherited)
+
+
+def is_from_signal_handler(error: OSError) -> bool:
+    """Reports whether an error that was caught around a socket call, such as a TimeoutError, is a signal handler's."""
+    has_python_frame = error.__traceback__ is not None and error.__traceback__.tb_next is not None
+    return has_python_frame and threading.current_thread() is threading.main_thread()
+
+
+def is_numeric(endpoint: str) -> bool:
+    """Reports whether an endpoint is an IP address and a TCP port, so that connecting needs no name lookup."""
+    try:
+        host, port = _split(endpoint)
+        ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    return endpoint.startswith("tcp://") and 0 < port < 1 << 16
 
 
 def _split(address: str) -> tuple[str, int]:
@@ -49,26 +84,28 @@ def _request(endpoint: str) -> bytes:
     return b"\x05\x01\x00" + address + port.to_bytes(2, "big")
 
 
-class Tunnel:
+class Dealer:
     """One connection to a daemon. Its methods raise Lost or Malformed if the connection fails.
 
     The caller polls socket, for writing too if wants_write is set, and then calls receive and flush.
     """
 
     def __init__(self, proxy: str, endpoint: str, dead_after: int) -> None:
-        """Starts to connect. dead_after is the number of seconds after which a silent proxy counts as gone."""
+        """Starts to connect, directly if proxy is empty. A host counts as gone after dead_after seconds of silence."""
         self._proxy, self._endpoint, self._dead_after = proxy, endpoint, dead_after
-        self._connected = False                                         # the TCP connection to the proxy is established
-        self._output: collections.deque[memoryview] = collections.deque()
-        self._held: Optional[list[memoryview]] = []                     # output that waits for the ZMTP handshake
-        self._frames: collections.deque[bytes] = collections.deque()
+        self._connected = False                     # the TCP connection is established
+        self._output: collections.deque[Bytes] = collections.deque()
+        self._held: Optional[list[Bytes]] = []      # output that waits for the ZMTP handshake
+        self.frames: collections.deque[Bytes] = collections.deque()     # received, for the caller to remove
         try:
-            self._parser = self._parse(_request(endpoint))
+            self._parser = self._parse(_request(endpoint) if proxy else None)
         except ValueError as e:
             raise self._error(str(e), "correct the daemon's address") from e
-        self._input, self._filled = bytearray(next(self._parser)), 0
+        self._need, self._rest = next(self._parser), b""    # the bytes that the parser needs, and the first of them
+        self._long: Optional[memoryview] = None     # replaces _rest for a long frame
+        self._filled = 0                            # bytes received of that frame
         try:
-            self._addresses: list[Any] = socket.getaddrinfo(*_split(proxy), type=socket.SOCK_STREAM)
+            self._addresses: list[Any] = socket.getaddrinfo(*_split(proxy or endpoint), type=socket.SOCK_STREAM)
         except (OSError, UnicodeError) as e:
             raise self._error(str(e), "correct the proxy in the cluster file") from e
         self._connect("it has no address")
@@ -79,7 +116,7 @@ class Tunnel:
         return bool(self._output)
 
     def _connect(self, why: str) -> None:
-        """Starts to connect to the proxy's next address. why is the error to raise if there is none left."""
+        """Starts to connect to the next address. why is the error to raise if there is none left."""
         while self._addresses:
             family, kind, protocol, _, address = self._addresses.pop(0)
             try:
@@ -87,6 +124,7 @@ class Tunnel:
             except OSError as e:
                 why = str(e.strerror)
                 continue
+            _sockets.add(s)
             s.setblocking(False)
             s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
             probe = self._dead_after // 3
@@ -102,7 +140,7 @@ class Tunnel:
         raise self._error(why, "start the relay or tunnel, or correct the proxy in the cluster file")
 
     def _is_connected(self) -> bool:
-        """Completes the connection to the proxy if it can. This may replace self.socket."""
+        """Completes the TCP connection if it can. This may replace self.socket."""
         if not self._connected:
             if code := self.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
                 self.socket.close()
@@ -114,48 +152,78 @@ class Tunnel:
         return self._connected
 
     def _error(self, why: str, advice: str = "check that both the proxy and the daemon are running") -> Lost:
+        if not self._proxy:
+            return Lost(why)
         return Lost(f"connection to {self._endpoint}: proxy {self._proxy}: {why}; {advice}")
 
     def send(self, frame: bytes) -> None:
         """Queues a frame. The session limits how much is queued."""
         head = bytes([0, len(frame)]) if len(frame) < 256 else bytes([_LONG]) + len(frame).to_bytes(8, "big")
-        parts = [head + frame] if len(frame) < 1 << 16 else [head, frame]
-        (self._output if self._held is None else self._held).extend(map(memoryview, parts))
+        output = self._output if self._held is None else self._held
+        if len(frame) >= _BATCH:
+            output.extend((head, memoryview(frame)))
+        elif output and len(output[-1]) < _BATCH:
+            output[-1] = b"".join((output[-1], head, frame))
+        else:
+            output.append(head + frame)
 
     def flush(self) -> None:
         """Writes as much as the socket accepts."""
         while self._output and self._is_connected():
             try:
-                sent = self.socket.send(self._output[0])
-            except BlockingIOError:
-                return
+                sent = self.socket.send(self._output[0], _NO_SIGPIPE)
             except OSError as e:
-                raise self._error(str(e.strerror)) from e
-            rest = self._output.popleft()[sent:]
-            if rest:
-                self._output.appendleft(rest)
-
-    def receive(self) -> Iterator[bytes]:
-        """Yields the frames that have arrived."""
-        while self._is_connected():
-            if self._filled == len(self._input):
-                self._input, self._filled = bytearray(self._parser.send(self._input)), 0
-                while self._frames:
-                    yield self._frames.popleft()
-                continue
-            try:
-                count = self.socket.recv_into(memoryview(self._input)[self._filled:])
-            except BlockingIOError:
+                self._check_would_block(e)
                 return
-            except OSError as e:
-                raise self._error(str(e.strerror)) from e
-            if not count:
-                raise self._error("it closed the connection")
-            self._filled += count
+            written = self._output.popleft()
+            if sent < len(written):
+                self._output.appendleft(memoryview(written)[sent:])
+                return
 
-    def _parse(self, request: bytes) -> _Parser:
-        """Runs both handshakes, and then reads frames forever."""
-        yield from self._socks(request)
+    def receive(self) -> bool:
+        """Reads from the socket once, and adds complete frames to self.frames. Returns False if nothing had arrived."""
+        if not self._is_connected():
+            return False
+        try:
+            if self._long is None:
+                data = self.socket.recv(_BATCH)
+                count = len(data)
+            else:
+                count = self.socket.recv_into(self._long[self._filled:])
+        except OSError as e:
+            self._check_would_block(e)
+            return False
+        if not count:
+            raise self._error("it closed the connection")
+        if self._long is None:
+            self._feed(self._rest + data)
+            return True
+        self._filled += count
+        if self._filled == len(self._long):
+            self._need, self._long = self._parser.send(self._long), None
+        return True
+
+    def _check_would_block(self, error: OSError) -> None:
+        """Raises an error, unless a socket call has failed only because it would have had to wait."""
+        if is_from_signal_handler(error):
+            raise error
+        if not isinstance(error, BlockingIOError):
+            raise self._error(str(error.strerror)) from error
+
+    def _feed(self, data: bytes) -> None:
+        """Passes data to the parser, and keeps what it cannot use yet."""
+        at = 0
+        while (end := at + self._need) <= len(data):
+            self._need, at = self._parser.send(data[at:end]), end
+        self._rest = data[at:]
+        if self._need > _BATCH:
+            self._long, self._filled = _buffers.take(self._need), len(self._rest)
+            self._long[:self._filled], self._rest = self._rest, b""
+
+    def _parse(self, request: Optional[bytes]) -> _Parser:
+        """Runs the handshakes, and then reads frames forever. request is for the proxy, if there is one."""
+        if request is not None:
+            yield from self._socks(request)
         self._output.append(memoryview(_GREETING + bytes([_COMMAND, len(_READY)]) + _READY))
         greeting = yield len(_GREETING)
         if (greeting[0], greeting[9]) != (0xff, 0x7f) or greeting[10] < 3 or greeting[12:32] != _GREETING[12:32]:
@@ -166,10 +234,9 @@ class Tunnel:
                 size = int.from_bytes(bytes([size]) + (yield 7), "big")
             if flags & ~_LONG != (0 if self._held is None else _COMMAND) or size > LONGEST_FRAME:
                 raise Malformed(f"unexpected ZMTP frame with flags {flags:#x} and {size} bytes")
-            body = bytes((yield size))
             if self._held is None:
-                self._frames.append(body)
-            elif body.startswith(b"\x05READY"):
+                self.frames.append((yield size))
+            elif (yield size)[:6] == b"\x05READY":
                 self._output.extend(self._held)
                 self._held = None
             else:
