@@ -6,6 +6,8 @@ import pickle
 import posixpath
 import random
 import shutil
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import fsspec
 import pandas
@@ -16,6 +18,8 @@ from fsspec.tests import abstract
 
 import zeph
 from tests import lab
+from zeph._connection import Connection
+from zeph._fsreads import SMALL
 
 FRAME = pandas.DataFrame({"year": [2025, 2025, 2026], "city": ["Köln", "Oslo", "Lima"]})
 
@@ -304,3 +308,51 @@ def test_get_two_names_of_one_file(fs, pool, tmp_path):
     with pytest.raises(FileExistsError):
         fs.get("fs/d/", str(tmp_path), recursive=True)
     assert (tmp_path / "a").read_bytes() == b"first"
+
+
+def test_reads_of_small_files_overlap(fs, pool, tmp_path, monkeypatch):
+    files = {f"fs/{i // 100}/{i:03}": b"%d" % i for i in range(1000)}
+    with ThreadPoolExecutor(8) as threads:
+        list(threads.map(pool.put, (path[3:] for path in files), files.values()))
+    read = Connection.read
+
+    def overlapping(call):
+        """Holds back the requests for 16 files until all of them have been started."""
+        together, waiting = threading.Barrier(16, timeout=60), {f"0/{i:03}" for i in range(10, 26)}
+
+        def held(self, pool, namespace, name, *args, **options):
+            if name in waiting:
+                waiting.remove(name)
+                together.wait()
+            return read(self, pool, namespace, name, *args, **options)
+
+        with monkeypatch.context() as patch:
+            patch.setattr(Connection, "read", held)
+            result = call()
+        assert not waiting
+        return result
+
+    assert overlapping(lambda: fs.cat("fs/*/*")) == files
+    some = list(files)[:100]
+    assert overlapping(lambda: fs.cat_ranges(some, 1, 2)) == [files[path][1:2] for path in some]
+    overlapping(lambda: fs.get("fs/0/0[012]*", str(tmp_path) + "/"))
+    downloaded = {f"fs/0/{path.name}": path.read_bytes() for path in tmp_path.iterdir()}
+    assert downloaded == {path: files[path] for path in some[:30]}
+
+
+def test_several_files_of_any_size_or_none(fs, tmp_path):
+    files = {"fs/d/a": b"", "fs/d/b": bytes(SMALL + 1), "fs/d/c": bytes(SMALL), "fs/d/e/f": b"0123"}
+    fs.pipe(files)
+    paths = [*files, "fs/d/bad", "fs/d/e"]
+    assert fs.cat(paths, on_error="omit") == files
+    assert isinstance(fs.cat(paths, on_error="return")["fs/d/bad"], FileNotFoundError)
+    with pytest.raises(FileNotFoundError, match="d/bad"):
+        fs.cat(paths)
+    assert fs.cat(["fs/d/a", "fs/d/e/f"], start=-3, end=3) == {"fs/d/a": b"", "fs/d/e/f": b"12"}
+    assert fs.cat_ranges(["fs/d/e/f"] * 4, [1, None, 2, 3], [3, 1, None, 3]) == [b"12", b"0", b"23", b""]
+    assert isinstance(fs.cat_ranges(paths, 0, 1)[-1], FileNotFoundError)
+    pytest.raises(FileNotFoundError, fs.cat_ranges, paths, 0, 1, on_error="raise")
+    pytest.raises(ValueError, fs.cat_ranges, paths, [0], [1])
+    fs.get("fs/d", str(tmp_path), recursive=True)
+    assert {path: (tmp_path / path[3:]).read_bytes() for path in files} == files
+    pytest.raises(FileNotFoundError, fs.get, ["fs/d/a", "fs/d/bad"], str(tmp_path) + "/")

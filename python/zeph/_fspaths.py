@@ -5,7 +5,7 @@ import errno
 import glob
 import os
 import posixpath
-from typing import Any
+from typing import Any, Mapping
 
 from fsspec import AbstractFileSystem
 from fsspec.utils import other_paths
@@ -36,8 +36,10 @@ class Selection:
     so that removing plot[1].png twice does not remove plot1.png.
     """
 
-    def __init__(self, fs: AbstractFileSystem, paths: Any, removes: bool = False) -> None:
-        self._fs, self._given = fs, paths
+    def __init__(self, fs: AbstractFileSystem, paths: Any, removes: bool = False,
+                 listed: Mapping[str, object] | None = None) -> None:
+        """The file system may record in listed what it finds while it expands the paths: None for a directory."""
+        self._fs, self._given, self._listed = fs, paths, {} if listed is None else listed
         self._single = isinstance(paths, (str, os.PathLike))
         self._paths = [fs._strip_protocol(path) for path in ([paths] if self._single else paths)]
         self._removes = removes
@@ -81,7 +83,7 @@ class Selection:
         else:
             sources = self.expand(recursive, maxdepth)
             if self._single and (not recursive or maxdepth):
-                sources = [source for source in sources if not self._fs.isdir(source)]
+                sources = [source for source in sources if not self._is_directory(source)]
         pairs = list(zip(sources, self._targets(sources, to_fs, to))) if sources else []
         taken: dict[str, str] = {}
         for source, target in pairs:
@@ -89,6 +91,9 @@ class Selection:
             if first != source and (self._fs.isfile(first) or self._fs.isfile(source)):
                 raise FileExistsError(errno.EEXIST, f"{first} and {source} have the same destination", target)
         return pairs
+
+    def _is_directory(self, path: str) -> bool:
+        return self._listed[path] is None if path in self._listed else bool(self._fs.isdir(path))
 
     def _targets(self, sources: list[str], to_fs: AbstractFileSystem, to: Any) -> list[str]:
         if isinstance(to, list):

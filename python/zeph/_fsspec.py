@@ -11,29 +11,29 @@
   pass the result of glob. Two files cannot be copied or moved to the same name.
 - rm and mv keep a file that is written after they have listed or copied it, and raise Mismatch. put raises Changed, and
   stores nothing, if the local file changes while it is read. get replaces a local file only with a complete download.
+- cat, cat_ranges and get read up to 16 small files at a time.
 - Append mode and blockcache:: are not supported, and fsspec's cache options have no effect.
 """
 from __future__ import annotations
 
 import contextlib
 import errno
-import io
 import os
 import shutil
 import stat
 import threading
 from functools import partial, wraps
-from types import TracebackType
 from typing import Any, Callable, Iterable, Iterator
 
 from fsspec import AbstractFileSystem
 from fsspec.callbacks import NoOpCallback
-from fsspec.compression import compr
 from fsspec.core import get_compression
 from fsspec.implementations.local import LocalFileSystem
 
 from zeph import _fspaths as paths
 from zeph import _localfile
+from zeph._fscompress import Compressed
+from zeph._fsreads import Locate, Range, ranges_of, read_ahead, read_all
 from zeph._reader import ObjectReader
 from zeph._wire import Version
 from zeph._writer import ObjectWriter, TextWriter
@@ -69,7 +69,6 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     protocol = "zeph"
 
-    cat = _bulk(AbstractFileSystem.cat)
     du = _bulk(AbstractFileSystem.du)
     pipe = _bulk(AbstractFileSystem.pipe)
 
@@ -122,6 +121,15 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             if name:
                 return pool, name
         raise IsADirectoryError(errno.EISDIR, "expected zeph://POOL/OBJECT", path)
+
+    def _locator(self) -> Locate:
+        """Returns _object for the worker threads of a _bulk method, which share its pools."""
+        pools = self._call.pools
+
+        def locate(path: str) -> tuple[Pool, str]:
+            self._call.pools = pools
+            return self._object(path)
+        return locate
 
     def _check_place(self, pool: Pool, name: str) -> None:
         """Rejects a new file that would be unlisted, below a file, or in the place of a directory.
@@ -256,7 +264,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         if not autocommit:
             self.transaction.files.append(file)
         if compression:
-            file = _Compressed(file, compression)
+            file = Compressed(file, compression)
         return file if "b" in mode else TextWriter(file, **text)
 
     def _open(self, path: str, mode: str = "rb", autocommit: bool = True, **options: Any) -> Any:
@@ -285,6 +293,24 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             start, end, _ = slice(start, end).indices(file.size)
             file.seek(start)
             return file.read(max(0, end - start))
+
+    @_bulk
+    def cat(self, path: Any, recursive: bool = False, on_error: str = "raise", **options: Any) -> Any:
+        _check_options(options.keys() - {"start", "end"})
+        found = self.expand_path(path, recursive)
+        if len(found) == 1 and not isinstance(path, list) and found[0] == self._strip_protocol(path):
+            return self.cat_file(found[0], **options)
+        ranges = [Range(one, options.get("start"), options.get("end")) for one in found]
+        results = read_all(self._locator(), self.cat_file, ranges, on_error == "raise")
+        return {one: got for one, got in zip(found, results) if on_error == "return" or isinstance(got, bytes)}
+
+    @_bulk
+    def cat_ranges(self, paths: list[str], starts: Any, ends: Any, max_gap: int | None = None, on_error: str = "return",
+                   **options: Any) -> list[bytes | Exception]:
+        _check_options(options)
+        if max_gap is not None:
+            raise NotImplementedError("the zeph file system does not merge ranges: omit max_gap")
+        return read_all(self._locator(), self.cat_file, ranges_of(paths, starts, ends), on_error != "return")
 
     def pipe_file(self, path: str, value: bytes, mode: str = "overwrite", **options: Any) -> None:
         with self.open(path, _write_mode(mode), **options) as file:
@@ -348,12 +374,22 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     @_bulk
     def get(self, rpath: Any, lpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
-        pairs = paths.Selection(self, rpath).pair(LocalFileSystem(), lpath, recursive, maxdepth)
+        selection = paths.Selection(self, rpath, listed=self._call.listed)
+        pairs = selection.pair(LocalFileSystem(), lpath, recursive, maxdepth)
         targets = _localfile.Targets(target for _, target in pairs)
+        ahead = read_ahead(self._locator(), [] if options else [Range(source) for source, _ in pairs], _stops_get)
 
-        def get_file(source: str, target: str, **options: Any) -> None:
+        def get_file(source: str, target: str, callback: Any = None, **options: Any) -> None:
+            data, callback = next(ahead, None), callback or NoOpCallback()
             targets.claim(target)
-            self.get_file(source, target, **options)
+            if isinstance(data, bytes):
+                callback.set_size(len(data))
+                with _localfile.replacing(target) as file:
+                    callback.relative_update(file.write(data))
+            elif data is None or not _stops_get(data):
+                self.get_file(source, target, callback, **options)
+            else:
+                raise data
 
         _transfer(get_file, pairs, callback, options)
 
@@ -438,63 +474,6 @@ def _reopen(fs: ZephFileSystem, path: str, version: Version, position: int) -> A
     return file
 
 
-class _Spool(io.RawIOBase):
-    """Collects a compressor's output."""
-
-    def __init__(self) -> None:
-        self.parts: list[bytes] = []
-
-    def writable(self) -> bool:
-        return True
-
-    def write(self, data: Any, /) -> int:
-        self.parts.append(bytes(data))
-        return len(self.parts[-1])
-
-
-class _Compressed(io.BufferedIOBase):
-    """Compresses into an ObjectWriter.
-
-    The compressor never sees that file, because some would not close it, and others would close it when collected.
-    """
-
-    def __init__(self, file: ObjectWriter, compression: str) -> None:
-        self._file, self._spool = file, _Spool()
-        self._compressor = compr[compression](self._spool, mode="w")
-
-    @property
-    def closed(self) -> bool:
-        return self._file.closed
-
-    def writable(self) -> bool:
-        return True
-
-    def write(self, data: Any, /) -> int:
-        self._compressor.write(data)
-        self._drain()
-        return memoryview(data).nbytes
-
-    def _drain(self) -> None:
-        while self._spool.parts:
-            self._file.write(self._spool.parts.pop(0))
-
-    def close(self) -> None:
-        if not self.closed:
-            with self._file:
-                self._compressor.close()
-                self._drain()
-
-    def abort(self) -> None:
-        self._file.abort()
-        self._compressor.close()
-
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
-        (self.abort if kind else self.close)()
-
-    def __del__(self) -> None:
-        self._compressor.close()    # unlike the inherited finalizer, this does not commit
-
-
 def _check_options(options: Iterable[str]) -> None:
     if unknown := sorted(set(options) - _CACHE_OPTIONS):
         raise TypeError(f"the zeph file system does not support the option {unknown[0]!r}")
@@ -505,6 +484,11 @@ def _check_parents(pool: Pool, name: str) -> None:
         with contextlib.suppress(NoAccess):     # the client's caps may cover only a prefix
             if _stat(pool, parent):
                 raise NotADirectoryError(errno.ENOTDIR, f"{pool.name}/{parent} is a file", f"{pool.name}/{name}")
+
+
+def _stops_get(error: Exception) -> bool:
+    """Reports whether reading a path as a file has failed for another reason than that it may be a directory."""
+    return not isinstance(error, (FileNotFoundError, IsADirectoryError))
 
 
 def _transfer(move: Callable[..., Any], pairs: list[tuple[str, str]], callback: Any, options: dict[str, Any]) -> None:

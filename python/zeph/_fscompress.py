@@ -1,0 +1,67 @@
+"""Compresses the files that the fsspec file system writes."""
+from __future__ import annotations
+
+import io
+from types import TracebackType
+from typing import Any
+
+from fsspec.compression import compr
+
+from zeph._writer import ObjectWriter
+
+
+class _Spool(io.RawIOBase):
+    """Collects a compressor's output."""
+
+    def __init__(self) -> None:
+        self.parts: list[bytes] = []
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any, /) -> int:
+        self.parts.append(bytes(data))
+        return len(self.parts[-1])
+
+
+class Compressed(io.BufferedIOBase):
+    """Compresses into an ObjectWriter.
+
+    The compressor never sees that file, because some would not close it, and others would close it when collected.
+    """
+
+    def __init__(self, file: ObjectWriter, compression: str) -> None:
+        self._file, self._spool = file, _Spool()
+        self._compressor = compr[compression](self._spool, mode="w")
+
+    @property
+    def closed(self) -> bool:
+        return self._file.closed
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any, /) -> int:
+        self._compressor.write(data)
+        self._drain()
+        return memoryview(data).nbytes
+
+    def _drain(self) -> None:
+        while self._spool.parts:
+            self._file.write(self._spool.parts.pop(0))
+
+    def close(self) -> None:
+        if not self.closed:
+            with self._file:
+                self._compressor.close()
+                self._drain()
+
+    def abort(self) -> None:
+        self._file.abort()
+        self._compressor.close()
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
+        (self.abort if kind else self.close)()
+
+    def __del__(self) -> None:
+        self._compressor.close()    # unlike the inherited finalizer, this does not commit
