@@ -105,7 +105,11 @@ func (s *subject) run(ctx context.Context, r row, j workload.Job) (_ reading, fr
 	if err != nil {
 		return reading{}, 0, err
 	}
-	cmd := s.client(ctx, j)
+	client := s.client
+	if r.isPython() {
+		client = s.pythonClient
+	}
+	cmd := client(ctx, j)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	w, err := watch(cmd, osds)

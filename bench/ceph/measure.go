@@ -22,6 +22,8 @@ type system interface {
 	// client returns a command that runs a job on the pool under test. It prints its result and exits right after the
 	// measurement.
 	client(ctx context.Context, j workload.Job) *exec.Cmd
+	// pythonClient is like client, for reads and writes from Python.
+	pythonClient(ctx context.Context, j workload.Job) *exec.Cmd
 	dropCaches(ctx context.Context) error // empties the OSDs' caches, and evicts their files from the page cache
 	end() error
 
@@ -74,6 +76,9 @@ func (r *report) measure(ctx context.Context, o options, save func(any) error, p
 			return err
 		}
 		o.cephDisk = r.CephDisk
+	}
+	if err := checkPython(ctx, o, root); err != nil {
+		return err
 	}
 	for _, encrypted := range o.sessions {
 		if len(o.rowsOf(0, encrypted))+len(o.rowsOf(o.turns, encrypted)) == 0 {

@@ -22,6 +22,7 @@ type options struct {
 	erasure  bool
 	limits   bool // also measure the machine's raw I/O limit for each row
 	builds   []build
+	python   string // the interpreter for zeph.rados
 	rows     []row
 	turns    int
 	seconds  float64       // duration of each measurement
@@ -56,7 +57,9 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	fs.BoolVar(&o.limits, "limits", true, "measure raw synced writes and loopback copies, too")
 	plain := fs.Bool("plain", true, "measure clusters without authentication")
 	encrypted := fs.Bool("encrypted", true, "measure clusters with authentication and encryption")
-	rows := fs.String("rows", "", "`rows` of the table, as OPERATION:SIZE:IN_FLIGHT (default: all that have a target)")
+	rows := fs.String("rows", "", "`rows` of the table, as OPERATION:SIZE:IN_FLIGHT, or python for the Python rows "+
+		"(default: all that have a target)")
+	fs.StringVar(&o.python, "python", debianPython, "`interpreter` that runs Zeph's client in the Python rows")
 	fs.IntVar(&o.turns, "turns", 5, "number of turns, of which medians are shown")
 	fs.Float64Var(&o.seconds, "seconds", 5, "duration of each measurement in `seconds`")
 	fs.DurationVar(&o.long, "long", 10*time.Minute, "`duration` of a sustained row, which runs once, at the end; 0 skips it")
@@ -80,6 +83,9 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	}
 	if *rows == "" && o.erasure {
 		*rows = erasureRows
+	}
+	if *rows == "python" {
+		*rows = pythonRows
 	}
 	for _, text := range strings.Split(cmp.Or(*rows, allRows), ",") {
 		r, err := parseRow(text)

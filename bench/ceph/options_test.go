@@ -31,6 +31,18 @@ func TestOptions(t *testing.T) {
 	}
 }
 
+func TestPythonRows(t *testing.T) {
+	o, err := parseOptions([]string{"-rows", "python"}, io.Discard)
+	if err != nil || len(o.rows) != 6 {
+		t.Fatalf("%v: %v", o.rows, err)
+	}
+	for _, r := range o.rows {
+		if op := r.job(1).Op; !r.isPython() || (op != "read" && op != "write") {
+			t.Errorf("%v: the job's operation is %q", r, op)
+		}
+	}
+}
+
 // A sustained row runs once, on the last clusters.
 func TestRowsOf(t *testing.T) {
 	for args, want := range map[string]string{

@@ -222,7 +222,7 @@ func (r *report) ratios(encrypted bool) figures.Table {
 				if want, ok := targets[w]; ok {
 					target = "≥ " + figures.Number(want)
 				}
-				line = append(line, target, c.verdict(targets[w]))
+				line = append(line, target, c.withTargets(w).verdict(targets[w]))
 			}
 			t.Rows = append(t.Rows, line)
 		}
@@ -268,6 +268,15 @@ func compare(system, base []reading) (comparison, bool) {
 		}
 	}
 	return comparison{stats.Median(ops), stats.Median(p99), stats.Median(p999), stats.Median(osds), stats.Median(client)}, len(ops) > 0
+}
+
+// withTargets omits the ratios for which a row has no target. A client in pure Python is not expected to match the
+// latency or CPU time of one in C.
+func (c comparison) withTargets(w row) comparison {
+	if w.isPython() {
+		c.p99, c.client = math.NaN(), math.NaN()
+	}
+	return c
 }
 
 // verdict returns "met", or lists the targets that were missed. rate is the required throughput as a multiple of the

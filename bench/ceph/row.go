@@ -20,10 +20,11 @@ type row struct {
 
 const allRows = "write:4K:1,write:4K:16,write:4K:64,read:4K:1,read:4K:16,read:4K:64,write:64K:16,read:64K:16," +
 	"write:4M:4,read:4M:4,create:4K:16,overwrite:4K:16,mixed:4K:16,cold:4K:16,cold:4M:4," +
-	"rebuild-light:4K:1,rebuild-light:4M:1,rebuild-busy:4K:16,rebuild-busy:4M:16,sustained:4K:16"
+	"rebuild-light:4K:1,rebuild-light:4M:1,rebuild-busy:4K:16,rebuild-busy:4M:16,sustained:4K:16," + pythonRows
 
 var operations = []string{
 	"write", "read", "create", "overwrite", "mixed", "cold", "sustained", "degraded", "rebuild", "rebuild-light", "rebuild-busy",
+	"python-read", "python-write",
 }
 
 // overwritten is the size in bytes of the objects that an overwrite row writes into.
@@ -49,6 +50,8 @@ func (r row) String() string {
 		r.op += " read"
 	case "sustained":
 		r.op += " write"
+	case "python-read", "python-write":
+		r.op = "Python " + strings.TrimPrefix(r.op, "python-")
 	case "mixed":
 		r.op = "70/30 mix"
 	case "rebuild":
@@ -64,7 +67,8 @@ func (r row) String() string {
 // job returns the client's job for a row. Every row has a bounded set of objects, so disk use does not grow with the
 // duration.
 func (r row) job(seconds float64) workload.Job {
-	j := workload.Job{Op: workload.Op(r.op), Size: r.size, InFlight: r.inFlight, Seconds: seconds}
+	op := workload.Op(strings.TrimPrefix(r.op, "python-"))
+	j := workload.Job{Op: op, Size: r.size, InFlight: r.inFlight, Seconds: seconds}
 	switch r.op {
 	case "create":
 		j.Objects = r.objects("new", 1<<20, 1<<30)

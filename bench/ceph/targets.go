@@ -17,6 +17,8 @@ var rateTargets = map[row]float64{
 	{"cold", 4 << 10, 16}: 1, {"cold", 4 << 20, 4}: 1, {"sustained", 4 << 10, 16}: 1,
 	{"rebuild-light", 4 << 10, 1}: 1, {"rebuild-light", 4 << 20, 1}: 1,
 	{"rebuild-busy", 4 << 10, 16}: 1, {"rebuild-busy", 4 << 20, 16}: 1,
+	{"python-read", 4 << 10, 1}: 0.7, {"python-read", 4 << 10, 16}: 0.4, {"python-read", 4 << 20, 2}: 1,
+	{"python-write", 4 << 10, 1}: 1, {"python-write", 4 << 10, 16}: 1, {"python-write", 4 << 20, 2}: 1,
 }
 
 // encryptedTargets holds the rateTargets that differ for encrypted sessions, which cannot use sendfile.

@@ -21,9 +21,10 @@ import (
 
 // zeph is a local Zeph cluster (lab) that runs the daemons of one build.
 type zeph struct {
-	build build
-	lab   *lab.Scratch
-	size  int // number of OSDs
+	build  build
+	lab    *lab.Scratch
+	size   int    // number of OSDs
+	python string // the interpreter for zeph.rados
 }
 
 // startZeph starts a lab with one OSD per host, and a pool named demo that has a replica or shard on each OSD.
@@ -40,7 +41,7 @@ func startZeph(ctx context.Context, b build, o options, encrypted bool) (*zeph, 
 	if err != nil {
 		return nil, err
 	}
-	z := &zeph{b, l, o.osds()}
+	z := &zeph{b, l, o.osds(), o.python}
 	err = z.restartAsInstalled(ctx)
 	if err == nil && o.erasure {
 		err = z.createErasurePool(ctx)
