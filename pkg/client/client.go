@@ -67,9 +67,8 @@ type Client struct {
 	mons       atomic.Pointer[world.Cluster] // newest monitor addresses; nil while the ones in cfg still apply
 	piece      int                           // chunk size in bytes: PieceSize, unless a test overrides it
 
-	shardPause  atomic.Pointer[shardPause] // the most recent pause
-	shardReads  chan struct{}              // semaphore with one element per read that is fetching shards
-	expectLarge atomic.Bool                // see firstSize
+	shardReads  chan struct{} // semaphore with one element per read that is fetching shards
+	expectLarge atomic.Bool   // see firstSize
 
 	replaced atomic.Bool // an operation has failed with ErrNewCluster, so the map is void
 
@@ -117,7 +116,7 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	c := &Client{cfg: cfg, noKey: noKey, piece: PieceSize, ended: make(chan struct{}), waiting: map[core.Token]*waiter{}}
-	c.cleanupTime, c.shardReads = 5*time.Second, make(chan struct{}, maxShardReads)
+	c.cleanupTime, c.shardReads = 5*time.Second, make(chan struct{}, objecter.MaxReferrals)
 	mons := (&world.Cluster{Mons: seeds}).Dests()
 	hints := []wire.Type{wire.TypeMapHint}
 	if cfg.Deaf {

@@ -59,13 +59,20 @@ func (p Pool) Referral(ctx context.Context, name string) (*wire.ReadReply, error
 
 // ReadShard fetches one shard of the version that a referral names.
 func (p Pool) ReadShard(ctx context.Context, name string, referral *wire.ReadReply, i int) error {
-	return p.readShard(ctx, name, referral, i, make([]byte, referral.Size), 0)
+	parts, err := objecter.Read{Object: p.object(name), Steps: readRange(0, 0).steps}.ShardReads(referral)
+	if err != nil {
+		return err
+	}
+	p.c.ReadsShards()
+	return p.readShard(ctx, &parts[i], len(referral.Holders), make([]byte, referral.Size), 0)
 }
 
 // ReadsShards reports whether the client offers to fetch shards, and makes it do so from now on.
 func (c *Client) ReadsShards() bool {
-	defer c.shardPause.Store(nil)
-	return c.mayReadShards()
+	d, _ := c.do(context.Background(), func(tok core.Token, _ time.Duration) core.Event {
+		return objecter.ResumeShards{Token: tok}
+	})
+	return d.Body == false
 }
 
 // ReadUnverified returns an object's data from an offset as the client received it, or nil if the OSD has verified it.
@@ -78,4 +85,4 @@ func (p Pool) ReadUnverified(ctx context.Context, name string, off uint64) ([]by
 }
 
 // ShardTimeout is the longest wait for a shard.
-const ShardTimeout = shardTimeout
+const ShardTimeout = time.Second

@@ -176,8 +176,8 @@ func (a answer) free() { buffers.Put(a.memory) }
 
 // read sends a read-only request for an object.
 func (p Pool) read(ctx context.Context, name string, s steps) (*wire.ReadReply, answer, error) {
-	reply, a, err := p.readOnce(ctx, name, s, p.verifies && p.c.mayReadShards())
-	if err == errNoShards {
+	reply, a, err := p.readOnce(ctx, name, s, p.verifies)
+	if errors.Is(err, objecter.ErrAskPrimary) {
 		return p.readOnce(ctx, name, s, false)
 	}
 	return reply, a, err
@@ -185,18 +185,19 @@ func (p Pool) read(ctx context.Context, name string, s steps) (*wire.ReadReply, 
 
 // readOnce makes one attempt at a read. If direct is set, the primary may refer the client to the shards.
 func (p Pool) readOnce(ctx context.Context, name string, s steps, direct bool) (*wire.ReadReply, answer, error) {
+	read := objecter.Read{
+		Object: p.object(name), Steps: s.steps, Bulk: s.bulk, Verifies: p.verifies, PreferShards: direct,
+	}
 	d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
-		return objecter.Read{
-			Token: tok, Object: p.object(name), Steps: s.steps, Bulk: s.bulk, Timeout: timeout, Verifies: p.verifies,
-			Direct: direct,
-		}
+		read.Token, read.Timeout = tok, timeout
+		return read
 	})
 	reply, _ := d.Body.(*wire.ReadReply)
 	if reply == nil {
 		reply = &wire.ReadReply{}
 	}
 	if err == nil && direct && len(reply.Holders) > 0 {
-		d.Bulk, err = p.appendShards(ctx, d.Bulk, name, s.steps, reply)
+		d.Bulk, err = p.appendShards(ctx, d.Bulk, read, reply)
 	}
 	if err != nil {
 		return reply, answer{}, err

@@ -50,6 +50,7 @@
 //	op.go                  the lifecycle of an operation
 //	route.go               where the map says to send an operation
 //	send.go, answer.go     sending requests and handling replies
+//	shards.go              reads that fetch the shards of an erasure-coded object from their OSDs
 //	limit.go               error messages for steps that are too large
 //	budget.go, timer.go    limits on operations in flight; one timer for everything
 //	maps.go, monmap.go     which daemon to ask for the osdmap (see package mapsync); the list of monitors

@@ -53,10 +53,14 @@ type Read struct {
 
 	Verifies bool // see wire.Read
 	Direct   bool // see wire.Read
+	// PreferShards is like Direct, except for a while after one of the ShardReads has failed.
+	PreferShards bool
 
 	// If Shard is not 0, the read goes to Holder instead of the primary, and fails rather than being retried.
 	Shard  uint8
 	Holder osdmap.OSDID
+
+	isReferred bool // it is one of the ShardReads
 }
 
 // List lists objects of one PG, in the store's order, one page at a time. If the PG splits during the listing, later

@@ -83,6 +83,8 @@ type Objecter struct {
 	paths    paths
 	notifies []uint64 // request ids of the pending notifies, ascending
 
+	shardPause shardPause // the most recent one
+
 	// replaced is nil until the client finds a new cluster in place of its own. It then fails every operation.
 	replaced error
 
@@ -136,6 +138,8 @@ func (o *Objecter) Step(now core.Time, ev core.Event) []core.Effect {
 		if op := o.byToken[ev.Token]; op != nil {
 			o.giveUp(op, ErrCanceled)
 		}
+	case ResumeShards:
+		o.resumeShards(ev)
 	case core.Answered:
 		o.answered(ev)
 	case core.Received:

@@ -35,6 +35,8 @@ type op struct {
 	shard      uint8        // see Read.Shard; the holder is in the osd field
 	byPosition bool         // for ListPool: route the request to the PG that contains the cursor
 
+	prefersShards, isReferred bool // see Read
+
 	watch       *WatchState   // set for a Watch
 	repliedSend time.Duration // send time of the most recently completed attempt
 
@@ -105,18 +107,19 @@ func (o *Objecter) begin(ev core.Event) {
 	if o.byToken[op.token] != nil {
 		panic(fmt.Sprintf("objecter: token %v is in use", op.token))
 	}
-	if err := cmp.Or(o.replaced, op.check()); err != nil {
-		o.emit(Done{Token: op.token, Err: err, Epoch: o.epoch()})
+	timeout, paused := o.beginShardRead(op, cmp.Or(timeout, o.cfg.Timeout))
+	if err := cmp.Or(o.replaced, op.check(), paused); err != nil {
+		o.emit(o.endShardRead(op, Done{Token: op.token, Err: err, Epoch: o.epoch()}))
 		return
 	}
 	if o.ops.len >= o.cfg.MaxQueue+o.cfg.MaxOps {
-		o.emit(Done{Token: op.token, Err: core.ErrQueueFull, Epoch: o.epoch()})
+		o.emit(o.endShardRead(op, Done{Token: op.token, Err: core.ErrQueueFull, Epoch: o.epoch()}))
 		return
 	}
 	o.lastID++
 	op.id = o.lastID
 	op.begun = o.now.Mono
-	op.deadline = o.now.Mono + cmp.Or(timeout, o.cfg.Timeout)
+	op.deadline = o.now.Mono + timeout
 	op.mon, op.needEpoch = -1, o.madeEpoch
 	o.beginWatchOp(op)
 	o.byToken[op.token] = op
@@ -138,6 +141,7 @@ func newOp(ev core.Event) (*op, time.Duration) {
 	case Read:
 		return &op{token: ev.Token, kind: read, what: "read", pool: ev.Object.Pool, obj: ev.Object.placed(),
 			snap: ev.Object.Snap, direct: ev.Direct, shard: ev.Shard, osd: ev.Holder,
+			prefersShards: ev.PreferShards, isReferred: ev.isReferred,
 			steps: ev.Steps, bulk: ev.Bulk, verifies: ev.Verifies, reply: cmp.Or(ev.Expect, expect(ev.Steps))}, ev.Timeout
 	case List:
 		return &op{token: ev.Token, kind: list, what: "list", pool: Pool{ID: ev.PG.Pool}, pg: ev.PG, reply: 256 << 10,
@@ -244,7 +248,7 @@ func (o *Objecter) finish(op *op, d Done) {
 		d = o.finishWatchOp(op, d)
 	}
 	d.Token, d.PG, d.Sends, d.Epoch = op.token, op.pg, op.sends, o.epoch()
-	o.emit(d)
+	o.emit(o.endShardRead(op, d))
 }
 
 // giveUp fails an operation that got no reply. The error includes the reason and what the operation was waiting for.

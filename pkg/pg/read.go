@@ -18,9 +18,10 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 	o.readers++
 	k, steps, bulk, verifies := o.key, op.read.Steps, op.bulk, op.read.Verifies
 	do := func(r store.Reader) any { return readSteps(r, k, steps, bulk, verifies) }
-	if op.read.Direct && mayBeDirect(steps) {
+	minDirect := uint64(qu.settings.MinDirect)
+	if op.read.Direct && mayBeDirect(steps, minDirect) {
 		if holders := qu.backend.holders(k); holders != nil {
-			do = func(r store.Reader) any { return readExceptShards(r, k, steps, bulk, holders) }
+			do = func(r store.Reader) any { return readExceptShards(r, k, steps, bulk, holders, minDirect) }
 		}
 	}
 	op.traced.waited(qu.now)

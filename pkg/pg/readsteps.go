@@ -99,18 +99,16 @@ func (p *projected) verifiable(s wire.Step) uint64 {
 	return n
 }
 
-// minDirect is the size in bytes below which relaying shards costs less than the client's requests for them.
-const minDirect = 512 << 10
-
 // mayBeDirect reports whether the last step may read enough data for the client to fetch the shards itself.
-func mayBeDirect(steps []wire.Step) bool {
+func mayBeDirect(steps []wire.Step, minDirect uint64) bool {
 	last := len(steps) - 1
 	return last >= 0 && last < maxSteps && (steps[last].Length == 0 || steps[last].Length >= minDirect)
 }
 
 // readExceptShards is like readSteps, but if the last step reads a large range that the client can verify, it refers
 // the client to the holders of the data shards (23.14).
-func readExceptShards(r store.Reader, k store.Key, steps []wire.Step, bulk []byte, holders []osdmap.OSDID) *readResult {
+func readExceptShards(r store.Reader, k store.Key, steps []wire.Step, bulk []byte, holders []osdmap.OSDID,
+	minDirect uint64) *readResult {
 	p, err := project(r, k)
 	last := len(steps) - 1
 	n := p.verifiable(steps[last])

@@ -59,6 +59,9 @@ type Settings struct {
 	// Simulations lower these two limits, so that short runs reach them.
 	TxnRows   int // key-value pairs and log entries in a transaction; at least 16, by default store.MaxTxnRows
 	PageItems int // log entries, results or objects in a message; default 4096
+	// MinDirect is the size in bytes below which relaying shards costs less than the client's requests for them. The
+	// default is 512 KiB, and only simulations lower it.
+	MinDirect int
 
 	PushBytes     int // maximum data in one recovery message; default 4 MiB
 	RecoveryOps   int // maximum number of objects recovered concurrently; default 4
@@ -97,6 +100,7 @@ func (s Settings) withDefaults() Settings {
 	s.MaxLog = max(cmp.Or(s.MaxLog, max(12_000, s.DegradedLog*6/5)), s.DegradedLog)
 	s.TxnRows = min(max(16, cmp.Or(s.TxnRows, store.MaxTxnRows)), store.MaxTxnRows)
 	s.PageItems = cmp.Or(s.PageItems, 4096)
+	s.MinDirect = cmp.Or(s.MinDirect, 512<<10)
 	s.MinDups = cmp.Or(s.MinDups, 3000)
 	s.MaxDups = cmp.Or(s.MaxDups, 10_000)
 	s.DupAge = cmp.Or(s.DupAge, 2*time.Minute)

@@ -39,6 +39,7 @@ type client struct {
 	onStart         func()              // starts the client's other work in each incarnation; may be nil
 	// Highest epoch among the object versions that this incarnation has seen. Used only in runs with snapshots.
 	seenEpoch osdmap.Epoch
+	referrals []*referral // oldest first; those beyond objecter.MaxReferrals are waiting
 }
 
 // request is an in-flight operation or command.
@@ -47,6 +48,8 @@ type request struct {
 	done func(objecter.Done)
 	lane bool
 	cut  osdmap.Epoch // see cutBefore
+
+	offer *objecter.Read // the read, while the primary may reply to it with a referral
 }
 
 // execute executes the effects that are specific to the objecter.
@@ -56,6 +59,9 @@ func (cl *client) execute(_ *Node, e core.Effect) {
 		r := cl.open[e.Token.N]
 		if r == nil {
 			panic(fmt.Sprintf("sim: %s: operation %v ended twice", cl.n.name, e.Token))
+		}
+		if cl.followReferral(r, e) {
+			return
 		}
 		delete(cl.open, e.Token.N)
 		newest := cl.c.highestEpoch()
@@ -128,6 +134,7 @@ func (cl *client) crash() {
 		}
 	}
 	clear(cl.open)
+	cl.referrals = nil
 }
 
 // restart starts the client again, if it has crashed.
@@ -246,7 +253,7 @@ func (cl *client) begin(kind history.Kind, object string, lane bool, timeout tim
 	cl.next++
 	cl.open[cl.next] = &request{op: op, lane: lane, cut: cl.cutBefore()}
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, kind.String()).str("object", object).str("value", op.Value).end(nil)
-	cl.n.Put(cl.eventFor(&op, core.Token{N: cl.next}, timeout))
+	cl.put(cl.eventFor(&op, core.Token{N: cl.next}, timeout))
 }
 
 // eventFor returns the objecter event that executes an operation.
@@ -260,7 +267,11 @@ func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time
 				steps = append(steps, wire.Step{Op: wire.StepGetOmap, Name: valueAttr})
 			}
 		}
-		return objecter.Read{Token: token, Object: at, Steps: steps, Expect: 64 << 10, Timeout: timeout}
+		read := objecter.Read{Token: token, Object: at, Steps: steps, Expect: 64 << 10, Timeout: timeout}
+		if len(steps) > 1 && cl.offersShards(op.Object) {
+			read.Steps, read.PreferShards = slices.Concat(steps[1:], steps[:1]), true
+		}
+		return read
 	}
 	write := objecter.Write{Token: token, Object: at, Timeout: timeout}
 	switch op.Kind {
@@ -291,6 +302,9 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 	}
 	steps = append(steps, wire.Step{Op: wire.StepSetXattr, Name: valueAttr, Length: uint64(len(op.Value))})
 	bulk = append(bulk, op.Value...)
+	if cl.offersShards(op.Object) { // any checksum will do, because nothing verifies it
+		steps, bulk = append(steps, wire.Step{Op: wire.StepSetXattr, Name: wire.SumAttr, Length: 1}), append(bulk, '0')
+	}
 	if cl.set.useOmap {
 		steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: valueAttr, Length: uint64(len(op.Value))})
 		steps, bulk = append(steps, cl.c.cfg.extraOmapSteps()...), append(bulk, op.Value...)
@@ -349,6 +363,9 @@ func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 	}
 	if len(reply.Results) < 2 {
 		return string(d.Bulk)
+	}
+	if cl.offersShards(op.Object) {
+		reply, d.Bulk = withDataFirst(*reply, d.Bulk)
 	}
 	n := min(uint64(len(d.Bulk)), reply.Results[0].Length)
 	data, attr := d.Bulk[:n], string(d.Bulk[n:])
@@ -428,7 +445,7 @@ func (cl *client) submit(event func(core.Token) core.Event, then func(objecter.D
 		then = cl.set.ledger.orders.note(&cmd, then)
 	}
 	cl.open[cl.next] = &request{done: then}
-	cl.n.Put(ev)
+	cl.put(ev)
 }
 
 // after calls do after a delay, unless the client crashes first.

@@ -38,6 +38,7 @@ type clientSet struct {
 	idle      bool          // a step has turned the workload off
 	useOmap   bool          // whether clients also store values in omaps
 	useLarge  bool          // whether half of all values span several blocks
+	hasSums   bool          // whether some object of the load has had a checksum
 }
 
 // addAll adds the clients that exist from the start of a run, without starting them.

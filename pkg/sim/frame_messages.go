@@ -74,7 +74,7 @@ func (v *viewer) noteMessage(from, to *Node, m *message, about subject) {
 		one.Shard = int(body.Shard)
 	}
 	ring.add(one)
-	if reply, ok := m.body.(*wire.ReadReply); ok {
+	if reply, ok := m.body.(*wire.ReadReply); ok && !m.call.forShard {
 		v.noteRead(ring, about.pg, from, reply.Results)
 	}
 }

@@ -76,6 +76,8 @@ func (l *load) preload(progress func(Progress)) bool {
 			Steps:   []wire.Step{{Op: wire.StepCreate}, {Op: wire.StepTruncate, Offset: uint64(o.Size)}},
 			Timeout: clientTimeout,
 		}
+		sum, n := l.sumSteps(o.Pool, o.Size)
+		write.Steps, write.Bulk = append(write.Steps, sum...), w.filler.Bytes(fillByte, n)
 		l.inFlight++
 		l.set.admin.submit(func(t core.Token) core.Event { write.Token = t; return write }, func(d objecter.Done) {
 			l.inFlight, done = l.inFlight-1, done+1
@@ -198,20 +200,26 @@ func (l *load) startOpenLoop(part *workload.Plan) {
 func (l *load) event(req workload.Request) core.Event {
 	object := objecter.Object{Pool: objecter.Pool{ID: l.c.pools[req.Pool].id}, Name: req.Object}
 	step := wire.Step{Offset: uint64(req.Offset), Length: uint64(req.Size)}
+	var sum []wire.Step
+	var sumBytes int
 	switch req.Op {
 	case workload.Read:
 		step.Op = wire.StepRead
-		return objecter.Read{Object: object, Steps: []wire.Step{step}, Timeout: clientTimeout}
+		offers := req.Offset == 0 && l.set.hasSums && l.c.pools[req.Pool].K > 0
+		return objecter.Read{Object: object, Steps: []wire.Step{step}, Timeout: clientTimeout, PreferShards: offers}
 	case workload.Stat:
 		return objecter.Read{Object: object, Steps: []wire.Step{{Op: wire.StepStat}}, Timeout: clientTimeout}
 	case workload.Write:
 		step.Op = wire.StepWrite
+		sum, sumBytes = l.sumSteps(req.Pool, 0)
 	case workload.Replace:
 		step.Op = wire.StepWriteFull
+		sum, sumBytes = l.sumSteps(req.Pool, int(req.Size))
 	case workload.Delete:
 		step = wire.Step{Op: wire.StepRemove}
 	}
-	return objecter.Write{Object: object, Steps: []wire.Step{step}, Bulk: l.c.w.filler.Bytes(fillByte, int(step.Length)), Timeout: clientTimeout}
+	bulk := l.c.w.filler.Bytes(fillByte, int(step.Length)+sumBytes)
+	return objecter.Write{Object: object, Steps: append([]wire.Step{step}, sum...), Bulk: bulk, Timeout: clientTimeout}
 }
 
 // begin starts a request. If it belongs to a lane, the next one follows when it ends.
@@ -294,7 +302,7 @@ func (l *load) send(cl *client, req workload.Request, ended func(*history.Operat
 	switch e := l.event(req).(type) {
 	case objecter.Read:
 		e.Token.N = cl.next
-		cl.n.Put(e)
+		cl.put(e)
 	case objecter.Write:
 		e.Token.N = cl.next
 		cl.n.Put(e)

@@ -65,6 +65,7 @@ type call struct {
 	ignored  bool // no core is waiting for the reply
 	typ      wire.Type
 	subject  subject // set when the request arrives
+	forShard bool    // likewise; the request reads a shard, so its reply is not a primary's
 }
 
 // end delivers the call's result to the calling core, unless the call has already completed.

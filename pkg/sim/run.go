@@ -87,6 +87,7 @@ func (o *Options) settings() settings {
 		features.addFeatures(&s)
 	}
 	s.scaleLimits(o)
+	s.referSmallReads(o)
 	if s.Hardware != nil {
 		s.useHardware()
 	}

@@ -169,6 +169,9 @@ func (s *session) receive(side int, m *message) {
 	if m.kind == requested {
 		proc.lastReq++
 		proc.requests[proc.lastReq], m.call.subject = m.call, subjectOf(m.body)
+		if read, ok := m.body.(*wire.Read); ok {
+			m.call.forShard = read.Shard != 0
+		}
 		ev.Request = proc.lastReq
 	}
 	if m.trace != 0 {
@@ -198,7 +201,7 @@ func (proc *process) answer(to core.Request, m *message) {
 	}
 	delete(proc.requests, to)
 	m.call, m.typ = c, c.typ
-	if w := proc.n.w; w.onReply != nil {
+	if w := proc.n.w; w.onReply != nil && !c.forShard {
 		w.onReply(proc.n, c.subject, m.body)
 	}
 	if c.session.rollReplyStuck() {
