@@ -61,7 +61,8 @@ internal/workload    core  scenario,core                                     -
 pkg/sim/internal/resource core  core,store,internal/hardware,internal/measure     -
 internal/preview     core  scenario,view,internal/balance                    -
 internal/sequence    pure  -                                                 -
-pkg/sim              core  internal/sequence,core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,sim/internal/resource,internal/workload  -
+internal/pgview      core  wire                                              -
+pkg/sim              core  internal/pgview,internal/sequence,core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,sim/internal/resource,internal/workload  -
 
 internal/why         io    placement                                         -
 internal/placer      io    placement                                         -

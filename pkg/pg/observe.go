@@ -1,6 +1,8 @@
 package pg
 
 import (
+	"time"
+
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
@@ -16,6 +18,15 @@ func (pg *PG) Serves(now core.Time) bool {
 // expired only because clients were idle.
 func (pg *PG) Ready(now core.Time) bool {
 	return pg.isSoleLeader(now) && !pg.pri.lease.isLaggy(now.Mono)
+}
+
+// LeaseLeft returns how much of a primary's lease remains at the given time, and how much longer the primary must wait
+// for the leases of earlier primaries (6.5). Both are 0 on other OSDs.
+func (pg *PG) LeaseLeft(now core.Time) (own, older time.Duration) {
+	if pg.pri == nil {
+		return 0, 0
+	}
+	return pg.pri.lease.left(now.Mono), max(0, pg.bounds.olderLeases()-now.Mono)
 }
 
 // isSoleLeader reports whether this OSD is the primary of an active PG and no other OSD can still hold a lease.

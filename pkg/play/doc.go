@@ -14,6 +14,9 @@
 //	put(step, base64)       takes a put step that stores the given content: {ok}
 //	objects(op, pool, args) inspects objects without affecting the run. op is list, with the args after and match, or
 //	                        one of place, stat, get, trace and stored, with the arg object.
+//	follow(pg, pool, name)  starts recording the PG with that id, or else the PG of that object; stops if both are empty
+//	tape(us, heartbeats)    advances until something happens to that PG, but at most to us: a pgview.Tape
+//	now(step)               like do, but no message arrives before the step is taken
 //	done()                  the run so far as a scenario file: {yaml}
 //	finish()                heals the faults and checks the run: a sim.Report, such as {ok, violations, trace_hash, …}
 //

@@ -36,6 +36,9 @@ var calls = map[string]call{
 	"frame":   {2, (*Engine).frame, false},
 	"put":     {2, (*Engine).put, false},
 	"objects": {3, (*Engine).objects, false},
+	"follow":  {3, (*Engine).follow, false},
+	"tape":    {2, func(e *Engine, a arguments) (any, error) { return e.tape(a) }, false},
+	"now":     {1, (*Engine).stepNow, false},
 	"done":    {0, (*Engine).done, false},
 	"finish":  {0, func(e *Engine, _ arguments) (any, error) { return e.live.Finish(), nil }, false},
 }

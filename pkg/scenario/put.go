@@ -20,13 +20,22 @@ const maxPutName = 1024
 // would then report data that no workload client wrote.
 var workloadName = regexp.MustCompile(`^(reg|log)\.\d+$`)
 
-// checkPut checks the values of a put step.
+// IsWorkloadObject reports whether the simulated workload reserves an object name, so that steps cannot use it.
+func IsWorkloadObject(name string) bool { return workloadName.MatchString(name) }
+
+// maxValue is the length of the longest value of a put step, in bytes.
+const maxValue = 64
+
+// checkPut checks the values of a put or get step.
 func (s *Scenario) checkPut(c *checker, path string, step *Step) {
 	c.want(len(step.Object) <= maxPutName && utf8.ValidString(step.Object), path+".object",
 		"object: expected a name of up to %d bytes of UTF-8", maxPutName)
-	c.want(!workloadName.MatchString(step.Object), path+".object",
+	c.want(!IsWorkloadObject(step.Object), path+".object",
 		"object %s: the simulated clients use the names reg.N and log.N: choose another name", step.Object)
 	c.want(step.Bytes >= 0 && step.Bytes <= MaxPut, path+".bytes", "%d bytes: expected 0 to %d", step.Bytes, MaxPut)
+	c.want(len(step.Value) <= maxValue && utf8.ValidString(step.Value), path+".value",
+		"value: expected a text of up to %d bytes of UTF-8", maxValue)
+	c.want(step.Value == "" || step.Bytes == 0, path+".value", "value and bytes: expected only one of them")
 	known := slices.ContainsFunc(s.poolsBefore(step), func(p Pool) bool { return p.Name == step.Pool })
 	c.exists(known || step.Pool == "", path+".pool", "pool %s does not exist", step.Pool)
 }
@@ -34,8 +43,20 @@ func (s *Scenario) checkPut(c *checker, path string, step *Step) {
 // putText returns a human-readable description of a put step.
 func (s *Step) putText() string {
 	text := fmt.Sprintf("put %q (%s)", s.Object, units.CountText(s.Bytes, "byte"))
+	if s.Value != "" {
+		text = fmt.Sprintf("put %q = %q", s.Object, s.Value)
+	}
 	if s.Pool != "" {
 		text += " into pool " + s.Pool
+	}
+	return text
+}
+
+// getText returns a human-readable description of a get step.
+func (s *Step) getText() string {
+	text := fmt.Sprintf("get %q", s.Object)
+	if s.Pool != "" {
+		text += " from pool " + s.Pool
 	}
 	return text
 }

@@ -38,7 +38,7 @@ type Step struct {
 	// Shorthand for `on: zone N`.
 	Zone []string `json:"zone,omitempty" yaml:"zone"`
 
-	// For cut, refuse and delay: the other side. Default `others`.
+	// For cut, refuse and delay: the other side. Default `others`. For hold and release: the receivers.
 	From Selectors `json:"from,omitempty" yaml:"from"`
 	// For cut and delay: the affected direction, which is both (the default), out (sent by `on`) or in (received by
 	// `on`).
@@ -53,7 +53,7 @@ type Step struct {
 	Count int `json:"count,omitempty" yaml:"count"`
 	// For kill: also cut the machine's power, so that connections time out instead of being refused.
 	Power bool `json:"power,omitempty" yaml:"power"`
-	// For pool and put: the name of the pool. Default: the first pool. For create: the name of the new pool.
+	// For pool, put and get: the name of the pool. Default: the first pool. For create: the name of the new pool.
 	Pool string `json:"pool,omitempty" yaml:"pool"`
 	// For pool and create: the number of replicas or shards of each object.
 	Size int `json:"size,omitempty" yaml:"size"`
@@ -68,10 +68,12 @@ type Step struct {
 	PGs int `json:"pg_num,omitempty" yaml:"pg_num"`
 	// For pool: the lease duration.
 	Lease time.Duration `json:"read_lease_interval,omitempty" yaml:"read_lease_interval"`
-	// For put: the name of the object.
+	// For put and get: the name of the object.
 	Object string `json:"object,omitempty" yaml:"object"`
 	// For put: the size of the object, such as 100 or 1M, up to 4 MiB. Default 0.
 	Bytes int `json:"bytes,omitempty" yaml:"bytes" zero:"plain" unit:"bytes"`
+	// For put, instead of `bytes`: the object's content, a text of up to 64 bytes.
+	Value string `json:"value,omitempty" yaml:"value"`
 	// For flag: the name of the flag, such as noout.
 	Flag string `json:"flag,omitempty" yaml:"flag"`
 	// For scrub: read all data instead of comparing only metadata.
@@ -169,6 +171,10 @@ func (s *Step) String() string {
 		add(" ", s.Flag)
 	case "put":
 		return s.putText()
+	case "get":
+		return s.getText()
+	case "hold", "release":
+		return fmt.Sprintf("%s messages from %v to %v", s.Do, s.Selectors(), s.From)
 	case "strike":
 		add(" ", s.Random)
 	}

@@ -233,6 +233,7 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 		{"on", len(step.Selectors()) > 0}, {"from", step.From != nil}, {"way", step.Way != ""}, {"by", step.By != 0}, {"to", step.To != ""},
 		{"count", step.Count != 0}, {"power", step.Power}, {"pool", step.Pool != ""}, {"size", step.Size != 0}, {"min_size", step.Min != 0}, {"read_lease_interval", step.Lease != 0},
 		{"object", step.Object != ""}, {"bytes", step.Bytes != 0}, {"k", step.K != 0}, {"failure_domain", step.Domain != ""},
+		{"value", step.Value != ""},
 		{"pg_num", step.PGs != 0}, {"flag", step.Flag != ""}, {"deep", step.Deep}, {"random", step.Random != ""}, {"that", step.That != nil},
 	} {
 		needs := slices.Contains(verb.Needs, k.name)
@@ -372,7 +373,7 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 		_, err := osdmap.ParseFlag(step.Flag)
 		c.want(err == nil, path+".flag", "%v", err)
 	}
-	if step.Do == "put" {
+	if step.Do == "put" || step.Do == "get" {
 		s.checkPut(c, path, step)
 	}
 	c.want(step.Count >= 0, path+".count", "count %d: expected at least 1", step.Count)

@@ -35,6 +35,7 @@ type disk struct {
 // outcome is the outcome of a submitted transaction.
 type outcome struct {
 	token core.Token
+	txn   *store.Txn // valid only until done is set
 	done  bool
 	err   error
 }
@@ -67,7 +68,7 @@ func (d *disk) submit(e core.Submit) {
 func (d *disk) submitQueued() {
 	for len(d.queued) > 0 {
 		e := d.queued[0]
-		o := &outcome{token: e.Token}
+		o := &outcome{token: e.Token, txn: e.Txn}
 		err := d.overrun
 		if err == nil {
 			err = d.store.Submit(e.Txn, func(err error) { o.done, o.err = true, err })

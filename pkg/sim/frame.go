@@ -141,17 +141,22 @@ func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 	return state
 }
 
-// daemon returns the actual state of a process, regardless of what the monitors believe.
-func (v *viewer) daemon(n *Node) view.Daemon {
-	d := view.Daemon{Name: n.name, State: view.Runs}
+// processState returns the actual state of a process, regardless of what the monitors believe.
+func processState(n *Node) view.State {
 	switch {
 	case !n.Up():
-		d.State = view.Dead
+		return view.Dead
 	case n.paused:
-		d.State = view.Paused
+		return view.Paused
 	case n.hung:
-		d.State = view.Hung
+		return view.Hung
 	}
+	return view.Runs
+}
+
+// daemon returns the actual state of a daemon's process, disk and links.
+func (v *viewer) daemon(n *Node) view.Daemon {
+	d := view.Daemon{Name: n.name, State: processState(n)}
 	switch {
 	case n.disk != nil && n.disk.stuck, n.member != nil && n.member.stuck:
 		d.Disk = "stuck"

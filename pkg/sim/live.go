@@ -75,6 +75,7 @@ func (l *Live) Finish() *Report {
 		return l.report
 	}
 	done, c := l.Done(), l.run.c
+	c.w.follower = nil
 	if l.isCut(done.Seconds) { // cancel the pending steps
 		l.run.timeline.plan++
 		l.run.timeline.taken = len(done.Steps)

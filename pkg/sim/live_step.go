@@ -17,12 +17,22 @@ const stepDelay = time.Millisecond
 // Simultaneous events run in the order in which they were scheduled, and that order differs between this run and its
 // replay. To keep the replay identical, the step is scheduled for an instant at which nothing else happens. Whole
 // seconds are avoided too, because runs end on a whole second and the step must come before the end.
-func (l *Live) Do(s scenario.Step) error {
+func (l *Live) Do(s scenario.Step) error { return l.doAfter(stepDelay, s) }
+
+// DoNow is like Do, but takes the step before any message that is in flight can arrive. If the step had no effect, the
+// setback result explains why.
+func (l *Live) DoNow(s scenario.Step) (setback string, err error) {
+	l.run.operator.setback = ""
+	err = l.doAfter(time.Nanosecond, s)
+	return l.run.operator.setback, err
+}
+
+func (l *Live) doAfter(delay time.Duration, s scenario.Step) error {
 	c, t := l.run.c, l.run.timeline
 	if err := l.checkStep(s); err != nil {
 		return err
 	}
-	at := c.w.now + stepDelay
+	at := c.w.now + delay
 	for c.w.Run(at - 1); !c.w.queue.isFree(at) || (at-c.began)%time.Second == 0; c.w.Run(at - 1) {
 		at++
 	}

@@ -21,6 +21,9 @@ type writeLog struct {
 	puts    map[objectID]*putResult  // the latest put step for each object
 	content []byte                   // what the next put step writes instead of zeros
 	stored  int                      // total size of the content passed to Put so far, in bytes
+
+	recent  []*stepOperation // the latest put and get steps, oldest first
+	changes uint64           // how often such a step has started or ended
 }
 
 // objectID identifies an object in the default namespace.
@@ -72,7 +75,9 @@ func (st *stepper) put(s *scenario.Step) {
 	c, log := st.c, &st.clients.writes
 	data := log.content
 	log.content, log.stored = nil, log.stored+len(data)
-	if len(data) != s.Bytes {
+	if s.Value != "" {
+		data = []byte(s.Value)
+	} else if len(data) != s.Bytes {
 		data = make([]byte, s.Bytes)
 	}
 	object := objecter.Object{Pool: objecter.Pool{Name: cmp.Or(s.Pool, c.pools[0].Name)}, Name: s.Object}
@@ -82,10 +87,12 @@ func (st *stepper) put(s *scenario.Step) {
 		log.puts = make(map[objectID]*putResult)
 	}
 	log.puts[objectID{pool.ID, s.Object}] = result
+	end := st.beginOperation("write", object, data)
 	st.operator.submit(func(t core.Token) core.Event {
 		return objecter.Write{Token: t, Object: object, Steps: []wire.Step{{Op: wire.StepWriteFull, Length: uint64(len(data))}}, Bulk: data}
 	}, func(d objecter.Done) {
 		*result = (putResult{true, d.Err})
+		end(nil, d.Err)
 		if d.Err != nil {
 			st.story.narrate("sim", fmt.Sprintf("%v failed: %v", s, d.Err))
 		}

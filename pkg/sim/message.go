@@ -66,6 +66,8 @@ type call struct {
 	typ      wire.Type
 	subject  subject // set when the request arrives
 	forShard bool    // likewise; the request reads a shard, so its reply is not a primary's
+
+	followed prominence // of the request, and so of its reply; see follower
 }
 
 // end delivers the call's result to the calling core, unless the call has already completed.

@@ -79,6 +79,9 @@ func (p *pipe) put(m *message, leaves time.Duration, bytes int) {
 	p.queue = append(p.queue, m)
 	p.schedule()
 	s.traceIfBlocked(p.from, m)
+	if f := s.w.follower; f != nil {
+		f.noteSent(p, m)
+	}
 }
 
 // schedule schedules the delivery of the first message, unless it is already scheduled or the pipe is stopped.
@@ -147,6 +150,9 @@ func (s *session) receive(side int, m *message) {
 	proc := s.process[side]
 	if s.w.onArrival != nil {
 		s.w.onArrival(s.process[1-side].n, proc.n, s.class, m)
+	}
+	if f := s.w.follower; f != nil {
+		f.noteArrival(m)
 	}
 	switch m.kind {
 	case replied, failed:
@@ -351,7 +357,11 @@ func (proc *process) publish(e *core.Publish) {
 		}
 		receiver := to.process
 		ev := core.Received{From: core.Peer{Entity: n.entity, GID: proc.gid}, Class: wire.Control, Type: e.Type, Epoch: e.Epoch, Body: e.Body}
-		w.After(w.latency(n, to, wire.Control, 0), func() {
+		latency := w.latency(n, to, wire.Control, 0)
+		if w.follower != nil {
+			w.follower.noteHint(proc, receiver, e, latency)
+		}
+		w.After(latency, func() {
 			if receiver.alive() && !to.paused {
 				receiver.put(ev)
 			}

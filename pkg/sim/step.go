@@ -34,27 +34,30 @@ type stepFunc func(st *stepper, s *scenario.Step, nodes []*Node) (undo func())
 
 // stepFuncs implements each verb in scenario.Verbs that is not an operator command.
 var stepFuncs = map[string]stepFunc{
-	"add":    once(func(st *stepper, s *scenario.Step) { st.c.addOSDs(s) }),
-	"check":  once((*stepper).check),
-	"cut":    onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Cut(a, b, wire.AllClasses) }),
-	"delay":  onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),
-	"fill":   (*stepper).fill,
-	"hang":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.Hang() }),
-	"heal":   (*stepper).heal,
-	"kill":   onNodes(func(st *stepper, s *scenario.Step, o *Node) { st.c.hold(o); st.crash(o, s.Power) }, releaseNode),
-	"load":   (*stepper).switchLoad,
-	"lose":   onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.operator.loseDisk(o) }, nil),
-	"pause":  faultOnNodes(func(_ *scenario.Step, o *Node) { o.Pause() }),
-	"put":    once((*stepper).put),
-	"refuse": onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
-	"resume": onNodes(func(_ *stepper, _ *scenario.Step, o *Node) { o.Resume() }, nil),
-	"rot":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.corruptOn(o) }, nil),
-	"slow":   faultOnNodes(func(s *scenario.Step, o *Node) { o.SlowDisk(s.By) }),
-	"start":  onNodes(releaseNode, nil),
-	"stick":  faultOnNodes(func(_ *scenario.Step, o *Node) { o.stickDisk() }),
-	"stop":   onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.c.hold(o); o.Put(core.Stop{}) }, releaseNode),
-	"strike": once((*stepper).injectOnce),
-	"wait":   once(func(*stepper, *scenario.Step) {}),
+	"add":     once(func(st *stepper, s *scenario.Step) { st.c.addOSDs(s) }),
+	"check":   once((*stepper).check),
+	"cut":     onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Cut(a, b, wire.AllClasses) }),
+	"delay":   onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),
+	"fill":    (*stepper).fill,
+	"get":     once((*stepper).get),
+	"hang":    faultOnNodes(func(_ *scenario.Step, o *Node) { o.Hang() }),
+	"heal":    (*stepper).heal,
+	"hold":    (*stepper).holdLinks,
+	"kill":    onNodes(func(st *stepper, s *scenario.Step, o *Node) { st.c.hold(o); st.crash(o, s.Power) }, releaseNode),
+	"load":    (*stepper).switchLoad,
+	"lose":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.operator.loseDisk(o) }, nil),
+	"pause":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.Pause() }),
+	"put":     once((*stepper).put),
+	"refuse":  onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
+	"release": (*stepper).releaseLinks,
+	"resume":  onNodes(func(_ *stepper, _ *scenario.Step, o *Node) { o.Resume() }, nil),
+	"rot":     onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.corruptOn(o) }, nil),
+	"slow":    faultOnNodes(func(s *scenario.Step, o *Node) { o.SlowDisk(s.By) }),
+	"start":   onNodes(releaseNode, nil),
+	"stick":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.stickDisk() }),
+	"stop":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.c.hold(o); o.Put(core.Stop{}) }, releaseNode),
+	"strike":  once((*stepper).injectOnce),
+	"wait":    once(func(*stepper, *scenario.Step) {}),
 }
 
 func releaseNode(st *stepper, _ *scenario.Step, o *Node) { st.release(o) }
@@ -112,7 +115,7 @@ func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 				}
 			})
 		})
-		return st.trackPartition(s, nodes, end)
+		return st.trackPartition(s, nodes, nodes, from, end)
 	}
 }
 

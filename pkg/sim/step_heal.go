@@ -11,11 +11,18 @@ type partition struct {
 	side  []string // the nodes that the step's `on` key selected, sorted
 	drops bool     // whether messages are blocked, rather than only delayed
 	end   func()
+
+	verb, way string  // as in the step
+	near, far []*Node // the two sides
 }
 
 // trackPartition records a step's link faults until they end, and returns a function that ends them.
-func (inj *injector) trackPartition(s *scenario.Step, nodes []*Node, end func()) func() {
-	p := &partition{side: slices.Sorted(slices.Values(namesOf(nodes))), drops: s.Do != "delay"}
+func (inj *injector) trackPartition(s *scenario.Step, nodes, near, far []*Node, end func()) func() {
+	p := &partition{side: slices.Sorted(slices.Values(namesOf(nodes))), drops: s.Do != "delay",
+		verb: s.Do, way: s.Way, near: near, far: far}
+	if s.Do == "hold" {
+		p.way, p.drops = "out", len(nodes) > 0 // a workload may have no clients
+	}
 	p.end = func() {
 		inj.partitions = slices.DeleteFunc(inj.partitions, func(o *partition) bool { return o == p })
 		end()

@@ -117,7 +117,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 		t.injector.count++
 		t.narrator.countFault(s.Do)
 	}
-	if !slices.Contains([]string{"check", "put", "wait"}, s.Do) {
+	if !slices.Contains([]string{"check", "get", "put", "wait"}, s.Do) {
 		t.meter.next(s.String())
 	}
 	back := st.takeStep(s, nodes)

@@ -76,6 +76,8 @@ type World struct {
 	onEffect func(n *Node, e core.Effect)  // called before each effect is executed; may be nil
 	readerOf func(*mem.Store) store.Reader // wraps a store for the cores' reads; may be nil
 
+	follower *follower // nil unless the web UI follows a PG
+
 	machines *machines   // nil without hardware
 	filler   *mem.Filler // lets the stores hold large objects; nil unless the run is an experiment
 }
@@ -130,6 +132,9 @@ func (w *World) Run(until time.Duration) {
 			w.steps++
 			ev.call.hasTimeout = false
 			ev.call.end(core.Answered{Err: ev.call.timeout()})
+		}
+		if w.follower != nil {
+			w.follower.afterEvent()
 		}
 	}
 	if !w.stopped {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"zeph/internal/browse"
+	"zeph/internal/pgview"
 	"zeph/internal/why"
 	"zeph/pkg/page"
 	"zeph/pkg/scenario"
@@ -39,6 +40,7 @@ func TestTypes(t *testing.T) {
 	w.name(reflect.TypeFor[browse.Listing]())
 	w.name(reflect.TypeFor[why.Explanation]())
 	w.name(reflect.TypeFor[trace.Trace]())
+	w.name(reflect.TypeFor[pgview.Tape]())
 	slices.Sort(w.written)
 	want := "// Types of the JSON that the page reads and sends. Written by: go test -run Types -update\n\n" +
 		"type Level = " + union(view.Good, view.Busy, view.Warn, view.Bad, view.Unknown) + "\n\n" + strings.Join(w.written, "\n")
