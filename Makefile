@@ -172,6 +172,9 @@ wheel: ## build the Python package into dist/, with the version of the commit's 
 picture: ## regenerate the README's screenshot of the web UI (best with Debian's fonts-inter)
 	@cd test/page && go test -count=1 -run TestPicture -picture "$(CURDIR)/docs/images/page.png" .
 
+animation: ## regenerate the README's animation of the PG view from a run (needs Chromium)
+	@cd test/page && go test -count=1 -run TestAnimation -animation "$(CURDIR)/docs/images/pg-view.gif" .
+
 picture-story: build ## regenerate the picture of the teaching guide (needs Chromium)
 	@sh scripts/story-picture.sh
 

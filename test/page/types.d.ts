@@ -33,6 +33,14 @@ interface Balancer {
   upmap_primaries: number
 }
 
+interface BlockedLink {
+  from: string
+  to: string
+  held?: boolean
+  release_on?: string
+  release_from?: string
+}
+
 interface Change {
   osd: number
   gains: number
@@ -81,6 +89,33 @@ interface DegradedRead {
   messages: Message[]
 }
 
+interface Entry {
+  epoch: number
+  seq: number
+  object: string
+  request: string
+  state: string
+}
+
+interface Envelope {
+  id: number
+  from: string
+  to: string
+  type: string
+  reply?: boolean
+  heartbeat?: boolean
+  sent_us: number
+  due_us: number
+  end_us?: number
+  lost?: boolean
+  request?: string
+  value?: string
+  label: string
+  purpose: string
+  rule: string
+  fields?: Field[]
+}
+
 interface Explanation {
   object: string
   namespace?: string
@@ -95,6 +130,11 @@ interface Explanation {
   raw: OSDSet
   up: OSDSet
   acting: OSDSet
+}
+
+interface Field {
+  name: string
+  value: string
 }
 
 interface Frame {
@@ -153,6 +193,12 @@ interface IO {
   write_bytes_per_second: number
   read_ops_per_second: number
   write_ops_per_second: number
+}
+
+interface Instant {
+  us: number
+  quiet?: boolean
+  state?: Snapshot
 }
 
 interface Listing {
@@ -258,6 +304,15 @@ interface OSDUse {
   deviation_share?: number
 }
 
+interface Operation {
+  number: number
+  verb: string
+  object: string
+  value?: string
+  done?: boolean
+  error?: string
+}
+
 interface PG {
   pg: string
   pool: string
@@ -315,6 +370,21 @@ interface PGList {
   known: boolean
 }
 
+interface Participant {
+  name: string
+  process: string
+  role?: string
+  epoch?: number
+  down?: boolean
+  state?: string
+  phase?: string
+  shard?: number
+  lease_us?: number
+  older_lease_us?: number
+  lease_length_us?: number
+  log?: Entry[]
+}
+
 interface Preview {
   text: string
   warning?: string
@@ -349,6 +419,14 @@ interface RuleEvent {
 interface RuleStep {
   step: string
   events?: RuleEvent[]
+}
+
+interface Snapshot {
+  epoch: number
+  mons: Participant[]
+  osds: Participant[]
+  blocked?: BlockedLink[]
+  operations?: Operation[]
 }
 
 interface Stage {
@@ -414,6 +492,7 @@ interface Step {
   read_lease_interval?: number
   object?: string
   bytes?: number
+  value?: string
   flag?: string
   deep?: boolean
   random?: string
@@ -435,6 +514,16 @@ interface Straw {
   weight: string
   u: number
   straw: number
+}
+
+interface Tape {
+  pg: string
+  pool: string
+  k?: number
+  object: string
+  now_us: number
+  instants?: Instant[]
+  messages?: Envelope[]
 }
 
 interface Trace {

@@ -10,6 +10,7 @@ import { drawMap } from './map.js'
 import { drawMessages } from './messages.js'
 import { drawObjects } from './objects.js'
 import { Page } from './page.js'
+import { openLinkedPG, syncPG } from './pgopen.js'
 import { drawPlayer, run } from './player.js'
 import { recorded, recording } from './recording.js'
 import { drawSelection } from './selection.js'
@@ -34,6 +35,7 @@ function drawAll(page) {
   drawClients(page)
   drawMessages(page)
   drawLog(page)
+  syncPG(page)
   drawPlayer(page)
   drawStrip(page)
   drawArrows(page) // last, because it measures where the cards are
@@ -56,6 +58,7 @@ async function start() {
   try {
     await source.open(page)
     if (page.moment) follow(page)
+    if (page.moment) openLinkedPG(page)
   } catch (error) {
     page.trouble = error instanceof Error ? error.message : String(error)
     page.changed()

@@ -2,6 +2,7 @@
 import { accessTo } from './access.js'
 import { $, draw, h } from './dom.js'
 import { crushDraws } from './draws.js'
+import { followButton } from './pgopen.js'
 import { Query } from './query.js'
 import { isOSD } from './shards.js'
 import { kindOf, kinds } from './states.js'
@@ -193,6 +194,7 @@ function ofObject(page, chosen, object) {
     stating.error ? failure(page, stating, `cannot tell whether this object exists: ${stating.error}`) : existence(page, pg),
     placing.error ? failure(page, placing, placing.error) : null,
     place && chain(page, place),
+    place && followButton(page, { pool, object }),
     info && !info.corrupt ? lastWrite(page, access, pool, info) : null,
     place && crushDraws(page, place),
   ]

@@ -4,6 +4,7 @@ import { ofBucket } from './buckets.js'
 import { isCutOff, stateOf } from './card.js'
 import { $, draw, h } from './dom.js'
 import { actionGrid, faultsOf, movesOf } from './faults.js'
+import { followButton } from './pgopen.js'
 import { isOSD, shardList } from './shards.js'
 import { kindOf, kinds } from './states.js'
 import { splitting } from './tools.js'
@@ -136,6 +137,7 @@ function ofPG(page, name) {
         : { label: 'Deep scrub', step: { do: 'scrub', on: `pg ${name}`, deep: true }, done: `PG ${name} is being scrubbed; it turns inconsistent if a replica is corrupt`, harmless: true },
       splitting(pgs, pg.pool, 'Split pool'),
     ]),
+    followButton(page, { pg: name }),
     h('p', { class: 'mono' }, pg.state),
     ...pg.k ? shardList(page, pg) : [],
     h('p', {}, `${who}.`),

@@ -5,12 +5,26 @@ import { openDialog, textToCopy } from './dialog.js'
 import { h } from './dom.js'
 import { engineOf } from './engine.js'
 import { History } from './history.js'
+import { scenes } from './pgscenes.js'
 import { messageOf } from './query.js'
 import { clock, count, duration, sentence } from './words.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
- * @typedef {{at: number, step: Step, base64?: string}} Taken a step, its time in microseconds, and a put's content
+ *
+ * Taken is a step, its time in microseconds, and a put's content. An exact step comes before any message in flight.
+ * @typedef {{at: number, step: Step, base64?: string, exact?: boolean}} Taken
+ *
+ * Driver lets the PG view advance the run by itself. Times are in microseconds.
+ * @typedef {object} Driver
+ * @property {import('./engine.js').Engine} call
+ * @property {boolean} ended whether the run has been checked, and so cannot advance
+ * @property {() => number} now
+ * @property {() => Taken[]} taken
+ * @property {(taken: Taken) => Promise<{setback: string}>} take takes a step, and records it
+ * @property {(us: number) => Promise<void>} reached adds a frame for the time that the engine has reached
+ * @property {(us: number) => Promise<void>} goBack
+ *
  * @typedef {{name: string, about: string, intro: string, look: string[], text: string}} Lesson
  */
 
@@ -59,6 +73,7 @@ class Simulator {
   #now = 0 // the engine's time, in microseconds
   /** the run as a scenario, once it has been checked and ended */
   #ended = ''
+  #starts = 0 // how often a lesson has been started
   #watched = ''
   #line = 1 // number of the next line of the log
   /** @type {Page | null} */
@@ -73,7 +88,7 @@ class Simulator {
   /** @param {Page} page */
   async open(page) {
     this.#page = page
-    this.#lessons = [first, ...await this.call('lessons')]
+    this.#lessons = [first, ...scenes, ...await this.call('lessons')]
     const name = asked().get('lesson') ?? first.name
     this.#lesson = Math.max(0, this.#lessons.findIndex(l => l.name === name))
     if (this.#lessons[this.#lesson].name !== name) page.notices.push(`There is no lesson ${name}; showing ${first.name}. The menu above lists them all.`)
@@ -138,6 +153,26 @@ class Simulator {
     })
   }
 
+  run() {
+    return { lesson: this.#lessons[this.#lesson]?.name, seed: this.#seed, taken: this.#taken, starts: this.#starts, ended: this.#ended !== '' }
+  }
+
+  /** @param {(driver: Driver) => Promise<void>} work */
+  drive(work) {
+    return this.#inTurn(() => work({
+      call: this.call, ended: this.#ended !== '', now: () => this.#now, taken: () => this.#taken, goBack: us => this.#goBack(us),
+      take: async taken => {
+        const result = await this.#take(taken)
+        this.#taken.push(taken)
+        return result
+      },
+      reached: us => {
+        this.#now = us
+        return this.#look()
+      },
+    }))
+  }
+
   length() {
     const seconds = (this.#page?.moment?.time ?? 0) / 1000
     return Math.max(shortest, Math.ceil(seconds / 20) * 20_000)
@@ -190,13 +225,15 @@ class Simulator {
   }
 
   /** @param {Taken} taken */
-  #take({ step, base64 }) {
+  #take({ step, base64, exact }) {
+    if (exact) return this.call('now', step)
     return base64 === undefined ? this.call('do', step) : this.call('put', step, base64)
   }
 
   /** start starts the lesson from scratch, without the user's steps. */
   async #start() {
     await this.call('start', this.#seed, this.#lessons[this.#lesson].text)
+    this.#starts++
     this.#now = 0
     this.#line = 1
     this.#ended = ''

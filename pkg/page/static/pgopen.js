@@ -1,0 +1,98 @@
+// Opens and closes the PG view, which follows one PG of the simulator message by message. The view's scripts and styles
+// are loaded on first use, and the simulator records nothing for it while it is closed.
+import { asked } from './address.js'
+import { h } from './dom.js'
+import { scenes } from './pgscenes.js'
+import { messageOf } from './query.js'
+
+/**
+ * @typedef {import('./page.js').Page} Page
+ *
+ * Target names a PG, either by its id or by one of its objects.
+ * @typedef {object} Target
+ * @property {string} [pg]
+ * @property {string} [pool]
+ * @property {string} [object]
+ * @property {string} [value] a text to write at once
+ * @property {URLSearchParams} [link] the parameters of a link, whose steps are to be repeated
+ */
+
+/** @type {import('./pgview.js').View | null} */
+let view = null
+let serial = 0 // counts the calls of openPG and closePG, of which only the latest may take effect
+let starts = -1 // the simulator's number of starts at the latest redraw; -1 until the URL has been handled
+
+/** followedPG returns the id of the PG that the view shows, or '' if it is closed. */
+export const followedPG = () => view?.tape.pg ?? ''
+
+/** currentView returns the view, if it is open. */
+export const currentView = () => view
+
+/**
+ * openPG opens the view. It reports errors in the status line.
+ * @param {Page} page
+ * @param {Target} target
+ */
+export async function openPG(page, target) {
+  closePG()
+  const own = serial
+  page.playing = false
+  try {
+    const { View } = await import('./pgview.js')
+    const opened = await View.load(page, target)
+    if (own !== serial) return await opened.abandon()
+    view = opened
+    view.mount()
+    if (target.value) await view.put(target.value)
+  } catch (error) {
+    page.report('error', `Cannot follow the PG: ${messageOf(error)}`)
+  }
+}
+
+export function closePG() {
+  const closing = view
+  serial++
+  view = null
+  closing?.close()
+}
+
+/**
+ * openLinkedPG opens the view if the URL or its lesson asks for that.
+ * @param {Page} page
+ */
+export function openLinkedPG(page) {
+  const link = asked()
+  const run = page.source.run?.()
+  const isAsked = ['follow', 'object', 'steps'].some(name => link.has(name))
+  if (!run) {
+    if (isAsked) page.notices.push('Only the simulator can follow the messages of a PG.')
+    return
+  }
+  starts = run.starts
+  const [, pool, object] = /^([^/]*)\/?(.*)$/s.exec(link.get('object') ?? '') ?? []
+  if (link.has('object') && !object) page.notices.push(`The URL has object=${pool}, which is not POOL/NAME.`)
+  else if (isAsked || isScene(run.lesson)) openPG(page, { pg: link.get('follow') || (object ? '' : '1.0'), pool, object, link })
+}
+
+/**
+ * syncPG is called for each redraw. A restart closes the view, unless the lesson is about it.
+ * @param {Page} page
+ */
+export function syncPG(page) {
+  const run = page.source.run?.()
+  if (!run || starts < 0 || run.starts === starts) return view?.sync()
+  starts = run.starts
+  if (isScene(run.lesson)) openPG(page, { pg: '1.0' })
+  else closePG()
+}
+
+/** @param {string} lesson */
+const isScene = lesson => scenes.some(scene => scene.name === lesson)
+
+/**
+ * followButton renders the button that opens the view, in the simulator only.
+ * @param {Page} page
+ * @param {Target} target
+ */
+export const followButton = (page, target) => page.source.drive &&
+  h('p', { key: 'follow' }, h('button', { class: 'plain', onclick: () => openPG(page, target) }, 'Follow messages'))

@@ -1,0 +1,217 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"zeph/pkg/scenario"
+	"zeph/pkg/sim"
+)
+
+// follow opens an address that shows the PG view. The view then is the global variable view.
+func (p *tab) follow(address string) {
+	p.t.Helper()
+	p.do(chromedp.Navigate(address))
+	p.wait(`document.querySelector('[data-log]')`)
+	eval[any](p, `import('./pgopen.js').then(m => { window.view = m.currentView(); view.speed = 100 })`)
+	p.t.Cleanup(func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if len(p.errors) > 0 {
+			p.t.Errorf("errors of scripts:\n%s", strings.Join(p.errors, "\n"))
+		}
+	})
+}
+
+// enter presses a button with the keyboard.
+func (p *tab) enter(selector string) {
+	p.t.Helper()
+	element := fmt.Sprintf(`document.querySelector(%q)`, selector)
+	p.wait(element)
+	eval[any](p, element+".focus()")
+	p.press(kb.Enter)
+}
+
+// logs is a JavaScript expression for the entries that the view shows, such as "A durable,B pending|A durable".
+const logs = `[...document.querySelectorAll('[data-log]')].map(row =>
+	[...row.querySelectorAll('.pg-entry')].map(e => e.firstChild.textContent + ' ' + e.classList[2]).join()).join('|')`
+
+// rests waits until playback has stopped by itself with a caption that matches a pattern.
+func (p *tab) rests(pattern string) {
+	p.t.Helper()
+	p.wait(`document.querySelector('#pg-play').ariaLabel !== 'pause' && /` + pattern + `/.test(document.querySelector('.pg-caption').innerText)`)
+}
+
+// stepUntil steps from message to message until a JavaScript condition holds.
+func (p *tab) stepUntil(condition string) {
+	p.t.Helper()
+	if !eval[bool](p, `(async () => { for (let i = 0; i < 200 && !(`+condition+`); i++) await view.next(); return !!(`+condition+`) })()`) {
+		p.t.Fatalf("%s does not happen; the logs are %s", condition, eval[string](p, logs))
+	}
+}
+
+func (p *tab) osdsOfPG() []string {
+	p.t.Helper()
+	return eval[[]string](p, `[...document.querySelectorAll('[data-log]')].map(row => row.dataset.log)`)
+}
+
+// killAfterOneReplica writes A. It then writes B, and kills the primary when only one other OSD has that.
+func (p *tab) killAfterOneReplica() {
+	p.t.Helper()
+	osds := p.osdsOfPG()
+	p.press("w")
+	p.rests("x = A is acknowledged")
+	p.enter(`[data-node="` + osds[0] + `"]`)
+	for _, osd := range osds[2:] {
+		p.enter(`[data-action="hold ` + osd + `"]`)
+		p.rests("to " + osd + " are held")
+	}
+	p.press("w")
+	p.rests("Paused while a write is held")
+	want := "A durable,B durable|A durable,B durable" + strings.Repeat("|A durable", len(osds)-2)
+	if got := eval[string](p, logs); got != want {
+		p.t.Fatalf("the logs are %s, want %s", got, want)
+	}
+	eval[any](p, `view.pause()`)
+	p.picture("held")
+	p.enter(`[data-action="life"]`)
+	p.rests(osds[0] + " is dead")
+}
+
+// TestFollowFailover takes the walk of the view's two lessons with the keyboard. The link and the exported scenario
+// must then repeat the run.
+func TestFollowFailover(t *testing.T) {
+	server := serveSimulator(t)
+	for lesson, afterPeering := range map[string]string{
+		"one-pg":         "A durable,B durable|A durable,B durable|A durable,B missing",
+		"one-erasure-pg": "A durable,B divergent|A durable,B divergent|A durable|A durable",
+	} {
+		t.Run(lesson, func(t *testing.T) {
+			p := newTab(t, 1366, 768)
+			p.follow(server.URL + "#lesson=" + lesson)
+			osds := p.osdsOfPG()
+			p.killAfterOneReplica()
+			p.stepUntil(`document.querySelector('.pg-message[aria-label^="failure report"]')`)
+			p.enter(`.pg-message[aria-label^="failure report"]`)
+			p.says("#pgside", `cannot reach a peer[^]*Rule 15.3[^]*connection refused[^]*`+osds[0])
+			p.picture("report")
+			p.checkAccessibility("a selected message")
+			p.stepUntil(fmt.Sprintf("%s === %q", logs, afterPeering))
+			p.picture("peering")
+			p.stepUntil(`/x = B is acknowledged/.test(document.querySelector('.pg-caption').innerText)`)
+
+			// Acting in the past starts a new history, in which the old primary returns earlier.
+			before := p.text(".pg-clock")
+			p.press(kb.ArrowLeft)
+			p.wait(fmt.Sprintf(`document.querySelector('.pg-clock').innerText !== %q`, before))
+			p.enter(`[data-node="` + osds[0] + `"]`)
+			for _, osd := range osds[2:] {
+				p.enter(`[data-action="hold ` + osd + `"]`)
+				p.rests("to " + osd + " get through again")
+			}
+			p.enter(`[data-action="life"]`)
+			p.rests("restarts")
+			healed := strings.Repeat("|A durable,B durable", len(osds))[1:]
+			p.stepUntil(fmt.Sprintf(`%s === %q && /active\+clean/.test(document.querySelector('[data-log]').innerText)`, logs, healed))
+			p.press("r")
+			p.says(`[data-node="client.operator"]`, "reading")
+			p.stepUntil(`/returns x = B/.test(document.querySelector('.pg-caption').innerText)`)
+
+			const shown = `['.pg-clock', '.pg-logs', '.pg-history'].map(s => document.querySelector(s).innerText).join()`
+			p.enter("#pg-link")
+			p.wait(`document.querySelector('dialog[open] pre')`)
+			link, want := p.text("dialog pre"), eval[string](p, shown)
+			p.press(kb.Escape)
+			text := eval[string](p, `view.page.source.call('done').then(done => done.yaml)`)
+			hash := judged(p)
+
+			q := newTab(t, 1366, 768)
+			q.follow(link)
+			if got := eval[string](q, shown); got != want {
+				t.Errorf("the link shows\n%s\nwant\n%s", got, want)
+			}
+			if got := judged(q); got != hash {
+				t.Errorf("the link's run has the hash %s, want %s", got, hash)
+			}
+			s, err := scenario.Parse("copied", []byte(text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if report := sim.Run(sim.Options{Seed: 1, Scenario: s}); !report.OK || report.TraceHash != hash {
+				t.Errorf("the scenario has the hash %s, want %s: %v\n%s", report.TraceHash, hash, report.Violations, text)
+			}
+		})
+	}
+}
+
+// TestFollowFromTheMap opens the view in a cluster under load. Nothing is loaded or recorded for it while it is closed.
+func TestFollowFromTheMap(t *testing.T) {
+	server := serveSimulator(t)
+	p := newTab(t, 1024, 768)
+	p.open(server.URL + "#lesson=lose-an-osd&t=0.5&pg=1.3")
+	p.wait(button("#selection", "Follow messages"))
+	p.mu.Lock()
+	if i := slices.IndexFunc(p.asked, func(url string) bool { return strings.Contains(url, "pgview") || strings.HasSuffix(url, "/follow") }); i >= 0 {
+		t.Errorf("the page has requested %s", p.asked[i])
+	}
+	p.mu.Unlock()
+	eval[any](p, button("#selection", "Follow messages")+".click()")
+	p.says("#pgview h1", "^PG 1.3")
+	eval[any](p, `import('./pgopen.js').then(m => { window.view = m.currentView(); view.speed = 100 })`)
+	eval[any](p, `document.addEventListener('pgview', e => { window.told = e.detail.what })`)
+	p.press("w")
+	p.wait(`window.told === 'acknowledged'`)
+	if strings.Contains(p.text(".pg-history"), "ping") {
+		t.Error("heartbeats are shown by default")
+	}
+	p.press("h")
+	p.stepUntil(`document.querySelector('.pg-message.beat')`)
+	p.picture("heartbeats")
+	p.press(kb.Escape)
+	p.wait(`!document.querySelector('#pgview') && document.querySelector('#map').offsetWidth > 0`)
+	if got := eval[string](p, `view.page.source.drive(d => d.call('tape', 0, false)).catch(e => e.message)`); got != "no PG is being followed" {
+		t.Errorf("after the view was closed, the simulator says %q", got)
+	}
+}
+
+func TestFollowMalformedLinks(t *testing.T) {
+	server := serveSimulator(t)
+	for parameters, want := range map[string]string{
+		"follow=9.9":      `no PG "9.9"`,
+		"steps=[{%22at":   "copy the whole link",
+		"until=soon":      "until=soon",
+		"object=nopool/x": `no pool "nopool"`,
+	} {
+		p := newTab(t, 1366, 768)
+		p.open(server.URL + "#lesson=one-pg&" + parameters)
+		p.says("#outcome.error", want)
+	}
+}
+
+// TestFollowFits checks the view at the sizes of a small laptop and a phone.
+func TestFollowFits(t *testing.T) {
+	server := serveSimulator(t)
+	for _, c := range []struct {
+		width, height int64
+		fragment      string
+	}{{1024, 768, "lesson=one-erasure-pg&theme=light"}, {390, 844, "lesson=one-pg&theme=dark"}} {
+		p := newTab(t, c.width, c.height)
+		p.follow(server.URL + "#" + c.fragment)
+		eval[any](p, `view.pause(), view.put('A')`)
+		p.stepUntil(`document.querySelector('[data-log] .pending')`)
+		p.picture(fmt.Sprint(c.width))
+		p.checkAccessibility(c.fragment)
+		p.click(`[data-node="` + p.osdsOfPG()[0] + `"]`)
+		p.wait(`document.querySelector('[data-action=life]').getBoundingClientRect().bottom < innerHeight`)
+		p.picture(fmt.Sprint(c.width, "-selected"))
+		if eval[bool](p, `[document.documentElement, document.querySelector('#pgview')].some(e => e.scrollWidth > e.clientWidth) ||
+			(innerWidth > 1000 && document.querySelector('#pg-play').getBoundingClientRect().bottom > innerHeight)`) {
+			t.Errorf("the view does not fit into %d × %d", c.width, c.height)
+		}
+	}
+}
