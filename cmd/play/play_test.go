@@ -44,6 +44,10 @@ func TestWasm(t *testing.T) {
 		{"do", map[string]any{"do": "kill", "osd": []string{"1"}}},
 		{"advance", 1_500_000, 60_000},
 		{"frame", 1, "1.2"},
+		{"follow", "1.2", "", ""},
+		{"now", map[string]any{"do": "start", "osd": []string{"1"}}},
+		{"advance", 1_600_000, 60_000},
+		{"tape", 2_000_000, false},
 		{"done"},
 		{"finish"},
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 
 	"zeph/internal/pgview"
@@ -74,11 +75,6 @@ func (f *follower) logOn(n *Node) *followedLog {
 	has := func(entries []store.LogEntry, e store.LogEntry) bool {
 		return slices.ContainsFunc(entries, func(other store.LogEntry) bool { return other.Version == e.Version })
 	}
-	for _, e := range durable {
-		if !has(future, e) {
-			log.add(e, pgview.Divergent, nil)
-		}
-	}
 	for i := max(0, len(future)-shownEntries); i < len(future); i++ {
 		if has(durable, future[i]) {
 			log.add(future[i], pgview.Durable, future[i+1:])
@@ -86,6 +82,12 @@ func (f *follower) logOn(n *Node) *followedLog {
 			log.add(future[i], pgview.Pending, nil)
 		}
 	}
+	for _, e := range durable {
+		if !has(future, e) {
+			log.add(e, pgview.Divergent, nil)
+		}
+	}
+	slices.SortStableFunc(log.entries, func(a, b pgview.Entry) int { return cmp.Compare(a.Seq, b.Seq) })
 	return log
 }
 

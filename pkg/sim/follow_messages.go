@@ -29,10 +29,11 @@ func (f *follower) findFlights() {
 		}
 		for _, s := range n.process.sessions {
 			for side := range s.pipe {
-				if p := &s.pipe[side]; s.process[1-side] == n.process {
-					for _, m := range p.queue {
-						f.noteSent(p, m)
-					}
+				if s.process[1-side] != n.process {
+					continue
+				}
+				for _, m := range s.pipe[side].queue {
+					f.noteSent(&s.pipe[side], m)
 				}
 			}
 		}

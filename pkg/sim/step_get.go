@@ -24,7 +24,8 @@ func (st *stepper) get(s *scenario.Step) {
 		return objecter.Read{Token: t, Object: object, Steps: []wire.Step{{Op: wire.StepRead}}, Expect: scenario.MaxPut}
 	}, func(d objecter.Done) {
 		end(d.Bulk, d.Err)
-		st.gauge.countOp(history.Read, began, outcomeOf(&history.Operation{Outcome: outcomeFor(d.Err)}))
+		op := &history.Operation{Kind: history.Read, Begin: began, Outcome: outcomeFor(d.Err)}
+		st.gauge.countOp(op, outcomeOf(op))
 		if d.Err != nil {
 			st.story.narrate("sim", fmt.Sprintf("%v failed: %v", s, d.Err))
 		} else {

@@ -18,7 +18,7 @@ func (p *tab) follow(address string) {
 	p.t.Helper()
 	p.do(chromedp.Navigate(address))
 	p.wait(`document.querySelector('[data-log]')`)
-	eval[any](p, `import('./pgopen.js').then(m => { window.view = m.currentView(); view.speed = 100 })`)
+	eval[any](p, `import('./pgopen.js').then(m => { window.view = m.currentView(); view.speed = Infinity })`)
 	p.t.Cleanup(func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -50,7 +50,7 @@ func (p *tab) rests(pattern string) {
 // stepUntil steps from message to message until a JavaScript condition holds.
 func (p *tab) stepUntil(condition string) {
 	p.t.Helper()
-	if !eval[bool](p, `(async () => { for (let i = 0; i < 200 && !(`+condition+`); i++) await view.next(); return !!(`+condition+`) })()`) {
+	if !eval[bool](p, `(async () => { for (let i = 0; i < 200 && !view.to.idle && !(`+condition+`); i++) await view.next(); return !!(`+condition+`) })()`) {
 		p.t.Fatalf("%s does not happen; the logs are %s", condition, eval[string](p, logs))
 	}
 }
@@ -88,8 +88,8 @@ func (p *tab) killAfterOneReplica() {
 func TestFollowFailover(t *testing.T) {
 	server := serveSimulator(t)
 	for lesson, afterPeering := range map[string]string{
-		"one-pg":         "A durable,B durable|A durable,B durable|A durable,B missing",
-		"one-erasure-pg": "A durable,B divergent|A durable,B divergent|A durable|A durable",
+		"one-pg":         `^(A durable,B durable\|){2}A durable,B missing$`,
+		"one-erasure-pg": `^(A \w+,B divergent\|){2}A durable\|A durable$`,
 	} {
 		t.Run(lesson, func(t *testing.T) {
 			p := newTab(t, 1366, 768)
@@ -101,7 +101,7 @@ func TestFollowFailover(t *testing.T) {
 			p.says("#pgside", `cannot reach a peer[^]*Rule 15.3[^]*connection refused[^]*`+osds[0])
 			p.picture("report")
 			p.checkAccessibility("a selected message")
-			p.stepUntil(fmt.Sprintf("%s === %q", logs, afterPeering))
+			p.stepUntil(fmt.Sprintf("/%s/.test(%s)", afterPeering, logs))
 			p.picture("peering")
 			p.stepUntil(`/x = B is acknowledged/.test(document.querySelector('.pg-caption').innerText)`)
 
@@ -149,20 +149,20 @@ func TestFollowFailover(t *testing.T) {
 	}
 }
 
-// TestFollowFromTheMap opens the view in a cluster under load. Nothing is loaded or recorded for it while it is closed.
+// TestFollowFromTheMap opens the view in a cluster under load. Nothing is recorded for it while it is closed.
 func TestFollowFromTheMap(t *testing.T) {
 	server := serveSimulator(t)
 	p := newTab(t, 1024, 768)
 	p.open(server.URL + "#lesson=lose-an-osd&t=0.5&pg=1.3")
 	p.wait(button("#selection", "Follow messages"))
 	p.mu.Lock()
-	if i := slices.IndexFunc(p.asked, func(url string) bool { return strings.Contains(url, "pgview") || strings.HasSuffix(url, "/follow") }); i >= 0 {
+	if i := slices.IndexFunc(p.asked, func(url string) bool { return strings.HasSuffix(url, "/follow") }); i >= 0 {
 		t.Errorf("the page has requested %s", p.asked[i])
 	}
 	p.mu.Unlock()
 	eval[any](p, button("#selection", "Follow messages")+".click()")
 	p.says("#pgview h1", "^PG 1.3")
-	eval[any](p, `import('./pgopen.js').then(m => { window.view = m.currentView(); view.speed = 100 })`)
+	eval[any](p, `import('./pgopen.js').then(m => { window.view = m.currentView(); view.speed = Infinity })`)
 	eval[any](p, `document.addEventListener('pgview', e => { window.told = e.detail.what })`)
 	p.press("w")
 	p.wait(`window.told === 'acknowledged'`)

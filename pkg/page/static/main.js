@@ -10,7 +10,7 @@ import { drawMap } from './map.js'
 import { drawMessages } from './messages.js'
 import { drawObjects } from './objects.js'
 import { Page } from './page.js'
-import { openLinkedPG, syncPG } from './pgopen.js'
+import { loadPG, openLinkedPG, syncPG } from './pgopen.js'
 import { drawPlayer, run } from './player.js'
 import { recorded, recording } from './recording.js'
 import { drawSelection } from './selection.js'
@@ -56,6 +56,7 @@ async function start() {
   page.changed()
   run(page)
   try {
+    if (source.drive) await loadPG()
     await source.open(page)
     if (page.moment) follow(page)
     if (page.moment) openLinkedPG(page)

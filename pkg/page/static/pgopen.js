@@ -1,5 +1,5 @@
-// Opens and closes the PG view, which follows one PG of the simulator message by message. The view's scripts and styles
-// are loaded on first use, and the simulator records nothing for it while it is closed.
+// Opens and closes the PG view, which follows one PG of the simulator message by message. While it is closed, it draws
+// nothing, and the simulator records nothing for it.
 import { asked } from './address.js'
 import { h } from './dom.js'
 import { scenes } from './pgscenes.js'
@@ -27,6 +27,15 @@ export const followedPG = () => view?.tape.pg ?? ''
 
 /** currentView returns the view, if it is open. */
 export const currentView = () => view
+
+/** loadPG fetches the view, which only the simulator needs. From then on, the static site works without its server. */
+export function loadPG() {
+  const styles = new Promise((onload, reject) => {
+    const onerror = () => reject(new Error('pgview.css cannot be loaded: reload this page'))
+    document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href: 'pgview.css', onload, onerror }))
+  })
+  return Promise.all([import('./pgview.js'), styles])
+}
 
 /**
  * openPG opens the view. It reports errors in the status line.

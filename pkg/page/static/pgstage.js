@@ -9,7 +9,8 @@ import { printable } from './words.js'
  */
 
 const others = 'other OSDs'
-const barrier = 0.5 // where on its way a message waits while its link is blocked
+const barrier = 0.6 // where a blocked link is marked
+const queue = 0.35 // where messages wait for it
 
 /**
  * progress returns how much of its way a message has come at a stop, from 0 to 1.
@@ -20,7 +21,7 @@ export function progress(m, { us, state }) {
   const hasEnded = Boolean(m.end_us && m.end_us <= us)
   if (hasEnded && !m.lost) return 1
   const come = (Math.min(us, m.end_us || us) - m.sent_us) / Math.max(1, m.due_us - m.sent_us)
-  return Math.max(0, Math.min(come, isBlocked(state, m.from, m.to) ? barrier - 0.14 : 0.95))
+  return Math.max(0, Math.min(come, isBlocked(state, m.from, m.to) ? queue : 0.95))
 }
 
 /**
@@ -32,7 +33,7 @@ export function progress(m, { us, state }) {
  */
 function layout({ mons, osds }, width, height) {
   const isWide = width > 1.55 * height
-  const r = osds.length > 5 ? 25 : 29
+  const r = osds.length > 5 || height < 280 ? 27 : 31
   /** @type {Map<string, Spot>} */
   const spots = new Map()
   spots.set(ownClient, isWide ? { x: 58, y: height / 2, r: 27 } : { x: 46, y: 36, r: 27 })
@@ -43,8 +44,8 @@ function layout({ mons, osds }, width, height) {
       ? { x: width - 40 - (i % 2 === 0 ? 34 : 0), y: height / 2 - 6 + offset * Math.min(110, (height - 30) / mons.length), r: 23 }
       : { x: width - 32 - (mons.length - 1 - i) * Math.min(96, (width - 130) / mons.length), y: 34, r: 23 })
   })
-  const top = isWide ? r + 12 : r + 100
-  const bottom = height - r - 26
+  const top = isWide ? r + 14 : r + 88
+  const bottom = height - r - 12
   const [left, right] = isWide ? [width * 0.33, width * 0.66] : [width * 0.17, width * 0.8]
   const turn = osds.length % 2 === 0 ? 0.62 : 0 // keeps an OSD from hiding the one opposite it from the client
   const angles = osds.map((_, i) => Math.PI * (1 + (2 * i + turn) / osds.length))
@@ -159,7 +160,7 @@ function daemon(view, node, spot) {
   },
   h('svg', { viewBox: '-50 -50 100 100', 'aria-hidden': 'true' },
     lease.left > 0 && h('circle', { class: lease.isOlder ? 'older' : '', r: 46, pathLength: 1, 'stroke-dasharray': `${lease.share.toFixed(3)} 1` })),
-  node.name, h('small', {}, [role, node.down && 'down'].filter(Boolean).join(', ')))
+  node.name, h('small', {}, node.down ? 'down' : role))
 }
 
 /**

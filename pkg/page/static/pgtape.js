@@ -12,6 +12,7 @@
 
 /** how long to look for the next message; longer than the lease's renewals and the detection of a failure take */
 export const patience = 6e6
+const lull = 5000 // after this long without a message, a burst of messages has ended
 const slice = 250_000 // the most time that one call simulates, so that no call takes long
 const lead = 500_000 // a rewound run is recorded from this much earlier, so that it knows the messages in flight
 const kept = 40_000 // the most stops, and the most messages; beyond that, the older half is dropped
@@ -85,11 +86,21 @@ export class Recording {
   async act(step, us) {
     let setback = ''
     await this.#drive(async driver => {
-      if (us < this.now) await this.#rewind(driver, us)
+      const isPast = this.now - us > lull || this.after(us, false) !== undefined
+      if (isPast) await this.#rewind(driver, us)
       setback = (await driver.take({ at: this.now, step, exact: true })).setback
       await this.#fetch(driver, this.now + 1, false)
     })
     return setback
+  }
+
+  /**
+   * isLull reports whether a stop is the last of a burst.
+   * @param {number} us
+   */
+  async isLull(us) {
+    if (!this.after(us, false)) await this.#drive(driver => this.#fetch(driver, us + lull, false))
+    return (this.after(us, false)?.us ?? Infinity) > us + lull
   }
 
   /** catchUp fetches what has happened through steps that were taken outside the view. */
@@ -248,16 +259,24 @@ export class Recording {
   async #rewind(driver, us) {
     const from = Math.max(0, us - lead)
     const steps = driver.taken().filter(t => t.at >= from && t.at < us)
-    const stops = this.stops.filter(stop => stop.us <= us)
-    const ended = [...this.messages.values()].filter(m => m.end_us && m.end_us <= us)
     await driver.goBack(from)
-    this.stops = []
-    this.messages = new Map()
-    await this.#follow(driver, this.pg, this.pool, this.object)
-    await this.#repeat(driver, steps, us, true)
-    const inFlight = [...this.messages.values()].filter(m => !m.end_us || m.end_us > us)
-    this.stops = [...stops, ...this.stops.filter(stop => stop.us > us)]
-    this.messages = new Map([...ended, ...inFlight].sort((a, b) => a.sent_us - b.sent_us).map(m => [m.id, m]))
+    const fresh = new Recording(this.page) // the view keeps drawing this one meanwhile
+    fresh.#lastID = this.#lastID
+    await fresh.#follow(driver, this.pg, this.pool, this.object)
+    await fresh.#repeat(driver, steps, us, true)
+    const isOver = (/** @type {Envelope} */ m) => Boolean(m.end_us && m.end_us <= us)
+    const inFlight = [...fresh.messages.values()].filter(m => !isOver(m))
+    // Each message in flight is replaced by its twin in the new run, in which it may have another fate.
+    const messages = [...this.messages.values()].filter(m => m.sent_us <= us).flatMap(m => {
+      if (isOver(m)) return [m]
+      const twin = inFlight.findIndex(o => o.from === m.from && o.to === m.to && o.type === m.type && o.sent_us === m.sent_us)
+      return twin < 0 ? [] : inFlight.splice(twin, 1)
+    })
+    this.messages = new Map([...messages, ...inFlight].map(m => [m.id, m]))
+    this.stops = [...this.stops.filter(stop => stop.us <= us), ...fresh.stops.filter(stop => stop.us > us)]
+    this.now = fresh.now
+    this.#offset = fresh.#offset
+    this.#lastID = fresh.#lastID
   }
 }
 

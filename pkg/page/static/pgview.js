@@ -22,16 +22,6 @@ const speeds = [1, 2, 4, 0.5]
 const dwell = 220 // milliseconds at each stop during playback
 const longGap = 20_000 // microseconds between two stops that count as idle time
 
-/** @type {Promise<unknown> | null} */
-let styles = null
-
-function loadStyles() {
-  styles ??= new Promise((resolve, reject) => document.head.append(Object.assign(document.createElement('link'), {
-    rel: 'stylesheet', href: 'pgview.css', onload: resolve, onerror: () => reject(new Error('pgview.css cannot be loaded: reload this page')),
-  })))
-  return styles
-}
-
 export class View {
   /** how far the view has moved from `from` to `to`, from 0 to 1 */
   phase = 1
@@ -48,7 +38,7 @@ export class View {
   #resumes = true // whether an action starts playback; false once the student has paused or stepped
   #serial = 0 // changes when playback is interrupted
   #queue = Promise.resolve()
-  #restedFor = 0 // the id of the newest message at the last rest for a held write
+  #restedAt = 0 // the time of the last rest for a held write
   #value = ''
   #closed = new AbortController()
   #root = Object.assign(document.createElement('section'), { id: 'pgview', ariaLabel: 'one PG, message by message', tabIndex: -1 })
@@ -73,7 +63,7 @@ export class View {
   static async load(page, target) {
     const tape = new Recording(page)
     try {
-      await Promise.all([loadStyles(), tape.start(target)])
+      await tape.start(target)
     } catch (error) {
       await tape.stop()
       throw error
@@ -159,6 +149,7 @@ export class View {
     const serial = this.#serial
     await this.#inTurn(async () => {
       const { stop } = this
+      this.#restedAt = Math.min(this.#restedAt, stop.us)
       const setback = await this.tape.act(step, stop.us)
       if (!this.tape.after(stop.us, false)) await this.tape.extend(false, () => true)
       this.#setMove(stop, this.tape.after(stop.us, false) ?? stop, 1)
@@ -175,7 +166,7 @@ export class View {
     const serial = this.#serial
     this.#resumes = this.playing = true
     return this.#inTurn(async () => {
-      while (serial === this.#serial && await this.#forward(serial) && !this.#isWorthARest()) {
+      while (serial === this.#serial && await this.#forward(serial) && !await this.#isWorthARest()) {
         await new Promise(resolve => setTimeout(resolve, dwell / this.speed))
       }
       if (serial === this.#serial) this.playing = false
@@ -312,19 +303,15 @@ export class View {
   }
 
   /** isWorthARest reports whether playback should end here, before the next move skips idle time. */
-  #isWorthARest() {
-    const { to } = this
-    const inFlight = this.moving.filter(m => !m.heartbeat && !(m.end_us && m.end_us <= to.us))
-    const held = inFlight.filter(m => isBlocked(to.state, m.from, m.to))
-    const isStoring = to.state.osds.some(osd => osd.process === 'runs' && osd.log?.some(e => e.state === 'pending'))
-    if (to.idle) return true
-    if (isStoring || inFlight.length > held.length) return false
-    if (held.some(m => m.id > this.#restedFor && to.us - m.sent_us < longGap && ['write', 'sub-write'].includes(m.type))) {
-      this.#restedFor = Math.max(...held.map(m => m.id))
-      this.notice = 'Paused while a write is held. Kill a daemon or release the link, or press play to let time pass.'
-      return true
-    }
-    return this.#completed.length > 0
+  async #isWorthARest() {
+    const { to, tape } = this
+    if (to.idle || this.#completed.length > 0) return true
+    const isHeldWrite = (/** @type {Envelope} */ m) => ['write', 'sub-write'].includes(m.type) && isBlocked(to.state, m.from, m.to)
+    const held = this.moving.filter(m => isHeldWrite(m) && !(m.end_us && m.end_us <= to.us) && m.sent_us > this.#restedAt)
+    if (held.length === 0 || !await tape.isLull(to.us)) return false
+    this.#restedAt = to.us
+    this.notice = 'Paused while a write is held. Kill a daemon or release the link, or press play to let time pass.'
+    return true
   }
 
   /** @param {string} what */

@@ -71,6 +71,8 @@ function describe({ from, to, moving }) {
     ...grouped(ended.filter(m => m.lost), m => m.from, m => m.to).map(g => `“${g.label}” from ${g.node} to ${g.peers} is lost`),
     ...grouped(sent, m => m.from, m => m.to).map(g => `${g.node} sends “${g.label}” to ${g.peers}`),
   ]
+  const winner = sent.find(m => m.type === 'pg activate')?.fields?.find(f => f.name === 'log ends at')?.value
+  if (winner) changes.unshift({ what: `the log that ends at ${winner} wins` })
   const told = [...changes.map(c => c.what), ...traffic.slice(sent.length > 0 ? -1 : 0)]
   const why = changes.find(c => c.why)?.why ?? (sent[0] ?? ended[0])?.purpose ?? ''
   return { what: told.slice(0, 3).map(text => sentence(text)).join(' ') || 'Time passes.', why }
