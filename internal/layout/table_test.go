@@ -60,10 +60,13 @@ pkg/scenario         core  mon,internal/hardware,internal/yamlfile           yam
 internal/workload    core  scenario,core                                     -
 pkg/sim/internal/resource core  core,store,internal/hardware,internal/measure     -
 internal/preview     core  scenario,view,internal/balance                    -
+internal/policy      core  wire                                              -
 internal/sequence    pure  -                                                 -
 internal/pgview      core  wire                                              -
-pkg/sim              core  internal/pgview,internal/sequence,core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,sim/internal/resource,internal/workload  -
+pkg/sim              core  internal/policy,internal/pgview,internal/sequence,core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,sim/internal/resource,internal/workload  -
 
+internal/lineproc    io    -                                                 -
+internal/policyproc  io    internal/policy,internal/lineproc,internal/guard,objecter  -
 internal/why         io    placement                                         -
 internal/placer      io    placement                                         -
 pkg/cli/internal/durability io    internal/hardware                                 -
@@ -113,14 +116,14 @@ pkg/chaos/faults     io    chaos/watch,internal/preview,internal/erasure,interna
 pkg/chaos/internal/live io chaos/record,internal/preview,internal/guard/guarded,internal/headroom,internal/loadgen  -
 pkg/chaos/verdict    io    chaos/workload                                    -
 internal/tracefile   io    -                                                 -
-pkg/chaos            io    chaos/faults,chaos/verdict,chaos/internal/live,internal/tracefile,internal/workload,internal/measure,internal/loadgen  -
+pkg/chaos            io    internal/policy,chaos/faults,chaos/verdict,chaos/internal/live,internal/tracefile,internal/workload,internal/measure,internal/loadgen  -
 internal/lessons     io    internal/sequence                                 -
 pkg/page             io    view                                              -
 pkg/play             io    page,sim,trace,internal/why                       -
 pkg/metrics          io    status                                            prometheus
 pkg/serve            io    page,metrics,chaos,trace,internal/loadgen,internal/why,internal/browse  -
-pkg/learn/internal/osdlab io    core,history,internal/sequence                    -
-pkg/learn            io    page,lab,sim,learn/internal/osdlab,internal/placer    yaml
+pkg/learn/internal/osdlab io    core,history,internal/sequence,internal/lineproc                 -
+pkg/learn            io    internal/policyproc,page,lab,sim,learn/internal/osdlab,internal/placer    yaml
 internal/s3pools     io    client,internal/s3backup                          -
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
 pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/terminal  cobra,pflag
@@ -141,7 +144,7 @@ pkg/cli/internal/backupcmd io    cli/app,cli/internal/backup                    
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why,internal/placer           cobra
 pkg/cli/internal/calibrate io    lab,daemon,blockio,internal/hardware,internal/loadgen  -
-pkg/cli/internal/experiment io    cli/localfile,cli/render,sim,chaos,cli/internal/report  yaml
+pkg/cli/internal/experiment io    internal/policyproc,cli/localfile,cli/render,sim,chaos,cli/internal/report  yaml
 pkg/cli/internal/benchmodel io    cli/internal/calibrate,cli/internal/experiment    -
 pkg/cli/simcmd       io    cli/app,play,cli/internal/calibrate,cli/internal/experiment  cobra,pflag
 pkg/cli/internal/durabilitycmd io    cli/whatif,cli/internal/durability,internal/placer,cli/internal/experiment  cobra,pflag

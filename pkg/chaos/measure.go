@@ -136,9 +136,11 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	r.plan.Progress("measuring")
 	m := &meter{now: r.clients.Now, recorder: measure.Recorder{Warmup: l.scenario.Workload.Warmup}}
 	m.recorder.NameWorkloads(workload.Names(l.scenario))
+	ctx, abort := context.WithCancel(ctx)
+	defer abort()
 	running, stop := context.WithCancel(ctx)
 	var wg sync.WaitGroup
-	var loadErr error
+	var loadErr, policyErr error
 	sent := make(chan struct{})
 	minPause := time.Second // without steps nothing should happen, so leave the CPUs to the load
 	if len(r.scenario.Steps) > 0 {
@@ -147,6 +149,7 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	}
 	wg.Go(func() { m.follow(running, r.operator, minPause) })
 	wg.Go(func() { loadErr = l.run(ctx, running, m, sent) })
+	wg.Go(func() { policyErr = r.hostPolicy(running, abort) })
 	stopFaults := r.breaker.Strike(ctx)
 	if l.scenario.Seconds == 0 {
 		r.awaitEnd(ctx, l.scenario, sent, m)
@@ -156,7 +159,7 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	stopFaults()
 	wg.Wait()
 	daemons, err := r.target.Daemons(ctx)
-	if err = errors.Join(err, loadErr, ctx.Err()); err != nil {
+	if err = errors.Join(err, loadErr, policyErr, ctx.Err()); err != nil {
 		return nil, err
 	}
 	problems, marks := r.journal.Failures(), r.journal.Marks()

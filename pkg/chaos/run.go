@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/policy"
 	"zeph/pkg/chaos/faults"
 	"zeph/pkg/chaos/internal/live"
 	"zeph/pkg/chaos/record"
@@ -40,6 +41,9 @@ type Plan struct {
 	Client client.OpenOptions
 	// Confirm is called after Progress has said which running cluster will be disturbed. An error cancels the run.
 	Confirm func(context.Context) error
+
+	// Policy, if set, manages the cluster while Measure measures it. Only zeph itself can provide one.
+	Policy policy.Policy
 
 	// Deprecated: use Progress.
 	Talk func(format string, args ...any)

@@ -37,6 +37,7 @@ type definition struct {
 	Name, Title, About string
 	Editable           map[string][]any // the scenario keys that students may change, with their choices if limited
 	Answers            map[string][]any // likewise, the keys of answer.yaml
+	Policy             bool             // the answer is a policy, whose command is in policyFile
 	Claims             []demanded
 
 	files map[string][]byte // all files of the directory
@@ -136,6 +137,7 @@ func decodeYAML(at string, text []byte, into any) error {
 func (d *definition) validate() error {
 	_, hasScenario := d.files[labScenario]
 	_, hasAnswers := d.files[starterDir+answerValues]
+	_, hasPolicy := d.files[starterDir+policyFile]
 	_, hasTask := d.files[TaskFile]
 	switch {
 	case !isName(d.Name):
@@ -144,8 +146,10 @@ func (d *definition) validate() error {
 		return errors.New("expected a title")
 	case !hasTask:
 		return fmt.Errorf("the lab has no %s, which tells students what to do", TaskFile)
-	case len(d.Editable)+len(d.Answers) == 0:
-		return errors.New("students have nothing to do: expected keys under editable or answers")
+	case len(d.Editable)+len(d.Answers) == 0 && !d.Policy:
+		return errors.New("students have nothing to do: expected keys under editable or answers, or policy: true")
+	case d.Policy && !(hasScenario && hasPolicy):
+		return fmt.Errorf("policy: the lab needs a %s, and a %s with a command such as python3 policy.py", labScenario, starterDir+policyFile)
 	case len(d.Editable) > 0 && !hasScenario:
 		return fmt.Errorf("editable: the lab has no %s", labScenario)
 	case len(d.Answers) > 0 && !hasAnswers:
@@ -213,6 +217,7 @@ func (d *definition) validateClaim(c *demanded, hasScenario bool) (err error) {
 		return errors.New("a measure needs at_least, at_most or near")
 	case c.Durability == "" && !hasScenario:
 		return fmt.Errorf("the lab has no %s to test it with", labScenario)
+	case c.Durability == "" && c.Measure == policyActions && d.Policy:
 	case c.Durability == "" && c.Measure != "" && !slices.Contains(measureNames(), c.Measure):
 		return fmt.Errorf("measure %s: expected one of %s", c.Measure, strings.Join(measureNames(), ", "))
 	case c.Expect != "" && !strings.Contains(c.Expect, "${"):

@@ -109,7 +109,7 @@ func (j *judging) judgeScenario(d *definition, claims []*demanded) error {
 	if err := (&sim.Options{Scenario: &s}).Validate(); err != nil {
 		return &Problem{File: f.at, Text: err.Error()}
 	}
-	runs, err := j.each(len(j.Seeds), func(i int) sim.Options { return sim.Options{Seed: j.Seeds[i], Scenario: &s, Measure: true} })
+	runs, actions, err := j.measure(d, &s)
 	if err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (j *judging) judgeScenario(d *definition, claims []*demanded) error {
 			}
 			j.addTo(d.groupOf(i), result)
 		case c.Durability == "":
-			j.addTo(d.groupOf(i), c.judgeMeasure(&s, runs))
+			j.addTo(d.groupOf(i), c.judgeMeasure(runs, actions))
 		}
 	}
 	return nil
@@ -183,10 +183,13 @@ func measureNames() (names []string) {
 
 // judgeMeasure checks a claim about one of zeph experiment's columns. A lower bound counts as it is, because a lab's
 // author has chosen the limits for what its runs measure.
-func (d *demanded) judgeMeasure(s *scenario.Scenario, runs []*sim.Report) Claim {
+func (d *demanded) judgeMeasure(runs []*sim.Report, actions []float64) Claim {
 	var values []float64
-	for _, r := range runs {
+	for i, r := range runs {
 		value := math.NaN()
+		if d.Measure == policyActions {
+			value = actions[i]
+		}
 		for _, c := range r.Measured.Columns() {
 			if n, err := parseNumber(c.Value); c.Name == d.Measure && err == nil {
 				value = n

@@ -138,7 +138,7 @@ func (c *Cluster) addMon(i int) {
 		Make: func(s Start) (core.Core, []core.Event) {
 			return mon.New(mon.Config{
 				Name: m.Name, FSID: c.fsid, Seed: s.Seed, Mons: c.monList, Settings: c.cfg.monSettings(),
-				Auth: c.monAuth(), ClockTolerance: c.clockTolerance(),
+				Auth: c.monAuth(), ClockTolerance: c.clockTolerance(), Reports: c.reportsAddr(m.Name),
 			}), nil
 		},
 		Identity: c.cfg.identityOf("mon." + m.Name),

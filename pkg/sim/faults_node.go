@@ -41,7 +41,7 @@ func delayTimers(f *fault) {
 // clockJump makes a node's wall clock jump. Only dates and schedules may depend on wall clocks.
 func clockJump(f *fault) {
 	w := f.c.w
-	o := w.nodes[f.rand.IntN(len(w.nodes))]
+	o := w.randomNode(f.rand)
 	step := randomDuration(f.rand, -6*time.Hour, 6*time.Hour)
 	o.clock.wall = max(time.Hour, o.clock.wall+step)
 	w.Note(o.name, "wall clock", step.String())

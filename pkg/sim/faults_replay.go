@@ -10,7 +10,7 @@ import (
 // replayMessages duplicates some of a node's messages, as a faulty proxy or a replay attack would.
 func replayMessages(f *fault) {
 	w := f.c.w
-	from := w.nodes[f.rand.IntN(len(w.nodes))]
+	from := w.randomNode(f.rand)
 	if f.chance(50) {
 		from = f.clients.all[f.rand.IntN(len(f.clients.all))].n
 	}

@@ -358,6 +358,8 @@ func (proc *process) execute(e core.Effect) {
 		delete(proc.requests, e.To)
 	case core.Publish:
 		proc.publish(&e)
+	case core.Report:
+		proc.report(&e)
 	case core.SetTimer:
 		proc.setTimer(e)
 	case core.Continue:

@@ -17,7 +17,7 @@ var partLayers = [][]any{
 	{operator{}},
 	{injector{}, finalChecker{}},
 	{narrator{}, conditions{}, gauge{}, phaseMeter{}},
-	{stepper{}, timeline{}},
+	{stepper{}, timeline{}, policyHost{}},
 	{Running{}},
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"zeph/internal/policy"
 	"zeph/pkg/core"
 	"zeph/pkg/history"
 	"zeph/pkg/osdmap"
@@ -61,6 +62,8 @@ type Options struct {
 	Memory uint64
 	// Progress, if set, is called many times per virtual second. If it returns false, the run is abandoned.
 	Progress func(Progress) (goOn bool)
+	// Policy, if set, manages the cluster during the fault phase. Only zeph itself can provide one.
+	Policy policy.Policy
 
 	// Deprecated: use HistoryTimeout.
 	Check time.Duration
@@ -188,6 +191,7 @@ type Running struct {
 	timeline   *timeline   // nil if the scenario has no steps
 	meter      *phaseMeter // nil if the scenario has no zones
 	gauge      *gauge      // nil unless the run is measured
+	policy     *policyHost // nil unless the run has a policy
 
 	availability availability
 	healing      time.Duration     // from the end of the faults until every PG was clean
@@ -238,6 +242,7 @@ func (r *Running) begin() bool {
 	}
 	r.narrator.start()
 	r.startSteps()
+	r.startPolicy()
 	return true
 }
 
@@ -302,6 +307,7 @@ func (r *Running) conclude() *Report {
 	c := r.c
 	verdict := history.Verdict{}
 	r.endExperiment()
+	r.policy.finish()
 	if r.injector.started && !c.w.halted {
 		underFaults := r.availability
 		r.endSteps()
@@ -310,7 +316,7 @@ func (r *Running) conclude() *Report {
 		r.availability = underFaults
 		r.checkExpectations()
 	}
-	if c.w.halted {
+	if c.w.halted && !r.policy.hasAborted() {
 		return &Report{Seed: c.opt.Seed, Scenario: c.cfg.Scenario, Stopped: true}
 	}
 	return r.report(&verdict)
@@ -419,7 +425,7 @@ func (r *Running) report(v *history.Verdict) *Report {
 		s.describe()
 	}
 	rep.Phases = r.meter.finish()
-	if r.gauge != nil {
+	if r.gauge != nil && !r.policy.hasAborted() {
 		rep.Measured = r.gauge.result
 	}
 	rep.Began, rep.BegunOps = c.began, r.ledger.started

@@ -23,6 +23,7 @@ type experimentFlags struct {
 	seeds, target, shard, out string
 	merge                     bool
 	jobs                      int
+	policy                    policyFlags
 }
 
 // ExperimentCommand returns "zeph experiment".
@@ -40,12 +41,17 @@ axis of the figures, and the second selects the line.
 A key is a path into the scenario file, such as hardware.disk or steps[1].after; lists count from 0.
 A value is YAML, and null leaves the key out.
 
+A policy is your own program, which manages the cluster during each run; docs/experiment/policies.md
+shows how to write one. Every --policy runs on the same seeds, and is compared with the first.
+--vary policy.NAME=A,B varies its parameters.
+
 To continue after an interruption, repeat the command; to add seeds, repeat it with a wider range.
 Shards can share one directory, or be combined with --merge. A run that ends before its recovery
 is unfinished, and gives lower bounds (≥). The exit code is 1 if any run failed.`,
 		Example: `  zeph experiment host-loss --vary settings.osd_max_backfills=1,2,4,8 --seeds 1-10 --out study
   zeph experiment mine.yaml --vary workload.size=4KiB,4MiB --target lab --seeds 1-3 --out real
   zeph experiment mine.yaml --vary cluster.hosts=6,12 --seeds 1-100 --shard 2/8 --out shard-2
+  zeph experiment slow-disk --policy none --policy 'python3 demote.py' --seeds 1-10 --out demote
   zeph experiment --merge shard-* --out study`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if f.merge && len(args) > 0 {
@@ -71,6 +77,8 @@ is unfinished, and gives lower bounds (≥). The exit code is 1 if any run faile
 	flags.StringVar(&f.shard, "shard", "", "run only part `I/N` of the study; I counts from 0 or from 1")
 	flags.IntVarP(&f.jobs, "jobs", "j", 0, "`number` of concurrent simulations (default one per core, as memory allows)")
 	flags.BoolVar(&f.merge, "merge", false, "instead of a scenario, take the directories of a study's shards, and combine them")
+	f.policy.add(cmd, "`COMMAND` of a program that manages the cluster, or none; may be repeated")
+	flags.StringArrayVar(&f.policy.files, "policy-file", nil, "another file or directory `PATH` that the policies depend on; may be repeated")
 	targets := cobra.FixedCompletions([]string{scenario.Sim, scenario.Lab}, cobra.ShellCompDirectiveNoFileComp)
 	_ = cmd.RegisterFlagCompletionFunc("target", targets) // fails only for an unknown flag
 	return cmd
@@ -94,6 +102,9 @@ func (f *experimentFlags) parse(cmd *cobra.Command) (s experiment.Study, o exper
 			return s, o, fmt.Errorf("--shard %w", err)
 		}
 	}
+	if err := f.policy.check(cmd); err != nil {
+		return s, o, err
+	}
 	switch {
 	case f.target != scenario.Sim && f.target != scenario.Lab:
 		err = fmt.Errorf("--target %q: expected sim or lab", f.target)
@@ -113,6 +124,11 @@ func (f *experimentFlags) run(a *app.App, cmd *cobra.Command, name string) error
 		return cmdline.Usagef(cmd, "%w", err)
 	}
 	name, text, err := ScenarioText(a, name)
+	if err != nil {
+		return cmdline.Usage(err)
+	}
+	o.Policies, err = study.AddPolicies(cmd.Context(), f.policy.commands, f.policy.files, f.policy.timeout)
+	defer o.Policies.Close()
 	if err != nil {
 		return cmdline.Usage(err)
 	}
@@ -137,7 +153,7 @@ func (f *experimentFlags) run(a *app.App, cmd *cobra.Command, name string) error
 }
 
 func (f *experimentFlags) mergeShards(a *app.App, cmd *cobra.Command, dirs []string) error {
-	for _, name := range []string{"vary", "seeds", "target", "shard", "jobs"} {
+	for _, name := range []string{"vary", "seeds", "target", "shard", "jobs", "policy", "policy-file", "policy-timeout"} {
 		if cmd.Flags().Changed(name) {
 			return cmdline.Usagef(cmd, "--%s: it does not apply to --merge, which runs nothing", name)
 		}

@@ -27,11 +27,16 @@ func (r simResult) WriteText(w *bufio.Writer) {
 	if r.withStory {
 		r.story(w)
 	}
+	if r.hasPolicyFailed() {
+		r.writePolicy(w)
+		return
+	}
 	if len(r.Phases) > 0 {
 		writePhases(w, r.Phases)
 	}
 	r.counts(w)
 	writeMeasured(w, s, r.Measured)
+	r.writePolicy(w)
 	if r.BeyondBudget != "" {
 		fmt.Fprintf(w, "budget      exceeded by %s\n", r.BeyondBudget)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/policyproc"
 	"zeph/internal/tracefile"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
@@ -32,6 +33,7 @@ type simFlags struct {
 	mixed                    bool
 	end                      string
 	plan                     simPlan
+	policy                   policyFlags // only for zeph sim run
 }
 
 // Command returns "zeph sim".
@@ -152,6 +154,7 @@ func (f *simFlags) replay(seed uint64) string {
 		fmt.Fprintf(b, " --end %s", f.end)
 	}
 	f.plan.replay(b)
+	f.policy.replay(b)
 	return b.String()
 }
 
@@ -167,7 +170,8 @@ func simRunCommand(a *app.App) *cobra.Command {
 		Example: `  zeph sim run --seed 1 --scenario rack-loss                 tell the story of a built-in scenario
   zeph sim run --seed 1 --scenario FILE --page run.html      replay your own in a browser
   zeph sim run --seed 7 --faults crash,cut --story           inject random faults of these kinds
-  zeph sim run --seed 7 --diagram pg.svg --pg 1.0 --to 3s    draw one PG's messages`,
+  zeph sim run --seed 7 --diagram pg.svg --pg 1.0 --to 3s    draw one PG's messages
+  zeph sim run --seed 1 --scenario slow-disk --policy 'python3 mine.py'`,
 		Args: cmdline.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := cmdline.Require(cmd, "seed"); err != nil {
@@ -183,12 +187,23 @@ func simRunCommand(a *app.App) *cobra.Command {
 			if !cmd.Flags().Changed("story") {
 				story = o.Scenario != nil
 			}
+			policy, done, err := f.policy.open(cmd.Context(), cmd, seed)
+			if err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			defer done()
+			if policy != nil {
+				o.Policy = policy
+				a.CleansUp.Store(true)
+			}
 			return simRun(cmd.Context(), a, o, &f, &trace, &page, story)
 		},
 	}
 	f.add(cmd)
 	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices and, without a scenario, every value that no flag sets")
 	trace.add(cmd)
+	f.policy.add(cmd, "`COMMAND` of a program that manages the cluster; see docs/experiment/policies.md")
+	cmd.Flags().StringArrayVar(&f.policy.parameters, "policy-param", nil, "a parameter of the policy, as `NAME=VALUE`; may be repeated")
 	cmd.Flags().StringVar(&page.file, "page", "", "write the run to `FILE.html`, a self-contained web page")
 	cmd.Flags().BoolVar(&story, "story", false, "print what happened, line by line (default for scenarios)")
 	return cmd
@@ -203,6 +218,9 @@ func simRun(ctx context.Context, a *app.App, o sim.Options, f *simFlags, trace *
 	o.Progress, done = showProgress(ctx, a)
 	r := simulate(o, page.recorder())
 	done()
+	if policy, ok := o.Policy.(*policyproc.Run); ok {
+		r.Policy = policy.Outcome()
+	}
 	if err := cmp.Or(end(), ctx.Err()); err != nil {
 		return err
 	}
@@ -226,14 +244,17 @@ const lastShown = 40
 // simResult is the result of a run, including the simulation speed.
 type simResult struct {
 	*sim.Report
-	Speed     int      `json:"virtual_seconds_per_second"`
-	Predicts  bool     `json:"times_are_predictions"` // the scenario has hardware
-	Panic     string   `json:"panic,omitempty"`
-	Source    string   `json:"source"`
-	Replay    string   `json:"replay"`
-	Last      []string `json:"last_events,omitempty"`
-	diagram   []byte   // what led to the first violation, as text
-	withStory bool     // whether to print a chronological account of the run as well
+	Speed    int      `json:"virtual_seconds_per_second"`
+	Predicts bool     `json:"times_are_predictions"` // the scenario has hardware
+	Panic    string   `json:"panic,omitempty"`
+	Source   string   `json:"source"`
+	Replay   string   `json:"replay"`
+	Last     []string `json:"last_events,omitempty"`
+
+	Policy *policyproc.Outcome `json:"policy,omitempty"` // nil if the run had none
+
+	diagram   []byte // what led to the first violation, as text
+	withStory bool   // whether to print a chronological account of the run as well
 }
 
 // simulate runs a simulation and captures any panic in the result. If record is not nil, it receives frames for the web

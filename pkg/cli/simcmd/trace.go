@@ -82,6 +82,10 @@ func (t *simTrace) drawsViolation() bool {
 
 // explain replays a failed run to add the events that led to its first violation, and draws them if that is wanted.
 func (t *simTrace) explain(o sim.Options, r *simResult) error {
+	if r.hasPolicyFailed() { // the cluster's events would not explain that
+		r.Last = nil
+		return nil
+	}
 	if r.OK || r.Panic != "" {
 		if t.drawsViolation() {
 			return cmdline.Usage(errWholeRun)

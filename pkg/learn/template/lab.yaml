@@ -23,6 +23,10 @@ editable:
 answers:
   gap: []
 
+# With this key, students write a policy that manages the cluster in every run. Put its command, such as
+# "python3 policy.py", into starter/policy.txt. Claims can then also bound the measure policy_actions.
+# policy: true
+
 # What must hold for every seed. Any claim can have a "text" that describes it, and a "hint" for when it fails.
 # Claims with the same "group" earn their points together; by default, each claim is a group, named claim-1 and so on.
 claims:

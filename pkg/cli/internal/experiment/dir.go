@@ -179,7 +179,10 @@ func (d *Dir) addResult(r run, result *Result) error {
 	if err != nil {
 		return err
 	}
-	return d.add(r.file(), append(text, '\n'))
+	if err := d.add(r.file(), append(text, '\n')); err != nil {
+		return err
+	}
+	return d.checkRepeated(r, result)
 }
 
 func readJSON(path string, into any) error {

@@ -48,14 +48,20 @@ func checkLab(s *scenario.Scenario, doc *node, memory uint64) error {
 // run fails, its logs are kept.
 func runLab(ctx context.Context, j *job) (*Result, error) {
 	folder := filepath.Join(j.dir, "lab-"+rand.Text()[:6])
-	m, err := chaos.Measure(ctx, chaos.Plan{Text: j.text, Seed: j.seed, Folder: folder, Progress: func(format string, args ...any) {
+	plan := chaos.Plan{Text: j.text, Seed: j.seed, Folder: folder, Progress: func(format string, args ...any) {
 		j.status(strings.TrimSpace(fmt.Sprintf(format, args...)))
-	}}, j.scenario)
+	}}
+	if j.policy != nil {
+		plan.Policy = j.policy
+	}
+	m, err := chaos.Measure(ctx, plan, j.scenario)
 	switch {
 	case errors.Is(err, chaos.ErrClusterLeft):
 		return nil, fmt.Errorf("%w; to remove it: zeph chaos clean", err)
 	case errors.Is(err, chaos.ErrInterrupted):
 		return nil, errors.Join(err, os.RemoveAll(folder))
+	case j.hasPolicyFailed(): // the caller adds the cause
+		return newResult(nil, "the policy failed"), os.RemoveAll(folder)
 	case err != nil:
 		if _, missing := os.Stat(folder); missing == nil {
 			err = fmt.Errorf("%w; the logs are in %s", err, folder)

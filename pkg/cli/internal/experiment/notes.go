@@ -2,6 +2,7 @@ package experiment
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -142,15 +143,12 @@ func (s *Summary) hasNoEffect(key int) bool {
 	if len(s.Vary[key].Values) < 2 || s.Finished < s.Runs {
 		return false
 	}
-	stride := 1 // between points that differ only in this key
-	for _, v := range s.Vary[key+1:] {
-		stride *= len(v.Values)
-	}
 	same := func(a, b finished) bool {
-		return a.Measured != nil && a.Verdict == b.Verdict && slices.Equal(a.cells(), b.cells())
+		return a.Measured != nil && a.Verdict == b.Verdict && slices.Equal(a.cells(), b.cells()) &&
+			maps.Equal(a.policyValues(), b.policyValues())
 	}
 	for i, p := range s.Points {
-		if s.choices(i)[key] > 0 && !slices.EqualFunc(p.results, s.Points[i-stride].results, same) {
+		if s.choices(i)[key] > 0 && !slices.EqualFunc(p.results, s.Points[s.withFirstValue(i, key)].results, same) {
 			return false
 		}
 	}

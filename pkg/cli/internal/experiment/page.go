@@ -50,12 +50,12 @@ func (s *Summary) page(figures []figure, source []byte) *report.Page {
 		intro.Text = append(intro.Text, fmt.Sprintf("Only the first %d of %d figures are drawn for each column.", maxFacets, facets))
 	}
 	p := &report.Page{Title: s.Name, Sections: []report.Section{intro}}
-	for _, topic := range append([]string{aboutRecovery, aboutClientsInRecovery, aboutClients}, s.workloadTopics()...) {
+	for _, topic := range append([]string{aboutRecovery, aboutClientsInRecovery, aboutClients, aboutPolicy}, s.workloadTopics()...) {
 		if section := s.topicSection(topic, figures); section != nil {
 			p.Sections = append(p.Sections, *section)
 		}
 	}
-	p.Sections = slices.Concat(p.Sections, s.distributionSection(),
+	p.Sections = slices.Concat(p.Sections, s.comparisonSections(), s.distributionSection(),
 		runsSection(s.Unfinished, "unfinished run", "Their lower bounds are included in the means. Hint: "+s.advice()+"."),
 		runsSection(s.Failures, "failed run", "Whatever a failed run measured is included in the means."))
 	p.Sections = append(p.Sections, report.Section{Heading: "Points", Text: []string{
@@ -93,7 +93,7 @@ func (s *Summary) topicSection(topic string, figures []figure) *report.Section {
 		return nil
 	}
 	section := &report.Section{Heading: topic, Table: s.table(quantities, quantity.title)}
-	if topic != aboutRecovery {
+	if topic != aboutRecovery && topic != aboutPolicy {
 		section.Text = []string{"In a run with fewer than 1,000 reads or writes, their p99.9 is simply the slowest one."}
 	}
 	if topic == aboutClientsInRecovery && len(s.Unfinished) > 0 {
@@ -137,5 +137,6 @@ func (s *Summary) pointSection(point int) report.Section {
 	for _, r := range results[:min(maxListed, len(results))] {
 		section.Code += s.replay(r.run) + "\n"
 	}
+	addPolicy(&section, first.Result)
 	return section
 }

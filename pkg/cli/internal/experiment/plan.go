@@ -70,6 +70,9 @@ func NewPlan(s Study, name string, text []byte, memory uint64) (*Plan, error) {
 
 func (p *Plan) addPoint(doc *node, point int) error {
 	for i, text := range p.values(point) {
+		if p.Vary[i].isAboutPolicy() {
+			continue
+		}
 		// Parse the value in its place, because some values, such as "-", mean something else at the start of a file.
 		value, err := parseNode([]byte("value: " + text))
 		if err == nil && len(value.keys) != 1 {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"zeph/internal/measure"
+	"zeph/internal/policyproc"
 )
 
 // The verdicts of a run.
@@ -24,6 +25,8 @@ type Result struct {
 	Build string `json:"build,omitempty"`
 	// Measured is nil if the run ended before it could measure anything. Only the first seed keeps its timeline.
 	Measured *measure.Result `json:"measured,omitempty"`
+	// Policy is nil if the run had none. Only the first seed keeps its samples, actions and log.
+	Policy *policyproc.Outcome `json:"policy,omitempty"`
 }
 
 // newResult returns the result of a run, which has failed if there is a problem.
@@ -72,6 +75,9 @@ type number struct {
 // numbers returns the numeric cells that have a value, by column. A recovery that was cut short has its lower bound.
 func (r *Result) numbers() map[string]number {
 	all := make(map[string]number)
+	for name, value := range r.policyValues() {
+		all[name] = number{value: value}
+	}
 	for _, c := range append(r.cells(), r.workloadCells()...) {
 		if c.Name == measure.RecoveryBound {
 			c.Name, c.AtLeast = "recovery_seconds", true

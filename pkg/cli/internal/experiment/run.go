@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"zeph/internal/loadgen"
+	"zeph/internal/policyproc"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/scenario"
 )
@@ -41,6 +42,8 @@ type job struct {
 	seed     uint64
 	dir      string       // of the study
 	status   func(string) // says what the run is doing
+
+	policy *policyproc.Run // nil if the run has none
 }
 
 // runner executes a run. An error means that the run could not be attempted or was interrupted, and stops the study. A
@@ -52,6 +55,8 @@ type Options struct {
 	Jobs     int // number of concurrent runs; see Plan.Jobs
 	Shard    Shard
 	Progress func(line string) // called about once a second, by one goroutine at a time
+
+	Policies *Policies // from Study.AddPolicies
 }
 
 // Run executes the runs that have no result yet, until all have one or ctx is done.
@@ -96,7 +101,7 @@ func (d *Dir) runWith(ctx context.Context, execute runner, o Options) error {
 		if j.scenario, err = load(d.join(pointFile(r.point)), j.text); err != nil {
 			return err
 		}
-		result, err := execute(ctx, j)
+		result, err := o.Policies.execute(ctx, d, r, j, execute)
 		if err != nil {
 			return fmt.Errorf("%s, seed %d: %w", d.label(r.point), r.seed, err)
 		}

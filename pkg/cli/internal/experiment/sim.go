@@ -32,6 +32,9 @@ func runSim(ctx context.Context, j *job) (result *Result, err error) {
 	if err := o.Validate(); err != nil { // in swarm mode, this depends on the seed
 		return newResult(nil, err.Error()), nil
 	}
+	if j.policy != nil {
+		o.Policy = j.policy
+	}
 	var shown time.Time
 	o.Progress = func(p sim.Progress) bool {
 		if time.Since(shown) > time.Second/2 {

@@ -28,6 +28,8 @@ type Study struct {
 	Version   string `json:"version"` // of the binary
 	Source    string `json:"source"`  // the revision that the binary was built from
 	Inputs    string `json:"inputs"`  // SHA-256 of the points' scenarios and the files that they name
+	// PolicyFiles holds the SHA-256 of each file of the policies' programs, by its path.
+	PolicyFiles map[string]string `json:"policy_files,omitempty"`
 	// Revision tells the releases apart even if a binary does not know its version. It is 0 for release 0.4.
 	Revision int `json:"revision,omitempty"`
 	// LaterBuilds lists the other binaries that have added seeds, sorted.
@@ -103,7 +105,13 @@ func (s *Study) label(point int) string {
 func (s *Study) arguments(quote func(string) string) string {
 	var b strings.Builder
 	for _, v := range s.Vary {
-		b.WriteString("--vary " + quote(v.String()) + " ")
+		if v.Key != policyKey {
+			b.WriteString("--vary " + quote(v.String()) + " ")
+			continue
+		}
+		for _, line := range v.Values {
+			b.WriteString("--policy " + quote(line) + " ")
+		}
 	}
 	fmt.Fprintf(&b, "--seeds %d-%d", s.FirstSeed, s.LastSeed)
 	if s.Target != scenario.Sim {
@@ -131,7 +139,7 @@ func (s *Study) sameAs(other *Study) error {
 	case s.Inputs != other.Inputs:
 		return errors.New("its scenario, or a file that the scenario names, was different")
 	}
-	return nil
+	return s.samePolicyFiles(other)
 }
 
 // admits returns an error unless the runs of another study may be added. Another binary may only add seeds, or finish

@@ -27,6 +27,8 @@ type Summary struct {
 	Notes []string `json:"notes"`
 	// ModelError says how far the simulator may be off, which the intervals do not cover. It is empty for a lab.
 	ModelError []string `json:"model_error"`
+	// Comparisons is empty unless the study has several policies, or varies a parameter of one.
+	Comparisons []Comparison `json:"comparisons,omitempty"`
 }
 
 // Point summarizes the runs of one combination of values.
@@ -58,6 +60,8 @@ type Failure struct {
 	Seed    uint64 `json:"seed"`
 	Problem string `json:"problem"`
 	Replay  string `json:"replay"`
+
+	Output []string `json:"output,omitempty"` // the last lines of a policy that has failed
 }
 
 // summarize reads the results.
@@ -80,7 +84,7 @@ func (d *Dir) summarize() (*Summary, error) {
 			p.writes.add(m.WriteHistogram, m.Load.Writes)
 			m.ReadHistogram, m.WriteHistogram = nil, nil
 		}
-		f := Failure{s.label(r.point), r.seed, result.Problem, s.replay(r)}
+		f := Failure{s.label(r.point), r.seed, result.Problem, s.replay(r), result.policyOutput()}
 		switch result.Verdict {
 		case verdictOK:
 			p.OK++
@@ -98,6 +102,7 @@ func (d *Dir) summarize() (*Summary, error) {
 		}
 		p.average()
 	}
+	s.Comparisons = s.compare()
 	var err error
 	if s.ModelError, err = s.modelError(); err != nil {
 		return nil, err
@@ -141,9 +146,11 @@ func (p *Point) average() {
 func (s *Summary) replay(r run) string {
 	file := render.Quoted(filepath.Join(s.Dir, pointFile(r.point)))
 	if s.Target == scenario.Sim {
-		return fmt.Sprintf("zeph sim run --scenario %s --seed %d", file, r.seed)
+		return fmt.Sprintf("zeph sim run --scenario %s --seed %d", file, r.seed) +
+			s.policyFlags(r.point, "--policy-param ", render.Quoted)
 	}
-	return fmt.Sprintf("zeph experiment %s --target %s --seeds %d --out again", file, s.Target, r.seed)
+	return fmt.Sprintf("zeph experiment %s --target %s --seeds %d --out again", file, s.Target, r.seed) +
+		s.policyFlags(r.point, "--vary "+parameterPrefix, render.Quoted)
 }
 
 // quantity is a column that has values, with the unit in which it is shown.
@@ -163,7 +170,7 @@ func (s *Summary) quantities() (all []quantity) {
 			all = append(all, c.scaledFor(largest))
 		}
 	}
-	return all
+	return append(all, s.policyQuantities()...)
 }
 
 // scaledFor picks a unit that suits values up to largest.
@@ -274,6 +281,7 @@ func (s *Summary) WriteText(w *bufio.Writer) {
 		fmt.Fprint(w, "; means with 95 % confidence intervals")
 	}
 	fmt.Fprintln(w)
+	s.writeComparisons(w)
 	if s.hasBounds() {
 		fmt.Fprintln(w, boundsLegend)
 	}
@@ -286,8 +294,9 @@ func (s *Summary) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "note     %s\n", note)
 	}
 	const most = 5
-	for _, f := range s.Failures[:min(most, len(s.Failures))] {
+	for i, f := range s.Failures[:min(most, len(s.Failures))] {
 		fmt.Fprintf(w, "failed   %s, seed %d: %s\n           %s\n", f.Point, f.Seed, f.Problem, f.Replay)
+		s.writePolicyOutput(w, i)
 	}
 	if len(s.Failures) > most {
 		fmt.Fprintf(w, "failed   %s\n", render.Plural(len(s.Failures)-most, "more run"))

@@ -65,8 +65,12 @@ func splitValues(text string) (values []string) {
 // String returns the form that ParseVary parses.
 func (v Vary) String() string { return v.Key + "=" + strings.Join(v.Values, ",") }
 
-// overlaps reports whether one key is the same as the other, or a part of it.
+// overlaps reports whether one key is the same as the other, or a part of it. A policy's parameters are not part of
+// its command line.
 func (v Vary) overlaps(other Vary) bool {
+	if v.Key == policyKey || other.Key == policyKey {
+		return v.Key == other.Key
+	}
 	a, b := pathOf(v.Key), pathOf(other.Key)
 	n := min(len(a), len(b))
 	return slices.Equal(a[:n], b[:n])

@@ -1,0 +1,15 @@
+package lineproc
+
+import (
+	"errors"
+	"os/exec"
+)
+
+func setGroup(*exec.Cmd) error {
+	return errors.New("this needs process groups, which Windows does not have; use WSL")
+}
+
+func killGroup(int) {}
+
+// Track does nothing, because Start always fails here.
+func Track(*exec.Cmd) (killAll func()) { return func() {} }

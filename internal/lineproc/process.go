@@ -1,0 +1,227 @@
+// Package lineproc runs a user's program in lockstep with its caller: the caller writes an event to standard input, and
+// reads lines from standard output until the program has handled it. The program may crash, hang or flood its output, so
+// every read is bounded in time and size.
+package lineproc
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Limits on a program's output, in bytes.
+const (
+	MaxLine  = 1 << 20 // in one line of standard output
+	MaxDebug = 1 << 20 // on standard error, between two calls of ReadDebug
+)
+
+// The ways in which a read can fail, besides io.EOF and the context's error.
+var (
+	ErrHung     = errors.New("hung")
+	ErrLongLine = errors.New("line too long")
+	ErrFlood    = errors.New("too much debug output")
+)
+
+// pollInterval is how often a read wakes up, to notice Ctrl-C and a program that writes only debug output.
+const pollInterval = 100 * time.Millisecond
+
+// Process is a running program. It is not safe for concurrent use.
+type Process struct {
+	ctx     context.Context
+	cmd     *exec.Cmd
+	exited  chan struct{} // closed once the process has been reaped, and the rest of its group killed
+	in, out *os.File
+	lines   *bufio.Reader
+	// debug is an unlinked file that receives standard error. Unlike a pipe, it never blocks the program, and whatever
+	// the program wrote before a line is there once the line has been read.
+	debug     *os.File
+	debugRead int64
+	deadline  time.Time // of the current event
+}
+
+// Start starts cmd in a process group of its own. The caller must call Stop.
+func Start(ctx context.Context, cmd *exec.Cmd) (_ *Process, err error) {
+	p := &Process{ctx: ctx, cmd: cmd, exited: make(chan struct{})}
+	defer func() {
+		if err != nil {
+			p.closeFiles()
+		}
+	}()
+	if err = setGroup(cmd); err != nil {
+		return nil, err
+	}
+	if p.debug, err = os.CreateTemp("", "zeph-debug-"); err != nil {
+		return nil, err
+	}
+	if err = os.Remove(p.debug.Name()); err != nil {
+		return nil, err
+	}
+	var stdin, stdout *os.File
+	if stdin, p.in, err = os.Pipe(); err != nil {
+		return nil, err
+	}
+	defer stdin.Close()
+	if p.out, stdout, err = os.Pipe(); err != nil {
+		return nil, err
+	}
+	defer stdout.Close()
+	p.lines = bufio.NewReader(p.out)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, p.debug
+	started := make(chan error)
+	go p.run(started)
+	if err = <-started; err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// run starts the process and waits for it.
+func (p *Process) run(started chan<- error) {
+	// Linux kills the process when the thread that started it exits, so keep that thread.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	err := p.cmd.Start()
+	started <- err
+	if err == nil {
+		_ = p.cmd.Wait() // ExitStatus reports the outcome
+		killGroup(p.cmd.Process.Pid)
+		close(p.exited)
+	}
+}
+
+func (p *Process) hasExited() bool {
+	select {
+	case <-p.exited:
+		return true
+	default:
+		return false
+	}
+}
+
+// kill kills the process and its group, and waits for the process.
+func (p *Process) kill() {
+	_ = p.cmd.Process.Kill() // fails if it has exited
+	<-p.exited
+}
+
+// Stop kills the process and its group.
+func (p *Process) Stop() {
+	p.kill()
+	p.closeFiles()
+}
+
+func (p *Process) closeFiles() {
+	for _, f := range []*os.File{p.in, p.out, p.debug} {
+		_ = f.Close() // fails only if the file is not open
+	}
+}
+
+// Close closes the program's input, and gives it a moment to exit by itself, so that it can flush its own files.
+func (p *Process) Close() {
+	_ = p.in.Close() // fails only if the file is not open
+	p.ExitStatus()
+}
+
+// ExitStatus waits for a process whose output has ended, and describes how it exited.
+func (p *Process) ExitStatus() (text string, isSuccess bool) {
+	select {
+	case <-p.exited:
+		return p.cmd.ProcessState.String(), p.cmd.ProcessState.Success()
+	case <-time.After(time.Second): // an interpreter closes its output a moment before it exits
+		p.kill()
+		return "it closed its standard output", false
+	}
+}
+
+// Write sends an event, which the program must handle within the timeout. It ignores errors, because the next read
+// fails too and can tell why.
+func (p *Process) Write(event []byte, timeout time.Duration) {
+	p.deadline = time.Now().Add(timeout)
+	for len(event) > 0 && p.ctx.Err() == nil && time.Now().Before(p.deadline) {
+		_ = p.in.SetWriteDeadline(time.Now().Add(pollInterval))
+		n, err := p.in.Write(event)
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			return
+		}
+		event = event[n:]
+	}
+}
+
+// ReadLine returns the next line of standard output.
+func (p *Process) ReadLine() ([]byte, error) {
+	var line []byte
+	for {
+		if p.lines.Buffered() == 0 || len(line) > 0 {
+			_ = p.out.SetReadDeadline(time.Now().Add(pollInterval))
+		}
+		part, err := p.lines.ReadSlice('\n')
+		line = append(line, part...)
+		switch {
+		case len(line) > MaxLine:
+			return nil, ErrLongLine
+		case err == nil:
+			return line, nil
+		case errors.Is(err, bufio.ErrBufferFull):
+		case p.unreadDebug() > MaxDebug:
+			return nil, ErrFlood
+		case !errors.Is(err, os.ErrDeadlineExceeded):
+			return nil, io.EOF
+		case p.ctx.Err() != nil:
+			return nil, p.ctx.Err()
+		case time.Now().Before(p.deadline):
+		case p.hasExited(): // a descendant that left the group keeps the pipe open
+			return nil, io.EOF
+		default:
+			return nil, ErrHung
+		}
+	}
+}
+
+// HasMore reports whether more output has arrived together with the last line.
+func (p *Process) HasMore() bool { return p.lines.Buffered() > 0 }
+
+func (p *Process) unreadDebug() int64 {
+	size, err := p.debug.Seek(0, io.SeekEnd)
+	if err != nil {
+		return 0
+	}
+	return size - p.debugRead
+}
+
+// ReadDebug returns the lines written to standard error since the last call. After a flood, it returns the first few.
+func (p *Process) ReadDebug() (lines []string, err error) {
+	size := p.unreadDebug()
+	if size > MaxDebug {
+		size, err = 200, ErrFlood
+	}
+	if size <= 0 {
+		return nil, nil
+	}
+	text := make([]byte, size)
+	n, _ := p.debug.ReadAt(text, p.debugRead)
+	p.debugRead += int64(n)
+	output := strings.TrimRight(string(text[:n]), "\r\n")
+	// A program may run in a temporary copy of its directory, whose name in a stack trace would only confuse.
+	if dir, _ := filepath.EvalSymlinks(p.cmd.Dir); filepath.IsAbs(dir) {
+		output = strings.ReplaceAll(output, dir+"/", "")
+	}
+	return strings.Split(output, "\n"), err
+}
+
+// Excerpt shortens a crashed program's last output. It keeps both ends, because Python puts the cause last and Go puts
+// it first.
+func Excerpt(lines []string) []string {
+	const keep = 10
+	if len(lines) > 2*keep {
+		return slices.Concat(lines[:keep], []string{"…"}, lines[len(lines)-keep:])
+	}
+	return lines
+}
