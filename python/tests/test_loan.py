@@ -1,6 +1,7 @@
 """Reads that callers send themselves on a lent link: under interrupts, signals, forks, disconnects and contention."""
 from __future__ import annotations
 
+import gc
 import itertools
 import os
 import random
@@ -18,7 +19,7 @@ from unittest import mock
 import zmq
 
 from zeph import _network, errors
-from zeph._link import Peer, PlainLink
+from zeph._link import Peer, PlainLink, ZmqLink
 from zeph._session import Call, Lost, Sender
 from zeph._wire import HEADER, Class, Flag, Header, Type, dumps, loads, parse
 
@@ -97,6 +98,19 @@ class Loans(unittest.TestCase):
         self.osd.before_reply = interrupt
         self.set("_loan.WAIT", 1)   # a signal that arrives just before a system call is handled only after it
 
+    def reconnect(self) -> None:
+        self.network.drop(self.osd.peer, self.network._links[self.osd.peer].session)
+        self.ask(Type.WRITE)
+
+    def test_windows_uses_libzmq(self) -> None:
+        self.set("_network.sys", mock.Mock(wraps=sys, platform="win32"))
+        self.reconnect()
+        self.assertIsInstance(self.network._links[self.osd.peer], ZmqLink)
+
+    def test_a_socket_option_that_the_kernel_rejects(self) -> None:
+        self.set("_zmtp.socket.TCP_KEEPCNT", 9999)
+        self.reconnect()
+
     def test_only_reads_bypass_the_thread(self) -> None:
         with mock.patch.object(self.network, "_post", wraps=self.network._post) as post:
             for size in 0, 300, 65_000, 66_000, 5 << 20, 8:
@@ -113,6 +127,7 @@ class Loans(unittest.TestCase):
 
     def test_an_interrupt_at_every_line(self) -> None:
         self.set("_loan.PATIENCE", 0.01)
+        gc.collect()    # a finalizer of an earlier test's connection would swallow the interrupt
         for line in itertools.count():
             lines = itertools.count()
 

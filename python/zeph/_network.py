@@ -191,10 +191,11 @@ class Network:
         """Starts to connect.
 
         Host names are left to libzmq, because a lookup in this thread would delay all timeouts. So are the links that
-        callers have to serve, because libzmq sends a write in full even if its caller is interrupted.
+        callers have to serve, because libzmq sends a write in full even if its caller is interrupted. On Windows, a
+        plain socket would seem connected too early, because getpeername succeeds during the TCP handshake.
         """
         is_osd_address = to.of == Class.DATA and _zmtp.is_numeric(to.endpoint)
-        if self.proxy or (is_osd_address and self._thread):
+        if self.proxy or (is_osd_address and self._thread and sys.platform != "win32"):
             return PlainLink(self.proxy, to, session)
         return ZmqLink(self._context, to, session, bool(self._thread))
 

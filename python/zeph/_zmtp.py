@@ -9,6 +9,7 @@ The client uses this instead of libzmq in two cases:
 from __future__ import annotations
 
 import collections
+import contextlib
 import errno
 import ipaddress
 import os
@@ -24,6 +25,7 @@ from zeph._wire import LONGEST_FRAME, Bytes, Malformed
 
 _BATCH = 64 << 10           # bytes up to which frames share a system call; longer ones are not copied
 _NO_SIGPIPE = getattr(socket, "MSG_NOSIGNAL", 0)    # the program may have restored the signal's default action
+_KEEPIDLE = "TCP_KEEPIDLE" if hasattr(socket, "TCP_KEEPIDLE") else "TCP_KEEPALIVE"  # the latter on macOS
 _LONG, _COMMAND = 2, 4      # flags of a ZMTP frame
 _GREETING = b"\xff" + bytes(8) + b"\x7f\x03\x00" + b"NULL".ljust(52, b"\0")
 _READY = b"\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
@@ -128,10 +130,11 @@ class Dealer:
             s.setblocking(False)
             s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
             probe = self._dead_after // 3
-            for option, value in {"TCP_NODELAY": 1, "TCP_KEEPIDLE": probe, "TCP_KEEPINTVL": probe, "TCP_KEEPCNT": 2,
+            for option, value in {"TCP_NODELAY": 1, _KEEPIDLE: probe, "TCP_KEEPINTVL": probe, "TCP_KEEPCNT": 2,
                                   "TCP_USER_TIMEOUT": self._dead_after * 1000}.items():
                 if hasattr(socket, option):
-                    s.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
+                    with contextlib.suppress(OSError):  # a sandbox or emulator may not implement the option
+                        s.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
             code = s.connect_ex(address)
             if code in (0, errno.EINPROGRESS, errno.EWOULDBLOCK):
                 return
