@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"zeph/internal/sequence"
 )
@@ -11,13 +12,18 @@ import (
 // Dimensions of a diagram, in pixels.
 const (
 	svgMargin = 110 // room for timestamps
-	svgLane   = 190
+	svgLane   = 190 // the widest lane; longer labels of messages are truncated
+	svgNarrow = 120 // the narrowest lane
+	svgLetter = 7   // room for one rune of a label
 	svgHead   = 64
-	svgRow    = 22
+	svgRow    = 24
 )
 
-// longestLabel is the length in runes at which the label of an event is truncated.
-const longestLabel = 80
+// The lengths in runes at which the labels of events and violations are truncated.
+const (
+	longestLabel     = 80
+	longestViolation = 120
+)
 
 // svgStyle is the diagram's style sheet, which supports both light and dark color schemes.
 const svgStyle = `<style>
@@ -39,6 +45,7 @@ text{fill:#222}.t{fill:#888;text-anchor:end}.h{font-weight:bold;text-anchor:midd
 type picture struct {
 	strings.Builder
 	lanes []string
+	pitch int     // distance between lanes
 	rows  []int64 // times of the rows in microseconds, ascending
 }
 
@@ -49,7 +56,8 @@ func (d *Diagram) SVG() []byte {
 	for _, s := range steps {
 		p.rows = append(p.rows, s.AtUS)
 	}
-	width, height := svgMargin+(max(3, len(p.lanes))+1)*svgLane, svgHead+(len(p.rows)+3)*svgRow
+	p.pitch = p.pitchFor(steps)
+	width, height := p.widthFor(d.Title, steps), svgHead+(len(p.rows)+2)*svgRow
 	fmt.Fprintf(p, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %d %d">`+"\n%s", width, height, width, height, svgStyle)
 	p.text(8, 20, "title", d.Title)
 	for i, name := range p.lanes {
@@ -67,7 +75,37 @@ func (d *Diagram) SVG() []byte {
 	return []byte(p.String())
 }
 
-func (p *picture) x(lane int) int { return svgMargin + svgLane/2 + lane*svgLane }
+// pitchFor returns the smallest distance between lanes at which the labels of the messages fit. A narrow picture stays
+// legible when a page scales it to its own width.
+func (p *picture) pitchFor(steps []sequence.Step) int {
+	pitch := svgNarrow
+	for _, s := range steps {
+		if s.IsMessage() {
+			from, to := p.lane(s.From), p.lane(s.Node)
+			pitch = max(pitch, (labelWidth(s.Text)+svgLetter)/max(1, to-from, from-to))
+		}
+	}
+	return min(pitch, svgLane)
+}
+
+// widthFor returns the width that the lanes, the title and the labels of the other events need.
+func (p *picture) widthFor(title string, steps []sequence.Step) int {
+	width := max(p.x(len(p.lanes))-p.pitch*3/4, labelWidth(title)*4/3) // the title's font is larger
+	for _, s := range steps {
+		switch {
+		case s.IsMessage():
+		case s.Kind == sequence.Violation || s.Node == "":
+			width = max(width, svgMargin+labelWidth(sequence.Shorten(s.Text, longestViolation)))
+		default:
+			width = max(width, p.x(p.lane(s.Node))+labelWidth(sequence.Shorten(s.Text, longestLabel)))
+		}
+	}
+	return width + 3*svgLetter // for the mark before a label
+}
+
+func labelWidth(s string) int { return utf8.RuneCountInString(s) * svgLetter }
+
+func (p *picture) x(lane int) int { return svgMargin + p.pitch/4 + lane*p.pitch }
 
 func (p *picture) lane(name string) int { return slices.Index(p.lanes, name) }
 
@@ -103,7 +141,7 @@ func (p *picture) event(row int, s *sequence.Step) {
 	case s.Kind == sequence.Gap:
 		p.text(svgMargin, y+4, "n", "⋮ "+s.Text)
 	case s.Kind == sequence.Violation:
-		p.text(svgMargin, y+4, "v", "✗ "+sequence.Shorten(s.Text, 120))
+		p.text(svgMargin, y+4, "v", "✗ "+sequence.Shorten(s.Text, longestViolation))
 	case s.Node == "":
 		p.text(svgMargin, y+4, "f", "⚡ "+label)
 	default:
@@ -120,7 +158,7 @@ func (p *picture) event(row int, s *sequence.Step) {
 // arrow draws a message as an arrow from sender to receiver. A blocked message stops short of the receiver.
 func (p *picture) arrow(y int, s *sequence.Step) {
 	from, to := p.x(p.lane(s.From)), p.x(p.lane(s.Node))
-	sent := max(min(y-2, p.y(s.SentUS)), y-svgRow/2) // limit the slope, so that the label stays in its row
+	sent := max(min(y-2, p.y(s.SentUS)), y-svgRow/4) // limit the slope, so that the arrow stays below its label
 	back := 7
 	if from > to {
 		back = -7
@@ -132,7 +170,7 @@ func (p *picture) arrow(y int, s *sequence.Step) {
 		fmt.Fprintf(p, `<path class="a %s" d="M%d %dL%d %d"/><path class="h%c" d="M%d %dl%d -4v8z"/>`,
 			s.Kind, from, sent, to-back, y, s.Kind[0], to, y, -back)
 	}
-	p.text((from+to)/2, (sent+y)/2-1, "m", sequence.Shorten(s.Text, (max(from, to)-min(from, to))/7))
+	p.text((from+to)/2, (sent+y)/2-5, "m", sequence.Shorten(s.Text, (max(from, to)-min(from, to))/svgLetter))
 }
 
 // bar draws a vertical bar next to a node's lane for the period that the node spends in a state.
