@@ -93,7 +93,7 @@ type bundle struct {
 }
 
 var (
-	importLine = regexp.MustCompile(`(?m)^import \{ ([$\w, ]+) \} from '\./([\w-]+)\.js'$`)
+	importLine = regexp.MustCompile(`(?m)^import \{ ([$\w, ]+) \} from '\./(\w+)\.js'$`)
 	exportLine = regexp.MustCompile(`(?m)^export ((?:async )?function|class|const) ([$\w]+)`)
 	otherLine  = regexp.MustCompile(`(?m)^(import|export)\b.*`)
 )

@@ -58,8 +58,9 @@ func TestBundleRefusesWhatItWouldBreak(t *testing.T) {
 		"export { a }",
 		"const end = '</script>'",
 		"import { a } from './absent.js'",
+		"import { a } from './no-identifier.js'",
 	} {
-		b := bundle{files: fstest.MapFS{"main.js": {Data: []byte(source)}}}
+		b := bundle{files: fstest.MapFS{"main.js": {Data: []byte(source)}, "no-identifier.js": {}}}
 		if err := b.add("main.js"); err == nil {
 			t.Errorf("%s: no error, but %q", source, b.script.String())
 		}

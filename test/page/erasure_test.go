@@ -45,8 +45,8 @@ workload: {writers: 1, objects: 64}
 	p.open(server.URL + "#lesson=lab&t=2")
 	eval[any](p, `document.querySelector('#player [aria-label^=speed]').click()`)
 	for _, pgs := range []int{48, 64} {
-		p.wait(button("#tools", "New pool"))
-		eval[any](p, button("#tools", "New pool")+".click()")
+		p.wait(button("#tools", "Create pool"))
+		eval[any](p, button("#tools", "Create pool")+".click()")
 		p.says("dialog[open] select", `^Replicas\s+Erasure code 2\+1[^\n]*$`)
 		eval[any](p, `{ const { code } = document.querySelector('dialog[open] form'); code.value = 0; code.dispatchEvent(new Event('change')) }`)
 		p.picture("new-pool")

@@ -19,9 +19,9 @@ func TestPointerAndTouch(t *testing.T) {
 	server := serveSimulator(t)
 	p := newTab(t, 1366, 768)
 	p.open(server.URL + "#t=1&osd=3")
-	x, y := p.middle(button(".faults", "Drain"))
+	x, y := p.middle(button(".faults", "Drain its data"))
 	p.do(chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, x, y))
-	p.says("#outcome.preview", `^Drain: \d+ of 32 PGs would be remapped`)
+	p.says("#outcome.preview", `^Drain its data: \d+ of 32 PGs would be remapped`)
 	p.wait(`document.querySelector('[data-osd="3"] .cell.leaves') && document.querySelector('.cell.arrives')`)
 	p.fits()
 	p.picture("hover")
@@ -85,8 +85,8 @@ func TestProjector(t *testing.T) {
 	for lesson, leastPitch := range map[string]float64{"lose-an-osd": 16, "crowd": 8} {
 		p := newTab(t, 1280, 720)
 		p.open(server.URL + "#t=0.5&osd=3&lesson=" + lesson)
-		p.act(".faults", "Cut off", "is partitioned")
-		p.wait(button("#ongoing", "Heal"))
+		p.act(".faults", "Cut its links", "is partitioned")
+		p.wait(button("#ongoing", "Heal partition"))
 		p.click(".play")
 		for _, size := range [][2]int64{{1280, 720}, {1024, 768}, {1280, 620}} {
 			p.do(chromedp.EmulateViewport(size[0], size[1]))

@@ -9,14 +9,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	"zeph/pkg/page"
 	"zeph/pkg/play"
 )
 
 // TestOffline runs the simulator in the browser as WebAssembly. The web UI must make no external requests, and must
-// keep working after its server has stopped.
+// keep working after its server has stopped, for the whole first lesson, which is taken on a phone, and beyond.
 func TestOffline(t *testing.T) {
-	p := newTab(t, 1440, 900)
+	p := newTab(t, 390, 740)
 	program := filepath.Join(t.TempDir(), "play.wasm")
 	build := exec.Command("go", "-C", "../..", "build", "-trimpath", "-buildvcs=false", "-gcflags=all=-l", "-gcflags=runtime=", "-gcflags=internal/...=", "-ldflags=-s -w", "-o", program, "./cmd/play")
 	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm", "GOFLAGS=") // same settings as "make page"
@@ -38,6 +40,10 @@ func TestOffline(t *testing.T) {
 	server.CloseClientConnections()
 	server.Close()
 
+	takeFirstLesson(p)
+	p.do(chromedp.EmulateViewport(1440, 900))
+	p.tap("Next lesson: Lose an OSD")
+	p.says("#lesson h2", "^Lose an OSD$")
 	p.drop("note", `'hello'`)
 	p.contains("#objects .exists", "5 B")
 	p.click("[data-osd='3'] .name")

@@ -13,7 +13,7 @@ import (
 // judged makes the web UI run the checkers, and returns the hash that it shows.
 func judged(p *tab) string {
 	p.t.Helper()
-	eval[any](p, `[...document.querySelectorAll('header button')].find(b => b.innerText === 'check run').click()`)
+	eval[any](p, `[...document.querySelectorAll('header button')].find(b => b.innerText === 'end and check run').click()`)
 	p.wait(`document.querySelector('dialog').open && document.querySelector('dialog pre')`)
 	return p.text("dialog pre")
 }
@@ -29,12 +29,12 @@ func serveSimulator(t *testing.T, lessons ...scenario.Lesson) *httptest.Server {
 func TestSimulatorStops(t *testing.T) {
 	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
-	p.open(server.URL)
+	p.open(server.URL + "#lesson=lose-an-osd")
 	server.Close()
 	p.says("#outcome.error", "^The simulator failed: ")
 	p.wait(`document.querySelector('.play').ariaLabel === 'play'`)
 	for _, control := range []string{`document.querySelector('[data-osd="3"] .name')`,
-		button("header", "copy as scenario"), button("header", "check run"), button("header", "restart")} {
+		button("header", "copy as scenario"), button("header", "end and check run"), button("header", "restart lesson")} {
 		p.click("#outcome")
 		p.wait(`document.querySelector('#outcome.idle')`)
 		eval[any](p, control+".click()")
@@ -47,7 +47,7 @@ func TestSimulatorStops(t *testing.T) {
 func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
-	p.open(server.URL)
+	p.open(server.URL + "#lesson=lose-an-osd")
 	fault := func(osd, button string) {
 		p.t.Helper()
 		p.wait(`document.querySelector('[data-osd="` + osd + `"]')`)
@@ -67,8 +67,8 @@ func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 	// After rewinding to before the second fault, a new action starts a branch of the run that omits that fault.
 	p.click(".play")
 	eval[any](p, `{ const time = document.querySelector('#strip input'); time.value = time.max * 0.4; time.oninput() }`)
-	fault("0", "Slow disk")
-	p.wait(`[...document.querySelectorAll('header button')].some(b => b.innerText === 'undo')`)
+	fault("0", "Slow its disk")
+	p.wait(`[...document.querySelectorAll('header button')].some(b => b.innerText === 'undo rewind')`)
 	second("4")
 	if log := p.text("#log"); strings.Contains(log, "pause osd.1") || !strings.Contains(log, "slow osd.0") {
 		t.Errorf("the second run's log is\n%s", log)

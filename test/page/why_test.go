@@ -17,7 +17,7 @@ func TestWhy(t *testing.T) {
 	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
 	p.open(server.URL + "#play=0")
-	if value := eval[string](p, `document.querySelector('header select').lastChild.value`); value != "why" {
+	if value := eval[string](p, `document.querySelector('#lesson select').lastChild.value`); value != "why" {
 		t.Fatalf("the last lesson in the menu is %q", value)
 	}
 	p.do(chromedp.Navigate(server.URL + "/why.html"))

@@ -11,8 +11,8 @@ func TestZones(t *testing.T) {
 	p.open(server.URL + "#lesson=three-zones&t=2")
 	p.wait(`document.querySelector('[data-bucket=z1]')?.textContent === 'zone z1'`)
 	p.choose("zone z1")
-	p.act(".faults", "Cut off", "^Zone z1 is partitioned")
+	p.act(".faults", "Cut its links", "^Zone z1 is partitioned")
 	p.wait(`document.querySelector('.partition')?.textContent.startsWith('zone z1 partitioned')`)
-	p.act(".partition", "Heal", "zone z1 is healed")
+	p.act(".partition", "Heal partition", "zone z1 is healed")
 	p.wait(`!document.querySelector('.partition')`)
 }

@@ -21,6 +21,30 @@ import { count, list, osdName, sentence } from './words.js'
 /** the verbs that have a preview; see internal/preview */
 const moving = ['add', 'balancer', 'create', 'drain', 'in', 'out', 'pool', 'reweight', 'weight']
 
+/** @type {Record<string, string>} what the buttons of each verb do, for their tooltips */
+const effects = {
+  add: 'Add empty OSDs, which then receive their share of the data',
+  balancer: 'The balancer moves replicas from full OSDs to empty ones',
+  create: 'Create an empty replicated or erasure-coded pool',
+  cut: 'Drop all messages to and from the other daemons',
+  drain: 'Set the CRUSH weight to 0, so that the data moves away while it keeps serving',
+  heal: 'Let messages through again',
+  in: 'Let CRUSH place data on it again',
+  kill: 'Stop the process without warning; what is on its disk stays',
+  load: 'The load is clients that keep reading and writing objects',
+  out: 'Have its replicas rebuilt on other OSDs',
+  pause: 'Freeze the process until you resume it',
+  pool: 'Split each PG of the pool in two',
+  repair: 'Replace corrupt replicas with intact ones',
+  resume: 'Let the frozen process continue',
+  rot: 'Silently corrupt one block on its disk',
+  scrub: 'Read all replicas and compare them, to find corruption',
+  slow: 'Make each commit take 300 ms longer, for 20 s',
+  start: 'Start the process again, with what is on its disk',
+  stick: 'Make its disk stop responding for 20 s',
+  weight: 'The CRUSH weight sets its share of the data',
+}
+
 const noQuorum = 'the monitors have no quorum, so the map cannot change'
 
 /** Unconfirmed is the error for a step that the cluster takes only if the user accepts the harm that it describes. */
@@ -44,7 +68,8 @@ export function actionButtons(page, actions) {
       page.changed()
     }
     return h('button', {
-      key: action.label, class: action.harmless ? 'harmless' : '', 'aria-describedby': 'outcome',
+      key: action.label, title: effects[action.step.do], 'data-do': action.step.do,
+      class: action.harmless ? 'harmless' : '', 'aria-describedby': 'outcome',
       'aria-disabled': action.step.do in cannot && 'true', 'aria-busy': pending.has(JSON.stringify(action.step)) && 'true',
       onpointerenter: (/** @type {PointerEvent} */ event) => event.pointerType !== 'touch' && point(event),
       onfocus: (/** @type {FocusEvent} */ event) => /** @type {Element} */ (event.currentTarget).matches(':focus-visible') && point(event),

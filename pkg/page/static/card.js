@@ -60,6 +60,17 @@ export function stateOf({ moment: { frame } }, osd) {
 }
 
 /**
+ * showsShares reports whether cards compare their OSD's data with its fair share. A lesson on another subject omits
+ * that until the student adds OSDs or turns the balancer on, because with so little data the differences are large,
+ * and look like a fault.
+ * @param {Page} page
+ */
+export function showsShares({ source, moment: { frame, growth } }) {
+  const isRelevant = (source.lesson?.()?.shares ?? true) || growth !== undefined || frame.balancer?.active
+  return Boolean(isRelevant && frame.use?.osds.some(u => u.deviation_share !== undefined))
+}
+
+/**
  * card renders an OSD.
  * @param {Page} page
  * @param {TreeNode} osd
@@ -76,7 +87,8 @@ export function card(page, osd, grid, small) {
   const cells = grid.places.map(copy => copy ? copy.cell + (isLit(page, copy) ? '!' : '') + (isUpmapped(copy, osd) ? '^' : '') + `${shardOn(copy.pg, osd.id)}~${heat.get(copy.pg.pg)}` : '').join()
   const deviation = use?.deviation_share === undefined ? null : Math.round(100 * use.deviation_share)
   const change = page.aim?.preview?.changes?.find(c => c.osd === osd.id)
-  const same = [change?.gains, change?.loses, tag, chosen, cursor, share, deviation, cells, grid.columns, small, page.only ?? '', pgOf(page)].join('|')
+  const shares = !small && showsShares(page)
+  const same = [shares, change?.gains, change?.loses, tag, chosen, cursor, share, deviation, cells, grid.columns, small, page.only ?? '', pgOf(page)].join('|')
   return lazy('button', {
     key: osd.name, same, class: `osd ${look}${cut ? ' cut' : ''}`, 'data-osd': osd.id, 'aria-pressed': String(chosen),
     onclick: (/** @type {MouseEvent} */ event) => {
@@ -93,7 +105,7 @@ export function card(page, osd, grid, small) {
       up && h('span', { class: 'unseen' }, `, ${tag ? '' : 'up, '}primary for ${leads}${shardsText(grid, osd)}`),
       cellsOf(page, osd, grid, cursor, !small && grid.columns <= mostNumbered, cut),
       !small && h('span', { class: 'gauges' },
-        page.moment.frame.use?.osds.some(u => u.deviation_share !== undefined) && loadBar(deviation),
+        shares && loadBar(deviation),
         page.moment.frame.use?.osds.some(u => u.known) && h('span', { class: `use${share > 85 ? ' full' : ''}`, title: use && share >= 0 && `${size(use.used_bytes)} of ${size(use.size_bytes)}` },
           ...(share >= 0 ? [h('span', { class: 'line' }, h('i', { style: { width: `${Math.max(1, share)}%` } })), `${share} % full`] : ['\u00a0']))),
     ]

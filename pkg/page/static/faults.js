@@ -58,10 +58,10 @@ export function faultsOf({ moment: { frame } }, target) {
     actionOn(target, inState('paused', 'hung'), 'Resume', { do: 'resume' }, name => `${name} is running again`),
     actionOn(target, inState('runs', 'paused', 'hung'), 'Kill', { do: 'kill' }, name => `${name} has been killed`),
     actionOn(target, running, 'Pause', { do: 'pause' }, name => `${name} is paused`),
-    isCut ? healing(target) : running.length > 0 && actionOn(target, daemons, 'Cut off', { do: 'cut' }, name => `${name} is partitioned from all other daemons`),
-    actionOn(target, disks, 'Slow disk', { do: 'slow', by: 300e6, for: lasts }, name => `each commit on ${name} takes 300 ms longer, for 20 s`),
-    actionOn(target, disks, 'Hang disk', { do: 'stick', for: lasts }, name => `the disk of ${name} hangs for 20 s`),
-    actionOn(target, disks, 'Corrupt', { do: 'rot' }, name => `a block on ${name} is corrupt, which goes unnoticed until it is read: try Deep scrub`),
+    isCut ? healing(target) : running.length > 0 && actionOn(target, daemons, 'Cut its links', { do: 'cut' }, name => `${name} is partitioned from all other daemons`),
+    actionOn(target, disks, 'Slow its disk', { do: 'slow', by: 300e6, for: lasts }, name => `each commit on ${name} takes 300 ms longer, for 20 s`),
+    actionOn(target, disks, 'Hang its disk', { do: 'stick', for: lasts }, name => `the disk of ${name} hangs for 20 s`),
+    actionOn(target, disks, 'Corrupt a block', { do: 'rot' }, name => `a block on ${name} is corrupt, which goes unnoticed until it is read: try a deep scrub`),
   ]
 }
 
@@ -69,7 +69,7 @@ export function faultsOf({ moment: { frame } }, target) {
  * healing returns the action that heals the partition around a target.
  * @param {Target} target
  */
-export const healing = target => actionOn(target, target.daemons, 'Heal', { do: 'heal' }, name => `the partition of ${name} is healed`)
+export const healing = target => actionOn(target, target.daemons, 'Heal partition', { do: 'heal' }, name => `the partition of ${name} is healed`)
 
 /**
  * @param {string[]} a
@@ -99,9 +99,9 @@ export function movesOf(target, osds) {
   return [
     actionOn(target, those(osd => osd.reweight === 0), 'Mark in', { do: 'in' }, name => `${name} is marked in`),
     actionOn(target, those(osd => osd.reweight > 0), 'Mark out', { do: 'out' }, name => `${name} is marked out`),
-    actionOn(target, weighted, 'Drain', { do: 'drain' }, name => `${name} has CRUSH weight 0, and keeps serving until its data has moved`),
-    actionOn(target, those(osd => osd.crush_weight === 0), 'Undrain', { do: 'weight', to: '1' }, name => `${name} has a CRUSH weight again`),
-    weigh('Weight ÷2', 0.5),
-    weigh('Weight ×2', 2),
+    actionOn(target, weighted, 'Drain its data', { do: 'drain' }, name => `${name} has CRUSH weight 0, and keeps serving until its data has moved`),
+    actionOn(target, those(osd => osd.crush_weight === 0), 'Set weight to 1', { do: 'weight', to: '1' }, name => `${name} has a CRUSH weight again`),
+    weigh('Halve weight', 0.5),
+    weigh('Double weight', 2),
   ]
 }

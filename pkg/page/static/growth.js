@@ -68,5 +68,5 @@ function unevenText({ frame, pgs, home }) {
       'The balancer cannot change that; add a host, or OSDs to the smaller hosts'
   }
   return `the fill is still uneven, because CRUSH places whole PGs by hash, and ${count(Math.round(replicas / osds.length), 'PG')} per OSD ` +
-    `${hasData ? 'of different sizes ' : ''}do not average out. Split the pool${frame.balancer?.active ? '' : ', or turn the balancer on'}`
+    `${hasData ? 'of different sizes ' : ''}do not average out. Double the PGs${frame.balancer?.active ? '' : ', or turn the balancer on'}`
 }

@@ -4,7 +4,9 @@ import { follow } from './address.js'
 import { drawArrows } from './arrows.js'
 import { drawClients } from './clients.js'
 import { cluster, request } from './cluster.js'
+import { noteFollowedWrites } from './firstlesson.js'
 import { listenToKeys } from './keys.js'
+import { drawLesson } from './lesson.js'
 import { drawLog } from './log.js'
 import { drawMap } from './map.js'
 import { drawMessages } from './messages.js'
@@ -25,6 +27,7 @@ import { drawVerdict, drawWaiting } from './verdict.js'
 function drawAll(page) {
   document.body.classList.toggle('stale', page.stale)
   if (!page.moment) return drawWaiting(page)
+  drawLesson(page) // first, because its column takes width from the others
   drawTop(page)
   drawVerdict(page)
   drawObjects(page)
@@ -51,6 +54,7 @@ async function start() {
   listenToDrops(page)
   listenToKeys(page)
   listenToStrip(page)
+  noteFollowedWrites(page)
   addEventListener('resize', () => page.changed())
   addEventListener('hashchange', () => location.reload()) // the user typed or opened another link to this page
   page.changed()

@@ -29,6 +29,9 @@ let grids = new Map()
 export const gridOf = osd => grids.get(osd)
 
 /** @param {Page} page */
+export const hasLargeCards = ({ moment: { frame } }) => (frame.tree?.nodes.filter(n => n.type === 'osd').length ?? 0) <= most.cards
+
+/** @param {Page} page */
 export function drawMap(page) {
   const { tree } = page.moment.frame
   drawLegend(page)
@@ -89,7 +92,7 @@ function drawLegend(page) {
   const upmapped = pgs.reduce((n, pg) => n + (pg.upmapped?.length ?? 0), 0)
   const listed = kinds.filter(({ kind }) => kind !== 'misplaced' || tally.misplaced > 0 || page.only === kind) // to save space
   draw($('legend'), h('span', { class: 'total' }, count(pgs.length, 'PG')), ...listed.reverse().map(({ kind, name, means }) =>
-    h('button', { class: tally[kind] ? '' : 'none', title: means, 'aria-pressed': String(page.only === kind), onclick: () => page.light(kind) },
+    h('button', { class: tally[kind] ? '' : 'none', title: `${means}; click to highlight these PGs`, 'aria-pressed': String(page.only === kind), onclick: () => page.light(kind) },
       icon(kind), h('b', {}, tally[kind].toLocaleString('en')), ` ${name}`)),
   upmapped > 0 && h('span', { class: 'upmapped', title: 'replicas that an upmap has placed instead of CRUSH' },
     upmapIcon(), h('b', {}, upmapped.toLocaleString('en')), ' upmapped'),

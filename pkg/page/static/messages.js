@@ -2,9 +2,9 @@
 import { $, draw, h } from './dom.js'
 import { decoding } from './shards.js'
 import { kindOf } from './states.js'
-import { count, osdName } from './words.js'
+import { clientName, count, osdName } from './words.js'
 
-const left = 48
+const left = 68
 const right = 52
 const row = 32
 
@@ -57,7 +57,7 @@ export function diagram(names, messages, last, width) {
   return h('svg', { viewBox: `0 0 ${width} ${rows.length * row + 22}`, role: 'img', 'aria-label': `${count(messages.length, 'message')}, ${time}` },
     ...rows.flatMap(name => [
       h('line', { x1: left, x2: width - right, y1: y(name), y2: y(name), class: 'life' }),
-      h('text', { x: left - 10, y: y(name) + 4, 'text-anchor': 'end', class: 'name' }, name),
+      h('text', { x: left - 10, y: y(name) + 4, 'text-anchor': 'end', class: 'name' }, clientName(name)),
     ]),
     ...messages.flatMap(m => {
       const kind = m.reply ? 'reply' : 'call'

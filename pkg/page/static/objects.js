@@ -42,7 +42,7 @@ export function objectsButton(page) {
     if (pool === undefined) page.notices.push(obstacle(page))
     page.choose(open || pool === undefined ? null : { browse: pool })
   }
-  return !!page.about.max_upload && h('button', { key: 'browse', id: 'browse', 'aria-pressed': String(open), onclick }, 'Objects')
+  return !!page.about.max_upload && h('button', { key: 'browse', id: 'browse', 'aria-pressed': String(open), onclick }, 'Browse objects')
 }
 
 /** @param {Page} page */
@@ -156,8 +156,8 @@ function rows(page, pool, { objects, more, last, scanned, trouble }, match) {
     whole && objects.length === 0 && h('p', {}, none),
     !whole && h('div', { key: 'pages', class: 'pages' },
       h('span', {}, `Page ${pages.length + 1}, in hash order: ${found}`),
-      h('button', { class: 'plain', disabled: pages.length === 0, onclick: turn(pages.slice(0, -1)) }, 'previous'),
-      h('button', { class: 'plain next-page', disabled: !more || !last, onclick: turn([...pages, last ?? '']) }, 'next')),
+      h('button', { class: 'plain', disabled: pages.length === 0, onclick: turn(pages.slice(0, -1)) }, 'previous page'),
+      h('button', { class: 'plain next-page', disabled: !more || !last, onclick: turn([...pages, last ?? '']) }, 'next page')),
     h('ul', { key: 'rows', class: 'rows' }, ...sorted.map(o => h('li', { key: o.name },
       h('button', { class: 'open', onclick: () => browse(page, { browse: pool, object: o.name, match }) }, nameText(o.name)),
       h('span', {}, o.corrupt ? 'corrupt' : size(o.size)),
@@ -187,7 +187,7 @@ function ofObject(page, chosen, object) {
   }
   return [
     h('div', { key: 'head', class: 'title' },
-      h('button', { class: 'plain back', onclick: () => browse(page, { browse: pool, match: chosen.match }) }, `‹ ${pool}`),
+      h('button', { class: 'plain back', onclick: () => browse(page, { browse: pool, match: chosen.match }) }, `‹ pool ${pool}`),
       h('h2', {}, nameText(object)),
       info && h('button', { class: 'plain get', onclick: () => download(page, pool, object) }, 'download'),
       closeButton(page)),
@@ -253,6 +253,6 @@ function lastWrite(page, access, pool, { name, version }) {
   }
   return h('section', { key: 'write', class: 'write' },
     h('h3', {}, 'Its write', h('small', {}, probe ? 'timed with a probe in its PG' : trace ? `at ${clock(trace.time_ms)}` : ''),
-      probe && trace && h('button', { class: 'plain', onclick: again }, 'time again')),
+      probe && trace && h('button', { class: 'plain', onclick: again }, 'time another write')),
     ...trace ? timeline(trace, $('objects').clientWidth - 32) : [tracing.error ? failure(page, tracing, tracing.error) : h('p', {}, 'Timing…')])
 }

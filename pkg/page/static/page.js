@@ -25,7 +25,7 @@ import { History } from './history.js'
  * @property {(ms: number) => Promise<number>} [advance] advances virtual time up to ms, and returns the time reached
  * @property {(pg: string) => void} [watch] selects the PG whose messages to include, if any
  * @property {() => import('./dom.js').Child[]} [controls] source-specific controls for the header
- * @property {() => {about: string, look: string[]} | null} [lesson] the text beside the map while nothing is selected
+ * @property {() => import('./lesson.js').Shown | null} [lesson] the text beside the map
  * @property {() => number} [length] the minimum span of the time strip, in milliseconds
  */
 

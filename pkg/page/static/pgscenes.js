@@ -7,7 +7,6 @@ workload: {writers: 0, readers: 0}
 export const scenes = [
   {
     name: 'one-pg',
-    title: 'One PG, message by message',
     about: 'Three replicas: which log wins after the primary dies?',
     intro: '',
     look: [
@@ -24,7 +23,6 @@ ${idle}`,
   },
   {
     name: 'one-erasure-pg',
-    title: 'One erasure-coded PG, message by message',
     about: 'Two data and two parity shards: what becomes of half a write?',
     intro: '',
     look: [

@@ -2,7 +2,7 @@
 import { h, lazy } from './dom.js'
 import { familyOf } from './pgstage.js'
 import { isBlocked, nameOf, outcomeOf, ownClient, preciseTime, span, summary } from './pgwords.js'
-import { printable, sentence } from './words.js'
+import { clientName, printable, sentence } from './words.js'
 
 /** @typedef {import('./pgview.js').View} View */
 
@@ -133,7 +133,7 @@ function ofMessage(view, m) {
 function history(view) {
   const { stop, heartbeats, tape } = view
   const chosen = view.chosen && 'message' in view.chosen ? view.chosen.message : 0
-  const short = (/** @type {string} */ name) => name === ownClient ? 'client' : name
+  const short = (/** @type {string} */ name) => name === ownClient ? 'client' : clientName(name)
   return lazy('ol', { key: 'history', class: 'pg-history', same: `${stop.us} ${heartbeats} ${chosen} ${tape.now}` }, () =>
     [...tape.messages.values()].filter(m => m.sent_us <= stop.us && (heartbeats || !m.heartbeat)).slice(-listed).reverse().map(m =>
       h('li', { key: String(m.id) }, h('button', {

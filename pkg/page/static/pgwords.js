@@ -1,6 +1,6 @@
 // Says in words what has happened to the followed PG between two stops.
 import { patience } from './pgtape.js'
-import { list, printable, sentence } from './words.js'
+import { clientName, list, printable, sentence } from './words.js'
 
 /** @typedef {import('./pgview.js').View} View */
 
@@ -8,7 +8,7 @@ import { list, printable, sentence } from './words.js'
 export const ownClient = 'client.operator'
 
 /** @param {string} node */
-export const nameOf = node => node === ownClient ? 'the client' : node
+export const nameOf = node => node === ownClient ? 'the client' : clientName(node)
 
 /** @param {Entry} entry */
 export const versionOf = entry => `${entry.epoch}'${entry.seq}`

@@ -1,4 +1,5 @@
 // Frames embedded in a standalone HTML file.
+import { sentence } from './words.js'
 
 /**
  * recorded returns what pkg/page/recording.go wrote into this file, or null.
@@ -20,5 +21,5 @@ export const recording = (about, frames) => ({
     for (const frame of frames) page.history.add(frame)
     page.show(page.history.indexAt(about.open_ms ?? 0))
   },
-  lesson: () => about.title ? { about: about.title, look: about.text ?? [] } : null,
+  lesson: () => about.title ? { title: sentence(about.title), paragraphs: [], look: about.text ?? [], shares: true } : null,
 })

@@ -19,11 +19,15 @@ import { count, duration, list, osdName, sentence, size } from './words.js'
 export function drawSelection(page) {
   const box = $('selection')
   const focused = box.contains(document.activeElement)
-  draw(box, ...panel(page))
+  const isOpen = page.chosen !== null && !('browse' in page.chosen)
+  // On a phone, the box is a sheet, except for the PG that the first lesson highlights on the map under it.
+  const isHighlight = page.chosen !== null && 'pg' in page.chosen && page.source.lesson?.()?.progress?.guide.basic
+  box.classList.toggle('open', isOpen && !isHighlight)
+  draw(box, isOpen && h('button', { key: 'close', class: 'plain dismiss', 'aria-label': 'clear the selection', onclick: () => page.choose(null) }, '×'), ...panel(page))
   if (focused && document.activeElement === document.body) box.focus() // keep the tab order if the button is gone
   if (page.reveal) {
     box.scrollTop = 0
-    box.scrollIntoView({ block: 'nearest' }) // on a phone, the box is below the map
+    if (!isHighlight) box.scrollIntoView({ block: 'nearest' }) // in a low window, the page scrolls
   }
   page.reveal = false
 }
@@ -45,14 +49,12 @@ function panel(page) {
 }
 
 /**
- * nothing describes the lesson, or the first problem, while nothing is selected.
+ * nothing describes the first problem while nothing is selected, unless a lesson explains what is going on.
  * @param {Page} page
  * @returns {Child[]}
  */
 function nothing(page) {
-  const lesson = page.source.lesson?.()
-  if (lesson) return [h('h2', {}, sentence(lesson.about)), h('ul', { class: 'look' }, ...lesson.look.map(text => h('li', {}, sentence(text))))]
-  const { status } = page.moment.frame
+  const status = page.source.lesson?.() ? undefined : page.moment.frame.status
   const down = status?.osds.down.find(d => d.in)
   if (down) return ofOSD(page, down.osd)
   const check = status?.health.checks.find(c => !c.muted)
@@ -133,9 +135,9 @@ function ofPG(page, name) {
     actionGrid(page, [
       primaryRuns && { label: 'Kill primary', step: { do: 'kill', on: `primary of pg ${name}` }, done: `${osdName(pg.primary)} has been killed` },
       kind === 'inconsistent'
-        ? { label: 'Repair', step: { do: 'repair', on: `pg ${name}` }, done: `repairing PG ${name} from the intact replicas`, harmless: true }
-        : { label: 'Deep scrub', step: { do: 'scrub', on: `pg ${name}`, deep: true }, done: `PG ${name} is being scrubbed; it turns inconsistent if a replica is corrupt`, harmless: true },
-      splitting(pgs, pg.pool, 'Split pool'),
+        ? { label: 'Repair PG', step: { do: 'repair', on: `pg ${name}` }, done: `repairing PG ${name} from the intact replicas`, harmless: true }
+        : { label: 'Deep-scrub PG', step: { do: 'scrub', on: `pg ${name}`, deep: true }, done: `PG ${name} is being scrubbed; it turns inconsistent if a replica is corrupt`, harmless: true },
+      splitting(pgs, pg.pool, 'Double the PGs'),
     ]),
     followButton(page, { pg: name }),
     h('p', { class: 'mono' }, pg.state),

@@ -1,11 +1,13 @@
 // Frames of a simulated cluster. Time advances on demand. Acting on a past moment starts a second run that replays
 // the steps before it, and "undo" restores the original run.
 import { asked, askedNumber, seconds, whole } from './address.js'
+import { arrange, lessonAsked } from './course.js'
 import { openDialog, textToCopy } from './dialog.js'
 import { h } from './dom.js'
 import { engineOf } from './engine.js'
 import { History } from './history.js'
 import { scenes } from './pgscenes.js'
+import { Progress } from './progress.js'
 import { messageOf } from './query.js'
 import { clock, count, duration, sentence } from './words.js'
 
@@ -25,32 +27,13 @@ import { clock, count, duration, sentence } from './words.js'
  * @property {(us: number) => Promise<void>} reached adds a frame for the time that the engine has reached
  * @property {(us: number) => Promise<void>} goBack
  *
- * @typedef {{name: string, about: string, intro: string, look: string[], text: string}} Lesson
+ * @typedef {import('./course.js').Lesson} Lesson
  */
 
 const budget = 40 // milliseconds that a call may take
 const resolution = 100 // milliseconds between two moments
+const stride = 400 // most milliseconds between two moments while a step awaits its tick, so that it is not missed
 const shortest = 20_000 // minimum span of the time strip, in milliseconds
-
-/** @type {Lesson} */
-const first = {
-  name: 'lose-an-osd',
-  about: 'Six healthy OSDs: break something',
-  intro: '',
-  look: [
-    'Select an OSD, a host or a rack, and kill it. Its copies turn into crosses immediately, but the map needs a moment to notice',
-    'Clients block briefly. Then the PGs continue with the remaining copies',
-    'After 12 seconds the OSD is marked out, and arrows show where its data is being recovered',
-    'Select a PG to see its copies and the messages of its last write',
-    'Click the time strip to go back. Acting there starts a new run',
-  ],
-  text: `name: lose-an-osd
-about: six healthy OSDs on three hosts in two racks
-cluster: {mons: 3, osds: 6, hosts: 3, racks: 2, pg_num: 32}
-settings: {mon_osd_down_out_interval: 12s}
-workload: {writers: 2, readers: 2, objects: 64, think: 50ms}
-`,
-}
 
 /**
  * simulator is a source that runs a simulated cluster.
@@ -65,6 +48,8 @@ class Simulator {
   /** @type {Lesson[]} */
   #lessons = []
   #lesson = 0
+  /** @type {Progress | null} */
+  #progress = null
   #seed = 1
   /** @type {Taken[]} */
   #taken = []
@@ -88,10 +73,10 @@ class Simulator {
   /** @param {Page} page */
   async open(page) {
     this.#page = page
-    this.#lessons = [first, ...scenes, ...await this.call('lessons')]
-    const name = asked().get('lesson') ?? first.name
+    this.#lessons = arrange([...await this.call('lessons'), ...scenes])
+    const name = lessonAsked(asked())
     this.#lesson = Math.max(0, this.#lessons.findIndex(l => l.name === name))
-    if (this.#lessons[this.#lesson].name !== name) page.notices.push(`There is no lesson ${name}; showing ${first.name}. The menu above lists them all.`)
+    if (this.#lessons[this.#lesson].name !== name) page.notices.push(`There is no lesson ${name}; showing ${this.#lessons[0].name}. “All lessons” lists the others.`)
     this.#seed = askedNumber(page, 'seed', whole, 1)
     await this.#inTurn(() => this.#start())
     const wanted = askedNumber(page, 't', seconds, 0)
@@ -106,7 +91,8 @@ class Simulator {
   async advance(ms) {
     if (this.#ended || ms * 1000 < this.#now + resolution * 1000) return ms
     await this.#attempt(async () => {
-      this.#now = await this.call('advance', Math.round(ms) * 1000, budget)
+      const limit = this.#progress?.finished === false ? this.#now + stride * 1000 : Infinity
+      this.#now = await this.call('advance', Math.min(limit, Math.round(ms) * 1000), budget)
       await this.#look()
     })
     return this.#now / 1000
@@ -179,27 +165,19 @@ class Simulator {
   }
 
   lesson() {
-    const { about, intro, look } = this.#lessons[this.#lesson]
-    return { about, look: look.length > 0 ? look : [intro || 'Click an OSD to break it, or a PG to see where its copies are'] }
+    const { title, about, intro, look, shares } = this.#lessons[this.#lesson]
+    const menu = { lessons: this.#lessons, at: this.#lesson, go: (/** @type {number} */ i) => this.#choose(i, this.#seed) }
+    return { title, paragraphs: [about, intro].filter(Boolean), look, shares, progress: this.#progress, menu }
   }
 
   controls() {
     return [
-      h('select', { 'aria-label': 'lesson', value: String(this.#lesson), onchange: (/** @type {Event} */ e) => this.#select(/** @type {HTMLSelectElement} */ (e.target).value) },
-        ...this.#lessons.map((lesson, i) => h('option', { value: String(i), selected: i === this.#lesson }, lesson.name)),
-        h('option', { value: 'why' }, 'why does Ceph need…')),
       h('label', { class: 'seed' }, 'seed ', h('input', { type: 'number', min: 1, value: String(this.#seed), onchange: (/** @type {Event} */ e) => this.#choose(this.#lesson, Number(/** @type {HTMLInputElement} */ (e.target).value) || 1) })),
-      this.#replaced && h('button', { class: 'plain', onclick: () => this.#undo() }, 'undo'),
-      h('button', { class: 'plain', onclick: () => this.#choose(this.#lesson, this.#seed) }, 'restart'),
+      this.#replaced && h('button', { class: 'plain', onclick: () => this.#undo() }, 'undo rewind'),
+      h('button', { class: 'plain', onclick: () => this.#choose(this.#lesson, this.#seed) }, 'restart lesson'),
       h('button', { class: 'plain', onclick: () => this.#copy() }, 'copy as scenario'),
-      h('button', { class: 'plain', onclick: () => this.#judge() }, 'check run'),
+      h('button', { class: 'plain', onclick: () => this.#judge() }, 'end and check run'),
     ]
-  }
-
-  /** @param {string} value the index of a lesson, or "why" for the recorded lessons, which have their own page */
-  #select(value) {
-    if (value === 'why') location.assign('why.html')
-    else this.#choose(Number(value), this.#seed)
   }
 
   /**
@@ -238,6 +216,8 @@ class Simulator {
     this.#line = 1
     this.#ended = ''
     this.#taken = []
+    const { guide } = this.#lessons[this.#lesson]
+    this.#progress = guide ? new Progress(guide) : null
     if (this.#page) {
       this.#page.history = new History(Infinity)
       this.#page.at = 0
@@ -250,7 +230,9 @@ class Simulator {
     /** @type {Frame} */
     const frame = await this.call('frame', this.#line, this.#watched)
     for (const line of frame.log ?? []) this.#line = line.seq + 1
-    this.#page?.add(frame)
+    if (!this.#page) return
+    this.#page.add(frame)
+    this.#progress?.update(this.#page)
   }
 
   /**

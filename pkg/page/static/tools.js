@@ -25,17 +25,17 @@ export function drawTools(page) {
   // Other clusters have no toolbar, because acting on all of their PGs at once is not a matter for one click.
   draw($('tools'), objectsButton(page), page.about.kind !== 'cluster' && page.source.act ? actionButtons(page, [
     frame.load
-      ? { label: 'Stop load', step: { do: 'load', to: 'off' }, done: 'the load has stopped', harmless }
-      : { label: 'Start load', step: { do: 'load', to: 'on' }, done: 'clients are reading and writing objects', harmless },
+      ? { label: 'Stop client load', step: { do: 'load', to: 'off' }, done: 'the load has stopped', harmless }
+      : { label: 'Start client load', step: { do: 'load', to: 'on' }, done: 'clients are reading and writing objects', harmless },
     ...growth(nodes),
     newPool(page, pools, nodes),
-    ...pools.slice(0, mostSplits).map(pool => splitting(pgs, pool, `Split ${pool}`)),
+    ...pools.slice(0, mostSplits).map(pool => splitting(pgs, pool, pools.length > 1 ? `Double PGs of ${pool}` : 'Double the PGs')),
     balancing
-      ? { label: 'Balancer off', step: { do: 'balancer', to: 'off' }, done: 'the balancer is off; its upmaps stay', harmless }
-      : { label: 'Balancer on', step: { do: 'balancer', to: 'on' }, done: 'the balancer is on; rings mark the replicas that it places', harmless },
+      ? { label: 'Turn balancer off', step: { do: 'balancer', to: 'off' }, done: 'the balancer is off; its upmaps stay', harmless }
+      : { label: 'Turn balancer on', step: { do: 'balancer', to: 'on' }, done: 'the balancer is on; rings mark the replicas that it places', harmless },
     corrupt.length > 0
-      ? { label: 'Repair', step: { do: 'repair', on: corrupt.join(', ') }, done: `repairing ${list(corrupt)} from the intact replicas`, harmless }
-      : pgs.length > 0 && { label: 'Deep scrub', step: { do: 'scrub', on: 'all pgs', deep: true }, done: 'all PGs are being scrubbed; one with a corrupt replica turns inconsistent', harmless },
+      ? { label: 'Repair PGs', step: { do: 'repair', on: corrupt.join(', ') }, done: `repairing ${list(corrupt)} from the intact replicas`, harmless }
+      : pgs.length > 0 && { label: 'Deep-scrub all PGs', step: { do: 'scrub', on: 'all pgs', deep: true }, done: 'all PGs are being scrubbed; one with a corrupt replica turns inconsistent', harmless },
   ]) : [])
   const sides = new Map(frame.partitions?.map(side => [side.join(), side])) // partitions with the same side heal together
   draw($('ongoing'), ...[...sides.values()].map(side => partition(page, nodes, side)),
@@ -93,7 +93,7 @@ function newPool(page, pools, nodes) {
   const codes = codesFor(hosts, osds)
   let n = pools.length + 1
   while (pools.includes(`pool${n}`)) n++
-  const label = 'New pool'
+  const label = 'Create pool'
   const step = { do: 'create', pool: `pool${n}`, pg_num: 16, size: Math.max(1, Math.min(3, hosts)) }
   const field = (/** @type {string} */ text, /** @type {import('./dom.js').Props} */ props) => h('label', {}, text, h('input', { required: true, ...props }))
   const submit = (/** @type {SubmitEvent} */ event) => {
@@ -117,7 +117,7 @@ function newPool(page, pools, nodes) {
       h('label', {}, 'Redundancy', h('select', { name: 'code', onchange: pickCode },
         h('option', { value: 'replicas' }, 'Replicas'), ...codes.map((code, i) => h('option', { value: String(i) }, code.label)))),
       field('Replicas', { name: 'size', type: 'number', min: 1, value: String(step.size) }),
-      h('button', { class: 'plain confirm' }, 'Create')))
+      h('button', { class: 'plain confirm' }, label)))
   return { label, step, done: '', harmless: true, open }
 }
 

@@ -29,7 +29,7 @@ export function drawTop(page) {
     h('span', { class: 'push' },
       ...(page.source.controls?.() ?? []),
       searchBox(page),
-      h('button', { class: 'plain', onclick: () => otherTheme(page) }, isDark() ? 'light' : 'dark')))
+      h('button', { class: 'plain', onclick: () => otherTheme(page) }, isDark() ? 'light theme' : 'dark theme')))
 }
 
 const isDark = () => document.documentElement.dataset.theme !== 'light'

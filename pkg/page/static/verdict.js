@@ -1,6 +1,6 @@
 // The headline and its three answers. Their text comes from pkg/view.
 import { $, draw, h } from './dom.js'
-import { clock, duration, sentence } from './words.js'
+import { clock, duration, sentence, withClientNames } from './words.js'
 
 /** @typedef {import('./page.js').Page} Page */
 
@@ -43,7 +43,7 @@ export function drawVerdict(page) {
     page.trouble && h('p', { class: 'trouble', role: 'alert' }, page.trouble),
     h('div', { class: 'head' },
       h('svg', { class: `sign ${verdict.level}`, viewBox: '0 0 46 46', role: 'img', 'aria-label': sign.name }, sign.outline, sign.inside),
-      h('div', {}, h('h1', {}, verdict.headline), h('p', {}, sentence(verdict.detail)))),
+      h('div', {}, h('h1', {}, verdict.headline), h('p', {}, sentence(withClientNames(verdict.detail ?? ''))))),
     h('div', { class: 'answers' },
       answer('Data', verdict.data), answer('Clients', verdict.clients), answer('Next', verdict.next, status && progress(status, verdict.next))))
   if (said !== verdict.headline) $('said').textContent = said = verdict.headline
@@ -80,7 +80,7 @@ export function drawWaiting({ about, trouble, moment, opened, goal }) {
  * @param {number} [share] progress towards what Next announces
  */
 function answer(question, { level, text, detail }, share) {
-  return h('div', { class: level }, h('h2', {}, question), h('strong', {}, text), h('p', {}, sentence(detail)),
+  return h('div', { class: level }, h('h2', {}, question), h('strong', {}, text), h('p', {}, sentence(withClientNames(detail ?? ''))),
     share !== undefined && h('div', { class: 'bar' }, h('i', { style: { width: `${(100 * share).toFixed(1)}%` } })))
 }
 

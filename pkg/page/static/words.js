@@ -45,6 +45,19 @@ export function sentence(text = '') {
 /** @param {number} id */
 export const osdName = id => `osd.${id}`
 
+/**
+ * clientName spells out the name of a simulated reader or writer, because r0 is also the name of a rack. Other names are
+ * returned unchanged.
+ * @param {string} name such as r0 or client.w1
+ */
+export const clientName = name => name.replace(/^(?:client\.)?([rw])(\d+)$/, (_, role, n) => `${role === 'r' ? 'reader' : 'writer'} ${n}`)
+
+/**
+ * withClientNames applies clientName to a text from the simulator: a log line, or the verdict's example of a waiting client.
+ * @param {string} text
+ */
+export const withClientNames = text => text.replace(/\bclient\.[rw]\d+\b|(?<=such as )[rw]\d+(?=:)/g, clientName)
+
 // Times below this belong to a simulated cluster, whose clock starts at 0. Others are wall clock times.
 const oldestDate = 1e11
 
