@@ -88,7 +88,7 @@ workload: {writers: 0, readers: 0}
   steps: [
     {
       title: 'Store an object',
-      text: `Have a [[client]] store the text “${firstValue}” as an [[object]] named ${object}.`,
+      text: `Have a [[client]] store the text “${firstValue}” as an [[object]] named “${object}”.`,
       button: (_, page) => ({
         label: `Store ${object}`,
         press: () => take(page, { label: 'Store', step: { do: 'put', pool, object, value: firstValue }, done: `sent ${object} to the cluster` }),
@@ -99,7 +99,7 @@ workload: {writers: 0, readers: 0}
         const { pg, acting } = await look(page, 'place')
         return { pg, osds: acting.osds.map(osdName), primary: osdName(acting.primary) }
       },
-      result: `The cluster has stored ${object}.`,
+      result: `The cluster has stored “${object}”.`,
     },
     {
       title: 'See where it is',
@@ -137,11 +137,11 @@ workload: {writers: 0, readers: 0}
         const now = pgIn(moment, pg)
         return now && isServing(now) && osdName(now.primary) !== primary && { heir: osdName(now.primary), since: moment.time }
       },
-      result: ({ primary, heir }) => `The [[monitors|monitor]] marked ${primary} [[down]], and ${heir} became the primary. Yellow PGs are [[degraded]].`,
+      result: ({ primary, heir }) => `The [[monitors|monitor]] marked ${primary} [[down]], and ${heir} became the primary. A cut corner means [[degraded]].`,
     },
     {
       title: 'Try to read it back',
-      text: `Have a client ask for ${object}.`,
+      text: `Have a client ask for “${object}”.`,
       button: (_, page) => ({
         label: `Read ${object}`,
         press: () => take(page, { label: 'Read', step: { do: 'get', pool, object }, done: `asked the cluster for ${object}` }),

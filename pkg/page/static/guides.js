@@ -74,7 +74,7 @@ workload: {writers: 2, readers: 2, objects: 64, think: 50ms}
       title: 'Clients are served again',
       text: 'The affected PGs stop for [[peering]]. Each needs two running OSDs to continue.',
       seen: ({ pgs, tally }) => tally.degraded > 0 && pgs.every(isServing) && { degraded: tally.degraded },
-      result: ({ degraded }) => `After [[peering]], all PGs serve clients again, but ${degraded} are [[degraded]] (yellow).`,
+      result: ({ degraded }) => `After [[peering]], all PGs serve clients again, but ${degraded} are [[degraded]] (a cut corner).`,
     },
     {
       title: 'The rebuild starts',
