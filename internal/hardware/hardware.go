@@ -17,7 +17,8 @@ import (
 type Spec struct {
 	// A file that `zeph sim calibrate` wrote, which the other keys override. `hardware: FILE` is short for this.
 	File string `json:"file,omitempty" yaml:"file"`
-	// Each OSD's disk: hdd, ssd (the default), nvme, or the keys below.
+	// Each OSD's disk: hdd, ssd (the default), nvme, or the keys below. With a map, the default is the preset that is
+	// named like the OSD's device class, or else hdd.
 	Disk Disk `json:"disk" yaml:"disk"`
 	// Network card of each host, per direction. Every client and monitor has its own host. Default 10Gbit/s.
 	NIC Rate `json:"nic" yaml:"nic"`
@@ -32,7 +33,8 @@ type Spec struct {
 	// All daemons and clients share one disk, CPU and cache, as in a lab. Then nic is the loopback rate.
 	Shared bool `json:"shared,omitempty" yaml:"shared"`
 	// Exceptions, such as [{osd: 3, disk: hdd}, {host: h1, nic: 1Gbit/s}, {rack: r0, uplink: 1Gbit/s}]. Hosts and racks
-	// also take disk, nic, cpu and cache. Later entries win.
+	// also take disk, nic, cpu and cache. Later entries win. With a map, {class: ssd, disk: nvme} selects a device
+	// class.
 	Overrides []Override `json:"overrides,omitempty" yaml:"overrides"`
 }
 
@@ -90,6 +92,8 @@ type Override struct {
 	OSD  []string `json:"osd,omitempty" yaml:"osd"`
 	Host []string `json:"host,omitempty" yaml:"host"`
 	Rack []string `json:"rack,omitempty" yaml:"rack"`
+	// Class lists device classes of a scenario's map, which are replaced by their OSDs once the map has been read.
+	Class []string `json:"class,omitempty" yaml:"class"`
 
 	Disk   Disk `json:"disk,omitzero" yaml:"disk"`
 	NIC    Rate `json:"nic,omitempty" yaml:"nic"`

@@ -52,6 +52,8 @@ type Result struct {
 	// Notes names the steps that had no effect, and the ways in which the replay differs from its trace.
 	Notes []string `json:"notes,omitempty"`
 
+	Map *Map `json:"map,omitempty"` // nil unless the scenario has a map
+
 	Timeline []Sample `json:"timeline"`
 	Marks    []Mark   `json:"marks,omitempty"`
 }

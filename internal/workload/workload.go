@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"time"
 
+	"zeph/internal/realmap"
 	"zeph/pkg/core"
 	"zeph/pkg/scenario"
 )
@@ -70,6 +71,9 @@ type Plan struct {
 
 	length   time.Duration // of the run; 0 if it waits for the trace
 	hasSteps bool          // the scenario has steps, which the trace's times may refer to
+
+	ofMap []realmap.Object // if not nil, the names and pools of the objects in data
+
 	traced   []Object      // objects that the trace reads before it writes them
 	traceEnd time.Duration // if not 0, later rows are not replayed, because traced is missing their objects
 
@@ -89,6 +93,7 @@ func New(s *scenario.Scenario, seed uint64, open Open) (*Plan, error) {
 	p := &Plan{w: s.Workload, seed: seed, pools: len(s.AllPools()), open: open, data: Data(s)}
 	p.Objects, p.prefix = p.data.Objects, prefixOf(s)
 	p.pool = slices.IndexFunc(s.AllPools(), func(pool scenario.Pool) bool { return pool.Name == p.w.Pool })
+	p.ofMap = objectsOfMap(s.Map, p.pool, seed)
 	if len(s.Workloads) > 0 {
 		return p, p.addParts(s)
 	}
@@ -149,6 +154,9 @@ const objectPrefix = "obj."
 // object returns the workload's ith object. The object obj.N is always in pool N modulo the number of pools, so a
 // workload with one pool skips some numbers.
 func (p *Plan) object(i int) Object {
+	if p.ofMap != nil {
+		return Object{p.ofMap[i].Name, p.ofMap[i].Pool, p.data.Size.List[0].Bytes}
+	}
 	if p.pool >= 0 {
 		i = i*p.pools + p.pool
 	}

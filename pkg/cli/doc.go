@@ -24,8 +24,8 @@
 //	render      results as text, JSON or YAML
 //
 // Command packages import the shared packages, and each shared package imports only those listed below it. Command
-// packages do not import each other, with four exceptions: clustercmd and crushcmd use whatif, cephcmd uses clustercmd,
-// and labcmd uses clustercmd and simcmd. No subpackage imports cli.
+// packages do not import each other, with these exceptions: clustercmd and crushcmd use whatif, cephcmd uses
+// clustercmd, simcmd uses whatif and cephcmd, and labcmd uses clustercmd and simcmd. No subpackage imports cli.
 //
 // Within each package, a command lives in the file of the same name, such as clustercmd/osd.go for "zeph osd". Files
 // such as clustercmd/pg_text.go format human-readable output.

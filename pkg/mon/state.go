@@ -199,3 +199,18 @@ func (s *State) Answered(from uint64) (askers []wire.Asker, next uint64) {
 	}
 	return askers, s.answers.end()
 }
+
+// EntryFor returns the log entry that makes a change the next epoch, without any of the checks that commands make. The
+// simulator uses it to reproduce the maps of a real cluster.
+func (s *State) EntryFor(c *osdmap.Change) ([]byte, error) {
+	change := *c
+	change.Modified = max(s.time, s.m.Modified()+1)
+	if _, err := s.m.Apply(&change); err != nil {
+		return nil, err
+	}
+	encoded, err := change.Encode()
+	if err != nil {
+		return nil, err
+	}
+	return (&entry{Base: s.version, Time: s.time, Change: encoded}).encode(), nil
+}

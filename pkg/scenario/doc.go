@@ -20,6 +20,7 @@
 //	zones.go                            zones, and the distances between them
 //	experiment*.go                      hardware, data and sized requests
 //	workloads.go                        several workloads in one run
+//	realmap.go                          the maps of a real cluster
 //	selector.go, layout.go              what a step acts on
 //	commands.go                         steps that are operator commands
 //	erasure.go, put.go                  erasure codes; steps that write an object

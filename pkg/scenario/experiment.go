@@ -137,7 +137,7 @@ func (f Frequency) MarshalText() ([]byte, error) {
 	return append(number, "/s"...), err
 }
 
-// LoadKeys returns the keys that are set among those that give data and requests their true sizes: workloads,
+// LoadKeys returns the keys that are set among those that give data and requests their true sizes: map, workloads,
 // data, and the workload's size, reads, zipf, arrivals and trace. With any of them, clients only read and write, and
 // their requests follow these keys.
 func (s *Scenario) LoadKeys() (keys []string) {
@@ -146,6 +146,7 @@ func (s *Scenario) LoadKeys() (keys []string) {
 		name  string
 		given bool
 	}{
+		{"map", s.Map != nil},
 		{"workloads", len(s.Workloads) > 0 || w.Name != ""},
 		{"data", s.Data != nil}, {"workload.size", w.Size != nil}, {"workload.reads", w.Reads != nil},
 		{"workload.zipf", w.Zipf != nil}, {"workload.arrivals", w.Arrivals != 0}, {"workload.trace", w.Trace != ""},
@@ -177,8 +178,11 @@ const defaultLoadObjects = 256
 // fillExperiment sets the defaults of hardware and data. It replaces them instead of editing them, because copies of a
 // scenario share them.
 func (s *Scenario) fillExperiment() {
+	if s.Map != nil && s.Hardware == nil {
+		s.Hardware = new(Hardware)
+	}
 	if s.Hardware != nil && s.Hardware.File == "" {
-		s.Hardware = new(s.Hardware.Filled())
+		s.Hardware = s.filledHardware(*s.Hardware)
 	}
 	w := &s.Workload
 	if s.Data != nil {
@@ -255,7 +259,8 @@ func (s *Scenario) checkHardware(c *checker) {
 		const order = "spread: expected p90, p99 and p999, in ascending order"
 		c.want(d.Spread.IsValid(), path+".disk.spread", order)
 		c.want(cpu.Spread.IsValid(), path+".cpu.spread", order)
-		c.want(uplink == 0 || s.Racks > 0, path+".uplink", "uplink: the cluster has no racks; set cluster.racks")
+		c.want(uplink == 0 || s.Racks > 0 || s.hasUnreadMap(), path+".uplink",
+			"uplink: the cluster has no racks; set cluster.racks")
 	}
 	check("hardware", h.Disk, h.CPU, h.Uplink)
 	fitsOneMachine := h.Uplink == 0 && len(h.Overrides) == 0
@@ -263,7 +268,8 @@ func (s *Scenario) checkHardware(c *checker) {
 	for i, o := range h.Overrides {
 		path := fmt.Sprintf("hardware.overrides[%d]", i)
 		check(path, o.Disk, o.CPU, o.Uplink)
-		levels := 0
+		levels := min(1, len(o.Class))
+		c.want(o.Class == nil || s.Map != nil, path+".class", "class: requires the key map")
 		for _, level := range []struct {
 			key, prefix string
 			names       []string
@@ -275,13 +281,16 @@ func (s *Scenario) checkHardware(c *checker) {
 			levels += min(1, len(level.names))
 			for _, name := range level.names {
 				n := hardware.Number(name, level.prefix)
-				c.want(n >= 0 && level.has(n), path+"."+level.key, "%s %s: the cluster has no such %[1]s", level.key, name)
+				exists := n >= 0 && level.has(n)
+				c.want(exists || s.hasUnreadMap(), path+"."+level.key,
+					"%s %s: the cluster has no such %[1]s", level.key, name)
 			}
 		}
 		forHosts := o.NIC != 0 || o.CPU != hardware.CPU{} || o.Cache != 0
-		c.want(levels == 1, path, "overrides: expected one of osd, host and rack")
+		c.want(levels == 1, path, "overrides: expected one of osd, host and rack, or class with a map")
 		c.want(forHosts || o.Disk != hardware.Disk{} || o.Uplink != 0, path, "overrides: expected disk, nic, uplink, cpu or cache")
-		c.want(o.OSD == nil || !forHosts, path, "overrides: nic, cpu and cache belong to a host, not to an osd")
+		c.want(len(o.OSD)+len(o.Class) == 0 || !forHosts, path,
+			"overrides: nic, cpu and cache belong to a host, not to an osd")
 		c.want(o.Rack != nil || o.Uplink == 0, path+".uplink", "overrides: an uplink belongs to a rack")
 	}
 }

@@ -128,7 +128,7 @@ func (d *decoder) checkWritten(s *Scenario) {
 }
 
 // ReadFiles resolves the files that the scenario names, relative to the directory dir of the scenario's own file. It
-// replaces a hardware file by its contents, which it gets from read, and puts dir in front of a relative trace name.
+// replaces a hardware file by its contents, which it gets from read, and puts dir in front of the other relative names.
 func (s *Scenario) ReadFiles(dir string, read func(name string) ([]byte, error)) error {
 	resolve := func(name string) string {
 		if path.IsAbs(name) {
@@ -145,6 +145,7 @@ func (s *Scenario) ReadFiles(dir string, read func(name string) ([]byte, error))
 			s.Workloads[i].Trace = resolve(w.Trace)
 		}
 	}
+	s.resolveMap(resolve)
 	if s.Hardware == nil || s.Hardware.File == "" {
 		return nil
 	}
@@ -157,7 +158,7 @@ func (s *Scenario) ReadFiles(dir string, read func(name string) ([]byte, error))
 	if err != nil {
 		return err
 	}
-	s.Hardware = new(s.Hardware.Over(*base).Filled())
+	s.Hardware = s.filledHardware(s.Hardware.Over(*base))
 	s.Hardware.File = ""
 	return s.Validate()
 }

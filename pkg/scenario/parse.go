@@ -109,12 +109,17 @@ func parse(file string, text []byte, c *checker) (s *Scenario, err error) {
 // checkWhole runs the checks that involve the entire scenario.
 func (d *decoder) checkWhole(s *Scenario, c *checker) {
 	d.checkWritten(s)
+	d.checkWrittenMap(s)
 	one := s.PGs != 0 || s.Size != 0 || s.MinSize != 0 || s.K != 0
 	if one && len(s.Pools) > 0 {
 		d.problem(d.positionOf("cluster.pools"), "pools: expected either pools, or pg_num, size and min_size")
 	}
 	for i := range s.Steps {
-		d.checkShortSelectors(fmt.Sprintf("steps[%d]", i), &s.Steps[i])
+		step := s.Steps[i]
+		if s.Map != nil { // its hosts and racks have any names
+			step.Host, step.Rack = nil, nil
+		}
+		d.checkShortSelectors(fmt.Sprintf("steps[%d]", i), &step)
 	}
 	d.checkZeros(s)
 	if s.Swarm {

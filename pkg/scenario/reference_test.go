@@ -50,6 +50,7 @@ func reference(t *testing.T) string {
 	for _, part := range []struct{ title, name string }{
 		{"Top-level keys", "Scenario"}, {"`cluster.pools`", "Pool"}, {"`cluster.links`", "Link"},
 		{"`hardware`", "Spec"}, {"`hardware.disk`", "Disk"}, {"`hardware.cpu`", "CPU"}, {"`spread`", "Spread"},
+		{"`map`", "Map"},
 		{"`data`", "Data"}, {"`workload`", "Workload"}, {"`workload.trace_columns`", "TraceColumns"},
 		{"`faults`", "Fault"}, {"`steps`", "Step"},
 	} {
@@ -118,7 +119,7 @@ func indented(doc string) string {
 func sources(t *testing.T) (map[string]*ast.StructType, map[string]string) {
 	t.Helper()
 	structs, docs := make(map[string]*ast.StructType), make(map[string]string)
-	for _, name := range []string{"scenario.go", "step.go", "condition.go", "zones.go", "experiment.go",
+	for _, name := range []string{"scenario.go", "step.go", "condition.go", "zones.go", "experiment.go", "realmap.go",
 		"../../internal/hardware/hardware.go"} {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
 		if err != nil {

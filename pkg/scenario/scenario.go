@@ -53,6 +53,9 @@ type Scenario struct {
 	// Default 800ms, or 0.4 times osd_heartbeat_grace if that is less.
 	Lease time.Duration `json:"read_lease_interval" yaml:"cluster.read_lease_interval"`
 
+	// The [maps of a real cluster](real-maps.md), which replace the OSDs, hosts and pools above, and data; see below.
+	// Simulator only.
+	Map *Map `json:"map,omitempty" yaml:"map"`
 	// The disks, network and CPUs, which make the simulator's times predictions; see below. Simulator only.
 	Hardware *Hardware `json:"hardware,omitempty" yaml:"hardware"`
 	// Objects that are present and clean before the first step; see below.

@@ -47,7 +47,7 @@ type Step struct {
 	// For slow: latency added to each commit. For delay: latency added to each message.
 	By time.Duration `json:"by,omitempty" yaml:"by"`
 	// For fill: how full the disk becomes, such as 97 %. For reweight and weight: a weight, such as 0.5. For
-	// balancer and load: on or off.
+	// balancer and load: on or off. For change: the edits.
 	To string `json:"to,omitempty" yaml:"to"`
 	// For add: the number of OSDs.
 	Count int `json:"count,omitempty" yaml:"count"`
@@ -163,6 +163,8 @@ func (s *Step) String() string {
 		}
 	}
 	switch s.Do {
+	case "change":
+		return "change: " + abbreviated(s.To)
 	case "check":
 		add(" that ", s.That.String())
 	case "balancer", "load":

@@ -83,7 +83,11 @@ func (s *Scenario) problems(c *checker) []problem {
 	s.checkTopology(c)
 	s.checkZones(c)
 	s.checkSettings(c)
-	s.checkPools(c)
+	s.checkMap(c)
+	c.anyCluster = c.anyCluster || s.hasUnreadMap()
+	if s.Map == nil { // otherwise the map's rules have been checked against its OSDs
+		s.checkPools(c)
+	}
 	c.want(validLease(s.Lease), "cluster.read_lease_interval", "%s", leaseProblem(s.Lease))
 	c.want(s.Seconds >= 0, "seconds", "%d seconds: expected zero or more", s.Seconds)
 	c.want(s.Heal >= 0, "heal", "%d seconds: expected zero or more", s.Heal)
@@ -230,7 +234,8 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 		name  string
 		given bool
 	}{
-		{"on", len(step.Selectors()) > 0}, {"from", step.From != nil}, {"way", step.Way != ""}, {"by", step.By != 0}, {"to", step.To != ""},
+		{"on", len(step.Selectors())+len(step.Host)+len(step.Rack) > 0},
+		{"from", step.From != nil}, {"way", step.Way != ""}, {"by", step.By != 0}, {"to", step.To != ""},
 		{"count", step.Count != 0}, {"power", step.Power}, {"pool", step.Pool != ""}, {"size", step.Size != 0}, {"min_size", step.Min != 0}, {"read_lease_interval", step.Lease != 0},
 		{"object", step.Object != ""}, {"bytes", step.Bytes != 0}, {"k", step.K != 0}, {"failure_domain", step.Domain != ""},
 		{"value", step.Value != ""},
@@ -310,6 +315,10 @@ func (s *Scenario) poolsBefore(step *Step) []Pool {
 
 // checkPG checks that a placement group exists.
 func (s *Scenario) checkPG(c *checker, path, id string) {
+	if s.Map != nil {
+		s.checkPGOfMap(c, path, id)
+		return
+	}
 	pool, seed, _ := strings.Cut(id, ".")
 	n, _ := strconv.Atoi(pool)
 	pg, _ := strconv.ParseUint(seed, 16, 32)

@@ -35,6 +35,8 @@ var Verbs = []Verb{
 		Needs: []string{"count"}, On: []SelectorKind{Host}, Where: everywhere},
 	{Name: "balancer", Doc: "the balancer is turned `to` on or off", Undo: "turn it back",
 		Needs: []string{"to"}, Where: everywhere, ByCommand: true},
+	{Name: "change", Doc: "the scenario's map gets the edits in `to`, which are written as for the command whatif",
+		Needs: []string{"to"}, Where: onlySim},
 	{Name: "check", Doc: "a condition must hold now, or the run fails",
 		Needs: []string{"that"}, Where: everywhere, NoFault: true},
 	{Name: "create", Doc: "an empty pool is created, which the workload does not use; it needs `size` or `k`",

@@ -55,7 +55,11 @@ func (s *Scenario) dataOf(w *Workload) *Data {
 		return w.Data
 	}
 	part := *s.Data
-	if at, pools := s.poolIndex(w.Pool), len(s.AllPools()); at >= 0 {
+	switch at, pools := s.poolIndex(w.Pool), len(s.AllPools()); {
+	case at < 0:
+	case s.Map != nil && s.Map.Cluster != nil:
+		part.Objects = s.Map.Cluster.CountIn(at, s.Map.Scale, s.Map.ObjectSize)
+	default:
 		part.Objects = (part.Objects + pools - 1 - at) / pools
 	}
 	return &part
@@ -93,7 +97,7 @@ func (s *Scenario) checkWorkloads(c *checker) {
 // the workload.
 func (s *Scenario) workloadProblems(w *Workload, one *Scenario) []problem {
 	c := new(checker)
-	if w.Pool != "" && s.poolIndex(w.Pool) < 0 {
+	if w.Pool != "" && s.poolIndex(w.Pool) < 0 && !s.hasUnreadMap() {
 		var pools []string
 		for _, p := range s.AllPools() {
 			pools = append(pools, p.Name)
@@ -103,7 +107,9 @@ func (s *Scenario) workloadProblems(w *Workload, one *Scenario) []problem {
 	c.want(w.Warmup == 0, ".warmup", "warmup applies to the whole run: write workload: {warmup: %v}", w.Warmup)
 	c.want(w.Data == nil || w.Trace == "", ".data", "data: it does not apply to a trace, which names its objects")
 	isLeftEmpty := w.Data == nil && one.Data != nil && one.Data.Objects == 0
-	c.want(!isLeftEmpty, ".pool", "data has no object for this workload: raise data.objects, or give it data of its own")
+	c.want(!isLeftEmpty || s.Map == nil, ".pool", "the pool has no object at this scale: see map.bytes and map.scale")
+	c.want(!isLeftEmpty || s.Map != nil, ".pool",
+		"data has no object for this workload: raise data.objects, or give it data of its own")
 
 	alone := new(checker)
 	one.checkClients(alone)

@@ -68,6 +68,8 @@ type Cluster struct {
 	held   []*Node       // nodes stopped by a scenario step; only a step may restart them
 	lost   int           // the OSD that was removed permanently, or -1
 
+	real *realMap // nil unless the scenario has a map
+
 	machines map[int]string // by OSD id, the host names set by Live.RestartOn
 
 	pools           []createdPool    // the scenario's pools; makePools sets their ids
@@ -124,6 +126,7 @@ func newCluster(cfg settings, o Options) *Cluster {
 		c.hosts = append(c.hosts, cfg.HostOf(id))
 		c.addOSD(id)
 	}
+	c.useMap()
 	return c
 }
 
@@ -198,6 +201,7 @@ func (c *Cluster) osdSpec(id int) Spec {
 				Moved:    s.Moved,
 				HasKey:   c.cfg.UsesKeys(),
 			}
+			cfg.ZeroWeight = c.real != nil // only the map and its changes give an OSD data
 			if host := c.machines[id]; host != "" {
 				cfg.Host, cfg.Location = host, []string{"host=" + host}
 			}

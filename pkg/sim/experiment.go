@@ -78,6 +78,9 @@ func (s *settings) memoryFor(objects, writes int) uint64 {
 		}
 		peers += uint64(p.PGs) * size * size
 	}
+	if s.Map != nil { // measured with 4096 PGs, including the scale check
+		sum *= 2
+	}
 	return sum + min(peers, uint64(s.OSDs)*uint64(s.OSDs))*memoryPerPair
 }
 
@@ -128,6 +131,9 @@ var valueFaults = []string{"maim", "omap", "recreate", "snap", "torn"}
 
 // checkExperiment checks what only the options can tell about a valid scenario.
 func (o *Options) checkExperiment(s *settings) error {
+	if err := o.checkMap(s); err != nil {
+		return err
+	}
 	if s.Hardware != nil && s.Hardware.File != "" {
 		return fmt.Errorf("hardware %s: files cannot be read here; copy its keys into the scenario", s.Hardware.File)
 	}
@@ -174,7 +180,7 @@ func (c *Cluster) locate(n *Node) (string, hardware.Place) {
 		return n.name, hardware.Place{OSD: -1, Host: -1, Rack: -1}
 	}
 	host := c.hostOf(int(id))
-	return fmt.Sprint("h", host), hardware.Place{OSD: int(id), Host: host, Rack: c.cfg.RackOf(host)}
+	return c.hostName(host), hardware.Place{OSD: int(id), Host: host, Rack: c.cfg.RackOf(host)}
 }
 
 // startExperiment preloads the data and turns the hardware on. It reports whether it succeeded.
@@ -217,6 +223,7 @@ func (r *Running) isFaultPhaseOver() bool {
 	if hasTrace {
 		over = over && !r.clients.load.isReplaying()
 	}
+	over = over && !r.gauge.isFollowingMap(scenario.DefaultHeal*time.Second)
 	stalled := !r.gauge.isRecovering(scenario.DefaultHeal * time.Second)
 	if over = over && elapsed > 0 && elapsed%time.Second == 0 && (!r.gauge.recorder.Recovering() || stalled); over {
 		r.c.cfg.Seconds = int(elapsed / time.Second)

@@ -281,4 +281,5 @@ func (g *gauge) finish() {
 		g.result.Resources = c.w.machines.Busiest(c.w.now, shownResources)
 		g.result.Limit = g.limits.result(g.result.Resources)
 	}
+	g.measureMap()
 }

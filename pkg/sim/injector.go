@@ -289,7 +289,7 @@ func (inj *injector) endFaults() {
 	inj.operator.awaitCommands()
 	// Restore the pool settings in case a random fault changed them. If only scenario steps can have changed them,
 	// leave them as they are.
-	if c.cfg.Steps == nil || c.cfg.hasFault("pool") {
+	if (c.cfg.Steps == nil && c.real == nil) || c.cfg.hasFault("pool") {
 		inj.setPool(c.cfg.Size, c.cfg.MinSize, c.cfg.Lease, func(_ func(objecter.Done), name string, args ...string) { inj.operator.commandUntilDone(name, args...) })
 	}
 	for _, m := range c.mons {
@@ -309,7 +309,7 @@ func (inj *injector) endFaults() {
 		name := strconv.Itoa(id)
 		if id == c.lost {
 			inj.operator.commandUntilDone("osd out", "id", name)
-		} else if !slices.Contains(leftOut, id) {
+		} else if !slices.Contains(leftOut, id) && c.real == nil { // a map's OSDs keep their weights
 			inj.operator.commandUntilDone("osd reweight", "id", name, "weight", "1")
 		}
 		o.LateTimers(0)

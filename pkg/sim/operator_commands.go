@@ -74,6 +74,9 @@ func (op *operator) awaitCommands() {
 
 // makePools creates the pools, each with a rule for its failure domain.
 func (op *operator) makePools() bool {
+	if op.c.real != nil {
+		return op.installMap()
+	}
 	for i := range op.c.pools {
 		p := &op.c.pools[i]
 		op.makePool(&p.Pool)

@@ -102,7 +102,7 @@ func (c *Cluster) minSize(object string) int {
 // pgName returns a placement group's name as written in scenarios, which number pools from 1.
 func (c *Cluster) pgName(id osdmap.PGID) string {
 	n := slices.IndexFunc(c.pools, func(p createdPool) bool { return p.id == id.Pool })
-	if n < 0 { // The pool is not among the initial pools, so a scenario step must have created it.
+	if n < 0 || c.real != nil { // a step has created the pool, or it has its id from a map
 		return id.String()
 	}
 	return osdmap.PGID{Pool: osdmap.PoolID(n + 1), Seed: id.Seed}.String()
@@ -111,7 +111,7 @@ func (c *Cluster) pgName(id osdmap.PGID) string {
 // parsePG parses a name that pgName returns.
 func (c *Cluster) parsePG(name string) (osdmap.PGID, bool) {
 	id, err := osdmap.ParsePGID(name)
-	if n := int(id.Pool) - 1; err == nil && n >= 0 && n < len(c.pools) {
+	if n := int(id.Pool) - 1; err == nil && n >= 0 && n < len(c.pools) && c.real == nil {
 		id.Pool = c.pools[n].id
 	}
 	return id, err == nil && c.pgIndex(id) >= 0

@@ -255,20 +255,20 @@ func (r *Running) startCluster() bool {
 		r.c.log.cfg.Skip = 0
 	}
 	for _, n := range r.c.w.nodes {
-		n.Start()
+		r.c.restart(n)
 	}
+	r.reportStart()
 	allUp := func() bool {
 		m := r.c.state().Map()
 		if m == nil {
 			return false
 		}
-		up := 0
-		for _, o := range m.OSDs() {
-			if o.Up {
-				up++
+		for id := range r.c.osds {
+			if !m.IsUp(osdmap.OSDID(id)) && !r.c.isAbsent(id) {
+				return false
 			}
 		}
-		return up == len(r.c.osds)
+		return true
 	}
 	if !r.c.runUntil(60*time.Second, allUp) {
 		r.findings.violation("the cluster does not start", "not all osds are up after a minute")

@@ -24,7 +24,9 @@ func (f *fault) layout() *scenario.Layout {
 	c := f.c
 	l := &scenario.Layout{Mons: namesOf(c.mons), Clients: namesOf(f.clients.nodes()), FirstPool: c.pools[0].Name, Rand: f.rand}
 	for id, o := range c.osds {
-		l.OSDs = append(l.OSDs, scenario.OSD{Name: o.name, Location: c.location(id)})
+		if !c.isAbsent(id) {
+			l.OSDs = append(l.OSDs, scenario.OSD{Name: o.name, Location: c.location(id)})
+		}
 	}
 	for _, nodes := range c.nodesByZone() {
 		l.Zones = append(l.Zones, namesOf(nodes))

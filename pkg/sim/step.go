@@ -35,6 +35,7 @@ type stepFunc func(st *stepper, s *scenario.Step, nodes []*Node) (undo func())
 // stepFuncs implements each verb in scenario.Verbs that is not an operator command.
 var stepFuncs = map[string]stepFunc{
 	"add":     once(func(st *stepper, s *scenario.Step) { st.c.addOSDs(s) }),
+	"change":  once((*stepper).change),
 	"check":   once((*stepper).check),
 	"cut":     onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Cut(a, b, wire.AllClasses) }),
 	"delay":   onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),

@@ -24,6 +24,7 @@ type experimentFlags struct {
 	merge                     bool
 	jobs                      int
 	policy                    policyFlags
+	maps                      mapFlags
 }
 
 // ExperimentCommand returns "zeph experiment".
@@ -52,6 +53,7 @@ is unfinished, and gives lower bounds (≥). The exit code is 1 if any run faile
   zeph experiment mine.yaml --vary workload.size=4KiB,4MiB --target lab --seeds 1-3 --out real
   zeph experiment mine.yaml --vary cluster.hosts=6,12 --seeds 1-100 --shard 2/8 --out shard-2
   zeph experiment slow-disk --policy none --policy 'python3 demote.py' --seeds 1-10 --out demote
+  zeph experiment --osdmap report.json --change 'osd out 3' --vary settings.osd_max_backfills=1,4
   zeph experiment --merge shard-* --out study`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if f.merge && len(args) > 0 {
@@ -59,12 +61,18 @@ is unfinished, and gives lower bounds (≥). The exit code is 1 if any run faile
 			} else if f.merge {
 				return cmdline.ExactArgs("DIR")(cmd, args)
 			}
+			if len(args) == 0 && f.maps.given() {
+				return nil
+			}
 			return cmdline.ExactArgs("SCENARIO")(cmd, args)
 		},
 		ValidArgsFunction: CompleteScenarios,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.merge {
 				return f.mergeShards(a, cmd, args)
+			}
+			if len(args) == 0 {
+				return f.run(a, cmd, "")
 			}
 			return f.run(a, cmd, args[0])
 		},
@@ -79,6 +87,7 @@ is unfinished, and gives lower bounds (≥). The exit code is 1 if any run faile
 	flags.BoolVar(&f.merge, "merge", false, "instead of a scenario, take the directories of a study's shards, and combine them")
 	f.policy.add(cmd, "`COMMAND` of a program that manages the cluster, or none; may be repeated")
 	flags.StringArrayVar(&f.policy.files, "policy-file", nil, "another file or directory `PATH` that the policies depend on; may be repeated")
+	f.maps.add(cmd)
 	targets := cobra.FixedCompletions([]string{scenario.Sim, scenario.Lab}, cobra.ShellCompDirectiveNoFileComp)
 	_ = cmd.RegisterFlagCompletionFunc("target", targets) // fails only for an unknown flag
 	return cmd
@@ -123,7 +132,11 @@ func (f *experimentFlags) run(a *app.App, cmd *cobra.Command, name string) error
 	if err != nil {
 		return cmdline.Usagef(cmd, "%w", err)
 	}
-	name, text, err := ScenarioText(a, name)
+	if err := f.maps.check(cmd); err != nil {
+		return cmdline.Usagef(cmd, "%w", err)
+	}
+	name, text, cleanUp, err := f.maps.scenarioText(a, name)
+	defer cleanUp()
 	if err != nil {
 		return cmdline.Usage(err)
 	}
@@ -157,6 +170,9 @@ func (f *experimentFlags) mergeShards(a *app.App, cmd *cobra.Command, dirs []str
 		if cmd.Flags().Changed(name) {
 			return cmdline.Usagef(cmd, "--%s: it does not apply to --merge, which runs nothing", name)
 		}
+	}
+	if f.maps.given() {
+		return cmdline.Usagef(cmd, "a map does not apply to --merge, which runs nothing")
 	}
 	dir, err := experiment.Merge(f.out, dirs)
 	if err != nil {

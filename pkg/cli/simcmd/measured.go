@@ -40,6 +40,7 @@ func writeMeasured(w *bufio.Writer, s *scenario.Scenario, m *sim.Measured) {
 		}
 		fmt.Fprintln(w)
 	}
+	writeMap(w, m)
 	if m.Warmup > 0 {
 		fmt.Fprintf(w, "warm-up     the clients' figures leave out the first %v\n", m.Warmup)
 	}

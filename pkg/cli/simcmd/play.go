@@ -50,6 +50,9 @@ func readLesson(a *app.App, name string) (*scenario.Lesson, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s, err := scenario.Parse(file, text); err == nil && s.Map != nil {
+		return nil, errors.New("map: the browser cannot read its files; use zeph sim run")
+	}
 	return scenario.ParseLesson(file, text)
 }
 

@@ -22,8 +22,12 @@ func (r simResult) WriteText(w *bufio.Writer) {
 	if s.K > 0 {
 		size = fmt.Sprintf("erasure %d+%d", s.K, s.Size-s.K)
 	}
-	fmt.Fprintf(w, "seed        %d: monitors %d, OSDs %d, PGs %d, %s, min_size %d; %d s of faults, then %s\n",
-		r.Seed, s.Mons, s.OSDs, s.PGs, size, s.MinSize, s.Seconds, s.End)
+	cluster := fmt.Sprintf("OSDs %d, PGs %d, %s, min_size %d", s.OSDs, s.PGs, size, s.MinSize)
+	if s.Map != nil {
+		cluster = clusterText(s)
+	}
+	fmt.Fprintf(w, "seed        %d: monitors %d, %s; %d s of faults, then %s\n", r.Seed, s.Mons, cluster, s.Seconds,
+		s.End)
 	if r.withStory {
 		r.story(w)
 	}

@@ -14,13 +14,15 @@ import (
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/simmap"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/scenario"
 )
 
-// readScenario reads a scenario from a file, from stdin for "-", or from the built-in scenarios.
-func readScenario(a *app.App, name string) (*scenario.Scenario, error) {
-	name, text, err := ScenarioText(a, name)
+// readScenario reads a scenario from a file, from stdin for "-", or from the built-in scenarios, and applies the flags.
+func readScenario(a *app.App, name string, maps *mapFlags) (*scenario.Scenario, error) {
+	name, text, cleanUp, err := maps.scenarioText(a, name)
+	defer cleanUp()
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +30,7 @@ func readScenario(a *app.App, name string) (*scenario.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s, s.ReadFiles(filepath.ToSlash(filepath.Dir(name)), func(name string) ([]byte, error) {
+	err = s.ReadFiles(filepath.ToSlash(filepath.Dir(name)), func(name string) ([]byte, error) {
 		file, err := openFile(name)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
@@ -36,6 +38,10 @@ func readScenario(a *app.App, name string) (*scenario.Scenario, error) {
 		defer file.Close()
 		return io.ReadAll(io.LimitReader(file, 2<<20))
 	})
+	if err != nil {
+		return nil, err
+	}
+	return s, simmap.Load(s)
 }
 
 // openFile opens a file that a scenario names. The error does not repeat the name.

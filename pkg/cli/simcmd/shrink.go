@@ -34,6 +34,10 @@ func simShrinkCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if o.Scenario != nil && o.Scenario.Map != nil {
+				return cmdline.Usagef(cmd,
+					"a cluster from a map cannot be made smaller; to drop steps, use zeph sim run --steps")
+			}
 			return simShrink(cmd.Context(), a, o, &f, max(1, jobs))
 		},
 	}

@@ -16,6 +16,7 @@ import (
 	"zeph/internal/tracefile"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/simmap"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/daemon"
 	"zeph/pkg/scenario"
@@ -34,6 +35,7 @@ type simFlags struct {
 	end                      string
 	plan                     simPlan
 	policy                   policyFlags // only for zeph sim run
+	maps                     mapFlags    // only for zeph sim run
 }
 
 // Command returns "zeph sim".
@@ -89,9 +91,12 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
 	o.Snapshots, o.FastRecovery, o.Mixed = f.snapshots, f.fastRecovery, f.mixed
 	o.Open, o.Memory = tracefile.Open, daemon.AvailableMemory()
-	if f.scenario != "" {
+	if err := f.maps.check(cmd); err != nil {
+		return o, cmdline.Usagef(cmd, "%w", err)
+	}
+	if f.scenario != "" || f.maps.given() {
 		var err error
-		if o.Scenario, err = readScenario(a, f.scenario); err != nil {
+		if o.Scenario, err = readScenario(a, f.scenario, &f.maps); err != nil {
 			return o, cmdline.Usage(err)
 		}
 	}
@@ -153,6 +158,7 @@ func (f *simFlags) replay(seed uint64) string {
 	if f.end != "" {
 		fmt.Fprintf(b, " --end %s", f.end)
 	}
+	b.WriteString(f.maps.arguments())
 	f.plan.replay(b)
 	f.policy.replay(b)
 	return b.String()
@@ -171,7 +177,8 @@ func simRunCommand(a *app.App) *cobra.Command {
   zeph sim run --seed 1 --scenario FILE --page run.html      replay your own in a browser
   zeph sim run --seed 7 --faults crash,cut --story           inject random faults of these kinds
   zeph sim run --seed 7 --diagram pg.svg --pg 1.0 --to 3s    draw one PG's messages
-  zeph sim run --seed 1 --scenario slow-disk --policy 'python3 mine.py'`,
+  zeph sim run --seed 1 --scenario slow-disk --policy 'python3 mine.py'
+  zeph sim run --seed 1 --osdmap report.json --change 'osd out 3'    time a change of your own cluster`,
 		Args: cmdline.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := cmdline.Require(cmd, "seed"); err != nil {
@@ -185,7 +192,7 @@ func simRunCommand(a *app.App) *cobra.Command {
 				return cmdline.Usagef(cmd, "%w", err)
 			}
 			if !cmd.Flags().Changed("story") {
-				story = o.Scenario != nil
+				story = o.Scenario != nil && o.Scenario.Map == nil // a real cluster has too many PGs to follow
 			}
 			policy, done, err := f.policy.open(cmd.Context(), cmd, seed)
 			if err != nil {
@@ -201,11 +208,13 @@ func simRunCommand(a *app.App) *cobra.Command {
 	}
 	f.add(cmd)
 	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices and, without a scenario, every value that no flag sets")
+	f.maps.add(cmd)
 	trace.add(cmd)
 	f.policy.add(cmd, "`COMMAND` of a program that manages the cluster; see docs/experiment/policies.md")
 	cmd.Flags().StringArrayVar(&f.policy.parameters, "policy-param", nil, "a parameter of the policy, as `NAME=VALUE`; may be repeated")
 	cmd.Flags().StringVar(&page.file, "page", "", "write the run to `FILE.html`, a self-contained web page")
-	cmd.Flags().BoolVar(&story, "story", false, "print what happened, line by line (default for scenarios)")
+	cmd.Flags().BoolVar(&story, "story", false,
+		"print what happened, line by line (default for scenarios without a map)")
 	return cmd
 }
 
@@ -217,6 +226,7 @@ func simRun(ctx context.Context, a *app.App, o sim.Options, f *simFlags, trace *
 	var done func()
 	o.Progress, done = showProgress(ctx, a)
 	r := simulate(o, page.recorder())
+	simmap.CheckScale(o, r.Report)
 	done()
 	if policy, ok := o.Policy.(*policyproc.Run); ok {
 		r.Policy = policy.Outcome()

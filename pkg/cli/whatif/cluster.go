@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"zeph/internal/balance"
+	"zeph/internal/realmap"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/internal/pgsizes"
 	"zeph/pkg/cli/mapinput"
@@ -55,16 +55,10 @@ func (e Edit) withReview() Edit {
 	apply := e.Apply
 	e.Apply = func(m *osdmap.Map) (*osdmap.Map, error) {
 		m, err := apply(m)
-		if err != nil || !balance.HasUpmaps(m) {
-			return m, err
-		}
-		t, err := placement.NewTable(m)
 		if err != nil {
 			return nil, err
 		}
-		c := m.Next(m.Modified())
-		balance.AddTo(c, balance.Review(t))
-		return m.Apply(c)
+		return realmap.Reviewed(m)
 	}
 	return e
 }

@@ -79,7 +79,7 @@ func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, 
 	if err != nil {
 		return err
 	}
-	r, err := compare(m, PlanEdit(plan), s)
+	r, err := compare(m, PlanEdit(plan).withReview(), s)
 	if err != nil {
 		return err
 	}

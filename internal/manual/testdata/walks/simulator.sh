@@ -26,6 +26,8 @@ sed -i 's/from: osd.2/from: [osd.2, osd.3]/' quarrel.yaml
 fails zeph sim run --seed 1 --scenario quarrel.yaml
 
 cd "$CHECKOUT"
+block docs/experiment/simulator.md 'cluster.osdmap.json'
+grep 'to the same placement as in whatif' "$OUTPUT"
 ctrl_c 'zeph sim play' 'says "<html" curl -fsS "$(grep -o -m 1 "http://[^ ]*" "$OUTPUT")"'
 block docs/experiment/simulator.md 'zeph sim play'
 grep -q 'id="recording".*a rack loses power' run.html

@@ -9,11 +9,12 @@ import (
 	"slices"
 
 	"zeph/internal/yamlfile"
+	"zeph/pkg/cli/internal/simmap"
 	"zeph/pkg/scenario"
 )
 
 // fileKeys are the scenario keys that can name a file, besides the trace of each item in workloads.
-var fileKeys = []string{"hardware", "hardware.file", "workload.trace"}
+var fileKeys = []string{"hardware", "hardware.file", "workload.trace", "map.osdmap", "map.crush", "map.pg_dump"}
 
 // load parses a scenario, and reads the files that it names.
 func load(file string, text []byte) (*scenario.Scenario, error) {
@@ -21,7 +22,10 @@ func load(file string, text []byte) (*scenario.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s, s.ReadFiles(filepath.ToSlash(filepath.Dir(file)), readHardware)
+	if err := s.ReadFiles(filepath.ToSlash(filepath.Dir(file)), readHardware); err != nil {
+		return nil, err
+	}
+	return s, simmap.Load(s)
 }
 
 // openInput opens a file that a scenario names.

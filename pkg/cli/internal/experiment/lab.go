@@ -25,6 +25,9 @@ const daemonMemory = 128 << 20
 // checkLab returns an error if a lab cannot honor all of a scenario. The only hardware that a lab honors is a file from
 // zeph sim calibrate, which is taken to describe this machine.
 func checkLab(s *scenario.Scenario, doc *node, memory uint64) error {
+	if s.Map != nil {
+		return errors.New("map: only the simulator can run the map of another cluster; leave out --target")
+	}
 	if s.Hardware != nil {
 		written, err := scenario.Parse("", doc.file())
 		if err != nil {

@@ -42,7 +42,7 @@ func Notes(s *scenario.Scenario, target string, m *measure.Result) []string {
 	note(s.End != "" && s.End != scenario.Healed, "end: %s happens after the measurements, so it affects only the verdict", s.End)
 	note(takes("fill"), "fill makes disks report that they are full, but adds no data to move")
 	note(takes("create"), "create: the workload does not use the new pool, so it stays empty")
-	note(len(s.Pools) > 1 && len(s.Workloads) == 0,
+	note(len(s.Pools) > 1 && len(s.Workloads) == 0 && s.Map == nil,
 		"cluster.pools: the pools share the objects evenly, and the results combine them")
 	note(m.IsRecoveryCut() && takes("kill", "stop", "pause", "cut") && !takes("out") && s.DownOut == defaults.DownOut,
 		"OSDs are marked out after %v, a scenario's default for settings.mon_osd_down_out_interval; a real cluster waits one minute", s.DownOut)
@@ -83,7 +83,7 @@ const maxNotes = 24
 
 // notes returns the Notes of all runs, after those about the study as a whole.
 func (s *Summary) notes() ([]string, error) {
-	all := []string{}
+	all := s.mapNotes()
 	if len(s.LaterBuilds) > 0 {
 		all = append(all, fmt.Sprintf("the study was started by zeph %s, and seeds were added by %s. Their results may differ, "+
 			"so the means can mix two behaviors; see the column build in %s, or repeat all seeds with another --out",

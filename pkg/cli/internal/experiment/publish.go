@@ -97,5 +97,5 @@ func (s *Summary) csv() []byte {
 			rows = append(rows, append(row, r.workloadValues(workloadHeads)...))
 		}
 	}
-	return report.CSV(s.withPolicyColumns(rows))
+	return report.CSV(s.withMapColumns(s.withPolicyColumns(rows)))
 }

@@ -78,7 +78,7 @@ func (r *Result) numbers() map[string]number {
 	for name, value := range r.policyValues() {
 		all[name] = number{value: value}
 	}
-	for _, c := range append(r.cells(), r.workloadCells()...) {
+	for _, c := range slices.Concat(r.cells(), r.workloadCells(), r.mapCells()) {
 		if c.Name == measure.RecoveryBound {
 			c.Name, c.AtLeast = "recovery_seconds", true
 		}
@@ -114,6 +114,7 @@ const (
 
 var columns = []column{
 	{aboutRecovery, "recovery_seconds", "recovery time", "s", "RECOVERY"},
+	{aboutRecovery, fullSizeColumn, "recovery time at full size", "h", "FULL SIZE"},
 	{aboutRecovery, "degraded_seconds", "time degraded", "s", ""},
 	{aboutRecovery, "unavailable_seconds", "time unavailable", "s", ""},
 	{aboutRecovery, "recovered_bytes", "recovered data", "bytes", ""},

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"zeph/internal/tracefile"
+	"zeph/pkg/cli/internal/simmap"
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 	"zeph/pkg/units"
@@ -52,6 +53,7 @@ func runSim(ctx context.Context, j *job) (result *Result, err error) {
 		}
 	}()
 	r, problem := sim.Run(o), ""
+	simmap.CheckScale(o, r)
 	switch {
 	case len(r.Violations) > 0:
 		problem = r.Violations[0].What + ": " + r.Violations[0].Text

@@ -1,0 +1,319 @@
+package realmap
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"zeph/internal/balance"
+	"zeph/pkg/crush"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/units"
+)
+
+// Cluster is a real cluster with the changes that a scenario makes to it. It is immutable, so runs may share it.
+type Cluster struct {
+	// Stages has the placement before the first plan, and after each one.
+	Stages []*placement.Table
+	// WhatIf is the movement between the first stage and the last.
+	WhatIf *placement.Moves
+	// Notes names what the run does not reproduce.
+	Notes []string
+
+	Pools     []osdmap.Pool // as the simulator creates them
+	OSDs      []OSD         // by id, including unused ids
+	Hosts     []Host
+	Racks     []string // nil if no OSD is in a rack
+	DataBytes uint64   // before replication
+
+	start *osdmap.Map     // the first stage without its invalid upmaps
+	bytes placement.Bytes // of one replica or shard
+}
+
+// OSD is the machine that has an id.
+type OSD struct {
+	Runs  bool // it is up in the source, or a plan adds it
+	Class string
+	Host  int // index in Hosts
+}
+
+// Host is a machine.
+type Host struct {
+	Name string
+	Rack int // index in Racks
+}
+
+// New plans a run that starts from m. dataShards has the k of each erasure pool.
+func New(m *osdmap.Map, dataShards map[osdmap.PoolID]int, bytes placement.Bytes, plans []string) (*Cluster, error) {
+	first, err := placement.NewTable(m)
+	if err != nil {
+		return nil, err
+	}
+	c := &Cluster{Stages: []*placement.Table{first}, bytes: bytes}
+	if err := checkFull(first); err != nil {
+		return nil, fmt.Errorf("a run starts from a clean cluster, but %w", err)
+	}
+	if c.start, err = Reviewed(m); err != nil {
+		return nil, err
+	}
+	for pool := range m.Pools() {
+		c.Pools = append(c.Pools, translate(pool, dataShards[pool.ID]))
+	}
+	if err := c.sumData(); err != nil {
+		return nil, err
+	}
+	c.addOSDs(m)
+	for _, plan := range plans {
+		if err := c.addStage(plan); err != nil {
+			return nil, fmt.Errorf("change: %w", err)
+		}
+	}
+	if err := checkFull(c.Final()); err != nil {
+		return nil, fmt.Errorf("change: the cluster would never be clean again, because %w", err)
+	}
+	c.WhatIf = placement.CompareTables(first, c.Final(), bytes)
+	c.placeOSDs()
+	if _, err := c.installAlone(); err != nil {
+		return nil, fmt.Errorf("the simulator's monitors do not accept the map: %w", err)
+	}
+	c.addNotes()
+	return c, nil
+}
+
+// Final returns the placement after all plans.
+func (c *Cluster) Final() *placement.Table { return c.Stages[len(c.Stages)-1] }
+
+// Reviewed returns a map without the upmaps that break their rule or have no effect, which monitors remove.
+func Reviewed(m *osdmap.Map) (*osdmap.Map, error) {
+	if !balance.HasUpmaps(m) {
+		return m, nil
+	}
+	t, err := placement.NewTable(m)
+	if err != nil {
+		return nil, err
+	}
+	change := m.Next(m.Modified())
+	balance.AddTo(change, balance.Review(t))
+	return m.Apply(change)
+}
+
+// translate returns a pool with only the properties that decide about placement and availability.
+func translate(p osdmap.Pool, dataShards int) osdmap.Pool {
+	own := osdmap.Pool{
+		ID: p.ID, Name: p.Name, Type: p.Type, Size: p.Size, PGNum: p.PGNum, PGPNum: p.PGPNum, Rule: p.Rule,
+		Flags: p.Flags & osdmap.PoolHashPSPool, ObjectHash: p.ObjectHash,
+	}
+	if p.Type == osdmap.Erasure {
+		own.K = uint32(dataShards)
+	}
+	own.MinSize = max(p.MinSize, own.ReadsNeed())
+	return own
+}
+
+// checkFull returns an error if some PG has fewer OSDs than its pool's size.
+func checkFull(t *placement.Table) error {
+	m := t.Map()
+	for pool := range m.Pools() {
+		short, down := 0, osdmap.NoOSD
+		for _, pg := range t.Pool(pool.ID) {
+			if len(pg.UpMembers()) == int(pool.Size) {
+				continue
+			}
+			short++
+			for _, id := range pg.Raw {
+				if m.Exists(id) && m.IsDown(id) {
+					down = id
+				}
+			}
+		}
+		if short == 0 {
+			continue
+		}
+		problem := fmt.Sprintf("pool %s has %s with fewer than %d OSDs", pool.Name, units.CountText(short, "PG"),
+			pool.Size)
+		if down != osdmap.NoOSD {
+			return fmt.Errorf("%s: %v is down and in; mark it out, or see --mark-up-in", problem, down)
+		}
+		return fmt.Errorf("%s: its rule does not find enough of them; see zeph whatif, "+
+			"or select other pools with --pool", problem)
+	}
+	return nil
+}
+
+// addOSDs records the OSDs of a map.
+func (c *Cluster) addOSDs(m *osdmap.Map) {
+	for id, o := range m.OSDs() {
+		for len(c.OSDs) <= int(id) {
+			c.OSDs = append(c.OSDs, OSD{})
+		}
+		c.OSDs[id].Runs = c.OSDs[id].Runs || o.Up
+	}
+}
+
+// addStage computes the placement after a plan.
+func (c *Cluster) addStage(plan string) error {
+	before := c.Final()
+	m, err := imagine(before.Map(), plan)
+	if err != nil {
+		return err
+	}
+	if err := c.checkNewOSDs(before.Map(), plan); err != nil {
+		return err
+	}
+	after, err := before.Next(m)
+	if err != nil {
+		return err
+	}
+	for i := range c.Pools {
+		if err := checkPoolChange(before, m, &c.Pools[i]); err != nil {
+			return err
+		}
+	}
+	c.Stages = append(c.Stages, after)
+	return nil
+}
+
+// imagine returns the map that "zeph whatif" computes for a plan.
+func imagine(m *osdmap.Map, plan string) (*osdmap.Map, error) {
+	m, err := placement.Imagine(m, plan)
+	if err != nil {
+		return nil, err
+	}
+	return Reviewed(m)
+}
+
+// checkNewOSDs records the OSDs that a valid plan adds. It rejects an id that has been in use, because the simulated
+// OSD would keep its data.
+func (c *Cluster) checkNewOSDs(m *osdmap.Map, plan string) error {
+	for edit := range strings.SplitSeq(plan, ";") {
+		words := strings.Fields(edit)
+		if len(words) == 0 {
+			continue
+		}
+		next, err := placement.ImagineEdit(m, words)
+		if err != nil {
+			return err
+		}
+		for id := range next.OSDs() {
+			wasUsed := c.start.Exists(id) || (int(id) < len(c.OSDs) && c.OSDs[id].Runs)
+			if !m.Exists(id) && wasUsed {
+				return fmt.Errorf("%v is removed and added again: give the new OSD an id of its own", id)
+			}
+		}
+		c.addOSDs(next)
+		m = next
+	}
+	return nil
+}
+
+// checkPoolChange returns an error if a cluster cannot take a pool from one placement to the next map.
+func checkPoolChange(before *placement.Table, m *osdmap.Map, pool *osdmap.Pool) error {
+	old, _ := before.Map().Pool(pool.ID)
+	now, _ := m.Pool(pool.ID)
+	if now.PGNum < old.PGNum {
+		return fmt.Errorf("pool %s: pg_num %d: it is %d, and Zeph does not merge PGs", pool.Name, now.PGNum, old.PGNum)
+	}
+	for seed, pg := range before.Pool(pool.ID) {
+		survivors := 0
+		for _, id := range pg.Up {
+			if m.IsUp(id) {
+				survivors++
+			}
+		}
+		if survivors < int(pool.ReadsNeed()) {
+			return fmt.Errorf("pg %v would lose its data, because too many of its OSDs stop; mark them out first",
+				osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)})
+		}
+	}
+	return nil
+}
+
+// noRack is the name of the rack of the hosts that have none, if others do.
+const noRack = "no-rack"
+
+// placeOSDs gives each OSD the class, host and rack that it has when it first appears in a bucket. An OSD that is in no
+// host gets one of its own.
+func (c *Cluster) placeOSDs() {
+	var trees []*soft.Tree
+	for _, stage := range c.Stages {
+		trees = append(trees, new(soft.Tree).Of(stage.Map().Crush()))
+	}
+	hosts := make(map[string]int) // never iterated
+	for i := range c.OSDs {
+		id, o := osdmap.OSDID(i), &c.OSDs[i]
+		if !o.Runs {
+			continue
+		}
+		stage := max(0, slices.IndexFunc(trees, func(t *soft.Tree) bool { return t.Contains(id) }))
+		if device, ok := c.Stages[stage].Map().Crush().Device(crush.ItemID(id)); ok {
+			o.Class = device.Class
+		}
+		name := cmp.Or(trees[stage].Name(id, "host"), id.String())
+		if _, known := hosts[name]; !known {
+			rack := cmp.Or(trees[stage].Name(id, "rack"), noRack)
+			if !slices.Contains(c.Racks, rack) {
+				c.Racks = append(c.Racks, rack)
+			}
+			hosts[name] = len(c.Hosts)
+			c.Hosts = append(c.Hosts, Host{name, slices.Index(c.Racks, rack)})
+		}
+		o.Host = hosts[name]
+	}
+	if slices.Equal(c.Racks, []string{noRack}) {
+		c.Racks = nil
+	}
+}
+
+// installAlone installs the cluster in an empty map.
+func (c *Cluster) installAlone() (*osdmap.Map, error) {
+	if len(c.Pools) == 0 {
+		return nil, errors.New("it has no pools")
+	}
+	empty := osdmap.New(osdmap.UUID{}, 0)
+	return empty.Apply(c.Install(empty, 0))
+}
+
+// addNotes names the parts of the osdmap that a run leaves out.
+func (c *Cluster) addNotes() {
+	m := c.Stages[0].Map()
+	note := func(applies bool, format string, args ...any) {
+		if applies {
+			c.Notes = append(c.Notes, fmt.Sprintf(format, args...))
+		}
+	}
+	note(m.Flags() != 0, "the map's flags (%v) are not set; the step flag sets one", m.Flags())
+	temps := 0
+	for range m.AllPGTemps() {
+		temps++
+	}
+	for range m.AllPrimaryTemps() {
+		temps++
+	}
+	note(temps > 0, "the map has temporary mappings (%d), so data was moving; the run starts as if it had arrived",
+		temps)
+	items, primaries := balance.CountUpmaps(m)
+	keptItems, keptPrimaries := balance.CountUpmaps(c.start)
+	invalid := items + primaries - keptItems - keptPrimaries
+	note(invalid > 0, "the run starts without the upmaps that break their rule or have no effect (%d)", invalid)
+	var limited, erasure []string
+	for pool := range m.Pools() {
+		const full = osdmap.PoolFull | osdmap.PoolFullQuota | osdmap.PoolNearFull | osdmap.PoolBackfillFull
+		if pool.Quota != (osdmap.Quota{}) || pool.Flags&full != 0 {
+			limited = append(limited, pool.Name)
+		}
+		if pool.ShardsByPosition() {
+			erasure = append(erasure, pool.Name)
+		}
+		note(pool.Resizing(), "pool %s keeps its current pg_num and pgp_num instead of reaching their targets",
+			pool.Name)
+		note(len(m.Snaps(pool.ID)) > 0, "the snapshots of pool %s are left out", pool.Name)
+	}
+	note(limited != nil, "the quotas and full flags of these pools are left out: %s", strings.Join(limited, ", "))
+	note(erasure != nil,
+		"these pools use Zeph's erasure code, which copies no shard whose OSD only changes its position: %s",
+		strings.Join(erasure, ", "))
+}
