@@ -214,7 +214,7 @@ func TestLearnGradeCauses(t *testing.T) {
 		t.Fatalf("byte order mark: %v, error: %v, records: %q", hasMark, err, records)
 	}
 	const head = "submission group result points max_points no-faults message-loss old-messages long-outages " +
-		"reason report ordering resending"
+		"reason report ordering resending cause"
 	if got := strings.Join(records[0], " "); got != head {
 		t.Errorf("the columns are %s", got)
 	}
@@ -225,6 +225,28 @@ func TestLearnGradeCauses(t *testing.T) {
 		}
 		c.expect(r[9], "). "+s.cause)
 	}
+}
+
+// TestLearnGradeLateCrash checks that a crash after the start has a cause too, and that JSON keeps its groups in place.
+func TestLearnGradeLateCrash(t *testing.T) {
+	c := newClassroom(t)
+	c.write("ada/osd.yaml", "lab: 8\nrun: sh osd.sh")
+	c.write("ada/osd.sh", `read start; echo '{"effect":"done"}'; read map; echo 'KeyError: 7' >&2; exit 1`)
+	var rows []struct {
+		Result, Reason, Cause string
+		Groups                []struct{ Name string } `json:"scenario_groups"`
+	}
+	text := c.learn(0, "grade", "--lab", "8", "--single", "ada", "-o", "json")
+	if err := json.Unmarshal([]byte(text), &rows); err != nil || len(rows) != 1 {
+		t.Fatalf("%v:\n%s", err, text)
+	}
+	r := rows[0]
+	if r.Result != "failed" || r.Reason != "no-faults, ordering, resending, message-loss, old-messages, long-outages" {
+		t.Errorf("the result is %s: %s", r.Result, r.Reason)
+	}
+	c.expect(fmt.Sprint(r.Groups), "[{no-faults} {message-loss} {old-messages} {long-outages} {ordering} {resending}]")
+	c.expect(r.Cause, "Your program crashed", "Error: KeyError: 7")
+	c.expect(c.read("lab8-grades/grades.csv"), ",report.html,0,0,", "KeyError: 7")
 }
 
 // TestLearnGradeMissingTool checks that an error of the machine never looks like 0 points.

@@ -63,6 +63,8 @@ type Grade struct {
 	Claims []Claim
 	// Aborted says why the check of a program ended early, such as a hang or a flood of output. It is usually empty.
 	Aborted string
+	// Cause says how a program crashed or broke the protocol in some run, even if the check went on. It is usually empty.
+	Cause string
 	// Provisional is set if another check may give another result, because the program crashed, which the machine can
 	// cause, or because the deadline passed while a failure was being examined.
 	Provisional bool

@@ -146,7 +146,9 @@ func (a *Answer) Check(ctx context.Context, o Options) (*Grade, error) {
 	for i, name := range claimGroups[a.Lab.Number] {
 		j.claims[i].ScenarioGroup = name
 	}
-	return &Grade{Lab: a.Lab, Group: a.Group, Claims: j.claims, Aborted: j.aborted, Provisional: j.provisional}, nil
+	return &Grade{
+		Lab: a.Lab, Group: a.Group, Claims: j.claims, Aborted: j.aborted, Cause: j.cause, Provisional: j.provisional,
+	}, nil
 }
 
 // judging holds the checker's state while it grades one answer.
@@ -157,6 +159,7 @@ type judging struct {
 	answer  *Answer
 	claims  []Claim
 	aborted string // see Grade.Aborted
+	cause   string // see Grade.Cause
 
 	provisional bool    // see Grade.Provisional
 	rejected    []error // the cause of each claim that reject has added

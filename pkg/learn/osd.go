@@ -201,6 +201,9 @@ func judgeOSD(j *judging) error {
 		if shrunk != nil && shrunk.Failure.Kind == osdlab.Kind(kind) {
 			example, diagram = shrunk, shrunk.ShortDiagram()
 		}
+		if osdlab.Kind(kind) == osdlab.Misbehaved {
+			j.cause = example.Failure.WithCause()
+		}
 		c = j.answer.refutedBy(example)
 		c.Runs, c.Seeds, c.Diagram = runs, []uint64{example.Seed}, diagram
 		for _, r := range failed[kind] {

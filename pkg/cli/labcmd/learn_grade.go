@@ -225,6 +225,8 @@ func (g *grader) gradeAll(ctx context.Context, paths []string) error {
 		if err := g.writeReports(dir, row, v); err != nil {
 			return err
 		}
+		leading, trailing := g.split(row.Scores)
+		row.Scores = slices.Concat(leading, trailing)
 		book = append(book, row)
 		fmt.Fprintf(g.app.Stderr, "%s: %s, %s points\n", label, row.Result, row.format(row.Points, "no"))
 	}
@@ -377,6 +379,7 @@ func (g *grader) score(submission, group string, v verdict) *gradeRow {
 		row.Result, row.Reason = aborted, v.grade.Aborted
 	default:
 		row.Result, row.Reason = outcomeOf(len(failedGroups) == 0), strings.Join(failedGroups, ", ")
+		row.Cause = shorten(v.grade.Cause, longestReason)
 	}
 	row.Reason = shorten(row.Reason, longestReason)
 	return row

@@ -58,6 +58,7 @@ type gradeRow struct {
 	Scores     []groupScore `json:"scenario_groups"`
 	Reason     string       `json:"reason,omitempty"` // for a submission that has failed, the groups that did not pass
 	Report     string       `json:"report"`           // the path of its reportFile within the output directory
+	Cause      string       `json:"cause,omitempty"`  // for a submission that has failed; see learn.Grade.Cause
 }
 
 // groupScore holds the points for one group of scenarios.
@@ -112,33 +113,52 @@ func (b gradeBook) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
-// leadingGroups are the groups of labs 8 to 10 whose columns come before "reason" and "report". The columns of their
-// other groups come last, because scripts may rely on the positions that the columns had in release 0.5.
+// leadingGroups are the groups of labs 8 to 10 that come first in JSON, and before "reason" and "report" in gradesFile.
+// Their other groups come last, because scripts may rely on the positions that these had in release 0.5.
 var leadingGroups = []string{
 	"no-faults", "message-loss", "old-messages", "failover", "stale-reads", "recovery", "power-loss", "long-outages",
 }
 
+func (g *grader) buildsOSD() bool { return g.lab.Number >= 8 && g.lab.Number <= 10 }
+
+// split separates the groups that come last from the others; see leadingGroups.
+func (g *grader) split(scores []groupScore) (leading, trailing []groupScore) {
+	for _, s := range scores {
+		if g.buildsOSD() && !slices.Contains(leadingGroups, s.Name) {
+			trailing = append(trailing, s)
+		} else {
+			leading = append(leading, s)
+		}
+	}
+	return leading, trailing
+}
+
 // csv returns the content of gradesFile. A submission that was not graded has no points, rather than 0.
 func (g *grader) csv(b gradeBook) []byte {
-	text, buildsOSD := render.OneLine, g.lab.Number >= 8 && g.lab.Number <= 10
+	text := render.OneLine
 	// rest returns the cells from the first group on.
-	rest := func(r *gradeRow, cell func(groupScore) string, reason, report string) []string {
-		var leading, trailing []string
-		for _, s := range r.Scores {
-			if buildsOSD && !slices.Contains(leadingGroups, s.Name) {
-				trailing = append(trailing, cell(s))
-			} else {
-				leading = append(leading, cell(s))
-			}
+	rest := func(r *gradeRow, cell func(groupScore) string, reason, report, cause string) (cells []string) {
+		leading, trailing := g.split(r.Scores)
+		for _, s := range leading {
+			cells = append(cells, cell(s))
 		}
-		return slices.Concat(leading, []string{reason, report}, trailing)
+		cells = append(cells, reason, report)
+		for _, s := range trailing {
+			cells = append(cells, cell(s))
+		}
+		if g.buildsOSD() {
+			cells = append(cells, cause)
+		}
+		return cells
 	}
 	head := []string{"submission", "group", "result", "points", "max_points"}
-	records := [][]string{append(head, rest(b[0], func(s groupScore) string { return s.Name }, "reason", "report")...)}
+	name := func(s groupScore) string { return s.Name }
+	records := [][]string{append(head, rest(b[0], name, "reason", "report", "cause")...)}
 	for _, r := range b {
 		record := []string{text(r.Submission), text(flatten(r.Group)), string(r.Result), r.format(r.Points, ""), formatPoints(r.MaxPoints)}
 		points := func(s groupScore) string { return r.format(s.Points, "") }
-		records = append(records, append(record, rest(r, points, text(flatten(r.Reason)), text(r.Report))...))
+		record = append(record, rest(r, points, text(flatten(r.Reason)), text(r.Report), text(flatten(r.Cause)))...)
+		records = append(records, record)
 	}
 	if g.bom {
 		return append([]byte("\ufeff"), report.CSV(records)...)
