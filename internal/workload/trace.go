@@ -91,21 +91,15 @@ func (p *Plan) readTrace(yield func(*row) bool) (*reader, error) {
 	return t, nil
 }
 
-// The times of a CSV file count from the start of the run, so that they can be matched with a scenario's steps. But if
-// the first one is this late, the file has a clock of its own, such as a machine's uptime.
-const (
-	lateStart          = time.Minute
-	lateStartWithSteps = time.Hour
-)
+// longestWait is how late a trace may start, by its own clock, if the run has no fixed length and so can wait for it.
+const longestWait = time.Hour
 
-// startsLate reports whether the first row of a CSV file, which has the given time, should start the run.
+// startsLate reports whether the first row of a CSV file, which has the given time, would miss the run. Such a file has
+// a clock of its own, such as a machine's uptime, so that row starts the run. Otherwise times count from the start of
+// the run, because they may have been matched with its steps, its warm-up or another workload.
 func (p *Plan) startsLate(first time.Duration) bool {
-	limit := lateStart
-	if p.hasSteps {
-		limit = lateStartWithSteps
-	}
-	missesRun := p.length > 0 && p.spedUp(first) >= p.length
-	return first >= limit || missesRun
+	isAwaited := p.length == 0 && first < longestWait
+	return p.spedUp(first) >= p.planned && !isAwaited
 }
 
 // spedUp converts a time in the trace to a time in the run.

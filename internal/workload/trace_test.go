@@ -159,16 +159,18 @@ func TestTraceAndTheLengthOfTheRun(t *testing.T) {
 
 func TestLateClock(t *testing.T) {
 	t.Parallel()
-	const steps = "steps: [{at: 1s, do: wait}],"
+	const late = 90 * time.Second
 	for _, tt := range []struct {
-		keys, first string
-		want        time.Duration
+		keys, workload, first string
+		want                  time.Duration
 	}{
-		{"", "59", 59 * time.Second}, {"", "60", 0}, {"", "1h", 0}, {"seconds: 10,", "5633898", 0},
-		{"seconds: 10,", "9", 9 * time.Second}, {"seconds: 10,", "10", 0},
-		{steps, "90", 90 * time.Second}, {steps, "3600", 0}, {steps + "seconds: 80,", "90", 0},
+		{"", "", "90", late}, {"", "", "1h", 0}, {"", "speedup: 3600", "5633898", 0},
+		{"seconds: 10,", "", "9", 9 * time.Second}, {"seconds: 10,", "", "10", 0}, {"seconds: 10,", "", "5633898", 0},
+		{"seconds: 2m,", "warmup: 1m", "90", late}, {"seconds: 2m,", "speedup: 60", "5400", late},
+		{"steps: [{at: 1s, do: wait}],", "", "90", late}, {"steps: [{at: 1s, do: wait}],", "", "3600", 0},
+		{"steps: [{at: 2m, do: wait}],", "speedup: 60", "5400", late},
 	} {
-		p, err := plan(t, "{"+tt.keys+" workload: {trace: t}}", tt.first+",write,a,1\n")
+		p, err := plan(t, "{"+tt.keys+" workload: {trace: t, "+tt.workload+"}}", tt.first+",write,a,1\n")
 		if err != nil || !strings.Contains(p.Notes[0], ": 1 request") {
 			t.Fatalf("%+v: got %+v, %v", tt, p, err)
 		}

@@ -69,8 +69,8 @@ type Plan struct {
 	data       scenario.Data // the objects obj.N that exist at the start
 	popularity []uint64      // cumulative Zipf weights; nil if access is uniform
 
-	length   time.Duration // of the run; 0 if it waits for the trace
-	hasSteps bool          // the scenario has steps, which the trace's times may refer to
+	length  time.Duration // of the run; 0 if it waits for the trace
+	planned time.Duration // its length without that wait
 
 	ofMap []realmap.Object // if not nil, the names and pools of the objects in data
 
@@ -98,7 +98,7 @@ func New(s *scenario.Scenario, seed uint64, open Open) (*Plan, error) {
 		return p, p.addParts(s)
 	}
 	if p.w.Trace != "" {
-		p.length, p.hasSteps = time.Duration(s.Seconds)*time.Second, len(s.Steps) > 0
+		p.length, p.planned = time.Duration(s.Seconds)*time.Second, time.Duration(s.PlannedSeconds())*time.Second
 		if err := p.scanTrace(p.length); err != nil {
 			return nil, fmt.Errorf("trace %w", err)
 		}
