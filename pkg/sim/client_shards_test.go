@@ -1,8 +1,11 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 	"time"
+
+	"zeph/pkg/wire"
 )
 
 const (
@@ -38,6 +41,30 @@ func TestShardReadsUnderFaults(t *testing.T) {
 	t.Parallel()
 	r := Run(Options{Seed: 3, Erasure: codes, Seconds: 4, Faults: []string{"crash"}, Quiet: true})
 	if !r.OK || r.Reached[fetchedShards] == 0 || r.Reached[askedPrimary] == 0 {
+		t.Errorf("got %v, %v", r.Violations, r.Reached)
+	}
+}
+
+// TestShardOfAnotherVersionIsCaught makes the holders of shards send whichever version they have.
+func TestShardOfAnotherVersionIsCaught(t *testing.T) {
+	t.Parallel()
+	running := NewRunning(Options{Seed: 3, Erasure: codes, Seconds: 4, Objects: 2, Faults: []string{}, Quiet: true})
+	if !running.begin() {
+		t.Fatal(running.conclude().Violations)
+	}
+	c := running.c
+	c.w.onArrival = func(_, to *Node, _ wire.Class, m *message) {
+		read, ok := m.body.(*wire.Read)
+		if !ok || read.Shard == 0 {
+			return
+		}
+		if info, err := to.Store().Stat(c.keyOf(read.Object)); err == nil {
+			read.Steps[0].Version = wire.PGVersion(info.Version)
+		}
+	}
+	running.runFaults()
+	r := running.conclude()
+	if !slices.ContainsFunc(r.Violations, func(v Violation) bool { return v.What == "torn object" }) {
 		t.Errorf("got %v, %v", r.Violations, r.Reached)
 	}
 }
