@@ -41,6 +41,9 @@ type ResumeShards struct {
 // ShardReads returns the reads that fetch the data of r's last step, given a reply that has Holders. The second step of
 // each has the range of its shard. The caller sets their Token, and their Timeout to the time that it has left.
 func (r Read) ShardReads(reply *wire.ReadReply) ([]Read, error) {
+	if len(r.Steps) == 0 {
+		return nil, wire.Malformed.Errorf("a read without steps has no shards")
+	}
 	last := r.Steps[len(r.Steps)-1]
 	n := reply.Size - min(last.Offset, reply.Size)
 	matchesSteps := last.Op == wire.StepRead && len(reply.Results) == len(r.Steps)
