@@ -8,6 +8,8 @@ type Map struct {
 	Scale      int    `json:"scale"` // the factor by which the number of objects was divided
 	Objects    int    `json:"objects"`
 	ObjectSize int    `json:"object_size"`
+	// Coarse means that the PGs have too few objects for FullSeconds to be trusted, whatever Check says.
+	Coarse bool `json:"coarse,omitempty"`
 
 	// Moved compares the run's last placement with its first. Rebuilt is the part of its Copies that Zeph has to make,
 	// which leaves out the shards whose OSD has only changed its position.

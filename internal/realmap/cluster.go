@@ -49,6 +49,10 @@ type Host struct {
 
 // New plans a run that starts from m. dataShards has the k of each erasure pool.
 func New(m *osdmap.Map, dataShards map[osdmap.PoolID]int, bytes placement.Bytes, plans []string) (*Cluster, error) {
+	m, misplacing, err := Baseline(m)
+	if err != nil {
+		return nil, err
+	}
 	first, err := placement.NewTable(m)
 	if err != nil {
 		return nil, err
@@ -80,7 +84,7 @@ func New(m *osdmap.Map, dataShards map[osdmap.PoolID]int, bytes placement.Bytes,
 	if _, err := c.installAlone(); err != nil {
 		return nil, fmt.Errorf("the simulator's monitors do not accept the map: %w", err)
 	}
-	c.addNotes()
+	c.addNotes(misplacing)
 	return c, nil
 }
 
@@ -99,6 +103,42 @@ func Reviewed(m *osdmap.Map) (*osdmap.Map, error) {
 	change := m.Next(m.Modified())
 	balance.AddTo(change, balance.Review(t))
 	return m.Apply(change)
+}
+
+// Baseline returns a map without the invalid upmaps whose removal moves a PG, and their number. Otherwise, that
+// movement would count as the effect of any plan.
+func Baseline(m *osdmap.Map) (*osdmap.Map, int, error) {
+	if !balance.HasUpmaps(m) {
+		return m, 0, nil
+	}
+	before, err := placement.NewTable(m)
+	if err != nil {
+		return nil, 0, err
+	}
+	without := func(moves []balance.Move) (*osdmap.Map, error) {
+		change := m.Next(m.Modified())
+		balance.AddTo(change, moves)
+		return m.Apply(change)
+	}
+	moves := balance.Review(before)
+	reviewed, err := without(moves)
+	if err != nil {
+		return nil, 0, err
+	}
+	after, err := before.Next(reviewed)
+	if err != nil {
+		return nil, 0, err
+	}
+	moves = slices.DeleteFunc(moves, func(move balance.Move) bool {
+		old, _ := before.PG(move.PG)
+		now, _ := after.PG(move.PG)
+		return slices.Equal(old.Up, now.Up)
+	})
+	if len(moves) == 0 {
+		return m, 0, nil
+	}
+	baseline, err := without(moves)
+	return baseline, len(moves), err
 }
 
 // translate returns a pool with only the properties that decide about placement and availability.
@@ -138,8 +178,8 @@ func checkFull(t *placement.Table) error {
 		if down != osdmap.NoOSD {
 			return fmt.Errorf("%s: %v is down and in; mark it out, or see --mark-up-in", problem, down)
 		}
-		return fmt.Errorf("%s: its rule does not find enough of them; see zeph whatif, "+
-			"or select other pools with --pool", problem)
+		return fmt.Errorf("%s: its rule does not find enough of them; see zeph whatif, and add OSDs, "+
+			"lower the pool's size, or select other pools with --pool", problem)
 	}
 	return nil
 }
@@ -277,8 +317,8 @@ func (c *Cluster) installAlone() (*osdmap.Map, error) {
 	return empty.Apply(c.Install(empty, 0))
 }
 
-// addNotes names the parts of the osdmap that a run leaves out.
-func (c *Cluster) addNotes() {
+// addNotes names the parts of the osdmap that a run leaves out. Baseline has removed some upmaps already.
+func (c *Cluster) addNotes(removed int) {
 	m := c.Stages[0].Map()
 	note := func(applies bool, format string, args ...any) {
 		if applies {
@@ -297,7 +337,7 @@ func (c *Cluster) addNotes() {
 		temps)
 	items, primaries := balance.CountUpmaps(m)
 	keptItems, keptPrimaries := balance.CountUpmaps(c.start)
-	invalid := items + primaries - keptItems - keptPrimaries
+	invalid := removed + items + primaries - keptItems - keptPrimaries
 	note(invalid > 0, "the run starts without the upmaps that break their rule or have no effect (%d)", invalid)
 	var limited, erasure []string
 	for pool := range m.Pools() {

@@ -17,6 +17,9 @@ const (
 	mostObjects  = 200_000
 )
 
+// Below fewObjectsPerPG, the check at a quarter of the objects leaves some PGs empty.
+const fewObjectsPerPG = 4
+
 const (
 	maxDataBytes = 1 << 60
 	maxNames     = 200_000_000 // that Objects may have to hash for one pool
@@ -85,6 +88,20 @@ func (c *Cluster) Count(scale, objectSize int) (int, error) {
 			scale)
 	}
 	return total, nil
+}
+
+// IsCoarse reports whether most objects are in pools with very few objects for each PG. The fixed cost of moving a PG
+// then dominates the time, and a second scale can hide that, because it also has to copy single objects.
+func (c *Cluster) IsCoarse(scale, objectSize int) bool {
+	sparse, total := 0, 0
+	for i := range c.Pools {
+		n := c.CountIn(i, scale, objectSize)
+		total += n
+		if n < fewObjectsPerPG*int(c.Pools[i].PGNum) {
+			sparse += n
+		}
+	}
+	return scale > 1 && 2*sparse > total
 }
 
 // Object is an object of the scaled-down data.

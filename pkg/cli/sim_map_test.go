@@ -44,6 +44,34 @@ func TestSimMovesWhatWhatifMoves(t *testing.T) {
 	}
 }
 
+// TestInvalidUpmapsAreNoMovement makes a change that has no effect, on a map with two replicas of a PG on one host.
+func TestInvalidUpmapsAreNoMovement(t *testing.T) {
+	t.Parallel()
+	dump, err := os.ReadFile(smallOSDMap)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const invalid = `"pg_upmap": [{"pgid": "3.8", "osds": [0, 1]}], "pg_upmap_items"`
+	dump = bytes.Replace(dump, []byte(`"pg_upmap_items"`), []byte(invalid), 1)
+	for _, command := range [][]string{{"whatif"}, {"sim", "run", "--seed", "1", "--scale", "200", "--change"}} {
+		args := append(command, "osd reweight 10 1", "--osdmap", "-", "--crush", smallCrush, "--bytes", "rbd=48G")
+		stdout, stderr, code := zephWith(dump, args...)
+		if code != 0 || !strings.Contains(stdout, "copies moved 0") || !strings.Contains(stdout+stderr, "break their") {
+			t.Errorf("%v: exit code %d: %s%s", command, code, stdout, stderr)
+		}
+	}
+}
+
+func TestCompressedReportIsNamed(t *testing.T) {
+	t.Parallel()
+	for _, command := range [][]string{{"whatif", "osd out 1"}, {"sim", "run", "--seed", "1"}} {
+		_, stderr, code := zephWith([]byte("\x1f\x8b\x08\x00"), append(command, "--osdmap", "-")...)
+		if code == 0 || !strings.Contains(stderr, "gunzip") {
+			t.Errorf("%v: exit code %d: %s", command, code, stderr)
+		}
+	}
+}
+
 func TestStudyKnowsItsMapByContent(t *testing.T) {
 	t.Parallel()
 	dump, err := os.ReadFile(smallOSDMap)

@@ -174,6 +174,7 @@ func (g *gauge) measureMap() {
 	r.Map = &measure.Map{
 		Bytes: c.real.DataBytes, Scale: given.Scale, Objects: c.cfg.Data.Objects, ObjectSize: given.ObjectSize,
 		Rebuilt: placement.CompareTables(c.real.first, c.table(), nil).Copies, Before: c.real.before,
+		Coarse: c.real.IsCoarse(given.Scale, given.ObjectSize),
 	}
 	r.Map.Moved.PGs, r.Map.Moved.Copies = c.real.Moved(c.real.first, c.table())
 	if len(c.real.Stages) > 1 {

@@ -81,6 +81,9 @@ func readOSDMap(a *app.App, osdmapPath, crushPath string) (*osdmap.Map, []byte, 
 			return nil, nil, err
 		}
 	} else if !holdsKeys(src, OSDMapKeys...) || !holdsKeys(src, CrushKeys...) {
+		if _, err := mapfile.Text(src); err != nil { // such as a compressed report, which may well have both
+			return nil, nil, localfile.Error(osdmapPath, err)
+		}
 		return nil, nil, errNotBoth
 	}
 	crushMap, err := ParseCrush(a, crushPath, crushSrc)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/realmap"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/internal/pgsizes"
@@ -79,10 +80,18 @@ func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, 
 	if err != nil {
 		return err
 	}
-	r, err := compare(m, PlanEdit(plan).withReview(), s)
+	baseline, removed, err := realmap.Baseline(m)
 	if err != nil {
 		return err
 	}
+	if removed > 0 {
+		a.Warn("upmaps that already break their rule are left out: %d", removed)
+	}
+	r, err := compare(baseline, PlanEdit(plan).withReview(), s)
+	if err != nil {
+		return err
+	}
+	r.Epoch = m.Epoch()
 	return a.Print(r)
 }
 

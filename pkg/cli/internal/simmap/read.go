@@ -109,7 +109,8 @@ func read(given *scenario.Map, plans []string) (*realmap.Cluster, error) {
 	for pool := range m.Pools() {
 		const advice = "to leave it out, name the other pools with --pool or map.pools"
 		if pool.ID == 0 {
-			return nil, fmt.Errorf("pool %s has the id 0, which Zeph's stores reserve; %s", pool.Name, advice)
+			return nil, fmt.Errorf("pool %s has the id 0, which Zeph's stores reserve; %s; to simulate it with another "+
+				"placement, give it an unused id in a copy of the osdmap, and its size with --bytes", pool.Name, advice)
 		}
 		if err := unknown[pool.ID]; err != nil {
 			return nil, fmt.Errorf("pool %s: %w; %s", pool.Name, err, advice)
@@ -177,6 +178,7 @@ func noteCephFeatures(c *realmap.Cluster, m *osdmap.Map, source []byte) {
 			c.Notes = append(c.Notes, "the map's "+key+" are not set")
 		}
 	}
+	addNote(c, "the flags of these OSDs, such as noout, are not set", flaggedOSDs(fields["osds"]))
 	pools, _ := fields["pools"].List()
 	for _, feature := range poolFeatures {
 		var names []string
@@ -189,6 +191,22 @@ func noteCephFeatures(c *realmap.Cluster, m *osdmap.Map, source []byte) {
 		}
 		addNote(c, feature.note, names)
 	}
+}
+
+// flaggedOSDs returns the ids of the OSDs in Ceph's dump that have noup, nodown, noin or noout.
+func flaggedOSDs(list mapfile.Value) (ids []string) {
+	isFlag := func(v mapfile.Value) bool {
+		state, _ := v.Text()
+		return strings.HasPrefix(state, "no")
+	}
+	osds, _ := list.List()
+	for _, v := range osds {
+		osd, _ := v.Object()
+		if states, _ := osd["state"].List(); slices.ContainsFunc(states, isFlag) {
+			ids = append(ids, osd["osd"].String())
+		}
+	}
+	return ids
 }
 
 // poolFields is a pool in Ceph's dump.
@@ -213,6 +231,10 @@ var poolFeatures = []struct {
 	{"the snapshots of these pools are left out", func(p poolFields) bool {
 		newest, _ := p["snap_seq"].Int()
 		return newest > 0
+	}},
+	{"these stretch pools peer without regard to their sites", func(p poolFields) bool {
+		sites, _ := p["peering_crush_bucket_count"].Int()
+		return sites > 0
 	}},
 	{"fast_read is off, although it is on for these pools", func(p poolFields) bool {
 		return p["fast_read"].String() == "true"

@@ -59,7 +59,7 @@ func Explain(runs ...*measure.Result) []Line {
 	}
 	m := runs[0].Map
 	lines := []Line{
-		{"full size", fullSize(runs)},
+		{"full size", fullSize(runs) + caveat(m)},
 		{"scale", fmt.Sprintf("1:%d, so %s of %s stand for %s; disks never fill up", m.Scale,
 			units.CountText(m.Objects, "object"), units.SizeText(uint64(m.ObjectSize)), units.SizeText(m.Bytes))},
 		{"moved", moved(runs)},
@@ -101,6 +101,19 @@ func fullSize(runs []*measure.Result) string {
 			", which disagrees by more than a quarter; try a smaller map.scale"
 	}
 	return text + "; " + other
+}
+
+// caveat returns what makes the time at full size too high even if the check confirms it, or "".
+func caveat(m *measure.Map) string {
+	switch {
+	case m.FullSeconds == nil || m.Scale == 1:
+		return ""
+	case m.Coarse:
+		return "; the scale is TOO COARSE: the PGs have so few objects that this time is too high; lower map.scale"
+	case m.Moved.Copies == 0:
+		return "; no copy has moved, so if OSDs only caught up on missed writes, the unscaled recovery time applies"
+	}
+	return ""
 }
 
 // moved states what has moved, in the run that is least like whatif.

@@ -153,6 +153,21 @@ func TestFullSizeText(t *testing.T) {
 	}
 }
 
+func TestCaveats(t *testing.T) {
+	t.Parallel()
+	for _, c := range [][3]string{
+		{"200", "{at: 1s, do: change, to: osd out 7}", ""},
+		{"1000", "{at: 1s, do: change, to: osd out 7}", "TOO COARSE"},
+		{"200", "{at: 1s, do: kill, host: ash, for: 5s}", "missed writes"},
+	} {
+		_, r := run(t, strings.Replace(small, "200", c[0], 1)+", pools: [rbd]}\nsteps: ["+c[1]+"]")
+		got := caveat(r.Measured.Map)
+		if !strings.Contains(got, c[2]) || (got == "") != (c[2] == "") {
+			t.Errorf("%v: got %q", c, got)
+		}
+	}
+}
+
 // TestObjectsFollowPGSizes uses a PG dump in which each PG is larger than the one before.
 func TestObjectsFollowPGSizes(t *testing.T) {
 	t.Parallel()
@@ -175,7 +190,7 @@ func TestObjectsFollowPGSizes(t *testing.T) {
 	}
 	notes := strings.Join(c.Notes, "\n")
 	for _, want := range []string{"(noout)", "they are empty: index, archive", "autoscaler", "compression",
-		"erasure code"} {
+		"erasure code", "noout, are not set: 0", "their sites: archive"} {
 		if !strings.Contains(notes, want) {
 			t.Errorf("no note with %q:\n%s", want, notes)
 		}
