@@ -11,5 +11,7 @@ func setGroup(*exec.Cmd) error {
 
 func killGroup(int) {}
 
+func readNow(uintptr, []byte) (int, error) { return 0, errors.ErrUnsupported }
+
 // Track does nothing, because Start always fails here.
 func Track(*exec.Cmd) (killAll func()) { return func() {} }

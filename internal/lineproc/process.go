@@ -35,16 +35,13 @@ const pollInterval = 100 * time.Millisecond
 
 // Process is a running program. It is not safe for concurrent use.
 type Process struct {
-	ctx     context.Context
-	cmd     *exec.Cmd
-	exited  chan struct{} // closed once the process has been reaped, and the rest of its group killed
-	in, out *os.File
-	lines   *bufio.Reader
-	// debug is an unlinked file that receives standard error. Unlike a pipe, it never blocks the program, and whatever
-	// the program wrote before a line is there once the line has been read.
-	debug     *os.File
-	debugRead int64
-	deadline  time.Time // of the current event
+	ctx      context.Context
+	cmd      *exec.Cmd
+	exited   chan struct{} // closed once the process has been reaped, and the rest of its group killed
+	in, out  *os.File
+	lines    *bufio.Reader
+	debug    *debugPipe
+	deadline time.Time // of the current event
 }
 
 // Start starts cmd in a process group of its own. The caller must call Stop.
@@ -58,13 +55,11 @@ func Start(ctx context.Context, cmd *exec.Cmd) (_ *Process, err error) {
 	if err = setGroup(cmd); err != nil {
 		return nil, err
 	}
-	if p.debug, err = os.CreateTemp("", "zeph-debug-"); err != nil {
+	var stdin, stdout, stderr *os.File
+	if p.debug, stderr, err = newDebugPipe(); err != nil {
 		return nil, err
 	}
-	if err = os.Remove(p.debug.Name()); err != nil {
-		return nil, err
-	}
-	var stdin, stdout *os.File
+	defer stderr.Close()
 	if stdin, p.in, err = os.Pipe(); err != nil {
 		return nil, err
 	}
@@ -74,12 +69,13 @@ func Start(ctx context.Context, cmd *exec.Cmd) (_ *Process, err error) {
 	}
 	defer stdout.Close()
 	p.lines = bufio.NewReader(p.out)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, p.debug
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, stderr
 	started := make(chan error)
 	go p.run(started)
 	if err = <-started; err != nil {
 		return nil, err
 	}
+	go p.debug.follow()
 	return p, nil
 }
 
@@ -119,8 +115,9 @@ func (p *Process) Stop() {
 }
 
 func (p *Process) closeFiles() {
-	for _, f := range []*os.File{p.in, p.out, p.debug} {
-		_ = f.Close() // fails only if the file is not open
+	_, _ = p.in.Close(), p.out.Close() // fails only if the file is not open
+	if p.debug != nil {
+		_ = p.debug.file.Close()
 	}
 }
 
@@ -170,7 +167,7 @@ func (p *Process) ReadLine() ([]byte, error) {
 		case err == nil:
 			return line, nil
 		case errors.Is(err, bufio.ErrBufferFull):
-		case p.unreadDebug() > MaxDebug:
+		case p.debug.isFlooded():
 			return nil, ErrFlood
 		case !errors.Is(err, os.ErrDeadlineExceeded):
 			return nil, io.EOF
@@ -188,27 +185,13 @@ func (p *Process) ReadLine() ([]byte, error) {
 // HasMore reports whether more output has arrived together with the last line.
 func (p *Process) HasMore() bool { return p.lines.Buffered() > 0 }
 
-func (p *Process) unreadDebug() int64 {
-	size, err := p.debug.Seek(0, io.SeekEnd)
-	if err != nil {
-		return 0
-	}
-	return size - p.debugRead
-}
-
 // ReadDebug returns the lines written to standard error since the last call. After a flood, it returns the first few.
 func (p *Process) ReadDebug() (lines []string, err error) {
-	size := p.unreadDebug()
-	if size > MaxDebug {
-		size, err = 200, ErrFlood
-	}
-	if size <= 0 {
+	text, err := p.debug.take()
+	if len(text) == 0 {
 		return nil, nil
 	}
-	text := make([]byte, size)
-	n, _ := p.debug.ReadAt(text, p.debugRead)
-	p.debugRead += int64(n)
-	output := strings.TrimRight(string(text[:n]), "\r\n")
+	output := strings.TrimRight(string(text), "\r\n")
 	// A program may run in a temporary copy of its directory, whose name in a stack trace would only confuse.
 	if dir, _ := filepath.EvalSymlinks(p.cmd.Dir); filepath.IsAbs(dir) {
 		output = strings.ReplaceAll(output, dir+"/", "")

@@ -9,6 +9,7 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"zeph/internal/policy"
@@ -52,8 +53,9 @@ var effectKinds = map[string]struct {
 }
 
 var (
-	validID     = regexp.MustCompile(`^(-?\d{1,18}|"[^"\\]{0,64}")$`)
-	measureName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,39}$`)
+	validID       = regexp.MustCompile(`^(-?\d{1,18}|"[^"\\]{0,64}")$`)
+	floatNotation = regexp.MustCompile(`(\.0|[eE][-+]\d+)$`)
+	measureName   = regexp.MustCompile(`^[a-z][a-z0-9_]{0,39}$`)
 )
 
 // parseEffect parses a line. It rejects whatever the protocol does not define.
@@ -146,8 +148,10 @@ func (a *argument) UnmarshalJSON(text []byte) error {
 	}
 	var words []string
 	for _, item := range items {
-		switch item.(type) {
-		case string, json.Number, bool:
+		switch item := item.(type) {
+		case json.Number:
+			words = append(words, plainNumber(item))
+		case string, bool:
 			words = append(words, fmt.Sprint(item))
 		default:
 			return errors.New("args: expected each value to be a string, a number, true, false, or a list of those")
@@ -155,4 +159,14 @@ func (a *argument) UnmarshalJSON(text []byte) error {
 	}
 	*a = argument(strings.Join(words, " "))
 	return nil
+}
+
+// plainNumber writes a computed number as the monitors expect it, such as 4 for 4.0, and 0.00001 for 1e-05. It leaves
+// other numbers alone, because 1.10 may be a PG.
+func plainNumber(n json.Number) string {
+	value, err := n.Float64()
+	if err != nil || !floatNotation.MatchString(n.String()) {
+		return n.String()
+	}
+	return strconv.FormatFloat(value, 'f', -1, 64)
 }

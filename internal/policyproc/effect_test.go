@@ -62,6 +62,15 @@ func FuzzParseEffect(f *testing.F) {
 	})
 }
 
+func TestComputedNumbersArePlain(t *testing.T) {
+	t.Parallel()
+	var a argument
+	err := a.UnmarshalJSON([]byte(`[4.0, 1e-05, 1.5E+3, 1.10, 9007199254740993, "1.0"]`))
+	if want := argument("4 0.00001 1500 1.10 9007199254740993 1.0"); a != want || err != nil {
+		t.Errorf("got %q, %v", a, err)
+	}
+}
+
 func TestSplitWords(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string][]string{

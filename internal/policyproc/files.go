@@ -26,6 +26,7 @@ var sourceTypes = strings.Fields(".py .js .mjs .cjs .ts .rb .pl .pm .php .sh .aw
 var (
 	pathWord    = regexp.MustCompile(`[\pL\pN_./-]+`)
 	importLine  = regexp.MustCompile(`^\s*(from|use|\.)\s|\b(import|import_module|require|require_relative|source|include)\b`)
+	quotedText  = regexp.MustCompile(`"([^"]*)"|'([^']*)'`)
 	commentLine = regexp.MustCompile(`^\s*(#[ !]|//)`)
 )
 
@@ -34,22 +35,30 @@ type Files struct {
 	// Hashes holds the SHA-256 of each file, by its path from the working directory.
 	Hashes map[string]string
 
-	code map[string]fs.FileInfo // the files that must not change while the programs run; the others may be their output
+	infos   map[string]fs.FileInfo // as they were when the files were hashed
+	isInput map[string]bool        // the files that must not change while the programs run; others may be their output
+	roots   []string               // the directories in which any source file may find a module
 }
 
-// AddCommand adds the files that a command line names, the modules that they import from their own directories, and the
-// files that they name in turn. The search is textual, so that it works for any language.
+// AddCommand adds the files that a command line names, the modules that they import, and the files that they name in
+// turn. The search is textual, so that it works for any language.
 func (f *Files) AddCommand(line string) error {
 	words, err := splitWords(line)
 	if err != nil {
 		return err
+	}
+	f.addSearchPath(os.Getenv("PYTHONPATH"))
+	for _, word := range words { // as in env PYTHONPATH=lib python3 FILE
+		if list, ok := strings.CutPrefix(word, "PYTHONPATH="); ok {
+			f.addSearchPath(list)
+		}
 	}
 	var named []string
 	for i, word := range words[1:] {
 		named = append(named, word)
 		named = append(named, pathWord.FindAllString(word, -1)...) // as in --model=FILE, or sh -c 'python3 FILE'
 		if words[i] == "-m" || words[i] == "-c" {
-			named = append(named, namedIn("import "+word, ".", ".py")...)
+			named = append(named, f.namedIn("import "+word, ".", ".py")...)
 		}
 	}
 	hasSource := false
@@ -59,7 +68,7 @@ func (f *Files) AddCommand(line string) error {
 			continue
 		}
 		hasSource = hasSource || info.IsDir() || isSource(name)
-		if err := f.Add(name); err != nil {
+		if err := f.addAll(name, false); err != nil {
 			return err
 		}
 	}
@@ -74,8 +83,31 @@ func (f *Files) AddCommand(line string) error {
 	return f.addFile(path, true)
 }
 
-// Add adds a file, or all files in a directory except for hidden ones, caches and studies.
-func (f *Files) Add(path string) error {
+// addSearchPath adds those directories of a list that are the user's own: relative ones, and those below the working
+// directory, except for installed packages.
+func (f *Files) addSearchPath(list string) {
+	here, _ := os.Getwd()
+	for _, dir := range filepath.SplitList(list) {
+		if below, err := filepath.Rel(here, dir); err == nil && filepath.IsLocal(below) {
+			dir = below
+		}
+		if !filepath.IsAbs(dir) && !strings.HasSuffix(filepath.Clean(dir), "-packages") {
+			f.addRoot(dir)
+		}
+	}
+}
+
+func (f *Files) addRoot(dir string) {
+	dir = filepath.Clean(dir)
+	if info, err := os.Stat(dir); err == nil && info.IsDir() && !slices.Contains(f.roots, dir) {
+		f.roots = append(f.roots, dir)
+	}
+}
+
+// Add adds an input: a file, or all files in a directory except for hidden ones, caches and studies.
+func (f *Files) Add(path string) error { return f.addAll(path, true) }
+
+func (f *Files) addAll(path string, isInput bool) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return err
@@ -87,6 +119,9 @@ func (f *Files) Add(path string) error {
 	for _, name := range names {
 		if err := f.addFile(name, isSource(name)); err != nil {
 			return err
+		}
+		if clean := filepath.Clean(name); isInput && f.Hashes[clean] != "" {
+			f.isInput[clean] = true
 		}
 	}
 	return nil
@@ -105,12 +140,12 @@ func (f *Files) addFile(name string, isCode bool) error {
 		return fmt.Errorf("the program has more than %d files, such as %s; move it to a directory of its own", maxFiles, name)
 	}
 	if f.Hashes == nil {
-		f.Hashes, f.code = make(map[string]string), make(map[string]fs.FileInfo)
+		f.Hashes, f.infos, f.isInput = make(map[string]string), make(map[string]fs.FileInfo), make(map[string]bool)
 	}
+	f.infos[name], f.isInput[name] = info, isCode
 	if f.Hashes[name], err = hashOf(name); err != nil || !isCode {
 		return err
 	}
-	f.code[name] = info
 	if info.Size() > maxScanned {
 		return nil
 	}
@@ -122,7 +157,11 @@ func (f *Files) addFile(name string, isCode bool) error {
 	if first, _, _ := strings.Cut(string(text), "\n"); extension == "" && strings.Contains(first, "python") {
 		extension = ".py"
 	}
-	for _, other := range namedIn(string(text), filepath.Dir(name), extension) {
+	if _, err := os.Readlink(name); err == nil { // an interpreter looks for modules beside the link's target
+		target, _ := filepath.EvalSymlinks(name)
+		f.addRoot(filepath.Dir(target))
+	}
+	for _, other := range f.namedIn(string(text), filepath.Dir(name), extension) {
 		if isStudy(filepath.Dir(other)) && !isSource(other) {
 			continue
 		}
@@ -134,11 +173,17 @@ func (f *Files) addFile(name string, isCode bool) error {
 }
 
 // namedIn returns the paths that a source file may refer to, most of which do not exist. dir and extension describe the
-// file itself.
-func namedIn(text, dir, extension string) (paths []string) {
+// file itself. It also adds the roots that the file reveals.
+func (f *Files) namedIn(text, dir, extension string) (paths []string) {
+	if _, err := os.Stat(filepath.Join(dir, "__init__.py")); err != nil { // a package is not a root
+		f.addRoot(dir)
+	}
 	for line := range strings.Lines(text) {
 		if commentLine.MatchString(line) {
 			continue
+		}
+		if strings.Contains(line, "sys.path") {
+			f.addRootsIn(line, dir)
 		}
 		imports := extension != "" && importLine.MatchString(line)
 		for _, word := range pathWord.FindAllString(line, -1) {
@@ -153,13 +198,31 @@ func namedIn(text, dir, extension string) (paths []string) {
 			if !strings.Contains(word, "/") { // a.b is in the module or package a
 				module, _, _ = strings.Cut(strings.TrimLeft(word, "."), ".")
 			}
-			if imports && strings.Trim(module, "./") != "" {
-				module = filepath.Join(dir, module)
-				paths = append(append(paths, module+extension), filesIn(module, extension)...)
+			if !imports || strings.Trim(module, "./") == "" {
+				continue
+			}
+			for _, root := range append([]string{dir}, f.roots...) {
+				path := filepath.Join(root, module)
+				paths = append(append(paths, path+extension), filesIn(path, extension)...)
 			}
 		}
 	}
 	return paths
+}
+
+// addRootsIn adds the directories that a line may put on Python's sys.path. It joins the line's strings to a path, which
+// may start at the working directory, at the file's directory dir, or at its parent.
+func (f *Files) addRootsIn(line, dir string) {
+	path := ""
+	for _, quoted := range quotedText.FindAllStringSubmatch(line, -1) {
+		path = filepath.Join(path, quoted[1]+quoted[2])
+	}
+	for _, base := range []string{".", dir, filepath.Join(dir, "..")} {
+		f.addRoot(filepath.Join(base, path))
+	}
+	if filepath.IsAbs(path) && !strings.HasSuffix(path, "-packages") {
+		f.addRoot(path)
+	}
 }
 
 // filesIn returns up to one more than maxFiles of the files below a directory whose names have a suffix.
@@ -200,16 +263,21 @@ func hashOf(name string) (string, error) {
 	return fmt.Sprintf("%x", hash.Sum(nil)), err
 }
 
-// Changed returns the name of a source file or executable that has changed since it was added, or "".
-func (f *Files) Changed() string {
-	for _, name := range slices.Sorted(maps.Keys(f.code)) {
-		was := f.code[name]
+// Changed returns the names of the files that have changed since they were added. Those that are not known to be inputs
+// may have been written by a program.
+func (f *Files) Changed() (inputs, others []string) {
+	for _, name := range slices.Sorted(maps.Keys(f.infos)) {
+		was := f.infos[name]
 		if is, err := os.Stat(name); err == nil && is.Size() == was.Size() && is.ModTime().Equal(was.ModTime()) {
 			continue
 		}
-		if hash, _ := hashOf(name); hash != f.Hashes[name] {
-			return name
+		switch hash, _ := hashOf(name); {
+		case hash == f.Hashes[name]:
+		case f.isInput[name]:
+			inputs = append(inputs, name)
+		default:
+			others = append(others, name)
 		}
 	}
-	return ""
+	return inputs, others
 }

@@ -33,13 +33,25 @@ func TestFiles(t *testing.T) {
 		"js/a.js":         "const b = require('./b')",
 		"js/b.js":         "",
 		"js/.hidden":      "",
+
+		"q/main.py":         "sys.path.insert(0, os.path.join(here, '..', 'common'))\nimport pkg, shared, extra",
+		"q/pkg/__init__.py": "import beside",
+		"q/beside.py":       "",
+		"common/shared.py":  "",
+		"onpath/extra.py":   "",
 	} {
 		write(name, text)
 	}
+	if err := os.Symlink("p/util.py", "link.py"); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PYTHONPATH", "onpath")
 	const python = "model.json p/lib/deep.py p/lib/near.py p/main.py p/util.py"
 	for line, want := range map[string]string{
 		"python3 p/main.py":         python,
 		"sh -c 'python3 p/main.py'": python,
+		"python3 link.py":           "link.py " + python,
+		"python3 q/main.py":         "common/shared.py onpath/extra.py q/beside.py q/main.py q/pkg/__init__.py",
 		"./run":                     "js/a.js js/b.js run",
 		"node js --with=model.json": "js/a.js js/b.js model.json",
 	} {
@@ -54,9 +66,15 @@ func TestFiles(t *testing.T) {
 	if err := f.AddCommand("python3 p/main.py"); err != nil {
 		t.Fatal(err)
 	}
+	if err := f.Add("js/.hidden"); err != nil {
+		t.Fatal(err)
+	}
+	write("js/.hidden", "changed")
+	write("model.json", "changed")
 	write("p/main.py", "import os, util\nfrom lib.deep import x\n# see other.py\nother = open('model.json'), 'out/results.csv'")
 	write("p/util.py", "changed")
-	if got := f.Changed(); got != "p/util.py" {
-		t.Errorf("got %q", got)
+	inputs, others := f.Changed()
+	if !slices.Equal(inputs, []string{"js/.hidden", "p/util.py"}) || !slices.Equal(others, []string{"model.json"}) {
+		t.Errorf("got %q and %q", inputs, others)
 	}
 }

@@ -80,3 +80,27 @@ func objectValue(op policy.Op, o policy.Object) map[string]any {
 	}
 	return value
 }
+
+// requestCauses explains the usual errors of a request, which the simulator's client and a lab's would word differently.
+var requestCauses = []struct {
+	err   error
+	cause string
+}{
+	{wire.NoPool, "the pool does not exist"}, {wire.NotFound, "the object does not exist"},
+	{wire.Exists, "the object exists"}, {wire.Mismatch, "the object has another version"},
+}
+
+// requestError is errorOf for a request.
+func requestError(r *policy.Request, err error) *replyError {
+	e := errorOf(err)
+	if !e.isRejection() {
+		return e
+	}
+	for _, known := range requestCauses {
+		if errors.Is(err, known.err) {
+			e.Text = fmt.Sprintf("%s %s in pool %s: %s", r.Op, r.Name, r.Pool, known.cause)
+			break
+		}
+	}
+	return e
+}

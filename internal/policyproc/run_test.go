@@ -89,6 +89,9 @@ func TestMisbehaviorAbortsTheRun(t *testing.T) {
 		`head -c 2000000 /dev/zero >&2; read -r e`:      "flooded standard error",
 		`printf '{"effect":"done"}\nmore\n'; read -r e`: "must be the last effect",
 
+		`echo the first >/dev/stderr; say done; read -r e; echo last >/dev/stderr; exit 3`: "status 3)|the first|last",
+		`head -c 500000 /dev/zero >&2; echo >&2; echo last >&2; exit 3`:                    "…|last",
+
 		`say timer '"id":1,"ms":5'; say timer '"id":1,"ms":5'; say done; read -r e`:    "still waiting",
 		`say done; read -r e; say timer '"id":1,"ms":5'; say done; read -r e`:          "the run is over",
 		`for i in $(seq 1001); do say osds "\"id\":$i,\"x\":1"; done; read -r e`:       `unknown field "x"`,

@@ -215,6 +215,6 @@ func (s *session) sendRequest(e *effect) error {
 	if s.written += len(r.Data); s.written > maxWritten {
 		return fmt.Errorf("a policy can write at most %d MiB in a run", maxWritten>>20)
 	}
-	s.cluster.Request(r, func(o policy.Object, err error) { s.reply(e, "", objectValue(r.Op, o), errorOf(err)) })
+	s.cluster.Request(r, func(o policy.Object, err error) { s.reply(e, "", objectValue(r.Op, o), requestError(r, err)) })
 	return nil
 }

@@ -78,6 +78,8 @@ func TestPolicyStudy(t *testing.T) {
 	// The flag would fail the final checks if it were not undone.
 	pause := write("pause.sh", shellPolicy(`echo '{"effect":"command","id":1,"name":"flag set","args":{"flag":"pause"}}'`))
 	expect(cmdline.ExitDone, "policy  flag set flag=pause", "sim", "run", "--seed", "1", "--scenario", file, "--policy", "sh "+render.Quoted(pause))
+	expect(cmdline.ExitDone, "--story shows the policy's log", "sim", "run", "--seed", "1", "--scenario", file, "--story=false",
+		"--policy", "sh "+render.Quoted(pause))
 
 	crash := write("crash.sh", shellPolicy("echo out of ideas >&2; exit 3"))
 	expect(cmdline.ExitFailed, "| out of ideas", study(crash)...)
@@ -86,6 +88,10 @@ func TestPolicyStudy(t *testing.T) {
 	expect(cmdline.ExitUsage, "add --policy COMMAND", "experiment", file, "--out", out, "--vary", "policy.a=1")
 	expect(cmdline.ExitUsage, "give each program with --policy", "experiment", file, "--out", out, "--vary", "policy=sh")
 	expect(cmdline.ExitUsage, "unknown key", "experiment", write("bad.yaml", "policy: sh"), "--out", out)
+
+	two := write("two.yaml", "{cluster: {mons: 1, osds: 3, pg_num: 1}, workloads: [{name: a}, {name: b}], seconds: 1}")
+	expect(cmdline.ExitDone, "workload b, during the whole run", "experiment", two, "--seeds", "1",
+		"--out", filepath.Join(dir, "two"), "--policy", "none", "--policy", "sh "+render.Quoted(crash))
 
 	random := write("random.sh", shellPolicy(`echo "{\"effect\":\"measure\",\"name\":\"pid\",\"value\":$$}"`))
 	for _, name := range []string{"a", "b"} {

@@ -96,6 +96,9 @@ func (r *simResult) writePolicy(w *bufio.Writer) {
 	for _, note := range o.Notes {
 		fmt.Fprintf(w, "note        %s\n", note)
 	}
+	if !r.withStory && len(o.Log)+len(o.Actions) > 0 {
+		fmt.Fprintln(w, "note        --story shows the policy's log and actions")
+	}
 	if o.Failure == "" {
 		var values []string
 		for _, name := range slices.Sorted(maps.Keys(o.Values)) {

@@ -138,8 +138,27 @@ func (s *Summary) writeComparisons(w *bufio.Writer) {
 		return
 	}
 	fmt.Fprintf(w, "\n%s\n", s.comparisonLegend())
+	s.writeDifferences(w, "")
+	for _, name := range s.workloads() {
+		s.writeDifferences(w, name)
+	}
+	if s.hasBounds() || len(s.Failures) > 0 {
+		fmt.Fprintln(w, noDifference)
+	}
+	fmt.Fprintln(w)
+}
+
+// writeDifferences prints the tables of differences for one workload, or for all clients if workload is empty.
+func (s *Summary) writeDifferences(w *bufio.Writer, workload string) {
 	var periods [2][]quantity
 	for _, q := range s.quantities() {
+		if workload != "" { // only the columns for all clients have a head
+			i := slices.IndexFunc(columns, func(c column) bool { return workload+"."+c.name == q.name })
+			if i < 0 {
+				continue
+			}
+			q.topic, q.head = columns[i].topic, columns[i].head
+		}
 		switch {
 		case q.head == "":
 		case q.topic == aboutRecovery || q.topic == aboutClientsInRecovery:
@@ -150,10 +169,12 @@ func (s *Summary) writeComparisons(w *bufio.Writer) {
 	}
 	for i, period := range []string{"during recovery", "during the whole run"} {
 		table := s.comparisonTable(periods[i], func(q quantity) string { q.label = q.head; return q.title() })
-		if table == nil {
+		switch {
+		case table == nil:
 			continue
-		}
-		if len(periods[0]) > 0 {
+		case workload != "":
+			fmt.Fprintf(w, "\nworkload %s, %s\n", workload, period)
+		case len(periods[0]) > 0:
 			fmt.Fprintf(w, "\n%s\n", period)
 		}
 		t := render.Columns(table.Heads...)
@@ -162,10 +183,6 @@ func (s *Summary) writeComparisons(w *bufio.Writer) {
 		}
 		t.Write(w)
 	}
-	if s.hasBounds() || len(s.Failures) > 0 {
-		fmt.Fprintln(w, noDifference)
-	}
-	fmt.Fprintln(w)
 }
 
 // comparisonSections returns the tables of differences for the report, one for each topic.

@@ -166,10 +166,15 @@ func (p *Policies) execute(ctx context.Context, d *Dir, r run, j *job, execute r
 		return nil, err
 	}
 	differs := j.policy.Repeat()
-	if name := p.files.Changed(); name != "" {
-		return nil, fmt.Errorf("%s has changed during the study; restore it to continue, or start a new study with another --out", name)
+	inputs, others := p.files.Changed()
+	if len(inputs) > 0 {
+		return nil, fmt.Errorf("%s has changed during the study; restore it to continue, or start a new study with another --out", inputs[0])
 	}
 	result.addPolicy(j.policy.Outcome(), differs)
+	if len(others) > 0 && result.Measured != nil {
+		result.Measured.Notes = append(result.Measured.Notes,
+			others[0]+" has changed during the study; if the policy reads it, the results mix two versions")
+	}
 	if o := result.Policy; o != nil && r.seed != d.FirstSeed {
 		o.Samples, o.Actions, o.Log = nil, nil, nil
 	}

@@ -21,6 +21,11 @@ def requests(cluster: zeph_policy.Cluster) -> None:
 
     assert [code("read"), code("stat"), code("remove"), code("write", data="", if_version="1'1")] == 4 * ["not_found"]
     assert code("read", "missing") == "not_found"
+    for pool, cause in ("sim", "the object does not exist"), ("missing", "the pool does not exist"):
+        try:
+            cluster.request("stat", pool, "lock")
+        except zeph_policy.Error as error:
+            assert error.text == f"stat lock in pool {pool}: {cause}", error.text
     first = cluster.request("write", "sim", "lock", data="longer", if_absent=True)["version"]
     assert code("write", data="b", if_absent=True) == "exists"
     cluster.request("write", "sim", "lock", data="é", if_version=first)
