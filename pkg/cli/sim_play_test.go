@@ -5,34 +5,61 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/page"
 )
 
-// TestSimPlay serves the web UI with a custom scenario until the command is interrupted.
+// TestSimPlay serves the web UI with a custom scenario, and with each lesson that the web UI defines itself.
 func TestSimPlay(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "mine.yaml")
 	if err := os.WriteFile(file, []byte("name: mine\ncluster: {osds: 3}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	checkSimPlay(t, file, "mine")
+	scripts, _ := fs.Glob(page.Files(), "*.js")
+	var names []string
+	for _, script := range scripts {
+		text, err := fs.ReadFile(page.Files(), script)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile("text: `name: (.*)").FindAllSubmatch(text, -1) {
+			names = append(names, string(match[1]))
+		}
+	}
+	if !slices.Contains(names, "one-pg") {
+		t.Fatalf("the web UI defines the lessons %q", names)
+	}
+	for _, name := range names {
+		checkSimPlay(t, name, name)
+	}
+}
+
+// checkSimPlay checks that the command links to a lesson, and serves the web UI until it is interrupted.
+func checkSimPlay(t *testing.T, argument, lesson string) {
+	t.Helper()
 	ctx, interrupt := context.WithCancel(context.Background())
 	defer interrupt()
 	r, w := io.Pipe()
 	var errs bytes.Buffer
 	done := make(chan int)
 	go func() {
-		done <- run(ctx, []string{"sim", "play", file}, w, &errs)
+		done <- run(ctx, []string{"sim", "play", argument}, w, &errs)
 		w.Close()
 	}()
 	line, _ := bufio.NewReader(r).ReadString('\n')
 	address, _, _ := strings.Cut(strings.TrimPrefix(line, "web UI: "), " ")
-	if !strings.HasSuffix(address, "/#lesson=mine") {
+	if !strings.HasSuffix(address, "/#lesson="+lesson) {
 		t.Errorf("it printed %q", line)
 	}
 	answer, err := http.Get(address)

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,6 +19,9 @@ import (
 	"zeph/pkg/scenario"
 )
 
+// webLessons are the lessons that the web UI defines itself, so they have no built-in scenario.
+var webLessons = []string{"first-object", "lose-an-osd", "one-pg", "one-erasure-pg"}
+
 func simPlayCommand(a *app.App) *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
@@ -24,24 +30,44 @@ func simPlayCommand(a *app.App) *cobra.Command {
 		Long: `Open the simulator in a browser and inject faults interactively, until interrupted.
 
 Every built-in scenario is available as a lesson, and FILE or NAME selects the one to show first.
+NAME can also be first-object, lose-an-osd, one-pg or one-erasure-pg, which exist only as lessons.
 Each browser tab gets its own cluster. "Copy as scenario" exports your actions as a file for
 "zeph sim run".`,
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: CompleteScenarios,
+		ValidArgsFunction: completeLessons,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var first *scenario.Lesson
-			if len(args) > 0 {
-				lesson, err := readLesson(a, args[0])
-				if err != nil {
-					return cmdline.Usage(err)
-				}
-				first = lesson
+			if len(args) == 0 {
+				return simPlay(a, cmd, listen, "")
 			}
-			return simPlay(a, cmd, listen, first)
+			if isWebLesson(args[0]) {
+				return simPlay(a, cmd, listen, args[0])
+			}
+			lesson, err := readLesson(a, args[0])
+			if err != nil {
+				return cmdline.Usage(err)
+			}
+			return simPlay(a, cmd, listen, lesson.Name, *lesson)
 		},
 	}
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "loopback `ADDRESS` to listen on; port 0 picks a free port")
 	return cmd
+}
+
+// isWebLesson reports whether an argument names one of webLessons. A file with that name takes precedence.
+func isWebLesson(name string) bool {
+	_, err := os.Stat(name)
+	return errors.Is(err, os.ErrNotExist) && slices.Contains(webLessons, name)
+}
+
+// completeLessons completes the name of a lesson or a file.
+func completeLessons(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
+	fit, directive := CompleteScenarios(cmd, args, begin)
+	for _, name := range webLessons {
+		if strings.HasPrefix(name, begin) {
+			fit = append(fit, name)
+		}
+	}
+	return fit, directive
 }
 
 // readLesson reads a scenario together with its explanatory text.
@@ -56,8 +82,9 @@ func readLesson(a *app.App, name string) (*scenario.Lesson, error) {
 	return scenario.ParseLesson(file, text)
 }
 
-// simPlay serves the simulator's web UI. first is the lesson shown initially; if it is nil, the web UI picks one.
-func simPlay(a *app.App, cmd *cobra.Command, listen string, first *scenario.Lesson) error {
+// simPlay serves the simulator's web UI with some additional lessons. first names the lesson shown initially; if it is
+// empty, the web UI picks one.
+func simPlay(a *app.App, cmd *cobra.Command, listen, first string, lessons ...scenario.Lesson) error {
 	at, err := app.ListenHTTP(cmd, listen)
 	if err != nil {
 		return err
@@ -67,10 +94,8 @@ func simPlay(a *app.App, cmd *cobra.Command, listen string, first *scenario.Less
 		return cmdline.Usagef(cmd, "--listen %s: expected a loopback address such as 127.0.0.1:9284, because anyone who can reach the web UI can use this machine's CPUs", listen)
 	}
 	address := "http://" + at.Addr().String()
-	var lessons []scenario.Lesson
-	if first != nil {
-		lessons = append(lessons, *first)
-		address += "/#lesson=" + url.QueryEscape(first.Name)
+	if first != "" {
+		address += "/#lesson=" + url.QueryEscape(first)
 	}
 	if err := a.Print(&app.Serving{Address: address}); err != nil {
 		return err
