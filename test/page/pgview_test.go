@@ -47,10 +47,13 @@ func (p *tab) rests(pattern string) {
 	p.wait(`document.querySelector('#pg-play').ariaLabel !== 'pause' && /` + pattern + `/.test(document.querySelector('.pg-caption').innerText)`)
 }
 
-// stepUntil steps from message to message until a JavaScript condition holds.
+// stepUntil steps from message to message until a JavaScript condition holds, and checks the labels on the way.
 func (p *tab) stepUntil(condition string) {
 	p.t.Helper()
-	if !eval[bool](p, `(async () => { for (let i = 0; i < 200 && !view.to.idle && !(`+condition+`); i++) await view.next(); return !!(`+condition+`) })()`) {
+	if !eval[bool](p, `(async () => { for (let i = 0; i < 200 && !view.to.idle && !(`+condition+`); i++) {
+		await view.next();
+		`+checkLabels+`
+	} return !!(`+condition+`) })()`) {
 		p.t.Fatalf("%s does not happen; the logs are %s", condition, eval[string](p, logs))
 	}
 }
@@ -110,12 +113,12 @@ func TestFollowFailover(t *testing.T) {
 			p.press(kb.ArrowLeft)
 			p.wait(fmt.Sprintf(`document.querySelector('.pg-clock').innerText !== %q`, before))
 			p.enter(`[data-node="` + osds[0] + `"]`)
+			p.enter(`[data-action="life"]`)
+			p.rests("restarts[^]*is still held. Release it")
 			for _, osd := range osds[2:] {
 				p.enter(`[data-action="hold ` + osd + `"]`)
 				p.rests("to " + osd + " get through again")
 			}
-			p.enter(`[data-action="life"]`)
-			p.rests("restarts")
 			healed := strings.Repeat("|A durable,B durable", len(osds))[1:]
 			p.stepUntil(fmt.Sprintf(`%s === %q && /active\+clean/.test(document.querySelector('[data-log]').innerText)`, logs, healed))
 			p.press("r")
@@ -135,6 +138,7 @@ func TestFollowFailover(t *testing.T) {
 			if got := eval[string](q, shown); got != want {
 				t.Errorf("the link shows\n%s\nwant\n%s", got, want)
 			}
+			q.says("header", fmt.Sprintf(`epoch %d\b`, eval[int](q, `view.state.epoch`)))
 			if got := judged(q); got != hash {
 				t.Errorf("the link's run has the hash %s, want %s", got, hash)
 			}
@@ -179,12 +183,25 @@ func TestFollowFromTheMap(t *testing.T) {
 	}
 }
 
+func TestFollowShowsMarkupAsText(t *testing.T) {
+	p := newTab(t, 1366, 768)
+	p.follow(serveSimulator(t).URL + "#lesson=one-pg&object=sim/<u>x")
+	eval[any](p, `view.put('<u>A')`)
+	p.rests("<u>x = <u>A is acknowledged")
+	p.enter(".pg-history li:last-child button")
+	p.says("#pgside dl", "<u>x")
+	if eval[bool](p, `!!document.querySelector('u')`) {
+		t.Error("a name or a value has become markup")
+	}
+}
+
 func TestFollowMalformedLinks(t *testing.T) {
 	server := serveSimulator(t)
 	for parameters, want := range map[string]string{
 		"follow=9.9":      `no PG "9.9"`,
 		"steps=[{%22at":   "copy the whole link",
 		"until=soon":      "until=soon",
+		"until=601000000": "up to ten minutes",
 		"object=nopool/x": `no pool "nopool"`,
 	} {
 		p := newTab(t, 1366, 768)
@@ -192,6 +209,16 @@ func TestFollowMalformedLinks(t *testing.T) {
 		p.says("#outcome.error", want)
 	}
 }
+
+// checkLabels is a JavaScript expression that throws if a message's label covers the inside of a daemon or the client.
+const checkLabels = `document.querySelectorAll('.pg-message span').forEach(label => {
+	for (const node of document.querySelectorAll('.pg-node')) {
+		const [a, b] = [label, node].map(e => e.getBoundingClientRect())
+		const [x, y] = [b.x + b.width / 2, b.y + b.height / 2]
+		const distance = Math.hypot(Math.max(0, a.left - x, x - a.right), Math.max(0, a.top - y, y - a.bottom))
+		if (distance < b.height / 2) throw new Error(label.innerText + ' covers ' + node.innerText)
+	}
+})`
 
 // TestFollowFits checks the view at the sizes of a small laptop and a phone.
 func TestFollowFits(t *testing.T) {
@@ -206,7 +233,9 @@ func TestFollowFits(t *testing.T) {
 		p.stepUntil(`document.querySelector('[data-log] .pending')`)
 		p.picture(fmt.Sprint(c.width))
 		p.checkAccessibility(c.fragment)
+		p.stepUntil(`view.state.operations[0].done`)
 		p.click(`[data-node="` + p.osdsOfPG()[0] + `"]`)
+		p.wait(`[...document.querySelectorAll('.osd-node')].every(e => ` + inSight("e") + `)`)
 		p.wait(`document.querySelector('[data-action=life]').getBoundingClientRect().bottom < innerHeight`)
 		p.picture(fmt.Sprint(c.width, "-selected"))
 		if eval[bool](p, `[document.documentElement, document.querySelector('#pgview')].some(e => e.scrollWidth > e.clientWidth) ||

@@ -46,7 +46,6 @@ const syllabus = [
   } },
   { topic: 'Week 7: erasure coding', titles: {
     'erasure-coding': 'Shards instead of replicas',
-    'one-erasure-pg': 'One erasure-coded PG, message by message',
   } },
   { topic: 'Week 8: primary-backup replication', titles: {
     'one-pg': 'One PG, message by message',
@@ -56,6 +55,7 @@ const syllabus = [
     'paused-leader': 'A leader is paused',
   } },
   { topic: 'Week 10: logs and peering', titles: {
+    'one-erasure-pg': 'One erasure-coded PG, message by message',
     'thundering-return': 'Everything restarts at once',
     'random-week': 'A week of random faults',
   } },

@@ -40,15 +40,6 @@ function show(page, pg) {
   page.choose({ pg })
 }
 
-/**
- * follow opens the PG view, and writes the object again.
- * @param {Page} page
- */
-async function follow(page) {
-  await openPG(page, { pool, object, value: secondValue })
-  document.getElementById('pgview')?.scrollIntoView({ block: 'nearest' }) // on a phone, it is below the lesson
-}
-
 /** @type {WeakSet<import('./history.js').History>} the runs in which the PG view has shown a write to its end */
 const followed = new WeakSet()
 
@@ -112,7 +103,7 @@ workload: {writers: 0, readers: 0}
     {
       title: 'Follow a write',
       text: `Change the text to “${secondValue}”, and watch the messages travel.`,
-      button: (_, page) => ({ label: 'Write in slow motion', press: () => follow(page) }),
+      button: (_, page) => ({ label: 'Write in slow motion', press: () => openPG(page, { pool, object, value: secondValue }) }),
       isAboutLooking: true,
       seen: (_, __, { history }) => followed.has(history) && {},
       result: 'The primary forwarded the write to the other replicas, and replied to the client once it was [[durable]] on all of them.',

@@ -49,7 +49,8 @@ function about(view, osd) {
     h('span', {}, h('b', {}, name), ` ${process === 'runs' ? role ?? 'starting' : process}`,
       Boolean(shard) && h('small', {}, ` shard\u00a0${shard}${Number(shard) > view.tape.k ? 'p' : ''}`),
       Boolean(epoch) && h('small', { class: Number(epoch) < view.state.epoch ? 'behind' : '' }, ` epoch\u00a0${epoch}`)),
-    role === 'primary' && h('small', { class: 'pg-state' }, h('span', { class: lease.isOlder ? 'behind' : '' }, leaseText), ` · ${state}`))
+    role === 'primary' && h('small', { class: 'pg-state' }, h('span', { class: lease.isOlder ? 'behind' : '' }, leaseText), ' · ',
+      ...(state ?? '').split('+').flatMap((word, i) => i === 0 ? [word] : ['+', h('wbr'), word])))
 }
 
 /**

@@ -13,8 +13,8 @@ export const scenes = [
       'Write a value. The client gets its acknowledgment only when all three logs have the entry on disk',
       'Select the primary, and hold its messages to one replica. Write again: the other replica stores the entry, and the client waits',
       'Kill the primary. Its peers report it, the monitors publish a new map, and the new primary asks for the logs. The longest one wins',
-      'Restart the old primary. It keeps its entry, because the winning log has it too',
-      'Try again, but hold both links. The entry now diverges: the old primary has to drop it, and fetch the write that the client has resent',
+      'Release the link, and restart the old primary. It keeps its entry, because the winning log has it too',
+      'Restart the lesson, and hold both links this time. The entry now diverges: the old primary has to drop it, and fetch the write that the client has resent',
     ],
     text: `name: one-pg
 about: one replicated PG without load
@@ -28,8 +28,8 @@ ${idle}`,
     look: [
       'Write a value, and read it. Each OSD stores a different shard, but all have the same log',
       'Select the primary, and hold its messages to two OSDs. Write again: only two shards are stored, and the client waits',
-      'Kill the primary. This time the shortest log wins, because one shard cannot be decoded. The OSD that has the entry undoes it, and the client resends its write',
-      'Restart the old primary. It undoes its entry too, and its shard is computed from the others',
+      'Kill the primary. Unlike with replicas, the shortest log wins, because one shard cannot be decoded. The OSD that has the entry undoes it, and the client resends its write',
+      'Release both links, and restart the old primary. It undoes its entry too, and its shard is computed from the others',
     ],
     text: `name: one-erasure-pg
 about: one erasure-coded PG without load

@@ -25,6 +25,7 @@ function help() {
   return [
     h('h2', {}, 'Select a daemon or a message'),
     h('p', {}, 'A daemon can be killed or paused, and its links held or cut. A message says what it is for.'),
+    h('p', {}, 'Each row of boxes is an OSD’s log of writes. The ring is the primary’s lease: how long it may still serve without hearing from the others.'),
     h('p', { class: 'pg-keys' }, ...[['←', ''], ['→', 'step'], ['Space', 'play'], ['W', 'write'], ['R', 'read'], ['H', 'heartbeats']]
       .map(([key, effect]) => h('span', {}, h('kbd', {}, key), effect && ` ${effect}`))),
   ]

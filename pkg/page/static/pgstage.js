@@ -6,6 +6,10 @@ import { printable } from './words.js'
 /**
  * @typedef {import('./pgview.js').View} View
  * @typedef {{x: number, y: number, r: number}} Spot
+ * @typedef {{x: number, y: number, dx: number, dy: number}} Point a position and a direction
+ *
+ * Area is what lies within r of a rectangle, which has the center x, y, half the width w and half the height h.
+ * @typedef {Spot & {w?: number, h?: number}} Area
  */
 
 const others = 'other OSDs'
@@ -36,7 +40,7 @@ function layout({ mons, osds }, width, height) {
   const r = osds.length > 5 || height < 280 ? 27 : 31
   /** @type {Map<string, Spot>} */
   const spots = new Map()
-  spots.set(ownClient, isWide ? { x: 58, y: height / 2, r: 27 } : { x: 46, y: 36, r: 27 })
+  spots.set(ownClient, isWide ? { x: 58, y: height / 2, r: 27 } : { x: 50, y: 46, r: 27 })
   spots.set(others, isWide ? { x: 58, y: height - 36, r: 23 } : { x: 30, y: height - 28, r: 23 })
   mons.forEach(({ name }, i) => {
     const offset = i - (mons.length - 1) / 2
@@ -88,6 +92,22 @@ export function stage(view, width, height) {
   const shown = moving.filter(m => phase === 1 || m.sent_us <= from.us)
   /** @type {Map<string, number>} how many messages have been drawn at each point */
   const crowds = new Map()
+  const placed = shown.map(m => {
+    const share = progress(m, from) + phase * (progress(m, view.to) - progress(m, from))
+    const point = along(spotOf(m.from), spotOf(m.to), share)
+    const key = `${placeOf(m.from)} ${placeOf(m.to)} ${Math.round(share * 8)}`
+    const rank = crowds.get(key) ?? 0
+    crowds.set(key, rank + 1)
+    const back = Math.min(rank, 4) * 8
+    return { m, point: { ...point, x: point.x - point.dx * back, y: point.y - point.dy * back }, isFirst: rank === 0 }
+  })
+  const hasOthers = shown.some(m => placeOf(m.from) === others || placeOf(m.to) === others)
+  /** @type {Area[]} */
+  const taken = [
+    ...[...spots].filter(([name]) => hasOthers || name !== others).map(([, spot]) => ({ ...spot, r: spot.r + 7 })),
+    { x: spotOf(ownClient).x, y: spotOf(ownClient).y - 34, w: 50, h: 7, r: 1 }, // the client's status
+    ...placed.map(({ point }) => ({ ...point, r: 9 })),
+  ]
   return h('div', { class: 'pg-stage' },
     h('svg', { 'aria-hidden': 'true' },
       ...state.osds.flatMap((a, i) => state.osds.slice(0, i).map(b => line(a.name, b.name, 'pg-wire'))),
@@ -100,17 +120,30 @@ export function stage(view, width, height) {
     client(view, spotOf(ownClient)),
     ...state.osds.map(osd => daemon(view, osd, spotOf(osd.name))),
     ...state.mons.map(mon => daemon(view, mon, spotOf(mon.name))),
-    shown.some(m => placeOf(m.from) === others || placeOf(m.to) === others) &&
-      h('span', { key: others, class: 'pg-node others', style: at(spotOf(others)) }, others),
-    ...shown.map(m => {
-      const share = progress(m, from) + phase * (progress(m, view.to) - progress(m, from))
-      const point = along(spotOf(m.from), spotOf(m.to), share)
-      const key = `${placeOf(m.from)} ${placeOf(m.to)} ${Math.round(share * 8)}`
-      const rank = crowds.get(key) ?? 0
-      crowds.set(key, rank + 1)
-      const back = Math.min(rank, 4) * 8
-      return envelope(view, m, { ...point, x: point.x - point.dx * back, y: point.y - point.dy * back }, rank === 0)
-    }))
+    hasOthers && h('span', { key: others, class: 'pg-node others', style: at(spotOf(others)) }, others),
+    ...placed.map(({ m, point, isFirst }) => envelope(view, m, point, isFirst ? claimSide(m.label, point, width, taken) : '')))
+}
+
+/**
+ * claimSide returns the side of a message on which its label covers nothing, and adds the label to the taken areas. It
+ * prefers the side away from the other lane, and returns '' if there is no room.
+ * @param {string} label
+ * @param {Point} point
+ * @param {number} width of the stage
+ * @param {Area[]} taken
+ */
+function claimSide(label, { x, y, dx, dy }, width, taken) {
+  const w = 4 + 3.5 * label.length
+  const vertical = [{ side: 'under', x, y: y + 20 }, { side: 'over', x, y: y - 20 }]
+  const horizontal = [{ side: 'left', x: x - 13 - w, y }, { side: 'right', x: x + 13 + w, y }]
+  if (dx <= 0) vertical.reverse()
+  if (dy <= 0) horizontal.reverse()
+  const sides = Math.abs(dx) > Math.abs(dy) ? [vertical[0], ...horizontal, vertical[1]] : [horizontal[0], ...vertical, horizontal[1]]
+  const overlap = (/** @type {Required<Area>} */ a, /** @type {Area} */ b) =>
+    Math.hypot(Math.max(0, Math.abs(a.x - b.x) - a.w - (b.w ?? 0)), Math.max(0, Math.abs(a.y - b.y) - a.h - (b.h ?? 0))) < b.r
+  const free = sides.map(side => ({ ...side, w, h: 7.5, r: 1 })).find(a => a.x >= w && a.x <= width - w && !taken.some(b => overlap(a, b)))
+  if (free) taken.push(free)
+  return free?.side ?? ''
 }
 
 /**
@@ -176,21 +209,19 @@ export function familyOf({ type, heartbeat }) {
 /**
  * @param {View} view
  * @param {Envelope} m
- * @param {{x: number, y: number, dx: number, dy: number}} point
- * @param {boolean} hasLabel
+ * @param {Point} point
+ * @param {string} labelAt the side of its label, or '' for none
  */
-function envelope(view, m, point, hasLabel) {
+function envelope(view, m, point, labelAt) {
   const hasEnded = view.phase === 1 && Boolean(m.end_us && m.end_us <= view.to.us)
   const fate = !hasEnded ? '' : m.lost ? 'lost' : 'arrived'
-  const isFlat = Math.abs(point.dx) > Math.abs(point.dy)
-  const labelAt = isFlat ? (point.dx > 0 ? 'under' : 'over') : point.dy > 0 ? 'left' : 'right' // away from the other lane
   return h('button', {
-    key: `m${m.id}`, class: `pg-message ${familyOf(m)} ${m.reply ? 'back' : ''} ${fate}`, style: at(point), 'data-message': m.id,
+    key: `m${m.id}`, class: `pg-message ${familyOf(m)} ${m.reply ? 'back' : ''} ${fate}`, style: at(point), 'data-message': m.id, title: m.label,
     'aria-label': `${m.label} from ${nameOf(m.from)} to ${nameOf(m.to)}${fate && `, ${fate}`}`,
     'aria-pressed': String(view.chosen !== null && 'message' in view.chosen && view.chosen.message === m.id),
     onclick: (/** @type {MouseEvent} */ event) => view.choose({ message: m.id }, event.detail === 0),
   },
   h('svg', { viewBox: '-10 -10 20 20', 'aria-hidden': 'true', style: { rotate: `${Math.atan2(point.dy, point.dx).toFixed(2)}rad` } },
     h('circle', { r: 8.5 }), h('path', { d: fate === 'lost' ? 'M-3.5-3.5l7 7m0-7l-7 7' : 'M-2-4l4 4l-4 4' })),
-  hasLabel && h('span', { class: labelAt }, m.label))
+  labelAt !== '' && h('span', { class: labelAt }, m.label))
 }

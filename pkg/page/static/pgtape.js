@@ -15,7 +15,8 @@ export const patience = 6e6
 const lull = 5000 // after this long without a message, a burst of messages has ended
 const slice = 250_000 // the most time that one call simulates, so that no call takes long
 const lead = 500_000 // a rewound run is recorded from this much earlier, so that it knows the messages in flight
-const kept = 40_000 // the most stops, and the most messages; beyond that, the older half is dropped
+const longest = 600e6 // no run lasts longer
+const kept = 40_000 // the most stops, messages and values; beyond that, the older half is dropped
 
 export class Recording {
   pg = ''
@@ -211,6 +212,7 @@ export class Recording {
       if (m.request && m.value) this.values.set(m.request, m.value)
     }
     if (Math.max(this.stops.length, this.messages.size) > kept) this.#forget()
+    if (this.values.size > kept) this.values = new Map([...this.values].slice(kept / 2))
   }
 
   /** forget drops the older half of the record. */
@@ -286,10 +288,10 @@ export class Recording {
  * @returns {{steps: Taken[], since: number, until: number}}
  */
 function parseLink(link) {
-  const isTime = (/** @type {unknown} */ us) => Number.isSafeInteger(us) && Number(us) >= 0
+  const isTime = (/** @type {unknown} */ us) => Number.isSafeInteger(us) && Number(us) >= 0 && Number(us) <= longest
   const [since, until] = ['since', 'until'].map(name => {
     const us = Number(link?.get(name) ?? 0)
-    if (!isTime(us)) throw new Error(`the URL has ${name}=${link?.get(name)}, which is not a time in microseconds`)
+    if (!isTime(us)) throw new Error(`the URL has ${name}=${link?.get(name)}, which is not a time of up to ten minutes, in microseconds`)
     return us
   })
   let steps

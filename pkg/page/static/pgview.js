@@ -9,7 +9,7 @@ import { logs } from './pglogs.js'
 import { side } from './pgside.js'
 import { progress, stage } from './pgstage.js'
 import { Recording } from './pgtape.js'
-import { caption, isBlocked, preciseTime, span } from './pgwords.js'
+import { caption, isBlocked, preciseTime, reminder, span } from './pgwords.js'
 import { messageOf } from './query.js'
 import { sentence } from './words.js'
 
@@ -21,6 +21,8 @@ import { sentence } from './words.js'
 const speeds = [1, 2, 4, 0.5]
 const dwell = 220 // milliseconds at each stop during playback
 const longGap = 20_000 // microseconds between two stops that count as idle time
+
+const isPhone = () => matchMedia('(max-width: 1000px)').matches
 
 export class View {
   /** how far the view has moved from `from` to `to`, from 0 to 1 */
@@ -85,6 +87,7 @@ export class View {
     document.querySelector('aside')?.append(this.#side)
     addEventListener('keydown', event => this.#onKey(event), { signal, capture: true })
     this.#setMove(this.from, this.to, 1)
+    this.page.show(this.page.history.indexAt(this.to.us / 1000)) // a link has advanced the run
     this.#root.focus({ preventScroll: true })
     this.#announce('opened')
   }
@@ -124,10 +127,10 @@ export class View {
     return this.tape.stateAt(this.us)
   }
 
-  /** the value in the text box: what the student has typed, or else the letter after the last one written */
+  /** the value in the text box: what the student has typed, or else the last one written, or the letter after it */
   get value() {
-    const last = this.state.operations?.findLast(op => op.verb === 'write')?.value ?? ''
-    return this.#value || (/^[A-Y]$/.test(last) ? String.fromCharCode(last.charCodeAt(0) + 1) : 'A')
+    const last = this.state.operations?.findLast(op => op.verb === 'write' && op.object === this.tape.object)?.value ?? ''
+    return this.#value || (/^[A-Y]$/.test(last) ? String.fromCharCode(last.charCodeAt(0) + 1) : last || 'A')
   }
 
   /** @param {string} value */
@@ -146,6 +149,7 @@ export class View {
    */
   async act(step) {
     this.#interrupt()
+    this.#reveal()
     const serial = this.#serial
     await this.#inTurn(async () => {
       const { stop } = this
@@ -153,11 +157,13 @@ export class View {
       const setback = await this.tape.act(step, stop.us)
       if (!this.tape.after(stop.us, false)) await this.tape.extend(false, () => true)
       this.#setMove(stop, this.tape.after(stop.us, false) ?? stop, 1)
-      this.notice = sentence(setback)
+      this.notice = sentence(setback) || reminder(step, this.to.state)
       this.#arrive()
     })
     const isPreparation = step.do === 'hold' || step.do === 'cut' || step.do === 'pause' // time should not pass before the write
-    if (this.#resumes && !isPreparation && !this.notice && serial === this.#serial) this.play()
+    if (!this.#resumes || isPreparation || this.notice || serial !== this.#serial) return
+    if (isPhone()) this.chosen = null // its sheet would cover the logs
+    this.play()
   }
 
   /** play moves from stop to stop, until there is something for the student to decide. */
@@ -213,6 +219,12 @@ export class View {
     this.draw()
     this.#side.scrollTop = 0
     if (byKeyboard) (this.chosen ? this.#side : this.#root).focus()
+    if (this.chosen) this.#reveal()
+  }
+
+  /** reveal scrolls to the stage on a phone, where the lesson and the selection leave no room for it. */
+  #reveal() {
+    if (isPhone()) this.#root.scrollIntoView()
   }
 
   #interrupt() {

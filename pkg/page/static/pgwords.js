@@ -34,6 +34,18 @@ export function span(us) {
 export const isBlocked = (state, from, to) => state.blocked?.find(link => link.from === from && link.to === to)
 
 /**
+ * reminder warns that a daemon has restarted behind a blocked link, where it may never finish peering.
+ * @param {Step} step
+ * @param {Snapshot} state
+ */
+export function reminder(step, state) {
+  const link = step.do === 'start' && state.blocked?.find(l => l.release_on && [l.from, l.to].some(name => name === step.on))
+  if (!link) return ''
+  const remedy = link.held ? 'held. Release' : 'cut. Heal'
+  return `The link from ${nameOf(link.from)} to ${nameOf(link.to)} is still ${remedy} it, or press play to go on without it.`
+}
+
+/**
  * outcomeOf says how an operation is doing.
  * @param {Operation} op
  */

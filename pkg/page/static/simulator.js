@@ -31,8 +31,9 @@ import { clock, count, duration, sentence } from './words.js'
  */
 
 const budget = 40 // milliseconds that a call may take
-const resolution = 100 // milliseconds between two moments
 const stride = 400 // most milliseconds between two moments while a step awaits its tick, so that it is not missed
+const resolution = 100 // milliseconds between two moments
+const detailed = 500 // how many of the newest moments may be closer together than that
 const shortest = 20_000 // minimum span of the time strip, in milliseconds
 
 /**
@@ -154,9 +155,21 @@ class Simulator {
       },
       reached: us => {
         this.#now = us
+        this.#thin()
         return this.#look()
       },
     }))
+  }
+
+  /** thin reduces the older moments to the usual resolution, because the PG view adds one for each message. */
+  #thin() {
+    const page = this.#page
+    if (!page) return
+    const { moments } = page.history
+    const i = page.last - detailed
+    if (i < 1 || i === page.at || moments[i + 1].time - moments[i - 1].time > resolution) return
+    moments.splice(i, 1)
+    if (page.at > i) page.at--
   }
 
   length() {
