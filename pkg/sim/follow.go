@@ -89,8 +89,9 @@ func (l *Live) Follow(pg, pool, object string) error {
 // Tape runs the simulation until something notable happens to the followed PG, or until Now reaches the given time. It
 // returns what has been recorded since the previous call. If heartbeats is set, they count as notable.
 func (l *Live) Tape(until time.Duration, heartbeats bool) (*pgview.Tape, error) {
-	c, f := l.run.c, l.run.c.w.follower
-	if f == nil {
+	c := l.run.c
+	f, isFollowing := c.w.follower.(*follower)
+	if !isFollowing {
 		return nil, errors.New("no PG is being followed")
 	}
 	enough := notable

@@ -36,6 +36,14 @@ type diskRecords interface {
 	forgetDisk(osd int)
 }
 
+// traffic is the interface through which the world reports its events and messages to a follower.
+type traffic interface {
+	afterEvent()
+	noteSent(*pipe, *message)
+	noteArrival(*message)
+	noteHint(from, to *process, e *core.Publish, delay time.Duration)
+}
+
 // newRunning creates the parts of a run, and wires them together.
 func newRunning(cfg settings, o Options) *Running {
 	c := newCluster(cfg, o)

@@ -19,6 +19,7 @@ var partLayers = [][]any{
 	{narrator{}, conditions{}, gauge{}, phaseMeter{}},
 	{stepper{}, timeline{}, policyHost{}},
 	{Running{}},
+	{follower{}},
 }
 
 // TestPartsPointDown checks that no part holds a higher one, even indirectly.

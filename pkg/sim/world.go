@@ -76,7 +76,7 @@ type World struct {
 	onEffect func(n *Node, e core.Effect)  // called before each effect is executed; may be nil
 	readerOf func(*mem.Store) store.Reader // wraps a store for the cores' reads; may be nil
 
-	follower *follower // nil unless the web UI follows a PG
+	follower traffic // nil unless the web UI follows a PG
 
 	machines *machines   // nil without hardware
 	filler   *mem.Filler // lets the stores hold large objects; nil unless the run is an experiment
