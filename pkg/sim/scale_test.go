@@ -40,7 +40,7 @@ func TestRackLost(t *testing.T) {
 	run := newRunning(s, Options{})
 	c := run.c
 	at := began
-	var seen traffic
+	var seen messageCounts
 	c.w.onArrival = seen.count
 	part := func(name string, do func() bool) {
 		t.Helper()
@@ -56,7 +56,7 @@ func TestRackLost(t *testing.T) {
 			defer pprof.StopCPUProfile()
 		}
 		virtual, steps, cpu := c.w.now, c.w.steps, cpuTime()
-		seen = traffic{}
+		seen = messageCounts{}
 		states := len(c.log.states)
 		ok := do()
 		t.Logf("%-24s %8.1f s virtual, %6.1f s, %6.1f s of processors, %9d events, epoch %d, peak %s", name,
@@ -110,14 +110,14 @@ func TestRackLost(t *testing.T) {
 	t.Logf("all: %.1f s virtual, %.1f s; %+v, peak %s", c.w.now.Seconds(), time.Since(began).Seconds(), run.ledger.counts, peak())
 }
 
-// traffic counts the messages that arrive during one part of the test.
-type traffic struct {
+// messageCounts counts the messages that arrive during one part of the test.
+type messageCounts struct {
 	pings, toMons, fromMons, failures, peering, maps tally
 }
 
 type tally struct{ messages, bytes int }
 
-func (tr *traffic) count(from, to *Node, _ wire.Class, m *message) {
+func (tr *messageCounts) count(from, to *Node, _ wire.Class, m *message) {
 	if m.body == nil {
 		return
 	}
@@ -141,7 +141,7 @@ func (tr *traffic) count(from, to *Node, _ wire.Class, m *message) {
 }
 
 // log prints the message totals and rates. Sizes exclude the padding of pings.
-func (tr *traffic) log(t *testing.T, took time.Duration) {
+func (tr *messageCounts) log(t *testing.T, took time.Duration) {
 	t.Helper()
 	for _, row := range []struct {
 		what string
