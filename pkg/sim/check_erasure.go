@@ -136,7 +136,9 @@ func (ck *erasureChecker) checkShards(name string, shards []content) {
 // from its value, but an append-only object can be reassembled only if all of its data shards are present.
 func (ck *erasureChecker) wholeObject(of content, shards []content) ([]byte, bool) {
 	key := ck.c.keyOf(of.object)
-	if attrs, _, err := of.node.Store().Attrs(key); err == nil && len(attrs) > 0 && attrs[0].Name == valueAttr {
+	attrs, _, err := of.node.Store().Attrs(key)
+	attrs = slices.DeleteFunc(slices.Clone(attrs), func(a store.Attr) bool { return a.Name == wire.SumAttr })
+	if err == nil && len(attrs) == 1 && attrs[0].Name == valueAttr {
 		data, known := ck.ledger.dataOf[string(attrs[0].Value)]
 		return data, known
 	}
