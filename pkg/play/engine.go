@@ -1,6 +1,7 @@
 package play
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -104,7 +105,9 @@ type arguments []json.RawMessage
 
 // get decodes an argument.
 func (a arguments) get(i int, into any) error {
-	if err := json.Unmarshal(a[i], into); err != nil {
+	d := json.NewDecoder(bytes.NewReader(a[i]))
+	d.DisallowUnknownFields() // a step may come from a link that someone has edited
+	if err := d.Decode(into); err != nil {
 		return fmt.Errorf("argument %d: %w", i+1, err)
 	}
 	return nil

@@ -82,6 +82,9 @@ func TestEngineErrors(t *testing.T) {
 	refused("osd.7: the cluster has 3 osds", "do", `[{"do": "kill", "osd": ["7"]}]`)
 	refused("did you mean kill", "do", `[{"do": "kil", "osd": ["1"]}]`)
 	refused("argument 1", "do", `["kill"]`)
+	for _, name := range []string{"do", "now", "preview"} {
+		refused(`unknown field "powr"`, name, `[{"do": "kill", "osd": ["1"], "powr": true}]`)
+	}
 	ask[any](t, &e, "finish")
 	refused("the run has ended", "do", `[{"do": "heal"}]`)
 	ask[any](t, &e, "advance", 500_000_000, 600_000) // returns immediately, because the run has already ended

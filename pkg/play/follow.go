@@ -1,10 +1,7 @@
 package play
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"time"
 
 	"zeph/internal/pgview"
@@ -32,10 +29,8 @@ func (e *Engine) tape(a arguments) (*pgview.Tape, error) {
 
 func (e *Engine) stepNow(a arguments) (any, error) {
 	var s scenario.Step
-	d := json.NewDecoder(bytes.NewReader(a[0]))
-	d.DisallowUnknownFields() // the step may come from a link that someone has edited
-	if err := d.Decode(&s); err != nil {
-		return nil, fmt.Errorf("argument 1: %w", err)
+	if err := a.get(0, &s); err != nil {
+		return nil, err
 	}
 	setback, err := e.live.DoNow(s)
 	return map[string]any{"ok": true, "setback": setback}, err
