@@ -345,6 +345,9 @@ func (c *Cluster) addNotes(removed int) {
 		if pool.Quota != (osdmap.Quota{}) || pool.Flags&full != 0 {
 			limited = append(limited, pool.Name)
 		}
+		const kept = osdmap.PoolHashPSPool | osdmap.PoolECOverwrites // Zeph's erasure pools always allow overwrites
+		others := pool.Flags &^ (kept | full)
+		note(others != 0, "the flags of pool %s (%v) are not set", pool.Name, others)
 		if pool.ShardsByPosition() {
 			erasure = append(erasure, pool.Name)
 		}

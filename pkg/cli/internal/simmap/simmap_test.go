@@ -190,7 +190,7 @@ func TestObjectsFollowPGSizes(t *testing.T) {
 	}
 	notes := strings.Join(c.Notes, "\n")
 	for _, want := range []string{"(noout)", "they are empty: index, archive", "autoscaler", "compression",
-		"erasure code", "noout, are not set: 0", "their sites: archive"} {
+		"erasure code", "noout, are not set: 0", "their sites: archive", "pool index (noscrub)"} {
 		if !strings.Contains(notes, want) {
 			t.Errorf("no note with %q:\n%s", want, notes)
 		}
