@@ -22,7 +22,7 @@ var requests = map[wire.Type]purpose{
 	wire.TypeCutOff:  {"unreachable", "15.11", "A client tells the monitors that it cannot reach an OSD that is up."},
 	wire.TypeForward: {"forward", "14.7", "Only the leader changes the map, so this monitor passes the request on."},
 	wire.TypeBoot:    {"boot", "1.3", "An OSD that has started, or was marked down, asks to be marked up."},
-	wire.TypeGoodbye: {"shutdown", "6.5", "An OSD has stopped serving, so nobody needs to wait for its leases."},
+	wire.TypeGoodbye: {"shutdown", "6.5", "An OSD has stopped serving, so no primary has to wait for its leases."},
 	wire.TypeUpThru: {"up_thru", "4.3",
 		"Before it serves, a new primary has the map record that it was alive, so that later primaries know to ask it."},
 	wire.TypePGTemp: {"pg_temp", "10.6", "The primary asks for a temporary acting set of OSDs that have the data."},

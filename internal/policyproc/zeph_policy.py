@@ -49,7 +49,7 @@ class Cluster:
         self.seed: int = start["seed"]  # for random numbers
         self._output = output
         self._last_id = 0
-        self._arrived: dict[int, Json | None] = {}  # by the id of each effect that nobody has waited for
+        self._arrived: dict[int, Json | None] = {}  # by the id of each effect that has not been awaited
         self._has_ended = False
 
     def sleep(self, seconds: float) -> None:

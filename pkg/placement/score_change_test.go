@@ -35,7 +35,7 @@ func bucketsOf(host, rack string) string {
 		"step take root.0\nstep choose firstn 0 type osd\nstep emit\n}\n"
 }
 
-// The expected movements are those of crushtool --test for 3,000 inputs, after --add-item and --remove-item. In a
+// The expected movements come from crushtool --test for 3,000 inputs, after --add-item and --remove-item. In a
 // uniform host, the first aborts and the second zeroes the weight of the whole host, so those maps were edited as text.
 func TestMovementByBucketType(t *testing.T) {
 	t.Parallel()

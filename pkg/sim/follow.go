@@ -46,7 +46,7 @@ const (
 	notable
 )
 
-// maxTape limits the instants and the messages on a tape. If nobody fetches the tape, its older half is dropped.
+// maxTape limits the instants and the messages on a tape. If the tape is not fetched, its older half is dropped.
 const maxTape = 20_000
 
 // reactionTime is how long an instant is put off while daemons have events to handle. It exceeds the delay of a turn,

@@ -140,7 +140,7 @@ func (s *student) compareWithTrace() {
 	}
 }
 
-// compareWithReplay checks that the exported scenario repeats the run, although nobody follows a PG in it.
+// compareWithReplay checks that the exported scenario repeats the run, although it follows no PG.
 func (s *student) compareWithReplay() {
 	s.t.Helper()
 	done := s.live.Done()

@@ -100,7 +100,7 @@ class PlainLink:
             self.send()
 
     def catch_up(self, settled: list[Call]) -> None:
-        """Handles what has arrived while nobody polled the socket. Raises Lost if the connection has ended."""
+        """Handles what has arrived while no thread polled the socket. Raises Lost if the connection has ended."""
         while self._receive(settled):
             pass
         self.send()
@@ -113,7 +113,7 @@ class PlainLink:
         until, poller = time.monotonic() + wait, select.poll()
         poller.register(descriptor, select.POLLIN)
         while not call.has_ended and (left := until - time.monotonic()) > 0 and poller.poll(1000 * left):
-            self._receive([])   # nobody needs waking, because the only call is this thread's
+            self._receive([])   # no thread needs waking, because the only call is this thread's
 
     def _receive(self, settled: list[Call]) -> bool:
         """Reads from the socket once. Returns False if nothing had arrived."""

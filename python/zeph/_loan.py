@@ -5,7 +5,7 @@
                                                 loan.use(call)    borrows it, sends, waits briefly, and returns it
     loan.recall()         needs it again
 
-The link is in a queue while nobody uses it, and only the thread that has taken it out may touch its socket and session.
+The link is in a queue while it is unused, and only the thread that has taken it out may touch its socket and session.
 
 A caller can be interrupted at any point, or be suspended by a signal handler or a finalizer that makes its own
 request. So nothing depends on its cleanup: a link counts as broken until the exchange has finished, and the network

@@ -72,7 +72,7 @@ workload: {writers: 0, readers: 0}
   prediction: {
     before: 3,
     shownBy: 5,
-    question: 'The primary is about to crash, and nobody will restart it. What happens to your object?',
+    question: 'The primary is about to crash, and will not be restarted. What happens to your object?',
     options: ['It is lost', 'It is safe, but unreadable until that OSD returns', 'It can be read again within seconds'],
     right: 2,
   },

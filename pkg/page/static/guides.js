@@ -90,7 +90,7 @@ workload: {writers: 2, readers: 2, objects: 64, think: 50ms}
       title: 'Every PG is whole again',
       text: 'Arrows show [[recovery]]. Each host holds one replica of a PG, so every host needs a running OSD.',
       seen: moment => isClean(moment) && {},
-      result: 'After [[recovery]], every PG is [[clean]], and nobody had to do anything.',
+      result: 'After [[recovery]], every PG is [[clean]], without help from an operator.',
     },
   ],
 }

@@ -5,7 +5,7 @@ about: published result; how three recovery profiles share hard disks between cl
 #
 # From the study: four OSDs with three replicas, 340 random writes a second, a pool for the client and another with
 # objects of 4 MiB to backfill, and no limit on concurrent backfills.
-# Assumed: the client is that of the study's baseline, with 64 random writes of 4 KiB in flight. The sizes of its data
+# Assumed: the client is the study's baseline one, with 64 random writes of 4 KiB in flight. The sizes of its data
 # and of the pools are not given.
 # Changed: 1,000 objects instead of 5,000, and the fourth OSD is new instead of returning.
 #
