@@ -1,7 +1,8 @@
 """Even out the OSDs' data with upmaps, one greedy round at a time, or let the built-in balancer do it.
 
 Each round moves PGs from the fullest OSD to the emptiest one on a host that the PG does not use yet. Unlike the
-built-in balancer, it assumes equal weights and a rule that separates hosts, and it never moves a PG twice.
+built-in balancer, it assumes equal weights, one device class and a rule that separates hosts, and it never moves
+a PG twice.
 """
 
 from __future__ import annotations
