@@ -72,6 +72,7 @@ lint: ## run the static checks, and cross-compile
 #   RACE       All others run with the race detector.
 # All but COMPUTE run real daemons on the wall clock, so only two groups run at a time, longest first. RACE runs alone:
 # Linux gives each detached daemon of another group as much CPU time as all of its tests together, which then time out.
+# So do the walks in CONTAINED, because all containers together also get only as much CPU time as one detached daemon.
 # A job marked "rest" leaves out the tests that make test has run in full.
 PURE      = $(shell awk '/^[a-z]/ && $$2 ~ /^(pure|core)$$/ { print "./" $$1 }' internal/layout/table_test.go)
 COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./pkg/cli/internal/durabilitycmd ./cmd/... ./pkg/play ./pkg/boltmeta $(LOOPS) $(PURE)))
@@ -79,6 +80,7 @@ LOOPS     = ./pkg/cli/internal/durability ./pkg/client/internal/archive
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn/...
 HEAVY     = ./pkg/store/disk ./pkg/cli ./test/limits
 CHAOS     = ./pkg/chaos
+CONTAINED = 'TestWalks/^(chaos|compose|container)$$'
 RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY) $(CHAOS)),$(shell go list ./...))
 
 test-all: test image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
@@ -87,7 +89,7 @@ test-all: test image-binaries ## run all tests: race detector, containers, brows
 		-- old-scenarios: nice $(GOTEST) -run TestReleasedScenarios ./test/v1 \
 		-- race: alone -race $(GOTEST) $(RACE) \
 		-- processes: rest $(GOTEST) -skip 'TestWalks|TestReleasedScenarios' $(PROCESSES) $(HEAVY) \
-		-- walks: $(GOTEST) -parallel=$(JOBS) -run TestWalks -skip TestWalks/chaos ./internal/manual \
+		-- walks: $(GOTEST) -parallel=$(JOBS) -run TestWalks -skip $(CONTAINED) ./internal/manual \
 		-- gateway: rest -C gateway/s3 $(GOTEST) ./api ./internal/... ./s3test \
 		-- s3-clients: -C gateway/s3 $(GOTEST) ./clienttest \
 		-- web-ui: -C test/page $(GOTEST) . \
@@ -102,7 +104,7 @@ test-all: test image-binaries ## run all tests: race detector, containers, brows
 		-- metrics: -C test/metrics $(GOTEST) . \
 		-- bench: -C bench $(GOTEST) ./... \
 		-- chaos: alone -race $(GOTEST) $(CHAOS) \
-		-- chaos-walk: alone $(GOTEST) -run TestWalks/chaos ./internal/manual
+		-- contained-walks: alone $(GOTEST) -parallel=1 -run $(CONTAINED) ./internal/manual
 
 clean: ## remove everything that was built
 	@rm -rf bin dist
