@@ -374,7 +374,8 @@ bench-ceph: build ## compare with a real Ceph on this machine; see bench/ceph/RE
 	@cd bench && go build -buildvcs=false -o ../bin/bench-ceph ./ceph
 	@bin/bench-ceph $(ARGS)
 
-bench-s3: build s3 ## compare the S3 gateway with MinIO on this machine; see bench/s3.sh
+bench-s3: build s3 ## compare the S3 gateway with MinIO and Ceph's radosgw on this machine; see bench/README.md
+	@cd bench && go build -buildvcs=false -o ../bin/bench-ceph ./ceph
 	@go test -C gateway/s3 -c -o ../../bin/bench-s3 ./clienttest
 	@bench/s3.sh $(ARGS)
 

@@ -1,43 +1,86 @@
 #!/usr/bin/env bash
-# Compare the S3 gateway with MinIO on this machine, alternating between them. make bench-s3 calls this script.
+# Compare the S3 gateway with MinIO and Ceph's radosgw on this machine, alternating between them. make bench-s3 calls
+# this script, and bench/README.md describes the servers and the method.
 #
-#   sudo bench/s3.sh [TURNS [SECONDS [PATTERN]]]
+#   sudo bench/s3.sh [TURNS [SECONDS [PATTERN [PEERS]]]]
 #
-# It needs minio on the PATH (conda-forge: minio-server). MinIO stores 2+2 shards in four directories. Zeph has four OSDs
-# and two gateways, one with three replicas and one with a 2+2 data pool. TMPDIR selects the disk, and PATTERN the
-# workloads, such as put/4MiB. Each measurement goes to stderr, and a Markdown table of the medians to stdout.
+# PATTERN selects workloads, such as put/4MiB. PEERS is a part of the list minio,minio4,radosgw. TMPDIR selects the disk.
+# Each measurement goes to stderr, and a Markdown table of the medians to stdout.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-turns=${1:-5} seconds=${2:-2} pattern=${3:-.}
-if ! [[ $# -le 3 && $turns =~ ^[1-9][0-9]*$ && $seconds =~ ^[0-9]*\.?[0-9]+$ ]]; then
-	echo "usage: $0 [TURNS [SECONDS [PATTERN]]]" >&2
+turns=${1:-5} seconds=${2:-2} pattern=${3:-.} peers=${4:-minio,minio4,radosgw}
+if ! [[ $# -le 4 && $turns =~ ^[1-9][0-9]*$ && $seconds =~ ^[0-9]*\.?[0-9]+$ && $peers, =~ ^((minio4?|radosgw),)+$ ]]; then
+	echo "usage: $0 [TURNS [SECONDS [PATTERN [PEERS]]]], where PEERS is a part of the list minio,minio4,radosgw" >&2
 	exit 2
-elif ! command -v minio >/dev/null; then
+elif [[ $peers == *minio* ]] && ! command -v minio >/dev/null; then
 	echo "$0: minio is not on the PATH; conda-forge has it as minio-server" >&2
 	exit 1
 fi
-# In a network namespace of its own, MinIO cannot call home, and the ports below are free.
-[ "${ZEPH_NO_UPLINK:-}" ] || exec scripts/no-uplink.sh bench/s3.sh "$@"
+selected() { [[ ,$peers, == *,$1,* ]]; }
 
-dir=$(mktemp -d) servers=()
+# In a network namespace of their own, the servers cannot call home, and the ports below are free.
+if [ -z "${ZEPH_NO_UPLINK:-}" ]; then
+	if selected radosgw && ! bin/bench-ceph radosgw install; then
+		echo "$0: to measure without radosgw, pass minio,minio4 as the fourth argument" >&2
+		exit 1
+	fi
+	exec scripts/no-uplink.sh bench/s3.sh "$@"
+fi
+
+dir=$(mktemp -d) servers=() names=()
 export PATH=$PWD/bin:$PATH ZEPH_CLUSTER=$dir/lab/zeph.yaml AWS_ACCESS_KEY_ID=bench AWS_SECRET_ACCESS_KEY=bench-secret
 export MINIO_ROOT_USER=$AWS_ACCESS_KEY_ID MINIO_ROOT_PASSWORD=$AWS_SECRET_ACCESS_KEY # zeph-s3 reads these too
 stop() {
+	trap '' INT TERM # a second Ctrl-C must not interrupt the cleanup
 	kill "${servers[@]}" 2>/dev/null || true
 	wait
 	zeph lab down --dir "$dir/lab" &>/dev/null || true
 	rm -rf "$dir"
 }
 trap stop EXIT
+trap 'exit 130' INT TERM
 
-# serve PORT COMMAND... starts a server, and waits until it can store objects.
-serve() {
-	"${@:2}" >"$dir/$1.log" 2>&1 &
+declare -A ports=([minio]=9001 [replicas]=9002 [shards]=9003 [rgw-replicas]=9004 [rgw-shards]=9005 [minio4]=9011)
+
+# launch COMMAND... starts a server.
+launch() {
+	log=$dir/${#servers[@]}.log
+	"$@" >"$log" 2>&1 &
 	servers+=($!)
-	curl --silent --fail --retry 60 --retry-delay 1 --retry-all-errors "http://127.0.0.1:$1/minio/health/cluster" ||
-		{ cat "$dir/$1.log" >&2 && exit 1; }
 }
 
+# await NAME [PATH] waits until the server that was launched last can store objects, and adds NAME to the comparison.
+await() {
+	local url=http://127.0.0.1:${ports[$1]}${2:-/minio/health/cluster} deadline=$((SECONDS + 360))
+	until curl --silent --fail --max-time 5 --output /dev/null "$url"; do
+		if ! kill -0 "${servers[-1]}" 2>/dev/null || ((SECONDS > deadline)); then
+			echo "$0: $1 did not start; its log:" >&2
+			cat "$log" >&2
+			exit 1
+		fi
+		sleep 0.5
+	done
+	names+=("$1")
+}
+
+# MINIO_CI_CD lets MinIO use directories on the root file system as drives.
+minio=(env MINIO_CI_CD=1 MINIO_BROWSER=off MINIO_UPDATE=off HOME="$dir" minio server)
+if selected minio; then
+	launch "${minio[@]}" --address "127.0.0.1:${ports[minio]}" "$dir/minio{1...4}"
+	await minio
+fi
+if selected minio4; then
+	nodes=(127.0.0.1:901{4..1}) drives=()
+	for node in "${nodes[@]}"; do drives+=("http://$node$dir/minio-${node#*:}"); done
+	for node in "${nodes[@]}"; do launch "${minio[@]}" --address "$node" "${drives[@]}"; done
+	await minio4
+fi
+if selected radosgw; then
+	launch bench-ceph radosgw serve "${ports[rgw-replicas]}" "${ports[rgw-shards]}"
+	await rgw-replicas /
+	await rgw-shards /
+	cat "$log" >&2 # Ceph's version and settings
+fi
 {
 	# Installed daemons use all CPUs, whereas a lab would divide them.
 	GOMAXPROCS=$(nproc) zeph lab up --dir "$dir/lab" --mons 1 --osds 4 --hosts 4 --racks 1 --no-page &&
@@ -45,25 +88,19 @@ serve() {
 	zeph pool create shards erasure two-two --pg-num 32 &&
 	zeph pool create index --pg-num 32
 } >"$dir/out" 2>&1 || { cat "$dir/out" >&2 && exit 1; }
-serve 9001 env MINIO_CI_CD=1 MINIO_BROWSER=off MINIO_UPDATE=off HOME="$dir" minio server --address 127.0.0.1:9001 "$dir/minio{1...4}"
-serve 9002 zeph-s3 run --listen 127.0.0.1:9002 --pool demo
-serve 9003 zeph-s3 run --listen 127.0.0.1:9003 --pool index --data-pool shards
+launch zeph-s3 run --listen "127.0.0.1:${ports[replicas]}" --pool demo
+await replicas
+launch zeph-s3 run --listen "127.0.0.1:${ports[shards]}" --pool index --data-pool shards
+await shards
 
-names=(minio replicas shards)
 for ((turn = 0; turn < turns; turn++)); do
-	for ((i = 0; i < 3; i++)); do
-		n=$(((turn + i) % 3))
+	for ((i = 0; i < ${#names[@]}; i++)); do
+		name=${names[(turn + i) % ${#names[@]}]}
 		sync
 		bin/bench-s3 -test.run - "-test.bench=Objects/$pattern" -test.benchtime "${seconds}s" \
-			-server "http://127.0.0.1:$((9001 + n))" >"$dir/out" || { cat "$dir/out" >&2 && exit 1; }
-		sed -nE "s#^BenchmarkObjects/(\S+)-in-flight\S*\s.*\s(\S+) ops/s.*#\1 ${names[n]} \2#p" "$dir/out" | tee -a "$dir/all" >&2
+			-server "http://127.0.0.1:${ports[$name]}" >"$dir/out" || { cat "$dir/out" >&2 && exit 1; }
+		sed -nE "s#^BenchmarkObjects/(\S+)-in-flight\S*\s.*\s(\S+) ops/s.*#\1 $name \2#p" "$dir/out" | tee -a "$dir/all" >&2
+		[ -s "$dir/all" ] || { echo "$0: no workload matches $pattern; try put, or get/4MiB" >&2 && exit 2; }
 	done
 done
-
-median() { awk -v w="$1" -v s="$2" '$1 == w && $2 == s { print $3 }' "$dir/all" | sort -g | sed -n "$(((turns + 1) / 2))p"; }
-echo '| workload | MinIO, 2+2 | Zeph, 3 replicas | ratio | Zeph, 2+2 | ratio |'
-echo '|---|---:|---:|---:|---:|---:|'
-for w in $(awk '!seen[$1]++ { print $1 }' "$dir/all"); do
-	echo "${w//\// }" $(for name in "${names[@]}"; do median "$w" "$name"; done) |
-		awk '{ sub(/[KM]iB/, " &", $2); printf "| %s %s, %d in flight | %.0f | %.0f | %.2f | %.0f | %.2f |\n", $1, $2, $3, $4, $5, $5 / $4, $6, $6 / $4 }'
-done
+awk -f bench/s3.awk "$dir/all"

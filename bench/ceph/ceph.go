@@ -87,11 +87,10 @@ func keyring(osds int) (text []byte) {
 
 // startCeph starts a Ceph cluster. Unless o.erasure is set, it creates a pool like the one that startZeph creates.
 func startCeph(ctx context.Context, root cephRoot, o options, encrypted bool) (*ceph, error) {
-	folder, err := os.MkdirTemp("", "bench-real-ceph-")
+	c, err := newCeph(root, o.osds())
 	if err != nil {
 		return nil, err
 	}
-	c := &ceph{root: root, folder: folder, pool: "bench", size: o.osds()}
 	ctx, cancel := context.WithTimeout(ctx, cephStart)
 	defer cancel()
 	if err := c.start(ctx, o, encrypted); err != nil {
@@ -100,10 +99,32 @@ func startCeph(ctx context.Context, root cephRoot, o options, encrypted bool) (*
 	return c, nil
 }
 
+// newCeph creates the directory of a cluster, which end removes.
+func newCeph(root cephRoot, osds int) (*ceph, error) {
+	folder, err := os.MkdirTemp("", "bench-real-ceph-")
+	if err != nil {
+		return nil, err
+	}
+	return &ceph{root: root, folder: folder, pool: "bench", size: osds}, nil
+}
+
 func (c *ceph) start(ctx context.Context, o options, encrypted bool) error {
 	if err := c.root.buildClient(ctx, filepath.Join(c.folder, "client")); err != nil {
 		return err
 	}
+	if err := c.startDaemons(ctx, o.cephDisk, encrypted, ""); err != nil || o.erasure {
+		return err
+	}
+	pgs := strconv.Itoa(poolPGs)
+	if err := c.run(ctx, nil, "ceph", "osd", "pool", "create", c.pool, pgs, pgs, "replicated", "--size", "3"); err != nil {
+		return err
+	}
+	return c.waitClean(ctx, poolPGs)
+}
+
+// startDaemons starts a cluster without pools. disk is diskFlash or diskReported, and extraConf is appended to
+// ceph.conf.
+func (c *ceph) startDaemons(ctx context.Context, disk string, encrypted bool, extraConf string) error {
 	port, err := freePort()
 	if err != nil {
 		return err
@@ -113,9 +134,10 @@ func (c *ceph) start(ctx context.Context, o options, encrypted bool) error {
 		auth, mode = "cephx", "secure"
 	}
 	conf := fmt.Appendf(nil, cephConf, fsid, port, c.path(""), auth, mode)
-	if o.cephDisk == diskFlash {
+	if disk == diskFlash {
 		conf = append(conf, flashConf...)
 	}
+	conf = append(conf, extraConf...)
 	if err := errors.Join(os.WriteFile(filepath.Join(c.folder, "ceph.conf"), conf, 0o644),
 		os.WriteFile(filepath.Join(c.folder, "keyring"), keyring(c.size), 0o600)); err != nil {
 		return err
@@ -150,15 +172,7 @@ func (c *ceph) start(ctx context.Context, o options, encrypted bool) error {
 			return err
 		}
 	}
-	if o.erasure {
-		return nil
-	}
-	pgs := strconv.Itoa(poolPGs)
-	err = c.run(ctx, nil, "ceph", "osd", "pool", "create", c.pool, pgs, pgs, "replicated", "--size", "3")
-	if err != nil {
-		return err
-	}
-	return c.waitClean(ctx, poolPGs)
+	return nil
 }
 
 func (c *ceph) createOSD(ctx context.Context, id string) error {

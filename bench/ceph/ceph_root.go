@@ -19,8 +19,8 @@ const hostRoot cephRoot = "/"
 const install = "apt-get install --no-install-recommends ceph-mon ceph-osd ceph-mgr ceph-common librados-dev gcc libc6-dev"
 
 // findCeph returns the root that -ceph-root names. By default, it selects the installed Ceph if that is release 18, and
-// otherwise a tree in the user's cache. It creates the tree if necessary.
-func findCeph(ctx context.Context, dir string, progress io.Writer) (cephRoot, error) {
+// otherwise a tree in the user's cache. It creates the tree if necessary, and adds the given Debian packages to it.
+func findCeph(ctx context.Context, dir string, progress io.Writer, packages ...string) (cephRoot, error) {
 	if dir == "" {
 		if version, _ := hostRoot.version(ctx); strings.HasPrefix(version, "18.") {
 			return hostRoot, nil
@@ -38,7 +38,7 @@ func findCeph(ctx context.Context, dir string, progress io.Writer) (cephRoot, er
 	if os.Geteuid() != 0 {
 		return "", fmt.Errorf("running Ceph 18 from %s needs root; -ceph-root / uses the installed Ceph, and -ceph=false none", dir)
 	}
-	bootstrap := command(ctx, "bench/ceph/bootstrap.sh", dir)
+	bootstrap := command(ctx, "bench/ceph/bootstrap.sh", append([]string{dir}, packages...)...)
 	bootstrap.Stdout, bootstrap.Stderr = progress, progress
 	if err := bootstrap.Run(); err != nil {
 		return "", fmt.Errorf("install Ceph 18 in %s: %w", dir, err)

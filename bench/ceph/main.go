@@ -33,6 +33,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if len(args) == 1 && args[0] == clientArgument {
 		return serveJob(ctx)
 	}
+	if len(args) > 0 && args[0] == radosgwArgument {
+		return runRadosgw(ctx, args[1:], stderr)
+	}
 	o, err := parseOptions(args, stderr)
 	if err != nil {
 		return err
