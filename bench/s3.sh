@@ -31,7 +31,7 @@ dir=$(mktemp -d) servers=() names=()
 export PATH=$PWD/bin:$PATH ZEPH_CLUSTER=$dir/lab/zeph.yaml AWS_ACCESS_KEY_ID=bench AWS_SECRET_ACCESS_KEY=bench-secret
 export MINIO_ROOT_USER=$AWS_ACCESS_KEY_ID MINIO_ROOT_PASSWORD=$AWS_SECRET_ACCESS_KEY # zeph-s3 reads these too
 stop() {
-	trap '' INT TERM # a second Ctrl-C must not interrupt the cleanup
+	trap '' INT TERM PIPE # neither a second Ctrl-C nor a closed pipe may interrupt the cleanup
 	kill "${servers[@]}" 2>/dev/null || true
 	wait
 	zeph lab down --dir "$dir/lab" &>/dev/null || true
@@ -40,7 +40,7 @@ stop() {
 trap stop EXIT
 trap 'exit 130' INT TERM
 
-declare -A ports=([minio]=9001 [replicas]=9002 [shards]=9003 [rgw-replicas]=9004 [rgw-shards]=9005 [minio4]=9011)
+declare -A ports=([minio]=9001 [replicas]=9002 [shards]=9003 [rgw-replicas]=9004 [rgw-shards]=9005 [minio4]=9014)
 
 # launch COMMAND... starts a server.
 launch() {
@@ -49,9 +49,9 @@ launch() {
 	servers+=($!)
 }
 
-# await NAME [PATH] waits until the server that was launched last can store objects, and adds NAME to the comparison.
+# await NAME [PATH SECONDS] waits until the server that was launched last can store objects, and adds NAME to the comparison.
 await() {
-	local url=http://127.0.0.1:${ports[$1]}${2:-/minio/health/cluster} deadline=$((SECONDS + 360))
+	local url=http://127.0.0.1:${ports[$1]}${2:-/minio/health/cluster} deadline=$((SECONDS + ${3:-60}))
 	until curl --silent --fail --max-time 5 --output /dev/null "$url"; do
 		if ! kill -0 "${servers[-1]}" 2>/dev/null || ((SECONDS > deadline)); then
 			echo "$0: $1 did not start; its log:" >&2
@@ -70,15 +70,17 @@ if selected minio; then
 	await minio
 fi
 if selected minio4; then
-	nodes=(127.0.0.1:901{4..1}) drives=()
-	for node in "${nodes[@]}"; do drives+=("http://$node$dir/minio-${node#*:}"); done
-	for node in "${nodes[@]}"; do launch "${minio[@]}" --address "$node" "${drives[@]}"; done
+	# In a container, MinIO rejects peers at 127.0.0.1, so this namespace's loopback device gets a second address.
+	host=192.0.2.1 drives=()
+	ip address replace "$host/32" dev lo
+	for port in {9011..9014}; do drives+=("http://$host:$port$dir/minio-$port"); done
+	for port in {9011..9014}; do launch "${minio[@]}" --address ":$port" "${drives[@]}"; done
 	await minio4
 fi
 if selected radosgw; then
 	launch bench-ceph radosgw serve "${ports[rgw-replicas]}" "${ports[rgw-shards]}"
-	await rgw-replicas /
-	await rgw-shards /
+	await rgw-replicas / 360
+	await rgw-shards / 60
 	cat "$log" >&2 # Ceph's version and settings
 fi
 {

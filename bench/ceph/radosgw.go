@@ -24,7 +24,7 @@ ms_mon_client_mode = crc
 debug_rgw = 0
 `
 
-// gateway is a radosgw process with a zone, and therefore pools, of its own.
+// gateway is a radosgw process with its own realm and zone, and therefore its own pools.
 type gateway struct {
 	zone    string
 	port    uint64
@@ -111,8 +111,10 @@ func (c *ceph) startZones(ctx context.Context, disk string, gateways []gateway) 
 		commands = append(commands,
 			append([]string{"ceph", "osd", "pool", "create", g.zone + ".rgw.buckets.data", pgs, pgs}, data...),
 			[]string{"ceph", "osd", "pool", "create", g.zone + ".rgw.buckets.index", pgs, pgs, "replicated", "--size", "3"},
+			[]string{"radosgw-admin", "realm", "create", "--rgw-realm", g.zone},
 			g.inZone("radosgw-admin", "zonegroup", "create", "--master"),
 			g.inZone("radosgw-admin", "zone", "create", "--master"),
+			g.inZone("radosgw-admin", "period", "update", "--commit"),
 			g.inZone("radosgw-admin", "user", "create", "--uid", "bench", "--display-name", "bench",
 				"--access-key", accessKey, "--secret-key", secretKey))
 	}
@@ -126,7 +128,7 @@ func (c *ceph) startZones(ctx context.Context, disk string, gateways []gateway) 
 
 // inZone appends the options that select the gateway's zone to a command line.
 func (g gateway) inZone(args ...string) []string {
-	return append(args, "--rgw-zonegroup", g.zone, "--rgw-zone", g.zone)
+	return append(args, "--rgw-realm", g.zone, "--rgw-zonegroup", g.zone, "--rgw-zone", g.zone)
 }
 
 // serveS3 runs the gateways until ctx is done or one of them exits.
