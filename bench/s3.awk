@@ -17,9 +17,13 @@ function median(values, n,    i, j, value) {
 # cell returns a server's median rate. With a peer, it returns the median and the range of their ratios in each turn.
 function cell(workload, server, peer,    n, turn, values, middle) {
 	n = turns[workload, server]
-	for (turn = 1; turn <= n; turn++) values[turn] = rates[workload, server, turn] / (peer ? rates[workload, peer, turn] : 1)
+	for (turn = 1; turn <= n; turn++) {
+		values[turn] = rates[workload, server, turn]
+		if (peer) values[turn] /= rates[workload, peer, turn]
+	}
 	middle = median(values, n)
-	return peer ? sprintf("%.2f (%.2f–%.2f)", middle, values[1], values[n]) : sprintf("%.0f", middle)
+	if (peer) return sprintf("%.2f (%.2f–%.2f)", middle, values[1], values[n])
+	return sprintf(middle < 100 ? "%.1f" : "%.0f", middle)
 }
 
 function row(title, server, peer,    i) {

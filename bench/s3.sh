@@ -4,13 +4,14 @@
 #
 #   sudo bench/s3.sh [TURNS [SECONDS [PATTERN [PEERS]]]]
 #
-# PATTERN selects workloads, such as put/4MiB. PEERS is a part of the list minio,minio4,radosgw. TMPDIR selects the disk.
+# PATTERN selects workloads, such as put/4MiB. PEERS is a subset of minio,minio4,radosgw. TMPDIR selects the disk.
 # Each measurement goes to stderr, and a Markdown table of the medians to stdout.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 turns=${1:-5} seconds=${2:-2} pattern=${3:-.} peers=${4:-minio,minio4,radosgw}
-if ! [[ $# -le 4 && $turns =~ ^[1-9][0-9]*$ && $seconds =~ ^[0-9]*\.?[0-9]+$ && $peers, =~ ^((minio4?|radosgw),)+$ ]]; then
-	echo "usage: $0 [TURNS [SECONDS [PATTERN [PEERS]]]], where PEERS is a part of the list minio,minio4,radosgw" >&2
+if ! [[ $# -le 4 && $turns =~ ^[1-9][0-9]*$ && $seconds =~ ^[0-9]*\.?[0-9]+$ &&
+	$peers, =~ ^((minio4?|radosgw),)+$ ]]; then
+	echo "usage: $0 [TURNS [SECONDS [PATTERN [PEERS]]]], where PEERS is a subset of minio,minio4,radosgw" >&2
 	exit 2
 elif [[ $peers == *minio* ]] && ! command -v minio >/dev/null; then
 	echo "$0: minio is not on the PATH; conda-forge has it as minio-server" >&2
@@ -49,7 +50,7 @@ launch() {
 	servers+=($!)
 }
 
-# await NAME [PATH SECONDS] waits until the server that was launched last can store objects, and adds NAME to the comparison.
+# await NAME [PATH SECONDS] waits until the latest server can store objects, and adds NAME to the comparison.
 await() {
 	local url=http://127.0.0.1:${ports[$1]}${2:-/minio/health/cluster} deadline=$((SECONDS + ${3:-60}))
 	until curl --silent --fail --max-time 5 --output /dev/null "$url"; do
@@ -101,7 +102,8 @@ for ((turn = 0; turn < turns; turn++)); do
 		sync
 		bin/bench-s3 -test.run - "-test.bench=Objects/$pattern" -test.benchtime "${seconds}s" \
 			-server "http://127.0.0.1:${ports[$name]}" >"$dir/out" || { cat "$dir/out" >&2 && exit 1; }
-		sed -nE "s#^BenchmarkObjects/(\S+)-in-flight\S*\s.*\s(\S+) ops/s.*#\1 $name \2#p" "$dir/out" | tee -a "$dir/all" >&2
+		sed -nE "s#^BenchmarkObjects/(\S+)-in-flight\S*\s.*\s(\S+) ops/s.*#\1 $name \2#p" "$dir/out" |
+			tee -a "$dir/all" >&2
 		[ -s "$dir/all" ] || { echo "$0: no workload matches $pattern; try put, or get/4MiB" >&2 && exit 2; }
 	done
 done

@@ -116,7 +116,8 @@ func (c *ceph) start(ctx context.Context, o options, encrypted bool) error {
 		return err
 	}
 	pgs := strconv.Itoa(poolPGs)
-	if err := c.run(ctx, nil, "ceph", "osd", "pool", "create", c.pool, pgs, pgs, "replicated", "--size", "3"); err != nil {
+	err := c.run(ctx, nil, "ceph", "osd", "pool", "create", c.pool, pgs, pgs, "replicated", "--size", "3")
+	if err != nil {
 		return err
 	}
 	return c.waitClean(ctx, poolPGs)

@@ -92,7 +92,7 @@ func parseGateways(args []string) ([]gateway, error) {
 func (c *ceph) startZones(ctx context.Context, disk string, gateways []gateway) error {
 	accessKey, secretKey := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
 	if accessKey == "" || secretKey == "" {
-		return errors.New("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the credentials that radosgw should accept")
+		return errors.New("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the credentials for radosgw")
 	}
 	ctx, cancel := context.WithTimeout(ctx, cephStart)
 	defer cancel()
@@ -100,17 +100,22 @@ func (c *ceph) startZones(ctx context.Context, disk string, gateways []gateway) 
 		return err
 	}
 	pgs := strconv.Itoa(poolPGs)
+	createPool := func(name string, kind []string) []string {
+		return append([]string{"ceph", "osd", "pool", "create", name, pgs, pgs}, kind...)
+	}
+	replicated := []string{"replicated", "--size", "3"}
 	commands := [][]string{
-		{"ceph", "osd", "erasure-code-profile", "set", "two-two", "plugin=isa", "k=2", "m=2", "crush-failure-domain=osd"},
+		{"ceph", "osd", "erasure-code-profile", "set", "two-two", "plugin=isa", "k=2", "m=2",
+			"crush-failure-domain=osd"},
 	}
 	for _, g := range gateways {
-		data := []string{"replicated", "--size", "3"}
+		data := replicated
 		if g.erasure {
 			data = []string{"erasure", "two-two"}
 		}
 		commands = append(commands,
-			append([]string{"ceph", "osd", "pool", "create", g.zone + ".rgw.buckets.data", pgs, pgs}, data...),
-			[]string{"ceph", "osd", "pool", "create", g.zone + ".rgw.buckets.index", pgs, pgs, "replicated", "--size", "3"},
+			createPool(g.zone+".rgw.buckets.data", data),
+			createPool(g.zone+".rgw.buckets.index", replicated),
 			[]string{"radosgw-admin", "realm", "create", "--rgw-realm", g.zone},
 			g.inZone("radosgw-admin", "zonegroup", "create", "--master"),
 			g.inZone("radosgw-admin", "zone", "create", "--master"),
@@ -136,7 +141,9 @@ func (c *ceph) serveS3(ctx context.Context, gateways []gateway) error {
 	ctx, cancel := context.WithCancel(ctx)
 	exited := make(chan error)
 	for _, g := range gateways {
-		args := g.inZone("-f", "-i", g.zone, "--rgw-frontends", fmt.Sprint("beast endpoint=127.0.0.1:", g.port))
+		// Go's servers disable Nagle's algorithm too. With it, a small reply waits 40 ms for a delayed ACK.
+		frontend := fmt.Sprint("beast tcp_nodelay=1 endpoint=127.0.0.1:", g.port)
+		args := g.inZone("-f", "-i", g.zone, "--rgw-frontends", frontend)
 		go func() { exited <- c.run(ctx, nil, "radosgw", args...) }()
 	}
 	err := <-exited
