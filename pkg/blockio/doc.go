@@ -7,6 +7,7 @@
 //	LoadSection         into the page cache only, for a caller that sends the data from there
 //	WriteDirect         bypasses the page cache, which is faster for large blocks
 //	WriteGathered       like WriteDirect, for several buffers that are adjacent in the file
+//	WriteBack           sends a part of what WriteAt has written to the disk, so that Sync has less to do
 //	Sync                makes the content durable, but not the file's timestamps
 //
 // WriteDirect requires an offset and a length that are multiples of Align. Memory from Buffer is aligned too, whereas

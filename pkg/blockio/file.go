@@ -98,6 +98,10 @@ func (f *File) ReadLong(b []byte, off int64) (int, error) { return f.long.ReadAt
 // Prefetch starts reading a range into the page cache, without waiting for it. It is only a hint.
 func (f *File) Prefetch(off, n int64) { adviseNeeded(f.random, off, n) }
 
+// WriteBack sends the modified pages of a range to the disk, and waits for them. It makes nothing durable, but leaves
+// less for the next Sync to do. That Sync also reports any error, because the two use different descriptors.
+func (f *File) WriteBack(off, n int64) { writeBack(f.long, off, n) }
+
 // ReadCached reads only from the page cache. It reports false if it would have to wait for the disk.
 func (f *File) ReadCached(b []byte, off int64) bool { return readCached(f.random, b, off) }
 

@@ -32,6 +32,10 @@ func adviseNeeded(f *os.File, off, n int64) { advise(f, off, n, unix.FADV_WILLNE
 // advise passes a hint about a range to the kernel, which may ignore it. A length of 0 means the rest of the file.
 func advise(f *os.File, off, n int64, advice int) { _ = unix.Fadvise(int(f.Fd()), off, n, advice) }
 
+func writeBack(f *os.File, off, n int64) {
+	_ = unix.SyncFileRange(int(f.Fd()), off, n, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
+}
+
 // maxRawRead is the size in bytes of the largest read that skips the Go scheduler's hooks. For a small read from the
 // page cache, they cost as much as the read itself.
 const maxRawRead = 128 << 10

@@ -17,6 +17,8 @@ func adviseUnneeded(*os.File) {}
 
 func adviseNeeded(*os.File, int64, int64) {}
 
+func writeBack(*os.File, int64, int64) {}
+
 func readCached(*os.File, []byte, int64) bool { return false }
 
 func writeDurable(*os.File, []byte, int64) (done bool, err error) { return false, nil }

@@ -19,6 +19,7 @@ type blockFile struct {
 	*blockio.File
 	space
 	held      heldBlocks
+	writeback writeback
 	readOnly  bool // the store was opened offline with OpenFolder
 	ownsSpace bool // free blocks are preallocated, so writing them works even on a full disk
 }
@@ -34,6 +35,7 @@ func (b *blockFile) open(dir string, cfg Config) error {
 	}
 	size := uint64(info.Size())
 	b.File, b.file, b.ownsSpace = f, f, diskspace.CopyOnWrite(f.Name()) == ""
+	b.writeback.write = func(e extent) { f.WriteBack(e.bytes()) }
 	b.disk = func() uint64 {
 		free, err := cfg.freeSpace(dir)
 		if err != nil {
@@ -47,6 +49,12 @@ func (b *blockFile) open(dir string, cfg Config) error {
 	}
 	b.resize(size / store.BlockSize)
 	return nil
+}
+
+// Close closes the file, once a writeback in progress has ended.
+func (b *blockFile) Close() error {
+	b.writeback.background.Wait()
+	return b.File.Close()
 }
 
 // growthStep is the number of blocks (16 MiB) by which the file grows when the disk has enough space.

@@ -36,6 +36,7 @@
 //   - Payloads that are queued together are written with one request, and share a sync.
 //   - Large overwrites start a checkpoint early, so that a small store reuses its blocks: a first write to preallocated
 //     space is slower than an overwrite.
+//   - Small blocks leave the page cache in slices, or one flush of all of them would stall the journal (writeback.go).
 //   - Each commit of the index maps at most 32 MiB and then releases it, or resident memory would grow with the index.
 //     Reads bypass bbolt's memory map, because a page fault on a hung disk would stall the whole process.
 //   - Recovery reads large objects with direct I/O, which spares the page cache, and reads ahead around small ones.
@@ -78,7 +79,7 @@
 //   - queue.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
 //   - batch.go, object.go, data.go, pg.go, pgtable.go, split.go: how a batch changes objects and PGs
 //   - keep.go, kept.go, clone.go, share.go, dedup.go: kept writes, clones, and the blocks that they share
-//   - blockfile.go, newblocks.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
+//   - blockfile.go, newblocks.go, writeback.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
 //   - release.go, holes.go, rebuild.go, allocated.go: returning unused space to the file system
 //   - indexspace.go, heldblocks.go, quota.go: a full disk
 //   - view.go, table.go: a merged view of the rows in memory and in the index

@@ -28,6 +28,7 @@ func (b *blockFile) write(at uint64, content []byte) error {
 	h := &b.held
 	if !b.readOnly && !h.any.Load() {
 		if _, err := b.WriteAt(content, int64(at*store.BlockSize)); !diskspace.IsFull(err) {
+			b.writeback.add(extent{at, uint64(len(content) / store.BlockSize)})
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ func (x *indexDB) write(frozen *table, covering uint64, rebuild bool) error {
 	if err := x.writeHeldBlocks(); err != nil {
 		return err
 	}
+	x.blocks.writeback.flush(x.keepAlive)
 	if err := x.blocks.Sync(); err != nil { // the rows refer to blocks that were written without a sync
 		return err
 	}
