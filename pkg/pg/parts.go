@@ -68,6 +68,7 @@ type locker interface {
 type healing interface {
 	locker
 	demand(store.Key)                   // prioritizes the recovery of an object that a client is waiting for
+	earlyCopy(store.Key) *pulledCopy    // a missing object that reads may use before it is durable, or nil
 	repairOwn(store.Key) bool           // starts repairing a locally corrupt object; reports whether it could
 	discardLost(store.Key)              // deletes an unfound object
 	abandon(store.Key) bool             // stops recovering an object that is to be deleted; false during a transfer
@@ -90,6 +91,7 @@ type restarter interface {
 // traffic is the interface through which scrub and recovery access client operations.
 type traffic interface {
 	isWritingTo(keyRange) bool // a write to the range is in flight
+	isQueued(store.Key) bool   // an operation on the object has yet to start
 	invalidate(store.Key)      // forces the next write to reload the object, whose cached state may be wrong
 	runAll()                   // starts every operation that is ready
 	runKey(store.Key)          // starts the ready operations on one object

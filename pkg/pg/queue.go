@@ -237,8 +237,7 @@ func (qu *queue) start(o *object, op *operation) outcome {
 	case qu.isRejectedHere(o.key):
 		return qu.startRejected(o, op)
 	case qu.own.missing.has(o.key):
-		qu.recovery.demand(o.key)
-		return waiting
+		return qu.startMissing(o, op)
 	case qu.recovery.isRepairing(o.key), qu.recovery.isUnfound(o.key):
 		return waiting
 	case op.read != nil && qu.recovery.awaitsSecondReplica(o.key):
@@ -363,6 +362,12 @@ func (qu *queue) runKey(k store.Key) {
 	if o := qu.objects[k.Head()]; o != nil {
 		qu.run(o)
 	}
+}
+
+// isQueued reports whether an operation on an object has yet to start.
+func (qu *queue) isQueued(k store.Key) bool {
+	o := qu.objects[k.Head()]
+	return o != nil && len(o.queue) > 0
 }
 
 // invalidate forces the next write to an object to reload its state from the store.

@@ -35,11 +35,7 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 		}
 		switch {
 		case ok && a.err == nil:
-			qu.counts.readOps++
-			qu.counts.readBytes += uint64(len(a.bulk)) + a.located
-			a.reply.Times = op.traced.result(qu.now)
-			op.sections = a.sections
-			qu.endOp(op, &a.reply, a.bulk, nil)
+			qu.endRead(op, a)
 		case !ok || qu.handleReadError(k, a.err):
 			o.retry(op) // after the repair
 		default:
@@ -48,6 +44,15 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 		qu.run(o)
 	})
 	return started
+}
+
+// endRead replies to a read that has succeeded.
+func (qu *queue) endRead(op *operation, a *readResult) {
+	qu.counts.readOps++
+	qu.counts.readBytes += uint64(len(a.bulk)) + a.located
+	a.reply.Times = op.traced.result(qu.now)
+	op.sections = a.sections
+	qu.endOp(op, &a.reply, a.bulk, nil)
 }
 
 // replyAsRead replies to a write that fails or changes nothing. The reply reveals the object's state without creating

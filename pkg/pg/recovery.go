@@ -63,6 +63,7 @@ type transfer struct {
 	rescue      *rescue        // set if the source is the clone of the needed version
 	outdated    bool           // a replica has appeared since the object was pulled under its own key and version
 	stored      bool           // the pulled object is durable
+	early       *pulledCopy    // what reads may use until then; see offerEarly
 	replies     replies        // what the OSDs have that do not have the needed version
 	to          *peer          // destination; nil for the primary
 	from        osdmap.OSDID   // source of the current part, when pulling

@@ -20,9 +20,11 @@ func (t *PartTraffic) note(n int, now time.Duration) {
 	}
 }
 
+func (t *PartTraffic) isBusy(now time.Duration) bool { return now < t.busyUntil }
+
 // patience returns how long to wait for the answer to a transfer's part before sending it again.
 func (rec *recovery) patience(tr *transfer) time.Duration {
-	if rec.now.Mono < rec.cfg.Parts.busyUntil && !tr.client {
+	if rec.cfg.Parts.isBusy(rec.now.Mono) && !tr.client {
 		return maxPatience
 	}
 	return 4 * rec.settings.Repeat

@@ -54,7 +54,7 @@ func (rec *recovery) pull(tr *transfer) {
 	}
 	rec.group.sendTo(tr.from, wire.Control, wire.TypePGPull, &wire.PGPull{
 		Object: objectOf(tr.source.key), Need: tr.source.version, Part: tr.current.number, Offset: tr.current.offset,
-		Row: tr.current.row,
+		Row: tr.current.row, Urgent: tr.client && rec.cfg.Parts.isBusy(rec.now.Mono),
 	}, nil)
 }
 
@@ -187,6 +187,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []by
 	}
 	rec.own.deleteMissingRow(t, tr.need)
 	rec.host.submitAcrossIntervals(t, stored, func() { rec.own.removeMissing(k, tr.need) })
+	rec.offerEarly(tr, p, bulk)
 }
 
 // skipSource asks the next source for a part that the current one does not have, or has only with corruption.
@@ -221,11 +222,12 @@ func (tr *transfer) noteReply(id osdmap.OSDID, t fallback.Testimony) {
 func (rec *recovery) pulled(tr *transfer) {
 	tr.stored = true
 	rec.endTransfer(tr)
-	if tr.client {
-		rec.pace.pulledForClient(tr.bytes, tr.startedAt)
-	} else {
+	switch {
+	case !tr.client:
 		rec.pace.transferred(tr.bytes, tr.startedAt)
 		rec.pace.done(tr.startedAt)
+	case tr.early == nil || rec.clients.isQueued(tr.key):
+		rec.pace.pulledForClient(tr.bytes, tr.startedAt)
 	}
 	rec.clients.runKey(tr.key)
 }

@@ -35,7 +35,11 @@ func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 		rr.host.read(read, func(res any) {
 			got := res.(*partRead)
 			rr.own.testify(k, p.Need, got, push)
-			rr.host.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, got.data)
+			class := wire.Bulk
+			if p.Urgent && len(got.data) < largePart && len(got.rows) == 0 {
+				class = wire.Data
+			}
+			rr.host.send(rr.iv.Primary, class, wire.TypePGPush, p.Round, push, got.data)
 		})
 	})
 }

@@ -17,7 +17,8 @@ import (
 //	                     starts a new cluster: N OSDs, all up, with the PG on those of raw. log is the number of log
 //	                     entries to keep. With k=K the pool is erasure-coded, and has K data shards;
 //	                     gather=BYTES limits the memory for collecting them. With "bundles", recovery uses bundles.
-//	                     maxlog=N limits the log, rows=N a transaction, and page=N a message; larger ones are printed
+//	                     maxlog=N limits the log, rows=N a transaction, and page=N a message; larger ones are printed.
+//	                     capacity=BYTES is the size of each store, by default 1,000,000
 //
 // The map (each line makes one epoch; a comma and a space separate several changes):
 //

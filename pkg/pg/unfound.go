@@ -176,10 +176,10 @@ func (rec *recovery) awaitsSecondReplica(k store.Key) bool {
 	}
 	waits := false
 	for _, q := range rec.group.members() {
-		m, missing := q.missing.need[k]
-		if q.activated && !missing && !q.target { // a revert does not wait for a former target (5.17)
+		if q.countsAsReplica(k) {
 			return false
 		}
+		m := q.missing.need[k]
 		needed := rec.iv.MinSize >= 2 || rec.own.wasActingAt(q.id, m.Need.Epoch) // min_size 1 accepts writes on one disk
 		if waits || !needed || q.target {
 			continue
@@ -191,6 +191,11 @@ func (rec *recovery) awaitsSecondReplica(k store.Key) bool {
 		rec.demand(k)
 	}
 	return waits
+}
+
+// countsAsReplica reports whether a member has an object, for the purposes of rule 8.7.
+func (q *peer) countsAsReplica(k store.Key) bool {
+	return q.activated && !q.missing.has(k) && !q.target // a revert does not wait for a former target (5.17)
 }
 
 // wasReplicated reports whether a write is known to have reached more than one replica.

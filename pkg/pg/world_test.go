@@ -23,6 +23,7 @@ type world struct {
 	set    Settings
 	k      int    // number of data shards; 0 for a replicated pool
 	gather uint64 // shard memory limit in bytes, for reads and writes each; see NewShardMemory
+	size   uint64 // capacity that each store reports, in bytes
 	now    time.Duration
 	osds   []*testOSD
 	maps   []*osdmap.Map // by epoch
@@ -50,7 +51,7 @@ func (w *world) begin(args []string) {
 	n, _ := strconv.Atoi(args[0])
 	size, minSize, lease := 3, 2, time.Duration(0)
 	w.set = Settings{MinLog: 1000, MinDups: 3000}
-	w.raw = []osdmap.OSDID{0, 1, 2}
+	w.raw, w.size = []osdmap.OSDID{0, 1, 2}, 1_000_000
 	for _, a := range args[1:] {
 		name, value, _ := strings.Cut(a, "=")
 		number, _ := strconv.Atoi(value)
@@ -61,6 +62,8 @@ func (w *world) begin(args []string) {
 			minSize = number
 		case "gather":
 			w.gather = uint64(number)
+		case "capacity":
+			w.size = uint64(number)
 		case "k":
 			w.k = number
 		case "raw":
@@ -167,7 +170,7 @@ func (w *world) wait(d time.Duration) {
 		for _, o := range w.osds {
 			if o.pg != nil {
 				st := o.store.Stats()
-				st.Size = 1_000_000
+				st.Size = w.size
 				st.Used, st.Spare = max(o.used, 1000), o.spare
 				o.queue = append(o.queue, core.StoreStats{Stats: st}, Tick{})
 				for _, other := range w.osds { // an OSD shares its usage with its peers

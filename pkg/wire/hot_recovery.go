@@ -36,6 +36,7 @@ func (p *PGPull) AppendCBOR(b []byte) []byte {
 	m.unlessZero(7, p.Part)
 	m.unlessZero(8, p.Offset)
 	m.unlessEmpty(9, p.Row)
+	m.ifTrue(10, p.Urgent)
 	return m.b
 }
 
@@ -54,6 +55,8 @@ func (p *PGPull) scan(b []byte) bool {
 			p.Offset = scanUint[uint64](&s)
 		case 9:
 			p.Row = s.string()
+		case 10:
+			p.Urgent = s.bool()
 		default:
 			s.pgHeadField(&p.PGHead, f.key)
 		}

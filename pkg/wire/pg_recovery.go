@@ -10,6 +10,9 @@ type PGPull struct {
 	Part   uint64    `cbor:"7,keyasint,omitzero"`  // number of the requested part
 	Offset uint64    `cbor:"8,keyasint,omitzero"`  // offset of the part in the object's data
 	Row    string    `cbor:"9,keyasint,omitempty"` // omap key at which the part starts
+	// Urgent asks for a small part to be sent in the data class, where it does not queue behind other pushes. Releases
+	// up to 0.5 neither set nor honor it, and accept pushes only in the bulk class.
+	Urgent bool `cbor:"10,keyasint,omitzero"`
 }
 
 // PGPush sends one part of an object to a replica that is missing the object. The data travels in the message's bulk

@@ -130,7 +130,7 @@ var types = []row{
 	TypePGHistoryAck: {"pg history ack", Classes(0).With(Control), body[PGHistoryAck], nil},
 	TypePGRemove:     {"pg remove", Classes(0).With(Control), body[PGRemove], nil},
 	TypePGPull:       {"pg pull", Classes(0).With(Control).With(Bulk), body[PGPull], nil},
-	TypePGPush:       {"pg push", Classes(0).With(Bulk), body[PGPush], nil},
+	TypePGPush:       {"pg push", Classes(0).With(Data).With(Bulk), body[PGPush], nil},
 	TypePGPushed:     {"pg pushed", Classes(0).With(Control).With(Bulk), body[PGPushed], nil},
 	TypePGReserve:    {"pg reserve", Classes(0).With(Control), body[PGReserve], nil},
 	TypePGScan:       {"pg scan", Classes(0).With(Control), body[PGScan], nil},
