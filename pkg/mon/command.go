@@ -233,7 +233,7 @@ func likelyCommands(name string) string {
 const dryRun = "dry_run"
 
 // switches lists the boolean arguments.
-var switches = []string{dryRun, guard.Arg, "yes", "force", "sticky", "claim", "no_key"}
+var switches = []string{dryRun, guard.Arg, "yes", "force", "sticky", "claim", "no_key", "neighbors"}
 
 // check rejects arguments that would otherwise be ignored: unknown or repeated ones, and malformed booleans.
 func (c *command) check(cmd *wire.Command) *wire.Error {

@@ -17,9 +17,11 @@ PGS, OSDS = 12, 3
 
 
 class Moved(unittest.TestCase):
+    knows_neighbors = False
+
     def setUp(self) -> None:
         self.addresses = [f"tcp://old:{osd}" for osd in range(OSDS)]
-        self.epoch = self.lookups = self.misses = 0
+        self.epoch = self.lookups = self.misses = self.rejections = 0
         self.miss: Callable[[Callable[[], bool]], object] = lambda moved: None  # what a send to an old address does
         monitors = mock.Mock(query=self.query, list_pools=lambda _: {"pools": [{"id": 1, "name": "demo", "pg_num": PGS}]})
         self.connection = Connection.__new__(Connection)
@@ -27,9 +29,14 @@ class Moved(unittest.TestCase):
         self.ask_all()
 
     def query(self, name: str, args: dict[str, str], deadline: float) -> Any:
+        if "neighbors" in args and not self.knows_neighbors:
+            self.rejections += 1
+            raise errors.Denied('pg map: unknown argument "neighbors"')
         self.lookups += 1
-        osd = pg_of("", args["object"], PGS) % OSDS
-        return {"pool_id": 1, "epoch": self.epoch, "primary": osd, "primary_addrs": {"public.data": self.addresses[osd]}}
+        led = [{"primary": osd, "primary_addrs": {"public.data": address}, "pg_seeds": range(osd, PGS, OSDS)}
+               for osd, address in enumerate(self.addresses)]
+        neighbors = {"neighbors": led} if "neighbors" in args else {}
+        return {"pool_id": 1, "epoch": self.epoch, **led[pg_of("", args["object"], PGS) % OSDS], **neighbors}
 
     def send(self, to: Peer, call: Call, request: Request, silence: float, moved: Callable[[], bool]) -> Any:
         if to.endpoint in self.addresses:
@@ -51,6 +58,7 @@ class Moved(unittest.TestCase):
         self.move(1)
         self.ask_all()
         self.assertEqual((1, PGS // OSDS), (self.misses, self.lookups))
+        self.assertEqual(1, self.rejections)
 
     def test_several_silent_osds(self) -> None:
         self.miss = lambda moved: self.assertTrue(moved())
@@ -64,3 +72,13 @@ class Moved(unittest.TestCase):
         self.assertRaises(errors.TryAgain, self.ask_all)
         self.ask_all()
         self.assertEqual(1, self.misses)
+
+
+class MovedWithNeighbors(Moved):
+    knows_neighbors = True
+
+    def test_a_rejected_connection(self) -> None:
+        self.assertEqual(1, self.lookups)
+        self.move(1)
+        self.ask_all()
+        self.assertEqual((1, 1), (self.misses, self.lookups))

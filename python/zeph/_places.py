@@ -1,12 +1,13 @@
 """Caches what the monitors report about pools, where their PGs are served, and whether the cluster is paused."""
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import difflib
 import shlex
 import threading
 import time
-from typing import Optional
+from typing import Any
 
 from zeph import errors
 from zeph._link import Peer
@@ -51,6 +52,15 @@ class Place:
     in_doubt: bool = False  # a request to it has failed, so it must be looked up again
 
 
+def _primary_of(at: dict[str, Any]) -> Peer | None:
+    """Returns the primary that a reply to "pg map" names, if there is one."""
+    endpoint = at["primary_addrs"].get("public.data")
+    if not endpoint or at["primary"] < 0:
+        return None
+    # Name the incarnation, because an OSD of a new cluster may take the same name and address.
+    return Peer(endpoint, Class.DATA, f"osd.{at['primary']}", int(at.get("primary_gid", "0"), 16))
+
+
 class Places:
     """What a connection knows of the osdmap."""
 
@@ -64,6 +74,7 @@ class Places:
         self._epoch = 0                     # the newest epoch reported by an OSD
         self._least = 0                     # places from older epochs are stale; see require
         self._heard = 0.0                   # when it was seen
+        self._asks_neighbors = True         # the monitors can locate many PGs at once
 
     def pool_named(self, name: str, deadline: float) -> Pool:
         """Returns the pool that currently has a name."""
@@ -107,40 +118,55 @@ class Places:
                 place = self._places.get((pool_id, pg))
             if place and not place.in_doubt and place.pg_num == pg_num and place.epoch >= self._least:
                 return place
-            old, place = place, self._find(pool_id, hash, request.deadline)
+            old = place
+            place, neighbors = self._find(pool_id, hash, request.deadline)
             if old and (place is None or place.primary != old.primary):
                 self._forget_primary(old.primary)
             if place:
                 with self._lock:
+                    for other in neighbors:
+                        if other.pg not in self._places or self._places[other.pg].epoch < other.epoch:
+                            self._places[other.pg] = other
                     self._places[place.pg] = place
                 return place
             request.last = f"pg {pool_id}.{pg:x} has no OSD that is up"
             request.pause()
 
-    def _find(self, pool_id: int, hash: int, deadline: float) -> Optional[Place]:
-        """Asks the monitors where the PG that contains a hash is served. Returns None if it is not served now."""
+    def _find(self, pool_id: int, hash: int, deadline: float) -> tuple[Place | None, list[Place]]:
+        """Asks the monitors where the PG that contains a hash is served, which is None if it is not served now. Also
+        returns the places of neighboring PGs, because each query costs the monitors a write to their disks."""
         pool = self.pool(pool_id, deadline)
         pg = stable_mod(hash, pool.pg_num)
         with self._lock:
             name = pool.name_in(pg)
         try:
-            at = self._monitors.query("pg map", {"pool": pool.name, "object": name}, deadline)
+            at = self._locate({"pool": pool.name, "object": name}, deadline)
         except errors.NoPool:
             at = {}
         if at.get("pool_id") != pool.id:    # it was removed or renamed
             self._learn_pools(deadline, pool.id)
             self.pool(pool.id, deadline)
-            return None
+            return None, []
         if at.get("pg_num", pool.pg_num) != pool.pg_num:    # PGs have split; monitors that cannot split omit the key
             with self._lock:
                 self._pools = {**self._pools, pool.id: Pool(pool.id, pool.name, at["pg_num"])}
             return self._find(pool_id, hash, deadline)
-        endpoint = at["primary_addrs"].get("public.data")
-        if not endpoint or at["primary"] < 0:
-            return None
-        # Name the incarnation, because an OSD of a new cluster may take the same name and address.
-        primary = Peer(endpoint, Class.DATA, f"osd.{at['primary']}", int(at.get("primary_gid", "0"), 16))
-        return Place((pool.id, pg), pool.pg_num, at["epoch"], primary)
+
+        def places(led: dict[str, Any], seeds: list[int]) -> list[Place]:
+            primary = _primary_of(led)
+            return [Place((pool.id, seed), pool.pg_num, at["epoch"], primary) for seed in seeds] if primary else []
+
+        neighbors = [place for led in at.get("neighbors", []) for place in places(led, led["pg_seeds"])]
+        return next(iter(places(at, [pg])), None), neighbors
+
+    def _locate(self, args: dict[str, str], deadline: float) -> Any:
+        """Sends "pg map", and asks for the PG's neighbors unless the monitors are too old to know the argument."""
+        if self._asks_neighbors:
+            with contextlib.suppress(errors.Denied):
+                return self._monitors.query("pg map", {**args, "neighbors": "true"}, deadline)
+        at = self._monitors.query("pg map", args, deadline)
+        self._asks_neighbors = False    # only now is it clear that the argument was the problem
+        return at
 
     def doubt(self, place: Place) -> None:
         """Makes the next request for a PG ask the monitors, unless there is newer information."""
@@ -160,7 +186,7 @@ class Places:
     def has_moved(self, hash: int, place: Place) -> bool:
         """Reports whether another OSD serves a hash now, or its pool or cluster is gone."""
         try:
-            now = self._find(place.pg[0], hash, time.monotonic() + SILENCE)
+            now, _ = self._find(place.pg[0], hash, time.monotonic() + SILENCE)
         except errors.Error as error:
             return isinstance(error, (errors.NoPool, errors.NewCluster))
         if now is None or now.primary == place.primary:
