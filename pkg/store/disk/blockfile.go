@@ -51,7 +51,7 @@ func (b *blockFile) open(dir string, cfg Config) error {
 	return nil
 }
 
-// Close closes the file, once a writeback in progress has ended.
+// Close closes the file, once a writeback in progress has finished.
 func (b *blockFile) Close() error {
 	b.writeback.background.Wait()
 	return b.File.Close()

@@ -76,10 +76,10 @@
 //   - open.go, marks.go, replay.go, guard.go, indexmap.go: startup checks and repairs
 //   - state.go, unclean.go, loss.go: unclean stops, and batches that the journal has lost
 //   - location.go, volume.go, leftover.go: a moved directory, and one without a super file
-//   - queue.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
+//   - queue.go, stage.go, commit.go, writeback.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
 //   - batch.go, object.go, data.go, pg.go, pgtable.go, split.go: how a batch changes objects and PGs
 //   - keep.go, kept.go, clone.go, share.go, dedup.go: kept writes, clones, and the blocks that they share
-//   - blockfile.go, newblocks.go, writeback.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
+//   - blockfile.go, newblocks.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
 //   - release.go, holes.go, rebuild.go, allocated.go: returning unused space to the file system
 //   - indexspace.go, heldblocks.go, quota.go: a full disk
 //   - view.go, table.go: a merged view of the rows in memory and in the index
