@@ -73,6 +73,7 @@ lint: ## run the static checks, and cross-compile
 # All but COMPUTE run real daemons on the wall clock, so only two groups run at a time, longest first. RACE runs alone:
 # Linux gives each detached daemon of another group as much CPU time as all of its tests together, which then time out.
 # So do the walks in CONTAINED, because all containers together also get only as much CPU time as one detached daemon.
+# FLOOD needs both of two CPUs, because the race detector makes its handshakes many times slower.
 # A job marked "rest" leaves out the tests that make test has run in full.
 PURE      = $(shell awk '/^[a-z]/ && $$2 ~ /^(pure|core)$$/ { print "./" $$1 }' internal/layout/table_test.go)
 COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./pkg/cli/internal/durabilitycmd ./cmd/... ./pkg/play ./pkg/boltmeta $(LOOPS) $(PURE)))
@@ -80,6 +81,7 @@ LOOPS     = ./pkg/cli/internal/durability ./pkg/client/internal/archive
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn/...
 HEAVY     = ./pkg/store/disk ./pkg/cli ./test/limits
 CHAOS     = ./pkg/chaos
+FLOOD     = TestHelloFloodDoesNotLockOutClients
 CONTAINED = 'TestWalks/^(chaos|compose|container)$$'
 RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY) $(CHAOS)),$(shell go list ./...))
 
@@ -87,7 +89,7 @@ test-all: test image-binaries ## run all tests: race detector, containers, brows
 	@$(TESTSUM) \
 		-- compute: nice rest $(GOTEST) $(COMPUTE) \
 		-- old-scenarios: nice $(GOTEST) -run TestReleasedScenarios ./test/v1 \
-		-- race: alone -race $(GOTEST) $(RACE) \
+		-- race: alone -race $(GOTEST) -skip $(FLOOD) $(RACE) \
 		-- processes: rest $(GOTEST) -skip 'TestWalks|TestReleasedScenarios' $(PROCESSES) $(HEAVY) \
 		-- walks: $(GOTEST) -parallel=$(JOBS) -run TestWalks -skip $(CONTAINED) ./internal/manual \
 		-- gateway: rest -C gateway/s3 $(GOTEST) ./api ./internal/... ./s3test \
@@ -103,6 +105,7 @@ test-all: test image-binaries ## run all tests: race detector, containers, brows
 		-- python: make python-test \
 		-- metrics: -C test/metrics $(GOTEST) . \
 		-- bench: -C bench $(GOTEST) ./... \
+		-- flood: alone -race $(GOTEST) -run $(FLOOD) ./pkg/messenger/zmq \
 		-- chaos: alone -race $(GOTEST) $(CHAOS) \
 		-- contained-walks: alone $(GOTEST) -parallel=1 -run $(CONTAINED) ./internal/manual
 
