@@ -107,9 +107,18 @@ var checkCases = []struct {
 	{"clock ahead", func(c *cluster) { c.Follows["b"].Clock = 600 },
 		[]string{"WARN MON_CLOCK_SKEW 1: the clock of mon.b differs from the leader's"}, []string{"is 0.6 s ahead of the leader"}},
 	{name: "clock ahead as allowed", setup: func(c *cluster) { c.Follows["b"].Clock = 500 }},
-	{"monitors apart", func(c *cluster) { c.Follows["b"].Hears = []wire.HeardMon{{Name: "c", Age: 5000}} },
+	{"monitors apart", func(c *cluster) { reportSilence(c, 5000, 5) },
 		[]string{"WARN MON_NETSPLIT 1: mon.b and mon.c cannot reach each other"}, []string{"mon.b cannot reach mon.c: no reply for 5.0 s"}},
-	{name: "monitors briefly apart", setup: func(c *cluster) { c.Follows["b"].Hears = []wire.HeardMon{{Name: "c", Age: 4999}} }},
+	{name: "monitors briefly apart", setup: func(c *cluster) { reportSilence(c, 4999, 5) }},
+	{name: "monitor was silent before the election", setup: func(c *cluster) { reportSilence(c, 20_000, 4) }},
+	{name: "monitor has just restarted", setup: func(c *cluster) {
+		c.Pass(0)
+		restarted := c.Follows["c"]
+		delete(c.Follows, "c")
+		reportSilence(c, 20_000, 20)
+		c.Follows["c"] = restarted
+		reportSilence(c, 20_000, 4)
+	}},
 	{"old state", func(c *cluster) { c.State.Outdated = soft.Outdated{OSD: 2, Epoch: 9, At: c.Now.Mono} },
 		[]string{"ERR MON_OLD_STATE 1: the monitors have an old state: their newest map has epoch 1, but osd.2 has a map of epoch 9"}, nil},
 	{"old state with a higher epoch", func(c *cluster) {
@@ -516,5 +525,13 @@ func TestSecretNames(t *testing.T) {
 		if got := strings.Contains(fmt.Sprint(h), "salaries"); got != want || len(h.Checks) != 1 {
 			t.Errorf("the reader may list %s: %v", allowed, h)
 		}
+	}
+}
+
+// reportSilence lets some seconds pass, in each of which mon.b reports this age for mon.c's last reply.
+func reportSilence(c *cluster, age wire.Millis, seconds int) {
+	c.Follows["b"].Hears = []wire.HeardMon{{Name: "c", Age: age}}
+	for range seconds {
+		c.Pass(time.Second)
 	}
 }

@@ -59,9 +59,11 @@ func checkMonNetsplit(v *soft.View) *status.Check {
 	}
 	var names []string
 	for _, h := range v.MonHeartbeats() {
-		if h.AgeMS >= int64(apartFor/time.Millisecond) && v.MonResponds(h.Mon) && v.MonResponds(h.Peer) {
+		// Silence says something about the link only for the time that both monitors are known to have been running.
+		silent := time.Duration(h.AgeMS) * time.Millisecond
+		if min(silent, v.MonHeardFor(h.Mon), v.MonHeardFor(h.Peer)) >= apartFor {
 			names = append(names, "mon."+h.Mon, "mon."+h.Peer)
-			c.Detail = append(c.Detail, fmt.Sprintf("mon.%s cannot reach mon.%s: no reply for %s", h.Mon, h.Peer, durationText(time.Duration(h.AgeMS)*time.Millisecond)))
+			c.Detail = append(c.Detail, fmt.Sprintf("mon.%s cannot reach mon.%s: no reply for %s", h.Mon, h.Peer, durationText(silent)))
 		}
 	}
 	if len(names) == 0 {

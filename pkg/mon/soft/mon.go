@@ -20,7 +20,8 @@ type Mon struct {
 	Lacks      osdmap.Features // features that the leader supports and this monitor does not
 	OldClients []wire.OldClient
 
-	clock monClock
+	clock        monClock
+	contactSince time.Duration // when its reports started, or resumed after a silence
 }
 
 // StopTurn records the monitor that was most recently given permission to stop.
@@ -32,13 +33,17 @@ type StopTurn struct {
 // Follow stores a follower's periodic report.
 func (s *State) Follow(now core.Time, f *wire.Follow) {
 	var clock monClock
+	contactSince := now.Mono
 	if old := s.Mons[f.Name]; old != nil {
 		clock = old.clock
+		if !now.After(old.LastContact + ContactLifetime) {
+			contactSince = old.contactSince
+		}
 	}
 	clock.note(now, f.Clock)
 	s.Mons[f.Name] = &Mon{
 		LastContact: now.Mono, Epoch: f.Epoch, Skew: int64(clock.at(now.Mono) - now.Wall), Heartbeats: f.Hears,
-		Software: f.Software, OldClients: f.OldClients, clock: clock,
+		Software: f.Software, OldClients: f.OldClients, clock: clock, contactSince: contactSince,
 	}
 }
 
@@ -53,6 +58,18 @@ func (v *View) MonHeard(name string) bool {
 	s := v.Mons[name]
 	heardRecently := s != nil && !v.Now.After(s.LastContact+ContactLifetime)
 	return name == v.Self.Name || heardRecently
+}
+
+// MonHeardFor returns how long the leader has been in contact with the named monitor without a break, or 0 if it is not
+// in contact now.
+func (v *View) MonHeardFor(name string) time.Duration {
+	switch {
+	case name == v.Self.Name:
+		return v.Now.Mono - v.Since
+	case v.MonHeard(name):
+		return v.Now.Mono - v.Mons[name].contactSince
+	}
+	return 0
 }
 
 // MonHeartbeats returns the ping results between monitors, both the leader's own and those that followers reported.
