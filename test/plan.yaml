@@ -100,7 +100,7 @@ test-all:
         size: rest
       - name: rare-states
         packages: [./pkg/sim]
-        run: [TestReached]
+        run: [TestReached*]
         flags: [-reached, "400"]
       - name: old-scenarios
         packages: [./test/v1]
