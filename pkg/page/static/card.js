@@ -102,7 +102,7 @@ export function card(page, osd, grid, small) {
   }, () => {
     const here = grid.places.filter(copy => copy !== null && copy.cell !== 'missing' && copy.cell !== 'arrives')
     const leads = here.filter(copy => copy?.pg.primary === osd.id).length
-    const up = osd.status === 'up'
+    const up = osd.status === 'up' && tag !== 'dead' // a dead OSD's replicas are all missing, so it would count zero
     return [
       h('span', { class: 'name' }, osd.name, tag && h('span', { class: 'tag' }, tag),
         change ? changeOf(change) : up && h('small', {}, small ? String(here.length) : count(here.length, 'PG'))),

@@ -90,7 +90,13 @@ function ofOSD(page, id) {
   const use = frame.use?.osds.find(u => u.id === id)
   const { tag, cut } = stateOf(page, node)
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
-  const about = down ? `${cut ? 'cut off, ' : ''}${down.in ? 'down' : 'down and out'} for ${duration(down.down_seconds)}` : tag ? `${tag}${process && process.state !== 'runs' ? ', but the monitors have not noticed yet' : ''}` : 'up'
+  let about = tag || 'up'
+  if (down) {
+    about = `${down.in ? 'down' : 'down and out'} for ${duration(down.down_seconds)}`
+    if (cut) about = `cut off, ${about}`
+  } else if (process && process.state !== 'runs') {
+    about += ', but the monitors have not noticed yet'
+  }
   const leads = pgs.filter(pg => pg.primary === id).length
   const here = pgs.filter(pg => pg.acting.includes(id)).length
   const target = { name, daemons: [name] }
@@ -113,6 +119,30 @@ function ofOSD(page, id) {
 const mentions = (check, name) => [check.summary, ...check.detail].some(text => text.split(/[^\w.]+/).includes(name))
 
 /**
+ * The health checks that follow from a PG's state, by code. Their details cannot decide which PGs they are about,
+ * because those list only a few, and can be older than the state.
+ * @type {Record<string, (state: string, isListed: boolean) => boolean>}
+ */
+const raisedBy = {
+  PG_AVAILABILITY: state => ['inactive', 'unknown'].includes(kindOf(state)),
+  PG_DEGRADED: state => ['degraded', 'recovering'].includes(kindOf(state)),
+  PG_DAMAGED: (state, isListed) => kindOf(state) === 'inconsistent' || isListed, // a rejected object has no state
+  PG_BACKFILL_FULL: state => state.includes('backfill_toofull'),
+  PG_RECOVERY_FULL: state => state.includes('recovery_toofull'),
+}
+
+/**
+ * concerns reports whether a health check is about this PG, and not only about others.
+ * @param {Check} check
+ * @param {PG} pg
+ */
+function concerns(check, pg) {
+  if (!/^(PG|OBJECT)_/.test(check.code)) return false
+  const isListed = mentions(check, pg.pg)
+  return raisedBy[check.code]?.(pg.state, isListed) ?? isListed
+}
+
+/**
  * ofPG describes a PG.
  * @param {Page} page
  * @param {string} name
@@ -131,7 +161,7 @@ function ofPG(page, name) {
     away.length > 0 && `${list(away.map(osdName))} ${away.length > 1 ? 'are' : 'is'} ${kind === 'misplaced' ? 'yet to be backfilled' : 'missing'}`,
   ].filter(Boolean).join(', ')
   const primaryRuns = frame.daemons?.some(d => d.name === osdName(pg.primary) && d.state !== 'dead')
-  const checks = kind === 'clean' ? [] : (frame.status?.health.checks ?? []).filter(c => c.code.startsWith('PG_') || c.code.startsWith('OBJECT_'))
+  const checks = kind === 'clean' ? [] : (frame.status?.health.checks ?? []).filter(check => concerns(check, pg))
   return [
     h('h2', {}, `PG ${name}`, h('small', {}, kinds.find(k => k.kind === kind)?.means)),
     actionGrid(page, [
@@ -209,6 +239,7 @@ function watched(page, pg) {
  * roleOf returns the role of a monitor that is not known to have failed.
  * @param {string} mon
  * @param {Mons} [mons] unset while there is no leader
+ * @returns {string}
  */
 function roleOf(mon, mons) {
   if (!mons) return 'no quorum'
@@ -227,7 +258,9 @@ function ofMon(page, mon) {
   const process = frame.daemons?.find(d => d.name === name)
   const mons = frame.status?.mons
   const gone = process ? process.state !== 'runs' : mons?.missing.includes(mon)
-  const about = process && isCutOff(frame, process, false) ? 'cut off by a partition' : process && gone ? process.state : gone ? 'not responding' : roleOf(mon, mons)
+  let about = roleOf(mon, mons)
+  if (process && isCutOff(frame, process, false)) about = 'cut off by a partition'
+  else if (gone) about = process?.state ?? 'not responding'
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
   return [
     h('h2', {}, name, h('small', {}, about)),

@@ -6,7 +6,7 @@
 export const kinds = [
   { kind: 'inconsistent', name: 'inconsistent', means: 'a copy is corrupt' },
   { kind: 'unknown', name: 'unknown', means: 'there is no current report from its primary' },
-  { kind: 'inactive', name: 'not active', means: 'clients are blocked' },
+  { kind: 'inactive', name: 'blocked', means: 'clients are blocked' },
   { kind: 'recovering', name: 'recovering', means: 'a copy is being recovered' },
   { kind: 'degraded', name: 'degraded', means: 'a copy is missing' },
   { kind: 'misplaced', name: 'misplaced', means: 'all copies are present, and some are moving to other OSDs' },
