@@ -305,6 +305,32 @@ func TestFollowSaysWhyNothingHappens(t *testing.T) {
 	}
 }
 
+// TestFollowExplainsOtherStalls blocks a write by partitions, and by killing every OSD.
+func TestFollowExplainsOtherStalls(t *testing.T) {
+	server := serveSimulator(t)
+	for name, c := range map[string]struct{ steps, reason string }{
+		"monitors apart": {
+			`{ do: 'kill', on: 'mon.a' }, { do: 'cut', on: 'mon.b', from: 'mon.c' }, { do: 'kill', on: osds[0] }`,
+			`No quorum.*cannot reach each other.*Restore a link`,
+		},
+		"no OSD runs":  {`...osds.map(on => ({ do: 'kill', on }))`, `None of the PG’s OSDs is running`},
+		"client apart": {`{ do: 'hold', on: 'clients', from: osds[0] }`, `No message gets from.*Release the link`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newTab(t, 1366, 768)
+			p.follow(server.URL + "#lesson=one-pg&follow=1.0")
+			eval[any](p, `(async () => {
+				const osds = [...document.querySelectorAll('[data-log]')].map(row => row.dataset.log)
+				view.pause()
+				for (const step of [`+c.steps+`]) await view.act(step)
+				await view.put('A')
+				view.play()
+			})()`)
+			p.says(".pg-obstacle", c.reason)
+		})
+	}
+}
+
 // TestFollowFits checks the view at the sizes of a small laptop and a phone.
 func TestFollowFits(t *testing.T) {
 	server := serveSimulator(t)
