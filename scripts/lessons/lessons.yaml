@@ -140,7 +140,7 @@
         - {at: "osd.0: exit", say: Both OSDs are shut down for maintenance. Their disks are intact.}
     - do: [out osd.1, out osd.0, wait]
       both:
-        - {at: osd out osd.1, say: 'They are marked out, as the monitor would do after ten minutes. CRUSH moves the PG to two empty OSDs.'}
+        - {at: osd out osd.1, say: 'They are marked out, as the monitor would do after a delay. CRUSH moves the PG to two empty OSDs.'}
       without:
         - {at: "osd.2 > osd.3: pg notify", say: 'The new primary asks osd.2, whose log is as empty as its own.'}
         - {at: is active on, mark: history lost, say: 'They agree, so the PG starts over with an empty log.'}

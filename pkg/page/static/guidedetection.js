@@ -82,7 +82,7 @@ export const failureDetection = {
         return dead && isServed(moment) && { dead: dead.name, crash: timeToNotice(page, moment, /^kill /) }
       },
       result: ({ dead, crash }) => `${dead} was marked down after only ${crash}. Its host refused the others’ ` +
-        'connections, which proves that the process is gone, so they did not have to wait.',
+        'connections, which usually means that the process is gone, so they reported it without waiting.',
     },
   ],
   closing: 'Silence proves nothing, so the cluster waits for the grace period and then decides. “Down” is that ' +

@@ -70,7 +70,8 @@ workload: {writers: 2, readers: 2, objects: 64, think: 50ms}
         return out && { out: out.name }
       },
       result: ({ out }) => `The monitors waited 12 s in case ${out} came back, since copying its data is expensive ` +
-        '(a real cluster waits ten minutes). Then they marked it [[out]], and [[CRUSH]] chose other OSDs for its PGs.',
+        '(by default, Zeph waits one minute, and Ceph ten). Then they marked it [[out]], and [[CRUSH]] chose other ' +
+        'OSDs for its PGs.',
     },
     {
       title: 'The replicas are rebuilt',

@@ -7,7 +7,7 @@ about: an OSD crashes and restarts repeatedly; PGs peer twice each time, and noo
 #   - Each round produces two maps: "marked down", then "marked up". The groups whose primary it was do not serve from
 #     the crash until peering completes. Groups in which it is only a replica pause more briefly, since a write needs
 #     every member of the acting set until the map removes that OSD.
-#   - "down" is not "out". Data moves only after mon_osd_down_out_interval, which is 3 s here and ten minutes by
+#   - "down" is not "out". Data moves only after mon_osd_down_out_interval, which is 3 s here and one minute by
 #     default. The noout flag prevents it altogether: set it before maintenance, and check that no OSD goes out.
 #   - The logs of its placement groups say which objects the OSD missed. Only those are copied, which is over too
 #     quickly to be seen here.
