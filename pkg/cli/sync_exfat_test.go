@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"zeph/internal/testenv"
 	"zeph/pkg/cli/cmdline"
@@ -47,6 +48,9 @@ func TestSyncOnExFAT(t *testing.T) {
 
 	noError(t, os.Rename(src+"/Photos", src+"/photos"), os.Rename(src+"/Readme", src+"/README"), os.Remove(src+"/old"))
 	s.ok(nil, "sync", src, "demo/s", "--delete")
+	// Leave the kernel with an outdated time for the new spelling, as any write in that directory may.
+	_, err := os.Stat(mirror + "/photos")
+	noError(t, err, os.Chtimes(mirror+"/Photos", time.Unix(1e9, 0), time.Unix(1e9, 0)))
 	s.syncs("delete old", "demo/s", mirror, "--delete")
 	s.syncs("", mirror, "demo/s", "--delete")
 

@@ -22,7 +22,7 @@ import (
 // It reads each directory once, and is not safe for concurrent use.
 type speller struct {
 	root  string
-	lstat func(string) (fs.FileInfo, error) // os.Lstat, except in tests
+	lstat func(string) (fs.FileInfo, error) // lstatUncached, except in tests
 	dirs  map[string]*entries               // by relative path
 }
 
@@ -32,7 +32,14 @@ type entries struct {
 	byState map[contentState][]fs.FileInfo // nil until a name is found that is not among names
 }
 
-func newSpeller(root string) *speller { return &speller{root, os.Lstat, map[string]*entries{}} }
+func newSpeller(root string) *speller { return &speller{root, lstatUncached, map[string]*entries{}} }
+
+// lstatUncached is os.Lstat without the kernel's attribute cache. Where each spelling has its own inode, it is also
+// cached separately, so after a write two names of one file would seem to have different times.
+func lstatUncached(path string) (fs.FileInfo, error) {
+	refreshAttributes(path)
+	return os.Lstat(path)
+}
 
 // isAbsent reports whether an error proves that a path does not exist.
 func isAbsent(err error) bool {
