@@ -3,6 +3,9 @@ package page
 import (
 	"strings"
 	"testing"
+
+	"zeph/pkg/page"
+	"zeph/pkg/status"
 )
 
 // TestPGIsExplainedByItsOwnCheck selects two PGs during an outage that blocks only one of them.
@@ -17,6 +20,19 @@ func TestPGIsExplainedByItsOwnCheck(t *testing.T) {
 		p.says(".clock", "^10.00 s$")
 		p.says("#selection", want)
 	}
+}
+
+// TestUnlistedPGIsExplained selects a PG with unfound objects that the health check's details do not name.
+func TestUnlistedPGIsExplained(t *testing.T) {
+	frame := model{osds: 6, pgs: 32}.frame(1000)
+	frame.PGs.PGs[0].State = "active+recovering+degraded+recovery_unfound"
+	frame.Status.Health.Checks = []status.Check{{
+		Code: "OBJECT_UNFOUND", Severity: status.Err, Summary: "objects are unfound",
+		Why: "no OSD has the newest version", Detail: []string{}, Next: []string{},
+	}}
+	p := newTab(t, 1366, 768)
+	p.open(record(t, page.About{}, frame) + "#t=1&pg=1.0")
+	p.says("#selection", `PG 1.0[^]*has the newest version`)
 }
 
 // TestDeadOSDHasNoPGCount looks at an OSD that has died, but is not marked down yet, so the map still gives it PGs.

@@ -124,6 +124,7 @@ const mentions = (check, name) => [check.summary, ...check.detail].some(text => 
  * @type {Record<string, (state: string, isListed: boolean) => boolean>}
  */
 const raisedBy = {
+  OBJECT_UNFOUND: (state, isListed) => state.includes('_unfound') || isListed,
   PG_AVAILABILITY: state => ['inactive', 'unknown'].includes(kindOf(state)),
   PG_DEGRADED: state => ['degraded', 'recovering'].includes(kindOf(state)),
   PG_DAMAGED: (state, isListed) => kindOf(state) === 'inconsistent' || isListed, // a rejected object has no state
