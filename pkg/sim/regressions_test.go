@@ -243,9 +243,12 @@ seconds: 7`),
 	},
 	{
 		was:     "the source of a rollback was trimmed after the log had lost the entry that marked the object",
-		o:       Options{Seed: 1408, Mixed: true, Scenario: decaying(2)},
+		o:       Options{Seed: 1408, Luck: 352, Mixed: true, Scenario: decaying(2)},
 		reaches: "pg resolves an unfound object by itself",
-		instead: &Options{Mixed: true, Scenario: decaying(2)},
+	},
+	{
+		was: "the source of a rollback was trimmed, as above, with the timing that first showed it",
+		o:   Options{Seed: 1408, Mixed: true, Scenario: decaying(2)},
 	},
 	{
 		was:     "a revert rejected the older copies, because the interval of an OSD that served alone had been compacted away",
