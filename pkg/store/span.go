@@ -28,11 +28,12 @@ func (s Span) Has(k Key) bool {
 // Bounds returns the first key of the span, and the first key after it.
 func (s Span) Bounds() (from, to Key) {
 	from = Key{Pool: s.PG.Pool, Hash: s.PG.Seed}
-	last := bits.Reverse32(s.PG.Seed | ^s.mask())
+	// Compare before reversing: on arm64, Go 1.26 miscompiles a comparison of bits.Reverse32's result with a constant.
+	last := s.PG.Seed | ^s.mask()
 	if last == ^uint32(0) {
 		return from, Key{Pool: s.PG.Pool + 1}
 	}
-	return from, Key{Pool: s.PG.Pool, Hash: bits.Reverse32(last + 1)}
+	return from, Key{Pool: s.PG.Pool, Hash: bits.Reverse32(bits.Reverse32(last) + 1)}
 }
 
 // Overlaps reports whether an object could belong to both spans.
