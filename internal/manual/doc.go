@@ -6,7 +6,7 @@
 //
 // Each fenced block in the guide names its language. A "text" block is output or a picture. A "console" block is a
 // transcript, whose output TestTranscripts compares. Every other block must be used by a walk, or be listed with a
-// reason in notRun.
+// reason in notRun. No page may have a comment among its commands, because an interactive zsh has no comments.
 //
 // # Walks
 //

@@ -40,14 +40,15 @@ block docs/use/placement-tools.md 'ceph report'
 printed osd.35 osd.3
 kill $!
 
-block docs/experiment/durability.md 'the running cluster'
+block docs/experiment/durability.md '--change'
 printed demo data
 text docs/experiment/durability.md 'LOSS/YEAR' | while IFS= read -r line; do printed "$line"; done
 block docs/experiment/durability.md '--vary disk-size'
 printed 32TiB 2+2
 test -s plan/figures/capacity.svg
 block docs/experiment/durability.md '--repair-time 24h'
-printed "$(text docs/experiment/durability.md '--repair-time 24h' | sed 's/.*# //')"
+result=$(grep -oP 'The result is \K[0-9.]+e-[0-9]+' "$CHECKOUT/docs/experiment/durability.md")
+printed "$result"
 cat >place.py <<'END'
 import os, random, sys
 
