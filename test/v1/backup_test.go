@@ -83,6 +83,30 @@ func testGenerations(t *testing.T, r release) {
 	c.run(old.zeph(), "backup", "verify", backups)
 }
 
+// TestCopyOrigins has a release restore a pool beside its original. The current binaries must know it as a copy, both
+// from the release's generation and from its monitor, so that a backup does not take the copy's removal for data loss.
+func TestCopyOrigins(t *testing.T) { forEachSince(t, v07, testCopyOrigins) }
+
+func testCopyOrigins(t *testing.T, r release) {
+	old, now := r.programs(t), current.programs(t)
+	c := startReleased(t, old, "--mons", "1", "--osds", "3", "--no-page")
+	c.fill()
+	byRelease, byCurrent := filepath.Join(t.TempDir(), "release"), filepath.Join(t.TempDir(), "current")
+	c.run(old.zeph(), "backup", "create", byRelease)
+	c.run(old.zeph(), "backup", "restore", byRelease, "--pool", "demo", "--as", "drill")
+	c.run(old.zeph(), "backup", "create", byRelease, "--keep", "1")
+
+	c.replace("mon.a", now)
+	c.run(now.zeph(), "backup", "create", byCurrent)
+	c.run(now.zeph(), "pool", "rm", "drill", "drill", "--yes")
+	for _, backups := range []string{byRelease, byCurrent} {
+		c.run(now.zeph(), "backup", "create", backups, "--keep", "1")
+		if left, err := filepath.Glob(filepath.Join(backups, "*Z*")); err != nil || len(left) != 1 {
+			t.Errorf("--keep 1 left %q: %v", left, err)
+		}
+	}
+}
+
 // TestArchiveStamps destroys the headers of an object in a release's archive. The current zeph must use the release's
 // stamps to name that object, and to import all others.
 func TestArchiveStamps(t *testing.T) { forEachSince(t, v05, testArchiveStamps) }

@@ -35,6 +35,7 @@ var (
 	v04     = released("0.4")
 	v05     = released("0.5")
 	v06     = released("0.6")
+	v07     = released("0.7")
 	current = release{name: "current"}
 )
 
