@@ -77,15 +77,53 @@ def child(name: str) -> None:
     print("done")
 
 
+def patch_late(name: str) -> None:
+    """Runs in a child process, and applies the patch while connections are open."""
+    import zeph
+    from zeph import rados
+    cluster, old, unconnected = zeph.connect(), rados.Rados(), rados.Rados()
+    old.connect()
+    pool, io = cluster.pool("demo"), old.open_ioctx("demo")
+    pool.put(name, b"early")
+    file, watch = pool.open(name + " large", "wb"), io.watch(name, print)
+    for _ in range(10):     # enough for a link to be lent
+        pool.get(name)
+
+    def upload() -> None:
+        with file:
+            file.write(bytes(13 << 20))
+
+    exec(PATCHES[name])
+    for call in (lambda: pool.get(name), lambda: pool.put(name, bytes(9 << 20)), lambda: list(pool.list()), upload,
+                 lambda: io.read(name), lambda: io.aio_write_full(name, b"late"), old.list_pools):
+        with unittest.TestCase().assertRaisesRegex((zeph.Closed, rados.Error), f"before {name}'s monkey patch"):
+            call()
+    watch.close()
+    old.shutdown()
+    cluster.close()
+    with unconnected, unconnected.open_ioctx("demo") as new:
+        new.aio_append(name, b", late").wait_for_complete()
+        assert new.read(name) == b"early, late"
+        new.remove_object(name)
+    print("done")
+
+
 class Green(unittest.TestCase):
     def test_calls_after_a_monkey_patch(self) -> None:
+        self.run_programs({name: f"{patch}; from tests.test_green import child; child({name!r})"
+                           for name, patch in PATCHES.items()})
+
+    def test_a_connection_from_before_the_patch_says_so(self) -> None:
+        self.run_programs({name: f"from tests.test_green import patch_late; patch_late({name!r})"
+                           for name in ("gevent", "eventlet")})
+
+    def run_programs(self, programs: dict[str, str]) -> None:
         from tests import lab
-        for name, patch in PATCHES.items():
+        for name, program in programs.items():
             with self.subTest(name):
                 library = name.split()[0]
                 if not importlib.util.find_spec(library):
                     self.skipTest(f"needs python3-{library}")
-                program = f"{patch}; from tests.test_green import child; child({name!r})"
                 done = subprocess.run([sys.executable, "-Bc", program], cwd=lab.ROOT / "python", text=True, check=False, stdin=subprocess.DEVNULL,
                                       env={**os.environ, "ZEPH_CLUSTER": lab.start().file}, capture_output=True, timeout=300)
                 self.assertEqual("done\n", done.stdout, done.stderr)

@@ -31,7 +31,7 @@ from fsspec.core import get_compression
 from fsspec.implementations.local import LocalFileSystem
 
 from zeph import _fspaths as paths
-from zeph import _localfile
+from zeph import _green, _localfile
 from zeph._fscompress import Compressed
 from zeph._fsreads import Locate, Range, ranges_of, read_ahead, read_all
 from zeph._reader import ObjectReader
@@ -81,18 +81,20 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         super().__init__()
         self._connect = partial(connect, cluster, name=name, keyring=keyring, timeout=timeout)
         self._namespace = namespace
-        self._lock = threading.Lock()               # guards _clusters
-        self._clusters: dict[int, Cluster] = {}     # by process id, because a connection does not survive a fork
+        # By process id and monkey patch, because a connection survives neither a fork nor a patch.
+        self._clusters: dict[tuple[int, str], Cluster] = {}
+        self._connecting: dict[tuple[int, str], threading.Lock] = {}
         # During a _bulk method, pools has the pools by name. listed has the version of each listed path, or None for a
         # directory.
         self._call = threading.local()
         self._directories: dict[int, set[str]] = {}  # by pool id; see _check_place
 
     def _cluster(self) -> Cluster:
-        with self._lock:
-            if os.getpid() not in self._clusters:
-                self._clusters[os.getpid()] = self._connect()
-            return self._clusters[os.getpid()]
+        key = os.getpid(), _green.patched_by("threading")
+        with self._connecting.setdefault(key, threading.Lock()):
+            if key not in self._clusters:
+                self._clusters[key] = self._connect()
+            return self._clusters[key]
 
     @classmethod
     def _strip_protocol(cls, path: Any) -> Any:

@@ -2,11 +2,16 @@
 
 The network's thread is then a greenlet, which shares an OS thread with its callers. It must wait in the library's event
 loop, because any other blocking call would stop all of them, along with their timeouts.
+
+A connection from before the patch is rejected. It has an OS thread, which cannot wake a greenlet, and the OS's locks,
+with which one waiting greenlet stops all of them.
 """
 from __future__ import annotations
 
+import contextlib
 import importlib
 import sys
+import threading
 from collections.abc import Callable
 from typing import Optional
 
@@ -22,6 +27,20 @@ def patched_by(module: str) -> str:
     if eventlet and eventlet.is_monkey_patched("thread" if module == "threading" else module):
         return "eventlet"
     return ""
+
+
+def daemon(target: Callable[[], None], name: str) -> threading.Thread:
+    """Returns a daemon thread that exits quietly even if a patch is applied while it runs.
+
+    The patch changes the ids of running threads, so threading would print a KeyError when it unregisters this one.
+    """
+    thread = threading.Thread(target=target, name=name, daemon=True)
+    if unregister := getattr(thread, "_delete", None):
+        def unregister_quietly() -> None:
+            with contextlib.suppress(KeyError):
+                unregister()
+        setattr(thread, "_delete", unregister_quietly)
+    return thread
 
 
 def waiter(library: str) -> Wait:

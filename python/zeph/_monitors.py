@@ -9,7 +9,7 @@ import threading
 import time
 from typing import Any
 
-from zeph import errors
+from zeph import _green, errors
 from zeph._link import Peer
 from zeph._moncache import MonitorCache
 from zeph._request import Client, Request
@@ -69,7 +69,7 @@ class Monitors:
         self._cache, self._learn_at = cache, 0.0
         self._peers = self._seeds()
         with contextlib.suppress(RuntimeError):     # the program is exiting, so it will not be idle for long
-            threading.Thread(target=learn, name="zeph-monitors", daemon=True).start()
+            _green.daemon(learn, "zeph-monitors").start()
 
     def _seeds(self) -> list[Peer]:
         return [Peer(endpoint, Class.CONTROL, mon) for mon, endpoint in self._cache.seeds()] if self._cache else []

@@ -61,7 +61,7 @@ class Network:
         self._is_awake = False          # the thread is running or being woken, so it will look at the jobs
         self._closed = False
         self._turn = threading.Lock()   # held by the caller that serves the sockets, if there is no thread
-        self._thread: Optional[threading.Thread] = threading.Thread(target=self._run, name="zeph", daemon=True)
+        self._thread: Optional[threading.Thread] = _green.daemon(self._run, "zeph")
         try:
             self._thread.start()
         except RuntimeError:
@@ -148,8 +148,19 @@ class Network:
             raise errors.Closed("the connection belongs to the parent process: connect again after a fork")
         if sys.is_finalizing():     # the thread is frozen
             raise errors.Closed("the interpreter is shutting down: use the connection before that, such as in an atexit function")
+        self.check_patch()
         if self._is_other_loop():
             raise errors.Closed(f"with {self._green}, a connection belongs to the OS thread that has opened it: connect again in this one")
+
+    def predates_patch(self) -> bool:
+        """Reports whether threading has been monkey-patched since the connection was opened."""
+        return not self._green and bool(_green.patched_by("threading"))
+
+    def check_patch(self) -> None:
+        """Raises Closed if the connection was opened before a monkey patch."""
+        if self.predates_patch():
+            raise errors.Closed(f"the connection was opened before {_green.patched_by('threading')}'s monkey patch, "
+                                "so it would block all greenlets: apply the patch first, or connect again after it")
 
     def _is_other_loop(self) -> bool:
         """Reports whether the thread is a greenlet that the caller's event loop does not run."""
@@ -360,5 +371,5 @@ class Network:
                     self._end()
                 finally:
                     self._turn.release()
-        elif threading.current_thread() is not self._thread and not self._is_other_loop():
+        elif threading.current_thread() is not self._thread and not (self._is_other_loop() or self.predates_patch()):
             self._thread.join()

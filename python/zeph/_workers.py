@@ -13,6 +13,8 @@ from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future, wait
 from typing import Any, TypeVar
 
+from zeph import _green
+
 A = TypeVar("A")
 T = TypeVar("T")
 
@@ -23,14 +25,16 @@ class Workers:
     def __init__(self, most: int, name: str, daemon: bool) -> None:
         """Unless daemon is set, the interpreter waits for the jobs before it exits."""
         self._most, self._name, self._daemon = most, name, daemon
+        self._green = _green.patched_by("threading")
         self._lock = threading.Lock()   # guards the fields below
         self._jobs: collections.deque[Callable[[], None]] = collections.deque()
         self._threads: set[threading.Thread] = set()
 
     def submit(self, job: Callable[[], None]) -> None:
         """Queues a job. The caller must then release its locks and call run_stranded."""
+        may_start = self._green == _green.patched_by("threading")   # a greenlet would deadlock on an unpatched lock
         with self._lock:
-            if len(self._threads) < self._most:
+            if may_start and len(self._threads) < self._most:
                 thread = threading.Thread(target=self._run, name=self._name, daemon=self._daemon)
                 with contextlib.suppress(RuntimeError):
                     thread.start()
@@ -61,10 +65,11 @@ class Workers:
         return threading.current_thread() in self._threads
 
     def _run(self) -> None:
+        thread = threading.current_thread()     # a monkey patch changes what this returns
         while True:
             with self._lock:
                 if not self._jobs:
-                    self._threads.discard(threading.current_thread())
+                    self._threads.discard(thread)
                     return
                 job = self._jobs.popleft()
             job()

@@ -109,6 +109,7 @@ class Rados:
                 connection.close()
                 raise
         self._cluster = zeph.Cluster(connection, self._config.timeout("rados_osd_op_timeout") or self._timeout)
+        self._background = Background()     # with new locks, in case a monkey patch has been applied since __init__
         self.state = "connected"
         self._set_timeouts()
 

@@ -445,6 +445,8 @@ class Ioctx:
         check_text(object_name=name)
         self._check_name(name)
         pool, completion.ioctx = self._open(), self
+        with translated():  # now, because a completion has only an errno, and no reason
+            pool._connection._client.network.check_patch()
         self._background.start(self, key_of(pool, name), completion, lambda: work(pool), failed)
         return completion
 

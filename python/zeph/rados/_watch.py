@@ -8,7 +8,7 @@ import threading
 from types import TracebackType
 from typing import Any, Callable, Iterator
 
-from zeph import Pool, errors
+from zeph import _green, Pool, errors
 from zeph._watch import LEASE, Subscription, WatchEvent, now
 from zeph.rados._completion import Callback, Result, _report
 from zeph.rados._errors import IoctxStateError, NotConnected, translate, translated
@@ -23,11 +23,12 @@ class Watch:
                 raise TypeError(f"a callback must be callable, not {type(function).__name__}")
         self._callback, self._error_callback = callback, error_callback
         self._closed = self._broken = False
+        self._network = pool._connection._client.network
         with translated(), pool._doing("watch", name):
             self._subscription = Subscription(pool._connection, pool._target(name))
             events = self._subscription.events()
             next(events)    # the watch has started
-        self._thread = threading.Thread(target=self._run, args=(events,), name="zeph.rados watch", daemon=True)
+        self._thread = _green.daemon(lambda: self._run(events), "zeph.rados watch")
         try:
             self._thread.start()
         except RuntimeError as error:
@@ -49,6 +50,8 @@ class Watch:
                     self._fail(errno.ENOTCONN)
         except errors.Closed:
             self._broken = True
+            if self._network.predates_patch():  # the program has not closed it, so it still expects notifies
+                self._fail(errno.ENOTCONN)
         except errors.Error as error:
             self._fail(translate(error).errno or errno.ENOTCONN)
 
@@ -92,7 +95,7 @@ class Watch:
         if not self._closed:
             self._closed = True
             self._subscription.close()
-            if threading.current_thread() is not self._thread:
+            if threading.current_thread() is not self._thread and not self._network.predates_patch():
                 self._thread.join()
 
 
