@@ -137,7 +137,7 @@ func reason(ops []Operation, bad *Operation) string {
 	written := false
 	for i := range ops {
 		op := &ops[i]
-		if op.Kind == Read || op.Kind == Remove {
+		if !op.Kind.Changes() || op.Kind.Removes() {
 			continue
 		}
 		if op.Kind == Append && strings.Count(bad.Value, op.Value) > 1 {

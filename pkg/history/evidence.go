@@ -8,7 +8,7 @@ import (
 
 // evidence summarizes what clients observed of one object, which limits the orders that the search has to try.
 type evidence struct {
-	valuesOnly    bool           // no compare or remove occurred, so only reads reveal which operations took effect
+	valuesOnly    bool           // no operation had a condition, so only reads reveal which operations took effect
 	appendsOnly   bool           // no write occurred either, so the value only grows
 	seenValues    []string       // all values that were read, or that a compare expected; sorted
 	reads         int            // how many reads returned a value
@@ -21,16 +21,16 @@ func evidenceOf(ops []Operation) evidence {
 	written, lengths := map[string]int{}, map[int]bool{}
 	for i := range ops {
 		op := &ops[i]
-		t.valuesOnly = t.valuesOnly && op.Kind != Remove && op.Kind != Swap
+		t.valuesOnly = t.valuesOnly && (op.Kind == Write || op.Kind == Append || op.Kind == Read)
 		t.appendsOnly = t.appendsOnly && (op.Kind == Append || op.Kind == Read)
+		if op.Kind.Expects() {
+			t.seenValues = append(t.seenValues, op.Expected)
+		}
 		switch {
 		case op.Kind == Read && op.Outcome == Done:
 			t.reads++
 			t.readsOfUnique[op.Value]++
-		case op.Kind == Swap:
-			t.seenValues = append(t.seenValues, op.Expected)
-			fallthrough
-		case op.Kind == Write || op.Kind == Append:
+		case op.Kind.Changes() && !op.Kind.Removes():
 			written[op.Value]++
 			lengths[len(op.Value)] = true
 		}
@@ -57,7 +57,7 @@ func evidenceOf(ops []Operation) evidence {
 // whether the history is linearizable. This shortcut does not apply if the history has compare-and-set or remove
 // operations, whose outcomes depend on whether the object exists and so can reveal a write whose data was never read.
 func (t *evidence) mayMatter(op *Operation) bool {
-	return op.Kind != Read && (!t.valuesOnly || t.hasSeen(op.Value))
+	return op.Kind.Changes() && (!t.valuesOnly || t.hasSeen(op.Value))
 }
 
 // hasSeen reports whether some seen value contains the given data.

@@ -50,19 +50,27 @@ func (s value) after(op *Operation) (bool, value) {
 			return !s.exists, s
 		}
 		return unknown, s
-	case Swap:
-		swapped := s.exists && s.text == op.Expected
+	case Create:
+		if s.exists {
+			return unknown || op.Outcome == Differs, s
+		}
+		return unknown || op.Outcome == Done, existing(op.Value)
+	case Swap, RemoveIf, Compare:
+		matches := s.exists && s.text == op.Expected
 		next := s
-		if swapped {
+		switch {
+		case matches && op.Kind == Swap:
 			next = existing(op.Value)
+		case matches && op.Kind == RemoveIf:
+			next = value{}
 		}
 		switch op.Outcome {
 		case Done:
-			return swapped, next
+			return matches, next
 		case Missing:
 			return !s.exists, s
 		case Differs:
-			return s.exists && !swapped, s
+			return s.exists && !matches, s
 		}
 		return unknown, next
 	case Remove:

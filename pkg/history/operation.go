@@ -15,9 +15,29 @@ const (
 	Append                 // appends to the value; creates the object if it is missing
 	Swap                   // replaces the value if it is the expected one (compare-and-set)
 	Remove                 // removes the object
+
+	Create   // sets the value if the object is missing
+	RemoveIf // removes the object if it has the expected value
+	Compare  // a write that checks for the expected value, and changes nothing
 )
 
-var kindNames = [...]string{Write: "write", Read: "read", Append: "append", Swap: "swap", Remove: "remove"}
+var kindNames = [...]string{
+	Write: "write", Read: "read", Append: "append", Swap: "swap", Remove: "remove",
+	Create: "create", RemoveIf: "remove-if", Compare: "compare",
+}
+
+// Contending lists the kinds from which clients pick when they race for one object, so that conditions keep changing
+// between true and false. A kind that is listed more than once is picked more often.
+var Contending = []Kind{Create, Create, Create, Remove, RemoveIf, Swap, Compare, Read}
+
+// Removes reports whether a successful operation removes the object.
+func (k Kind) Removes() bool { return k == Remove || k == RemoveIf }
+
+// Changes reports whether a successful operation changes the object.
+func (k Kind) Changes() bool { return k != Read && k != Compare }
+
+// Expects reports whether the operation succeeds only if the object has the value in Operation.Expected.
+func (k Kind) Expects() bool { return k == Swap || k == RemoveIf || k == Compare }
 
 // String returns the name of the kind.
 func (k Kind) String() string { return kindNames[k] }
@@ -29,7 +49,7 @@ type Outcome uint8
 const (
 	Done    Outcome = iota + 1
 	Missing         // rejected: there is no such object
-	Differs         // rejected: a compare found a different value
+	Differs         // rejected: a compare found a different value, or a create found the object
 	Unknown         // the operation may have taken effect, or may do so later
 )
 
@@ -44,7 +64,7 @@ type Operation struct {
 	Object   string
 	Kind     Kind
 	Value    string // what was written, appended or read
-	Expected string // for a swap, the value that it expects to replace
+	Expected string // the value that the object must have; see Kind.Expects
 	Outcome  Outcome
 	Begin    time.Duration
 	End      time.Duration // meaningless if the outcome is unknown
@@ -54,7 +74,9 @@ type Operation struct {
 func (o *Operation) String() string {
 	what := o.Kind.String()
 	switch o.Kind {
-	case Write, Append:
+	case RemoveIf, Compare:
+		what += " " + short(o.Expected)
+	case Write, Append, Create:
 		what += " " + short(o.Value)
 	case Swap:
 		what += " " + short(o.Expected) + " for " + short(o.Value)

@@ -89,7 +89,9 @@ func (o *Operation) describe() string {
 		text += " " + short(o.Expected) + " for " + short(o.Value)
 	case o.Kind == Read && o.Outcome == Done:
 		return text + ": " + short(o.Value)
-	case o.Kind == Write || o.Kind == Append:
+	case o.Kind.Expects():
+		text += " " + short(o.Expected)
+	case o.Kind == Write || o.Kind == Append || o.Kind == Create:
 		text += " " + short(o.Value)
 	}
 	return text + ": " + o.Outcome.String()

@@ -15,8 +15,8 @@ import (
 //   - An operation with an unknown outcome moves to the end of the history if it would change nothing, or if a write
 //     would replace its result before anything has depended on it.
 //   - An operation that only observed the object goes first if it has started and its outcome fits the current value.
-//   - Removals are interchangeable, and so are writes of data that no client saw. Of those that have started, the one
-//     that ends first takes effect first.
+//   - Removals are interchangeable, and so are writes, or creates, of data that no client saw. Of those that have
+//     started, the one that ends first takes effect first.
 //   - All values that appends cannot turn into a seen value count as one. If the history has only appends and reads, no
 //     read can follow such a value.
 //   - A value that can occur only once lasts until all its reads are done.
@@ -42,6 +42,7 @@ const (
 	observers group = iota // reads, and operations that the object's state rejected
 	removals
 	unseenWrites
+	unseenCreates
 	ungrouped
 )
 
@@ -105,7 +106,7 @@ func (s *search) after(n *node, index int32) (bool, *node) {
 
 // newNode opens the moves that can now follow, and picks one from each group.
 func (s *search) newNode(p position, open []int32, started int32) *node {
-	n := &node{p, open, started, [ungrouped]int32{noMove, noMove, noMove}}
+	n := &node{p, open, started, [ungrouped]int32{noMove, noMove, noMove, noMove}}
 	firstEnd := time.Duration(math.MaxInt64)
 	for _, i := range open {
 		firstEnd = min(firstEnd, s.moves[i].end)
@@ -145,12 +146,14 @@ func (s *search) addMoves(ops []Operation) []porcupine.Operation {
 // groupOf returns the group of an operation.
 func (s *search) groupOf(op *Operation) group {
 	switch {
-	case op.Kind == Read || op.Outcome == Missing || op.Outcome == Differs:
+	case !op.Kind.Changes() || op.Outcome == Missing || op.Outcome == Differs:
 		return observers
 	case op.Kind == Remove:
 		return removals
 	case op.Kind == Write && !s.hasSeen(op.Value):
 		return unseenWrites
+	case op.Kind == Create && !s.hasSeen(op.Value):
+		return unseenCreates
 	}
 	return ungrouped
 }

@@ -16,7 +16,7 @@ func TestWithoutTraces(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	verdicts := make(map[porcupine.CheckResult]int)
 	left := 0
-	for n := range 20_000 {
+	for n := range 30_000 {
 		ops := randomHistory(r)
 		if n%2 == 0 {
 			makeAlmostLegal(r, ops)
@@ -96,11 +96,15 @@ func TestManyConcurrentOperations(t *testing.T) {
 // randomHistory returns a short history, which may or may not be linearizable.
 func randomHistory(r *rand.Rand) []Operation {
 	kinds := []Kind{Write, Append, Append, Read, Read}
-	switch r.IntN(4) {
+	switch r.IntN(6) {
 	case 0:
 		kinds = append(kinds, Swap, Remove)
 	case 1, 2:
 		kinds = []Kind{Write, Write, Remove, Remove, Swap, Read}
+	case 3:
+		kinds = Contending
+	case 4:
+		kinds = append(kinds, Contending...)
 	}
 	var ops []Operation
 	for i := range 3 + r.IntN(6) {
@@ -112,7 +116,7 @@ func randomHistory(r *rand.Rand) []Operation {
 		switch {
 		case r.IntN(5) < 2:
 			op.Outcome = Unknown
-		case op.Kind == Swap:
+		case op.Kind.Expects() || op.Kind == Create:
 			op.Outcome = []Outcome{Done, Missing, Differs}[r.IntN(3)]
 		case op.Kind == Remove && r.IntN(3) == 0:
 			op.Outcome = Missing
@@ -122,13 +126,13 @@ func randomHistory(r *rand.Rand) []Operation {
 	// Give each read and compare-and-swap a random observed value: one operation's value, two values concatenated, or
 	// none.
 	for i := range ops {
-		if op := &ops[i]; op.Kind == Read || op.Kind == Swap {
+		if op := &ops[i]; op.Kind == Read || op.Kind.Expects() {
 			v := ops[r.IntN(len(ops))].Value
 			if r.IntN(3) == 0 {
 				v += ops[r.IntN(len(ops))].Value
 			}
 			switch {
-			case op.Kind == Swap:
+			case op.Kind.Expects():
 				op.Expected = v
 			case op.Outcome == Unknown:
 			case v == "" || r.IntN(6) == 0:
@@ -154,7 +158,7 @@ func makeAlmostLegal(r *rand.Rand, ops []Operation) {
 	var s value
 	for _, i := range order {
 		op := &ops[i]
-		if op.Kind == Swap && r.IntN(2) == 0 {
+		if op.Kind.Expects() && r.IntN(2) == 0 {
 			op.Expected = s.text
 		}
 		if op.Outcome == Unknown {
