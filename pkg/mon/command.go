@@ -185,7 +185,7 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 		l.refuse(a, commandError(cmd, outdatedError(l.view(), wire.Denied)))
 	case c.member != nil:
 		l.afterBarrier(a, func() {
-			if !l.membership.join(a) {
+			if !l.membership.absorbResend(a, cmd) {
 				c.member(&l.membership, a, args{cmd, &a})
 			}
 		})
@@ -269,7 +269,7 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
 		return
 	}
 	if err != nil {
-		l.c.fail(a, commandError(cmd, doubted(l.view(), err)))
+		l.c.fail(a, asFinal(commandError(cmd, doubted(l.view(), err))))
 		return
 	}
 	if c.answered != nil {
@@ -313,6 +313,9 @@ type change struct {
 	key     wire.Asker
 	command *command
 	cmd     *wire.Command
+
+	rejection *wire.Error   // if set, the command has been rejected, and only that is left to store
+	proceed   func([]asker) // if set, it is called on commit instead of replying
 }
 
 func (w *change) absorb(_ *leader, other intent) bool {
@@ -347,9 +350,14 @@ func (w *change) plan(l *leader, d *draft) verdict {
 		w.cancel(l, wire.NoQuorum.Errorf("the cluster has not been created yet"))
 		return done
 	}
-	if an, ok := d.st.answered(w.key); ok {
-		w.answer(l, an)
+	if w.replay(l, d.st) {
 		return done
+	}
+	if d.decides(w.key) {
+		return later
+	}
+	if w.rejection != nil {
+		return w.reject(l, d, w.rejection)
 	}
 	if err := w.command.whyPostponed(l.view()); err != nil {
 		for _, a := range w.askers {
@@ -366,15 +374,12 @@ func (w *change) plan(l *leader, d *draft) verdict {
 		o.warning += warning
 	}
 	if err != nil {
-		clean := before.empty()
+		clean := before.onlyReplies()
 		*d = before
 		if !clean {
 			return later // the draft's other pending changes may have caused the failure, so retry in a later draft
 		}
-		for _, a := range w.askers {
-			l.refuse(a, commandError(w.cmd, doubted(l.view(), err)))
-		}
-		return done
+		return w.reject(l, d, asFinal(commandError(w.cmd, doubted(l.view(), err))))
 	}
 	if l.view().Unconfirmed != 0 && !w.command.inDoubt && !o.unchanged {
 		o.warning += "; but no OSD has confirmed the monitors' recovery, so this change is lost if one has a newer map"
@@ -391,6 +396,12 @@ func (w *change) plan(l *leader, d *draft) verdict {
 	if !o.unchanged {
 		d.audit(&w.askers[0], w.cmd.Name+": "+o.text)
 	}
-	d.onCommit = append(d.onCommit, func(osdmap.Epoch) { w.answer(l, an) })
+	d.onCommit = append(d.onCommit, func(osdmap.Epoch) {
+		if w.proceed != nil {
+			w.proceed(w.askers)
+			return
+		}
+		w.answer(l, an)
+	})
 	return planned
 }

@@ -16,7 +16,7 @@ var monCommands = map[string]command{
 	"mon ok-to-stop": {args: "name claim", query: monOkToStop, answered: claimStopTurn},
 	"mon add":        {args: "name store control bulk hints", member: (*membership).add},
 	"mon rm":         {args: "name yes force", member: (*membership).remove},
-	"mon transfer":   {args: "name", member: (*membership).transfer},
+	transferCommand:  {args: "name", member: (*membership).transfer},
 
 	"backup record":   {change: recordBackup},
 	"backup copy set": {args: "name pool_id source original_id original_name", change: recordCopy},

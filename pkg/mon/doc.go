@@ -73,6 +73,7 @@
 //	config.go, monmap.go, enrol.go, monping.go  this monitor, the list of all monitors, and pings between them
 //	membership.go, transfer.go                  adds and removes monitors; transfers leadership
 //	command.go, command_*.go                    operator commands, by noun
+//	resend.go                                   gives all attempts of a command the same outcome
 //	guard.go                                    rejects a command that package guard finds harmful, if asked to
 //	tap.go                                      the message tap, which every monitor serves itself
 //	raft.go, entry_text.go                      this monitor's record of Raft, and log entries in words

@@ -42,8 +42,11 @@ func newDraft(st *State, now, tolerance osdmap.UnixMilli) *draft {
 }
 
 // empty reports whether the draft changes nothing.
-func (d *draft) empty() bool {
-	return !d.changed && d.create == nil && len(d.config)+len(d.mons)+len(d.lines)+len(d.answers) == 0 && d.trim == 0 && d.auth == nil
+func (d *draft) empty() bool { return d.onlyReplies() && len(d.answers) == 0 }
+
+// onlyReplies reports whether the draft changes nothing but the stored replies.
+func (d *draft) onlyReplies() bool {
+	return !d.changed && d.create == nil && len(d.config)+len(d.mons)+len(d.lines) == 0 && d.trim == 0 && d.auth == nil
 }
 
 // edit modifies the draft's osdmap.Change. If the result would not be a valid map, it returns the error and leaves the

@@ -37,7 +37,7 @@ func (ms *membership) end() {
 func (ms *membership) add(a asker, args args) {
 	mon, err := args.newMon(ms.c.members)
 	if err != nil {
-		ms.c.fail(a, commandError(args.cmd, err))
+		ms.reject(a, args.cmd, err)
 		return
 	}
 	member := core.Member{Name: mon.Name, ID: MemberID(mon.Name, mon.Store), Addr: mon.Control, Voter: true}
@@ -93,7 +93,7 @@ func checkAddr(addr string) error {
 func (ms *membership) remove(a asker, args args) {
 	name, err := args.required("name")
 	if err != nil {
-		ms.c.fail(a, commandError(args.cmd, err))
+		ms.reject(a, args.cmd, err)
 		return
 	}
 	name = strings.TrimPrefix(name, "mon.")
@@ -115,7 +115,7 @@ func (ms *membership) remove(a asker, args args) {
 	switch {
 	case member.Name == "":
 		if _, known := ms.c.st.mon(name); !known {
-			ms.c.fail(a, wire.NotFound.Errorf("%s: mon.%s is not a member", args.cmd.Name, name))
+			ms.reject(a, args.cmd, notFound("mon.%s is not a member", name))
 			return
 		}
 	case !args.isTrue("yes") && !args.isTrue("force"):
@@ -131,7 +131,7 @@ func (ms *membership) remove(a asker, args args) {
 		err = wire.Busy.Errorf("mon.%s has just become the leader, and has not heard from a majority of the remaining monitors", v.Self.Name)
 	}
 	if err != nil {
-		ms.c.fail(a, commandError(args.cmd, err))
+		ms.reject(a, args.cmd, err)
 		return
 	}
 	if ms.delayRemoval(a, args) {
@@ -144,39 +144,6 @@ func (ms *membership) remove(a asker, args args) {
 	}
 	ms.leaving = member.ID
 	ms.change(a, args.cmd, core.RemoveMember, member, edit, text)
-}
-
-// transfer transfers leadership to another monitor.
-func (ms *membership) transfer(a asker, args args) {
-	name := strings.TrimPrefix(args.text("name"), "mon.")
-	var member core.Member
-	for _, m := range ms.c.members {
-		if m.Name == name {
-			member = m
-		}
-	}
-	switch {
-	case name != "" && member.Name == "":
-		ms.c.fail(a, wire.NotFound.Errorf("%s: mon.%s is not a member", args.cmd.Name, name))
-		return
-	case name == ms.c.cfg.Name:
-		ms.c.reply(a, &wire.CommandReply{Text: fmt.Sprintf("mon.%s is already the leader", name), Epoch: ms.c.st.Epoch()}, nil)
-		return
-	}
-	if name == "" {
-		var ok bool
-		if member, ok = successor(ms.lead.view()); !ok {
-			ms.c.fail(a, wire.Denied.Errorf("%s: no other responding monitor could take over", args.cmd.Name))
-			return
-		}
-	}
-	ms.c.changeMembers(core.TransferTo, member, func(p core.Proposed) {
-		if p.Outcome != core.Committed {
-			ms.c.fail(a, outcomeError(args.cmd, p))
-			return
-		}
-		ms.c.awaitLeader(a, args.cmd, name)
-	})
 }
 
 // change updates the replicated log's membership and then, in a second entry, the monitor list in the state. A retry
@@ -204,15 +171,6 @@ func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberActio
 			ms.c.fail(a, failed)
 		}
 	})
-}
-
-// join attaches a retried request to its in-progress membership change, and reports whether it found one.
-func (ms *membership) join(a asker) bool {
-	askers, under := ms.changes[a.key]
-	if under {
-		ms.changes[a.key] = append(askers, a)
-	}
-	return under
 }
 
 // record enqueues an update to a monitor's record, and replies once the update is committed.
@@ -281,11 +239,15 @@ func (ms *membership) retryRemovals() {
 	list := ms.removals
 	ms.removals = nil
 	for _, r := range list {
+		if ms.absorbResend(r.asker, r.args.cmd) {
+			continue
+		}
 		switch unaware := withOldMonmap(ms.lead.view()); {
 		case len(unaware) == 0:
 			ms.remove(r.asker, r.args)
 		case ms.c.now.After(r.until):
-			ms.c.fail(r.asker, commandError(r.args.cmd, fmt.Errorf("%v does not know about all remaining monitors yet; retry in a moment, or add --force and restart that OSD if necessary", unaware[0])))
+			ms.reject(r.asker, r.args.cmd, fmt.Errorf("%v does not know about all remaining monitors yet; "+
+				"retry in a moment, or add --force and restart that OSD if necessary", unaware[0]))
 		default:
 			ms.removals = append(ms.removals, r)
 		}

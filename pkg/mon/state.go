@@ -11,7 +11,7 @@ import (
 // Retention limits of a State.
 const (
 	keptLines   = 2_000  // cluster log lines
-	keptAnswers = 10_000 // replies to requests that changed the state
+	keptAnswers = 10_000 // replies to mutating commands, including rejections
 
 	// keptTimes is for how many trimmed epochs the monitors can show an OSD that its map is part of their history.
 	keptTimes = 100_000
@@ -190,12 +190,14 @@ func (s *State) editMons(edits []monEdit) []Mon {
 // Time returns the time of the last change.
 func (s *State) Time() osdmap.UnixMilli { return s.time }
 
-// Answered returns the requests with stored replies, starting at sequence number from, along with the next sequence
-// number.
+// Answered returns the executed requests with stored replies, starting at sequence number from, along with the next
+// sequence number.
 func (s *State) Answered(from uint64) (askers []wire.Asker, next uint64) {
 	for n := max(from, s.answers.start); n < s.answers.end(); n++ {
 		a, _ := s.answers.at(n)
-		askers = append(askers, a.Asker)
+		if isRejection := a.Epoch == 0; !isRejection {
+			askers = append(askers, a.Asker)
+		}
 	}
 	return askers, s.answers.end()
 }

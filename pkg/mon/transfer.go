@@ -1,10 +1,77 @@
 package mon
 
 import (
+	"errors"
+	"slices"
+	"strings"
 	"time"
 
+	"zeph/pkg/core"
 	"zeph/pkg/wire"
 )
+
+const transferCommand = "mon transfer"
+
+// transfer transfers leadership to another monitor. Afterward this monitor could not store a reply, so it first stores
+// the name of its successor instead. That keeps a resend from moving the leadership again.
+func (ms *membership) transfer(a asker, given args) {
+	name := strings.TrimPrefix(given.text("name"), "mon.")
+	to, err := ms.transferTarget(name)
+	if err != nil {
+		ms.reject(a, given.cmd, err)
+		return
+	}
+	note := &command{inDoubt: true, change: func(*view, *draft, args) (outcome, error) {
+		return outcome{text: to.Name, unchanged: true}, nil
+	}}
+	proceed := func(askers []asker) { ms.c.handOver(askers, given.cmd, to, name) }
+	ms.lead.enqueue(&change{askers: []asker{a}, key: a.key, command: note, cmd: given.cmd, proceed: proceed}, urgent)
+}
+
+// transferTarget returns the member with a name, or the best successor if the name is empty.
+func (ms *membership) transferTarget(name string) (core.Member, error) {
+	if name == "" {
+		next, ok := successor(ms.lead.view())
+		if !ok {
+			return next, errors.New("no other responding monitor could take over")
+		}
+		return next, nil
+	}
+	i := slices.IndexFunc(ms.c.members, func(m core.Member) bool { return m.Name == name })
+	if i < 0 {
+		return core.Member{}, notFound("mon.%s is not a member", name)
+	}
+	return ms.c.members[i], nil
+}
+
+// handOver asks the replicated log for a new leader. wanted is the name that the command gave, if any.
+func (c *Core) handOver(askers []asker, cmd *wire.Command, to core.Member, wanted string) {
+	if to.Name == c.cfg.Name {
+		for _, a := range askers {
+			c.reply(a, &wire.CommandReply{Text: "mon." + to.Name + " is already the leader", Epoch: c.st.Epoch()}, nil)
+		}
+		return
+	}
+	c.changeMembers(core.TransferTo, to, func(p core.Proposed) {
+		for _, a := range askers {
+			if p.Outcome == core.Committed {
+				c.awaitLeader(a, cmd, wanted)
+			} else {
+				c.fail(a, outcomeError(cmd, p))
+			}
+		}
+	})
+}
+
+// repeatTransfer replies to the resend of a command that has already started a transfer to the named monitor.
+func (c *Core) repeatTransfer(a asker, cmd *wire.Command, to string) {
+	if to != c.cfg.Name {
+		c.fail(a, wire.Internal.Errorf("%s: a transfer to mon.%s was started, but %v is the leader; repeat the command",
+			cmd.Name, to, c.entity))
+		return
+	}
+	c.reply(a, &wire.CommandReply{Text: "mon." + to + " is now the leader", Epoch: c.st.Epoch()}, nil)
+}
 
 // transfer is a leadership transfer whose reply is still pending. The replicated log only reports that this monitor has
 // stepped down; the new leader becomes known shortly afterwards, and may not be the requested one.

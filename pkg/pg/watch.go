@@ -343,7 +343,8 @@ func (ws *watchers) stop(reason *wire.Error) {
 		}
 		ws.cfg.Watches.watches -= len(o.watches)
 		for _, n := range o.notifies {
-			ws.host.fail(n.request, reason)
+			// Some watchers may have received the notify, so its failure is never definite.
+			ws.host.fail(n.request, wire.Interrupted.Errorf("%s", reason.Text))
 			ws.release(len(n.payload))
 		}
 		for _, l := range o.listings {

@@ -167,6 +167,8 @@ type Error struct {
 	Keys bool   `cbor:"3,keyasint,omitzero"` // the request was rejected because the sender has not authenticated
 
 	Confirm bool `cbor:"4,keyasint,omitzero"` // the command needs confirmation: repeat it with the argument "yes"
+
+	Final bool `cbor:"58,keyasint,omitzero"` // no attempt with this request id has taken effect, or ever will
 }
 
 // WantsKey returns the error for a sender that must authenticate but has not. It uses a code that release 0.1
