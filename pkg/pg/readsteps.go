@@ -193,8 +193,10 @@ func (p *projected) get(dst []byte, r store.Reader, k store.Key, s wire.Step) ([
 	case wire.StepScanOmap:
 		all, err := scanOmap(r, k, s)
 		return wire.AppendBody(dst, &all), 0, err
+	case wire.StepStat: // every reply has the object's size, version and time
+		return dst, 0, nil
 	}
-	return dst, 0, nil
+	return dst, wire.UnknownStep, nil
 }
 
 // scanOmap reads successive pages of an omap until it has as many entries or bytes as the step requests.

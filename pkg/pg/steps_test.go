@@ -88,3 +88,28 @@ func TestStepsOfPuts(t *testing.T) {
 		}
 	}
 }
+
+// TestEveryStepIsApplied fails for a step that changes an object, but has no case in addSteps. A write with such a step
+// would be acknowledged, and not applied.
+func TestEveryStepIsApplied(t *testing.T) {
+	appliedOtherwise := map[wire.StepOp]string{
+		wire.StepAppend:      "the primary rewrites it into a write",
+		wire.StepInitXattr:   "the primary rewrites it into setting an attribute, or into a comparison",
+		wire.StepRemoveVoid:  "the primary rewrites it into a removal, or into a comparison",
+		wire.StepSetModified: "the time is stored together with the object's version",
+	}
+	for n := range 256 {
+		op := wire.StepOp(n)
+		if !op.Known() || op.Compares() || op.Uses()&wire.InRead != 0 {
+			continue
+		}
+		var txn store.Txn
+		addSteps(&txn, store.Key{Name: "a"}, []wire.Step{{Op: op, Name: "key", Length: 1}}, []byte("z"))
+		switch why, isListed := appliedOtherwise[op]; {
+		case len(txn.Ops) == 0 && !isListed:
+			t.Errorf("addSteps ignores the step %q", op)
+		case len(txn.Ops) > 0 && isListed:
+			t.Errorf("addSteps applies the step %q, although %s", op, why)
+		}
+	}
+}
