@@ -137,12 +137,10 @@ func (rec *recovery) proceed() {
 		rec.recoverObject(k, true)
 	}
 	rec.pace.refill()
-	if rec.onlyWaitsForSpace() || rec.onlyRejectedLeft() {
-		// Recovery is blocked on free space, so release the reservations. Other PGs may need them, for example to move
-		// data off a full OSD (H62).
+	if !rec.canCopy() {
+		// The wait may be long, and other PGs need the reservations, for example to move data off a full OSD (H62).
 		rec.reservations.release()
 	} else if !rec.m.Has(osdmap.FlagNoRecover) {
-		rec.reservations.setStuck(rec.onlyUnfoundLeft())
 		rec.reservations.request()
 		if rec.reservations.mayStart() && !rec.pace.waitsForGroup(len(rec.active)) {
 			rec.recoverOwn()

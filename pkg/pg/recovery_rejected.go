@@ -147,15 +147,6 @@ func (rec *recovery) pausesBackfill(q *peer) bool {
 	return false
 }
 
-// onlyRejectedLeft reports whether all remaining recovery and backfill work waits for objects that were set aside.
-func (rec *recovery) onlyRejectedLeft() bool {
-	return len(rec.rejected) > 0 && rec.areAllRejected(&rec.own.missing) &&
-		!slices.ContainsFunc(rec.group.members(), func(q *peer) bool {
-			backfills := q.needsBackfill() && rec.own.missing.len() == 0 && !rec.pausesBackfill(q)
-			return backfills || slices.ContainsFunc(q.missing.keys, func(k store.Key) bool { return !rec.isRejected(k) })
-		})
-}
-
 // retryRejected starts the attempts that are due, which need no reservation.
 func (rec *recovery) retryRejected() {
 	if len(rec.rejected) == 0 {

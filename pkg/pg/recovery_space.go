@@ -1,8 +1,6 @@
 package pg
 
 import (
-	"slices"
-
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -45,19 +43,4 @@ func (rec *recovery) tooFullOSDs() []osdmap.OSDID {
 		ids = append(ids, rec.cfg.OSD)
 	}
 	return ids
-}
-
-// onlyWaitsForSpace reports whether all remaining recovery and backfill work is blocked because a store is too full.
-func (rec *recovery) onlyWaitsForSpace() bool {
-	members := rec.group.members()
-	if !rec.pullsWaitForSpace() {
-		return rec.own.missing.len() == 0 && slices.ContainsFunc(members, rec.isTooFull) &&
-			!slices.ContainsFunc(members, func(q *peer) bool { return forRecovery.needs(q) && !rec.isTooFull(q) })
-	}
-	// Backfill cannot proceed until the primary has pulled its own missing objects, but the objects that the primary
-	// already has can still be pushed.
-	canPush := func(k store.Key) bool { return !rec.own.missing.has(k) }
-	return !slices.ContainsFunc(members, func(q *peer) bool {
-		return !rec.isTooFull(q) && slices.ContainsFunc(q.missing.keys, canPush)
-	})
 }

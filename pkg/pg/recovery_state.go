@@ -21,7 +21,8 @@ func (rec *recovery) states() states {
 	}
 	if rec.group.someMissing() {
 		waitsForSpace := func(q *peer) bool { return q.missing.len() > 0 && rec.isTooFull(q) }
-		mayRecover := rec.reservations.mayStart() && !rec.m.Has(osdmap.FlagNoRecover)
+		isSearching := len(rec.unfound) > 0 && !rec.canCopy() // which needs no reservation
+		mayRecover := (rec.reservations.mayStart() || isSearching) && !rec.m.Has(osdmap.FlagNoRecover)
 		switch {
 		case rec.pullsWaitForSpace() || slices.ContainsFunc(rec.group.members(), waitsForSpace):
 			s |= sRecoveryFull
@@ -100,17 +101,32 @@ func (rec *recovery) isStalled() bool {
 	return rec.m.Has(osdmap.FlagNoRecover) || len(rec.unfound) > 0 || rec.pullsWaitForSpace()
 }
 
-// onlyUnfoundLeft reports whether recovery and backfill have nothing to copy until an unfound object turns up.
-func (rec *recovery) onlyUnfoundLeft() bool {
-	canCopy := func(m *missing) bool {
-		return slices.ContainsFunc(m.keys, func(k store.Key) bool { return !rec.isUnfound(k) })
-	}
-	hasWork := func(q *peer) bool {
-		canBackfill := q.needsBackfill() && rec.isRecovered(&rec.own.missing) && rec.isRecovered(&q.missing)
-		return canBackfill || canCopy(&q.missing)
-	}
-	return len(rec.unfound) > 0 && !canCopy(&rec.own.missing) && !slices.ContainsFunc(rec.group.members(), hasWork)
+// canCopy reports whether recovery or backfill has work that it could do now, given the reservations (10.3).
+func (rec *recovery) canCopy() bool {
+	canPull := !rec.pullsWaitForSpace() && slices.ContainsFunc(rec.own.missing.keys, rec.isRecoverable)
+	return canPull || slices.ContainsFunc(rec.group.members(), rec.canCopyTo)
 }
+
+// canCopyTo reports whether a member needs objects that it has space for, and that the primary can send.
+func (rec *recovery) canCopyTo(q *peer) bool {
+	if rec.isTooFull(q) {
+		return false
+	}
+	canPush := func(k store.Key) bool { return !rec.own.missing.has(k) && rec.isRecoverable(k) }
+	if slices.ContainsFunc(q.missing.keys, canPush) {
+		return true
+	}
+	if !q.needsBackfill() || rec.backfill.isHeldByFlag() {
+		return false
+	}
+	if b := rec.backfill.batches[q.id]; b != nil && b.step != idle { // a batch may finish despite what it has found
+		return true
+	}
+	return rec.isRecovered(&rec.own.missing) && rec.isRecovered(&q.missing) && !rec.pausesBackfill(q)
+}
+
+// isRecoverable reports whether a missing object is neither unfound nor set aside.
+func (rec *recovery) isRecoverable(k store.Key) bool { return !rec.isUnfound(k) && !rec.isRejected(k) }
 
 // waitsFor returns what is blocking an operation on an object, if the object is missing or corrupt on this OSD or
 // cannot be pushed because its destination is too full. Otherwise it returns false.

@@ -48,7 +48,6 @@ type reservations struct {
 	policy *policy
 
 	priority uint8 // as last told to this OSD
-	isStuck  bool  // see setStuck
 
 	local  reservation                  // reservation on this OSD; must be granted before remote ones are requested
 	remote map[osdmap.OSDID]reservation // reservations on the other members
@@ -109,9 +108,6 @@ func (rs *reservations) currentPriority() uint8 {
 	if rs.policy.scrub {
 		return 0
 	}
-	if rs.isStuck {
-		return misplacedPriority
-	}
 	complete := len(rs.iv.Acting)
 	if rs.group.own.missing.degraded() > 0 {
 		complete--
@@ -123,9 +119,6 @@ func (rs *reservations) currentPriority() uint8 {
 	}
 	return rs.host.priorityFor(complete)
 }
-
-// setStuck records whether the work cannot use its reservations, which gives it the lowest priority.
-func (rs *reservations) setStuck(stuck bool) { rs.isStuck = stuck }
 
 // preempted gives up all reservations because one has been taken over. Keeping the others would block further PGs, and
 // break the order of acquisition. The next call to request starts over.
