@@ -63,6 +63,7 @@ var settings = []Setting{
 	{"mon_osd_reporter_subtree_level", Word, "host", "mon", "CRUSH type of the failure domains by which failure reports are counted", 0, nil},
 	{"mon_pool_quota_warn_threshold", Number, "0", "mon", "warn when a pool has used this percentage of its quota; 0: never", 0, nil},
 	{"mon_target_pg_per_osd", Number, "100", "mon", "number of PG replicas that the autoscaler aims for on each OSD", 1, nil},
+	{"mon_warn_on_recovery_stall", Duration, "3m", "mon", "warn when a PG's recovery or backfill has made no progress for this long; 0: never", 0, nil},
 	{"mon_warn_on_resize_wait", Duration, "10m", "mon", "warn when a pool has made no progress toward its new pg_num or pgp_num for this long", 1000, nil},
 	{"mon_warn_on_slow_ping_ratio", Share, "0.25", "mon", "warn when pings between OSDs take longer than this fraction of the heartbeat grace; 0: never (Ceph: 0.05 of 20 s)", 0, nil},
 	{"mon_warn_pg_not_deep_scrubbed_ratio", Share, "0.75", "mon", "warn when a PG's deep scrub is late by this fraction of osd_deep_scrub_interval; 0: never", 0, nil},

@@ -106,6 +106,7 @@ func (s *State) softSettings() soft.Settings {
 
 		ScrubOverdue:     s.overdueAfter("osd_scrub_max_interval", "mon_warn_pg_not_scrubbed_ratio"),
 		DeepScrubOverdue: s.overdueAfter("osd_deep_scrub_interval", "mon_warn_pg_not_deep_scrubbed_ratio"),
+		StallPatience:    s.duration("mon_warn_on_recovery_stall"),
 	}
 }
 

@@ -212,6 +212,15 @@ PG_RECOVERY_FULL:
     - {at: 9s, do: start, osd: 1}
   says: recovery of … has stopped because osd.1 is too full
 
+PG_RECOVERY_STALLED:
+  about: An OSD misses some writes, and returns while an operator has paused recovery.
+  run: [zeph flag set norecover, zeph config set mon mon_warn_on_recovery_stall 3s]
+  steps:
+    - {at: 3s, do: stop, osd: 1}
+    - {at: 7s, do: kill, on: clients}
+    - {at: 9s, do: start, osd: 1}
+  says: …PG… making no progress with recovery or backfill
+
 PG_REPLICA_FAILED:
   about: A store rejects a transaction.
   faults: [{kind: reject-transaction, every: 2s}]

@@ -49,7 +49,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 		checkOSDClocks(v), checkScrubs(v, pgs), checkDeepScrubs(v, pgs),
 		checkHeartbeat(v), checkSlowPings(v), checkUnreachable(v),
 		checkFull(v), checkWriteFull(v), checkBackfillFull(v, blocking), checkNearFull(v), checkPoolFull(v),
-		checkRecoveryFull(v, pgs), checkPGBackfillFull(v, pgs), checkPoolNearFull(v),
+		checkRecoveryFull(v, pgs), checkPGBackfillFull(v, pgs), checkStalled(v), checkPoolNearFull(v),
 		checkRestores(v), checkDamagedReads(v), checkSlowDisks(v), checkSlowOps(v, mayName),
 		checkAvailability(v, pgs), checkDegraded(v, pgs), checkUnfound(v, pgs), checkDamagedCopies(v, pgs),
 		withRejected(checkDamaged(v, pgs), v, pgs, mayName),

@@ -87,6 +87,19 @@ func scrubbed(light, deep time.Duration) func(*cluster) {
 	}
 }
 
+// backfills returns a setup in which pg 1.0 is being backfilled to osd.2, with pg 1.1 queued behind it. After d, pg 1.0
+// has copied the given number of bytes.
+func backfills(d time.Duration, copied uint64) func(*cluster) {
+	return func(c *cluster) {
+		c.PGs[0].State, c.PGs[1].State = "active+remapped+backfilling", "active+remapped+backfill_wait"
+		c.PGs[0].Lacking = []osdmap.OSDID{2}
+		c.Pass(0)
+		c.Now.Mono += d
+		c.PGs[0].Recovered += copied
+		c.Pass(0)
+	}
+}
+
 // checkCases lists cluster states and the health checks that they raise. A case that raises no check stays just below
 // the threshold that the preceding case crosses.
 var checkCases = []struct {
@@ -157,6 +170,15 @@ var checkCases = []struct {
 		[]string{"WARN OSD_CLOCK_SKEW 1: osd.2 has a clock that is far from the monitors' time"}, []string{"osd.2 (host h2) is 5 min 1 s behind the monitors"}},
 	{name: "OSD clock a little off", setup: func(c *cluster) { c.Beacons[2].Clock = 300_000; c.Pass(3 * time.Second) }},
 	{name: "OSD clock briefly off", setup: func(c *cluster) { c.Beacons[2].Clock = -301_000; c.Pass(2 * time.Second) }},
+	{"backfill stalled", backfills(3*time.Minute, 0),
+		[]string{"WARN PG_RECOVERY_STALLED 2: 2 PGs are making no progress with recovery or backfill"},
+		[]string{"pg 1.0 has copied no object for 3 min", "for objects to reach osd.2", "waiting for a reservation"}},
+	{name: "backfill briefly stalled", setup: backfills(179*time.Second, 0)},
+	{name: "backfill queued behind a slow one", setup: backfills(time.Hour, 1)},
+	{"backfill stalled while another PG recovers", func(c *cluster) {
+		backfills(3*time.Minute, 0)(c)
+		c.PGs[1].Recovered++
+	}, []string{"WARN PG_RECOVERY_STALLED 1: 1 PG is making no progress with recovery or backfill"}, []string{"pg 1.0"}},
 	{"scrub overdue", scrubbed(253*time.Hour, 294*time.Hour),
 		[]string{"WARN PG_NOT_SCRUBBED 1: 1 PG has not been scrubbed in time"}, []string{"pg 1.1 was last scrubbed 10 d 13 h ago", "zeph pg scrub 1.1"}},
 	{"deep scrub overdue", func(c *cluster) {

@@ -20,6 +20,7 @@
 //	pool.go, pg.go, slow.go  pool, PG and slow operation checks
 //	quota.go, shards.go, snap.go quota checks; advice on erasure pools and snapshots
 //	failed.go, rejected.go   replicas whose store has rejected a transaction; objects that a member rejects
+//	stalled.go               recovery and backfill that make no progress
 //	restore.go               pools that a restore has not filled completely
 //	lockout.go               advice for OSDs whose keys the monitors do not know
 //	kept.go                  obsolete data whose removal is not proven

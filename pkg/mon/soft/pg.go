@@ -26,6 +26,7 @@ type PG struct {
 	ownOmaps bool  // the primary measured OmapBytes itself
 
 	switchover switchover
+	progressAt time.Duration // when its recovery or backfill last advanced, or else when it was first reported
 }
 
 // storePG stores a PG's statistics, ignoring late reports from an earlier interval.
@@ -43,6 +44,10 @@ func (s *State) storePG(m *osdmap.Map, h History, now time.Duration, b *wire.Bea
 		pool, _ := m.Pool(pg.Pool)
 		next.keepCounts(old, int(pool.Size))
 		next.switchover, next.IO = old.switchover, old.IO
+	}
+	next.progressAt = now
+	if old != nil && !hasProgressed(&old.PGStat, &next.PGStat) {
+		next.progressAt = old.progressAt
 	}
 	next.Objects = max(next.Objects, next.Missing) // a new leader has no earlier counts
 	next.switchover = next.switchover.after(next, now)

@@ -26,14 +26,27 @@ func (v *View) Stall(pg osdmap.PGID) Stall {
 	if p == nil {
 		return Stall{}
 	}
-	state := v.PGState(pg)
+	if s := v.obstacle(pg); s.Why != "" {
+		return s
+	}
+	// Cap the idle time at the age of the map: the last map change may have cleared a flag that blocked recovery, which
+	// then needs time to resume.
+	idle := v.Now.Mono - max(v.traffic.progressAt, p.Since, v.mapAt)
+	if idle < stallAfter || phaseOf(v.PGState(pg)) == nothingToCopy {
+		return Stall{}
+	}
+	return Stall{"nothing has been copied for " + units.SecondsText(int64(idle/time.Second)),
+		fmt.Sprintf("find out which OSD is not responding: zeph pg query %v", pg)}
+}
+
+// obstacle returns what is known to block a reported PG's recovery or backfill, or the zero Stall if nothing is.
+func (v *View) obstacle(pg osdmap.PGID) Stall {
+	p, state := v.PGs[pg], v.PGState(pg)
 	recovers, backfills := hasAny(state, "recovering", "recovery_wait"), hasAny(state, "backfilling", "backfill_wait")
 	flag := func(name string) Stall {
 		return Stall{"the flag " + name + " is set", "unset the flag to let the data move: zeph flag unset " + name}
 	}
-	// Cap the idle time at the age of the map: the last map change may have cleared a flag that blocked recovery, which
-	// then needs time to resume.
-	switch idle := v.Now.Mono - max(v.traffic.progressAt, p.Since, v.mapAt); {
+	switch {
 	case hasAny(state, "recovery_toofull", "backfill_toofull"):
 		return SpaceStall(v.TooFullFor(pg))
 	case p.Rejected.Count > 0:
@@ -53,9 +66,6 @@ func (v *View) Stall(pg osdmap.PGID) Stall {
 		return flag("nobackfill")
 	case !recovers && v.Map.Has(osdmap.FlagNoRebalance) && !status.HasState(state, "undersized"):
 		return flag("norebalance")
-	case idle >= stallAfter:
-		return Stall{"nothing has been copied for " + units.SecondsText(int64(idle/time.Second)),
-			fmt.Sprintf("find out which OSD is not responding: zeph pg query %v", pg)}
 	}
 	return Stall{}
 }

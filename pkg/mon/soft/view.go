@@ -73,6 +73,8 @@ type Settings struct {
 
 	// The ages at which a PG's last scrub and last deep scrub are reported as overdue; 0 means never.
 	ScrubOverdue, DeepScrubOverdue time.Duration
+	// How long a recovery or backfill may make no progress before health reports it; 0 means forever.
+	StallPatience time.Duration
 }
 
 // History gives access to the map changes and log lines that the monitors retain.

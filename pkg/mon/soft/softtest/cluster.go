@@ -63,7 +63,7 @@ func New() *Cluster {
 			Grace: 2 * time.Second, AdjustGrace: true, ReportTimeout: 10 * time.Second, MinUpRatio: 300_000, MinReporters: 2, ReporterLevel: "host",
 			DownOutInterval: time.Minute, MaxAutoOutRatio: 250_000, SubtreeLimit: "rack", SlowPingRatio: 250_000, ClockDrift: 500 * time.Millisecond, DefaultSize: 3,
 			MaxPGsPerOSD: 250, MaxMisplaced: 50_000, ResizePatience: 10 * time.Minute,
-			ScrubOverdue: 252 * time.Hour, DeepScrubOverdue: 294 * time.Hour,
+			ScrubOverdue: 252 * time.Hour, DeepScrubOverdue: 294 * time.Hour, StallPatience: 3 * time.Minute,
 		},
 		Beacons: make(map[osdmap.OSDID]*wire.Beacon), Follows: map[string]*wire.Follow{"b": {Name: "b", Epoch: 1}, "c": {Name: "c", Epoch: 1}},
 		down: make(map[osdmap.OSDID]soft.DownTime), changes: make(map[osdmap.Epoch][]byte),
