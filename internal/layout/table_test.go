@@ -70,9 +70,10 @@ internal/pgview      core  wire                                              -
 pkg/sim              core  internal/policy,internal/pgview,internal/sequence,core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,sim/internal/resource,internal/workload  -
 
 internal/lineproc    io    -                                                 -
-internal/policyproc  io    internal/policy,internal/lineproc,internal/guard,objecter  -
+internal/userscript  io    -                                                 -
+internal/policyproc  io    internal/userscript,internal/policy,internal/lineproc,internal/guard,objecter  -
 internal/why         io    placement                                         -
-internal/placer      io    placement                                         -
+internal/placer      io    placement,internal/userscript                     -
 pkg/cli/internal/durability io    internal/hardware                                 -
 internal/terminal    io    -                                                 unix
 internal/script      io    -                                                 -

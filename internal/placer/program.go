@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/userscript"
 	"zeph/pkg/crush"
 	"zeph/pkg/placement"
 )
@@ -47,7 +48,7 @@ func (t table) Place(dst []crush.ItemID, x uint32, _ int) []crush.ItemID { retur
 func (p Program) Run(ctx context.Context, m *crush.Map, nodes []placement.Node) (placement.Algorithm, error) {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	cmd := exec.CommandContext(running, "sh", "-c", p.Command)
+	cmd := exec.CommandContext(running, "sh", "-c", userscript.ShellLine(p.Command))
 	if runtime.GOOS == "windows" {
 		cmd = exec.CommandContext(running, "cmd", "/C", p.Command)
 	}

@@ -9,13 +9,13 @@
 // Files:
 //
 //	program.go       the command line, and the environment in which it runs
-//	script.go        reads a script's "#!" line
 //	files.go         finds and hashes a program's files
 //	run.go           one run, and its repetition
 //	session.go       delivers events, and executes effects
 //	conversation.go  exchanges lines with a process, and explains its failures
 //	effect.go        parses effects
 //	commands.go      the commands that a policy may send
+//	zeros.go         adds the measurements that replies leave out while they are 0
 //	requests.go      client requests
 //	osds.go          the effect osds, which joins several queries
 //	counters.go      keeps the PGs' counters from falling

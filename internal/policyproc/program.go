@@ -11,9 +11,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
+
+	"zeph/internal/userscript"
 )
 
 //go:embed zeph_policy.py
@@ -45,12 +46,13 @@ func Open(ctx context.Context, line string) (*Program, error) {
 		}
 		return nil, fmt.Errorf("%s is not installed, or is not in $PATH", words[0])
 	}
-	if interpreter, _ := interpreterOf(path); interpreter != nil {
+	if interpreter := userscript.Interpreter(path); interpreter != nil {
 		if _, err := exec.LookPath(interpreter[0]); err != nil {
 			return nil, fmt.Errorf("cannot execute %s: its first line names the interpreter %q, which is not installed; "+
 				"correct that line, or name the interpreter, as in 'python3 mine.py'", words[0], interpreter[0])
 		}
 	}
+	words = userscript.Command(words)
 	return New(ctx, words, func(words []string) *exec.Cmd { return exec.Command(words[0], words[1:]...) })
 }
 
@@ -78,7 +80,7 @@ func bypassLauncher(ctx context.Context, name string) string {
 		return name
 	}
 	path, _ := exec.LookPath(name)
-	if interpreter, _ := interpreterOf(path); interpreter == nil {
+	if userscript.Interpreter(path) == nil {
 		return name
 	}
 	ctx, cancel := context.WithTimeout(ctx, DefaultTimeout)
@@ -93,11 +95,6 @@ func bypassLauncher(ctx context.Context, name string) string {
 // newCommand returns the command for a new process.
 func (p *Program) newCommand() *exec.Cmd {
 	cmd := p.command(p.words)
-	if script := scriptPath(p.words[0], cmd.Dir); script != "" {
-		if interpreter, fromWindows := interpreterOf(script); fromWindows {
-			cmd = p.command(slices.Concat(interpreter, []string{script}, p.words[1:]))
-		}
-	}
 	path := p.helperDir
 	if own := os.Getenv("PYTHONPATH"); own != "" {
 		path += string(os.PathListSeparator) + own

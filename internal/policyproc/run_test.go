@@ -4,6 +4,7 @@ package policyproc
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -18,7 +19,6 @@ import (
 
 	"zeph/internal/policy"
 	"zeph/internal/testenv"
-	"zeph/pkg/status"
 )
 
 // clock is a cluster that has nothing but time.
@@ -236,9 +236,29 @@ func TestCountersOutlastTheLeader(t *testing.T) {
 	t.Parallel()
 	all := pgCounters{}
 	for _, sample := range [][2]uint64{{5, 5}, {9, 9}, {0, 9}, {4, 13}, {2, 15}} {
-		list := all.continued(fmt.Appendf(nil, `{"pgs": [{"pg": "1.0", "read_ops": %d}]}`, sample[0])).(*status.PGList)
+		list := all.continued(fmt.Appendf(nil, `{"pgs": [{"pg": "1.0", "read_ops": %d}]}`, sample[0])).(*pgList)
 		if got := list.PGs[0].ReadOps; got != sample[1] {
 			t.Errorf("the monitors say %d: got %d, want %d", sample[0], got, sample[1])
 		}
+	}
+}
+
+func TestCountersOfAnIdlePG(t *testing.T) {
+	t.Parallel()
+	reply, _ := json.Marshal(pgCounters{}.continued([]byte(`{"pgs": [{"pg": "1.0"}], "known": true}`)))
+	for _, want := range []string{
+		`"pg":"1.0"`, `"known":true`, `"read_ops":0`, `"read_bytes":0`, `"write_ops":0`, `"write_bytes":0`,
+	} {
+		if !strings.Contains(string(reply), want) {
+			t.Errorf("no %s in %s", want, reply)
+		}
+	}
+}
+
+func TestRepliesHaveTheirZeros(t *testing.T) {
+	t.Parallel()
+	got, _ := json.Marshal(withZeros("osd ls", []byte(`{"osds": [{"gid": 9007199254740993}, {"commit_us": 5}]}`)))
+	if want := `{"osds":[{"commit_us":0,"gid":9007199254740993},{"commit_us":5}]}`; string(got) != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

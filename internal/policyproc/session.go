@@ -205,7 +205,7 @@ func (s *session) commandEnded(e *effect, a policy.Answer, err *replyError) {
 	if len(a.JSON) > 0 && e.Name == "pg ls" {
 		value = s.counters.continued(a.JSON)
 	} else if len(a.JSON) > 0 {
-		value = json.RawMessage(a.JSON)
+		value = withZeros(e.Name, a.JSON)
 	}
 	s.reply(e, a.Text, value, err)
 }

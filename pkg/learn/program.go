@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"zeph/internal/userscript"
 )
 
 // Resource limits for one execution of a student's program.
@@ -63,7 +65,7 @@ func (p *program) install() (err error) {
 	for name, content := range p.answer.files {
 		to := filepath.Join(p.dir, filepath.FromSlash(name))
 		if err = os.MkdirAll(filepath.Dir(to), 0o700); err == nil {
-			err = os.WriteFile(to, content, 0o700)
+			err = os.WriteFile(to, userscript.Converted(name, content), 0o700)
 		}
 		if err != nil {
 			p.close()

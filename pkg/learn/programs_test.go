@@ -106,3 +106,16 @@ func lottery(way string, nodes []node, x uint32) []any {
 	}
 	return ids
 }
+
+func TestProgramSavedOnWindows(t *testing.T) {
+	p, err := newProgram(&Answer{files: map[string][]byte{
+		"command.txt": []byte("./place\r\n"), "place": []byte("\ufeff#!/usr/bin/env sh\r\necho 1 2\r\n"),
+	}}, "command.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.close()
+	if out, err := p.run(t.Context(), ""); err != nil || out != "1 2\n" {
+		t.Errorf("got %q, %v", out, err)
+	}
+}
