@@ -58,7 +58,7 @@ pkg/objecter         core  core,mapsync,placement,units                      -
 pkg/osd              core  core,mapsync,pg,units,internal/compat,internal/top             -
 internal/browse      core  -                                                 -
 pkg/history          core  -                                                 porcupine
-internal/realmap     core  mon/soft                                          -
+internal/realmap     core  mon/soft,internal/measure                         -
 pkg/scenario         core  internal/realmap,mon,internal/hardware,internal/yamlfile           yaml
 internal/summary     core  scenario,units                                    -
 internal/workload    core  scenario,core                                     -
@@ -142,7 +142,8 @@ pkg/cli/app          io    cli/localfile,cli/render,daemon,view,internal/termina
 pkg/cli/mapinput     io    cli/app                                           cobra
 pkg/cli/internal/pgsizes io    cli/mapinput,internal/balance                     cobra
 pkg/cli/internal/balancecmd io    cli/internal/pgsizes                              cobra
-pkg/cli/whatif       io    cli/internal/pgsizes                              cobra
+pkg/cli/internal/space io    cli/internal/pgsizes,internal/realmap             -
+pkg/cli/whatif       io    cli/internal/space                                cobra
 pkg/cli/internal/kube io    cli/whatif,mon/soft                               cobra
 pkg/cli/internal/relay io    client                                           unix
 pkg/cli/clustercmd   io    cli/whatif,internal/raftview,cli/internal/balancecmd,internal/cephreply,cli/internal/relay,osd,view,mon/soft,internal/placer,internal/s3pools  cobra
@@ -153,7 +154,7 @@ pkg/cli/internal/backupcmd io    cli/app,cli/internal/backup                    
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why,internal/placer           cobra
 pkg/cli/internal/calibrate io    lab,daemon,blockio,internal/hardware,internal/loadgen  -
-pkg/cli/internal/simmap io    cli/internal/pgsizes,sim                          cobra
+pkg/cli/internal/simmap io    cli/internal/space,sim                            cobra
 pkg/cli/internal/experiment io    internal/policyproc,cli/internal/simmap,cli/localfile,cli/render,sim,chaos,cli/internal/report  yaml
 pkg/cli/internal/benchmodel io    cli/internal/calibrate,cli/internal/experiment    -
 pkg/cli/simcmd       io    cli/cephcmd,cli/app,play,cli/internal/calibrate,cli/internal/experiment,internal/summary  cobra,pflag

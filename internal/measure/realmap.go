@@ -33,6 +33,9 @@ type Map struct {
 	ShortAtStart []Shortfall `json:"short_at_start,omitempty"`
 	ShortAtEnd   []Shortfall `json:"short_at_end,omitempty"`
 
+	// Space says whether the data fits at full size. The run's own disks never fill up.
+	Space *Space `json:"space,omitempty"`
+
 	// FullSeconds is the recovery time multiplied by Scale. It is nil if there was no recovery, or an unfinished one.
 	FullSeconds *int64 `json:"full_size_seconds,omitempty"`
 	// Check is the same run with less data, or nil if there was none.

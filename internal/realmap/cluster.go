@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"zeph/internal/balance"
+	"zeph/internal/measure"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
@@ -23,6 +24,8 @@ type Cluster struct {
 	WhatIf *placement.Moves
 	// Notes names what the run does not reproduce.
 	Notes []string
+	// Space checks whether the data fits at full size, given the map that a run ended with. It may be nil.
+	Space func(last *osdmap.Map) *measure.Space
 
 	Pools     []osdmap.Pool // as the simulator creates them
 	OSDs      []OSD         // by id, including unused ids
@@ -172,7 +175,7 @@ func (c *Cluster) addOSDs(m *osdmap.Map) {
 // addStage computes the placement after a plan.
 func (c *Cluster) addStage(plan string) error {
 	before := c.Final()
-	m, err := imagine(before.Map(), plan)
+	m, err := Imagine(before.Map(), plan)
 	if err != nil {
 		return err
 	}
@@ -192,8 +195,8 @@ func (c *Cluster) addStage(plan string) error {
 	return nil
 }
 
-// imagine returns the map that "zeph whatif" computes for a plan.
-func imagine(m *osdmap.Map, plan string) (*osdmap.Map, error) {
+// Imagine returns the map that "zeph whatif" computes for a plan.
+func Imagine(m *osdmap.Map, plan string) (*osdmap.Map, error) {
 	m, err := placement.Imagine(m, plan)
 	if err != nil {
 		return nil, err

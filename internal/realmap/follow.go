@@ -64,7 +64,7 @@ func (f *Follower) Next(live *osdmap.Map, plan string) (change *osdmap.Change, s
 	if err != nil {
 		return nil, nil, err
 	}
-	after, err := imagine(before, plan)
+	after, err := Imagine(before, plan)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -118,3 +118,24 @@ func TestStudyKnowsItsMapByContent(t *testing.T) {
 		}
 	}
 }
+
+// TestDataDoesNotFit loses a host of a cluster that is too full for that. The simulator leaves out the large pool.
+func TestDataDoesNotFit(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "out.yaml")
+	if err := os.WriteFile(file, []byte("steps: [{at: 1s, do: out, osd: 3}]"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range [][]string{
+		{"whatif", "osd out h3"},
+		{"sim", "run", "--seed", "1", "--pool", "ec", "--change", "osd out h3"},
+		{"sim", "run", "--seed", "1", "--pool", "ec", "--scenario", file},
+	} {
+		args := append(command, "--osdmap", "internal/space/testdata/report.json", "--bytes", "rep=750M")
+		stdout, stderr, code := zephWith(nil, args...)
+		before, after, _ := strings.Cut(stdout, "WARNING: not enough space: 3 OSDs")
+		if code != 0 || strings.Count(before, "\n") > 1 || !strings.Contains(after, "106.5 % full") {
+			t.Errorf("%v: exit code %d: %s%s", command, code, stdout, stderr)
+		}
+	}
+}

@@ -218,6 +218,9 @@ func (g *gauge) measureMap() {
 			})
 		}
 	}
+	if c.real.Space != nil {
+		r.Map.Space = c.real.Space(c.state().Map())
+	}
 	r.Map.Moved.PGs, r.Map.Moved.Copies = c.real.Moved(c.real.first, c.table())
 	if len(c.real.Stages) > 1 {
 		w := c.real.WhatIf

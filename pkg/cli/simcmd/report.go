@@ -9,11 +9,16 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/cli/internal/simmap"
+	"zeph/pkg/cli/internal/space"
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
 
 func (r simResult) WriteText(w *bufio.Writer) {
+	if warning := space.Warning(simmap.Space(r.Measured)); warning != "" {
+		fmt.Fprintln(w, warning)
+	}
 	r.writeDetails(w)
 	fmt.Fprintf(w, "\n%s", r.summary()) // last, because the story can be longer than the screen
 }
@@ -71,6 +76,8 @@ func (r *simResult) writeDetails(w *bufio.Writer) {
 		fmt.Fprintf(w, "verdict     acknowledged writes were lost beyond the fault budget: %s\n", r.lostObjects())
 	case len(r.Unchecked) > 0:
 		fmt.Fprintln(w, "verdict     PGs stayed down beyond the fault budget")
+	case simmap.Space(r.Measured).IsShort():
+		fmt.Fprintln(w, "verdict     ok, but the data does not fit on the real disks")
 	case r.Measured != nil && r.Measured.Unfinished() != "":
 		fmt.Fprintln(w, "verdict     ok, but the measurements are unfinished")
 	default:

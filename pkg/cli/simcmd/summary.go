@@ -7,6 +7,8 @@ import (
 
 	"zeph/internal/measure"
 	"zeph/internal/summary"
+	"zeph/pkg/cli/internal/simmap"
+	"zeph/pkg/cli/internal/space"
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
@@ -55,6 +57,12 @@ func (r *simResult) countShort(states ...string) int {
 
 // describe adds what happened in a run that has reached its end.
 func (r *simResult) describe(s *summary.Summary) {
+	if fit := simmap.Space(r.Measured); fit.IsShort() {
+		s.Add("WARNING: %s.", space.Verdict(fit))
+		s.Add("The data does not fit on the real disks. This result holds only for the simulated ones, which have no limit.")
+	} else if fit != nil && !fit.Checked {
+		s.Add("Whether the data fits on the real disks was not checked.")
+	}
 	var faults []string
 	for _, share := range r.Shares { // of the steps
 		faults = append(faults, slices.Repeat([]string{share.Fault}, share.Times)...)

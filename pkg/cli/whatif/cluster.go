@@ -26,7 +26,7 @@ func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps
 	if err != nil {
 		return nil, err
 	}
-	s, err := data.Read(a, m, nil)
+	s, err := data.Read(a, m)
 	if err == nil && s.Of == nil {
 		s, err = pgsizes.OfCluster(ctx, c)
 	}
@@ -45,7 +45,7 @@ func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Ed
 	if r.recovery, err = newRecovery(ctx, c, m, r.Bytes); err != nil {
 		return nil, err
 	}
-	r.recovery.TooFull, err = tooFull(ctx, c, m, r.Flows)
+	r.TooFull, err = tooFull(ctx, c, m, r.Flows)
 	return r, err
 }
 
@@ -97,11 +97,10 @@ func tooFull(ctx context.Context, c app.Commander, m *osdmap.Map, flows []placem
 type recovery struct {
 	ETASeconds int64 `json:"eta_seconds"` // time until all data has moved; -1 if unknown
 	// Recovery rate in bytes per second, as measured by the monitors. It is 0 if there are too few samples.
-	Rate      uint64    `json:"recovery_bytes_per_second"`
-	Now       bool      `json:"recovery_now"` // whether Rate comes from a recovery in progress
-	LeftBytes uint64    `json:"left_bytes"`   // bytes that recovery must move before this change's data
-	HeldBy    []string  `json:"held_by"`      // cluster flags that block the movement
-	TooFull   []fullOSD `json:"too_full"`     // OSDs without enough space for the data they would get
+	Rate      uint64   `json:"recovery_bytes_per_second"`
+	Now       bool     `json:"recovery_now"` // whether Rate comes from a recovery in progress
+	LeftBytes uint64   `json:"left_bytes"`   // bytes that recovery must move before this change's data
+	HeldBy    []string `json:"held_by"`      // cluster flags that block the movement
 }
 
 // newRecovery asks the cluster for its recovery rate and estimates the time needed to move the given number of bytes on

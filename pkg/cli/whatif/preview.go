@@ -196,6 +196,7 @@ func (s moveSummary) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "; %s", s.recovery.describe())
 	}
 	w.WriteString("\n")
+	s.warnOfSpace(w)
 	if s.Incomplete {
 		w.WriteString(incompleteText)
 	}

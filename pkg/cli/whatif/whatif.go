@@ -10,10 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/measure"
 	"zeph/internal/realmap"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/internal/pgsizes"
+	"zeph/pkg/cli/internal/space"
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/crush"
@@ -72,11 +74,7 @@ func PlanOf(args []string, translate func([]string) []string) string {
 }
 
 func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, data *pgsizes.Flags) error {
-	m, err := mapinput.ReadMaps(a, cmd, maps)
-	if err != nil {
-		return err
-	}
-	s, err := data.Read(a, m, nil)
+	m, s, err := data.ReadFiles(a, cmd, maps)
 	if err != nil {
 		return err
 	}
@@ -91,7 +89,10 @@ func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, 
 	if err != nil {
 		return err
 	}
-	r.Epoch = m.Epoch()
+	r.Epoch, r.Space, r.TooFull = m.Epoch(), space.Check(m, &s, plan), []fullOSD{}
+	for _, o := range r.Space.TooFull {
+		r.TooFull = append(r.TooFull, fullOSD{osdmap.OSDID(o.OSD), status.Share(o.After, o.Size)})
+	}
 	return a.Print(r)
 }
 
@@ -136,6 +137,9 @@ type result struct {
 	*placement.Moves
 	*recovery // nil when the maps come from files
 
+	TooFull []fullOSD      `json:"too_full"`        // OSDs without enough space for the data they would get
+	Space   *measure.Space `json:"space,omitempty"` // nil unless the maps come from files
+
 	imagined *osdmap.Map
 }
 
@@ -143,6 +147,7 @@ const incompleteText = "some OSDs have not reported to the leader yet, so more b
 
 func (r *result) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "epoch %d, what if: %s (nothing is changed)\n", r.Epoch, render.OneLine(r.Plan))
+	r.warnOfSpace(w)
 	fmt.Fprintf(w, "PGs remapped %d of %d   copies moved %d (least possible %d)", r.Remapped, r.PGs, r.Copies, r.Least)
 	if r.BytesKnown {
 		fmt.Fprintf(w, "   bytes %s (least %s)", render.Size(r.Bytes), render.Size(r.LeastBytes))
@@ -162,22 +167,33 @@ func (r *result) WriteText(w *bufio.Writer) {
 	if len(r.BytesUnknown) > 0 {
 		fmt.Fprintf(w, "the size of these pools is unknown and counts as 0: %s (see --bytes, --pg-dump, --data-shards)\n", render.Plain(strings.Join(r.BytesUnknown, ", ")))
 	}
+	if r.Space != nil && !r.Space.IsShort() {
+		fmt.Fprintln(w, space.Verdict(r.Space))
+	}
 	r.risks(w)
 	w.WriteString(verdict(r.Short, "with fewer copies than the pool's size", "every PG has as many copies as its pool's size"))
 	w.WriteString(verdict(r.Shared, "with more copies in a failure domain than the rule allows", "every PG keeps its rule's failure domains"))
+}
+
+// warnOfSpace prints the OSDs that would be too full, if there are any.
+func (r *result) warnOfSpace(w *bufio.Writer) {
+	if r.Space.IsShort() {
+		fmt.Fprintln(w, space.Warning(r.Space))
+		return
+	}
+	if len(r.TooFull) > 0 {
+		var full []string
+		for _, o := range r.TooFull {
+			full = append(full, fmt.Sprintf("%v (%s %%)", o.OSD, o.Used.Percent()))
+		}
+		fmt.Fprintf(w, "WARNING: not enough space on %s: data stops moving to an OSD that is %s %% full\n", render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
+	}
 }
 
 // risks prints warnings about what the change would break.
 func (r *result) risks(w *bufio.Writer) {
 	if r.Idle.After > r.Idle.Before {
 		fmt.Fprintf(w, "WARNING: %s would have fewer OSDs than min_size, and would serve clients only while their current OSDs run\n", render.Plural(r.Idle.After, "PG"))
-	}
-	if r.recovery != nil && len(r.TooFull) > 0 {
-		var full []string
-		for _, o := range r.TooFull {
-			full = append(full, fmt.Sprintf("%v (%s %%)", o.OSD, o.Used.Percent()))
-		}
-		fmt.Fprintf(w, "WARNING: not enough space on %s: data stops moving to an OSD that is %s %% full\n", render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
 	}
 	// Do not warn about OSDs with zero weight: they are being drained or were removed from the CRUSH map.
 	lost := slices.DeleteFunc(slices.Clone(r.Unreached), func(id osdmap.OSDID) bool { return !hasWeight(r.imagined.Crush(), id) })

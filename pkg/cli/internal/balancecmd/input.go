@@ -64,9 +64,7 @@ func (f *inputFlags) read(a *app.App, cmd *cobra.Command) (*snapshot, error) {
 	var sizes pgsizes.Sizes
 	var err error
 	if f.maps.Given(cmd) {
-		if m, err = mapinput.ReadMaps(a, cmd, &f.maps); err == nil {
-			sizes, err = f.data.Read(a, m, f.maps.Source())
-		}
+		m, sizes, err = f.data.ReadFiles(a, cmd, &f.maps)
 	} else {
 		err = mapinput.WithMapSource(a, cmd, func(ctx context.Context, c app.Commander) (err error) {
 			m, sizes, err = f.fetch(ctx, a, c, s)
@@ -94,7 +92,7 @@ func (f *inputFlags) fetch(ctx context.Context, a *app.App, c app.Commander, s *
 		m, err = f.maps.Assume(m)
 	}
 	if err == nil {
-		sizes, err = f.data.Read(a, m, nil)
+		sizes, err = f.data.Read(a, m)
 	}
 	if err == nil && sizes.Of == nil {
 		sizes, err = pgsizes.OfCluster(ctx, c)

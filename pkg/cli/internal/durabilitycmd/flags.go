@@ -236,7 +236,7 @@ func (f *flags) add(cmd *cobra.Command) {
 	f.Var(positive(&f.backfills), "max-backfills", "`NUMBER` for osd_max_backfills, in place of the cluster's")
 	f.Var(value[uint64]{&f.maxBytes, units.ParseSize, unlessZero(sizeText)}, "recovery-max-bytes", "`SIZE` for osd_recovery_max_bytes, in place of the cluster's")
 	f.Var(number(&f.maxOps, math.MaxInt64), "recovery-max-ops", "`NUMBER` for osd_recovery_max_ops, in place of the cluster's")
-	f.Var(size(&f.objectSize), "object-size", "mean `SIZE` of an object, in place of what a running cluster reports")
+	f.Var(size(&f.objectSize), "object-size", "mean `SIZE` of an object, in place of what the cluster or its files report")
 
 	f.Uint64Var(&f.seed, "seed", 1, "`SEED` of the random samples")
 	f.Var(percent(&f.precision, 0.01, 0.5), "precision", "sample until the intervals are within this `SHARE` of the value")

@@ -169,15 +169,25 @@ func (s *source) generate(name string) error {
 }
 
 func (s *source) readFiles(a *app.App, cmd *cobra.Command) (err error) {
-	if s.m, err = mapinput.ReadMaps(a, cmd, &s.maps); err != nil {
-		return err
-	}
-	if s.sizes, err = s.data.Read(a, s.m, s.maps.Source()); err != nil {
+	if s.m, s.sizes, err = s.data.ReadFiles(a, cmd, &s.maps); err != nil {
 		return err
 	}
 	s.capacities = make(map[osdmap.OSDID]uint64)
 	for id, disk := range s.sizes.Disks {
 		s.capacities[id] = disk.Size
+	}
+	contents, err := s.sizes.Contents()
+	if err != nil {
+		return err
+	}
+	var bytes, objects uint64
+	for _, pool := range contents {
+		if pool.Bytes > 0 { // the others have only omaps or empty objects
+			bytes, objects = bytes+pool.Bytes, objects+pool.Objects
+		}
+	}
+	if objects > 0 && !slices.ContainsFunc([]string{"object-size", "fill", "bytes"}, s.Changed) {
+		s.objectSize = max(bytes/objects, 1)
 	}
 	s.title = fmt.Sprintf("epoch %d", s.m.Epoch())
 	s.autoOut = cephAutoOut
@@ -193,7 +203,7 @@ func (s *source) readCluster(ctx context.Context, a *app.App, c app.Commander) (
 		return err
 	}
 	s.title = fmt.Sprintf("epoch %d", s.m.Epoch())
-	if s.sizes, err = s.data.Read(a, s.m, nil); err != nil {
+	if s.sizes, err = s.data.Read(a, s.m); err != nil {
 		return err
 	}
 	if err := s.readPGs(ctx, a, c); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"zeph/internal/measure"
 	"zeph/pkg/cli/internal/simmap"
+	"zeph/pkg/cli/internal/space"
 	"zeph/pkg/scenario"
 )
 
@@ -118,13 +119,7 @@ func (s *Summary) withMapColumns(rows [][]string) [][]string {
 func (s *Summary) mapNotes() []string {
 	all := []string{}
 	for i, p := range s.Points {
-		var runs []*measure.Result
-		for _, r := range p.results {
-			if r.hasMap() {
-				runs = append(runs, r.Measured)
-			}
-		}
-		for _, line := range simmap.Explain(runs...) {
+		for _, line := range simmap.Explain(p.mapRuns()...) {
 			text := line.Label + ": " + line.Text
 			if len(s.Points) > 1 {
 				text = fmt.Sprintf("with %s: %s", s.label(i), text)
@@ -133,4 +128,29 @@ func (s *Summary) mapNotes() []string {
 		}
 	}
 	return all
+}
+
+// mapRuns returns the measurements of the runs that had a map.
+func (p *Point) mapRuns() []*measure.Result {
+	var runs []*measure.Result
+	for _, r := range p.results {
+		if r.hasMap() {
+			runs = append(runs, r.Measured)
+		}
+	}
+	return runs
+}
+
+// spaceWarning returns the warning of the first point whose data does not fit, or "". The notes cover all points.
+func (s *Summary) spaceWarning() string {
+	for i, p := range s.Points {
+		switch text := space.Warning(simmap.Space(p.mapRuns()...)); {
+		case text == "":
+		case len(s.Points) > 1:
+			return fmt.Sprintf("With %s:\n%s\n", s.label(i), text)
+		default:
+			return text + "\n"
+		}
+	}
+	return ""
 }

@@ -274,6 +274,7 @@ func (s *Summary) hasBounds() bool {
 
 // WriteText prints the most important columns.
 func (s *Summary) WriteText(w *bufio.Writer) {
+	w.WriteString(s.spaceWarning())
 	s.writeTables(w)
 	s.writeWorkloads(w)
 	fmt.Fprintf(w, "\n%s", s.extent())

@@ -11,7 +11,7 @@ import (
 )
 
 // DataShards returns, for each pool, the number of shards that can restore all others, whichever they are. If that is
-// unknown, the pool has an entry in unknown instead, which names the missing input. osdmapFile is as for Read.
+// unknown, the pool has an entry in unknown instead, which names the missing input. osdmapFile is as for read.
 func (f *Flags) DataShards(m *osdmap.Map, osdmapFile []byte) (known map[osdmap.PoolID]int, unknown map[osdmap.PoolID]error, err error) {
 	given, err := f.givenShards(m)
 	if err != nil {

@@ -28,9 +28,11 @@ type Sizes struct {
 	Averaged   bool            // some PG sizes are estimated from the pool totals in "ceph report"
 	Incomplete bool            // some OSDs have not reported to the monitor leader yet
 
-	Disks map[osdmap.OSDID]balance.Disk // capacity and usage of the OSDs, if the dump includes them
+	Disks map[osdmap.OSDID]balance.Disk // capacity and usage of the OSDs, as measured or estimated
+	Usage *Usage                        // nil unless files give the sizes of the OSDs
 
-	sources [][]byte // the texts of the files, of which a later one takes precedence
+	reported placement.Bytes // like Of, but --bytes does not override the files
+	sources  [][]byte        // the texts of the files, of which a later one takes precedence
 }
 
 // Contents returns the objects and bytes of the pools for which the files count any objects. It ignores --bytes.
@@ -61,10 +63,30 @@ func (f *Flags) Add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.shards, "data-shards", nil, "number of data shards of an erasure-coded pool, as `POOL=K`")
 }
 
-// Read returns the sizes that the flags describe. If osdmapFile is not nil, it is the file that the map was read from,
+// ReadFiles reads the maps that the flags name, and all that the files and flags say about data and disks. Every command
+// that needs more than the maps of a "ceph report" reads it here. If only the sizes are invalid, the map is not nil.
+func (f *Flags) ReadFiles(a *app.App, cmd *cobra.Command, files *mapinput.Flags) (*osdmap.Map, Sizes, error) {
+	m, err := mapinput.ReadMaps(a, cmd, files)
+	if err != nil {
+		return nil, Sizes{}, err
+	}
+	s, err := f.read(a, m, files.Source())
+	if err != nil || s.Of == nil {
+		return m, s, err
+	}
+	if err := s.addUsage(m); err != nil {
+		return m, Sizes{}, fmt.Errorf("sizes of the OSDs: %w", err)
+	}
+	return m, s, nil
+}
+
+// Read returns the sizes that the flags give for a map that does not come from a file.
+func (f *Flags) Read(a *app.App, m *osdmap.Map) (Sizes, error) { return f.read(a, m, nil) }
+
+// read returns the sizes that the flags describe. If osdmapFile is not nil, it is the file that the map was read from,
 // and supplies values that the flags do not give: "ceph osd dump" has erasure code profiles, and "ceph report" also has
 // the sizes of pools.
-func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error) {
+func (f *Flags) read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error) {
 	givenPools, err := perPool(m, "--bytes", f.pools, units.ParseSize)
 	if err != nil {
 		return Sizes{}, err
@@ -79,6 +101,8 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 		return Sizes{}, fmt.Errorf("pool sizes in the report: %w", err)
 	}
 	shards := parseDataShards(text)
+	reportedPools := maps.Clone(givenPools)
+	maps.Copy(reportedPools, byPool)
 	maps.Copy(byPool, givenPools)
 	maps.Copy(shards, givenShards)
 
@@ -94,13 +118,16 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 		if byPG, err = parsePGDump(text); errors.As(err, new(bareWordError)) {
 			return Sizes{}, fmt.Errorf("PG sizes in the report: %w", err)
 		}
+	}
+	reported := combine(m, maps.Clone(byPG), reportedPools, shards).Of
+	if f.pgDump == "" {
 		maps.DeleteFunc(byPG, func(pg osdmap.PGID, _ uint64) bool { _, given := givenPools[pg.Pool]; return given })
 	}
 	if len(byPG)+len(byPool) == 0 {
 		return Sizes{}, nil
 	}
 	s := combine(m, byPG, byPool, shards)
-	s.sources = sources
+	s.sources, s.reported = sources, reported
 	if s.Disks, err = parseDisks(text); err != nil {
 		return Sizes{}, fmt.Errorf("osd_stats: %w", err)
 	}

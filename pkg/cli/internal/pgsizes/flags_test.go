@@ -43,7 +43,7 @@ func TestSourcesOfSizes(t *testing.T) {
 		{Flags{pools: []string{"rep=40"}, shards: []string{"ec=2", "odd=3"}}, []uint64{10, 20, 10, 40, 20}, nil, nil},
 		{Flags{pgDump: "-"}, []uint64{7, 200, 100, 5, 0}, []string{"odd"}, map[osdmap.OSDID]balance.Disk{4: {Size: 10 << 10, Used: 3 << 10}}},
 	} {
-		s, err := c.flags.Read(&app.App{Stdin: strings.NewReader(pgDump)}, m, []byte(report))
+		s, err := c.flags.read(&app.App{Stdin: strings.NewReader(pgDump)}, m, []byte(report))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,6 +63,7 @@ func TestSourcesOfSizes(t *testing.T) {
 func FuzzDumps(f *testing.F) {
 	f.Add([]byte(report))
 	f.Add([]byte(pgDump))
+	f.Add([]byte(`{"pool_stats": [], "full_ratio": 7, "osd_sum": {"kb": "NaN"}, "osd_metadata": [{"id": 0}]}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if sizes, err := parsePGDump(text); (err == nil) == (len(sizes) == 0) {
 			t.Errorf("%d sizes, error %v", len(sizes), err)
@@ -75,6 +76,9 @@ func FuzzDumps(f *testing.F) {
 		}
 		parsePoolSizes(text)
 		parseDataShards(text)
+		if sums, _ := parseTotals(osdmap.DefaultRatios(), text); !(sums.size >= 0) || sums.ratios.Full > osdmap.Whole {
+			t.Errorf("%+v", sums)
+		}
 	})
 }
 
@@ -91,7 +95,7 @@ func TestBareWords(t *testing.T) {
 		{`"num_bytes": 400`, `"num_bytes": nan`, "num_bytes: nan: expected a whole number"},
 	} {
 		edit := strings.NewReplacer(c.old, c.edited).Replace
-		_, err := (&Flags{pgDump: "-"}).Read(&app.App{Stdin: strings.NewReader(edit(pgDump))}, m, []byte(edit(report)))
+		_, err := (&Flags{pgDump: "-"}).read(&app.App{Stdin: strings.NewReader(edit(pgDump))}, m, []byte(edit(report)))
 		if !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: %v; want %s", c.edited, err, c.want)
 		}

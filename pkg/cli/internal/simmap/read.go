@@ -84,14 +84,10 @@ func read(given *scenario.Map, plans []string) (*realmap.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	whole, err := mapinput.ReadMaps(&in.app, &in.cmd, &in.maps)
-	if cmdline.IsUsage(err) {
+	whole, sizes, err := in.data.ReadFiles(&in.app, &in.cmd, &in.maps)
+	if cmdline.IsUsage(err) && whole == nil {
 		return nil, errors.New("expected both osdmap and crush, or the output of \"ceph report\"")
 	} else if err != nil {
-		return nil, err
-	}
-	sizes, err := in.data.Read(&in.app, whole, in.maps.Source())
-	if err != nil {
 		return nil, err
 	}
 	if sizes.Of == nil {
@@ -120,6 +116,7 @@ func read(given *scenario.Map, plans []string) (*realmap.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.Space = spaceCheck(whole, c.Final().Map(), &sizes, plans)
 	c.Notes = append(sizeNotes, c.Notes...)
 	for line := range strings.Lines(in.warnings.String()) {
 		line = strings.TrimPrefix(strings.TrimSpace(line), "zeph: warning: ")
@@ -128,7 +125,8 @@ func read(given *scenario.Map, plans []string) (*realmap.Cluster, error) {
 		}
 		c.Notes = append(c.Notes, line)
 	}
-	empty := slices.DeleteFunc(sizes.Unknown, func(name string) bool { return slices.Contains(leftOut, name) })
+	isLeftOut := func(name string) bool { return slices.Contains(leftOut, name) }
+	empty := slices.DeleteFunc(slices.Clone(sizes.Unknown), isLeftOut)
 	addNote(c, "these pools are left out", leftOut)
 	addNote(c, "the size of these pools is unknown, so they are empty", empty)
 	noteCephFeatures(c, m, in.maps.Source())

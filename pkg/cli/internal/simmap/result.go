@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/internal/measure"
+	"zeph/pkg/cli/internal/space"
 	"zeph/pkg/sim"
 	"zeph/pkg/units"
 )
@@ -61,6 +62,12 @@ func Explain(runs ...*measure.Result) []Line {
 	}
 	m := runs[0].Map
 	lines := []Line{{"full size", fullSize(runs) + caveat(m)}, {"scale", scaleText(m)}, {"moved", moved(runs)}}
+	if s := Space(runs...); s != nil {
+		lines = append(lines, Line{"space", space.Verdict(s)})
+	}
+	if Space(runs...).IsShort() && m.FullSeconds != nil {
+		lines[0].Text = "if there were enough space, " + lines[0].Text
+	}
 	lines = append(lines, shortLines(runs)...)
 	if text := felt(runs); text != "" {
 		lines = append(lines, Line{"felt", text})
@@ -81,7 +88,8 @@ func scaleText(m *measure.Map) string {
 		}
 		text = strings.Join(parts, ", ")
 	}
-	return fmt.Sprintf("1:%d, so %s stand for %s; disks never fill up", m.Scale, text, units.SizeText(m.Bytes))
+	return fmt.Sprintf("1:%d, so %s stand for %s; simulated disks never fill up", m.Scale, text,
+		units.SizeText(m.Bytes))
 }
 
 // shortLines names the PGs that could not be clean at the start, and those that stay so in the run that has the most.
