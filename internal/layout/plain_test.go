@@ -19,6 +19,8 @@ const (
 	boolMap       = "a map[bool] literal as a conditional: use if"
 )
 
+var miscompiled = []string{"bits.Reverse", "bits.Reverse8", "bits.Reverse16", "bits.Reverse32", "bits.Reverse64"}
+
 // denseCode reports each of the constructs above.
 func denseCode(tree ast.Node, report func(ast.Node, string)) {
 	ast.Inspect(tree, func(n ast.Node) bool {
@@ -106,6 +108,9 @@ func TestCodeIsPlain(t *testing.T) {
 		for n := range ast.Preorder(tree) {
 			if s, ok := n.(*ast.SelectorExpr); ok && s.Sel.Name == "Short" && types.ExprString(s.X) == "testing" {
 				report(n, "testing.Short: use Long, Short or Size of internal/testenv")
+			}
+			if s, ok := n.(*ast.SelectorExpr); ok && slices.Contains(miscompiled, types.ExprString(s)) {
+				report(n, "Go 1.26 gives this function's result the wrong type on arm64: use internal/bitrev")
 			}
 		}
 	}

@@ -29,7 +29,8 @@ internal/restoremark pure  osdmap                                            -
 internal/balance     core  placement,units                                   -
 pkg/wire             core  osdmap                                            cbor
 internal/oldmon      core  wire                                              -
-pkg/store            core  osdmap                                            -
+internal/bitrev      pure  -                                                 -
+pkg/store            core  osdmap,internal/bitrev                            -
 internal/headroom    core  store                                             -
 pkg/store/mem        core  store                                             -
 pkg/store/storetest  core  store                                             -

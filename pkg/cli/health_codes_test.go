@@ -15,6 +15,7 @@ import (
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 	"zeph/pkg/status"
+	"zeph/pkg/wire"
 )
 
 // healthScript describes how to trigger one health check. Its fields are explained in testdata/health.yaml.
@@ -31,6 +32,8 @@ type healthScript struct {
 	Steps    []any             `yaml:"steps"`
 	Faults   []any             `yaml:"faults"`
 	Says     string            `yaml:"says"`
+	Orphans  uint64            `yaml:"orphans"`
+	Unlisted bool              `yaml:"unlisted"`
 }
 
 // healthScripts returns the scripts, keyed by health code, and checks that every code has one.
@@ -87,6 +90,12 @@ func (s *healthScript) start(t *testing.T) simulated {
 		if _, _, err := c.MonCommand(t.Context(), "s3 clock", s.Gateway); err != nil {
 			t.Fatal(err)
 		}
+	}
+	if s.Orphans > 0 {
+		c.RestartWithOrphans(0, wire.Orphans{Pool: 1, Objects: s.Orphans})
+	}
+	if s.Unlisted {
+		c.BreakListings()
 	}
 	if s.Restore {
 		c.RestoreMonitors()

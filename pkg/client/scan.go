@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"iter"
-	"math/bits"
 	"slices"
 	"time"
 
+	"zeph/internal/bitrev"
 	"zeph/pkg/core"
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
@@ -38,7 +38,7 @@ func (p Pool) scanners(ctx context.Context, opt *ArchiveOptions, n uint64) ([]*s
 	var all []*scanner
 	for i := range n {
 		all = append(all, &scanner{p: p, pool: *pool, opt: opt, last: uint32((i+1)<<32/n - 1), more: true,
-			from: wire.Cursor{Hash: bits.Reverse32(uint32(i << 32 / n))}})
+			from: wire.Cursor{Hash: bitrev.Uint32(uint32(i << 32 / n))}})
 	}
 	return all, nil
 }
@@ -66,9 +66,9 @@ func (s *scanner) next(ctx context.Context) (*wire.Listed, error) {
 			return nil, s.p.wrap("list", "", err)
 		}
 		reply := d.Body.(*wire.ListReply)
-		s.from, s.more = reply.Next, reply.More && bits.Reverse32(reply.Next.Hash) <= s.last
+		s.from, s.more = reply.Next, reply.More && bitrev.Uint32(reply.Next.Hash) <= s.last
 		s.page = slices.DeleteFunc(reply.Objects, func(o wire.Listed) bool {
-			return isReserved(o.Namespace) || !s.opt.selects(o.Namespace, o.Name) || bits.Reverse32(s.key(&o).Hash) > s.last
+			return isReserved(o.Namespace) || !s.opt.selects(o.Namespace, o.Name) || bitrev.Uint32(s.key(&o).Hash) > s.last
 		})
 	}
 	o := &s.page[0]
@@ -89,7 +89,7 @@ type scanHead struct {
 
 func (h *scanHead) advance(ctx context.Context) (err error) {
 	if h.record, err = h.from.next(ctx); h.record != nil {
-		h.position = bits.Reverse32(h.from.key(h.record).Hash) * scanRanges // shifts out the number of the range
+		h.position = bitrev.Uint32(h.from.key(h.record).Hash) * scanRanges // shifts out the number of the range
 	}
 	return err
 }

@@ -46,6 +46,7 @@ const (
 	maxOtherPGs   = 50   // maximum number of unchanged PGs per beacon, which are sent round-robin
 	maxSlowest    = 3    // maximum number of slow operations named in a beacon
 	maxFailedPGs  = 10   // maximum number of failed replicas named in a beacon
+	maxOrphaned   = 100  // maximum number of pools whose orphans a beacon counts
 	beaconTimeout = 3 * time.Second
 )
 
@@ -92,6 +93,7 @@ func (b *beacons) send() {
 		Epoch: b.epoch(), Made: b.cur.Map().Modified(), KeptPGs: uint32(len(b.gaps.kept())), Clock: b.now.Wall,
 	}
 	msg.Reporting = b.ops.top.state()
+	msg.Orphans = b.cfg.Orphans[:min(len(b.cfg.Orphans), maxOrphaned)]
 	b.addFailedPGs(msg)
 	if msg.SlowOps > 0 {
 		msg.Slowest = b.ops.slowest(maxSlowest)

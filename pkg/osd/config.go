@@ -35,6 +35,11 @@ type Config struct {
 	// only once that incarnation is known to have stopped serving.
 	Moved bool
 
+	// ARM64 is set if the OSD runs on arm64, where releases up to 0.7 left incomplete replicas (protocol 10.21).
+	ARM64 bool
+	// Orphans counts the store's objects outside any PG, which the OSD reports to the monitors.
+	Orphans []wire.Orphans
+
 	// HasKey is set if the OSD has a key with which to authenticate to its peers. Such an OSD requires every peer to
 	// authenticate, until a monitor tells it which kinds of peer are actually required to.
 	HasKey bool

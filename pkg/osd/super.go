@@ -3,9 +3,9 @@ package osd
 import (
 	"errors"
 	"fmt"
-	"math/bits"
 	"slices"
 
+	"zeph/internal/bitrev"
 	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -41,7 +41,7 @@ func wholeKey(e osdmap.Epoch) store.Key  { return epochKey("map", e) }
 func changeKey(e osdmap.Epoch) store.Key { return epochKey("change", e) }
 
 func epochKey(kind string, e osdmap.Epoch) store.Key {
-	return store.Key{Hash: bits.Reverse32(uint32(e)), Namespace: kind, Name: fmt.Sprint(e)}
+	return store.Key{Hash: bitrev.Uint32(uint32(e)), Namespace: kind, Name: fmt.Sprint(e)}
 }
 
 // Mkfs returns the transaction that prepares an empty store for an OSD. It must be durable before the OSD starts.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"runtime"
 	"strconv"
 	"sync"
 	"time"
@@ -227,7 +228,10 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 		Mons: mons, MonmapVersion: known, Addrs: w.Addrs(), HasKey: hasKey,
 		Location: s.crushLocation(), Weight: s.crushWeight(st.Stats().Size), ZeroWeight: s.hasZeroWeight(), Class: s.class,
 		Host: hostname(), Software: daemon.Software("zeph-osd"), Moved: st.Moved(), Started: s.started,
-		ShardBytes: uint64(shardBytes), Buffer: buffers.Get,
+		ShardBytes: uint64(shardBytes), Buffer: buffers.Get, ARM64: runtime.GOARCH == "arm64",
+	}
+	for _, n := range st.Orphans() {
+		cfg.Orphans = append(cfg.Orphans, wire.Orphans(n))
 	}
 	cfg.Settings.PG.IdleDepth, cfg.Settings.PG.Bundles = idleRecoveryDepth, true
 	cfg.Settings.PG.TransferBytes = recoveryBytes

@@ -25,7 +25,7 @@ func storeCommand() *cobra.Command {
 		Args:  cobra.ArbitraryArgs, // let OneOf, rather than cobra, report unknown subcommands
 		RunE:  daemon.OneOf,
 	}
-	cmd.AddCommand(inspectCommand(), fsckCommand(), statsCommand(), compactCommand(), acceptLossCommand())
+	cmd.AddCommand(inspectCommand(), fsckCommand(), statsCommand(), compactCommand(), acceptLossCommand(), orphansCommand())
 	return cmd
 }
 

@@ -49,6 +49,7 @@ type batch struct {
 	lastMessage   time.Duration    // when the last message was sent
 	retry         time.Duration    // the next batch does not start before this time
 	objectsDone   uint64           // number of objects in completed batches
+	counts        countCheck
 }
 
 // backfillStep is the stage that a batch has reached.
@@ -60,6 +61,7 @@ const (
 	draining
 	scanning
 	pushing
+	rewinding // replaces pushing if the object counts differ; see backfill_count.go
 	moving
 )
 
@@ -111,7 +113,8 @@ func (f *backfill) objectsDone(q *peer) uint64 {
 // isNeeded reports whether any replica needs backfill and the cluster flags allow it. If a flag forbids backfill,
 // isNeeded returns false so that the PG releases its reservations, which degraded PGs may be waiting for.
 func (f *backfill) isNeeded() bool {
-	return slices.ContainsFunc(f.group.members(), (*peer).needsBackfill) && !f.isHeldByFlag()
+	isDue := func(q *peer) bool { return q.needsBackfill() && !f.isHeld(q) }
+	return slices.ContainsFunc(f.group.members(), isDue) && !f.isHeldByFlag()
 }
 
 // proceed advances each target's backfill as far as possible. If backfill is no longer allowed, the current batch is
@@ -155,7 +158,7 @@ func (f *backfill) stepBatch(b *batch) {
 			f.now.Mono < b.retry || f.recovery.pausesBackfill(b.target) {
 			return
 		}
-		if f.recovery.pace.mayStart() {
+		if !f.isHeld(b.target) && !f.awaitsAudit() && f.recovery.pace.mayStart() {
 			f.chooseBatch(b)
 		}
 	case draining:
@@ -164,6 +167,8 @@ func (f *backfill) stepBatch(b *batch) {
 		}
 	case pushing:
 		f.pushBatch(b)
+	case rewinding:
+		f.rewind(b)
 	}
 }
 
@@ -210,16 +215,21 @@ func (f *backfill) startScan(b *batch) {
 	b.scanFrom = b.target.info.Cursor
 	f.requestScan(b)
 	number, keys, span := b.number, b.keys, f.own.span()
-	f.host.read(func(r store.Reader) any { return listWithCorruptNeighbors(r, keys, span) }, func(res any) {
+	type result struct {
+		listing any
+		count   wire.PGCount
+	}
+	count := f.own.counter(keys.end)
+	f.host.read(func(r store.Reader) any { return result{listWithCorruptNeighbors(r, keys, span), count(r)} }, func(res any) {
 		if b.number != number || b.step != scanning {
 			return
 		}
-		items, ok := res.([]store.Item)
+		items, ok := res.(result).listing.([]store.Item)
 		if !ok {
 			f.abandonBatch(b)
 			return
 		}
-		b.ownObjects, b.haveOwn = items, true
+		b.ownObjects, b.haveOwn, b.counts.own = items, true, res.(result).count
 		f.noteCorruptRecords(b)
 		f.compareBatch(b)
 	})
@@ -253,7 +263,7 @@ func (f *backfill) handleScanned(from osdmap.OSDID, s *wire.PGScanned) {
 		f.requestScan(b)
 		return
 	}
-	b.haveTarget = true
+	b.haveTarget, b.counts.target = true, s.Count
 	f.compareBatch(b)
 }
 
@@ -314,6 +324,9 @@ func (f *backfill) compareBatch(b *batch) {
 		}
 	}
 	f.recovery.pace.compared(len(b.ownObjects), len(b.queue))
+	if !f.checkCounts(b) {
+		return
+	}
 	b.step = pushing
 	f.pushBatch(b)
 }
@@ -384,6 +397,9 @@ func (f *backfill) shortenBatch(b *batch) {
 func (f *backfill) requestCursorMove(b *batch) {
 	b.lastMessage = f.now.Mono
 	cursor := &wire.PGCursor{Batch: b.number, To: cursorAt(b.keys.to), Done: b.keys.end}
+	if b.counts.rewinds {
+		cursor.Done, cursor.Recount = false, true
+	}
 	if len(b.unfound) > 0 {
 		cursor.Unfound = &wire.PGUnfound{Objects: b.unfound}
 	}
@@ -419,6 +435,9 @@ func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool 
 	b.step = idle
 	b.objectsDone += uint64(len(b.ownObjects))
 	f.recovery.pace.batchDone(len(b.ownObjects), b.startedAt)
+	if b.counts.rewinds {
+		f.rewound(b)
+	}
 	if a.Done {
 		f.host.logInfo("pg backfilled", "osd", from)
 		f.recovery.reservations.releaseAt(b.target)

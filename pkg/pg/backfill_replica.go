@@ -12,7 +12,11 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 	}
 	reply := &wire.PGScanned{Batch: s.Batch, From: s.From}
 	sendReply := func() { rr.host.send(rr.iv.Primary, wire.Data, wire.TypePGScanned, s.Round, reply, nil) }
-	if rr.host.isTooFullFor(0, false) {
+	isDistrusted := rr.distrustsScan(s)
+	if isDistrusted { // an older primary understands no reason other than a lack of space
+		rr.host.logWarn("pg rejects a backfill that could lose objects: upgrade the primary", "osd", rr.iv.Primary)
+	}
+	if isDistrusted || rr.host.isTooFullFor(0, false) {
 		reply.NoRoom = true
 		sendReply()
 		return
@@ -30,7 +34,7 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 				})
 				reply.Upto = cursorAt(it.Key)
 			}
-			reply.More = got.more
+			reply.More, reply.Count = got.more, got.count
 			sendReply()
 		})
 	})
@@ -57,6 +61,9 @@ func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 	}
 	if rr.own.info.Incomplete {
 		var t store.Txn
+		if c.Recount {
+			t.MakePG(rr.cfg.PG, rr.own.info.PGNum)
+		}
 		rr.noteUnfound(&t, c.Unfound)
 		rr.own.info.Cursor, rr.own.info.Incomplete = c.To, !c.Done
 		if c.Done {

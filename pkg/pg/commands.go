@@ -66,6 +66,7 @@ func (pg *PG) Explain() status.Query {
 		s.Why = append(s.Why, fmt.Sprintf("the store of %v has lost objects: \"not found\" replies, new objects and listings wait until all replicas have been compared", pg.cfg.OSD))
 	}
 	if pg.pri != nil {
+		s.Why = append(s.Why, pg.pri.recovery.backfill.why()...)
 		if r := pg.pri.recovery.reportRejected(); r.Count > 0 {
 			s.Why = append(s.Why, fmt.Sprintf("object %q cannot be copied to %v: %q", r.Object, r.OSD, r.Why))
 		}

@@ -76,6 +76,14 @@ func (w *world) command(name string, args []string) {
 		w.start(w.osd(args[0]))
 	case "older", "upgrade":
 		w.osd(args[0]).older = name == "older"
+	case "blind":
+		for _, id := range strings.Split(args[0], ",") {
+			w.osd(id).blind = args[1] == "on"
+		}
+	case "stored07":
+		w.storeAs07(w.osd(args[0]), args[1:])
+	case "speaks07":
+		w.osd(args[0]).speaks07 = args[1] == "on"
 	case "erase":
 		w.osd(args[0]).erased = true
 	case "pause", "resume":

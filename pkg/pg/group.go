@@ -17,6 +17,7 @@ type group struct {
 	round      uint64  // peering round within this interval, starting at 1
 	peers      []*peer // sorted by id; excludes this OSD
 	compared   bool    // a repair scrub has run since object loss was last suspected (see unsure.go)
+	recounting bool    // the recount after an audit is not durable yet
 	lastNumber uint64  // last value returned by newNumber
 
 	// The following fields are used only in erasure-coded pools, and are modified only by the settler.
@@ -41,6 +42,7 @@ type peer struct {
 	release       release
 	failed        bool // the replica has failed (5.15)
 	toldToRemove  bool // the OSD is a stray, and has not announced itself since it was told to remove its replica
+	audited       bool // an audit in this round has covered the replica
 
 	// target is true if the peer is a backfill target. This field and all following fields are only meaningful if the
 	// peer is a member; see isMember.

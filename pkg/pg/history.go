@@ -44,6 +44,7 @@ func (hi *history) proceed(clean bool) {
 			HistoryLES: hi.own.info.HistoryLES, LEC: hi.own.info.LEC, Cleared: hi.own.info.Cleared,
 			Scrubbed: hi.own.info.Scrubbed, DeepScrubbed: hi.own.info.DeepScrubbed, Inconsistent: hi.own.info.Inconsistent,
 			ScrubLead: hi.own.info.ScrubLead, DeepLead: hi.own.info.DeepLead, Settled: hi.group.settled,
+			Audited: q.audited,
 		}, nil)
 	}
 	if clean && hi.durableCleared >= first {
@@ -93,11 +94,14 @@ func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
 
 // removeStrays tells strays to remove their replicas. If the message is lost, the stray announces itself again.
 func (hi *history) removeStrays() {
+	if hi.group.needsAudit() {
+		return
+	}
 	for _, q := range hi.group.peers {
 		if q.isMember() || q.info == nil || q.hasNoReplica || q.toldToRemove || !hi.iv.isStray(q.id) {
 			continue
 		}
 		q.toldToRemove = true
-		hi.group.sendTo(q.id, wire.Control, wire.TypePGRemove, &wire.PGRemove{}, nil)
+		hi.group.sendTo(q.id, wire.Control, wire.TypePGRemove, &wire.PGRemove{Audited: q.audited}, nil)
 	}
 }

@@ -26,6 +26,9 @@ type Image struct {
 	Unfinished []*store.Txn
 
 	temps []leftoverTemp
+	// mislisted is set if the replica has the traces of a release that listed it as empty: it is missing objects that
+	// its log names, or has more than its store has counted.
+	mislisted bool
 }
 
 // ReadImage reads a PG from the store. It is called within a core.Read.

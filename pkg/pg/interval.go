@@ -55,6 +55,7 @@ func (pg *PG) Replay(pool osdmap.Pool, v View) {
 	if prev == nil {
 		pg.setPool(pool)
 		pg.own.info = wire.PGInfo{Created: pool.Created, PGNum: pool.PGNum, Cleared: pool.Created, Interval: pg.intervalOf(v)}
+		pg.own.info.Audit = wire.AuditDone
 		pg.own.info.Interval.CutOff = v.Map.Epoch() > pool.Created
 	} else if next := pg.intervalOf(v); !pg.continues(prev, &next) {
 		pg.closeInterval(prev, v.Map.Epoch())

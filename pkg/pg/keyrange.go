@@ -51,15 +51,17 @@ type page struct {
 	items []store.Item
 	more  bool // the range has more items
 	err   error
+	count wire.PGCount // only if the range extends to the end of a backfill target
 }
 
 // readPage lists the first n objects of a range and passes them to the callback. If n is 0, the store chooses the page
 // size.
 func (c *localReplica) readPage(keys keyRange, n int, then func(page)) {
 	from, to := keys.bounds(c.span())
+	count := c.counter(keys.end && c.info.Incomplete)
 	c.host.read(func(r store.Reader) any {
 		items, more, err := r.List(from, to, n)
-		return page{items, more, err}
+		return page{items, more, err, count(r)}
 	}, func(res any) { then(res.(page)) })
 }
 

@@ -36,6 +36,9 @@ type localReplica struct {
 // load initializes the replica from its stored image.
 func (c *localReplica) load(img *Image) {
 	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
+	if c.info.Audit == wire.AuditUnknown {
+		c.noteOlderImage(img)
+	}
 	c.compactPast()
 	c.clearTemps(img.temps)
 	c.narrow(pglog{tail: img.Info.LogTail, entries: img.Log}, img.Dups, img.Missing)

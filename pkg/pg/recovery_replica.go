@@ -14,6 +14,8 @@ type recoveryReplica struct {
 
 	batch    uint64                  // number of the current backfill batch
 	incoming map[store.Key]*incoming // objects that are being pushed to this replica
+
+	olderPrimary bool // the primary runs a release up to 0.7
 }
 
 // incoming is an object that is being pushed to this replica.

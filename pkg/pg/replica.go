@@ -179,6 +179,7 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 		return
 	}
 	var t store.Txn
+	rep.recovery.notePrimary(&a.Info)
 	rep.own.mergeHistory(&a.Info)
 	rep.own.noteWhole()
 	if !rep.own.backend.activate(&t, a) {
@@ -230,6 +231,9 @@ func (rep *replica) handleHistory(h *wire.PGHistory) {
 	newer := h.HistoryLES > rep.own.info.HistoryLES || h.LEC > rep.own.info.LEC || h.Cleared > rep.own.info.Cleared
 	compared := h.Scrubbed > rep.own.info.Scrubbed && h.Inconsistent == 0
 	newer = newer || h.Settled.Compare(rep.own.info.Settled) > 0
+	if h.Audited && rep.own.info.Audit != wire.AuditDone {
+		rep.own.info.Audit, newer = wire.AuditDone, true
+	}
 	if newer || h.Scrubbed > rep.own.info.Scrubbed || h.DeepScrubbed > rep.own.info.DeepScrubbed {
 		rep.own.mergeHistory(&wire.PGInfo{
 			HistoryLES: h.HistoryLES, LEC: h.LEC, Cleared: h.Cleared,

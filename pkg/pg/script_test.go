@@ -65,6 +65,9 @@ import (
 //	suspend 0 12s        stops its monotonic clock for a while, as in a paused virtual machine
 //	pause 0              makes the OSD process no events; "resume 0" ends that
 //	older 0              makes osd.0 reply to peering messages as release 0.2 does; "upgrade 0" ends that
+//	blind 0,1 on|off     makes the listings of these OSDs' stores empty
+//	stored07 0 [arm64]   makes the stopped osd.0's replica look as if release 0.7 had stored it
+//	speaks07 0 on|off    omits object counts and audits from osd.0's messages, as release 0.7 does
 //	erase 0              makes osd.0 report no tombstones and no WholeAt, as after an upgrade from release 0.3
 //
 // The network (0>1 is one direction, 0-1 both; * is any OSD; a type selects messages: "hold 0>1 pg activated"):

@@ -41,6 +41,7 @@ type scrub struct {
 	requested bool // waiting to start
 	scheduled bool // started by the schedule, not by an operator
 	urgent    bool // client operations are blocked until this scrub finishes
+	audits    bool // see audit.go
 	step      scrubStep
 	chunk     uint64        // current chunk number
 	chosenAt  time.Duration // when the chunk was chosen
@@ -106,7 +107,8 @@ func (s *scrubber) states() states {
 
 // isIdle reports whether no scrub is running or about to be requested.
 func (s *scrubber) isIdle() bool {
-	return s.step == scrubIdle && !s.requested && s.reservations.isIdle() && !s.schedule.corruptReplica && !s.group.anyReplicaUnsure()
+	return s.step == scrubIdle && !s.requested && s.reservations.isIdle() && !s.schedule.corruptReplica &&
+		!s.group.anyReplicaUnsure() && !s.group.needsAudit()
 }
 
 // isRunning reports whether a scrub has started and not yet ended.
@@ -150,6 +152,9 @@ func (s *scrubber) tick() {
 			s.keys.from, _ = s.own.span().Bounds()
 			if s.repair {
 				s.consulted = s.group.toConsult()
+			}
+			if s.urgent && s.repair && !s.deep && s.group.needsAudit() {
+				s.startAudit()
 			}
 			s.host.logInfo("pg scrub started", "deep", s.deep, "repair", s.repair)
 			s.step = scrubYielding
@@ -309,6 +314,17 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any, removals []wire.PGRem
 			all[k] = true
 		}
 	}
+	if s.audits {
+		s.auditChunk(others, all)
+	} else {
+		s.compareChunk(others, all)
+	}
+	s.step = scrubRepairing
+	s.orderRepairs()
+}
+
+// compareChunk schedules the repairs of an ordinary scrub. all holds the objects that any acting replica lists.
+func (s *scrubber) compareChunk(others []chunkListing, all map[store.Key]bool) {
 	for _, k := range sortedKeys(all) {
 		if !s.restoreClone(k, others) {
 			s.compareReplicas(k)
@@ -316,8 +332,6 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any, removals []wire.PGRem
 	}
 	s.restoreFrom(others, all)
 	s.removeLeftovers(all)
-	s.step = scrubRepairing
-	s.orderRepairs()
 }
 
 // finish completes a scrub that has compared all chunks, and persists the result.
@@ -338,7 +352,9 @@ func (s *scrubber) finish() {
 	s.own.stampScrub(s.deep)
 	s.group.historyChanged()
 	var t store.Txn
-	if s.repair && s.group.isComparisonConclusive(s.consulted) {
+	if s.audits {
+		s.finishAudit()
+	} else if s.repair && s.group.isComparisonConclusive(s.consulted) {
 		s.group.replicasCompared(&t, left)
 	}
 	s.own.putInfo(&t)

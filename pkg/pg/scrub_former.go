@@ -107,6 +107,11 @@ func (s *scrubber) restore(k store.Key, need wire.PGVersion, what string, others
 		Object: k.String(), key: k, Version: need.String(), Wrong: wrong, Repaired: true,
 	})
 	s.orders = append(s.orders, &repairOrder{osd: s.cfg.OSD, key: k, need: need})
+	s.repairTargets(k, need, others)
+}
+
+// repairTargets schedules the repair of an object on the consulted targets whose backfill has passed it.
+func (s *scrubber) repairTargets(k store.Key, need wire.PGVersion, others []chunkListing) {
 	for _, c := range others {
 		if q := s.group.peerOf(c.osd); q.activated && !isBeyondCursor(q.info, k) && c.objects[k].Version != need {
 			s.orders = append(s.orders, &repairOrder{osd: c.osd, key: k, need: need, sent: never})

@@ -57,7 +57,7 @@ func (s *scrubber) requestIfDue() {
 		s.request(scrubKind{deep: true, repair: true})
 		return
 	}
-	if s.group.anyReplicaUnsure() {
+	if s.group.anyReplicaUnsure() || s.group.needsAudit() {
 		s.requestUrgentRepair()
 		return
 	}

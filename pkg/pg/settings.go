@@ -36,6 +36,7 @@ type Config struct {
 	Buffer func(n int) []byte
 
 	UncleanStops uint64 // how many times this OSD's store was reopened without a clean shutdown (5.12)
+	ARM64        bool   // the OSD runs on arm64, where releases up to 0.7 left incomplete replicas (10.21)
 
 	Settings
 

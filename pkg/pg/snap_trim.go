@@ -136,7 +136,7 @@ func (tr *trimmer) listPage() {
 				return markedPage{marks: readMarks(r, missing, nil)}
 			}
 			items, more, err := r.List(from, to, 0)
-			return markedPage{page{items, more, err}, readMarks(r, missing, items)}
+			return markedPage{page{items: items, more: more, err: err}, readMarks(r, missing, items)}
 		}, func(res any) {
 			tr.listing = false
 			got := res.(markedPage)

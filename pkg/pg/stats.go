@@ -39,6 +39,7 @@ func (pg *PG) Stat() wire.PGStat {
 	}
 	s.Blocked, s.Unconfirmed = pg.pri.peering.blockedBy(), pg.pri.peering.unconfirmedOSDs()
 	s.Incomplete = pg.pri.queue.trimmer.incompleteSnaps()
+	s.Mismatch = pg.pri.recovery.backfill.mismatch()
 	s.TooFull = pg.pri.recovery.tooFullOSDs()
 	s.Rejected = pg.pri.recovery.reportRejected()
 	s.Limit = pg.pri.recovery.limit()

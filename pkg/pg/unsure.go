@@ -20,7 +20,7 @@ func (img *Image) findUnsure(r store.Reader) error {
 	if img.Info.Incomplete || img.Info.BeingRemoved { // every object will be backfilled or removed anyway
 		return nil
 	}
-	count := uint64(0)
+	count, expected := uint64(0), img.expectedObjects()
 	from, to := store.SpanOf(img.PG, img.Info.PGNum).Bounds()
 	for more := true; more; {
 		var items []store.Item
@@ -34,10 +34,12 @@ func (img *Image) findUnsure(r store.Reader) error {
 		for i := range items {
 			img.Unsure = img.Unsure || items[i].Damaged
 			from = items[i].Key
+			delete(expected, from)
 		}
 		from = from.Next()
 		count += uint64(len(items))
 	}
+	img.mislisted = len(expected) > 0 || int64(count) > int64(img.Stats.Objects) // removals can make a count negative
 	img.Unsure = img.Unsure || count != img.Stats.Objects
 	return nil
 }

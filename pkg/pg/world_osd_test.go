@@ -48,13 +48,16 @@ type testOSD struct {
 	noRecovery        bool          // recovery reservations are not granted
 	lastRequest       RequestReservation
 	wantScrub         []ReservationGranted
+	blind             bool // its listings are empty
+	arm64             bool // see Config.ARM64
+	speaks07          bool // see speakAs07
 }
 
 func (w *world) makePG(o *testOSD) { o.pg = New(w.config(o)) }
 
 func (w *world) config(o *testOSD) Config {
 	return Config{
-		PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops,
+		PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops, ARM64: o.arm64,
 		Shards: NewShardMemory(2 * w.gather), Disk: o.disk, Settings: w.set,
 	}
 }
@@ -69,7 +72,7 @@ func (w *world) start(o *testOSD) {
 		o.disk = new(sched.Disk)
 	}
 	if ids, _ := o.store.PGs(); len(ids) > 0 {
-		img := ReadImage(o.store, thePG)
+		img := ReadImage(o.reader(), thePG)
 		if img.Unfinished != nil {
 			w.printf("osd.%d finishes a staged change", o.id)
 			mustStore(w.t, o.store, img.Unfinished...)
@@ -169,7 +172,7 @@ func (w *world) execute(o *testOSD, effects []core.Effect) {
 				w.t.Fatalf("osd.%d: submit: %v", o.id, err)
 			}
 		case core.Read:
-			o.queue = append(o.queue, core.ReadDone{Token: e.Token, Result: e.Do(o.store)})
+			o.queue = append(o.queue, core.ReadDone{Token: e.Token, Result: e.Do(o.reader())})
 		case core.Continue:
 			o.queue = append(o.queue, e)
 		case core.Send:

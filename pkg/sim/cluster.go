@@ -70,7 +70,8 @@ type Cluster struct {
 
 	real *realMap // nil unless the scenario has a map
 
-	machines map[int]string // by OSD id, the host names set by Live.RestartOn
+	orphans  map[int][]wire.Orphans // see Live.RestartWithOrphans
+	machines map[int]string         // by OSD id, the host names set by Live.RestartOn
 
 	pools           []createdPool    // the scenario's pools; makePools sets their ids
 	laterPools      []string         // names of the pools that steps create; the workload does not use them
@@ -199,6 +200,7 @@ func (c *Cluster) osdSpec(id int) Spec {
 				Atlas:    c.atlas,
 				Rare:     c.countRareState,
 				Moved:    s.Moved,
+				Orphans:  c.orphans[id],
 				HasKey:   c.cfg.UsesKeys(),
 			}
 			cfg.ZeroWeight = c.real != nil // only the map and its changes give an OSD data

@@ -3,9 +3,9 @@ package store
 import (
 	"cmp"
 	"fmt"
-	"math/bits"
 	"strings"
 
+	"zeph/internal/bitrev"
 	"zeph/pkg/osdmap"
 )
 
@@ -36,7 +36,7 @@ func (k Key) Compare(other Key) int {
 	case k.Pool != other.Pool:
 		return cmp.Compare(k.Pool, other.Pool)
 	case k.Hash != other.Hash:
-		return cmp.Compare(bits.Reverse32(k.Hash), bits.Reverse32(other.Hash))
+		return cmp.Compare(bitrev.Uint32(k.Hash), bitrev.Uint32(other.Hash))
 	case k.Namespace != other.Namespace:
 		return strings.Compare(k.Namespace, other.Namespace)
 	case k.Name != other.Name:

@@ -1,8 +1,10 @@
 package store
 
 import (
-	"math/bits"
+	"fmt"
+	"math"
 
+	"zeph/internal/bitrev"
 	"zeph/pkg/osdmap"
 )
 
@@ -28,12 +30,20 @@ func (s Span) Has(k Key) bool {
 // Bounds returns the first key of the span, and the first key after it.
 func (s Span) Bounds() (from, to Key) {
 	from = Key{Pool: s.PG.Pool, Hash: s.PG.Seed}
-	// Compare before reversing: on arm64, Go 1.26 miscompiles a comparison of bits.Reverse32's result with a constant.
-	last := s.PG.Seed | ^s.mask()
-	if last == ^uint32(0) {
-		return from, Key{Pool: s.PG.Pool + 1}
+	to = Key{Pool: s.PG.Pool + 1}
+	if last := s.PG.Seed | ^s.mask(); last != ^uint32(0) {
+		to = Key{Pool: s.PG.Pool, Hash: bitrev.Uint32(bitrev.Uint32(last) + 1)}
 	}
-	return from, Key{Pool: s.PG.Pool, Hash: bits.Reverse32(bits.Reverse32(last) + 1)}
+	s.checkBounds(from, to)
+	return from, to
+}
+
+// checkBounds panics if a span's range is empty or inverted. Its PG would look empty, and lose its objects on moving.
+func (s Span) checkBounds(from, to Key) {
+	isBadInput := s.PG.Pool == math.MaxInt64 // no cluster has such a pool, and no key follows it
+	if from.Compare(to) >= 0 && !isBadInput {
+		panic(fmt.Sprintf("store: pg %v with %d bits has the empty key range from %v to %v", s.PG, s.Bits, from, to))
+	}
 }
 
 // Overlaps reports whether an object could belong to both spans.

@@ -3,7 +3,8 @@ package store
 import (
 	"crypto/sha256"
 	"fmt"
-	"math/bits"
+
+	"zeph/internal/bitrev"
 )
 
 // tempNamespace holds the temporary objects. They are in pool 0, where no listing, scrub or statistic of a PG sees them
@@ -29,7 +30,7 @@ func (s Span) TempBounds() (from, to Key) {
 
 // firstTemp returns the lower bound of the temporary objects for k's pool and hash. They sort like their objects.
 func firstTemp(k Key) Key {
-	return Key{Namespace: tempNamespace, Name: fmt.Sprintf("%016x.%08x.", uint64(k.Pool), bits.Reverse32(k.Hash))}
+	return Key{Namespace: tempNamespace, Name: fmt.Sprintf("%016x.%08x.", uint64(k.Pool), bitrev.Uint32(k.Hash))}
 }
 
 // Move replaces the object k with its temporary object. It is like Clone, except that the temporary object gives up its

@@ -158,6 +158,8 @@ type Beacon struct {
 	KeptPGs uint32           `cbor:"45,keyasint,omitzero"` // replicas with obsolete data whose removal is not proven
 
 	Clock osdmap.UnixMilli `cbor:"50,keyasint,omitzero"` // its wall clock; zero from releases up to 0.5
+
+	Orphans []Orphans `cbor:"52,keyasint,omitempty"` // objects outside any PG, for at most 100 pools
 }
 
 // FailedPG is a replica that is down because the store rejected one of its transactions.
@@ -297,6 +299,8 @@ type PGStat struct {
 	Limit string `cbor:"55,keyasint,omitempty"`
 	// As in PGInfo; zero from releases up to 0.5.
 	Born uint64 `cbor:"60,keyasint,omitzero"`
+	// The first backfill that has repeatedly ended with the wrong number of objects, if there is one.
+	Mismatch CountMismatch `cbor:"52,keyasint,omitzero"`
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
@@ -315,7 +319,7 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.Degraded == o.Degraded && s.Misplaced == o.Misplaced && s.Unfound == o.Unfound && s.Damaged == o.Damaged &&
 		s.ReadOps == o.ReadOps && s.ReadBytes == o.ReadBytes && s.WriteOps == o.WriteOps && s.WriteBytes == o.WriteBytes &&
 		s.Recovered == o.Recovered && s.ToRecover == o.ToRecover && s.Cause == o.Cause && s.Limit == o.Limit &&
-		s.Scrubbed == o.Scrubbed && s.Born == o.Born &&
+		s.Scrubbed == o.Scrubbed && s.Born == o.Born && s.Mismatch == o.Mismatch &&
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
 		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed) &&

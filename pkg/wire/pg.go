@@ -106,6 +106,8 @@ type PGInfo struct {
 	// Born stands in for the time of a scrub that has yet to run. It is when the PG was first stored without a deep
 	// scrub, in milliseconds since 1970.
 	Born uint64 `cbor:"47,keyasint,omitzero"`
+	// Audit is dropped by releases up to 0.7 when they store the info.
+	Audit PGAudit `cbor:"52,keyasint,omitzero"`
 }
 
 // PGRemoval records that a replica has removed an object.

@@ -141,6 +141,8 @@ type PGHistory struct {
 
 	ScrubLead uint64 `cbor:"15,keyasint,omitzero"` // as in PGInfo
 	DeepLead  uint64 `cbor:"16,keyasint,omitzero"`
+
+	Audited bool `cbor:"52,keyasint,omitzero"` // an audit has covered the recipient's replica; see PGAudit
 }
 
 // PGHistoryAck acknowledges that a replica has stored a PGHistory.
@@ -159,4 +161,5 @@ type PGHistoryAck struct {
 // PGRemove tells a stray replica that it is no longer needed and may be deleted.
 type PGRemove struct {
 	PGHead
+	Audited bool `cbor:"52,keyasint,omitzero"` // as in PGHistory
 }

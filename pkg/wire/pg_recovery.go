@@ -162,6 +162,8 @@ type PGScanned struct {
 	Upto    Cursor      `cbor:"8,keyasint,omitzero"`  // the last listed object
 	More    bool        `cbor:"9,keyasint,omitzero"`  // the batch has more objects after Upto
 	From    Cursor      `cbor:"10,keyasint,omitzero"` // start of the scanned range, echoed from the PGScan
+	// Count is set if the scan extends to the end of the PG. Releases up to 0.7 never set it.
+	Count PGCount `cbor:"52,keyasint,omitzero"`
 }
 
 // PGScanObj is an object in a scan.
@@ -180,6 +182,8 @@ type PGCursor struct {
 	Done  bool   `cbor:"7,keyasint,omitzero"` // backfill has finished, so the replica is complete
 	// Unfound lists the objects of the batch that an erasure-coded PG could not decode. The target is missing them.
 	Unfound *PGUnfound `cbor:"8,keyasint,omitempty"`
+	// Recount is set if the backfill starts over, and tells the target to recount its objects.
+	Recount bool `cbor:"52,keyasint,omitzero"`
 }
 
 // PGUnfound is a list of unfound objects.

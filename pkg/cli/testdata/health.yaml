@@ -10,6 +10,8 @@
 #   restore   the monitors' directories are replaced by a backup
 #   recover   the seconds at which all monitors are lost, and one is recovered from the running OSDs
 #   machines  the machines on which osd.0 is started, one after the other
+#   orphans   the number of objects outside any PG with which osd.0 restarts
+#   unlisted  a planted bug makes every PG look empty
 #   steps     faults and operator actions, as in a scenario: docs/reference/scenario-keys.md
 #   faults    random faults, as in a scenario
 #   says      the summary of the check; … stands for what differs from run to run
@@ -112,6 +114,11 @@ OSD_NEARFULL:
   steps: [{at: 8s, do: kill, on: clients}, {at: 9s, do: fill, osd: 1, to: 87 %}]
   says: osd.1 is nearly full
 
+OSD_ORPHANED_OBJECTS:
+  about: An OSD is upgraded after release 0.7 on arm64 has moved a PG away from it.
+  orphans: 20
+  says: objects outside any PG are kept on osd.0
+
 OSD_SILENT:
   about: The monitors lose contact with nearly all OSDs at once. That is more likely a broken network than broken OSDs.
   steps: [{at: 1s, do: cut, on: all osds, from: all mons}]
@@ -165,6 +172,13 @@ PG_BACKFILL_FULL:
   settings: {osd_min_pg_log_entries: 1}
   steps: [{at: 8s, do: kill, on: clients}, {at: 9s, do: flag, flag: norecover, for: 5s}, {at: 10s, do: lose, osd: 1}, {at: 13s, do: fill, osd: 1, to: 92 %}]
   says: backfill of … has stopped because osd.1 is too full
+
+PG_BACKFILL_MISMATCH:
+  about: An OSD is drained while a bug hides all objects from backfill.
+  cluster: {osds: 4}
+  unlisted: true
+  steps: [{at: 5s, do: out, osd: 0}]
+  says: the backfill of … ends with the wrong number of objects
 
 PG_COPY_DAMAGED:
   about: A record of a PG is corrupt, and its OSD detects that at startup.

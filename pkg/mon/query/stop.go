@@ -65,6 +65,10 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 		o, _ := v.Map.OSD(id)
 		wasUp := o.GID != 0 // an OSD that was never up has no data
 		down = down || (!s.Up && wasUp)
+		if len(s.Beacon.Orphans) > 0 {
+			why := fmt.Sprintf("%v holds objects outside any PG: export or discard them with zeph-osd store orphans", id)
+			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: why})
+		}
 		if s.Up && s.Beacon.Copies > 0 {
 			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: fmt.Sprintf("%v still holds replicas of %s", id, units.CountText(int(s.Beacon.Copies), "PG"))})
 		}

@@ -91,6 +91,7 @@
 //   - read.go, readpg.go, cached.go, verify.go, fsck.go: reads and checks
 //   - locate.go, omapsize.go: sending data straight from the block file; the sizes of omaps
 //   - folder.go, inspect.go, usage.go, compact.go, pack.go: offline tools for operators
+//   - orphan.go, orphanedit.go: objects outside any PG
 //   - keys.go, record.go, seal.go: the format of keys and values
 //   - chunk.go, mover.go: migration of format 1 objects
 package disk

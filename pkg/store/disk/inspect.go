@@ -178,7 +178,7 @@ func (f *Folder) Objects(pool osdmap.PoolID, name string) (found []ObjectRecord,
 			if err != nil {
 				return err
 			}
-			if p := f.store.committer.pgs.owner(key, func(id osdmap.PGID) *pgRecord { return f.store.committer.pgs.all[id] }); p != nil {
+			if p := f.store.committer.pgs.ownerOf(key); p != nil {
 				record.PG = p.state.Span.PG.String()
 			}
 			found = append(found, record)

@@ -24,9 +24,7 @@ func markAll(s *Store) (seals map[osdmap.PGID]uint64, err error) {
 	return m.seals, nil
 }
 
-func (m *marker) owner(k store.Key) *pgRecord {
-	return m.s.committer.pgs.owner(k, func(id osdmap.PGID) *pgRecord { return m.s.committer.pgs.all[id] })
-}
+func (m *marker) owner(k store.Key) *pgRecord { return m.s.committer.pgs.ownerOf(k) }
 
 // markKept loads the kept writes. It ignores any that belong to no PG, because they can never be undone.
 func (m *marker) markKept() error {
@@ -55,6 +53,8 @@ func (m *marker) markObjects() error {
 			s.committer.sharing.note(key)
 			if p := m.owner(key); p != nil {
 				m.seals[p.state.Span.PG] += sealOf(v)
+			} else {
+				s.hasUnowned = true
 			}
 		}
 		version, payload, err := unsealedAs(bucketObjects, k, v)

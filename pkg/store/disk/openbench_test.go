@@ -3,11 +3,11 @@ package disk
 import (
 	"errors"
 	"fmt"
-	"math/bits"
 	"os"
 	"strconv"
 	"testing"
 
+	"zeph/internal/bitrev"
 	"zeph/pkg/store"
 )
 
@@ -56,7 +56,7 @@ func fill(b *testing.B, dir string, objects uint64) {
 	err := together(10, (objects+atOnce-1)/atOnce, func(n uint64) error {
 		return try(s, func(t *store.Txn) {
 			for i := (n - 1) * atOnce; i < min(n*atOnce, objects); i++ {
-				k := store.Key{Pool: 1, Hash: bits.Reverse32(uint32(i << 32 / objects)), Name: fmt.Sprint("object ", i)}
+				k := store.Key{Pool: 1, Hash: bitrev.Uint32(uint32(i << 32 / objects)), Name: fmt.Sprint("object ", i)}
 				t.Write(k, 0, data) // in key order; random order takes ten times as long
 				t.SetVersion(k, store.Version{Epoch: 1, Seq: i + 1}, 0)
 			}

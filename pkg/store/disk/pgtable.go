@@ -55,3 +55,8 @@ func (t *pgTable) owner(k store.Key, get func(osdmap.PGID) *pgRecord) *pgRecord 
 	}
 	return nil
 }
+
+// ownerOf is like owner, for the PGs in the table.
+func (t *pgTable) ownerOf(k store.Key) *pgRecord {
+	return t.owner(k, func(id osdmap.PGID) *pgRecord { return t.all[id] })
+}

@@ -43,9 +43,9 @@ func (b *batch) splitPG(p *pgState) error {
 // also reports whether all their records are intact.
 func (b *batch) countObjects(span store.Span) (p pgRecord, intact bool, err error) {
 	p.state.Span, p.counts, intact = span, true, true
-	first, end := span.Bounds()
-	c := b.view.cursor(bucketObjects).until(objectBound(end))
-	for k, value := c.seek(objectBound(first)); k != nil; k, value = c.next() {
+	from, to := countedRange(span)
+	c := b.view.cursor(bucketObjects).until(to)
+	for k, value := c.seek(from); k != nil; k, value = c.next() {
 		intact = p.add(k, value) && intact
 		if p.state.Stats.Objects%1024 == 0 {
 			b.c.progress() // so that counting a large PG is not mistaken for a hung disk

@@ -1,10 +1,10 @@
 package storetest
 
 import (
-	"math/bits"
 	"slices"
 	"strings"
 
+	"zeph/internal/bitrev"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 )
@@ -116,7 +116,7 @@ func testListSpans(f *fixture) {
 	for i := range 200 {
 		h := uint32(r.next())
 		if i < 32 {
-			h = bits.Reverse32(uint32(i) << 27)
+			h = bitrev.Uint32(uint32(i) << 27)
 		}
 		keys = append(keys, store.Key{Pool: 1, Hash: h, Name: "x"})
 	}

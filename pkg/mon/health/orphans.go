@@ -1,0 +1,45 @@
+package health
+
+import (
+	"fmt"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// checkOrphans finds the OSDs that store objects outside any PG.
+func checkOrphans(v *soft.View) *status.Check {
+	var ids []osdmap.OSDID
+	var d details
+	for _, id := range v.SortedOSDs() {
+		s := v.OSDs[id]
+		if !s.Up || len(s.Beacon.Orphans) == 0 {
+			continue
+		}
+		ids = append(ids, id)
+		for _, o := range s.Beacon.Orphans {
+			name := "a removed pool"
+			if pool, ok := v.Map.Pool(o.Pool); ok {
+				name = "pool " + pool.Name
+			}
+			d.add("%s: %s (%s) of %s (id %d)",
+				withHost(v, id), units.CountText(int(o.Objects), "object"), units.SizeText(o.Bytes), name, o.Pool)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return &status.Check{
+		Code: "OSD_ORPHANED_OBJECTS", Severity: status.Warn, Count: len(ids), Detail: d.list(),
+		Summary: "objects outside any PG are kept on " + status.OSDNames(ids),
+		Why: "on arm64, releases up to 0.7 moved the last PG of a pool without its objects. Clients cannot read the " +
+			"objects that were left behind, and these may be the only copies",
+		Next: []string{
+			"zeph osd tree",
+			fmt.Sprintf("stop %v, and save them on its host: zeph-osd store orphans export --data DIR DESTINATION", ids[0]),
+			"once you have put back what you need: zeph-osd store orphans discard --data DIR --yes",
+		},
+	}
+}

@@ -1,0 +1,27 @@
+package sim
+
+import (
+	"zeph/pkg/store"
+	"zeph/pkg/store/mem"
+	"zeph/pkg/wire"
+)
+
+// BreakListings plants a bug that makes every PG look empty to its OSDs.
+func (l *Live) BreakListings() {
+	l.run.c.osds[0].w.readerOf = func(s *mem.Store) store.Reader { return unlisted{s} }
+}
+
+type unlisted struct{ store.Reader }
+
+func (unlisted) List(_, _ store.Key, _ int) ([]store.Item, bool, error) { return nil, false, nil }
+
+// RestartWithOrphans restarts an OSD as if its store had objects outside any PG. Only its reports change.
+func (l *Live) RestartWithOrphans(osd int, orphans ...wire.Orphans) {
+	c := l.run.c
+	if c.orphans == nil {
+		c.orphans = make(map[int][]wire.Orphans)
+	}
+	c.orphans[osd] = orphans
+	c.osds[osd].Crash(false)
+	c.osds[osd].Start()
+}
