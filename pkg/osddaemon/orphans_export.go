@@ -87,9 +87,9 @@ func (e *orphanExport) show(w io.Writer) {
 
 // run exports all orphans durably, because the operator may discard them next. After an error it leaves nothing behind.
 func (e *orphanExport) run(ctx context.Context, dir *disk.Folder, line *progress) error {
-	if err := os.Mkdir(e.Directory, 0o700); errors.Is(err, fs.ErrExist) {
+	if _, err := os.Lstat(e.Directory); err == nil {
 		return errors.New("it already exists: name a new directory")
-	} else if err != nil {
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	err := e.write(orphanIndexName, func(w io.Writer) error {
@@ -102,26 +102,10 @@ func (e *orphanExport) run(ctx context.Context, dir *disk.Folder, line *progress
 			return errors.Join(json.NewEncoder(w).Encode(entry), ctx.Err())
 		})
 	})
-	if err == nil {
-		err = e.syncDirectories()
-	}
-	if err != nil && !errors.Is(err, durable.ErrNoDirSync) {
-		return errors.Join(err, os.RemoveAll(e.Directory))
-	}
-	return nil
-}
-
-func (e *orphanExport) syncDirectories() error {
-	err := filepath.WalkDir(e.Directory, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.IsDir() {
-			return err
-		}
-		return durable.SyncDir(path)
-	})
-	if err != nil {
+	if err == nil || errors.Is(err, fs.ErrExist) { // in that case another export has just taken the directory
 		return err
 	}
-	return durable.SyncDir(filepath.Dir(e.Directory))
+	return errors.Join(err, os.RemoveAll(e.Directory))
 }
 
 // add exports one object. Corruption is recorded in the entry instead of being returned.
@@ -157,11 +141,13 @@ func (e *orphanExport) add(o disk.Orphan) (*exportedOrphan, error) {
 		e.Corrupt++
 	}
 	named := fmt.Sprintf("%d/%s", o.Key.Pool, o.Key.Name)
-	if entry.Error == "" && isOrdinary(o, attrs) && fs.ValidPath(named) && e.tryRename(entry.File, named) {
-		entry.File = named
-	} else {
-		e.Raw++
+	if entry.Error == "" && isOrdinary(o, attrs) && fs.ValidPath(named) {
+		if renamed, err := e.tryRename(entry.File, named); renamed {
+			entry.File = named
+			return entry, err
+		}
 	}
+	e.Raw++
 	return entry, nil
 }
 
@@ -172,16 +158,22 @@ func isOrdinary(o disk.Orphan, attrs []store.Attr) bool {
 }
 
 // tryRename renames a file, unless the new name is taken or the file system does not accept it.
-func (e *orphanExport) tryRename(from, to string) bool {
+func (e *orphanExport) tryRename(from, to string) (renamed bool, err error) {
 	from, to = filepath.Join(e.Directory, from), filepath.Join(e.Directory, to)
-	_, err := os.Lstat(to)
-	return errors.Is(err, fs.ErrNotExist) && os.MkdirAll(filepath.Dir(to), 0o700) == nil && os.Rename(from, to) == nil
+	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) || durable.MkdirAll(filepath.Dir(to), 0o700) != nil {
+		return false, nil
+	}
+	err = durable.Rename(from, to)
+	if rejected := (*os.LinkError)(nil); errors.As(err, &rejected) {
+		return false, nil
+	}
+	return true, err
 }
 
 // write creates and syncs a file.
 func (e *orphanExport) write(name string, content func(io.Writer) error) error {
 	name = filepath.Join(e.Directory, name)
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+	if err := durable.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -190,7 +182,7 @@ func (e *orphanExport) write(name string, content func(io.Writer) error) error {
 	}
 	w := bufio.NewWriter(file)
 	if err = content(w); err == nil {
-		err = errors.Join(w.Flush(), file.Sync())
+		err = errors.Join(w.Flush(), file.Sync(), durable.SyncDir(filepath.Dir(name)))
 	}
 	return errors.Join(err, file.Close())
 }

@@ -140,7 +140,7 @@ var checkCases = []struct {
 	{"recovery is not confirmed", func(c *cluster) { c.Unconfirmed = 1; c.State.NoteWitness(0, 1, c.Now.Mono) },
 		[]string{"ERR MON_UNCONFIRMED 3: the recovered monitors are waiting for osd.1, osd.2, osd.3"}, []string{"zeph osd lost 1 2 3 --yes"}},
 	{"orphans", func(c *cluster) { c.Beacons[1].Orphans = []wire.Orphans{{Pool: 1, Objects: 20}, {Pool: 9, Objects: 1}} },
-		[]string{"WARN OSD_ORPHANED_OBJECTS 1: objects outside any PG are kept on osd.1"},
+		[]string{"WARN OSD_ORPHANED_OBJECTS 2: objects outside any PG are kept on osd.1"},
 		[]string{"20 objects", "of pool data (id 1)", "of a removed pool (id 9)", "store orphans export"}},
 	{"backfill mismatch", func(c *cluster) { c.PGs[0].Mismatch = wire.CountMismatch{OSD: 3, Primary: 20} },
 		[]string{"WARN PG_BACKFILL_MISMATCH 1: the backfill of 1 PG ends with the wrong number of objects"},

@@ -32,7 +32,7 @@ func checkOrphans(v *soft.View) *status.Check {
 		return nil
 	}
 	return &status.Check{
-		Code: "OSD_ORPHANED_OBJECTS", Severity: status.Warn, Count: len(ids), Detail: d.list(),
+		Code: "OSD_ORPHANED_OBJECTS", Severity: status.Warn, Detail: d.list(),
 		Summary: "objects outside any PG are kept on " + status.OSDNames(ids),
 		Why: "on arm64, releases up to 0.7 moved the last PG of a pool without its objects. Clients cannot read the " +
 			"objects that were left behind, and these may be the only copies",
