@@ -136,6 +136,7 @@ func (s *scrubber) auditChunk(others []chunkListing, acting map[store.Key]bool) 
 			need = later(need, elsewhere[k])
 		}
 		if !slices.ContainsFunc(s.replicas, func(c chunkListing) bool { return c.objects[k].Version == need }) {
+			s.host.logWarn("pg restores an object that only a former member has", "object", k.String())
 			s.restoreToActing(k, need)
 			delete(acting, k)
 		}
@@ -176,8 +177,24 @@ func (s *scrubber) restoreToActing(k store.Key, need wire.PGVersion) {
 		in.Wrong = append(in.Wrong, WrongCopy{OSD: c.osd, What: "missing"})
 		s.orders = append(s.orders, &repairOrder{osd: c.osd, key: k, need: need, sent: never})
 	}
-	s.host.logWarn("pg restores an object that only a former member has", "object", k.String())
 	s.found = append(s.found, in)
+}
+
+// searchVanished makes a deep repair search for the objects that the log names, but no acting replica lists. Otherwise
+// they would become unfound only one by one, as clients use them. It adds them to listed.
+func (s *scrubber) searchVanished(listed map[store.Key]bool) {
+	if !s.repair || !s.deep || len(s.replicas) < 2 {
+		return
+	}
+	for i := range s.own.log.entries {
+		e := &s.own.log.entries[i]
+		k := s.host.keyOf(e.Object)
+		isExpected := !e.Delete && !isMarker(e) && s.keys.holds(k)
+		if isExpected && !listed[k] && s.own.lastLogged(k) == e {
+			listed[k] = true
+			s.restoreToActing(k, e.Version)
+		}
+	}
 }
 
 // finishAudit makes the store recount, and records which replicas the audit has covered. The members learn that with

@@ -331,6 +331,7 @@ func (s *scrubber) compareChunk(others []chunkListing, all map[store.Key]bool) {
 		}
 	}
 	s.restoreFrom(others, all)
+	s.searchVanished(all)
 	s.removeLeftovers(all)
 }
 

@@ -39,7 +39,8 @@ func checkOrphans(v *soft.View) *status.Check {
 		Next: []string{
 			"zeph osd tree",
 			fmt.Sprintf("stop %v, and save them on its host: zeph-osd store orphans export --data DIR DESTINATION", ids[0]),
-			"once you have put back what you need: zeph-osd store orphans discard --data DIR --yes",
+			"put them back, as docs/operate/recover.md describes",
+			"then free the space: zeph-osd store orphans discard --data DIR --yes",
 		},
 	}
 }
