@@ -76,7 +76,7 @@ func (s *scrubber) compareReplicas(k store.Key) {
 	case in.Why != "":
 	case outlook == tooFewShards:
 		// A repair makes the object unfound, so that recovery tries the strays and an operator can delete it.
-		in.Why = "too few shards are intact"
+		in.Why = whyTooFewShards
 		if s.repair {
 			order()
 		}

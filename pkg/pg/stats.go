@@ -44,6 +44,7 @@ func (pg *PG) Stat() wire.PGStat {
 	s.Rejected = pg.pri.recovery.reportRejected()
 	s.Limit = pg.pri.recovery.limit()
 	s.Unfound = uint64(pg.pri.recovery.countUnfound())
+	s.Unreadable = pg.pri.reportUnreadable()
 	if awaited := pg.pri.recovery.awaitedOSDs(); len(awaited) > 0 && pg.pri.peering.isActive() {
 		s.Blocked = append(s.Blocked, awaited...)
 		slices.Sort(s.Blocked)

@@ -32,6 +32,7 @@ type checkers struct {
 	mappings   *mappingChecker
 	limits     *limitChecker
 	removals   *removalChecker
+	claims     *claimChecker
 }
 
 func newCheckers(base checker, clients removals) *checkers {
@@ -47,6 +48,7 @@ func newCheckers(base checker, clients removals) *checkers {
 	}
 	ck.contents = &contentChecker{base, ck.erasure, make([][]content, len(base.c.names))}
 	ck.replicas = &replicaChecker{checker: base, contents: ck.contents, redundancy: ck.redundancy, maps: map[osdmap.Epoch]*osdmap.Map{}}
+	ck.claims = newClaimChecker(base, ck.needs)
 	ck.mons = &monChecker{checker: base, mappings: ck.mappings, done: map[wire.Asker]uint64{}}
 	return ck
 }
@@ -59,6 +61,7 @@ func (ck *checkers) poll() (allActive bool) {
 	ck.replicas.checkReplicas()
 	ck.mons.checkCommands()
 	ck.removals.checkIDs()
+	ck.claims.poll()
 	return allActive
 }
 

@@ -20,20 +20,15 @@ type needChecker struct{ checker }
 // hasBackups reports whether disks other than the given OSD's hold every acknowledged object and every object that some
 // OSD is missing. It skips objects that may have been removed, and those that a faulty disk affects.
 func (ck *needChecker) hasBackups(id int) bool {
-	isExcused := func(key store.Key) bool {
-		return ck.ledger.mayHaveBeenRemoved(key.Name) || ck.budget.isBeyond(key.Name) || len(ck.budget.faultyDisks(key)) > 0
-	}
-	for _, name := range ck.c.names {
-		if v, exists := ck.ledger.mustSurvive(name); exists && !isExcused(ck.c.keyOf(name)) && !ck.c.existsElsewhere(id, ck.c.keyOf(name), v) {
-			return false
-		}
+	if !ck.hasAcknowledged(id) {
+		return false
 	}
 	for other, o := range ck.c.osds {
 		for _, pg := range ck.c.allPGs() {
 			for _, m := range missingObjects(o, pg) {
 				key := store.Key{Pool: pg.Pool, Hash: m.Object.Hash, Namespace: m.Object.Namespace, Name: m.Object.Name,
 					Clone: store.Version(m.Object.Clone)}
-				if other == id || m.Delete || isExcused(key) || ck.ledger.removedSince(key.Name, m.Need) {
+				if other == id || m.Delete || ck.isExcused(key) || ck.ledger.removedSince(key.Name, m.Need) {
 					continue
 				}
 				if !ck.c.existsElsewhere(id, key, m.Need) {
@@ -43,6 +38,19 @@ func (ck *needChecker) hasBackups(id int) bool {
 		}
 	}
 	return true
+}
+
+// hasAcknowledged is the part of hasBackups that covers the acknowledged objects.
+func (ck *needChecker) hasAcknowledged(except int) bool {
+	return !slices.ContainsFunc(ck.c.names, func(name string) bool {
+		v, exists := ck.ledger.mustSurvive(name)
+		return exists && !ck.isExcused(ck.c.keyOf(name)) && !ck.c.existsElsewhere(except, ck.c.keyOf(name), v)
+	})
+}
+
+// isExcused reports whether an object may have been removed, or a faulty disk affects it.
+func (ck *needChecker) isExcused(key store.Key) bool {
+	return ck.ledger.mayHaveBeenRemoved(key.Name) || ck.budget.isBeyond(key.Name) || len(ck.budget.faultyDisks(key)) > 0
 }
 
 // existsElsewhere reports whether another OSD has the object at version v or later. In an erasure pool, the other OSDs

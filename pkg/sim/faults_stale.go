@@ -28,9 +28,9 @@ const (
 
 // noticeWithin returns how long the monitors may take to notice an OSD that can reach their leader. The OSD still lists
 // the monitors that are no longer members, and may wait for each of them in turn.
-func (w *staleWatch) noticeWithin() time.Duration {
+func (c *Cluster) noticeWithin() time.Duration {
 	within := noticeTime
-	for _, m := range w.c.mons {
+	for _, m := range c.mons {
 		if m.member.isOutside {
 			within += timePerSilentMonitor
 		}
@@ -175,20 +175,11 @@ func (w *staleWatch) areMajority(witnesses []*Node) bool {
 // is healthy nor that clients are served.
 func (w *staleWatch) checkHealth(witnesses []*Node) {
 	c, leader := w.c, w.c.log.servingLeader()
-	isWell := func(n *Node) bool {
-		diskIsWell := n.disk == nil || (!n.disk.stuck && n.disk.slow == 0)
-		return n.Up() && !n.paused && !n.hung && n.timerDelay == 0 && diskIsWell
-	}
-	canTalk := func(o *Node) bool {
-		return leader != nil && isWell(o) && !o.isLockedOut && !slices.ContainsFunc(c.mons, func(m *Node) bool {
-			return !m.member.isOutside && (!isWell(m) || m.member.stuck || !c.w.hasSoundLinks(m, o) || !c.w.hasSoundLinks(m, leader))
-		})
-	}
 	k := &w.contact
-	if k.witness == nil || !k.witness.alive() || !canTalk(k.witness.n) || k.leader != leader.process || k.term != c.log.term {
+	if k.witness == nil || !k.witness.alive() || !c.canReport(k.witness.n) || k.leader != leader.process || k.term != c.log.term {
 		*k = (contact{})
-		if slices.ContainsFunc(witnesses, canTalk) {
-			*k = contact{witnesses[slices.IndexFunc(witnesses, canTalk)].process, leader.process, c.log.term, c.w.now, w.noticeWithin()}
+		if slices.ContainsFunc(witnesses, c.canReport) {
+			*k = contact{witnesses[slices.IndexFunc(witnesses, c.canReport)].process, leader.process, c.log.term, c.w.now, c.noticeWithin()}
 		}
 	}
 	if k.witness == nil || c.w.now < k.since+k.within {

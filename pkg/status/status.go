@@ -111,6 +111,13 @@ type PGCounts struct {
 	PrimaryFull int `json:"primary_full_pgs,omitempty"`
 	// Unjoined counts the active PGs whose writes are blocked because a new member does not join.
 	Unjoined int `json:"unjoined_pgs,omitempty"`
+
+	// Corrupt counts the unfound or inconsistent objects that have no intact replica, or too few intact shards.
+	Corrupt uint64 `json:"corrupt_objects,omitempty"`
+	// Unconfirmed counts the PGs for which the running OSDs are not known to have every object.
+	Unconfirmed int `json:"unconfirmed_pgs,omitempty"`
+	// Unreplicated counts the PGs in pools of size 1.
+	Unreplicated int `json:"unreplicated_pgs,omitempty"`
 }
 
 // StateCount counts the PGs in one state.

@@ -14,13 +14,14 @@ func (v *Verdict) allowForChaos(s *status.Status) {
 	if run.Abandoned {
 		next.Level = Warn
 	}
-	if s.PGs.Damaged == 0 && activeCheck(s, "MON_OLD_STATE") == nil && activeCheck(s, "MON_UNCONFIRMED") == nil {
+	isCorrupt := s.PGs.Damaged > 0 || s.PGs.Corrupt > 0
+	if !isCorrupt && activeCheck(s, "MON_OLD_STATE") == nil && activeCheck(s, "MON_UNCONFIRMED") == nil {
 		v.Next = next
 	}
 	switch {
 	case v.Level == Good && run.Abandoned:
 		v.Level, v.Headline, v.Detail = Warn, run.State(), ""
-		v.Next.Text = "Needs your action"
+		v.Next.Text = needsAction
 	case v.Level != Good && !run.Abandoned:
 		v.Headline += " (during a chaos run)"
 	}

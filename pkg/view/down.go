@@ -62,13 +62,13 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	case v.Level == Good:
 		v.Level, v.Headline, v.Detail = Warn, still, detail
 		advice := fmt.Sprintf("%s; if permanently lost: zeph osd purge %s", revive(out, daemons), idsOf(out))
-		v.Next = orWaiting(out, daemons, Answer{Level: Warn, Text: "Needs your action", Detail: advice})
+		v.Next = orWaiting(out, daemons, Answer{Level: Warn, Text: needsAction, Detail: advice})
 	default:
 		return
 	}
 	// Claim that the data is safe only if clients are being served, because an inactive PG may not know which objects
 	// it is missing.
-	if strings.HasPrefix(v.Data.Text, "Safe") && v.Clients.Level != Bad {
+	if v.Data.saysSafe() && v.Clients.Level != Bad {
 		v.Headline += ", but the data is safe"
 	}
 }
@@ -88,7 +88,7 @@ func orWaiting(down []status.Going, daemons []Daemon, a Answer) Answer {
 // startOSDs returns an answer that asks the operator to restart the down OSDs. The argument why explains why the
 // cluster is not rebuilding their replicas.
 func startOSDs(down []status.Going, daemons []Daemon, why string) Answer {
-	return orWaiting(down, daemons, Answer{Level: Warn, Text: "Needs your action", Detail: revive(down, daemons) + ": " + why})
+	return orWaiting(down, daemons, Answer{Level: Warn, Text: needsAction, Detail: revive(down, daemons) + ": " + why})
 }
 
 // neededNext returns what to do about the down OSDs that may hold the only copy of some data, which no recovery can
@@ -103,9 +103,9 @@ func neededNext(s *status.Status, daemons []Daemon) (Answer, bool) {
 		advice = "if a disk has failed, see zeph health detail"
 	}
 	if allPartitioned(needed, daemons) {
-		advice = "the missing data is intact behind it"
+		advice = "the PGs need the data behind it"
 	}
-	return orWaiting(needed, daemons, Answer{Level: Warn, Text: "Needs your action", Detail: revive(needed, daemons) + "; " + advice}), true
+	return orWaiting(needed, daemons, Answer{Level: Warn, Text: needsAction, Detail: revive(needed, daemons) + "; " + advice}), true
 }
 
 // revive returns advice on how to bring back down OSDs, such as "resume osd.1; start osd.2". The monitors cannot tell a

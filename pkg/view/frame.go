@@ -31,7 +31,7 @@ type Frame struct {
 	// Log holds the cluster log lines added since the previous frame. Lines in the "step" channel record actions that
 	// were taken on the cluster.
 	Log  []status.LogLine `json:"log,omitempty"`
-	Mons []string         `json:"mons,omitempty"` // names of all monitors, such as "a"
+	Mons []string         `json:"mons,omitempty"` // names of the monitors that vote, such as "a"
 	// Daemons is the actual state of the daemons, regardless of what the monitors know. It is set only in labs and the
 	// simulator.
 	Daemons []Daemon `json:"daemons,omitempty"`

@@ -45,7 +45,7 @@ func stallHeadline(s *status.Status) (Verdict, bool) {
 // stallNext returns what the operator must do before writes or data movement can continue. It returns false if neither
 // is blocked.
 func stallNext(s *status.Status) (Answer, bool) {
-	a := Answer{Level: Warn, Text: "Needs your action"}
+	a := Answer{Level: Warn, Text: needsAction}
 	if c := activeCheck(s, "OSD_WRITEFULL", "PG_RECOVERY_FULL", "PG_BACKFILL_FULL"); c != nil && len(c.Next) > 1 {
 		a.Detail = c.Next[1] // skip Next[0], which is only a diagnostic command
 	} else if mv := stalled(s); mv != nil {

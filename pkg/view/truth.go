@@ -20,6 +20,7 @@ func JudgeFrame(f *Frame) Verdict {
 		return t.withoutLeader()
 	}
 	v := t.withLeader()
+	v.matchNext(f.Status)
 	v.allowForChaos(f.Status)
 	return v
 }
@@ -110,9 +111,9 @@ func (t *truth) headline(known string) string {
 func (t *truth) next() Answer {
 	switch {
 	case len(t.unnoticed) >= t.Status.OSDs.Up:
-		return Answer{Level: Warn, Text: "Needs your action", Detail: "no working OSD is left to report the others"}
+		return Answer{Level: Warn, Text: needsAction, Detail: "no working OSD is left to report the others"}
 	case slices.Contains(t.Status.Flags, "nodown"):
-		return Answer{Level: Warn, Text: "Needs your action", Detail: "the nodown flag is set, so the map keeps showing them as up"}
+		return Answer{Level: Warn, Text: needsAction, Detail: "the nodown flag is set, so the map keeps showing them as up"}
 	}
 	a := Answer{Level: Busy, Text: "Other OSDs will report it", Detail: "once it is marked down, the PGs continue without it"}
 	if n := t.tooFewWork(); n > 0 {
@@ -147,8 +148,13 @@ func (t *truth) addFaults(v *Verdict) {
 		word := d.trouble(len(t.Daemons))
 		isOSD := strings.HasPrefix(d.Name, "osd.")
 		switch {
+		case !isOSD && !t.isVoter(d):
+			continue
 		case word != "" && isOSD:
 			v.Headline, v.Detail = d.Name+" is "+word, "The cluster can do without it"
+		case word != "" && !t.canElect():
+			v.Headline, v.Detail = d.Name+" is "+word, "Too few monitors are left for a quorum"
+			v.Next = NoLeader("").Next
 		case word != "":
 			v.Headline, v.Detail = d.Name+" is "+word, "The other monitors carry on"
 		case d.Disk != "":
@@ -189,24 +195,19 @@ func listOf(names []string, many string) string {
 // withoutLeader returns the verdict for when the monitors have no leader.
 func (t *truth) withoutLeader() Verdict {
 	var broken []string
-	mons := 0
 	for i := range t.Daemons {
 		d := &t.Daemons[i]
-		if !strings.HasPrefix(d.Name, "mon.") {
-			continue
-		}
-		mons++
-		if word := d.trouble(len(t.Daemons)); word != "" {
+		if word := d.trouble(len(t.Daemons)); word != "" && t.isVoter(d) {
 			broken = append(broken, d.Name+" is "+word)
 		}
 	}
 	v := NoLeader(strings.Join(broken, ", "))
 	if slices.ContainsFunc(t.Daemons, func(d Daemon) bool {
-		return strings.HasPrefix(d.Name, "mon.") && isPartitioned(t.Daemons, d.Name)
+		return t.isVoter(&d) && isPartitioned(t.Daemons, d.Name)
 	}) {
 		v.Next.Detail = "heal the partition: " + v.Next.Detail
 	}
-	if 2*len(broken) < mons {
+	if t.canElect() {
 		v.Next = Answer{Level: Busy, Text: "Another monitor will take over", Detail: "a majority is running and will elect a leader"}
 	}
 	if len(t.Clients) > 0 {
@@ -270,7 +271,7 @@ func (t *truth) data(a Answer) Answer {
 		return lastCopy(last, &t.Status.PGs)
 	case atK > 0:
 		return noParity(atK, &t.Status.PGs)
-	case lacking > 0 && a.Level != Warn:
+	case lacking > 0 && a.Level == Good:
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "a copy is missing in " + pgsText(lacking, &t.Status.PGs)}
 	}
 	return a

@@ -92,7 +92,7 @@ func TestJudgeFrame(t *testing.T) {
 		},
 		{"a slow disk", lab(daemon("osd.2", func(d *Daemon) { d.Disk = "slow" })), [4]string{"The disk of osd.2 is slow", "Safe", "Served", "Nothing to do"}},
 		{"a monitor is dead", lab(state("mon.b", Dead)), [4]string{"mon.b is dead", "Safe", "Served", "Nothing to do"}},
-		{"a client waits for no known reason", lab(waiting(2500)), [4]string{"Clients blocked", "Safe", "Blocked", "Nothing to do"}},
+		{"a client waits for no known reason", lab(waiting(2500)), [4]string{"Clients blocked", "Safe", "Blocked", "Not known yet"}},
 		{"an election", lab(noLeader, state("mon.a", Dead), waiting(3)), [4]string{"No monitor quorum", "Not known", "Served", "Another monitor will take over"}},
 		{"no majority", lab(noLeader, state("mon.a", Dead), state("mon.b", Paused), waiting(2500)), [4]string{"No monitor quorum", "Not known", "Blocked", "Needs your action"}},
 		{"a cluster that is no lab", &Frame{Status: cluster()}, [4]string{"All is well", "Safe", "Served", "Nothing to do"}},

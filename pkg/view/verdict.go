@@ -49,7 +49,7 @@ func NoLeader(why string) Verdict {
 	return Verdict{
 		Level: Bad, Headline: "No monitor quorum", Detail: why, Data: unknown,
 		Clients: Answer{Level: Unknown, Text: "Not known", Detail: "OSDs keep serving as long as nothing changes"},
-		Next:    Answer{Level: Bad, Text: "Needs your action", Detail: "a majority of the monitors must be running and able to reach each other"},
+		Next:    Answer{Level: Bad, Text: needsAction, Detail: "a majority of the monitors must be running and able to reach each other"},
 	}
 }
 
@@ -66,7 +66,7 @@ func judge(s *status.Status, daemons []Daemon) Verdict {
 			Level: Bad, Headline: sentence(c.Summary), Detail: c.Why,
 			Data:    Answer{Level: Unknown, Text: "Not known", Detail: "the OSDs keep all their data"},
 			Clients: Answer{Level: Bad, Text: "May be blocked"},
-			Next:    Answer{Level: Bad, Text: "Needs your action", Detail: strings.Join(c.Next[min(1, len(c.Next)):], "; ")},
+			Next:    Answer{Level: Bad, Text: needsAction, Detail: strings.Join(c.Next[min(1, len(c.Next)):], "; ")},
 		}
 	}
 	v.matchAnswers()
@@ -86,6 +86,8 @@ func (v *Verdict) matchAnswers() {
 		v.Level, v.Headline = Bad, v.Data.Text
 	case v.Clients.Level == Bad:
 		v.Level, v.Headline = Bad, "Clients "+strings.ToLower(v.Clients.Text[:1])+v.Clients.Text[1:]
+	case v.Data.Level == Warn && !v.Data.saysSafe():
+		v.Level, v.Headline = Warn, v.Data.Text
 	}
 }
 
@@ -103,7 +105,7 @@ func headline(s *status.Status, daemons []Daemon) Verdict {
 	switch {
 	case len(failed) > 0:
 		return failureHeadline(s, down, daemons)
-	case len(down) > 0 && hasError(checks):
+	case hasError(checks) && (len(down) > 0 || copies(s)):
 		return Verdict{Level: Bad, Headline: sentence(checks[0].Summary), Detail: checks[0].Why}
 	case len(down) > 0:
 		return Verdict{Level: Warn, Headline: downForMaintenance + strings.Join(maintained(down), ", ")}
@@ -232,28 +234,40 @@ func dataOf(s *status.Status) Answer {
 	p := &s.PGs
 	lost, shared := pgsWith(p, "down", "incomplete", "stale"), activeCheck(s, "POOL_SHARED_HOST")
 	switch {
-	case p.Unfound > 0:
-		return Answer{Level: Bad, Text: count(p.Unfound, "object") + " cannot be found", Detail: "no running OSD has the newest version"}
+	case p.Unfound > 0 || p.Corrupt > 0:
+		return unreadable(s)
 	case p.Damaged > 0:
-		return Answer{Level: Bad, Text: count(p.Damaged, "object") + " inconsistent", Detail: "copies differ; fix them with zeph pg repair"}
+		return Answer{Level: Bad, Text: count(p.Damaged, "object") + " inconsistent",
+			Detail: "copies are corrupt or differ; zeph pg repair fixes them if an intact one is left"}
+	case lost > 0 && !mayReturn(s):
+		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(lost, p), Detail: "no OSD is known to have the newest writes"}
 	case lost > 0:
 		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(lost, p), Detail: "the newest copies are on OSDs that are down"}
 	case p.TooFewShards > 0:
 		return tooFewShards(p.TooFewShards, p)
 	case !s.Known:
 		return Answer{Level: Unknown, Text: "Not known yet"}
+	case p.Unconfirmed > 0:
+		return Answer{Level: Warn, Text: "Not confirmed in " + pgsText(p.Unconfirmed, p),
+			Detail: "the OSDs that respond are not known to have every object"}
 	case p.LastCopy > 0:
 		return lastCopy(p.LastCopy, p)
 	case p.NoParity > 0:
 		return noParity(p.NoParity, p)
 	case pgsWith(p, "peered") > 0:
 		return Answer{Level: Warn, Text: "Too few copies in " + pgsText(pgsWith(p, "peered"), p), Detail: "clients are blocked until there are min_size copies"}
+	case check(s, "POOL_RESTORE_UNFINISHED") != nil:
+		return Answer{Level: Warn, Text: "Objects may be missing", Detail: check(s, "POOL_RESTORE_UNFINISHED").Summary}
+	case p.Unreplicated > 0:
+		return unreplicated(s)
 	case p.Degraded > 0:
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: fmt.Sprintf("%d of %d copies missing", p.Degraded, p.Copies)}
 	case pgsWith(p, "undersized") > 0:
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "new objects get fewer copies than they should"}
 	case len(missing(s)) > 0 && pgsWith(p, "peering") > 0:
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "the PGs have yet to count the missing copies"}
+	case check(s, "OSD_SILENT") != nil:
+		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: check(s, "OSD_SILENT").Summary}
 	case shared != nil:
 		return Answer{Level: Warn, Text: "Copies share a host in " + pgsText(shared.Count, p)}
 	case p.Misplaced > 0:
@@ -299,6 +313,8 @@ func clientsOf(s *status.Status) Answer {
 		return Answer{Level: Bad, Text: "Some writes are rejected", Detail: check(s, "OSD_WRITEFULL").Summary}
 	case !s.Known:
 		return Answer{Level: Unknown, Text: "Not known yet"}
+	case p.Corrupt > 0 && p.Corrupt >= p.Unfound:
+		return Answer{Level: Bad, Text: "Some operations fail", Detail: "corrupt objects cannot be read"}
 	case p.Unfound > 0:
 		return Answer{Level: Bad, Text: "Some operations are blocked", Detail: "access to unfound objects waits, as do listings of their pools"}
 	case check(s, "OSD_UNREACHABLE") != nil:
@@ -363,6 +379,8 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 		}
 	case len(down) > 0 && s.OSDs.NoPlace && !isMuted(s, "OSD_DOWN"):
 		return startOSDs(down, daemons, "CRUSH finds no other OSDs for their copies")
+	case soonest >= 0 && recoveryFlag(s) != "":
+		return startOSDs(down, daemons, "the flag "+recoveryFlag(s)+" holds up recovery")
 	case soonest >= 0:
 		g := &down[soonest]
 		detail := g.OSD.String() + " will then be marked out"
@@ -379,22 +397,31 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 		return startOSDs(down, daemons, why)
 	}
 	if short, at := shortPool(checksOf(s)); at >= 0 {
-		return Answer{Level: Warn, Text: "Needs your action", Detail: short.Advice()}
+		return Answer{Level: Warn, Text: needsAction, Detail: short.Advice()}
 	}
 	checks := reviseAdvice(checksOf(s), daemons)
-	if agree(s) && !hasError(checks) {
-		return Answer{Level: Busy, Text: "Nothing to do", Detail: "the PGs will serve again once they finish peering"}
+	needsMore := func(c status.Check) bool { return !slices.Contains(peeringSymptoms, c.Code) }
+	if agree(s) && !hasError(checks) && !slices.ContainsFunc(checks, needsMore) {
+		return Answer{Level: Busy, Text: nothingToDo, Detail: "the PGs will serve again once they finish peering"}
 	}
+	fallback := Answer{Level: Good, Text: nothingToDo}
 	for i := range checks {
 		next := checks[i].Next
 		if len(next) > 1 && strings.HasPrefix(next[0], "zeph ") {
 			next = next[1:] // skip the first suggestion, which is only a diagnostic command
 		}
-		if len(next) > 0 {
-			return Answer{Level: Warn, Text: "Needs your action", Detail: next[0]}
+		if len(next) == 0 {
+			continue
+		}
+		a := Answer{Level: Warn, Text: needsAction, Detail: next[0]}
+		if !a.isWait() {
+			return a
+		}
+		if fallback.Level == Good { // a later check may still need an action
+			fallback = a
 		}
 	}
-	return Answer{Level: Good, Text: "Nothing to do"}
+	return fallback
 }
 
 // nextStep returns the answer to "what happens next?" for a pool that is being resized.
@@ -402,7 +429,7 @@ func nextStep(r *status.Resize) Answer {
 	a := Answer{Level: Busy, Text: "More PGs move to their own OSDs"}
 	switch {
 	case r.Next != "":
-		return Answer{Level: Warn, Text: "Needs your action", Detail: r.Next}
+		return Answer{Level: Warn, Text: needsAction, Detail: r.Next}
 	case r.PGNum < r.PGNumTarget:
 		a.Text = "More PGs split"
 	case r.PGPNum > r.PGPNumTarget:
@@ -452,6 +479,8 @@ func recovery(s *status.Status) (Answer, bool) {
 		a.Text, a.Seconds = "Whole again in "+units.SecondsText(seconds), seconds
 		if onlyMisplaced(&s.PGs) {
 			a.Text = "Movement ends in " + units.SecondsText(seconds)
+		} else if dataOf(s).Level == Bad {
+			a.Text = "Recovery ends in " + units.SecondsText(seconds)
 		}
 	}
 	return a, true

@@ -89,7 +89,7 @@ func TestJudge(t *testing.T) {
 		{"the check is older than the states", cluster(notServing), [4]string{"All is well", "Safe", "Served", "Nothing to do"}},
 		{
 			"a lease has ended", cluster(states(status.StateCount{State: "active+laggy", Count: 2}, status.StateCount{State: "active+clean", Count: 30})),
-			[4]string{"Clients blocked in 2 of 32 PGs", "Safe", "Blocked in 2 of 32 PGs", "Nothing to do"},
+			[4]string{"Clients blocked in 2 of 32 PGs", "Safe", "Blocked in 2 of 32 PGs", "Not known yet"},
 		},
 		{
 			"a host is down", cluster(down(2, 3), func(s *status.Status) { s.OSDs.HostsDown = []string{"h2"} }),
@@ -169,7 +169,7 @@ func TestJudge(t *testing.T) {
 			"data is out of reach", cluster(down(3, 4), states(status.StateCount{State: "down", Count: 1}, status.StateCount{State: "active+clean", Count: 31})),
 			[4]string{"osd.3 and osd.4 are down", "Unavailable in 1 of 32 PGs", "Blocked in 1 of 32 PGs", "Recovery starts in 23 s"},
 		},
-		{"unfound", cluster(func(s *status.Status) { s.PGs.Unfound = 2 }), [4]string{"2 objects cannot be found", "2 objects cannot be found", "Some operations are blocked", "Nothing to do"}},
+		{"unfound", cluster(func(s *status.Status) { s.PGs.Unfound = 2 }), [4]string{"2 objects cannot be found", "2 objects cannot be found", "Some operations are blocked", "Needs your action"}},
 		{
 			"a full primary is missing objects", cluster(degraded, func(s *status.Status) { s.PGs.PrimaryFull = 2 }, checks(status.Check{
 				Code: "PG_RECOVERY_FULL", Severity: status.Err, Summary: "recovery has stopped", Next: []string{"zeph osd df", "make space"},
@@ -190,7 +190,7 @@ func TestJudge(t *testing.T) {
 		},
 		{
 			"a new leader", cluster(func(s *status.Status) { s.Known = false }, states(status.StateCount{State: "unknown", Count: 32})),
-			[4]string{"The monitors are collecting reports", "Not known yet", "Not known yet", "Nothing to do"},
+			[4]string{"The monitors are collecting reports", "Not known yet", "Not known yet", "Not known yet"},
 		},
 		{
 			"a muted problem", cluster(down(3), degraded, checks(status.Check{Code: "OSD_DOWN", Summary: "1 osd down", Next: []string{"start it"}, Muted: true})),

@@ -177,6 +177,15 @@ type RejectedObject struct {
 	Why       string       `cbor:"5,keyasint"`
 }
 
+// UnreadableObjects describes the objects of a PG that are unfound, or that a scrub has found to be beyond repair.
+type UnreadableObjects struct {
+	Corrupt uint64 `cbor:"1,keyasint,omitzero"` // how many of them have replicas or shards, but too few intact ones
+	// The first of the corrupt objects, or else of the others. The names may be truncated.
+	Namespace string `cbor:"2,keyasint,omitempty"`
+	Object    string `cbor:"3,keyasint,omitempty"`
+	Clone     bool   `cbor:"4,keyasint,omitzero"` // it is a version that a snapshot keeps
+}
+
 // RejectedWrite is the last write that a primary rejected because it did not fit into an OSD's store.
 type RejectedWrite struct {
 	OSD   osdmap.OSDID `cbor:"1,keyasint"` // the OSD that had no space
@@ -301,6 +310,8 @@ type PGStat struct {
 	Born uint64 `cbor:"60,keyasint,omitzero"`
 	// The first backfill that has repeatedly ended with the wrong number of objects, if there is one.
 	Mismatch CountMismatch `cbor:"52,keyasint,omitzero"`
+	// Zero from releases up to 0.7.
+	Unreadable UnreadableObjects `cbor:"63,keyasint,omitzero"`
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
@@ -319,7 +330,7 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.Degraded == o.Degraded && s.Misplaced == o.Misplaced && s.Unfound == o.Unfound && s.Damaged == o.Damaged &&
 		s.ReadOps == o.ReadOps && s.ReadBytes == o.ReadBytes && s.WriteOps == o.WriteOps && s.WriteBytes == o.WriteBytes &&
 		s.Recovered == o.Recovered && s.ToRecover == o.ToRecover && s.Cause == o.Cause && s.Limit == o.Limit &&
-		s.Scrubbed == o.Scrubbed && s.Born == o.Born && s.Mismatch == o.Mismatch &&
+		s.Scrubbed == o.Scrubbed && s.Born == o.Born && s.Mismatch == o.Mismatch && s.Unreadable == o.Unreadable &&
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
 		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed) &&

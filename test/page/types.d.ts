@@ -374,6 +374,9 @@ interface PGCounts {
   too_few_shards_pgs?: number
   primary_full_pgs?: number
   unjoined_pgs?: number
+  corrupt_objects?: number
+  unconfirmed_pgs?: number
+  unreplicated_pgs?: number
 }
 
 interface PGList {

@@ -50,15 +50,16 @@ func checkSlowDisks(v *soft.View) *status.Check {
 	first := int32(slow[0])
 	c.Next = []string{
 		fmt.Sprintf("zeph osd stats %d", first),
+		fmt.Sprintf("to end the delays at once, stop osd.%d, if its PGs can do without it: zeph osd ok-to-stop %[1]d", first),
 		fmt.Sprintf("check the disk of osd.%d: its health (smartctl -a DEVICE), and what else is using it", first),
-		fmt.Sprintf("if it stays slow, move its data elsewhere so that writes no longer wait for it: zeph osd out %d", first),
+		fmt.Sprintf("marking a running OSD out helps only after its data has moved: zeph osd out %d", first),
 		fmt.Sprintf("or speed up reads only, by making other OSDs primary for its PGs: zeph osd primary-affinity %d 0", first),
 	}
 	return c
 }
 
 // checkDamagedReads finds OSDs that have read corrupt data since they started.
-func checkDamagedReads(v *soft.View) *status.Check {
+func checkDamagedReads(v *soft.View, pgs []pgWithState) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
@@ -74,7 +75,8 @@ func checkDamagedReads(v *soft.View) *status.Check {
 	return &status.Check{
 		Code: "OSD_TOO_MANY_REPAIRS", Severity: status.Warn,
 		Summary: aboutOSDs(ids, "has read corrupt data", "have read corrupt data"), Detail: d.list(),
-		Why: "data from the disk failed its checksum and was read from another replica instead; a disk, cable or memory is failing",
+		Why: "data from the disk failed its checksum, " + afterCorruptReads(v, pgs, ids) +
+			"; a disk, cable or memory is failing",
 		Next: []string{
 			fmt.Sprintf("zeph osd stats %d", first),
 			fmt.Sprintf("check the disk's error counters on the host of osd.%d: smartctl -a DEVICE", first),

@@ -21,6 +21,8 @@
 //	quota.go, shards.go, snap.go quota checks; advice on erasure pools and snapshots
 //	failed.go, rejected.go   replicas whose store has rejected a transaction; objects that a member rejects
 //	stalled.go               recovery and backfill that make no progress
+//	assurance.go             sentences that reassure, and the facts that they depend on
+//	unreadable.go            objects that are unfound or corrupt
 //	restore.go               pools that a restore has not filled completely
 //	lockout.go               advice for OSDs whose keys the monitors do not know
 //	kept.go                  obsolete data whose removal is not proven

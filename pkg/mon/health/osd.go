@@ -49,6 +49,9 @@ func checkDown(v *soft.View) *status.Check {
 		first = &in[i] // an OSD that PGs depend on is more urgent
 	}
 	c.Why = "the affected PGs continue with fewer replicas, or block if too few are left; "
+	if v.Map.Has(osdmap.FlagNoUp) {
+		c.Next = append(c.Next, "no OSD can rejoin while the flag noup is set: zeph flag unset noup")
+	}
 	c.Next = append(c.Next, downAdvice(v, first))
 	switch {
 	case first.IfFailed != "":
@@ -59,6 +62,9 @@ func checkDown(v *soft.View) *status.Check {
 	case osds.NoPlace:
 		c.Why += "CRUSH finds no other OSDs for the missing replicas"
 		c.Next = append(c.Next, fmt.Sprintf("if its disk has failed, fit a new one: zeph osd replace %d --yes", int32(first.OSD)))
+	case recoveryFlag(v) != "":
+		c.Why += "the flag " + recoveryFlag(v) + " holds up the rebuilding of the missing replicas"
+		c.Next = append(c.Next, "to let them be rebuilt once it is marked out: zeph flag unset "+recoveryFlag(v))
 	case first.OutSeconds >= 0:
 		c.Why += "once an OSD is marked out, its replicas are rebuilt elsewhere"
 		c.Next = append(c.Next,

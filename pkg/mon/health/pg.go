@@ -54,7 +54,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		if code := ruleCheckOf(v, pg); code != "" {
 			tooFew, ruleCheck = tooFew+1, code
 		}
-		if status.HasState(state, "peering") || status.HasState(state, "activating") {
+		if isPeeringBriefly(v, one) {
 			agreeing++
 		}
 		if status.HasState(state, "down") || status.HasState(state, "incomplete") || len(unjoined) > 0 {
@@ -144,7 +144,7 @@ func startDown(v *soft.View, why string) string {
 		}
 	}
 	if len(ids) == 0 {
-		return "wait: all OSDs are running"
+		return "all OSDs are up, so check that they reach each other: zeph heartbeat matrix"
 	}
 	return startOrResume(v, ids) + " the OSDs that are down" + why + ": " + status.OSDNames(ids)
 }
@@ -177,7 +177,8 @@ func pgText(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, state string) (stri
 
 func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{Code: "PG_DEGRADED", Severity: status.Warn}
-	tooFew, noPlace, last, stopped, copies := 0, 0, 0, 0, uint64(0)
+	tooFew, noPlace, copies := 0, 0, uint64(0)
+	left := redundancy{lostAt: lastLostAt(v.Map), isUninformed: isUninformed(v, pgs)}
 	advice := "" // advice for the first PG whose recovery is stalled
 	// number of degraded PGs that are in erasure pools
 	coded := 0
@@ -209,12 +210,7 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 		if len(mapping.UpMembers()) < int(pool.Size) {
 			noPlace++
 		}
-		if soft.IsLastCopy(pool, &mapping) {
-			last++
-		}
-		if status.HasState(state, "peered") {
-			stopped++
-		}
+		left.add(v, one, &mapping)
 		if d.next() {
 			text, _ := pgText(v, pool, pg, state)
 			if lacking > 0 {
@@ -227,17 +223,18 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 		return nil
 	}
 	c.Detail = d.list()
-	why, parts, counted := whyDegraded(last, stopped), "replicas", "copies"
-	if fewest.text != "" && last == 0 && (coded == d.all || fewest.spare <= 0) {
-		why = fewest.risk()
-	}
+	counts := v.PGCounts()
+	parts, counted := "replicas", "copies"
 	switch {
 	case coded == d.all:
 		parts, counted = "shards", "shards"
 	case coded > 0:
 		parts, counted = "replicas and shards", "copies or shards"
 	}
-	c.Why = why + "; missing " + parts + " are recovered automatically if there are OSDs to hold them"
+	c.Why = left.risk(&counts, &fewest, coded == d.all)
+	if advice == "" && recoveryFlag(v) == "" && counts.Unconfirmed == 0 && counts.Unfound+counts.Corrupt == 0 {
+		c.Why += "; missing " + parts + " are recovered automatically if there are OSDs to hold them"
+	}
 	osds := v.OSDCounts()
 	c.Next = []string{"zeph status"}
 	switch {
@@ -247,103 +244,17 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 		c.Next = append(c.Next, startDown(v, ", because CRUSH finds no others for the missing "+parts))
 	case slices.ContainsFunc(osds.Down, func(g status.Going) bool { return g.In }):
 		c.Next = append(c.Next, startDown(v, ", which is faster than recovering their data"))
-	default:
+	case left.recovering > 0:
 		c.Next = append(c.Next, cmp.Or(advice, "wait: recovery is in progress"))
+	default:
+		c.Next = append(c.Next, cmp.Or(advice, "if recovery does not start, find out what the PGs wait for: zeph pg ls"))
 	}
-	all := v.PGCounts().Copies
+	all := counts.Copies
 	if copies == 0 { // the PGs are empty, or recovery is just finishing
 		c.Summary = aboutPGs(d.all, "has fewer "+counted+" than it should", "have fewer "+counted+" than they should")
 		return c
 	}
 	c.Summary = fmt.Sprintf("%d of %d object %s missing (%s %%), in %s", copies, all, counted, status.Share(copies, all).Percent(), units.CountText(d.all, "PG"))
-	return c
-}
-
-// whyDegraded explains the impact of missing replicas. last is the number of PGs with only one replica left, and
-// stopped is the number of PGs below min_size.
-func whyDegraded(last, stopped int) string {
-	switch {
-	case last > 0:
-		return fmt.Sprintf("only one copy is left in %s: if that disk fails before another OSD returns, data will be lost", units.CountText(last, "PG"))
-	case stopped > 0:
-		return fmt.Sprintf("no data has been lost, but clients are blocked on %s with fewer copies than min_size", units.CountText(stopped, "PG"))
-	}
-	return "no data has been lost, but one more failure may stop some PGs from serving"
-}
-
-func checkUnfound(v *soft.View, pgs []pgWithState) *status.Check {
-	c := &status.Check{
-		Code: "OBJECT_UNFOUND", Severity: status.Err,
-		Why: "no reachable OSD has the newest version of these objects, so operations on them block",
-	}
-	total, first := uint64(0), osdmap.PGID{}
-	var d details
-	for _, one := range pgs {
-		pool, pg := one.pool, one.pg
-		if p := v.PGs[pg]; p != nil && p.Unfound > 0 {
-			if d.all == 0 {
-				first = pg
-			}
-			total += p.Unfound
-			d.add("pg %v of %s: %s", pg, pool.Name, units.CountText(int(p.Unfound), "unfound object"))
-		}
-	}
-	if total == 0 {
-		return nil
-	}
-	c.Count = int(total)
-	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
-	c.Next = []string{fmt.Sprintf("zeph pg unfound list %v", first)}
-	if len(v.Down) > 0 {
-		c.Next = append(c.Next, startDown(v, ", because one of them may have the objects"))
-		c.Next = append(c.Next, ifFailed(v, soft.Awaited)...) // the PG gives up no object while it waits for an OSD
-	}
-	if pool, _ := v.Map.Pool(first.Pool); pool.K > 0 {
-		c.Why = fmt.Sprintf("the reachable OSDs have fewer than the %d shards that reads of these objects need, "+
-			"so operations on them block", pool.K)
-		c.Next = append(c.Next,
-			fmt.Sprintf("if they are permanently lost, delete them: zeph pg unfound delete %v", first))
-		return c
-	}
-	c.Next = append(c.Next,
-		fmt.Sprintf("if they are permanently lost, revert to their previous versions: zeph pg unfound revert %v", first),
-		fmt.Sprintf("or delete them: zeph pg unfound delete %v", first))
-	return c
-}
-
-func checkDamaged(v *soft.View, pgs []pgWithState) *status.Check {
-	c := &status.Check{
-		Code: "PG_DAMAGED", Severity: status.Err,
-		Why: "a scrub found replicas that are corrupt or differ; reads stay correct as long as one replica is intact",
-	}
-	total, first := uint64(0), osdmap.PGID{}
-	var d details
-	for _, one := range pgs {
-		pool, pg, state := one.pool, one.pg, one.state
-		p := v.PGs[pg]
-		if p == nil || (p.PGStat.Damaged == 0 && !status.HasState(state, "inconsistent")) {
-			continue
-		}
-		if d.all == 0 {
-			first = pg
-		}
-		total += p.PGStat.Damaged
-		d.add("pg %v of %s is %s: %s", pg, pool.Name, state, units.CountText(int(p.PGStat.Damaged), "inconsistent object"))
-	}
-	if d.all == 0 {
-		return nil
-	}
-	c.Count = int(total)
-	c.Summary, c.Detail = fmt.Sprintf("%s inconsistent, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
-	c.Next = []string{
-		fmt.Sprintf("zeph pg list-inconsistent %v", first),
-		fmt.Sprintf("repair the corrupt replicas from an intact one: zeph pg repair %v", first),
-	}
-	if pool, _ := v.Map.Pool(first.Pool); pool.K > 0 {
-		c.Why = fmt.Sprintf("a scrub found shards that are corrupt or do not match their parity; "+
-			"an object can be rebuilt from %d intact shards", pool.K)
-		c.Next[1] = fmt.Sprintf("rebuild the corrupt shards from the others: zeph pg repair %v", first)
-	}
 	return c
 }
 
@@ -355,6 +266,7 @@ func checkDamagedCopies(v *soft.View, pgs []pgWithState) *status.Check {
 		Why: "an OSD could not read these replicas when it started, or has lost writes to them, so a disk, cable or memory is failing. Each counts as missing until it has been backfilled",
 	}
 	look, damaged, stuck := "", osdmap.NoOSD, osdmap.NoOSD
+	advice := "wait: the replica is backfilled from the others automatically"
 	var d details
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
@@ -369,12 +281,15 @@ func checkDamagedCopies(v *soft.View, pgs []pgWithState) *status.Check {
 			look = fmt.Sprintf("zeph pg query %v", pg)
 		}
 		text := fmt.Sprintf("pg %v of %s is %s: the replica on %s is corrupt", pg, pool.Name, state, status.OSDNames(p.Anew))
-		switch {
-		case status.HasState(state, "active"):
-			text += " and is being backfilled from the others"
+		switch stall := v.Stall(pg); {
 		case status.HasState(state, "down"), status.HasState(state, "incomplete"):
 			stuck = p.Anew[0]
 			text += " and may have held acknowledged writes that no reachable OSD has"
+		case stall.Why != "":
+			text += ", and is not backfilled because " + stall.Why
+			advice = stall.Next
+		case status.HasState(state, "active"):
+			text += " and is being backfilled from the others"
 		}
 		d.add("%s", text)
 	}
@@ -382,7 +297,7 @@ func checkDamagedCopies(v *soft.View, pgs []pgWithState) *status.Check {
 		return nil
 	}
 	c.Summary, c.Detail = aboutPGs(d.all, "has a corrupt replica", "have corrupt replicas"), d.list()
-	c.Next = []string{cmp.Or(look, "zeph osd tree"), "wait: the replica is backfilled from the others automatically"}
+	c.Next = []string{cmp.Or(look, "zeph osd tree"), advice}
 	if stuck != osdmap.NoOSD {
 		c.Severity = status.Err
 		c.Next = append(c.Next[:1], "start the OSDs that these PGs are waiting for",

@@ -80,7 +80,7 @@ func checkPGPNum(v *soft.View) *status.Check {
 func checkResizes(v *soft.View) *status.Check {
 	c := &status.Check{
 		Code: "POOL_RESIZE_WAITS", Severity: status.Warn, Next: []string{"zeph status"},
-		Why: "the data is safe, but it is not spread over the OSDs as planned until the resize has finished",
+		Why: "the data is not spread over the OSDs as planned until the resize has finished",
 	}
 	var d details
 	for _, r := range v.Resizes() {

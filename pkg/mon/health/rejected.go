@@ -2,7 +2,6 @@ package health
 
 import (
 	"fmt"
-	"path"
 
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/status"
@@ -21,7 +20,7 @@ func withRejected(c *status.Check, v *soft.View, pgs []pgWithState, mayName func
 		}
 		r, what, why := p.Rejected, "an object in pool "+one.pool.Name, ""
 		if mayName(one.pool.Name) {
-			what, why = "object "+path.Join(one.pool.Name, printable(r.Namespace))+"/"+printable(r.Object), ": "+printable(r.Why)
+			what, why = "object "+objectPath(one.pool, r.Namespace, r.Object), ": "+printable(r.Why)
 		}
 		total += int(r.Count)
 		if first == "" {

@@ -5,7 +5,6 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
-	"zeph/pkg/units"
 )
 
 // shardsText says how many shards a PG of an erasure pool has, and how many it needs.
@@ -30,15 +29,4 @@ func (f *fewestShards) add(pool *osdmap.Pool, pg osdmap.PGID, mapping *placement
 	if isShortOfShards(pool, mapping) && (f.text == "" || spare < f.spare) {
 		f.text, f.spare = fmt.Sprintf("pg %v %s", pg, shardsText(pool, mapping)), spare
 	}
-}
-
-// risk explains what the missing shards mean for the data.
-func (f *fewestShards) risk() string {
-	switch {
-	case f.spare < 0:
-		return f.text + ": its objects cannot be read or rebuilt until more of its OSDs return"
-	case f.spare == 0:
-		return f.text + ": if one more disk fails before a shard is rebuilt, data will be lost"
-	}
-	return fmt.Sprintf("%s: no data has been lost, and it can lose %s", f.text, units.CountText(f.spare, "more shard"))
 }

@@ -122,6 +122,15 @@ func (v *View) PGCounts() status.PGCounts {
 			if len(v.Unjoined(pg)) > 0 {
 				r.Unjoined++
 			}
+			if p := v.PGs[pg]; p != nil {
+				r.Corrupt += p.Unreadable.Corrupt
+			}
+			if !v.isConfirmed(&pool, pg) {
+				r.Unconfirmed++
+			}
+			if pool.Size == 1 {
+				r.Unreplicated++
+			}
 			if IsLastCopy(&pool, &mapping) {
 				r.LastCopy++
 			}

@@ -27,6 +27,7 @@ type PG struct {
 
 	switchover switchover
 	progressAt time.Duration // when its recovery or backfill last advanced, or else when it was first reported
+	lastPeered lastPeered
 }
 
 // storePG stores a PG's statistics, ignoring late reports from an earlier interval.
@@ -43,7 +44,7 @@ func (s *State) storePG(m *osdmap.Map, h History, now time.Duration, b *wire.Bea
 	if old != nil {
 		pool, _ := m.Pool(pg.Pool)
 		next.keepCounts(old, int(pool.Size))
-		next.switchover, next.IO = old.switchover, old.IO
+		next.switchover, next.IO, next.lastPeered = old.switchover, old.IO, old.lastPeered
 	}
 	next.progressAt = now
 	if old != nil && !hasProgressed(&old.PGStat, &next.PGStat) {
@@ -51,6 +52,7 @@ func (s *State) storePG(m *osdmap.Map, h History, now time.Duration, b *wire.Bea
 	}
 	next.Objects = max(next.Objects, next.Missing) // a new leader has no earlier counts
 	next.switchover = next.switchover.after(next, now)
+	next.lastPeered = next.lastPeered.after(next)
 	s.cleanEpochs.replace(old, next)
 	s.PGs[pg] = next
 	s.traffic.noteCause(h, n.Cause)

@@ -52,6 +52,7 @@ func (p *PG) keepCounts(old *PG, size int) {
 	}
 	if !serves {
 		p.Degraded, p.Misplaced, p.Unfound, p.ToRecover, p.Cause = old.Degraded, old.Misplaced, old.Unfound, old.ToRecover, old.Cause
+		p.Unreadable = old.Unreadable
 	}
 	// The primary derives Degraded from its own object count. If that count was unreliable and was replaced above,
 	// Degraded is too low as well, so recompute it.

@@ -246,6 +246,7 @@ func (s *State) splitPGs(was, pool *osdmap.Pool, earliest osdmap.Epoch) {
 			for _, n := range []*uint64{
 				&part.Objects, &part.Bytes, &part.OmapBytes, &part.Degraded, &part.Misplaced,
 				&part.Unfound, &part.Damaged, &part.ToRecover, &part.Clones, &part.CloneBytes, &part.CloneOmapBytes,
+				&part.Unreadable.Corrupt,
 			} {
 				// adding i spreads the remainder, so the shares sum to the original count
 				*n = (*n + uint64(i)) / uint64(len(children)+1)

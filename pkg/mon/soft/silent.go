@@ -8,14 +8,18 @@ import (
 
 // SilentOSDs returns the OSDs that are up, but have not sent a beacon for mon_osd_report_timeout.
 func (v *View) SilentOSDs() []osdmap.OSDID {
-	limit := v.Settings.ReportTimeout
 	var list []osdmap.OSDID
 	for _, id := range v.SortedOSDs() {
-		if s := v.OSDs[id]; s.Up && v.Now.After(v.LastContact(s)+limit) {
+		if v.isSilent(id) {
 			list = append(list, id)
 		}
 	}
 	return list
+}
+
+func (v *View) isSilent(id osdmap.OSDID) bool {
+	s := v.OSDs[id]
+	return s != nil && s.Up && v.Now.After(v.LastContact(s)+v.Settings.ReportTimeout)
 }
 
 // WhySilentStayUp explains why OSDs that have stopped sending beacons are not being marked down, or returns "" if they

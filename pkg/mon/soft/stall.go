@@ -52,6 +52,9 @@ func (v *View) obstacle(pg osdmap.PGID) Stall {
 	case p.Rejected.Count > 0:
 		return Stall{fmt.Sprintf("pg %v has objects that cannot be copied", pg),
 			"find out which objects cannot be copied, and why: zeph health detail"}
+	case p.Unfound > 0 && len(p.Blocked) == 0 && p.Unreadable.Corrupt > 0:
+		return Stall{fmt.Sprintf("pg %v has corrupt objects", pg),
+			"find out which objects are corrupt, and how to replace them: zeph health detail"}
 	case p.Unfound > 0 && len(p.Blocked) == 0:
 		return Stall{fmt.Sprintf("pg %v has unfound objects", pg),
 			"find out how to get the unfound objects back, or give them up: zeph health detail"}

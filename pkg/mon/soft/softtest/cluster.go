@@ -177,6 +177,9 @@ func (c *Cluster) report() {
 			if at, _ := c.mappings.Table.PG(osdmap.PGID(stat.PG)); at.ActingPrimary == id {
 				stat.Epoch = c.Map.Epoch()
 				stat.Interval = c.mappings.IntervalStart(osdmap.PGID(stat.PG))
+				if stat.Acting == nil {
+					stat.Acting = at.ActingMembers()
+				}
 				b.PGs = append(b.PGs, stat)
 			}
 		}

@@ -1,0 +1,59 @@
+package health
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"zeph/pkg/mon/soft/softtest"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// TestAssurances starts with a degraded PG that is recovering, and takes away the facts behind one sentence at a time.
+func TestAssurances(t *testing.T) {
+	t.Parallel()
+	const noLoss = "no data has been lost"
+	invoice := wire.UnreadableObjects{Corrupt: 1, Object: "invoice.pdf"}
+	corrupt := func(c *cluster) { c.PGs[1].Unfound, c.PGs[1].Unreadable, c.Beacons[1].Damaged = 1, invoice, 1 }
+	for name, tc := range map[string]struct {
+		setup     func(*cluster)
+		hideNames bool
+		want, not string // separated by |
+	}{
+		"only degraded": {setup: func(*cluster) {}, want: noLoss + "|automatically|wait: recovery", not: "may be lost"},
+		"corrupt everywhere": {setup: corrupt, want: "replica of data/invoice.pdf is corrupt|that data is lost",
+			not: noLoss + "|Zeph repairs|automatically|are down|block"},
+		"without read access": {setup: corrupt, hideNames: true, want: "replica of an object is corrupt", not: "invoice"},
+		"corrupt, but an OSD is down": {
+			setup: func(c *cluster) { corrupt(c); c.Down(3); c.PGs[1].Blocked = []osdmap.OSDID{3} },
+			want:  "may have intact data|one of them may have", not: noLoss + "|that data is lost"},
+		"found by a scrub": {setup: func(c *cluster) { c.PGs[1].Damaged, c.PGs[1].Unreadable = 1, invoice },
+			want: "data/invoice.pdf", not: noLoss + "|reads stay correct|from an intact one"},
+		"another PG is down": {setup: func(c *cluster) { c.PGs[1].State = "down" },
+			want: "not known to have every object", not: noLoss + "|wait: all OSDs"},
+		"one complete replica": {setup: func(c *cluster) { c.PGs[0].Lacking = []osdmap.OSDID{1, 2} },
+			want: "one more disk failure may lose", not: noLoss},
+		"all OSDs are silent": {setup: silent(time.Minute, 0, 1, 2, 3), want: "not known to have", not: noLoss},
+		"norecover": {setup: func(c *cluster) { c.Down(3); c.SetFlags(osdmap.FlagNoRecover) },
+			want: "unset norecover", not: "automatically|its data recovered"},
+		"endless peering": {setup: func(c *cluster) { c.PGs[1].State = "peering"; c.Pass(0); c.Pass(time.Minute) },
+			want: "heartbeat matrix", not: "a few seconds"},
+		"slow disk": {setup: commits(5, 900, 5, 5), want: "at once, stop osd.1|only after its data has moved", not: "no longer wait"},
+	} {
+		c := softtest.New()
+		c.PGs[0].State, c.PGs[0].Degraded, c.PGs[0].Lacking = "active+recovering+degraded", 1, []osdmap.OSDID{2}
+		tc.setup(c)
+		var texts []string
+		for _, f := range new(Checker).Health(c.View(), nil, func(string) bool { return !tc.hideNames }).Checks {
+			texts = slices.Concat(texts, f.Detail, []string{f.Summary, f.Why}, f.Next)
+		}
+		text := strings.Join(texts, "\n")
+		for _, part := range strings.Split(tc.want+"|"+tc.not, "|") {
+			if isWanted := slices.Contains(strings.Split(tc.want, "|"), part); strings.Contains(text, part) != isWanted {
+				t.Errorf("%s: %q is wanted: %v, but health says:\n%s", name, part, isWanted, text)
+			}
+		}
+	}
+}
