@@ -35,11 +35,12 @@ def daemon(target: Callable[[], None], name: str) -> threading.Thread:
     The patch changes the ids of running threads, so threading would print a KeyError when it unregisters this one.
     """
     thread = threading.Thread(target=target, name=name, daemon=True)
-    if unregister := getattr(thread, "_delete", None):
-        def unregister_quietly() -> None:
-            with contextlib.suppress(KeyError):
-                unregister()
-        setattr(thread, "_delete", unregister_quietly)
+    unregister = getattr(thread, "_delete", lambda: None)
+
+    def unregister_quietly() -> None:
+        with contextlib.suppress(KeyError):
+            unregister()
+    setattr(thread, "_delete", unregister_quietly)
     return thread
 
 
