@@ -111,7 +111,7 @@ func testACLInputs(w *wire) {
 		w.as(alice).want("AccessDenied", line, "", "x-amz-expected-bucket-owner: alice")
 		w.as(alice).want("200", line, "", "x-amz-expected-bucket-owner: root")
 	}
-	w.want("NotImplemented", "GET /k", "", publicRead)
+	w.want("200", "GET /k", "", publicRead)
 	w.want("InvalidBucketAclWithObjectOwnership", "PUT /?ownershipControls", ownershipOf(authz.BucketOwnerEnforced))
 
 	w.bucket += "-new"

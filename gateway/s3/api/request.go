@@ -42,6 +42,7 @@ type request struct {
 	op          *operation
 	bucket, key string
 	v2          bool              // the request uses Signature Version 2; set by authenticate
+	unverified  bool              // it has a signature that authenticate has rejected
 	meta        map[string]string // x-amz-meta-* parameters of the URL, by lowercase name
 	parts       *objectParts      // set by the backend for the response to GetObjectAttributes
 	markers     []bool            // set by the backend: whether each entry of ListObjectVersions is a delete marker
@@ -169,12 +170,22 @@ func (r *request) authenticate() error {
 	if !r.signed() {
 		return nil
 	}
+	err := r.verifySignature()
+	r.unverified = err != nil
+	return err
+}
+
+// verifySignature verifies the signature in the headers or the URL.
+func (r *request) verifySignature() error {
 	if r.signedV2() {
 		return r.authenticateV2()
 	}
-	stream := r.op.body == streamBody
+	stream, region := r.op.body == streamBody, r.region
+	if r.anyRegion {
+		region = regionOf(r)
+	}
 	if utils.IsPresignedURLAuth(r) {
-		if err := middlewares.VerifyPresignedV4Signature(r.root, r.accounts(), r.region, stream)(r); err != nil {
+		if err := middlewares.VerifyPresignedV4Signature(r.root, r.accounts(), region, stream)(r); err != nil {
 			return err
 		}
 		return r.openPayload()
@@ -182,7 +193,7 @@ func (r *request) authenticate() error {
 	// A request without a bucket (ListBuckets) may be signed for any region, because the client may not know the region
 	// yet. HEAD and GetBucketAcl need no payload hash, because curl does not send one.
 	anyRegion, needsHash := r.bucket == "", r.Method() != http.MethodHead && r.op.name != "GetBucketAcl"
-	verify := middlewares.VerifyV4Signature(r.root, r.accounts(), r.region, stream, needsHash, anyRegion)
+	verify := middlewares.VerifyV4Signature(r.root, r.accounts(), region, stream, needsHash, anyRegion)
 	if err := verify(r); err != nil {
 		return err
 	}

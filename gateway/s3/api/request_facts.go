@@ -94,7 +94,7 @@ func (f *facts) Values(key authz.Key) []string {
 	case "s3:prefix", "s3:delimiter", "s3:max-keys":
 		if name := key.Name[len("s3:"):]; f.prefix != "" && name == "prefix" {
 			return []string{f.prefix}
-		} else if r.Request().URI().QueryArgs().Has(name) {
+		} else if r.key == "" && r.Request().URI().QueryArgs().Has(name) { // a read of an object ignores these
 			return []string{r.Query(name)}
 		}
 	default:

@@ -65,6 +65,7 @@ func (r *request) authenticateForm() error {
 		return s3err.GetAPIError(s3err.ErrBadRequest)
 	}
 	if err := r.verifyForm(fields); err != nil {
+		r.unverified = true
 		return err
 	}
 	utils.ContextKeyObjectPostResult.Set(r,

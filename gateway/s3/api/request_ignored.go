@@ -12,6 +12,27 @@ func isLogParameter(name string) bool {
 	return strings.HasPrefix(name, "x-") && !lists("x-amz-* x-minio-* x-id", name)
 }
 
+// meaningfulParameters lists, in lowercase, the names that ask for a version, a part, a condition or a subresource. A
+// signed read that cannot honor one is rejected, because it would return something else than its client expects.
+const meaningfulParameters = "versionid partnumber uploadid response-* x-minio-* acl annotation attributes " +
+	"legal-hold retention tagging torrent " + gatedOnWrite
+
+// isOwnParameter reports whether a query parameter belongs to the application that links to an object, such as userId=7
+// or a cache buster. It cannot be mistaken for a subresource, which has no value, and no digits in its name.
+func (r *request) isOwnParameter(name, value string) bool {
+	if !r.reads() || r.key == "" {
+		return false
+	}
+	lower := strings.ToLower(name)
+	if r.op.takes(name) || name == "x-id" || lists(signatureParameters, name) || lists(queryHeaders, lower) {
+		return false
+	}
+	if !r.signed() {
+		return value != "" || strings.ContainsAny(name, "0123456789")
+	}
+	return value != "" && r.op.name != "ListParts" && !lists(meaningfulParameters, lower)
+}
+
 // Groups of operations in ignoredHeaders.
 const (
 	newObjectOperations = "PutObject CopyObject CreateMultipartUpload "
@@ -21,7 +42,7 @@ const (
 
 // ignoredHeaders lists the headers that mean nothing for some operations. It applies only where the operation does not
 // take the header itself. Never add a header that asks for a condition, a range, a checksum, encryption, a lock or a
-// grant, because a client that sends one relies on it.
+// grant that the operation could apply, because a client that sends one relies on it.
 var ignoredHeaders = []struct {
 	headers, operations string // lists, as in operation.inputs
 	values              string // likewise; any other value is rejected
@@ -35,7 +56,7 @@ var ignoredHeaders = []struct {
 	{descriptionHeaders, uploadOperations, "*"},
 
 	// A request that stores no object has nothing to describe. Clients can be set to add headers to every request.
-	{descriptionHeaders, storesNoObject, "*"},
+	{descriptionHeaders + " x-amz-acl", storesNoObject, "*"},
 
 	// Only responses have these. Clients such as s3cmd return the headers of an object's HEAD when they rewrite it.
 	{

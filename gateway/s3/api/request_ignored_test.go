@@ -25,6 +25,45 @@ func testLogParameters(w *wire) {
 	w.intact()
 }
 
+func testOwnParameters(w *wire) {
+	const acl = "x-amz-acl: public-read"
+	for _, w.presign = range []bool{false, true} {
+		w.has(w.want("200", "GET /k?userId=7&tag=a&tag=b", "", acl).body, "precious")
+		w.want("200", "HEAD /k?userId=7&x-amz-acl=public-read", "")
+		w.want("200", "GET /?list-type=2", "", acl)
+		w.want("204", "DELETE /missing", "", acl)
+		w.want("200", "POST /?delete", "<Delete><Object><Key>missing</Key></Object></Delete>", acl)
+		w.want("NotImplemented", "PUT /k?tagging", "<Tagging><TagSet/></Tagging>", acl)
+		for _, line := range []string{
+			"GET /k?userId", "GET /k?versionid=1", "GET /k?if-match=a", "GET /?userId=7", "PUT /k?userId=7",
+			"DELETE /k?userId=7",
+		} {
+			w.want("NotImplemented", line, "")
+		}
+	}
+	w.presign = false
+
+	// A parameter that is ignored must not satisfy a policy.
+	w.policy(`{"Effect":"Allow","Principal":"*","Action":"s3:*","Resource":["ARN","ARN/*"],` +
+		`"Condition":{"StringEquals":{"s3:prefix":"home"}}}`)
+	for _, user := range []string{alice, nobody} {
+		w.as(user).want("200", "GET /?prefix=home", "")
+		w.as(user).want("AccessDenied", "GET /k?prefix=home", "")
+	}
+	w.intact()
+}
+
+func testAnyRegion(w *wire) {
+	for _, region := range []string{"", "RegionOne", "US", "my_site", "s3.example.com", "zürich", strings.Repeat("r", 99)} {
+		w.region = &region
+		for _, w.presign = range []bool{false, true} {
+			w.want("200", "PUT /a", "in "+region)
+			w.has(w.want("200", "GET /a", "").body, "in "+region)
+			w.want("200", "POST /a?uploads", "")
+		}
+	}
+}
+
 func testIgnoredHeaders(w *wire) {
 	upload := "/a?uploadId=" + w.begin("a")
 	for _, h := range []string{"x-amz-metadata-directive: REPLACE", "x-amz-tagging-directive: COPY", "x-amz-version-id: 1"} {
@@ -82,7 +121,7 @@ func TestRejectionsAreLogged(t *testing.T) {
 	w.want("200", "PUT /", "")
 	w.want("200", "PUT /k", "")
 	w.want("NotImplemented", "PUT /secret", "", "x-amz-future: secret")
-	w.want("NotImplemented", "GET /secret?future=secret", "")
+	w.want("NotImplemented", "DELETE /secret?future=secret", "")
 	w.want("NotImplemented", "GET /k?token%3Dsecret", "")
 	w.want("NotImplemented", "POST /k?other=secret", "")
 	w.want("InvalidArgument", "DELETE /k", "", "x-amz-if-match-size: secret")
@@ -91,6 +130,11 @@ func TestRejectionsAreLogged(t *testing.T) {
 	w.post("NotImplemented", "key=secret", "x-amz-field=secret")
 	w.has(log.String(), "operation=PutObject error=NotImplemented input=header name=x-amz-future\n", "name=future\n",
 		"name=token...\n", "name=other\n", "name=x-amz-if-match-size\n", "name=Future\n", "operation=RestoreObject", "name=x-amz-field\n")
+	w.as("secret").want("InvalidAccessKeyId", "GET /k", "")
+	w.as(nobody).want("SignatureDoesNotMatch", "GET /k?Signature=secret&Expires=1&AWSAccessKeyId="+alice, "")
+	w.as(nobody).want("AuthorizationHeaderMalformed", "GET /k", "", "Authorization: AWS4-HMAC-SHA256 secret,a,b",
+		"X-Amz-Date: "+time.Now().UTC().Format(v4DateFormat))
+	w.has(log.String(), `input=signature reason="the access key does not exist"`, "with the wrong key", "it is malformed")
 	if text := log.String(); strings.Contains(text, "secret") || strings.Contains(text, w.bucket) {
 		w.Errorf("the log has a value or a path:\n%s", text)
 	}

@@ -178,7 +178,7 @@ func (r *request) checkQuery() error {
 	seen := inputSet{}
 	for n, v := range r.Request().URI().QueryArgs().All() {
 		name, value, lower := string(n), string(v), strings.ToLower(string(n))
-		if isLogParameter(lower) || r.op.ignores(lower, value) {
+		if isLogParameter(lower) || r.op.ignores(lower, value) || r.isOwnParameter(name, value) {
 			continue
 		}
 		err := seen.add(name, value)
@@ -203,10 +203,6 @@ func (r *request) checkParameter(name, value string) error {
 	switch {
 	case name == "x-id":
 		return r.checkID()
-	case !taken && (value != "" || strings.ContainsAny(name, "0123456789")) && r.reads() && r.key != "" && !r.signed():
-		// Web pages link to public objects with a cache buster such as ?v=2. Such a parameter cannot be mistaken for a
-		// subresource, because a subresource has no value, and its name contains no digits.
-		return nil
 	case name == "versionId" && value == "" && r.op.action == auth.DeleteObjectAction: // would delete the object
 		return invalid("InvalidArgument", "Version id cannot be the empty string")
 	case taken && name == "partNumber":

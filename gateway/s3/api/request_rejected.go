@@ -27,14 +27,18 @@ func rejecting(kind, name string, err error) error {
 	return &rejectedInput{kind, name, err}
 }
 
-// logRejection logs an error if it rejects an input or an unimplemented feature, and returns the error for the client.
+// logRejection logs an error if it rejects an input, a signature or an unimplemented feature, and returns the error for
+// the client.
 func (r *request) logRejection(err error) error {
 	input, isInput := errors.AsType[*rejectedInput](err)
 	e, isS3 := errors.AsType[s3err.S3Error](err)
-	if !isS3 || (!isInput && e.BaseError().Code != "NotImplemented") {
+	if !isS3 {
 		return err
 	}
-	entry := rejection{operation: "unknown", code: e.BaseError().Code}
+	entry := rejection{operation: "unknown", code: e.BaseError().Code, signature: r.signatureReason(e.BaseError())}
+	if !isInput && entry.signature == "" && entry.code != "NotImplemented" {
+		return err
+	}
 	if r.op != nil {
 		entry.operation = r.op.name
 	}
@@ -59,7 +63,7 @@ func loggedName(name string) string {
 
 // rejection is what the log says about a rejected request. It has no value and no part of the path, because those can be
 // secret.
-type rejection struct{ operation, kind, name, code string }
+type rejection struct{ operation, kind, name, code, signature string }
 
 // In each interval, the log gets one line for each distinct rejection, up to a limit.
 const (
@@ -85,6 +89,9 @@ func (l *rejectionLog) add(r rejection, now time.Time) {
 	attrs := []any{"operation", r.operation, "error", r.code}
 	if r.kind != "" {
 		attrs = append(attrs, "input", r.kind, "name", r.name)
+	}
+	if r.signature != "" {
+		attrs = append(attrs, "input", "signature", "reason", r.signature)
 	}
 	if unlogged > 0 {
 		attrs = append(attrs, "earlier_not_logged", unlogged)

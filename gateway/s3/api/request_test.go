@@ -43,6 +43,7 @@ type wire struct {
 	user    string
 	virtual bool // the bucket name is part of the host name
 	presign bool
+	region  *string // for signatures; nil means DefaultRegion
 }
 
 // reply is an HTTP response whose body has been read.
@@ -57,6 +58,7 @@ func TestRequests(t *testing.T) {
 	base := serve(t)
 	for name, test := range map[string]func(*wire){
 		"unknown-inputs": testUnknownInputs, "default-inputs": testDefaultInputs, "query-headers": testQueryHeaders,
+		"own-parameters": testOwnParameters, "any-region": testAnyRegion,
 		"log-parameters": testLogParameters, "ignored-headers": testIgnoredHeaders,
 		"documents": testDocuments, "forms": testForms, "write-conditions": testWriteConditions,
 		"batch-conditions": testBatchConditions, "times": testTimes, "chunked": testChunked, "holds": testHolds,
@@ -152,11 +154,12 @@ func (w *wire) send(line, body string, headers ...string) reply {
 		sum := md5.Sum([]byte(body))
 		req.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum[:]))
 	}
+	region := *cmp.Or(w.region, new(DefaultRegion))
 	if w.presign {
-		req = signer.PreSignV4(*req, w.user, testSecret, "", DefaultRegion, 600)
+		req = signer.PreSignV4(*req, w.user, testSecret, "", region, 600)
 	} else if w.user != nobody {
 		req.Header.Set("X-Amz-Content-Sha256", cmp.Or(req.Header.Get("X-Amz-Content-Sha256"), "UNSIGNED-PAYLOAD"))
-		req = signer.SignV4(*req, w.user, testSecret, "", DefaultRegion)
+		req = signer.SignV4(*req, w.user, testSecret, "", region)
 	}
 	res, err := w.client.Do(req)
 	if err != nil {

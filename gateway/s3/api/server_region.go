@@ -1,6 +1,7 @@
 package api
 
 import (
+	"regexp"
 	"strings"
 	"sync"
 
@@ -21,10 +22,14 @@ type regions struct {
 // maxRegions limits the memory that requests with made-up regions can consume.
 const maxRegions = 16
 
+// regionName matches the regions that responses may name. The default region serves requests for any other, such as the
+// empty one.
+var regionName = regexp.MustCompile(`^[[:graph:]]{1,64}$`)
+
 // handle is a middleware that forwards a request for a non-default region to that region's server.
 func (r *regions) handle(ctx fiber.Ctx) error {
 	name := regionOf(ctx)
-	if name == "" || name == DefaultRegion {
+	if name == DefaultRegion || !regionName.MatchString(name) {
 		return ctx.Next()
 	}
 	handler, err := r.handler(name)
@@ -54,7 +59,7 @@ func (r *regions) handler(name string) (fasthttp.RequestHandler, error) {
 	return r.handlers[name], nil
 }
 
-// regionOf returns the region for which a request is signed, or "" if it names no valid region. The Authorization
+// regionOf returns the region for which a request is signed, or "" if it names no region. The Authorization
 // header contains Credential=KEY/DATE/REGION/s3/aws4_request, and a presigned URL has the same value in a query
 // parameter.
 func regionOf(ctx fiber.Ctx) string {
@@ -67,9 +72,5 @@ func regionOf(ctx fiber.Ctx) string {
 	if len(parts) < 5 {
 		return ""
 	}
-	region := parts[len(parts)-3]
-	if len(region) > 32 || strings.ContainsFunc(region, func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' }) {
-		return ""
-	}
-	return region
+	return parts[len(parts)-3]
 }
