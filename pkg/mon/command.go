@@ -234,7 +234,7 @@ func likelyCommands(name string) string {
 const dryRun = "dry_run"
 
 // switches lists the boolean arguments.
-var switches = []string{dryRun, guard.Arg, "yes", "force", "sticky", "claim", "no_key", "neighbors"}
+var switches = []string{dryRun, guard.Arg, provisional, "yes", "force", "sticky", "claim", "no_key", "neighbors"}
 
 // check rejects arguments that would otherwise be ignored: unknown or repeated ones, and malformed booleans.
 func (c *command) check(cmd *wire.Command) *wire.Error {
@@ -359,7 +359,7 @@ func (w *change) plan(l *leader, d *draft) verdict {
 	if w.rejection != nil {
 		return w.reject(l, d, w.rejection)
 	}
-	if err := w.command.whyPostponed(l.view()); err != nil {
+	if err := w.command.whyPostponed(l.view(), args{w.cmd, &w.askers[0]}); err != nil {
 		for _, a := range w.askers {
 			l.refuse(a, commandError(w.cmd, err))
 		}

@@ -19,10 +19,10 @@ import (
 var crushCommands = map[string]command{
 	"crush dump":   {query: func(v *view, _ args) (any, error) { return json.RawMessage(v.Map.Crush().Dump()), nil }},
 	"crush add":    {args: "name weight location class", change: crushAdd},
-	"crush move":   {args: "name location", change: crushMove},
+	"crush move":   {args: "name location provisional", change: crushMove},
 	"crush weight": {args: "name weight", change: crushReweight},
-	"crush rm":     {args: "name", change: crushRemove},
-	"crush set":    {args: "map base", change: crushSet},
+	"crush rm":     {args: "name provisional", change: crushRemove},
+	"crush set":    {args: "map base provisional", change: crushSet},
 
 	"crush set-device-class": {args: "class ids", change: crushSetClass},
 	"crush rm-device-class":  {args: "ids", change: crushRemoveClass},

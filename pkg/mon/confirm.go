@@ -89,15 +89,20 @@ func (s *State) neverIssued(epoch osdmap.Epoch, made osdmap.UnixMilli) bool {
 // recovered reports whether the monitors have been through a disaster recovery.
 func (s *State) recovered() bool { return s.recorded(firstPoolKey) != 0 }
 
+// provisional is the argument with which a caller accepts that another recovery may undo its change, because the caller
+// would then repeat it. An OSD's pod needs that: it updates its CRUSH location before the OSD starts, and so before the
+// OSD can confirm a recovery.
+const provisional = "provisional"
+
 // whyPostponed returns an error if a command must not change the state, because the change would vanish if the monitors
 // have to be recovered again (protocol 14.22). The client retries as long as the OSDs may still confirm the recovery.
-func (c *command) whyPostponed(v *soft.View) *wire.Error {
+func (c *command) whyPostponed(v *soft.View, a args) *wire.Error {
 	switch {
 	case c.inDoubt:
 		return nil
 	case v.HasLostEpochs():
 		return outdatedError(v, wire.Denied)
-	case v.AwaitsWitnesses():
+	case v.AwaitsWitnesses() && !a.isTrue(provisional):
 		return wire.Busy.Errorf("%s", v.Doubt())
 	}
 	return nil

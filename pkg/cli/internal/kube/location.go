@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/base64"
 	"log/slog"
+	"maps"
 	"regexp"
 
+	"zeph/internal/oldmon"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/crush"
 )
@@ -93,6 +95,17 @@ func renameHost(m *crush.Map, osd crush.ItemID, name string, alone bool) *crush.
 	return next.RebuildShadows()
 }
 
+// relocate sends a command that makes the CRUSH map follow a pod. Recovered monitors postpone other changes until the
+// OSDs have started, which this pod's OSD cannot do before the command succeeds. Every start of the pod repeats the
+// change, so it does no harm if a second recovery undoes it (protocol 14.22).
+func relocate(ctx context.Context, c app.Commander, log *slog.Logger, name string, args app.Arguments) error {
+	err := change(ctx, c, log, name, maps.Clone(args).With("provisional", "true"))
+	if oldmon.IsMissing(err, oldmon.Argument("provisional")) { // releases up to 0.7
+		return change(ctx, c, log, name, args)
+	}
+	return err
+}
+
 // setCrush replaces the CRUSH map with next. It fails if the current map differs from base.
 func setCrush(ctx context.Context, c app.Commander, log *slog.Logger, base, next *crush.Map) error {
 	encoded, err := next.MarshalBinary()
@@ -100,7 +113,7 @@ func setCrush(ctx context.Context, c app.Commander, log *slog.Logger, base, next
 		return err
 	}
 	args := app.Arguments{"map": base64.StdEncoding.EncodeToString(encoded), "base": base.Fingerprint()}
-	return change(ctx, c, log, "crush set", args)
+	return relocate(ctx, c, log, "crush set", args)
 }
 
 // pruneAbove removes the host and the zone that contained an item in m, if they are now empty. The monitors refuse to
@@ -108,7 +121,7 @@ func setCrush(ctx context.Context, c app.Commander, log *slog.Logger, base, next
 func pruneAbove(ctx context.Context, c app.Commander, log *slog.Logger, m *crush.Map, item crush.ItemID) {
 	for _, kind := range []string{"host", "zone"} {
 		if name := above(m, item, kind); name != "" {
-			_ = change(ctx, c, log, "crush rm", app.Arguments{"name": name})
+			_ = relocate(ctx, c, log, "crush rm", app.Arguments{"name": name})
 		}
 	}
 }

@@ -71,7 +71,7 @@ func (p *osdPod) move(ctx context.Context, c app.Commander, log *slog.Logger, m 
 	}
 	moveItem := func(item crush.ItemID, to string) error {
 		// Override the guard, because the pod has already moved and the map only has to follow it.
-		err := change(ctx, c, log, "crush move", app.Arguments{"name": m.ItemName(item), "location": to, "yes": "true"})
+		err := relocate(ctx, c, log, "crush move", app.Arguments{"name": m.ItemName(item), "location": to, "yes": "true"})
 		if err == nil {
 			pruneAbove(ctx, c, log, m, item)
 		}
