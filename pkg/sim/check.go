@@ -33,6 +33,7 @@ type checkers struct {
 	limits     *limitChecker
 	removals   *removalChecker
 	claims     *claimChecker
+	once       *onceChecker
 }
 
 func newCheckers(base checker, clients removals) *checkers {
@@ -41,6 +42,7 @@ func newCheckers(base checker, clients removals) *checkers {
 		redundancy: &redundancyChecker{checker: base},
 		durability: &durabilityChecker{base},
 		erasure:    &erasureChecker{base, clients, map[checkedShard]bool{}},
+		once:       &onceChecker{base, map[*wire.Step]*watchedWrite{}},
 		needs:      &needChecker{base},
 		removals:   newRemovalChecker(base),
 		mappings:   &mappingChecker{checker: base},

@@ -26,7 +26,7 @@ type durabilityChecker struct{ checker }
 func (ck *durabilityChecker) checkDurability(op *history.Operation, v wire.PGVersion) {
 	at, ever := ck.ledger.lastRemove[op.Object]
 	removedRecently := ever && at+20*time.Second > op.Begin
-	if op.Kind == history.Remove || removedRecently {
+	if op.Kind.Removes() || removedRecently {
 		return // another client may have removed the object meanwhile
 	}
 	key := ck.c.keyOf(op.Object)

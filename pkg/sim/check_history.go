@@ -44,7 +44,7 @@ func (ck *historyChecker) checkHistory(timeout time.Duration) history.Verdict {
 func (ck *historyChecker) checkReadValues() {
 	written := map[string]bool{}
 	for i := range ck.ledger.history {
-		if op := &ck.ledger.history[i]; op.Kind != history.Read && op.Kind != history.Remove {
+		if op := &ck.ledger.history[i]; op.Kind != history.Read && !op.Kind.Removes() {
 			written[op.Object+" "+op.Value] = true
 		}
 	}
@@ -72,11 +72,11 @@ func (ck *historyChecker) checkCoveredWrites(ops []history.Operation) {
 		}
 		explains := func(w history.Operation) bool {
 			endedBefore := w.Outcome != history.Unknown && w.End < last.Begin
-			if w.Object != read.Object || w.Kind == history.Read || endedBefore {
+			if w.Object != read.Object || !w.Kind.Changes() || endedBefore {
 				return false
 			}
 			if read.Outcome == history.Missing {
-				return w.Kind == history.Remove
+				return w.Kind.Removes()
 			}
 			return w.Value == read.Value
 		}

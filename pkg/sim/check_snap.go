@@ -99,15 +99,15 @@ func (s *snapshots) checkReadings() {
 		last := s.lastWriteIn(r.snap, r.object)
 		// A write with an unknown outcome may have followed the last acknowledged one.
 		mayBeRemoved := func(op history.Operation) bool {
-			return op.Object == r.object && op.Kind == history.Remove && op.Outcome == history.Unknown
+			return op.Object == r.object && op.Kind.Removes() && op.Outcome == history.Unknown
 		}
 		var ok bool
 		switch {
 		case r.version.IsZero():
-			ok = last.version.IsZero() || last.Kind == history.Remove || slices.ContainsFunc(s.set.ledger.history, mayBeRemoved)
+			ok = last.version.IsZero() || last.Kind.Removes() || slices.ContainsFunc(s.set.ledger.history, mayBeRemoved)
 		case r.version == last.version:
 			sameValue := !r.hasValue || r.value == last.Value
-			ok = last.Kind == history.Append || (last.Kind != history.Remove && sameValue)
+			ok = last.Kind == history.Append || (!last.Kind.Removes() && sameValue)
 		default:
 			ok = r.version.Compare(last.version) > 0 && r.version.Epoch < r.snap.ID
 		}

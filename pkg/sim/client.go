@@ -49,7 +49,8 @@ type request struct {
 	lane bool
 	cut  osdmap.Epoch // see cutBefore
 
-	offer *objecter.Read // the read, while the primary may reply to it with a referral
+	offer   *objecter.Read // the read, while the primary may reply to it with a referral
+	watched *watchedWrite  // nil unless it writes to an object of the workload
 }
 
 // execute executes the effects that are specific to the objecter.
@@ -64,6 +65,7 @@ func (cl *client) execute(_ *Node, e core.Effect) {
 			return
 		}
 		delete(cl.open, e.Token.N)
+		cl.set.once.noteDone(r.watched, e)
 		newest := cl.c.highestEpoch()
 		wentBack := e.Epoch < cl.epoch && cl.epoch > cl.c.highestLost
 		if wentBack || e.Epoch > newest {
@@ -241,13 +243,13 @@ const valueAttr = "v"
 // begin starts an operation.
 func (cl *client) begin(kind history.Kind, object string, lane bool, timeout time.Duration) {
 	op := history.Operation{Client: cl.n.name, Object: object, Kind: kind, Begin: cl.c.w.Now()}
-	switch kind {
-	case history.Remove:
-		cl.set.ledger.lastRemove[object] = cl.c.w.now
-	case history.Swap:
+	if kind.Expects() {
 		op.Expected = cmp.Or(cl.lastSeen[object], "nothing;")
-		fallthrough
-	case history.Write, history.Append:
+	}
+	switch {
+	case kind.Removes():
+		cl.set.ledger.lastRemove[object] = cl.c.w.now
+	case kind.Changes():
 		op.Value = cl.newValue()
 	}
 	cl.next++
@@ -278,21 +280,35 @@ func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time
 	case history.Append:
 		write.Bulk = cl.set.appended(op)
 		write.Steps = []wire.Step{{Op: wire.StepAppend, Length: uint64(len(write.Bulk))}}
-	case history.Remove:
-		write.Steps = []wire.Step{{Op: wire.StepExists}, {Op: wire.StepRemove}}
+	case history.Remove, history.RemoveIf:
+		write.Steps, write.Bulk = conditionOf(op)
+		write.Steps = append(write.Steps, wire.Step{Op: wire.StepRemove})
+	case history.Compare:
+		write.Steps, write.Bulk = conditionOf(op)
 	default:
 		write.Steps, write.Bulk = cl.stepsToSet(op)
 	}
 	return write
 }
 
-// stepsToSet returns the steps and payload for a write or swap. The steps store the same value in the object's data, in
-// an xattr and, in some runs, in an omap entry.
-func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []byte) {
-	if op.Kind == history.Swap {
-		steps = append(steps, wire.Step{Op: wire.StepExists}, wire.Step{Op: wire.StepIsXattr, Name: valueAttr, Length: uint64(len(op.Expected))})
-		bulk = append(bulk, op.Expected...)
+// conditionOf returns the steps that check an operation's condition, if it has one, and their payload.
+func conditionOf(op *history.Operation) ([]wire.Step, []byte) {
+	switch {
+	case op.Kind.Expects():
+		hasValue := wire.Step{Op: wire.StepIsXattr, Name: valueAttr, Length: uint64(len(op.Expected))}
+		return []wire.Step{{Op: wire.StepExists}, hasValue}, []byte(op.Expected)
+	case op.Kind == history.Remove:
+		return []wire.Step{{Op: wire.StepExists}}, nil
+	case op.Kind == history.Create:
+		return []wire.Step{{Op: wire.StepAbsent}}, nil
 	}
+	return nil, nil
+}
+
+// stepsToSet returns the steps and payload for a write, create or swap. The steps store the same value in the object's
+// data, in an xattr and, in some runs, in an omap entry.
+func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []byte) {
+	steps, bulk = conditionOf(op)
 	if cl.c.poolOf(op.Object).K > 0 {
 		edits, payload := cl.set.stepsToEdit(op)
 		steps, bulk = append(steps, edits...), append(bulk, payload...)
@@ -331,6 +347,9 @@ func outcomeFor(err error) history.Outcome {
 func (cl *client) operationEnded(r *request, d objecter.Done) {
 	op := r.op
 	op.End, op.Outcome = cl.c.w.Now(), outcomeFor(d.Err)
+	if op.Kind == history.Create && errors.Is(d.Err, wire.Exists) {
+		op.Outcome = history.Differs
+	}
 	if d.Err == nil && op.Kind == history.Read {
 		op.Value = cl.parseValue(&op, d)
 	}
@@ -342,12 +361,16 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	}
 	cl.set.primaries.checkSinglePrimary(op.Object)
 	cl.set.ledger.noteSeen(&op, &d)
+	if op.Kind == history.Compare { // its reply has the version of another write
+		cl.set.ledger.history = append(cl.set.ledger.history, op)
+		return
+	}
 	cl.checkCut(r, &op, &d)
-	if op.Outcome == history.Done && op.Kind != history.Remove {
+	if op.Outcome == history.Done && !op.Kind.Removes() {
 		cl.lastSeen[op.Object] = op.Value
 	}
 	if reply, ok := d.Body.(*wire.WriteReply); ok && op.Outcome == history.Done && reply.Version.Compare(cl.set.ledger.acked[op.Object].version) > 0 {
-		cl.set.ledger.acked[op.Object] = ackedWrite{reply.Version, op.Kind == history.Remove, op.Begin, cl.c.intervalOf(op.Object)}
+		cl.set.ledger.acked[op.Object] = ackedWrite{reply.Version, op.Kind.Removes(), op.Begin, cl.c.intervalOf(op.Object)}
 		cl.set.budget.noteAcked(op, reply.Version)
 		cl.set.durability.checkDurability(&op, reply.Version)
 		cl.set.writes.complete(op.Object, op.End-op.Begin, &d)

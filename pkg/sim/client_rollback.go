@@ -59,6 +59,6 @@ func (s *snapshots) rollBack(to snapReading) {
 		s.next++
 		s.open[s.next] = &request{op: op, cut: s.cutBefore()}
 		s.c.w.trace.begin(s.c.w.now, s.n.name, "rollback").str("object", op.Object).str("value", op.Value).end(nil)
-		s.n.Put(objecter.Write{Token: core.Token{N: s.next}, Object: at, Steps: steps, Bulk: []byte(op.Expected)})
+		s.put(objecter.Write{Token: core.Token{N: s.next}, Object: at, Steps: steps, Bulk: []byte(op.Expected)})
 	})
 }

@@ -61,6 +61,9 @@ func (cl *client) put(ev core.Event) {
 	if read, ok := ev.(objecter.Read); ok && read.PreferShards {
 		cl.open[read.Token.N].offer = &read
 	}
+	if write, ok := ev.(objecter.Write); ok {
+		cl.open[write.Token.N].watched = cl.set.once.watch(cl.n.name, &write)
+	}
 	cl.n.Put(ev)
 }
 

@@ -20,6 +20,7 @@ type clientSet struct {
 	primaries  *primaryChecker
 	durability *durabilityChecker
 	mons       *monChecker
+	once       *onceChecker
 	onEnd      func(osdmap.PoolID, *history.Operation) // measures an operation that has ended
 
 	all      []*client // the workload's writers, readers, watchers and notifiers
@@ -119,7 +120,7 @@ func (cs *clientSet) isBusy() bool {
 func (cs *clientSet) isRemoving(name string) bool {
 	isRemoving := func(cl *client) bool {
 		for _, r := range cl.open { // the order does not matter
-			if r.op.Kind == history.Remove && r.op.Object == name {
+			if r.op.Kind.Removes() && r.op.Object == name {
 				return true
 			}
 		}

@@ -192,10 +192,11 @@ func (s *session) hasMovedData(since time.Duration) bool {
 }
 
 // extend postpones the timeout of a call whose peer is slow but still working, as the real messenger does, and reports
-// whether it did. Without hardware, no peer is that slow.
+// whether it did. Without hardware, that takes World.reportsProgress.
 func (c *call) extend() bool {
 	w, s := c.link.from.n.w, c.session
-	if w.machines == nil || w.now >= c.patience || s == nil {
+	isReported := w.reportsProgress && c.inProgress
+	if (w.machines == nil && !isReported) || w.now >= c.patience || s == nil {
 		return false
 	}
 	if peer := s.process[listener]; !peer.alive() || peer.n.paused || s.pipe[dialler].stopped || s.pipe[listener].stopped {

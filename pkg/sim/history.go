@@ -58,7 +58,7 @@ func (l *ledger) count(op *history.Operation) {
 		l.counts.Refused++
 	case history.Unknown:
 		l.counts.Unknown++
-		if op.Kind == history.Remove {
+		if op.Kind.Removes() {
 			l.unknownRemoves[op.Object] = op.Begin
 		}
 	default:
@@ -76,7 +76,7 @@ func (l *ledger) noteSeen(op *history.Operation, d *objecter.Done) {
 		version = reply.Version
 	}
 	if op.Outcome == history.Done && l.c.poolOf(op.Object).K > 0 && version.Compare(l.seen[op.Object].version) > 0 {
-		l.seen[op.Object] = ackedWrite{version: version, removed: op.Kind == history.Remove, begun: op.Begin}
+		l.seen[op.Object] = ackedWrite{version: version, removed: op.Kind.Removes(), begun: op.Begin}
 	}
 }
 

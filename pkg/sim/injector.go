@@ -77,6 +77,10 @@ type injector struct {
 	ruleBefore string       // the first pool's original rule; empty until restrictToClass has run
 	retiring   bool         // whether removeWhileAway is in progress
 
+	lagsUntil  time.Duration // when the last message that lagLinks has delayed will have arrived
+	contending bool          // whether contend is in progress
+	contended  int           // number of operations that contend has started
+
 	disaster  *disaster // nil unless the monitors are being recovered
 	disasters int       // number of disasters so far
 	monsSince int       // index of the first state after the last disaster
@@ -285,6 +289,7 @@ func (inj *injector) endFaults() {
 	for _, cl := range inj.clients.all {
 		cl.restart()
 	}
+	inj.awaitLaggards()
 	inj.awaitMonitors()
 	inj.operator.awaitCommands()
 	// Restore the pool settings in case a random fault changed them. If only scenario steps can have changed them,

@@ -231,6 +231,9 @@ func (proc *process) call(e *core.Call) {
 	l := proc.linkTo(proc.locate(e.To.Peer), e.Class)
 	l.lastUsed = w.now
 	c := &call{token: e.Token, id: e.ID, typ: e.Type, link: l, began: w.now, patience: w.now + e.Patience}
+	if w.onCall != nil {
+		c.onReply = w.onCall(e)
+	}
 	if c.id == 0 {
 		c.id = 1<<63 | w.nextID()
 	}
@@ -251,7 +254,7 @@ func (l *link) hasCall(id uint64) bool {
 			return true
 		}
 	}
-	return l.session != nil && l.session.hasCall(id)
+	return l.session != nil && l.session.callWith(id) != nil
 }
 
 // send sends a message on the session, or queues it while the link is connecting. In any other state the message is

@@ -14,6 +14,7 @@ type linkFaults struct {
 	refuse    bool          // connections are closed and new ones refused
 	queueFull bool          // send queues are almost always full
 	delay     time.Duration // added to the latency
+	noCredit  bool          // delayed requests wait at their sender, which withdraws them if they time out
 	repeat    int           // duplicated messages per million
 	truncate  int           // truncated messages per million
 }

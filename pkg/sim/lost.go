@@ -34,7 +34,7 @@ type MarkedDown struct {
 // time.
 func (b *budget) noteLoss(object string, before time.Duration) {
 	for _, op := range slices.Backward(b.ledger.history) {
-		if op.Object == object && op.Kind != history.Read && op.Outcome == history.Done && op.End <= before {
+		if op.Object == object && op.Kind.Changes() && op.Outcome == history.Done && op.End <= before {
 			b.noteLostWrite(&op, 0, before)
 			return
 		}

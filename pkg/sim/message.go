@@ -67,6 +67,10 @@ type call struct {
 	subject  subject // set when the request arrives
 	forShard bool    // likewise; the request reads a shard, so its reply is not a primary's
 
+	inProgress bool            // the peer's core has received the request, and has not replied yet
+	noCredit   bool            // see linkFaults
+	onReply    func(reply any) // see World.onCall; may be nil
+
 	followed prominence // of the request, and so of its reply; see follower
 }
 

@@ -42,7 +42,7 @@ func TestMixedSettings(t *testing.T) {
 			count("bundles", s.PG.Bundles)
 			count("erasure", slices.ContainsFunc(s.AllPools(), func(p scenario.Pool) bool { return p.K > 0 }))
 			count("watches", s.Workload.Watchers > 0)
-			for _, kind := range append([]string{"snap", "resize", "balance"}, mistakes...) {
+			for _, kind := range append([]string{"snap", "resize", "balance", "contend", "lag"}, mistakes...) {
 				count(kind, s.hasFault(kind))
 			}
 			count("all", all)

@@ -73,7 +73,8 @@ func sumOfLinkFaults(all layers[linkFaults]) (sum linkFaults) {
 		sum = linkFaults{
 			cut: sum.cut | f.cut, shrink: sum.shrink || f.shrink, loseHints: sum.loseHints || f.loseHints,
 			refuse: sum.refuse || f.refuse, queueFull: sum.queueFull || f.queueFull,
-			delay: cmp.Or(f.delay, sum.delay), repeat: cmp.Or(f.repeat, sum.repeat), truncate: cmp.Or(f.truncate, sum.truncate),
+			noCredit: f.noCredit || sum.noCredit,
+			delay:    cmp.Or(f.delay, sum.delay), repeat: cmp.Or(f.repeat, sum.repeat), truncate: cmp.Or(f.truncate, sum.truncate),
 		}
 	}
 	return sum

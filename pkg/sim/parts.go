@@ -55,7 +55,7 @@ func newRunning(cfg settings, o Options) *Running {
 	ck := newCheckers(checker{r.findings, c, r.ledger, r.budget}, r.clients)
 	r.checkers = ck
 	*r.clients = clientSet{reporter: r.findings, c: c, ledger: r.ledger, budget: r.budget,
-		primaries: ck.primaries, durability: ck.durability, mons: ck.mons}
+		primaries: ck.primaries, durability: ck.durability, mons: ck.mons, once: ck.once}
 	r.clients.addAll()
 	r.operator = &operator{client: r.clients.admin, reporter: r.findings, budget: r.budget, story: r.story, needs: ck.needs,
 		declaredLost: map[*Node]time.Duration{}}
@@ -67,6 +67,7 @@ func newRunning(cfg settings, o Options) *Running {
 	// Events travel up through these hooks.
 	c.splits.onChild, c.w.onExit, c.w.onReply = ck.mappings.checkChild, r.operator.daemonExited, r.budget.noteReply
 	c.log.onCommit, c.onContinue = ck.removals.checkCommit, ck.continueAfter
+	c.w.onCall = ck.once.noteCall
 	c.w.onEffect = func(n *Node, e core.Effect) {
 		ck.limits.checkEffect(n, e)
 		ck.removals.checkEffect(n, e)

@@ -22,7 +22,8 @@ var regressions = []struct {
 	// with other timings of o if this is nil.
 	instead *Options
 
-	mistakes bool // the run needs the operator's mistakes
+	mistakes  bool // the run needs the operator's mistakes
+	allFaults bool // it also needs leaps, lag and contention
 }{
 	{
 		was:     "a log merge that reached further back trimmed entries twice, which left two entries for one result",
@@ -345,8 +346,11 @@ func TestRegressions(t *testing.T) {
 	for _, g := range regressions {
 		t.Run(fmt.Sprint(g.o.Seed), func(t *testing.T) {
 			t.Parallel()
-			o := withoutFaults(g.o, "leap") // none was recorded with leaps
-			if !g.mistakes {
+			o := g.o
+			if !g.allFaults {
+				o = withoutFaults(o, "leap", "contend", "lag")
+			}
+			if !g.allFaults && !g.mistakes {
 				o = withoutMistakes(o)
 			}
 			for n := range uint64(tries) {

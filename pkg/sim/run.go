@@ -34,8 +34,8 @@ type Options struct {
 	// idle.
 	FastRecovery bool
 	// Mixed lets the seed add features to the run, alone and together: fast recovery, an erasure pool, snapshots, PG
-	// splits, the balancer, watchers, partial writes, and the operator's mistakes. Every eighth seed gets all of them.
-	// Some of the other seeds get clocks that are wrong by years.
+	// splits, the balancer, watchers, partial writes, late replies, contending clients, and the operator's mistakes.
+	// Every eighth seed gets all of them. Some of the other seeds get clocks that are wrong by years.
 	Mixed bool
 	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
 	// planned faults and operations.

@@ -58,6 +58,7 @@ func (s *session) send(side int, m *message) {
 			return
 		}
 		m.call.session = s
+		m.call.noCredit = s.w.linkFaults[s.process[dialler].n.index][s.process[listener].n.index].noCredit
 		s.calls = append(s.calls, m.call)
 	}
 	if s.w.cfg.EncodeMessages && m.kind != ended {
@@ -120,7 +121,8 @@ func (p *pipe) deliver() {
 			p.queue = nil
 			return
 		}
-		if s.up[1-p.from] && to.alive() {
+		isWithdrawn := m.kind == requested && m.call.noCredit && m.call.ended
+		if s.up[1-p.from] && to.alive() && !isWithdrawn {
 			if s.rollTruncated(p.from, m) {
 				s.close(1-p.from, false)
 				continue
@@ -162,7 +164,10 @@ func (s *session) receive(side int, m *message) {
 			a.Body, a.Bulk, a.Err = nil, nil, m.body.(*wire.Error)
 		}
 		m.call.executed = m.kind == replied && !refused(m.body)
-		m.call.end(a)
+		// Like the real messenger, match by id: a late reply completes the call that has resent its request.
+		if c := s.callWith(m.call.id); c != nil && c.ignored == m.call.ignored {
+			c.end(a)
+		}
 		return
 	}
 	if ping, ok := m.body.(*wire.Ping); ok && m.kind == requested {
@@ -178,7 +183,7 @@ func (s *session) receive(side int, m *message) {
 		if read, ok := m.body.(*wire.Read); ok {
 			m.call.forShard = read.Shard != 0
 		}
-		ev.Request = proc.lastReq
+		ev.Request, m.call.inProgress = proc.lastReq, true
 	}
 	if m.trace != 0 {
 		ev.Trace = &core.Trace{ID: m.trace, Arrived: proc.n.clock.monoAt(s.w.now)}
@@ -207,6 +212,10 @@ func (proc *process) answer(to core.Request, m *message) {
 	}
 	delete(proc.requests, to)
 	m.call, m.typ = c, c.typ
+	c.inProgress = false
+	if c.onReply != nil {
+		c.onReply(m.body)
+	}
 	if w := proc.n.w; w.onReply != nil && !c.forShard {
 		w.onReply(proc.n, c.subject, m.body)
 	}
@@ -297,14 +306,14 @@ func (s *session) forget(c *call) {
 	}
 }
 
-// hasCall reports whether a request with this id is in flight.
-func (s *session) hasCall(id uint64) bool {
+// callWith returns the outstanding call with this request id, or nil.
+func (s *session) callWith(id uint64) *call {
 	for _, c := range s.calls {
 		if c.id == id {
-			return true
+			return c
 		}
 	}
-	return false
+	return nil
 }
 
 // drop removes a session from the process.

@@ -121,7 +121,7 @@ func (s *settings) hasSpareHosts() bool {
 // kinds are excluded, because they would consume extra random numbers and so change the run of every recorded seed.
 var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
 	return slices.Contains([]string{"backlog", "balance", "leap", "maim", "reject", "resize", "snap", "torn"}, k.Name) ||
-		slices.Contains(mistakes, k.Name) || k.NeedsZones
+		slices.Contains(mistakes, k.Name) || slices.Contains(races, k.Name) || k.NeedsZones
 })
 
 // pickFaults picks the fault kinds and their rates. If want is not nil, those kinds are used and only the rates are

@@ -14,6 +14,9 @@ var mixedCodes = []scenario.Code{{K: 2, M: 1}, {K: 2, M: 2}, {K: 4, M: 2}}
 // mistakes are the kinds of faults in which the operator uses old state, or removes what an OSD cannot hear about.
 var mistakes = []string{"survivor", "restore", "rebuild", "retire", "relic"}
 
+// races are the kinds of faults that make a resend meet another state than its first attempt did.
+var races = []string{"contend", "lag"}
+
 // codesWithin returns the codes that fit on the given number of hosts.
 func codesWithin(hosts int) []scenario.Code {
 	return slices.DeleteFunc(slices.Clone(mixedCodes), func(c scenario.Code) bool { return c.K+c.M > hosts })
@@ -78,6 +81,11 @@ func (m mix) addFeatures(s *settings) {
 	// their runs.
 	if !m.everything && core.RandFor(s.Seed, "draw/leap").IntN(100) < 30 {
 		s.addFault("leap", 2*every)
+	}
+	for _, kind := range races {
+		if m.has(50) && s.Steps == nil { // steps have deadlines
+			s.addFault(kind, every)
+		}
 	}
 }
 

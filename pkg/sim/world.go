@@ -72,9 +72,15 @@ type World struct {
 	onArrival func(from, to *Node, class wire.Class, m *message)
 	// onReply, if set, is called for each reply that a process sends, even if the reply is then lost.
 	onReply func(from *Node, about subject, body any)
+	// onCall, if set, is called for each request. It returns a function that receives the body of the reply, or nil.
+	onCall func(*core.Call) func(reply any)
 
 	onEffect func(n *Node, e core.Effect)  // called before each effect is executed; may be nil
 	readerOf func(*mem.Store) store.Reader // wraps a store for the cores' reads; may be nil
+
+	// reportsProgress makes an OSD keep the calls that it is working on from timing out. A real OSD tries to, but its
+	// reports can be late.
+	reportsProgress bool
 
 	follower traffic // nil unless the web UI follows a PG
 

@@ -1,0 +1,43 @@
+package sim
+
+import (
+	"fmt"
+	"time"
+
+	"zeph/pkg/history"
+)
+
+// firstContendedValue is higher than the value numbers of the workload's operations.
+const firstContendedValue = firstFinalValue / 2
+
+// contend makes all clients race for one register with conditional writes, as if it were a lock. Each client has one
+// such operation in flight at a time, which keeps the history easy to check.
+func contend(f *fault) {
+	objects := f.c.cfg.Workload.Objects
+	if f.contending || f.clients.load != nil || objects == 0 {
+		return
+	}
+	object := fmt.Sprint("reg.", f.rand.IntN(objects))
+	f.c.w.notify("clients", "contend for", object)
+	f.contending = true
+	isOver := false
+	f.after(2*time.Second, 15*time.Second, func() { f.contending, isOver = false, true })
+	for _, cl := range f.clients.all {
+		var token uint64
+		var next func()
+		next = func() {
+			if isOver {
+				return
+			}
+			kind := pick(f.rand, history.Contending...)
+			if cl.open[token] == nil && cl.n.Up() && !cl.stopped && !cl.set.idle {
+				f.contended++
+				cl.valueNumber = firstContendedValue + f.contended
+				cl.begin(kind, object, false, 0)
+				token = cl.next
+			}
+			f.afterUnlessEnded(10*time.Millisecond, 300*time.Millisecond, next)
+		}
+		next()
+	}
+}
