@@ -29,6 +29,7 @@ type client struct {
 	idleLanes       int                 // number of lanes that are waiting for the workload to be turned on
 	readsPerMillion int                 // reads per million operations
 	longestPause    time.Duration       // longest pause between two operations in a lane
+	silence         time.Duration       // see objecter.Config
 	stopped         bool                // whether the client has stopped issuing operations
 	ops             int                 // number of operations so far, used to number them
 	valueNumber     int                 // number embedded in the values that the current operation writes

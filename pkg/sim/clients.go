@@ -35,6 +35,7 @@ type clientSet struct {
 
 	workloadByClient map[string]int // see workloadOf; never iterated
 
+	silence   time.Duration // see pickSilence
 	capsDelay time.Duration // how long OSDs may keep honoring old caps after a change
 	lastCaps  time.Duration // when the final check of the caps started; 0 until then
 	idle      bool          // a step has turned the workload off
@@ -49,10 +50,12 @@ func (cs *clientSet) addAll() {
 	cs.capsDelay, cs.useLarge = capsDelayFaulty, cfg.hasFault("maim")
 	omapBySeed := cfg.hasFault("snap", "maim") && cfg.Seed%2 == 0
 	cs.useOmap = cfg.hasFault("omap", "backlog") || omapBySeed || cs.c.hasErasurePool()
+	cs.silence = cs.c.pickSilence()
 	cs.workloadByClient = make(map[string]int)
 	for _, planned := range workload.Clients(&cfg.Scenario) {
 		cl := cs.add(planned.Name, planned.IsWriter)
 		cl.readsPerMillion, cl.longestPause, cl.lanes = 950_000, planned.Think, planned.Lanes
+		cl.silence = cs.silence
 		if planned.IsWriter {
 			cl.readsPerMillion = 300_000
 		}
@@ -78,7 +81,8 @@ func (cs *clientSet) add(name string, hints bool) *client {
 		Entity: "client." + name,
 		Hints:  hints,
 		Make: func(s Start) (core.Core, []core.Event) {
-			return objecter.New(objecter.Config{Mons: cs.c.dests, FSID: cs.c.fsid, Seed: s.Seed, Timeout: 10 * time.Second, Atlas: cs.c.atlas}), nil
+			return objecter.New(objecter.Config{Mons: cs.c.dests, FSID: cs.c.fsid, Seed: s.Seed,
+				Timeout: 10 * time.Second, Silence: cl.silence, Atlas: cs.c.atlas}), nil
 		},
 		CarryOut: cl.execute,
 		Identity: cs.c.cfg.identityOf("client." + name),

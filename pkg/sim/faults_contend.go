@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"zeph/pkg/history"
@@ -10,8 +11,11 @@ import (
 // firstContendedValue is higher than the value numbers of the workload's operations.
 const firstContendedValue = firstFinalValue / 2
 
-// contend makes all clients race for one register with conditional writes, as if it were a lock. Each client has one
-// such operation in flight at a time, which keeps the history easy to check.
+// maxContending limits the operations that contend keeps in flight for each client, so that the history stays easy to
+// check.
+const maxContending = 3
+
+// contend makes all clients race for one register with conditional writes, as if it were a lock.
 func contend(f *fault) {
 	objects := f.c.cfg.Workload.Objects
 	if f.contending || f.clients.load != nil || objects == 0 {
@@ -23,18 +27,19 @@ func contend(f *fault) {
 	isOver := false
 	f.after(2*time.Second, 15*time.Second, func() { f.contending, isOver = false, true })
 	for _, cl := range f.clients.all {
-		var token uint64
+		var tokens []uint64
 		var next func()
 		next = func() {
 			if isOver {
 				return
 			}
 			kind := pick(f.rand, history.Contending...)
-			if cl.open[token] == nil && cl.n.Up() && !cl.stopped && !cl.set.idle {
+			tokens = slices.DeleteFunc(tokens, func(t uint64) bool { return cl.open[t] == nil })
+			if len(tokens) < maxContending && cl.n.Up() && !cl.stopped && !cl.set.idle {
 				f.contended++
 				cl.valueNumber = firstContendedValue + f.contended
 				cl.begin(kind, object, false, 0)
-				token = cl.next
+				tokens = append(tokens, cl.next)
 			}
 			f.afterUnlessEnded(10*time.Millisecond, 300*time.Millisecond, next)
 		}

@@ -237,6 +237,10 @@ func (proc *process) call(e *core.Call) {
 	if c.id == 0 {
 		c.id = 1<<63 | w.nextID()
 	}
+	if wire.HeaderSize+len(e.Bulk) > e.Class.MaxFrame() {
+		proc.put(core.Answered{Token: e.Token, From: l.to, Err: core.ErrTooLarge})
+		return
+	}
 	if proc.rollSendRejected(&e.Send) || l.hasCall(c.id) {
 		proc.put(core.Answered{Token: e.Token, From: l.to, Err: core.ErrQueueFull})
 		return
