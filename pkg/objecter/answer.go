@@ -84,8 +84,15 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	case op.kind == queryMon:
 		o.finish(op, Done{Body: ev.Body, Bulk: ev.Bulk, Err: ev.Err})
 		return
+	case c.isFence:
+		o.fenceAnswered(op, c, ev)
+		return
 	case ev.Err == nil:
 		if failed = op.stepError(ev.Body); failed == nil {
+			if op.openSends > 1 && op.mayBeUnlogged(ev.Body) { // it may also be logged, so this attempt stays open
+				o.finishUnlogged(op, c, Done{Body: ev.Body, Took: ev.Took})
+				return
+			}
 			if reply, ok := ev.Body.(*wire.CommandReply); ok && op.kind == monCommand {
 				o.madeEpoch = max(o.madeEpoch, reply.Epoch)
 				o.maps.preferMon(o, c.to.Entity)
@@ -100,7 +107,7 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 		o.finish(op, Done{Err: ev.Err})
 		return
 	case !rejected:
-		o.unanswered(op, ev.Err)
+		o.unanswered(op, c, ev.Err)
 		return
 	}
 	op.lastError, op.lastErrorBy = failed, op.sentTo.Entity
@@ -110,19 +117,22 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	if failed.Code == wire.Expired || forgottenWrite {
 		outcome = wire.Retry // retry, because an earlier attempt may have succeeded despite this error
 	}
-	if outcome != wire.Ambiguous {
+	op.wasForgotten = op.wasForgotten || forgottenWrite
+	switch {
+	case failed.Code == wire.Expired && op.haveAllExpired(c, failed):
+		op.openSends = 0
+	case outcome != wire.Ambiguous:
 		op.openSends--
-	}
-	if failed.Code == wire.Expired && op.kind == write && c.n == op.lastCall && op.onlyPeer == c.to.Peer {
-		op.openSends = 0 // "expired" means that this OSD executed none of the attempts that it received
 	}
 	switch {
 	case failed.Code == wire.WrongCluster && op.kind.forMons():
 		o.askMaps() // the map requests find out whether this monitor is a stray or the cluster is gone
 		o.retry(op, failed, ev)
 	case outcome == wire.Definite && (c.n == op.lastCall || op.kind == read || op.kind == list):
-		o.refused(op, ev.Body, failed)
-	case failed.Code == wire.Forgotten && op.kind == write && op.openSends > len(op.calledPeers):
+		o.refused(op, c, ev.Body, failed)
+	case forgottenWrite && !c.isResend: // there is no other attempt to wait for
+		o.refusedUnknown(op, failed)
+	case forgottenWrite && op.openSends > len(op.calledPeers):
 		// An earlier attempt of this write will never get a reply. The client needs a reply to every attempt to tell
 		// whether the write was executed, so the outcome is unknown (protocol 9.3).
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
@@ -192,28 +202,36 @@ func (op *op) stepText(i int) string {
 	return fmt.Sprintf("step %d, %v", i, s.Op)
 }
 
-// refused completes a rejected operation. If the operation modifies state and an earlier attempt got no reply, that
-// attempt may have been executed, so the operation fails with ErrUnknown. The exceptions are NoPool (the pool was
-// removed) and the errors that an OSD returns only after it has checked that the write is not a duplicate.
-func (o *Objecter) refused(op *op, body any, failed *wire.Error) {
-	if op.openSends > 0 && op.kind.changes() {
-		switch failed.Code {
-		case wire.NotFound, wire.Exists, wire.Mismatch, wire.NoPool:
-		default:
-			o.refusedUnknown(op, failed)
-			return
-		}
+// refused handles a rejection that would be definite for a single attempt. If another attempt may have been executed,
+// the operation fails with ErrUnknown, unless the rejection rules that out.
+func (o *Objecter) refused(op *op, c *call, body any, failed *wire.Error) {
+	d := Done{Body: body, Err: failed}
+	switch {
+	case !op.mayTakeEffect(), failed.Final:
+		o.finish(op, d)
+	case op.kind == write && failed.Code == wire.NoPool: // whatever it did is gone with the pool
+		o.finish(op, d)
+	case op.kind == write && isFailedCondition(failed.Code): // the OSD has first checked for a duplicate
+		o.finishUnlogged(op, c, d)
+	default:
+		o.refusedUnknown(op, failed)
 	}
-	o.finish(op, Done{Body: body, Err: failed})
+}
+
+func isFailedCondition(code wire.Code) bool {
+	return code == wire.NotFound || code == wire.Exists || code == wire.Mismatch
 }
 
 // refusedUnknown completes a rejected operation whose earlier attempt may have been executed.
 func (o *Objecter) refusedUnknown(op *op, failed *wire.Error) {
-	if op.kind.changes() {
+	switch {
+	case !op.kind.changes():
+		o.finish(op, Done{Err: failed})
+	case isFailedCondition(failed.Code): // not wrapped, because callers take these codes to mean that nothing changed
+		o.finish(op, Done{Err: fmt.Errorf("%w: %v", ErrUnknown, failed)})
+	default:
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
-		return
 	}
-	o.finish(op, Done{Err: failed})
 }
 
 // retry handles retryable errors.
@@ -240,7 +258,8 @@ func (o *Objecter) retry(op *op, failed *wire.Error, ev core.Answered) {
 }
 
 // unanswered handles calls that ended without a reply.
-func (o *Objecter) unanswered(op *op, err error) {
+func (o *Objecter) unanswered(op *op, c *call, err error) {
+	op.late.noteUnanswered(c.to.Peer, err)
 	if core.NotSent(err) {
 		op.openSends--
 	} else {
@@ -250,9 +269,17 @@ func (o *Objecter) unanswered(op *op, err error) {
 		if op.kind == write {
 			err = fmt.Errorf("%w: %w", wire.TooLarge.Errorf("a request is limited to 16 MiB of data and names"), err)
 		}
+		if op.mayTakeEffect() {
+			err = fmt.Errorf("%w: %w", ErrUnknown, err)
+		}
 		o.finish(op, Done{Err: err})
 		return
 	}
+	o.retryUnanswered(op, err)
+}
+
+// retryUnanswered prepares the next attempt after a call that ended without a reply.
+func (o *Objecter) retryUnanswered(op *op, err error) {
 	if op.kind.forMons() {
 		o.chooseMon(op)
 	}

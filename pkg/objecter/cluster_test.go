@@ -154,6 +154,8 @@ func stepsOf(t *testing.T, words []string) (steps []wire.Step, bulk []byte) {
 				step.Op = wire.StepAppend
 			}
 			steps, bulk = append(steps, step), append(bulk, arg...)
+		case "init":
+			steps = append(steps, wire.Step{Op: wire.StepInitXattr, Name: arg})
 		case "remove":
 			steps = append(steps, wire.Step{Op: wire.StepRemove})
 		case "absent":

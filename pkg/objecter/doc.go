@@ -32,8 +32,8 @@
 //	Err is ErrUnknown  it may have happened, or may still happen
 //	any other error    it has not happened, and will not
 //
-// A rejection completes an operation only if it is the reply to the latest attempt. Rejections of earlier attempts are
-// not final, because they may come from a former primary while the current primary has executed the latest attempt.
+// A rejection, or a success that has changed nothing, completes a write only if it is known to be the reply to the
+// latest attempt, because otherwise that attempt may still be executed.
 //
 // Concurrent operations are unordered, even on the same object. If the order matters, wait for Done before starting the
 // next operation, or put the steps in one Write.
@@ -50,6 +50,7 @@
 //	op.go                  the lifecycle of an operation
 //	route.go               where the map says to send an operation
 //	send.go, answer.go     sending requests and handling replies
+//	fence.go               telling a late reply from the reply to a resend
 //	shards.go              reads that fetch the shards of an erasure-coded object from their OSDs
 //	limit.go               error messages for steps that are too large
 //	budget.go, timer.go    limits on operations in flight; one timer for everything

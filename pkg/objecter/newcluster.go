@@ -100,7 +100,7 @@ func (o *Objecter) leaveCluster(proof string) {
 	o.maps.askAgain = false
 	for op := o.ops.first; op != nil; op = o.ops.first {
 		err := o.replaced
-		if op.openSends > 0 && op.kind.changes() { // the old cluster's daemons may have executed it
+		if op.mayTakeEffect() { // the old cluster's daemons may have executed it
 			err = fmt.Errorf("%w: %w", ErrUnknown, err)
 		}
 		o.finish(op, Done{Err: err})

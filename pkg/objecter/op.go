@@ -63,6 +63,9 @@ type op struct {
 	// the peer that received all attempts counted in openSends; zero if they went to several peers
 	onlyPeer core.Peer
 	sends    int
+	late     lateReplies
+	// An OSD has replied "forgotten", which it also does if it has executed a write but cannot complete it.
+	wasForgotten bool
 	// The client has jumped to a full map since the operation started, so it has not seen why a pool is absent.
 	skippedMaps bool
 
@@ -235,6 +238,9 @@ func expect(steps []wire.Step) int {
 	return min(n, wire.MaxDataFrame-wire.HeaderSize-wire.ReplyAllowance)
 }
 
+// mayTakeEffect reports whether some attempt may have changed something, or may still do so.
+func (op *op) mayTakeEffect() bool { return op.kind.changes() && (op.openSends > 0 || op.wasForgotten) }
+
 // cost returns the number of bytes that the operation charges to the budget.
 func (op *op) cost() int { return len(op.bulk) + op.reply }
 
@@ -264,7 +270,7 @@ func (o *Objecter) giveUp(op *op, reason error) {
 	}
 	detail = o.withRejection(detail)
 	switch {
-	case op.openSends > 0 && op.kind.changes():
+	case op.mayTakeEffect():
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w; %w", ErrUnknown, reason, detail)})
 		return
 	case op.loggedOut && len(op.calledPeers) == 0 && reason == ErrTimeout:

@@ -38,7 +38,7 @@ import (
 //	ok N V [epoch E] [snap S]                  let call N succeed, at version V; S is the newest snapshot
 //	ok N TEXT… [makes E]                       let a command succeed, and make epoch E with its result
 //	refused N CODE V                           let a step of call N fail
-//	fails N CODE [epoch E]                     reply to call N with an error
+//	fails N CODE [epoch E] [attempts A]        reply to call N with an error
 //	lost N reset|timeout|down|full             end call N without a reply
 //	reach OSD well|late|lost                   answer pings to an OSD (the default), answer them late as a busy machine would, or lose them
 //	reach OSD hung|busy                        let pings time out because the OSD does not read, or behind a large transfer
@@ -268,7 +268,11 @@ func (p *play) answer(w []string) {
 			ev.Body = &wire.ReadReply{Version: version(p.t, w[3]), Results: r}
 		}
 	case "fails":
-		ev.Err = code(p.t, w[2]).Errorf("")
+		failed := code(p.t, w[2]).Errorf("")
+		if i := slices.Index(w, "attempts"); i > 0 {
+			failed.Attempts = uint32(number(p.t, w[i+1]))
+		}
+		ev.Err = failed
 	case "lost":
 		ev.Epoch = 0
 		ev.Err = map[string]error{"reset": core.ErrReset, "timeout": core.ErrTimeout, "down": core.ErrDown, "full": core.ErrQueueFull}[w[2]]
@@ -401,6 +405,9 @@ func showBody(c core.Call) string {
 		}
 		return fmt.Sprintf("maps after e%d", b.After)
 	case *wire.Write:
+		if len(b.Steps) == 0 {
+			return fmt.Sprintf("fence id %d pg %v %s", c.ID, osdmap.PGID(b.PG), b.Object)
+		}
 		s := fmt.Sprintf("write id %d pg %v %s %s floor %v", c.ID, osdmap.PGID(b.PG), b.Object, showSteps(b.Steps), b.Floor)
 		if b.Resend {
 			s += " resend"

@@ -18,6 +18,9 @@ type call struct {
 	to   core.Dest
 	sent time.Duration
 
+	isResend bool // an earlier attempt was open when this one was sent
+	isFence  bool // see fence.go
+
 	span store.Span // for ListPool: the PG's hash range at the time the request was sent
 }
 
@@ -44,8 +47,9 @@ func (o *Objecter) attempt(op *op) {
 	}
 	r := o.route(op)
 	switch {
-	case r.err != nil && op.skippedMaps && op.openSends > 0 && op.kind.changes():
-		// Monitors that have lost epochs may lack a pool that still exists, with this write in it.
+	case r.err != nil && op.mayTakeEffect() && (op.skippedMaps || op.kind == notify):
+		// Monitors that have lost epochs may lack a pool that still exists, with this write in it. And unlike a
+		// write, a notify has effects that outlast its pool.
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, r.err)})
 	case r.err != nil:
 		o.finish(op, Done{Err: r.err})
@@ -128,6 +132,10 @@ func (o *Objecter) send(op *op, r route) {
 		op.why, op.whyCode = "", 0
 		o.emit(Waiting{Token: op.token})
 	}
+	if op.kind == write && op.late.fenceAt == r.to.Peer {
+		o.sendFence(op, r)
+		return
+	}
 	resend := op.openSends > 0
 	if op.kind == write && !resend {
 		op.floor, op.floorPG, op.floorEpoch = o.newFloor(op.pg), op.pg, o.epoch()
@@ -151,6 +159,7 @@ func (o *Objecter) send(op *op, r route) {
 	class, typ, body := op.message(o, resend)
 	op.lastCall = o.call(core.Send{To: r.to, Class: class, Type: typ, Body: body, Bulk: op.bulk, Trace: uint64(op.trace)}, op,
 		op.id, op.reply, min(o.answerTimeout(op), op.deadline-o.now.Mono))
+	o.calls[op.lastCall].isResend = resend
 	if op.byPosition {
 		pool, _ := o.maps.m.Pool(op.pg.Pool)
 		o.calls[op.lastCall].span = store.SpanOf(op.pg, pool.PGNum)
@@ -161,6 +170,9 @@ func (o *Objecter) send(op *op, r route) {
 func (o *Objecter) answerTimeout(op *op) time.Duration {
 	if op.kind.forMons() {
 		return o.cfg.Silence / 2 // shorter, because the request can be retried on another monitor
+	}
+	if op.late.wasFenced {
+		return never
 	}
 	return o.cfg.Silence
 }

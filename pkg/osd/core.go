@@ -35,6 +35,8 @@ type Core struct {
 	beacons      *beacons
 	commands     *commands
 
+	unlogged pg.Unlogged // updated by the PGs
+
 	watches pg.WatchLoad   // updated by the PGs
 	txnPool pg.TxnPool     // used by the PGs
 	trim    pg.TrimPace    // updated by the PGs

@@ -139,7 +139,9 @@ func (w *waiting) expire(deliver func(core.Received)) {
 	}
 	list := w.takeAll()
 	first := map[wire.Asker]bool{} // operations whose first attempt has expired here
+	attempts := map[wire.Asker]uint32{}
 	for _, m := range list {
+		attempts[m.asker()]++
 		if w.expired(m) && !m.isResend() {
 			first[m.asker()] = true
 		}
@@ -154,7 +156,9 @@ func (w *waiting) expire(deliver func(core.Received)) {
 		case m.From.Entity.Kind() != wire.Client:
 			w.drop(m.Request)
 		case first[m.asker()]:
-			w.fail(m.Request, wire.Expired.Errorf("osd.%d is still waiting for osdmap %d", int32(w.cfg.ID), m.Epoch))
+			err := wire.Expired.Errorf("osd.%d is still waiting for osdmap %d", int32(w.cfg.ID), m.Epoch)
+			err.Attempts = attempts[m.asker()]
+			w.fail(m.Request, err)
 		default:
 			w.fail(m.Request, wire.Interrupted.Errorf("osd.%d is still waiting for osdmap %d", int32(w.cfg.ID), m.Epoch))
 		}

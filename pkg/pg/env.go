@@ -50,6 +50,9 @@ func newEnv(cfg Config, iv *wire.PGInterval) *env {
 	if cfg.Watches == nil {
 		cfg.Watches = new(WatchLoad)
 	}
+	if cfg.Unlogged == nil {
+		cfg.Unlogged = new(Unlogged)
+	}
 	if cfg.Txns == nil {
 		cfg.Txns = new(TxnPool)
 	}

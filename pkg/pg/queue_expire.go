@@ -33,6 +33,7 @@ func (qu *queue) expireWaiting() {
 			continue
 		}
 		err := wire.Expired.Errorf("object %v: it waited %s", o.key, qu.operationWaitsFor(o).Text)
+		err.Attempts = uint32(len(o.requests))
 		if o.write != nil && o.write.Resend {
 			err = wire.Interrupted.Errorf("object %v: it waited %s", o.key, qu.operationWaitsFor(o).Text)
 		}

@@ -70,7 +70,9 @@ func (qu *queue) replyAsRead(o *object, op *operation) outcome {
 	if results == nil && len(changes) > 0 {
 		return mustWrite
 	}
-	qu.endOp(op, &wire.WriteReply{Version: o.proj.version, Results: results, Times: op.traced.result(qu.now)}, nil, nil)
+	reply := &wire.WriteReply{Version: o.proj.version, Results: results, Times: op.traced.result(qu.now)}
+	qu.cfg.Unlogged.add(op.asker, reply)
+	qu.endOp(op, reply, nil, nil)
 	return finished
 }
 

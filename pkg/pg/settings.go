@@ -21,6 +21,8 @@ type Config struct {
 	Space *SpaceTracker // shared by all PGs of the OSD; if nil, the PG creates its own
 	Rare  core.Rare     // counts rare states in simulations; may be nil
 
+	Unlogged *Unlogged // shared by all PGs of the OSD; if nil, the PG creates its own
+
 	Watches *WatchLoad   // shared by all PGs of the OSD; if nil, the PG creates its own
 	Txns    *TxnPool     // shared by all PGs of the OSD; if nil, the PG creates its own
 	Trim    *TrimPace    // shared by all PGs of the OSD; if nil, the PG creates its own

@@ -14,6 +14,7 @@ func (ws *writer) startWrite(o *object, op *operation) outcome {
 	w := &write{key: o.key, obj: o, op: op}
 	for _, step := range [...]func(*write) outcome{
 		ws.checkResend,    // has it been executed before?
+		ws.repeatUnlogged, // has it failed before?
 		ws.awaitObject,    // is the object ready?
 		ws.plan,           // do its conditions hold, and what does it change?
 		ws.checkOmap,      // does the omap stay within its limits?

@@ -168,6 +168,9 @@ type Error struct {
 
 	Confirm bool `cbor:"4,keyasint,omitzero"` // the command needs confirmation: repeat it with the argument "yes"
 
+	// With the code "expired", how many attempts of the request have expired together; 0: not counted.
+	Attempts uint32 `cbor:"55,keyasint,omitzero"`
+
 	Final bool `cbor:"58,keyasint,omitzero"` // no attempt with this request id has taken effect, or ever will
 }
 

@@ -20,6 +20,8 @@ const (
 	comparesContent                       // likewise, because of its data or omap, which the primary has to read first
 	modifies                              // changes the object, but does not create it
 	creates                               // changes the object, and creates it if it is missing
+	mayModify                             // like modifies, but does nothing in some states
+	mayCreate                             // like creates, but does nothing in some states
 )
 
 // stepSpace says whether a full cluster rejects a step.
@@ -89,8 +91,8 @@ var stepOps = []stepOp{
 	StepMatchesSnap: {"matches snap", compares, needsNone, primaryOnly, InWrite | UsesOffset | UsesName},
 	StepRestore:     {"restore", creates, needsNone, since04, UsesVersion},
 
-	StepInitXattr:  {"init xattr", creates, needsNone, primaryOnly, InWrite | UsesName | UsesLength | SendsBulk},
-	StepRemoveVoid: {"remove void", modifies, needsNone, primaryOnly, InWrite},
+	StepInitXattr:  {"init xattr", mayCreate, needsNone, primaryOnly, InWrite | UsesName | UsesLength | SendsBulk},
+	StepRemoveVoid: {"remove void", mayModify, needsNone, primaryOnly, InWrite},
 }
 
 // row returns the operation's row, which is zero if the operation is unknown.
@@ -122,7 +124,17 @@ func (op StepOp) Compares() bool { return op.row().effect == compares || op.Comp
 func (op StepOp) ComparesContent() bool { return op.row().effect == comparesContent }
 
 // Creates reports whether an OSD creates a missing object when it executes the step.
-func (op StepOp) Creates() bool { return op.row().effect == creates }
+func (op StepOp) Creates() bool { return op.row().effect == creates || op.row().effect == mayCreate }
+
+// AlwaysChanges reports whether a write with these steps gets a log entry whenever it succeeds.
+func AlwaysChanges(steps []Step) bool {
+	for i := range steps {
+		if effect := steps[i].Op.row().effect; effect == modifies || effect == creates {
+			return true
+		}
+	}
+	return false
+}
 
 // ReplicatedSince returns the minor number of the first release whose replicas apply the step, such as 3 for release
 // 0.3. It returns 0 for a step that is never part of a sub-write.

@@ -16,7 +16,7 @@ func TestEveryStepHasARow(t *testing.T) {
 		n, _ := strconv.Atoi(m[2])
 		op := StepOp(n)
 		row := op.row()
-		changes := row.effect == modifies || row.effect == creates
+		changes := row.effect == modifies || row.effect == mayModify || op.Creates()
 		switch {
 		case !op.Known() || row.effect == 0 || row.space == 0:
 			t.Errorf("%s needs a complete row in stepOps", m[1])
