@@ -322,6 +322,10 @@ seconds: 7`),
 		o:   Options{Seed: 219, Mixed: true}, mistakes: true,
 	},
 	{
+		was: "a client took a late rejection for the reply to its resend, which then succeeded",
+		o:   Options{Seed: 89, Mixed: true}, allFaults: true,
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},
