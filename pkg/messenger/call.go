@@ -53,7 +53,7 @@ func (s *Session) cancelCall(id uint64) bool {
 
 // startCall sends a request: see Link.Go.
 func (s *Session) startCall(m *Message, timeout time.Duration, done func(*Message, error)) {
-	c := call{done: done, expect: m.Expect, timeout: timeout, patience: m.Patience}
+	c := call{done: done, expect: m.Expect, timeout: timeout, patience: m.Patience, elastic: m.Elastic}
 	m.Flags &^= wire.Reply | wire.Failed
 	if err := s.send(m, &c); err != nil {
 		done(nil, err)

@@ -2,6 +2,7 @@ package messenger
 
 import (
 	"cmp"
+	"math"
 	"sync"
 	"time"
 
@@ -27,6 +28,9 @@ type calls struct {
 	rare     bool           // the last two calls with a deadline started more than rareAfter apart
 	expiring sync.WaitGroup // counts running invocations of onTimer
 
+	arrivingAt     time.Time // when a partly received message was last seen to make progress
+	newestAnswered time.Time // the latest start of a call that has had its reply
+
 	roundTrip time.Duration // moving average of the calls' round-trip time
 }
 
@@ -45,6 +49,10 @@ type call struct {
 	sent   bool
 	expect int // maximum size of the reply's bulk payload, in bytes
 	id     uint64
+
+	elastic  bool      // see Message.Elastic
+	calledAt time.Time // when the call started
+	end      uint64    // position of the request's end in the outgoing stream, once it is sent
 }
 
 // ownIDBit is set in request ids that the messenger generates, and clear in ids that callers supply.
@@ -73,10 +81,10 @@ func (cs *calls) costOf(id uint64) (cost int, wanted bool) {
 	return 0, false
 }
 
-// markSent reserves the bytes for the reply to a request that was paused and is now being sent.
-func (cs *calls) markSent(id uint64) {
+// markSent reserves the bytes for the reply to a request that has been encoded, up to position end of the stream.
+func (cs *calls) markSent(id, end uint64) {
 	if c := cs.pending.get(id); c != nil {
-		c.sent = true
+		c.sent, c.end = true, end
 		cs.reserved += c.cost
 	}
 }
@@ -90,7 +98,7 @@ func (cs *calls) register(w *outgoing, c *call, at time.Time) error {
 	} else if id&ownIDBit != 0 || cs.pending.get(id) != nil {
 		return ErrRequestID
 	}
-	w.header.Request, c.id = id, id
+	w.header.Request, c.id, c.calledAt = id, id, at
 	if cs.lastID%timedEvery == 0 {
 		c.startedAt = at
 	}
@@ -102,9 +110,6 @@ func (cs *calls) register(w *outgoing, c *call, at time.Time) error {
 		}
 	}
 	cs.pending.put(c)
-	if c.sent {
-		cs.reserved += c.cost
-	}
 	if !c.deadline.IsZero() && (cs.timerAt.IsZero() || c.deadline.Before(cs.timerAt)) {
 		cs.setTimer(c.deadline)
 	}
@@ -168,19 +173,30 @@ func (cs *calls) takeExpired(now time.Time, arriving bool) (late []call) {
 		if arriving && !c.deadline.After(now) {
 			c.extendDeadline(now)
 		}
+		due := cs.dueAt(c)
 		switch {
 		case c.deadline.IsZero():
-		case !c.deadline.After(now):
+		case !due.After(now):
 			ended, _ := cs.take(id)
 			late = append(late, ended)
-		case next.IsZero() || c.deadline.Before(next):
-			next = c.deadline
+		case next.IsZero() || due.Before(next):
+			next = due
 		}
 	}
 	if !next.IsZero() {
 		cs.setTimer(next)
 	}
 	return late
+}
+
+// dueAt returns when a call times out. That is after its deadline if its reply may be queued behind the messages that
+// are arriving. It cannot be if a call that started after the deadline has had its reply.
+func (cs *calls) dueAt(c *call) time.Time {
+	mayBeQueued := c.elastic && cs.newestAnswered.Before(c.deadline)
+	if due := cs.arrivingAt.Add(c.timeout); mayBeQueued && due.After(c.deadline) {
+		return due
+	}
+	return c.deadline
 }
 
 // takeAnswered is like take, but for a call whose reply has arrived. It invokes the now function only if it needs the
@@ -192,6 +208,9 @@ func (cs *calls) takeAnswered(id uint64, now func() time.Time) (call, bool) {
 		cs.roundTrip = cmp.Or(cs.roundTrip, took)
 		cs.roundTrip += (took - cs.roundTrip) / 8 // as in TCP, a new sample has a weight of one eighth
 	}
+	if c.calledAt.After(cs.newestAnswered) {
+		cs.newestAnswered = c.calledAt
+	}
 	cs.stopTimer()
 	return c, ok
 }
@@ -199,20 +218,50 @@ func (cs *calls) takeAnswered(id uint64, now func() time.Time) (call, bool) {
 // extendDeadlines extends the deadlines of the calls that the peer is still working on, or of all calls if the peer has
 // stopped reading for lack of memory.
 func (cs *calls) extendDeadlines(c *wire.Credit) {
-	ids := c.Open
-	if c.Full {
+	now, ids := time.Now(), c.Open
+	switch {
+	case c.Arrived > 0:
+		cs.restartBeyond(c.Arrived, now)
+	case c.Full:
 		ids = cs.pending.ids()
+	case len(c.Open) > 0: // the requests that wait for credit are queued behind these
+		cs.restartBeyond(math.MaxUint64, now)
 	}
 	for _, id := range ids {
-		if call := cs.pending.get(id); call != nil {
-			call.extendDeadline(time.Now())
+		switch call := cs.pending.get(id); {
+		case call == nil:
+		case c.Slow:
+			call.restart(now)
+		default:
+			call.extendDeadline(now)
 		}
+	}
+}
+
+// restartBeyond restarts the calls whose requests are not completely within the first n bytes of the stream.
+func (cs *calls) restartBeyond(n uint64, now time.Time) {
+	for _, id := range cs.pending.ids() {
+		if c := cs.pending.get(id); !c.sent || c.end > n {
+			c.restart(now)
+		}
+	}
+}
+
+// restart restarts the timeout and the patience of an elastic call. Other calls are only extended.
+func (c *call) restart(now time.Time) {
+	if !c.elastic || c.timeout <= 0 {
+		c.extendDeadline(now)
+		return
+	}
+	c.deadline = now.Add(c.timeout)
+	if c.patience > 0 {
+		c.latestDeadline = now.Add(c.patience)
 	}
 }
 
 // extendDeadline restarts the call's timeout, capped at latestDeadline.
 func (c *call) extendDeadline(now time.Time) {
-	if next := now.Add(c.timeout); !c.latestDeadline.IsZero() && next.After(c.deadline) {
+	if next := now.Add(c.timeout); c.latestDeadline.After(c.deadline) && next.After(c.deadline) {
 		c.deadline = next
 		if next.After(c.latestDeadline) {
 			c.deadline = c.latestDeadline

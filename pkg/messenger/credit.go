@@ -44,8 +44,11 @@ func (s *Session) handleCredit(m *Message) {
 		s.end(err)
 		return
 	}
-	if c.Full {
-		s.m.watchdog.restartOutput(s)
+	if c.Full || c.Arrived > 0 {
+		s.m.watchdog.restartOutput(s, c.Full)
+	}
+	if c.Slow || c.Arrived > 0 {
+		s.notifyBacklog()
 	}
 	s.mu.Lock()
 	s.calls.extendDeadlines(&c)
@@ -99,10 +102,16 @@ func (in *receiver) sendFull() {
 
 // ReportInProgress tells the peer that the requests with these ids are still being processed. Without such a report,
 // the peer eventually assumes that a request was lost and resends it.
-func (s *Session) ReportInProgress(requests []uint64) {
+func (s *Session) ReportInProgress(requests []uint64) { s.reportOpen(requests, false) }
+
+// ReportDelayed is like ReportInProgress, for requests that may be waiting for a slow link to a third party. It also
+// restarts the Patience of those that are Elastic.
+func (s *Session) ReportDelayed(requests []uint64) { s.reportOpen(requests, true) }
+
+func (s *Session) reportOpen(requests []uint64, slow bool) {
 	for len(requests) > 0 {
 		n := min(len(requests), maxOpenIDs)
-		s.in.sendCredit(&wire.Credit{Open: requests[:n]})
+		s.in.sendCredit(&wire.Credit{Open: requests[:n], Slow: slow})
 		requests = requests[n:]
 	}
 }
@@ -110,9 +119,10 @@ func (s *Session) ReportInProgress(requests []uint64) {
 // maxOpenIDs is the number of request ids that fit into one Credit.
 const maxOpenIDs = (maxCredit - wire.HeaderSize - 32) / 9
 
+// sendCredit sends a periodic report, unless many are already queued behind a long transfer.
 func (in *receiver) sendCredit(c *wire.Credit) {
 	in.mu.Lock()
-	if in.state == open {
+	if in.state == open && in.writer.ready.urgent < maxUrgent/2 {
 		c.Done = in.done.Load()
 		in.reported.Store(c.Done)
 		in.out.sendControl(wire.Header{Type: wire.TypeCredit}, wire.AppendBody(nil, c))

@@ -37,6 +37,11 @@
 //	deadline      context.DeadlineExceeded or Canceled: likewise
 //	ErrClosed     the messenger or link was closed: likewise
 //
+// # Slow links
+//
+// The deadline of a request with Message.Elastic moves while the connection is making progress with the request, or
+// with messages that its reply may be queued behind. Config.OnBacklog lets the caller suspend its own timers too.
+//
 // # Limits
 //
 // No peer can make a messenger use more memory than Limits allow. The limits count bytes, both per session and across
@@ -94,6 +99,7 @@
 //	publish.go, subscribe.go, report.go         hints and reports, which are outside of sessions
 //	reportseal.go                               encrypting reports
 //	watchdog.go, transit.go                     progress of connections, and closing those that hang
+//	flow.go, repetition.go                      waiting for a slow link instead of sending again
 //	transport.go, peer.go                       what a transport implements, and how peers are named
 //	copy.go                                     keeps a copied cluster apart from its original
 //	stats.go, wirelog.go, tap.go                statistics, the wire log and live message inspection

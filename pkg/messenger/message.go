@@ -42,6 +42,11 @@ type Message struct {
 	// is still in progress. It applies only to requests that have a timeout.
 	Patience time.Duration
 
+	// Elastic keeps a sender from repeating what a slow link is still carrying. A request's timeout and Patience do not
+	// run while it, or possibly its reply, is queued or in transit on a connection that is making progress. A large
+	// one-way message is dropped while one with the same type, body and length is, so its body must identify its Bulk.
+	Elastic bool
+
 	// Turn batches the messages that a goroutine sends consecutively. The message is written no later than the next
 	// call to Turn.Write. If Turn is nil, the message is written immediately.
 	Turn *Turn
@@ -163,6 +168,7 @@ func (m *Message) isRequest() bool { return m.Request != 0 && m.Flags&wire.Reply
 func (m *Message) reset() {
 	m.Header, m.Body, m.Bulk, m.Sections = wire.Header{}, nil, nil, nil
 	m.Expect, m.Fill, m.Patience, m.Reserved, m.Free = 0, 0, 0, false, nil
+	m.Elastic = false
 	m.session, m.counted, m.budget, m.mem, m.long = nil, 0, nil, nil, nil
 	if m.answered.Load() {
 		m.answered.Store(false)

@@ -1,6 +1,7 @@
 package messenger
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -13,6 +14,8 @@ type watchdog struct {
 	mu      sync.Mutex
 	all     map[watchedConn]*stalls
 	evicted watchedConn // session that was evicted to free memory and is still closing; nil if none
+
+	transfer chan struct{} // signaled when a large message starts to arrive
 }
 
 // watchedConn is a connection that the watchdog can close.
@@ -79,13 +82,13 @@ func (w *watchdog) remove(c watchedConn) {
 	}
 }
 
-// sessions returns the sessions of a class.
-func (w *watchdog) sessions(c wire.Class) []*Session {
+// sessions returns the sessions of some classes.
+func (w *watchdog) sessions(classes ...wire.Class) []*Session {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var all []*Session
 	for x := range w.all {
-		if s, ok := x.(*Session); ok && s.class == c {
+		if s, ok := x.(*Session); ok && slices.Contains(classes, s.class) {
 			all = append(all, s)
 		}
 	}
@@ -177,7 +180,7 @@ func (m *Messenger) runWatchdog() {
 	every := min(max(m.limits.Stall/20, 5*time.Millisecond), 250*time.Millisecond)
 	pause := every
 	last := time.Now()
-	for m.sleep(pause) {
+	for m.doze(pause, every) {
 		now := time.Now()
 		if lost := now.Sub(last) - pause; lost > every {
 			m.watchdog.addPause(lost)
@@ -186,6 +189,9 @@ func (m *Messenger) runWatchdog() {
 		stalled, idle := m.watchdog.stalled(now, m.limits.Stall)
 		for _, c := range stalled {
 			c.end(errStalled)
+		}
+		if m.watchdog.observeFlows(now) {
+			idle = false
 		}
 		for c := range wire.NumClasses {
 			queued := m.queued[c].Load()
@@ -204,6 +210,21 @@ func (m *Messenger) runWatchdog() {
 	}
 }
 
+// doze is like sleep, but ends at most a short time after a large message has started to arrive.
+func (m *Messenger) doze(d, short time.Duration) bool {
+	end := time.Now().Add(d)
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-m.watchdog.transfer:
+		return m.sleep(min(short, time.Until(end)))
+	case <-m.ctx.Done():
+		return false
+	}
+}
+
 // addPause excludes from all stall timers a period during which this process was not running, so that the pause is not
 // mistaken for a stalled peer.
 func (w *watchdog) addPause(lost time.Duration) {
@@ -217,13 +238,16 @@ func (w *watchdog) addPause(lost time.Duration) {
 }
 
 // restartOutput restarts the stall timer for a connection's output. It is called when the peer reports that its receive
-// memory is full, which is a legitimate reason not to read.
-func (w *watchdog) restartOutput(c watchedConn) {
+// memory is full, which is a legitimate reason not to read, or that it is reading slowly. A slow reader may still be
+// evicted.
+func (w *watchdog) restartOutput(c watchedConn, isFull bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if st := w.all[c]; st != nil {
-		now := time.Now()
-		st.out.since, st.out.begun = now, now
+		st.out.since = time.Now()
+		if isFull {
+			st.out.begun = st.out.since
+		}
 	}
 }
 

@@ -15,11 +15,13 @@ type writer struct {
 	uncounted int      // change in queued that has not yet been applied to Messenger.queued
 	callbacks []func() // functions to call after mu is released: see afterUnlock
 
-	writing bool          // a goroutine has the write token
-	drained chan struct{} // closed when nothing is left to write; nil if no goroutine is waiting for that
-	token   chan *batch   // passes the write token to the flusher, possibly with a partly written batch
-	item    uint64        // sequence number of the batch being written
-	written uint64        // bytes written so far
+	writing      bool          // a goroutine has the write token
+	drained      chan struct{} // closed when nothing is left to write; nil if no goroutine is waiting for that
+	token        chan *batch   // passes the write token to the flusher, possibly with a partly written batch
+	item         uint64        // sequence number of the batch being written
+	written      uint64        // bytes written so far
+	encoded      uint64        // bytes of all frames so far, written or not
+	acknowledged uint64        // the highest result of delivered
 
 	corked   bool      // defer writing: the reading goroutine will flush after handling its current input
 	corkedAt time.Time // when that input arrived
@@ -232,6 +234,7 @@ const maxUrgent = 64 * kib
 // messages that are waiting for credit. mu is held.
 func (w *writer) queueUrgent(frame []byte) {
 	w.ready.urgent += len(frame)
+	w.encoded += uint64(len(frame))
 	if w.ready.urgent > maxUrgent {
 		w.endLocked(errStalled)
 	}
@@ -264,7 +267,7 @@ func (w *writer) progress() progress {
 	if !w.writing {
 		return progress{}
 	}
-	return progress{w.item, w.written}
+	return progress{w.item, w.delivered()}
 }
 
 // drop drops the ready batch, and returns the function that releases its memory. The caller must hold mu.

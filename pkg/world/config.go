@@ -57,6 +57,8 @@ type Config struct {
 	Log      func(LogEnv) (LogMember, error)
 	LogDests func(core.State) []core.Dest
 
+	Backlogs bool // the core handles core.Backlog events
+
 	Ready func() // optional; called once, on the loop, when the core is ready
 	// Other is called on the loop, in order, for each effect that package core does not define. It must not block.
 	Other func(core.Effect)

@@ -145,14 +145,14 @@ func (b *mailbox) open() []Request {
 	return all
 }
 
-// takeStanding returns, by session, the data-class requests that have been outstanding since before the previous call.
+// takeStanding returns, by session, the data and bulk requests that were already outstanding at the previous call.
 func (b *mailbox) takeStanding() map[*messenger.Session][]uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all := make(map[*messenger.Session][]uint64)
 	for r, m := range b.held {
 		// One-way messages are skipped too: their numbers have the top bit set, so they always exceed b.mark.
-		if s := m.Session(); r <= b.mark && s != nil && s.Class() == wire.Data {
+		if s := m.Session(); r <= b.mark && s != nil && (s.Class() == wire.Data || s.Class() == wire.Bulk) {
 			all[s] = append(all[s], m.Request)
 		}
 	}

@@ -134,8 +134,14 @@ const reportInProgressEvery = time.Second
 // reportInProgress tells peers that the OSD is still working on their requests. Otherwise they would resend a request
 // after five seconds, with all its data, just when the OSD can least afford the memory.
 func (w *World) reportInProgress() {
+	isDelayed := w.cfg.Clock() < time.Duration(w.slowUntil.Load())
 	for s, requests := range w.box.takeStanding() {
-		s.ReportInProgress(requests)
+		// OSDs are not told of a delay, because they would keep reporting it to each other.
+		if isDelayed && s.Peer().Entity.Kind() != wire.OSD {
+			s.ReportDelayed(requests)
+		} else {
+			s.ReportInProgress(requests)
+		}
 	}
 }
 

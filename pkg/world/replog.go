@@ -141,7 +141,7 @@ func (l *replog) exchange(ctx context.Context, link *messenger.Link, call *wire.
 		Header: header, Body: wire.AppendBody(nil, &full),
 		Bulk: bulk, Expect: wire.MaxLogAnswer, Reserved: true,
 	}
-	a, err := link.Call(ctx, &m)
+	a, err := callElastic(ctx, link, &m)
 	if err != nil {
 		return nil, nil, coreError(err)
 	}

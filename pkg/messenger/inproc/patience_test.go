@@ -15,7 +15,11 @@ import (
 // pair starts a daemon and a client, and returns the client's link.
 func pair(t *testing.T, l messenger.Limits, handler func(*messenger.Message)) *messenger.Link {
 	t.Helper()
-	network := inproc.New()
+	return pairOn(t, inproc.New(), l, handler)
+}
+
+func pairOn(t *testing.T, network messenger.Transport, l messenger.Limits, handler func(*messenger.Message)) *messenger.Link {
+	t.Helper()
 	start := func(cfg messenger.Config) *messenger.Messenger {
 		cfg.Transport = network
 		m, err := messenger.New(cfg)
@@ -39,11 +43,15 @@ type outcome struct {
 }
 
 func ask(l *messenger.Link, bulk int, patience time.Duration) chan outcome {
-	ended, began := make(chan outcome, 1), time.Now()
-	m := messenger.Message{
+	return start(l, &messenger.Message{
 		Header: wire.Header{Type: wire.TypeEcho}, Body: wire.AppendBody(nil, &wire.Echo{}), Bulk: make([]byte, bulk), Patience: patience,
-	}
-	l.Go(&m, 5*time.Second, func(a *messenger.Message, err error) {
+	})
+}
+
+// start starts a call with a timeout of 5 s.
+func start(l *messenger.Link, m *messenger.Message) chan outcome {
+	ended, began := make(chan outcome, 1), time.Now()
+	l.Go(m, 5*time.Second, func(a *messenger.Message, err error) {
 		if a != nil {
 			a.Release()
 		}

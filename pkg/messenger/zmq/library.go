@@ -13,8 +13,7 @@ import (
 // NewZMQ4 returns a transport like the one from New, in which the zmq4 library reads and writes every message. Peers
 // cannot tell the two apart.
 //
-// The library handles only whole messages. So this transport copies each one, and the messenger cannot see a message's
-// progress: it closes the connection if a single message takes longer than Limits.Stall.
+// The library handles only whole messages. So this transport copies each one, and measures progress at the socket.
 func NewZMQ4(s Settings) messenger.Transport {
 	return &transport{settings: s.withDefaults(), settingsErr: s.Validate(), usesLibrary: true}
 }
@@ -27,14 +26,15 @@ const libraryBuffer = 17 << 10
 // frames, so each direction converts between that stream and the library's messages.
 type libraryConn struct {
 	*conn
-	in  libraryReader
-	out libraryWriter
+	in     libraryReader
+	out    libraryWriter
+	socket meteredSocket
 }
 
 // forMessenger returns c as it is, or with the library between it and the messenger.
 func (c *conn) forMessenger(usesLibrary bool) messenger.Conn {
 	if usesLibrary {
-		return &libraryConn{conn: c}
+		return &libraryConn{conn: c, socket: meteredSocket{conn: c}}
 	}
 	return c
 }
@@ -44,8 +44,8 @@ func (c *libraryConn) Handshake(deadline time.Time) error {
 	if err != nil {
 		return err
 	}
-	c.in = libraryReader{library: library, socket: bufio.NewReaderSize(c.conn, libraryBuffer)}
-	c.out = libraryWriter{library: library, socket: bufio.NewWriterSize(c.net, libraryBuffer)}
+	c.in = libraryReader{library: library, socket: bufio.NewReaderSize(&c.socket, libraryBuffer)}
+	c.out = libraryWriter{library: library, socket: bufio.NewWriterSize(&c.socket, libraryBuffer)}
 	g.messages = bufio.NewReadWriter(c.in.socket, c.out.socket)
 	return nil
 }
