@@ -170,7 +170,8 @@ func (c *Cluster) AddOSD() string {
 			listen[name] = "inproc://*"
 		}
 		w, err := world.New(world.Config{
-			Entity: osd.Entity(id), Auth: c.keys.osdAuth(id), FSID: c.file.FSID, Transport: c.network.of(d.name), Listen: listen, Poison: !c.opts.fast,
+			Backlogs: true,
+			Entity:   osd.Entity(id), Auth: c.keys.osdAuth(id), FSID: c.file.FSID, Transport: c.network.of(d.name), Listen: listen, Poison: !c.opts.fast,
 			Monitors: mons, Hear: []wire.Type{wire.TypeMapHint},
 			Monmap: func(m *wire.Monmap) { mons, known = core.MonDests(m), m.Version },
 			Store:  st, Memory: c.opts.memory, Logger: c.log.With("osd", int32(id)),

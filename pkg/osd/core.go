@@ -3,6 +3,7 @@ package osd
 import (
 	"fmt"
 
+	"zeph/internal/sched"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
@@ -41,8 +42,9 @@ type Core struct {
 	txnPool pg.TxnPool     // used by the PGs
 	trim    pg.TrimPace    // updated by the PGs
 	parts   pg.PartTraffic // updated by the PGs
-	todo    []todo         // events to deliver to PGs at the end of this step
-	gonePGs []osdmap.PGID  // PGs whose data was deleted in this step
+	links   sched.Links
+	todo    []todo        // events to deliver to PGs at the end of this step
+	gonePGs []osdmap.PGID // PGs whose data was deleted in this step
 
 	rest    rest
 	ticking bool // tickSome yielded partway through the PGs and will resume after the queued events
@@ -105,6 +107,13 @@ func (c *Core) handle(event core.Event) {
 	case core.SessionReset:
 		// The PGs need not be told about the reset, because their calls on this session fail anyway.
 		c.waiting.dropSession(ev.Session)
+		if id, ok := osdOf(ev.From.Entity); ok {
+			c.links.NoteReset(id, ev.Class, c.now.Mono)
+		}
+	case core.Backlog:
+		if id, ok := osdOf(ev.Peer.Entity); ok {
+			c.links.NoteBacklog(id, ev.Class, c.now.Mono)
+		}
 	case core.Unreachable:
 		c.beats.unreachable(ev)
 	case core.Answered:

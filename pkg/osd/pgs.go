@@ -16,7 +16,7 @@ func (c *Core) pgConfig(id osdmap.PGID) pg.Config {
 	return pg.Config{
 		PG: id, OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Seed: c.cfg.Seed, Space: c.space, Rare: c.cfg.Rare,
 		Shards: c.shards, Buffer: c.cfg.Buffer, UncleanStops: c.stats.UncleanStops, ARM64: c.cfg.ARM64,
-		Watches: &c.watches, Txns: &c.txnPool, Trim: &c.trim, Parts: &c.parts, Gaps: &c.gaps.record,
+		Watches: &c.watches, Txns: &c.txnPool, Trim: &c.trim, Parts: &c.parts, Links: &c.links, Gaps: &c.gaps.record,
 		Sched: c.sched, Disk: &c.disk, Unlogged: &c.unlogged, Settings: c.pgSettings(),
 	}
 }

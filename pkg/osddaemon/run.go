@@ -149,7 +149,8 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	messageBytes, _ := memoryBudget(daemon.Memory())
 	var machine *osd.Core
 	w, err := world.New(world.Config{
-		Entity: osd.Entity(id), Auth: keys, FSID: cluster.FSID, Copy: s.Copy(), Transport: transport,
+		Backlogs: true,
+		Entity:   osd.Entity(id), Auth: keys, FSID: cluster.FSID, Copy: s.Copy(), Transport: transport,
 		Listen:     s.Endpoints(listenerNames, s.endpoint),
 		PublicHost: s.publicAddr, ClusterHost: s.clusterHost(),
 		Monitors: mons, Hear: []wire.Type{wire.TypeMapHint},

@@ -21,6 +21,7 @@ type source struct {
 type shardRequest struct {
 	source
 	columns erasure.Range
+	class   wire.Class
 	slowAt  time.Duration // time after which the source is considered slow
 	state   requestState
 	useless bool // the source has replied that it has no shard of this version
@@ -124,9 +125,11 @@ func (ga *gatherer) requestWanted(job *gathering, s *stretch) bool {
 	return true
 }
 
-// isPrompt reports whether a request's reply can be expected soon.
+// isPrompt reports whether a request's reply can be expected soon, or is crossing a slow link. That link may be this
+// OSD's own, which other shards would have to share.
 func (ga *gatherer) isPrompt(r *shardRequest) bool {
-	return r.state == requestPending && ga.now.Mono < r.slowAt
+	isInTransit := r.peer != nil && ga.cfg.Links.MayCarry(r.peer.id, r.class, r.slowAt, ga.now.Mono)
+	return r.state == requestPending && (ga.now.Mono < r.slowAt || isInTransit)
 }
 
 // expectedShards returns the shards for which the whole range s.hull has arrived intact, is about to arrive, or is
@@ -162,7 +165,7 @@ func (ga *gatherer) request(job *gathering, s *stretch, from source, columns era
 	}) {
 		return false
 	}
-	r := &shardRequest{source: from, columns: columns, slowAt: ga.now.Mono + job.patience(columns)}
+	r := &shardRequest{source: from, columns: columns, class: job.class, slowAt: ga.now.Mono + job.patience(columns)}
 	s.requests = append(s.requests, r)
 	if from.peer == nil {
 		ga.host.readColumns(job.key, job.version, columns, job.class, func(got *columnsRead) {

@@ -62,6 +62,7 @@ type peer struct {
 
 	// The following fields are modified only by the primary's write path (the writer type).
 	lastSent      wire.PGVersion // newest sub-write sent in the current sendRound
+	openBytes     int            // payload of the sub-write calls that have not completed
 	sendRound     uint64         // incremented to resend sub-writes; failures from older rounds are ignored
 	stalled       bool           // a sub-write failed, and the next tick resends it
 	rejectedWrite *rejectedWrite // nil unless the peer has rejected a write as malformed (7.14)

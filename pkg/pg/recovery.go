@@ -300,6 +300,9 @@ func (rec *recovery) tick() {
 			rec.probe(tr)
 			continue
 		}
+		if rec.mayBeInTransit(tr) {
+			continue
+		}
 		if tr.to != nil {
 			rec.push(tr)
 			continue

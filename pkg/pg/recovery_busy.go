@@ -34,6 +34,15 @@ func (rec *recovery) patience(tr *transfer) time.Duration {
 	return maxPatience
 }
 
+// mayBeInTransit reports whether a transfer's part, or the answer to it, may still be crossing a slow link.
+func (rec *recovery) mayBeInTransit(tr *transfer) bool {
+	other := tr.from
+	if tr.to != nil {
+		other = tr.to.id
+	}
+	return rec.cfg.Links.MayCarry(other, wire.Bulk, tr.sent, rec.now.Mono)
+}
+
 // isAwaited reports whether a client waits for a transfer, even if it has arrived after the transfer's start. A write
 // to any object of a backfill batch waits for all of the batch's transfers.
 func (rec *recovery) isAwaited(tr *transfer) bool {

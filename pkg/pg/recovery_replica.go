@@ -14,6 +14,7 @@ type recoveryReplica struct {
 
 	batch    uint64                  // number of the current backfill batch
 	incoming map[store.Key]*incoming // objects that are being pushed to this replica
+	pulls    map[wire.PGPull]bool    // pulls whose part is being read
 
 	olderPrimary bool // the primary runs a release up to 0.7
 }
@@ -32,11 +33,17 @@ type incoming struct {
 // handlePull replies to a pull with one part of an object that the primary is missing. The replica may be missing
 // the object too, and still have the requested version: an older one, a divergent one, or one that is partly corrupt.
 func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
+	// Reads wait for memory that the parts in a backlog hold, so the primary may ask again before it sees any progress.
+	if rr.pulls[*p] && rr.cfg.Links.HasBacklog(rr.now.Mono) {
+		return
+	}
+	rr.pulls[*p] = true
 	k := rr.host.keyOf(p.Object)
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
 	read := rr.host.partReader(k, p.Need, part{p.Part, p.Offset, p.Row})
 	rr.host.afterDurable(func() {
 		rr.host.read(read, func(res any) {
+			delete(rr.pulls, *p)
 			got := res.(*partRead)
 			rr.own.testify(k, p.Need, got, push)
 			class := wire.Bulk

@@ -36,7 +36,7 @@ func newReplica(pg *PG) *replica {
 	e, own := pg.env, &pg.own
 	rep := &replica{env: e, own: own, bounds: &pg.bounds, backend: pg.poolType.forReplica(pg)}
 	rep.writer = subWriter{env: e, own: own, scrub: &rep.scrub}
-	rep.recovery = recoveryReplica{env: e, own: own, incoming: map[store.Key]*incoming{}}
+	rep.recovery = recoveryReplica{env: e, own: own, incoming: map[store.Key]*incoming{}, pulls: map[wire.PGPull]bool{}}
 	rep.scrub = scrubReplica{env: e, own: own, recovery: &rep.recovery}
 	rep.recoveryGrant = grant{env: e, policy: forRecovery}
 	rep.scrubGrant = grant{env: e, policy: forScrub}

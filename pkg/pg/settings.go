@@ -26,6 +26,7 @@ type Config struct {
 	Watches *WatchLoad   // shared by all PGs of the OSD; if nil, the PG creates its own
 	Txns    *TxnPool     // shared by all PGs of the OSD; if nil, the PG creates its own
 	Trim    *TrimPace    // shared by all PGs of the OSD; if nil, the PG creates its own
+	Links   *sched.Links // the OSD's slow links; may be nil
 	Parts   *PartTraffic // shared by all PGs of the OSD; if nil, the PG creates its own
 	Gaps    *Gaps        // shared by all PGs of the OSD; if nil, the PG creates its own
 
