@@ -26,12 +26,14 @@ type Config struct {
 
 	// Name identifies the client as client.NAME for keys, caps and logs. It defaults to the only client in the selected
 	// keyring file, or else "admin".
-	Name     string
-	Daemon   wire.Entity   // if set, connect as this daemon instead of as client.NAME
-	Timeout  time.Duration // per-operation timeout, unless the context expires sooner; default 30 s
-	Parallel int           // number of chunks of one object that are transferred concurrently; default 4
-	Logger   *slog.Logger  // if nil, nothing is logged
-	Software string        // name and version of the program, sent to the daemons
+	Name   string
+	Daemon wire.Entity // if set, connect as this daemon instead of as client.NAME
+	// Timeout limits each operation, unless the context expires sooner. The default is 30 s, not counting the time
+	// that a read or write waits for a slow link that is making progress.
+	Timeout  time.Duration
+	Parallel int          // number of chunks of one object that are transferred concurrently; default 4
+	Logger   *slog.Logger // if nil, nothing is logged
+	Software string       // name and version of the program, sent to the daemons
 
 	// Deaf disables the monitors' notifications of new osdmaps, for tests. The client then refreshes its map only when
 	// an OSD reports a newer one or an operation has waited a long time.
@@ -72,6 +74,7 @@ type Client struct {
 
 	replaced atomic.Bool // an operation has failed with ErrNewCluster, so the map is void
 
+	isElastic   bool          // the caller has not set Config.Timeout
 	cleanupTime time.Duration // limits the cleanup after a timeout or cancellation
 
 	mu      sync.Mutex
@@ -94,7 +97,8 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 	if cfg.Name == "" {
 		cfg.Name = cmp.Or(cfg.Cluster.Keys.OnlyClient(), "admin")
 	}
-	if cfg.Timeout == 0 {
+	isElastic := cfg.Timeout == 0
+	if isElastic {
 		cfg.Timeout = 30 * time.Second
 	}
 	if cfg.Parallel <= 0 {
@@ -117,6 +121,7 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 	}
 	c := &Client{cfg: cfg, noKey: noKey, piece: PieceSize, ended: make(chan struct{}), waiting: map[core.Token]*waiter{}}
 	c.cleanupTime, c.shardReads = 5*time.Second, make(chan struct{}, objecter.MaxReferrals)
+	c.isElastic = isElastic
 	mons := (&world.Cluster{Mons: seeds}).Dests()
 	hints := []wire.Type{wire.TypeMapHint}
 	if cfg.Deaf {
@@ -124,7 +129,7 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 	}
 	c.world, err = world.New(world.Config{
 		Entity: entity, Auth: keys, FSID: cfg.Cluster.FSID, Transport: cfg.Transport,
-		Monitors: mons, Hear: hints,
+		Monitors: mons, Hear: hints, Backlogs: true,
 		MoreMonitors: func() []world.ClusterMon { return moncache.Current(cfg.Cluster) }, Map: c.now.Load,
 		Monmap: func(m *wire.Monmap) {
 			c.mons.Store(c.clusterOf(m))
@@ -136,7 +141,7 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	o := objecter.New(objecter.Config{Mons: mons, FSID: cfg.Cluster.FSID, Seed: world.NewSeed(), Timeout: cfg.Timeout,
-		RefuseQuota: cfg.RefuseQuota, Unreachable: cfg.Unreachable, NameCluster: true})
+		RefuseQuota: cfg.RefuseQuota, Unreachable: cfg.Unreachable, NameCluster: true, Elastic: isElastic})
 	run, stop := context.WithCancel(context.Background())
 	c.stop = stop
 	go func() {
@@ -223,6 +228,8 @@ func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) c
 	timeout := c.cfg.Timeout
 	if at, ok := ctx.Deadline(); ok && time.Until(at) < timeout {
 		timeout = max(time.Millisecond, time.Until(at))
+	} else if c.isElastic {
+		timeout = 0 // selects the default
 	}
 	done := make(chan objecter.Done, 1)
 	c.mu.Lock()

@@ -136,7 +136,7 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 		// An earlier attempt of this write will never get a reply. The client needs a reply to every attempt to tell
 		// whether the write was executed, so the outcome is unknown (protocol 9.3).
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
-	case failed.Code == wire.Expired && op.openSends == 0:
+	case failed.Code == wire.Expired && op.openSends == 0 && !o.isStretched(op):
 		o.giveUp(op, ErrTimeout)
 	case failed.Code == wire.Internal:
 		o.refusedUnknown(op, failed)

@@ -3,6 +3,8 @@ package objecter
 // budget limits the operations in flight. Operations beyond the limit wait in a queue.
 type budget struct {
 	ops, bytes int
+	large      int   // how many of the operations are large
+	window     int   // a lower limit on bytes, for a slow link; 0 if there is none
 	queue      []*op // operations waiting for budget, including some that have since completed
 	queued     int   // number of operations in queue that have not completed
 }
@@ -12,12 +14,13 @@ type budget struct {
 // without queueing again.
 func (o *Objecter) admit(op *op) bool {
 	b := &o.budget
+	mayOvertake := b.window > 0 && !op.isLarge()
 	switch {
 	case op.charged, op.kind.isAboutWatchers():
 		return true
 	case op.queued:
 		return false
-	case b.queued > 0 || !o.fitsBudget(op):
+	case (b.queued > 0 && !mayOvertake) || !o.fitsBudget(op):
 		op.queued = true
 		b.queue = append(b.queue, op)
 		b.queued++
@@ -30,13 +33,17 @@ func (o *Objecter) admit(op *op) bool {
 // fitsBudget reports whether an operation fits in the remaining budget. It always fits if nothing else is in flight.
 func (o *Objecter) fitsBudget(op *op) bool {
 	b := &o.budget
-	return b.ops == 0 || (b.ops < o.cfg.MaxOps && b.bytes+op.cost() <= o.cfg.MaxBytes)
+	return b.ops == 0 || (b.ops < o.cfg.MaxOps && b.bytes+op.cost() <= o.cfg.MaxBytes && b.fitsWindow(op))
 }
 
 func (o *Objecter) charge(op *op) {
 	op.charged = true
 	o.budget.ops++
 	o.budget.bytes += op.cost()
+	if op.isLarge() {
+		o.budget.large++
+	}
+	op.stretch.admittedAt, op.stretch.ahead = o.now.Mono, o.budget.bytes
 }
 
 // release returns an operation's share to the budget.
@@ -45,6 +52,9 @@ func (o *Objecter) release(op *op) {
 		op.charged = false
 		o.budget.ops--
 		o.budget.bytes -= op.cost()
+		if op.isLarge() {
+			o.budget.large--
+		}
 	}
 }
 

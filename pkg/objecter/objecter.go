@@ -23,6 +23,10 @@ type Config struct {
 	Silence time.Duration // how long to wait for a reply before resending; default 5 s
 	Poll    time.Duration // interval between map polls while an operation is pending; default 1 s
 
+	// Elastic restarts the default Timeout of a read, write or listing while it waits for a slow link that is making
+	// progress; see core.Backlog. The Timeout of an event is never extended.
+	Elastic bool
+
 	// Unreachable, if positive, makes an operation fail with ErrTimeout after this long if its OSD is down or does not
 	// respond to pings. An operation on an OSD that is merely slow still gets the full Timeout.
 	Unreachable time.Duration
@@ -144,6 +148,8 @@ func (o *Objecter) Step(now core.Time, ev core.Event) []core.Effect {
 		o.answered(ev)
 	case core.Received:
 		o.received(ev)
+	case core.Backlog:
+		o.backlogged(ev)
 	case core.Fired:
 		o.fired()
 	case core.Stop:

@@ -48,6 +48,7 @@ type op struct {
 	needEpoch osdmap.Epoch  // the next attempt waits until the client has this epoch
 	atLeast   osdmap.Epoch  // minimum epoch; see GetMap.AtLeast
 	fresh     bool
+	stretch   stretch
 
 	id          uint64
 	floor       wire.PGVersion
@@ -112,6 +113,7 @@ func (o *Objecter) begin(ev core.Event) {
 	if o.byToken[op.token] != nil {
 		panic(fmt.Sprintf("objecter: token %v is in use", op.token))
 	}
+	op.stretch = o.newStretch(op, timeout)
 	timeout, paused := o.beginShardRead(op, cmp.Or(timeout, o.cfg.Timeout))
 	if err := cmp.Or(o.replaced, op.check(), paused); err != nil {
 		o.emit(o.endShardRead(op, Done{Token: op.token, Err: err, Epoch: o.epoch()}))
@@ -251,6 +253,9 @@ func (o *Objecter) finish(op *op, d Done) {
 	o.wakes.remove(op)
 	delete(o.byToken, op.token)
 	o.release(op)
+	if d.Err == nil {
+		o.adaptWindow(op)
+	}
 	if op.queued {
 		op.queued = false
 		o.budget.queued--

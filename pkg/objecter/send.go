@@ -158,7 +158,7 @@ func (o *Objecter) send(op *op, r route) {
 	op.calledPeers = append(op.calledPeers, r.to.Peer)
 	class, typ, body := op.message(o, resend)
 	op.lastCall = o.call(core.Send{To: r.to, Class: class, Type: typ, Body: body, Bulk: op.bulk, Trace: uint64(op.trace)}, op,
-		op.id, op.reply, min(o.answerTimeout(op), op.deadline-o.now.Mono))
+		op.id, op.reply, min(o.answerTimeout(op), o.timeLeft(op)))
 	o.calls[op.lastCall].isResend = resend
 	if op.byPosition {
 		pool, _ := o.maps.m.Pool(op.pg.Pool)

@@ -81,8 +81,8 @@ type shardPause struct {
 
 func (p shardPause) covers(now time.Duration) bool { return p.length > 0 && now < p.end }
 
-// afterFailure returns the pause that replaces p. Pauses grow while failures recur, because on a slow link every
-// attempt times out, and its shards still use up the bandwidth.
+// afterFailure returns the pause that replaces p. Pauses grow while failures recur, because the shards of
+// a failed attempt still use up bandwidth.
 func (p shardPause) afterFailure(now time.Duration) shardPause {
 	if p.covers(now) {
 		return p

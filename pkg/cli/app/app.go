@@ -22,12 +22,13 @@ type App struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Output         render.Format
-	Cluster        string        // value of --cluster, or empty
-	Name           string        // value of --name, such as client.bob, or empty
-	keyring        string        // value of --keyring, a file or directory, or empty
-	KeyFile        string        // value of the --keyfile flag of the ceph and rados commands, or empty
-	Timeout        time.Duration // timeout for each request to the cluster
-	waitQuota      bool          // whether writes to a pool at its quota wait for space
+	Cluster        string                 // value of --cluster, or empty
+	Name           string                 // value of --name, such as client.bob, or empty
+	keyring        string                 // value of --keyring, a file or directory, or empty
+	KeyFile        string                 // value of the --keyfile flag of the ceph and rados commands, or empty
+	Timeout        time.Duration          // timeout for each request to the cluster
+	isGiven        func(flag string) bool // reports whether a global flag is on the command line
+	waitQuota      bool                   // whether writes to a pool at its quota wait for space
 
 	Connect func(context.Context, *App) (Commander, error)      // connects for administrative commands
 	Open    func(context.Context, *App) (*client.Client, error) // connects for object operations
@@ -40,13 +41,24 @@ type App struct {
 	cleanup atomic.Pointer[cleanup] // see OnInterrupt
 }
 
+const defaultTimeout = 30 * time.Second
+
+// givenTimeout returns Timeout, or 0 if it is the default, which the client extends on a slow link.
+func (a *App) givenTimeout() time.Duration {
+	if a.Timeout == defaultTimeout && a.isGiven != nil && !a.isGiven("timeout") {
+		return 0
+	}
+	return a.Timeout
+}
+
 // AddFlags adds the global flags to the root command and resets them to their defaults.
 func (a *App) AddFlags(root *cobra.Command) {
 	root.PersistentFlags().VarP(&a.Output, "output", "o", "output `FORMAT`: "+strings.Join(render.FormatNames, ", "))
 	root.PersistentFlags().StringVar(&a.Cluster, "cluster", "", "cluster `FILE` (default $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab's, then /etc/zeph/zeph.yaml)")
 	root.PersistentFlags().StringVar(&a.Name, "name", "", "`NAME` to connect as, such as client.bob (default client.admin)")
 	root.PersistentFlags().StringVar(&a.keyring, "keyring", "", "keyring `FILE`, or a directory of keyrings (default $ZEPH_KEYRING, then next to the cluster file)")
-	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", 30*time.Second, "timeout for each request to the cluster")
+	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", defaultTimeout, "timeout for each request to the cluster")
+	a.isGiven = root.PersistentFlags().Changed
 	root.PersistentFlags().BoolVar(&a.waitQuota, "wait-quota", false, "if a pool has reached its quota, wait up to --timeout for space instead of failing")
 	root.PersistentFlags().Func("messenger", "`TRANSPORT` for all messages: zmq or zmq4 (default $ZEPH_MESSENGER, then zmq)", selectMessenger)
 }

@@ -20,7 +20,8 @@ import (
 // Options returns the options for connecting to the cluster.
 func (a *App) Options() client.OpenOptions {
 	return client.OpenOptions{ClusterFile: a.Cluster, Keyring: a.keyring, KeyFile: a.KeyFile, Config: client.Config{
-		Name: a.Name, Timeout: a.Timeout, Software: "zeph " + ThisBuild().Version, OnWaiting: a.waitPrinter(), RefuseQuota: !a.waitQuota,
+		Name: a.Name, Timeout: a.givenTimeout(), Software: "zeph " + ThisBuild().Version,
+		OnWaiting: a.waitPrinter(), RefuseQuota: !a.waitQuota,
 	}}
 }
 

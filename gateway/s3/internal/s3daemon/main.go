@@ -3,7 +3,6 @@ package s3daemon
 
 import (
 	"context"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -42,7 +41,7 @@ var openClient = client.Open
 func (c *cluster) open(ctx context.Context) (*client.Client, error) {
 	return openClient(ctx, func(o *client.OpenOptions) {
 		o.ClusterFile, o.Keyring, o.Name, o.Software = c.file, c.keyring, c.name, daemon.Software("zeph-s3")
-		o.Timeout, o.Unreachable, o.RefuseQuota = 30*time.Second, api.Unreachable, true
+		o.Unreachable, o.RefuseQuota = api.Unreachable, true
 	})
 }
 
