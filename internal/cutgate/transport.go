@@ -101,8 +101,21 @@ type socket interface {
 func newConn(inner messenger.Conn, file *ruleFile, port int) messenger.Conn {
 	c := &conn{Conn: inner, file: file, port: port}
 	c.open, c.cancel = context.WithCancel(context.Background())
-	if s, ok := inner.(socket); ok {
+	s, isSocket := inner.(socket)
+	m, isMetered := inner.(messenger.Meter)
+	switch {
+	case isSocket && isMetered:
+		return &struct {
+			*socketConn
+			messenger.Meter
+		}{&socketConn{c, s}, m}
+	case isSocket:
 		return &socketConn{c, s}
+	case isMetered:
+		return &struct {
+			*conn
+			messenger.Meter
+		}{c, m}
 	}
 	return c
 }
