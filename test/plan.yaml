@@ -30,7 +30,7 @@ groups:
   # They are too slow for the race detector, which gets only their tests of concurrent code.
   heavy: [./pkg/store/disk, ./pkg/cli, ./test/limits]
   # All other packages of the main module are concurrent, and run under the race detector.
-  not-concurrent: [pure, loops, tools, drivers, heavy, ./pkg/chaos]
+  not-concurrent: [pure, loops, tools, drivers, heavy, ./pkg/chaos, ./test/links]
 
 # Tests that no tier runs, with the target that does.
 elsewhere:
@@ -238,6 +238,16 @@ test-all:
       - name: walks-chaos
         packages: [./internal/manual]
         run: [TestWalks/chaos]
+
+  - part: links
+    jobs:
+      - name: links
+        packages: [./test/links]
+        flags: [-parallel=5]
+      - name: links-zmq4
+        packages: [./test/links]
+        run: [TestSlowLink/replicated/backfill]
+        env: [ZEPH_TEST_MESSENGER=zmq4]
 
   # These tests also run in other parts, where a missed deadline is only logged. See testenv.Deadline.
   - part: deadlines
