@@ -40,5 +40,5 @@ func (u undelivered) prune(n uint64) {
 // isRepetition reports whether a copy of the message is still queued or in transit. The caller must hold mu.
 func (o *outbox) isRepetition(w *outgoing) bool {
 	end, found := o.undelivered[w.digest]
-	return found && (o.state == connecting || o.state == open && end > o.writer.delivered())
+	return found && (o.state == connecting || (o.state == open && end > o.writer.delivered()))
 }
