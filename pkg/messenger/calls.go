@@ -2,7 +2,7 @@ package messenger
 
 import (
 	"cmp"
-	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -225,7 +225,8 @@ func (cs *calls) extendDeadlines(c *wire.Credit) {
 	case c.Full:
 		ids = cs.pending.ids()
 	case len(c.Open) > 0: // the requests that wait for credit are queued behind these
-		cs.restartBeyond(math.MaxUint64, now)
+		isSent := func(id uint64) bool { return cs.pending.get(id).sent }
+		ids = append(slices.DeleteFunc(cs.pending.ids(), isSent), ids...)
 	}
 	for _, id := range ids {
 		switch call := cs.pending.get(id); {
