@@ -108,7 +108,7 @@ pkg/lab/running      io    durable,internal/textfile                         -
 internal/hostaddr    io    -                                                 -
 internal/moncache    io    world,status,lab/running                          -
 pkg/client/internal/archive io    store                                             xxhash
-pkg/client           io    objecter,internal/clienttransport,internal/moncache,internal/oldmon,client/internal/archive  xxhash
+pkg/client           io    objecter,internal/clienttransport,internal/moncache,internal/oldmon,internal/raftrecord,client/internal/archive  xxhash
 internal/guard/guarded io  client,internal/guard                             -
 internal/raftview    io    client,internal/raftrecord                        -
 internal/s3backup    io    osdmap                                            -

@@ -32,6 +32,7 @@ func (c *Client) MonCommand(ctx context.Context, name string, args Args) (*Answe
 	event := func(tok core.Token, args []wire.Setting, timeout time.Duration) core.Event {
 		return objecter.MonCommand{Token: tok, Name: name, Args: args, Timeout: timeout}
 	}
+	defer c.explainMonWait(ctx)()
 	answer, err := c.command(ctx, name, args, event)
 	if strings.HasPrefix(name, "snap ") && oldmon.IsMissing(err, oldmon.Command) {
 		err = fmt.Errorf("%w; snapshots need monitors and OSDs newer than release 0.2", err)
