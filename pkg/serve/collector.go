@@ -59,6 +59,7 @@ type collector struct {
 
 	balancer *status.Balancer // nil unless the cluster is a lab
 	chaos    *status.ChaosRun // as of the last reply; nil if there was no run
+	outage   outage           // zero while a leader replies
 	top      *status.Top      // nil if the leader collects no live statistics
 }
 
@@ -187,6 +188,7 @@ func (c *collector) collect(ctx context.Context) {
 		a, log = c.ask(ctx, complete)
 	}
 	a.Took = time.Since(began)
+	c.noteOutage(ctx, a.Err)
 	if ctx.Err() != nil {
 		return
 	}
@@ -213,6 +215,7 @@ func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 		// there is no quorum.
 		f.Daemons, f.Partitions, _ = truthOf(c.cfg.Lab)
 		f.Load, f.Balancer = c.loaded(), c.balancer
+		f.Mons = c.outage.voters
 	}
 	if a.Err == nil {
 		f.Status, f.Tree, f.PGs, f.Use, f.Home, f.Mons = a.Status, a.Tree, a.PGs, a.Use, c.home, monNames(a.Status)
@@ -221,6 +224,9 @@ func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 		}
 	}
 	f.Verdict = view.JudgeFrame(&f)
+	if a.Err != nil {
+		c.outage.amend(&f.Verdict)
+	}
 	if f.Status != nil {
 		advised := *f.Status // the metrics share the original
 		advised.Health.Checks = view.Advise(advised.Health.Checks, f.Daemons)

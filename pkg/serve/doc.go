@@ -16,6 +16,7 @@
 //	events.go     frames as server-sent events
 //	ask.go        read-only commands
 //	raft.go       the monitors' Raft
+//	quorum.go     what the web UI says while the monitors have no leader
 //	do.go         steps taken in the web UI: operator commands, and growth and faults in a lab
 //	load.go       the load that the web UI can start in a lab
 //	replay.go     these steps as a scenario

@@ -41,7 +41,8 @@ export function cluster(about) {
         const quiet = Date.now() - last
         if (open && quiet < silence) return
         const since = quiet < 2000 ? '' : ` for ${Math.round(quiet / 1000)} s`
-        page.trouble = `The server has not responded${since}. The cluster may be fine; this is its last known state.`
+        const known = page.moment ? 'this is its last known state' : 'its state is not known'
+        page.trouble = `The server has not responded${since}. The cluster may be fine; ${known}.`
         page.changed()
         if (events.readyState === EventSource.CLOSED) location.reload() // the browser gave up
       }, 1000)

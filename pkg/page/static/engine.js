@@ -26,7 +26,14 @@ function inWorker() {
     waiting.get(id)?.(value)
     waiting.delete(id)
   }
+  let failure = '' // why the worker cannot run
+  worker.onerror = () => {
+    failure = 'the simulator cannot load: check that the server is reachable, and reload the page'
+    for (const resolve of waiting.values()) resolve({ error: failure })
+    waiting.clear()
+  }
   return async (call, ...args) => {
+    if (failure) throw new Error(failure)
     const id = ++last
     const value = await new Promise(resolve => {
       waiting.set(id, resolve)

@@ -4,6 +4,7 @@ import { asked, follow } from './address.js'
 import { drawArrows } from './arrows.js'
 import { drawClients } from './clients.js'
 import { cluster, request } from './cluster.js'
+import { $, draw, h } from './dom.js'
 import { listenToKeys } from './keys.js'
 import { drawLesson } from './lesson.js'
 import { drawLog } from './log.js'
@@ -13,6 +14,7 @@ import { drawObjects } from './objects.js'
 import { Page } from './page.js'
 import { loadPG, openLinkedPG, syncPG } from './pgopen.js'
 import { drawPlayer, run } from './player.js'
+import { messageOf } from './query.js'
 import { drawRaft, openLinkedRaft } from './raftopen.js'
 import { recorded, recording } from './recording.js'
 import { drawSelection } from './selection.js'
@@ -49,6 +51,7 @@ async function start() {
   followTheme()
   const inside = recorded()
   const about = inside?.about ?? await request('about.json')
+  if (!about.kind) throw new Error('about.json does not describe a cluster')
   const source = inside ? recording(about, inside.frames) : about.kind === 'simulator' ? simulator(about) : cluster(about)
   const page = new Page(about, source, drawAll)
   document.title = `Zeph ${about.name || about.kind}`
@@ -68,9 +71,10 @@ async function start() {
     if (page.moment) openLinkedPG(page)
     openLinkedRaft(page)
   } catch (error) {
-    page.trouble = error instanceof Error ? error.message : String(error)
+    page.trouble = messageOf(error)
     page.changed()
   }
 }
 
-start()
+start().catch(error => draw($('verdict'), h('p', { class: 'trouble', role: 'alert' },
+  `The web UI cannot load: ${messageOf(error)}. Check that the server is reachable, and reload the page.`)))

@@ -103,7 +103,7 @@ function ofOSD(page, id) {
   return [
     h('h2', {}, name, h('small', {}, about)),
     actionGrid(page, [...faultsOf(page, target), ...movesOf(target, [node])]),
-    cut && process?.cut_from && h('p', {}, `It is running and its data is intact, but a partition separates it from ${
+    cut && process?.cut_from && h('p', {}, `It is running and keeps its data, but a partition separates it from ${
       process.cut_from.length > 4 ? count(process.cut_from.length, 'daemon') : list(process.cut_from)}. It rejoins once the partition heals.`),
     down?.reason && h('p', {}, sentence(down.reason)),
     down?.waits && h('p', {}, sentence(down.waits)),

@@ -1,0 +1,32 @@
+package page
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"zeph/pkg/page"
+)
+
+// TestUnloaded withholds one of the web UI's files at a time, as a broken proxy might. The UI must say so.
+func TestUnloaded(t *testing.T) {
+	for file, want := range map[string]string{
+		"/map.js":     "The web UI has not loaded",
+		"/about.json": "The web UI cannot load: about.json: 404",
+		"/worker.js":  "the simulator cannot load",
+	} {
+		t.Run(file[1:], func(t *testing.T) {
+			mux := http.NewServeMux()
+			mux.Handle("/", page.Handler(page.About{Kind: page.Simulator, Engine: "worker"}))
+			mux.Handle(file, http.NotFoundHandler())
+			server := httptest.NewServer(mux)
+			defer server.Close()
+			p := newTab(t, 1440, 900)
+			p.do(chromedp.Navigate(server.URL))
+			p.wait(fmt.Sprintf(`document.querySelector('#verdict').innerText.includes(%q)`, want))
+		})
+	}
+}
