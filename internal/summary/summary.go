@@ -31,6 +31,7 @@ const (
 	Unproven           // the run is inconclusive for another reason
 	TooSlow            // a time limit was missed
 	Unexpected         // an expectation other than a time limit was not met
+	Starved            // the cluster kept timing out, and there are signs that the machine was too busy
 	Broken             // a step, a daemon or a rule of the protocol failed
 	WrongData
 )
@@ -41,6 +42,7 @@ var outcomes = [...]struct{ result, headline string }{
 	Unproven:   {"DOES NOT COUNT", "INCONCLUSIVE: the run could not answer its question."},
 	TooSlow:    {"FAIL", "TOO SLOW: a time limit was missed."},
 	Unexpected: {"FAIL", "NOT AS EXPECTED: the cluster did not do what the scenario predicts."},
+	Starved:    {"FAIL", "TOO SLOW: the cluster kept timing out, probably because this machine was too busy."},
 	Broken:     {"FAIL", "BROKEN: something went wrong in the cluster or in the run."},
 	WrongData:  {"FAIL", "WRONG DATA: something was lost, corrupted or read incorrectly."},
 }
@@ -51,6 +53,7 @@ type Data int
 // What a run can show. The zero value claims the least.
 const (
 	Unverified   Data = iota
+	NoneWrong         // the checks are incomplete, but gave no reason to suspect a loss
 	SampleIntact      // everything that was checked is intact, but that was a sample
 	Intact
 	Sacrificed // writes were lost to more faults than the pool is meant to survive
@@ -58,6 +61,7 @@ const (
 
 var dataSentences = [...]string{
 	Unverified:   "The data could not be fully checked.",
+	NoneWrong:    "No wrong data was found, but the data could not be fully checked.",
 	SampleIntact: "Nothing was lost among the objects that were checked.",
 	Intact:       "Nothing was lost.",
 	Sacrificed:   "Writes WERE LOST, but only to more faults than the pool is meant to survive.",
@@ -99,7 +103,11 @@ func (s *Summary) String() string {
 	var b strings.Builder
 	words := outcomes[s.Outcome]
 	headline := words.headline
-	if s.Outcome != WrongData {
+	switch s.Outcome {
+	case WrongData:
+	case Starved: // so much has failed that the reader would fear for the data
+		headline = dataSentences[s.Data] + " " + headline
+	default:
 		headline = strings.TrimSpace(headline + " " + dataSentences[s.Data])
 	}
 	fmt.Fprintf(&b, "%s\n  %s\n", words.result, headline)

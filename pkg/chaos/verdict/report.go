@@ -36,7 +36,7 @@ func (r *Report) Text() string {
 	f, v := &r.Facts, r.Verdict
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("%s", r.Summary())
+	line("%s", r.summary(v.problemLines(), v.Void))
 	line("%s on %s, seed %d, %s", f.Scenario, f.Target, f.Seed, f.Began.UTC().Format(time.RFC3339))
 	pools := "all pools"
 	if f.Cluster != nil {

@@ -17,6 +17,9 @@ type story struct {
 	faults      []string        // sentences about what was done to the cluster, and how it reacted
 	longestWait time.Duration   // of a single operation
 	gapLimit    *scenario.Claim // the scenario's "no gap over", or nil
+
+	starvation     []string // the signs that the daemons got too little CPU time, as clauses
+	isHeldByFaults bool     // the faults, and not the machine, kept the clients waiting for most of the run
 }
 
 // mostDescribed is how many faults or commands a summary describes one by one.
@@ -42,7 +45,8 @@ var faultWords = map[string]struct{ happened, undo string }{
 func newReport(recorded *record.Record) *Report {
 	r, v := (*run)(recorded), Judge(recorded)
 	groups := r.faultGroups()
-	s := story{faults: r.describeFaults(groups, v)}
+	s := story{faults: r.describeFaults(groups, v), starvation: r.signsOfStarvation(groups, v)}
+	s.isHeldByFaults = len(s.starvation) == 0 && r.isHeldByFaults(groups, v)
 	for _, op := range r.connectedOps(groups) {
 		s.longestWait = max(s.longestWait, op.End-op.Begin)
 	}
@@ -57,7 +61,8 @@ func newReport(recorded *record.Record) *Report {
 // describeFaults says what was done to the cluster, and how soon it was healthy again.
 func (r *run) describeFaults(groups []faultGroup, v *Verdict) (lines []string) {
 	hasNoWords := func(g faultGroup) bool { return faultWords[g.verb].happened == "" }
-	isHealTold := false
+	isHealTold, limit := false, r.healLimit()
+	var disputed *faultGroup // a fault whose own healing time is on the other side of the limit than the run's
 	if len(groups) > mostDescribed || slices.ContainsFunc(groups, hasNoWords) {
 		var verbs []string
 		for _, g := range groups {
@@ -66,8 +71,16 @@ func (r *run) describeFaults(groups []faultGroup, v *Verdict) (lines []string) {
 		lines = append(lines, summary.Faults(verbs))
 	} else {
 		for i := range groups {
+			effect := v.Faults[i]
+			isTimed := limit != nil && effect.Detect >= 0 && effect.Heal >= 0
+			if isTimed && (effect.Heal > Wait(limit.Span)) != (v.Heal > Wait(limit.Span)) {
+				disputed, effect.Heal = &groups[i], never
+			}
+			if v.Heal < 0 { // any health that a poll saw came too late, or did not last
+				effect.Heal = never
+			}
 			var line string
-			line, isHealTold = describeFault(&groups[i], v.Faults[i])
+			line, isHealTold = describeFault(&groups[i], effect)
 			lines = append(lines, line)
 		}
 	}
@@ -79,13 +92,25 @@ func (r *run) describeFaults(groups []faultGroup, v *Verdict) (lines []string) {
 	}
 	switch {
 	case v.Heal < 0:
-		return append(lines, "The cluster was not seen healthy at the end.")
+		return append(lines, "The cluster was not seen healthy in the time that the run allows.")
 	case len(lines) == 0:
 		return []string{"No daemon was harmed."}
+	case disputed != nil:
+		return append(lines, fmt.Sprintf("%q counts from the end of the fault phase, which was %s after %s. "+
+			"From then, the cluster took %s to be healthy.", limit, summary.Seconds(r.Facts.Undone-disputed.end),
+			faultWords[disputed.verb].undo, summary.Seconds(time.Duration(v.Heal))))
 	case !isHealTold:
 		lines[len(lines)-1] += " " + summary.Healed(time.Duration(v.Heal))
 	}
 	return lines
+}
+
+// healLimit returns the scenario's "healthy within", or nil.
+func (r *run) healLimit() *scenario.Claim {
+	if i := slices.IndexFunc(r.Scenario.Expect, func(c scenario.Claim) bool { return c.Kind == scenario.Healthy }); i >= 0 {
+		return &r.Scenario.Expect[i]
+	}
+	return nil
 }
 
 // describeFault describes one fault, and reports whether the text says when the cluster had healed.

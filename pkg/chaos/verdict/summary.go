@@ -1,6 +1,8 @@
 package verdict
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -10,26 +12,69 @@ import (
 
 // The advice for a run that did not pass.
 const (
-	adviceBug   = summary.ReportBug + " with the run's directory"
-	adviceLate  = "repeat the run on an idle machine; if it is late there too, the cluster is slower than the limit"
-	adviceBusy  = "stop other programs, and repeat the run"
-	adviceClaim = "compare the scenario's expectations with report.txt"
-	adviceDown  = "repeat the run on an idle machine, because an OSD that gets no CPU time looks dead"
-	adviceLogs  = "look for the cause in the daemons' logs, which are in the run's directory"
+	adviceBug     = summary.ReportBug + " with the run's directory"
+	adviceLate    = "repeat the run on an idle machine; if it is late there too, the cluster is slower than the limit"
+	adviceBusy    = "stop other programs, and repeat the run"
+	adviceClaim   = "compare the scenario's expectations with report.txt"
+	adviceDown    = "repeat the run on an idle machine, because an OSD that gets no CPU time looks dead"
+	adviceStarved = "give the daemons more CPU time, and repeat the run; if it fails again, read their logs"
+	adviceLogs    = "look for the cause in the daemons' logs, which are in the run's directory"
 )
 
 // Summary returns the verdict in a few plain sentences, followed by the reasons why the run did not pass.
+// Of many reasons that differ only in their object or OSD, it has just the first; Text has them all.
 func (r *Report) Summary() string {
+	return r.summary(abridge(r.Verdict.problemLines()), abridge(r.Verdict.Void))
+}
+
+func (v *Verdict) problemLines() (lines []string) {
+	for _, p := range v.Problems {
+		lines = append(lines, p.Judge+": "+p.Text)
+	}
+	return lines
+}
+
+// repetitive matches the reasons that one outage causes many times.
+var repetitive = regexp.MustCompile(`the last read ended with|read it after the cluster|no read follows|was marked down at`)
+
+// abridge keeps only the first of each kind of repetitive lines, and counts the others. It omits no corruption.
+func abridge(lines []string) (short []string) {
+	first, more := map[string]int{}, map[int]int{}
+	for _, line := range lines {
+		kind := repetitive.FindString(line)
+		if at, isRepeated := first[kind]; isRepeated && kind != "" && !corruption.MatchString(line) {
+			more[at]++
+			continue
+		}
+		first[kind] = len(short)
+		short = append(short, line)
+	}
+	for at, n := range more {
+		short[at] += fmt.Sprintf(" (and %d more like this; see --verbose)", n)
+	}
+	return short
+}
+
+// corruption matches the error of a read that has found no intact replica.
+var corruption = regexp.MustCompile(`corrupt|damaged`)
+
+func (r *Report) summary(problems, doubts []string) string {
 	f, v := &r.Facts, r.Verdict
-	s := &summary.Summary{Data: r.data(), Doubts: v.Void}
+	s := &summary.Summary{Data: r.data(), Problems: problems, Doubts: doubts}
 	for _, why := range v.Void {
-		s.Worsen(classifyDoubt(why))
+		s.Worsen(r.classifyDoubt(why))
 	}
 	for _, p := range v.Problems {
-		s.Problems = append(s.Problems, p.Judge+": "+p.Text)
-		s.Worsen(r.classify(p))
+		outcome, advice := r.classify(p)
+		if outcome == summary.Broken && len(r.story.starvation) > 0 && isTimeout(p) {
+			outcome, advice = summary.Starved, adviceStarved
+		}
+		s.Worsen(outcome, advice)
 	}
-	s.Lines = slices.Clone(r.story.faults)
+	if len(r.story.starvation) > 0 && s.Outcome != summary.Passed && s.Outcome != summary.WrongData {
+		s.Add("The machine seems to have been too busy: %s.", strings.Join(r.story.starvation, "; "))
+	}
+	s.Lines = append(s.Lines, r.story.faults...)
 	r.describeClients(s)
 	r.describeReplicas(s)
 	if f.Cluster != nil && f.Cluster.Objects != nil {
@@ -41,7 +86,7 @@ func (r *Report) Summary() string {
 	if f.Cluster != nil && (s.Outcome == summary.TooSlow || s.Outcome == summary.Unexpected) {
 		s.Add("%s", r.ownClusterText())
 	}
-	if stalled := longestStall(f.Stalls); s.Outcome != summary.Passed && stalled.To > 0 {
+	if stalled := longestStall(f.Stalls); s.Outcome != summary.Passed && stalled.To > 0 && len(r.story.starvation) == 0 {
 		s.Add("The whole machine stalled for %s during the run.", summary.Seconds(stalled.To-stalled.From))
 	}
 	return s.String()
@@ -52,6 +97,10 @@ func (r *Report) classify(p Problem) (summary.Outcome, string) {
 	switch p.Judge {
 	case "linearizable", "lost", "returned":
 		return summary.WrongData, adviceBug
+	case "read back":
+		if corruption.MatchString(p.Text) {
+			return summary.WrongData, adviceBug
+		}
 	case "copies":
 		if len(r.Facts.Inconsistent) > 0 {
 			return summary.WrongData, adviceBug
@@ -89,12 +138,14 @@ func (r *Report) classifyStep(text string) (summary.Outcome, string) {
 }
 
 // classifyDoubt returns the outcome of a run that is inconclusive for the given reason, and the advice for it.
-func classifyDoubt(why string) (summary.Outcome, string) {
+func (r *Report) classifyDoubt(why string) (summary.Outcome, string) {
 	switch {
 	case strings.HasPrefix(why, "your objects: "):
 		return summary.Unproven, "find out whether one of your clients removed these objects"
 	case strings.HasPrefix(why, noRandomFault):
 		return summary.Unproven, "raise the scenario's seconds, or inject its faults more often"
+	case strings.Contains(why, lowRate) && r.story.isHeldByFaults:
+		return summary.Unproven, "the faults held up the clients for most of the run, so shorten them or use more OSDs"
 	}
 	return summary.TooBusy, adviceBusy
 }
@@ -107,16 +158,22 @@ func (r *Report) data() summary.Data {
 		return p.Judge == "read back" || isAfterRun
 	}
 	switch {
-	case f.Unfinished != "" || v.Objects == 0 || slices.ContainsFunc(v.Problems, isGap):
+	case v.Objects == 0, f.Cluster != nil && f.Cluster.Objects != nil && f.Cluster.Objects.Missing > 0:
 		return summary.Unverified
+	case f.Unfinished != "" || slices.ContainsFunc(v.Problems, isGap) || v.hasUndecided():
+		return summary.NoneWrong
 	case f.Cluster == nil:
 		return summary.Intact
-	case f.Cluster.Objects == nil || f.Cluster.Objects.Missing > 0:
+	case f.Cluster.Objects == nil:
 		return summary.Unverified
 	case f.Cluster.Objects.Sample != "":
 		return summary.SampleIntact
 	}
 	return summary.Intact
+}
+
+func (v *Verdict) hasUndecided() bool {
+	return slices.ContainsFunc(v.Void, func(why string) bool { return strings.Contains(why, undecided) })
 }
 
 func (v *Verdict) hasProblem(judges ...string) bool {
@@ -132,8 +189,10 @@ func (r *Report) describeClients(s *summary.Summary) {
 	reads := "and every read was correct"
 	if v.hasProblem("linearizable", "lost", "returned") {
 		reads = "but some reads were wrong"
-	} else if slices.ContainsFunc(v.Void, func(why string) bool { return strings.Contains(why, undecided) }) {
+	} else if v.hasUndecided() {
 		reads = "but not every read could be checked"
+	} else if v.hasProblem("read back") {
+		reads = "and no read returned wrong data"
 	}
 	line := summary.Were(v.Acked, "write") + " acknowledged, " + reads + "."
 	if r.story.longestWait > 0 {

@@ -36,6 +36,7 @@ func (v *Verdict) Late() bool {
 // The summary recognizes these parts of the reasons in Verdict.Void.
 const (
 	noRandomFault = "no random fault was injected"
+	lowRate       = "operations per second completed"
 	undecided     = "its history could not be checked"
 )
 
@@ -188,7 +189,8 @@ func (v *Verdict) countOperations(r *run) {
 		v.Rate = float64(v.Operations) / r.Facts.FaultsEnd.Seconds()
 	}
 	if v.Rate < workload.MinRate {
-		v.Void = append(v.Void, fmt.Sprintf("only %.0f operations per second completed: a run with fewer than %d does not count", v.Rate, workload.MinRate))
+		v.Void = append(v.Void, fmt.Sprintf("only %d %s, and a conclusive run needs at least %d",
+			int(v.Rate), lowRate, workload.MinRate))
 	}
 	// Ignore random faults of the kinds "ask" and "scrub", because they leave no entry in the faults file.
 	breaks := func(f scenario.Fault) bool { return scenario.KindName(f.Kind) != "ask" && f.Kind != "scrub" }

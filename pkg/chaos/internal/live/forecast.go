@@ -37,7 +37,21 @@ const (
 )
 
 func newForecast(m *osdmap.Map, layout *scenario.Layout, s *scenario.Scenario) (*forecast, error) {
-	mapper, err := placement.New(m)
+	sample, err := samplePGs(m, m)
+	if err != nil {
+		return nil, err
+	}
+	_, size := poolShape(m)
+	f := &forecast{layout: layout, sample: sample, minSize: majority(size), down: map[string]time.Duration{}}
+	for _, p := range s.AllPools() {
+		f.pgs += p.PGs
+	}
+	return f, nil
+}
+
+// samplePGs returns the OSDs that a later map gives to the PGs of a workload's pool that is created in m.
+func samplePGs(m, later *osdmap.Map) (sample [][]osdmap.OSDID, err error) {
+	mapper, err := placement.New(later)
 	if err != nil {
 		return nil, err
 	}
@@ -46,16 +60,12 @@ func newForecast(m *osdmap.Map, layout *scenario.Layout, s *scenario.Scenario) (
 		ID: m.PoolMax() + 1, Type: osdmap.Replicated, Rule: rule.ID, Size: uint32(size),
 		PGNum: sampleSize, PGPNum: sampleSize, Flags: osdmap.PoolHashPSPool,
 	}
-	f := &forecast{layout: layout, minSize: majority(size), down: map[string]time.Duration{}}
 	scratch := new(placement.Scratch)
 	for seed := range pool.PGNum {
 		mapping := mapper.Map(scratch, &pool, osdmap.PGID{Pool: pool.ID, Seed: seed})
-		f.sample = append(f.sample, slices.Clone(mapping.UpMembers()))
+		sample = append(sample, slices.Clone(mapping.UpMembers()))
 	}
-	for _, p := range s.AllPools() {
-		f.pgs += p.PGs
-	}
-	return f, nil
+	return sample, nil
 }
 
 // checkConditions returns an error if a step's condition relies on a topology that the cluster does not have.
@@ -157,9 +167,6 @@ func (f *forecast) stateOf(osds []osdmap.OSDID) string {
 
 // apply records a step's effect, and reports whether it is predictable.
 func (f *forecast) apply(s *scenario.Scenario, step *scenario.Step) bool {
-	namesOSDs := !slices.ContainsFunc(step.Selectors(), func(t scenario.Selector) bool {
-		return !slices.Contains([]scenario.SelectorKind{scenario.OneOSD, scenario.Host, scenario.Rack}, t.Kind)
-	})
 	switch step.Do {
 	case "check", "wait", "scrub", "repair":
 		return true
@@ -169,7 +176,7 @@ func (f *forecast) apply(s *scenario.Scenario, step *scenario.Step) bool {
 		f.minSize = step.Min
 		return step.Min > 0 && step.Size == 0 && len(s.AllPools()) == 1
 	case "kill", "stop", "pause":
-		if !namesOSDs || step.Until != nil {
+		if !namesOSDs(step) || step.Until != nil {
 			return false
 		}
 		for _, name := range f.layout.Select(step.Selectors()...) {
@@ -180,7 +187,7 @@ func (f *forecast) apply(s *scenario.Scenario, step *scenario.Step) bool {
 		}
 		return true
 	case "start", "resume":
-		if !namesOSDs {
+		if !namesOSDs(step) {
 			return false
 		}
 		for _, name := range f.layout.Select(step.Selectors()...) {
@@ -189,6 +196,13 @@ func (f *forecast) apply(s *scenario.Scenario, step *scenario.Step) bool {
 		return true
 	}
 	return false
+}
+
+// namesOSDs reports whether a step's victims are OSDs that are known before the run.
+func namesOSDs(step *scenario.Step) bool {
+	return !slices.ContainsFunc(step.Selectors(), func(t scenario.Selector) bool {
+		return !slices.Contains([]scenario.SelectorKind{scenario.OneOSD, scenario.Host, scenario.Rack}, t.Kind)
+	})
 }
 
 func (f *forecast) reject(s *scenario.Scenario, step int, c *scenario.Condition) error {

@@ -42,7 +42,7 @@ func TestShippedScenariosFitOrAreRejected(t *testing.T) {
 		"112112": withSix,
 		"121121": withSix,
 		"212212": withSix,
-		"112":    "erasure-coding flapping-osd lost-quorum rack-loss",
+		"112":    "erasure-coding flapping-osd lost-quorum rack-loss slow-disk",
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			if got := strings.Join(rejectedScenarios(t, racks), " "); got != want {

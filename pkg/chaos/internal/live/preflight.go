@@ -195,7 +195,10 @@ func (c *Cluster) checkSteps(s *snapshot) error {
 	if err != nil {
 		return err
 	}
-	return f.checkConditions(c.scenario)
+	if err := f.checkConditions(c.scenario); err != nil {
+		return err
+	}
+	return checkSpares(s.m, layout, c.scenario)
 }
 
 // namingSelectors lists the kinds of selectors whose daemons are known before the run.
