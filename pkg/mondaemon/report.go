@@ -99,7 +99,7 @@ func (r *report) writeKeys(b *strings.Builder) {
 	if len(r.Keys.Unknown) == 0 {
 		return
 	}
-	fmt.Fprintf(b, "unknown keys: %s. Their data is intact, but the monitor rejects them. Once it runs:\n",
+	fmt.Fprintf(b, "unknown keys: %s. They keep their data, but the monitor rejects them. Once it runs:\n",
 		osdNames(r.Keys.Unknown))
 	for _, id := range r.Keys.Outdated {
 		fmt.Fprintf(b, "  zeph auth rm %v --yes\n", id)

@@ -233,6 +233,7 @@ func sentence(text string) string {
 func dataOf(s *status.Status) Answer {
 	p := &s.PGs
 	lost, shared := pgsWith(p, "down", "incomplete", "stale"), activeCheck(s, "POOL_SHARED_HOST")
+	incomplete := cmp.Or(check(s, "OSD_ORPHANED_OBJECTS"), check(s, "POOL_RESTORE_UNFINISHED"))
 	switch {
 	case p.Unfound > 0 || p.Corrupt > 0:
 		return unreadable(s)
@@ -256,8 +257,8 @@ func dataOf(s *status.Status) Answer {
 		return noParity(p.NoParity, p)
 	case pgsWith(p, "peered") > 0:
 		return Answer{Level: Warn, Text: "Too few copies in " + pgsText(pgsWith(p, "peered"), p), Detail: "clients are blocked until there are min_size copies"}
-	case check(s, "POOL_RESTORE_UNFINISHED") != nil:
-		return Answer{Level: Warn, Text: "Objects may be missing", Detail: check(s, "POOL_RESTORE_UNFINISHED").Summary}
+	case incomplete != nil:
+		return Answer{Level: Warn, Text: "Objects may be missing", Detail: incomplete.Summary}
 	case p.Unreplicated > 0:
 		return unreplicated(s)
 	case p.Degraded > 0:

@@ -102,7 +102,7 @@ func withDrain(a *app.App, cmd *cobra.Command, hosts []string, work func(context
 		d.osds = slices.Compact(d.osds)
 		err = work(cmd.Context(), d)
 		if err != nil && cmd.Context().Err() != nil {
-			return cmdline.WithAdvice(errors.New("interrupted"), "no data is at risk, and any that has started to move keeps moving; repeat the command to continue")
+			return cmdline.WithAdvice(errors.New("interrupted"), "data that has started to move keeps moving; repeat the command to continue")
 		}
 		return err
 	})

@@ -53,11 +53,13 @@ func (r *redundancy) add(v *soft.View, one pgWithState, mapping *placement.Mappi
 	}
 }
 
-// isUninformed reports whether the leader could be unaware of a loss, because a PG has not reported to it, or because
-// its own state may be old.
+// isUninformed reports whether the leader could be unaware of a loss: a PG has not reported to it, its own state may be
+// old, or objects may be missing that no PG knows about.
 func isUninformed(v *soft.View, pgs []pgWithState) bool {
 	isUnreported := func(one pgWithState) bool { return one.state == "unknown" }
-	return v.HasLostEpochs() || v.Unconfirmed != 0 || slices.ContainsFunc(pgs, isUnreported)
+	mayBeOld := v.HasLostEpochs() || v.Unconfirmed != 0
+	mayBeIncomplete := checkOrphans(v) != nil || checkRestores(v) != nil
+	return mayBeOld || mayBeIncomplete || slices.ContainsFunc(pgs, isUnreported)
 }
 
 // lastLostAt returns the last epoch in which an OSD was marked lost, or 0.
