@@ -62,6 +62,7 @@ func (o *outage) amend(v *view.Verdict) {
 	}
 	hasMajority := 2*len(o.silent) < len(o.voters)
 	if v.Next.Level == view.Busy && (!hasMajority || o.polls >= electionPolls) {
-		v.Next = view.Answer{Level: view.Unknown, Text: "Not known", Detail: "to see why there is no leader: zeph mon raft"}
+		v.Next = view.Answer{Level: view.Unknown, Text: "Not known",
+			Detail: "to see why there is no leader: zeph mon raft"}
 	}
 }

@@ -48,7 +48,7 @@ type falsehood struct {
 }
 
 // claimChecker holds what health and status say against the disks and processes (I16). It sends no messages and draws
-// no random numbers, so it does not affect a run. The fault budget excuses nothing here, because a loss must be admitted.
+// no random numbers, so it does not affect a run. The fault budget excuses nothing: a loss must be admitted.
 type claimChecker struct {
 	checker
 	needs  *needChecker
@@ -98,7 +98,8 @@ func (ck *claimChecker) poll() {
 			ck.since[key] = since
 			if c.w.now >= since+within {
 				ck.isOn = false
-				ck.violation(falseAssurance, fmt.Sprintf("for %v, the leader has said that %s, but %s", within, said, f.text))
+				ck.violation(falseAssurance,
+					fmt.Sprintf("for %v, the leader has said that %s, but %s", within, said, f.text))
 				return
 			}
 		}
@@ -190,7 +191,8 @@ func (ck *claimChecker) diskFacts() (facts []fact) {
 		if entry, _ := ck.c.state().Map().OSD(osdmap.OSDID(id)); entry.Up && entry.Weight > 0 {
 			continue
 		}
-		r, err := lookAtLeader[*status.SafeToDestroy](ck.c, "osd safe-to-destroy", wire.Setting{Name: "id", Value: idOf(o)})
+		r, err := lookAtLeader[*status.SafeToDestroy](ck.c, "osd safe-to-destroy",
+			wire.Setting{Name: "id", Value: idOf(o)})
 		if err == nil && r.Safe && !ck.needs.hasAcknowledged(id) {
 			facts = append(facts, fact{o.name + " has the last copy of an object", []claim{safeToDestroy}, ck.c.osds})
 		}

@@ -176,10 +176,12 @@ func (w *staleWatch) areMajority(witnesses []*Node) bool {
 func (w *staleWatch) checkHealth(witnesses []*Node) {
 	c, leader := w.c, w.c.log.servingLeader()
 	k := &w.contact
-	if k.witness == nil || !k.witness.alive() || !c.canReport(k.witness.n) || k.leader != leader.process || k.term != c.log.term {
+	if k.witness == nil || !k.witness.alive() || !c.canReport(k.witness.n) ||
+		k.leader != leader.process || k.term != c.log.term {
 		*k = (contact{})
 		if slices.ContainsFunc(witnesses, c.canReport) {
-			*k = contact{witnesses[slices.IndexFunc(witnesses, c.canReport)].process, leader.process, c.log.term, c.w.now, c.noticeWithin()}
+			*k = contact{witnesses[slices.IndexFunc(witnesses, c.canReport)].process, leader.process,
+				c.log.term, c.w.now, c.noticeWithin()}
 		}
 	}
 	if k.witness == nil || c.w.now < k.since+k.within {

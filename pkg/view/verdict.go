@@ -241,7 +241,8 @@ func dataOf(s *status.Status) Answer {
 		return Answer{Level: Bad, Text: count(p.Damaged, "object") + " inconsistent",
 			Detail: "copies are corrupt or differ; zeph pg repair fixes them if an intact one is left"}
 	case lost > 0 && !mayReturn(s):
-		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(lost, p), Detail: "no OSD is known to have the newest writes"}
+		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(lost, p),
+			Detail: "no OSD is known to have the newest writes"}
 	case lost > 0:
 		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(lost, p), Detail: "the newest copies are on OSDs that are down"}
 	case p.TooFewShards > 0:

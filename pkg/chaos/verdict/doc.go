@@ -7,6 +7,7 @@
 //	judge_readback.go   the final read of each object: no data lost, no old data resurrected
 //	judge_times.go      how long faults had an effect, false failure reports, the scenario's claims
 //	summary.go          the verdict in plain words; story.go describes the faults for it
+//	starved.go          the signs that the machine was too busy
 //	report.go           the full report as text, and the table of many runs
 //	picture.go          the history as an HTML page
 package verdict

@@ -107,7 +107,8 @@ func (r *run) describeFaults(groups []faultGroup, v *Verdict) (lines []string) {
 
 // healLimit returns the scenario's "healthy within", or nil.
 func (r *run) healLimit() *scenario.Claim {
-	if i := slices.IndexFunc(r.Scenario.Expect, func(c scenario.Claim) bool { return c.Kind == scenario.Healthy }); i >= 0 {
+	isLimit := func(c scenario.Claim) bool { return c.Kind == scenario.Healthy }
+	if i := slices.IndexFunc(r.Scenario.Expect, isLimit); i >= 0 {
 		return &r.Scenario.Expect[i]
 	}
 	return nil

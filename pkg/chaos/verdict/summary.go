@@ -35,7 +35,8 @@ func (v *Verdict) problemLines() (lines []string) {
 }
 
 // repetitive matches the reasons that one outage causes many times.
-var repetitive = regexp.MustCompile(`the last read ended with|read it after the cluster|no read follows|was marked down at`)
+var repetitive = regexp.MustCompile(
+	`the last read ended with|read it after the cluster|no read follows|was marked down at`)
 
 // abridge keeps only the first of each kind of repetitive lines, and counts the others. It omits no corruption.
 func abridge(lines []string) (short []string) {

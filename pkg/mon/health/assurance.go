@@ -81,7 +81,8 @@ func (r *redundancy) risk(all *status.PGCounts, fewest *fewestShards, allCoded b
 	case isShort && fewest.spare < 0:
 		return fewest.text + ": its objects cannot be read or rebuilt until more of its OSDs return"
 	case r.last > 0:
-		return fmt.Sprintf("only one copy is left in %s: if that disk fails before another OSD returns, data will be lost",
+		return fmt.Sprintf(
+			"only one copy is left in %s: if that disk fails before another OSD returns, data will be lost",
 			units.CountText(r.last, "PG"))
 	case isShort && fewest.spare == 0:
 		return fewest.text + ": if one more disk fails before a shard is rebuilt, data will be lost"
@@ -90,7 +91,8 @@ func (r *redundancy) risk(all *status.PGCounts, fewest *fewestShards, allCoded b
 	case all.Damaged > 0:
 		return "some of the remaining data is corrupt, so one more failure may lose objects; see PG_DAMAGED"
 	case r.thin > 0:
-		return fmt.Sprintf("until recovery ends, one more disk failure may lose objects of %s", units.CountText(r.thin, "PG"))
+		return fmt.Sprintf("until recovery ends, one more disk failure may lose objects of %s",
+			units.CountText(r.thin, "PG"))
 	}
 	known := "no data has been lost"
 	if r.givenUp > 0 || r.isUninformed {
@@ -117,7 +119,8 @@ func afterCorruptReads(v *soft.View, pgs []pgWithState, ids []osdmap.OSDID) stri
 	hasRead := func(id osdmap.OSDID) bool { return slices.Contains(ids, id) }
 	for _, one := range pgs {
 		mapping, _ := v.Mappings.Table.PG(one.pg)
-		if acting := mapping.ActingMembers(); len(acting) <= int(one.pool.ReadsNeed()) && slices.ContainsFunc(acting, hasRead) {
+		acting := mapping.ActingMembers()
+		if len(acting) <= int(one.pool.ReadsNeed()) && slices.ContainsFunc(acting, hasRead) {
 			return "and pool " + one.pool.Name + " has no redundancy to repair it from, so objects may be lost"
 		}
 	}

@@ -50,7 +50,8 @@ func checkSlowDisks(v *soft.View) *status.Check {
 	first := int32(slow[0])
 	c.Next = []string{
 		fmt.Sprintf("zeph osd stats %d", first),
-		fmt.Sprintf("to end the delays at once, stop osd.%d, if its PGs can do without it: zeph osd ok-to-stop %[1]d", first),
+		fmt.Sprintf("to end the delays at once, stop osd.%d, if its PGs can do without it: zeph osd ok-to-stop %[1]d",
+			first),
 		fmt.Sprintf("check the disk of osd.%d: its health (smartctl -a DEVICE), and what else is using it", first),
 		fmt.Sprintf("marking a running OSD out helps only after its data has moved: zeph osd out %d", first),
 		fmt.Sprintf("or speed up reads only, by making other OSDs primary for its PGs: zeph osd primary-affinity %d 0", first),

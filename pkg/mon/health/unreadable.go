@@ -54,10 +54,12 @@ func checkUnfound(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 	}
 	if corrupt == total && !othersMayHave {
 		if pool.K == 0 {
-			c.Next = append(c.Next, fmt.Sprintf("go back to older versions, if any exist: zeph pg unfound revert %v", first))
+			c.Next = append(c.Next,
+				fmt.Sprintf("go back to older versions, if any exist: zeph pg unfound revert %v", first))
 		}
 		c.Next = append(c.Next,
-			fmt.Sprintf("delete the objects, so that you can write them again from a backup: zeph pg unfound delete %v", first))
+			fmt.Sprintf(
+				"delete the objects, so that you can write them again from a backup: zeph pg unfound delete %v", first))
 		return c
 	}
 	if pool.K > 0 {

@@ -25,7 +25,7 @@
 //	switchover.go                     PGs that are peering only because of a planned change
 //	fullness.go, counts.go            statistics: how full disks and pools are; sums for the whole cluster
 //	traffic.go, meter.go, cause.go    rates of clients and recovery, and why data moves
-//	quota.go, stall.go                quota use; why recovery has stalled
+//	quota.go, stall.go, progress.go   quota use; why recovery has stalled
 //	mon.go, outdated.go               the other monitors; evidence that the state was rolled back
 //	clock.go                          the median of the monitors' clocks; clocks that are off
 //	witness.go                        the OSDs that have confirmed a disaster recovery

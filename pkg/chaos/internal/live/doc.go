@@ -18,7 +18,7 @@
 //	cluster.go                 Cluster: opening, starting and ending a run
 //	support.go                 which steps and random faults are allowed
 //	preflight.go, room.go      whether the cluster is fit for a run
-//	forecast.go                whether the steps' conditions can hold on this topology
+//	forecast.go, spares.go     whether the steps' conditions can hold on this topology
 //	rolling.go                 adapting a rolling restart to the cluster's OSDs
 //	postflight.go              whether the cluster is whole again afterwards
 //	connect.go                 finding the cluster file, and connecting
