@@ -96,6 +96,7 @@ var Kinds = []Kind{
 	{Name: "straggle", Label: "delay-primary", Where: onlySim, Doc: "a primary's messages to its peers are delayed while it is marked down"},
 	{Name: "survivor", Label: "recover-stale-monitor", Where: onlySim, OnlyOnRequest: true, Doc: "all monitors but one are lost, and that one is recovered although it has missed epochs; picked by a seed only in mixed runs"},
 	{Name: "swizzle", Label: "rolling-partition", Where: onlySim, Doc: "several OSDs are partitioned one by one and reconnected in a different order"},
+	{Name: "throttle", Label: "slow-link", Where: onlySim, OnlyOnRequest: true, Doc: "payloads queue for a slow link in front of an OSD or a client; picked by a seed only in mixed runs"},
 	{Name: "torn", Label: "partial-write", Where: onlySim, OnlyOnRequest: true, Doc: "a write reaches only some members of a PG, and then the interval ends; picked by a seed only for erasure pools"},
 	{Name: "transfer", Where: onlySim, Doc: "an operator transfers monitor leadership"},
 	{Name: "turn", Label: "alternate-primaries", Where: onlySim, Doc: "a primary is partitioned; then its successor is partitioned instead, and the first returns"},

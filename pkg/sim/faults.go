@@ -82,6 +82,7 @@ var faultFuncs = map[string]func(*fault){
 	"straggle": delayPrimary,
 	"survivor": recoverSurvivor,
 	"swizzle":  rollingPartition,
+	"throttle": throttleLink,
 	"torn":     partialWrite,
 	"transfer": transferLeadership,
 	"turn":     alternatePrimaries,

@@ -185,8 +185,11 @@ func (proc *process) isOutboxFull(e *core.Send) bool {
 	return l != nil && l.session != nil && l.session.pipe[dialler].outbox != nil && l.session.pipe[dialler].outbox.bytes >= limit
 }
 
-// hasMovedData reports whether the hardware has carried a payload for the session since the given time.
+// hasMovedData reports whether the hardware or a slow link has carried a payload for the session since the given time.
 func (s *session) hasMovedData(since time.Duration) bool {
+	if max(s.pipe[dialler].crossingUntil, s.pipe[listener].crossingUntil) > since {
+		return true
+	}
 	out, in := s.pipe[dialler].outbox, s.pipe[listener].outbox
 	return (out != nil && out.movedUntil > since) || (in != nil && in.movedUntil > since)
 }
@@ -195,6 +198,10 @@ func (s *session) hasMovedData(since time.Duration) bool {
 // whether it did. Without hardware, that takes World.reportsProgress.
 func (c *call) extend() bool {
 	w, s := c.link.from.n.w, c.session
+	if w.now < c.heldUntil {
+		w.queue.timeout(c.heldUntil, c)
+		return true
+	}
 	isReported := w.reportsProgress && c.inProgress
 	if (w.machines == nil && !isReported) || w.now >= c.patience || s == nil {
 		return false

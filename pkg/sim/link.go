@@ -231,6 +231,7 @@ func (proc *process) call(e *core.Call) {
 	l := proc.linkTo(proc.locate(e.To.Peer), e.Class)
 	l.lastUsed = w.now
 	c := &call{token: e.Token, id: e.ID, typ: e.Type, link: l, began: w.now, patience: w.now + e.Patience}
+	c.silence = e.Timeout
 	if w.onCall != nil {
 		c.onReply = w.onCall(e)
 	}

@@ -15,6 +15,7 @@ type linkFaults struct {
 	queueFull bool          // send queues are almost always full
 	delay     time.Duration // added to the latency
 	noCredit  bool          // delayed requests wait at their sender, which withdraws them if they time out
+	slow      *slowLink     // payloads queue for this link; may be nil
 	repeat    int           // duplicated messages per million
 	truncate  int           // truncated messages per million
 }

@@ -44,6 +44,7 @@ type message struct {
 	id      uint64
 	trace   uint64
 	padded  bool // padded to the size of a full packet
+	crossed bool // it has had its turn on a slow link
 	call    *call
 	sent    time.Duration
 	arrives time.Duration // arrival time, provided that the link is not blocked by then
@@ -59,6 +60,8 @@ type call struct {
 	hasTimeout bool     // a timeout is pending in the event queue
 	began      time.Duration
 	patience   time.Duration       // until when a slow peer may extend the timeout
+	silence    time.Duration       // the timeout that the caller has set
+	heldUntil  time.Duration       // until when progress on a slow link has extended it
 	then       func(core.Answered) // if set, receives the reply instead of the core
 
 	executed bool // the caller has received a reply showing that the request was executed

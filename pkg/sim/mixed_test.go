@@ -46,6 +46,7 @@ func TestMixedSettings(t *testing.T) {
 				count(kind, s.hasFault(kind))
 			}
 			count("all", all)
+			count("throttle", s.hasFault("throttle"))
 			count("leap", s.hasFault("leap"))
 		}
 		for feature, n := range runs {

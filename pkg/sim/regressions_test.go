@@ -350,7 +350,7 @@ func TestRegressions(t *testing.T) {
 	for _, g := range regressions {
 		t.Run(fmt.Sprint(g.o.Seed), func(t *testing.T) {
 			t.Parallel()
-			o := g.o
+			o := withoutFaults(g.o, "throttle") // none was recorded with a slow link
 			if !g.allFaults {
 				o = withoutFaults(o, "leap", "contend", "lag")
 			}

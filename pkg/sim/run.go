@@ -35,7 +35,7 @@ type Options struct {
 	FastRecovery bool
 	// Mixed lets the seed add features to the run, alone and together: fast recovery, an erasure pool, snapshots, PG
 	// splits, the balancer, watchers, partial writes, late replies, contending clients, and the operator's mistakes.
-	// Every eighth seed gets all of them. Some of the other seeds get clocks that are wrong by years.
+	// Every eighth seed gets all of them. Some of the other seeds get clocks that are wrong by years, or a slow link.
 	Mixed bool
 	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
 	// planned faults and operations.
@@ -335,6 +335,9 @@ func (r *Running) endAndCheck() {
 		r.injector.loseOSD(f.rand.IntN(len(r.c.osds)))
 	}
 	r.injector.endFaults()
+	if r.c.w.crossingUntil > 0 { // the run has had a slow link
+		final.checkResends(f)
+	}
 	ended := r.c.w.now
 	r.c.w.Run(r.c.w.now + 2*time.Second)
 	for _, cl := range r.clients.all {

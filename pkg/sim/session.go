@@ -40,6 +40,9 @@ type pipe struct {
 	stopped   bool          // blocked until World.resumePipes
 	since     time.Duration // when it stopped
 	event     func()        // deliver as a func value, cached to avoid an allocation per message
+
+	crossingUntil time.Duration // when the latest payload will have crossed a slow link
+	isObserved    bool          // a call to noteProgress is scheduled
 }
 
 // peer returns the identity of the process at the other end from side.
@@ -111,7 +114,7 @@ func (p *pipe) deliver() {
 	}
 	for len(p.queue) > 0 && p.queue[0].arrives <= w.now {
 		m := p.queue[0]
-		if w.isBlocked(from.n, to.n, s.class, p.queue) {
+		if w.isBlocked(from.n, to.n, s.class, p.queue) || p.startCrossing() {
 			break
 		}
 		// Shift instead of reslicing: the queue is usually short, and shifting reuses its backing array.

@@ -120,7 +120,7 @@ func (s *settings) hasSpareHosts() bool {
 // seededKinds lists the fault kinds that take part in the random choices when a run is generated from its seed. Newer
 // kinds are excluded, because they would consume extra random numbers and so change the run of every recorded seed.
 var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
-	return slices.Contains([]string{"backlog", "balance", "leap", "maim", "reject", "resize", "snap", "torn"}, k.Name) ||
+	return slices.Contains([]string{"backlog", "balance", "leap", "maim", "reject", "resize", "snap", "throttle", "torn"}, k.Name) ||
 		slices.Contains(mistakes, k.Name) || slices.Contains(races, k.Name) || k.NeedsZones
 })
 

@@ -87,6 +87,9 @@ func (m mix) addFeatures(s *settings) {
 			s.addFault(kind, every)
 		}
 	}
+	if !m.everything && s.Steps == nil && core.RandFor(s.Seed, "draw/throttle").IntN(100) < 20 {
+		s.addFault("throttle", 3*every)
+	}
 }
 
 // addErasurePool adds an erasure pool, if the cluster has enough hosts for one.

@@ -82,6 +82,9 @@ type World struct {
 	// reports can be late.
 	reportsProgress bool
 
+	onCrossing    func(*pipe)   // called when a pipe's first message starts to cross a slow link; may be nil
+	crossingUntil time.Duration // when all such messages will have crossed
+
 	follower traffic // nil unless the web UI follows a PG
 
 	machines *machines   // nil without hardware

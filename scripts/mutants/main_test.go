@@ -86,6 +86,7 @@ var testedInGo = map[string]string{
 	"H262": "pkg/osd/busy_test.go",
 	"H263": "pkg/osd/busy_test.go",
 	"H264": "pkg/pg/recovery_busy_test.go",
+	"H275": "pkg/pg/slowlink_test.go",
 }
 
 // TestHazards checks that scripts/mutants/hazards.md lists all scripts and mutants. Each hazard needs a test script
