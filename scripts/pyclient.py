@@ -29,8 +29,11 @@ MAY_READ, MAY_WRITE, ADMIN = 1, 2, 8                  # permissions that a reque
 WRITE_FULL, IS_VERSION, READ_RANGE = 3, 15, 17        # steps
 BUSY, CLOSING, NOT_FOUND, MISMATCH = 14, 15, 19, 21   # errors
 WRONG_PRIMARY, INTERRUPTED, NO_QUORUM, OVERTAKEN = 22, 23, 27, 28
+AMBIGUOUS = (10, 12, 16, 17, INTERRUPTED, 24, 31)     # errors after which the request may have been executed
 AGAIN = (BUSY, CLOSING, WRONG_PRIMARY, INTERRUPTED, NO_QUORUM, OVERTAKEN)
 PIECE = 4 << 20                                       # bytes that one read requests
+SILENCE = 5.0                                         # seconds to wait for a reply, plus the time for its data
+SLOWEST_RATE = 500_000                                # bytes per second; libzmq does not show a transfer's progress
 
 # The features pg_split and pg_upmap_primaries. This client follows both, because it asks a monitor for the object's PG
 # and primary before every attempt, and sends that answer's epoch with the request.
@@ -42,6 +45,10 @@ UNCLOSABLE = []
 
 class Gone(Exception):
     """No reply was received. The request may or may not have been executed."""
+
+
+class Unknown(Gone):
+    """A write has failed, but one of its attempts may have been executed, or may still be."""
 
 
 class Link:
@@ -113,14 +120,14 @@ class Client:
         self.name, self.gid, self.patience = name, random.SystemRandom().getrandbits(63) + 1, patience
         self.context, self.requests, self.links = zmq.Context(), 0, {}
 
-    def _call(self, endpoint, of, *args, wait=5.0):
+    def _call(self, endpoint, of, *args, wait=SILENCE):
         """Sends a request to a daemon, on the existing session or a new one."""
         deadline = time.monotonic() + wait
         try:
             if (endpoint, of) not in self.links:
-                self.links[endpoint, of] = Link(self, endpoint, of, deadline)
+                self.links[endpoint, of] = Link(self, endpoint, of, min(deadline, time.monotonic() + SILENCE))
             return self.links[endpoint, of].call(*args, deadline)
-        except Gone:
+        except Gone:  # a resend gets a new session, where a late reply cannot be taken for its own
             link = self.links.pop((endpoint, of), None)
             if link:
                 link.close()
@@ -184,18 +191,28 @@ class Client:
 
     def put(self, pool, name, data):
         """Replaces an object. Repeated sends have the same request id and floor, so it is written only once."""
-        request, floor = self._request(), None
+        request, floor, is_open = self._request(), None, False
 
         def attempt(resend):
-            nonlocal floor
+            nonlocal floor, is_open
             at, pg, endpoint = self._primary(pool, name)
             floor = floor or {1: at["epoch"], 2: 0}
             body = {1: pg, 4: name, 5: 5000, 6: [{1: WRITE_FULL, 3: len(data)}], 7: floor}
             if resend:
                 body[8] = True
-            return self._call(endpoint, "data", WRITE, body, data, request, MAY_WRITE, 0, at["epoch"])
+            try:
+                return self._call(endpoint, "data", WRITE, body, data, request, MAY_WRITE, 0, at["epoch"],
+                                  wait=SILENCE + len(data) / SLOWEST_RATE)
+            except (Gone, Refused) as e:
+                is_open = is_open or isinstance(e, Gone) or e.code in AMBIGUOUS
+                raise
 
-        body, _ = self._until_done(attempt)
+        try:
+            body, _ = self._until_done(attempt)
+        except (Gone, Refused) as e:
+            if is_open:
+                raise Unknown(f"the object may or may not have been stored: {e}") from e
+            raise
         _succeeded(body.get(2, []))
         return body[1]
 
@@ -218,7 +235,8 @@ class Client:
             def attempt(_):
                 at, pg, endpoint = self._primary(pool, name)
                 body = {1: pg, 4: name, 5: 5000, 6: steps}
-                return self._call(endpoint, "data", READ, body, b"", self._request(), MAY_READ, PIECE, at["epoch"])
+                return self._call(endpoint, "data", READ, body, b"", self._request(), MAY_READ, PIECE, at["epoch"],
+                                  wait=SILENCE + PIECE / SLOWEST_RATE)
 
             body, part = self._until_done(attempt)
             _succeeded(body.get(4, []))

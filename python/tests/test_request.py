@@ -47,6 +47,21 @@ class TestRequest(unittest.TestCase):
                 self.assertEqual(outcome(True, *events), want)  # type: ignore[arg-type]
         self.assertEqual(outcome(True, "lost", Code.EXPIRED, runs=(1, 2)), errors.Unknown)
 
+    def test_rejections_after_a_timeout_on_the_same_session(self) -> None:
+        for want, kind, reply in (
+                (errors.Unknown, Type.WRITE, {1: Code.EXPIRED}),            # it may be the reply to the first send
+                (errors.TryAgain, Type.WRITE, {1: Code.EXPIRED, 55: 2}),    # both sends have expired
+                (errors.Unknown, Type.COMMAND, {1: Code.EXISTS}),           # an older monitor may still execute it
+                (errors.Exists, Type.COMMAND, {1: Code.EXISTS, 58: True}),
+                (errors.Unknown, Type.NOTIFY, {1: Code.NO_POOL}),           # the watchers may have received it
+        ):
+            request, call = Request(1, True, 0), Call(kind, {}, request=1)
+            call.session, call.sent = Session(Sender("client.a", 1), Class.DATA, "osd.1"), True
+            request.lost(call, Lost("no reply"))
+            with self.assertRaises(errors.Error) as caught:
+                request.refused(call, Peer("", Class.DATA, "osd.1"), Refused(reply))
+            self.assertIs(type(request.outcome(caught.exception)), want, (kind, reply))
+
     def test_reads_are_never_unknown(self) -> None:
         for want, *events in ((errors.NoAccess, "lost", Code.NO_ACCESS), (errors.TryAgain, Code.INTERNAL), (errors.TryAgain, "lost", Code.EXPIRED)):
             self.assertEqual(outcome(False, *events), want)  # type: ignore[arg-type]

@@ -22,10 +22,10 @@ from zeph._monitors import CommandAnswer, Monitors
 from zeph._network import SILENCE, Network
 from zeph._placement import next_span, object_hash
 from zeph._places import PG, Place, Places, removed
-from zeph._request import Client, Request
+from zeph._request import DEFAULT_TIMEOUT, Client, DefaultTimeout, Request
 from zeph._session import Answer, Call, Sender
 from zeph._tickets import Tickets
-from zeph._wire import TAKES_DATA, Body, Op, Type, Version
+from zeph._wire import COMPARES, TAKES_DATA, Body, Op, Type, Version
 
 CLOSE_TIMEOUT = 1.0     # seconds for removing watches, which would also expire by themselves
 
@@ -35,6 +35,8 @@ LONGEST_TIMEOUT = 24 * 86400.0      # seconds; a request has 32 bits for its tim
 MAY_READ, MAY_WRITE = 1, 2          # permissions that a request needs
 NEEDS = {Type.WRITE: MAY_READ | MAY_WRITE, Type.NOTIFY: MAY_WRITE}  # other types need MAY_READ
 HAS_STEPS = {Type.READ, Type.WRITE}
+MAY_CHANGE_NOTHING = {*COMPARES, Op.INIT_XATTR, Op.REMOVE_VOID}     # steps of a write
+RESULTS, MODIFIED = 2, 4            # keys of a write's reply
 NEWEST_SNAP = {Type.WRITE: 5, Type.READ: 7, Type.LIST: 4}   # key of the reply's field that names the newest snapshot
 
 
@@ -111,8 +113,8 @@ class Page:
 class Connection:
     """A thread-safe connection to a cluster."""
 
-    def __init__(self, cluster: Optional[str] = None, name: Optional[str] = None, keyring: Optional[str] = None, timeout: float = 30.0,
-                 key: Optional[str] = None) -> None:
+    def __init__(self, cluster: Optional[str] = None, name: Optional[str] = None, keyring: Optional[str] = None,
+                 timeout: float = DEFAULT_TIMEOUT, key: Optional[str] = None) -> None:
         """See zeph.connect for the arguments. key, the output of `zeph auth get-key`, overrides the keyring."""
         if not timeout > 0:
             raise ValueError(f"timeout {timeout}: expected a positive number of seconds")
@@ -254,7 +256,9 @@ class Connection:
 
         Each send looks the PG up again, because it may have split. The result includes the place that replied.
         """
-        request = request or self.new_request(self.osd_timeout, type == Type.WRITE)
+        if request is None:
+            request = self.new_request(self.osd_timeout, type == Type.WRITE)
+            request.patience = self.osd_timeout if isinstance(self.osd_timeout, DefaultTimeout) else 0.0
         need = NEEDS.get(type, MAY_READ)
         bulk, has_steps = bulk or b"".join([s.data for s in steps]), type in HAS_STEPS
         try:
@@ -269,7 +273,10 @@ class Connection:
                 except errors.TryAgain:
                     self._places.doubt(place)   # or else requests with a short timeout would never find a new primary
                     raise
-                if answer:
+                if answer and request.may_be_late(call) and not _is_logged(answer.body, steps):
+                    self._client.distrust(place.primary, call, request)
+                    request.pause()
+                elif answer:
                     self._places.note(answer.header.epoch)
                     if type in NEWEST_SNAP and (snap := answer.body.get(NEWEST_SNAP[type])):
                         self._places.require(snap)  # keeps snapshots consistent (protocol 25.7)
@@ -281,7 +288,7 @@ class Connection:
         except errors.Error as e:
             # Caps name their pools, so an OSD replies to a restricted client that it has no access to a removed pool.
             if isinstance(e, errors.NoPool) or isinstance(e, errors.NoAccess) and self._places.is_removed(pool):
-                raise removed(pool) from None
+                raise request.outcome(removed(pool)) from None
             if request.outcome(e) is e:
                 raise   # as its own cause, it would form a cycle that keeps the callers' buffers and files alive
             raise request.outcome(e) from e
@@ -344,6 +351,13 @@ def _close(network: Network, closed: threading.Event) -> None:
 
 def _deadline(timeout: float) -> float:
     return time.monotonic() + min(timeout, LONGEST_TIMEOUT)
+
+
+def _is_logged(reply: Body, steps: Sequence[Step]) -> bool:
+    """Reports whether a write has changed its object. Only then is the OSD sure to recognize its other sends."""
+    if any(result.get(1) for result in reply.get(RESULTS) or []):
+        return False
+    return bool(reply.get(MODIFIED)) or any(step.op not in MAY_CHANGE_NOTHING for step in steps)
 
 
 def _check_results(results: Optional[list[Body]], steps: Sequence[Step]) -> None:

@@ -35,6 +35,7 @@ from zeph import _green, _localfile
 from zeph._fscompress import Compressed
 from zeph._fsreads import Locate, Range, ranges_of, read_ahead, read_all
 from zeph._reader import ObjectReader
+from zeph._request import DEFAULT_TIMEOUT
 from zeph._wire import Version
 from zeph._writer import ObjectWriter, TextWriter
 from zeph.cluster import Cluster, connect
@@ -72,8 +73,8 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
     du = _bulk(AbstractFileSystem.du)
     pipe = _bulk(AbstractFileSystem.pipe)
 
-    def __init__(self, cluster: str | None = None, *, name: str | None = None, keyring: str | None = None, timeout: float = 30.0,
-                 namespace: str = "", asynchronous: bool = False, **options: Any) -> None:
+    def __init__(self, cluster: str | None = None, *, name: str | None = None, keyring: str | None = None,
+                 timeout: float = DEFAULT_TIMEOUT, namespace: str = "", asynchronous: bool = False, **options: Any) -> None:
         """Takes the arguments of zeph.connect, and the namespace to use in every pool. It connects on first use."""
         if asynchronous:
             raise NotImplementedError("the zeph file system is not asynchronous: wrap it in fsspec's AsyncFileSystemWrapper")

@@ -71,6 +71,10 @@ class ZmqLink:
             zero_copy = len(frame) >= 1 << 16 and self._has_threads and threading.main_thread().is_alive()
             self.socket.send(frame, zmq.NOBLOCK, copy=not zero_copy)
 
+    def carried(self) -> int:
+        """Returns the bytes that are known to have arrived at either end. libzmq shows only whole frames."""
+        return self.session.done + self.session.received
+
     def close(self, error: Exception) -> None:
         """Closes the connection and fails its requests with the error."""
         self.socket.disable_monitor()
@@ -132,6 +136,9 @@ class PlainLink:
             self._dealer.flush()
         except Lost as e:
             raise self._explain(e) from None
+
+    def carried(self) -> int:
+        return self._dealer.carried()
 
     def _explain(self, error: Lost) -> Lost:
         """Names the daemon in a socket's error. With a proxy, the error already says where the connection failed."""

@@ -27,6 +27,7 @@ from zeph import _green, _zmtp, errors
 from zeph._link import READABLE, WRITABLE, Link, Peer, PlainLink, ZmqLink
 from zeph._loan import Loan
 from zeph._noise import Unsealed
+from zeph._progress import Progress
 from zeph._session import Answer, Call, Lost, Refused, Sender, Session
 from zeph._wire import Class, Malformed, Type
 
@@ -85,7 +86,7 @@ class Network:
         It also gives up when the daemon has shown no progress for a while, or when moved, which is called every
         LOOK_AFTER seconds, returns True. The ticket is presented if a session has to be opened; if it is None, the
         request needs an existing session. Raises Refused if the reply is an error, and Lost if there is no reply.
-        call.sent tells whether the daemon may have received the request.
+        call.sent tells whether the daemon may have received the request. Progress extends the deadline by call.patience.
         """
         if not self._send_directly(to, call):
             self._do(lambda: self._post(to, call, ticket), is_urgent=False)
@@ -118,7 +119,12 @@ class Network:
             if self._wait(call, min(until, call.sign + REMIND_AFTER)):
                 return
             self._wake_up()     # in case the caller that was about to do so has been interrupted
+            progress = Progress(self._links, to, call)
             while not self._wait(call, min(until, call.sign + silence, look)):
+                if progress.look():
+                    call.sign = time.monotonic()
+                    call.extended_to = call.sign + call.patience
+                    until = max(until, call.extended_to)
                 if time.monotonic() >= min(until, call.sign + silence) or moved and moved():
                     break
                 look = time.monotonic() + LOOK_AFTER

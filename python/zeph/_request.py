@@ -11,14 +11,22 @@ from typing import NoReturn, Optional
 from zeph import errors
 from zeph._link import Peer
 from zeph._network import Network
-from zeph._session import Answer, Call, Lost, Refused
+from zeph._session import Answer, Call, Lost, Refused, Session
 from zeph._tickets import Tickets
-from zeph._wire import Code, Version
+from zeph._wire import Code, Type, Version
 
 LEAST_PAUSE, MOST_PAUSE = 0.02, 0.5     # seconds before a retry
 TELL_AFTER = 5.0                        # seconds before a waiting request is logged, and between such log lines
-# Before returning these, an OSD checks for the result of an earlier send.
+MOST_EXTENDED = 3                       # sends of a request whose progress may extend a default timeout
+# Before returning these, an OSD checks for the result of an earlier send of a write.
 HARMLESS = {Code.NOT_FOUND, Code.EXISTS, Code.MISMATCH, Code.NO_POOL}
+
+
+class DefaultTimeout(float):
+    """A timeout that the caller has not chosen. It starts again whenever a slow transfer makes progress."""
+
+
+DEFAULT_TIMEOUT = DefaultTimeout(30.0)
 
 
 class Request:
@@ -36,6 +44,10 @@ class Request:
         self._busy = ""                     # a monitor's last reason for postponing the request
         self.sent = 0.0                     # when the last send started
         self.longest_wait: Optional[float] = None   # seconds that one send may wait at an OSD, if limited
+        self.patience = 0.0                 # see Call.patience
+        self._extended = 0                  # sends that have extended the deadline
+        self._overdue: list[Session] = []   # sessions on which the reply to an earlier send may still arrive
+        self._is_write = False
         self._tries = 0
         self._floor, self._floor_pg, self._floor_epoch = Version(), (0, 0), 0
 
@@ -76,6 +88,20 @@ class Request:
         """Records that a send got no reply."""
         self.last = str(why)
         self._note(call, call.sent)
+        if call.sent and call.session:
+            self._overdue.append(call.session)
+
+    def may_be_late(self, call: Call) -> bool:
+        """Reports whether the reply to a write may be that of an earlier send, because all sends have the same id."""
+        return call.type == Type.WRITE and call.session in self._overdue
+
+    def extend(self, call: Call) -> None:
+        """Adopts the deadline that a send has earned by making progress."""
+        if call.patience and call.extended_to > self.deadline:
+            self.deadline = call.extended_to
+            self._extended += 1
+            if self._extended == MOST_EXTENDED:
+                self.patience = 0.0
 
     def refused(self, call: Call, to: Peer, why: Refused) -> None:
         """Records that a send was rejected. Raises an error unless a retry may succeed."""
@@ -84,10 +110,14 @@ class Request:
             self._busy = self.last
         error = why.error()
         self._note(call, call.sent and isinstance(error, errors.Unknown))
+        if why.is_final:
+            self.open = 0
         if why.code == Code.EXPIRED:
-            if len(self.runs) == 1:
+            covers_all = not self.may_be_late(call) or why.attempts > self.open
+            if self._is_write and len(self.runs) == 1 and covers_all:
                 self.open = 0   # the OSD has handled all earlier sends, or never received them
-            raise self._late() from why
+            if not (call.patience and call.extended_to):    # otherwise the OSD has gone by the old deadline
+                raise self._late() from why
         if isinstance(error, errors.TryAgain) or why.code == Code.INTERRUPTED:
             return
         if isinstance(error, errors.Unknown) and not self.changes:
@@ -95,6 +125,7 @@ class Request:
         raise error from why
 
     def _note(self, call: Call, may_have_effect: bool) -> None:
+        self._is_write = call.type == Type.WRITE
         if may_have_effect:
             self.open += 1
         if call.sent and call.session:
@@ -102,7 +133,8 @@ class Request:
 
     def outcome(self, error: errors.Error) -> errors.Error:
         """Returns the error for the caller, who must know whether the request may have been executed."""
-        if not self.changes or not self.open or isinstance(error, errors.Unknown) or error.code in HARMLESS:
+        is_harmless = self._is_write and error.code in HARMLESS
+        if not self.changes or not self.open or isinstance(error, errors.Unknown) or is_harmless:
             return error
         return errors.unknown_after(error, f"the request may have been executed: {error}")
 
@@ -122,6 +154,14 @@ class Client:
                           f"connected to: {reason} (connect again to use it)")
         raise errors._NewClusterFailed(self._replaced)
 
+    def distrust(self, to: Peer, call: Call, request: Request) -> None:
+        """Discards a reply that may be late, and says that a write has changed nothing. A later send still could.
+
+        This closes the session. The OSD then executes the next send after all others, and its reply is unmistakable.
+        """
+        request.last = f"{to.entity} replied late"
+        self.network.drop(to, call.session)
+
     def send(self, to: Peer, call: Call, request: Request, silence: float, moved: Optional[Callable[[], bool]] = None) -> Optional[Answer]:
         """Sends a request once.
 
@@ -131,8 +171,12 @@ class Client:
             raise errors._NewClusterFailed(self._replaced)
         began = request.sent = time.monotonic()
         ticket = None if self.network.is_connected(to) else self._tickets.show(to.entity, request.deadline)
+        call.patience = request.patience
         try:
-            return self.network.call(to, call, request.deadline, silence, ticket, moved)
+            try:
+                return self.network.call(to, call, request.deadline, silence, ticket, moved)
+            finally:
+                request.extend(call)
         except errors.Closed as e:
             request.lost(call, Lost(str(e)))
             raise
@@ -148,6 +192,8 @@ class Client:
                 raise errors.NoAccess(f"{e}: {self._no_key} (an administrator prints one: zeph auth get {name}{inline})") from e
             if to.entity.startswith("osd.") and e.code in (Code.WRONG_CLUSTER, Code.WRONG_PEER):
                 request.lost(call, Lost(f"another daemon has taken the place of {to}: {e}"))   # ask the monitors again
+            elif e.code in HARMLESS and request.may_be_late(call):
+                self.distrust(to, call, request)
             else:
                 request.refused(call, to, e)
         request.pause()

@@ -29,6 +29,7 @@ ALLOWANCE = 128 + 4096  # bytes that a reply may have in addition to the expecte
 SOFTWARE = "zeph-python"
 FEATURES = 1 << 1 | 1 << 2 | 1 << 3     # pg_split, pg_upmap_primaries and snapshots: see osdmap.Features
 SEALED = 1              # feature bit in a welcome: all later messages are sealed
+OPEN, FULL, ARRIVED, SLOW = 2, 3, 60, 61    # keys of a credit
 
 
 @dataclasses.dataclass
@@ -62,6 +63,8 @@ class Refused(Exception):
         self.code: int = body.get(1) or 0
         self.text: str = body.get(2) or ""
         self.wants_key: bool = bool(body.get(3))
+        self.attempts: int = body.get(55) or 0      # sends of a write that have expired together
+        self.is_final: bool = bool(body.get(58))    # no send of the request has had an effect, or ever will
         super().__init__(self.text or f"error {self.code}")
 
     def error(self) -> errors.Error:
@@ -83,6 +86,9 @@ class Call:
         self.session: Optional[Session] = None
         self.sent = False                   # the daemon may have received the request
         self.sign = time.monotonic()        # when the daemon last showed progress on the request
+        self.moved_at = 0.0                 # when it last reported that data for the request is moving slowly
+        self.patience = 0.0                 # seconds that the caller waits after any progress, even past its deadline
+        self.extended_to = 0.0              # the deadline that results from that
         self.has_ended = False
         self._pending = threading.Lock()    # held until the call ends; an Event costs several times as much
         self._pending.acquire()
@@ -137,6 +143,10 @@ class Session:
     def is_idle(self) -> bool:
         """Whether no request is queued or in flight."""
         return not self.calls and not self.queue
+
+    def backlog(self) -> int:
+        """Returns the bytes of data that the pending calls send and expect. Any thread may call it."""
+        return sum(len(call.bulk) + call.expect for call in (*self.calls.copy().values(), *self.queue.copy()))
 
     def hello(self) -> bytes:
         """Returns the first frame."""
@@ -280,9 +290,13 @@ class Session:
         if not self.done <= done <= self.sent:
             raise Malformed(f"credit for {done} bytes of {self.sent}")
         self.done = done
-        for request in list(self.calls) if body.get(3) else body.get(2) or []:
-            if request in self.calls:
-                self.calls[request].sign = time.monotonic()
+        if not body.get(FULL) and not body.get(OPEN):
+            return
+        served = [self.calls[id] for id in (self.calls if body.get(FULL) else body[OPEN]) if id in self.calls]
+        for call in (*served, *self.queue):     # the queued calls wait for the credit of the others
+            call.sign = time.monotonic()
+            if body.get(ARRIVED) or body.get(SLOW):
+                call.moved_at = call.sign
 
     def _frame(self, header: Header, body: bytes, bulk: Bytes) -> bytes:
         """Returns a frame of the open session."""

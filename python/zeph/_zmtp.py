@@ -15,6 +15,7 @@ import errno
 import ipaddress
 import os
 import socket
+import sys
 import threading
 import weakref
 from collections.abc import Generator
@@ -23,6 +24,10 @@ from typing import Any, Optional
 from zeph import _buffers, _green
 from zeph._session import Lost
 from zeph._wire import LONGEST_FRAME, Bytes, Malformed
+
+if sys.platform == "linux":
+    import fcntl
+    import termios
 
 _BATCH = 64 << 10           # bytes up to which frames share a system call; longer ones are not copied
 _NO_SIGPIPE = getattr(socket, "MSG_NOSIGNAL", 0)    # the program may have restored the signal's default action
@@ -104,6 +109,7 @@ class Dealer:
         """Starts to connect, directly if proxy is empty. A host counts as gone after dead_after seconds of silence."""
         self._proxy, self._endpoint, self._dead_after = proxy, endpoint, dead_after
         self._connected = False                     # the TCP connection is established
+        self._carried = 0                           # bytes written to the socket and read from it
         self._output: collections.deque[Bytes] = collections.deque()
         self._held: Optional[list[Bytes]] = []      # output that waits for the ZMTP handshake
         self.frames: collections.deque[Bytes] = collections.deque()     # received, for the caller to remove
@@ -125,6 +131,19 @@ class Dealer:
     def wants_write(self) -> bool:
         """Whether there is output to flush."""
         return bool(self._output)
+
+    def carried(self) -> int:
+        """Returns the bytes sent and received so far. Any thread may call it."""
+        unacknowledged = bytes(4)
+        if sys.platform == "linux":     # elsewhere, the bytes in the socket's buffer count as sent
+            try:
+                unacknowledged = fcntl.ioctl(self.socket, termios.TIOCOUTQ, unacknowledged)
+            except ValueError:
+                pass    # the socket has just been closed
+            except OSError as e:
+                if is_from_signal_handler(e):
+                    raise
+        return self._carried - int.from_bytes(unacknowledged, sys.byteorder)
 
     def _connect(self, why: str) -> None:
         """Starts to connect to the next address. why is the error to raise if there is none left."""
@@ -187,6 +206,7 @@ class Dealer:
             except OSError as e:
                 self._check_would_block(e)
                 return
+            self._carried += sent
             written = self._output.popleft()
             if sent < len(written):
                 self._output.appendleft(memoryview(written)[sent:])
@@ -207,6 +227,7 @@ class Dealer:
             return False
         if not count:
             raise self._error("it closed the connection")
+        self._carried += count
         if self._long is None:
             self._feed(self._rest + data)
             return True

@@ -6,20 +6,23 @@ from typing import Any, Mapping, Sequence, Union
 
 from zeph._connection import Connection
 from zeph._monitors import CommandAnswer
+from zeph._request import DEFAULT_TIMEOUT
 from zeph.errors import Exists
 from zeph.pool import Pool
 
 Argument = Union[str, int, float, Sequence[Union[str, int]]]    # a command argument
 
 
-def connect(cluster: str | None = None, *, name: str | None = None, keyring: str | None = None, timeout: float = 30.0) -> Cluster:
+def connect(cluster: str | None = None, *, name: str | None = None, keyring: str | None = None,
+            timeout: float = DEFAULT_TIMEOUT) -> Cluster:
     """Connects to a cluster, by default to the one that the command line uses.
 
     cluster: path of the cluster file. Default: $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab, then
              /etc/zeph/zeph.yaml
     name:    whose key to use, such as "bob" or "client.bob". Default: the only client in the keyring, or admin
     keyring: path of a keyring, or of a directory of keyrings. Default: $ZEPH_KEYRING, then next to the cluster file
-    timeout: limit for each request in seconds. An OSD failure that is resolved within it goes unnoticed
+    timeout: limit for each request in seconds. An OSD failure that is resolved within it goes unnoticed. Only the
+        default is extended while data is moving over a slow link
     """
     connected = Cluster(Connection(cluster, name, keyring, timeout), timeout)
     try:

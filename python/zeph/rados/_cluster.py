@@ -12,6 +12,7 @@ from typing import Any, Callable, Iterator, Mapping, NoReturn, Sequence
 import zeph
 from zeph import errors
 from zeph._connection import Connection
+from zeph._request import DEFAULT_TIMEOUT
 from zeph.rados import _commands
 from zeph.rados._arguments import check_text
 from zeph.rados._background import Background
@@ -22,7 +23,6 @@ from zeph.rados._ioctx import Ioctx
 from zeph.rados._locks import Locks
 from zeph.rados._unsupported import NO_LOG
 
-_DEFAULT_TIMEOUT = 30.0     # seconds
 _NO_AUID = 2 ** 64 - 1
 
 _MISSING = {
@@ -82,7 +82,8 @@ class Rados:
         self.state, self.rados_id, self.conffile = "configuring", rados_id or (name or "").removeprefix("client.") or None, conffile
         self.conf_defaults = conf_defaults
         self._cluster: zeph.Cluster | None = None
-        self._timeout, self._locks, self._background = _DEFAULT_TIMEOUT, Locks(), Background()
+        self._timeout: float = DEFAULT_TIMEOUT
+        self._locks, self._background = Locks(), Background()
 
     def __enter__(self) -> Rados:
         if self.state != "connected":
@@ -97,7 +98,7 @@ class Rados:
         self.require_state("configuring")
         if timeout and not timeout > 0:
             raise invalid(f"timeout {timeout}: expected a positive number of seconds")
-        self._timeout = timeout or _DEFAULT_TIMEOUT
+        self._timeout = timeout or DEFAULT_TIMEOUT
         with translated():
             target = self._config.target()
             connection = Connection(target.file, target.name, target.keyring, self._timeout, target.key)
