@@ -167,6 +167,7 @@ internal/testenv     io    -                                                 -
 internal/idp         io    internal/testenv                                  -
 internal/chaostest   io    internal/testenv,chaos/verdict                    -
 internal/manual      io    -                                                 -
+internal/latereply   io    messenger                                         -
 internal/smalldisk   io    -                                                 -
 internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
