@@ -7,7 +7,7 @@ from unittest import mock
 
 from zeph._link import Peer, PlainLink, ZmqLink
 from zeph._network import SILENCE, Network
-from zeph._progress import TRUST_FOR
+from zeph._progress import LONGEST_PAUSE, TRUST_FOR
 from zeph._session import ARRIVED, FULL, OPEN, SLOW, Call, Sender, Session
 from zeph._wire import Body, Class, Type
 
@@ -15,7 +15,7 @@ SIZE, TIMEOUT = 4_000_000, 30.0
 
 
 def gives_up_at(carried: Callable[[float], float], *, is_default: bool = True, kind: type = PlainLink,
-                credit: Body | None = None) -> float:
+                credit: Body | None = None, is_receiving: bool = False) -> float:
     """Returns when a read of SIZE bytes stops waiting. carried gives the bytes that have moved by a time."""
     now, to = 0.0, Peer("tcp://127.0.0.1:1", Class.DATA, "osd.1")
     session = Session(Sender("client.a", 1), to.of, to.entity)
@@ -28,7 +28,7 @@ def gives_up_at(carried: Callable[[float], float], *, is_default: bool = True, k
             session._credit(credit)
         return False
 
-    link = mock.Mock(kind, to=to, session=session, carried=lambda: int(carried(now)))
+    link = mock.Mock(kind, to=to, session=session, carried=lambda: int(carried(now)), is_receiving=is_receiving)
     clock = mock.Mock(monotonic=lambda: now)
     with mock.patch("zeph._network.time", clock), mock.patch("zeph._progress.time", clock):
         with mock.patch("zeph._session.time", clock):
@@ -41,6 +41,9 @@ def gives_up_at(carried: Callable[[float], float], *, is_default: bool = True, k
 class TestSlowLink(unittest.TestCase):
     def test_a_transfer_outlasts_the_default_timeout(self) -> None:
         self.assertEqual(gives_up_at(lambda now: min(now / 90, 1) * SIZE), 90 + SILENCE)
+
+    def test_a_reply_may_pause_halfway(self) -> None:
+        self.assertEqual(gives_up_at(lambda now: min(now, 6) * 1e5, is_receiving=True), 6 + LONGEST_PAUSE + SILENCE)
 
     def test_the_callers_timeout_holds(self) -> None:
         self.assertEqual(gives_up_at(lambda now: now / 90 * SIZE, is_default=False), TIMEOUT)

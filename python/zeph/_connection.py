@@ -268,8 +268,9 @@ class Connection:
                 place = self._places.place(pool, hash, request)
                 self._complete(type, body, place, request)
                 call = Call(type, body, bulk, request=request.id, expect=expect, need=need, epoch=place.epoch)
+                has_moved = functools.partial(self._has_moved, hash, place, request, call)
                 try:
-                    answer = self._client.send(place.primary, call, request, SILENCE, functools.partial(self._has_moved, hash, place, request))
+                    answer = self._client.send(place.primary, call, request, SILENCE, has_moved)
                 except errors.TryAgain:
                     self._places.doubt(place)   # or else requests with a short timeout would never find a new primary
                     raise
@@ -293,9 +294,10 @@ class Connection:
                 raise   # as its own cause, it would form a cycle that keeps the callers' buffers and files alive
             raise request.outcome(e) from e
 
-    def _has_moved(self, hash: int, place: Place, request: Request) -> bool:
+    def _has_moved(self, hash: int, place: Place, request: Request, call: Call) -> bool:
         """Reports whether a PG's primary has changed since the pending request was sent."""
-        request.waits(f"{place.primary.entity} has not replied yet")
+        if time.monotonic() - call.progressed_at > SILENCE:
+            request.waits(f"{place.primary.entity} has not replied yet")
         return self._places.has_moved(hash, place)
 
     def _complete(self, type: Type, body: Body, place: Place, request: Request) -> None:

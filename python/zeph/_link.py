@@ -140,6 +140,10 @@ class PlainLink:
     def carried(self) -> int:
         return self._dealer.carried()
 
+    @property
+    def is_receiving(self) -> bool:
+        return self._dealer.is_receiving
+
     def _explain(self, error: Lost) -> Lost:
         """Names the daemon in a socket's error. With a proxy, the error already says where the connection failed."""
         return error if self._proxy else Lost(f"{_ended(self.to, self.session)}: {error}")

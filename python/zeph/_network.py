@@ -122,9 +122,8 @@ class Network:
             progress = Progress(self._links, to, call)
             while not self._wait(call, min(until, call.sign + silence, look)):
                 if progress.look():
-                    call.sign = time.monotonic()
-                    call.extended_to = call.sign + call.patience
-                    until = max(until, call.extended_to)
+                    call.sign = call.progressed_at = time.monotonic()
+                    until = max(until, call.progressed_at + call.patience)
                 if time.monotonic() >= min(until, call.sign + silence) or moved and moved():
                     break
                 look = time.monotonic() + LOOK_AFTER

@@ -11,6 +11,7 @@ from zeph._wire import Class
 
 LEAST_STEP = 4096       # bytes between two looks that count as progress; credits and pings stay below this
 SLOWEST_RATE = 500_000  # bytes per second that are assumed where libzmq hides the transfer
+LONGEST_PAUSE = 9.0     # seconds for which TCP may back off in the middle of a transfer on a congested link
 TRUST_FOR = 600.0       # seconds for which an OSD's word counts as progress
 
 
@@ -47,6 +48,6 @@ class Progress:
             self._stepped = now
             return True
         if isinstance(link, PlainLink):
-            return False
+            return self._stepped > self._began and link.is_receiving and now - self._stepped <= LONGEST_PAUSE
         sharing = [other for other in list(self._links.values()) if other.to.of == Class.DATA]
         return now - self._stepped < sum(other.session.backlog() for other in sharing) / SLOWEST_RATE

@@ -97,8 +97,8 @@ class Request:
 
     def extend(self, call: Call) -> None:
         """Adopts the deadline that a send has earned by making progress."""
-        if call.patience and call.extended_to > self.deadline:
-            self.deadline = call.extended_to
+        if call.patience and call.progressed_at:
+            self.deadline = call.progressed_at + call.patience
             self._extended += 1
             if self._extended == MOST_EXTENDED:
                 self.patience = 0.0
@@ -116,7 +116,7 @@ class Request:
             covers_all = not self.may_be_late(call) or why.attempts > self.open
             if self._is_write and len(self.runs) == 1 and covers_all:
                 self.open = 0   # the OSD has handled all earlier sends, or never received them
-            if not (call.patience and call.extended_to):    # otherwise the OSD has gone by the old deadline
+            if not (call.patience and call.progressed_at):  # otherwise the OSD has gone by the old deadline
                 raise self._late() from why
         if isinstance(error, errors.TryAgain) or why.code == Code.INTERRUPTED:
             return

@@ -88,7 +88,7 @@ class Call:
         self.sign = time.monotonic()        # when the daemon last showed progress on the request
         self.moved_at = 0.0                 # when it last reported that data for the request is moving slowly
         self.patience = 0.0                 # seconds that the caller waits after any progress, even past its deadline
-        self.extended_to = 0.0              # the deadline that results from that
+        self.progressed_at = 0.0            # when the caller last saw such progress; 0 if it never has
         self.has_ended = False
         self._pending = threading.Lock()    # held until the call ends; an Event costs several times as much
         self._pending.acquire()

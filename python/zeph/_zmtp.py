@@ -132,6 +132,11 @@ class Dealer:
         """Whether there is output to flush."""
         return bool(self._output)
 
+    @property
+    def is_receiving(self) -> bool:
+        """Whether a long frame has partly arrived, so that no other reply can arrive before the rest."""
+        return self._long is not None
+
     def carried(self) -> int:
         """Returns the bytes sent and received so far. Any thread may call it."""
         unacknowledged = bytes(4)
