@@ -29,8 +29,10 @@ func withLateReplies(t *testing.T, mons int, test func(*testing.T, *lateCluster)
 		c := &lateCluster{Cluster: zephtest.Start(t, mons, 1)}
 		c.rival = c.Pool("demo")
 		c.late = &latereply.Transport{Transport: c.Transport()}
+		file := *c.File()
+		file.Keys.Ring = nil // a key would seal the commands
 		var err error
-		c.client, err = client.Connect(t.Context(), client.Config{Cluster: c.File(), Transport: c.late, Parallel: 1})
+		c.client, err = client.Connect(t.Context(), client.Config{Cluster: &file, Transport: c.late, Parallel: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
