@@ -16,8 +16,8 @@ type Op struct {
 	Object   string `json:"object"`
 	Kind     string `json:"kind"`
 	Value    string `json:"value,omitempty"`    // the value that was written, appended or read
-	Expected string `json:"expected,omitempty"` // for a compare-and-swap, the value that the object is expected to hold
-	// Outcome is one of "done", "missing" (no such object), "differs" (the comparison of a swap failed), "unknown", or
+	Expected string `json:"expected,omitempty"` // for a comparison, the value that the object is expected to hold
+	// Outcome is one of "done", "missing" (no such object), "differs" (another condition failed), "unknown", or
 	// "nothing" (the operation failed and had no effect).
 	Outcome string        `json:"outcome"`
 	Error   string        `json:"error,omitempty"`
@@ -38,7 +38,14 @@ var outcomes = map[string]history.Outcome{"done": history.Done, "missing": histo
 
 var kinds = map[string]history.Kind{
 	"write": history.Write, "read": history.Read, "append": history.Append, "swap": history.Swap, "remove": history.Remove,
+	"create": history.Create, "remove-if": history.RemoveIf, "compare": history.Compare,
 }
+
+// Changes reports whether the operation changes its object if it succeeds.
+func (o *Op) Changes() bool { return kinds[o.Kind].Changes() }
+
+// Removes reports whether the operation removes its object if it succeeds.
+func (o *Op) Removes() bool { return kinds[o.Kind].Removes() }
 
 // ToOperation converts an Op for the history checker. It returns false if the Op does not belong in the history.
 func (o *Op) ToOperation() (history.Operation, bool) {

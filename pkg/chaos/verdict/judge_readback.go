@@ -76,7 +76,7 @@ func (v *Verdict) checkObject(object string, ops []*record.Op, healed time.Durat
 func changesBefore(ops []*record.Op, read *record.Op) []*record.Op {
 	var all []*record.Op
 	for _, op := range ops {
-		if op.Kind != "read" && (op.Outcome == "done" || op.Outcome == "unknown") && op.Begin < read.End {
+		if op.Changes() && (op.Outcome == "done" || op.Outcome == "unknown") && op.Begin < read.End {
 			all = append(all, op)
 		}
 	}
@@ -94,7 +94,7 @@ func (v *Verdict) checkRegister(object string, ops []*record.Op, last *record.Op
 	}
 	var writer *record.Op
 	for _, op := range writers {
-		if op.Kind != "remove" && op.Value == last.Value {
+		if !op.Removes() && op.Value == last.Value {
 			writer = op
 		}
 	}
@@ -105,12 +105,12 @@ func (v *Verdict) checkRegister(object string, ops []*record.Op, last *record.Op
 	}
 	switch {
 	case last.Outcome == "missing":
-		if newest != nil && newest.Kind != "remove" && !slices.ContainsFunc(writers, func(o *record.Op) bool { return o.Kind == "remove" && !overwritten(o) }) {
+		if newest != nil && !newest.Removes() && !slices.ContainsFunc(writers, func(o *record.Op) bool { return o.Removes() && !overwritten(o) }) {
 			v.addProblem("lost", "%s: %s of %s was acknowledged at %v, but the object does not exist", object, newest.Kind, newest.Value, newest.End)
 		}
 	case writer == nil:
 		v.addProblem("lost", "%s: it has a value that was never written: %s", object, shorten(last.Value))
-	case overwritten(writer) && newest != nil && newest.Kind == "remove":
+	case overwritten(writer) && newest != nil && newest.Removes():
 		v.addProblem("returned", "%s: it was removed at %v, but its old value %s has returned", object, newest.End, writer.Value)
 	case overwritten(writer) && newest != nil:
 		v.addProblem("lost", "%s: %s of %s was acknowledged at %v, but the object has the older value %s", object, newest.Kind, newest.Value, newest.End, writer.Value)

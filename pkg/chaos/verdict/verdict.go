@@ -180,7 +180,7 @@ func (v *Verdict) countOperations(r *run) {
 			v.Unknown++
 		case op.Outcome == record.Unchanged:
 			v.Unchanged++
-		case op.Outcome == "done" && op.Kind != "read":
+		case op.Outcome == "done" && op.Changes():
 			v.Acked++
 		}
 	}

@@ -191,14 +191,14 @@ func (a *absence) missedBytes(groups map[string]string, ops []record.Op) uint64 
 	sizes, changed := map[string]int{}, map[string]bool{}
 	for i := range ops {
 		op := &ops[i]
-		if op.Kind == "read" || op.Begin >= a.clean || groups[op.Object] != a.pg {
+		if !op.Changes() || op.Begin >= a.clean || groups[op.Object] != a.pg {
 			continue
 		}
 		size := workload.BodySize(op.Value)
 		switch op.Kind {
 		case "append":
 			size = sizes[op.Object] + len(op.Value)
-		case "remove":
+		case "remove", "remove-if":
 			size = 0
 		}
 		switch {

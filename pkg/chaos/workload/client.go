@@ -89,6 +89,9 @@ func (u *Client) runLane(ctx context.Context, r *rand.Rand, lane int, name strin
 			value = largePrefix + value
 		}
 		u.execute(ctx, name, kind, object, value)
+		if kind == history.Create { // if it has failed and yet stored its value, a read must see that before a removal
+			u.execute(ctx, name, history.Read, object, "")
+		}
 	}
 }
 
@@ -96,6 +99,9 @@ func (u *Client) runLane(ctx context.Context, r *rand.Rand, lane int, name strin
 func (u *Client) chooseOperation(r *rand.Rand, lane int) (history.Kind, string) {
 	if len(u.onlyReads) > 0 {
 		return history.Read, u.onlyReads[lane%len(u.onlyReads)]
+	}
+	if u.w.contending.Load() {
+		return history.Contending[r.IntN(len(history.Contending))], u.contended(lane)
 	}
 	registers, logs := objectCounts(u.w.scenario)
 	mix := &u.w.scenario.Workload
@@ -177,13 +183,21 @@ func (u *Client) execute(ctx context.Context, lane string, kind history.Kind, ob
 		op.Value = value
 		_, err = pool.Append(ctx, object, []byte(value))
 	case history.Remove:
-		err = pool.Remove(ctx, object)
-	case history.Write:
+		err = u.w.remove(ctx, pool, object)
+	case history.Write, history.Create:
 		op.Value = value
-		_, err = pool.Put(ctx, object, bytes.NewReader(ValueBody(value)), client.PutOptions{Xattrs: map[string][]byte{valueAttr: []byte(value)}})
-	case history.Swap:
-		op.Value, op.Expected = value, u.w.lastSeen(object)
-		w := new(client.Write).Exists().IsXattr(valueAttr, []byte(op.Expected)).Truncate(0).WriteAt(0, ValueBody(value)).SetXattr(valueAttr, []byte(value))
+		options := client.PutOptions{IfAbsent: kind == history.Create, Xattrs: map[string][]byte{valueAttr: []byte(value)}}
+		_, err = pool.Put(ctx, object, bytes.NewReader(ValueBody(value)), options)
+	case history.Swap, history.RemoveIf, history.Compare:
+		op.Expected = u.w.lastSeen(object)
+		w := new(client.Write).Exists().IsXattr(valueAttr, []byte(op.Expected))
+		switch kind {
+		case history.Swap:
+			op.Value = value
+			w.Truncate(0).WriteAt(0, ValueBody(value)).SetXattr(valueAttr, []byte(value))
+		case history.RemoveIf:
+			w.Remove()
+		}
 		_, err = pool.Apply(ctx, object, w)
 	}
 	op.End = u.w.Now()
@@ -206,7 +220,7 @@ func outcomeOf(kind history.Kind, err error) string {
 		return "unknown"
 	case errors.Is(err, client.ErrNotFound):
 		return "missing"
-	case errors.Is(err, client.ErrMismatch) && kind == history.Swap:
+	case errors.Is(err, client.ErrMismatch) && kind.Expects(), errors.Is(err, client.ErrExists) && kind == history.Create:
 		return "differs"
 	}
 	return record.Unchanged

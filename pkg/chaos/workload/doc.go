@@ -9,6 +9,7 @@
 //
 //	workload.go   Workload: starts and stops the clients, keeps the history and the clock of the run
 //	client.go     Client: its lanes and operations; it can be killed and restarted
+//	contend.go    makes the clients race for registers
 //	objects.go    the names and pools of the objects
 //	value.go      written values, which let a reader verify every byte
 package workload

@@ -37,6 +37,8 @@ type Workload struct {
 	stopping atomic.Bool  // set to stop clients from starting new operations
 	wg       sync.WaitGroup
 
+	contending atomic.Bool // see Contend
+
 	mu  sync.Mutex
 	ops []record.Op
 	// The last value written to or read from each object. Compare-and-swap operations use it as the expected value.
@@ -163,7 +165,7 @@ func (w *Workload) lastSeen(object string) string {
 func (w *Workload) add(op record.Op) {
 	w.mu.Lock()
 	w.ops = append(w.ops, op)
-	if op.Outcome == "done" && op.Kind != "remove" && op.Kind != "append" {
+	if op.Outcome == "done" && op.Value != "" && op.Kind != "append" {
 		w.newestValue[op.Object] = op.Value
 	}
 	w.mu.Unlock()

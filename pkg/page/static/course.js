@@ -62,6 +62,7 @@ const further = [
       'min-size-lesson': 'The risk of one replica',
       'slow-disk': 'Slow, but not dead',
       'paused-leader': 'A leader is paused',
+      'late-replies': 'Replies arrive late',
       'thundering-return': 'Everything restarts at once',
       'random-week': 'A week of random faults',
     },

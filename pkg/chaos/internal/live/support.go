@@ -24,8 +24,8 @@ var (
 
 // allowedKinds lists the random faults that consist of allowed verbs.
 var allowedKinds = []string{
-	"all", "client", "crash", "cut", "disk", "double", "flap", "isolate", "mon", "out", "pause", "refuse", "reset",
-	"scrub", "stop",
+	"all", "client", "contend", "crash", "cut", "disk", "double", "flap", "isolate", "mon", "out", "pause",
+	"refuse", "reset", "scrub", "stop",
 }
 
 var monSelectors = []scenario.SelectorKind{scenario.OneMon, scenario.AllMons, scenario.Leader}
@@ -42,6 +42,7 @@ var hazards = map[string]string{
 	"fill":     "fills a disk",
 	"full":     "fills a disk",
 	"gone":     "loses an OSD permanently",
+	"lag":      "needs root, and would block packets after a crash",
 	"load":     "overloads the cluster",
 	"lose":     "destroys a disk",
 	"pool":     "changes the CRUSH map",
