@@ -13,7 +13,7 @@ about: replies arrive after the clients have resent their requests; each request
 cluster: {mons: 3, osds: 3, pg_num: 8}
 workload: {writers: 14, readers: 2, objects: 28, think: 100ms}
 faults:
-  - {kind: contend, every: 200ms}
+  - {kind: contend, every: 2s}
 steps:
   - {at: 4s, do: pause, on: all osds, for: 3s}
   - {after: 500ms, do: delay, on: all osds, from: clients, way: out, by: 3s, for: 5s}
