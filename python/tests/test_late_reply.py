@@ -125,7 +125,7 @@ class TestLateReply(unittest.TestCase):
 
     def test_pyclient(self) -> None:
         client = runpy.run_path(str(lab.ROOT / "scripts" / "pyclient.py"))["Client"](self.file)
-        self.addCleanup(client.context.destroy)
+        self.addCleanup(lambda: client.context.destroy())   # keeps the sockets referenced until then
 
         def replace() -> None:
             while not succeeds(lambda: self.rival.put(self.name, b"newer", if_exists=True), zeph.NotFound):
