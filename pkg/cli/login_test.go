@@ -23,11 +23,7 @@ func TestLogin(t *testing.T) {
 	t.Parallel()
 	provider := idp.Start(t)
 	x := newTerminal(t)
-	sockets, err := os.MkdirTemp("", "zl") // socket paths must be short
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(sockets) })
+	sockets := testenv.SocketDir(t)
 	file := filepath.Join(x.dir, "zeph.yaml")
 	text := fmt.Sprintf("fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11\nmons:\n  a: {control: \"ipc://%s/c\", bulk: \"ipc://%[1]s/b\", hints: \"ipc://%[1]s/h\", store: 0a000000-0000-4000-8000-000000000001}\n", sockets)
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {

@@ -11,7 +11,7 @@ import (
 
 // TestReportStart checks that systemd receives one message, in the format of sd_notify(3).
 func TestReportStart(t *testing.T) {
-	socket := filepath.Join(t.TempDir(), "s")
+	socket := filepath.Join(testenv.SocketDir(t), "s")
 	systemd, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"zeph/internal/testenv"
 )
 
 // trio is a group of three monitors that start as in docker-compose.yml, with --mkfs and a cluster file that never
@@ -42,7 +44,7 @@ func (p *process) logged() string {
 }
 
 func newTrio(t *testing.T) *trio {
-	dir := shortDir(t)
+	dir := testenv.SocketDir(t)
 	m := &trio{t: t, dir: dir, file: filepath.Join(dir, "zeph.yaml"), runs: make(map[string]*process)}
 	text := "fsid: " + fsid + "\nmons:\n"
 	for i, name := range []string{"a", "b", "c"} {

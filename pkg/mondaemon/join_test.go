@@ -20,7 +20,7 @@ func TestOutgrowTheClusterFile(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs more than one loopback address")
 	}
-	dir := shortDir(t)
+	dir := testenv.SocketDir(t)
 	t.Setenv("XDG_STATE_HOME", dir)
 	m := &trio{t: t, dir: dir, file: filepath.Join(dir, "zeph.yaml"), runs: make(map[string]*process)}
 	t.Cleanup(func() { m.kill("a", "b", "c", "d") })

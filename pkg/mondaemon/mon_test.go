@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 )
 
 // bin is the temporary directory for the binary.
@@ -64,17 +65,6 @@ func clusterFile(t *testing.T, dir, fsid, store string) string {
 
 const store = "0a000000-0000-4000-8000-000000000001"
 
-// shortDir returns a directory with a short path, as needed for sockets.
-func shortDir(t *testing.T) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "zm")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	return dir
-}
-
 // running starts the binary and waits until it prints that it is ready.
 func running(t *testing.T, args ...string) (cmd *exec.Cmd, stderr *bytes.Buffer) {
 	t.Helper()
@@ -101,7 +91,7 @@ func running(t *testing.T, args ...string) (cmd *exec.Cmd, stderr *bytes.Buffer)
 }
 
 func TestLifeOfAMonitor(t *testing.T) {
-	dir := shortDir(t)
+	dir := testenv.SocketDir(t)
 	data, file := filepath.Join(dir, "mon.a"), clusterFile(t, dir, fsid, store)
 	flags := []string{"--name", "a", "--data", data, "--cluster", file}
 	with := func(verb string, more ...string) []string { return append(append([]string{verb}, flags...), more...) }
@@ -159,7 +149,7 @@ func TestLifeOfAMonitor(t *testing.T) {
 
 // TestFolderGone checks that a monitor exits when its directory is removed.
 func TestFolderGone(t *testing.T) {
-	dir := shortDir(t)
+	dir := testenv.SocketDir(t)
 	data, file := filepath.Join(dir, "mon.a"), clusterFile(t, dir, fsid, store)
 	if out, code := zephMon(t, "mkfs", "--name", "a", "--data", data, "--cluster", file); code != 0 {
 		t.Fatal(out)
@@ -181,7 +171,7 @@ func TestFolderGone(t *testing.T) {
 }
 
 func TestAddressTaken(t *testing.T) {
-	dir := shortDir(t)
+	dir := testenv.SocketDir(t)
 	data, file := filepath.Join(dir, "mon.a"), clusterFile(t, dir, fsid, store)
 	if out, code := zephMon(t, "mkfs", "--name", "a", "--data", data, "--cluster", file); code != 0 {
 		t.Fatal(out)
@@ -199,7 +189,7 @@ func TestAddressTaken(t *testing.T) {
 }
 
 func TestUnknownFormat(t *testing.T) {
-	dir := shortDir(t)
+	dir := testenv.SocketDir(t)
 	file := clusterFile(t, dir, fsid, store)
 	text := "zeph-mon\nformat 7\nname a\n"
 	if err := os.WriteFile(filepath.Join(dir, "monitor"), []byte(text), 0o644); err != nil {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/consensus"
 	"zeph/pkg/core"
 	"zeph/pkg/messenger"
@@ -33,11 +34,7 @@ func TestReplicatedLog(t *testing.T) {
 	for name, transport := range map[string]messenger.Transport{"inproc": inproc.New(), "zmq": zmq.New(zmq.Settings{})} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dir, err := os.MkdirTemp("", "log") // not t.TempDir: a socket's path must be short
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer os.RemoveAll(dir)
+			dir := testenv.SocketDir(t)
 			s := &stage{t: t, transport: transport}
 			leads := make(chan string, 100)
 			mons := s.members(dir, name, leads)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -80,22 +79,10 @@ func pair(t testing.TB, s Settings, endpoint string) (dealer, router messenger.C
 	return dealer, router
 }
 
-// shortDir returns a new directory with a short path. The path from T.TempDir contains the test's name, and
-// is too long for Unix sockets.
-func shortDir(t testing.TB) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "z")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	return dir
-}
-
 // socketPath returns a path at which the test can make a Unix socket.
 func socketPath(t testing.TB) string {
 	t.Helper()
-	return filepath.Join(shortDir(t), "socket")
+	return filepath.Join(testenv.SocketDir(t), "socket")
 }
 
 // needs skips the test if this machine does not support the endpoint.

@@ -5,13 +5,12 @@ import (
 	"context"
 	"errors"
 	"net"
-	"os"
-	"path/filepath"
 	"runtime"
 	"syscall"
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/zmq"
 	"zeph/pkg/wire"
@@ -134,16 +133,5 @@ var schemes = map[string]func(t testing.TB) string{
 		_ = l.Close()
 		return "tcp://[::1]:0"
 	},
-	"ipc": func(t testing.TB) string { return "ipc://" + socketIn(t) },
-}
-
-// socketIn returns a short path for a Unix socket.
-func socketIn(t testing.TB) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "z")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	return filepath.Join(dir, "s")
+	"ipc": func(t testing.TB) string { return "ipc://" + testenv.SocketDir(t) + "/s" },
 }

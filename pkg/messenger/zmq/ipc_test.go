@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/messenger"
 )
 
@@ -118,7 +119,7 @@ func TestCloseKeepsAnotherListenersSocket(t *testing.T) {
 }
 
 func TestLongPath(t *testing.T) {
-	dir := shortDir(t)
+	dir := testenv.SocketDir(t)
 	longest := filepath.Join(dir, strings.Repeat("x", maxSocketPath-len(dir)-1))
 	pair(t, Settings{}, "ipc://"+longest)
 	_, err := New(Settings{}).Listen("ipc://"+longest+"x", messenger.Router)
