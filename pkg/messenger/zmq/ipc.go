@@ -27,7 +27,7 @@ func listenIPC(path string) (net.Listener, *socketFile, error) {
 	}
 	file := &socketFile{path: path}
 	if path == "" {
-		dir, err := os.MkdirTemp("", "zeph-")
+		dir, err := os.MkdirTemp(socketParent(), "zeph-")
 		if err != nil {
 			return nil, nil, err
 		}
@@ -38,6 +38,14 @@ func listenIPC(path string) (net.Listener, *socketFile, error) {
 		return nil, nil, errors.Join(err, file.removeDir())
 	}
 	return sock, file, nil
+}
+
+// socketParent returns the temporary directory, or /tmp if a socket's path in the former would be too long.
+func socketParent() string {
+	if dir := os.TempDir(); len(dir)+len("/zeph-4294967295/socket") <= maxSocketPath {
+		return dir
+	}
+	return "/tmp"
 }
 
 // listen creates the socket file, replacing a stale one that no process listens on. It holds a lock on the directory
