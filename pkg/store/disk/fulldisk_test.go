@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/diskspace"
 	"zeph/internal/testenv"
 	"zeph/pkg/store"
 )
@@ -51,6 +52,14 @@ func (d *smallDisk) free(string) (uint64, error) {
 	return free, err
 }
 
+// keptFree returns how many bytes of a disk a store leaves unused because the tests' file system is copy-on-write.
+func keptFree(t *testing.T) uint64 {
+	if diskspace.CopyOnWrite(t.TempDir()) == "" {
+		return 0
+	}
+	return headroom
+}
+
 // noise returns bytes that do not repeat.
 func noise(n int, seed uint64) []byte {
 	b := make([]byte, n)
@@ -63,7 +72,7 @@ func noise(n int, seed uint64) []byte {
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "osd.3")
-	disk := newSmallDisk(dir, 64<<20)
+	disk := newSmallDisk(dir, 64<<20+keptFree(t))
 	s := openNew(t, dir, Config{freeSpace: disk.free})
 	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
 	key := func(i int) store.Key { return store.Key{Pool: 1, Hash: uint32(i), Name: "object"} }
@@ -135,7 +144,8 @@ func TestFormat1FullDisk(t *testing.T) {
 // TestCheckpointsOnSmallDisk checks that a store does not checkpoint continuously when its journal already exceeds the
 // size limit derived from a small disk. Checkpoints cannot shrink the journal, so repeating them would not help.
 func TestCheckpointsOnSmallDisk(t *testing.T) {
-	s := openNew(t, t.TempDir(), Config{freeSpace: func(string) (uint64, error) { return 4 << 20, nil }})
+	free := 4<<20 + keptFree(t)
+	s := openNew(t, t.TempDir(), Config{freeSpace: func(string) (uint64, error) { return free, nil }})
 	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
 	for i := range 100 {
 		do(t, s, func(t *store.Txn) { t.WriteFull(keyA, noise(100, uint64(i))) })

@@ -99,7 +99,7 @@ func openIndexFiles(name string, size int64, cfg Config) (f indexFiles, err erro
 		Timeout:         time.Second, // the directory is already locked, so this should never wait
 		FreelistType:    bbolt.FreelistMapType,
 		InitialMmapSize: space,
-		MaxSize:         space,
+		MaxSize:         space - 1, // bbolt also remaps when the index fills the map exactly
 		OpenFile:        cfg.openFile,
 	})
 	if err != nil {

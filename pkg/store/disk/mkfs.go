@@ -106,7 +106,7 @@ func makeFiles(dir string, cfg Config) error {
 	if err := blocks.open(dir, cfg); err != nil {
 		return err
 	}
-	return errors.Join(blocks.Close(), durable.SyncDir(dir))
+	return errors.Join(blocks.Sync(), blocks.Close(), durable.SyncDir(dir))
 }
 
 // numberRow returns a row of bucketSelf that stores n under key.

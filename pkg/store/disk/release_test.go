@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/diskspace"
 	"zeph/internal/testenv"
 	"zeph/pkg/blockio/powerloss"
 	"zeph/pkg/store"
@@ -282,7 +283,9 @@ func TestRebuildIndex(t *testing.T) {
 	must(t, err)
 	removeObjects(t, s, 0, 1)
 	settle(t, s)
-	if _, space := onDisk(t, dir, dbName); space > 2*leastReserved || s.index.spare.Load() < leastReserved {
+	canReserve := diskspace.CopyOnWrite(dir) == ""
+	isReserveMissing := canReserve && s.index.spare.Load() < leastReserved
+	if _, space := onDisk(t, dir, dbName); space > 2*leastReserved || isReserveMissing {
 		t.Errorf("the index takes %d bytes, of which %d are its reserve", space, s.index.spare.Load())
 	}
 	if !replaced.Load() {

@@ -17,6 +17,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"zeph/internal/testenv"
+	"zeph/pkg/boltmeta"
 	"zeph/pkg/store"
 )
 
@@ -39,9 +40,12 @@ func (b rotBits) String() string { return fmt.Sprint(b.from, " ", b.end, " ", b.
 // a consistency check must report. The test runs in a child process, because corrupt pages can crash bbolt's check.
 func TestRot(t *testing.T) {
 	t.Parallel()
-	flips := testenv.Size(t, 20, 200)
 	dir := t.TempDir()
-	bits := rotBits{end: flips, high: fillForRot(t, dir)}
+	high := fillForRot(t, dir)
+	usage, err := boltmeta.ReadUsage(filepath.Join(dir, dbName))
+	must(t, err)
+	flips := testenv.Size(t, 20, 200) * usage.PageSize / 4096 // larger pages are emptier, so more flips miss the entries
+	bits := rotBits{end: flips, high: high}
 	whole, err := os.ReadFile(filepath.Join(dir, dbName))
 	if err != nil {
 		t.Fatal(err)
