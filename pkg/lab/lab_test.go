@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -262,9 +263,15 @@ func TestReusedPid(t *testing.T) {
 	opts := f.options(t, t.TempDir())
 	opts.Mons, opts.OSDs = 1, 1
 	l := up(t, f, opts)
-	var real Daemon
+	osd := find(t, l, "osd.0")
+	cmd := exec.CommandContext(t.Context(), "sleep", "3600")
+	cmd.Dir = osd.Folder // so that the directory does not give it away
+	real := Daemon{Folder: osd.Folder}
+	if err := errors.Join(kill(&osd), real.start(cmd)); err != nil {
+		t.Fatal(err)
+	}
 	if err := l.update(t.Context(), func(s *state) error {
-		real, s.Daemons[1].Began = *s.Daemons[1], "another moment"
+		s.Daemons[1].Pid, s.Daemons[1].Began = real.Pid, "another moment"
 		return nil
 	}); err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import subprocess
 
 from zeph._files import read_text
 
@@ -41,9 +42,19 @@ def _has_daemon(folder: str) -> bool:
         home = lab.get("home") or {}
         if home.get("inode") and (home["device"], home["inode"]) != (at.st_dev, at.st_ino):
             return False    # a copied directory: the processes belong to the original lab
-        return any(_began(d.get("pid") or 0) == d["began"] for d in lab.get("daemons") or [] if d.get("began"))
+        return any(_is_running(d.get("pid") or 0, d["began"], folder) for d in lab.get("daemons") or [] if d.get("began"))
     except (OSError, ValueError, KeyError, AttributeError):
         return False
+
+
+def _is_running(pid: int, began: str, folder: str) -> bool:
+    if " " not in began:
+        return _began(pid) == began
+    # Outside Linux, began is a date from ps. It reads differently in another time zone or locale, and then the command
+    # line identifies the daemon.
+    ps = ["/bin/ps", "-ww", "-p", str(pid), "-o", "state=", "-o", "lstart=", "-o", "command="]
+    line = os.fsdecode(subprocess.run(ps, stdin=subprocess.DEVNULL, capture_output=True, check=False).stdout).strip()
+    return not line.startswith("Z") and (began in line or f" --cluster {folder}/zeph.yaml" in line)
 
 
 def _began(pid: int) -> str:

@@ -8,6 +8,9 @@ import (
 	"strings"
 )
 
+// psProgram has no fixed path on Linux, where only tests run it.
+var psProgram = "ps"
+
 // Process is what the OS reports about a process.
 type Process struct {
 	Began   string // boot id and start time

@@ -2,6 +2,9 @@
 
 package running
 
+// psProgram is a full path, so that a lab can stop its daemons whatever the PATH is.
+var psProgram = "/bin/ps"
+
 // Process is what the OS reports about a process.
 type Process struct {
 	Began   string

@@ -17,7 +17,7 @@ import (
 
 // askPS returns one line of ps output for a process. The error is os.ErrProcessDone if there is no such process.
 func askPS(pid int, columns []string, env ...string) (string, error) {
-	cmd := exec.Command("ps", "-ww", "-p", strconv.Itoa(pid))
+	cmd := exec.Command(psProgram, "-ww", "-p", strconv.Itoa(pid))
 	for _, c := range columns {
 		cmd.Args = append(cmd.Args, "-o", c+"=")
 	}

@@ -71,7 +71,8 @@ func TestIdentifyWithPS(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("exited", exited.Process.Pid, began, "gone")
-	t.Setenv("PATH", other)
+	defer func(old string) { psProgram = old }(psProgram)
+	psProgram = filepath.Join(other, "ps")
 	expect("without ps", daemon, began, "unknown")
 	expect("exited, without ps", exited.Process.Pid, began, "gone")
 }
