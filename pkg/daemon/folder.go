@@ -76,6 +76,11 @@ func (c *Common) Serve(ctx context.Context, w *world.World, machine core.Core) e
 	if why := context.Cause(ctx); errors.Is(why, ErrFolderGone) {
 		return errors.Join(why, err)
 	}
+	if err != nil { // the store may have failed first, and may have taken a missing directory for a full disk
+		if gone := c.CheckFolder(); gone != nil {
+			return errors.Join(gone, err)
+		}
+	}
 	return err
 }
 

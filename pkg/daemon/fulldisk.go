@@ -89,7 +89,7 @@ func (c *Common) watchSpace(ctx context.Context, log *slog.Logger) {
 			full = false
 			log.Info("the disk has free space again", "data", c.Data)
 		}
-		if cow != "" {
+		if cow != "" && c.CheckFolder() == nil {
 			c.adjustBallast(free, log)
 		}
 	}

@@ -53,7 +53,10 @@ func TestFolderGone(t *testing.T) {
 			var left []string
 			entries, _ := os.ReadDir(data)
 			for _, e := range entries {
-				left = append(left, e.Name())
+				// On a copy-on-write file system, the OSD may have added its ballast to its own directory before the change.
+				if isOwnBallast := e.Name() == "ballast" && tt.left != ""; !isOwnBallast {
+					left = append(left, e.Name())
+				}
 			}
 			if got := strings.Join(left, " "); got != tt.left {
 				t.Errorf("files at the path: %s; want %s", got, tt.left)
