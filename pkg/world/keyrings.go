@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -45,9 +46,12 @@ func KeyringOf(clusterFile, name string) string {
 }
 
 // LoginKeyring returns the path of the keyring file that "zeph login" writes for the given entity. It returns "" if the
-// user has no runtime directory.
+// user has no runtime directory. On macOS and Windows, which never have one, the user's cache directory stands in.
 func LoginKeyring(fsid osdmap.UUID, name string) string {
 	dir := os.Getenv("XDG_RUNTIME_DIR")
+	if dir == "" && (runtime.GOOS == "darwin" || runtime.GOOS == "windows") {
+		dir, _ = os.UserCacheDir() // empty if there is none
+	}
 	if dir == "" {
 		return ""
 	}

@@ -16,6 +16,7 @@ import os
 import re
 import shlex
 import secrets
+import sys
 from typing import Iterator, Optional
 
 from cryptography.exceptions import InvalidSignature
@@ -241,6 +242,10 @@ class Keyrings:
     def _login(self, name: str) -> list[str]:
         """Returns the file that a login writes, if the user has a directory for such files."""
         folder, f = os.environ.get("XDG_RUNTIME_DIR"), self._fsid.hex()
+        if not folder and sys.platform == "darwin":
+            folder = os.path.expanduser("~/Library/Caches")
+        elif not folder and sys.platform == "win32":
+            folder = os.environ.get("LOCALAPPDATA")
         return [os.path.join(folder, "zeph", f"{f[:8]}-{f[8:12]}-{f[12:16]}-{f[16:20]}-{f[20:]}.{name}.keyring")] if folder else []
 
     def _with_cluster_key(self, name: str) -> Optional[Entry]:
