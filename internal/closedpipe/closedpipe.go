@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"sync/atomic"
 	"syscall"
 )
@@ -73,8 +74,18 @@ type pipe struct {
 
 func (p *pipe) Write(b []byte) (int, error) {
 	n, err := p.file.Write(b)
+	if isClosedOnWindows(err) {
+		err = &os.PathError{Op: "write", Path: p.file.Name(), Err: syscall.EPIPE}
+	}
 	if errors.Is(err, syscall.EPIPE) {
 		p.onClosed()
 	}
 	return n, err
+}
+
+// isClosedOnWindows reports whether err is one of the errors that Windows has in place of EPIPE.
+func isClosedOnWindows(err error) bool {
+	const brokenPipe, noData, notConnected = 109, 232, 233
+	code, _ := errors.AsType[syscall.Errno](err)
+	return runtime.GOOS == "windows" && (code == brokenPipe || code == noData || code == notConnected)
 }

@@ -136,7 +136,7 @@ pkg/learn            io    internal/policyproc,page,lab,sim,learn/internal/osdla
 internal/s3pools     io    client,internal/s3backup                          -
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
 pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/terminal  cobra,pflag
-pkg/cli/render       io    client,units                                      -
+pkg/cli/render       io    client,units,internal/terminal                    -
 pkg/cli/cmdline      io    client,scenario                                   cobra,pflag
 pkg/cli/localfile    io    cli/cmdline                                       -
 pkg/cli/app          io    cli/localfile,cli/render,daemon,view,internal/terminal,internal/guard/guarded  cobra

@@ -10,14 +10,11 @@ import (
 	"io"
 	"math"
 	"os"
-	"os/exec"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"zeph/internal/userscript"
 	"zeph/pkg/crush"
 	"zeph/pkg/placement"
 )
@@ -48,10 +45,7 @@ func (t table) Place(dst []crush.ItemID, x uint32, _ int) []crush.ItemID { retur
 func (p Program) Run(ctx context.Context, m *crush.Map, nodes []placement.Node) (placement.Algorithm, error) {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	cmd := exec.CommandContext(running, "sh", "-c", userscript.ShellLine(p.Command))
-	if runtime.GOOS == "windows" {
-		cmd = exec.CommandContext(running, "cmd", "/C", p.Command)
-	}
+	cmd := shellCommand(running, p.Command)
 	cmd.Env = append(os.Environ(), "ZEPH_REPLICAS="+strconv.Itoa(p.Replicas))
 	output, sink := io.Pipe()
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = Input(m, nodes, p.Inputs, 0), sink, p.Stderr

@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -109,7 +110,7 @@ const unnoticeable = 100 * time.Millisecond
 // calledAs rewrites the arguments when zeph is invoked through a link with another name, so that "ceph osd tree"
 // becomes "zeph ceph osd tree". The container image also provides a link named s3, which runs "zeph s3".
 func calledAs(program string, args []string) []string {
-	switch name := filepath.Base(program); name {
+	switch name := strings.TrimSuffix(filepath.Base(program), ".exe"); name {
 	case "ceph", "rados":
 		return append([]string{name}, args...)
 	case "s3":

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 )
 
 // Suffix is appended to the name of a replacement file until it is complete. Such a file may remain after a power
@@ -72,24 +71,9 @@ func Symlink(target, path string) error {
 // WriteFile, Create, Rename and Symlink have then made their change, but a power failure may undo it.
 var ErrNoDirSync = errors.New("the file system cannot sync directories")
 
-// noDirSync marks an error as ErrNoDirSync, and keeps its text.
-type noDirSync struct{ error }
-
-func (e noDirSync) Unwrap() []error { return []error{e.error, ErrNoDirSync} }
-
-// SyncDir makes a directory's entries durable after files have been created, renamed or removed in it.
-func SyncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	syncErr, closeErr := d.Sync(), d.Close()
-	isUnsupported := errors.Is(syncErr, syscall.EINVAL) || errors.Is(syncErr, syscall.ENOTSUP)
-	if isUnsupported && closeErr == nil {
-		return noDirSync{syncErr}
-	}
-	return errors.Join(syncErr, closeErr)
-}
+// SyncDir makes a directory's entries durable after files have been created, renamed or removed in it. Windows does not
+// allow that for every directory, and SyncDir then leaves it to the file system's journal.
+func SyncDir(dir string) error { return syncDir(dir) }
 
 // MkdirAll is like os.MkdirAll, but makes the new directory entries durable. It also syncs the entry of an existing
 // directory, because another process may have just created it without a sync.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -131,10 +132,10 @@ func (d *decoder) checkWritten(s *Scenario) {
 // replaces a hardware file by its contents, which it gets from read, and puts dir in front of the other relative names.
 func (s *Scenario) ReadFiles(dir string, read func(name string) ([]byte, error)) error {
 	resolve := func(name string) string {
-		if path.IsAbs(name) {
+		if path.IsAbs(filepath.ToSlash(name)) || filepath.IsAbs(name) { // on Windows, the latter needs a drive
 			return name
 		}
-		return path.Join(dir, name)
+		return filepath.ToSlash(filepath.Join(dir, name))
 	}
 	if s.Workload.Trace != "" {
 		s.Workload.Trace = resolve(s.Workload.Trace)

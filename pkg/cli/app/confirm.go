@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"strings"
 
 	"zeph/internal/guard"
@@ -73,7 +74,11 @@ func (a *App) ConfirmOnTerminal(ctx context.Context, warning string) error {
 	if !render.IsTerminal(a.rawStderr()) {
 		return errNoTerminal
 	}
-	terminal, err := os.Open("/dev/tty")
+	device := "/dev/tty"
+	if runtime.GOOS == "windows" {
+		device = "CONIN$"
+	}
+	terminal, err := os.Open(device)
 	if err != nil {
 		return errNoTerminal
 	}

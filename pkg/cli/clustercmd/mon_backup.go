@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,9 +43,14 @@ func monBackupCommand(a *app.App) *cobra.Command {
 			if errors.Is(durable.SyncDir(filepath.Dir(args[0])), durable.ErrNoDirSync) { // WriteSecret allows that silently
 				a.Warn("a power failure may remove %s, because %v", client.QuoteName(args[0]), durable.ErrNoDirSync)
 			}
+			protection := "it is readable only by its owner"
+			if runtime.GOOS == "windows" { // where a file has the permissions of its directory
+				protection = "keep it in a directory that only you can read"
+			}
 			return a.PrintSummary(app.Summary{
 				JSON: map[string]any{"file": args[0], "fsid": b.FSID, "epoch": b.Epoch, "time": render.Stamp(time.UnixMilli(int64(b.TimeMS))), "bytes": len(raw) + 1},
-				Line: fmt.Sprintf("%s  %s, maps up to epoch %d; it contains keys, so it is readable only by its owner", client.QuoteName(args[0]), render.Size(uint64(len(raw)+1)), b.Epoch),
+				Line: fmt.Sprintf("%s  %s, maps up to epoch %d; it contains keys, so %s",
+					client.QuoteName(args[0]), render.Size(uint64(len(raw)+1)), b.Epoch, protection),
 			})
 		})
 	})

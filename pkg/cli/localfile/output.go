@@ -128,7 +128,7 @@ func (o *Output) Commit(publish func(rename func() error) error) error {
 		return err
 	}
 	return publish(func() error {
-		err := os.Rename(o.Name(), o.path)
+		err := renameOver(o.Name(), o.path, o.old)
 		if link := (*os.LinkError)(nil); errors.As(err, &link) {
 			return link.Err // drop the temporary file's name, which means nothing to users
 		}
@@ -168,6 +168,12 @@ const maxLinks = 40
 // not exist. open is true if the path refers to an open file descriptor, such as /dev/stdout, which must not be
 // replaced.
 func FollowLinks(path string) (at string, info fs.FileInfo, open bool, err error) {
+	return followLinks(path, "/dev/fd")
+}
+
+// followLinks implements FollowLinks. On macOS, the entries of the directory descriptors look like the open files
+// themselves. On Linux, that directory leads into /proc.
+func followLinks(path, descriptors string) (at string, info fs.FileInfo, open bool, err error) {
 	for range maxLinks {
 		dir, name := filepath.Split(path)
 		if dir == "" {
@@ -186,7 +192,7 @@ func FollowLinks(path string) (at string, info fs.FileInfo, open bool, err error
 		case name == "" && !info.IsDir():
 			return "", nil, false, syscall.ENOTDIR
 		case info.Mode()&fs.ModeSymlink == 0:
-			return at, info, false, nil
+			return at, info, dir == descriptors, nil
 		case strings.HasPrefix(dir, "/proc/"): // a link in /proc may point to a non-path such as pipe:[123]
 			info, err = os.Stat(at)
 			return at, info, true, err

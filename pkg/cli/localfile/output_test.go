@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	_ "zeph/internal/testenv"
+	"zeph/internal/testenv"
 )
 
 // save writes a file the way commands do.
@@ -144,5 +144,21 @@ func TestWriteInPlace(t *testing.T) {
 	save(t, pipe, "through")
 	if got := <-read; got != "through" {
 		t.Errorf("%q came through the pipe", got)
+	}
+}
+
+// On macOS, /dev/stdout links to fd/1, which is not a link itself, but looks like the file that is open.
+func TestDescriptorsAsOnMacOS(t *testing.T) {
+	t.Parallel()
+	dev := testenv.RealTempDir(t)
+	if err := errors.Join(os.Mkdir(dev+"/fd", 0o755), os.Symlink("fd/1", dev+"/stdout")); err != nil {
+		t.Fatal(err)
+	}
+	save(t, dev+"/fd/1", "")
+	save(t, dev+"/1", "")
+	for name, want := range map[string]bool{"stdout": true, "fd/1": true, "fd/9": false, "1": false} {
+		if _, _, open, err := followLinks(dev+"/"+name, dev+"/fd"); open != want || err != nil {
+			t.Errorf("%s: open is %v, error %v", name, open, err)
+		}
 	}
 }

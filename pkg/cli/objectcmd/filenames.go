@@ -2,6 +2,7 @@ package objectcmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -22,7 +23,9 @@ type refusal struct {
 // downloadPair returns the pair for downloading a listed object into a directory.
 func downloadPair(info *client.Info, prefix string) (*filePair, error) {
 	local, err := fileFor(info.Name, prefix)
-	if err != nil {
+	if errors.Is(err, errWindowsName) {
+		return nil, fmt.Errorf("%w: get it separately, under another name", err)
+	} else if err != nil {
 		return nil, err
 	}
 	return listedPair(filepath.ToSlash(local), info), nil
@@ -65,7 +68,7 @@ func withoutCollisions(files []*filePair, refused []refusal) ([]*filePair, []ref
 }
 
 // fileFor returns the path of an object's file, relative to the directory. Object names are untrusted, so it rejects
-// any that would escape the directory.
+// any that would escape the directory, or that this system would take for something else.
 func fileFor(name, prefix string) (string, error) {
 	rel := strings.TrimPrefix(name, prefix)
 	if prefix != "" && !strings.HasSuffix(prefix, "/") {
@@ -75,7 +78,11 @@ func fileFor(name, prefix string) (string, error) {
 			rel = path.Base(prefix) + rel // the prefix ends inside a path element, such as photos/ca for photos/cat.jpg
 		}
 	}
-	local := filepath.FromSlash(unescapeName(rel))
+	rel = unescapeName(rel)
+	if err := checkLocalPath(rel); err != nil {
+		return "", fmt.Errorf("object %s: %w", client.QuoteName(name), err)
+	}
+	local := filepath.FromSlash(rel)
 	if !filepath.IsLocal(local) || strings.HasSuffix(rel, "/") || strings.Contains(rel, "\x00") || filepath.Clean(local) == "." {
 		return "", fmt.Errorf("object %s cannot be written as a file under a directory", client.QuoteName(name))
 	}
@@ -84,11 +91,16 @@ func fileFor(name, prefix string) (string, error) {
 
 // fileName returns the default local file name for an object.
 func fileName(t target) (string, error) {
-	name := path.Base(t.name)
+	name := unescapeName(path.Base(t.name))
+	err := checkLocalPath(name)
 	if name == "/" || name == "." || name == ".." || strings.Contains(name, "\x00") {
-		return "", cmdline.WithAdvice(fmt.Errorf("get: object %s: its name is not a valid file name", t.shown()), "choose the file's name: zeph get POOL/NAME FILE")
+		err = errors.New("its name is not a valid file name")
 	}
-	return unescapeName(name), nil
+	if err != nil {
+		err = fmt.Errorf("get: object %s: %w", t.shown(), err)
+		return "", cmdline.WithAdvice(err, "choose the file's name: zeph get POOL/NAME FILE")
+	}
+	return name, nil
 }
 
 // Object names are UTF-8, but a file name may be any bytes. Each byte that is not UTF-8 is therefore stored as the

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -58,7 +59,8 @@ func isLocal(path string) bool {
 // mayBeTarget reports whether arg could be POOL/NAME. Paths such as /tmp/a or ./a cannot be, because they do not start
 // with a pool name.
 func mayBeTarget(arg string) bool {
-	return !slices.Contains([]string{"", ".", "..", "-"}, parseTarget(arg).pool)
+	first := parseTarget(filepath.ToSlash(arg)).pool
+	return !filepath.IsAbs(arg) && !slices.Contains([]string{"", ".", "..", "-"}, first)
 }
 
 func poolExists(ctx context.Context, a *app.App, name string) bool {

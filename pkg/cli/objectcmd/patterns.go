@@ -55,6 +55,9 @@ func parsePattern(glob string) (*regexp.Regexp, error) {
 		case token == "}" && braces > 0:
 			b.WriteString(")")
 			braces--
+		case onWindows && token[0] == '\\' && !strings.ContainsAny(token, "[]{},"):
+			// Nothing else in a file's name needs an escape. Ignoring this one would let --delete remove what was meant.
+			return nil, errors.New(`separate the directories of a pattern with /, not with \`)
 		case token == "[" || token == `\`:
 			return nil, fmt.Errorf(`%s is incomplete; to match it literally, write \%[1]s`, token)
 		case strings.HasPrefix(token, "[!") || strings.HasPrefix(token, "[^"):

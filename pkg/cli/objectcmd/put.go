@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -82,7 +83,7 @@ func putCommand(a *app.App) *cobra.Command {
 			if t.wantsName() && hasNoName(args[1]) {
 				return cmdline.WithAdvice(cmdline.Usagef(cmd, "%s has no name for the object", localfile.DisplayName(args[1])), "add a name: POOL/NAME, such as demo/notes.txt")
 			}
-			if t, err = t.namedAfter(escapeName(args[1])).named(cmd); err != nil {
+			if t, err = t.namedAfter(escapeName(filepath.Base(args[1]))).named(cmd); err != nil {
 				return err
 			}
 			return o.putFile(cmd, t, args[1], put)

@@ -54,7 +54,10 @@ func (s *syncer) removeObject(ctx context.Context, p *filePair) (syncAction, err
 // the object may go only if that file, which has been uploaded, has the same content.
 func (s *syncer) checkNoFile(ctx context.Context, p *filePair) error {
 	rel, err := fileFor(p.object, s.remote.name)
-	if err != nil {
+	if errors.Is(err, errWindowsName) { // it could not be downloaded, so a missing file does not mean a deleted one
+		return cmdline.WithAdvice(fmt.Errorf("%w, so it was kept", err),
+			"to skip such objects, use --exclude; to remove one: zeph rm POOL/NAME")
+	} else if err != nil {
 		return nil // no file can have this name
 	}
 	twin := &filePair{path: filepath.ToSlash(rel), object: p.object}

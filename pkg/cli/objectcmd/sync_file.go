@@ -31,7 +31,13 @@ type fileStat struct {
 	known    bool // if false, the object has no valid statAttr, and modified is the object's own time
 }
 
-func statOfFile(f fileRecord) fileStat { return fileStat{f.mode.Perm(), f.modified(), true} }
+func statOfFile(f fileRecord) fileStat {
+	mode := f.mode.Perm()
+	if onWindows { // every writable file shows 0666, which on another system would let all users write it
+		mode &^= 0o022
+	}
+	return fileStat{mode, f.modified(), true}
+}
 
 func (f fileStat) attr(sum string) []byte {
 	return fmt.Appendf(nil, "%04o %d.%09d %s", uint32(f.mode), f.modified.Unix(), f.modified.Nanosecond(), sum)

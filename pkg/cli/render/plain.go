@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"zeph/internal/terminal"
 )
 
 // Plain escapes unprintable characters other than newlines, using Go syntax. This prevents untrusted text, such as
@@ -51,6 +54,9 @@ func (w PlainWriter) Write(p []byte) (int, error) {
 // IsTerminal reports whether w is a terminal. It returns false for the null device, even though that is also a
 // character device.
 func IsTerminal(w io.Writer) bool {
+	if runtime.GOOS == "windows" { // where os.SameFile cannot tell a console from the null device
+		return terminal.Is(w)
+	}
 	f, ok := w.(*os.File)
 	if !ok {
 		return false

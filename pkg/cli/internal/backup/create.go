@@ -244,6 +244,9 @@ func (d *Directory) takeSnapshots(ctx context.Context, g *Generation) ([]*source
 }
 
 func (d *Directory) openSource(ctx context.Context, _ *Generation, s *source) (err error) {
+	if !filepath.IsLocal(s.Archive()) { // such as aux.tar, before Windows 11
+		return fmt.Errorf("%s names a device on this system; rename the pool, or back it up from Linux", s.Archive())
+	}
 	if s.from, err = d.Pool(ctx, s.Name); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"time"
@@ -131,7 +132,11 @@ func (s shown) WriteText(w *bufio.Writer) {
 			secret = append(secret, f.Name)
 		}
 	}
-	fmt.Fprintf(w, "secret keys are in %s; only their owner can read the files\n", strings.Join(secret, ", "))
+	protection := "only their owner can read the files"
+	if runtime.GOOS == "windows" { // where a file has the permissions of its directory
+		protection = "keep them in a directory that only you can read"
+	}
+	fmt.Fprintf(w, "secret keys are in %s; %s\n", strings.Join(secret, ", "), protection)
 }
 
 // created is the result of create.

@@ -1,0 +1,27 @@
+//go:build !windows
+
+package durable
+
+import (
+	"errors"
+	"os"
+	"syscall"
+)
+
+// noDirSync marks an error as ErrNoDirSync, and keeps its text.
+type noDirSync struct{ error }
+
+func (e noDirSync) Unwrap() []error { return []error{e.error, ErrNoDirSync} }
+
+func syncDir(dir string) error {
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	syncErr, closeErr := d.Sync(), d.Close()
+	isUnsupported := errors.Is(syncErr, syscall.EINVAL) || errors.Is(syncErr, syscall.ENOTSUP)
+	if isUnsupported && closeErr == nil {
+		return noDirSync{syncErr}
+	}
+	return errors.Join(syncErr, closeErr)
+}
