@@ -1,6 +1,7 @@
 # `make` alone lists the targets.
 
 TRIMPATH = -trimpath
+TEST_BIN = bin/test
 VCS      = $(shell git status >/dev/null 2>&1 && echo true || echo false)
 
 # HELP prints the targets by section, up to the line that matches $(1).
@@ -33,19 +34,19 @@ s3: ## build the S3 gateway, zeph-s3, into bin/
 SUITES = test-binaries test lint test-ci test-all page-test metrics-test
 $(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false '-toolexec=env GOGC=400'
 $(SUITES): TRIMPATH =
-$(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/bin/test
+$(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/$(TEST_BIN)
 lint: export GOGC := 400
 
 # Go's test cache does not see the binaries that a test starts, but it sees their hashes in the environment; see
 # internal/programs. The binaries have no commit stamp, so that a commit does not change them.
-HASHES = $(foreach name,client mon osd,ZEPH_TEST_HASH_$(name)="$$(cksum <bin/test/$(name))")
+HASHES = $(foreach name,client mon osd,ZEPH_TEST_HASH_$(name)="$$(cksum <$(TEST_BIN)/$(name))")
 
 test-binaries: # build the binaries that the tests start
 	@echo "building the binaries"
-	@go build -ldflags='-s -w' -o bin/test/ ./cmd/client ./cmd/mon ./cmd/osd ./scripts/testsum
+	@go build -ldflags='-s -w' -o $(TEST_BIN)/ ./cmd/client ./cmd/mon ./cmd/osd ./scripts/testsum
 
 # test/plan.yaml says which tests each of the three tiers runs.
-TIER = $(HASHES) bin/test/testsum -shortened bin/test/shortened.txt -tier
+TIER = $(HASHES) $(TEST_BIN)/testsum -shortened $(TEST_BIN)/shortened.txt -tier
 
 test: test-binaries ## run the quick tests that an edit can have affected; needs only Go
 	@$(TIER) test
@@ -211,6 +212,9 @@ sim-quick: ## simulate the first 50 seeds of make sim, without building an optim
 
 race: ## test the main module with the race detector
 	@go test -race -count=1 -timeout 0 ./...
+
+test-as-macos: ## run make test on Linux with the code for macOS, 16 KiB pages and a Mac's TMPDIR
+	@go run ./scripts/as-macos $(MAKE) --no-print-directory test TEST_BIN=bin/test-as-macos
 
 s3-test: s3-vet s3-staticcheck ## check and test the S3 gateway
 	@go test -C gateway/s3 -count=1 ./...

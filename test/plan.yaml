@@ -13,6 +13,7 @@
 #   run, skip  names of tests or subtests, in which * matches any text, and LAST is the last release
 #   size       quick: with -short. rest: only the tests that make test has skipped or shortened. By default, all in full.
 #   race       with the race detector
+#   arm64      built for arm64, and run under qemu
 #   flags, env further arguments, and variables
 #   schedule   idle: at low priority, in addition to the two jobs. alone: beside idle jobs only.
 #
@@ -26,7 +27,7 @@ groups:
   # They only compute.
   tools: [./scripts/..., ./cmd/..., ./internal/layout, ./pkg/cli/internal/durabilitycmd, ./pkg/play, ./pkg/boltmeta]
   # They drive other processes, where the race detector would see little.
-  drivers: [./deploy, ./scripts/demo, ./pkg/learn/..., ./internal/manual, ./test/v1]
+  drivers: [./deploy, ./scripts/demo, ./pkg/learn/..., ./internal/manual, ./test/v1, ./test/platforms]
   # They are too slow for the race detector, which gets only their tests of concurrent code.
   heavy: [./pkg/store/disk, ./pkg/cli, ./test/limits]
   # All other packages of the main module are concurrent, and run under the race detector.
@@ -80,6 +81,9 @@ ci:
   - name: walks
     packages: [./internal/manual]
     run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose]
+  - name: arm64-hashes
+    packages: [./test/platforms]
+    run: [TestARM64Hashes]
 
 test-all:
   - part: compute
@@ -137,7 +141,7 @@ test-all:
         size: rest
       - name: drivers
         packages: [drivers]
-        except: [./test/v1]
+        except: [./test/v1, ./test/platforms]
         skip: [TestWalks]
         size: rest
       - name: metrics
@@ -248,6 +252,36 @@ test-all:
         packages: [./test/links]
         run: [TestSlowLink/replicated/backfill]
         env: [ZEPH_TEST_MESSENGER=zmq4]
+
+  # PARTS=platforms selects all four pieces.
+  - part: platforms-arm64
+    jobs:
+      - name: arm64-store-and-client
+        packages: [./pkg/store/..., ./pkg/blockio/..., ./pkg/boltmeta, ./pkg/client/...]
+        except: [pure]
+        size: quick
+        arm64: true
+      - name: arm64-cluster
+        packages: [./test/platforms]
+        run: [TestARM64*]
+
+  - part: platforms-pure
+    jobs:
+      - name: arm64-pure
+        packages: [pure]
+        size: quick
+        arm64: true
+
+  - part: platforms-macos
+    jobs:
+      - name: macos
+        make: test-as-macos
+
+  - part: platforms-windows
+    jobs:
+      - name: windows
+        packages: [./test/platforms]
+        run: [TestWindows]
 
   # These tests also run in other parts, where a missed deadline is only logged. See testenv.Deadline.
   - part: deadlines

@@ -47,6 +47,7 @@ type entry struct {
 	Skip     []string `yaml:"skip"`
 	Size     string   `yaml:"size"`
 	Race     bool     `yaml:"race"`
+	ARM64    bool     `yaml:"arm64"`
 	Flags    []string `yaml:"flags"`
 	Env      []string `yaml:"env"`
 	Schedule string   `yaml:"schedule"`
@@ -83,7 +84,8 @@ func readPlan(root string) (*plan, error) {
 	return p, nil
 }
 
-// parts returns the parts of a tier. If there are names, it returns only those parts.
+// parts returns the parts of a tier. If there are names, it returns only those parts. A name also selects
+// its pieces, which are called NAME-PIECE.
 func (p *plan) parts(tier string, names []string) ([]part, error) {
 	var all []part
 	switch tier {
@@ -105,11 +107,12 @@ func (p *plan) parts(tier string, names []string) ([]part, error) {
 	}
 	var chosen []part
 	for _, name := range names {
-		i := slices.Index(known, name)
-		if i < 0 {
+		isOther := func(p part) bool { return !strings.HasPrefix(p.Name+"-", name+"-") }
+		pieces := slices.DeleteFunc(slices.Clone(all), isOther)
+		if len(pieces) == 0 {
 			return nil, fmt.Errorf("%s has no part %q; its parts are: %s", tier, name, strings.Join(known, " "))
 		}
-		chosen = append(chosen, all[i])
+		chosen = append(chosen, pieces...)
 	}
 	return chosen, nil
 }
@@ -144,6 +147,9 @@ func (p *plan) job(e entry) (*job, error) {
 		j.args = []string{"make", e.Make}
 		return j, nil
 	}
+	if e.ARM64 {
+		j.env = slices.Concat(e.Env, []string{"GOARCH=arm64"})
+	}
 	var err error
 	j.args, err = p.goTestArgs(e)
 	return j, err
@@ -157,6 +163,13 @@ func (p *plan) goTestArgs(e entry) (args []string, err error) {
 	args = append(args, "-vet=off", "-timeout=60m") // make lint runs vet
 	if e.Race {
 		args = append(args, "-race")
+	}
+	if e.ARM64 {
+		emulator, err := filepath.Abs(filepath.Join(p.root, "scripts/on-arm64.sh"))
+		if err != nil {
+			return nil, err
+		}
+		args = append(args, `-exec="`+emulator+`"`)
 	}
 	switch e.Size {
 	case "quick":
@@ -174,6 +187,7 @@ func (p *plan) goTestArgs(e entry) (args []string, err error) {
 		// With the race detector, a test in virtual time limits its process to one CPU (see internal/bubble), which would
 		// starve the clusters of the tests beside it.
 		args = append(args, "-count=1", "-parallel=1")
+	case e.ARM64: // Emulated tests keep their CPUs busy, and go test never caches their results.
 	case e.Size == "quick": // Many of these mostly wait, so more of them run at a time than there are CPUs.
 		many := strconv.Itoa(runtime.NumCPU() + 2)
 		args = append(args, "-p="+many, "-parallel="+many)

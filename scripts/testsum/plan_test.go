@@ -245,6 +245,9 @@ func TestUnknownParts(t *testing.T) {
 	if parts, err := p.parts("test-all", []string{"walks", "race"}); err != nil || len(parts) != 2 || parts[0].Name != "walks" {
 		t.Errorf("got %v, %v", parts, err)
 	}
+	if parts, err := p.parts("test-all", []string{"platforms"}); err != nil || len(parts) < 2 {
+		t.Errorf("a part does not select its pieces: got %v, %v", parts, err)
+	}
 	if _, err := p.parts("test-all", []string{"walk"}); err == nil || !strings.Contains(err.Error(), " walks ") {
 		t.Errorf("the error does not list the parts: %v", err)
 	}
