@@ -22,7 +22,7 @@ before 'zeph status' 'await says "osd  6 up, 6 in" zeph status && await clean'
 block docs/start/compose.md 'zeph put'
 printed 'copying zeph from the image' 'osd  6 up, 6 in' active+clean
 same docs ~/docs-copy
-web_ui=$(grep -o 'http://[^ ]*' <<<"$start")
+web_ui=$(grep -o -m 1 'http://[^ >]*' docs/start/compose.md)
 await says '<html' curl -fsS "$web_ui"
 await says 'pool demo was created' curl -fsS "$web_ui/api/frame"
 course_runs "$web_ui"
