@@ -187,10 +187,10 @@ func TestEveryNameExists(t *testing.T) {
 	}
 }
 
-// TestContributingListsTheParts compares the plan with the table that says which parts to run after a change.
-func TestContributingListsTheParts(t *testing.T) {
+// TestManualListsTheParts compares the plan with the table that says which parts to run after a change.
+func TestManualListsTheParts(t *testing.T) {
 	p, _ := ourPlan(t)
-	text, err := os.ReadFile(root + "/CONTRIBUTING.md")
+	text, err := os.ReadFile(root + "/docs/internals/testing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +204,7 @@ func TestContributingListsTheParts(t *testing.T) {
 		planned = append(planned, part.Name)
 	}
 	if !slices.Equal(listed, planned) {
-		t.Errorf("CONTRIBUTING.md lists the parts %q, and %s has %q", listed, planFile, planned)
+		t.Errorf("docs/internals/testing.md lists the parts %q, and %s has %q", listed, planFile, planned)
 	}
 }
 
