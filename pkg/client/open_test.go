@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -75,15 +76,20 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-// pretendLab registers a fake lab that lists this test process as its only daemon.
+// pretendLab registers a fake lab whose only daemon is an idle child process. The test process would not do, because
+// under qemu it sees a start time of its own that varies by thread.
 func pretendLab(t *testing.T, f *fake) {
 	dir := t.TempDir()
-	self, _ := running.FindProcess(os.Getpid())
+	daemon := exec.CommandContext(t.Context(), "sleep", "3600")
+	wantError(t, daemon.Start(), nil)
+	t.Cleanup(func() { _ = daemon.Wait() })
+	pid := daemon.Process.Pid
+	process, _ := running.FindProcess(pid)
 	at, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
 	}
-	lab, err := json.Marshal(map[string]any{"daemons": []map[string]any{{"name": "mon.a", "pid": os.Getpid(), "began": self.Began}}})
+	lab, err := json.Marshal(map[string]any{"daemons": []map[string]any{{"name": "mon.a", "pid": pid, "began": process.Began}}})
 	if err == nil {
 		err = errors.Join(os.WriteFile(running.ClusterFile(dir), f.cluster.Encode(), 0o644), os.WriteFile(filepath.Join(dir, "lab.json"), lab, 0o644),
 			os.Symlink(at, filepath.Join(dir, "mon.a")), running.Register(dir))

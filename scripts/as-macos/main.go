@@ -59,7 +59,7 @@ func run(name string, args []string) error {
 
 // makeTempDir creates a temporary directory like a Mac's below dir, and returns the value for TMPDIR.
 func makeTempDir(dir string) (string, error) {
-	const temp = "/var/folders/zz/0123456789abcdefghijklmn0000gn/T/"
+	const temp = "/var/folders/zz/k7q2x9w4t1v8z5p3r6n0m2h40000gn/T/"
 	return dir + temp, errors.Join(
 		os.Chmod(dir, 0o755), // some tests switch to another user
 		os.MkdirAll(filepath.Join(dir, "private", temp), 0o755),
