@@ -121,6 +121,10 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	switch {
 	case failed.Code == wire.Expired && op.haveAllExpired(c, failed):
 		op.openSends = 0
+		if o.isStretched(op) { // it starts over, and the replies to its other attempts must not match the next one
+			o.lastID++
+			op.id = o.lastID
+		}
 	case outcome != wire.Ambiguous:
 		op.openSends--
 	}
