@@ -207,6 +207,10 @@ func (ck *finalChecker) awaitRest() {
 		if b.State == status.BalancerResting && ck.c.w.now >= ck.mappings.lastRound+quiet && ck.c.allClean() {
 			return
 		}
+		// The operator goes off call once the workload's PGs are clean, but the balancer also waits for other pools.
+		if ck.c.lost >= 0 && !ck.operator.onCall.isActive {
+			ck.operator.consultHealth(func() {})
+		}
 	}
 	if !slices.ContainsFunc(ck.c.allPGs(), ck.budget.staysDown) { // the balancer waits until every PG is clean
 		ck.violation(doesNotRest, fmt.Sprintf("after %.0f s it is %s: %s", ck.limit.Seconds(), b.State, b.Reason))

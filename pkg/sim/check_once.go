@@ -71,7 +71,8 @@ func (ck *onceChecker) check(w *watchedWrite) {
 		return
 	}
 	report := func(what string, told any) {
-		text := fmt.Sprintf("%s reported %q for a write to %s that was executed as %v", w.client, told, w.object, w.executedAs)
+		text := fmt.Sprintf("%s reported %q for a write to %s that was executed as %v",
+			w.client, told, w.object, w.executedAs)
 		ck.violation(what, text, ck.c.objectSubject(w.object))
 	}
 	if err := w.reported.Err; err != nil {

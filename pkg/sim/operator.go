@@ -59,12 +59,17 @@ func (op *operator) readHealth() {
 	if op.onCall.isActive = op.budget.hasFaultyDisk(); !op.onCall.isActive {
 		return
 	}
+	op.consultHealth(func() { op.c.w.After(adviceEvery, op.readHealth) })
+}
+
+// consultHealth reads health once, and follows its advice.
+func (op *operator) consultHealth(then func()) {
 	op.command(func(d objecter.Done) {
 		var health status.Health
 		if d.Err == nil && json.Unmarshal(d.Bulk, &health) == nil {
 			op.followAdvice(health.Checks)
 		}
-		op.c.w.After(adviceEvery, op.readHealth)
+		then()
 	}, "health")
 }
 

@@ -326,6 +326,10 @@ seconds: 7`),
 		o:   Options{Seed: 89, Mixed: true}, allFaults: true,
 	},
 	{
+		was: "simulator: the operator ignored a PG outside the workload that waited for a lost OSD, and blocked the balancer",
+		o:   Options{Seed: 30244, Mixed: true}, allFaults: true,
+	},
+	{
 		was: "simulator: an OSD was marked in after it had been lost for good",
 		o:   Options{Seed: 9206, Mixed: true},
 	},
