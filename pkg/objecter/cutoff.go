@@ -22,6 +22,7 @@ import (
 type paths struct {
 	checkedAt time.Duration // when checkPaths last scanned the operations for slow replies
 	failedAt  time.Duration // when failUnreachable last failed an operation; 0 if never
+	backlogAt time.Duration // when any connection last had a backlog; 0 if never
 	to        map[core.Peer]*path
 }
 

@@ -53,6 +53,7 @@ func (o *Objecter) backlogged(ev core.Backlog) {
 		return
 	}
 	now := o.now.Mono
+	o.paths.backlogAt = now
 	for op := o.ops.first; op != nil; op = op.next {
 		isAffected := len(op.calledPeers) > 0 && op.sentTo.Peer == ev.Peer && op.sends <= maxStretchedSends
 		if isAffected {

@@ -86,3 +86,19 @@ func TestWindowFollowsTheLink(t *testing.T) {
 		t.Errorf("the window is still %d bytes after many fast replies", p.o.budget.window)
 	}
 }
+
+func TestStarvedConnectionIsNotUnreachable(t *testing.T) {
+	t.Parallel()
+	p := newSlowPlay(t)
+	p.o.cfg.Unreachable = 5 * time.Second
+	op := p.read(4<<20, 0)
+	p.reach[op.sentTo.Entity.String()] = "hung"
+	p.backlog(core.Peer{Entity: entity("osd.9")}, 15*time.Second)
+	if op.ended {
+		t.Fatal("the read has failed while another connection filled the link")
+	}
+	p.passTime(20 * time.Second)
+	if !op.ended {
+		t.Error("the read still waits, although the link is free and the OSD is silent")
+	}
+}

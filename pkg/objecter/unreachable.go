@@ -24,13 +24,14 @@ func (o *Objecter) failUnreachable() {
 }
 
 // unreachable reports whether all OSDs of an operation's PG are down, or the PG's primary has stopped responding. A
-// primary that is still transferring data counts as responding.
+// primary that is still transferring data counts as responding. Silence says nothing while other connections fill a
+// slow link, because they can starve this one for seconds.
 func (o *Objecter) unreachable(op *op) bool {
 	if op.why != "" {
 		return op.noOSD
 	}
 	p := o.paths.to[op.sentTo.Peer]
-	return p != nil && p.silentSince != 0 && o.now.Mono-p.silentSince >= reportAfter
+	return p != nil && p.silentSince != 0 && o.now.Mono-max(p.silentSince, o.paths.backlogAt) >= reportAfter
 }
 
 // heardFrom records that an OSD has replied to an operation, which shows that it is reachable, even if slow.
