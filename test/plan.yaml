@@ -247,10 +247,9 @@ test-all:
     jobs:
       - name: links
         packages: [./test/links]
-        flags: [-parallel=5]
       - name: links-zmq4
         packages: [./test/links]
-        run: [TestSlowLink/replicated/backfill]
+        flags: [-run=SlowLink/replicated/backfill]
         env: [ZEPH_TEST_MESSENGER=zmq4]
 
   # PARTS=platforms selects all four pieces.
