@@ -28,7 +28,6 @@ serving() {
 	server=$!
 }
 stop() { kill -INT $server && { wait $server || true; }; }
-trap 'kill $(jobs -p) 2>/dev/null || true' EXIT
 
 # lab FLAG... starts a cluster on this machine, and copies its files to the current directory, where zeph finds them.
 lab() {
@@ -38,4 +37,6 @@ lab() {
 
 # Wine's own processes exit when no program runs, and take seconds to start again. This keeps them until the script ends.
 exec 7> >(exec "$ZEPH_TEST_WINE" cmd >/dev/null 2>&1)
+# Closing the pipe is not enough, because those processes may have inherited it.
+trap 'kill $(jobs -p) 2>/dev/null || true; (printf "exit\r\n" >&7) || true' EXIT
 prints windows/amd64 version
