@@ -11,22 +11,10 @@ const whyTooFewShards = "too few shards are intact"
 // reportUnreadable describes the objects that the primary knows it cannot serve, so that health can name one of them,
 // and tell corruption from an OSD that is down.
 func (p *primary) reportUnreadable() wire.UnreadableObjects {
-	var corrupt, absent keyTally
-	for k, lost := range p.recovery.unfound {
-		if lost.corrupt && !lost.reverting {
-			corrupt.add(k)
-		} else {
-			absent.add(k)
-		}
-	}
-	for k := range p.scrub.last.lost {
+	corrupt, absent := p.recovery.tallyUnfound()
+	for _, k := range p.scrub.beyondRepair() {
 		if !p.recovery.isUnfound(k) {
 			corrupt.add(k)
-		}
-	}
-	for i := range p.scrub.last.listed {
-		if in := &p.scrub.last.listed[i]; in.Why == whyTooFewShards && !p.recovery.isUnfound(in.key) {
-			corrupt.add(in.key)
 		}
 	}
 	k := absent.first
@@ -36,6 +24,31 @@ func (p *primary) reportUnreadable() wire.UnreadableObjects {
 	return wire.UnreadableObjects{
 		Corrupt: corrupt.count, Namespace: clipText(k.Namespace), Object: clipText(k.Name), Clone: k.IsClone(),
 	}
+}
+
+// tallyUnfound divides the unfound objects into those whose replicas are corrupt, and the rest.
+func (rec *recovery) tallyUnfound() (corrupt, absent keyTally) {
+	for k, lost := range rec.unfound {
+		if lost.corrupt && !lost.reverting {
+			corrupt.add(k)
+		} else {
+			absent.add(k)
+		}
+	}
+	return corrupt, absent
+}
+
+// beyondRepair returns the objects for which the last scrub found too few intact replicas or shards, in any order.
+func (s *scrubber) beyondRepair() (keys []store.Key) {
+	for k := range s.last.lost {
+		keys = append(keys, k)
+	}
+	for i := range s.last.listed {
+		if in := &s.last.listed[i]; in.Why == whyTooFewShards {
+			keys = append(keys, in.key)
+		}
+	}
+	return keys
 }
 
 // keyTally counts keys and keeps the lowest one, so that the order of a map does not affect a report.
