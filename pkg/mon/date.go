@@ -108,7 +108,10 @@ func (s *State) stampAt(now, tolerance osdmap.UnixMilli) stamp {
 		next.time, by = max(s.time+1, now), 0
 		next.edits = []configEdit{all.with(lead{next.time, by})}
 	case next.wentBack > 0, hasLeaptAhead:
-		next.time = s.nextModified(now, epochSpread)
+		// These monitors may have been restored from a copy. With a small step they would live through the same
+		// milliseconds again, and could give a new map the epoch and creation time of a lost one (protocol 3.4).
+		spread := min(max(next.wentBack/10, epochSpread), recoverySpread)
+		next.time = s.nextModified(now, spread)
 		by = next.time - now
 		next.edits = []configEdit{all.with(lead{next.time, by})}
 	}

@@ -326,6 +326,14 @@ seconds: 7`),
 		o:   Options{Seed: 89, Mixed: true}, allFaults: true,
 	},
 	{
+		was: "restored monitors whose clock was behind gave a new map the epoch and creation time of a lost one",
+		o:   Options{Seed: 30320, Mixed: true}, allFaults: true,
+	},
+	{
+		was: "a PG with only an unfound object kept its reservations, so the backfills of another pool never started",
+		o:   Options{Seed: 20264, Mixed: true}, mistakes: true,
+	},
+	{
 		was: "simulator: the operator ignored a PG outside the workload that waited for a lost OSD, and blocked the balancer",
 		o:   Options{Seed: 30244, Mixed: true}, allFaults: true,
 	},
