@@ -108,14 +108,20 @@ func (s *State) stampAt(now, tolerance osdmap.UnixMilli) stamp {
 		next.time, by = max(s.time+1, now), 0
 		next.edits = []configEdit{all.with(lead{next.time, by})}
 	case next.wentBack > 0, hasLeaptAhead:
-		// These monitors may have been restored from a copy. With a small step they would live through the same
-		// milliseconds again, and could give a new map the epoch and creation time of a lost one (protocol 3.4).
-		spread := min(max(next.wentBack/10, epochSpread), recoverySpread)
-		next.time = s.nextModified(now, spread)
+		next.time = s.nextModified(now, epochSpread)
 		by = next.time - now
 		next.edits = []configEdit{all.with(lead{next.time, by})}
 	}
 	next.date, next.mapTime = next.time-by, max(next.time, s.nextModified(now+by, epochSpread))
+
+	// Monitors that were restored from a copy live through the same state's times again if their date has gone back. So
+	// their first map skips ahead, or it could get the epoch and creation time of a lost one (protocol 3.4).
+	if s.m != nil {
+		spread := min((by-all.at(s.m.Modified()))/10, recoverySpread)
+		if spread > epochSpread {
+			next.mapTime = max(next.mapTime, max(s.time, s.m.Modified())+1+now%spread)
+		}
+	}
 	return next
 }
 

@@ -59,8 +59,8 @@ func TestDates(t *testing.T) {
 func TestRestoredMonitorsSkipAhead(t *testing.T) {
 	t.Parallel()
 	const hour, clocks = 3600 * 1000, 10_000
-	st := &State{time: 1000 * hour}
-	lost := st.stampAt(st.time+50, farBehind).mapTime
+	st := &State{time: 1000 * hour, m: osdmap.New(osdmap.UUID{1}, 1000*hour)}
+	lost := st.stampAt(st.time+51, farBehind).mapTime
 	repeats := 0
 	for ms := range osdmap.UnixMilli(clocks) {
 		if st.stampAt(st.time-hour+ms, farBehind).mapTime == lost {
