@@ -38,6 +38,12 @@ func (s *State) mutes() []health.Mute {
 	return all
 }
 
+// isTimedMute reports whether a setting stores a mute that has an end.
+func isTimedMute(e configEdit) bool {
+	var m health.Mute
+	return e.Who == muteTarget && json.Unmarshal([]byte(e.Value), &m) == nil && m.Until > 0
+}
+
 // muteEdit returns the setting that stores a mute.
 func muteEdit(m *health.Mute) configEdit {
 	return configEdit{Who: muteTarget, Name: m.Code, Value: string(jsonOf(m))}

@@ -154,6 +154,8 @@ func (s *State) useSettings(o *Rebuilt, diverged bool) {
 	for _, e := range o.settings.Set {
 		s.config = append(s.config, configEdit{Who: e.Who, Name: e.Name, Value: e.Value})
 	}
+	// A mute's end is in the lost state's time, which OSDs do not know, and which a wrong clock may have put years ahead.
+	s.config = slices.DeleteFunc(s.config, isTimedMute)
 	slices.SortFunc(s.config, compareConfig)
 	s.configVersion = max(s.configVersion, o.settings.Version)
 }

@@ -331,6 +331,7 @@ var advisedRelease = regexp.MustCompile(`zeph osd release ([0-9]+) --yes`)
 func (op *operator) releaseKept() {
 	op.command(func(d objecter.Done) {
 		op.c.w.After(adviceEvery, op.releaseKept)
+		op.giveUpWitnesses(d.Bulk)
 		advice := advisedRelease.FindSubmatch(d.Bulk)
 		if advice == nil {
 			return
@@ -341,4 +342,20 @@ func (op *operator) releaseKept() {
 			return objecter.OSDCommand{Token: t, OSD: id, Name: "osd release", Timeout: adviceEvery}
 		}, func(objecter.Done) {})
 	}, "health")
+}
+
+var advisedWitnessLoss = regexp.MustCompile(`if they are permanently gone: zeph osd lost ([0-9 ]+) --yes`)
+
+// giveUpWitnesses follows the advice of MON_UNCONFIRMED for the disks that the operator has replaced. The recovery has
+// undone the command that declared them lost, and their empty successors can confirm nothing.
+func (op *operator) giveUpWitnesses(health []byte) {
+	advice := advisedWitnessLoss.FindSubmatch(health)
+	if advice == nil {
+		return
+	}
+	for id := range strings.FieldsSeq(string(advice[1])) {
+		if o := op.c.osds[must(strconv.Atoi(id))]; op.declaredLost[o] > 0 && op.hasOtherStore(o) {
+			op.command(nil, "osd lost", "id", id, "yes", "true")
+		}
+	}
 }

@@ -326,6 +326,14 @@ seconds: 7`),
 		o:   Options{Seed: 89, Mixed: true}, allFaults: true,
 	},
 	{
+		was: "a mute that was made while the clock was years ahead lasted for years after a recovery from the OSDs",
+		o:   Options{Seed: 30622, Mixed: true}, allFaults: true,
+	},
+	{
+		was: "simulator: the operator let recovered monitors wait forever for a disk that had been replaced",
+		o:   Options{Seed: 30824, Mixed: true}, allFaults: true,
+	},
+	{
 		was: "restored monitors whose clock was behind gave a new map the epoch and creation time of a lost one",
 		o:   Options{Seed: 30320, Mixed: true}, allFaults: true,
 	},
