@@ -31,15 +31,19 @@ type OrphanCount struct {
 
 // Orphans counts the objects that belong to no PG, by pool. The result does not change while the store is open.
 func (s *Store) Orphans() []OrphanCount {
-	return slices.SortedFunc(maps.Values(s.orphans), func(a, b OrphanCount) int { return cmp.Compare(a.Pool, b.Pool) })
+	if s.orphans == nil {
+		return nil
+	}
+	return slices.SortedFunc(maps.Values(*s.orphans), func(a, b OrphanCount) int { return cmp.Compare(a.Pool, b.Pool) })
 }
 
 func (s *Store) countOrphans() error {
-	s.orphans = map[osdmap.PoolID]OrphanCount{}
+	counts := map[osdmap.PoolID]OrphanCount{}
+	s.orphans = &counts
 	return s.eachOrphan(func(it store.Item) error {
 		pool := it.Key.Pool % asideStep
-		n := s.orphans[pool]
-		s.orphans[pool] = OrphanCount{pool, n.Objects + 1, n.Bytes + it.Info.Size}
+		n := counts[pool]
+		counts[pool] = OrphanCount{pool, n.Objects + 1, n.Bytes + it.Info.Size}
 		return nil
 	})
 }
