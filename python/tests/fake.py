@@ -41,6 +41,9 @@ class FakeConnection:
         self.write_only = False     # the client may not read
         self._lock, self._writes = threading.RLock(), itertools.count(1)
 
+    def _check_patch(self) -> None:
+        """Does nothing, because there is no network thread that a patch could block."""
+
     def another(self) -> FakeConnection:
         """Returns a connection to the same objects, with its own hooks."""
         other = FakeConnection()

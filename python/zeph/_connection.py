@@ -147,6 +147,10 @@ class Connection:
     def __reduce__(self) -> NoReturn:
         raise TypeError("a connection cannot be sent to another process: call zeph.connect there")
 
+    def _check_patch(self) -> None:
+        """Raises Closed if gevent or eventlet has patched the process since the connection was opened."""
+        self._client.network.check_patch()
+
     def close(self) -> None:
         """Closes the connection. Other threads' requests fail with errors.Closed."""
         with self._lock:

@@ -446,7 +446,7 @@ class Ioctx:
         self._check_name(name)
         pool, completion.ioctx = self._open(), self
         with translated():  # now, because a completion has only an errno, and no reason
-            pool._connection._client.network.check_patch()
+            pool._connection._check_patch()
         self._background.start(self, key_of(pool, name), completion, lambda: work(pool), failed)
         return completion
 
