@@ -60,7 +60,7 @@ func (w *change) replay(l *leader, st *State) bool {
 }
 
 // reject fails the command once the draft has stored the rejection. Errors that invite a retry are not stored, and
-// neither are those of a dry run.
+// neither are a dry run's.
 func (w *change) reject(l *leader, d *draft, err *wire.Error) verdict {
 	if err.Code.Outcome() != wire.Definite || (args{cmd: w.cmd}).isTrue(dryRun) {
 		for _, a := range w.askers {

@@ -44,7 +44,7 @@ type fact struct {
 type falsehood struct {
 	claim  claim
 	fact   string
-	within time.Duration // how long it may last; it starts anew if that changes, as when a dead OSD restarts
+	within time.Duration // how long it may last; it starts over if that changes, as when a dead OSD restarts
 }
 
 // claimChecker holds what health and status say against the disks and processes (I16). It sends no messages and draws

@@ -9,7 +9,7 @@ import (
 )
 
 // slowLink is one direction of a slow link in front of a node. The workload's objects are tiny, so every payload takes
-// as long as a large one would. Sessions take turns, and other messages wait only behind those of their own session.
+// as long as a large one would. Sessions take turns, and other messages wait only within their own session.
 type slowLink struct {
 	perPayload time.Duration
 	free       time.Duration // when the payloads that have started will have crossed
