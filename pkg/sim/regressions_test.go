@@ -21,6 +21,7 @@ var regressions = []struct {
 	// Any change to the protocol can make o miss that state. It is then sought with other seeds of these options, or
 	// with other timings of o if this is nil.
 	instead *Options
+	misses  uint64 // how many timings after the first are known to miss the state, so that the search can skip them
 
 	mistakes  bool // the run needs the operator's mistakes
 	allFaults bool // it also needs leaps, lag and contention
@@ -175,6 +176,7 @@ seconds: 7`),
 		was:     "a divergent revert was adopted although an older version was safe, so snapshots lost that version",
 		o:       Options{Seed: 18548, Mixed: true},
 		reaches: "pg resolves an unfound object by itself",
+		misses:  54,
 	},
 	{
 		was:     "the source of a rollback was trimmed, and a revert to the middle of that rollback then removed the object",
@@ -190,6 +192,7 @@ seconds: 7`),
 		was:     "with min_size 1, a listing showed an interrupted write that one of two members had, and that was then given up",
 		o:       Options{Seed: 15686, Mixed: true},
 		reaches: "pg finds no copy of an object",
+		misses:  25,
 	},
 	{
 		was:     "an interrupted write was adopted into a snapshot that a lone OSD had served without it",
@@ -206,11 +209,13 @@ seconds: 7`),
 		was:     "an OSD that had served alone lost its newest writes, and health had no advice for the incomplete PG",
 		o:       Options{Seed: 40312, Mixed: true},
 		reaches: "pg is incomplete",
+		misses:  115,
 	},
 	{
 		was:     "a write on k shards was settled, because a corrupt record made its object seem empty",
 		o:       Options{Seed: 40913, Mixed: true},
 		reaches: "pg peers again to undo writes in doubt",
+		instead: &Options{Scenario: narrow("bad-disk-shards")},
 	},
 	{
 		was:     "a new member without a copy was no witness for a trimmed write, so a snapshot lost the object",
@@ -231,6 +236,7 @@ seconds: 7`),
 		was:     "an unsure primary that served alone left removed objects on a stale backfill target",
 		o:       Options{Seed: 6410, Mixed: true},
 		reaches: "pg restores an object from a former member",
+		misses:  17,
 	},
 	{
 		was:     "a clone with a corrupt record stopped the backfill of a primary that served alone",
@@ -241,11 +247,13 @@ seconds: 7`),
 		was:     "a revert gave a corrupt clone a new version",
 		o:       Options{Seed: 24, Mixed: true, Scenario: decaying(2)},
 		reaches: "pg resolves an unfound object by itself",
+		instead: &Options{Scenario: narrow("bad-disk-snapshots")},
 	},
 	{
 		was:     "the source of a rollback was trimmed after the log had lost the entry that marked the object",
 		o:       Options{Seed: 1408, Luck: 352, Mixed: true, Scenario: decaying(2)},
 		reaches: "pg resolves an unfound object by itself",
+		misses:  56,
 	},
 	{
 		was: "the source of a rollback was trimmed, as above, with the timing that first showed it",
@@ -260,11 +268,13 @@ seconds: 7`),
 		was:     "recovery replaced a renumbered member's old shard, which was one of the last two",
 		o:       Options{Seed: 3194, Mixed: true, Scenario: decaying(1)},
 		reaches: "pg backfill waits for recovery to read a shard",
+		misses:  18,
 	},
 	{
 		was:     "an object came back, because the second member to remove it had since been missing other objects",
 		o:       Options{Seed: 3926, Mixed: true, Scenario: decaying(1)},
 		reaches: "pg finds that an object on a former member was removed",
+		misses:  35,
 	},
 	{
 		was:     "a revert restored a copy from before a removal that only a former member's log still had",
@@ -290,6 +300,7 @@ seconds: 7`),
 		was:     "backfill passed a clone whose corrupt key sorted into the next batch",
 		o:       Options{Seed: 10182, Mixed: true, Scenario: decaying(1)},
 		reaches: "pg backfill waits for a comparison of the replicas",
+		misses:  19,
 	},
 	{
 		was:     "the source of a rollback was trimmed, because a later write hid that a member lacked the last slice",
@@ -394,7 +405,8 @@ func TestRegressions(t *testing.T) {
 					t.Logf("%s: reached in run %d", g.was, n+1)
 					return
 				}
-				if o.Luck++; g.instead != nil {
+				o.Luck = g.o.Luck + g.misses + n + 1
+				if g.instead != nil {
 					o = *g.instead
 					o.Seed = n + 1
 				}
