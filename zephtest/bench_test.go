@@ -16,7 +16,7 @@ import (
 )
 
 // BenchmarkOperation writes and reads objects in a cluster with three OSDs on disk and three replicas. Allocations
-// cover the client, the OSDs and the monitor together. docs/internals/performance.md has the figures:
+// cover the client, the OSDs and the monitor together.
 //
 //	go test -run - -bench Operation ./zephtest
 func BenchmarkOperation(b *testing.B) {
