@@ -42,11 +42,12 @@ type sentStat struct {
 }
 
 const (
-	maxChangedPGs = 1000 // maximum number of new or changed PGs per beacon
-	maxOtherPGs   = 50   // maximum number of unchanged PGs per beacon, which are sent round-robin
-	maxSlowest    = 3    // maximum number of slow operations named in a beacon
-	maxFailedPGs  = 10   // maximum number of failed replicas named in a beacon
-	maxOrphaned   = 100  // maximum number of pools whose orphans a beacon counts
+	maxChangedPGs = 1000      // maximum number of new or changed PGs per beacon
+	maxOtherPGs   = 50        // maximum number of unchanged PGs per beacon, which are sent round-robin
+	maxNameBytes  = 128 << 10 // total length of the names of unreadable objects at which a beacon takes no more PGs
+	maxSlowest    = 3         // maximum number of slow operations named in a beacon
+	maxFailedPGs  = 10        // maximum number of failed replicas named in a beacon
+	maxOrphaned   = 100       // maximum number of pools whose orphans a beacon counts
 	beaconTimeout = 3 * time.Second
 )
 
@@ -143,6 +144,7 @@ func (b *beacons) confirmed(stats []wire.PGStat, term uint64) {
 func (b *beacons) nextStats() (stats []wire.PGStat, complete bool) {
 	complete = true
 	var others []*wire.PGStat
+	nameBytes := 0
 	for i := range b.pgs.order {
 		s := b.pgs.order[(b.turn+i)%len(b.pgs.order)]
 		if !s.primary() {
@@ -156,8 +158,9 @@ func (b *beacons) nextStats() (stats []wire.PGStat, complete bool) {
 			if len(others) < maxOtherPGs {
 				others = append(others, stat)
 			}
-		case len(stats) < maxChangedPGs:
+		case len(stats) < maxChangedPGs && nameBytes < maxNameBytes:
 			stats = append(stats, *stat)
+			nameBytes += len(stat.Unreadable.Namespace) + len(stat.Unreadable.Object)
 		default:
 			complete = complete && known
 		}

@@ -134,7 +134,7 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	q.listed = nil
 	q.missing.interrupted = a.Info.Interrupted
 	q.release, q.bundles = releaseOfActivated(a), a.Bundles
-	q.probes = a.Probes
+	q.probes, q.replaces = a.Probes, a.Replaces
 	q.keepsLog = p.own.wouldOverflowTrim(q)
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)

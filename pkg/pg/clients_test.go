@@ -125,6 +125,10 @@ func (op *clientOp) fill(name string, args []string) bool {
 	case "discard":
 		op.bulk = nil
 		writes(wire.Step{Op: wire.StepIsVersion}, wire.Step{Op: wire.StepRemove})
+	case "overwrite":
+		writes(wire.Step{Op: wire.StepClearOmap}, wire.Step{Op: wire.StepWriteFull, Length: n})
+	case "recreate":
+		writes(wire.Step{Op: wire.StepIsVersion}, wire.Step{Op: wire.StepRemove}, wire.Step{Op: wire.StepWriteFull, Length: n})
 	case "probe":
 		writes(wire.Step{Op: wire.StepWriteFull, Length: n}, wire.Step{Op: wire.StepRemove})
 	case "create":

@@ -103,13 +103,23 @@ func (li *lister) advance(l *listing) {
 
 // needsRecovery reports whether recovery has yet to copy an object that a listing is waiting for.
 func (li *lister) needsRecovery(l *listing, k store.Key) bool {
-	return li.own.missing.has(k) || li.isInQuestion(l, k)
+	isRecoverable := li.own.missing.has(k) && !li.queue.recovery.isCorruptEverywhere(k)
+	return isRecoverable || li.isInQuestion(l, k)
 }
 
 // isInQuestion reports whether a listing must not show an object yet, because a snapshot would change if a faulty disk
 // undid the object's last write (25.5).
 func (li *lister) isInQuestion(l *listing, k store.Key) bool {
-	return l.list.Snap != 0 && li.queue.recovery.mayBeUndone(k)
+	return l.list.Snap != 0 && li.queue.recovery.mayBeUndone(k) && !li.isLost(k)
+}
+
+// isLost reports whether an object is corrupt everywhere for certain, so that waiting for it is futile (8.10).
+func (li *lister) isLost(k store.Key) bool {
+	if !li.queue.recovery.isCorruptEverywhere(k) {
+		return false
+	}
+	isLost, _ := li.queue.recovery.salvager().proveLost(k)
+	return isLost
 }
 
 // awaitRecovery makes a listing wait for the first of some objects, and has them recovered ahead of the others.

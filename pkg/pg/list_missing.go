@@ -128,13 +128,14 @@ func (li *lister) addStandIns(query *pageQuery, l *listing) (undescribed []store
 	for _, k := range keys {
 		need := li.own.missing.need[k].Need
 		record, isDescribed := in.records[k]
-		if mayShow(&l.list, k, need) && (!isDescribed || record.Version != need) {
+		isUnknown := mayShow(&l.list, k, need) && (!isDescribed || record.Version != need)
+		if isUnknown && !li.queue.recovery.isCorruptEverywhere(k) {
 			undescribed = append(undescribed, k)
 			continue
 		}
 		// An object that the listing does not show needs a stand-in too, which hides its outdated record.
 		info := store.Info{Version: store.Version(need), Size: record.Size, Modified: record.Modified}
-		standIn := pageItem{Item: store.Item{Key: k, Info: info}, isStandIn: true, omapBytes: record.OmapBytes}
+		standIn := pageItem{Item: store.Item{Key: k, Info: info, Damaged: isUnknown}, isStandIn: true, omapBytes: record.OmapBytes}
 		query.standIns = append(query.standIns, standIn)
 	}
 	if len(in.records) > 0 {

@@ -148,6 +148,9 @@ func (q *pageQuery) records(r store.Reader) iter.Seq2[store.Item, error] {
 // recovered and written again since the stand-in was chosen. A higher version alone does not show that, because a
 // divergent one from an earlier interval can be higher too.
 func (q *pageQuery) isOutdated(stored *store.Item, standIn *pageItem) bool {
+	if standIn.Damaged && (stored.Damaged || stored.Info.Version == standIn.Info.Version) { // no member knows more
+		return false
+	}
 	if stored.Damaged {
 		return !isMisnamed(stored.Key, &q.pool) // otherwise the record may hide another object
 	}

@@ -146,11 +146,11 @@ func (c *localReplica) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how e
 			t.SetShardVersion(k, store.Version(sub.Version), modifiedBy(sub.Steps, sub.Modified), c.info.Shard)
 		}
 		// Handle the special writes that the primary issues to give up on unfound objects: a revert, or
-		// the deletion of a missing object.
+		// the deletion or replacement of a missing object.
 		switch {
 		case len(sub.Steps) == 0:
 			c.applyRevert(t, sub, k)
-		case e.Delete && c.missing.has(k):
+		case (e.Delete || sub.Replaces) && c.missing.has(k):
 			c.changeMissing(t, map[store.Key]*wire.PGMissing{k: nil})
 		}
 	}

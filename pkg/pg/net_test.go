@@ -117,6 +117,9 @@ func (n *network) send(o *testOSD, s core.Send, call *core.Call) {
 	if notify, ok := m.body.(*wire.PGNotify); ok && o.older {
 		notify.Paged = false
 	}
+	if a, ok := m.body.(*wire.PGActivated); ok && (o.older || o.speaks07) {
+		a.Replaces = false
+	}
 	if o.speaks07 {
 		speakAs07(m.body)
 	}

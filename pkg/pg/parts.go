@@ -64,6 +64,20 @@ type locker interface {
 	locks(store.Key) bool
 }
 
+// findingKeeper is the interface through which the writer accesses the scrubber.
+type findingKeeper interface {
+	locker
+	noteOrdered(store.Key, *wire.SubWrite) // a write may resolve a finding
+}
+
+// salvaging is the interface through which the queue accesses recovery for an object that is corrupt everywhere.
+type salvaging interface {
+	proveLost(store.Key) (isLost bool, unasked []osdmap.OSDID)
+	search(store.Key)
+	collect(k store.Key, wantsOmap bool, then func(*remains))
+	giveUp(store.Key, *remains) (bool, *wire.Error)
+}
+
 // healing is the interface through which the queue accesses recovery.
 type healing interface {
 	locker
@@ -81,6 +95,7 @@ type healing interface {
 	isUnfound(store.Key) bool           // no reachable replica has the object
 	isCorruptEverywhere(store.Key) bool // the object has replicas, but none is intact
 	waitsFor(store.Key) (Waits, bool)   // what is delaying the object's recovery to this OSD
+	salvager() salvaging
 }
 
 // restarter is the interface through which the writer restarts the PG.
@@ -112,6 +127,8 @@ type ordering interface {
 type repairs interface {
 	beingRepaired() []store.Key // locally corrupt objects whose version only a scrub can determine
 	scrubEnded()
+	awaitsOnlyCorrupt() bool
+	unfoundKeys() []store.Key
 }
 
 // scrubs is the interface through which recovery accesses the scrubber.
@@ -120,4 +137,6 @@ type scrubs interface {
 	noteCorruptReplica()           // reports corruption on a second replica, so that all objects are scrubbed
 	isUnrepairable(store.Key) bool // the last scrub could not reconstruct the object
 	isRunning() bool
+	versionOfUnrepairable(store.Key) wire.PGVersion
+	forgetLost(store.Key) bool // drops the finding that the object is unrepairable; false if there is none
 }

@@ -36,7 +36,7 @@ type queue struct {
 }
 
 // init wires the queue, its writer and its lister to the primary's other parts.
-func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub locker,
+func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub findingKeeper,
 	backend ioBackend, pg restarter) {
 	*qu = queue{
 		env: g.env, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery, backend: backend,
@@ -90,7 +90,8 @@ type operation struct {
 	clonedRows uint64 // Minimum number of omap entries in the clone if the last copy step made progress; see preserve.
 	recloned   bool   // cloning was restarted because a copy step made no progress
 
-	source *rollbackSource // what a rollback has read from the store; nil until then
+	source  *rollbackSource // what a rollback has read from the store; nil until then
+	remains *remains        // what is left of an object that is corrupt everywhere; nil until it is needed
 }
 
 // handleWrite adds a client write to its object's queue.
@@ -228,14 +229,9 @@ func (o *object) retry(op *operation) {
 // start starts the operation at the head of a queue.
 func (qu *queue) start(o *object, op *operation) outcome {
 	switch {
-	// Fail the operation if every replica of the object is corrupt. In a pool of size 1, this applies only if the
-	// object is also marked missing, so that a client can still remove a corrupt object (8.6).
-	case qu.recovery.isCorruptEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)):
-		code := wire.Damaged
-		if op.write != nil && op.write.Resend { // an earlier attempt may have been executed
-			code = wire.Forgotten
-		}
-		return qu.failOp(op, code.Errorf("object %v: all replicas are corrupt", o.key))
+	// In a pool of size 1, the intact parts of a corrupt object stay usable unless it is also marked missing (8.6).
+	case qu.recovery.isCorruptEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key) || op.overwritesData(o)):
+		return replacer{&qu.writer}.start(o, op)
 	case qu.isRejectedHere(o.key):
 		return qu.startRejected(o, op)
 	case qu.own.missing.has(o.key):

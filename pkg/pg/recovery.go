@@ -61,6 +61,7 @@ type transfer struct {
 	source      storedAs       // what to pull; see isPlain
 	reverts     bool           // the source is pulled in place of the needed version, which stays missing
 	rescue      *rescue        // set if the source is the clone of the needed version
+	salvage     *salvageJob    // set if only the readable metadata is wanted, and nothing is stored
 	outdated    bool           // a replica has appeared since the object was pulled under its own key and version
 	stored      bool           // the pulled object is durable
 	early       *pulledCopy    // what reads may use until then; see offerEarly

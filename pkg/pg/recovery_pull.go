@@ -62,6 +62,10 @@ func (rec *recovery) pull(tr *transfer) {
 // sourcesExhausted handles a pull whose current part no reachable OSD has intact. The object is then unfound, unless
 // some replica has the same content in a clone's head, or in a head's clone (25.9).
 func (rec *recovery) sourcesExhausted(tr *transfer) {
+	if tr.salvage != nil {
+		salvager{rec}.endSalvage(tr, false)
+		return
+	}
 	if tr.malformed != "" { // that source may well have the object intact, so it is not unfound
 		rec.setAside(tr, tr.malformed)
 		return
@@ -134,6 +138,11 @@ func (rec *recovery) acceptPart(tr *transfer, p *wire.PGPush, bulk []byte) {
 	var received []byte // the buffer to recycle once the part is stored
 	if p.Pulled {
 		received = bulk
+	}
+	if tr.salvage != nil {
+		salvager{rec}.acceptRemains(tr, p)
+		rec.host.recycle(received)
+		return
 	}
 	rec.backend.preparePart(tr, p, bulk, func(data []byte) { rec.storeWhenAdmitted(tr, p, data, received) })
 }
@@ -236,6 +245,9 @@ func (tr *transfer) noteReply(id osdmap.OSDID, t fallback.Testimony) {
 // pulled completes a pull whose object is durable.
 func (rec *recovery) pulled(tr *transfer) {
 	tr.stored = true
+	if !tr.reverts && rec.scrub.forgetLost(tr.key) { // an OSD outside the acting set had it
+		rec.scrub.noteCorruptReplica()
+	}
 	rec.endTransfer(tr)
 	switch {
 	case !tr.client:

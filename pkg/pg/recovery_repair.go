@@ -72,24 +72,29 @@ func (rec *recovery) searchBeyondActing(k store.Key, need wire.PGVersion) {
 const unknownSeq = 1 << 62
 
 // searchUnknownVersion is like searchBeyondActing, for an object whose record is corrupt, and which was written in the
-// given epoch or later. It makes up a version that no replica has and no other object shares. That version keeps the
-// object's place among its clones, so that its loss marker does not hide them.
+// given epoch or later.
 func (rec *recovery) searchUnknownVersion(k store.Key, since osdmap.Epoch) {
 	if rec.iv.Size == 1 || !rec.scrub.isUnrepairable(k) {
 		return
 	}
-	end := cloneKey(k, wire.PGVersion(store.LastVersion))
-	rec.host.read(func(r store.Reader) any { return listAll(r, k.Head(), end) }, func(res any) {
-		family, _ := res.([]store.Item)
-		for _, it := range family {
-			since = max(since, it.Key.Clone.Epoch)
-		}
-		if k.IsClone() {
-			since = replacedBy(k, family, rec.Epoch())
-		}
-		name := crc32.ChecksumIEEE([]byte(k.Namespace+"/"+k.Name)) + uint32(k.Clone.Seq)<<2
-		rec.searchBeyondActing(k, wire.PGVersion{Epoch: since, Seq: unknownSeq | uint64(name>>2)<<32 | uint64(k.Hash)})
+	now := rec.Epoch()
+	rec.host.read(func(r store.Reader) any { return inventVersion(r, k, since, now) }, func(res any) {
+		rec.searchBeyondActing(k, res.(wire.PGVersion))
 	})
+}
+
+// inventVersion makes up a version that no replica has and no other object shares. That version keeps the object's
+// place among its clones, so that its loss marker does not hide them. It does I/O, so it runs outside the state machine.
+func inventVersion(r store.Reader, k store.Key, since, now osdmap.Epoch) wire.PGVersion {
+	family, _ := listAll(r, k.Head(), cloneKey(k, wire.PGVersion(store.LastVersion))).([]store.Item)
+	for _, it := range family {
+		since = max(since, it.Key.Clone.Epoch)
+	}
+	if k.IsClone() {
+		since = replacedBy(k, family, now)
+	}
+	name := crc32.ChecksumIEEE([]byte(k.Namespace+"/"+k.Name)) + uint32(k.Clone.Seq)<<2
+	return wire.PGVersion{Epoch: since, Seq: unknownSeq | uint64(name>>2)<<32 | uint64(k.Hash)}
 }
 
 // replacedBy returns the epoch of the version that follows a clone in its family, or latest if there is none.
@@ -133,7 +138,8 @@ func (rec *recovery) makeMissing(k store.Key, need wire.PGVersion) {
 	rec.demand(k)
 }
 
-// isCorruptEverywhere reports whether an object has replicas but none of them is intact.
+// isCorruptEverywhere reports whether an object has replicas, but none of those that were examined is intact. See
+// salvager.proveLost for the others.
 func (rec *recovery) isCorruptEverywhere(k store.Key) bool {
 	foundNoneIntact := rec.unfound[k].corrupt && !rec.unfound[k].reverting
 	return foundNoneIntact || rec.scrub.isUnrepairable(k)

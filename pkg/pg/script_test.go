@@ -90,7 +90,8 @@ import (
 //	append, remove, create, cas c1 OBJ OLD NEW    (cas compares the xattr "v" and sets it, and writes NEW)
 //	load c1 N            writes N new objects
 //	fill c1 OBJ BYTES    writes an object of that size
-//	discard c1 OBJ       removes an object if it is corrupt
+//	discard c1 OBJ       removes an object if its record is corrupt; "recreate c1 OBJ TEXT" also writes it again
+//	overwrite c1 OBJ TEXT  writes an object and clears its omap
 //	probe c1 OBJ TEXT    writes an object and removes it, in one request; "probes c1 N" does so for N objects
 //	tag c1 OBJ TEXT      sets only the xattr "v"
 //	keys c1 OBJ N        sets N omap keys, from 00000 up; "unset c1 OBJ FROM TO" removes a range of keys

@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"slices"
 	"time"
 
 	"zeph/pkg/osdmap"
@@ -48,6 +49,7 @@ type scrub struct {
 	keys      keyRange      // objects in the chunk
 	replicas  []chunkListing
 	consulted []osdmap.OSDID // OSDs outside the acting set that are asked too; see scrub_former.go
+	skipped   []store.Key    // sorted; see maySkipMissing
 	orders    []*repairOrder
 	found     []Inconsistency // in the current chunk
 	result    findings        // in the earlier chunks
@@ -139,7 +141,7 @@ func (s *scrubber) tick() {
 	switch s.step {
 	case scrubIdle:
 		s.requestIfDue()
-		if !s.requested || !s.peering.isActive() || s.group.someMissing() {
+		if !s.requested || !s.peering.isActive() || (s.group.someMissing() && !s.maySkipMissing()) {
 			s.reservations.release()
 			return
 		}
@@ -150,6 +152,9 @@ func (s *scrubber) tick() {
 		if s.urgent || s.reservations.mayStart() {
 			s.requested, s.keys.first, s.result, s.repaired = false, true, findings{}, 0
 			s.keys.from, _ = s.own.span().Bounds()
+			if s.group.someMissing() && s.maySkipMissing() {
+				s.skipped = s.recovery.unfoundKeys()
+			}
 			if s.repair {
 				s.consulted = s.group.toConsult()
 			}
@@ -326,10 +331,14 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any, removals []wire.PGRem
 // compareChunk schedules the repairs of an ordinary scrub. all holds the objects that any acting replica lists.
 func (s *scrubber) compareChunk(others []chunkListing, all map[store.Key]bool) {
 	for _, k := range sortedKeys(all) {
+		if _, isSkipped := slices.BinarySearchFunc(s.skipped, k, store.Key.Compare); isSkipped {
+			continue
+		}
 		if !s.restoreClone(k, others) {
 			s.compareReplicas(k)
 		}
 	}
+	s.skipUnfound(all)
 	s.restoreFrom(others, all)
 	s.searchVanished(all)
 	s.removeLeftovers(all)

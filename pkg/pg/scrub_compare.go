@@ -19,6 +19,8 @@ type Inconsistency struct {
 	Repaired bool           `json:"repaired"`
 	Why      string         `json:"why,omitempty"` // why the object cannot be repaired
 	key      store.Key
+	version  wire.PGVersion
+	onlyData bool // no replica has a corrupt record or omap
 	lost     bool // cannot be reconstructed from any combination of replicas
 	deep     bool // found by a deep scrub
 }
@@ -38,11 +40,14 @@ func (s *scrubber) compareReplicas(k store.Key) {
 	if !deleted && want.IsZero() && s.isNoObject(k) {
 		deleted, nothing = true, "damaged record that belongs to no object"
 	}
-	in := Inconsistency{Object: k.String(), key: k, Version: want.String(), deep: s.deep}
+	in := Inconsistency{Object: k.String(), key: k, Version: want.String(), version: want, deep: s.deep, onlyData: true}
 	var right []wire.PGScrubObj
 	for _, c := range s.replicas {
 		o, there := c.objects[k]
 		wrong := WrongCopy{OSD: c.osd}
+		if slices.ContainsFunc(o.Damage, func(d wire.PGDamage) bool { return d.Part != store.PartData.String() }) {
+			in.onlyData = false
+		}
 		switch {
 		case deleted && !there, !deleted && there && o.Version == want && len(o.Damage) == 0 && o.Shard == s.group.shardOf(c.osd):
 			in.Right = append(in.Right, c.osd)

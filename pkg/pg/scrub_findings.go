@@ -10,12 +10,12 @@ import (
 // findings is the result of a scrub. A failing disk can make every object inconsistent, so it counts them all but
 // describes only as many as one reply can list.
 type findings struct {
-	inconsistent uint64             // objects that were inconsistent, including those that were repaired
-	left         uint64             // objects that are still inconsistent
-	listed       []Inconsistency    // the first of those
-	listedBytes  int                // size of the listed findings in a reply
-	unlistedDeep uint64             // how many of the others a deep scrub found
-	lost         map[store.Key]bool // objects that cannot be repaired; true if a deep scrub found that
+	inconsistent uint64                    // objects that were inconsistent, including those that were repaired
+	left         uint64                    // objects that are still inconsistent
+	listed       []Inconsistency           // the first of those
+	listedBytes  int                       // size of the listed findings in a reply
+	unlistedDeep uint64                    // how many of the others a deep scrub found
+	lost         map[store.Key]lostFinding // objects that cannot be repaired
 }
 
 // maxListedBytes leaves room in a control message for the rest of the reply.
@@ -29,7 +29,7 @@ func (f *findings) add(in *Inconsistency) {
 	}
 	f.left++
 	if in.lost {
-		f.addLost(in.key, in.deep)
+		f.addLost(in.key, lostFinding{in.version, in.deep})
 	}
 	if text, err := json.Marshal(in.one()); err == nil && f.listedBytes+len(text) < maxListedBytes {
 		f.listed, f.listedBytes = append(f.listed, *in), f.listedBytes+len(text)+1
@@ -38,11 +38,12 @@ func (f *findings) add(in *Inconsistency) {
 	}
 }
 
-func (f *findings) addLost(k store.Key, deep bool) {
+func (f *findings) addLost(k store.Key, lost lostFinding) {
 	if f.lost == nil {
-		f.lost = map[store.Key]bool{}
+		f.lost = map[store.Key]lostFinding{}
 	}
-	f.lost[k] = f.lost[k] || deep
+	lost.deep = lost.deep || f.lost[k].deep
+	f.lost[k] = lost
 }
 
 // keepDeep carries over what earlier deep scrubs have found after a light scrub, which cannot detect those problems
@@ -60,9 +61,9 @@ func (f *findings) keepDeep(last *findings) {
 	}
 	f.left += last.unlistedDeep - min(unlisted, last.unlistedDeep)
 	f.unlistedDeep += last.unlistedDeep
-	for k, deep := range last.lost {
-		if deep && !again[k] {
-			f.addLost(k, true)
+	for k, lost := range last.lost {
+		if lost.deep && !again[k] {
+			f.addLost(k, lost)
 		}
 	}
 }

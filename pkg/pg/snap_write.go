@@ -15,6 +15,7 @@ type cloneState struct {
 	rows             uint64         // omap entries that the clone has
 	headRows         uint64         // omap entries in the head, all of which the clone needs
 	bytes, headBytes uint64         // size of the omap keys and values in the clone and in the head
+	isMarker         bool           // the replacement of a corrupt head was interrupted after its loss marker (8.10)
 	err              error
 }
 
@@ -61,7 +62,7 @@ func (ws *writer) preserve(o *object, op *operation, removes bool) outcome {
 	// entries, and there is nothing more to copy.
 	stalled := c.rows < min(c.headRows, op.clonedRows)
 	switch {
-	case c.version.IsZero(), stalled && !op.recloned:
+	case c.isMarker, c.version.IsZero(), stalled && !op.recloned:
 		op.clonedRows, op.recloned = 0, op.recloned || !c.version.IsZero()
 		ws.orderClone(o, c, wire.StepClone)
 		if c.headRows > 0 {
@@ -108,6 +109,7 @@ func (qu *queue) loadClone(o *object, k store.Key) {
 		}
 		c := &cloneState{
 			key: k, version: wire.PGVersion(clone.Version), rows: clone.OmapRows, headRows: head.OmapRows, err: err,
+			isMarker: isLossMarker(clone.Modified),
 		}
 		if c.rows < c.headRows { // an omap that cannot be read counts as empty, like a clone that does not exist
 			c.headBytes, _ = store.OmapBytes(r, k.Head())

@@ -105,7 +105,7 @@ func (sw *subWriter) applyIfPriorMatches(r *core.Received, reply *wire.SubWriteR
 	switch {
 	case w.EntryOnly:
 		sw.applySubWrite(r, reply, w, logOnly)
-	case deletes(w.Steps) || len(w.Steps) == 0 || followsUnstored:
+	case deletes(w.Steps) || len(w.Steps) == 0 || followsUnstored || w.Replaces:
 		sw.applyWhenAdmitted(r, reply, w, fullWrite, since)
 	case sw.own.missing.has(k), sw.own.missing.has(k.Head()):
 		sw.applySubWrite(r, reply, w, logAndMissing)

@@ -1,6 +1,10 @@
 package pg
 
 import (
+	"slices"
+	"strings"
+
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -21,9 +25,22 @@ func (p *primary) reportUnreadable() wire.UnreadableObjects {
 	if corrupt.count > 0 {
 		k = corrupt.first
 	}
-	return wire.UnreadableObjects{
+	u := wire.UnreadableObjects{
 		Corrupt: corrupt.count, Namespace: clipText(k.Namespace), Object: clipText(k.Name), Clone: k.IsClone(),
 	}
+	if corrupt.count == 0 {
+		return u
+	}
+	u.Namespace, u.Object = strings.ToValidUTF8(k.Namespace, ""), strings.ToValidUTF8(k.Name, "")
+	u.Exact = !isMisnamed(k, &p.pool)
+	isLater := func(s osdmap.Snap) bool { return s.ID > k.Clone.Epoch }
+	if at := slices.IndexFunc(p.host.snaps(), isLater); at >= 0 && k.IsClone() {
+		// The clone may be about to be trimmed, and then that snapshot does not contain it.
+		if id := p.host.snaps()[at].ID; serves(k, store.Version(salvager{&p.recovery}.versionOfLost(k)), id) {
+			u.Snap = id
+		}
+	}
+	return u
 }
 
 // tallyUnfound divides the unfound objects into those whose replicas are corrupt, and the rest.

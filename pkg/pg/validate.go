@@ -78,6 +78,9 @@ func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 	if w.EntryOnly { // the steps are not applied
 		return nil
 	}
+	if w.Replaces && !startsWithRemoval(w.Steps) {
+		return fmt.Errorf("the replacement of %q does not start with its removal", w.Object)
+	}
 	left := uint64(len(bulk))
 	for i, s := range w.Steps {
 		isChange := s.Op.ReplicatedSince() > 0

@@ -11,8 +11,7 @@ func (ws *writer) startWrite(o *object, op *operation) outcome {
 	if o.readers > 0 {
 		return waiting
 	}
-	w := &write{key: o.key, obj: o, op: op}
-	for _, step := range [...]func(*write) outcome{
+	return ws.orderAfter(&write{key: o.key, obj: o, op: op},
 		ws.checkResend,    // has it been executed before?
 		ws.repeatUnlogged, // has it failed before?
 		ws.awaitObject,    // is the object ready?
@@ -24,7 +23,12 @@ func (ws *writer) startWrite(o *object, op *operation) outcome {
 		ws.throttle,       // is there space for it?
 		ws.dropRejected,   // does it remove an object that cannot be recovered?
 		ws.cloneFirst,     // does a snapshot need the old version?
-	} {
+	)
+}
+
+// orderAfter orders a write unless one of the steps decides otherwise.
+func (ws *writer) orderAfter(w *write, steps ...func(*write) outcome) outcome {
+	for _, step := range steps {
 		if out := step(w); out != undecided {
 			return out
 		}
@@ -130,7 +134,12 @@ func (ws *writer) checkMembers(w *write) outcome {
 	return undecided
 }
 
-func (ws *writer) cloneFirst(w *write) outcome { return ws.preserve(w.obj, w.op, !w.next.exists) }
+func (ws *writer) cloneFirst(w *write) outcome {
+	if w.obj.proj.corrupt && ws.iv.Size == 1 && len(ws.host.snaps()) > 0 {
+		return replacer{ws}.giveUpRecord(w)
+	}
+	return ws.preserve(w.obj, w.op, !w.next.exists)
+}
 
 // accept locks the object for a write that has passed every step, updates its projected state, and orders the write.
 func (ws *writer) accept(w *write) {

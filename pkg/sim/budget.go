@@ -29,6 +29,7 @@ type budget struct {
 	corrupted  []corruptObject // objects that may not have been repaired yet
 	objects    []objectBudget  // by object index
 	lostWrites []LostWrite
+	isRuined   bool // checkRuin has corrupted its object on several disks
 	excess
 }
 
@@ -233,7 +234,7 @@ func (b *budget) noteAcked(op history.Operation, v wire.PGVersion) {
 
 // hasFaultyDisk reports whether some PG has not recovered from a faulty disk yet.
 func (b *budget) hasFaultyDisk() bool {
-	return slices.ContainsFunc(b.faults, func(f diskFault) bool { return f.node != nil })
+	return b.isRuined || slices.ContainsFunc(b.faults, func(f diskFault) bool { return f.node != nil })
 }
 
 // faultyDisks returns the disks whose faults affect an object.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/core"
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -30,6 +31,7 @@ type operator struct {
 	setback      string                  // why the latest step had no effect; see Live.Try
 	declaredLost map[*Node]time.Duration // when each OSD's old disk was last declared lost; never iterated
 	onCall       onCall
+	copies       map[string]string // the data of the objects that the operator could write again, by name
 }
 
 // onCall is the operator's state while it follows health's advice.
@@ -43,8 +45,10 @@ type onCall struct {
 // adviceEvery is how often the operator reads health.
 const adviceEvery = time.Second
 
-// advisedCommand matches the commands that the operator knows, and their argument.
-var advisedCommand = regexp.MustCompile(`zeph (osd lost|pg repair|pg unfound revert|pg unfound delete) (ID|[0-9][0-9a-f.]*(?: [0-9]+)*)`)
+// advisedCommand matches the commands that the operator knows, and their argument. The operator leaves the workload's
+// objects to their clients, whose history has to include every write.
+var advisedCommand = regexp.MustCompile(
+	`zeph (osd lost|pg repair|pg unfound revert|pg unfound delete|put|rm) ([\w-]+/ruin\.\d+|ID|[0-9][0-9a-f.]*(?: [0-9]+)*)`)
 
 // alert makes the operator follow health's advice until no disk is faulty. Scenario steps do not alert the operator,
 // because in a scenario the later steps play that role.
@@ -110,6 +114,9 @@ func (op *operator) runAdvised(text, name, arg string) bool {
 	if name == "osd lost" {
 		return slices.ContainsFunc(strings.Fields(arg), op.markLost)
 	}
+	if _, object, isObject := strings.Cut(arg, "/"); isObject {
+		return op.replace(text, name, object)
+	}
 	// Before it suggests giving up objects, health advises starting the OSDs that are down.
 	id, err := osdmap.ParsePGID(arg)
 	if err != nil || (name != "pg repair" && !op.allSurvivorsAreUp()) {
@@ -134,6 +141,34 @@ func (op *operator) runAdvised(text, name, arg string) bool {
 		}
 	})
 	return true
+}
+
+// replace follows the advice to put a corrupt object again, if the operator has a copy, or to remove it.
+func (op *operator) replace(text, name, object string) bool {
+	data, hasCopy := op.copies[object]
+	step := wire.Step{Op: wire.StepRemove}
+	switch {
+	case hasCopy != (name == "put"):
+		return false
+	case !op.allSurvivorsAreUp():
+		return true
+	case hasCopy:
+		step = wire.Step{Op: wire.StepWriteFull, Length: uint64(len(data))}
+	}
+	op.submit(op.writeEvent(object, data, step), func(d objecter.Done) {
+		if d.Err == nil {
+			op.c.countRareState("operator runs " + name)
+			op.story.narrate("sim", "as health advises, the operator runs "+text)
+		}
+	})
+	return true
+}
+
+// writeEvent returns an argument for submit that writes an object.
+func (op *operator) writeEvent(object, bulk string, steps ...wire.Step) func(core.Token) core.Event {
+	return func(t core.Token) core.Event {
+		return objecter.Write{Token: t, Object: op.c.objectNamed(object), Steps: steps, Bulk: []byte(bulk), Timeout: 5 * time.Second}
+	}
 }
 
 // markLost follows the advice to mark an OSD lost, if that OSD's disk has really failed.

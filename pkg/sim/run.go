@@ -381,6 +381,9 @@ func (r *Running) endAndCheck() {
 	r.checkers.replicas.checkMaps()
 	r.checkers.erasure.checkKept(clean)
 	final.checkDates()
+	if r.c.opt.Mixed && r.c.allClean() && r.operator.budget.why == "" {
+		r.injector.newFault("ruin", nil).checkRuin(final.limit)
+	}
 	for _, id := range final.unchecked {
 		r.unchecked = append(r.unchecked, r.c.pgName(id))
 	}

@@ -172,6 +172,11 @@ type Error struct {
 	Attempts uint32 `cbor:"55,keyasint,omitzero"`
 
 	Final bool `cbor:"58,keyasint,omitzero"` // no attempt with this request id has taken effect, or ever will
+
+	// With the code "damaged", the write would replace a corrupt object if it also cleared the unreadable omap.
+	OmapLost bool `cbor:"80,keyasint,omitzero"`
+	// With the code "damaged", the object is lost for certain, and accepts a write that replaces all of its data.
+	Replaceable bool `cbor:"81,keyasint,omitzero"`
 }
 
 // WantsKey returns the error for a sender that must authenticate but has not. It uses a code that release 0.1

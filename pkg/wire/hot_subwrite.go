@@ -35,6 +35,9 @@ type SubWrite struct {
 	Hash  uint32    `cbor:"21,keyasint,omitzero"` // the object's hash, in place of a locator key that is not known
 	// With a restore step: the version of the last log entry of the clone that the step copies.
 	Source PGVersion `cbor:"22,keyasint,omitzero"`
+	// The write replaces a version that is corrupt everywhere. It starts by removing the object, so the replica applies
+	// it whatever it has stored.
+	Replaces bool `cbor:"23,keyasint,omitzero"`
 }
 
 // SubWriteReply acknowledges a SubWrite, or reports that earlier writes are missing.
@@ -105,6 +108,7 @@ func (w *SubWrite) AppendCBOR(b []byte) []byte {
 	m.versionUnlessZero(20, w.Clone)
 	m.unlessZero(21, uint64(w.Hash))
 	m.versionUnlessZero(22, w.Source)
+	m.ifTrue(23, w.Replaces)
 	return m.b
 }
 
@@ -160,6 +164,8 @@ func (w *SubWrite) scanField(s *scanner, key uint64) {
 		w.Hash = scanUint[uint32](s)
 	case 22:
 		w.Source = s.version()
+	case 23:
+		w.Replaces = s.bool()
 	default:
 		s.decline()
 	}

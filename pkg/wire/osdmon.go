@@ -186,6 +186,9 @@ type UnreadableObjects struct {
 	Namespace string `cbor:"2,keyasint,omitempty"`
 	Object    string `cbor:"3,keyasint,omitempty"`
 	Clone     bool   `cbor:"4,keyasint,omitzero"` // it is a version that a snapshot keeps
+	// The names are complete, and clients can replace the object once no OSD that is down may have it.
+	Exact bool         `cbor:"80,keyasint,omitzero"`
+	Snap  osdmap.Epoch `cbor:"81,keyasint,omitzero"` // for a corrupt clone, the oldest snapshot that keeps it; 0: unknown
 }
 
 // RejectedWrite is the last write that a primary rejected because it did not fit into an OSD's store.

@@ -97,6 +97,7 @@ type PGActivated struct {
 	Probes     bool `cbor:"50,keyasint,omitzero"` // the replica understands PGPush.Probe
 	// Describes is true if the replica replies to PGDescribe. Releases up to 0.6 do not know that message.
 	Describes bool `cbor:"51,keyasint,omitzero"`
+	Replaces  bool `cbor:"80,keyasint,omitzero"` // the replica understands SubWrite.Replaces
 }
 
 // PGLeases batches the lease requests and acknowledgments of many PGs between two OSDs. It also reports how full the

@@ -17,6 +17,11 @@ func TestAssurances(t *testing.T) {
 	const noLoss = "no data has been lost"
 	invoice := wire.UnreadableObjects{Corrupt: 1, Object: "invoice.pdf"}
 	corrupt := func(c *cluster) { c.PGs[1].Unfound, c.PGs[1].Unreadable, c.Beacons[1].Damaged = 1, invoice, 1 }
+	lost := func(namespace, name string) func(*cluster) {
+		u := wire.UnreadableObjects{Corrupt: 1, Namespace: namespace, Object: name, Exact: true}
+		return func(c *cluster) { c.PGs[1].Damaged, c.PGs[1].Unreadable = 1, u }
+	}
+	chunk := func(name string) string { return wire.PieceName(strings.Repeat("a", 32), 1, name) }
 	for name, tc := range map[string]struct {
 		setup     func(*cluster)
 		hideNames bool
@@ -31,6 +36,14 @@ func TestAssurances(t *testing.T) {
 			want:  "may have intact data|one of them may have", not: noLoss + "|that data is lost"},
 		"found by a scrub": {setup: func(c *cluster) { c.PGs[1].Damaged, c.PGs[1].Unreadable = 1, invoice },
 			want: "data/invoice.pdf", not: noLoss + "|reads stay correct|from an intact one"},
+		"lost object":                      {setup: lost("ns", "a b"), want: "zeph put 'data/a b' -n ns FILE|zeph rm 'data/a b' -n ns", not: "pg repair"},
+		"lost object, without read access": {setup: lost("", "secret"), hideNames: true, want: "recover.md", not: "secret"},
+		"lost chunk":                       {setup: lost(wire.PiecesNamespace, chunk("film")), want: "zeph gc data|zeph rm data/film", not: "aaa|.zeph"},
+		"lost S3 data": {setup: lost(wire.PiecesNamespace+"/photos", chunk("0123456789-1f.cat.jpg")),
+			want: "upload s3://photos/cat.jpg again|zeph rm data/0123456789-1f.cat.jpg -n photos", not: "zeph put"},
+		"lost S3 index": {setup: lost("photos", "index.3of16"), want: "index of the bucket photos", not: "zeph rm"},
+		"lost clone": {setup: func(c *cluster) { lost("", "a")(c); c.PGs[1].Unreadable.Clone = true },
+			want: "zeph snap ls data", not: "zeph rm|zeph put"},
 		"another PG is down": {setup: func(c *cluster) { c.PGs[1].State = "down" },
 			want: "not known to have every object", not: noLoss + "|wait: all OSDs"},
 		"one complete replica": {setup: func(c *cluster) { c.PGs[0].Lacking = []osdmap.OSDID{1, 2} },

@@ -23,6 +23,7 @@
 //	stalled.go               recovery and backfill that make no progress
 //	assurance.go             sentences that reassure, and the facts that they depend on
 //	unreadable.go            objects that are unfound or corrupt
+//	lost_object.go           their names, and how to replace them
 //	restore.go               pools that a restore has not filled completely
 //	lockout.go               advice for OSDs whose keys the monitors do not know
 //	kept.go                  obsolete data whose removal is not proven

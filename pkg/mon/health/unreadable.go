@@ -52,6 +52,7 @@ func checkUnfound(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 	case corrupt > 0:
 		c.Why += "; " + whyCorrupt(corrupt, othersMayHave)
 	}
+	c.Next = append(c.Next, adviseOnLost(v, pgs, mayName, func(p *soft.PG) bool { return p.Unfound > 0 })...)
 	if corrupt == total && !othersMayHave {
 		if pool.K == 0 {
 			c.Next = append(c.Next,
@@ -80,6 +81,7 @@ func checkCorrupt(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 	}
 	total, first := uint64(0), osdmap.PGID{}
 	corrupt := uint64(0)
+	var repairable []osdmap.PGID
 	var d details
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
@@ -92,6 +94,9 @@ func checkCorrupt(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 		}
 		total += p.PGStat.Damaged
 		corrupt += p.Unreadable.Corrupt
+		if p.PGStat.Damaged > p.Unreadable.Corrupt {
+			repairable = append(repairable, pg)
+		}
 		text := units.CountText(int(p.PGStat.Damaged), "inconsistent object")
 		if p.Unreadable.Corrupt > 0 {
 			text += unreadableText(pool, p, mayName)
@@ -114,8 +119,17 @@ func checkCorrupt(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 	}
 	if corrupt > 0 {
 		c.Why = whyCorrupt(corrupt, mayReturn(v))
-		c.Next[1] = fmt.Sprintf("repair the objects that still have intact data: zeph pg repair %v", first)
-		c.Next = append(c.Next, "replace the others from a backup, as described in docs/operate/recover.md")
+		c.Next = c.Next[:1]
+		if mayReturn(v) {
+			c.Next = append(c.Next, startDown(v, ", because one of them may have the objects"))
+		}
+		advice := adviseOnLost(v, pgs, mayName, func(p *soft.PG) bool { return p.PGStat.Damaged > 0 })
+		c.Next = append(c.Next, advice...)
+		if len(repairable) > 0 || len(advice) == 0 {
+			c.Next = append(c.Next,
+				fmt.Sprintf("repair the objects that still have intact data: zeph pg repair %v", append(repairable, first)[0]))
+		}
+		c.Next = append(c.Next, "docs/operate/recover.md explains how to replace lost objects from a backup")
 	}
 	return c
 }
@@ -126,7 +140,7 @@ func unreadableText(pool *osdmap.Pool, p *soft.PG, mayName func(pool string) boo
 	name := "an object"
 	switch {
 	case u.Object != "" && mayName(pool.Name):
-		name = objectPath(pool, u.Namespace, u.Object)
+		name = userObjectOf(pool, u).String()
 	case u.Corrupt == 0:
 		return ""
 	}

@@ -1,0 +1,136 @@
+package health
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"zeph/internal/shell"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// The names under which a gateway stores S3 data, index shards and its own state; see docs/reference/s3-format.md.
+var (
+	s3DataName  = regexp.MustCompile(`^[0-9a-v]{10}-[0-9a-f]+\.`)
+	s3IndexName = regexp.MustCompile(`^index\.\d+of\d+$`)
+	s3StateName = regexp.MustCompile(`^(buckets|keys|kms|runs)$`)
+)
+
+// longestWholeKey is the length in bytes up to which the S3 key in a data object's name cannot have been truncated.
+const longestWholeKey = 96
+
+// userObject is an unreadable object, under the name by which its user knows it.
+type userObject struct {
+	pool, namespace, name string
+	isChunk               bool // only one of its chunks is unreadable
+}
+
+func userObjectOf(pool *osdmap.Pool, u *wire.UnreadableObjects) userObject {
+	if piece, ok := wire.PieceOf(u.Namespace, u.Object); ok {
+		return userObject{pool.Name, piece.Namespace, piece.Object, true}
+	}
+	return userObject{pool.Name, u.Namespace, u.Object, false}
+}
+
+// arguments returns the words that name the object in a command.
+func (o userObject) arguments() string {
+	text := shell.Quote(o.pool + "/" + literal(o.name))
+	if o.namespace != "" {
+		text += " -n " + shell.Quote(literal(o.namespace))
+	}
+	return text
+}
+
+// literal protects a name that commands would take for the quoted form of another; see client.UnquoteName.
+func literal(name string) string {
+	if !strings.HasPrefix(name, "$'") {
+		return name
+	}
+	return "$'" + strings.NewReplacer(`\`, `\134`, `'`, `\'`).Replace(name) + "'"
+}
+
+// s3Key returns the start of the S3 key whose data the object holds, or "".
+func (o userObject) s3Key() string {
+	if id := s3DataName.FindString(o.name); id != "" && o.namespace != "" {
+		return o.name[len(id):]
+	}
+	return ""
+}
+
+func (o userObject) s3URL() string {
+	if key := o.s3Key(); len(key) > longestWholeKey {
+		return shell.Quote("s3://"+o.namespace+"/"+key) + "…"
+	}
+	return shell.Quote("s3://" + o.namespace + "/" + o.s3Key())
+}
+
+func (o userObject) String() string {
+	text := o.arguments()
+	if o.isChunk {
+		text = "a chunk of " + text
+	}
+	if o.s3Key() != "" {
+		text += " (the data of " + o.s3URL() + ")"
+	}
+	return text
+}
+
+// advice returns the ways to get rid of an object that is corrupt everywhere.
+func (o userObject) advice() (next []string) {
+	if o.isChunk { // the chunk may be from an earlier put, and the object intact
+		next = append(next, fmt.Sprintf("if %s has since been replaced or removed, only drop its old chunks: zeph gc %s",
+			o.arguments(), shell.Quote(o.pool)))
+	}
+	restore := "restore the buckets from a backup: zeph backup restore DIR --pool " + shell.Quote(o.pool) + " --as NAME"
+	switch key := o.s3Key(); {
+	case key != "":
+		if len(key) > longestWholeKey {
+			next = append(next, fmt.Sprintf("show the whole S3 key: zeph xattr get %s s3.key", o.arguments()))
+		}
+		return append(next, fmt.Sprintf("with an S3 client, upload %s again or delete it; if the bucket has versions, "+
+			"delete the unreadable one", o.s3URL()),
+			"the gateway then removes the old data within minutes; to do that at once: zeph rm "+o.arguments())
+	case o.namespace != "" && s3IndexName.MatchString(o.name):
+		return append(next, fmt.Sprintf("the index of the bucket %s is corrupt, so %s", shell.Quote(o.namespace), restore))
+	case o.namespace == "" && s3StateName.MatchString(o.name):
+		next = append(next, fmt.Sprintf("if an S3 gateway uses the pool, leave %s alone, and %s", o.arguments(), restore))
+	}
+	return append(next, fmt.Sprintf("if you have a copy, write it again: zeph put %s FILE", o.arguments()),
+		"or remove it: zeph rm "+o.arguments())
+}
+
+// maxAdvisedObjects limits the objects that one check gives commands for. The others follow as these are resolved.
+const maxAdvisedObjects = 5
+
+// adviseOnLost returns the advice for the first corrupt object of each selected PG, unless an OSD that is down may
+// have it.
+func adviseOnLost(v *soft.View, pgs []pgWithState, mayName func(pool string) bool, selects func(*soft.PG) bool) (next []string) {
+	advised := map[string]bool{} // several chunks or clones can lead to the same advice
+	for _, one := range pgs {
+		p := v.PGs[one.pg]
+		if p == nil || !selects(p) || !p.Unreadable.Exact || len(p.Blocked) > 0 || !mayName(one.pool.Name) {
+			continue
+		}
+		advice := userObjectOf(one.pool, &p.Unreadable).advice()
+		if p.Unreadable.Clone {
+			advice = adviseOnClone(v.Map, one.pool, p.Unreadable.Snap)
+		}
+		if text := strings.Join(advice, "\n"); !advised[text] && len(advised) < maxAdvisedObjects {
+			advised[text], next = true, append(next, advice...)
+		}
+	}
+	return next
+}
+
+// adviseOnClone returns the advice for a corrupt version that only snapshots keep.
+func adviseOnClone(m *osdmap.Map, pool *osdmap.Pool, oldest osdmap.Epoch) []string {
+	for _, s := range m.Snaps(pool.ID) {
+		if s.ID == oldest {
+			return []string{fmt.Sprintf("once you no longer need the rest of the snapshot, remove it: zeph snap rm %s %s",
+				shell.Quote(pool.Name), shell.Quote(s.Name))}
+		}
+	}
+	return []string{"remove the snapshots in which it is unreadable: zeph snap ls " + shell.Quote(pool.Name)}
+}
