@@ -25,6 +25,10 @@ type ArchiveOptions struct {
 	// Failures that concern the whole pool or stream always stop it.
 	Done func(err error) error
 
+	// Unreadable, if not nil, makes Export report to it each object that fails, instead of recording that in the archive.
+	// The archive then looks complete, so the caller must keep the record. Import ignores it.
+	Unreadable func(namespace, name string)
+
 	// RiskStaleObjects lets Import and VerifyArchive read on after a long gap in an archive that has also lost its end.
 	// If the pool stored one of its own archives as an object, and that object started in the gap, they may then take
 	// its members for the archive's own, and so restore objects that had been changed or removed. Export ignores it.

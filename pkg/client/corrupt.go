@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"zeph/pkg/wire"
 )
@@ -37,9 +38,72 @@ func (o *PutOptions) readHead(ctx context.Context, p Pool, name string) (h *head
 	if o.isConditional() {
 		h, _, err = p.readHead(ctx, name)
 	} else {
-		h, _, err = p.readHeadToReplace(ctx, name)
+		var removed bool
+		h, removed, err = p.readHeadToReplace(ctx, name)
+		if removed {
+			o.lost.note(LostAll)
+		}
 	}
 	return h, err
 }
 
 func (o *PutOptions) isConditional() bool { return o.IfAbsent || o.IfExists || o.IfVersion != nil }
+
+// MetadataLoss says what a Put could not keep of a corrupt object, because no replica could read it.
+type MetadataLoss uint8
+
+// The losses that a Put reports. The zero value means that nothing was lost.
+const (
+	LostOmap MetadataLoss = iota + 1
+	LostAll               // the attributes and the omap
+)
+
+// String describes the loss, or returns "" if there was none.
+func (l MetadataLoss) String() string {
+	switch l {
+	case LostOmap:
+		return "the old object's omap was corrupt, and is lost"
+	case LostAll:
+		return "the old object's record was corrupt, so its attributes and omap are lost"
+	}
+	return ""
+}
+
+// note records a loss. l is nil if the caller replaces the metadata anyway.
+func (l *MetadataLoss) note(loss MetadataLoss) {
+	if l != nil {
+		*l = max(*l, loss)
+	}
+}
+
+// orWithoutOmap sends steps that replace the data of the object whose record is h. If the OSD rejects them because they
+// would keep an omap that is corrupt everywhere, it sends them again and clears that omap.
+func (o *PutOptions) orWithoutOmap(h *head, s steps, write func(steps) (*wire.WriteReply, error)) (*wire.WriteReply, error) {
+	reply, err := write(s)
+	if rejected, ok := errors.AsType[*wire.Error](err); !ok || !rejected.OmapLost || errors.Is(err, ErrUnknown) {
+		return reply, err
+	}
+	reply, err = write(all(h.unchanged(), step(wire.StepClearOmap), s))
+	if err == nil {
+		o.lost.note(LostOmap)
+	}
+	return reply, err
+}
+
+// writeNoteOver is like writeNote, for the object whose record is h. An object that is corrupt everywhere accepts the
+// note only in a write that discards its data. It then gets a manifest whose chunks do not exist, so that reads keep
+// failing until the put commits.
+func (s *stripedPut) writeNoteOver(ctx context.Context, h *head, first steps) error {
+	err := s.writeNote(ctx, first)
+	rejected, ok := errors.AsType[*wire.Error](err)
+	if !ok || !rejected.Replaceable || !h.stored || errors.Is(err, ErrUnknown) {
+		return err
+	}
+	discard := all(h.unchanged(), writeFull(nil))
+	if h.manifest == nil && h.size > 0 {
+		none := manifest{Generation: strings.Repeat("0", len(s.gen)), Size: h.size, PieceSize: PieceSize}
+		discard = all(discard, setXattr(attrKind, []byte(kindStriped)), setXattr(attrManifest, none.encode()), setXattr(attrSum, nil))
+	}
+	_, err = s.opt.orWithoutOmap(h, discard, func(first steps) (*wire.WriteReply, error) { return nil, s.writeNote(ctx, first) })
+	return err
+}

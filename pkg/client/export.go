@@ -24,7 +24,7 @@ import (
 //
 // Memory does not grow with the pool. An omap of more than 1 MiB passes through a temporary file.
 func (p Pool) Export(ctx context.Context, w io.Writer, opt ArchiveOptions) (ArchiveResult, error) {
-	e := &exporter{p: p, tally: tally{done: opt.Done}, budget: newBudget()}
+	e := &exporter{p: p, tally: tally{done: opt.Done}, budget: newBudget(), unreadable: opt.Unreadable}
 	e.Pool, e.Created = p.name, time.Now().UTC().Truncate(time.Second)
 	if p.snap != 0 {
 		snaps, err := p.Snaps(ctx)
@@ -70,6 +70,8 @@ type exporter struct {
 	p      Pool
 	w      *archive.Writer
 	budget budget
+
+	unreadable func(namespace, name string) // see ArchiveOptions
 }
 
 // exported is an object on its way into the archive.
@@ -164,7 +166,9 @@ func (e *exporter) write(ctx context.Context, x *exported) error {
 	}
 	err := x.err
 	if err != nil {
-		if err := e.w.Omit(x.Namespace, x.Name, err); err != nil {
+		if e.unreadable != nil {
+			e.unreadable(x.Namespace, x.Name)
+		} else if err := e.w.Omit(x.Namespace, x.Name, err); err != nil {
 			return err
 		}
 		err = x.p.wrap("export", x.Name, err)

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -53,7 +54,7 @@ func (p Pool) GC(ctx context.Context, opt GCOptions) (GCResult, error) {
 	if err == nil && !opt.DryRun {
 		err = g.clear(ctx)
 	}
-	return g.result, err
+	return g.result, cmp.Or(err, g.corrupt)
 }
 
 // sweep holds the state of one GC run.
@@ -65,6 +66,7 @@ type sweep struct {
 	toRemove map[generation]bool // generations whose chunks will be removed
 	monTime  time.Time           // the leading monitor's clock when it was first needed
 	result   GCResult
+	corrupt  error // why chunks were kept because of a corrupt object, if any were
 }
 
 // listChunks scans the pool, grouping chunks by the put that wrote them (their generation) and collecting zero-length
@@ -104,12 +106,14 @@ func pieceOf(o wire.Listed) (generation, bool) {
 // checkAll decides, for every generation and every zero-length record, whether it is garbage.
 func (g *sweep) checkAll(ctx context.Context) error {
 	for gen, f := range g.gens {
-		if err := g.check(ctx, gen, f); err != nil {
+		if err := g.check(ctx, gen, f); errors.Is(err, ErrDamaged) {
+			g.corrupt = fmt.Errorf("%w; its chunks stay until it is removed or replaced", err)
+		} else if err != nil {
 			return err
 		}
 	}
 	for _, v := range g.voids {
-		if err := g.check(ctx, v, &chunkStats{}); err != nil {
+		if err := g.check(ctx, v, &chunkStats{}); err != nil && !errors.Is(err, ErrDamaged) {
 			return err
 		}
 	}

@@ -86,7 +86,7 @@ func (w *objectWriter) writeStriped(ctx context.Context, h *head, r io.Reader) e
 	if err != nil {
 		return err
 	}
-	reply, _, err := w.p.write(ctx, s.name, all(announce, setXattr(s.noteName(), s.note)))
+	err = s.writeNoteOver(ctx, h, announce)
 	var m *manifest
 	if err == nil {
 		m, err = s.store(ctx, first.bytes, r)
@@ -96,7 +96,7 @@ func (w *objectWriter) writeStriped(ctx context.Context, h *head, r io.Reader) e
 		s.abandon(ctx, err)
 		return err
 	}
-	w.replace(&head{stored: true, version: reply.Version})
+	w.replace(&head{stored: true, version: s.noteVersion})
 	w.add(ctx, setXattr(attrKind, []byte(kindStriped)))
 	w.add(ctx, setXattr(attrManifest, m.encode()))
 	if err = w.finish(ctx, h); err != nil && !w.started && !errors.Is(err, ErrUnknown) {

@@ -26,7 +26,8 @@ type PutOptions struct {
 	Xattrs   map[string][]byte // attributes to set atomically with the data
 	Progress func(bytes int)   // called concurrently as data is stored; may be nil
 
-	omap *omapPage // if not nil, replaces the omap
+	omap *omapPage     // if not nil, replaces the omap
+	lost *MetadataLoss // set by Put
 
 	dropped   []string // attributes to remove; set by Rollback
 	plainSize int      // data up to this size stays unstriped, even if it is larger than a chunk; set by Copy
@@ -44,11 +45,14 @@ type Info struct {
 	Namespace string // only set by a listing of all namespaces
 	OmapBytes uint64 // length of the omap's keys and values; only set by a listing with ListOptions.OmapBytes
 	Lost      bool   // the snapshot has lost the object; only set by a listing, together with an error
+
+	Discarded MetadataLoss `json:",omitzero"` // only set by a Put that has replaced a corrupt object
 }
 
 // Put stores the contents of r as an object. If the object exists, Put replaces its data and keeps its attributes and
-// omap. If the existing object's record is corrupt and the pool has size 1, so that no replica can repair it, an
-// unconditional Put removes the object first.
+// omap. That includes an object that is corrupt on every replica, unless an OSD that is down may have it intact.
+// Info.Discarded then says what could not be kept. If even its record is corrupt, only an unconditional Put succeeds,
+// and it removes the object first.
 //
 // Put is atomic at any size: readers see either the old data or the new data, even if this process crashes. Large
 // objects are streamed, with only a few chunks in memory at a time.
@@ -75,6 +79,7 @@ func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions)
 	limit := max(p.c.chunk, opt.plainSize)
 	first, err := readContent(ctx, r, limit)
 	var info Info
+	opt.lost = new(MetadataLoss)
 	switch {
 	case err != nil:
 		err = fmt.Errorf("read the input: %w", err)
@@ -90,9 +95,12 @@ func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions)
 		if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) {
 			err = &canceledError{ctx.Err(), err}
 		}
+		if *opt.lost != 0 {
+			err = fmt.Errorf("%w; %v", err, *opt.lost)
+		}
 		return Info{}, p.wrap("put", name, err)
 	}
-	info.Name = name
+	info.Name, info.Discarded = name, *opt.lost
 	if info.Modified.IsZero() {
 		info.Modified = p.modifiedAt(ctx, name, info.Version)
 	}
@@ -242,7 +250,7 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 		if err := opt.checkConditions(h); err != nil {
 			return Info{}, err
 		}
-		reply, err := write(w.overHead(h, &r))
+		reply, err := opt.orWithoutOmap(h, w.overHead(h, &r), write)
 		if err == nil {
 			if h.manifest != nil {
 				p.removeChunks(ctx, name, h.manifest)

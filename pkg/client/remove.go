@@ -7,9 +7,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Remove removes an object along with its attributes and omap. In a pool of size 1, it can also remove an object whose
-// record is corrupt, since there is no other replica to repair the record from. It also removes an object that
-// health reports as impossible to copy. In both cases, GC collects the chunks of a striped object later.
+// Remove removes an object along with its attributes and omap. It also removes an object that is corrupt on every
+// replica, unless an OSD that is down may have it intact, and one that health reports as impossible to copy. If the
+// record of a striped object is unreadable, GC collects its chunks later.
 func (p Pool) Remove(ctx context.Context, name string) error {
 	return p.remove(ctx, name, &PutOptions{})
 }

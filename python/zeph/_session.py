@@ -65,11 +65,15 @@ class Refused(Exception):
         self.wants_key: bool = bool(body.get(3))
         self.attempts: int = body.get(55) or 0      # sends of a write that have expired together
         self.is_final: bool = bool(body.get(58))    # no send of the request has had an effect, or ever will
+        self._omap_lost, self._replaceable = bool(body.get(80)), bool(body.get(81))
         super().__init__(self.text or f"error {self.code}")
 
     def error(self) -> errors.Error:
         """Returns the error for the caller of the library."""
-        return errors.of_code(self.code, self.text)
+        error = errors.of_code(self.code, self.text)
+        if isinstance(error, errors.Damaged):
+            error.omap_lost, error.replaceable = self._omap_lost, self._replaceable
+        return error
 
 
 class Lost(Exception):

@@ -233,7 +233,7 @@ class Pool:
     def remove(self, name: str, *, if_version: Version | None = None) -> None:
         """Removes an object with its attributes and omap.
 
-        In a pool of size 1, that also works if its record is corrupt.
+        That also works if it is corrupt on every replica, unless an OSD that is down may have it intact.
 
         if_version: only if the object still has this version; otherwise it raises Mismatch
         """

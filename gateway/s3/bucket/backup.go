@@ -71,6 +71,12 @@ const walkParallel = 16
 
 // Walk calls visit concurrently for each version and upload in a pool. The Store is only for reading them.
 func Walk(ctx context.Context, pool client.Pool, visit func(context.Context, *Store, *Entry) error) (buckets int, err error) {
+	return walkPool(ctx, pool, visit, nil)
+}
+
+// walkPool is like Walk. If corrupt is not nil, it is told of each bucket with a corrupt index, and the walk continues.
+func walkPool(ctx context.Context, pool client.Pool, visit func(context.Context, *Store, *Entry) error,
+	corrupt func(error)) (buckets int, err error) {
 	s := newStore(Config{Pool: pool}, defaultTimes)
 	all, err := s.Buckets(ctx, "", "", math.MaxInt)
 	for i := 0; i < len(all) && err == nil; i++ {
@@ -80,6 +86,10 @@ func Walk(ctx context.Context, pool client.Pool, visit func(context.Context, *St
 			if err == nil {
 				err = b.walk(ctx, kind, visit)
 			}
+		}
+		if corrupt != nil && errors.Is(err, errCorruptIndex) {
+			corrupt(fmt.Errorf("bucket %s: %w", all[i].Name, err))
+			err = nil
 		}
 		if errors.Is(err, index.ErrRemoved) {
 			if r, _ := s.record(ctx, b.Name); r != nil && r.State == removing {
@@ -93,6 +103,18 @@ func Walk(ctx context.Context, pool client.Pool, visit func(context.Context, *St
 	return len(all), err
 }
 
+var errCorruptIndex = errors.New("part of its index is unreadable")
+
+// RecreateIndexes creates empty index shards in place of those that a backup could not save, so that the other keys of
+// their buckets can be used.
+func RecreateIndexes(ctx context.Context, pool client.Pool) error {
+	r := &restore{store: newStore(Config{Pool: pool}, defaultTimes)}
+	if err := r.store.finish(ctx); err != nil { // a bucket that was being removed must not get its index back
+		return err
+	}
+	return r.eachBucket(ctx, func(b *space) error { return b.index.Create(ctx) })
+}
+
 func (b *space) walk(ctx context.Context, kind byte, visit func(context.Context, *Store, *Entry) error) error {
 	team, ctx := errgroup.WithContext(ctx)
 	team.SetLimit(walkParallel)
@@ -100,6 +122,8 @@ func (b *space) walk(ctx context.Context, kind byte, visit func(context.Context,
 		e := &Entry{Bucket: b.Name, b: b}
 		if err == nil {
 			e.Object, err = parseObject(row)
+		} else if errors.Is(err, client.ErrDamaged) {
+			err = fmt.Errorf("%w: %w", errCorruptIndex, err)
 		}
 		if err != nil {
 			return cmp.Or(team.Wait(), err)
@@ -119,6 +143,9 @@ type SaveOptions struct {
 	Data    *os.File // an empty file
 	// Visit is called concurrently for each entry. lost is set if the index refers to data that does not exist.
 	Visit func(ctx context.Context, e *Entry, lost bool) error
+	// Corrupt, if not nil, is told of each entry and index that is unreadable, instead of that being an error. The
+	// export of their pool fails on the same objects. It may be called concurrently.
+	Corrupt func(error)
 }
 
 // saver is one call of SaveChanges.
@@ -145,7 +172,7 @@ func SaveChanges(ctx context.Context, pool client.Pool, opt SaveOptions) (s3back
 		err = s.findSources(ctx, snap)
 	}
 	if err == nil {
-		s.summary.Buckets, err = Walk(ctx, snap, s.visit)
+		s.summary.Buckets, err = walkPool(ctx, snap, s.visit, opt.Corrupt)
 	}
 	return s.summary, cmp.Or(err, opt.Data.Truncate(s.size))
 }
@@ -184,6 +211,10 @@ func (s *saver) findSources(ctx context.Context, snap client.Pool) error {
 
 func (s *saver) visit(ctx context.Context, _ *Store, e *Entry) error {
 	err := s.findData(ctx, e)
+	if s.Corrupt != nil && errors.Is(err, client.ErrDamaged) {
+		s.Corrupt(fmt.Errorf("%v: %w", e, err))
+		err = nil
+	}
 	gone := errors.Is(err, client.ErrNotFound) || errors.Is(err, ErrNoUpload)
 	if err != nil && !gone {
 		return fmt.Errorf("%v: %w", e, err)

@@ -101,6 +101,7 @@ const undoTimeout = 10 * time.Second
 // which would otherwise look complete, unless another client has written to it.
 func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, dst client.Pool, toName string, bar *app.Progress) (client.Info, error) {
 	info, err := src.Copy(ctx, name, dst, toName, client.PutOptions{Progress: bar.Add})
+	warnOfDiscarded(o.a, dst, info)
 	wroteNothing := info.Version == client.Version{}
 	ontoItself := src == dst && name == toName
 	if err == nil || wroteNothing || ontoItself {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -105,10 +106,13 @@ func (o *objects) putOne(ctx context.Context, p client.Pool, name, path string, 
 		return client.Info{}, err
 	}
 	defer in.Close()
+	var data io.Reader = in
 	if in.size > 0 {
-		return p.Put(ctx, name, sizedInput{in}, opt)
+		data = sizedInput{in}
 	}
-	return p.Put(ctx, name, in, opt)
+	info, err := p.Put(ctx, name, data, opt)
+	warnOfDiscarded(o.a, p, info)
+	return info, err
 }
 
 // sizedInput tells Put how large a buffer a file needs. Otherwise all but the smallest files get one for a whole chunk.

@@ -132,8 +132,16 @@ func (o *objects) putFile(cmd *cobra.Command, t target, path string, opt client.
 		if err != nil {
 			return err
 		}
+		warnOfDiscarded(o.a, p, info)
 		return printTransfer(o.a, t, "", info, bar)
 	})
+}
+
+// warnOfDiscarded reports what a put could not keep of the corrupt object that it has replaced.
+func warnOfDiscarded(a *app.App, p client.Pool, info client.Info) {
+	if info.Discarded != 0 {
+		a.Warn("%s: %v", target{p.Name(), info.Name}.shown(), info.Discarded)
+	}
 }
 
 // printTransfer reports that an object was uploaded, or downloaded if file is not empty.

@@ -158,6 +158,7 @@ func (s *syncer) uploadFile(ctx context.Context, p *filePair) (syncAction, error
 	if err != nil {
 		return unchanged, err
 	}
+	warnOfDiscarded(s.fails.a, s.p, info)
 	p.size = info.Size
 	if info.Sum != sum {
 		err = s.setStat(ctx, info, stat)

@@ -37,6 +37,7 @@ type backup struct {
 	corrupt          []string
 	dropUnreferenced bool
 	check            bool
+	incomplete       bool
 
 	mu      sync.Mutex
 	stderr  io.Writer
@@ -73,6 +74,7 @@ func backupCommand() *cobra.Command {
 	f := add("load", b.withPool(b.existingPool, b.load)).Flags()
 	f.StringArrayVar(&b.bind, "bind", nil, "the restored data pool of a label, as `POOL/LABEL`")
 	f.StringArrayVar(&b.corrupt, "corrupt", nil, "do without the file with this `suffix`")
+	f.BoolVar(&b.incomplete, "incomplete", false, "the backup could not read all objects, so recreate missing index shards")
 	f.BoolVar(&b.dropUnreferenced, "drop-unreferenced", false, "remove the data that no bucket references")
 	add("load-access-keys", b.withPool(b.existingPool, func(cmd *cobra.Command, pool client.Pool, args []string) error {
 		keys, _, err := b.unlock(cmd.Context(), args[0])
@@ -132,7 +134,14 @@ func (b *backup) save(cmd *cobra.Command, pool client.Pool, args []string) error
 		}
 		return b.count(ctx, e, err)
 	}
-	summary, err := bucket.SaveChanges(ctx, pool, bucket.SaveOptions{Snap: b.snap, Changes: changes, Data: files[1], Visit: visit})
+	corrupt := func(err error) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		fmt.Fprintln(b.stderr, err)
+	}
+	summary, err := bucket.SaveChanges(ctx, pool, bucket.SaveOptions{
+		Snap: b.snap, Changes: changes, Data: files[1], Visit: visit, Corrupt: corrupt,
+	})
 	if err = cmp.Or(err, changes.Flush(), files[0].Sync(), files[1].Sync()); err != nil {
 		return err
 	}
@@ -192,6 +201,11 @@ func (b *backup) load(cmd *cobra.Command, pool client.Pool, args []string) error
 		dataPool, label, _ := strings.Cut(text, "/") // the name of a pool has no slash
 		if err := bucket.Bind(ctx, pool, label, dataPool, true); err != nil {
 			return fmt.Errorf("data pool %s: %w", dataPool, err)
+		}
+	}
+	if b.incomplete {
+		if err := bucket.RecreateIndexes(ctx, pool); err != nil {
+			return err
 		}
 	}
 	var changes io.Reader = strings.NewReader("")

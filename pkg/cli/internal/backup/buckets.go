@@ -215,7 +215,7 @@ func (r *restore) compareBuckets(ctx context.Context, s *target) error {
 	case !s.isNew(): // release 0.5 has no record of having started to load
 		least.Versions -= changes
 	}
-	if !s.lossy {
+	if !s.lossy && !r.g.HasPartOf(s.Name) { // an index shard may be missing
 		r.Report.Step("counting the objects in the buckets of pool "+s.to, 0)
 		var got s3backup.Counted
 		if err := r.runGateway(ctx, &got, "count", "", "--pool="+s.to); err != nil {
@@ -253,8 +253,11 @@ func (r *restore) load(ctx context.Context, s *target) error {
 	for _, suffix := range s.corrupt {
 		flags = append(flags, "--corrupt="+suffix)
 	}
+	if r.g.HasPartOf(s.Name) && !s.lossy {
+		flags = append(flags, "--incomplete")
+	}
 	// Unreferenced data was written during the backup, unless a part of the index is lost or another pool has it.
-	exclusive := len(r.losses) == 0
+	exclusive := len(r.losses) == 0 && !r.g.HasPartOf(s.Name)
 	for label, id := range s.S3.DataPools {
 		t := find(r.targets, func(t *target) bool { return t.ID == id })
 		if t == nil {

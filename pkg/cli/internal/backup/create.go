@@ -93,8 +93,9 @@ func (d *Directory) Unlock() { d.lock.Close() }
 // cleanupTime limits the removal of snapshots after a failure or an interrupt.
 const cleanupTime = 20 * time.Second
 
-// Create writes, verifies and publishes a generation without the excluded pools. It also leaves out the pools that it
-// cannot save; see Manifest.CheckComplete. If it fails, it leaves the directory and the cluster as they were.
+// Create writes, verifies and publishes a generation without the excluded pools. It also leaves out the pools and
+// objects that it cannot save; see Manifest.CheckComplete. If it fails, it leaves the directory and the cluster as they
+// were.
 func (d *Directory) Create(ctx context.Context, exclude ...string) (_ *Generation, err error) {
 	earlier, err := List(d.path)
 	if err != nil {
@@ -296,10 +297,12 @@ func (d *Directory) exportSnapshot(ctx context.Context, g *Generation, s *source
 func (d *Directory) export(ctx context.Context, g *Generation, s *source) error {
 	return g.add(s.Archive(), s.buckets, func(w io.Writer) error {
 		w = io.MultiWriter(w, counter(d.Report.Step("exporting pool "+s.Name, -1)))
-		res, err := s.from.Export(ctx, w, client.ArchiveOptions{Done: reportFailures(d.Report)})
+		failed := &unsaved{pool: s.Name}
+		res, err := s.from.Export(ctx, w, client.ArchiveOptions{Done: reportFailures(d.Report), Unreadable: failed.add})
 		s.Objects, s.Bytes = res.Objects, res.Bytes
 		if errors.Is(err, client.ErrIncomplete) {
-			err = fmt.Errorf("%w; repair or remove them, or save its other objects with zeph pool export", err)
+			g.Omitted = append(g.Omitted, failed.omission())
+			return nil
 		}
 		return err
 	})

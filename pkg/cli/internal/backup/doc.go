@@ -11,6 +11,7 @@
 //	order.go        which generation is the newest
 //	create.go       writes a generation
 //	omit.go         the pools that it leaves out
+//	unsaved.go      the objects that it leaves out
 //	verify.go       checks one
 //	prune.go        selects the generations that --keep removes
 //	copies.go       the pools that were restored beside their originals, and may therefore go

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// Omission is a pool that a generation does not have.
+// Omission is a pool that a generation does not have, or has only in part; see Manifest.HasPartOf.
 type Omission struct {
 	Pool     string `json:"pool"`
 	Reason   string `json:"reason"`
@@ -30,11 +30,13 @@ func (m *Manifest) omission(pool string) *Omission {
 	return nil
 }
 
-// CheckComplete returns an error if a pool was left out although it was not excluded.
+// CheckComplete returns an error if a pool or an object was left out although it was not excluded.
 func (m *Manifest) CheckComplete() error {
 	var missing []string
 	for _, o := range m.Omitted {
-		if !o.Excluded {
+		if m.HasPartOf(o.Pool) {
+			missing = append(missing, fmt.Sprintf("in pool %s, %s", o.Pool, o.Reason))
+		} else if !o.Excluded {
 			missing = append(missing, fmt.Sprintf("pool %s is left out: %s", o.Pool, o.Reason))
 		}
 	}
@@ -97,6 +99,7 @@ func (g *Generation) omit(p *Pool, why error) error {
 	}
 	g.Files = slices.DeleteFunc(g.Files, func(f File) bool { return slices.Contains(files, f.Name) })
 	g.Pools = slices.DeleteFunc(g.Pools, func(q *Pool) bool { return q == p })
+	g.Omitted = slices.DeleteFunc(g.Omitted, func(o Omission) bool { return o.Pool == p.Name })
 	g.Omitted = append(g.Omitted, Omission{Pool: p.Name, Reason: strings.ToValidUTF8(why.Error(), "?")})
 	return nil
 }

@@ -76,7 +76,7 @@ func (r *restore) selectPools() error {
 	pools, names := r.g.Pools, map[osdmap.PoolID]string{}
 	if r.Pool != "" {
 		p := r.g.poolNamed(r.Pool)
-		if o := r.g.omission(r.Pool); o != nil {
+		if o := r.g.omission(r.Pool); o != nil && p == nil {
 			return fmt.Errorf("%s has no pool %s, because %s; name another generation", r.g.Path, r.Pool, o.Reason)
 		} else if p == nil {
 			return fmt.Errorf("%s has no pool %s; zeph backup ls %s lists its pools",

@@ -109,15 +109,20 @@ func (c *Cluster) newRestore(g *Generation, opt RestoreOptions) *restore {
 	return &restore{Cluster: c, RestoreOptions: opt, g: g, result: Restored{Generation: g.Name, Pools: []*PoolResult{}}}
 }
 
-// noteOmissions reports the pools that a restore of the whole generation cannot bring back.
+// noteOmissions reports the objects and pools that the restore cannot bring back.
 func (r *restore) noteOmissions() {
+	for _, t := range r.targets {
+		if r.g.HasPartOf(t.Name) {
+			r.noteUnsaved(t)
+		}
+	}
 	if r.Pool != "" {
 		return
 	}
 	for _, o := range r.g.Omitted {
 		if o.Excluded {
 			r.Report.Note("pool %s is not restored, because %s", o.Pool, o.Reason)
-		} else {
+		} else if !r.g.HasPartOf(o.Pool) {
 			r.rejected = append(r.rejected, fmt.Errorf("pool %s was left out of this generation; restore it "+
 				"from another one with --pool %s", o.Pool, shell.Quote(o.Pool)))
 		}

@@ -61,8 +61,11 @@ func createCommand(a *app.App) *cobra.Command {
 			}
 			out := created{shown: show(g)}
 			if err = g.CheckComplete(); err != nil {
-				err = fmt.Errorf("the backup is incomplete, and no older generation was removed: %w; "+
-					"to do without a pool, add --exclude POOL", err)
+				advice := "to do without a pool, add --exclude POOL"
+				if slices.ContainsFunc(g.Pools, func(p *backup.Pool) bool { return g.HasPartOf(p.Name) }) {
+					advice = "replace or remove the unreadable objects; see zeph health detail"
+				}
+				err = fmt.Errorf("the backup is incomplete, and no older generation was removed: %w; %s", err, advice)
 			} else if keep > 0 {
 				out.Pruned, err = dir.Prune(g, keep, yes)
 			}
@@ -75,8 +78,8 @@ their settings, users with their keys and caps, and S3 buckets with the cluster'
 An operator's master key is not included. Clients and gateways can keep running.
 
 The generation gets its name only after it has been read back. Nothing is removed without --keep,
-except what an interrupted run has left. If a pool cannot be saved, the generation has the others,
-no older one is removed, and the exit code is 1.`
+except what an interrupted run has left. If a pool or an object cannot be saved, the generation has
+the others, no older one is removed, and the exit code is 1.`
 	cmd.Example = "  zeph backup create /mnt/backup --keep 7"
 	cmd.Flags().IntVar(&keep, "keep", 0, "afterwards, remove all but the newest `N` complete generations")
 	cmd.Flags().StringArrayVar(&exclude, "exclude", nil, "leave out the pool `NAME`; repeatable")

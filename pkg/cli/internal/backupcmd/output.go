@@ -67,7 +67,7 @@ func (r *reporter) end() {
 
 const (
 	stateComplete   = "complete"
-	stateIncomplete = "incomplete" // a pool was left out, although it was not excluded
+	stateIncomplete = "incomplete" // a pool or an object was left out, although it was not excluded
 )
 
 // shown is a generation as the commands print it.
@@ -107,7 +107,11 @@ func (s shown) WriteText(w *bufio.Writer) {
 	}
 	t.Write(w)
 	for _, o := range s.Omitted {
-		fmt.Fprintf(w, "left out pool %s: %s\n", render.Plain(o.Pool), render.OneLine(o.Reason))
+		what := "pool"
+		if s.HasPartOf(o.Pool) {
+			what = "part of pool"
+		}
+		fmt.Fprintf(w, "left out %s %s: %s\n", what, render.Plain(o.Pool), render.OneLine(o.Reason))
 	}
 	if live != nil {
 		fmt.Fprintf(w, "not a consistent cut, because erasure-coded pools have no snapshots: %s\n", strings.Join(live, ", "))
