@@ -15,13 +15,32 @@ import (
 type Budget struct {
 	parts [wire.NumClasses][2]*budget // by class, one part for clients and one for daemons
 	small [wire.NumClasses][2]*budget // for small messages; if nil, they are charged to the regular parts
+	// For the data of clients on fast links, while slow transfers fill their regular part; may be nil.
+	express *budget
+
+	slowUntil [wire.NumClasses][2]atomic.Pointer[time.Time] // see isSlow
+}
+
+// side returns the index of the part for peers of a kind.
+func side(k wire.Kind) int {
+	if k == wire.Client {
+		return 0
+	}
+	return 1
+}
+
+// isSlow reports whether a slow transfer has recently made progress, with a client or with a daemon as k says.
+func (b *Budget) isSlow(c wire.Class, k wire.Kind) bool {
+	until := b.slowUntil[c][side(k)].Load()
+	return until != nil && time.Now().Before(*until)
 }
 
 // NewBudget returns a budget of the given size, divided among the kinds of traffic.
 func NewBudget(bytes int64) *Budget {
 	part := func(of64 int64) *budget { return newBudget(int(max(1, bytes*of64/64))) }
 	b := new(Budget)
-	b.parts[wire.Data] = [2]*budget{part(24), part(22)}
+	b.parts[wire.Data] = [2]*budget{part(22), part(22)}
+	b.express = part(2)
 	b.small[wire.Data] = [2]*budget{part(3), part(3)}
 	b.parts[wire.Control] = [2]*budget{part(2), part(2)}
 	recovery, heartbeats := part(7), part(1)
@@ -55,6 +74,9 @@ func (b *Budget) held(c wire.Class) int64 {
 	if b.parts[c][1] != b.parts[c][0] {
 		sum += b.parts[c][1].used.Load()
 	}
+	if c == wire.Data && b.express != nil {
+		sum += b.express.used.Load()
+	}
 	for _, small := range b.small[c] {
 		if small != nil {
 			sum += small.used.Load()
@@ -63,15 +85,13 @@ func (b *Budget) held(c wire.Class) int64 {
 	return sum
 }
 
-// maxSmall is the size in bytes of the largest message that is charged to Budget.small.
-const maxSmall = 64 * kib
+// maxSmall is the size in bytes of the largest message that is charged to Budget.small: 64 KiB of data, with its
+// header and body.
+const maxSmall = 68 * kib
 
 // partFor returns the part of the budget to which an n-byte message is charged.
 func (b *Budget) partFor(c wire.Class, k wire.Kind, n int) *budget {
-	from := 1
-	if k == wire.Client {
-		from = 0
-	}
+	from := side(k)
 	if small := b.small[c][from]; small != nil && n <= maxSmall {
 		return small
 	}

@@ -1,10 +1,6 @@
 package messenger
 
-import (
-	"time"
-
-	"zeph/pkg/wire"
-)
+import "zeph/pkg/wire"
 
 // In its hello, each side advertises a window: the number of bytes it is willing to buffer. Later it reports how many
 // bytes it has processed. The sender keeps the number of unprocessed bytes in flight within the peer's window.
@@ -51,6 +47,9 @@ func (s *Session) handleCredit(m *Message) {
 		s.notifyBacklog()
 	}
 	s.mu.Lock()
+	if c.Full && c.Arrived == 0 {
+		s.expectPause()
+	}
 	s.calls.extendDeadlines(&c)
 	if err := s.out.credit.apply(c.Done); err != nil {
 		s.endLocked(err)
@@ -78,26 +77,6 @@ func (in *receiver) returnCredit(n int) {
 // peer could wait forever for credit that this side never reports.
 func (l *ClassLimits) creditStep() uint64 {
 	return uint64(max(1, min(l.Window/4, l.Window-l.Message)))
-}
-
-// waitForMemory waits until the budget has n free bytes. It returns false if the session closes first. Meanwhile it
-// tells the peer that this side is out of memory, because otherwise the peer would close the session as stalled, or
-// resend requests that are still in flight.
-func (in *receiver) waitForMemory(b *budget, n int) bool {
-	in.sendFull()
-	return b.acquire(n, in.ctx.Done(), func() {
-		in.m.evictSlowest(in.session)
-		in.sendFull()
-	})
-}
-
-// sendFull tells the peer, at most once a second, that this side has no memory for further messages. It runs on the
-// reading goroutine.
-func (in *receiver) sendFull() {
-	if now := time.Now(); now.Sub(in.fullSentAt) >= time.Second {
-		in.fullSentAt = now
-		in.sendCredit(&wire.Credit{Full: true})
-	}
 }
 
 // ReportInProgress tells the peer that the requests with these ids are still being processed. Without such a report,

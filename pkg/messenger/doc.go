@@ -53,7 +53,7 @@
 //	replies from a peer       Each call reserves the size of its reply in the peer's queue, so a peer that reads
 //	                          slowly is not disconnected as long as it respects its reservations.
 //	received in total         Config.Budget, or Receive. When it is full, sessions wait in line and tell their
-//	                          peers. The session that withholds the most memory from the others is closed.
+//	                          peers. A session that holds memory is closed only if it stalls or trickles.
 //	connections, no hello     Strangers. Silent ones are closed first, then slow ones. If there are none, the next
 //	                          connection waits.
 //	sessions with clients     Clients. Idle ones are closed first. If there are none, the new one is rejected.
@@ -94,6 +94,7 @@
 //	framereader.go, frame.go, read.go, unread.go   receiving
 //	slices.go                                   encrypting and decrypting large payloads one slice at a time
 //	credit.go, budget.go, charge.go             per-session flow control, and the daemon's memory budget
+//	line.go, evict.go                           waiting for memory, and closing sessions that withhold it
 //	accept.go, stranger.go, inbound.go          connections that peers dialled
 //	clients.go                                  the limit on sessions with clients
 //	publish.go, subscribe.go, report.go         hints and reports, which are outside of sessions

@@ -41,6 +41,7 @@ func (s *Session) observeFlow(at time.Time) (isBusy bool) {
 		s.calls.arrivingAt = at
 	}
 	s.out.undelivered.prune(now.delivered)
+	s.expirePause(at)
 	s.mu.Unlock()
 
 	isSlow := func(n uint64) bool { return n > 0 && float64(n) < fastRate*at.Sub(last.at).Seconds() }

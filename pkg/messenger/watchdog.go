@@ -36,6 +36,7 @@ type stall struct {
 	progress
 	since time.Time
 	begun time.Time // when the current frame or batch was first observed
+	first uint64    // value of moved at that time
 }
 
 // minProgress is the number of bytes that a peer must transfer within Limits.Stall to stay connected.
@@ -45,7 +46,7 @@ const minProgress = wire.StallBytes
 // the transfer has moved on to a new item.
 func (w *stall) observe(p progress, now time.Time) {
 	if p.item == 0 || p.item != w.item {
-		w.begun = now
+		w.begun, w.first = now, p.moved
 	} else if p.moved-w.moved < minProgress {
 		return
 	}
@@ -54,15 +55,6 @@ func (w *stall) observe(p progress, now time.Time) {
 
 // stalledFor returns how long the current frame or batch has gone without advancing by minProgress bytes.
 func (w *stall) stalledFor(now time.Time) time.Duration { return now.Sub(w.since) }
-
-// runningFor returns how long the current frame or batch has been in flight, regardless of its transfer rate. It
-// returns 0 if that time is shorter than limit.
-func (w *stall) runningFor(now time.Time, limit time.Duration) time.Duration {
-	if d := now.Sub(w.begun); w.item != 0 && d >= limit {
-		return d
-	}
-	return 0
-}
 
 func (w *watchdog) add(c watchedConn) {
 	w.mu.Lock()
@@ -117,61 +109,6 @@ func (w *watchdog) isSending() bool {
 		}
 	}
 	return false
-}
-
-// blockedFunc returns how long a session has been blocked, and how many bytes of shared memory it is tying up.
-type blockedFunc func(s *Session, st *stalls, now time.Time) (time.Duration, int)
-
-// startEviction picks a session to close in order to free memory for the other sessions of its class; see mostBlocked.
-// It returns nil while the previous victim is still closing, because that eviction may free enough memory.
-func (w *watchdog) startEviction(class wire.Class, shortest time.Duration, blocked blockedFunc) *Session {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.evicted != nil {
-		return nil
-	}
-	now := time.Now()
-	w.observeSessions(class, now)
-	worst := w.mostBlocked(class, shortest, blocked, now)
-	if worst != nil {
-		w.evicted = worst
-	}
-	return worst
-}
-
-// observeSessions updates the stall timers of all sessions in a class. The caller must hold mu.
-func (w *watchdog) observeSessions(class wire.Class, now time.Time) {
-	for c, st := range w.all {
-		if s, ok := c.(*Session); ok && s.class == class {
-			in, out := s.progress()
-			st.in.observe(in, now)
-			st.out.observe(out, now)
-			st.credit.observe(s.out.creditProgress(), now)
-		}
-	}
-}
-
-// mostBlocked scores each session in the class by blocked time multiplied by blocked bytes, and returns the session
-// with the highest score. It returns nil if that session's blocked time is below the minimum given by shortest. The
-// caller must hold mu.
-func (w *watchdog) mostBlocked(class wire.Class, shortest time.Duration, blocked blockedFunc, now time.Time) *Session {
-	var worst *Session
-	var longest time.Duration
-	most := 0.0
-	for c, st := range w.all {
-		s, ok := c.(*Session)
-		if !ok || s.class != class {
-			continue
-		}
-		d, bytes := blocked(s, st, now)
-		if product := d.Seconds() * float64(bytes); product > most {
-			worst, longest, most = s, d, product
-		}
-	}
-	if longest < shortest {
-		return nil
-	}
-	return worst
 }
 
 // runWatchdog closes connections that stall. It also closes the slowest session when the queues of a class are full.
@@ -246,7 +183,7 @@ func (w *watchdog) restartOutput(c watchedConn, isFull bool) {
 	if st := w.all[c]; st != nil {
 		st.out.since = time.Now()
 		if isFull {
-			st.out.begun = st.out.since
+			st.out.begun, st.out.first = st.out.since, st.out.moved
 		}
 	}
 }
@@ -262,43 +199,12 @@ func (w *watchdog) stalled(now time.Time, limit time.Duration) (found []watchedC
 		idle = idle && in.item == 0 && out.item == 0
 		s.in.observe(in, now)
 		s.out.observe(out, now)
+		if session, ok := c.(*Session); ok {
+			session.noteSlowTransfer(s, now)
+		}
 		if max(s.in.stalledFor(now), s.out.stalledFor(now)) >= limit {
 			found = append(found, c)
 		}
 	}
 	return found, idle
-}
-
-// minBlocked returns how long a session must be blocked before it can be evicted to free memory for other sessions.
-func (m *Messenger) minBlocked() time.Duration { return min(m.limits.Stall/10, 500*time.Millisecond) }
-
-// evictSlowest closes the slow session that ties up the largest share of the memory budget that s is waiting for.
-func (m *Messenger) evictSlowest(s *Session) {
-	m.evict(s.class, m.minBlocked(), func(x *Session, st *stalls, now time.Time) (time.Duration, int) {
-		d, _ := x.blockedOutput(st, now)
-		return max(d, st.in.stalledFor(now), st.in.runningFor(now, m.limits.Stall)), x.in.heldFrom(s.peer.Entity.Kind())
-	})
-}
-
-// blockedOutput returns how long a session's queued output has made no progress, and the number of queued
-// bytes.
-func (s *Session) blockedOutput(st *stalls, now time.Time) (time.Duration, int) {
-	return max(st.out.stalledFor(now), st.credit.stalledFor(now)), s.writer.queuedBytes()
-}
-
-// EvictBlocked closes the session in class c that holds up the most queued data because its peer reads very slowly or
-// not at all. It does nothing if all peers keep reading.
-func (m *Messenger) EvictBlocked(c wire.Class) {
-	m.evict(c, m.limits.Stall/2, func(s *Session, st *stalls, now time.Time) (time.Duration, int) {
-		d, queued := s.blockedOutput(st, now)
-		return max(d, st.out.runningFor(now, 3*m.limits.Stall)), queued
-	})
-}
-
-// evict closes the session that startEviction chooses, if any.
-func (m *Messenger) evict(c wire.Class, shortest time.Duration, blocked blockedFunc) {
-	if worst := m.watchdog.startEviction(c, shortest, blocked); worst != nil {
-		m.logger.Warn("closed the slowest session: its class has used all its memory", "class", c, "peer", worst.peer)
-		worst.end(errStalled)
-	}
 }

@@ -3,10 +3,33 @@ package objecter
 // budget limits the operations in flight. Operations beyond the limit wait in a queue.
 type budget struct {
 	ops, bytes int
-	large      int   // how many of the operations are large
-	window     int   // a lower limit on bytes, for a slow link; 0 if there is none
-	queue      []*op // operations waiting for budget, including some that have since completed
-	queued     int   // number of operations in queue that have not completed
+	queue      opQueue // operations waiting for budget
+
+	// See window.go.
+	large, largeBytes int     // the operations in the window, and their bytes
+	window            int     // the limit on largeBytes; 0 if the link has not called for one
+	held              opQueue // operations waiting for room in the window
+	streams           map[stream]*backlogs
+}
+
+// opQueue holds waiting operations, including some that have since completed.
+type opQueue []*op
+
+// first drops completed operations from the front, and returns the first one that is waiting, or nil.
+func (q *opQueue) first() *op {
+	for len(*q) > 0 {
+		if op := (*q)[0]; op.queued {
+			return op
+		}
+		q.pop()
+	}
+	*q = nil
+	return nil
+}
+
+func (q *opQueue) pop() {
+	(*q)[0] = nil
+	*q = (*q)[1:]
 }
 
 // admit charges an operation to the in-flight budget, or queues it if the budget is exhausted, and reports whether it
@@ -14,36 +37,44 @@ type budget struct {
 // without queueing again.
 func (o *Objecter) admit(op *op) bool {
 	b := &o.budget
-	mayOvertake := b.window > 0 && !op.isLarge()
+	mayOvertake := b.large > 0 && !op.isLarge()
 	switch {
 	case op.charged, op.kind.isAboutWatchers():
 		return true
 	case op.queued:
 		return false
-	case (b.queued > 0 && !mayOvertake) || !o.fitsBudget(op):
-		op.queued = true
-		b.queue = append(b.queue, op)
-		b.queued++
+	case o.mustHold(op):
+		op.queued, b.held = true, append(b.held, op)
+		return false
+	case (b.queue.first() != nil && !mayOvertake) || !o.fitsBudget(op):
+		op.queued, b.queue = true, append(b.queue, op)
 		return false
 	}
 	o.charge(op)
 	return true
 }
 
+// mustHold reports whether an operation has to wait for its turn on a slow link.
+func (o *Objecter) mustHold(op *op) bool {
+	return o.joinsBacklog(op) && (o.budget.held.first() != nil || !o.fitsWindow(op))
+}
+
 // fitsBudget reports whether an operation fits in the remaining budget. It always fits if nothing else is in flight.
 func (o *Objecter) fitsBudget(op *op) bool {
 	b := &o.budget
-	return b.ops == 0 || (b.ops < o.cfg.MaxOps && b.bytes+op.cost() <= o.cfg.MaxBytes && b.fitsWindow(op))
+	return b.ops == 0 || (b.ops < o.cfg.MaxOps && b.bytes+op.cost() <= o.cfg.MaxBytes)
 }
 
 func (o *Objecter) charge(op *op) {
+	b := &o.budget
 	op.charged = true
-	o.budget.ops++
-	o.budget.bytes += op.cost()
-	if op.isLarge() {
-		o.budget.large++
+	b.ops++
+	b.bytes += op.cost()
+	op.stretch.admittedAt, op.stretch.ahead = o.now.Mono, b.bytes
+	if o.joinsBacklog(op) {
+		b.enterWindow(op)
+		op.stretch.ahead = b.largeBytes
 	}
-	op.stretch.admittedAt, op.stretch.ahead = o.now.Mono, o.budget.bytes
 }
 
 // release returns an operation's share to the budget.
@@ -52,32 +83,38 @@ func (o *Objecter) release(op *op) {
 		op.charged = false
 		o.budget.ops--
 		o.budget.bytes -= op.cost()
-		if op.isLarge() {
-			o.budget.large--
+		o.budget.leaveWindow(op)
+	}
+}
+
+// pump sends waiting operations until the budget is exhausted. Those that the window has held go first.
+func (o *Objecter) pump() {
+	b := &o.budget
+	for {
+		q := &b.held
+		if op := q.first(); op == nil || (o.joinsBacklog(op) && !o.fitsWindow(op)) {
+			q = &b.queue
+		}
+		switch op := q.first(); {
+		case op == nil:
+			return
+		case q == &b.queue && o.mustHold(op):
+			q.pop()
+			b.held = append(b.held, op)
+		case !o.fitsBudget(op):
+			return
+		default:
+			q.pop()
+			o.sendQueued(op)
 		}
 	}
 }
 
-// pump sends queued operations until the budget is exhausted.
-func (o *Objecter) pump() {
-	b := &o.budget
-	for len(b.queue) > 0 {
-		op := b.queue[0]
-		if op.queued && !o.fitsBudget(op) {
-			return
-		}
-		b.queue[0] = nil
-		b.queue = b.queue[1:]
-		if !op.queued {
-			continue
-		}
-		op.queued = false
-		b.queued--
-		o.charge(op)
-		o.attempt(op)
-		if len(op.calledPeers) == 0 {
-			o.release(op) // nothing was sent, because the operation is blocked by something other than the budget
-		}
+func (o *Objecter) sendQueued(op *op) {
+	op.queued = false
+	o.charge(op)
+	o.attempt(op)
+	if len(op.calledPeers) == 0 {
+		o.release(op) // nothing was sent, because the operation is blocked by something other than the budget
 	}
-	b.queue = nil
 }

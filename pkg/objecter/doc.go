@@ -54,7 +54,7 @@
 //	shards.go              reads that fetch the shards of an erasure-coded object from their OSDs
 //	limit.go               error messages for steps that are too large
 //	budget.go, timer.go    limits on operations in flight; one timer for everything
-//	slowlink.go            a smaller window and longer default timeouts on a slow link
+//	slowlink.go, window.go longer default timeouts, and less data in flight, on a slow link
 //	maps.go, monmap.go     which daemon to ask for the osdmap (see package mapsync); the list of monitors
 //	newcluster.go          what happens if a new cluster takes the monitors' addresses
 //	watch.go               watches, their leases, and notifies

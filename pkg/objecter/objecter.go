@@ -124,6 +124,7 @@ func New(cfg Config) *Objecter {
 		asks:           map[uint64]func(core.Answered){},
 		newestVersions: map[osdmap.PGID]wire.PGVersion{},
 		paths:          paths{to: map[core.Peer]*path{}},
+		budget:         budget{streams: map[stream]*backlogs{}},
 		armed:          never,
 	}
 	o.maps.confirmedAt = -1

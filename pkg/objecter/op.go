@@ -252,14 +252,11 @@ func (o *Objecter) finish(op *op, d Done) {
 	o.ops.remove(op)
 	o.wakes.remove(op)
 	delete(o.byToken, op.token)
-	o.release(op)
 	if d.Err == nil {
-		o.adaptWindow(op)
+		o.adaptWindow(op, len(d.Bulk))
 	}
-	if op.queued {
-		op.queued = false
-		o.budget.queued--
-	}
+	o.release(op)
+	op.queued = false
 	if op.kind.isAboutWatchers() {
 		d = o.finishWatchOp(op, d)
 	}

@@ -46,6 +46,7 @@ func (o *Objecter) attempt(op *op) {
 		return
 	}
 	r := o.route(op)
+	op.stretch.osd = r.to.Entity
 	switch {
 	case r.err != nil && op.mayTakeEffect() && (op.skippedMaps || op.kind == notify):
 		// Monitors that have lost epochs may lack a pool that still exists, with this write in it. And unlike a

@@ -7,17 +7,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// On a slow link, an operation waits behind the client's own data. The client then keeps less in flight, and restarts
-// the timeouts that it has chosen itself. Nothing changes until the runtime reports a core.Backlog.
+// On a slow link, an operation waits behind the client's own data. The client then keeps less in flight (window.go),
+// and restarts the timeouts that it has chosen itself. Nothing changes until the runtime reports a core.Backlog.
 
 const (
 	// Progress at an OSD may belong to other operations, so it extends one only so far, and only so many attempts.
 	maxStretch        = 10 * time.Minute
 	maxStretchedSends = 3
-
-	targetLatency = 5 * time.Second // the window holds about as much as the link carries in this time
-	minWindowOps  = 3               // so many operations keep a link busy in spite of disks and replication
-	smallOp       = 256 << 10       // operations of fewer bytes bypass the window
 )
 
 // stretch is the part of an operation that adapts to a slow link.
@@ -27,12 +23,14 @@ type stretch struct {
 	admittedAt time.Duration // when the operation was last charged to the budget
 	ahead      int           // bytes in flight at that time, including its own
 	slowedAt   time.Duration // when its OSD last had a backlog; 0 if never
+	osd        wire.Entity   // where the operation was last routed
+	isInWindow bool          // the operation is charged to the window
 }
 
 // movesData reports whether operations of this kind can be large, or wait behind large ones.
 func (k kind) movesData() bool { return k == write || k == read || k == list }
 
-// isLarge reports whether an operation is subject to the window.
+// isLarge reports whether an operation may be subject to the window.
 func (op *op) isLarge() bool { return op.kind.movesData() && op.cost() >= smallOp }
 
 // newStretch returns the stretch of an operation whose event has the given timeout.
@@ -58,6 +56,7 @@ func (o *Objecter) backlogged(ev core.Backlog) {
 		isAffected := len(op.calledPeers) > 0 && op.sentTo.Peer == ev.Peer && op.sends <= maxStretchedSends
 		if isAffected {
 			op.stretch.slowedAt = now
+			o.noteSlow(op)
 		}
 		if op.queued && op.stretch.isElastic {
 			op.stretch.limit = now + maxStretch
@@ -91,24 +90,4 @@ func (o *Objecter) timeLeft(op *op) time.Duration {
 func (o *Objecter) isStretched(op *op) bool {
 	s := &op.stretch
 	return s.isElastic && s.slowedAt != 0 && o.now.Mono-s.slowedAt < core.BacklogLasts
-}
-
-// fitsWindow reports whether the link has room for an operation.
-func (b *budget) fitsWindow(op *op) bool {
-	return b.window == 0 || !op.isLarge() || b.large < minWindowOps || b.bytes+op.cost() <= b.window
-}
-
-// adaptWindow shrinks the window if a slow link has delayed a successful operation, and otherwise lets it grow.
-func (o *Objecter) adaptWindow(op *op) {
-	b, took := &o.budget, o.now.Mono-op.stretch.admittedAt
-	switch {
-	case !op.isLarge():
-	case op.stretch.slowedAt != 0 && took > targetLatency:
-		b.window = max(1, int(int64(op.stretch.ahead)*targetLatency.Milliseconds()/took.Milliseconds()))
-	case b.window > 0 && took < targetLatency/2:
-		b.window += op.cost()
-	}
-	if b.window >= o.cfg.MaxBytes {
-		b.window = 0
-	}
 }

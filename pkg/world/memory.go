@@ -134,7 +134,7 @@ const reportInProgressEvery = time.Second
 // reportInProgress tells peers that the OSD is still working on their requests. Otherwise they would resend a request
 // after five seconds, with all its data, just when the OSD can least afford the memory.
 func (w *World) reportInProgress() {
-	isDelayed := w.cfg.Clock() < time.Duration(w.slowUntil.Load())
+	isDelayed := w.cfg.Clock() < time.Duration(w.slowUntil.Load()) || w.readsWaitForSlowClients()
 	for s, requests := range w.box.takeStanding() {
 		// OSDs are not told of a delay, because they would keep reporting it to each other.
 		if isDelayed && s.Peer().Entity.Kind() != wire.OSD {
@@ -143,6 +143,12 @@ func (w *World) reportInProgress() {
 			s.ReportInProgress(requests)
 		}
 	}
+}
+
+// readsWaitForSlowClients reports whether reads are waiting for memory that holds the replies to slow clients.
+func (w *World) readsWaitForSlowClients() bool {
+	r := w.currentRun()
+	return r != nil && w.readers != nil && w.readers.starving(starvingAfter) && r.nets[public].HasSlowTransfers(wire.Data)
 }
 
 const (

@@ -100,9 +100,10 @@ class TestWindow(unittest.TestCase):
             patch.start()
             self.addCleanup(patch.stop)
 
-    def add(self, count: int) -> list[Call]:
+    def add(self, count: int, osd: str = "osd.1", pool: int = 1) -> list[Call]:
         calls = [Call(Type.READ, {}, request=1, expect=SIZE) for _ in range(count)]
         for call in calls:
+            call.osd, call.pool = osd, pool
             self.window.add(call, functools.partial(self.posted.append, call))
         return calls
 
@@ -128,6 +129,15 @@ class TestWindow(unittest.TestCase):
         self.assertEqual(self.posted, calls[:5])
         self.finish(after=TARGET_LATENCY / 2)
         self.assertEqual(self.posted, calls[5:15])
+
+    def test_it_holds_only_what_joins_a_backlog(self) -> None:
+        calls = self.fill() + self.add(1, osd="osd.2") + self.add(1, pool=2)
+        self.assertEqual([call.is_held for call in calls], [True, True, False, False])
+
+    def test_it_notices_the_clients_own_link(self) -> None:
+        self.add(1, osd="osd.2")
+        self.fill()
+        self.assertTrue(self.add(1, osd="osd.3")[0].is_held)
 
     def test_a_hung_osd_does_not_keep_it_shut(self) -> None:
         canceled, waiting = self.fill()

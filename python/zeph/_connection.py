@@ -272,6 +272,7 @@ class Connection:
                 place = self._places.place(pool, hash, request)
                 self._complete(type, body, place, request)
                 call = Call(type, body, bulk, request=request.id, expect=expect, need=need, epoch=place.epoch)
+                call.pool, call.osd = place.pg[0], place.primary.entity
                 has_moved = functools.partial(self._has_moved, hash, place, request, call)
                 try:
                     answer = self._client.send(place.primary, call, request, SILENCE, has_moved)

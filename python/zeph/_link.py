@@ -13,9 +13,10 @@ import zmq
 from zeph._meter import Meter, meter_of
 from zeph._session import Call, Lost, Session
 from zeph._wire import Bytes, Class
-from zeph._zmtp import Dealer, Socket
+from zeph._zmtp import Dealer, Socket, is_from_signal_handler
 
 DEAD_AFTER = 15         # seconds after which a connection to an unresponsive host is closed
+FULL_LASTS = 5          # seconds for which a daemon counts as full after it has said so
 HANDSHAKE = 1024        # bytes that the ZMTP handshake stays below
 GONE = zmq.EVENT_DISCONNECTED | zmq.EVENT_CLOSED | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
 # Events to poll for. They are integers, because operators are slow on pyzmq's enums.
@@ -34,6 +35,23 @@ class Peer(NamedTuple):
         return f"{self.entity} at {self.endpoint}"
 
 
+class _Pause:
+    """Keeps a connection open while it waits for the daemon's memory. Linux would close it after DEAD_AFTER."""
+
+    def __init__(self, session: Session) -> None:
+        self._session, self._is_allowed = session, False
+
+    def update(self, connection: Socket) -> None:
+        is_allowed = time.monotonic() - self._session.full_at < FULL_LASTS
+        if is_allowed != self._is_allowed and hasattr(socket, "TCP_USER_TIMEOUT"):
+            self._is_allowed = is_allowed
+            try:
+                connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, 0 if is_allowed else DEAD_AFTER * 1000)
+            except OSError as e:    # a sandbox or emulator may not implement the option
+                if is_from_signal_handler(e):
+                    raise
+
+
 class ZmqLink:
     """A connection to a daemon through libzmq, and the session on it."""
 
@@ -41,6 +59,7 @@ class ZmqLink:
         self.to, self.session, self.began = to, session, time.monotonic()
         self._has_threads = has_threads
         self._meter: Optional[Meter] = None
+        self._pause = _Pause(session)
         self._taken = 0                             # bytes of the frames received, with their ZMTP headers
         self.socket = s = context.socket(zmq.DEALER)
         s.linger, s.sndhwm, s.rcvhwm = 0, 0, 0      # the session limits what is in flight
@@ -80,6 +99,8 @@ class ZmqLink:
 
     def send(self) -> None:
         """Sends the requests for which there is credit."""
+        if self._meter:
+            self._pause.update(self._meter.socket)
         for frame in self.session.outgoing():
             # To send without a copy, pyzmq needs a thread that keeps the frame alive, and it stops that thread at exit.
             zero_copy = len(frame) >= 1 << 16 and self._has_threads and threading.main_thread().is_alive()
@@ -116,6 +137,7 @@ class PlainLink:
 
     def __init__(self, proxy: str, to: Peer, session: Session) -> None:
         self.to, self.session, self.began, self._proxy = to, session, time.monotonic(), proxy
+        self._pause = _Pause(session)
         self.streak = 0     # consecutive requests that have had the link to themselves
         try:
             self._dealer = Dealer(proxy, to.endpoint, DEAD_AFTER)
@@ -158,6 +180,7 @@ class PlainLink:
         return has_read
 
     def send(self) -> None:
+        self._pause.update(self._dealer.socket)
         for frame in self.session.outgoing():
             self._dealer.send(frame)
         try:

@@ -20,12 +20,12 @@ class Meter:
     """A second descriptor for a TCP connection of libzmq. Any thread may read it."""
 
     def __init__(self, duplicate: Socket) -> None:
-        self._socket = duplicate
+        self.socket = duplicate
 
     def read(self) -> tuple[int, int]:
         """Returns the bytes that the peer has acknowledged, and the bytes received. Both are 0 if they are unknown."""
         try:
-            info = self._socket.getsockopt(socket.IPPROTO_TCP, _TCP_INFO, _COUNTS.size)
+            info = self.socket.getsockopt(socket.IPPROTO_TCP, _TCP_INFO, _COUNTS.size)
         except OSError as e:
             if is_from_signal_handler(e):
                 raise
@@ -34,7 +34,7 @@ class Meter:
         return acknowledged, received
 
     def close(self) -> None:
-        self._socket.close()
+        self.socket.close()
 
 
 def meter_of(frame: Any) -> Optional[Meter]:

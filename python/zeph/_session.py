@@ -14,6 +14,7 @@ from __future__ import annotations
 import collections
 import dataclasses
 import hashlib
+import math
 import threading
 import time
 from collections.abc import Iterator
@@ -88,6 +89,7 @@ class Call:
         self.expect, self.need, self.epoch = expect, need, epoch
         self.cost = ALLOWANCE + expect      # maximum size of the reply
         self.size = len(bulk) + expect      # bytes of data in both directions
+        self.pool, self.osd = 0, ""         # where it goes, if it is for an OSD
         self.is_held = False                # it waits for room in the client's window
         self.session: Optional[Session] = None
         self.sent = False                   # the daemon may have received the request
@@ -137,6 +139,7 @@ class Session:
         self.sent = self.done = 0                   # bytes sent; of these, bytes that the daemon has credited
         self.received = self.credited = 0           # bytes received; of these, bytes that were credited
         self.expected = 0                           # reply bytes that the calls in flight expect
+        self.full_at = -math.inf                    # when the daemon last said that it has no memory to read more
         self.calls: dict[int, Call] = {}            # calls in flight, by request id
         self.queue: collections.deque[Call] = collections.deque()
 
@@ -298,6 +301,8 @@ class Session:
         self.done = done
         if not body.get(FULL) and not body.get(OPEN):
             return
+        if body.get(FULL) and not body.get(ARRIVED):
+            self.full_at = time.monotonic()
         served = [self.calls[id] for id in (self.calls if body.get(FULL) else body[OPEN]) if id in self.calls]
         for call in (*served, *self.queue):     # the queued calls wait for the credit of the others
             call.sign = time.monotonic()

@@ -56,8 +56,12 @@ func (l *lab) usePython(way string) {
 	l.compareGet(func() { l.far.run("%s get %s %d", script, way, *atOnce) })
 }
 
-// useGateway runs an S3 gateway at the given site, and its client at the far one.
-func (l *lab) useGateway(at *site) {
+// signedCurl sends S3 requests to a gateway from startGateway.
+const signedCurl = "curl -q -sS --noproxy '*' --fail --aws-sigv4 aws:amz:us-east-1:s3 --user test-user:test-secret" +
+	" -H x-amz-content-sha256:UNSIGNED-PAYLOAD"
+
+// startGateway runs an S3 gateway that creates a bucket, and returns its URL. The site is private, so any port is free.
+func (l *lab) startGateway(at *site, port int, bucket, flags string) string {
 	testenv.Program(l.t, "curl", "curl")
 	binary := *gateway
 	if binary == "" {
@@ -68,14 +72,17 @@ func (l *lab) useGateway(at *site) {
 			l.t.Fatalf("build the gateway: %v\n%s", err, out)
 		}
 	}
-	const user, secret = "test-user", "test-secret"
-	addr := at.addr + ":9000" // the namespace is private, so the port is free
-	start(l.t, at.command("'%s' run --listen %s --pool data --buckets files --access-key %s --secret-key %s",
-		binary, addr, user, secret))
-	curl := fmt.Sprintf("curl -q -sS --noproxy '*' --fail --fail-early --parallel --parallel-immediate --parallel-max %d"+
-		" --aws-sigv4 aws:amz:us-east-1:s3 --user %s:%s -H x-amz-content-sha256:UNSIGNED-PAYLOAD", *atOnce, user, secret)
-	bucket, names := "http://"+addr+"/files", fmt.Sprintf("[0-%d]", *files-1)
-	l.await("the gateway", func() bool { return l.far.command("%s %s", curl, bucket).Run() == nil })
+	addr := fmt.Sprintf("%s:%d", at.addr, port)
+	start(l.t, at.command("'%s' run --listen %s --pool data --buckets %s --access-key test-user --secret-key test-secret %s",
+		binary, addr, bucket, flags))
+	l.await("the gateway", func() bool { return l.far.command("%s http://%s/%s", signedCurl, addr, bucket).Run() == nil })
+	return "http://" + addr
+}
+
+// useGateway runs an S3 gateway at the given site, and its client at the far one.
+func (l *lab) useGateway(at *site) {
+	curl := fmt.Sprintf("%s --fail-early --parallel --parallel-immediate --parallel-max %d", signedCurl, *atOnce)
+	bucket, names := l.startGateway(at, 9000, "files", "")+"/files", fmt.Sprintf("[0-%d]", *files-1)
 	l.compare("put", func() {}, func() { l.far.run("%s -T 'in/%s' %s/", curl, names, bucket) })
 	l.compareGet(func() { l.far.run("%s --create-dirs -o 'out/#1' '%s/%s'", curl, bucket, names) })
 }

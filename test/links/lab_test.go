@@ -135,11 +135,17 @@ func (l *lab) limit(mbit int) {
 // farOSD is the id of the OSD behind the link.
 const farOSD = 3
 
+// startFarOSD starts the far OSD under a CRUSH root.
+func (l *lab) startFarOSD(root string) (stop func()) {
+	stop = start(l.t, l.far.command("./zeph-osd run --mkfs --id %d --data far --public-addr %s --weight 1 --capacity 4G"+
+		" --crush-location 'root=%s host=far'", farOSD, l.far.addr, root))
+	l.await("the far OSD to start", func() bool { return len(l.incarnations()) > farOSD })
+	return stop
+}
+
 // addFarOSD starts the far OSD, and makes it either the primary of its PGs or not.
 func (l *lab) addFarOSD(isPrimary bool) (stop func()) {
-	stop = start(l.t, l.far.command("./zeph-osd run --mkfs --id %d --data far --public-addr %s --weight 1 --capacity 4G"+
-		" --crush-location 'root=default host=far'", farOSD, l.far.addr))
-	l.await("the far OSD to start", func() bool { return len(l.incarnations()) > farOSD })
+	stop = l.startFarOSD("default")
 	for id := range farOSD + 1 {
 		if (id == farOSD) != isPrimary {
 			l.run("./zeph osd primary-affinity %d 0", id)

@@ -26,10 +26,12 @@ type slowLink struct {
 	messenger.Transport
 	buffer int // packets that a writer can get ahead, as with a proxy
 	isCut  atomic.Bool
+	delay  atomic.Int64 // nanoseconds that are added to packetTime
 }
 
 type slowConn struct {
 	messenger.Conn
+	link    *slowLink
 	packets chan []byte
 	ctx     context.Context
 	cancel  func()
@@ -40,7 +42,7 @@ func (l *slowLink) Dial(ctx context.Context, endpoint string, p messenger.Patter
 	if err != nil {
 		return nil, err
 	}
-	c := &slowConn{Conn: conn, packets: make(chan []byte, l.buffer)}
+	c := &slowConn{Conn: conn, link: l, packets: make(chan []byte, l.buffer)}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	go func() {
 		for c.pass(packet) && !l.isCut.Load() {
@@ -57,7 +59,7 @@ func (l *slowLink) Dial(ctx context.Context, endpoint string, p messenger.Patter
 // pass waits while n bytes cross the link. It returns false if the connection closes first.
 func (c *slowConn) pass(n int) bool {
 	select {
-	case <-time.After(packetTime * time.Duration(n) / packet):
+	case <-time.After((packetTime + time.Duration(c.link.delay.Load())) * time.Duration(n) / packet):
 		return true
 	case <-c.ctx.Done():
 		return false

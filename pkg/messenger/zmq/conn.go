@@ -23,7 +23,8 @@ type conn struct {
 	handshakeCalled atomic.Bool // Handshake may be called only once
 	reader          reader
 	writer          writer
-	mayGrow         bool // the send buffer still has its default size; used only by the writing goroutine
+	mayGrow         bool          // the send buffer still has its default size; used only by the writing goroutine
+	unacknowledged  time.Duration // see Settings.Unacknowledged
 
 	closing  sync.Once
 	closeErr error
@@ -31,7 +32,7 @@ type conn struct {
 
 // newConn returns a conn that owns nc. On error, it closes nc.
 func newConn(nc net.Conn, p messenger.Pattern, s Settings) (*conn, error) {
-	c := &conn{net: nc, pattern: p, mayGrow: s.SendBuffer == defaultSendBuffer}
+	c := &conn{net: nc, pattern: p, mayGrow: s.SendBuffer == defaultSendBuffer, unacknowledged: s.Unacknowledged}
 	err := s.tune(nc)
 	if err == nil {
 		err = errors.Join(c.reader.init(nc), c.writer.init(nc))

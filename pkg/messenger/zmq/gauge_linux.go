@@ -36,3 +36,21 @@ func (c *conn) Unacknowledged() (bytes int, lost bool) {
 	})
 	return bytes, lost
 }
+
+// nearMicros is a round-trip time in microseconds that a wired LAN stays below, unlike Wi-Fi or a link with a queue.
+const nearMicros = 1000
+
+// IsNear reports whether the peer seems to be on this machine or on a wired LAN.
+func (c *conn) IsNear() (isNear bool) {
+	tcp, ok := c.net.(*net.TCPConn)
+	if !ok {
+		return true
+	}
+	if raw, err := tcp.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { // an error means that the connection was closed
+			info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+			isNear = err == nil && info.Min_rtt < nearMicros
+		})
+	}
+	return isNear
+}

@@ -22,3 +22,15 @@ func (s Settings) limitRetransmission(c *net.TCPConn) error {
 	}
 	return errors.Join(raw.Control(set), err)
 }
+
+// AllowPause lifts or restores the limit of Settings.Unacknowledged. Linux also applies it to a peer that acknowledges
+// every probe but has no room to receive.
+func (c *conn) AllowPause(isAllowed bool) {
+	var s Settings
+	if !isAllowed {
+		s.Unacknowledged = c.unacknowledged
+	}
+	if tcp, ok := c.net.(*net.TCPConn); ok {
+		_ = s.limitRetransmission(tcp) // an error means that the connection was closed
+	}
+}
