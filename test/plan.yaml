@@ -198,6 +198,7 @@ test-all:
           - TestWalks/clients
           - TestWalks/minio
           - TestWalks/placement
+          - TestWalks/s3-browser
           - TestWalks/s3-data-pool
           - TestWalks/snapshots
           - TestWalks/watch-and-top
@@ -216,6 +217,7 @@ test-all:
         packages: [./internal/manual]
         run:
           - TestWalks/balance*
+          - TestWalks/proxy
           - TestWalks/relay
           - TestWalks/routine
           - TestWalks/secure

@@ -12,13 +12,18 @@ import (
 // Guard wraps h and rejects requests whose Host header is not this server's own name or address. This prevents DNS
 // rebinding, in which a malicious website resolves its domain name to this machine so that its scripts can read the web
 // UI's data. Set local if the server listens only on loopback.
-func Guard(local bool, h http.Handler) http.Handler { return GuardHosts(local, nil, h) }
+func Guard(local bool, h http.Handler) http.Handler { return guard(local, nil, "", h) }
 
-// GuardHosts is like Guard, but also accepts the given host names.
+// GuardHosts is like Guard, but also accepts the given host names, which come from the flag --allow-host.
 func GuardHosts(local bool, hosts []string, h http.Handler) http.Handler {
+	return guard(local, hosts, ", or start zeph serve with --allow-host NAME", h)
+}
+
+func guard(local bool, hosts []string, advice string, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isOwn(r.Host, local, hosts) {
-			http.Error(w, fmt.Sprintf("host %q: this server only accepts requests for its own address: use http://ADDRESS:PORT", r.Host), http.StatusForbidden)
+			const why = "this server only accepts requests for its own address: use http://ADDRESS:PORT"
+			http.Error(w, fmt.Sprintf("host %q: %s%s", r.Host, why, advice), http.StatusForbidden)
 			return
 		}
 		w.Header().Set("Cross-Origin-Resource-Policy", "same-origin")

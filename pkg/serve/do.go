@@ -156,7 +156,9 @@ func (a *actions) check(r *http.Request) error {
 	case subtle.ConstantTimeCompare([]byte(r.Header.Get("Zeph-Token")), []byte(a.token)) != 1:
 		return errors.New("the Zeph-Token header is not valid for this server: reload the page")
 	case err != nil || origin.Host != r.Host || origin.Host == "":
-		return fmt.Errorf("the request comes from another origin: %q", r.Header.Get("Origin"))
+		return fmt.Errorf("the request comes from another origin: %q, but its Host header is %q; a reverse proxy must "+
+			"pass Host on (nginx: proxy_set_header Host $http_host), and zeph serve needs that name in --allow-host",
+			r.Header.Get("Origin"), r.Host)
 	}
 	return nil
 }

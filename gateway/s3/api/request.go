@@ -28,6 +28,7 @@ type router struct {
 
 	replacement *replacement
 	rejections  *rejectionLog
+	proxies     *Proxies
 }
 
 // request is an S3 request in flight. It presents itself to versitygw as a path-style request that was matched by
@@ -37,6 +38,7 @@ type request struct {
 	*router
 	admission
 	premises    premises
+	forwarded   forwarded
 	backend     *permitted // see bind
 	controller  controllers.S3ApiController
 	op          *operation
@@ -99,7 +101,8 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 func (r *request) serve() (*response, error) {
 	dry := isDryRun(r.RequestCtx())
 	for _, step := range []func() error{
-		r.resolve, r.applyCORS, r.route, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody, r.admitSigned,
+		r.resolve, r.applyCORS, r.route, r.readForwarded, r.authenticate, r.checkInputs,
+		r.admitAnonymous, r.checkBody, r.admitSigned,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -146,15 +149,6 @@ func (r *request) hostBucket() string {
 		return name
 	}
 	return ""
-}
-
-// applyCORS sets the CORS response headers. It runs early in request processing, so that a web page can read error
-// responses too.
-func (r *request) applyCORS() error {
-	if r.bucket == "" {
-		return middlewares.ApplyDefaultCORS(r.origin)(r)
-	}
-	return middlewares.ApplyBucketCORS(r.backend, middlewares.BucketFromPath, r.origin)(r)
 }
 
 // signed reports whether the headers or the URL contain a signature, valid or not.

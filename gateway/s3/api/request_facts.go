@@ -147,7 +147,7 @@ func (f *facts) value(key string) string {
 	case "s3:versionid":
 		return f.of.version
 	case "s3:tlsversion":
-		if state := r.RequestCtx().TLSConnectionState(); state != nil {
+		if state := r.RequestCtx().TLSConnectionState(); state != nil && r.forwarded.scheme == "" { // not a proxy's
 			return strings.TrimPrefix(tls.VersionName(state.Version), "TLS ")
 		}
 		return ""

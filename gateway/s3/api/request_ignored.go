@@ -37,15 +37,16 @@ func (r *request) isOwnParameter(name, value string) bool {
 const (
 	newObjectOperations = "PutObject CopyObject CreateMultipartUpload "
 	uploadOperations    = "UploadPart UploadPartCopy CompleteMultipartUpload "
-	storesNoObject      = "Get* Head* List* Delete* AbortMultipartUpload "
+	readOperations      = "Get* Head* List* "
+	storesNoObject      = readOperations + "Delete* AbortMultipartUpload "
 )
 
-// ignoredHeaders lists the headers that mean nothing for some operations. It applies only where the operation does not
-// take the header itself. Never add a header that asks for a condition, a range, a checksum, encryption, a lock or a
-// grant that the operation could apply, because a client that sends one relies on it.
+// ignoredHeaders lists the headers and query parameters that mean nothing for some operations. It applies only where the
+// operation does not take the input itself. Never add one that asks for a condition, a range, a checksum, encryption, a
+// lock or a grant that the operation could apply, because a client that sends one relies on it.
 var ignoredHeaders = []struct {
 	headers, operations string // lists, as in operation.inputs
-	values              string // likewise; any other value is rejected
+	values              string // likewise, or "" for the empty value; any other value is rejected
 }{
 	// A directive chooses between the source's and the request's metadata or tags, and only CopyObject has that choice.
 	// s3fs keeps the header of a metadata change on the upload that follows, and libs3 sends it with UploadPartCopy.
@@ -56,12 +57,35 @@ var ignoredHeaders = []struct {
 	{descriptionHeaders, uploadOperations, "*"},
 
 	// A request that stores no object has nothing to describe. Clients can be set to add headers to every request.
-	{descriptionHeaders + " x-amz-acl", storesNoObject, "*"},
+	{descriptionHeaders + " content-encoding " + aclInputs, storesNoObject, "*"},
+
+	// Nor does a read have anything to lock, or a body to verify. Of the reads, only an object's has a checksum to return.
+	{"x-amz-object-lock-mode x-amz-object-lock-retain-until-date x-amz-object-lock-legal-hold", readOperations, "*"},
+	{"x-amz-checksum-algorithm x-amz-sdk-checksum-algorithm", readOperations, "*"},
+	{"x-amz-checksum-mode", readOperations, "ENABLED"},
+
+	// These set the headers with which an object is downloaded, and a write returns no object. Bun adds them to every
+	// presigned URL.
+	{
+		"response-cache-control response-content-disposition response-content-encoding response-content-language " +
+			"response-content-type response-expires",
+		newObjectOperations + uploadOperations + "DeleteObject AbortMultipartUpload", "*",
+	},
+
+	// This lifts a retention period, and none stands in the way of these operations.
+	{bypassHeader, readOperations + newObjectOperations + uploadOperations + "AbortMultipartUpload", "true false"},
+
+	// Object lock needs no token here.
+	{"x-amz-bucket-object-lock-token", "PutObjectLockConfiguration", "*"},
+
+	// These listings always name the owners. An empty position is the start, whichever kind of listing it belongs to.
+	{"fetch-owner", "ListObjects ListObjectVersions", "true false"},
+	{"marker continuation-token start-after key-marker", "ListObjects ListObjectsV2 ListObjectVersions", ""},
 
 	// Only responses have these. Clients such as s3cmd return the headers of an object's HEAD when they rewrite it.
 	{
 		"x-amz-tagging-count x-amz-mp-parts-count x-amz-missing-meta x-amz-expiration x-amz-restore x-amz-version-id " +
-			"x-amz-request-id x-amz-id-2 x-amz-request-charged",
+			"x-amz-request-id x-amz-id-2 x-amz-request-charged x-amz-bucket-region x-amz-abort-date x-amz-abort-rule-id",
 		newObjectOperations + uploadOperations, "*",
 	},
 
@@ -73,7 +97,8 @@ var ignoredHeaders = []struct {
 	{"x-amz-sdk-checksum-algorithm", "CreateMultipartUpload ListParts AbortMultipartUpload", "*"},
 }
 
-const descriptionHeaders = "x-amz-meta-* x-amz-tagging x-amz-website-redirect-location " + classHeader
+const descriptionHeaders = "x-amz-meta-* x-amz-tagging x-amz-website-redirect-location " +
+	"content-type content-disposition content-language cache-control " + classHeader
 
 // ignores reports whether a header, given in lowercase, means nothing for the operation.
 func (op *operation) ignores(name, value string) bool {
@@ -81,7 +106,10 @@ func (op *operation) ignores(name, value string) bool {
 		return false
 	}
 	for _, row := range ignoredHeaders {
-		if lists(row.headers, name) && lists(row.operations, op.name) && lists(row.values, value) {
+		if !lists(row.headers, name) || !lists(row.operations, op.name) {
+			continue
+		}
+		if lists(row.values, value) || (row.values == "" && value == "") {
 			return true
 		}
 	}

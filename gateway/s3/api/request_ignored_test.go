@@ -95,6 +95,29 @@ func testIgnoredHeaders(w *wire) {
 	w.intact()
 }
 
+func testIgnoredParameters(w *wire) {
+	const download = "response-content-type=text%2Fhtml&response-content-disposition=inline"
+	part := "/a?partNumber=1&uploadId=" + w.begin("a")
+	for _, w.presign = range []bool{false, true} {
+		w.want("200", "PUT /a?"+download, "new", "Content-Type: image/png")
+		w.has(w.want("200", "GET /a?content-type=a", "").header.Get("Content-Type"), "image/png")
+		w.has(w.want("200", "GET /a?"+download, "").header.Get("Content-Type"), "text/html")
+		w.want("200", "PUT "+part+"&Content-Type=a&"+download, "part", bypassHeader+": true")
+		w.want("204", "DELETE /a?"+download, "")
+		for _, query := range []string{"list-type=2&marker=", "fetch-owner=true", "x-amz-checksum-mode=ENABLED"} {
+			w.has(w.want("200", "GET /?"+query, "", "x-amz-object-lock-mode: GOVERNANCE").body, "<Key>k</Key>")
+		}
+		for _, line := range []string{
+			"PUT /k?response-future=1", "PUT /k?range=bytes%3D0-1", "PUT /k?versionId=1&" + download,
+			"DELETE /k?partNumber=1", "DELETE /k?x-amz-checksum-algorithm=CRC32", "GET /?list-type=2&marker=k",
+			"PUT " + part + "&content-encoding=aws-chunked",
+		} {
+			w.want("NotImplemented", line, "")
+		}
+	}
+	w.intact()
+}
+
 // logBuffer collects the lines of a logger.
 type logBuffer struct {
 	mu   sync.Mutex

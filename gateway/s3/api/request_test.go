@@ -60,7 +60,8 @@ func TestRequests(t *testing.T) {
 		"unknown-inputs": testUnknownInputs, "default-inputs": testDefaultInputs, "query-headers": testQueryHeaders,
 		"own-parameters": testOwnParameters, "any-region": testAnyRegion,
 		"log-parameters": testLogParameters, "ignored-headers": testIgnoredHeaders,
-		"documents": testDocuments, "forms": testForms, "write-conditions": testWriteConditions,
+		"ignored-parameters": testIgnoredParameters,
+		"documents":          testDocuments, "forms": testForms, "write-conditions": testWriteConditions,
 		"batch-conditions": testBatchConditions, "times": testTimes, "chunked": testChunked, "holds": testHolds,
 		"deny": testDeny, "stored-policy": testStoredPolicy, "legacy-acl": testLegacyACL,
 		"object-acls": testObjectACLs, "acl-inputs": testACLInputs, "ownership": testOwnership,
@@ -98,7 +99,7 @@ func serveOn(t *testing.T, cluster *zephtest.Cluster) wire {
 }
 
 // serveWithClock is like serveOn, for a gateway with its own clock. Signatures still use the machine's.
-func serveWithClock(t *testing.T, cluster *zephtest.Cluster, now clock.Func) wire {
+func serveWithClock(t *testing.T, cluster *zephtest.Cluster, now clock.Func, edits ...func(*Config)) wire {
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -110,7 +111,11 @@ func serveWithClock(t *testing.T, cluster *zephtest.Cluster, now clock.Func) wir
 	store, err := bucket.Open(t.Context(), bucket.Config{Pool: pool, Clock: now})
 	check(err)
 	t.Cleanup(func() { check(store.Close()) })
-	s, err := New(Config{Store: store, Client: cluster.Client(), Pool: "s3", Root: Credentials{root, testSecret}, Domain: testDomain})
+	cfg := Config{Store: store, Client: cluster.Client(), Pool: "s3", Root: Credentials{root, testSecret}, Domain: testDomain}
+	for _, edit := range edits {
+		edit(&cfg)
+	}
+	s, err := New(cfg)
 	check(err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(err)

@@ -45,6 +45,7 @@ type Config struct {
 	Log    *slog.Logger // nil disables logging
 
 	Encryption *EncryptionConfig // nil for the defaults
+	Proxies    *Proxies          // nil if no proxy is trusted
 }
 
 // requests returns how many requests may be in flight.
@@ -133,7 +134,9 @@ func New(cfg Config) (*Server, error) {
 // newApp returns an HTTP server for a region. The extra options passed in "more" are applied before the standard ones.
 func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fiber.App, error) {
 	root := middlewares.RootUserConfig{Access: cfg.Root.AccessKey, Secret: cfg.Root.SecretKey}
-	requests := &router{s.backend, root, region, cfg.Domain, cfg.Origin, cfg.Region == "", s.replacement, s.rejections}
+	requests := &router{
+		s.backend, root, region, cfg.Domain, cfg.Origin, cfg.Region == "", s.replacement, s.rejections, cfg.Proxies,
+	}
 	options := append(more,
 		s3api.WithQuiet(), s3api.WithKeepAlive(), s3api.WithAdminServer(), s3api.WithConcurrencyLimiter(maxConnections, cfg.requests()),
 		s3api.WithMiddleware("/", requests.handle))

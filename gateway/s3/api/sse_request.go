@@ -123,7 +123,7 @@ func parseCustomerKey(ctx context.Context, prefix string) ([]byte, error) {
 	switch key, err := base64.StdEncoding.DecodeString(text); {
 	case !requestOf(ctx).Secure():
 		return nil, invalidArgument(requests + "must be made over a secure connection. " +
-			"Start the gateway with --tls-cert and --tls-key.")
+			"Start the gateway with --tls-cert and --tls-key, or with --trusted-proxy behind a proxy that terminates TLS.")
 	case algorithm == "" || text == "" || sum == "":
 		return nil, invalidArgument(requests+"must provide %[1]salgorithm, %[1]skey and %[1]skey-MD5.", prefix)
 	case algorithm != "AES256":

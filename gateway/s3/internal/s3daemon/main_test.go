@@ -244,6 +244,7 @@ func TestWrongSettings(t *testing.T) {
 		{"", "run --master-key c2hvcnQ=", "expected 32 bytes in base64"},
 		{"", "run --domain http://s3.example", "expected one host name"},
 		{"", "run --cors-origin http://a.example,http://b.example", "expected * or one origin"},
+		{"", "run --trusted-proxy nginx", "expected an IP address or a network"},
 		{"", "run --cors-origin localhost:3000", "expected * or one origin"},
 		{"", "run --buckets photos,photos:download", "bucket photos is listed with two policies"},
 		{"", "run --stop-wait -1s", "expected a positive time"},

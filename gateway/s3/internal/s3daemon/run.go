@@ -30,6 +30,7 @@ type settings struct {
 	acls    bool
 	tls     certificate
 
+	trustedProxies      []string
 	kmsKeys, masterKeys []string
 	plaintextFallback   bool
 	dataPool            string
@@ -61,6 +62,8 @@ func runCommand() *cobra.Command {
 	f.BoolVar(&s.acls, "acls", false, "enable ACLs, such as public-read, in new buckets (default: disabled, as on AWS)")
 	f.StringVar(&s.tls.cert, "tls-cert", "", "`file` with the certificate for HTTPS, followed by its chain (default: HTTP)")
 	f.StringVar(&s.tls.key, "tls-key", "", "`file` with its private key")
+	f.StringSliceVar(&s.trustedProxies, "trusted-proxy", nil, "IP `address` or network of a reverse proxy whose X-Forwarded-For "+
+		"and X-Forwarded-Proto headers are trusted; repeatable (default: these headers are ignored)")
 	f.StringSliceVar(&s.kmsKeys, "kms-key", nil, "`name` of a key for aws:kms encryption, which is created if it is missing; repeatable")
 	f.StringSliceVar(&s.masterKeys, "master-key", nil, "base64 `key` that protects the encryption keys, followed by any "+
 		"that it replaces; prefer $ZEPH_S3_MASTER_KEY_FILE (default: the monitors provide one)")
@@ -96,6 +99,10 @@ func (s *settings) run(cmd *cobra.Command) error {
 	if err != nil {
 		return daemon.Usage(err)
 	}
+	proxies, err := api.ParseProxies(s.trustedProxies)
+	if err != nil {
+		return daemon.Usage(fmt.Errorf("--trusted-proxy %w", err))
+	}
 	for _, name := range unknownVariables(cmd.Flags(), os.Environ()) {
 		log.Warn("this environment variable has no effect; zeph-s3 run --help lists the settings", "name", name)
 	}
@@ -109,7 +116,7 @@ func (s *settings) run(cmd *cobra.Command) error {
 	if l, err = s.tls.listener(l); err != nil {
 		return err
 	}
-	g := &gateway{settings: s, log: log, buckets: buckets, masterKeys: masterKeys, listener: l}
+	g := &gateway{settings: s, log: log, buckets: buckets, masterKeys: masterKeys, proxies: proxies, listener: l}
 	defer g.close()
 	err = retryTimeouts(ctx, s.startWait, log, g.start)
 	if ctx.Err() != nil {

@@ -19,6 +19,7 @@ type gateway struct {
 	log        *slog.Logger
 	buckets    []api.BucketSpec // to be created
 	masterKeys []api.MasterKey
+	proxies    *api.Proxies
 
 	listener net.Listener
 	client   *client.Client
@@ -51,7 +52,7 @@ func (g *gateway) start(ctx context.Context) (err error) {
 	}
 	g.server, err = api.New(api.Config{
 		Store: g.store, Client: g.client, Pool: g.pool, Root: g.root, ACLs: g.acls,
-		Region: g.region, Domain: g.domain, Origin: g.origin, Memory: daemon.Memory(), Log: g.log,
+		Region: g.region, Domain: g.domain, Origin: g.origin, Memory: daemon.Memory(), Log: g.log, Proxies: g.proxies,
 		Encryption: &api.EncryptionConfig{
 			KMSKeys: g.kmsKeys, MasterKeys: g.masterKeys, PlaintextFallback: g.plaintextFallback,
 		},
