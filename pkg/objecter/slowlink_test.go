@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -13,6 +14,9 @@ type slowPlay struct{ *play }
 
 func newSlowPlay(t *testing.T) slowPlay {
 	p := newPlay(t)
+	wide := pool(2, "wide") // every OSD is a primary
+	wide.PGNum, wide.PGPNum = 32, 32
+	p.change(func(c *osdmap.Change) { c.Pools = []osdmap.Pool{wide} })
 	p.o.cfg.Elastic, p.o.cfg.MaxOps = true, 100
 	p.do([]string{"getmap", "1"})
 	p.answerMaps(1, p.newest())

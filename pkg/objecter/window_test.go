@@ -12,7 +12,7 @@ import (
 const chunk = 4 << 20
 
 func (p slowPlay) readChunk(name string) *op {
-	p.step(Read{Token: core.Token{N: 100 + p.o.lastID}, Object: Object{Pool: Pool{Name: "demo"}, Name: name},
+	p.step(Read{Token: core.Token{N: 100 + p.o.lastID}, Object: Object{Pool: Pool{Name: "wide"}, Name: name},
 		Steps: []wire.Step{{Op: wire.StepRead, Length: chunk}}})
 	return p.o.ops.last
 }
