@@ -1,4 +1,5 @@
-// Package hostaddr tells which machines can reach an endpoint, by comparing it with this machine's addresses.
+// Package hostaddr looks up names, chooses among this machine's addresses, and tells which machines can reach an
+// endpoint.
 package hostaddr
 
 import (
@@ -34,12 +35,13 @@ func DistanceOf(ctx context.Context, endpoint string, own []net.Addr) Distance {
 		return Unresolved
 	}
 	// Treat wildcard addresses as loopback, because connecting to one reaches the caller's own machine.
-	ips = slices.DeleteFunc(ips, func(ip net.IP) bool { return ip.IsLoopback() || ip.IsUnspecified() })
+	ips = slices.DeleteFunc(ips, func(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsUnspecified() })
 	if len(ips) == 0 {
 		return Loopback
 	}
 	for _, a := range own {
-		if network, ok := a.(*net.IPNet); ok && slices.ContainsFunc(ips, network.IP.Equal) {
+		network, ok := a.(*net.IPNet)
+		if ok && slices.ContainsFunc(ips, func(ip netip.Addr) bool { return network.IP.Equal(ip.AsSlice()) }) {
 			return ThisMachine
 		}
 	}
@@ -60,14 +62,14 @@ func Host(endpoint string) string {
 const lookupWait = 2 * time.Second
 
 // lookUp returns the addresses of a TCP endpoint's host, or nil if there are none.
-func lookUp(ctx context.Context, endpoint string) []net.IP {
+func lookUp(ctx context.Context, endpoint string) []netip.Addr {
 	host := Host(endpoint)
 	if host == endpoint {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupWait)
 	defer cancel()
-	ips, _ := net.DefaultResolver.LookupIP(ctx, "ip", host)
+	ips, _ := LookUp(ctx, host)
 	return ips
 }
 
@@ -82,8 +84,7 @@ func CheckName(ctx context.Context, endpoint string) error {
 	if len(ips) == 0 {
 		return nil
 	}
-	// Like net.Listen, choose the first IPv4 address if there is one.
-	if ip := ips[max(0, slices.IndexFunc(ips, func(ip net.IP) bool { return ip.To4() != nil }))]; ip.IsLoopback() {
+	if ip := ToListenOn(ips); ip.IsLoopback() {
 		return fmt.Errorf("%s resolves to the loopback address %v here, which other machines cannot reach: "+
 			"map the name to this machine's network address in /etc/hosts, or use that address instead of the name", host, ip)
 	}

@@ -87,7 +87,8 @@ pkg/auth             io    wire,caps                                         noi
 pkg/login            io    wire                                              oidc,oauth2
 pkg/messenger        io    wire,buffers,auth                                 -
 internal/socks       io    messenger                                         -
-pkg/messenger/zmq    io    internal/socks                                    zmq4,unix
+internal/hostaddr    io    -                                                 -
+pkg/messenger/zmq    io    internal/socks,internal/hostaddr                  zmq4,unix
 pkg/messenger/inproc io    messenger                                         -
 internal/clienttransport    io  messenger/zmq                                -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
@@ -105,7 +106,6 @@ pkg/consensus        io    core,messenger,boltmeta,durable,units,internal/raftre
 pkg/store/disk       io    store,store/journal,boltmeta,durable,buffers      bbolt,xxhash,btree
 pkg/world            io    core,internal/socks,internal/connlimit,store,durable,internal/yamlfile,internal/compat yaml,unix
 pkg/lab/running      io    durable,internal/textfile                         -
-internal/hostaddr    io    -                                                 -
 internal/moncache    io    world,status,lab/running                          -
 pkg/client/internal/archive io    store                                             xxhash
 pkg/client           io    objecter,internal/clienttransport,internal/moncache,internal/oldmon,internal/raftrecord,client/internal/archive  xxhash

@@ -24,6 +24,7 @@ type World struct {
 	running   *loop          // nil before Run; used only by a goroutine that has claimed the loop
 	turnBegan atomic.Int64   // when the loop started its current batch of events; noTurn while it is idle
 	lastTurn  atomic.Int64   // when the loop started its latest batch of events
+	lookups   lookupLog      // failed name lookups
 	slowUntil atomic.Int64   // until when a link to an OSD counts as backed up
 	sending   messenger.Turn // messages sent during the current batch of events; used only by the loop
 	bodies    bodyArena      // used only by the loop

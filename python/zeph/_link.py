@@ -55,7 +55,8 @@ class _Pause:
 class ZmqLink:
     """A connection to a daemon through libzmq, and the session on it."""
 
-    def __init__(self, context: zmq.Context[Any], to: Peer, session: Session, has_threads: bool = True) -> None:
+    def __init__(self, context: zmq.Context[Any], to: Peer, session: Session, has_threads: bool = True, resolved: str = "") -> None:
+        endpoint = resolved or to.endpoint
         self.to, self.session, self.began = to, session, time.monotonic()
         self._has_threads = has_threads
         self._meter: Optional[Meter] = None
@@ -64,11 +65,11 @@ class ZmqLink:
         self.socket = s = context.socket(zmq.DEALER)
         s.linger, s.sndhwm, s.rcvhwm = 0, 0, 0      # the session limits what is in flight
         s.reconnect_ivl = -1                        # a new connection needs a new hello
-        s.ipv6 = "[" in to.endpoint
+        s.ipv6 = "[" in endpoint
         s.tcp_keepalive, s.tcp_keepalive_idle, s.tcp_keepalive_intvl, s.tcp_keepalive_cnt = 1, DEAD_AFTER // 3, DEAD_AFTER // 3, 2
         s.tcp_maxrt = DEAD_AFTER * 1000
         self.monitor = s.get_monitor_socket(GONE)
-        s.connect(to.endpoint)
+        s.connect(endpoint)
         # If the daemon has died since it accepted, a blocking send would wait forever. self.monitor reports that.
         with contextlib.suppress(zmq.Again):
             s.send(session.hello(), zmq.NOBLOCK)

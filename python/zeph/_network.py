@@ -26,6 +26,7 @@ import zmq
 from zeph import _green, _zmtp, errors
 from zeph._link import READABLE, WRITABLE, Link, Peer, PlainLink, ZmqLink
 from zeph._loan import Loan
+from zeph._names import Names
 from zeph._noise import Unsealed
 from zeph._progress import Motion, Progress
 from zeph._session import Answer, Call, Lost, Refused, Sender, Session
@@ -52,6 +53,7 @@ class Network:
         self._context: zmq.Context[Any] = zmq.Context()
         self._links: dict[Peer, Link] = {}
         self._window = Window()
+        self._names = Names()
         self._loans: dict[Peer, Loan] = {}      # the links that are lent; only the thread changes this
         self._recall_at = 0.0                   # when they are due
         self._settled: list[Call] = []          # calls that have a reply, and whose callers have yet to be woken
@@ -92,6 +94,11 @@ class Network:
         Raises Refused if the reply is an error, and Lost if there is no reply.
         call.sent tells whether the daemon may have received the request. Progress extends the deadline by call.patience.
         """
+        link = self._links.get(to)
+        if not (link and link.session.open) and not self.proxy and not self._closed:
+            self._check_process()
+            self._names.look_up(to.endpoint, min(until, call.sign + silence))
+            call.sign = time.monotonic()
         if not self._send_directly(to, call):
             self._do(lambda: self._admit(to, call, ticket), is_urgent=False)
         if not call.has_ended:
@@ -230,14 +237,15 @@ class Network:
     def _connect(self, to: Peer, session: Session) -> Link:
         """Starts to connect.
 
-        Host names are left to libzmq, because a lookup in this thread would delay all timeouts. So are the links that
+        Links to host names are left to libzmq, with the address that the caller has looked up. So are the links that
         callers have to serve, because libzmq sends a write in full even if its caller is interrupted. On Windows, a
         plain socket would seem connected too early, because getpeername succeeds during the TCP handshake.
         """
         is_osd_address = to.of == Class.DATA and _zmtp.is_numeric(to.endpoint)
         if self.proxy or (is_osd_address and self._thread and sys.platform != "win32"):
             return PlainLink(self.proxy, to, session)
-        return ZmqLink(self._context, to, session, has_threads=bool(self._thread) and not _green.patched_by("threading"))
+        has_threads = bool(self._thread) and not _green.patched_by("threading")
+        return ZmqLink(self._context, to, session, has_threads, self._names.resolved(to.endpoint))
 
     def _own_link(self, to: Peer) -> Optional[Link]:
         """Returns the link to a daemon for the thread's use. If it is lent, this waits until it has been returned."""

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 
+	"zeph/internal/hostaddr"
 	"zeph/internal/socks"
 	"zeph/pkg/messenger"
 )
@@ -71,6 +72,13 @@ func (t *transport) listen(endpoint string, p messenger.Pattern) (*listener, err
 // listenTCP listens on a TCP address. Keepalive is configured later, by tune. Multipath TCP is off, because no peer
 // uses it.
 func listenTCP(a address) (net.Listener, error) {
+	if host, port, _ := net.SplitHostPort(a.addr); host != "" {
+		ips, err := hostaddr.LookUp(context.Background(), host)
+		if err != nil {
+			return nil, err
+		}
+		a.addr = net.JoinHostPort(hostaddr.ToListenOn(ips).String(), port)
+	}
 	lc := net.ListenConfig{KeepAlive: -1}
 	lc.SetMultipathTCP(false)
 	return lc.Listen(context.Background(), a.network, a.addr)
@@ -111,7 +119,7 @@ func (t *transport) connect(ctx context.Context, a address) (net.Conn, error) {
 	defer cancel()
 	dial := t.settings.Dial
 	if dial == nil || a.scheme != "tcp" {
-		dial = (&net.Dialer{KeepAlive: -1}).DialContext
+		dial = hostaddr.Dial
 	}
 	switch {
 	case t.proxy == "":

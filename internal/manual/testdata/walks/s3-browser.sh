@@ -4,7 +4,7 @@ esbuild gateway/s3/clienttest/testdata/js/page.js --bundle --format=esm --define
 echo '<script type="module" src="page.js"></script>' >/var/www/html/page.html
 nginx
 installed
-ZEPH_S3_ACCESS_KEY=root ZEPH_S3_SECRET_KEY=secret-of-root zeph s3 &
+ZEPH_S3_ACCESS_KEY=root ZEPH_S3_SECRET_KEY=secret-of-root ZEPH_S3_BUCKETS=demo zeph s3 &
 await says demo curl -s --aws-sigv4 aws:amz:us-east-1:s3 --user root:secret-of-root \
 	-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' http://127.0.0.1:9000/
 chromium --headless --no-sandbox --disable-gpu --disable-background-networking --no-proxy-server --remote-debugging-port=0 \

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package hostaddr
+
+import "net/netip"
+
+func temporaryAddrs() []netip.Addr { return nil }
