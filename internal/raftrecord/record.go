@@ -24,6 +24,7 @@ type State struct {
 	VotedFor string   `json:"voted_for,omitempty"` // its most recent vote; empty if it has never voted
 	VoteTerm uint64   `json:"vote_term,omitempty"` // the term of that vote
 	Voters   []string `json:"voters"`              // the members that may vote, according to its log
+	Learners []string `json:"learners,omitempty"`  // the members without a vote
 	Last     uint64   `json:"last_index"`
 	Commit   uint64   `json:"commit_index"`
 	Applied  uint64   `json:"applied_index"`

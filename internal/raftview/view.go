@@ -1,6 +1,7 @@
 package raftview
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,6 +35,7 @@ const (
 	Replied   Contact = "ok"
 	NoReply   Contact = "no reply"
 	NoDetails Contact = "no details" // the monitor is running, but cannot or will not send a record
+	NotAsked  Contact = "not asked"  // the monitor is a member, but the client does not have its address
 )
 
 // Story is an election, or the replication of one entry.
@@ -98,7 +100,31 @@ func merge(replies []reply) *View {
 		}
 	}
 	v.Summary = summary(v.Mons)
+	v.Mons = withAllMembers(v.Mons)
 	return v
+}
+
+// withAllMembers completes the monitors that were asked with the members that the most advanced log names.
+func withAllMembers(mons []Monitor) []Monitor {
+	var newest raftrecord.State
+	for _, m := range mons {
+		if s := m.State; s != nil && cmp.Or(cmp.Compare(s.Commit, newest.Commit), cmp.Compare(s.Last, newest.Last)) > 0 {
+			newest = *s
+		}
+	}
+	for _, name := range slices.Concat(newest.Voters, newest.Learners) {
+		i := slices.IndexFunc(mons, func(m Monitor) bool { return m.Name == name })
+		if i < 0 {
+			i = len(mons)
+			why := "it has a vote, but is missing from the cluster file, which zeph mon refresh updates"
+			mons = append(mons, Monitor{Name: name, Contact: NotAsked, Why: why})
+		}
+		if mons[i].State == nil && slices.Contains(newest.Learners, name) {
+			mons[i].Why = "a learner: it has no vote until it has copied the log"
+		}
+	}
+	slices.SortFunc(mons, func(a, b Monitor) int { return cmp.Compare(a.Name, b.Name) })
+	return mons
 }
 
 func monitorOf(r reply) Monitor {

@@ -145,3 +145,19 @@ func TestLogsSideBySide(t *testing.T) {
 		t.Errorf("got %s\nwant %s", &got, want)
 	}
 }
+
+// The cluster file may have neither a monitor that is joining, nor one that has joined since the file was written.
+func TestListsEveryMember(t *testing.T) {
+	v := merge([]reply{
+		recorded("a", rec.State{Commit: 9, Learners: []string{"d"}}),
+		recorded("b", rec.State{Commit: 5, Learners: []string{"removed"}}),
+	})
+	var got []string
+	for _, m := range v.Mons {
+		got = append(got, fmt.Sprintf("%s: %s: %.13s", m.Name, m.Contact, m.Why))
+	}
+	const want = "a: ok: |b: ok: |c: not asked: it has a vote|d: not asked: a learner: it"
+	if strings.Join(got, "|") != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

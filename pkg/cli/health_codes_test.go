@@ -28,6 +28,7 @@ type healthScript struct {
 	Gateway  map[string]string `yaml:"gateway"`
 	Restore  bool              `yaml:"restore"`
 	Recover  []int             `yaml:"recover"`
+	Learner  string            `yaml:"learner"`
 	Machines []string          `yaml:"machines"`
 	Steps    []any             `yaml:"steps"`
 	Faults   []any             `yaml:"faults"`
@@ -96,6 +97,9 @@ func (s *healthScript) start(t *testing.T) simulated {
 	}
 	if s.Unlisted {
 		c.BreakListings()
+	}
+	if s.Learner != "" {
+		c.AbandonJoin(s.Learner)
 	}
 	if s.Restore {
 		c.RestoreMonitors()

@@ -35,6 +35,7 @@
 //   - With RestoreCommittedLogs, NewRaft can miss the current configuration, and deadlocks on more than 128 batches.
 //     prepare.go writes a snapshot first.
 //   - A failed append makes the leader back off for up to 10 s, so it is reported only when the member responds again.
+//   - AddVoter grants the vote at once, whatever its comment says. catchup.go first waits for the member's log.
 //   - A transfer to a member that is down blocks proposals. Only a member that has just responded is chosen.
 //   - A vote is stored as an address, which a replacement can reuse, so the address includes the server id.
 //   - Raft panics on malformed messages, and counts one error text as a granted pre-vote. Messages are validated, and

@@ -11,19 +11,15 @@ import (
 	"zeph/pkg/core"
 )
 
-// changeTimeout is how long a membership change waits for the previous change. joinTimeout is how long a change waits
-// for a new member to reply.
-const (
-	changeTimeout = 5 * time.Second
-	joinTimeout   = 5 * time.Second
-)
+// changeTimeout is how long a membership change waits for the previous change.
+const changeTimeout = 5 * time.Second
 
 func (n *Node) startChange(c core.ChangeMembers) {
 	n.mu.Lock()
 	err := n.accept()
 	if err == nil {
-		if c.Action == core.RemoveMember {
-			n.leaving[raft.ServerID(c.Member.ID)]++ // makes a pending add of this member stop waiting for it to reply
+		if c.Action != core.AddMember {
+			n.urgentChanges.Add(1)
 		}
 		n.changes <- c // never blocks, because the channel has room for all accepted changes
 	}
@@ -60,12 +56,14 @@ func (n *Node) change() {
 }
 
 func (n *Node) makeChange(c core.ChangeMembers) core.Proposed {
+	if c.Action != core.AddMember {
+		n.urgentChanges.Add(-1)
+	}
 	id := raft.ServerID(c.Member.ID)
 	switch c.Action {
 	case core.AddMember:
 		return n.add(id, raft.ServerAddress(c.Member.Addr), c.Member.Voter)
 	case core.RemoveMember:
-		defer n.removalEnded(id)
 		return n.remove(id)
 	case core.TransferTo:
 		return n.transfer(id)
@@ -96,7 +94,8 @@ func laterStep(id raft.ServerID, p core.Proposed) core.Proposed {
 	return p
 }
 
-// add adds a member, initially as a non-voter, because an unresponsive voter could cost the log its majority.
+// add adds a member, which gets its vote only once it has caught up. A member that needs longer than joinTimeout stays
+// without a vote and keeps copying the log, until the change is repeated, on this leader or a later one.
 func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.Proposed {
 	if id == "" || addr == "" || entityOf(string(id)).IsZero() || len(id)+len(addr) >= maxName {
 		return refused(fmt.Errorf("member %q at %q: expected an id such as NAME/STORE, and an address", id, addr))
@@ -120,15 +119,22 @@ func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.P
 		}
 		return changeResult(n.raft.AddVoter(id, addr, 0, changeTimeout)) // updates the voter's address
 	}
-	p := changeResult(n.raft.AddNonvoter(id, addr, 0, changeTimeout))
-	if p.Outcome != core.Committed || !voter {
-		return p
+	isAsBefore := known && s.Address == addr
+	if !isAsBefore || !voter {
+		p := changeResult(n.raft.AddNonvoter(id, addr, 0, changeTimeout))
+		if p.Outcome != core.Committed || !voter {
+			return p
+		}
 	}
-	if n.waitForAnswer(id) {
+	if n.awaitCatchUp(id) {
 		return laterStep(id, changeResult(n.raft.AddVoter(id, addr, 0, changeTimeout)))
 	}
+	if n.transport.answeredWithin(id, joinTimeout) {
+		err := fmt.Errorf("mon.%s gets its vote when it has copied the log, and has %d of %d entries so far",
+			nameOf(string(id)), n.transport.matchOf(id).index, n.raft.LastIndex())
+		return core.Proposed{Outcome: core.Unknown, Err: err}
+	}
 	silent := refused(fmt.Errorf("mon.%s stopped responding at %s", nameOf(string(id)), addr))
-	isAsBefore := known && s.Address == addr
 	if !known {
 		isAsBefore = changeResult(n.raft.RemoveServer(id, 0, changeTimeout)).Outcome == core.Committed
 	}
@@ -141,37 +147,6 @@ func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.P
 // addrInUse reports whether a member other than id already uses addr.
 func (n *Node) addrInUse(id raft.ServerID, addr raft.ServerAddress) bool {
 	return slices.ContainsFunc(n.raft.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.Address == addr && s.ID != id })
-}
-
-func (n *Node) removalEnded(id raft.ServerID) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.leaving[id]--; n.leaving[id] == 0 {
-		delete(n.leaving, id)
-	}
-}
-
-func (n *Node) isLeaving(id raft.ServerID) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.leaving[id] > 0
-}
-
-// waitForAnswer waits until a new member replies. It returns false on timeout, or if the member is about to be removed.
-func (n *Node) waitForAnswer(id raft.ServerID) bool {
-	tick := time.NewTicker(n.cfg.Heartbeat / 5)
-	defer tick.Stop()
-	for began := time.Now(); time.Since(began) < joinTimeout && !n.isLeaving(id); {
-		if n.transport.answeredWithin(id, n.cfg.Heartbeat) {
-			return true
-		}
-		select {
-		case <-tick.C:
-		case <-n.stopping:
-			return false
-		}
-	}
-	return false
 }
 
 // remove removes a member in two steps, first demoting it to a non-voter. The leader removes itself in one step,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -42,12 +43,13 @@ type Node struct {
 	changed   chan struct{} // signaled when the leader or this member's raft state may have changed
 	announced core.Leading  // the last Leading event
 
+	urgentChanges atomic.Int32 // queued removals and transfers, which do not wait for a new member to catch up
+
 	mu      sync.Mutex
 	ended   bool          // no further proposals are accepted
 	pending int           // accepted proposals and changes that have not completed
 	idle    chan struct{} // closed when ended is set and pending is 0
 	barrier sharedBarrier
-	leaving map[raft.ServerID]int // number of queued or running removals, by member id
 }
 
 // Open locks a member's directory, verifies its contents and prepares it for Run.
@@ -57,8 +59,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, fmt.Errorf("monitor's log: %w", err)
 	}
 	n := &Node{cfg: cfg, queue: newQueue(), ready: make(chan struct{}), stopping: make(chan struct{}), failed: make(chan error, 1), excluded: make(chan error, 1),
-		proposals: make(chan proposal, cfg.Pending), changes: make(chan core.ChangeMembers, cfg.Pending), changed: make(chan struct{}, 1),
-		leaving: make(map[raft.ServerID]int)}
+		proposals: make(chan proposal, cfg.Pending), changes: make(chan core.ChangeMembers, cfg.Pending), changed: make(chan struct{}, 1)}
 	n.fsm = newFSM(cfg.Machine, n.queue.put)
 	if err := n.open(); err != nil {
 		return nil, err

@@ -179,6 +179,8 @@ func (n *Node) Inspect() ([]byte, error) {
 		if s.Suffrage == raft.Voter {
 			record.Voters = append(record.Voters, nameOf(string(s.ID)))
 			votes = votes || string(s.ID) == n.cfg.id()
+		} else {
+			record.Learners = append(record.Learners, nameOf(string(s.ID)))
 		}
 	}
 	if record.Role == raftrecord.Follower && !votes {

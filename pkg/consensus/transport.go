@@ -29,7 +29,7 @@ const (
 	// ones, which take a tenth of the leader's lease at 5 Mbit/s.
 	controlBulk = 32 << 10
 	// The control class also stands in while there is no bulk connection. A leader that is elected during a join learns
-	// the new member's bulk address from an entry, which it may be unable to commit until that member has caught up.
+	// the new member's bulk address only when that member repeats its request.
 	controlPart  = controlBulk - 4<<10          // bytes of entries, or of a snapshot, per request
 	controlEntry = wire.MaxControlFrame - 4<<10 // maximum bytes of a request with one entry, which cannot be split
 
@@ -89,6 +89,7 @@ type contact struct {
 	nextAnswer chan struct{} // closed at the next reply
 	followed   time.Time     // when the member last accepted an append or heartbeat
 	confirmed  confirmed
+	match      match
 	held       *raft.AppendEntriesRequest // the append that awaitNews is holding, if any
 }
 
@@ -285,6 +286,9 @@ func (t *transport) request(id raft.ServerID, addr raft.ServerAddress, request, 
 	t.record.replied(peer, request, a, err)
 	if err != nil {
 		return err
+	}
+	if r, isAppend := request.(*raft.AppendEntriesRequest); isAppend && a.success {
+		t.noteMatch(id, r)
 	}
 	a.copyTo(response)
 	return nil

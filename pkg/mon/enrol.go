@@ -176,10 +176,12 @@ func (e *enrolment) askAny(cmd *wire.Command, then func([]byte)) {
 		e.nextMon++
 		var no *wire.Error
 		switch {
+		case errors.Is(ev.Err, wire.Lost):
+			e.warnOnce("the request to add this monitor has not completed yet; repeating it", ev.Err)
 		case errors.As(ev.Err, &no) && no.Code != wire.NoQuorum:
 			e.notBefore = e.c.now.Mono + askPause
 			e.warnOnce("the cluster rejected the request to add this monitor; retrying", ev.Err)
-		case e.c.cfg.Joins && e.c.now.After(e.since+joinWait):
+		case e.c.cfg.Joins && e.c.leader.IsZero() && e.c.now.After(e.since+joinWait):
 			e.warnOnce("waiting to join, but no monitor leads: "+core.LostMonitorsAdvice, ev.Err)
 		}
 	})

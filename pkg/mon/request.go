@@ -2,6 +2,7 @@ package mon
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"zeph/internal/raftrecord"
@@ -252,7 +253,9 @@ func (c *Core) mons() []Mon {
 	}
 	for _, m := range c.members {
 		if !hasMon(known, m.Name) {
-			known = append(known[:len(known):len(known)], Mon{Name: m.Name, Control: m.Addr})
+			// The store lets a joining monitor tell its own unfinished join from another's, which it would remove.
+			store, _ := osdmap.ParseUUID(strings.TrimPrefix(m.ID, m.Name+"/"))
+			known = append(known[:len(known):len(known)], Mon{Name: m.Name, Store: store, Control: m.Addr})
 		}
 	}
 	return known

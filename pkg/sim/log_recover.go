@@ -54,3 +54,11 @@ func (l *Log) admit(id string) bool {
 	m.n.Put(core.Applied{From: m.applied + 1, To: m.applied, State: l.State()})
 	return true
 }
+
+// AbandonJoin shows the monitors a member without a vote, as if a new monitor had stopped while it copied the log.
+func (l *Live) AbandonJoin(name string) {
+	learner := core.Member{Name: name, ID: name + "/", Addr: "sim://mon." + name}
+	for _, n := range l.run.c.mons {
+		n.Put(core.Members{Members: append(n.member.l.memberList(), learner)})
+	}
+}

@@ -15,18 +15,18 @@ import (
 // older than the monmap. A monitor therefore tries each source's address in turn, and keeps using the first one that
 // responds.
 type monAddrs struct {
-	mu    sync.Mutex
-	by    map[wire.Entity]*knownAddrs
-	joins []core.ChangeMembers // the additions in progress that name a bulk address
+	mu sync.Mutex
+	by map[wire.Entity]*knownAddrs
 }
 
 // knownAddrs holds the addresses of one monitor, by source. A zero Dest means that the source has no entry for the
 // monitor.
 type knownAddrs struct {
-	file   core.Dest // from the cluster file, as read at startup
-	agreed core.Dest // from the replicated state
-	raft   core.Dest // from Raft; has only a control address, except while the monitor joins
-	inUse  string    // the control address in use; empty if none has been chosen yet
+	file   core.Dest          // from the cluster file, as read at startup
+	agreed core.Dest          // from the replicated state
+	raft   core.Dest          // from Raft; has only a control address, unless join names the same one
+	join   core.ChangeMembers // the most recent request to add the monitor
+	inUse  string             // the control address in use; empty if none has been chosen yet
 }
 
 func newMonAddrs(file []core.Dest) *monAddrs {
@@ -56,20 +56,14 @@ func (a *monAddrs) setAgreed(dests []core.Dest) {
 	}
 }
 
-// startChange remembers the bulk address of a joining monitor, so that heartbeats do not wait behind its transfer.
+// startChange remembers the bulk address of a joining monitor, so that heartbeats do not wait behind its transfer. The
+// address outlives the change, because a slow transfer takes several attempts.
 func (a *monAddrs) startChange(c core.ChangeMembers) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if c.BulkAddr != "" {
-		a.joins = append(a.joins, c)
+	if e, err := wire.ParseEntity("mon." + c.Member.Name); err == nil && c.BulkAddr != "" {
+		a.entry(e).join = c
 	}
-}
-
-// endChange forgets the change with this token, if there is one.
-func (a *monAddrs) endChange(t core.Token) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.joins = slices.DeleteFunc(a.joins, func(c core.ChangeMembers) bool { return c.Token == t })
 }
 
 // ofMember returns the destination for Raft member e. addr is the member's address in the Raft configuration.
@@ -77,8 +71,8 @@ func (a *monAddrs) ofMember(e wire.Entity, addr string) core.Dest {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	addrs := controlAddr(addr)
-	if i := slices.IndexFunc(a.joins, func(c core.ChangeMembers) bool { return c.Member.Addr == addr }); i >= 0 {
-		addrs = append(addrs, osdmap.Addr{Name: wire.Bulk.String(), Addr: a.joins[i].BulkAddr})
+	if join := a.entry(e).join; join.BulkAddr != "" && join.Member.Addr == addr {
+		addrs = append(addrs, osdmap.Addr{Name: wire.Bulk.String(), Addr: join.BulkAddr})
 	}
 	a.entry(e).raft = core.Dest{Peer: core.Peer{Entity: e}, Addrs: addrs}
 	return a.entry(e).choose()

@@ -19,11 +19,11 @@ func TestBulkAddrOfJoiningMonitor(t *testing.T) {
 			t.Errorf("the member at %s has the bulk address %q, want %q", control, got, want)
 		}
 	}
-	token := core.Token{N: 1}
-	addrs.startChange(core.ChangeMembers{Token: token, Member: core.Member{Addr: "tcp://b:1"}, BulkAddr: "tcp://b:2"})
-	addrs.endChange(core.Token{N: 2})
+	expect("tcp://b:1", "")
+	addrs.startChange(core.ChangeMembers{Member: core.Member{Name: "b", Addr: "tcp://b:1"}, BulkAddr: "tcp://b:2"})
 	expect("tcp://b:1", "tcp://b:2")
 	expect("tcp://elsewhere:1", "")
-	addrs.endChange(token)
+	addrs.startChange(core.ChangeMembers{Member: core.Member{Name: "b", Addr: "tcp://b:5"}, BulkAddr: "tcp://b:6"})
+	expect("tcp://b:5", "tcp://b:6")
 	expect("tcp://b:1", "")
 }

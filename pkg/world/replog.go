@@ -100,9 +100,6 @@ func (l *replog) deliver(ev core.Event) {
 			l.requires.Store(uint64(s.Requires()))
 		}
 	}
-	if p, ok := ev.(core.Proposed); ok {
-		l.mons.endChange(p.Token)
-	}
 	l.w.box.put(ev)
 }
 

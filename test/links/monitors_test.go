@@ -17,9 +17,11 @@ import (
 func TestMonitors(t *testing.T) {
 	needLinks(t)
 	for name, test := range map[string]func(*lab){
-		"second": (*lab).addSecondMonitor,
-		"third":  (*lab).addThirdMonitor,
-		"maps":   (*lab).spreadMaps,
+		"second":    (*lab).addSecondMonitor,
+		"third":     (*lab).addThirdMonitor,
+		"needed":    (*lab).addNeededMonitor,
+		"abandoned": (*lab).abandonJoin,
+		"maps":      (*lab).spreadMaps,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -43,6 +45,40 @@ func (l *lab) addThirdMonitor() {
 	l.compareJoin("log")
 	l.compactLog()
 	l.compareJoin("snapshot")
+}
+
+// addNeededMonitor adds a fourth monitor while one of three is down, so that the quorum needs it once it has its vote.
+func (l *lab) addNeededMonitor() {
+	l.addMonitor(l.site, "b")
+	stop := l.addMonitorAt(l.site, "c", 7110)
+	stop()
+	l.changeMaps()
+	l.compareJoin("log")
+	l.compactLog()
+	l.compareJoin("snapshot")
+}
+
+// abandonJoin stops a second monitor while it copies the log. The join is repeated with the same directory, and then
+// with a new one.
+func (l *lab) abandonJoin() {
+	l.changeMaps()
+	for _, name := range []string{"same", "new"} {
+		l.limit(1)
+		stop := l.startMonitor(l.far, name, defaultPort)
+		l.await("a learner", func() bool { return len(l.monitors().Mons) == 2 })
+		stop()
+		l.limit(unlimited)
+		l.run("./zeph pool create %s --pg-num 1", name) // needs a quorum
+		if out := string(l.run("./zeph mon raft")); !strings.Contains(out, "a learner") {
+			l.t.Errorf("mon raft does not list the learner:\n%s", out)
+		}
+		if name == "new" {
+			l.run("rm -r mon.new")
+		}
+		stop = l.addMonitor(l.far, name)
+		l.run("./zeph mon rm %s --yes", name)
+		stop()
+	}
 }
 
 // compactLog fills the log until a snapshot has replaced its first entries.
@@ -70,7 +106,9 @@ func (l *lab) compareJoin(transfer string) {
 	l.compare(transfer, remove, func() {
 		term := l.monitors().Term
 		stop = l.addMonitor(l.far, name)
-		l.t.Logf("elections: %d", l.monitors().Term-term) // a slow disk or CPU can cause them too
+		if elections := l.monitors().Term - term; elections > 0 {
+			l.t.Errorf("%s: the join caused %d elections", transfer, elections)
+		}
 	})
 	remove()
 }
@@ -99,10 +137,20 @@ func (l *lab) changeMaps() {
 	}
 }
 
+const defaultPort = 7100
+
+func (l *lab) startMonitor(at *site, name string, port int) (stop func()) {
+	return start(l.t, at.command("./zeph-mon run --mkfs --name %s --data mon.%[1]s --public-addr %s:%d", name, at.addr, port))
+}
+
 func (l *lab) addMonitor(at *site, name string) (stop func()) {
+	return l.addMonitorAt(at, name, defaultPort)
+}
+
+func (l *lab) addMonitorAt(at *site, name string, port int) (stop func()) {
 	var osdMap struct{ Epoch osdmap.Epoch }
 	check(l.t, json.Unmarshal(l.run("./zeph osd dump -o json"), &osdMap))
-	stop = start(l.t, at.command("./zeph-mon run --mkfs --name %s --data mon.%[1]s --public-addr %[2]s", name, at.addr))
+	stop = l.startMonitor(at, name, port)
 	l.await("mon."+name+" to join", func() bool {
 		return slices.ContainsFunc(l.monitors().Mons, func(m status.Mon) bool {
 			return m.Name == name && m.Voter && m.Epoch >= osdMap.Epoch

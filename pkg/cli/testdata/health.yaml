@@ -9,6 +9,7 @@
 #   gateway   what an S3 gateway reports about its clock
 #   restore   the monitors' directories are replaced by a backup
 #   recover   the seconds at which all monitors are lost, and one is recovered from the running OSDs
+#   learner   a monitor that has stopped while it joined
 #   machines  the machines on which osd.0 is started, one after the other
 #   orphans   the number of objects outside any PG with which osd.0 restarts
 #   unlisted  a planted bug makes every PG look empty
@@ -25,6 +26,11 @@ MON_DOWN:
   about: A monitor process dies.
   steps: [{at: 1s, do: kill, mon: b}]
   says: mon.b is not responding
+
+MON_JOINING:
+  about: A new monitor stops while it copies the log.
+  learner: d
+  says: mon.d has not finished joining
 
 MON_NETSPLIT:
   about: Two monitors cannot reach each other, but the third reaches both and is the leader.

@@ -47,6 +47,33 @@ func checkMonsDown(v *soft.View) *status.Check {
 	return c
 }
 
+// checkLearners finds monitors whose join is in progress or was abandoned.
+func checkLearners(v *soft.View) *status.Check {
+	var names []string
+	for _, m := range v.Members {
+		if !m.Voter {
+			names = append(names, m.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	c := &status.Check{
+		Code: "MON_JOINING", Severity: status.Warn, Count: len(names),
+		Summary: fmt.Sprintf("mon.%s has not finished joining", names[0]),
+		Why:     "a new monitor gets its vote when it has copied the log; until then, the quorum does not depend on it",
+		Next: []string{
+			"zeph mon ls",
+			fmt.Sprintf("if mon.%s is running, wait; otherwise start it again, and it will continue", names[0]),
+			"to give up on it, stop it and run: zeph mon rm " + shellWord(names[0]) + " --yes",
+		},
+	}
+	if len(names) > 1 {
+		c.Summary = fmt.Sprintf("mon.%s have not finished joining", strings.Join(names, ", mon."))
+	}
+	return c
+}
+
 // apartFor is how long one monitor's pings to another must go unanswered before the link counts as broken. It is longer
 // than the leader needs to notice a stopped monitor, so that a stopped monitor is not reported as a broken link.
 const apartFor = soft.ContactLifetime + 2*time.Second

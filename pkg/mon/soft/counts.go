@@ -10,10 +10,13 @@ import (
 	"zeph/pkg/status"
 )
 
-// MonCounts counts the monitors and lists which of them are responding.
+// MonCounts counts the monitors that have a vote, and lists which of them are responding.
 func (v *View) MonCounts() status.Mons {
 	r := status.Mons{Quorum: []string{}, Missing: []string{}, Leader: v.Self.Name, Term: v.Term}
 	for _, m := range v.Monmap {
+		if v.IsLearner(m.Name) {
+			continue
+		}
 		r.Total++
 		if v.MonResponds(m.Name) {
 			r.Quorum = append(r.Quorum, m.Name)

@@ -1,6 +1,7 @@
 package soft
 
 import (
+	"slices"
 	"time"
 
 	"zeph/pkg/core"
@@ -45,6 +46,11 @@ func (s *State) Follow(now core.Time, f *wire.Follow) {
 		LastContact: now.Mono, Epoch: f.Epoch, Skew: int64(clock.at(now.Mono) - now.Wall), Heartbeats: f.Hears,
 		Software: f.Software, OldClients: f.OldClients, clock: clock, contactSince: contactSince,
 	}
+}
+
+// IsLearner reports whether the named monitor is a member without a vote, as it is while it joins.
+func (v *View) IsLearner(name string) bool {
+	return slices.ContainsFunc(v.Members, func(m core.Member) bool { return m.Name == name && !m.Voter })
 }
 
 // MonResponds reports whether the named monitor is this one or has been heard from in the last few seconds. Just after
