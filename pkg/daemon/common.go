@@ -191,6 +191,11 @@ func (c *Common) TryListen(endpoints map[string]string) error {
 // ReadCluster reads the cluster file.
 func (c *Common) ReadCluster() (*world.Cluster, error) {
 	f, err := world.ReadCluster(c.Cluster)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("cluster file: %w\n"+
+			"  for an existing cluster, copy the file from a monitor's host, or name it with --cluster FILE\n"+
+			"  to create a new cluster on this machine: zeph-mon new-cluster a=localhost", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cluster file: %w", err)
 	}

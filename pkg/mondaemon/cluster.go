@@ -11,6 +11,7 @@ import (
 
 	"zeph/internal/hostaddr"
 	"zeph/internal/moncache"
+	"zeph/internal/shell"
 	"zeph/pkg/daemon"
 	"zeph/pkg/durable"
 	"zeph/pkg/world"
@@ -25,7 +26,8 @@ func clusterCommand() *cobra.Command {
 		Short: "Write the cluster file and keys for a new cluster",
 		Long: `Write the cluster file for a new cluster: its fsid, and each monitor's addresses and store.
 
-Each monitor listens on three consecutive ports, starting at PORT (default 7100).
+Each monitor listens on three consecutive ports, starting at PORT (default 7100). Monitors that share a host and
+have no PORT get 7100, 7110 and so on.
 
 With --keys, three keyring files are written next to the cluster file zeph.yaml:
 
@@ -34,8 +36,9 @@ With --keys, three keyring files are written next to the cluster file zeph.yaml:
   zeph.client.bootstrap-osd.keyring  for OSD hosts, which use it to register their own keys
 
 Clients without a key are still served. With --auth cephx, all clients and daemons must authenticate.`,
-		Example: "  zeph-mon new-cluster --auth cephx --cluster zeph.yaml a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
-		Args:    cobra.ArbitraryArgs,
+		Example: "  zeph-mon new-cluster a=localhost\n" +
+			"  zeph-mon new-cluster --auth cephx --cluster zeph.yaml a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := newCluster(args)
 			if err = errors.Join(err, k.check()); err != nil {
@@ -62,6 +65,7 @@ Clients without a key are still served. With --auth cephx, all clients and daemo
 						fmt.Fprintf(cmd.ErrOrStderr(), "warning: mon.%s: %v\n", m.Name, err)
 					}
 				}
+				fmt.Fprint(cmd.OutOrStdout(), startAdvice(c, k.Cluster))
 			default:
 				fmt.Fprintf(cmd.OutOrStdout(), "%s already exists and was not changed\n", k.Cluster)
 			}
@@ -77,9 +81,19 @@ Clients without a key are still served. With --auth cephx, all clients and daemo
 	return cmd
 }
 
+// startAdvice says how to start the monitors of a new cluster.
+func startAdvice(c *world.Cluster, file string) string {
+	text := "The cluster is created once all of its monitors are running. To start them by hand:\n"
+	for _, m := range c.Mons {
+		text += fmt.Sprintf("  at %s: zeph-mon run --mkfs --name %s --data %s --cluster %s\n",
+			strings.TrimPrefix(m.Control, "tcp://"), shell.Quote(m.Name), shell.Quote("mon."+m.Name), shell.Quote(file))
+	}
+	return text
+}
+
 // newCluster builds a cluster from the monitors named in args.
 func newCluster(args []string) (*world.Cluster, error) {
-	var errs []error
+	args, errs := assignPorts(args)
 	lines := fmt.Sprintf("fsid: %v\nmons:\n", world.NewUUID())
 	seen := map[string]bool{}
 	for _, arg := range args {

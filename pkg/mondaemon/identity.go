@@ -110,7 +110,7 @@ func readIdentity(dir string) (identity, error) {
 	file := filepath.Join(dir, identityName)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return identity{}, fmt.Errorf("directory %s: it contains no monitor data: zeph-mon mkfs creates it", dir)
+		return identity{}, fmt.Errorf("directory %s: it contains no monitor data: zeph-mon mkfs creates it, and so does run --mkfs", dir)
 	}
 	if err != nil {
 		return identity{}, err

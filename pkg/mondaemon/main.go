@@ -22,7 +22,9 @@ func Command() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "zeph-mon",
 		Short: "Zeph's monitor daemon",
-		RunE:  daemon.OneOf,
+		Example: "  zeph-mon new-cluster a=localhost              write zeph.yaml, which all daemons and clients read\n" +
+			"  zeph-mon run --mkfs --name a --data mon.a     run the monitor; next, start OSDs with zeph-osd",
+		RunE: daemon.OneOf,
 	}
 	root.AddCommand(clusterCommand(), keysCommand(), mkfsCommand(), runCommand(), recoverCommand(), daemon.CheckCommand("control"))
 	return root

@@ -36,8 +36,9 @@ func runCommand() *cobra.Command {
 With --mkfs and an empty directory, a monitor joins the cluster if that is already running, and replaces any stopped
 monitor with the same name. The cluster file need not list the new monitor: --public-addr or --public-network sets its
 address, which the directory then remembers. If the cluster has keys, put zeph.mon.keyring next to the cluster file.`,
-		Example: "  zeph-mon run --mkfs --name d --data /var/lib/zeph/mon.d --public-addr 10.0.0.4",
-		Args:    daemon.NoArgs,
+		Example: "  zeph-mon run --mkfs --name a --data mon.a\n" +
+			"  zeph-mon run --mkfs --name d --data /var/lib/zeph/mon.d --public-addr 10.0.0.4",
+		Args: daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := errors.Join(s.validate(), s.public.complete(cmd.Flags())); err != nil {
 				return err

@@ -432,13 +432,25 @@ func (ms *maps) describeSearch(o *Objecter) string {
 	if ms.failures < len(o.cfg.Mons) {
 		return "asking the monitors"
 	}
-	var names []string
+	var withoutMap, failing []string
 	why := ""
 	for _, m := range o.cfg.Mons {
-		names = append(names, m.Entity.String())
-		if err := ms.monErrs[m.Entity]; err != nil && why == "" {
+		err := ms.monErrs[m.Entity]
+		if ms.m == nil && errors.Is(err, wire.NoQuorum) {
+			withoutMap = append(withoutMap, m.Entity.String())
+			continue
+		}
+		failing = append(failing, m.Entity.String())
+		if err != nil && why == "" {
 			why = fmt.Sprintf(" (%v: %v)", m.Entity, err)
 		}
 	}
-	return fmt.Sprintf("none of %s answers%s", strings.Join(names, ", "), why)
+	switch {
+	case len(withoutMap) == 0:
+		return fmt.Sprintf("none of %s answers%s", strings.Join(failing, ", "), why)
+	case len(failing) == 0:
+		return "all monitors are running, but they have no quorum yet; if that lasts, their logs say why"
+	}
+	return fmt.Sprintf("%s replied without a map or a quorum, and a new cluster needs all of its monitors: start %s%s",
+		strings.Join(withoutMap, ", "), strings.Join(failing, ", "), why)
 }

@@ -22,9 +22,10 @@ func Main() int { return daemon.Main(Command()) }
 // Command returns the root command with all of its subcommands.
 func Command() *cobra.Command {
 	root := &cobra.Command{
-		Use:   "zeph-osd",
-		Short: "Zeph's object storage daemon (OSD)",
-		RunE:  daemon.OneOf,
+		Use:     "zeph-osd",
+		Short:   "Zeph's object storage daemon (OSD)",
+		Example: runExample,
+		RunE:    daemon.OneOf,
 	}
 	root.AddCommand(addCommand(), mkfsCommand(), runCommand(), exportCommand(), storeCommand(), benchCommand(), daemon.CheckCommand("public.control"))
 	return root

@@ -26,6 +26,12 @@ import (
 	"zeph/pkg/world"
 )
 
+const runExample = `  With a monitor running (see zeph-mon --help), and its zeph.yaml in this directory:
+
+  zeph-osd run --mkfs --data disk1 --crush-location host=h1
+
+  By default, a pool needs OSDs on three hosts. On a single machine, give each OSD a host name of its own.`
+
 func runCommand() *cobra.Command {
 	s := new(settings)
 	cmd := &cobra.Command{
@@ -40,7 +46,8 @@ authentication.
 
 With --adopt, the OSD runs only a store that the monitors know. It leaves the directories of purged and destroyed
 OSDs untouched, and exits with an error if its own directory is one of them.`,
-		Args: daemon.NoArgs,
+		Example: runExample,
+		Args:    daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, v := range daemon.Settings(cmd.Flags()) {
 				s.started = append(s.started, osd.ShownSetting(v))
