@@ -43,7 +43,7 @@ pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 internal/guard       core  status,wire,caps,placement                        -
 internal/cephreply   core  internal/guard                                    -
-internal/shortpool   core  units                                             -
+internal/shortpool   core  units,placement                               -
 pkg/view             core  placement,status,internal/shortpool -
 internal/erasure     core  store,wire                                        reedsolomon
 pkg/pg/internal/fallback core wire                                           -
@@ -52,7 +52,7 @@ internal/top         core  wire,store,caps,placement,status                  xxh
 internal/compat      core  core                                              -
 pkg/mon/soft         core  core,status,internal/balance,internal/headroom -
 pkg/mon/soft/softtest core mon/soft                                          -
-pkg/mon/health       core  mon/soft,internal/restoremark                     -
+pkg/mon/health       core  mon/soft,internal/restoremark,internal/shortpool  -
 pkg/mon/query        core  mon/health,internal/guard                         -
 pkg/mon              core  mapsync,mon/query,internal/raftrecord,internal/compat,internal/cephreply,internal/top  cbor
 pkg/objecter         core  core,mapsync,placement,units                      -

@@ -19,6 +19,7 @@ type Shortage struct {
 	Domain     string // such as host
 	Needs, Has int
 	Erasure    bool
+	Spread     string // see SpreadCommand
 }
 
 const cause = `: root \S+ has (?P<has>\d+) usable (?P<domain>\S+?)s?(;|$| \(and )`
@@ -40,7 +41,7 @@ func Parse(text string) (Shortage, bool) {
 		}
 		needs, _ := strconv.Atoi(field("needs")) // both are digits
 		has, _ := strconv.Atoi(field("has"))
-		return Shortage{field("pool"), field("domain"), needs, has, field("of") == "shards"}, true
+		return Shortage{field("pool"), field("domain"), needs, has, field("of") == "shards", ""}, true
 	}
 	return Shortage{}, false
 }
@@ -55,6 +56,10 @@ func (s Shortage) Advice() string {
 	add := "add " + units.CountText(s.Needs-s.Has, s.Domain)
 	switch {
 	case s.Has == 0:
+		return add
+	case s.Has == 1 && s.Spread != "":
+		return fmt.Sprintf("%s, or let replicas share a %s, on different OSDs: %s", add, s.Domain, s.Spread)
+	case s.Has == 1 && !s.Erasure: // a size of 1 would turn replication off
 		return add
 	case !s.Erasure:
 		return fmt.Sprintf("%s, or set the pool's size to %d", add, s.Has)

@@ -15,9 +15,9 @@ type commandGroup struct{ title, commands string }
 
 // commonCommands lays out zeph --help: the commands that most people need.
 var commonCommands = []commandGroup{
-	{"Try it, break it, measure it", "lab sim experiment durability chaos learn"},
+	{"Try it, break it, measure it", "lab sim experiment chaos learn"},
 	{"Objects", "put get ls rm"},
-	{"Cluster", "status health osd pool crush ceph"},
+	{"Cluster", "status health osd host pool crush trace tap ceph"},
 }
 
 // commandGroups lays out zeph help all. Both the groups and the commands in each group are ordered by how often they

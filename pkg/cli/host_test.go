@@ -3,6 +3,8 @@ package cli
 import (
 	"bytes"
 	"context"
+	"encoding/json"
+	"iter"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,6 +17,7 @@ import (
 	"zeph/internal/bubble"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/osdmap"
 )
 
 // takesOSDs matches the placeholders that stand for OSDs.
@@ -93,9 +96,13 @@ type paced struct {
 }
 
 func (c paced) MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, string, error) {
+	c.catchUp()
+	return c.simulated.MonCommand(ctx, name, args)
+}
+
+func (c paced) catchUp() {
 	c.Advance(c.Now() + time.Since(*c.last))
 	*c.last = time.Now()
-	return c.simulated.MonCommand(ctx, name, args)
 }
 
 func TestHostDrain(t *testing.T) {
@@ -131,6 +138,77 @@ func TestHostDrain(t *testing.T) {
 		expect("flag unset norecover", cmdline.ExitDone)
 		expect("flag unset nobackfill", cmdline.ExitDone)
 		expect("host drain h1 -o json", cmdline.ExitDone, `"osds"`)
+		expect("host wait h1 --timeout 5s", cmdline.ExitFailed, "h1 gets no data")
+		expect("host wait h9 --timeout 5s", cmdline.ExitUsage, "waiting for its first OSD", "zeph osd tree")
 		expect("host rm h1 --yes", cmdline.ExitFailed, "while its OSDs are running", "systemctl disable --now zeph-osd@")
 	})
+}
+
+// withHistory is a simulated cluster whose history consists of the maps that it has been asked for.
+type withHistory struct {
+	paced
+	seen []*osdmap.Map
+}
+
+func (c *withHistory) Map(ctx context.Context) (*osdmap.Map, error) {
+	c.catchUp()
+	m, err := c.paced.Map(ctx)
+	c.seen = append(c.seen, m)
+	return m, err
+}
+
+func (c *withHistory) Maps(context.Context, osdmap.Epoch, osdmap.Epoch) iter.Seq2[*osdmap.Map, error] {
+	return func(yield func(*osdmap.Map, error) bool) {
+		for _, m := range c.seen {
+			if !yield(m, nil) {
+				return
+			}
+		}
+	}
+}
+
+func TestHostWait(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		now := time.Now()
+		script := healthScript{About: "join", Cluster: map[string]any{"pg_num": 16}, Steps: []any{
+			map[string]any{"at": "4s", "do": "kill", "on": "clients"},
+			map[string]any{"at": "8s", "do": "add", "count": 2, "host": "h7"},
+		}}
+		c := &withHistory{paced: paced{script.start(t), &now}}
+		moved := func(line string) (m struct{ Bytes, Copies, Least uint64 }) {
+			var out, log bytes.Buffer
+			a := &app.App{Stdout: &out, Stderr: &log, Connect: func(context.Context, *app.App) (app.Commander, error) { return c, nil }}
+			code := runApp(t.Context(), a, strings.Fields(line+" -o json"))
+			if err := json.Unmarshal(out.Bytes(), &struct{ Moved any }{&m}); err != nil || code != cmdline.ExitDone {
+				t.Fatalf("zeph %s: exit code %d, %v:\n%s%s", line, code, err, &out, &log)
+			}
+			return m
+		}
+		joined := moved("host wait h7")
+		if joined.Bytes == 0 || joined.Least == 0 || joined.Copies < joined.Least {
+			t.Errorf("the join moved %+v", joined)
+		}
+		// The result does not depend on watching, and a drain moves the same replicas back.
+		for _, line := range []string{"host wait h7", "host drain h7", "host drain h7"} {
+			if got := moved(line); got != joined {
+				t.Errorf("zeph %s: moved %+v, but the join moved %+v", line, got, joined)
+			}
+		}
+	})
+}
+
+// A new OSD raises no alarm for a minute, even if it has already been marked in.
+func TestNewOSDIsJoining(t *testing.T) {
+	t.Parallel()
+	script := healthScript{About: "new OSD", Run: []string{"zeph osd new", "zeph osd in 3"}}
+	c := script.start(t)
+	c.Advance(c.Now() + 5*time.Second)
+	if _, said := c.run(t, "zeph status"); !strings.HasPrefix(said, "osd.3 is joining") || strings.Contains(said, "OSD_DOWN") {
+		t.Errorf("at first:\n%s", said)
+	}
+	c.Advance(c.Now() + 70*time.Second)
+	if _, said := c.run(t, "zeph status"); !strings.Contains(said, "has never been up") {
+		t.Errorf("after a minute:\n%s", said)
+	}
 }

@@ -46,7 +46,9 @@ func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	case id.ended:
 		return loginEnded(wire.LogInAgain, a, &id)
 	case id.proof == proofNone && need&caps.Exec != 0:
-		return wire.Denied.Errorf("%s: this requires a key, and %v has none", what, a.entity)
+		err := wire.Denied.Errorf("%s: this requires a key, and %v has none", what, a.entity)
+		err.Privileged = true
+		return err
 	case id.proof == proofNone && s.demandsClients():
 		return s.wantsKey(a)
 	case id.proof == proofNone || id.mon.AllowsMon(need) || profileAllows(id.mon, what, need):

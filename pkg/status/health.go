@@ -66,6 +66,10 @@ type Check struct {
 	Count   int   `json:"count"` // number of affected items, such as OSDs or PGs
 	// muted checks are listed last and do not affect the overall status
 	Muted bool `json:"muted"`
+
+	// Spread is set only for POOL_TOO_FEW_PLACES. It is a command that lets the pool's replicas share a failure domain,
+	// on different OSDs, or empty if that would not help.
+	Spread string `json:"spread_command,omitempty"`
 }
 
 // Codes lists all health check codes, sorted.

@@ -50,6 +50,9 @@ type OSDCounts struct {
 	In    int     `json:"in"`
 	Down  []Going `json:"down"`
 
+	// Joining lists the new OSDs that have yet to come up for the first time. One that takes too long moves to Down.
+	Joining []osdmap.OSDID `json:"joining,omitempty"`
+
 	HostsDown []string `json:"hosts_down,omitempty"` // hosts with several OSDs, all of which are down
 	// NoPlace is set if PGs are undersized and CRUSH could not find enough OSDs for them even if the down OSDs were
 	// marked out.
@@ -80,6 +83,7 @@ type Going struct {
 	// IfFailed says what to do if the OSD's disk has failed. It is set only if some PG may need the data on that disk.
 	IfFailed  string `json:"if_failed,omitempty"`
 	Destroyed bool   `json:"destroyed,omitempty"` // its disk was given up, so it can start only with an empty one
+	NeverUp   bool   `json:"never_up,omitempty"`  // it was given an id, but has not arrived
 }
 
 // Data summarizes the cluster's stored data and capacity.

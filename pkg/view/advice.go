@@ -129,6 +129,7 @@ func shortPool(checks []status.Check) (short shortpool.Shortage, at int) {
 			return short, -1
 		case c.Code == "POOL_TOO_FEW_PLACES":
 			if found, ok := shortpool.Parse(c.Summary); ok {
+				found.Spread = c.Spread
 				short, at = found, i
 			}
 		}

@@ -35,10 +35,15 @@ func failureHeadline(s *status.Status, down []status.Going, daemons []Daemon) Ve
 // stillDown returns the OSDs that are down and have been marked out. As in Ceph, no health check reports these OSDs,
 // because no data is mapped to them. stillDown returns nil if the operator has muted OSD_DOWN.
 func stillDown(s *status.Status) []status.Going {
-	if slices.ContainsFunc(s.Health.Mutes, func(m status.Mute) bool { return m.Code == "OSD_DOWN" }) {
+	if mutesDown(s) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(s.OSDs.Down), func(g status.Going) bool { return g.In })
+	return slices.DeleteFunc(slices.Clone(s.OSDs.Down), func(g status.Going) bool { return g.In || g.NeverUp })
+}
+
+// mutesDown reports whether the operator has muted OSD_DOWN, even if that check is not raised.
+func mutesDown(s *status.Status) bool {
+	return slices.ContainsFunc(s.Health.Mutes, func(m status.Mute) bool { return m.Code == "OSD_DOWN" })
 }
 
 // addStillDown amends the headline to mention OSDs that are down and out. Without this, the headline would report good

@@ -71,6 +71,7 @@ func verdictOf(s *status.Status, daemons []Daemon) Verdict {
 	}
 	v.matchAnswers()
 	v.addStillDown(s, daemons)
+	v.addNewOSDs(s, daemons)
 	if sentence(v.Clients.Detail) == v.Headline {
 		v.Clients.Detail = "" // avoid printing the same detail twice
 	}
@@ -195,6 +196,9 @@ func sinceText(down []status.Going, withHost bool) string {
 	text := "for " + units.SecondsText(down[0].Seconds)
 	if host := down[0].Host; host != "" && len(down) == 1 && withHost {
 		text = "on host " + host + ", " + text
+	}
+	if down[0].NeverUp {
+		text += ", and has never been up"
 	}
 	if why := withoutNotes(down[0].Why); why != "" {
 		text += ": " + why

@@ -142,6 +142,14 @@ func TestJudge(t *testing.T) {
 			[4]string{"osd.3 is still down, but the data is safe", "Safe", "Served", "Needs your action"},
 		},
 		{
+			"an OSD is joining", cluster(func(s *status.Status) { s.OSDs.Joining = append(s.OSDs.Joining, 6) }),
+			[4]string{"osd.6 is joining", "Safe", "Served", "Nothing to do"},
+		},
+		{
+			"a new OSD does not arrive", cluster(down(3), firstIsOut, func(s *status.Status) { s.OSDs.Down[0].NeverUp = true }),
+			[4]string{"osd.3 is not joining as expected", "Safe", "Served", "Needs your action"},
+		},
+		{
 			"a second OSD is down", cluster(down(3, 4), firstIsOut, degraded),
 			[4]string{"osd.4 is down and osd.3 is still down, but the data is safe", "Safe, with fewer copies", "Served", "Recovery starts in 23 s"},
 		},

@@ -177,6 +177,10 @@ type Error struct {
 	OmapLost bool `cbor:"80,keyasint,omitzero"`
 	// With the code "damaged", the object is lost for certain, and accepts a write that replaces all of its data.
 	Replaceable bool `cbor:"81,keyasint,omitzero"`
+
+	// The request needs a key, although the cluster may serve other requests without one. Unlike Keys, it does not
+	// mean that the sender is locked out.
+	Privileged bool `cbor:"65,keyasint,omitzero"`
 }
 
 // WantsKey returns the error for a sender that must authenticate but has not. It uses a code that release 0.1

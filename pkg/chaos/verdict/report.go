@@ -69,11 +69,7 @@ func (r *Report) Text() string {
 	if v.Heal >= 0 {
 		line("healed        %s after all faults were undone", seconds(v.Heal))
 	}
-	if f.Moved >= f.LeastMoved {
-		line("moved         %s between OSDs, of which %s was necessary", mib(f.Moved), mib(f.LeastMoved))
-	} else {
-		line("moved         %s counted, but %s was necessary; an OSD that crashes takes its latest count with it", mib(f.Moved), mib(f.LeastMoved))
-	}
+	line("moved         %s", r.movedText())
 	line("replicas      compared in %s of %s: %d inconsistent", units.CountText(f.Scrubbed, "PG"), pools, len(f.Inconsistent))
 	if f.Cluster != nil && f.Cluster.Objects != nil {
 		line("your objects  %s", objectsText(f.Cluster.Objects))
@@ -94,6 +90,15 @@ func (r *Report) Text() string {
 		line("%8s  %8s  %8s  %8s  %s", seconds(one.At), secondsOrDash(one.Detect), secondsOrDash(one.Serve), secondsOrDash(one.Heal), one.What)
 	}
 	return b.String()
+}
+
+// movedText says how much data the OSDs have copied, and how much they had to.
+func (r *Report) movedText() string {
+	moved, least := mib(r.Facts.Moved), mib(r.Facts.LeastMoved)
+	if r.Facts.Moved < r.Facts.LeastMoved {
+		return moved + " counted, but " + least + " was necessary; an OSD that crashes takes its latest count with it"
+	}
+	return moved + " between OSDs, of which " + least + " was necessary"
 }
 
 func objectsText(o *record.Objects) string {

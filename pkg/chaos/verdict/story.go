@@ -17,6 +17,7 @@ type story struct {
 	faults      []string        // sentences about what was done to the cluster, and how it reacted
 	longestWait time.Duration   // of a single operation
 	gapLimit    *scenario.Claim // the scenario's "no gap over", or nil
+	rebalances  bool            // the scenario adds or drains OSDs
 
 	starvation     []string // the signs that the daemons got too little CPU time, as clauses
 	isHeldByFaults bool     // the faults, and not the machine, kept the clients waiting for most of the run
@@ -46,6 +47,7 @@ func newReport(recorded *record.Record) *Report {
 	r, v := (*run)(recorded), Judge(recorded)
 	groups := r.faultGroups()
 	s := story{faults: r.describeFaults(groups, v), starvation: r.signsOfStarvation(groups, v)}
+	s.rebalances = slices.ContainsFunc(r.Scenario.Steps, func(s scenario.Step) bool { return s.Do == "add" || s.Do == "drain" })
 	s.isHeldByFaults = len(s.starvation) == 0 && r.isHeldByFaults(groups, v)
 	for _, op := range r.connectedOps(groups) {
 		s.longestWait = max(s.longestWait, op.End-op.Begin)

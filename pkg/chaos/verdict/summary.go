@@ -76,6 +76,9 @@ func (r *Report) summary(problems, doubts []string) string {
 		s.Add("The machine seems to have been too busy: %s.", strings.Join(r.story.starvation, "; "))
 	}
 	s.Lines = append(s.Lines, r.story.faults...)
+	if r.story.rebalances {
+		s.Add("Data moved: %s.", r.movedText())
+	}
 	r.describeClients(s)
 	r.describeReplicas(s)
 	if f.Cluster != nil && f.Cluster.Objects != nil {

@@ -33,6 +33,9 @@ func (a *App) Report(err error) int {
 	if denied {
 		err = a.adviseOnKeys(err)
 	}
+	if e, ok := errors.AsType[*wire.Error](err); ok && e.Privileged {
+		err = cmdline.WithAdvice(err, "%s", privilegedAdvice)
+	}
 	text := err.Error()
 	// The code Denied also stands for invalid values, where its name would suggest a missing permission.
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.Denied && e.Text != "" && !denied {
@@ -52,6 +55,10 @@ func (a *App) Report(err error) int {
 	}
 	return cmdline.ExitFailed
 }
+
+const privilegedAdvice = "select the administrator's keyring: --keyring FILE\n" +
+	"  under Docker Compose, add the key to your cluster file: " +
+	"chmod 600 zeph.yaml && docker compose exec -T relay zeph relay config --with-key >zeph.yaml"
 
 // adviseOnKeys suggests a next step for a request that was rejected because of a missing key or insufficient caps.
 func (a *App) adviseOnKeys(err error) error {

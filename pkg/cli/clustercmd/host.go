@@ -17,15 +17,17 @@ import (
 )
 
 func hostCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Group("host", "Drain and remove hosts, and put them into maintenance",
+	cmd := cmdline.Group("host", "Follow a new host, drain and remove hosts, or put them into maintenance",
 		cmdline.Group("maintenance", "Keep a host's OSDs in while the host is down",
 			maintenanceCommand(a, "enter", "Check that a host can stop, and set noout for it alone", "set noout even if stopping the host would block clients", true),
 			maintenanceCommand(a, "exit", "Check that a host's OSDs are up again, and unset its noout", "unset noout even if OSDs are still down", false),
 		),
+		hostWaitCommand(a),
 		hostDrainCommand(a),
 		hostRemoveCommand(a),
 	)
-	cmd.Long = cmd.Short + ".\n\nHOST may also be a rack or any other CRUSH bucket. To add a host, run zeph-osd add on it."
+	cmd.Long = cmd.Short + ".\n\nHOST may also be a rack or any other CRUSH bucket. To add a host, run zeph-osd add on it.\n" +
+		"Under Docker Compose, this adds the spare host h4: docker compose --profile h4 up -d"
 	return cmd
 }
 

@@ -15,13 +15,10 @@ import (
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/cli/whatif"
-	"zeph/pkg/client"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
-	"zeph/pkg/units"
-	"zeph/pkg/wire"
 )
 
 func hostDrainCommand(a *app.App) *cobra.Command {
@@ -33,6 +30,7 @@ func hostDrainCommand(a *app.App) *cobra.Command {
 			if err := d.run(ctx); err != nil {
 				return err
 			}
+			d.measure(ctx)
 			if len(d.osds) > 0 && d.deployment(ctx) == soft.Kubernetes {
 				return d.done(d.name() + " holds no data; " + chartAdvice(d.osds, d.m.OSDs()))
 			}
@@ -55,8 +53,12 @@ func hostRemoveCommand(a *app.App) *cobra.Command {
 			return err
 		}
 		return withDrain(a, cmd, hosts, func(ctx context.Context, d *drain) error {
+			startsDrain := takesData(d.m, d.osds)
 			if err := d.run(ctx); err != nil {
 				return err
+			}
+			if startsDrain {
+				d.measure(ctx)
 			}
 			if err := d.remove(ctx); err != nil {
 				return err
@@ -77,6 +79,7 @@ type drain struct {
 	hosts []string       // host names as given on the command line
 	m     *osdmap.Map    // the newest map seen
 	osds  []osdmap.OSDID // the OSDs of the hosts when the command started
+	moved *movement      // nil if unknown
 }
 
 // withDrain connects to the cluster, finds the hosts' OSDs, and calls work. The timeout applies to each request, not to
@@ -115,7 +118,14 @@ func (d *drain) edit() whatif.Edit {
 }
 
 func (d *drain) done(text string) error {
-	return d.a.PrintSummary(app.Summary{Line: text, JSON: map[string]any{"done": text, "osds": d.osds}})
+	return hostOutcome{text, d.osds, d.moved}.print(d.a)
+}
+
+// measure finds out what the drain has moved, even if an earlier command started it.
+func (d *drain) measure(ctx context.Context) {
+	if len(d.osds) > 0 {
+		d.moved = tryMovedSince(ctx, d.a, d.c, func(m *osdmap.Map) bool { return takesData(m, d.osds) })
+	}
 }
 
 // check returns an error if the drain could never finish.
@@ -174,34 +184,12 @@ func (d *drain) run(ctx context.Context) error {
 	return d.wait(ctx)
 }
 
-const (
-	drainPoll   = 500 * time.Millisecond
-	drainReport = 3 * time.Second // minimum time between progress lines
-	stopGrace   = 3 * time.Second // how long to wait for a just-stopped OSD to be marked down
-)
+// stopGrace is how long to wait for a just-stopped OSD to be marked down.
+const stopGrace = 3 * time.Second
 
-// wait reports progress until the OSDs are safe to destroy. It keeps waiting if the monitors lose quorum.
+// wait reports progress until the OSDs are safe to destroy.
 func (d *drain) wait(ctx context.Context) error {
-	shown, shownAt := "", time.Now()
-	for {
-		report := time.Since(shownAt) >= drainReport
-		safe, line, err := d.poll(ctx, report)
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case errors.Is(err, wire.NoQuorum), errors.Is(err, wire.Expired), errors.Is(err, client.ErrTimeout), errors.Is(err, context.DeadlineExceeded):
-			line = "waiting for the monitors: " + err.Error()
-		case err != nil || safe:
-			return err
-		}
-		if report {
-			if line != shown {
-				fmt.Fprintf(d.a.Stderr, "%s: %s\n", d.name(), render.OneLine(line))
-			}
-			shown, shownAt = line, time.Now()
-		}
-		pause(ctx, drainPoll)
-	}
+	return followProgress(ctx, d.a, d.name(), d.poll)
 }
 
 // poll reports whether the OSDs are safe to destroy. If they are not and report is set, it describes the progress, and
@@ -246,8 +234,7 @@ func (d *drain) refreshMap(ctx context.Context) error {
 	return nil
 }
 
-// drainProgress describes the remaining work. If data movement is blocked or has stalled, it appends the health checks,
-// which may explain why.
+// drainProgress describes the remaining work.
 func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
 	if r.Unknown != "" {
 		return r.Unknown
@@ -257,30 +244,12 @@ func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
 	if len(pgs) == 0 {
 		text = r.Bad[0].Why
 	}
-	var left, rate uint64
-	stalled := false
-	for _, m := range s.Moving {
-		left, rate, stalled = left+m.LeftBytes, rate+m.Rate, stalled || m.Stalled != ""
-	}
-	if left > 0 {
-		text += ", " + render.Size(left) + " left"
-	}
-	if left > 0 && rate > 0 && !stalled {
-		text += " at " + render.Size(rate) + "/s"
-		if slices.ContainsFunc(s.Moving, func(m status.Moving) bool { return m.ETASeconds < 0 }) {
-			return text
-		}
-		return text + ", done in " + units.SecondsText(int64((left+rate-1)/rate))
-	}
-	for _, c := range s.Health.Checks {
-		text += "; " + c.Summary
-	}
-	return text
+	return withRate(text, s)
 }
 
 // remove purges the drained OSDs and removes their buckets. The OSDs must have stopped.
 func (d *drain) remove(ctx context.Context) error {
-	for end := time.Now().Add(stopGrace); ; pause(ctx, drainPoll) {
+	for end := time.Now().Add(stopGrace); ; pause(ctx, progressPoll) {
 		if err := d.refreshMap(ctx); err != nil {
 			return err
 		}

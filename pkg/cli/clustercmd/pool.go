@@ -80,12 +80,16 @@ no clients: see zeph features.`
 // createPool creates a pool. If the cluster has too few failure domains for it, that is all that the outcome says,
 // because nothing else matters until it is fixed. It is not an error, as the missing hosts may be about to join.
 func createPool(a *app.App, cmd *cobra.Command, args app.Arguments) error {
-	return a.WithCluster(cmd, func(_ context.Context, c app.Commander) error {
+	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		raw, text, err := a.Change(cmd.Context(), c, "pool create", args)
 		if err != nil {
 			return err
 		}
 		if short, ok := shortpool.Parse(text); ok {
+			if m, err := c.Map(ctx); err == nil { // without the map, the advice is only shorter
+				pool, _ := m.PoolNamed(short.Pool)
+				short.Spread = shortpool.SpreadCommand(m, &pool)
+			}
 			effect := "its PGs are undersized"
 			if strings.Contains(text, "to serve clients") {
 				effect = "it cannot serve clients"

@@ -167,6 +167,9 @@ func osdsCount(o *status.OSDCounts, said string) string {
 		text = fmt.Sprintf("%d of %d up, %d in", o.Up, o.Total, o.In)
 	}
 	var going []string
+	if len(o.Joining) > 0 {
+		going = append(going, fmt.Sprintf("%d joining", len(o.Joining)))
+	}
 	for _, d := range o.Down {
 		switch {
 		case !d.In:

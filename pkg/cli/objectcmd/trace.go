@@ -19,7 +19,7 @@ import (
 func traceCommand(a *app.App) *cobra.Command {
 	opt := trace.Options{}
 	size := "4K"
-	cmd := objectCommand(a, "trace POOL/NAME", "Break down the latency of one write or read", cmdline.ExactArgs("POOL/NAME"),
+	cmd := objectCommand(a, "trace POOL/NAME", "Draw the ZeroMQ messages of one write or read, and where the time goes", cmdline.ExactArgs("POOL/NAME"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			t, err := objectTarget(cmd, args[0])
 			if err != nil {

@@ -112,6 +112,8 @@ var checkCases = []struct {
 
 	{"monitor down", func(c *cluster) { c.Pass(0); c.Now.Mono += 3 * time.Second; delete(c.Follows, "c") },
 		[]string{"WARN MON_DOWN 1: mon.c is not responding"}, []string{"mon.c last responded 3.0 s ago", "if one more fails", "zeph mon rm c"}},
+	{"monitor joining", func(c *cluster) { c.Learner = "d"; c.Pass(5 * time.Second) },
+		[]string{"WARN MON_JOINING 1: mon.d has not finished joining"}, []string{"zeph mon rm d --yes"}},
 	{name: "monitor late", setup: func(c *cluster) { delete(c.Follows, "c"); c.Pass(2999 * time.Millisecond) }},
 	{"clock behind", func(c *cluster) { c.Follows["b"].Clock = -600; c.Pass(time.Second); c.Pass(time.Second) },
 		[]string{"WARN MON_CLOCK_SKEW 1: the clock of mon.b differs from the leader's"}, []string{"is 0.6 s behind the leader, mon.a"}},

@@ -13,11 +13,18 @@ import (
 // why it has not.
 const podsOf = "see why its pod is not ready: kubectl describe pod -l app.kubernetes.io/component="
 
+// spareHost is the host that docker-compose.yml starts only with the profile of the same name.
+const spareHost = "h4"
+
 // startOSDAdvice says how to start an OSD that has exited.
 func startOSDAdvice(v *soft.View, g *status.Going) string {
 	switch v.Self.Deployment {
 	case soft.Compose:
-		return fmt.Sprintf("start %v again: docker compose start %s", g.OSD, soft.ComposeService(g.OSD, g.Host))
+		verb := "start"
+		if g.Host == spareHost { // after a "down", an "up" without the host's profile creates no containers for it
+			verb = "up -d"
+		}
+		return fmt.Sprintf("start %v again: docker compose %s %s", g.OSD, verb, soft.ComposeService(g.OSD, g.Host))
 	case soft.Kubernetes:
 		return fmt.Sprintf("start %v again; %sosd", g.OSD, podsOf)
 	}

@@ -81,6 +81,9 @@ func checkDown(v *soft.View) *status.Check {
 // omits the reason for not marking the OSD out if a previously described OSD (listed in earlier) has the same reason.
 func downText(g *status.Going, earlier []status.Going) string {
 	text := fmt.Sprintf("%v (host %s) has been down for %s", g.OSD, cmp.Or(g.Host, "unknown"), units.SecondsText(g.Seconds))
+	if g.NeverUp {
+		text += ", and has never been up"
+	}
 	if g.Why != "" {
 		text += ": " + g.Why
 	}

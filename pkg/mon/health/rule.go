@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"zeph/internal/shortpool"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -49,11 +50,15 @@ func shortPoolAdvice(m *osdmap.Map, c *soft.ShortPool) []string {
 	if drained := soft.Drained(m, &c.Pool); len(drained) > 0 {
 		next = append(next, fmt.Sprintf("or give a drained OSD a weight: zeph crush weight %v WEIGHT", drained[0]))
 	}
-	next = append(next, fmt.Sprintf("or use another rule: zeph pool set %s rule RULE", shellWord(c.Pool.Name)))
+	if spread := shortpool.SpreadCommand(m, &c.Pool); spread != "" {
+		next = append(next, "or let replicas share a failure domain, on different OSDs: "+spread)
+	} else {
+		next = append(next, fmt.Sprintf("or use another rule: zeph pool set %s rule RULE", shellWord(c.Pool.Name)))
+	}
 	switch {
 	case c.Pool.K > 0:
 		next = append(next, "or create the pool from a profile with fewer shards or a smaller crush-failure-domain")
-	case c.Found > 0:
+	case c.Found > 1: // a size of 1 would turn replication off
 		next = append(next, "or reduce the pool's size: "+fewerCopies(c))
 	}
 	return next
@@ -72,7 +77,9 @@ func checkTooFewDomains(v *soft.View) *status.Check {
 		Summary: fmt.Sprintf("pool %s needs %s, but rule %s finds OSDs for only %d: %s", first.Pool.Name,
 			sizeText(&first.Pool), ruleName(v.Map, &first.Pool), first.Found, first.Cause) + otherPools(len(pools)),
 		Why:  "even when all OSDs are up and in, its PGs are undersized or stay on OSDs that the rule no longer chooses",
-		Next: append([]string{"zeph osd tree"}, shortPoolAdvice(v.Map, first)...),
+		Next: slices.Concat([]string{"zeph osd tree"}, shortPoolAdvice(v.Map, first), namesakeAdvice(v)),
+
+		Spread: shortpool.SpreadCommand(v.Map, &first.Pool),
 	}
 	var d details
 	for i := range pools {

@@ -41,11 +41,53 @@ func newLocation(v *soft.View, s soft.Stray) string {
 	if s.Settled {
 		return shellWord("host=" + v.Tree.Name(s.Neighbor, "host"))
 	}
-	at := v.Tree.Location(s.OSD)
-	at = at[slices.Index(at, "host="+v.Tree.Name(s.OSD, "host")):]
-	at[0] = "host=" + s.Machine.Host
+	return besideHost(v, s.OSD, s.Machine.Host)
+}
+
+// besideHost returns the location of a new host next to an OSD's current one, as arguments of a command.
+func besideHost(v *soft.View, id osdmap.OSDID, host string) string {
+	at := v.Tree.Location(id)
+	at = at[slices.Index(at, "host="+v.Tree.Name(id, "host")):]
+	at[0] = "host=" + host
 	for i := range at {
 		at[i] = shellWord(at[i])
 	}
 	return strings.Join(at, " ")
+}
+
+// namesakeAdvice returns the commands that split a CRUSH host whose OSDs have different IP addresses, as they do on
+// machines that share a host name. Containers on one machine have different addresses too, so they get no such advice.
+func namesakeAdvice(v *soft.View) []string {
+	var moves []string
+	addrs := make(map[string][]string) // by CRUSH host
+	for id, o := range v.Map.OSDs() {
+		host := v.Tree.Name(id, "host")
+		endpoint, _ := o.Addr("public.control")
+		if host == "" || !strings.HasPrefix(endpoint, "tcp://") || osdmap.IsLoopback(endpoint) {
+			continue
+		}
+		addr := endpoint[:strings.LastIndexByte(endpoint, ':')]
+		if !slices.Contains(addrs[host], addr) {
+			addrs[host] = append(addrs[host], addr)
+		}
+		if n := slices.Index(addrs[host], addr); n > 0 {
+			moves = append(moves, fmt.Sprintf("zeph crush move %v %s", id, besideHost(v, id, unusedName(v, host, n))))
+		}
+	}
+	if len(moves) == 0 || v.Self.Deployment != "" {
+		return nil
+	}
+	return []string{"or, if several machines share a host name, give each its own location: " +
+		strings.Join(moves[:min(len(moves), maxDetails)], " && ")}
+}
+
+// unusedName returns the nth of the names HOST-2, HOST-3 and so on that the CRUSH map does not have.
+func unusedName(v *soft.View, host string, n int) (name string) {
+	for suffix := 2; n > 0; suffix++ {
+		name = fmt.Sprint(host, "-", suffix)
+		if _, isTaken := v.Map.Crush().ItemNamed(name); !isTaken {
+			n--
+		}
+	}
+	return name
 }

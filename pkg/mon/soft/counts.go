@@ -34,6 +34,13 @@ func (v *View) OSDCounts() status.OSDCounts {
 	hosts := make(map[string]struct{ up, down int })
 	for id, o := range v.Map.OSDs() {
 		r.Total++
+		if o.Weight > 0 {
+			r.In++
+		}
+		if v.isJoining(id, &o) {
+			r.Joining = append(r.Joining, id)
+			continue
+		}
 		host := t.Name(id, "host")
 		on := hosts[host]
 		if o.Up {
@@ -42,9 +49,6 @@ func (v *View) OSDCounts() status.OSDCounts {
 			on.down++
 		}
 		hosts[host] = on
-		if o.Weight > 0 {
-			r.In++
-		}
 		if o.Up {
 			r.Up++
 			continue
@@ -54,7 +58,7 @@ func (v *View) OSDCounts() status.OSDCounts {
 		g := status.Going{
 			OSD: id, Host: host, In: o.Weight > 0, OutSeconds: int64((left + time.Second - 1) / time.Second), Held: held,
 			Seconds: int64((v.Now.Mono - v.Down[id].Since) / time.Second), Why: s.WhyDown, Waits: v.waitReason(id), Goodbye: o.Goodbye,
-			Silent: v.MayBePaused(id), IfFailed: needs[id].IfFailed(id), Destroyed: o.Destroyed,
+			Silent: v.MayBePaused(id), IfFailed: needs[id].IfFailed(id), Destroyed: o.Destroyed, NeverUp: isNew(&o),
 		}
 		if held != "" {
 			g.OutSeconds = -1
@@ -83,6 +87,17 @@ func (v *View) OSDCounts() status.OSDCounts {
 		}
 	}
 	return r
+}
+
+// joinTime is how long a new OSD may take from getting its id to coming up, before that counts as a problem.
+const joinTime = time.Minute
+
+// isNew reports whether an OSD has never been up.
+func isNew(o *osdmap.OSD) bool { return !o.Up && o.GID == 0 && o.UpFrom == 0 && !o.Destroyed }
+
+// isJoining reports whether an OSD is new, and nothing suggests that it will not arrive.
+func (v *View) isJoining(id osdmap.OSDID, o *osdmap.OSD) bool {
+	return isNew(o) && !v.IsLockedOut(id) && !v.Now.After(v.Down[id].Since+joinTime)
 }
 
 // Data returns the amount of data stored and the capacity of the OSDs that are up.

@@ -31,6 +31,7 @@ type Cluster struct {
 	Sites     map[osdmap.OSDID]soft.Site
 
 	Unconfirmed osdmap.Epoch
+	Learner     string // a fourth monitor, which has no vote; empty if none
 	State       *soft.State
 	Log         []wire.LogLine // cluster log, oldest line first
 
@@ -205,6 +206,10 @@ func (c *Cluster) View() *soft.View {
 	for _, name := range []string{"a", "b", "c"} {
 		v.Monmap = append(v.Monmap, wire.MonInfo{Name: name, Control: "tcp://" + name + ":7401"})
 		v.Members = append(v.Members, core.Member{Name: name, Voter: true})
+	}
+	if c.Learner != "" {
+		v.Monmap = append(v.Monmap, wire.MonInfo{Name: c.Learner})
+		v.Members = append(v.Members, core.Member{Name: c.Learner})
 	}
 	return v
 }
