@@ -3,6 +3,7 @@
 #   docker compose up -d --build                    start the cluster; its data outlives the containers
 #   docker compose --profile demo up -d --build     the same, with the web UI on port 9283 and the relay
 #   docker compose exec client zeph status          print its state
+#   docker compose --profile h4 up -d               add the spare host h4; the README shows how it leaves again
 #   echo ZEPH_EXTRA=2 >>.env; docker compose up -d  add two OSDs, which join without a command
 #   docker compose --profile relay up -d            also start a relay on port 7180, for clients on the host
 #   docker compose --profile metrics up -d          also start the web UI and Prometheus on port 9090
@@ -113,6 +114,18 @@ services:
     environment: {<<: *osd-env, ZEPH_ID: 5, ZEPH_CRUSH_LOCATION: host=h3 rack=r1}
     volumes: ["cluster:/cluster:ro", "osd-5:/data"]
 
+  # The spare host. Commands without its profile neither start nor remove it. Its ids leave room for ZEPH_EXTRA.
+  h4-osd-40:
+    <<: *osd
+    profiles: [h4]
+    environment: {<<: *osd-env, ZEPH_ID: 40, ZEPH_CRUSH_LOCATION: host=h4 rack=r2}
+    volumes: ["cluster:/cluster:ro", "osd-40:/data"]
+  h4-osd-41:
+    <<: *osd
+    profiles: [h4]
+    environment: {<<: *osd-env, ZEPH_ID: 41, ZEPH_CRUSH_LOCATION: host=h4 rack=r2}
+    volumes: ["cluster:/cluster:ro", "osd-41:/data"]
+
   # ZEPH_EXTRA is the number of these OSDs. Keep it in the file .env: an "up" without it removes them all at once, and
   # so does one after --scale osd-extra=N. docs/operate/compose.md explains how to remove one. Each counts as a separate
   # host, asks the monitors for an id, and has a data directory named after the container: /data/HOSTNAME. A new
@@ -190,4 +203,4 @@ networks:
   public: {ipam: {config: [{subnet: "${ZEPH_PUBLIC_NETWORK:-10.77.1.0/24}"}]}}
   cluster: {internal: true, ipam: {config: [{subnet: "${ZEPH_CLUSTER_NETWORK:-10.77.2.0/24}"}]}}
 
-volumes: {cluster: , keys: , mon-a: , mon-b: , mon-c: , osd-0: , osd-1: , osd-2: , osd-3: , osd-4: , osd-5: , osd-extra: , tmp: }
+volumes: {cluster: , keys: , mon-a: , mon-b: , mon-c: , osd-0: , osd-1: , osd-2: , osd-3: , osd-4: , osd-5: , osd-40: , osd-41: , osd-extra: , tmp: }

@@ -68,7 +68,10 @@ func TestProfiles(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 	}
-	profiles := map[string]string{"serve": "metrics demo", "prometheus": "metrics", "s3": "s3", "relay": "relay demo"}
+	profiles := map[string]string{
+		"serve": "metrics demo", "prometheus": "metrics", "s3": "s3", "relay": "relay demo",
+		"h4-osd-40": "h4", "h4-osd-41": "h4",
+	}
 	for name, s := range compose.Services {
 		if strings.Join(s.Profiles, " ") != profiles[name] {
 			t.Errorf("%s has the profiles %v", name, s.Profiles)
@@ -232,8 +235,8 @@ func TestContainersCannotReadAdminKeys(t *testing.T) {
 			t.Errorf("%s has the volumes %v", name, s.Volumes)
 		}
 	}
-	if osds != 7 {
-		t.Errorf("%d services of OSDs, want 7", osds)
+	if osds != 9 {
+		t.Errorf("%d services of OSDs, want 9", osds)
 	}
 	for name, want := range map[string]string{"mon-a": "mon", "mon-b": "mon", "mon-c": "mon", "osd": "bootstrap-osd", "client": "admin"} {
 		if s := files[1].Services[name]; len(s.Secrets) != 1 || s.Secrets[0].Source != want {

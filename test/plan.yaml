@@ -195,6 +195,7 @@ test-all:
         run:
           - TestWalks/readme
           - TestWalks/quick-start
+          - TestWalks/by-hand
           - TestWalks/clients
           - TestWalks/minio
           - TestWalks/placement

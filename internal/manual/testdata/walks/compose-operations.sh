@@ -77,6 +77,22 @@ echo ZEPH_EXTRA=2 >>.env
 docker compose up -d
 await runs 8
 outside 7180
+
+# The spare host joins beside the extra OSDs, twice. A plain "up" changes nothing, either way.
+for _ in first second; do
+	block docs/start/compose.md 'host wait'
+	docker compose up -d
+	await runs 10
+	docker compose rm -sf h4-osd-41
+	await says 'docker compose up -d h4-osd-41' zeph health detail
+	docker compose up -d h4-osd-41
+	await runs 10
+	block docs/start/compose.md 'host drain'
+	docker compose up -d
+	fails says h4 docker ps
+	await runs 8
+done
+
 for id in $(docker compose ps -q osd-extra); do
 	if docker logs "$id" 2>&1 | grep -q 'ready osd.6'; then container=$id; fi
 done

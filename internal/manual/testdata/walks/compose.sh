@@ -14,6 +14,8 @@ start=$(text docs/start/compose.md 'up -d --build')
 test "$(text README.md 'up -d --build')" = "$start"
 test "$(text README.md 'zeph put')" = "$(text docs/start/compose.md 'zeph put')"
 test "$(text README.md 'kill-osd.sh')" = "$(text docs/start/compose.md 'kill-osd.sh')"
+test "$(text README.md 'host wait')" = "$(text docs/start/compose.md 'host wait')"
+test "$(text README.md 'host drain')" = "$(text docs/start/compose.md 'host drain')"
 test "$(text README.md 'down -v')" = "$(text docs/start/compose.md 'down -v')"
 
 block docs/start/compose.md 'up -d --build'
@@ -26,8 +28,21 @@ web_ui=$(grep -o -m 1 'http://[^ >]*' docs/start/compose.md)
 await says '<html' curl -fsS "$web_ui"
 await says 'pool demo was created' curl -fsS "$web_ui/api/frame"
 course_runs "$web_ui"
+block README.md 'zeph trace'
+printed sub-write
+says 'relay config --with-key' zeph tap mon.a
 block docs/start/compose.md 'kill-osd.sh' scripts/ 'chaos_run scripts/'
 reported same "$(find docs -type f | wc -l)"
+block docs/start/compose.md 'host wait'
+printed 'the least possible was' 'h4 has joined'
+await says 'osd  8 up, 8 in' zeph status
+says 'still belong to the cluster' scripts/erase-h4.sh
+block docs/start/compose.md 'host drain'
+printed 'the least possible was' 'h4 is removed'
+fails says h4 zeph osd tree
+fails says osd-40 docker volume ls
+zeph get -r demo/docs/ ~/docs-after
+same docs ~/docs-after
 block docs/start/compose.md 'down -v'
 test -z "$(docker ps -aq)$(git status --porcelain --ignored)"
 says 'Lose an OSD' zeph learn # the README's next section
