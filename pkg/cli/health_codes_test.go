@@ -34,6 +34,7 @@ type healthScript struct {
 	Faults   []any             `yaml:"faults"`
 	Says     string            `yaml:"says"`
 	Orphans  uint64            `yaml:"orphans"`
+	MaxPGs   uint32            `yaml:"max_pgs"`
 	Unlisted bool              `yaml:"unlisted"`
 }
 
@@ -94,6 +95,9 @@ func (s *healthScript) start(t *testing.T) simulated {
 	}
 	if s.Orphans > 0 {
 		c.RestartWithOrphans(0, wire.Orphans{Pool: 1, Objects: s.Orphans})
+	}
+	if s.MaxPGs > 0 {
+		c.RestartWithMemoryFor(0, s.MaxPGs)
 	}
 	if s.Unlisted {
 		c.BreakListings()

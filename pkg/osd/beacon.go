@@ -92,7 +92,7 @@ func (b *beacons) send() {
 		Commit: uint32(min(b.commits.reported()/time.Microsecond, math.MaxUint32)), Auth: b.gate.keys.version, Software: b.cfg.Software,
 		OldClients: b.gate.old.Report(b.now.Mono), Rejected: b.space.Rejected(b.now.Mono), LostAddr: b.lostAddr,
 		Epoch: b.epoch(), Made: b.cur.Map().Modified(), Digest: b.cfg.Atlas.Digest(b.cur.Map()),
-		KeptPGs: uint32(len(b.gaps.kept())), Clock: b.now.Wall,
+		KeptPGs: uint32(len(b.gaps.kept())), Clock: b.now.Wall, MaxCopies: b.cfg.MaxPGs,
 	}
 	msg.Reporting = b.ops.top.state()
 	msg.Orphans = b.cfg.Orphans[:min(len(b.cfg.Orphans), maxOrphaned)]

@@ -48,6 +48,11 @@ type Config struct {
 
 	Started []ShownSetting // the process's startup settings, shown to operators
 
+	// LogBytes is the memory, in bytes, that the PGs share for their logs and request results; 0 means no limit.
+	LogBytes uint64
+	// MaxPGs is the number of PGs that the OSD's memory allows, or 0 if it is unknown. Health warns if there are more.
+	MaxPGs uint32
+
 	// ShardBytes limits the memory, in bytes, that holds shard data for reads and writes in erasure-coded pools;
 	// default 64 MiB.
 	ShardBytes uint64

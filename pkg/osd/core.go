@@ -36,7 +36,8 @@ type Core struct {
 	beacons      *beacons
 	commands     *commands
 
-	unlogged pg.Unlogged // updated by the PGs
+	unlogged pg.Unlogged  // updated by the PGs
+	logs     pg.LogBudget // read by the PGs
 
 	watches pg.WatchLoad   // updated by the PGs
 	txnPool pg.TxnPool     // used by the PGs

@@ -111,6 +111,7 @@ func (c *Core) create(ids []osdmap.PGID, t *placement.Table, damaged bool) {
 func (c *Core) removed(id osdmap.PGID) {
 	c.log(core.Info, "pg removed", "pg", id, "epoch", c.epoch())
 	c.pgs.remove(id)
+	c.divideLogBudget()
 	c.beacons.forget(id)
 	c.reservations.freeAll(id)
 	if m, ok := c.cur.PG(id); ok && has(m, c.cfg.ID) && c.phase != stopping {

@@ -9,15 +9,19 @@ import (
 func (c *Core) addPG(id osdmap.PGID, at osdmap.Epoch) *localPG {
 	s := &localPG{id: id, pg: pg.New(c.pgConfig(id)), epoch: at}
 	c.pgs.add(s)
+	c.divideLogBudget()
 	return s
 }
+
+// divideLogBudget must be called whenever the number of PGs changes.
+func (c *Core) divideLogBudget() { c.logs = pg.LogBudget{Bytes: c.cfg.LogBytes, PGs: len(c.pgs.order)} }
 
 func (c *Core) pgConfig(id osdmap.PGID) pg.Config {
 	return pg.Config{
 		PG: id, OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Seed: c.cfg.Seed, Space: c.space, Rare: c.cfg.Rare,
 		Shards: c.shards, Buffer: c.cfg.Buffer, UncleanStops: c.stats.UncleanStops, ARM64: c.cfg.ARM64,
 		Watches: &c.watches, Txns: &c.txnPool, Trim: &c.trim, Parts: &c.parts, Links: &c.links, Gaps: &c.gaps.record,
-		Sched: c.sched, Disk: &c.disk, Unlogged: &c.unlogged, Settings: c.pgSettings(),
+		Sched: c.sched, Disk: &c.disk, Unlogged: &c.unlogged, Logs: &c.logs, Settings: c.pgSettings(),
 	}
 }
 

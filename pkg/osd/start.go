@@ -50,6 +50,7 @@ func (c *Core) finishStaged(l *loaded) {
 		return
 	}
 	c.cfg.Rare.Sometimes("osd finishes a staged change")
+	l.pgs = nil // or every log would be in memory twice
 	c.submit(new(store.Txn), func() {
 		c.read(func(r store.Reader) any { return readAtStart(r) }, func(result any) { c.loaded(result.(*loaded)) })
 	})
@@ -143,6 +144,7 @@ func (c *Core) begin(l *loaded) error {
 		switch _, known := c.cur.Map().Pool(s.image.PG.Pool); {
 		case s.image.Err == nil:
 			c.open(s.image)
+			s.image.Log, s.image.Dups, s.image.Missing = nil, nil, nil // the PG may have made copies
 		case known:
 			c.log(core.Error, "corrupt pg: it will be rebuilt from its other replicas", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
 			damaged = append(damaged, c.splitCorrupt(s.image.Span)...)

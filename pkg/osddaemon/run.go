@@ -238,6 +238,7 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 		Host: hostname(), Software: daemon.Software("zeph-osd"), Moved: st.Moved(), Started: s.started,
 		ShardBytes: uint64(shardBytes), Buffer: buffers.Get, ARM64: runtime.GOARCH == "arm64",
 	}
+	cfg.LogBytes, cfg.MaxPGs = logBudget(uint64(daemon.Memory()))
 	for _, n := range st.Orphans() {
 		cfg.Orphans = append(cfg.Orphans, wire.Orphans(n))
 	}

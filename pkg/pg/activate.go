@@ -73,11 +73,14 @@ func (p *peering) prepareActivation(q *peer) {
 	leftOut := q.target && !q.info.Incomplete && p.isBehind(q.info, q.degraded(), p.own.log.head())
 	renumbered := q.info.Shard != 0 && q.info.Shard != q.shard
 	needsTrimmed := last.Compare(p.own.log.tail) < 0 || (q.hasNoReplica && !p.own.log.tail.IsZero())
+	tail := p.tailForTarget(q)
+	needsTooMuch := q.info.Incomplete && last.Compare(tail) < 0
 	switch {
-	case renumbered, leftOut, needsTrimmed, slices.Contains(p.disjoint, q.id):
+	case renumbered, leftOut, needsTrimmed, needsTooMuch, slices.Contains(p.disjoint, q.id):
 		p.host.sometimes("pg backfills a member from the start")
 		a.Restart, a.Full, a.Since = true, true, p.own.log.tail
 		a.Dups = slices.Clone(p.own.results.trimmed)
+		p.own.shortenActivation(a, tail)
 		info := *q.info
 		info.Incomplete, info.Cursor = true, wire.Cursor{}
 		// Record the info that the peer will have once activated. Its backfill cursor determines whether the peer
@@ -134,7 +137,7 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	q.listed = nil
 	q.missing.interrupted = a.Info.Interrupted
 	q.release, q.bundles = releaseOfActivated(a), a.Bundles
-	q.probes, q.replaces = a.Probes, a.Replaces
+	q.probes, q.replaces, q.logShare = a.Probes, a.Replaces, a.Info.LogShare
 	q.keepsLog = p.own.wouldOverflowTrim(q)
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)

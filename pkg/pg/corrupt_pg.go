@@ -28,7 +28,7 @@ func (c *localReplica) forgetContents(t *store.Txn) {
 	c.info.Damaged, c.info.Incomplete, c.info.Cursor, c.info.WholeLES = true, true, wire.Cursor{}, 0
 	c.info.LastUpdate, c.info.LogTail, c.info.DupTail = wire.PGVersion{}, wire.PGVersion{}, wire.PGVersion{}
 	c.info.WholeAt, c.info.Removals, c.info.RemovalTail = wire.PGVersion{}, nil, wire.PGVersion{}
-	c.log, c.missing, c.results, c.unsure = pglog{}, newMissing(), newResults(), false
+	c.log, c.missing, c.results, c.unsure = pglog{}, newMissing(), results{}, false
 	t.RewindLog(c.cfg.PG, store.Version{})
 	t.DeleteRows(c.cfg.PG, "", "")
 	c.putInfo(t)

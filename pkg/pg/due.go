@@ -32,9 +32,9 @@ func (pg *PG) computeDue() time.Duration {
 	case pg.rejection != nil:
 		return pg.nextStepAside()
 	case pg.pri != nil:
-		return pg.pri.due()
+		return min(pg.pri.due(), pg.own.expiryDue())
 	case pg.rep != nil:
-		return pg.rep.due()
+		return min(pg.rep.due(), pg.own.expiryDue())
 	}
 	return notDue
 }

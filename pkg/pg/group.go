@@ -20,6 +20,8 @@ type group struct {
 	recounting bool    // the recount after an audit is not durable yet
 	lastNumber uint64  // last value returned by newNumber
 
+	trimmed wire.PGVersion // the log tail that is sent with the history; see trimExcess
+
 	// The following fields are used only in erasure-coded pools, and are modified only by the settler.
 	inDoubt bool           // the PG must not serve, because a later peering could still undo the unsettled entries
 	doubts  []store.Key    // objects of unsettled entries that fewer than min_size members have
@@ -39,6 +41,7 @@ type peer struct {
 	hasNoReplica  bool          // the OSD has no replica of the PG
 	infoRequested time.Duration // when the info was last requested
 	shard         uint8         // the replica's shard number, as reported or as assigned in its activation; 0: none
+	logShare      uint64        // see wire.PGInfo.LogShare
 	release       release
 	failed        bool // the replica has failed (5.15)
 	toldToRemove  bool // the OSD is a stray, and has not announced itself since it was told to remove its replica

@@ -44,7 +44,7 @@ func (hi *history) proceed(clean bool) {
 			HistoryLES: hi.own.info.HistoryLES, LEC: hi.own.info.LEC, Cleared: hi.own.info.Cleared,
 			Scrubbed: hi.own.info.Scrubbed, DeepScrubbed: hi.own.info.DeepScrubbed, Inconsistent: hi.own.info.Inconsistent,
 			ScrubLead: hi.own.info.ScrubLead, DeepLead: hi.own.info.DeepLead, Settled: hi.group.settled,
-			Audited: q.audited,
+			Audited: q.audited, Trim: hi.group.trimmed,
 		}, nil)
 	}
 	if clean && hi.durableCleared >= first {
@@ -55,9 +55,10 @@ func (hi *history) proceed(clean bool) {
 // isKnownTo reports whether a member has stored the current history.
 func (hi *history) isKnownTo(q *peer) bool {
 	h := &q.historyAcked
+	hasTrimmed := q.logShare == 0 || h.Trim.Compare(hi.group.trimmed) >= 0 // older releases trim with the next write
 	return h.HistoryLES >= hi.own.info.HistoryLES && h.LEC >= hi.own.info.LEC && h.Cleared >= hi.own.info.Cleared &&
 		h.Scrubbed >= hi.own.info.Scrubbed && h.DeepScrubbed >= hi.own.info.DeepScrubbed &&
-		h.Settled.Compare(hi.group.settled) >= 0
+		h.Settled.Compare(hi.group.settled) >= 0 && hasTrimmed
 }
 
 // isStartKnownToActing reports whether all other acting OSDs have stored this interval as history.les.

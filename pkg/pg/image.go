@@ -3,6 +3,8 @@ package pg
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
@@ -103,11 +105,17 @@ func readLog(r store.Reader, id osdmap.PGID, after store.Version) ([]wire.PGEntr
 			if err := wire.ParseBody(e.Entry, &entry, false); err != nil {
 				return nil, fmt.Errorf("log entry %v: %w", e.Version, err)
 			}
+			ownNames(&entry.Object)
 			log = append(log, entry)
 			after = e.Version
 		}
 	}
-	return log, nil
+	return slices.Clone(log), nil // without the spare capacity
+}
+
+// ownNames copies an object's decoded names, which would keep their whole encoding in memory.
+func ownNames(o *wire.PGObject) {
+	o.Namespace, o.Name = strings.Clone(o.Namespace), strings.Clone(o.Name)
 }
 
 // eachRow calls visit for each key-value entry with the given prefix, which must end in a slash.

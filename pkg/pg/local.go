@@ -20,6 +20,7 @@ type localReplica struct {
 	info         wire.PGInfo
 	log          pglog
 	index        logIndex
+	names        nameLength
 	trimmingIn   uint64 // the intervalSeq in which trimRest is at work; 0 if it is not
 	missing      missing
 	unsure       bool                    // this replica may have lost objects
@@ -33,7 +34,7 @@ type localReplica struct {
 	statsTxns    uint64        // value of host.txns after the last transaction known to be reflected in stats
 }
 
-// load initializes the replica from its stored image.
+// load initializes the replica from its stored image, whose log and results it takes over.
 func (c *localReplica) load(img *Image) {
 	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
 	if c.info.Audit == wire.AuditUnknown {
@@ -54,7 +55,7 @@ func (c *localReplica) describe() wire.PGInfo {
 	info.Epoch = c.Epoch()
 	info.Missing, info.Interrupted = uint64(c.missing.len()), c.missing.len() > 0 && c.missing.interrupted
 	info.Objects, info.Bytes = c.stats.Objects, c.stats.Bytes
-	info.Unsure = c.unsure
+	info.Unsure, info.LogShare = c.unsure, c.cfg.Logs.share()
 	info.Confirmed, info.Unconfirmed = 0, c.isUnconfirmed()
 	info.Removals, info.RemovalTail = nil, wire.PGVersion{}
 	info.Held = c.backend.held()
@@ -160,7 +161,7 @@ func (c *localReplica) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how e
 	if len(c.iv.Acting) > 1 {
 		c.replicated = later(c.replicated, sub.Complete)
 	}
-	c.addResults([]wire.PGEntry{e})
+	c.results.note(e.Asker)
 	c.trim(t, sub.Trim)
 	c.host.submit(t, then)
 	c.trimRest(sub.Trim)

@@ -133,7 +133,6 @@ func (c *localReplica) merge(t *store.Txn, auth *pglog) bool {
 	hadAll := wasActive(c.info.LES, c.info.HistoryLES) && !c.isUnconfirmed() && c.missing.degraded() == 0
 	c.changeMissing(t, changed)
 	c.missing.interrupted = hadAll && restored
-	c.removeResults(divergent)
 	if len(divergent) > 0 {
 		c.host.sometimes("pg undoes divergent entries")
 		c.host.logInfo("pg rolls back divergent entries", "entries", len(divergent), "after", at.String())
@@ -151,7 +150,7 @@ func (c *localReplica) merge(t *store.Txn, auth *pglog) bool {
 		c.log.entries = append(c.log.entries, fresh...)
 		t.AppendLog(c.cfg.PG, logEntries(fresh)...)
 	}
-	c.addResults(c.log.entries)
+	c.results.index, c.index = nil, logIndex{}
 	c.info.LastUpdate, c.info.LogTail = c.log.head(), c.log.tail
 	c.checkMerged(auth)
 	return true
@@ -196,10 +195,11 @@ func completeUpto(head wire.PGVersion, m *missing) wire.PGVersion {
 	return head
 }
 
-// trimFront returns s without its first n elements. It copies the remainder only if that frees most of the memory. A
+// trimFront returns s without its first n elements. It copies the remainder only if that frees much of the memory. A
 // busy PG trims just a few elements at a time, and their memory is freed anyway when append next reallocates the slice.
 func trimFront[T any](s []T, n int) []T {
-	if n > len(s)/2 {
+	const many = 128
+	if n > len(s)/2 || n > max(many, len(s)/8) {
 		return slices.Clone(s[n:])
 	}
 	return s[n:]

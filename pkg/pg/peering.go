@@ -63,6 +63,7 @@ type authority struct {
 	osd       osdmap.OSDID
 	info      wire.PGInfo
 	log       pglog
+	from      wire.PGVersion // only the entries after this version are fetched; see fetchFrom
 	end       wire.PGVersion // erasure-coded pools: where the log is to end; see chooseEnd
 	settled   wire.PGVersion // erasure-coded pools: the newest version that any replica knows to be settled
 	requested time.Duration  // when the log was last requested
@@ -212,6 +213,7 @@ func (p *peering) accept(auth candidate, want []osdmap.OSDID) {
 		return
 	}
 	p.wantActing = nil
+	p.auth.from = p.fetchFrom()
 	p.setPhase(getLog)
 }
 
@@ -321,7 +323,7 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 		p.recovery.clearUnfound()
 	}
 	q.info, q.hasNoReplica, q.toldToRemove = &n.Info, n.None, false
-	q.shard = n.Info.Shard
+	q.shard, q.logShare = n.Info.Shard, n.Info.LogShare
 	p.advance()
 }
 
@@ -347,10 +349,7 @@ func (p *peering) fetchLog() {
 	}
 	if p.host.shouldRepeat(a.requested) {
 		a.requested = p.now.Mono
-		after := wire.PGVersion{}
-		if len(a.log.entries) > 0 {
-			after = a.log.head()
-		}
+		after := later(a.from, a.log.head())
 		query := &wire.PGQuery{Log: true, After: after, K: uint8(p.pool.K)}
 		p.group.sendTo(a.osd, wire.Control, wire.TypePGQuery, query, nil)
 	}
@@ -374,8 +373,11 @@ func (p *peering) handleLog(id osdmap.OSDID, l *wire.PGLog) {
 	if n := len(l.Entries); l.More && n > 0 && l.Entries[n-1].Version.Compare(a.log.head()) <= 0 {
 		return // a duplicate, which must not lead to a second request for the next page
 	}
-	if len(a.log.entries) == 0 {
+	if a.log.head().IsZero() {
 		a.log.tail = l.Info.LogTail
+		if !a.from.IsZero() && len(l.Entries) > 0 { // the reply does not say what precedes this entry
+			a.log.tail = l.Entries[0].Version
+		}
 	}
 	for _, e := range l.Entries {
 		if e.Version.Compare(a.log.head()) > 0 {

@@ -168,6 +168,9 @@ func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 	if q := p.group.peerOf(id); q != nil && q.activated {
 		return !q.info.Incomplete // it has received every entry since its activation
 	}
+	if p.isTooFarBehind(id, auth) {
+		return false
+	}
 	for _, c := range p.replicas() {
 		if c.osd == id {
 			return !c.info.Incomplete && c.info.LastUpdate.Compare(auth.info.LogTail) >= 0

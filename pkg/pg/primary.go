@@ -128,6 +128,7 @@ func (p *primary) tick() {
 	p.peering.sendActivations()
 	p.backend.tick()
 	p.recovery.tick()
+	p.queue.writer.trimExcess()
 	p.readStats()
 	p.queue.runAll()
 	p.queue.trimmer.tick()
@@ -146,7 +147,7 @@ func (p *primary) due() time.Duration {
 // isIdle reports whether the primary has nothing to do but renew its lease: no operation is waiting, no message needs
 // resending, nothing is missing, all members have the latest history, and no older lease is still valid.
 func (p *primary) isIdle() bool {
-	if !p.queue.trimmer.isIdle() {
+	if !p.queue.trimmer.isIdle() || p.queue.writer.hasExcess() {
 		return false
 	}
 	if p.queue.isWaiting() || !p.peering.isIdle() || !p.recovery.isIdle() || !p.scrub.isIdle() {

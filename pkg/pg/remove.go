@@ -65,7 +65,7 @@ func (pg *PG) startRemoval() {
 	t.RewindLog(pg.cfg.PG, store.Version{})
 	t.DeleteRows(pg.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
 	t.DeleteRows(pg.cfg.PG, resultPrefix, afterPrefix(resultPrefix))
-	pg.own.log, pg.own.missing, pg.own.results = pglog{}, newMissing(), newResults()
+	pg.own.log, pg.own.missing, pg.own.results = pglog{}, newMissing(), results{}
 	pg.own.info.LastUpdate, pg.own.info.LogTail, pg.own.info.DupTail = wire.PGVersion{}, wire.PGVersion{}, wire.PGVersion{}
 	pg.own.info.LES, pg.own.info.WholeLES, pg.own.info.Incomplete, pg.own.info.Cursor = 0, 0, true, wire.Cursor{}
 	pg.own.info.BeingRemoved = true

@@ -195,7 +195,8 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	rep.lease = rep.bounds.grant(from, a.Lease)
 	rep.ackActivation(a)
 	rep.writer.activate(a.Round)
-	if len(rep.own.log.entries) > rep.settings.MaxLog { // the merge has appended to a log with an older tail
+	// The merge may have appended to a log with an older tail.
+	if len(rep.own.log.entries) > rep.own.limitsWithin(rep.cfg.Logs.share()).most {
 		rep.own.trimRest(a.Info.LogTail)
 	}
 }
@@ -251,6 +252,10 @@ func (rep *replica) handleHistory(h *wire.PGHistory) {
 	ack := wire.PGHistoryAck{
 		HistoryLES: rep.own.info.HistoryLES, LEC: rep.own.info.LEC, Cleared: rep.own.info.Cleared,
 		Scrubbed: rep.own.info.Scrubbed, DeepScrubbed: rep.own.info.DeepScrubbed, Settled: rep.own.info.Settled,
+	}
+	rep.own.trimRest(rep.own.sparingUnsettled(h.Trim))
+	if !rep.own.log.reaches(h.Trim) {
+		ack.Trim = h.Trim
 	}
 	rep.host.afterDurable(func() {
 		rep.host.send(rep.iv.Primary, wire.Control, wire.TypePGHistoryAck, h.Round, &ack, nil)

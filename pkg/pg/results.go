@@ -2,6 +2,7 @@ package pg
 
 import (
 	"slices"
+	"time"
 
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -13,8 +14,11 @@ const resultPrefix = "dup/"
 // results holds the results of client requests, so that resent requests can be deduplicated. It has the result of every
 // entry in the log, plus the results of trimmed entries until they expire (9.1).
 type results struct {
-	byAsker map[wire.Asker]result // all results
-	trimmed []wire.PGDup          // results whose log entries were trimmed, oldest first
+	trimmed []wire.PGDup // results whose log entries were trimmed, oldest first
+	// index has the fingerprint of every request with a result, and of some whose results were dropped. It spares new
+	// requests a search. Only a primary looks up results, so the index is nil until the first lookup.
+	index      map[uint32]struct{}
+	nextExpiry time.Duration // earliest time for expireResults
 }
 
 // result is the recorded outcome of a client request, which is returned again if the client resends the request.
@@ -23,24 +27,51 @@ type result struct {
 	code    wire.Code
 }
 
-func newResults() results { return results{byAsker: map[wire.Asker]result{}} }
+// fingerprint returns a hash of a request's identity.
+func fingerprint(a wire.Asker) uint32 {
+	const goldenRatio = 0x9e3779b97f4a7c15 // spreads consecutive numbers evenly
+	return uint32((uint64(a.GID)*goldenRatio + a.Request) * goldenRatio >> 32)
+}
 
-// addResults records the request results carried by the given log entries.
-func (c *localReplica) addResults(entries []wire.PGEntry) {
-	for _, e := range entries {
-		if e.Asker.GID != 0 {
-			c.results.byAsker[e.Asker] = result{e.Version, e.Code}
-		}
+// note adds a request to the index, if there is one.
+func (r *results) note(a wire.Asker) {
+	if r.index != nil {
+		r.index[fingerprint(a)] = struct{}{}
 	}
 }
 
-// removeResults removes the results of divergent entries, which were rolled back.
-func (c *localReplica) removeResults(entries []wire.PGEntry) {
-	for _, e := range entries {
-		if c.results.byAsker[e.Asker].version == e.Version {
-			delete(c.results.byAsker, e.Asker)
+// indexResults builds the index, unless there is one with few obsolete fingerprints.
+func (c *localReplica) indexResults() {
+	r, n := &c.results, len(c.results.trimmed)+len(c.log.entries)
+	if r.index != nil && len(r.index) <= n+n/2+64 {
+		return
+	}
+	r.index = make(map[uint32]struct{}, n)
+	for i := range r.trimmed {
+		r.note(r.trimmed[i].Asker)
+	}
+	for i := range c.log.entries {
+		r.note(c.log.entries[i].Asker)
+	}
+}
+
+// resultOf returns the newest result of a request, or false if there is none.
+func (c *localReplica) resultOf(a wire.Asker) (result, bool) {
+	c.indexResults()
+	if _, mayExist := c.results.index[fingerprint(a)]; !mayExist || a.GID == 0 {
+		return result{}, false
+	}
+	for i := len(c.log.entries) - 1; i >= 0; i-- {
+		if e := &c.log.entries[i]; e.Asker == a {
+			return result{e.Version, e.Code}, true
 		}
 	}
+	for _, d := range slices.Backward(c.results.trimmed) {
+		if d.Asker == a {
+			return result{d.Version, d.Code}, true
+		}
+	}
+	return result{}, false
 }
 
 // keepTrimmedResults stores the results of entries that are being trimmed, and drops old results.
@@ -83,6 +114,31 @@ func (c *localReplica) dropOldResults(t *store.Txn) {
 	}
 }
 
+// expiryDue returns when expireResults has work, or notDue. Writes drop old results as they trim the log, but after a
+// burst there may be no further write.
+func (c *localReplica) expiryDue() time.Duration {
+	kept := len(c.results.trimmed)
+	if c.cfg.Logs.share() == 0 || kept == 0 || kept+min(len(c.log.entries), c.settings.MinLog) <= c.settings.MinDups {
+		return notDue
+	}
+	return c.results.nextExpiry
+}
+
+// expireResults drops the results that the next trim would drop.
+func (c *localReplica) expireResults() {
+	if c.now.Mono < c.expiryDue() {
+		return
+	}
+	c.results.nextExpiry = c.now.Mono + c.settings.DupAge/4
+	var t store.Txn
+	c.dropOldResults(&t)
+	if len(t.Ops) > 0 {
+		c.results.trimmed, c.results.index = slices.Clone(c.results.trimmed), nil // frees their memory
+		c.putInfo(&t)
+		c.host.submit(&t, nil)
+	}
+}
+
 // isExpired reports whether a result is so old that no client can still be waiting for it.
 func (c *localReplica) isExpired(d *wire.PGDup) bool {
 	return int64(c.now.Wall)-int64(d.Modified) > c.settings.DupAge.Milliseconds()
@@ -91,9 +147,6 @@ func (c *localReplica) isExpired(d *wire.PGDup) bool {
 // dropResults drops the n oldest results.
 func (c *localReplica) dropResults(t *store.Txn, n int) {
 	for _, d := range c.results.trimmed[:n] {
-		if c.results.byAsker[d.Asker].version == d.Version {
-			delete(c.results.byAsker, d.Asker)
-		}
 		if d.Asker.GID == revertGID {
 			c.info.RevertTail = d.Version
 		}
@@ -107,14 +160,9 @@ func (c *localReplica) dropResults(t *store.Txn, n int) {
 // replaceResults adopts another replica's results.
 func (c *localReplica) replaceResults(t *store.Txn, kept []wire.PGDup, from *wire.PGInfo) {
 	t.DeleteRows(c.cfg.PG, resultPrefix, afterPrefix(resultPrefix))
-	c.results = newResults()
-	c.results.trimmed = slices.Clone(kept)
+	c.results = results{trimmed: slices.Clone(kept)}
 	c.info.DupTail, c.info.RevertTail = from.DupTail, from.RevertTail
-	for _, d := range kept {
-		c.results.byAsker[d.Asker] = result{d.Version, d.Code}
-	}
 	c.putResults(t)
-	c.addResults(c.log.entries)
 }
 
 // putResults adds the results of all trimmed entries to a transaction.

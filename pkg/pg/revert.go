@@ -450,11 +450,11 @@ func revertAsker(k store.Key) wire.Asker {
 // then unknown: a recorded result may belong to a version that was given up, and a write without one may be part of a
 // divergent version that was adopted (9.6).
 func (ws *writer) predatesRevert(op *operation) bool {
-	res, known := ws.own.results.byAsker[op.asker]
+	res, known := ws.own.resultOf(op.asker)
 	if !known && !op.write.Resend {
 		return false
 	}
-	revert, ok := ws.own.results.byAsker[revertAsker(op.key)]
+	revert, ok := ws.own.resultOf(revertAsker(op.key))
 	if known {
 		return ok && res.version.Compare(revert.version) < 0
 	}

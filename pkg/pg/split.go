@@ -97,20 +97,21 @@ func (c *localReplica) narrow(log pglog, trimmed []wire.PGDup, missing []wire.PG
 		}
 	}
 	c.missing = missingOf(need)
-	c.results = newResults()
-	for _, d := range trimmed {
-		if d.Hash == 0 || holds(d.Hash) {
-			c.results.trimmed = append(c.results.trimmed, d)
-			c.results.byAsker[d.Asker] = result{d.Version, d.Code}
-		}
+	isForeign := func(d wire.PGDup) bool { return d.Hash != 0 && !holds(d.Hash) }
+	if slices.ContainsFunc(trimmed, isForeign) {
+		trimmed = slices.Clone(slices.DeleteFunc(slices.Clone(trimmed), isForeign))
 	}
-	c.addResults(c.log.entries)
+	c.results = results{trimmed: slices.Clip(trimmed)} // both halves may share the array, so an append must copy it
 }
 
 // narrowed returns the log without the entries for objects that belong to another PG. If that would drop the last entry
 // of an epoch, the entry is kept as a version-only marker, so that pglog.has still recognizes the versions of that
-// epoch.
+// epoch. If all entries belong to this PG, the log is not copied, which would double the memory that a start needs.
 func (l pglog) narrowed(holds func(hash uint32) bool) pglog {
+	isForeign := func(e wire.PGEntry) bool { return isMarker(&e) || !holds(e.Object.Hash) }
+	if len(l.entries) > 0 && !slices.ContainsFunc(l.entries, isForeign) {
+		return l
+	}
 	kept := pglog{tail: l.tail}
 	for i, e := range l.entries {
 		switch {

@@ -251,6 +251,9 @@ func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *w
 	if w.Asker != (wire.Asker{}) {
 		sw.cfg.Trim.noteClient(sw.now.Mono)
 	}
+	if w.Version.Seq%budgetPeriod == 0 { // the share changes with the number of PGs
+		ack.LogShare = sw.cfg.Logs.share()
+	}
 	ack.Busy = !w.Clone.IsZero() && sw.cfg.Trim.hasClients(sw.now.Mono)
 	sw.replyToSubWrite(r.Request, ack)
 }

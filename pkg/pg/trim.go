@@ -18,7 +18,7 @@ func (h *host) trimSlice() int { return max(2, h.settings.TxnRows/64) }
 func (ws *writer) trimTo() wire.PGVersion {
 	log, keep := &ws.own.log, ws.settings.MinLog
 	if !ws.queue.peering.clean() {
-		keep = max(keep, ws.settings.DegradedLog)
+		keep = max(keep, ws.group.logLimits().degraded)
 	}
 	if len(log.entries)-keep < max(1, keep/16) {
 		return wire.PGVersion{}
@@ -28,7 +28,7 @@ func (ws *writer) trimTo() wire.PGVersion {
 		// An older release trims everything in one transaction, and expects a log entry for each missing object.
 		return earlier(to, log.tailKeeping(len(log.entries)-ws.host.trimSlice()))
 	}
-	if limit := ws.settings.MaxLog; len(log.entries) >= limit {
+	if limit := ws.group.logLimits().most; len(log.entries) >= limit {
 		// The missing sets are stored separately, so a member only needs to have the entries, not their objects.
 		forced := earlier(log.tailKeeping(limit-max(1, limit/16)), ws.storedOnActing())
 		if forced.Compare(later(to, log.tail)) > 0 {
@@ -37,6 +37,32 @@ func (ws *writer) trimTo() wire.PGVersion {
 		}
 	}
 	return to
+}
+
+// hasExcess reports whether the log is longer than its budget allows, and all members can trim it without a write.
+func (ws *writer) hasExcess() bool {
+	limits := ws.group.logLimits()
+	isOlder := func(q *peer) bool { return q.predates(release04) }
+	return limits.isLowered && len(ws.own.log.entries) > limits.most && !slices.ContainsFunc(ws.group.members(), isOlder)
+}
+
+// trimExcess trims a log that is over its budget, because the next write may never come. The members follow with the
+// history (9.10).
+func (ws *writer) trimExcess() {
+	if !ws.hasExcess() || !ws.queue.peering.serving() {
+		return
+	}
+	to := ws.own.sparingUnsettled(ws.trimTo())
+	ws.group.trimmed = later(ws.group.trimmed, to)
+	ws.own.trimRest(to)
+}
+
+// sparingUnsettled lowers a log tail, so that an erasure-coded PG keeps the entries that peering may still undo.
+func (c *localReplica) sparingUnsettled(tail wire.PGVersion) wire.PGVersion {
+	if c.backend.storesCopies() {
+		return tail
+	}
+	return earlier(tail, c.info.Settled)
 }
 
 // maxOlderTrim is the largest number of entries that an older release can safely trim along with a write.

@@ -13,7 +13,7 @@ import (
 // failRejected fails an operation that needs such an object, which is its own or one of its clones.
 func (qu *queue) failRejected(op *operation, k store.Key) outcome {
 	code := wire.Damaged
-	if _, executed := qu.own.results.byAsker[op.asker]; op.write != nil && (executed || op.write.Resend) {
+	if _, executed := qu.own.resultOf(op.asker); op.write != nil && (executed || op.write.Resend) {
 		code = wire.Forgotten
 	}
 	return qu.failOp(op, qu.rejectionOf(k, code))

@@ -15,7 +15,7 @@ type replacer struct{ *writer }
 // start starts the operation at the head of such an object's queue.
 func (rp replacer) start(o *object, op *operation) outcome {
 	qu, salvager := rp.queue, rp.recovery.salvager()
-	if _, executed := rp.own.results.byAsker[op.asker]; executed && op.write != nil {
+	if _, executed := rp.own.resultOf(op.asker); executed && op.write != nil {
 		if rp.own.missing.has(o.key) || rp.group.isMissingOnMember(o.key) || rp.recovery.isUnfound(o.key) {
 			return qu.failOp(op, wire.Forgotten.Errorf("object %v: all replicas are corrupt", o.key))
 		}

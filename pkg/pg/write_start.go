@@ -43,7 +43,7 @@ func (ws *writer) checkResend(w *write) outcome {
 	if ws.predatesRevert(op) {
 		return ws.queue.failOp(op, wire.Forgotten.Errorf("the object was unfound, so the write may or may not be lost"))
 	}
-	if res, known := ws.own.results.byAsker[op.asker]; known {
+	if res, known := ws.own.resultOf(op.asker); known {
 		return ws.replyToResend(op, res)
 	}
 	if op.write.Resend && ws.own.info.DupTail.Compare(op.write.Floor) > 0 { // see 9.3

@@ -71,6 +71,8 @@ type Cluster struct {
 	real *realMap // nil unless the scenario has a map
 
 	orphans  map[int][]wire.Orphans // see Live.RestartWithOrphans
+	logBytes map[int]uint64         // by OSD; see osd.Config
+	maxPGs   map[int]uint32         // likewise
 	machines map[int]string         // by OSD id, the host names set by Live.RestartOn
 
 	pools           []createdPool    // the scenario's pools; makePools sets their ids
@@ -203,6 +205,7 @@ func (c *Cluster) osdSpec(id int) Spec {
 				Orphans:  c.orphans[id],
 				HasKey:   c.cfg.UsesKeys(),
 			}
+			cfg.LogBytes, cfg.MaxPGs = c.logBytes[id], c.maxPGs[id]
 			cfg.ZeroWeight = c.real != nil // only the map and its changes give an OSD data
 			if host := c.machines[id]; host != "" {
 				cfg.Host, cfg.Location = host, []string{"host=" + host}

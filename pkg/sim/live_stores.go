@@ -25,3 +25,14 @@ func (l *Live) RestartWithOrphans(osd int, orphans ...wire.Orphans) {
 	c.osds[osd].Crash(false)
 	c.osds[osd].Start()
 }
+
+// RestartWithMemoryFor restarts an OSD as if its memory allowed only this many PGs. Only its reports change.
+func (l *Live) RestartWithMemoryFor(osd int, pgs uint32) {
+	c := l.run.c
+	if c.maxPGs == nil {
+		c.maxPGs = make(map[int]uint32)
+	}
+	c.maxPGs[osd] = pgs
+	c.osds[osd].Crash(false)
+	c.osds[osd].Start()
+}

@@ -61,6 +61,8 @@ type SubWriteReply struct {
 
 	Spare uint64 `cbor:"14,keyasint,omitzero"` // bytes of disk space left for copying omaps to clones; 0: no limit
 	Busy  bool   `cbor:"15,keyasint,omitzero"` // the replica's OSD is serving clients; set only for writes to clones
+
+	LogShare uint64 `cbor:"23,keyasint,omitzero"` // as in PGInfo; sent only now and then
 }
 
 // Ack is the result of a SubWrite.
@@ -189,6 +191,7 @@ func (r *SubWriteReply) AppendCBOR(b []byte) []byte {
 	m.times(13, r.Times)
 	m.unlessZero(14, r.Spare)
 	m.ifTrue(15, r.Busy)
+	m.unlessZero(23, r.LogShare)
 	return m.b
 }
 
@@ -230,6 +233,8 @@ func (r *SubWriteReply) scan(b []byte) bool {
 			r.Spare = scanUint[uint64](&s)
 		case 15:
 			r.Busy = s.bool()
+		case 23:
+			r.LogShare = scanUint[uint64](&s)
 		default:
 			s.decline()
 		}

@@ -162,6 +162,8 @@ type Beacon struct {
 	Orphans []Orphans `cbor:"52,keyasint,omitempty"` // objects outside any PG, for at most 100 pools
 
 	Digest uint64 `cbor:"64,keyasint,omitzero"` // digest of the map of Epoch; 0 from releases up to 0.7
+
+	MaxCopies uint32 `cbor:"70,keyasint,omitzero"` // number of PG replicas that its memory allows; 0: unknown
 }
 
 // FailedPG is a replica that is down because the store rejected one of its transactions.

@@ -108,6 +108,9 @@ type PGInfo struct {
 	Born uint64 `cbor:"47,keyasint,omitzero"`
 	// Audit is dropped by releases up to 0.7 when they store the info.
 	Audit PGAudit `cbor:"52,keyasint,omitzero"`
+
+	// LogShare is the memory that the OSD has for this PG's log, in bytes; 0: no limit. It is sent, but not stored.
+	LogShare uint64 `cbor:"70,keyasint,omitzero"`
 }
 
 // PGRemoval records that a replica has removed an object.

@@ -95,6 +95,7 @@ type PGActivated struct {
 	// reject some with many attributes, long names or a nearly full omap.
 	FullLimits bool `cbor:"41,keyasint,omitzero"`
 	Probes     bool `cbor:"50,keyasint,omitzero"` // the replica understands PGPush.Probe
+	StandsIn   bool `cbor:"70,keyasint,omitzero"` // the replica stays the primary if a full primary hands the PG over
 	// Describes is true if the replica replies to PGDescribe. Releases up to 0.6 do not know that message.
 	Describes bool `cbor:"51,keyasint,omitzero"`
 	Replaces  bool `cbor:"80,keyasint,omitzero"` // the replica understands SubWrite.Replaces
@@ -144,6 +145,8 @@ type PGHistory struct {
 	DeepLead  uint64 `cbor:"16,keyasint,omitzero"`
 
 	Audited bool `cbor:"52,keyasint,omitzero"` // an audit has covered the recipient's replica; see PGAudit
+
+	Trim PGVersion `cbor:"70,keyasint,omitzero"` // as in SubWrite; used when no write carries it
 }
 
 // PGHistoryAck acknowledges that a replica has stored a PGHistory.
@@ -157,6 +160,7 @@ type PGHistoryAck struct {
 	DeepScrubbed uint64 `cbor:"9,keyasint,omitzero"`
 
 	Settled PGVersion `cbor:"10,keyasint,omitzero"`
+	Trim    PGVersion `cbor:"70,keyasint,omitzero"` // zero until the log has been trimmed that far
 }
 
 // PGRemove tells a stray replica that it is no longer needed and may be deleted.

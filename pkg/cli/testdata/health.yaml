@@ -140,6 +140,11 @@ OSD_SLOW_PING_TIME_BACK:
   steps: [{at: 1s, do: delay, osd: 1, from: osd.2, by: 600ms}]
   says: pings between OSDs take up to … ms
 
+OSD_TOO_MANY_PGS:
+  about: An OSD restarts with a lower memory limit.
+  max_pgs: 1
+  says: the memory limit is too low for the number of PGs on osd.0
+
 OSD_TOO_MANY_REPAIRS:
   about: A block on a disk is corrupt, and a deep scrub reads it.
   steps:

@@ -144,6 +144,12 @@ var checkCases = []struct {
 	{"orphans", func(c *cluster) { c.Beacons[1].Orphans = []wire.Orphans{{Pool: 1, Objects: 20}, {Pool: 9, Objects: 1}} },
 		[]string{"WARN OSD_ORPHANED_OBJECTS 2: objects outside any PG are kept on osd.1"},
 		[]string{"20 objects", "of pool data (id 1)", "of a removed pool (id 9)", "store orphans export"}},
+	{"too many PGs", func(c *cluster) {
+		c.Beacons[1].Copies, c.Beacons[1].MaxCopies = 300, 273
+		c.Beacons[2].Copies, c.Beacons[2].MaxCopies = 273, 273
+	},
+		[]string{"WARN OSD_TOO_MANY_PGS 1: the memory limit is too low for the number of PGs on osd.1"},
+		[]string{"has 300 PGs, and memory for 273", "at least 600"}},
 	{"backfill mismatch", func(c *cluster) { c.PGs[0].Mismatch = wire.CountMismatch{OSD: 3, Primary: 20} },
 		[]string{"WARN PG_BACKFILL_MISMATCH 1: the backfill of 1 PG ends with the wrong number of objects"},
 		[]string{"pg 1.0: backfill leaves osd.3 with 0 objects, but the primary has 20", "zeph osd out 3"}},

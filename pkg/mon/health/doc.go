@@ -27,6 +27,7 @@
 //	restore.go               pools that a restore has not filled completely
 //	lockout.go               advice for OSDs whose keys the monitors do not know
 //	kept.go                  obsolete data whose removal is not proven
+//	memory.go                OSDs with more PGs than their memory allows
 //	orphans.go, mismatch.go  objects outside any PG; backfills that end with the wrong number of objects
 //	rule.go, weight.go       CRUSH rules that are not satisfied; weights that no longer fit
 //	sharedhost.go            replicas that separate take steps put on one host
