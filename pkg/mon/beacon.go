@@ -30,6 +30,7 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 	l.live.board.Beacon(l.c.now.Mono, b.OSD, b.GID, b.Reporting)
 	now := core.Time{Mono: l.c.now.Mono, Wall: l.date()}
 	l.soft.OSD(b.OSD).NoteClock(now, l.c.cfg.ClockTolerance)
+	l.noteOrphans(b)
 	l.audit.noteBeacon(l.c.st, now, b)
 	l.c.reply(a, l.beaconReply(b), nil)
 }

@@ -33,6 +33,9 @@ func monOkToStop(v *view, a args) (any, error) {
 	if _, known := v.st.mon(name); !known {
 		return nil, wire.NotFound.Errorf("mon.%s is not a member", name)
 	}
+	if a.isTrue("claim") {
+		return query.MonMayClaimStop(v.View, name), nil
+	}
 	return query.MonOkToStop(v.View, name), nil
 }
 

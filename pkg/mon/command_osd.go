@@ -177,6 +177,9 @@ func checkRemovable(v *view, id osdmap.OSDID, o *osdmap.OSD, a args) error {
 	if a.isTrue("force") {
 		return nil
 	}
+	if err := checkNoOrphans(v, id); err != nil {
+		return err
+	}
 	s := query.SafeToDestroy(v.View, []osdmap.OSDID{id})
 	switch {
 	case s.Unknown != "":
@@ -245,7 +248,7 @@ func (d *draft) purge(id osdmap.OSDID) error {
 	})
 	d.setNoOut(id.String(), false)
 	for _, e := range d.st.config {
-		isItsRecord := isOSDRecord(e) && e.Name == id.String()
+		isItsRecord := (isOSDRecord(e) || e.Who == orphansTarget) && e.Name == id.String()
 		if e.Who == id.String() || isItsRecord {
 			d.config = append(d.config, configEdit{Who: e.Who, Name: e.Name, Remove: true})
 		}

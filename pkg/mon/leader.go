@@ -42,6 +42,7 @@ type leader struct {
 	unconfirmed osdmap.Epoch
 	ahead       map[osdmap.OSDID]osdmap.Epoch
 	recovered   bool
+	orphans     map[osdmap.OSDID]soft.OrphanRecord
 
 	dated   *State           // the state from which datedAt was computed
 	datedAt osdmap.UnixMilli // see lastDate
@@ -99,6 +100,7 @@ func (l *leader) start() {
 		return
 	}
 	l.ready, l.soft.Since = true, l.c.now.Mono
+	l.soft.HasPredecessor = l.c.st.m != nil
 	l.applied()
 	if l.c.st.m == nil {
 		l.enqueue(&createCluster{}, urgent)

@@ -37,6 +37,9 @@ func osdReplace(v *view, d *draft, a args) (outcome, error) {
 			}
 			return "", risk.Code.Errorf("replacing %v could lose data: %s; %s", id, risk.Text, next)
 		}
+		if err := checkNoOrphans(v, id); err != nil && !a.isTrue("force") {
+			return "", err
+		}
 		text := fmt.Sprintf("%v is ready for its new disk: start it with an empty data directory", id)
 		if w, ok := soft.CrushWeight(d.m.Crush(), id); ok && w == 0 {
 			text += fmt.Sprintf(", and give it a weight, because it has been drained: zeph crush weight %v WEIGHT", id)

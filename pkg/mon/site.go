@@ -21,15 +21,18 @@ const siteTarget = "site"
 const maxHostName = 255
 
 // sites returns the record of each OSD that has one.
-func (s *State) sites() map[osdmap.OSDID]soft.Site {
-	all := make(map[osdmap.OSDID]soft.Site)
+func (s *State) sites() map[osdmap.OSDID]soft.Site { return osdRecords[soft.Site](s, siteTarget) }
+
+// osdRecords decodes the settings of a pseudo-daemon that are named after OSDs, and hold JSON.
+func osdRecords[T any](s *State, target string) map[osdmap.OSDID]T {
+	all := make(map[osdmap.OSDID]T)
 	for _, e := range s.config {
-		if e.Who != siteTarget {
+		if e.Who != target {
 			continue
 		}
-		var site soft.Site
-		if id, isOSD := osdNamed(e.Name); isOSD && json.Unmarshal([]byte(e.Value), &site) == nil {
-			all[id] = site
+		var record T
+		if id, isOSD := osdNamed(e.Name); isOSD && json.Unmarshal([]byte(e.Value), &record) == nil {
+			all[id] = record
 		}
 	}
 	return all

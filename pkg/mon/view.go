@@ -38,7 +38,7 @@ func (l *leader) newView() soft.View {
 	c, st := l.c, l.c.st
 	if l.viewed != st {
 		if l.viewed == nil || l.viewed.configVersion != st.configVersion {
-			l.sites = st.sites() // too costly to decode for every map
+			l.sites, l.orphans = st.sites(), st.orphans() // too costly to decode for every map
 		}
 		l.viewed, l.settings, l.modes = st, st.softSettings(), st.autoscaleModes()
 		l.noOut, l.fitted = st.noOut(), st.fitted()
@@ -57,7 +57,7 @@ func (l *leader) newView() soft.View {
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, OmapQuotas: l.omapQuotas, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
 		NoOut: l.noOut, Fitted: l.fitted, Sites: l.sites, Unconfirmed: l.unconfirmed, Ahead: l.ahead,
-		Recovered: l.recovered,
+		Recovered: l.recovered, Orphans: l.orphans,
 	}
 }
 

@@ -35,6 +35,7 @@ type fakeOSD struct {
 	refused    []wire.Refusal // reported in the next beacon
 	proof      string         // see world.proof
 	term       uint64
+	orphans    *uint64 // objects outside any PG; nil for a release that does not look for them
 }
 
 func (w *world) osd(name string) *fakeOSD {
@@ -153,6 +154,9 @@ func (w *world) osdCommand(verb string, plain []string, opts options) error {
 	case "beacon":
 		o := w.osd(plain[0])
 		o.config = opts.number("config", o.config)
+		if _, ok := opts["orphans"]; ok {
+			o.orphans = new(opts.number("orphans", 0))
+		}
 		w.beacon(o, "beacon", opts)
 	default:
 		return fmt.Errorf("unknown command %q", verb)
@@ -162,7 +166,7 @@ func (w *world) osdCommand(verb string, plain []string, opts options) error {
 }
 
 func (w *world) boot(o *fakeOSD, opts options) {
-	o.proof = opts["proof"]
+	o.proof, o.orphans = opts["proof"], nil
 	notes := slices.Clone(o.gids)
 	gid := wire.GID(opts.number("gid", uint64(o.id)*10+uint64(len(o.gids))+1))
 	if v, ok := opts["notes"]; ok {
@@ -227,7 +231,14 @@ func (w *world) beacon(o *fakeOSD, what string, opts options) {
 	b := &wire.Beacon{OSD: o.id, GID: o.gid(), Size: o.size, Used: o.used, Complete: true, Term: o.term, Config: o.config, SlowOps: o.slow, Slowest: o.slowest, Unheard: o.unheard, Hears: o.hears, Commit: o.commit, Auth: o.auth, Unproven: o.unproven, Use: o.uses, Refused: o.refused}
 	o.uses, o.refused = nil, nil
 	if n := w.mons[w.leader]; n != nil && n.state.(*State).m != nil {
-		w.fill(b, n.state.(*State))
+		st := n.state.(*State)
+		w.fill(b, st)
+		if o.orphans != nil {
+			b.Epoch, b.Made, b.Digest = st.Epoch(), st.m.Modified(), st.digestAt(st.Epoch())
+			if *o.orphans > 0 {
+				b.Orphans = []wire.Orphans{{Pool: 1, Objects: *o.orphans}}
+			}
+		}
 	}
 	w.sendOSD(o, what, opts, wire.TypeBeacon, b)
 }

@@ -63,3 +63,39 @@ func TestClaimCheckerOnlyObserves(t *testing.T) {
 		t.Errorf("the checker changes the trace: %v", hashes)
 	}
 }
+
+// TestSafeToDestroyChecker moves a PG away from a stopped OSD, which the leader then calls safe to destroy. That is
+// false if the other OSDs have silently lost the objects, as they did with release 0.7 on arm64.
+func TestSafeToDestroyChecker(t *testing.T) {
+	t.Parallel()
+	for _, isLastCopy := range []bool{false, true} {
+		s := &scenario.Scenario{Mons: 1, OSDs: 4, PGs: 1, Seconds: 60}
+		s.Fill()
+		run := NewRunning(Options{Seed: 1, Scenario: s, Quiet: true})
+		run.checkers.claims.isOn = true
+		run.checkers.claims.claims = func() []claim { return nil }
+		if !run.begin() {
+			t.Fatal(run.findings.violations)
+		}
+		c := run.c
+		c.w.Run(c.w.now + 200*time.Millisecond)
+		for _, cl := range run.clients.all {
+			cl.stopped = true
+		}
+		c.w.Run(c.w.now + time.Second)
+		old := c.actingNodes(c.pgOf(c.names[0]))[0]
+		old.Crash(false)
+		run.operator.repeatCommand("osd out", "id", idOf(old))
+		c.w.Run(c.w.now + 15*time.Second)
+		for id, o := range c.osds {
+			c.gone[id] = isLastCopy && o != old // the checkers disregard these disks, but the leader does not know
+		}
+		c.w.Run(c.w.now + 25*time.Second)
+		fires := slices.ContainsFunc(run.findings.violations, func(v Violation) bool {
+			return v.What == falseAssurance && strings.Contains(v.Text, old.name+" has the last copy of an object")
+		})
+		if fires != isLastCopy {
+			t.Errorf("last copy %v: got %v", isLastCopy, run.findings.violations)
+		}
+	}
+}

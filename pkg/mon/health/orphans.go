@@ -9,17 +9,17 @@ import (
 	"zeph/pkg/units"
 )
 
-// checkOrphans finds the OSDs that store objects outside any PG.
+// checkOrphans finds the OSDs that store objects outside any PG, including OSDs that are down.
 func checkOrphans(v *soft.View) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
-		s := v.OSDs[id]
-		if !s.Up || len(s.Beacon.Orphans) == 0 {
+		orphans := v.OrphansOf(id)
+		if len(orphans) == 0 {
 			continue
 		}
 		ids = append(ids, id)
-		for _, o := range s.Beacon.Orphans {
+		for _, o := range orphans {
 			name := "a removed pool"
 			if pool, ok := v.Map.Pool(o.Pool); ok {
 				name = "pool " + pool.Name
@@ -41,6 +41,7 @@ func checkOrphans(v *soft.View) *status.Check {
 			fmt.Sprintf("stop %v, and save them on its host: zeph-osd store orphans export --data DIR DESTINATION", ids[0]),
 			"put them back, as docs/operate/recover.md describes",
 			"then free the space: zeph-osd store orphans discard --data DIR --yes",
+			"start the OSD again, so that it reports that they are gone",
 		},
 	}
 }

@@ -65,8 +65,7 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 		o, _ := v.Map.OSD(id)
 		wasUp := o.GID != 0 // an OSD that was never up has no data
 		down = down || (!s.Up && wasUp)
-		if len(s.Beacon.Orphans) > 0 {
-			why := fmt.Sprintf("%v holds objects outside any PG: export or discard them with zeph-osd store orphans", id)
+		if why := v.WhyKeepOrphans(id); why != "" {
 			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: why})
 		}
 		if s.Up && s.Beacon.Copies > 0 {
@@ -99,6 +98,16 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 func MonOkToStop(v *soft.View, name string) *status.MonOkToStop {
 	why := whyNeeded(v, name)
 	return &status.MonOkToStop{OK: why == "", Mon: name, Why: why}
+}
+
+// MonMayClaimStop is like MonOkToStop, for a monitor that stops as soon as it gets permission. A new leader does not
+// know whom its predecessor has given permission, so it waits until that has expired.
+func MonMayClaimStop(v *soft.View, name string) *status.MonOkToStop {
+	r := MonOkToStop(v, name)
+	if r.OK && v.HasPredecessor && !v.Now.After(v.Since+stopTurnLifetime) {
+		r.OK, r.Why = false, "the leader is new, and another monitor may be about to stop"
+	}
+	return r
 }
 
 // stopTurnLifetime is how long one monitor's permission to stop prevents other monitors from getting the same

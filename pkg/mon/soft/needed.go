@@ -32,6 +32,11 @@ func (v *View) Needs() map[osdmap.OSDID]Need {
 		return nil
 	}
 	needs := make(map[osdmap.OSDID]Need)
+	for _, id := range down {
+		if len(v.OrphansOf(id)) > 0 {
+			needs[id] = MayHold
+		}
+	}
 	for pool := range v.Map.Pools() {
 		for seed := range pool.PGNum {
 			pg := osdmap.PGID{Pool: pool.ID, Seed: seed}

@@ -13,6 +13,8 @@ type Facts struct {
 	Term  uint64
 	Since time.Duration // when the leader started, or last resumed after a pause
 
+	HasPredecessor bool // false for the leader that creates the cluster
+
 	OSDs     map[osdmap.OSDID]*OSD // all OSDs of the newest map
 	PGs      map[osdmap.PGID]*PG   // PGs that a primary has reported
 	Mons     map[string]*Mon       // other monitors that this leader has heard from, by name

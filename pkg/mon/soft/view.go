@@ -33,6 +33,7 @@ type View struct {
 	Down          map[osdmap.OSDID]DownTime     // every OSD that is down
 	Fitted        map[osdmap.OSDID]crush.Weight // each OSD's CRUSH weight when it last matched the OSD's capacity
 	Sites         map[osdmap.OSDID]Site         // the machine of each OSD, if it is known
+	Orphans       map[osdmap.OSDID]OrphanRecord // see OrphansOf
 	Unconfirmed   osdmap.Epoch                  // the last epoch before a recovery that the OSDs have yet to confirm; otherwise 0
 	Ahead         map[osdmap.OSDID]osdmap.Epoch // while Unconfirmed is set, the OSDs that have shown a later epoch
 	Recovered     bool                          // the monitors have been through a disaster recovery
