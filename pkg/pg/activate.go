@@ -137,7 +137,8 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	q.listed = nil
 	q.missing.interrupted = a.Info.Interrupted
 	q.release, q.bundles = releaseOfActivated(a), a.Bundles
-	q.probes, q.replaces, q.logShare = a.Probes, a.Replaces, a.Info.LogShare
+	q.probes, q.replaces, q.standsIn = a.Probes, a.Replaces, a.StandsIn
+	q.logShare = a.Info.LogShare
 	q.keepsLog = p.own.wouldOverflowTrim(q)
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)

@@ -99,13 +99,13 @@ func (g *group) isSuspect() bool {
 	return g.own.info.Audit == wire.AuditSuspect || slices.ContainsFunc(g.peers, isSuspect)
 }
 
-// awaitsAudit reports whether backfill must wait for an audit. Missing objects keep the audit from starting, and one
-// that cannot be recovered would do so forever, so only a suspect PG waits in that case.
+// awaitsAudit reports whether backfill must wait for an audit. An object that cannot be recovered keeps the audit from
+// starting until an operator acts, so only a suspect PG waits in that case.
 func (f *backfill) awaitsAudit() bool {
 	if f.group.recounting {
 		return true
 	}
-	isStuck := len(f.recovery.unfound) > 0 || len(f.recovery.rejected) > 0
+	isStuck := f.recovery.hasUnrecoverable()
 	return f.group.needsAudit() && (!isStuck || f.group.isSuspect())
 }
 
@@ -135,6 +135,9 @@ func (s *scrubber) auditChunk(others []chunkListing, acting map[store.Key]bool) 
 		if s.own.lastLogged(k) == nil {
 			need = later(need, elsewhere[k])
 		}
+		if need.Compare(s.awaited[k].need) <= 0 { // recovery is already looking for it
+			continue
+		}
 		if !slices.ContainsFunc(s.replicas, func(c chunkListing) bool { return c.objects[k].Version == need }) {
 			s.host.logWarn("pg restores an object that only a former member has", "object", k.String())
 			s.restoreToActing(k, need)
@@ -142,7 +145,9 @@ func (s *scrubber) auditChunk(others []chunkListing, acting map[store.Key]bool) 
 		}
 	}
 	for _, k := range sortedKeys(acting) {
-		s.compareReplicas(k)
+		if !s.compareAwaited(k) {
+			s.compareReplicas(k)
+		}
 	}
 	for _, o := range slices.Clone(s.orders) {
 		if o.osd == s.cfg.OSD && !o.delete {

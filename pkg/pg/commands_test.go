@@ -80,6 +80,8 @@ func (w *world) command(name string, args []string) {
 		for _, id := range strings.Split(args[0], ",") {
 			w.osd(id).blind = args[1] == "on"
 		}
+	case "budget":
+		w.setBudget(w.ids(args[0]), args[1])
 	case "stored07":
 		w.storeAs07(w.osd(args[0]), args[1:])
 	case "speaks07":

@@ -148,7 +148,7 @@ func (rec *erasureRecovery) wouldOverwriteSource(b *batch) bool {
 		case rec.isUnfound(k):
 			return len(rec.group.unaskedSince(o.Version.Epoch)) > 0
 		}
-		isMissing := func(q *peer) bool { return !q.target && q.missing.has(k) }
+		isMissing := func(q *peer) bool { return !q.target && q.missing.has(k) && !rec.canDoWithout(q, k) }
 		return rec.own.missing.has(k) || slices.ContainsFunc(rec.group.members(), isMissing)
 	})
 }

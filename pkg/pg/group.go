@@ -57,6 +57,7 @@ type peer struct {
 	activated      bool             // the peer has acknowledged that its activation is durable
 	bundles        bool             // the peer accepts bundles of small objects
 	probes         bool             // the peer can be asked whether a pushed part has arrived
+	standsIn       bool             // see wire.PGActivated.StandsIn
 	replaces       bool             // the peer understands wire.SubWrite.Replaces
 	keepsLog       bool             // the peer must not be told to trim its log; see wouldOverflowTrim
 	missing        missing          // objects that the peer is missing

@@ -34,6 +34,7 @@ type streams interface {
 type search interface {
 	clearUnfound()            // retries unfound objects; called when a new replica appears that may have them
 	hasRecoveredActing() bool // nothing more can be recovered to the acting OSDs
+	successor() osdmap.OSDID  // who should take over from a primary that is too full to recover, or NoOSD
 }
 
 // leaseUsers is the interface through which the lease accesses the queue of client operations.
@@ -127,6 +128,7 @@ type ordering interface {
 type repairs interface {
 	beingRepaired() []store.Key // locally corrupt objects whose version only a scrub can determine
 	scrubEnded()
+	mayAwaitBackfill() bool // recovery may be unable to finish before a backfill has
 	awaitsOnlyCorrupt() bool
 	unfoundKeys() []store.Key
 }

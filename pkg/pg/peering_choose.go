@@ -224,11 +224,31 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	if len(up) > 0 && slices.Contains(best, up[0]) {
 		first = up[0]
 	}
+	first = p.primaryForBackfill(first, best, auth)
 	if !slices.Contains(best, first) {
 		best = best[:len(best)-1] // make room for the primary
 	}
 	others := slices.DeleteFunc(able, func(id osdmap.OSDID) bool { return id == first || !slices.Contains(best, id) })
 	return append([]osdmap.OSDID{first}, others...)
+}
+
+// primaryForBackfill overrides the usual choice of primary while a member of the up set has to be backfilled, which only
+// a primary with every object can do. A primary that is too full to recover hands the PG over, and its successor does
+// not hand it back to an OSD that is missing objects (10.22).
+func (p *peering) primaryForBackfill(usual osdmap.OSDID, acting []osdmap.OSDID, auth candidate) osdmap.OSDID {
+	isTarget := func(id osdmap.OSDID) bool { return !slices.Contains(acting, id) }
+	if !slices.ContainsFunc(p.iv.Up, isTarget) {
+		return usual
+	}
+	if next := p.recovery.successor(); slices.Contains(acting, next) {
+		return next
+	}
+	q := p.group.peerOf(usual)
+	isRecovering := q != nil && q.degraded() > 0
+	if isRecovering && slices.Contains(acting, p.cfg.OSD) && !p.isBehind(&p.own.info, 0, auth.info.LastUpdate) {
+		return p.cfg.OSD
+	}
+	return usual
 }
 
 // cost estimates how many objects an OSD would be missing if it joined the acting set. The cost is zero for a member of

@@ -20,11 +20,10 @@ func (rec *recovery) states() states {
 		s |= sUnfound
 	}
 	if rec.group.someMissing() {
-		waitsForSpace := func(q *peer) bool { return q.missing.len() > 0 && rec.isTooFull(q) }
 		isSearching := len(rec.unfound) > 0 && !rec.canCopy() // which needs no reservation
 		mayRecover := (rec.reservations.mayStart() || isSearching) && !rec.m.Has(osdmap.FlagNoRecover)
 		switch {
-		case rec.pullsWaitForSpace() || slices.ContainsFunc(rec.group.members(), waitsForSpace):
+		case rec.waitsForSpace():
 			s |= sRecoveryFull
 		case mayRecover || len(rec.active) > 0:
 			s |= sRecovering
@@ -121,6 +120,9 @@ func (rec *recovery) canCopyTo(q *peer) bool {
 	}
 	if b := rec.backfill.batches[q.id]; b != nil && b.step != idle { // a batch may finish despite what it has found
 		return true
+	}
+	if rec.backfill.awaitsOperator() {
+		return false
 	}
 	return rec.isRecovered(&rec.own.missing) && rec.isRecovered(&q.missing) && !rec.pausesBackfill(q)
 }

@@ -219,7 +219,7 @@ func (rep *replica) sendActivated(a *wire.PGActivate) {
 			Info: info, Missing: page, MissingAfter: a.MissingAfter, More: more, Bounds: rep.bounds.remaining(), Lease: lease,
 			Used: s.Used, Size: s.Size, Coming: s.Coming, Spare: s.Spare, At: s.At, Extended: true,
 			Bundles: rep.settings.Bundles, Restores: true, Keeps: true, FullLimits: true, Describes: true,
-			Probes: rep.settings.isScheduled(), Replaces: true,
+			Probes: rep.settings.isScheduled(), Replaces: true, StandsIn: true,
 		}, nil)
 	})
 }

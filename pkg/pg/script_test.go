@@ -18,6 +18,7 @@ import (
 //	                     entries to keep. With k=K the pool is erasure-coded, and has K data shards;
 //	                     gather=BYTES limits the memory for collecting them. With "bundles", recovery uses bundles.
 //	                     maxlog=N limits the log, rows=N a transaction, and page=N a message; larger ones are printed.
+//	                     degraded=N and maxdups=N, after log and dups, raise DegradedLog and MaxDups.
 //	                     capacity=BYTES is the size of each store, by default 1,000,000. With "scheduled", recovery is
 //	                     paced, and the store's queue is bounded, as in a daemon
 //
@@ -66,6 +67,7 @@ import (
 //	pause 0              makes the OSD process no events; "resume 0" ends that
 //	older 0              makes osd.0 reply to peering messages as release 0.2 does; "upgrade 0" ends that
 //	blind 0,1 on|off     makes the listings of these OSDs' stores empty
+//	budget 0,1 BYTES     gives these OSDs a budget for their logs
 //	stored07 0 [arm64]   makes the stopped osd.0's replica look as if release 0.7 had stored it
 //	speaks07 0 on|off    omits object counts and audits from osd.0's messages, as release 0.7 does
 //	erase 0              makes osd.0 report no tombstones and no WholeAt, as after an upgrade from release 0.3

@@ -54,6 +54,11 @@ type scrub struct {
 	found     []Inconsistency // in the current chunk
 	result    findings        // in the earlier chunks
 	repaired  uint64          // number of object replicas repaired
+
+	// See scrub_missing.go.
+	duringRecovery bool                        // the scrub has overtaken recovery
+	awaited        map[store.Key]awaitedObject // in the current chunk
+	postponed      *scrubKind                  // the scrub to request when this one ends, if any
 }
 
 // scrubKind specifies what a scrub does in addition to comparing versions, sizes and attributes.
@@ -141,7 +146,8 @@ func (s *scrubber) tick() {
 	switch s.step {
 	case scrubIdle:
 		s.requestIfDue()
-		if !s.requested || !s.peering.isActive() || (s.group.someMissing() && !s.maySkipMissing()) {
+		s.yieldToUrgent()
+		if !s.requested || !s.peering.isActive() || s.awaitsRecovery() {
 			s.reservations.release()
 			return
 		}
@@ -155,10 +161,11 @@ func (s *scrubber) tick() {
 			if s.group.someMissing() && s.maySkipMissing() {
 				s.skipped = s.recovery.unfoundKeys()
 			}
+			s.duringRecovery = s.overtakesRecovery()
 			if s.repair {
 				s.consulted = s.group.toConsult()
 			}
-			if s.urgent && s.repair && !s.deep && s.group.needsAudit() {
+			if s.isUrgentComparison() && s.group.needsAudit() {
 				s.startAudit()
 			}
 			s.host.logInfo("pg scrub started", "deep", s.deep, "repair", s.repair)
@@ -236,6 +243,7 @@ func (s *scrubber) drainChunk() {
 	}
 	s.step = scrubComparing
 	chunk := s.renumberChunk()
+	s.noteAwaited()
 	s.replicas = []chunkListing{{osd: s.cfg.OSD}}
 	for _, id := range append(s.group.membersWhere(func(q *peer) bool { return !q.target }), s.consulted...) {
 		s.replicas = append(s.replicas, chunkListing{osd: id, requested: never})
@@ -319,6 +327,9 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any, removals []wire.PGRem
 			all[k] = true
 		}
 	}
+	for k := range s.awaited {
+		all[k] = true
+	}
 	if s.audits {
 		s.auditChunk(others, all)
 	} else {
@@ -331,7 +342,7 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any, removals []wire.PGRem
 // compareChunk schedules the repairs of an ordinary scrub. all holds the objects that any acting replica lists.
 func (s *scrubber) compareChunk(others []chunkListing, all map[store.Key]bool) {
 	for _, k := range sortedKeys(all) {
-		if _, isSkipped := slices.BinarySearchFunc(s.skipped, k, store.Key.Compare); isSkipped {
+		if _, isSkipped := slices.BinarySearchFunc(s.skipped, k, store.Key.Compare); isSkipped || s.compareAwaited(k) {
 			continue
 		}
 		if !s.restoreClone(k, others) {
@@ -384,7 +395,11 @@ func (s *scrubber) interrupt() {
 // end releases the reservations and unblocks the operations that were waiting for the scrub.
 func (s *scrubber) end() {
 	s.reservations.release()
+	postponed := s.postponed
 	s.scrub = scrub{}
+	if postponed != nil {
+		s.request(*postponed)
+	}
 	s.recovery.scrubEnded()
 	s.clients.runAll()
 }

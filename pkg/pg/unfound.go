@@ -267,8 +267,11 @@ func (rec *recovery) isRecovered(m *missing) bool {
 	return onlyCorrupt || len(rec.mayHaveUnfound()) == 0
 }
 
-// hasRecoveredActing reports whether isRecovered holds for all acting OSDs.
+// hasRecoveredActing reports whether isRecovered holds for all acting OSDs that the PG cannot do without.
 func (rec *recovery) hasRecoveredActing() bool {
-	isRecovering := func(q *peer) bool { return !q.target && !rec.isRecovered(&q.missing) }
+	isRecovering := func(q *peer) bool {
+		isAwaited := func(k store.Key) bool { return !rec.canDoWithout(q, k) }
+		return !q.target && !rec.isRecovered(&q.missing) && slices.ContainsFunc(q.missing.keys, isAwaited)
+	}
 	return rec.isRecovered(&rec.own.missing) && !slices.ContainsFunc(rec.group.members(), isRecovering)
 }

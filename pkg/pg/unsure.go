@@ -178,6 +178,9 @@ func (g *group) replicasCompared(t *store.Txn, left uint64) {
 func (c *localReplica) clearUnsure(t *store.Txn) {
 	if c.unsure {
 		c.unsure = false
+		if c.missing.len() > 0 { // it may have lost its older copies of these objects, which must not look like removals
+			c.info.WholeAt = wire.PGVersion{}
+		}
 		t.MakePG(c.cfg.PG, c.info.PGNum)
 	}
 }

@@ -17,6 +17,8 @@ import (
 
 // testOSD is one simulated OSD. It always has a store, and has a PG instance only while it is running.
 type testOSD struct {
+	logs LogBudget
+
 	id                osdmap.OSDID
 	store             *mem.Store
 	disk              *sched.Disk // nil unless the cluster is "scheduled"
@@ -58,7 +60,7 @@ func (w *world) makePG(o *testOSD) { o.pg = New(w.config(o)) }
 func (w *world) config(o *testOSD) Config {
 	return Config{
 		PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops, ARM64: o.arm64,
-		Shards: NewShardMemory(2 * w.gather), Disk: o.disk, Settings: w.set,
+		Shards: NewShardMemory(2 * w.gather), Disk: o.disk, Logs: &o.logs, Settings: w.set,
 	}
 }
 

@@ -70,6 +70,10 @@ func (w *world) begin(args []string) {
 			w.raw = w.ids(value)
 		case "log":
 			w.set.MinLog, w.set.DegradedLog = number, number
+		case "degraded":
+			w.set.DegradedLog = number
+		case "maxdups":
+			w.set.MaxDups = number
 		case "maxlog":
 			w.set.MaxLog = number
 		case "rows":

@@ -95,9 +95,9 @@ type PGActivated struct {
 	// reject some with many attributes, long names or a nearly full omap.
 	FullLimits bool `cbor:"41,keyasint,omitzero"`
 	Probes     bool `cbor:"50,keyasint,omitzero"` // the replica understands PGPush.Probe
-	StandsIn   bool `cbor:"70,keyasint,omitzero"` // the replica stays the primary if a full primary hands the PG over
 	// Describes is true if the replica replies to PGDescribe. Releases up to 0.6 do not know that message.
 	Describes bool `cbor:"51,keyasint,omitzero"`
+	StandsIn  bool `cbor:"70,keyasint,omitzero"` // the replica stays the primary if a full primary hands the PG over
 	Replaces  bool `cbor:"80,keyasint,omitzero"` // the replica understands SubWrite.Replaces
 }
 

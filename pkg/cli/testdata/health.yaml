@@ -12,6 +12,7 @@
 #   learner   a monitor that has stopped while it joined
 #   machines  the machines on which osd.0 is started, one after the other
 #   orphans   the number of objects outside any PG with which osd.0 restarts
+#   max_pgs   the number of PGs that the memory of osd.0 allows after a restart
 #   unlisted  a planted bug makes every PG look empty
 #   steps     faults and operator actions, as in a scenario: docs/reference/scenario-keys.md
 #   faults    random faults, as in a scenario

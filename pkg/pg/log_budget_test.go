@@ -1,0 +1,67 @@
+package pg
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+func (w *world) setBudget(ids []osdmap.OSDID, bytes string) {
+	n, err := strconv.ParseUint(bytes, 10, 64)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	for _, id := range ids {
+		o := w.osds[id]
+		o.logs = LogBudget{Bytes: n, PGs: 1}
+		if o.pg != nil {
+			o.queue = append(o.queue, Tick{})
+		}
+	}
+}
+
+func TestLogLimits(t *testing.T) {
+	for _, c := range []struct {
+		about                      string
+		bytes                      uint64
+		pgs, name, results, expect int
+	}{
+		{"no budget", 0, 128, 20, 0, 10_000},
+		{"few PGs", 128 << 20, 8, 20, 0, 10_000},
+		{"many PGs", 128 << 20, 128, 20, 0, 2102},
+		{"results count", 128 << 20, 128, 20, 6000, 1471},
+		{"names count", 128 << 20, 128, 500, 0, 1141},
+		{"never below MinLog", 1, 128, 20, 0, 1000},
+	} {
+		own := &New(Config{PG: thePG, Logs: &LogBudget{c.bytes, c.pgs}}).own
+		own.log.entries = []wire.PGEntry{{Object: wire.PGObject{Name: strings.Repeat("n", c.name)}}}
+		own.results.trimmed = make([]wire.PGDup, c.results)
+		if got := own.limitsWithin(own.cfg.Logs.share()); got.degraded != c.expect || got.most != c.expect*6/5 {
+			t.Errorf("%s: got %+v, want %d entries", c.about, got, c.expect)
+		}
+	}
+}
+
+func TestLoadNeitherCopiesNorTrims(t *testing.T) {
+	img := &Image{PG: thePG, Info: wire.PGInfo{PGNum: 1, Audit: wire.AuditDone}, Dups: make([]wire.PGDup, 10)}
+	for seq := range uint64(5000) {
+		img.Log = append(img.Log, wire.PGEntry{Version: wire.PGVersion{Epoch: 1, Seq: seq + 1}, Object: wire.PGObject{Name: "a"}})
+	}
+	own := &New(Config{PG: thePG, Logs: &LogBudget{Bytes: 1}}).own
+	own.load(img)
+	if len(own.log.entries) != len(img.Log) || &own.log.entries[0] != &img.Log[0] || &own.results.trimmed[0] != &img.Dups[0] {
+		t.Errorf("the replica has not taken over its image; it has %d entries", len(own.log.entries))
+	}
+}
+
+func TestFingerprintIsNoResult(t *testing.T) {
+	own, asker := &New(Config{PG: thePG}).own, wire.Asker{GID: 1, Request: 1}
+	own.indexResults()
+	own.results.note(asker) // as if another request had the same fingerprint
+	if res, known := own.resultOf(asker); known {
+		t.Errorf("a new request has the result %v", res)
+	}
+}
