@@ -56,6 +56,7 @@
 //	joins.go                                    batches the boots of OSDs that join together
 //	osdid.go                                    free OSD ids, and errors for an id that is taken
 //	replace.go, retire.go, noout.go             replaces and retires disks; noout for single OSDs and buckets
+//	orphans.go                                  records the objects that OSDs keep outside any PG
 //	beacon.go, trim.go                          handles beacons; trims maps that no PG needs
 //	failure.go, beacontimeout.go, autoout.go    marks OSDs down and out
 //	downtime.go                                 how long OSDs have been down, across leader changes

@@ -187,6 +187,12 @@ var checkCases = []struct {
 	{"backfill stalled", backfills(3*time.Minute, 0),
 		[]string{"WARN PG_RECOVERY_STALLED 2: 2 PGs are making no progress with recovery or backfill"},
 		[]string{"pg 1.0 has copied no object for 3 min", "for objects to reach osd.2", "waiting for a reservation"}},
+	{"backfill waits for a former member", func(c *cluster) {
+		c.PGs[1].Blocked = []osdmap.OSDID{3}
+		backfills(3*time.Minute, 0)(c)
+	},
+		[]string{"WARN PG_RECOVERY_STALLED 2: 2 PGs are making no progress with recovery or backfill"},
+		[]string{"it is waiting for osd.3"}},
 	{name: "backfill briefly stalled", setup: backfills(179*time.Second, 0)},
 	{name: "backfill queued behind a slow one", setup: backfills(time.Hour, 1)},
 	{"backfill stalled while another PG recovers", func(c *cluster) {

@@ -21,6 +21,7 @@
 //	pg.go, cleanepochs.go             PGs: their states, and which maps they still need
 //	pg_counts.go                      a PG's counts while its primary is missing objects
 //	holding.go, needed.go             which OSDs are known to have a PG's data, and which down OSDs it needs
+//	orphans.go                        the objects that OSDs keep outside any PG
 //	confirmed.go                      when health and status may call the data safe
 //	switchover.go                     PGs that are peering only because of a planned change
 //	fullness.go, counts.go            statistics: how full disks and pools are; sums for the whole cluster

@@ -82,6 +82,9 @@ func (v *View) stallOf(pg osdmap.PGID) Stall {
 	}
 	names := status.OSDNames(receivers)
 	switch {
+	case len(p.Blocked) > 0 && !hasAny(p.State, "recovering", "backfilling"):
+		awaited := status.OSDNames(p.Blocked)
+		return Stall{"it is waiting for " + awaited, fmt.Sprintf("start %s; zeph pg query %v says why", awaited, pg)}
 	case !hasAny(p.State, "recovering", "backfilling"):
 		return Stall{"it is waiting for a reservation, to copy objects to " + names,
 			"if other PGs hold the reservations, allow more at a time with the setting osd_max_backfills"}
