@@ -98,6 +98,9 @@ func (p *peering) prepareActivation(q *peer) {
 	}
 }
 
+// heavyPageRepeats is how much later a long page of an activation is resent, as a multiple of Settings.Repeat.
+const heavyPageRepeats = 5
+
 // sendActivations sends every unacknowledged activation that is due to be sent or resent (2.3).
 func (p *peering) sendActivations() {
 	for _, q := range p.group.members() {
@@ -106,6 +109,9 @@ func (p *peering) sendActivations() {
 		}
 		q.activationSent = p.now.Mono
 		a := p.activationPage(q)
+		if p.host.weightOf(a) > 0 { // the page may wait behind those of all other PGs, and resends would add to them
+			q.activationSent += heavyPageRepeats * p.settings.Repeat
+		}
 		a.Bounds = p.bounds.remaining()
 		p.group.sendTo(q.id, wire.Data, wire.TypePGActivate, a, nil)
 	}

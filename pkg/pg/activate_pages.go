@@ -144,3 +144,27 @@ func isTooLongForOlder(q *peer) bool {
 	}
 	return len(q.activation.Entries) > maxElements || len(wire.AppendBody(nil, q.activation)) > wire.MaxDataFrame
 }
+
+// isNewerActivation reports whether the primary has replaced activation b with a.
+func isNewerActivation(a, b *wire.PGActivate) bool {
+	return cmp.Or(cmp.Compare(a.Round, b.Round), cmp.Compare(a.Number, b.Number)) > 0
+}
+
+// withoutLog returns the part of an activation that its reply needs. Each resend would otherwise keep another page in
+// memory until the disk has caught up.
+func withoutLog(a *wire.PGActivate) *wire.PGActivate {
+	head := *a
+	head.Entries, head.Dups = nil, nil
+	return &head
+}
+
+// weightOf returns roughly how much memory an activation takes in the store's queue. It returns 0 if the OSD has no log
+// budget, and for the few entries of an ordinary failover, which must not wait behind data.
+func (h *host) weightOf(a *wire.PGActivate) int {
+	const few, queuedItemBytes = 256, 400
+	items := len(a.Entries) + len(a.Dups)
+	if items <= few || h.cfg.Logs.share() == 0 {
+		return 0
+	}
+	return items * queuedItemBytes
+}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -64,4 +65,19 @@ func TestFingerprintIsNoResult(t *testing.T) {
 	if res, known := own.resultOf(asker); known {
 		t.Errorf("a new request has the result %v", res)
 	}
+}
+
+// TestLongActivationWaitsForTheDisk lets an OSD return while another PG has filled the queue of its store.
+func TestLongActivationWaitsForTheDisk(t *testing.T) {
+	t.Parallel()
+	w := scheduledWorld(t, "")
+	w.doAll("budget 0,1,2 100000000", "map down 2", "wait 2s", "keys c1 a 1", "probes c1 700")
+	disk, other := w.osds[2].disk, core.Token{PG: theChild, N: 1}
+	disk.Submitted(other, 1<<30, w.now)
+	w.doAll("map up 2", "wait 4s") // long enough for a resend
+	w.wantOutput("show 2 length", "0 entries after")
+	disk.Durable(other, w.now)
+	w.doAll("budget 2 100000000", "until clean") // any event makes the OSD look at its queue
+	w.wantOutput("show 2 length", "701 entries")
+	w.wantOutput("compare", "3 equal copies: 1 objects")
 }

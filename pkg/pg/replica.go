@@ -3,6 +3,7 @@ package pg
 import (
 	"time"
 
+	"zeph/internal/sched"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
@@ -21,7 +22,8 @@ type replica struct {
 	lease         wire.PGLease  // lease acknowledgement to send with the activation's reply
 	lastAnnounced time.Duration // when this replica, as a stray, last announced itself to the primary
 
-	pages wire.PGActivate // the pages of an activation that have arrived so far
+	pages  wire.PGActivate  // the pages of an activation that have arrived so far
+	queued *wire.PGActivate // a complete activation that is waiting for the disk; nil if there is none
 
 	writer        subWriter
 	recovery      recoveryReplica
@@ -172,12 +174,37 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	}
 	rep.bounds.merge(a.Bounds)
 	if rep.activated {
-		rep.ackActivation(a)
+		rep.ackActivation(withoutLog(a))
 		return
 	}
-	if a = rep.assembleActivation(a); a == nil {
+	if a = rep.assembleActivation(a); a != nil {
+		rep.activateInTurn(from, a)
+	}
+}
+
+// activateInTurn stores an activation once the disk admits it. An OSD that returns receives a log for each of its PGs at
+// once, and these take several times as much memory while they are in the store's queue (9.11).
+func (rep *replica) activateInTurn(from core.Peer, a *wire.PGActivate) {
+	bytes := rep.host.weightOf(a)
+	if rep.queued != nil && !isNewerActivation(a, rep.queued) {
 		return
 	}
+	rep.queued = nil
+	if rep.host.diskAdmits(bytes) {
+		rep.activate(from, a)
+		return
+	}
+	rep.queued = a
+	rep.host.awaitDisk(sched.Waiter{Bytes: bytes, Since: rep.now.Mono, Awaited: true, Resume: func() {
+		if rep.queued == a && rep.backend.enterRound(a.Round) {
+			rep.queued = nil
+			rep.activate(from, a)
+		}
+	}})
+}
+
+// activate merges the log of a complete activation, and acknowledges it.
+func (rep *replica) activate(from core.Peer, a *wire.PGActivate) {
 	var t store.Txn
 	rep.recovery.notePrimary(&a.Info)
 	rep.own.mergeHistory(&a.Info)
@@ -190,9 +217,11 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	rep.own.confirm()
 	rep.own.putInfo(&t)
 	rep.host.submit(&t, nil)
+	rep.host.chargeDisk(rep.host.weightOf(a))
 	rep.activated, rep.round, rep.pages = true, a.Round, wire.PGActivate{}
 	// Record the lease's expiry bound now. The lease is acknowledged later, in the reply to the activation.
 	rep.lease = rep.bounds.grant(from, a.Lease)
+	a = withoutLog(a)
 	rep.ackActivation(a)
 	rep.writer.activate(a.Round)
 	// The merge may have appended to a log with an older tail.
