@@ -217,6 +217,7 @@ test-all:
       - name: walks-operate
         packages: [./internal/manual]
         run:
+          - TestWalks/addresses
           - TestWalks/balance*
           - TestWalks/proxy
           - TestWalks/relay

@@ -76,6 +76,9 @@ func (s *settings) run(ctx context.Context, serves func(), stdout, stderr io.Wri
 	serve := func() error { return s.serve(ctx, ready, stderr) }
 	for {
 		err := s.Supervise(ctx, s.Logger(stderr).With("mon", s.name), serve, consensus.ErrDisk)
+		if errors.Is(err, errNewAddress) {
+			continue
+		}
 		if !errors.Is(err, consensus.ErrEmptied) {
 			return err
 		}
@@ -193,7 +196,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 		return err
 	}
 	s.StopWhenDispensable(ctx, cluster, s.Logger(stderr), "mon ok-to-stop", client.Args{"name": s.name, "claim": "true"})
-	return s.noteExcluded(s.Serve(ctx, w, mon.New(cfg)))
+	return s.noteExcluded(s.serveAtAddress(ctx, m, w, mon.New(cfg), s.Logger(stderr).With("mon", s.name)))
 }
 
 func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *identityFile, keys *world.Auth, ready func(), other func(core.Effect), stderr io.Writer) (*world.World, error) {
