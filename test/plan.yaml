@@ -138,6 +138,7 @@ test-all:
     jobs:
       - name: heavy
         packages: [heavy]
+        skip: [TestFileSystems]
         size: rest
       - name: drivers
         packages: [drivers]
@@ -150,6 +151,12 @@ test-all:
       - name: bench
         module: bench
         packages: [./...]
+
+  - part: file-systems
+    jobs:
+      - name: file-systems
+        packages: [./pkg/store/disk]
+        run: [TestFileSystems]
 
   - part: releases
     jobs:

@@ -96,11 +96,12 @@ pkg/messenger/messengertest/script io wire,internal/script                   -
 internal/bubble      io    -                                                 -
 pkg/messenger/messengertest io  messenger,messenger/messengertest/script,internal/bubble  -
 internal/diskspace   io    -                                                 unix
-pkg/durable          io    -                                                 -
+internal/filesystem  io    -                                                 -
+pkg/durable          io    internal/filesystem                               -
 internal/cutgate     io    messenger,durable                                 -
 pkg/blockio          io    internal/diskspace                                unix
 pkg/blockio/powerloss io   blockio                                           -
-pkg/boltmeta         io    blockio                                           bbolt
+pkg/boltmeta         io    blockio,internal/filesystem                       bbolt
 pkg/store/journal    io    blockio,durable                                   xxhash
 pkg/consensus        io    core,messenger,boltmeta,durable,units,internal/raftrecord  raft,hclog,bbolt
 pkg/store/disk       io    store,store/journal,boltmeta,durable,buffers      bbolt,xxhash,btree
@@ -168,7 +169,7 @@ internal/idp         io    internal/testenv                                  -
 internal/chaostest   io    internal/testenv,chaos/verdict                    -
 internal/manual      io    -                                                 -
 internal/latereply   io    messenger                                         -
-internal/smalldisk   io    -                                                 -
+internal/smalldisk   io    internal/testenv                                  -
 internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
 

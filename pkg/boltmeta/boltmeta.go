@@ -20,8 +20,11 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"syscall"
 
 	"go.etcd.io/bbolt"
+
+	"zeph/internal/filesystem"
 )
 
 // PanicError holds the value of a panic in bbolt, which is caused by a corrupt or unreadable page.
@@ -58,6 +61,11 @@ func Open(name string, mode os.FileMode, options bbolt.Options) (db *bbolt.DB, e
 	}
 	err = Guard(func() error {
 		db, err = bbolt.Open(name, mode, &options)
+		if errors.Is(err, syscall.ENODEV) {
+			err = filesystem.SharedMaps.Explain(name, err)
+		} else {
+			err = filesystem.Locks.Explain(name, err)
+		}
 		return err
 	})
 	if panicked := (*PanicError)(nil); errors.As(err, &panicked) && file != nil {

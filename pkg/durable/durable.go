@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"zeph/internal/filesystem"
 )
 
 // Suffix is appended to the name of a replacement file until it is complete. Such a file may remain after a power
@@ -39,11 +41,11 @@ func Create(path string, data []byte, mode fs.FileMode) error {
 	}
 	defer os.Remove(f.Name())
 	_, err = f.Write(data)
-	if err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
+	if err = errors.Join(err, filesystem.Permissions.Explain(path, f.Chmod(mode)), f.Sync(), f.Close()); err != nil {
 		return err
 	}
 	if err := os.Link(f.Name(), path); err != nil {
-		return err
+		return filesystem.HardLinks.Explain(path, err)
 	}
 	return SyncDir(filepath.Dir(path))
 }

@@ -41,6 +41,9 @@ func (b *blockFile) open(dir string, cfg Config) error {
 	}
 	size := uint64(info.Size())
 	b.File, b.file, b.ownsSpace = f, f, diskspace.CopyOnWrite(f.Name()) == ""
+	if diskspace.IsBtrfs(f.Name()) {
+		b.adaptToBtrfs(dir, size == 0)
+	}
 	if b.progress == nil {
 		b.progress = func() {}
 	}

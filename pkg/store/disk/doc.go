@@ -84,7 +84,7 @@
 //   - batch.go, object.go, data.go, pg.go, pgtable.go, split.go: how a batch changes objects and PGs
 //   - keep.go, kept.go, clone.go, share.go, dedup.go: kept writes, clones, and the blocks that they share
 //   - blockfile.go, newblocks.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
-//   - release.go, holes.go, rebuild.go, allocated.go: returning unused space to the file system
+//   - release.go, holes.go, btrfs.go, rebuild.go, allocated.go: returning unused space to the file system
 //   - indexspace.go, heldblocks.go, quota.go: a full disk
 //   - view.go, table.go: a merged view of the rows in memory and in the index
 //   - tombstone.go, purge.go, emptyrange.go: range deletes, and the incremental purging of deleted rows

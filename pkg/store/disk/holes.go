@@ -93,12 +93,12 @@ func (s *space) holdsBack(demand uint64) bool {
 func (s *space) shed(end, n uint64) (next uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	end = s.used.skipBack(0, min(end, s.size), true)
-	e := between(s.used.skipBack(end-min(end, n, shedBlocks), end, false), end)
+	e := s.lastFree(end, min(n, shedBlocks))
 	if e.n == 0 {
-		return 0
+		return e.start
 	}
-	if end < s.size {
+	s.returned += e.n
+	if e.end() < s.size {
 		if s.file.Punch(e.bytes()) != nil {
 			return 0
 		}
@@ -112,6 +112,22 @@ func (s *space) shed(end, n uint64) (next uint64) {
 	s.setHole(between(size, e.start), false)
 	s.size, s.used, s.holes = size, s.used.resized(size), s.holes.resized(size)
 	return size
+}
+
+// lastFree returns the highest run of up to n free blocks below end that is worth shedding. mu must be held.
+func (s *space) lastFree(end, n uint64) extent {
+	if s.units != nil {
+		return s.lastFreeUnits(end, n)
+	}
+	end = s.used.skipBack(0, min(end, s.size), true)
+	return between(s.used.skipBack(end-min(end, n), end, false), end)
+}
+
+// shedSoFar returns the number of blocks shed since Open.
+func (s *space) shedSoFar() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.returned
 }
 
 // findHoles determines which free blocks are holes, once Open has marked the blocks in use.

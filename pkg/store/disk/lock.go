@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"zeph/internal/diskspace"
+	"zeph/internal/filesystem"
 	"zeph/pkg/durable"
 )
 
@@ -26,6 +27,8 @@ func lockDir(dir string) (*os.File, error) {
 		err = writePID(file)
 	} else if errors.Is(err, syscall.EWOULDBLOCK) {
 		err = fmt.Errorf("directory %s%s: %w", dir, holder(file), ErrInUse)
+	} else {
+		err = filesystem.Locks.Explain(file.Name(), err)
 	}
 	if err != nil {
 		_ = file.Close()

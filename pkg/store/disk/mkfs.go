@@ -10,6 +10,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"zeph/pkg/boltmeta"
 	"zeph/pkg/durable"
 	"zeph/pkg/store/journal"
 )
@@ -42,7 +43,9 @@ func mkfs(dir string, id Identity, lock *os.File) error {
 	if err := removeUnused(dir); err != nil {
 		return fmt.Errorf("directory %s: %w", dir, err)
 	}
-	db, err := bbolt.Open(filepath.Join(dir, dbName), fileMode, nil)
+	options := *bbolt.DefaultOptions
+	options.OpenFile = createIndex
+	db, err := boltmeta.Open(filepath.Join(dir, dbName), fileMode, options)
 	if err != nil {
 		return fmt.Errorf("directory %s: create %s: %w", dir, dbName, err)
 	}

@@ -111,7 +111,9 @@ func (x *indexDB) copyView(ctx context.Context, v *view, copied string, progress
 	if err != nil {
 		return err
 	}
-	db, err := bbolt.Open(copied, info.Mode().Perm(), &bbolt.Options{NoSync: true, FreelistType: bbolt.FreelistMapType})
+	db, err := bbolt.Open(copied, info.Mode().Perm(), &bbolt.Options{
+		NoSync: true, FreelistType: bbolt.FreelistMapType, OpenFile: createIndex,
+	})
 	if err != nil {
 		return err
 	}

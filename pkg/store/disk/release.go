@@ -2,6 +2,7 @@ package disk
 
 import (
 	"math"
+	"sync/atomic"
 	"time"
 )
 
@@ -34,7 +35,9 @@ type releaser struct {
 	history  [demandReviews]activity // activity totals at the most recent calls to reviewSpace, oldest first
 	demand   uint64                  // blocks allocated during the period that history covers
 	// address below which to look for more blocks to release; 0 if there is nothing to release
-	below uint64
+	below      uint64
+	published  uint64 // see publishShed
+	publishing atomic.Bool
 
 	// corrupt is set if Open found an unreadable object record. That object's blocks look free but still hold its data.
 	corrupt bool
@@ -55,6 +58,7 @@ func (r *releaser) releaseIfDue() {
 	defer r.since.Store(0)
 	if !began.Before(r.reviewAt) {
 		r.reviewAt = began.Add(r.cfg.reviewEvery)
+		r.publishShed()
 		r.reviewSpace()
 	}
 	began = time.Now()
@@ -64,6 +68,7 @@ func (r *releaser) releaseIfDue() {
 			return
 		}
 	}
+	r.publishShed()
 	r.due = r.reviewAt
 }
 

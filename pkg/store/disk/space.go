@@ -57,8 +57,10 @@ type space struct {
 
 	// Blocks that were returned to the file system; see holes.go.
 	holes     blockSet
-	inHoles   uint64 // number of blocks set in holes
-	firstHole uint64 // there is no hole below this address
+	inHoles   uint64      // number of blocks set in holes
+	firstHole uint64      // there is no hole below this address
+	returned  uint64      // number of blocks shed since Open
+	units     *unitSearch // nil unless only whole units can be shed; see btrfs.go
 }
 
 // resize records that the file has grown to size blocks.
@@ -218,6 +220,7 @@ func (s *space) grow(least, more, keep uint64) (err error) {
 		more = min(more, free-min(free, keep))
 	}
 	size := s.size + more
+	s.units.noteFreed()
 	switch {
 	case more < least:
 		err = syscall.ENOSPC
@@ -278,6 +281,9 @@ func (s *space) endCheckpoint() {
 		s.used.set(e, false)
 		s.inUse, s.waiting = s.inUse-e.n, s.waiting-e.n
 	}
+	if len(s.covered) > 0 {
+		s.units.noteFreed()
+	}
 	s.covered = nil
 }
 
@@ -287,6 +293,7 @@ func (s *space) release(e extent) {
 	defer s.mu.Unlock()
 	s.used.set(e, false)
 	s.inUse -= e.n
+	s.units.noteFreed()
 }
 
 // blocks returns the number of blocks in the file, including holes.

@@ -27,6 +27,7 @@ func Create(dir string, cfg Config) error {
 	if err := durable.MkdirAll(dir, 0o750); err != nil {
 		return err
 	}
+	diskspace.OverwriteInPlace(dir) // or btrfs would need free space to reuse a segment
 	for name := range fewestSegments {
 		s, err := makeSegment(filepath.Join(dir, strconv.Itoa(name+1)), cfg.Segment, cfg.Recorder)
 		if err != nil {
