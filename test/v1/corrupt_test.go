@@ -68,7 +68,10 @@ func TestCorruptEverywhere(t *testing.T) {
 			t.Errorf("%s has lost its attribute", name)
 		}
 	}
-	c.waitHealthy(0)
+	c.waitFor("only the warning about the disks", func() bool {
+		health := zeph("health")
+		return bytes.HasPrefix(health, []byte("HEALTH_WARN (1 check)")) && bytes.Contains(health, []byte("OSD_TOO_MANY_REPAIRS"))
+	})
 
 	zeph("backup", "create", filepath.Join(dir, "afterwards"))
 	c.run(old.zeph(), "backup", "create", backups, "--keep", "2")
