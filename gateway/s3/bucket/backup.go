@@ -143,14 +143,12 @@ type SaveOptions struct {
 	Data    *os.File // an empty file
 	// Visit is called concurrently for each entry. lost is set if the index refers to data that does not exist.
 	Visit func(ctx context.Context, e *Entry, lost bool) error
-	// Corrupt, if not nil, is told of each entry and index that is unreadable, instead of that being an error. The
-	// export of their pool fails on the same objects. It may be called concurrently.
-	Corrupt func(error)
 }
 
 // saver is one call of SaveChanges.
 type saver struct {
 	SaveOptions
+	corrupt  func(error) // see SaveReadableChanges
 	live     *Store
 	sources  map[string]client.Pool // what the backup has of each label's pool
 	borrowed map[string]bool        // the labels whose data another pool's gateways are known to remove
@@ -162,7 +160,13 @@ type saver struct {
 
 // SaveChanges writes what a backup of a pool and its data pools needs in addition to their archives.
 func SaveChanges(ctx context.Context, pool client.Pool, opt SaveOptions) (s3backup.Summary, error) {
-	s := &saver{SaveOptions: opt, live: newStore(Config{Pool: pool}, defaultTimes), borrowed: map[string]bool{}}
+	return SaveReadableChanges(ctx, pool, opt, nil)
+}
+
+// SaveReadableChanges is like SaveChanges, but if corrupt is not nil, it reports unreadable entries and indexes to it,
+// possibly concurrently, and continues. The export of their pool fails on the same objects.
+func SaveReadableChanges(ctx context.Context, pool client.Pool, opt SaveOptions, corrupt func(error)) (s3backup.Summary, error) {
+	s := &saver{SaveOptions: opt, corrupt: corrupt, live: newStore(Config{Pool: pool}, defaultTimes), borrowed: map[string]bool{}}
 	s.summary.DataPools = map[string]osdmap.PoolID{}
 	snap, err := pool.Snap(ctx, opt.Snap)
 	if err == nil {
@@ -172,7 +176,7 @@ func SaveChanges(ctx context.Context, pool client.Pool, opt SaveOptions) (s3back
 		err = s.findSources(ctx, snap)
 	}
 	if err == nil {
-		s.summary.Buckets, err = walkPool(ctx, snap, s.visit, opt.Corrupt)
+		s.summary.Buckets, err = walkPool(ctx, snap, s.visit, corrupt)
 	}
 	return s.summary, cmp.Or(err, opt.Data.Truncate(s.size))
 }
@@ -211,8 +215,8 @@ func (s *saver) findSources(ctx context.Context, snap client.Pool) error {
 
 func (s *saver) visit(ctx context.Context, _ *Store, e *Entry) error {
 	err := s.findData(ctx, e)
-	if s.Corrupt != nil && errors.Is(err, client.ErrDamaged) {
-		s.Corrupt(fmt.Errorf("%v: %w", e, err))
+	if s.corrupt != nil && errors.Is(err, client.ErrDamaged) {
+		s.corrupt(fmt.Errorf("%v: %w", e, err))
 		err = nil
 	}
 	gone := errors.Is(err, client.ErrNotFound) || errors.Is(err, ErrNoUpload)

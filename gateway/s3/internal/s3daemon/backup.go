@@ -139,9 +139,9 @@ func (b *backup) save(cmd *cobra.Command, pool client.Pool, args []string) error
 		defer b.mu.Unlock()
 		fmt.Fprintln(b.stderr, err)
 	}
-	summary, err := bucket.SaveChanges(ctx, pool, bucket.SaveOptions{
-		Snap: b.snap, Changes: changes, Data: files[1], Visit: visit, Corrupt: corrupt,
-	})
+	summary, err := bucket.SaveReadableChanges(ctx, pool, bucket.SaveOptions{
+		Snap: b.snap, Changes: changes, Data: files[1], Visit: visit,
+	}, corrupt)
 	if err = cmp.Or(err, changes.Flush(), files[0].Sync(), files[1].Sync()); err != nil {
 		return err
 	}
