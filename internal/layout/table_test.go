@@ -43,7 +43,7 @@ pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 internal/guard       core  status,wire,caps,placement                        -
 internal/cephreply   core  internal/guard                                    -
-internal/shortpool   core  units,placement                               -
+internal/shortpool   core  units,placement,status                        -
 pkg/view             core  placement,status,internal/shortpool -
 internal/erasure     core  store,wire                                        reedsolomon
 pkg/pg/internal/fallback core wire                                           -
@@ -120,10 +120,11 @@ pkg/lab              io    client,internal/diskspace,internal/cutgate,internal/l
 pkg/chaos/internal/engine io lab                                             -
 pkg/chaos/targets    io    chaos/internal/engine,scenario                    yaml
 pkg/chaos/record     io    chaos/targets,history                             -
-pkg/chaos/workload   io    chaos/record                                      -
+pkg/chaos/internal/cause io chaos/record                                     -
+pkg/chaos/workload   io    chaos/internal/cause                              -
 pkg/chaos/watch      io    chaos/workload                                    -
 pkg/chaos/faults     io    chaos/watch,internal/preview,internal/erasure,internal/guard/guarded  -
-pkg/chaos/internal/live io chaos/record,internal/preview,internal/guard/guarded,internal/headroom,internal/loadgen  -
+pkg/chaos/internal/live io chaos/internal/cause,internal/preview,internal/guard/guarded,internal/headroom,internal/loadgen  -
 pkg/chaos/verdict    io    chaos/workload,internal/summary                   -
 internal/tracefile   io    -                                                 -
 pkg/chaos            io    internal/policy,chaos/faults,chaos/verdict,chaos/internal/live,internal/tracefile,internal/workload,internal/measure,internal/loadgen  -

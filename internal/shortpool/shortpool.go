@@ -1,49 +1,60 @@
 // Package shortpool explains in a few words that a pool has more replicas or shards than the cluster has failure
 // domains.
 //
-// The monitors describe this in terms of the CRUSH rule, which suits every rule but buries the usual case. This package
-// recognizes that case in their text, so it also works with the monitors of earlier releases.
+// The monitors describe this in terms of the CRUSH rule, which suits every rule but buries the usual case.
 package shortpool
 
 import (
 	"fmt"
-	"regexp"
-	"strconv"
+	"slices"
 
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/status"
 	"zeph/pkg/units"
 )
 
 // Shortage is a pool that needs one failure domain for each replica or shard, and has too few.
-type Shortage struct {
-	Pool       string
-	Domain     string // such as host
-	Needs, Has int
-	Erasure    bool
-	Spread     string // see SpreadCommand
-}
+type Shortage status.Shortage
 
-const cause = `: root \S+ has (?P<has>\d+) usable (?P<domain>\S+?)s?(;|$| \(and )`
-
-// forms matches the summary of POOL_TOO_FEW_PLACES, and the reply to "pool create".
-var forms = []*regexp.Regexp{
-	regexp.MustCompile(`^pool (?P<pool>\S+) needs (?P<needs>\d+) (?P<of>shards|copies), but rule \S+ finds OSDs for only (?P<found>\d+)` + cause),
-	regexp.MustCompile(`^pool (?P<pool>\S+) was created: .* finds OSDs for only (?P<found>\d+) of its (?P<needs>\d+) (?P<of>shards|copies)` + cause),
-}
-
-// Parse returns the shortage that a monitor's text describes. It returns false for any other text, and if the cause is
+// Of returns a pool's shortage. It returns false if there is none, if the cluster has no OSDs yet, and if the cause is
 // less simple, for example because OSDs are drained or the rule puts several replicas into each domain.
-func Parse(text string) (Shortage, bool) {
-	for _, form := range forms {
-		m := form.FindStringSubmatch(text)
-		field := func(name string) string { return m[form.SubexpIndex(name)] }
-		if m == nil || field("found") != field("has") {
-			continue
-		}
-		needs, _ := strconv.Atoi(field("needs")) // both are digits
-		has, _ := strconv.Atoi(field("has"))
-		return Shortage{field("pool"), field("domain"), needs, has, field("of") == "shards", ""}, true
+func Of(m *osdmap.Map, pool *osdmap.Pool) (Shortage, bool) {
+	rule := placement.NewConstraints(m, pool)
+	takes := rule.Takes()
+	if len(takes) != 1 || takes[0].Count < int(pool.Size) {
+		return Shortage{}, false
 	}
-	return Shortage{}, false
+	osds := 0
+	for id := range m.OSDs() {
+		if rule.Reaches(id) && takes[0].Weight(id) == 0 {
+			return Shortage{}, false
+		}
+		osds++
+	}
+	root, isBucket := m.Crush().Bucket(takes[0].Root)
+	isWholeRoot := isBucket && !root.IsShadow() && m.Crush().TypeName(root.Type) == "root"
+	s := Shortage{
+		Pool: pool.Name, Domain: domainOf(m.Crush(), pool.Rule), Needs: int(pool.Size), Has: rule.Capacity(m.Exists).Most,
+		Erasure: pool.K > 0, Spread: SpreadCommand(m, pool),
+	}
+	return s, isWholeRoot && osds > 0 && s.Domain != "" && s.Has < s.Needs
+}
+
+// domainOf returns the failure domain of a rule whose only choice is one OSD from each such domain, and otherwise "".
+func domainOf(m *crush.Map, id crush.RuleID) string {
+	rule, _ := m.Rule(id)
+	choices := slices.DeleteFunc(slices.Clone(rule.Steps), func(s crush.Step) bool { return !s.Op.IsChoose() })
+	switch {
+	case len(choices) != 1:
+		return ""
+	case choices[0].Arg2 == 0:
+		return "OSD"
+	case choices[0].Op.IsLeaf():
+		return m.TypeName(crush.TypeID(choices[0].Arg2))
+	}
+	return ""
 }
 
 // String returns a text such as "pool archive needs 6 hosts, has 3".

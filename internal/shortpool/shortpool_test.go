@@ -2,24 +2,25 @@ package shortpool
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 )
 
-func TestParse(t *testing.T) {
+func TestParseOld(t *testing.T) {
 	t.Parallel()
 	const check = "pool e needs 6 shards, but rule e finds OSDs for only "
 	for text, want := range map[string]string{
-		check + "3: root default has 3 usable hosts":                                                                           "pool e needs 6 hosts, has 3: add 3 hosts, or replace the pool with one that fits, such as k=2 m=1",
-		check + "1: root default has 1 usable rack (and 1 more pool)":                                                          "pool e needs 6 racks, has 1: add 5 racks, or replace the pool with one whose profile has crush-failure-domain=osd",
-		"pool r was created: 4 copies; but rule x finds OSDs for only 3 of its 4 copies: root default has 3 usable hosts; add": "pool r needs 4 hosts, has 3: add 1 host, or set the pool's size to 3",
+		check + "3: root default has 3 usable hosts":                                               "pool e needs 6 hosts, has 3: add 3 hosts, or replace the pool with one that fits, such as k=2 m=1",
+		check + "1: root default has 1 usable rack (and 1 more pool)":                              "pool e needs 6 racks, has 1: add 5 racks, or replace the pool with one whose profile has crush-failure-domain=osd",
+		"pool r needs 4 copies, but rule x finds OSDs for only 3: root default has 3 usable hosts": "pool r needs 4 hosts, has 3: add 1 host, or set the pool's size to 3",
 
 		check + "4: root default has 2 usable racks":                                         "",
 		check + "3: root default has 3 usable hosts for class ssd":                           "",
 		check + "3: root default has 3 usable hosts, and osd.3 is drained to CRUSH weight 0": "",
 	} {
 		got := ""
-		if s, ok := Parse(text); ok {
+		if s, ok := ParseOld(text); ok {
 			got = s.String() + ": " + s.Advice()
 		}
 		if got != want {
@@ -28,9 +29,11 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestMonitorsText checks both forms against the monitor's script tests, which hold its current wording.
+// Released clients read two sentences, which must keep their form. The monitor's script tests hold their wording.
 func TestMonitorsText(t *testing.T) {
 	t.Parallel()
+	created := regexp.MustCompile(`^pool \S+ was created: .* finds OSDs for only \d+ of its \d+ (shards|copies): ` +
+		`root \S+ has \d+ usable \S+(;|$)`)
 	var scripts string
 	for _, name := range []string{"erasure_pools", "too_few_domains"} {
 		text, err := os.ReadFile("../../pkg/mon/testdata/" + name + ".txt")
@@ -39,7 +42,7 @@ func TestMonitorsText(t *testing.T) {
 		}
 		scripts += string(text)
 	}
-	for _, form := range forms {
+	for _, form := range []*regexp.Regexp{oldSummary, created} {
 		matches := 0
 		for line := range strings.SplitSeq(scripts, "\n") {
 			if i := strings.Index(line, "pool "); i >= 0 && form.MatchString(line[i:]) {

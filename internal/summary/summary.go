@@ -67,10 +67,9 @@ var dataSentences = [...]string{
 	Sacrificed:   "Writes WERE LOST, but only to more faults than the pool is meant to survive.",
 }
 
-// IsTimeLimit reports whether the text of an unmet expectation starts with a claim that a faster cluster would meet.
-func IsTimeLimit(text string) bool {
-	limits := []scenario.ClaimKind{scenario.Healthy, scenario.AtLeast, scenario.NoGapOver}
-	return slices.ContainsFunc(limits, func(k scenario.ClaimKind) bool { return strings.HasPrefix(text, string(k)) })
+// IsTimeLimit reports whether a faster cluster would meet a kind of expectation.
+func IsTimeLimit(k scenario.ClaimKind) bool {
+	return slices.Contains([]scenario.ClaimKind{scenario.Healthy, scenario.AtLeast, scenario.NoGapOver}, k)
 }
 
 // ReportBug is the advice for a run that has found a defect.

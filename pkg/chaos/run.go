@@ -12,6 +12,7 @@ import (
 
 	"zeph/internal/policy"
 	"zeph/pkg/chaos/faults"
+	"zeph/pkg/chaos/internal/cause"
 	"zeph/pkg/chaos/internal/live"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
@@ -132,7 +133,7 @@ func (r *run) onNewCluster(ctx context.Context) (err error) {
 func (r *run) record(ctx context.Context) error {
 	r.facts.Began = time.Now()
 	bound := time.Duration(r.scenario.PlannedSeconds()+r.scenario.Heal)*time.Second + extraTime
-	ctx, cancel := context.WithTimeoutCause(ctx, bound, fmt.Errorf("not within %v", bound))
+	ctx, cancel := cause.WithLimit(ctx, bound)
 	defer cancel()
 	err := r.createFiles()
 	if err == nil {
@@ -202,6 +203,7 @@ func (r *run) endEarly(ctx context.Context, err error) {
 		err = context.Cause(ctx)
 	}
 	r.facts.Unfinished = fmt.Sprintf("while %s: %v", r.phase, err)
+	r.facts.UnfinishedCause = cause.Of(err)
 	r.plan.Progress("the run ends here: %s", r.facts.Unfinished)
 	now := time.Duration(0)
 	if r.clients != nil {
@@ -364,7 +366,7 @@ func (r *run) heal(ctx context.Context) error {
 // awaitHealthy waits until every PG is active+clean and all OSDs are up.
 func (r *run) awaitHealthy(ctx context.Context) bool {
 	heal := time.Duration(r.scenario.Heal) * time.Second
-	ctx, cancel := context.WithTimeoutCause(ctx, heal, fmt.Errorf("not within %v", heal))
+	ctx, cancel := cause.WithLimit(ctx, heal)
 	defer cancel()
 	for {
 		s, err := r.watch.NextSample(ctx)
@@ -456,7 +458,7 @@ func (r *run) closeFiles() error {
 // report runs the checkers on the files in the run's directory, just as Verify would.
 func (r *run) report() (*Report, error) {
 	if r.journal != nil {
-		r.facts.Failures = append(r.facts.Failures, r.journal.Failures()...)
+		r.journal.AddFailuresTo(&r.facts)
 	}
 	return verdict.Conclude(r.plan.Folder, r.facts)
 }

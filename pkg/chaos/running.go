@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"zeph/pkg/chaos/faults"
+	"zeph/pkg/chaos/internal/cause"
 	"zeph/pkg/chaos/internal/live"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
@@ -74,6 +75,7 @@ func (r *run) onRunningCluster(ctx context.Context) (err error) {
 		return err
 	}
 	r.facts.Failures = append(r.facts.Failures, fmt.Sprintf("%v; to try again: zeph chaos clean", failure))
+	r.facts.FailureKinds = append(r.facts.FailureKinds, record.FailureKind{Cause: cause.Of(failure)})
 	if err != nil {
 		return fmt.Errorf("%w, and %w", err, failure)
 	}
@@ -124,7 +126,8 @@ func (r *run) checkUserCluster(ctx context.Context) error {
 	}
 	r.facts.Cluster.Untouched = r.shared.Untouched()
 	if err := r.shared.CheckRestored(ctx); err != nil && ctx.Err() == nil {
-		r.journal.Fail("after the run: %s; see zeph health detail", strings.ReplaceAll(err.Error(), "\n", ", "))
+		oneLine := cause.Errorf(cause.Of(err), "%s", strings.ReplaceAll(err.Error(), "\n", ", "))
+		r.journal.FailIn(record.AfterRun, "after the run: %v; see zeph health detail", oneLine)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/chaos/internal/cause"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -22,7 +23,7 @@ const scrubTime = 2 * time.Minute
 // deepScrub reads and compares all replicas of all objects.
 func (r *run) deepScrub(ctx context.Context) error {
 	r.announce("compare the replicas of those objects")
-	ctx, cancel := context.WithTimeoutCause(ctx, scrubTime, fmt.Errorf("not within %v", scrubTime))
+	ctx, cancel := cause.WithLimit(ctx, scrubTime)
 	defer cancel()
 	left := map[osdmap.PGID]bool{}
 	for _, id := range r.watch.PGs() {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
 	"zeph/pkg/wire"
 )
 
@@ -82,6 +83,17 @@ type Violation struct {
 
 	PG     string `json:"pg,omitempty"` // the affected placement group, if any
 	Object string `json:"object,omitempty"`
+
+	Claim    scenario.ClaimKind `json:"claim,omitempty"`     // the kind of expectation that was not met, if any
+	LateStep bool               `json:"late_step,omitempty"` // a step's condition did not hold in time
+}
+
+// unexpected records that the cluster did not behave as the scenario predicts.
+func (f *findings) unexpected(v Violation) {
+	if f.violation("not as expected", v.Text) {
+		last := &f.violations[len(f.violations)-1]
+		last.Claim, last.LateStep = v.Claim, v.LateStep
+	}
 }
 
 // violation records a violation and, optionally, the affected placement group or object.

@@ -115,7 +115,7 @@ func (r *Running) checkExpectations() {
 			o.Warned, was = r.conditions.claimMet[i], "health did not report that code at that time"
 		}
 		if !e.Holds(o) {
-			r.findings.violation("not as expected", e.String()+": "+was)
+			r.findings.unexpected(Violation{Claim: e.Kind, Text: e.String() + ": " + was})
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 type reporter interface {
 	// violation returns false if the fault budget excuses the finding. The checker must then go on to the next object.
 	violation(what, text string, about ...subject) (counts bool)
+	unexpected(Violation)
 }
 
 // allowance is the interface through which observers access the fault budget, which they must not change.

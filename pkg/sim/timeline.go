@@ -60,7 +60,8 @@ func (t *timeline) scheduleNext() {
 		t.await(func() bool { return t.isDue(s) }, s.Patience(), take, t.unlessReplanned(func() {
 			// mark all steps as taken, so that checkUntaken does not report a second violation
 			t.taken = len(t.c.cfg.Steps)
-			t.injector.violation("not as expected", "step "+s.String()+": its condition did not hold within "+s.Patience().String()+": "+s.When.String())
+			text := "step " + s.String() + ": its condition did not hold within " + s.Patience().String() + ": " + s.When.String()
+			t.injector.unexpected(Violation{LateStep: true, Text: text})
 		}))
 	case s.At > 0:
 		t.c.w.After(t.c.began+s.At-t.c.w.now, take)

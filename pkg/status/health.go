@@ -67,9 +67,9 @@ type Check struct {
 	// muted checks are listed last and do not affect the overall status
 	Muted bool `json:"muted"`
 
-	// Spread is set only for POOL_TOO_FEW_PLACES. It is a command that lets the pool's replicas share a failure domain,
-	// on different OSDs, or empty if that would not help.
-	Spread string `json:"spread_command,omitempty"`
+	// Monitors of release 0.8 and older send neither of these. Later ones always send a Remedy for the first step.
+	Remedies []Remedy  `json:"remedies,omitempty"`
+	Shortage *Shortage `json:"shortage,omitempty"` // for POOL_TOO_FEW_PLACES, unless the cause is less simple
 }
 
 // Codes lists all health check codes, sorted.

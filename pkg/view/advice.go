@@ -2,12 +2,12 @@ package view
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"zeph/internal/shortpool"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // To the monitors, a daemon behind a partition looks like one that has stopped. This file tells the two apart where the
@@ -49,13 +49,13 @@ func allPartitioned(down []status.Going, daemons []Daemon) bool {
 	return !slices.ContainsFunc(down, func(g status.Going) bool { return !isPartitioned(daemons, g.OSD.String()) })
 }
 
-var (
-	// startAdvice matches the monitors' advice to start daemons that are down.
-	startAdvice = regexp.MustCompile(`^((resume or |re)?start |if osd\.\d+ is paused|if its process is running)`)
-	daemonName  = regexp.MustCompile(`\b(osd\.\d+|mon\.\w+)`)
-	// notForLab matches the part of some advice that applies only to installed daemons.
-	notForLab = regexp.MustCompile(`(:| with) [^:;]*, or in a lab:`)
-)
+// remedyAt returns the facts behind a step of a check's advice, or the zero Remedy.
+func remedyAt(c *status.Check, step int) status.Remedy {
+	if i := slices.IndexFunc(c.Remedies, func(r status.Remedy) bool { return r.Step == step }); i >= 0 {
+		return c.Remedies[i]
+	}
+	return status.Remedy{}
+}
 
 // Advise returns the health checks with advice that allows for partitions. It replaces advice to start a daemon that
 // daemons shows to be partitioned. If daemons is empty, as it is outside labs and the simulator, the advice names both
@@ -68,8 +68,8 @@ func Advise(checks []status.Check, daemons []Daemon) []status.Check {
 			continue
 		}
 		for i, text := range c.Next {
-			if startAdvice.MatchString(text) && !strings.HasSuffix(text, "empty data directory") {
-				c.Next[i] = cmp.Or(labCommand(daemonName.FindString(text), daemons), text)
+			if r := remedyAt(&c, i); r.Kind == status.Revive && len(r.Daemons) > 0 {
+				c.Next[i] = cmp.Or(labCommand(r.Daemons[0], daemons), text)
 			}
 		}
 	}
@@ -79,37 +79,33 @@ func Advise(checks []status.Check, daemons []Daemon) []status.Check {
 // reviseAdvice is the part of Advise that also suits the simulator, because it adds no lab commands.
 func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 	checks = slices.Clone(checks)
+	for i := range checks {
+		checks[i] = withFacts(checks[i])
+	}
 	if short, at := shortPool(checks); at >= 0 {
 		cause := checks[at]
-		_, others, _ := strings.Cut(cause.Summary, " (and ")
 		cause.Summary = short.String()
-		if others != "" {
-			cause.Summary += " (and " + others
+		if cause.Count > 1 {
+			cause.Summary += " (and " + units.CountText(cause.Count-1, "more pool") + ")"
 		}
 		checks = slices.Insert(slices.Delete(checks, at, at+1), 0, cause)
 	}
 	for i := range checks {
 		next := slices.Clone(checks[i].Next)
 		for j, text := range next {
+			r := remedyAt(&checks[i], j)
 			if len(daemons) > 0 {
-				next[j] = notForLab.ReplaceAllString(text, ":")
+				next[j] = cmp.Or(r.InLab, text)
 			}
-			if !startAdvice.MatchString(text) {
-				continue
-			}
-			names := daemonName.FindAllString(text, -1)
-			if checks[i].Code == "MON_DOWN" {
-				names = names[:min(1, len(names))] // the other one is the leader
-			}
-			slices.Sort(names)
 			switch {
-			case slices.ContainsFunc(names, func(name string) bool { return isPartitioned(daemons, name) }):
+			case r.Kind != status.Revive:
+			case slices.ContainsFunc(r.Daemons, func(name string) bool { return isPartitioned(daemons, name) }):
 				steps := make(remedies)
-				for _, name := range slices.Compact(names) {
+				for _, name := range r.Daemons {
 					steps.add(name, remedyFor(name, daemons))
 				}
 				next[j] = steps.String()
-			case len(daemons) == 0 && strings.HasPrefix(text, "resume or start"):
+			case len(daemons) == 0 && r.MayBePaused:
 				next[j] += "; if they are running, look for a network partition: zeph heartbeat matrix"
 			}
 		}
@@ -128,9 +124,8 @@ func shortPool(checks []status.Check) (short shortpool.Shortage, at int) {
 		case c.Severity == status.Err && c.Code != "PG_AVAILABILITY":
 			return short, -1
 		case c.Code == "POOL_TOO_FEW_PLACES":
-			if found, ok := shortpool.Parse(c.Summary); ok {
-				found.Spread = c.Spread
-				short, at = found, i
+			if found := withFacts(c).Shortage; found != nil {
+				short, at = shortpool.Shortage(*found), i
 			}
 		}
 	}

@@ -18,19 +18,39 @@ const (
 // peeringSymptoms lists the health checks that may clear when peering ends.
 var peeringSymptoms = []string{"PG_AVAILABILITY", "PG_DEGRADED", "SLOW_OPS"}
 
-func (a *Answer) saysSafe() bool { return strings.HasPrefix(a.Text, "Safe") }
+// assurance is what an answer promises. The zero value promises nothing.
+type assurance uint8
 
-// isWait reports whether the action that an answer asks for is to wait.
-func (a *Answer) isWait() bool { return a.Text == needsAction && strings.HasPrefix(a.Detail, "wait") }
+const (
+	dataIsSafe assurance = iota + 1
+	noActionNeeded
+)
 
-// matchNext makes the answer to "what happens next?" agree with the other answers. Waiting is not an action, and the
-// absence of advice does not mean that there is nothing to do, because checks can be muted or late.
+// safe returns the answer for data that has all of its copies.
+func safe(detail string) Answer {
+	return Answer{Level: Good, Text: "Safe", Detail: detail, assures: dataIsSafe}
+}
+
+// safeWithFewer returns the answer for data that is missing copies, but still has a spare one.
+func safeWithFewer(detail string) Answer {
+	return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: detail, assures: dataIsSafe}
+}
+
+// noAction returns the answer for an operator who need not do anything.
+func noAction(level Level, detail string) Answer {
+	return Answer{Level: level, Text: nothingToDo, Detail: detail, assures: noActionNeeded}
+}
+
+// waitFor returns the answer for an operator who only has to wait, which is not an action.
+func waitFor(wait, reason string) Answer {
+	return Answer{Level: Busy, Text: sentence(wait), Detail: reason}
+}
+
+// matchNext makes the answer to "what happens next?" agree with the other answers. The absence of advice does not
+// mean that there is nothing to do, because checks can be muted or late.
 func (v *Verdict) matchNext(s *status.Status) {
 	switch {
-	case v.Next.isWait() && !strings.Contains(v.Next.Detail, ";"):
-		wait, reason, _ := strings.Cut(v.Next.Detail, ": ")
-		v.Next = Answer{Level: Busy, Text: sentence(wait), Detail: reason}
-	case v.Next.Text != nothingToDo:
+	case v.Next.assures != noActionNeeded:
 	case v.Data.Level == Bad:
 		v.Next = Answer{Level: Warn, Text: needsAction, Detail: "see zeph health detail"}
 	case v.Next.Level != Good: // it already says what the cluster is doing

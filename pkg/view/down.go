@@ -62,7 +62,7 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	case len(failed) > 0:
 		v.Headline += " and " + still
 		v.Detail = fmt.Sprintf("%v has been down %s", failed[0].OSD, sinceText(failed, false))
-	case strings.HasPrefix(v.Headline, downForMaintenance):
+	case v.isMaintenance:
 		v.Headline, v.Detail = still+duringMaintenance(missing(s)), detail
 	case v.Level == Good:
 		v.Level, v.Headline, v.Detail = Warn, still, detail
@@ -73,7 +73,7 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	}
 	// Claim that the data is safe only if clients are being served, because an inactive PG may not know which objects
 	// it is missing.
-	if v.Data.saysSafe() && v.Clients.Level != Bad {
+	if v.Data.assures == dataIsSafe && v.Clients.Level != Bad {
 		v.Headline += ", but the data is safe"
 	}
 }
@@ -93,7 +93,11 @@ func orWaiting(down []status.Going, daemons []Daemon, a Answer) Answer {
 // startOSDs returns an answer that asks the operator to restart the down OSDs. The argument why explains why the
 // cluster is not rebuilding their replicas.
 func startOSDs(down []status.Going, daemons []Daemon, why string) Answer {
-	return orWaiting(down, daemons, Answer{Level: Warn, Text: needsAction, Detail: revive(down, daemons) + ": " + why})
+	steps := revive(down, daemons)
+	if len(steps[await]) == len(down) {
+		return orWaiting(down, daemons, waitFor(steps.String(), why))
+	}
+	return orWaiting(down, daemons, Answer{Level: Warn, Text: needsAction, Detail: steps.String() + ": " + why})
 }
 
 // neededNext returns what to do about the down OSDs that may hold the only copy of some data, which no recovery can
@@ -110,12 +114,12 @@ func neededNext(s *status.Status, daemons []Daemon) (Answer, bool) {
 	if allPartitioned(needed, daemons) {
 		advice = "the PGs need the data behind it"
 	}
-	return orWaiting(needed, daemons, Answer{Level: Warn, Text: needsAction, Detail: revive(needed, daemons) + "; " + advice}), true
+	return orWaiting(needed, daemons, Answer{Level: Warn, Text: needsAction, Detail: revive(needed, daemons).String() + "; " + advice}), true
 }
 
 // revive returns advice on how to bring back down OSDs, such as "resume osd.1; start osd.2". The monitors cannot tell a
 // partition from a paused process or a dead host, so the advice covers all cases unless daemons has the process's state.
-func revive(down []status.Going, daemons []Daemon) string {
+func revive(down []status.Going, daemons []Daemon) remedies {
 	steps := make(remedies)
 	for _, g := range down {
 		name := g.OSD.String()
@@ -132,7 +136,7 @@ func revive(down []status.Going, daemons []Daemon) string {
 			steps.add(name, startOr)
 		}
 	}
-	return steps.String()
+	return steps
 }
 
 func namesOf(down []status.Going) []string {

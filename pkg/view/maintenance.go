@@ -7,9 +7,6 @@ import (
 	"zeph/pkg/status"
 )
 
-// downForMaintenance is the headline prefix used when all down OSDs are in maintenance.
-const downForMaintenance = "Down for maintenance: "
-
 // duringMaintenance returns a headline suffix that names what is down for maintenance, or "" if nothing is.
 func duringMaintenance(down []status.Going) string {
 	if names := maintained(down); names != nil {

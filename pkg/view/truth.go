@@ -22,6 +22,7 @@ func JudgeFrame(f *Frame) Verdict {
 	v := t.withLeader()
 	v.matchNext(f.Status)
 	v.allowForChaos(f.Status)
+	v.isMaintenance, v.Data.assures, v.Next.assures = false, 0, 0 // so that a verdict equals its copy from JSON
 	return v
 }
 
@@ -272,7 +273,7 @@ func (t *truth) data(a Answer) Answer {
 	case atK > 0:
 		return noParity(atK, &t.Status.PGs)
 	case lacking > 0 && a.Level == Good:
-		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "a copy is missing in " + pgsText(lacking, &t.Status.PGs)}
+		return safeWithFewer("a copy is missing in " + pgsText(lacking, &t.Status.PGs))
 	}
 	return a
 }

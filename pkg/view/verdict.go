@@ -20,6 +20,8 @@ type Verdict struct {
 	Data    Answer `json:"data"`    // is the data safe?
 	Clients Answer `json:"clients"` // are clients served?
 	Next    Answer `json:"next"`    // what happens next, and does the operator have to act?
+
+	isMaintenance bool // the headline is about maintenance; set only while the verdict is being made
 }
 
 // Answer is the answer to one of a Verdict's questions.
@@ -28,6 +30,8 @@ type Answer struct {
 	Text    string `json:"text"`
 	Detail  string `json:"detail,omitempty"`
 	Seconds int64  `json:"seconds,omitempty"` // time until the event in Text; 0 if unknown or not applicable
+
+	assures assurance // set only while the verdict is being made
 }
 
 // Level is the severity of a Verdict or an Answer.
@@ -87,7 +91,7 @@ func (v *Verdict) matchAnswers() {
 		v.Level, v.Headline = Bad, v.Data.Text
 	case v.Clients.Level == Bad:
 		v.Level, v.Headline = Bad, "Clients "+strings.ToLower(v.Clients.Text[:1])+v.Clients.Text[1:]
-	case v.Data.Level == Warn && !v.Data.saysSafe():
+	case v.Data.Level == Warn && v.Data.assures != dataIsSafe:
 		v.Level, v.Headline = Warn, v.Data.Text
 	}
 }
@@ -109,7 +113,7 @@ func headline(s *status.Status, daemons []Daemon) Verdict {
 	case hasError(checks) && (len(down) > 0 || copies(s)):
 		return Verdict{Level: Bad, Headline: sentence(checks[0].Summary), Detail: checks[0].Why}
 	case len(down) > 0:
-		return Verdict{Level: Warn, Headline: downForMaintenance + strings.Join(maintained(down), ", ")}
+		return Verdict{Level: Warn, Headline: "Down for maintenance: " + strings.Join(maintained(down), ", "), isMaintenance: true}
 	case len(s.Resizing) > 0 && s.Known && s.PGs.Degraded == 0 &&
 		(len(checks) == 0 || (agree(s) && checks[0].Code == "PG_AVAILABILITY")):
 		r := &s.Resizing[0]
@@ -267,20 +271,20 @@ func dataOf(s *status.Status) Answer {
 	case p.Unreplicated > 0:
 		return unreplicated(s)
 	case p.Degraded > 0:
-		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: fmt.Sprintf("%d of %d copies missing", p.Degraded, p.Copies)}
+		return safeWithFewer(fmt.Sprintf("%d of %d copies missing", p.Degraded, p.Copies))
 	case pgsWith(p, "undersized") > 0:
-		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "new objects get fewer copies than they should"}
+		return safeWithFewer("new objects get fewer copies than they should")
 	case len(missing(s)) > 0 && pgsWith(p, "peering") > 0:
-		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "the PGs have yet to count the missing copies"}
+		return safeWithFewer("the PGs have yet to count the missing copies")
 	case check(s, "OSD_SILENT") != nil:
-		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: check(s, "OSD_SILENT").Summary}
+		return safeWithFewer(check(s, "OSD_SILENT").Summary)
 	case shared != nil:
 		return Answer{Level: Warn, Text: "Copies share a host in " + pgsText(shared.Count, p)}
 	case p.Misplaced > 0:
 		share := status.Share(p.Misplaced, p.Copies).Percent()
-		return Answer{Level: Good, Text: "Safe", Detail: fmt.Sprintf("%d of %d copies misplaced (%s %%)", p.Misplaced, p.Copies, share)}
+		return safe(fmt.Sprintf("%d of %d copies misplaced (%s %%)", p.Misplaced, p.Copies, share))
 	}
-	return Answer{Level: Good, Text: "Safe"}
+	return safe("")
 }
 
 // lastCopy returns the data safety answer when n PGs are down to their last replica.
@@ -408,23 +412,20 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 	checks := reviseAdvice(checksOf(s), daemons)
 	needsMore := func(c status.Check) bool { return !slices.Contains(peeringSymptoms, c.Code) }
 	if agree(s) && !hasError(checks) && !slices.ContainsFunc(checks, needsMore) {
-		return Answer{Level: Busy, Text: nothingToDo, Detail: "the PGs will serve again once they finish peering"}
+		return noAction(Busy, "the PGs will serve again once they finish peering")
 	}
-	fallback := Answer{Level: Good, Text: nothingToDo}
+	fallback := noAction(Good, "")
 	for i := range checks {
-		next := checks[i].Next
-		if len(next) > 1 && strings.HasPrefix(next[0], "zeph ") {
-			next = next[1:] // skip the first suggestion, which is only a diagnostic command
+		c, step := &checks[i], 0
+		if len(c.Next) > 1 && remedyAt(c, 0).Kind == status.Inspect {
+			step = 1
 		}
-		if len(next) == 0 {
-			continue
-		}
-		a := Answer{Level: Warn, Text: needsAction, Detail: next[0]}
-		if !a.isWait() {
-			return a
-		}
-		if fallback.Level == Good { // a later check may still need an action
-			fallback = a
+		switch r := remedyAt(c, step); {
+		case len(c.Next) == 0:
+		case r.Kind != status.Await:
+			return Answer{Level: Warn, Text: needsAction, Detail: c.Next[step]}
+		case fallback.Level == Good: // a later check may still need an action
+			fallback = waitFor(r.Wait, r.Reason)
 		}
 	}
 	return fallback

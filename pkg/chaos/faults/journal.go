@@ -1,11 +1,13 @@
 package faults
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"zeph/pkg/chaos/internal/cause"
 	"zeph/pkg/chaos/record"
 )
 
@@ -19,7 +21,8 @@ type Journal struct {
 	marks     []record.Mark
 	lastFault int // sequence number of the most recent fault
 	failures  []string
-	onFailure func() // called by Fail if not nil
+	kinds     []record.FailureKind // of failures
+	onFailure func()               // called by Fail if not nil
 }
 
 // NewJournal returns a journal that writes to file and prints messages through progress. now is the run's clock.
@@ -52,13 +55,24 @@ func (j *Journal) logMark(m record.Mark) {
 	j.progress("%6.1f s  %s", j.mark(m).At.Seconds(), m.Text)
 }
 
-// Fail logs that a step, a condition or an undo failed, which fails the run.
-func (j *Journal) Fail(format string, args ...any) {
+// Fail logs that a step, a condition or an undo failed, which fails the run. The errors among args determine the
+// failure's cause.
+func (j *Journal) Fail(format string, args ...any) { j.FailIn(record.Elsewhere, format, args...) }
+
+// FailIn is like Fail, for a failure in a particular stage of the run.
+func (j *Journal) FailIn(stage record.Stage, format string, args ...any) {
+	var errs []error
+	for _, arg := range args {
+		if err, ok := arg.(error); ok {
+			errs = append(errs, err)
+		}
+	}
 	text := fmt.Sprintf(format, args...)
 	j.Log("FAILED: %s", text)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.failures = append(j.failures, text)
+	j.kinds = append(j.kinds, record.FailureKind{Cause: cause.Of(errors.Join(errs...)), Stage: stage})
 	if j.onFailure != nil {
 		j.onFailure()
 	}
@@ -83,4 +97,12 @@ func (j *Journal) Failures() []string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return slices.Clone(j.failures)
+}
+
+// AddFailuresTo appends all failures, with their kinds, to a run's facts.
+func (j *Journal) AddFailuresTo(f *record.Facts) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	f.Failures = append(f.Failures, j.failures...)
+	f.FailureKinds = append(f.FailureKinds, j.kinds...)
 }

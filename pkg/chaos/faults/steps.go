@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/pkg/chaos/internal/cause"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/chaos/workload"
@@ -40,7 +41,7 @@ func (st *stepper) takeSteps(ctx context.Context) {
 		step := &st.scenario.Steps[i]
 		if err := st.awaitStep(ctx, step, last); err != nil {
 			if ctx.Err() == nil {
-				st.journal.Fail("step %d, %v: %v", i+1, step, err)
+				st.journal.FailIn(record.InStep, "step %d, %v: %v", i+1, step, err)
 				continue
 			}
 			return
@@ -55,7 +56,7 @@ func (st *stepper) takeSteps(ctx context.Context) {
 		}
 		st.journal.logMark(record.Mark{Text: text, Step: i + 1})
 		if err := st.takeStep(ctx, step, cmp.Or(step.At, last)); err != nil && ctx.Err() == nil {
-			st.journal.Fail("step %d, %v: %v", i+1, step, err)
+			st.journal.FailIn(record.InStep, "step %d, %v: %v", i+1, step, err)
 		}
 	}
 }
@@ -66,7 +67,7 @@ func (st *stepper) awaitStep(ctx context.Context, step *scenario.Step, last time
 	switch {
 	case step.When != nil:
 		within := step.Patience()
-		ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("not within %v", within))
+		ctx, cancel := cause.WithLimit(ctx, within)
 		defer cancel()
 		return st.watch.AwaitCondition(ctx, step.When)
 	case step.At > 0:
@@ -214,7 +215,7 @@ func sideOf(s *scenario.Step, daemons []string) string {
 func (st *stepper) check(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
 	sample, err := st.watch.NextSample(ctx)
 	if err == nil && !s.That.Holds(&sample) {
-		err = fmt.Errorf("the condition does not hold: %s", sample.Summary())
+		err = cause.Errorf(record.Unmet, "the condition does not hold: %s", sample.Summary())
 	}
 	return nil, err
 }

@@ -21,6 +21,7 @@ type Op struct {
 	// "nothing" (the operation failed and had no effect).
 	Outcome string        `json:"outcome"`
 	Error   string        `json:"error,omitempty"`
+	Cause   Cause         `json:"cause,omitempty"` // of Error
 	Begin   time.Duration `json:"begin_ns"`
 	// when the operation completed or, if its outcome is unknown, when the client gave up
 	End time.Duration `json:"end_ns"`
@@ -87,6 +88,9 @@ type Facts struct {
 	// Unfinished says why, and in which phase, the run stopped early. It is empty if the run finished.
 	Unfinished string   `json:"cut_short,omitempty"`
 	Failures   []string `json:"broken"` // failed steps, unmet conditions and failed undos
+	// The facts behind the two texts above. FailureKinds has an element for each of Failures, except in old records.
+	UnfinishedCause Cause         `json:"cut_short_cause,omitempty"`
+	FailureKinds    []FailureKind `json:"broken_kinds,omitempty"`
 	// Beside maps a client to the daemon whose network namespace it shares. While that daemon is partitioned, so is the
 	// client, and its latencies do not reflect the cluster's performance.
 	Beside map[string]string `json:"beside,omitempty"`

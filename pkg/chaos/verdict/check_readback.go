@@ -52,17 +52,17 @@ func (v *Verdict) checkObject(object string, ops []*record.Op, healed time.Durat
 		}
 	}
 	if len(clients) < minReaders {
-		v.addProblem("read back", "%s: %s read it after the cluster had healed, expected at least %d",
+		v.addProblem("read back", fewReaders, "%s: %s read it after the cluster had healed, expected at least %d",
 			object, units.CountText(len(clients), "client"), minReaders)
 	}
 	switch {
 	case last == nil:
 		return
 	case change != nil && change.End > last.Begin:
-		v.addProblem("read back", "%s: no read follows its last change, a %s at %v", object, change.Kind, change.Begin)
+		v.addProblem("read back", noLastRead, "%s: no read follows its last change, a %s at %v", object, change.Kind, change.Begin)
 		return
 	case last.Outcome != "done" && last.Outcome != "missing":
-		v.addProblem("read back", "%s: the last read ended with: %s %s", object, last.Outcome, last.Error)
+		v.addProblem("read back", kindOfLastRead(causeOfRead(last)), "%s: the last read ended with: %s %s", object, last.Outcome, last.Error)
 		return
 	}
 	if object[:min(4, len(object))] == "log." {
@@ -106,14 +106,14 @@ func (v *Verdict) checkRegister(object string, ops []*record.Op, last *record.Op
 	switch {
 	case last.Outcome == "missing":
 		if newest != nil && !newest.Removes() && !slices.ContainsFunc(writers, func(o *record.Op) bool { return o.Removes() && !overwritten(o) }) {
-			v.addProblem("lost", "%s: %s of %s was acknowledged at %v, but the object does not exist", object, newest.Kind, newest.Value, newest.End)
+			v.addProblem("lost", wrongData, "%s: %s of %s was acknowledged at %v, but the object does not exist", object, newest.Kind, newest.Value, newest.End)
 		}
 	case writer == nil:
-		v.addProblem("lost", "%s: it has a value that was never written: %s", object, shorten(last.Value))
+		v.addProblem("lost", wrongData, "%s: it has a value that was never written: %s", object, shorten(last.Value))
 	case overwritten(writer) && newest != nil && newest.Removes():
-		v.addProblem("returned", "%s: it was removed at %v, but its old value %s has returned", object, newest.End, writer.Value)
+		v.addProblem("returned", wrongData, "%s: it was removed at %v, but its old value %s has returned", object, newest.End, writer.Value)
 	case overwritten(writer) && newest != nil:
-		v.addProblem("lost", "%s: %s of %s was acknowledged at %v, but the object has the older value %s", object, newest.Kind, newest.Value, newest.End, writer.Value)
+		v.addProblem("lost", wrongData, "%s: %s of %s was acknowledged at %v, but the object has the older value %s", object, newest.Kind, newest.Value, newest.End, writer.Value)
 	}
 }
 
@@ -124,7 +124,7 @@ func (v *Verdict) checkAppends(object string, ops []*record.Op, last *record.Op)
 	parts := workload.SplitValues(last.Value)
 	for i, part := range parts {
 		if _, twice := at[part]; twice {
-			v.addProblem("lost", "%s: it contains %s twice", object, part)
+			v.addProblem("lost", wrongData, "%s: it contains %s twice", object, part)
 		}
 		at[part] = i
 	}
@@ -138,13 +138,13 @@ func (v *Verdict) checkAppends(object string, ops []*record.Op, last *record.Op)
 	}
 	for _, part := range parts {
 		if known[part] == nil {
-			v.addProblem("lost", "%s: it contains %s, which was never appended", object, shorten(part))
+			v.addProblem("lost", wrongData, "%s: it contains %s, which was never appended", object, shorten(part))
 		}
 	}
 	slices.SortFunc(acked, func(a, b *record.Op) int { return cmp.Compare(a.Begin, b.Begin) })
 	for _, op := range acked {
 		if _, there := at[op.Value]; !there {
-			v.addProblem("lost", "%s: append of %s was acknowledged at %v, but the object does not contain it", object, op.Value, op.End)
+			v.addProblem("lost", wrongData, "%s: append of %s was acknowledged at %v, but the object does not contain it", object, op.Value, op.End)
 		}
 	}
 }

@@ -326,9 +326,9 @@ func (v *Verdict) findFalseDowns(r *run) {
 			v.Downs = append(v.Downs, FalseDown{osd, sample.At})
 			down := fmt.Sprintf("osd.%d was marked down at %v", osd, sample.At.Round(time.Millisecond))
 			if stalled := r.stallBefore(sample.At); stalled > 0 {
-				v.Void = append(v.Void, fmt.Sprintf("%s, after the machine had stalled for %s", down, seconds(stalled)))
+				v.addDoubt(downAfterStall, "%s, after the machine had stalled for %s", down, seconds(stalled))
 			} else {
-				v.addProblem("failure reports", "%s, although no fault had been injected into it", down)
+				v.addProblem("failure reports", falseDown, "%s, although no fault had been injected into it", down)
 			}
 		}
 		if len(sample.Up) > 0 {
@@ -381,12 +381,12 @@ func (v *Verdict) checkClaims(r *run) {
 		ok := c.Holds(o)
 		hasStates := slices.ContainsFunc(r.Samples, func(s record.Sample) bool { return len(s.PGs) > 0 && s.At <= r.Facts.FaultsEnd })
 		if ok && (c.Kind == scenario.AtLeast || c.Kind == scenario.NoGapOver) && !hasStates {
-			v.Void = append(v.Void, fmt.Sprintf("%v: no poll during the faults returned PG states", c))
+			v.addDoubt(fewPolls, "%v: no poll during the faults returned PG states", c)
 		} else if ok && c.Kind == scenario.NoGapOver && r.Facts.SampleGap > c.Span {
-			v.Void = append(v.Void, fmt.Sprintf("%v: up to %s passed between two polls of PG states, which is too long to check this", c, seconds(r.Facts.SampleGap)))
+			v.addDoubt(fewPolls, "%v: up to %s passed between two polls of PG states, which is too long to check this", c, seconds(r.Facts.SampleGap))
 		}
 		if !ok {
-			v.addProblem(checkExpected, "%v: %s", c, actual)
+			v.addProblem(checkExpected, kindOfClaim(c.Kind), "%v: %s", c, actual)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func (r *Report) Text() string {
 	f, v := &r.Facts, r.Verdict
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("%s", r.summary(v.problemLines(), v.Void))
+	line("%s", r.summary(inFull))
 	line("%s on %s, seed %d, %s", f.Scenario, f.Target, f.Seed, f.Began.UTC().Format(time.RFC3339))
 	pools := "all pools"
 	if f.Cluster != nil {
@@ -155,7 +155,9 @@ func MissingReport(dir string) *Report {
 			name = s.Name
 		}
 	}
-	return &Report{Facts: record.Facts{Scenario: name}, Verdict: &Verdict{Result: Fail, Problems: []Problem{{"steps", "there is no report"}}, Heal: never}}
+	v := &Verdict{Result: Fail, Heal: never}
+	v.addProblem("steps", failed, "there is no report")
+	return &Report{Facts: record.Facts{Scenario: name}, Verdict: v}
 }
 
 // Table summarizes reports as one row per scenario, sorted by name.

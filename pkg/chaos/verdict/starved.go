@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -100,13 +99,4 @@ func (r *run) isHeldByFaults(groups []faultGroup, v *Verdict) bool {
 		until = max(until, g.end)
 	}
 	return v.Availability < 0.5 && 2*faulty > r.Facts.FaultsEnd
-}
-
-// timeouts matches the failures that only say that something was late.
-var timeouts = regexp.MustCompile(`not within|timed out|deadline exceeded|no reply|no quorum|` +
-	`is down|is not in the quorum|was marked down|were (not )?compared|read it after|no read follows`)
-
-// isTimeout reports whether a lack of CPU time can cause a problem.
-func isTimeout(p Problem) bool {
-	return timeouts.MatchString(p.Text) && !strings.Contains(p.Text, "is not running")
 }

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -19,36 +18,32 @@ const (
 	adviceDown    = "repeat the run on an idle machine, because an OSD that gets no CPU time looks dead"
 	adviceStarved = "give the daemons more CPU time, and repeat the run; if it fails again, read their logs"
 	adviceLogs    = "look for the cause in the daemons' logs, which are in the run's directory"
+	adviceRepair  = "zeph health detail names the objects, and says how to repair them"
+	adviceHeld    = "the faults held up the clients for most of the run, so shorten them or use more OSDs"
 )
 
 // Summary returns the verdict in a few plain sentences, followed by the reasons why the run did not pass.
 // Of many reasons that differ only in their object or OSD, it has just the first; Text has them all.
-func (r *Report) Summary() string {
-	return r.summary(abridge(r.Verdict.problemLines()), abridge(r.Verdict.Void))
-}
+func (r *Report) Summary() string { return r.summary(abridge) }
 
-func (v *Verdict) problemLines() (lines []string) {
-	for _, p := range v.Problems {
-		lines = append(lines, p.Judge+": "+p.Text)
+// inFull returns a line for each finding.
+func inFull(findings []finding) (lines []string) {
+	for _, f := range findings {
+		lines = append(lines, f.text)
 	}
 	return lines
 }
 
-// repetitive matches the reasons that one outage causes many times.
-var repetitive = regexp.MustCompile(
-	`the last read ended with|read it after the cluster|no read follows|was marked down at`)
-
-// abridge keeps only the first of each kind of repetitive lines, and counts the others. It omits no corruption.
-func abridge(lines []string) (short []string) {
+// abridge keeps only the first finding of each repetitive kind, and counts the others.
+func abridge(findings []finding) (short []string) {
 	first, more := map[string]int{}, map[int]int{}
-	for _, line := range lines {
-		kind := repetitive.FindString(line)
-		if at, isRepeated := first[kind]; isRepeated && kind != "" && !corruption.MatchString(line) {
+	for _, f := range findings {
+		if at, isRepeated := first[f.kind]; isRepeated && f.isRepetitive {
 			more[at]++
 			continue
 		}
-		first[kind] = len(short)
-		short = append(short, line)
+		first[f.kind] = len(short)
+		short = append(short, f.text)
 	}
 	for at, n := range more {
 		short[at] += fmt.Sprintf(" (and %d more like this; see --verbose)", n)
@@ -56,21 +51,13 @@ func abridge(lines []string) (short []string) {
 	return short
 }
 
-// corruption matches the error of a read that has found no intact replica.
-var corruption = regexp.MustCompile(`corrupt|damaged`)
-
-func (r *Report) summary(problems, doubts []string) string {
-	f, v := &r.Facts, r.Verdict
-	s := &summary.Summary{Data: r.data(), Problems: problems, Doubts: doubts}
-	for _, why := range v.Void {
-		s.Worsen(r.classifyDoubt(why))
-	}
-	for _, p := range v.Problems {
-		outcome, advice := r.classify(p)
-		if outcome == summary.Broken && len(r.story.starvation) > 0 && isTimeout(p) {
-			outcome, advice = summary.Starved, adviceStarved
-		}
-		s.Worsen(outcome, advice)
+func (r *Report) summary(list func([]finding) []string) string {
+	f := &r.Facts
+	problems, doubts := r.problems(), r.doubts()
+	all := slices.Concat(doubts, problems)
+	s := &summary.Summary{Data: r.data(all), Problems: list(problems), Doubts: list(doubts)}
+	for _, one := range all {
+		s.Worsen(one.outcome, one.advice)
 	}
 	if len(r.story.starvation) > 0 && s.Outcome != summary.Passed && s.Outcome != summary.WrongData {
 		s.Add("The machine seems to have been too busy: %s.", strings.Join(r.story.starvation, "; "))
@@ -96,75 +83,13 @@ func (r *Report) summary(problems, doubts []string) string {
 	return s.String()
 }
 
-// classify returns the outcome that a problem causes, and the advice for it.
-func (r *Report) classify(p Problem) (summary.Outcome, string) {
-	switch p.Judge {
-	case "linearizable", "lost", "returned":
-		return summary.WrongData, adviceBug
-	case "read back":
-		if corruption.MatchString(p.Text) {
-			return summary.WrongData, adviceBug
-		}
-	case "copies":
-		if len(r.Facts.Inconsistent) > 0 {
-			return summary.WrongData, adviceBug
-		}
-	case "your objects":
-		if r.Facts.Cluster != nil && r.Facts.Cluster.Objects != nil {
-			return summary.WrongData, "check zeph health detail; " + adviceBug
-		}
-	case "failure reports":
-		return summary.Broken, adviceDown
-	case checkExpected:
-		if summary.IsTimeLimit(p.Text) && r.Facts.Clean > 0 {
-			return summary.TooSlow, adviceLate
-		}
-		return summary.Unexpected, adviceClaim
-	case "steps":
-		return r.classifyStep(p.Text)
-	}
-	return summary.Broken, adviceLogs
-}
-
-// classifyStep classifies a failure of a step. A record has only its text, and a text that is not recognized counts as
-// broken.
-func (r *Report) classifyStep(text string) (summary.Outcome, string) {
-	isFromScenario := strings.HasPrefix(text, "step ") && r.Facts.Clean > 0
-	switch {
-	case strings.Contains(text, "has corrupt or missing objects"):
-		return summary.WrongData, "zeph health detail names the objects, and says how to repair them"
-	case isFromScenario && strings.Contains(text, ": not within "):
-		return summary.TooSlow, adviceLate
-	case isFromScenario && strings.Contains(text, "the condition does not hold"):
-		return summary.Unexpected, adviceClaim
-	}
-	return summary.Broken, adviceLogs
-}
-
-// classifyDoubt returns the outcome of a run that is inconclusive for the given reason, and the advice for it.
-func (r *Report) classifyDoubt(why string) (summary.Outcome, string) {
-	switch {
-	case strings.HasPrefix(why, "your objects: "):
-		return summary.Unproven, "find out whether one of your clients removed these objects"
-	case strings.HasPrefix(why, noRandomFault):
-		return summary.Unproven, "raise the scenario's seconds, or inject its faults more often"
-	case strings.Contains(why, lowRate) && r.story.isHeldByFaults:
-		return summary.Unproven, "the faults held up the clients for most of the run, so shorten them or use more OSDs"
-	}
-	return summary.TooBusy, adviceBusy
-}
-
 // data returns what the run has shown about the stored data, assuming that it found no wrong data.
-func (r *Report) data() summary.Data {
+func (r *Report) data(all []finding) summary.Data {
 	f, v := &r.Facts, r.Verdict
-	isGap := func(p Problem) bool {
-		isAfterRun := p.Judge == "steps" && strings.HasPrefix(p.Text, "after the run: ")
-		return p.Judge == "read back" || isAfterRun
-	}
 	switch {
 	case v.Objects == 0, f.Cluster != nil && f.Cluster.Objects != nil && f.Cluster.Objects.Missing > 0:
 		return summary.Unverified
-	case f.Unfinished != "" || slices.ContainsFunc(v.Problems, isGap) || v.hasUndecided():
+	case f.Unfinished != "" || slices.ContainsFunc(all, func(one finding) bool { return one.leavesGap }):
 		return summary.NoneWrong
 	case f.Cluster == nil:
 		return summary.Intact
@@ -174,10 +99,6 @@ func (r *Report) data() summary.Data {
 		return summary.SampleIntact
 	}
 	return summary.Intact
-}
-
-func (v *Verdict) hasUndecided() bool {
-	return slices.ContainsFunc(v.Void, func(why string) bool { return strings.Contains(why, undecided) })
 }
 
 func (v *Verdict) hasProblem(checkers ...string) bool {
@@ -193,7 +114,7 @@ func (r *Report) describeClients(s *summary.Summary) {
 	reads := "and every read was correct"
 	if v.hasProblem("linearizable", "lost", "returned") {
 		reads = "but some reads were wrong"
-	} else if v.hasUndecided() {
+	} else if slices.ContainsFunc(r.doubts(), func(f finding) bool { return f.leavesGap }) {
 		reads = "but not every read could be checked"
 	} else if v.hasProblem("read back") {
 		reads = "and no read returned wrong data"

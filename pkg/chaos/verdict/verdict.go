@@ -33,12 +33,7 @@ func (v *Verdict) Late() bool {
 	return v.Result == Fail && !slices.ContainsFunc(v.Problems, func(p Problem) bool { return p.Judge != checkExpected })
 }
 
-// The summary recognizes these parts of the reasons in Verdict.Void.
-const (
-	noRandomFault = "no random fault was injected"
-	lowRate       = "operations per second completed"
-	undecided     = "its history could not be checked"
-)
+const lowRate = "operations per second completed"
 
 // linearizeTimeout bounds the linearizability check for one object.
 const linearizeTimeout = 20 * time.Second
@@ -48,6 +43,8 @@ type Verdict struct {
 	Result   Result    `json:"result"`
 	Problems []Problem `json:"problems"` // reasons why the run failed
 	Void     []string  `json:"void"`     // reasons why the run is inconclusive
+	// The kind of each reason in Void. Reports of release 0.8 and older have none.
+	VoidKinds []string `json:"void_kinds,omitempty"`
 
 	Operations int     `json:"operations"` // number of operations completed during the fault phase
 	Rate       float64 `json:"operations_per_second"`
@@ -74,6 +71,7 @@ type Problem struct {
 	// "failure reports" or "your objects".
 	Judge string `json:"judge"`
 	Text  string `json:"text"`
+	Kind  string `json:"kind,omitempty"` // such as "wrong data"; empty in reports of release 0.8 and older
 }
 
 // FaultEffect records how long a fault affected the cluster and its clients. Each Wait field is the time until an
@@ -96,8 +94,13 @@ type FalseDown struct {
 	At  time.Duration `json:"at_ns"`
 }
 
-func (v *Verdict) addProblem(checker, format string, args ...any) {
-	v.Problems = append(v.Problems, Problem{checker, fmt.Sprintf(format, args...)})
+func (v *Verdict) addProblem(checker, kind, format string, args ...any) {
+	v.Problems = append(v.Problems, Problem{checker, fmt.Sprintf(format, args...), kind})
+}
+
+func (v *Verdict) addDoubt(kind, format string, args ...any) {
+	v.Void = append(v.Void, fmt.Sprintf(format, args...))
+	v.VoidKinds = append(v.VoidKinds, kind)
 }
 
 // run is the record of a run, with the methods that the checkers need.
@@ -112,18 +115,18 @@ func Judge(recorded *record.Record) *Verdict {
 	if r.Facts.Unfinished == "" {
 		v.checkReadBack(r)
 	} else { // skip checkReadBack, which needs the final reads; checkLinearizable covers the earlier reads
-		v.addProblem("steps", "the run did not finish: %s", r.Facts.Unfinished)
+		v.addProblem("steps", kindOfFailure(unfinishedKind(&r.Facts)), "the run did not finish: %s", r.Facts.Unfinished)
 	}
 	for _, text := range r.Facts.Inconsistent {
-		v.addProblem("copies", "%s", text)
+		v.addProblem("copies", wrongData, "%s", text)
 	}
 	// A run that has not healed or finished says why, which is more useful than the number of PGs.
 	isExplained := r.Facts.Clean == 0 && (len(r.Facts.Failures) > 0 || r.Facts.Unfinished != "")
 	if want := r.Scenario.FinalPGs(); r.Facts.Scrubbed < want && !isExplained {
-		v.addProblem("copies", "%d of %d PGs were compared", r.Facts.Scrubbed, want)
+		v.addProblem("copies", notCompared, "%d of %d PGs were compared", r.Facts.Scrubbed, want)
 	}
-	for _, text := range r.Facts.Failures {
-		v.addProblem("steps", "%s", text)
+	for i, text := range r.Facts.Failures {
+		v.addProblem("steps", kindOfFailure(failureKind(&r.Facts, i)), "%s", text)
 	}
 	v.checkUserObjects(r)
 	v.measureFaults(r)
@@ -149,20 +152,20 @@ func (v *Verdict) checkUserObjects(r *run) {
 	}
 	objects := r.Facts.Cluster.Objects
 	if objects == nil {
-		v.addProblem(checker, "they were not compared")
+		v.addProblem(checker, notCompared, "they were not compared")
 		return
 	}
 	for _, text := range objects.Problems {
-		v.addProblem(checker, "%s", text)
+		v.addProblem(checker, wrongUserData, "%s", text)
 	}
 	if more := objects.Wrong - len(objects.Problems); more > 0 {
-		v.addProblem(checker, "%d more are not the same", more)
+		v.addProblem(checker, wrongUserData, "%d more are not the same", more)
 	}
 	for _, name := range objects.MissingNames {
-		v.Void = append(v.Void, fmt.Sprintf("%s: %s is missing; unless a client removed it, it was lost", checker, name))
+		v.addDoubt(missingUserData, "%s: %s is missing; unless a client removed it, it was lost", checker, name)
 	}
 	if more := objects.Missing - len(objects.MissingNames); more > 0 {
-		v.Void = append(v.Void, fmt.Sprintf("%s: %d more are missing", checker, more))
+		v.addDoubt(missingUserData, "%s: %d more are missing", checker, more)
 	}
 }
 
@@ -189,13 +192,13 @@ func (v *Verdict) countOperations(r *run) {
 		v.Rate = float64(v.Operations) / r.Facts.FaultsEnd.Seconds()
 	}
 	if v.Rate < workload.MinRate {
-		v.Void = append(v.Void, fmt.Sprintf("only %d %s, and a conclusive run needs at least %d",
-			int(v.Rate), lowRate, workload.MinRate))
+		v.addDoubt(fewOperations, "only %d %s, and a conclusive run needs at least %d",
+			int(v.Rate), lowRate, workload.MinRate)
 	}
 	// Ignore random faults of the kinds "ask" and "scrub", because they leave no entry in the faults file.
 	breaks := func(f scenario.Fault) bool { return scenario.KindName(f.Kind) != "ask" && f.Kind != "scrub" }
 	if slices.ContainsFunc(r.Scenario.Faults, breaks) && !r.hadFault() {
-		v.Void = append(v.Void, noRandomFault+": the scenario is too short for their intervals, or no daemon was eligible")
+		v.addDoubt(noFault, "no random fault was injected: the scenario is too short for their intervals, or no daemon was eligible")
 	}
 }
 
@@ -217,10 +220,10 @@ func (r *run) hadFault() bool {
 func (v *Verdict) checkLinearizable(r *run) {
 	found := history.Check(r.operations(), linearizeTimeout)
 	for i := range found.Violations {
-		v.addProblem("linearizable", "%v", &found.Violations[i])
+		v.addProblem("linearizable", wrongData, "%v", &found.Violations[i])
 	}
 	for _, object := range found.Undecided {
-		v.Void = append(v.Void, fmt.Sprintf("object %s: %s within %v", object, undecided, linearizeTimeout))
+		v.addDoubt(undecided, "object %s: its history could not be checked within %v", object, linearizeTimeout)
 	}
 }
 

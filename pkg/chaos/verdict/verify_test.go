@@ -290,7 +290,7 @@ func TestTable(t *testing.T) {
 	run := func(name string, result Result, problem string, detect Wait) *Report {
 		v := &Verdict{Result: result, Operations: 100, Heal: 3000, Faults: []FaultEffect{{Detect: detect, Serve: 1000}}}
 		if problem != "" {
-			v.Problems = []Problem{{problem, ""}}
+			v.Problems = []Problem{{Judge: problem}}
 		}
 		return &Report{Facts: record.Facts{Scenario: name, Moved: 20, LeastMoved: 10}, Verdict: v}
 	}

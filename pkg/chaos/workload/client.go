@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/pkg/chaos/internal/cause"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
@@ -205,7 +206,7 @@ func (u *Client) execute(ctx context.Context, lane string, kind history.Kind, ob
 	op.End = u.w.Now()
 	op.Outcome = outcomeOf(kind, err)
 	if err != nil && (op.Outcome == "unknown" || op.Outcome == record.Unchanged) {
-		op.Error = err.Error()
+		op.Error, op.Cause = err.Error(), cause.Of(err)
 	}
 	u.w.add(op)
 }

@@ -85,13 +85,14 @@ func createPool(a *app.App, cmd *cobra.Command, args app.Arguments) error {
 		if err != nil {
 			return err
 		}
-		if short, ok := shortpool.Parse(text); ok {
-			if m, err := c.Map(ctx); err == nil { // without the map, the advice is only shorter
-				pool, _ := m.PoolNamed(short.Pool)
-				short.Spread = shortpool.SpreadCommand(m, &pool)
-			}
+		m, err := c.Map(ctx)
+		if err != nil {
+			return a.PrintDone(raw, text) // the monitor's text says the same in more words
+		}
+		pool, _ := m.PoolNamed(args["name"])
+		if short, ok := shortpool.Of(m, &pool); ok {
 			effect := "its PGs are undersized"
-			if strings.Contains(text, "to serve clients") {
+			if short.Has < int(pool.MinSize) {
 				effect = "it cannot serve clients"
 			}
 			text = fmt.Sprintf("%v\n  it was created, but %s: %s\n  to remove it: zeph pool rm %s %[4]s --yes",

@@ -7,6 +7,7 @@ import (
 
 	"zeph/internal/measure"
 	"zeph/internal/summary"
+	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
 
@@ -52,8 +53,8 @@ func TestSummaryTellsFailuresApart(t *testing.T) {
 	for want, v := range map[string]sim.Violation{
 		"WRONG DATA: something was lost, corrupted or read incorrectly.\n": {What: "not linearizable (I1, I5)"},
 		"in the run. The data could not be fully checked.\n":               {What: "a notify is lost (I13)"},
-		"TOO SLOW: a time limit was missed. Nothing was lost.\n":           {What: notAsExpected, Text: "no gap over 1s: 2s"},
-		"the scenario predicts. Nothing was lost.\n":                       {What: notAsExpected, Text: "a gap over 1s: 0s"},
+		"TOO SLOW: a time limit was missed. Nothing was lost.\n":           {What: notAsExpected, Claim: scenario.NoGapOver},
+		"the scenario predicts. Nothing was lost.\n":                       {What: notAsExpected, Claim: scenario.GapOver},
 	} {
 		r := simResult{Report: &sim.Report{Violations: []sim.Violation{v}}}
 		if text := r.summary().String(); !strings.HasPrefix(text, "FAIL\n") || !strings.Contains(text, want) {

@@ -114,7 +114,7 @@ var aboutData = regexp.MustCompile(`^torn object|\(I(1|5|8|9|12|14|15)[,)]`)
 
 // classify returns the outcome that a violation causes, and the advice for it.
 func classify(v sim.Violation) (summary.Outcome, string) {
-	isLate := summary.IsTimeLimit(v.Text) || strings.Contains(v.Text, "did not hold within")
+	isLate := summary.IsTimeLimit(v.Claim) || v.LateStep
 	switch {
 	case aboutData.MatchString(v.What):
 		return summary.WrongData, adviceBug

@@ -67,6 +67,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 		if c.Next == nil {
 			c.Next = []string{}
 		}
+		c.Remedies = slices.Insert(c.Remedies, 0, status.Remedy{Kind: status.Inspect}) // see text.go
 		faults = append(faults, *c)
 	}
 	slices.SortStableFunc(faults, func(a, b status.Check) int {

@@ -480,7 +480,7 @@ func TestDownAdvice(t *testing.T) {
 		{wire.NoProgress, "for peers", "check the log and disk of osd.3"},
 	} {
 		v := &soft.View{Facts: soft.Facts{OSDs: map[osdmap.OSDID]*soft.OSD{3: {Reason: tc.reason}}}}
-		if got := downAdvice(v, &status.Going{OSD: 3, Waits: tc.waits, Silent: tc.reason == wire.Silent}); !strings.HasPrefix(got, tc.want) {
+		if got := downAdvice(v, &status.Going{OSD: 3, Waits: tc.waits, Silent: tc.reason == wire.Silent}).text; !strings.HasPrefix(got, tc.want) {
 			t.Errorf("%v, waits %q: got %q, want %q", tc.reason, tc.waits, got, tc.want)
 		}
 	}

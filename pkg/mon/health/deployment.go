@@ -17,37 +17,38 @@ const podsOf = "see why its pod is not ready: kubectl describe pod -l app.kubern
 const spareHost = "h4"
 
 // startOSDAdvice says how to start an OSD that has exited.
-func startOSDAdvice(v *soft.View, g *status.Going) string {
+func startOSDAdvice(v *soft.View, g *status.Going) advice {
+	start := reviveAdvice(fmt.Sprintf("start %v again", g.OSD), g.OSD)
 	switch v.Self.Deployment {
 	case soft.Compose:
 		verb := "start"
 		if g.Host == spareHost { // after a "down", an "up" without the host's profile creates no containers for it
 			verb = "up -d"
 		}
-		return fmt.Sprintf("start %v again: docker compose %s %s", g.OSD, verb, soft.ComposeService(g.OSD, g.Host))
+		return start.within("", ": docker compose "+verb+" "+soft.ComposeService(g.OSD, g.Host))
 	case soft.Kubernetes:
-		return fmt.Sprintf("start %v again; %sosd", g.OSD, podsOf)
+		return start.within("", "; "+podsOf+"osd")
 	}
-	where := ""
 	if g.Host != "" {
-		where = " on host " + g.Host
+		start = start.within("", " on host "+g.Host)
 	}
-	return fmt.Sprintf("start %v again%s: systemctl start zeph-osd@%d, or in a lab: zeph lab osd start %[3]d",
-		g.OSD, where, int32(g.OSD))
+	id := fmt.Sprint(int32(g.OSD))
+	return start.withCommands(": systemctl start zeph-osd@"+id, "zeph lab osd start "+id)
 }
 
 // silentOSDAdvice says how to bring back an OSD that does not respond. A container takes its address with it when it
 // exits, so there silence is the usual sign of that.
-func silentOSDAdvice(v *soft.View, g *status.Going) string {
+func silentOSDAdvice(v *soft.View, g *status.Going) advice {
 	switch v.Self.Deployment {
 	case soft.Compose:
 		service := soft.ComposeService(g.OSD, g.Host)
-		return startOSDAdvice(v, g) + "; if it is paused: docker compose unpause " + service
+		return startOSDAdvice(v, g).within("", "; if it is paused: docker compose unpause "+service)
 	case soft.Kubernetes:
 		return startOSDAdvice(v, g)
 	}
-	return fmt.Sprintf("if %v is paused, resume it: kill -CONT its process, or in a lab: zeph lab osd resume %d; "+
-		"otherwise check its host and network, and restart it if it has exited", g.OSD, int32(g.OSD))
+	return reviveAdvice(fmt.Sprintf("if %v is paused, resume it", g.OSD), g.OSD).
+		withCommands(": kill -CONT its process", fmt.Sprintf("zeph lab osd resume %d", int32(g.OSD))).
+		within("", "; otherwise check its host and network, and restart it if it has exited")
 }
 
 // missingMonAdvice says how to bring back a monitor that does not respond.
@@ -64,12 +65,12 @@ func missingMonAdvice(v *soft.View, name string) string {
 }
 
 // addOSDsAdvice says how to add OSDs.
-func addOSDsAdvice(v *soft.View) string {
+func addOSDsAdvice(v *soft.View) advice {
 	switch v.Self.Deployment {
 	case soft.Compose:
-		return "add OSDs: raise ZEPH_EXTRA in .env, and run docker compose up -d"
+		return advice{text: "add OSDs: raise ZEPH_EXTRA in .env, and run docker compose up -d"}
 	case soft.Kubernetes:
-		return "add OSDs: raise osd.replicas with helm upgrade"
+		return advice{text: "add OSDs: raise osd.replicas with helm upgrade"}
 	}
-	return "add OSDs with zeph-osd mkfs, or in a lab: zeph lab osd add"
+	return advice{text: "add OSDs"}.withCommands(" with zeph-osd mkfs", "zeph lab osd add")
 }

@@ -23,8 +23,8 @@ func TestAdviceOfDeployments(t *testing.T) {
 		v := &soft.View{Self: soft.Self{Name: "a", Deployment: name}}
 		own, extra := &status.Going{OSD: 3, Host: "h2"}, &status.Going{OSD: 6, Host: "3f9c1a7be204"}
 		all := strings.Join([]string{
-			startOSDAdvice(v, own), silentOSDAdvice(v, own), silentOSDAdvice(v, extra), missingMonAdvice(v, "b"),
-			addOSDsAdvice(v),
+			startOSDAdvice(v, own).text, silentOSDAdvice(v, own).text, silentOSDAdvice(v, extra).text, missingMonAdvice(v, "b"),
+			addOSDsAdvice(v).text,
 		}, "\n")
 		for _, text := range want {
 			if !strings.Contains(all, text) {

@@ -33,6 +33,7 @@
 //	sharedhost.go            replicas that separate take steps put on one host
 //	site.go                  disks that have moved to another machine
 //	loopback.go              advice for OSDs that advertise a loopback or lost address
+//	advice.go                the facts behind the advice that clients adapt
 //	deployment.go            advice whose commands depend on the tool that runs the daemons
 //	text.go                  message conventions and formatting
 package health

@@ -25,6 +25,7 @@ func checkMonsDown(v *soft.View) *status.Check {
 			missingMonAdvice(v, m.Missing[0]),
 			"if it is permanently lost, remove it and then add a replacement: zeph mon rm " + shellWord(m.Missing[0]),
 		},
+		Remedies: []status.Remedy{{Step: 1, Kind: status.Revive, Daemons: []string{"mon." + m.Missing[0]}}},
 	}
 	if len(m.Missing) == 1 {
 		c.Summary = fmt.Sprintf("mon.%s is not responding", m.Missing[0])
@@ -154,7 +155,8 @@ func checkUnconfirmed(v *soft.View) *status.Check {
 	}
 	if len(absent) > 0 {
 		ids := idList(absent[:min(len(absent), maxDetails)])
-		c.Next = append(c.Next, "start "+status.OSDNames(absent), findAdvice(v),
+		reviveAdvice("start "+status.OSDNames(absent), absent...).addTo(c)
+		c.Next = append(c.Next, findAdvice(v),
 			fmt.Sprintf("if they are permanently gone: zeph osd lost %s --yes", ids))
 	}
 	return c

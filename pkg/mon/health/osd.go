@@ -52,7 +52,7 @@ func checkDown(v *soft.View) *status.Check {
 	if v.Map.Has(osdmap.FlagNoUp) {
 		c.Next = append(c.Next, "no OSD can rejoin while the flag noup is set: zeph flag unset noup")
 	}
-	c.Next = append(c.Next, downAdvice(v, first))
+	downAdvice(v, first).addTo(c)
 	switch {
 	case first.IfFailed != "":
 		c.Why += first.OSD.String() + " may hold data that no other OSD has"
@@ -100,25 +100,25 @@ func downText(g *status.Going, earlier []status.Going) string {
 }
 
 // downAdvice returns what to do about an OSD that is down.
-func downAdvice(v *soft.View, g *status.Going) string {
+func downAdvice(v *soft.View, g *status.Going) advice {
 	start := startOSDAdvice(v, g)
 	switch reason := v.OSD(g.OSD).Reason; {
 	case g.Destroyed:
-		return fmt.Sprintf("start %v with an empty data directory", g.OSD)
+		return advice{text: fmt.Sprintf("start %v with an empty data directory", g.OSD)}
 	case lostAddrAdvice(v, g.OSD) != "":
-		return lostAddrAdvice(v, g.OSD)
+		return advice{text: lostAddrAdvice(v, g.OSD)}
 	case reason == wire.NoProgress:
-		return fmt.Sprintf("check the log and disk of %v: it replies to pings but is making no progress; it will rejoin once it recovers", g.OSD)
+		return advice{text: fmt.Sprintf("check the log and disk of %v: it replies to pings but is making no progress; it will rejoin once it recovers", g.OSD)}
 	case g.Waits != "" && reason != 0:
-		return peersAdvice(v, fmt.Sprintf("check the network between %v and its peers: it will rejoin once it can reach enough of them; %s", g.OSD, fullPackets))
+		return advice{text: peersAdvice(v, fmt.Sprintf("check the network between %v and its peers: it will rejoin once it can reach enough of them; %s", g.OSD, fullPackets))}
 	case g.Waits != "":
-		return fmt.Sprintf("wait: %v will rejoin automatically", g.OSD)
+		return waitAdvice("wait", g.OSD.String()+" will rejoin automatically")
 	case reason == wire.Blocked:
-		return peersAdvice(v, fmt.Sprintf("check the network between %v and its peers: %s", g.OSD, fullPackets))
+		return advice{text: peersAdvice(v, fmt.Sprintf("check the network between %v and its peers: %s", g.OSD, fullPackets))}
 	case g.Silent:
 		return silentOSDAdvice(v, g)
 	case reason == wire.Refused:
-		return "if its process is running, find out what is refusing connections to it; otherwise " + start
+		return start.within("if its process is running, find out what is refusing connections to it; otherwise ", "")
 	}
 	return start
 }
@@ -188,15 +188,15 @@ func checkTooFewOSDs(v *soft.View) *status.Check {
 	if n >= size {
 		return nil
 	}
-	return &status.Check{
+	c := &status.Check{
 		Code: "TOO_FEW_OSDS", Severity: status.Warn, Summary: fmt.Sprintf("the cluster has %s, but a new pool needs %d by default", units.CountText(n, "OSD"), size),
-		Why: "each replica needs its own OSD, so such a pool would be undersized",
-		Next: []string{
-			"zeph osd tree",
-			addOSDsAdvice(v),
-			fmt.Sprintf("if the cluster will stay this small, lower the default pool size: zeph config set mon osd_pool_default_size %d", max(1, n)),
-		},
+		Why:  "each replica needs its own OSD, so such a pool would be undersized",
+		Next: []string{"zeph osd tree"},
 	}
+	addOSDsAdvice(v).addTo(c)
+	c.Next = append(c.Next, fmt.Sprintf("if the cluster will stay this small, lower the default pool size: "+
+		"zeph config set mon osd_pool_default_size %d", max(1, n)))
+	return c
 }
 
 // promisedDrift is the maximum clock drift that leases tolerate, in parts per million (protocol 6.2).

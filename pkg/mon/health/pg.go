@@ -109,15 +109,15 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	case tooFew == d.all && len(needed) == 0:
 		c.Next = append(c.Next, "their pool's rule cannot place all replicas; see "+ruleCheck)
 	case agreeing == d.all && len(needed) == 0:
-		c.Next = append(c.Next, "wait a few seconds: the PGs are peering")
+		waitAdvice("wait a few seconds", "the PGs are peering").addTo(c)
 	case len(needed) > 0 && !slices.ContainsFunc(needed, func(id osdmap.OSDID) bool { return !slices.Contains(corrupt, id) }):
 		c.Next = append(c.Next, "they are waiting for corrupt replicas; see PG_COPY_DAMAGED")
 	case len(needed) > 0 && !slices.ContainsFunc(needed, v.Map.IsDown):
 		c.Next = append(c.Next, "the OSDs that they are waiting for are up, so check that they reach each other: zeph heartbeat matrix")
 	case len(needed) > 0:
-		c.Next = append(c.Next, startOrResume(v, needed)+" the OSDs that they are waiting for: "+status.OSDNames(needed))
+		startOrResume(v, "that they are waiting for", needed).addTo(c)
 	default:
-		c.Next = append(c.Next, startDown(v, ""))
+		startDown(v, "").addTo(c)
 	}
 	c.Next = append(c.Next, ifFailed(v, soft.Awaited, soft.MayHold)...)
 	return c
@@ -136,7 +136,7 @@ func ifFailed(v *soft.View, kinds ...soft.Need) []string {
 }
 
 // startDown returns advice to start the OSDs that are down. The advice includes the given reason.
-func startDown(v *soft.View, why string) string {
+func startDown(v *soft.View, why string) advice {
 	var ids []osdmap.OSDID
 	for id, o := range v.Map.OSDs() {
 		if !o.Up {
@@ -144,18 +144,19 @@ func startDown(v *soft.View, why string) string {
 		}
 	}
 	if len(ids) == 0 {
-		return "all OSDs are up, so check that they reach each other: zeph heartbeat matrix"
+		return advice{text: "all OSDs are up, so check that they reach each other: zeph heartbeat matrix"}
 	}
-	return startOrResume(v, ids) + " the OSDs that are down" + why + ": " + status.OSDNames(ids)
+	return startOrResume(v, "that are down"+why, ids)
 }
 
-// startOrResume returns the verb to use in advice about down OSDs: "resume or start" if any of them may be paused, and
-// "start" otherwise.
-func startOrResume(v *soft.View, ids []osdmap.OSDID) string {
-	if slices.ContainsFunc(ids, v.MayBePaused) {
-		return "resume or start"
+// startOrResume returns advice to start down OSDs, or to resume them if any may be paused.
+func startOrResume(v *soft.View, which string, ids []osdmap.OSDID) advice {
+	a := reviveAdvice("start the OSDs "+which+": "+status.OSDNames(ids), ids...)
+	a.MayBePaused = slices.ContainsFunc(ids, v.MayBePaused)
+	if a.MayBePaused {
+		return a.within("resume or ", "")
 	}
-	return "start"
+	return a
 }
 
 // answers reports whether a PG's primary can serve queries about the PG, meaning that it is up and has reported the PG.
@@ -241,11 +242,11 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	case tooFew == d.all && (len(osds.Down) == 0 || ruleCheck == "POOL_TOO_FEW_PLACES"):
 		c.Next = append(c.Next, "their pool's rule cannot place all replicas; see "+ruleCheck)
 	case osds.NoPlace && noPlace == d.all && len(osds.Down) > 0:
-		c.Next = append(c.Next, startDown(v, ", because CRUSH finds no others for the missing "+parts))
+		startDown(v, ", because CRUSH finds no others for the missing "+parts).addTo(c)
 	case slices.ContainsFunc(osds.Down, func(g status.Going) bool { return g.In }):
-		c.Next = append(c.Next, startDown(v, ", which is faster than recovering their data"))
-	case left.recovering > 0:
-		c.Next = append(c.Next, cmp.Or(advice, "wait: recovery is in progress"))
+		startDown(v, ", which is faster than recovering their data").addTo(c)
+	case left.recovering > 0 && advice == "":
+		waitAdvice("wait", "recovery is in progress").addTo(c)
 	default:
 		c.Next = append(c.Next, cmp.Or(advice, "if recovery does not start, find out what the PGs wait for: zeph pg ls"))
 	}
@@ -266,7 +267,7 @@ func checkCorruptCopies(v *soft.View, pgs []pgWithState) *status.Check {
 		Why: "an OSD could not read these replicas when it started, or has lost writes to them, so a disk, cable or memory is failing. Each counts as missing until it has been backfilled",
 	}
 	look, damaged, stuck := "", osdmap.NoOSD, osdmap.NoOSD
-	advice := "wait: the replica is backfilled from the others automatically"
+	remedy := waitAdvice("wait", "the replica is backfilled from the others automatically")
 	var d details
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
@@ -287,7 +288,7 @@ func checkCorruptCopies(v *soft.View, pgs []pgWithState) *status.Check {
 			text += " and may have held acknowledged writes that no reachable OSD has"
 		case stall.Why != "":
 			text += ", and is not backfilled because " + stall.Why
-			advice = stall.Next
+			remedy = advice{text: stall.Next}
 		case status.HasState(state, "active"):
 			text += " and is being backfilled from the others"
 		}
@@ -297,10 +298,12 @@ func checkCorruptCopies(v *soft.View, pgs []pgWithState) *status.Check {
 		return nil
 	}
 	c.Summary, c.Detail = aboutPGs(d.all, "has a corrupt replica", "have corrupt replicas"), d.list()
-	c.Next = []string{cmp.Or(look, "zeph osd tree"), advice}
-	if stuck != osdmap.NoOSD {
+	c.Next = []string{cmp.Or(look, "zeph osd tree")}
+	if stuck == osdmap.NoOSD {
+		remedy.addTo(c)
+	} else {
 		c.Severity = status.Err
-		c.Next = append(c.Next[:1], "start the OSDs that these PGs are waiting for",
+		c.Next = append(c.Next, "start the OSDs that these PGs are waiting for",
 			fmt.Sprintf("if there are none, abandon that replica and any writes that only it had: stop %v, then run zeph osd lost %d --yes",
 				stuck, int32(stuck)))
 	}

@@ -78,8 +78,9 @@ func checkTooFewDomains(v *soft.View) *status.Check {
 			sizeText(&first.Pool), ruleName(v.Map, &first.Pool), first.Found, first.Cause) + otherPools(len(pools)),
 		Why:  "even when all OSDs are up and in, its PGs are undersized or stay on OSDs that the rule no longer chooses",
 		Next: slices.Concat([]string{"zeph osd tree"}, shortPoolAdvice(v.Map, first), namesakeAdvice(v)),
-
-		Spread: shortpool.SpreadCommand(v.Map, &first.Pool),
+	}
+	if short, ok := shortpool.Of(v.Map, &first.Pool); ok {
+		c.Shortage = (*status.Shortage)(&short)
 	}
 	var d details
 	for i := range pools {

@@ -38,7 +38,7 @@ func checkUnfound(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
 	c.Next = []string{fmt.Sprintf("zeph pg unfound list %v", first)}
 	if len(v.Down) > 0 && othersMayHave {
-		c.Next = append(c.Next, startDown(v, ", because one of them may have the objects"))
+		startDown(v, ", because one of them may have the objects").addTo(c)
 		c.Next = append(c.Next, ifFailed(v, soft.Awaited)...) // the PG gives up no object while it waits for an OSD
 	}
 	pool, _ := v.Map.Pool(first.Pool)
@@ -121,7 +121,7 @@ func checkCorrupt(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 		c.Why = whyCorrupt(corrupt, mayReturn(v))
 		c.Next = c.Next[:1]
 		if mayReturn(v) {
-			c.Next = append(c.Next, startDown(v, ", because one of them may have the objects"))
+			startDown(v, ", because one of them may have the objects").addTo(c)
 		}
 		advice := adviseOnLost(v, pgs, mayName, func(p *soft.PG) bool { return p.PGStat.Damaged > 0 })
 		c.Next = append(c.Next, advice...)

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"zeph/pkg/chaos/internal/cause"
+	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 )
 
@@ -75,7 +77,7 @@ func (c *Cluster) Do(ctx context.Context, f targets.Fault) error {
 	isPausedByUs := before.state == targets.Paused && c.stateOf(f.Daemon) == targets.Paused
 	isNetworkFault := slices.Contains(targets.NetworkVerbs, f.Verb)
 	if before.state != targets.Running && !isPausedByUs && !isNetworkFault {
-		return fmt.Errorf("%s is not running", f.Daemon)
+		return cause.Errorf(record.Exited, "%s is not running", f.Daemon)
 	}
 	entry, j := &fault{Fault: f, Incarnation: before.incarnation}, c.journal
 	forget := func() { j.Faults = without(j.Faults, entry) }

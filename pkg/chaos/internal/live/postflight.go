@@ -3,10 +3,11 @@ package live
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
+	"zeph/pkg/chaos/internal/cause"
+	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/lab"
 	"zeph/pkg/status"
@@ -38,14 +39,14 @@ func (s *snapshot) checkRestored(before members) error {
 	for _, name := range before.names() {
 		isVoting := func(mon status.Mon) bool { return "mon."+mon.Name == name && isInQuorum(&mon) }
 		if _, isUp := now[name]; isOSD(name) && !isUp {
-			errs = append(errs, fmt.Errorf("%s is down", name))
+			errs = append(errs, cause.Errorf(record.NoReply, "%s is down", name))
 		} else if !isOSD(name) && !slices.ContainsFunc(s.mons.Mons, isVoting) {
-			errs = append(errs, fmt.Errorf("%s is not in the quorum", name))
+			errs = append(errs, cause.Errorf(record.NoReply, "%s is not in the quorum", name))
 		}
 	}
 	if i := slices.IndexFunc(s.pgs.PGs, func(pg status.PG) bool { return !isIntact(&pg) }); i >= 0 {
 		pg := &s.pgs.PGs[i]
-		errs = append(errs, fmt.Errorf("pg %s of pool %s has corrupt or missing objects", pg.PG, pg.Pool))
+		errs = append(errs, cause.Errorf(record.Corrupt, "pg %s of pool %s has corrupt or missing objects", pg.PG, pg.Pool))
 	}
 	return errors.Join(errs...)
 }
@@ -55,7 +56,7 @@ func (s *snapshot) checkRestored(before members) error {
 func (c *Cluster) checkProcesses(ctx context.Context) error {
 	return targets.InParallel(c.members.names(), func(name string) error {
 		if p, err := c.deployment.inspect(ctx, name); err == nil && p.state != targets.Running {
-			return fmt.Errorf("%s is not running", name)
+			return cause.Errorf(record.Exited, "%s is not running", name)
 		}
 		return nil
 	})

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"zeph/internal/shell"
+	"zeph/pkg/chaos/internal/cause"
+	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
@@ -93,7 +95,7 @@ const obstructingFlags = osdmap.FlagPause | osdmap.FlagNoUp | osdmap.FlagNoDown 
 func (s *snapshot) checkHealth() error {
 	for _, mon := range s.mons.Mons {
 		if !isInQuorum(&mon) {
-			return fmt.Errorf("mon.%s is not in the quorum", mon.Name)
+			return cause.Errorf(record.NoReply, "mon.%s is not in the quorum", mon.Name)
 		}
 	}
 	if flags := s.m.Flags() & obstructingFlags; flags != 0 {
@@ -101,7 +103,7 @@ func (s *snapshot) checkHealth() error {
 	}
 	for id := range s.m.OSDs() {
 		if s.m.IsIn(id) && s.m.IsDown(id) {
-			return fmt.Errorf("%v is down", id)
+			return cause.Errorf(record.NoReply, "%v is down", id)
 		}
 	}
 	if _, size := poolShape(s.m); size == 0 {
