@@ -137,7 +137,7 @@ pkg/learn/internal/osdlab io    core,history,internal/sequence,internal/lineproc
 pkg/learn            io    internal/policyproc,page,lab,sim,learn/internal/osdlab,internal/placer    yaml
 internal/s3pools     io    client,internal/s3backup                          -
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
-pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/terminal  cobra,pflag
+pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/terminal,internal/guard  cobra,pflag
 pkg/cli/render       io    client,units,internal/terminal                    -
 pkg/cli/cmdline      io    client,scenario                                   cobra,pflag
 pkg/cli/localfile    io    cli/cmdline                                       -

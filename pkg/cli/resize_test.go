@@ -17,7 +17,7 @@ func TestResize(t *testing.T) {
 		want string
 	}{
 		{"zeph pool set sim pg_num 2", 1, "does not merge"},
-		{"zeph pool set sim pg_num 8 --dry-run", 0, "requires the feature pg_split"},
+		{"zeph pool set sim pg_num 8 --dry-run", 0, "would require the feature pg_split"},
 		{"zeph pool set sim pg_num 8 --dry-run", 0, "dry run: nothing was changed"},
 		{"zeph features", 0, "pg_split            client  no"},
 		{"zeph ceph osd pool set sim pg_num 8", 0, "the target pg_num 8"},

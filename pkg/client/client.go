@@ -215,9 +215,15 @@ func (c *Client) reportWaiting(tok core.Token, w *waiter) {
 	why, waits := w.why, c.waiting[tok] == w
 	w.pending = false
 	c.mu.Unlock()
-	if waits && why != "" {
-		c.cfg.OnWaiting(why)
+	if !waits || why == "" {
+		return
 	}
+	if c.now.Load() == nil { // still connecting
+		if down := whyProxyIsDown(c.cfg.Cluster.Proxy); down != "" {
+			why = down + "; " + proxyAdvice
+		}
+	}
+	c.cfg.OnWaiting(why)
 }
 
 // do submits an operation to the core (the objecter state machine) and waits for its result.

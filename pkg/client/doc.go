@@ -37,6 +37,7 @@
 //
 //	client.go      Client: connects and passes operations to the core (pkg/objecter)
 //	seeds.go       Connect: finds the monitors, even if the cluster file is outdated
+//	proxy.go       recognizes a relay or tunnel that is not running
 //	open.go        Open: finds the cluster and the key as the command line does
 //	key.go, login.go finds the client's key; LogIn
 //	command.go     commands for monitors and OSDs

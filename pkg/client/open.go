@@ -86,6 +86,9 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 	case errors.Is(err, wire.WrongCluster):
 		return nil, &OpenError{err, path + " is from an earlier cluster: replace it with the current cluster's file"}
 	case o.Cluster.Proxy != "":
+		if down := whyProxyIsDown(o.Cluster.Proxy); down != "" {
+			return nil, &OpenError{&proxyError{down + ", which " + path + " names", err}, proxyAdvice}
+		}
 		return nil, &OpenError{err, "check that the proxy " + o.Cluster.Proxy + " and the cluster are running; their addresses are from " + path +
 			"; if the cluster was recreated, replace that file with the output of zeph relay config"}
 	}

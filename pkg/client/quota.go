@@ -43,14 +43,35 @@ func (p Pool) withQuota(ctx context.Context, err error) error {
 		// Clones do not count toward quotas.
 		bytes := pool.StoredBytes - min(pool.StoredBytes, pool.SnapBytes)
 		objects := pool.Objects - min(pool.Objects, pool.Clones)
+		reached := quotaError{pool: pool.Name}
 		if pool.QuotaBytes > 0 && bytes >= pool.QuotaBytes {
 			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
 				err, units.CountText(int(bytes), "byte"), pool.QuotaBytes)
+			reached.bytes = true
 		}
 		if pool.QuotaCount > 0 && objects >= pool.QuotaCount {
 			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
 				err, units.CountText(int(objects), "object")+status.WithChunks, pool.QuotaCount)
+			reached.objects = true
+		}
+		if reached.bytes || reached.objects {
+			reached.error = err
+			return reached
 		}
 	}
 	return err
+}
+
+// quotaError is the error of a write to a pool that has reached a quota.
+type quotaError struct {
+	error
+	pool           string
+	bytes, objects bool
+}
+
+func (e quotaError) Unwrap() error { return e.error }
+
+// ReachedQuotas tells the command line which quotas to name in its advice.
+func (e quotaError) ReachedQuotas() (pool string, bytes, objects bool) {
+	return e.pool, e.bytes, e.objects
 }

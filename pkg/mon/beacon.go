@@ -23,6 +23,7 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 		l.c.fail(a, wire.Overtaken.Errorf("%v: incarnation %v is not up in epoch %d", b.OSD, b.GID, l.c.st.Epoch()))
 		return
 	}
+	l.logGivenUp(b)
 	id := l.c.st.identify(a.entity, a.who)
 	l.soft.Beacon(l.c.st.m, history{l.c.st}, l.c.now.Mono, b, id.isProven())
 	l.soft.OSD(b.OSD).Lacks = a.lacks

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"zeph/internal/compat"
+	"zeph/internal/guard"
 	"zeph/pkg/core"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
@@ -67,10 +68,25 @@ func (b *boot) plan(l *leader, d *draft) verdict {
 		l.refuse(b.asker, wire.Denied.Errorf("boot of %v: %v", id, err))
 		return done
 	}
+	if o.Destroyed {
+		b.warnOfIgnoredOptions(l, d)
+	}
 	d.endReservation(id)
 	d.note("info", l.c.entity.String(), text)
 	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) { l.c.reply(b.asker, &wire.Done{Epoch: e}, nil) })
 	return planned
+}
+
+// warnOfIgnoredOptions logs the class and weight that a replacement disk has asked for in vain. A weight that merely
+// follows from the disk's size is left to the health check OSD_WEIGHT_MISMATCH.
+func (b *boot) warnOfIgnoredOptions(l *leader, d *draft) {
+	var weight *crush.Weight
+	if w := weightFor(b.ask); b.ask.Weight != 0 && b.ask.Size != 0 && !soft.Fits(w, b.ask.Size) {
+		weight = &w
+	}
+	for _, text := range guard.IgnoredOptions(d.m.Crush(), b.ask.OSD, b.ask.Class, weight) {
+		d.note("warn", l.c.entity.String(), text)
+	}
 }
 
 // boot handles an OSD's request to be marked up.

@@ -54,7 +54,7 @@ func duringChaos(h status.Health, run *status.ChaosRun) status.Health {
 	for i := range h.Checks {
 		c := &h.Checks[i]
 		if slices.Contains(chaosSymptoms, c.Code) {
-			c.Next = []string{run.Advice()}
+			c.Next, c.Remedies = []string{run.Advice()}, []status.Remedy{{}} // to be shown as it is
 		}
 		if c.Code == "OSDMAP_FLAGS" {
 			c.Why = "the chaos run may have set it"

@@ -19,11 +19,11 @@ var osdCommands = map[string]command{
 	"osd drain":            {args: "id ids yes force", change: osdDrain},
 	"osd reweight":         {args: "id weight", change: osdReweight},
 	"osd primary-affinity": {args: "id weight", change: osdAffinity},
-	"osd lost":             {args: "id ids yes force", change: osdLost, inDoubt: true},
-	"osd destroy":          {args: "id ids yes force", change: osdDestroy, inDoubt: true},
-	"osd purge":            {args: "id ids yes force", change: osdPurge, inDoubt: true},
-	"osd replace":          {args: "id ids yes force", change: osdReplace, inDoubt: true},
-	"osd retire":           {args: "id ids yes", change: osdRetire},
+	"osd lost":             {args: "id ids yes force", change: reportingLoss(osdLost), inDoubt: true},
+	"osd destroy":          {args: "id ids yes force", change: reportingLoss(osdDestroy), inDoubt: true},
+	"osd purge":            {args: "id ids yes force", change: reportingLoss(osdPurge), inDoubt: true},
+	"osd replace":          {args: "id ids yes force", change: reportingLoss(osdReplace), inDoubt: true},
+	"osd retire":           {args: "id ids yes", change: reportingLoss(osdRetire)},
 	"osd set-group":        {args: "flags who", change: osdSetGroup},
 	"osd unset-group":      {args: "flags who", change: osdUnsetGroup},
 	"osd new":              {args: "id store", change: osdNew},
@@ -183,7 +183,7 @@ func checkRemovable(v *view, id osdmap.OSDID, o *osdmap.OSD, a args) error {
 	s := query.SafeToDestroy(v.View, []osdmap.OSDID{id})
 	switch {
 	case s.Unknown != "":
-		return fmt.Errorf("%v: cannot tell yet whether its data is needed: %s (--force removes it anyway)", id, s.Unknown)
+		return fmt.Errorf("%v: cannot tell yet whether its data is needed: %s; see zeph health detail, and try again", id, s.Unknown)
 	case !s.Safe:
 		return fmt.Errorf("%v is still needed: pg %s: %s; wait until all PGs are active+clean, or discard the data with --force", id, s.Bad[0].PG, s.Bad[0].Why)
 	}

@@ -3,6 +3,7 @@ package mon
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -271,8 +272,9 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 	if p == before {
 		return outcome{text: text + " already", unchanged: true}, nil
 	}
-	if p.MinSize != before.MinSize && p.MinSize == p.Size-p.Size/2 && !strings.Contains(text, "min_size") {
-		text += fmt.Sprintf(", and min_size is now %d", p.MinSize)
+	setsMinSize := slices.ContainsFunc(given, func(s wire.Setting) bool { return s.Name == "min_size" })
+	if !setsMinSize && p.Size != before.Size {
+		text += followSize(&p, &before)
 	}
 	if err := checkPool(d, &p); err != nil {
 		return outcome{}, fmt.Errorf("pool %s: %w", p.Name, err)
@@ -289,7 +291,25 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 			text += "; " + optIn
 		}
 	}
-	return outcome{text: text}.withPool(d, p)
+	o, err := outcome{text: text}.withPool(d, p)
+	if p.MinSize == p.Size && p.Size > 1 && (setsMinSize || p.Size != before.Size) {
+		o.warning += "; min_size equals the size, so if any OSD of a PG fails, that PG blocks until it has recovered"
+	}
+	return o, err
+}
+
+// followSize lowers a min_size that was the old size's default along with the size, but not below 2, at which a write
+// still survives the loss of a disk. It returns a clause that states min_size.
+func followSize(p, before *osdmap.Pool) string {
+	const leastRedundant = 2
+	wasDefault := before.MinSize == before.Size-before.Size/2
+	if wasDefault && p.Size < before.Size && p.Size >= leastRedundant {
+		p.MinSize = max(p.Size-p.Size/2, leastRedundant)
+	}
+	if p.MinSize == before.MinSize {
+		return fmt.Sprintf(", and min_size stays %d", p.MinSize)
+	}
+	return fmt.Sprintf(", and min_size is now %d", p.MinSize)
 }
 
 // setPool sets one property of a pool. Unless confirmed is true, it rejects a read lease that is too long for the

@@ -55,6 +55,7 @@
 //	boot.go, goodbye.go, upthru.go, pgtemp.go   requests from OSDs
 //	joins.go                                    batches the boots of OSDs that join together
 //	osdid.go                                    free OSD ids, and errors for an id that is taken
+//	loss.go                                     names the data that an operator gives up
 //	replace.go, retire.go, noout.go             replaces and retires disks; noout for single OSDs and buckets
 //	orphans.go                                  records the objects that OSDs keep outside any PG
 //	beacon.go, trim.go                          handles beacons; trims maps that no PG needs

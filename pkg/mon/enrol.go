@@ -182,7 +182,9 @@ func (e *enrolment) askAny(cmd *wire.Command, then func([]byte)) {
 			e.notBefore = e.c.now.Mono + askPause
 			e.warnOnce("the cluster rejected the request to add this monitor; retrying", ev.Err)
 		case e.c.cfg.Joins && e.c.leader.IsZero() && e.c.now.After(e.since+joinWait):
-			e.warnOnce("waiting to join, but no monitor leads: "+core.LostMonitorsAdvice, ev.Err)
+			// This monitor cannot tell a cluster without a quorum from one that only it cannot reach.
+			e.warnOnce("waiting to join, but no leader has replied; run zeph mon raft on another monitor's host, and if "+
+				"that shows a leader, check the firewall and the MTU between that host and this one", ev.Err)
 		}
 	})
 }

@@ -59,6 +59,9 @@ func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 		return "", err
 	}
 	text := fmt.Sprintf("the cluster requires the feature %v from now on, which excludes ", f)
+	if a.isTrue(dryRun) {
+		text = fmt.Sprintf("the cluster would require the feature %v, which excludes ", f)
+	}
 	if f.Client() == 0 {
 		value := strconv.FormatUint(uint64(f), 16)
 		d.config = append(slices.Clip(d.config), configEdit{Who: featureTarget, Name: f.String(), Value: value})

@@ -68,7 +68,8 @@ func outdatedError(v *soft.View, code wire.Code) *wire.Error {
 	return code.Errorf("%s. %s", v.OutdatedSummary(), outdatedNext)
 }
 
-const outdatedNext = "Stop the monitors and recover their state from the OSDs, which keep their data: zeph-mon recover --from-osds --help"
+const outdatedNext = "If a monitor started before its disk was mounted, restart it with that disk. " +
+	"Otherwise stop the monitors and recover their state from the OSDs, which keep their data: zeph-mon recover --from-osds --help"
 
 // cancelChanges cancels all queued intents except evidence.
 func (l *leader) cancelChanges() {

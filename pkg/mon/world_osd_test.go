@@ -204,7 +204,7 @@ func (w *world) setPGs(plain []string, opts options) {
 		Cause: opts["cause"], WriteBytes: opts.number("written", 0), WriteOps: opts.number("writes", 0), Clean: osdmap.Epoch(opts.number("clean", 0)),
 		Degraded: opts.number("degraded", 0), Blocked: opts.ids("blocked"), Anew: opts.ids("anew"),
 		Uncounted: opts["uncounted"] != "", Unfound: opts.number("unfound", 0), Damaged: opts.number("damaged", 0),
-		Clones: opts.number("clones", 0), CloneBytes: opts.number("cloned", 0),
+		GivenUp: opts.number("givenup", 0), Clones: opts.number("clones", 0), CloneBytes: opts.number("cloned", 0),
 		Lacking: opts.ids("lacking"), Missing: opts.number("missing", 0), Unjoined: opts.ids("unjoined"),
 		Incomplete: []osdmap.Epoch{osdmap.Epoch(opts.number("incomplete", 0))},
 	}

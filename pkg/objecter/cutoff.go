@@ -34,6 +34,7 @@ type path struct {
 	// or if the OSD has since replied to an operation.
 	silentSince time.Duration
 	reportedAt  time.Duration // when the monitors were last sent a report; 0 if never
+	needsTicket bool          // the last ping was not sent, because the client has no ticket
 }
 
 const (
@@ -69,6 +70,7 @@ func (o *Objecter) checkPaths() {
 	for op := o.ops.first; op != nil && o.now.Mono-op.begun >= slowAfter; op = op.next {
 		if op.sends > 0 && op.why == "" && !op.queued && op.sentTo.Entity.Kind() == wire.OSD && o.isUp(op.sentTo.Peer) {
 			o.pingPath(op.sentTo)
+			o.reportObstacle(op)
 		}
 	}
 }
@@ -104,7 +106,10 @@ func (o *Objecter) pingPath(to core.Dest) {
 		if errors.Is(ev.Err, core.ErrStill) || errors.Is(ev.Err, core.ErrTimeout) || errors.Is(ev.Err, core.ErrDown) {
 			p.silentSince = cmp.Or(p.silentSince, sent)
 		}
+		p.needsTicket = errors.Is(ev.Err, core.ErrNoTicket)
 		switch {
+		case p.needsTicket: // this says nothing about the OSD
+			p.lostSince, p.silentSince, p.reportedAt = 0, 0, 0
 		case errors.Is(ev.Err, core.ErrStill): // the OSD is hung (not reading), rather than partitioned
 			p.lostSince, p.reportedAt = 0, 0
 		case errors.Is(ev.Err, core.ErrReset), errors.Is(ev.Err, core.ErrQueueFull): // inconclusive
@@ -144,6 +149,32 @@ func (o *Objecter) ask(s core.Send, timeout time.Duration, then func(core.Answer
 	o.asks[t.N] = then
 	s.Epoch = o.epoch()
 	o.emit(core.Call{Send: s, Token: t, Timeout: timeout})
+}
+
+// obstacle returns what the client knows to be holding up an operation that it has tried to send, or "".
+func (o *Objecter) obstacle(op *op) string {
+	if p := o.paths.to[op.sentTo.Peer]; p != nil && p.needsTicket {
+		return "a new client with a key needs a ticket, and the monitors have not issued one; " +
+			"to see whether they have a quorum: zeph mon raft"
+	}
+	if o.maps.m == nil || op.kind == osdCommand {
+		return ""
+	}
+	pool, _ := o.maps.m.Pool(op.pg.Pool)
+	acting := slices.DeleteFunc(slices.Clone(op.interval.Acting), func(id osdmap.OSDID) bool { return id == osdmap.NoOSD })
+	if len(acting) == 0 || len(acting) >= int(pool.MinSize) {
+		return ""
+	}
+	return fmt.Sprintf("a PG of pool '%s' has fewer OSDs than its min_size of %d; for details: zeph status",
+		pool.Name, pool.MinSize)
+}
+
+// reportObstacle tells the caller when an operation's obstacle changes.
+func (o *Objecter) reportObstacle(op *op) {
+	if why := o.obstacle(op); why != op.obstacle {
+		op.obstacle = why
+		o.emit(Waiting{Token: op.token, Why: why})
+	}
 }
 
 // unreachedText returns an error suffix with the OSD's address if pings are not reaching the OSD, and "" otherwise.

@@ -20,6 +20,8 @@ type op struct {
 	trace uint32 // see Traced; 0 if not traced
 	what  string // name of the operation, used in error and status messages
 
+	obstacle string // as last reported; see Objecter.obstacle
+
 	pool  Pool // target pool; the id is filled in once resolved
 	obj   placement.Object
 	pg    osdmap.PGID // target PG; filled in once resolved
@@ -289,6 +291,8 @@ func (o *Objecter) describe(op *op) string {
 		return "waits: " + op.why
 	case op.queued:
 		return "queued: too many operations are in flight"
+	case op.obstacle != "" && o.obstacle(op) != "":
+		return "waits: " + o.obstacle(op)
 	case op.sends > 0 && len(op.calledPeers) == 0 && op.lastError != nil:
 		return fmt.Sprintf("%v replied: %v", op.lastErrorBy, op.lastError)
 	case op.sends > 0 && o.maps.doubt != "":

@@ -89,7 +89,7 @@ func (f *fetcher) reportOutdated() {
 	}
 	if !o.logged {
 		o.logged = true
-		f.log(core.Error, "the monitors have an old state: waiting until they are recovered (zeph-mon recover --from-osds)", "why", o.why, "epoch", f.epoch())
+		f.log(core.Error, "the monitors have an old state: waiting until they are recovered, or restarted with the right disks (zeph health detail)", "why", o.why, "epoch", f.epoch())
 	}
 	if (f.phase != up || o.other) && (o.sent == 0 || f.now.Mono-o.sent >= waitsEvery) {
 		o.sent = max(f.now.Mono, 1)

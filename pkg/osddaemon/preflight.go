@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/guard"
 	"zeph/pkg/client"
 	"zeph/pkg/crush"
 	"zeph/pkg/daemon"
@@ -67,6 +68,11 @@ func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error
 			return err
 		}
 	}
+	var weight *crush.Weight
+	if w, err := crush.ParseWeight(s.weight); err == nil {
+		weight = &w
+	}
+	s.overridden = append(s.overridden, guard.IgnoredOptions(m.Crush(), osdmap.OSDID(s.id), s.class, weight)...)
 	var at crush.Location
 	for word := range strings.FieldsSeq(s.location) {
 		kind, name, _ := strings.Cut(word, "=")

@@ -42,7 +42,7 @@ type settings struct {
 
 	store      osdmap.UUID        // UUID of the store for which the OSD id was reserved; zero if --id was given
 	siblings   *os.File           // see lockSiblings; nil unless the lock is held
-	overridden []string           // warnings about settings overridden by other settings
+	overridden []string           // warnings about settings that have no effect
 	started    []osd.ShownSetting // all settings and their origins, for operators
 }
 

@@ -36,6 +36,7 @@ type env struct {
 type counts struct {
 	readOps, readBytes, writeOps, writeBytes uint64 // client operations
 	recovered                                uint64 // bytes copied by recovery and backfill
+	givenUp                                  uint64 // unfound objects that an operator has deleted or reverted
 	corrupt                                  uint64 // number of times corruption was detected
 }
 

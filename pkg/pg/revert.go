@@ -396,6 +396,7 @@ func (v *reverter) reply() {
 	if req.mode == deleteOnRequest {
 		what = "deleted"
 	}
+	v.counts.givenUp += uint64(len(req.resolved))
 	text := fmt.Sprintf("pg %v: %s %s", v.cfg.PG, units.CountText(len(req.resolved), "object"), what)
 	older := v.group.membersWhere(func(q *peer) bool { return q.activated && q.predates(release04) })
 	switch left := v.recovery.countUnfound(); {

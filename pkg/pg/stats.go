@@ -18,7 +18,7 @@ func (pg *PG) Stat() wire.PGStat {
 		Clean: pg.oldestNeededEpoch(), Objects: pg.own.stats.Objects, Bytes: pg.own.stats.Bytes,
 		Damaged: pg.own.info.Inconsistent, Log: uint64(len(pg.own.log.entries)),
 		ReadOps: pg.counts.readOps, ReadBytes: pg.counts.readBytes, WriteOps: pg.counts.writeOps, WriteBytes: pg.counts.writeBytes,
-		Recovered: pg.counts.recovered, Born: pg.own.info.Born,
+		Recovered: pg.counts.recovered, GivenUp: pg.counts.givenUp, Born: pg.own.info.Born,
 	}
 	s.Scrubbed, s.DeepScrub = scrubDates(&pg.own.info)
 	s.Clones, s.CloneBytes = pg.own.stats.Clones, pg.own.stats.CloneBytes

@@ -319,6 +319,8 @@ type PGStat struct {
 	Mismatch CountMismatch `cbor:"52,keyasint,omitzero"`
 	// Zero from releases up to 0.7.
 	Unreadable UnreadableObjects `cbor:"63,keyasint,omitzero"`
+	// The unfound objects that operators have deleted or reverted since the OSD started; zero from releases up to 0.8.
+	GivenUp uint64 `cbor:"66,keyasint,omitzero"`
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
@@ -337,7 +339,8 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.Degraded == o.Degraded && s.Misplaced == o.Misplaced && s.Unfound == o.Unfound && s.Damaged == o.Damaged &&
 		s.ReadOps == o.ReadOps && s.ReadBytes == o.ReadBytes && s.WriteOps == o.WriteOps && s.WriteBytes == o.WriteBytes &&
 		s.Recovered == o.Recovered && s.ToRecover == o.ToRecover && s.Cause == o.Cause && s.Limit == o.Limit &&
-		s.Scrubbed == o.Scrubbed && s.Born == o.Born && s.Mismatch == o.Mismatch && s.Unreadable == o.Unreadable &&
+		s.Scrubbed == o.Scrubbed && s.Born == o.Born && s.GivenUp == o.GivenUp &&
+		s.Mismatch == o.Mismatch && s.Unreadable == o.Unreadable &&
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
 		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed) &&

@@ -23,6 +23,7 @@ type tickets struct {
 	got     time.Duration // when the monitors last replied, on the world's clock; 0 if never
 	renewAt time.Duration // when to request a new ticket
 	asking  chan struct{} // closed when the in-flight request completes; nil if there is none
+	failed  bool          // a request has got no reply
 }
 
 // ticketTick is the resolution of the coarse clock in which ticket timestamps are expressed.
@@ -89,6 +90,21 @@ func (t *tickets) current(ctx context.Context) ([]byte, error) {
 	}
 }
 
+// isAwaitingFirst reports whether this process has asked for a ticket, and no monitor has ever replied with one.
+func (t *tickets) isAwaitingFirst() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.got == 0 && (t.asking != nil || t.failed)
+}
+
+// withNoTicket adds core.ErrNoTicket to the error of a call that has found no session.
+func withNoTicket(err error) error {
+	if errors.Is(err, core.ErrDown) || errors.Is(err, core.ErrTimeout) {
+		return fmt.Errorf("%w: %w", err, core.ErrNoTicket)
+	}
+	return err
+}
+
 // request gets a ticket from a monitor and stores it. If no monitor replies, the old ticket remains in use, and the
 // peer that receives it decides whether it has expired.
 func (t *tickets) request(ctx context.Context) ([]byte, error) {
@@ -107,6 +123,7 @@ func (t *tickets) request(ctx context.Context) ([]byte, error) {
 		t.renewAt = now + noMonitorFor
 		return t.ticket, nil
 	case err != nil:
+		t.failed = true
 		return nil, err
 	}
 	claims, err := auth.OpenTicket(r.Ticket, t.id.Cluster)

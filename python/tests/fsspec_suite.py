@@ -176,6 +176,19 @@ def test_no_write_is_hidden(fs, pool):
     assert fs.cat("fs/old//name") == b"old" and "old//name" not in pool
 
 
+def test_rm_of_a_file_that_hides_a_directory(fs, pool):
+    for name in "a", "a/b", "a/b/c", "ab":
+        pool.put(name, b"1")
+    fs.rm("fs/a", recursive=True)
+    assert fs.find("fs") == ["fs/ab"]
+
+
+def test_mkdir_exist_ok(fs):
+    fs.pipe("fs/dir/a", b"1")
+    fs.mkdir("fs/dir", exist_ok=True)
+    pytest.raises(FileExistsError, fs.mkdir, "fs/dir", exist_ok=False)
+
+
 def test_mv_removes_only_what_it_has_copied(fs):
     fs.pipe({"fs/file": b"1", "fs/dir/a": b"2"})
     pytest.raises(IsADirectoryError, fs.mv, ["fs/file", "fs/dir"], ["fs/x", "fs/y"], recursive=True)

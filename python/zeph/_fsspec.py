@@ -18,6 +18,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import math
 import os
 import shutil
 import stat
@@ -232,8 +233,10 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             self._call.listed.update(dict.fromkeys(tree) | versions)
         return tree
 
-    def mkdir(self, path: str, create_parents: bool = True) -> None:
+    def mkdir(self, path: str, create_parents: bool = True, exist_ok: bool = True) -> None:
         """Only checks that the directory could exist. Libraries call this implicitly, so a typo must not create a pool."""
+        if not exist_ok and self.exists(path):
+            raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
         if self._strip_protocol(path):
             pool, name = self._split(path)
             with contextlib.suppress(NoAccess):
@@ -242,9 +245,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             _check_parents(pool, name)
 
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
-        if not exist_ok and self.exists(path):
-            raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
-        self.mkdir(path)
+        self.mkdir(path, exist_ok=exist_ok)
 
     def rmdir(self, path: str) -> None:
         if "/" not in self._strip_protocol(path):
@@ -431,13 +432,33 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
     @_bulk
     def rm(self, path: Any, recursive: bool = False, maxdepth: int | None = None) -> None:
         """Removes objects. A pool is emptied, but not removed."""
-        for one in paths.Selection(self, path, removes=True).expand(recursive, maxdepth):
+        selected = paths.Selection(self, path, removes=True).expand(recursive, maxdepth)
+        for one in selected:
             if version := self._call.listed.get(one):
                 self._remove(one, version)
             elif not recursive:
                 self.rm_file(one)
             elif one not in self._call.listed:  # a directory disappears with its last object
                 self._remove(one, None)
+        if recursive:
+            self._remove_hidden(set(selected), maxdepth)
+
+    def _remove_hidden(self, selected: set[str], maxdepth: int | None) -> None:
+        """Removes the directories that selected files of the same name have hidden. It scans each pool at most once."""
+        depths: dict[str, dict[str, float]] = {}    # how many levels to remove, by pool and file
+        for one in selected:
+            is_match = one in self._call.listed     # a pattern counts as one level
+            is_file = not is_match or self._call.listed[one] is not None
+            pool_name, _, name = one.partition("/")
+            if is_file and name and one.rpartition("/")[0] not in selected:
+                depths.setdefault(pool_name, {})[name] = (maxdepth or math.inf) - is_match
+        for pool_name, files in depths.items():
+            pool, _ = self._split(pool_name)
+            with contextlib.suppress(NoAccess):     # the client may be allowed to remove, but not to list
+                for info in pool.list(os.path.commonprefix([name + "/" for name in files])):
+                    above = enumerate(reversed(paths.parents(info.name)), 1)
+                    if paths.is_normal(info.name) and any(level <= files.get(parent, 0) for level, parent in above):
+                        self._remove(f"{pool_name}/{info.name}", info.version)
 
     def _remove(self, path: str, version: Version | None) -> None:
         with contextlib.suppress(NotFound, IsADirectoryError):

@@ -4,17 +4,39 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
+	"sync/atomic"
 )
 
 // patterns holds the values of --exclude.
-type patterns []*regexp.Regexp
+type patterns []*pattern
+
+type pattern struct {
+	glob       string
+	expression *regexp.Regexp
+	hasMatched atomic.Bool
+}
 
 // match reports whether a pattern matches a relative path with slashes, or one of its directories. The path of a
-// directory ends in a slash.
-func (ps patterns) match(path string) bool {
-	return slices.ContainsFunc(ps, func(p *regexp.Regexp) bool { return p.MatchString(path) })
+// directory ends in a slash. It records which patterns have matched, for unmatched.
+func (ps patterns) match(path string) (isExcluded bool) {
+	for _, p := range ps {
+		if p.expression.MatchString(path) {
+			p.hasMatched.Store(true)
+			isExcluded = true
+		}
+	}
+	return isExcluded
+}
+
+// unmatched returns the patterns that have matched no path so far.
+func (ps patterns) unmatched() (globs []string) {
+	for _, p := range ps {
+		if !p.hasMatched.Load() {
+			globs = append(globs, p.glob)
+		}
+	}
+	return globs
 }
 
 func parsePatterns(globs []string) (ps patterns, err error) {
@@ -23,7 +45,7 @@ func parsePatterns(globs []string) (ps patterns, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%q: %w", glob, err)
 		}
-		ps = append(ps, p)
+		ps = append(ps, &pattern{glob: glob, expression: p})
 	}
 	return ps, nil
 }

@@ -1,6 +1,7 @@
 package objectcmd
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -49,4 +50,16 @@ func FuzzPattern(f *testing.F) {
 			t.Errorf("%q does not match itself", name)
 		}
 	})
+}
+
+func TestUnmatchedPatterns(t *testing.T) {
+	ps, err := parsePatterns([]string{"*.tmp", "a.*", "/home/me/keep"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ps.match("a.tmp")
+	ps.match("keep/b")
+	if got := ps.unmatched(); !slices.Equal(got, []string{"/home/me/keep"}) {
+		t.Errorf("unmatched: %q", got)
+	}
 }

@@ -194,6 +194,12 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 			extra = append(extra, p)
 		}
 	}
+	for _, glob := range s.exclude.unmatched() {
+		if len(extra) > 0 {
+			s.a.Warn("--exclude %q matches nothing, so it protects nothing from --delete; patterns are relative to %s",
+				glob, s.result.Source)
+		}
+	}
 	if len(wanted) == 0 && s.fails.count == 0 {
 		if len(extra) > 0 && !s.result.DryRun {
 			unit := "file"

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
-	"zeph/pkg/wire"
 )
 
 // target is an object as the user writes it: POOL/NAME. The name may contain slashes, or be empty.
@@ -116,14 +116,33 @@ func withClient(a *app.App, cmd *cobra.Command, work func(context.Context, *clie
 	return errors.Join(withLibraryAdvice(work(cmd.Context(), c)), c.Close())
 }
 
+// quotaAdvice says how to get past the quotas that have caused an error, or returns "" if none is known to have.
+func quotaAdvice(err error) string {
+	var quota interface {
+		ReachedQuotas() (pool string, bytes, objects bool)
+	}
+	if !errors.As(err, &quota) {
+		return ""
+	}
+	pool, bytes, objects := quota.ReachedQuotas()
+	raise := "zeph pool quota " + shell.Quote(pool)
+	if bytes {
+		raise += " --bytes SIZE"
+	}
+	if objects {
+		raise += " --objects NUMBER"
+	}
+	return "remove objects, or raise the quota: " + raise + "; to wait for space add --wait-quota"
+}
+
 // withLibraryAdvice adds advice to an error from the client library.
 func withLibraryAdvice(err error) error {
 	includesAdvice := errors.Is(err, client.ErrNoSnap) && strings.Contains(err.Error(), "zeph snap ls")
 	if cmdline.Advice(err) != "" || includesAdvice {
 		return err
 	}
-	if e := new(wire.Error); errors.As(err, &e) && e.Code == wire.Full && !strings.Contains(e.Text, "its quota") {
-		return cmdline.WithAdvice(err, "remove objects or add OSDs; to see which OSDs are full: zeph osd df")
+	if advice := quotaAdvice(err); advice != "" {
+		return cmdline.WithAdvice(err, "%s", advice)
 	}
 	for _, e := range []struct {
 		is   error
@@ -136,7 +155,7 @@ func withLibraryAdvice(err error) error {
 		{client.ErrSwept, "zeph gc removed it as an interrupted put: put it again"},
 		{client.ErrChanged, "read it into a file, so that the read can start again: zeph get POOL/NAME FILE"},
 		{client.ErrDamaged, "find out what is wrong: zeph health detail; zeph pg ls"},
-		{client.ErrFull, "remove objects, raise the quota (zeph pool quota POOL --bytes SIZE) or add OSDs; to wait for space add --wait-quota"},
+		{client.ErrFull, "remove objects, or make room; zeph df shows the pools' quotas, and zeph osd df which OSDs are full"},
 		{client.ErrTimeout, "find out what is wrong: zeph status; to wait longer use --timeout"},
 	} {
 		if errors.Is(err, e.is) && !errors.Is(err, context.Canceled) {

@@ -37,7 +37,28 @@ func checkHeartbeat(v *soft.View) *status.Check {
 		d.add("%s", text)
 	}
 	c.Summary, c.Detail = aboutOSDs(ids, "cannot reach another OSD that is up", "cannot reach other OSDs that are up"), d.list()
+	// While the monitors can still mark an OSD down, a single reporter may itself be the cause.
+	if silent := unresponsivePeers(list, ids); len(silent) > 0 && (len(ids) > 1 || v.Map.Has(osdmap.FlagNoDown)) {
+		c.Summary = aboutOSDs(silent, "is marked up, but other OSDs cannot reach it", "are marked up, but other OSDs cannot reach them")
+	}
+	if v.Map.Has(osdmap.FlagNoDown) {
+		c.Why = "an unresponsive OSD blocks operations in its PGs, and the flag nodown keeps it from being marked down"
+		c.Next = slices.Insert(c.Next, 1, "to let the PGs continue without it: zeph flag unset nodown")
+	}
 	return c
+}
+
+// unresponsivePeers returns the OSDs that the reporters cannot reach. It returns nil if one of those is a reporter itself,
+// because then nothing shows which side is at fault.
+func unresponsivePeers(list []soft.LostHeartbeat, sortedReporters []osdmap.OSDID) (peers []osdmap.OSDID) {
+	for _, d := range list {
+		if _, reports := slices.BinarySearch(sortedReporters, d.Peer); reports {
+			return nil
+		}
+		peers = append(peers, d.Peer)
+	}
+	slices.Sort(peers)
+	return slices.Compact(peers)
 }
 
 // fullPackets is advice for finding a link that drops full-size packets. Such a link breaks heartbeats, because OSDs

@@ -113,10 +113,12 @@ func checkOutdated(v *soft.View) *status.Check {
 	}
 	c := &status.Check{
 		Code: "MON_OLD_STATE", Severity: status.Err, Summary: v.OutdatedSummary(),
-		Why: "their data directories were restored from a backup, or the monitors with the newest state were lost; until the state is recovered, the map is frozen and OSDs cannot boot",
+		Why: "a monitor may have started without its disk, or from a backup, or those with the newest state may be lost; " +
+			"until the state is recovered, the map is frozen and OSDs cannot boot",
 		Next: []string{
 			"zeph log", // the last log line shows when the state was last current
-			"stop all monitors; the OSDs can keep running",
+			"first check that each monitor's disk was mounted when it started; if not, stop it, mount the disk, and start it again",
+			"otherwise stop all monitors; the OSDs can keep running",
 			"recover the state of one monitor from the OSDs, as described in docs/operate/recover.md: zeph-mon recover --from-osds",
 		},
 	}

@@ -194,8 +194,10 @@ func checkTooFewOSDs(v *soft.View) *status.Check {
 		Next: []string{"zeph osd tree"},
 	}
 	addOSDsAdvice(v).addTo(c)
-	c.Next = append(c.Next, fmt.Sprintf("if the cluster will stay this small, lower the default pool size: "+
-		"zeph config set mon osd_pool_default_size %d", max(1, n)))
+	if n > 1 { // a size of 1 would turn replication off
+		c.Next = append(c.Next, fmt.Sprintf("if the cluster will stay this small, lower the default pool size: "+
+			"zeph config set mon osd_pool_default_size %d", n))
+	}
 	return c
 }
 

@@ -12,6 +12,7 @@ import (
 // Luminous. All sizes are in bytes, and 0 if unknown.
 type totals struct {
 	size, used, data float64 // of all OSDs that are in; data is the part of used that objects occupy
+	osds             float64 // how many OSDs those sums cover
 	devices          map[osdmap.OSDID]device
 	pools            map[osdmap.PoolID]allocation
 	isStale          bool // the manager has not heard from all PGs, so the pools look too small
@@ -59,6 +60,7 @@ func (t *totals) addStats(stats map[string]mapfile.Value, n *numbers) {
 	}
 	if hasSum {
 		t.size, t.used, t.data = n.read(sum, "kb")*1024, n.read(sum, "kb_used")*1024, n.read(sum, "kb_used_data")*1024
+		t.osds = n.read(sum, "num_osds")
 		t.isStale = t.isStale || t.size == 0 || n.read(stats, "num_pg_unknown") > 0
 	}
 	ratio := func(key string) osdmap.Ratio {

@@ -2,6 +2,7 @@ package pgsizes
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 
@@ -17,8 +18,9 @@ type Usage struct {
 	Pending   map[osdmap.OSDID]float64 // the bytes that each OSD gains once the backfills in progress have finished
 	PerWeight float64                  // the mean capacity for a CRUSH weight of 1, in bytes
 	Ratios    osdmap.Ratios
-	Estimated bool // the files do not have the usage of every OSD that is in
-	IsStale   bool // Ceph had no statistics for some PGs
+	Estimated bool   // the files do not have the usage of every OSD that is in
+	IsStale   bool   // Ceph had no statistics for some PGs
+	Mismatch  string // how the totals contradict each other or the map; empty if they add up
 }
 
 const (
@@ -73,6 +75,7 @@ func (s *Sizes) addUsage(m *osdmap.Map) error {
 	}
 	factors := e.factors(s.reported)
 	u := &Usage{OnDisk: e.onDisk(s.Of, factors), PerWeight: perWeight, Ratios: t.ratios, IsStale: t.isStale}
+	u.Mismatch = e.mismatch()
 	reported, _ := e.load(e.onDisk(s.reported, factors), e.holders)
 	held, _ := e.load(u.OnDisk, e.holders) // differs from reported by what --bytes adds
 	u.Pending, _ = e.load(u.OnDisk, func(pg *placement.Mapping) []osdmap.OSDID { return pg.Up })
@@ -90,6 +93,23 @@ func (s *Sizes) addUsage(m *osdmap.Map) error {
 	}
 	s.Usage = u
 	return nil
+}
+
+// mismatch says how the totals fail to add up, or returns "". The pools' totals keep a dead OSD after it is marked out,
+// and all totals lose it when the manager restarts, even if it is still in.
+func (e *estimator) mismatch() string {
+	const tolerance = 1.02 // the sums are not taken at one instant, and a smaller error hardly changes the result
+	var allocated float64
+	for pool := range e.table.Map().Pools() {
+		allocated += e.pools[pool.ID].data
+	}
+	switch {
+	case e.osds > 0 && e.osds*tolerance < float64(len(e.in)):
+		return fmt.Sprintf("its totals cover only %.0f of the %d OSDs that are in", e.osds, len(e.in))
+	case e.data > 0 && allocated > e.data*tolerance:
+		return "its pools occupy more space than its OSDs report"
+	}
+	return ""
 }
 
 // countedDB returns 1 if the totals include the separate metadata devices, and 0 if they do not.

@@ -149,6 +149,8 @@ func (f *forecast) space() *measure.Space {
 		s.Missing = "the size of these pools is unknown: " + render.OneLine(render.FirstOf(5, f.sizes.Unknown))
 	case f.sizes.Usage.IsStale:
 		s.Missing = "Ceph had no statistics for some PGs when it wrote the report"
+	case f.sizes.Usage.Mismatch != "":
+		s.Missing = "the report's numbers do not add up: " + f.sizes.Usage.Mismatch + " (use one from when all OSDs were up)"
 	default:
 		s.Checked = true
 	}

@@ -45,10 +45,12 @@ func TestCheck(t *testing.T) {
 			`"bluefs_single_shared_device":"1"`, `"bluefs_db_size":"536870912"`,
 			`"kb":4194304`, `"kb":6291456`, `"kb_used":1957236`, `"kb_used":2866004`,
 		}, "about 49.6 %"},
-		"no data":    {out, "", []string{"pool_stats", "x"}, "not checked, because the input has no sizes"},
-		"no disks":   {out, "", []string{"osd_sum", "x", "osd_metadata", "y"}, "not have the sizes of the OSDs"},
-		"no profile": {out, "", []string{`"k":`, `"x":`}, "not checked, because the size of these pools is unknown: ec"},
-		"stale":      {out, "", []string{`"num_pg_unknown":0`, `"num_pg_unknown":9`}, "not checked, because Ceph had no"},
+		"no data":           {out, "", []string{"pool_stats", "x"}, "not checked, because the input has no sizes"},
+		"no disks":          {out, "", []string{"osd_sum", "x", "osd_metadata", "y"}, "not have the sizes of the OSDs"},
+		"no profile":        {out, "", []string{`"k":`, `"x":`}, "not checked, because the size of these pools is unknown: ec"},
+		"OSD forgotten":     {out, "", []string{`"osd_sum":{`, `"osd_sum":{"num_osds":3,`, `"num_osds":4`, `"x":4`}, "only 3 of the 4 OSDs"},
+		"OSD still counted": {out, "", []string{`"allocated":629157888`, `"allocated":829157888`}, "do not add up"},
+		"stale":             {out, "", []string{`"num_pg_unknown":0`, `"num_pg_unknown":9`}, "not checked, because Ceph had no"},
 	} {
 		var cmd cobra.Command
 		var files mapinput.Flags

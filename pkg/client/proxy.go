@@ -1,0 +1,42 @@
+package client
+
+import (
+	"context"
+	"net"
+	"time"
+
+	"zeph/internal/socks"
+)
+
+// proxyAdvice is what to do about a proxy that accepts no connections.
+const proxyAdvice = "start the relay or tunnel; under Docker Compose: docker compose --profile relay up -d"
+
+// whyProxyIsDown returns a short description if there is a proxy and it accepts no connection, and otherwise "". That one
+// fact explains why no monitor replies, so it replaces their errors.
+func whyProxyIsDown(url string) string {
+	const patience = time.Second
+	proxy, err := socks.ParseProxy(url)
+	if url == "" || err != nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	c, err := new(net.Dialer).DialContext(ctx, "tcp", string(proxy))
+	if err == nil {
+		c.Close()
+	}
+	if err == nil || ctx.Err() != nil { // a slow link proves nothing
+		return ""
+	}
+	return "cannot connect to the proxy " + url
+}
+
+// proxyError is a failure to connect to a cluster whose proxy is down.
+type proxyError struct {
+	text  string
+	cause error
+}
+
+func (e *proxyError) Error() string { return e.text }
+
+func (e *proxyError) Unwrap() error { return e.cause }
