@@ -74,6 +74,7 @@ type findingKeeper interface {
 // salvaging is the interface through which the queue accesses recovery for an object that is corrupt everywhere.
 type salvaging interface {
 	proveLost(store.Key) (isLost bool, unasked []osdmap.OSDID)
+	needsOperator(store.Key) bool
 	search(store.Key)
 	collect(k store.Key, wantsOmap bool, then func(*remains))
 	giveUp(store.Key, *remains) (bool, *wire.Error)

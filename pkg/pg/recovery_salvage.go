@@ -46,15 +46,15 @@ type salvageJob struct {
 	then      func(*remains)
 }
 
-// proveLost reports whether an object for which isCorruptEverywhere holds is lost for certain. If it is not, either the
-// returned OSDs may have it and cannot be asked, or recovery is still working on it.
+// proveLost reports whether an object for which isCorruptEverywhere holds is lost for certain. If it is not, the
+// returned OSDs may have it and cannot be asked, or needsOperator holds, or recovery is still working on it.
 func (s salvager) proveLost(k store.Key) (isLost bool, unasked []osdmap.OSDID) {
 	if lost, ok := s.unfound[k]; ok {
-		if unasked = s.mayHold(lost.need.Epoch); len(unasked) > 0 {
+		if unasked = s.mayHold(lost.since()); len(unasked) > 0 {
 			return false, unasked
 		}
 		isReverting := slices.ContainsFunc(s.reverter.running, func(r *revert) bool { return r.key == k })
-		return !isReverting && len(s.reverter.fallbacks(k, &lost, revertIfSafe)) == 0, nil
+		return !isReverting && len(s.reverter.fallbacks(k, &lost, revertIfSafe)) == 0 && !s.needsOperator(k), nil
 	}
 	if e := s.own.lastLogged(k); e != nil && e.Delete { // only leftovers are corrupt, so there is nothing to find
 		return true, nil
@@ -63,6 +63,26 @@ func (s salvager) proveLost(k store.Key) (isLost bool, unasked []osdmap.OSDID) {
 	isUnscrubbed := func(q *peer) bool { return q.hasReplica() && !s.iv.isActing(q.id) }
 	scrubSawAll := !slices.ContainsFunc(s.group.peers, isUnscrubbed) && len(s.mayHold(0)) == 0
 	return !s.own.missing.has(k) && (scrubSawAll || s.iv.Size == 1), nil
+}
+
+// needsOperator reports whether "pg unfound revert" could give an object a state that may include every acknowledged
+// write. Such an object is unfound rather than lost, so clients must not give it up (H314).
+func (s salvager) needsOperator(k store.Key) bool {
+	lost, ok := s.unfound[k]
+	if !ok {
+		return false
+	}
+	corrupt := 0
+	for _, t := range lost.replies {
+		if t == faultyTestimony {
+			corrupt++
+		}
+	}
+	// A version that only one OSD has may never have been acknowledged, and one that is made up has no order.
+	outdatesOlder := corrupt > 1 && !lost.history.Guessed
+	mayBeCurrent := func(f fallback.Fallback) bool { return !outdatesOlder || f.Version.Compare(lost.need) > 0 }
+	d := s.reverter.decide(k, &lost)
+	return d.Action == fallback.Ask && slices.ContainsFunc(d.Fallbacks, mayBeCurrent)
 }
 
 // mayHold is like unaskedSince, but includes former backfill targets that are down.

@@ -21,6 +21,14 @@ type lostObject struct {
 	replies       replies          // what the OSDs that do not have the needed version have instead
 }
 
+// since returns the epoch from which on the PG's members may have the object, or its fallback.
+func (lost *lostObject) since() osdmap.Epoch {
+	if len(lost.history.Writes) == 0 {
+		return lost.need.Epoch
+	}
+	return min(lost.need.Epoch, lost.history.Since())
+}
+
 // replies holds the testimony of the OSDs that could not serve a pull.
 type replies map[osdmap.OSDID]fallback.Testimony
 
@@ -103,10 +111,7 @@ func (rec *recovery) listUnfound(to core.Request) {
 func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
 	since := store.LastVersion.Epoch
 	for _, lost := range rec.unfound {
-		since = min(since, lost.need.Epoch)
-		if len(lost.history.Writes) > 0 {
-			since = min(since, lost.history.Since())
-		}
+		since = min(since, lost.since())
 	}
 	return rec.group.unaskedSince(since)
 }

@@ -32,7 +32,7 @@ func (p *primary) reportUnreadable() wire.UnreadableObjects {
 		return u
 	}
 	u.Namespace, u.Object = strings.ToValidUTF8(k.Namespace, ""), strings.ToValidUTF8(k.Name, "")
-	u.Exact = !isMisnamed(k, &p.pool)
+	u.Exact = !isMisnamed(k, &p.pool) && !p.recovery.salvager().needsOperator(k)
 	isLater := func(s osdmap.Snap) bool { return s.ID > k.Clone.Epoch }
 	if at := slices.IndexFunc(p.host.snaps(), isLater); at >= 0 && k.IsClone() {
 		// The clone may be about to be trimmed, and then that snapshot does not contain it.

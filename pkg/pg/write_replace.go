@@ -27,6 +27,8 @@ func (rp replacer) start(o *object, op *operation) outcome {
 	switch isLost, unasked := salvager.proveLost(o.key); {
 	case len(unasked) > 0:
 		return rp.reject(op, ", but "+namesOf(unasked)+" may have it intact: start these OSDs, or mark them lost")
+	case salvager.needsOperator(o.key):
+		return rp.reject(op, ", but an OSD has another version; to use it: zeph pg unfound revert "+rp.cfg.PG.String())
 	case !isLost:
 		op.remains = nil // another replica may have more
 		salvager.search(o.key)
