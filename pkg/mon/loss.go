@@ -29,7 +29,7 @@ func reportingLoss(giveUp func(*view, *draft, args) (outcome, error)) func(*view
 		o, err := giveUp(v, d, a)
 		wasProvenSafe := a.cmd.Name != "osd lost" && !a.isTrue("force")
 		if err == nil && !o.unchanged && !wasProvenSafe && len(ids) > 0 {
-			o.text += lossText(v, ids)
+			o.text += lossText(v, ids) + orphanLossText(v, d, ids)
 		}
 		return o, err
 	}
@@ -59,6 +59,27 @@ func lossText(v *view, ids []osdmap.OSDID) string {
 		return ""
 	}
 	return "; data may be lost in " + firstOf(pools, maxLossPools)
+}
+
+// orphanLossText returns a clause about the objects outside any PG on the disks that a draft gives up, or "".
+func orphanLossText(v *view, d *draft, ids []osdmap.OSDID) string {
+	var lost []string
+	for _, id := range ids {
+		if o, exists := d.m.OSD(id); exists && !o.Destroyed { // an OSD that is only marked lost keeps its record
+			continue
+		}
+		for _, o := range v.OrphansOf(id) {
+			name := "a removed pool"
+			if pool, ok := v.Map.Pool(o.Pool); ok {
+				name = "pool " + pool.Name
+			}
+			lost = append(lost, fmt.Sprintf("%d of %s on %v", o.Objects, name, id))
+		}
+	}
+	if lost == nil {
+		return ""
+	}
+	return "; objects outside any PG are given up: " + firstOf(lost, maxLossPools)
 }
 
 // firstOf joins up to n items, and counts the others.
