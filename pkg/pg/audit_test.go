@@ -35,6 +35,8 @@ func speakAs07(body any) {
 	switch b := body.(type) {
 	case *wire.PGActivate:
 		b.Info.Audit = wire.AuditUnknown
+	case *wire.PGNotify:
+		b.Info.Audit = wire.AuditUnknown
 	case *wire.PGHistory:
 		b.Audited = false
 	case *wire.PGRemove:

@@ -20,7 +20,7 @@ func (p *peering) exceedsShare(from, to wire.PGVersion, share uint64) bool {
 }
 
 // isTooFarBehind reports whether a member of the up set should be backfilled although the log reaches it. The other
-// replicas must have every object without it.
+// replicas must have every object without it, which only an audit proves for those of a release up to 0.7 (10.21).
 func (p *peering) isTooFarBehind(id osdmap.OSDID, auth candidate) bool {
 	info, share := &p.own.info, p.cfg.Logs.share()
 	if id != p.cfg.OSD {
@@ -37,6 +37,9 @@ func (p *peering) isTooFarBehind(id osdmap.OSDID, auth candidate) bool {
 	}
 	var whole []osdmap.OSDID
 	for _, c := range p.replicas() {
+		if c.info.Audit != wire.AuditDone {
+			return false
+		}
 		isCurrent := wasActive(c.info.LES, p.own.info.HistoryLES) && !p.group.hasFailed(c.osd)
 		if isCurrent && isWhole(c.info) {
 			whole = append(whole, c.osd)
