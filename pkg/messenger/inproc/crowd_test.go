@@ -85,8 +85,13 @@ func TestStalledAndTricklingSendersAreEvicted(t *testing.T) {
 	for name, delay := range map[string]time.Duration{"stalled": time.Hour, "trickling": 900 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
-				c, link := newCrowd(t, 0), new(slowLink)
-				bad := c.upload(2, link)
+				const timeout = wire.StallTimeout + 100*time.Millisecond // if they were equal, either could end a call
+				c := newCrowd(t, 0)
+				link := &slowLink{Transport: c.network}
+				var bad []chan outcome
+				for range 2 {
+					bad = append(bad, startWithTimeout(c.join(link), elastic(payload), timeout))
+				}
 				time.Sleep(time.Second)
 				link.delay.Store(int64(delay))
 				c.want(c.upload(2, new(slowLink)), nil)

@@ -50,8 +50,12 @@ func ask(l *messenger.Link, bulk int, patience time.Duration) chan outcome {
 
 // start starts a call with a timeout of 5 s.
 func start(l *messenger.Link, m *messenger.Message) chan outcome {
+	return startWithTimeout(l, m, 5*time.Second)
+}
+
+func startWithTimeout(l *messenger.Link, m *messenger.Message, timeout time.Duration) chan outcome {
 	ended, began := make(chan outcome, 1), time.Now()
-	l.Go(m, 5*time.Second, func(a *messenger.Message, err error) {
+	l.Go(m, timeout, func(a *messenger.Message, err error) {
 		if a != nil {
 			a.Release()
 		}
