@@ -91,9 +91,10 @@ func (in *receiver) sendFull() {
 // pausable is a Conn that the kernel closes if the peer stops reading, unless such a pause is allowed.
 type pausable interface{ AllowPause(isAllowed bool) }
 
-// expectPause keeps the connection open while it waits in the peer's line. The caller must hold mu.
+// expectPause keeps the connection open while it waits in the peer's line. Heartbeat sessions are exempt, because
+// observeFlows skips them, so their pause would never expire. The caller must hold mu.
 func (s *Session) expectPause() {
-	if c, ok := s.conn.(pausable); ok {
+	if c, ok := s.conn.(pausable); ok && s.class != wire.Heartbeat {
 		c.AllowPause(true)
 		s.peerFullAt = time.Now()
 	}
