@@ -46,7 +46,7 @@ func (o *Objecter) admit(op *op) bool {
 	case o.mustHold(op):
 		op.queued, b.held = true, append(b.held, op)
 		return false
-	case (b.queue.first() != nil && !mayOvertake) || !o.fitsBudget(op):
+	case (o.nextQueue().first() != nil && !mayOvertake) || !o.fitsBudget(op):
 		op.queued, b.queue = true, append(b.queue, op)
 		return false
 	}
@@ -87,14 +87,20 @@ func (o *Objecter) release(op *op) {
 	}
 }
 
-// pump sends waiting operations until the budget is exhausted. Those that the window has held go first.
+// nextQueue returns the queue whose turn it is. Operations that the window has held go first, once it has room.
+func (o *Objecter) nextQueue() *opQueue {
+	b := &o.budget
+	if op := b.held.first(); op == nil || (o.joinsBacklog(op) && !o.fitsWindow(op)) {
+		return &b.queue
+	}
+	return &b.held
+}
+
+// pump sends waiting operations until the budget is exhausted.
 func (o *Objecter) pump() {
 	b := &o.budget
 	for {
-		q := &b.held
-		if op := q.first(); op == nil || (o.joinsBacklog(op) && !o.fitsWindow(op)) {
-			q = &b.queue
-		}
+		q := o.nextQueue()
 		switch op := q.first(); {
 		case op == nil:
 			return

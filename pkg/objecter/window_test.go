@@ -76,3 +76,26 @@ func TestWindowNoticesTheClientsOwnLink(t *testing.T) {
 		}
 	}
 }
+
+// Otherwise a steady stream of shorter operations would keep the budget too full for it.
+func TestHeldOperationKeepsItsTurnForTheBudget(t *testing.T) {
+	t.Parallel()
+	p := newSlowPlay(t)
+	names := p.onThreeOSDs()
+	p.readSlowly(names[0])
+	var slow *op
+	for range minWindowOps {
+		slow = p.readChunk(names[0])
+	}
+	p.step(Read{Token: core.Token{N: 100 + p.o.lastID}, Object: Object{Pool: Pool{Name: "wide"}, Name: names[0]},
+		Steps: []wire.Step{{Op: wire.StepRead, Length: 2 * chunk}}})
+	held := p.o.ops.last
+	fast := p.readChunk(names[1])
+	p.o.cfg.MaxBytes = p.o.budget.bytes
+	p.reply(slow)
+	later := p.readChunk(names[1])
+	p.reply(fast)
+	if held.queued || !later.queued {
+		t.Errorf("the held read waits: %v; a later one waits: %v", held.queued, later.queued)
+	}
+}
