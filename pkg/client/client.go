@@ -211,6 +211,10 @@ func (c *Client) effect(e core.Effect) {
 
 // reportWaiting calls OnWaiting if the operation still cannot be sent.
 func (c *Client) reportWaiting(tok core.Token, w *waiter) {
+	down := ""
+	if c.now.Load() == nil { // still connecting; probe first, because the wait may end meanwhile
+		down = whyProxyIsDown(c.cfg.Cluster.Proxy)
+	}
 	c.mu.Lock()
 	why, waits := w.why, c.waiting[tok] == w
 	w.pending = false
@@ -218,10 +222,8 @@ func (c *Client) reportWaiting(tok core.Token, w *waiter) {
 	if !waits || why == "" {
 		return
 	}
-	if c.now.Load() == nil { // still connecting
-		if down := whyProxyIsDown(c.cfg.Cluster.Proxy); down != "" {
-			why = down + "; " + proxyAdvice
-		}
+	if down != "" {
+		why = down + "; " + proxyAdvice
 	}
 	c.cfg.OnWaiting(why)
 }

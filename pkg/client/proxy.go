@@ -1,7 +1,7 @@
 package client
 
 import (
-	"context"
+	"errors"
 	"net"
 	"time"
 
@@ -19,13 +19,12 @@ func whyProxyIsDown(url string) string {
 	if url == "" || err != nil {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	c, err := new(net.Dialer).DialContext(ctx, "tcp", string(proxy))
+	c, err := net.DialTimeout("tcp", string(proxy), patience)
 	if err == nil {
 		c.Close()
+		return ""
 	}
-	if err == nil || ctx.Err() != nil { // a slow link proves nothing
+	if failure, ok := errors.AsType[net.Error](err); ok && failure.Timeout() { // a slow link proves nothing
 		return ""
 	}
 	return "cannot connect to the proxy " + url
