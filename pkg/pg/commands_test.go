@@ -239,6 +239,8 @@ func (w *world) diskCommand(o *testOSD, args []string) {
 			t.Remove(it.Key)
 		}
 		mustStore(w.t, o.store, &t)
+	case "hang-reads":
+		o.readsHang = true
 	case "reject":
 		o.rejects = true
 	case "mark":

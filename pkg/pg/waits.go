@@ -61,6 +61,9 @@ func (qu *queue) waitsFor(r core.Request) Waits {
 
 var ownDisk = Waits{Text: "for its own disk"}
 
+// orReadMemory names the other reason why a client's read takes long. A PG cannot tell the two apart.
+const orReadMemory = ", or for memory that holds replies to slow clients"
+
 // operationWaitsFor returns what a client operation is waiting for.
 func (qu *queue) operationWaitsFor(o *operation) Waits {
 	if o.started && o.write != nil {
@@ -70,7 +73,7 @@ func (qu *queue) operationWaitsFor(o *operation) Waits {
 		return w
 	}
 	if o.started {
-		return ownDisk
+		return Waits{Text: ownDisk.Text + orReadMemory}
 	}
 	if w, waits := qu.servingWaitsFor(o.read != nil || o.asRead); waits {
 		return w
@@ -88,7 +91,7 @@ func (qu *queue) operationWaitsFor(o *operation) Waits {
 	case obj != nil && obj.writers > 0 && (o.read != nil || o.asRead):
 		return qu.writer.writeWaitsFor(o)
 	case obj != nil && obj.readers > 0 && o.write != nil:
-		return Waits{Text: "for its own disk to read the object"}
+		return Waits{Text: "for its own disk to read the object" + orReadMemory}
 	}
 	if obj != nil {
 		if w, waits := qu.cloneWaitsFor(obj, o); waits {

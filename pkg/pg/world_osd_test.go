@@ -33,6 +33,7 @@ type testOSD struct {
 	erased            bool         // its messages show no trace of removals, as if release 0.3 had made them
 	rejects           bool         // its store rejects the next transaction
 	hold              bool         // its disk makes nothing durable
+	readsHang         bool         // reads for clients never finish
 	noMaps            bool         // the OSD receives no new maps
 	epoch             osdmap.Epoch // newest epoch that the OSD has received
 	printed           string       // last state printed
@@ -174,6 +175,9 @@ func (w *world) execute(o *testOSD, effects []core.Effect) {
 				w.t.Fatalf("osd.%d: submit: %v", o.id, err)
 			}
 		case core.Read:
+			if e.Client && o.readsHang {
+				break
+			}
 			o.queue = append(o.queue, core.ReadDone{Token: e.Token, Result: e.Do(o.reader())})
 		case core.Continue:
 			o.queue = append(o.queue, e)
