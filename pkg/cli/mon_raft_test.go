@@ -66,7 +66,9 @@ func TestMonRaft(t *testing.T) {
 		t.Fatal(err)
 	}
 	won := v.Elections[slices.IndexFunc(v.Elections, func(s raftview.Story) bool { return s.Leader != "" })]
-	await(reader, fmt.Sprint("--term ", won.Term), done, "times out", "grants", "is the leader of term")
+	// The timeout starts the first election, which may end without a winner on a busy machine.
+	await(reader, fmt.Sprint("--term ", v.Elections[0].Term), done, "times out")
+	await(reader, fmt.Sprint("--term ", won.Term), done, "grants", "is the leader of term")
 	flag := v.Log[slices.IndexFunc(v.Log, func(l raftview.Line) bool { return strings.Contains(l.Text, "noout set") })]
 	await(reader, fmt.Sprint("--entry ", flag.Index), done, "appends entry", "stores entry", "commits entry", "applies entry")
 	await(reader, "--term 999", cmdline.ExitFailed, "has a record of an election for term 999")
