@@ -62,6 +62,13 @@ func TestLossIsRecorded(t *testing.T) {
 	}
 }
 
+func TestAbandonedJoinBlocksNoRestart(t *testing.T) {
+	t.Parallel()
+	c := (&healthScript{About: "learner", Learner: "d"}).start(t)
+	c.Advance(10 * time.Second)
+	c.says(t, "zeph mon ok-to-stop a", "yes: mon.a may stop")
+}
+
 func TestStatusNamesDeadOSDUnderNoDown(t *testing.T) {
 	t.Parallel()
 	script := healthScript{About: "nodown", Run: []string{"zeph flag set nodown"}, Steps: []any{killAt("3s", 1)}}

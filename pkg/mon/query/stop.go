@@ -121,11 +121,11 @@ func whyNeeded(v *soft.View, name string) string {
 		return fmt.Sprintf("mon.%s is about to stop", t.Name)
 	}
 	for _, m := range v.Monmap {
-		if m.Name != name && !v.MonHeard(m.Name) {
+		if m.Name != name && !v.MonHeard(m.Name) && !v.IsLearner(m.Name) {
 			return fmt.Sprintf("mon.%s is not responding", m.Name)
 		}
 	}
-	if len(v.Monmap) == 1 {
+	if v.MonCounts().Total == 1 && !v.IsLearner(name) {
 		return "it is the only monitor"
 	}
 	return guard.QuorumWithout(MonList(v), name)
