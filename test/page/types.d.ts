@@ -64,6 +64,8 @@ interface Check {
   since_seconds: number
   count: number
   muted: boolean
+  remedies?: Remedy[]
+  shortage?: Shortage
 }
 
 interface Client {
@@ -183,6 +185,7 @@ interface Going {
   maintenance?: string
   if_failed?: string
   destroyed?: boolean
+  never_up?: boolean
 }
 
 interface Health {
@@ -280,6 +283,7 @@ interface OSDCounts {
   up: number
   in: number
   down: Going[]
+  joining?: number[]
   hosts_down?: string[]
   no_place?: boolean
 }
@@ -438,6 +442,7 @@ interface RaftState {
   voted_for?: string
   vote_term?: number
   voters: string[]
+  learners?: string[]
   last_index: number
   commit_index: number
   applied_index: number
@@ -468,6 +473,16 @@ interface RaftView {
   log: RaftLine[]
   elections: RaftStory[]
   changes: RaftStory[]
+}
+
+interface Remedy {
+  step: number
+  kind?: string
+  daemons?: string[]
+  may_be_paused?: boolean
+  wait?: string
+  reason?: string
+  in_lab?: string
 }
 
 interface Replica {
@@ -502,6 +517,15 @@ interface RuleEvent {
 interface RuleStep {
   step: string
   events?: RuleEvent[]
+}
+
+interface Shortage {
+  pool: string
+  domain: string
+  needs: number
+  has: number
+  erasure?: boolean
+  spread_command?: string
 }
 
 interface Snapshot {
