@@ -258,6 +258,13 @@ test-all:
     jobs:
       - name: links
         packages: [./test/links]
+        skip: [TestMonitors]
+      # A join must cause no election, but a monitor that gets no CPU time for half a second causes one too.
+      - name: links-monitors
+        packages: [./test/links]
+        run: [TestMonitors]
+        flags: [-parallel=1]
+        schedule: alone
       - name: links-zmq4
         packages: [./test/links]
         flags: [-run=SlowLink/replicated/backfill]
