@@ -263,7 +263,6 @@ test-all:
       - name: links-monitors
         packages: [./test/links]
         run: [TestMonitors]
-        flags: [-parallel=1]
         schedule: alone
       - name: links-zmq4
         packages: [./test/links]

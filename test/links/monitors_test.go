@@ -23,10 +23,7 @@ func TestMonitors(t *testing.T) {
 		"abandoned": (*lab).abandonJoin,
 		"maps":      (*lab).spreadMaps,
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(newLab(t, "replicated"))
-		})
+		t.Run(name, func(t *testing.T) { test(newLab(t, "replicated")) }) // one at a time, or load could cause elections
 	}
 }
 
