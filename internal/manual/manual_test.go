@@ -258,7 +258,7 @@ func receiver(method *ast.FuncDecl) string {
 	return ""
 }
 
-// TestDependenciesAreDecided checks that the decision record on dependencies lists every direct dependency of the
+// TestDependenciesAreDecided checks that the design page on the code lists every direct dependency of the
 // modules that ship to users.
 func TestDependenciesAreDecided(t *testing.T) {
 	var mods string
@@ -269,10 +269,10 @@ func TestDependenciesAreDecided(t *testing.T) {
 		}
 		mods += string(mod)
 	}
-	decision := documents(t)["docs/decisions/0001-dependencies.md"]
+	page := documents(t)["docs/design/code.md"]
 	for _, m := range regexp.MustCompile(`(?m)^(?:require )?\s*(\S+\.\S+/\S+) (v\S+)$`).FindAllStringSubmatch(mods, -1) {
-		if row := "| `" + m[1] + "` | " + m[2] + " |"; !strings.Contains(decision, row) {
-			t.Errorf("docs/decisions/0001-dependencies.md has no row %q", row)
+		if row := "| `" + m[1] + "` | " + m[2] + " |"; !strings.Contains(page, row) {
+			t.Errorf("docs/design/code.md has no row %q", row)
 		}
 	}
 }

@@ -10,7 +10,7 @@ const (
 
 // sketch finds the most frequent keys of a stream in constant time and space. A key's hash selects a set, and each set
 // runs the Misra-Gries algorithm. A key that gets more than a fifth of its set's hits is guaranteed to be present, and
-// its entry undercounts by at most a fifth of those hits.
+// its entry undercounts by at most a fifth of those hits. It never overcounts, so a cold key cannot look hot.
 type sketch[E any] struct {
 	// The hashes and votes are kept apart from the entries, so that a miss touches only one cache line.
 	sets [sets]struct {

@@ -14,7 +14,7 @@
 //	         Caller: LogCall out      Serve: LogCall in
 //
 // Package core defines the guarantees of Propose, Barrier and Applied, and package logtest checks this log and every
-// model of it against them. The log adds the following safeguards to raft (see also docs/decisions/0004-raft.md):
+// model of it against them. The log adds the following safeguards to raft (see also docs/design/monitors.md):
 //
 //   - A member whose disk hangs goes silent. While a write takes longer than HangAfter, it sends and accepts nothing,
 //     so that the others elect a new leader. After ExitAfter, Run returns ErrDisk.

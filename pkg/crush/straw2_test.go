@@ -8,7 +8,7 @@ import (
 )
 
 // TestNegLogIsPinned pins a hash of the lookup tables and of every fixed-point logarithm value. Each value was verified
-// against crushtool (docs/decisions/0002-crush-numbers.md), and changing any of them would move data.
+// against crushtool (docs/design/monitors.md), and changing any of them would move data.
 func TestNegLogIsPinned(t *testing.T) {
 	t.Parallel()
 	h := sha256.New()

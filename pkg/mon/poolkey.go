@@ -16,7 +16,7 @@ import (
 
 // A pool key encrypts the secrets that a gateway stores in a pool, so that clients with read-only caps cannot use those
 // secrets. The key is derived from the cluster key and also recorded in the auth database, so it can be recovered from
-// either a monitor's keyring or a backup. See decision 0015 for the design.
+// either a monitor's keyring or a backup. See docs/design/s3.md for the design.
 
 // poolKeysCommand is the command that returns the keys of a pool.
 const poolKeysCommand = "auth pool-keys"

@@ -12,7 +12,7 @@ import (
 )
 
 // A monitor whose name resolves to loopback does not listen on all interfaces instead, because that could expose a
-// cluster without authentication (docs/decisions/0059-machines.md).
+// cluster without authentication.
 
 // checkLoopback returns an error if a monitor's host name makes it listen on loopback.
 func (s *settings) checkLoopback(ctx context.Context, m *world.ClusterMon) error {

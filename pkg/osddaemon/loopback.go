@@ -17,7 +17,8 @@ import (
 )
 
 // An OSD listens on loopback by default. That works as long as the whole cluster is on one machine, regardless of the
-// monitors' addresses (docs/decisions/0025-weights-and-loopback.md).
+// monitors' addresses. The OSD checks this itself, because it knows its machine's addresses, and can stop before it
+// creates a store. Behind NAT the check can be wrong, so --allow-loopback overrides it.
 
 // checkLoopback compares the addresses that the OSD advertises with the addresses of other daemons. It returns a
 // warning if the OSD advertises a loopback address and some other daemon does not. If the OSD is new and that daemon is

@@ -207,7 +207,7 @@ func (b *budget) noteFragile(object string, acting []wire.PGMember) {
 }
 
 // noteInherited handles an erasure-coded PG that serves with only k members. Once all of them have a write, they
-// complete it even if it was interrupted, and drop the shards that it has replaced (decision 0047).
+// complete it even if it was interrupted, and drop the shards that it has replaced (docs/design/replication.md).
 func (b *budget) noteInherited(object string) {
 	id := b.c.pgOf(object)
 	primary := b.c.mapping(id).ActingPrimary

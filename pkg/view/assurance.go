@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// This file has the facts that a verdict's reassuring answers depend on; docs/internals/assurances.md lists them.
+// This file has the facts that a verdict's reassuring answers depend on; see docs/internals/checkers.md.
 
 // The most common answers to "what happens next?".
 const (

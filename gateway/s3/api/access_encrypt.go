@@ -15,8 +15,8 @@ import (
 )
 
 // In a cluster that requires authentication, secret keys are stored encrypted, so that a client with read-only access
-// to the pool cannot steal them. This file decides when to enable encryption and migrates existing keys. See decision
-// 0015 for the design.
+// to the pool cannot steal them. This file decides when to enable encryption and migrates existing keys. See
+// docs/design/s3.md for the design.
 
 var (
 	errPostponed     = errors.New("secret keys are not encrypted yet")

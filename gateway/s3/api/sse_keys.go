@@ -23,7 +23,7 @@ import (
 
 // Server-side encryption uses three levels of keys. A master key, which is never stored in the pool, encrypts the
 // managed keys. A managed key, or the client's own key with SSE-C, encrypts each object's key. The object's key
-// encrypts its data. This file implements the managed keys; see decisions 0028 and 0044 for the design.
+// encrypts its data. This file implements the managed keys; see docs/design/s3.md for the design.
 
 const (
 	keySize   = 32    // bytes in every key

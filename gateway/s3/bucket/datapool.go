@@ -18,7 +18,7 @@ import (
 // the index with its inline data, and the objects that track multipart uploads.
 //
 // A bucket refers to its data pool by a label, which is normally the name that the pool had at the time. A name proves
-// nothing after a rename or an import, so a binding ties the label to the ids of both pools. See decision 0088.
+// nothing after a rename or an import, so a binding ties the label to the ids of both pools. See docs/design/s3.md.
 
 // Key prefixes of entries in runsObject. They are separate because older gateways overwrite the first kind.
 const (

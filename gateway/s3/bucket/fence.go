@@ -10,7 +10,7 @@ import (
 	"zeph/gateway/s3/index"
 )
 
-// Two mechanisms keep a gateway from acting on a bucket configuration that has been replaced. See decision 0043.
+// Two mechanisms keep a gateway from acting on a bucket configuration that has been replaced (docs/design/s3.md).
 //
 // Requests start from a cached configuration, so Change waits until the caches of all other gateways have expired.
 //

@@ -14,7 +14,7 @@ import (
 )
 
 // The data of a small object is stored inline: in a kindBody entry of the same index shard as its metadata. A put then
-// takes one write and a get one read, and a crash leaves nothing to sweep. See decision 0030.
+// takes one write and a get one read, and a crash leaves nothing to sweep.
 const (
 	maxInline = 16 << 10 // maximum size of an inline object, in bytes
 	// shardInline limits the bytes of inline data per shard; beyond it, small objects are stored in data objects.

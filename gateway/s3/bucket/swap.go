@@ -14,7 +14,7 @@ import (
 )
 
 // A gateway uses its pools by id. An operator who has copied one and swapped the names expects it to use the copy, and
-// may go on to remove the original, so the gateway warns. See decision 0088.
+// may go on to remove the original, so the gateway warns. See docs/design/s3.md.
 
 const (
 	swapPoll    = time.Second     // how often the cached osdmap is checked for new pool names

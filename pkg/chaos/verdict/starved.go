@@ -13,7 +13,7 @@ import (
 )
 
 // A cluster that gets no CPU time fails a run in the same ways as one that hangs. This file looks for slowness that no
-// fault explains. That changes only the words of a verdict, never its result (decision 0118).
+// fault explains. That changes only the words of a verdict, never its result, so that a hang is never excused.
 
 // longSilence is how long the machine or the monitors must have been unresponsive, in total, to explain timeouts.
 const longSilence = 5 * time.Second

@@ -105,6 +105,7 @@ func fileName(t target) (string, error) {
 
 // Object names are UTF-8, but a file name may be any bytes. Each byte that is not UTF-8 is therefore stored as the
 // private-use character escapeBase plus the byte. So are the bytes of those characters, which keeps the names distinct.
+// Percent-encoding would be more readable, but would change names that are already stored.
 const escapeBase = 0x10FE00
 
 func isEscape(r rune) bool { return r >= escapeBase+utf8.RuneSelf && r <= escapeBase+0xff }

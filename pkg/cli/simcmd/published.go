@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// published holds the studies that docs/internals/published.md compares with their sources. Unlike scenario.Shipped,
+// published holds the studies that docs/internals/validation.md compares with their sources. Unlike scenario.Shipped,
 // they are not lessons of the web UI.
 //
 //go:embed published

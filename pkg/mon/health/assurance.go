@@ -14,7 +14,7 @@ import (
 )
 
 // A reader takes "no data has been lost" to be about the whole cluster, whichever check says it. The functions in this
-// file reassure only if the facts do; docs/internals/assurances.md lists them.
+// file reassure only if the facts do; docs/internals/checkers.md has the rules.
 
 // redundancy counts the degraded PGs by what they have left.
 type redundancy struct {

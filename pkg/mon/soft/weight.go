@@ -24,8 +24,8 @@ type Resized struct {
 }
 
 // ResizedOSDs returns the OSDs whose CRUSH weight once matched their capacity, but now differs from it by more than
-// 20%. A weight that never matched is assumed to be an operator's choice and is ignored
-// (docs/decisions/0025-weights-and-loopback.md).
+// 20%. A weight that never matched is assumed to be an operator's choice and is ignored. A deliberate weight that
+// happens to equal the capacity is not recognized as such.
 //
 // A store's capacity also shrinks when other data, such as that of other OSDs, fills its file system. If all OSDs have
 // shrunk, their relative weights still distribute data properly, so ResizedOSDs returns none of them.

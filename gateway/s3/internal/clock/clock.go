@@ -1,5 +1,5 @@
 // Package clock gives a gateway two clocks: its own, and the cluster's time, which is the median of the monitors'
-// clocks. Neither can destroy data alone. See decision 0081.
+// clocks. Neither can destroy data alone. See docs/design/s3.md.
 //
 // The cluster's time is read every few seconds, and extrapolated by the monotonic clock in between and during an
 // outage, so no request waits for the monitors.

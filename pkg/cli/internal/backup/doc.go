@@ -1,5 +1,5 @@
 // Package backup creates, verifies, prunes and restores generations: directories with everything that a new cluster
-// needs. docs/reference/backup-format.md specifies them, and decisions 0063 and 0085 have the reasons.
+// needs. docs/reference/backup-format.md specifies them, and docs/design/operations.md has the reasons.
 //
 //	DIR/2026-03-01T020000Z/            a published generation, which has been verified
 //	DIR/2026-03-02T020000Z.partial/    one that is being written or removed

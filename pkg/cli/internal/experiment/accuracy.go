@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// measuredError is the result of make bench-model. A test compares it with docs/reference/hardware-model.md.
+// measuredError is the result of make bench-model. A test compares it with docs/internals/validation.md.
 const measuredError = "against a lab on one calibrated machine, 18 of 20 throughputs and recovery times were within a factor of 1.5, " +
 	"and 19 of 20 p99 latencies within 2; other hardware is unverified"
 

@@ -17,7 +17,7 @@ import (
 const NoHardware = "the scenario has no hardware, so data takes no time to move; add a line such as: hardware: {disk: hdd}"
 
 // Notes names the inputs of a filled scenario that do not affect a run's measurements as they would in a real cluster.
-// docs/reference/experiments.md lists them.
+// They are not rejected, because released scenario files must keep working.
 func Notes(s *scenario.Scenario, target string, m *measure.Result) []string {
 	var all []string
 	note := func(applies bool, format string, args ...any) {

@@ -26,6 +26,19 @@
 // mutants_test.go breaks each rule in each. "make grader" runs them with more seeds. A mistake that passes belongs on
 // that list first, and then needs the kind of fault that is missing, not a trial of its own.
 //
+// These wrong answers can escape, because catching them would make every check too slow:
+//
+//   - A ten-minute timeout that counts ticks, if the waiting OSD has more than 35,000 timer events in that time, or all
+//     OSDs have more than 120,000 events for each waiting one, or more than 40 MiB of traffic.
+//   - A timeout that counts more than 320 resends of one request, or counts another OSD's messages.
+//   - A mistake that affects only "write", and needs a combination of faults that only the trials with appends have.
+//     Seeds above 20 use "write" in a quarter of all trials.
+//   - A table that holds more than 1,024 request ids, or that only a failover or a restart truncates. A smaller table
+//     escapes if the answer is so verbose that the writes stop early, after about 250 MB or 250,000 events.
+//   - Peering that looks at a limited number of past intervals, if that is 18 or more, or if it counts each acting set
+//     once.
+//   - A shared file that is read only in a situation that is not audited.
+//
 // Files:
 //
 //	check.go     all runs of a check, and its report

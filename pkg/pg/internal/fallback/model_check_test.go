@@ -246,8 +246,8 @@ func (s *state) isMember(osds set) bool {
 	return slices.ContainsFunc(s.acting[:], func(acting set) bool { return acting&osds != 0 })
 }
 
-// isEvidenceEnough reports whether a case within the budget must be resolved without an operator. Decision 0069
-// gives the reason for each exception.
+// isEvidenceEnough reports whether a case within the budget must be resolved without an operator.
+// docs/design/replication.md gives the reason for each exception.
 func (m *model) isEvidenceEnough(s *state, v view) bool {
 	switch {
 	case v.forgot:
