@@ -43,7 +43,7 @@ HASHES = $(foreach name,client mon osd,ZEPH_TEST_HASH_$(name)="$$(cksum <$(TEST_
 
 test-binaries: # build the binaries that the tests start
 	@echo "building the binaries"
-	@go build -ldflags='-s -w' -o $(TEST_BIN)/ ./cmd/client ./cmd/mon ./cmd/osd ./scripts/testsum
+	@go build -ldflags='-s -w' -o $(TEST_BIN)/ ./cmd/client ./cmd/mon ./cmd/osd ./test/testsum
 
 # test/plan.yaml says which tests each of the three tiers runs.
 TIER = $(HASHES) $(TEST_BIN)/testsum -shortened $(TEST_BIN)/shortened.txt -tier
@@ -60,7 +60,7 @@ test-all: test image-binaries ## run all tests, or some parts of them (PARTS="ra
 CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet k8s-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
 
 # make lint builds these before its checks start, because a binary cannot run while another check is writing it.
-BUILD_LINTERS = go build -ldflags='-s -w' -o bin/lint/ ./scripts/testsum honnef.co/go/tools/cmd/staticcheck
+BUILD_LINTERS = go build -ldflags='-s -w' -o bin/lint/ ./test/testsum honnef.co/go/tools/cmd/staticcheck
 
 lint: ## run the static checks, and cross-compile
 	@$(BUILD_LINTERS)
@@ -77,8 +77,8 @@ demo-placement: build ## show how placement works on an example cluster
 SEEDS = 1-200
 
 # Long simulations are optimized with a profile, which this command writes:
-# go test -trimpath ./pkg/sim -run '^$$' -bench Mixed -benchtime 50x -cpu 1 -cpuprofile scripts/soak-sim/cpu.pgo
-PROFILED = -pgo="$(CURDIR)/scripts/soak-sim/cpu.pgo"
+# go test -trimpath ./pkg/sim -run '^$$' -bench Mixed -benchtime 50x -cpu 1 -cpuprofile test/soak-sim/cpu.pgo
+PROFILED = -pgo="$(CURDIR)/test/soak-sim/cpu.pgo"
 
 sim: ## simulate clusters with every feature under faults, in virtual time (SEEDS=1-1000)
 	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client && bin/zeph sim search --mixed --seeds $(SEEDS)
@@ -138,7 +138,7 @@ animation: ## regenerate the README's animation of the PG view from a run (needs
 	@cd test/page && go test -count=1 -run TestAnimation -animation "$(CURDIR)/docs/images/pg-view.gif" .
 
 picture-story: build ## regenerate the picture of the teaching guide (needs Chromium)
-	@sh scripts/story-picture.sh
+	@sh test/story-picture.sh
 
 ##@ Parts of make lint
 
@@ -214,7 +214,7 @@ race: ## test the main module with the race detector
 	@go test -race -count=1 -timeout 0 ./...
 
 test-as-macos: ## run make test on Linux with the code for macOS, 16 KiB pages and a Mac's TMPDIR
-	@go run ./scripts/as-macos $(MAKE) --no-print-directory test TEST_BIN=bin/test-as-macos
+	@go run ./test/as-macos $(MAKE) --no-print-directory test TEST_BIN=bin/test-as-macos
 
 s3-test: s3-vet s3-staticcheck ## check and test the S3 gateway
 	@go test -C gateway/s3 -count=1 ./...
@@ -245,7 +245,7 @@ bench-test: bench-vet ## test the benchmarks
 ##@ Longer checks, outside CI
 
 mutants: ## check that a test catches each planted bug (ARGS="-run H8"), and update their table
-	@go run ./scripts/mutants -write $(ARGS)
+	@go run ./test/mutants -write $(ARGS)
 
 model: ## explore the large configurations of the model of lost data (several minutes)
 	@go test ./pkg/pg/internal/fallback -run TestModel -large -timeout 0 -v
@@ -257,7 +257,7 @@ readme-study: ## run the simulator's walk with all five seeds of the README's st
 	@ZEPH_TEST_STUDY_SEEDS=5 go test -count=1 -timeout 0 -run TestWalks/simulator ./internal/manual
 
 lessons: ## record the lessons of zeph learn why again, from the planted bugs
-	@go run ./scripts/mutants -lessons
+	@go run ./test/mutants -lessons
 
 FUZZTIME = 10s
 
@@ -277,7 +277,7 @@ wasm-test: ## run the reference mappings as WebAssembly under Node
 soak: ## simulate faults, half of the time on one PG and half under high load (HOURS=1, SEED=1)
 	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client
 	@for kind in one-pg loaded; do \
-		GOGC=1600 bin/zeph sim search --mixed --scenario scripts/soak-sim/$$kind.yaml --seeds $(or $(SEED),$$(date +%s))- \
+		GOGC=1600 bin/zeph sim search --mixed --scenario test/soak-sim/$$kind.yaml --seeds $(or $(SEED),$$(date +%s))- \
 			--for $$(awk 'BEGIN { print 30 * $(or $(HOURS),1) }')m || failed=1; \
 	done; [ -z "$$failed" ]
 
@@ -300,18 +300,18 @@ k8s-test: image-binaries ## test the Helm chart on a real Kubernetes; needs root
 		../../bin/k8s.test -test.v -test.timeout 1h $(ARGS)
 
 soak-crush: ## compare with Ceph's crushtool on many random maps
-	@go run ./scripts/crush-diff
+	@go run ./test/crush-diff
 
 soak-heartbeat: build ## run ten minutes of full load, in which no OSD may be marked down
-	@go build -buildvcs=false -o bin/soak-heartbeat ./scripts/soak-heartbeat
+	@go build -buildvcs=false -o bin/soak-heartbeat ./test/soak-heartbeat
 	@bin/soak-heartbeat $(ARGS)
 
 soak-watch: build ## measure watch and notify on real processes, and kill the primary 100 times
-	@go build -buildvcs=false -o bin/soak-watch ./scripts/soak-watch
+	@go build -buildvcs=false -o bin/soak-watch ./test/soak-watch
 	@bin/soak-watch $(ARGS)
 
 soak-lab: build ## inject random faults into real processes, and check every reply
-	@go build -buildvcs=false -o bin/soak-lab ./scripts/soak-lab
+	@go build -buildvcs=false -o bin/soak-lab ./test/soak-lab
 	@bin/soak-lab $(ARGS)
 
 soak-s3: ## crash and reconfigure S3 gateways, move their clocks, and compare the buckets with the replies (MINUTES=10)
@@ -352,15 +352,15 @@ bench-growth: build ## measure how speed, memory and CPU scale with clients, OSD
 	@bin/bench-growth $(ARGS)
 
 bench-failure: build ## measure how long clients wait when daemons are killed, paused or partitioned, or disks hang
-	@go build -buildvcs=false -o bin/bench-failure ./scripts/bench-failure
+	@cd bench && go build -buildvcs=false -o ../bin/bench-failure ./failure
 	@bin/bench-failure $(ARGS)
 
 bench-crowd: build ## measure how fast thousands of clients connect at once (ARGS="-clients 3000")
-	@go build -buildvcs=false -o bin/bench-crowd ./scripts/bench-crowd
+	@cd bench && go build -buildvcs=false -o ../bin/bench-crowd ./crowd
 	@bin/bench-crowd $(ARGS)
 
 bench-restic: build ## measure what restic stores for successive backups of 1 GiB
-	@scripts/bench-restic.sh
+	@bench/restic.sh
 
 bench-model: build ## compare the simulator's predictions with a lab, on twenty workloads from a seed
 	@go build -buildvcs=false -o bin/bench-model ./pkg/cli/internal/benchmodel

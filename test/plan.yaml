@@ -4,7 +4,7 @@
 #   ci         make test-ci   one path through each part of Zeph, for every submission; .ci/run adds make lint
 #   test-all   make test-all  everything, before a release, in parts: make test-all PARTS="race walks"
 #
-# scripts/testsum runs a tier's jobs in order, two at a time, so the longest ones come first. A job has a name, and
+# test/testsum runs a tier's jobs in order, two at a time, so the longest ones come first. A job has a name, and
 # either runs a make target or these settings for go test:
 #
 #   module     the module's directory, if it is not the main one
@@ -17,7 +17,7 @@
 #   flags, env further arguments, and variables
 #   schedule   idle: at low priority, in addition to the two jobs. alone: beside idle jobs only.
 #
-# The tests of scripts/testsum fail if test-all leaves out a package, a test or a walk, or if a name here matches nothing.
+# The tests of test/testsum fail if test-all leaves out a package, a test or a walk, or if a name here matches nothing.
 
 groups:
   # The group "pure" has the packages without I/O or goroutines, from the table in internal/layout.
@@ -25,7 +25,18 @@ groups:
   # Their long tests repeat one computation, so the race detector gets only the quick ones.
   loops: [./pkg/cli/internal/durability, ./pkg/client/internal/archive]
   # They only compute.
-  tools: [./scripts/..., ./cmd/..., ./internal/layout, ./pkg/cli/internal/durabilitycmd, ./pkg/play, ./pkg/boltmeta]
+  tools:
+    - ./scripts/...
+    - ./cmd/...
+    - ./internal/layout
+    - ./pkg/cli/internal/durabilitycmd
+    - ./pkg/play
+    - ./pkg/boltmeta
+    - ./test/crush-diff
+    - ./test/mutants
+    - ./test/soak-lab
+    - ./test/testsum
+    - ./test/wiredoc
   # They drive other processes, where the race detector would see little.
   drivers: [./deploy, ./scripts/demo, ./pkg/learn/..., ./internal/manual, ./test/v1, ./test/platforms]
   # They are too slow for the race detector, which gets only their tests of concurrent code.

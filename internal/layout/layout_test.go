@@ -140,8 +140,8 @@ func TestTestsAreIsolated(t *testing.T) {
 	}
 }
 
-// TestReadmesListEverything checks that pkg/README.md describes every importable package, and that scripts/README.md
-// describes every script.
+// TestReadmesListEverything checks that pkg/README.md describes every importable package, and that the READMEs of
+// scripts/ and test/ describe everything in their directories.
 func TestReadmesListEverything(t *testing.T) {
 	lists := func(readme string, names []string) {
 		text, err := os.ReadFile(root + "/" + readme)
@@ -154,8 +154,8 @@ func TestReadmesListEverything(t *testing.T) {
 			}
 		}
 	}
-	var packages, scripts []string
-	notImportable := regexp.MustCompile(`^scripts/|(^|/)(cmd|internal)/`)
+	var packages []string
+	notImportable := regexp.MustCompile(`^(scripts|test)/|(^|/)(cmd|internal)/`)
 	for name := range readTable(t) {
 		if !notImportable.MatchString(name) {
 			packages = append(packages, name)
@@ -163,16 +163,19 @@ func TestReadmesListEverything(t *testing.T) {
 	}
 	lists("pkg/README.md", packages)
 
-	entries, err := os.ReadDir(root + "/scripts")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, entry := range entries {
-		if name := entry.Name(); name != "README.md" && name[0] != '.' && name[0] != '_' {
-			scripts = append(scripts, name)
+	for _, dir := range []string{"scripts", "test"} {
+		entries, err := os.ReadDir(root + "/" + dir)
+		if err != nil {
+			t.Fatal(err)
 		}
+		var names []string
+		for _, entry := range entries {
+			if name := entry.Name(); name != "README.md" && name[0] != '.' && name[0] != '_' {
+				names = append(names, name)
+			}
+		}
+		lists(dir+"/README.md", names)
 	}
-	lists("scripts/README.md", scripts)
 }
 
 // purePackages returns the packages that the import table marks as pure and that exist in the source tree.

@@ -61,8 +61,8 @@ func TestOtherModule(t *testing.T) {
 	if err := exec.Command("git", "-C", root, "rev-parse", "HEAD").Run(); err != nil {
 		t.Skipf("needs a git repository: git rev-parse HEAD: %v", err)
 	}
-	out, err := exec.CommandContext(t.Context(), root+"/scripts/module-try").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), root+"/test/module-try").CombinedOutput()
 	if err != nil {
-		t.Errorf("scripts/module-try: %v\n%s", err, out)
+		t.Errorf("test/module-try: %v\n%s", err, out)
 	}
 }

@@ -193,18 +193,17 @@ cmd/zeph-mon         io    mondaemon                                         -
 cmd/zeph-osd         io    osddaemon                                         -
 cmd/play             io    play                                              -
 scripts/*            io    placement,wire                                    -
-scripts/crush-diff   io    placement,internal/cephmap                        -
 scripts/demo         io    lab,units,internal/loadgen,internal/summary       -
-scripts/bench-failure       io  lab,internal/loadgen                         -
-scripts/bench-crowd         io  lab,internal/loadgen                         -
-scripts/soak-heartbeat      io  lab,internal/loadgen                         -
-scripts/soak-watch   io    lab,internal/stats                                -
-scripts/soak-lab     io    chaos                                             -
-scripts/lessons      io    sim,internal/lessons                              yaml
-scripts/hunt         io    sim                                               -
 scripts/image-tar    io    -                                                 x509roots
-scripts/testsum      io    -                                                 yaml
 scripts/release      io    cli,mondaemon,osddaemon                           cobra,pflag
+test/*               io    placement,wire                                    -
+test/crush-diff      io    placement,internal/cephmap                        -
+test/soak-heartbeat  io    lab,internal/loadgen                              -
+test/soak-watch      io    lab,internal/stats                                -
+test/soak-lab        io    chaos                                             -
+test/lessons         io    sim,internal/lessons                              yaml
+test/hunt            io    sim                                               -
+test/testsum         io    -                                                 yaml
 `
 
 // libraries maps each library's name in the table to its import path.

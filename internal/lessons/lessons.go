@@ -1,5 +1,5 @@
 // Package lessons holds the recorded lessons of zeph learn why. Each shows a short run that goes wrong because one
-// protocol rule is missing, and the same run with the rule in place. scripts/lessons records them into a file of the
+// protocol rule is missing, and the same run with the rule in place. test/lessons records them into a file of the
 // web UI.
 package lessons
 

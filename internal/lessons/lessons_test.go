@@ -8,7 +8,7 @@ import (
 	"zeph/internal/sequence"
 )
 
-// TestRecordings checks that the shipped lessons are fit for a class. scripts/mutants checks that they are current.
+// TestRecordings checks that the shipped lessons are fit for a class. test/mutants checks that they are current.
 func TestRecordings(t *testing.T) {
 	all, err := Read(os.DirFS("../../pkg/page/static"))
 	if err != nil || len(all) != 8 {

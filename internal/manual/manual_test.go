@@ -117,7 +117,7 @@ func anchor(title string) string {
 }
 
 // treePath matches repository paths in backquotes, such as `pkg/crush/straw2.go` or `pkg/pg/testdata`.
-var treePath = regexp.MustCompile("`((?:pkg|cmd|internal|scripts|zephtest|bench|gateway|python)(?:/[A-Za-z0-9_.*-]+)+)`")
+var treePath = regexp.MustCompile("`((?:pkg|cmd|internal|scripts|test|zephtest|bench|gateway|python)(?:/[A-Za-z0-9_.*-]+)+)`")
 
 func TestNamedFilesExist(t *testing.T) {
 	for name, text := range documents(t) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// ShortReason starts a message of every test that -short skips or shortens. By this, scripts/testsum knows which tests
+// ShortReason starts a message of every test that -short skips or shortens. By this, test/testsum knows which tests
 // have more to do in "make test-all".
 const ShortReason = "not with -short: "
 

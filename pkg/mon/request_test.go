@@ -102,7 +102,7 @@ func TestAnswersComeInPages(t *testing.T) {
 	w.from(t, "client.x", wire.TypeCommand, &wire.Command{Name: "status", Args: []wire.Setting{{Name: "offset", Value: "7"}}})
 }
 
-// TestChangesLeadToTheSameMaps checks hazard H30 of scripts/mutants/hazards.md. A client that starts with a full map
+// TestChangesLeadToTheSameMaps checks hazard H30 of test/mutants/hazards.md. A client that starts with a full map
 // and applies the incrementals in order must end up with maps that are byte-identical to the monitors' maps.
 func TestChangesLeadToTheSameMaps(t *testing.T) {
 	t.Parallel()

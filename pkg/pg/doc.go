@@ -15,7 +15,7 @@
 // run of an OSD, identified by its gid.
 //
 // Numbers such as 5.2 refer to rules in docs/internals/protocol.md, and labels such as H9 refer to hazards in
-// scripts/mutants/hazards.md.
+// test/mutants/hazards.md.
 //
 // # Parts
 //

@@ -27,6 +27,6 @@
 // its own random generator, derived from the seed and a name, so that consuming an extra random number for a disk does
 // not change the numbers used for the links.
 //
-// Comments name rules by their number: I1 is in docs/internals/invariants.md, H1 in scripts/mutants/hazards.md, and
+// Comments name rules by their number: I1 is in docs/internals/invariants.md, H1 in test/mutants/hazards.md, and
 // "protocol 5.3" in docs/internals/protocol.md.
 package sim

@@ -25,7 +25,7 @@ func TestMixed(t *testing.T) {
 func TestMixedSettings(t *testing.T) {
 	t.Parallel()
 	const seeds = 200
-	for _, given := range []*scenario.Scenario{nil, read("../../scripts/soak-sim/one-pg.yaml"), read("../../scripts/soak-sim/loaded.yaml")} {
+	for _, given := range []*scenario.Scenario{nil, read("../../test/soak-sim/one-pg.yaml"), read("../../test/soak-sim/loaded.yaml")} {
 		runs := map[string]int{}
 		for seed := range uint64(seeds) {
 			o := Options{Seed: seed, Scenario: given, Mixed: true}

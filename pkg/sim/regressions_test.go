@@ -462,7 +462,7 @@ faults:
 
 // soaked returns the named "make soak" scenario, with the fault kinds that were enabled in the run that exposed a bug.
 func soaked(name, kinds string) *scenario.Scenario {
-	s := read("../../scripts/soak-sim/" + name + ".yaml")
+	s := read("../../test/soak-sim/" + name + ".yaml")
 	for _, kind := range strings.Fields(kinds) {
 		s.Faults = append(s.Faults, scenario.Fault{Kind: kind, Every: s.Pace * time.Duration(len(strings.Fields(kinds)))})
 	}

@@ -68,7 +68,7 @@ func replayCommand(o *Options) string {
 	if o.Scenario != nil {
 		file := "testdata/mutants/" + o.Scenario.Name + ".yaml"
 		if _, err := os.Stat(file); err != nil {
-			file = "../../scripts/soak-sim/" + o.Scenario.Name + ".yaml"
+			file = "../../test/soak-sim/" + o.Scenario.Name + ".yaml"
 		}
 		text += " --scenario " + path.Join("pkg/sim", file)
 	}

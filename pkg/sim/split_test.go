@@ -12,7 +12,7 @@ func TestSplits(t *testing.T) {
 	t.Parallel()
 	// With the last two seeds, a page of an object listing ends just before an object whose key is corrupt.
 	for _, seed := range []uint64{1, 2, 3, 4, 5, 5880, 7865} {
-		simulate(t, Options{Seed: seed, Scenario: read("../../scripts/soak-sim/splits.yaml")})
+		simulate(t, Options{Seed: seed, Scenario: read("../../test/soak-sim/splits.yaml")})
 	}
 }
 

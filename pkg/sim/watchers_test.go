@@ -12,7 +12,7 @@ import (
 func TestWatchers(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {
-		simulate(t, Options{Seed: seed + 1, Scenario: read("../../scripts/soak-sim/watchers.yaml")})
+		simulate(t, Options{Seed: seed + 1, Scenario: read("../../test/soak-sim/watchers.yaml")})
 	}
 }
 

@@ -76,7 +76,7 @@ func TestZoneSeeds(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates several clusters")
 	for seed := range uint64(3) {
-		simulate(t, Options{Seed: seed + 1, Scenario: read("../../scripts/soak-sim/zones.yaml")})
+		simulate(t, Options{Seed: seed + 1, Scenario: read("../../test/soak-sim/zones.yaml")})
 	}
 }
 

@@ -38,4 +38,4 @@
 // directory records the numbers in use.
 package wire
 
-//go:generate go run ../../scripts/wiredoc -root ../..
+//go:generate go run ../../test/wiredoc -root ../..

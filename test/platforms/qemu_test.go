@@ -16,7 +16,7 @@ func TestARM64Hashes(t *testing.T) {
 	build(t, "./testdata/hashes", dir+"/native")
 	build(t, "./testdata/hashes", dir+"/arm64", forARM64...)
 	want := run(t, nil, dir+"/native")
-	got := run(t, nil, inCheckout(t, "scripts/on-arm64.sh"), dir+"/arm64")
+	got := run(t, nil, inCheckout(t, "test/on-arm64.sh"), dir+"/arm64")
 	if got != want || want == "" {
 		t.Errorf("on arm64:\n%s\non this machine:\n%s", got, want)
 	}

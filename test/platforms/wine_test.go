@@ -14,7 +14,7 @@ import (
 func TestWindows(t *testing.T) {
 	var missing error
 	if os.Getenv("ZEPH_TEST_WINE") == "" {
-		missing = errors.New("set ZEPH_TEST_WINE to the command of Wine 9 or later; see scripts/install-wine.sh")
+		missing = errors.New("set ZEPH_TEST_WINE to the command of Wine 9 or later; see test/install-wine.sh")
 	}
 	testenv.Needs(t, missing)
 	testenv.Program(t, "script", "bsdutils")

@@ -10,11 +10,11 @@ for daemon in zeph-mon zeph-osd; do
 	cat >bin/$daemon <<-'END'
 		#!/bin/sh
 		echo "$*" | grep -qFf "$WALK/on-arm64" || exec "$BIN/${0##*/}" "$@"
-		exec "$CHECKOUT/scripts/on-arm64.sh" "$BIN/arm64/${0##*/}" "$@"
+		exec "$CHECKOUT/test/on-arm64.sh" "$BIN/arm64/${0##*/}" "$@"
 	END
 	chmod +x bin/$daemon
 done
-arm64() { timeout 10m "$CHECKOUT/scripts/on-arm64.sh" "$BIN/arm64/zeph" --timeout 3m "$@"; }
+arm64() { timeout 10m "$CHECKOUT/test/on-arm64.sh" "$BIN/arm64/zeph" --timeout 3m "$@"; }
 native() { zeph --timeout 3m "$@"; }
 
 # all_there checks the listing and the content of each pool, with each client.

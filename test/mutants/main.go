@@ -30,7 +30,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	sim := flags.Bool("sim", false, "only simulate, without scripts")
 	scripts := flags.Bool("scripts", false, "only run the scripts, without the simulator")
 	known := flags.Bool("known", false, "simulate only the seeds that are known to show the mutants, instead of all from 1 on")
-	write := flags.Bool("write", false, "write the results of the simulator into the files of the mutants and scripts/mutants/planted-bugs.md")
+	write := flags.Bool("write", false, "write the results of the simulator into the files of the mutants and test/mutants/planted-bugs.md")
 	overlay := flags.String("overlay", "", "try nothing, but write an overlay file for the mutant of this `name`, and print its path")
 	lessons := flags.Bool("lessons", false, "try nothing, but record the lessons of zeph learn why")
 	if err := flags.Parse(args); err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // simPage is the documentation page that lists the mutants that the simulator detects.
-const simPage = "scripts/mutants/planted-bugs.md"
+const simPage = "test/mutants/planted-bugs.md"
 
 var table = regexp.MustCompile(`(?s)(<!-- planted bugs: made by make mutants -->\n\n).*?(\n<!-- end of planted bugs -->)`)
 
@@ -58,7 +58,7 @@ func writeFound(root string, tried []mutant) error {
 	return writeTable(root, all)
 }
 
-// writeTable updates the table in scripts/mutants/planted-bugs.md.
+// writeTable updates the table in test/mutants/planted-bugs.md.
 func writeTable(root string, all []mutant) error {
 	file := filepath.Join(root, simPage)
 	text, err := os.ReadFile(file)

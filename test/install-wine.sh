@@ -2,7 +2,7 @@
 # Installs Debian 13 with its Wine below a directory, and prints the path of a command that runs that Wine. Go's runtime
 # does not start on the Wine of Debian 12. Both the script and the command need root, and the script needs debootstrap.
 #
-#   export ZEPH_TEST_WINE=$(scripts/install-wine.sh /opt/zeph-wine)
+#   export ZEPH_TEST_WINE=$(test/install-wine.sh /opt/zeph-wine)
 #
 # Of this machine's files, a Windows program sees only those in /tmp and $TMPDIR, and it must be started in there.
 set -eu

@@ -1,6 +1,6 @@
 //go:build unix
 
-// Command crush-speed measures how many mappings per CPU second Zeph and Ceph's crushtool compute on the same maps and
+// Command crush measures how many mappings per CPU second Zeph and Ceph's crushtool compute on the same maps and
 // inputs. Neither implementation prints the mappings; both only count how many go to each device. The results are
 // medians of several rounds that alternate between the two implementations, and are based on user CPU time, excluding
 // crushtool's startup.

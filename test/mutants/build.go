@@ -34,9 +34,9 @@ func (b *build) tests(ctx context.Context, pkg string) (string, error) {
 	return b.compile(ctx, pkg, "test", "-c", "-vet=off", "-gcflags=-N -l -dwarf=false")
 }
 
-// simulator returns the binary of scripts/hunt.
+// simulator returns the binary of test/hunt.
 func (b *build) simulator(ctx context.Context) (string, error) {
-	return b.compile(ctx, "scripts/hunt", "build")
+	return b.compile(ctx, "test/hunt", "build")
 }
 
 func (b *build) compile(ctx context.Context, pkg string, args ...string) (string, error) {

@@ -165,7 +165,7 @@ func (p *plan) goTestArgs(e entry) (args []string, err error) {
 		args = append(args, "-race")
 	}
 	if e.ARM64 {
-		emulator, err := filepath.Abs(filepath.Join(p.root, "scripts/on-arm64.sh"))
+		emulator, err := filepath.Abs(filepath.Join(p.root, "test/on-arm64.sh"))
 		if err != nil {
 			return nil, err
 		}

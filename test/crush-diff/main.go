@@ -1,6 +1,6 @@
 // Crush-diff compares Zeph's mappings with the output of Ceph's own tools, on random maps.
 //
-//	go run ./scripts/crush-diff [-seed N] [-cells N] [-time D] [-j N] [-save DIR]
+//	go run ./test/crush-diff [-seed N] [-cells N] [-time D] [-j N] [-save DIR]
 //
 // The comparisons fill a table: bucket algorithm × tunables profile × feature × shape of the rule. Each trial generates
 // a map for one combination of algorithm, profile and feature (a "corner"), with rules of all shapes. The corner with

@@ -1,4 +1,4 @@
-// hunt runs the simulator on successive seeds until a checker finds a violation. scripts/mutants builds it with
+// hunt runs the simulator on successive seeds until a checker finds a violation. test/mutants builds it with
 // deliberately injected bugs (mutants), to verify that the simulator detects them.
 //
 //	hunt -scenario FILE [-seeds 1-1000] [-limit 60s]

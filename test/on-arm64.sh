@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a binary for linux/arm64, under qemu unless this machine is arm64.
 #
-#   GOARCH=arm64 go test -exec "$PWD/scripts/on-arm64.sh" -short ./pkg/store/...
+#   GOARCH=arm64 go test -exec "$PWD/test/on-arm64.sh" -short ./pkg/store/...
 #
 # The kernel need not know about qemu: the binary's argv[0] is a link to this script, in the directory .on-arm64 beside
 # the binary, so a test can still start itself as a child process.

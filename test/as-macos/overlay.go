@@ -48,7 +48,7 @@ var unchanged = []string{
 	"pkg/blockio/punch_darwin.go", // see standIns
 	"pkg/cli/localfile/output.go", // follows /dev/stdout into /proc
 	"internal/testenv",            // needs a directory that cannot be created
-	"scripts/as-macos",
+	"test/as-macos",
 }
 
 var (

@@ -2,7 +2,7 @@
 // OSD and client cores, without and with one rule, and prints the diagrams as JSON. It fails unless the clients' history
 // is linearizable with the rule, and is not without it.
 //
-// The rules are removed by planted bugs, so scripts/mutants has to build this command:
+// The rules are removed by planted bugs, so test/mutants has to build this command:
 //
 //	make lessons                  record all of them into pkg/page/static/why.json
 //	bin/lessons -show NAME        afterwards: print every step of one lesson, to write or repair its script
@@ -27,7 +27,7 @@ import (
 	"zeph/pkg/history"
 )
 
-// plant switches on the planted bug with the given name, or none for "". It is set by a file that scripts/mutants adds.
+// plant switches on the planted bug with the given name, or none for "". It is set by a file that test/mutants adds.
 var plant func(name string)
 
 // script describes a lesson.
@@ -74,7 +74,7 @@ func run(args []string, out io.Writer) error {
 	if plant == nil {
 		return errors.New("this binary has no planted bugs: run make lessons")
 	}
-	text, err := os.ReadFile("scripts/lessons/lessons.yaml")
+	text, err := os.ReadFile("test/lessons/lessons.yaml")
 	if err != nil {
 		return err
 	}

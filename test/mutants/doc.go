@@ -26,9 +26,9 @@
 // Mutants never touch the source tree: the edited files are substituted for the originals at build time, with the go
 // command's -overlay flag. Mutants that change only function bodies share one build; see merge.go.
 //
-//	go run ./scripts/mutants [-run REGEXP] [-jobs N]  try all of them; -write updates the sim lines and the manual
-//	go run ./scripts/mutants -scripts                 try them against their scripts only
-//	go run ./scripts/mutants -lessons                 record the lessons of zeph learn why; see scripts/lessons
-//	go test ./scripts/mutants                         check that all of them still apply, and try a sample
-//	go test ./scripts/mutants -update                 update the tables in the manual
+//	go run ./test/mutants [-run REGEXP] [-jobs N]  try all of them; -write updates the sim lines and the manual
+//	go run ./test/mutants -scripts                 try them against their scripts only
+//	go run ./test/mutants -lessons                 record the lessons of zeph learn why; see test/lessons
+//	go test ./test/mutants                         check that all of them still apply, and try a sample
+//	go test ./test/mutants -update                 update the tables in the manual
 package main

@@ -15,10 +15,10 @@ import (
 
 const (
 	root = "../.."
-	page = root + "/scripts/mutants/hazards.md"
+	page = root + "/test/mutants/hazards.md"
 )
 
-var update = flag.Bool("update", false, "update the tables in scripts/mutants/hazards.md and scripts/mutants/planted-bugs.md")
+var update = flag.Bool("update", false, "update the tables in test/mutants/hazards.md and test/mutants/planted-bugs.md")
 
 func mutants(t *testing.T) []mutant {
 	t.Helper()
@@ -89,7 +89,7 @@ var testedInGo = map[string]string{
 	"H275": "pkg/pg/slowlink_test.go",
 }
 
-// TestHazards checks that scripts/mutants/hazards.md lists all scripts and mutants. Each hazard needs a test script
+// TestHazards checks that test/mutants/hazards.md lists all scripts and mutants. Each hazard needs a test script
 // named after it. A hazard that a protocol rule prevents also needs a mutant.
 func TestHazards(t *testing.T) {
 	all := mutants(t)
@@ -118,7 +118,7 @@ func TestHazards(t *testing.T) {
 			t.Fatal(err)
 		}
 	case text != string(b):
-		t.Errorf("%s is out of date: go test ./scripts/mutants -run Hazards -update", page)
+		t.Errorf("%s is out of date: go test ./test/mutants -run Hazards -update", page)
 	}
 }
 
@@ -258,7 +258,7 @@ func TestVerdict(t *testing.T) {
 }
 
 // TestEnough checks that the simulator detects at least 45 mutants, each within maxSeeds seeds and maxTime, and that
-// scripts/mutants/planted-bugs.md lists them.
+// test/mutants/planted-bugs.md lists them.
 func TestEnough(t *testing.T) {
 	all := mutants(t)
 	shown := 0
@@ -287,7 +287,7 @@ func TestEnough(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !table.Match(page) || withTable(string(page), all) != string(page) {
-		t.Errorf("%s is out of date: go test ./scripts/mutants -run Enough -update", simPage)
+		t.Errorf("%s is out of date: go test ./test/mutants -run Enough -update", simPage)
 	}
 }
 

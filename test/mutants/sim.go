@@ -46,7 +46,7 @@ func (p simRecord) String() string {
 	return fmt.Sprintf("%s %d %v %s", p.scenario, p.seed, p.took, p.checker)
 }
 
-// found is the result of a search, as scripts/hunt prints it.
+// found is the result of a search, as test/hunt prints it.
 type found struct {
 	Seed  uint64
 	Judge string

@@ -17,15 +17,15 @@ import (
 // recordings is the file that holds the lessons of zeph learn why.
 const recordings = "pkg/page/static/why.json"
 
-// taught lists the mutants that scripts/lessons uses. All of them are in pkg/pg.
+// taught lists the mutants that test/lessons uses. All of them are in pkg/pg.
 var taught = []string{"ack-local", "keep-divergent", "lease-unchecked", "no-dedup", "no-prior", "no-undo-record", "no-up-thru"}
 
-// buildLessons builds scripts/lessons. To compile the cores only once, it includes all the taught mutants, behind a
+// buildLessons builds test/lessons. To compile the cores only once, it includes all the taught mutants, behind a
 // switch that exists only in this build.
 func buildLessons(ctx context.Context, root, program string, all []mutant) error {
 	files := map[string]string{
 		"pkg/pg/planted.go": "package pg\n\nvar Planted string\n",
-		"scripts/lessons/planted.go": "package main\n\nimport \"zeph/pkg/pg\"\n\n" +
+		"test/lessons/planted.go": "package main\n\nimport \"zeph/pkg/pg\"\n\n" +
 			"func init() { plant = func(name string) { pg.Planted = name } }\n",
 	}
 	for _, name := range taught {
@@ -50,7 +50,7 @@ func buildLessons(ctx context.Context, root, program string, all []mutant) error
 	for _, pkg := range []string{"pg", "osd", "sim"} { // the lessons run for far less time than the compiler
 		args = append(args, "-gcflags=zeph/pkg/"+pkg+"=-N -l -dwarf=false")
 	}
-	cmd := exec.CommandContext(ctx, "go", append(args, "./scripts/lessons")...)
+	cmd := exec.CommandContext(ctx, "go", append(args, "./test/lessons")...)
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
