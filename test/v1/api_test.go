@@ -44,7 +44,7 @@ func TestAPI(t *testing.T) {
 		}
 		for _, name := range listed {
 			if changes[name] == "" {
-				t.Errorf("docs/operate/upgrade.md lists %s, which is compatible with 0.1", name)
+				t.Errorf("CHANGELOG.md lists %s, which is compatible with 0.1", name)
 			}
 		}
 	})
@@ -53,7 +53,7 @@ func TestAPI(t *testing.T) {
 // upgradeNotes returns the names in the first column of the table of changes since 0.1.
 func upgradeNotes(t *testing.T) (names []string) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "docs/operate/upgrade.md"))
+	text, err := os.ReadFile(filepath.Join(root, "CHANGELOG.md"))
 	must(t, err)
 	_, table, _ := strings.Cut(string(text), "| name in 0.1 |")
 	table, _, _ = strings.Cut(table, "\n\n")

@@ -14,7 +14,7 @@ import (
 // TestPublishedStudies checks that the page has the command of each study, and that all of its points are valid.
 func TestPublishedStudies(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/internals/published.md")
+	page, err := os.ReadFile("../../../docs/internals/validation.md")
 	if err != nil {
 		t.Fatal(err)
 	}

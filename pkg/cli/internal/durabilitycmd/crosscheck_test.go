@@ -40,7 +40,7 @@ type crossCheck struct {
 }
 
 // TestCrossCheck compares the probability of loss with how often the real code loses data in the simulator.
-// docs/internals/durability.md describes the method and has the results.
+// docs/internals/validation.md describes the method and has the results.
 func TestCrossCheck(t *testing.T) {
 	if *wantedLosses == 0 {
 		t.Skip("takes minutes; run make check-durability")

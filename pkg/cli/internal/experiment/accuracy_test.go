@@ -12,7 +12,7 @@ import (
 
 func TestMeasuredErrorIsThePublishedOne(t *testing.T) {
 	t.Parallel()
-	page := string(must(os.ReadFile("../../../../docs/reference/hardware-model.md")))
+	page := string(must(os.ReadFile("../../../../docs/internals/validation.md")))
 	counts := regexp.MustCompile(`\d+ of 20 \w+`).FindAllString(measuredError, -1)
 	if len(counts) != 2 || !strings.Contains(page, "\n"+counts[0]) || !strings.Contains(page, "\n"+counts[1]) {
 		t.Errorf("reports say %q, but the page has other figures", counts)
