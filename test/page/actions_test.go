@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
-
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
@@ -31,11 +29,23 @@ func (p *tab) middle(element string) (x, y float64) {
 	return at[0], at[1]
 }
 
+// activate waits for the element that a JavaScript expression returns, and clicks it before a running cluster can move
+// or replace it.
+func (p *tab) activate(element string) {
+	p.t.Helper()
+	p.wait(`(e => e && (e.click(), true))(` + element + `)`)
+}
+
+// rewind pauses the run, and shows the moment with an index.
+func (p *tab) rewind(moment int) {
+	p.t.Helper()
+	eval[any](p, fmt.Sprintf(`{ const time = document.querySelector('#strip input'); time.value = %d; time.oninput() }`, moment))
+}
+
 // act clicks a button and waits for the status line to report the outcome.
 func (p *tab) act(within, label, outcome string) {
 	p.t.Helper()
-	p.wait(button(within, label))
-	eval[any](p, button(within, label)+".click()")
+	p.activate(button(within, label))
 	p.says("#outcome:is(.good, .error)", outcome)
 }
 
@@ -46,7 +56,8 @@ func (p *tab) choose(title string) {
 	if _, bucket, ok := strings.Cut(title, " "); ok {
 		selector = fmt.Sprintf(`[data-bucket="%s"]`, bucket)
 	}
-	p.do(chromedp.MouseClickXY(p.middle(fmt.Sprintf("document.querySelector(%q)", selector))))
+	element := fmt.Sprintf("document.querySelector(%q)", selector)
+	p.activate(inSight(element) + " && " + element)
 	p.says("#selection h2", "^"+title)
 }
 
@@ -177,9 +188,10 @@ func useEveryAction(p *tab, host, pool string) {
 // TestActionsInTheSimulator exercises every UI action on a simulated cluster. It also checks that the actions violate
 // no guarantee, and that the scenario recorded from them reproduces the run.
 func TestActionsInTheSimulator(t *testing.T) {
+	// No OSD is marked out, however long a partition lasts on a busy machine.
 	lesson := scenario.Lesson{Name: "quick", Look: []string{}, Text: `
 cluster: {mons: 3, osds: 6, hosts: 3, racks: 2, pg_num: 32}
-settings: {balancer_interval: 1s, target_max_misplaced_ratio: 100 %}
+settings: {balancer_interval: 1s, target_max_misplaced_ratio: 100 %, mon_osd_down_out_interval: 600s}
 workload: {writers: 1, readers: 1, objects: 64, think: 20ms}
 `}
 	server := serveSimulator(t, lesson)

@@ -4,7 +4,9 @@ package page
 
 import (
 	"context"
+	"flag"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -47,12 +49,24 @@ type tab struct {
 	errors []string // errors that scripts threw
 }
 
+// findBrowser prefers Chromium's headless shell. The full browser renders pages in the same way, but also builds a
+// window for each test, which takes more CPU time than most tests do.
+func findBrowser(t *testing.T) string {
+	t.Helper()
+	name := "chromium-headless-shell"
+	if _, err := exec.LookPath(name); err != nil {
+		name = "chromium"
+	}
+	return testenv.Program(t, name, "chromium-headless-shell")
+}
+
 // newTab returns an empty page of the given size. It skips the test if there is no browser, except in CI.
 func newTab(t *testing.T, width, height int64) *tab {
 	t.Helper()
-	path := testenv.Program(t, "chromium", "chromium")
+	path := findBrowser(t)
 	browser.Do(func() {
-		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.NoSandbox)
+		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.NoSandbox,
+			chromedp.Flag("disable-gpu", true), chromedp.WSURLReadTimeout(patience))
 		alloc, stop := chromedp.NewExecAllocator(context.Background(), options...)
 		ctx, end := chromedp.NewContext(alloc)
 		browser.ctx, browser.end = ctx, func() { end(); stop() }
@@ -127,9 +141,17 @@ func (p *tab) open(address string) {
 	})
 }
 
-// wait waits until a JavaScript expression is true.
+// awaitFrame lets the web UI draw what the test has just done. It draws in the next animation frame, so until then the
+// document still shows the previous state, which may happen to be the one that the test is waiting for.
+func (p *tab) awaitFrame() {
+	p.t.Helper()
+	evalNow[any](p, `new Promise(requestAnimationFrame)`)
+}
+
+// wait waits until a JavaScript expression is true. It evaluates the expression once in each animation frame.
 func (p *tab) wait(expression string) {
 	p.t.Helper()
+	p.awaitFrame()
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
 	defer cancel()
 	if _, err := chromedp.Run(ctx, chromedp.Poll[any]("!!("+expression+")", chromedp.WithPollingTimeout(patience))); err != nil {
@@ -146,17 +168,22 @@ func (p *tab) text(selector string) string {
 
 func (p *tab) click(selector string) {
 	p.t.Helper()
+	p.awaitFrame()
 	p.do(chromedp.Click(selector, chromedp.NodeVisible))
 }
 
 func (p *tab) press(keys string) {
 	p.t.Helper()
+	p.awaitFrame()
 	p.do(chromedp.KeyEvent(keys))
 }
 
 // picture saves a screenshot for go test -artifacts.
 func (p *tab) picture(name string) {
 	p.t.Helper()
+	if flag.Lookup("test.artifacts").Value.String() != "true" {
+		return // it would be deleted unseen
+	}
 	png, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
 	if err == nil {
 		err = os.WriteFile(filepath.Join(p.t.ArtifactDir(), name+".png"), png, 0o644)
@@ -166,8 +193,14 @@ func (p *tab) picture(name string) {
 	}
 }
 
-// eval returns the value of a JavaScript expression, or of its promise.
+// eval returns the value of a JavaScript expression, or of its promise, once the web UI has drawn any pending change.
 func eval[T any](p *tab, expression string) T {
+	p.t.Helper()
+	p.awaitFrame()
+	return evalNow[T](p, expression)
+}
+
+func evalNow[T any](p *tab, expression string) T {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
 	defer cancel()

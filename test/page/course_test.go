@@ -163,7 +163,7 @@ func TestOldLink(t *testing.T) {
 
 	p.do(chromedp.EmulateViewport(1366, 768))
 	p.act(".faults", "Cut its links", "is partitioned")
-	eval[any](p, `{ const time = document.querySelector('#strip input'); time.value = 0; time.oninput() }`)
+	p.rewind(0)
 	p.wait(`(time => {
 		if (document.querySelector('h1').innerText === 'osd.3 is cut off') return true
 		time.value++

@@ -57,7 +57,7 @@ func TestLessonSplitsAndBalances(t *testing.T) {
 	p.open(record(t, page.About{Name: s.Name}, frames...) + "#play=0")
 	show := func(i int) growth {
 		t.Helper()
-		eval[any](p, fmt.Sprintf(`{ const time = document.querySelector('#strip input'); time.value = %d; time.oninput() }`, i))
+		p.rewind(i)
 		p.wait(fmt.Sprintf(`parseFloat(document.querySelector('.clock').innerText) === %d`, seconds[i]))
 		p.picture(fmt.Sprint("second-", seconds[i]))
 		return eval[growth](p, readGrowth)

@@ -56,7 +56,7 @@ var address = regexp.MustCompile(`http://\S+`)
 // TestLab runs the subtests that need a lab. They share one lab, so every subtest except the last must leave it
 // healthy.
 func TestLab(t *testing.T) {
-	testenv.Program(t, "chromium", "chromium") // skip before building anything
+	findBrowser(t) // skip before building anything
 	l := startLab(t, "mon/balancer_interval=1s", "mon/target_max_misplaced_ratio=1")
 	t.Run("five seconds", func(t *testing.T) { fiveSeconds(t, l) })
 	t.Run("objects", func(t *testing.T) { objectsOnLab(t, l) })
@@ -96,10 +96,10 @@ func fiveSeconds(t *testing.T, l *lab) {
 	p.open(l.page)
 	p.wait(`document.querySelector('h1').innerText === 'All is well'`)
 	p.picture("well")
-	p.click("[data-osd='3'] .name")
+	p.choose("osd.3")
 	p.wait(`document.querySelector('.faults button')?.innerText === 'Kill'`)
 	began := time.Now()
-	p.click(".faults button")
+	p.push(".faults button")
 	p.wait(`document.querySelector('h1').innerText === 'osd.3 is down' && document.querySelector('[data-osd="3"].down') &&
 		/^Recovery starts in \d+ s$/.test(document.querySelector('.answers div:last-child strong').innerText)`)
 	took := time.Since(began)
@@ -120,8 +120,7 @@ func fiveSeconds(t *testing.T, l *lab) {
 
 	other := l.serveAsCluster(t)
 	p.open(other)
-	p.click("[data-osd='1'] .name")
-	p.wait(`document.querySelector('#selection h2').innerText.startsWith('osd.1')`)
+	p.choose("osd.1")
 	if n := eval[int](p, `document.querySelectorAll('.faults button, #tools button').length`); n != 0 {
 		t.Errorf("%d buttons break a cluster that is not a lab", n)
 	}

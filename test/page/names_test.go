@@ -38,7 +38,8 @@ func (p *tab) checkAccessibility(name string) {
 
 func TestKeyboard(t *testing.T) {
 	p := newTab(t, 1440, 900)
-	p.open(record(t, page.About{Name: "lab"}, model{osds: 6, pgs: 32}.frame(1000), sick.frame(5000)))
+	// The last frame is late, so that playback cannot end before the test has seen it start.
+	p.open(record(t, page.About{Name: "lab"}, model{osds: 6, pgs: 32}.frame(1000), sick.frame(5000), sick.frame(600_000)))
 	focused := func() string { return eval[string](p, `document.activeElement.innerText.trim()`) }
 
 	eval[any](p, `document.querySelector('[data-osd="0"]').focus()`)

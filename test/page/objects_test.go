@@ -38,7 +38,7 @@ func (p *tab) contains(selector, text string) {
 // push clicks an element as soon as it exists, even if it is scrolled out of view.
 func (p *tab) push(selector string) {
 	p.t.Helper()
-	p.wait(fmt.Sprintf(`(e => e && (e.click(), true))(document.querySelector(%s))`, quoted(selector)))
+	p.activate(`document.querySelector(` + quoted(selector) + `)`)
 }
 
 // search types text into the search box.

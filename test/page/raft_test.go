@@ -20,7 +20,7 @@ func raftOnLab(t *testing.T, l *lab) {
 	}
 	act := func(mon, label, outcome string) {
 		t.Helper()
-		p.wait(fmt.Sprintf("(b => b && (b.click(), true))(%s)", button(card(mon), label)))
+		p.activate(button(card(mon), label))
 		p.says(".raft-status.good", "mon."+mon+" "+outcome)
 	}
 	pictures := func(name string) {
@@ -31,7 +31,7 @@ func raftOnLab(t *testing.T, l *lab) {
 	}
 	const leader = `document.querySelector('[data-mon][data-role=leader]')?.dataset.mon`
 
-	p.click("#raft")
+	p.push("#raft")
 	cluster := "--cluster=" + filepath.Join(l.dir, "zeph.yaml")
 	l.zeph(cluster, "flag", "set", "nodeep-scrub")
 	l.zeph(cluster, "flag", "unset", "nodeep-scrub")

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"fmt"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -48,28 +49,25 @@ func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
 	p.open(server.URL + "#lesson=lose-an-osd&show=all&play=1")
-	fault := func(osd, button string) {
-		p.t.Helper()
-		p.wait(`document.querySelector('[data-osd="` + osd + `"]')`)
-		p.click(`[data-osd="` + osd + `"] .name`)
-		p.wait(`document.querySelector('#selection h2').innerText.startsWith('osd.` + osd + `')`)
-		p.wait(`[...document.querySelectorAll('.faults button')].some(b => b.innerText === '` + button + `')`)
-		eval[any](p, `[...document.querySelectorAll('.faults button')].find(b => b.innerText === '`+button+`').click()`)
+	const clock = `parseFloat(document.querySelector('.clock').innerText)`
+	// The run plays on between the test's steps, so each time is relative to the one before.
+	pass := func(seconds float64) { p.wait(fmt.Sprint(clock, " > ", eval[float64](p, clock)+seconds)) }
+	fault := func(osd, label, outcome string) {
+		t.Helper()
+		p.choose(osd)
+		p.act(".faults", label, outcome)
+		pass(2)
 	}
-	second := func(n string) { p.wait(`parseFloat(document.querySelector('.clock').innerText) > ` + n) }
-	second("1")
-	fault("3", "Kill")
-	second("3")
-	fault("1", "Pause")
-	second("5")
+	pass(1)
+	fault("osd.3", "Kill", "has been killed")
+	beforePause := eval[int](p, `Number(document.querySelector('#strip input').value)`)
+	fault("osd.1", "Pause", "is paused")
 	p.picture("faults")
 
 	// After rewinding to before the second fault, a new action starts a branch of the run that omits that fault.
-	p.click(".play")
-	eval[any](p, `{ const time = document.querySelector('#strip input'); time.value = time.max * 0.4; time.oninput() }`)
-	fault("0", "Slow its disk")
-	p.wait(`[...document.querySelectorAll('header button')].some(b => b.innerText === 'undo rewind')`)
-	second("4")
+	p.rewind(beforePause - 1)
+	fault("osd.0", "Slow its disk", "300 ms longer")
+	p.wait(button("header", "undo rewind"))
 	if log := p.text("#log"); strings.Contains(log, "pause osd.1") || !strings.Contains(log, "slow osd.0") {
 		t.Errorf("the second run's log is\n%s", log)
 	}
