@@ -6,8 +6,10 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -82,15 +84,24 @@ func reference(t *testing.T) string {
 		"`others` means all other OSDs and monitors, and also the clients in other zones if `on` names a zone.\n")
 	fmt.Fprintf(&b, "\n## Conditions: `when`, `until`, `that`\n\n```\n%s```\n", indented(docs["Condition"]))
 	fmt.Fprintf(&b, "\n## Expectations: `expect`\n\nThese are in addition to the built-in checks, such as that no acknowledged write is lost.\n\n```\n%s```\n", indented(docs["Claim"]))
-	b.WriteString("\n## Kinds of random faults\n\nA target skips the kinds that it does not support. " +
-		"An alias can be used in place of the kind's name. JSON reports use the alias for kinds that the seed picked." +
-		"\n\n| kind | what it does | targets | alias |\n|---|---|---|---|\n")
+	b.WriteString(faultKinds())
+	return b.String()
+}
+
+// faultKinds returns the section that lists the kinds of random faults by the targets that support them.
+func faultKinds() string {
+	byTargets := make(map[string][]string)
 	for _, label := range KindLabels() {
-		k, alias := KindNamed(label), ""
-		if k.Name != label {
-			alias = "`" + k.Name + "`"
-		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", label, k.Doc, targetsText(k.Where), alias)
+		targets := targetsText(KindNamed(label).Where)
+		byTargets[targets] = append(byTargets[targets], "`"+label+"`")
+	}
+	var b strings.Builder
+	b.WriteString("\n## Kinds of random faults\n\n" +
+		"`zeph sim faults` describes each kind, and gives the alias that JSON reports use if the seed picked it. " +
+		"[Faults](../experiment/faults.md) says what Zeph guarantees. A target skips the kinds that it does not support." +
+		"\n\n| targets | kinds |\n|---|---|\n")
+	for _, targets := range slices.Sorted(maps.Keys(byTargets)) {
+		fmt.Fprintf(&b, "| %s | %s |\n", targets, strings.Join(byTargets[targets], ", "))
 	}
 	b.WriteString("\n")
 	return b.String()
