@@ -3,5 +3,5 @@
 // their files (see Lines) during the run, so they survive a crash of the process. Read loads them into a Record, which
 // is the checkers' only input.
 //
-// All times are relative to when the clients started. docs/experiment/chaos.md describes the files.
+// All times are relative to when the clients started. docs/reference/chaos.md describes the files.
 package record
