@@ -1,6 +1,7 @@
 package mon
 
 import (
+	"fmt"
 	"testing"
 
 	"zeph/pkg/osdmap"
@@ -67,4 +68,45 @@ func TestDigestsAreKept(t *testing.T) {
 			}
 		}
 	}
+}
+
+// BenchmarkRestart measures what a monitor computes when it restarts: it decodes a snapshot, and replays a log of 500
+// epochs, in each of which one OSD goes down.
+func BenchmarkRestart(b *testing.B) {
+	for _, osds := range []int32{1000, 10_000} {
+		b.Run(fmt.Sprint(osds), func(b *testing.B) {
+			st := withOSDsUp(createdState(b), osds)
+			snapshot := mustEncode(b, trimmedTo(st, st.Epoch()))
+			st = must(Machine().Decode(snapshot)).(*State)
+			var log [][]byte
+			for id := int32(0); id < osds; id += osds / 500 {
+				c := st.m.Next(0)
+				c.OSDs[osdmap.OSDID(id)] = osdmap.OSDChange{Down: true}
+				entry := must(st.EntryFor(c))
+				log = append(log, entry)
+				st = must(st.apply(entry))
+			}
+			for b.Loop() {
+				st := must(Machine().Decode(snapshot)).(*State)
+				for _, entry := range log {
+					st = must(st.apply(entry))
+				}
+			}
+		})
+	}
+}
+
+// withOSDsUp adds n running OSDs with eight addresses each to a state that has none.
+func withOSDsUp(st *State, n int32) *State {
+	c := st.m.Next(0)
+	c.MaxOSD = &n
+	for id := range n {
+		boot := &osdmap.Boot{GID: uint64(id) + 1, Store: osdmap.UUID{1, byte(id >> 8), byte(id)}}
+		for i := range 8 {
+			addr := fmt.Sprintf("tcp://10.0.%d.%d:%d", id>>8, id&255, 6800+i)
+			boot.Addrs = append(boot.Addrs, osdmap.Addr{Name: fmt.Sprint("public.", i), Addr: addr})
+		}
+		c.OSDs[osdmap.OSDID(id)] = osdmap.OSDChange{Create: true, Up: boot}
+	}
+	return must(st.apply(must(st.EntryFor(c))))
 }

@@ -129,6 +129,6 @@ func (s *State) applyChange(e *entry) error {
 		return nil
 	}
 	s.changes = s.changes.appended(e.Change)
-	s.digests = s.digests.appended(m.Digest())
+	s.digests = s.digests.appended(s.digester.Digest(m))
 	return nil
 }

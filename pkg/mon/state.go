@@ -38,6 +38,8 @@ type State struct {
 	monsVersion   uint64
 	excluded      []string // members that must never rejoin; see Recovery.Without
 	auth          *authDB  // nil if the cluster has no keys
+
+	digester osdmap.Digester // speeds up the digest of the next map; not part of the replicated state
 }
 
 type wireLine = wire.LogLine
@@ -115,10 +117,11 @@ func (s *State) digestAt(e osdmap.Epoch) uint64 {
 
 // computeDigests returns the digests of the retained maps, preceded by the given digests of the maps just before base.
 func (s *State) computeDigests(earlier []uint64) list[uint64] {
-	all := append(slices.Clip(earlier), s.base.Digest())
+	var d osdmap.Digester
+	all := append(slices.Clip(earlier), d.Digest(s.base))
 	for m := s.base; m.Epoch() < s.Epoch(); {
 		m = s.next(m)
-		all = append(all, m.Digest())
+		all = append(all, d.Digest(m))
 	}
 	return listOf(uint64(s.base.Epoch())-uint64(len(earlier)), all)
 }

@@ -6,8 +6,8 @@ import (
 )
 
 // Digest returns a hash of everything in the map except its epoch and modification time, so an empty Change preserves
-// it. It costs as much as Encode. The result is 0, which means unknown, for the empty map of epoch 0 and for a map that
-// cannot be encoded.
+// it. It costs as much as Encode, so use a Digester for a series of maps. The result is 0, which means unknown, for the
+// empty map of epoch 0 and for a map that cannot be encoded.
 //
 // Daemons of different releases compare digests, so the digest of a given map must never change.
 func (m *Map) Digest() uint64 {
@@ -21,5 +21,10 @@ func (m *Map) Digest() uint64 {
 		return 0
 	}
 	sum := sha256.Sum256(b)
-	return binary.BigEndian.Uint64(sum[:]) | 1<<63 // never 0, and always of the same length on the wire
+	return digestOf(sum[:])
+}
+
+// digestOf shortens a SHA-256 sum to a digest.
+func digestOf(sum []byte) uint64 {
+	return binary.BigEndian.Uint64(sum) | 1<<63 // never 0, and always of the same length on the wire
 }

@@ -65,7 +65,7 @@
 //	newcrush.go                    what a replacement CRUSH map must contain
 //	words*.go                      human-readable differences between two maps
 //	hypothetical.go                a map with another pg_num, for what-if questions only
-//	encode*.go, digest.go          the encoding, and its hash
+//	encode*.go, digest*.go         the encoding, and its hash
 //	dump_out*.go                   writes Ceph's JSON
 //	dump*.go                       reads Ceph's JSON and the output of "zeph osd dump"
 package osdmap

@@ -54,12 +54,8 @@ type osdWire struct {
 
 // Encode returns the encoding of the map.
 func (m *Map) Encode() ([]byte, error) {
-	w := mapWire{
-		Epoch: m.epoch, FSID: m.fsid, Created: m.created, Modified: m.modified, Flags: m.flags, Ratios: m.ratios,
-		MaxOSD: m.maxOSD, PoolMax: m.poolMax, Pools: convertPools(m.pools, Pool.packed), Requires: m.requires,
-		Upmap: m.upmap, UpmapItems: m.upmapItems, PGTemp: m.pgTemp, PrimaryTemp: m.primaryTemp,
-		UpmapPrimary: m.upmapPrimary, Snaps: m.snaps,
-	}
+	w := m.packHead()
+	m.packTail(&w)
 	lists := make(map[string]uint32) // for each distinct list of address names, its index in w.AddrNames
 	for id, o := range m.OSDs() {
 		w.OSDs = append(w.OSDs, w.packOSD(id, &o, lists))
@@ -69,6 +65,22 @@ func (m *Map) Encode() ([]byte, error) {
 		return nil, fmt.Errorf("osdmap: encode map of epoch %d: %w", m.epoch, err)
 	}
 	return encode(mapMagic, &w)
+}
+
+// packHead returns the fields that precede the OSDs, except for their address names.
+func (m *Map) packHead() mapWire {
+	return mapWire{
+		Epoch: m.epoch, FSID: m.fsid, Created: m.created, Modified: m.modified, Flags: m.flags, Ratios: m.ratios,
+		MaxOSD: m.maxOSD,
+	}
+}
+
+// packTail sets the fields that follow the OSDs, except for the CRUSH map.
+func (m *Map) packTail(w *mapWire) {
+	w.PoolMax, w.Pools = m.poolMax, convertPools(m.pools, Pool.packed)
+	w.Upmap, w.UpmapItems, w.UpmapPrimary = m.upmap, m.upmapItems, m.upmapPrimary
+	w.PGTemp, w.PrimaryTemp = m.pgTemp, m.primaryTemp
+	w.Requires, w.Snaps = m.requires, m.snaps
 }
 
 func (w *mapWire) packOSD(id OSDID, o *OSD, lists map[string]uint32) osdWire {

@@ -20,6 +20,7 @@ type Atlas struct {
 	order       []*cachedMap // oldest first
 	changes     [cacheSize]cachedChange
 	changesRead int
+	digester    osdmap.Digester
 }
 
 // cachedChange is a decoded change with its encoding.
@@ -130,7 +131,7 @@ func (a *Atlas) Apply(m *osdmap.Map, change []byte) (*osdmap.Map, error) {
 func (a *Atlas) Digest(m *osdmap.Map) uint64 {
 	s := a.entry(m)
 	if s.digest == 0 {
-		s.digest = m.Digest()
+		s.digest = a.digester.Digest(m)
 	}
 	return s.digest
 }
