@@ -175,7 +175,8 @@ internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
 
 gateway/s3/index     io    client                                            errgroup
-gateway/s3/internal/clock  io  client,status,units                           -
+gateway/s3/internal/monpoll  io  client                                      -
+gateway/s3/internal/clock  io  gateway/s3/internal/monpoll,status,units      -
 gateway/s3/bucket    io    gateway/s3/index,gateway/s3/internal/clock,internal/s3pools  errgroup,semaphore
 gateway/s3/internal/authz  io    -                                           -
 gateway/s3/api       io    gateway/s3/bucket,gateway/s3/internal/authz       versitygw,fiber,fasthttp,aws,crc64nvme,sio

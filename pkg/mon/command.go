@@ -34,7 +34,13 @@ type command struct {
 	// inDoubt allows a change before a disaster recovery is confirmed. Such a command either helps to finish the
 	// recovery, or changes keys, which a second recovery in the same directory keeps.
 	inDoubt bool
+
+	isPolled bool // the query accepts the argument allowStale
 }
+
+// allowStale is the argument that lets the leader reply without a read barrier, which every monitor would write to its
+// disk. The reply may then come from a leader that has just been deposed (protocol 14.3).
+const allowStale = "allow_stale"
 
 // queryFunc runs a read-only command and returns a value from package status.
 type queryFunc func(v *view, a args) (any, error)
@@ -168,8 +174,8 @@ func (a args) existingOSDs(m *osdmap.Map) ([]osdmap.OSDID, error) {
 // notFound returns an error with the code NotFound.
 func notFound(format string, args ...any) error { return wire.NotFound.Errorf(format, args...) }
 
-// command handles an operator's command. A query is answered after a read barrier, so that the reply is never stale. A
-// mutating command is queued for the leader to propose.
+// command handles an operator's command. A query is answered after a read barrier, so that the reply is not stale,
+// unless the caller allows that. A mutating command is queued for the leader to propose.
 func (l *leader) command(a asker, cmd *wire.Command) {
 	c, ok := commands[cmd.Name]
 	if !ok {
@@ -196,6 +202,8 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 			return
 		}
 		l.replyPage(a, b, offset)
+	case c.isPolled && l.ready && (args{cmd, &a}).isTrue(allowStale):
+		l.answerQuery(a, &c, cmd)
 	case c.query != nil:
 		l.afterBarrier(a, func() { l.answerQuery(a, &c, cmd) })
 	default:
@@ -234,7 +242,7 @@ func likelyCommands(name string) string {
 const dryRun = "dry_run"
 
 // switches lists the boolean arguments.
-var switches = []string{dryRun, guard.Arg, provisional, "yes", "force", "sticky", "claim", "no_key", "neighbors"}
+var switches = []string{dryRun, guard.Arg, provisional, allowStale, "yes", "force", "sticky", "claim", "no_key", "neighbors"}
 
 // check rejects arguments that would otherwise be ignored: unknown or repeated ones, and malformed booleans.
 func (c *command) check(cmd *wire.Command) *wire.Error {
@@ -242,7 +250,8 @@ func (c *command) check(cmd *wire.Command) *wire.Error {
 	for i, a := range cmd.Args {
 		ofEveryQuery := a.Name == "offset" && c.query != nil
 		ofEveryChange := (a.Name == dryRun || a.Name == guard.Arg) && c.change != nil
-		known := slices.Contains(names, a.Name) || ofEveryQuery || ofEveryChange
+		ofPolledQuery := a.Name == allowStale && c.isPolled
+		known := slices.Contains(names, a.Name) || ofEveryQuery || ofPolledQuery || ofEveryChange
 		switch {
 		case !known && len(names) == 0:
 			return wire.Denied.Errorf("%s: unknown argument %q; the command takes no arguments", cmd.Name, a.Name)

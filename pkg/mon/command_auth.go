@@ -17,7 +17,7 @@ import (
 
 var authCommands = map[string]command{
 	"auth ls":            {query: authList},
-	"auth whoami":        {open: true, query: whoami},
+	"auth whoami":        {open: true, query: whoami, isPolled: true},
 	"auth get":           {args: "name", change: authGet, secret: true, inDoubt: true},
 	"auth get-or-create": {args: "name key mon osd no_key", change: authCreate, secret: true, inDoubt: true},
 	"auth caps":          {args: "name mon osd", change: authCaps, inDoubt: true},

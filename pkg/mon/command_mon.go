@@ -10,7 +10,7 @@ import (
 )
 
 var monCommands = map[string]command{
-	"mon ls":         {query: answerWith(query.MonList)},
+	"mon ls":         {query: answerWith(query.MonList), isPolled: true},
 	"mon dump":       {query: answerWith(query.MonList)},
 	"mon backup":     {query: monBackup, answered: noteBackup},
 	"mon ok-to-stop": {args: "name claim", query: monOkToStop, answered: claimStopTurn},

@@ -3,7 +3,7 @@ package mon
 import "zeph/pkg/mon/query"
 
 var statusCommands = map[string]command{
-	"status":           {query: statusQuery},
+	"status":           {query: statusQuery, isPolled: true},
 	"health":           {args: "detail", query: func(v *view, _ args) (any, error) { return v.health(), nil }},
 	"health mute":      {args: "code duration sticky", change: healthMute, inDoubt: true},
 	"health unmute":    {args: "code", change: healthUnmute, inDoubt: true},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"zeph/gateway/s3/bucket"
+	"zeph/gateway/s3/internal/monpoll"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
@@ -34,7 +35,7 @@ func (k Keys) encrypts(ctx context.Context, asked bool) (bool, error) {
 	if slices.Contains(format.Used, bucket.FeatureEncryptedKeys) {
 		return true, k.cipher.load(ctx, true)
 	}
-	if required, err := requiresAuth(ctx, k.pool.Client()); !required || err != nil {
+	if required, err := k.requiresAuth(ctx); !required || err != nil {
 		return false, err
 	}
 	if !asked && !format.Allows(bucket.FeatureEncryptedKeys) {
@@ -51,8 +52,14 @@ func (k Keys) encrypts(ctx context.Context, asked bool) (bool, error) {
 }
 
 // requiresAuth reports whether a cluster serves only clients that authenticate.
-func requiresAuth(ctx context.Context, c *client.Client) (bool, error) {
-	answer, err := c.MonCommand(ctx, "auth whoami", nil)
+func (k Keys) requiresAuth(ctx context.Context) (bool, error) {
+	var answer *client.Answer
+	var err error
+	if k.isPolling {
+		answer, err = monpoll.Query(ctx, k.pool.Client(), "auth whoami")
+	} else {
+		answer, err = k.pool.Client().MonCommand(ctx, "auth whoami", nil)
+	}
 	if errors.Is(err, client.ErrDenied) { // release 0.1 has neither this command nor authentication
 		return false, nil
 	}
@@ -148,7 +155,9 @@ func (e *encrypter) check(ctx context.Context) {
 }
 
 func (e *encrypter) encrypt(ctx context.Context) error {
-	if encrypts, err := e.keys.encrypts(ctx, false); !encrypts || err != nil {
+	polled := e.keys
+	polled.isPolling = true
+	if encrypts, err := polled.encrypts(ctx, false); !encrypts || err != nil {
 		return err
 	}
 	info, err := e.keys.pool.Stat(ctx, keysObject)

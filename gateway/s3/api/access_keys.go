@@ -61,13 +61,15 @@ func (c Credentials) Check() error {
 type Keys struct {
 	pool   client.Pool
 	cipher *poolKeys
+
+	isPolling bool // the caller checks again in a few seconds, so the monitors may reply from a stale state
 }
 
 const keysObject = "keys"
 
 // NewKeys returns the access keys for the buckets of a pool.
 func NewKeys(pool client.Pool) Keys {
-	return Keys{pool, &poolKeys{pool: pool, missing: map[string]time.Time{}}}
+	return Keys{pool: pool, cipher: &poolKeys{pool: pool, missing: map[string]time.Time{}}}
 }
 
 // keyEntry is a key as it is stored.

@@ -6,7 +6,8 @@
 //
 // The leader reports the other monitors' clocks as offsets from its own. When its clock jumps, all of them seem to jump
 // with it until they next report. A reading therefore counts as confirmed only if it matches an earlier one that was
-// taken before those reports.
+// taken before those reports. For the same reason, readings need no read barrier: a deposed leader gets no new reports
+// from a majority, so it cannot confirm a time.
 package clock
 
 import (

@@ -30,6 +30,10 @@ type machines struct {
 	skews    []time.Duration // as the leader last measured them
 	measured time.Time
 	reported string // the last skew_ms
+
+	isOld     bool // the monitors run release 0.8
+	isDeposed bool // the leader still replies, but the others no longer report to it
+	barriers  int
 }
 
 func (m *machines) do(f func()) {
@@ -45,7 +49,7 @@ func (m *machines) local() (now time.Time) {
 
 // measure lets the monitors report to the leader, unless they did in the last 3 s. The caller holds m.mu.
 func (m *machines) measure() {
-	if time.Since(m.measured) < 3*time.Second {
+	if m.isDeposed || time.Since(m.measured) < 3*time.Second {
 		return
 	}
 	m.skews, m.measured = nil, time.Now()
@@ -58,8 +62,14 @@ func (m *machines) MonCommand(_ context.Context, name string, args client.Args) 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.measure()
+	allowsStale := args["allow_stale"] == "true"
+	if !allowsStale {
+		m.barriers++
+	}
 	var reply any
 	switch {
+	case allowsStale && m.isOld:
+		return nil, client.ErrDenied
 	case m.mons[0] == down:
 		return nil, client.ErrTimeout
 	case name == "status":
@@ -228,6 +238,38 @@ func TestReports(t *testing.T) {
 					t.Errorf("at %v, the gateway reported %q and logged %q", step.gateway, m.reported, log.text)
 				}
 			})
+		}
+	})
+}
+
+func TestOnlyOldMonitorsWriteBarriers(t *testing.T) {
+	for _, isOld := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &machines{mons: []time.Duration{0, 0, 0}, isOld: isOld}
+			c := m.start(t, slog.DiscardHandler)
+			pass(time.Minute)
+			if _, err := c.Now().Agreed(); err != nil || (m.barriers > 0) != isOld {
+				t.Errorf("old monitors: %t; got %d barriers, and the error %v", isOld, m.barriers, err)
+			}
+		})
+	}
+}
+
+// A deposed leader whose clock jumps with the gateway's must not make objects expire.
+func TestDeposedLeaderConfirmsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &machines{mons: []time.Duration{0, 0, 0}}
+		c := m.start(t, slog.DiscardHandler)
+		pass(time.Minute)
+		m.do(func() { m.isDeposed, m.mons[0], m.gateway = true, decade, decade })
+		for range 2 * trustFor / time.Second {
+			pass(time.Second)
+			if passed, _ := c.Now().Passed(); passed.After(time.Now()) {
+				t.Fatalf("%v counts as passed", passed)
+			}
+		}
+		if _, err := c.Now().Passed(); !errors.Is(err, ErrUnknown) {
+			t.Errorf("got %v, want ErrUnknown", err)
 		}
 	})
 }

@@ -8,14 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"zeph/pkg/client"
+	"zeph/gateway/s3/internal/monpoll"
 	"zeph/pkg/status"
 )
 
 // Monitors is the part of a client that a Clock uses.
-type Monitors interface {
-	MonCommand(ctx context.Context, name string, args client.Args) (*client.Answer, error)
-}
+type Monitors = monpoll.Monitors
 
 // reading is one measurement of the median of the monitors' clocks.
 type reading struct {
@@ -86,7 +84,7 @@ func read(ctx context.Context, mons Monitors, local func() time.Time) (*reading,
 }
 
 func ask(ctx context.Context, mons Monitors, command string, reply any) error {
-	answer, err := mons.MonCommand(ctx, command, nil)
+	answer, err := monpoll.Query(ctx, mons, command)
 	if err != nil {
 		return err
 	}
