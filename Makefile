@@ -338,6 +338,10 @@ sim-hashes: ## print trace hashes, which a change to comments must preserve (RUN
 bench: ## run the packages' Go benchmarks
 	@go test -run '^$$' -bench . -benchmem ./...
 
+bench-release: build ## compare this tree's speed with the last release, in pairs of runs (ARGS="-against 0.7.0")
+	@cd bench && go build -buildvcs=false -o ../bin/bench-release ./release
+	@bin/bench-release $(ARGS)
+
 bench-ceph: build ## compare with a real Ceph on this machine; see bench/ceph/README.md
 	@cd bench && go build -buildvcs=false -o ../bin/bench-ceph ./ceph
 	@bin/bench-ceph $(ARGS)
