@@ -73,9 +73,10 @@ func drawTroubles(seed uint64, osds int) []scenario.Step {
 
 // detection measures how well dead OSDs were distinguished from slow ones over a set of runs.
 type detection struct {
-	after time.Duration // mean time until a dead OSD was marked down
-	wrong int           // live OSDs that were marked down
-	runs  int
+	after  time.Duration // mean time until a dead OSD was marked down
+	wrong  int           // live OSDs that were marked down
+	missed int           // dead OSDs that restarted before they were marked down
+	runs   int
 }
 
 // points returns the average penalty per run: the time to detect a dead OSD, plus deathCosts for each live OSD marked
@@ -108,6 +109,9 @@ func detectionIn(runs []*sim.Report) detection {
 				if m.Dead && m.At >= s.At && m.At < s.At+deathLasts {
 					after = min(after, m.At-s.At)
 				}
+			}
+			if after == deathLasts {
+				d.missed++
 			}
 			deaths++
 			d.after += after
@@ -145,6 +149,10 @@ func checkDetection(f *scenarioFile, runs, defaults []*sim.Report) Claim {
 		return c
 	}
 	c.Why = fmt.Sprintf("No live OSD was marked down, but it took %.2f s to detect dead ones. The default settings take %.2f s.", mine.after.Seconds(), theirs.after.Seconds())
+	if mine.missed > 0 {
+		c.Why += fmt.Sprintf(" In %d of the crashes, the OSD restarted before it was marked down, which counts as %s.",
+			mine.missed, span(deathLasts))
+	}
 	c.Try = "The monitors wait for osd_heartbeat_grace. What is the shortest grace period that tolerates a 1.5 s stall? What ping interval does that require?"
 	return c
 }

@@ -1,6 +1,7 @@
 package learn
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -19,5 +20,25 @@ func TestLuckIsNoGain(t *testing.T) {
 		if c := checkDetection(nil, runs(time.Second-gain), runs(time.Second)); c.Result != want {
 			t.Errorf("with a gain of %v, the claim %s", gain, c.Result)
 		}
+	}
+}
+
+// TestLongGraceIsNotCalledTooShort has a dead OSD restart within the grace period. The monitors then mark its old
+// incarnation down while the new one is running, which is no false alarm.
+func TestLongGraceIsNotCalledTooShort(t *testing.T) {
+	runs := func(grace time.Duration) []*sim.Report {
+		s := &scenario.Scenario{Seconds: 8, Grace: grace, Steps: []scenario.Step{
+			{At: time.Second, Do: "kill", OSD: []string{"2"}, Power: true, For: deathLasts},
+		}}
+		s.Fill()
+		r := sim.Run(sim.Options{Seed: 1, Scenario: s})
+		if len(r.MarkedDown) != 1 || !r.MarkedDown[0].Dead {
+			t.Fatalf("with a grace of %v, marked down: %+v, want one dead OSD", grace, r.MarkedDown)
+		}
+		return []*sim.Report{r}
+	}
+	c := checkDetection(nil, runs(5*time.Second), runs(2*time.Second))
+	if c.Result != DoesNotHold || !strings.Contains(c.Why, "restarted before") || !strings.Contains(c.Try, "shortest grace") {
+		t.Errorf("the claim %s: %s %s", c.Result, c.Why, c.Try)
 	}
 }

@@ -119,7 +119,9 @@ func (n *narrator) narrateMap() {
 		was, _ := old.OSD(id)
 		if was.Up && !o.Up {
 			note("marked down", id)
-			n.markedDown = append(n.markedDown, MarkedDown{id, n.c.w.now - n.c.began, !n.c.osds[id].Up()})
+			// If the OSD has restarted, it is still the dead incarnation that was marked down.
+			isAlive := n.c.osds[id].Up() && uint64(n.c.osds[id].GID()) == o.GID
+			n.markedDown = append(n.markedDown, MarkedDown{id, n.c.w.now - n.c.began, !isAlive})
 		}
 	}
 	for id, o := range m.OSDs() {
