@@ -59,6 +59,7 @@ func (e *Envelope) explainIO(c *Content, isErasure bool) {
 			e.set(resentWrite)
 		}
 		e.Request, e.Value = RequestOf(c.Asker), Text(c.Bulk)
+		e.Encoding = encode(c)
 		e.add("object", b.Object)
 		e.addPayload(c.Bulk)
 		e.add("request id", c.Asker.Request)

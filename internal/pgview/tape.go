@@ -128,6 +128,8 @@ type Envelope struct {
 	Request string `json:"request,omitempty"` // in a client's write: its gid and request id
 	Value   string `json:"value,omitempty"`   // in a client's write: its payload, if that is a short text
 
+	Encoding *Encoding `json:"encoding,omitempty"` // of a client's write, if it is small
+
 	Label   string  `json:"label"`   // one or two words
 	Purpose string  `json:"purpose"` // one sentence
 	Rule    string  `json:"rule"`    // its number in docs/internals/protocol.md

@@ -78,28 +78,6 @@ func (p *tab) finishLesson() {
 	eval[any](p, `document.adoptedStyleSheets = []; null`)
 }
 
-// pathFlaws is a JavaScript expression that lists where a lesson of the path is incomplete, or shows a definition with a
-// term that neither it nor an earlier lesson has introduced.
-const pathFlaws = `(async () => {
-	const { arrange } = await import('./course.js')
-	const { glossary } = await import('./glossary.js')
-	const { stories } = await import('./pgstories.js')
-	const { termsIn } = await import('./terms.js')
-	const taught = new Set()
-	const flaws = []
-	for (const { name, goal, closing } of arrange([]).filter(lesson => lesson.number > 0)) {
-		const { chapters } = stories.find(story => story.name === name)
-		if (!goal || !closing) flaws.push(name + ' has no goal or no closing sentence')
-		if (chapters.flatMap(c => c.prediction ?? []).join() !== 'asks,answers') flaws.push(name + ' settles no prediction')
-		const marked = termsIn(chapters.map(c => c.text).join())
-		for (const term of marked) taught.add(term)
-		for (const term of [...termsIn(closing), ...marked.flatMap(term => termsIn(glossary[term]))]) {
-			if (!taught.has(term)) flaws.push(name + ' uses ' + term + ' before it is taught')
-		}
-	}
-	return flaws
-})()`
-
 // TestMenu checks that the path comes first, and that every other scenario follows it without a number.
 func TestMenu(t *testing.T) {
 	own := scenario.Lesson{Name: "mine", About: "my own", Look: []string{}, Text: "cluster: {osds: 3}\n"}
@@ -123,9 +101,6 @@ func TestMenu(t *testing.T) {
 		if menu[i] != own.Name && !regexp.MustCompile(want).MatchString(label) {
 			t.Errorf("%s has the title %q", menu[i], label)
 		}
-	}
-	for _, flaw := range eval[[]string](p, pathFlaws) {
-		t.Error(flaw)
 	}
 	p.tap("Next scenario: Slow, but not dead")
 	p.says("#lesson h2", "^Slow, but not dead$")

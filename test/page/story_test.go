@@ -87,6 +87,7 @@ type told struct {
 	Logs     string
 	Picture  string   // the words on the stage and in the figure, with those for screen readers
 	Messages []string // the highlighted ones
+	Cuts     int      // how many links are drawn as partitioned
 	Wants    bool     // whether the chapter is about any messages
 	IsStill  bool     // whether it only points out more about the previous chapter's moment
 }
@@ -104,6 +105,7 @@ const tellAll = `(async () => {
 		const reasons = teller.told.messages.flatMap(m => m.fields?.find(f => f.name === 'reason')?.value ?? [])
 		all.push({
 			picture: [scene.innerText, ...labels, ...reasons].join('; ').replace(/\s+/g, ' '),
+			cuts: scene.querySelectorAll('.pg-barrier.cut').length,
 			isStill: !teller.chapter.until && !teller.chapter.lingers,
 			text: document.querySelector('.pg-text').innerText, us: view.us, logs: ` + logs + `,
 			messages: [...document.querySelectorAll('.pg-message.told, .pg-parcel')].map(m => m.ariaLabel ?? 'parcel'), wants: !!teller.chapter.messages,
@@ -118,16 +120,16 @@ const tellAll = `(async () => {
 var storyFacts = map[string]map[int]string{
 	"lose-an-osd": {5: `(parcel.*){3}`},
 	"one-write": {
-		3: `^A pending\|\| `,
-		4: `^A durable\|A durable\| .*stored`,
-		6: `^A durable\|A durable\|A durable .*ack .*arrived`,
+		4: `^A pending\|\| `,
+		5: `^A durable\|A durable\| .*stored`,
+		7: `^A durable\|A durable\|A durable .*ack .*arrived`,
 	},
 	"one-pg": {
 		3:  `^A durable,B durable\|A durable\|A durable,B durable sub-write [^,]*$`,
 		5:  `failure report .*failure report`,
 		8:  `\|A durable,B missing\|`,
 		10: `^(A durable,B durable\|?){3} resend .*ack `,
-		11: `^(A durable,B durable\|?){3} sub-write .*, arrived$`,
+		11: `^(A durable,B durable\|?){3} sub-write ignored .*, discarded$`,
 		12: `^(A durable,B durable\|?){3} `,
 	},
 	"one-erasure-pg": {
@@ -146,7 +148,10 @@ var pictureFacts = map[string]map[int]string{
 		4: `wrote Hello ✓(.* (primary|replica) greeting){3}`,
 		8: `read Hello ✓.* down greeting`,
 	},
-	"one-write": {6: `wrote A ✓(.*x = A){3}`},
+	"one-write": {
+		3: `ZeroMQ frame client: DEALER.*ROUTER.*2 bytes 00 .*128 bytes 5a Z 45 E 50 P 48 H .*1 byte 41 A`,
+		7: `wrote A ✓(.*x = A){3}`,
+	},
 	"asymmetric-partition": {
 		3: `(grace \d\.\d s.*){2}In truth: alive, but cut off.*The monitors say: up`,
 		4: `(grace is over.*){2}(no reply, then report.*){2}silent; silent$`,
@@ -159,6 +164,7 @@ var pictureFacts = map[string]map[int]string{
 		6: `^[^%✕]*(100%[^%✕]*){4,}$`,
 	},
 	"rack-loss": {
+		1: `(rack r\d: osd.\d, osd.\d; ){3}(host h\d: osd.\d; ){6}`,
 		5: `is off.*per rack.*write v2 ✓.*per host.*write v2 waits.*2 of 3 are working.*1 of 3 are working`,
 		6: `(mail v2.*){3}(write v2 ✓.*){2}`,
 	},
@@ -167,7 +173,11 @@ var pictureFacts = map[string]map[int]string{
 		6: `primary x = B.*min_size 2.*read waits… write C waits…`,
 		7: `x = C.*x = C.*read [BC] ✓ write C ✓`,
 	},
-	"one-pg": {4: `; connection refused$`, 5: `silent; connection refused$`},
+	"one-pg": {
+		4:  `; connection refused$`,
+		5:  `silent; connection refused$`,
+		11: `ignored.*sent it in epoch \d+ ✕.*primary in epoch \d+ ✓`,
+	},
 	"stale-reader": {
 		4: `cut off.*primary x = A lease 0\.[1-3] s`,
 		5: `primary x = A no lease`,
@@ -176,8 +186,9 @@ var pictureFacts = map[string]map[int]string{
 	},
 	"lost-quorum": {
 		3: `no quorum.*write B ✓ read B ✓`,
-		5: `no quorum.*dead osdmap: up.*is down cannot commit.*write C waits`,
-		7: `2 of 3 monitors.*is down epoch \d+ ✓.*write C ✓`,
+		4: `connected client.*served ✓.*new client.*no quorum.*would wait`,
+		6: `no quorum.*dead osdmap: up.*is down cannot commit.*write C waits`,
+		8: `2 of 3 monitors.*is down epoch \d+ ✓.*write C ✓`,
 	},
 	"one-erasure-pg": {
 		3: `(of write 1.*){4}cut into two halves`,
@@ -237,6 +248,9 @@ func checkChapters(t *testing.T, lesson string, seed int, chapters []told) {
 		if want := pictureFacts[lesson][i+1]; !regexp.MustCompile(want).MatchString(c.Picture) {
 			t.Errorf("%s: the picture has %q, want %s", where, c.Picture, want)
 		}
+		if isFramed := strings.Contains(c.Picture, "; cut off: "); isFramed != (c.Cuts >= 2) {
+			t.Errorf("%s: %d links are drawn as partitioned in %q", where, c.Cuts, c.Picture)
+		}
 		shown := c.Logs + " " + strings.Join(c.Messages, "; ")
 		if !regexp.MustCompile(facts[i+1]).MatchString(shown) || (c.Wants && len(c.Messages) == 0) {
 			t.Errorf("%s: %q shows %q, want %s", where, c.Text, shown, facts[i+1])
@@ -263,4 +277,24 @@ func TestStoryFits(t *testing.T) {
 	}
 	p.enter("#show-all")
 	p.wait(`document.querySelector('#pg-write')`)
+}
+
+// TestContinueShowsThatItWorks holds the server's replies back after Continue has been pressed.
+func TestContinueShowsThatItWorks(t *testing.T) {
+	p := newTab(t, 1366, 768)
+	p.follow(serveSimulator(t).URL + "#lesson=one-write")
+	p.atChapter("1 of 8")
+	eval[any](p, `{
+		const original = fetch
+		const released = new Promise(resolve => { window.release = resolve })
+		window.fetch = (...args) => released.then(() => original(...args))
+	} null`)
+	const isWorking = `(label => label.content === '"Working…"' && label.visibility === 'visible')(
+		getComputedStyle(document.querySelector('#story-continue'), '::after'))`
+	p.tap("Continue")
+	p.wait(isWorking)
+	p.picture("working")
+	eval[any](p, `release()`)
+	p.atChapter("2 of 8")
+	p.wait("!" + isWorking)
 }

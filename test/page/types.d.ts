@@ -97,6 +97,13 @@ interface DegradedRead {
   messages: Message[]
 }
 
+interface Encoding {
+  prefix: Excerpt
+  header: Excerpt
+  body: Excerpt
+  bulk: Excerpt
+}
+
 interface Entry {
   epoch: number
   seq: number
@@ -120,10 +127,16 @@ interface Envelope {
   lost?: boolean
   request?: string
   value?: string
+  encoding?: Encoding
   label: string
   purpose: string
   rule: string
   fields?: Field[]
+}
+
+interface Excerpt {
+  size: number
+  hex: string
 }
 
 interface Explanation {

@@ -26,10 +26,12 @@ export function nodes(view, layout) {
 
 /**
  * marginAround leaves room for a zone's label, and for the text above a client and below its OSD.
- * @param {string[]} names
+ * @param {import('./pgpicture.js').Zone} zone
  * @param {Layout} layout
  */
-function marginAround(names, { hasCards, width }) {
+function marginAround({ names, shape }, { hasCards, width }) {
+  if (shape === 'cabinet') return { x: width / 45 + 10, top: 24, bottom: 25 }
+  if (shape === 'shelf') return { x: width / 45, top: 5, bottom: 11 }
   if (hasCards) return { x: width / 30, top: 10, bottom: 16 }
   if (names.some(name => name.startsWith('client.'))) return { x: 26, top: 28, bottom: 48 }
   return { x: 11, top: 16, bottom: 11 }
@@ -40,15 +42,15 @@ function marginAround(names, { hasCards, width }) {
  * @param {import('./pgpicture.js').Zone} zone
  * @param {Layout} layout
  */
-export function zone({ names, label, tone = 'plain' }, layout) {
+export function zone({ names, label, tone = 'plain', shape }, layout) {
   const spots = names.map(name => layout.spotOf(name))
-  const margin = marginAround(names, layout)
+  const margin = marginAround({ names, label, shape }, layout)
   const x = Math.min(...spots.map(spot => spot.x - spot.r)) - margin.x
   const y = Math.min(...spots.map(spot => spot.y - spot.r)) - margin.top
   const right = Math.max(...spots.map(spot => spot.x + spot.r)) + margin.x
   const bottom = Math.max(...spots.map(spot => spot.y + spot.r)) + margin.bottom
   const style = { ...styleAt({ x, y }), width: `${right - x}px`, height: `${bottom - y}px` }
-  return h('div', { class: `pg-zone tone-${tone}`, style, role: 'img', 'aria-label': `${label}: ${names.join(', ')}` },
+  return h('div', { class: classes('pg-zone', `tone-${tone}`, shape), style, role: 'img', 'aria-label': `${label}: ${names.join(', ')}` },
     h('span', {}, label))
 }
 

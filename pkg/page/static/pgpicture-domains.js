@@ -19,7 +19,10 @@ export const holdersOf = (m, { pg }) => (m.start.up?.[pg] ?? []).map(name => m.o
 /** @type {import('./pgpicture.js').Picture} */
 export const domainsPicture = {
   seats: m => columns(m, 'rack'),
-  zones: m => domainsOf(m, 'rack'),
+  zones: m => [
+    ...domainsOf(m, 'rack').map(rack => ({ ...rack, shape: /** @type {const} */ ('cabinet') })),
+    ...domainsOf(m, 'host').map(host => ({ ...host, shape: /** @type {const} */ ('shelf') })),
+  ],
   look: (m, osd) => ({
     holds: [photo, mailOf(m)].map(({ name, pg, tone }) => {
       const replica = m.replicaOn(osd, pg)

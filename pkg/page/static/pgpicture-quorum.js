@@ -22,6 +22,16 @@ function changes(m) {
   return h('ol', { class: 'pg-changes' }, row('All OSDs are up', m.start.epoch), ...failures)
 }
 
+/** This explains a rule, and is not part of the run, which has only one client. */
+const clientsCompared = [
+  part('A connected client', h('ol', { class: 'pg-changes' },
+    h('li', {}, 'Ticket from the monitors', chip('has one ✓', 'good')),
+    h('li', {}, 'Reads and writes', chip('served ✓', 'good')))),
+  part('A new client with a key', h('ol', { class: 'pg-changes' },
+    h('li', { class: 'stuck' }, 'Ticket from the monitors', chip('no quorum', 'error')),
+    h('li', { class: 'stuck' }, 'Reads and writes', chip('would wait', 'error')))),
+]
+
 /** @type {import('./pgpicture.js').Picture} */
 export const quorumPicture = {
   seats: ({ client, monitors, cast: [primary, second, third] }) => ({
@@ -38,7 +48,7 @@ export const quorumPicture = {
     return [{ names: m.monitors, label: `${label}: a majority`, tone: 'good' }]
   },
   look: (m, osd) => ({ holds: [!m.runs(osd.name) && !osd.down ? chip('osdmap: up', 'warning') : valueChip(m, osd)] }),
-  figure: m => [
+  figure: m => m.shows === 'new client' ? clientsCompared : [
     part('Changes to the osdmap',
       headcount(m.monitors.map(name => ({ name, works: m.runs(name) })), majorityOf(m), 'majority'),
       changes(m)),

@@ -22,8 +22,8 @@ import { classes } from './pgwords.js'
  * Flow is an arrow that stands for all messages that copy one PG, and gives them its tone.
  * @typedef {{pg: string, from: string, to: string, tone: string, isOver: boolean}} Flow
  *
- * Zone is a frame around some daemons.
- * @typedef {{names: string[], label: string, tone?: string}} Zone
+ * Zone is a frame around some daemons. A rack has the shape of a cabinet, and each host in it is a shelf.
+ * @typedef {{names: string[], label: string, tone?: string, shape?: 'cabinet' | 'shelf'}} Zone
  *
  * Look is how an OSD is drawn.
  * @typedef {object} Look

@@ -141,8 +141,9 @@ steps:
     about: 'Two of three monitors crash, and then an OSD',
     goal: 'Find out what the cluster needs its monitors for.',
     follows: 'one',
-    closing: 'Reads and writes need no monitor, but every reaction to a failure needs a majority of them. There can be ' +
-      'only one majority, so the cluster never has two conflicting osdmaps.',
+    closing: 'A connected client reads and writes without the monitors, but admitting a new client with a key, or ' +
+      'reacting to a failure, takes a majority of them. There can be only one majority, so the cluster never has two ' +
+      'conflicting osdmaps.',
     look: ['Leave only one monitor running, and restart a dead OSD. Can it rejoin?'],
     text: onePG('one-monitor'),
   },

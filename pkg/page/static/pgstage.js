@@ -25,8 +25,10 @@ const onArrow = 0.35 // where a story shows a message that has arrived
 
 const longWait = 500_000 // microseconds
 
-/** what is drawn in a message's circle */
-const glyphs = { moving: 'M-2-4l4 4l-4 4', lost: 'M-3.5-3.5l7 7m0-7l-7 7', stalled: 'M-2.5-3.5v7m5-7v7' }
+const cross = 'M-3.5-3.5l7 7m0-7l-7 7'
+
+/** @type {Record<string, string>} what is drawn in a message's circle, by its fate */
+const glyphs = { moving: 'M-2-4l4 4l-4 4', lost: cross, discarded: cross, stalled: 'M-2.5-3.5v7m5-7v7' }
 
 /**
  * progress returns how much of its way a message has come at a stop, from 0 to 1.
@@ -96,7 +98,7 @@ export function stage(view, width, height) {
  */
 function labelOf(view, m) {
   const value = view.teller && ['write', 'read'].includes(m.type) && fieldOf(m, 'value')
-  return [m.label, value, isStalled(view, m) && 'waits'].filter(Boolean).join(' ')
+  return [m.label, value, isStalled(view, m) && 'waits', isIgnored(view, m) && 'ignored'].filter(Boolean).join(' ')
 }
 
 /**
@@ -107,7 +109,7 @@ function labelOf(view, m) {
  * @param {import('./pglayout.js').Area[]} taken
  */
 function fitLabel(label, point, width, taken) {
-  for (const text of [label, label.replace(/^.* (report|waits)$/, '$1')]) {
+  for (const text of [label, label.replace(/^.* (report|waits|ignored)$/, '$1')]) {
     const side = claimSide(text, point, width, taken)
     if (side) return { text, side }
   }
@@ -123,6 +125,13 @@ function isStalled({ teller, us, state }, m) {
   const isOpen = state.operations?.some(op => op.client === m.from && op.verb === m.type && !op.done)
   return teller !== null && isOpen && hasEnded(m, us - longWait)
 }
+
+/**
+ * isIgnored reports whether a story has stopped at a message that its receiver has discarded.
+ * @param {View} view
+ * @param {Envelope} m
+ */
+const isIgnored = ({ teller }, m) => Boolean(teller?.isWaiting && teller.chapter.isIgnored && teller.isAbout(m))
 
 /**
  * isIncidental reports whether a story is being told that is not about a message just now.
@@ -238,13 +247,18 @@ function wires(view, layout, messages) {
   const peers = view.tape.followsAll ? [] : osds
   const ring = peers.flatMap((a, i) => peers.slice(0, i).map(b => ({ from: a.name, to: b.name })))
   const isInUse = (/** @type {BlockedLink} */ link) => messages.some(m => m.from === link.from && m.to === link.to)
-  const marked = blocked.filter(link => !view.teller || link.held || isInUse(link)) // a story frames a whole partition
+  const isCut = (/** @type {BlockedLink} */ { from, to }) =>
+    [isBlocked(view.state, from, to), isBlocked(view.state, to, from)].every(link => link && !link.held)
+  // A story frames a whole partition, so it marks only the links that it draws anyway, and each of them once.
+  const idle = ring.filter(({ from, to }) => !isInUse({ from, to }) && !isInUse({ from: to, to: from }))
+  /** @type {BlockedLink[]} */
+  const marked = view.teller ? [...blocked.filter(link => link.held || isInUse(link)), ...idle.filter(isCut)] : blocked
   const busy = messages.filter(m => !m.heartbeat && !isRetold(view, m) && !layout.hasCards)
   return [
-    ...ring.map(link => wire(layout.route(link), '')),
-    ...busy.map(m => wire(layout.route(m), 'busy')),
+    ...ring.filter(link => !isCut(link)).map(link => wire(layout.route(link), '')),
+    ...busy.filter(m => !isCut(m)).map(m => wire(layout.route(m), 'busy')),
     ...marked.flatMap(link => blockedWire(layout.route(link), link.held ? 'held' : 'cut')),
-    ...messages.filter(m => isRetold(view, m)).map(m => arrow(layout.route(m), classes(familyOf(m), isStalled(view, m) && 'stalled'))),
+    ...messages.filter(m => isRetold(view, m)).map(m => arrow(layout.route(m), classes(familyOf(m), fateOf(view, m)))),
   ]
 }
 
@@ -295,6 +309,7 @@ export function familyOf({ type, heartbeat }) {
 function fateOf(view, m) {
   if (view.phase < 1 || !hasEnded(m, view.to.us)) return ''
   if (isStalled(view, m)) return 'stalled'
+  if (isIgnored(view, m)) return 'discarded'
   return m.lost ? 'lost' : 'arrived'
 }
 
@@ -317,8 +332,8 @@ function envelope(view, m, point, label) {
     'aria-pressed': String(view.chosen?.message === m.id),
     onclick: (/** @type {MouseEvent} */ event) => view.choose({ message: m.id }, event.detail === 0),
   }
-  const glyph = fate === 'lost' || fate === 'stalled' ? glyphs[fate] : glyphs.moving
-  const rotate = fate === 'stalled' ? '0rad' : `${Math.atan2(point.dy, point.dx).toFixed(2)}rad`
+  const glyph = glyphs[fate] ?? glyphs.moving
+  const rotate = fate in glyphs ? '0rad' : `${Math.atan2(point.dy, point.dx).toFixed(2)}rad`
   return h('button', props,
     h('svg', { viewBox: '-10 -10 20 20', 'aria-hidden': 'true', style: { rotate } },
       h('circle', { r: 8.5 }),

@@ -113,13 +113,14 @@ export const failover = {
     },
     {
       title: 'A late write is ignored',
+      shows: 'late write',
       steps: m => [{ do: 'release', ...stalledLink(m) }],
       until: m => m.arrived('sub-write').length > 0,
       text: ({ cast: [old, heir] }) => `The stuck message arrives at last, and ${heir} ignores it: it is stamped with ` +
         `an epoch in which ${old} was the primary. Otherwise, a replaced primary could change a log after peering ` +
         'has settled it.',
       messages: m => m.arrived('sub-write'),
-      entries: m => ({ seq: B, on: [m.cast[1]] }),
+      isIgnored: true,
     },
     {
       title: 'The old primary returns',

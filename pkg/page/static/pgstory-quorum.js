@@ -46,6 +46,13 @@ export const quorum = {
       prediction: 'answers',
     },
     {
+      title: 'A new client would wait',
+      shows: 'new client',
+      text: () => 'That works only because this client is already connected. A new client with a key must first get a ' +
+        'ticket, which tells the OSDs what it may do, and the monitors issue none without a quorum. Each zeph command ' +
+        'is a new client, so “zeph get” with a key would now time out.',
+    },
+    {
       title: 'A change cannot commit',
       steps: m => [{ do: 'kill', on: m.cast[2] }],
       until: m => m.reportsAbout(m.cast[2]).length === 2,

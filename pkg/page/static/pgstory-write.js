@@ -32,6 +32,14 @@ export const write = {
       messages: m => m.sent('write'),
     },
     {
+      title: 'Inside the message',
+      shows: 'frame',
+      text: () => 'Every message travels as one ZeroMQ frame. The client sends it from a DEALER socket, which need not ' +
+        'wait for one reply before the next request. The OSD receives it on a ROUTER socket, which serves many peers ' +
+        'and returns each reply to the right one.',
+      messages: m => m.sent('write'),
+    },
+    {
       title: 'The primary passes it on',
       until: m => m.sent('sub-write').length === 2,
       text: m => `${m.cast[0]} gives the write the next place in its log, as version ${versionOfFirst(m)}, and sends ` +

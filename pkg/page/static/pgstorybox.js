@@ -28,7 +28,7 @@ export function storyBox(teller) {
 function buttons(teller) {
   const { at, isClosing, menu } = teller
   const back = h('button', { key: 'back', id: 'story-back', class: 'plain', disabled: at === 0, onclick: () => teller.back() }, 'Back')
-  const go = { key: 'continue', id: 'story-continue', class: 'go' }
+  const go = { key: 'continue', id: 'story-continue', class: 'go', 'aria-busy': teller.isWorking && 'true' }
   if (!isClosing) return [back, h('button', { ...go, onclick: () => teller.proceed() }, 'Continue')]
   const endsPath = teller.lesson === pathOf(menu.lessons).at(-1)
   return [

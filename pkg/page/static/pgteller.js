@@ -34,6 +34,7 @@ import { unmarked } from './terms.js'
  * @property {(m: Moment) => boolean} [needs] what chance must grant by then, or the steps are taken again a little later
  * @property {(m: Moment) => string} text what has happened, and why it must; see terms.js for its marks
  * @property {(m: Moment) => Envelope[]} [messages] the messages that the text is about
+ * @property {boolean} [isIgnored] whether their receivers discard them
  * @property {(m: Moment) => {seq: number, on: string[]}} [entries] its position in the logs of some OSDs
  * @property {'asks' | 'answers'} [prediction] whether the chapter asks for the story's prediction, or settles it
  *
@@ -54,6 +55,8 @@ export class Teller {
   at = 0
   /** whether the view has reached that chapter's stop, and waits for the student */
   isWaiting = true
+  /** whether the simulator is still computing the next chapter */
+  isWorking = false
   /** @type {number | null} the option that the student has predicted; -1 for "I don't know" */
   guess = null
   /** whether the lesson's conclusion has replaced the last chapter's text */
@@ -193,14 +196,18 @@ export class Teller {
     this.isWaiting = false
     this.isClosing = false
     this.#isHurried = false
+    this.isWorking = true
     view.chosen = null
+    view.draw()
     await view.inTurn(async () => {
       try {
         await this.#runTo(index)
+        this.isWorking = false
         this.at = index
         remember(this.story.name, { stop: index, guess: this.guess, run: null })
         await view.travel(this.told.stop, () => !this.#isHurried, this.chapter.lapse)
       } finally {
+        this.isWorking = false
         this.isWaiting = true
       }
       this.#announce()

@@ -1,0 +1,38 @@
+// A figure that opens a client's write: the sockets that carry it, and the bytes of its ZeroMQ frame.
+import { h } from './dom.js'
+import { chip, part } from './pgpicture.js'
+import { fieldOf } from './pgwords.js'
+import { count } from './words.js'
+
+/**
+ * cell renders a byte, and its character if it is a letter.
+ * @param {string} hex
+ */
+function cell(hex) {
+  const character = String.fromCharCode(parseInt(hex, 16))
+  return h('span', {}, hex, /[a-z]/i.test(character) && h('b', {}, character))
+}
+
+/**
+ * @param {string} label
+ * @param {Excerpt} excerpt
+ * @param {string} tone
+ */
+function row(label, { size, hex }, tone) {
+  const bytes = hex.match(/../g) ?? []
+  return h('li', { class: `tone-${tone}` },
+    h('p', {}, label, h('small', {}, count(size, 'byte'))),
+    h('code', {}, ...bytes.map(cell), bytes.length < size && '…'))
+}
+
+/** @param {Envelope} write */
+export function openedWrite(write) {
+  const { prefix, header, body, bulk } = /** @type {Encoding} */ (write.encoding)
+  return part('The write is one ZeroMQ frame',
+    h('p', { class: 'pg-sockets' }, chip('client: DEALER', 'plain'), '→', chip(`${write.to}: ROUTER`, 'plain')),
+    h('ol', { class: 'pg-frame' },
+      row(`ZeroMQ: flags, length ${header.size + body.size + bulk.size}`, prefix, 'warning'),
+      row('Header: type, sender, request id', header, 'other'),
+      row(`Body, in CBOR: write object ${fieldOf(write, 'object')}`, body, 'good'),
+      row('Data', bulk, 'data')))
+}
