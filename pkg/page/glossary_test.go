@@ -19,7 +19,7 @@ var (
 	link       = regexp.MustCompile(`\[([^\]]+)\]\([^)]+\)`)
 	tableRow   = regexp.MustCompile(`^\| (.+) \| (.+) \|$`)
 	jargon     = regexp.MustCompile(`\b(\w+_\w+|[A-Z]{2,}\w*)\b`)                             // an identifier or an acronym
-	hasProse   = regexp.MustCompile(`progress\.js'\)\.Guide|\)\.Story\}|terms\.js'|closing:`) // a script with a lesson's text
+	hasProse   = regexp.MustCompile(`\)\.Story\}|terms\.js'|closing:`) // a script with a lesson's text
 )
 
 // TestGlossary generates the definitions of the terms that the lessons mark, from the manual's glossary.

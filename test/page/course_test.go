@@ -26,12 +26,6 @@ func (p *tab) tap(label string) {
 	p.do(chromedp.MouseClickXY(p.middle(button(":is(#lesson, .pg-story)", label))))
 }
 
-// ticked waits until exactly n steps are ticked off, the prediction included.
-func (p *tab) ticked(n int) {
-	p.t.Helper()
-	p.wait(fmt.Sprintf(`document.querySelectorAll('.steps-list > .done').length === %d`, n))
-}
-
 // pick opens a lesson from the menu.
 func (p *tab) pick(lesson string) {
 	p.t.Helper()
@@ -45,38 +39,6 @@ func (p *tab) pick(lesson string) {
 
 // isPaused is a JavaScript expression that is true while the run is not playing.
 const isPaused = `document.querySelector('.play').ariaLabel === 'play'`
-
-// operatorsConsole is a JavaScript expression for those controls and panels on the screen that no guided lesson needs.
-const operatorsConsole = `[...document.querySelectorAll('#tools, #log, #strip, .seed, .answers > :last-child')]
-	.filter(e => e.checkVisibility())`
-
-// fullSpeed makes the run play at the highest speed, in this lesson and the following ones.
-func (p *tab) fullSpeed() {
-	p.t.Helper()
-	eval[any](p, `for (const _ of [4, 16]) document.querySelector('#player [aria-label^=speed]').click()`)
-}
-
-// finishLesson presses the button of each remaining step, and waits for the run to pause after it. Meanwhile it hides
-// all but the lesson, because painting takes most of the time.
-func (p *tab) finishLesson() {
-	p.t.Helper()
-	eval[any](p, `document.adoptedStyleSheets = [new CSSStyleSheet()]
-		document.adoptedStyleSheets[0].replaceSync('header, #verdict, #map, aside, footer { visibility: hidden !important }')`)
-	for {
-		p.wait(`document.querySelector('#lesson :is(.current .go, .closing)')`)
-		if p.text("#lesson .closing") != "" {
-			break
-		}
-		done := eval[int](p, `document.querySelectorAll('.steps-list > .done').length`)
-		p.push("#lesson .current .go")
-		p.wait(fmt.Sprintf(`document.querySelectorAll('.steps-list > .done').length > %d && %s ||
-			document.querySelector('.overdue')`, done, isPaused))
-		if p.text(".overdue") != "" {
-			p.t.Fatalf("this step does not happen: %s", p.text("#lesson .current"))
-		}
-	}
-	eval[any](p, `document.adoptedStyleSheets = []; null`)
-}
 
 // TestMenu checks that the path comes first, and that every other scenario follows it without a number.
 func TestMenu(t *testing.T) {
@@ -166,46 +128,28 @@ func TestScenarioOfALesson(t *testing.T) {
 	p.atChapter("1 of 6")
 }
 
-// TestGuidedScenarios takes the further scenarios that have steps, and answers each prediction correctly.
-func TestGuidedScenarios(t *testing.T) {
+// TestFurtherStories takes the stories that are not on the path, and answers each prediction correctly. The scenarios
+// with their names must still be in the menu, and have links of their own.
+func TestFurtherStories(t *testing.T) {
 	server := serveSimulator(t)
-	p := newTab(t, 1024, 768)
-	p.open(server.URL + "#lesson=erasure-coding")
-	p.fullSpeed()
-	for _, c := range []struct{ lesson, right string }{
-		{"erasure-coding", "Two"},
-		{"flapping-osd", "They stay where they are"},
-	} {
-		if c.lesson != "erasure-coding" {
-			p.pick(c.lesson)
+	for lesson, right := range map[string]string{"erasure-coding": "Two", "flapping-osd": "They stay where they are"} {
+		p := newTab(t, 1024, 768)
+		p.follow(server.URL + "#lesson=" + lesson)
+		p.tap(right)
+		p.atChapter("2 of ")
+		eval[any](p, `(async () => { while (!view.teller.chapter.prediction && !view.notice) await view.teller.proceed() })()`)
+		p.wait(inSight(`document.querySelector('.answer.right')`))
+		if eval[bool](p, `[...document.querySelectorAll('#tools, #log, #strip, .seed')].some(e => e.checkVisibility())`) {
+			t.Errorf("%s shows controls that it does not need", lesson)
 		}
-		p.wait(`document.querySelector('#lesson .options') && !document.querySelector('.steps-list > .done')`)
-		p.says("#lesson .goal", "^Goal: ")
-		p.wait(isPaused + ` && parseFloat(document.querySelector('.clock').innerText) < 1`)
-		if eval[bool](p, `!!document.querySelector('#lesson :is(.answer, .closing, .look), .osd:is(.dead, .down)')`) {
-			t.Errorf("the answer shows before the prediction: %s", p.text("#lesson"))
-		}
-		p.tap(c.right)
-		p.finishLesson()
-		p.wait(`document.querySelector('#lesson .answer.right') && ` + inSight(`document.querySelector('.closing')`))
-		p.wait(`document.activeElement.id === 'next-lesson'`)
-		if shown := eval[[]string](p, operatorsConsole+`.map(e => e.id || e.textContent)`); len(shown) > 0 {
-			t.Errorf("%s shows %q", c.lesson, shown)
-		}
+		eval[any](p, `{ const { menu, lesson } = view.teller; menu.go(menu.lessons.findLastIndex(l => l.name === lesson.name)) }`)
+		p.says("#lesson h2", "under load$")
+		p.do(chromedp.Reload())
+		p.says("#lesson h2", "under load$")
 	}
-	p.tap("Show everything")
-	p.wait(operatorsConsole + `.length === 5`)
-
-	// A step is ticked off only while it is part of the run.
-	eval[any](p, `{ const time = document.querySelector('#strip input'); time.value = 1; time.oninput() }`)
-	eval[any](p, `document.querySelector('#player [aria-label^=speed]').click()`)
-	p.click("[data-osd='0'] .name")
-	p.act(".faults", "Slow its disk", "300 ms longer")
-	p.ticked(1)
-	p.wait(`!document.querySelector('#lesson .answer')`)
 }
 
-// TestProgressIsKept reloads in the middle of a scenario, goes back in the browser's history, and starts over.
+// TestProgressIsKept reloads in the middle of a story, goes back in the browser's history, and starts over.
 func TestProgressIsKept(t *testing.T) {
 	server := serveSimulator(t)
 	p := newTab(t, 1366, 768)
@@ -215,16 +159,21 @@ func TestProgressIsKept(t *testing.T) {
 		p.wait(`document.querySelector('#verdict h1:not(.waiting)')`)
 	}
 	p.open(server.URL + "#lesson=flapping-osd")
-	p.fullSpeed()
-	p.tap("They stay where they are")
-	p.tap("Continue")
-	p.ticked(2)
+	p.atChapter("1 of 5")
+	// Release 0.8 saved this after two steps.
+	eval[any](p, `localStorage['zeph.lesson.flapping-osd'] = JSON.stringify({ guess: 2, stop: 0,
+		run: { seed: 1, ticks: [3100, 4200], until: 4.2e6, taken: [] } })`)
 	// Release 0.7 saved this for lesson 6, which had steps then.
 	eval[any](p, `localStorage['zeph.lesson.kill-two-of-three'] = JSON.stringify({ isDone: true, isFinished: true, guess: 0,
 		stop: 0, run: { seed: 1, ticks: [4100], until: 5e6, taken: [] } })`)
 	reload()
-	p.ticked(2)
-	p.wait(`document.querySelector('[data-osd="3"]:is(.dead, .down)') && ` + isPaused)
+	p.atChapter("3 of 5")
+	p.takeView()
+	p.tap("Continue")
+	p.atChapter("4 of 5")
+	reload()
+	p.atChapter("4 of 5")
+	p.wait(`document.querySelector('.answer.right')`)
 
 	p.pick("kill-two-of-three")
 	p.atChapter("1 of 7")
@@ -240,13 +189,13 @@ func TestProgressIsKept(t *testing.T) {
 	p.atChapter("1 of 7")
 	p.wait(`document.querySelectorAll('.marks .done').length === 1`)
 	eval[any](p, `history.back()`)
-	p.ticked(2)
+	p.atChapter("4 of 5")
 
 	// Storage can hold anything.
-	eval[any](p, `localStorage['zeph.lesson.flapping-osd'] = JSON.stringify({ isDone: true, guess: 0,
-		run: { seed: 1, ticks: [], until: 1000, taken: [{ at: 0, step: { do: 'nonsense' } }] } })`)
+	eval[any](p, `localStorage['zeph.lesson.flapping-osd'] = JSON.stringify({ isDone: true, guess: 'B', run: 'nonsense' })`)
 	reload()
-	p.says(".notice", "saved progress is not usable")
+	p.atChapter("1 of 5")
+	p.wait(`document.querySelector('.options')`)
 	p.tap("Start over")
 	p.push("dialog .confirm")
 	p.says("#lesson h2", "^Store your first object$")

@@ -184,6 +184,18 @@ var pictureFacts = map[string]map[int]string{
 		8: `reader reading….*primary\? x = A, old no lease.*primary x = B lease.* waits`,
 		9: `reader read B ✓.*has seen A, then B`,
 	},
+	"flapping-osd": {
+		3: `peering: 2 .*copied: 0 `,
+		4: `down x = A, old.*peering: 3 .*copied: 0 .*write B ✓`,
+		5: `(x = B.*){3}peering: 4 .*copied: 1 `,
+	},
+	"erasure-coding": {
+		2: `write ✓ read ✓.*5 of 6 are working; needs 5`,
+		3: `4 of 6 are working; needs 4; 4 of 6 are working; needs 5`,
+		4: `write ✓ read ✓ read ✓(; 4 of 6 are working; needs 4){2}`,
+		5: `read waits….*3 of 6 are working; needs 4`,
+		6: `write ✓( read ✓){3}; 6 of 6`,
+	},
 	"lost-quorum": {
 		3: `no quorum.*write B ✓ read B ✓`,
 		4: `connected client.*served ✓.*new client.*no quorum.*would wait`,

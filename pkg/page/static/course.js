@@ -1,7 +1,6 @@
 // The course: a path of ten lessons, followed by further scenarios.
-import { erasureCoding } from './guideerasure.js'
-import { flappingOSD } from './guideflapping.js'
 import { scenes } from './pgscenes.js'
+import { furtherScenes } from './pgscenes-further.js'
 import { recall } from './saved.js'
 
 /**
@@ -24,7 +23,6 @@ import { recall } from './saved.js'
  * @property {string} group the heading above it in the menu
  * @property {number} number its position on the path, from 1; 0 for the other scenarios
  * @property {boolean} shares whether the OSDs' cards compare their data with their fair share from the start
- * @property {import('./progress.js').Guide} [guide]
  *
  * Group is a part of the menu. Its titles are keyed by lesson name.
  * @typedef {{heading: string, shares?: boolean, titles: Record<string, string>}} Group
@@ -47,12 +45,20 @@ const path = {
   },
 }
 
+/** @type {Group} */
+const furtherStories = {
+  heading: 'Further scenarios: stories',
+  titles: {
+    'flapping-osd': 'An OSD keeps crashing',
+    'erasure-coding': 'How many shards can be lost?',
+  },
+}
+
 /** @type {Group[]} */
 const further = [
   {
     heading: 'Further scenarios: failures',
     titles: {
-      'flapping-osd': 'An OSD keeps crashing',
       'min-size-lesson': 'The risk of one replica',
       'slow-disk': 'Slow, but not dead',
       'paused-leader': 'A leader is paused',
@@ -70,6 +76,7 @@ const further = [
       'kill-two-of-three': 'Below min_size under load',
       'stale-reader': 'Readers with an old osdmap',
       'lost-quorum': 'No quorum under load',
+      'flapping-osd': 'An OSD flaps under load',
     },
   },
   {
@@ -85,7 +92,7 @@ const further = [
   {
     heading: 'Further scenarios: erasure coding and corruption',
     titles: {
-      'erasure-coding': 'How many shards can be lost?',
+      'erasure-coding': 'Shards are lost under load',
       'replicas-or-erasure': 'Replicas or erasure coding?',
       'bit-rot-hunt': 'Find silent corruption',
     },
@@ -106,8 +113,6 @@ const further = [
     },
   },
 ]
-
-const guides = [erasureCoding, flappingOSD]
 
 /** @type {Scenario} */
 const sandbox = {
@@ -135,13 +140,15 @@ workload: {writers: 2, readers: 2, objects: 64, think: 50ms}
  */
 export function arrange(scenarios) {
   const all = [...scenarios, sandbox]
-  const builtIn = [...lessonsOf(path, scenes), ...further.flatMap(group => lessonsOf(group, all))]
+  const builtIn = [...storyLessons(), ...further.flatMap(group => lessonsOf(group, all))]
   const isBuiltIn = (/** @type {Scenario} */ s) => builtIn.some(l => l.name === s.name && l.text === s.text)
   const shadows = (/** @type {Scenario} */ s) => builtIn.some(l => l.name === s.name)
   const own = all.filter(s => !isBuiltIn(s))
     .map(s => ({ ...s, title: s.name, group: 'Other scenarios', number: 0, shares: true }))
   return [...own.filter(shadows), ...builtIn, ...own.filter(s => !shadows(s))]
 }
+
+const storyLessons = () => [...lessonsOf(path, scenes), ...lessonsOf(furtherStories, furtherScenes)]
 
 /**
  * @param {Group} group
@@ -159,7 +166,6 @@ function lessonsOf(group, scenarios) {
       group: group.heading,
       number: group === path ? lessons.length + 1 : 0,
       shares: group.shares ?? false,
-      guide: guides.find(guide => guide.name === name),
     })
   }
   return lessons
@@ -171,14 +177,8 @@ function lessonsOf(group, scenarios) {
  */
 export const isStory = lesson => lesson.follows !== undefined
 
-/**
- * isGuided reports whether a lesson leads the student to an end, by steps or as a story.
- * @param {Lesson} lesson
- */
-export const isGuided = lesson => lesson.guide !== undefined || isStory(lesson)
-
 /** @param {Lesson} lesson */
-export const isDone = lesson => isGuided(lesson) && recall(lesson.name).isDone
+export const isDone = lesson => isStory(lesson) && recall(lesson.name).isDone
 
 /**
  * lessonAsked returns the name of the lesson that a link opens. A link that describes a run but names no lesson has
@@ -193,7 +193,7 @@ export function lessonAsked(link) {
 }
 
 /**
- * indexAsked returns the index of the lesson that a link opens, or -1. Six stories have the name of a scenario with a
+ * indexAsked returns the index of the lesson that a link opens, or -1. Some stories have the name of a scenario with a
  * larger cluster. The times and selections in a link refer to that scenario, unless the link has cluster=story.
  * @param {Lesson[]} lessons
  * @param {URLSearchParams} link
@@ -214,7 +214,7 @@ export function indexAsked(lessons, link) {
  */
 export function linkTo(lesson, seed) {
   const link = new URLSearchParams({ lesson: lesson.name, seed: String(seed) })
-  if (!isStory(lesson) && Object.hasOwn(path.titles, lesson.name)) link.set('show', 'all')
+  if (!isStory(lesson) && storyLessons().some(story => story.name === lesson.name)) link.set('show', 'all')
   return `#${link}`
 }
 
@@ -229,7 +229,7 @@ const isUnnamedRun = link => !link.has('lesson') && [...link.keys()].some(key =>
 export const asksForMoment = link => ['t', 'steps', 'follow', 'object', 'since', 'until'].some(key => link.has(key))
 
 /**
- * asksForAll reports whether a link needs the controls and panels that a guided lesson hides.
+ * asksForAll reports whether a link needs the controls and panels that a story hides.
  * @param {URLSearchParams} link
  */
 export function asksForAll(link) {

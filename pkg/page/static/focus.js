@@ -1,6 +1,5 @@
-// A story or a guided scenario hides the controls and panels that it does not need. The classes that this file puts on
-// the body select the rules in pgstory.css, and at the end of style.css.
-import { isGuided, isStory } from './course.js'
+// A story hides the controls and panels that it does not need, through a class on the body; see pgstory.css.
+import { isStory } from './course.js'
 
 /** @typedef {import('./page.js').Page} Page */
 
@@ -14,15 +13,6 @@ export function lessonOf(page) {
 }
 
 /**
- * isFocused reports whether only what the lesson needs is shown.
- * @param {Page} page
- */
-export function isFocused(page) {
-  const lesson = lessonOf(page)
-  return lesson !== undefined && isGuided(lesson) && !page.showsAll
-}
-
-/**
  * isTelling reports whether a story is being told, or is about to be.
  * @param {Page} page
  */
@@ -33,6 +23,5 @@ export function isTelling(page) {
 
 /** @param {Page} page */
 export function drawFocus(page) {
-  document.body.classList.toggle('focused', isFocused(page))
   document.body.classList.toggle('telling', isTelling(page))
 }

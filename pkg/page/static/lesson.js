@@ -1,19 +1,16 @@
-// The lesson beside the map, or above its story: its goal, its text or steps, and its closing sentence.
+// The lesson beside the map, or above its story: its title, and its goal or explanation.
 import { showsShares } from './card.js'
 import { isStory } from './course.js'
 import { $, draw, h } from './dom.js'
-import { drawFocus, isFocused, isTelling } from './focus.js'
+import { drawFocus, isTelling } from './focus.js'
 import { extras, neighbors, picker } from './lessonmenu.js'
-import { stepList } from './lessonsteps.js'
 import { hasLargeCards } from './map.js'
 import { recall } from './saved.js'
-import { Prose } from './terms.js'
 import { sentence } from './words.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
  * @typedef {import('./dom.js').Child} Child
- * @typedef {import('./progress.js').Progress} Progress
  *
  * Shown is what a source wants to say beside the map.
  * @typedef {object} Shown
@@ -21,12 +18,10 @@ import { sentence } from './words.js'
  * @property {string[]} paragraphs
  * @property {string[]} look
  * @property {boolean} shares see course.js
- * @property {Progress | null} [progress] set if the lesson has steps
  * @property {import('./lessonmenu.js').Menu} [menu]
  */
 
-/** what the previous render showed, in order to scroll to what is new */
-const drawn = { title: '', ticks: 0, guessed: false, finished: false }
+let drawnTitle = '' // of the previous render
 
 /** @param {Page} page */
 export function drawLesson(page) {
@@ -34,8 +29,7 @@ export function drawLesson(page) {
   const box = $('lesson')
   box.hidden = !shown
   if (!shown) return
-  const { title, progress, menu } = shown
-  progress?.update(page)
+  const { title, menu } = shown
   drawFocus(page)
   const hadFocus = box.contains(document.activeElement)
   draw(box,
@@ -45,17 +39,15 @@ export function drawLesson(page) {
       ...textOf(page, shown)),
     menu && !isTelling(page) && neighbors(menu, isFinished(shown)),
     menu && extras(page, menu))
-  const hasAdvanced = title === drawn.title && (progress?.ticks.length ?? 0) > drawn.ticks
-  if (hadFocus && (hasAdvanced || document.activeElement === document.body)) {
-    const next = /** @type {HTMLElement} */ (box.querySelector('.options, .go') ?? box.querySelector('.text'))
+  if (hadFocus && document.activeElement === document.body) {
+    const next = /** @type {HTMLElement} */ (box.querySelector('.go') ?? box.querySelector('.text'))
     next.focus({ preventScroll: true })
   }
-  scrollToNews(page, box, shown)
+  scrollToStart(box, title)
 }
 
 /** @param {Shown} shown */
-function isFinished({ progress, menu }) {
-  if (progress) return progress.finished
+function isFinished({ menu }) {
   const lesson = menu?.lessons[menu.at]
   return lesson !== undefined && isStory(lesson) && recall(lesson.name).isFinished
 }
@@ -66,11 +58,9 @@ function isFinished({ progress, menu }) {
  * @returns {Child[]}
  */
 function textOf(page, shown) {
-  const { progress, menu } = shown
+  const { menu } = shown
   const lesson = menu?.lessons[menu.at]
-  if (progress) return guided(page, shown, progress)
-  if (lesson?.guide) return [] // it is starting
-  if (!lesson || !isStory(lesson)) return unguided(page, shown)
+  if (!lesson || !isStory(lesson)) return explanation(page, shown)
   return [
     h('div', { key: 'goal', class: 'goal' }, h('p', {}, lesson.goal)),
     page.showsAll && notes(shown.look), // hints for free play
@@ -78,39 +68,12 @@ function textOf(page, shown) {
 }
 
 /**
- * guided renders a scenario with steps.
- * @param {Page} page
- * @param {Shown} shown
- * @param {Progress} progress
- * @returns {Child[]}
- */
-function guided(page, { look }, progress) {
-  const { goal, intro, closing, teaches } = progress.guide
-  const prose = new Prose(page, teaches)
-  const parts = [
-    h('div', { key: 'goal', class: 'goal' }, ...prose.paragraph(`Goal: ${goal}`)),
-    h('div', { key: 'intro' }, ...prose.paragraph(intro)),
-    stepList(page, progress, prose),
-  ]
-  if (!progress.finished) return parts
-  return [
-    ...parts,
-    h('div', { key: 'closing', class: 'closing' }, ...prose.paragraph(closing)),
-    // These notes give the answer away, and are written for someone who sees all controls.
-    look.length > 0 && h('details', { key: 'more', class: 'more' },
-      h('summary', {}, 'More to look at'),
-      isFocused(page) && h('p', {}, 'Press “Show everything” for the timeline, the log and all controls.'),
-      notes(look)),
-  ]
-}
-
-/**
- * unguided renders the explanation of a scenario or a recording.
+ * explanation renders the text of a scenario or a recording.
  * @param {Page} page
  * @param {Shown} shown
  * @returns {Child[]}
  */
-function unguided(page, { paragraphs, look, menu }) {
+function explanation(page, { paragraphs, look, menu }) {
   const [first, ...rest] = paragraphs.map(text => h('p', {}, sentence(text)))
   const hasBars = menu && showsShares(page) && hasLargeCards(page)
   return [
@@ -130,26 +93,13 @@ function unguided(page, { paragraphs, look, menu }) {
 const notes = look => h('ul', { key: 'notes', class: 'look' }, ...look.map(text => h('li', {}, sentence(text))))
 
 /**
- * scrollToNews shows the start of a new lesson, or else the step that has become the current one, or the closing.
- * @param {Page} page
+ * scrollToStart shows the start of a new lesson.
  * @param {HTMLElement} box
- * @param {Shown} shown
+ * @param {string} title
  */
-function scrollToNews(page, box, shown) {
-  const { title, progress } = shown
-  const ticks = progress?.ticks.length ?? 0
-  const guessed = typeof progress?.guess === 'number'
-  const finished = isFinished(shown)
-  const text = /** @type {HTMLElement} */ (box.querySelector('.text'))
-  if (title !== drawn.title) {
-    text.scrollTop = 0
-    if (drawn.title) box.scrollIntoView({ block: 'nearest' })
-  } else if (progress && (ticks !== drawn.ticks || guessed !== drawn.guessed || finished !== drawn.finished)) {
-    const news = text.querySelector('.current, .closing')
-    const hidden = (news?.getBoundingClientRect().bottom ?? 0) - text.getBoundingClientRect().bottom
-    text.scrollTop += Math.max(0, hidden + 8)
-    if (isFocused(page)) box.scrollIntoView({ block: 'nearest' }) // on a phone, the page scrolls too
-    if (ticks > drawn.ticks) $('said').textContent = `Step done: ${progress.guide.steps[ticks - 1].title}`
-  }
-  Object.assign(drawn, { title, ticks, guessed, finished })
+function scrollToStart(box, title) {
+  if (title === drawnTitle) return
+  box.querySelector('.text')?.scrollTo(0, 0)
+  if (drawnTitle) box.scrollIntoView({ block: 'nearest' })
+  drawnTitle = title
 }

@@ -1,5 +1,5 @@
 // The ways from a lesson to the others: the menu, Previous and Next, restarting, and starting over.
-import { isDone, isGuided, isStory } from './course.js'
+import { isDone, isStory } from './course.js'
 import { closeDialog, openDialog } from './dialog.js'
 import { h } from './dom.js'
 
@@ -88,21 +88,19 @@ export function neighbors({ lessons, at, go }, finished) {
 }
 
 /**
- * extras renders the small buttons under a guided lesson.
+ * extras renders the small buttons of a lesson that has a story.
  * @param {Page} page
  * @param {Menu} menu
  */
 export function extras(page, menu) {
-  if (!isGuided(menu.lessons[menu.at])) return null
-  const hasStory = isStory(menu.lessons[menu.at])
-  const [more, less] = hasStory ? ['Skip story', 'Back to story'] : ['Show everything', 'Show less']
+  if (!isStory(menu.lessons[menu.at])) return null
   const toggle = () => {
-    if (hasStory && page.showsAll) return menu.go(menu.at) // the story needs its own run back
-    page.showsAll = !page.showsAll
+    if (page.showsAll) return menu.go(menu.at) // the story needs its own run back
+    page.showsAll = true
     page.changed()
   }
   return h('div', { key: 'extras', class: 'extras' },
-    h('button', { id: 'show-all', onclick: toggle }, page.showsAll ? less : more),
+    h('button', { id: 'show-all', onclick: toggle }, page.showsAll ? 'Back to story' : 'Skip story'),
     h('button', { onclick: menu.restart }, 'Restart lesson'),
     menu.lessons.some(isDone) && h('button', { onclick: () => confirmStartOver(menu) }, 'Start over'))
 }

@@ -58,7 +58,7 @@ export class Page {
   aim = null
   /** set until the next draw has scrolled a new selection into view */
   reveal = false
-  /** whether a guided lesson shows all controls and panels, instead of only those that it needs */
+  /** whether a lesson shows all controls and panels instead of its story */
   showsAll = false
 
   #asked = false

@@ -3,7 +3,7 @@ import { h } from './dom.js'
 import { pathOf } from './lessonmenu.js'
 import { answer, options } from './prediction.js'
 import { classes } from './pgwords.js'
-import { Prose } from './terms.js'
+import { explained } from './terms.js'
 
 /** @typedef {import('./pgteller.js').Teller} Teller */
 
@@ -17,7 +17,7 @@ export function storyBox(teller) {
       h('h2', {}, caption.title),
       h('span', { class: 'pg-dots', 'aria-hidden': 'true' }, ...dots),
       h('small', {}, `${at + 1} of ${story.chapters.length}`)),
-    h('div', { class: 'pg-text' }, ...new Prose(view.page, []).paragraph(caption.text)),
+    h('div', { class: 'pg-text' }, ...explained(view.page, caption.text)),
     view.notice !== '' && h('p', { key: 'notice', class: 'pg-notice', role: 'alert' }, view.notice),
     isAsking
       ? h('div', { key: 'question', class: 'pg-question' }, ...options(story.prediction, option => teller.predict(option)))

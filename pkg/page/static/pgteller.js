@@ -90,10 +90,10 @@ export class Teller {
     const story = stories.find(({ name }) => name === lesson)
     if (!story) throw new Error(`lesson ${lesson} has no story`)
     const teller = new Teller(view, story)
-    const { stop, guess, run } = recall(lesson)
+    const { stop, guess } = recall(lesson)
     teller.at = Math.min(stop, story.chapters.length - 1)
     teller.isClosing = stop >= story.chapters.length
-    teller.guess = run ? null : guess // with a run, it is from a release in which the lesson asked something else
+    teller.guess = guess
     teller.#subject = await story.choose?.(view.tape) ?? {}
     await teller.#runTo(teller.at)
     return teller
@@ -109,7 +109,7 @@ export class Teller {
 
   get caption() {
     if (!this.isClosing) return { title: this.chapter.title, text: this.told.text }
-    const isComplete = pathOf(this.menu.lessons).every(isDone)
+    const isComplete = this.lesson.number > 0 && pathOf(this.menu.lessons).every(isDone)
     return { title: isComplete ? 'That completes the course' : 'What you have seen', text: this.lesson.closing ?? '' }
   }
 
@@ -204,7 +204,7 @@ export class Teller {
         await this.#runTo(index)
         this.isWorking = false
         this.at = index
-        remember(this.story.name, { stop: index, guess: this.guess, run: null })
+        remember(this.story.name, { stop: index, guess: this.guess })
         await view.travel(this.told.stop, () => !this.#isHurried, this.chapter.lapse)
       } finally {
         this.isWorking = false

@@ -3,7 +3,7 @@ import { h } from './dom.js'
 
 /** @typedef {{question: string, options: string[], right: number}} Prediction */
 
-export const unsure = 'I don’t know'
+const unsure = 'I don’t know'
 
 /**
  * options renders the question and its possible answers. The group takes the focus, and not its first button, so that

@@ -8,24 +8,13 @@
  * @property {boolean} isFinished whether the current attempt has reached the end
  * @property {number | null} guess the option that the student predicted; -1 for "I don't know"
  * @property {number} stop how far a story has been told
- * @property {SavedRun | null} run how to bring a guided lesson back to its latest step
- *
- * SavedRun has only the inputs of a run. What the steps observed is found again by replaying it.
- * @typedef {object} SavedRun
- * @property {number} seed
- * @property {import('./simulator.js').Taken[]} taken
- * @property {number[]} ticks when each step was done, in milliseconds
- * @property {number} until the time that the run had reached, in microseconds
  */
 
 /** Each lesson has its own key, so that two tabs with different lessons do not overwrite each other's progress. */
 const prefix = 'zeph.lesson.'
 
-/** A run that needs more characters than this, because of uploaded files, is not kept across reloads. */
-const largest = 100_000
-
-/** A simulated run lasts at most ten minutes; this is in microseconds. */
-const longestRun = 600e6
+/** These stories have a chapter for each step that their lesson had in release 0.8, and ask the same question. */
+const retold = ['erasure-coding', 'flapping-osd']
 
 /** @type {Map<string, Saved>} by lesson name */
 const cache = new Map()
@@ -38,7 +27,7 @@ addEventListener('storage', () => cache.clear()) // another tab has saved someth
  * @returns {Saved}
  */
 export function recall(lesson) {
-  const saved = cache.get(lesson) ?? checked(read(lesson))
+  const saved = cache.get(lesson) ?? checked(upgraded(lesson, read(lesson)))
   cache.set(lesson, saved)
   return saved
 }
@@ -52,10 +41,8 @@ export function remember(lesson, change) {
   const saved = { ...recall(lesson), ...change }
   saved.isDone ||= saved.isFinished
   cache.set(lesson, saved)
-  let text = JSON.stringify(saved)
-  if (text.length > largest) text = JSON.stringify({ ...saved, run: null })
   try {
-    localStorage.setItem(prefix + lesson, text)
+    localStorage.setItem(prefix + lesson, JSON.stringify(saved))
   } catch {
     // The progress lasts until the page is closed.
   }
@@ -66,7 +53,7 @@ export function remember(lesson, change) {
  * @param {string} lesson
  */
 export function forgetAttempt(lesson) {
-  remember(lesson, { isFinished: false, guess: null, stop: 0, run: null })
+  remember(lesson, { isFinished: false, guess: null, stop: 0 })
 }
 
 /** forgetAll removes the progress in all lessons. */
@@ -93,6 +80,17 @@ function read(lesson) {
 }
 
 /**
+ * upgraded converts what an older release has stored for a lesson with steps, which it kept in a run.
+ * @param {string} lesson
+ * @param {any} value
+ */
+function upgraded(lesson, value) {
+  if (!value?.run) return value
+  if (!retold.includes(lesson)) return { ...value, guess: null } // the lesson asked something else
+  return { ...value, stop: value.run.ticks?.length }
+}
+
+/**
  * checked returns the valid fields of a stored value, and defaults for the others.
  * @param {any} value
  * @returns {Saved}
@@ -103,27 +101,8 @@ function checked(value) {
     isFinished: value?.isFinished === true,
     guess: isWhole(value?.guess) || value?.guess === -1 ? value.guess : null,
     stop: isWhole(value?.stop) ? value.stop : 0,
-    run: isRun(value?.run) ? value.run : null,
   }
 }
 
 /** @param {any} n */
 const isWhole = n => Number.isSafeInteger(n) && n >= 0
-
-/**
- * @param {any} time
- * @param {number} latest
- */
-const isTime = (time, latest) => typeof time === 'number' && time >= 0 && time <= latest
-
-/**
- * isRun checks the shape of a run. The simulator checks its steps.
- * @param {any} run
- */
-function isRun(run) {
-  if (!isWhole(run?.seed) || !isTime(run.until, longestRun)) return false
-  if (!Array.isArray(run.ticks) || !Array.isArray(run.taken)) return false
-  const isTick = (/** @type {any} */ ms) => isTime(ms, run.until / 1000)
-  const isTaken = (/** @type {any} */ taken) => isTime(taken?.at, run.until) && typeof taken.step?.do === 'string'
-  return run.ticks.every(isTick) && run.taken.every(isTaken)
-}

@@ -4,7 +4,6 @@ import { ofBucket } from './buckets.js'
 import { isCutOff, stateOf } from './card.js'
 import { $, draw, h } from './dom.js'
 import { actionGrid, faultsOf, movesOf } from './faults.js'
-import { isFocused } from './focus.js'
 import { followButton } from './pgopen.js'
 import { isOSD, shardList } from './shards.js'
 import { hasReported, kindOf, kinds } from './states.js'
@@ -22,10 +21,7 @@ export function drawSelection(page) {
   const box = $('selection')
   const focused = box.contains(document.activeElement)
   const isOpen = page.chosen !== null && !('browse' in page.chosen)
-  // On a phone, the box is a sheet, except for the PG that a guided lesson highlights on the map under it.
-  const isHighlight = page.chosen !== null && 'pg' in page.chosen && isFocused(page)
-  box.classList.toggle('idle', !isOpen)
-  box.classList.toggle('open', isOpen && !isHighlight)
+  box.classList.toggle('open', isOpen)
   draw(box, isOpen && h('button', { key: 'close', class: 'plain dismiss', 'aria-label': 'clear the selection', onclick: () => page.choose(null) }, '×'), ...panel(page))
   if (focused && document.activeElement === document.body) box.focus() // keep the tab order if the button is gone
   if (page.reveal) {
@@ -182,7 +178,7 @@ function ofPG(page, name) {
     pg.upmapped && h('p', {}, `An upmap places it on ${list(pg.upmapped.map(osdName))}, which CRUSH did not choose.`),
     ...reasons(page, pg).map(text => h('p', {}, sentence(text))),
     pg.blocked_by.length > 0 && h('p', {}, `It is waiting for ${list(pg.blocked_by.map(osdName))}.`),
-    h('p', { class: 'statistics' }, hasReported(pg)
+    h('p', {}, hasReported(pg)
       ? `As last reported: ${count(pg.objects, 'object')} including chunks, ${size(pg.bytes)}, pool ${pg.pool}, version ${pg.version}.`
       : `Pool ${pg.pool}. Its size is unknown until its primary reports.`),
     ...watched(page, pg).map(text => h('p', {}, text)),

@@ -1,15 +1,13 @@
 // Frames of a simulated cluster. Time advances on demand. Acting on a past moment starts a second run that replays
 // the steps before it, and "undo" restores the original run.
 import { asked, askedNumber, seconds, whole } from './address.js'
-import { arrange, asksForAll, asksForMoment, indexAsked, isGuided, isStory, lessonAsked, linkTo } from './course.js'
+import { arrange, asksForAll, asksForMoment, indexAsked, isStory, lessonAsked, linkTo } from './course.js'
 import { openDialog, textToCopy } from './dialog.js'
 import { h } from './dom.js'
 import { engineOf } from './engine.js'
 import { History } from './history.js'
-import { Progress } from './progress.js'
 import { messageOf } from './query.js'
-import { framesOf } from './replay.js'
-import { forgetAll, forgetAttempt, recall, remember } from './saved.js'
+import { forgetAll, forgetAttempt } from './saved.js'
 import { clock, count, duration, sentence } from './words.js'
 
 /**
@@ -32,7 +30,6 @@ import { clock, count, duration, sentence } from './words.js'
  */
 
 const budget = 40 // milliseconds that a call may take
-const stride = 400 // most milliseconds between two moments while a step awaits its tick, so that it is not missed
 const resolution = 100 // milliseconds between two moments
 const detailed = 500 // how many of the newest moments may be closer together than that
 const shortest = 20_000 // minimum span of the time strip, in milliseconds
@@ -50,9 +47,6 @@ class Simulator {
   /** @type {Lesson[]} */
   #lessons = []
   #lesson = 0
-  /** @type {Progress | null} */
-  #progress = null
-  #isSaving = false // whether changes to the progress replace what the browser has saved
   #seed = 1
   /** @type {Taken[]} */
   #taken = []
@@ -93,7 +87,7 @@ class Simulator {
       history.replaceState(null, '', `#${link}`)
     }
     const wanted = askedNumber(page, 't', seconds, 0)
-    await this.#inTurn(() => asksForMoment(link) ? this.#start() : this.#resume())
+    await this.#inTurn(() => asksForMoment(link) ? this.#start() : this.#startPaused())
     if (wanted > 0) await this.#inTurn(() => this.#goTo(wanted * 1e6))
     page.playing = link.get('play') === '1'
   }
@@ -120,8 +114,7 @@ class Simulator {
   async advance(ms) {
     if (this.#ended || ms * 1000 < this.#now + resolution * 1000) return ms
     await this.#attempt(async () => {
-      const limit = this.#progress?.hasStepsLeft ? this.#now + stride * 1000 : Infinity
-      this.#now = await this.call('advance', Math.min(limit, Math.round(ms) * 1000), budget)
+      this.#now = await this.call('advance', Math.round(ms) * 1000, budget)
       await this.#look()
     })
     return this.#now / 1000
@@ -142,7 +135,7 @@ class Simulator {
       const taken = { at: this.#now, step, base64 }
       setback = (await this.#take(taken)).setback ?? ''
       this.#taken.push(taken)
-      page.playing = true // before the frame, at which a guided lesson may pause
+      page.playing = true
       await this.#look()
       page.show(page.last)
     })
@@ -217,7 +210,7 @@ class Simulator {
       restart: () => this.#restart(this.#seed),
       startOver: () => this.#startOver(),
     }
-    return { title, paragraphs: [about, intro].filter(Boolean), look, shares, progress: this.#progress, menu }
+    return { title, paragraphs: [about, intro].filter(Boolean), look, shares, menu }
   }
 
   controls() {
@@ -264,15 +257,12 @@ class Simulator {
 
   /** start starts the lesson from scratch, without the user's steps. */
   async #start() {
-    this.#isSaving = false
     this.#starts++
     await this.call('start', this.#seed, this.#lessons[this.#lesson].text)
     this.#now = 0
     this.#line = 1
     this.#ended = ''
     this.#taken = []
-    const { guide } = this.#lessons[this.#lesson]
-    this.#progress = guide ? new Progress(guide, () => this.#save()) : null
     if (this.#page) {
       this.#page.history = new History(Infinity)
       this.#page.at = 0
@@ -280,67 +270,16 @@ class Simulator {
     await this.#look()
   }
 
-  /** resume starts the lesson, and brings it back to where the student left it. It leaves the run paused. */
-  async #resume() {
+  /** startPaused starts the lesson at its first useful moment. */
+  async #startPaused() {
     const page = this.#page
-    const lesson = this.#lessons[this.#lesson]
     if (!page) return
-    if (lesson.guide?.pg && !page.showsAll) {
-      page.chosen = { pg: lesson.guide.pg }
-      this.#watched = lesson.guide.pg
-    }
     await this.#start()
-    if (isStory(lesson)) return // the PG view finds its own way back
-    const { guess, run } = recall(lesson.name)
-    if (this.#progress && run?.seed === this.#seed) {
-      try {
-        await this.#restore(this.#progress, guess, run)
-      } catch (error) {
-        page.notices.push(`The lesson has restarted, because its saved progress is not usable: ${messageOf(error)}.`)
-        forgetAttempt(lesson.name)
-        await this.#start()
-      }
-    }
+    if (isStory(this.#lessons[this.#lesson])) return // the PG view returns to where the student left it
     // At time 0, the monitors may not have heard from all OSDs yet, which is no picture to start a lesson with.
     const earliest = page.moment.frame.verdict.data.level === 'unknown' ? resolution : 0
-    if (this.#now === 0) await this.#goTo(earliest * 1000)
+    await this.#goTo(earliest * 1000)
     page.playing = false
-    this.#isSaving = true
-  }
-
-  /**
-   * restore replays a saved run, so that its steps are ticked off again.
-   * @param {Progress} progress
-   * @param {number | null} guess
-   * @param {import('./saved.js').SavedRun} run
-   */
-  async #restore(progress, guess, run) {
-    progress.guess = guess
-    await this.#fastForward(run.until, async page => {
-      for (const { us, taken } of framesOf(run)) {
-        if (!page.playing) return
-        await this.#pass(us)
-        if (taken) {
-          await this.#take(taken)
-          this.#taken.push(taken)
-        }
-        await this.#look()
-      }
-    })
-  }
-
-  /** save has the browser keep the progress of a guided lesson. */
-  #save() {
-    if (!this.#progress) return
-    const { guide, guess, ticks, finished } = this.#progress
-    if (!this.#isSaving) {
-      if (finished) remember(guide.name, { isDone: true })
-      return
-    }
-    const times = ticks.map(tick => tick.time)
-    const until = Math.max(this.#now, (times.at(-1) ?? 0) * 1000) // taking a step moves the engine a little past #now
-    const run = { seed: this.#seed, taken: [...this.#taken], ticks: times, until }
-    remember(guide.name, { guess, run, isFinished: finished })
   }
 
   /** look adds a frame of the current state. */
@@ -348,36 +287,23 @@ class Simulator {
     /** @type {Frame} */
     const frame = await this.call('frame', this.#line, this.#watched)
     for (const line of frame.log ?? []) this.#line = line.seq + 1
-    if (!this.#page) return
-    this.#page.add(frame)
-    this.#progress?.update(this.#page)
+    this.#page?.add(frame)
   }
 
   /**
-   * goTo fast-forwards to a time, adding frames along the way.
+   * goTo fast-forwards to a time, adding frames along the way. The user stops it by pausing.
    * @param {number} us
    */
-  #goTo(us) {
-    return this.#fastForward(us, async page => {
-      while (this.#now < us && page.playing) {
-        this.#now = await this.call('advance', Math.min(us, this.#now + resolution * 1000), 1000)
-        await this.#look()
-      }
-    })
-  }
-
-  /**
-   * fastForward shows that work is advancing the run to a time. The user stops it by pausing, which work must check.
-   * @param {number} us
-   * @param {(page: Page) => Promise<void>} work
-   */
-  async #fastForward(us, work) {
+  async #goTo(us) {
     const page = this.#page
     if (!page) return
     page.goal = us / 1000
     page.playing = true
     try {
-      await work(page)
+      while (this.#now < us && page.playing) {
+        this.#now = await this.call('advance', Math.min(us, this.#now + resolution * 1000), 1000)
+        await this.#look()
+      }
     } finally {
       page.goal = 0
     }
@@ -467,7 +393,7 @@ class Simulator {
   #restart(seed) {
     const lesson = this.#lessons[this.#lesson]
     history.replaceState(null, '', this.#linkTo(this.#lesson, seed))
-    this.#choose(this.#lesson, seed, isGuided(lesson) ? () => forgetAttempt(lesson.name) : undefined)
+    this.#choose(this.#lesson, seed, isStory(lesson) ? () => forgetAttempt(lesson.name) : undefined)
   }
 
   #startOver() {
@@ -492,12 +418,11 @@ class Simulator {
       if (lesson !== this.#lesson || isStory(this.#lessons[lesson])) page.showsAll = false
       this.#lesson = lesson
       this.#seed = seed
-      this.#progress = null
       this.#replaced = null
       this.#watched = ''
       page.chosen = null
       page.only = null
-      await this.#resume()
+      await this.#startPaused()
     })
   }
 

@@ -13,8 +13,6 @@ const marked = /\[\[(?:([\w ]+)\|)?([\w ]+)\]\]/g
 /** @type {Map<string, boolean>} whether the student has opened or closed a definition, by paragraph and term */
 const toggled = new Map()
 
-const allTerms = new Set(Object.keys(glossary))
-
 /**
  * termsIn returns the terms that a text marks, each once.
  * @param {string} text
@@ -28,15 +26,14 @@ export const termsIn = text => [...new Set([...text.matchAll(marked)].map(match 
 export const unmarked = text => text.replace(marked, (_, words, term) => words ?? term)
 
 /**
- * explained renders a paragraph, followed by the definitions of its new terms. Any term opens or closes its definition.
+ * explained renders a paragraph, in which each term opens or closes its definition below.
  * @param {Page} page
  * @param {string} text
- * @param {Set<string>} known the terms whose definitions are closed at first
  * @param {string} [style] the paragraph's class
  * @returns {Child[]}
  */
-export function explained(page, text, known, style) {
-  const isOpen = (/** @type {string} */ term) => toggled.get(text + term) ?? !known.has(term)
+export function explained(page, text, style) {
+  const isOpen = (/** @type {string} */ term) => toggled.get(text + term) ?? false
   const button = (/** @type {string} */ term, /** @type {string} */ words) => {
     const onclick = () => {
       toggled.set(text + term, !isOpen(term))
@@ -57,36 +54,6 @@ export function explained(page, text, known, style) {
     end += punctuation.length
   }
   // This recursion ends because no definition is circular, which TestGlossary checks.
-  const definitions = termsIn(text).filter(isOpen).flatMap(term => explained(page, glossary[term], allTerms, 'definition'))
+  const definitions = termsIn(text).filter(isOpen).flatMap(term => explained(page, glossary[term], 'definition'))
   return [h('p', { class: style }, ...parts, text.slice(end)), ...definitions]
-}
-
-/** Prose renders a lesson's paragraphs in their order, so that it defines each new term once. */
-export class Prose {
-  #page
-  #known = new Set(allTerms)
-
-  /**
-   * @param {Page} page
-   * @param {string[]} newTerms
-   */
-  constructor(page, newTerms) {
-    this.#page = page
-    for (const term of newTerms) this.#known.delete(term)
-  }
-
-  /** @param {string} text */
-  paragraph(text) {
-    const parts = explained(this.#page, text, this.#known)
-    this.skip(text)
-    return parts
-  }
-
-  /**
-   * skip passes over a paragraph that the student has read, but that is not shown any more.
-   * @param {string} text
-   */
-  skip(text) {
-    for (const term of termsIn(text)) this.#known.add(term)
-  }
 }
