@@ -5,34 +5,37 @@ import { fieldOf } from './pgwords.js'
 import { count } from './words.js'
 
 /**
- * cell renders a byte, and its character if it is a letter.
+ * cell renders a byte, and its character if that is part of a text.
  * @param {string} hex
+ * @param {string} text
  */
-function cell(hex) {
+function cell(hex, text) {
   const character = String.fromCharCode(parseInt(hex, 16))
-  return h('span', {}, hex, /[a-z]/i.test(character) && h('b', {}, character))
+  return h('span', {}, hex, text.includes(character) && h('b', {}, character))
 }
 
 /**
  * @param {string} label
  * @param {Excerpt} excerpt
  * @param {string} tone
+ * @param {string} [text] what a reader can recognize in the bytes
  */
-function row(label, { size, hex }, tone) {
+function row(label, { size, hex }, tone, text = '') {
   const bytes = hex.match(/../g) ?? []
   return h('li', { class: `tone-${tone}` },
     h('p', {}, label, h('small', {}, count(size, 'byte'))),
-    h('code', {}, ...bytes.map(cell), bytes.length < size && '…'))
+    h('code', {}, ...bytes.map(byte => cell(byte, text)), bytes.length < size && '…'))
 }
 
 /** @param {Envelope} write */
 export function openedWrite(write) {
   const { prefix, header, body, bulk } = /** @type {Encoding} */ (write.encoding)
+  const object = fieldOf(write, 'object')
   return part('The write is one ZeroMQ frame',
     h('p', { class: 'pg-sockets' }, chip('client: DEALER', 'plain'), '→', chip(`${write.to}: ROUTER`, 'plain')),
     h('ol', { class: 'pg-frame' },
       row(`ZeroMQ: flags, length ${header.size + body.size + bulk.size}`, prefix, 'warning'),
-      row('Header: type, sender, request id', header, 'other'),
-      row(`Body, in CBOR: write object ${fieldOf(write, 'object')}`, body, 'good'),
-      row('Data', bulk, 'data')))
+      row('Header: type, sender, request id', header, 'other', 'ZEPH'),
+      row(`Body, in CBOR: write object ${object}`, body, 'good', object),
+      row('Data', bulk, 'data', write.value)))
 }

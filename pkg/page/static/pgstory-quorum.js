@@ -48,7 +48,7 @@ export const quorum = {
     {
       title: 'A new client would wait',
       shows: 'new client',
-      text: () => 'That works only because this client is already connected. A new client with a key must first get a ' +
+      text: () => 'This client was already connected. A new client with a key must first get a ' +
         'ticket, which tells the OSDs what it may do, and the monitors issue none without a quorum. Each zeph command ' +
         'is a new client, so “zeph get” with a key would now time out.',
     },

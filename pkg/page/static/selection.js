@@ -26,7 +26,7 @@ export function drawSelection(page) {
   if (focused && document.activeElement === document.body) box.focus() // keep the tab order if the button is gone
   if (page.reveal) {
     box.scrollTop = 0
-    if (!isHighlight) box.scrollIntoView({ block: 'nearest' }) // in a low window, the page scrolls
+    box.scrollIntoView({ block: 'nearest' }) // in a low window, the page scrolls
   }
   page.reveal = false
 }
