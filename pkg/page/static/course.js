@@ -1,6 +1,6 @@
 // The course: a path of ten lessons, followed by further scenarios.
 import { scenes } from './pgscenes.js'
-import { furtherScenes } from './pgscenes-further.js'
+import { furtherScenes } from './pgfurther.js'
 import { recall } from './saved.js'
 
 /**
