@@ -73,7 +73,7 @@ ci:
   - name: releases
     packages: [./test/v1]
     run:
-      - TestAPI
+      - TestAPI*
       - TestPythonAPI*
       - TestCommand*
       - TestProgramTests
