@@ -62,7 +62,7 @@ func (f *follower) describeAll(s *pgview.Snapshot) {
 	}
 	for _, n := range f.osds {
 		id := osdmap.OSDID(slices.Index(c.osds, n))
-		host := c.cfg.HostOf(int(id))
+		host := c.hostOf(int(id))
 		p := pgview.Participant{Name: n.name, Process: string(processState(n)), Down: m.IsDown(id), Out: m.IsOut(id),
 			Host: "h" + strconv.Itoa(host), Replicas: f.replicasOn(n)}
 		if c.cfg.Racks > 0 {

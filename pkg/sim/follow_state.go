@@ -35,6 +35,10 @@ func (f *follower) findOSDs() {
 }
 
 func (f *follower) includeMembers() {
+	if f.followsAll() {
+		f.osds = append(f.osds, f.c.osds[len(f.osds):]...) // a step may have added some
+		return
+	}
 	mapping := f.c.mapping(f.pg)
 	for _, id := range slices.Concat(mapping.Acting, mapping.Up) {
 		f.include(f.c.osds[id])

@@ -276,6 +276,23 @@ func TestFollowAll(t *testing.T) {
 	s.compareWithReplay()
 }
 
+func TestFollowAllShowsAddedOSDs(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "osds: 3", "writers: 0, readers: 0")
+	if err := s.live.FollowAll(); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.live.Do(scenario.Step{Do: "add", Count: 2, On: scenario.Selectors{{Kind: scenario.Host, N: 3}}}); err != nil {
+		t.Fatal(err)
+	}
+	s.until("both OSDs", func() bool { return len(s.state.OSDs) == 5 })
+	for _, o := range s.state.OSDs[3:] {
+		if o.Host != "h3" {
+			t.Errorf("%s is on host %s, want h3", o.Name, o.Host)
+		}
+	}
+}
+
 // TestGetOnClients partitions the second client, whose read must then wait while the first client is served.
 func TestGetOnClients(t *testing.T) {
 	t.Parallel()
