@@ -259,6 +259,9 @@ readme-study: ## run the simulator's walk with all five seeds of the README's st
 lessons: ## record the lessons of zeph learn why again, from the planted bugs
 	@go run ./test/mutants -lessons
 
+raft-lesson: build ## record the course's lesson on Raft again, from three real monitors
+	@PATH="$(CURDIR)/bin:$$PATH" go run ./pkg/page/internal/recordraft pkg/page/static/raftrecorded.js
+
 FUZZTIME = 10s
 
 fuzz: ## run every fuzz target (FUZZTIME=10s)

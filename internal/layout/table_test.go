@@ -160,6 +160,7 @@ pkg/cli/internal/calibrate io    lab,daemon,blockio,internal/hardware,internal/l
 pkg/cli/internal/simmap io    cli/internal/space,sim                            cobra
 pkg/cli/internal/experiment io    internal/policyproc,cli/internal/simmap,cli/localfile,cli/render,sim,chaos,cli/internal/report  yaml
 pkg/cli/internal/benchmodel io    cli/internal/calibrate,cli/internal/experiment    -
+pkg/page/internal/recordraft io    lab,internal/raftview                        -
 pkg/cli/simcmd       io    cli/cephcmd,cli/app,play,cli/internal/calibrate,cli/internal/experiment,internal/summary  cobra,pflag
 pkg/cli/internal/durabilitycmd io    cli/whatif,cli/internal/durability,internal/placer,cli/internal/experiment  cobra,pflag
 pkg/cli/internal/course io    play                                              -

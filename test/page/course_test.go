@@ -54,7 +54,7 @@ func TestMenu(t *testing.T) {
 			t.Errorf("the menu omits %s", name)
 		}
 	}
-	const pathLength = 10
+	const pathLength = 12
 	for i, label := range eval[[]string](p, `[...document.querySelectorAll('[data-lesson]')].map(option => option.text)`) {
 		want := `^[A-Z]\S* `
 		if i < pathLength {

@@ -56,6 +56,8 @@ func TestOffline(t *testing.T) {
 	p.wait(`document.querySelector('.faults button')?.innerText === 'Kill'`)
 	p.push(".faults button")
 	p.wait(`document.querySelector('h1').innerText === 'osd.3 is down'`)
+	p.pick("elect-a-leader")
+	p.says(".pg-board", "leader[^]*hashicorp/raft")
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, asked := range p.asked {

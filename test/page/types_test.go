@@ -21,7 +21,7 @@ import (
 	"zeph/pkg/view"
 )
 
-var update = flag.Bool("update", false, "write types.d.ts")
+var update = flag.Bool("update", false, "write types.d.ts and raft.html")
 
 // TestTypes compares types.d.ts, against which the web UI's scripts are checked, with the Go types.
 func TestTypes(t *testing.T) {

@@ -20,7 +20,9 @@ import (
 )
 
 // webLessons are the lessons that the web UI defines itself, so they have no built-in scenario.
-var webLessons = []string{"first-object", "one-write", "lose-an-osd", "one-pg", "one-erasure-pg"}
+var webLessons = []string{
+	"first-object", "one-write", "lose-an-osd", "one-pg", "one-erasure-pg", "add-a-host", "elect-a-leader",
+}
 
 func simPlayCommand(a *app.App) *cobra.Command {
 	var listen string
@@ -30,10 +32,10 @@ func simPlayCommand(a *app.App) *cobra.Command {
 		Long: `Open the simulator in a browser and inject faults interactively, until interrupted.
 
 Every built-in scenario is available as a lesson, and FILE or NAME selects the one to show first.
-NAME can also be first-object, one-write, lose-an-osd, one-pg or one-erasure-pg, which exist only as
-lessons. Without an argument, the course opens at the first lesson that you have not done.
-Each browser tab gets its own cluster. "Copy as scenario" exports your actions as a file for
-"zeph sim run".`,
+NAME can also be first-object, one-write, lose-an-osd, one-pg, one-erasure-pg, add-a-host or
+elect-a-leader, which exist only as lessons. Without an argument, the course opens at the first
+lesson that you have not done. Each browser tab gets its own cluster. "Copy as scenario" exports
+your actions as a file for "zeph sim run".`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: completeLessons,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -1,4 +1,4 @@
-// The course: a path of ten lessons, followed by further scenarios.
+// The course: a path of twelve lessons, followed by further scenarios.
 import { scenes } from './pgscenes.js'
 import { furtherScenes } from './pgfurther.js'
 import { recall } from './saved.js'
@@ -42,6 +42,8 @@ const path = {
     'stale-reader': 'A primary is cut off',
     'lost-quorum': 'The monitors lose their quorum',
     'one-erasure-pg': 'Shards instead of replicas',
+    'add-a-host': 'A host joins, and leaves',
+    'elect-a-leader': 'The monitors elect a leader',
   },
 }
 

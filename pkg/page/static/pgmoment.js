@@ -11,7 +11,7 @@ export class Moment {
    * @param {import('./pgtape.js').Stop} stop
    * @param {import('./pgteller.js').Subject & {since: number, shows?: string}} story see Told and Chapter
    */
-  constructor(tape, stop, { since, shows = '', place, victim = '' }) {
+  constructor(tape, stop, { since, shows = '', place, places = [], victim = '' }) {
     this.#tape = tape
     this.#since = since
     this.us = stop.us
@@ -27,6 +27,8 @@ export class Moment {
     this.shows = shows
     /** where the story's object is, if the story has chosen one */
     this.place = /** @type {Explanation} */ (place)
+    /** where all objects were at the start, if the story has looked them up */
+    this.places = places
     this.victim = victim
     this.client = ownClient
     /** the step keys that name the story's object */
@@ -36,6 +38,11 @@ export class Moment {
   /** how long ago the story last took a step, in microseconds */
   get elapsed() {
     return this.us - this.#since
+  }
+
+  /** the state in which the story last took a step */
+  get beforeStep() {
+    return this.#tape.stopAt(this.#since).state
   }
 
   /** the stops up to this moment */

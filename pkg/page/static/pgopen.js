@@ -31,7 +31,7 @@ export const currentView = () => view
 
 /** loadPG fetches the view, which only the simulator needs. From then on, the static site works without its server. */
 export function loadPG() {
-  const styles = ['pgview.css', 'pgstory.css'].map(href => new Promise((onload, reject) => {
+  const styles = ['pgview.css', 'pgstory.css', 'pgboard.css', 'raftview.css'].map(href => new Promise((onload, reject) => {
     const onerror = () => reject(new Error(`${href} cannot be loaded: reload this page`))
     document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href, onload, onerror }))
   }))

@@ -8,7 +8,9 @@ import { classes } from './pgwords.js'
  * @typedef {import('./dom.js').Child} Child
  *
  * @typedef {object} Picture
- * @property {(m: Moment) => Seats} seats a daemon without a seat is left out, with its messages
+ * @property {(m: Moment) => Seats} [seats] a daemon without a seat is left out, with its messages
+ * @property {(m: Moment) => Child[]} [board] replaces the stage, for a picture without seats
+ * @property {boolean} [isRecorded] whether it shows a recording, which has nothing to do with the run's messages
  * @property {(m: Moment, view: import('./pgview.js').View) => Child[]} figure
  * @property {string} [carried] what the client holds until its first request
  * @property {(m: Moment) => Zone[]} [zones]
@@ -77,14 +79,15 @@ export function requests(operations) {
  * @param {{name: string, works: boolean}[]} members
  * @param {number} needed 0 leaves the line out
  * @param {string} rule the line's label
+ * @param {string} [verb] what the members that count do, for a screen reader
  */
-export function headcount(members, needed, rule) {
+export function headcount(members, needed, rule, verb = 'are working') {
   const working = members.filter(member => member.works)
   const slots = [...working, ...members.filter(member => !member.works)].flatMap(({ name, works }, i) => [
     h('span', { class: classes('pg-member', !works && 'absent') }, h('b', {}, works ? '✓' : '✕'), name),
     i + 1 === needed && h('span', { class: 'pg-threshold' }, h('span', {}, rule)),
   ])
-  const label = [`${working.length} of ${members.length} are working`, needed > 0 && rule].filter(Boolean).join('; ')
+  const label = [`${working.length} of ${members.length} ${verb}`, needed > 0 && rule].filter(Boolean).join('; ')
   const tone = working.length < needed ? 'warning' : 'good'
   return h('div', { class: `pg-headcount tone-${tone}`, role: 'img', 'aria-label': label }, ...slots)
 }

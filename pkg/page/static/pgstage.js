@@ -56,7 +56,7 @@ let cached = null
 function layoutOf({ state, teller }, width, height) {
   const key = [width, height, teller?.story.name, ...[...state.osds, ...state.mons].map(node => node.name)].join()
   if (cached?.key !== key) {
-    cached = { key, layout: new Layout(state, width, height, teller?.story.picture.seats(teller.moment)) }
+    cached = { key, layout: new Layout(state, width, height, teller?.story.picture.seats?.(teller.moment)) }
   }
   return cached.layout
 }
@@ -68,6 +68,8 @@ function layoutOf({ state, teller }, width, height) {
  */
 export function stage(view, width, height) {
   const { teller } = view
+  const board = teller?.story.picture.board?.(teller.moment)
+  if (board) return h('div', { key: 'board', class: 'pg-board' }, ...board)
   const layout = layoutOf(view, width, height)
   const placed = placeMessages(view, layout)
   const hasOthers = placed.some(({ m }) => [m.from, m.to].some(name => layout.placeOf(name) === others))

@@ -8,8 +8,13 @@ import { leases } from './pgstory-leases.js'
 import { minSize } from './pgstory-minsize.js'
 import { placement } from './pgstory-placement.js'
 import { quorum } from './pgstory-quorum.js'
+import { raft } from './pgstory-raft.js'
+import { rebalance } from './pgstory-rebalance.js'
 import { recovery } from './pgstory-recovery.js'
 import { shardLoss } from './pgstory-shardloss.js'
 import { write } from './pgstory-write.js'
 
-export const stories = [placement, write, detection, recovery, domains, minSize, failover, leases, quorum, erasure, flapping, shardLoss]
+export const stories = [
+  placement, write, detection, recovery, domains, minSize, failover, leases, quorum, erasure, rebalance, raft,
+  flapping, shardLoss,
+]

@@ -146,16 +146,21 @@ export class Recording {
    * find returns the first stop from a time on that meets a condition, and simulates as far as that takes.
    * @param {number} us
    * @param {(stop: Stop) => boolean} isFound
+   * @param {number} [stride] how much to simulate at a time, which takes fewer calls but goes beyond the stop
    * @returns {Promise<Stop | undefined>} undefined if it does not happen
    */
-  async find(us, isFound) {
+  async find(us, isFound, stride) {
     /** @type {Stop | undefined} */
     let found
     await this.#drive(async driver => {
       const end = Math.min(longest, us + longestSearch)
       /** @type {Stop | undefined} */
       let stop = this.stopAt(us)
-      while (stop && !isFound(stop)) stop = await this.#fetchAfter(driver, stop.us, withRoutine, end)
+      while (stop && !isFound(stop)) {
+        const isAtEnd = !this.after(stop.us, withRoutine)
+        if (stride && isAtEnd) await driver.call('advance', Math.min(end, this.now + stride), 1000)
+        stop = await this.#fetchAfter(driver, stop.us, withRoutine, end)
+      }
       found = stop
     })
     return found

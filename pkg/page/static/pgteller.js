@@ -17,12 +17,13 @@ import { unmarked } from './terms.js'
  * @typedef {object} Story
  * @property {string} name of its lesson in pgscenes.js
  * @property {Chapter[]} chapters
+ * @property {number} [stride] for a story with many messages: how many microseconds are simulated at a time
  * @property {import('./pgpicture.js').Picture} picture
  * @property {(tape: import('./pgtape.js').Recording) => Promise<Subject>} [choose] picks what suits the seed's placement
  * @property {import('./prediction.js').Prediction} prediction
  *
  * Subject is the object or the OSD that a story about a whole cluster is about.
- * @typedef {{place?: Explanation, victim?: string}} Subject
+ * @typedef {{place?: Explanation, places?: Explanation[], victim?: string}} Subject
  *
  * @typedef {object} Chapter
  * @property {string} title
@@ -247,7 +248,7 @@ export class Teller {
     let us = this.#told.at(-1)?.stop.us ?? tape.last.us
     for (let attempt = 0; attempt < mostAttempts; attempt++) {
       const from = await this.#take(steps?.(this.#momentAt(tape.stopAt(us))) ?? [], us)
-      const stop = await tape.find(from, candidate => until(this.#momentAt(candidate)))
+      const stop = await tape.find(from, candidate => until(this.#momentAt(candidate)), this.story.stride)
       if (!stop) break
       const moment = this.#momentAt(stop)
       if (!needs || needs(moment)) return lingers ? tape.pass(stop.us + Math.round(lingers(moment))) : stop

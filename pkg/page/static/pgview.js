@@ -490,7 +490,8 @@ export class View {
         picture,
         h('div', { class: 'pg-figure' }, ...teller.story.picture.figure(teller.moment, this))),
       storyBox(teller),
-      h('button', { key: 'messages', id: 'story-messages', class: 'plain', 'aria-expanded': String(isOpen), onclick }, 'Messages'),
+      !teller.story.picture.isRecorded &&
+        h('button', { key: 'messages', id: 'story-messages', class: 'plain', 'aria-expanded': String(isOpen), onclick }, 'Messages'),
     ]
   }
 

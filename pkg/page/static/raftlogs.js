@@ -11,15 +11,23 @@ import { count } from './words.js'
  * @param {RaftView} raft
  */
 export function monitors(view, raft) {
-  const rows = joinBarriers(raft.log).map(lines => logRow(view, raft, lines))
   return [
     h('ul', { class: 'raft-mons' }, ...raft.mons.map(mon => card(view, mon))),
-    h('div', { class: 'raft-log', tabindex: 0, role: 'region', 'aria-label': 'the end of the log' },
-      h('table', {},
-        h('thead', {}, h('tr', {}, ...['entry', 'term', 'what it does', ...raft.mons.map(mon => `mon.${mon.name}`)].map(text => h('th', {}, text)))),
-        h('tbody', {}, ...rows.reverse()))),
+    h('div', { class: 'raft-log', tabindex: 0, role: 'region', 'aria-label': 'the end of the log' }, logTable(raft, view)),
     h('p', { class: 'raft-hint' }, 'The newest entry is at the top. Click a change to follow it. Every query, including those of this web UI, appends a read barrier.'),
   ]
+}
+
+/**
+ * logTable renders the monitors' logs side by side, with the newest entry at the top.
+ * @param {RaftView} raft
+ * @param {View} [view] in which a click on an entry shows its steps
+ */
+export function logTable(raft, view) {
+  const headings = ['entry', 'term', 'what it does', ...raft.mons.map(mon => `mon.${mon.name}`)]
+  return h('table', {},
+    h('thead', {}, h('tr', {}, ...headings.map(text => h('th', {}, text)))),
+    h('tbody', {}, ...joinBarriers(raft.log).map(lines => logRow(view, raft, lines)).reverse()))
 }
 
 /**
@@ -60,7 +68,7 @@ function joinBarriers(log) {
 }
 
 /**
- * @param {View} view
+ * @param {View | undefined} view
  * @param {RaftView} raft
  * @param {RaftLine[]} lines one entry, or the parts of a run of barriers
  */
@@ -69,11 +77,11 @@ function logRow(view, raft, lines) {
   const last = lines[lines.length - 1].last_index
   const text = kind === 'barrier' ? count(last - index + 1, 'read barrier') : lines[0].text
   const story = kind === 'no-op' ? raft.elections.find(s => s.term === term) : raft.changes.find(s => s.index === index && s.term === term)
-  const isChosen = story !== undefined && story.title === view.chosen?.story.title
+  const isChosen = story !== undefined && story.title === view?.chosen?.story.title
   return h('tr', { key: `${index} ${term}`, class: `t${term % 3}`, 'data-kind': kind },
     h('td', {}, last > index ? `${index}–${last}` : String(index)),
     h('td', {}, String(term)),
-    h('td', {}, story ? h('button', { 'aria-pressed': String(isChosen), onclick: () => view.choose(story, 0) }, text) : text),
+    h('td', {}, view && story ? h('button', { 'aria-pressed': String(isChosen), onclick: () => view.choose(story, 0) }, text) : text),
     ...raft.mons.map(mon => h('td', {}, progress(mon, lines))))
 }
 

@@ -1,0 +1,105 @@
+package page
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestStoryOfRebalancing checks the story's pictures, its numbers, and the commands that it ends with.
+func TestStoryOfRebalancing(t *testing.T) {
+	p := openBoard(t, "add-a-host")
+	for seed := 1; seed <= *storySeeds; seed++ {
+		t.Logf("seed %d", seed)
+		if seed > 1 {
+			p.retell("add-a-host", seed, 3)
+		}
+		chapters := eval[[]told](p, tellAll)
+		checkPictures(t, chapters, []string{
+			`h3 will join`,
+			`h3 new.* to osd.[67], 0% copied, old one kept`,
+			`4 complete replicas; osd.\d to osd.[67], 100% copied, old one kept`,
+			`3 complete replicas; osd.\d to osd.[67], 100% copied, old one deleted`,
+			`data moves for.*so far: acknowledged; Fewest complete replicas of any PG: 3 for [^,]*$`,
+			`least possible \d+%.*CRUSH, this run \d+%`,
+			`hash mod N \d+%`,
+			`if it died.*: 2 complete replicas`,
+			`h3 draining.*osd.[67] to osd.[0-5], \d+% copied, old one kept`,
+			`h3 empty.*\(lesson 4\) [1-9]\d* of.*during the drain 0 of`,
+			`On real containers`,
+		})
+		if !regexp.MustCompile(`acknowledged [1-9]\d* writes`).MatchString(chapters[4].Text) {
+			t.Errorf("the client does not keep writing: %s", chapters[4].Text)
+		}
+		if eval[bool](p, `view.page.history.moments.some(m => m.pgs.some(pg => /degraded|undersized/.test(pg.state)))`) {
+			t.Error("the cluster has reported a PG that is short of a replica")
+		}
+		checkCosts(p, chapters[6].Picture)
+	}
+	checkCommands(p)
+	p.checkBoard()
+}
+
+// checkCosts computes the story's three numbers from each object's placement, whereas the story looks at the disks.
+func checkCosts(p *tab, picture string) {
+	p.t.Helper()
+	objects := eval[[]struct {
+		Hash          int64
+		Before, After []string
+	}](p, `(m => m.places.map(({ hash, pg }) => ({ hash, before: m.start.up[pg], after: m.beforeStep.up[pg] })))(view.teller.moment)`)
+	six, eight := []int{0, 1, 2, 3, 4, 5}, []int{0, 1, 2, 6, 3, 4, 5, 7} // neighbors are on different hosts
+	var least, crush, modulo int
+	gains := make(map[string]int)
+	for _, o := range objects {
+		old := []int{six[o.Hash%6], six[(o.Hash+1)%6], six[(o.Hash+2)%6]}
+		for i, osd := range o.After {
+			gains[osd]++
+			gains[o.Before[i]]--
+			if !slices.Contains(o.Before, osd) {
+				crush++
+			}
+			if !slices.Contains(old, eight[(o.Hash+int64(i))%8]) {
+				modulo++
+			}
+		}
+	}
+	for _, gain := range gains {
+		least += max(0, gain)
+	}
+	all := 3 * len(objects)
+	want := fmt.Sprintf(`possible \S+ %d of %d CRUSH, this run \S+ %d of %[2]d hash mod N \S+ %[4]d of %[2]d`, least, all, crush, modulo)
+	if !regexp.MustCompile(want).MatchString(picture) {
+		p.t.Errorf("the picture has %q, want %s", picture, want)
+	}
+	p.t.Logf("of %d replicas, CRUSH moves %d, hash mod N %d, and the least possible is %d", all, crush, modulo, least)
+	if crush >= all/2 || modulo <= all/2 {
+		p.t.Error("these numbers contradict the captions")
+	}
+}
+
+// checkCommands compares the commands on the screen with those of three sections of the README.
+func checkCommands(p *tab) {
+	p.t.Helper()
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	var want []string
+	for _, heading := range []string{"Start a cluster", "Put and get", "Add a host, and remove it"} {
+		_, rest, found := strings.Cut(string(readme), "\n## "+heading+"\n")
+		if !found {
+			p.t.Fatalf("the README has no section %q", heading)
+		}
+		section, _, _ := strings.Cut(rest, "\n## ")
+		for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(section, -1) {
+			want = append(want, block[1])
+		}
+	}
+	got := eval[[]string](p, `[...document.querySelectorAll('.pg-commands pre')].map(block => block.innerText)`)
+	if !slices.Equal(got, want) {
+		p.t.Errorf("pgpicture-rebalance.js has the commands\n%q\nbut the README has\n%q", got, want)
+	}
+}
