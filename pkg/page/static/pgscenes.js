@@ -170,7 +170,7 @@ ${idle}`,
     follows: 'all',
     closing: 'When a host joins or is drained, [[CRUSH]] moves little more than that host’s share. Each [[replica]] is ' +
       'copied before the old one is deleted, so the data stays as safe as before, and clients keep working.',
-    look: ['Press “Add OSD”, which makes one host larger than the others. Which OSDs give up replicas?'],
+    look: ['Press “Add host”, and kill one of the new OSDs while it is being filled. Is any object lost?'],
     text: `name: add-a-host
 about: six OSDs on three hosts, with some data and one writer, on a slow network
 cluster: {mons: 3, osds: 6, hosts: 3, racks: 1, pg_num: 8}

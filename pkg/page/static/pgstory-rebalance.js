@@ -90,7 +90,8 @@ export const rebalance = {
       lingers: () => 0.5e6,
       lapse: 4000,
       text: m => 'The other PGs have moved in the same way, a few at a time. This is rebalancing. They served the client ' +
-        `meanwhile, and have acknowledged ${count(m.arrived('ack').length, 'write')} since ${host} was started.`,
+        'meanwhile, though more slowly because the copying shares the network, and have ' +
+        `acknowledged ${count(m.arrived('ack').length, 'write')} since ${host} was started.`,
     },
     {
       title: 'How much has moved?',
