@@ -22,7 +22,7 @@ var (
 )
 
 // pathLength is how many entries at the start of the menu are the course's numbered lessons.
-const pathLength = 10
+const pathLength = 12
 
 // TestGuidesFollowTheCourse compares the lessons in the teacher's guides with those in the web UI's menu.
 func TestGuidesFollowTheCourse(t *testing.T) {

@@ -57,7 +57,7 @@ func TestOffline(t *testing.T) {
 	p.push(".faults button")
 	p.wait(`document.querySelector('h1').innerText === 'osd.3 is down'`)
 	p.pick("elect-a-leader")
-	p.says(".pg-board", "leader[^]*hashicorp/raft")
+	p.says(".pg-board", "leader[^]*hashicorp.raft")
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, asked := range p.asked {
