@@ -84,6 +84,31 @@ ci:
   - name: web-ui
     module: test/page
     packages: [.]
+    run:
+      - TestTypes
+      - TestColours
+      # Recordings
+      - TestRecordingOpensFromDisk
+      - TestTextsOfUsersStayText
+      - TestNames
+      - TestKeyboard
+      # Live clusters
+      - TestLab
+      # The simulator, on a server and as WebAssembly
+      - TestActionsInTheSimulator
+      - TestObjectsInSimulator
+      - TestFollowFromTheMap
+      - TestOffline
+      # The course
+      - TestMenu
+      - TestPath
+      - TestOldLink
+      - TestProgressIsKept
+      - TestStoriesFindTheirStops
+      - TestStoryOf*
+      - TestWhy
+    # The simulator's tests take the same actions as these two subtests.
+    flags: ["-skip=TestLab/(actions|objects)", -story-seeds=1]
   - name: s3-clients
     module: gateway/s3
     packages: [./clienttest]

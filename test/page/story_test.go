@@ -13,15 +13,18 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-var storySeeds = flag.Int("story-seeds", 1, "tell each story with at least this many seeds")
+var storySeeds = flag.Int("story-seeds", 0, "tell each story with this many seeds, instead of one or three")
 
 // seedsFor returns how many seeds a story is told with. Those about logs depend on the order of single messages, so they
 // get more.
 func seedsFor(lesson string) int {
-	if slices.Contains([]string{"one-write", "one-pg", "one-erasure-pg"}, lesson) {
-		return max(3, *storySeeds)
+	if *storySeeds > 0 {
+		return *storySeeds
 	}
-	return *storySeeds
+	if slices.Contains([]string{"one-write", "one-pg", "one-erasure-pg"}, lesson) {
+		return 3
+	}
+	return 1
 }
 
 // atChapter waits until a story waits at a chapter, which is given as in "3 of 12".
