@@ -70,6 +70,8 @@ ci:
     size: quick
     race: true
     schedule: alone
+  - name: python
+    make: python-test
   - name: releases
     packages: [./test/v1]
     run:
@@ -81,6 +83,12 @@ ci:
       # These open directories that each release wrote.
       - TestRollingUpgrade01
       - TestKilled*
+  - name: walks
+    packages: [./internal/manual]
+    run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose]
+  - name: s3-clients
+    module: gateway/s3
+    packages: [./clienttest]
   - name: web-ui
     module: test/page
     packages: [.]
@@ -109,14 +117,6 @@ ci:
       - TestWhy
     # The simulator's tests take the same actions as these two subtests.
     flags: ["-skip=TestLab/(actions|objects)", -story-seeds=1]
-  - name: s3-clients
-    module: gateway/s3
-    packages: [./clienttest]
-  - name: python
-    make: python-test
-  - name: walks
-    packages: [./internal/manual]
-    run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose]
   - name: arm64-hashes
     packages: [./test/platforms]
     run: [TestARM64Hashes]

@@ -18,7 +18,7 @@ var (
 	boldTerm   = regexp.MustCompile(`\*\*([^*]+)\*\*`)
 	link       = regexp.MustCompile(`\[([^\]]+)\]\([^)]+\)`)
 	tableRow   = regexp.MustCompile(`^\| (.+) \| (.+) \|$`)
-	jargon     = regexp.MustCompile(`\b(\w+_\w+|[A-Z]{2,}\w*)\b`)                             // an identifier or an acronym
+	jargon     = regexp.MustCompile(`\b(\w+_\w+|[A-Z]{2,}\w*)\b`)      // an identifier or an acronym
 	hasProse   = regexp.MustCompile(`\)\.Story\}|terms\.js'|closing:`) // a script with a lesson's text
 )
 
