@@ -58,7 +58,7 @@ zeph ceph tell osd.4 version
 
 kill $relay
 wait $relay
-await says 'check that the proxy socks5://10.0.0.1:7180' zeph --timeout 1s status
+await says 'cannot connect to the proxy socks5://10.0.0.1:7180, which outside.yaml names' zeph --timeout 1s status
 
 # The relay's own key needs only to read the maps.
 inside auth get-or-create client.relay mon 'allow r' --out relay.keyring
