@@ -191,6 +191,12 @@ func TestProgressIsKept(t *testing.T) {
 	eval[any](p, `history.back()`)
 	p.atChapter("4 of 5")
 
+	// A lesson that was finished in release 0.8 opens at its conclusion.
+	eval[any](p, `localStorage['zeph.lesson.flapping-osd'] = JSON.stringify({ isDone: true, isFinished: true, guess: 2,
+		stop: 0, run: { seed: 1, ticks: [3100, 4200, 16100, 17200], until: 17.2e6, taken: [] } })`)
+	reload()
+	p.says(".pg-story.closing", "What you have seen")
+
 	// Storage can hold anything.
 	eval[any](p, `localStorage['zeph.lesson.flapping-osd'] = JSON.stringify({ isDone: true, guess: 'B', run: 'nonsense' })`)
 	reload()

@@ -35,10 +35,10 @@ export const flapping = {
   name: 'flapping-osd',
   picture,
   prediction: {
-    question: 'The last crash will last 5 s. What happens to that OSD’s replicas?',
+    question: 'The second time, it stays down for 5 s. What happens to its replicas?',
     options: [
       'They are rebuilt elsewhere after each crash',
-      'They are rebuilt elsewhere after the last crash',
+      'They are rebuilt elsewhere after the second crash',
       'They stay where they are',
     ],
     right: 2,
@@ -59,7 +59,7 @@ export const flapping = {
       until: m => m.pgIs('active', 'undersized'),
       lingers: () => 1e6,
       lapse: 1200,
-      text: m => `The [[osdmap]] has ${m.cast[flapper]} down, so the other two go through [[peering]]. From the crash ` +
+      text: m => `The [[osdmap]] lists ${m.cast[flapper]} as down, so the other two go through [[peering]]. From the crash ` +
         'until they have finished, no write can complete.',
       messages: m => m.latest('query', 'info'),
     },

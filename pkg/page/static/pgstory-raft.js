@@ -69,7 +69,7 @@ export const raft = {
     {
       title: 'Two monitors are enough',
       shows: 'two of three',
-      text: () => `The operator takes the OSD back in. ${heir} and ${voter} are a majority, so entry ${laterChange.index} ` +
+      text: () => `The operator marks the OSD in again. ${heir} and ${voter} are a majority, so entry ${laterChange.index} ` +
         `commits without ${old}, whose log falls further behind.`,
     },
     {

@@ -87,7 +87,8 @@ function read(lesson) {
 function upgraded(lesson, value) {
   if (!value?.run) return value
   if (!retold.includes(lesson)) return { ...value, guess: null } // the lesson asked something else
-  return { ...value, stop: value.run.ticks?.length }
+  const lastStep = value.run.ticks?.length
+  return { ...value, stop: value.isFinished ? lastStep + 1 : lastStep } // the conclusion follows the last chapter
 }
 
 /**
