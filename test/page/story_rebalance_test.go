@@ -12,7 +12,7 @@ import (
 // TestStoryOfRebalancing checks the story's pictures, its numbers, and the commands that it ends with.
 func TestStoryOfRebalancing(t *testing.T) {
 	p := openBoard(t, "add-a-host")
-	for seed := 1; seed <= *storySeeds; seed++ {
+	for seed := 1; seed <= max(1, *storySeeds); seed++ {
 		t.Logf("seed %d", seed)
 		if seed > 1 {
 			p.retell("add-a-host", seed, 3)
