@@ -80,7 +80,7 @@ func checkCosts(p *tab, picture string) {
 	}
 }
 
-// checkCommands compares the commands on the screen with those of three sections of the README.
+// checkCommands compares the commands on the screen with the commands in three sections of the README.
 func checkCommands(p *tab) {
 	p.t.Helper()
 	readme, err := os.ReadFile("../../README.md")
