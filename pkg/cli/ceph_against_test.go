@@ -196,7 +196,11 @@ type zephCluster struct {
 
 func startZephCluster(t *testing.T) *zephCluster {
 	c := &zephCluster{Cluster: zephtest.Start(t, 1, 3, zephtest.Auth()), t: t}
-	c.Command(nil, "config set", client.Args{"who": "mon", "name": "mon_osd_down_out_interval", "value": "3600"})
+	// Each batch needs one state throughout, so no timeout may change the map on a busy machine. A killed OSD is still
+	// marked down at once, because it refuses connections.
+	for _, timeout := range []string{"mon_osd_down_out_interval", "mon_osd_report_timeout", "osd_heartbeat_grace"} {
+		c.Command(nil, "config set", client.Args{"who": "global", "name": timeout, "value": "3600"})
+	}
 	for _, id := range []string{"1", "2"} { // the statistics must not depend on which OSD happens to be a PG's primary
 		c.Command(nil, "osd primary-affinity", client.Args{"id": id, "weight": "0"})
 	}
