@@ -57,7 +57,7 @@ test-ci: test image-binaries ## run one path through each part of Zeph, as CI do
 test-all: test image-binaries ## run all tests, or some parts of them (PARTS="race walks"); see docs/internals/testing.md
 	@$(TIER) test-all $(PARTS)
 
-CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet k8s-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
+CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet k8s-vet staticcheck s3-staticcheck bench-staticcheck darwin windows wasm page-types page-lint python-lint python-types
 
 # make lint builds these before its checks start, because a binary cannot run while another check is writing it.
 BUILD_LINTERS = go build -ldflags='-s -w' -o bin/lint/ ./test/testsum honnef.co/go/tools/cmd/staticcheck
@@ -171,6 +171,9 @@ staticcheck: ## run the version of staticcheck that go.mod pins
 
 s3-staticcheck: ## run staticcheck on the S3 gateway
 	@$(BUILD_LINTERS) && cd gateway/s3 && ../../bin/lint/staticcheck ./...
+
+bench-staticcheck: ## run staticcheck on the benchmarks
+	@$(BUILD_LINTERS) && cd bench && ../bin/lint/staticcheck ./...
 
 # These builds are thrown away, so they skip optimization.
 CROSS = go build -gcflags='all=-dwarf=false -N -l' -ldflags='-s -w' -o /dev/null
