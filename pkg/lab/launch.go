@@ -76,7 +76,7 @@ func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 	cmd.Dir = d.Folder
 	cmd.Stdout, cmd.Stderr = out, log
 	cmd.ExtraFiles = socks.files
-	cmd.Env = slices.Concat(s.environ(), processors(d, len(s.Daemons)), l.gateEnv(s, d), d.Env)
+	cmd.Env = slices.Concat(s.environ(), processors(d, len(s.Daemons)), l.gateEnv(s, d), placementEnv(d), d.Env)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: s.credential(d)}
 	if err := l.inDaemonNamespace(s, d, func() error { return d.start(cmd) }); err != nil {
 		return err
@@ -93,6 +93,14 @@ func openBlank(name string) (*os.File, error) {
 		return os.Create(name)
 	}
 	return os.OpenFile(name, os.O_WRONLY, 0)
+}
+
+// placementEnv keeps a lab's placement predictable. It uses a variable because older monitors would reject the flag.
+func placementEnv(d *Daemon) []string {
+	if d.Kind != Mon {
+		return nil
+	}
+	return []string{"ZEPH_PLAIN_CRUSH=true"}
 }
 
 // processors returns a GOMAXPROCS setting that limits a daemon to its share of the CPUs. If every daemon used all CPUs,

@@ -19,6 +19,12 @@ const (
 	balancerMode   = "balancer_mode"
 )
 
+// The values of balancerOn. Older releases take any value for "on".
+const (
+	onByCommand = "true"
+	onByDefault = "default" // stored when the cluster was created
+)
+
 // Balancer modes, named as in Ceph.
 const (
 	modeUpmap     = "upmap"
@@ -49,7 +55,7 @@ func (d *draft) store(who, name, value string) bool {
 }
 
 func turnBalancerOn(v *view, d *draft, _ args) (outcome, error) {
-	if !d.store(balancerTarget, balancerOn, "true") {
+	if !d.store(balancerTarget, balancerOn, onByCommand) {
 		return outcome{text: "the balancer is on already", unchanged: true}, nil
 	}
 	return outcome{text: "the balancer is on", warning: "; to follow it: zeph balancer status"},
@@ -61,6 +67,16 @@ func turnBalancerOff(_ *view, d *draft, _ args) (outcome, error) {
 		return outcome{text: "the balancer is off already", unchanged: true}, nil
 	}
 	return outcome{text: "the balancer is off", warning: "; its upmaps stay"}, nil
+}
+
+// yieldBalancer turns off a balancer that nobody has asked for, because it could undo the operator's own upmaps. It
+// reports whether it did.
+func (d *draft) yieldBalancer() bool {
+	now := State{config: d.st.editConfig(d.config)}
+	if now.setFor(balancerOn, balancerTarget) != onByDefault {
+		return false
+	}
+	return d.store(balancerTarget, balancerOn, "")
 }
 
 func setBalancerMode(v *view, d *draft, a args) (outcome, error) {
@@ -88,6 +104,7 @@ func setBalancerMode(v *view, d *draft, a args) (outcome, error) {
 func balancerStatus(v *view, _ args) (any, error) {
 	r := &status.Balancer{
 		Active: v.st.balancerIsOn(), Mode: v.st.balancerMode(), State: status.BalancerOff,
+		ByDefault: v.st.setFor(balancerOn, balancerTarget) == onByDefault,
 		Tolerance: status.OfRatio(v.st.share("balancer_tolerance")),
 	}
 	r.Upmaps, r.UpmapPrimaries = balance.CountUpmaps(v.Map)

@@ -54,8 +54,14 @@ func osdUpmap(v *view, d *draft, a args) (outcome, error) {
 	}
 	if o.unchanged {
 		o.text += "; nothing has changed"
-	} else if optIn != "" {
+		return o, nil
+	}
+	if optIn != "" {
 		o.text += "; " + optIn
+	}
+	if d.yieldBalancer() {
+		o.text += "; the balancer, which was on by default, is now off so that it does not undo this"
+		o.warning = "; to turn it on again: zeph balancer on"
 	}
 	return o, nil
 }

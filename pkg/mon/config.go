@@ -21,6 +21,10 @@ type Config struct {
 	Settings []wire.Setting // initial global settings of a new cluster
 	Software string         // binary name and version, shown to users
 
+	// TunePlacement makes a new cluster start with the placement defaults for real use, such as the balancer. Without
+	// it, the cluster uses plain CRUSH, as labs, tests and recorded simulations expect. Existing clusters ignore it.
+	TunePlacement bool
+
 	// id of the data directory; if zero, the monitor never adds or updates its own entry in the monitor list
 	Store   osdmap.UUID
 	Auth    *Auth // nil if this monitor has no keys

@@ -41,6 +41,9 @@ func (*createCluster) plan(l *leader, d *draft) verdict {
 			d.config = append(d.config, configEdit{Who: global, Name: s.Name, Value: v})
 		}
 	}
+	if cfg.TunePlacement {
+		d.store(balancerTarget, balancerOn, onByDefault)
+	}
 	if cfg.Auth != nil {
 		d.auth = cfg.Auth.firstEdit(l.c.entity.String())
 	}

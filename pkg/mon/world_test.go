@@ -305,12 +305,12 @@ func (w *world) do(words []string) error {
 
 // start creates monitors.
 func (w *world) start(names []string, opts options) {
-	cfg := Config{FSID: fsidOf(1)}
+	cfg := Config{FSID: fsidOf(1), TunePlacement: opts["tuned"] != ""}
 	if w.keys = opts["keys"] != ""; w.keys {
 		cfg.Auth, cfg.Archive, cfg.Logins = authFor(), true, true
 	}
 	for _, name := range slices.Sorted(maps.Keys(opts)) {
-		if name != "keys" {
+		if name != "keys" && name != "tuned" {
 			cfg.Settings = append(cfg.Settings, wire.Setting{Name: name, Value: opts[name]})
 		}
 	}

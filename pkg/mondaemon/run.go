@@ -62,6 +62,8 @@ address, which the directory then remembers. If the cluster has keys, put zeph.m
 	cmd.Flags().BoolVar(&first, "mkfs", false, "create the directory first if it does not exist: for a new cluster, or to add or replace a monitor")
 	cmd.Flags().StringVar(&s.deployment, "deployment", "",
 		"`tool` whose commands the health advice names: compose or kubernetes (default: systemd's and a lab's)")
+	cmd.Flags().BoolVar(&s.plainCrush, "plain-crush", false,
+		"start a new cluster as a lab does, with plain CRUSH and the balancer off; give it to all monitors")
 	return cmd
 }
 
@@ -149,6 +151,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	cfg := mon.Config{
 		Name: s.name, FSID: cluster.FSID, Seed: world.NewSeed(), Mons: mons(cluster), Settings: keys.settings, Store: id.store, Joins: id.joins,
 		Auth: keys.core, Archive: true, Logins: true, Software: daemon.Software("zeph-mon"), Deployment: s.deployment,
+		TunePlacement: !s.plainCrush,
 	}
 	if err := cfg.Validate(); err != nil {
 		return fmt.Errorf("cluster file %s: %w", s.Cluster, err)

@@ -26,6 +26,7 @@ type settings struct {
 	isNew  bool // this process created the data directory
 
 	deployment string
+	plainCrush bool
 }
 
 func (s *settings) flags(f *pflag.FlagSet) {

@@ -8,6 +8,10 @@ type Balancer struct {
 	Mode      string  `json:"mode"`            // upmap or upmap-read
 	Tolerance Decimal `json:"tolerance_share"` // fraction by which an OSD may exceed its fair share
 
+	// ByDefault is true if the balancer has been on since the cluster was created, and "zeph balancer on" has never
+	// been run. A manual upmap then turns it off.
+	ByDefault bool `json:"by_default,omitempty"`
+
 	State string `json:"state"` // one of the constants below
 	// the balancer's last action, or the reason why it is idle
 	Reason string `json:"reason,omitempty"`

@@ -53,8 +53,8 @@ func (r *planResult) execute(a *app.App, cmd *cobra.Command, yes bool) error {
 			} else if err != nil {
 				return err
 			}
-			if _, optIn, ok := strings.Cut(text, "; "); ok {
-				a.Warn("%s", optIn)
+			if _, notice, ok := strings.Cut(text, "; "); ok {
+				a.Warn("%s", notice)
 			}
 			epoch, done, r.executed = reply.Epoch, done+len(moves), reply.Epoch
 		}
