@@ -47,7 +47,8 @@ internal/shortpool   core  units,placement,status                        -
 pkg/view             core  placement,status,internal/shortpool -
 internal/erasure     core  store,wire                                        reedsolomon
 pkg/pg/internal/fallback core wire                                           -
-pkg/pg               core  pg/internal/fallback,core,placement,status,units,internal/headroom,internal/erasure,internal/sched  xxhash
+pkg/pg/internal/footprint core  store,internal/erasure                       -
+pkg/pg               core  pg/internal/fallback,core,placement,status,units,internal/headroom,pg/internal/footprint,internal/sched  xxhash
 internal/top         core  wire,store,caps,placement,status                  xxhash
 internal/compat      core  core                                              -
 pkg/mon/soft         core  core,status,internal/balance,internal/headroom -
@@ -146,7 +147,7 @@ pkg/cli/mapinput     io    cli/app                                           cob
 pkg/cli/internal/pgsizes io    cli/mapinput,internal/balance                     cobra
 pkg/cli/internal/balancecmd io    cli/internal/pgsizes                              cobra
 pkg/cli/internal/space io    cli/internal/pgsizes,internal/realmap             -
-pkg/cli/whatif       io    cli/internal/space                                cobra
+pkg/cli/whatif       io    cli/internal/space,internal/headroom              cobra
 pkg/cli/internal/kube io    cli/whatif,mon/soft                               cobra
 pkg/cli/internal/relay io    client                                           unix
 pkg/cli/clustercmd   io    cli/whatif,internal/raftview,cli/internal/balancecmd,internal/cephreply,cli/internal/relay,osd,view,mon/soft,internal/placer,internal/s3pools  cobra

@@ -94,6 +94,9 @@ func (b *beacons) send() {
 		Epoch: b.epoch(), Made: b.cur.Map().Modified(), Digest: b.cfg.Atlas.Digest(b.cur.Map()),
 		KeptPGs: uint32(len(b.gaps.kept())), Clock: b.now.Wall, MaxCopies: b.cfg.MaxPGs,
 	}
+	if b.cfg.VolumeID != 0 {
+		msg.Volume = wire.Volume{ID: b.cfg.VolumeID, Free: b.stats.DiskFree, Reserved: b.stats.Reserved}
+	}
 	msg.Reporting = b.ops.top.state()
 	msg.Orphans = b.cfg.Orphans[:min(len(b.cfg.Orphans), maxOrphaned)]
 	b.addFailedPGs(msg)

@@ -35,6 +35,9 @@ type Config struct {
 	// only once that incarnation is known to have stopped serving.
 	Moved bool
 
+	// VolumeID is equal for OSDs whose stores share a file system. It is 0 if that is unknown.
+	VolumeID uint64
+
 	// ARM64 is set if the OSD runs on arm64, where releases up to 0.7 left incomplete replicas (protocol 10.21).
 	ARM64 bool
 	// Orphans counts the store's objects outside any PG, which the OSD reports to the monitors.

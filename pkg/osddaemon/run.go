@@ -236,7 +236,7 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 		Mons: mons, MonmapVersion: known, Addrs: w.Addrs(), HasKey: hasKey,
 		Location: s.crushLocation(), Weight: s.crushWeight(st.Stats().Size), ZeroWeight: s.hasZeroWeight(), Class: s.class,
 		Host: hostname(), Software: daemon.Software("zeph-osd"), Moved: st.Moved(), Started: s.started,
-		ShardBytes: uint64(shardBytes), Buffer: buffers.Get, ARM64: runtime.GOARCH == "arm64",
+		ShardBytes: uint64(shardBytes), Buffer: buffers.Get, ARM64: runtime.GOARCH == "arm64", VolumeID: st.VolumeID(),
 	}
 	cfg.LogBytes, cfg.MaxPGs = logBudget(uint64(daemon.Memory()))
 	for _, n := range st.Orphans() {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/store/mem"
@@ -292,6 +293,10 @@ func (w *world) mapCommand(line string) {
 			w.boot(c, w.osds[id])
 		case "lost":
 			c.OSDs[id] = osdmap.OSDChange{Lost: true}
+		case "hosts":
+			c.Crush = w.withHosts(m.Crush(), f[1:])
+		case "drain":
+			c.Crush, _ = m.Crush().Reweight(crush.ItemID(id), 0)
 		case "purge":
 			c.OSDs[id] = osdmap.OSDChange{Remove: true}
 		case "upthru":

@@ -29,6 +29,7 @@ type host struct {
 
 	chain       *store.Chain // makes the store reject every transaction after a rejected one
 	omaps       *omapUsage   // nil unless this OSD is the primary
+	sample      spaceSample  // taken while this OSD was the primary
 	measureNext bool         // whether to time the next store operation, for a traced request
 	took        wire.Micros  // duration of the last completed store operation; 0 if not timed
 	buggifyRand *core.Rand   // random source for fault injection (buggify); created on first use

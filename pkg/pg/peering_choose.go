@@ -204,6 +204,8 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	preferred := up
 	if slices.ContainsFunc(up, func(id osdmap.OSDID) bool { return !slices.Contains(able, id) || p.cost(id, auth) > 0 }) {
 		preferred = acting
+	} else if size := int(p.iv.Size); len(up) < size && len(able) > size {
+		preferred = p.preferredWhileShort(able)
 	}
 	if len(p.backend.distinct(up)) < len(up) {
 		preferred = acting

@@ -79,6 +79,7 @@ type transfer struct {
 	next        part           // the next part to transfer
 	partBytes   int            // erasure-coded pools: the most data in one part
 	bytes       uint64         // bytes sent so far
+	omapBytes   uint64         // length of the omap entries in the part that was pushed last
 	growth      uint64         // bytes of store space needed by the last part pushed
 	startedAt   time.Duration  // when the transfer started
 	sent        time.Duration  // when the last message was sent

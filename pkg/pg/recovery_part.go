@@ -232,3 +232,11 @@ func addData(t *store.Txn, k store.Key, off uint64, data []byte) (end uint64) {
 	flush(len(data))
 	return end
 }
+
+// pairsLength returns the total length of the keys and values of omap entries.
+func pairsLength(pairs []wire.Pair) (n uint64) {
+	for _, p := range pairs {
+		n += uint64(len(p.Name) + len(p.Value))
+	}
+	return n
+}

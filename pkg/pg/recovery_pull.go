@@ -184,7 +184,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []by
 		rec.rejectedPart = 0
 	}
 	rec.pace.spend(len(bulk), tr.client)
-	rec.counts.recovered += uint64(len(bulk))
+	rec.counts.recovered += uint64(len(bulk)) + pairsLength(p.Rows)
 	tr.bytes += uint64(len(bulk))
 	p.Version = tr.need
 	if tr.reverts {

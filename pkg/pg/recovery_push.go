@@ -109,6 +109,7 @@ func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	rec.pace.spend(len(data), tr.client)
 	rec.group.sendTo(tr.to.id, wire.Bulk, wire.TypePGPush, push, data)
 	tr.bytes = push.Offset + uint64(len(data))
+	tr.omapBytes = pairsLength(push.Rows)
 }
 
 // cannotPush aborts a transfer because the local object is corrupt or has the wrong version, and starts repairing the
@@ -174,6 +175,9 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		return
 	}
 	rec.cfg.Parts.note(tr.sentBytes, rec.now.Mono)
+	if !a.Refused && !a.NoRoom {
+		rec.counts.recovered += tr.omapBytes
+	}
 	hasItAlready := a.Refused && tr.batch == 0
 	switch {
 	case a.NoRoom:

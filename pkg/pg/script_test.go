@@ -27,6 +27,7 @@ import (
 //	map down 0           marks osd.0 down; "map goodbye 0": also records a graceful shutdown
 //	map up 0             marks osd.0 up with its current incarnation; starts it first if it is not running
 //	map raw 1,2,3        sets the OSDs that CRUSH chooses; up has those of them that are up
+//	map hosts 0,3 1 2    groups the OSDs into failure domains; "map drain 0" takes away osd.0's CRUSH weight
 //	map temp 1,2         sets pg_temp; "map temp none" removes it
 //	map upthru 0         sets up_thru of osd.0 to the newest epoch before this one
 //	map lost 0           marks osd.0 lost (it must be down); "map purge 0" removes it

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/erasure"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -36,6 +37,9 @@ func (pg *PG) Stat() wire.PGStat {
 	s.Omap = wire.OmapCounting
 	if u := pg.host.omaps; u != nil && u.scanned && (!s.Uncounted || s.Missing > 0) && pg.pri.peering.isActive() {
 		s.Omap, s.OmapBytes, s.CloneOmapBytes = wire.OmapCounted, u.bytes, u.ofClones
+		if model := pg.host.sample.model; model != nil && !s.Uncounted && s.Objects > 0 {
+			s.Footprint = model.Of(pg.own.stats, u.bytes)
+		}
 	}
 	s.Blocked, s.Unconfirmed = pg.pri.peering.blockedBy(), pg.pri.peering.unconfirmedOSDs()
 	s.Incomplete = pg.pri.queue.trimmer.incompleteSnaps()
@@ -57,6 +61,7 @@ func (pg *PG) Stat() wire.PGStat {
 	s.Degraded, s.Misplaced = pg.pri.recovery.countMissing()
 	if s.Objects > 0 {
 		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects) / max(1, uint64(pg.pool.K))
+		s.ToRecover += (s.Degraded + s.Misplaced) * (s.OmapBytes / s.Objects) // every shard has the whole omap
 	}
 	if pg.host.isErasure() {
 		s.InDoubt = uint64(len(pg.pri.group.doubts))
@@ -115,12 +120,13 @@ func (pg *PG) oldestNeededEpoch() osdmap.Epoch {
 // statsInterval is the usual minimum time between reads of the PG's statistics.
 const statsInterval = time.Second
 
-// statsDue returns when stats should be reread, or notDue if nothing has been written since the last read.
+// statsDue returns when stats should be reread, or notDue if they reflect every write.
 func (p *primary) statsDue() time.Duration {
 	switch {
-	case p.own.statsTxns == p.host.txns && p.host.omaps.isSettled(),
-		p.host.omaps != nil && p.host.omaps.reading == p.intervalSeq:
+	case p.host.omaps != nil && p.host.omaps.reading == p.intervalSeq:
 		return notDue
+	case p.own.statsTxns == p.host.txns && p.host.omaps.isSettled():
+		return max(p.host.sample.due(p.host.txns), p.own.statsRead+statsInterval)
 	case p.outrunsQuota():
 		return 0
 	}
@@ -147,16 +153,19 @@ func (p *primary) readStats() {
 	omaps := p.host.trackedOmaps()
 	slice := omaps.nextSlice(of)
 	omaps.reading = p.intervalSeq
+	sample, now := p.host.sample, p.now.Mono
+	code := erasure.Code{K: int(p.pool.K), M: int(p.pool.Size - p.pool.K)}
 	type result struct {
-		stats store.PGStats
-		omaps omapSlice
+		stats  store.PGStats
+		omaps  omapSlice
+		sample spaceSample
 	}
 	p.host.read(func(r store.Reader) any {
 		st, err := r.PG(id)
 		if err != nil {
 			return nil
 		}
-		return &result{st.Stats, slice.measure(r, &st)}
+		return &result{st.Stats, slice.measure(r, &st), sample.renewed(r, &st, code, of, now)}
 	}, func(res any) {
 		omaps.reading = 0
 		got, ok := res.(*result)
@@ -164,6 +173,7 @@ func (p *primary) readStats() {
 			return
 		}
 		p.own.stats, p.own.statsTxns = got.stats, of
+		p.host.sample = got.sample
 		if active {
 			p.counted, p.missingAtCount = p.counted || missing == 0, missing
 		}

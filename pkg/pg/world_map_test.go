@@ -29,6 +29,27 @@ func scriptCrush(n int) *crush.Map {
 	return m
 }
 
+// withHosts returns a CRUSH map with one host for each list of OSDs, and rules that choose hosts.
+func (w *world) withHosts(m *crush.Map, lists []string) *crush.Map {
+	const hostType = 2
+	m = m.Clone()
+	m.Types = append(m.Types, crush.Type{ID: hostType, Name: "host"})
+	m.Buckets[0].Items = nil
+	for i, list := range lists {
+		host := crush.Bucket{ID: crush.ItemID(-2 - i), Name: fmt.Sprint("h", i), Type: hostType, Alg: crush.Straw2}
+		for _, id := range w.ids(list) {
+			host.Items = append(host.Items, crush.Item{ID: crush.ItemID(id), Weight: crush.One})
+		}
+		weight := crush.One * crush.Weight(len(host.Items))
+		m.Buckets[0].Items = append(m.Buckets[0].Items, crush.Item{ID: host.ID, Weight: weight})
+		m.Buckets = append(m.Buckets, host)
+	}
+	for i := range m.Rules {
+		m.Rules[i].Steps[1].Arg2 = hostType
+	}
+	return m
+}
+
 func (w *world) newest() *osdmap.Map { return w.maps[len(w.maps)-1] }
 
 // commit applies a change to the map, and passes the new epoch to the OSDs.

@@ -72,6 +72,6 @@
 //   - key.go, span.go, version.go, attr.go, page.go, digest.go: keys, PGs, versions and listings
 //   - keep.go, clone.go, temp.go: kept writes, clones and temporary objects
 //   - split.go: PG splits
-//   - locate.go, omapsize.go, once.go: optional interfaces of a Reader
+//   - locate.go, omapsize.go, sample.go, once.go: optional interfaces of a Reader
 //   - errors.go, limits.go, check.go, against.go, chain.go: errors, and transaction validation
 package store

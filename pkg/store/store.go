@@ -110,6 +110,10 @@ type Stats struct {
 	// Spare is the free disk space, in bytes, that the index can still use; it may exceed Size. It is 0 if free space
 	// is plentiful. Only the disk store reports it.
 	Spare uint64
+
+	// DiskFree is the file system's free space, for which other stores may compete. Reserved is the space that this store
+	// has allocated, but does not use. Both are in bytes, and only the disk store reports them.
+	DiskFree, Reserved uint64
 }
 
 // FullAt is the fraction of its capacity, in parts per million, at which a store starts returning ErrFull. This is only

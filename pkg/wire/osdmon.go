@@ -164,6 +164,15 @@ type Beacon struct {
 	Digest uint64 `cbor:"64,keyasint,omitzero"` // digest of the map of Epoch; 0 from releases up to 0.7
 
 	MaxCopies uint32 `cbor:"70,keyasint,omitzero"` // number of PG replicas that its memory allows; 0: unknown
+
+	Volume Volume `cbor:"75,keyasint,omitzero"` // zero if unknown, and from releases up to 0.9
+}
+
+// Volume describes the file system that holds an OSD's store.
+type Volume struct {
+	ID       uint64 `cbor:"1,keyasint"`          // equal for OSDs that share the file system
+	Free     uint64 `cbor:"2,keyasint,omitzero"` // bytes that any of them can still allocate
+	Reserved uint64 `cbor:"3,keyasint,omitzero"` // bytes that this OSD has allocated, but does not use
 }
 
 // FailedPG is a replica that is down because the store rejected one of its transactions.
@@ -321,6 +330,9 @@ type PGStat struct {
 	Unreadable UnreadableObjects `cbor:"63,keyasint,omitzero"`
 	// The unfound objects that operators have deleted or reverted since the OSD started; zero from releases up to 0.8.
 	GivenUp uint64 `cbor:"66,keyasint,omitzero"`
+	// Estimated disk space of one replica or average shard, in bytes. Zero if the PG is empty or has not been measured,
+	// and from releases up to 0.9.
+	Footprint uint64 `cbor:"75,keyasint,omitzero"`
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
@@ -340,7 +352,7 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.ReadOps == o.ReadOps && s.ReadBytes == o.ReadBytes && s.WriteOps == o.WriteOps && s.WriteBytes == o.WriteBytes &&
 		s.Recovered == o.Recovered && s.ToRecover == o.ToRecover && s.Cause == o.Cause && s.Limit == o.Limit &&
 		s.Scrubbed == o.Scrubbed && s.Born == o.Born && s.GivenUp == o.GivenUp &&
-		s.Mismatch == o.Mismatch && s.Unreadable == o.Unreadable &&
+		s.Mismatch == o.Mismatch && s.Unreadable == o.Unreadable && s.Footprint == o.Footprint &&
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
 		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed) &&

@@ -334,3 +334,8 @@ func (m *meteredReader) take(n int) bool {
 	m.returned += n
 	return true
 }
+
+// SamplePG implements store.Sampler by forwarding to the wrapped reader.
+func (m *meteredReader) SamplePG(pg osdmap.PGID) (store.Sample, error) {
+	return store.SamplePG(m.Reader, pg)
+}

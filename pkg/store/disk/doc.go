@@ -90,6 +90,7 @@
 //   - tombstone.go, purge.go, emptyrange.go: range deletes, and the incremental purging of deleted rows
 //   - read.go, readpg.go, cached.go, verify.go, fsck.go: reads and checks
 //   - locate.go, omapsize.go: sending data straight from the block file; the sizes of omaps
+//   - sample.go: the space that a PG occupies
 //   - folder.go, inspect.go, usage.go, compact.go, pack.go: offline tools for operators
 //   - orphan.go, orphanedit.go: objects outside any PG
 //   - keys.go, record.go, seal.go: the format of keys and values

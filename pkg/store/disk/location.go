@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/cespare/xxhash/v2"
+
 	"zeph/pkg/durable"
 )
 
@@ -122,6 +124,19 @@ func (s *Store) findLocation(dir string) error {
 // Moved reports whether the directory is no longer at its recorded location, because it is a copy or its disk came from
 // another machine. Another process may still be using the store at the old location, under a different lock.
 func (s *Store) Moved() bool { return s.moved }
+
+// VolumeID returns a number that is equal for the open stores on one file system of one machine, even in different
+// containers. It returns 0 if the file system cannot be identified.
+func (s *Store) VolumeID() uint64 {
+	p, err := currentLocation(s.lock)
+	if err == nil && p.boot == "" { // only Linux has a boot id
+		p.boot, err = os.Hostname()
+	}
+	if err != nil {
+		return 0
+	}
+	return xxhash.Sum64String(fmt.Sprintf("%s %d", p.boot, p.device))
+}
 
 // Settle records the directory's current location. The caller must first make sure that no process is using the store
 // at the old location.

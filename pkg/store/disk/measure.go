@@ -25,6 +25,8 @@ type capacity struct {
 
 	size, used atomic.Uint64 // see store.Stats
 	spare      atomic.Uint64 // see store.Stats
+	diskFree   atomic.Uint64 // see store.Stats
+	reserved   atomic.Uint64 // see store.Stats
 	diskLow    atomic.Bool   // the disk is nearly full, and even overwrites need free space (see headroom)
 	measuredAt atomic.Int64  // when free space was last measured, in ns since start; 0 if never
 	free       uint64        // free disk space as of measuredAt, in bytes
@@ -63,6 +65,8 @@ func (c *capacity) measure() {
 	backed := c.blocks.backedBlocks()
 	reserved := backed - min(backed, used+waiting) // free blocks within the block file
 	most := total + free + (reserved+waiting)*store.BlockSize
+	c.diskFree.Store(free)
+	c.reserved.Store((reserved + waiting) * store.BlockSize)
 	keep := min(most/keptShare, mostKept)
 	c.blocks.setKeep((margin + keep - min(keep, c.index.spare.Load())) / store.BlockSize)
 	if c.cfg.Size > 0 {

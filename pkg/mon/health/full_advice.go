@@ -1,0 +1,92 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/units"
+)
+
+// spaceAdvice returns the steps for OSDs that are short of space, starting with a diagnostic command.
+func spaceAdvice(v *soft.View, ids []osdmap.OSDID) []string {
+	next := []string{"zeph osd df"}
+	duties := v.Duties(ids)
+	// Name only one OSD, because each is judged on the assumption that the others keep their data.
+	if i := slices.IndexFunc(ids, func(id osdmap.OSDID) bool { return duties[id].CanStartOver() }); i >= 0 {
+		return append(next,
+			fmt.Sprintf("%v is full of obsolete data: its PGs need only %s, and are complete on other OSDs; "+
+				"stop it, and give up its store: zeph osd replace %d --yes", ids[i], units.SizeText(duties[ids[i]].Bytes), ids[i]),
+			fmt.Sprintf("then start %v with an empty data directory", ids[i]))
+	}
+	next = append(next, "delete data that you do not need; deletes still work")
+	next = append(next, snapAdvice(v)...)
+	if len(ids) == 0 {
+		return append(next, "add OSDs")
+	}
+	rules := rulesOf(v.Map)
+	next = append(next, growthAdvice(v, rules, ids))
+	if !rules.dependOn(func(id osdmap.OSDID) bool { return id == ids[0] }) {
+		next = append(next,
+			fmt.Sprintf("if %v is fuller than the others, see what balancing would gain: zeph balancer eval", ids[0]))
+	}
+	return next
+}
+
+// growthAdvice says where new OSDs would relieve the given ones.
+func growthAdvice(v *soft.View, rules poolRules, ids []osdmap.OSDID) string {
+	var domains []string
+	for _, id := range ids[:min(len(ids), maxDetails)] {
+		if name := fixedDomain(v, rules, id); name != "" && !slices.Contains(domains, name) {
+			domains = append(domains, name)
+		}
+	}
+	if len(domains) == 0 {
+		return "add OSDs; data will rebalance onto them"
+	}
+	kind, _, _ := strings.Cut(domains[0], " ")
+	return fmt.Sprintf("add an OSD to %s, or add a %s; every %[2]s holds a replica, so a new disk relieves only its own %[2]s",
+		strings.Join(domains, " and to "), kind)
+}
+
+// fixedDomain returns the lowest bucket above an OSD whose data cannot move elsewhere, such as "host h1". It returns ""
+// if that is true only of a bucket that holds all replicas.
+func fixedDomain(v *soft.View, rules poolRules, id osdmap.OSDID) string {
+	for _, at := range v.Tree.Location(id) {
+		kind, name, _ := strings.Cut(at, "=")
+		if rules.dependOn(func(other osdmap.OSDID) bool { return v.Tree.Name(other, kind) == name }) {
+			return kind + " " + name
+		}
+	}
+	return ""
+}
+
+// poolRules holds the distinct placement constraints of a map's pools.
+type poolRules struct {
+	m     *osdmap.Map
+	rules map[[2]int64]*placement.Constraints // by rule id and pool size
+}
+
+func rulesOf(m *osdmap.Map) poolRules {
+	r := poolRules{m, make(map[[2]int64]*placement.Constraints)}
+	for pool := range m.Pools() {
+		if key := [2]int64{int64(pool.Rule), int64(pool.Size)}; r.rules[key] == nil {
+			r.rules[key] = placement.NewConstraints(m, &pool)
+		}
+	}
+	return r
+}
+
+// dependOn reports whether some, but not all, replicas of a pool have no place outside a group of OSDs.
+func (r poolRules) dependOn(isInGroup func(osdmap.OSDID) bool) bool {
+	for _, rule := range r.rules {
+		without := rule.Capacity(func(id osdmap.OSDID) bool { return r.m.IsIn(id) && !isInGroup(id) }).Most
+		if 0 < without && without < rule.Capacity(r.m.IsIn).Most {
+			return true
+		}
+	}
+	return false
+}
