@@ -96,7 +96,8 @@ func (r *Report) Text() string {
 func (r *Report) movedText() string {
 	moved, least := mib(r.Facts.Moved), mib(r.Facts.LeastMoved)
 	if r.Facts.Moved < r.Facts.LeastMoved {
-		return moved + " counted, but " + least + " was necessary; an OSD that crashes takes its latest count with it"
+		return moved + " counted, but " + least + " was necessary; objects may have shrunk before they were copied, " +
+			"and an OSD that crashes takes its latest count with it"
 	}
 	return moved + " between OSDs, of which " + least + " was necessary"
 }

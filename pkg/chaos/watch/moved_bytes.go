@@ -49,7 +49,6 @@ func cleanCopies(counters map[osdmap.OSDID]uint64, holders []osdmap.OSDID) *pgCo
 type absence struct {
 	pg       string
 	from, to time.Duration
-	clean    time.Duration // by then the OSD had caught up
 }
 
 // updateMap records which OSDs are down in a new map.
@@ -151,7 +150,7 @@ func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 			was.joined[id] = m.lastPoll
 		}
 		if missed && clean {
-			m.absences = append(m.absences, absence{pg.PG, from, was.joined[id], now})
+			m.absences = append(m.absences, absence{pg.PG, from, was.joined[id]})
 		}
 	}
 	if clean {
@@ -185,13 +184,13 @@ func (m *movedBytes) least(omap *osdmap.Map, poolOf func(object string) string, 
 	return n
 }
 
-// missedBytes returns the total size of the objects modified during the absence. Clients keep changing the objects
-// while the OSD catches up, and any of those versions may be the one that is copied, so the smallest one counts.
+// missedBytes returns the total size of the objects modified during the absence, as they were when it ended. Clients
+// keep changing them while the OSD catches up, so the versions that are copied may be somewhat larger or smaller.
 func (a *absence) missedBytes(groups map[string]string, ops []record.Op) uint64 {
 	sizes, changed := map[string]int{}, map[string]bool{}
 	for i := range ops {
 		op := &ops[i]
-		if !op.Changes() || op.Begin >= a.clean || groups[op.Object] != a.pg {
+		if !op.Changes() || op.Outcome != "done" || op.End >= a.to || groups[op.Object] != a.pg {
 			continue
 		}
 		size := workload.BodySize(op.Value)
@@ -201,12 +200,8 @@ func (a *absence) missedBytes(groups map[string]string, ops []record.Op) uint64 
 		case "remove", "remove-if":
 			size = 0
 		}
-		switch {
-		case op.Outcome == "done" && op.End < a.to:
-			sizes[op.Object], changed[op.Object] = size, changed[op.Object] || op.Begin > a.from
-		case op.Outcome == "done" || op.Outcome == "unknown":
-			sizes[op.Object] = min(sizes[op.Object], size)
-		}
+		sizes[op.Object] = size
+		changed[op.Object] = changed[op.Object] || op.Begin > a.from
 	}
 	n := 0
 	for object := range changed {

@@ -34,13 +34,13 @@ func TestMovedBytes(t *testing.T) {
 	look("active+remapped+backfilling", 300, 1, next, all) // the primary is osd.1 now
 	look("active+remapped+backfilling", 900, 1, next, all)
 	look("active+clean", 10, 0, next, next) // the primary is osd.0 again, as a new incarnation
-	if m.copied != 30+900+10 || !slices.Equal(m.absences, []absence{{"1.0", 2 * s, 3 * s, 5 * s}, {"1.0", -1, 5 * s, 8 * s}}) {
+	if m.copied != 30+900+10 || !slices.Equal(m.absences, []absence{{"1.0", 2 * s, 3 * s}, {"1.0", -1, 5 * s}}) {
 		t.Errorf("%+v", m)
 	}
 	m.diskEmptied("osd.2")
 	look("active+recovering+degraded", 10, 0, next, next)
 	look("active+clean", 10, 0, next, next)
-	if last := m.absences[len(m.absences)-1]; len(m.absences) != 3 || last != (absence{"1.0", -1, 8 * s, 10 * s}) {
+	if last := m.absences[len(m.absences)-1]; len(m.absences) != 3 || last != (absence{"1.0", -1, 8 * s}) {
 		t.Errorf("osd.2 has an empty disk: %+v", m.absences)
 	}
 	ops := []record.Op{
@@ -51,13 +51,14 @@ func TestMovedBytes(t *testing.T) {
 		{Object: "log.0", Kind: "append", Outcome: "done", Value: "a;", End: 1 * time.Second},
 		{Object: "log.0", Kind: "append", Outcome: "done", Value: "b;", Begin: 2200 * time.Millisecond, End: 2500 * time.Millisecond},
 		{Object: "log.0", Kind: "append", Outcome: "done", Value: "later;", Begin: 4 * s, End: 4 * s},
-		// These objects grow or shrink while an OSD catches up, so their large versions need not have been copied.
+		// These objects grow or shrink while an OSD catches up, which does not change what it was missing.
 		{Object: "reg.3", Kind: "write", Outcome: "done", Value: "s.3;", Begin: 4 * s, End: 4 * s},
 		{Object: "reg.3", Kind: "remove", Outcome: "done", Begin: 6 * s, End: 6 * s},
 		{Object: "reg.0", Kind: "write", Outcome: "done", Value: "s.4;", Begin: 7 * s, End: 7 * s},
 	}
 	groups := map[string]string{"reg.3": "1.0", "reg.0": "1.0", "reg.1": "1.0", "reg.2": "1.1", "log.0": "1.0"}
-	for i, want := range []int{workload.BodySize("s.1;") + len("a;b;"), workload.BodySize("before;") + workload.BodySize("s.1;") + len("a;b;later;")} {
+	size := workload.BodySize
+	for i, want := range []int{size("s.1;") + len("a;b;"), size("before;") + size("s.1;") + size("s.3;") + len("a;b;later;")} {
 		if got := m.absences[i].missedBytes(groups, ops); got != uint64(want) {
 			t.Errorf("%v: missed %d bytes, want %d", m.absences[i], got, want)
 		}
@@ -76,7 +77,7 @@ func TestMovedBytesAcrossSplit(t *testing.T) {
 	m.updatePGs(1, &status.PGList{PGs: []status.PG{on("1.0", 0, 0)}})
 	m.updatePGs(2, &status.PGList{PGs: []status.PG{on("1.0", 1, 100)}})
 	m.updatePGs(3, &status.PGList{PGs: []status.PG{on("1.0", 1, 100), on("1.1", 2, 50)}})
-	want := []absence{{"1.0", -1, 1, 2}, {"1.1", -1, 1, 2}, {"1.1", -1, 2, 3}}
+	want := []absence{{"1.0", -1, 1}, {"1.1", -1, 1}, {"1.1", -1, 2}}
 	if m.copied != 150 || !slices.Equal(m.absences, want) {
 		t.Errorf("copied %d, absences %v", m.copied, m.absences)
 	}
