@@ -43,6 +43,7 @@ type options struct {
 	strict bool                            // require all daemons and clients to authenticate
 	fast   bool                            // skip debug-only checks; see world.Config.Poison
 	watch  func(s store.Store) store.Store // if set, wraps each OSD's store
+	log    int                             // if set, the number of log entries that a PG keeps
 }
 
 // Disk makes the OSDs keep their stores on disk, in the test's temporary directory. By default they are in memory.

@@ -150,7 +150,12 @@ var endpoints = []string{"public.control", "public.data", "cluster.control", "cl
 // AddOSD starts another OSD, and returns its name. It does not wait until the OSD is up.
 func (c *Cluster) AddOSD() string {
 	c.t.Helper()
-	id := osdmap.OSDID(len(c.names(wire.OSD)))
+	return c.startOSD(osdmap.OSDID(len(c.names(wire.OSD))))
+}
+
+// startOSD starts an OSD with an empty store, and returns its name.
+func (c *Cluster) startOSD(id osdmap.OSDID) string {
+	c.t.Helper()
 	d := &daemon{name: id.String()}
 	mons, known := c.file.Dests(), uint64(0) // the newest monitor list that the OSD has received, and its version
 	c.enroll(id)
@@ -186,6 +191,7 @@ func (c *Cluster) AddOSD() string {
 			Location: []string{fmt.Sprintf("host=h%d", int(id)%c.opts.hosts), "root=default"},
 		}
 		cfg.Settings.PG.Bundles = true
+		cfg.Settings.PG.MinLog, cfg.Settings.PG.DegradedLog = c.opts.log, c.opts.log
 		return w, osd.New(cfg), closeIt, cfg.Validate()
 	}
 	c.add(d)

@@ -3,6 +3,7 @@ package zephtest
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"zeph/pkg/buffers"
 	"zeph/pkg/osdmap"
@@ -24,6 +25,26 @@ func Fast() Option {
 // Watch lets the test wrap each OSD's store.
 func Watch(watch func(store.Store) store.Store) Option {
 	return func(o *options) { o.watch = watch }
+}
+
+// Small sets the length of the PGs' logs. Whenever an OSD starts, its in-memory store gets the capacity in *bytes.
+func Small(bytes *uint64, logEntries int) Option {
+	return func(o *options) {
+		o.log = logEntries
+		o.watch = func(s store.Store) store.Store {
+			s.(*locked).st.SetSize(*bytes)
+			return s
+		}
+	}
+}
+
+// StartEmpty starts a stopped OSD with a new store and a new key.
+func (c *Cluster) StartEmpty(id osdmap.OSDID) {
+	old := c.daemon(id.String())
+	old.discard()
+	c.daemons = slices.DeleteFunc(c.daemons, func(d *daemon) bool { return d == old })
+	delete(c.keys.osds, id)
+	c.startOSD(id)
 }
 
 // Open returns the requests that daemons have received and not yet completed.

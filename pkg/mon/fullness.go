@@ -69,11 +69,12 @@ func wrongFullness(v *soft.View) *fullness {
 		count[v.Fullness(s)]++
 	}
 	m := v.Map
-	for flag, n := range map[osdmap.Flags]int{osdmap.FlagFull: count[soft.Full], osdmap.FlagNearFull: count[soft.NearFull] + count[soft.BackfillFull] + count[soft.Full]} {
+	isNearFull := count[soft.NearFull]+count[soft.BackfillFull]+count[soft.Full] > 0
+	for flag, wanted := range map[osdmap.Flags]bool{osdmap.FlagFull: v.IsClusterFull(), osdmap.FlagNearFull: isNearFull} {
 		switch has := m.Has(flag); {
-		case n > 0 && !has:
+		case wanted && !has:
 			f.set |= flag
-		case n == 0 && has && !unreported:
+		case !wanted && has && !unreported:
 			f.clear |= flag
 		}
 	}

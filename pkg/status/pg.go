@@ -57,6 +57,10 @@ type PG struct {
 	WriteBytes uint64 `json:"write_bytes,omitempty"`
 
 	Clones uint64 `json:"clones,omitempty"` // how many of Objects are snapshot clones
+
+	OmapBytes uint64 `json:"omap_bytes,omitempty"` // length of the omap keys and values, which Bytes does not include
+	// Footprint is the estimated disk space of one replica or shard. It is 0 if the PG is empty or not measured.
+	Footprint uint64 `json:"footprint_bytes,omitempty"`
 }
 
 // PGMap shows the PG and OSDs that an object maps to.

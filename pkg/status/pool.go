@@ -39,6 +39,9 @@ type PoolUse struct {
 	// SnapBytes is the part of StoredBytes that belongs to clones, including blocks that clones share with live
 	// objects.
 	SnapBytes uint64 `json:"snapshot_bytes,omitempty"`
+
+	// Footprint is the estimated disk space of one replica or shard of every PG. It is 0 unless all are measured.
+	Footprint uint64 `json:"footprint_bytes,omitempty"`
 }
 
 // PoolsIO is the client I/O of each pool.

@@ -317,6 +317,8 @@ func clientsOf(s *status.Status) Answer {
 			a.Detail = "for " + units.SecondsText(c.Seconds)
 		}
 		return a
+	case check(s, "OSD_FULL") != nil && check(s, "POOL_FULL") == nil && !slices.Contains(s.Flags, "full"):
+		return Answer{Level: Warn, Text: "Some writes may be rejected", Detail: check(s, "OSD_FULL").Summary}
 	case check(s, "OSD_FULL") != nil || check(s, "POOL_FULL") != nil:
 		return Answer{Level: Bad, Text: "Can read but not write", Detail: "out of space"}
 	case check(s, "OSD_WRITEFULL") != nil:

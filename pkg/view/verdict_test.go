@@ -185,7 +185,8 @@ func TestJudge(t *testing.T) {
 			[4]string{"Recovery has stopped", "Safe, with fewer copies", "Listings are blocked in 2 of 32 PGs", "Needs your action"},
 		},
 		{
-			"full", cluster(checks(status.Check{Code: "OSD_FULL", Severity: status.Err, Summary: "1 osd full: osd.1", Next: []string{"add OSDs"}})),
+			"full", cluster(checks(status.Check{Code: "OSD_FULL", Severity: status.Err, Summary: "1 osd full: osd.1", Next: []string{"add OSDs"}}),
+				func(s *status.Status) { s.Flags = []string{"full"} }),
 			[4]string{"1 osd full: osd.1", "Safe", "Can read but not write", "Needs your action"},
 		},
 		{

@@ -256,6 +256,16 @@ var checkCases = []struct {
 	{"full", used(95), []string{"ERR OSD_FULL 1: osd.1 is full"}, []string{"osd.1 (host h1) has used 95", "zeph balancer eval"}},
 	{"too full for backfill", used(94), []string{"WARN OSD_BACKFILLFULL 1: osd.1 is too full for backfill"}, nil},
 	{"nearly full", used(85), []string{"WARN OSD_NEARFULL 1: osd.1 is nearly full"}, nil},
+	{"every host holds a replica", func(c *cluster) {
+		c.EditPool(func(p *osdmap.Pool) { p.Size = 4 })
+		used(85)(c)
+	}, []string{"WARN OSD_NEARFULL 1: osd.1 is nearly full"}, []string{"add an OSD to host h1, or add a host"}},
+	{"a shared file system is nearly full", func(c *cluster) {
+		for id := range osdmap.OSDID(2) {
+			c.Beacons[id].Used, c.Beacons[id].Volume = 80*softtest.GiB, wire.Volume{ID: 7, Free: 20 * softtest.GiB}
+		}
+	}, []string{"WARN OSD_NEARFULL 2: 2 OSDs are nearly full: osd.0, osd.1"},
+		[]string{"osd.0, osd.1 share a file system that has only 20 GiB free"}},
 	{name: "not nearly full", setup: used(84)},
 	{"replica rejects a write", rejected(55),
 		[]string{"ERR OSD_WRITEFULL 1: osd.1 is too full for large writes"}, []string{"accepts writes of at most 2.4 MiB", "make space on osd.1"}},

@@ -17,6 +17,7 @@
 //	noout.go                 OSDs and buckets with their own noout flag
 //	gateway.go               the clocks of S3 gateways
 //	disk.go, full.go         disk and quota checks
+//	full_advice.go           how to make space on an OSD
 //	pool.go, pg.go, slow.go  pool, PG and slow operation checks
 //	quota.go, shards.go, snap.go quota checks; advice on erasure pools and snapshots
 //	failed.go, rejected.go   replicas whose store has rejected a transaction; objects that a member rejects

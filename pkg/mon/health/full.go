@@ -28,13 +28,7 @@ func fullCheck(v *soft.View, also []osdmap.OSDID, level soft.Fullness, how strin
 		return nil
 	}
 	c.Summary, c.Detail = aboutOSDs(ids, "is "+how, "are "+how), d.list()
-	c.Next = []string{
-		"zeph osd df",
-		"delete data that you do not need; deletes still work",
-		"add OSDs; data will rebalance onto them",
-		fmt.Sprintf("if %v is fuller than the others, see what balancing would gain: zeph balancer eval", ids[0]),
-	}
-	c.Next = slices.Insert(c.Next, 2, snapAdvice(v)...)
+	c.Next = spaceAdvice(v, ids)
 	return &c
 }
 
@@ -45,8 +39,11 @@ func usedText(v *soft.View, id osdmap.OSDID) string {
 }
 
 func checkFull(v *soft.View) *status.Check {
-	return fullCheck(v, nil, soft.Full, "full", status.Check{Code: "OSD_FULL", Severity: status.Err,
-		Why: "writes that need space are rejected across the whole cluster until space is freed"})
+	why := "writes that need space are rejected across the whole cluster until space is freed"
+	if !v.IsClusterFull() {
+		why = "writes continue, except for those that a full OSD would have to store"
+	}
+	return fullCheck(v, nil, soft.Full, "full", status.Check{Code: "OSD_FULL", Severity: status.Err, Why: why})
 }
 
 // checkBackfillFull finds OSDs that are too full for backfill. The blocking argument lists OSDs that are holding up a
@@ -57,10 +54,24 @@ func checkBackfillFull(v *soft.View, blocking []osdmap.OSDID) *status.Check {
 }
 
 // checkNearFull finds OSDs that are nearly full. It depends only on the fullness ratios, so an alert on OSD_NEARFULL
-// keeps firing even if checkBackfillFull also lists the OSD for blocking a PG.
+// keeps firing even if checkBackfillFull also lists the OSD for blocking a PG. OSDs that share a file system also count
+// together.
 func checkNearFull(v *soft.View) *status.Check {
-	return fullCheck(v, nil, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
+	var crowded []osdmap.OSDID
+	var shared details
+	for _, vol := range v.Volumes() {
+		if vol.IsCrowded(v.Map.Ratios().NearFull) {
+			crowded = append(crowded, vol.OSDs...)
+			shared.add("%s share a file system that has only %s free", status.OSDNames(vol.OSDs), units.SizeText(vol.Free))
+		}
+	}
+	c := fullCheck(v, crowded, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
 		Why: "once any OSD is full, all writes that need space are rejected"})
+	if c != nil && len(crowded) > 0 {
+		c.Why = strings.Join(shared.list(), "; ") + "; " + c.Why
+		c.Next = slices.Insert(c.Next, 1, "free space on the shared file system, or move OSDs to disks of their own")
+	}
+	return c
 }
 
 // checkWriteFull finds OSDs that reject writes although they are below the full ratio (protocol 7.4).
@@ -78,7 +89,7 @@ func checkWriteFull(v *soft.View) *status.Check {
 		Code: "OSD_WRITEFULL", Severity: status.Err, Detail: d.list(),
 		Summary: aboutOSDs(ids, "is too full for large writes", "are too full for large writes"),
 		Why:     "clients' writes have been rejected, because each may take only a small share of an OSD's free space",
-		Next:    []string{"zeph osd df", soft.MakeSpaceOn(ids[0])},
+		Next:    spaceAdvice(v, ids),
 	}
 }
 
@@ -116,9 +127,10 @@ func tooFullCheck(v *soft.View, pgs []pgWithState, work string, c status.Check) 
 	if d.all == 0 {
 		return nil
 	}
-	stall := soft.SpaceStall(blockingOSDs(v, waiting))
+	blocking := blockingOSDs(v, waiting)
+	stall := soft.SpaceStall(blocking)
 	c.Summary = fmt.Sprintf("%s of %s has stopped because %s", work, units.CountText(d.all, "PG"), stall.Why)
-	c.Detail, c.Next = d.list(), []string{"zeph osd df", stall.Next}
+	c.Detail, c.Next = d.list(), spaceAdvice(v, blocking)
 	return &c
 }
 

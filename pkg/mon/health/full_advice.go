@@ -22,11 +22,11 @@ func spaceAdvice(v *soft.View, ids []osdmap.OSDID) []string {
 				"stop it, and give up its store: zeph osd replace %d --yes", ids[i], units.SizeText(duties[ids[i]].Bytes), ids[i]),
 			fmt.Sprintf("then start %v with an empty data directory", ids[i]))
 	}
-	next = append(next, "delete data that you do not need; deletes still work")
-	next = append(next, snapAdvice(v)...)
 	if len(ids) == 0 {
-		return append(next, "add OSDs")
+		return append(next, "add OSDs or delete data")
 	}
+	next = append(next, fmt.Sprintf("make space on %v: delete data that you do not need; deletes still work", ids[0]))
+	next = append(next, snapAdvice(v)...)
 	rules := rulesOf(v.Map)
 	next = append(next, growthAdvice(v, rules, ids))
 	if !rules.dependOn(func(id osdmap.OSDID) bool { return id == ids[0] }) {

@@ -33,13 +33,14 @@ func DF(v *soft.View) *status.DF {
 		SizeBytes: d.SizeBytes, UsedBytes: d.UsedBytes, AvailBytes: d.AvailBytes, Used: status.Share(d.UsedBytes, d.SizeBytes),
 		StoredBytes: d.StoredBytes, Objects: d.Objects, Pools: []status.PoolUse{}, Known: v.WhyUnknown() == "",
 	}
+	volumes := v.Volumes()
 	for pool := range v.Map.Pools() {
 		u := v.PoolUse(&pool)
 		p := status.PoolUse{
 			ID: pool.ID, Name: pool.Name, PGs: pool.PGNum, StoredBytes: u.Stored(), K: pool.K,
 			UsedBytes: pool.RawBytes(u.Bytes) + u.OmapBytes*uint64(pool.Size), // every shard has the whole omap
-			Objects:   u.Objects, OmapBytes: u.OmapBytes,
-			MaxAvail: maxAvail(v, &pool), QuotaBytes: pool.Quota.MaxBytes, QuotaCount: pool.Quota.MaxObjects,
+			Objects:   u.Objects, OmapBytes: u.OmapBytes, Footprint: u.Footprint,
+			MaxAvail: maxAvail(v, &pool, volumes), QuotaBytes: pool.Quota.MaxBytes, QuotaCount: pool.Quota.MaxObjects,
 		}
 		p.Snapshots, p.Clones, p.SnapBytes = len(v.Map.Snaps(pool.ID)), u.Clones, u.InSnapshots()
 		p.Used = status.Share(p.StoredBytes, p.StoredBytes+p.MaxAvail)
@@ -49,8 +50,9 @@ func DF(v *soft.View) *status.DF {
 }
 
 // maxAvail returns how many more bytes a pool can store before one of its OSDs is full. An OSD that holds n of the
-// pool's PG replicas receives n/pg_num of the data written, divided by k in an erasure pool.
-func maxAvail(v *soft.View, pool *osdmap.Pool) uint64 {
+// pool's PG replicas receives n/pg_num of the data written, divided by k in an erasure pool. The same limit applies to
+// the OSDs of a file system together.
+func maxAvail(v *soft.View, pool *osdmap.Pool, volumes []*soft.Volume) uint64 {
 	copies := make(map[osdmap.OSDID]uint64)
 	for _, mapping := range v.Mappings.Table.Pool(pool.ID) {
 		for _, id := range mapping.Up {
@@ -58,14 +60,20 @@ func maxAvail(v *soft.View, pool *osdmap.Pool) uint64 {
 		}
 	}
 	least, known := ^uint64(0), false
-	for id, n := range copies {
-		s := v.OSDs[id]
-		if s == nil || s.Beacon.Size == 0 {
-			continue
+	limitBy := func(used, size, replicas uint64) {
+		if replicas > 0 {
+			limit := size / 100 * uint64(v.Map.Ratios().Full) / uint64(osdmap.Whole) * 100
+			space := limit - min(limit, used)
+			least, known = min(least, space/replicas*uint64(pool.PGNum*pool.ReadsNeed())), true
 		}
-		limit := s.Beacon.Size / 100 * uint64(v.Map.Ratios().Full) / uint64(osdmap.Whole) * 100
-		space := limit - min(limit, s.Beacon.Used)
-		least, known = min(least, space/n*uint64(pool.PGNum*pool.ReadsNeed())), true
+	}
+	for _, vol := range volumes {
+		var together uint64
+		for _, id := range vol.OSDs {
+			limitBy(v.OSDs[id].Beacon.Used, v.OSDs[id].Beacon.Size, copies[id])
+			together += copies[id]
+		}
+		limitBy(vol.Used, vol.Size(), together)
 	}
 	if !known {
 		return 0

@@ -72,6 +72,7 @@ func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placem
 	s.Blocked, s.ScrubMS, s.DeepMS = status.IDs(p.Blocked), osdmap.UnixMilli(p.Scrubbed), osdmap.UnixMilli(p.DeepScrub)
 	s.ReadOps, s.ReadBytes, s.WriteOps, s.WriteBytes = p.IO.ReadOps, p.IO.ReadBytes, p.IO.WriteOps, p.IO.WriteBytes
 	s.InDoubt, s.Clones = p.InDoubt, p.Clones
+	s.OmapBytes, s.Footprint = p.OmapBytes, p.Footprint
 	s.Seconds = int64((v.Now.Mono - p.Since) / time.Second)
 	return s
 }

@@ -268,3 +268,18 @@ func TestMonOkToStop(t *testing.T) {
 		{"its own turn", turn("b", 0), ok},
 	})
 }
+
+// Four empty OSDs of 100 GiB share a file system.
+func TestDFOfSharedFileSystem(t *testing.T) {
+	t.Parallel()
+	for free, want := range map[uint64]uint64{100 * softtest.GiB: 100 * softtest.GiB, 900 * softtest.GiB: 400 * softtest.GiB} {
+		c := softtest.New()
+		for _, b := range c.Beacons {
+			b.Used, b.Volume = 0, wire.Volume{ID: 7, Free: free}
+		}
+		df := DF(c.View())
+		if fits := df.Pools[0].MaxAvail; df.AvailBytes != want || fits > want/3 || fits < want/5 {
+			t.Errorf("with %d bytes free: %+v", free, df)
+		}
+	}
+}

@@ -109,11 +109,9 @@ func (v *View) Data() status.Data {
 		d.Objects += u.Objects
 		d.StoredBytes += u.Stored()
 	}
-	for _, s := range v.OSDs {
-		if s.Up {
-			d.SizeBytes += s.Beacon.Size
-			d.UsedBytes += min(s.Beacon.Used, s.Beacon.Size)
-		}
+	for _, vol := range v.Volumes() {
+		d.SizeBytes += vol.Size()
+		d.UsedBytes += vol.Used
 	}
 	d.AvailBytes = d.SizeBytes - d.UsedBytes
 	return d

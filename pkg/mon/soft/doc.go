@@ -25,6 +25,7 @@
 //	confirmed.go                      when health and status may call the data safe
 //	switchover.go                     PGs that are peering only because of a planned change
 //	fullness.go, counts.go            statistics: how full disks and pools are; sums for the whole cluster
+//	obsolete.go, volume.go            OSDs that are full of deleted objects; OSDs that share a file system
 //	traffic.go, meter.go, cause.go    rates of clients and recovery, and why data moves
 //	quota.go, stall.go, progress.go   quota use; why recovery has stalled
 //	mon.go, outdated.go               the other monitors; evidence that the state was rolled back

@@ -25,9 +25,7 @@ func (v *View) Fullness(s *OSD) Fullness {
 	if !s.Up || b.Size == 0 {
 		return NotFull
 	}
-	used := func(ratio osdmap.Ratio) bool {
-		return b.Used/100 >= b.Size/100*uint64(ratio)/uint64(osdmap.Whole) && b.Used > 0
-	}
+	used := func(ratio osdmap.Ratio) bool { return reaches(b.Used, b.Size, ratio) }
 	switch {
 	case used(r.Full):
 		return Full
@@ -37,6 +35,11 @@ func (v *View) Fullness(s *OSD) Fullness {
 		return NearFull
 	}
 	return NotFull
+}
+
+// reaches reports whether used/size has reached a ratio.
+func reaches(used, size uint64, ratio osdmap.Ratio) bool {
+	return used/100 >= size/100*uint64(ratio)/uint64(osdmap.Whole) && used > 0
 }
 
 // TooFullFor returns the OSDs that are too full for a PG's recovery or backfill to proceed. A primary running release
@@ -80,6 +83,8 @@ type Use struct {
 	OmapKnown bool   // the omaps of all PGs have been counted
 
 	Clones, CloneBytes, CloneOmapBytes uint64 // the portions of Objects, Bytes and OmapBytes that only snapshots retain
+
+	Footprint uint64 // disk space of one replica or shard of every PG; 0 unless all reported PGs are measured
 }
 
 // Stored returns the size of the pool's data and omaps.
@@ -91,6 +96,7 @@ func (u *Use) InSnapshots() uint64 { return u.CloneBytes + u.CloneOmapBytes }
 // PoolUse sums the statistics reported by a pool's primaries.
 func (v *View) PoolUse(pool *osdmap.Pool) Use {
 	u := Use{Known: true, OmapKnown: true}
+	isMeasured := true
 	for seed := range pool.PGNum {
 		p := v.PGs[osdmap.PGID{Pool: pool.ID, Seed: seed}]
 		if p == nil {
@@ -108,6 +114,11 @@ func (v *View) PoolUse(pool *osdmap.Pool) Use {
 		u.Misplaced += p.Misplaced
 		u.Unfound += p.Unfound
 		u.Damaged += p.Damaged
+		u.Footprint += p.Footprint
+		isMeasured = isMeasured && (p.Footprint > 0 || p.Objects == 0)
+	}
+	if !isMeasured {
+		u.Footprint = 0
 	}
 	return u
 }

@@ -115,5 +115,16 @@ func IsLastCopy(pool *osdmap.Pool, mapping *placement.Mapping) bool {
 	return pool.K == 0 && pool.Size > 1 && len(mapping.Acting) == 1
 }
 
-// shardBytes returns the size of one replica or shard of a PG.
-func (p *PG) shardBytes(pool *osdmap.Pool) uint64 { return p.Bytes / uint64(pool.ReadsNeed()) }
+// shardBytes returns the disk space of one replica or shard of a PG.
+func (p *PG) shardBytes(pool *osdmap.Pool) uint64 {
+	sizes := status.PG{K: int(pool.K), Bytes: p.Bytes, OmapBytes: p.OmapBytes, Footprint: p.Footprint}
+	return sizes.DiskBytes()
+}
+
+// spaceToRecover returns the disk space of the objects that recovery and backfill have yet to copy.
+func (p *PG) spaceToRecover() uint64 {
+	if p.Footprint == 0 || p.Objects == 0 {
+		return p.ToRecover
+	}
+	return (p.Degraded + p.Misplaced) * (p.Footprint / p.Objects)
+}

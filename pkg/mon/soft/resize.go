@@ -133,12 +133,12 @@ func (v *View) MoveBudget() (moving, budget uint64) {
 			if p == nil {
 				continue
 			}
-			all += pool.RawBytes(p.Bytes)
+			all += p.shardBytes(&pool) * uint64(pool.Size)
 			holding := mapping.Acting
 			if !v.isActive(pg) {
 				holding = p.Acting // the PG may have been remapped since its last report and have no pg_temp yet
 			}
-			moving += max(p.ToRecover, p.shardBytes(&pool)*v.newcomers(mapping.Up, holding))
+			moving += max(p.spaceToRecover(), p.shardBytes(&pool)*v.newcomers(mapping.Up, holding))
 		}
 	}
 	hi, lo := bits.Mul64(all, uint64(v.Settings.MaxMisplaced))
@@ -246,7 +246,7 @@ func (s *State) splitPGs(was, pool *osdmap.Pool, earliest osdmap.Epoch) {
 			for _, n := range []*uint64{
 				&part.Objects, &part.Bytes, &part.OmapBytes, &part.Degraded, &part.Misplaced,
 				&part.Unfound, &part.Damaged, &part.ToRecover, &part.Clones, &part.CloneBytes, &part.CloneOmapBytes,
-				&part.Unreadable.Corrupt,
+				&part.Unreadable.Corrupt, &part.Footprint,
 			} {
 				// adding i spreads the remainder, so the shares sum to the original count
 				*n = (*n + uint64(i)) / uint64(len(children)+1)

@@ -87,7 +87,7 @@ func SpaceStall(ids []osdmap.OSDID) Stall {
 
 // MakeSpaceOn returns advice for an OSD that is running out of space.
 func MakeSpaceOn(id osdmap.OSDID) string {
-	return fmt.Sprintf("make space on %v: add OSDs, delete data, or lower its weight with zeph osd reweight", id)
+	return fmt.Sprintf("find out how to make space on %v: zeph health detail", id)
 }
 
 // isStranded reports whether a PG's missing or misplaced replicas have no source or target OSD for recovery. Such
