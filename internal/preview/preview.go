@@ -211,7 +211,7 @@ func canDrain(after *placement.Table, drained []string) bool {
 func sizesOf(pgs []status.PG) placement.Bytes {
 	sizes := make(map[string]uint64, len(pgs))
 	for i := range pgs {
-		sizes[pgs[i].PG] = pgs[i].Bytes / uint64(max(pgs[i].K, 1))
+		sizes[pgs[i].PG] = pgs[i].TransferBytes()
 	}
 	return func(id osdmap.PGID) uint64 { return sizes[id.String()] }
 }

@@ -88,7 +88,7 @@ func (m *meter) follow(ctx context.Context, c *client.Client, minPause time.Dura
 			pg := &list.PGs[i]
 			has := func(word string) bool { return scenario.HasWord(pg.State, word) }
 			if pgs[pg.PG] == nil {
-				pgs[pg.PG] = &pgMeter{holders: pg.Up, bytes: pg.Bytes, counters: map[osdmap.OSDID]uint64{pg.Primary: pg.Recovered}}
+				pgs[pg.PG] = &pgMeter{holders: pg.Up, bytes: pg.TransferBytes(), counters: map[osdmap.OSDID]uint64{pg.Primary: pg.Recovered}}
 			}
 			p, clean := pgs[pg.PG], has("clean") && pg.Epoch >= pg.Interval
 			if has("active") || has("peered") { // while a PG peers, its state does not tell
@@ -126,7 +126,7 @@ func (m *meter) look(state measure.State, copying bool, copied uint64) {
 type pgMeter struct {
 	degraded bool
 	holders  []osdmap.OSDID          // when the PG was last clean
-	bytes    uint64                  // its size then
+	bytes    uint64                  // the size of a replica or shard then
 	counted  uint64                  // bytes copied since then
 	counters map[osdmap.OSDID]uint64 // each primary's latest count of recovered bytes
 }
@@ -142,9 +142,9 @@ func (p *pgMeter) update(pg *status.PG, clean bool) uint64 {
 	p.counters[pg.Primary], p.counted = pg.Recovered, p.counted+copied
 	if clean {
 		joined := slices.DeleteFunc(slices.Clone(pg.Up), func(id osdmap.OSDID) bool { return slices.Contains(p.holders, id) })
-		least := uint64(len(joined)) * max(pg.Bytes, p.bytes) / uint64(max(1, pg.K))
+		least := uint64(len(joined)) * max(pg.TransferBytes(), p.bytes)
 		copied += max(least, p.counted) - p.counted
-		p.holders, p.bytes, p.counted = pg.Up, pg.Bytes, 0
+		p.holders, p.bytes, p.counted = pg.Up, pg.TransferBytes(), 0
 	}
 	return copied
 }

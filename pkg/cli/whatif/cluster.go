@@ -1,7 +1,6 @@
 package whatif
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/placement"
 	"zeph/pkg/status"
 )
 
@@ -45,8 +43,13 @@ func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Ed
 	if r.recovery, err = newRecovery(ctx, c, m, r.Bytes); err != nil {
 		return nil, err
 	}
-	r.TooFull, err = tooFull(ctx, c, m, r.Flows)
-	return r, err
+	df, err := app.Ask[status.OSDDF](ctx, c, "osd df", nil)
+	if err != nil {
+		return nil, err
+	}
+	r.TooFull = tooFull(r.before, r.after, s.OnDisk(), df.OSDs)
+	r.Unmeasured = s.Unmeasured && r.Copies > 0
+	return r, nil
 }
 
 // withReview extends the edit with the cleanup that the monitors perform in the same epoch: removing the upmaps that
@@ -61,36 +64,6 @@ func (e Edit) withReview() Edit {
 		return realmap.Reviewed(m)
 	}
 	return e
-}
-
-// fullOSD is an OSD that the data movement would fill beyond backfillfull_ratio.
-type fullOSD struct {
-	OSD  osdmap.OSDID   `json:"osd"`
-	Used status.Decimal `json:"used_share"`
-}
-
-// tooFull returns the OSDs that would exceed backfillfull_ratio after the data movement, which would stall recovery.
-func tooFull(ctx context.Context, c app.Commander, m *osdmap.Map, flows []placement.Flow) ([]fullOSD, error) {
-	df, err := app.Ask[status.OSDDF](ctx, c, "osd df", nil)
-	if err != nil {
-		return nil, err
-	}
-	gained := make(map[osdmap.OSDID]int64)
-	for _, f := range flows {
-		gained[f.From] -= int64(f.Bytes)
-		gained[f.To] += int64(f.Bytes)
-	}
-	full := []fullOSD{}
-	limit := status.OfRatio(cmp.Or(m.Ratios().BackfillFull, osdmap.Whole))
-	for _, o := range df.OSDs {
-		if gained[o.ID] <= 0 || !o.Known {
-			continue
-		}
-		if used := status.Share(o.UsedBytes+uint64(gained[o.ID]), o.SizeBytes); used > limit {
-			full = append(full, fullOSD{o.ID, used})
-		}
-	}
-	return full, nil
 }
 
 // recovery estimates how long a cluster needs to move data.

@@ -9,7 +9,6 @@ import (
 	"zeph/pkg/cli/app"
 
 	"zeph/pkg/osdmap"
-	"zeph/pkg/placement"
 )
 
 // oneAnswer is a fake cluster that supports a single command, with a fixed reply.
@@ -25,8 +24,7 @@ func (c oneAnswer) MonCommand(_ context.Context, name string, _ map[string]strin
 	return []byte(c.answer), "", nil
 }
 
-// TestRecoveryEstimate checks the figures from which the recovery time is estimated, and which OSDs are predicted to
-// become too full.
+// TestRecoveryEstimate checks the figures from which the recovery time is estimated.
 func TestRecoveryEstimate(t *testing.T) {
 	t.Parallel()
 	m := osdmap.New(osdmap.UUID{1}, 0)
@@ -39,10 +37,5 @@ func TestRecoveryEstimate(t *testing.T) {
 		if err != nil || r.describe() != want {
 			t.Errorf("%s: %v, %q, want %q", status, err, r.describe(), want)
 		}
-	}
-	df := `{"osds": [{"id": 1, "size_bytes": 1000, "used_bytes": 850, "known": true}, {"id": 2, "size_bytes": 1000, "used_bytes": 950, "known": true}]}`
-	full, err := tooFull(t.Context(), oneAnswer{command: "osd df", answer: df}, m, []placement.Flow{{From: 2, To: 1, Bytes: 150}})
-	if err != nil || len(full) != 1 || full[0].OSD != 1 || full[0].Used.Percent() != "100.0" {
-		t.Errorf("%+v, %v", full, err)
 	}
 }

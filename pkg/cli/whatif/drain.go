@@ -6,26 +6,16 @@ import (
 	"slices"
 
 	"zeph/pkg/cli/app"
-	"zeph/pkg/cli/internal/pgsizes"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/placement"
 )
 
 // DrainObstacle explains why the remaining OSDs could not take over the data of the given OSDs, and suggests a next
 // step. It returns an empty reason if nothing prevents the drain.
 func DrainObstacle(ctx context.Context, c app.Commander, m *osdmap.Map, osds []osdmap.OSDID) (why, next string, err error) {
 	edit := WordsEdit(append([]string{"osd", "drain"}, app.Numbers(osds)...)...)
-	sizes, err := pgsizes.Averages(ctx, c)
-	if err != nil {
-		return "", "", err
-	}
-	r, err := compareWithUse(ctx, c, m, edit, sizes)
-	if err != nil {
-		return "", "", err
-	}
-	after, err := placement.NewTable(r.imagined)
+	r, err := summarizeOn(ctx, c, m, edit)
 	if err != nil {
 		return "", "", err
 	}
@@ -35,7 +25,7 @@ func DrainObstacle(ctx context.Context, c app.Commander, m *osdmap.Map, osds []o
 			continue
 		}
 		short, least := 0, int(pool.Size)
-		for _, at := range after.Pool(pool.ID) {
+		for _, at := range r.after.Pool(pool.ID) {
 			// Use the raw mapping, which includes down OSDs, because a down OSD only delays the drain. The drained OSDs
 			// must be excluded explicitly, because CRUSH still picks an item from a bucket whose items all have weight
 			// 0.
@@ -52,7 +42,13 @@ func DrainObstacle(ctx context.Context, c app.Commander, m *osdmap.Map, osds []o
 	}
 	if len(r.TooFull) > 0 {
 		o := r.TooFull[0]
-		return fmt.Sprintf("%v would be %s %% full, which is too full for backfill", o.OSD, o.Used.Percent()), "first add OSDs or delete data", nil
+		why = fmt.Sprintf("%v would be %s %% full, which is too full for backfill", o.OSD, o.Used.Percent())
+		next = "first add OSDs or delete data"
+		if r.Unmeasured {
+			why += "; " + unmeasuredText
+			next += ", or start the drain regardless: zeph " + edit.Text
+		}
+		return why, next, nil
 	}
 	return "", "", nil
 }

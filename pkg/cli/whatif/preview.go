@@ -134,6 +134,11 @@ func summarize(ctx context.Context, c app.Commander, edit Edit) (*result, error)
 	if err != nil {
 		return nil, err
 	}
+	return summarizeOn(ctx, c, m, edit)
+}
+
+// summarizeOn is like summarize, for a map that the caller has fetched.
+func summarizeOn(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit) (*result, error) {
 	pgs := uint32(0)
 	for pool := range m.Pools() {
 		pgs += pool.PGNum

@@ -113,6 +113,7 @@ func compare(m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	return &result{
 		Epoch: m.Epoch(), Plan: edit.Text, BytesKnown: s.Of != nil, BytesUnknown: s.Unknown, Incomplete: s.Incomplete,
 		Unreached: newlyUnreached(m, imagined), Moves: placement.CompareTables(before, after, s.Of), imagined: imagined,
+		before: before, after: after,
 	}, nil
 }
 
@@ -133,6 +134,7 @@ type result struct {
 	Unreached []osdmap.OSDID `json:"unreached,omitempty"`
 
 	Incomplete bool `json:"bytes_incomplete,omitempty"` // some OSDs have not reported PG sizes yet
+	Unmeasured bool `json:"space_unmeasured,omitempty"` // TooFull rests on a guess of the space that some PGs occupy
 
 	*placement.Moves
 	*recovery // nil when the maps come from files
@@ -140,7 +142,8 @@ type result struct {
 	TooFull []fullOSD      `json:"too_full"`        // OSDs without enough space for the data they would get
 	Space   *measure.Space `json:"space,omitempty"` // nil unless the maps come from files
 
-	imagined *osdmap.Map
+	imagined      *osdmap.Map
+	before, after *placement.Table
 }
 
 const incompleteText = "some OSDs have not reported to the leader yet, so more bytes may move\n"
@@ -186,7 +189,11 @@ func (r *result) warnOfSpace(w *bufio.Writer) {
 		for _, o := range r.TooFull {
 			full = append(full, fmt.Sprintf("%v (%s %%)", o.OSD, o.Used.Percent()))
 		}
-		fmt.Fprintf(w, "WARNING: not enough space on %s: data stops moving to an OSD that is %s %% full\n", render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
+		fmt.Fprintf(w, "WARNING: not enough space on %s: data stops moving to an OSD that is %s %% full, "+
+			"or earlier if it is small\n", render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
+	}
+	if r.Unmeasured {
+		fmt.Fprintln(w, unmeasuredText)
 	}
 }
 

@@ -88,7 +88,7 @@ func (s *snapshot) checkRoomIn(m *osdmap.Map, extra uint64) error {
 		mapping := mapper.Map(scratch, &pool, id)
 		for _, osd := range mapping.UpMembers() {
 			if !slices.Contains(pg.Acting, osd) {
-				gains[osd] += pg.Bytes / uint64(pool.ReadsNeed())
+				gains[osd] += pg.DiskBytes()
 			}
 		}
 	}

@@ -96,6 +96,7 @@ func (f *inputFlags) fetch(ctx context.Context, a *app.App, c app.Commander, s *
 	}
 	if err == nil && sizes.Of == nil {
 		sizes, err = pgsizes.OfCluster(ctx, c)
+		sizes.Of = sizes.OnDisk() // like the monitors, balance the space that the PGs occupy
 	}
 	if err != nil {
 		return nil, sizes, err

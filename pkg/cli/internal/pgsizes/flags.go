@@ -28,6 +28,9 @@ type Sizes struct {
 	Averaged   bool            // some PG sizes are estimated from the pool totals in "ceph report"
 	Incomplete bool            // some OSDs have not reported to the monitor leader yet
 
+	Unmeasured bool            // the disk space of some PGs is a guess; see status.PG.IsMeasured
+	onDisk     placement.Bytes // nil unless the sizes come from a cluster
+
 	Disks map[osdmap.OSDID]balance.Disk // capacity and usage of the OSDs, as measured or estimated
 	Usage *Usage                        // nil unless files give the sizes of the OSDs
 
