@@ -103,3 +103,28 @@ func (t *tree) isFreelist(id uint64, stored []byte) bool {
 	}
 	return true
 }
+
+// pageSet is a bitmap of page ids.
+type pageSet []uint64
+
+func (s pageSet) has(id uint64) bool { return id/64 < uint64(len(s)) && s[id/64]>>(id%64)&1 == 1 }
+
+// readFreelist returns the pages that are free in the Reader's commit. It returns none if the list cannot be read,
+// because the rows do not depend on it.
+func (r *Reader) readFreelist() pageSet {
+	m, err := readMeta(r.file, int64(r.Commit()%2*r.size))
+	if err != nil || m.commit() != uint64(r.Commit()) {
+		return nil
+	}
+	list, err := r.readPages(m.freelist(), new([]byte))
+	if err != nil || !(&tree{pages: r.pages}).isFreelist(m.freelist(), list) {
+		return nil
+	}
+	free := make(pageSet, (r.pages+63)/64)
+	ids, count := freePages(list)
+	for i := range count {
+		id := binary.NativeEndian.Uint64(ids[8*i:])
+		free[id/64] |= 1 << (id % 64)
+	}
+	return free
+}

@@ -19,8 +19,10 @@ type Paths struct {
 	released int // length of tree.windows when the map's pages were last released
 
 	// The leaf at which the last check ended. Keys are written in order, so the next one is usually in the same leaf.
-	last        position
-	lastDeleted bool // that check was for a deletion
+	last         position
+	lastLeaf     node
+	lastDeleted  bool // that check was for a deletion
+	isEndChecked bool // the next leaf has confirmed the separator before it
 }
 
 // OpenPaths opens a file for validation. Bbolt may have the file open at the same time. space is the number of bytes of
@@ -73,6 +75,20 @@ func (p *Paths) Begin() error {
 // Check validates the nodes on the path to a key that is about to be set or deleted. For a deletion it also validates
 // the siblings of those nodes, because bbolt may merge an underfull node with a sibling.
 func (p *Paths) Check(bucket, key []byte, deleted bool) error {
+	if err := p.checkPath(bucket, key, deleted); err != nil {
+		return err
+	}
+	if bytes.Equal(p.last.bucket, bucket) && !p.isEndChecked && p.lastLeaf.reliesOnEnd(p.last, key) {
+		at, leaf, wasDeleted := p.last, p.lastLeaf, p.lastDeleted
+		if err := p.checkPath(bucket, at.end, false); err != nil {
+			return err
+		}
+		p.last, p.lastLeaf, p.lastDeleted, p.isEndChecked = at, leaf, wasDeleted, true
+	}
+	return nil
+}
+
+func (p *Paths) checkPath(bucket, key []byte, deleted bool) error {
 	if p.last.bucket != nil && bytes.Equal(p.last.bucket, bucket) && p.last.spans(key) && (p.lastDeleted || !deleted) {
 		return nil
 	}
@@ -83,7 +99,7 @@ func (p *Paths) Check(bucket, key []byte, deleted bool) error {
 			return err
 		}
 		if n.leaf && at.bucket != nil {
-			p.last, p.lastDeleted = at, deleted
+			p.last, p.lastLeaf, p.lastDeleted, p.isEndChecked = at, n, deleted, false
 			return nil
 		}
 		i, _ := n.search(want)
@@ -112,7 +128,7 @@ func (p *Paths) Check(bucket, key []byte, deleted bool) error {
 
 // node returns the node at a position, validating it once per transaction.
 func (p *Paths) node(at position) (node, error) {
-	if n, ok := p.seen[at.id]; ok {
+	if n, ok := p.seen[at.id]; ok && n.isWithin(at) {
 		return n, nil
 	}
 	if len(p.tree.windows) >= p.released+pathWindows {

@@ -21,7 +21,8 @@ import (
 //
 // Like Repair, Reader validates each page against its ancestors, so a corrupt page yields ErrDamaged and never a wrong
 // row. A row can still go missing if its key is corrupted without breaking the sort order. That case can be detected by
-// checking the neighboring rows; see Cursor.
+// checking the neighboring rows; see Cursor. Nothing vouches for the names and root pointers of the buckets, which are
+// read once, from the page that the commit has just written.
 type Reader struct {
 	*commit
 	file io.ReaderAt
@@ -33,6 +34,7 @@ type commit struct {
 	size  int       // page size in bytes
 	pages uint64
 	roots map[string]root
+	free  pageSet // a pointer to one of these pages is corrupt, even if the page still holds an old copy of the node
 
 	mu       sync.RWMutex
 	branches map[uint64]node // cache of branch nodes, by page id
@@ -57,6 +59,9 @@ func NewReader(db *bbolt.DB, file io.ReaderAt) (*Reader, error) {
 	size := db.Info().PageSize
 	c := &commit{tx: tx, size: size, pages: uint64(tx.Size()) / uint64(size), roots: make(map[string]root), branches: make(map[uint64]node)}
 	r := &Reader{c, file}
+	if !db.IsReadOnly() { // otherwise Repair may not have checked the freelist
+		c.free = r.readFreelist()
+	}
 	if err := r.findBuckets(); err != nil {
 		return nil, errors.Join(err, tx.Rollback())
 	}
@@ -110,15 +115,26 @@ func (r *Reader) Get(dst, bucket, key []byte) (value []byte, found bool, err err
 	}
 	buffer := pageBuffers.Get().(*[]byte)
 	defer pageBuffers.Put(buffer)
-	leaf, _, err := r.leaf(top, key, false, buffer)
+	leaf, at, err := r.leaf(top, key, false, buffer)
 	if err != nil {
 		return dst, false, err
 	}
 	i, exact := leaf.search(key)
 	if !exact {
-		return dst, false, nil
+		return dst, false, r.checkEnd(top, leaf, at, key)
 	}
 	return append(dst, leaf.value(i)...), true, nil
+}
+
+// checkEnd validates the next leaf if a search for key has relied on the separator before it; see node.reliesOnEnd.
+func (r *Reader) checkEnd(top root, leaf node, at position, key []byte) error {
+	if !leaf.reliesOnEnd(at, key) {
+		return nil
+	}
+	buffer := pageBuffers.Get().(*[]byte)
+	defer pageBuffers.Put(buffer)
+	_, _, err := r.leaf(top, at.end, false, buffer)
+	return err
 }
 
 // leaf returns the leaf that would contain key or, if before is set, the leaf that holds the last row before key. The
@@ -147,7 +163,7 @@ func (r *Reader) node(at position, buffer *[]byte) (node, error) {
 	r.mu.RLock()
 	n, known := r.branches[at.id]
 	r.mu.RUnlock()
-	if known {
+	if known && n.isWithin(at) {
 		return n, nil
 	}
 	n, err := r.read(at, buffer)
@@ -168,32 +184,44 @@ func (r *Reader) node(at position, buffer *[]byte) (node, error) {
 const longestNode = 64 << 20
 
 func (r *Reader) read(at position, buffer *[]byte) (node, error) {
-	if at.id < 2 || at.id >= r.pages {
-		return node{}, fmt.Errorf("the commit has %d pages", r.pages)
+	body, err := r.readPages(at.id, buffer)
+	if err != nil {
+		return node{}, err
+	}
+	return r.validate(body, at)
+}
+
+// readPages reads a page and its overflow pages into buffer, which grows if necessary.
+func (r *Reader) readPages(id uint64, buffer *[]byte) ([]byte, error) {
+	if id < 2 || id >= r.pages {
+		return nil, fmt.Errorf("the commit has %d pages", r.pages)
+	}
+	if r.free.has(id) {
+		return nil, errors.New("it is on the freelist")
 	}
 	if cap(*buffer) < r.size {
 		*buffer = make([]byte, r.size)
 	}
 	body := (*buffer)[:r.size]
-	if _, err := r.file.ReadAt(body, int64(at.id)*int64(r.size)); err != nil {
-		return node{}, err
+	if _, err := r.file.ReadAt(body, int64(id)*int64(r.size)); err != nil {
+		return nil, err
 	}
-	further, err := furtherPages(body, at.id, r.pages)
+	further, err := furtherPages(body, id, r.pages)
 	if err != nil {
-		return node{}, err
+		return nil, err
 	}
 	if further > 0 {
 		length := int(1+further) * r.size
 		if length > longestNode {
-			return node{}, fmt.Errorf("its header names %d overflow pages", further)
+			return nil, fmt.Errorf("its header names %d overflow pages", further)
 		}
 		whole := slices.Grow(body, length-r.size)[:length]
-		if _, err := r.file.ReadAt(whole[r.size:], int64(at.id+1)*int64(r.size)); err != nil {
-			return node{}, err
+		if _, err := r.file.ReadAt(whole[r.size:], int64(id+1)*int64(r.size)); err != nil {
+			return nil, err
 		}
 		body, *buffer = whole, whole
 	}
-	return r.validate(body, at)
+	return body, nil
 }
 
 var fingerprintSeed = maphash.MakeSeed()
@@ -262,6 +290,15 @@ func (c *Cursor) Seek(key []byte) {
 
 // SeekBefore moves to the last row before key.
 func (c *Cursor) SeekBefore(key []byte) {
+	c.seekBefore(key)
+	if c.valid {
+		c.err = c.r.checkEnd(c.root, c.leaf, c.at, key)
+		c.valid = c.err == nil
+	}
+}
+
+// seekBefore is SeekBefore, but trusts the separator after the leaf that it finds.
+func (c *Cursor) seekBefore(key []byte) {
 	if c.load(key, true) {
 		c.i = sort.Search(c.leaf.count, func(i int) bool { return bytes.Compare(c.leaf.key(i), key) >= 0 }) - 1
 		c.valid = c.i >= 0
@@ -281,7 +318,7 @@ func (c *Cursor) Prev() {
 	}
 	c.i--
 	if c.valid = c.i >= 0; !c.valid && c.at.first != nil {
-		c.SeekBefore(c.at.first)
+		c.seekBefore(c.at.first) // the current leaf has confirmed this separator
 	}
 }
 

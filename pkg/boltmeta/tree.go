@@ -72,6 +72,9 @@ func wholeNode(body []byte, size int) (node, error) {
 	if need := (used - 1) / size; err == nil && need != len(body)/size-1 {
 		err = fmt.Errorf("%d overflow pages, expected %d", len(body)/size-1, need)
 	}
+	if err == nil && n.count == 0 && [unit]byte(n.element(0)) != [unit]byte{} { // bbolt zeroes the pages that it fills
+		err = errors.New("its count is 0, but it has an element")
+	}
 	return n, err
 }
 
@@ -115,6 +118,22 @@ func (n node) fits(p position) error {
 		return n.fitBuckets()
 	}
 	return nil
+}
+
+// isWithin repeats the part of fits that depends on the position's bounds, for a node that has passed it elsewhere.
+// A corrupt child pointer can lead to such a node.
+func (n node) isWithin(p position) bool {
+	if p.first == nil {
+		return true // a root has no bounds
+	}
+	return n.count > 0 && bytes.Equal(n.key(0), p.first) && p.spans(n.key(n.count-1))
+}
+
+// reliesOnEnd reports whether key lies between the last key of the leaf at p and the separator that follows it in a
+// branch. If corruption has raised that separator, the key may really belong to the next leaf. Only that leaf can show
+// this, because its first key must equal the separator.
+func (n node) reliesOnEnd(p position, key []byte) bool {
+	return p.end != nil && bytes.Compare(key, n.key(n.count-1)) > 0
 }
 
 // fitBuckets validates the bucket entries of a leaf in the top-level tree.
