@@ -29,6 +29,7 @@ type healthScript struct {
 	Restore  bool              `yaml:"restore"`
 	Recover  []int             `yaml:"recover"`
 	Learner  string            `yaml:"learner"`
+	Stray    string            `yaml:"stray"`
 	Machines []string          `yaml:"machines"`
 	Steps    []any             `yaml:"steps"`
 	Faults   []any             `yaml:"faults"`
@@ -104,6 +105,10 @@ func (s *healthScript) start(t *testing.T) simulated {
 	}
 	if s.Learner != "" {
 		c.AbandonJoin(s.Learner)
+	}
+	if s.Stray != "" {
+		c.Advance(c.Now() + 2*time.Second)
+		c.RevealStray(s.Stray)
 	}
 	if s.Restore {
 		c.RestoreMonitors()

@@ -78,6 +78,7 @@
 //   - make.go, origin.go, newlog.go, prepare.go: new directories, who may vote in a new log, and repairs at startup
 //   - identify.go, excluded.go, recover.go: identifying the member at an address, and recovering from the loss of a
 //     majority
+//   - logid.go: rejecting calls from a log that was founded separately
 //   - logger.go: raft's own log lines
 //   - record.go: the bounded record that Inspect returns; record_store.go, record_calls.go and record_raft.go fill it
 //     from what is stored, from what is sent and received, and from raft's observations and log lines

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -19,6 +20,7 @@ type fsm struct {
 	machine core.Machine
 	publish func(core.Event)
 	changed func() // called after entries are applied; nil until the member has started
+	logID   atomic.Uint64
 
 	mu        sync.Mutex
 	published bool // true once the first state has been published to the core
@@ -78,6 +80,7 @@ func (f *fsm) ApplyBatch(entries []*raft.Log) []any {
 		}
 		f.index = e.Index
 	}
+	f.noteLogID()
 	f.publish(core.Applied{From: from, To: f.index, State: f.state})
 	if changed {
 		f.publish(core.Members{Members: membersOf(f.members)})
@@ -150,6 +153,7 @@ func (f *fsm) Restore(from io.ReadCloser) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.published, f.index, f.members, f.state = true, index, members, state
+	f.noteLogID()
 	f.publish(core.Applied{From: index + 1, To: index, State: state})
 	if len(members.Servers) > 0 {
 		f.publish(core.Members{Members: membersOf(members)})

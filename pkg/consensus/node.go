@@ -72,6 +72,7 @@ func Open(cfg Config) (*Node, error) {
 	n.transport.lastEntry = func() (stored, applied uint64) { return n.store.currentBounds().last, n.fsm.lastApplied() }
 	n.store.added, n.fsm.changed = n.transport.hasNews, n.transport.hasNews
 	n.transport.excludes, n.transport.excluded = n.fsm.excludes, n.exclude
+	n.transport.logID = n.fsm.logID.Load
 	return n, nil
 }
 

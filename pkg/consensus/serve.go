@@ -29,6 +29,9 @@ func (t *transport) serve(ctx context.Context, from wire.Entity, call *wire.LogC
 		err = wire.Malformed.Errorf("%v", err)
 	case errors.Is(err, ErrExcluded):
 		err = wire.Excluded.Errorf("mon.%s was recovered without it", nameOf(string(t.id)))
+	case errors.Is(err, errOtherLog):
+		err = wire.WrongCluster.Errorf("mon.%s and %v have logs that were founded separately; see MON_STRAY in "+
+			"docs/operate/troubleshoot.md", nameOf(string(t.id)), from)
 	case errors.Is(err, errClosed):
 		err = wire.Closing.Errorf("%v", err)
 	default:
@@ -54,13 +57,16 @@ func (t *transport) handle(ctx context.Context, from wire.Entity, call *wire.Log
 	if entityOf(string(head.ID)) != from {
 		return answer{}, malformed("%v uses the id of %s", from, head.ID)
 	}
-	var data io.Reader
-	if _, ok := request.(*identifyRequest); ok {
+	_, asksID := request.(*identifyRequest)
+	switch {
+	case !asksID && t.excludes(string(head.ID)):
+		return answer{}, ErrExcluded
+	case t.isFromOtherLog(call):
+		return answer{}, errOtherLog
+	case asksID:
 		return answer{success: true}, nil // serve fills in this member's id, which is all that the caller needs
 	}
-	if t.excludes(string(head.ID)) {
-		return answer{}, ErrExcluded
-	}
+	var data io.Reader
 	if s, ok := request.(*raft.InstallSnapshotRequest); ok {
 		if s.LastLogIndex <= t.applied() {
 			// This member has already applied the snapshot's entries. Acknowledge the stale snapshot without passing it

@@ -60,6 +60,7 @@ type transport struct {
 
 	excludes func(member string) bool // see core.Excluder
 	excluded func(error)              // called when a peer reports that this member was dropped; see ErrExcluded
+	logID    func() uint64            // see identified
 
 	times   timeouts
 	started time.Time // heartbeats are due at multiples of times.beat after this time
@@ -101,7 +102,7 @@ var (
 func newTransport(id, addr string, call Caller, dir string, times timeouts) *transport {
 	t := &transport{id: raft.ServerID(id), addr: raft.ServerAddress(addr), call: call, times: times, started: time.Now(), dir: dir,
 		rpc: make(chan raft.RPC), contacts: make(map[raft.ServerID]*contact), news: make(chan struct{}),
-		excludes: func(string) bool { return false }, excluded: func(error) {}}
+		excludes: func(string) bool { return false }, excluded: func(error) {}, logID: func() uint64 { return 0 }}
 	t.record = newRecorder(nameOf(id), func() uint64 { return 0 })
 	t.done, t.stop = context.WithCancel(context.Background())
 	return t
@@ -316,7 +317,7 @@ func (t *transport) exchange(id raft.ServerID, addr raft.ServerAddress, class wi
 	if call.Kind == kindIdentify {
 		to.ID = ""
 	}
-	reply, b, err := t.call(ctx, to, class, call, bulk)
+	reply, b, err := t.call(ctx, to, class, t.withLogID(*call), bulk)
 	if errors.Is(err, wire.Excluded) {
 		t.excluded(err)
 	}

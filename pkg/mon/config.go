@@ -33,6 +33,9 @@ type Config struct {
 	// Joins is true if the monitor has a new data directory and must join an existing cluster, replacing any monitor
 	// with the same name.
 	Joins bool
+	// FindsStrays makes the leader compare the other monitors' maps with its own every second. Simulated monitors share
+	// one log, so they do without.
+	FindsStrays bool
 
 	// Reports is the address at which OSDs reach this monitor's reports endpoint. If it is empty, the "top" command
 	// fails while this monitor is the leader.

@@ -36,6 +36,7 @@ type Core struct {
 	demanded    *core.Demand // last authentication requirements sent to the runtime, or nil
 	nextRecord  uint64       // number of the next record to archive
 	pinged      []*pingedMon // the other monitors, sorted by name
+	claim       claim
 
 	enrolment enrolment
 	transfers []transfer // leadership transfers waiting for the next leader

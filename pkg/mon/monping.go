@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -16,6 +17,9 @@ type pingedMon struct {
 	answeredAt time.Duration // time of the last reply, or of the first ping if there was none
 	rtt        time.Duration // round-trip time of the last ping; 0 until the first reply
 	key        []byte        // prefix of the other monitor's cluster key; empty if it has none
+
+	isStray bool         // its state comes from another log
+	epoch   osdmap.Epoch // its newest epoch, if that was behind this monitor's in its last reply; otherwise 0
 }
 
 // pingMons pings all other monitors, and forgets those that have been removed.
@@ -38,6 +42,7 @@ func (c *Core) pingMons() {
 				p.answeredAt, p.rtt, p.key = c.now.Mono, max(c.now.Mono-sent, 1), pong.Key
 			}
 		})
+		c.compareState(p, to)
 	}
 }
 

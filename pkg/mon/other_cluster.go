@@ -23,6 +23,9 @@ func (c *Core) rejectOtherCluster(a asker, body any) bool {
 	case ours.Created() == theirs:
 		return false
 	default:
+		if c.isMonitor(&a) {
+			c.noteOtherLeader(a.entity)
+		}
 		c.fail(a, wire.WrongCluster.Errorf("the cluster of %v was created at %s, not at %s",
 			c.entity, ours.Created().Timestamp(), theirs.Timestamp()))
 	}

@@ -152,6 +152,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 		Name: s.name, FSID: cluster.FSID, Seed: world.NewSeed(), Mons: mons(cluster), Settings: keys.settings, Store: id.store, Joins: id.joins,
 		Auth: keys.core, Archive: true, Logins: true, Software: daemon.Software("zeph-mon"), Deployment: s.deployment,
 		TunePlacement: !s.plainCrush,
+		FindsStrays:   true,
 	}
 	if err := cfg.Validate(); err != nil {
 		return fmt.Errorf("cluster file %s: %w", s.Cluster, err)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"zeph/pkg/core"
+	"zeph/pkg/wire"
 )
 
 // replace gives the log other states, as if the members' directories had been replaced while all of them were down.
@@ -60,5 +61,14 @@ func (l *Live) AbandonJoin(name string) {
 	learner := core.Member{Name: name, ID: name + "/", Addr: "sim://mon." + name}
 	for _, n := range l.run.c.mons {
 		n.Put(core.Members{Members: append(n.member.l.memberList(), learner)})
+	}
+}
+
+// RevealStray shows the monitors a request in which one of them names another cluster, as if it had founded its own.
+func (l *Live) RevealStray(name string) {
+	request := core.Received{Type: wire.TypeGetMaps, Body: &wire.GetMaps{Created: l.run.c.state().Map().Created() + 1}}
+	request.From.Entity = must(wire.ParseEntity("mon." + name))
+	for _, n := range l.run.c.mons {
+		n.Put(request)
 	}
 }

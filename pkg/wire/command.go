@@ -73,7 +73,7 @@ type LogCall struct {
 	ID   uint64 `cbor:"3,keyasint,omitzero"`  // snapshots only: snapshot id
 	Last bool   `cbor:"4,keyasint,omitzero"`  // snapshots only: this is the last part
 	Body []byte `cbor:"5,keyasint,omitempty"` // request fields; large payloads go in the bulk data
-	Pad  []byte `cbor:"6,keyasint,omitempty"` // zeros that pad a heartbeat to a full packet
+	Pad  []byte `cbor:"6,keyasint,omitempty"` // the log's id (u64; 0 if unknown), then zeros up to a full packet
 
 	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // required features; if nonzero, MustUnderstand is set
 }

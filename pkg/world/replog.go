@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -132,7 +133,7 @@ func (l *replog) exchange(ctx context.Context, link *messenger.Link, call *wire.
 	// Pad the call to a full-size packet. Otherwise, on a network that drops only large packets, a leader's small
 	// heartbeats would still arrive and prevent an election while its appends were being lost.
 	full := *call
-	full.Pad = wire.Padding(len(call.Body) + len(bulk))
+	full.Pad = slices.Concat(call.Pad, wire.Padding(len(call.Pad)+len(call.Body)+len(bulk)))
 	header := wire.Header{Type: wire.TypeLog}
 	if full.Requires = osdmap.Features(l.requires.Load()); full.Requires != 0 {
 		header.Flags = wire.MustUnderstand // older releases reject the call, instead of misreading its entries

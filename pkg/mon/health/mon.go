@@ -12,6 +12,7 @@ import (
 
 func checkMonsDown(v *soft.View) *status.Check {
 	m := v.MonCounts()
+	m.Missing = slices.DeleteFunc(m.Missing, func(name string) bool { return slices.Contains(v.Self.Strays, name) })
 	if len(m.Missing) == 0 {
 		return nil
 	}
@@ -108,7 +109,7 @@ func checkMonNetsplit(v *soft.View) *status.Check {
 }
 
 func checkOutdated(v *soft.View) *status.Check {
-	if !v.HasLostEpochs() {
+	if !v.HasLostEpochs() || isLeaderStray(v) { // the other monitors still have those epochs
 		return nil
 	}
 	c := &status.Check{

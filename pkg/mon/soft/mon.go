@@ -63,7 +63,7 @@ func (v *View) MonResponds(name string) bool {
 func (v *View) MonHeard(name string) bool {
 	s := v.Mons[name]
 	heardRecently := s != nil && !v.Now.After(s.LastContact+ContactLifetime)
-	return name == v.Self.Name || heardRecently
+	return name == v.Self.Name || (heardRecently && !slices.Contains(v.Self.Strays, name))
 }
 
 // MonHeardFor returns how long the leader has been in contact with the named monitor without a break, or 0 if it is not

@@ -48,7 +48,8 @@ type Self struct {
 	Deployment string          // the tool that runs the daemons, such as "compose"; empty if unknown
 	Heartbeats []wire.HeardMon // how each of the other monitors responds to its pings
 
-	Clock osdmap.UnixMilli // its own wall clock
+	Clock  osdmap.UnixMilli // its own wall clock
+	Strays []string         // monitors whose state comes from another log than its own
 }
 
 // Settings holds the cluster settings that a View depends on. docs/reference/settings.md describes them.
