@@ -15,6 +15,9 @@ import (
 // map or monitor list, and must not find an id reused. The gap does not show that nothing was lost; see confirm.go.
 const recoveryGap = 1000
 
+// versionGap is the same for the state's version. At ten changes a second, using it up would take thirteen years.
+const versionGap = 1 << 32
+
 // Recovery describes how a cluster continues after losing most or all of its monitors: with a single monitor,
 // permanently excluding the others.
 type Recovery struct {
@@ -68,9 +71,6 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 		next.auth = next.auth.edited(r.Auth.firstEdit("mon."+r.Mon.Name), next.version, next.time)
 	}
 	next.monsVersion += recoveryGap
-	if next.auth != nil {
-		next.version += recoveryGap // OSDs may have seen newer ticket versions
-	}
 	if next.m != nil {
 		next.record(unconfirmedKey, uint32(unconfirmed))
 		if unconfirmed != 0 {
@@ -89,6 +89,11 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	}
 	if err := next.skipTo(above); err != nil {
 		return nil, err
+	}
+	if next.auth != nil {
+		// Tickets carry the version, so later revocations must outrank those of every lost history. Two recoveries from
+		// one backup start from the same version, but OSDs follow the second only if it has a higher epoch.
+		next.version = max(next.version+versionGap, uint64(next.Epoch())*versionGap)
 	}
 	if err := next.addLine(wireLine{Epoch: next.Epoch(), Level: "warn", Who: "mon." + r.Mon.Name, Text: text, Channel: "cluster"}); err != nil {
 		return nil, err

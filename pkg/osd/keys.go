@@ -14,6 +14,9 @@ type keys struct {
 	time    uint32      // the monitors' logical clock for ticket expiry; see wire.TicketLife
 	version uint64      // version of the auth database
 	changed map[string]keyChange
+	// Tickets below this version are older than a change that has been forgotten. They have expired, even if they come
+	// from lost monitors whose ticket time was ahead.
+	oldest uint64
 }
 
 // keyChange records the most recent change to an entity's key or caps.
@@ -45,7 +48,7 @@ func (k *keys) check(who *core.Who) *wire.Error {
 	switch {
 	case t.Version == 0: // tickets issued with the cluster key never expire and cannot be revoked
 		return nil
-	case t.Until != 0 && t.Until <= k.time:
+	case t.Until != 0 && t.Until <= k.time, t.Version < k.oldest:
 		return wire.LogInAgain.Errorf("the ticket of %s has expired", t.Entity)
 	case t.Version < k.changed[t.Entity].version:
 		return wire.LogInAgain.Errorf("the key or the caps of %s have changed", t.Entity)
@@ -64,7 +67,7 @@ func (g *gate) learnKeys(n *wire.AuthNews) {
 	// A lower version means that the monitors were restored from an older state. Reset the local version, so that the
 	// next beacon requests all key changes.
 	if n.Version < k.version {
-		k.version, k.time, k.changed = 0, n.Time, nil
+		k.version, k.time, k.changed, k.oldest = 0, n.Time, nil, 0
 		return
 	}
 	k.version = n.Version
@@ -72,6 +75,7 @@ func (g *gate) learnKeys(n *wire.AuthNews) {
 		k.time = n.Time
 		for entity, ch := range k.changed {
 			if n.Time > ch.told+wire.TicketLife { // all tickets issued before the change have expired
+				k.oldest = max(k.oldest, ch.version)
 				delete(k.changed, entity)
 			}
 		}
