@@ -30,9 +30,10 @@ func (p *peering) isTooFarBehind(id osdmap.OSDID, auth candidate) bool {
 		}
 		info, share = q.info, q.logShare
 	}
-	head := auth.info.LastUpdate
-	isFar := p.exceedsShare(info.LastUpdate, head, smallerShare(share, auth.info.LogShare))
-	if !isFar || !p.iv.isUp(id) || !p.isBehind(info, 0, head) {
+	if !p.isFarBehind(candidate{id, info}, share, auth) {
+		return false
+	}
+	if !p.servesWithoutFarMembers(auth) && fitsInMemory(info, auth.info, smallerShare(share, auth.info.LogShare)) {
 		return false
 	}
 	var whole []osdmap.OSDID
@@ -46,6 +47,39 @@ func (p *peering) isTooFarBehind(id osdmap.OSDID, auth candidate) bool {
 		}
 	}
 	return len(p.backend.distinct(whole)) >= int(p.pool.ReadsNeed())
+}
+
+// isFarBehind reports whether a member of the up set has missed more writes than its share allows.
+func (p *peering) isFarBehind(c candidate, share uint64, auth candidate) bool {
+	head := auth.info.LastUpdate
+	isFar := p.exceedsShare(c.info.LastUpdate, head, smallerShare(share, auth.info.LogShare))
+	return isFar && p.iv.isUp(c.osd) && p.isBehind(c.info, 0, head)
+}
+
+// servesWithoutFarMembers reports whether the PG reaches min_size while the members that are far behind are backfilled.
+func (p *peering) servesWithoutFarMembers(auth candidate) bool {
+	var able []osdmap.OSDID
+	for _, c := range p.replicas() {
+		isAvailable := p.m.IsUp(c.osd) && !p.group.hasFailed(c.osd) && !slices.Contains(p.disjoint, c.osd)
+		isNear := c.info.LastUpdate.Compare(auth.info.LogTail) >= 0 && !p.isFarBehind(c, c.info.LogShare, auth)
+		q := p.group.peerOf(c.osd)
+		isCurrent := q != nil && q.activated // its info is from before the activation
+		if isAvailable && !c.info.Incomplete && (isNear || isCurrent) {
+			able = append(able, c.osd)
+		}
+	}
+	return len(p.backend.distinct(able)) >= int(p.pool.MinSize)
+}
+
+// overdraft is how many shares a PG may take for a recovery without which it could not serve. Logs have a third of an
+// OSD's memory, so the OSD stays within its limit even if all its PGs do that at once.
+const overdraft = 2
+
+// fitsInMemory reports whether the overdraft covers the entries that a replica has missed, and its missing objects.
+func fitsInMemory(info, auth *wire.PGInfo, share uint64) bool {
+	writes := auth.LastUpdate.Seq - info.LastUpdate.Seq
+	missing := min(writes, auth.Objects+auth.Missing+info.Objects)
+	return writes*logEntryBytes+missing*missingBytes <= overdraft*share
 }
 
 // tailForTarget returns the tail of the log that a peer receives if its backfill starts over.
