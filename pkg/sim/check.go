@@ -78,6 +78,7 @@ type findings struct {
 // Violation is a broken invariant or an unmet expectation.
 type Violation struct {
 	At   time.Duration `json:"at"` // virtual time
+	Kind ViolationKind `json:"kind,omitempty"`
 	What string        `json:"what"`
 	Text string        `json:"text"`
 
@@ -88,16 +89,37 @@ type Violation struct {
 	LateStep bool               `json:"late_step,omitempty"` // a step's condition did not hold in time
 }
 
+// ViolationKind says what a violation means for the verdict of its run.
+type ViolationKind string
+
+// The kinds of violations.
+const (
+	WrongData  ViolationKind = "wrong_data"  // something was lost, corrupted or read incorrectly
+	BrokenRule ViolationKind = "broken_rule" // a daemon, the run or another invariant has failed
+	Unexpected ViolationKind = "unexpected"  // the cluster did not do what the scenario predicts
+	Undecided  ViolationKind = "undecided"   // a history was too hard to check
+)
+
 // unexpected records that the cluster did not behave as the scenario predicts.
 func (f *findings) unexpected(v Violation) {
-	if f.violation("not as expected", v.Text) {
+	if f.violationOf(Unexpected, "not as expected", v.Text) {
 		last := &f.violations[len(f.violations)-1]
 		last.Claim, last.LateStep = v.Claim, v.LateStep
 	}
 }
 
-// violation records a violation and, optionally, the affected placement group or object.
+// violation records a broken rule that does not by itself show wrong data.
 func (f *findings) violation(what, text string, about ...subject) (counts bool) {
+	return f.violationOf(BrokenRule, what, text, about...)
+}
+
+// wrongData records that something was lost, corrupted or read incorrectly.
+func (f *findings) wrongData(what, text string, about ...subject) (counts bool) {
+	return f.violationOf(WrongData, what, text, about...)
+}
+
+// violationOf records a violation and, optionally, the affected placement group or object.
+func (f *findings) violationOf(kind ViolationKind, what, text string, about ...subject) (counts bool) {
 	var on subject
 	if len(about) > 0 {
 		on = about[0]
@@ -109,12 +131,12 @@ func (f *findings) violation(what, text string, about ...subject) (counts bool) 
 		return false
 	}
 	f.c.w.Note("judge", "VIOLATION", what+": "+text)
-	f.violations = append(f.violations, newViolation(f.c.w.now, what, text, about...))
+	f.violations = append(f.violations, newViolation(kind, f.c.w.now, what, text, about...))
 	return true
 }
 
-func newViolation(at time.Duration, what, text string, about ...subject) Violation {
-	v := Violation{At: at, What: what, Text: text}
+func newViolation(kind ViolationKind, at time.Duration, what, text string, about ...subject) Violation {
+	v := Violation{At: at, Kind: kind, What: what, Text: text}
 	for _, a := range about {
 		v.PG, v.Object = a.pg.String(), a.object
 	}

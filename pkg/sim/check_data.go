@@ -32,7 +32,7 @@ func (ck *durabilityChecker) checkDurability(op *history.Operation, v wire.PGVer
 	key := ck.c.keyOf(op.Object)
 	faulty := ck.budget.faultyDisks(key) // each may have lost the write since
 	if without, interval := ck.firstActingWithout(ck.c.pgOf(op.Object), key, v, faulty); without != "" {
-		ck.violation("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is not on %s, which is acting in interval %v", op.Kind, op.Object, v, without, interval), ck.c.objectSubject(op.Object))
+		ck.wrongData("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is not on %s, which is acting in interval %v", op.Kind, op.Object, v, without, interval), ck.c.objectSubject(op.Object))
 		return
 	}
 	have, need := holders{}, ck.c.minSize(op.Object)
@@ -44,7 +44,7 @@ func (ck *durabilityChecker) checkDurability(op *history.Operation, v wire.PGVer
 			return
 		}
 	}
-	ck.violation("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is on %d disks, min_size is %d", op.Kind, op.Object, v, have.count(), need), ck.c.objectSubject(op.Object))
+	ck.wrongData("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is on %d disks, min_size is %d", op.Kind, op.Object, v, have.count(), need), ck.c.objectSubject(op.Object))
 }
 
 // firstActingWithout returns an OSD that should have a write but does not: one that is in the acting set of the
@@ -92,11 +92,11 @@ func (ck *contentChecker) compareReplicas(ids []osdmap.PGID) {
 		for i, member := range ck.c.mapping(id).Acting {
 			text, err := ck.describe(member, from, to)
 			if err != nil {
-				ck.violation("copies differ (I8)", fmt.Sprintf("pg %v cannot be listed on %v: %v", id, member, err), subject{pg: id})
+				ck.wrongData("copies differ (I8)", fmt.Sprintf("pg %v cannot be listed on %v: %v", id, member, err), subject{pg: id})
 			} else if i == 0 {
 				first, of = text, member
 			} else if text != first {
-				ck.violation("copies differ (I8)", fmt.Sprintf("pg %v: %v\n%s%v\n%s", id, of, first, member, text), subject{pg: id})
+				ck.wrongData("copies differ (I8)", fmt.Sprintf("pg %v: %v\n%s%v\n%s", id, of, first, member, text), subject{pg: id})
 			}
 		}
 		if pool.K > 0 {
@@ -151,7 +151,7 @@ func (ck *contentChecker) checkContents() {
 			for _, other := range ck.contents[i] {
 				otherData := other.verified.Data != v.Data && other.verified.Info.Shard == v.Info.Shard
 				if other.verified.Info.Version == v.Info.Version && (otherData || other.verified.Attrs != v.Attrs || other.verified.Omap != v.Omap) {
-					ck.violation("one version, two contents (I9)", fmt.Sprintf("%s at %v: %s has data %08x attrs %08x, %s has data %08x attrs %08x",
+					ck.wrongData("one version, two contents (I9)", fmt.Sprintf("%s at %v: %s has data %08x attrs %08x, %s has data %08x attrs %08x",
 						key.Name, v.Info.Version, other.node.name, other.verified.Data, other.verified.Attrs, o.name, v.Data, v.Attrs), ck.c.objectSubject(key.Name))
 					bad = true
 					return

@@ -94,7 +94,7 @@ func (ck *erasureChecker) checkDecodable() {
 		}
 		text := fmt.Sprintf("a client has seen %s at %v, and reads need %d shards, but the disks have %s",
 			name, w.version, ck.c.poolOf(name).K, cmp.Or(strings.Join(have, ", "), "none"))
-		ck.violation("cannot be decoded (I12)", text, ck.c.objectSubject(name))
+		ck.wrongData("cannot be decoded (I12)", text, ck.c.objectSubject(name))
 		delete(ck.ledger.seen, name) // report it only once
 	}
 }
@@ -126,7 +126,7 @@ func (ck *erasureChecker) checkShards(name string, shards []content) {
 			if id.number > k {
 				what = "parity is wrong (I8)"
 			}
-			ck.violation(what, fmt.Sprintf("%s has shard %d of %s at %v, %d bytes",
+			ck.wrongData(what, fmt.Sprintf("%s has shard %d of %s at %v, %d bytes",
 				s.node.name, id.number, name, info.Version, info.Size), ck.c.objectSubject(name))
 		}
 	}
@@ -177,7 +177,7 @@ func (ck *erasureChecker) checkNumbers(id osdmap.PGID, from, to store.Key) {
 		if have.count() < len(acting) && !ck.budget.isBeyond(item.Key.Name) {
 			text := fmt.Sprintf("pg %v is clean, but its %d members have only %d distinct shards of %s",
 				id, len(acting), have.count(), item.Key.Name)
-			ck.violation("copies differ (I8)", text, subject{id, item.Key.Name})
+			ck.wrongData("copies differ (I8)", text, subject{id, item.Key.Name})
 			return
 		}
 	}

@@ -164,7 +164,7 @@ func (ck *finalChecker) repairAll() {
 	}
 	for _, d := range ck.budget.corrupted {
 		if !ck.budget.isBeyond(d.object) { // otherwise there may be no intact replica left to repair from
-			ck.violation("damage is not repaired (I8)", fmt.Sprintf("%v on %s", d.key, d.n.name), ck.c.objectSubject(d.object))
+			ck.wrongData("damage is not repaired (I8)", fmt.Sprintf("%v on %s", d.key, d.n.name), ck.c.objectSubject(d.object))
 		}
 	}
 }

@@ -28,12 +28,12 @@ func (ck *historyChecker) checkHistory(timeout time.Duration) history.Verdict {
 	v := history.Check(within, timeout)
 	for i := range v.Violations {
 		bad := &v.Violations[i]
-		ck.violations = append(ck.violations, newViolation(bad.First.End, "not linearizable (I1, I5)", bad.String(), ck.c.objectSubject(bad.Object)))
+		ck.violations = append(ck.violations, newViolation(WrongData, bad.First.End, "not linearizable (I1, I5)", bad.String(), ck.c.objectSubject(bad.Object)))
 	}
 	v.Undecided = slices.Compact(slices.Sorted(slices.Values(append(v.Undecided, exposed.Undecided...))))
 	for _, object := range v.Undecided {
 		text := fmt.Sprintf("the history of %s was not checked within %v; use more objects or fewer clients", object, timeout)
-		ck.violation("a history is undecided", text, ck.c.objectSubject(object))
+		ck.violationOf(Undecided, "a history is undecided", text, ck.c.objectSubject(object))
 	}
 	slices.SortStableFunc(ck.violations, func(a, b Violation) int { return cmp.Compare(a.At, b.At) })
 	return v
@@ -55,7 +55,7 @@ func (ck *historyChecker) checkReadValues() {
 		}
 		for value := range strings.SplitAfterSeq(op.Value, ";") {
 			if value != "" && !written[op.Object+" "+value] {
-				ck.violation("bytes that were never written (I9)", fmt.Sprintf("%s read %q of %s", op.Client, value, op.Object), ck.c.objectSubject(op.Object))
+				ck.wrongData("bytes that were never written (I9)", fmt.Sprintf("%s read %q of %s", op.Client, value, op.Object), ck.c.objectSubject(op.Object))
 				return
 			}
 		}
@@ -86,7 +86,7 @@ func (ck *historyChecker) checkCoveredWrites(ops []history.Operation) {
 		}
 		if !isOK && read.Outcome != history.Unknown {
 			text := fmt.Sprintf("%v, after %v was acknowledged with redundancy", &read, last)
-			ck.violations = append(ck.violations, newViolation(read.End, writeIsGone, text, ck.c.objectSubject(read.Object)))
+			ck.violations = append(ck.violations, newViolation(WrongData, read.End, writeIsGone, text, ck.c.objectSubject(read.Object)))
 			return
 		}
 	}

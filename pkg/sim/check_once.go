@@ -73,7 +73,7 @@ func (ck *onceChecker) check(w *watchedWrite) {
 	report := func(what string, told any) {
 		text := fmt.Sprintf("%s reported %q for a write to %s that was executed as %v",
 			w.client, told, w.object, w.executedAs)
-		ck.violation(what, text, ck.c.objectSubject(w.object))
+		ck.wrongData(what, text, ck.c.objectSubject(w.object))
 	}
 	if err := w.reported.Err; err != nil {
 		report("a failed write took effect (I5)", err)

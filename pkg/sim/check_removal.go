@@ -59,7 +59,7 @@ func (ck *removalChecker) checkCommit(before, after core.State) {
 			r.staleSince = ck.c.recoveries
 		}
 		if ck.ledger.orders.open[name] == 0 {
-			ck.violation(removedWithoutOrder, fmt.Sprintf("epoch %d removes %+v", m.Epoch(), name))
+			ck.wrongData(removedWithoutOrder, fmt.Sprintf("epoch %d removes %+v", m.Epoch(), name))
 		} else if !ck.has(t) {
 			ck.removed[t] = r
 		}
@@ -115,7 +115,7 @@ func (ck *removalChecker) record(o *Node) *osdmap.Map {
 	}
 	for p := range m.Pools() {
 		if first, known := ck.pools[p.ID]; known && first.Created != p.Created {
-			ck.violation(idIsReused, fmt.Sprintf("pool %d was %s of epoch %d, but is %s of epoch %d on %s",
+			ck.wrongData(idIsReused, fmt.Sprintf("pool %d was %s of epoch %d, but is %s of epoch %d on %s",
 				p.ID, first.Name, first.Created, p.Name, p.Created, o.name))
 		}
 		ck.pools[p.ID] = p
@@ -133,7 +133,7 @@ func (ck *removalChecker) record(o *Node) *osdmap.Map {
 			continue
 		}
 		if len(ck.stores[id]) > ck.ledger.orders.released[id.String()] {
-			ck.violation(idIsReused, fmt.Sprintf("%v had the stores %v, but has %v on %s",
+			ck.wrongData(idIsReused, fmt.Sprintf("%v had the stores %v, but has %v on %s",
 				id, ck.stores[id], entry.Store, o.name))
 		}
 		ck.stores[id] = append(ck.stores[id], entry.Store)
@@ -185,7 +185,7 @@ func (ck *removalChecker) checkPG(n *Node, id osdmap.PGID) {
 		return
 	}
 	if p, exists := m.Pool(id.Pool); !exists || p.Created != ck.pools[id.Pool].Created {
-		ck.violation(removedWithoutOrder, fmt.Sprintf("%s deletes pg %v in epoch %d, but no client has removed pool %s",
+		ck.wrongData(removedWithoutOrder, fmt.Sprintf("%s deletes pg %v in epoch %d, but no client has removed pool %s",
 			n.name, id, m.Epoch(), ck.pools[id.Pool].Name))
 		return
 	}
@@ -194,7 +194,7 @@ func (ck *removalChecker) checkPG(n *Node, id osdmap.PGID) {
 		has := func(o *Node) bool { return o != n && o.hasVersion(key, wire.PGVersion{}) }
 		if state.Span.Has(key) && n.hasVersion(key, wire.PGVersion{}) &&
 			!slices.ContainsFunc(ck.c.osds, has) && !ck.ledger.side.hasLostDisk(key.Pool) {
-			ck.violation(removedWithoutOrder, fmt.Sprintf("%s deletes the last copy of %v with pg %v", n.name, key, id))
+			ck.wrongData(removedWithoutOrder, fmt.Sprintf("%s deletes the last copy of %v with pg %v", n.name, key, id))
 		}
 	}
 }
@@ -210,7 +210,7 @@ func (ck *removalChecker) checkTrim(n *Node, pool osdmap.PoolID, encoded []byte)
 	for _, s := range ck.snaps {
 		if s.Pool == pool && e.Object.Clone.Epoch < s.ID && s.ID <= e.Prior.Epoch && !ck.isRemoved(pool, s.ID) &&
 			!ck.isRedundant(n, pool, &e) {
-			ck.violation(removedWithoutOrder, fmt.Sprintf("%s deletes clone %v of %s, but no client has removed snapshot %d",
+			ck.wrongData(removedWithoutOrder, fmt.Sprintf("%s deletes clone %v of %s, but no client has removed snapshot %d",
 				n.name, e.Object.Clone, e.Object.Name, s.ID))
 		}
 	}
@@ -236,12 +236,12 @@ func (ck *removalChecker) checkMonitors() {
 	m := ck.c.state().Map()
 	for _, id := range slices.Sorted(maps.Keys(ck.pools)) {
 		if p, _ := m.Pool(id); p.Created != ck.pools[id].Created && !ck.isRemoved(id, 0) {
-			ck.violation(doesNotLeadBack, fmt.Sprintf("the recovered map lacks pool %d, %s", id, ck.pools[id].Name))
+			ck.wrongData(doesNotLeadBack, fmt.Sprintf("the recovered map lacks pool %d, %s", id, ck.pools[id].Name))
 		}
 	}
 	for _, s := range ck.snaps {
 		if !m.HasSnap(s.Pool, s.ID) && !ck.isRemoved(s.Pool, s.ID) {
-			ck.violation(doesNotLeadBack, fmt.Sprintf("the recovered map lacks snapshot %d of pool %d", s.ID, s.Pool))
+			ck.wrongData(doesNotLeadBack, fmt.Sprintf("the recovered map lacks snapshot %d of pool %d", s.ID, s.Pool))
 		}
 	}
 }

@@ -195,7 +195,7 @@ func (ck *replicaChecker) checkReplica(id, pgIndex int, pgid osdmap.PGID, p *pg.
 	if now.Removing || now.Incomplete || recreated {
 		was.acked = wire.PGVersion{}
 	} else if now.Head.Compare(was.acked) < 0 {
-		ck.violation("a log lost what was acknowledged (I4)", fmt.Sprintf("%s, pg %v: its log ends at %v, but had the acknowledged write %v", ck.c.osds[id].name, pgid, now.Head, was.acked), subject{pgid, was.object})
+		ck.wrongData("a log lost what was acknowledged (I4)", fmt.Sprintf("%s, pg %v: its log ends at %v, but had the acknowledged write %v", ck.c.osds[id].name, pgid, now.Head, was.acked), subject{pgid, was.object})
 		was.acked = wire.PGVersion{}
 	}
 	if all && len(acked) > 0 && !now.Removing && !now.Incomplete {
@@ -226,7 +226,7 @@ func (ck *replicaChecker) checkActivation(id int, pgid osdmap.PGID, p *pg.PG, ac
 	for _, w := range acked {
 		if w.version.Epoch <= p.Epoch() && !p.Knows(w.version) {
 			look := p.Look()
-			if ck.violation("active without an acknowledged write (I2)", fmt.Sprintf("%s, pg %v, interval %v: %v of %s is not in the log after %v up to %v",
+			if ck.wrongData("active without an acknowledged write (I2)", fmt.Sprintf("%s, pg %v, interval %v: %v of %s is not in the log after %v up to %v",
 				ck.c.osds[id].name, pgid, look.Interval, w.version, w.object, look.Tail, look.Head), subject{pg: pgid, object: w.object}) {
 				return
 			}
@@ -244,7 +244,7 @@ func (ck *replicaChecker) checkPrimary(id int, pgid osdmap.PGID, p *pg.PG, acked
 			continue // the object's record is corrupt on this OSD, so reads are served from another replica
 		}
 		if (err != nil || info.Version.Compare(store.Version(w.version)) < 0) && !p.Lacks(key) {
-			if ck.violation(writeIsGone, fmt.Sprintf("%s serves pg %v with %s at %v (%v), but %v was acknowledged",
+			if ck.wrongData(writeIsGone, fmt.Sprintf("%s serves pg %v with %s at %v (%v), but %v was acknowledged",
 				ck.c.osds[id].name, pgid, w.object, info.Version, err, w.version), subject{pg: pgid, object: w.object}) {
 				return
 			}
@@ -262,7 +262,7 @@ func (ck *replicaChecker) checkRemoval(id int, pgid osdmap.PGID, acked []write) 
 			}
 		}
 		if have.count()+len(ck.budget.faultyDisks(key)) < ck.c.minSize(w.object) {
-			if ck.violation("a copy is removed that is needed (I10)", fmt.Sprintf("%s, pg %v: %v of %s is on %d other disks",
+			if ck.wrongData("a copy is removed that is needed (I10)", fmt.Sprintf("%s, pg %v: %v of %s is on %d other disks",
 				ck.c.osds[id].name, pgid, w.version, w.object, have.count()), subject{pg: pgid, object: w.object}) {
 				return
 			}

@@ -53,7 +53,7 @@ func (f *fault) checkRuin(limit time.Duration) {
 			return
 		}
 	}
-	f.violation(noWayOut, left+"; "+f.c.describePG(r.object))
+	f.wrongData(noWayOut, left+"; "+f.c.describePG(r.object))
 }
 
 // await submits a request as the operator, and returns its result.
@@ -116,7 +116,7 @@ func (r *ruin) reveal() {
 func (r *ruin) checkIsKept() {
 	isKnown := errors.Is(r.read(wire.Step{Op: wire.StepRead}).Err, wire.Damaged)
 	if isKnown && r.await(r.operator.writeEvent(r.object, "", wire.Step{Op: wire.StepRemove})).Err == nil {
-		r.violation(noWayOut, r.object+" was given up, although "+r.intact.name+" has it intact")
+		r.wrongData(noWayOut, r.object+" was given up, although "+r.intact.name+" has it intact")
 	}
 	r.c.restart(r.intact)
 }
@@ -164,6 +164,6 @@ func (r *ruin) checkResult() {
 		isRight = d.Err == nil && string(d.Bulk) == want+"ab"
 	}
 	if !isRight {
-		r.violation(noWayOut, fmt.Sprintf("%s reads as %.30q (%v) instead of %.30q", r.object, d.Bulk, d.Err, want))
+		r.wrongData(noWayOut, fmt.Sprintf("%s reads as %.30q (%v) instead of %.30q", r.object, d.Bulk, d.Err, want))
 	}
 }

@@ -32,12 +32,12 @@ type snapReading struct {
 
 func (s *snapshots) changed(snap osdmap.Snap, object, text string) {
 	text = fmt.Sprintf("%s in snapshot %d: %s", object, snap.ID, text)
-	s.set.violation("a snapshot has changed (I14)", text, s.c.objectSubject(object))
+	s.set.wrongData("a snapshot has changed (I14)", text, s.c.objectSubject(object))
 }
 
 // lost reports an object that a snapshot has lost, or else the acknowledged write that was lost beyond the budget.
 func (s *snapshots) lost(snap osdmap.Snap, object string, err error) {
-	if s.set.violation(snapshotLost, fmt.Sprintf("%s in snapshot %d: %v", object, snap.ID, err), s.c.objectSubject(object)) {
+	if s.set.wrongData(snapshotLost, fmt.Sprintf("%s in snapshot %d: %v", object, snap.ID, err), s.c.objectSubject(object)) {
 		return
 	}
 	if last := s.lastWriteIn(snap, object); !last.version.IsZero() {
@@ -145,7 +145,7 @@ func (cl *client) checkCut(r *request, op *history.Operation, d *objecter.Done) 
 		if v.Epoch < snap.ID && snap.ID <= r.cut {
 			text := fmt.Sprintf("snapshot %d contains the %s of %s as %v, which %s started after epoch %d",
 				snap.ID, op.Kind, op.Object, v, cl.n.name, r.cut)
-			cl.set.violation("a snapshot is not a consistent cut (I14)", text, cl.c.objectSubject(op.Object))
+			cl.set.wrongData("a snapshot is not a consistent cut (I14)", text, cl.c.objectSubject(op.Object))
 		}
 	}
 }

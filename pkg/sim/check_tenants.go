@@ -24,11 +24,17 @@ const (
 func (cs *clientSet) checkAccess(t *tenant, op *history.Operation, err error) bool {
 	always, ever := t.permits(op)
 	refused := errors.Is(err, wire.NoAccess)
+	isUnanswered := !refused && (op.Outcome == 0 || op.Outcome == history.Unknown)
+	mustAnswer := cs.lastCaps > 0 && op.Begin >= cs.lastCaps
 	switch {
 	case !ever && !refused && op.Outcome != 0 && op.Outcome != history.Unknown:
 		cs.violation("a client did what its caps forbid (H38, H39)", fmt.Sprintf("%s: %s of %s ended with %v, its caps are %q",
 			t.n.name, op.Kind, op.Object, op.Outcome, t.grants[len(t.grants)-1].String()), cs.c.objectSubject(op.Object))
-	case !refused && (op.Outcome == 0 || op.Outcome == history.Unknown) && cs.lastCaps > 0 && op.Begin >= cs.lastCaps:
+	case isUnanswered && mustAnswer && op.Begin == cs.lastCaps && errors.Is(err, wire.Forgotten):
+		// Renewing the ticket resets the session, and the PG may be unable to tell whether it has executed a resend
+		// (protocol 9.3). A second attempt has no such excuse.
+		t.forgotten = append(t.forgotten, *op)
+	case isUnanswered && mustAnswer:
 		cs.violation(noAnswer, fmt.Sprintf("%s: %s of %s after the faults: %v", t.n.name, op.Kind, op.Object, err), cs.c.objectSubject(op.Object))
 	case always && refused:
 		cs.violation("a client was refused what its caps permit (H38)", fmt.Sprintf("%s: %s of %s: %v", t.n.name, op.Kind, op.Object, err), cs.c.objectSubject(op.Object))
@@ -88,6 +94,20 @@ func (cs *clientSet) checkTenants() {
 			t.begin(kind, object, false, 5*time.Second)
 		}
 	}
+	cs.awaitTenants()
+	value := firstTenantValue + len(cs.tenants)*len(cs.c.names)
+	for _, t := range cs.tenants {
+		for _, op := range t.forgotten {
+			t.valueNumber = value
+			value++
+			t.begin(op.Kind, op.Object, false, 5*time.Second)
+			cs.awaitTenants()
+		}
+	}
+}
+
+// awaitTenants checks that the tenants' operations end.
+func (cs *clientSet) awaitTenants() {
 	cs.c.runUntil(6*time.Second, func() bool {
 		return !slices.ContainsFunc(cs.tenants, func(t *tenant) bool { return len(t.open) > 0 })
 	})

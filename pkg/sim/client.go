@@ -397,11 +397,11 @@ func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 		at := min(uint64(len(attr)), reply.Results[1].Length)
 		row := attr[at:]
 		if attr = attr[:at]; row != attr {
-			cl.set.violation("torn object", fmt.Sprintf("%s read %s: the omap has %q, the attribute %q, version %v", cl.n.name, op.Object, row, attr, reply.Version), cl.c.objectSubject(op.Object))
+			cl.set.wrongData("torn object", fmt.Sprintf("%s read %s: the omap has %q, the attribute %q, version %v", cl.n.name, op.Object, row, attr, reply.Version), cl.c.objectSubject(op.Object))
 		}
 	}
 	if !cl.isDataOf(op, data, attr) {
-		cl.set.violation("torn object", fmt.Sprintf("%s read %s: %d bytes starting with %.40q do not match the attribute %q, version %v",
+		cl.set.wrongData("torn object", fmt.Sprintf("%s read %s: %d bytes starting with %.40q do not match the attribute %q, version %v",
 			cl.n.name, op.Object, len(data), data, attr, reply.Version), cl.c.objectSubject(op.Object))
 	}
 	return attr

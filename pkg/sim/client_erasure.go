@@ -139,7 +139,7 @@ func (cl *client) parseLog(op *history.Operation, data []byte) string {
 		value := rest[:bytes.IndexByte(rest, ';')+1]
 		want, known := cl.set.ledger.dataOf[string(value)]
 		if !known || !bytes.HasPrefix(rest, want) {
-			cl.set.violation("torn object", fmt.Sprintf("%s read %s: at offset %d of %d, %.40q is not what a client appended",
+			cl.set.wrongData("torn object", fmt.Sprintf("%s read %s: at offset %d of %d, %.40q is not what a client appended",
 				cl.n.name, op.Object, len(data)-len(rest), len(data), rest), cl.c.objectSubject(op.Object))
 			break
 		}

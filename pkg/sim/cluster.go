@@ -28,8 +28,9 @@ type settings struct {
 	Luck  uint64
 	PG    pg.Settings
 
-	openEnded bool // Seconds is only an estimate; see scenario.Scenario.PlannedSeconds
-	keepsOut  bool // OSDs that are out stay out at the end, if the cluster is clean without them
+	logBytes  map[int]uint64 // log budgets, by OSD; see osd.Config
+	openEnded bool           // Seconds is only an estimate; see scenario.Scenario.PlannedSeconds
+	keepsOut  bool           // OSDs that are out stay out at the end, if the cluster is clean without them
 }
 
 // worldSeed returns the seed for links, disks, clocks and daemons.
@@ -71,8 +72,7 @@ type Cluster struct {
 	real *realMap // nil unless the scenario has a map
 
 	orphans  map[int][]wire.Orphans // see Live.RestartWithOrphans
-	logBytes map[int]uint64         // by OSD; see osd.Config
-	maxPGs   map[int]uint32         // likewise
+	maxPGs   map[int]uint32         // by OSD; see osd.Config
 	machines map[int]string         // by OSD id, the host names set by Live.RestartOn
 
 	pools           []createdPool    // the scenario's pools; makePools sets their ids
@@ -205,7 +205,7 @@ func (c *Cluster) osdSpec(id int) Spec {
 				Orphans:  c.orphans[id],
 				HasKey:   c.cfg.UsesKeys(),
 			}
-			cfg.LogBytes, cfg.MaxPGs = c.logBytes[id], c.maxPGs[id]
+			cfg.LogBytes, cfg.MaxPGs = c.cfg.logBytes[id], c.maxPGs[id]
 			cfg.ZeroWeight = c.real != nil // only the map and its changes give an OSD data
 			if host := c.machines[id]; host != "" {
 				cfg.Host, cfg.Location = host, []string{"host=" + host}

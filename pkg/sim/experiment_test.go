@@ -177,7 +177,8 @@ func TestLoadFindsALostObject(t *testing.T) {
 		_ = n.Store().Submit(&txn, func(error) {})
 		n.Store().Commit(1)
 	}
-	if v := r.conclude().Violations; len(v) != 1 || v[0].What != writeIsGone || !strings.Contains(v[0].Text, "obj.7") {
+	if v := r.conclude().Violations; len(v) != 1 || v[0].What != writeIsGone || v[0].Kind != WrongData ||
+		!strings.Contains(v[0].Text, "obj.7") {
 		t.Errorf("got the violations %v", v)
 	}
 }

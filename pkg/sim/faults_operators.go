@@ -99,7 +99,7 @@ func (inj *injector) osdDestroyed(id int) {
 	}
 	// Check only for lost data. Peering cannot block on a destroyed OSD, because the map shows that the OSD is empty.
 	if !inj.needs.hasBackups(id) {
-		inj.violation("destroyed, and needed (I10)", inj.c.osds[id].name+" has data that no other disk has")
+		inj.wrongData("destroyed, and needed (I10)", inj.c.osds[id].name+" has data that no other disk has")
 	}
 	inj.c.w.Note(inj.c.osds[id].name, "destroyed", "")
 	if id == inj.c.lost {
@@ -142,7 +142,7 @@ func recreatePool(f *fault) {
 	check := func() {
 		f.operator.read("tmp", "o", func(d objecter.Done) {
 			if reply, ok := d.Body.(*wire.ReadReply); ok && d.Err == nil {
-				f.violation("a pool's object in another pool (I15)", fmt.Sprintf("%d bytes, version %v", len(d.Bulk), reply.Version))
+				f.wrongData("a pool's object in another pool (I15)", fmt.Sprintf("%d bytes, version %v", len(d.Bulk), reply.Version))
 			}
 			remove(func(objecter.Done) { f.recreating = false })
 		})

@@ -255,7 +255,7 @@ func (d *disaster) readOSDs() *mon.Rebuilt {
 	for {
 		maps, err := mon.Rebuild(c.fsid, sources)
 		if err == nil && !c.isFollowed(maps.Map()) {
-			d.violation(doesNotLeadBack, fmt.Sprintf("recovery from the OSDs takes the maps of %s, which stale monitors issued",
+			d.wrongData(doesNotLeadBack, fmt.Sprintf("recovery from the OSDs takes the maps of %s, which stale monitors issued",
 				maps.From))
 			return nil
 		}
@@ -267,7 +267,7 @@ func (d *disaster) readOSDs() *mon.Rebuilt {
 			return slices.Contains(d.misled, int(s.Kept.OSD)) && strings.Contains(err.Error(), s.Name)
 		})
 		if len(sources) == given {
-			d.violation(doesNotLeadBack, "recovery from the OSDs fails: "+err.Error())
+			d.wrongData(doesNotLeadBack, "recovery from the OSDs fails: "+err.Error())
 			return nil
 		}
 	}
@@ -331,7 +331,7 @@ func (inj *injector) awaitMonitors() {
 		inj.c.restart(o)
 	}
 	if !inj.c.runUntil(2*time.Minute, func() bool { return inj.disaster == nil }) {
-		inj.violation(doesNotLeadBack, "the monitors are not recovered two minutes after the last fault")
+		inj.wrongData(doesNotLeadBack, "the monitors are not recovered two minutes after the last fault")
 	}
 }
 

@@ -185,7 +185,7 @@ func (ck *finalChecker) endSidePools(removals *removalChecker) {
 			c.runUntil(10*time.Second, func() bool { return over })
 		}
 		if err != nil {
-			ck.violation(doesNotLeadBack, fmt.Sprintf("%v cannot be read: %v", key, err))
+			ck.wrongData(doesNotLeadBack, fmt.Sprintf("%v cannot be read: %v", key, err))
 		}
 	}
 	left := func() string {

@@ -96,7 +96,7 @@ func (l *lister) requestPage(pass *listing, from wire.Cursor) {
 
 func (cs *clientSet) listingIsWrong(pass *listing, name, format string, args ...any) {
 	text := fmt.Sprintf("%s %s in the listing that began at %v", name, fmt.Sprintf(format, args...), pass.began)
-	cs.violation("a listing is wrong (I1)", text, cs.c.objectSubject(name))
+	cs.wrongData("a listing is wrong (I1)", text, cs.c.objectSubject(name))
 }
 
 // checkListed checks that a listed object reflects every write and removal that was acknowledged before the listing

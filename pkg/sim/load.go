@@ -350,7 +350,7 @@ func (l *load) checkVersion(acked *loadObject, found wire.PGVersion, who string)
 	o.mayBeGone = true // report each object once
 	switch f := b.excuseLoadLoss(c.loadKey(acked.objectID)); {
 	case f == nil && len(l.findings.violations) < maxLoadLosses:
-		l.findings.violation(writeIsGone, fmt.Sprintf("%s %s at %v, but %v was acknowledged", who, acked.name, found, acked.version))
+		l.findings.wrongData(writeIsGone, fmt.Sprintf("%s %s at %v, but %v was acknowledged", who, acked.name, found, acked.version))
 	case f != nil && len(b.lostWrites) < maxLoadLosses:
 		b.lostWrites = append(b.lostWrites, LostWrite{Object: acked.name, Client: strings.TrimPrefix(acked.by.n.name, "client."),
 			Told: max(0, acked.at-c.began), OSD: f.node.name, At: c.w.now - c.began})

@@ -46,6 +46,7 @@ func TestMixedSettings(t *testing.T) {
 				count(kind, s.hasFault(kind))
 			}
 			count("all", all)
+			count("log budget", s.logBytes != nil)
 			count("slow-link", s.hasFault("slow-link"))
 			count("clock-leap", s.hasFault("clock-leap"))
 		}

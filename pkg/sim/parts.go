@@ -16,6 +16,8 @@ import (
 type reporter interface {
 	// violation returns false if the fault budget excuses the finding. The checker must then go on to the next object.
 	violation(what, text string, about ...subject) (counts bool)
+	wrongData(what, text string, about ...subject) (counts bool)
+	violationOf(kind ViolationKind, what, text string, about ...subject) (counts bool)
 	unexpected(Violation)
 }
 

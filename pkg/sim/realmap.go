@@ -144,7 +144,7 @@ func (r *Running) reportStart() {
 // change executes a change step.
 func (st *stepper) change(s *scenario.Step) {
 	if err := st.applyPlan(s.To); err != nil {
-		st.violation("not as expected", fmt.Sprintf("step %s: %v", s, err))
+		st.violationOf(Unexpected, "not as expected", fmt.Sprintf("step %s: %v", s, err))
 	}
 }
 

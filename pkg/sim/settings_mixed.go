@@ -90,6 +90,18 @@ func (m mix) addFeatures(s *settings) {
 	if !m.everything && s.Steps == nil && core.RandFor(s.Seed, "draw/throttle").IntN(100) < 20 {
 		s.addFault("slow-link", 3*every)
 	}
+	if r := core.RandFor(s.Seed, "draw/log-budget"); !m.everything && r.IntN(100) < 50 {
+		s.addLogBudgets(r)
+	}
+}
+
+// addLogBudgets gives each OSD a log budget, as zeph-osd does. Most are so small that they limit the short logs of a
+// simulation.
+func (s *settings) addLogBudgets(r *core.Rand) {
+	s.logBytes = make(map[int]uint64)
+	for id := range s.OSDs {
+		s.logBytes[id] = pick[uint64](r, 1, 5_000, 20_000, 100_000, 512<<20)
+	}
 }
 
 // addErasurePool adds an erasure pool, if the cluster has enough hosts for one.

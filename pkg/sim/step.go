@@ -149,7 +149,7 @@ func (st *stepper) operate(s *scenario.Step, nodes []*Node) (undo func()) {
 // check reports a violation unless the step's condition holds.
 func (st *stepper) check(s *scenario.Step) {
 	if !st.conditions.holds(s.That) {
-		st.violation("not as expected", fmt.Sprintf("check that %s: it does not hold: %s", s.That, st.conditions.describeState(s.That)))
+		st.violationOf(Unexpected, "not as expected", fmt.Sprintf("check that %s: it does not hold: %s", s.That, st.conditions.describeState(s.That)))
 	}
 }
 

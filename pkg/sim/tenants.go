@@ -9,6 +9,7 @@ import (
 
 	"zeph/pkg/caps"
 	"zeph/pkg/core"
+	"zeph/pkg/history"
 	"zeph/pkg/mon"
 	"zeph/pkg/objecter"
 	"zeph/pkg/wire"
@@ -20,6 +21,8 @@ type tenant struct {
 	*client
 	grants []grantedCaps // in the order granted; the last entry is in force, or soon will be
 	rand   *core.Rand
+
+	forgotten []history.Operation // writes of the final check that have to be repeated
 }
 
 // grantedCaps is one grant of caps to a tenant. The fields begin and ended bound the period during which the grant may

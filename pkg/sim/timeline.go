@@ -43,7 +43,7 @@ func (r *Running) startSteps() {
 func (t *timeline) checkUntaken() {
 	if t != nil && t.taken < len(t.c.cfg.Steps) {
 		s := &t.c.cfg.Steps[t.taken]
-		t.injector.violation("a step is not taken", fmt.Sprintf("%s, which is due %s: the run ended after %d s", s, s.StartText(), t.c.cfg.Seconds))
+		t.injector.violationOf(Unexpected, "a step is not taken", fmt.Sprintf("%s, which is due %s: the run ended after %d s", s, s.StartText(), t.c.cfg.Seconds))
 	}
 }
 

@@ -43,7 +43,8 @@ type watcher struct {
 // notifier is a client that sends a notify every notifyEvery, without waiting for the previous one.
 type notifier struct {
 	*client
-	rand *core.Rand
+	rand    *core.Rand
+	pending int // notifies of the current incarnation that have no result yet
 }
 
 const (
@@ -71,7 +72,10 @@ func (cs *clientSet) addWatchers() {
 	for i := range min(2, 2*cs.c.cfg.Workload.Watchers) {
 		n := new(notifier)
 		n.client, n.rand = add("notifier", i)
-		n.onStart = n.keepNotifying
+		n.onStart = func() {
+			n.pending = 0
+			n.keepNotifying()
+		}
 		cs.watching.notifiers = append(cs.watching.notifiers, n)
 	}
 }
@@ -168,11 +172,13 @@ func (n *notifier) keepNotifying() {
 func (n *notifier) notify(object string, then func(objecter.Done)) {
 	c := n.c
 	n.set.watching.sent++
+	n.pending++
 	payload, began := fmt.Sprint("notify ", n.set.watching.sent), c.w.now
 	const timeout = 20 * time.Second
 	n.submit(func(t core.Token) core.Event {
 		return objecter.Notify{Token: t, Object: c.objectNamed(object), Payload: []byte(payload), Timeout: timeout}
 	}, func(d objecter.Done) {
+		n.pending--
 		c.w.trace.begin(c.w.now, n.n.name, "notified").str("object", object).str("value", payload).
 			text("error", errorText(d.Err)).end(nil)
 		if d.Err == nil {
@@ -205,6 +211,10 @@ func (cs *clientSet) checkWatchers() {
 		return
 	}
 	const timeout = 30 * time.Second
+	// A watcher handles one notify for each round trip, so a distant one may still have the workload's backlog, behind
+	// which another notify would time out. Those notifies end within their own timeout.
+	isBusy := func(n *notifier) bool { return n.pending > 0 }
+	cs.c.runUntil(timeout, func() bool { return !slices.ContainsFunc(cs.watching.notifiers, isBusy) })
 	unsettled := func(w *watcher) bool { return w.handling || !w.state.IsValid(w.n.Time()) }
 	cs.c.runUntil(timeout, func() bool { return !cs.hasOperations() && !slices.ContainsFunc(all, unsettled) })
 	n, open := cs.watching.notifiers[0], 0

@@ -51,10 +51,10 @@ func TestVerdictNamesLostObjects(t *testing.T) {
 func TestSummaryTellsFailuresApart(t *testing.T) {
 	t.Parallel()
 	for want, v := range map[string]sim.Violation{
-		"WRONG DATA: something was lost, corrupted or read incorrectly.\n": {What: "not linearizable (I1, I5)"},
-		"in the run. The data could not be fully checked.\n":               {What: "a notify is lost (I13)"},
-		"TOO SLOW: a time limit was missed. Nothing was lost.\n":           {What: notAsExpected, Claim: scenario.NoGapOver},
-		"the scenario predicts. Nothing was lost.\n":                       {What: notAsExpected, Claim: scenario.GapOver},
+		"WRONG DATA: something was lost, corrupted or read incorrectly.\n": {Kind: sim.WrongData},
+		"in the run. The data could not be fully checked.\n":               {Kind: sim.BrokenRule},
+		"TOO SLOW: a time limit was missed. Nothing was lost.\n":           {Kind: sim.Unexpected, Claim: scenario.NoGapOver},
+		"the scenario predicts. Nothing was lost.\n":                       {Kind: sim.Unexpected, Claim: scenario.GapOver},
 	} {
 		r := simResult{Report: &sim.Report{Violations: []sim.Violation{v}}}
 		if text := r.summary().String(); !strings.HasPrefix(text, "FAIL\n") || !strings.Contains(text, want) {

@@ -149,7 +149,8 @@ func rerunWithStory(o sim.Options, first simResult) simResult {
 	if !r.OK {
 		return r
 	}
-	first.Violations = append(first.Violations, sim.Violation{What: "a run that cannot be repeated", Text: "the same seed had no violation the second time"})
+	first.Violations = append(first.Violations, sim.Violation{Kind: sim.BrokenRule,
+		What: "a run that cannot be repeated", Text: "the same seed had no violation the second time"})
 	return first
 }
 

@@ -1,7 +1,6 @@
 package simcmd
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -19,7 +18,7 @@ func (r *simResult) summary() *summary.Summary {
 	var told []string
 	for _, v := range r.Violations {
 		s.Worsen(classify(v))
-		if !slices.Contains(told, v.What) || v.What == notAsExpected { // the details list the others
+		if !slices.Contains(told, v.What) || v.Kind == sim.Unexpected { // the details list the others
 			first, _, _ := strings.Cut(v.Text, "\n")
 			told, s.Problems = append(told, v.What), append(s.Problems, v.What+": "+first)
 		}
@@ -104,25 +103,19 @@ func (r *simResult) describe(s *summary.Summary) {
 	}
 }
 
-const (
-	notAsExpected = "not as expected"
-	adviceBug     = summary.ReportBug + " with the command above that reproduces it"
-)
-
-// aboutData matches the violations that mean lost or wrong data; see docs/internals/invariants.md.
-var aboutData = regexp.MustCompile(`^torn object|\(I(1|5|8|9|12|14|15)[,)]`)
+const adviceBug = summary.ReportBug + " with the command above that reproduces it"
 
 // classify returns the outcome that a violation causes, and the advice for it.
 func classify(v sim.Violation) (summary.Outcome, string) {
 	isLate := summary.IsTimeLimit(v.Claim) || v.LateStep
 	switch {
-	case aboutData.MatchString(v.What):
+	case v.Kind == sim.WrongData:
 		return summary.WrongData, adviceBug
-	case v.What == notAsExpected && isLate:
+	case v.Kind == sim.Unexpected && isLate:
 		return summary.TooSlow, "see in the story (--story) what took so long; virtual time does not depend on this machine"
-	case v.What == notAsExpected || v.What == "a step is not taken":
+	case v.Kind == sim.Unexpected:
 		return summary.Unexpected, "compare the scenario's steps and expectations with the story (--story)"
-	case v.What == "a history is undecided":
+	case v.Kind == sim.Undecided:
 		return summary.Unexpected, "use more objects or fewer clients"
 	}
 	return summary.Broken, adviceBug
