@@ -66,9 +66,22 @@ func AskVersions(ctx context.Context, c app.Commander) (*RunningVersions, error)
 		}
 	}
 	slices.SortStableFunc(all.Versions, func(x, y RunningVersion) int {
-		return cmp.Or(strings.Compare(x.Kind, y.Kind), strings.Compare(x.Software, y.Software))
+		return cmp.Or(strings.Compare(x.Kind, y.Kind), compareSoftware(x.Software, y.Software))
 	})
 	return all, nil
+}
+
+// compareSoftware orders texts such as "zeph-osd 0.9.0, go1.26" by their version numbers, so that 0.10 follows 0.9.
+func compareSoftware(a, b string) int {
+	numbers := func(software string) []int {
+		n := make([]int, 3)
+		_, version, _ := strings.Cut(software, " ")
+		if _, err := fmt.Sscanf(version, "%d.%d.%d", &n[0], &n[1], &n[2]); err != nil {
+			return nil // the oldest releases name only their commit
+		}
+		return n
+	}
+	return cmp.Or(slices.Compare(numbers(a), numbers(b)), strings.Compare(a, b))
 }
 
 func (all *RunningVersions) WriteText(w *bufio.Writer) {
