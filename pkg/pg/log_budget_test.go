@@ -97,15 +97,19 @@ func TestBudgetSparesUnauditedReplica(t *testing.T) {
 // TestBudgetYieldsToMinSize lets an OSD return that is far behind, to a PG that cannot serve without it.
 func TestBudgetYieldsToMinSize(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ away, budget, want string }{
-		{"2", "9000", ": done"},
-		{"0", "9000", ": done"}, // it becomes the primary
-		{"2", "3000", "-"}, // the log would not fit in its memory
+	for _, c := range []struct {
+		away, failing, budget string
+		serves                bool
+	}{
+		{"2", "1", "9000", true},
+		{"0", "2", "9000", true},  // it becomes the primary
+		{"2", "1", "3000", false}, // the log would not fit in its memory
 	} {
-		failing := map[string]string{"0": "2", "2": "1"}[c.away]
 		w := scheduledWorld(t, "log=2 degraded=100 dups=50")
-		w.doAll("map down "+c.away, "wait 2s", "keys c1 a 1", "probes c1 40", "stop "+failing, "map goodbye "+failing)
+		w.doAll("map down "+c.away, "wait 2s", "keys c1 a 1", "probes c1 40", "stop "+c.failing, "map goodbye "+c.failing)
 		w.doAll("map flag nobackfill", "budget "+c.away+" "+c.budget, "map up "+c.away, "wait 2s")
-		w.wantOutput("show 0 state", c.want)
+		if got := strings.Join(w.do("write c1 b 1"), "\n"); strings.Contains(got, ": done") != c.serves {
+			t.Errorf("%+v: the write gives %q", c, got)
+		}
 	}
 }

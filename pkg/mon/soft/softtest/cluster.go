@@ -31,7 +31,8 @@ type Cluster struct {
 	Sites     map[osdmap.OSDID]soft.Site
 
 	Unconfirmed osdmap.Epoch
-	Learner     string // a fourth monitor, which has no vote; empty if none
+	Learner     string   // a fourth monitor, which has no vote; empty if none
+	Strays      []string // monitors whose state differs from the leader's
 	State       *soft.State
 	Log         []wire.LogLine // cluster log, oldest line first
 
@@ -199,7 +200,7 @@ func (c *Cluster) report() {
 func (c *Cluster) View() *soft.View {
 	c.report()
 	v := &soft.View{
-		Now: c.Now, Self: soft.Self{Name: "a", Clock: c.Now.Wall}, Map: c.Map, Mappings: &c.mappings, Tree: new(soft.Tree).Of(c.Map.Crush()),
+		Now: c.Now, Self: soft.Self{Strays: c.Strays, Name: "a", Clock: c.Now.Wall}, Map: c.Map, Mappings: &c.mappings, Tree: new(soft.Tree).Of(c.Map.Crush()),
 		Settings: c.Settings, Autoscale: c.Autoscale, NoOut: c.NoOut, History: c, MonmapVersion: 1, Down: c.down, Facts: c.State.Facts,
 		Fitted: c.Fitted, Sites: c.Sites, Unconfirmed: c.Unconfirmed,
 	}
