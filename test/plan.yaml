@@ -75,14 +75,18 @@ ci:
   - name: releases
     packages: [./test/v1]
     run:
-      - TestAPI*
+      # Only 0.1 and the last release are compiled, so this job does not grow with each release.
+      - TestAPI/0.1
+      - TestAPI/LAST
+      - TestAPIExposes*
       - TestPythonAPI*
-      - TestCommand*
+      - TestCommands
+      - TestCommandTrees/LAST
       - TestProgramTests
       - TestRollingUpgrade/LAST
       # These open directories that each release wrote.
       - TestRollingUpgrade01
-      - TestKilled*
+      - TestRecordings
   - name: walks
     packages: [./internal/manual]
     run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose]

@@ -33,17 +33,16 @@ func TestCommands(t *testing.T) {
 }
 
 // TestCommandTrees checks that the current binaries accept every command and flag in the help texts of the releases.
-func TestCommandTrees(t *testing.T) {
-	begin(t)
+func TestCommandTrees(t *testing.T) { forEachSince(t, v03, testCommandTree) }
+
+func testCommandTree(t *testing.T, r release) {
 	binaries := func(r release) []string {
 		p := r.programs(t)
 		return []string{p.zeph(), p.daemons().Mon, p.daemons().OSD, r.gateway(t)}
 	}
 	for i, program := range binaries(current) {
 		released := make(map[string][]string)
-		for _, r := range since(v03) {
-			collectFlags(t, binaries(r)[i], nil, released)
-		}
+		collectFlags(t, binaries(r)[i], nil, released)
 		if flags := slices.Concat(slices.Collect(maps.Values(released))...); len(flags) < 2*len(released) || len(released) < 5 {
 			t.Errorf("%s: the help texts were not understood: %v", program, released)
 		}

@@ -38,14 +38,26 @@ func (o objects) fill(t *testing.T, pool client.Pool) {
 	}
 }
 
-// put stores an object of the given size, with an xattr and an omap derived from that size.
+// put stores an object with random data of the given size.
 func (o objects) put(t *testing.T, pool client.Pool, name string, size int) {
 	t.Helper()
-	now := object{data: make([]byte, size), xattrs: map[string][]byte{"size": fmt.Append(nil, size)}, omap: map[string][]byte{}}
-	rand.NewChaCha8([32]byte{byte(size), byte(size >> 8)}).Read(now.data)
+	data := make([]byte, size)
+	rand.NewChaCha8([32]byte{byte(size), byte(size >> 8)}).Read(data)
+	o.store(t, pool, name, objectWith(data))
+}
+
+// objectWith returns an object with an xattr and an omap that are derived from the size of its data.
+func objectWith(data []byte) object {
+	size := len(data)
+	now := object{data: data, xattrs: map[string][]byte{"size": fmt.Append(nil, size)}, omap: map[string][]byte{}}
 	for i := range size % 7 {
 		now.omap[fmt.Sprint("row ", i)] = fmt.Append(nil, size, i)
 	}
+	return now
+}
+
+func (o objects) store(t *testing.T, pool client.Pool, name string, now object) {
+	t.Helper()
 	if old := o[name].omap; old != nil { // a put leaves the omap as it is
 		maps.Copy(now.omap, old)
 	}

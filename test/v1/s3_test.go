@@ -104,7 +104,12 @@ func (c *cluster) addAccessKey(p programs, gateway string) (key accessKey) {
 // fill fills buckets through a gateway. check verifies that a gateway serves their contents, and then runs more steps.
 func (k accessKey) fill(t *testing.T, url string, steps ...string) (check func(when, url string, more ...string)) {
 	t.Helper()
-	want := k.use(t, url, slices.Concat([]string{"fill"}, steps, []string{"dump"})...)
+	return k.expect(t, k.use(t, url, slices.Concat([]string{"fill"}, steps, []string{"dump"})...))
+}
+
+// expect returns the check of fill for a dump of the buckets.
+func (k accessKey) expect(t *testing.T, want []string) (check func(when, url string, more ...string)) {
+	t.Helper()
 	if len(want) < 50 {
 		t.Fatalf("the dump is incomplete: %q", want)
 	}

@@ -17,7 +17,9 @@ import botocore.config
 import botocore.exceptions
 
 PLAIN, LOCKED = "app-plain", "app-locked"
-PART = random.Random(1).randbytes(5 << 20)  # the smallest part that S3 permits
+# The smallest part that S3 permits. It repeats, so that recordings compress, but its period is a prime, so that a
+# misplaced block shows.
+PART = (random.Random(1).randbytes(4099) * 1280)[:5 << 20]
 FUTURE = datetime.datetime(2200, 1, 1, tzinfo=datetime.timezone.utc)
 
 
