@@ -61,7 +61,7 @@ func (c *chooser) place(from *bucket, first uint32, out, leaves []ItemID, placed
 		switch {
 		case retryHere:
 			at = f.in
-		case failed < c.tries:
+		case failed < c.tries && !c.isHopeless(failed, from, out[:placed]):
 			at, failedHere = from, 0
 		default:
 			return false
@@ -117,7 +117,7 @@ func (c *chooser) indep(from *bucket, first int, outer uint32, out, leaves []Ite
 		}
 	}
 	open := len(out)
-	for round := 0; open > 0 && round < c.tries; round++ {
+	for round := 0; open > 0 && round < c.tries && !c.isHopeless(round, from, out); round++ {
 		for i := range out {
 			if out[i] == undefined && c.placeIndep(from, first, i, outer, round, out, leaves) {
 				open--

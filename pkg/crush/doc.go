@@ -51,6 +51,7 @@
 //	step_text.go                                      rule steps in human-readable form
 //	class.go                                          shadow trees of device classes
 //	edit.go                                           adds, moves, reweights and removes items
+//	tries.go                                          sets the number of tries; ends searches that cannot succeed
 //	select.go, tunable_names.go                       the names of items and tunables
 //	read.go                                           reads a map in any of the formats below
 //	parse*.go, lex.go, othertext.go                   reads Ceph's text format

@@ -23,6 +23,7 @@ var crushCommands = map[string]command{
 	"crush weight": {args: "name weight", change: crushReweight},
 	"crush rm":     {args: "name provisional", change: crushRemove},
 	"crush set":    {args: "map base provisional", change: crushSet},
+	"crush tries":  {args: "tries", change: crushTries},
 
 	"crush set-device-class": {args: "class ids", change: crushSetClass},
 	"crush rm-device-class":  {args: "ids", change: crushRemoveClass},

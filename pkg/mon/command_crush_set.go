@@ -3,6 +3,7 @@ package mon
 import (
 	"encoding/base64"
 	"fmt"
+	"math"
 	"strings"
 
 	"zeph/pkg/crush"
@@ -53,3 +54,19 @@ func crushSet(_ *view, d *draft, a args) (outcome, error) {
 
 // loggedChanges is the maximum number of CRUSH changes listed in one cluster log line.
 const loggedChanges = 5
+
+// crushTries sets how often every rule tries to place a replica.
+func crushTries(_ *view, d *draft, a args) (outcome, error) {
+	n, err := a.number("tries", 0)
+	if err != nil {
+		return outcome{}, err
+	}
+	next, err := d.m.Crush().SetTries(int(min(n, math.MaxInt32)))
+	if err != nil {
+		return outcome{}, err
+	}
+	if next.Fingerprint() == d.m.Crush().Fingerprint() {
+		return outcome{text: fmt.Sprintf("CRUSH already has %d tries for each replica", n), unchanged: true}, nil
+	}
+	return outcome{text: fmt.Sprintf("CRUSH now has %d tries for each replica", n)}, d.setCrush(next)
+}

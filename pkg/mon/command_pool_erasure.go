@@ -88,15 +88,20 @@ func checkErasureOption(p *osdmap.Pool, key, value string) error {
 // erasureRule returns the rule that Ceph would create for a profile, with its name and id unset. It also returns the
 // CRUSH map to which the rule must be added.
 func erasureRule(m *crush.Map, p *status.ErasureProfile) (crush.Rule, *crush.Map, error) {
+	tries := int32(max(100, m.Tunables.TotalTries)) // the step overrides the tunable, and must not lower it
 	m, root, domain, err := ruleScope(m, p.Root, p.FailureDomain, p.DeviceClass)
 	op := crush.OpChooseleafIndep
 	if domain == 0 {
 		op = crush.OpChooseIndep
 	}
 	return crush.Rule{Type: crush.Erasure, MinSize: 3, MaxSize: osdmap.MaxShards, Steps: []crush.Step{
-		{Op: crush.OpSetChooseleafTries, Arg1: 5}, {Op: crush.OpSetChooseTries, Arg1: 100},
+		{Op: crush.OpSetChooseleafTries, Arg1: 5}, {Op: crush.OpSetChooseTries, Arg1: tries},
 		{Op: crush.OpTake, Arg1: int32(root)}, {Op: op, Arg2: int32(domain)}, {Op: crush.OpEmit},
 	}}, m, err
+}
+
+func isSameButForTries(a, b crush.Step) bool {
+	return a == b || (a.Op == crush.OpSetChooseTries && b.Op == a.Op)
 }
 
 // ensureErasureRule adds a profile's rule to the draft, unless an identical rule with that name exists.
@@ -110,7 +115,7 @@ func (d *draft) ensureErasureRule(name string, p *status.ErasureProfile) error {
 	case !exists:
 		rule.Name = name
 		return d.addRule(m, rule)
-	case old.Type != rule.Type || !slices.Equal(old.Steps, rule.Steps):
+	case old.Type != rule.Type || !slices.EqualFunc(old.Steps, rule.Steps, isSameButForTries):
 		return fmt.Errorf("rule %s already exists and does not match profile %s; create another rule "+
 			"(zeph crush rule create-erasure RULE %s) and name it with --rule", name, p.Name, p.Name)
 	}

@@ -28,6 +28,9 @@ func (*createCluster) plan(l *leader, d *draft) verdict {
 	c := empty.Next(d.time)
 	ratios := osdmap.DefaultRatios()
 	c.Crush, c.Ratios = firstCrush(), &ratios
+	if cfg.TunePlacement {
+		c.Crush.Tunables.TotalTries = tunedTries
+	}
 	m, err := empty.Apply(c)
 	if err != nil {
 		panic("mon: the first map: " + err.Error())
@@ -50,6 +53,10 @@ func (*createCluster) plan(l *leader, d *draft) verdict {
 	d.note("info", l.c.entity.String(), fmt.Sprintf("cluster %v was created", cfg.FSID))
 	return planned
 }
+
+// tunedTries is choose_total_tries in a cluster for real use. If one of three hosts is 17 times as large as the others,
+// Ceph's 50 leave one PG in 16 without its third host. This many leave one in 15,000 at a ratio of 50.
+const tunedTries = 500
 
 // bucketTypes lists Ceph's default CRUSH types, from the device up.
 var bucketTypes = []string{

@@ -19,7 +19,7 @@ func TestEveryChangeIsClassified(t *testing.T) {
 		"osd unset-group,osd erasure-code-profile set,osd erasure-code-profile rm,crush rule create-replicated,"+
 		"crush rule create-erasure,crush rule rm,auth get,auth get-or-create,auth rotate,auth trust,config set,"+
 		"config rm,flag set,flag unset,health mute,health unmute,features enable,snap create,snap rm,balancer on,"+
-		"balancer off,balancer mode,crush rm,backup record,backup copy set", ",")
+		"balancer off,balancer mode,crush rm,crush tries,backup record,backup copy set", ",")
 	for name, c := range commands {
 		if c.change != nil && guarded.Covers(name) == slices.Contains(unguarded, name) {
 			t.Errorf("%s: list it either in package guarded, or here", name)

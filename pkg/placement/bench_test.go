@@ -71,6 +71,23 @@ func BenchmarkTable(b *testing.B) {
 	}
 }
 
+// BenchmarkTries maps 1,024 PGs with three replicas. On two hosts, the rule cannot be met.
+func BenchmarkTries(b *testing.B) {
+	for _, hosts := range []int{2, 3} {
+		for _, tries := range []int{50, 500} {
+			b.Run(fmt.Sprintf("hosts=%d/tries=%d", hosts, tries), func(b *testing.B) {
+				m, err := Imagine(big(b, 1, hosts, 4, 1024), fmt.Sprint("crush tries ", tries))
+				for err == nil && b.Loop() {
+					_, err = NewTable(m)
+				}
+				if err != nil {
+					b.Fatal(err)
+				}
+			})
+		}
+	}
+}
+
 // BenchmarkNext measures Table.Next after a Change that affects only a few of 16,384 PGs.
 func BenchmarkNext(b *testing.B) {
 	m := big(b, 5, 20, 10, 16384)

@@ -14,7 +14,7 @@ import (
 
 // EditHelp returns all edits that Imagine accepts, one per line.
 func EditHelp() string {
-	return PlanHelp + "\ncrush create-or-move OSD W TYPE=NAME...\npool set POOL pgp_num VALUE"
+	return PlanHelp + "\ncrush create-or-move OSD W TYPE=NAME...\npool set POOL pgp_num VALUE\ncrush tries N"
 }
 
 // PlanHelp lists the edits that Imagine has accepted since release 0.2, one per line. EditHelp also includes the edits
@@ -103,6 +103,8 @@ func applyEdit(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 		return moveItem(m, rest[0], rest[1:])
 	case verb == "crush rm" && len(rest) == 1:
 		return editItem(m, rest[0], (*crush.Map).Remove)
+	case verb == "crush tries" && len(rest) == 1:
+		return setTries(m, rest[0])
 	case verb == "pool set" && len(rest) == 3:
 		return setPool(m, rest[0], rest[1], rest[2])
 	}
@@ -324,6 +326,21 @@ func editItem(m *osdmap.Map, name string, edit func(*crush.Map, crush.ItemID) (*
 		return nil, fmt.Errorf("%s: %w", name, crush.ErrUnknownItem)
 	}
 	next, err := edit(m.Crush(), id)
+	if err != nil {
+		return nil, err
+	}
+	return applyChange(m, func(c *osdmap.Change) { c.Crush = next })
+}
+
+func setTries(m *osdmap.Map, text string) (*osdmap.Map, error) {
+	if m.Crush() == nil {
+		return nil, errNoCrush
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		return nil, fmt.Errorf("tries %q: expected a number", text)
+	}
+	next, err := m.Crush().SetTries(n)
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,7 @@ func crushCommand(a *app.App) *cobra.Command {
 		crushMoveCommand(a),
 		crushWeightCommand(a),
 		crushRemoveCommand(a),
+		crushTriesCommand(a),
 		setClass, removeClass,
 		crushDumpCommand(a),
 		crushSetCommand(a),

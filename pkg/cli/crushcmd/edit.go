@@ -117,6 +117,17 @@ func crushWeightCommand(a *app.App) *cobra.Command {
 		}))
 }
 
+func crushTriesCommand(a *app.App) *cobra.Command {
+	run := func(cmd *cobra.Command, args []string) error {
+		edit := whatif.WordsEdit("crush", "tries", args[0])
+		return whatif.RunChange(a, cmd, "crush tries", app.Arguments{"tries": args[0]}, edit)
+	}
+	const short = "Set how often every rule tries to place a replica; very unequal hosts need more tries"
+	cmd := cmdline.Verb("tries N", short, cmdline.ExactArgs("N"), run)
+	cmd.Example = "  zeph crush tries 500"
+	return whatif.AddDryRun(cmd)
+}
+
 func crushRemoveCommand(a *app.App) *cobra.Command {
 	cmd := cmdline.Verb("rm ITEM", "Remove an OSD or an empty bucket from the hierarchy", cmdline.ExactArgs("ITEM"), func(cmd *cobra.Command, args []string) error {
 		return whatif.RunChange(a, cmd, "crush rm", app.Arguments{"name": args[0]}, whatif.WordsEdit("crush", "rm", args[0]))

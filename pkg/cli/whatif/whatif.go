@@ -192,7 +192,7 @@ func (r *result) warnOfSpace(w *bufio.Writer) {
 		fmt.Fprintf(w, "WARNING: not enough space on %s: data stops moving to an OSD that is %s %% full, "+
 			"or earlier if it is small\n", render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
 	}
-	if r.Unmeasured {
+	if r.Unmeasured && !r.Incomplete { // incompleteText is warning enough
 		fmt.Fprintln(w, unmeasuredText)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"zeph/internal/shortpool"
+	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -147,9 +148,27 @@ func misfitAdvice(v *soft.View, f *soft.Misfit) string {
 	case soft.RemoveUpmap:
 		return fmt.Sprintf("remove the upmap: zeph osd upmap %v --rm", f.PGs[0])
 	case soft.MoreTries:
-		return fmt.Sprintf("even out the weights of the failure domains, or raise set_choose_tries in rule %s and apply the map: zeph crush set FILE", ruleName(v.Map, &f.Pool))
+		return triesAdvice(v.Map.Crush())
 	}
 	return fmt.Sprintf("change the hierarchy, or use another rule: zeph pool set %s rule RULE", shellWord(f.Pool.Name))
+}
+
+// triesAdvice suggests a number of tries that is well above what any rule has, unless that would be too expensive.
+func triesAdvice(m *crush.Map) string {
+	most := m.Tunables.TotalTries
+	for _, rule := range m.Rules {
+		for _, step := range rule.Steps {
+			if step.Op == crush.OpSetChooseTries {
+				most = max(most, int(step.Arg1))
+			}
+		}
+	}
+	for _, tries := range []int{500, 2000, 10_000} {
+		if tries >= 2*most {
+			return fmt.Sprintf("give CRUSH more tries: zeph crush tries %d", tries)
+		}
+	}
+	return "even out the weights of the failure domains"
 }
 
 // ruleCheckOf returns the code of the health check that flags a PG's mapping as violating its CRUSH rule, or "" if the

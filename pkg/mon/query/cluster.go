@@ -43,7 +43,8 @@ func DF(v *soft.View) *status.DF {
 			MaxAvail: maxAvail(v, &pool, volumes), QuotaBytes: pool.Quota.MaxBytes, QuotaCount: pool.Quota.MaxObjects,
 		}
 		p.Snapshots, p.Clones, p.SnapBytes = len(v.Map.Snaps(pool.ID)), u.Clones, u.InSnapshots()
-		p.Used = status.Share(p.StoredBytes, p.StoredBytes+p.MaxAvail)
+		occupied := cmp.Or(u.Footprint*uint64(pool.ReadsNeed()), p.StoredBytes)
+		p.Used = status.Share(occupied, occupied+p.MaxAvail)
 		r.Pools = append(r.Pools, p)
 	}
 	return r
