@@ -58,7 +58,10 @@ func TestMovedBytes(t *testing.T) {
 	}
 	groups := map[string]string{"reg.3": "1.0", "reg.0": "1.0", "reg.1": "1.0", "reg.2": "1.1", "log.0": "1.0"}
 	size := workload.BodySize
-	for i, want := range []int{size("s.1;") + len("a;b;"), size("before;") + size("s.1;") + size("s.3;") + len("a;b;later;")} {
+	for i, want := range []int{
+		size("s.1;") + len("a;b;"),
+		size("before;") + size("s.1;") + size("s.3;") + len("a;b;later;"),
+	} {
 		if got := m.absences[i].missedBytes(groups, ops); got != uint64(want) {
 			t.Errorf("%v: missed %d bytes, want %d", m.absences[i], got, want)
 		}

@@ -190,7 +190,8 @@ func (r *result) warnOfSpace(w *bufio.Writer) {
 			full = append(full, fmt.Sprintf("%v (%s %%)", o.OSD, o.Used.Percent()))
 		}
 		fmt.Fprintf(w, "WARNING: not enough space on %s: data stops moving to an OSD that is %s %% full, "+
-			"or earlier if it is small\n", render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
+			"or earlier if it is small\n",
+			render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
 	}
 	if r.Unmeasured && !r.Incomplete { // incompleteText is warning enough
 		fmt.Fprintln(w, unmeasuredText)

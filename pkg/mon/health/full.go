@@ -62,7 +62,8 @@ func checkNearFull(v *soft.View) *status.Check {
 	for _, vol := range v.Volumes() {
 		if vol.IsCrowded(v.Map.Ratios().NearFull) {
 			crowded = append(crowded, vol.OSDs...)
-			shared.add("%s share a file system that has only %s free", status.OSDNames(vol.OSDs), units.SizeText(vol.Free))
+			shared.add("%s share a file system that has only %s free",
+				status.OSDNames(vol.OSDs), units.SizeText(vol.Free))
 		}
 	}
 	c := fullCheck(v, crowded, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,

@@ -19,7 +19,8 @@ func spaceAdvice(v *soft.View, ids []osdmap.OSDID) []string {
 	if i := slices.IndexFunc(ids, func(id osdmap.OSDID) bool { return duties[id].CanStartOver() }); i >= 0 {
 		return append(next,
 			fmt.Sprintf("%v is full of obsolete data: its PGs need only %s, and are complete on other OSDs; "+
-				"stop it, and give up its store: zeph osd replace %d --yes", ids[i], units.SizeText(duties[ids[i]].Bytes), ids[i]),
+				"stop it, and give up its store: zeph osd replace %d --yes",
+				ids[i], units.SizeText(duties[ids[i]].Bytes), ids[i]),
 			fmt.Sprintf("then start %v with an empty data directory", ids[i]))
 	}
 	if len(ids) == 0 {
@@ -48,7 +49,8 @@ func growthAdvice(v *soft.View, rules poolRules, ids []osdmap.OSDID) string {
 		return "add OSDs; data will rebalance onto them"
 	}
 	kind, _, _ := strings.Cut(domains[0], " ")
-	return fmt.Sprintf("add an OSD to %s, or add a %s; every %[2]s holds a replica, so a new disk relieves only its own %[2]s",
+	return fmt.Sprintf("add an OSD to %s, or add a %s; "+
+		"every %[2]s holds a replica, so a new disk relieves only its own %[2]s",
 		strings.Join(domains, " and to "), kind)
 }
 

@@ -114,7 +114,7 @@ func TestRuleIsReported(t *testing.T) {
 
 func TestTriesAdvice(t *testing.T) {
 	t.Parallel()
-	for inRule, want := range map[int32]string{100: "crush tries 500", 500: "crush tries 2000", 10_000: "failure domains"} {
+	for inRule, want := range map[int32]string{100: "crush tries 500", 500: "crush tries 2000", 10_000: "domains"} {
 		rule := crush.Rule{Steps: []crush.Step{{Op: crush.OpSetChooseTries, Arg1: inRule}}}
 		m := &crush.Map{Tunables: crush.DefaultTunables(), Rules: []crush.Rule{rule}}
 		if got := triesAdvice(m); !strings.HasSuffix(got, want) {

@@ -272,7 +272,8 @@ func TestMonOkToStop(t *testing.T) {
 // Four empty OSDs of 100 GiB share a file system.
 func TestDFOfSharedFileSystem(t *testing.T) {
 	t.Parallel()
-	for free, want := range map[uint64]uint64{100 * softtest.GiB: 100 * softtest.GiB, 900 * softtest.GiB: 400 * softtest.GiB} {
+	const GiB = softtest.GiB
+	for free, want := range map[uint64]uint64{100 * GiB: 100 * GiB, 900 * GiB: 400 * GiB} {
 		c := softtest.New()
 		for _, b := range c.Beacons {
 			b.Used, b.Volume = 0, wire.Volume{ID: 7, Free: free}

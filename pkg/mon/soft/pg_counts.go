@@ -47,7 +47,8 @@ func (p *PG) keepCounts(old *PG, size int) {
 	case !serves || p.Uncounted: // the primary has not counted yet
 		p.Objects, p.Bytes, p.Clones, p.CloneBytes = old.Objects, old.Bytes, old.Clones, old.CloneBytes
 	}
-	if isMeasuring := p.Uncounted || p.Omap == wire.OmapCounting; isMeasuring && p.Objects == old.Objects && p.Bytes == old.Bytes {
+	isMeasuring := p.Uncounted || p.Omap == wire.OmapCounting
+	if isMeasuring && p.Objects == old.Objects && p.Bytes == old.Bytes {
 		p.Footprint = old.Footprint
 	}
 	if p.Omap == wire.OmapCounting && old.Omap == wire.OmapCounted {

@@ -33,7 +33,8 @@ func TestDutyOfFullOSD(t *testing.T) {
 		s.State, s.Up, s.TooFull = "active+undersized+degraded+remapped+backfill_toofull", at.Up, at.Up[2:]
 		test.edit(s)
 		v := c.View()
-		if d := v.Duties(at.Up[2:])[full]; v.IsClusterFull() != test.stopsWrites || d.CanStartOver() != test.canStartOver {
+		d := v.Duties(at.Up[2:])[full]
+		if v.IsClusterFull() != test.stopsWrites || d.CanStartOver() != test.canStartOver {
 			t.Errorf("%s: %+v", test.name, d)
 		}
 	}
