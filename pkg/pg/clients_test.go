@@ -21,6 +21,8 @@ type testClient struct {
 	seen wire.PGVersion
 	next wire.Cursor // where the last page of a listing ended
 	ops  map[uint64]*clientOp
+
+	sawCorrupt bool // the last read's reply flagged its object as corrupt
 }
 
 // clientOp is a request. It keeps its id when it is resent.
@@ -332,6 +334,7 @@ func (w *world) clientReply(op *clientOp, body any, bulk []byte, failed *wire.Er
 		w.printf("%s: done, version %v", op, b.Version)
 		w.printTimes(b.Times)
 	case *wire.ReadReply:
+		op.c.sawCorrupt = b.Corrupt
 		if n := len(b.Results); n > 0 && b.Results[n-1].Code != 0 {
 			w.printf("%s: %v", op, b.Results[n-1].Code)
 			return

@@ -69,6 +69,8 @@ type locker interface {
 type findingKeeper interface {
 	locker
 	noteOrdered(store.Key, *wire.SubWrite) // a write may resolve a finding
+	noteUnreadable(store.Key, lostFinding)
+	hasTooFewShards(store.Key) bool
 }
 
 // salvaging is the interface through which the queue accesses recovery for an object that is corrupt everywhere.

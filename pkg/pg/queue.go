@@ -230,7 +230,8 @@ func (o *object) retry(op *operation) {
 func (qu *queue) start(o *object, op *operation) outcome {
 	switch {
 	// In a pool of size 1, the intact parts of a corrupt object stay usable unless it is also marked missing (8.6).
-	case qu.recovery.isCorruptEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key) || op.overwritesData(o)):
+	// Ordinary writes leave those parts alone, and clone them for snapshots.
+	case qu.recovery.isCorruptEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)):
 		return replacer{&qu.writer}.start(o, op)
 	case qu.isRejectedHere(o.key):
 		return qu.startRejected(o, op)

@@ -51,6 +51,7 @@ func (qu *queue) endRead(op *operation, a *readResult) {
 	qu.counts.readOps++
 	qu.counts.readBytes += uint64(len(a.bulk)) + a.located
 	a.reply.Times = op.traced.result(qu.now)
+	a.reply.Corrupt = qu.isUnreadable(op.key)
 	op.sections = a.sections
 	qu.endOp(op, &a.reply, a.bulk, nil)
 }
@@ -92,5 +93,12 @@ func (qu *queue) handleReadError(k store.Key, err error) bool {
 	if corruption.Part == store.PartObject && !qu.recovery.isCorruptEverywhere(k) {
 		qu.group.markUnsure(nil)
 	}
-	return qu.recovery.repairOwn(k)
+	if qu.recovery.repairOwn(k) {
+		return true
+	}
+	if qu.iv.Size == 1 {
+		part := corruption.Part
+		qu.writer.scrub.noteUnreadable(k, lostFinding{deep: part != store.PartObject, onlyData: part == store.PartData})
+	}
+	return false
 }

@@ -86,7 +86,7 @@ func (s *scrubber) compareReplicas(k store.Key) {
 			order()
 		}
 	case outlook == noneIntact:
-		in.Why, in.lost = "no replica is intact", true
+		in.Why, in.lost = whyNoneIntact, true
 	case !equalObjects(right):
 		in.Why = "replicas of the same version differ, although all checksums are correct"
 	case s.repair:
@@ -128,7 +128,7 @@ func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
 	}
 }
 
-// makeWholeTogether reports whether an object's corrupt replicas can be combined into an intact object, because every
+// makeWholeTogether reports whether an object's corrupt replicas may add up to an intact object, because every
 // block is intact on at least one of them (8.3).
 func makeWholeTogether(replicas []chunkListing, k store.Key, want wire.PGVersion) bool {
 	var left []wire.PGDamage // corruption common to all replicas seen so far
@@ -147,14 +147,14 @@ func makeWholeTogether(replicas []chunkListing, k store.Key, want wire.PGVersion
 	return some && len(left) == 0
 }
 
-// corruptInBoth returns the corruption that two replicas have in common. There is no way to tell which entries of an
-// omap are corrupt, so any omap corruption counts as overlapping.
+// corruptInBoth returns the corruption that two replicas are known to have in common. A listing does not say which omap
+// entries are corrupt, so only a repair can tell whether the replicas complement each other (H315).
 func corruptInBoth(a, b []wire.PGDamage) []wire.PGDamage {
 	var both []wire.PGDamage
 	for _, x := range a {
 		for _, y := range b {
 			from, to := max(x.Offset, y.Offset), min(x.Offset+x.Length, y.Offset+y.Length)
-			if x.Part == y.Part && (from < to || x.Part != store.PartData.String()) {
+			if x.Part == y.Part && x.Part == store.PartData.String() && from < to {
 				both = append(both, wire.PGDamage{Part: x.Part, Offset: from, Length: to - from})
 			}
 		}

@@ -29,7 +29,7 @@ func (f *findings) add(in *Inconsistency) {
 	}
 	f.left++
 	if in.lost {
-		f.addLost(in.key, lostFinding{in.version, in.deep})
+		f.addLost(in.key, lostFinding{in.version, in.deep, in.onlyData})
 	}
 	if text, err := json.Marshal(in.one()); err == nil && f.listedBytes+len(text) < maxListedBytes {
 		f.listed, f.listedBytes = append(f.listed, *in), f.listedBytes+len(text)+1

@@ -11,25 +11,62 @@ import (
 
 // lostFinding describes an object that the acting OSDs cannot reconstruct.
 type lostFinding struct {
-	version wire.PGVersion // zero if no replica knows it
-	deep    bool           // found by a deep scrub
+	version  wire.PGVersion // zero if no replica knows it
+	deep     bool           // a light scrub may not find it again
+	onlyData bool           // no record or omap is known to be corrupt
 }
 
 // versionOfUnrepairable returns the version of an object for which isUnrepairable holds, or zero if it is unknown.
 func (s *scrubber) versionOfUnrepairable(k store.Key) wire.PGVersion { return s.last.lost[k].version }
 
-// noteOrdered drops such a finding if a write replaces its object.
+// noteUnreadable records that the only replica of an object is corrupt, so that health need not wait for a deep scrub.
+func (s *scrubber) noteUnreadable(k store.Key, found lostFinding) {
+	if lost, isKnown := s.last.lost[k]; isKnown {
+		lost.onlyData = lost.onlyData && found.onlyData
+		s.last.lost[k] = lost
+		return
+	}
+	in := Inconsistency{
+		Object: k.String(), Wrong: []WrongCopy{{OSD: s.cfg.OSD, What: "unreadable"}}, Why: whyNoneIntact,
+		key: k, onlyData: found.onlyData, lost: true, deep: found.deep,
+	}
+	s.last.add(&in)
+	_, isPending := s.result.lost[k]
+	wasPassed := s.isRunning() && !s.keys.first && k.Compare(s.keys.from) <= 0
+	if wasPassed && !isPending { // the running scrub's result will replace the last one
+		s.result.add(&in)
+	}
+	s.own.info.Inconsistent++
+	var t store.Txn
+	s.own.putInfo(&t)
+	s.host.submit(&t, nil)
+}
+
+// noteOrdered drops such a finding if a write replaces all that is corrupt, and passes it on to a clone (H316).
 func (s *scrubber) noteOrdered(k store.Key, sub *wire.SubWrite) {
 	if s.last.left == 0 && s.result.left == 0 && len(s.skipped) == 0 {
 		return
 	}
+	head, isHeadLost := s.result.lost[k.Head()]
+	if !isHeadLost {
+		head, isHeadLost = s.last.lost[k.Head()]
+	}
+	isOnlyReplica := isHeadLost && s.iv.Size == 1
 	isRevert := len(sub.Steps) == 0
 	switch {
-	case isRevert || slices.ContainsFunc(sub.Steps, isRemoval):
+	case isRevert || restores(sub) || slices.ContainsFunc(sub.Steps, isRemoval):
 		s.forgetLost(k)
+	case isOnlyReplica && copiesHead(sub):
+		s.noteUnreadable(k, head)
+	case sub.Steps[0].Op == wire.StepClone: // replaces a corrupt clone that was left unfinished
+		s.forgetLost(k)
+	case isOnlyReplica && !head.onlyData && keepsOmap(sub.Steps): // the corrupt entries remain
 	case replacesData(sub.Steps):
 		wasOnlyData := slices.ContainsFunc(s.last.listed, func(in Inconsistency) bool { return in.key == k && in.onlyData })
-		if s.forgetLost(k) && !wasOnlyData { // a member may still have a corrupt omap
+		mayStayCorrupt := !wasOnlyData && keepsOmap(sub.Steps) && s.hasTooFewShards(k)
+		if mayStayCorrupt { // the finding stands until a repair has tried the omap
+			s.noteCorruptReplica()
+		} else if s.forgetLost(k) && !wasOnlyData { // a member may still have a corrupt omap
 			s.noteCorruptReplica()
 		}
 	}

@@ -52,6 +52,10 @@ func (qu *queue) rejectsSnap(op *operation, snap osdmap.Epoch) bool {
 // startSnapRead is like startRead, for a read at a snapshot. The head's lock covers all of its clones.
 func (qu *queue) startSnapRead(o *object, op *operation) outcome {
 	k, rd, bulk := o.key, op.read, op.bulk
+	clone, isMissing := qu.own.missing.cloneServing(k, rd.Snap)
+	if isMissing && qu.host.checkSnap(rd.Snap) == nil && qu.lister.isLost(clone) {
+		return qu.readLostClone(o, op, clone)
+	}
 	if qu.rejectsSnap(op, rd.Snap) {
 		return finished
 	}
@@ -63,6 +67,30 @@ func (qu *queue) startSnapRead(o *object, op *operation) outcome {
 		o.readers--
 		if !qu.endSnapRead(op, res.(*snapResult)) {
 			o.retry(op)
+		}
+		qu.run(o)
+	})
+	return started
+}
+
+// readLostClone serves the intact parts of a clone that is corrupt everywhere. They were readable until a repair marked
+// the clone as missing, and must stay so (8.10).
+func (qu *queue) readLostClone(o *object, op *operation, clone store.Key) outcome {
+	if o.writers > 0 || !qu.lease.isHeld() {
+		return waiting
+	}
+	o.readers++
+	rd, bulk := op.read, op.bulk
+	qu.host.read(func(r store.Reader) any { return readAtSnap(r, clone.Head(), rd, bulk) }, func(res any) {
+		o.readers--
+		switch a := res.(*snapResult); {
+		case !qu.own.missing.has(clone):
+			o.retry(op)
+		case a.err == nil && a.found.Key == clone && qu.own.missing.needs(clone, a.reply.Version):
+			a.reply.Version, a.reply.Corrupt, op.sections = wire.PGVersion(clone.Clone), true, a.sections
+			qu.endOp(op, &a.reply, a.bulk, nil)
+		default:
+			qu.failOp(op, wire.Damaged.Errorf("object %v: all replicas are corrupt", clone))
 		}
 		qu.run(o)
 	})
@@ -88,6 +116,7 @@ func (qu *queue) endSnapRead(op *operation, a *snapResult) bool {
 		qu.counts.readOps++
 		qu.counts.readBytes += uint64(len(a.bulk)) + a.located
 		a.reply.Times, op.sections = op.traced.result(qu.now), a.sections
+		a.reply.Corrupt = qu.isUnreadable(a.found.Key)
 		qu.endOp(op, &a.reply, a.bulk, nil)
 	case qu.handleReadError(k, a.err):
 		return false

@@ -9,8 +9,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// whyTooFewShards is a scrub's finding about an object that cannot be decoded.
-const whyTooFewShards = "too few shards are intact"
+// A scrub's findings about an object that it cannot repair.
+const (
+	whyNoneIntact   = "no replica is intact"
+	whyTooFewShards = "too few shards are intact"
+)
 
 // reportUnreadable describes the objects that the primary knows it cannot serve, so that health can name one of them,
 // and tell corruption from an OSD that is down.
@@ -41,6 +44,21 @@ func (p *primary) reportUnreadable() wire.UnreadableObjects {
 		}
 	}
 	return u
+}
+
+// isUnreadable reports whether reportUnreadable counts an object as corrupt.
+func (qu *queue) isUnreadable(k store.Key) bool {
+	return qu.recovery.isCorruptEverywhere(k) || qu.writer.scrub.hasTooFewShards(k)
+}
+
+// hasTooFewShards reports whether the last scrub found that an object cannot be decoded.
+func (s *scrubber) hasTooFewShards(k store.Key) bool {
+	for i := range s.last.listed {
+		if in := &s.last.listed[i]; in.key == k {
+			return in.Why == whyTooFewShards
+		}
+	}
+	return false
 }
 
 // tallyUnfound divides the unfound objects into those whose replicas are corrupt, and the rest.

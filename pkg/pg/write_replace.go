@@ -9,7 +9,7 @@ import (
 )
 
 // replacer serves the operations on an object that is corrupt everywhere (8.10). Once the object is lost for certain,
-// a write that does not depend on its data succeeds. So does a read of its record, from which clients build conditions.
+// a write that does not depend on its data succeeds. So does a read of what the primary still has intact.
 type replacer struct{ *writer }
 
 // start starts the operation at the head of such an object's queue.
@@ -21,8 +21,8 @@ func (rp replacer) start(o *object, op *operation) outcome {
 		}
 		return rp.checkResend(&write{op: op})
 	}
-	if !op.mayIgnoreData() {
-		return rp.reject(op, "")
+	if op.write != nil && !mayIgnoreData(op.write.Steps) {
+		return rp.reject(op, ", so it must be emptied or removed before a partial write or a large put")
 	}
 	switch isLost, unasked := salvager.proveLost(o.key); {
 	case len(unasked) > 0:
@@ -77,24 +77,12 @@ func (rp replacer) reject(op *operation, detail string) outcome {
 	if op.write != nil && op.write.Resend { // an earlier attempt may have been executed
 		code = wire.Forgotten
 	}
-	err := code.Errorf("object %v: all replicas are corrupt%s", op.key, detail)
-	err.Replaceable, _ = rp.recovery.salvager().proveLost(op.key)
-	return rp.queue.failOp(op, err)
+	return rp.queue.failOp(op, code.Errorf("object %v: all replicas are corrupt%s", op.key, detail))
 }
 
-// mayIgnoreData reports whether an operation might succeed without the current data of its object.
-func (op *operation) mayIgnoreData() bool {
-	if op.read != nil {
-		return op.read.Snap != 0 || !slices.ContainsFunc(op.read.Steps, readsContent)
-	}
-	steps := op.write.Steps
+// mayIgnoreData reports whether a write might succeed without the current data of its object.
+func mayIgnoreData(steps []wire.Step) bool {
 	return !comparesContent(steps) && (replacesData(steps) || slices.ContainsFunc(steps, usesSnapshot))
-}
-
-// overwritesData reports whether an operation is a write that replaces the data of an object with an intact record.
-func (op *operation) overwritesData(o *object) bool {
-	hasRecord := (o.known || op.remains != nil) && !o.proj.corrupt
-	return op.write != nil && hasRecord && !comparesContent(op.write.Steps) && replacesData(op.write.Steps)
 }
 
 // readsContent reports whether a step of a read needs more than the object's record.
@@ -124,7 +112,7 @@ func keepsOmap(steps []wire.Step) bool {
 	return !slices.ContainsFunc(steps, func(s wire.Step) bool { return isRemoval(s) || s.Op == wire.StepClearOmap })
 }
 
-// read serves a read of the record, or of a snapshot that is older than the corrupt version.
+// read serves a read of the intact parts, or of a snapshot that is older than the corrupt version.
 func (rp replacer) read(o *object, op *operation) outcome {
 	qu, left, snap := rp.queue, op.remains, op.read.Snap
 	switch {
@@ -135,10 +123,32 @@ func (rp replacer) read(o *object, op *operation) outcome {
 		return rp.reject(op, "")
 	case !qu.lease.isHeld():
 		return waiting
+	case slices.ContainsFunc(op.read.Steps, readsContent):
+		return rp.readContent(o, op)
 	}
 	info := store.Info{Size: left.record.size, Version: store.Version(left.version), Modified: left.record.modified}
 	qu.endRead(op, readSteps(&pulledCopy{info: info, attrs: left.record.attrs}, o.key, op.read.Steps, op.bulk, false))
 	return finished
+}
+
+// readContent serves a read from the primary's replica, so that users can save what is intact before they give it up.
+func (rp replacer) readContent(o *object, op *operation) outcome {
+	k, steps, bulk, version := o.key, op.read.Steps, op.bulk, op.remains.version
+	readsData := slices.ContainsFunc(steps, func(s wire.Step) bool { return s.Op == wire.StepRead })
+	if readsData && !rp.own.backend.storesCopies() {
+		return rp.reject(op, "")
+	}
+	o.readers++
+	rp.host.read(func(r store.Reader) any { return readSteps(r, k, steps, bulk, false) }, func(res any) {
+		o.readers--
+		if a := res.(*readResult); a.err == nil && a.reply.Version == version {
+			rp.queue.endRead(op, a)
+		} else {
+			rp.reject(op, "")
+		}
+		rp.queue.run(o)
+	})
+	return started
 }
 
 // replace is like startWrite. It evaluates the write against the object's remains.
@@ -146,8 +156,8 @@ func (rp replacer) replace(o *object, op *operation) outcome {
 	o.proj, o.known = op.remains.record, true
 	defer func() { o.known = false }()
 	out := rp.orderAfter(&write{key: o.key, obj: o, op: op},
-		rp.checkResend, rp.repeatUnlogged, rp.checkReady, rp.plan, rp.checkOmap, rp.carryOver, rp.checkMembers,
-		rp.awaitRoom, rp.backend.encode, rp.throttle, rp.giveUp)
+		rp.checkResend, rp.repeatUnlogged, rp.checkReady, rp.plan, rp.checkOmap, rp.checkSnapshots, rp.carryOver,
+		rp.checkMembers, rp.awaitRoom, rp.backend.encode, rp.throttle, rp.giveUp)
 	if out == onlyReads {
 		return rp.queue.replyAsRead(o, op)
 	}
@@ -167,6 +177,23 @@ func (rp replacer) checkReady(w *write) outcome {
 	return undecided
 }
 
+// checkSnapshots rejects a replacement that discards an omap which a snapshot should keep. The snapshot gets only a
+// loss marker, so the intact entries would be gone, and perhaps intact data too. Only a removal may do that (H315).
+func (rp replacer) checkSnapshots(w *write) outcome {
+	left, steps := w.op.remains, w.sub.Steps
+	storesData := slices.ContainsFunc(steps, func(s wire.Step) bool {
+		return s.Op == wire.StepWriteFull || s.Op == wire.StepWrite || s.Op == wire.StepTruncate
+	})
+	mayHaveOmap := !left.record.corrupt && (!left.isLocal || left.record.rows > 0)
+	if storesData && mayHaveOmap && !keepsOmap(steps) && rp.host.isInSnapshot(w.key, left.version) {
+		return rp.reject(w.op, ", and a snapshot would lose its omap; "+saveAndRemove)
+	}
+	return undecided
+}
+
+// saveAndRemove is the way out if a replacement would destroy something that is intact.
+const saveAndRemove = "save what you can still read, and then remove the object with zeph rm"
+
 // carryOver makes a write independent of what the members have stored: it first removes the object, and recreates its
 // attributes and omap. That is unnecessary if the primary has them, and can push the result to the other members.
 func (rp replacer) carryOver(w *write) outcome {
@@ -178,12 +205,9 @@ func (rp replacer) carryOver(w *write) outcome {
 	case left.omap == omapInPlace:
 		return undecided
 	case keeps && left.omap == omapUnreadable:
-		err := wire.Damaged.Errorf("object %v: all replicas are corrupt, including its omap, so a write has to clear "+
-			"the omap or remove the object", w.key)
-		err.OmapLost = true
-		return rp.queue.failOp(w.op, err)
+		return rp.reject(w.op, ", and a put cannot keep its corrupt omap; "+saveAndRemove)
 	case keeps && left.omap == omapTooLarge:
-		return rp.reject(w.op, ", and its omap is too large to keep; remove it first")
+		return rp.reject(w.op, ", and its omap is too large to keep; "+saveAndRemove)
 	}
 	if older := rp.cannotReplace(w); len(rp.iv.Acting)-len(older) < int(rp.pool.K) {
 		return rp.reject(w.op, "; remove it first, or upgrade "+namesOf(older))

@@ -174,8 +174,10 @@ type Error struct {
 	Final bool `cbor:"58,keyasint,omitzero"` // no attempt with this request id has taken effect, or ever will
 
 	// With the code "damaged", the write would replace a corrupt object if it also cleared the unreadable omap.
+	// Only release 0.9 sets it. Clearing the omap also destroys its intact entries.
 	OmapLost bool `cbor:"80,keyasint,omitzero"`
 	// With the code "damaged", the object is lost for certain, and accepts a write that replaces all of its data.
+	// Only release 0.9 sets it.
 	Replaceable bool `cbor:"81,keyasint,omitzero"`
 
 	// The request needs a key, although the cluster may serve other requests without one. Unlike Keys, it does not

@@ -33,6 +33,8 @@ type ReadReply struct {
 	Snap osdmap.Epoch `cbor:"7,keyasint,omitzero"`
 	// The last step's data is omitted: fetch it from these OSDs, which have the data shards, starting with shard 1.
 	Holders []osdmap.OSDID `cbor:"8,keyasint,omitempty"`
+	// The results are intact, but another part of the object is known to be corrupt beyond repair.
+	Corrupt bool `cbor:"9,keyasint,omitzero"`
 }
 
 // AppendCBOR appends the body's encoding to b.
@@ -94,6 +96,7 @@ func (r *ReadReply) AppendCBOR(b []byte) []byte {
 			m.b = appendInt(m.b, int64(id))
 		}
 	}
+	m.ifTrue(9, r.Corrupt)
 	return m.b
 }
 
@@ -127,6 +130,8 @@ func (r *ReadReply) scan(b []byte) bool {
 					s.decline()
 				}
 			}
+		case 9:
+			r.Corrupt = s.bool()
 		default:
 			s.decline()
 		}

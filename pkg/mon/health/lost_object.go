@@ -97,8 +97,14 @@ func (o userObject) advice() (next []string) {
 	case o.namespace == "" && s3StateName.MatchString(o.name):
 		next = append(next, fmt.Sprintf("if an S3 gateway uses the pool, leave %s alone, and %s", o.arguments(), restore))
 	}
-	return append(next, fmt.Sprintf("if you have a copy, write it again: zeph put %s FILE", o.arguments()),
-		"or remove it: zeph rm "+o.arguments())
+	next = append(next, fmt.Sprintf("if you have a copy, write it again: zeph put %s FILE", o.arguments()))
+	if !o.isChunk {
+		next = append(next,
+			fmt.Sprintf("if that copy is larger than 4 MiB: zeph put %[1]s /dev/null && zeph put %[1]s FILE",
+				o.arguments()),
+			"if a put does not help, its omap is corrupt: save what you can still read, and then remove it")
+	}
+	return append(next, "or remove it: zeph rm "+o.arguments())
 }
 
 // maxAdvisedObjects limits the objects that one check gives commands for. The others follow as these are resolved.

@@ -60,7 +60,8 @@ func checkUnfound(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 		}
 		c.Next = append(c.Next,
 			fmt.Sprintf(
-				"delete the objects, so that you can write them again from a backup: zeph pg unfound delete %v", first))
+				"or delete all of the PG's unfound objects, with their attributes and omaps: zeph pg unfound delete %v",
+				first))
 		return c
 	}
 	if pool.K > 0 {
