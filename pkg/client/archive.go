@@ -25,9 +25,13 @@ type ArchiveOptions struct {
 	// Failures that concern the whole pool or stream always stop it.
 	Done func(err error) error
 
-	// Unreadable, if not nil, makes Export report to it each object that fails, instead of recording that in the archive.
-	// The archive then looks complete, so the caller must keep the record. Import ignores it.
+	// Unreadable, if not nil, makes Export report to it each object that fails. The archive then looks complete unless
+	// it is read with ReportUnsaved, so the caller must keep the record. Import ignores it.
 	Unreadable func(namespace, name string)
+
+	// ReportUnsaved makes Import and VerifyArchive count the objects that the export passed to Unreadable as failures.
+	// Export ignores it.
+	ReportUnsaved bool
 
 	// RiskStaleObjects lets Import and VerifyArchive read on after a long gap in an archive that has also lost its end.
 	// If the pool stored one of its own archives as an object, and that object started in the gap, they may then take

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"zeph/pkg/wire"
 )
@@ -54,8 +53,8 @@ type MetadataLoss uint8
 
 // The losses that a Put reports. The zero value means that nothing was lost.
 const (
-	LostOmap MetadataLoss = iota + 1
-	LostAll               // the attributes and the omap
+	LostOmap MetadataLoss = iota + 1 // no longer reported, because Put never discards an omap whose record is intact
+	LostAll                          // the attributes and the omap
 )
 
 // String describes the loss, or returns "" if there was none.
@@ -76,34 +75,42 @@ func (l *MetadataLoss) note(loss MetadataLoss) {
 	}
 }
 
-// orWithoutOmap sends steps that replace the data of the object whose record is h. If the OSD rejects them because they
-// would keep an omap that is corrupt everywhere, it sends them again and clears that omap.
-func (o *PutOptions) orWithoutOmap(h *head, s steps, write func(steps) (*wire.WriteReply, error)) (*wire.WriteReply, error) {
-	reply, err := write(s)
-	if rejected, ok := errors.AsType[*wire.Error](err); !ok || !rejected.OmapLost || errors.Is(err, ErrUnknown) {
-		return reply, err
+// Probe returns ErrDamaged if the cluster knows that part of an object is corrupt beyond repair, or if a chunk is
+// missing. It sends one request per chunk but reads no data, so it does not discover new corruption.
+func (p Pool) Probe(ctx context.Context, name string) error {
+	h, _, err := p.readHead(ctx, name)
+	if err == nil && !h.exists() {
+		err = ErrNotFound
 	}
-	reply, err = write(all(h.unchanged(), step(wire.StepClearOmap), s))
 	if err == nil {
-		o.lost.note(LostOmap)
+		err = p.probe(ctx, name, h)
 	}
-	return reply, err
+	if err != nil {
+		return p.wrap("check", name, err)
+	}
+	return nil
 }
 
-// writeNoteOver is like writeNote, for the object whose record is h. An object that is corrupt everywhere accepts the
-// note only in a write that discards its data. It then gets a manifest whose chunks do not exist, so that reads keep
-// failing until the put commits.
-func (s *stripedPut) writeNoteOver(ctx context.Context, h *head, first steps) error {
-	err := s.writeNote(ctx, first)
-	rejected, ok := errors.AsType[*wire.Error](err)
-	if !ok || !rejected.Replaceable || !h.stored || errors.Is(err, ErrUnknown) {
+// probe is like Probe, for the object whose record is h.
+func (p Pool) probe(ctx context.Context, name string, h *head) error {
+	if h.corrupt {
+		return wire.Damaged.Errorf("part of it is corrupt beyond repair")
+	}
+	if h.manifest == nil {
+		return nil
+	}
+	return p.eachChunk(ctx, name, h.manifest, func(ctx context.Context, chunk string, i uint64) error {
+		reply, _, err := p.chunks().read(ctx, chunk, step(wire.StepStat))
+		if err == nil && reply.Corrupt {
+			return wire.Damaged.Errorf("chunk %d is corrupt beyond repair", i)
+		}
+		if !errors.Is(err, ErrNotFound) {
+			return err
+		}
+		now, _, err := p.readHead(ctx, name)
+		if err == nil && now.version == h.version { // otherwise a concurrent write may have removed the chunk
+			return wire.Damaged.Errorf("chunk %d is missing", i)
+		}
 		return err
-	}
-	discard := all(h.unchanged(), writeFull(nil))
-	if h.manifest == nil && h.size > 0 {
-		none := manifest{Generation: strings.Repeat("0", len(s.gen)), Size: h.size, PieceSize: PieceSize}
-		discard = all(discard, setXattr(attrKind, []byte(kindStriped)), setXattr(attrManifest, none.encode()), setXattr(attrSum, nil))
-	}
-	_, err = s.opt.orWithoutOmap(h, discard, func(first steps) (*wire.WriteReply, error) { return nil, s.writeNote(ctx, first) })
-	return err
+	})
 }

@@ -117,6 +117,7 @@ func compareListed(ctx context.Context, pools [2]Pool, pair [2]*wire.Listed) (*C
 		switch {
 		case err == nil:
 			found[i] = &c.Object
+			unreadable = unreadable || c.head.corrupt
 		case errors.Is(err, ErrDamaged), errors.Is(err, ErrChanged) && ctx.Err() == nil:
 			found[i], unreadable = &c.Object, true
 		case !errors.Is(err, ErrNotFound):

@@ -168,6 +168,7 @@ func (e *exporter) write(ctx context.Context, x *exported) error {
 	if err != nil {
 		if e.unreadable != nil {
 			e.unreadable(x.Namespace, x.Name)
+			e.w.AddUnsaved(x.Namespace, x.Name)
 		} else if err := e.w.Omit(x.Namespace, x.Name, err); err != nil {
 			return err
 		}

@@ -87,6 +87,7 @@ type head struct {
 	attrs    []wire.Pair // user attributes
 
 	importing string // value of attrImport; empty if the record does not have it
+	corrupt   bool   // see Info.Corrupt
 }
 
 // exists reports whether the object exists from the user's point of view.
@@ -116,6 +117,7 @@ func (p Pool) readHead(ctx context.Context, name string, more ...steps) (*head, 
 		return nil, answer{}, err
 	}
 	h := &head{stored: true, kind: kindPlain, version: reply.Version, size: reply.Size, modified: time.UnixMilli(int64(reply.Modified))}
+	h.corrupt = reply.Corrupt
 	if err := h.setAttrs(attrs.Pairs); err != nil {
 		return nil, answer{}, err
 	}

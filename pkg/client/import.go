@@ -105,16 +105,17 @@ func readArchive(ctx context.Context, in io.Reader, opt *ArchiveOptions, im *imp
 		err = run.next(ctx)
 		if lost, ok := errors.AsType[*archive.Lost](err); ok {
 			err = nil
-			if lost.Name == "" {
-				run.report(lost, nil)
-			} else if opt.selects(lost.Namespace, lost.Name) {
-				run.report(Pool{name: cmp.Or(r.Info.Pool, "?"), ns: lost.Namespace}.wrap("read", lost.Name, lost), nil)
-			}
+			run.reportLost(lost)
 		} else if err == archive.ErrRetracted {
 			err = nil
 		}
 	}
 	run.team.wait()
+	if opt.ReportUnsaved {
+		for _, lost := range r.Unsaved() {
+			run.reportLost(lost)
+		}
+	}
 	if err == io.EOF || ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
@@ -125,6 +126,15 @@ func readArchive(ctx context.Context, in io.Reader, opt *ArchiveOptions, im *imp
 func (run *archiveRun) report(err error, count func(*ArchiveResult)) {
 	if err := run.add(err, count); err != nil {
 		run.stop(err)
+	}
+}
+
+// reportLost records that the archive cannot provide an object, unless that object is known not to be selected.
+func (run *archiveRun) reportLost(lost *archive.Lost) {
+	if lost.Name == "" {
+		run.report(lost, nil)
+	} else if run.opt.selects(lost.Namespace, lost.Name) {
+		run.report(Pool{name: cmp.Or(run.r.Info.Pool, "?"), ns: lost.Namespace}.wrap("read", lost.Name, lost), nil)
 	}
 }
 

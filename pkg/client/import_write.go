@@ -86,7 +86,7 @@ func (w *objectWriter) writeStriped(ctx context.Context, h *head, r io.Reader) e
 	if err != nil {
 		return err
 	}
-	err = s.writeNoteOver(ctx, h, announce)
+	err = s.writeNote(ctx, announce)
 	var m *manifest
 	if err == nil {
 		m, err = s.store(ctx, first.bytes, r)

@@ -47,12 +47,17 @@ type Info struct {
 	Lost      bool   // the snapshot has lost the object; only set by a listing, together with an error
 
 	Discarded MetadataLoss `json:",omitzero"` // only set by a Put that has replaced a corrupt object
+	// Part of the object is known to be corrupt beyond repair. Listings do not set it, and chunks need Pool.Probe.
+	Corrupt bool `json:",omitzero"`
 }
 
 // Put stores the contents of r as an object. If the object exists, Put replaces its data and keeps its attributes and
-// omap. That includes an object that is corrupt on every replica, unless an OSD that is down may have it intact.
-// Info.Discarded then says what could not be kept. If even its record is corrupt, only an unconditional Put succeeds,
-// and it removes the object first.
+// omap.
+//
+// Put also replaces an object that is corrupt on every replica. It returns ErrDamaged and changes nothing if an OSD
+// that is down may have the object intact, if it cannot keep the intact entries of a corrupt omap, or if it cannot add
+// the marker of a large Put (see below); in the last case, put empty data first. If even the record is corrupt, only an
+// unconditional Put succeeds. It removes the object first, and sets Info.Discarded.
 //
 // Put is atomic at any size: readers see either the old data or the new data, even if this process crashes. Large
 // objects are streamed, with only a few chunks in memory at a time.
@@ -250,7 +255,7 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 		if err := opt.checkConditions(h); err != nil {
 			return Info{}, err
 		}
-		reply, err := opt.orWithoutOmap(h, w.overHead(h, &r), write)
+		reply, err := write(w.overHead(h, &r))
 		if err == nil {
 			if h.manifest != nil {
 				p.removeChunks(ctx, name, h.manifest)

@@ -40,6 +40,9 @@ func (p Pool) Rollback(ctx context.Context, name string, snap Pool, opt PutOptio
 		case len(opt.Xattrs) > 0:
 			return p.rollBackByCopy(ctx, name, snap, was, now, opt)
 		case was.version == now.version:
+			if err := p.probe(ctx, name, now); err != nil { // the snapshot shares the corruption
+				return Info{}, p.wrap("roll back", name, err)
+			}
 			return now.info(name), nil
 		}
 		info, err := p.restore(ctx, name, snap, was, now, opt.guard(now, &r), &opt)
@@ -59,7 +62,8 @@ func (p Pool) Rollback(ctx context.Context, name string, snap Pool, opt PutOptio
 }
 
 // Differs reports whether Rollback would change an object. It compares the content, on the OSD. If that OSD runs
-// release 0.3, every object that has been written since the snapshot counts as different.
+// release 0.3, every object that has been written since the snapshot counts as different. So does an object that
+// is known to be corrupt.
 func (p Pool) Differs(ctx context.Context, name string, snap Pool) (bool, error) {
 	snap.ns = p.ns
 	was, err := p.readHeadAt(ctx, name, snap)
@@ -67,17 +71,14 @@ func (p Pool) Differs(ctx context.Context, name string, snap Pool) (bool, error)
 		return false, p.wrap("compare", name, err)
 	}
 	now, _, err := p.readHead(ctx, name)
-	if err == nil && (!was.exists() || !now.exists() || was.version == now.version) {
+	if err == nil && (!was.exists() || !now.exists()) {
 		return was.exists() != now.exists(), nil
 	}
-	if err == nil {
+	if err == nil && was.version != now.version {
 		_, _, err = p.write(ctx, name, snap.stepAt(wire.StepMatchesSnap))
 	}
-	if err == nil && was.manifest != nil {
-		err = p.eachChunk(ctx, name, was.manifest, func(ctx context.Context, chunk string, _ uint64) error {
-			_, _, err := p.chunks().read(ctx, chunk, step(wire.StepStat))
-			return err
-		})
+	if err == nil {
+		err = p.probe(ctx, name, now)
 	}
 	switch {
 	case err == nil:

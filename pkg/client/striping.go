@@ -86,7 +86,7 @@ func (s *stripedPut) addNote(ctx context.Context) error {
 		default: // the remaining conditions are checked at commit time, in finish
 			list = []steps{step(wire.StepExists)}
 		}
-		if err = s.writeNoteOver(ctx, h, all(list...)); err == nil {
+		if err = s.writeNote(ctx, all(list...)); err == nil {
 			return nil
 		}
 		if err := r.retry(ctx, err); err != nil {

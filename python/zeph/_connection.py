@@ -82,6 +82,7 @@ class Reply:
     modified: Optional[datetime.datetime]       # None after a write
     parts: list[bytes]                          # the data read by each step
     unverified: bool = False                    # the last part is the whole object, and its checksum must be checked
+    corrupt: bool = False                       # another part of the object is known to be corrupt beyond repair
 
 
 @dataclasses.dataclass
@@ -210,7 +211,8 @@ class Connection:
             parts.append(bytes(bulk[at:at + n]))
             at += n
         _buffers.recycle(bulk)
-        return Reply(_version(body.get(1)), body.get(2) or 0, _time(body.get(3)), parts, verifies and bool(body.get(6)))
+        return Reply(_version(body.get(1)), body.get(2) or 0, _time(body.get(3)), parts,
+                     unverified=verifies and bool(body.get(6)), corrupt=bool(body.get(9)))
 
     def write(self, pool: int, namespace: str, name: str, steps: Sequence[Step]) -> Reply:
         """Executes writes and conditions on an object, at most once."""

@@ -195,25 +195,13 @@ def _put_plain(records: Records, name: str, data: memoryview, conditions: Condit
             if record.manifest:
                 todo.append(Step(Op.REMOVE_XATTR, name=MANIFEST))
         try:
-            version = _overwrite(records, name, record, todo)
+            version = records.write(name, *todo)
         except Error as error:
             retries.after(error)
             continue
         if record.manifest:
             remove_pieces(records, name, record.manifest)
         return done(version)
-
-
-def _overwrite(records: Records, name: str, record: Record, todo: list[Step]) -> Version:
-    """Sends steps that replace an object's data. If its omap is corrupt everywhere, it clears that too, with a warning."""
-    try:
-        return records.write(name, *todo)
-    except Damaged as error:
-        if not error.omap_lost:
-            raise
-    version = records.write(name, record.unchanged(), Step(Op.CLEAR_OMAP), *todo)
-    logging.getLogger("zeph").warning("zeph: the omap of %r was corrupt, and is lost", name)
-    return version
 
 
 class StripedPut:
@@ -290,26 +278,10 @@ class StripedPut:
             else:
                 todo = [Step(Op.EXISTS)]
             try:
-                self._noted = self._write_note(record, todo, note)
+                self._noted = self._records.write(self._name, *todo, note)
                 return
             except Error as error:
                 retries.after(error)
-
-    def _write_note(self, record: Record, guard: list[Step], note: Step) -> Version:
-        """Writes the note. An object that is corrupt everywhere accepts it only in a write that discards its data.
-
-        The object then gets a manifest whose chunks do not exist, so that reads keep failing until the switch.
-        """
-        try:
-            return self._records.write(self._name, *guard, note)
-        except Damaged as error:
-            if not error.replaceable or not record.stored:
-                raise
-        todo = [record.unchanged(), steps.with_data(Op.WRITE_FULL, b""), note]
-        if record.manifest is None and record.size:
-            none = Manifest("0" * len(self._generation), record.size, PIECE, "")
-            todo += [steps.set_xattr(KIND, STRIPED), steps.set_xattr(MANIFEST, none.encode()), steps.set_xattr(SUM, b"")]
-        return _overwrite(self._records, self._name, record, todo)
 
     def _store_piece(self, i: int, data: memoryview) -> None:
         self._records.pieces().write(piece_name(self._generation, i, self._name), steps.with_data(Op.WRITE_FULL, data),

@@ -69,6 +69,7 @@ class Record:
     sum: str = ""                # checksum; empty if unknown
     notes: dict[str, bytes] = field(default_factory=dict)  # puts in progress
     xattrs: dict[str, bytes] = field(default_factory=dict)  # the attributes that users have set
+    corrupt: bool = False        # see Info.corrupt
 
     @property
     def exists(self) -> bool:
@@ -140,6 +141,7 @@ class Records:
         if reply.unverified and checksum(reply.parts[-1]).encode() != attributes.get(SUM):
             return self.look(name, *more[:-1], replace(more[-1], verifies=False))   # the OSD can then repair it
         record = Record(stored=True, kind=PLAIN, version=reply.version, size=reply.size, modified=reply.modified)
+        record.corrupt = reply.corrupt
         for key, value in attributes.items():
             if key == KIND:
                 record.kind, record.has_kind = value, True

@@ -68,6 +68,8 @@ def rollback(records: Records, snapshot: Records, name: str) -> Stored | None:
         except Damaged:
             _put.remove_corrupt(records, name)
             now = records.look(name)[0]
+        if was.version == now.version and now.corrupt:
+            raise Damaged("the snapshot has the same corrupt version")
         try:
             version = now.version if was.version == now.version else _restore(records, name, snapshot.snap, was, now, retries)
             return Stored(was.size, version, was.sum, was.manifest is not None)

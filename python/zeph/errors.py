@@ -100,6 +100,7 @@ class Damaged(Failed):
     """The object's data is corrupt, or part of it is missing."""
 
     names: tuple[str, ...] = ()  #: after a listing: the objects skipped because their records are corrupt
+    # Only OSDs of release 0.9 set these two.
     replaceable: bool = False  #: the object is lost for certain, and accepts a write that replaces all of its data
     omap_lost: bool = False  #: such a write also has to clear the omap, which is unreadable
 

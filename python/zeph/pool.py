@@ -36,6 +36,7 @@ class Info:
     modified: datetime | None   #: None after a put
     striped: bool = False       #: the object is stored in several chunks
     sum: str = ""               #: hexadecimal xxhash64 of the data; empty if unknown
+    corrupt: bool = False       #: part of it is known to be corrupt beyond repair; not set for chunks or by listings
 
 
 class Pool:
@@ -446,4 +447,5 @@ def _stored(name: str, done: Stored) -> Info:
 
 
 def _info(name: str, record: Record) -> Info:
-    return Info(name, record.size, record.version, record.modified, record.manifest is not None, record.sum)
+    return Info(name, record.size, record.version, record.modified, record.manifest is not None, record.sum,
+                record.corrupt)

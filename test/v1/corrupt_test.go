@@ -53,12 +53,14 @@ func TestCorruptEverywhere(t *testing.T) {
 
 	zeph("rm", "demo/removed", "demo/intact")
 	put("replaced", small)
+	c.fails(c.command(now.zeph(), "put", "demo/grown", filepath.Join(dir, "striped")), "must be emptied or removed")
+	zeph("put", "demo/grown", os.DevNull)
 	put("grown", large)
 	put("striped", large)
 	for _, p := range []programs{old, now} { // the current one brings back "intact", and leaves the new objects alone
 		c.fails(c.command(p.zeph(), "backup", "restore", generations[1], "--pool", "demo", "--overwrite"), "demo/restored")
 	}
-	zeph("pool", "import", filepath.Join(generations[0], "demo.tar"), "demo", "--prefix", "restored", "--overwrite")
+	zeph("pool", "import", filepath.Join(generations[0], "demo.tar"), "demo", "--object", "restored", "--overwrite")
 	delete(content, "removed")
 	for name, want := range content {
 		if !bytes.Equal(zeph("cat", "demo/"+name), want) {

@@ -192,7 +192,8 @@ func (c *comparison) find(ctx context.Context, candidate client.Pool, bucket, na
 		return missing, nil
 	}
 	otherSum := original.Sum != "" && copied.Sum != "" && original.Sum != copied.Sum
-	if otherSum || original.Size != copied.Size {
+	onlyCopyIsCorrupt := copied.Corrupt && !original.Corrupt
+	if otherSum || onlyCopyIsCorrupt || original.Size != copied.Size {
 		c.differs.Store(true)
 		return missing, nil
 	}

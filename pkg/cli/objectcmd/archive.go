@@ -17,6 +17,7 @@ import (
 	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/backup"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
@@ -73,7 +74,8 @@ func (j *archiveJob) start(what string, total int64) *app.Progress {
 		bar.Label(fmt.Sprintf("%s: %s,", what, objectsText(done)))
 		switch {
 		case errors.Is(err, client.ErrExists):
-			err = cmdline.WithAdvice(err, "to replace the objects that differ: zeph pool import FILE POOL --overwrite; to keep them, use --skip-existing")
+			err = cmdline.WithAdvice(err,
+				"to replace the objects that differ, add --overwrite; to keep them, use --skip-existing")
 		case errors.Is(err, client.ErrChanged):
 			err = cmdline.WithAdvice(err, "read from a snapshot instead: zeph snap create POOL SNAP, and add --snap SNAP; or pause the writers")
 		}
@@ -250,10 +252,14 @@ func keepArchive(f *localfile.Output, file string, incomplete bool) error {
 
 func importCommand(a *app.App) *cobra.Command {
 	var dryRun bool
+	var object string
 	cmd, j := archiveCommand(a, "import FILE|- POOL", "Restore objects from an archive into a pool", cmdline.ArgRange(1, "FILE", "POOL"),
 		func(cmd *cobra.Command, j *archiveJob, args []string) error {
 			if len(args) < 2 && !dryRun {
 				return cmdline.Usagef(cmd, "POOL is missing")
+			}
+			if err := j.selectObject(cmd, client.UnquoteName(object)); err != nil {
+				return err
 			}
 			in, err := openInput(cmd.Context(), a, args[0])
 			if errors.Is(err, os.ErrNotExist) && len(args) == 2 && isLocal(args[1]) {
@@ -286,11 +292,29 @@ does without it. That is safe unless the pool held one of its own archives as an
 or removed objects inside that one may then be restored. If in doubt, import into a new pool.`
 	cmd.Example = "  zeph pool import demo.tar copy\n  zeph pool import demo.tar --dry-run\n" +
 		"  zstd -dc demo.tar.zst | zeph pool import - demo --prefix photos/ --overwrite"
+	j.opt.ReportUnsaved = true
+	cmd.Flags().StringVar(&object, "object", "",
+		"only the object with exactly this `NAME`, in the default namespace unless --namespace is given")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only verify the archive; this needs no cluster")
 	cmd.Flags().BoolVar(&j.opt.RiskStaleObjects, "risk-stale-objects", false,
 		"read past a long gap although the archive's end is lost, which may restore outdated or removed objects")
 	j.addOverwrite(cmd)
 	return cmd
+}
+
+// selectObject applies --object. Unlike --prefix, it never covers several namespaces.
+func (j *archiveJob) selectObject(cmd *cobra.Command, object string) error {
+	switch {
+	case !cmd.Flags().Changed("object"):
+		return nil
+	case object == "":
+		return cmdline.Usagef(cmd, "--object needs a name")
+	case cmd.Flags().Changed("prefix"):
+		return cmdline.Usagef(cmd, "--object and --prefix are mutually exclusive")
+	}
+	j.opt.Namespace = new(client.UnquoteName(j.namespace))
+	j.opt.Exclude = func(_, name string) bool { return name != object }
+	return nil
 }
 
 // seekable is a file that is read through a progress counter.
@@ -316,8 +340,16 @@ func (j *archiveJob) read(in *input, verb string, out archiveResult, work func(i
 		r = seekable{r, in.file, bar}
 	}
 	res, err := work(r)
-	if err == nil && res.Objects+res.Identical+res.Skipped == 0 && (j.opt.Prefix != "" || j.opt.Namespace != nil) {
-		err = errors.New("no object in the archive matches --prefix or --namespace")
+	isFiltered := j.opt.Prefix != "" || j.opt.Namespace != nil
+	if err == nil && in.file != nil {
+		err = backup.CheckArchive(in.path)
+		if err != nil && isFiltered { // the missing objects may not be among the selected ones
+			j.a.Warn("%s: %s", name, render.OneLine(err.Error()))
+			err = nil
+		}
+	}
+	if err == nil && res.Objects+res.Identical+res.Skipped == 0 && isFiltered {
+		err = errors.New("no object in the archive matches --object, --prefix or --namespace")
 	}
 	note := "the archive was written from pool " + render.Plain(res.Pool)
 	if res.Snapshot != "" {

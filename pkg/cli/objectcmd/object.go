@@ -40,6 +40,9 @@ func statCommand(a *app.App) *cobra.Command {
 						return err
 					}
 					all = append(all, i)
+					if info.Corrupt || info.Striped {
+						return p.Probe(ctx, t.name)
+					}
 					return nil
 				})
 				if len(all) == 0 {

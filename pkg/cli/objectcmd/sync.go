@@ -50,6 +50,8 @@ attribute file.stat. Symbolic links, devices and empty directories are skipped, 
 default permissions. Omaps, other attributes and other namespaces are not copied; for a backup of a
 pool, use zeph pool export.
 
+An object that the cluster knows to have lost data is uploaded again, or else is an error.
+
 --delete takes effect after the transfers, and only if there was no error. If the source is empty, it
 also needs --yes. It keeps whatever has changed since it was listed, or has appeared in the source.
 

@@ -79,7 +79,7 @@ func (s *syncer) checkNoFile(ctx context.Context, p *filePair) error {
 		} else if err != nil {
 			return err
 		}
-		if same, err := s.sameContent(ctx, twin, object); same || err != nil {
+		if same, err := s.sameContent(ctx, twin, object, s.checksum); same || err != nil {
 			return err
 		}
 	}

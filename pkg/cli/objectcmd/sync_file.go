@@ -71,18 +71,37 @@ func (s *syncer) compare(ctx context.Context, p *filePair, object *client.State)
 	sameMode := ours.mode == theirs.mode || !theirs.known
 	closeInTime := ours.modified.Sub(theirs.modified).Abs() < coarsestTime
 	sameStat = (sameTime && sameMode) || (closeInTime && !s.modes.stores(s.local(p.path), p.file))
-	if sameTime && !s.checksum {
+	mustRead, err := s.mustRead(ctx, object)
+	if err != nil {
+		return false, false, err
+	}
+	if sameTime && !mustRead {
 		return true, sameStat, nil
 	}
-	sameData, err = s.sameContent(ctx, p, object)
+	sameData, err = s.sameContent(ctx, p, object, mustRead)
 	return sameData, sameStat, err
 }
 
-// sameContent compares a file with an object. With --checksum it reads the object, because a stored checksum does not
-// show that the data is still there.
-func (s *syncer) sameContent(ctx context.Context, p *filePair, object *client.State) (bool, error) {
+// mustRead reports whether only an object's data can show that it matches its file. The stored size, time and checksum
+// outlast the loss of that data.
+func (s *syncer) mustRead(ctx context.Context, object *client.State) (bool, error) {
+	if s.checksum || object.Corrupt {
+		return true, nil
+	}
+	if !object.Striped {
+		return false, nil
+	}
+	err := s.p.Probe(ctx, object.Name)
+	if errors.Is(err, client.ErrDamaged) {
+		return true, nil
+	}
+	return false, err
+}
+
+// sameContent compares a file with an object's stored checksum, or with its data if mustRead is set.
+func (s *syncer) sameContent(ctx context.Context, p *filePair, object *client.State, mustRead bool) (bool, error) {
 	sum, err := s.sumOfFile(ctx, p)
-	sumDecides := object.Sum != "" && (sum != object.Sum || !s.checksum)
+	sumDecides := object.Sum != "" && (sum != object.Sum || !mustRead)
 	if err != nil || sumDecides {
 		return err == nil && sum == object.Sum, err
 	}

@@ -20,6 +20,7 @@
 //	label.go     links each member to earlier ones
 //	echo.go      repeats the names of earlier objects
 //	nested.go    lists the objects that hold archives of the same pool
+//	unsaved.go   lists the objects that a backup could not read
 //	member.go    parses and finds a member's headers
 //	source.go    the reader's input
 //	resync.go    continues after corrupt headers, and tells the archive's members from a nested archive's

@@ -14,6 +14,7 @@ const (
 	echoFormat         = "zeph-names"
 	numberedEchoFormat = "zeph-earlier" // only release 0.5 wrote it
 	summaryFormat      = "zeph-nested"
+	unsavedFormat      = "zeph-unsaved"
 )
 
 // seal returns a PAX comment that has words and their checksum.

@@ -26,6 +26,7 @@ type member struct {
 	stamp   stamp
 	echo    echo
 	summary *summary // nil except in a closing member with a label
+	unsaved unsaved
 	path    string
 	sparse  bool
 
@@ -79,6 +80,8 @@ func (s *source) peekMember() (m member) {
 			m.echo = parseNumberedEcho(text)
 		case key == "comment" && word == summaryFormat:
 			m.summary = parseSummary(text)
+		case key == "comment" && word == unsavedFormat:
+			m.unsaved = parseUnsaved(text)
 		case key == "comment":
 			comment = value
 		case key == "size":

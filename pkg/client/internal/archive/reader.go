@@ -33,6 +33,7 @@ type Reader struct {
 	in      *source
 	framing *xxhash.Digest // covers everything except the members' content
 	objects uint64
+	unsaved unsaved
 
 	current *record          // the member being read
 	stored  io.LimitedReader // what is left of it in the input
@@ -293,6 +294,7 @@ func (r *Reader) advance() (err error) {
 	}
 	r.frame(m.headers)
 	r.sum.Reset()
+	r.unsaved = m.unsaved
 	r.current, r.padding = m.record, len(padding(m.stored))
 	r.stored = io.LimitedReader{R: r.in, N: int64(m.stored)}
 	r.content = &r.stored

@@ -21,6 +21,7 @@ type Writer struct {
 	paths   paths
 	created uint64 // in milliseconds since 1970
 	objects uint64
+	unsaved unsaved
 	labels  labeler
 	nesting nestingDetector
 	start   int64 // the offset of the current member's content
@@ -158,6 +159,9 @@ func (w *Writer) begin(path string, r *record, modified uint64, sparse []Extent)
 	}
 	if r.Kind == kindEnd {
 		comments = append(comments, (&summary{offset, w.nesting.found}).comment())
+		if w.unsaved.count > 0 {
+			comments = append(comments, w.unsaved.comment())
+		}
 	}
 	w.headers = appendHeaders(append(w.headers[:0], pad...), path, r, modified, sparse, l, comments)
 	w.start = offset + int64(len(w.headers)-len(pad))
