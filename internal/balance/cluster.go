@@ -15,6 +15,9 @@ type Input struct {
 	Table *placement.Table
 	Bytes placement.Bytes       // size of one replica or shard of a PG; nil if unknown
 	Disks map[osdmap.OSDID]Disk // optional; listed OSDs are not filled beyond backfillfull_ratio
+
+	// Running has the PGs whose backfill has started, which a plan leaves alone. It is for Options.Automatic.
+	Running map[osdmap.PGID]bool
 }
 
 // Disk is the capacity and the current usage of an OSD, in bytes.
@@ -31,6 +34,8 @@ type cluster struct {
 	pools   []*pool
 	groups  []*group
 	scratch []osdmap.OSDID // backing array for the slice that cluster.moved returns
+
+	hasUrgent bool // see isUrgent; only in automatic plans
 }
 
 type osd struct {
@@ -43,6 +48,8 @@ type osd struct {
 	share    uint64
 	limit    uint64
 	incoming uint64 // bytes assigned to the OSD that have not arrived yet
+
+	needsRelief bool // its disk is nearfull or worse; only in automatic plans
 }
 
 type pool struct {
@@ -51,6 +58,8 @@ type pool struct {
 	pgs     []pg
 	skipped bool    // see Options.SkipPools
 	surplus []int64 // by OSD: the number of this pool's PGs on the OSD minus its fair share, in units of 1/pgUnit
+
+	hasPending bool // a PG has a move that can still be changed; only in automatic plans
 }
 
 // pgUnit is the fixed-point scale for fractional PG counts: a value of pgUnit represents one PG.
@@ -65,6 +74,8 @@ type pg struct {
 	osds   []osdmap.OSDID // the mapping after the moves planned so far; the slice is replaced, never modified in place
 	acting []osdmap.OSDID // the OSDs that have the PG's data, including OSDs that are down
 	pinned bool           // upmap items cannot move this PG
+
+	isRunning bool // see Input.Running
 }
 
 func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
@@ -103,6 +114,9 @@ func newCluster(in Input, opt Options) *cluster {
 		for i := range p.pgs {
 			c.account(&p.pgs[i], +1)
 		}
+	}
+	if opt.Automatic {
+		c.notePending()
 	}
 	return c
 }
@@ -183,11 +197,11 @@ func (o *osd) fillAt(load uint64) uint64 { return mulDiv(load, uint64(crush.One)
 func (o *osd) excess() uint64 { return above(o.load, o.limit) }
 
 // hasRoom reports whether an OSD stays below backfillfull_ratio after receiving a PG. Data that leaves the OSD does not
-// count, because it is only deleted after backfill.
+// count, because it is only deleted after backfill. An OSD that still has the PG may keep it, unless it needs relief.
 func (c *cluster) hasRoom(o *osd, p *pg) bool {
 	disk, known := c.in.Disks[o.id]
 	if !known || slices.Contains(p.acting, o.id) {
-		return true
+		return !o.needsRelief
 	}
 	ratio := c.osdmap.Ratios().BackfillFull
 	return ratio == 0 || disk.Used+o.incoming+p.bytes < mulDiv(disk.Size, uint64(ratio), uint64(osdmap.Whole))

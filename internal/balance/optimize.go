@@ -55,6 +55,8 @@ type Search struct {
 	// explained counts the OSDs, fullest first, for which the search has already looked for the reason why they remain
 	// above their limit.
 	explained int
+
+	redirector *redirector // nil unless pending moves remain to be examined
 }
 
 // NewSearch starts a search. It reads in.Bytes only during the call.
@@ -74,19 +76,33 @@ func newSearch(in Input, opt Options, variant uint32) *Search {
 	// Odd-numbered variants get no allowance, so they minimize the bytes moved instead of keeping pools evenly spread.
 	s.allowance *= uint64(1 - variant%2)
 	slices.SortFunc(s.byFill, compareFill)
+	if !opt.KeepData && slices.ContainsFunc(s.pools, func(p *pool) bool { return p.hasPending }) {
+		s.redirector = &redirector{search: &s.search, tried: make([]bool, len(s.osds))}
+	}
 	return s
 }
 
 // Run continues the search and returns the plan once it is complete. effort is the approximate number of (PG, target
 // OSD) pairs that it may examine; if the search needs more, Run returns nil.
 func (s *Search) Run(effort int) *Plan {
-	for !s.opt.KeepData && !s.plan.cutShort() && s.explained < len(s.byFill) {
+	for s.redirector != nil {
+		if effort <= 0 {
+			return nil
+		}
+		r, before := s.redirector, s.redirector.effort
+		if !r.step() {
+			s.redirector = nil
+		}
+		effort -= r.effort - before + len(s.byFill)
+	}
+	for !s.opt.KeepData && !s.plan.Redirects && !s.plan.cutShort() && s.explained < len(s.byFill) {
 		if effort <= 0 {
 			return nil
 		}
 		effort -= s.step() * len(s.byFill)
 	}
-	if s.opt.Primaries {
+	// A new primary would interrupt a running backfill.
+	if s.opt.Primaries && !s.plan.Redirects && len(s.in.Running) == 0 {
 		s.balancePrimaries()
 	}
 	plan := s.finish()
@@ -158,6 +174,10 @@ func compareFill(a, b *osd) int { return cmp.Or(cmp.Compare(a.fill, b.fill), cmp
 
 // take adds a move to the plan, unless a limit forbids it.
 func (s *search) take(from *osd, c candidate) bool {
+	if s.mustYield(from) {
+		s.plan.Stop = Yielded
+		return false
+	}
 	fromWas, toWas := from.deviation(), c.to.deviation()
 	m := s.setItems(c.pg, s.moved(c.pg, c.pg.position(from), c.to.id))
 	if m == nil {

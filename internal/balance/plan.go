@@ -22,6 +22,10 @@ type Options struct {
 	MaxBytes   uint64
 	AtLeastOne bool
 
+	// Automatic makes the plan take account of the data that is moving. If pending moves can be redirected or
+	// cancelled, the plan does only that, regardless of MaxBytes. It never holds up a drain or the relief of a full OSD.
+	Automatic bool
+
 	SkipPools []osdmap.PoolID // pools whose PGs count towards the load, but are not moved
 	Primaries bool            // also balance primaries; clients must support pg_upmap_primaries
 	KeepData  bool            // move no data, so that only primaries can be balanced
@@ -37,6 +41,7 @@ type Plan struct {
 	Moves     []Move     // in order; a later move of the same PG supersedes an earlier one
 	Stop      Stop       // why there are no more moves
 	Obstacles []Obstacle // what the plan cannot fix, if Stop is Blocked; the fullest OSD is first
+	Redirects bool       // the moves only change pending ones, and add no backfill in total
 
 	Before, After *Report
 
@@ -107,10 +112,13 @@ const (
 	Blocked   Stop = "blocked"    // no move is possible; see Plan.Obstacles
 	MoveLimit Stop = "move_limit" // Options.MaxMoves is reached
 	ByteLimit Stop = "byte_limit" // the next move would exceed Options.MaxBytes
+	Yielded   Stop = "yielded"    // the next move would compete with a drain or the relief of a full OSD
 )
 
 // cutShort reports whether the plan stopped at one of the limits in its Options.
-func (p *Plan) cutShort() bool { return p.Stop == MoveLimit || p.Stop == ByteLimit }
+func (p *Plan) cutShort() bool {
+	return p.Stop == MoveLimit || p.Stop == ByteLimit || p.Stop == Yielded
+}
 
 // Obstacle is an OSD that stays above its limit, a PG that Hold cannot keep in place, or a pool with uneven primaries.
 type Obstacle struct {
@@ -139,13 +147,14 @@ func (pl *planner) add(m Move, mapping []osdmap.OSDID) *Move {
 	next.osds = mapping
 	was, is := p.missing(p.start), next.missing(p.start)
 	bytes := pl.plan.Bytes + is*p.bytes - was*p.bytes
+	isExempt := pl.plan.Redirects || (pl.opt.AtLeastOne && len(pl.plan.Moves) == 0)
 	switch {
 	case pl.plan.cutShort():
 		return nil
 	case pl.opt.MaxMoves > 0 && len(pl.plan.Moves) == pl.opt.MaxMoves:
 		pl.plan.Stop = MoveLimit
 		return nil
-	case pl.opt.MaxBytes > 0 && bytes > max(pl.opt.MaxBytes, pl.plan.Bytes) && !(pl.opt.AtLeastOne && len(pl.plan.Moves) == 0):
+	case pl.opt.MaxBytes > 0 && bytes > max(pl.opt.MaxBytes, pl.plan.Bytes) && !isExempt:
 		pl.plan.Stop = ByteLimit
 		return nil
 	}
@@ -194,7 +203,7 @@ func (c *cluster) sizeOf(p *pg) string {
 }
 
 // movable reports whether a plan may change the PG's upmap items.
-func (p *pg) movable() bool { return !p.pinned && !p.pool.skipped }
+func (p *pg) movable() bool { return !p.pinned && !p.isRunning && !p.pool.skipped }
 
 // position returns the position of an OSD in the PG's mapping.
 func (p *pg) position(o *osd) int { return slices.Index(p.osds, o.id) }

@@ -2,12 +2,14 @@ package mon
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"zeph/internal/balance"
 	"zeph/pkg/core"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"
@@ -27,12 +29,19 @@ const (
 // searches for a few moves, and proposes them if the snapshot is still valid.
 //
 //	resting ──an OSD exceeds twice the tolerance──▶ working ──a round finds no move──▶ resting
+//
+// Nothing waits for the balancer, so after a change of the OSDs it races against CRUSH's moves. It therefore hurries
+// from then until it rests, instead of waiting for balancer_interval.
 type balancer struct {
 	next    time.Duration // when the next round starts
 	round   *balanceRound // the round that is being planned or proposed, or nil
 	working bool
 	rest    rest
 
+	hurries  bool
+	activeAt time.Duration // time of the last change that woke it, or of its last moves
+
+	isBlocked     bool             // it waits for something other than moving data
 	state, reason string           // for status.Balancer
 	plannedAt     osdmap.UnixMilli // when the last round started
 }
@@ -45,6 +54,42 @@ type rest struct {
 	obstacle   string
 	epoch      osdmap.Epoch // newest epoch for which this record is known to be valid
 	until      time.Duration
+}
+
+// wakeBalancer makes the balancer plan at once if the draft changes the OSDs' shares, or creates a pool, whose PGs are
+// cheapest to move while they are empty.
+func (l *leader) wakeBalancer(d *draft) {
+	if !d.changed || !d.st.balancerIsOn() {
+		return
+	}
+	createsPool := slices.ContainsFunc(d.c.Pools, func(p osdmap.Pool) bool {
+		_, exists := d.st.m.Pool(p.ID)
+		return !exists
+	})
+	if !createsPool && !changesShares(d.c) {
+		return
+	}
+	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) {
+		b := &l.balancer
+		b.round = nil // its plan is out of date
+		b.hurry(l.c.now.Mono)
+		b.report(status.BalancerWorking, fmt.Sprintf("plans for the changes of epoch %d", e))
+	})
+}
+
+func (b *balancer) hurry(now time.Duration) { b.hurries, b.activeAt, b.next = true, now, now }
+
+// pause schedules the next round. In a hurry, the pause starts at zero, and grows to the usual one while nothing happens.
+func (b *balancer) pause(now, usual time.Duration) {
+	b.next = now + usual
+	if b.hurries {
+		b.next = min(b.next, now+(now-b.activeAt)/4)
+	}
+}
+
+func (b *balancer) report(state, reason string) {
+	b.state, b.reason, b.isBlocked = state, reason, false
+	b.hurries = b.hurries && state != status.BalancerResting
 }
 
 // balance runs the balancer for one tick.
@@ -66,19 +111,19 @@ func (l *leader) balance(v *soft.View) {
 
 func (b *balancer) startRound(st *State, v *soft.View) {
 	interval := st.duration("balancer_interval")
-	if why := v.WhyNotRebalance(); why != "" {
-		b.wait(why, v.Now.Mono+min(interval, time.Second))
+	if why := whyNotBalance(v); why != "" {
+		b.report(status.BalancerWaiting, "waits "+why)
+		b.isBlocked = true
+		b.pause(v.Now.Mono, min(interval, time.Second))
 		return
 	}
 	moving, budget := v.MoveBudget()
-	if moving > 0 && moving >= budget {
-		b.wait(waitsForData(moving), v.Now.Mono+min(interval, time.Second))
-		return
-	}
 	in := v.BalanceInput()
+	in.Running = v.RunningBackfills()
 	opt := balance.Options{
 		Tolerance: st.share("balancer_tolerance"), MaxMoves: int(st.number("balancer_max_moves")),
-		MaxBytes: max(budget-moving, 1), AtLeastOne: moving == 0, Primaries: st.balancerMode() == modeUpmapRead,
+		MaxBytes: max(budget-min(moving, budget), 1), AtLeastOne: moving == 0, Automatic: true,
+		Primaries: st.balancerMode() == modeUpmapRead,
 	}
 	for _, p := range resizingPools(v.Map) {
 		opt.SkipPools = append(opt.SkipPools, p.ID)
@@ -86,24 +131,33 @@ func (b *balancer) startRound(st *State, v *soft.View) {
 	if b.rest.deviations != nil && (v.Now.Mono >= b.rest.until || st.checkPlanEpoch(b.rest.epoch) != nil) {
 		b.rest = rest{}
 	}
-	b.rest.epoch, b.next, b.plannedAt = v.Epoch(), v.Now.Mono+interval, v.Now.Wall
+	b.rest.epoch, b.plannedAt = v.Epoch(), v.Now.Wall
+	b.pause(v.Now.Mono, interval)
 	if !b.working {
 		report := balance.Eval(in)
 		if b.working = b.rest.endsWith(report, balance.Deviation(opt.Tolerance)); !b.working {
-			b.state, b.reason = status.BalancerResting, b.rest.describe(report)
+			b.report(status.BalancerResting, b.rest.describe(report))
 		}
+	}
+	if b.isBlocked {
+		b.report(status.BalancerWorking, "plans its next moves")
 	}
 	opt.KeepData = !b.working
 	if b.working || opt.Primaries {
-		b.round = &balanceRound{search: balance.NewSearch(in, opt), epoch: v.Epoch(), opt: opt, moving: moving}
+		b.round = &balanceRound{
+			search: balance.NewSearch(in, opt), epoch: v.Epoch(), table: in.Table, opt: opt,
+			moving: moving, running: len(in.Running),
+		}
 	}
 }
 
-func (b *balancer) wait(why string, until time.Duration) {
-	b.state, b.reason, b.next = status.BalancerWaiting, "waits "+why, until
+// whyNotBalance is soft.View.WhyNotRebalance, plus the check that "balancer on" makes, which a new cluster has skipped.
+func whyNotBalance(v *soft.View) string {
+	if (&view{View: v}).checkMonitors(osdmap.FeatureBalancer) != nil {
+		return "for all monitors to be upgraded"
+	}
+	return v.WhyNotRebalance()
 }
-
-func waitsForData(bytes uint64) string { return "for " + units.SizeText(bytes) + " to move" }
 
 // endsWith reports whether the idle balancer should resume work. It returns true if the report shows an OSD whose
 // deviation exceeds twice the tolerance and has grown by more than the tolerance since the last search. This hysteresis
@@ -130,11 +184,13 @@ func (r *rest) describe(report *balance.Report) string {
 
 // balanceRound is an intent that applies one balancer plan.
 type balanceRound struct {
-	search *balance.Search
-	result *balance.Plan // nil until the search has finished
-	opt    balance.Options
-	epoch  osdmap.Epoch // epoch of the map that the search started from
-	moving uint64       // bytes that were waiting to move when the round started
+	search  *balance.Search
+	result  *balance.Plan // nil until the search has finished
+	opt     balance.Options
+	epoch   osdmap.Epoch     // epoch of the map that the search started from
+	table   *placement.Table // mappings in that epoch
+	moving  uint64           // bytes that were waiting to move when the round started
+	running int              // PGs that the search left alone, because their backfill had started
 }
 
 func (*balanceRound) absorb(*leader, intent) bool     { return false }
@@ -146,9 +202,9 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 	case d.changed || len(d.config) > 0:
 		return later // retry in a later draft, because the checks below ignore this draft's pending changes
 	case b.round != r:
-		return done // the balancer was turned off
+		return done // the balancer was turned off, or has started over
 	case !d.st.balancerIsOn() || r.opt.Primaries != (d.st.balancerMode() == modeUpmapRead),
-		d.st.checkPlanEpoch(r.epoch) != nil, v.WhyNotRebalance() != "":
+		d.st.checkPlanEpoch(r.epoch) != nil, v.WhyNotRebalance() != "", r.isOvertaken(v):
 		b.round, b.next = nil, 0
 		return done
 	case len(moves) == 0:
@@ -163,25 +219,43 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 	}
 	for _, m := range moves {
 		reason := m.Reason
-		if m.Bytes > 0 {
+		if m.Bytes > 0 && !r.result.Redirects {
 			reason = "moves " + units.SizeText(m.Bytes) + " and " + reason
 		}
 		d.note("info", l.c.entity.String(), fmt.Sprintf("balancer: %s: %s", describeMove(&m), reason))
 	}
 	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) {
-		b.round, b.state = nil, status.BalancerWorking
-		b.reason = fmt.Sprintf("made %s with %s in epoch %d", units.CountText(len(moves), "move"),
-			units.SizeText(r.result.Bytes), e)
+		b.round = nil
+		amount := "with " + units.SizeText(r.result.Bytes)
+		if r.result.Redirects {
+			amount = "in place of pending ones"
+		}
+		b.report(status.BalancerWorking, fmt.Sprintf("made %s %s in epoch %d", units.CountText(len(moves), "move"), amount, e))
+		if b.hurries || r.result.Redirects { // a new leader has not seen the change that caused the pending moves
+			b.hurry(l.c.now.Mono)
+		}
 	})
 	return planned
+}
+
+// isOvertaken reports whether the backfill of a PG in the plan has started or ended during the search.
+func (r *balanceRound) isOvertaken(v *soft.View) bool {
+	running := v.RunningBackfills()
+	return slices.ContainsFunc(r.result.Moves, func(m balance.Move) bool {
+		was, _ := r.table.PG(m.PG)
+		is, _ := v.Mappings.Table.PG(m.PG)
+		return running[m.PG] || !slices.Equal(was.Acting, is.Acting)
+	})
 }
 
 // conclude finishes a round whose plan contains no moves.
 func (r *balanceRound) conclude(l *leader, d *draft) {
 	b, plan := &l.balancer, r.result
 	switch {
-	case plan.Stop == balance.ByteLimit:
-		b.wait(waitsForData(r.moving), b.next)
+	case plan.Stop == balance.Yielded:
+		b.report(status.BalancerWaiting, "waits for data to leave the OSDs that are drained, out or nearly full")
+	case plan.Stop == balance.ByteLimit, b.working && plan.Stop == balance.Blocked && r.running > 0:
+		b.report(status.BalancerWaiting, "waits for "+units.SizeText(r.moving)+" to move")
 	case b.working:
 		b.working = false
 		b.rest = rest{deviations: make(map[osdmap.OSDID]balance.Deviation), epoch: r.epoch, until: l.c.now.Mono + longestRest}
@@ -192,7 +266,7 @@ func (r *balanceRound) conclude(l *leader, d *draft) {
 			b.rest.obstacle = plan.Obstacles[0].Reason
 		}
 		wasResting := b.state == status.BalancerResting
-		b.state, b.reason = status.BalancerResting, b.rest.describe(plan.After)
+		b.report(status.BalancerResting, b.rest.describe(plan.After))
 		if !wasResting {
 			d.note("info", l.c.entity.String(), "balancer: "+b.reason)
 		}

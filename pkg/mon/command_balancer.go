@@ -111,7 +111,7 @@ func balancerStatus(v *view, _ args) (any, error) {
 	if r.Active {
 		b := v.balancer
 		r.State, r.Reason = cmp.Or(b.state, status.BalancerWorking), cmp.Or(b.reason, "plans its first moves")
-		r.PlannedMS = b.plannedAt
+		r.PlannedMS, r.Blocked = b.plannedAt, b.isBlocked
 	}
 	return r, nil
 }

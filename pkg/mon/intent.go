@@ -116,6 +116,7 @@ func (l *leader) flush() {
 	}
 	if !frozen {
 		l.removeBadUpmaps(d)
+		l.wakeBalancer(d)
 		l.removeUselessTemps(d)
 	}
 	if d.empty() {

@@ -104,6 +104,17 @@ func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ 
 	return true, nil
 }
 
+// isUpSet reports whether a pg_temp has the OSDs and the primary of the up set. The order of the others means nothing to
+// the primary, which would therefore never ask to remove the entry.
+func isUpSet(at *placement.Mapping, temp []osdmap.OSDID) bool {
+	up := at.UpMembers()
+	if slices.Equal(up, temp) {
+		return true
+	}
+	hasSameOSDs := slices.Equal(slices.Sorted(slices.Values(up)), slices.Sorted(slices.Values(temp)))
+	return hasSameOSDs && temp[0] == up[0] && temp[0] == at.UpPrimary
+}
+
 // removeUselessTemps removes redundant pg_temp entries from the draft's map: those that equal the up set, and those
 // whose OSDs are all down.
 func (l *leader) removeUselessTemps(d *draft) {
@@ -124,7 +135,7 @@ func (l *leader) removeUselessTemps(d *draft) {
 		pool, _ := d.m.Pool(pg.Pool)
 		if !live {
 			useless = append(useless, pg)
-		} else if at := mapper.Map(&scratch, &pool, pg); slices.Equal(at.UpMembers(), osds) {
+		} else if at := mapper.Map(&scratch, &pool, pg); isUpSet(&at, osds) {
 			useless = append(useless, pg)
 		}
 	}

@@ -53,12 +53,17 @@ func (d *draft) tableFrom(t *placement.Table) *placement.Table {
 
 // remaps reports whether a change can assign a PG to different OSDs, regardless of which OSDs are up or down.
 func remaps(c *osdmap.Change) bool {
+	return changesShares(c) || len(c.Pools)+len(c.RemovedPools)+len(c.Upmap)+len(c.UpmapItems)+len(c.UpmapPrimary) > 0
+}
+
+// changesShares reports whether a change adds or removes OSDs, or modifies their weights or the CRUSH map.
+func changesShares(c *osdmap.Change) bool {
 	for _, o := range c.OSDs {
 		if o.Weight != nil || o.AutoOut || o.Remove || o.Destroy {
 			return true
 		}
 	}
-	return c.Crush != nil || len(c.Pools)+len(c.RemovedPools)+len(c.Upmap)+len(c.UpmapItems)+len(c.UpmapPrimary) > 0
+	return c.Crush != nil
 }
 
 // outdatesPlans reports whether a change modifies any input to the balancer's plans.

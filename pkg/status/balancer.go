@@ -15,6 +15,8 @@ type Balancer struct {
 	State string `json:"state"` // one of the constants below
 	// the balancer's last action, or the reason why it is idle
 	Reason string `json:"reason,omitempty"`
+	// it waits for something other than moving data, such as a flag or a degraded PG
+	Blocked bool `json:"blocked,omitempty"`
 	// when the current monitor leader last ran the balancer's planner
 	PlannedMS osdmap.UnixMilli `json:"planned_ms,omitempty"`
 

@@ -59,12 +59,14 @@ func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, left []osdmap.O
 // these OSDs, no unclean PG might need their data, and none of the OSDs that are up holds a replica.
 func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	r := &status.SafeToDestroy{OSDs: ids, Bad: []status.PGRisk{}, Unknown: v.WhyUnknown()}
-	down := false
+	down, drained := false, true
 	for _, id := range ids {
 		s := v.OSD(id)
 		o, _ := v.Map.OSD(id)
 		wasUp := o.GID != 0 // an OSD that was never up has no data
 		down = down || (!s.Up && wasUp)
+		weight, _ := soft.CrushWeight(v.Map.Crush(), id)
+		drained = drained && weight == 0
 		if why := v.WhyKeepOrphans(id); why != "" {
 			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: why})
 		}
@@ -82,7 +84,7 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 					why = fmt.Sprintf("%v serves it", id)
 				}
 			}
-			if why == "" && down && !(status.HasState(state, "clean") && len(v.CompleteOSDs(pg)) > 0) {
+			if why == "" && down && !needsNoOtherOSD(v, &pool, pg, drained) {
 				why = "it is " + state + ", and may need this data"
 			}
 			if why != "" {
@@ -92,6 +94,16 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	}
 	r.Safe = len(r.Bad) == 0 && r.Unknown == ""
 	return r
+}
+
+// needsNoOtherOSD reports whether a PG is known to need nothing from OSDs that are down. The balancer may still be moving
+// PGs when a drain has ended, so for drained OSDs it is enough that the PG has all its replicas, and all are complete.
+func needsNoOtherOSD(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, areDrained bool) bool {
+	state, complete := v.PGState(pg), len(v.CompleteOSDs(pg))
+	if status.HasState(state, "clean") {
+		return complete > 0
+	}
+	return areDrained && status.HasState(state, "active") && complete == int(pool.Size)
 }
 
 // MonOkToStop reports whether a monitor can safely stop now.

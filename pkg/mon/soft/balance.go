@@ -36,6 +36,23 @@ func (v *View) BalanceInput() balance.Input {
 	return in
 }
 
+// RunningBackfills returns the PGs whose backfill is copying data, or has copied some and waits to continue. Remapping
+// them would throw that work away.
+func (v *View) RunningBackfills() map[osdmap.PGID]bool {
+	running := make(map[osdmap.PGID]bool)
+	for pg, p := range v.PGs {
+		if !hasAny(p.State, "backfilling", "backfill_wait") {
+			continue
+		}
+		mapping, _ := v.Mappings.Table.PG(pg)
+		isPartlyDone := p.Misplaced > 0 && p.Misplaced < p.Objects*v.newcomers(mapping.Up, mapping.Acting)
+		if isPartlyDone || status.HasState(p.State, "backfilling") {
+			running[pg] = true
+		}
+	}
+	return running
+}
+
 // WhyNotRebalance returns what the balancer is waiting for, as a phrase that completes the sentence "the balancer waits
 // …". It returns "" if the balancer may move data.
 func (v *View) WhyNotRebalance() string {

@@ -1,0 +1,108 @@
+package balance
+
+import (
+	"slices"
+	"testing"
+
+	"zeph/pkg/osdmap"
+)
+
+// noBudget is a round of the monitors' balancer while too much data is moving to add any.
+var noBudget = Options{Automatic: true, MaxBytes: 1, MaxMoves: 8}
+
+// evened returns a cluster that has been balanced.
+func evened(l layout, seed uint64) Input {
+	in := l.build(seed)
+	return in.apply(Optimize(in, Options{}).Moves)
+}
+
+// withDataOf returns the cluster after the monitors' review of its upmaps, with all data still where old has it.
+func (in Input) withDataOf(old Input) Input {
+	return in.apply(Review(in.Table)).edit(func(c *osdmap.Change) {
+		for pg, was := range old.each {
+			c.PGTemp[pg] = was.Acting
+		}
+	})
+}
+
+// redirectAll applies rounds until one has no moves, and checks that each would be safe as the last.
+func redirectAll(t *testing.T, in Input) Input {
+	t.Helper()
+	for range 1000 {
+		var plan *Plan
+		for search := NewSearch(in, noBudget); plan == nil; {
+			plan = search.Run(1000)
+		}
+		if len(plan.Moves) == 0 {
+			return in
+		}
+		in = in.apply(plan.Moves)
+		switch {
+		case len(plan.Moves) > noBudget.MaxMoves, plan.BackfillAfter > plan.BackfillBefore:
+			t.Fatalf("%d moves take the backfill from %d to %d", len(plan.Moves), plan.BackfillBefore, plan.BackfillAfter)
+		case fullest(plan.After) > fullest(plan.Before):
+			t.Fatalf("the fullest OSD goes from %v to %v", fullest(plan.Before), fullest(plan.After))
+		case len(Review(in.Table)) > 0, !slices.Equal(Eval(in).OSDs, plan.After.OSDs):
+			t.Fatalf("the map is not as planned; illegal upmaps: %v", Review(in.Table))
+		case slices.ContainsFunc(plan.Moves, func(m Move) bool { return in.Running[m.PG] }):
+			t.Fatalf("a running backfill is among %v", plan.Moves)
+		}
+	}
+	t.Fatal("the rounds do not end")
+	return in
+}
+
+func TestRedirectAfterJoin(t *testing.T) {
+	t.Parallel()
+	for name, l := range map[string]layout{"small": small, "classes": classes} {
+		old := evened(l, 1)
+		in := old.imagine(joinLike(old)).withDataOf(old)
+		in.Running = make(map[osdmap.PGID]bool)
+		for pg := range in.each {
+			in.Running[pg] = pg.Seed%8 == 0
+		}
+		after := redirectAll(t, in)
+		was, is := newCluster(in, Options{}).backfill(), newCluster(after, Options{}).backfill()
+		if most := fullest(Eval(after)); most > Deviation(osdmap.Whole/10) || is >= was {
+			t.Errorf("%s: the fullest OSD ends at %v, and the backfill goes from %d to %d", name, most, was, is)
+		}
+	}
+}
+
+func TestRedirectKeepsRelief(t *testing.T) {
+	t.Parallel()
+	old := evened(small, 1)
+	in := old.imagine(joinLike(old)).withDataOf(old)
+	in.Disks = make(map[osdmap.OSDID]Disk)
+	for id := range osdmap.OSDID(6) {
+		in.Disks[id] = Disk{Size: tib, Used: tib / 100 * 96}
+	}
+	for pg, is := range redirectAll(t, in).each {
+		was, _ := in.Table.PG(pg)
+		for id := range in.Disks {
+			if slices.Contains(is.Up, id) && !slices.Contains(was.Up, id) {
+				t.Errorf("pg %v is mapped to the full %v", pg, id)
+			}
+		}
+	}
+}
+
+func TestNewMovesYieldToDrain(t *testing.T) {
+	t.Parallel()
+	old := layout{repeat(8, host{1, 1}), []poolSpec{{"hosts", 3, 128, tib}}}.build(1)
+	in := old.imagine("osd drain 0").withDataOf(old)
+	after := redirectAll(t, in)
+	was, is := newCluster(in, Options{}), newCluster(after, Options{})
+	for id := range in.each {
+		if before, now := was.pg(id), is.pg(id); now.missing(now.acting) > before.missing(before.acting) {
+			t.Errorf("pg %v got another backfill during a drain", id)
+		}
+	}
+	unlimited := Options{Automatic: true}
+	if plan := Optimize(after, unlimited); plan.Stop != Yielded || len(plan.Moves) > 0 {
+		t.Errorf("during the drain: %d moves, and then %s", len(plan.Moves), plan.Stop)
+	}
+	if plan := Optimize(after.afterBackfill(), unlimited); len(plan.Moves) == 0 {
+		t.Error("balancing does not continue after the drain")
+	}
+}
