@@ -138,7 +138,7 @@ func TestHostDrain(t *testing.T) {
 		expect("flag unset norecover", cmdline.ExitDone)
 		expect("flag unset nobackfill", cmdline.ExitDone)
 		expect("host drain h1 -o json", cmdline.ExitDone, `"osds"`)
-		expect("host wait h1 --timeout 5s", cmdline.ExitFailed, "h1 gets no data")
+		expect("host wait h1", cmdline.ExitFailed, "h1 gets no data, because it is drained", "zeph crush weight ")
 		expect("host wait h9 --timeout 5s", cmdline.ExitUsage, "waiting for its first OSD", "zeph osd tree")
 		expect("host rm h1 --yes", cmdline.ExitFailed, "while its OSDs are running", "systemctl disable --now zeph-osd@")
 	})

@@ -15,6 +15,7 @@ import (
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
+	"zeph/pkg/status"
 )
 
 // operator changes a cluster through admin commands, as a human operator would. It tracks the changes that must be
@@ -60,11 +61,29 @@ func (o *operator) takeStep(ctx context.Context, s *scenario.Step, l *scenario.L
 	switch s.Do {
 	case "in": // nothing to restore, because all OSDs should be marked in at the end of a run anyway
 	case "balancer":
-		o.restoreOnce("balancer", func(ctx context.Context) error { return o.command(ctx, "balancer off", nil) })
+		if err := o.restoreBalancerLater(ctx); err != nil {
+			return nil, err
+		}
 	default:
 		o.restoreLater(undo)
 	}
 	return undo, o.send(ctx, do...)
+}
+
+// restoreBalancerLater makes restoreAll turn the balancer back on or off, as it was before the first step that set it.
+func (o *operator) restoreBalancerLater(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
+	defer cancel()
+	b, err := targets.Query[status.Balancer](ctx, o.client, "balancer status", nil)
+	if err != nil {
+		return err
+	}
+	name := "balancer off"
+	if b.Active {
+		name = "balancer on"
+	}
+	o.restoreOnce("balancer", func(ctx context.Context) error { return o.command(ctx, name, nil) })
+	return nil
 }
 
 // joinOSDs replaces a step's commands for single OSDs with one for all of them, so that the guard rejects the whole

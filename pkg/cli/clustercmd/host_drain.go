@@ -19,6 +19,7 @@ import (
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/wire"
 )
 
 func hostDrainCommand(a *app.App) *cobra.Command {
@@ -27,6 +28,7 @@ func hostDrainCommand(a *app.App) *cobra.Command {
 			if dry, _ := cmd.Flags().GetBool("dry-run"); dry {
 				return d.dryRun(ctx)
 			}
+			d.remindOfUndo(ctx)
 			if err := d.run(ctx); err != nil {
 				return err
 			}
@@ -118,13 +120,15 @@ func (d *drain) edit() whatif.Edit {
 }
 
 func (d *drain) done(text string) error {
-	return hostOutcome{text, d.osds, d.moved}.print(d.a)
+	return hostOutcome{Done: text, OSDs: d.osds, Moved: d.moved}.print(d.a)
 }
 
 // measure finds out what the drain has moved, even if an earlier command started it.
 func (d *drain) measure(ctx context.Context) {
 	if len(d.osds) > 0 {
-		d.moved = tryMovedSince(ctx, d.a, d.c, func(m *osdmap.Map) bool { return takesData(m, d.osds) })
+		d.moved = tryMovedSince(ctx, d.a, d.c, func(ctx context.Context) (*osdmap.Map, error) {
+			return lastMap(ctx, d.c, func(m *osdmap.Map) bool { return takesData(m, d.osds) })
+		})
 	}
 }
 
@@ -151,17 +155,19 @@ func (d *drain) dryRun(ctx context.Context) error {
 	return whatif.DryRun(ctx, d.a, d.c, "osd drain", idsArgument(d.osds), d.edit())
 }
 
-// weighted returns those OSDs on the hosts whose CRUSH weight is not yet zero, and the commands that would restore
-// their current weights.
-func (d *drain) weighted() (ids []osdmap.OSDID, undo []string) {
-	for _, b := range d.m.Crush().Buckets {
-		for _, it := range b.Items {
-			if id := osdmap.OSDID(it.ID); it.Weight > 0 && slices.Contains(d.osds, id) && !slices.Contains(ids, id) {
-				ids, undo = append(ids, id), append(undo, fmt.Sprintf("zeph crush weight %v %v", id, it.Weight))
-			}
-		}
+// weighted returns those OSDs on the hosts whose CRUSH weight is not yet zero.
+func (d *drain) weighted() []osdmap.OSDID {
+	return slices.DeleteFunc(slices.Clone(d.osds), func(id osdmap.OSDID) bool { return !hasWeight(d.m, id) })
+}
+
+// remindOfUndo says how to undo a drain that an earlier command has started.
+func (d *drain) remindOfUndo(ctx context.Context) {
+	if len(d.osds) == 0 || len(d.weighted()) > 0 {
+		return
 	}
-	return ids, undo
+	ctx, cancel := d.a.WithTimeout(ctx)
+	defer cancel()
+	fmt.Fprintf(d.a.Stderr, "the drain of %s was started earlier; to undo it: %s\n", d.name(), undoDrain(ctx, d.c, d.osds))
 }
 
 // run starts the drain if necessary, and waits until no PG needs the OSDs.
@@ -172,14 +178,14 @@ func (d *drain) run(ctx context.Context) error {
 	if err := d.check(ctx); err != nil {
 		return err
 	}
-	if ids, undo := d.weighted(); len(ids) > 0 {
+	if ids := d.weighted(); len(ids) > 0 {
 		if err := whatif.Preview(ctx, d.a, d.c, d.edit()); err != nil && ctx.Err() == nil {
 			d.a.Warn("cannot tell what will move: %v", err)
 		}
 		if _, _, err := d.a.Change(ctx, d.c, "osd drain", idsArgument(ids)); err != nil {
 			return err
 		}
-		fmt.Fprintf(d.a.Stderr, "draining %s; to undo it: %s\n", d.name(), strings.Join(undo, "; "))
+		fmt.Fprintf(d.a.Stderr, "draining %s; to undo it: %s\n", d.name(), strings.Join(weightCommands(d.m, ids), "; "))
 	}
 	return d.wait(ctx)
 }
@@ -204,7 +210,7 @@ func (d *drain) poll(ctx context.Context, report bool) (safe bool, progress stri
 	if err := d.refreshMap(ctx); err != nil {
 		return false, "", err
 	}
-	if ids, _ := d.weighted(); len(ids) > 0 {
+	if ids := d.weighted(); len(ids) > 0 {
 		return false, "", fmt.Errorf("%s: the drain was undone: another command has given %s a CRUSH weight", verbOf(d.cmd), osdsText(ids))
 	}
 	if err := d.check(ctx); err != nil {
@@ -263,21 +269,7 @@ func (d *drain) remove(ctx context.Context) error {
 		}
 	}
 	if len(d.osds) > 0 {
-		// Wait again, because now that the OSDs are down, the monitors also require all PGs to be clean.
-		if err := d.wait(ctx); err != nil {
-			return err
-		}
-		if err := d.refreshMap(ctx); err != nil {
-			return err
-		}
-		args := idsArgument(d.osds).With("yes", "true")
-		_, _, err := d.a.Change(ctx, d.c, "osd retire", args)
-		// Fall back to "osd purge" for older monitors. Unlike "osd retire", it does not prevent the OSDs from rejoining
-		// the cluster with their old stores.
-		if oldmon.IsMissing(err, oldmon.Command) {
-			_, _, err = d.a.Change(ctx, d.c, "osd purge", args)
-		}
-		if err != nil {
+		if err := d.retire(ctx); err != nil {
 			return err
 		}
 	}
@@ -293,6 +285,32 @@ func (d *drain) remove(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// retireAttempts is how often the removal is tried. The balancer can make a PG peer between the check and the command.
+const retireAttempts = 3
+
+// retire removes the stopped OSDs from the map.
+func (d *drain) retire(ctx context.Context) error {
+	for attempt := 1; ; attempt++ {
+		// Wait again, because now that the OSDs are down, the monitors also require all PGs to be complete.
+		if err := d.wait(ctx); err != nil {
+			return err
+		}
+		if err := d.refreshMap(ctx); err != nil {
+			return err
+		}
+		args := idsArgument(d.osds).With("yes", "true")
+		_, _, err := d.a.Change(ctx, d.c, "osd retire", args)
+		// Fall back to "osd purge" for older monitors. Unlike "osd retire", it does not prevent the OSDs from rejoining
+		// the cluster with their old stores.
+		if oldmon.IsMissing(err, oldmon.Command) {
+			_, _, err = d.a.Change(ctx, d.c, "osd purge", args)
+		}
+		if !errors.Is(err, wire.Denied) || attempt == retireAttempts {
+			return err
+		}
+	}
 }
 
 // appendBuckets appends the names of a bucket and its descendant buckets, innermost first, skipping any that are

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/internal/pgsizes"
 	"zeph/pkg/cli/render"
-	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/status"
@@ -32,44 +30,42 @@ func (m *movement) String() string {
 		m.Remapped, render.Plural(m.PGs, "PG"), render.Size(m.LeastBytes))
 }
 
-// searchedEpochs is how far movedSince looks back.
-const searchedEpochs = 2000
-
-// movedSince returns what has moved since the most recent map for which isBefore is true.
-func movedSince(ctx context.Context, c app.Commander, isBefore func(*osdmap.Map) bool) (*movement, error) {
-	now, err := c.Map(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var before *osdmap.Map
-	for m, err := range c.Maps(ctx, now.Epoch()-min(searchedEpochs, now.Epoch()-1), now.Epoch()) {
-		if err != nil {
-			return nil, err
-		}
-		if isBefore(m) {
-			before = m
-		}
-	}
-	if before == nil {
-		return nil, errors.New("no recent osdmap shows the cluster before the change")
-	}
+// currentPlacement returns the mappings and the sizes of all PGs.
+func currentPlacement(ctx context.Context, c app.Commander) (*placement.Table, pgsizes.Sizes, error) {
 	sizes, err := pgsizes.OfCluster(ctx, c)
 	if err != nil {
-		return nil, err
+		return nil, sizes, err
 	}
 	if sizes.Incomplete {
-		return nil, errors.New("some OSDs have not reported to the leader yet")
+		return nil, sizes, errors.New("some OSDs have not reported to the leader yet")
+	}
+	m, err := c.Map(ctx)
+	if err != nil {
+		return nil, sizes, err
+	}
+	table, err := placement.NewTable(m)
+	return table, sizes, err
+}
+
+// findMap looks up the map from before a change.
+type findMap func(context.Context) (*osdmap.Map, error)
+
+// movedSince returns what has moved since the map that find returns.
+func movedSince(ctx context.Context, c app.Commander, find findMap) (*movement, error) {
+	before, err := find(ctx)
+	if err != nil {
+		return nil, err
 	}
 	was, err := placement.NewTable(before)
 	if err != nil {
 		return nil, err
 	}
-	is, err := was.Next(now)
+	is, sizes, err := currentPlacement(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	moved := &movement{Since: before.Epoch(), Moves: placement.CompareTables(was, is, sizes.Of)}
-	for pool := range now.Pools() {
+	for pool := range is.Map().Pools() {
 		if _, existed := before.Pool(pool.ID); !existed {
 			continue
 		}
@@ -80,25 +76,19 @@ func movedSince(ctx context.Context, c app.Commander, isBefore func(*osdmap.Map)
 	return moved, nil
 }
 
-// takesData reports whether any of the OSDs is in, and has a CRUSH weight.
-func takesData(m *osdmap.Map, osds []osdmap.OSDID) bool {
-	isTarget := func(it crush.Item) bool {
-		o, _ := m.OSD(osdmap.OSDID(it.ID))
-		return it.Weight > 0 && o.Weight > 0 && slices.Contains(osds, osdmap.OSDID(it.ID))
-	}
-	hasTarget := func(b crush.Bucket) bool { return slices.ContainsFunc(b.Items, isTarget) }
-	return m.Crush() != nil && slices.ContainsFunc(m.Crush().Buckets, hasTarget)
-}
-
 // hostOutcome is what a command that has waited for data to move has to say.
 type hostOutcome struct {
-	Done  string         `json:"done"`
-	OSDs  []osdmap.OSDID `json:"osds"`
-	Moved *movement      `json:"moved,omitempty"`
+	Done    string         `json:"done"`
+	OSDs    []osdmap.OSDID `json:"osds"`
+	Moved   *movement      `json:"moved,omitempty"`
+	Balance *evenness      `json:"balance,omitempty"`
 }
 
 func (o hostOutcome) print(a *app.App) error {
 	line := o.Done
+	if o.Balance != nil {
+		line = o.Balance.String() + "\n" + line
+	}
 	if o.Moved != nil {
 		line = o.Moved.String() + "\n" + line
 	}
@@ -106,10 +96,10 @@ func (o hostOutcome) print(a *app.App) error {
 }
 
 // tryMovedSince is movedSince for a command that has already succeeded, so it only warns of an error, and returns nil.
-func tryMovedSince(ctx context.Context, a *app.App, c app.Commander, isBefore func(*osdmap.Map) bool) *movement {
+func tryMovedSince(ctx context.Context, a *app.App, c app.Commander, find findMap) *movement {
 	ctx, cancel := a.WithTimeout(ctx)
 	defer cancel()
-	moved, err := movedSince(ctx, c, isBefore)
+	moved, err := movedSince(ctx, c, find)
 	if err != nil {
 		a.Warn("cannot tell how much data moved: %v", err)
 	}

@@ -15,17 +15,28 @@ import (
 )
 
 func showPGs(w *bufio.Writer, l *status.PGList) {
-	t := render.Columns("PG", "STATE<", "OBJECTS", "BYTES", "DEGRADED", "MISPLACED", "UNFOUND", "UP<", "ACTING<", "SHARDS<", "SINCE")
+	t := render.Columns("PG", "STATE<", "OBJECTS", "BYTES", "DEGRADED", "MISPLACED", "UNFOUND", "UP<", "ACTING<", "SHARDS<",
+		"BY UPMAP<", "SINCE")
 	for _, p := range l.PGs {
 		t.Row(render.Plain(p.PG), render.Plain(p.State), render.Count(p.Objects), render.Size(p.Bytes), render.Count(p.Degraded), render.Count(p.Misplaced),
-			render.Count(p.Unfound), render.OSDSet(p.Up), actingText(&p), shardsText(p.Shards, p.K), units.SecondsText(p.Seconds))
+			render.Count(p.Unfound), render.OSDSet(p.Up), actingText(&p), shardsText(p.Shards, p.K), upmappedText(&p),
+			units.SecondsText(p.Seconds))
 	}
 	for _, head := range []string{"DEGRADED", "MISPLACED", "UNFOUND"} {
 		t.Drop(head, "0")
 	}
 	t.Drop("SHARDS", "")
+	t.Drop("BY UPMAP", "-")
 	t.Write(w)
 	unknownNote(w, l.Known)
+}
+
+// upmappedText lists the members of the up set that CRUSH did not choose.
+func upmappedText(p *status.PG) string {
+	if len(p.Upmapped) == 0 {
+		return "-"
+	}
+	return render.OSDSet(p.Upmapped)
 }
 
 func showPGDump(w *bufio.Writer, l *status.PGList) {

@@ -192,7 +192,8 @@ export async function take(page, action, confirmed) {
 function describe({ moment: { frame } }, { text, warning, changes = [] }) {
   const added = changes.filter(c => !frame.tree?.nodes.some(n => n.type === 'osd' && n.id === c.osd))
   const gets = added.length > 0 && `${list(added.map(c => osdName(c.osd)))} would get ${count(added.reduce((n, c) => n + c.gains, 0), 'replica')}`
-  return [text, gets, warning].filter(Boolean).join('; ')
+  const caveat = frame.balancer?.active && changes.length > 0 && 'the balancer may change these moves'
+  return [text, gets, caveat, warning].filter(Boolean).join('; ')
 }
 
 /**

@@ -99,7 +99,7 @@ function result({ raw, up, acting }) {
   const [chose, ups, serve] = [raw, up, acting].map(set => list(set.osds.filter(isOSD).map(osdName)) || 'no OSD')
   return [
     `CRUSH chose ${chose}.`,
-    ups !== chose && `After upmaps, and without the OSDs that are down, the up set is ${ups}.`,
+    ups !== chose && `After upmaps from the balancer or an operator, and without the OSDs that are down, the up set is ${ups}.`,
     serve !== ups && `Until the data has moved, the acting set is ${serve}.`,
   ].filter(Boolean).join(' ')
 }

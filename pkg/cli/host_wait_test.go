@@ -1,0 +1,82 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"zeph/internal/bubble"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+)
+
+// startGrowing starts a cluster of three hosts with data, in which OSDs join a host after 8 s.
+func startGrowing(t *testing.T, count int, host string) *withHistory {
+	script := healthScript{About: "join", Cluster: map[string]any{"osds": 6, "hosts": 3, "pg_num": 16}, Steps: []any{
+		map[string]any{"at": "4s", "do": "kill", "on": "clients"},
+		map[string]any{"at": "8s", "do": "add", "count": count, "host": host},
+	}}
+	return &withHistory{paced: paced{script.start(t), new(time.Now())}}
+}
+
+// expect runs a command, checks its exit code, and returns the last group of a pattern that its output must match.
+func (c *withHistory) expect(t *testing.T, line string, want int, pattern string) string {
+	t.Helper()
+	var out bytes.Buffer
+	connect := func(context.Context, *app.App) (app.Commander, error) { return c, nil }
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	code := runApp(ctx, &app.App{Stdout: &out, Stderr: &out, Connect: connect}, strings.Fields(line)[1:])
+	match := regexp.MustCompile(pattern).FindStringSubmatch(out.String())
+	if code != want || match == nil {
+		t.Fatalf("%s: exit code %d, want %d and %q:\n%s", line, code, want, pattern, &out)
+	}
+	return match[len(match)-1]
+}
+
+func TestHostWaitFollowsBalancer(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		c := startGrowing(t, 2, "h7")
+		advice := c.expect(t, "zeph host wait h7", cmdline.ExitDone, `the balancer is off, .* to reach \+0.0 %: (.*)`)
+		c.expect(t, "zeph flag set norebalance", cmdline.ExitDone, "")
+		c.expect(t, advice, cmdline.ExitDone, "")
+		c.expect(t, "zeph host wait h7", cmdline.ExitDone, "has not finished: it waits while the flag norebalance is set")
+		c.expect(t, "zeph crush weight osd.7 0.5", cmdline.ExitDone, "")
+		c.expect(t, "zeph host wait h7", cmdline.ExitFailed, "no data is moving, .* norebalance")
+		c.expect(t, "zeph crush weight osd.7 1", cmdline.ExitDone, "")
+		c.expect(t, "zeph flag unset norebalance", cmdline.ExitDone, "")
+		c.expect(t, "zeph host wait h7", cmdline.ExitDone, "no OSD has more than its share\nh7 has joined with 2 OSDs")
+		c.expect(t, "zeph pg ls", cmdline.ExitDone, "BY UPMAP")
+	})
+}
+
+func TestHostWaitForAnotherDisk(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		c := startGrowing(t, 1, "h1")
+		c.expect(t, "zeph host wait osd.6", cmdline.ExitDone, "")
+		c.expect(t, "zeph host wait h1", cmdline.ExitDone, `(?s)moved \d.*h1 has gained osd.6,`)
+	})
+}
+
+func TestUndoDrain(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		c := startGrowing(t, 2, "h7")
+		c.expect(t, "zeph host wait h7", cmdline.ExitDone, "")
+		undo := c.expect(t, "zeph host drain h7", cmdline.ExitDone, "to undo it: (.*)")
+		c.expect(t, "zeph host drain h7", cmdline.ExitDone, "to undo it: "+undo)
+		c.expect(t, "zeph host wait h7", cmdline.ExitFailed, "to undo the drain: "+undo)
+		first, second, _ := strings.Cut(undo, "; ")
+		c.expect(t, first, cmdline.ExitDone, "")
+		c.expect(t, "zeph host wait h7", cmdline.ExitDone, "the drained osd.7; to undo that: "+second)
+		c.expect(t, second, cmdline.ExitDone, "")
+		c.expect(t, "zeph osd out h7", cmdline.ExitDone, "")
+		c.expect(t, c.expect(t, "zeph host wait h7", cmdline.ExitFailed, "to mark it in: (.*)"), cmdline.ExitDone, "")
+		c.expect(t, "zeph host wait h7", cmdline.ExitDone, "h7 has joined with 2 OSDs")
+	})
+}
