@@ -50,6 +50,9 @@ func (ck *mappingChecker) checkUpmaps(s *mon.State, byCommand bool) {
 		return // this epoch also has changes that the balancer did not make
 	}
 	ck.c.countRareState("balancer round")
+	if changesPendingMove(before.Map(), change) {
+		ck.c.countRareState("balancer changes a pending move")
+	}
 	ck.lastRound = ck.c.w.now
 	// Check that the round made progress. The balancer converges because each round makes the list of OSD utilizations,
 	// sorted in descending order, lexicographically smaller. While all PGs are smaller than smallestLoad, the balancer
@@ -58,6 +61,16 @@ func (ck *mappingChecker) checkUpmaps(s *mon.State, byCommand bool) {
 	if small && len(change.UpmapItems) > 0 && slices.Compare(sortedFills(after), sortedFills(before)) >= 0 {
 		ck.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))
 	}
+}
+
+// changesPendingMove reports whether a change remaps a PG whose data has yet to arrive.
+func changesPendingMove(m *osdmap.Map, change *osdmap.Change) bool {
+	for pg := range change.UpmapItems {
+		if _, isMoving := m.PGTemp(pg); isMoving {
+			return true
+		}
+	}
+	return false
 }
 
 // mayHoldLargePG reports whether one of an OSD's PGs may have reached smallestLoad. A PG can be larger than the space

@@ -29,12 +29,12 @@ type rebalancing struct {
 	sent float64 // bytes of the messages that backfill targets received
 }
 
-// startRebalancing returns a balanced cluster. It has objects of 128 KiB, and recovery is throttled so that
+// startRebalancing returns a balanced cluster. It has objects of 256 KiB, and recovery is throttled so that
 // a change takes half a minute or more. The OSDs get the weights in turn.
 func startRebalancing(t *testing.T, seed uint64, cluster string, objects int, weights ...int) *rebalancing {
 	s, err := scenario.Parse("rebalance", fmt.Appendf(nil, `name: rebalance
 cluster: {mons: 1, %s}
-data: {objects: %d, size: 128KiB}
+data: {objects: %d, size: 256KiB}
 workload: {writers: 0, readers: 0}
 settings: {osd_heartbeat_interval: 2s, osd_heartbeat_grace: 10s}
 seconds: 3600`, cluster, objects))
@@ -55,7 +55,7 @@ seconds: 3600`, cluster, objects))
 	r.command("balancer on")
 	r.setWeights(0, weights)
 	r.awaitRest()
-	r.command("config set", "name", "osd_recovery_max_bytes", "value", "32K")
+	r.command("config set", "name", "osd_recovery_max_bytes", "value", "64K")
 	return r
 }
 

@@ -81,6 +81,8 @@ type PGMap struct {
 	PrimaryAddr map[string]string `json:"primary_addrs"` // keyed by network and class, such as public.data
 	// PGNum is the pool's pg_num in this epoch. Older monitors, which do not support PG splitting, omit it.
 	PGNum uint32 `json:"pg_num"`
+	// Raw is CRUSH's choice. It is set only if an upmap has put another OSD into Up.
+	Raw []osdmap.OSDID `json:"raw,omitempty"`
 
 	K      int   `json:"k,omitempty"`      // see PG.K
 	Shards []int `json:"shards,omitempty"` // see PG.Shards

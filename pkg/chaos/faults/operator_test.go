@@ -5,6 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/scenario"
+	"zeph/pkg/status"
+	"zeph/zephtest"
 )
 
 // restoreAll runs the undo functions in the order they were registered, even if one fails. For each key passed to
@@ -28,5 +33,23 @@ func TestRestoreAll(t *testing.T) {
 	}
 	if err := o.restoreAll(t.Context()); err != nil {
 		t.Errorf("restored twice: %v", err)
+	}
+}
+
+func TestBalancerIsRestored(t *testing.T) {
+	t.Parallel()
+	o := &operator{client: zephtest.Start(t, 1, 1).Client()}
+	for was, step := range map[string]string{"on": "off", "off": "on"} {
+		must(t, o.command(t.Context(), "balancer "+was, nil))
+		for range 2 {
+			_, err := o.takeStep(t.Context(), &scenario.Step{Do: "balancer", To: step}, &scenario.Layout{})
+			must(t, err)
+		}
+		must(t, o.restoreAll(t.Context()))
+		b, err := targets.Query[status.Balancer](t.Context(), o.client, "balancer status", nil)
+		must(t, err)
+		if b.Active != (was == "on") {
+			t.Errorf("the balancer was %s, and is %s", was, b.State)
+		}
 	}
 }

@@ -31,7 +31,7 @@ func measureEvenness(ctx context.Context, c app.Commander, b *status.Balancer) (
 	if err != nil {
 		return nil, err
 	}
-	in := balance.Input{Table: table, Bytes: sizes.Of}
+	in := balance.Input{Table: table, Bytes: sizes.OnDisk()}
 	report := balance.Eval(in)
 	if len(report.OSDs) == 0 {
 		return nil, nil

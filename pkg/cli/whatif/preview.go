@@ -202,6 +202,9 @@ func (s moveSummary) WriteText(w *bufio.Writer) {
 	}
 	w.WriteString("\n")
 	s.warnOfSpace(w)
+	if s.ExcludesBalancer && s.Copies > 0 {
+		w.WriteString(balancerText)
+	}
 	if s.Incomplete {
 		w.WriteString(incompleteText)
 	}

@@ -136,6 +136,8 @@ type result struct {
 	Incomplete bool `json:"bytes_incomplete,omitempty"` // some OSDs have not reported PG sizes yet
 	Unmeasured bool `json:"space_unmeasured,omitempty"` // TooFull rests on a guess of the space that some PGs occupy
 
+	ExcludesBalancer bool `json:"excludes_balancer,omitempty"` // the balancer is on, and its moves are not predicted
+
 	*placement.Moves
 	*recovery // nil when the maps come from files
 
@@ -145,6 +147,8 @@ type result struct {
 	imagined      *osdmap.Map
 	before, after *placement.Table
 }
+
+const balancerText = "this excludes the balancer, which may change the moves to even out the OSDs\n"
 
 const incompleteText = "some OSDs have not reported to the leader yet, so more bytes may move\n"
 
@@ -158,6 +162,9 @@ func (r *result) WriteText(w *bufio.Writer) {
 	w.WriteString("\n")
 	if r.recovery != nil && r.Bytes > 0 {
 		fmt.Fprintf(w, "%s\n", r.recovery.describe())
+	}
+	if r.ExcludesBalancer {
+		w.WriteString(balancerText)
 	}
 	if r.Incomplete {
 		w.WriteString(incompleteText)

@@ -58,11 +58,7 @@ func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placem
 		Interval: v.Mappings.IntervalStart(pg), Blocked: []osdmap.OSDID{}, Version: wire.PGVersion{}.String(),
 		K: int(pool.K), Shards: shardNumbers(v, pool, pg, mapping),
 	}
-	for _, id := range mapping.Up {
-		if id != osdmap.NoOSD && !slices.Contains(mapping.Raw, id) {
-			s.Upmapped = append(s.Upmapped, id)
-		}
-	}
+	s.Upmapped = upmapped(mapping)
 	p := v.PGs[pg]
 	if p == nil {
 		return s
@@ -94,6 +90,16 @@ func shardNumbers(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *plac
 	return numbers
 }
 
+// upmapped returns the members of the up set that CRUSH did not choose.
+func upmapped(mapping *placement.Mapping) (osds []osdmap.OSDID) {
+	for _, id := range mapping.Up {
+		if id != osdmap.NoOSD && !slices.Contains(mapping.Raw, id) {
+			osds = append(osds, id)
+		}
+	}
+	return osds
+}
+
 // PGMap returns the PG and OSDs that an object in the given pool maps to.
 func PGMap(v *soft.View, pool *osdmap.Pool, o placement.Object) (*status.PGMap, error) {
 	m := v.Map
@@ -107,6 +113,9 @@ func PGMap(v *soft.View, pool *osdmap.Pool, o placement.Object) (*status.PGMap, 
 		Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), UpPrimary: status.ID(mapping.UpPrimary), Primary: status.ID(mapping.ActingPrimary),
 		PrimaryAddr: map[string]string{}, PGNum: pool.PGNum,
 		K: int(pool.K), Shards: shardNumbers(v, pool, pg, &mapping),
+	}
+	if len(upmapped(&mapping)) > 0 {
+		r.Raw = status.IDs(mapping.Raw)
 	}
 	if primary, ok := m.OSD(mapping.ActingPrimary); ok {
 		r.PrimaryGID = wire.GID(primary.GID).String()

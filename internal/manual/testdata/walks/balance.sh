@@ -1,6 +1,7 @@
 # Growing a pool, and balancing it.
 installed
 zeph lab up --mons 1 --pool app --pg-num 16 --no-page
+says '"active": false' zeph balancer status -o json
 mkdir many
 head -c 16M /dev/urandom | split -b 32K - many/
 zeph put app/many/ many >/dev/null

@@ -9,6 +9,7 @@ block docs/start/by-hand.md 'zeph pool create'
 cmp copy "$(command -v zeph)"
 block docs/start/by-hand.md 'zeph host wait'
 printed 'the least possible was' 'h4 has joined with 1 OSD'
+says '"by_default": true' zeph balancer status -o json
 fails says OSD_DOWN zeph log
 block docs/start/by-hand.md 'kill -9'
 cmp copy second-copy

@@ -34,7 +34,8 @@ says 'relay config --with-key' zeph tap mon.a
 block docs/start/compose.md 'kill-osd.sh' scripts/ 'chaos_run scripts/'
 reported same "$(find docs -type f | wc -l)"
 block docs/start/compose.md 'host wait'
-printed 'the least possible was' 'h4 has joined'
+printed 'the least possible was' 'h4 has joined' 'no OSD has more than its share'
+test "$(zeph osd df -o json | grep -cE '"pgs": 1[123]\b')" = 8
 await says 'osd  8 up, 8 in' zeph status
 says 'still belong to the cluster' scripts/erase-h4.sh
 block docs/start/compose.md 'host drain'
