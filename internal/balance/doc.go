@@ -26,6 +26,9 @@
 // so every prefix of a plan is an improvement, and planning terminates. Unless a limit cuts a plan short, planning
 // again after applying it yields no moves.
 //
+// A plan that redirects pending moves (Options.Automatic) consists of chains of moves, and must be applied as a whole.
+// It makes the OSDs more even, and does not increase the bytes to be backfilled.
+//
 // PGs with a pg_upmap, which fixes the whole mapping, count towards the load but are not moved.
 //
 // Ceph's monitors check each step of a rule against the whole mapping, whereas placement.Constraints follows the rule's

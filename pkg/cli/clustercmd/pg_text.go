@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 
-	"zeph/internal/why"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
@@ -89,7 +88,7 @@ func shardsText(shards []int, k int) string {
 func showPGMap(w *bufio.Writer, m *status.PGMap) {
 	fmt.Fprintf(w, "object  %s/%s → hash 0x%08x → pg %s   epoch %d\n", render.Plain(m.Pool), client.QuoteName(m.Object), m.Hash, m.PG, m.Epoch)
 	if m.Raw != nil {
-		w.WriteString(why.UpmapLine(m.Raw, m.Up))
+		w.WriteString(render.UpmapLine(m.Raw, m.Up))
 	}
 	fmt.Fprintf(w, "up %s   acting %s   ", render.OSDSet(m.Up), render.OSDSet(m.Acting))
 	if m.K > 0 {

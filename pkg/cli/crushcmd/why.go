@@ -63,7 +63,7 @@ func (r *whyResult) WriteText(w *bufio.Writer) {
 		writeStep(w, s)
 	}
 	fmt.Fprintf(w, "\nraw %v   up %v   acting %v\n", osdsAndPrimary(r.Raw), osdsAndPrimary(r.Up), osdsAndPrimary(r.Acting))
-	w.WriteString(why.UpmapLine(r.Raw.OSDs, r.Up.OSDs))
+	w.WriteString(render.UpmapLine(r.Raw.OSDs, r.Up.OSDs))
 }
 
 // writeStep prints the events of a step. It elides long runs of failed attempts, because an unsatisfiable rule produces
