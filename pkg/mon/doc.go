@@ -72,7 +72,8 @@
 //	other_cluster.go                            rejects the clients of an earlier cluster with the same fsid
 //	features.go                                 opts into features, and rejects peers without them
 //	former_names.go                             remembers the names that pools have lost
-//	config.go, monmap.go, enrol.go, monping.go, stray.go  this monitor, the list of all monitors, and pings between them
+//	config.go, monmap.go, enrol.go, monping.go  this monitor, the list of all monitors, and pings between them
+//	stray.go                                    finds monitors whose state comes from another log
 //	membership.go, transfer.go                  adds and removes monitors; transfers leadership
 //	command.go, command_*.go                    operator commands, by noun
 //	resend.go                                   gives all attempts of a command the same outcome

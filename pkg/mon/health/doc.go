@@ -12,6 +12,7 @@
 //	checker.go               runs all checks and derives the overall status
 //	watch.go, mute.go        problems being raised and cleared; muted checks
 //	mon.go, osd.go           daemon checks
+//	mon_stray.go             monitors whose state comes from another log
 //	clock.go, scrub.go       clocks that are off; overdue scrubs
 //	heartbeat.go, cutoff.go  network checks, between OSDs and from clients
 //	noout.go                 OSDs and buckets with their own noout flag
