@@ -84,10 +84,14 @@ func (c *Core) describeClaim() string {
 }
 
 // rejectAsStray sends a client or an OSD on to the other monitors, and reports whether it did. A claim does not prove
-// which cluster is the real one, so a monitor gives way only if it is alone, and has never had an OSD to store data on.
+// which cluster is the real one, so a monitor gives way only if it has no leader, or is alone and has never had an OSD
+// to store data on. A stray has no leader if it learned of the others while an older release mixed their logs.
 func (c *Core) rejectAsStray(a asker) bool {
 	isClaimed := c.now.Mono < c.claim.until
-	if !isClaimed || a.entity.Kind() == wire.Mon || len(c.st.mons) > 1 || c.st.m.MaxOSD() > 0 {
+	if !isClaimed || a.entity.Kind() == wire.Mon {
+		return false
+	}
+	if !c.leader.IsZero() && (len(c.st.mons) > 1 || c.st.m.MaxOSD() > 0) {
 		return false
 	}
 	c.fail(a, wire.NoQuorum.Errorf("%s", c.describeClaim()))

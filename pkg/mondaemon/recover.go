@@ -43,7 +43,8 @@ the directory has to be recovered again with --from-osds.
 
 With --from-osds, the maps, pools, rules and settings come from the OSDs. Use it when all monitors are lost, or
 when their directories come from an old backup. It creates the monitor's directory if necessary. List as many OSD
-directories as possible, or files that zeph-osd export-maps wrote on other hosts. The OSDs can keep running.
+directories as possible, or files that zeph-osd export-maps wrote on other hosts. The OSDs can keep running,
+unless the cluster requires authentication.
 
 With --backup, the client keys, cluster log, maps and settings come from a file written by zeph mon backup. It
 creates the monitor's directory, which must not exist yet. If the maps have changed since the backup, add

@@ -119,7 +119,7 @@ func checkOutdated(v *soft.View) *status.Check {
 		Next: []string{
 			"zeph log", // the last log line shows when the state was last current
 			"first check that each monitor's disk was mounted when it started; if not, stop it, mount the disk, and start it again",
-			"otherwise stop all monitors; the OSDs can keep running",
+			"otherwise stop all monitors; the OSDs can keep running, unless the cluster requires authentication",
 			"recover the state of one monitor from the OSDs, as described in docs/operate/recover.md: zeph-mon recover --from-osds",
 		},
 	}
