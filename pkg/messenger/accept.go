@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -75,20 +76,46 @@ func advice(err error) string {
 // itself.
 func (m *Messenger) countRefused(endpoint string, c Conn, err error) {
 	m.stats.refused.Add(1)
+	if m.warnOfMisuse(endpoint, c, err) {
+		return
+	}
 	level, refusal := slog.LevelDebug, (*wire.Error)(nil)
-	if errors.As(err, &refusal) && (refusal.Keys || refusal.Code == wire.Busy) && m.isWarningDue() {
+	if errors.As(err, &refusal) && (refusal.Keys || refusal.Code == wire.Busy) && isWarningDue(&m.warned) {
 		level = slog.LevelWarn
 	}
 	m.logger.Log(m.ctx, level, "connection refused", "endpoint", endpoint, "peer", c.Remote(), "err", err)
+}
+
+// misuse is a transport's error about a peer that has set up its socket wrongly.
+type misuse interface {
+	error
+	Advice() string
+}
+
+// warnOfMisuse logs a warning if err shows that the peer uses ZeroMQ wrongly, and reports whether it did. ZeroMQ
+// libraries reconnect silently, so the author of such a client sees only a hang.
+func (m *Messenger) warnOfMisuse(endpoint string, c Conn, err error) bool {
+	var next string
+	if cause, ok := errors.AsType[misuse](err); ok {
+		next = cause.Advice()
+	} else if errors.Is(err, errMultipart) {
+		next = "send each message as one frame, without a delimiter"
+	}
+	if next == "" || !isWarningDue(&m.misused) {
+		return false
+	}
+	m.logger.Warn("closed the connection of an incompatible peer, which must "+next,
+		"endpoint", endpoint, "peer", c.Remote(), "err", err)
+	return true
 }
 
 // warningInterval is the minimum time between two warnings about rejected peers.
 const warningInterval = 10 * time.Second
 
 // isWarningDue rate-limits warnings about rejected peers. It returns true at most once per warningInterval.
-func (m *Messenger) isWarningDue() bool {
-	now, last := time.Now().UnixNano(), m.warned.Load()
-	return now-last >= int64(warningInterval) && m.warned.CompareAndSwap(last, now)
+func isWarningDue(warned *atomic.Int64) bool {
+	now, last := time.Now().UnixNano(), warned.Load()
+	return now-last >= int64(warningInterval) && warned.CompareAndSwap(last, now)
 }
 
 // serveSessions returns the function that serves each inbound session of traffic class c.
@@ -107,6 +134,7 @@ func (m *Messenger) serveSessions(c wire.Class) func(*stranger) {
 			m.notify(PeerEvent{Kind: Up, Peer: s.peer, Endpoint: c.String(), Session: s})
 			s.end(s.in.readAll())
 			s.finish(true)
+			m.warnOfMisuse(c.String(), st.conn, s.cause)
 			m.notify(PeerEvent{Kind: Reset, Peer: s.peer, Endpoint: c.String(), Session: s, Cause: s.cause})
 		}
 		m.removeInbound(s)

@@ -30,7 +30,7 @@ func readGreeting(r io.Reader) ([]byte, error) {
 		n, err := r.Read(greeting[got:])
 		got += n
 		if bad := checkGreeting(greeting[:got]); bad != nil {
-			return nil, bad
+			return nil, misuse{bad, "speak ZMTP 3.0 or later, with the NULL mechanism"}
 		}
 		if err != nil && got < greetingSize {
 			return nil, readError(err, "greeting", got, greetingSize)

@@ -77,3 +77,12 @@ func readError(err error, part string, got, want int) error {
 	}
 	return fmt.Errorf("after %d of %d bytes of the %s: %w", got, want, part, withoutAddress(err))
 }
+
+// misuse is an error that the author of the peer can fix. The messenger logs it as a warning.
+type misuse struct {
+	error
+	advice string
+}
+
+// Advice says what the peer must do.
+func (m misuse) Advice() string { return m.advice }

@@ -50,7 +50,8 @@ func (h frameHeader) total() int { return h.size() + int(min(h.length, math.MaxI
 func (h frameHeader) check() error {
 	switch {
 	case h.flags&^(flagLong|flagCommand) != 0:
-		return fmt.Errorf("a frame with flags 0x%02x", h.flags)
+		err := fmt.Errorf("a frame with flags 0x%02x", h.flags)
+		return misuse{err, "send each message as one frame, without a delimiter"}
 	case h.length > maxLibraryFrame:
 		return wire.TooLarge.Errorf("frame of %d bytes, at most %d are allowed", h.length, maxLibraryFrame)
 	}

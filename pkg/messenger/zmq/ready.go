@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"zeph/pkg/messenger"
 )
@@ -33,7 +34,8 @@ func readReady(r io.Reader, ours messenger.Pattern) (string, error) {
 		return "", fmt.Errorf("malformed READY: %w", err)
 	}
 	if !slices.Contains(partners[ours], socketType) {
-		return "", fmt.Errorf("socket type %.20q does not match %v", socketType, ours)
+		err := fmt.Errorf("socket type %.20q does not match %v", socketType, ours)
+		return "", misuse{err, "use a " + strings.Join(partners[ours], " or ") + " socket"}
 	}
 	return socketType, nil
 }
