@@ -7,7 +7,7 @@ usage: pyclient.py [--cluster FILE] map                     print the epoch of t
        pyclient.py [--cluster FILE] get POOL/OBJECT [FILE]  read to a file, or standard output
 
 It keeps no map and computes no placement: it asks a monitor where an object is. It stores an object as one message of
-at most 16 MiB. The Go client library splits larger objects into chunks with a manifest.
+at most 16 MiB. Zeph's own clients stripe objects over 4 MiB, and this one neither reads nor replaces a striped object.
 """
 import argparse
 import json
@@ -22,11 +22,12 @@ import zmq
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "pkg", "messenger", "zmq", "testdata"))
 
 from zephsession import Refused, Session  # noqa: E402
-from zephwire import FAILED, REPLY  # noqa: E402
+from zephwire import FAILED, REPLY, loads  # noqa: E402
 
 WRITE, READ, GET_MAPS, COMMAND = 6, 7, 21, 31         # message types
 MAY_READ, MAY_WRITE, ADMIN = 1, 2, 8                  # permissions that a request needs
 WRITE_FULL, IS_VERSION, READ_RANGE = 3, 15, 17        # steps
+SET_XATTR, IS_XATTR, LIST_XATTRS = 8, 16, 20
 BUSY, CLOSING, NOT_FOUND, MISMATCH = 14, 15, 19, 21   # errors
 WRONG_PRIMARY, INTERRUPTED, NO_QUORUM, OVERTAKEN = 22, 23, 27, 28
 AMBIGUOUS = (10, 12, 16, 17, INTERRUPTED, 24, 31)     # errors after which the request may have been executed
@@ -35,9 +36,9 @@ PIECE = 4 << 20                                       # bytes that one read requ
 SILENCE = 5.0                                         # seconds to wait for a reply, plus the time for its data
 SLOWEST_RATE = 500_000                                # bytes per second; libzmq does not show a transfer's progress
 
-# The features pg_split and pg_upmap_primaries. This client follows both, because it asks a monitor for the object's PG
-# and primary before every attempt, and sends that answer's epoch with the request.
-FEATURES = 1 << 1 | 1 << 2
+# The features pg_split, pg_upmap_primaries and snapshots. This client asks a monitor for the object's PG and primary
+# before every attempt, and sends that answer's epoch, which must not be older than any snapshot that it has heard of.
+FEATURES = 1 << 1 | 1 << 2 | 1 << 3
 
 # Sockets whose proxy has not connected. libzmq 4.3.5 aborts the process if one is closed after the proxy has failed.
 UNCLOSABLE = []
@@ -49,6 +50,10 @@ class Gone(Exception):
 
 class Unknown(Gone):
     """A write has failed, but one of its attempts may have been executed, or may still be."""
+
+
+class Unsupported(Exception):
+    """The object is not a plain one: see docs/reference/striping.md."""
 
 
 class Link:
@@ -119,6 +124,7 @@ class Client:
             self.proxy = line[1]
         self.name, self.gid, self.patience = name, random.SystemRandom().getrandbits(63) + 1, patience
         self.context, self.requests, self.links = zmq.Context(), 0, {}
+        self.snap = 0  # the epoch of the newest snapshot that a reply has named
 
     def _call(self, endpoint, of, *args, wait=SILENCE):
         """Sends a request to a daemon, on the existing session or a new one."""
@@ -187,21 +193,26 @@ class Client:
         at = self.where(pool, name)
         if at["primary"] < 0:
             raise Gone(f"pg {at['pg']} has no primary now")
+        if at["epoch"] < self.snap:
+            raise Gone("the monitor's map is older than the newest snapshot")
         return at, {1: at["pool_id"], 2: at["pg_seed"]}, at["primary_addrs"]["public.data"]
 
     def put(self, pool, name, data):
         """Replaces an object. Repeated sends have the same request id and floor, so it is written only once."""
         request, floor, is_open = self._request(), None, False
+        steps = [{1: IS_XATTR, 3: len(b"plain"), 4: "zeph.kind", 6: True},  # 6 sets the kind of a new object
+                 {1: SET_XATTR, 4: "zeph.xxh64"},                           # clears the checksum of the old data
+                 {1: WRITE_FULL, 3: len(data)}]
 
         def attempt(resend):
             nonlocal floor, is_open
             at, pg, endpoint = self._primary(pool, name)
             floor = floor or {1: at["epoch"], 2: 0}
-            body = {1: pg, 4: name, 5: 5000, 6: [{1: WRITE_FULL, 3: len(data)}], 7: floor}
+            body = {1: pg, 4: name, 5: 5000, 6: steps, 7: floor}
             if resend:
                 body[8] = True
             try:
-                return self._call(endpoint, "data", WRITE, body, data, request, MAY_WRITE, 0, at["epoch"],
+                return self._call(endpoint, "data", WRITE, body, b"plain" + data, request, MAY_WRITE, 0, at["epoch"],
                                   wait=SILENCE + len(data) / SLOWEST_RATE)
             except (Gone, Refused) as e:
                 is_open = is_open or isinstance(e, Gone) or e.code in AMBIGUOUS
@@ -209,11 +220,14 @@ class Client:
 
         try:
             body, _ = self._until_done(attempt)
+            self.snap = max(self.snap, body.get(5, 0))
+            _succeeded(body.get(2, []))
         except (Gone, Refused) as e:
             if is_open:
                 raise Unknown(f"the object may or may not have been stored: {e}") from e
+            if isinstance(e, Refused) and e.code == MISMATCH:
+                raise Unsupported("the object is striped: replace it with zeph put, or remove it with zeph rm") from e
             raise
-        _succeeded(body.get(2, []))
         return body[1]
 
     def get(self, pool, name):
@@ -228,9 +242,8 @@ class Client:
     def _get(self, pool, name):
         data, size, version = b"", None, None
         while size is None or len(data) < size:
-            steps = [{1: READ_RANGE, 2: len(data), 3: PIECE}]
-            if version:
-                steps.insert(0, {1: IS_VERSION, 5: version})
+            first = {1: IS_VERSION, 5: version} if version else {1: LIST_XATTRS}
+            steps = [first, {1: READ_RANGE, 2: len(data), 3: PIECE}]
 
             def attempt(_):
                 at, pg, endpoint = self._primary(pool, name)
@@ -239,9 +252,24 @@ class Client:
                                   wait=SILENCE + PIECE / SLOWEST_RATE)
 
             body, part = self._until_done(attempt)
+            self.snap = max(self.snap, body.get(7, 0))
             _succeeded(body.get(4, []))
+            if not version:
+                length = body[4][0].get(2, 0)
+                _check_plain(bytes(part[:length]))
+                part = part[length:]
             size, version, data = body.get(2, 0), body.get(1), data + bytes(part)
         return data
+
+
+def _check_plain(xattrs: bytes) -> None:
+    """Raises an error unless the data of an object with these attributes is its content."""
+    values = {pair[1]: pair.get(2, b"") for pair in loads(xattrs).get(1, [])}
+    kind = values.get("zeph.kind", b"plain")
+    if kind == b"void":
+        raise Refused({1: NOT_FOUND, 2: "no such object"})
+    if kind != b"plain":
+        raise Unsupported(f"the object's kind is {kind.decode(errors='replace')}: read it with zeph get")
 
 
 def _succeeded(results):
@@ -281,7 +309,7 @@ if __name__ == "__main__":
     status = 0
     try:
         main()
-    except (Refused, Gone) as e:
+    except (Refused, Gone, Unsupported) as e:
         print(f"pyclient: {e}", file=sys.stderr)
         status = 1
     if UNCLOSABLE:  # a normal exit would close them
