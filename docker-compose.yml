@@ -47,7 +47,11 @@ x-osd: &osd
     mon-c: {condition: service_started}
   healthcheck: {test: [CMD, zeph-osd, check], interval: 5s, timeout: 6s, retries: 3, start_period: 10s}
 
+x-env: &env
+  ZEPH_MESSENGER: ${ZEPH_MESSENGER:-zmq}
+
 x-osd-env: &osd-env
+  <<: *env
   ZEPH_DATA: /data/osd
   ZEPH_PUBLIC_NETWORK: ${ZEPH_PUBLIC_NETWORK:-10.77.1.0/24}
   ZEPH_CLUSTER_NETWORK: ${ZEPH_CLUSTER_NETWORK:-10.77.2.0/24}
@@ -75,17 +79,17 @@ services:
   mon-a:
     <<: *mon
     command: [zeph-mon, run, --mkfs, --name, a]
-    environment: {ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
+    environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-a:/data"]
   mon-b:
     <<: *mon
     command: [zeph-mon, run, --mkfs, --name, b]
-    environment: {ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
+    environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-b:/data"]
   mon-c:
     <<: *mon
     command: [zeph-mon, run, --mkfs, --name, c]
-    environment: {ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
+    environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-c:/data"]
 
   # Health advice derives the name of an OSD's service from its host and id.
@@ -143,7 +147,7 @@ services:
     command: [zeph, log, -f]
     networks: [public]
     depends_on: {mon-a: {condition: service_started}}
-    environment: {ZEPH_KEYRING: /keys}
+    environment: {<<: *env, ZEPH_KEYRING: /keys}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "tmp:/tmp"] # not a tmpfs, which would count against mem_limit
 
   # Lets clients on the host reach all daemons through one port. It has no login, so it admits every user of the host.
@@ -154,7 +158,7 @@ services:
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_RELAY_PORT:-7180}:7180"]
     depends_on: {mon-a: {condition: service_started}}
-    environment: {ZEPH_KEYRING: /keys, ZEPH_RELAY_ADDRESS: "127.0.0.1:${ZEPH_RELAY_PORT:-7180}"}
+    environment: {<<: *env, ZEPH_KEYRING: /keys, ZEPH_RELAY_ADDRESS: "127.0.0.1:${ZEPH_RELAY_PORT:-7180}"}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro"]
 
   # The web UI, the course that it links to, and the metrics endpoint.
@@ -165,7 +169,7 @@ services:
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_PAGE_PORT:-9283}:9283"]
     depends_on: {mon-a: {condition: service_started}}
-    environment: {ZEPH_KEYRING: /keys, ZEPH_COURSE: "${ZEPH_COURSE:-true}"}
+    environment: {<<: *env, ZEPH_KEYRING: /keys, ZEPH_COURSE: "${ZEPH_COURSE:-true}"}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "tmp:/tmp"]
 
   # The S3 gateway. It has no access key until you create one, or set the first two variables below in .env:
@@ -180,6 +184,7 @@ services:
     depends_on: {mon-a: {condition: service_started}}
     healthcheck: {test: [CMD, zeph-s3, check], interval: 5s, timeout: 6s, retries: 3, start_period: 10s}
     environment:
+      <<: *env
       ZEPH_KEYRING: /keys
       ZEPH_S3_ACCESS_KEY: "${ZEPH_S3_ACCESS_KEY:-}"
       ZEPH_S3_SECRET_KEY: "${ZEPH_S3_SECRET_KEY:-}"
