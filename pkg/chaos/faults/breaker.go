@@ -67,7 +67,7 @@ func New(c Config) *Breaker {
 	shared, _ := c.Target.(sharedCluster)
 	return &Breaker{seed: c.Seed, cluster: &cluster{
 		scenario: c.Scenario, target: c.Target, clients: c.Clients, watch: c.Watch, journal: c.Journal,
-		injector: in, operator: &operator{client: c.Operator, shared: shared},
+		injector: in, operator: &operator{client: c.Operator, shared: shared, journal: in.journal},
 	}}
 }
 

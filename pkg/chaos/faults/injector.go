@@ -71,8 +71,16 @@ func (in *injector) inject(ctx context.Context, faults []targets.Fault) undoFunc
 	return func(ctx context.Context) error { return in.undoFaults(ctx, done) }
 }
 
-// injectFor injects a fault into the named daemons for a limited time.
+// injectFor injects a fault into the named daemons for a limited time. It skips those that another fault has taken
+// since they were picked.
 func (in *injector) injectFor(ctx context.Context, f targets.Fault, names []string, duration time.Duration) {
+	names, release := in.reserve(names...)
+	defer release()
+	in.injectReserved(ctx, f, names, duration)
+}
+
+// injectReserved is like injectFor, for daemons that the caller has reserved.
+func (in *injector) injectReserved(ctx context.Context, f targets.Fault, names []string, duration time.Duration) {
 	if len(names) == 0 {
 		return
 	}
@@ -124,8 +132,7 @@ func (in *injector) undoFaults(ctx context.Context, done []record.Mark) error {
 // caller holds mu.
 func (in *injector) isUntouched(name string) bool { return len(in.active[name])+in.excluded[name] == 0 }
 
-// exclude prevents other random faults from picking a daemon until the returned function is called. A random fault
-// needs this if it consists of several injections with pauses between them.
+// exclude prevents other random faults from picking a daemon until the returned function is called.
 func (in *injector) exclude(name string) (include func()) {
 	add := func(n int) {
 		in.mu.Lock()
@@ -139,14 +146,28 @@ func (in *injector) exclude(name string) (include func()) {
 // excludeIfHealthy is like exclude, but does nothing and returns false if the daemon has a fault that is active or
 // being undone.
 func (in *injector) excludeIfHealthy(name string) (include func(), ok bool) {
-	include = in.exclude(name)
+	reserved, release := in.reserve(name)
+	return release, len(reserved) > 0
+}
+
+// reserve returns the named daemons that no other fault has taken, and excludes them until release is called. Random
+// faults run concurrently and may pick the same daemon, so each must reserve its victims before it harms them.
+func (in *injector) reserve(names ...string) (reserved []string, release func()) {
 	in.mu.Lock()
-	ok = len(in.active[name]) == 0 && in.excluded[name] == 1
-	in.mu.Unlock()
-	if !ok {
-		include()
+	defer in.mu.Unlock()
+	for _, name := range names {
+		if in.isUntouched(name) {
+			in.excluded[name]++
+			reserved = append(reserved, name)
+		}
 	}
-	return include, ok
+	return reserved, func() {
+		in.mu.Lock()
+		defer in.mu.Unlock()
+		for _, name := range reserved {
+			in.excluded[name]--
+		}
+	}
 }
 
 // undoVerbs undoes the active faults with the given verbs on the given daemons.

@@ -50,6 +50,11 @@ func TestPickHealthy(t *testing.T) {
 	well("osd.0", "osd.1")
 	undo := in.inject(t.Context(), []targets.Fault{{Verb: "kill", Daemon: "osd.0"}})
 	well("osd.1")
+	before := len(in.journal.Marks())
+	in.injectFor(t.Context(), targets.Fault{Verb: "kill"}, []string{"osd.0"}, 0) // picked before the first kill
+	if added := in.journal.Marks()[before:]; len(added) > 0 {
+		t.Errorf("osd.0 was killed twice: %v", added)
+	}
 	if err := undo(t.Context()); err == nil {
 		t.Error("an error of Undo is lost")
 	}

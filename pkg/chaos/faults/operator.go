@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"zeph/internal/guard/guarded"
+	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
@@ -21,8 +22,9 @@ import (
 // operator changes a cluster through admin commands, as a human operator would. It tracks the changes that must be
 // reverted at the end of a run.
 type operator struct {
-	client *client.Client
-	shared sharedCluster // nil if the run created the cluster
+	client  *client.Client
+	shared  sharedCluster // nil if the run created the cluster
+	journal *Journal      // nil outside a run
 
 	mu       sync.Mutex
 	restores []restore
@@ -134,6 +136,11 @@ func (o *operator) scrub(ctx context.Context, id osdmap.PGID, command string) er
 func (o *operator) command(ctx context.Context, name string, args client.Args) error {
 	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
+	if name == "osd down" && o.journal != nil {
+		for id := range strings.SplitSeq(args["id"], ",") {
+			o.journal.mark(record.Mark{What: "say", Text: "osd down " + id, Down: "osd." + id})
+		}
+	}
 	var err error
 	switch {
 	case o.shared != nil:

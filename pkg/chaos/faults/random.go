@@ -153,9 +153,10 @@ func (st *striker) strikeAll(ctx context.Context, r *rand.Rand) {
 }
 
 func (st *striker) strikeFlap(ctx context.Context, r *rand.Rand) {
-	names := st.injector.pickHealthy(r, 1, true)
+	names, release := st.injector.reserve(st.injector.pickHealthy(r, 1, true)...)
+	defer release()
 	for range 2 {
-		st.injector.injectFor(ctx, targets.Fault{Verb: "kill"}, names, randomDuration(r, 20, 300))
+		st.injector.injectReserved(ctx, targets.Fault{Verb: "kill"}, names, randomDuration(r, 20, 300))
 	}
 }
 
@@ -165,11 +166,14 @@ func (st *striker) strikeDouble(ctx context.Context, r *rand.Rand) {
 	names := st.injector.pickHealthy(r, 2, true)
 	for i, name := range names {
 		delay, duration := time.Duration(i)*randomDuration(r, 0, 1000), randomDuration(r, 50, 6000)
-		include := st.injector.exclude(name)
+		include, ok := st.injector.excludeIfHealthy(name)
+		if !ok {
+			continue
+		}
 		st.background.Go(func() {
 			defer include()
 			if lab.Sleep(ctx, delay) == nil {
-				st.injector.injectFor(ctx, targets.Fault{Verb: "kill"}, []string{name}, duration)
+				st.injector.injectReserved(ctx, targets.Fault{Verb: "kill"}, []string{name}, duration)
 			}
 		})
 	}
@@ -199,7 +203,8 @@ func (st *striker) strikeIsolate(ctx context.Context, r *rand.Rand) {
 	}
 	restart, duration := r.IntN(2) == 0, randomDuration(r, 1500, 5000)
 	acting := actingNames(st.watch.NewestMap(), pg)
-	names := st.injector.pickHealthy(r, 1, true, acting[:min(1, len(acting))]...)
+	names, release := st.injector.reserve(st.injector.pickHealthy(r, 1, true, acting[:min(1, len(acting))]...)...)
+	defer release()
 	if len(names) == 0 {
 		return
 	}
@@ -218,12 +223,12 @@ func (st *striker) strikeIsolate(ctx context.Context, r *rand.Rand) {
 			st.background.Go(func() {
 				defer include()
 				if lab.Sleep(ctx, delay) == nil {
-					st.injector.injectFor(ctx, targets.Fault{Verb: "kill"}, []string{other}, away)
+					st.injector.injectReserved(ctx, targets.Fault{Verb: "kill"}, []string{other}, away)
 				}
 			})
 		}
 	}
-	st.injector.injectFor(ctx, f, names, duration)
+	st.injector.injectReserved(ctx, f, names, duration)
 }
 
 func (st *striker) strikeDisk(ctx context.Context, r *rand.Rand) {
@@ -259,8 +264,12 @@ func (st *striker) strikeMon(ctx context.Context, r *rand.Rand) {
 	case f.Verb == "cut":
 		f.From = st.injector.otherDaemons(names[0], "mon.")
 	}
-	defer st.injector.exclude(names[0])()
-	st.injector.injectFor(ctx, f, names, duration)
+	include, ok := st.injector.excludeIfHealthy(names[0])
+	if !ok {
+		return
+	}
+	defer include()
+	st.injector.injectReserved(ctx, f, names, duration)
 	if f.Verb != "stick" || ctx.Err() != nil {
 		return
 	}

@@ -52,13 +52,17 @@ const maxUpDownChanges = 12
 // strikeFlappingLink disconnects and reconnects an OSD, every 0.2 to 5 seconds. Every down/up transition makes its PGs
 // peer again, so the monitors must mark the OSD down and up less often than its link flaps.
 func (st *striker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f targets.Fault, name string) {
-	defer st.injector.exclude(name)()
+	include, ok := st.injector.excludeIfHealthy(name)
+	if !ok {
+		return
+	}
+	defer include()
 	counting, stop := context.WithCancel(ctx)
 	turns := make(chan int)
 	go func() { turns <- st.countUpDownChanges(counting, name) }()
 	began, cuts := st.clients.Now(), 0
 	for end := began + randomDuration(r, 6000, 15000); st.clients.Now() < end && ctx.Err() == nil; cuts++ {
-		st.injector.injectFor(ctx, f, []string{name}, randomDuration(r, 200, 200+r.IntN(4800)))
+		st.injector.injectReserved(ctx, f, []string{name}, randomDuration(r, 200, 200+r.IntN(4800)))
 		_ = lab.Sleep(ctx, randomDuration(r, 200, 1500))
 	}
 	stop()

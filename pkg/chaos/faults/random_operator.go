@@ -157,7 +157,8 @@ func (st *striker) createPool(ctx context.Context, name string) (p client.Pool, 
 // The monitors must reject both attempts.
 func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
 	command := []string{"osd destroy", "osd purge"}[r.IntN(2)]
-	names := st.injector.pickHealthy(r, 1, true)
+	names, release := st.injector.reserve(st.injector.pickHealthy(r, 1, true)...)
+	defer release()
 	duration := randomDuration(r, 500, 3000)
 	if len(names) == 0 || !st.isNeeded(names[0]) {
 		return
@@ -221,7 +222,8 @@ func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
 	}
 	duration := randomDuration(r, 0, 2000)
 	s, err := st.watch.NextSample(ctx)
-	names := st.injector.pickHealthy(r, 1, true)
+	names, release := st.injector.reserve(st.injector.pickHealthy(r, 1, true)...)
+	defer release()
 	if err != nil || !st.isHealthy(&s, "") || len(names) == 0 {
 		return
 	}

@@ -68,6 +68,7 @@ type Mark struct {
 	Text  string         `json:"text,omitempty"`  // the message of a "say" mark
 	Step  int            `json:"step,omitempty"`  // in a "say" mark, the 1-based number of the step being announced
 	Ended bool           `json:"ended,omitempty"` // set in the "say" mark that ends the fault phase
+	Down  string         `json:"down,omitempty"`  // in a "say" mark, the OSD that a command is about to mark down
 }
 
 // Facts holds everything that a run recorded apart from its history, faults and samples. Times are relative to when the

@@ -299,10 +299,12 @@ const blameTime = 5 * time.Second
 // findFalseDowns finds OSDs that were marked down although no fault explains it.
 func (v *Verdict) findFalseDowns(r *run) {
 	strikes := r.faultGroups()
+	hasTargets := slices.ContainsFunc(r.Marks, func(m record.Mark) bool { return m.Down != "" })
 	excused := func(osd int, at time.Duration) bool {
 		name := fmt.Sprint("osd.", osd)
 		for _, m := range r.Marks { // an `osd down` command is also a legitimate reason for the OSD to be marked down
-			if m.What == "say" && strings.HasPrefix(m.Text, "down ") && m.At <= at && at < m.At+blameTime {
+			isTarget := m.Down == name || (!hasTargets && oldMarkDowns(m, name))
+			if isTarget && m.At <= at && at < m.At+blameTime {
 				return true
 			}
 		}

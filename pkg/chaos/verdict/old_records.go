@@ -121,3 +121,11 @@ func oldDoubtKind(text string) string {
 	}
 	return fewPolls
 }
+
+// oldMarkDowns reports whether a mark of release 0.9 or older may stand for a command that marked an OSD down. If the
+// step had a selector such as "any osd", the record does not say which OSD that was.
+func oldMarkDowns(m record.Mark, osd string) bool {
+	victims, isDown := strings.CutPrefix(m.Text, "down ")
+	namesOneOSD := strings.HasPrefix(victims, "osd.") && !strings.ContainsAny(victims, " ,")
+	return isDown && (victims == osd || !namesOneOSD)
+}

@@ -86,6 +86,9 @@ func (r *run) describeFaults(groups []faultGroup, v *Verdict) (lines []string) {
 			lines = append(lines, line)
 		}
 	}
+	if slices.ContainsFunc(groups, func(g faultGroup) bool { return g.verb == "rot" }) {
+		lines = append(lines, r.describeCorruption())
+	}
 	if commands := r.describeCommands(); commands != "" {
 		lines = append(lines, commands)
 	}
@@ -102,9 +105,44 @@ func (r *run) describeFaults(groups []faultGroup, v *Verdict) (lines []string) {
 			"From then, the cluster took %s to be healthy.", limit, summary.Seconds(r.Facts.Undone-disputed.end),
 			faultWords[disputed.verb].undo, summary.Seconds(time.Duration(v.Heal))))
 	case !isHealTold:
-		lines[len(lines)-1] += " " + summary.Healed(time.Duration(v.Heal))
+		lines[len(lines)-1] += " " + describeHealing(v)
 	}
 	return lines
+}
+
+// describeHealing says how soon the cluster was healthy. The time after the fault phase alone would mislead if the
+// cluster did most of its healing before that phase ended.
+func describeHealing(v *Verdict) string {
+	slowest := v.Heal
+	for _, f := range v.Faults {
+		slowest = max(slowest, f.Heal)
+	}
+	longest, last := summary.Seconds(time.Duration(slowest)), summary.Seconds(time.Duration(v.Heal))
+	if longest == last {
+		return summary.Healed(time.Duration(v.Heal))
+	}
+	return fmt.Sprintf("The cluster took up to %s to be healthy after a fault, and %s after the fault phase.",
+		longest, last)
+}
+
+// describeCorruption says whether the cluster found flipped bits. The samples do not show which ones it found.
+func (r *run) describeCorruption() string {
+	inconsistent, isReported := map[string]bool{}, false
+	for _, s := range r.Samples {
+		isReported = isReported || slices.Contains(s.Health, "OSD_TOO_MANY_REPAIRS")
+		for pg, state := range s.PGs {
+			if scenario.HasWord(state, "inconsistent") {
+				inconsistent[pg] = true
+			}
+		}
+	}
+	switch {
+	case len(inconsistent) > 0:
+		return "The cluster found corruption, and marked " + summary.Count(len(inconsistent), "PG") + " inconsistent."
+	case isReported:
+		return "The cluster found corruption, and reported it as OSD_TOO_MANY_REPAIRS."
+	}
+	return "The cluster was not seen to report any corruption."
 }
 
 // healLimit returns the scenario's "healthy within", or nil.

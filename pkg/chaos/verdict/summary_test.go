@@ -87,3 +87,19 @@ func TestFaultSentences(t *testing.T) {
 		}
 	}
 }
+
+func TestStoryWithoutDetection(t *testing.T) {
+	t.Parallel()
+	v := &Verdict{Heal: Wait(time.Second), Faults: []FaultEffect{{Detect: never, Heal: Wait(8 * time.Second)}}}
+	for want, sample := range map[string]record.Sample{
+		"not seen to report":       {},
+		"marked 1 PG inconsistent": {PGs: map[string]string{"1.0": "active+clean+inconsistent"}},
+		"found corruption":         {Health: []string{"OSD_TOO_MANY_REPAIRS"}},
+	} {
+		r := &run{Scenario: &scenario.Scenario{}, Samples: []record.Sample{sample}}
+		text := strings.Join(r.describeFaults([]faultGroup{{verb: "rot", daemons: []string{"osd.1"}}}, v), " ")
+		if !strings.Contains(text, want) || !strings.Contains(text, "up to 8.0 s") {
+			t.Errorf("want %q and the fault's healing time: %s", want, text)
+		}
+	}
+}

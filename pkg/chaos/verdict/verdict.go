@@ -209,7 +209,7 @@ func (r *run) hadFault() bool {
 		if m.Ended {
 			break
 		}
-		if m.What == "do" || (m.What == "say" && m.Step == 0) {
+		if m.What == "do" || (m.What == "say" && m.Step == 0 && m.Down == "") {
 			return true
 		}
 	}

@@ -479,3 +479,24 @@ func TestStallExplainsDown(t *testing.T) {
 		}
 	}
 }
+
+func TestDownCommandExcusesOnlyItsTarget(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		marks      []record.Mark
+		falseDowns int
+	}{
+		{[]record.Mark{{Text: "down any osd"}, {Down: "osd.1"}}, 0},
+		{[]record.Mark{{Text: "down any osd"}, {Down: "osd.0"}}, 1},
+		{[]record.Mark{{Text: "down any osd"}}, 0}, // the rest are old records
+		{[]record.Mark{{Text: "down osd.1"}}, 0},
+		{[]record.Mark{{Text: "down osd.10"}}, 1},
+	} {
+		samples := []record.Sample{{Up: []int{0, 1}}, {At: time.Second, Up: []int{0}}}
+		var v Verdict
+		v.findFalseDowns(&run{Marks: c.marks, Samples: samples})
+		if len(v.Downs) != c.falseDowns {
+			t.Errorf("%v: false downs %v, want %d", c.marks, v.Downs, c.falseDowns)
+		}
+	}
+}

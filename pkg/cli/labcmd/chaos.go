@@ -83,7 +83,7 @@ Exit codes:
   2  the scenario is invalid, or the target does not support it
   5  the run is inconclusive: fewer than 50 operations per second, no fault, or an object of
      yours is gone and a client may have removed it`,
-		Args:              cmdline.ExactArgs("SCENARIO"),
+		Args:              oneScenario,
 		ValidArgsFunction: simcmd.CompleteScenarios,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			err := knownTarget(cmd, p.Target)
@@ -357,4 +357,13 @@ func (c cleaned) WriteText(w *bufio.Writer) {
 	for _, directory := range c.removed {
 		fmt.Fprintf(w, "removed the cluster of %s; the run's records and logs are kept\n", directory)
 	}
+}
+
+// oneScenario checks the arguments of "chaos run". The scripts in scripts/chaos put "-" after their user's arguments.
+func oneScenario(cmd *cobra.Command, args []string) error {
+	if len(args) > 1 && args[len(args)-1] == "-" {
+		return cmdline.Usagef(cmd, "unexpected argument %q: a chaos script takes only flags; "+
+			"to choose another victim, edit the steps in a copy of it", args[0])
+	}
+	return cmdline.ExactArgs("SCENARIO")(cmd, args)
 }
