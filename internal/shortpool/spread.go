@@ -39,7 +39,12 @@ func SpreadCommand(m *osdmap.Map, pool *osdmap.Pool) string {
 		}
 		name = fmt.Sprint("by-osd-", n)
 	}
-	create := "zeph crush rule create-replicated " + name + " --type osd"
+	return createRuleCommand(m, name, "osd", root) + " && " + use + name
+}
+
+// createRuleCommand returns a shell command that creates a rule with one replica in each failure domain below root.
+func createRuleCommand(m *osdmap.Map, name, domain string, root *crush.Bucket) string {
+	create := "zeph crush rule create-replicated " + name + " --type " + domain
 	rootName := root.Name
 	if root.IsShadow() {
 		rootName = m.Crush().ItemName(root.ShadowOf)
@@ -48,7 +53,7 @@ func SpreadCommand(m *osdmap.Map, pool *osdmap.Pool) string {
 	if rootName != "default" {
 		create += " --root " + shell.Quote(rootName)
 	}
-	return create + " && " + use + name
+	return create
 }
 
 // spreadsOverOSDs reports whether a rule does nothing but choose all replicas among the OSDs below root.

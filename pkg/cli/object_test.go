@@ -175,6 +175,9 @@ func TestDirs(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
+	s.fails(cmdline.ExitDone, "skipped 1 empty directory", "put", "demo/x", t.TempDir())
+	s.ok([]byte("sibling"), "put", "demo/x0/f", "-")
+	s.fails(cmdline.ExitDone, "such as x0/f; for the directory alone, use demo/x/", "get", "-r", "demo/x", t.TempDir())
 	s.fails(cmdline.ExitFailed, "would be removed from pool demo", "rm", "-r", "demo/x")
 	s.ok(nil, "rm", "-r", "demo/x", "--yes")
 	s.fails(cmdline.ExitFailed, "whose name starts with", "get", "-r", "demo/x", to)

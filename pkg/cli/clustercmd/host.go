@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -96,6 +97,9 @@ func checkHostsCanStop(ctx context.Context, cmd *cobra.Command, c app.Commander,
 	r, err := app.Ask[status.OkToStop](ctx, c, "osd ok-to-stop", idsArgument(slices.Concat(ids, others)))
 	if err != nil || r.OK {
 		return err
+	}
+	if len(hosts) == 1 {
+		advice = cmp.Or(blockingRuleAdvice(m, r.Bad, ids), advice)
 	}
 	why := r.Unknown
 	if why == "" {

@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,9 +25,25 @@ func statusCommand(a *app.App) *cobra.Command {
 
 // RunStatus returns the function that runs "zeph status".
 func RunStatus(a *app.App) func(*cobra.Command, []string) error {
-	return app.RunQuery(a, "status", nil, func(w *bufio.Writer, s *status.Status) {
-		showStatus(w, s, labDaemons(a, len(s.OSDs.Down)+len(s.Mons.Missing)+len(s.Health.Checks) > 0))
-	})
+	query := func(ctx context.Context, c app.Commander) (render.Result, error) {
+		raw, _, err := c.MonCommand(ctx, "status", nil)
+		if err != nil {
+			return nil, err
+		}
+		var now status.Status
+		var notes []string
+		answer, err := app.NewAnswer(raw, func(w *bufio.Writer, s *status.Status) {
+			showStatus(w, s, labDaemons(a, len(s.OSDs.Down)+len(s.Mons.Missing)+len(s.Health.Checks) > 0))
+			for _, note := range notes {
+				fmt.Fprintf(w, "note %s\n", note)
+			}
+		}, &now)
+		if err == nil && now.Known && now.Data.Pools > 0 {
+			notes = sharedHostNotes(ctx, c, now.Epoch)
+		}
+		return answer, err
+	}
+	return func(cmd *cobra.Command, _ []string) error { return a.PrintFromCluster(cmd, query) }
 }
 
 // labDaemons returns the actual state of the cluster's processes if it is a lab that has trouble, and otherwise nil.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -72,14 +73,18 @@ func (t *transfer) end(verb string, res *dirResult) error {
 
 func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.PutOptions, limit uploadLimit) error {
 	fails := &failures{a: o.a}
-	files, skipped, err := walk(root, t.directory(), nil, fails)
+	found, err := walk(root, t.directory(), nil, fails)
 	if err != nil {
 		return localfile.Error(root, localfile.Cause(err))
 	}
-	for _, s := range skipped {
+	for _, s := range found.skipped {
 		o.a.Warn("%s: skipped: not a regular file", client.QuoteName(filepath.Join(root, s)))
 	}
-	files = withoutTemporary(o.a, root, files)
+	if found.emptyDirs > 0 {
+		o.a.Warn("skipped %s: only files become objects",
+			render.CountOf(uint64(found.emptyDirs), "empty directory", "empty directories"))
+	}
+	files := withoutTemporary(o.a, root, found.files)
 	total := int64(0)
 	for _, f := range files {
 		total += f.file.size
@@ -95,7 +100,7 @@ func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.P
 		if err != nil {
 			return err
 		}
-		return all.end("stored", &dirResult{Folder: root, Target: t.String(), Skipped: skipped})
+		return all.end("stored", &dirResult{Folder: root, Target: t.String(), Skipped: found.skipped})
 	})
 }
 
@@ -152,6 +157,7 @@ func (o *objects) getDir(cmd *cobra.Command, t target, dir string, parallel int)
 		if isEmpty {
 			return noMatchError("get", t)
 		}
+		warnOfSiblings(o.a, t, files)
 		files, refused = withoutCollisions(files, refused)
 		files, collided := locateFiles(dir, files)
 		fails := &failures{a: o.a}
@@ -182,6 +188,20 @@ func (o *objects) getDir(cmd *cobra.Command, t target, dir string, parallel int)
 		}
 		return all.end("read", res)
 	})
+}
+
+// warnOfSiblings warns if a prefix names a directory, such as lab1, but also matches objects outside it, as in lab10.
+func warnOfSiblings(a *app.App, t target, files []*filePair) {
+	if t.name == "" || strings.HasSuffix(t.name, "/") {
+		return
+	}
+	t.name += "/"
+	isInside := func(f *filePair) bool { return strings.HasPrefix(f.object, t.name) }
+	outside := slices.IndexFunc(files, func(f *filePair) bool { return !isInside(f) })
+	if outside >= 0 && slices.ContainsFunc(files, isInside) {
+		a.Warn("the prefix also matches objects such as %s; for the directory alone, use %s",
+			client.QuoteName(files[outside].object), shell.Quote(t.shown()))
+	}
 }
 
 // locateFiles records what is at the paths of downloads under root now. It rejects an object whose path

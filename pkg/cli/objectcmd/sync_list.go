@@ -22,7 +22,8 @@ import (
 // is not a regular file, so that a sync never writes through a symbolic link, and never deletes an object because its
 // file was skipped.
 func (s *syncer) list(ctx context.Context) ([]*filePair, error) {
-	files, skipped, err := walk(s.root, s.remote.name, s.exclude, s.fails)
+	found, err := walk(s.root, s.remote.name, s.exclude, s.fails)
+	files, skipped := found.files, found.skipped
 	if err != nil && (s.upload || !errors.Is(err, fs.ErrNotExist)) {
 		return nil, localfile.Error(client.QuoteName(s.root), localfile.Cause(err))
 	}

@@ -92,23 +92,33 @@ func (f fileRecord) state() contentState {
 	return contentState{f.mode.Type(), f.size, f.modified().UnixNano()}
 }
 
+// tree is what walk finds under a directory.
+type tree struct {
+	files     []*filePair
+	skipped   []string // the files that are not regular
+	emptyDirs int
+}
+
 // walk lists the regular files under a directory, sorted by path. It skips all other file types, including symbolic
 // links, which could point outside the directory. Unreadable files and directories are recorded as failures, unless they
 // are excluded.
-func walk(root, prefix string, exclude patterns, fails *failures) (files []*filePair, skipped []string, err error) {
+func walk(root, prefix string, exclude patterns, fails *failures) (tree, error) {
+	var found tree
 	fail := func(rel string, err error) error {
 		return fails.add(localfile.Error(client.QuoteName(localPath(root, rel)), localfile.Cause(err)))
 	}
 	for dirs := []string{""}; len(dirs) > 0; {
 		dir := dirs[len(dirs)-1]
 		dirs = dirs[:len(dirs)-1]
+		isEmpty := true
 		err := readEntries(localPath(root, dir), func(d fs.DirEntry) error {
+			isEmpty = false
 			switch rel := path.Join(dir, d.Name()); {
 			case d.IsDir() && !exclude.match(rel+"/"):
 				dirs = append(dirs, rel)
 			case d.IsDir() || exclude.match(rel):
 			case !d.Type().IsRegular():
-				skipped = append(skipped, filepath.FromSlash(rel))
+				found.skipped = append(found.skipped, filepath.FromSlash(rel))
 			default:
 				info, err := d.Info()
 				if errors.Is(err, fs.ErrNotExist) {
@@ -117,20 +127,23 @@ func walk(root, prefix string, exclude patterns, fails *failures) (files []*file
 					return fail(rel, err)
 				}
 				p := newPair(rel, prefix+escapeName(rel))
-				p.file, files = recordOf(info), append(files, p)
+				p.file, found.files = recordOf(info), append(found.files, p)
 			}
 			return nil
 		})
+		if err == nil && isEmpty {
+			found.emptyDirs++
+		}
 		if err != nil && dir != "" {
 			err = fail(dir, err)
 		}
 		if err != nil {
-			return nil, nil, err
+			return tree{}, err
 		}
 	}
-	sortPairs(files)
-	slices.Sort(skipped)
-	return files, skipped, nil
+	sortPairs(found.files)
+	slices.Sort(found.skipped)
+	return found, nil
 }
 
 // readEntries calls visit for each entry of a directory, in no particular order. Unlike os.ReadDir, it does not hold
