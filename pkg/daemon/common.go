@@ -220,9 +220,15 @@ func (c *Common) Logger(w io.Writer) *slog.Logger {
 	var level slog.Level
 	level.UnmarshalText([]byte(c.LogLevel)) // already validated by Complete
 	o := &slog.HandlerOptions{Level: level}
-	var h slog.Handler = slog.NewTextHandler(w, o)
-	if c.LogFormat == "json" {
-		h = slog.NewJSONHandler(w, o)
+	format := func(w io.Writer) slog.Handler {
+		if c.LogFormat == "json" {
+			return slog.NewJSONHandler(w, o)
+		}
+		return slog.NewTextHandler(w, o)
+	}
+	h := format(w)
+	if logsToJournal() {
+		h = newJournalHandler(w, format)
 	}
 	if c.Fail != "" {
 		h = crashHandler{h, c.Fail, die}

@@ -73,6 +73,9 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	if closedpipe.Caused(ctx, err) {
 		return 1
 	}
+	if logsToJournal() {
+		stderr = prefixWriter{stderr, journalError}
+	}
 	fmt.Fprintf(stderr, "%s: %v\n", root.Name(), err)
 	if IsUsage(err) {
 		fmt.Fprintf(stderr, "  see: %s --help\n", root.Name())

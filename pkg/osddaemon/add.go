@@ -50,7 +50,7 @@ as the CRUSH location, from /etc/default/zeph.`,
 	}
 	cmd.Flags().StringVar(&a.cluster, "cluster", "/etc/zeph/zeph.yaml", "the cluster `file`: fsid and monitors")
 	cmd.Flags().StringVar(&a.linkDir, "link-dir", "/var/lib/zeph", "`directory` in which the links named osd.ID are created")
-	cmd.Flags().StringVar(&a.unitDir, "unit-dir", "/etc/systemd/system", "`directory` in which the units' drop-in files are created")
+	cmd.Flags().StringVar(&a.unitDir, "unit-dir", systemUnitDir, "`directory` in which the units' drop-in files are created")
 	cmd.Flags().BoolVar(&a.noStart, "no-start", false, "only create the stores, links and drop-in files, without calling systemctl")
 	return cmd
 }
@@ -102,6 +102,9 @@ func (a *adder) prepare(ctx context.Context, dir string, stderr io.Writer) (disk
 		if err := a.checkUnused(dir); err != nil {
 			return id, err
 		}
+		if err := a.checkAccess(dir); err != nil {
+			return id, err
+		}
 		id, err = s.create(ctx, stderr)
 	}
 	if err != nil {
@@ -109,6 +112,9 @@ func (a *adder) prepare(ctx context.Context, dir string, stderr io.Writer) (disk
 	}
 	if id.FSID != cluster.FSID {
 		return id, fmt.Errorf("it holds %v of another cluster, %v", id.OSD, id.FSID)
+	}
+	if err := a.checkAccess(dir); err != nil { // an existing store may come from another host
+		return id, err
 	}
 	if err := link(dir, filepath.Join(a.linkDir, id.OSD.String())); err != nil {
 		return id, err

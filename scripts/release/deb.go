@@ -78,7 +78,13 @@ func (r *release) packDebian(p *program) error {
 		files = append(files, f)
 	}
 	var control []file
-	for name, to := range map[string]string{"default": "etc/default/zeph", "copyright": "usr/share/doc/zeph/copyright", "control": "", "conffiles": "", "postinst": "", "prerm": "", "postrm": ""} {
+	for name, to := range map[string]string{
+		"default":     "etc/default/zeph",
+		"needrestart": "etc/needrestart/conf.d/zeph.conf",
+		"copyright":   "usr/share/doc/zeph/copyright",
+
+		"control": "", "conffiles": "", "postinst": "", "prerm": "", "postrm": "",
+	} {
 		text, err := os.ReadFile(filepath.Join("deploy/debian", name))
 		if err != nil {
 			return err

@@ -70,7 +70,7 @@ func TestDebianPackage(t *testing.T) {
 		{"--contents", []string{
 			"-rwxr-xr-x root/root         7 2026-01-02 03:04 ./usr/bin/zeph\n", "./usr/bin/zeph-osd -> zeph\n", "./usr/bin/zeph-s3\n", "./etc/default/zeph\n",
 			"./usr/lib/systemd/system/zeph-mon@.service\n", "./usr/share/man/man1/zeph.1.gz\n", "./usr/share/doc/zeph/README.md\n",
-			"./usr/share/doc/zeph/LICENSE -> ../../common-licenses/Apache-2.0\n",
+			"./usr/share/doc/zeph/LICENSE -> ../../common-licenses/Apache-2.0\n", "./etc/needrestart/conf.d/zeph.conf\n",
 		}},
 	} {
 		cmd := exec.Command("dpkg-deb", c.flag, path)

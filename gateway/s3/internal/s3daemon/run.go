@@ -76,7 +76,7 @@ func runCommand() *cobra.Command {
 }
 
 func (s *settings) run(cmd *cobra.Command) error {
-	ctx, log := cmd.Context(), slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
+	ctx, log := cmd.Context(), new(daemon.Common).Logger(cmd.ErrOrStderr())
 	buckets, err := api.ParseBuckets(s.buckets)
 	if err != nil {
 		return daemon.Usage(fmt.Errorf("--buckets: %w", err))

@@ -62,6 +62,16 @@ for unit in zeph-s3 zeph-mon@a zeph-osd@{0,1,2}; do
 done
 stored demo
 
+# A daemon comes back after SIGHUP, and its own file of options wins. The gateway may be given a privileged port.
+echo ZEPH_S3_LISTEN=:443 >/etc/default/zeph-s3
+mkdir /etc/systemd/system/zeph-s3.service.d
+printf '[Service]\nAmbientCapabilities=CAP_NET_BIND_SERVICE\n' >/etc/systemd/system/zeph-s3.service.d/port.conf
+systemctl daemon-reload
+systemctl kill --signal=HUP zeph-s3
+await curl -sS http://10.0.0.1:443/
+rm /etc/default/zeph-s3
+systemctl restart zeph-s3
+
 block docs/operate/backup.md 'zeph-backup.timer'
 says zeph-backup.service systemctl list-timers
 systemctl start zeph-backup
@@ -75,6 +85,10 @@ disk /var/lib/zeph/osd.3
 systemctl enable --now zeph-osd@3
 disk /srv/disk1
 disk /srv/disk2
+says 'mount --bind' zeph-osd add /home/disk
+chown nobody /srv/disk1
+says 'chown -hR zeph:zeph /srv/disk1' zeph-osd add /srv/disk1
+chown -hR zeph:zeph /srv/disk1
 zeph-osd add /srv/disk1 /srv/disk2
 healthy 6
 await clean
