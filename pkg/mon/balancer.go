@@ -79,7 +79,7 @@ func (l *leader) wakeBalancer(d *draft) {
 
 func (b *balancer) hurry(now time.Duration) { b.hurries, b.activeAt, b.next = true, now, now }
 
-// pause schedules the next round. In a hurry, the pause starts at zero, and grows to the usual one while nothing happens.
+// pause schedules the next round. In a hurry, the pause grows from zero to the usual one while nothing happens.
 func (b *balancer) pause(now, usual time.Duration) {
 	b.next = now + usual
 	if b.hurries {
@@ -230,7 +230,8 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 		if r.result.Redirects {
 			amount = "in place of pending ones"
 		}
-		b.report(status.BalancerWorking, fmt.Sprintf("made %s %s in epoch %d", units.CountText(len(moves), "move"), amount, e))
+		made := units.CountText(len(moves), "move")
+		b.report(status.BalancerWorking, fmt.Sprintf("made %s %s in epoch %d", made, amount, e))
 		if b.hurries || r.result.Redirects { // a new leader has not seen the change that caused the pending moves
 			b.hurry(l.c.now.Mono)
 		}

@@ -104,8 +104,8 @@ func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ 
 	return true, nil
 }
 
-// isUpSet reports whether a pg_temp has the OSDs and the primary of the up set. The order of the others means nothing to
-// the primary, which would therefore never ask to remove the entry.
+// isUpSet reports whether a pg_temp has the OSDs and the primary of the up set. The order of the others means nothing
+// to the primary, which would therefore never ask to remove the entry.
 func isUpSet(at *placement.Mapping, temp []osdmap.OSDID) bool {
 	up := at.UpMembers()
 	if slices.Equal(up, temp) {

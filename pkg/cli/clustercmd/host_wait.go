@@ -213,7 +213,8 @@ func (j *arrival) whyNoData(ctx context.Context, osds []osdmap.OSDID) (string, e
 	case len(out) == 0:
 		return "", cmdline.WithAdvice(because("drained"), "to undo the drain: %s", undoDrain(ctx, j.c, drained))
 	case len(down) == 0:
-		return "", cmdline.WithAdvice(because("marked out"), "to mark it in: zeph osd in %s", strings.Join(app.Numbers(out), " "))
+		return "", cmdline.WithAdvice(because("marked out"),
+			"to mark it in: zeph osd in %s", strings.Join(app.Numbers(out), " "))
 	case waited < j.a.Timeout:
 		return "waiting for " + osdsText(down) + " to come up", nil
 	}

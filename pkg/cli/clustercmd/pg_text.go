@@ -15,8 +15,8 @@ import (
 )
 
 func showPGs(w *bufio.Writer, l *status.PGList) {
-	t := render.Columns("PG", "STATE<", "OBJECTS", "BYTES", "DEGRADED", "MISPLACED", "UNFOUND", "UP<", "ACTING<", "SHARDS<",
-		"BY UPMAP<", "SINCE")
+	t := render.Columns("PG", "STATE<", "OBJECTS", "BYTES", "DEGRADED", "MISPLACED", "UNFOUND", "UP<", "ACTING<",
+		"SHARDS<", "BY UPMAP<", "SINCE")
 	for _, p := range l.PGs {
 		t.Row(render.Plain(p.PG), render.Plain(p.State), render.Count(p.Objects), render.Size(p.Bytes), render.Count(p.Degraded), render.Count(p.Misplaced),
 			render.Count(p.Unfound), render.OSDSet(p.Up), actingText(&p), shardsText(p.Shards, p.K), upmappedText(&p),

@@ -96,8 +96,8 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	return r
 }
 
-// needsNoOtherOSD reports whether a PG is known to need nothing from OSDs that are down. The balancer may still be moving
-// PGs when a drain has ended, so for drained OSDs it is enough that the PG has all its replicas, and all are complete.
+// needsNoOtherOSD reports whether a PG is known to need nothing from OSDs that are down. The balancer may still be
+// moving PGs after a drain, so for drained OSDs it is enough that the PG has all its replicas, and all are complete.
 func needsNoOtherOSD(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, areDrained bool) bool {
 	state, complete := v.PGState(pg), len(v.CompleteOSDs(pg))
 	if status.HasState(state, "clean") {
