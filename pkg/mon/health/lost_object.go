@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"zeph/internal/shell"
@@ -122,6 +123,9 @@ func adviseOnLost(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 		advice := userObjectOf(one.pool, &p.Unreadable).advice()
 		if p.Unreadable.Clone {
 			advice = adviseOnClone(v.Map, one.pool, p.Unreadable.Snap)
+		} else if one.pool.Size > 1 && len(v.Map.Snaps(one.pool.ID)) > 0 {
+			advice = slices.Insert(advice, 0, "snapshots cannot keep a corrupt version, "+
+				"so if you need its intact ranges, save them first with the --offset and --length options of get")
 		}
 		if text := strings.Join(advice, "\n"); !advised[text] && len(advised) < maxAdvisedObjects {
 			advised[text], next = true, append(next, advice...)
