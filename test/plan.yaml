@@ -76,7 +76,7 @@ ci:
     packages: [./test/v1]
     run:
       # Only 0.1 and the last release are compiled, so this job does not grow with each release.
-      - TestAPI/0.1
+      - TestAPI01
       - TestAPI/LAST
       - TestAPIExposes*
       - TestPythonAPI*

@@ -19,35 +19,32 @@ import (
 )
 
 // TestAPI compares every importable package with its released versions. There must be no incompatible change since 0.2.
-// The incompatible changes since 0.1, which 0.2 introduced, must be exactly those that the upgrade notes list.
-func TestAPI(t *testing.T) {
-	begin(t)
-	const gateway = "gateway/s3"
-	v01.source(t) // skips the test if the history is missing
-	now, nowGateway := readPackages(t, root), readPackages(t, filepath.Join(root, gateway))
-	for _, r := range since(v02) {
-		t.Run(r.name, func(t *testing.T) {
-			for _, change := range incompatible(readPackages(t, r.source(t)), now) {
-				t.Error(change)
-			}
-			for _, change := range incompatible(readPackages(t, filepath.Join(r.source(t), gateway)), nowGateway) {
-				t.Error(change)
-			}
-		})
+func TestAPI(t *testing.T) { forEachSince(t, v02, testAPI) }
+
+func testAPI(t *testing.T, r release) {
+	for _, module := range []string{".", "gateway/s3"} {
+		old := readPackages(t, filepath.Join(r.source(t), module))
+		for _, change := range incompatible(old, readPackages(t, filepath.Join(root, module))) {
+			t.Error(change)
+		}
 	}
-	t.Run("0.1", func(t *testing.T) {
-		changes, listed := incompatible(readPackages(t, v01.source(t)), now), upgradeNotes(t)
-		for _, name := range slices.Sorted(maps.Keys(changes)) {
-			if !slices.Contains(listed, name) {
-				t.Errorf("%s; restore it in the package's deprecated.go", changes[name])
-			}
+}
+
+// TestAPI01 checks that the incompatible changes since 0.1, which 0.2 introduced, are exactly those that the upgrade
+// notes list.
+func TestAPI01(t *testing.T) {
+	begin(t)
+	changes, listed := incompatible(readPackages(t, v01.source(t)), readPackages(t, root)), upgradeNotes(t)
+	for _, name := range slices.Sorted(maps.Keys(changes)) {
+		if !slices.Contains(listed, name) {
+			t.Errorf("%s; restore it in the package's deprecated.go", changes[name])
 		}
-		for _, name := range listed {
-			if changes[name] == "" {
-				t.Errorf("CHANGELOG.md lists %s, which is compatible with 0.1", name)
-			}
+	}
+	for _, name := range listed {
+		if changes[name] == "" {
+			t.Errorf("CHANGELOG.md lists %s, which is compatible with 0.1", name)
 		}
-	})
+	}
 }
 
 // upgradeNotes returns the names in the first column of the table of changes since 0.1.
