@@ -220,3 +220,20 @@ func (c corruptCase) checkReports(w *world, step string) map[string]string {
 	}
 	return results
 }
+
+// TestCorruptOnLastActingOSD checks the same rules while the only intact replica is down.
+func TestCorruptOnLastActingOSD(t *testing.T) {
+	t.Parallel()
+	w := &world{t: t}
+	w.doAll("cluster 2 size=2 min=1 raw=0,1", "until clean", "write c1 a old", "map snap", "wait 2s")
+	w.doAll("stop 1", "map goodbye 1", "wait 2s", "rot 0 a")
+	for _, request := range []string{"read c1 a", "write c1 a new"} {
+		if got := w.resultOf(request); got != unreadablePart || !w.reportsError() {
+			t.Errorf("%s: %s, and the PG is %s", request, got, w.primary().pg.State())
+		}
+	}
+	w.doAll("map up 1", "until clean")
+	if got := w.resultOf("read c1 a snap=5"); got != `"old"` {
+		t.Errorf("the snapshot has %s", got)
+	}
+}

@@ -88,6 +88,7 @@ type healing interface {
 	demand(store.Key)                   // prioritizes the recovery of an object that a client is waiting for
 	earlyCopy(store.Key) *pulledCopy    // a missing object that reads may use before it is durable, or nil
 	repairOwn(store.Key) bool           // starts repairing a locally corrupt object; reports whether it could
+	repairLater(store.Key) bool         // the same, if only an OSD that is down may have it
 	discardLost(store.Key)              // deletes an unfound object
 	abandon(store.Key) bool             // stops recovering an object that is to be deleted; false during a transfer
 	whyRejected(store.Key) string       // why an object has been set aside; empty if it has not

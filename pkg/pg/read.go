@@ -96,6 +96,9 @@ func (qu *queue) handleReadError(k store.Key, err error) bool {
 	if qu.recovery.repairOwn(k) {
 		return true
 	}
+	if corruption.Part != store.PartObject && qu.recovery.repairLater(k) {
+		return true
+	}
 	if qu.iv.Size == 1 {
 		part := corruption.Part
 		qu.writer.scrub.noteUnreadable(k, lostFinding{deep: part != store.PartObject, onlyData: part == store.PartData})

@@ -12,7 +12,15 @@ import (
 
 // repairOwn treats a corrupt object as missing if there is another replica to pull it from (8.3). It reports whether
 // operations on the object should wait.
-func (rec *recovery) repairOwn(k store.Key) bool {
+func (rec *recovery) repairOwn(k store.Key) bool { return rec.repair(k, len(rec.sources(k)) > 0) }
+
+// repairLater is like repairOwn, but counts on OSDs that are down. The object is then unfound, so health reports it, and
+// no write can outdate their intact replicas (8.10). Its record must be readable.
+func (rec *recovery) repairLater(k store.Key) bool {
+	return rec.iv.Size > 1 && rec.repair(k, len(salvager{rec}.mayHold(0)) > 0)
+}
+
+func (rec *recovery) repair(k store.Key, mayHaveSource bool) bool {
 	if rec.scrub.isUnrepairable(k) {
 		return false
 	}
@@ -25,7 +33,7 @@ func (rec *recovery) repairOwn(k store.Key) bool {
 		rec.removeStale(k)
 		return true
 	}
-	if len(rec.sources(k)) == 0 {
+	if !mayHaveSource {
 		return false
 	}
 	if last != nil {
