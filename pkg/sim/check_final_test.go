@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,5 +26,16 @@ func TestFinalChecksRaiseNoFalseAlarm(t *testing.T) {
 		for _, v := range run.Finish().Violations {
 			t.Errorf("%s: %v", name, v)
 		}
+	}
+}
+
+// TestMistakesWithFullDisks repeats two runs that failed. In the first, the checker of I15 blamed a leader that no
+// message could reach yet. In the second, the last acting OSD gave up an object that a stopped OSD had intact.
+func TestMistakesWithFullDisks(t *testing.T) {
+	testenv.Long(t, "simulates long runs")
+	t.Parallel()
+	faults := slices.Concat(mistakes, strings.Fields("full long-outage crash backlog"))
+	for _, seed := range []uint64{1016, 1131} {
+		mustPass(t, Options{Seed: seed, PGs: 2, Seconds: 8, Faults: faults, Mixed: true, Quiet: true})
 	}
 }

@@ -189,8 +189,8 @@ func (w *staleWatch) checkHealth(witnesses []*Node) {
 		k.leader != leader.process || k.term != c.log.term {
 		*k = (contact{})
 		if slices.ContainsFunc(witnesses, c.canReport) {
-			*k = contact{witnesses[slices.IndexFunc(witnesses, c.canReport)].process, leader.process,
-				c.log.term, c.w.now, c.noticeWithin()}
+			witness := witnesses[slices.IndexFunc(witnesses, c.canReport)]
+			*k = contact{witness.process, leader.process, c.log.term, c.clearAt(witness, leader), c.noticeWithin()}
 		}
 	}
 	if k.witness == nil || c.w.now < k.since+k.within {
@@ -206,6 +206,18 @@ func (w *staleWatch) checkHealth(witnesses []*Node) {
 		w.report(hidesStale, fmt.Sprintf("%s has the lost epoch %d, but %v later health is %s and clients are %q",
 			k.witness.n.name, w.maps[k.witness.n].m.Epoch(), k.within, s.Health.Status, clients))
 	}
+}
+
+// clearAt returns when the routes from an OSD to the leader are clear. A delayed message outlasts its fault, and holds
+// up the messages behind it.
+func (c *Cluster) clearAt(o, leader *Node) time.Duration {
+	at := c.w.now
+	for _, m := range c.mons {
+		for _, link := range [][2]*Node{{o, m}, {m, o}, {m, leader}, {leader, m}} {
+			at = max(at, c.w.lateUntil[link])
+		}
+	}
+	return at
 }
 
 func (w *staleWatch) report(what, text string) {

@@ -57,6 +57,7 @@ type World struct {
 	linkFaults [][]linkFaults // by sender index, then by receiver index
 	// link faults, with one layer for each injection; the layers are combined into linkFaults. The map is never
 	// iterated, to keep runs deterministic.
+	lateUntil    map[[2]*Node]time.Duration // when the last message that a fault has delayed on a link arrives
 	linkLayers   map[[2]*Node]*layers[linkFaults]
 	injecting    *injection // collects the faults of the World.inject call in progress; nil outside such a call
 	stoppedPipes []*pipe    // pipes blocked until resumePipes, in the order they stopped
@@ -97,6 +98,7 @@ func New(cfg Config) *World {
 	cfg.upgrade()
 	cfg.defaults()
 	w := &World{cfg: cfg, byEntity: make(map[wire.Entity]*Node), rand: core.RandFor(cfg.Seed, "network")}
+	w.lateUntil = make(map[[2]*Node]time.Duration)
 	w.linkLayers = make(map[[2]*Node]*layers[linkFaults])
 	if !cfg.NoTrace {
 		w.trace = newTrace(cfg.Trace)
@@ -186,7 +188,13 @@ func (w *World) latency(from, to *Node, c wire.Class, bytes int) time.Duration {
 	if w.cfg.SlowMessages > 0 && w.rand.Chance(w.cfg.SlowMessages) {
 		d += randomDuration(w.rand, 0, 100*(w.cfg.Latency+w.cfg.Jitter))
 	}
-	return d + w.randomDistance(from, to) + w.linkFaults[from.index][to.index].delay
+	d += w.randomDistance(from, to)
+	if delay := w.linkFaults[from.index][to.index].delay; delay > 0 {
+		d += delay
+		link := [2]*Node{from, to}
+		w.lateUntil[link] = max(w.lateUntil[link], w.now+d)
+	}
+	return d
 }
 
 // nextID returns a fresh id.
