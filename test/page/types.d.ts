@@ -27,8 +27,10 @@ interface Balancer {
   active: boolean
   mode: string
   tolerance_share: number
+  by_default?: boolean
   state: string
   reason?: string
+  blocked?: boolean
   planned_ms?: number
   upmaps: number
   upmap_primaries: number
@@ -379,6 +381,8 @@ interface PG {
   write_ops?: number
   write_bytes?: number
   clones?: number
+  omap_bytes?: number
+  footprint_bytes?: number
 }
 
 interface PGCounts {
