@@ -127,5 +127,5 @@ func oldDoubtKind(text string) string {
 func oldMarkDowns(m record.Mark, osd string) bool {
 	victims, isDown := strings.CutPrefix(m.Text, "down ")
 	namesOneOSD := strings.HasPrefix(victims, "osd.") && !strings.ContainsAny(victims, " ,")
-	return isDown && (victims == osd || !namesOneOSD)
+	return m.What == "say" && isDown && (victims == osd || !namesOneOSD)
 }

@@ -486,11 +486,11 @@ func TestDownCommandExcusesOnlyItsTarget(t *testing.T) {
 		marks      []record.Mark
 		falseDowns int
 	}{
-		{[]record.Mark{{Text: "down any osd"}, {Down: "osd.1"}}, 0},
-		{[]record.Mark{{Text: "down any osd"}, {Down: "osd.0"}}, 1},
-		{[]record.Mark{{Text: "down any osd"}}, 0}, // the rest are old records
-		{[]record.Mark{{Text: "down osd.1"}}, 0},
-		{[]record.Mark{{Text: "down osd.10"}}, 1},
+		{[]record.Mark{{What: "say", Text: "down any osd"}, {Down: "osd.1"}}, 0},
+		{[]record.Mark{{What: "say", Text: "down any osd"}, {Down: "osd.0"}}, 1},
+		{[]record.Mark{{What: "say", Text: "down any osd"}}, 0}, // the rest are old records
+		{[]record.Mark{{What: "say", Text: "down osd.1"}}, 0},
+		{[]record.Mark{{What: "say", Text: "down osd.10"}}, 1},
 	} {
 		samples := []record.Sample{{Up: []int{0, 1}}, {At: time.Second, Up: []int{0}}}
 		var v Verdict
