@@ -76,6 +76,13 @@ class TestNetwork(unittest.TestCase):
             self.network.call(self.peer, call, time.monotonic() + 60, 60, b"", self.received.is_set)
         self.assertTrue(call.sent)
 
+    def test_a_new_map_ends_the_wait(self) -> None:
+        self.serve()
+        call = Call(Type.WRITE, {}, request=1)
+        call.heard_of_move = self.received.is_set
+        self.assertRaises(Lost, self.network.call, self.peer, call, time.monotonic() + 60, 60, b"", lambda: False)
+        self.assertTrue(call.is_misdirected)
+
     def test_no_connection(self) -> None:
         call = Call(Type.WRITE, {}, request=1)
         with self.assertRaisesRegex(Lost, "cannot connect to osd.1"):

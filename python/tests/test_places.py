@@ -24,6 +24,7 @@ class Moved(unittest.TestCase):
         self.epoch = self.lookups = self.misses = self.rejections = 0
         self.miss: Callable[[Callable[[], bool]], object] = lambda moved: None  # what a send to an old address does
         monitors = mock.Mock(query=self.query, list_pools=lambda _: {"pools": [{"id": 1, "name": "demo", "pg_num": PGS}]})
+        self.hints = monitors.hints = mock.Mock(poll=lambda: 0.0, confirms=lambda epoch: False)
         self.connection = Connection.__new__(Connection)
         self.connection._places, self.connection._client = Places(monitors), mock.Mock(send=self.send)
         self.ask_all()
@@ -82,3 +83,19 @@ class MovedWithNeighbors(Moved):
         self.move(1)
         self.ask_all()
         self.assertEqual((1, 1), (self.misses, self.lookups))
+
+    def test_stalled_requests_share_one_lookup_for_each_hint(self) -> None:
+        places, request = self.connection._places, Request(1, False, time.monotonic() + 60)
+        stalled = {pg: places.place(1, pg, request) for pg in range(PGS)}
+
+        def moved() -> list[int]:
+            return [pg for pg, place in stalled.items() if places.heard_of_move(pg, place, request)]
+
+        self.move(1)
+        self.assertEqual(([], 0), (moved(), self.lookups))
+        self.hints.poll = mock.Mock(return_value=time.monotonic())
+        for _ in range(2):
+            self.assertEqual(([1, 4, 7, 10], 1), (moved(), self.lookups))
+        self.hints.confirms = lambda epoch: epoch == self.epoch
+        with mock.patch("zeph._places.CONFIRMED_FOR", 3600):
+            self.assertEqual((False, 1), (places.has_moved(0, stalled[0]), self.lookups))

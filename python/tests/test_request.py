@@ -47,6 +47,17 @@ class TestRequest(unittest.TestCase):
                 self.assertEqual(outcome(True, *events), want)  # type: ignore[arg-type]
         self.assertEqual(outcome(True, "lost", Code.EXPIRED, runs=(1, 2)), errors.Unknown)
 
+    def test_only_a_new_map_saves_the_pause(self) -> None:
+        request = Request(1, True, float("inf"))
+        for code, ours, theirs, pauses in ((Code.WRONG_PRIMARY, 5, 6, False), (Code.WRONG_PRIMARY, 5, 6, True),
+                                           (Code.WRONG_PRIMARY, 6, 6, True), (Code.BUSY, 6, 7, True),
+                                           (Code.INTERRUPTED, 6, 7, False)):
+            call = Call(Type.WRITE, {}, request=1, epoch=ours)
+            request.refused(call, Peer("", Class.DATA, "osd.1"), Refused({1: int(code)}, theirs))
+            with mock.patch.object(request, "pause") as pause:
+                request.pause_after(call)
+            self.assertEqual(pause.called, pauses, (code, ours, theirs))
+
     def test_rejections_after_a_timeout_on_the_same_session(self) -> None:
         for want, kind, reply in (
                 (errors.Unknown, Type.WRITE, {1: Code.EXPIRED}),            # it may be the reply to the first send

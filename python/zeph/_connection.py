@@ -136,7 +136,7 @@ class Connection:
         self._closed = threading.Event()
         # The connection stays open at exit, because atexit functions that were registered earlier run later.
         weakref.finalize(self, _close, self._client.network, self._closed).atexit = False
-        self._monitors = Monitors(self._client, file.monitors, file.advice())
+        self._monitors = Monitors(self._client, file.monitors, file.advice(), file.proxy)
         self._places = Places(self._monitors)
         tickets.ask = self._monitors.ticket
         self._monitors.follow(MonitorCache(file), self._closed)
@@ -275,6 +275,7 @@ class Connection:
                 self._complete(type, body, place, request)
                 call = Call(type, body, bulk, request=request.id, expect=expect, need=need, epoch=place.epoch)
                 call.pool, call.osd = place.pg[0], place.primary.entity
+                call.heard_of_move = functools.partial(self._places.heard_of_move, hash, place, request)
                 has_moved = functools.partial(self._has_moved, hash, place, request, call)
                 try:
                     answer = self._client.send(place.primary, call, request, SILENCE, has_moved)

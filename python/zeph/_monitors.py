@@ -10,6 +10,7 @@ import time
 from typing import Any
 
 from zeph import _green, errors
+from zeph._hints import Hints
 from zeph._link import Peer
 from zeph._moncache import MonitorCache
 from zeph._request import Client, Request
@@ -47,8 +48,10 @@ class CommandAnswer:
 class Monitors:
     """The monitors of a cluster."""
 
-    def __init__(self, client: Client, endpoints: dict[str, str], advice: str = "check that the cluster is running") -> None:
+    def __init__(self, client: Client, endpoints: dict[str, str], advice: str = "check that the cluster is running",
+                 proxy: str = "") -> None:
         self._client, self._advice = client, advice
+        self.hints = Hints(proxy)
         self._lock = threading.Lock()       # guards the fields below
         self._learn_at = time.monotonic() + LEARN_EVERY
         # The one that replied last comes first.
@@ -65,7 +68,9 @@ class Monitors:
         in the background, because all monitors may be replaced while the program is idle."""
         def learn() -> None:
             while not closed.wait(LEARN_EVERY):
+                self.hints.close_if_unused()
                 self._learn(now=True)
+            self.hints.close()
         self._cache, self._learn_at = cache, 0.0
         self._peers = self._seeds()
         with contextlib.suppress(RuntimeError):     # the program is exiting, so it will not be idle for long
@@ -215,5 +220,6 @@ class Monitors:
         with self._lock:
             self._current = found
             self._peers += [peer for peer in found if peer not in self._peers]
+        self.hints.endpoints = [m["addrs"]["hints"] for m in monmap["mons"] if m["addrs"].get("hints")]
         if self._cache:
             self._cache.save(monmap)

@@ -37,6 +37,8 @@ from zeph._wire import Class, Malformed, Type
 HELLO_TIMEOUT = 10.0
 SILENCE = 5.0           # seconds without a sign of progress after which a request counts as lost
 LOOK_AFTER = 1.5        # seconds without a reply before checking whether another daemon has taken over
+LISTEN_AFTER = 0.15     # seconds without a reply before listening for new osdmaps
+LISTEN_EVERY = 0.05     # seconds between checks for them
 TURN = 0.01             # seconds for which a caller serves the sockets, if the network has no thread
 REMIND_AFTER = 0.05     # seconds without a reply after which a caller makes sure that the thread is awake
 LEND_AFTER = 4          # consecutive requests that must have had a link to themselves before it is lent
@@ -88,8 +90,9 @@ class Network:
         """Sends a request and waits for the reply, until a deadline on the time.monotonic() clock.
 
         It also gives up when the daemon has shown no progress for a while, or when moved, which is called every
-        LOOK_AFTER seconds without progress, returns True. The ticket is presented if a session has to be opened; if it
-        is None, the request needs an existing session.
+        LOOK_AFTER seconds without progress, returns True. So it does for call.heard_of_move, which must be cheap,
+        because it is called every LISTEN_EVERY seconds while the connection stalls. The ticket is presented if a
+        session has to be opened; if it is None, the request needs an existing session.
 
         Raises Refused if the reply is an error, and Lost if there is no reply.
         call.sent tells whether the daemon may have received the request. Progress extends the deadline by call.patience.
@@ -127,11 +130,18 @@ class Network:
         """Waits until a call has ended, and cancels it if that takes too long."""
         try:
             look = time.monotonic() + LOOK_AFTER if moved else until
+            listen = time.monotonic() + LISTEN_AFTER if call.heard_of_move else math.inf
             if self._wait(call, min(until, call.sign + REMIND_AFTER)):
                 return
             self._wake_up()     # in case the caller that was about to do so has been interrupted
             progress = Progress(self._links, self._window, to, call)
-            while not self._wait(call, min(until, call.sign + silence, look)):
+            while not self._wait(call, min(until, call.sign + silence, look, listen)):
+                if call.heard_of_move and time.monotonic() < min(until, call.sign + silence, look):
+                    if progress.is_stalled() and call.heard_of_move():
+                        call.is_misdirected = True
+                        break
+                    listen = time.monotonic() + LISTEN_EVERY
+                    continue
                 motion = progress.look()
                 if motion != Motion.NONE:
                     call.sign = call.progressed_at = time.monotonic()

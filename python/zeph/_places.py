@@ -18,6 +18,9 @@ from zeph._wire import Class, Code
 
 PG = tuple[int, int]    # pool id, and PG number within the pool
 FLAGS_FOR = 5.0         # seconds without an OSD reply after which the cluster flags may be stale
+FLAGS_GRACE = 1.0       # seconds for which other threads may use the last flags while one fetches new ones
+CONFIRMED_FOR = 5.0     # seconds after a lookup during which hints can make another one unnecessary
+HINTED_WAIT = 0.5       # seconds for a lookup that a hint has prompted; the request's reply may arrive meanwhile
 
 
 def removed(pool_id: int) -> errors.Error:
@@ -49,6 +52,7 @@ class Place:
     pg_num: int     # of its pool, in the same osdmap
     epoch: int      # epoch of the osdmap that this comes from
     primary: Peer
+    asked_at: float         # when the monitors were last asked for it
     in_doubt: bool = False  # a request to it has failed, so it must be looked up again
 
 
@@ -66,11 +70,14 @@ class Places:
 
     def __init__(self, monitors: Monitors) -> None:
         self._monitors = monitors
+        self._following = threading.Lock()  # held by the caller that follows up on a hint for all stalled requests
+        self._refreshing = threading.Lock()     # held by the caller that fetches the flags of a new epoch
         self._lock = threading.Lock()       # guards the fields below
         self._pools: dict[int, Pool] = {}
         self._places: dict[PG, Place] = {}
         self._flags: list[str] = []         # cluster flags, such as pausewr
         self._flags_at = -1                 # the newest epoch seen before the monitors sent the flags
+        self._flags_until = 0.0             # when their FLAGS_GRACE ends
         self._epoch = 0                     # the newest epoch reported by an OSD
         self._least = 0                     # places from older epochs are stale; see require
         self._heard = 0.0                   # when it was seen
@@ -123,14 +130,28 @@ class Places:
             if old and (place is None or place.primary != old.primary):
                 self._forget_primary(old.primary)
             if place:
+                self._remember(neighbors)
                 with self._lock:
-                    for other in neighbors:
-                        if other.pg not in self._places or self._places[other.pg].epoch < other.epoch:
-                            self._places[other.pg] = other
                     self._places[place.pg] = place
                 return place
             request.last = f"pg {pool_id}.{pg:x} has no OSD that is up"
             request.pause()
+
+    def _remember(self, places: list[Place]) -> None:
+        """Caches places, unless newer ones are known."""
+        with self._lock:
+            for place in places:
+                known = self._places.setdefault(place.pg, place)
+                if known.epoch < place.epoch:
+                    self._places[place.pg] = place
+                else:
+                    known.asked_at = max(known.asked_at, place.asked_at)
+
+    def _newest(self, place: Place) -> Place:
+        """Returns the newest information on a place's PG."""
+        with self._lock:
+            known = self._places.get(place.pg, place)
+        return known if known.epoch >= place.epoch and known.pg_num == place.pg_num else place
 
     def _find(self, pool_id: int, hash: int, deadline: float) -> tuple[Place | None, list[Place]]:
         """Asks the monitors where the PG that contains a hash is served, which is None if it is not served now. Also
@@ -139,6 +160,7 @@ class Places:
         pg = stable_mod(hash, pool.pg_num)
         with self._lock:
             name = pool.name_in(pg)
+        now = time.monotonic()
         try:
             at = self._locate({"pool": pool.name, "object": name}, deadline)
         except errors.NoPool:
@@ -154,7 +176,7 @@ class Places:
 
         def places(led: dict[str, Any], seeds: list[int]) -> list[Place]:
             primary = _primary_of(led)
-            return [Place((pool.id, seed), pool.pg_num, at["epoch"], primary) for seed in seeds] if primary else []
+            return [Place((pool.id, seed), pool.pg_num, at["epoch"], primary, now) for seed in seeds] if primary else []
 
         neighbors = [place for led in at.get("neighbors", []) for place in places(led, led["pg_seeds"])]
         return next(iter(places(at, [pg])), None), neighbors
@@ -185,10 +207,31 @@ class Places:
 
     def has_moved(self, hash: int, place: Place) -> bool:
         """Reports whether another OSD serves a hash now, or its pool or cluster is gone."""
+        known = self._newest(place)
+        if time.monotonic() - known.asked_at < CONFIRMED_FOR and self._monitors.hints.confirms(known.epoch):
+            return known.primary != place.primary
+        return self._ask_if_moved(hash, place, time.monotonic() + SILENCE)
+
+    def heard_of_move(self, hash: int, place: Place, request: Request) -> bool:
+        """Like has_moved, but asks the monitors only if there may be a new osdmap."""
+        hints, known = self._monitors.hints, self._newest(place)
+        if known.primary != place.primary:
+            return True
+        is_current = hints.poll() <= known.asked_at or hints.confirms(known.epoch)
+        if is_current or not self._following.acquire(blocking=False):
+            return False
         try:
-            now, _ = self._find(place.pg[0], hash, time.monotonic() + SILENCE)
+            known.asked_at = time.monotonic()   # even if the lookup fails, so that each hint costs only one
+            return self._ask_if_moved(hash, place, min(known.asked_at + HINTED_WAIT, request.deadline))
+        finally:
+            self._following.release()
+
+    def _ask_if_moved(self, hash: int, place: Place, deadline: float) -> bool:
+        try:
+            now, neighbors = self._find(place.pg[0], hash, deadline)
         except errors.Error as error:
             return isinstance(error, (errors.NoPool, errors.NewCluster))
+        self._remember([now, *neighbors] if now else neighbors)
         if now is None or now.primary == place.primary:
             return False
         self.require(now.epoch)     # other OSDs may have gone silent too, and each would cost another wait
@@ -225,9 +268,22 @@ class Places:
 
     def _current_flags(self, deadline: float) -> list[str]:
         with self._lock:
-            epoch = self._epoch
-            if self._flags_at == epoch and time.monotonic() - self._heard < FLAGS_FOR:
+            epoch, now = self._epoch, time.monotonic()
+            if self._flags_at == epoch and now - self._heard < FLAGS_FOR:
+                self._flags_until = now + FLAGS_GRACE
                 return self._flags
+            are_recent = self._flags_at >= 0 and now < self._flags_until
+        if not are_recent:
+            return self._fetch_flags(epoch, deadline)
+        # Moving PGs makes many epochs, and each would otherwise hold up the requests of all threads.
+        if not self._refreshing.acquire(blocking=False):
+            return self._flags
+        try:
+            return self._fetch_flags(epoch, deadline)
+        finally:
+            self._refreshing.release()
+
+    def _fetch_flags(self, epoch: int, deadline: float) -> list[str]:
         flags: list[str] = self._monitors.query("flag ls", {}, deadline)["flags"]
         with self._lock:
             self._flags, self._flags_at = flags, epoch

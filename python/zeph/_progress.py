@@ -34,6 +34,13 @@ class Progress:
         self._count: Optional[int] = None   # bytes that the connection had carried at the last look
         self._carried = 0                   # bytes that it has carried since the first look
         self._backlog = 0                   # the most bytes that its calls had to send and receive at any look
+        self._glimpsed: Optional[int] = None    # like _count, for is_stalled
+
+    def is_stalled(self) -> bool:
+        """Reports whether the connection has carried nothing at all since the previous call of this method."""
+        link, last = self._links.get(self._to), self._glimpsed
+        self._glimpsed = link.carried() if link and not self._call.is_held else None
+        return last is not None and last == self._glimpsed
 
     def look(self) -> Motion:
         """Returns what has happened since the last look."""

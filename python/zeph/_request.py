@@ -49,6 +49,7 @@ class Request:
         self._overdue: list[Session] = []   # sessions on which the reply to an earlier send may still arrive
         self._is_write = False
         self._tries = 0
+        self._hurried_epoch = -1            # epoch of the last send that was repeated without a pause
         self._floor, self._floor_pg, self._floor_epoch = Version(), (0, 0), 0
 
     def choose_floor(self, pg: tuple[int, int], epoch: int, newest: Version) -> None:
@@ -72,6 +73,13 @@ class Request:
         if time.monotonic() >= self.deadline:
             raise self._late()
         self.waits(self.last)
+
+    def pause_after(self, call: Call) -> None:
+        """Like pause, but lets the request follow a new osdmap immediately, once for each epoch."""
+        if call.is_misdirected and call.epoch > self._hurried_epoch and time.monotonic() < self.deadline:
+            self._hurried_epoch = call.epoch
+        else:
+            self.pause()
 
     def waits(self, why: str) -> None:
         """Logs that the request has been waiting for a long time, so that the program does not seem to hang."""
@@ -108,6 +116,7 @@ class Request:
         self.last = f"{to.entity} replied: {why}"
         if why.code == Code.BUSY and to.entity.startswith("mon."):  # the next send may go to a monitor that is lost
             self._busy = self.last
+        call.is_misdirected = why.code in (Code.WRONG_PRIMARY, Code.INTERRUPTED) and why.epoch > call.epoch > 0
         error = why.error()
         self._note(call, call.sent and isinstance(error, errors.Unknown))
         if why.is_final:
@@ -165,7 +174,7 @@ class Client:
     def send(self, to: Peer, call: Call, request: Request, silence: float, moved: Optional[Callable[[], bool]] = None) -> Optional[Answer]:
         """Sends a request once.
 
-        Returns None, after a pause, if it should be sent again. Network.call describes silence and moved.
+        Returns None, after any pause, if it should be sent again. Network.call describes silence and moved.
         """
         if self._replaced:
             raise errors._NewClusterFailed(self._replaced)
@@ -196,5 +205,5 @@ class Client:
                 self.distrust(to, call, request)
             else:
                 request.refused(call, to, e)
-        request.pause()
+        request.pause_after(call)
         return None

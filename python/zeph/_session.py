@@ -17,7 +17,7 @@ import hashlib
 import math
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Optional
 
 from zeph import _buffers, errors
@@ -60,7 +60,8 @@ class Answer:
 class Refused(Exception):
     """The daemon replied with an error."""
 
-    def __init__(self, body: Body) -> None:
+    def __init__(self, body: Body, epoch: int = 0) -> None:
+        self.epoch = epoch                          # of the daemon's osdmap; 0 if unknown
         self.code: int = body.get(1) or 0
         self.text: str = body.get(2) or ""
         self.wants_key: bool = bool(body.get(3))
@@ -97,6 +98,8 @@ class Call:
         self.moved_at = 0.0                 # when it last reported that data for the request is moving slowly
         self.patience = 0.0                 # seconds that the caller waits after any progress, even past its deadline
         self.progressed_at = 0.0            # when the caller last saw such progress; 0 if it never has
+        self.heard_of_move: Optional[Callable[[], bool]] = None     # see Network.call
+        self.is_misdirected = False         # it has ended because of a newer osdmap, so a resend need not back off
         self.has_ended = False
         self._pending = threading.Lock()    # held until the call ends; an Event costs several times as much
         self._pending.acquire()
@@ -289,7 +292,7 @@ class Session:
         if call is None:
             return None     # a late reply, or a one-way message such as an osdmap update
         if h.flags & Flag.FAILED:
-            call.settle(error=Refused(body))
+            call.settle(error=Refused(body, h.epoch))
         else:
             call.settle(Answer(h, body, bulk))
         return call

@@ -37,14 +37,14 @@ _encoders: collections.deque[Any] = collections.deque(maxlen=4)
 class Mode(enum.IntEnum):
     """How body and bulk are protected."""
 
-    NONE, SEALED = 0, 2
+    NONE, SEALED, PUBLISHED = 0, 2, 3
 
 
 class Type(enum.IntEnum):
     """What a body contains."""
 
     HELLO, CREDIT, PING = 1, 2, 3
-    WRITE, READ = 6, 7
+    WRITE, READ, MAP_HINT = 6, 7, 22
     COMMAND, TICKET, LIST = 31, 37, 40
     WATCH, NOTIFY, WATCHERS = 45, 46, 47
 

@@ -1,4 +1,4 @@
-"""A ZeroMQ DEALER connection on a plain non-blocking socket: ZMTP 3.0 with the NULL mechanism.
+"""A ZeroMQ DEALER or SUB connection on a plain non-blocking socket: ZMTP 3.0 with the NULL mechanism.
 
 The client uses this instead of libzmq in two cases:
 
@@ -34,7 +34,6 @@ _NO_SIGPIPE = getattr(socket, "MSG_NOSIGNAL", 0)    # the program may have resto
 _KEEPIDLE = "TCP_KEEPIDLE" if hasattr(socket, "TCP_KEEPIDLE") else "TCP_KEEPALIVE"  # the latter on macOS
 _LONG, _COMMAND = 2, 4      # flags of a ZMTP frame
 _GREETING = b"\xff" + bytes(8) + b"\x7f\x03\x00" + b"NULL".ljust(52, b"\0")
-_READY = b"\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
 _NOT_ALLOWED = 2
 _REPLIES = {1: "general failure", _NOT_ALLOWED: "not allowed", 3: "network unreachable", 4: "host unreachable",
             5: "connection refused", 6: "timed out", 7: "command not supported", 8: "address type not supported"}
@@ -104,6 +103,8 @@ class Dealer:
 
     The caller polls socket, for writing too if wants_write is set, and then calls receive and flush.
     """
+
+    _READY = b"\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
 
     def __init__(self, proxy: str, endpoint: str, dead_after: int) -> None:
         """Starts to connect, directly if proxy is empty. A host counts as gone after dead_after seconds of silence."""
@@ -262,7 +263,7 @@ class Dealer:
         """Runs the handshakes, and then reads frames forever. request is for the proxy, if there is one."""
         if request is not None:
             yield from self._socks(request)
-        self._output.append(memoryview(_GREETING + bytes([_COMMAND, len(_READY)]) + _READY))
+        self._output.append(memoryview(_GREETING + bytes([_COMMAND, len(self._READY)]) + self._READY))
         greeting = yield len(_GREETING)
         if (greeting[0], greeting[9]) != (0xff, 0x7f) or greeting[10] < 3 or greeting[12:32] != _GREETING[12:32]:
             raise Malformed("expected a greeting of ZMTP 3 with the NULL mechanism")
@@ -296,3 +297,18 @@ class Dealer:
                               "check that it serves this cluster, and that the daemon is up" if reply == _NOT_ALLOWED
                               else "check that the daemon is running, and that the proxy can reach it")
         yield 2 + ((yield 1)[0] if kind == 3 else 4 if kind == 1 else 16)   # the bound address and port
+
+
+class Subscriber(Dealer):
+    """A connection to a PUB socket, which has the same framing."""
+
+    _READY = b"\x05READY\x0bSocket-Type\0\0\0\x03SUB"
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the handshake has finished."""
+        return self._held is None
+
+    def subscribe(self, topic: bytes) -> None:
+        """Queues a subscription to the messages that start with topic."""
+        self.send(b"\x01" + topic)
