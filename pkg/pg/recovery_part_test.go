@@ -14,7 +14,7 @@ import (
 // for the blocks that are not all zeros.
 func TestPartsKeepHoles(t *testing.T) {
 	k := store.Key{Pool: 1, Name: "sparse"}
-	for seed := range uint64(50) {
+	for seed := range uint64(100) {
 		rand := core.RandFor(seed, "holes")
 		data, used := make([]byte, 1+rand.IntN(40*store.BlockSize)), map[int]bool{}
 		for range rand.IntN(8) {
@@ -26,7 +26,15 @@ func TestPartsKeepHoles(t *testing.T) {
 		for p := (wire.PGPush{Size: uint64(len(data))}); !p.Last; p.Part++ {
 			end := min(p.Size, p.Offset+wholeBlocks(p.Offset, rand.IntN(8*store.BlockSize)))
 			p.Last = end == p.Size
-			addPart(&txn, k, &p, data[p.Offset:end], 0)
+			part, to := data[p.Offset:end], &peer{release: []release{release03, release04}[seed%2]}
+			sent, isCopy := omitZeros(to, &p, part)
+			if isCopy && to.predates(release04) {
+				t.Errorf("seed %d: release 0.3 gets %d of %d bytes", seed, len(sent), len(part))
+			}
+			if len(sent) > 0 && !to.predates(release04) && !bytes.Contains(part, []byte{1}) {
+				t.Errorf("seed %d: a hole of %d bytes is sent", seed, len(sent))
+			}
+			addPart(&txn, k, &p, sent, 0)
 			p.Offset = end
 		}
 		written := 0

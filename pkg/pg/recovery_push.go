@@ -104,11 +104,15 @@ func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	}
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
 	push.Urgent, tr.growth = tr.client, rec.host.partGrowth(tr.key, push, data)
-	tr.sent, tr.sentBytes, tr.awaitsReply = rec.now.Mono, len(data), true
 	tr.sentLast, tr.probed = push.Last, false
 	rec.pace.spend(len(data), tr.client)
-	rec.group.sendTo(tr.to.id, wire.Bulk, wire.TypePGPush, push, data)
 	tr.bytes = push.Offset + uint64(len(data))
+	if kept, isCopy := omitZeros(tr.to, push, data); isCopy {
+		rec.host.recycle(data)
+		data = kept
+	}
+	tr.sent, tr.sentBytes, tr.awaitsReply = rec.now.Mono, len(data), true
+	rec.group.sendTo(tr.to.id, wire.Bulk, wire.TypePGPush, push, data)
 	tr.omapBytes = pairsLength(push.Rows)
 }
 
