@@ -82,6 +82,8 @@ type plainBulk struct {
 	part int
 	key  partSealer
 	free func() // optional; called once the part has been encrypted or is no longer needed
+
+	freeLate bool // see Message.FreeLate
 }
 
 // partSealer encrypts parts of a batch, in order. It is an *auth.LaterBulk or a *slicer.
@@ -90,7 +92,7 @@ type partSealer interface{ Seal(dst, part []byte) []byte }
 // addPlain adds plaintext by reference, without copying it. sealNext encrypts it before it is written.
 func (b *batch) addPlain(p []byte, key partSealer, free func()) {
 	b.addReference(p, nil)
-	b.plain = append(b.plain, plainBulk{len(b.parts) - 1, key, free})
+	b.plain = append(b.plain, plainBulk{part: len(b.parts) - 1, key: key, free: free})
 }
 
 // isSealed reports whether all parts that need encryption have been encrypted.
@@ -107,7 +109,11 @@ func (b *batch) sealNext() {
 	memory := buffers.Get(len(b.parts[p.part]) + wire.TagSize)
 	b.parts[p.part] = p.key.Seal(memory[:0], b.parts[p.part])
 	b.frees = append(b.frees, pendingFree{p.part, func() { buffers.Put(memory) }})
-	if p.free != nil {
+	switch {
+	case p.free == nil:
+	case p.freeLate:
+		b.frees = append(b.frees, pendingFree{p.part, p.free})
+	default:
 		p.free()
 	}
 }

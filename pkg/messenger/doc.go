@@ -95,6 +95,7 @@
 //	slices.go                                   encrypting and decrypting large payloads one slice at a time
 //	credit.go, budget.go, charge.go             per-session flow control, and the daemon's memory budget
 //	line.go, evict.go                           waiting for memory, and closing sessions that withhold it
+//	downlink.go                                 how quickly a peer takes large messages
 //	accept.go, stranger.go, inbound.go          connections that peers dialled
 //	clients.go                                  the limit on sessions with clients
 //	publish.go, subscribe.go, report.go         hints and reports, which are outside of sessions

@@ -42,6 +42,7 @@ func (s *Session) observeFlow(at time.Time) (isBusy bool) {
 	}
 	s.out.undelivered.prune(now.delivered)
 	s.expirePause(at)
+	s.writer.noteSpeed(false)
 	s.mu.Unlock()
 
 	isSlow := func(n uint64) bool { return n > 0 && float64(n) < fastRate*at.Sub(last.at).Seconds() }

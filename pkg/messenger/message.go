@@ -53,6 +53,7 @@ type Message struct {
 
 	Reserved bool   // the message may use the part of the queue that is reserved for replies
 	Free     func() // optional; called when Body and Bulk are no longer needed
+	FreeLate bool   // also delay Free until an encrypted copy of a large Bulk has been written
 
 	session   *Session
 	counted   int // bytes charged to flow control and the memory budget; refunded by Release
@@ -168,7 +169,7 @@ func (m *Message) isRequest() bool { return m.Request != 0 && m.Flags&wire.Reply
 func (m *Message) reset() {
 	m.Header, m.Body, m.Bulk, m.Sections = wire.Header{}, nil, nil, nil
 	m.Expect, m.Fill, m.Patience, m.Reserved, m.Free = 0, 0, 0, false, nil
-	m.Elastic = false
+	m.Elastic, m.FreeLate = false, false
 	m.session, m.counted, m.budget, m.mem, m.long = nil, 0, nil, nil, nil
 	if m.answered.Load() {
 		m.answered.Store(false)

@@ -1,6 +1,7 @@
 package messenger
 
 import (
+	"sync/atomic"
 	"time"
 )
 
@@ -25,6 +26,9 @@ type writer struct {
 
 	corked   bool      // defer writing: the reading goroutine will flush after handling its current input
 	corkedAt time.Time // when that input arrived
+
+	timed timedBatch
+	speed atomic.Uint32 // the speed at which the peer takes large batches
 }
 
 func newWriter(base *sessionBase) writer {
@@ -84,6 +88,9 @@ func (w *writer) takeReady() *batch {
 	if w.ready == nil {
 		w.ready = new(batch)
 	}
+	if b.bytes >= leastTimed {
+		w.timed = timedBatch{b.bytes, time.Now()}
+	}
 	w.item++
 	return b
 }
@@ -122,6 +129,7 @@ func (w *writer) afterWrite(b *batch, n, settled int, wait bool) (next *batch, h
 		return nil, true
 	}
 	w.addQueued(-settled)
+	w.noteSpeed(b.empty())
 	switch {
 	case !b.empty() && wait:
 		return b, false

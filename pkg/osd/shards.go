@@ -49,7 +49,8 @@ func (c *Core) readShard(to core.Request, read *wire.Read, bulk int) {
 			c.fail(to, result)
 		}
 	}
-	c.emit(core.Read{Token: token, Client: true, Do: func(r store.Reader) any { return shardReply(r, k, read) }})
+	do := func(r store.Reader) any { return shardReply(r, k, read) }
+	c.emit(core.Read{Token: token, Client: true, For: to, Do: do})
 }
 
 // shardReply reads a range of the local shard, and returns a core.Reply or a *wire.Error. It does I/O, so it runs

@@ -39,10 +39,13 @@ func (ga *gatherer) holders(k store.Key) []osdmap.OSDID {
 // cannot be collected, the callback gets nil.
 func (ga *gatherer) readObject(k store.Key, read core.Read, then func(any)) {
 	through := func(view objectView, then func(*objectView)) {
-		ga.host.readWith(core.Read{Client: read.Client, Do: func(r store.Reader) any {
+		ga.host.readWith(core.Read{Client: read.Client, For: read.For, Do: func(r store.Reader) any {
 			view := view
 			view.Reader = r
 			view.result = read.Do(&view)
+			if metered, ok := r.(replyReserver); ok {
+				metered.ReserveReply(int(min(view.wanted, store.MaxWrite)))
+			}
 			return &view
 		}}, func(res any) { then(res.(*objectView)) })
 	}
@@ -68,6 +71,13 @@ func (ga *gatherer) readObject(k store.Key, read core.Read, then func(any)) {
 			})
 		})
 	})
+}
+
+// replyReserver is the reader of a runtime that limits the memory of reads. A read waits for its reply's memory before
+// it collects shards, or the reads of slow clients would hold all of the memory for shards while they wait.
+type replyReserver interface {
+	// ReserveReply sets n bytes aside for the request's next read. If it cannot, the runtime reruns this read later.
+	ReserveReply(n int)
 }
 
 // objectView is a store.Reader whose Read returns an object's data rather than the local shard. While the objects field

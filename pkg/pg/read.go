@@ -26,7 +26,7 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 	}
 	op.traced.waited(qu.now)
 	qu.host.measure(op.traced)
-	qu.backend.readObject(k, core.Read{Do: do, Client: true}, func(res any) {
+	qu.backend.readObject(k, op.storeRead(do), func(res any) {
 		a, ok := res.(*readResult)
 		o.readers--
 		qu.host.hasRead(op.traced)
@@ -44,6 +44,15 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 		qu.run(o)
 	})
 	return started
+}
+
+// storeRead returns the read of the data for an operation's reply.
+func (op *operation) storeRead(do func(store.Reader) any) core.Read {
+	read := core.Read{Do: do, Client: true}
+	if len(op.requests) > 0 {
+		read.For = op.requests[0]
+	}
+	return read
 }
 
 // endRead replies to a read that has succeeded.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -63,7 +62,7 @@ func (qu *queue) startSnapRead(o *object, op *operation) outcome {
 		return waiting
 	}
 	o.readers++
-	qu.host.readWith(core.Read{Client: true, Do: func(r store.Reader) any { return readAtSnap(r, k, rd, bulk) }}, func(res any) {
+	qu.host.readWith(op.storeRead(func(r store.Reader) any { return readAtSnap(r, k, rd, bulk) }), func(res any) {
 		o.readers--
 		if !qu.endSnapRead(op, res.(*snapResult)) {
 			o.retry(op)

@@ -11,20 +11,21 @@ import (
 
 // readCached tries to serve a read from the store's cache on the calling goroutine. It returns false, with no side
 // effects, if the read needs disk I/O or exceeds the memory budget.
-func (r *readers) readCached(e core.Read) bool {
+func (r *readers) readCached(e core.Read, memory *readMemory) bool {
 	c, m := &r.onLoop.cached, &r.onLoop.metered
 	*c = cachedReader{Reader: r.cached}
-	*m = meteredReader{Reader: c, r: r, readMemory: readMemory{budget: r.budgetOf(&e)}}
+	*m = meteredReader{Reader: c, r: r, readMemory: *memory, left: memory.bytes}
 	result := e.Do(m)
 	r.mu.Lock()
 	if c.failed || m.lacking > 0 {
-		r.releaseLocked(&m.readMemory, m.bytes)
+		r.releaseLocked(&m.readMemory, m.bytes-memory.bytes)
+		if memory.bytes > 0 { // a reservation, which may have moved to another budget
+			*memory = m.forRetry()
+		}
 		r.mu.Unlock()
 		return false
 	}
-	if m.bytes > 0 {
-		r.finished[e.Token] = new(m.readMemory)
-	}
+	r.finish(e.Token, m)
 	r.mu.Unlock()
 	r.w.box.put(core.ReadDone{Token: e.Token, Result: result, Took: r.w.measured.end(e.Token, r.w.cfg.Clock)})
 	return true

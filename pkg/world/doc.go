@@ -60,7 +60,7 @@
 //   - receive.go, send.go, links.go, listener.go, probe.go, monmap.go, tap.go: messages, connections and
 //     subscriptions
 //   - admit.go, report.go: which messages a peer may send; reports, which have no flow control
-//   - storage.go, readers.go, memory.go: transactions, reads, and the memory that messages and
+//   - storage.go, readers.go, readbudget.go, memory.go: transactions, reads, and the memory that messages and
 //     reads share
 //   - backlog.go: waiting for slow links
 //   - cachedreads.go: reads that the store's cache can serve at once

@@ -119,6 +119,16 @@ func (b *mailbox) takeMessage(r core.Request) *messenger.Message {
 	return m
 }
 
+// sessionOf returns the session that a request arrived on, or nil if the request has been completed.
+func (b *mailbox) sessionOf(r core.Request) *messenger.Session {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if m := b.held[r]; m != nil {
+		return m.Session()
+	}
+	return nil
+}
+
 // stats returns the number of queued events and the number of requests that the core has not completed.
 func (b *mailbox) stats() (waiting, requests int) {
 	b.mu.Lock()

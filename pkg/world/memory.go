@@ -16,7 +16,7 @@ import (
 // waits for another to become free, so OSDs cannot deadlock on each other.
 //
 //	3/4   received messages and their decoded bodies, until the core has processed them: see messenger.NewBudget
-//	3/16  data that clients read, until it has been sent
+//	3/16  data that clients read, until it has been sent; a third is closed to slow clients: see readbudget.go
 //	1/16  data from other reads, such as for recovery
 //
 // While a primary replicates a write, it reuses the buffer of the client's message, so the data is not counted twice.
@@ -57,7 +57,9 @@ func (w *World) limitConnections(l *messenger.Limits) {
 // dataEffect is an effect whose payload references the memory of a store read. free releases that memory.
 type dataEffect struct {
 	core.Effect
-	free func()
+	// The memory is from a reserve, which would otherwise let every new slow client hold an encrypted copy.
+	freeLate bool
+	free     func()
 }
 
 // stepRead passes the result of a read to the core. The read's memory is released once the resulting messages have been
@@ -81,7 +83,7 @@ func (l *loop) stepRead(now core.Time, token core.Token, ev core.Event) {
 		if n > 0 {
 			left -= n
 			size, owner := n, i == last
-			l.effects[i] = dataEffect{l.effects[i], func() {
+			l.effects[i] = dataEffect{l.effects[i], l.readers.isFromReserve(taken), func() {
 				if owner {
 					buffers.Put(taken.buffer)
 				}
@@ -122,7 +124,7 @@ func onlyUser(effects []core.Effect, memory []byte, sends bool) int {
 func (l *loop) carryOutData(e dataEffect) {
 	switch inner := e.Effect.(type) {
 	case core.Reply:
-		l.reply(inner, e.free)
+		l.reply(inner, e.free, e.freeLate)
 	case core.Send:
 		l.currentRun().send(inner, e.free)
 	}

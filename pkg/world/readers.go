@@ -30,25 +30,24 @@ type readers struct {
 	more     sync.Cond
 	queue    []reading
 	finished map[core.Token]*readMemory // memory of finished reads, until the core has processed the result
-	budgets  [2]readBudget              // one budget for client reads and one for all other reads
+	reserved map[core.Request]*reservation
+	budgets  [numBudgets]readBudget
 	last     uint64
 	stopped  bool
+
+	// The numbers of large reads that hold memory for clients that are not known to be fast.
+	bySession map[clientSession]int
+	byHost    map[string]int
 }
 
 // reading is a queued read.
 type reading struct {
 	core.Read
-	order uint64    // sequence number among all reads
-	needs int       // bytes needed, known after an attempt that ran out of memory; 0 before any attempt
-	since time.Time // when it started waiting for memory
+	memory readMemory // what it has been granted in advance
+	order  uint64     // sequence number among all reads
+	needs  int        // bytes needed, known after an attempt that ran out of memory; 0 before any attempt
+	since  time.Time  // when it started waiting for memory
 }
-
-// readBudget limits the bytes that reads of one kind may use.
-type readBudget struct{ limit, used int }
-
-// fits reports whether a read may use n more bytes. A read is always allowed if no other read is using this budget,
-// even if n exceeds the limit.
-func (l *readBudget) fits(n int) bool { return l.used == 0 || l.used+n <= l.limit }
 
 // readMemory is the memory that one read uses.
 type readMemory struct {
@@ -56,31 +55,45 @@ type readMemory struct {
 	bytes  int
 	buffer []byte // pooled buffer from the buffers package, if any; only client reads and ReadOnce use one
 	once   bool   // the read has called ReadOnce
+
+	to        recipient
+	isCounted bool // in readers.bySession and readers.byHost
 }
 
 func newReaders(w *World, s store.Store) *readers {
-	r := &readers{w: w, store: s, cached: s.Cached(), finished: make(map[core.Token]*readMemory)}
+	r := &readers{
+		w: w, store: s, cached: s.Cached(), budgets: newBudgets(w.cfg.Memory),
+		finished: make(map[core.Token]*readMemory), reserved: make(map[core.Request]*reservation),
+		bySession: make(map[clientSession]int), byHost: make(map[string]int),
+	}
 	r.more.L = &r.mu
-	r.budgets = [2]readBudget{{limit: int(w.cfg.Memory / 16 * 3)}, {limit: int(w.cfg.Memory / 16)}}
 	return r
 }
 
-func (r *readers) budgetOf(e *core.Read) *readBudget {
-	if e.Client {
-		return &r.budgets[0]
+// initialMemory returns the memory with which a read starts. It is empty unless the request has a reservation.
+func (r *readers) initialMemory(e *core.Read) readMemory {
+	if !e.Client {
+		return readMemory{budget: &r.budgets[daemons]}
 	}
-	return &r.budgets[1]
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if l := r.reserved[e.For]; l != nil {
+		delete(r.reserved, e.For)
+		return l.readMemory
+	}
+	return readMemory{budget: &r.budgets[anyClient], to: recipient{isClient: true, request: e.For}}
 }
 
 // add runs a read immediately if it needs no disk I/O, and queues it otherwise. It is called on the loop goroutine.
 func (r *readers) add(e core.Read) {
-	if r.readCached(e) {
+	memory := r.initialMemory(&e)
+	if r.readCached(e, &memory) {
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.last++
-	r.queue = append(r.queue, reading{Read: e, order: r.last})
+	r.queue = append(r.queue, reading{Read: e, memory: memory, order: r.last})
 	r.more.Signal()
 }
 
@@ -96,12 +109,12 @@ func (r *readers) run(wg *sync.WaitGroup) {
 
 // read executes a read, and requeues it if there is not enough memory.
 func (r *readers) read(e reading) {
-	m := &meteredReader{Reader: r.store, r: r, readMemory: readMemory{budget: r.budgetOf(&e.Read), bytes: e.needs}, left: e.needs}
+	m := &meteredReader{Reader: r.store, r: r, readMemory: e.memory, left: e.memory.bytes}
 	result := e.Do(m)
 	r.mu.Lock()
 	if m.lacking > 0 {
 		r.releaseLocked(&m.readMemory, m.bytes)
-		e.needs = m.returned + m.lacking
+		e.memory, e.needs = m.forRetry(), m.returned+m.lacking
 		if e.since.IsZero() {
 			e.since = time.Now()
 		}
@@ -113,12 +126,27 @@ func (r *readers) read(e reading) {
 		r.mu.Unlock()
 		return
 	}
-	r.releaseLocked(&m.readMemory, m.left)
-	if m.bytes > 0 {
-		r.finished[e.Token] = &m.readMemory
-	}
+	r.finish(e.Token, m)
 	r.mu.Unlock()
 	r.w.box.put(core.ReadDone{Token: e.Token, Result: result, Took: r.w.measured.end(e.Token, r.w.cfg.Clock)})
+}
+
+// finish keeps the memory that a successful read has used, and releases the rest. r.mu must be held.
+func (r *readers) finish(t core.Token, m *meteredReader) {
+	r.releaseLocked(&m.readMemory, m.left)
+	switch {
+	case m.reserves:
+		r.unreserve(m.to.request)
+		r.reserved[m.to.request] = &reservation{m.readMemory, time.Now()}
+	case m.bytes > 0:
+		r.finished[t] = new(m.readMemory)
+	}
+}
+
+// forRetry returns the memory without what belongs to a failed attempt.
+func (l readMemory) forRetry() readMemory {
+	l.buffer, l.once = nil, false
+	return l
 }
 
 // takeNext dequeues the first runnable read, blocking until there is one.
@@ -126,10 +154,12 @@ func (r *readers) takeNext() (reading, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for !r.stopped {
-		if i := r.first(); i >= 0 {
+		if i, budget := r.first(); i >= 0 {
 			e := r.queue[i]
 			r.queue = slices.Delete(r.queue, i, i+1)
-			r.budgetOf(&e.Read).used += e.needs
+			if budget != nil {
+				r.grant(&e.memory, budget, e.needs)
+			}
 			return e, true
 		}
 		r.more.Wait()
@@ -137,29 +167,22 @@ func (r *readers) takeNext() (reading, bool) {
 	return reading{}, false
 }
 
-// first returns the index of the first runnable read, or -1. Memory is granted to waiting reads in FIFO order.
-func (r *readers) first() int {
-	var full [2]bool
+// first returns the index of the first runnable read, or -1, and the budget for the memory that it waits for, if any.
+// Each budget serves the reads that it is open to in FIFO order.
+func (r *readers) first() (int, *readBudget) {
+	var full budgetSet
 	for i := range r.queue {
 		e := &r.queue[i]
-		l := r.budgetOf(&e.Read)
-		behind := &full[0]
-		if !e.Client {
-			behind = &full[1]
+		if e.needs == 0 {
+			return i, nil
 		}
-		switch {
-		case e.needs == 0, !*behind && l.fits(e.needs):
-			return i
-		default:
-			*behind = true
+		open := r.openTo(&e.memory.to, e.needs)
+		if budget := r.roomIn(open&^full, e.needs); budget != nil {
+			return i, budget
 		}
+		full |= open
 	}
-	return -1
-}
-
-// waits reports whether any read is waiting for memory from budget l. r.mu must be held.
-func (r *readers) waits(l *readBudget) bool {
-	return slices.ContainsFunc(r.queue, func(e reading) bool { return e.needs > 0 && r.budgetOf(&e.Read) == l })
+	return -1, nil
 }
 
 // starving reports whether a client's read has waited for memory for longer than the given duration.
@@ -193,6 +216,11 @@ func (r *readers) releaseLocked(l *readMemory, n int) {
 	}
 	l.bytes -= n
 	l.budget.used -= n
+	if l.bytes == 0 && l.isCounted {
+		l.isCounted = false
+		countDown(r.bySession, l.to.session)
+		countDown(r.byHost, l.to.link.Host)
+	}
 	r.more.Broadcast()
 }
 
@@ -200,7 +228,11 @@ func (r *readers) releaseLocked(l *readMemory, n int) {
 func (r *readers) used() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.budgets[0].used + r.budgets[1].used
+	sum := 0
+	for _, b := range r.budgets {
+		sum += b.used
+	}
+	return sum
 }
 
 func (r *readers) close() {
@@ -215,9 +247,10 @@ type meteredReader struct {
 	store.Reader
 	r *readers
 	readMemory
-	left     int // reserved bytes not used yet
-	returned int // bytes returned so far
-	lacking  int // size of a reservation that failed; if nonzero, the read's result is invalid
+	left     int  // reserved bytes not used yet
+	returned int  // bytes returned so far
+	lacking  int  // size of a reservation that failed; if nonzero, the read's result is invalid
+	reserves bool // the memory is for the request's next read; see ReserveReply
 }
 
 // fewBytes is the number of bytes that a read may always use without waiting for memory.
@@ -270,7 +303,7 @@ func (m *meteredReader) readPooled(dst []byte, k store.Key, off, n uint64) ([]by
 	outgrows := m.once && size > cap(dst) && len(dst) > 0 && unsafe.SliceData(dst) == unsafe.SliceData(m.buffer)
 	if outgrows {
 		size = grownBuffer(size)
-	} else if n < store.BlockSize || (m.budget != &m.r.budgets[0] && !m.once) || m.buffer != nil {
+	} else if n < store.BlockSize || (!m.to.isClient && !m.once) || m.buffer != nil {
 		return read(m.Reader, dst, k, off, n)
 	}
 	into := append(buffers.Get(size)[:0], dst...)
@@ -291,7 +324,7 @@ func (m *meteredReader) Extend(dst []byte, n int) ([]byte, error) {
 	if !m.take(n) {
 		return dst, store.ErrBusy
 	}
-	if n < store.BlockSize || m.budget != &m.r.budgets[0] || m.buffer != nil {
+	if n < store.BlockSize || !m.to.isClient || m.buffer != nil {
 		return slices.Grow(dst, n)[:len(dst)+n], nil
 	}
 	m.buffer = buffers.Get(len(dst) + n)
@@ -315,6 +348,9 @@ func (m *meteredReader) Locate(k store.Key, off, n uint64) []*io.SectionReader {
 
 // take tries to reserve n bytes of memory, and reports whether it succeeded.
 func (m *meteredReader) take(n int) bool {
+	if n > fewBytes {
+		m.r.identify(&m.to)
+	}
 	m.r.mu.Lock()
 	defer m.r.mu.Unlock()
 	if lacking := n - m.left; lacking > 0 {
@@ -322,12 +358,16 @@ func (m *meteredReader) take(n int) bool {
 		if m.once { // many small reads count as one large one, and each retry asks for twice as much
 			wanted = max(n, m.returned)
 		}
-		if wanted > fewBytes && (!m.budget.fits(lacking) || m.r.waits(m.budget)) && m.budget.used > m.bytes {
+		budget := m.budget
+		isAlone := m.bytes > 0 && budget.used == m.bytes
+		if wanted > fewBytes && !isAlone {
+			budget = m.r.roomToGrow(&m.readMemory, lacking)
+		}
+		if budget == nil {
 			m.lacking = wanted
 			return false
 		}
-		m.budget.used += lacking
-		m.bytes += lacking
+		m.r.grant(&m.readMemory, budget, lacking)
 		m.left += lacking
 	}
 	m.left -= n

@@ -28,8 +28,8 @@ func TestReadsWaitForMemory(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		w, err := New(Config{
-			// Client reads may use 3/16 of Memory.
-			Entity: entity("osd.1"), Transport: inproc.New(), Store: st, Memory: 16 * size,
+			// Reads for a client of which nothing is known may use 1/8 of Memory.
+			Entity: entity("osd.1"), Transport: inproc.New(), Store: st, Memory: 24 * size,
 			Clock: func() time.Duration { return time.Since(start) },
 		})
 		if err != nil {
@@ -39,7 +39,7 @@ func TestReadsWaitForMemory(t *testing.T) {
 		r := w.readers
 		runs := 0
 		read := func(n uint64, k store.Key, client bool) {
-			r.add(core.Read{Token: core.Token{N: n}, Client: client, Do: func(st store.Reader) any {
+			r.add(core.Read{Token: core.Token{N: n}, Client: client, For: 1, Do: func(st store.Reader) any {
 				runs++
 				data, _, err := st.Read(nil, k, 0, 16<<20)
 				if err != nil {
@@ -51,7 +51,7 @@ func TestReadsWaitForMemory(t *testing.T) {
 		run := func() (done []uint64) { // runs all reads that may run now
 			for {
 				r.mu.Lock()
-				i := r.first()
+				i, _ := r.first()
 				r.mu.Unlock()
 				if i < 0 {
 					break
@@ -126,8 +126,9 @@ func (corruptReader) Read(dst []byte, _ store.Key, _, _ uint64) ([]byte, store.I
 // TestFailedReadsShareOneReservation simulates an OSD that reads a shard with many corrupt blocks. Charging each failed
 // attempt to the memory budget would exhaust it and stall all other large reads.
 func TestFailedReadsShareOneReservation(t *testing.T) {
-	r := &readers{budgets: [2]readBudget{{limit: 4 << 20}}}
+	r := &readers{budgets: [numBudgets]readBudget{{limit: 4 << 20}}}
 	m := &meteredReader{Reader: corruptReader{}, r: r, readMemory: readMemory{budget: &r.budgets[0]}}
+	m.to.isClient = true
 	for range 10 {
 		if _, _, err := m.Read(nil, store.Key{}, 0, 1<<20); err == nil {
 			t.Fatal("the read succeeded")
@@ -147,7 +148,7 @@ func (filledReader) Read(dst []byte, k store.Key, _, n uint64) ([]byte, store.In
 
 // TestReadOnceAppends reads objects into one buffer, as recovery does for a bundle. Replaced buffers are poisoned.
 func TestReadOnceAppends(t *testing.T) {
-	r := &readers{budgets: [2]readBudget{1: {limit: 1 << 20, used: 1}}}
+	r := &readers{budgets: [numBudgets]readBudget{1: {limit: 1 << 20, used: 1}}}
 	m := &meteredReader{Reader: filledReader{}, r: r, readMemory: readMemory{budget: &r.budgets[1]}}
 	var got, want []byte
 	for i := range 100 {

@@ -1,0 +1,65 @@
+package messenger
+
+import (
+	"strings"
+	"time"
+)
+
+// Downlink is what can be guessed about the path to a peer before a large message has been sent on it.
+type Downlink struct {
+	Host string // identifies the peer's machine, or the proxy in front of it
+
+	IsLocal      bool // that is this machine
+	IsNear       bool // the round-trip time has been that of a wired LAN, which a slow link can have while it is idle
+	IsBacklogged bool // a large message is still waiting to be written
+}
+
+// Downlink describes the path to the peer. The session must have been open.
+func (s *Session) Downlink() Downlink {
+	c, ok := s.conn.(interface{ IsNear() bool })
+	d := Downlink{Host: withoutPort(s.conn.Remote())}
+	d.IsLocal = d.Host == withoutPort(s.conn.Local())
+	d.IsNear = d.IsLocal || (ok && c.IsNear())
+	d.IsBacklogged = s.writer.queuedBytes() >= leastTimed
+	return d
+}
+
+func withoutPort(endpoint string) string { return endpoint[:max(0, strings.LastIndex(endpoint, ":"))] }
+
+// SendsFast reports whether the peer has taken large messages quickly. isKnown is false until one has shown its speed.
+func (s *Session) SendsFast() (isFast, isKnown bool) {
+	is := speed(s.writer.speed.Load())
+	return is == fastSpeed, is != unknownSpeed
+}
+
+const (
+	leastTimed    = 64 * kib  // bytes of the smallest batch that is timed
+	leastProof    = 512 * kib // bytes that a peer must acknowledge to count as fast; fewer may fit its socket's buffer
+	leastFastRate = 16 * mib  // bytes per second
+)
+
+// timedBatch is the size of the batch that is being written, and when that started. It is zero for a small batch.
+type timedBatch struct {
+	bytes int
+	began time.Time
+}
+
+// noteSpeed records what the current batch shows about the peer's speed. The caller must hold mu.
+func (w *writer) noteSpeed(isWritten bool) {
+	if w.timed.bytes == 0 {
+		return
+	}
+	took, arrived := time.Since(w.timed.began), 0
+	if isWritten && w.timed.bytes >= leastProof {
+		arrived = w.timed.bytes - int(w.written-min(w.written, w.delivered()))
+	}
+	switch {
+	case arrived >= leastProof && float64(arrived) >= leastFastRate*took.Seconds():
+		w.speed.Store(uint32(fastSpeed))
+	case took >= 2*w.m.minBlocked():
+		w.speed.Store(uint32(slowSpeed))
+	}
+	if isWritten {
+		w.timed = timedBatch{}
+	}
+}
