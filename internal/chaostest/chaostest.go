@@ -96,6 +96,11 @@ func missingFaults(run *record.Record, v *verdict.Verdict) []string {
 	if len(v.Faults) == 0 {
 		missing = append(missing, "no fault was injected")
 	}
+	for i, kind := range run.Facts.FailureKinds {
+		if kind.Cause == record.NotInjected {
+			missing = append(missing, run.Facts.Failures[i])
+		}
+	}
 	for i := range run.Scenario.Steps {
 		step := &run.Scenario.Steps[i]
 		wasTaken := slices.ContainsFunc(run.Marks, func(m record.Mark) bool { return m.Step == i+1 })

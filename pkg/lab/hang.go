@@ -56,6 +56,9 @@ func (l *Lab) Slow(ctx context.Context, name string, by time.Duration) error {
 	})
 }
 
+// ErrKeptRunning means that FailCommit has injected its error, but the daemon has ignored it.
+var ErrKeptRunning = errors.New("kept running after a failed disk commit: expected it to exit")
+
 // FailCommit makes one commit on a daemon's disk fail with EIO and waits for the daemon to exit. Exiting is the only
 // safe response, because a retried sync can succeed even though the data was lost. If the daemon writes nothing while
 // the fault is armed, it keeps running.
@@ -87,7 +90,7 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 		return err
 	}
 	if !failing.awaitExit(context.WithoutCancel(ctx), exitTimeout) {
-		return fmt.Errorf("%s kept running after a failed disk commit: expected it to exit", name)
+		return fmt.Errorf("%s %w", name, ErrKeptRunning)
 	}
 	return nil
 }

@@ -3,13 +3,13 @@ package faults
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"zeph/pkg/chaos/internal/cause"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/lab"
@@ -27,10 +27,17 @@ type injector struct {
 	// Random faults skip a daemon while its reference count in excluded is nonzero. Each call to exclude holds a
 	// reference, and so does each undo in progress on the daemon.
 	excluded map[string]int
+	// The daemons that random faults have taken. Each channel is closed when its fault releases the daemon.
+	reserved map[string]chan struct{}
+	// The numbers of the faults that could not be injected. They stay active, because they may have had some effect.
+	notInjected map[int]bool
 }
 
 func newInjector(t targets.Target, j *Journal) *injector {
-	return &injector{target: t, journal: j, active: map[string][]record.Mark{}, excluded: map[string]int{}}
+	return &injector{
+		target: t, journal: j, active: map[string][]record.Mark{}, excluded: map[string]int{},
+		reserved: map[string]chan struct{}{}, notInjected: map[int]bool{},
+	}
 }
 
 // undoFunc undoes a fault or a step.
@@ -54,20 +61,19 @@ func (in *injector) inject(ctx context.Context, faults []targets.Fault) undoFunc
 		in.active[m.Fault.Daemon] = append(in.active[m.Fault.Daemon], m)
 	}
 	in.mu.Unlock()
-	failed := targets.InParallel(done, func(m record.Mark) error {
-		err := in.target.Do(ctx, *m.Fault)
-		if notice := targets.Notice(""); errors.As(err, &notice) {
-			in.journal.Log("%s", notice)
-			return nil
-		}
-		if err != nil && ctx.Err() == nil {
-			return fmt.Errorf("%v: %w", *m.Fault, err)
-		}
-		return nil
-	})
-	if failed != nil {
-		in.journal.Fail("%v", failed)
+	var wg sync.WaitGroup
+	for _, m := range done {
+		wg.Go(func() {
+			wasEnded := in.isEndedByAnother(m)
+			err := in.target.Do(ctx, *m.Fault)
+			if notice := targets.Notice(""); errors.As(err, &notice) {
+				in.journal.Log("%s", notice)
+			} else if err != nil && ctx.Err() == nil {
+				in.recordFailure(m, err, wasEnded)
+			}
+		})
 	}
+	wg.Wait()
 	return func(ctx context.Context) error { return in.undoFaults(ctx, done) }
 }
 
@@ -121,6 +127,9 @@ func (in *injector) undoFaults(ctx context.Context, done []record.Mark) error {
 		err := in.target.Undo(ctx, *m.Fault)
 		in.mu.Lock()
 		in.excluded[m.Fault.Daemon]--
+		if in.notInjected[m.N] {
+			err = nil // there may have been nothing to undo, and undoAll reports whatever remains
+		}
 		in.mu.Unlock()
 		in.journal.mark(record.Mark{What: "undone", N: m.N})
 		return err
@@ -158,6 +167,7 @@ func (in *injector) reserve(names ...string) (reserved []string, release func())
 	for _, name := range names {
 		if in.isUntouched(name) {
 			in.excluded[name]++
+			in.reserved[name] = make(chan struct{})
 			reserved = append(reserved, name)
 		}
 	}
@@ -166,17 +176,51 @@ func (in *injector) reserve(names ...string) (reserved []string, release func())
 		defer in.mu.Unlock()
 		for _, name := range reserved {
 			in.excluded[name]--
+			close(in.reserved[name])
+			delete(in.reserved, name)
 		}
 	}
 }
 
-// undoVerbs undoes the active faults with the given verbs on the given daemons.
+// maxReservation limits how long a step waits for a random fault, which may itself be waiting for a later step to
+// restart the monitors.
+const maxReservation = time.Minute
+
+// injectStep injects a step's faults, as soon as no random fault has any of their daemons.
+func (in *injector) injectStep(ctx context.Context, faults []targets.Fault) (undoFunc, error) {
+	for _, f := range faults {
+		defer in.exclude(f.Daemon)()
+	}
+	limited, cancel := context.WithTimeout(ctx, maxReservation)
+	defer cancel()
+	for _, f := range faults {
+		in.mu.Lock()
+		released := in.reserved[f.Daemon]
+		in.mu.Unlock()
+		if released == nil {
+			continue
+		}
+		in.journal.Log("the step waits for a random fault on %s to end", f.Daemon)
+		select {
+		case <-released:
+		case <-limited.Done():
+			return nil, cause.Errorf(record.NotInjected, "a random fault on %s did not end within %v",
+				f.Daemon, maxReservation)
+		}
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return in.inject(ctx, faults), nil
+}
+
+// undoVerbs undoes the steps' active faults with the given verbs on the given daemons. Random faults undo themselves.
 func (in *injector) undoVerbs(ctx context.Context, names []string, verbs ...string) error {
 	var done []record.Mark
 	in.mu.Lock()
 	for _, name := range names {
 		for _, m := range in.active[name] {
-			if slices.Contains(verbs, m.Fault.Verb) {
+			if slices.Contains(verbs, m.Fault.Verb) && in.reserved[name] == nil {
 				done = append(done, m)
 			}
 		}

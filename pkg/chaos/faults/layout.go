@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/chaos/internal/cause"
+	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -72,11 +74,14 @@ func awaitVictims(ctx context.Context, s *scenario.Step, layout func() (*scenari
 	for {
 		l, err := layout()
 		if err != nil {
-			err = fmt.Errorf("the daemons could not be listed (%w)", err)
+			err = cause.Errorf(record.NotInjected, "the daemons could not be listed (%w)", err)
 		} else if i := slices.IndexFunc(all, func(t scenario.Selector) bool {
 			return !slices.Contains(nonDaemonSelectors, t.Kind) && len(l.Select(t)) == 0
 		}); i >= 0 && s.Do != "add" { // an "add" step may name a host that does not exist yet
 			err = fmt.Errorf("no daemon matched %q", all[i])
+			if !slices.Contains(roleSelectors, all[i].Kind) {
+				err = cause.Errorf(record.NotInjected, "%w", err)
+			}
 		}
 		if err == nil {
 			return l, nil
@@ -89,3 +94,6 @@ func awaitVictims(ctx context.Context, s *scenario.Step, layout func() (*scenari
 
 // nonDaemonSelectors lists the selector kinds that do not directly name any monitor or OSD.
 var nonDaemonSelectors = []scenario.SelectorKind{scenario.Others, scenario.Clients, scenario.PG, scenario.AllPGs}
+
+// roleSelectors lists the selector kinds that match nothing if the cluster has failed to fill a role.
+var roleSelectors = []scenario.SelectorKind{scenario.Leader, scenario.Primary, scenario.Replicas, scenario.Members}

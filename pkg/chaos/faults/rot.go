@@ -37,7 +37,7 @@ func (st *stepper) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout
 			return nil, err
 		}
 	}
-	return st.injector.inject(ctx, all), nil
+	return st.injector.injectStep(ctx, all)
 }
 
 // staticBlock picks an intact static object that an OSD holds. It returns the object's value and one of its blocks on

@@ -1,9 +1,10 @@
 package faults
 
 import (
-	"fmt"
 	"slices"
 
+	"zeph/pkg/chaos/internal/cause"
+	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/lab"
 	"zeph/pkg/scenario"
@@ -42,7 +43,7 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 		}
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("no daemon is on the other side: %v", s.From)
+		return nil, cause.Errorf(record.NotInjected, "no daemon is on the other side: %v", s.From)
 	}
 	return all, nil
 }

@@ -170,7 +170,7 @@ func (st *stepper) breakDaemons(ctx context.Context, s *scenario.Step, l *scenar
 	if s.Selectors().Has(scenario.Clients) {
 		return st.killClients(ctx), nil
 	}
-	return st.injector.inject(ctx, faultsOf(s, l.Select(s.Selectors()...))), nil
+	return st.injector.injectStep(ctx, faultsOf(s, l.Select(s.Selectors()...)))
 }
 
 func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
@@ -182,7 +182,11 @@ func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario
 	if st.partitions == nil {
 		st.partitions = make(map[string][]undoFunc)
 	}
-	side, undo := sideOf(s, daemons), st.injector.inject(ctx, all)
+	undo, err := st.injector.injectStep(ctx, all)
+	if err != nil {
+		return nil, err
+	}
+	side := sideOf(s, daemons)
 	st.partitions[side] = append(st.partitions[side], undo)
 	return undo, nil
 }

@@ -11,6 +11,8 @@ const (
 	Late       Cause = "late"    // a time limit of the run or its scenario has passed
 	NoReply    Cause = "no reply"
 	OtherCause Cause = "other"
+
+	NotInjected Cause = "not injected" // the run could not inject a fault, and the cluster is not to blame
 )
 
 // Stage is the part of a run in which something has failed, as far as the verdict depends on that.

@@ -29,6 +29,8 @@ const (
 
 	missingUserData = "missing user data"
 	noFault         = "no fault"
+	notInjected     = "not injected"
+	noEffect        = "no effect"
 	fewOperations   = "few operations"
 	undecided       = "undecided"
 	downAfterStall  = "down after a stall"
@@ -68,6 +70,8 @@ var meanings = map[string]meaning{
 
 	missingUserData: {outcome: summary.Unproven, advice: "find out whether one of your clients removed these objects"},
 	noFault:         {outcome: summary.Unproven, advice: "raise the scenario's seconds, or inject its faults more often"},
+	notInjected:     {outcome: summary.Unproven, advice: adviceInject},
+	noEffect:        {outcome: summary.Unproven, advice: adviceInject},
 	fewOperations:   {outcome: summary.TooBusy, advice: adviceBusy},
 	undecided:       {outcome: summary.TooBusy, advice: adviceBusy, leavesGap: true},
 	downAfterStall:  {outcome: summary.TooBusy, advice: adviceBusy, isRepetitive: true},
@@ -127,6 +131,8 @@ func kindOfFailure(f record.FailureKind) string {
 	switch {
 	case f.Cause == record.Corrupt:
 		return corruptPG
+	case f.Cause == record.NotInjected:
+		return notInjected
 	case f.Stage == record.InStep && f.Cause == record.Late:
 		return lateStep
 	case f.Stage == record.InStep && f.Cause == record.Unmet:

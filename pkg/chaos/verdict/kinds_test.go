@@ -66,3 +66,29 @@ func TestRecordedCauseOutranksText(t *testing.T) {
 		}
 	}
 }
+
+// A failed injection never passes, and excuses only what may have needed the fault.
+func TestFailedInjection(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		causes []record.Cause
+		want   Result
+	}{
+		{[]record.Cause{record.NotInjected}, Void},
+		{[]record.Cause{record.NotInjected, record.Unmet, record.Late}, Void},
+		{[]record.Cause{record.Unmet, record.NotInjected}, Fail},
+		{[]record.Cause{record.NotInjected, record.Exited}, Fail},
+		{[]record.Cause{record.NotInjected, record.Corrupt}, Fail},
+	} {
+		r := editedReport(t, func(r *record.Record) {
+			for _, cause := range c.causes {
+				kind := record.FailureKind{Cause: cause, Stage: record.InStep}
+				r.Facts.Failures = append(r.Facts.Failures, "a step has failed")
+				r.Facts.FailureKinds = append(r.Facts.FailureKinds, kind)
+			}
+		})
+		if got := r.Summary(); r.Verdict.Result != c.want || !strings.Contains(got, "was not injected") {
+			t.Errorf("%q: want %s:\n%s", c.causes, c.want, got)
+		}
+	}
+}

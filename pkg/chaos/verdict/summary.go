@@ -19,6 +19,7 @@ const (
 	adviceStarved = "give the daemons more CPU time, and repeat the run; if it fails again, read their logs"
 	adviceLogs    = "look for the cause in the daemons' logs, which are in the run's directory"
 	adviceRepair  = "zeph health detail names the objects, and says how to repair them"
+	adviceInject  = "the run itself failed to inject a fault, so correct the scenario or this machine, and repeat it"
 	adviceHeld    = "the faults held up the clients for most of the run, so shorten them or use more OSDs"
 )
 
@@ -62,7 +63,9 @@ func (r *Report) summary(list func([]finding) []string) string {
 	if len(r.story.starvation) > 0 && s.Outcome != summary.Passed && s.Outcome != summary.WrongData {
 		s.Add("The machine seems to have been too busy: %s.", strings.Join(r.story.starvation, "; "))
 	}
-	s.Lines = append(s.Lines, r.story.faults...)
+	if !slices.Contains(r.Verdict.VoidKinds, notInjected) { // the story assumes that every fault has happened
+		s.Lines = append(s.Lines, r.story.faults...)
+	}
 	if r.story.rebalances {
 		s.Add("Data moved: %s.", r.movedText())
 	}

@@ -20,7 +20,7 @@ type Result string
 const (
 	Pass Result = "pass"
 	Fail Result = "fail"
-	// Void means that the run is inconclusive: it had too few operations or no faults, or the checkers timed out.
+	// Void means that the run is inconclusive: it had too few operations or faults, or the checkers timed out.
 	Void Result = "does not count"
 )
 
@@ -132,6 +132,7 @@ func Judge(recorded *record.Record) *Verdict {
 	v.measureFaults(r)
 	v.checkClaims(r)
 	v.findFalseDowns(r)
+	v.doubtMissingFaults(r)
 	switch {
 	case len(v.Problems) > 0:
 		v.Result = Fail
@@ -141,6 +142,25 @@ func Judge(recorded *record.Record) *Verdict {
 		v.Result = Pass
 	}
 	return v
+}
+
+// doubtMissingFaults turns the faults that the run failed to inject from problems into doubts. If the cluster has
+// healed, it does the same with the later conditions and expectations that may have depended on such a fault.
+func (v *Verdict) doubtMissingFaults(r *run) {
+	problems, isFaultMissing := []Problem{}, false
+	for _, p := range v.Problems { // failed steps are in the order of time, and precede the expectations
+		mayNeedFault := p.Kind == unmetClaim || p.Kind == unmetStep || p.Kind == lateStep
+		switch {
+		case p.Kind == notInjected:
+			isFaultMissing = true
+			v.addDoubt(notInjected, "a fault was not injected: %s", p.Text)
+		case isFaultMissing && mayNeedFault && r.Facts.Clean > 0:
+			v.addDoubt(noEffect, "perhaps because of that, %s: %s", p.Judge, p.Text)
+		default:
+			problems = append(problems, p)
+		}
+	}
+	v.Problems = problems
 }
 
 // checkUserObjects fails a run on the user's cluster unless the objects that no client changed are still the same.

@@ -19,6 +19,8 @@ type causedError struct {
 	cause record.Cause
 }
 
+func (e causedError) Unwrap() error { return e.error }
+
 // Is matches any error of this package that has the same cause.
 func (e causedError) Is(target error) bool {
 	other, ok := target.(causedError)
@@ -40,7 +42,8 @@ func Of(err error) record.Cause {
 	if errors.Is(err, client.ErrDamaged) {
 		return record.Corrupt
 	}
-	for _, c := range []record.Cause{record.Corrupt, record.Exited, record.Unmet, record.Late, record.NoReply} {
+	all := []record.Cause{record.Corrupt, record.Exited, record.Unmet, record.Late, record.NoReply, record.NotInjected}
+	for _, c := range all {
 		if errors.Is(err, causedError{cause: c}) {
 			return c
 		}
