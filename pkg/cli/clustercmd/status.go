@@ -2,7 +2,9 @@ package clustercmd
 
 import (
 	"bufio"
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,19 +33,32 @@ func RunStatus(a *app.App) func(*cobra.Command, []string) error {
 			return nil, err
 		}
 		var now status.Status
+		if err := app.UnmarshalAnswer(raw, &now); err != nil {
+			return nil, err
+		}
 		var notes []string
-		answer, err := app.NewAnswer(raw, func(w *bufio.Writer, s *status.Status) {
-			showStatus(w, s, labDaemons(a, len(s.OSDs.Down)+len(s.Mons.Missing)+len(s.Health.Checks) > 0))
+		if now.Known && now.Data.Pools > 0 {
+			notes = sharedHostNotes(ctx, c, now.Epoch)
+		}
+		show := func(w *bufio.Writer) {
+			showStatus(w, &now, labDaemons(a, len(now.OSDs.Down)+len(now.Mons.Missing)+len(now.Health.Checks) > 0))
 			for _, note := range notes {
 				fmt.Fprintf(w, "note %s\n", note)
 			}
-		}, &now)
-		if err == nil && now.Known && now.Data.Pools > 0 {
-			notes = sharedHostNotes(ctx, c, now.Epoch)
 		}
-		return answer, err
+		return app.Answer{Raw: withNotes(raw, notes), Show: show}, nil
 	}
 	return func(cmd *cobra.Command, _ []string) error { return a.PrintFromCluster(cmd, query) }
+}
+
+// withNotes adds the key "notes" to the monitors' status. It edits the JSON text, which keeps the order of the keys,
+// and any that only a later release knows.
+func withNotes(raw []byte, notes []string) []byte {
+	if len(notes) == 0 {
+		return raw
+	}
+	list, _ := json.Marshal(notes) // cannot fail for strings
+	return fmt.Appendf(nil, `%s,"notes":%s}`, raw[:bytes.LastIndexByte(raw, '}')], list)
 }
 
 // labDaemons returns the actual state of the cluster's processes if it is a lab that has trouble, and otherwise nil.
