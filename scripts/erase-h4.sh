@@ -34,8 +34,10 @@ check_removed() {
 	esac
 }
 
+[ -e docker-compose.yml ] || [ -n "${COMPOSE_FILE:-}" ] || cd "$(dirname "$0")/.."
 client=$(compose ps -q client)
-[ -n "$client" ] || fail "the cluster is not running; start it, or delete all of it: docker compose --profile h4 down -v"
+[ -n "$client" ] || fail "the cluster is not running; start it: docker compose up -d;" \
+	"or delete all of it: docker compose --profile demo --profile h4 down -v"
 project=$(docker inspect --format '{{index .Config.Labels "com.docker.compose.project"}}' "$client")
 check_removed
 compose rm --stop --force h4-osd-40 h4-osd-41

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"zeph/internal/clienttransport"
@@ -82,7 +83,8 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 	case errors.Is(err, wire.NoAccess), errors.Is(err, context.Canceled):
 		return nil, err
 	case errors.Is(err, wire.WrongCluster) && o.Cluster.Proxy != "":
-		return nil, &OpenError{err, path + " is from an earlier cluster: replace it with the output of zeph relay config"}
+		return nil, &OpenError{err, path + " is from an earlier cluster: " +
+			"replace it with the output of zeph relay config" + composeAdvice(filepath.Dir(path))}
 	case errors.Is(err, wire.WrongCluster):
 		return nil, &OpenError{err, path + " is from an earlier cluster: replace it with the current cluster's file"}
 	case o.Cluster.Proxy != "":
@@ -90,7 +92,8 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 			return nil, &OpenError{&proxyError{down + ", which " + path + " names", err}, proxyAdvice}
 		}
 		return nil, &OpenError{err, "check that the proxy " + o.Cluster.Proxy + " and the cluster are running; their addresses are from " + path +
-			"; if the cluster was recreated, replace that file with the output of zeph relay config"}
+			"; if the cluster was recreated, replace that file with the output of zeph relay config" +
+			composeAdvice(filepath.Dir(path))}
 	}
 	return nil, &OpenError{err, "check that the cluster is running; the monitors' addresses are from " + path +
 		"; if all were replaced: zeph mon refresh --from HOST"}
@@ -142,12 +145,14 @@ func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
 		case installed == nil:
 			path = InstalledClusterFile
 		default:
-			return nil, "", &OpenError{fmt.Errorf("no cluster file: $ZEPH_CLUSTER is not set, there is no ./zeph.yaml, and %w", err), "to start a lab: zeph lab up"}
+			err = fmt.Errorf("no cluster file: $ZEPH_CLUSTER is not set, there is no ./zeph.yaml, and %w", err)
+			return nil, "", &OpenError{err, "to start a lab: zeph lab up" + composeAdvice(".")}
 		}
 	}
 	if isEmptyFile(path) {
 		return nil, path, &OpenError{fmt.Errorf("cluster file %s is empty", path),
-			"the command that was to write it may have failed: repeat that command, or remove the file"}
+			"the command that was to write it may have failed: repeat that command, or remove the file" +
+				composeAdvice(filepath.Dir(path))}
 	}
 	c, err = world.ReadCluster(path)
 	if missing := (*fs.PathError)(nil); errors.Is(err, fs.ErrNotExist) && errors.As(err, &missing) {

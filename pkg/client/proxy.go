@@ -1,8 +1,11 @@
 package client
 
 import (
+	"bytes"
 	"errors"
 	"net"
+	"os"
+	"path/filepath"
 	"time"
 
 	"zeph/internal/socks"
@@ -39,3 +42,13 @@ type proxyError struct {
 func (e *proxyError) Error() string { return e.text }
 
 func (e *proxyError) Unwrap() error { return e.cause }
+
+// composeAdvice says how to get a cluster file, if dir has Zeph's Compose file. Otherwise it returns "".
+func composeAdvice(dir string) string {
+	text, err := os.ReadFile(filepath.Join(dir, "docker-compose.yml"))
+	if err != nil || !bytes.Contains(text, []byte("ZEPH_RELAY_ADDRESS")) {
+		return ""
+	}
+	return "; under Docker Compose: docker compose --profile demo up -d --build && " +
+		"docker compose exec -T relay zeph relay config >zeph.yaml; if its setup fails: docker compose logs setup"
+}

@@ -93,8 +93,12 @@ func (s *State) unknownKey(a *asker) *wire.Error {
 	if a.entity.Kind() == wire.OSD {
 		next = "to let it register a new one, run zeph auth rm " + shell.Quote(a.name()) + " --yes, remove the keyring file from its data directory, and restart it"
 		if id, ok := a.entity.Number(wire.OSD); ok && s.m != nil {
-			if o, _ := s.m.OSD(osdmap.OSDID(id)); o.Destroyed {
+			switch o, exists := s.m.OSD(osdmap.OSDID(id)); {
+			case o.Destroyed:
 				next = "its old disk has been given up, so start it with an empty data directory"
+			case !exists && s.auth.entity(a.name()) == nil:
+				next = "it is not in the map either: if it was removed, or is left from an earlier cluster, start it " +
+					"with an empty data directory; otherwise remove only the keyring file there, and restart it"
 			}
 		}
 	}

@@ -141,7 +141,7 @@ func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 		return err // the cluster opted into a feature while the request was queued
 	}
 	id, ask := b.ask.OSD, b.ask
-	if err := d.checkRetired(id, ask.Store); err != nil {
+	if err := d.checkRetired(ask.Store); err != nil {
 		return err
 	}
 	switch {

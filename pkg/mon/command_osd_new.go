@@ -30,6 +30,9 @@ func osdNew(_ *view, d *draft, a args) (outcome, error) {
 			return outcome{}, fmt.Errorf("store: %w", err)
 		}
 	}
+	if err := d.checkRetired(store); err != nil {
+		return outcome{}, err
+	}
 	if owner, ok := d.osdWithStore(store); ok {
 		if a.text("id") != "" && id != owner {
 			return outcome{}, wire.Exists.Errorf("store %v belongs to %v", store, owner)

@@ -24,10 +24,16 @@ func osdRetire(v *view, d *draft, a args) (outcome, error) {
 }
 
 // checkRetired returns an error if a store has been retired.
-func (d *draft) checkRetired(id osdmap.OSDID, store osdmap.UUID) *wire.Error {
-	isEntry := func(e configEdit) bool { return e.Who == retiredTarget && e.Name == store.String() }
-	if d.st.setFor(store.String(), retiredTarget) == "" && !slices.ContainsFunc(d.config, isEntry) {
+func (d *draft) checkRetired(store osdmap.UUID) *wire.Error {
+	osd := d.st.setFor(store.String(), retiredTarget)
+	for _, e := range d.config {
+		if e.Who == retiredTarget && e.Name == store.String() {
+			osd = e.Value
+		}
+	}
+	if osd == "" {
 		return nil
 	}
-	return wire.WrongStore.Errorf("%v was removed from the cluster with zeph host rm; disable its daemon, or erase its data directory to add it as a new OSD", id)
+	return wire.WrongStore.Errorf("%s was removed from the cluster with zeph host rm; "+
+		"disable its daemon, or erase its data directory to add it as a new OSD", osd)
 }

@@ -141,6 +141,14 @@ func TestNewClusterWithKeys(t *testing.T) {
 	if _, err := runMon("new-cluster", "--cluster", file, "--keys", "--keep", "a=h"); err != nil || files() != all {
 		t.Errorf("with --keep: files %s, %v", files(), err)
 	}
+	if err := os.Remove(filepath.Join(dir, "c.mon.keyring")); err != nil {
+		t.Fatal(err)
+	}
+	left := files()
+	_, err := runMon("new-cluster", "--cluster", file, "--keys", "--keep", "a=h")
+	if err == nil || !strings.Contains(err.Error(), "left from an earlier cluster") || files() != left {
+		t.Errorf("without the monitors' keyring: files %s, %v", files(), err)
+	}
 }
 
 // TestNewKeys checks that new-keys writes only the keyrings for an existing cluster.

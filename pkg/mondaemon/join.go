@@ -82,6 +82,9 @@ func hostOf(m world.ClusterMon) string {
 // may become a founding member of a new cluster, which is decided at startup. Otherwise it can only join an existing
 // cluster.
 func (s *settings) create(ctx context.Context, log *slog.Logger) error {
+	if err := s.checkNotOSD(); err != nil {
+		return err
+	}
 	file, err := s.ReadCluster()
 	if err != nil {
 		return err

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"zeph/pkg/auth"
 	"zeph/pkg/daemon"
 	"zeph/pkg/durable"
 	"zeph/pkg/world"
@@ -39,6 +41,9 @@ func (k *keyFlags) write(stdout io.Writer) error {
 	if k.auth == strict {
 		k.Settings = map[string]string{"auth_cluster_required": strict, "auth_service_required": strict}
 	}
+	if err := k.checkLeftovers(); err != nil {
+		return err
+	}
 	made, err := k.Write()
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%w: it may belong to a running cluster; --keep leaves it alone and adds the missing files", err)
@@ -50,6 +55,25 @@ func (k *keyFlags) write(stdout io.Writer) error {
 		}
 	}
 	return err
+}
+
+// checkLeftovers returns an error if a client's keyring has outlived the monitors' keyring, because it would not match
+// new keys. An interruption cannot cause that, since the monitors' keyring is written first. The old file is not
+// replaced, because its cluster may still exist.
+func (k *keyFlags) checkLeftovers() error {
+	files := k.Files()
+	if _, err := os.Lstat(files[auth.MonName]); !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, name := range world.KeyNames {
+		if _, err := os.Lstat(files[name]); err == nil {
+			return fmt.Errorf("%s is left from an earlier cluster, whose %s is gone; to keep that cluster, "+
+				"copy DATA/keyring from one of its monitors to that path; to start a new one, delete all of the old "+
+				"one's files, or under Docker Compose: docker compose --profile demo --profile h4 down -v",
+				files[name], files[auth.MonName])
+		}
+	}
+	return nil
 }
 
 // keysCommand returns the command that generates keys for a cluster that has none.

@@ -50,6 +50,9 @@ new store, and zeph mon add then makes it a member.`,
 type makeFunc func(dir, name, store string, first []core.Member) error
 
 func (s *settings) mkfs(join bool, make makeFunc) (identity, error) {
+	if err := s.checkNotOSD(); err != nil {
+		return identity{}, err
+	}
 	m, cluster, err := s.mine()
 	if err != nil {
 		return identity{}, err
@@ -79,6 +82,14 @@ func (s *settings) mkfs(join bool, make makeFunc) (identity, error) {
 		return id, err
 	}
 	return id, id.write(s.Data)
+}
+
+// checkNotOSD returns an error if the data directory has an OSD's store, because the two would share a keyring.
+func (s *settings) checkNotOSD() error {
+	if _, err := os.Lstat(filepath.Join(s.Data, "super")); err == nil {
+		return fmt.Errorf("directory %s belongs to an OSD; give the monitor an empty directory with --data", s.Data)
+	}
+	return nil
 }
 
 // makeLog creates the replicated log. An existing log is left alone, because either an earlier mkfs was interrupted

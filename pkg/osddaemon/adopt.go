@@ -145,7 +145,7 @@ func isKnown(ctx context.Context, c *client.Client, id disk.Identity) (bool, err
 	}
 	// The OSD has never booted, so only the monitors know for which store its id is reserved.
 	reply, err := lookUpStore(ctx, c, id.Store)
-	if err != nil {
+	if err != nil && !errors.Is(err, wire.WrongStore) { // WrongStore means that the store was retired
 		return false, fmt.Errorf("--adopt: look up the store of %v: %w", id.OSD, err)
 	}
 	return strings.Contains(reply, id.OSD.String()+hasStore), nil

@@ -52,6 +52,9 @@ const reservationName = "store.new"
 
 // create creates the store, with an id from the monitors if --id was not given.
 func (s *settings) create(ctx context.Context, stderr io.Writer) (disk.Identity, error) {
+	if err := s.checkDirectory(); err != nil {
+		return disk.Identity{}, err
+	}
 	if s.id >= 0 {
 		return s.mkfs()
 	}

@@ -4,15 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"zeph/internal/guard"
+	"zeph/pkg/auth"
 	"zeph/pkg/client"
 	"zeph/pkg/crush"
 	"zeph/pkg/daemon"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/store/disk"
 )
 
 // preflightWait is how long an OSD with an explicit id waits for the monitors before it skips the checks and creates
@@ -43,6 +47,30 @@ func (s *settings) preflight(ctx context.Context) error {
 	return s.checkWithCluster(limited, c)
 }
 
+// checkDirectory returns an error if a new store could not be created or run in the data directory. It comes before the
+// request for an id, which would otherwise leave an OSD in the map.
+func (s *settings) checkDirectory() error {
+	if _, err := disk.ReadSuper(s.Data); !errors.Is(err, disk.ErrNoStore) {
+		return err
+	}
+	if info, err := os.Stat(filepath.Join(s.Data, "monitor")); err == nil && !info.IsDir() {
+		return fmt.Errorf("directory %s belongs to a monitor; give the OSD an empty directory with --data", s.Data)
+	}
+	if err := disk.CheckUnused(s.Data); err != nil {
+		return fmt.Errorf("directory %s: %w", s.Data, err)
+	}
+	ring, err := s.Keyring()
+	if err != nil {
+		return err
+	}
+	isOSD := func(e auth.Entry) bool { return strings.HasPrefix(e.Name, "osd.") }
+	if len(ring.Entries) > 0 && !slices.ContainsFunc(ring.Entries, isOSD) {
+		return fmt.Errorf("%s belongs to %s; give the OSD an empty directory with --data",
+			s.KeyringPath(), ring.Entries[0].Name)
+	}
+	return nil
+}
+
 // checkWithCluster returns an error if the OSD's id belongs to another store, if other OSDs could not reach it, or if
 // its location does not fit the CRUSH map. It returns nil if the checks cannot be performed.
 func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error {
@@ -68,16 +96,7 @@ func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error
 			return err
 		}
 	}
-	var weight *crush.Weight
-	if w, err := crush.ParseWeight(s.weight); err == nil {
-		weight = &w
-	}
-	s.overridden = append(s.overridden, guard.IgnoredOptions(m.Crush(), osdmap.OSDID(s.id), s.class, weight)...)
-	var at crush.Location
-	for word := range strings.FieldsSeq(s.location) {
-		kind, name, _ := strings.Cut(word, "=")
-		at = append(at, crush.Place{Type: kind, Name: name})
-	}
+	at := parseLocation(s.location)
 	if len(at) == 0 {
 		return nil
 	}

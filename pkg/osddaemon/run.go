@@ -154,6 +154,10 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	}
 	software := daemon.Software("zeph-osd")
 	messageBytes, _ := memoryBudget(daemon.Memory())
+	serving, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	booting, endBoot := context.WithCancel(serving)
+	defer endBoot()
 	var machine *osd.Core
 	w, err := world.New(world.Config{
 		Backlogs: true,
@@ -170,6 +174,12 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		},
 		Store: st, Memory: messageBytes, Logger: log, Software: software, Goodbye: 4 * time.Second, WallSkew: s.WallSkew,
 		Ready: func() {
+			endBoot()
+			if m := machine.Map(); m != nil && m.Crush() != nil {
+				for _, text := range s.ignoredOptions(m.Crush()) {
+					log.Warn(text)
+				}
+			}
 			err := s.CheckFolder()
 			if err == nil {
 				err = st.Settle()
@@ -205,12 +215,16 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		return err
 	}
 	s.StopWhenDispensable(ctx, cluster, log, "osd ok-to-stop", client.Args{"id": strconv.Itoa(int(id))})
-	serving, stop := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	defer stop(nil)
 	watch.Go(func() {
 		if err := s.watchAddrs(serving, w, log); err != nil {
+			stop(err)
+		}
+	})
+	watch.Go(func() {
+		if err := s.checkRetired(booting, cluster, st.Identity().Store); err != nil {
 			stop(err)
 		}
 	})

@@ -9,21 +9,58 @@ import (
 
 	"zeph/internal/placer"
 	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
-// This file has the advice for a drained host, which depends on the tool that runs its OSDs.
+// This file has the advice for a missing or drained host, which depends on the tool that runs its OSDs.
 
 // deployment returns the tool that runs the daemons, or "" if the monitors do not say.
-func (d *drain) deployment(ctx context.Context) string {
-	st, err := app.Ask[status.Status](ctx, d.c, "status", nil)
+func deployment(ctx context.Context, c app.Commander) string {
+	st, err := app.Ask[status.Status](ctx, c, "status", nil)
 	if err != nil {
 		return ""
 	}
 	return st.Deployment
+}
+
+// wasRemoved reports whether a recent map has a host that the newest one, m, is missing.
+func wasRemoved(ctx context.Context, c app.Commander, m *osdmap.Map, host string) bool {
+	hasHost := func(m *osdmap.Map) bool {
+		if m.Crush() == nil {
+			return false
+		}
+		_, exists := m.Crush().ItemNamed(host)
+		return exists
+	}
+	if hasHost(m) {
+		return false
+	}
+	_, err := lastMap(ctx, c, hasHost)
+	return err == nil
+}
+
+// explainAbsence adds advice to the error about hosts that have not appeared.
+func (j *arrival) explainAbsence(ctx context.Context, err error) error {
+	const start = "docker compose --profile " + soft.SpareHost + " up -d"
+	const rejoin = "scripts/erase-h4.sh && " + start
+	isSpare := j.name() == soft.SpareHost && deployment(ctx, j.c) == soft.Compose
+	isRemoved := wasRemoved(ctx, j.c, j.m, j.name())
+	removed := j.name() + " was removed, so it can join again only with empty disks"
+	advice := "zeph osd tree lists the hosts; if one is missing, read the logs of its OSDs"
+	switch {
+	case isSpare && isRemoved:
+		advice = removed + ": " + rejoin
+	case isSpare:
+		advice = "start it: " + start + "; if you have, its volumes may be left from an earlier cluster, " +
+			"which docker compose logs h4-osd-40 shows; to start with empty ones: " + rejoin
+	case isRemoved:
+		advice = removed + "; if it has them, read the logs of its OSDs"
+	}
+	return cmdline.WithAdvice(err, "%s", advice)
 }
 
 // stopAdvice says what to do about drained OSDs that are still running.
@@ -34,7 +71,7 @@ func (d *drain) stopAdvice(ctx context.Context, osds []osdmap.OSDID) string {
 	if len(labDaemons(d.a, true)) > 0 {
 		return stop + inLab
 	}
-	switch d.deployment(ctx) {
+	switch deployment(ctx, d.c) {
 	case soft.Compose:
 		return stop + composeStop(d.m, osds)
 	case soft.Kubernetes:

@@ -33,7 +33,7 @@ func hostDrainCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			d.measure(ctx)
-			if len(d.osds) > 0 && d.deployment(ctx) == soft.Kubernetes {
+			if len(d.osds) > 0 && deployment(ctx, d.c) == soft.Kubernetes {
 				return d.done(d.name() + " holds no data; " + chartAdvice(d.osds, d.m.OSDs()))
 			}
 			return d.done(fmt.Sprintf("%s holds no data; to remove it, stop its OSDs and run: zeph host rm %s --yes", d.name(), strings.Join(hosts, " ")))
@@ -98,6 +98,9 @@ func withDrain(a *app.App, cmd *cobra.Command, hosts []string, work func(context
 				continue // the host has no OSDs, which can happen if an earlier removal was interrupted
 			}
 			ids, err := app.SelectOSDs(cmd, m, []string{host})
+			if err != nil && wasRemoved(ctx, c, m, host) {
+				return cmdline.WithAdvice(err, "%s has already been removed", host)
+			}
 			if err != nil {
 				return err
 			}

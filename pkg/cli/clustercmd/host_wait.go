@@ -160,7 +160,7 @@ func (j *arrival) remaining(ctx context.Context) (string, error) {
 	case err != nil && time.Since(j.started) < j.a.Timeout:
 		return "waiting for its first OSD", nil
 	case err != nil:
-		return "", cmdline.WithAdvice(err, "zeph osd tree lists the hosts; if one is missing, read the logs of its OSDs")
+		return "", j.explainAbsence(ctx, err)
 	case !takesData(m, osds):
 		return j.whyNoData(ctx, osds)
 	case !slices.Equal(osds, j.osds):

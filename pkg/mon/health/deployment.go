@@ -13,16 +13,13 @@ import (
 // why it has not.
 const podsOf = "see why its pod is not ready: kubectl describe pod -l app.kubernetes.io/component="
 
-// spareHost is the host that docker-compose.yml starts only with the profile of the same name.
-const spareHost = "h4"
-
 // startOSDAdvice says how to start an OSD that has exited.
 func startOSDAdvice(v *soft.View, g *status.Going) advice {
 	start := reviveAdvice(fmt.Sprintf("start %v again", g.OSD), g.OSD)
 	switch v.Self.Deployment {
 	case soft.Compose:
 		verb := "start"
-		if g.Host == spareHost { // after a "down", an "up" without the host's profile creates no containers for it
+		if g.Host == soft.SpareHost { // after a "down", an "up" without its profile creates no containers for it
 			verb = "up -d"
 		}
 		return start.within("", ": docker compose "+verb+" "+soft.ComposeService(g.OSD, g.Host))
@@ -68,7 +65,8 @@ func missingMonAdvice(v *soft.View, name string) string {
 func addOSDsAdvice(v *soft.View) advice {
 	switch v.Self.Deployment {
 	case soft.Compose:
-		return advice{text: "add OSDs: raise ZEPH_EXTRA in .env, and run docker compose up -d"}
+		return advice{text: "start the missing OSDs: docker compose up -d; if they do not join, see " +
+			"docker compose logs; for more than six, raise ZEPH_EXTRA in .env first"}
 	case soft.Kubernetes:
 		return advice{text: "add OSDs: raise osd.replicas with helm upgrade"}
 	}

@@ -27,3 +27,6 @@ func ComposeService(id osdmap.OSDID, host string) string {
 	}
 	return fmt.Sprintf("%s-osd-%d", host, int32(id))
 }
+
+// SpareHost is the host that docker-compose.yml starts only with the profile of the same name.
+const SpareHost = "h4"

@@ -22,9 +22,17 @@ var ErrLostSuper = errors.New("the super file is missing, but there is data: res
 // interrupted Mkfs. Mkfs writes only a few pages, whereas the index of a store in use grows by megabytes.
 const mostUnused = 1 << 20
 
-// removeUnused removes the index left by an interrupted Mkfs. It fails if the directory contains data, because it may
-// then be a real store that has lost its super file.
+// removeUnused removes the index left by an interrupted Mkfs.
 func removeUnused(dir string) error {
+	if err := CheckUnused(dir); err != nil {
+		return err
+	}
+	return os.RemoveAll(filepath.Join(dir, dbName))
+}
+
+// CheckUnused returns ErrLostSuper if a directory without a store contains data, because it may be a real store that
+// has lost its super file. Mkfs makes the same check.
+func CheckUnused(dir string) error {
 	if used, err := journal.HasBatches(filepath.Join(dir, journalName)); used || err != nil {
 		return errors.Join(ErrLostSuper, err)
 	}
@@ -44,7 +52,7 @@ func removeUnused(dir string) error {
 	if used || mayBeUsed {
 		return errors.Join(ErrLostSuper, err)
 	}
-	return os.RemoveAll(name)
+	return nil
 }
 
 // checkBlank returns an error unless the block file and the journal are missing, or as Mkfs leaves them. Other programs

@@ -31,3 +31,30 @@ zeph pool create third --pg-num 4
 await says 'its own location' zeph health detail
 eval "$(zeph health detail | sed -n 's/.*its own location: //p')"
 await clean
+
+# A daemon rejects the other kind's directory, and takes no id for it.
+says 'belongs to a monitor' zeph-osd run --mkfs --data mon.a --public-addr 192.0.2.1
+says 'belongs to an OSD' zeph-mon mkfs --name a --data disk1
+fails says osd.3 zeph osd tree
+
+# A corrected location is not applied, but the warning's commands apply it.
+restart() {
+	local pid
+	pid=$(cat disk1/pid)
+	kill "$pid" && wait "$pid"
+	: >disk1.log
+	zeph-osd run --data disk1 --public-addr 192.0.2.1 --crush-location "$1" >disk1.log 2>&1 &
+	await grep '^ready' disk1.log
+}
+for location in host=new 'rack=r1 host=new' 'host=newer rack=r2'; do
+	restart "$location"
+	await clean
+	move=$(grep -oP 'which moves data: \K[^"]+' disk1.log)
+	eval "$move"
+	restart "$location"
+	fails grep ignored disk1.log
+done
+
+# With two OSDs on a host, the rule by-osd deserves a note.
+zeph-osd run --mkfs --data disk4 --public-addr 192.0.2.1 --crush-location host=newer 2>disk4.log &
+await says '"pool first has the rule by-osd' zeph status -o json
