@@ -8,7 +8,7 @@
 //	operator  sends operator commands, and tracks what must be restored
 //	Journal   records the faults in a file, and collects failures
 //
-// A failed step or fault does not stop the run, but is recorded in the journal and causes a failing verdict.
+// A failed step or fault does not stop the run, but is recorded in the journal and keeps the run from passing.
 //
 // Files:
 //
@@ -16,6 +16,7 @@
 //	steps.go, step_faults.go    steps; layout.go describes the cluster for their selectors
 //	random.go, random_*.go      random faults: when they occur, and what each kind does
 //	injector.go, operator.go    the two ways to change a cluster
+//	blame.go                    whether the run or the daemon has caused an injection to fail
 //	rot.go                      bit rot: which block to corrupt
 //	moved.go                    reading an OSD's count of moved bytes before a fault ends its process
 //	journal.go                  Journal
