@@ -30,6 +30,7 @@ check_removed() {
 	# Monitors that were restored from a backup would not know the OSDs either, but would report an error.
 	case $(docker exec "$client" zeph ceph health) in
 	HEALTH_OK* | HEALTH_WARN*) ;;
+	"") fail "the monitors did not reply" ;;
 	*) fail "the cluster has an error, and may need them; see zeph health detail" ;;
 	esac
 }
