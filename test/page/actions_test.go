@@ -77,7 +77,7 @@ func (p *tab) previews(within, label string) {
 }
 
 // readReplicas is a JavaScript expression for the number of PGs on each OSD's card.
-const readReplicas = `[...document.querySelectorAll('.osd')].map(card => parseInt(card.querySelector('small')?.innerText))`
+const readReplicas = `matching('.osd').map(card => parseInt(card.querySelector('small')?.innerText))`
 
 // moves previews a UI action, executes it, and waits until the PG distribution matches the preview. pgs is the total
 // number of PGs after the action.
@@ -86,8 +86,9 @@ func (p *tab) moves(within, label, outcome string, pgs int) {
 	want, splits := eval[[]int](p, readReplicas), pgs/eval[int](p, `parseInt(document.querySelector('.total').innerText)`)
 	p.previews(within, label)
 	p.wait(`document.querySelector('.change')`)
-	for i, change := range eval[[]int](p, `[...document.querySelectorAll('.osd')].map(card =>
-		[...card.querySelectorAll('.change b')].reduce((n, b) => n + Number(b.innerText.replace('−', '-')), 0))`) {
+	changes := eval[[]int](p, `matching('.osd').map(card =>
+		[...card.querySelectorAll('.change b')].reduce((n, b) => n + Number(b.innerText.replace('−', '-')), 0))`)
+	for i, change := range changes {
 		want[i] = want[i]*splits + change
 	}
 	p.act(within, label, outcome)
@@ -105,7 +106,7 @@ func (p *tab) grows(label string, osds int) {
 	}
 	old := eval[int](p, `document.querySelectorAll('.osd').length`)
 	p.act("#tools", label, "^Added")
-	p.wait(fmt.Sprintf(`document.querySelectorAll('.osd').length === %d && [...document.querySelectorAll('.osd')]
+	p.wait(fmt.Sprintf(`document.querySelectorAll('.osd').length === %d && matching('.osd')
 		.filter(card => card.dataset.osd >= %d).reduce((n, card) => n + parseInt(card.querySelector('small')?.innerText), 0) === %s`, osds, old, gets[1]))
 	p.settles(osds, 32)
 }
@@ -113,13 +114,14 @@ func (p *tab) grows(label string, osds int) {
 // fits checks that neither the window nor the cluster diagram needs scrolling, and that all action buttons are visible.
 func (p *tab) fits() {
 	p.t.Helper()
-	for _, what := range eval[[]string](p, `[
+	misfits := eval[[]string](p, `[
 		...[document.documentElement, document.querySelector('#map')].filter(e => e.scrollHeight > e.clientHeight || e.scrollWidth > e.clientWidth),
-		...[...document.querySelectorAll('#tools button, .faults button, .osd')].filter(e => {
+		...matching('#tools button', '.faults button', '.osd').filter(e => {
 			const r = e.getBoundingClientRect()
 			return !e.contains(document.elementFromPoint(r.x + r.width / 2, r.bottom - 2))
-		})].map(e => e.id || e.innerText.slice(0, 20))`) {
-		p.t.Errorf("%q does not fit", what)
+		})].map(e => e.id || e.innerText.slice(0, 20))`)
+	if len(misfits) > 0 {
+		p.t.Errorf("these do not fit: %q", misfits)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
@@ -82,8 +83,15 @@ func newTab(t *testing.T, width, height int64) *tab {
 	if err := chromedp.Do(ctx); err != nil { // the tab's lifetime is tied to the context of the first chromedp call
 		t.Fatal(err)
 	}
-	p.do(chromedp.EmulateViewport(width, height), chromedp.Func(p.listen))
+	p.do(chromedp.EmulateViewport(width, height), chromedp.Func(p.listen), chromedp.Func(addHelpers))
 	return p
+}
+
+// addHelpers defines the tests' own JavaScript functions in every page that a tab opens.
+func addHelpers(ctx context.Context, target *chromedp.Target) error {
+	script := page.AddScriptToEvaluateOnNewDocumentParams{Source: defineMatching}
+	_, err := cdp.Call(ctx, target, page.AddScriptToEvaluateOnNewDocument, script)
+	return err
 }
 
 // listen records requests and script errors.

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -40,6 +41,13 @@ func TestColours(t *testing.T) {
 		for _, m := range regexp.MustCompile(`--([\w-]+): #([0-9a-f]{6})`).FindAllStringSubmatch(regexp.MustCompile(theme.block).FindString(string(css)), -1) {
 			colours[m[1]] = parse(m[2])
 		}
+		texts := []string{"ink", "soft", "dim", "good", "busy", "warning", "error"}
+		grounds := []string{"ground", "panel", "card"}
+		for _, name := range slices.Concat(states, texts, grounds) {
+			if _, found := colours[name]; !found {
+				t.Fatalf("%s: the style sheet has no color --%s", theme.name, name)
+			}
+		}
 		for name, sight := range sights {
 			for i, a := range states {
 				for _, b := range states[:i] {
@@ -54,8 +62,8 @@ func TestColours(t *testing.T) {
 				t.Errorf("%s: %s has a contrast of %.1f on a card, want 3.2", theme.name, s, c)
 			}
 		}
-		for _, text := range []string{"ink", "soft", "dim", "good", "busy", "warning", "error"} {
-			for _, ground := range []string{"ground", "panel", "card"} {
+		for _, text := range texts {
+			for _, ground := range grounds {
 				if c := contrast(colours[text], colours[ground]); c < 4.5 {
 					t.Errorf("%s: text in %s has a contrast of %.2f on %s, want 4.5", theme.name, text, c, ground)
 				}

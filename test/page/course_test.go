@@ -48,14 +48,15 @@ func TestMenu(t *testing.T) {
 	p.open(server.URL + "#lesson=min-size-lesson&seed=2")
 	p.says("#lesson h2", "^The risk of one replica$")
 	p.wait(button("#lesson", "Play") + ` && ` + isPaused)
-	menu := eval[[]string](p, `[...document.querySelectorAll('[data-lesson]')].map(option => option.dataset.lesson)`)
-	for _, name := range append(scenario.Shipped(), own.Name, "one-write", "one-pg", "one-erasure-pg") {
+	menu := eval[[]string](p, `matching('[data-lesson]').map(option => option.dataset.lesson)`)
+	for _, name := range append(nonEmpty(t, scenario.Shipped()), own.Name, "one-write", "one-pg", "one-erasure-pg") {
 		if !slices.Contains(menu, name) {
 			t.Errorf("the menu omits %s", name)
 		}
 	}
 	const pathLength = 12
-	for i, label := range eval[[]string](p, `[...document.querySelectorAll('[data-lesson]')].map(option => option.text)`) {
+	labels := eval[[]string](p, `matching('[data-lesson]').map(option => option.text)`)
+	for i, label := range labels {
 		want := `^[A-Z]\S* `
 		if i < pathLength {
 			want = fmt.Sprintf(`^%d\. [A-Z]\S* `, i+1)
@@ -90,11 +91,11 @@ func TestOldLink(t *testing.T) {
 	p.wait(`document.querySelector('.faults') && !document.querySelector('.load')`)
 	for _, size := range [][2]int64{{1366, 768}, {1024, 768}, {390, 740}} {
 		p.do(chromedp.EmulateViewport(size[0], size[1]))
-		p.wait(`[...document.querySelectorAll('#lesson h2, .faults button')].every(e => ` + inSight("e") + `)`)
+		p.wait(`matching('#lesson h2', '.faults button').every(e => ` + inSight("e") + `)`)
 		p.wait(`document.documentElement.scrollWidth <= innerWidth`)
 		p.picture(fmt.Sprint(size[0]))
 	}
-	p.wait(`[...document.querySelectorAll('header, #verdict, #map')].every(e =>
+	p.wait(`matching('header', '#verdict', '#map').every(e =>
 		e.getBoundingClientRect().top >= document.querySelector('#lesson').getBoundingClientRect().bottom)`)
 	p.checkAccessibility("a lesson on a phone")
 
@@ -114,7 +115,7 @@ func TestOldLink(t *testing.T) {
 	p.picture("unnoticed")
 }
 
-// TestScenarioOfALesson opens a moment of the scenario that has the name of lesson 5.
+// TestScenarioOfALesson opens a moment of the scenario that has the name of a lesson.
 func TestScenarioOfALesson(t *testing.T) {
 	p := newTab(t, 1024, 768)
 	p.open(serveSimulator(t).URL + "#lesson=rack-loss&t=6")
@@ -139,7 +140,7 @@ func TestFurtherStories(t *testing.T) {
 		p.atChapter("2 of ")
 		eval[any](p, `(async () => { while (!view.teller.chapter.prediction && !view.notice) await view.teller.proceed() })()`)
 		p.wait(inSight(`document.querySelector('.answer.right')`))
-		if eval[bool](p, `[...document.querySelectorAll('#tools, #log, #strip, .seed')].some(e => e.checkVisibility())`) {
+		if eval[bool](p, `matching('#tools', '#log', '#strip', '.seed').some(e => e.checkVisibility())`) {
 			t.Errorf("%s shows controls that it does not need", lesson)
 		}
 		eval[any](p, `{ const { menu, lesson } = view.teller; menu.go(menu.lessons.findLastIndex(l => l.name === lesson.name)) }`)
@@ -163,7 +164,7 @@ func TestProgressIsKept(t *testing.T) {
 	// Release 0.8 saved this after two steps.
 	eval[any](p, `localStorage['zeph.lesson.flapping-osd'] = JSON.stringify({ guess: 2, stop: 0,
 		run: { seed: 1, ticks: [3100, 4200], until: 4.2e6, taken: [] } })`)
-	// Release 0.7 saved this for lesson 6, which had steps then.
+	// Release 0.7 saved this for a lesson that had steps then.
 	eval[any](p, `localStorage['zeph.lesson.kill-two-of-three'] = JSON.stringify({ isDone: true, isFinished: true, guess: 0,
 		stop: 0, run: { seed: 1, ticks: [4100], until: 5e6, taken: [] } })`)
 	reload()
@@ -208,6 +209,22 @@ func TestProgressIsKept(t *testing.T) {
 	p.wait(`!document.querySelector('.marks .done') && localStorage.length === 0`)
 }
 
+// TestProgressSurvivesReordering opens the course as a student who stopped in release 0.9's lesson 11, which now comes
+// much earlier.
+func TestProgressSurvivesReordering(t *testing.T) {
+	server := serveSimulator(t)
+	p := newTab(t, 1366, 768)
+	p.do(chromedp.Navigate(server.URL + "/why.html"))
+	eval[any](p, `for (const name of ['first-object', 'one-write', 'asymmetric-partition', 'lose-an-osd', 'rack-loss']) {
+		localStorage['zeph.lesson.' + name] = JSON.stringify({ isDone: true })
+	}
+	localStorage['zeph.lesson.add-a-host'] = JSON.stringify({ guess: 1, stop: 1 })`)
+	p.open(server.URL)
+	p.says(".pg-story.waiting h2", "^A fourth host joins$")
+	p.says(".picker span", "Lesson 5 of 12")
+	p.wait(`document.querySelector('[data-lesson=rack-loss]').text === '6. A rack loses power (done)'`)
+}
+
 // checkClientNames rewinds rack-loss to a moment when clients wait for rack r1. Only racks may be called r0 or r1.
 func checkClientNames(p *tab) {
 	p.t.Helper()
@@ -235,7 +252,8 @@ func takeFirstLesson(p *tab) {
 	}
 	p.click("#story-name")
 	p.press("<u>a b/c")
-	p.wait(`[...document.querySelectorAll('.tone-planned')].filter(chip => chip.textContent === '<u>a b/c').length === 3`)
+	p.wait(`document.querySelector('.tone-planned') &&
+		matching('.tone-planned').filter(chip => chip.textContent === '<u>a b/c').length === 3`)
 	p.picture("name")
 	p.tap("Continue")
 	p.tap("It can be read again within seconds")

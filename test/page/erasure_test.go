@@ -55,7 +55,7 @@ workload: {writers: 1, objects: 64}
 	}
 	p.wait(`document.querySelectorAll('.osd .number').length === 32 * 3`)
 	p.picture("three-pools")
-	const smallest = `Math.min(...[...document.querySelectorAll('.osd .number')].map(n => parseFloat(getComputedStyle(n).fontSize) * n.getScreenCTM().a))`
+	const smallest = `Math.min(...matching('.osd .number').map(n => parseFloat(getComputedStyle(n).fontSize) * n.getScreenCTM().a))`
 	if px := eval[float64](p, smallest); px < 10 {
 		t.Errorf("shard numbers are %.1f px high", px)
 	}

@@ -98,7 +98,8 @@ func TestProjector(t *testing.T) {
 				Top: document.querySelector('main').offsetTop / innerHeight,
 				Racks: document.querySelector('#racks').offsetHeight / innerHeight,
 				Pitch: 18 * document.querySelector('.osd svg').getScreenCTM().a,
-				Hidden: [...document.querySelectorAll(':is(header, #tools, .below, .faults, #player) :is(button, select), #clients')].filter(e => {
+				Hidden: matching('#clients', ...['header', '#tools', '.below', '.faults', '#player']
+					.map(part => part + ' :is(button, select)')).filter(e => {
 					const r = e.getBoundingClientRect()
 					return !e.contains(document.elementFromPoint(r.right - 6, r.bottom - 2))
 				}).map(e => e.innerText),

@@ -31,7 +31,8 @@ func (p *tab) checkAccessibility(name string) {
 		testenv.Needs(p.t, fmt.Errorf("run npm ci --prefix test/page: %w", err))
 	}
 	eval[any](p, string(axe)+"; null")
-	for _, v := range eval[[]string](p, `axe.run().then(r => r.violations.map(v => v.id + ': ' + v.help + ': ' + v.nodes.map(n => n.html.slice(0, 200)).join(' ')))`) {
+	violations := eval[[]string](p, `axe.run().then(r => r.violations.map(v => v.id + ': ' + v.help + ': ' + v.nodes.map(n => n.html.slice(0, 200)).join(' ')))`)
+	for _, v := range violations {
 		p.t.Errorf("%s: %s", name, v)
 	}
 }

@@ -95,8 +95,8 @@ func storeAndFollow(p *tab, limit int) {
 	p.wait(`document.querySelectorAll('.attempt.accepted').length === 3 && document.querySelectorAll('.write .disk').length > 3`)
 	p.picture("object")
 	drawn := eval[[]string](p, `['.chain li:last-child button', '.accepted .outcome b', '.write svg text'].map(selector =>
-		[...document.querySelectorAll(selector)].flatMap(e => e.textContent.match(/osd\.\d+/) ?? []).sort().join())`)
-	if drawn[0] != drawn[1] || drawn[0] != drawn[2] {
+		matching(selector).flatMap(e => e.textContent.match(/osd\.\d+/) ?? []).sort().join())`)
+	if drawn[0] == "" || drawn[0] != drawn[1] || drawn[0] != drawn[2] {
 		t.Errorf("the path, the draws and the timeline show different OSDs: %q", drawn)
 	}
 	if name, got := p.downloaded(); name != "holiday photo.jpg" || !bytes.Equal(got, content) {

@@ -60,7 +60,7 @@ func TestOffline(t *testing.T) {
 	p.says(".pg-board", "leader[^]*hashicorp.raft")
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, asked := range p.asked {
+	for _, asked := range nonEmpty(t, p.asked) {
 		if !strings.HasPrefix(asked, server.URL) && !strings.HasPrefix(asked, "data:") {
 			t.Errorf("the page requested %s", asked)
 		}

@@ -18,7 +18,7 @@ var teaches = map[string][]string{
 	"kill-two-of-three":    {"min_size", "peered"},
 	"one-pg":               {"peering"},
 	"stale-reader":         {"lease", "laggy", "stale read"},
-	"lost-quorum":          {"quorum"},
+	"elect-a-leader":       {"quorum"},
 	"one-erasure-pg":       {"erasure coding", "shard", "parity"},
 }
 
@@ -91,7 +91,7 @@ func pathFlaws(path []pathLesson) (flaws []string) {
 func TestPath(t *testing.T) {
 	p := newTab(t, 1366, 768)
 	p.open(serveSimulator(t).URL)
-	path := eval[[]pathLesson](p, readPath)
+	path := nonEmpty(t, eval[[]pathLesson](p, readPath))
 	if flaws := pathFlaws(path); len(flaws) > 0 {
 		t.Fatalf("%q", flaws)
 	}

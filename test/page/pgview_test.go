@@ -67,7 +67,7 @@ func (p *tab) stepUntil(condition string) {
 
 func (p *tab) osdsOfPG() []string {
 	p.t.Helper()
-	return eval[[]string](p, `[...document.querySelectorAll('[data-log]')].map(row => row.dataset.log)`)
+	return eval[[]string](p, `matching('[data-log]').map(row => row.dataset.log)`)
 }
 
 // killAfterOneReplica writes A. It then writes B, and kills the primary when only one other OSD has that.
@@ -77,7 +77,7 @@ func (p *tab) killAfterOneReplica() {
 	p.press("w")
 	p.rests("x = A is acknowledged")
 	p.enter(`[data-node="` + osds[0] + `"]`)
-	for _, osd := range osds[2:] {
+	for _, osd := range nonEmpty(p.t, osds[2:]) {
 		p.enter(`[data-action="hold ` + osd + `"]`)
 		p.rests("to " + osd + " are held")
 	}
@@ -122,7 +122,7 @@ func TestFollowFailover(t *testing.T) {
 			p.enter(`[data-node="` + osds[0] + `"]`)
 			p.enter(`[data-action="life"]`)
 			p.rests("restarts[^]*is still held. Release it")
-			for _, osd := range osds[2:] {
+			for _, osd := range nonEmpty(t, osds[2:]) {
 				p.enter(`[data-action="hold ` + osd + `"]`)
 				p.rests("to " + osd + " get through again")
 			}
@@ -217,16 +217,22 @@ func TestFollowMalformedLinks(t *testing.T) {
 }
 
 // checkStage is JavaScript that throws if a message's label covers the inside of a daemon or the client, or if a line
-// runs through one at which it does not end.
-const checkStage = `for (const node of document.querySelectorAll('.pg-node:not(.others)')) {
+// runs through one at which it does not end. A board has no stage, and a stage need not have any messages, so it notes
+// in stageHad whether it has ever seen a label and a line.
+const checkStage = `window.stageHad ??= {}
+for (const node of document.querySelector('.pg-board') ? [] : matching('.pg-node:not(.others)')) {
+	const labels = document.querySelectorAll('.pg-message span')
+	const lines = document.querySelectorAll('.pg-wire, .pg-arrow')
 	const box = node.getBoundingClientRect()
 	const [x, y, r] = [box.x + box.width / 2, box.y + box.height / 2, box.height / 2]
-	for (const label of document.querySelectorAll('.pg-message span')) {
+	for (const label of labels) {
+		stageHad.label = true
 		const a = label.getBoundingClientRect()
 		const distance = Math.hypot(Math.max(0, a.left - x, x - a.right), Math.max(0, a.top - y, y - a.bottom))
 		if (distance < r) throw new Error(label.innerText + ' covers ' + node.innerText)
 	}
-	for (const line of document.querySelectorAll('.pg-wire, .pg-arrow')) {
+	for (const line of lines) {
+		stageHad.line = true
 		const isInside = Array.from({ length: 21 }, (_, i) => {
 			const point = line.getPointAtLength(line.getTotalLength() * i / 20).matrixTransform(line.getScreenCTM())
 			return Math.hypot(point.x - x, point.y - y) < r
@@ -254,7 +260,7 @@ func TestFollowFoldsRoutine(t *testing.T) {
 		return all
 	})()`)
 	var folded string
-	for _, c := range captions {
+	for _, c := range nonEmpty(t, captions) {
 		folded += c.Folded
 		if regexp.MustCompile(`“(get map|new map|map hint|done)”`).MatchString(c.What) {
 			t.Errorf("playback stops for %q", c.What)
@@ -320,7 +326,7 @@ func TestFollowExplainsOtherStalls(t *testing.T) {
 			p := newTab(t, 1366, 768)
 			p.follow(server.URL + "#lesson=one-pg&follow=1.0")
 			eval[any](p, `(async () => {
-				const osds = [...document.querySelectorAll('[data-log]')].map(row => row.dataset.log)
+				const osds = matching('[data-log]').map(row => row.dataset.log)
 				view.pause()
 				for (const step of [`+c.steps+`]) await view.act(step)
 				await view.put('A')
@@ -346,7 +352,7 @@ func TestFollowFits(t *testing.T) {
 		p.checkAccessibility(c.fragment)
 		p.stepUntil(`view.state.operations[0].done`)
 		p.click(`[data-node="` + p.osdsOfPG()[0] + `"]`)
-		p.wait(`[...document.querySelectorAll('.osd-node')].every(e => ` + inSight("e") + `)`)
+		p.wait(`matching('.osd-node').every(e => ` + inSight("e") + `)`)
 		p.wait(`document.querySelector('[data-action=life]').getBoundingClientRect().bottom < innerHeight`)
 		p.picture(fmt.Sprint(c.width, "-selected"))
 		if eval[bool](p, `[document.documentElement, document.querySelector('#pgview')].some(e => e.scrollWidth > e.clientWidth) ||

@@ -35,7 +35,7 @@ func raftOnLab(t *testing.T, l *lab) {
 	cluster := "--cluster=" + filepath.Join(l.dir, "zeph.yaml")
 	l.zeph(cluster, "flag", "set", "nodeep-scrub")
 	l.zeph(cluster, "flag", "unset", "nodeep-scrub")
-	p.wait(`[...document.querySelectorAll('.raft-log button')].some(b => /^epoch \d+: .*nodeep-scrub set/.test(b.innerText) && (b.click(), true))`)
+	p.wait(`[...document.querySelectorAll('.raft-log button')].find(b => /^epoch \d+: .*nodeep-scrub set/.test(b.innerText) && (b.click(), true))`)
 	p.says(".raft-caption", "appends entry")
 	p.press(kb.ArrowRight)
 	p.says(".raft-caption", "sends entry")
@@ -70,7 +70,7 @@ func raftOnLab(t *testing.T, l *lab) {
 	p.says(".raft-steps", `tries again \(\d+ times\)`)
 	p.wait(button(card("c"), "Start"))
 	pictures("minority")
-	if eval[bool](p, `[document.documentElement, ...document.querySelectorAll('.raft-now, .raft-past')].some(e => e.scrollHeight > e.clientHeight || e.scrollWidth > e.clientWidth)`) {
+	if eval[bool](p, `[document.documentElement, ...matching('.raft-now', '.raft-past')].some(e => e.scrollHeight > e.clientHeight || e.scrollWidth > e.clientWidth)`) {
 		t.Error("the view does not fit")
 	}
 

@@ -59,7 +59,7 @@ func TestStoryOfRaft(t *testing.T) {
 		`osd.2 out [a-z ]*–.*has stored entry \d+; OLD commits.*2 of 3`,
 		`osd.2 out( committed){3}(.*learns from OLD){2}.*3 of 3`,
 		`OLD: dead`,
-		`VOTER: candidate in term \d+;.*VOTER times out.*HEIR refuses.*still follows OLD.*1 of 3`,
+		`majority needs 2 ✓ VOTER ✕ HEIR ✕ OLD.*VOTER: candidate in term \d+;.*VOTER times out.*HEIR refuses.*still follows OLD.*1 of 3`,
 		`HEIR: candidate in term \d+→\d+.*HEIR times out.*VOTER grants HEIR its pre-vote.*2 of 3`,
 		`HEIR: leader.*VOTER grants HEIR its vote.*2 of 3`,
 		`osd.2 in [a-z ]*–.*OLD: dead.*HEIR commits.*2 of 3`,

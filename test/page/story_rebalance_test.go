@@ -29,7 +29,7 @@ func TestStoryOfRebalancing(t *testing.T) {
 			`if it died.*: 2 complete replicas`,
 			`h3 draining.*osd.[67] to osd.[0-5], \d+% copied, old one kept`,
 			`h3 empty.*\(lesson 4\) [1-9]\d* of.*during the drain 0 of`,
-			`On real containers`,
+			`On real containers.*PGs per OSD with h3, by CRUSH alone( \d osd.\d){8}`,
 		})
 		if !regexp.MustCompile(`acknowledged [1-9]\d* writes`).MatchString(chapters[4].Text) {
 			t.Errorf("the client does not keep writing: %s", chapters[4].Text)
@@ -38,9 +38,26 @@ func TestStoryOfRebalancing(t *testing.T) {
 			t.Error("the cluster has reported a PG that is short of a replica")
 		}
 		checkCosts(p, chapters[6].Picture)
+		checkSideMoves(t, chapters[5])
 	}
 	checkCommands(p)
 	p.checkBoard()
+}
+
+// checkSideMoves checks that the caption counts the picture's moves between old OSDs, and that each of them stays on its
+// host, as the caption's explanation requires.
+func checkSideMoves(t *testing.T, chapter told) {
+	t.Helper()
+	moves := regexp.MustCompile(`osd.([0-5]) to osd.([0-5])`).FindAllStringSubmatch(chapter.Picture, -1)
+	if want := fmt.Sprintf("have %d move", len(moves)); !strings.Contains(chapter.Text, want) {
+		t.Errorf("%q does not explain the moves %q", chapter.Text, moves)
+	}
+	hostOf := func(id string) byte { return (id[0] - '0') % 3 }
+	for _, move := range nonEmpty(t, moves) {
+		if hostOf(move[1]) != hostOf(move[2]) {
+			t.Errorf("the move from %s changes hosts", move[0])
+		}
+	}
 }
 
 // checkCosts computes the story's three numbers from each object's placement, whereas the story looks at the disks.
@@ -53,7 +70,7 @@ func checkCosts(p *tab, picture string) {
 	six, eight := []int{0, 1, 2, 3, 4, 5}, []int{0, 1, 2, 6, 3, 4, 5, 7} // neighbors are on different hosts
 	var least, crush, modulo int
 	gains := make(map[string]int)
-	for _, o := range objects {
+	for _, o := range nonEmpty(p.t, objects) {
 		old := []int{six[o.Hash%6], six[(o.Hash+1)%6], six[(o.Hash+2)%6]}
 		for i, osd := range o.After {
 			gains[osd]++
@@ -98,7 +115,7 @@ func checkCommands(p *tab) {
 			want = append(want, block[1])
 		}
 	}
-	got := eval[[]string](p, `[...document.querySelectorAll('.pg-commands pre')].map(block => block.innerText)`)
+	got := eval[[]string](p, `matching('.pg-commands pre').map(block => block.innerText)`)
 	if !slices.Equal(got, want) {
 		p.t.Errorf("pgpicture-rebalance.js has the commands\n%q\nbut the README has\n%q", got, want)
 	}

@@ -221,7 +221,9 @@ func TestStoriesFindTheirStops(t *testing.T) {
 	eval[any](p, `document.body.style.opacity = 0
 		const media = matchMedia
 		window.matchMedia = query => query.includes('reduced-motion') ? { matches: true } : media(query); null`)
-	for _, lesson := range slices.Sorted(maps.Keys(pictureFacts)) {
+	lessons := slices.Sorted(maps.Keys(pictureFacts))
+	checkAllStoriesAreTold(p, lessons)
+	for _, lesson := range lessons {
 		ends := make(map[int64]bool)
 		for seed := 1; seed <= seedsFor(lesson); seed++ {
 			t.Logf("%s, seed %d", lesson, seed)
@@ -235,6 +237,25 @@ func TestStoriesFindTheirStops(t *testing.T) {
 		}
 		if len(ends) < min(2, seedsFor(lesson)) {
 			t.Errorf("%s: all runs end at the same time: %v", lesson, ends)
+		}
+	}
+	if !eval[bool](p, `!!(stageHad.label && stageHad.line)`) {
+		t.Error("checkStage has found no label or no line in any story: update its selectors")
+	}
+}
+
+// checkAllStoriesAreTold compares the web UI's stories with those that the tests have facts about.
+func checkAllStoriesAreTold(p *tab, lessons []string) {
+	p.t.Helper()
+	withOwnTests := []string{"add-a-host", "elect-a-leader"}
+	tested := slices.Sorted(slices.Values(slices.Concat(lessons, withOwnTests)))
+	stories := eval[[]string](p, `import('./pgstories.js').then(m => m.stories.map(story => story.name).sort())`)
+	if !slices.Equal(tested, stories) {
+		p.t.Errorf("the tests tell %q, but the stories are %q", tested, stories)
+	}
+	for lesson := range storyFacts {
+		if !slices.Contains(lessons, lesson) {
+			p.t.Errorf("storyFacts has facts about %s, which is not told", lesson)
 		}
 	}
 }
@@ -258,6 +279,10 @@ func (p *tab) retell(lesson string, seed, grace int) {
 func checkChapters(t *testing.T, lesson string, seed int, chapters []told) {
 	t.Helper()
 	facts := storyFacts[lesson]
+	withFacts := slices.AppendSeq(slices.Collect(maps.Keys(facts)), maps.Keys(pictureFacts[lesson]))
+	if last := slices.Max(nonEmpty(t, withFacts)); last > len(chapters) {
+		t.Errorf("%s has %d chapters, so the facts about chapter %d are not checked", lesson, len(chapters), last)
+	}
 	for i, c := range chapters {
 		where := fmt.Sprintf("%s, seed %d, chapter %d", lesson, seed, i+1)
 		if want := pictureFacts[lesson][i+1]; !regexp.MustCompile(want).MatchString(c.Picture) {

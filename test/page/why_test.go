@@ -25,7 +25,7 @@ func TestWhy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, l := range all {
+	for _, l := range nonEmpty(t, all) {
 		eval[string](p, `location.hash = 'rule=`+l.Name+`'`)
 		p.wait(fmt.Sprintf(`document.querySelector('h1')?.innerText === %q`, l.Rule))
 		var captions []string
@@ -38,7 +38,7 @@ func TestWhy(t *testing.T) {
 				cause = captions[len(captions)-1]
 			}
 		}
-		for _, s := range append(l.Without.Steps(), l.With.Steps()...) {
+		for _, s := range append(nonEmpty(t, l.Without.Steps()), nonEmpty(t, l.With.Steps())...) {
 			if s.Caption != "" && !slices.Contains(captions, s.Caption) || s.Mark != "" && s.Mark != lessons.Wrong && s.Caption != cause {
 				t.Errorf("%s: %q does not come up, or not with the cause, which shows with %q", l.Name, s.Caption, cause)
 			}

@@ -36,14 +36,14 @@ const path = {
     'one-write': 'Follow one write',
     'asymmetric-partition': 'Dead, or only silent?',
     'lose-an-osd': 'Lose an OSD',
+    'add-a-host': 'A host joins, and leaves',
     'rack-loss': 'A rack loses power',
     'kill-two-of-three': 'Two of three replicas fail',
     'one-pg': 'The primary dies during a write',
     'stale-reader': 'A primary is cut off',
+    'elect-a-leader': 'The monitors elect a leader',
     'lost-quorum': 'The monitors lose their quorum',
     'one-erasure-pg': 'Shards instead of replicas',
-    'add-a-host': 'A host joins, and leaves',
-    'elect-a-leader': 'The monitors elect a leader',
   },
 }
 

@@ -50,7 +50,8 @@ export const quorumPicture = {
   look: (m, osd) => ({ holds: [!m.runs(osd.name) && !osd.down ? chip('osdmap: up', 'warning') : valueChip(m, osd)] }),
   figure: m => m.shows === 'new client' ? clientsCompared : [
     part('Changes to the osdmap',
-      headcount(m.monitors.map(name => ({ name, works: m.runs(name) })), majorityOf(m), 'majority'),
+      headcount(m.monitors.map(name => ({ name, works: m.runs(name) })), majorityOf(m),
+        `a majority needs ${majorityOf(m)}`),
       changes(m)),
     part('The client’s requests', requests(m.operations)),
   ],

@@ -48,8 +48,12 @@ const logs = view => part('The ends of the monitors’ logs',
 /** @param {RaftFrame} frame */
 function majority({ view: { mons }, tally }) {
   if (!tally) return null
-  const members = mons.map(({ name }) => ({ name: `mon.${name}`, works: tally.names.includes(name) }))
-  return part(tally.title, headcount(members, Math.floor(mons.length / 2) + 1, 'majority', 'so far'))
+  // A dead monitor comes last, because it will not be the one that completes the majority.
+  const isDead = (/** @type {RaftMonitor} */ mon) => Number(mon.state?.role === 'dead')
+  const members = mons.toSorted((a, b) => isDead(a) - isDead(b))
+    .map(({ name }) => ({ name: `mon.${name}`, works: tally.names.includes(name) }))
+  const needed = Math.floor(mons.length / 2) + 1
+  return part(tally.title, headcount(members, needed, `a majority needs ${needed}`, 'so far'))
 }
 
 const exercises = () => part('Two exercises on a live cluster',

@@ -60,6 +60,29 @@ export function firstCopied(m) {
 }
 
 /**
+ * sideMoves returns the moves of the join that lead from one old OSD to another.
+ * @param {Moment} m
+ */
+export const sideMoves = m => movesOf(m).filter(move => !newcomer.names.includes(move.to))
+
+/**
+ * fillOf returns how many PGs each OSD held after the join. The drain must have started.
+ * @param {Moment} m
+ */
+export const fillOf = m => m.beforeStep.osds
+  .map(({ name }) => ({ name, pgs: pgsOf(m).filter(whole => shareOn(m.beforeStep, name, whole) === 1).length }))
+
+/**
+ * focusOf returns the PGs that the chapter is about, if it singles any out.
+ * @param {Moment} m
+ */
+function focusOf(m) {
+  if (m.shows === 'cost') return sideMoves(m).map(move => move.pg)
+  const move = m.shows === 'one PG' && firstCopied(m)
+  return move ? [move.pg] : []
+}
+
+/**
  * standingOf describes the new host in its heading.
  * @param {Moment} m
  */
@@ -103,7 +126,7 @@ function arrow({ from, to, isOver }, columns) {
 /**
  * @param {Moment} m
  * @param {{pg: string, objects: number}} whole
- * @param {{columns: string[], moves: Move[], focus?: string, written?: string}} table
+ * @param {{columns: string[], moves: Move[], focus: string[], written?: string}} table
  */
 function row(m, whole, { columns, moves, focus, written }) {
   const { pg } = whole
@@ -116,7 +139,7 @@ function row(m, whole, { columns, moves, focus, written }) {
     `PG ${pg}: ${complete} complete replicas`,
     ...own.map(({ from, to, share, isOver }) => `${from} to ${to}, ${percent(share)} copied, old one ${isOver ? 'deleted' : 'kept'}`),
   ].join('; ')
-  return h('div', { class: classes('pg-row', pg === focus && 'told'), role: 'img', 'aria-label': label },
+  return h('div', { class: classes('pg-row', focus.includes(pg) && 'told'), role: 'img', 'aria-label': label },
     h('span', { class: pg === written && 'pg-written' }, `PG ${pg}`),
     h('div', {},
       ...columns.map(name => lost.includes(name) ? replica('lost', 0) : cell(name, shareOn(m.state, name, whole), own)),
@@ -129,7 +152,7 @@ function table(m) {
   const hosts = [...hostsOf(m.start), newcomer]
   const columns = hosts.flatMap(host => host.names)
   const moves = m.shows === 'if it died' ? [] : movesOf(m)
-  const focus = m.shows === 'one PG' ? firstCopied(m)?.pg : undefined
+  const focus = focusOf(m)
   const written = m.shows in figures ? undefined : m.ever('write').at(-1)?.pg
   const frames = hosts.map(({ host, names }) => {
     const { text, tone } = host === newcomer.host ? standingOf(m) : { text: '', tone: 'plain' }
@@ -161,8 +184,21 @@ function comparison(m) {
     h('ul', { class: 'pg-costs' },
       bar('least possible', least, 'plain'),
       bar('CRUSH, this run', crush, 'good'),
-      m.shows !== 'cost' && bar('hash mod N', modulo, 'error')),
+      m.shows === 'modulo' && bar('hash mod N', modulo, 'error')),
     h('p', { class: 'pg-note' }, `Counted over the replicas of this run’s ${m.places.length} objects.`))
+}
+
+/** @param {Moment} m */
+function fill(m) {
+  const osds = fillOf(m)
+  const most = Math.max(...osds.map(osd => osd.pgs))
+  const mean = osds.reduce((sum, osd) => sum + osd.pgs, 0) / osds.length
+  const bars = osds.map(({ name, pgs }) => h('li', { class: newcomer.names.includes(name) ? 'tone-good' : 'tone-plain' },
+    h('b', { style: { backgroundSize: `100% ${percent(pgs / most)}` } }, String(pgs)),
+    h('small', {}, name)))
+  return part(`PGs per OSD with ${newcomer.host}, by CRUSH alone`,
+    h('ul', { class: 'pg-fill' }, ...bars),
+    h('p', { class: 'pg-note' }, `An even share would be ${Number(mean.toFixed(1))} each.`))
 }
 
 /** @type {WeakMap<Snapshot, number>} the results of fewestIn, which each frame needs for the whole past */
@@ -223,7 +259,13 @@ const commandList = () => [
 ]
 
 /** @type {Record<string, (m: Moment) => import('./dom.js').Child>} the figures that replace the timeline */
-const figures = { cost: comparison, modulo: comparison, commands: comparison, 'if it died': contrast, contrast }
+const figures = {
+  cost: comparison,
+  modulo: comparison,
+  'if it died': contrast,
+  contrast,
+  commands: m => [fill(m), comparison(m)],
+}
 
 /** @type {import('./pgpicture.js').Picture} */
 export const rebalancePicture = {

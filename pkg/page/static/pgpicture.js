@@ -75,21 +75,20 @@ export function requests(operations) {
 }
 
 /**
- * headcount renders a slot for each member of a group, the working ones first, and a line after as many as it needs.
+ * headcount renders a slot for each member of a group, the working ones first, and a bracket over as many as it needs.
  * @param {{name: string, works: boolean}[]} members
- * @param {number} needed 0 leaves the line out
- * @param {string} rule the line's label
+ * @param {number} needed 0 leaves the bracket out
+ * @param {string} rule the bracket's label
  * @param {string} [verb] what the members that count do, for a screen reader
  */
 export function headcount(members, needed, rule, verb = 'are working') {
   const working = members.filter(member => member.works)
-  const slots = [...working, ...members.filter(member => !member.works)].flatMap(({ name, works }, i) => [
-    h('span', { class: classes('pg-member', !works && 'absent') }, h('b', {}, works ? '✓' : '✕'), name),
-    i + 1 === needed && h('span', { class: 'pg-threshold' }, h('span', {}, rule)),
-  ])
+  const slots = [...working, ...members.filter(member => !member.works)].map(({ name, works }) =>
+    h('span', { class: classes('pg-member', !works && 'absent') }, h('b', {}, works ? '✓' : '✕'), name))
+  const bracket = needed > 0 && h('span', { class: 'pg-threshold', style: { gridColumn: `1 / span ${needed}` } }, rule)
   const label = [`${working.length} of ${members.length} ${verb}`, needed > 0 && rule].filter(Boolean).join('; ')
   const tone = working.length < needed ? 'warning' : 'good'
-  return h('div', { class: `pg-headcount tone-${tone}`, role: 'img', 'aria-label': label }, ...slots)
+  return h('div', { class: `pg-headcount tone-${tone}`, role: 'img', 'aria-label': label }, bracket, ...slots)
 }
 
 /**

@@ -77,6 +77,23 @@ workload: {writers: 0, readers: 0}
 `,
   },
   {
+    name: 'add-a-host',
+    about: 'A fourth host joins, and is drained again',
+    goal: 'Find out how much data moves when the cluster grows, and how a host leaves safely.',
+    follows: 'all',
+    closing: 'When a host joins or is drained, [[CRUSH]] moves little more than that host’s share. Each [[replica]] is ' +
+      'copied before the old one is deleted, so the data stays as safe as before, and clients keep working.',
+    look: ['Press “Add host”, and kill one of the new OSDs while it is being filled. Is any object lost?'],
+    text: `name: add-a-host
+about: six OSDs on three hosts, with some data and one writer, on a slow network
+cluster: {mons: 3, osds: 6, hosts: 3, racks: 1, pg_num: 8}
+hardware: {disk: ssd, nic: 100Mbit/s}
+data: {objects: 40, size: 1MiB}
+settings: {mon_osd_down_out_interval: 600s}
+workload: {writers: 1, readers: 0, lanes: 5, reads: 0%, size: 4KiB, think: 800ms}
+`,
+  },
+  {
     name: 'rack-loss',
     about: 'A rack fails under two pools with different rules',
     goal: 'Find out what three replicas are worth when several machines fail together.',
@@ -137,6 +154,19 @@ steps:
 `,
   },
   {
+    name: 'elect-a-leader',
+    about: 'The monitors’ leader dies, and they elect another',
+    goal: 'Find out how the monitors agree with Raft, even when their leader dies.',
+    follows: 'one',
+    closing: 'In Raft, both a commit and an election need a [[quorum]]. Any two majorities share a [[monitor]], so a term ' +
+      'has at most one leader, and that leader has every committed change.',
+    look: [
+      'Unlike the story’s recording, this cluster is simulated. Its monitors only model Raft, so they send no votes',
+      'Kill the leader, and then the primary. Which monitor publishes the new osdmap?',
+    ],
+    text: onePG('elect-a-leader'),
+  },
+  {
     name: 'lost-quorum',
     about: 'Two of three monitors crash, and then an OSD',
     goal: 'Find out what the cluster needs its monitors for.',
@@ -162,35 +192,5 @@ steps:
 about: one erasure-coded PG without load
 cluster: {mons: 3, osds: 4, k: 2, size: 4, pg_num: 1}
 ${idle}`,
-  },
-  {
-    name: 'add-a-host',
-    about: 'A fourth host joins, and is drained again',
-    goal: 'Find out how much data moves when the cluster grows, and how a host leaves safely.',
-    follows: 'all',
-    closing: 'When a host joins or is drained, [[CRUSH]] moves little more than that host’s share. Each [[replica]] is ' +
-      'copied before the old one is deleted, so the data stays as safe as before, and clients keep working.',
-    look: ['Press “Add host”, and kill one of the new OSDs while it is being filled. Is any object lost?'],
-    text: `name: add-a-host
-about: six OSDs on three hosts, with some data and one writer, on a slow network
-cluster: {mons: 3, osds: 6, hosts: 3, racks: 1, pg_num: 8}
-hardware: {disk: ssd, nic: 100Mbit/s}
-data: {objects: 40, size: 1MiB}
-settings: {mon_osd_down_out_interval: 600s}
-workload: {writers: 1, readers: 0, lanes: 5, reads: 0%, size: 4KiB, think: 800ms}
-`,
-  },
-  {
-    name: 'elect-a-leader',
-    about: 'The monitors’ leader dies, and they elect another',
-    goal: 'Find out how the monitors agree with Raft, even when their leader dies.',
-    follows: 'one',
-    closing: 'In Raft, both a commit and an election need a [[quorum]]. Any two majorities share a [[monitor]], so a term ' +
-      'has at most one leader, and that leader has every committed change.',
-    look: [
-      'Unlike the story’s recording, this cluster is simulated. Its monitors only model Raft, so they send no votes',
-      'Kill the leader, and then the primary. Which monitor publishes the new osdmap?',
-    ],
-    text: onePG('elect-a-leader'),
   },
 ]

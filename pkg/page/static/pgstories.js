@@ -15,6 +15,6 @@ import { shardLoss } from './pgstory-shardloss.js'
 import { write } from './pgstory-write.js'
 
 export const stories = [
-  placement, write, detection, recovery, domains, minSize, failover, leases, quorum, erasure, rebalance, raft,
+  placement, write, detection, recovery, rebalance, domains, minSize, failover, leases, raft, quorum, erasure,
   flapping, shardLoss,
 ]

@@ -24,8 +24,8 @@ export const quorum = {
       title: 'Three monitors keep the osdmap',
       steps: m => [{ do: 'put', ...m.object, value: 'A' }],
       until: m => m.isAnswered,
-      text: () => 'The [[osdmap]] says which OSDs are up, so everyone must agree on it. One [[monitor]], the leader, ' +
-        'proposes each change, which is committed once a majority has stored it. That majority is the [[quorum]].',
+      text: () => 'The [[osdmap]] says which OSDs are up, so everyone must agree on it. As in lesson 10, ' +
+        'the leading [[monitor]] commits each change once a majority has stored it. That majority is the [[quorum]].',
     },
     {
       title: 'Two monitors crash',

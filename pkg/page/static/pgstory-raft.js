@@ -31,8 +31,9 @@ export const raft = {
     {
       title: 'A majority commits it',
       shows: 'commit',
-      text: () => `One follower confirms that the entry is on its disk. Two of three are a [[quorum]], so ${old} commits ` +
-        'it: the change is final. Unlike a PG’s [[primary]], the leader does not wait for everyone.',
+      text: () => 'One follower confirms that the entry is on its disk. Two of three are a majority, or ' +
+        `[[quorum]], so ${old} commits it: the change is final. Unlike a PG’s [[primary]], the leader does not wait ` +
+        'for everyone.',
     },
     {
       title: 'The followers hear of it',

@@ -1,6 +1,6 @@
 // The story of rebalancing: a fourth host joins and is drained again, while a client keeps writing.
 import { movesOf } from './pgmoves.js'
-import { firstCopied, joinCosts, newcomer, percent, rebalancePicture } from './pgpicture-rebalance.js'
+import { fillOf, firstCopied, joinCosts, newcomer, percent, rebalancePicture, sideMoves } from './pgpicture-rebalance.js'
 import { count } from './words.js'
 
 /** @typedef {import('./pgmoment.js').Moment} Moment */
@@ -24,6 +24,20 @@ const watched = m => /** @type {import('./pgmoves.js').Move} */ (firstCopied(m))
  * @param {'least' | 'crush' | 'modulo'} way
  */
 const cost = (m, way) => percent(joinCosts(m)[way] / joinCosts(m).all)
+
+/** @param {Moment} m */
+function sideMovesText(m) {
+  const { length } = sideMoves(m)
+  if (length === 0) return `In this run, every move leads to ${host}.`
+  return `The framed rows also have ${count(length, 'move')} between old OSDs. For each replica, CRUSH draws a ` +
+    `host and one of its OSDs. A host that loses its draw to ${host} may win a later one, with its other OSD.`
+}
+
+/** @param {Moment} m */
+function fillRange(m) {
+  const counts = fillOf(m).map(osd => osd.pgs)
+  return `${Math.min(...counts)} to ${Math.max(...counts)}`
+}
 
 /**
  * choose looks up the hash of every object. The scene has few enough for one page of a listing.
@@ -97,8 +111,7 @@ export const rebalance = {
       title: 'How much has moved?',
       shows: 'cost',
       text: m => `${cost(m, 'crush')} of the data has moved. One host of four should hold about a quarter, and no ` +
-        `algorithm could have filled the OSDs like this by moving less than ${cost(m, 'least')}. CRUSH may also move ` +
-        'a few replicas between the old OSDs.',
+        `algorithm could have filled the OSDs like this by moving less than ${cost(m, 'least')}. ${sideMovesText(m)}`,
       prediction: 'answers',
     },
     {
@@ -133,8 +146,10 @@ export const rebalance = {
     {
       title: 'Repeat it on real containers',
       shows: 'commands',
-      text: () => 'These commands from Zeph’s README do the same with Docker Compose, where the fourth host is called h4. ' +
-        '“zeph host wait” prints how much has moved, and the least possible. Compare them with this run.',
+      text: m => 'These commands from Zeph’s README do the same with Docker Compose, where the fourth host is called h4. ' +
+        `Here, the luck of the draw gave each OSD ${fillRange(m)} PGs. The real cluster ends up more even, because ` +
+        'its balancer overrides CRUSH: it redirects replicas to emptier OSDs, and cancels needless moves. ' +
+        '“zeph host wait” prints how much has moved.',
     },
   ],
 }
