@@ -64,6 +64,8 @@ func (m model) tree() *status.OSDTree {
 		if i%perHost == 0 {
 			t.Nodes = append(t.Nodes, status.TreeNode{ID: int32(-2 - i), Name: fmt.Sprintf("h%d", i/perHost), Type: "host", Depth: 2})
 		}
+		host := &t.Nodes[len(t.Nodes)-1-i%perHost]
+		host.Children = append(host.Children, int32(i))
 		n := status.TreeNode{ID: int32(i), Name: osdmap.OSDID(i).String(), Type: "osd", Depth: 3, Status: "up", Reweight: status.Unit, CrushWeight: status.Unit}
 		if slices.Contains(m.down, osdmap.OSDID(i)) {
 			n.Status = "down"

@@ -45,6 +45,18 @@ export function worstByOSD(page) {
 }
 
 /**
+ * countIncoming counts the replicas that misplaced PGs have yet to complete on their new OSDs.
+ * @param {Page} page
+ */
+export function countIncoming(page) {
+  let n = 0
+  eachCopy(page, (_osd, _pg, cell) => {
+    if (cell === 'incoming') n++
+  })
+  return n
+}
+
+/**
  * eachCopy calls visit for each replica that an OSD has, should have or will get.
  * @param {Page} page
  * @param {(osd: number, pg: PG, cell: Cell) => void} visit
@@ -65,14 +77,17 @@ function eachCopy({ history, moment: { frame, pgs, home } }, visit) {
       } else if ((kind === 'recovering' || kind === 'degraded') && history.lacks(pg, osd)) visit(osd, pg, kind === 'degraded' ? 'planned' : kind)
       else visit(osd, pg, kind === 'recovering' ? 'source' : kind)
     }
-    for (const osd of up) if (!acting.includes(osd) && !down.has(osd)) visit(osd, pg, kind === 'misplaced' ? 'recovering' : 'planned')
+    for (const osd of up) if (!acting.includes(osd) && !down.has(osd)) visit(osd, pg, kind === 'misplaced' ? 'incoming' : 'planned')
     if (down.size === 0) continue
     for (const osd of home[pg.pg] ?? []) if (down.get(osd) && !acting.includes(osd)) visit(osd, pg, 'missing')
   }
 }
 
 /** @type {Record<Cell, number>} */
-const badness = { missing: 0, away: 0, inconsistent: 1, unknown: 2, inactive: 3, recovering: 4, planned: 5, source: 6, degraded: 7, misplaced: 8, leaves: 9, arrives: 10, clean: 11, none: 12 }
+const badness = {
+  missing: 0, away: 0, inconsistent: 1, unknown: 2, inactive: 3, recovering: 4, planned: 5, source: 6, degraded: 7,
+  incoming: 8, misplaced: 9, leaves: 10, arrives: 11, clean: 12, none: 13,
+}
 
 /**
  * worstFirst orders replicas from least to most healthy.

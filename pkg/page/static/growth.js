@@ -22,7 +22,7 @@ export function growthNote(moment) {
 
 /**
  * @param {Moment} moment
- * @param {import('./history.js').Growth} growth
+ * @param {import('./joins.js').Growth} growth
  */
 function movedText({ pgs, home }, { added, before }) {
   const all = { replicas: 0, moved: 0, toAdded: 0, bytes: 0 }
@@ -35,7 +35,7 @@ function movedText({ pgs, home }, { added, before }) {
       all.bytes += pg.bytes / (pg.k || 1)
     }
   }
-  if (all.moved === 0) return ''
+  if (all.toAdded === 0) return '' // they have got nothing yet, or have been drained again
   const who = added.length > 3 ? count(added.length, 'OSD') : list(added.map(osdName))
   const rest = all.moved - all.toAdded
   return `${who} joined, so ${all.moved} of ${count(all.replicas, 'replica')} (${size(Math.round(all.bytes))}) ` +
@@ -68,5 +68,15 @@ function unevenText({ frame, pgs, home }) {
       'The balancer cannot change that; add a host, or OSDs to the smaller hosts'
   }
   return `the fill is still uneven, because CRUSH places whole PGs by hash, and ${count(Math.round(replicas / osds.length), 'PG')} per OSD ` +
-    `${hasData ? 'of different sizes ' : ''}do not average out. Double the PGs${frame.balancer?.active ? '' : ', or turn the balancer on'}`
+    `${hasData ? 'of different sizes ' : ''}do not average out. ${remedy(frame)}`
+}
+
+/**
+ * remedy says how the OSDs can get more even. Only labs and the simulator report whether the balancer is on.
+ * @param {Frame} frame
+ */
+function remedy({ balancer }) {
+  if (!balancer) return 'The balancer improves that while it is on (see “zeph balancer status”), and more PGs help it'
+  if (balancer.active) return 'The balancer evens out what it can; for more, double the PGs'
+  return 'Double the PGs, or turn the balancer on'
 }

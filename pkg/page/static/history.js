@@ -1,4 +1,5 @@
 // The history of moments that the web UI can show, and the log. A frame may be incremental, but a moment is complete.
+import { growthOf } from './joins.js'
 import { withoutHoles } from './shards.js'
 import { parsePG } from './splits.js'
 import { kindOf, tally } from './states.js'
@@ -13,20 +14,10 @@ import { kindOf, tally } from './states.js'
  * @property {Record<import('./states.js').Kind, number>} tally
  * @property {number | null} ops client operations per second; null if unknown
  * @property {number | null} reported when a monitor leader last described the cluster; null if none has yet
- * @property {Growth} [growth] set after OSDs have joined, until something else moves data
- *
- * Growth is an addition of OSDs.
- * @typedef {object} Growth
- * @property {number[]} added
- * @property {Record<string, number[]>} before each PG's OSDs before they joined
- * @property {number} time when the last one joined
- * @property {string} basis what else the placement depended on at the time
+ * @property {import('./joins.js').Growth} [growth] set after OSDs have joined, until something else moves data
  */
 
 const minute = 60_000
-
-/** OSDs that join within this many milliseconds of each other are one addition. */
-const together = 3000
 
 /** A new monitor leader needs this many milliseconds of reports before it can measure a rate. */
 const warmUp = 3000
@@ -72,7 +63,7 @@ export class History {
       ops: frame.client_ops_per_second ?? this.#reportedOps(frame, kinds.unknown),
       reported: frame.status ? frame.time_ms : before?.reported ?? null,
     })
-    if (before) this.#noteGrowth(this.moments[this.moments.length - 1], before)
+    if (before) this.moments[this.moments.length - 1].growth = growthOf(this.moments)
     this.#thin()
   }
 
@@ -87,27 +78,6 @@ export class History {
     const ops = status.io.read_ops_per_second + status.io.write_ops_per_second
     const mayHaveMissed = silent > 0 || time_ms - this.#elected < warmUp
     return ops === 0 && mayHaveMissed ? null : ops
-  }
-
-  /**
-   * @param {Moment} now
-   * @param {Moment} before
-   */
-  #noteGrowth(now, before) {
-    const [osds, known] = [now, before].map(m => m.frame.tree?.nodes.filter(n => n.type === 'osd') ?? [])
-    let { growth } = before
-    if (!growth && osds.length <= known.length) return
-    const basis = (/** @type {number[]} */ added) => [now.pgs.length, now.frame.balancer?.active ?? false,
-      ...osds.filter(n => !added.includes(n.id)).map(n => n.crush_weight * n.reweight)].join()
-    if (known.length > 0 && osds.length > known.length) {
-      const ids = new Set(known.map(n => n.id))
-      const added = osds.map(n => n.id).filter(id => !ids.has(id))
-      if (growth && now.time - growth.time < together) added.unshift(...growth.added)
-      // The homes can be newer than the tree, so look for the last ones without the new OSDs.
-      const earlier = this.moments.findLast(m => !Object.values(m.home).some(set => set.some(id => added.includes(id))))
-      growth = earlier && { added, before: earlier.home, time: now.time, basis: basis(added) }
-    }
-    if (growth && growth.basis === basis(growth.added)) now.growth = growth
   }
 
   /**

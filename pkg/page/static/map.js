@@ -2,7 +2,7 @@
 // spot. With many OSDs, a card shows only its own replicas, worst first. With hundreds, each OSD shrinks to one cell,
 // and with thousands, each host does.
 import { card, stateOf } from './card.js'
-import { copiesByOSD, worst, worstByOSD, worstFirst } from './copies.js'
+import { copiesByOSD, countIncoming, worst, worstByOSD, worstFirst } from './copies.js'
 import { $, draw, h, lazy } from './dom.js'
 import { heatLegend, heatOf } from './heat.js'
 import { icon, upmapIcon } from './shapes.js'
@@ -97,11 +97,14 @@ function drawLegend(page) {
   }
   const unnoticed = unnoticedIn(page, pgs)
   const upmapped = pgs.reduce((n, pg) => n + (pg.upmapped?.length ?? 0), 0)
-  const savesSpace = (/** @type {string} */ kind) => kind === 'misplaced' || unnoticed !== ''
+  const incoming = tally.misplaced > 0 ? countIncoming(page) : 0
+  const savesSpace = (/** @type {string} */ kind) => kind === 'misplaced' || incoming > 0 || unnoticed !== ''
   const listed = kinds.filter(({ kind }) => !savesSpace(kind) || tally[kind] > 0 || page.only === kind)
   draw($('legend'), h('span', { class: 'total' }, count(pgs.length, 'PG')), ...listed.reverse().map(({ kind, name, means }) =>
     h('button', { class: tally[kind] ? '' : 'none', title: `${means}; click to highlight these PGs`, 'aria-pressed': String(page.only === kind), onclick: () => page.light(kind) },
       icon(kind), h('b', {}, tally[kind].toLocaleString('en')), ` ${name}`)),
+  incoming > 0 && h('span', { class: 'key', title: 'where the misplaced PGs are being copied to' },
+    icon('incoming'), h('b', {}, incoming.toLocaleString('en')), ` incoming ${incoming === 1 ? 'replica' : 'replicas'}`),
   upmapped > 0 && h('span', { class: 'upmapped', title: 'replicas that an upmap has placed instead of CRUSH' },
     upmapIcon(), h('b', {}, upmapped.toLocaleString('en')), ' upmapped'),
   heatLegend(page), ...shardLegend(pgs),

@@ -2,7 +2,7 @@
 // cells of a kind on an OSD, which keeps a map with thousands of cells fast.
 import { h } from './dom.js'
 
-/** @typedef {import('./states.js').Kind | 'source' | 'planned' | 'missing' | 'away' | 'leaves' | 'arrives' | 'none'} Cell */
+/** @typedef {import('./states.js').Kind | 'source' | 'incoming' | 'planned' | 'missing' | 'away' | 'leaves' | 'arrives' | 'none'} Cell */
 
 const square = 'm5 3h6a2 2 0 0 1 2 2v6a2 2 0 0 1-2 2h-6a2 2 0 0 1-2-2v-6a2 2 0 0 1 2-2z'
 
@@ -15,6 +15,7 @@ const shapes = {
   degraded: 'm3 1h10a2 2 0 0 1 2 2v4.5l-7.5 7.5h-4.5a2 2 0 0 1-2-2v-10a2 2 0 0 1 2-2z',
   planned: 'm3.8 1.8h8.4a2 2 0 0 1 2 2v3.4l-7 7h-3.4a2 2 0 0 1-2-2v-8.4a2 2 0 0 1 2-2z',
   recovering: 'm3.8 1.8h8.4a2 2 0 0 1 2 2v8.4a2 2 0 0 1-2 2h-8.4a2 2 0 0 1-2-2v-8.4a2 2 0 0 1 2-2zm4.2 2.7v6.6m-3-3l3 3l3-3',
+  incoming: 'm3.8 1.8h8.4a2 2 0 0 1 2 2v8.4a2 2 0 0 1-2 2h-8.4a2 2 0 0 1-2-2v-8.4a2 2 0 0 1 2-2z',
   inactive: 'm3 1h10a2 2 0 0 1 2 2v10a2 2 0 0 1-2 2h-10a2 2 0 0 1-2-2v-10a2 2 0 0 1 2-2zm2 4.2v5.6h2v-5.6zm4 0v5.6h2v-5.6z',
   inconsistent: 'm8 .5l7.5 7.5l-7.5 7.5l-7.5-7.5z',
   unknown: 'm13.5 8a5.5 5.5 0 1 1-11 0a5.5 5.5 0 1 1 11 0',
