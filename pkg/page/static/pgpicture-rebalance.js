@@ -259,16 +259,10 @@ const commandList = () => [
 ]
 
 /** @type {Record<string, (m: Moment) => import('./dom.js').Child>} the figures that replace the timeline */
-const figures = {
-  cost: comparison,
-  modulo: comparison,
-  'if it died': contrast,
-  contrast,
-  commands: m => [fill(m), comparison(m)],
-}
+const figures = { cost: comparison, modulo: comparison, commands: comparison, 'if it died': contrast, contrast }
 
 /** @type {import('./pgpicture.js').Picture} */
 export const rebalancePicture = {
   board: m => m.shows === 'commands' ? commandList() : table(m),
-  figure: m => [(figures[m.shows] ?? timeline)(m)],
+  figure: m => [m.shows === 'commands' && fill(m), (figures[m.shows] ?? timeline)(m)],
 }
