@@ -46,10 +46,16 @@ func startReleased(t *testing.T, p programs, flags ...string) *cluster {
 // startPresent starts a cluster of this release. It is stopped when the test finishes.
 func startPresent(t *testing.T, opts lab.Options) *cluster {
 	t.Helper()
-	c := &cluster{t: t, bin: t.TempDir()}
-	c.use(current.programs(t))
-	opts.Dir, opts.Bin, opts.Progress = filepath.Join(t.TempDir(), "lab"), programs(c.bin).daemons(), t.Output()
 	opts.OSDs, opts.Pool.PGs = 3, 8
+	return startDaemons(t, current.programs(t), opts)
+}
+
+// startDaemons starts a release's daemons with this tree's lab, which has options that "zeph lab up" does not offer.
+func startDaemons(t *testing.T, p programs, opts lab.Options) *cluster {
+	t.Helper()
+	c := &cluster{t: t, bin: t.TempDir()}
+	c.use(p)
+	opts.Dir, opts.Bin, opts.Progress = filepath.Join(t.TempDir(), "lab"), programs(c.bin).daemons(), t.Output()
 	var err error
 	c.Lab, err = lab.Up(t.Context(), opts)
 	must(t, err)

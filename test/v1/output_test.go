@@ -27,14 +27,19 @@ func (c *cluster) output(p programs) output {
 	c.t.Helper()
 	o := make(output)
 	for _, look := range looks {
-		text := c.zeph(p, append(strings.Fields(look), "-o", "json")...)
-		var v any
-		if err := json.Unmarshal(text, &v); err != nil {
-			c.t.Errorf("zeph %s -o json: %v: %s", look, err, text)
-		}
-		o.add(look+" ", v)
+		o.add(look+" ", c.look(p, look))
 	}
 	return o
+}
+
+// look runs a command with the given release's CLI, and decodes its JSON output.
+func (c *cluster) look(p programs, command string) (v any) {
+	c.t.Helper()
+	text := c.zeph(p, append(strings.Fields(command), "-o", "json")...)
+	if err := json.Unmarshal(text, &v); err != nil {
+		c.t.Errorf("zeph %s -o json: %v: %s", command, err, text)
+	}
+	return v
 }
 
 // add adds a value and everything nested in it. List elements that have names, such as settings, are keyed by name.
