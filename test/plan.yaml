@@ -82,6 +82,7 @@ ci:
       - TestPythonAPI*
       - TestCommands
       - TestCommandTrees/LAST
+      - TestJSONValues
       - TestProgramTests
       - TestRollingUpgrade/LAST
       # These open directories that each release wrote.
@@ -96,31 +97,24 @@ ci:
   - name: web-ui
     module: test/page
     packages: [.]
-    run:
-      - TestTypes
-      - TestColours
-      # Recordings
-      - TestRecordingOpensFromDisk
-      - TestTextsOfUsersStayText
-      - TestNames
-      - TestKeyboard
-      # Live clusters
-      - TestLab
-      # The simulator, on a server and as WebAssembly
-      - TestActionsInTheSimulator
-      - TestObjectsInSimulator
-      - TestFollowFromTheMap
-      - TestOffline
-      # The course
-      - TestMenu
-      - TestPath
-      - TestOldLink
-      - TestProgressIsKept
-      - TestStoriesFindTheirStops
-      - TestStoryOf*
-      - TestWhy
-    # The simulator's tests take the same actions as these two subtests.
-    flags: ["-skip=TestLab/(actions|objects)", -story-seeds=1]
+    skip:
+      # The simulator's tests take the same actions as these two.
+      - TestLab/actions
+      - TestLab/objects
+      # These simulate or animate long runs, which takes too much CPU time.
+      - TestFollowExplainsOtherStalls
+      - TestFollowFailover
+      - TestFollowFits
+      - TestFollowFoldsRoutine
+      - TestFollowSaysWhyNothingHappens
+      - TestFurtherStories
+      - TestLessonHasTheHashOfTheCommandLine
+      - TestLessonSplitsAndBalances
+      - TestLinkToALaterMoment
+      - TestManyOSDs
+      - TestPGIsExplainedByItsOwnCheck
+      - TestScenarioOfALesson
+    flags: [-story-seeds=1]
   - name: arm64-hashes
     packages: [./test/platforms]
     run: [TestARM64Hashes]
