@@ -15,13 +15,16 @@ import (
 
 const root = "../.."
 
-// goTest is a top-level test, or one of the subtests that the plan can name: a walk, or a test's last release.
+// goTest is a top-level test, or one of the subtests that the plan can name: a walk, a test's last release, or a part
+// of the web UI's TestLab.
 type goTest struct {
 	dir  string // from the root
 	name string
 }
 
 var testFunc = regexp.MustCompile(`^func ((?:Test|Fuzz|Example)\w*)\(.*`)
+
+var subtest = regexp.MustCompile(`t\.Run\("([^"]+)"`)
 
 // allTests lists the tests of all modules.
 var allTests = sync.OnceValues(func() (tests []goTest, err error) {
@@ -49,6 +52,10 @@ var allTests = sync.OnceValues(func() (tests []goTest, err error) {
 				walks, _ := fs.Glob(tree, path.Dir(file)+"/testdata/walks/*.sh")
 				for _, walk := range walks {
 					tests = append(tests, goTest{path.Dir(file), name + "/" + strings.TrimSuffix(path.Base(walk), ".sh")})
+				}
+			case name == "TestLab" && path.Dir(file) == "test/page":
+				for _, sub := range subtest.FindAllStringSubmatch(string(text), -1) {
+					tests = append(tests, goTest{path.Dir(file), name + "/" + sub[1]})
 				}
 			case strings.Contains(m[0], "forEachSince("):
 				tests = append(tests, goTest{path.Dir(file), name + "/" + p.lastRelease})
