@@ -277,7 +277,12 @@ test-all:
     jobs:
       - name: walks-containers
         packages: [./internal/manual]
-        run: [TestWalks/compose, TestWalks/compose-operations, TestWalks/container, TestWalks/raft-compose]
+        run:
+          - TestWalks/compose
+          - TestWalks/compose-operations
+          - TestWalks/compose-slips
+          - TestWalks/container
+          - TestWalks/raft-compose
 
   - part: chaos
     jobs:

@@ -18,7 +18,7 @@ const commands = {
   'Start a cluster': [
     'docker compose --profile demo up -d --build',
     'docker compose exec -T relay zeph relay config >zeph.yaml',
-    'zeph() { scripts/chaos/zeph.sh "$@"; }',
+    'zeph_dir=$PWD; zeph() { "$zeph_dir/scripts/zeph.sh" "$@"; }',
   ],
   'Put and get': ['zeph pool create demo', 'zeph put demo/docs/ docs', 'zeph get -r demo/docs/ ~/docs-copy', 'zeph status'],
   'Add a host': ['docker compose --profile h4 up -d', 'zeph host wait h4'],
@@ -28,7 +28,7 @@ const commands = {
     'zeph host rm h4 --yes',
     'scripts/erase-h4.sh',
   ],
-  'Delete the cluster': ['docker compose --profile demo --profile h4 down -v && rm zeph.yaml'],
+  'Delete the cluster': ['docker compose --profile demo --profile h4 down -v && rm -f zeph.yaml'],
 }
 
 const acknowledged = { glyph: '•', name: 'acknowledged', tone: 'good' }
