@@ -165,7 +165,7 @@ has 8
 
 # An old zeph.yaml is left if the last step is interrupted.
 cp zeph.yaml ~/old.yaml
-interrupted "$down" printed Removed
+interrupted "$down" fails says h4-osd-40 docker ps -a
 twice "$down"
 test -z "$(docker ps -aq)$(docker volume ls -q)"
 mv ~/old.yaml zeph.yaml
