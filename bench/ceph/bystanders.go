@@ -16,7 +16,7 @@ import (
 // lightReads is the reads per second of each worker in a rebuild-light row.
 const lightReads = 50
 
-// bystanders is the client that runs during a rebuild. The methods of a nil value do nothing.
+// bystanders is the client that runs during a rebuild or a change. finish and abort accept a nil value.
 type bystanders struct {
 	cmd            *exec.Cmd
 	period         *io.PipeWriter // nil once the client has exited
@@ -28,7 +28,11 @@ func (s *subject) startBystanders(ctx context.Context, r row) (*bystanders, erro
 	if r.op == "rebuild" {
 		return nil, nil
 	}
-	j := bystanderJob(r)
+	return s.startOpenJob(ctx, bystanderJob(r))
+}
+
+// startOpenJob starts a client whose job waits for a period.
+func (s *subject) startOpenJob(ctx context.Context, j workload.Job) (*bystanders, error) {
 	b := &bystanders{cmd: s.client(ctx, j)}
 	var period io.Reader
 	period, b.period = io.Pipe()
@@ -51,19 +55,33 @@ func (b *bystanders) finish(p workload.Period, got *reading) error {
 	if b == nil {
 		return nil
 	}
-	go func(w *io.PipeWriter) { w.CloseWithError(json.NewEncoder(w).Encode(p)) }(b.period)
-	err := b.cmd.Wait()
-	b.period.Close() // ends the write, if the client has exited early
-	b.period = nil
-	result, parseErr := parseOutput(b.stdout.Bytes())
-	if err := errors.Join(err, parseErr); err != nil {
-		return fmt.Errorf("client: %w: %s", err, bytes.TrimSpace(b.stderr.Bytes()))
+	b.send(p)
+	result, err := b.result()
+	if err != nil {
+		return err
 	}
 	got.P50, got.P99, got.P999, got.Max = result.P50, result.P99, result.P999, result.Max
 	if got.Op == "rebuild-busy" && result.OpsBefore > 0 {
 		got.Kept = 100 * float64(result.Ops) / result.Seconds / float64(result.OpsBefore)
 	}
 	return nil
+}
+
+// send tells the client which period to measure.
+func (b *bystanders) send(p workload.Period) {
+	go func(w *io.PipeWriter) { w.CloseWithError(json.NewEncoder(w).Encode(p)) }(b.period)
+}
+
+// result waits until the client has finished.
+func (b *bystanders) result() (workload.Result, error) {
+	err := b.cmd.Wait()
+	b.period.Close() // ends the write, if the client has exited early
+	b.period = nil
+	result, parseErr := parseOutput(b.stdout.Bytes())
+	if err := errors.Join(err, parseErr); err != nil {
+		return result, fmt.Errorf("client: %w: %s", err, bytes.TrimSpace(b.stderr.Bytes()))
+	}
+	return result, nil
 }
 
 // abort stops the client, unless it has finished.

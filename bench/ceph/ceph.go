@@ -11,7 +11,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -24,13 +26,14 @@ const (
 	cephStart = 5 * time.Minute // startup timeout; startup normally takes half a minute on an idle machine
 )
 
-// ceph is a Ceph cluster whose daemons (a monitor, a manager and the OSDs) run as child processes.
+// ceph is a Ceph cluster whose daemons (the monitors, a manager and the OSDs) run as child processes.
 type ceph struct {
 	root      cephRoot
 	directory string
 	pool      string
+	mons      int         // number of monitors
 	size      int         // number of OSDs
-	daemons   []*exec.Cmd // running daemons: the monitor, the manager, and then the OSDs
+	daemons   []*exec.Cmd // running daemons: the monitors, the manager, and then the OSDs
 	hard      hardDisks
 }
 
@@ -39,7 +42,7 @@ type ceph struct {
 // authenticate without encrypting, so both kinds of sessions need settings.
 const cephConf = `[global]
 fsid = %[1]s
-mon_host = [v2:127.0.0.1:%[2]d]
+mon_host = %[2]s
 public_addr = 127.0.0.1
 cluster_addr = 127.0.0.1
 auth_cluster_required = %[4]s
@@ -53,7 +56,7 @@ run_dir = %[3]s
 admin_socket = %[3]s/$name.asok
 log_file = %[3]s/$name.log
 crash_dir = %[3]s
-mon_data = %[3]s/mon
+mon_data = %[3]s/mon.$id
 mgr_data = %[3]s/mgr
 osd_data = %[3]s/osd.$id
 osd_crush_chooseleaf_type = 0
@@ -107,7 +110,7 @@ func newCeph(root cephRoot, osds int) (*ceph, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &ceph{root: root, directory: directory, pool: "bench", size: osds}, nil
+	return &ceph{root: root, directory: directory, pool: "bench", mons: 1, size: osds}, nil
 }
 
 func (c *ceph) start(ctx context.Context, o options, encrypted bool) error {
@@ -119,8 +122,17 @@ func (c *ceph) start(ctx context.Context, o options, encrypted bool) error {
 			return err
 		}
 	}
-	if err := c.startDaemons(ctx, o.cephDisk, encrypted, ""); err != nil || o.erasure {
+	conf := ""
+	if o.changes != nil {
+		c.mons, conf = changeMons, changesConf
+	}
+	if err := c.startDaemons(ctx, o.cephDisk, encrypted, conf); err != nil || o.erasure {
 		return err
+	}
+	if o.changes != nil {
+		if err := c.placeOSDs(ctx); err != nil {
+			return err
+		}
 	}
 	pgs := strconv.Itoa(poolPGs)
 	err := c.run(ctx, nil, "ceph", "osd", "pool", "create", c.pool, pgs, pgs, "replicated", "--size", "3")
@@ -133,15 +145,21 @@ func (c *ceph) start(ctx context.Context, o options, encrypted bool) error {
 // startDaemons starts a cluster without pools. disk is diskFlash, diskReported or diskModeled, and extraConf is
 // appended to ceph.conf.
 func (c *ceph) startDaemons(ctx context.Context, disk string, encrypted bool, extraConf string) error {
-	port, err := freePort()
-	if err != nil {
-		return err
+	var mons []string
+	for len(mons) < c.mons {
+		port, err := freePort()
+		if err != nil {
+			return err
+		}
+		if addr := fmt.Sprintf("[v2:127.0.0.1:%d]", port); !slices.Contains(mons, addr) {
+			mons = append(mons, addr)
+		}
 	}
 	fsid, auth, mode := newUUID(), "none", "crc"
 	if encrypted {
 		auth, mode = "cephx", "secure"
 	}
-	conf := fmt.Appendf(nil, cephConf, fsid, port, c.path(""), auth, mode)
+	conf := fmt.Appendf(nil, cephConf, fsid, strings.Join(mons, ","), c.path(""), auth, mode)
 	switch disk {
 	case diskFlash:
 		conf = append(conf, flashConf...)
@@ -153,14 +171,7 @@ func (c *ceph) startDaemons(ctx context.Context, disk string, encrypted bool, ex
 		os.WriteFile(filepath.Join(c.directory, "keyring"), keyring(c.size), 0o600)); err != nil {
 		return err
 	}
-	monmap := c.path("monmap")
-	if err := c.run(ctx, nil, "monmaptool", "--create", "--fsid", fsid, "--addv", "a", fmt.Sprintf("[v2:127.0.0.1:%d]", port), monmap); err != nil {
-		return err
-	}
-	if err := c.run(ctx, nil, "ceph-mon", "--mkfs", "-i", "a", "--monmap", monmap); err != nil {
-		return err
-	}
-	if err := errors.Join(c.daemon("ceph-mon", "a"), c.daemon("ceph-mgr", "x")); err != nil {
+	if err := errors.Join(c.startMonitors(ctx, fsid, mons), c.daemon("ceph-mgr", "x")); err != nil {
 		return err
 	}
 	// These commands mostly wait, so they run concurrently.
@@ -180,6 +191,28 @@ func (c *ceph) startDaemons(ctx context.Context, disk string, encrypted bool, ex
 	}
 	for id := range c.size {
 		if err := c.daemon("ceph-osd", strconv.Itoa(id)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// startMonitors creates and starts a monitor at each address.
+func (c *ceph) startMonitors(ctx context.Context, fsid string, addrs []string) error {
+	monmap := c.path("monmap")
+	name := func(i int) string { return string(rune('a' + i)) }
+	args := []string{"--create", "--fsid", fsid}
+	for i, addr := range addrs {
+		args = append(args, "--addv", name(i), addr)
+	}
+	if err := c.run(ctx, nil, "monmaptool", append(args, monmap)...); err != nil {
+		return err
+	}
+	for i := range addrs {
+		if err := c.run(ctx, nil, "ceph-mon", "--mkfs", "-i", name(i), "--monmap", monmap); err != nil {
+			return err
+		}
+		if err := c.daemon("ceph-mon", name(i)); err != nil {
 			return err
 		}
 	}
@@ -280,7 +313,7 @@ func (c *ceph) name() string { return cephName }
 
 func (c *ceph) osds() ([]int, error) {
 	var pids []int
-	for _, d := range c.daemons[2:] {
+	for _, d := range c.daemons[c.mons+1:] {
 		pids = append(pids, d.Process.Pid)
 	}
 	return pids, nil

@@ -55,7 +55,8 @@ func (c *ceph) tryPlugins(ctx context.Context, plugins []string, seconds float64
 // cephPGs is the part of ceph pg ls-by-pool output that the benchmark uses.
 type cephPGs struct {
 	PGs []struct {
-		State   string `json:"state"`
+		placedPG
+		ID      string `json:"pgid"`
 		Changed string `json:"last_change"`
 	} `json:"pg_stats"`
 }
@@ -79,13 +80,23 @@ func (c *ceph) states(ctx context.Context) (pgStates, error) {
 }
 
 // awaitClean uses the PGs' own timestamps, because state changes take seconds to reach the manager.
-func (c *ceph) awaitClean(ctx context.Context) (latest time.Time, err error) {
+func (c *ceph) awaitClean(ctx context.Context) (time.Time, error) {
 	if err := waitFor(ctx, c, isClean); err != nil {
 		return time.Time{}, err
 	}
 	list, err := c.pgs(ctx)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return list.lastChange()
+}
+
+const cephTime = "2006-01-02T15:04:05.999999-0700"
+
+// lastChange returns when the state of any PG last changed.
+func (list cephPGs) lastChange() (latest time.Time, _ error) {
 	for _, pg := range list.PGs {
-		changed, err := time.Parse("2006-01-02T15:04:05.999999-0700", pg.Changed)
+		changed, err := time.Parse(cephTime, pg.Changed)
 		if err != nil {
 			return time.Time{}, err
 		}
@@ -93,18 +104,23 @@ func (c *ceph) awaitClean(ctx context.Context) (latest time.Time, err error) {
 			latest = changed
 		}
 	}
-	return latest, err
+	return latest, nil
 }
 
 func (c *ceph) setFlag(ctx context.Context, flag string, on bool) error {
 	return c.run(ctx, nil, "ceph", "osd", flagVerb(on), flag)
 }
 
-func (c *ceph) stopLast(ctx context.Context) error {
+// reapLast kills the last OSD if it is still running, and waits for it.
+func (c *ceph) reapLast() {
 	last := c.daemons[len(c.daemons)-1]
 	c.daemons = c.daemons[:len(c.daemons)-1]
 	last.Process.Kill()
 	last.Wait()
+}
+
+func (c *ceph) stopLast(ctx context.Context) error {
+	c.reapLast()
 	return c.run(ctx, nil, "ceph", "osd", "down", strconv.Itoa(c.size-1))
 }
 

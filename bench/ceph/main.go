@@ -49,6 +49,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	r := &report{header: header{Command: commandLine(args), Machine: figures.Machine(), Seconds: o.seconds}}
 	r.Erasure, r.HardDisks, r.Long = o.erasure, o.hardDisks, o.long.Seconds()
+	r.Changes = o.changes != nil
 	save := func(any) error { return nil }
 	if o.format == "json" {
 		save = json.NewEncoder(stdout).Encode
@@ -57,7 +58,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if ctx.Err() != nil {
 		err = errors.New("interrupted")
 	}
-	if o.format == "json" || len(r.readings) == 0 {
+	if o.format == "json" || r.isEmpty() {
 		return err
 	}
 	return errors.Join(r.show(stdout, o.format), err)

@@ -37,6 +37,8 @@ type system interface {
 	setFlag(ctx context.Context, flag string, on bool) error
 	stopLast(ctx context.Context) error // stops the OSD with the highest id
 	startLast(ctx context.Context) error
+
+	operate(ctx context.Context) (operator, error)
 }
 
 // reading is the result of one measurement.
@@ -90,7 +92,7 @@ func (r *report) measure(ctx context.Context, o options, save func(any) error, p
 		return err
 	}
 	for _, encrypted := range o.sessions {
-		if len(o.rowsOf(0, encrypted))+len(o.rowsOf(o.turns, encrypted)) == 0 {
+		if len(o.changes)+len(o.rowsOf(0, encrypted))+len(o.rowsOf(o.turns, encrypted)) == 0 {
 			continue
 		}
 		c := &contest{report: r, options: o, encrypted: encrypted, save: save, progress: progress}
@@ -115,10 +117,13 @@ func (c *contest) run(ctx context.Context, root cephRoot) error {
 	if err := c.start(ctx, root); err != nil {
 		return err
 	}
-	if len(c.report.readings) == 0 {
+	if c.report.isEmpty() {
 		if err := c.save(c.report.header); err != nil {
 			return err
 		}
+	}
+	if c.options.changes != nil {
+		return c.measureChanges(ctx)
 	}
 	for turn := range c.options.turns + 1 {
 		for _, r := range c.options.rowsOf(turn, c.encrypted) {

@@ -32,6 +32,9 @@ type options struct {
 	long       time.Duration   // duration of a sustained row; 0 skips it
 	format     string
 	from       string // results file of an earlier run to display; if empty, the benchmark is run
+
+	changes     []change // if there are any, they are measured instead of rows
+	longestMove time.Duration
 }
 
 // build is a build of Zeph.
@@ -63,6 +66,12 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	encrypted := fs.Bool("encrypted", true, "measure clusters with authentication and encryption")
 	rows := fs.String("rows", "", "`rows` of the table, as OPERATION:SIZE:IN_FLIGHT[@SECONDS], "+
 		"or python for the Python rows (default: all that have a target)")
+	fs.Func("changes", "instead of rows, measure a `list` of changes to the cluster, or all: "+allChanges,
+		func(s string) (err error) {
+			o.changes, err = parseChanges(s)
+			return err
+		})
+	fs.DurationVar(&o.longestMove, "longest-move", 45*time.Second, "`duration` after which -changes stops timing a move")
 	fs.StringVar(&o.python, "python", debianPython, "`interpreter` that runs Zeph's client in the Python rows")
 	fs.IntVar(&o.turns, "turns", 5, "number of turns, of which medians are shown")
 	fs.Float64Var(&o.seconds, "seconds", 5, "duration of each measurement in `seconds`")
@@ -102,10 +111,30 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	if err := o.validate(fs.Args()); err != nil {
 		return o, err
 	}
+	if err := o.checkMode(fs); err != nil {
+		return o, err
+	}
+	if o.changes != nil {
+		o.rows = nil
+	}
 	if o.hardDisks {
 		o.cephDisk, o.limits = diskModeled, false // the limits are those of the machine's own disk
 	}
 	return o, nil
+}
+
+// checkMode rejects the flags that would have no effect, with or without -changes.
+func (o *options) checkMode(fs *flag.FlagSet) (err error) {
+	forRows := []string{"rows", "erasure", "limits", "long", "python", "seconds"}
+	fs.Visit(func(f *flag.Flag) {
+		switch {
+		case o.changes != nil && slices.Contains(forRows, f.Name):
+			err = fmt.Errorf("-%s does not apply to -changes", f.Name)
+		case o.changes == nil && f.Name == "longest-move":
+			err = errors.New("-longest-move applies only to -changes")
+		}
+	})
+	return err
 }
 
 // addRow adds a row such as write:4K:16, or write:4K:16@20 for one that runs for 20 seconds.
@@ -142,7 +171,7 @@ func (o *options) secondsOf(r row) float64 {
 }
 
 func (o *options) validate(rest []string) error {
-	names := []string{cephName}
+	names := []string{cephName, tunedName}
 	for _, b := range o.builds {
 		if slices.Contains(names, b.name) {
 			return fmt.Errorf("-zeph %s=%s: the name is in use already", b.name, b.directory)
@@ -169,6 +198,8 @@ func (o *options) validate(rest []string) error {
 		return errors.New("-plain=false with -encrypted=false: nothing to measure")
 	case len(o.rows) == 0:
 		return errors.New("-long 0 with only sustained rows: nothing to measure")
+	case o.longestMove < time.Second:
+		return fmt.Errorf("-longest-move %v: expected at least 1s", o.longestMove)
 	case o.long < 0:
 		return fmt.Errorf("-long %v: expected a duration such as 10m, or 0", o.long)
 	case o.turns < 1 || o.turns > 1000:
@@ -193,6 +224,9 @@ func (o *options) rowsOf(turn int, encrypted bool) []row {
 func (o *options) osds() int {
 	if o.erasure {
 		return erasureOSDs
+	}
+	if o.changes != nil {
+		return changeOSDs
 	}
 	return 3
 }

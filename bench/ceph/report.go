@@ -21,7 +21,10 @@ import (
 type report struct {
 	header
 	readings []reading
+	effects  []effect // the results of -changes, which has no readings
 }
+
+func (r *report) isEmpty() bool { return len(r.readings)+len(r.effects) == 0 }
 
 // header describes a run. It is the first line of the JSON output.
 type header struct {
@@ -31,7 +34,8 @@ type header struct {
 	Long    float64 `json:"long_seconds,omitempty"` // duration of a sustained row
 	Ceph    string  `json:"ceph,omitempty"`         // Ceph's version
 	Erasure bool    `json:"erasure,omitempty"`
-	Plugin  string  `json:"plugin,omitempty"` // the erasure code plugin that Ceph used
+	Changes bool    `json:"changes,omitempty"` // the other lines are effects
+	Plugin  string  `json:"plugin,omitempty"`  // the erasure code plugin that Ceph used
 
 	HardDisks bool    `json:"hard_disks,omitempty"`   // the OSDs had modeled hard disks
 	CephDisk  string  `json:"ceph_disk,omitempty"`    // the settings that Ceph got: diskFlash, diskReported or diskModeled
@@ -47,22 +51,25 @@ func readReport(file string) (*report, error) {
 	r := &report{}
 	lines := bufio.NewScanner(f)
 	for n := 1; lines.Scan(); n++ {
-		var got reading
-		var into any = &got
-		if n == 1 {
+		var into any
+		switch {
+		case n == 1:
 			into = &r.header
+		case r.Changes:
+			r.effects = append(r.effects, effect{})
+			into = &r.effects[len(r.effects)-1]
+		default:
+			r.readings = append(r.readings, reading{})
+			into = &r.readings[len(r.readings)-1]
 		}
 		if err := json.Unmarshal(lines.Bytes(), into); err != nil {
 			return nil, fmt.Errorf("%s, line %d: %w", file, n, err)
-		}
-		if n > 1 {
-			r.readings = append(r.readings, got)
 		}
 	}
 	if err := lines.Err(); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	if len(r.readings) == 0 {
+	if r.isEmpty() {
 		return nil, fmt.Errorf("%s: no measurements", file)
 	}
 	return r, nil
@@ -72,6 +79,9 @@ func readReport(file string) (*report, error) {
 func (r *report) show(w io.Writer, format string) error {
 	about := fmt.Sprintf("%s s for each measurement by default, systems in turns. %s",
 		strconv.FormatFloat(r.Seconds, 'f', -1, 64), r.Machine)
+	if r.Changes {
+		about = "Systems in turns. " + r.Machine
+	}
 	if r.Ceph != "" {
 		about = fmt.Sprintf("Ceph %s%s. %s", r.Ceph, r.cephSettings(), about)
 	}
@@ -87,22 +97,9 @@ func (r *report) show(w io.Writer, format string) error {
 	if format == "markdown" {
 		about = fmt.Sprintf("`%s`: %s", r.Command, about)
 	}
-	var tables []figures.Table
-	for _, encrypted := range r.sessions() {
-		tables = append(tables, r.medians(encrypted))
-		if len(r.systems()) > 1 {
-			tables = append(tables, r.ratios(encrypted))
-		}
-	}
-	if len(r.systems()) > 1 && len(r.sessions()) > 1 {
-		tables = append(tables, r.summary())
-	}
 	out := bufio.NewWriter(w)
 	fmt.Fprintln(out, about)
-	if t := r.kept(); len(t.Rows) > 0 {
-		tables = append(tables, t)
-	}
-	for _, t := range append(tables, r.memory()) {
+	for _, t := range r.tables() {
 		fmt.Fprintln(out)
 		if format == "markdown" {
 			t.Markdown(out)
@@ -113,8 +110,28 @@ func (r *report) show(w io.Writer, format string) error {
 	return out.Flush()
 }
 
+func (r *report) tables() []figures.Table {
+	if r.Changes {
+		return r.changeTables()
+	}
+	var tables []figures.Table
+	for _, encrypted := range r.sessions() {
+		tables = append(tables, r.medians(encrypted))
+		if len(r.systems()) > 1 {
+			tables = append(tables, r.ratios(encrypted))
+		}
+	}
+	if len(r.systems()) > 1 && len(r.sessions()) > 1 {
+		tables = append(tables, r.summary())
+	}
+	if t := r.kept(); len(t.Rows) > 0 {
+		tables = append(tables, t)
+	}
+	return append(tables, r.memory())
+}
+
 // distinct returns the distinct values of a field, in order of first appearance.
-func distinct[T comparable](readings []reading, field func(reading) T) []T {
+func distinct[R any, T comparable](readings []R, field func(R) T) []T {
 	var all []T
 	for _, got := range readings {
 		if v := field(got); !slices.Contains(all, v) {

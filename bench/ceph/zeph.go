@@ -29,7 +29,7 @@ type zeph struct {
 	hard   hardDisks
 }
 
-// startZeph starts a lab with one OSD per host, and a pool named demo that has a replica or shard on each OSD.
+// startZeph starts a lab with one OSD per host, and a pool named demo.
 func startZeph(ctx context.Context, b build, o options, encrypted bool) (*zeph, error) {
 	program := func(name string) string { return filepath.Join(b.directory, name) }
 	for _, name := range []string{"zeph", "zeph-mon", "zeph-osd"} {
@@ -39,6 +39,9 @@ func startZeph(ctx context.Context, b build, o options, encrypted bool) (*zeph, 
 	}
 	opts := lab.Options{Mons: 1, OSDs: o.osds(), Hosts: o.osds(), Racks: 1, NoPool: o.erasure, Auth: encrypted,
 		Bin: lab.Binaries{Mon: program("zeph-mon"), OSD: program("zeph-osd")}}
+	if o.changes != nil {
+		opts.Mons, opts.NoPool, opts.Location = changeMons, true, hostOf
+	}
 	l, err := lab.NewScratch(ctx, "bench-beside", opts)
 	if err != nil {
 		return nil, err
@@ -50,6 +53,9 @@ func startZeph(ctx context.Context, b build, o options, encrypted bool) (*zeph, 
 	}
 	if err == nil && o.erasure {
 		err = z.createErasurePool(ctx)
+	}
+	if err == nil && o.changes != nil {
+		err = z.createHostPool(ctx)
 	}
 	if err == nil {
 		err = waitFor(ctx, z, isClean)
@@ -73,11 +79,16 @@ func (z *zeph) restartAsInstalled(ctx context.Context) error {
 }
 
 func (z *zeph) createErasurePool(ctx context.Context) error {
-	for _, args := range [][]string{
+	return z.runAll(ctx, [][]string{
 		{"flag", "set", "noout"},
 		{"osd", "erasure-code-profile", "set", "bench", fmt.Sprint("k=", dataShards), fmt.Sprint("m=", parityShards)},
 		{"pool", "create", "demo", "erasure", "bench", "--pg-num", strconv.Itoa(poolPGs)},
-	} {
+	})
+}
+
+// runAll runs zeph commands until one fails.
+func (z *zeph) runAll(ctx context.Context, commands [][]string) error {
+	for _, args := range commands {
 		if err := output(z.command(ctx, args...), nil); err != nil {
 			return err
 		}
@@ -152,6 +163,7 @@ func (z *zeph) checkpoints(ctx context.Context) (mean float64, err error) {
 
 // osdStats is the part of the reply to osd stats that the benchmark uses.
 type osdStats struct {
+	PGs   int `json:"pgs"`
 	Local int `json:"local_slots"`
 	Store struct {
 		Checkpoints uint64 `json:"checkpoints"`

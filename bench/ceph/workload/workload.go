@@ -38,6 +38,12 @@ const (
 	Mixed     Op = "mixed"     // reads or replaces objects at random; see mixedReads
 )
 
+// These operations wait for a Period, as an open job does.
+const (
+	Steady Op = "steady" // reads and then replaces one object after the other, at a fixed rate; see measureSteady
+	Burst  Op = "burst"  // writes each object once, when the period starts
+)
+
 // These operations process all objects, and measure nothing.
 const (
 	Fill   Op = "fill"
@@ -64,7 +70,7 @@ type Job struct {
 	Size         int // bytes per operation
 	InFlight     int
 	Seconds      float64
-	Interval     time.Duration // least time between a worker's operations; 0: none
+	Interval     time.Duration // least time between a worker's operations, or between all operations of a Steady job
 
 	// If Open is set, the job ignores Seconds, and runs until a Period follows it on the input. The result then covers
 	// only that period.
@@ -80,7 +86,8 @@ type Result struct {
 	Ops                 int
 	Seconds             float64
 	P50, P99, P999, Max float64
-	OpsBefore           int // in an open job: the operations in the second before the period
+	OpsBefore           int     // in an open job: the operations in the second before the period
+	P99Before           float64 // in a Steady job: the p99 of the two seconds before the period
 }
 
 // Serve reads a Job from in, runs it on the pool that connect returns, and writes the Result to out. Both are JSON.
@@ -143,6 +150,15 @@ func (j Job) run(ctx context.Context, p Pool) (Result, error) {
 			}
 			return get(ctx, worker, rand.IntN(set.Count))
 		})
+	case Steady:
+		return j.measureSteady(ctx, func(ctx context.Context, worker, n int) error {
+			if n%2 == 0 {
+				return get(ctx, worker, n/2%set.Count)
+			}
+			return put(ctx, n/2%set.Count)
+		})
+	case Burst:
+		return j.measureBurst(ctx, put)
 	case ReadOnce:
 		order := rand.Perm(set.Count)
 		return j.measure(ctx, set.Count, func(ctx context.Context, worker, n int) error { return get(ctx, worker, order[n]) })
