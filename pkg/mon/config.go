@@ -36,6 +36,9 @@ type Config struct {
 	// FindsStrays makes the leader compare the other monitors' maps with its own every second. Simulated monitors share
 	// one log, so they do without.
 	FindsStrays bool
+	// PrimesTemps makes the leader add pg_temps to the epoch that moves PGs, like Ceph's mon_osd_prime_pg_temp. Without
+	// it, the primaries request them, as recorded simulations expect.
+	PrimesTemps bool
 
 	// Reports is the address at which OSDs reach this monitor's reports endpoint. If it is empty, the "top" command
 	// fails while this monitor is the leader.

@@ -53,6 +53,7 @@
 //	view.go, look.go                            the view that plans and commands read; queries for simulations
 //	create.go                                   the first entry of a cluster
 //	boot.go, goodbye.go, upthru.go, pgtemp.go   requests from OSDs
+//	pgtemp_prime.go                             the pg_temps that primaries would otherwise request
 //	joins.go                                    batches the boots of OSDs that join together
 //	osdid.go                                    free OSD ids, and errors for an id that is taken
 //	loss.go                                     names the data that an operator gives up

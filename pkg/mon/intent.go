@@ -117,6 +117,7 @@ func (l *leader) flush() {
 	if !frozen {
 		l.removeBadUpmaps(d)
 		l.wakeBalancer(d)
+		l.primeTemps(d)
 		l.removeUselessTemps(d)
 	}
 	if d.empty() {

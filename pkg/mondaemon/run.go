@@ -153,6 +153,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 		Auth: keys.core, Archive: true, Logins: true, Software: daemon.Software("zeph-mon"), Deployment: s.deployment,
 		TunePlacement: !s.plainCrush,
 		FindsStrays:   true,
+		PrimesTemps:   true,
 	}
 	if err := cfg.Validate(); err != nil {
 		return fmt.Errorf("cluster file %s: %w", s.Cluster, err)
