@@ -18,5 +18,7 @@
 // different times, its requests would collect wherever background work is running, and all other OSDs would look idle.
 // A wrong clock therefore costs throughput, but nothing else depends on it.
 //
+// Under a light load, the clients care about latency instead, so backfill proceeds in small batches (light.go).
+//
 // Disk is independent of the rounds. It keeps the store's queue short, so that urgent commits do not wait for bulk data.
 package sched

@@ -67,6 +67,10 @@ type Scheduler struct {
 	pausedUntil time.Duration // see Hurry
 
 	peers map[osdmap.OSDID]peerTurn // only peers that have clients; never iterated
+
+	targets   map[osdmap.OSDID]target // the OSDs that this one has backfilled; never iterated
+	hold      hold
+	staggered time.Duration // the last result of Stagger
 }
 
 // Indexes of Scheduler.phases.

@@ -305,7 +305,7 @@ func (w *world) do(words []string) error {
 
 // start creates monitors.
 func (w *world) start(names []string, opts options) {
-	cfg := Config{FSID: fsidOf(1), TunePlacement: opts["tuned"] != ""}
+	cfg := Config{FSID: fsidOf(1), TunePlacement: opts["tuned"] != "", PrimesTemps: opts["primes"] != ""}
 	if w.keys = opts["keys"] != ""; w.keys {
 		cfg.Auth, cfg.Archive, cfg.Logins = authFor(), true, true
 	}

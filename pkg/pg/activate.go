@@ -33,10 +33,21 @@ func (p *peering) activate() {
 			p.prepareActivation(q)
 			if act {
 				q.activation.Lease = lease
+			} else {
+				p.staggerActivation(q)
 			}
 		}
 	}
 	p.sendActivations()
+}
+
+// staggerActivation postpones a long activation that no client is waiting for, as if its first message had been lost.
+func (p *peering) staggerActivation(q *peer) {
+	const longLog = 100 // entries and request results
+	a, s := q.activation, p.cfg.Sched
+	if a.Restart && len(a.Entries)+len(a.Dups) > longLog && p.settings.isScheduled() && s.IsLight(s.Turn()) {
+		q.activationSent = s.Stagger(p.now.Mono) - p.settings.Repeat
+	}
 }
 
 // mergeAuthoritative merges the authoritative log and history into the local replica's.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/sched"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg/internal/fallback"
 	"zeph/pkg/store"
@@ -44,6 +45,7 @@ type batch struct {
 	queue         []*transfer      // objects to push or delete
 	unfound       []wire.PGMissing // objects that cannot be decoded, which the target records as missing
 	pushes        int              // number of transfers in flight
+	cost          uint64           // of the completed transfers; see sched.Batch
 	failedPush    bool             // a transfer failed, so the batch must restart
 	startedAt     time.Duration    // when the batch started
 	lastMessage   time.Duration    // when the last message was sent
@@ -73,6 +75,7 @@ func (b *batch) locks(k store.Key) bool { return b.step >= draining && b.keys.ho
 func (b *batch) pushDone(tr *transfer) {
 	if b.step == pushing && tr.batch == b.number {
 		b.pushes--
+		b.cost += tr.bytes + sched.ObjectCost
 	}
 }
 
@@ -179,7 +182,7 @@ func (f *backfill) chooseBatch(b *batch) {
 		b.keys.from, _ = f.own.span().Bounds()
 	}
 	b.step = choosing
-	limits := f.recovery.pace.batchLimits()
+	limits := f.recovery.pace.batchLimitsFor(b.target.id)
 	f.own.readPage(b.keys, limits.objects, func(got page) {
 		madeNoProgress := len(got.items) == 0 && got.more
 		if got.err != nil || madeNoProgress {
@@ -209,7 +212,7 @@ func batchLength(items []store.Item, k, bytes uint64) int {
 
 // startScan lists the batch's objects on both the primary and the target.
 func (f *backfill) startScan(b *batch) {
-	b.step, b.startedAt = scanning, f.now.Mono
+	b.step, b.startedAt, b.cost = scanning, f.now.Mono, 0
 	b.number = f.group.newNumber()
 	b.ownObjects, b.targetObjects, b.haveOwn, b.haveTarget, b.failedPush, b.queue, b.pushes = nil, nil, false, false, false, nil, 0
 	b.scanFrom = b.target.info.Cursor
@@ -348,10 +351,12 @@ func (f *backfill) pushBatch(b *batch) {
 	if f.holdsUpWrite(b) {
 		f.shortenBatch(b)
 	}
-	for len(b.queue) > 0 && !b.failedPush && len(rec.active) < rec.pace.batchLimits().transfers {
+	limits := rec.pace.batchLimitsFor(b.target.id)
+	for len(b.queue) > 0 && !b.failedPush && len(rec.active) < limits.transfers {
 		tr := b.queue[0]
 		b.queue = b.queue[1:]
 		b.pushes, tr.startedAt = b.pushes+1, f.now.Mono
+		tr.partBytes = limits.partBytes
 		rec.addTransfer(tr)
 		rec.push(tr)
 	}
@@ -435,6 +440,8 @@ func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool 
 	b.step = idle
 	b.objectsDone += uint64(len(b.ownObjects))
 	f.recovery.pace.batchDone(len(b.ownObjects), b.startedAt)
+	now := f.now.Mono
+	f.cfg.Sched.NoteBatch(from, sched.Batch{Cost: b.cost, Took: now - b.startedAt, Commit: now - b.lastMessage})
 	if b.counts.rewinds {
 		f.rewound(b)
 	}

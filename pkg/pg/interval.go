@@ -219,6 +219,7 @@ func (pg *PG) startInterval() {
 	pg.setPool(pool)
 	iv := pg.iv
 	pg.host.logInfo("pg interval", "up", iv.Up, "acting", osdsOf(iv.Acting), "primary", iv.Primary)
+	pg.cfg.Sched.NotePeering(pg.now.Mono)
 	if pg.rejection != nil {
 		pg.stepAside()
 		return

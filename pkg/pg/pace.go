@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/internal/sched"
+	"zeph/pkg/osdmap"
 )
 
 // pace decides when a PG's recovery and backfill start transfers, and how many (10.4).
@@ -171,15 +172,16 @@ type batchLimits struct {
 	objects   int
 	bytes     uint64 // an object larger than this forms a batch of its own
 	transfers int    // objects in flight
+	partBytes int    // the most data in one push; 0 means Settings.PushBytes
 }
 
 // batchLimits returns the current limits. While there are clients, a batch takes only a few round trips, because it
 // blocks writes to its objects and cannot pause.
 func (p *pace) batchLimits() batchLimits {
 	if !p.settings.isScheduled() {
-		return batchLimits{p.settings.Batch, batchBytes, 2 * p.settings.RecoveryOps}
+		return batchLimits{objects: p.settings.Batch, bytes: batchBytes, transfers: 2 * p.settings.RecoveryOps}
 	}
-	l := batchLimits{idleFactor * p.settings.Batch, 4 * batchBytes, 2 * p.settings.IdleDepth}
+	l := batchLimits{objects: idleFactor * p.settings.Batch, bytes: 4 * batchBytes, transfers: 2 * p.settings.IdleDepth}
 	turn, most := p.clientTurn(), l.objects
 	if turn > 0 {
 		l.transfers = p.transfersAtOnce()
@@ -194,10 +196,29 @@ func (p *pace) batchLimits() batchLimits {
 	return l
 }
 
+// batchLimitsFor returns the limits for a target. Under a light load, a batch is one short round of pushes, or one large
+// object in small parts. The parts of a shard are small already, and must first be gathered.
+func (p *pace) batchLimitsFor(target osdmap.OSDID) batchLimits {
+	l := p.batchLimits()
+	bytes, isQuick := p.cfg.Sched.LightBatch(target)
+	if !isQuick || !p.cfg.Sched.IsLight(p.clientTurn()) || p.pool.K > 0 {
+		return l
+	}
+	most, spread := idleFactor*p.settings.Batch, max(1, p.spread)
+	l.transfers = p.withinRates(int(min(bytes/sched.ObjectCost, uint64(most))))
+	l.objects, l.bytes = min(most, l.transfers*spread), min(l.bytes, bytes*uint64(spread))
+	l.partBytes = int(min(bytes, uint64(p.settings.PushBytes)))
+	return l
+}
+
 // compared records how many objects of a backfill batch differed. The spread grows gradually, because a few objects
 // say little about the next ones.
 func (p *pace) compared(objects, different int) {
-	p.spread = max(1, min(2*p.spread, objects/max(different, 1)))
+	seen := idleFactor * p.settings.Batch
+	if different > 0 {
+		seen = objects / different
+	}
+	p.spread = max(1, min(2*p.spread, seen))
 }
 
 // batchBeside returns how many objects a batch may have beside clients with the given turn. Beside saturating clients,

@@ -77,7 +77,7 @@ type transfer struct {
 	turn        familyTurn     // see takeTurn
 	current     part           // the part in flight
 	next        part           // the next part to transfer
-	partBytes   int            // erasure-coded pools: the most data in one part
+	partBytes   int            // the most data in one part, which is fixed for the transfer; 0 means the default
 	bytes       uint64         // bytes sent so far
 	omapBytes   uint64         // length of the omap entries in the part that was pushed last
 	growth      uint64         // bytes of store space needed by the last part pushed

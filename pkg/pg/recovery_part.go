@@ -2,6 +2,7 @@ package pg
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 
 	"zeph/pkg/osdmap"
@@ -26,9 +27,9 @@ type partRead struct {
 	modified  osdmap.UnixMilli
 }
 
-// partReader returns a function that reads a part of an object.
-func (h *host) partReader(k store.Key, need wire.PGVersion, at part) func(store.Reader) any {
-	pool, max := h.poolType, h.settings.PushBytes
+// partReader returns a function that reads a part of an object, of the given size or else the default one.
+func (h *host) partReader(k store.Key, need wire.PGVersion, at part, size int) func(store.Reader) any {
+	pool, max := h.poolType, cmp.Or(size, h.settings.PushBytes)
 	return func(r store.Reader) any { return pool.readPart(r, k, need, at, max) }
 }
 

@@ -105,7 +105,7 @@ func (rec *recovery) readOwnPart(tr *transfer) {
 	at := tr.current
 	tr.awaitsReply = false
 	rec.host.afterDurable(func() {
-		rec.host.read(rec.host.partReader(tr.source.key, tr.source.version, at), func(res any) {
+		rec.host.read(rec.host.partReader(tr.source.key, tr.source.version, at, 0), func(res any) {
 			push, got := &wire.PGPush{Part: at.number}, res.(*partRead)
 			rec.own.testify(tr.source.key, tr.source.version, got, push)
 			switch {

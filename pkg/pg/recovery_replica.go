@@ -40,7 +40,7 @@ func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 	rr.pulls[*p] = true
 	k := rr.host.keyOf(p.Object)
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
-	read := rr.host.partReader(k, p.Need, part{p.Part, p.Offset, p.Row})
+	read := rr.host.partReader(k, p.Need, part{p.Part, p.Offset, p.Row}, 0)
 	rr.host.afterDurable(func() {
 		rr.host.read(read, func(res any) {
 			delete(rr.pulls, *p)

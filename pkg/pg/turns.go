@@ -44,6 +44,10 @@ func (t *turns) take() bool {
 	if turn == 0 {
 		return true
 	}
+	if held := t.cfg.Sched.HeldUntil(); now < held && t.cfg.Sched.IsLight(turn) {
+		t.retryAt(held)
+		return false
+	}
 	round := now - t.cfg.Sched.Phase(now)
 	next := round + turn
 	if now >= next && now >= t.rest {
@@ -57,11 +61,16 @@ func (t *turns) take() bool {
 	if now >= next {
 		next += sched.Round
 	}
-	if t.wake <= now || next < t.wake {
-		t.wake = next
-		t.host.wakeAt(next)
-	}
+	t.retryAt(next)
 	return false
+}
+
+// retryAt sets a timer, unless an earlier one is pending.
+func (t *turns) retryAt(at time.Duration) {
+	if t.wake <= t.now.Mono || at < t.wake {
+		t.wake = at
+		t.host.wakeAt(at)
+	}
 }
 
 // overrun returns how far work may run into the clients' turn. Reads are served beside it, so it may take the half in
