@@ -310,7 +310,7 @@ func (w *world) start(names []string, opts options) {
 		cfg.Auth, cfg.Archive, cfg.Logins = authFor(), true, true
 	}
 	for _, name := range slices.Sorted(maps.Keys(opts)) {
-		if name != "keys" && name != "tuned" {
+		if name != "keys" && name != "tuned" && name != "primes" {
 			cfg.Settings = append(cfg.Settings, wire.Setting{Name: name, Value: opts[name]})
 		}
 	}

@@ -150,3 +150,40 @@ func TestClientsLeaveNoDebt(t *testing.T) {
 		}
 	}
 }
+
+// TestBatchesUnderALightLoad checks that only light clients make backfill copy a large object alone, and in parts.
+func TestBatchesUnderALightLoad(t *testing.T) {
+	p := newPace(Settings{IdleDepth: 128})
+	if got := p.batchLimitsFor(1); got != p.batchLimits() {
+		t.Errorf("without clients: %+v", got)
+	}
+	p.cfg.Sched.Begin(0, 0)
+	want := batchLimits{objects: 32, bytes: 1 << 20, transfers: 32, partBytes: 1 << 20}
+	if got := p.batchLimitsFor(1); got != want {
+		t.Errorf("with a client: %+v, expected %+v", got, want)
+	}
+	for range 10 {
+		p.compared(1, 0)
+	}
+	if got := p.batchLimitsFor(1).bytes; got != p.batchLimits().bytes {
+		t.Errorf("a batch has only %d bytes while nothing differs", got)
+	}
+}
+
+// TestWorkWaitsForPeering checks that background work is woken once the PGs have had time to peer.
+func TestWorkWaitsForPeering(t *testing.T) {
+	p := newPace(Settings{IdleDepth: 32})
+	p.now.Mono = sched.Round / 2
+	p.cfg.Sched.NotePeering(p.now.Mono)
+	if !p.mayStart() {
+		t.Error("recovery waits without clients")
+	}
+	p.cfg.Sched.Begin(p.now.Mono, 0)
+	if p.mayStart() || len(p.host.effects) != 1 {
+		t.Fatalf("during peering: effects %v", p.host.effects)
+	}
+	p.now.Mono = p.host.effects[0].(core.SetTimer).At
+	if !p.mayStart() {
+		t.Error("recovery waits after its timer")
+	}
+}

@@ -21,7 +21,7 @@ func TestFinalChecksRaiseNoFalseAlarm(t *testing.T) {
 		o.Mixed, o.Quiet = true, true
 		o.upgrade()
 		s := o.settings()
-		s.logBytes = nil // they were recorded without
+		s.logBytes, s.primesTemps = nil, false // they were recorded without
 		run := newRunning(s, o)
 		for _, v := range run.Finish().Violations {
 			t.Errorf("%s: %v", name, v)

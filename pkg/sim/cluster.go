@@ -28,6 +28,8 @@ type settings struct {
 	Luck  uint64
 	PG    pg.Settings
 
+	primesTemps bool // see mon.Config
+
 	logBytes  map[int]uint64 // log budgets, by OSD; see osd.Config
 	openEnded bool           // Seconds is only an estimate; see scenario.Scenario.PlannedSeconds
 	keepsOut  bool           // OSDs that are out stay out at the end, if the cluster is clean without them
@@ -145,6 +147,7 @@ func (c *Cluster) addMon(i int) {
 			return mon.New(mon.Config{
 				Name: m.Name, FSID: c.fsid, Seed: s.Seed, Mons: c.monList, Settings: c.cfg.monSettings(),
 				Auth: c.monAuth(), ClockTolerance: c.clockTolerance(), Reports: c.reportsAddr(m.Name),
+				PrimesTemps: c.cfg.primesTemps,
 			}), nil
 		},
 		Identity: c.cfg.identityOf("mon." + m.Name),

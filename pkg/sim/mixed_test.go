@@ -47,6 +47,7 @@ func TestMixedSettings(t *testing.T) {
 			}
 			count("all", all)
 			count("log budget", s.logBytes != nil)
+			count("primed pg_temp", s.primesTemps)
 			count("slow-link", s.hasFault("slow-link"))
 			count("clock-leap", s.hasFault("clock-leap"))
 		}

@@ -93,6 +93,7 @@ func (m mix) addFeatures(s *settings) {
 	if r := core.RandFor(s.Seed, "draw/log-budget"); !m.everything && r.IntN(100) < 50 {
 		s.addLogBudgets(r)
 	}
+	s.primesTemps = !m.everything && core.RandFor(s.Seed, "draw/prime").IntN(100) < 70
 }
 
 // addLogBudgets gives each OSD a log budget, as zeph-osd does. Most are so small that they limit the short logs of a
