@@ -41,13 +41,19 @@ func startZeph(ctx context.Context, b build, o options, encrypted bool) (*zeph, 
 		Bin: lab.Binaries{Mon: program("zeph-mon"), OSD: program("zeph-osd")}}
 	if o.changes != nil {
 		opts.Mons, opts.NoPool, opts.Location = changeMons, true, hostOf
+		opts.OSDs, opts.Hosts = 1, 1 // the others join one by one, because the order decides their hosts' ids
 	}
 	l, err := lab.NewScratch(ctx, "bench-beside", opts)
 	if err != nil {
 		return nil, err
 	}
 	z := &zeph{build: b, lab: l, size: o.osds(), python: o.python}
-	err = z.restartAsInstalled(ctx)
+	for id := opts.OSDs; id < z.size && err == nil; id++ {
+		_, err = l.AddOSD(ctx, id, hostOf(id))
+	}
+	if err == nil {
+		err = z.restartAsInstalled(ctx)
+	}
 	if err == nil && o.hardDisks {
 		err = z.useHardDisks(ctx)
 	}
