@@ -40,24 +40,34 @@ FROM for-${TARGET:-image} AS local
 COPY deploy/data dist/ca-certificates.cr[t] /etc/ssl/certs/
 COPY deploy/data dist/imag[e] /usr/bin/
 
-FROM golang:1.26 AS build
+FROM golang:1.26 AS modules
 WORKDIR /src
 COPY go.mod go.sum ./
 COPY gateway/s3/go.mod gateway/s3/go.sum gateway/s3/
 RUN go -C gateway/s3 mod download
+COPY scripts/image-build.sh /
+# The binary is stripped, so it needs no debug information. The compiler collects garbage less often, within a limit.
+ENV GOFLAGS="-trimpath -buildvcs=false -gcflags=all=-dwarf=false $GOFLAGS" GOGC=400 GOMEMLIMIT=768MiB
+
+FROM modules AS sources
 COPY cmd cmd
 COPY internal internal
 COPY pkg pkg
 COPY gateway gateway
+RUN sh /image-build.sh plan /plan
+
+# Each step adds to Go's build cache, and is repeated only if the files that it copies have changed. Unlike a cache
+# mount, this also works with the legacy builder.
+FROM modules AS build
+COPY --from=sources /plan/libraries.txt /
+RUN xargs sh /image-build.sh build </libraries.txt
+COPY --from=sources /plan/stable ./
+RUN xargs sh /image-build.sh build <packages.txt
+COPY --from=sources /src ./
 COPY scripts/image-version.sh .gi[t] .git/
 ARG VERSION=unknown
 ARG REVISION=unknown
-ENV CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false $GOFLAGS"
-RUN version=$(sh .git/image-version.sh "$VERSION" "$REVISION") && \
-      go -C gateway/s3 build -ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$version" \
-        -gcflags=zeph/pkg/cli/...=-l -gcflags=zeph/pkg/chaos/...=-l -gcflags=zeph/pkg/learn/...=-l \
-        -gcflags=zeph/pkg/cli/internal/durability= -o /out/zeph ./cmd/image && \
-      for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph /out/$link; done
+RUN version=$(sh .git/image-version.sh "$VERSION" "$REVISION") && sh /image-build.sh binary /out "$version"
 
 FROM base AS image
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/

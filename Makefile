@@ -114,15 +114,10 @@ release-check: ## check that the same commit gives the same release in another d
 release-trial: ## install the Debian package on a fresh Debian with systemd, and start a cluster (needs root)
 	@scripts/release/trial.sh
 
-# Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and the commands are compiled
-# without inlining, but for the durability model's numeric loops. The Dockerfile has the same flags.
-NO_INLINING = $(foreach tree,cli chaos learn,-gcflags=zeph/pkg/$(tree)/...=-l) -gcflags=zeph/pkg/cli/internal/durability=
-
 image-binaries: ## build the static binary of the container image into dist/image/
 	@rm -rf dist/image && mkdir -p dist/image
-	@CGO_ENABLED=0 go build -C gateway/s3 $(TRIMPATH) -buildvcs=$(VCS) $(NO_INLINING) -o ../../dist/image/zeph \
-		-ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$$(scripts/image-version.sh)" ./cmd/image
-	@for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph dist/image/$$link; done
+	@GOFLAGS="$$(go env GOFLAGS) $(TRIMPATH) -buildvcs=$(VCS)" \
+		scripts/image-build.sh binary "$(CURDIR)/dist/image" "$$(scripts/image-version.sh)"
 	@go run ./scripts/image-tar -certificates dist/ca-certificates.crt
 
 image-tar: image-binaries ## write dist/zeph-image.tar for docker load, without a container engine

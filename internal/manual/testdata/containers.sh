@@ -60,10 +60,9 @@ import_golang() {
 		go -C gateway/s3 mod download -json | sed -n 's/^\t"\(Dir\|Zip\)": "\(.*\)",$/\2/p'
 		find "$GOMODCACHE/cache/download" -type f \( -name '*.mod' -o -name '*.info' -o -name '*.ziphash' \)
 	} | import toolchain "ENV PATH=$goroot/bin:/usr/bin:/bin GOMODCACHE=$GOMODCACHE GOCACHE=/cache GOPROXY=off GOTMPDIR=/" \
-		"ENV GOFLAGS=\"-trimpath=false $GOFLAGS\""
-	docker run --name warm --network none -v "$PWD:/src:ro" -v "$GOCACHE:/all" -w /src -e CGO_ENABLED=0 toolchain sh -ec '
-		flags=$(grep -o -e "-gcflags=[^ ]*" Dockerfile)
-		GOCACHE=/all go -C gateway/s3 list -buildvcs=false $flags -deps -export -f "{{.Export}}" ./cmd/image >/exports
+		"ENV GOFLAGS=\"-trimpath=false -gcflags=all= $GOFLAGS\""
+	docker run --name warm --network none -v "$PWD:/src:ro" -v "$GOCACHE:/all" -w /src toolchain sh -ec '
+		GOCACHE=/all sh scripts/image-build.sh list -buildvcs=false -deps -export -f "{{.Export}}" ./cmd/image >/exports
 		mkdir -p /cache
 		sed -n "s|.*/\(.*\)-d$|\1|p" /exports >/ids
 		cd /all

@@ -1,0 +1,44 @@
+#!/bin/sh
+# Build the binary of the container image. Run this in the root of the source tree.
+#
+#   scripts/image-build.sh binary DIR VERSION   write the binary and its links to DIR, an absolute path
+#   scripts/image-build.sh plan DIR             write what the Dockerfile compiles in advance to DIR
+#   scripts/image-build.sh build|list ARG...    run that go command with the image's flags
+set -eu
+export CGO_ENABLED=0
+
+# Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and the commands are compiled
+# without inlining, but for the durability model's numeric loops.
+run_go() {
+	verb=$1
+	shift
+	go -C gateway/s3 "$verb" '-gcflags=zeph/pkg/cli/...=-l -dwarf=false' '-gcflags=zeph/pkg/chaos/...=-l -dwarf=false' \
+		'-gcflags=zeph/pkg/learn/...=-l -dwarf=false' -gcflags=zeph/pkg/cli/internal/durability=-dwarf=false "$@"
+}
+
+# plan lists the packages of other modules. It also lists and copies our packages that do not depend on an OSD's logic,
+# which is where most experiments happen.
+plan() {
+	mkdir -p "$1/stable"
+	run_go list -deps -f '{{.ImportPath}} {{join .Deps " "}} ' ./cmd/image >"$1/all"
+	sed '/^zeph\//d; s/ .*//' "$1/all" >"$1/libraries.txt"
+	sed -E '/^zeph\//!d; /zeph\/pkg\/(pg|osd) /d; s/ .*//' "$1/all" >"$1/stable/packages.txt"
+	path='{{slice $.ImportPath (len "zeph/")}}/{{.}} {{end}}'
+	# shellcheck disable=SC2046
+	run_go list -f "{{range .GoFiles}}$path{{range .SFiles}}$path{{range .EmbedFiles}}$path" \
+		$(cat "$1/stable/packages.txt") >"$1/files"
+	xargs cp --parents -t "$1/stable" <"$1/files"
+}
+
+case ${1:-}/$# in
+binary/3)
+	run_go build -ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$3" -o "$2/zeph" ./cmd/image
+	for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph "$2/$link"; done
+	;;
+plan/2) plan "$2" ;;
+build/* | list/*) run_go "$@" ;;
+*)
+	sed -n 's/^#   /usage: /p' "$0" >&2
+	exit 2
+	;;
+esac
