@@ -99,6 +99,7 @@ type recoveryBackend interface {
 	// preparePart passes the data of a part that was read or pulled to the callback, or takes over the transfer.
 	preparePart(tr *transfer, p *wire.PGPush, bulk []byte, then func(data []byte))
 
+	batchLimits(target *peer) batchLimits               // of the next backfill batch
 	passesUnfound() bool                                // backfill may skip unfound objects (10.2)
 	asMissing(store.Key, wire.PGVersion) wire.PGMissing // how a backfill target records such an object
 	wouldOverwriteSource(*batch) bool                   // the batch would replace data that recovery may still need

@@ -182,7 +182,7 @@ func (f *backfill) chooseBatch(b *batch) {
 		b.keys.from, _ = f.own.span().Bounds()
 	}
 	b.step = choosing
-	limits := f.recovery.pace.batchLimitsFor(b.target.id)
+	limits := f.recovery.backend.batchLimits(b.target)
 	f.own.readPage(b.keys, limits.objects, func(got page) {
 		madeNoProgress := len(got.items) == 0 && got.more
 		if got.err != nil || madeNoProgress {
@@ -351,7 +351,7 @@ func (f *backfill) pushBatch(b *batch) {
 	if f.holdsUpWrite(b) {
 		f.shortenBatch(b)
 	}
-	limits := rec.pace.batchLimitsFor(b.target.id)
+	limits := rec.backend.batchLimits(b.target)
 	for len(b.queue) > 0 && !b.failedPush && len(rec.active) < limits.transfers {
 		tr := b.queue[0]
 		b.queue = b.queue[1:]

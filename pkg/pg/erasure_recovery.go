@@ -25,6 +25,9 @@ func (*erasureRecovery) mayRejoin(*peer) bool         { return false }
 func (*erasureRecovery) mayRevert(store.Key) bool     { return false } // a shard is not a version
 func (*erasureRecovery) readsNeedTwoReplicas() bool   { return false } // the settler resolves such doubts instead
 
+// batchLimits ignores a light load, because the parts of a shard are small already, and must first be gathered.
+func (rec *erasureRecovery) batchLimits(*peer) batchLimits { return rec.pace.batchLimits() }
+
 // asMissing has the target overwrite its shard in place, because that shard may have the right version.
 func (*erasureRecovery) asMissing(k store.Key, need wire.PGVersion) wire.PGMissing {
 	return *corruptHere(k, need)

@@ -197,11 +197,11 @@ func (p *pace) batchLimits() batchLimits {
 }
 
 // batchLimitsFor returns the limits for a target. Under a light load, a batch is one short round of pushes, or one large
-// object in small parts. The parts of a shard are small already, and must first be gathered.
+// object in small parts. That is slower, so it does not apply to a PG that is missing a replica.
 func (p *pace) batchLimitsFor(target osdmap.OSDID) batchLimits {
 	l := p.batchLimits()
 	bytes, isQuick := p.cfg.Sched.LightBatch(target)
-	if !isQuick || !p.cfg.Sched.IsLight(p.clientTurn()) || p.pool.K > 0 {
+	if !isQuick || !p.cfg.Sched.IsLight(p.clientTurn()) || p.iv.isUndersized() {
 		return l
 	}
 	most, spread := idleFactor*p.settings.Batch, max(1, p.spread)
