@@ -28,7 +28,7 @@ func (rec *recovery) push(tr *transfer) {
 		return
 	}
 	at := tr.current
-	rec.host.read(rec.host.partReader(tr.key, tr.need, at), func(res any) {
+	rec.host.read(rec.host.partReader(tr.key, tr.need, at, tr.partBytes), func(res any) {
 		got := res.(*partRead)
 		if got.absent || got.corrupt || got.truncated {
 			rec.cannotPush(tr, got)
