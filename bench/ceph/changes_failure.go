@@ -52,7 +52,9 @@ func (e entrant) measureFailure(ctx context.Context, kind string) ([]effect, err
 	}
 	objects := clientObjects
 	objects.Count = 2 * poolPGs
-	client, err := e.startOpenJob(ctx, workload.Job{Op: workload.Burst, Objects: objects, InFlight: clientInFlight})
+	client, err := e.startOpenJob(ctx, workload.Job{
+		Op: workload.Burst, Objects: objects, InFlight: clientInFlight, Interval: 40 * time.Millisecond,
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -60,14 +60,18 @@ func (j Job) measureSteady(ctx context.Context, op func(ctx context.Context, wor
 	return r, nil
 }
 
-// measureBurst writes all objects to open the connections, and again as soon as the period arrives.
+// measureBurst writes all objects as soon as the period arrives. Until then, it writes one in every Interval, because
+// an idle PG of Zeph has no lease that a new primary would have to wait for.
 func (j Job) measureBurst(ctx context.Context, put func(ctx context.Context, i int) error) (Result, error) {
-	if err := loadgen.Each(ctx, j.InFlight, j.Objects.Count, put); err != nil {
-		return Result{}, err
-	}
+	trickle := loadgen.Load{
+		Workers:  1,
+		Interval: func() time.Duration { return j.Interval },
+		Op:       func(ctx context.Context, _, n int) error { return put(ctx, n%j.Objects.Count) },
+	}.Start(ctx)
 	p, err := j.period()
 	if err == nil {
 		err = loadgen.Each(ctx, j.InFlight, j.Objects.Count, put)
 	}
-	return Result{Ops: j.Objects.Count, Seconds: time.Since(p.From).Seconds()}, err
+	r := Result{Ops: j.Objects.Count, Seconds: time.Since(p.From).Seconds()}
+	return r, errors.Join(err, trickle.Stop().Err())
 }
