@@ -35,7 +35,7 @@ SUITES = test-binaries test lint test-ci test-all page-test metrics-test
 $(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false '-toolexec=env GOGC=400'
 $(SUITES): TRIMPATH =
 $(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/$(TEST_BIN)
-lint: export GOGC := 400
+lint build s3 image-binaries: export GOGC := 400
 
 # Go's test cache does not see the binaries that a test starts, but it sees their hashes in the environment; see
 # internal/programs. The binaries have no commit stamp, so that a commit does not change them.
