@@ -69,6 +69,9 @@ func (s *Scheduler) LightBatch(id osdmap.OSDID) (uint64, bool) {
 	return max(t.fits, leastBatch), !isSlow
 }
 
+// IsSlow reports whether the local disk is too slow for small batches. A nil *Disk is not.
+func (d *Disk) IsSlow() bool { return d != nil && d.Latency > quickCommit }
+
 // hold is a period in which peering has the OSD to itself.
 type hold struct {
 	until time.Duration

@@ -41,12 +41,13 @@ func (p *peering) activate() {
 	p.sendActivations()
 }
 
-// staggerActivation postpones a long activation that no client is waiting for, as if its first message had been lost.
+// staggerActivation postpones a target's long activation, unless a write comes to need it (see awaitMembers).
 func (p *peering) staggerActivation(q *peer) {
 	const longLog = 100 // entries and request results
-	a, s := q.activation, p.cfg.Sched
-	if a.Restart && len(a.Entries)+len(a.Dups) > longLog && p.settings.isScheduled() && s.IsLight(s.Turn()) {
-		q.activationSent = s.Stagger(p.now.Mono) - p.settings.Repeat
+	a := q.activation
+	isLong := a.Restart && len(a.Entries)+len(a.Dups) > longLog
+	if isLong && p.host.favorsLatency(p.cfg.Sched.Turn()) {
+		q.postponedUntil = p.cfg.Sched.Stagger(p.now.Mono)
 	}
 }
 
@@ -115,7 +116,7 @@ const heavyPageRepeats = 5
 // sendActivations sends every unacknowledged activation that is due to be sent or resent (2.3).
 func (p *peering) sendActivations() {
 	for _, q := range p.group.members() {
-		if q.activated || q.mustUpgrade || !p.host.shouldRepeat(q.activationSent) {
+		if q.activated || q.mustUpgrade || p.now.Mono < q.postponedUntil || !p.host.shouldRepeat(q.activationSent) {
 			continue
 		}
 		q.activationSent = p.now.Mono

@@ -52,6 +52,7 @@ type peer struct {
 	target         bool
 	activation     *wire.PGActivate // nil if the peer is not a member
 	activationSent time.Duration    // when the activation was last sent
+	postponedUntil time.Duration    // it is not sent before then; see staggerActivation
 	mustUpgrade    bool             // the activation is too large for the peer's release
 	listed         []wire.PGMissing // the pages of the peer's missing set that have arrived so far
 	activated      bool             // the peer has acknowledged that its activation is durable

@@ -197,11 +197,11 @@ func (p *pace) batchLimits() batchLimits {
 }
 
 // batchLimitsFor returns the limits for a target. Under a light load, a batch is one short round of pushes, or one large
-// object in small parts. That is slower, so it does not apply to a PG that is missing a replica.
+// object in small parts.
 func (p *pace) batchLimitsFor(target osdmap.OSDID) batchLimits {
 	l := p.batchLimits()
 	bytes, isQuick := p.cfg.Sched.LightBatch(target)
-	if !isQuick || !p.cfg.Sched.IsLight(p.clientTurn()) || p.iv.isUndersized() {
+	if !isQuick || !p.host.favorsLatency(p.clientTurn()) {
 		return l
 	}
 	most, spread := idleFactor*p.settings.Batch, max(1, p.spread)

@@ -38,13 +38,19 @@ func (t *turns) clientTurn() time.Duration {
 // isContended reports whether a turn is so long that the clients need all of it.
 func isContended(turn time.Duration) bool { return turn >= sched.Round/2 }
 
+// favorsLatency reports whether background work should slow down for light clients with the given turn. A PG that is
+// missing a replica cannot afford that, and on a hard disk it would cost much more than it gains.
+func (h *host) favorsLatency(turn time.Duration) bool {
+	return h.settings.isScheduled() && h.cfg.Sched.IsLight(turn) && !h.iv.isUndersized() && !h.cfg.Disk.IsSlow()
+}
+
 // take reports whether a piece of work may start now. If not, it sets a timer for when to try again.
 func (t *turns) take() bool {
 	turn, now := t.clientTurn(), t.now.Mono
 	if turn == 0 {
 		return true
 	}
-	if held := t.cfg.Sched.HeldUntil(); now < held && t.cfg.Sched.IsLight(turn) {
+	if held := t.cfg.Sched.HeldUntil(); now < held && t.host.favorsLatency(turn) {
 		t.retryAt(held)
 		return false
 	}
