@@ -17,8 +17,8 @@ const (
 
 	// A target that always needs longer than this to commit a message and reply has a hard disk, or is far away. Small
 	// batches would make its backfill several times slower.
-	quickCommit              = 5 * time.Millisecond
-	leastCommits, allCommits = 8, 32 // how many such times are needed to tell, and how many are kept
+	quickCommit = 5 * time.Millisecond
+	allCommits  = 32 // how many such times are kept
 
 	// Background work is held back for about as long as PGs need to peer, but only for a part of each round.
 	peeringTime, peeringTimePerPG = 20 * time.Millisecond, 10 * time.Millisecond
@@ -65,7 +65,8 @@ func (s *Scheduler) NoteBatch(id osdmap.OSDID, b Batch) {
 // too slow for such a limit.
 func (s *Scheduler) LightBatch(id osdmap.OSDID) (uint64, bool) {
 	t := s.targets[id]
-	isSlow := len(t.commits) >= leastCommits && slices.Min(t.commits) > quickCommit
+	n := time.Duration(len(t.commits))
+	isSlow := n > 0 && slices.Min(t.commits) > quickCommit+2*quickCommit/n // a few may all have been delayed
 	return max(t.fits, leastBatch), !isSlow
 }
 
