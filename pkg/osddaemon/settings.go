@@ -106,7 +106,7 @@ func (s *settings) findAddrs() error {
 		}
 		addr, err := daemon.AddrIn(n.network)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", n.flag, err))
+			errs = append(errs, fmt.Errorf("%s: %w%s", n.flag, err, networkAdvice()))
 		}
 		if *n.addr != addr && *n.addr != "" && *n.addr != defaultAddr {
 			s.overridden = append(s.overridden, fmt.Sprintf("%s %s overrides the address %s", n.flag, n.network, *n.addr))
@@ -175,4 +175,14 @@ func (s *settings) endpoint(name string) string {
 // clusterHost returns the host that other OSDs use to reach this one.
 func (s *settings) clusterHost() string {
 	return cmp.Or(s.clusterAddr, s.publicAddr)
+}
+
+// networkAdvice names a likely reason why a container has no address in a network. With older Docker engines, Compose
+// connects the second network only after it has created the container, and never makes up for an interruption.
+func networkAdvice() string {
+	if _, err := os.Stat("/.dockerenv"); err != nil {
+		return ""
+	}
+	return "; an interrupted docker compose up can leave a container without its second network; " +
+		"to recreate it with its data: docker compose up -d --no-deps --force-recreate SERVICE"
 }

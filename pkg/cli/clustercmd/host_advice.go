@@ -55,8 +55,8 @@ func (j *arrival) explainAbsence(ctx context.Context, err error) error {
 	case isSpare && isRemoved:
 		advice = removed + ": " + rejoin
 	case isSpare:
-		advice = "start it: " + start + "; if you have, its volumes may be left from an earlier cluster; " +
-			"to start with empty ones: " + rejoin
+		advice = "start it: " + start + "; if you have, read why it fails: docker compose logs h4-osd-40; " +
+			"if that shows no error, its volumes may be left from an earlier cluster; to start with empty ones: " + rejoin
 	case isRemoved:
 		advice = removed + "; if it has them, read the logs of its OSDs"
 	}

@@ -55,6 +55,16 @@ interrupted() {
 has() { await says "osd  $1 up, $1 in" zeph status && await zeph health --check; }
 intact() { rm -rf ~/docs-copy && step "$get" && same docs ~/docs-copy; }
 
+# reconnect SERVICE... follows the advice of each OSD that an interrupted "up" has left with only one network.
+reconnect() {
+	for service; do
+		test "$(docker inspect -f '{{len .NetworkSettings.Networks}}' "zeph-$service-1")" = 1 || continue
+		await says 'without its second network' docker compose logs "$service"
+		step "docker compose logs $service"
+		step "$(advice 'with its data' | sed -n "1s/SERVICE.*/$service/p")"
+	done
+}
+
 # Starting.
 rejected "$create" 'command not found'
 twice "$define"
@@ -98,8 +108,15 @@ rejected "$wait" h4
 start=$(advice 'start it')
 interrupted "$start" printed Created
 twice "$add"
+reconnect h4-osd-{40,41}
 twice "$wait"
 has 8
+docker stop zeph-h4-osd-41-1 # the interruption does not always have that effect
+docker network disconnect zeph_cluster zeph-h4-osd-41-1
+step "$add"
+reconnect h4-osd-41
+has 8
+await clean
 
 # Removing it, without "stop" and "host rm" at first.
 interrupted "$drain" printed draining
