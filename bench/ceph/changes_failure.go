@@ -50,6 +50,12 @@ func (e entrant) measureFailure(ctx context.Context, kind string) ([]effect, err
 	if err := errors.Join(err, e.prepare(ctx, shortTimers)); err != nil {
 		return nil, err
 	}
+	if e.isTuned {
+		// Ceph's PGs derive their read lease from the heartbeat grace only with a new map, and the old lease lasts 16 s.
+		if err := errors.Join(e.setAffinity(ctx, 0), e.setAffinity(ctx, 1), pause(ctx, 2*idleAfter)); err != nil {
+			return nil, err
+		}
+	}
 	objects := clientObjects
 	objects.Count = 2 * poolPGs
 	client, err := e.startOpenJob(ctx, workload.Job{
