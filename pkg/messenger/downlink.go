@@ -10,7 +10,7 @@ type Downlink struct {
 	Host string // identifies the peer's machine, or the proxy in front of it
 
 	IsLocal      bool // that is this machine
-	IsNear       bool // the round-trip time has been that of a wired LAN, which a slow link can have while it is idle
+	IsNear       bool // a round trip has been as short as on a wired LAN, which also happens on an idle slow link
 	IsBacklogged bool // a large message is still waiting to be written
 }
 
