@@ -34,14 +34,20 @@ const minHeapGrowth = 40 << 20
 
 // LimitHeapGrowth lowers this process's peak memory. By default, Go lets the heap double between collections. Payload
 // buffers make up much of an OSD's heap but need no scanning, so LimitHeapGrowth limits the growth to half of the
-// memory that the collector has to scan, which is mostly PG logs and missing sets. It does nothing if GOGC is set.
+// memory that the collector has to scan, which is mostly PG logs and missing sets. It does nothing if GOGC is set, or if
+// the program has set a GC percentage itself.
 func LimitHeapGrowth() { limitHeapGrowth() }
 
 var limitHeapGrowth = sync.OnceFunc(func() {
-	if os.Getenv("GOGC") == "" {
-		adjustGCPercent(100)
+	percent := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+	metrics.Read(percent)
+	if os.Getenv("GOGC") == "" && percent[0].Value.Uint64() == defaultGCPercent {
+		adjustGCPercent(defaultGCPercent)
 	}
 })
+
+// defaultGCPercent is the percentage with which Go starts a process.
+const defaultGCPercent = 100
 
 // adjustGCPercent recomputes the GC percentage from the last collection's statistics, and applies it if it differs from
 // current. It schedules itself to run again after the next collection.

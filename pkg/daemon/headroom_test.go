@@ -1,6 +1,9 @@
 package daemon
 
-import "testing"
+import (
+	"runtime/debug"
+	"testing"
+)
 
 func TestGCPercent(t *testing.T) {
 	for _, c := range []struct {
@@ -18,5 +21,14 @@ func TestGCPercent(t *testing.T) {
 		if got := gcPercent(c.live<<20, c.scannable<<20); got != c.want {
 			t.Errorf("%s: %d, want %d", c.name, got, c.want)
 		}
+	}
+}
+
+func TestChosenGCPercentIsKept(t *testing.T) {
+	const chosen = 250
+	defer debug.SetGCPercent(debug.SetGCPercent(chosen))
+	LimitHeapGrowth()
+	if got := debug.SetGCPercent(chosen); got != chosen {
+		t.Errorf("the GC percentage is %d, want the program's own, %d", got, chosen)
 	}
 }
