@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -44,6 +45,7 @@ func runApp(ctx context.Context, a *app.App, args []string) int {
 // Execute runs a command line. The commands in more are added to the tree for this call only.
 func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Command) error {
 	p.began, p.app.Output = false, render.FormatTable
+	p.app.SkipCompletions = !slices.ContainsFunc(args, asksForCompletions)
 	root := p.Root(more...)
 	root.SetArgs(append([]string{}, args...)) // make the slice non-nil, or cobra would fall back to os.Args
 	cmd, err := root.ExecuteContextC(ctx)
@@ -54,6 +56,11 @@ func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Com
 		err = cmdline.AsUsage(cmd, err)
 	}
 	return err
+}
+
+// asksForCompletions reports whether an argument is one of the hidden commands that completion scripts run.
+func asksForCompletions(arg string) bool {
+	return arg == cobra.ShellCompRequestCmd || arg == cobra.ShellCompNoDescRequestCmd
 }
 
 // helpWriter records the write error that cobra ignores when it prints help.

@@ -34,6 +34,8 @@ type App struct {
 	Open    func(context.Context, *App) (*client.Client, error) // connects for object operations
 	// LabDaemons returns the actual state of the cluster's processes if it is a lab, and otherwise nil. It may be nil.
 	LabDaemons func() []view.Daemon
+	// SkipCompletions is set if the command line is known not to be a shell's request for completions.
+	SkipCompletions bool
 
 	CleansUp      atomic.Bool // set if the command cleans up after an interrupt, so the process must not exit early
 	BreaksCluster atomic.Bool // set if the command injects faults, which it undoes after an interrupt

@@ -128,3 +128,14 @@ func completeCaps(args []string) ([]string, cobra.ShellCompDirective) {
 	}
 	return words, cobra.ShellCompDirectiveNoFileComp
 }
+
+// CompleteFlag makes the shell complete the values of one of cmd's flags, unless SkipCompletions is set. Cobra keeps
+// these functions in a global map, so a process that runs many commands would otherwise never free any of them.
+func (a *App) CompleteFlag(cmd *cobra.Command, name string, complete cobra.CompletionFunc) {
+	if a.SkipCompletions {
+		return
+	}
+	if err := cmd.RegisterFlagCompletionFunc(name, complete); err != nil {
+		panic(err) // there is no such flag
+	}
+}

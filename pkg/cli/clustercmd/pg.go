@@ -88,8 +88,8 @@ func pgListCommand(a *app.App) *cobra.Command {
 	cmd.Flags().StringVar(&osd, "osd", "", "show only PGs that this `OSD` holds or should hold")
 	cmd.Flags().StringVar(&state, "state", "", "show only PGs in one of these `STATES`, such as peering,down")
 	cmd.MarkFlagsMutuallyExclusive("osd", "primary")
-	_ = cmd.RegisterFlagCompletionFunc("pool", a.CompletePools)
-	_ = cmd.RegisterFlagCompletionFunc("osd", a.CompleteOSDs)
+	a.CompleteFlag(cmd, "pool", a.CompletePools)
+	a.CompleteFlag(cmd, "osd", a.CompleteOSDs)
 	return app.AddWatch(cmd)
 }
 

@@ -63,8 +63,7 @@ contents are never shown.`
 	cmd.Flags().StringSliceVar(&f.types, "type", nil, "show only messages of this `TYPE`, such as write; may be repeated")
 	cmd.Flags().StringVar(&f.pg, "pg", "", "show only messages about this `PG`, such as 1.3")
 	cmd.Flags().StringVar(&f.object, "object", "", "show only messages about this object: `POOL/NAME`, or just NAME for any pool")
-	// Registration fails only for an unknown flag, so the error can be ignored.
-	_ = cmd.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(tapTypes(), cobra.ShellCompDirectiveNoFileComp))
+	a.CompleteFlag(cmd, "type", cobra.FixedCompletions(tapTypes(), cobra.ShellCompDirectiveNoFileComp))
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
 		if strings.HasPrefix(begin, "m") {
 			return a.CompleteMons(cmd, args, begin)

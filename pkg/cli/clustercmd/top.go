@@ -53,7 +53,7 @@ On a terminal, the display is refreshed every second until you press Ctrl-C. Wit
 	cmd.Flags().StringVar(&pool, "pool", "", "show only this `POOL`")
 	cmd.Flags().IntVar(&limit, "limit", 10, "show at most `N` entries in each list")
 	cmd.Flags().BoolVar(&once, "once", false, "print the result once, even on a terminal")
-	_ = cmd.RegisterFlagCompletionFunc("pool", a.CompletePools) // fails only if the flag does not exist
+	a.CompleteFlag(cmd, "pool", a.CompletePools)
 	return app.AddWatch(cmd)
 }
 

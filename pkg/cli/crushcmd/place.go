@@ -51,7 +51,7 @@ func placePGsCommand(a *app.App) *cobra.Command {
 	}
 	maps.Add(cmd)
 	cmd.Flags().StringVar(&pool, "pool", "", "show only this `POOL`, by name or id")
-	_ = cmd.RegisterFlagCompletionFunc("pool", mapinput.CompletePoolsOf(a, &maps))
+	a.CompleteFlag(cmd, "pool", mapinput.CompletePoolsOf(a, &maps))
 	return cmd
 }
 
@@ -155,7 +155,7 @@ func placeObjectCommand(a *app.App) *cobra.Command {
 	}
 	maps.Add(cmd)
 	cmd.Flags().StringVar(&pool, "pool", "", "`POOL` that holds the objects, by name or id")
-	_ = cmd.RegisterFlagCompletionFunc("pool", mapinput.CompletePoolsOf(a, &maps))
+	a.CompleteFlag(cmd, "pool", mapinput.CompletePoolsOf(a, &maps))
 	addObjectFlags(cmd, &namespace, &key)
 	return cmd
 }

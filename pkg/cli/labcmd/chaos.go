@@ -135,7 +135,7 @@ Exit codes:
 	f.BoolVar(&yes, "yes", false, "do not ask before disturbing a running cluster")
 	f.BoolVar(&verbose, "verbose", false, verboseUsage)
 	f.BoolVar(&p.Keep, "keep", false, "also keep the cluster's data in that directory")
-	_ = cmd.RegisterFlagCompletionFunc("target", cobra.FixedCompletions(allTargets(), cobra.ShellCompDirectiveNoFileComp))
+	a.CompleteFlag(cmd, "target", cobra.FixedCompletions(allTargets(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 

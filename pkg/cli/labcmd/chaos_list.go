@@ -46,7 +46,7 @@ func chaosListCommand(a *app.App) *cobra.Command {
 		return a.Print(list)
 	})
 	cmd.Flags().StringVar(&target, "target", target, targetUsage)
-	_ = cmd.RegisterFlagCompletionFunc("target", cobra.FixedCompletions(allTargets(), cobra.ShellCompDirectiveNoFileComp))
+	a.CompleteFlag(cmd, "target", cobra.FixedCompletions(allTargets(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 

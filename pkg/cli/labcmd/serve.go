@@ -84,8 +84,7 @@ func serveCommand(a *app.App) *cobra.Command {
 	cmd.Flags().StringVar(&act, "act", "", "`ACTIONS` that the web UI allows: none, operator (such as marking OSDs out) or faults (also inject faults into a lab) (default faults for a lab, otherwise none)")
 	cmd.Flags().StringArrayVar(&hosts, "allow-host", nil, "also serve the web UI under this host `NAME`, such as a proxy's; may be repeated")
 	cmd.Flags().Bool("course", false, "also serve the course, whose simulated clusters run on this machine (default $"+courseVariable+", or else true for a lab)")
-	// Registration fails only for an unknown flag, so the error can be ignored.
-	_ = cmd.RegisterFlagCompletionFunc("act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
+	a.CompleteFlag(cmd, "act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 

@@ -89,7 +89,7 @@ is unfinished, and gives lower bounds (≥). The exit code is 1 if any run faile
 	flags.StringArrayVar(&f.policy.files, "policy-file", nil, "another file or directory `PATH` that the policies depend on; may be repeated")
 	f.maps.add(cmd)
 	targets := cobra.FixedCompletions([]string{scenario.Sim, scenario.Lab}, cobra.ShellCompDirectiveNoFileComp)
-	_ = cmd.RegisterFlagCompletionFunc("target", targets) // fails only for an unknown flag
+	a.CompleteFlag(cmd, "target", targets)
 	return cmd
 }
 

@@ -49,7 +49,7 @@ func simSearchCommand(a *app.App) *cobra.Command {
 			return simSearch(cmd.Context(), a, &f, o, last, jobs, during)
 		},
 	}
-	f.add(cmd)
+	f.add(a, cmd)
 	cmd.Long += "\n\nAn interrupted search reports the runs that have finished. The exit code is 1 if any run has violations."
 	cmd.Flags().StringVar(&seeds, "seeds", "", "range of `SEEDS`, such as 1-1000; an open range such as 1- runs for the duration of --for")
 	cmd.Flags().DurationVar(&during, "for", 0, "start no new runs after this `duration`, such as 2h (default no limit)")

@@ -41,7 +41,7 @@ func simShrinkCommand(a *app.App) *cobra.Command {
 			return simShrink(cmd.Context(), a, o, &f, max(1, jobs))
 		},
 	}
-	f.add(cmd)
+	f.add(a, cmd)
 	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices")
 	cmd.Flags().IntVarP(&jobs, "jobs", "j", runtime.GOMAXPROCS(0), "`number` of concurrent runs; does not affect the result")
 	return cmd

@@ -51,7 +51,7 @@ func Command(a *app.App) *cobra.Command {
 	)
 }
 
-func (f *simFlags) add(cmd *cobra.Command) {
+func (f *simFlags) add(a *app.App, cmd *cobra.Command) {
 	cmd.Long = cmd.Short + ". A seed gives the same run on every machine."
 	cmd.Flags().StringVar(&f.scenario, "scenario", "", "scenario to run, as a `FILE|NAME`; zeph sim scenarios lists the names")
 	cmd.Flags().IntVar(&f.mons, "mons", 0, "`number` of monitors")
@@ -76,9 +76,9 @@ func (f *simFlags) add(cmd *cobra.Command) {
 	for _, e := range scenario.Ends {
 		ends = append(ends, string(e))
 	}
-	_ = cmd.RegisterFlagCompletionFunc("scenario", CompleteScenarios) // fails only for an unknown flag
-	_ = cmd.RegisterFlagCompletionFunc("faults", words(scenario.KindLabels()))
-	_ = cmd.RegisterFlagCompletionFunc("end", words(ends))
+	a.CompleteFlag(cmd, "scenario", CompleteScenarios)
+	a.CompleteFlag(cmd, "faults", words(scenario.KindLabels()))
+	a.CompleteFlag(cmd, "end", words(ends))
 }
 
 // simOptions validates the flags and converts them to run options.
@@ -206,7 +206,7 @@ func simRunCommand(a *app.App) *cobra.Command {
 			return simRun(cmd.Context(), a, o, &f, &trace, &page, story)
 		},
 	}
-	f.add(cmd)
+	f.add(a, cmd)
 	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices and, without a scenario, every value that no flag sets")
 	f.maps.add(cmd)
 	trace.add(cmd)

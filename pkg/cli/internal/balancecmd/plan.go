@@ -82,7 +82,7 @@ func (f *planFlags) addPools(a *app.App, cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.pools, "pool", nil, "move only PGs of this `POOL`; may be repeated")
 	cmd.Flags().StringArrayVar(&f.skipPools, "skip-pool", nil, "move no PGs of this `POOL`; may be repeated")
 	for _, name := range []string{"pool", "skip-pool"} {
-		_ = cmd.RegisterFlagCompletionFunc(name, mapinput.CompletePoolsOf(a, &f.maps)) // fails only for an unknown flag
+		a.CompleteFlag(cmd, name, mapinput.CompletePoolsOf(a, &f.maps))
 	}
 }
 
