@@ -4,6 +4,14 @@ TRIMPATH = -trimpath
 TEST_BIN = bin/test
 VCS      = $(shell git status >/dev/null 2>&1 && echo true || echo false)
 
+# Go compiles every package again for each set of compiler flags, so the build, the demo and the suites all use these.
+# Only debuggers read debug information. With few CPUs, one package on each keeps them all busy, and the compiler is
+# faster if it needs no locks (-c=1). Flags for single packages do not pay, because go test is slow to match patterns.
+GCFLAGS := -dwarf=false$(if $(filter 1 2 3 4,$(shell getconf _NPROCESSORS_ONLN)), -c=1)
+# Only the compiler and the linker get GOGC, because it would switch off the heap tuning of the daemons under test.
+QUICK = '-gcflags=all=$(GCFLAGS)' '-toolexec=env GOGC=400'
+BUILD = GOFLAGS="$(QUICK) $$(go env GOFLAGS)" go build
+
 # HELP prints the targets by section, up to the line that matches $(1).
 HELP = awk -F ':.*\#\# ' '/$(1)/ { exit } /^\#\#@ / { printf "%s%s\n", n++ ? "\n" : "", substr($$0, 5) } \
 	/^[a-z0-9-]+:.*\#\# / { printf "  make %-22s %s\n", $$1, $$2 }' Makefile
@@ -17,25 +25,23 @@ help-all: ## list all targets: packages, single checks, soak tests and benchmark
 	@$(call HELP,^.PHONY)
 
 demo: build ## store files on a local cluster, inject faults, and verify every byte (SIZE=1G, ARGS=directory)
-	@go build -buildvcs=false -o bin/demo ./scripts/demo
+	@$(BUILD) -buildvcs=false -o bin/demo ./scripts/demo
 	@bin/demo $(ARGS)
 
 build: ## build zeph, zeph-mon and zeph-osd into bin/
-	@go build -buildvcs=$(VCS) -o bin/zeph ./cmd/client
-	@go build -buildvcs=$(VCS) -o bin/zeph-mon ./cmd/mon
-	@go build -buildvcs=$(VCS) -o bin/zeph-osd ./cmd/osd
+	@$(BUILD) -buildvcs=$(VCS) -o bin/zeph ./cmd/client
+	@$(BUILD) -buildvcs=$(VCS) -o bin/zeph-mon ./cmd/mon
+	@$(BUILD) -buildvcs=$(VCS) -o bin/zeph-osd ./cmd/osd
 
 s3: ## build the S3 gateway, zeph-s3, into bin/
-	@cd gateway/s3 && go build -buildvcs=$(VCS) -o ../../bin/zeph-s3 ./cmd/zeph-s3
+	@cd gateway/s3 && $(BUILD) -buildvcs=$(VCS) -o ../../bin/zeph-s3 ./cmd/zeph-s3
 
-# Go compiles every package again for each set of compiler flags, so the suites set none, and share the build cache
-# with make build, go test and editors. For the same reason, the image that the tests try is built without -trimpath.
-# Only the tools get GOGC, because it would switch off the heap tuning of the daemons under test.
+# The image that the tests try is built without -trimpath, so that it shares their packages.
 SUITES = test-binaries test lint test-ci test-all page-test metrics-test
-$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false '-toolexec=env GOGC=400'
+$(SUITES): export GOFLAGS := $(QUICK) $(GOFLAGS) -buildvcs=false
 $(SUITES): TRIMPATH =
 $(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/$(TEST_BIN)
-lint build s3 image-binaries: export GOGC := 400
+lint image-binaries: export GOGC := 400
 
 # Go's test cache does not see the binaries that a test starts, but it sees their hashes in the environment; see
 # internal/programs. The binaries have no commit stamp, so that a commit does not change them.
@@ -307,15 +313,15 @@ soak-crush: ## compare with Ceph's crushtool on many random maps
 	@go run ./test/crush-diff
 
 soak-heartbeat: build ## run ten minutes of full load, in which no OSD may be marked down
-	@go build -buildvcs=false -o bin/soak-heartbeat ./test/soak-heartbeat
+	@$(BUILD) -buildvcs=false -o bin/soak-heartbeat ./test/soak-heartbeat
 	@bin/soak-heartbeat $(ARGS)
 
 soak-watch: build ## measure watch and notify on real processes, and kill the primary 100 times
-	@go build -buildvcs=false -o bin/soak-watch ./test/soak-watch
+	@$(BUILD) -buildvcs=false -o bin/soak-watch ./test/soak-watch
 	@bin/soak-watch $(ARGS)
 
 soak-lab: build ## inject random faults into real processes, and check every reply
-	@go build -buildvcs=false -o bin/soak-lab ./test/soak-lab
+	@$(BUILD) -buildvcs=false -o bin/soak-lab ./test/soak-lab
 	@bin/soak-lab $(ARGS)
 
 soak-s3: ## crash and reconfigure S3 gateways, move their clocks, and compare the buckets with the replies (MINUTES=10)
@@ -343,35 +349,35 @@ bench: ## run the packages' Go benchmarks
 	@go test -run '^$$' -bench . -benchmem ./...
 
 bench-release: build ## compare this tree's speed with the last release, in pairs of runs (ARGS="-against 0.7.0")
-	@cd bench && go build -buildvcs=false -o ../bin/bench-release ./release
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-release ./release
 	@bin/bench-release $(ARGS)
 
 bench-ceph: build ## compare with a real Ceph on this machine; see bench/ceph/README.md
-	@cd bench && go build -buildvcs=false -o ../bin/bench-ceph ./ceph
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-ceph ./ceph
 	@bin/bench-ceph $(ARGS)
 
 bench-s3: build s3 ## compare the S3 gateway with MinIO and Ceph's radosgw on this machine; see bench/README.md
-	@cd bench && go build -buildvcs=false -o ../bin/bench-ceph ./ceph
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-ceph ./ceph
 	@go test -C gateway/s3 -c -o ../../bin/bench-s3 ./clienttest
 	@bench/s3.sh $(ARGS)
 
 bench-growth: build ## measure how speed, memory and CPU scale with clients, OSDs, PGs and objects (ARGS=-quick)
-	@cd bench && go build -buildvcs=false -o ../bin/bench-growth ./growth
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-growth ./growth
 	@bin/bench-growth $(ARGS)
 
 bench-failure: build ## measure how long clients wait when daemons are killed, paused or partitioned, or disks hang
-	@cd bench && go build -buildvcs=false -o ../bin/bench-failure ./failure
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-failure ./failure
 	@bin/bench-failure $(ARGS)
 
 bench-crowd: build ## measure how fast thousands of clients connect at once (ARGS="-clients 3000")
-	@cd bench && go build -buildvcs=false -o ../bin/bench-crowd ./crowd
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-crowd ./crowd
 	@bin/bench-crowd $(ARGS)
 
 bench-restic: build ## measure what restic stores for successive backups of 1 GiB
 	@bench/restic.sh
 
 bench-model: build ## compare the simulator's predictions with a lab, on twenty workloads from a seed
-	@go build -buildvcs=false -o bin/bench-model ./pkg/cli/internal/benchmodel
+	@$(BUILD) -buildvcs=false -o bin/bench-model ./pkg/cli/internal/benchmodel
 	@bin/bench-model $(ARGS)
 
 check-durability: ## compare zeph durability with losses in the simulator (about 4 CPU minutes)

@@ -36,7 +36,14 @@ binary/3)
 	for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph "$2/$link"; done
 	;;
 plan/2) plan "$2" ;;
-build/* | list/*) run_go "$@" ;;
+build/*)
+	# These steps have enough packages for one on each CPU, and a compiler with one thread needs no locks.
+	shift
+	cpus=$(nproc)
+	export GOMAXPROCS=1
+	run_go build -p "$cpus" "$@"
+	;;
+list/*) run_go "$@" ;;
 *)
 	sed -n 's/^#   /usage: /p' "$0" >&2
 	exit 2
