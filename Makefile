@@ -180,7 +180,7 @@ bench-staticcheck: ## run staticcheck on the benchmarks
 	@$(BUILD_LINTERS) && cd bench && ../bin/lint/staticcheck ./...
 
 # These builds are thrown away, so they skip optimization.
-CROSS = go build -gcflags='all=-dwarf=false -N -l' -ldflags='-s -w' -o /dev/null
+CROSS = go build -gcflags='all=$(GCFLAGS) -N -l' -ldflags='-s -w' -o /dev/null
 
 darwin: ## compile for macOS
 	@GOOS=darwin GOARCH=arm64 $(CROSS) ./cmd/zeph ./zephtest
