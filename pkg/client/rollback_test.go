@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"zeph/internal/bubble"
 	"zeph/pkg/client"
@@ -46,7 +47,13 @@ func TestRollbackAtQuota(t *testing.T) {
 		defer reader.Wait()
 		defer stop()
 		reader.Go(func() {
-			for reading.Err() == nil {
+			// Virtual time does not pass while this loop runs, so it pauses in case the rollback waits for a timer.
+			// A rollback that does not wait is over long before the first pause.
+			const readsPerPause = 5000
+			for reads := 1; reading.Err() == nil; reads++ {
+				if reads%readsPerPause == 0 {
+					time.Sleep(time.Second)
+				}
 				s, err := p.State(ctx, "index", client.OmapRange{After: fmt.Sprint(rows - 2)})
 				if err != nil || len(s.Omap[0].Rows) != 1 || len(s.Xattrs) != 1 {
 					t.Errorf("a reader sees the attributes %v and the entries %v: %v", slices.Collect(maps.Keys(s.Xattrs)), s.Omap, err)
