@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -79,7 +80,9 @@ func (s *summary) take(e event) {
 	case "start", "run":
 		s.begin(e)
 	case "output":
-		if t := s.running[e.Package][e.Test]; t != nil && !strings.HasPrefix(e.Output, "=== ") {
+		// go test attributes the stacks of a crash to the last test that printed anything, which may have ended.
+		t := cmp.Or(s.running[e.Package][e.Test], s.running[e.Package][""])
+		if t != nil && !strings.HasPrefix(e.Output, "=== ") {
 			t.output.WriteString(e.Output)
 		}
 	case "pause", "cont":

@@ -55,6 +55,12 @@ func TestSummary(t *testing.T) {
 			says:   []string{"leaked"},
 		},
 		{
+			name:   "a crash after the last test that ended",
+			events: stream("start", "run A", "run B", "pass B", "output B SIGQUIT: quit", "fail"),
+			counts: "1 passed, 1 failed, 0 skipped",
+			says:   []string{"SIGQUIT: quit", "did not end: p A"},
+		},
+		{
 			name: "a skipped test says why",
 			events: stream("start", "run A", "output A     a_test.go:7: no crushtool:\n", "output A     it is in ceph-base\n",
 				"output A --- SKIP: A\n", "skip A", "pass"),
