@@ -300,7 +300,12 @@ seconds: 7`),
 		was:     "backfill passed a clone whose corrupt key sorted into the next batch",
 		o:       Options{Seed: 10182, Mixed: true, Scenario: decaying(1)},
 		reaches: "pg backfill waits for a comparison of the replicas",
-		misses:  19,
+		instead: aimed(`
+cluster: {mons: 1, osds: 4, hosts: 4, pg_num: 1}
+settings: {osd_min_pg_log_entries: 8}
+workload: {writers: 2, readers: 1, objects: 16, think: 100ms}
+faults: [{kind: rot, every: 1s}, {kind: out, every: 2s}]
+seconds: 10`),
 	},
 	{
 		was:     "the source of a rollback was trimmed, because a later write hid that a member lacked the last slice",
