@@ -59,6 +59,8 @@ func TestComposeFile01(t *testing.T) {
 	}
 	client := file.Services["client"]
 	script = append(script,
+		// Health does not count the OSDs that have yet to register, so it can be good with only three of them.
+		"until [ $("+client.run("zeph", "osd", "ls")+" | grep -c up+in) -eq 6 ]; do sleep 0.1; done",
 		"until "+client.run("zeph", "health", "--check")+"; do sleep 0.1; done",
 		client.run("zeph", "pool", "create", "demo", "--pg-num", "8"),
 		"seq 1000 | "+client.run("zeph", "put", "demo/numbers", "-"),
