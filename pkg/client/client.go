@@ -140,8 +140,11 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w", err)
 	}
-	o := objecter.New(objecter.Config{Mons: mons, FSID: cfg.Cluster.FSID, Seed: world.NewSeed(), Timeout: cfg.Timeout,
-		RefuseQuota: cfg.RefuseQuota, Unreachable: cfg.Unreachable, NameCluster: true, Elastic: isElastic})
+	coreCfg := objecter.ShippedConfig()
+	coreCfg.Mons, coreCfg.FSID, coreCfg.Seed = mons, cfg.Cluster.FSID, world.NewSeed()
+	coreCfg.Timeout, coreCfg.Elastic = cfg.Timeout, isElastic
+	coreCfg.RefuseQuota, coreCfg.Unreachable = cfg.RefuseQuota, cfg.Unreachable
+	o := objecter.New(coreCfg)
 	run, stop := context.WithCancel(context.Background())
 	c.stop = stop
 	go func() {

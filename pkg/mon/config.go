@@ -52,6 +52,12 @@ type Config struct {
 	ClockTolerance time.Duration
 }
 
+// ShippedConfig returns the configuration of zeph-mon, to which the caller adds the monitor's identity. The simulator
+// starts from this too, so features are turned on here and not in the daemon. The values may change in any release.
+func ShippedConfig() Config {
+	return Config{TunePlacement: true, Archive: true, Logins: true, FindsStrays: true, PrimesTemps: true}
+}
+
 // Validate checks the configuration and returns all errors found.
 func (c *Config) Validate() error {
 	var errs []error

@@ -148,12 +148,13 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	if err := s.checkLoopback(ctx, m); err != nil {
 		s.Logger(stderr).Warn(err.Error())
 	}
-	cfg := mon.Config{
-		Name: s.name, FSID: cluster.FSID, Seed: world.NewSeed(), Mons: mons(cluster), Settings: keys.settings, Store: id.store, Joins: id.joins,
-		Auth: keys.core, Archive: true, Logins: true, Software: daemon.Software("zeph-mon"), Deployment: s.deployment,
-		TunePlacement: !s.plainCrush,
-		FindsStrays:   true,
-		PrimesTemps:   true,
+	cfg := mon.ShippedConfig()
+	cfg.Name, cfg.FSID, cfg.Seed = s.name, cluster.FSID, world.NewSeed()
+	cfg.Mons, cfg.Store, cfg.Joins = mons(cluster), id.store, id.joins
+	cfg.Auth, cfg.Settings = keys.core, keys.settings
+	cfg.Software, cfg.Deployment = daemon.Software("zeph-mon"), s.deployment
+	if s.plainCrush {
+		cfg.TunePlacement = false
 	}
 	if err := cfg.Validate(); err != nil {
 		return fmt.Errorf("cluster file %s: %w", s.Cluster, err)

@@ -48,6 +48,10 @@ type Config struct {
 	Atlas *placement.Atlas
 }
 
+// ShippedConfig returns the configuration of the client library, to which the caller adds the cluster and the user's
+// options. The simulator starts from this too. The values may change in any release.
+func ShippedConfig() Config { return Config{NameCluster: true} }
+
 // Validate returns all errors in the configuration.
 func (c *Config) Validate() error {
 	var errs []error

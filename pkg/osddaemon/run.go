@@ -153,7 +153,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		log.Warn("the store's index was corrupt and has been repaired: check the disk", "count", n)
 	}
 	software := daemon.Software("zeph-osd")
-	messageBytes, _ := memoryBudget(daemon.Memory())
+	messageBytes, _ := osd.MemoryBudget(daemon.Memory())
 	serving, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	booting, endBoot := context.WithCancel(serving)
@@ -234,43 +234,23 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	return context.Cause(serving)
 }
 
-// idleRecoveryDepth is the number of small objects that a PG recovers concurrently at full speed. At this depth,
-// a disk spends more time writing the objects than syncing.
-const idleRecoveryDepth = 512
-
-// recoveryBytes limits a PG's large transfers in flight. By default an OSD receives them for four PGs at once, and
-// holds them in memory until they are durable.
-const recoveryBytes = 16 << 20
-
 // core builds the OSD's core.
 func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, w *world.World, st *disk.Store, hasKey bool) (*osd.Core, error) {
-	_, shardBytes := memoryBudget(daemon.Memory())
-	cfg := osd.Config{
-		ID: osdmap.OSDID(s.id), FSID: cluster.FSID, Seed: world.NewSeed(),
-		Mons: mons, MonmapVersion: known, Addrs: w.Addrs(), HasKey: hasKey,
-		Location: s.crushLocation(), Weight: s.crushWeight(st.Stats().Size), ZeroWeight: s.hasZeroWeight(), Class: s.class,
-		Host: hostname(), Software: daemon.Software("zeph-osd"), Moved: st.Moved(), Started: s.started,
-		ShardBytes: uint64(shardBytes), Buffer: buffers.Get, ARM64: runtime.GOARCH == "arm64", VolumeID: st.VolumeID(),
-	}
-	cfg.LogBytes, cfg.MaxPGs = logBudget(uint64(daemon.Memory()))
+	cfg := osd.ShippedConfig(daemon.Memory())
+	cfg.ID, cfg.FSID, cfg.Seed = osdmap.OSDID(s.id), cluster.FSID, world.NewSeed()
+	cfg.Mons, cfg.MonmapVersion = mons, known
+	cfg.Addrs, cfg.HasKey = w.Addrs(), hasKey
+	cfg.Location, cfg.Class = s.crushLocation(), s.class
+	cfg.Weight, cfg.ZeroWeight = s.crushWeight(st.Stats().Size), s.hasZeroWeight()
+	cfg.Host, cfg.Software, cfg.Started = hostname(), daemon.Software("zeph-osd"), s.started
+	cfg.Moved, cfg.VolumeID = st.Moved(), st.VolumeID()
+	cfg.ARM64 = runtime.GOARCH == "arm64"
+	cfg.Buffer = buffers.Get
 	for _, n := range st.Orphans() {
 		cfg.Orphans = append(cfg.Orphans, wire.Orphans(n))
 	}
-	cfg.Settings.PG.IdleDepth, cfg.Settings.PG.Bundles = idleRecoveryDepth, true
-	cfg.Settings.PG.TransferBytes = recoveryBytes
 	if err := cfg.Validate(); err != nil {
 		return nil, daemon.Usage(err)
 	}
 	return osd.New(cfg), nil
-}
-
-// memoryBudget returns how many bytes the OSD may hold for messages and for shards, given the process's memory limit,
-// which is 0 if unknown. Together they get only a third of that limit, because Go's garbage collector lets the heap
-// grow to twice the live data. The cap exists because more buffering does not improve any disk's throughput.
-func memoryBudget(limit int64) (messages, shards int64) {
-	budget := int64(160 << 20)
-	if limit > 0 {
-		budget = min(max(limit/3, 20<<20), 320<<20)
-	}
-	return budget - budget/5, budget / 5
 }

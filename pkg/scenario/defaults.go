@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Fill sets every unset value to its default. Cluster settings default to the values of a new cluster.
+// Fill sets every unset value to its default. Cluster settings default to the values of a new cluster, except that
+// a down OSD stays in for longer.
 func (s *Scenario) Fill() {
 	s.Mons = cmp.Or(s.Mons, 3)
 	s.OSDs = cmp.Or(s.OSDs, len(s.OSDHosts), 5)

@@ -18,10 +18,10 @@ func TestFinalChecksRaiseNoFalseAlarm(t *testing.T) {
 		"a distant watcher's backlog": {Seed: 94105, Scenario: read("../../test/soak-sim/zones.yaml")},
 		"a resend after a new ticket": {Seed: 84105, Scenario: read("testdata/mutants/tenants.yaml"), Seconds: 6, Faults: faults},
 	} {
-		o.Mixed, o.Quiet = true, true
+		o.Mixed, o.LegacyMix, o.Quiet = true, true, true
 		o.upgrade()
 		s := o.settings()
-		s.logBytes, s.primesTemps = nil, false // they were recorded without
+		s.logBytes, s.cores.mon.PrimesTemps = nil, false // they were recorded without
 		run := newRunning(s, o)
 		for _, v := range run.Finish().Violations {
 			t.Errorf("%s: %v", name, v)
@@ -36,6 +36,6 @@ func TestMistakesWithFullDisks(t *testing.T) {
 	t.Parallel()
 	faults := slices.Concat(mistakes, strings.Fields("full long-outage crash backlog"))
 	for _, seed := range []uint64{1016, 1131} {
-		mustPass(t, Options{Seed: seed, PGs: 2, Seconds: 8, Faults: faults, Mixed: true, Quiet: true})
+		mustPass(t, Options{Seed: seed, PGs: 2, Seconds: 8, Faults: faults, Mixed: true, LegacyMix: true, Quiet: true})
 	}
 }

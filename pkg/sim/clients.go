@@ -81,8 +81,7 @@ func (cs *clientSet) add(name string, hints bool) *client {
 		Entity: "client." + name,
 		Hints:  hints,
 		Make: func(s Start) (core.Core, []core.Event) {
-			return objecter.New(objecter.Config{Mons: cs.c.dests, FSID: cs.c.fsid, Seed: s.Seed,
-				Timeout: 10 * time.Second, Silence: cl.silence, Atlas: cs.c.atlas}), nil
+			return objecter.New(cs.c.clientConfig(cl.silence, s)), nil
 		},
 		CarryOut: cl.execute,
 		Identity: cs.c.cfg.identityOf("client." + name),

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"zeph/pkg/core"
@@ -28,9 +27,9 @@ type settings struct {
 	Luck  uint64
 	PG    pg.Settings
 
-	primesTemps bool // see mon.Config
+	cores coreConfigs
 
-	logBytes  map[int]uint64 // log budgets, by OSD; see osd.Config
+	logBytes  map[int]uint64 // log budgets that replace the one in cores, by OSD
 	openEnded bool           // Seconds is only an estimate; see scenario.Scenario.PlannedSeconds
 	keepsOut  bool           // OSDs that are out stay out at the end, if the cluster is clean without them
 }
@@ -144,11 +143,7 @@ func (c *Cluster) addMon(i int) {
 		Member: mon.MemberID(m.Name, m.Store),
 		Hints:  true,
 		Make: func(s Start) (core.Core, []core.Event) {
-			return mon.New(mon.Config{
-				Name: m.Name, FSID: c.fsid, Seed: s.Seed, Mons: c.monList, Settings: c.cfg.monSettings(),
-				Auth: c.monAuth(), ClockTolerance: c.clockTolerance(), Reports: c.reportsAddr(m.Name),
-				PrimesTemps: c.cfg.primesTemps,
-			}), nil
+			return mon.New(c.monConfig(m.Name, s)), nil
 		},
 		Identity: c.cfg.identityOf("mon." + m.Name),
 	}))
@@ -198,25 +193,7 @@ func (c *Cluster) osdSpec(id int) Spec {
 		Disk:   true,
 		Hints:  true,
 		Make: func(s Start) (core.Core, []core.Event) {
-			cfg := osd.Config{
-				ID: osdmap.OSDID(id), FSID: c.fsid, Seed: s.Seed, Mons: c.dests, Addrs: addrs,
-				Location: strings.Fields(c.location(id)), Weight: 1 << 16,
-				Settings: osd.Settings{HeartbeatInterval: c.cfg.Heartbeat, HeartbeatGrace: c.cfg.Grace, PG: c.cfg.PG},
-				Atlas:    c.atlas,
-				Rare:     c.countRareState,
-				Moved:    s.Moved,
-				Orphans:  c.orphans[id],
-				HasKey:   c.cfg.UsesKeys(),
-			}
-			cfg.LogBytes, cfg.MaxPGs = c.cfg.logBytes[id], c.maxPGs[id]
-			cfg.ZeroWeight = c.real != nil // only the map and its changes give an OSD data
-			if host := c.machines[id]; host != "" {
-				cfg.Host, cfg.Location = host, []string{"host=" + host}
-			}
-			if c.cfg.Hardware != nil {
-				cfg.ShardBytes, cfg.Buffer = shardMemory, c.osds[id].shardBuffer
-			}
-			return osd.New(cfg), nil
+			return osd.New(c.osdConfig(id, addrs, s)), nil
 		},
 		Identity: c.cfg.identityOf(name),
 	}

@@ -10,13 +10,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// These limits match the ones in zeph-osd.
+// These limits match the ones in package world, which the model replaces.
 const (
-	idleRecoveryDepth = 512
-	shardMemory       = 32 << 20 // for shards of erasure-coded objects
-	recoveryMemory    = 8 << 20  // for data that recovery has read but not yet sent
-	outboxBytes       = 96 << 20 // queued for one session
-	diskReaders       = 4        // reads that may wait for the disk at once
+	recoveryMemory = 8 << 20  // for data that recovery has read but not yet sent
+	outboxBytes    = 96 << 20 // queued for one session
+	diskReaders    = 4        // reads that may wait for the disk at once
 )
 
 // modeledTurnDelay is how long a core may take to notice an event, with hardware. The CPU's time per message covers the
@@ -45,7 +43,7 @@ type machine struct {
 
 // useHardware gives the run the settings of real daemons, on a network that adds nothing but the hardware's latency.
 func (s *settings) useHardware() {
-	s.PG.IdleDepth, s.PG.Bundles = idleRecoveryDepth, true
+	s.useShipped()
 	s.World.Latency, s.World.Jitter = max(1, s.Hardware.Latency*3/4), max(1, s.Hardware.Latency/2)
 	s.World.EncodeMessages = false
 }

@@ -20,6 +20,7 @@ func TestLogBudget(t *testing.T) {
 			if !s.hasSmallLimits() {
 				s.PG.MinLog, s.PG.DegradedLog = 2, 1000
 			}
+			s.cores.osd.LogBytes = 0
 			s.logBytes = map[int]uint64{0: 1, 2: 10_000, int(seed % 5): 5000}
 			for _, v := range newRunning(s, o).Finish().Violations {
 				t.Error(v)

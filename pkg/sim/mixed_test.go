@@ -45,9 +45,12 @@ func TestMixedSettings(t *testing.T) {
 			for _, kind := range append([]string{"snap", "resize", "balance", "contend", "lag"}, mistakes...) {
 				count(kind, s.hasFault(kind))
 			}
+			count("log budget", s.logBudget(0) > 0)
+			count("primed pg_temp", s.cores.mon.PrimesTemps)
+			if seed%everythingEvery == 0 && (!s.cores.mon.PrimesTemps || s.logBudget(0) == 0) {
+				t.Errorf("%s should have every feature", replayCommand(&o))
+			}
 			count("all", all)
-			count("log budget", s.logBytes != nil)
-			count("primed pg_temp", s.primesTemps)
 			count("slow-link", s.hasFault("slow-link"))
 			count("clock-leap", s.hasFault("clock-leap"))
 		}

@@ -36,7 +36,11 @@ type Options struct {
 	// Mixed lets the seed add features to the run, alone and together: fast recovery, an erasure pool, snapshots, PG
 	// splits, the balancer, watchers, partial writes, late replies, contending clients, and the operator's mistakes.
 	// Every eighth seed gets all of them. Some of the other seeds get clocks that are wrong by years, or a slow link.
+	// About a third of all seeds configure the cores as the daemons do.
 	Mixed bool
+	// LegacyMix makes Mixed choose as it did up to release 0.10, which keeps the runs of recorded seeds. No seed then
+	// has the daemons' configuration, and those with every feature neither prime pg_temp nor have log budgets.
+	LegacyMix bool
 	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
 	// planned faults and operations.
 	Luck    uint64
@@ -89,11 +93,14 @@ func (o *Options) settings() settings {
 	if o.Mixed {
 		features.addFeatures(&s)
 	}
-	s.scaleLimits(o)
-	s.referSmallReads(o)
 	if s.Hardware != nil {
 		s.useHardware()
 	}
+	s.scaleLimits(o)
+	if o.Mixed {
+		features.pickCores(&s, o.LegacyMix)
+	}
+	s.referSmallReads(o)
 	if s.IsExperiment() && s.Seconds == 0 {
 		s.Seconds, s.openEnded = s.PlannedSeconds(), true
 	}
@@ -107,6 +114,9 @@ func (o *Options) settings() settings {
 func (o *Options) Validate() error {
 	if o.Scenario != nil && len(o.Erasure) > 0 {
 		return errors.New("erasure codes cannot be combined with a scenario; set cluster.k in the scenario instead")
+	}
+	if o.LegacyMix && !o.Mixed {
+		return errors.New("the legacy mix applies only to mixed runs; add --mixed")
 	}
 	if o.Snapshots && len(o.Erasure) > 0 {
 		return errors.New("erasure pools have no snapshots")

@@ -80,6 +80,9 @@ func replayCommand(o *Options) string {
 			text += flag
 		}
 	}
+	if o.LegacyMix {
+		text += " --legacy-mix"
+	}
 	if o.End != "" {
 		text += " --end " + string(o.End)
 	}

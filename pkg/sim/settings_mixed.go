@@ -90,10 +90,22 @@ func (m mix) addFeatures(s *settings) {
 	if !m.everything && s.Steps == nil && core.RandFor(s.Seed, "draw/throttle").IntN(100) < 20 {
 		s.addFault("slow-link", 3*every)
 	}
-	if r := core.RandFor(s.Seed, "draw/log-budget"); !m.everything && r.IntN(100) < 50 {
+}
+
+// pickCores chooses the configuration of the cores. About a third of the seeds run what ships, and the others vary it.
+// For isLegacy, see Options.LegacyMix.
+func (m mix) pickCores(s *settings, isLegacy bool) {
+	if isLegacy && m.everything {
+		return
+	}
+	if !isLegacy && !s.hasSmallLimits() && core.RandFor(s.Seed, "draw/shipped").IntN(100) < 40 {
+		s.useShipped()
+		return
+	}
+	if r := core.RandFor(s.Seed, "draw/log-budget"); r.IntN(100) < 50 || m.everything {
 		s.addLogBudgets(r)
 	}
-	s.primesTemps = !m.everything && core.RandFor(s.Seed, "draw/prime").IntN(100) < 70
+	s.cores.mon.PrimesTemps = core.RandFor(s.Seed, "draw/prime").IntN(100) < 70 || m.everything
 }
 
 // addLogBudgets gives each OSD a log budget, as zeph-osd does. Most are so small that they limit the short logs of a
@@ -125,5 +137,5 @@ func (s *settings) addFault(kind string, every time.Duration) {
 	}
 }
 
-// recoverFast makes the OSDs recover as zeph-osd does.
+// recoverFast makes the OSDs recover as zeph-osd does, but at a depth that the few objects of a run can fill.
 func (s *settings) recoverFast() { s.PG.Bundles, s.PG.IdleDepth = true, 16 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/internal/testenv"
+	"zeph/pkg/osd"
 	"zeph/pkg/scenario"
 )
 
@@ -43,11 +44,14 @@ func within(t *testing.T, what string, got, want time.Duration, share float64) {
 // active, so recovery is not throttled.
 func TestRecoveryTakesBytesOverRate(t *testing.T) {
 	t.Parallel()
+	// A hard disk writes 180 MB/s, and syncs twice for each batch, which holds what one PG may have in flight.
+	batch := float64(osd.ShippedConfig(0).Settings.PG.TransferBytes)
+	hddRate := batch / (batch/180e6 + 2*0.008)
 	for _, c := range []struct {
 		name, pool, data, slow, bottleneck string
 		rate                               float64
 	}{
-		{"disk", "size: 3", "400, size: 4MiB", "osd: 3, disk: hdd", "osd.3 disk", 180e6},
+		{"disk", "size: 3", "400, size: 4MiB", "osd: 3, disk: hdd", "osd.3 disk", hddRate},
 		{"card", "size: 3", "400, size: 4MiB", "host: h3, nic: 1Gbit/s", "h3 nic in", 125e6},
 		{"uplink", "size: 3", "400, size: 1MiB", "rack: r3, uplink: 400Mbit/s", "r3 uplink in", 50e6},
 		{"bundles", "size: 3", "3000, size: 16000", "host: h3, nic: 100Mbit/s", "h3 nic in", 12.5e6},

@@ -31,7 +31,7 @@ type simFlags struct {
 	mons, osds, pgs, seconds int
 	faults, erasure          []string
 	snapshots, fastRecovery  bool
-	mixed                    bool
+	mixed, legacyMix         bool
 	end                      string
 	plan                     simPlan
 	policy                   policyFlags // only for zeph sim run
@@ -66,6 +66,7 @@ func (f *simFlags) add(a *app.App, cmd *cobra.Command) {
 		"recover as zeph-osd does: in bundles, and as fast as the clients allow")
 	cmd.Flags().BoolVar(&f.mixed, "mixed", false,
 		"let the seed add fast recovery, erasure pools, snapshots, splits, the balancer and watchers, alone and together")
+	cmd.Flags().BoolVar(&f.legacyMix, "legacy-mix", false, "with --mixed, choose settings as release 0.10 did, for recorded seeds")
 	f.plan.add(cmd.Flags())
 	words := func(of []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
@@ -90,6 +91,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 	}
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
 	o.Snapshots, o.FastRecovery, o.Mixed = f.snapshots, f.fastRecovery, f.mixed
+	o.LegacyMix = f.legacyMix
 	o.Open, o.Memory = tracefile.Open, daemon.AvailableMemory()
 	if err := f.maps.check(cmd); err != nil {
 		return o, cmdline.Usagef(cmd, "%w", err)
@@ -151,6 +153,9 @@ func (f *simFlags) replay(seed uint64) string {
 	}
 	if f.mixed {
 		b.WriteString(" --mixed")
+	}
+	if f.legacyMix {
+		b.WriteString(" --legacy-mix")
 	}
 	if f.erasure != nil {
 		fmt.Fprintf(b, " --erasure %s", strings.Join(f.erasure, ","))

@@ -40,7 +40,7 @@ type Study struct {
 const format = 1
 
 // revision is the current Study.Revision. Raise it in each release that changes what a run measures.
-const revision = 1
+const revision = 2
 
 // check validates the study's size and keys.
 func (s *Study) check() error {
