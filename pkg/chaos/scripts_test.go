@@ -125,7 +125,8 @@ func expectOutput(args, pattern string) func(t *testing.T, clone, name string) {
 	}
 }
 
-func checkScenarioScript(t *testing.T, clone, name, target string) {
+// checkScenarioScript runs a script that holds a scenario, and returns the run's directory.
+func checkScenarioScript(t *testing.T, clone, name, target string) string {
 	dir := workDir(t, clone)
 	_, code := runScript(t, clone, dir, name, "--target "+target+" --seed 1 --dir run")
 	run := filepath.Join(dir, "run")
@@ -133,6 +134,7 @@ func checkScenarioScript(t *testing.T, clone, name, target string) {
 		t.Errorf("exit code %d, but the report calls for %d", code, want)
 	}
 	checkRecord(t, run)
+	return run
 }
 
 // oneRunClock replaces date for hours.sh: time stands still until the first run has started, and is then up.
