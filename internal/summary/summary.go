@@ -185,6 +185,9 @@ func Faults(all []string) string {
 	return fmt.Sprintf("%s injected: %s.", Were(len(all), "fault"), List(kinds))
 }
 
+// FailedRequests returns a sentence about the requests that got an error or no reply.
+func FailedRequests(n int) string { return Count(n, "request") + " failed or timed out." }
+
 // Healed returns a sentence about the time from the end of the faults until every PG was clean.
 func Healed(after time.Duration) string {
 	return fmt.Sprintf("The cluster was healthy within %s of the end of the faults.", Seconds(after))

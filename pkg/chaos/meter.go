@@ -97,7 +97,7 @@ func (m *meter) follow(ctx context.Context, c *client.Client, minPause time.Dura
 			if p.degraded {
 				state.Degraded++
 			}
-			if !has("active") || has("wait") || has("laggy") {
+			if !status.Serves(pg.State) {
 				state.Unavailable++
 			}
 			state.Clean = state.Clean && clean

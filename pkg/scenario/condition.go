@@ -170,9 +170,9 @@ func HasWord(state, word string) bool { return slices.Contains(strings.Split(sta
 // Claim is an assertion about a whole run, which is checked when the run ends.
 //
 //	healthy within 30s                        every PG is active+clean this soon after the faults end
-//	available at least 99 %                   every PG is active for this share of the fault phase
-//	available at most 90 %                    the opposite: some PG must be inactive for the rest
-//	no gap over 2s                            no period with an inactive PG lasts longer than this
+//	available at least 99 %                   every PG serves clients for this share of the fault phase
+//	available at most 90 %                    the opposite: some PG must not serve for the rest
+//	no gap over 2s                            no period in which some PG does not serve lasts longer than this
 //	a gap over 2s                             the opposite: at least one does
 //	health says OSD_DOWN while osd.3 not up   zeph health reports the code at least once while the condition holds
 type Claim struct {
@@ -250,8 +250,8 @@ func (c Claim) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 type Outcome struct {
 	// time from the end of the faults until every PG was active+clean; negative if that never happened
 	Healing time.Duration
-	Active  Percent       // share of the fault phase in which every PG was active
-	Gap     time.Duration // longest period in which some PG was inactive
+	Active  Percent       // share of the fault phase in which every PG served clients
+	Gap     time.Duration // longest period in which some PG did not
 	Warned  bool          // the claim's health code was raised while its condition held
 }
 

@@ -12,6 +12,7 @@ import (
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/scenario"
+	"zeph/pkg/status"
 )
 
 const (
@@ -50,7 +51,9 @@ func (w *Wait) UnmarshalJSON(text []byte) error {
 func (v *Verdict) measureFaults(r *run) {
 	strikes := r.faultGroups()
 	delayed := slices.DeleteFunc(r.connectedOps(strikes), func(op *record.Op) bool { return op.End-op.Begin <= delayThreshold })
-	v.measureActive(r)
+	v.Active, v.InactiveGap = r.measureStates(func(state string) bool { return scenario.HasWord(state, "active") })
+	v.Serving = &Serving{}
+	v.Serving.Share, v.Serving.Gap = r.measureStates(status.Serves)
 	v.Heal = never
 	if r.Facts.Clean > 0 {
 		v.Heal = Wait(max(0, r.Facts.Clean-r.Facts.Undone))
@@ -138,15 +141,14 @@ func (v *Verdict) measureAvailability(r *run, spans []span) {
 	}
 }
 
-// measureActive measures the fraction of the fault phase in which every PG was active, and the longest period in which
-// some PG was not. The monitors learn PG states with a slight delay. A scenario's expectations are checked against
-// these figures.
-func (v *Verdict) measureActive(r *run) {
+// measureStates returns the fraction of the fault phase in which every PG was in a good state, and the longest period
+// in which some PG was not. The monitors learn PG states with a slight delay.
+func (r *run) measureStates(isGood func(state string) bool) (share float64, gap time.Duration) {
 	var lost, from time.Duration
 	broken := false
 	end := func(at time.Duration) {
 		if broken {
-			v.InactiveGap = max(v.InactiveGap, at-from)
+			gap = max(gap, at-from)
 			lost += min(at, r.Facts.FaultsEnd) - min(from, r.Facts.FaultsEnd)
 		}
 	}
@@ -157,7 +159,7 @@ func (v *Verdict) measureActive(r *run) {
 		}
 		now := false
 		for _, state := range s.PGs {
-			now = now || !scenario.HasWord(state, "active")
+			now = now || !isGood(state)
 		}
 		if now != broken {
 			end(s.At)
@@ -165,10 +167,10 @@ func (v *Verdict) measureActive(r *run) {
 		}
 	}
 	end(max(from, r.Facts.WorkloadEnd))
-	v.Active = 1
-	if r.Facts.FaultsEnd > 0 {
-		v.Active = 1 - lost.Seconds()/r.Facts.FaultsEnd.Seconds()
+	if r.Facts.FaultsEnd <= 0 {
+		return 1, gap
 	}
+	return 1 - lost.Seconds()/r.Facts.FaultsEnd.Seconds(), gap
 }
 
 // faultGroup is one or more faults with the same verb that started at the same moment.
@@ -362,15 +364,15 @@ func (s *faultGroup) isPeer(r *run, name string) bool {
 	return false
 }
 
-// checkClaims checks the scenario's expectations. Availability is measured by PG states, as in the simulator. Client
-// latencies are reported but not checked, because a client may have to wait for a lease even while all PGs are active.
+// checkClaims checks the scenario's expectations. Availability means that every PG serves, as in the simulator. Client
+// latencies are reported but not checked, because they also depend on the speed of the disks and of this machine.
 func (v *Verdict) checkClaims(r *run) {
 	for i := range r.Scenario.Expect {
 		c := &r.Scenario.Expect[i]
-		clients, active := scenario.Percent(v.Availability*100_00+0.5), scenario.Percent(v.Active*100_00+0.5)
-		shares := fmt.Sprintf("%v according to PG states; %v according to client waits", active, clients)
-		gaps := fmt.Sprintf("%s according to PG states; %s according to client waits", seconds(v.InactiveGap), seconds(v.ClientGap))
-		o := scenario.Outcome{Healing: time.Duration(v.Heal), Active: active, Gap: v.InactiveGap}
+		clients, serving := scenario.Percent(v.Availability*100_00+0.5), scenario.Percent(v.Serving.Share*100_00+0.5)
+		shares := fmt.Sprintf("%v according to PG states; %v according to client waits", serving, clients)
+		gaps := fmt.Sprintf("%s according to PG states; %s according to client waits", seconds(v.Serving.Gap), seconds(v.ClientGap))
+		o := scenario.Outcome{Healing: time.Duration(v.Heal), Active: serving, Gap: v.Serving.Gap}
 		actual := shares
 		switch c.Kind {
 		case scenario.Healthy:

@@ -54,12 +54,7 @@ func (r *Report) Text() string {
 	line("operations    %d in %.1f s, %.0f per second; %s acknowledged, %d unknown, %d failed without a change; %s",
 		v.Operations, f.FaultsEnd.Seconds(), v.Rate, units.CountText(v.Acked, "write"), v.Unknown, v.Unchanged,
 		units.CountText(v.Objects, "object"))
-	if v.InactiveGap > 0 {
-		line("available     every PG of %s was active %.2f %% of the time, longest gap %s",
-			pools, percent(v.Active), seconds(v.InactiveGap))
-	} else {
-		line("available     every PG of %s was active in every poll; polls can miss brief outages", pools)
-	}
+	line("available     every PG of %s %s", pools, v.availableText())
 	if v.ClientGap > 0 {
 		line("delays        no request was delayed by over %v for %.2f %% of the time; delays went on for up to %s",
 			delayThreshold, percent(v.Availability), seconds(v.ClientGap))
@@ -90,6 +85,18 @@ func (r *Report) Text() string {
 		line("%8s  %8s  %8s  %8s  %s", seconds(one.At), secondsOrDash(one.Detect), secondsOrDash(one.Serve), secondsOrDash(one.Heal), one.What)
 	}
 	return b.String()
+}
+
+// availableText says for how long the PGs served. An old report knows only whether they were active.
+func (v *Verdict) availableText() string {
+	state, share, gap := "active", v.Active, v.InactiveGap
+	if v.Serving != nil {
+		state, share, gap = "serving", v.Serving.Share, v.Serving.Gap
+	}
+	if gap == 0 {
+		return "was " + state + " in every poll; polls can miss brief outages"
+	}
+	return fmt.Sprintf("was %s %.2f %% of the time, longest gap %s", state, percent(share), seconds(gap))
 }
 
 // movedText says how much data the OSDs have copied, and how much they had to.

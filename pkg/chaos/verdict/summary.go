@@ -127,11 +127,13 @@ func (r *Report) describeClients(s *summary.Summary) {
 		line += " The longest wait was " + summary.Seconds(r.story.longestWait) + "."
 	}
 	if n := v.Unknown + v.Unchanged; n > 0 {
-		line += " " + summary.Count(n, "request") + " failed or timed out."
+		line += " " + summary.FailedRequests(n)
 	}
 	s.Add("%s", line)
-	if limit := r.story.gapLimit; limit != nil && v.InactiveGap <= limit.Span && r.story.longestWait > limit.Span {
-		s.Add("%q limits how long a PG may be inactive. A request to an active PG can take longer.", limit)
+	limit := r.story.gapLimit
+	isLimitMet := limit != nil && v.Serving != nil && v.Serving.Gap <= limit.Span
+	if isLimitMet && r.story.longestWait > limit.Span {
+		s.Add("%q limits how long a PG may stop serving. A single request can take longer.", limit)
 	}
 }
 

@@ -60,9 +60,17 @@ type Verdict struct {
 	Active      float64       `json:"active"`
 	InactiveGap time.Duration `json:"inactive_gap_ns"`
 	Heal        Wait          `json:"heal_ns"` // time from when all faults were undone until every PG was active+clean
+	// Serving decides the scenario's expectations on availability and gaps. Reports of release 0.10 and older have none.
+	Serving *Serving `json:"serving,omitempty"`
 
 	Faults []FaultEffect `json:"faults"`
 	Downs  []FalseDown   `json:"false_downs"` // OSDs that were marked down without a fault
+}
+
+// Serving measures whether PGs served clients. An active PG does not while it is laggy, stale, or waiting for a lease.
+type Serving struct {
+	Share float64       `json:"share"`  // fraction of the fault phase in which every PG served
+	Gap   time.Duration `json:"gap_ns"` // longest period in which some PG did not
 }
 
 // Problem is a violation, along with the checker that found it.

@@ -373,6 +373,36 @@ func TestTimeoutIsNoAnswer(t *testing.T) {
 	}
 }
 
+// An active PG that blocks its clients breaks the claims, while the figures about active PGs keep their meaning.
+func TestClaimsNeedServingPGs(t *testing.T) {
+	t.Parallel()
+	s := time.Second
+	claims := []scenario.Claim{{Kind: scenario.NoGapOver, Span: 3 * s}, {Kind: scenario.AtLeast, Share: 99_00}}
+	blocked := Serving{Share: 0.5, Gap: 5 * s}
+	for _, c := range []struct {
+		state    string
+		want     Serving
+		problems int
+	}{
+		{"active+clean+laggy", blocked, 2},
+		{"active+wait", blocked, 2},
+		{"stale+active+clean", blocked, 2},
+		{"active+recovery_wait+degraded", Serving{Share: 1}, 0},
+	} {
+		r := &run{Scenario: &scenario.Scenario{Expect: claims}, Facts: record.Facts{FaultsEnd: 10 * s, WorkloadEnd: 10 * s}}
+		r.Samples = []record.Sample{
+			{At: 2 * s, PGs: map[string]string{"1.0": c.state, "1.1": "active"}},
+			{At: 7 * s, PGs: map[string]string{"1.0": "active", "1.1": "active"}},
+		}
+		v := &Verdict{}
+		v.measureFaults(r)
+		v.checkClaims(r)
+		if *v.Serving != c.want || len(v.Problems) != c.problems || v.Active != 1 || v.InactiveGap != 0 {
+			t.Errorf("%s: serving %+v in %+v", c.state, *v.Serving, v)
+		}
+	}
+}
+
 // A scenario's availability expectations are checked against PG states, not against client wait times. If the states
 // were polled too rarely to check an expectation, the run is inconclusive.
 func TestClaimsUsePGStates(t *testing.T) {

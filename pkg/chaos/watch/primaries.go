@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"encoding/json"
+	"strings"
 	"sync"
 	"time"
 
@@ -61,12 +62,18 @@ func peeringPGs(pgs map[string]string) (ids []osdmap.PGID) {
 	return ids
 }
 
-// markActive adopts only the word "active" from the primaries. Whether a PG is clean is left to the monitors, because
-// they judge the commands of later steps by it.
+// markActive adopts from the primaries only the word "active", and those that keep an active PG from serving. Whether a
+// PG is clean is left to the monitors, because they judge the commands of later steps by it.
 func markActive(pgs, atPrimaries map[string]string) {
 	for name, state := range atPrimaries {
-		if scenario.HasWord(state, "active") {
-			pgs[name] = "active"
+		if !scenario.HasWord(state, "active") {
+			continue
+		}
+		pgs[name] = "active"
+		for word := range strings.SplitSeq(state, "+") {
+			if !status.Serves("active+" + word) {
+				pgs[name] += "+" + word
+			}
 		}
 	}
 }

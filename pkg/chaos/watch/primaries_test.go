@@ -16,3 +16,11 @@ func TestPrimariesCorrectPeering(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestBlockedPGsStayBlocked(t *testing.T) {
+	pgs := map[string]string{"1.0": "peering", "1.1": "peering", "1.2": "peering"}
+	markActive(pgs, map[string]string{"1.0": "active+clean+wait", "1.1": "active+laggy", "1.2": "active+recovery_wait"})
+	if got := fmt.Sprint(pgs); got != "map[1.0:active+wait 1.1:active+laggy 1.2:active]" {
+		t.Error(got)
+	}
+}

@@ -98,6 +98,9 @@ func (r *simResult) describe(s *summary.Summary) {
 		line = summary.Count(r.Counts.Done, "operation") + " succeeded, and every read was correct. " + line
 	}
 	s.Add("%s", line)
+	if n := r.Counts.Failed + r.Counts.Unknown; n > 0 {
+		s.Add("%s", summary.FailedRequests(n))
+	}
 	if r.Measured != nil && r.Measured.Unfinished() != "" {
 		s.Add("The measurements are unfinished, because %s.", r.Measured.Unfinished())
 	}
