@@ -51,6 +51,24 @@ func TestExperimentRejectsBeforeItWrites(t *testing.T) {
 	}
 }
 
+func TestSimulatorSaysThatItIgnoresTheMessenger(t *testing.T) {
+	t.Setenv("ZEPH_MESSENGER", "") // the flag sets it
+	file := filepath.Join(t.TempDir(), "tiny.yaml")
+	if err := os.WriteFile(file, []byte("cluster: {mons: 1, osds: 3, pg_num: 1}\nseconds: 1"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for _, args := range [][]string{
+		{"sim", "run", "--seed", "1", "--scenario", file},
+		{"experiment", file, "--seeds", "1", "--out", t.TempDir()},
+	} {
+		var stdout, stderr bytes.Buffer
+		code := run(t.Context(), append(args, "--messenger", "zmq4"), &stdout, &stderr)
+		if code != 0 || !strings.Contains(stderr.String(), "the simulator ignores --messenger") {
+			t.Errorf("%s: exit code %d: %s", args, code, &stderr)
+		}
+	}
+}
+
 // TestLabAgreesWithSimulator runs one file on both targets. Their speeds depend on the machine, but the requests and
 // the data that has to be recovered do not.
 func TestLabAgreesWithSimulator(t *testing.T) {

@@ -152,6 +152,9 @@ func (f *experimentFlags) run(a *app.App, cmd *cobra.Command, name string) error
 	if f.target == scenario.Sim && slices.ContainsFunc(plan.Scenarios, func(s *scenario.Scenario) bool { return s.Hardware == nil }) {
 		a.Warn(experiment.NoHardware)
 	}
+	if f.target == scenario.Sim {
+		warnOfMessenger(a, cmd)
+	}
 	dir, err := plan.Open(f.out)
 	if err != nil {
 		return adviseOnStudy(err)
@@ -177,6 +180,9 @@ func (f *experimentFlags) mergeShards(a *app.App, cmd *cobra.Command, dirs []str
 	}
 	if f.maps.given() {
 		return cmdline.Usagef(cmd, "a map does not apply to --merge, which runs nothing")
+	}
+	if cmd.Flags().Changed("messenger") {
+		a.Warn("--merge ignores --messenger, because it runs nothing")
 	}
 	dir, err := experiment.Merge(f.out, dirs)
 	if err != nil {

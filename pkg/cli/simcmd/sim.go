@@ -82,6 +82,13 @@ func (f *simFlags) add(a *app.App, cmd *cobra.Command) {
 	a.CompleteFlag(cmd, "end", words(ends))
 }
 
+// warnOfMessenger tells a user who has chosen a transport that a simulation has none.
+func warnOfMessenger(a *app.App, cmd *cobra.Command) {
+	if cmd.Flags().Changed("messenger") {
+		a.Warn("the simulator ignores --messenger; to compare transports, use zeph experiment --target lab")
+	}
+}
+
 // simOptions validates the flags and converts them to run options.
 func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.Options, error) {
 	for name, n := range map[string]int{"mons": f.mons, "osds": f.osds, "pgs": f.pgs, "seconds": f.seconds, "objects": f.plan.objects} {
@@ -89,6 +96,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 			return sim.Options{}, cmdline.Usagef(cmd, "--%s %d: expected a positive number", name, n)
 		}
 	}
+	warnOfMessenger(a, cmd)
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
 	o.Snapshots, o.FastRecovery, o.Mixed = f.snapshots, f.fastRecovery, f.mixed
 	o.LegacyMix = f.legacyMix

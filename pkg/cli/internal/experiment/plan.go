@@ -31,6 +31,9 @@ func NewPlan(s Study, name string, text []byte, memory uint64) (*Plan, error) {
 	if err := s.check(); err != nil {
 		return nil, err
 	}
+	if err := s.addEnvironment(); err != nil {
+		return nil, err
+	}
 	// The file alone may be invalid, if it relies on a varied key.
 	_, invalid := scenario.Parse(name, text)
 	base, err := parseNode(text)

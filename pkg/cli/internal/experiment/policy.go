@@ -59,6 +59,9 @@ func (s *Study) AddPolicies(ctx context.Context, lines, more []string, timeout t
 			return p, fmt.Errorf("--vary %s: %w", v.Key, err)
 		}
 	}
+	if len(p.programs) > 0 && timeout != policyproc.DefaultTimeout {
+		s.PolicyTimeout = timeout
+	}
 	if len(lines) > 0 {
 		at := len(s.Vary)
 		if len(lines) > 1 { // the second key selects the line of a figure

@@ -1,12 +1,18 @@
 package experiment
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
+	"time"
 
+	"zeph/internal/clienttransport"
+	"zeph/internal/policyproc"
+	"zeph/pkg/messenger"
 	"zeph/pkg/scenario"
 )
 
@@ -30,6 +36,12 @@ type Study struct {
 	Inputs    string `json:"inputs"`  // SHA-256 of the points' scenarios and the files that they name
 	// PolicyFiles holds the SHA-256 of each file of the policies' programs, by its path.
 	PolicyFiles map[string]string `json:"policy_files,omitempty"`
+	// PolicyTimeout is the time that a policy has for one event, or 0 for the default. A run fails if it needs more.
+	PolicyTimeout time.Duration `json:"policy_timeout_ns,omitempty"`
+	// Messenger is the transport of a lab, or empty for the default.
+	Messenger string `json:"messenger,omitempty"`
+	// Environment holds the labVariables that were set for a lab, as NAME=VALUE.
+	Environment []string `json:"environment,omitempty"`
 	// Revision tells the releases apart even if a binary does not know its version. It is 0 for release 0.4.
 	Revision int `json:"revision,omitempty"`
 	// LaterBuilds lists the other binaries that have added seeds, sorted.
@@ -41,6 +53,31 @@ const format = 1
 
 // revision is the current Study.Revision. Raise it in each release that changes what a run measures.
 const revision = 2
+
+// labVariables are the environment variables that a lab's daemons inherit, and that change their speed or behavior.
+var labVariables = []string{
+	"GOGC", "GOMAXPROCS", "GOMEMLIMIT", "ZEPH_CONFIG", "ZEPH_FAIL", "ZEPH_LOG_LEVEL", "ZEPH_WALL_SKEW",
+	messenger.WireLogVariable,
+}
+
+// addEnvironment records what a lab inherits from this process, which includes --messenger.
+func (s *Study) addEnvironment() error {
+	if s.Target != scenario.Lab {
+		return nil
+	}
+	if name := os.Getenv(clienttransport.Variable); name != "" && name != "zmq" {
+		if err := clienttransport.Check(name); err != nil {
+			return fmt.Errorf("$%s: %w", clienttransport.Variable, err)
+		}
+		s.Messenger = name
+	}
+	for _, name := range labVariables {
+		if value := os.Getenv(name); value != "" {
+			s.Environment = append(s.Environment, name+"="+value)
+		}
+	}
+	return nil
+}
 
 // check validates the study's size and keys.
 func (s *Study) check() error {
@@ -117,6 +154,12 @@ func (s *Study) arguments(quote func(string) string) string {
 	if s.Target != scenario.Sim {
 		b.WriteString(" --target " + s.Target)
 	}
+	if s.Messenger != "" {
+		b.WriteString(" --messenger " + quote(s.Messenger))
+	}
+	if s.PolicyTimeout != 0 {
+		fmt.Fprintf(&b, " --policy-timeout %v", s.PolicyTimeout)
+	}
 	return b.String()
 }
 
@@ -133,9 +176,20 @@ func (s *Study) sameAs(other *Study) error {
 	asIs := func(text string) string { return text }
 	reseeded := *other
 	reseeded.FirstSeed, reseeded.LastSeed = s.FirstSeed, s.LastSeed
+	if s.Revision < 2 { // it did not record these, and must still accept more seeds
+		reseeded.PolicyTimeout, reseeded.Environment = 0, nil
+	}
 	switch {
+	case s.Target == other.Target && s.Messenger != other.Messenger:
+		return fmt.Errorf("it has --messenger %s", cmp.Or(s.Messenger, "zmq"))
+	case s.PolicyTimeout != reseeded.PolicyTimeout:
+		return fmt.Errorf("it has --policy-timeout %v", cmp.Or(s.PolicyTimeout, policyproc.DefaultTimeout))
 	case s.arguments(asIs) != reseeded.arguments(asIs):
 		return fmt.Errorf("it has %s", s.arguments(asIs))
+	case !slices.Equal(s.Environment, reseeded.Environment):
+		return fmt.Errorf("its labs had the environment variables %q, not %q", s.Environment, other.Environment)
+	case s.Revision != other.Revision && s.build() == other.build():
+		return errors.New("it was started by another build of this version, whose results differ")
 	case s.Inputs != other.Inputs:
 		return errors.New("its scenario, or a file that the scenario names, was different")
 	}
