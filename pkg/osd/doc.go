@@ -20,7 +20,7 @@
 //	split.go                     splits PGs after their pool's pg_num has increased
 //	effects.go                   what PGs request from each other and from the OSD
 //	tick.go, rest.go             the timer, which fires less often on an idle OSD
-//	config.go                    the configuration
+//	config.go, shipped.go        the configuration, and the one that zeph-osd runs
 //	top.go, diskload.go          reports for "zeph top"
 //	inspect.go, numbers.go       read-only access for tests and simulations; the reply to "osd stats"
 //
