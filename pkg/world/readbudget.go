@@ -48,12 +48,17 @@ type recipient struct {
 	link     messenger.Downlink // zero if the session was known to be fast by then
 }
 
-// identify looks up a recipient's session. r.mu must not be held.
+// identify looks up a recipient's session. If that has closed, the read stops counting as a reply: its memory is free
+// as soon as it ends, so it need not hold its shards in line behind slow clients. r.mu must not be held.
 func (r *readers) identify(to *recipient) {
-	if to.request == 0 || to.session != nil {
+	if to.request == 0 {
 		return
 	}
-	if s := r.w.box.sessionOf(to.request); s != nil {
+	switch s := r.w.box.sessionOf(to.request); {
+	case s == nil:
+	case !s.IsOpen():
+		to.request = 0
+	case to.session == nil:
 		to.session = s
 		if isFast, _ := s.SendsFast(); !isFast {
 			to.link = s.Downlink()
@@ -152,7 +157,7 @@ type reservation struct {
 	since time.Time
 }
 
-// reserveFor limits how long a reservation lasts, so that a PG that is stuck does not hold up the others. It is
+// reserveFor limits the reservation of a live request, so that a PG that is stuck does not hold up the others. It is
 // generous, because a read that has lost its reservation holds its shards while it waits again.
 const reserveFor = 10 * time.Second
 
@@ -161,7 +166,30 @@ func (m *meteredReader) ReserveReply(n int) {
 	m.reserves = m.to.request != 0 && n > fewBytes && m.take(n)
 }
 
-// cancelReservation releases the reservation of a request that has failed, if it has one.
+// reserve keeps a read's memory for its request, or releases it if the request has ended. r.mu must be held, so a
+// request that ends after this check finds its reservation to cancel.
+func (r *readers) reserve(l *readMemory) {
+	request := l.to.request
+	r.unreserve(request)
+	if s := r.w.box.sessionOf(request); s == nil || !s.IsOpen() {
+		r.releaseLocked(l, l.bytes)
+		return
+	}
+	r.reserved[request] = &reservation{*l, time.Now()}
+}
+
+// cancelSession releases the reservations of a session that has closed.
+func (r *readers) cancelSession(s clientSession) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for request, l := range r.reserved {
+		if l.to.session == s {
+			r.unreserve(request)
+		}
+	}
+}
+
+// cancelReservation releases the reservation of a request that has left the mailbox, if it has one.
 func (r *readers) cancelReservation(request core.Request) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"zeph/internal/bubble"
@@ -150,6 +151,49 @@ func TestReservesForUntriedClients(t *testing.T) {
 		to := recipient{isClient: true, request: 1, session: untriedSession{}, link: link}
 		if got := r.openTo(&to, 4<<20) &^ (1 << anyClient); got != want {
 			t.Errorf("%+v: reserves %04b, want %04b", link, got, want)
+		}
+	}
+}
+
+// However a request ends, its reservation is released at once, and a read that finishes later makes no new one.
+func TestReservationEndsWithItsRequest(t *testing.T) {
+	const size = 1 << 20
+	endings := map[string]func(osd, client *actor, r core.Request){
+		"reply":          func(osd, _ *actor, r core.Request) { osd.does(core.Reply{To: r, Body: &wire.ReadReply{}}) },
+		"error":          func(osd, _ *actor, r core.Request) { osd.does(core.Fail{To: r, Err: wire.Busy.Errorf("no")}) },
+		"drop":           func(osd, _ *actor, r core.Request) { osd.does(core.Drop{To: r}) },
+		"closed session": func(_, client *actor, _ core.Request) { client.kill() },
+	}
+	for name, ending := range endings {
+		for _, when := range []string{"before", "during", "after"} {
+			bubble.Test(t, func(t *testing.T) {
+				s := &stage{t: t, transport: inproc.New(), listenAt: "inproc://*"}
+				osd := s.actor("osd.1", nil, func(c *Config) { c.Store = mem.New(mem.Config{}) })
+				client := s.actor("client.a", nil)
+				send := core.Send{To: osd.dest(0), Class: wire.Data, Type: wire.TypeRead, Body: &wire.Read{}}
+				client.does(core.Call{Send: send, Timeout: time.Hour})
+				request := next[core.Received](osd).Request
+				endAt := func(moment string) {
+					if moment == when {
+						ending(osd, client, request)
+						synctest.Wait()
+					}
+				}
+				read := core.Read{Client: true, For: request, Do: func(r store.Reader) any {
+					r.(*meteredReader).ReserveReply(size)
+					endAt("during")
+					return nil
+				}}
+				endAt("before")
+				osd.readers.read(reading{Read: read, memory: osd.readers.initialMemory(&read)})
+				if used := osd.readers.used(); when == "after" && used != size {
+					t.Errorf("a live request has reserved %d bytes", used)
+				}
+				endAt("after")
+				if r := osd.readers; r.used()+len(r.reserved)+len(r.bySession)+len(r.byHost) != 0 {
+					t.Errorf("%s %s the read: left over: %d bytes, %v, %v", name, when, r.used(), r.reserved, r.byHost)
+				}
+			})
 		}
 	}
 }

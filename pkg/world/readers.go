@@ -136,8 +136,7 @@ func (r *readers) finish(t core.Token, m *meteredReader) {
 	r.releaseLocked(&m.readMemory, m.left)
 	switch {
 	case m.reserves:
-		r.unreserve(m.to.request)
-		r.reserved[m.to.request] = &reservation{m.readMemory, time.Now()}
+		r.reserve(&m.readMemory)
 	case m.bytes > 0:
 		r.finished[t] = new(m.readMemory)
 	}
