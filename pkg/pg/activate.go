@@ -41,16 +41,6 @@ func (p *peering) activate() {
 	p.sendActivations()
 }
 
-// staggerActivation postpones a target's long activation, unless a write comes to need it (see awaitMembers).
-func (p *peering) staggerActivation(q *peer) {
-	const longLog = 100 // entries and request results
-	a := q.activation
-	isLong := a.Restart && len(a.Entries)+len(a.Dups) > longLog
-	if isLong && p.host.favorsLatency(p.cfg.Sched.Turn()) {
-		q.postponedUntil = p.cfg.Sched.Stagger(p.now.Mono)
-	}
-}
-
 // mergeAuthoritative merges the authoritative log and history into the local replica's.
 func (p *peering) mergeAuthoritative(t *store.Txn) {
 	if !p.own.merge(t, &p.auth.log) {

@@ -178,21 +178,6 @@ func TestBatchesUnderALightLoad(t *testing.T) {
 	}
 }
 
-// TestWriteEndsPostponement checks that a write does not wait for an activation that was postponed for its sake.
-func TestWriteEndsPostponement(t *testing.T) {
-	g := newPace(Settings{IdleDepth: 128}).group
-	g.cfg.Sched.Begin(0, 0)
-	q := &peer{target: true, activation: &wire.PGActivate{Restart: true, Entries: make([]wire.PGEntry, 1000)}}
-	g.peers = []*peer{q}
-	(&peering{env: g.env}).staggerActivation(q)
-	if q.postponedUntil == 0 {
-		t.Fatal("the activation is not postponed")
-	}
-	if waits := (&writer{group: g}).awaitMembers(); !waits || q.postponedUntil != 0 {
-		t.Errorf("the write waits: %v, and the activation until %v", waits, q.postponedUntil)
-	}
-}
-
 // TestWorkWaitsForPeering checks that background work is woken once the PGs have had time to peer.
 func TestWorkWaitsForPeering(t *testing.T) {
 	p := newPace(Settings{IdleDepth: 32})

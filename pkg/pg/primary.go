@@ -117,6 +117,7 @@ func (p *primary) afterEvent() {
 		p.history.proceed(p.peering.clean())
 	}
 	p.backend.afterEvent()
+	p.reviewPostponed()
 }
 
 // tick resends every unanswered request. A late tick only delays the resend (16.2).

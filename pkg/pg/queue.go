@@ -33,6 +33,8 @@ type queue struct {
 	objects    map[store.Key]*object     // per-object lock and queue, for objects with operations
 	wasServing bool                      // the PG was serving after the last event
 	hadLease   bool                      // the PG held the lease after the last event
+
+	servingSince time.Duration // when the PG last started serving
 }
 
 // init wires the queue, its writer and its lister to the primary's other parts.
@@ -394,6 +396,9 @@ func (qu *queue) isWaiting() bool {
 func (qu *queue) afterEvent() {
 	served, leased := qu.peering.serving(), qu.lease.isHeld()
 	startedServing := served && !qu.wasServing
+	if startedServing {
+		qu.servingSince = qu.now.Mono
+	}
 	gotLease := leased && !qu.hadLease
 	if startedServing || gotLease || qu.writer.mayContinue() {
 		qu.writer.unthrottle()

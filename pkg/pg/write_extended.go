@@ -41,9 +41,6 @@ func (ws *writer) awaitMembers() bool {
 	if !slices.ContainsFunc(ws.group.members(), func(q *peer) bool { return !q.activated }) {
 		return false
 	}
-	for _, q := range ws.group.members() {
-		q.postponedUntil = 0
-	}
 	ws.throttled, ws.targetsCaughtUp = true, false
 	return true
 }
