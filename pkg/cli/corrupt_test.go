@@ -2,12 +2,16 @@ package cli
 
 import (
 	"bytes"
+	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"zeph/internal/bubble"
 	"zeph/internal/testenv"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
@@ -99,5 +103,56 @@ func (s *shell) corruptOnDisks(text []byte) {
 	}
 	s.c.Wait("clean PGs", func(st *status.Status) bool {
 		return len(st.PGs.States) == 1 && st.PGs.States[0].State == "active+clean"
+	})
+}
+
+// TestUnavailableChunks checks that stat, which needs only an object's record, does not wait for its chunks.
+func TestUnavailableChunks(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := &shell{t, zephtest.Start(t, 1, 2)}
+		s.c.Command(nil, "pool create", client.Args{"name": "single", "size": "1", "pg_num": "16"})
+		stat := func() (primary, unchecked int) {
+			var infos []struct {
+				Acting    []int `json:"acting"`
+				Unchecked int   `json:"unchecked_chunks"`
+			}
+			if err := json.Unmarshal([]byte(s.ok(nil, "stat", "single/film", "-o", "json")), &infos); err != nil {
+				t.Fatal(err)
+			}
+			return infos[0].Acting[0], infos[0].Unchecked
+		}
+		var other string
+		for { // chunks get random names, so it can take several puts until one is not on the record's OSD
+			s.ok(make([]byte, client.PieceSize+1), "put", "single/film", "-")
+			primary, unchecked := stat()
+			if unchecked != 0 {
+				t.Errorf("%d chunks are unchecked in a healthy cluster", unchecked)
+			}
+			other = fmt.Sprint("osd.", 1-primary)
+			s.c.Stop(other)
+			if _, _, code := s.run(nil, "cat", "single/film", "--timeout", "3s"); code != cmdline.ExitDone {
+				break
+			}
+			s.c.Restart(other)
+		}
+		check := func(state string, limit time.Duration) {
+			began := time.Now()
+			_, said, code := s.run(nil, "stat", "single/film")
+			took := time.Since(began)
+			if code != cmdline.ExitDone || took > limit || !strings.Contains(said, "could not be reached") {
+				t.Errorf("%s OSD: stat exits with %d after %v:\n%s", state, code, took, said)
+			}
+			if _, unchecked := stat(); unchecked == 0 {
+				t.Errorf("%s OSD: the JSON has no unchecked chunks", state)
+			}
+		}
+		check("stopped", time.Second)
+
+		s.c.Restart(other)
+		s.ok(nil, "cat", "single/film")
+		s.ok(nil, "osd", "set", "nodown")
+		s.c.Kill(other)
+		check("silent", 3*time.Second)
 	})
 }

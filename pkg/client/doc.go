@@ -68,6 +68,7 @@
 //	trace.go       Trace: the latency breakdown of one operation
 //	list.go        List
 //	corrupt.go     how listings report corrupt objects
+//	probe.go       asking whether an object is known to be corrupt
 //	gc.go          removes what interrupted puts left behind
 //
 //	archive.go     what Export and Import share: options, results and a memory budget

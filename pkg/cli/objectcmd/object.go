@@ -18,6 +18,7 @@ import (
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
 	"zeph/pkg/placement"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -39,11 +40,11 @@ func statCommand(a *app.App) *cobra.Command {
 					if err := o.place(ctx, c, p, t.name, &i); err != nil {
 						return err
 					}
-					all = append(all, i)
 					if info.Corrupt || info.Striped {
-						return p.Probe(ctx, t.name)
+						i.UncheckedChunks, err = probe(ctx, a, p, t.name)
 					}
-					return nil
+					all = append(all, i)
+					return err
 				})
 				if len(all) == 0 {
 					return err
@@ -51,6 +52,17 @@ func statCommand(a *app.App) *cobra.Command {
 				return errors.Join(a.Print(all), err)
 			})
 		})
+}
+
+// probe returns an error if an object is known to be corrupt. It warns about the chunks that it cannot check, and
+// returns their number.
+func probe(ctx context.Context, a *app.App, p client.Pool, name string) (unchecked int, err error) {
+	unchecked, err = p.ProbeAvailable(ctx, name)
+	if err == nil && unchecked > 0 {
+		a.Warn("%s/%s: %s could not be reached to check for known corruption; see: zeph health",
+			p.Name(), client.QuoteName(name), units.CountText(unchecked, "chunk"))
+	}
+	return unchecked, err
 }
 
 // place looks up the named object's PG and OSDs, and stores them in i.

@@ -30,6 +30,8 @@ type objectInfo struct {
 	File     string  `json:"file,omitempty"`
 	Seconds  float64 `json:"seconds,omitempty"`
 
+	UncheckedChunks int `json:"unchecked_chunks,omitempty"` // chunks that stat could not check for corruption
+
 	shown string // POOL/NAME, with the name quoted if necessary
 }
 
