@@ -33,6 +33,9 @@ type Config struct {
 	// resumes when the write completes. The default is 500ms.
 	HangAfter time.Duration
 	ExitAfter time.Duration // Run returns if a disk write takes longer than this; default 5s
+	// WaitForDisk keeps Run from returning because of a hung write, so that the member resumes however long its disk
+	// has paused. ExitAfter then only limits the wait for that write once Run's context is done.
+	WaitForDisk bool
 
 	SnapshotAfter uint64        // number of entries between snapshots; default 2048
 	Keep          uint64        // entries retained after a snapshot, for lagging members; default 2048
@@ -87,7 +90,7 @@ func (c *Config) Validate() error {
 func (c *Config) id() string { return MemberID(c.Name, c.Store) }
 
 // raft returns raft's configuration. Each of the sinks receives all of raft's log lines.
-func (c *Config) raft(sinks ...hclog.SinkAdapter) *raft.Config {
+func (c *Config) raft(logTimer *writeTimer, sinks ...hclog.SinkAdapter) *raft.Config {
 	r := raft.DefaultConfig()
 	r.ProtocolVersion = protocolVersion
 	r.LocalID = raft.ServerID(c.id())
@@ -98,7 +101,7 @@ func (c *Config) raft(sinks ...hclog.SinkAdapter) *raft.Config {
 	r.RestoreCommittedLogs = true
 	r.NoLegacyTelemetry = true
 	r.LogOutput = io.Discard
-	r.Logger = newRaftLog(c.Log, sinks...)
+	r.Logger = newRaftLog(c.Log, logTimer, sinks...)
 	return r
 }
 

@@ -17,7 +17,7 @@
 // model of it against them. The log adds the following safeguards to raft (see also docs/design/monitors.md):
 //
 //   - A member whose disk hangs goes silent. While a write takes longer than HangAfter, it sends and accepts nothing,
-//     so that the others elect a new leader. After ExitAfter, Run returns ErrDisk.
+//     so that the others elect a new leader. After ExitAfter, Run returns ErrDisk, unless WaitForDisk is set.
 //   - A member whose disk fails does the same, but without any delay. The error is hidden from raft, which would panic.
 //   - A member whose disk is full uses up its preallocated space, and then stays silent until space is freed.
 //   - A vote is cast for an id, not for an address. The id consists of a name and a store, so a monitor that has lost

@@ -15,7 +15,8 @@ import (
 // raftLog forwards raft's log output. While a member is down, raft logs the same error many times a second; raftLog
 // turns that into one warning per repeatAfter.
 type raftLog struct {
-	to *slog.Logger
+	to    *slog.Logger
+	timer *writeTimer // times the line that is being written; hclog passes on one at a time
 
 	mu     sync.Mutex
 	warned map[string]time.Time // time of the last warning, keyed by message text plus peer
@@ -27,9 +28,9 @@ const repeatAfter = 10 * time.Second
 // election warnings, which are redundant because Node logs leader changes itself.
 var normal = []string{"skipping application of old log", "heartbeat timeout reached, starting election"}
 
-func newRaftLog(to *slog.Logger, sinks ...hclog.SinkAdapter) hclog.Logger {
+func newRaftLog(to *slog.Logger, timer *writeTimer, sinks ...hclog.SinkAdapter) hclog.Logger {
 	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard, Level: hclog.Off})
-	l.RegisterSink(&raftLog{to: to, warned: make(map[string]time.Time)})
+	l.RegisterSink(&raftLog{to: to, timer: timer, warned: make(map[string]time.Time)})
 	for _, sink := range sinks {
 		l.RegisterSink(sink)
 	}
@@ -54,6 +55,8 @@ func (l *raftLog) Accept(_ string, level hclog.Level, msg string, args ...any) {
 			args[i] = fmt.Sprintf(fmt.Sprint(f[0]), f[1:]...)
 		}
 	}
+	l.timer.begin()
+	defer l.timer.end()
 	l.to.Log(context.Background(), to, "raft: "+msg, args...)
 }
 

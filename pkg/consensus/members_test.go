@@ -358,6 +358,34 @@ func TestHungDiskEndsTheProcess(t *testing.T) {
 	})
 }
 
+// TestWaitForDisk pauses the disks of all members, which must resume by themselves.
+func TestWaitForDisk(t *testing.T) {
+	const pause = 2 * time.Minute
+	for _, members := range []int{1, 3} {
+		inBubble(t, members, func(c *Config) { c.WaitForDisk = true }, func(t *testing.T, a *observer) {
+			l := a.leader()
+			a.commit(l)
+			for m := range members {
+				a.c.Hang(m)
+			}
+			a.c.Do(l, core.Propose{Token: core.Token{N: 99}, Command: logtest.Command(99, 0)})
+			time.Sleep(pause)
+			if d := a.c.members[l].node.Stalled(); d < pause-time.Second {
+				t.Errorf("the leader's write has stalled for only %v", d)
+			}
+			for m := range members {
+				if len(a.c.members[m].ended) > 0 {
+					t.Errorf("member %d of %d has stopped", m, members)
+				}
+				a.c.Heal(m)
+			}
+			time.Sleep(5 * time.Second)
+			a.collect()
+			a.commit(a.leader())
+		})
+	}
+}
+
 // TestRecover recovers the replicated log from the single surviving member of a three-member cluster.
 func TestRecover(t *testing.T) {
 	inBubble(t, 3, nil, func(t *testing.T, a *observer) {

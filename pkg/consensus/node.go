@@ -30,7 +30,8 @@ type Node struct {
 	transport *transport
 	queue     *queue
 	record    *recorder
-	raft      *raft.Raft // set before ready is closed
+	lineTimer *writeTimer // times raft's log lines, which block it too if their file is on a hung disk
+	raft      *raft.Raft  // set before ready is closed
 
 	ready    chan struct{} // closed once raft is running
 	stopping chan struct{} // closed when Run must return
@@ -60,6 +61,7 @@ func Open(cfg Config) (*Node, error) {
 	}
 	n := &Node{cfg: cfg, queue: newQueue(), ready: make(chan struct{}), stopping: make(chan struct{}), failed: make(chan error, 1), excluded: make(chan error, 1),
 		proposals: make(chan proposal, cfg.Pending), changes: make(chan core.ChangeMembers, cfg.Pending), changed: make(chan struct{}, 1)}
+	n.lineTimer = newWriteTimer()
 	n.fsm = newFSM(cfg.Machine, n.queue.put)
 	if err := n.open(); err != nil {
 		return nil, err
@@ -154,6 +156,12 @@ func (n *Node) member(id raft.ServerID) bool {
 
 func (n *Node) hung() bool { return n.store.writeTimer.hung(n.cfg.HangAfter) }
 
+// Stalled returns how long raft has been blocked in its current write, or 0 if there is none. Waiting for space on a
+// full disk does not count, because a restart would not help.
+func (n *Node) Stalled() time.Duration {
+	return max(n.store.writeTimer.elapsed(), n.lineTimer.elapsed())
+}
+
 // Run runs the member until ctx is done, the disk fails (ErrDisk), another member excludes this one (ErrExcluded), or
 // the member finds that its previous directory was lost (ErrEmptied). It waits for all of its goroutines and closes the
 // directory before it returns. If the disk hangs, Run leaves the directory open, because closing it could block
@@ -206,7 +214,8 @@ func (n *Node) startRaft(ctx context.Context) error {
 		}
 		store := recordedStore{n.store, n.record}
 		store.load()
-		n.raft, err = raft.NewRaft(n.cfg.raft(n.record), recordedFSM{n.fsm, n.record}, store, store, n.snaps, n.transport)
+		cfg := n.cfg.raft(n.lineTimer, n.record)
+		n.raft, err = raft.NewRaft(cfg, recordedFSM{n.fsm, n.record}, store, store, n.snaps, n.transport)
 		started <- err
 	}()
 	for {
@@ -214,7 +223,7 @@ func (n *Node) startRaft(ctx context.Context) error {
 		case err := <-started:
 			return err
 		case <-time.After(readEvery):
-			if err := n.checkDisk(); err != nil {
+			if err := n.checkDisk(ctx); err != nil {
 				return err
 			}
 			if ctx.Err() != nil && n.store.writeTimer.full.Load() {
@@ -245,13 +254,14 @@ func (n *Node) electEarly() {
 }
 
 // checkDisk returns an error if the disk has failed, or has hung for too long.
-func (n *Node) checkDisk() error {
+func (n *Node) checkDisk(ctx context.Context) error {
 	select {
 	case err := <-n.failed:
 		return diskError(err)
 	default:
 	}
-	if age := n.store.writeTimer.age(); age > n.cfg.ExitAfter {
+	keepsWaiting := n.cfg.WaitForDisk && ctx.Err() == nil
+	if age := n.store.writeTimer.age(); age > n.cfg.ExitAfter && !keepsWaiting {
 		return fmt.Errorf("%w: a write has hung for %v", ErrDisk, age)
 	}
 	return nil
@@ -303,6 +313,7 @@ func (n *Node) supervise(ctx context.Context) error {
 		}
 		if hung := n.hung(); hung != silent {
 			silent = hung
+			n.announce() // first, because the warning blocks if the log file is on the same disk
 			switch {
 			case hung && n.store.writeTimer.full.Load():
 				n.cfg.Log.Warn("the disk with the monitor's log is full: this monitor stays silent until there is space")
@@ -312,7 +323,7 @@ func (n *Node) supervise(ctx context.Context) error {
 				n.cfg.Log.Warn("the disk with the monitor's log has recovered")
 			}
 		}
-		if err := n.checkDisk(); err != nil {
+		if err := n.checkDisk(ctx); err != nil {
 			return err
 		}
 	}

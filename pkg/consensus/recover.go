@@ -74,7 +74,7 @@ func (n *Node) recover(r *Recovery, members []core.Member, edit func(*Recovery, 
 		f.edit = func(s core.State) (core.State, error) { return edit(r, s) }
 	}
 	t := newTransport(n.cfg.id(), "", nil, n.cfg.Dir, timeouts{})
-	if err := raft.RecoverCluster(n.cfg.raft(), f, n.store, n.store, n.snaps, t, f.to); err != nil {
+	if err := raft.RecoverCluster(n.cfg.raft(newWriteTimer()), f, n.store, n.store, n.snaps, t, f.to); err != nil {
 		return err
 	}
 	newest, err = newestIntact(n.snaps)

@@ -40,6 +40,9 @@ func TestFullDisk(t *testing.T) {
 			if a.collect(); a.leading[leader].Me {
 				t.Error("a member that cannot write still leads")
 			}
+			if d := a.c.members[leader].node.Stalled(); d > spacePause {
+				t.Errorf("a health check would take the full disk for one that has hung for %v", d)
+			}
 
 			if err := os.Remove(other); err != nil {
 				t.Fatal(err)

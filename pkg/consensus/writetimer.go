@@ -14,6 +14,8 @@ type writeTimer struct {
 	failed atomic.Bool  // a write has failed; the disk is treated as hung from then on
 	full   atomic.Bool  // the write is waiting for disk space
 
+	begunAt atomic.Int64 // when the latest write started, in nanoseconds since clock.base
+
 	started chan struct{} // signaled when a write starts; capacity 1
 }
 
@@ -22,6 +24,7 @@ func newWriteTimer() *writeTimer {
 }
 
 func (w *writeTimer) begin() {
+	w.begunAt.Store(int64(time.Since(w.clock.base)))
 	w.begun.Store(int64(w.clock.now()) + 1)
 	select {
 	case w.started <- struct{}{}:
@@ -47,6 +50,16 @@ func (w *writeTimer) age() time.Duration {
 		return 0
 	}
 	return max(0, now-time.Duration(begun-1))
+}
+
+// elapsed is like age, but includes suspensions. It therefore stays right if the goroutine that reads the clock is
+// itself blocked on the disk.
+func (w *writeTimer) elapsed() time.Duration {
+	if !w.isRunning() {
+		return 0
+	}
+	begunAt := time.Duration(w.begunAt.Load())
+	return time.Since(w.clock.base) - begunAt
 }
 
 // runningClock is a clock that does not advance while the process is suspended, for example by SIGSTOP or in a paused

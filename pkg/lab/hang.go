@@ -95,8 +95,7 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 	return nil
 }
 
-// Unhang undoes Hang or Slow. A daemon that was blocked while trying to exit can then finish exiting. This is usual for
-// monitors, which exit if their disk hangs for too long.
+// Unhang undoes Hang or Slow. A daemon that was blocked while trying to exit can then finish exiting.
 func (l *Lab) Unhang(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if !d.isDiskHeld() {

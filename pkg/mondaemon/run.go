@@ -247,7 +247,7 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 			}
 			return consensus.Open(consensus.Config{
 				Dir: s.Data, Name: s.name, Store: store, Addr: m.Control, Machine: mon.Machine(),
-				Call: ways.Call, Deliver: deliver, Log: ways.Logger,
+				Call: ways.Call, Deliver: deliver, Log: ways.Logger, WaitForDisk: true,
 			})
 		},
 		LogDests: func(st core.State) []core.Dest { return st.(*mon.State).Dests() },

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"zeph/internal/compat"
 	"zeph/pkg/core"
@@ -76,6 +77,14 @@ func (l *replog) inspect(t core.Token) core.Answered {
 	}
 	b, err := node.Inspect()
 	return core.Answered{Token: t, Body: &wire.CommandReply{Size: uint64(len(b))}, Bulk: b, Err: err}
+}
+
+// stalled returns how long the member's current disk write has been running, or 0 if it does not say.
+func (l *replog) stalled() time.Duration {
+	if node, ok := l.node.(interface{ Stalled() time.Duration }); ok {
+		return node.Stalled()
+	}
+	return 0
 }
 
 // close releases the data directory. It is needed if the log was opened but never run.

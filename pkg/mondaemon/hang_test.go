@@ -1,0 +1,58 @@
+package mondaemon
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"zeph/internal/testenv"
+	"zeph/pkg/client"
+	"zeph/pkg/lab"
+)
+
+// TestHungDisk checks that a monitor fails its health check while a write hangs, and serves again afterward.
+func TestHungDisk(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "hangs a disk for longer than consensus.Config.ExitAfter")
+	testenv.Needs(t, lab.CanHang())
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
+	defer cancel()
+	dir := testenv.SocketDir(t)
+	data, file := filepath.Join(dir, "mon.a"), clusterFile(t, dir, fsid, store)
+	cmd, _ := running(t, "run", "--mkfs", "--name", "a", "--data", data, "--cluster", file)
+	c, err := client.Open(ctx, func(o *client.OpenOptions) { o.ClusterFile, o.Timeout = file, testenv.Patience })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	hold, err := lab.HangFiles(ctx, cmd.Process.Pid, []string{filepath.Join(data, "log.db")}, filepath.Join(dir, "strace"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer hold.Release(ctx)
+	replied := make(chan error, 1)
+	go func() {
+		_, err := c.MonCommand(ctx, "status", nil) // writes a barrier
+		replied <- err
+	}()
+
+	check := []string{"check", "--data", data, "--cluster", file, "--most", "7s"}
+	out, code := zephMon(t, check...)
+	for code == 0 && lab.Sleep(ctx, 200*time.Millisecond) == nil {
+		out, code = zephMon(t, check...)
+	}
+	if code != 1 || !strings.Contains(out, "its disk has not finished a commit") {
+		t.Fatalf("while the disk hangs: exit code %d: %s", code, out)
+	}
+	if err := hold.Release(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-replied; err != nil {
+		t.Error(err)
+	}
+	if out, code := zephMon(t, check...); code != 0 {
+		t.Errorf("afterward: exit code %d: %s", code, out)
+	}
+}
