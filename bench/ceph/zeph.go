@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -12,11 +11,11 @@ import (
 	"time"
 
 	"zeph/bench/ceph/workload"
+	"zeph/bench/internal/observe"
 	"zeph/internal/cutgate"
 	"zeph/pkg/blockio"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
-	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -158,30 +157,13 @@ func (z *zeph) checkpoints(ctx context.Context) (mean float64, err error) {
 	defer c.Close()
 	var total uint64
 	for id := range running { // only the last OSD is ever stopped
-		stats, err := statsOf(ctx, c, id)
+		stats, err := observe.StatsOf(ctx, c, id)
 		if err != nil {
 			return 0, err
 		}
 		total += stats.Store.Checkpoints
 	}
 	return float64(total) / float64(len(running)), nil
-}
-
-// osdStats is the part of the reply to osd stats that the benchmark uses.
-type osdStats struct {
-	PGs   int `json:"pgs"`
-	Local int `json:"local_slots"`
-	Store struct {
-		Checkpoints uint64 `json:"checkpoints"`
-	} `json:"store"`
-}
-
-func statsOf(ctx context.Context, c *client.Client, id int) (stats osdStats, err error) {
-	reply, err := c.OSDCommand(ctx, osdmap.OSDID(id), "osd stats", nil)
-	if err == nil {
-		err = json.Unmarshal(reply.JSON, &stats)
-	}
-	return stats, err
 }
 
 func (z *zeph) states(ctx context.Context) (pgStates, error) {
@@ -226,7 +208,7 @@ func (z *zeph) awaitClean(ctx context.Context) (ended time.Time, err error) {
 // isRecovering reports whether any primary holds a recovery reservation.
 func (z *zeph) isRecovering(ctx context.Context, c *client.Client) (bool, error) {
 	for id := range z.size {
-		if stats, err := statsOf(ctx, c, id); err != nil || stats.Local > 0 {
+		if stats, err := observe.StatsOf(ctx, c, id); err != nil || stats.Local > 0 {
 			return err == nil, err
 		}
 	}

@@ -2,12 +2,12 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"zeph/bench/internal/observe"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/status"
@@ -46,21 +46,12 @@ func (z *zeph) operate(ctx context.Context) (operator, error) {
 
 func (o *zephOperator) close() error { return o.admin.Close() }
 
-// ask sends a command to the monitors. If into is not nil, the reply is decoded into it.
-func (o *zephOperator) ask(ctx context.Context, command string, args client.Args, into any) error {
-	reply, err := o.admin.MonCommand(ctx, command, args)
-	if err != nil || into == nil {
-		return err
-	}
-	return json.Unmarshal(reply.JSON, into)
-}
-
 func (o *zephOperator) setWeight(ctx context.Context, weight int) error {
-	return o.ask(ctx, "crush weight", client.Args{"name": o.last(), "weight": fmt.Sprint(weight)}, nil)
+	return observe.Ask(ctx, o.admin, "crush weight", client.Args{"name": o.last(), "weight": fmt.Sprint(weight)}, nil)
 }
 
 func (o *zephOperator) setAffinity(ctx context.Context, affinity int) error {
-	return o.ask(ctx, "osd primary-affinity", client.Args{"id": fmt.Sprint(lastOSD), "weight": fmt.Sprint(affinity)}, nil)
+	return observe.Ask(ctx, o.admin, "osd primary-affinity", client.Args{"id": fmt.Sprint(lastOSD), "weight": fmt.Sprint(affinity)}, nil)
 }
 
 // tune does nothing, because Zeph is measured only with its defaults.
@@ -70,12 +61,12 @@ func (o *zephOperator) revive(ctx context.Context) error { return o.startLast(ct
 
 func (o *zephOperator) osdsUp(ctx context.Context) (int, error) {
 	var s status.Status
-	err := o.ask(ctx, "status", nil, &s)
+	err := observe.Ask(ctx, o.admin, "status", nil, &s)
 	return s.OSDs.Up, err
 }
 
 func (o *zephOperator) pgsOn(ctx context.Context, osd int) (int, error) {
-	stats, err := statsOf(ctx, o.admin, osd)
+	stats, err := observe.StatsOf(ctx, o.admin, osd)
 	return stats.PGs, err
 }
 
@@ -86,7 +77,7 @@ func (o *zephOperator) placement(ctx context.Context) (placement, error) {
 			placedPG
 		} `json:"pgs"`
 	}
-	err := o.ask(ctx, "pg dump", nil, &list)
+	err := observe.Ask(ctx, o.admin, "pg dump", nil, &list)
 	p := placement{}
 	for _, pg := range list.PGs {
 		p[pg.ID] = pg.placedPG

@@ -3,13 +3,13 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 	"sync"
 	"time"
 
+	"zeph/bench/internal/observe"
 	"zeph/internal/loadgen"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
@@ -26,11 +26,11 @@ type bench struct {
 }
 
 const (
-	objects  = 256
-	osds     = 6
-	patience = time.Minute           // timeout for each wait
-	look     = 10 * time.Millisecond // polling interval
+	objects = 256
+	osds    = 6
 )
+
+var poller = observe.Poller{Every: 10 * time.Millisecond, Timeout: time.Minute}
 
 // prepare connects the client and writes the objects.
 func (b *bench) prepare(ctx context.Context) error {
@@ -64,36 +64,12 @@ func (b *bench) put(ctx context.Context, name string) error {
 
 func (b *bench) status(ctx context.Context) (*status.Status, error) {
 	st := &status.Status{}
-	return st, b.ask(ctx, "status", nil, st)
-}
-
-func (b *bench) ask(ctx context.Context, name string, args client.Args, value any) error {
-	answer, err := b.client.MonCommand(ctx, name, args)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(answer.JSON, value)
-}
-
-// until calls done repeatedly until it returns true.
-func until(ctx context.Context, what string, done func(context.Context) (bool, error)) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("not within %v: %s", patience, what))
-	defer cancel()
-	for {
-		if ok, err := done(ctx); err == nil && ok {
-			return nil
-		}
-		select {
-		case <-time.After(look):
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+	return st, observe.Ask(ctx, b.client, "status", nil, st)
 }
 
 // settled waits until the cluster has recovered from the last fault.
 func (b *bench) settled(ctx context.Context) error {
-	return until(ctx, "healthy", func(ctx context.Context) (bool, error) {
+	return poller.Until(ctx, "healthy", func(ctx context.Context) (bool, error) {
 		st, err := b.status(ctx)
 		return err == nil && st.Health.Status == status.OK && st.OSDs.Up == osds && len(st.Mons.Quorum) == st.Mons.Total, err
 	})
@@ -104,7 +80,7 @@ func (b *bench) served(ctx context.Context, by osdmap.OSDID) ([]string, error) {
 	var found []string
 	for _, name := range b.names {
 		var at status.PGMap
-		if err := b.ask(ctx, "pg map", client.Args{"pool": "demo", "object": name}, &at); err != nil {
+		if err := observe.Ask(ctx, b.client, "pg map", client.Args{"pool": "demo", "object": name}, &at); err != nil {
 			return nil, err
 		}
 		if at.Primary == by {
@@ -195,7 +171,7 @@ func (b *bench) use(names []string) map[string]func(context.Context) error {
 
 // down waits for a map in which the OSD is down.
 func (b *bench) down(ctx context.Context, id osdmap.OSDID) error {
-	return until(ctx, "down in the map", func(ctx context.Context) (bool, error) {
+	return poller.Until(ctx, "down in the map", func(ctx context.Context) (bool, error) {
 		m, err := b.client.Map(ctx, client.MapOptions{Fresh: true})
 		if err != nil {
 			return false, err
@@ -274,7 +250,7 @@ func (b *bench) faultMon(ctx context.Context, leads bool, fault, mend func(conte
 
 // command sets a cluster flag and clears it again, which succeeds only if the monitors have a leader.
 func (b *bench) command(ctx context.Context) error {
-	return until(ctx, "a command completes", func(ctx context.Context) (bool, error) {
+	return poller.Until(ctx, "a command completes", func(ctx context.Context) (bool, error) {
 		_, err := b.client.MonCommand(ctx, "flag set", client.Args{"flag": "noscrub"})
 		if err == nil {
 			_, err = b.client.MonCommand(ctx, "flag unset", client.Args{"flag": "noscrub"})
