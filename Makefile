@@ -348,9 +348,9 @@ sim-hashes: ## print trace hashes, which a change to comments must preserve (RUN
 bench: ## run the packages' Go benchmarks
 	@go test -run '^$$' -bench . -benchmem ./...
 
-bench-release: build ## compare this tree's speed with the last release, in pairs of runs (ARGS="-against 0.7.0")
+bench-release: build ## compare this tree with the last release, also during failures (ARGS="-against 0.7.0")
 	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-release ./release
-	@bin/bench-release $(ARGS)
+	@GOFLAGS="$(QUICK) $$(go env GOFLAGS)" bin/bench-release $(ARGS)
 
 bench-ceph: build ## compare with a real Ceph on this machine; see bench/ceph/README.md
 	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-ceph ./ceph

@@ -2,43 +2,131 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
+
+	"zeph/internal/cutgate"
+	"zeph/internal/shell"
 )
 
-const releasesFile = "scripts/release/releases.txt"
+const (
+	releasesFile = "scripts/release/releases.txt"
+	thisTree     = "./bin"
+)
 
-// binariesOf returns the name and the binaries of what -against selects. It builds a release below work.
-func binariesOf(ctx context.Context, against, work string) (name, dir string, err error) {
-	if strings.ContainsRune(against, filepath.Separator) {
-		return against, against, nil
+// build is one side of the comparison.
+type build struct {
+	name     string
+	binaries string // directory of zeph, zeph-mon and zeph-osd
+	work     string // directory of what the benchmark builds for this side
+}
+
+// findBuild returns the build that a directory or a version selects, or the last release if selector is empty.
+func findBuild(ctx context.Context, selector, work string) (b build, err error) {
+	b = build{name: selector, work: work}
+	if err := os.Mkdir(work, 0o755); err != nil {
+		return b, err
 	}
+	if selector == thisTree {
+		b.name = "this tree"
+	}
+	if strings.ContainsRune(selector, filepath.Separator) {
+		if _, err := os.Stat(filepath.Join(selector, "zeph")); err != nil {
+			return b, fmt.Errorf("%w; name a directory that make build has filled", err)
+		}
+		b.binaries, err = filepath.Abs(selector)
+		return b, err
+	}
+	version, source, err := extractRelease(ctx, selector, work)
+	if err != nil {
+		return b, err
+	}
+	fmt.Fprintln(os.Stderr, "building release", version)
+	b.name, b.binaries = version, filepath.Join(source, "bin")
+	return b, runAll(ctx, []string{"make", "-C", source, "build"})
+}
+
+var errNoRelease = errors.New(releasesFile + " does not list the version")
+
+// extractRelease puts the source of a release below work. If wanted is empty, it takes the last release.
+func extractRelease(ctx context.Context, wanted, work string) (version, source string, err error) {
 	list, err := os.ReadFile(releasesFile)
 	if err != nil {
 		return "", "", fmt.Errorf("%w; run this in the root of the checkout", err)
 	}
 	var commit string
 	for line := range strings.Lines(string(list)) {
-		version, hash, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if against == "" || against == version {
-			name, commit = version, hash
+		listed, hash, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if wanted == "" || wanted == listed {
+			version, commit = listed, hash
 		}
 	}
 	if commit == "" {
-		return "", "", fmt.Errorf("%s does not list the version %q", releasesFile, against)
+		return "", "", fmt.Errorf("%w %q", errNoRelease, wanted)
 	}
-	fmt.Fprintln(os.Stderr, "building release", name)
-	archive, source := filepath.Join(work, "source.tar"), filepath.Join(work, "source")
-	for _, command := range [][]string{
-		{"git", "archive", "--prefix", "source/", "-o", archive, commit},
-		{"tar", "-C", work, "-xf", archive},
-		{"make", "-C", source, "build"},
-	} {
-		if _, err := output(ctx, command[0], command[1:]...); err != nil {
-			return "", "", err
+	archive := filepath.Join(work, "source.tar")
+	return version, filepath.Join(work, "source"), runAll(ctx,
+		[]string{"git", "archive", "--prefix", "source/", "-o", archive, commit},
+		[]string{"tar", "-C", work, "-xf", archive})
+}
+
+var versionSyntax = regexp.MustCompile(`\d+\.\d+\.\d+(-\w+)?`)
+
+// findSource returns the checkout that holds the binaries, or else extracts the release that they report.
+func (b build) findSource(ctx context.Context) (string, error) {
+	checkout := filepath.Dir(b.binaries)
+	if _, err := os.Stat(filepath.Join(checkout, "pkg", "client")); err == nil {
+		return checkout, nil
+	}
+	out, err := output(ctx, filepath.Join(b.binaries, "zeph-osd"), "--version")
+	if err != nil {
+		return "", err
+	}
+	if version := versionSyntax.Find(out); version != nil {
+		if _, source, err := extractRelease(ctx, string(version), b.work); !errors.Is(err, errNoRelease) {
+			return source, err
 		}
 	}
-	return name, filepath.Join(source, "bin"), nil
+	fmt.Printf("%s is neither a release nor in a checkout, so its events use this tree's client library.\n", b.name)
+	return os.Getwd()
+}
+
+// tool returns the path of a file that prepareForEvents creates.
+func (b build) tool(name string) string { return filepath.Join(b.work, name) }
+
+// prepareForEvents creates the build's client, and a launcher for each daemon.
+func (b build) prepareForEvents(ctx context.Context) error {
+	// These variables are how a lab differs from an installation: plain CRUSH without the balancer, a share of the
+	// CPUs, and the hook for partitions. The first applies when the cluster is created, too early for Lab.SetEnv.
+	const launcher = "#!/bin/sh\nunset ZEPH_PLAIN_CRUSH GOMAXPROCS " + cutgate.Env + "\nexec %s \"$@\"\n"
+	for _, name := range []string{"zeph-mon", "zeph-osd"} {
+		script := fmt.Appendf(nil, launcher, shell.Quote(filepath.Join(b.binaries, name)))
+		if err := os.WriteFile(b.tool(name), script, 0o755); err != nil {
+			return err
+		}
+	}
+	if err := b.compileClient(ctx); err != nil {
+		return fmt.Errorf("build the client of %s (to leave out the events, pass -rows all): %w", b.name, err)
+	}
+	return nil
+}
+
+// compileClient links this tree's load generator with the build's own client library and dependencies.
+func (b build) compileClient(ctx context.Context) error {
+	source, err := b.findSource(ctx)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(os.Stderr, "building the client of", b.name)
+	mod := b.tool("go.mod")
+	return runAll(ctx,
+		[]string{"cp", filepath.Join(source, "go.mod"), filepath.Join(source, "go.sum"), b.work},
+		[]string{"go", "mod", "edit", "-module", "zeph/bench", "-require", "zeph@v0.0.0",
+			"-replace", "zeph=" + source, mod},
+		[]string{"go", "build", "-C", "bench", "-modfile", mod, "-buildvcs=false",
+			"-o", b.tool("client"), "./release/client"})
 }

@@ -1,37 +1,30 @@
-// Command release compares the speed of this tree with an earlier release, in pairs of short runs.
+// Command release compares this tree with an earlier release: its throughput while nothing fails, and what clients and
+// operators see during events such as a crash or a join.
 //
 //	make bench-release                                        compare with the last release
 //	make bench-release ARGS='-against 0.7.0 -rows read:64K:16'
+//	make bench-release ARGS='-events kill:reads,reboot'
 //
-// It builds the release from the git history, and starts a lab with three OSDs for each build. Both authenticate and
-// encrypt. The labs take turns at zeph bench, in alternating order, so that a machine whose speed drifts affects both
-// alike. Run it in the root of the checkout, on an otherwise idle machine.
+// It builds the release from the git history. Run it in the root of the checkout, on an otherwise idle machine.
+// bench/README.md describes the method.
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"path/filepath"
-	"strings"
+	"strconv"
 	"syscall"
-
-	"zeph/bench/internal/figures"
+	"time"
 )
 
-const defaultRows = "write:4K:16,write:4K:64,write:4M:4,read:4K:16,read:64K:16,read:4M:4"
-
-type options struct {
-	against        string
-	rows           []row
-	pairs, seconds int
-}
-
 func main() {
-	o, err := parseOptions()
+	o, err := parseOptions(os.Args[1:])
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "bench-release:", err)
 		os.Exit(2)
@@ -44,64 +37,39 @@ func main() {
 	}
 }
 
-func parseOptions() (o options, err error) {
-	flag.StringVar(&o.against, "against", "", "`version` of a release, or a directory with its binaries (default: the last release)")
-	rows := flag.String("rows", defaultRows, "`workloads`, each as OPERATION:SIZE:IN_FLIGHT")
-	flag.IntVar(&o.pairs, "pairs", 12, "`number` of pairs of runs for each workload")
-	flag.IntVar(&o.seconds, "seconds", 2, "length of each run in `seconds`")
-	flag.Parse()
-	if flag.NArg() > 0 {
-		return o, fmt.Errorf("unexpected argument %q; see -help", flag.Arg(0))
-	}
-	if o.pairs < minPairs || o.pairs > maxPairs || o.seconds < 1 {
-		return o, fmt.Errorf("-pairs must be %d to %d, and -seconds at least 1", minPairs, maxPairs)
-	}
-	for text := range strings.SplitSeq(*rows, ",") {
-		r, err := parseRow(text)
-		if err != nil {
-			return o, err
-		}
-		o.rows = append(o.rows, r)
-	}
-	return o, nil
-}
-
 func run(ctx context.Context, o options) (err error) {
 	work, err := os.MkdirTemp("", "zeph-bench-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
-	name, released, err := binariesOf(ctx, o.against, work)
-	if err != nil {
-		return err
-	}
-	labs := [2]lab{{"bin", filepath.Join(work, "new")}, {released, filepath.Join(work, "old")}}
-	for _, l := range labs {
-		defer func() { err = errors.Join(err, l.stop()) }()
-		if err := l.start(ctx); err != nil {
+	var builds [2]build
+	for side, selector := range o.builds {
+		builds[side], err = findBuild(ctx, selector, filepath.Join(work, strconv.Itoa(side)))
+		if err == nil && len(o.trials) > 0 {
+			err = builds[side].prepareForEvents(ctx)
+		}
+		if err != nil {
 			return err
 		}
 	}
+	var report bytes.Buffer // printed last, so that it does not scroll away with the progress
+	defer func() { fmt.Print(&report) }()
+	deadline := time.Now().Add(o.limit)
+	if len(o.trials) > 0 {
+		err = compareEvents(ctx, &report, o.trials, builds, deadline.Add(-time.Duration(len(o.rows))*o.timePerRow()))
+	}
+	if len(o.rows) > 0 && ctx.Err() == nil {
+		err = errors.Join(err, compareThroughput(ctx, &report, o, builds, deadline))
+	}
+	return err
+}
 
-	table := figures.Table{
-		Title: "Operations per second on " + figures.Machine(), Words: 1,
-		Head: []string{"workload", "this tree", name, "median ratio", "95 % interval", "verdict"},
-	}
-	for _, r := range o.rows {
-		var rates pairs
-		for i := range o.pairs {
-			fmt.Fprintf(os.Stderr, "%v: pair %d of %d\n", r, i+1, o.pairs)
-			for _, side := range []int{i % 2, 1 - i%2} {
-				rate, err := labs[side].measure(ctx, r, o.seconds)
-				if err != nil {
-					return err
-				}
-				rates[side] = append(rates[side], rate)
-			}
-		}
-		table.Rows = append(table.Rows, append([]string{r.String()}, rates.cells()...))
-	}
-	table.Text(os.Stdout)
-	return nil
+func compareEvents(ctx context.Context, w io.Writer, trials []trial, builds [2]build, deadline time.Time) error {
+	names := [2]string{builds[subject].name, builds[baseline].name}
+	c := comparer{names: names, deadline: deadline, progress: os.Stderr}
+	c.measure = func(ctx context.Context, t trial, side int) (reading, error) { return t.run(ctx, builds[side]) }
+	results, err := c.compare(ctx, trials)
+	printReport(w, names, results)
+	return err
 }

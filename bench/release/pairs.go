@@ -14,26 +14,54 @@ const (
 	maxPairs = 1000
 )
 
-// pairs holds the rates of this tree and of the release. Rates with the same index were measured back to back.
+// The indexes of the two sides of a comparison.
+const (
+	subject  = iota // this tree, unless -subject names another build
+	baseline        // the release that it is compared with
+)
+
+// turns returns the order of the sides in a pair of runs. It alternates, so that a drift in speed affects both alike.
+func turns(pair int) [2]int { return [2]int{pair % 2, 1 - pair%2} }
+
+// pairs holds the values of both sides. Values with the same index were measured back to back.
 type pairs [2][]float64
 
-// cells returns both median rates, the median ratio with its confidence interval, and what the interval shows.
-func (p pairs) cells() []string {
-	var ratios []float64
-	for i := range p[0] {
-		ratios = append(ratios, p[0][i]/p[1][i])
+func (p pairs) ratios() (ratios []float64) {
+	for i := range p[subject] {
+		ratios = append(ratios, p[subject][i]/p[baseline][i])
 	}
-	low, high := medianInterval(ratios)
-	verdict := "within the noise"
-	switch {
+	return ratios
+}
+
+const withinNoise = "within the noise"
+
+// trend says what the confidence interval of the ratio of two rates shows.
+func (p pairs) trend() string {
+	switch low, high := medianInterval(p.ratios()); {
 	case high < 1:
-		verdict = "slower"
+		return "slower"
 	case low > 1:
-		verdict = "faster"
+		return "faster"
 	}
+	return withinNoise
+}
+
+// cells returns both median rates, the median ratio with its confidence interval, and the trend if repeat confirms it.
+// repeat is empty if the row was measured only once.
+func (p pairs) cells(repeat pairs) []string {
+	trend := p.trend()
+	switch {
+	case trend == withinNoise:
+	case len(repeat[subject]) == 0:
+		trend += ", " + string(suspicious)
+	case repeat.trend() != trend:
+		trend = string(notRepeated)
+	}
+	ratios := p.ratios()
+	low, high := medianInterval(ratios)
 	return []string{
 		figures.Number(stats.Median(p[0])), figures.Number(stats.Median(p[1])),
-		fmt.Sprintf("%.2f", stats.Median(ratios)), fmt.Sprintf("%.2f–%.2f", low, high), verdict,
+		fmt.Sprintf("%.2f", stats.Median(ratios)), fmt.Sprintf("%.2f–%.2f", low, high), trend,
 	}
 }
 

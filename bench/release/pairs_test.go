@@ -19,7 +19,20 @@ func TestMedianInterval(t *testing.T) {
 
 func TestLossShowsDespiteDrift(t *testing.T) {
 	p := pairs{{90, 180, 270, 360, 450, 540}, {100, 200, 300, 400, 500, 600}}
-	if got, want := p.cells(), []string{"315", "350", "0.90", "0.90–0.90", "slower"}; !slices.Equal(got, want) {
+	if got, want := p.cells(p), []string{"315", "350", "0.90", "0.90–0.90", "slower"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestLossMustRepeat(t *testing.T) {
+	slow, fast := slices.Repeat([]float64{90}, minPairs), slices.Repeat([]float64{100}, minPairs)
+	for want, c := range map[string]struct{ first, repeat pairs }{
+		"within the noise":    {first: pairs{fast, fast}},
+		"slower, unconfirmed": {first: pairs{slow, fast}},
+		"did not repeat":      {pairs{slow, fast}, pairs{fast, fast}},
+	} {
+		if got := c.first.cells(c.repeat); got[len(got)-1] != want {
+			t.Errorf("got %q, want the verdict %q", got, want)
+		}
 	}
 }

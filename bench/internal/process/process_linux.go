@@ -32,6 +32,12 @@ func ProcessorTime(pid int) (time.Duration, error) {
 // PeakMemory returns a process's peak RSS in bytes.
 func PeakMemory(pid int) (int64, error) { return memory(pid, "VmHWM:") }
 
+// ResetPeakMemory lowers a process's peak RSS to its current RSS.
+func ResetPeakMemory(pid int) error {
+	const resetPeak = "5" // see proc_pid_clear_refs(5)
+	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte(resetPeak), 0)
+}
+
 // OwnMemory returns a process's private resident memory in bytes, which the kernel cannot reclaim.
 func OwnMemory(pid int) (int64, error) { return memory(pid, "RssAnon:") }
 
@@ -45,6 +51,9 @@ func memory(pid int, field string) (int64, error) {
 
 // DiskReads returns how many bytes a process has read from storage devices, as opposed to the page cache.
 func DiskReads(pid int) (int64, error) { return number(pid, "io", "read_bytes:") }
+
+// DiskWrites returns how many bytes a process has caused to be written to storage devices.
+func DiskWrites(pid int) (int64, error) { return number(pid, "io", "write_bytes:") }
 
 // number returns a field of a file in a process's /proc directory.
 func number(pid int, file, field string) (n int64, err error) {

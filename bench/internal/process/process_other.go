@@ -30,3 +30,9 @@ func MappedMemory(int) (int64, error) { return 0, errors.ErrUnsupported }
 
 // DiskReads is only supported on Linux.
 func DiskReads(int) (int64, error) { return 0, errors.ErrUnsupported }
+
+// DiskWrites is only supported on Linux.
+func DiskWrites(int) (int64, error) { return 0, errors.ErrUnsupported }
+
+// ResetPeakMemory is only supported on Linux.
+func ResetPeakMemory(int) error { return errors.ErrUnsupported }
