@@ -120,7 +120,12 @@ func (r *Reader) readFreelist() pageSet {
 	if err != nil || !(&tree{pages: r.pages}).isFreelist(m.freelist(), list) {
 		return nil
 	}
-	free := make(pageSet, (r.pages+63)/64)
+	return freeSet(list, r.pages)
+}
+
+// freeSet returns the pages in a well-formed freelist.
+func freeSet(list []byte, pages uint64) pageSet {
+	free := make(pageSet, (pages+63)/64)
 	ids, count := freePages(list)
 	for i := range count {
 		id := binary.NativeEndian.Uint64(ids[8*i:])

@@ -12,6 +12,10 @@ import (
 // page long after the startup check, by which time the page may have been corrupted on disk. The methods read
 // memory-mapped data, so call them within Guard.
 type Paths struct {
+	// Visit, if set, is called for each row of the leaves and inline buckets that Check validates. Its arguments are
+	// valid only during the call.
+	Visit func(bucket, key, value []byte)
+
 	file *os.File
 	tree tree
 	seen map[uint64]node // nodes of the transaction's base commit that have already been validated, by page id
@@ -143,5 +147,18 @@ func (p *Paths) node(at position) (node, error) {
 		return n, fmt.Errorf("%w: page %d: %w", ErrDamaged, at.id, err)
 	}
 	p.seen[at.id] = n
+	if n.leaf && p.Visit != nil {
+		p.visitRows(n, at.bucket)
+	}
 	return n, nil
+}
+
+func (p *Paths) visitRows(leaf node, bucket []byte) {
+	for i := range leaf.count {
+		if bucket != nil {
+			p.Visit(bucket, leaf.key(i), leaf.value(i))
+		} else if leaf.child(i) == 0 {
+			p.visitRows(nodeOf(leaf.value(i)[unit:]), leaf.key(i))
+		}
+	}
 }

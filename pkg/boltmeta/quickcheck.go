@@ -35,7 +35,28 @@ func (t *tree) quickCheck(freelist uint64) error {
 			return err
 		}
 	}
-	return t.checkFree(freelist)
+	if err := t.checkFree(freelist); err != nil {
+		return err
+	}
+	return t.checkRoots(top, freelist)
+}
+
+// checkRoots returns an error if a bucket's root pointer is one bit away from a node that is neither used nor free.
+// That node may be the real root, because a pointer to one of its descendants passes all other checks.
+func (t *tree) checkRoots(top node, freelist uint64) error {
+	free := freeSet(t.data[int(freelist)*t.size:], t.pages)
+	for i := range top.count {
+		for bit := range 64 {
+			id := top.child(i) ^ 1<<bit
+			if id >= t.pages || t.isUsed(id) || free.has(id) {
+				continue
+			}
+			if _, err := t.node(id); err == nil {
+				return fmt.Errorf("nothing points to page %d", id)
+			}
+		}
+	}
+	return nil
 }
 
 // levels returns the number of branch levels between a node and the leaves. All leaves are at the same depth.

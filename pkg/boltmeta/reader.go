@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"io"
+	"maps"
 	"slices"
 	"sort"
 	"sync"
@@ -21,8 +22,8 @@ import (
 //
 // Like Repair, Reader validates each page against its ancestors, so a corrupt page yields ErrDamaged and never a wrong
 // row. A row can still go missing if its key is corrupted without breaking the sort order. That case can be detected by
-// checking the neighboring rows; see Cursor. Nothing vouches for the names and root pointers of the buckets, which are
-// read once, from the page that the commit has just written.
+// checking the neighboring rows; see Cursor. The names and root pointers of the buckets are read once, from the page
+// that the commit has just written; see CheckBuckets.
 type Reader struct {
 	*commit
 	file io.ReaderAt
@@ -57,12 +58,12 @@ func NewReader(db *bbolt.DB, file io.ReaderAt) (*Reader, error) {
 		return nil, err
 	}
 	size := db.Info().PageSize
-	c := &commit{tx: tx, size: size, pages: uint64(tx.Size()) / uint64(size), roots: make(map[string]root), branches: make(map[uint64]node)}
+	c := &commit{tx: tx, size: size, pages: uint64(tx.Size()) / uint64(size), branches: make(map[uint64]node)}
 	r := &Reader{c, file}
 	if !db.IsReadOnly() { // otherwise Repair may not have checked the freelist
 		c.free = r.readFreelist()
 	}
-	if err := r.findBuckets(); err != nil {
+	if c.roots, err = r.findBuckets(); err != nil {
 		return nil, errors.Join(err, tx.Rollback())
 	}
 	return r, nil
@@ -86,7 +87,18 @@ func (r *Reader) Has(bucket []byte) bool {
 	return ok
 }
 
-func (r *Reader) findBuckets() error {
+// CheckBuckets returns ErrDamaged if a bucket's name or root pointer has changed in the file since r was opened. Call
+// it before the next commit, which would copy the corruption.
+func (r *Reader) CheckBuckets() error {
+	roots, err := r.findBuckets()
+	if err == nil && !maps.EqualFunc(roots, r.roots, func(a, b root) bool { return a.id == b.id }) {
+		err = fmt.Errorf("%w: the name or root pointer of a bucket has changed", ErrDamaged)
+	}
+	return err
+}
+
+func (r *Reader) findBuckets() (map[string]root, error) {
+	roots := make(map[string]root)
 	top := root{position: position{id: uint64(r.tx.Cursor().Bucket().Root())}}
 	c := r.cursor(top)
 	for c.Seek(nil); c.Valid(); c.Next() {
@@ -95,13 +107,13 @@ func (r *Reader) findBuckets() error {
 		if found.id == 0 {
 			small, _, err := parseNode(value[unit:])
 			if err != nil {
-				return fmt.Errorf("%w: bucket %q: %w", ErrDamaged, name, err)
+				return nil, fmt.Errorf("%w: bucket %q: %w", ErrDamaged, name, err)
 			}
 			found.small = &small
 		}
-		r.roots[name] = found
+		roots[name] = found
 	}
-	return c.Err()
+	return roots, c.Err()
 }
 
 // pageBuffers is a pool of page-sized buffers for reading leaves.
@@ -279,6 +291,12 @@ func (c *Cursor) Key() []byte { return c.leaf.key(c.i) }
 
 // Value returns the current row's value.
 func (c *Cursor) Value() []byte { return c.leaf.value(c.i) }
+
+// Tail returns the leaf's bytes from the start of the current row on, for examining a row whose lengths are corrupt.
+func (c *Cursor) Tail() []byte {
+	at, _, _ := c.leaf.row(c.i)
+	return c.leaf.body[at:]
+}
 
 // Seek moves to the first row at or after key. It reads no page if key is in the same leaf as the current row.
 func (c *Cursor) Seek(key []byte) {

@@ -6,9 +6,10 @@ package boltmeta
 // makes the node valid.
 func (t *tree) repairBit(p position, above *parent) bool {
 	best, least := -1, 0
+	isSolved := func() bool { return best >= 0 && least == 0 } // no other flip can be better
 	try := func(id uint64, check func() (bad int, ok bool)) {
 		for _, span := range t.checkedParts(id) {
-			for bit := 8 * span[0]; bit < 8*span[1]; bit++ {
+			for bit := 8 * span[0]; bit < 8*span[1] && !isSolved(); bit++ {
 				t.flip(bit)
 				if bad, ok := check(); ok && (best < 0 || bad < least) {
 					best, least = bit, bad
@@ -28,7 +29,7 @@ func (t *tree) repairBit(p position, above *parent) bool {
 			return t.isRight(below, &parent{above.position, up, above.i})
 		})
 	}
-	if (best < 0 || least > 0) && t.repairKey(p, above) {
+	if !isSolved() && t.repairKey(p, above) {
 		return true
 	}
 	if best < 0 {

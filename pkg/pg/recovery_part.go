@@ -136,7 +136,7 @@ func readData(r store.Reader, k store.Key, off, n uint64) ([]byte, store.Info, e
 // readRows reads a page of omap entries, up to the first corrupt one.
 func readRows(r store.Reader, k store.Key, from string) ([]store.Row, bool, error) {
 	rows, more, err := r.Omap(k, from, "", 0)
-	if !isCorrupt(err) {
+	if corruption, ok := errors.AsType[*store.CorruptError](err); !ok || corruption.Unlocated {
 		return rows, more, err
 	}
 	for rows = nil; len(rows) < fewRows; {

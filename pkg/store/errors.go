@@ -29,6 +29,10 @@ type CorruptError struct {
 	Off  uint64      // for PartData: offset of the corrupt blocks in the object
 	Len  uint64      // for PartData: length of the corrupt blocks, in bytes
 	Why  string      // the check that failed, for logging
+
+	// Unlocated is set for PartOmap if entries are missing at an unknown position, so that no range of the omap is
+	// known to be complete.
+	Unlocated bool
 }
 
 // Error describes the corrupt part.

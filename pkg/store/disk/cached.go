@@ -49,6 +49,7 @@ func (m *cachedRead) load(v *view, blocks *blockFile, k store.Key) error {
 	m.source, m.object.row = nil, key
 	if m.index.Reader != v.index.cached {
 		m.index.Reader, m.view.objects = v.index.cached, v.index.cached.Cursor(bucketObjects)
+		m.index.strays = v.index.strays
 	}
 	m.view = view{v.recent, v.frozen, &m.index, v.tombstones, m.view.objects}
 	m.reader = reader{view: &m.view, blocks: blocks, way: fromMemory}
@@ -122,7 +123,7 @@ func (c cachedReader) Omap(k store.Key, from, to string, max int) (rows []store.
 		if o.record.info.OmapRows > 0 {
 			return store.ErrUncached
 		}
-		rows, more, err = r.rows(bucketOmap, o.row, from, to, max)
+		rows, more, err = r.omap(o, from, to, max)
 		return err
 	})
 	return rows, more, err

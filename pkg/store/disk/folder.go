@@ -113,12 +113,12 @@ func (f *Folder) openIndex() error {
 	if err != nil {
 		return errors.Join(err, guard(db.Close))
 	}
-	newest, err := openIndexCommit(db, file)
+	s := newStore(f.dir, f.id, f.format, Config{}.withDefaults())
+	s.index.db, s.index.file, s.blocks.readOnly = db, file, true
+	newest, err := s.index.openCommit()
 	if err != nil {
 		return fmt.Errorf("open %s: %w", dbName, errors.Join(err, guard(db.Close), file.Close()))
 	}
-	s := newStore(f.dir, f.id, f.format, Config{}.withDefaults())
-	s.index.db, s.index.file, s.blocks.readOnly = db, file, true
 	s.views.init(newest)
 	f.store = s
 	if f.format == 0 {

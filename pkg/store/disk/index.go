@@ -21,7 +21,8 @@ import (
 // only while no checkpoint is running.
 type indexDB struct {
 	*env
-	views *views
+	views  *views
+	strays strays
 
 	indexFiles
 	retired      *indexFiles // old index that a rebuild replaced, kept open for its readers; see rebuild.go
@@ -72,7 +73,7 @@ func (x *indexDB) open(isOld bool) (err error) {
 			return errors.Join(err, x.indexFiles.close())
 		}
 	}
-	newest, err := openIndexCommit(x.db, x.file)
+	newest, err := x.openCommit()
 	if err == nil {
 		x.views.init(newest)
 		if err = x.checkSelf(); err != nil {
@@ -81,6 +82,25 @@ func (x *indexDB) open(isOld bool) (err error) {
 	}
 	if err != nil {
 		return errors.Join(err, x.indexFiles.close())
+	}
+	return nil
+}
+
+// openCommit returns the newest commit of kv.db, with a reference count of 1.
+func (x *indexDB) openCommit() (*index, error) {
+	r, err := boltmeta.NewReader(x.db, x.file)
+	if err != nil {
+		return nil, err
+	}
+	return &index{r, r.With(cachedFile{x.file}), 1, &x.strays}, nil
+}
+
+// checkComplete returns an error if a bucket is missing, because all its rows would seem to be absent.
+func (x *index) checkComplete() error {
+	for _, name := range buckets {
+		if !x.Has(name) {
+			return fmt.Errorf("bucket %s is missing; %s", name, replaceAdvice)
+		}
 	}
 	return nil
 }
@@ -124,10 +144,8 @@ func (f *indexFiles) close() error {
 
 // checkSelf returns an error if the index belongs to another store or is missing a bucket.
 func (x *indexDB) checkSelf() error {
-	for _, name := range buckets {
-		if !x.views.shown.index.Has(name) {
-			return fmt.Errorf("bucket %s is missing", name)
-		}
+	if err := x.views.shown.index.checkComplete(); err != nil {
+		return err
 	}
 	got, err := x.storedIdentity()
 	if err != nil {

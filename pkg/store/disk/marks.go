@@ -74,9 +74,9 @@ func (m *marker) markObjects() error {
 
 func (m *marker) markGroups() error {
 	c := m.s.views.shown.cursor(bucketBlocks)
-	for k, v := c.seek(nil); k != nil; k, v = c.next() {
+	for k, _ := c.seek(nil); k != nil; k, _ = c.next() {
 		var g blockGroup
-		if payload, err := unsealed(bucketBlocks, k, v); err == nil && g.decode(payload) == nil {
+		if payload, err := c.payload(); err == nil && g.decode(payload) == nil {
 			m.markGroup(k, &g)
 		} else {
 			m.s.releaser.corrupt = true

@@ -72,25 +72,27 @@ func (v *view) object(key []byte) (value []byte, lost bool, err error) {
 	if r, changed := v.changed(bucketObjects, key); changed {
 		return r.value, false, nil
 	}
-	c := v.objects
-	if c == nil {
-		c = v.index.Cursor(bucketObjects)
-		defer c.Free()
+	s := indexSource{index: v.index, bucket: bucketObjects, cursor: v.objects}
+	if s.cursor == nil {
+		s = v.index.source(bucketObjects)
+		defer s.cursor.Free()
+	}
+	if s.find(key) {
+		return bytes.Clone(s.value), false, nil
+	}
+	if !s.sawUnknown {
+		return nil, false, s.err()
 	}
 	isStrange := func() bool {
-		if !c.Valid() || keyIsIntact(c.Key(), c.Value()) {
+		if s.key == nil || keyIsIntact(s.key, s.value) {
 			return false
 		}
-		_, changed := v.changed(bucketObjects, c.Key())
+		_, changed := v.changed(bucketObjects, s.key)
 		return !changed
 	}
-	c.Seek(key)
-	if c.Valid() && string(c.Key()) == string(key) {
-		return bytes.Clone(c.Value()), false, nil
-	}
 	lost = isStrange()
-	c.Prev()
-	return nil, lost || isStrange(), c.Err()
+	s.move(true)
+	return nil, lost || isStrange(), s.err()
 }
 
 // group returns the object's nth block group. If its row is corrupt, all of its blocks count as corrupt.
@@ -103,19 +105,8 @@ func (o *object) group(v *view, n uint32) (*blockGroup, error) {
 	}
 	g := new(blockGroup)
 	if uint64(n)*groupBytes < max(o.longest, o.record.info.Size) {
-		key := numberedKey(o.row, n)
-		value, err := v.get(bucketBlocks, key)
-		if err != nil {
+		if err := o.readGroup(v, n, g); err != nil {
 			return nil, err
-		}
-		if value != nil {
-			payload, err := unsealed(bucketBlocks, key, value)
-			if err == nil {
-				err = g.decode(payload)
-			}
-			if err != nil {
-				g.lose()
-			}
 		}
 	}
 	if o.groups == nil {
@@ -123,6 +114,26 @@ func (o *object) group(v *view, n uint32) (*blockGroup, error) {
 	}
 	o.groups[n] = g
 	return g, nil
+}
+
+// readGroup reads the row of the object's nth block group into g, which must be empty.
+func (o *object) readGroup(v *view, n uint32, g *blockGroup) error {
+	key := numberedKey(o.row, n)
+	value, verified, err := v.lookup(bucketBlocks, key)
+	if err != nil {
+		return err
+	}
+	if value == nil {
+		proven, err := o.provenStrays(v, n)
+		if len(proven) > 0 {
+			g.lose()
+		}
+		return err
+	}
+	if payload, err := payloadOf(bucketBlocks, key, value, verified); err != nil || g.decode(payload) != nil {
+		g.lose()
+	}
+	return nil
 }
 
 // lostBlock is a sentinel address, past the end of any file, for a block whose real address was lost. Reads of such a
@@ -141,6 +152,9 @@ func (g *blockGroup) lose() {
 func (b *batch) remove(o *object) error {
 	if !o.broken {
 		if err := b.dropBlocks(o, 0, blocksOf(o.record.info.Size)); err != nil {
+			return err
+		}
+		if err := b.dropStrays(o); err != nil {
 			return err
 		}
 		if err := b.dropChunks(o); err != nil {

@@ -43,7 +43,7 @@ func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
 	if err := s.Store.Close(); err != nil {
 		t.Fatal(err)
 	}
-	rewriteIndex(t, name)
+	rewriteIndex(t, name, os.Getpagesize())
 	whole, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
@@ -95,10 +95,12 @@ func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
 // rewriteIndex rewrites an index so that the same entries always end up in the same pages, and a seed therefore always
 // hits the same structure. Within one commit, bbolt assigns pages to buckets in map iteration order, so each bucket gets
 // a commit of its own. Every bucket is written twice, to leave free pages.
-func rewriteIndex(t *testing.T, name string) {
+func rewriteIndex(t *testing.T, name string, pageSize int) {
 	from, err := bbolt.Open(name, 0o644, nil)
 	must(t, err)
-	to, err := bbolt.Open(name+".ordered", 0o644, &bbolt.Options{NoSync: true, FreelistType: bbolt.FreelistArrayType})
+	to, err := bbolt.Open(name+".ordered", 0o644, &bbolt.Options{
+		NoSync: true, FreelistType: bbolt.FreelistArrayType, PageSize: pageSize,
+	})
 	must(t, err)
 	must(t, from.View(func(source *bbolt.Tx) error {
 		for _, bucket := range slices.Concat(buckets, buckets) {
@@ -122,7 +124,7 @@ func livePages(t *testing.T, name string) (tree []int, freelist int) {
 		t.Fatal(err)
 	}
 	err = db.View(func(tx *bbolt.Tx) error {
-		for id := 2; id < int(tx.Size())/os.Getpagesize(); id++ {
+		for id := 2; id < int(tx.Size())/db.Info().PageSize; id++ {
 			page, err := tx.Page(id)
 			if err != nil {
 				return err

@@ -41,29 +41,35 @@ func sealInto(buffer []byte, version byte, bucket, key, payload []byte) []byte {
 func breakSeal(value []byte) { binary.LittleEndian.PutUint64(value[len(value)-8:], ^sealOf(value)) }
 
 // unsealed returns the payload of a stored value. It shares the value's memory.
-func unsealed(bucket, key, value []byte) ([]byte, error) {
-	version, payload, err := unsealedAs(bucket, key, value)
-	if err == nil && version != rowVersion {
+func unsealed(bucket, key, value []byte) ([]byte, error) { return payloadOf(bucket, key, value, false) }
+
+// payloadOf is like unsealed, but does not hash a value again if its seal has been verified.
+func payloadOf(bucket, key, value []byte, verified bool) ([]byte, error) {
+	if !verified && !sealMatches(bucket, key, value) {
+		return nil, errChecksum
+	}
+	if value[0] != rowVersion {
 		return nil, errVersion
 	}
-	return payload, err
+	return value[1 : len(value)-8], nil
+}
+
+// sealMatches reports whether a value is intact, and was written with the given key.
+func sealMatches(bucket, key, value []byte) bool {
+	return len(value) >= sealBytes && sealOf(value) == rowHash(bucket, key, value[:len(value)-8])
 }
 
 var errVersion = errors.New("unknown version")
 
 // unsealedAs is like unsealed, but also returns the version.
 func unsealedAs(bucket, key, value []byte) (version byte, payload []byte, err error) {
-	if len(value) < sealBytes {
-		return 0, nil, errChecksum
-	}
-	end := len(value) - 8
-	if sealOf(value) != rowHash(bucket, key, value[:end]) {
+	if !sealMatches(bucket, key, value) {
 		return 0, nil, errChecksum
 	}
 	if value[0] == 0 || value[0] > newestVersion {
 		return 0, nil, errVersion
 	}
-	return value[0], value[1:end], nil
+	return value[0], value[1 : len(value)-8], nil
 }
 
 // sealOf returns the hash at the end of a value.

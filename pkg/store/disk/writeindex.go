@@ -1,6 +1,8 @@
 package disk
 
 import (
+	"errors"
+
 	"go.etcd.io/bbolt"
 
 	"zeph/pkg/boltmeta"
@@ -58,10 +60,19 @@ func (x *indexDB) commitRows(rows []row) (n int, err error) {
 	if err := x.paths.Begin(); err != nil {
 		return 0, explainMap(err)
 	}
+	check := commitCheck{x: x}
+	if err := guard(func() error { return check.run(rows) }); err != nil {
+		return 0, explainMap(err)
+	}
 	x.cfg.committing(x.db.Path())
 	err = boltmeta.Update(x.db, func(tx *bbolt.Tx) error {
-		w := indexWriter{tx: tx, paths: x.paths}
-		for ; n < len(rows) && x.paths.Resident() < x.cfg.commitResident; n++ {
+		w := indexWriter{tx: tx}
+		for _, r := range check.fixes {
+			if err := w.write(r); err != nil {
+				return err
+			}
+		}
+		for ; n < len(check.rows); n++ {
 			r := rows[n]
 			if err := w.write(r); err != nil {
 				return err
@@ -106,31 +117,28 @@ func (x *indexDB) keepAlive() {
 // renew switches readers to the newest index commit. If that is the checkpoint's last commit, it also drops the
 // frozen table, whose entries are now all in the index.
 func (x *indexDB) renew(last bool) error {
-	newest, err := openIndexCommit(x.db, x.file)
+	newest, err := x.openCommit()
 	if err != nil {
 		return err
+	}
+	if err := newest.checkComplete(); err != nil {
+		return errors.Join(err, newest.Close())
 	}
 	x.reserve(newest.Bytes())
 	x.views.setIndex(newest, last)
 	return nil
 }
 
-// indexWriter writes entries to bbolt. It first validates the pages that bbolt will replace, because a corrupt page
-// could make bbolt overwrite unrelated pages.
+// indexWriter writes entries to bbolt. A commitCheck must have validated their pages.
 type indexWriter struct {
 	tx     *bbolt.Tx
-	paths  *boltmeta.Paths
 	name   byte // name of the current bucket
 	bucket *bbolt.Bucket
 }
 
 func (w *indexWriter) write(r row) error {
-	name := []byte{r.bucket}
-	if err := w.paths.Check(name, r.key, r.value == nil); err != nil {
-		return err
-	}
 	if w.name != r.bucket {
-		w.name, w.bucket = r.bucket, w.tx.Bucket(name)
+		w.name, w.bucket = r.bucket, w.tx.Bucket([]byte{r.bucket})
 	}
 	if r.value == nil {
 		return w.bucket.Delete(r.key)

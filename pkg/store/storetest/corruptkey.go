@@ -8,11 +8,12 @@ import (
 )
 
 // testCorruptKey corrupts the key of an object's record, which then appears as an invalid record under another key. As
-// long as the object has data or an omap, it must be reported as corrupt rather than missing.
+// long as the object has data or an omap, it must be reported as corrupt rather than missing. The two keys differ
+// in several bits, because a store may trace a single flip back to the original key.
 func testCorruptKey(f *fixture) {
 	f.withPool()
 	a, b, other := key("a"), key("b"), key("a")
-	other.Name = "q" // a different name with the same hash as "a", and thus in the same PG
+	other.Name = "r" // a different name with the same hash as "a", and thus in the same PG
 	f.do(func(t *store.Txn) {
 		t.Write(a, 0, pattern(1, 50_000))
 		t.SetOmap(a, store.Row{Key: "k"})
@@ -70,7 +71,7 @@ func testCorruptKey(f *fixture) {
 func testRemoveCorruptKey(f *fixture) {
 	f.withPool()
 	a, other, sibling := key("a"), key("a"), key("a")
-	other.Name, sibling.Name = "q", "z"
+	other.Name, sibling.Name = "r", "z"
 	f.do(func(t *store.Txn) {
 		t.Write(a, 3<<20, pattern(1, 50_000))
 		t.SetOmap(a, store.Row{Key: "k"})
@@ -95,7 +96,7 @@ func testRemoveCorruptKey(f *fixture) {
 func testRemoveAfterCorruptKey(f *fixture) {
 	f.withPool()
 	a, other := key("a"), key("a")
-	other.Name = "q"
+	other.Name = "r"
 	f.do(func(t *store.Txn) { t.Write(a, 0, pattern(1, 50_000)); t.SetOmap(a, store.Row{Key: "k"}) })
 	f.damage(Target{Part: store.PartObject, Key: a, As: other})
 	f.do(func(t *store.Txn) { t.RemovePG(pgOne, 10) })
