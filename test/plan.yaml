@@ -155,7 +155,7 @@ test-all:
         schedule: alone # as in CI
       - name: race-store
         packages: [./pkg/store/disk]
-        skip: ["*PowerLoss*", "*Rot*", "*Format1*", "*Compact*"]
+        skip: ["*PowerLoss*", "*Rot*", "*EveryBit*", "*Format1*", "*Compact*"]
         size: quick
         race: true
       - name: race-cli

@@ -144,6 +144,12 @@ func (n node) fitBuckets() error {
 			return fmt.Errorf("bucket %q has a value of %d bytes", n.key(i), len(value))
 		}
 		if n.child(i) != 0 {
+			// Left to walk, a shared root would be blamed on the later bucket, and its repair could swap the two.
+			for earlier := range i {
+				if n.child(earlier) == n.child(i) {
+					return fmt.Errorf("buckets %q and %q have the same root", n.key(earlier), n.key(i))
+				}
+			}
 			continue
 		}
 		inner, used, err := parseNode(value[unit:])

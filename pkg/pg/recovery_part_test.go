@@ -54,3 +54,19 @@ func TestPartsKeepHoles(t *testing.T) {
 		}
 	}
 }
+
+// shortOmap is a store whose omaps have lost an entry, which only a full listing reveals.
+type shortOmap struct{ store.Reader }
+
+func (shortOmap) Omap(_ store.Key, _, _ string, max int) ([]store.Row, bool, error) {
+	if max == 0 {
+		return nil, false, &store.CorruptError{Part: store.PartOmap, Unlocated: true}
+	}
+	return []store.Row{{Key: "left"}}, false, nil
+}
+
+func TestShortOmapIsNotCopied(t *testing.T) {
+	if rows, _, err := readRows(shortOmap{}, store.Key{}, ""); !isCorrupt(err) {
+		t.Errorf("read %v: %v", rows, err)
+	}
+}

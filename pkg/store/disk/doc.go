@@ -49,7 +49,9 @@
 //
 // # Corruption
 //
-// A lookup reports a key as absent only if both neighboring rows are intact, because a corrupt one could be that key.
+// A lookup reports a key as absent only after checking both neighboring rows, because a corrupt one could be that key;
+// see stray.go.
+//
 // Writes to an object with a corrupt record have no effect until it is removed. Undoing a corrupt kept write leaves the
 // object's record corrupt. If startup finds a corrupt record or block group, its blocks appear to be free, so the block
 // file does not shrink until the object is repaired and the store reopened. A split that finds a wrong sum of the
@@ -86,9 +88,10 @@
 //   - blockfile.go, newblocks.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
 //   - release.go, holes.go, btrfs.go, rebuild.go, allocated.go: returning unused space to the file system
 //   - indexspace.go, heldblocks.go, quota.go: a full disk
-//   - view.go, table.go: a merged view of the rows in memory and in the index
+//   - view.go, table.go, indexsource.go: a merged view of the rows in memory and in the index
+//   - stray.go, straygroup.go, strayfix.go: rows with corrupt keys
 //   - tombstone.go, purge.go, emptyrange.go: range deletes, and the incremental purging of deleted rows
-//   - read.go, readpg.go, cached.go, verify.go, fsck.go: reads and checks
+//   - read.go, readrows.go, readpg.go, cached.go, verify.go, fsck.go: reads and checks
 //   - locate.go, omapsize.go: sending data straight from the block file; the sizes of omaps
 //   - sample.go: the space that a PG occupies
 //   - folder.go, inspect.go, usage.go, compact.go, pack.go: offline tools for operators

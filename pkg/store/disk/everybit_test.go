@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"zeph/internal/testenv"
-"zeph/pkg/boltmeta"
+	"zeph/pkg/boltmeta"
 )
 
 // TestEveryBit flips each bit of a small index in turn. Every read must give the right answer or an error, both at once

@@ -289,6 +289,15 @@ func (b *batch) setOmap(o *object, rows []store.Row) (added uint64, err error) {
 		if err != nil {
 			return added, err
 		}
+		if isMarkedStray(before) {
+			intact, _, err := b.view.countRows(bucketOmap, o.row)
+			if err != nil {
+				return added, err
+			}
+			if intact >= o.record.info.OmapRows+added { // the stray is left over from an omap that was deleted
+				before = nil
+			}
+		}
 		b.keeper.saveEntry(o, key, before)
 		grown := int64(len(r.Key) + len(r.Value))
 		if before == nil {

@@ -110,8 +110,8 @@ func (r *reader) rows(bucket, owner []byte, from, to string, max int) (p rowPage
 }
 
 // countRows counts all rows that belong to owner.
-func (r *reader) countRows(bucket, owner []byte) (intact, corrupt uint64, err error) {
-	c := r.cursor(bucket).until(after(owner))
+func (v *view) countRows(bucket, owner []byte) (intact, corrupt uint64, err error) {
+	c := v.cursor(bucket).until(after(owner))
 	defer c.free()
 	for k, _ := c.seek(owner); k != nil; k, _ = c.next() {
 		if _, err := c.payload(); err == nil {

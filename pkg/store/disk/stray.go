@@ -29,6 +29,8 @@ func markedStray(bucket, key, value []byte) row {
 	return r
 }
 
+func isMarkedStray(value []byte) bool { return len(value) > 0 && value[0]&strayMark != 0 }
+
 // hasOwnKey reports whether a row is known to have the key that it was written with. verified is set if that took a
 // check of the whole seal.
 func hasOwnKey(bucket, key, value []byte) (ok, verified bool) {

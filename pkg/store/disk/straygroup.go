@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+
+	"zeph/pkg/store"
 )
 
 // Nothing counts an object's block groups, so the only trace of a group with a corrupt key is the stray itself. It may
@@ -63,26 +65,40 @@ func (o *object) provenStrays(v *view, n uint32) ([][]byte, error) {
 	return v.strayGroups(func(r row) bool { return sealMatches(bucketBlocks, numberedKey(o.row, n), r.value) })
 }
 
-// possibleStrays returns the keys of the corrupt groups that have the object's hash, but that no object can have
-// written under those keys. If their values are corrupt too, no seal can tell which group they were.
-func (o *object) possibleStrays(v *view) (keys [][]byte, err error) {
-	similar, err := v.strayGroups(func(r row) bool {
-		isIdentified := len(r.value) > 0 && r.value[0] == rowVersion|strayMark
-		return !isIdentified && len(r.key) == len(o.row)+4 && bytes.HasPrefix(r.key, o.row[:keyHead])
+// possibleStrays returns the keys of the corrupt groups that have the object's hash, but cannot be traced to any
+// object. That happens if both the key and the value are corrupt.
+func (o *object) possibleStrays(v *view) ([][]byte, error) {
+	var traceErr error
+	keys, err := v.strayGroups(func(r row) bool {
+		isSimilar := len(r.key) == len(o.row)+4 && bytes.HasPrefix(r.key, o.row[:keyHead])
+		if isMarkedStray(r.value) || !isSimilar {
+			return false
+		}
+		traced, err := v.isTraceable(r)
+		traceErr = errors.Join(traceErr, err)
+		return !traced && err == nil
 	})
-	for _, key := range similar {
-		if k, n, keyErr := splitGroup(key); keyErr == nil && n > 0 {
-			owner, err := loadObject(v, k)
-			if err != nil {
-				return nil, err
-			}
-			if owner.broken || uint64(n)*groupBytes < owner.record.info.Size {
-				continue
+	return keys, errors.Join(err, traceErr)
+}
+
+// isTraceable reports whether the key or the seal of a corrupt group belongs to an object with the same hash.
+func (v *view) isTraceable(group row) (bool, error) {
+	hash := group.key[:keyHead]
+	c := v.cursor(bucketObjects).until(after(hash))
+	defer c.free()
+	for object, value := c.seek(hash); object != nil; object, value = c.next() {
+		item, _ := listed(object, value)
+		if item.Damaged {
+			item.Info.Size = store.MaxObject
+		}
+		for n := uint32(1); uint64(n)*groupBytes < item.Info.Size; n++ {
+			key := numberedKey(object, n)
+			if bytes.Equal(key, group.key) || sealMatches(bucketBlocks, key, group.value) {
+				return true, nil
 			}
 		}
-		keys = append(keys, key)
 	}
-	return keys, err
+	return false, c.err()
 }
 
 // checkHole returns an error unless count unallocated blocks, all in one group, are certain to be a hole. Only reads
