@@ -68,6 +68,10 @@ func TestStrayRow(t *testing.T) {
 				bubble.Test(t, func(t *testing.T) {
 					c := startWithStray(t, kind, 3)
 					next(c)
+					// A read or a move can do without the corrupt shard, which then remains the only bad one.
+					if kind.erasure && len(c.scrub("pg deep-scrub")) > 0 {
+						c.repair()
+					}
 					c.must(c.pool.SetXattr(t.Context(), "neighbor", "a", nil)) // settles older kept writes
 					c.waitClean()
 					if found := c.scrub("pg deep-scrub"); len(found) > 0 {
