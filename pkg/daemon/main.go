@@ -76,7 +76,11 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	if logsToJournal() {
 		stderr = prefixWriter{stderr, journalError}
 	}
-	fmt.Fprintf(stderr, "%s: %v\n", root.Name(), err)
+	// The log file may be on the same hung disk that has kept the daemon from exiting.
+	_ = runWithin(ctx, time.Second, func() error {
+		_, failure := fmt.Fprintf(stderr, "%s: %v\n", root.Name(), err)
+		return failure
+	})
 	if IsUsage(err) {
 		fmt.Fprintf(stderr, "  see: %s --help\n", root.Name())
 		return 2
