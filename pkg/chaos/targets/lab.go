@@ -160,6 +160,7 @@ func (t *labTarget) closeRepeater(name string) error {
 // no PG enters that state within a second, crashAt kills the OSD. The returned Notice reports whether the OSD crashed
 // or was killed.
 func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
+	crashed := Notice(fmt.Sprintf("%s crashed when one of its PGs was %s", f.Daemon, f.Text))
 	err := l.SetEnv(ctx, f.Daemon, "ZEPH_FAIL="+f.Text)
 	for end := time.Now().Add(time.Second); time.Now().Before(end); {
 		d, failure := t.daemon(f.Daemon)
@@ -168,13 +169,19 @@ func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 		}
 		// the OSD has crashed as intended, so ignore any error saying that it never became ready
 		if d.State == lab.Dead {
-			return Notice(fmt.Sprintf("%s crashed when one of its PGs was %s", f.Daemon, f.Text))
+			return crashed
 		}
 		if err := lab.Sleep(ctx, 10*time.Millisecond); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(err, l.Kill(ctx, f.Daemon)); err != nil {
+	killErr := l.Kill(ctx, f.Daemon)
+	if killErr != nil { // the OSD may have reached the failpoint since the last poll
+		if d, failure := t.daemon(f.Daemon); failure == nil && d.State == lab.Dead {
+			return crashed
+		}
+	}
+	if err := errors.Join(err, killErr); err != nil {
 		return err
 	}
 	return Notice(fmt.Sprintf("%s was killed: none of its PGs was %s within a second", f.Daemon, f.Text))
