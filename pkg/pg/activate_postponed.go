@@ -36,7 +36,7 @@ func (p *primary) reviewPostponed() {
 	}
 }
 
-// crowdsOtherPGs reports whether the writes that a target has yet to log may make those of other PGs wait for space.
+// crowdsOtherPGs reports whether the writes that a target has yet to log may make other PGs wait for space.
 func (p *primary) crowdsOtherPGs(q *peer) bool {
 	return q.unackedGrowth > 0 && p.space.check(q.id, p.cfg.OSD, store.MaxWrite, p.m) != enoughSpace
 }
