@@ -20,7 +20,9 @@ func benchCommand() *cobra.Command {
 
 The command first measures synced 4 KiB writes to the raw disk. The ratio in every other row compares the store
 with that rate, which is measured again before each row. The command works in a new directory, zeph-bench-…, and
-removes it at the end. It needs 2 GiB of free space and no cluster.`,
+removes it at the end. It needs 2 GiB of free space and no cluster.
+
+The last row uses an aged store, which was given 12,000 small objects and has lost a random half of them.`,
 		Example: "  zeph-osd bench --data /var/lib/zeph --seconds 60",
 		Args:    daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -52,11 +52,12 @@ const (
 type benchPlan struct {
 	sizes      []int // object sizes in bytes
 	submitters []int // concurrency levels
+	aged       int   // number of small objects that age the store of the last row
 	time       time.Duration
 }
 
 func wholePlan(seconds float64) benchPlan {
-	return benchPlan{[]int{4 << 10, 64 << 10, 4 << 20}, []int{1, 16, 64}, time.Duration(seconds * float64(time.Second))}
+	return benchPlan{[]int{4 << 10, 64 << 10, 4 << 20}, []int{1, 16, 64}, agedObjects, time.Duration(seconds * float64(time.Second))}
 }
 
 // bench measures a disk.
@@ -85,7 +86,7 @@ func runBench(ctx context.Context, dir string, plan benchPlan, progress func(row
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.dir)) }()
-	rows := 2 * len(plan.sizes) * len(plan.submitters)
+	rows := 2*len(plan.sizes)*len(plan.submitters) + 1
 	b.each = plan.time / time.Duration(rows)
 	if err := b.openRaw(); err != nil {
 		return nil, err
@@ -98,6 +99,10 @@ func runBench(ctx context.Context, dir string, plan benchPlan, progress func(row
 				return nil, err
 			}
 		}
+	}
+	progress(rows, rows)
+	if err := b.measureAged(slices.Max(plan.sizes), plan.aged); err != nil {
+		return nil, err
 	}
 	b.result.Raw = newRow("raw disk", 4096, 1, b.took, sum(b.took), b.result.Raw.CPU/float64(len(b.took)))
 	b.result.Raw.Ratio = 1
@@ -154,12 +159,38 @@ func cpuTime() time.Duration {
 }
 
 // measureStore measures writing new objects to a fresh store, and then overwriting them.
-func (b *bench) measureStore(size, submitters int) (err error) {
-	dir := filepath.Join(b.dir, "store")
-	if _, err := disk.Mkfs(dir, disk.Identity{FSID: osdmap.UUID{1}}); err != nil {
+func (b *bench) measureStore(size, submitters int) error {
+	if err := b.createStore(); err != nil {
 		return err
 	}
-	st, err := disk.Open(dir, disk.Config{Size: benchStore, QueueBytes: 1 << 30})
+	return b.withStore(size, func(w *benchWriter) error {
+		made, err := b.measureWrites("new objects", w, submitters, benchNew/size, func(n uint64) uint64 { return n })
+		if err != nil {
+			return err
+		}
+		_, err = b.measureWrites("overwrites", w, submitters, 1<<62, func(n uint64) uint64 { return n * 0x9e3779b1 % made })
+		return err
+	})
+}
+
+func (b *bench) storeDir() string { return filepath.Join(b.dir, "store") }
+
+// createStore replaces the store with one that has an empty PG.
+func (b *bench) createStore() error {
+	if err := os.RemoveAll(b.storeDir()); err != nil {
+		return err
+	}
+	if _, err := disk.Mkfs(b.storeDir(), disk.Identity{FSID: osdmap.UUID{1}}); err != nil {
+		return err
+	}
+	t := new(store.Txn)
+	t.MakePG(benchPG, 1)
+	return b.withStore(store.BlockSize, func(w *benchWriter) error { return submit(w.st, t) })
+}
+
+// withStore opens the store, calls work with a writer of objects of the given size, and closes the store.
+func (b *bench) withStore(size int, work func(*benchWriter) error) (err error) {
+	st, err := disk.Open(b.storeDir(), disk.Config{Size: benchStore, QueueBytes: 1 << 30})
 	if err != nil {
 		return err
 	}
@@ -170,23 +201,13 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 			_ = st.Close()
 			return
 		}
-		err = errors.Join(st.Close(), os.RemoveAll(dir))
+		err = st.Close()
 	}()
 	w := &benchWriter{st: st, data: blockio.Buffer(size)}
 	for i := range w.data {
 		w.data[i] = byte(i * i >> 8) // avoid all-zero data, which some disks optimize away
 	}
-	t := new(store.Txn)
-	t.MakePG(benchPG, 1)
-	if err := submit(st, t); err != nil {
-		return err
-	}
-	made := uint64(0)
-	if made, err = b.measureWrites("new objects", w, submitters, benchNew/size, func(n uint64) uint64 { return n }); err != nil {
-		return err
-	}
-	_, err = b.measureWrites("overwrites", w, submitters, 1<<62, func(n uint64) uint64 { return n * 0x9e3779b1 % made })
-	return err
+	return work(w)
 }
 
 // measureWrites measures the write rate of the raw disk and then of the store, and returns the number of store writes
@@ -228,6 +249,10 @@ func (b *bench) measureWrites(what string, w *benchWriter, submitters, most int,
 
 var benchPG = osdmap.PGID{Pool: 1}
 
+func benchKey(object uint64) store.Key {
+	return store.Key{Pool: 1, Hash: uint32(object * 0x9e3779b9), Name: fmt.Sprint("object ", object)}
+}
+
 // benchWriter writes objects to a store.
 type benchWriter struct {
 	st   *disk.Store
@@ -237,7 +262,7 @@ type benchWriter struct {
 // write writes an object along with the metadata that an OSD would record: its version, the PG's info, and an entry for
 // the client's request.
 func (w *benchWriter) write(object, n uint64) error {
-	t, k := new(store.Txn), store.Key{Pool: 1, Hash: uint32(object * 0x9e3779b9), Name: fmt.Sprint("object ", object)}
+	t, k := new(store.Txn), benchKey(object)
 	t.Write(k, 0, w.data)
 	t.SetVersion(k, store.Version{Epoch: 1, Seq: n + 1}, 0)
 	t.SetInfo(benchPG, w.data[:200])

@@ -13,13 +13,13 @@ import (
 func TestBench(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	plan := benchPlan{sizes: []int{4096, 65536}, submitters: []int{1, 3}, time: 40 * time.Millisecond}
+	plan := benchPlan{sizes: []int{4096, 65536}, submitters: []int{1, 3}, aged: 50, time: 40 * time.Millisecond}
 	rows := 0
 	r, err := runBench(t.Context(), dir, plan, func(int, int) { rows++ })
 	if err != nil && strings.Contains(err.Error(), "free space") {
 		t.Skip(err)
 	}
-	if err != nil || len(r.Store) != 8 || rows != 4 {
+	if err != nil || len(r.Store) != 9 || rows != 5 {
 		t.Fatalf("%+v, %d, %v", r, rows, err)
 	}
 	for _, row := range append(r.Store, r.Raw) {

@@ -33,6 +33,7 @@ func (b *batch) write(o *object, off uint64, data []byte, placed []dataRun) erro
 			if err := b.link(o, first, placed); err != nil {
 				return err
 			}
+			b.tailAt = placed[len(placed)-1].end()
 			n := (end - first) * store.BlockSize
 			off, data = off+n, data[n:]
 			o.record.info.Size = max(o.record.info.Size, off)
@@ -45,6 +46,7 @@ func (b *batch) write(o *object, off uint64, data []byte, placed []dataRun) erro
 		off, data = off+n, data[n:]
 		o.record.info.Size = max(o.record.info.Size, off)
 	}
+	b.tailAt = 0
 	return nil
 }
 
@@ -172,7 +174,7 @@ func (b *batch) setBlock(o *object, g *blockGroup, block uint64, content []byte,
 	i := int(block % groupBlocks)
 	to := g.at[i]
 	if to == 0 || to >= lostBlock || b.families.isUsed(sharers, g, i) {
-		free, err := b.c.blocks.allocateReserved(1)
+		free, err := b.c.blocks.allocateAt(b.tailAt)
 		if err != nil {
 			return err
 		}

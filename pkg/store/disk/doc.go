@@ -86,6 +86,7 @@
 //   - batch.go, object.go, data.go, pg.go, pgtable.go, split.go: how a batch changes objects and PGs
 //   - keep.go, kept.go, clone.go, share.go, dedup.go: kept writes, clones, and the blocks that they share
 //   - blockfile.go, newblocks.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
+//   - longruns.go, runindex.go: keeping large writes contiguous
 //   - release.go, holes.go, btrfs.go, rebuild.go, allocated.go: returning unused space to the file system
 //   - indexspace.go, heldblocks.go, quota.go: a full disk
 //   - view.go, table.go, indexsource.go: a merged view of the rows in memory and in the index

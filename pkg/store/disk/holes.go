@@ -2,14 +2,16 @@ package disk
 
 import (
 	"os"
+	"slices"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/store"
 )
 
 // The store returns free blocks to the file system ("sheds" them) in two ways: it truncates the file if the blocks are
 // at its end, and otherwise it punches a hole. The allocator treats a hole as used until the space has been
 // preallocated again, so every block that it hands out can be written even on a full disk. The highest free blocks are
-// shed first, and the lowest holes are filled first.
+// shed first, and the lowest holes are filled first, except by large writes (see longruns.go).
 
 const (
 	slackShare = 7    // the file keeps one free block for every 7 in use, which limits fragmentation
@@ -34,6 +36,7 @@ func (s *space) setHole(e extent, hole bool) {
 		s.inUse, s.inHoles, s.firstHole = s.inUse+e.n, s.inHoles+e.n, min(s.firstHole, e.start)
 	} else {
 		s.inUse, s.inHoles = s.inUse-e.n, s.inHoles-e.n
+		s.indexFree(e)
 	}
 }
 
@@ -59,6 +62,7 @@ func (s *space) forgetHoles() {
 		s.used[i] &^= word
 	}
 	clear(s.holes)
+	s.indexFree(extent{0, s.size})
 	s.inUse, s.inHoles = s.inUse-s.inHoles, 0
 }
 
@@ -130,12 +134,32 @@ func (s *space) shedSoFar() uint64 {
 	return s.returned
 }
 
+// emptyRanges returns the file's holes. If the file system cannot tell them from blocks that were preallocated but
+// never written, it includes those, and starts with the ranges that are most likely to be preallocated: the end of the
+// file, where the store truncates instead of punching, and then the lowest, which it refills first.
+func (b *blockFile) emptyRanges() (empty []extent) {
+	add := func(start, end int64) {
+		if first, last := blocksOf(uint64(start)), min(b.size, uint64(end)/store.BlockSize); first < last {
+			empty = append(empty, between(first, last))
+		}
+	}
+	if diskspace.Holes(b.Name(), int64(b.size*store.BlockSize), add) == nil {
+		return empty
+	}
+	empty = nil
+	for start, end := b.NextHole(0); start < end; start, end = b.NextHole(end) {
+		add(start, end)
+	}
+	if last := len(empty) - 1; last > 0 && empty[last].end() == b.size {
+		return slices.Concat(empty[last:], empty[:last])
+	}
+	return empty
+}
+
 // findHoles determines which free blocks are holes, once Open has marked the blocks in use.
 //
-// The file system also reports blocks that were preallocated but never written as holes. Unlike real holes, these
-// unwritten blocks count towards the file's disk usage, so subtracting the written blocks from the disk usage gives
-// their number. They have lower addresses than the real holes, because the store punches holes from the end of the file
-// and refills them from the start.
+// Unlike real holes, any unwritten blocks among the empty ranges count towards the file's disk usage, so subtracting
+// all other blocks from the disk usage gives their number.
 func (b *blockFile) findHoles() error {
 	info, err := os.Stat(b.Name())
 	if err != nil {
@@ -145,12 +169,9 @@ func (b *blockFile) findHoles() error {
 	if owned >= b.size {
 		return nil
 	}
-	var empty []extent
-	written := b.size
-	for start, end := b.NextHole(0); start < end; start, end = b.NextHole(end) {
-		if first, last := blocksOf(uint64(start)), min(b.size, uint64(end)/store.BlockSize); first < last {
-			empty, written = append(empty, between(first, last)), written-(last-first)
-		}
+	empty, written := b.emptyRanges(), b.size
+	for _, e := range empty {
+		written -= e.n
 	}
 	unwritten := owned - min(owned, written)
 	for _, e := range empty {

@@ -78,6 +78,7 @@ func (r *releaser) reviewSpace() {
 	then, now := r.history[0], activity{r.blocks.allocatedSoFar(), r.meter.txns.Load()}
 	r.history[copy(r.history[:], r.history[1:])] = now
 	r.demand = now.blocks - then.blocks
+	r.blocks.measureDemandFrom(then.blocks)
 	if !r.checkpoints.replayed && !r.corrupt {
 		r.below = math.MaxUint64
 	}

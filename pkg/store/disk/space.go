@@ -42,7 +42,7 @@ type space struct {
 	size    uint64        // number of blocks in the file
 	inUse   uint64        // number of blocks set in used
 	reserve uint64        // number of free blocks that only allocateReserved may take
-	from    uint64        // where the next search for free blocks starts
+	from    uint64        // where the next search for a small write starts
 	step    uint64        // preferred number of blocks to grow the file by
 	limit   uint64        // maximum file size in blocks, derived from the store's configured size; 0 if unlimited
 	taken   uint64        // number of blocks allocated since Open
@@ -54,6 +54,13 @@ type space struct {
 	// shared holds the blocks that are claimed by two objects, or that lie past the end of a truncated file. They are
 	// never freed or overwritten.
 	shared map[uint64]struct{}
+
+	// The search for long runs; see longruns.go.
+	freeRuns     runIndex
+	vacantRuns   runIndex // runs of blocks that are either free or in holes
+	longFrom     uint64   // where the next search for a large write starts
+	takenBefore  uint64   // the value of taken a few seconds ago
+	growthFailed bool     // a long run could not be preallocated since the last checkpoint
 
 	// Blocks that were returned to the file system; see holes.go.
 	holes     blockSet
@@ -74,6 +81,7 @@ func (s *space) resize(size uint64) {
 	before := s.size
 	s.size = size
 	s.used, s.holes = s.used.resized(size), s.holes.resized(size)
+	s.indexFree(between(before, size))
 	for block := range s.shared {
 		if block >= before && block < size {
 			s.used.set(extent{block, 1}, true)
@@ -115,21 +123,21 @@ func (s *space) isShared(block uint64) bool {
 	return ok
 }
 
-// allocate takes up to n adjacent free blocks. It grows the file if few blocks are free.
-func (s *space) allocate(n uint64) (extent, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	free := s.size - min(s.size, s.inUse+s.reserve)
-	for free <= s.backed()/(slackShare+1) {
+// available returns the number of free blocks that are not reserved.
+func (s *space) available() uint64 { return s.size - min(s.size, s.inUse+s.reserve) }
+
+// keepSlack grows the file if few blocks are available for a write of n blocks. It fails only if none is.
+func (s *space) keepSlack(n uint64) error {
+	for s.available() <= s.backed()/(slackShare+1) {
 		err := s.grow(1, s.growthFor(n), s.keep)
-		if free = s.size - min(s.size, s.inUse+s.reserve); free > 0 {
+		if s.available() > 0 {
 			break
 		}
 		if err != nil {
-			return extent{}, err
+			return err
 		}
 	}
-	return s.takeAnywhere(min(n, free)), nil
+	return nil
 }
 
 // ensure reserves n blocks for allocateReserved, replacing any earlier reservation.
@@ -159,18 +167,32 @@ func (s *space) allocateReserved(n uint64) (extent, error) {
 			return extent{}, err
 		}
 	}
-	e := s.takeAnywhere(n)
+	start, ok := s.nextRun(s.from, 1)
+	if !ok {
+		panic(lostFreeBlock)
+	}
+	e := s.take(&s.from, start, n)
 	s.reserve -= min(e.n, s.reserve)
 	return e, nil
 }
 
-// takeAnywhere takes up to n adjacent free blocks. At least one block must be free.
-func (s *space) takeAnywhere(n uint64) extent {
-	if e, ok := s.take(s.from, n); ok {
-		return e
+// allocateAt is like allocateReserved for one block, but takes the preferred one if it is free. 0 prefers none.
+func (s *space) allocateAt(preferred uint64) (extent, error) {
+	if preferred == 0 || !s.takeIfFree(preferred) {
+		return s.allocateReserved(1)
 	}
-	e, _ := s.take(0, n)
-	return e
+	return extent{preferred, 1}, nil
+}
+
+func (s *space) takeIfFree(block uint64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if block >= s.size || s.used.has(block) {
+		return false
+	}
+	s.take(new(uint64), block, 1)
+	s.reserve -= min(1, s.reserve)
+	return true
 }
 
 // setKeep sets how many free disk blocks must be left for the index and the journal.
@@ -219,7 +241,6 @@ func (s *space) grow(least, more, keep uint64) (err error) {
 		free := s.disk()
 		more = min(more, free-min(free, keep))
 	}
-	size := s.size + more
 	s.units.noteFreed()
 	switch {
 	case more < least:
@@ -227,9 +248,7 @@ func (s *space) grow(least, more, keep uint64) (err error) {
 	case s.inHoles > 0:
 		err = s.fillHoles(more)
 	default:
-		if err = s.file.Extend(int64(size * store.BlockSize)); err == nil {
-			s.resize(size)
-		}
+		err = s.extend(s.size + more)
 	}
 	if err != nil {
 		return fmt.Errorf("extend the file %s from %d blocks by %d: %w", blockName, s.backed(), max(more, least), err)
@@ -237,16 +256,21 @@ func (s *space) grow(least, more, keep uint64) (err error) {
 	return nil
 }
 
-// take takes the first run of up to n free blocks at or after from.
-func (s *space) take(from, n uint64) (extent, bool) {
-	start := s.used.skip(from, s.size, true)
-	if start == s.size {
-		return extent{}, false
+// extend grows the file to size blocks.
+func (s *space) extend(size uint64) error {
+	if err := s.file.Extend(int64(size * store.BlockSize)); err != nil {
+		return err
 	}
+	s.resize(size)
+	return nil
+}
+
+// take takes up to n adjacent free blocks from start on, and moves a cursor past them.
+func (s *space) take(cursor *uint64, start, n uint64) extent {
 	e := between(start, s.used.skip(start, min(s.size, start+n), false))
 	s.used.set(e, true)
-	s.inUse, s.taken, s.from = s.inUse+e.n, s.taken+e.n, e.end()
-	return e, true
+	s.inUse, s.taken, *cursor = s.inUse+e.n, s.taken+e.n, e.end()
+	return e
 }
 
 // allocatedSoFar returns the number of blocks allocated since Open.
@@ -279,12 +303,13 @@ func (s *space) endCheckpoint() {
 	defer s.mu.Unlock()
 	for _, e := range s.covered {
 		s.used.set(e, false)
+		s.indexFree(e)
 		s.inUse, s.waiting = s.inUse-e.n, s.waiting-e.n
 	}
 	if len(s.covered) > 0 {
 		s.units.noteFreed()
 	}
-	s.covered = nil
+	s.covered, s.growthFailed = nil, false
 }
 
 // release frees blocks immediately.
@@ -292,6 +317,7 @@ func (s *space) release(e extent) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.used.set(e, false)
+	s.indexFree(e)
 	s.inUse -= e.n
 	s.units.noteFreed()
 }
