@@ -21,6 +21,8 @@ type audit struct {
 	usesSince time.Duration
 	lines     []wire.LogLine // pending cluster log lines
 	used      []string       // entities whose last-used time must be updated
+
+	closedUntil time.Duration // see closeAudit; 0 unless the leader is about to change
 }
 
 func newAudit(now time.Duration) audit {

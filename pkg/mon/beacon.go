@@ -23,6 +23,10 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 		l.c.fail(a, wire.Overtaken.Errorf("%v: incarnation %v is not up in epoch %d", b.OSD, b.GID, l.c.st.Epoch()))
 		return
 	}
+	if l.audit.turnsAway(l.c.now.Mono, b) {
+		l.c.fail(a, wire.Busy.Errorf("%v is handing over the leadership", l.c.entity))
+		return
+	}
 	l.logGivenUp(b)
 	id := l.c.st.identify(a.entity, a.who)
 	l.soft.Beacon(l.c.st.m, history{l.c.st}, l.c.now.Mono, b, id.isProven())

@@ -168,6 +168,8 @@ func (c *Core) fired(key any) {
 		if c.lead != nil && c.lead.term == key.term {
 			c.lead.fired(key)
 		}
+	case *commitWait:
+		key.end()
 	case stopKey:
 		c.emit(core.Exit{})
 	}
@@ -291,24 +293,38 @@ func (c *Core) barrier(then func(core.Proposed)) {
 // changeMembers asks the replicated log to change its membership or transfer leadership.
 func (c *Core) changeMembers(change core.ChangeMembers, then func(core.Proposed)) {
 	change.Token = c.newToken()
-	c.proposals[change.Token.N] = then
+	c.proposals[change.Token.N] = func(p core.Proposed) {
+		if c.lead != nil && p.Outcome != core.Committed {
+			c.lead.audit.closedUntil = 0 // this monitor remains the leader
+		}
+		then(p)
+	}
 	c.emit(change)
 }
 
 // stopKey is the key of the timer that bounds a graceful shutdown.
 type stopKey struct{}
 
-// stop hands over leadership, so that the cluster does not have to wait for an election, and then exits.
+// stop starts a graceful shutdown.
 func (c *Core) stop() {
 	if c.stopping {
 		return
 	}
 	c.stopping = true
+	if c.lead == nil {
+		c.exit()
+		return
+	}
+	if _, ok := successor(c.lead.view()); ok {
+		c.lead.flush()
+	}
+	c.lead.afterAudit(c.exit)
+}
+
+// exit hands over leadership, so that the cluster does not have to wait for an election, and then exits.
+func (c *Core) exit() {
 	if c.lead != nil {
 		if next, ok := successor(c.lead.view()); ok {
-			c.lead.audit.sumUp(c.now.Mono) // flush the client activity counted so far
-			c.lead.writeNotes()
-			c.lead.flush()
 			c.timer(stopKey{}, 2*time.Second)
 			transfer := core.ChangeMembers{Action: core.TransferTo, Member: next}
 			c.changeMembers(transfer, func(core.Proposed) { c.emit(core.Exit{}) })

@@ -2,6 +2,7 @@ package mon
 
 import (
 	"fmt"
+	"slices"
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -13,6 +14,8 @@ type goodbye struct {
 	asker
 	osd osdmap.OSDID
 	gid wire.GID
+
+	uses []wire.LogLine // see linesAtShutdown; kept in case the intent is planned again
 }
 
 func (g *goodbye) absorb(l *leader, other intent) bool {
@@ -21,7 +24,7 @@ func (g *goodbye) absorb(l *leader, other intent) bool {
 		return false
 	}
 	l.c.drop(g.asker)
-	*g = *o
+	g.asker = o.asker
 	return true
 }
 
@@ -42,6 +45,8 @@ func (g *goodbye) plan(l *leader, d *draft) verdict {
 		return later
 	}
 	d.note("info", g.osd.String(), fmt.Sprintf("%v shut down", g.osd))
+	g.uses = append(g.uses, l.audit.linesAtShutdown(d.m)...)
+	d.lines = append(slices.Clip(d.lines), g.uses...)
 	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) {
 		l.soft.OSD(g.osd).WhyDown = "it shut down"
 		l.c.reply(g.asker, &wire.Done{Epoch: e}, nil)

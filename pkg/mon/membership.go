@@ -158,7 +158,7 @@ func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberActio
 		ms.leaving = m.ID
 	}
 	ms.changes[a.key] = []asker{a}
-	ms.c.changeMembers(core.ChangeMembers{Action: action, Member: m, BulkAddr: edit.Mon.Bulk}, func(p core.Proposed) {
+	finish := func(p core.Proposed) {
 		askers := ms.changes[a.key]
 		delete(ms.changes, a.key)
 		if ms.leaving == m.ID && (action == core.AddMember || p.Outcome != core.Committed) {
@@ -177,7 +177,15 @@ func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberActio
 		for _, a := range askers {
 			ms.c.fail(a, failed)
 		}
-	})
+	}
+	start := func() {
+		ms.c.changeMembers(core.ChangeMembers{Action: action, Member: m, BulkAddr: edit.Mon.Bulk}, finish)
+	}
+	if action == core.RemoveMember && m.Name == ms.c.cfg.Name {
+		ms.lead.afterAudit(start)
+		return
+	}
+	start()
 }
 
 // record enqueues an update to a monitor's record, and replies once the update is committed.

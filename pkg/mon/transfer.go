@@ -21,6 +21,9 @@ func (ms *membership) transfer(a asker, given args) {
 		ms.reject(a, given.cmd, err)
 		return
 	}
+	if to.Name != ms.c.cfg.Name {
+		ms.lead.closeAudit() // its lines are committed no later than the note
+	}
 	note := &command{inDoubt: true, change: func(*view, *draft, args) (outcome, error) {
 		return outcome{text: to.Name, unchanged: true}, nil
 	}}
