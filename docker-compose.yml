@@ -34,7 +34,8 @@ x-mon: &mon
   <<: *zeph
   networks: [public]
   depends_on: {setup: {condition: service_completed_successfully}}
-  healthcheck: {test: [CMD, zeph-mon, check], interval: 5s, timeout: 6s, retries: 3, start_period: 10s}
+  # Frequent checks would cost more CPU than the idle cluster. Compose 1.29 has no start_interval.
+  healthcheck: {test: [CMD, zeph-mon, check], interval: 30s, timeout: 6s, retries: 3, start_period: 10s}
 
 x-osd: &osd
   <<: *zeph
@@ -45,7 +46,7 @@ x-osd: &osd
     mon-a: {condition: service_started}
     mon-b: {condition: service_started}
     mon-c: {condition: service_started}
-  healthcheck: {test: [CMD, zeph-osd, check], interval: 5s, timeout: 6s, retries: 3, start_period: 10s}
+  healthcheck: {test: [CMD, zeph-osd, check], interval: 30s, timeout: 6s, retries: 3, start_period: 10s}
 
 x-env: &env
   ZEPH_MESSENGER: ${ZEPH_MESSENGER:-zmq}
@@ -182,7 +183,7 @@ services:
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_S3_PORT:-9000}:9000"]
     depends_on: {mon-a: {condition: service_started}}
-    healthcheck: {test: [CMD, zeph-s3, check], interval: 5s, timeout: 6s, retries: 3, start_period: 10s}
+    healthcheck: {test: [CMD, zeph-s3, check], interval: 30s, timeout: 6s, retries: 3, start_period: 10s}
     environment:
       <<: *env
       ZEPH_KEYRING: /keys
