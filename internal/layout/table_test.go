@@ -110,7 +110,8 @@ pkg/world            io    core,internal/socks,internal/connlimit,store,durable,
 pkg/lab/running      io    durable,internal/textfile                         -
 internal/moncache    io    world,status,lab/running                          -
 pkg/client/internal/archive io    store                                             xxhash
-pkg/client           io    objecter,internal/clienttransport,internal/moncache,internal/oldmon,internal/raftrecord,client/internal/archive  xxhash
+internal/monpoll     io    internal/oldmon                                   -
+pkg/client           io    objecter,internal/clienttransport,internal/moncache,internal/monpoll,internal/raftrecord,client/internal/archive  xxhash
 internal/guard/guarded io  client,internal/guard                             -
 internal/raftview    io    client,internal/raftrecord                        -
 internal/s3backup    io    osdmap                                            -
@@ -177,8 +178,7 @@ internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
 
 gateway/s3/index     io    client                                            errgroup
-gateway/s3/internal/monpoll  io  client                                      -
-gateway/s3/internal/clock  io  gateway/s3/internal/monpoll,status,units      -
+gateway/s3/internal/clock  io  client,status,units                           -
 gateway/s3/bucket    io    gateway/s3/index,gateway/s3/internal/clock,internal/s3pools  errgroup,semaphore
 gateway/s3/internal/authz  io    -                                           -
 gateway/s3/api       io    gateway/s3/bucket,gateway/s3/internal/authz       versitygw,fiber,fasthttp,aws,crc64nvme,sio

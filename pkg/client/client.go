@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"zeph/internal/moncache"
+	"zeph/internal/monpoll"
 	"zeph/pkg/core"
 	"zeph/pkg/messenger"
 	"zeph/pkg/objecter"
@@ -73,6 +74,8 @@ type Client struct {
 	expectLarge atomic.Bool   // see firstSize
 
 	replaced atomic.Bool // an operation has failed with ErrNewCluster, so the map is void
+
+	polls monpoll.Fallback
 
 	isElastic   bool          // the caller has not set Config.Timeout
 	cleanupTime time.Duration // limits the cleanup after a timeout or cancellation

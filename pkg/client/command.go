@@ -33,7 +33,11 @@ func (c *Client) MonCommand(ctx context.Context, name string, args Args) (*Answe
 		return objecter.MonCommand{Token: tok, Name: name, Args: args, Timeout: timeout}
 	}
 	defer c.explainMonWait(ctx)()
-	answer, err := c.command(ctx, name, args, event)
+	var answer *Answer
+	err := c.polls.Send(ctx, name, args, func(args map[string]string) (err error) {
+		answer, err = c.command(ctx, name, args, event)
+		return err
+	})
 	if strings.HasPrefix(name, "snap ") && oldmon.IsMissing(err, oldmon.Command) {
 		err = fmt.Errorf("%w; snapshots need monitors and OSDs newer than release 0.2", err)
 	}

@@ -15,6 +15,7 @@ var chaosCommands = map[string]command{
 	"chaos alive": {
 		query:    func(*view, args) (any, error) { return struct{}{}, nil },
 		answered: func(l *leader, _ args, _ any) { l.chaosHeard = l.c.now.Mono },
+		isPolled: true,
 	},
 }
 

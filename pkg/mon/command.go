@@ -36,6 +36,9 @@ type command struct {
 	inDoubt bool
 
 	isPolled bool // the query accepts the argument allowStale
+
+	// approves is set for a guard that is polled. It reports whether a reply permits something, and so must not be stale.
+	approves func(answer any) bool
 }
 
 // allowStale is the argument that lets the leader reply without a read barrier, which every monitor would write to its
@@ -202,13 +205,18 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 			return
 		}
 		l.replyPage(a, b, offset)
-	case c.isPolled && l.ready && (args{cmd, &a}).isTrue(allowStale):
-		l.answerQuery(a, &c, cmd)
+	case l.skipsBarrier(cmd):
+		l.answerQuery(a, &c, cmd, c.approves)
 	case c.query != nil:
-		l.afterBarrier(a, func() { l.answerQuery(a, &c, cmd) })
+		l.afterBarrier(a, func() { l.answerQuery(a, &c, cmd, nil) })
 	default:
 		l.enqueue(&change{askers: []asker{a}, key: a.key, command: &c, cmd: cmd}, urgent)
 	}
+}
+
+// skipsBarrier reports whether a request may get a stale reply.
+func (l *leader) skipsBarrier(cmd *wire.Command) bool {
+	return l.ready && commands[cmd.Name].isPolled && (args{cmd: cmd}).isTrue(allowStale)
 }
 
 // likelyCommands returns a suggestion to append to the error for an unknown command. If name starts with a known
@@ -267,7 +275,8 @@ func (c *command) check(cmd *wire.Command) *wire.Error {
 }
 
 // answerQuery runs a query and sends the result. If the result is large, it sends the first page and caches the rest.
-func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
+// If needsBarrier is set and returns true for the result, it runs the query again after a barrier instead.
+func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command, needsBarrier func(answer any) bool) {
 	if l.c.st.m == nil {
 		l.c.fail(a, wire.NoQuorum.Errorf("the cluster has not been created yet"))
 		return
@@ -279,6 +288,10 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
 	}
 	if err != nil {
 		l.c.fail(a, asFinal(commandError(cmd, doubted(l.view(), err))))
+		return
+	}
+	if needsBarrier != nil && needsBarrier(v) {
+		l.afterBarrier(a, func() { l.answerQuery(a, c, cmd, nil) })
 		return
 	}
 	if c.answered != nil {

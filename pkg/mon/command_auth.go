@@ -16,7 +16,7 @@ import (
 )
 
 var authCommands = map[string]command{
-	"auth ls":            {query: authList},
+	"auth ls":            {query: authList, isPolled: true},
 	"auth whoami":        {open: true, query: whoami, isPolled: true},
 	"auth get":           {args: "name", change: authGet, secret: true, inDoubt: true},
 	"auth get-or-create": {args: "name key mon osd no_key", change: authCreate, secret: true, inDoubt: true},

@@ -36,7 +36,7 @@ var balancerCommands = map[string]command{
 	"balancer on":     {change: turnBalancerOn},
 	"balancer off":    {change: turnBalancerOff},
 	"balancer mode":   {args: "mode yes", change: setBalancerMode},
-	"balancer status": {query: balancerStatus},
+	"balancer status": {query: balancerStatus, isPolled: true},
 }
 
 func (s *State) balancerIsOn() bool { return s.setFor(balancerOn, balancerTarget) != "" }

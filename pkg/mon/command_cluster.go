@@ -14,16 +14,16 @@ import (
 )
 
 var clusterCommands = map[string]command{
-	"flag ls":    {query: answerWith(query.Flags)},
+	"flag ls":    {query: answerWith(query.Flags), isPolled: true},
 	"flag set":   {args: "flag", change: func(_ *view, d *draft, a args) (outcome, error) { return setFlag(d, a, true) }},
 	"flag unset": {args: "flag", change: func(_ *view, d *draft, a args) (outcome, error) { return setFlag(d, a, false) }},
-	"config ls":  {args: "who", query: configList},
-	"config get": {args: "who name", query: configGetEach},
+	"config ls":  {args: "who", query: configList, isPolled: true},
+	"config get": {args: "who name", query: configGetEach, isPolled: true},
 	"config set": {args: "who name value force", change: forEachTarget(configSet)},
 	"config rm":  {args: "who name", change: forEachTarget(configRemove)},
-	"log":        {args: "last after", query: logLines},
-	"map get":    {args: "epoch", query: mapGet},
-	"osd dump":   {args: "epoch", query: mapGet},
+	"log":        {args: "last after", query: logLines, isPolled: true},
+	"map get":    {args: "epoch", query: mapGet, isPolled: true},
+	"osd dump":   {args: "epoch", query: mapGet, isPolled: true},
 }
 
 // setFlag sets or clears a flag. It rejects the flags that the leader manages itself.

@@ -17,7 +17,7 @@ import (
 )
 
 var crushCommands = map[string]command{
-	"crush dump":   {query: func(v *view, _ args) (any, error) { return json.RawMessage(v.Map.Crush().Dump()), nil }},
+	"crush dump":   {query: func(v *view, _ args) (any, error) { return json.RawMessage(v.Map.Crush().Dump()), nil }, isPolled: true},
 	"crush add":    {args: "name weight location class", change: crushAdd},
 	"crush move":   {args: "name location provisional", change: crushMove},
 	"crush weight": {args: "name weight", change: crushReweight},
@@ -28,7 +28,7 @@ var crushCommands = map[string]command{
 	"crush set-device-class": {args: "class ids", change: crushSetClass},
 	"crush rm-device-class":  {args: "ids", change: crushRemoveClass},
 
-	"crush rule ls":                {query: func(v *view, _ args) (any, error) { return query.Rules(v.Map), nil }},
+	"crush rule ls":                {query: func(v *view, _ args) (any, error) { return query.Rules(v.Map), nil }, isPolled: true},
 	"crush rule create-replicated": {args: "name root type class", change: ruleCreate},
 	"crush rule create-erasure":    {args: "name profile", change: erasureRuleCreate},
 	"crush rule rm":                {args: "name", change: ruleRemove},

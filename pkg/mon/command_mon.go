@@ -11,7 +11,7 @@ import (
 
 var monCommands = map[string]command{
 	"mon ls":         {query: answerWith(query.MonList), isPolled: true},
-	"mon dump":       {query: answerWith(query.MonList)},
+	"mon dump":       {query: answerWith(query.MonList), isPolled: true},
 	"mon backup":     {query: monBackup, answered: noteBackup},
 	"mon ok-to-stop": {args: "name claim", query: monOkToStop, answered: claimStopTurn},
 	"mon add":        {args: "name store control bulk hints", member: (*membership).add},

@@ -10,6 +10,7 @@ import (
 	"zeph/pkg/mon/query"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 )
 
 var osdCommands = map[string]command{
@@ -28,7 +29,7 @@ var osdCommands = map[string]command{
 	"osd unset-group":      {args: "flags who", change: osdUnsetGroup},
 	"osd new":              {args: "id store", change: osdNew},
 	"osd ok-to-stop":       {args: "id ids", query: okToStop},
-	"osd safe-to-destroy":  {args: "id ids", query: safeToDestroy},
+	"osd safe-to-destroy":  {args: "id ids", query: safeToDestroy, isPolled: true, approves: isSafeToDestroy},
 }
 
 func safeToDestroy(v *view, a args) (any, error) {
@@ -38,6 +39,8 @@ func safeToDestroy(v *view, a args) (any, error) {
 	}
 	return query.SafeToDestroy(v.View, ids), nil
 }
+
+func isSafeToDestroy(answer any) bool { return answer.(*status.SafeToDestroy).Safe }
 
 // eachOSD calls change for each OSD named in the command's arguments. The callback returns a description of what it
 // did, or "" if the OSD is already in the desired state.

@@ -9,9 +9,9 @@ import (
 )
 
 var pgCommands = map[string]command{
-	"pg ls":   {args: "pool osd state", query: pgList},
-	"pg dump": {query: pgList},
-	"pg map":  {args: "pool object namespace key neighbors", query: pgMap},
+	"pg ls":   {args: "pool osd state", query: pgList, isPolled: true},
+	"pg dump": {query: pgList, isPolled: true},
+	"pg map":  {args: "pool object namespace key neighbors", query: pgMap, isPolled: true},
 }
 
 func pgList(v *view, a args) (any, error) {

@@ -18,8 +18,8 @@ import (
 )
 
 var poolCommands = map[string]command{
-	"pool ls":     {query: poolList},
-	"pool get":    {args: "name", query: poolGet},
+	"pool ls":     {query: poolList, isPolled: true},
+	"pool get":    {args: "name", query: poolGet, isPolled: true},
 	"pool create": {args: "name size min_size pg_num rule application read_lease_interval pg_autoscale_mode yes type profile first", change: poolCreate},
 	"pool rm":     {args: "name name2 yes pool_id", change: poolRemove},
 	"pool set":    {args: "name key value yes size min_size pg_num pgp_num rule application read_lease_interval", change: poolSet},

@@ -23,8 +23,8 @@ const (
 )
 
 var profileCommands = map[string]command{
-	"osd erasure-code-profile ls":  {query: profileList},
-	"osd erasure-code-profile get": {args: "name", query: profileGet},
+	"osd erasure-code-profile ls":  {query: profileList, isPolled: true},
+	"osd erasure-code-profile get": {args: "name", query: profileGet, isPolled: true},
 	"osd erasure-code-profile set": {args: "name profile force", change: profileSet},
 	"osd erasure-code-profile rm":  {args: "name", change: profileRemove},
 }

@@ -10,7 +10,7 @@ import (
 
 var s3Commands = map[string]command{
 	// It is a query because it changes only soft state, and because gateways have only the caps to read.
-	"s3 clock": {args: "host skew_ms", query: parseGatewayClock, answered: noteGatewayClock},
+	"s3 clock": {args: "host skew_ms", query: parseGatewayClock, answered: noteGatewayClock, isPolled: true},
 }
 
 // skewBits limits a reported skew to a range that is ample, and safe to negate.

@@ -14,7 +14,7 @@ import (
 )
 
 var snapCommands = map[string]command{
-	"snap ls":      {args: "name pool_id", query: snapList},
+	"snap ls":      {args: "name pool_id", query: snapList, isPolled: true},
 	"snap pending": {args: "name snap pool_id", query: snapPending},
 	"snap create":  {args: "name snap yes pool_id", change: snapCreate},
 	"snap rm":      {args: "name snap pool_id", change: snapRemove},

@@ -23,7 +23,7 @@ import (
 const featureTarget = "features"
 
 var featureCommands = map[string]command{
-	"features":        {query: listFeatures},
+	"features":        {query: listFeatures, isPolled: true},
 	"features enable": {args: "name yes", change: enableFeature},
 }
 

@@ -128,19 +128,24 @@ func (l *leader) end() {
 // ask authorizes and executes a request to the leader. If authorization fails, it checks again after a barrier, because
 // this monitor may not have applied the latest changes to the auth database yet.
 func (l *leader) ask(a asker, typ wire.Type, body any) {
-	_, isCommand := body.(*wire.Command)
+	cmd, isCommand := body.(*wire.Command)
 	if isOld := isCommand && !l.ready && l.c.cfg.Auth != nil; !isOld && l.c.st.admit(&a, typ, body) == nil {
 		l.carryOut(a, body)
 		return
 	}
-	l.afterBarrier(a, func() {
+	decide := func() {
 		if err := l.c.st.admit(&a, typ, body); err != nil {
 			l.noteUnknownKey(&a)
 			l.refused(&a, err)
 			return
 		}
 		l.carryOut(a, body)
-	})
+	}
+	if isCommand && l.skipsBarrier(cmd) { // a watcher keeps polling after its key is revoked
+		decide()
+		return
+	}
+	l.afterBarrier(a, decide)
 }
 
 // noteUnknownKey records for health that an OSD is locked out, if that is why its request was rejected.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/monpoll"
 	"zeph/pkg/client"
 	"zeph/pkg/metrics"
 	"zeph/pkg/osdmap"
@@ -19,6 +20,7 @@ import (
 
 const (
 	framePause = 500 * time.Millisecond // interval between frames while a browser is connected
+	maxPause   = 5 * time.Second        // the longest such interval, for a large cluster
 	monTimeout = 3 * time.Second        // after this long without a reply, assume that there is no quorum
 	osdTimeout = time.Second            // timeout for collecting OSD statistics
 	scrapeAge  = time.Second            // maximum age of the data served to a Prometheus scrape
@@ -108,8 +110,12 @@ func (c *collector) turn() time.Duration {
 	if !watched {
 		return idlePause
 	}
-	return max(framePause, 4*c.took) // poll a large cluster less often, to limit the load on its leader
+	return pauseAfter(c.took)
 }
+
+// pauseAfter returns the pause after a poll. A large cluster is polled less often, to limit the load on its leader. The
+// pause is capped because a poll can seem to take hours if the process is suspended or the clock jumps.
+func pauseAfter(took time.Duration) time.Duration { return min(max(framePause, 4*took), maxPause) }
 
 // sinceTurn returns the time since the loop last ran.
 func (c *collector) sinceTurn() time.Duration {
@@ -250,7 +256,7 @@ func monNames(s *status.Status) []string {
 // ask queries the monitors for the data needed to build a frame, and for new cluster log lines. If complete is set, it
 // also fetches the data that only the metrics endpoint needs.
 func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []status.LogLine) {
-	ctx, cancel := context.WithTimeout(ctx, monTimeout)
+	ctx, cancel := context.WithTimeout(monpoll.Watching(ctx), monTimeout)
 	defer cancel()
 	c.took = 0
 	cluster, err := c.connected(ctx)

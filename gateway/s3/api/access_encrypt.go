@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"zeph/gateway/s3/bucket"
-	"zeph/gateway/s3/internal/monpoll"
+	"zeph/internal/monpoll"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
@@ -53,13 +53,10 @@ func (k Keys) encrypts(ctx context.Context, asked bool) (bool, error) {
 
 // requiresAuth reports whether a cluster serves only clients that authenticate.
 func (k Keys) requiresAuth(ctx context.Context) (bool, error) {
-	var answer *client.Answer
-	var err error
 	if k.isPolling {
-		answer, err = monpoll.Query(ctx, k.pool.Client(), "auth whoami")
-	} else {
-		answer, err = k.pool.Client().MonCommand(ctx, "auth whoami", nil)
+		ctx = monpoll.Watching(ctx)
 	}
+	answer, err := k.pool.Client().MonCommand(ctx, "auth whoami", nil)
 	if errors.Is(err, client.ErrDenied) { // release 0.1 has neither this command nor authentication
 		return false, nil
 	}

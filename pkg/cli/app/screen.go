@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/monpoll"
 	"zeph/internal/terminal"
 	"zeph/pkg/cli/render"
 )
@@ -56,7 +57,7 @@ func (a *App) ShowFullScreen(cmd *cobra.Command, fetch func(context.Context, Com
 			case <-time.After(every):
 			}
 			limited, cancel := context.WithTimeout(ctx, min(a.Timeout, refreshTimeout))
-			if r, err = fetch(limited, c); err != nil {
+			if r, err = fetch(monpoll.Watching(limited), c); err != nil {
 				r = failedRefresh{err}
 			}
 			cancel()

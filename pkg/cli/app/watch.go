@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/monpoll"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
@@ -79,7 +80,7 @@ func watchInterval(cmd *cobra.Command) (time.Duration, error) {
 func (a *App) printOnce(ctx context.Context, fetch func(context.Context) (render.Result, error)) error {
 	limited, cancel := a.WithTimeout(ctx)
 	defer cancel()
-	r, err := fetch(limited)
+	r, err := fetch(monpoll.Watching(limited))
 	if ctx.Err() != nil {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/monpoll"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
@@ -28,13 +29,18 @@ func followProgress(ctx context.Context, a *app.App, name string, poll pollFunc)
 	shown, shownAt := "", time.Now()
 	for {
 		report := time.Since(shownAt) >= progressReport
-		isDone, line, err := poll(ctx, report)
+		var line string
+		var err error
+		isOver := monpoll.Confirm(ctx, func(ctx context.Context) (isDone bool) {
+			isDone, line, err = poll(ctx, report)
+			return !isOutage(err) && (isDone || err != nil)
+		})
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case errors.Is(err, wire.NoQuorum), errors.Is(err, wire.Expired), errors.Is(err, client.ErrTimeout), errors.Is(err, context.DeadlineExceeded):
+		case isOutage(err):
 			line = "waiting for the monitors: " + err.Error()
-		case err != nil || isDone:
+		case isOver:
 			return err
 		}
 		if report {
@@ -45,6 +51,12 @@ func followProgress(ctx context.Context, a *app.App, name string, poll pollFunc)
 		}
 		pause(ctx, progressPoll)
 	}
+}
+
+// isOutage reports whether a query failed because the monitors are unavailable.
+func isOutage(err error) bool {
+	return errors.Is(err, wire.NoQuorum) || errors.Is(err, wire.Expired) ||
+		errors.Is(err, client.ErrTimeout) || errors.Is(err, context.DeadlineExceeded)
 }
 
 // withRate appends to text how much data is left, and how fast it moves. If the movement is blocked or has stalled, it

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/monpoll"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -88,7 +89,7 @@ func followLog(a *app.App, cmd *cobra.Command, last uint, only logFilter) error 
 // printLog prints the requested log lines, and then new ones until ctx is done.
 func printLog(ctx context.Context, a *app.App, c app.Commander, asked app.Arguments, only logFilter) error {
 	for {
-		lines, err := logLines(ctx, a, c, asked)
+		lines, err := logLines(monpoll.Watching(ctx), a, c, asked)
 		if ctx.Err() != nil {
 			return nil // interrupted by the user
 		}

@@ -14,7 +14,7 @@ export function monitors(view, raft) {
   return [
     h('ul', { class: 'raft-mons' }, ...raft.mons.map(mon => card(view, mon))),
     h('div', { class: 'raft-log', tabindex: 0, role: 'region', 'aria-label': 'the end of the log' }, logTable(raft, view)),
-    h('p', { class: 'raft-hint' }, 'The newest entry is at the top. Click a change to follow it. Every query, including those of this web UI, appends a read barrier.'),
+    h('p', { class: 'raft-hint' }, 'The newest entry is at the top. Click a change to follow it. A query such as zeph status appends a read barrier, but watching does not.'),
   ]
 }
 

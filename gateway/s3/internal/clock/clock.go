@@ -19,6 +19,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/monpoll"
 	"zeph/pkg/client"
 )
 
@@ -185,5 +186,6 @@ func (w *watcher) report(ctx context.Context, t Times) {
 	}
 	host, _ := os.Hostname() // only helps to find the gateway
 	args := client.Args{"host": host, "skew_ms": strconv.FormatInt(skew.Milliseconds(), 10)}
-	_, _ = w.mons.MonCommand(ctx, "s3 clock", args) // monitors up to release 0.5 reject it, and the log has the warning
+	// Monitors up to release 0.5 reject it, and the log has the warning.
+	_, _ = w.mons.MonCommand(monpoll.Watching(ctx), "s3 clock", args)
 }

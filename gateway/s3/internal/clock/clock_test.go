@@ -11,10 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/monpoll"
 	_ "zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/wire"
 )
 
 const (
@@ -34,6 +36,7 @@ type machines struct {
 	isOld     bool // the monitors run release 0.8
 	isDeposed bool // the leader still replies, but the others no longer report to it
 	barriers  int
+	polls     monpoll.Fallback
 }
 
 func (m *machines) do(f func()) {
@@ -58,7 +61,15 @@ func (m *machines) measure() {
 	}
 }
 
-func (m *machines) MonCommand(_ context.Context, name string, args client.Args) (*client.Answer, error) {
+func (m *machines) MonCommand(ctx context.Context, name string, args client.Args) (answer *client.Answer, err error) {
+	err = m.polls.Send(ctx, name, args, func(args map[string]string) error {
+		answer, err = m.serve(name, args)
+		return err
+	})
+	return answer, err
+}
+
+func (m *machines) serve(name string, args client.Args) (*client.Answer, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.measure()
@@ -69,7 +80,7 @@ func (m *machines) MonCommand(_ context.Context, name string, args client.Args) 
 	var reply any
 	switch {
 	case allowsStale && m.isOld:
-		return nil, client.ErrDenied
+		return nil, wire.Denied.Errorf(`%s: unknown argument "allow_stale"`, name)
 	case m.mons[0] == down:
 		return nil, client.ErrTimeout
 	case name == "status":

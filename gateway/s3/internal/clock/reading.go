@@ -8,12 +8,15 @@ import (
 	"slices"
 	"time"
 
-	"zeph/gateway/s3/internal/monpoll"
+	"zeph/internal/monpoll"
+	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
 
 // Monitors is the part of a client that a Clock uses.
-type Monitors = monpoll.Monitors
+type Monitors interface {
+	MonCommand(ctx context.Context, name string, args client.Args) (*client.Answer, error)
+}
 
 // reading is one measurement of the median of the monitors' clocks.
 type reading struct {
@@ -84,7 +87,7 @@ func read(ctx context.Context, mons Monitors, local func() time.Time) (*reading,
 }
 
 func ask(ctx context.Context, mons Monitors, command string, reply any) error {
-	answer, err := monpoll.Query(ctx, mons, command)
+	answer, err := mons.MonCommand(monpoll.Watching(ctx), command, nil)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/monpoll"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
@@ -29,7 +30,7 @@ func (c *Cluster) ReportAlive(ctx context.Context) (stop func(), err error) {
 	wg.Go(func() {
 		for {
 			attempt, cancel := context.WithTimeout(ctx, reportTimeout)
-			_, err := conn.MonCommand(attempt, "chaos alive", nil)
+			_, err := conn.MonCommand(monpoll.Watching(attempt), "chaos alive", nil)
 			cancel()
 			if errors.Is(err, client.ErrDenied) || lab.Sleep(ctx, reportInterval) != nil { // 0.6 or older denies it
 				return

@@ -31,7 +31,7 @@ func (g *goal) reach(ctx context.Context, c app.Commander, log *slog.Logger) err
 	if err := await(ctx, log, func() error { return g.setFailureDomain(ctx, c, log) }); err != nil || !g.healthy {
 		return err
 	}
-	return await(ctx, log, func() error { return g.checkHealth(ctx, c) })
+	return awaitState(ctx, log, func(ctx context.Context) error { return g.checkHealth(ctx, c) })
 }
 
 // checkJoined returns an error if an OSD has never started, for example because no node or volume is left for its pod.

@@ -27,6 +27,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/monpoll"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
@@ -158,7 +159,7 @@ func inQuorumCommand() *cobra.Command {
 	var name string
 	cmd := probe("in-quorum", "Exit with status 0 if the monitor is in a quorum",
 		func(ctx context.Context, c app.Commander, ping func(string) error) error {
-			return inQuorum(ctx, c, name, ping)
+			return inQuorum(monpoll.Watching(ctx), c, name, ping)
 		})
 	cmd.Flags().StringVar(&name, "name", "", "the monitor's `name`")
 	return require(cmd, "name")
@@ -194,7 +195,7 @@ func awaitCommand() *cobra.Command {
 	var osds int
 	cmd := command("await-osds", "Wait until enough OSDs are up", func(ctx context.Context, log *slog.Logger) error {
 		return withCluster(ctx, log, func(c app.Commander) error {
-			return await(ctx, log, func() error { return checkUp(ctx, c, osds) })
+			return awaitState(ctx, log, func(ctx context.Context) error { return checkUp(ctx, c, osds) })
 		})
 	})
 	cmd.Flags().IntVar(&osds, "osds", 0, "`number` of OSDs")
@@ -267,6 +268,17 @@ func await(ctx context.Context, log *slog.Logger, try func() error) error {
 		case <-time.After(retryPause):
 		}
 	}
+}
+
+// awaitState is await for a check that only queries the monitors. It needs a read barrier only to confirm its success.
+func awaitState(ctx context.Context, log *slog.Logger, check func(context.Context) error) error {
+	return await(ctx, log, func() (err error) {
+		monpoll.Confirm(ctx, func(ctx context.Context) bool {
+			err = check(ctx)
+			return err == nil
+		})
+		return err
+	})
 }
 
 // change sends a command to the monitors, and logs their reply.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/monpoll"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/whatif"
 	"zeph/pkg/client"
@@ -174,7 +175,7 @@ func (s *shrink) drain(ctx context.Context) error {
 			return err
 		}
 	}
-	r, err := app.Ask[status.SafeToDestroy](ctx, s.c, "osd safe-to-destroy", idsArgument(ids))
+	r, err := app.Ask[status.SafeToDestroy](monpoll.Watching(ctx), s.c, "osd safe-to-destroy", idsArgument(ids))
 	switch {
 	case err != nil || r.Safe:
 		return err
