@@ -88,7 +88,7 @@
 //	identity.go, admit.go, ticket.go, login.go  authentication and authorization; tickets and logins
 //	trust.go, poolkey.go                        which tokens a rule admits; keys that encrypt a gateway's secrets
 //	caps_usable.go                              whether caps name commands that exist
-//	audit.go, refusals.go, record.go            the audit log and its hash chain
+//	audit.go, audit_handover.go, refusals.go, record.go            the audit log and its hash chain
 //	outdated.go                                 detecting a rolled-back state
 //	rebuild.go, recover.go, confirm.go          disaster recovery, and its confirmation by the OSDs
 //	recover_keys.go                             the keys that a recovery is missing
