@@ -161,7 +161,7 @@ func (f *backfill) stepBatch(b *batch) {
 			f.now.Mono < b.retry || f.recovery.pausesBackfill(b.target) {
 			return
 		}
-		if !f.isHeld(b.target) && !f.awaitsAudit() && f.recovery.pace.mayStart() {
+		if !f.isHeld(b.target) && !f.awaitsAudit() && f.recovery.pace().mayStart() {
 			f.chooseBatch(b)
 		}
 	case draining:
@@ -326,7 +326,7 @@ func (f *backfill) compareBatch(b *batch) {
 			b.queue = append(b.queue, &transfer{key: k, need: theirs[k], to: b.target, batch: b.number, delete: true})
 		}
 	}
-	f.recovery.pace.compared(len(b.ownObjects), len(b.queue))
+	f.recovery.pace().compared(len(b.ownObjects), len(b.queue))
 	if !f.checkCounts(b) {
 		return
 	}
@@ -439,7 +439,7 @@ func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool 
 	}
 	b.step = idle
 	b.objectsDone += uint64(len(b.ownObjects))
-	f.recovery.pace.batchDone(len(b.ownObjects), b.startedAt)
+	f.recovery.pace().batchDone(len(b.ownObjects), b.startedAt)
 	now := f.now.Mono
 	f.cfg.Sched.NoteBatch(from, sched.Batch{Cost: b.cost, Took: now - b.startedAt, Commit: now - b.lastMessage})
 	if b.counts.rewinds {

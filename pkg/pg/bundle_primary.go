@@ -54,7 +54,7 @@ func (rec *recovery) pushBundle(transfers []*transfer, got *bundleRead) {
 			continue
 		}
 		tr.sent, tr.awaitsReply, tr.bytes, tr.growth = rec.now.Mono, true, objects[0].Size, objects[0].Size
-		rec.pace.spend(int(tr.bytes), tr.client)
+		rec.pace().spend(int(tr.bytes), tr.client)
 		objects = objects[1:]
 	}
 	if len(got.objects) > 0 {
@@ -87,7 +87,7 @@ func (rec *recovery) storePulled(id osdmap.OSDID, b *wire.PGBundle, bulk []byte)
 	}
 	for i, tr := range transfers {
 		tr.awaitsReply, tr.bytes = false, b.Objects[i].Size
-		rec.pace.spend(int(tr.bytes), tr.client)
+		rec.pace().spend(int(tr.bytes), tr.client)
 	}
 	rec.rejectedPart = 0
 	rec.counts.recovered += uint64(len(bulk))

@@ -26,7 +26,7 @@ func (*erasureRecovery) mayRevert(store.Key) bool     { return false } // a shar
 func (*erasureRecovery) readsNeedTwoReplicas() bool   { return false } // the settler resolves such doubts instead
 
 // batchLimits ignores a light load, because the parts of a shard are small already, and must first be gathered.
-func (rec *erasureRecovery) batchLimits(*peer) batchLimits { return rec.pace.batchLimits() }
+func (rec *erasureRecovery) batchLimits(*peer) batchLimits { return rec.pace().batchLimits() }
 
 // asMissing has the target overwrite its shard in place, because that shard may have the right version.
 func (*erasureRecovery) asMissing(k store.Key, need wire.PGVersion) wire.PGMissing {

@@ -9,9 +9,9 @@ import (
 )
 
 // newPace returns the pace of a PG without other members, on an OSD without clients.
-func newPace(s Settings) *pace {
+func newPace(s Settings) *scheduledPace {
 	e := newEnv(Config{Settings: s, Sched: &sched.Scheduler{Profile: sched.Profiles[0]}}, &wire.PGInterval{})
-	return &pace{turns: turns{env: e, group: &group{env: e}}}
+	return &scheduledPace{turns: turns{env: e, group: &group{env: e}}}
 }
 
 // TestWorkWaitsForTheClientsTurn checks that background work is woken when the turn ends, by a single timer.
@@ -43,15 +43,26 @@ func TestBudgetApplies(t *testing.T) {
 		{"a limit", Settings{IdleDepth: 32, RecoveryRate: 900}, true, 900},
 		{"a limit without clients", Settings{IdleDepth: 32, RecoveryRate: 900}, false, 0},
 		{"a low limit without clients", Settings{IdleDepth: 32, RecoveryRate: 9, LimitIdle: true}, false, 72},
-		{"a fixed pace", Settings{Busy: true}, true, 500},
-		{"a fixed pace without clients", Settings{}, false, 4000},
 	} {
 		p := newPace(test.settings)
 		if test.clients {
 			p.cfg.Sched.Begin(0, 0)
 		}
-		if p.refill(); p.budget().Rates().Pushes != test.want {
-			t.Errorf("%s: %d pushes a second, expected %d", test.name, p.budget().Rates().Pushes, test.want)
+		if p.refill(); p.cfg.Sched.Budget.Rates().Pushes != test.want {
+			t.Errorf("%s: %d pushes a second, expected %d", test.name, p.cfg.Sched.Budget.Rates().Pushes, test.want)
+		}
+	}
+}
+
+func TestFixedPaceIsFasterWithoutClients(t *testing.T) {
+	for _, test := range []struct {
+		busy bool
+		want int64 // pushes per second
+	}{{true, 500}, {false, 4000}} {
+		p := fixedPace{env: newPace(Settings{Busy: test.busy}).env}
+		p.refill()
+		if got := p.budget.Rates().Pushes; got != test.want {
+			t.Errorf("busy: %v: %d pushes a second, expected %d", test.busy, got, test.want)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (rec *recovery) offerEarly(tr *transfer, p *wire.PGPush, data []byte) {
 		tr.early.attrs = append(tr.early.attrs, store.Attr{Name: a.Name, Value: a.Value})
 	}
 	if tr.client {
-		rec.pace.pulledForClient(tr.bytes, tr.startedAt)
+		rec.pace().pulledForClient(tr.bytes, tr.startedAt)
 	}
 	rec.clients.runKey(tr.key)
 }

@@ -21,10 +21,11 @@ type recovery struct {
 	scrub   scrubs
 	backend recoveryBackend
 
-	reservations reservations
-	pace         pace
-	backfill     backfill
-	reverter     reverter
+	reservations  reservations
+	scheduledPace scheduledPace
+	fixedPace     fixedPace
+	backfill      backfill
+	reverter      reverter
 
 	wanted        []store.Key                 // objects that clients are waiting for, in request order
 	active        []*transfer                 // transfers in flight
@@ -48,7 +49,8 @@ type recovery struct {
 func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scrubs, backend recoveryBackend) {
 	*rec = recovery{
 		env: g.env, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub, backend: backend,
-		reservations: newReservations(g, forRecovery), pace: pace{turns: turns{env: g.env, group: g}},
+		reservations:  newReservations(g, forRecovery),
+		scheduledPace: scheduledPace{turns: turns{env: g.env, group: g}}, fixedPace: fixedPace{env: g.env},
 		backfill: backfill{env: g.env, own: g.own, group: g, clients: clients, recovery: rec},
 		reverter: reverter{env: g.env, own: g.own, group: g, writes: writes, recovery: rec},
 	}
@@ -138,13 +140,13 @@ func (rec *recovery) proceed() {
 		rec.wanted = rec.wanted[1:]
 		rec.recoverObject(k, true)
 	}
-	rec.pace.refill()
+	rec.pace().refill()
 	if !rec.canCopy() {
 		// The wait may be long, and other PGs need the reservations, for example to move data off a full OSD (H62).
 		rec.reservations.release()
 	} else if !rec.m.Has(osdmap.FlagNoRecover) {
 		rec.reservations.request()
-		if rec.reservations.mayStart() && !rec.pace.waitsForGroup(len(rec.active)) {
+		if rec.reservations.mayStart() && !rec.pace().waitsForGroup(len(rec.active)) {
 			rec.recoverOwn()
 			rec.recoverOthers()
 		}
@@ -186,7 +188,7 @@ func (rec *recovery) demandInterrupted() {
 // recoverOwn starts pulling the objects that this OSD is missing.
 func (rec *recovery) recoverOwn() {
 	for _, k := range rec.skipStarted(rec.own.missing.keys, nil) {
-		if len(rec.active) >= rec.pace.transfersAtOnce() || !rec.pace.mayStart() {
+		if len(rec.active) >= rec.pace().transfersAtOnce() || !rec.pace().mayStart() {
 			return
 		}
 		if !rec.isUnfound(k) {
@@ -199,7 +201,7 @@ func (rec *recovery) recoverOwn() {
 func (rec *recovery) recoverOthers() {
 	for _, q := range rec.group.members() {
 		for _, k := range rec.skipStarted(q.missing.keys, q) {
-			if len(rec.active) >= rec.pace.transfersAtOnce() || !rec.reservations.isGrantedBy(q) || !rec.pace.mayStart() {
+			if len(rec.active) >= rec.pace().transfersAtOnce() || !rec.reservations.isGrantedBy(q) || !rec.pace().mayStart() {
 				break
 			}
 			if !rec.own.missing.has(k) {

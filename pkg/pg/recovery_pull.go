@@ -183,7 +183,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk, received []by
 	if !tr.client {
 		rec.rejectedPart = 0
 	}
-	rec.pace.spend(len(bulk), tr.client)
+	rec.pace().spend(len(bulk), tr.client)
 	rec.counts.recovered += uint64(len(bulk)) + pairsLength(p.Rows)
 	tr.bytes += uint64(len(bulk))
 	p.Version = tr.need
@@ -251,10 +251,10 @@ func (rec *recovery) pulled(tr *transfer) {
 	rec.endTransfer(tr)
 	switch {
 	case !tr.client:
-		rec.pace.transferred(tr.bytes, tr.startedAt)
-		rec.pace.done(tr.startedAt)
+		rec.pace().transferred(tr.bytes, tr.startedAt)
+		rec.pace().done(tr.startedAt)
 	case tr.early == nil || rec.clients.isQueued(tr.key):
-		rec.pace.pulledForClient(tr.bytes, tr.startedAt)
+		rec.pace().pulledForClient(tr.bytes, tr.startedAt)
 	}
 	rec.clients.runKey(tr.key)
 }

@@ -105,7 +105,7 @@ func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
 	push.Urgent, tr.growth = tr.client, rec.host.partGrowth(tr.key, push, data)
 	tr.sentLast, tr.probed = push.Last, false
-	rec.pace.spend(len(data), tr.client)
+	rec.pace().spend(len(data), tr.client)
 	tr.bytes = push.Offset + uint64(len(data))
 	if kept, isCopy := omitZeros(tr.to, push, data); isCopy {
 		rec.host.recycle(data)
@@ -199,13 +199,13 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		rec.endTransfer(tr)
 		rec.counts.recovered += tr.bytes
 		if tr.batch != 0 {
-			rec.pace.transferred(tr.bytes, tr.startedAt)
+			rec.pace().transferred(tr.bytes, tr.startedAt)
 			rec.backfill.batches[id].pushDone(tr)
 			return
 		}
 		if !tr.client {
-			rec.pace.transferred(tr.bytes, tr.startedAt)
-			rec.pace.done(tr.startedAt)
+			rec.pace().transferred(tr.bytes, tr.startedAt)
+			rec.pace().done(tr.startedAt)
 		}
 		q.missing.remove(k)
 		q.complete = completeUpto(q.acked, &q.missing)

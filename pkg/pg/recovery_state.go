@@ -53,7 +53,7 @@ func (rec *recovery) limit() string {
 	if rec.reservations.isIdle() {
 		return ""
 	}
-	return rec.pace.limitedBy()
+	return rec.pace().limitedBy()
 }
 
 // countMissing counts the object replicas that are missing (degraded) or stored on the wrong OSD (misplaced) (10.7).

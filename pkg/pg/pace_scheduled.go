@@ -1,0 +1,228 @@
+package pg
+
+import (
+	"cmp"
+	"time"
+
+	"zeph/internal/sched"
+	"zeph/pkg/osdmap"
+)
+
+// scheduledPace is the pace that daemons use. It adapts to the clients and to the hardware, and shares the OSD's
+// scheduler and budget with the other PGs.
+type scheduledPace struct {
+	turns
+
+	size uint64 // of the last object, plus 1; 0 before the first
+	slow bool   // the last transfer took so long that a longer queue would cause resends
+	// How many objects to copy at once at full speed. It grows with each small object, and is 0 after a large one.
+	window int
+
+	// While there are clients, depth further limits the transfers, so that requests do not queue behind many of them.
+	depth    int
+	adjusted time.Duration // when depth was last adjusted
+	fastest  time.Duration // the shortest time that a transfer of about the current size has taken
+
+	spread int // how many objects backfill has recently compared for each one that it had to copy
+
+	limit lastLimit
+}
+
+// idleBytes is roughly how much data a PG has in flight while it recovers small objects at full speed.
+const idleBytes = 8 << 20
+
+// windowStep is how much each small object adds to the window, which therefore opens within two round trips.
+const windowStep = 16
+
+func (p *scheduledPace) refill() {
+	r := p.settings.recoveryRates(1)
+	switch {
+	case p.cfg.Sched.Turn() > 0: // the budget is shared, so its rates must not depend on the PG's members
+	case p.settings.LimitIdle:
+		r = p.settings.recoveryRates(idleFactor)
+	default:
+		r = sched.Rates{}
+	}
+	p.cfg.Sched.Budget.Refill(p.now.Mono, r)
+}
+
+func (p *scheduledPace) mayStart() bool {
+	p.refill()
+	if limit := p.cfg.Sched.Budget.Exhausted(); limit != "" {
+		p.limit = lastLimit{limit, p.now.Mono}
+		return false
+	}
+	if p.take() {
+		return true
+	}
+	if p.clientTurn() >= sched.Round/4 && !p.isLimited() {
+		p.limit = lastLimit{sched.Clients, p.now.Mono}
+	}
+	return false
+}
+
+// isLimited reports whether an operator's limit has recently held recovery back.
+func (p *scheduledPace) isLimited() bool {
+	return p.limitedBy() != "" && p.limitedBy() != sched.Clients
+}
+
+func (p *scheduledPace) limitedBy() string { return p.limit.ifRecent(p.now.Mono) }
+
+func (p *scheduledPace) transfersAtOnce() int {
+	// Ramp up gradually, because the size of the next objects is unknown.
+	n := max(p.idleTransfers(), min(p.window, p.settings.IdleDepth))
+	if turn := p.clientTurn(); turn > 0 {
+		n = max(min(n, p.depth), p.leastDepth(turn))
+	}
+	return p.withinRates(n)
+}
+
+// leastDepth returns how many transfers run at once however long they take. Beside saturating clients there are more,
+// because they queue behind the clients' requests and have only a short part of the round.
+func (p *scheduledPace) leastDepth(turn time.Duration) int {
+	const mostObjects, mostBytes = 32, 16 << 20
+	switch {
+	case isContended(turn) && p.size > 0:
+		return max(p.settings.RecoveryOps, int(min(mostObjects, mostBytes/p.size)))
+	case p.window == 0:
+		return 2
+	}
+	return p.settings.RecoveryOps
+}
+
+// withinRates reduces a number of objects to what the operator's limits allow in one tick, so that they come evenly.
+func (p *scheduledPace) withinRates(n int) int {
+	const ticksPerSecond = 10
+	r := p.cfg.Sched.Budget.Rates()
+	if r.Pushes > 0 {
+		n = int(min(int64(n), r.Pushes/ticksPerSecond))
+	}
+	if r.Bytes > 0 {
+		n = int(min(uint64(n), uint64(r.Bytes)/ticksPerSecond/cmp.Or(p.size, batchBytes)))
+	}
+	return max(n, 1)
+}
+
+// idleTransfers returns how many objects of any size are transferred at once at full speed. A fast disk gets twice the
+// usual number, so that it has work while acknowledgements and new requests are in flight. Until its first
+// transfer, a PG assumes that the objects are large.
+func (p *scheduledPace) idleTransfers() int {
+	s := &p.settings
+	part := s.PushBytes
+	if p.size > 0 {
+		part = int(min(p.size-1, uint64(part)))
+	}
+	exceedsBudget := s.TransferBytes > 0 && 2*s.RecoveryOps*part > s.TransferBytes
+	if p.slow || exceedsBudget {
+		return s.RecoveryOps
+	}
+	return 2 * s.RecoveryOps
+}
+
+// waitsForGroup makes transfers start in groups at full speed, to amortize the system calls and the search for the next
+// objects to recover.
+func (p *scheduledPace) waitsForGroup(active int) bool {
+	atOnce := p.transfersAtOnce()
+	return atOnce > p.idleTransfers() && active > atOnce*3/4
+}
+
+// batchLimits returns the current limits. While there are clients, a batch takes only a few round trips, because it
+// blocks writes to its objects and cannot pause.
+func (p *scheduledPace) batchLimits() batchLimits {
+	l := batchLimits{objects: idleFactor * p.settings.Batch, bytes: 4 * batchBytes, transfers: 2 * p.settings.IdleDepth}
+	turn, most := p.clientTurn(), l.objects
+	if turn > 0 {
+		l.transfers = p.transfersAtOnce()
+		l.objects = min(l.objects, p.batchBeside(turn, l.transfers))
+	}
+	if isContended(turn) {
+		most = p.settings.Batch
+	}
+	// These limits are for copying. Objects that the target already has cost almost nothing.
+	copies := p.withinRates(l.objects)
+	l.objects = max(copies, min(most, copies*p.spread))
+	return l
+}
+
+// batchLimitsFor returns the limits for a target. Under a light load, a batch is one short round of pushes, or one large
+// object in small parts.
+func (p *scheduledPace) batchLimitsFor(target osdmap.OSDID) batchLimits {
+	l := p.batchLimits()
+	bytes, isQuick := p.cfg.Sched.LightBatch(target)
+	if !isQuick || !p.host.favorsLatency(p.clientTurn()) {
+		return l
+	}
+	most, spread := idleFactor*p.settings.Batch, max(1, p.spread)
+	l.transfers = p.withinRates(int(min(bytes/sched.ObjectCost, uint64(most))))
+	l.objects, l.bytes = min(most, l.transfers*spread), min(l.bytes, bytes*uint64(spread))
+	l.partBytes = int(min(bytes, uint64(p.settings.PushBytes)))
+	return l
+}
+
+// compared lets the spread grow only gradually, because a few objects say little about the next ones.
+func (p *scheduledPace) compared(objects, different int) {
+	seen := idleFactor * p.settings.Batch
+	if different > 0 {
+		seen = objects / different
+	}
+	p.spread = max(1, min(2*p.spread, seen))
+}
+
+// batchBeside returns how many objects a batch may have beside clients with the given turn. Beside saturating clients,
+// it is sized to end with the round. That matters most to writers, because they soon all wait for one of its objects.
+func (p *scheduledPace) batchBeside(turn time.Duration, transfers int) int {
+	const roundTrips = 4
+	s := p.cfg.Sched
+	switch {
+	case !isContended(turn):
+		return roundTrips * transfers
+	case s.PerObject == 0:
+		return transfers
+	}
+	fit := int((sched.Round - s.Phase(p.now.Mono) + p.overrun(turn)) / s.PerObject)
+	if p.hasWriters() {
+		return min(transfers, max(p.settings.RecoveryOps, fit))
+	}
+	return max(transfers, fit)
+}
+
+func (p *scheduledPace) batchDone(objects int, startedAt time.Duration) {
+	p.done(startedAt)
+	if objects >= p.settings.RecoveryOps {
+		p.cfg.Sched.PerObject = max(p.took/time.Duration(objects), time.Microsecond)
+	}
+}
+
+func (p *scheduledPace) transferred(n uint64, startedAt time.Duration) {
+	took := max(p.now.Mono-startedAt, 1)
+	if p.fastest == 0 || took < p.fastest || n/4 > p.size {
+		p.fastest = took
+	}
+	if startedAt >= p.adjusted { // once in each round trip
+		const growth = 8
+		now := time.Duration(p.transfersAtOnce())
+		p.depth, p.adjusted = int(min(now*growth, now*p.cfg.Sched.Profile.Tolerates(p.fastest)/took)), p.now.Mono
+	}
+	p.size, p.slow = n+1, took > p.settings.Repeat
+	p.window = min(p.window+windowStep, int(idleBytes/p.size))
+	if n >= sched.Large {
+		p.window = 0
+	} else if p.slow {
+		p.window = min(p.window, p.settings.RecoveryOps)
+	}
+}
+
+func (p *scheduledPace) pulledForClient(n uint64, startedAt time.Duration) {
+	p.cfg.Sched.Excuse(startedAt, p.now.Mono)
+	if n < bundledBytes {
+		p.cfg.Sched.Hurry(startedAt, p.now.Mono)
+	}
+}
+
+// spend does not charge for what clients wait for, because their debt would stop all of the OSD's PGs, even one that is
+// down to its last replica.
+func (p *scheduledPace) spend(n int, forClient bool) {
+	if !forClient {
+		p.cfg.Sched.Budget.Spend(n)
+	}
+}
