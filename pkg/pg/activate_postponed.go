@@ -20,7 +20,7 @@ func (p *peering) staggerActivation(q *peer) {
 	const longLog = 100 // entries and request results
 	a := q.activation
 	isLong := a.Restart && len(a.Entries)+len(a.Dups) > longLog
-	if isLong && p.host.favorsLatency(p.cfg.Sched.Turn()) {
+	if isLong && p.host.loadOf(p.cfg.Sched.Turn()).isLight {
 		q.postponedUntil = p.cfg.Sched.Stagger(p.now.Mono)
 	}
 }

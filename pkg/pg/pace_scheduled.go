@@ -52,10 +52,11 @@ func (p *scheduledPace) mayStart() bool {
 		p.limit = lastLimit{limit, p.now.Mono}
 		return false
 	}
-	if p.take() {
+	l := p.load()
+	if p.take(l) {
 		return true
 	}
-	if p.clientTurn() >= sched.Round/4 && !p.isLimited() {
+	if l.isWorthReporting() && !p.isLimited() {
 		p.limit = lastLimit{sched.Clients, p.now.Mono}
 	}
 	return false
@@ -68,21 +69,24 @@ func (p *scheduledPace) isLimited() bool {
 
 func (p *scheduledPace) limitedBy() string { return p.limit.ifRecent(p.now.Mono) }
 
-func (p *scheduledPace) transfersAtOnce() int {
+func (p *scheduledPace) transfersAtOnce() int { return p.transfersUnder(p.load()) }
+
+// transfersUnder returns how many objects may be transferred concurrently under a load.
+func (p *scheduledPace) transfersUnder(l load) int {
 	// Ramp up gradually, because the size of the next objects is unknown.
 	n := max(p.idleTransfers(), min(p.window, p.settings.IdleDepth))
-	if turn := p.clientTurn(); turn > 0 {
-		n = max(min(n, p.depth), p.leastDepth(turn))
+	if l.level != loadIdle {
+		n = max(min(n, p.depth), p.leastDepth(l))
 	}
 	return p.withinRates(n)
 }
 
 // leastDepth returns how many transfers run at once however long they take. Beside saturating clients there are more,
 // because they queue behind the clients' requests and have only a short part of the round.
-func (p *scheduledPace) leastDepth(turn time.Duration) int {
+func (p *scheduledPace) leastDepth(l load) int {
 	const mostObjects, mostBytes = 32, 16 << 20
 	switch {
-	case isContended(turn) && p.size > 0:
+	case l.level >= loadContended && p.size > 0:
 		return max(p.settings.RecoveryOps, int(min(mostObjects, mostBytes/p.size)))
 	case p.window == 0:
 		return 2
@@ -128,14 +132,16 @@ func (p *scheduledPace) waitsForGroup(active int) bool {
 
 // batchLimits returns the current limits. While there are clients, a batch takes only a few round trips, because it
 // blocks writes to its objects and cannot pause.
-func (p *scheduledPace) batchLimits() batchLimits {
+func (p *scheduledPace) batchLimits() batchLimits { return p.batchLimitsUnder(p.load()) }
+
+func (p *scheduledPace) batchLimitsUnder(load load) batchLimits {
 	l := batchLimits{objects: idleFactor * p.settings.Batch, bytes: 4 * batchBytes, transfers: 2 * p.settings.IdleDepth}
-	turn, most := p.clientTurn(), l.objects
-	if turn > 0 {
-		l.transfers = p.transfersAtOnce()
-		l.objects = min(l.objects, p.batchBeside(turn, l.transfers))
+	most := l.objects
+	if load.level != loadIdle {
+		l.transfers = p.transfersUnder(load)
+		l.objects = min(l.objects, p.batchBeside(load, l.transfers))
 	}
-	if isContended(turn) {
+	if load.level >= loadContended {
 		most = p.settings.Batch
 	}
 	// These limits are for copying. Objects that the target already has cost almost nothing.
@@ -147,9 +153,10 @@ func (p *scheduledPace) batchLimits() batchLimits {
 // batchLimitsFor returns the limits for a target. Under a light load, a batch is one short round of pushes, or one large
 // object in small parts.
 func (p *scheduledPace) batchLimitsFor(target osdmap.OSDID) batchLimits {
-	l := p.batchLimits()
+	load := p.load()
+	l := p.batchLimitsUnder(load)
 	bytes, isQuick := p.cfg.Sched.LightBatch(target)
-	if !isQuick || !p.host.favorsLatency(p.clientTurn()) {
+	if !isQuick || !load.isLight {
 		return l
 	}
 	most, spread := idleFactor*p.settings.Batch, max(1, p.spread)
@@ -170,17 +177,17 @@ func (p *scheduledPace) compared(objects, different int) {
 
 // batchBeside returns how many objects a batch may have beside clients with the given turn. Beside saturating clients,
 // it is sized to end with the round. That matters most to writers, because they soon all wait for one of its objects.
-func (p *scheduledPace) batchBeside(turn time.Duration, transfers int) int {
+func (p *scheduledPace) batchBeside(l load, transfers int) int {
 	const roundTrips = 4
 	s := p.cfg.Sched
 	switch {
-	case !isContended(turn):
+	case l.level == loadModerate:
 		return roundTrips * transfers
 	case s.PerObject == 0:
 		return transfers
 	}
-	fit := int((sched.Round - s.Phase(p.now.Mono) + p.overrun(turn)) / s.PerObject)
-	if p.hasWriters() {
+	fit := int((sched.Round - s.Phase(p.now.Mono) + l.overrun()) / s.PerObject)
+	if l.hasWriters {
 		return min(transfers, max(p.settings.RecoveryOps, fit))
 	}
 	return max(transfers, fit)

@@ -206,3 +206,26 @@ func TestWorkWaitsForPeering(t *testing.T) {
 		t.Error("recovery waits after its timer")
 	}
 }
+
+func TestLoadOf(t *testing.T) {
+	const balanced, clients, recovery = 0, 1, 2
+	const tenth = sched.Round / 10
+	for _, test := range []struct {
+		profile int
+		want    load
+	}{
+		{balanced, load{level: loadIdle}},
+		{balanced, load{level: loadModerate, turn: tenth, isLight: true}},
+		{balanced, load{level: loadModerate, turn: 4 * tenth}},
+		{balanced, load{level: loadContended, turn: 5 * tenth}},
+		{balanced, load{level: loadPaused, turn: sched.Round}},
+		{clients, load{level: loadContended, turn: 5 * tenth, isLight: true}},
+		{recovery, load{level: loadModerate, turn: tenth}},
+	} {
+		p := newPace(Settings{IdleDepth: 32})
+		p.cfg.Sched.Profile = sched.Profiles[test.profile]
+		if got := p.host.loadOf(test.want.turn); got != test.want {
+			t.Errorf("profile %s: %+v, expected %+v", p.cfg.Sched.Profile.Name, got, test.want)
+		}
+	}
+}

@@ -200,7 +200,7 @@ func (s *scrubber) handleReserve(from osdmap.OSDID, v *wire.PGReserve) {
 
 // proceed starts the next chunk as soon as the scheduler allows it. Clients that wait for the scrub come first.
 func (s *scrubber) proceed() {
-	if s.step == scrubYielding && (s.urgent || s.turns.take()) {
+	if s.step == scrubYielding && (s.urgent || s.turns.take(s.turns.load())) {
 		s.chooseChunk()
 	}
 }
