@@ -48,17 +48,6 @@ func (rec *recovery) pace() pace {
 	return &rec.fixedPace
 }
 
-// batchBytes is the size limit of a backfill batch without a scheduler.
-const batchBytes = 4 << 20
-
-// batchLimits bounds a backfill batch.
-type batchLimits struct {
-	objects   int
-	bytes     uint64 // an object larger than this forms a batch of its own
-	transfers int    // objects in flight
-	partBytes int    // the most data in one push; 0 means Settings.PushBytes
-}
-
 // idleFactor is how much faster recovery runs while clients are idle, if it is limited then.
 const idleFactor = 8
 

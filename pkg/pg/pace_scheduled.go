@@ -2,6 +2,7 @@ package pg
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"zeph/internal/sched"
@@ -78,7 +79,7 @@ func (p *scheduledPace) transfersUnder(l load) int {
 	if l.level != loadIdle {
 		n = max(min(n, p.depth), p.leastDepth(l))
 	}
-	return p.withinRates(n)
+	return max(1, min(n, p.objectsPerTick()))
 }
 
 // leastDepth returns how many transfers run at once however long they take. Beside saturating clients there are more,
@@ -94,17 +95,19 @@ func (p *scheduledPace) leastDepth(l load) int {
 	return p.settings.RecoveryOps
 }
 
-// withinRates reduces a number of objects to what the operator's limits allow in one tick, so that they come evenly.
-func (p *scheduledPace) withinRates(n int) int {
+// objectsPerTick returns how many objects the operator's limits allow in one tick, which is at least one. Starting no
+// more than that makes them come evenly.
+func (p *scheduledPace) objectsPerTick() int {
 	const ticksPerSecond = 10
+	n := uint64(math.MaxInt32)
 	r := p.cfg.Sched.Budget.Rates()
 	if r.Pushes > 0 {
-		n = int(min(int64(n), r.Pushes/ticksPerSecond))
+		n = min(n, uint64(r.Pushes)/ticksPerSecond)
 	}
 	if r.Bytes > 0 {
-		n = int(min(uint64(n), uint64(r.Bytes)/ticksPerSecond/cmp.Or(p.size, batchBytes)))
+		n = min(n, uint64(r.Bytes)/ticksPerSecond/cmp.Or(p.size, batchBytes))
 	}
-	return max(n, 1)
+	return int(max(n, 1))
 }
 
 // idleTransfers returns how many objects of any size are transferred at once at full speed. A fast disk gets twice the
@@ -130,40 +133,28 @@ func (p *scheduledPace) waitsForGroup(active int) bool {
 	return atOnce > p.idleTransfers() && active > atOnce*3/4
 }
 
-// batchLimits returns the current limits. While there are clients, a batch takes only a few round trips, because it
-// blocks writes to its objects and cannot pause.
-func (p *scheduledPace) batchLimits() batchLimits { return p.batchLimitsUnder(p.load()) }
-
-func (p *scheduledPace) batchLimitsUnder(load load) batchLimits {
-	l := batchLimits{objects: idleFactor * p.settings.Batch, bytes: 4 * batchBytes, transfers: 2 * p.settings.IdleDepth}
-	most := l.objects
-	if load.level != loadIdle {
-		l.transfers = p.transfersUnder(load)
-		l.objects = min(l.objects, p.batchBeside(load, l.transfers))
-	}
-	if load.level >= loadContended {
-		most = p.settings.Batch
-	}
-	// These limits are for copying. Objects that the target already has cost almost nothing.
-	copies := p.withinRates(l.objects)
-	l.objects = max(copies, min(most, copies*p.spread))
-	return l
+func (p *scheduledPace) batchLimits() batchLimits {
+	l := p.load()
+	return limitBatch(l, p.batchFacts(l), &p.settings)
 }
 
-// batchLimitsFor returns the limits for a target. Under a light load, a batch is one short round of pushes, or one large
-// object in small parts.
 func (p *scheduledPace) batchLimitsFor(target osdmap.OSDID) batchLimits {
-	load := p.load()
-	l := p.batchLimitsUnder(load)
-	bytes, isQuick := p.cfg.Sched.LightBatch(target)
-	if !isQuick || !load.isLight {
-		return l
+	l := p.load()
+	facts := p.batchFacts(l)
+	if bytes, isQuick := p.cfg.Sched.LightBatch(target); isQuick {
+		facts.lightBytes = bytes
 	}
-	most, spread := idleFactor*p.settings.Batch, max(1, p.spread)
-	l.transfers = p.withinRates(int(min(bytes/sched.ObjectCost, uint64(most))))
-	l.objects, l.bytes = min(most, l.transfers*spread), min(l.bytes, bytes*uint64(spread))
-	l.partBytes = int(min(bytes, uint64(p.settings.PushBytes)))
-	return l
+	return limitBatch(l, facts, &p.settings)
+}
+
+func (p *scheduledPace) batchFacts(l load) batchFacts {
+	return batchFacts{
+		transfers: p.transfersUnder(l),
+		perTick:   p.objectsPerTick(),
+		spread:    max(1, p.spread),
+		perObject: p.cfg.Sched.PerObject,
+		roundLeft: sched.Round - p.cfg.Sched.Phase(p.now.Mono),
+	}
 }
 
 // compared lets the spread grow only gradually, because a few objects say little about the next ones.
@@ -173,24 +164,6 @@ func (p *scheduledPace) compared(objects, different int) {
 		seen = objects / different
 	}
 	p.spread = max(1, min(2*p.spread, seen))
-}
-
-// batchBeside returns how many objects a batch may have beside clients with the given turn. Beside saturating clients,
-// it is sized to end with the round. That matters most to writers, because they soon all wait for one of its objects.
-func (p *scheduledPace) batchBeside(l load, transfers int) int {
-	const roundTrips = 4
-	s := p.cfg.Sched
-	switch {
-	case l.level == loadModerate:
-		return roundTrips * transfers
-	case s.PerObject == 0:
-		return transfers
-	}
-	fit := int((sched.Round - s.Phase(p.now.Mono) + l.overrun()) / s.PerObject)
-	if l.hasWriters {
-		return min(transfers, max(p.settings.RecoveryOps, fit))
-	}
-	return max(transfers, fit)
 }
 
 func (p *scheduledPace) batchDone(objects int, startedAt time.Duration) {
