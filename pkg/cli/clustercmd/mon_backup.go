@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -44,7 +43,7 @@ func monBackupCommand(a *app.App) *cobra.Command {
 				a.Warn("a power failure may remove %s, because %v", client.QuoteName(args[0]), durable.ErrNoDirSync)
 			}
 			protection := "it is readable only by its owner"
-			if runtime.GOOS == "windows" { // where a file has the permissions of its directory
+			if !localfile.IsPrivate(args[0]) {
 				protection = "keep it in a directory that only you can read"
 			}
 			return a.PrintSummary(app.Summary{

@@ -56,6 +56,8 @@ type Output struct {
 	path  string      // the file that Finish replaces; empty if writing directly
 	old   fs.FileInfo // the file being replaced; nil if there is none
 	named bool        // whether Finish has renamed the temporary file to path
+
+	hasFixedMode bool // the file system did not let Finish set the old file's mode
 }
 
 // Create starts writing a file. It follows symbolic links, so that the target is replaced and the links remain.
@@ -79,7 +81,18 @@ func Create(path string) (*Output, error) {
 		mode = 0o600 // Finish sets the final mode
 	}
 	f, err := os.OpenFile(besideName(at), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	return &Output{File: f, path: at, old: old}, err
+	o := &Output{File: f, path: at, old: old}
+	if err != nil || old == nil {
+		return o, err
+	}
+	// Find out now whether the mode was ignored, before the temporary file exposes any data.
+	if err := o.checkReaders(); err != nil {
+		if err := o.keepMode(); err != nil {
+			o.Discard()
+			return nil, err
+		}
+	}
+	return o, nil
 }
 
 // besideName returns a temporary file name in the same directory as path. The name is derived from path's base name,
@@ -122,7 +135,7 @@ func (o *Output) Commit(publish func(rename func() error) error) error {
 	var err error
 	if o.old != nil {
 		keepOwner(o.File, o.old)
-		err = o.Chmod(o.old.Mode().Perm())
+		err = o.keepMode()
 	}
 	if err = errors.Join(err, unlessUnsupported(o.Sync()), o.Close()); err != nil {
 		return err

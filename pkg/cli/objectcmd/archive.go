@@ -220,6 +220,9 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 		} else if err != nil {
 			return localfile.Error(client.QuoteName(file), localfile.Cause(err))
 		}
+		if f.HasFixedMode() {
+			warnOfFixedModes(j.a, bar, file)
+		}
 	}
 	return j.end("exported", archiveResult{Pool: p.Name(), File: file}, res, err, note)
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/localfile"
@@ -47,6 +48,8 @@ type destination struct {
 	// Held from the check of a file to its replacement, so that two objects that name one new file cannot both pass.
 	mu    sync.Mutex
 	dirty map[string]bool // directories with entries that are not yet durable
+
+	hasFixedModes atomic.Bool // the mode or time of some file could not be set
 }
 
 // download is the download of one file.
@@ -71,6 +74,9 @@ func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar 
 	}
 	return fetch(ctx, p, f.object, f.to, bar, f.private, func(out *localfile.Output, info client.Info) error {
 		return out.Commit(func(rename func() error) error {
+			if out.HasFixedMode() {
+				d.hasFixedModes.Store(true)
+			}
 			if f.finish != nil {
 				if err := f.finish(out.Name(), info); err != nil {
 					return err

@@ -183,6 +183,9 @@ func (o *objects) getDir(cmd *cobra.Command, t target, dir string, parallel int)
 				return cmp.Or(err, stillIs(now, f.file))
 			}}, fails.bar))
 		})
+		if dest.hasFixedModes.Load() {
+			warnOfFixedModes(o.a, fails.bar, dir)
+		}
 		if err = cmp.Or(err, dest.sync()); err != nil {
 			return err
 		}

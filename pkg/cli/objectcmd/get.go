@@ -67,7 +67,7 @@ a/b, or a and A where case is ignored, an error names the one that is skipped. T
 of one namespace; for a backup, use zeph pool export.
 
 An existing file is replaced and keeps its mode. For a symbolic link, the target is replaced and the
-link remains.`
+link remains. Where modes cannot be set, a file is not replaced if more users could then read it.`
 	cmd.Flags().StringVar(&part.offset, "offset", "", "start reading at this `byte` offset, such as 100 or 4K")
 	cmd.Flags().StringVar(&part.length, "length", "", "read at most this many `bytes`, such as 100 or 4K")
 	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "read all objects whose names start with NAME")
@@ -129,7 +129,7 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 		if special, err := os.Stat(to); err == nil && !special.Mode().IsRegular() {
 			o.a.CleansUp.Store(false) // exit immediately on interrupt, because opening a pipe may block forever
 		}
-		finish := func(f *localfile.Output, _ client.Info) error { return f.Finish() }
+		finish := func(f *localfile.Output, _ client.Info) error { return finishFile(o.a, bar, f, to) }
 		if info, err = fetch(ctx, p, t.name, to, bar, false, finish); err != nil {
 			return err
 		}

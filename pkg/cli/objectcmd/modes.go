@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"sync"
 
+	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/localfile"
+	"zeph/pkg/client"
 )
 
 // modeSupport finds out which file systems store permissions. Others, such as FAT, show the same made-up ones for every
@@ -72,4 +74,20 @@ func probeModes(dir string) (bool, error) {
 	}
 	info, err := f.Stat()
 	return err == nil && info.Mode().Perm() == unusual, err
+}
+
+// warnOfFixedModes tells the user that files were delivered without their permissions or times.
+func warnOfFixedModes(a *app.App, bar *app.Progress, path string) {
+	bar.Clear()
+	a.Warn("%s: its file system does not allow setting permissions or times, so only the data was written",
+		client.QuoteName(path))
+}
+
+// finishFile finishes a command's only output file, and warns if its mode could not be set.
+func finishFile(a *app.App, bar *app.Progress, f *localfile.Output, path string) error {
+	err := f.Finish()
+	if err == nil && f.HasFixedMode() {
+		warnOfFixedModes(a, bar, path)
+	}
+	return err
 }

@@ -147,7 +147,7 @@ func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) 
 		if err := copyPart(ctx, p, info, counted{terminal.Output(f.File), bar}, from, n); err != nil {
 			return err
 		}
-		if err := f.Finish(); err != nil {
+		if err := finishFile(o.a, bar, f, to); err != nil {
 			return localfile.Unwritable(to, err)
 		}
 		bar.End()

@@ -58,7 +58,7 @@ also needs --yes. It keeps whatever has changed since it was listed, or has appe
 If the directory ignores differences in names, such as case, two objects may name one file. The second
 is then not downloaded, and --delete does not remove it from the pool unless the file has its content.
 A file that changes while it is read is not uploaded. A file system without permissions, such as FAT,
-does not replace the stored ones.
+does not replace the stored ones. Where times cannot be set, each sync reads the files to compare them.
 
 An excluded path is neither transferred nor deleted. A pattern matches at any depth unless it starts
 with a slash, and a matching directory is excluded as a whole. * and ? match within a name, ** also
@@ -244,6 +244,9 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 	} else if len(extra) > 0 {
 		s.fails.bar.Clear()
 		s.a.Warn("nothing was deleted, because there were errors")
+	}
+	if s.dest.hasFixedModes.Load() {
+		warnOfFixedModes(s.a, s.fails.bar, s.root)
 	}
 	return errors.Join(s.printResult(pairs), cmp.Or(err, s.fails.end()))
 }

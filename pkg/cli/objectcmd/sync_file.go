@@ -216,13 +216,18 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 		return action, nil
 	}
 	// The object may be replaced before it is read, so its attribute is validated against what was read.
-	finish := func(path string, info client.Info) error {
-		return s.applyStat(path, statOfObject(info, object.Xattrs[statAttr]))
+	var hasTime bool
+	finish := func(path string, info client.Info) (err error) {
+		hasTime, err = s.applyStat(path, statOfObject(info, object.Xattrs[statAttr]))
+		return err
 	}
 	check := func() error { return s.checkListed(p) }
 	if sameData {
 		if err = check(); err == nil {
 			err = finish(to, info)
+		}
+		if !hasTime {
+			action = unchanged
 		}
 		return action, s.fileError(p, err)
 	}
@@ -235,14 +240,26 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 	return action, err
 }
 
-// applyStat gives a file its object's time, and its mode if the file system stores modes.
-func (s *syncer) applyStat(path string, stat fileStat) error {
+// applyStat gives a file its object's mode and time, as far as the file system allows. It reports whether it has set
+// the time.
+func (s *syncer) applyStat(path string, stat fileStat) (bool, error) {
+	var modeErr error
 	if stat.known {
-		if err := os.Chmod(path, stat.mode); err != nil {
-			if info, _ := lstat(path); info == nil || s.modes.stores(path, recordOf(info)) {
-				return err
-			}
+		modeErr = os.Chmod(path, stat.mode)
+	}
+	timeErr := os.Chtimes(path, time.Time{}, stat.modified)
+	if modeErr == nil && timeErr == nil {
+		return true, nil
+	}
+	if timeErr != nil && !localfile.IsNotAllowed(timeErr) {
+		return false, timeErr
+	}
+	// Where other files take a mode, the cause is this file, which may belong to another user.
+	if modeErr != nil {
+		if info, _ := lstat(path); info == nil || s.modes.stores(path, recordOf(info)) {
+			return false, modeErr
 		}
 	}
-	return os.Chtimes(path, time.Time{}, stat.modified)
+	s.dest.hasFixedModes.Store(true)
+	return timeErr == nil, nil
 }

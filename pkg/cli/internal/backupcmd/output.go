@@ -4,7 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"path/filepath"
-	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -12,6 +12,7 @@ import (
 	"zeph/internal/s3backup"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/internal/backup"
+	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 )
 
@@ -137,8 +138,9 @@ func (s shown) WriteText(w *bufio.Writer) {
 		}
 	}
 	protection := "only their owner can read the files"
-	if runtime.GOOS == "windows" { // where a file has the permissions of its directory
-		protection = "keep them in a directory that only you can read"
+	isExposed := func(name string) bool { return !localfile.IsPrivate(filepath.Join(s.Path, name)) }
+	if slices.ContainsFunc(secret, isExposed) {
+		protection = "other users may be able to read these files, so keep them in a directory that only you can read"
 	}
 	fmt.Fprintf(w, "secret keys are in %s; %s\n", strings.Join(secret, ", "), protection)
 }
