@@ -31,12 +31,18 @@ func (w *onWrite) Write(b []byte) (int, error) {
 // the words.
 func (s *shell) syncFails(from, to string, meanwhile func(), words ...string) {
 	s.t.Helper()
+	s.syncExits(cmdline.ExitFailed, from, to, meanwhile, words...)
+}
+
+// syncExits is like syncFails, for any exit code.
+func (s *shell) syncExits(want int, from, to string, meanwhile func(), words ...string) {
+	s.t.Helper()
 	var talk bytes.Buffer
 	a := &app.App{Stdout: &onWrite{call: meanwhile}, Stderr: &talk}
 	a.Open = func(context.Context, *app.App) (*client.Client, error) { return s.c.Client(), nil }
 	code := runApp(s.t.Context(), a, []string{"sync", from, to, "--delete", "--parallel", "1"})
 	for _, w := range words {
-		if code != cmdline.ExitFailed || !strings.Contains(talk.String(), w) {
+		if code != want || !strings.Contains(talk.String(), w) {
 			s.t.Errorf("exit code %d; want %q in:\n%s", code, w, &talk)
 		}
 	}
@@ -126,4 +132,32 @@ func TestEveryFileName(t *testing.T) {
 		t.Errorf("get -r has written other content:\n%s", got)
 	}
 	s.fails(cmdline.ExitFailed, "has no object whose name starts with", "sync", "demo/typo", ".")
+}
+
+func TestSyncSkipsWhatVanishes(t *testing.T) {
+	t.Parallel()
+	s, dir := newShell(t), t.TempDir()
+	src, dst := dir+"/src", dir+"/dst"
+	poolHas := func(want string) {
+		t.Helper()
+		if got := strings.Join(strings.Fields(s.ok(nil, "ls", "other")), " "); got != want {
+			t.Fatalf("the pool has %q, want %q", got, want)
+		}
+	}
+	s.c.Pool("other")
+	s.ok([]byte("old"), "put", "other/b", "-")
+	s.ok([]byte("old"), "put", "other/extra", "-")
+	makeFiles(t, src, "a", "b", "c/d", "e")
+	s.syncFails(src, "other", func() { noError(t, os.Rename(src, src+"2"), os.Mkdir(src, 0o777)) }, "unmounted")
+	poolHas("a b extra")
+
+	makeFiles(t, src, "a", "b", "c/d", "e")
+	noError(t, os.Truncate(src+"/a", 0))
+	s.syncExits(0, src, "other", func() { noError(t, os.Remove(src+"/b"), os.RemoveAll(src+"/c")) },
+		"b: skipped", "c/d: skipped")
+	poolHas("a b e")
+
+	makeFiles(t, dst, "b", "extra")
+	s.syncExits(0, "other", dst, func() { s.ok(nil, "rm", "other/b") }, "b: skipped")
+	s.syncs("delete b", "other", dst, "--delete")
 }

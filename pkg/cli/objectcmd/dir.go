@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -74,6 +75,9 @@ func (t *transfer) end(verb string, res *dirResult) error {
 func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.PutOptions, limit uploadLimit) error {
 	fails := &failures{a: o.a}
 	found, err := walk(root, t.directory(), nil, fails)
+	for _, dir := range found.vanished {
+		fails.add(localfile.Error(client.QuoteName(localPath(root, dir)), fs.ErrNotExist))
+	}
 	if err != nil {
 		return localfile.Error(root, localfile.Cause(err))
 	}

@@ -54,6 +54,7 @@ An object that the cluster knows to have lost data is uploaded again, or else is
 
 --delete takes effect after the transfers, and only if there was no error. If the source is empty, it
 also needs --yes. It keeps whatever has changed since it was listed, or has appeared in the source.
+A file that vanishes from the source is skipped, but an unmounted source is an error.
 
 If the directory ignores differences in names, such as case, two objects may name one file. The second
 is then not downloaded, and --delete does not remove it from the pool unless the file has its content.
@@ -106,8 +107,9 @@ type syncResult struct {
 	Unchanged   int          `json:"unchanged"`
 	Deleted     int          `json:"deleted"`
 	Failed      int          `json:"failed"`
-	Skipped     []string     `json:"skipped,omitempty"` // non-regular files
-	Changes     []syncChange `json:"changes"`           // always empty; printResult takes them from the pairs
+	Vanished    int          `json:"vanished,omitempty"` // removed from the source during the sync
+	Skipped     []string     `json:"skipped,omitempty"`  // non-regular files
+	Changes     []syncChange `json:"changes"`            // always empty; printResult takes them from the pairs
 	DryRun      bool         `json:"dry_run,omitempty"`
 	Seconds     float64      `json:"seconds"`
 }
@@ -126,6 +128,7 @@ const (
 	fetched
 	updated
 	deleted
+	vanished // only counted, since it is not a change
 )
 
 func (a syncAction) String() string {
@@ -222,12 +225,12 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 	}
 	s.fails.bar = s.a.StartProgress(s.result.Source, "", -1)
 	defer s.fails.bar.End()
-	transfer, remove := s.download, s.removeFile
+	remove := s.removeFile
 	if s.upload {
-		transfer, remove = s.uploadFile, s.removeObject
+		remove = s.removeObject
 		s.uploaded = sync.OnceValue(func() map[contentState]bool { return statesOf(wanted) })
 	}
-	err = cmp.Or(s.each(ctx, wanted, transfer), s.dest.sync())
+	err = cmp.Or(s.each(ctx, wanted, s.transfer), s.dest.sync())
 	if err == nil && !s.result.DryRun { // the rest of the source must prove readable before anything is deleted
 		err = forEachParallel(ctx, s.parallel, blocked, func(ctx context.Context, p *filePair) error {
 			_, err := s.p.GetTo(ctx, p.object, io.Discard)
@@ -236,7 +239,7 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 	}
 	if err == nil && s.fails.count == 0 {
 		if err = s.each(ctx, extra, remove); err == nil {
-			err = cmp.Or(s.each(ctx, blocked, transfer), s.dest.sync())
+			err = cmp.Or(s.each(ctx, blocked, s.transfer), s.dest.sync())
 		}
 		if err == nil && s.delete && !s.upload && !s.result.DryRun {
 			s.respell(append(wanted, blocked...))
@@ -273,6 +276,9 @@ func (s *syncer) record(action syncAction, p *filePair) {
 	case unchanged:
 		r.Unchanged++
 		return
+	case vanished:
+		s.noteVanished(p.path)
+		return
 	case updated:
 		r.Updated++
 	case deleted:
@@ -306,7 +312,8 @@ func (s *syncer) printResult(pairs []*filePair) error {
 	if r.DryRun {
 		line = fmt.Sprintf("dry run: would transfer %s, %s", render.Plural(r.Transferred, "file"), render.Size(r.Bytes))
 	}
-	line += counts([]string{"unchanged", "time or mode updated", "deleted", "failed"}, r.Unchanged, r.Updated, r.Deleted, r.Failed)
+	line += counts([]string{"unchanged", "time or mode updated", "deleted", "vanished", "failed"},
+		r.Unchanged, r.Updated, r.Deleted, r.Vanished, r.Failed)
 	return s.a.PrintSummary(app.Summary{Line: line})
 }
 

@@ -65,8 +65,8 @@ func (s *syncer) checkNoFile(ctx context.Context, p *filePair) error {
 	if err != nil {
 		return s.fileError(twin, err)
 	}
-	if now, err := os.Stat(s.root); err != nil || !os.SameFile(now, s.top) {
-		return stopError{fmt.Errorf("%s was moved, replaced or unmounted, so nothing more is deleted", client.QuoteName(s.root))}
+	if err := s.checkRoot(); err != nil {
+		return err
 	}
 	if info == nil || info.IsDir() {
 		return nil

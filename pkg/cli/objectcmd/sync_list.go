@@ -34,6 +34,13 @@ func (s *syncer) list(ctx context.Context) ([]*filePair, error) {
 	}
 	s.result.Skipped = skipped
 	if s.upload {
+		if err := s.checkRoot(); err != nil {
+			return nil, err
+		}
+		for _, rel := range found.vanished { // it may have been renamed, so its objects stay
+			special[rel] = true
+			s.noteVanished(rel)
+		}
 		files = withoutTemporary(s.a, s.root, files)
 	}
 	for _, f := range files {

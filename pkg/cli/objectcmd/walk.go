@@ -96,6 +96,7 @@ func (f fileRecord) state() contentState {
 type tree struct {
 	files     []*filePair
 	skipped   []string // the files that are not regular
+	vanished  []string // the directories that were removed before they could be read, with slashes
 	emptyDirs int
 }
 
@@ -133,6 +134,10 @@ func walk(root, prefix string, exclude patterns, fails *failures) (tree, error) 
 		})
 		if err == nil && isEmpty {
 			found.emptyDirs++
+		}
+		if isAbsent(err) && dir != "" {
+			found.vanished = append(found.vanished, dir)
+			continue
 		}
 		if err != nil && dir != "" {
 			err = fail(dir, err)
