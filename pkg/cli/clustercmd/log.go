@@ -140,7 +140,8 @@ func showLog(w *bufio.Writer, l *status.LogLines) {
 }
 
 func logText(w *bufio.Writer, l *status.LogLine) {
-	when := time.UnixMilli(int64(l.TimeMS)).Format("15:04:05.000")
+	// The date and time form one field, as in Ceph's log, because scripts select the other fields by position.
+	when := time.UnixMilli(int64(l.TimeMS)).Format("2006-01-02T15:04:05.000")
 	fmt.Fprintf(w, "%s  %-5s  %-10s  %s", when, render.Plain(l.Level), render.Plain(l.Who), render.OneLine(l.Text))
 	if l.Epoch > 0 {
 		fmt.Fprintf(w, "  (epoch %d)", l.Epoch)

@@ -132,7 +132,13 @@ func quotaAdvice(err error) string {
 	if objects {
 		raise += " --objects NUMBER"
 	}
-	return "remove objects, or raise the quota: " + raise + "; to wait for space add --wait-quota"
+	return "remove objects, or raise the quota: " + raise + "; to wait for space add --wait-quota" +
+		gcAdvice(shell.Quote(pool))
+}
+
+// gcAdvice is the end of any advice on space. No listing shows the chunks that interrupted uploads have left.
+func gcAdvice(pool string) string {
+	return "; to find what uploads left when they were interrupted over an hour ago: zeph gc " + pool + " --dry-run"
 }
 
 // withLibraryAdvice adds advice to an error from the client library.
@@ -155,7 +161,8 @@ func withLibraryAdvice(err error) error {
 		{client.ErrSwept, "zeph gc removed it as an interrupted put: put it again"},
 		{client.ErrChanged, "read it into a file, so that the read can start again: zeph get POOL/NAME FILE"},
 		{client.ErrDamaged, "find out what is wrong: zeph health detail; zeph pg ls"},
-		{client.ErrFull, "remove objects, or make room; zeph df shows the pools' quotas, and zeph osd df which OSDs are full"},
+		{client.ErrFull, "remove objects, or make room; zeph df shows the pools' quotas, and zeph osd df which OSDs are full" +
+			gcAdvice("POOL")},
 		{client.ErrTimeout, "find out what is wrong: zeph status; to wait longer use --timeout"},
 	} {
 		if errors.Is(err, e.is) && !errors.Is(err, context.Canceled) {

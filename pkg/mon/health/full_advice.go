@@ -28,6 +28,7 @@ func spaceAdvice(v *soft.View, ids []osdmap.OSDID) []string {
 	}
 	next = append(next, fmt.Sprintf("make space on %v: delete data that you do not need; deletes still work", ids[0]))
 	next = append(next, snapAdvice(v)...)
+	next = append(next, gcAdvice("POOL"))
 	rules := rulesOf(v.Map)
 	next = append(next, growthAdvice(v, rules, ids))
 	if !rules.dependOn(func(id osdmap.OSDID) bool { return id == ids[0] }) {
@@ -35,6 +36,11 @@ func spaceAdvice(v *soft.View, ids []osdmap.OSDID) []string {
 			fmt.Sprintf("if %v is fuller than the others, see what balancing would gain: zeph balancer eval", ids[0]))
 	}
 	return next
+}
+
+// gcAdvice points to the chunks that interrupted uploads have left in a pool, which no listing shows.
+func gcAdvice(pool string) string {
+	return "see if uploads that were interrupted over an hour ago still take space: zeph gc " + pool + " --dry-run"
 }
 
 // growthAdvice says where new OSDs would relieve the given ones.

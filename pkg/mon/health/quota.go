@@ -33,6 +33,7 @@ func checkPoolFull(v *soft.View) *status.Check {
 		c.Summary = fmt.Sprintf("%d pools have reached their quotas", d.all)
 	}
 	c.Next = []string{"zeph df", "delete objects; deletes still work", "or raise the quota, for example by doubling it: " + raiseQuota(&first, stored)}
+	c.Next = append(c.Next, gcAdvice(shellWord(first.Name)))
 	return c
 }
 
@@ -59,6 +60,7 @@ func checkPoolNearFull(v *soft.View) *status.Check {
 		}
 		if d.all == 0 {
 			c.Summary, c.Next = fmt.Sprintf("pool %s %s", p.Name, summary), []string{"zeph df", advice + raiseQuota(&p, u.Stored())}
+			c.Next = append(c.Next, gcAdvice(shellWord(p.Name)))
 		}
 		d.add("%s", text)
 	}

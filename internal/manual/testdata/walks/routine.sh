@@ -78,6 +78,10 @@ zeph lab mon stop a
 await says 'mon  2 of 2' zeph status
 stored demo
 
+block docs/operate/routine.md 'zeph gc demo'
+printed 'would remove'
+stored demo
+
 block docs/operate/routine.md 'zeph mon refresh'
 says 'already lists mon.b, mon.c' ssh h5 zeph mon refresh
 ssh h5 systemctl stop zeph-mon@b
