@@ -77,18 +77,22 @@ services:
     network_mode: none
     volumes: ["cluster:/cluster", "keys:/keys"]
 
+  # A monitor's hostname keeps its address resolvable after docker network disconnect, which drops its DNS alias.
   mon-a:
     <<: *mon
+    hostname: mon-a
     command: [zeph-mon, run, --mkfs, --name, a]
     environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-a:/data"]
   mon-b:
     <<: *mon
+    hostname: mon-b
     command: [zeph-mon, run, --mkfs, --name, b]
     environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-b:/data"]
   mon-c:
     <<: *mon
+    hostname: mon-c
     command: [zeph-mon, run, --mkfs, --name, c]
     environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-c:/data"]

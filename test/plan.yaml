@@ -279,6 +279,7 @@ test-all:
         packages: [./internal/manual]
         run:
           - TestWalks/compose
+          - TestWalks/compose-advice
           - TestWalks/compose-operations
           - TestWalks/compose-slips
           - TestWalks/container

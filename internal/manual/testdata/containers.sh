@@ -39,6 +39,14 @@ clone() {
 	cd ~/zeph
 }
 
+# local_binaries prepares the clone for ZEPH_BUILD_TARGET=local.
+local_binaries() {
+	mkdir -p dist/image # the walk "compose" covers the build inside a container
+	CGO_ENABLED=0 go -C "$CHECKOUT" build -buildvcs=false -o "$PWD/dist/image/zeph" ./cmd/zeph
+	for name in zeph-mon zeph-osd; do ln -s zeph dist/image/$name; done
+	touch dist/ca-certificates.crt
+}
+
 # programs NAME... lists the files of this machine's programs and of their libraries.
 programs() { type -P "$@" | tee >(xargs ldd | grep -o '\s/[^ ]*' | tr -d ' \t' | sort -u) | cat; }
 

@@ -51,7 +51,8 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 	for i := range s.Mons {
 		name := string(rune('a' + i))
 		created = append(created, name+"=mon-"+name)
-		file.add("mon-"+name, like["mon-a"], service{"command": []any{"zeph-mon", "run", "--mkfs", "--name", name}},
+		own := service{"hostname": "mon-" + name, "command": []any{"zeph-mon", "run", "--mkfs", "--name", name}}
+		file.add("mon-"+name, like["mon-a"], own,
 			map[string]any{"ZEPH_PLAIN_CRUSH": "true"}) // a scenario places its PGs alike on every target
 		started["mon-"+name] = map[string]any{"condition": "service_started"}
 	}

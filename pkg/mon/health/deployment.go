@@ -13,16 +13,21 @@ import (
 // why it has not.
 const podsOf = "see why its pod is not ready: kubectl describe pod -l app.kubernetes.io/component="
 
+// composeStart returns the command that starts a Compose service without touching any other container.
+func composeStart(service string) string {
+	if service == soft.ExtraOSDs { // "up" would remove the containers that --scale has added
+		return "docker compose start " + service
+	}
+	// Unlike "start", this also works if the container has been removed.
+	return "docker compose up -d --no-deps --no-recreate " + service
+}
+
 // startOSDAdvice says how to start an OSD that has exited.
 func startOSDAdvice(v *soft.View, g *status.Going) advice {
 	start := reviveAdvice(fmt.Sprintf("start %v again", g.OSD), g.OSD)
 	switch v.Self.Deployment {
 	case soft.Compose:
-		verb := "start"
-		if g.Host == soft.SpareHost { // after a "down", an "up" without its profile creates no containers for it
-			verb = "up -d"
-		}
-		return start.within("", ": docker compose "+verb+" "+soft.ComposeService(g.OSD, g.Host))
+		return start.within("", ": "+composeStart(soft.ComposeService(g.OSD, g.Host)))
 	case soft.Kubernetes:
 		return start.within("", "; "+podsOf+"osd")
 	}
@@ -52,8 +57,9 @@ func silentOSDAdvice(v *soft.View, g *status.Going) advice {
 func missingMonAdvice(v *soft.View, name string) string {
 	switch v.Self.Deployment {
 	case soft.Compose:
-		return fmt.Sprintf("start mon.%s again: docker compose start %s; if it is paused: docker compose unpause %[2]s",
-			name, shellWord("mon-"+name))
+		service := shellWord("mon-" + name)
+		return fmt.Sprintf("start mon.%s again: %s; if it is paused: docker compose unpause %s",
+			name, composeStart(service), service)
 	case soft.Kubernetes:
 		return fmt.Sprintf("start mon.%s again; %smon", name, podsOf)
 	}

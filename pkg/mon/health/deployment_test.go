@@ -15,8 +15,9 @@ func TestAdviceOfDeployments(t *testing.T) {
 	for name, want := range map[string][]string{
 		"": {"on host h2: systemctl start zeph-osd@3", "kill -CONT", "zeph lab osd start 3"},
 		soft.Compose: {
-			"docker compose start h2-osd-3", "docker compose unpause h2-osd-3", "docker compose start osd-extra",
-			"docker compose start mon-b",
+			"docker compose up -d --no-deps --no-recreate h2-osd-3",
+			"docker compose unpause h2-osd-3", "docker compose start osd-extra",
+			"docker compose up -d --no-deps --no-recreate mon-b",
 		},
 		soft.Kubernetes: {"kubectl describe pod", "component=osd", "component=mon", "helm upgrade"},
 	} {

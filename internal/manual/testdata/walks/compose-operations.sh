@@ -84,8 +84,8 @@ for _ in first second; do
 	docker compose up -d
 	await runs 10
 	docker compose rm -sf h4-osd-41
-	await says 'docker compose up -d h4-osd-41' zeph health detail
-	docker compose up -d h4-osd-41
+	await says 'docker compose up -d --no-deps --no-recreate h4-osd-41' zeph health detail
+	docker compose up -d --no-deps --no-recreate h4-osd-41
 	await runs 10
 	block docs/start/compose.md 'host drain'
 	docker compose up -d

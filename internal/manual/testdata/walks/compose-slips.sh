@@ -4,10 +4,7 @@
 # limit: 45m
 . "$TESTDATA/containers.sh"
 clone
-mkdir -p dist/image # the walk "compose" covers the build inside a container
-CGO_ENABLED=0 go -C "$CHECKOUT" build -buildvcs=false -o "$PWD/dist/image/zeph" ./cmd/zeph
-for name in zeph-mon zeph-osd; do ln -s zeph dist/image/$name; done
-touch dist/ca-certificates.crt
+local_binaries
 ln -s "$ZEPH_TEST_COMPOSE" "$PLUGIN"
 export PATH=~/bin:/usr/sbin:/usr/bin:/sbin:/bin XDG_CACHE_HOME=~/.cache DOCKER_BUILDKIT=0 ZEPH_BUILD_TARGET=local
 

@@ -60,4 +60,4 @@ test -z "$(zeph ls other)"
 
 # The advice for an OSD that is down has Compose's command.
 kill "${daemons[1]}"
-await says 'docker compose start h1-osd-0' zeph health detail
+await says 'docker compose up -d --no-deps --no-recreate h1-osd-0' zeph health detail
