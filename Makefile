@@ -218,13 +218,13 @@ sim-quick: ## simulate the first 50 seeds of make sim, without building an optim
 	@go run ./cmd/client sim search --mixed --seeds 1-50
 
 race: ## test the main module with the race detector
-	@go test -race -count=1 -timeout 0 ./...
+	@go test -short=false -race -count=1 -timeout 0 ./...
 
 test-as-macos: ## run make test on Linux with the code for macOS, 16 KiB pages and a Mac's TMPDIR
 	@go run ./test/as-macos $(MAKE) --no-print-directory test TEST_BIN=bin/test-as-macos
 
 s3-test: s3-vet s3-staticcheck ## check and test the S3 gateway
-	@go test -C gateway/s3 -count=1 ./...
+	@go test -C gateway/s3 -short=false -count=1 ./...
 
 PYTHON_MODULES  = zmq,cryptography,yaml,cbor2,xxhash
 PYTHON_PACKAGES = python3-zmq python3-cryptography python3-yaml python3-cbor2 python3-xxhash
@@ -239,15 +239,15 @@ test-erasure: build ## run the tests of the Go and Python clients on erasure poo
 
 page-test: page-vet test-binaries ## test the web UI in Chromium, and keep screenshots in dist/pictures
 	@rm -rf dist/pictures && mkdir -p dist/pictures
-	@go test -C test/page -count=1 -artifacts -outputdir "$(CURDIR)/dist/pictures" .
+	@go test -C test/page -short=false -count=1 -artifacts -outputdir "$(CURDIR)/dist/pictures" .
 
 metrics-test: metrics-vet test-binaries ## test metrics, alerts and the dashboard with a real Prometheus
-	@go test -C test/metrics -count=1 ./...
+	@go test -C test/metrics -short=false -count=1 ./...
 
 browser-and-prometheus: page-test metrics-test ## run page-test and metrics-test
 
 bench-test: bench-vet ## test the benchmarks
-	@go test -C bench ./...
+	@go test -C bench -short=false ./...
 
 ##@ Longer checks, outside CI
 
@@ -307,7 +307,7 @@ k8s-test: image-binaries ## test the Helm chart on a real Kubernetes; needs root
 	@go run ./scripts/image-tar -o dist/k8s-pause.tar -name pause:test -command 'zeph-kube idle'
 	@go test -c -tags k8s -o bin/k8s.test ./test/k8s
 	@cd test/k8s && K8S_IMAGES="$$(echo ../../dist/k8s-*.tar)" ../../scripts/no-uplink.sh ./isolate.sh ./cluster.sh \
-		../../bin/k8s.test -test.v -test.timeout 1h $(ARGS)
+		../../bin/k8s.test -test.short=false -test.v -test.timeout 1h $(ARGS)
 
 soak-crush: ## compare with Ceph's crushtool on many random maps
 	@go run ./test/crush-diff

@@ -1,9 +1,11 @@
 package testenv
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 )
 
@@ -11,15 +13,38 @@ import (
 // have more to do in "make test-all".
 const ShortReason = "not with -short: "
 
-// Long skips the test under -short. The reason says what makes the test slow, such as "compiles the simulator".
+// howToAsk ends those messages, because -short is also the default.
+const howToAsk = "; to run it, pass -short=false"
+
+// isQuick reports whether only the quick tests should run. That is the default, because the others take hours, and
+// some of them use the machine's container engine.
+func isQuick() bool { return testing.Short() || !asksForLong(flag.CommandLine) }
+
+// asksForLong reports whether a command line selects tests, has a test's own flag, or has -short=false.
+func asksForLong(flags *flag.FlagSet) bool {
+	asks := false
+	flags.Visit(func(f *flag.Flag) {
+		switch f.Name {
+		case "test.short":
+			asks = asks || f.Value.String() == "false"
+		case "test.run", "test.bench", "test.fuzz":
+			asks = asks || f.Value.String() != ""
+		default:
+			asks = asks || !strings.HasPrefix(f.Name, "test.")
+		}
+	})
+	return asks
+}
+
+// Long skips the test in a quick run. The reason says what makes the test slow, such as "compiles the simulator".
 func Long(t testing.TB, reason string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip(ShortReason + reason)
+	if isQuick() {
+		t.Skip(ShortReason + reason + howToAsk)
 	}
 }
 
-// Needs skips the test under -short, or if a prerequisite is missing. The argument missing is the error from checking
+// Needs skips the test in a quick run, or if a prerequisite is missing. The argument missing is the error from checking
 // for that prerequisite, and is nil if it is available. In CI, a missing prerequisite fails the test instead.
 func Needs(t testing.TB, missing error) {
 	t.Helper()
@@ -58,17 +83,17 @@ func Python(t testing.TB, modules, debian string) string {
 	return ""
 }
 
-// Short reports whether the test should do less because of -short. Tests use it instead of testing.Short, because
+// Short reports whether the test should do less, as in a quick run. Tests use it instead of testing.Short, because
 // "make test-all" runs a test again only if the test has said that it was shortened.
 func Short(t testing.TB) bool {
 	t.Helper()
-	if testing.Short() {
-		t.Log(ShortReason + "the full size")
+	if isQuick() {
+		t.Log(ShortReason + "the full size" + howToAsk)
 	}
-	return testing.Short()
+	return isQuick()
 }
 
-// Size selects an iteration count for a test. It returns the quick count under -short and the full count otherwise.
+// Size selects an iteration count for a test. It returns the quick count in a quick run and the full count otherwise.
 func Size(t testing.TB, quick, full int) int {
 	t.Helper()
 	if Short(t) {

@@ -29,6 +29,6 @@
 //	go run ./test/mutants [-run REGEXP] [-jobs N]  try all of them; -write updates the sim lines and the manual
 //	go run ./test/mutants -scripts                 try them against their scripts only
 //	go run ./test/mutants -lessons                 record the lessons of zeph learn why; see test/lessons
-//	go test ./test/mutants                         check that all of them still apply, and try a sample
+//	go test ./test/mutants -short=false            check that all of them still apply, and try a sample
 //	go test ./test/mutants -update                 update the tables in the manual
 package main

@@ -178,7 +178,9 @@ func (p *plan) goTestArgs(e entry) (args []string, err error) {
 		if len(e.Run) > 0 {
 			return nil, errors.New("size rest selects the tests, so it cannot be combined with run")
 		}
+		fallthrough
 	case "":
+		args = append(args, "-short=false")
 	default:
 		return nil, fmt.Errorf("size %q: expected quick or rest", e.Size)
 	}

@@ -2,7 +2,7 @@
 // the JavaScript SDK, rclone, s3cmd, s3fs-fuse, minio-go, Terraform and versitygw's test command. Their scripts and
 // expected output are in testdata.
 //
-//	go test ./clienttest                                    # a new server for each test
+//	go test ./clienttest -short=false                       # a new server for each test
 //	go test ./clienttest -server http://127.0.0.1:9000      # another server; needs the usual AWS_* credentials
 //
 // The tested versions are aws 2.9.19 and 2.36, boto3 1.26.27 and 1.43, the JavaScript SDK 3.1194, Terraform's AWS
