@@ -3,6 +3,7 @@
 package layout
 
 import (
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -17,6 +18,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 const root = "../.."
@@ -32,7 +35,7 @@ const gateway = "gateway/s3"
 func ourPackages(t *testing.T) map[string]parsed {
 	t.Helper()
 	packages := make(map[string]parsed)
-	tree := os.DirFS(root)
+	tree := testenv.SourceTree(root)
 	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -92,9 +95,17 @@ var dependencies = sync.OnceValues(func() (map[string][]string, error) {
 	const format = `{{.ImportPath}}:{{join .Deps " "}}`
 	all := make(map[string][]string)
 	for _, dir := range []string{root, filepath.Join(root, gateway)} {
-		list, err := exec.Command("go", "list", "-C", dir, "-test", "-f", format, "./...").Output()
+		// With -e, a package whose module is missing has no imports. The gateway's modules need not be downloaded,
+		// because it has no pure packages, and no library imports ours.
+		cmd := exec.Command("go", "list", "-C", dir, "-e", "-test", "-f", format, "./...")
+		if dir != root {
+			cmd.Env = append(os.Environ(), "GOPROXY=off")
+		}
+		var stderr strings.Builder
+		cmd.Stderr = &stderr
+		list, err := cmd.Output()
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%v: %w\n%s", cmd, err, &stderr)
 		}
 		for line := range strings.Lines(string(list)) {
 			name, deps, _ := strings.Cut(line, ":")
@@ -131,10 +142,14 @@ func TestTestsAreIsolated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	ours := make(map[string]bool)
+	for _, name := range goFiles(t) {
+		ours[module+path.Dir(name)+".test"] = true
+	}
 	for name, deps := range all {
 		uses := func(pkg string) bool { return slices.Contains(deps, module+pkg) }
 		exposed := uses("pkg/messenger") || uses("pkg/lab/running") || uses("internal/programs")
-		if strings.HasSuffix(name, ".test") && exposed && !uses("internal/testenv") {
+		if ours[name] && exposed && !uses("internal/testenv") {
 			t.Errorf(`%s: add import _ "zeph/internal/testenv" to one test file`, name)
 		}
 	}
@@ -164,7 +179,7 @@ func TestReadmesListEverything(t *testing.T) {
 	lists("pkg/README.md", packages)
 
 	for _, dir := range []string{"scripts", "test"} {
-		entries, err := os.ReadDir(root + "/" + dir)
+		entries, err := fs.ReadDir(testenv.SourceTree(root), dir)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,9 +22,9 @@ func (f moduleFile) Lstat() (os.FileInfo, error)  { return os.Lstat(filepath.Joi
 func (f moduleFile) Open() (io.ReadCloser, error) { return os.Open(filepath.Join(root, string(f))) }
 
 // TestGoAcceptsModule checks that other modules can import this one. The go command rejects a module with a file whose
-// name or size breaks its rules.
+// name or size breaks its rules. A module is made from a commit, so only tracked files count.
 func TestGoAcceptsModule(t *testing.T) {
-	git := exec.Command("git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--deduplicate")
+	git := exec.Command("git", "ls-files", "-z", "--cached", "--deduplicate")
 	git.Dir = root
 	list, err := git.Output()
 	if err != nil {

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // TestInternalPackagesAreShared checks that no package in the top-level internal/ has just one owner, and that
@@ -44,7 +46,7 @@ func TestInternalPackagesAreShared(t *testing.T) {
 	for _, match := range regexp.MustCompile("`(internal/\\w+)`").FindAllSubmatch(readme, -1) {
 		listed[string(match[1])] = true
 	}
-	entries, err := os.ReadDir(root + "/internal")
+	entries, err := fs.ReadDir(testenv.SourceTree(root), "internal")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +72,7 @@ func TestInternalPackagesAreShared(t *testing.T) {
 func goFiles(t *testing.T) []string {
 	t.Helper()
 	var names []string
-	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(testenv.SourceTree(root), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err

@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/programs"
-	_ "zeph/internal/testenv"
+	"zeph/internal/testenv"
 	"zeph/pkg/cli"
 )
 
@@ -27,7 +27,7 @@ const root = "../.."
 func documents(t *testing.T) map[string]string {
 	t.Helper()
 	texts := make(map[string]string)
-	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(testenv.SourceTree(root), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -171,11 +171,11 @@ var fileName = regexp.MustCompile(`\.(md|go|jpg|db|yaml|json)$`)
 func TestToursNameExistingCode(t *testing.T) {
 	known := make(map[string]bool)
 	for _, dir := range []string{"cmd", "pkg", "zephtest"} {
-		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, _ fs.DirEntry, err error) error {
+		err := fs.WalkDir(testenv.SourceTree(root), dir, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") {
 				return err
 			}
-			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+			file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, path), nil, parser.SkipObjectResolution)
 			if err == nil {
 				addMembers(known, file)
 			}

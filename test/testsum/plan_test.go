@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 const root = "../.."
@@ -32,7 +34,7 @@ var allTests = sync.OnceValues(func() (tests []goTest, err error) {
 	if err != nil {
 		return nil, err
 	}
-	tree := os.DirFS(root)
+	tree := testenv.SourceTree(root)
 	err = fs.WalkDir(tree, ".", func(file string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() && isIgnored(file) {
 			return fs.SkipDir
