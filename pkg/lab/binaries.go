@@ -2,7 +2,9 @@ package lab
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -67,9 +69,22 @@ func (b Binaries) command(ctx context.Context, k Kind, args ...string) *exec.Cmd
 	return cmd
 }
 
+// of returns the binary for a kind of daemon. If that no longer exists, for example because "go run" has deleted it,
+// a running executable that embeds the daemons takes its place, as it would in the next Up.
 func (b Binaries) of(k Kind) string {
+	recorded := b.OSD
 	if k == Mon {
-		return b.Mon
+		recorded = b.Mon
 	}
-	return b.OSD
+	if !HasDaemons {
+		return recorded
+	}
+	self, _ := os.Executable()
+	// The web UI can outlive its own binary. Linux still lets it execute that through /proc.
+	for _, path := range []string{recorded, self, "/proc/self/exe"} {
+		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+			return path
+		}
+	}
+	return recorded
 }

@@ -110,7 +110,7 @@ func processors(d *Daemon, daemons int) []string {
 	if os.Getenv("GOMAXPROCS") != "" || slices.ContainsFunc(d.Env, setsLimit) {
 		return nil
 	}
-	return []string{fmt.Sprint("GOMAXPROCS=", max(1, runtime.NumCPU()/max(1, daemons)))}
+	return []string{fmt.Sprint("GOMAXPROCS=", max(1, runtime.GOMAXPROCS(0)/max(1, daemons)))}
 }
 
 // launch opens the daemon's sockets and starts it.
