@@ -11,12 +11,13 @@ import (
 
 // job is one run of "go test" or "make".
 type job struct {
-	name  string
-	args  []string // the arguments of "go test", or a command that starts with "make"
-	env   []string // further environment variables, as NAME=VALUE
-	nice  bool     // it runs beside the others, at low priority
-	alone bool     // it runs only beside the nice jobs
-	rest  bool     // it runs only the tests that an earlier run with -short skipped or shortened
+	name   string
+	module string   // the module's directory, unless it is the main one
+	args   []string // the arguments of "go test", or a command that starts with "make"
+	env    []string // further environment variables, as NAME=VALUE
+	nice   bool     // it runs beside the others, at low priority
+	alone  bool     // it runs only beside the nice jobs
+	rest   bool     // it runs only the tests that an earlier run with -short skipped or shortened
 
 	// wall and cpu are what the job took. The CPU time includes the child processes that the job waited for.
 	wall, cpu time.Duration
@@ -65,10 +66,25 @@ func (j *job) run(s *summary) {
 	} else if err := s.goTest(cmd); err != nil {
 		s.check("go test "+j.name, "", err, 0)
 	}
+	if s.failed > 0 && j.isMissingModules() {
+		s.notes = append(s.notes, j.module+" has dependencies of its own, which are not all downloaded; "+
+			"to work offline, first run: go mod download -C "+j.module)
+	}
 	j.wall = time.Since(start)
 	if state := cmd.ProcessState; state != nil {
 		j.cpu = state.UserTime() + state.SystemTime()
 	}
+}
+
+// isMissingModules reports whether the job is in a separate module that cannot be built without a network.
+func (j *job) isMissingModules() bool {
+	if j.module == "" {
+		return false
+	}
+	list := exec.Command("go", "list", "-C", j.module, "-deps", "-test", "./...")
+	list.Env = append(os.Environ(), "GOPROXY=off")
+	out, _ := list.CombinedOutput()
+	return strings.Contains(string(out), "GOPROXY=off")
 }
 
 // goTest runs go test. It returns an error only if go test fails without reporting a failed test.

@@ -130,7 +130,7 @@ func (p *plan) jobs(part part) (all []*job, err error) {
 }
 
 func (p *plan) job(e entry) (*job, error) {
-	j := &job{name: e.Name, env: e.Env, rest: e.Size == "rest"}
+	j := &job{name: e.Name, module: e.Module, env: e.Env, rest: e.Size == "rest"}
 	switch e.Schedule {
 	case "":
 	case "idle":
@@ -190,8 +190,8 @@ func (p *plan) goTestArgs(e entry) (args []string, err error) {
 		// starve the clusters of the tests beside it.
 		args = append(args, "-count=1", "-parallel=1")
 	case e.ARM64: // Emulated tests keep their CPUs busy, and go test never caches their results.
-	case e.Size == "quick": // Many of these mostly wait, so more of them run at a time than there are CPUs.
-		many := strconv.Itoa(runtime.NumCPU() + 2)
+	case e.Size == "quick":
+		many := strconv.Itoa(quickAtOnce(runtime.GOMAXPROCS(0)))
 		args = append(args, "-p="+many, "-parallel="+many)
 	default: // Go's test cache does not see all that the long tests depend on, such as the container image.
 		args = append(args, "-count=1")
@@ -205,6 +205,10 @@ func (p *plan) goTestArgs(e entry) (args []string, err error) {
 	packages, err := p.packageArgs(e)
 	return slices.Concat(args, packages, e.Flags), err
 }
+
+// quickAtOnce returns how many packages of quick tests run at a time, and how many tests in each. Many of them mostly
+// wait, so that is more than there are CPUs. The upper limit keeps two such jobs within 4 GB of memory.
+func quickAtOnce(cpus int) int { return min(cpus+2, 6) }
 
 // testPattern returns the value of -run or -skip that matches the named tests.
 func (p *plan) testPattern(names []string) string {
