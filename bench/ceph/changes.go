@@ -83,9 +83,10 @@ type operator interface {
 type entrant struct {
 	*subject
 	operator
-	column  string
-	isTuned bool
-	joined  placement // where the PGs belong while the last OSD has its weight
+	column   string
+	isTuned  bool
+	joined   placement     // where the PGs belong while the last OSD has its weight, unless balancer is set
+	balancer *zephOperator // the operator again, if its balancer is on
 }
 
 // measureChanges measures every change on all systems, in an order that rotates with the turn.
@@ -108,6 +109,15 @@ func (c *contest) measureChanges(ctx context.Context) (err error) {
 		if s.name() == cephName {
 			e.column, e.isTuned = tunedName, true
 			entrants = append(entrants, e)
+		}
+	}
+	for i := range entrants {
+		e := &entrants[i]
+		if z, isZeph := e.operator.(*zephOperator); isZeph && c.options.balancer {
+			e.balancer, e.column = z, e.column+" with the balancer"
+			if err := z.startBalancer(ctx); err != nil {
+				return fmt.Errorf("%s: %w", e.column, err)
+			}
 		}
 	}
 	for _, ch := range c.options.changes {

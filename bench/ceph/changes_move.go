@@ -39,7 +39,23 @@ func (p placement) isCleanAt(want placement) bool {
 	})
 }
 
-func (e entrant) isJoined(p placement) bool { return p.isCleanAt(e.joined) }
+func (e entrant) isJoined(p placement) bool {
+	if e.balancer != nil { // it may choose other PGs each time
+		return p.isCleanAt(p) && !isDrained(p)
+	}
+	return p.isCleanAt(e.joined)
+}
+
+// hasSettled returns the placement, and reports whether it meets a condition, with no balancer about to change it.
+func (e entrant) hasSettled(ctx context.Context, isInPlace func(placement) bool) (placement, bool, error) {
+	isResting := true
+	var balancerErr error
+	if e.balancer != nil {
+		isResting, balancerErr = e.balancer.isBalancerResting(ctx)
+	}
+	p, err := e.placement(ctx)
+	return p, isResting && isInPlace(p), errors.Join(balancerErr, err)
+}
 
 func isDrained(p placement) bool {
 	for _, pg := range p {
@@ -64,8 +80,7 @@ func (p placement) noteMethods(methods map[string]bool) {
 // rest waits until the PGs are in place and their old replicas are deleted, which would shorten the next move.
 func (e entrant) rest(ctx context.Context, isInPlace func(placement) bool) error {
 	return poll(ctx, "the PGs are in place", 500*time.Millisecond, func() (bool, error) {
-		p, err := e.placement(ctx)
-		if err != nil || !isInPlace(p) {
+		if _, isDone, err := e.hasSettled(ctx, isInPlace); err != nil || !isDone {
 			return false, err
 		}
 		replicas := 0
@@ -87,6 +102,9 @@ func (e entrant) measureMoves(ctx context.Context, data workload.Objects, limit 
 			return nil, err
 		}
 		e.leftover = data
+		if err := e.rest(ctx, e.isJoined); err != nil {
+			return nil, err
+		}
 	}
 	for _, m := range []move{{"drain", 0, isDrained}, {"join", 1, e.isJoined}} {
 		m.name = fmt.Sprintf("%s, %d objects of %s", m.name, data.Count, figures.Size(data.Size))
@@ -130,12 +148,11 @@ func (e entrant) measureMove(ctx context.Context, m move, limit time.Duration) (
 		if err := pause(ctx, 500*time.Millisecond); err != nil {
 			return nil, err
 		}
-		p, err := e.placement(ctx)
-		if err != nil {
+		var p placement
+		if p, isDone, err = e.hasSettled(ctx, m.isDone); err != nil {
 			return nil, err
 		}
 		p.noteMethods(methods)
-		isDone = m.isDone(p)
 	}
 	ended := began.Add(limit)
 	if isDone {

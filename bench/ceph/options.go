@@ -35,6 +35,7 @@ type options struct {
 
 	changes     []change // if there are any, they are measured instead of rows
 	longestMove time.Duration
+	balancer    bool // Zeph's balancer is on during the changes
 }
 
 // build is a build of Zeph.
@@ -72,6 +73,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 			return err
 		})
 	fs.DurationVar(&o.longestMove, "longest-move", 45*time.Second, "`duration` after which -changes stops timing a move")
+	fs.BoolVar(&o.balancer, "balancer", false, "run -changes with Zeph's balancer on, as in a new cluster; needs -ceph=false")
 	fs.StringVar(&o.python, "python", debianPython, "`interpreter` that runs Zeph's client in the Python rows")
 	fs.IntVar(&o.turns, "turns", 5, "number of turns, of which medians are shown")
 	fs.Float64Var(&o.seconds, "seconds", 5, "duration of each measurement in `seconds`")
@@ -130,8 +132,10 @@ func (o *options) checkMode(fs *flag.FlagSet) (err error) {
 		switch {
 		case o.changes != nil && slices.Contains(forRows, f.Name):
 			err = fmt.Errorf("-%s does not apply to -changes", f.Name)
-		case o.changes == nil && f.Name == "longest-move":
-			err = errors.New("-longest-move applies only to -changes")
+		case o.changes == nil && (f.Name == "longest-move" || f.Name == "balancer"):
+			err = fmt.Errorf("-%s applies only to -changes", f.Name)
+		case f.Name == "balancer" && o.balancer && o.ceph:
+			err = errors.New("-balancer needs -ceph=false, because the two systems would move different PGs")
 		}
 	})
 	return err

@@ -107,6 +107,8 @@ func TestBadOptions(t *testing.T) {
 		"-plain=false -encrypted=false": "nothing to measure",
 		"-long 0 -rows sustained:4K:1":  "nothing to measure",
 		"-long -1s":                     "expected a duration",
+		"-balancer":                     "applies only to -changes",
+		"-balancer -changes kill":       "needs -ceph=false",
 		"-turns 0":                      "-turns 0: expected 1 to 1000",
 		"-seconds NaN":                  "-seconds NaN: expected 0.1 to 3600",
 		"-o xml":                        "expected one of text, markdown, json",

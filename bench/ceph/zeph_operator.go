@@ -54,6 +54,16 @@ func (o *zephOperator) setAffinity(ctx context.Context, affinity int) error {
 	return observe.Ask(ctx, o.admin, "osd primary-affinity", client.Args{"id": fmt.Sprint(lastOSD), "weight": fmt.Sprint(affinity)}, nil)
 }
 
+func (o *zephOperator) startBalancer(ctx context.Context) error {
+	return o.runAll(ctx, [][]string{{"balancer", "on"}})
+}
+
+func (o *zephOperator) isBalancerResting(ctx context.Context) (bool, error) {
+	var b status.Balancer
+	err := observe.Ask(ctx, o.admin, "balancer status", nil, &b)
+	return b.State == status.BalancerResting, err
+}
+
 // tune does nothing, because Zeph is measured only with its defaults.
 func (o *zephOperator) tune(context.Context, tuning) error { return nil }
 
