@@ -21,7 +21,10 @@ type Input struct {
 }
 
 // Disk is the capacity and the current usage of an OSD, in bytes.
-type Disk struct{ Size, Used uint64 }
+type Disk struct {
+	Size, Used uint64
+	Limit      uint64 // the usage at which the OSD stops accepting recovery; 0 if only backfillfull_ratio is known
+}
 
 // minLoad is the minimum load that a PG contributes, in bytes.
 const minLoad = 1 << 20
@@ -47,6 +50,7 @@ type osd struct {
 	fill     uint64
 	share    uint64
 	limit    uint64
+	stored   uint64 // size of the PGs in whose acting set it is
 	incoming uint64 // bytes assigned to the OSD that have not arrived yet
 
 	needsRelief bool // its disk is nearfull or worse; only in automatic plans
@@ -79,6 +83,12 @@ type pg struct {
 }
 
 func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
+
+// maxSlack is the most that an OSD adds to the size of a part when it decides whether the part fits.
+const maxSlack = 1 << 20
+
+// roomNeeded returns how far below its limit an OSD must be to accept a replica.
+func (p *pg) roomNeeded() uint64 { return p.bytes + min(p.bytes/4, maxSlack) + 1 }
 
 // holds reports whether mapping contains the given OSD at the given position. The position matters only in pools where
 // it determines the shard, as in Ceph's erasure-coded pools; in other pools, the OSD may be anywhere in the mapping.
@@ -142,6 +152,11 @@ func (c *cluster) addPool(p *pool) {
 		if c.in.Bytes != nil {
 			g.bytes = c.in.Bytes(g.id)
 		}
+		for _, id := range g.acting {
+			if o := c.osd(id); o != nil {
+				o.stored += g.bytes
+			}
+		}
 		_, g.pinned = c.osdmap.Upmap(g.id)
 		p.pgs = append(p.pgs, g)
 	}
@@ -196,12 +211,15 @@ func (o *osd) fillAt(load uint64) uint64 { return mulDiv(load, uint64(crush.One)
 // excess returns the load above the OSD's limit.
 func (o *osd) excess() uint64 { return above(o.load, o.limit) }
 
-// hasRoom reports whether an OSD stays below backfillfull_ratio after receiving a PG. Data that leaves the OSD does not
+// hasRoom reports whether an OSD stays below its limit after receiving a PG. Data that leaves the OSD does not
 // count, because it is only deleted after backfill. An OSD that still has the PG may keep it, unless it needs relief.
 func (c *cluster) hasRoom(o *osd, p *pg) bool {
 	disk, known := c.in.Disks[o.id]
 	if !known || slices.Contains(p.acting, o.id) {
 		return !o.needsRelief
+	}
+	if disk.Limit > 0 {
+		return max(disk.Used, o.stored)+o.incoming+p.roomNeeded() <= disk.Limit
 	}
 	ratio := c.osdmap.Ratios().BackfillFull
 	return ratio == 0 || disk.Used+o.incoming+p.bytes < mulDiv(disk.Size, uint64(ratio), uint64(osdmap.Whole))

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
 )
 
 // Optimize plans moves until no OSD is above its limit, no further move helps, or a limit in the options is reached.
@@ -27,6 +28,23 @@ func Optimize(in Input, opt Options) *Plan {
 		}
 	}
 	return best
+}
+
+// CanRelieve reports whether one of the OSDs is far enough above its share to wake the automatic balancer, and a move
+// off it is found within the given effort.
+func CanRelieve(in Input, ids []osdmap.OSDID, effort int) bool {
+	s := NewSearch(in, Options{Tolerance: 2 * DefaultTolerance, Automatic: true})
+	for _, id := range ids {
+		o := s.osd(id)
+		if effort <= 0 || o == nil || o.group == nil || o.excess() == 0 {
+			continue
+		}
+		if s.bestMove(o).pg != nil {
+			return true
+		}
+		effort -= len(o.pgs) * len(s.byFill)
+	}
+	return false
 }
 
 // miss returns the amount by which the fullest OSD's deviation still exceeds the tolerance after the plan.
@@ -325,9 +343,14 @@ func (s *search) improves(p *pg, from, to *osd) bool {
 }
 
 // canMove reports whether a move is legal and does not reduce the number of failure domains that the PG spans.
-func (s *search) canMove(p *pg, from, to *osd) bool {
-	mapping, r := s.moved(p, p.position(from), to.id), p.pool.rule
-	return s.permits(p, mapping) && (len(r.Takes()) == 1 || r.Domains(mapping) >= r.Domains(p.osds))
+func (c *cluster) canMove(p *pg, from, to *osd) bool {
+	return c.isSafe(p, c.moved(p, p.position(from), to.id))
+}
+
+// isSafe is like canMove, for a whole mapping.
+func (c *cluster) isSafe(p *pg, mapping []osdmap.OSDID) bool {
+	r := p.pool.rule
+	return c.permits(p, mapping) && (len(r.Takes()) == 1 || r.Domains(mapping) >= r.Domains(p.osds))
 }
 
 // least computes Plan.Least, a lower bound on the bytes that had to move. It assumes that each OSD only had to shed

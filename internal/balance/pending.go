@@ -11,12 +11,14 @@ func (c *cluster) notePending() {
 	ratio := uint64(c.osdmap.Ratios().NearFull)
 	for i := range c.osds {
 		disk, known := c.in.Disks[c.osds[i].id]
-		c.osds[i].needsRelief = known && ratio > 0 && disk.Used >= mulDiv(disk.Size, ratio, uint64(osdmap.Whole))
+		isNearFull := known && ratio > 0 && disk.Used >= mulDiv(disk.Size, ratio, uint64(osdmap.Whole))
+		c.osds[i].needsRelief = isNearFull || (disk.Limit > 0 && disk.Used >= disk.Limit)
 	}
 	for _, pool := range c.pools {
 		for i := range pool.pgs {
 			p := &pool.pgs[i]
 			p.isRunning = c.in.Running[p.id]
+			p.pinned = p.pinned || c.awaitsReturn(p)
 			if p.missing(p.acting) > 0 {
 				pool.hasPending = pool.hasPending || p.movable()
 				c.hasUrgent = c.hasUrgent || c.isUrgent(p)

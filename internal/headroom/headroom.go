@@ -59,8 +59,21 @@ const chunkWrite = 4<<20 + 4<<10
 // earlier if a primary's Share of the free space would become too small for a client to write one chunk. This reserve
 // for client writes is capped at a fifth of the store, so that a very small store can still recover.
 func (l Limits) StopsRecovery(used, size uint64) bool {
-	forClients := min(2*l.writers*WithOverhead(chunkWrite), size/5)
-	return reaches(used, size, l.ratios.BackfillFull) || reaches(used+forClients, size, store.FullAt)
+	return reaches(used, size, l.ratios.BackfillFull) || reaches(used+l.forClients(size), size, store.FullAt)
+}
+
+func (l Limits) forClients(size uint64) uint64 {
+	return min(2*l.writers*WithOverhead(chunkWrite), size/5)
+}
+
+// RecoveryLimit returns the usage from which StopsRecovery is true, to within a kilobyte. It is at least 1.
+func (l Limits) RecoveryLimit(size uint64) uint64 {
+	limit := sizeAt(size, store.FullAt)
+	limit -= min(limit, l.forClients(size))
+	if l.ratios.BackfillFull > 0 {
+		limit = min(limit, sizeAt(size, l.ratios.BackfillFull))
+	}
+	return max(limit, 1)
 }
 
 // StopsUrgentRecovery is like StopsRecovery, but for an object that a client is waiting for. The limit is higher

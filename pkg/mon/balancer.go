@@ -38,6 +38,8 @@ type balancer struct {
 	working bool
 	rest    rest
 
+	nextRescue time.Duration // when it next looks for replicas that do not fit
+
 	hurries  bool
 	activeAt time.Duration // time of the last change that woke it, or of its last moves
 
@@ -77,7 +79,10 @@ func (l *leader) wakeBalancer(d *draft) {
 	})
 }
 
-func (b *balancer) hurry(now time.Duration) { b.hurries, b.activeAt, b.next = true, now, now }
+func (b *balancer) hurry(now time.Duration) {
+	b.hurries, b.activeAt = true, now
+	b.next, b.nextRescue = now, now
+}
 
 // pause schedules the next round. In a hurry, the pause grows from zero to the usual one while nothing happens.
 func (b *balancer) pause(now, usual time.Duration) {
@@ -98,6 +103,9 @@ func (l *leader) balance(v *soft.View) {
 	if !l.c.st.balancerIsOn() {
 		*b = balancer{}
 		return
+	}
+	if b.round == nil && v.Heals && v.Now.Mono >= b.nextRescue {
+		b.startRescue(l.c.st, v)
 	}
 	if b.round == nil && v.Now.Mono >= b.next {
 		b.startRound(l.c.st, v)
@@ -153,10 +161,14 @@ func (b *balancer) startRound(st *State, v *soft.View) {
 
 // whyNotBalance is soft.View.WhyNotRebalance, plus the check that "balancer on" makes, which a new cluster has skipped.
 func whyNotBalance(v *soft.View) string {
-	if (&view{View: v}).checkMonitors(osdmap.FeatureBalancer) != nil {
+	if hasOldMonitors(v) {
 		return "for all monitors to be upgraded"
 	}
 	return v.WhyNotRebalance()
+}
+
+func hasOldMonitors(v *soft.View) bool {
+	return (&view{View: v}).checkMonitors(osdmap.FeatureBalancer) != nil
 }
 
 // endsWith reports whether the idle balancer should resume work. It returns true if the report shows an OSD whose
@@ -184,13 +196,17 @@ func (r *rest) describe(report *balance.Report) string {
 
 // balanceRound is an intent that applies one balancer plan.
 type balanceRound struct {
-	search  *balance.Search
+	search interface {
+		Run(effort int) *balance.Plan
+	}
 	result  *balance.Plan // nil until the search has finished
 	opt     balance.Options
 	epoch   osdmap.Epoch     // epoch of the map that the search started from
 	table   *placement.Table // mappings in that epoch
 	moving  uint64           // bytes that were waiting to move when the round started
 	running int              // PGs that the search left alone, because their backfill had started
+
+	transfers []balance.Transfer // the incomplete replicas that a rescue started from; nil in other rounds
 }
 
 func (*balanceRound) absorb(*leader, intent) bool     { return false }
@@ -203,8 +219,10 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 		return later // retry in a later draft, because the checks below ignore this draft's pending changes
 	case b.round != r:
 		return done // the balancer was turned off, or has started over
-	case !d.st.balancerIsOn() || r.opt.Primaries != (d.st.balancerMode() == modeUpmapRead),
-		d.st.checkPlanEpoch(r.epoch) != nil, v.WhyNotRebalance() != "", r.isOvertaken(v):
+	case r.isRescue() && len(moves) == 0:
+		b.round, b.nextRescue = nil, v.Now.Mono+rescueEvery // however long the search took, other rounds get a turn
+		return done
+	case r.isOutdated(d.st, v):
 		b.round, b.next = nil, 0
 		return done
 	case len(moves) == 0:
@@ -237,6 +255,17 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 		}
 	})
 	return planned
+}
+
+// isOutdated reports whether the cluster has changed during the search in a way that invalidates the plan.
+func (r *balanceRound) isOutdated(st *State, v *soft.View) bool {
+	switch {
+	case !st.balancerIsOn() || st.checkPlanEpoch(r.epoch) != nil:
+		return true
+	case r.isRescue():
+		return v.WhyNotRemap() != "" || r.hasArrived(v)
+	}
+	return r.opt.Primaries != (st.balancerMode() == modeUpmapRead) || v.WhyNotRebalance() != "" || r.isOvertaken(v)
 }
 
 // isOvertaken reports whether the backfill of a PG in the plan has started or ended during the search.

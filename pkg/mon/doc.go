@@ -69,7 +69,7 @@
 //	watch.go, mute.go                           logs health changes; mutes checks
 //	resize.go                                   moves pg_num and pgp_num to their targets
 //	autoscale.go                                raises the targets of pools that have too few PGs
-//	upmap.go, balancer.go                       removes invalid upmaps; the automatic balancer
+//	upmap.go, balancer*.go                      removes invalid upmaps; the automatic balancer
 //	other_cluster.go                            rejects the clients of an earlier cluster with the same fsid
 //	features.go                                 opts into features, and rejects peers without them
 //	former_names.go                             remembers the names that pools have lost

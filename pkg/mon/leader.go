@@ -42,6 +42,7 @@ type leader struct {
 	unconfirmed osdmap.Epoch
 	ahead       map[osdmap.OSDID]osdmap.Epoch
 	recovered   bool
+	balancerOn  bool
 	orphans     map[osdmap.OSDID]soft.OrphanRecord
 
 	dated   *State           // the state from which datedAt was computed

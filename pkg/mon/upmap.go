@@ -21,7 +21,11 @@ func (l *leader) removeBadUpmaps(d *draft) {
 		return
 	}
 	d.onCommit = append(d.onCommit, func(osdmap.Epoch) { l.upmapsReviewed = true })
-	moves := balance.Review(d.tableFrom(l.mappings.Table))
+	review := balance.Review
+	if l.c.cfg.Heals {
+		review = balance.ReviewKeepingDormant
+	}
+	moves := review(d.tableFrom(l.mappings.Table))
 	if len(moves) == 0 {
 		return
 	}

@@ -43,7 +43,7 @@ func (l *leader) newView() soft.View {
 		l.viewed, l.settings, l.modes = st, st.softSettings(), st.autoscaleModes()
 		l.noOut, l.fitted = st.noOut(), st.fitted()
 		l.omapQuotas, l.unconfirmed, l.ahead = st.omapQuotas(), st.unconfirmed(), st.ahead()
-		l.recovered = st.recovered()
+		l.recovered, l.balancerOn = st.recovered(), st.balancerIsOn()
 		if st.m != nil {
 			l.tree = l.tree.Of(st.m.Crush())
 		}
@@ -57,7 +57,7 @@ func (l *leader) newView() soft.View {
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, OmapQuotas: l.omapQuotas, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
 		NoOut: l.noOut, Fitted: l.fitted, Sites: l.sites, Unconfirmed: l.unconfirmed, Ahead: l.ahead,
-		Recovered: l.recovered, Orphans: l.orphans,
+		Recovered: l.recovered, Orphans: l.orphans, Heals: c.cfg.Heals, BalancerOn: l.balancerOn,
 	}
 }
 

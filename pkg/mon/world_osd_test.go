@@ -206,6 +206,7 @@ func (w *world) setPGs(plain []string, opts options) {
 		Uncounted: opts["uncounted"] != "", Unfound: opts.number("unfound", 0), Damaged: opts.number("damaged", 0),
 		GivenUp: opts.number("givenup", 0), Clones: opts.number("clones", 0), CloneBytes: opts.number("cloned", 0),
 		Lacking: opts.ids("lacking"), Missing: opts.number("missing", 0), Unjoined: opts.ids("unjoined"),
+		TooFull: opts.ids("toofull"), Misplaced: opts.number("misplaced", 0), Scrubbed: opts.number("scrubbed", 0),
 		Incomplete: []osdmap.Epoch{osdmap.Epoch(opts.number("incomplete", 0))},
 	}
 	if v, ok := opts["only"]; ok {

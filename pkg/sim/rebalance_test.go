@@ -41,7 +41,11 @@ seconds: 3600`, cluster, objects))
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &rebalancing{Running: NewRunning(Options{Seed: seed, Scenario: s}), t: t}
+	o := Options{Seed: seed, Scenario: s, Quiet: true}
+	o.upgrade()
+	settings := o.settings()
+	settings.cores.mon.Heals = true
+	r := &rebalancing{Running: newRunning(settings, o), t: t}
 	if !r.startCluster() || !r.startExperiment() {
 		t.Fatal(r.findings.violations)
 	}

@@ -14,6 +14,9 @@ import (
 // spaceAdvice returns the steps for OSDs that are short of space, starting with a diagnostic command.
 func spaceAdvice(v *soft.View, ids []osdmap.OSDID) []string {
 	next := []string{"zeph osd df"}
+	if v.BalancerWouldRelieve(ids) {
+		next = append(next, "other OSDs have room, so let the balancer move data to them: zeph balancer on")
+	}
 	duties := v.Duties(ids)
 	// Name only one OSD, because each is judged on the assumption that the others keep their data.
 	if i := slices.IndexFunc(ids, func(id osdmap.OSDID) bool { return duties[id].CanStartOver() }); i >= 0 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"zeph/internal/balance"
+	"zeph/internal/headroom"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -21,9 +22,14 @@ const (
 // data an OSD may receive.
 func (v *View) BalanceInput() balance.Input {
 	in := balance.Input{Table: v.Mappings.Table, Disks: make(map[osdmap.OSDID]balance.Disk)}
+	limits := headroom.Of(v.Map)
 	for id, o := range v.OSDs {
-		if o.Beacon.Size > 0 {
-			in.Disks[id] = balance.Disk{Size: o.Beacon.Size, Used: o.Beacon.Used}
+		disk := balance.Disk{Size: o.Beacon.Size, Used: o.Beacon.Used}
+		if v.Heals {
+			disk.Limit = limits.RecoveryLimit(disk.Size)
+		}
+		if disk.Size > 0 {
+			in.Disks[id] = disk
 		}
 	}
 	in.Bytes = func(pg osdmap.PGID) uint64 {
@@ -56,6 +62,17 @@ func (v *View) RunningBackfills() map[osdmap.PGID]bool {
 // WhyNotRebalance returns what the balancer is waiting for, as a phrase that completes the sentence "the balancer waits
 // …". It returns "" if the balancer may move data.
 func (v *View) WhyNotRebalance() string {
+	if why := v.WhyNotRemap(); why != "" {
+		return why
+	}
+	if n := v.countPGs(func(pg osdmap.PGID) bool { return hasAny(v.PGs[pg].State, "degraded", "undersized") }); n > 0 {
+		return "for " + units.CountText(n, "degraded PG") + " to recover"
+	}
+	return ""
+}
+
+// WhyNotRemap is like WhyNotRebalance, but for redirecting replicas that do not fit, which degraded PGs do not hold up.
+func (v *View) WhyNotRemap() string {
 	for _, f := range []osdmap.Flags{osdmap.FlagNoRebalance, osdmap.FlagNoBackfill, osdmap.FlagNoRecover} {
 		if v.Map.Has(f) {
 			return fmt.Sprintf("while the flag %v is set", f)
@@ -63,11 +80,6 @@ func (v *View) WhyNotRebalance() string {
 	}
 	if n := v.countPGs(func(pg osdmap.PGID) bool { return !v.isActive(pg) }); n > 0 {
 		return "for " + units.CountText(n, "PG") + " to become active"
-	}
-	if n := v.countPGs(func(pg osdmap.PGID) bool {
-		return status.HasState(v.PGs[pg].State, "degraded") || status.HasState(v.PGs[pg].State, "undersized")
-	}); n > 0 {
-		return "for " + units.CountText(n, "degraded PG") + " to recover"
 	}
 	return ""
 }

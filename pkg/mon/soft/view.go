@@ -37,6 +37,8 @@ type View struct {
 	Unconfirmed   osdmap.Epoch                  // the last epoch before a recovery that the OSDs have yet to confirm; otherwise 0
 	Ahead         map[osdmap.OSDID]osdmap.Epoch // while Unconfirmed is set, the OSDs that have shown a later epoch
 	Recovered     bool                          // the monitors have been through a disaster recovery
+	Heals         bool                          // see mon.Config.Heals
+	BalancerOn    bool
 
 	Facts
 }
