@@ -28,6 +28,7 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 		return
 	}
 	l.logGivenUp(b)
+	l.logDroppedScrubs(b)
 	id := l.c.st.identify(a.entity, a.who)
 	l.soft.Beacon(l.c.st.m, history{l.c.st}, l.c.now.Mono, b, id.isProven())
 	l.soft.OSD(b.OSD).Lacks = a.lacks

@@ -70,6 +70,7 @@
 //	resize.go                                   moves pg_num and pgp_num to their targets
 //	autoscale.go                                raises the targets of pools that have too few PGs
 //	upmap.go, balancer*.go                      removes invalid upmaps; the automatic balancer
+//	scrub.go                                    logs the scrubs that were dropped
 //	other_cluster.go                            rejects the clients of an earlier cluster with the same fsid
 //	features.go                                 opts into features, and rejects peers without them
 //	former_names.go                             remembers the names that pools have lost

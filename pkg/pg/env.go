@@ -30,6 +30,8 @@ type env struct {
 
 	rejection error // why a transaction was rejected; if set, the replica has failed
 	counts    counts
+
+	carriedScrub *scrubKind // an operator's request that an earlier interval has left, or nil
 }
 
 // counts holds statistics since the OSD started.

@@ -228,6 +228,7 @@ func (pg *PG) startInterval() {
 		pg.startPeering(1)
 		return
 	}
+	pg.dropCarriedScrub()
 	pg.rep = newReplica(pg)
 	pg.rep.announce()
 }

@@ -176,5 +176,6 @@ func (p *primary) stop(reason *wire.Error) {
 	p.queue.dropClients(reason)
 	p.recovery.reverter.stop(reason)
 	p.queue.writer.stop()
+	p.scrub.stop()
 	p.backend.stop(reason)
 }

@@ -65,6 +65,8 @@ type scrub struct {
 type scrubKind struct {
 	deep   bool // read every byte
 	repair bool // replace bad replicas
+
+	byOperator bool // see scrub_carry.go
 }
 
 // scrubStep is the stage that the current chunk has reached.
@@ -99,14 +101,18 @@ const (
 
 // states returns the PG state flags that describe scrubbing.
 func (s *scrubber) states() states {
+	kind := s.scrubKind
 	if s.step == scrubIdle && (!s.requested || s.scheduled) {
-		return 0
+		if s.carriedScrub == nil || !s.peering.isActive() {
+			return 0
+		}
+		kind = *s.carriedScrub
 	}
 	st := sScrubbing
-	if s.deep {
+	if kind.deep {
 		st |= sDeep
 	}
-	if s.repair {
+	if kind.repair {
 		st |= sRepair
 	}
 	return st
@@ -115,7 +121,7 @@ func (s *scrubber) states() states {
 // isIdle reports whether no scrub is running or about to be requested.
 func (s *scrubber) isIdle() bool {
 	return s.step == scrubIdle && !s.requested && s.reservations.isIdle() && !s.schedule.corruptReplica &&
-		!s.group.anyReplicaUnsure() && !s.group.needsAudit()
+		!s.group.anyReplicaUnsure() && !s.group.needsAudit() && s.carriedScrub == nil
 }
 
 // isRunning reports whether a scrub has started and not yet ended.

@@ -25,11 +25,11 @@ func (s *scrubber) handleCommand(to core.Request, c *wire.Command) {
 	if s.scheduled && s.step < scrubRepairing { // operator requests take priority
 		s.interrupt()
 	}
-	if s.step != scrubIdle || s.requested {
+	if s.step != scrubIdle || s.requested || s.carriedScrub != nil {
 		s.host.fail(to, wire.Denied.Errorf("pg %v is already being scrubbed", s.cfg.PG))
 		return
 	}
-	s.request(scrubKind{deep: c.Name != "pg scrub", repair: c.Name == "pg repair"})
+	s.request(scrubKind{deep: c.Name != "pg scrub", repair: c.Name == "pg repair", byOperator: true})
 	s.host.replyJSON(to, fmt.Sprintf("pg %v: %s started", s.cfg.PG, strings.TrimPrefix(c.Name, "pg ")), struct{}{})
 }
 

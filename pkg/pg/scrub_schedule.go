@@ -61,6 +61,10 @@ func (s *scrubber) requestIfDue() {
 		s.requestUrgentRepair()
 		return
 	}
+	if s.carriedScrub != nil {
+		s.resumeCarried()
+		return
+	}
 	if s.now.Mono < s.schedule.nextCheck {
 		return
 	}

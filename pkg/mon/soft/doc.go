@@ -40,4 +40,5 @@
 //	deployment.go                     the tools that run daemons, and the names of Compose's services
 //	site.go                           OSDs whose disks have moved to another machine
 //	balance.go, resize.go             the balancer's input; the next step in resizing a pool
+//	rescue.go, scrub.go               incomplete replicas, which may not fit; scrubs that end without a result
 package soft

@@ -28,6 +28,7 @@ type PG struct {
 	switchover switchover
 	progressAt time.Duration // when its recovery or backfill last advanced, or else when it was first reported
 	lastPeered lastPeered
+	scrub      openScrub
 }
 
 // storePG stores a PG's statistics, ignoring late reports from an earlier interval.
@@ -45,7 +46,9 @@ func (s *State) storePG(m *osdmap.Map, h History, now time.Duration, b *wire.Bea
 		pool, _ := m.Pool(pg.Pool)
 		next.keepCounts(old, int(pool.Size))
 		next.switchover, next.IO, next.lastPeered = old.switchover, old.IO, old.lastPeered
+		next.scrub = old.scrub
 	}
+	next.scrub = next.scrub.after(n)
 	next.progressAt = now
 	if old != nil && !hasProgressed(&old.PGStat, &next.PGStat) {
 		next.progressAt = old.progressAt
