@@ -82,7 +82,23 @@ func (c *cluster) populate(ctx context.Context, hosts int, job traffic.Job) erro
 	if _, err := c.awaitClean(ctx); err != nil {
 		return err
 	}
+	if err := c.balanceNow(ctx); err != nil {
+		return err
+	}
 	return c.zeph(ctx, "config rm mon balancer_interval")
+}
+
+// balanceNow makes a balancer that is on even out the new objects, without waiting to see whether they stay.
+func (c *cluster) balanceNow(ctx context.Context) error {
+	var b status.Balancer
+	if err := observe.Ask(ctx, c.admin, "balancer status", nil, &b); err != nil || !b.Active {
+		return err
+	}
+	if err := c.zeph(ctx, "balancer on"); err != nil {
+		return err
+	}
+	_, err := c.awaitClean(ctx)
+	return err
 }
 
 // growTo adds OSDs. They join one by one, because the order decides their hosts' ids, and thus the placement.

@@ -41,6 +41,42 @@ func (o *osd) deviation() Deviation {
 type Report struct {
 	Groups []Group `json:"groups"` // by name
 	OSDs   []OSD   `json:"osds"`   // by id
+
+	Measure Measure `json:"-"`
+}
+
+// Measure says what the deviations in a report compare, as a phrase that can follow one.
+type Measure string
+
+const (
+	ByBytes Measure = "by bytes"
+	ByCount Measure = "by PG count" // no PG is larger than minLoad
+	ByBoth  Measure = "by bytes, with each PG counted as at least 1 MiB"
+)
+
+// Fullest returns the highest deviation of any OSD.
+func (r *Report) Fullest() (most Deviation) {
+	for _, o := range r.OSDs {
+		most = max(most, o.Deviation)
+	}
+	return most
+}
+
+func (c *cluster) loadMeasure() Measure {
+	hasSmall, hasLarge := false, false
+	for _, p := range c.pools {
+		for i := range p.pgs {
+			hasSmall = hasSmall || p.pgs[i].bytes < minLoad
+			hasLarge = hasLarge || p.pgs[i].bytes > minLoad
+		}
+	}
+	switch {
+	case !hasLarge:
+		return ByCount
+	case hasSmall:
+		return ByBoth
+	}
+	return ByBytes
 }
 
 // Group is a set of OSDs that should be equally full.
@@ -71,7 +107,7 @@ func Eval(in Input) *Report {
 }
 
 func (c *cluster) report() *Report {
-	r := &Report{Groups: make([]Group, len(c.groups)), OSDs: []OSD{}}
+	r := &Report{Groups: make([]Group, len(c.groups)), OSDs: []OSD{}, Measure: c.loadMeasure()}
 	byGroup := make(map[*group]*Group)
 	for i, g := range c.groups {
 		r.Groups[i] = Group{Name: g.name(c.osdmap.Crush()), Load: g.load, Weight: g.weight}

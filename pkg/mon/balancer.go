@@ -37,6 +37,7 @@ type balancer struct {
 	round   *balanceRound // the round that is being planned or proposed, or nil
 	working bool
 	rest    rest
+	calm    calm
 
 	nextRescue time.Duration // when it next looks for replicas that do not fit
 
@@ -102,7 +103,11 @@ func (l *leader) balance(v *soft.View) {
 	b := &l.balancer
 	if !l.c.st.balancerIsOn() {
 		*b = balancer{}
+		b.calm.unsettle()
 		return
+	}
+	if v.Heals && !b.calm.isKnown {
+		b.calm.inherit(l.c.st, v)
 	}
 	if b.round == nil && v.Heals && v.Now.Mono >= b.nextRescue {
 		b.startRescue(l.c.st, v)
@@ -141,21 +146,22 @@ func (b *balancer) startRound(st *State, v *soft.View) {
 	}
 	b.rest.epoch, b.plannedAt = v.Epoch(), v.Now.Wall
 	b.pause(v.Now.Mono, interval)
+	r := &balanceRound{epoch: v.Epoch(), table: in.Table, opt: opt, moving: moving, running: len(in.Running)}
+	report := balance.Eval(in)
+	b.working = b.working || b.rest.endsWith(report, balance.Deviation(opt.Tolerance))
 	if !b.working {
-		report := balance.Eval(in)
-		if b.working = b.rest.endsWith(report, balance.Deviation(opt.Tolerance)); !b.working {
-			b.report(status.BalancerResting, b.rest.describe(report))
-		}
+		b.report(status.BalancerResting, b.rest.describe(v, report))
+	}
+	if v.Heals {
+		b.restrain(st, v, r, in, report)
 	}
 	if b.isBlocked {
 		b.report(status.BalancerWorking, "plans its next moves")
 	}
-	opt.KeepData = !b.working
+	r.opt.KeepData = !b.working
 	if b.working || opt.Primaries {
-		b.round = &balanceRound{
-			search: balance.NewSearch(in, opt), epoch: v.Epoch(), table: in.Table, opt: opt,
-			moving: moving, running: len(in.Running),
-		}
+		r.search = balance.NewSearch(in, r.opt)
+		b.round = r
 	}
 }
 
@@ -175,23 +181,22 @@ func hasOldMonitors(v *soft.View) bool {
 // deviation exceeds twice the tolerance and has grown by more than the tolerance since the last search. This hysteresis
 // keeps evenly growing pools from constantly waking the balancer.
 func (r *rest) endsWith(report *balance.Report, tolerance balance.Deviation) bool {
-	for _, o := range report.OSDs {
-		if o.Deviation > max(r.deviations[o.ID], tolerance)+tolerance {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(report.OSDs, func(o balance.OSD) bool { return r.isExceeded(o, tolerance) })
 }
 
-func (r *rest) describe(report *balance.Report) string {
+func (r *rest) isExceeded(o balance.OSD, tolerance balance.Deviation) bool {
+	return o.Deviation > max(r.deviations[o.ID], tolerance)+tolerance
+}
+
+func (r *rest) describe(v *soft.View, report *balance.Report) string {
+	measure := ""
+	if v.Heals {
+		measure = fmt.Sprintf(" (%s)", report.Measure)
+	}
 	if r.obstacle != "" {
-		return "no further move helps: " + r.obstacle
+		return fmt.Sprintf("no further move helps%s: %s", measure, r.obstacle)
 	}
-	var fullest balance.Deviation
-	for _, o := range report.OSDs {
-		fullest = max(fullest, o.Deviation)
-	}
-	return fmt.Sprintf("the OSDs are balanced; the fullest is at %v", fullest)
+	return fmt.Sprintf("the OSDs are balanced%s; the fullest is at %v", measure, report.Fullest())
 }
 
 // balanceRound is an intent that applies one balancer plan.
@@ -207,6 +212,9 @@ type balanceRound struct {
 	running int              // PGs that the search left alone, because their backfill had started
 
 	transfers []balance.Transfer // the incomplete replicas that a rescue started from; nil in other rounds
+
+	hasAmpleRoom  bool // no disk is filling up
+	isForNewPools bool // see balancer.restrain
 }
 
 func (*balanceRound) absorb(*leader, intent) bool     { return false }
@@ -253,6 +261,11 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 		if b.hurries || r.result.Redirects { // a new leader has not seen the change that caused the pending moves
 			b.hurry(l.c.now.Mono)
 		}
+		if r.isFinal() {
+			b.finish(l.view(), r, e)
+		} else if !r.isForNewPools && !r.opt.KeepData {
+			b.calm.unsettle()
+		}
 	})
 	return planned
 }
@@ -287,18 +300,31 @@ func (r *balanceRound) conclude(l *leader, d *draft) {
 	case plan.Stop == balance.ByteLimit, b.working && plan.Stop == balance.Blocked && r.running > 0:
 		b.report(status.BalancerWaiting, "waits for "+units.SizeText(r.moving)+" to move")
 	case b.working:
-		b.working = false
-		b.rest = rest{deviations: make(map[osdmap.OSDID]balance.Deviation), epoch: r.epoch, until: l.c.now.Mono + longestRest}
-		for _, o := range plan.After.OSDs {
-			b.rest.deviations[o.ID] = o.Deviation
-		}
-		if len(plan.Obstacles) > 0 {
-			b.rest.obstacle = plan.Obstacles[0].Reason
-		}
 		wasResting := b.state == status.BalancerResting
-		b.report(status.BalancerResting, b.rest.describe(plan.After))
-		if !wasResting {
+		b.finish(l.view(), r, r.epoch)
+		if !wasResting && !r.isForNewPools {
 			d.note("info", l.c.entity.String(), "balancer: "+b.reason)
 		}
+	}
+}
+
+// finish ends the balancer's work with a round whose plan is part of the given epoch.
+func (b *balancer) finish(v *soft.View, r *balanceRound, e osdmap.Epoch) {
+	b.working, b.calm.settled = false, r.table.Map()
+	if r.isForNewPools {
+		b.next = v.Now.Mono // the plan says nothing about what moving the other pools could achieve
+		return
+	}
+	plan := r.result
+	b.calm.overSince = nil
+	b.rest = rest{deviations: make(map[osdmap.OSDID]balance.Deviation), epoch: e, until: v.Now.Mono + longestRest}
+	for _, o := range plan.After.OSDs {
+		b.rest.deviations[o.ID] = o.Deviation
+	}
+	if len(plan.Obstacles) > 0 {
+		b.rest.obstacle = plan.Obstacles[0].Reason
+	}
+	if len(plan.Moves) == 0 { // otherwise the next round reports it, once the PGs have peered
+		b.report(status.BalancerResting, b.rest.describe(v, plan.After))
 	}
 }

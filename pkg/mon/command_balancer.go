@@ -55,6 +55,7 @@ func (d *draft) store(who, name, value string) bool {
 }
 
 func turnBalancerOn(v *view, d *draft, _ args) (outcome, error) {
+	v.balancer.calm.unsettle() // even if it is on already, the operator wants it to act now
 	if !d.store(balancerTarget, balancerOn, onByCommand) {
 		return outcome{text: "the balancer is on already", unchanged: true}, nil
 	}
