@@ -5,6 +5,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/page"
+	"zeph/pkg/status"
 	"zeph/pkg/view"
 )
 
@@ -48,6 +49,25 @@ func TestJoin(t *testing.T) {
 			p.says(".growth", "^"+c.want)
 		})
 	}
+}
+
+// TestFailureAfterJoin checks that the log sums up the balancer's round, and does not blame a failure on the join.
+func TestFailureAfterJoin(t *testing.T) {
+	joined, failed := grown(10, 8, false), grown(20, 8, false)
+	for i, text := range []string{
+		"balancer: pg 1.1 has no upmap: relieves osd.3; removes an upmap item",
+		"balancer: pg 1.2 has the upmap osd.1 → osd.6: cancels a backfill, to move less data",
+	} {
+		joined.Log = append(joined.Log, status.LogLine{Seq: uint64(100 + i), TimeMS: 9000, Epoch: 9, Text: text})
+	}
+	failed.Tree = model{osds: 8, down: []osdmap.OSDID{0, 1}}.tree()
+	p := newTab(t, 1366, 768)
+	p.open(record(t, page.About{}, grown(1, 6, false), joined, failed) + "#play=0")
+	p.rewind(1)
+	p.says(".growth", "joined, .* (PGs|bytes) per OSD")
+	p.says("#log", "the balancer reassigns 2 PGs to even out the OSDs")
+	p.rewind(2)
+	p.wait(`!document.querySelector('.growth') && !document.querySelector('#log').textContent.includes('upmap')`)
 }
 
 // TestIncomingReplicas checks that the legend explains the cells on new OSDs, which are not recovering anything.

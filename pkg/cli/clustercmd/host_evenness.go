@@ -17,6 +17,8 @@ type evenness struct {
 	Fullest  balance.OSD      `json:"fullest"`
 	Balancer *status.Balancer `json:"balancer,omitempty"` // nil if the monitors are too old to have one
 	Gain     *balancerGain    `json:"gain,omitempty"`     // set if the balancer is off, and would help
+
+	measure balance.Measure
 }
 
 // balancerGain is what turning the balancer on would achieve.
@@ -36,7 +38,7 @@ func measureEvenness(ctx context.Context, c app.Commander, b *status.Balancer) (
 	if len(report.OSDs) == 0 {
 		return nil, nil
 	}
-	e := &evenness{Fullest: fullestOf(report), Balancer: b}
+	e := &evenness{Fullest: fullestOf(report), Balancer: b, measure: report.Measure}
 	if b != nil && !b.Active {
 		plan := balance.Optimize(in, balance.Options{})
 		if after := fullestOf(plan.After).Deviation; after < e.Fullest.Deviation {
@@ -57,6 +59,10 @@ func (e *evenness) String() string {
 	text := fmt.Sprintf("the fullest OSD is %v, at %v against its share", e.Fullest.ID, e.Fullest.Deviation)
 	if e.Fullest.Deviation == 0 {
 		text = "no OSD has more than its share"
+	}
+	text += " " + string(e.measure)
+	if e.measure == balance.ByCount {
+		text += " (PGs under 1 MiB count as equal)"
 	}
 	switch b := e.Balancer; {
 	case e.Gain != nil:

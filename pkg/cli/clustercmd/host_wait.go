@@ -182,6 +182,8 @@ func (j *arrival) remaining(ctx context.Context) (string, error) {
 	}
 	isStill := time.Since(j.lastMove) >= balancerPatience
 	isBlocked := isBalancing(j.balancer) && j.balancer.Blocked
+	// The balancer is also blocked whenever its own moves make PGs peer, which the status does not count as unclean.
+	isPaused := isBlocked && m.Flags()&(osdmap.FlagNoRebalance|osdmap.FlagNoBackfill|osdmap.FlagNoRecover) != 0
 	down := slices.DeleteFunc(dataTakers(m, osds), m.IsUp)
 	switch unsettled := unsettledPGs(&s.PGs); {
 	case unsettled > 0 && isBlocked && isStill:
@@ -192,7 +194,7 @@ func (j *arrival) remaining(ctx context.Context) (string, error) {
 		return withRate(render.Plural(unsettled, "PG")+" to go", s), nil
 	case len(down)+len(s.OSDs.Joining) > 0:
 		return "waiting for " + osdsText(append(down, s.OSDs.Joining...)) + " to come up", nil
-	case isBalancing(j.balancer) && !isBlocked && !isStill:
+	case isBalancing(j.balancer) && !isPaused && !isStill:
 		return "the balancer is evening out the OSDs", nil
 	}
 	return "", nil

@@ -27,6 +27,8 @@ func osdDFCommand(a *app.App) *cobra.Command {
 			return filteredAnswer(d, showOSDDF)
 		})
 	})
+	cmd.Long = cmd.Short + ".\n\nDEVIATION compares the bytes of its PGs with its share by weight. Each PG counts\n" +
+		"as at least 1 MiB, so with little data it compares numbers of PGs."
 	cmd.Flags().StringVar(&only, "only", "", "show only the OSD, bucket or device class with this `NAME`")
 	return app.AddWatch(cmd)
 }

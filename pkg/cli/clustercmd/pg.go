@@ -16,6 +16,7 @@ import (
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/status"
 )
 
@@ -24,7 +25,7 @@ func pgCommand(a *app.App) *cobra.Command {
 		pgListCommand(a),
 		app.AddWatch(cmdline.Verb("dump", "List all PGs with full statistics", cmdline.ExactArgs(), app.RunQuery(a, "pg dump", nil, showPGDump))),
 		pgMapCommand(a),
-		app.AddWatch(primaryCommand(a, "query", "Show a PG's state and, if it is unhealthy, why", parseAnswer(showQuery))),
+		app.AddWatch(pgQueryCommand(a)),
 		primaryCommand(a, "scrub", "Compare the metadata of a PG's replicas: versions, sizes and attributes", nil),
 		primaryCommand(a, "deep-scrub", "Compare a PG's replicas, reading every byte from disk", nil),
 		primaryCommand(a, "repair", "Deep-scrub a PG and replace corrupt replicas with valid ones", nil),
@@ -105,6 +106,40 @@ func pgMapCommand(a *app.App) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&namespace, "namespace", "", "`NAMESPACE` of the object")
 	return app.AddWatch(cmd)
+}
+
+// pgQueryCommand also serves "zeph pg map PG".
+func pgQueryCommand(a *app.App) *cobra.Command {
+	run := func(cmd *cobra.Command, args []string) error {
+		id, err := osdmap.ParsePGID(args[0])
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+			raw, _, err := c.PGCommand(ctx, id.String(), "pg query", app.Arguments(nil).Given())
+			if err != nil {
+				return nil, err
+			}
+			upmap := explainUpmap(ctx, c, id)
+			return parseAnswer(func(w *bufio.Writer, q *status.Query) { showQuery(w, q, upmap) })(raw)
+		})
+	}
+	return cmdline.Verb("query PG", "Show a PG's state and, if it is unhealthy, why", cmdline.ExactArgs("PG"), run)
+}
+
+// explainUpmap returns a PG's render.UpmapLine, or "" if the map is unavailable.
+func explainUpmap(ctx context.Context, c app.Commander, id osdmap.PGID) string {
+	m, err := c.Map(ctx)
+	if err != nil || !m.HasPG(id) {
+		return ""
+	}
+	mapper, err := placement.New(m)
+	if err != nil {
+		return ""
+	}
+	pool, _ := m.Pool(id.Pool)
+	at := mapper.Map(new(placement.Scratch), &pool, id)
+	return render.UpmapLine(at.Raw, at.Up)
 }
 
 // primaryCommand returns a command that is sent to a PG's primary. show formats the reply to a query; it is nil for a

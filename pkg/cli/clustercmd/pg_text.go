@@ -105,8 +105,11 @@ func showPGMap(w *bufio.Writer, m *status.PGMap) {
 	w.WriteString("\n")
 }
 
-func showQuery(w *bufio.Writer, q *status.Query) {
+func showQuery(w *bufio.Writer, q *status.Query, upmapLine string) {
 	fmt.Fprintf(w, "%s  %s   epoch %d   up %s   acting %s\n", render.Plain(q.PG), render.Plain(q.State), q.Epoch, render.OSDSet(q.Up), render.OSDSet(q.Acting))
+	if upmapLine != "" {
+		w.WriteString("  placement  " + upmapLine)
+	}
 	if q.K > 0 {
 		fmt.Fprintf(w, "  shards     %s, of which reads need %d\n", shardsText(q.Shards, q.K), q.K)
 	}

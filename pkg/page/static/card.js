@@ -1,5 +1,6 @@
 // An OSD's card on the map: its name, state and replicas.
 import { h, lazy } from './dom.js'
+import { countsPGs } from './growth.js'
 import { heatOf, heatPath } from './heat.js'
 import { cellPath, pitch, upmapPath } from './shapes.js'
 import { isParity, shardOn } from './shards.js'
@@ -92,7 +93,8 @@ export function card(page, osd, grid, small) {
   const deviation = use?.deviation_share === undefined ? null : Math.round(100 * use.deviation_share)
   const change = page.aim?.preview?.changes?.find(c => c.osd === osd.id)
   const shares = !small && showsShares(page)
-  const same = [shares, change?.gains, change?.loses, tag, chosen, cursor, share, deviation, cells, grid.columns, JSON.stringify(grid.labels), small, page.only ?? '', pgOf(page)].join('|')
+  const isByCount = shares && countsPGs(page.moment.pgs)
+  const same = [shares, isByCount, change?.gains, change?.loses, tag, chosen, cursor, share, deviation, cells, grid.columns, JSON.stringify(grid.labels), small, page.only ?? '', pgOf(page)].join('|')
   return lazy('button', {
     key: osd.name, same, class: `osd ${look}${cut ? ' cut' : ''}`, 'data-osd': osd.id, 'aria-pressed': String(chosen),
     onclick: (/** @type {MouseEvent} */ event) => {
@@ -109,7 +111,7 @@ export function card(page, osd, grid, small) {
       up && h('span', { class: 'unseen' }, `, ${tag ? '' : 'up, '}primary for ${leads}${shardsText(grid, osd)}`),
       cellsOf(page, osd, grid, cursor, !small && grid.columns <= mostNumbered, cut),
       !small && h('span', { class: 'gauges' },
-        shares && loadBar(deviation),
+        shares && loadBar(deviation, isByCount),
         page.moment.frame.use?.osds.some(u => u.known) && h('span', { class: `use${share > 85 ? ' full' : ''}`, title: use && share >= 0 && `${size(use.used_bytes)} of ${size(use.size_bytes)}` },
           ...(share >= 0 ? [h('span', { class: 'line' }, h('i', { style: { width: `${Math.max(1, share)}%` } })), `${share} % full`] : ['\u00a0']))),
     ]
@@ -137,12 +139,14 @@ const changeOf = ({ gains, loses }) => h('small', { class: 'change' },
 /**
  * loadBar compares the size of an OSD's PGs with its share, which is the mark in the middle of the bar.
  * @param {number | null} deviation in percent
+ * @param {boolean} isByCount
  */
-function loadBar(deviation) {
+function loadBar(deviation, isByCount) {
   if (deviation === null) return h('span', { class: 'load' }, '\u00a0')
-  return h('span', { class: 'load', title: 'the size of its PGs, compared with its share by weight' },
+  const title = `the ${isByCount ? 'number' : 'bytes'} of its PGs, compared with its share by weight; PGs under 1 MiB count as equal`
+  return h('span', { class: 'load', title },
     h('span', { class: 'line' }, h('i', { style: { width: `${Math.min(100, 50 + deviation / 2)}%` } })),
-    h('span', { class: 'deviation' }, `${deviation > 0 ? '+' : deviation < 0 ? '−' : '±'}${Math.abs(deviation)} %`))
+    h('span', { class: 'deviation' }, `${deviation > 0 ? '+' : deviation < 0 ? '−' : '±'}${Math.abs(deviation)} %${isByCount ? ' PGs' : ''}`))
 }
 
 /**

@@ -10,6 +10,18 @@ import { count, list, osdName, sentence, size } from './words.js'
 /** OSDs count as equally full while each is within this fraction of its share. */
 const even = 0.05
 
+/** The balancer counts each PG as at least this many bytes. */
+const leastLoad = 2 ** 20
+
+/** @param {Moment['pgs'][number]} pg */
+const loadOf = pg => Math.max(leastLoad, pg.footprint_bytes || pg.bytes / (pg.k || 1))
+
+/**
+ * countsPGs reports whether all PGs are so small that an OSD's share is a number of PGs, and not of bytes.
+ * @param {Moment['pgs']} pgs
+ */
+export const countsPGs = pgs => pgs.every(pg => loadOf(pg) === leastLoad)
+
 /**
  * growthNote renders the effect of the latest addition of OSDs, until something else moves data.
  * @param {Moment} moment
@@ -48,13 +60,17 @@ function unevenText({ frame, pgs, home }) {
   const nodes = frame.tree?.nodes ?? []
   const weight = (/** @type {TreeNode[]} */ osds) => osds.reduce((sum, osd) => sum + osd.crush_weight * osd.reweight, 0)
   const osds = nodes.filter(n => n.type === 'osd' && weight([n]) > 0)
-  const sets = pgs.map(pg => ({ bytes: pg.bytes / (pg.k || 1), osds: (home[pg.pg] ?? []).filter(isOSD) }))
-  const hasData = sets.some(set => set.bytes > 0)
-  /** @type {Map<number, number>} bytes, or replicas while the pools are empty */
+  const sets = pgs.map(pg => ({ load: loadOf(pg), osds: (home[pg.pg] ?? []).filter(isOSD) }))
+  const isByCount = countsPGs(pgs)
+  const measure = isByCount ? 'PGs' : 'bytes'
+  /** @type {Map<number, number>} */
   const load = new Map()
-  for (const set of sets) for (const osd of set.osds) load.set(osd, (load.get(osd) ?? 0) + (hasData ? set.bytes : 1))
+  for (const set of sets) for (const osd of set.osds) load.set(osd, (load.get(osd) ?? 0) + set.load)
   const perWeight = [...load.values()].reduce((a, b) => a + b, 0) / weight(osds)
-  if (osds.every(osd => Math.abs((load.get(osd.id) ?? 0) / weight([osd]) / perWeight - 1) <= even)) return 'each OSD gets its share'
+  if (osds.every(osd => Math.abs((load.get(osd.id) ?? 0) / weight([osd]) / perWeight - 1) <= even)) {
+    const hasSmall = pgs.some(pg => loadOf(pg) === leastLoad)
+    return `each OSD gets its share of the ${measure}${hasSmall ? '. PGs under 1 MiB count as equal, so the bytes on disk can differ' : ''}`
+  }
 
   // A host that deserves more than one replica of every PG cannot get it, unless a rule allows several on one host.
   const replicas = sets.reduce((n, set) => n + set.osds.length, 0)
@@ -64,11 +80,11 @@ function unevenText({ frame, pgs, home }) {
     return weight(own) / weight(osds) * replicas > (1 + even) * sets.length && sets.every(set => set.osds.filter(id => ids.has(id)).length < 2)
   })
   if (capped) {
-    return `the fill stays uneven, because a host holds at most one replica of each PG, so host ${capped.name} cannot use all of its weight. ` +
+    return `the ${measure} per OSD stay uneven, because a host holds at most one replica of each PG, so host ${capped.name} cannot use all of its weight. ` +
       'The balancer cannot change that; add a host, or OSDs to the smaller hosts'
   }
-  return `the fill is still uneven, because CRUSH places whole PGs by hash, and ${count(Math.round(replicas / osds.length), 'PG')} per OSD ` +
-    `${hasData ? 'of different sizes ' : ''}do not average out. ${remedy(frame)}`
+  return `the ${measure} per OSD are still uneven, because CRUSH places whole PGs by hash, and ${count(Math.round(replicas / osds.length), 'PG')} per OSD ` +
+    `${isByCount ? '' : 'of different sizes '}do not average out. ${remedy(frame)}`
 }
 
 /**

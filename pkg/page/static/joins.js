@@ -24,7 +24,7 @@ export function growthOf(moments) {
   const known = new Set(osdsOf(before).map(osd => osd.id))
   const added = osdsOf(now).map(osd => osd.id).filter(id => !known.has(id))
   const { growth } = before
-  if (known.size === 0 || added.length === 0) return growth && ifUndisturbed(growth, now)
+  if (known.size === 0 || added.length === 0) return growth && !hasFailed(before, now) ? ifUndisturbed(growth, now) : undefined
   if (growth && continues(growth, added, before, now)) {
     const all = [...new Set([...growth.added, ...added])].sort((a, b) => a - b)
     return ifUndisturbed({ ...growth, added: all, time: now.time }, now)
@@ -36,6 +36,16 @@ export function growthOf(moments) {
 
 /** @param {Moment} moment */
 const osdsOf = ({ frame }) => frame.tree?.nodes.filter(node => node.type === 'osd') ?? []
+
+/**
+ * hasFailed reports whether an OSD has gone down. From then on, PGs are unclean because of that, and not the join.
+ * @param {Moment} before
+ * @param {Moment} now
+ */
+function hasFailed(before, now) {
+  const wereUp = new Set(osdsOf(before).filter(osd => osd.status === 'up').map(osd => osd.id))
+  return osdsOf(now).some(osd => wereUp.has(osd.id) && osd.status !== 'up')
+}
 
 /**
  * continues reports whether further OSDs belong to the previous addition, however slowly they have started.

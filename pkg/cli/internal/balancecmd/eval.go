@@ -41,6 +41,7 @@ type evalResult struct {
 	Bytes  uint64        `json:"plan_bytes"`
 
 	obstacles []balance.Obstacle
+	measure   balance.Measure
 }
 
 type groupGain struct {
@@ -52,7 +53,7 @@ type groupGain struct {
 func evaluate(s *snapshot, plan *balance.Plan) *evalResult {
 	r := &evalResult{
 		source: s.source(), Groups: []groupGain{}, OSDs: plan.Before.OSDs, Moves: len(plan.Moves), Bytes: plan.Bytes,
-		obstacles: plan.Obstacles,
+		obstacles: plan.Obstacles, measure: plan.Before.Measure,
 	}
 	// usable returns the fraction of a group's capacity that is in use when its fullest OSD is full.
 	usable := func(fullest balance.Deviation) float64 { return 1 / (1 + float64(fullest)/float64(osdmap.Whole)) }
@@ -91,6 +92,8 @@ func (r *evalResult) WriteText(w *bufio.Writer) {
 	w.WriteString("\n")
 	if !r.BytesKnown {
 		w.WriteString("the sizes of PGs are unknown, so PGs are counted (see --pg-dump, --bytes)\n")
+	} else if r.measure != balance.ByBytes {
+		fmt.Fprintln(w, floorNote(r.measure))
 	}
 	moves := render.Plural(r.Moves, "move")
 	switch {
@@ -104,4 +107,9 @@ func (r *evalResult) WriteText(w *bufio.Writer) {
 	if len(r.obstacles) > 0 {
 		fmt.Fprintln(w, render.OneLine(r.obstacles[0].Reason))
 	}
+}
+
+// floorNote explains deviations that differ from those of the bytes.
+func floorNote(m balance.Measure) string {
+	return fmt.Sprintf("there are PGs under 1 MiB, so the OSDs are compared %s", m)
 }

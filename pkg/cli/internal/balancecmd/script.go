@@ -81,6 +81,9 @@ func (r *planResult) writeGain(comment func(string, ...any)) {
 			render.Plural(r.plan.Replicas, "replica"))
 		return
 	}
+	if m := r.plan.Before.Measure; m != balance.ByBytes && !r.ceph {
+		comment("%s", floorNote(m))
+	}
 	comment("%s with %s to move; the least possible for this result is %s", render.Plural(r.plan.Replicas, "replica"),
 		render.Size(r.plan.Bytes), render.Size(r.plan.Least))
 }
