@@ -25,9 +25,8 @@ func (s *scrubber) resumeCarried() {
 
 // dropCarriedScrub is called when another OSD becomes the primary.
 func (pg *PG) dropCarriedScrub() {
-	if kind := pg.carriedScrub; kind != nil {
-		pg.host.logWarn("pg dropped a requested scrub, because its primary has changed; request it again",
-			"deep", kind.deep, "repair", kind.repair)
+	if pg.carriedScrub != nil {
+		pg.host.logWarn("pg dropped a requested scrub, because its primary has changed; request it again")
 		pg.carriedScrub = nil
 	}
 }

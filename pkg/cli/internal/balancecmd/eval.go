@@ -111,5 +111,5 @@ func (r *evalResult) WriteText(w *bufio.Writer) {
 
 // floorNote explains deviations that differ from those of the bytes.
 func floorNote(m balance.Measure) string {
-	return fmt.Sprintf("there are PGs under 1 MiB, so the OSDs are compared %s", m)
+	return fmt.Sprintf("because of small PGs, the OSDs are compared %s", m)
 }
