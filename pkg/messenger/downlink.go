@@ -50,13 +50,15 @@ func (w *writer) noteSpeed(isWritten bool) {
 		return
 	}
 	took, arrived := time.Since(w.timed.began), 0
-	if isWritten && w.timed.bytes >= leastProof {
+	isLate := took >= 2*w.m.minBlocked()
+	staysFast := !isLate && speed(w.speed.Load()) == fastSpeed // so the system call in delivered would change nothing
+	if isWritten && w.timed.bytes >= leastProof && !staysFast {
 		arrived = w.timed.bytes - int(w.written-min(w.written, w.delivered()))
 	}
 	switch {
 	case arrived >= leastProof && float64(arrived) >= leastFastRate*took.Seconds():
 		w.speed.Store(uint32(fastSpeed))
-	case took >= 2*w.m.minBlocked():
+	case isLate:
 		w.speed.Store(uint32(slowSpeed))
 	}
 	if isWritten {
