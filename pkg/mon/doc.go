@@ -25,7 +25,7 @@
 //
 // A request is executed at most once: its reply is stored in the log entry, so any leader can return the same reply to
 // a retry (14.2). Rejections and query results are sent only after a Barrier. A deposed leader cannot complete a
-// barrier, so it cannot send a stale reply (14.3).
+// barrier, so it cannot send a stale reply, except to a watcher that allows one (14.3).
 //
 // # Soft state
 //
@@ -89,7 +89,8 @@
 //	identity.go, admit.go, ticket.go, login.go  authentication and authorization; tickets and logins
 //	trust.go, poolkey.go                        which tokens a rule admits; keys that encrypt a gateway's secrets
 //	caps_usable.go                              whether caps name commands that exist
-//	audit.go, audit_handover.go, refusals.go, record.go            the audit log and its hash chain
+//	audit.go, refusals.go, record.go            the audit log and its hash chain
+//	audit_handover.go                           saving its counts before the leader changes
 //	outdated.go                                 detecting a rolled-back state
 //	rebuild.go, recover.go, confirm.go          disaster recovery, and its confirmation by the OSDs
 //	recover_keys.go                             the keys that a recovery is missing
