@@ -27,6 +27,7 @@ func TestPollsWriteNothing(t *testing.T) {
 		}
 		c := newCollector(Config{Connect: func(context.Context) (*client.Client, error) { return admin, nil }}, nil)
 		c.ask(t.Context(), true) // the first session with an OSD needs tickets
+		time.Sleep(time.Second)  // the OSD requests its own in the background
 		before := entries()
 		for range 5 {
 			if state, _ := c.ask(t.Context(), true); state.Err != nil {
