@@ -25,6 +25,11 @@ func startGrowing(t *testing.T, count int, host string) *withHistory {
 // expect runs a command, checks its exit code, and returns the last group of a pattern that its output must match.
 func (c *withHistory) expect(t *testing.T, line string, want int, pattern string) string {
 	t.Helper()
+	return expectOf(t, c, line, want, pattern)
+}
+
+func expectOf(t *testing.T, c app.Commander, line string, want int, pattern string) string {
+	t.Helper()
 	var out bytes.Buffer
 	connect := func(context.Context, *app.App) (app.Commander, error) { return c, nil }
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -89,5 +94,31 @@ func TestUndoDrain(t *testing.T) {
 		c.expect(t, "zeph osd out h7", cmdline.ExitDone, "")
 		c.expect(t, c.expect(t, "zeph host wait h7", cmdline.ExitFailed, "to mark it in: (.*)"), cmdline.ExitDone, "")
 		c.expect(t, "zeph host wait h7", cmdline.ExitDone, "h7 has joined with 2 OSDs")
+	})
+}
+
+// peeringBalancer is a cluster that seems clean, while its balancer keeps waiting for the PGs of its last round.
+type peeringBalancer struct {
+	*withHistory
+	until time.Time
+}
+
+func (c peeringBalancer) MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, string, error) {
+	if name == "balancer status" && time.Now().Before(c.until) {
+		return []byte(`{"active":true,"state":"waiting","blocked":true}`), "", nil
+	}
+	return c.withHistory.MonCommand(ctx, name, args)
+}
+
+func TestHostWaitOutlastsPeering(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		c := startGrowing(t, 2, "h7")
+		c.expect(t, "zeph host wait h7", cmdline.ExitDone, "")
+		until := time.Now().Add(10 * time.Second)
+		expectOf(t, peeringBalancer{c, until}, "zeph host wait h7", cmdline.ExitDone, "")
+		if time.Now().Before(until) {
+			t.Error("the command returned before the balancer had finished")
+		}
 	})
 }

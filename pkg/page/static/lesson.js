@@ -81,7 +81,7 @@ function explanation(page, { paragraphs, look, menu }) {
     menu && h('button', { key: 'play', class: 'go', onclick: () => page.togglePlaying() }, page.playing ? 'Pause' : 'Play'),
     ...rest,
     look.length > 0 && notes(look),
-    hasBars && h('p', { class: 'definition' }, 'The thick bar on an OSD compares its data with its fair share, ' +
+    hasBars && h('p', { class: 'definition' }, 'The thick bar on an OSD compares its PGs with its fair share, ' +
       'which is the mark in the middle. Placement is pseudo-random, so some difference is normal.'),
   ]
 }
