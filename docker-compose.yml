@@ -50,6 +50,8 @@ x-osd: &osd
 
 x-env: &env
   ZEPH_MESSENGER: ${ZEPH_MESSENGER:-zmq}
+  ZEPH_SEND_BUFFER: ${ZEPH_SEND_BUFFER:-auto}
+  ZEPH_RECEIVE_BUFFER: ${ZEPH_RECEIVE_BUFFER:-auto}
 
 x-osd-env: &osd-env
   <<: *env

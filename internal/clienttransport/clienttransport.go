@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 
+	"zeph/internal/sockbuf"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/zmq"
 )
@@ -21,7 +22,13 @@ func Check(name string) error {
 }
 
 // New returns the named transport. Without a name, it returns the one that Variable names, or else the default.
+// Buffer sizes that s leaves unset also come from the environment.
 func New(name string, s zmq.Settings) (messenger.Transport, error) {
+	sizes, err := sockbuf.Resolve("", "")
+	if err != nil {
+		return nil, err
+	}
+	s = sizes.Fill(s)
 	if name == "" {
 		name = os.Getenv(Variable)
 	}
@@ -32,4 +39,10 @@ func New(name string, s zmq.Settings) (messenger.Transport, error) {
 		return zmq.NewZMQ4(s), nil
 	}
 	return nil, fmt.Errorf("$%s: %w", Variable, Check(name))
+}
+
+// Warnings returns a sentence for each buffer size in the environment that the kernel caps.
+func Warnings() []string {
+	sizes, _ := sockbuf.Resolve("", "") // New reports a bad value
+	return sizes.Warnings()
 }

@@ -91,7 +91,8 @@ internal/socks       io    messenger                                         -
 internal/hostaddr    io    -                                                 -
 pkg/messenger/zmq    io    internal/socks,internal/hostaddr                  zmq4,unix
 pkg/messenger/inproc io    messenger                                         -
-internal/clienttransport    io  messenger/zmq                                -
+internal/sockbuf            io  messenger/zmq,units                          -
+internal/clienttransport    io  internal/sockbuf                             -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
 pkg/messenger/messengertest/script io wire,internal/script                   -
 internal/bubble      io    -                                                 -

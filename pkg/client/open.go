@@ -32,7 +32,8 @@ type OpenOptions struct {
 	KeyFile string // optional file with just the client's key; overrides the key in the keyring
 
 	// Config holds all other settings. Its Name field may include the "client." prefix. Open defaults Config.Cluster to
-	// the contents of the cluster file, and Config.Transport to ZeroMQ, with the back end that $ZEPH_MESSENGER names.
+	// the contents of the cluster file, and Config.Transport to ZeroMQ, with the back end that $ZEPH_MESSENGER names
+	// and the sizes in $ZEPH_SEND_BUFFER and $ZEPH_RECEIVE_BUFFER.
 	Config
 }
 
@@ -72,6 +73,11 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 		var err error
 		if o.Transport, err = newTransport(); err != nil {
 			return nil, err
+		}
+		if o.Logger != nil {
+			for _, text := range clienttransport.Warnings() {
+				o.Logger.Warn(text)
+			}
 		}
 	}
 	c, err := Connect(ctx, o.Config)

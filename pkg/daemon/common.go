@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"zeph/internal/cutgate"
+	"zeph/internal/sockbuf"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/backend"
 	"zeph/pkg/messenger/zmq"
@@ -35,6 +36,9 @@ type Common struct {
 	LogFormat string
 	StopWait  time.Duration // maximum time to delay shutdown while the cluster still needs the daemon
 	CopyID    string        // UUID that isolates a cloned cluster from its original; empty if not a clone
+
+	// Sizes of the sockets' buffers: auto, kernel, or a size such as 4M. If empty, they come from the environment.
+	SendBuffer, ReceiveBuffer string
 
 	profileTime time.Duration // length of the CPU profile that SIGUSR1 starts; 0: the signal is ignored
 
@@ -56,6 +60,8 @@ func (c *Common) Flags(f *pflag.FlagSet) {
 	f.StringVar(&c.Config, "config", "", "a YAML `file` with settings; the keys are the names of the flags")
 	f.StringArrayVar(&c.Listen, "listen", nil, "`name=endpoint` to listen on, such as control=tcp://10.0.0.1:7100 or control=fd://3; may be repeated")
 	f.StringVar(&c.Messenger, "messenger", backend.Default, "`transport` for all messages: zmq, or zmq4 to have the library zmq4 read and write them")
+	f.StringVar(&c.SendBuffer, sockbuf.Send.Flag, "", sockbuf.Send.Usage())
+	f.StringVar(&c.ReceiveBuffer, sockbuf.Receive.Flag, "", sockbuf.Receive.Usage())
 	f.StringVar(&c.LogLevel, "log-level", "info", "lowest `level` to log: debug, info, warn, error")
 	f.StringVar(&c.LogFormat, "log-format", "text", "`format` of the log: text, json")
 	f.DurationVar(&c.StopWait, "stop-wait", 0, "maximum `time` to keep running after SIGTERM while the cluster still needs this daemon")
@@ -87,6 +93,9 @@ func (c *Common) Complete(names []string) error {
 	}
 	if _, err := backend.Named(c.Messenger, zmq.Settings{}); err != nil {
 		errs = append(errs, fmt.Errorf("--messenger: %w", err))
+	}
+	if _, err := sockbuf.Resolve(c.SendBuffer, c.ReceiveBuffer); err != nil {
+		errs = append(errs, err)
 	}
 	if err := new(slog.Level).UnmarshalText([]byte(c.LogLevel)); err != nil {
 		errs = append(errs, fmt.Errorf("--log-level %q: expected debug, info, warn or error", c.LogLevel))
@@ -208,11 +217,23 @@ func (c *Common) ReadCluster() (*world.Cluster, error) {
 // Transport returns the configured transport. In a lab (a local test cluster), the transport also enforces injected
 // network partitions.
 func (c *Common) Transport() (messenger.Transport, error) {
-	t, err := backend.Named(c.Messenger, zmq.Settings{})
+	sizes, err := sockbuf.Resolve(c.SendBuffer, c.ReceiveBuffer)
+	if err != nil {
+		return nil, err
+	}
+	t, err := backend.Named(c.Messenger, sizes.Fill(zmq.Settings{}))
 	if file := os.Getenv(cutgate.Env); err == nil && file != "" {
 		t = cutgate.Wrap(t, file)
 	}
 	return t, err
+}
+
+// WarnOfBuffers logs a warning for each buffer size that the kernel caps. A daemon calls it once.
+func (c *Common) WarnOfBuffers(log *slog.Logger) {
+	sizes, _ := sockbuf.Resolve(c.SendBuffer, c.ReceiveBuffer) // already validated by Complete
+	for _, text := range sizes.Warnings() {
+		log.Warn(text)
+	}
 }
 
 // Logger returns a logger that writes to w at the configured level and in the configured format.

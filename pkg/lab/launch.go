@@ -15,6 +15,7 @@ import (
 
 	"zeph/internal/clienttransport"
 	"zeph/internal/diskspace"
+	"zeph/internal/sockbuf"
 	"zeph/pkg/durable"
 )
 
@@ -34,10 +35,17 @@ func (l *Lab) flags(s *state, d *Daemon) []string {
 
 // environ returns the environment that all of the lab's processes start with.
 func (s *state) environ() []string {
-	if s.Messenger == "" {
-		return os.Environ()
+	env := os.Environ()
+	for name, value := range map[string]string{
+		clienttransport.Variable: s.Messenger,
+		sockbuf.Send.Variable:    s.SendBuffer,
+		sockbuf.Receive.Variable: s.ReceiveBuffer,
+	} {
+		if value != "" {
+			env = append(env, name+"="+value)
+		}
 	}
-	return append(os.Environ(), clienttransport.Variable+"="+s.Messenger)
+	return env
 }
 
 // mkfs creates the daemon's data directory.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/internal/clienttransport"
+	"zeph/internal/sockbuf"
 )
 
 // Options describes the cluster that Up creates. Zero values select the defaults.
@@ -24,6 +25,9 @@ type Options struct {
 	Location func(id int) string
 
 	Messenger string // transport of the daemons, the web UI and the S3 gateway: zmq (the default) or zmq4
+	// Sizes of those processes' socket buffers: auto, kernel, or a size such as 4M. By default, they come from the
+	// environment.
+	SendBuffer, ReceiveBuffer string
 
 	Capacity uint64 // bytes per OSD; default: a share of the free space in Dir
 
@@ -118,7 +122,8 @@ func (o *Options) validate() error {
 	if o.Messenger != "" {
 		errs = append(errs, clienttransport.Check(o.Messenger))
 	}
-	return errors.Join(errs...)
+	_, err := sockbuf.Resolve(o.SendBuffer, o.ReceiveBuffer)
+	return errors.Join(append(errs, err)...)
 }
 
 // location returns an OSD's CRUSH location. By default, OSDs with adjacent ids share a host, and adjacent hosts share a

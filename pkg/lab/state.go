@@ -26,6 +26,10 @@ type state struct {
 
 	Messenger string `json:"messenger,omitempty"` // transport of all the lab's processes; empty for the default
 
+	// Sizes of their socket buffers; empty for the default.
+	SendBuffer    string `json:"send_buffer,omitempty"`
+	ReceiveBuffer string `json:"receive_buffer,omitempty"`
+
 	Capacity uint64 `json:"capacity"` // bytes per OSD
 
 	// identity of the lab's directory; zero if an older release wrote the file

@@ -206,6 +206,7 @@ func (u *startup) create() error {
 	u.isNew = true
 	u.s = &state{Keys: true, Netns: o.Netns, FSID: newUUID(), Host: o.Addr, MonArgs: o.MonArgs, OSDArgs: o.OSDArgs, Bin: o.Bin, Capacity: o.Capacity, Setup: o.initialSetup()}
 	u.s.Messenger = o.Messenger
+	u.s.SendBuffer, u.s.ReceiveBuffer = o.SendBuffer, o.ReceiveBuffer
 	if o.Cuts {
 		u.s.Groups = newGroups()
 	}

@@ -40,8 +40,19 @@ const (
 
 // timedBatch is the size of the batch that is being written, and when that started. It is zero for a small batch.
 type timedBatch struct {
-	bytes int
-	began time.Time
+	bytes     int
+	began     time.Time
+	delivered uint64 // an upper bound on the session's acknowledged bytes at that time
+}
+
+// startTiming starts to time a batch, unless it is small. The caller must hold mu.
+func (w *writer) startTiming(bytes int) {
+	if bytes >= leastTimed {
+		w.timed = timedBatch{bytes: bytes, began: time.Now(), delivered: w.written}
+	}
+	if bytes >= leastProof && speed(w.speed.Load()) != fastSpeed { // a fast peer is spared the system call
+		w.timed.delivered = w.delivered()
+	}
 }
 
 // noteSpeed records what the current batch shows about the peer's speed. The caller must hold mu.
@@ -53,7 +64,8 @@ func (w *writer) noteSpeed(isWritten bool) {
 	isLate := took >= 2*w.m.minBlocked()
 	staysFast := !isLate && speed(w.speed.Load()) == fastSpeed // so the system call in delivered would change nothing
 	if isWritten && w.timed.bytes >= leastProof && !staysFast {
-		arrived = w.timed.bytes - int(w.written-min(w.written, w.delivered()))
+		// Bytes of earlier batches count too, because on a long link all of this one may still be in flight.
+		arrived = int(max(w.delivered(), w.timed.delivered) - w.timed.delivered)
 	}
 	switch {
 	case arrived >= leastProof && float64(arrived) >= leastFastRate*took.Seconds():

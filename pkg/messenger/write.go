@@ -88,9 +88,7 @@ func (w *writer) takeReady() *batch {
 	if w.ready == nil {
 		w.ready = new(batch)
 	}
-	if b.bytes >= leastTimed {
-		w.timed = timedBatch{b.bytes, time.Now()}
-	}
+	w.startTiming(b.bytes)
 	w.item++
 	return b
 }

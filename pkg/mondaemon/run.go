@@ -75,6 +75,7 @@ func (s *settings) run(ctx context.Context, serves func(), stdout, stderr io.Wri
 		fmt.Fprintf(stdout, "ready mon.%s\n", s.name)
 		serves()
 	})
+	s.WarnOfBuffers(s.Logger(stderr).With("mon", s.name))
 	serve := func() error { return s.serve(ctx, ready, stderr) }
 	for {
 		err := s.Supervise(ctx, s.Logger(stderr).With("mon", s.name), serve, consensus.ErrDisk)

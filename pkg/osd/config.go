@@ -50,6 +50,7 @@ type Config struct {
 	Settings Settings // used until the monitors send their settings
 
 	Started []ShownSetting // the process's startup settings, shown to operators
+	Sockets *Sockets       // the buffers of the process's connections, shown to operators; may be nil
 
 	// LogBytes is the memory, in bytes, that the PGs share for their logs and request results; 0 means no limit.
 	LogBytes uint64

@@ -33,6 +33,21 @@ type Numbers struct {
 
 	// Bytes that recovery and backfill have copied since startup, for the PGs of which this OSD was the primary.
 	Recovered uint64 `json:"recovered_bytes,omitzero"`
+
+	Sockets *Sockets `json:"sockets,omitempty"` // nil if the OSD is simulated, or runs an older release
+}
+
+// Sockets describes the kernel's buffers for each of an OSD's connections.
+type Sockets struct {
+	Send    SocketBuffer `json:"send_buffer"`
+	Receive SocketBuffer `json:"receive_buffer"`
+}
+
+// SocketBuffer holds the sizes of one buffer.
+type SocketBuffer struct {
+	Requested int `json:"requested_bytes"` // 0 unless the operator has set a size
+	Near      int `json:"near_bytes"`      // in effect for peers within a round trip of 1 ms; 0 if autotuned
+	Distant   int `json:"distant_bytes"`   // in effect for other peers; 0 if autotuned
 }
 
 // StoreNumbers describes the store's write activity. An in-memory store only sets the first two fields.
@@ -70,5 +85,6 @@ func (c *Core) numbers() Numbers {
 		}
 	}
 	n.Peers, n.Recovered = c.beats.states(), c.pgs.recovered()
+	n.Sockets = c.cfg.Sockets
 	return n
 }

@@ -103,6 +103,7 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) (err error
 	}
 	id := osdmap.OSDID(s.id)
 	log := s.Logger(stderr).With("osd", int32(id))
+	s.WarnOfBuffers(log)
 	for _, text := range s.overridden {
 		log.Warn(text)
 	}
@@ -246,6 +247,7 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 	cfg.Moved, cfg.VolumeID = st.Moved(), st.VolumeID()
 	cfg.ARM64 = runtime.GOARCH == "arm64"
 	cfg.Buffer = buffers.Get
+	cfg.Sockets = s.sockets()
 	for _, n := range st.Orphans() {
 		cfg.Orphans = append(cfg.Orphans, wire.Orphans(n))
 	}

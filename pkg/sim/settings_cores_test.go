@@ -24,7 +24,8 @@ var differences = []struct{ fields, reason string }{
 	{"objecter.FSID objecter.Seed objecter.Mons", "the client's identity"},
 	{"osd.Location osd.Weight osd.ZeroWeight osd.Class", "the scenario or its map places the OSDs"},
 	{"osd.Moved osd.Orphans osd.VolumeID osd.ARM64", "facts about the store and its machine"},
-	{"mon.Software mon.Deployment osd.Software osd.Host osd.Started", "they describe a process to its operator"},
+	{"mon.Software mon.Deployment osd.Software osd.Host osd.Started osd.Sockets",
+		"they describe a process to its operator"},
 
 	{"mon.TunePlacement", "as in a lab, PGs are placed alike on every target, and the balancer runs only on request"},
 	{"mon.FindsStrays", "simulated monitors share one log, so their maps cannot diverge"},

@@ -6,12 +6,14 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"zeph/internal/clienttransport"
+	"zeph/internal/sockbuf"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
 	"zeph/pkg/view"
@@ -63,6 +65,9 @@ func (a *App) AddFlags(root *cobra.Command) {
 	a.isGiven = root.PersistentFlags().Changed
 	root.PersistentFlags().BoolVar(&a.waitQuota, "wait-quota", false, "if a pool has reached its quota, wait up to --timeout for space instead of failing")
 	root.PersistentFlags().Func("messenger", "`TRANSPORT` for all messages: zmq or zmq4 (default $ZEPH_MESSENGER, then zmq)", selectMessenger)
+	for _, o := range []sockbuf.Option{sockbuf.Send, sockbuf.Receive} {
+		root.PersistentFlags().Func(o.Flag, o.Usage(), o.Export)
+	}
 }
 
 // selectMessenger sets the transport in the environment, so that it also applies to the daemons that a command starts.
@@ -72,6 +77,18 @@ func selectMessenger(name string) error {
 	}
 	return os.Setenv(clienttransport.Variable, name)
 }
+
+// WarnOfBuffers prints a warning for each buffer size that the kernel caps, unless it has done so before.
+func (a *App) WarnOfBuffers() {
+	for _, text := range clienttransport.Warnings() {
+		if _, isRepeated := bufferWarnings.LoadOrStore(text, true); !isRepeated {
+			a.Warn("%s", text)
+		}
+	}
+}
+
+// bufferWarnings holds the warnings that have been printed. Like the sizes, they belong to the process.
+var bufferWarnings sync.Map
 
 // Warn prints a warning to stderr.
 func (a *App) Warn(format string, args ...any) {

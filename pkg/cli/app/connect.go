@@ -38,6 +38,7 @@ func OpenClient(ctx context.Context, a *App) (*client.Client, error) {
 	if _, err := os.Lstat("zeph.yaml"); err == nil && cmp.Or(a.Cluster, client.SelectedClusterFile()) == "" {
 		a.Warn("./zeph.yaml is empty, so this command uses the running lab; to silence this, remove the file")
 	}
+	a.WarnOfBuffers()
 	c, err := client.Open(ctx, func(o *client.OpenOptions) { *o = a.Options() })
 	if err == nil && c.Cluster().Keys.Inline != nil {
 		a.warnIfExposed(cmp.Or(a.Cluster, client.SelectedClusterFile(), client.InstalledClusterFile))

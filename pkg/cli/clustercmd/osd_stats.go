@@ -36,6 +36,9 @@ func showOSDStats(w *bufio.Writer, n *osd.Numbers) {
 	fmt.Fprintf(w, "disk   %s of %s used, %s found corruption\n", render.Size(n.Used), render.Size(n.Size),
 		render.Plural(int(n.Damaged), "read"))
 	showPeers(w, n.Peers)
+	if n.Sockets != nil {
+		fmt.Fprintf(w, "net    send buffer %s; receive buffer %s\n", bufferText(n.Sockets.Send), bufferText(n.Sockets.Receive))
+	}
 	s := n.Store
 	if s.Batches == 0 { // older releases do not send these statistics
 		return
@@ -51,6 +54,20 @@ func showOSDStats(w *bufio.Writer, n *osd.Numbers) {
 	}
 	fmt.Fprintf(w, "index  %s, %s; %s in the journal\n", render.Plural(int(s.Checkpoints), "checkpoint"), running,
 		render.Size(s.JournalBytes))
+}
+
+// bufferText describes the size of a socket buffer that is in effect.
+func bufferText(b osd.SocketBuffer) string {
+	size := render.Size(uint64(b.Near))
+	switch {
+	case b.Near == 0:
+		return "autotuned"
+	case b.Distant == 0:
+		return size + " for near peers, autotuned for distant ones"
+	case b.Near < b.Requested:
+		return size + ", capped by the kernel from " + render.Size(uint64(b.Requested))
+	}
+	return size
 }
 
 // showPeers prints the OSD's heartbeat peers that are unhealthy or whose clocks drift.

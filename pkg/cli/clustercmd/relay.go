@@ -27,6 +27,7 @@ const relayAddressVariable = "ZEPH_RELAY_ADDRESS"
 func relayCommand(a *app.App) *cobra.Command {
 	var listen string
 	cfg := relay.Config{Connect: func(ctx context.Context) (*client.Client, error) {
+		a.WarnOfBuffers()
 		return client.Open(ctx, func(o *client.OpenOptions) {
 			*o = a.Options()
 			o.OnWaiting = nil // the relay is always waiting for the next map

@@ -185,6 +185,7 @@ func chaosRun(ctx context.Context, a *app.App, p chaos.Plan, verbose bool) error
 		a.OnInterrupt("removing the run's cluster", "leaves it running until you run: zeph chaos clean")
 	}
 	p.Progress = func(format string, args ...any) { fmt.Fprintf(a.Stderr, format+"\n", args...) }
+	a.WarnOfBuffers()
 	report, err := chaos.Run(ctx, p)
 	switch {
 	case err != nil && p.Target == chaos.RunningTarget:

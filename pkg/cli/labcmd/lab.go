@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/shell"
+	"zeph/internal/sockbuf"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -189,6 +190,10 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
 		warnIfShadowed(a, opts.Dir)
+		buffers, _ := sockbuf.Resolve(opts.SendBuffer, opts.ReceiveBuffer) // already validated by Check
+		for _, text := range buffers.Warnings() {
+			a.Warn("%s", text)
+		}
 		opts.Note = flagsOfNewLab(cmd)
 		if !cmd.Flags().Changed("messenger") {
 			opts.Messenger = "" // keeps lab.json readable for releases without this flag
@@ -222,6 +227,8 @@ otherwise ~/.local/state/zeph/lab.`
 	f.BoolVar(&opts.NoPool, "no-pool", false, "do not create a pool")
 	f.StringVar(&auth, "auth", "none", "authentication `MODE`: cephx requires keys from clients and daemons; none does not")
 	f.StringVar(&opts.Messenger, "messenger", "zmq", "`TRANSPORT` for all messages: zmq, or zmq4 to have the library zmq4 read and write them")
+	f.StringVar(&opts.SendBuffer, sockbuf.Send.Flag, "", sockbuf.Send.Usage())
+	f.StringVar(&opts.ReceiveBuffer, sockbuf.Receive.Flag, "", sockbuf.Receive.Usage())
 	f.BoolVar(&opts.Cuts, "cuts", false, "enforce partitions with a packet filter, which allows all flags of zeph lab osd cut; requires root and iptables")
 	f.BoolVar(&noPage, flagNoPage, false, "do not start the web UI (zeph serve)")
 	f.StringVar(&opts.PageAt, flagPageListen, "", "`ADDRESS` of the web UI, such as 0.0.0.0:9283; it is read-only if other machines can reach it (default a port on 127.0.0.1)")

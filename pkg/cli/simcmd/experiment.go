@@ -154,6 +154,8 @@ func (f *experimentFlags) run(a *app.App, cmd *cobra.Command, name string) error
 	}
 	if f.target == scenario.Sim {
 		warnOfMessenger(a, cmd)
+	} else {
+		a.WarnOfBuffers()
 	}
 	dir, err := plan.Open(f.out)
 	if err != nil {
@@ -181,8 +183,8 @@ func (f *experimentFlags) mergeShards(a *app.App, cmd *cobra.Command, dirs []str
 	if f.maps.given() {
 		return cmdline.Usagef(cmd, "a map does not apply to --merge, which runs nothing")
 	}
-	if cmd.Flags().Changed("messenger") {
-		a.Warn("--merge ignores --messenger, because it runs nothing")
+	for _, name := range transportFlags(cmd) {
+		a.Warn("--merge ignores --%s, because it runs nothing", name)
 	}
 	dir, err := experiment.Merge(f.out, dirs)
 	if err != nil {

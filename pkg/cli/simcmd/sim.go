@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/policyproc"
+	"zeph/internal/sockbuf"
 	"zeph/internal/tracefile"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
@@ -84,9 +85,15 @@ func (f *simFlags) add(a *app.App, cmd *cobra.Command) {
 
 // warnOfMessenger tells a user who has chosen a transport that a simulation has none.
 func warnOfMessenger(a *app.App, cmd *cobra.Command) {
-	if cmd.Flags().Changed("messenger") {
-		a.Warn("the simulator ignores --messenger; to compare transports, use zeph experiment --target lab")
+	for _, name := range transportFlags(cmd) {
+		a.Warn("the simulator ignores --%s; to compare transports, use zeph experiment --target lab", name)
 	}
+}
+
+// transportFlags returns the given flags that configure real connections.
+func transportFlags(cmd *cobra.Command) []string {
+	all := []string{"messenger", sockbuf.Send.Flag, sockbuf.Receive.Flag}
+	return slices.DeleteFunc(all, func(name string) bool { return !cmd.Flags().Changed(name) })
 }
 
 // simOptions validates the flags and converts them to run options.

@@ -23,7 +23,8 @@ type conn struct {
 	handshakeCalled atomic.Bool // Handshake may be called only once
 	reader          reader
 	writer          writer
-	mayGrow         bool          // the send buffer still has its default size; used only by the writing goroutine
+	sendBuffer      int           // see Settings.SendBuffer
+	mayGrow         bool          // the send buffer has the default size for a near peer; used only by the writer
 	unacknowledged  time.Duration // see Settings.Unacknowledged
 
 	closing  sync.Once
@@ -32,7 +33,7 @@ type conn struct {
 
 // newConn returns a conn that owns nc. On error, it closes nc.
 func newConn(nc net.Conn, p messenger.Pattern, s Settings) (*conn, error) {
-	c := &conn{net: nc, pattern: p, mayGrow: s.SendBuffer == defaultSendBuffer, unacknowledged: s.Unacknowledged}
+	c := &conn{net: nc, pattern: p, sendBuffer: s.SendBuffer, unacknowledged: s.Unacknowledged}
 	err := s.tune(nc)
 	if err == nil {
 		err = errors.Join(c.reader.init(nc), c.writer.init(nc))
@@ -59,6 +60,7 @@ func (c *conn) open(deadline time.Time) (*zmq4.Conn, *guard, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("zmq: handshake with %s: %w", c.Remote(), err)
 	}
+	c.fitSendBuffer(c.isDistant()) // by now, the kernel has timed a few round trips
 	return library, g, nil
 }
 

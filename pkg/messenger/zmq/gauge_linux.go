@@ -41,16 +41,12 @@ func (c *conn) Unacknowledged() (bytes int, lost bool) {
 const nearMicros = 1000
 
 // IsNear reports whether the peer seems to be on this machine or on a wired LAN.
-func (c *conn) IsNear() (isNear bool) {
-	tcp, ok := c.net.(*net.TCPConn)
-	if !ok {
-		return true
-	}
-	if raw, err := tcp.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { // an error means that the connection was closed
-			info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-			isNear = err == nil && info.Min_rtt < nearMicros
-		})
-	}
+func (c *conn) IsNear() bool {
+	_, isTCP := c.net.(*net.TCPConn)
+	isNear := !isTCP
+	onTCPSocket(c.net, func(fd int) {
+		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+		isNear = err == nil && info.Min_rtt < nearMicros
+	})
 	return isNear
 }

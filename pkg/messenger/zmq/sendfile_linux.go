@@ -24,9 +24,9 @@ func (c *conn) SendFile(bufs [][]byte, file io.ReaderAt, off int64, n int, wait 
 	if err != nil {
 		return 0, err
 	}
-	if sock, ok := c.net.(interface{ SetWriteBuffer(int) error }); ok && c.mayGrow && n > defaultSendBuffer {
+	if c.mayGrow && n > NearSendBuffer {
 		c.mayGrow = false
-		_ = sock.SetWriteBuffer(fileSendBuffer) // only affects speed
+		c.setSendBuffer(fileSendBuffer)
 	}
 	t := transfer{front: &c.writer.batch, bufs: bufs, off: off, n: n}
 	closed := source.Control(func(from uintptr) {

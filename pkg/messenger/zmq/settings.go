@@ -31,12 +31,14 @@ type Settings struct {
 	// default, because the messenger coalesces small messages itself.
 	Nagle bool
 
-	// SendBuffer is the size of the socket's send buffer in bytes. The default is 256 KiB, and Linux doubles the
-	// requested size. The buffer limits the bytes in flight per round trip, and thus the throughput. On low-latency
-	// links, large messages transfer a third faster with the default than with the kernel's autotuning, which grows the
-	// buffer until the data no longer fits in the CPU caches (see BenchmarkBuffers). On high-latency links, autotuning
-	// (KernelSize) is faster. A connection that sends large parts of files raises the default to 2 MiB, because their
-	// bytes do not pass through the CPU caches.
+	// SendBuffer is the size of the socket's send buffer in bytes, or KernelSize. Linux caps the size at
+	// net.core.wmem_max, and then doubles it. The buffer limits the bytes in flight per round trip, and thus the
+	// throughput.
+	//
+	// By default, Linux autotunes the buffer if the round trip takes 1 ms or more. Nearer peers, and all peers on other
+	// systems, get 256 KiB. That makes large messages a third faster on low-latency links, where autotuning grows the
+	// buffer until the data no longer fits in the CPU caches (see BenchmarkBuffers). If such a connection sends large
+	// parts of files, it gets 2 MiB, because their bytes do not pass through those caches.
 	SendBuffer int
 
 	// ReceiveBuffer is the size of the socket's receive buffer in bytes. The default is KernelSize (autotuning),
@@ -52,7 +54,8 @@ type Settings struct {
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
-const defaultSendBuffer = 256 << 10
+// NearSendBuffer is the default size in bytes of the send buffer for a near peer; see Settings.SendBuffer.
+const NearSendBuffer = 256 << 10
 
 // KernelSize, used as a buffer size, lets the kernel autotune the buffer.
 const KernelSize = -1
@@ -85,13 +88,13 @@ const (
 	mostDial      = time.Hour
 )
 
-// withDefaults returns the settings with each zero field replaced by its default.
+// withDefaults returns the settings with each zero field replaced by its default, except for SendBuffer, whose default
+// depends on the peer.
 func (s Settings) withDefaults() Settings {
 	s.KeepaliveIdle = cmp.Or(s.KeepaliveIdle, 10*time.Second)
 	s.KeepaliveInterval = cmp.Or(s.KeepaliveInterval, 5*time.Second)
 	s.KeepaliveCount = cmp.Or(s.KeepaliveCount, 3)
 	s.Unacknowledged = cmp.Or(s.Unacknowledged, wire.StallTimeout)
-	s.SendBuffer = cmp.Or(s.SendBuffer, defaultSendBuffer)
 	s.ReceiveBuffer = cmp.Or(s.ReceiveBuffer, KernelSize)
 	s.DialTimeout = cmp.Or(s.DialTimeout, 4*time.Second)
 	return s

@@ -26,9 +26,31 @@ func (s Settings) tune(nc net.Conn) error {
 	}
 	if ok && s.ReceiveBuffer > 0 {
 		errs = append(errs, buffered.SetReadBuffer(s.ReceiveBuffer))
+		widenWindow(nc)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("socket options: %w", err)
 	}
 	return nil
+}
+
+// fitSendBuffer adapts the send buffer to the distance of the peer, unless the settings have chosen its size.
+func (c *conn) fitSendBuffer(isDistant bool) {
+	switch {
+	case c.sendBuffer != 0:
+		c.limitUnsent()
+	case isDistant:
+		c.autotuneFrom(NearSendBuffer)
+		c.limitUnsent()
+	default:
+		c.setSendBuffer(NearSendBuffer)
+		c.mayGrow = true
+	}
+}
+
+// setSendBuffer fixes the size of the send buffer, which turns off autotuning.
+func (c *conn) setSendBuffer(bytes int) {
+	if sock, ok := c.net.(interface{ SetWriteBuffer(int) error }); ok {
+		_ = sock.SetWriteBuffer(bytes) // only affects speed
+	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"zeph/gateway/s3/api"
 	"zeph/internal/shell"
+	"zeph/internal/sockbuf"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
 )
@@ -105,6 +106,13 @@ func (s *settings) run(cmd *cobra.Command) error {
 	}
 	for _, name := range unknownVariables(cmd.Flags(), os.Environ()) {
 		log.Warn("this environment variable has no effect; zeph-s3 run --help lists the settings", "name", name)
+	}
+	buffers, err := sockbuf.Resolve("", "")
+	if err != nil {
+		return daemon.Usage(err)
+	}
+	for _, text := range buffers.Warnings() {
+		log.Warn(text)
 	}
 	serves := daemon.ReportStart()
 	daemon.AddHeapHeadroom()

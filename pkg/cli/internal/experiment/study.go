@@ -12,6 +12,7 @@ import (
 
 	"zeph/internal/clienttransport"
 	"zeph/internal/policyproc"
+	"zeph/internal/sockbuf"
 	"zeph/pkg/messenger"
 	"zeph/pkg/scenario"
 )
@@ -57,7 +58,7 @@ const revision = 2
 // labVariables are the environment variables that a lab's daemons inherit, and that change their speed or behavior.
 var labVariables = []string{
 	"GOGC", "GOMAXPROCS", "GOMEMLIMIT", "ZEPH_CONFIG", "ZEPH_FAIL", "ZEPH_LOG_LEVEL", "ZEPH_WALL_SKEW",
-	messenger.WireLogVariable,
+	messenger.WireLogVariable, sockbuf.Send.Variable, sockbuf.Receive.Variable,
 }
 
 // addEnvironment records what a lab inherits from this process, which includes --messenger.
@@ -70,6 +71,9 @@ func (s *Study) addEnvironment() error {
 			return fmt.Errorf("$%s: %w", clienttransport.Variable, err)
 		}
 		s.Messenger = name
+	}
+	if _, err := sockbuf.Resolve("", ""); err != nil {
+		return err
 	}
 	for _, name := range labVariables {
 		if value := os.Getenv(name); value != "" {

@@ -20,6 +20,7 @@ func TestIdentity(t *testing.T) {
 		rejection              string
 	}{
 		{"another messenger", scenario.Lab, "ZEPH_MESSENGER=zmq4", nil, "it has --messenger zmq"},
+		{"another buffer", scenario.Lab, "ZEPH_SEND_BUFFER=1M", nil, "ZEPH_SEND_BUFFER"},
 		{"the default messenger", scenario.Lab, "ZEPH_MESSENGER=zmq", nil, ""},
 		{"an unused messenger", scenario.Sim, "ZEPH_MESSENGER=zmq4", nil, ""},
 		{"a memory limit", scenario.Lab, "GOMEMLIMIT=123MiB", nil, "GOMEMLIMIT=123MiB"},
