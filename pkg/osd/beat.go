@@ -39,6 +39,7 @@ type peer struct {
 	gid wire.GID
 
 	next      time.Duration // when the next ping is due
+	pinged    time.Duration // when the last ping was sent
 	out       int           // number of pings in flight
 	heard     time.Duration // time of the peer's last reply, or when this OSD started pinging it
 	answered  bool          // the peer has replied at least once
@@ -74,11 +75,23 @@ type fault struct {
 }
 
 const (
-	maxPings = 8 // maximum number of unanswered pings to one peer
-	// fullEvery is the number of heartbeat intervals between pings that are padded to a full-size packet. Until a peer
+	maxPings = 8 // maximum number of unanswered pings to one peer; see mayPing
+	// fullEvery is the number of probe intervals between pings that are padded to a full-size packet. Until a peer
 	// has answered its first padded ping, every ping to it is padded.
 	fullEvery = 4
 )
+
+// probeInterval returns the unit of every heartbeat timer except the time between plain pings. It does not shrink with
+// that time, because pinging more often does not make a healthy peer reply sooner (protocol 15.14).
+func (e *env) probeInterval() time.Duration {
+	if e.cfg.LegacyProbes {
+		return e.set.HeartbeatInterval
+	}
+	return max(e.set.HeartbeatInterval, defaultHeartbeatInterval)
+}
+
+// pingsOften reports whether pings are more frequent than the probe interval.
+func (h *heartbeats) pingsOften() bool { return h.set.HeartbeatInterval < h.probeInterval() }
 
 // rise rebuilds the peer list after the OSD is marked up.
 func (h *heartbeats) rise() {
@@ -126,7 +139,7 @@ func (h *heartbeats) peerDue(p *peer) time.Duration {
 		return 0
 	}
 	grace := h.grace(p)
-	due := min(p.next, p.heard+grace, p.progress+grace+h.set.HeartbeatInterval)
+	due := min(p.next, p.heard+grace, p.progress+grace+h.probeInterval())
 	for _, class := range watched {
 		w := &p.paths[class]
 		if w.since != 0 {
@@ -166,16 +179,27 @@ func (h *heartbeats) awoken(slept time.Duration) {
 	}
 }
 
+// mayPing reports whether another ping may be in flight. Frequent pings can reach maxPings within one round trip. They
+// then continue at the probe interval, because a pause would look like the peer's silence.
+func (h *heartbeats) mayPing(p *peer) bool {
+	if p.out < maxPings {
+		return true
+	}
+	isLastChance := p.next-p.pinged > h.probeInterval()
+	return h.pingsOften() && isLastChance && p.out < 2*maxPings
+}
+
 func (h *heartbeats) ping(p *peer) {
-	every := h.set.HeartbeatInterval
-	p.next = h.nextDue(every)
+	p.next = h.nextDue(h.set.HeartbeatInterval)
 	to, ok := h.dest(p.id)
-	if !ok || p.out >= maxPings {
+	if !ok || !h.mayPing(p) {
 		return
 	}
 	to.GID = p.gid
 	p.out++
-	sent := h.now.Mono
+	sent, every := h.now.Mono, h.probeInterval()
+	pause := sent - p.pinged
+	p.pinged = sent
 	full := p.full == 0 || sent-p.full > fullEvery*every-every/2
 	ping := &wire.Ping{Sent: uint64(sent / time.Microsecond)}
 	h.call(core.Send{To: to, Class: wire.Heartbeat, Type: wire.TypePing, Body: ping, Reserved: true, Full: full}, 2*h.set.HeartbeatGrace,
@@ -188,18 +212,18 @@ func (h *heartbeats) ping(p *peer) {
 			if full {
 				p.full = max(h.now.Mono, 1)
 			}
-			h.pong(p, sent, pong)
+			h.pong(p, sent, pause, pong)
 			h.fetch.noteEpoch(a.Epoch, &to)
 		})
 }
 
 // pong handles the reply to a ping. A daemon replies to pings even if its event loop or disk hangs, so the reply also
-// reports how long ago each of them last made progress.
-func (h *heartbeats) pong(p *peer, sent time.Duration, pong *wire.Pong) {
+// reports how long ago each of them last made progress. pause is the time between this ping and the one before it.
+func (h *heartbeats) pong(p *peer, sent, pause time.Duration, pong *wire.Pong) {
 	rtt := h.now.Mono - sent
 	p.last = rtt
 	if p.answered {
-		rtt = p.rtt + (rtt-p.rtt)/8
+		rtt = p.rtt + h.weighted((rtt-p.rtt)/8, pause)
 	}
 	if h.now.Mono-p.heard > h.set.HeartbeatGrace {
 		p.restartPaths(h.now.Mono)
@@ -213,6 +237,16 @@ func (h *heartbeats) pong(p *peer, sent time.Duration, pong *wire.Pong) {
 	h.checkPeer(p)
 	h.askReach(p)
 	h.onAnswer()
+}
+
+// weighted scales a change to the average round-trip time by the time that its ping stands for. That average extends
+// the grace period, so frequent pings must not make it forget a slow spell sooner.
+func (h *heartbeats) weighted(change, pause time.Duration) time.Duration {
+	if !h.pingsOften() {
+		return change
+	}
+	percent := min(100, 100*pause/h.probeInterval())
+	return change * percent / 100
 }
 
 // unreachable handles a failed connection. If connections to two of the peer's ports are refused, the daemon must have
@@ -293,7 +327,7 @@ func (h *heartbeats) faultOf(p *peer) fault {
 		return fault{reason: wire.Refused, since: p.heard}
 	case h.now.Mono-p.heard > grace:
 		return fault{reason: wire.Silent, since: p.heard}
-	case p.stuck > grace, h.now.Mono-p.progress > grace+h.set.HeartbeatInterval:
+	case p.stuck > grace, h.now.Mono-p.progress > grace+h.probeInterval():
 		return fault{reason: wire.NoProgress, since: p.progress}
 	}
 	if class, since := h.blocked(p, grace); since != 0 {

@@ -63,6 +63,10 @@ type Config struct {
 	// Buffer returns n bytes with undefined contents, which the OSD releases with core.Recycle. It may be nil.
 	Buffer func(n int) []byte
 
+	// LegacyProbes lets a short heartbeat interval also shorten the timers of protocol 15.14. It exists so that the
+	// simulator's generated runs keep their traces.
+	LegacyProbes bool
+
 	Rare core.Rare // records which rare code paths a simulation has covered; may be nil
 
 	// Atlas caches decoded osdmaps and their PG mappings, and may be shared by OSDs on the same goroutine. If it is

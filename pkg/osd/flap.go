@@ -59,7 +59,7 @@ func (f *falls) maxWait() time.Duration { return unreachedWait << min(len(f.at)-
 // reportWait logs why the OSD is waiting to boot again, and sends the reason to the monitors.
 func (l *lifecycle) reportWait(why string) {
 	f := &l.falls
-	if l.now.Mono-f.last() < l.set.HeartbeatInterval {
+	if l.now.Mono-f.last() < l.probeInterval() {
 		return // the replies to the first pings may still be in flight
 	}
 	if f.why == "" {

@@ -22,8 +22,8 @@ type path struct {
 
 const (
 	pathUsed  = 10 * time.Second // a class counts as in use for this long after the last message
-	pathEvery = 4                // heartbeat intervals between pings on a working path
-	pathRest  = 8                // heartbeat intervals between control-class pings when no other class is in use
+	pathEvery = 4                // probe intervals between pings on a working path
+	pathRest  = 8                // probe intervals between control-class pings when no other class is in use
 	maxUnread = 10 * time.Second // how long a peer may leave messages unread because of low memory or a slow disk
 )
 
@@ -64,7 +64,7 @@ func (h *heartbeats) tryPath(p *peer, class wire.Class) {
 	if !ok {
 		return
 	}
-	w, sent, every := &p.paths[class], h.now.Mono, h.set.HeartbeatInterval
+	w, sent, every := &p.paths[class], h.now.Mono, h.probeInterval()
 	to.GID = p.gid
 	w.busy, w.next = true, h.nextDue(every*h.pathPause(p))
 	ping := &wire.Ping{Sent: uint64(sent / time.Microsecond)}
@@ -81,7 +81,7 @@ func (h *heartbeats) tryPath(p *peer, class wire.Class) {
 	})
 }
 
-// pathPause returns the number of heartbeat intervals until the next ping on one of a peer's paths.
+// pathPause returns the number of probe intervals until the next ping on one of a peer's paths.
 func (h *heartbeats) pathPause(p *peer) time.Duration {
 	for _, class := range watched {
 		if class != wire.Control && h.inUse(&p.paths[class], class) {

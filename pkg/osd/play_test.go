@@ -50,6 +50,8 @@ type play struct {
 	paths  map[string]string       // like pings, but keyed by OSD and class, such as "osd.1 data"
 	misses map[osdmap.OSDID]bool   // OSDs that cannot reach the ports of osd.0
 
+	roundTrips map[osdmap.OSDID]time.Duration // of the OSDs that reply to pings late
+
 	hasKey  bool                 // the OSD has a key
 	tickets map[string]*core.Who // by sender
 	auth    wire.AuthNews        // auth updates included in beacon replies

@@ -2,6 +2,7 @@ package osd
 
 import (
 	"fmt"
+	"time"
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
@@ -36,6 +37,10 @@ func (p *play) call(e core.Call) {
 		id, _ := osdOf(e.To.Entity)
 		if how := p.paths[id.String()+" "+e.Class.String()]; how != "" && p.pings[id] == "" {
 			p.after(e, map[string]error{"lost": core.ErrTimeout, "unread": core.ErrStill, "busy": core.ErrBusy, "old": wire.WrongClass.Errorf("ping")}[how])
+			return
+		}
+		if trip := p.roundTrips[id]; trip > 0 {
+			p.pongAfter(e, trip)
 			return
 		}
 		switch p.pings[id] {
@@ -123,6 +128,15 @@ func (p *play) refuse(e core.Call, id osdmap.OSDID) {
 		return
 	}
 	p.after(e, core.ErrTimeout)
+}
+
+// pongAfter replies to a ping after a round trip, unless the ping times out first.
+func (p *play) pongAfter(e core.Call, trip time.Duration) {
+	if trip > e.Timeout {
+		p.after(e, core.ErrStill)
+		return
+	}
+	p.timers = append(p.timers, timer{p.now + trip, core.Answered{Token: e.Token, From: e.To.Peer, Body: &wire.Pong{}}})
 }
 
 // after schedules a call to fail with err when its timeout expires.

@@ -35,7 +35,7 @@ func (h *heartbeats) askReach(p *peer) {
 		return
 	}
 	to.GID = p.gid
-	p.asked, p.askAgain = true, h.now.Mono+2*h.set.HeartbeatInterval
+	p.asked, p.askAgain = true, h.now.Mono+2*h.probeInterval()
 	ask := core.Send{To: to, Class: wire.Control, Type: wire.TypeReach, Body: &wire.Reach{Addrs: h.cfg.Addrs}, Reserved: true}
 	h.call(ask, 2*h.set.HeartbeatGrace, func(a core.Answered) {
 		p.asked = false

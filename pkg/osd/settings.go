@@ -77,9 +77,11 @@ const (
 	fixedRecoveryOps   = 500
 )
 
+const defaultHeartbeatInterval = 500 * time.Millisecond
+
 // filled returns the settings with each zero field replaced by its default.
 func (s Settings) filled() Settings {
-	s.HeartbeatInterval = cmp.Or(s.HeartbeatInterval, 500*time.Millisecond)
+	s.HeartbeatInterval = cmp.Or(s.HeartbeatInterval, defaultHeartbeatInterval)
 	s.HeartbeatGrace = cmp.Or(s.HeartbeatGrace, 2*time.Second)
 	s.BeaconInterval = cmp.Or(s.BeaconInterval, time.Second)
 	s.SlowOp = cmp.Or(s.SlowOp, 30*time.Second)

@@ -32,6 +32,16 @@ type Status struct {
 
 	// BackupAge is the time since zeph backup create last wrote a complete generation; nil if there is no record of one.
 	BackupAge *int64 `json:"backup_age_seconds,omitempty"`
+
+	Flapping []Flapping `json:"flapping,omitempty"`
+}
+
+// Flapping is an OSD that the current monitor leader has marked down at least three times in the last ten minutes.
+// Graceful shutdowns and commands do not count.
+type Flapping struct {
+	OSD     osdmap.OSDID `json:"osd"`
+	Downs   int          `json:"downs"`
+	Seconds int64        `json:"seconds"` // since the first of them
 }
 
 // Mons is the state of the monitors.

@@ -36,9 +36,9 @@ func RunStatus(a *app.App) func(*cobra.Command, []string) error {
 		if err := app.UnmarshalAnswer(raw, &now); err != nil {
 			return nil, err
 		}
-		var notes []string
+		notes := flappingNotes(now.Flapping)
 		if now.Known && now.Data.Pools > 0 {
-			notes = sharedHostNotes(ctx, c, now.Epoch)
+			notes = append(notes, sharedHostNotes(ctx, c, now.Epoch)...)
 		}
 		show := func(w *bufio.Writer) {
 			showStatus(w, &now, labDaemons(a, len(now.OSDs.Down)+len(now.Mons.Missing)+len(now.Health.Checks) > 0))
@@ -49,6 +49,25 @@ func RunStatus(a *app.App) func(*cobra.Command, []string) error {
 		return app.Answer{Raw: withNotes(raw, notes), Show: show}, nil
 	}
 	return func(cmd *cobra.Command, _ []string) error { return a.PrintFromCluster(cmd, query) }
+}
+
+// flappingNotes points out the OSDs that keep being marked down, since they look healthy in between.
+func flappingNotes(all []status.Flapping) []string {
+	if len(all) == 0 {
+		return nil
+	}
+	worst := slices.MaxFunc(all, func(a, b status.Flapping) int { return a.Downs - b.Downs })
+	text := fmt.Sprintf("%v was marked down %d times in the last %s", worst.OSD, worst.Downs, units.SecondsText(worst.Seconds))
+	var others []osdmap.OSDID
+	for _, f := range all {
+		if f != worst {
+			others = append(others, f.OSD)
+		}
+	}
+	if len(others) > 0 {
+		text += " (also flapping: " + status.OSDNames(others) + ")"
+	}
+	return []string{text + "; check its network and load, or raise osd_heartbeat_grace; for the reasons: zeph log"}
 }
 
 // withNotes adds the key "notes" to the monitors' status. It edits the JSON text, which keeps the order of the keys,

@@ -246,6 +246,17 @@ var checkCases = []struct {
 	}},
 	{"slow pings", func(c *cluster) { c.Beacons[0].Hears = []wire.Heard{{OSD: 1, RTT: 500_000, Last: 700_000}} },
 		[]string{"WARN OSD_SLOW_PING_TIME_BACK 1: pings between OSDs take up to 500 ms"}, []string{"round trip from osd.0 to osd.1: 500 ms on average, most recently 700 ms"}},
+	{"pings outlast the lease", slowOSD(8*time.Second, 900_000),
+		[]string{"WARN OSD_SLOW_PING_TIME_BACK 2: pings between OSDs take up to 900 ms, to and from osd.2 (host h2), which blocks reads"},
+		[]string{"zeph pool set data read_lease_interval 1.8s", "zeph osd out 2"}},
+	{"a longer lease needs a longer grace", slowOSD(2*time.Second, 900_000),
+		[]string{"WARN OSD_SLOW_PING_TIME_BACK 2: pings between OSDs take up to 900 ms, to and from osd.2 (host h2), which blocks reads"},
+		[]string{"zeph config set osd osd_heartbeat_grace 4.5s"}},
+	{name: "pings fit the lease again", setup: slowOSD(8*time.Second, 599_000)},
+	{name: "slow pings that no lease depends on", setup: func(c *cluster) {
+		c.Settings.Grace = 8 * time.Second
+		c.Beacons[0].Hears = []wire.Heard{{OSD: 3, RTT: 900_000, Last: 900_000}}
+	}},
 	{name: "pings just fast enough", setup: func(c *cluster) { c.Beacons[0].Hears = []wire.Heard{{OSD: 1, RTT: 499_999}} }},
 	{"client cut off", cutOff(3000, 0),
 		[]string{"WARN OSD_UNREACHABLE 1: clients cannot reach osd.2"}, []string{"at h2:6800: no connection from 1 client for 3.0 s", "nc -vz h2 6800"}},
@@ -589,5 +600,14 @@ func reportSilence(c *cluster, age wire.Millis, seconds int) {
 	c.Follows["b"].Hears = []wire.HeardMon{{Name: "c", Age: age}}
 	for range seconds {
 		c.Pass(time.Second)
+	}
+}
+
+// slowOSD makes the round trips of both primaries to osd.2 take 900 ms on average.
+func slowOSD(grace time.Duration, lastMicros uint32) func(*cluster) {
+	return func(c *cluster) {
+		c.Settings.Grace = grace
+		slow := []wire.Heard{{OSD: 2, RTT: 900_000, Last: lastMicros}}
+		c.Beacons[0].Hears, c.Beacons[1].Hears = slow, slow
 	}
 }

@@ -15,6 +15,7 @@
 //	mon_stray.go             monitors whose state comes from another log
 //	clock.go, scrub.go       clocks that are off; overdue scrubs
 //	heartbeat.go, cutoff.go  network checks, between OSDs and from clients
+//	slowping.go              slow round trips, and the read leases that they break
 //	noout.go                 OSDs and buckets with their own noout flag
 //	gateway.go               the clocks of S3 gateways
 //	disk.go, full.go         disk and quota checks

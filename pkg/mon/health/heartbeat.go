@@ -65,39 +65,6 @@ func unresponsivePeers(list []soft.LostHeartbeat, sortedReporters []osdmap.OSDID
 // and monitors pad their pings to full size.
 const fullPackets = "do full-size packets get through (ping -M do -s 1472 HOST)? Is a firewall blocking a port?"
 
-// checkSlowPings finds OSDs that respond to pings slowly.
-func checkSlowPings(v *soft.View) *status.Check {
-	limit, now := v.SlowPingLimit(), v.Now.Mono
-	if limit == 0 {
-		return nil
-	}
-	c := &status.Check{
-		Code: "OSD_SLOW_PING_TIME_BACK", Severity: status.Warn,
-		Why:  "every operation that involves both OSDs takes at least this long; if pings get much slower, OSDs are marked down",
-		Next: []string{"zeph heartbeat matrix", "check the load on these machines: pings queue behind other work", "check the network between them"},
-	}
-	longest := time.Duration(0)
-	var d details
-	for _, id := range v.SortedOSDs() {
-		s := v.OSDs[id]
-		for i := range s.Heartbeats {
-			h := &s.Heartbeats[i]
-			rtt := time.Duration(h.RTT) * time.Microsecond
-			if !s.Up || !v.IsUp(h.OSD, h.GID) || rtt < limit || now-h.ReportedAt > 2*soft.ContactLifetime {
-				continue
-			}
-			longest = max(longest, rtt)
-			d.add("round trip from %v to %v: %d ms on average, most recently %d ms", id, h.OSD, h.RTT/1000, h.Last/1000)
-		}
-	}
-	if d.all == 0 {
-		return nil
-	}
-	c.Summary = fmt.Sprintf("pings between OSDs take up to %d ms", longest/time.Millisecond)
-	c.Detail = d.list()
-	return c
-}
-
 // describeLost returns human-readable descriptions of lost heartbeats. Even a one-way partition is soon reported by
 // both OSDs, because a ping and its reply travel in opposite directions. So if only one OSD reports a loss, its peer is
 // hung or refusing connections.

@@ -20,7 +20,7 @@ func Status(v *soft.View, h status.Health, auth string) *status.Status {
 		Flags: status.List(m.Flags().String()), Auth: auth,
 		Health: h, Mons: v.MonCounts(), OSDs: v.OSDCounts(), Data: v.Data(), PGs: v.PGCounts(),
 		IO: v.ClientIO(), Moving: v.Moving(), Recovery: v.RecoveryRate(), Waiting: v.Unreported(),
-		Resizing: v.Resizes(), Deployment: v.Self.Deployment,
+		Resizing: v.Resizes(), Deployment: v.Self.Deployment, Flapping: v.Flapping(),
 	}
 	s.Known = len(s.Waiting) == 0
 	return s

@@ -7,6 +7,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
@@ -30,6 +31,8 @@ type OSD struct {
 	BootWaitsAt time.Duration   // when the OSD last reported BootWaits
 	Reason      wire.Reason     // reason in the failure reports; 0 if the OSD shut down or was marked down manually
 	Flaps       []time.Duration // times at which it came up after being wrongly marked down
+
+	downs []time.Duration // times at which it was marked down for any failure; see View.Flapping
 
 	witness  bool          // see NoteWitness
 	epoch    osdmap.Epoch  // epoch in its last beacon; 0 if unknown
@@ -105,6 +108,9 @@ func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
 		s.Flaps = slices.DeleteFunc(s.Flaps, func(at time.Duration) bool { return now.After(at + flapWindow) })
 		s.Flaps = append(s.Flaps, now.Mono)
 	}
+	if s.Up && !o.Up && s.Reason != 0 {
+		s.downs = append(s.recentDowns(now.Mono), now.Mono)
+	}
 	if o.Up {
 		s.WhyDown, s.WhyNotOut, s.Reason, s.BootWaits = "", "", 0, ""
 		s.UpAt, s.BeaconAt, s.Complete, s.Beacon = now.Mono, 0, false, wire.Beacon{}
@@ -155,6 +161,24 @@ func (s *OSD) flapsSince(start time.Duration) int {
 		}
 	}
 	return n
+}
+
+// recentDowns returns the times within flapWindow at which the OSD was marked down.
+func (s *OSD) recentDowns(now time.Duration) []time.Duration {
+	first, _ := slices.BinarySearch(s.downs, now-flapWindow)
+	return s.downs[first:]
+}
+
+// Flapping returns the OSDs that this leader has repeatedly marked down within flapWindow, in ascending order.
+func (v *View) Flapping() (all []status.Flapping) {
+	const leastDowns = 3
+	for _, id := range v.SortedOSDs() {
+		if downs := v.OSDs[id].recentDowns(v.Now.Mono); len(downs) >= leastDowns {
+			seconds := int64((v.Now.Mono-downs[0])/time.Second) + 1
+			all = append(all, status.Flapping{OSD: id, Downs: len(downs), Seconds: seconds})
+		}
+	}
+	return all
 }
 
 // Grace returns how long an OSD may be silent before it is marked down. The period grows with the number of recent

@@ -37,6 +37,8 @@ func Notes(s *scenario.Scenario, target string, m *measure.Result) []string {
 	note(hardware && s.Zones > 0, "cluster.zones: links between zones have latency, but no limit on their bandwidth")
 	note(hardware && s.UsesKeys(), "authentication and encryption take no CPU time in the simulator")
 	note(s.Swarm, "swarm: each seed has another cluster and workload, so a mean describes none of them")
+	note(s.Swarm && s.Heartbeat != 0 && s.Heartbeat < defaults.Heartbeat,
+		"swarm: a short osd_heartbeat_interval also shortens the timeouts of pings, unlike in a real cluster")
 	note(sim && s.MinLog != defaults.MinLog && !s.Swarm, "settings.osd_min_pg_log_entries exists only in the simulator")
 	note(len(s.Faults) > 0, "faults: random faults stay within what the pools can survive, so they do not model failure rates; see zeph durability")
 	note(s.End != "" && s.End != scenario.Healed, "end: %s happens after the measurements, so it affects only the verdict", s.End)
