@@ -22,6 +22,7 @@
 //	run.go       Run: the phases of a run, from creating the cluster to the report
 //	running.go   the additional phases of a run on the user's cluster
 //	measure.go   Measure: a run of zeph experiment, with the clients in load.go and the recording in meter.go
+//	detection.go how soon Measure saw crashed OSDs marked down, and how often live ones
 //	policy.go    connects a user's policy to such a run
 //	stalls.go    detects stalls of the machine itself
 //	scrub.go     the last phase, which compares all replicas

@@ -38,13 +38,15 @@ func withoutLoad(s *scenario.Scenario) *scenario.Scenario {
 
 // CheckMeasurable returns an error if Measure would have to ignore any part of a scenario, other than its hardware.
 func CheckMeasurable(s *scenario.Scenario) error {
-	if s.LoadKeys() == nil {
-		return errors.New("a lab measures only requests of a known size: add data or workload.size, or use zeph chaos run")
-	}
+	w := &s.Workload
+	hasDefaultHeal := s.Heal == 0 || (!s.IsExperiment() && s.Heal == scenario.DefaultHeal)
 	keys, skipped := withoutLoad(s).Unsupported(scenario.Lab)
 	keys = append(keys, skipped...)
 	for key, given := range map[string]bool{
-		"faults": len(s.Faults) > 0, "expect": len(s.Expect) > 0, "end": s.End != "" && s.End != scenario.Healed, "heal": s.Heal != 0,
+		"faults": len(s.Faults) > 0, "expect": len(s.Expect) > 0, "end": s.End != "" && s.End != scenario.Healed,
+		"heal": !hasDefaultHeal, "swarm": s.Swarm,
+		"workload.append": w.Append > 0, "workload.cas": w.Swap > 0, "workload.remove": w.Remove > 0,
+		"workload.tenants": w.Tenants > 0, "workload.watchers": w.Watchers > 0, "workload.listers": w.Listers > 0,
 	} {
 		if given {
 			keys = append(keys, key)
@@ -148,6 +150,8 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 		wg.Go(func() { r.watch.Run(running) })
 	}
 	wg.Go(func() { m.follow(running, r.operator, minPause) })
+	var seen incarnations
+	wg.Go(func() { seen.follow(running, r.operator, m.now) })
 	wg.Go(func() { loadErr = l.run(ctx, running, m, sent) })
 	wg.Go(func() { policyErr = r.hostPolicy(running, abort) })
 	stopFaults := r.breaker.Strike(ctx)
@@ -178,6 +182,7 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 		}
 	}
 	result := m.recorder.Finish(m.end)
+	result.Detection = seen.detection(marks, m.end)
 	result.Notes = l.plan.Notes
 	for i, part := range l.plan.Parts() {
 		measured := result.Load

@@ -97,7 +97,8 @@ steps:
 			t.Fatal(err)
 		}
 		means := s.Points[0].Means
-		for _, column := range []string{"recovery_seconds", "degraded_seconds", "read_p50_ms", "write_p99_ms", "ops_per_second"} {
+		for _, column := range []string{"recovery_seconds", "degraded_seconds", "read_p50_ms", "write_p99_ms", "ops_per_second",
+			"live_marked_down", "detection_seconds"} {
 			if means[column].N != 1 {
 				t.Errorf("%s has no %s: %s", target, column, out)
 			}

@@ -20,6 +20,8 @@ type Cut struct {
 	// Queue, if nonzero, is the number of a netfilter queue that receives the packets, which are then not dropped; see
 	// Delay.
 	Queue int `json:"queue,omitempty"`
+	// Loss, if nonzero, is how many of a million packets are lost, at random, instead of all.
+	Loss int `json:"loss,omitempty"`
 
 	// Deprecated: use Daemon.
 	Of string `json:"-"`
@@ -43,6 +45,9 @@ func (c Cut) String() string {
 	if c.Queue > 0 {
 		text = "delayed"
 	}
+	if c.Loss > 0 {
+		text = fmt.Sprintf("loses %g %% of its packets", float64(c.Loss)/1e4)
+	}
 	if c.Large {
 		text = "loses large packets"
 	}
@@ -62,8 +67,8 @@ func (c Cut) String() string {
 }
 
 // Cut creates a partition, which lasts until Heal or Rejoin is called, even across restarts of the daemon. If the lab
-// was created without Options.Cuts or Options.Netns, c must not set Refuse, Large, Port or Queue, and c.From must not
-// include Clients.
+// was created without Options.Cuts or Options.Netns, c must not set Refuse, Large, Port, Queue or Loss, and c.From
+// must not include Clients.
 func (l *Lab) Cut(ctx context.Context, c Cut) error {
 	c = c.upgraded()
 	return l.update(ctx, func(s *state) error {
@@ -133,7 +138,8 @@ func (c Cut) RemoveFrom(cuts []Cut) []Cut {
 	c = c.upgraded()
 	for i, o := range cuts {
 		o = o.upgraded()
-		if c.Daemon == o.Daemon && c.Direction == o.Direction && c.Refuse == o.Refuse && c.Queue == o.Queue && slices.Equal(c.From, o.From) {
+		hasSameEffect := c.Refuse == o.Refuse && c.Queue == o.Queue && c.Loss == o.Loss
+		if c.Daemon == o.Daemon && c.Direction == o.Direction && hasSameEffect && slices.Equal(c.From, o.From) {
 			return slices.Concat(cuts[:i], cuts[i+1:])
 		}
 	}

@@ -167,3 +167,18 @@ func TestThrottle(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A link has one rule for loss, which comes before a delay, because a delayed packet skips the remaining rules.
+func TestLossRules(t *testing.T) {
+	var rules CutRules
+	for _, c := range []Cut{{Queue: 7}, {Loss: 100_000}, {Loss: 250_000}} {
+		rules.Add(c, []string{"-p tcp"})
+	}
+	want := []string{
+		"-p tcp -m statistic --mode random --probability 0.250000 -j NFQUEUE --queue-num 65535",
+		"-p tcp -j NFQUEUE --queue-bypass --queue-num 7",
+	}
+	if got := rules.All(); !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+}

@@ -90,7 +90,11 @@ func (f Filter) Remove() error {
 
 // CutRules collects the packet filter rules for several cuts, grouped by whether they drop packets, refuse connections
 // or queue packets.
-type CutRules struct{ drop, refuse, queue []string }
+type CutRules struct{ drop, refuse, lose, queue []string }
+
+// unreadQueue is the number of a netfilter queue that no process opens, so its packets vanish. DROP would not do for
+// random loss: in the OUTPUT chain it returns an error to TCP, which then knows that the packet was never sent.
+const unreadQueue = 1<<16 - 1
 
 // Add adds the rules for a cut, one for each match expression in packets.
 func (r *CutRules) Add(c Cut, packets []string) {
@@ -99,6 +103,12 @@ func (r *CutRules) Add(c Cut, packets []string) {
 		case c.Queue > 0:
 			// With --queue-bypass, packets pass without delay if no process has the queue open.
 			r.queue = append(r.queue, fmt.Sprint(p, " -j NFQUEUE --queue-bypass --queue-num ", c.Queue))
+		case c.Loss > 0:
+			// Both ends of a link may name its packets, but each packet must get only one chance to be lost.
+			random := p + " -m statistic --mode random"
+			r.lose = slices.DeleteFunc(r.lose, func(rule string) bool { return strings.HasPrefix(rule, random) })
+			share := float64(c.Loss) / 1e6
+			r.lose = append(r.lose, fmt.Sprintf("%s --probability %f -j NFQUEUE --queue-num %d", random, share, unreadQueue))
 		case c.Refuse:
 			r.refuse = append(r.refuse, p+" -j REJECT --reject-with tcp-reset")
 		default:
@@ -110,7 +120,7 @@ func (r *CutRules) Add(c Cut, packets []string) {
 // All returns the rules in evaluation order. DROP rules come before REJECT rules, because a packet that a partition
 // drops silently must not trigger a reset. Queue rules come last, because a packet released from a queue skips the
 // remaining rules.
-func (r *CutRules) All() []string { return slices.Concat(r.drop, r.refuse, r.queue) }
+func (r *CutRules) All() []string { return slices.Concat(r.drop, r.refuse, r.lose, r.queue) }
 
 // removeStaleRules removes rules left behind by labs that have no running daemon.
 func removeStaleRules() error {

@@ -26,7 +26,7 @@ func (l *Lab) gateEnv(s *state, d *Daemon) []string {
 
 // checkGates returns an error if c needs a packet filter, so that the daemons cannot enforce it themselves.
 func (l *Lab) checkGates(s *state, c Cut) error {
-	if c.Refuse || c.Large || c.Port != "" || c.Queue > 0 || slices.Contains(c.From, Clients) {
+	if c.Refuse || c.Large || c.Port != "" || c.Queue > 0 || c.Loss > 0 || slices.Contains(c.From, Clients) {
 		return fmt.Errorf("%s: %w", l.dir, ErrNoCuts)
 	}
 	for _, d := range s.running() {

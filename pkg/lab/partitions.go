@@ -8,12 +8,12 @@ type Partition struct {
 	Cuts []Cut
 }
 
-// Partitions groups cuts that have the same peers (Cut.From), and ignores delays. A daemon that is isolated from all
-// other nodes forms a partition of its own.
+// Partitions groups cuts that have the same peers (Cut.From), and ignores delays and random loss. A daemon that is
+// isolated from all other nodes forms a partition of its own.
 func Partitions(cuts []Cut) []Partition {
 	var all []Partition
 	for _, c := range cuts {
-		if c.Queue > 0 {
+		if c.Queue > 0 || c.Loss > 0 {
 			continue
 		}
 		i := slices.IndexFunc(all, func(p Partition) bool {

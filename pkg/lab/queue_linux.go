@@ -71,7 +71,7 @@ func (q *Queue) open(namespace string) (*Queue, error) {
 	q.due, q.closing, q.done = make(chan packet, maxQueued), make(chan struct{}), make(chan struct{})
 	open := func() (err error) {
 		for range 20 { // retry, since another process may be using the queue number
-			q.Number = 1 + rand.IntN(1<<16-1)
+			q.Number = 1 + rand.IntN(unreadQueue-1)
 			if q.sock, err = openQueue(q.Number, q.rate > 0); !errors.Is(err, syscall.EPERM) {
 				break
 			}

@@ -38,14 +38,16 @@ type Step struct {
 	// Shorthand for `on: zone N`.
 	Zone []string `json:"zone,omitempty" yaml:"zone"`
 
-	// For cut, refuse and delay: the other side. Default `others`. For hold and release: the receivers.
+	// For cut, refuse, delay and drop: the other side. Default `others`. For hold and release: the receivers.
 	From Selectors `json:"from,omitempty" yaml:"from"`
-	// For cut and delay: the affected direction, which is both (the default), out (sent by `on`) or in (received by
-	// `on`).
+	// For cut, delay and drop: the affected direction, which is both (the default), out (sent by `on`) or in
+	// (received by `on`).
 	Way string `json:"way,omitempty" yaml:"way"`
 
 	// For slow: latency added to each commit. For delay: latency added to each message.
 	By time.Duration `json:"by,omitempty" yaml:"by"`
+	// For drop: the share of packets lost in each direction, such as 5 %.
+	Loss *Percent `json:"loss,omitempty" yaml:"loss"`
 	// For fill: how full the disk becomes, such as 97 %. For reweight and weight: a weight, such as 0.5. For
 	// balancer and load: on or off. For change: the edits.
 	To string `json:"to,omitempty" yaml:"to"`
@@ -140,6 +142,14 @@ func (s *Step) Share() Percent {
 	return p
 }
 
+// LostShare returns the share of packets that a `drop` step loses, or 0 for any other step.
+func (s *Step) LostShare() Percent {
+	if s.Loss == nil {
+		return 0
+	}
+	return *s.Loss
+}
+
 // HostOf returns the number of the host on which an `add` step puts the OSD with the given id.
 func (s *Step) HostOf(id int) int {
 	if hosts := s.Selectors(); len(hosts) > 0 {
@@ -156,7 +166,7 @@ func (s *Step) IsFromOthers() bool { return s.From == nil || s.From.Has(Others) 
 
 // String returns a human-readable description of the step.
 func (s *Step) String() string {
-	text, to := s.Do, " to "
+	text, from, to := s.Do, " from ", " to "
 	add := func(word, value string) {
 		if value != "" && value != "0s" && value != "0" {
 			text += word + value
@@ -169,6 +179,9 @@ func (s *Step) String() string {
 		add(" that ", s.That.String())
 	case "balancer", "load":
 		to = " "
+	case "drop":
+		text += " " + s.LostShare().String() + " of the packets of"
+		from = " with "
 	case "flag":
 		add(" ", s.Flag)
 	case "put":
@@ -184,7 +197,7 @@ func (s *Step) String() string {
 		text += " " + units.CountText(s.Count, "osd")
 	}
 	add(" ", s.Selectors().String())
-	add(" from ", s.From.String())
+	add(from, s.From.String())
 	if s.Way != "" && s.Way != "both" {
 		text += ", " + s.Way + " only"
 	}

@@ -238,7 +238,7 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 		{"from", step.From != nil}, {"way", step.Way != ""}, {"by", step.By != 0}, {"to", step.To != ""},
 		{"count", step.Count != 0}, {"power", step.Power}, {"pool", step.Pool != ""}, {"size", step.Size != 0}, {"min_size", step.Min != 0}, {"read_lease_interval", step.Lease != 0},
 		{"object", step.Object != ""}, {"bytes", step.Bytes != 0}, {"k", step.K != 0}, {"failure_domain", step.Domain != ""},
-		{"value", step.Value != ""},
+		{"value", step.Value != ""}, {"loss", step.Loss != nil},
 		{"pg_num", step.PGs != 0}, {"flag", step.Flag != ""}, {"deep", step.Deep}, {"random", step.Random != ""}, {"that", step.That != nil},
 	} {
 		needs := slices.Contains(verb.Needs, k.name)
@@ -360,6 +360,8 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 		s.checkKind(c, path+".random", step.Random)
 	}
 	c.want(slices.Contains([]string{"", "both", "in", "out"}, step.Way), path+".way", "way %q: expected both, in or out", step.Way)
+	loss := step.LostShare()
+	c.want(loss >= 0 && loss < 100_00, path+".loss", "loss %v: expected less than 100 %%; to lose every packet, use cut", loss)
 	switch {
 	case step.To == "":
 	case step.Do == "fill":

@@ -50,6 +50,8 @@ var Verbs = []Verb{
 		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByCommand: true},
 	{Name: "drain", Doc: "the CRUSH weight of OSDs is set to 0; they keep serving until their data has moved",
 		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByCommand: true},
+	{Name: "drop", Doc: "packets between two sides are lost at random, and TCP retransmits them", Undo: "heal",
+		Needs: []string{"on", "loss"}, Takes: []string{"from", "way"}, On: onProcesses, Where: everywhere},
 	{Name: "fill", Doc: "OSD disks are filled to the percentage in `to`", Undo: "make space again",
 		Needs: []string{"on", "to"}, On: onOSDs, Where: everywhere},
 	{Name: "flag", Doc: "a cluster flag is set", Undo: "unset it",

@@ -93,6 +93,8 @@ func (l *link) dial() {
 			l.dialFailed(true)
 		case !w.Reaches(from, to, l.class) || !w.Reaches(to, from, l.class), !to.Up() && to.silent, to.paused:
 			w.After(wire.HelloTimeout, func() { l.dialFailed(false) })
+		case w.rollLoss(from, to) || w.rollLoss(to, from):
+			w.After(synRetransmit, l.dial)
 		case !to.Up():
 			l.dialFailed(true)
 		// A different incarnation of the peer is listening at this address, so the incarnation being dialed must have

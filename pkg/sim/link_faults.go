@@ -16,6 +16,7 @@ type linkFaults struct {
 	delay     time.Duration // added to the latency
 	noCredit  bool          // delayed requests wait at their sender, which withdraws them if they time out
 	slow      *slowLink     // payloads queue for this link; may be nil
+	loss      int           // lost packets per million
 	repeat    int           // duplicated messages per million
 	truncate  int           // truncated messages per million
 }

@@ -111,7 +111,9 @@ func (c *call) timeout() error {
 		if c.session.hasMovedData(c.began) {
 			return core.ErrBusy
 		}
-		return core.ErrStill
+		if !c.session.pipe[dialler].retransmission.looksLost() {
+			return core.ErrStill
+		}
 	}
 	return core.ErrTimeout
 }

@@ -75,7 +75,7 @@ func sumOfLinkFaults(all layers[linkFaults]) (sum linkFaults) {
 			refuse: sum.refuse || f.refuse, queueFull: sum.queueFull || f.queueFull,
 			noCredit: f.noCredit || sum.noCredit,
 			delay:    cmp.Or(f.delay, sum.delay), repeat: cmp.Or(f.repeat, sum.repeat), truncate: cmp.Or(f.truncate, sum.truncate),
-			slow: cmp.Or(f.slow, sum.slow),
+			slow: cmp.Or(f.slow, sum.slow), loss: cmp.Or(f.loss, sum.loss),
 		}
 	}
 	return sum

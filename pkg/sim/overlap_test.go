@@ -21,6 +21,7 @@ func TestFaultsEndOnTheirOwn(t *testing.T) {
 	}{
 		{"cut", func(a, b *Node) { a.w.partition(a, b) }, func(a, b *Node) bool { return link(a, b).cut.Has(wire.Data) }},
 		{"refuse", func(a, b *Node) { a.w.Refuse(a, b) }, func(a, b *Node) bool { return link(a, b).refuse }},
+		{"drop", func(a, b *Node) { a.w.dropPackets(a, b, 10_00) }, func(a, b *Node) bool { return link(a, b).loss > 0 }},
 		{"delay", func(a, b *Node) { a.w.Delay(a, b, time.Second) }, func(a, b *Node) bool { return link(a, b).delay > 0 }},
 		{"shrink", func(a, b *Node) { a.w.Shrink(a, b) }, func(a, b *Node) bool { return link(a, b).shrink }},
 		{"choke", func(a, b *Node) { a.w.Choke(a, b) }, func(a, b *Node) bool { return link(a, b).queueFull }},

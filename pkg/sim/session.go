@@ -43,6 +43,8 @@ type pipe struct {
 
 	crossingUntil time.Duration // when the latest payload will have crossed a slow link
 	isObserved    bool          // a call to noteProgress is scheduled
+
+	retransmission retransmission
 }
 
 // peer returns the identity of the process at the other end from side.
@@ -110,6 +112,9 @@ func (p *pipe) deliver() {
 	}
 	if !to.alive() && !to.n.silent && s.up[p.from] { // the receiver has exited, so its kernel resets the connection
 		s.close(p.from, true)
+		return
+	}
+	if p.losePacket() {
 		return
 	}
 	for len(p.queue) > 0 && p.queue[0].arrives <= w.now {
@@ -365,6 +370,9 @@ func (proc *process) publish(e *core.Publish) {
 	n, w := proc.n, proc.n.w
 	for _, to := range w.nodes {
 		if to == n || !to.spec.Hints || !to.Up() || w.linkFaults[n.index][to.index].loseHints || w.rand.Chance(w.cfg.HintLoss) {
+			continue
+		}
+		if w.rollLoss(n, to) {
 			continue
 		}
 		receiver := to.process

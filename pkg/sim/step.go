@@ -39,6 +39,7 @@ var stepFuncs = map[string]stepFunc{
 	"check":   once((*stepper).check),
 	"cut":     onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Cut(a, b, wire.AllClasses) }),
 	"delay":   onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),
+	"drop":    onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.dropPackets(a, b, s.LostShare()) }),
 	"fill":    (*stepper).fill,
 	"get":     once((*stepper).get),
 	"hang":    faultOnNodes(func(_ *scenario.Step, o *Node) { o.Hang() }),

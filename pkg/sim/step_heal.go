@@ -16,9 +16,12 @@ type partition struct {
 	near, far []*Node // the two sides
 }
 
+// onlyDelays reports whether messages still arrive under a verb's link fault.
+func onlyDelays(verb string) bool { return verb == "delay" || verb == "drop" }
+
 // trackPartition records a step's link faults until they end, and returns a function that ends them.
 func (inj *injector) trackPartition(s *scenario.Step, nodes, near, far []*Node, end func()) func() {
-	p := &partition{side: slices.Sorted(slices.Values(namesOf(nodes))), drops: s.Do != "delay",
+	p := &partition{side: slices.Sorted(slices.Values(namesOf(nodes))), drops: !onlyDelays(s.Do),
 		verb: s.Do, way: s.Way, near: near, far: far}
 	if s.Do == "hold" {
 		p.way, p.drops = "out", len(nodes) > 0 // a workload may have no clients

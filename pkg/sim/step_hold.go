@@ -62,5 +62,5 @@ func selectorsFor(nodes []*Node) string {
 func (p *partition) blocks(from, to *Node) bool {
 	isOut := p.way != "in" && slices.Contains(p.near, from) && slices.Contains(p.far, to)
 	isIn := p.way != "out" && slices.Contains(p.far, from) && slices.Contains(p.near, to)
-	return p.verb != "delay" && (isOut || isIn)
+	return !onlyDelays(p.verb) && (isOut || isIn)
 }

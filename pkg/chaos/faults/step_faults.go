@@ -16,7 +16,8 @@ import (
 func faultsOf(s *scenario.Step, daemons []string) []targets.Fault {
 	var all []targets.Fault
 	for _, name := range daemons {
-		all = append(all, targets.Fault{Verb: s.Do, Daemon: name, By: s.By, Power: s.Power, To: s.Share()})
+		f := targets.Fault{Verb: s.Do, Daemon: name, By: s.By, Power: s.Power, To: s.Share(), Loss: s.LostShare()}
+		all = append(all, f)
 	}
 	return all
 }
@@ -38,8 +39,9 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 	// daemon on the other side of the partition, with the direction reversed.
 	if s.Selectors().Has(scenario.Clients) {
 		way := map[string]string{"in": "out", "out": "in"}[s.Way]
-		for _, name := range sortedSet(l.OtherSide(s, nil)) {
-			all = append(all, targets.Fault{Verb: s.Do, Daemon: name, From: []string{lab.Clients}, Way: way, By: s.By})
+		for _, f := range faultsOf(s, sortedSet(l.OtherSide(s, nil))) {
+			f.From, f.Way = []string{lab.Clients}, way
+			all = append(all, f)
 		}
 	}
 	if len(all) == 0 {
@@ -52,7 +54,8 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 // A nil result means all daemons and clients.
 func otherSide(s *scenario.Step, l *scenario.Layout, daemons []string, name string) []string {
 	clients := s.From.Has(scenario.Clients)
-	if clients && s.IsFromOthers() {
+	// Random loss names each peer, or the packets between two of the daemons would match the rules of both.
+	if clients && s.IsFromOthers() && s.Loss == nil {
 		return nil
 	}
 	from := []string{}

@@ -151,6 +151,7 @@ var stepFuncs = map[string]func(*stepper, context.Context, *scenario.Step, *scen
 	"check":  (*stepper).check,
 	"cut":    (*stepper).breakLinks,
 	"delay":  (*stepper).breakLinks,
+	"drop":   (*stepper).dropPackets,
 	"fill":   (*stepper).breakDaemons,
 	"heal":   (*stepper).heal,
 	"kill":   (*stepper).breakDaemons,
@@ -189,6 +190,13 @@ func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario
 	side := sideOf(s, daemons)
 	st.partitions[side] = append(st.partitions[side], undo)
 	return undo, nil
+}
+
+func (st *stepper) dropPackets(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	if s.LostShare() == 0 { // the baseline of a study; a lab.Cut without a share would lose every packet
+		return nil, nil
+	}
+	return st.breakLinks(ctx, s, l)
 }
 
 func (st *stepper) start(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {

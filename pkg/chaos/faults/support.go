@@ -20,7 +20,11 @@ func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []s
 	}
 	steps, faults := s.Unsupported(like)
 	if len(steps) > 0 {
-		return nil, fmt.Errorf("scenario %s: target %s does not support: %s", s.Name, name, strings.Join(steps, ", "))
+		list := strings.Join(steps, ", ")
+		if s.Map == nil && slices.Equal(steps, s.LoadKeys()) {
+			list += "; leave that out, or use zeph experiment --target lab"
+		}
+		return nil, fmt.Errorf("scenario %s: target %s does not support: %s", s.Name, name, list)
 	}
 	if s.IsIdle() {
 		return nil, fmt.Errorf("scenario %s: a run on %s is checked by its clients: expected a workload above zero", s.Name, name)

@@ -137,7 +137,7 @@ func (t *composeTarget) Can(verb string) error {
 			return err
 		}
 		return checkBridgeFilter()
-	case "delay":
+	case "delay", "drop":
 		return errors.Join(lab.CanDelay(), checkBridgeFilter())
 	case "stick", "slow":
 		return lab.CanHang()

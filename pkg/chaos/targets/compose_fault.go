@@ -34,7 +34,7 @@ func (t *composeTarget) Do(ctx context.Context, f Fault) error {
 		return t.endProcess(ctx, c, "stop", "-t", "10")
 	case "pause":
 		return t.control(ctx, c, "pause")
-	case "cut", "refuse":
+	case "cut", "refuse", "drop":
 		return t.addCut(ctx, f.labCut())
 	case "delay":
 		return t.addDelay(ctx, f)
@@ -73,7 +73,7 @@ func (t *composeTarget) Undo(ctx context.Context, f Fault) error {
 		return t.startContainer(ctx, c)
 	case f.Verb == "pause" && c.state() == Paused:
 		return t.control(ctx, c, "unpause")
-	case f.Verb == "cut" || f.Verb == "refuse":
+	case f.Verb == "cut" || f.Verb == "refuse" || f.Verb == "drop":
 		return t.removeCut(ctx, f.labCut())
 	case f.Verb == "delay":
 		return t.delays.undo(f, func(c lab.Cut) error { return t.removeCut(ctx, c) })

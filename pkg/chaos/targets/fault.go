@@ -13,14 +13,13 @@ import (
 // Fault is a reversible failure that is injected into a daemon. It is written to the run's directory before it is
 // injected, so that it can be undone even if this process is killed.
 type Fault struct {
-	// Verb is one of scenario.Verbs (kill, stop, pause, cut, refuse, delay, slow, stick, fill, rot), or block, choke,
-	// eio, leave, point, repeat, replace, shrink, twin or wall.
+	// Verb is one of scenario.Verbs (kill, stop, pause, cut, refuse, delay, drop, slow, stick, fill, rot), or block,
+	// choke, eio, leave, point, repeat, replace, shrink, twin or wall.
 	Verb   string `json:"verb"`
 	Daemon string `json:"of"` // the daemon's name
-	// From lists the daemons on the other side of a "cut", "refuse", "delay" or "choke" fault. Empty means all daemons
-	// and clients.
+	// From lists the daemons on the other side of a network fault. Empty means all daemons and clients.
 	From []string `json:"from,omitempty"`
-	// Way is the traffic direction that a "cut", "delay" or "choke" fault affects: "out" (what the daemon sends), "in"
+	// Way is the traffic direction that a network fault affects: "out" (what the daemon sends), "in"
 	// (what it receives), or empty for both.
 	Way string `json:"way,omitempty"`
 	// By is the latency that a "slow" fault adds to each commit or a "delay" fault to each message, or the clock offset
@@ -28,7 +27,8 @@ type Fault struct {
 	By time.Duration `json:"by,omitempty"`
 	// for "choke", the total bandwidth of the throttled links in bytes per second
 	Rate int              `json:"rate,omitempty"`
-	To   scenario.Percent `json:"to,omitempty"` // for "fill", the target disk utilization
+	To   scenario.Percent `json:"to,omitempty"`   // for "fill", the target disk utilization
+	Loss scenario.Percent `json:"loss,omitempty"` // for "drop", the share of packets that are lost
 	// Power makes a "kill" fault simulate a power loss, so that connections to the daemon hang instead of being
 	// refused.
 	Power bool `json:"power,omitempty"`
@@ -44,6 +44,9 @@ func (f Fault) String() string {
 	text := f.Verb + " " + f.Daemon
 	if f.Power {
 		text = "cut the power of " + f.Daemon
+	}
+	if f.Verb == "drop" {
+		text = fmt.Sprintf("drop %v of the packets of %s", f.Loss, f.Daemon)
 	}
 	if f.Verb == "block" {
 		text += " at " + f.Text
@@ -67,7 +70,7 @@ func (f Fault) String() string {
 }
 
 // NetworkVerbs lists the fault verbs that also affect clients sharing the daemon's network namespace.
-var NetworkVerbs = []string{"cut", "refuse", "delay", "shrink", "block"}
+var NetworkVerbs = []string{"cut", "refuse", "delay", "drop", "shrink", "block"}
 
 // Notice is an informational message about a fault that was injected successfully. It is returned as an error value.
 type Notice string

@@ -41,7 +41,7 @@ func (t *labTarget) Can(verb string) error {
 		return lab.CanCut("127.0.0.1")
 	case "repeat":
 		return lab.CanRepeat()
-	case "delay", "choke":
+	case "delay", "drop", "choke":
 		return lab.CanDelay()
 	case "stick", "slow", "eio":
 		return lab.CanHang()
@@ -94,7 +94,7 @@ func (t *labTarget) Do(ctx context.Context, f Fault) error {
 		return l.Stop(ctx, f.Daemon)
 	case "pause":
 		return l.Pause(ctx, f.Daemon)
-	case "cut", "refuse", "shrink", "block":
+	case "cut", "refuse", "drop", "shrink", "block":
 		return l.Cut(ctx, f.labCut())
 	case "delay":
 		q, err := l.Delay(ctx, f.labCut(), f.By)
@@ -222,7 +222,7 @@ func (t *labTarget) Undo(ctx context.Context, f Fault) error {
 		return errors.Join(l.RemoveProxy(ctx, f.Daemon), t.closeRepeater(f.Daemon))
 	case f.Verb == "pause" && d.State == lab.Paused:
 		return l.Resume(ctx, f.Daemon)
-	case f.Verb == "cut" || f.Verb == "refuse" || f.Verb == "shrink" || f.Verb == "block":
+	case f.Verb == "cut" || f.Verb == "refuse" || f.Verb == "drop" || f.Verb == "shrink" || f.Verb == "block":
 		return l.Heal(ctx, f.labCut())
 	case f.Verb == "delay" || f.Verb == "choke":
 		return t.delays.undo(f, func(c lab.Cut) error { return l.Heal(ctx, c) })

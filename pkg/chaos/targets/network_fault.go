@@ -12,6 +12,7 @@ import (
 // packets, because otherwise the kernel would refuse connections to the killed process.
 func (f *Fault) labCut() lab.Cut {
 	c := lab.Cut{Daemon: f.Daemon, From: f.From, Direction: lab.Direction(f.Way), Refuse: f.Verb == "refuse", Large: f.Verb == "shrink"}
+	c.Loss = int(f.Loss) * 100
 	if f.Verb == "block" {
 		c.Port = f.Text
 	}

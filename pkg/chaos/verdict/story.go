@@ -31,6 +31,7 @@ const mostDescribed = 3
 var faultWords = map[string]struct{ happened, undo string }{
 	"cut":    {"%[1]s %[2]s partitioned.", "the partition ended"},
 	"delay":  {"Messages of %[1]s were delayed by %[3]v.", "the delay ended"},
+	"drop":   {"%[1]s lost packets at random.", "the loss ended"},
 	"fill":   {"The disk of %[1]s was filled.", "it had space again"},
 	"kill":   {"%[1]s %[2]s killed.", "the restart"},
 	"pause":  {"%[1]s %[2]s paused.", "the pause ended"},

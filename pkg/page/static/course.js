@@ -104,6 +104,7 @@ const further = [
     titles: {
       'host-loss': 'How long does recovery take?',
       'slow-uplink': 'Recovery over a thin uplink',
+      'lossy-heartbeats': 'Heartbeats on a lossy network',
     },
   },
   {

@@ -38,6 +38,7 @@ var hazards = map[string]string{
 	"create":   "leaves a pool behind",
 	"delay":    "needs root, and would block packets after a crash",
 	"drain":    "changes the CRUSH map",
+	"drop":     "needs root, and would keep losing packets after a crash",
 	"eio":      "makes a disk fail",
 	"fill":     "fills a disk",
 	"full":     "fills a disk",

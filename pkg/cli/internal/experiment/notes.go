@@ -49,8 +49,8 @@ func Notes(s *scenario.Scenario, target string, m *measure.Result) []string {
 	note(m.IsRecoveryCut() && takes("kill", "stop", "pause", "cut") && !takes("out") && s.DownOut == defaults.DownOut,
 		"OSDs are marked out after %v, a scenario's default for settings.mon_osd_down_out_interval; a real cluster waits one minute", s.DownOut)
 	note(!sim && (s.Racks > 0 || s.Hosts < s.OSDs), "cluster.hosts and cluster.racks affect only placement, because a lab is one machine")
-	note(!sim && (s.Grace != defaults.Grace || s.Heartbeat != defaults.Heartbeat),
-		"only the simulator measures how fast crashes are detected, and how many live OSDs are marked down")
+	note(!sim && s.LoadKeys() == nil, "without data or workload.size, a lab's clients read and write objects of 4 KiB")
+	note(sim && takes("drop"), "drop: the simulator retransmits lost messages, but loss does not lower its bandwidth")
 	note(m.Detection != nil && m.Detection.Undetected > 0,
 		"an OSD restarted, or the run ended, before its crash was detected, so the time to detect it is a lower bound")
 	note(!sim && s.Hardware != nil, "hardware: a lab measures this machine, whatever the file says")
