@@ -63,6 +63,7 @@ type play struct {
 func newPlay(t *testing.T) *play {
 	p := &play{t: t, atlas: newAtlas(t, 6, 2), store: mem.New(mem.Config{Stepped: true, Size: 1 << 40}), asked: map[int]core.Call{},
 		pings: map[osdmap.OSDID]string{}, paths: map[string]string{}, misses: map[osdmap.OSDID]bool{}, tickets: map[string]*core.Who{}, who: map[core.Request]string{}}
+	p.roundTrips = map[osdmap.OSDID]time.Duration{}
 	return p
 }
 

@@ -43,6 +43,7 @@ import (
 //	                                          gets only small packets
 //	osd N CLASS lost|unread|busy|old|well     pings by CLASS are lost · wait because osd.N does not read ·
 //	                                          wait behind data · are rejected by an old release
+//	osd N takes TIME                          pings to osd.N have this round trip, on every class
 //	osd N reaches|misses                      osd.N reaches the ports of osd.0 when it is asked to probe them ·
 //	                                          does not reach the data port
 //	refused N CLASS TIMES                     osd.N refuses that many connections on CLASS
@@ -146,6 +147,8 @@ func (p *play) do(w []string) {
 	case "osd":
 		id := osdmap.OSDID(p.number(w[1]))
 		switch {
+		case w[2] == "takes":
+			p.roundTrips[id] = p.duration(w[3])
 		case len(w) == 4:
 			p.paths[id.String()+" "+w[2]] = strings.TrimPrefix(w[3], "well")
 		case w[2] == "reaches" || w[2] == "misses":
