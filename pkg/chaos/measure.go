@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,13 +44,18 @@ func CheckMeasurable(s *scenario.Scenario) error {
 	keys, skipped := withoutLoad(s).Unsupported(scenario.Lab)
 	keys = append(keys, skipped...)
 	for key, given := range map[string]bool{
-		"faults": len(s.Faults) > 0, "expect": len(s.Expect) > 0, "end": s.End != "" && s.End != scenario.Healed,
+		"faults": len(s.Faults) > 0, "end": s.End != "" && s.End != scenario.Healed,
 		"heal": !hasDefaultHeal, "swarm": s.Swarm,
 		"workload.append": w.Append > 0, "workload.cas": w.Swap > 0, "workload.remove": w.Remove > 0,
 		"workload.tenants": w.Tenants > 0, "workload.watchers": w.Watchers > 0, "workload.listers": w.Listers > 0,
 	} {
 		if given {
 			keys = append(keys, key)
+		}
+	}
+	for _, claim := range s.Expect {
+		if claim.Kind != scenario.Healthy {
+			keys = append(keys, fmt.Sprintf("expect (%s)", claim.Kind))
 		}
 	}
 	for i := range s.Steps {
@@ -71,7 +77,7 @@ func CheckMeasurable(s *scenario.Scenario) error {
 }
 
 // Measure runs an experiment on a lab, and measures it as the simulator would. s must be parsed from p.Text, with its
-// files read. Unlike Run, Measure keeps no history, and does not wait for the cluster to heal after the last step.
+// files read. Unlike Run, Measure keeps no history, and waits for the cluster to heal only if s expects that.
 // Like Run, it takes all steps, even if that takes longer than s.Seconds.
 func Measure(ctx context.Context, p Plan, s *scenario.Scenario) (_ *Measurement, err error) {
 	if err := CheckMeasurable(s); err != nil {
@@ -163,6 +169,7 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	stopFaults()
 	wg.Wait()
 	daemons, err := r.target.Daemons(ctx)
+	r.checkHealing(ctx)
 	if err = errors.Join(err, loadErr, policyErr, ctx.Err()); err != nil {
 		return nil, err
 	}
@@ -195,6 +202,22 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 		}
 	}
 	return &Measurement{result, problems}, nil
+}
+
+// checkHealing undoes all faults if the scenario has expectations, which CheckMeasurable has limited to "healthy
+// within". If one does not hold, it records a failure.
+func (r *run) checkHealing(ctx context.Context) {
+	if len(r.scenario.Expect) == 0 || ctx.Err() != nil {
+		return
+	}
+	claim := slices.MinFunc(r.scenario.Expect, func(a, b scenario.Claim) int { return cmp.Compare(a.Span, b.Span) })
+	ctx, stop := context.WithTimeout(ctx, claim.Span+extraTime)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer stop()
+	wg.Go(func() { r.watch.Run(ctx) })
+	r.breaker.UndoAll(ctx)
+	r.awaitHealthy(ctx, claim.Span)
 }
 
 // awaitEnd waits for the end of a scenario without a fixed length, whose steps have all been taken; see

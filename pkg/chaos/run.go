@@ -353,20 +353,21 @@ func (r *run) announce(format string, args ...any) {
 
 // heal undoes everything and waits until the cluster is healthy.
 func (r *run) heal(ctx context.Context) error {
-	mending, cancel := context.WithTimeout(ctx, time.Duration(r.scenario.Heal)*time.Second)
+	mending, cancel := context.WithTimeout(ctx, r.healLimit())
 	defer cancel()
 	r.breaker.UndoAll(mending)
 	r.facts.Undone = r.clients.Now()
-	if ok := r.awaitHealthy(ctx); !ok || r.scenario.End != scenario.Lost {
+	if ok := r.awaitHealthy(ctx, r.healLimit()); !ok || r.scenario.End != scenario.Lost {
 		return nil
 	}
 	return r.loseOSD(ctx)
 }
 
+func (r *run) healLimit() time.Duration { return time.Duration(r.scenario.Heal) * time.Second }
+
 // awaitHealthy waits until every PG is active+clean and all OSDs are up.
-func (r *run) awaitHealthy(ctx context.Context) bool {
-	heal := time.Duration(r.scenario.Heal) * time.Second
-	ctx, cancel := cause.WithLimit(ctx, heal)
+func (r *run) awaitHealthy(ctx context.Context, limit time.Duration) bool {
+	ctx, cancel := cause.WithLimit(ctx, limit)
 	defer cancel()
 	for {
 		s, err := r.watch.NextSample(ctx)
@@ -395,7 +396,7 @@ func (r *run) loseOSD(ctx context.Context) error {
 	if err := lab.Sleep(ctx, time.Second); err != nil {
 		return err
 	}
-	if r.awaitHealthy(ctx) {
+	if r.awaitHealthy(ctx, r.healLimit()) {
 		r.facts.Clean = healed
 		r.breaker.PurgeLost(ctx)
 	}

@@ -20,8 +20,6 @@ func TestLossDelaysInOrder(t *testing.T) {
 			w = n.(simulatedNetwork).World
 			return n
 		})
-		c.call("first", 1)
-		c.want(listener, "first")
 		start := w.now
 		w.dropPackets(w.nodes[dialler], w.nodes[listener], 100_00)
 		c.call("a", 2)

@@ -17,3 +17,5 @@ steps:
   - {at: 30s, do: wait}
   - {when: osd.3 up, within: 1m, do: kill, osd: 3, power: true}
 seconds: 40
+expect:
+  - healthy within 60s

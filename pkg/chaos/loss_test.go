@@ -1,0 +1,35 @@
+package chaos
+
+import (
+	"path/filepath"
+	"testing"
+
+	"zeph/internal/testenv"
+	"zeph/pkg/lab"
+)
+
+// Heavy packet loss gets a live OSD marked down on real processes, and the cluster heals once it ends.
+func TestMeasureUnderLoss(t *testing.T) {
+	testenv.Long(t, "starts processes")
+	testenv.Needs(t, lab.CanDelay())
+	text := []byte(`
+cluster: {mons: 1, osds: 3, pg_num: 1}
+steps:
+  - {at: 100ms, do: drop, osd: 1, loss: 90 %}
+  - {when: osd.1 not up, within: 2m, do: wait}
+  - {after: 1s, do: wait}
+seconds: 2
+expect: [healthy within 2m]
+`)
+	s, err := Parse("loss.yaml", text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, err := Measure(t.Context(), Plan{Text: text, Seed: 1, Folder: filepath.Join(t.TempDir(), "run")}, s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if d := m.Measured.Detection; len(m.Problems) > 0 || d.LiveMarkedDown == 0 || d.Crashes != 0 {
+		t.Errorf("%+v, problems %q", d, m.Problems)
+	}
+}
