@@ -10,8 +10,10 @@ import (
 
 // Heavy packet loss gets a live OSD marked down on real processes, and the cluster heals once it ends.
 func TestMeasureUnderLoss(t *testing.T) {
-	testenv.Long(t, "starts processes")
 	testenv.Needs(t, lab.CanDelay())
+	daemonsInPath(t)
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	text := []byte(`
 cluster: {mons: 1, osds: 3, pg_num: 1}
 steps:
