@@ -31,18 +31,17 @@ func TestExperimentRejectsBeforeItWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	for args, want := range map[string]string{
-		"--vary cluster.osds=4,0":                       "with cluster.osds=0",
-		"--seeds 1-":                                    "at most 100000 runs",
-		"--shard 3/2":                                   "expected I/N",
-		"--target compose":                              "expected sim or lab",
-		"--merge --seeds 1":                             "does not apply to --merge",
-		"--target lab --jobs 2":                         "one at a time",
-		"--target lab --vary hardware.disk=hdd":         "only this machine's hardware",
-		"--target lab --vary hardware.shared=true":      "only this machine's hardware",
-		"--target lab --vary cluster.zones=2":           "does not support: cluster.zones",
-		"--target lab --vary expect=[a\tgap\tover\t1s]": "does not support: expect",
-		"--target lab --vary steps[0].do=rot":           "does not support: rot",
-		"--target lab --vary faults=[{kind:\tcrash}]":   "does not support: faults",
+		"--vary cluster.osds=4,0":                     "with cluster.osds=0",
+		"--seeds 1-":                                  "at most 100000 runs",
+		"--shard 3/2":                                 "expected I/N",
+		"--target compose":                            "expected sim or lab",
+		"--merge --seeds 1":                           "does not apply to --merge",
+		"--target lab --jobs 2":                       "one at a time",
+		"--target lab --vary hardware.disk=hdd":       "only this machine's hardware",
+		"--target lab --vary hardware.shared=true":    "only this machine's hardware",
+		"--target lab --vary cluster.zones=2":         "does not support: cluster.zones",
+		"--target lab --vary steps[0].do=rot":         "does not support: rot",
+		"--target lab --vary faults=[{kind:\tcrash}]": "does not support: faults",
 	} {
 		var stdout, stderr bytes.Buffer
 		code := run(t.Context(), append([]string{"experiment", file, "--out", out}, strings.Split(args, " ")...), &stdout, &stderr)

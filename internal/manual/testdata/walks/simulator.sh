@@ -20,6 +20,10 @@ rows 1 own
 block docs/experiment/simulator.md 'zeph sim calibrate'
 for study in predicted real; do grep 4MiB $study/results.csv && fails grep ,failed, $study/results.csv; done
 
+block docs/experiment/simulator.md 'lossy-heartbeats' '--seeds 1-10' '--seeds 1'
+rows 9 grace
+ls grace/figures/detection_seconds.svg grace/figures/live_marked_down.svg
+
 text docs/experiment/simulator.md 'two-hosts-quarrel' >quarrel.yaml
 zeph sim run --seed 1 --scenario quarrel.yaml
 sed -i 's/from: osd.2/from: [osd.2, osd.3]/' quarrel.yaml
