@@ -71,6 +71,7 @@ func (r *request) admitAnonymous() error {
 	if r.bucket == "" || r.signed() {
 		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
+	r.reportTruncation()
 	return middlewares.AuthorizePublicBucketAccess(verdict{r: r}, "s3_"+r.op.name, r.op.action, "", r.region,
 		r.op.body == streamBody)(r)
 }

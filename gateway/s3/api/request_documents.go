@@ -95,6 +95,7 @@ func (r *request) checkBody() error {
 		// Do not require a body here for retention and legal hold requests (summedBody on an object). Their controllers
 		// reject a missing body with MalformedXML, which is the error that S3 returns.
 		required := kind == requiredBody || (kind == summedBody && r.key == "")
+		r.reportTruncation()
 		err = middlewares.VerifyChecksums(kind == streamBody, required, kind == summedBody)(r)
 	}
 	if err != nil || r.op.document == nil || len(r.BodyRaw()) == 0 {

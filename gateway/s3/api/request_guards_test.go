@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -186,4 +187,33 @@ func testMissingLength(w *wire) {
 	w.presign = true
 	w.want("200", "PUT /empty", "")
 	w.want("200", "PUT /empty", "", "Expect: 100-continue")
+}
+
+// testTruncatedBody ends anonymous uploads at each byte of their body. No signature or checksum shows that they are
+// incomplete, so only the framing does.
+func testTruncatedBody(w *wire) {
+	w.policy(allowAll)
+	for _, upload := range []struct{ framing, body string }{
+		{"Transfer-Encoding: chunked", "3\r\nnew\r\n0\r\n\r\n"},
+		{"Transfer-Encoding: chunked", "0\r\n\r\n"},
+		{"Content-Length: 3", "new"},
+		{"Transfer-Encoding: chunked\r\nx-amz-content-sha256: UNSIGNED-PAYLOAD", "3\r\nnew"},
+		{"Transfer-Encoding: chunked\r\nx-amz-content-sha256: STREAMING-UNSIGNED-PAYLOAD-TRAILER\r\n" +
+			"x-amz-decoded-content-length: 3\r\nx-amz-trailer: x-amz-checksum-crc32", "8\r\n3\r\nnew\r\n\r\n"},
+	} {
+		for n := range len(upload.body) {
+			conn, err := w.client.Transport.(*http.Transport).DialContext(w.Context(), "", "")
+			w.must(err)
+			_, err = fmt.Fprintf(conn, "PUT /%s/k HTTP/1.1\r\nHost: %s\r\n%s\r\n\r\n%s",
+				w.bucket, testDomain, upload.framing, upload.body[:n])
+			w.must(err)
+			w.must(conn.(*net.TCPConn).CloseWrite())
+			response, _ := io.ReadAll(conn) // the server may also reset the connection
+			conn.Close()
+			if strings.HasPrefix(string(response), "HTTP/1.1 2") {
+				w.Errorf("%s: the body %q was accepted", upload.framing, upload.body[:n])
+			}
+			w.intact()
+		}
+	}
 }

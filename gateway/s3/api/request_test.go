@@ -69,7 +69,7 @@ func TestRequests(t *testing.T) {
 		"part-attributes": testPartAttributes, "bucket-region": testBucketRegion,
 		"copy-tags": testCopyTags, "detail-headers": testDetailHeaders, "write-only": testWriteOnly,
 		"indirect-reads": testIndirectReads, "enforced-conditions": testEnforcedConditions,
-		"copy-source": testCopySource, "missing-length": testMissingLength,
+		"copy-source": testCopySource, "missing-length": testMissingLength, "truncated-body": testTruncatedBody,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := base
