@@ -120,7 +120,9 @@ func (rec replicatedRecovery) preparePart(tr *transfer, p *wire.PGPush, bulk []b
 	then(bulk)
 }
 
-func (rec replicatedRecovery) batchLimits(q *peer) batchLimits { return rec.pace().batchLimitsFor(q.id) }
+func (rec replicatedRecovery) batchLimits(q *peer) batchLimits {
+	return rec.pace().batchLimitsFor(q.id)
+}
 
 // Only a serving PG can give up unfound objects, so one below min_size has to be backfilled first. Targets of older
 // releases might not record those objects as missing.
