@@ -10,10 +10,10 @@ export DOCKER_BUILDKIT=0 ZEPH_BUILD_TARGET=local COMPOSE_PROFILES=relay
 
 whole() { says 'osd  8 up' zeph status && says 'mon  3 of 3' zeph status; }
 
-# others NAME lists every container but this one, with its state and the time of its last start.
+# others NAME lists every container whose name does not match this pattern, with its state and the time of its last start.
 others() {
 	docker ps -aq | xargs docker inspect -f '{{.Name}} {{.Id}} {{.State.Status}} {{.State.StartedAt}}' |
-		grep -v "^$1 " | sort
+		grep -vE "^($1) " | sort
 }
 
 # advised SERVICE prints the command that health gives for starting the service.
@@ -21,14 +21,17 @@ advised() { zeph health detail | grep -oE "docker compose (up|start) [a-z -]*$1"
 
 # survives SERVICE COMMAND... applies the command to one of the service's containers, and follows the advice.
 survives() {
-	local name untouched
+	local name touched untouched
 	name=$(docker inspect -f '{{.Name}}' "$(docker compose ps -q "$1" | sed -n 1p)")
-	untouched=$(others "$name")
+	touched=$name
+	# A current Compose's "start" also reruns the setup, which keeps the files that it finds. No flag prevents that.
+	test "$1 $version" != 'osd-extra current' || touched+='|/zeph-setup-1'
+	untouched=$(others "$touched")
 	"${@:2}" "${name#/}"
 	await advised "$1"
 	eval "$(advised "$1")"
 	await whole
-	diff <(echo "$untouched") <(others "$name")
+	diff <(echo "$untouched") <(others "$touched")
 }
 
 reconnect_and_stop() {
