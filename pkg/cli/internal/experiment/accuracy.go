@@ -11,8 +11,8 @@ import (
 )
 
 // measuredError is the result of make bench-model. A test compares it with docs/internals/validation.md.
-const measuredError = "against a lab on one calibrated machine, 18 of 20 throughputs and recovery times were within a factor of 1.5, " +
-	"and 19 of 20 p99 latencies within 2; other hardware is unverified"
+const measuredError = "against a lab on one calibrated machine, 14 of 20 throughputs and recovery times were within a factor of 1.5, " +
+	"and 13 of 20 p99 latencies within 2; other hardware is unverified"
 
 // constantTimes applies to all of the presets.
 const constantTimes = "without a spread in hardware.disk or hardware.cpu, service times are constant, " +
