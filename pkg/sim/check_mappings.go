@@ -54,10 +54,6 @@ func (ck *mappingChecker) checkUpmaps(s *mon.State, byCommand bool) {
 		ck.c.countRareState("balancer changes a pending move")
 	}
 	ck.lastRound = ck.c.w.now
-	if ck.c.cfg.cores.mon.Heals && ck.avoidsFullDisks(before, after, change) {
-		ck.c.countRareState("balancer avoids a full disk")
-		return // this need not make the OSDs more even (22.6); awaitRest checks that it ends
-	}
 	// Check that the round made progress. The balancer converges because each round makes the list of OSD utilizations,
 	// sorted in descending order, lexicographically smaller. While all PGs are smaller than smallestLoad, the balancer
 	// treats them as equal in size, so this check can use PG counts in place of utilization.
@@ -65,19 +61,6 @@ func (ck *mappingChecker) checkUpmaps(s *mon.State, byCommand bool) {
 	if small && len(change.UpmapItems) > 0 && slices.Compare(sortedFills(after), sortedFills(before)) >= 0 {
 		ck.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))
 	}
-}
-
-// avoidsFullDisks reports whether every PG that a change remaps leaves an OSD whose disk a fault has filled.
-func (ck *mappingChecker) avoidsFullDisks(before, after *placement.Table, change *osdmap.Change) bool {
-	for pg := range change.UpmapItems {
-		was, _ := before.PG(pg)
-		is, _ := after.PG(pg)
-		leavesFull := func(id osdmap.OSDID) bool { return ck.c.osds[id].wasLimited && !slices.Contains(is.Up, id) }
-		if !slices.ContainsFunc(was.UpMembers(), leavesFull) {
-			return false
-		}
-	}
-	return len(change.UpmapItems) > 0
 }
 
 // changesPendingMove reports whether a change remaps a PG whose data has yet to arrive.
