@@ -162,6 +162,12 @@ interface Field {
   value: string
 }
 
+interface Flapping {
+  osd: number
+  downs: number
+  seconds: number
+}
+
 interface Frame {
   time_ms: number
   verdict: Verdict
@@ -588,6 +594,7 @@ interface Status {
   resizing?: Resize[]
   deployment?: string
   backup_age_seconds?: number
+  flapping?: Flapping[]
 }
 
 interface Step {
@@ -605,6 +612,7 @@ interface Step {
   from?: string
   way?: string
   by?: number
+  loss?: number
   to?: string
   count?: number
   power?: boolean
