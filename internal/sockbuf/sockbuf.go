@@ -34,7 +34,7 @@ func (o Option) Usage() string {
 	return "`SIZE` of each socket's " + o.name + ", such as 4M, or kernel (default $" + o.Variable + ", then auto)"
 }
 
-// Parse converts the value of an option to that of a field of zmq.Settings.
+// Parse converts an option's text to a buffer size for zmq.Settings.
 func Parse(text string) (int, error) {
 	switch text {
 	case "", "auto":

@@ -21,7 +21,7 @@ type incarnation struct {
 	up, down time.Duration // down is 0 while it lasts
 }
 
-// incarnations lists those of a run. Their gids reveal an OSD that was marked down and up again between two polls.
+// incarnations lists a run's OSD incarnations. Their gids reveal an OSD that was marked down and up between two polls.
 type incarnations []incarnation
 
 // follow records the incarnations in a client's maps until ctx is done.

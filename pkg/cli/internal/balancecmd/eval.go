@@ -109,7 +109,7 @@ func (r *evalResult) WriteText(w *bufio.Writer) {
 	}
 }
 
-// floorNote explains deviations that differ from those of the bytes.
+// floorNote explains deviations that differ from the deviations in bytes.
 func floorNote(m balance.Measure) string {
 	return fmt.Sprintf("because of small PGs, the OSDs are compared %s", m)
 }
