@@ -2,7 +2,9 @@ package lab
 
 import (
 	"os"
+	"os/user"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"zeph/pkg/lab/running"
@@ -59,8 +61,13 @@ func TestFoundFromCron(t *testing.T) {
 // The default paths can be determined even if HOME is unset, as it is for programs started by systemd.
 func TestWithoutHome(t *testing.T) {
 	setAll(t, map[string]string{"HOME": "", "XDG_STATE_HOME": "", "XDG_RUNTIME_DIR": t.TempDir()})
-	if dir, err := DefaultDir(); err != nil || !filepath.IsAbs(dir) {
-		t.Errorf("default folder %q, %v", dir, err)
+	dir, err := DefaultDir()
+	if account, unknown := user.Current(); unknown != nil || account.HomeDir == "" { // as with docker run --user
+		if err == nil || !strings.Contains(err.Error(), "set HOME or XDG_STATE_HOME") {
+			t.Errorf("default directory of a user without an account: %q, %v", dir, err)
+		}
+	} else if err != nil || !filepath.IsAbs(dir) {
+		t.Errorf("default directory %q, %v", dir, err)
 	}
 	if _, err := RunningLabs(); err != nil {
 		t.Error(err)
