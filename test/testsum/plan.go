@@ -207,8 +207,9 @@ func (p *plan) goTestArgs(e entry) (args []string, err error) {
 }
 
 // quickAtOnce returns how many packages of quick tests run at a time, and how many tests in each. Many of them mostly
-// wait, so that is more than there are CPUs. The upper limit keeps two such jobs within 4 GB of memory.
-func quickAtOnce(cpus int) int { return min(cpus+2, 6) }
+// wait, so a small machine runs more than it has CPUs. The upper limit keeps two such jobs within 4 GB of memory,
+// because several packages take about 1 GB each.
+func quickAtOnce(cpus int) int { return min(cpus+2, 4) }
 
 // testPattern returns the value of -run or -skip that matches the named tests.
 func (p *plan) testPattern(names []string) string {
