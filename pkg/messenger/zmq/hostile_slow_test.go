@@ -157,6 +157,11 @@ func TestHostileReadsByteByByte(t *testing.T) {
 // Replies to peers that grant no credit stay queued. Those peers are disconnected only when the replies fill the queue
 // shared by the whole traffic class.
 func TestHostileNoCreditForAnswers(t *testing.T) {
+	t.Run("within the reserve", func(t *testing.T) { testNoCreditForAnswers(t, 19) })
+	t.Run("beyond the reserve", func(t *testing.T) { testNoCreditForAnswers(t, 35) })
+}
+
+func testNoCreditForAnswers(t *testing.T, requests int) {
 	const n = 12
 	limits := smallLimits(2 * time.Second)
 	s := startTarget(t, limits)
@@ -165,7 +170,7 @@ func TestHostileNoCreditForAnswers(t *testing.T) {
 		raw.window = 1
 		raw.openSession()
 		go func() { // request too few replies to overflow the per-session queue
-			for range 35 {
+			for range requests {
 				_ = raw.write(raw.ask(100 << 10))
 			}
 		}()
