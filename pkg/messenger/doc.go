@@ -49,8 +49,8 @@
 //
 //	queued for a peer         Outbox. Beyond it, Send returns ErrQueueFull. Replies may use Reserve in addition.
 //	                          A peer that lets this fill up is not reading, and is disconnected.
-//	queued in total           Send. Beyond it, a peer's replies must fit in Reserve, and sessions that are blocked
-//	                          are closed one by one until the total fits again.
+//	queued in total           Send. Beyond it, a peer's replies must fit in Reserve, including replies to calls
+//	                          that it has abandoned. Blocked sessions are closed until the total fits again.
 //	sent by a peer            Window. A peer that has sent more than this without a Credit is disconnected.
 //	replies from a peer       Each call reserves the size of its reply in the peer's queue, so a peer that reads
 //	                          slowly is not disconnected as long as it respects its reservations.

@@ -18,8 +18,8 @@ func TestRoomForReplies(t *testing.T) {
 	}{
 		{"room in the class", 0, 0, 7},
 		{"room in the class, behind other messages", 2, 0, 5},
-		{"a full class", 0, limits.Send, 3},
-		{"a full class, behind other messages", 2, limits.Send, 3},
+		{"a full class", 0, limits.Send, 4},
+		{"a full class, behind other messages", 2, limits.Send, 4},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			base := &sessionBase{m: new(Messenger), class: wire.Data, limits: &limits, state: connecting}
