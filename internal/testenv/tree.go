@@ -14,7 +14,11 @@ import (
 // in which git tracks nothing, such as a user's virtual environment or a study's results. Without git, they are complete.
 func SourceTree(root string) fs.FS {
 	_, _ = os.Stat(filepath.Join(root, ".git", "index")) // makes "git add" invalidate the test's cached result
-	list, _ := exec.Command("git", "-C", root, "ls-files", "-z", "--others", "--directory").Output()
+	// Git ignores a clone that another user owns, as is common in a container. The tests already run this clone's code.
+	clone, _ := filepath.Abs(root)
+	clone, _ = filepath.EvalSymlinks(clone)
+	trust := "safe.directory=" + clone
+	list, _ := exec.Command("git", "-c", trust, "-C", root, "ls-files", "-z", "--others", "--directory").Output()
 	return sourceTree{os.DirFS(root), strings.Split(string(list), "\x00")}
 }
 
