@@ -7,13 +7,19 @@
 set -eu
 export CGO_ENABLED=0
 
-# Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and the commands are compiled
-# without inlining, but for the durability model's numeric loops.
+# Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and the commands and their
+# libraries for flags, charts and YAML are compiled without inlining, except for the durability model's numeric loops.
+not_inlined='zeph/pkg/cli zeph/pkg/chaos zeph/pkg/learn
+	github.com/spf13 gonum.org/v1/plot codeberg.org/go-pdf codeberg.org/go-latex github.com/goccy/go-yaml'
+
 run_go() {
 	verb=$1
 	shift
-	go -C gateway/s3 "$verb" '-gcflags=zeph/pkg/cli/...=-l -dwarf=false' '-gcflags=zeph/pkg/chaos/...=-l -dwarf=false' \
-		'-gcflags=zeph/pkg/learn/...=-l -dwarf=false' -gcflags=zeph/pkg/cli/internal/durability=-dwarf=false "$@"
+	set -- -gcflags=zeph/pkg/cli/internal/durability=-dwarf=false "$@"
+	for tree in $not_inlined; do
+		set -- "-gcflags=$tree/...=-l -dwarf=false" "$@"
+	done
+	go -C gateway/s3 "$verb" "$@"
 }
 
 # plan lists the packages of other modules. It also lists and copies our packages that do not depend on an OSD's logic,
