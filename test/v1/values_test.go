@@ -88,12 +88,18 @@ func TestJSONValues(t *testing.T) {
 	for _, state := range clusterStates {
 		t.Run(state.name, func(t *testing.T) {
 			t.Parallel()
+			var changes []string
+			t.Cleanup(func() { // report after the daemons' logs, so that the end of the output shows the cause
+				if len(changes) > 0 {
+					t.Errorf("these values differ from release %s. Restore them, or give the reason in uncompared:\n%s",
+						lastRelease.name, strings.Join(changes, "\n"))
+				}
+			})
 			old, now := startSpecimen(t, lastRelease), startSpecimen(t, current)
 			old.reach(state)
 			now.reach(state)
-			if changes := lastingChanges(old, now, state); len(changes) > 0 {
-				t.Errorf("these values differ from release %s. Restore them, or give the reason in uncompared:\n%s",
-					lastRelease.name, strings.Join(changes, "\n"))
+			if changes = lastingChanges(old, now, state); len(changes) > 0 {
+				t.Fail()
 			}
 		})
 	}
