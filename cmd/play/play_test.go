@@ -35,6 +35,10 @@ func TestWasm(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	merge := exec.Command("go", "-C", "../..", "run", "./scripts/wasm-segments", program)
+	if out, err := merge.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
 	if size := compressedSize(t, program); size > maxSize {
 		t.Errorf("a browser has to load %d bytes, more than %d", size, maxSize)
 	}

@@ -25,6 +25,10 @@ func TestOffline(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	merge := exec.Command("go", "-C", "../..", "run", "./scripts/wasm-segments", program)
+	if out, err := merge.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
 	goroot, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Fatal(err)
