@@ -143,8 +143,8 @@ func startSpecimen(t *testing.T, r release) specimen {
 		s.waitForStatus("the OSD is up", func(now *status.Status) bool { return now.OSDs.Up == n })
 	}
 	// A new PG is first scrubbed at a random time within half an interval, which would date it in one cluster only.
-	s.do("config set osd osd_scrub_min_interval 500000h", "config set osd osd_scrub_max_interval 1000000h",
-		"config set osd osd_deep_scrub_interval 500000h")
+	s.do("config set osd osd_scrub_max_interval 800000h", "config set osd osd_scrub_min_interval 400000h",
+		"config set osd osd_deep_scrub_interval 400000h")
 	s.do("config set mon mon_osd_down_out_interval 10h", fmt.Sprint("pool create demo --pg-num ", specimenPGs))
 	stored := make(objects)
 	s.withPool(func(pool client.Pool) {
