@@ -7,6 +7,7 @@ import threading
 import time
 import unittest
 from concurrent import futures
+from typing import Any
 from unittest import mock
 
 import zeph
@@ -15,6 +16,7 @@ from zeph import _cluster, errors, rados
 from zeph._connection import Connection, Step
 from zeph._placement import next_span, stable_mod
 from zeph._record import PIECE
+from zeph._session import Call
 from zeph._wire import Code, Op
 
 
@@ -64,6 +66,28 @@ class TestConnection(ConnectionCase):
         os.environ["ZEPH_KEYRING"] = self.keyring()
         self.addCleanup(os.environ.pop, "ZEPH_KEYRING")
         self.use(self.connect(cluster), "without a key")
+
+    def test_replies_fit_in_their_reservations(self) -> None:
+        """An OSD disconnects a client whose replies overflow its queue."""
+        c = self.connect(lab.start())
+        pool, value = c.pool("demo"), bytes(60_000)
+        c.write(pool, "reserve", "a", [Step(Op.SET_XATTR, "x", data=value)])
+        reads = [Step(Op.GET_XATTR, "x"), Step(Op.LIST_XATTRS)]
+        if not lab.ERASURE:
+            c.write(pool, "reserve", "a", [Step(Op.SET_OMAP, f"k{i}", data=value) for i in range(40)])
+            reads += [Step(Op.GET_OMAP, "k0"), Step(Op.LIST_OMAP), Step(Op.LIST_OMAP, length=3), Step(Op.SCAN_OMAP),
+                      Step(Op.SCAN_OMAP, offset=2 << 20)]
+        calls: list[Call] = []
+
+        def record(*args: Any, **options: Any) -> Call:
+            calls.append(Call(*args, **options))
+            return calls[-1]
+
+        for step in reads:
+            with self.subTest(step=step), mock.patch("zeph._connection.Call", record):
+                [part] = c.read(pool, "reserve", "a", [step]).parts
+                self.assertGreaterEqual(len(part), len(value))
+                self.assertLessEqual(len(part), calls[-1].reserve)
 
     def test_errors(self) -> None:
         c = self.connect(lab.start())

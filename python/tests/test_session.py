@@ -22,8 +22,8 @@ class TestSession(unittest.TestCase):
         encoded = dumps(body)
         return header.encode(len(encoded), len(bulk)) + encoded + bulk
 
-    def post(self, request: int, bulk: bytes = b"", expect: int = 0) -> Call:
-        call = Call(Type.WRITE, {1: 1}, bulk, request=request, expect=expect)
+    def post(self, request: int, bulk: bytes = b"", expect: int = 0, spare: int = 0) -> Call:
+        call = Call(Type.WRITE, {1: 1}, bulk, request=request, expect=expect, spare=spare)
         self.session.post(call)
         return call
 
@@ -47,6 +47,13 @@ class TestSession(unittest.TestCase):
         self.assertEqual(self.sent(), [1])
         self.session.take(self.frame(Header(type=Type.WRITE, flags=Flag.REPLY, request=1), {1: 2}, b"bulk"))
         self.assertEqual((first.answer and bytes(first.answer.bulk), self.sent()), (b"bulk", [2]))
+
+    def test_spare_room_is_reserved_but_not_expected(self) -> None:
+        first = self.post(1, spare=5000)
+        self.post(2, spare=5000)
+        self.assertEqual((self.sent(), self.session.expected), ([1], first.cost))
+        self.session.take(self.frame(Header(type=Type.WRITE, flags=Flag.REPLY, request=1), {1: 2}))
+        self.assertEqual(self.sent(), [2])
 
     def test_credit_for_the_daemon(self) -> None:
         note = self.frame(Header(type=Type.PING), {1: 0}, bytes(WINDOW // 16))

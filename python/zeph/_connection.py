@@ -25,7 +25,7 @@ from zeph._places import PG, Place, Places, removed
 from zeph._request import DEFAULT_TIMEOUT, Client, DefaultTimeout, Request
 from zeph._session import Answer, Call, Sender
 from zeph._tickets import Tickets
-from zeph._wire import COMPARES, TAKES_DATA, Body, Op, Type, Version
+from zeph._wire import COMPARES, LONGEST_FRAME, TAKES_DATA, Body, Op, Type, Version
 
 CLOSE_TIMEOUT = 1.0     # seconds for removing watches, which would also expire by themselves
 
@@ -38,6 +38,12 @@ HAS_STEPS = {Type.READ, Type.WRITE}
 MAY_CHANGE_NOTHING = {*COMPARES, Op.INIT_XATTR, Op.REMOVE_VOID}     # steps of a write
 RESULTS, MODIFIED = 2, 4            # keys of a write's reply
 NEWEST_SNAP = {Type.WRITE: 5, Type.READ: 7, Type.LIST: 4}   # key of the reply's field that names the newest snapshot
+
+# The most bytes that a reply needs for results whose size only the OSD knows.
+VALUE = 64 << 10                # an attribute, an omap value, or all of an object's attributes
+OMAP_ENTRY = VALUE + (2 << 10)  # with its key and the encoded lengths
+OMAP_PAGE = (1 << 20) + VALUE
+LIST_PAGE = 256 << 10
 
 
 @dataclasses.dataclass
@@ -67,6 +73,18 @@ class Step:
         if self.or_set:
             body[6] = self.or_set
         return body
+
+    def spare(self) -> int:
+        """Returns the most bytes that the step can return from attributes or the omap."""
+        if self.op in (Op.GET_XATTR, Op.GET_OMAP):
+            return VALUE
+        if self.op == Op.LIST_XATTRS:
+            return VALUE + VALUE // 4   # with the encoded lengths
+        if self.op == Op.SCAN_OMAP and self.offset:
+            return self.offset + OMAP_ENTRY     # the last entry may exceed the page's size
+        if self.op in (Op.LIST_OMAP, Op.SCAN_OMAP):
+            return min(self.length * OMAP_ENTRY, OMAP_PAGE) if self.length else OMAP_PAGE
+        return 0
 
     def __str__(self) -> str:
         text = Op(self.op).name.lower().replace("_", " ")
@@ -267,13 +285,14 @@ class Connection:
             request.patience = self.osd_timeout if isinstance(self.osd_timeout, DefaultTimeout) else 0.0
         need = NEEDS.get(type, MAY_READ)
         bulk, has_steps = bulk or b"".join([s.data for s in steps]), type in HAS_STEPS
+        spare = _spare(type, steps)
         try:
             while True:
                 if has_steps:
                     self._places.wait_while_paused(request)
                 place = self._places.place(pool, hash, request)
                 self._complete(type, body, place, request)
-                call = Call(type, body, bulk, request=request.id, expect=expect, need=need, epoch=place.epoch)
+                call = Call(type, body, bulk, request=request.id, expect=expect, spare=spare, need=need, epoch=place.epoch)
                 call.pool, call.osd = place.pg[0], place.primary.entity
                 call.heard_of_move = functools.partial(self._places.heard_of_move, hash, place, request)
                 has_moved = functools.partial(self._has_moved, hash, place, request, call)
@@ -352,6 +371,13 @@ class Connection:
     def position_after(self, namespace: str, name: str) -> Position:
         """Returns the position just after an object, whether it still exists or not."""
         return Position(object_hash(namespace, name), name + "\0")
+
+
+def _spare(type: Type, steps: Sequence[Step]) -> int:
+    """Returns the bytes to reserve for a reply in addition to an object's data."""
+    if type == Type.LIST:
+        return LIST_PAGE
+    return min(sum(s.spare() for s in steps), LONGEST_FRAME) if type == Type.READ else 0
 
 
 def _close(network: Network, closed: threading.Event) -> None:

@@ -85,10 +85,12 @@ class Lost(Exception):
 class Call:
     """A request and, once it has completed, its reply or error."""
 
-    def __init__(self, type: Type, body: Body, bulk: Bytes = b"", *, request: int, expect: int = 0, need: int = 0, epoch: int = 0) -> None:
+    def __init__(self, type: Type, body: Body, bulk: Bytes = b"", *, request: int, expect: int = 0, spare: int = 0,
+                 need: int = 0, epoch: int = 0) -> None:
         self.type, self.body, self.bulk, self.request = type, dumps(body), bulk, request
         self.expect, self.need, self.epoch = expect, need, epoch
-        self.cost = ALLOWANCE + expect      # maximum size of the reply
+        self.cost = ALLOWANCE + expect      # size of the reply, apart from spare
+        self.reserve = self.cost + spare    # its maximum size; spare is for results that are usually small, such as an omap's page
         self.size = len(bulk) + expect      # bytes of data in both directions
         self.pool, self.osd = 0, ""         # where it goes, if it is for an OSD
         self.is_held = False                # it waits for room in the client's window
@@ -142,6 +144,7 @@ class Session:
         self.sent = self.done = 0                   # bytes sent; of these, bytes that the daemon has credited
         self.received = self.credited = 0           # bytes received; of these, bytes that were credited
         self.expected = 0                           # reply bytes that the calls in flight expect
+        self.reserved = 0                           # the room that they take in the daemon's reply queue
         self.full_at = -math.inf                    # when the daemon last said that it has no memory to read more
         self.calls: dict[int, Call] = {}            # calls in flight, by request id
         self.queue: collections.deque[Call] = collections.deque()
@@ -235,6 +238,7 @@ class Session:
         call = self.calls.pop(request, None)
         if call:
             self.expected -= call.cost
+            self.reserved -= call.reserve
         return call
 
     def outgoing(self) -> Iterator[bytes]:
@@ -249,23 +253,24 @@ class Session:
                 self.queue.popleft()
                 call.end(error=errors.TooLarge(f"a request of {size} bytes; {self.to} accepts at most {self.longest}"))
                 continue
-            if not self._may_send(size, call.cost):
+            if not self._may_send(size, call.reserve):
                 break
             self.queue.popleft()
             self._close(call.request)
             self.calls[call.request] = call
             self.sent += size
             self.expected += call.cost
+            self.reserved += call.reserve
             call.sent, call.sign = True, time.monotonic()
             yield self._frame(Header(type=call.type, request=call.request, need=call.need, epoch=call.epoch), call.body, call.bulk)
         if self.received - self.credited >= WINDOW // 4:
             self.credited = self.received
             yield self._frame(Header(type=Type.CREDIT), dumps({1: self.credited}), b"")
 
-    def _may_send(self, size: int, cost: int) -> bool:
+    def _may_send(self, size: int, reserve: int) -> bool:
         """Reports whether there is credit. One message and one call are always allowed."""
         in_flight = self.sent - self.done
-        return (not in_flight or in_flight + size <= self.window) and (not self.expected or self.expected + cost <= self.replies)
+        return (not in_flight or in_flight + size <= self.window) and (not self.reserved or self.reserved + reserve <= self.replies)
 
     def take(self, frame: Bytes) -> Optional[Call]:
         """Handles a frame of the open session. It settles and returns the call that the frame replies to."""
