@@ -287,10 +287,13 @@ func TestImpostorDaemonGetsOnlyTheHello(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				v := startVictims(t)
 				false_, _ := v.prover.start(t, "mon.a", party(v.prover))
+				// A link dials in the background, and the secret must be queued before the handshake fails.
+				v.relay.mayDial = make(chan struct{})
 				link := v.client.Link(messenger.Peer{Entity: named(t, "mon.a"), Addrs: false_.Addrs()}, wire.Control)
 				if err := link.Send(&messenger.Message{Header: wire.Header{Type: wire.TypeNote}, Body: wire.AppendBody(nil, &wire.Note{Text: secret})}); err != nil {
 					t.Fatal(err)
 				}
+				close(v.relay.mayDial)
 				if e := v.next(); e.Kind != messenger.Unreachable || !errors.Is(e.Cause, messenger.ErrUnproven) {
 					t.Errorf("%v: %v", e.Kind, e.Cause)
 				}

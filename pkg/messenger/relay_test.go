@@ -13,6 +13,7 @@ import (
 // drop, replay and inject messages.
 type relay struct {
 	messenger.Transport
+	mayDial chan struct{} // if set, Dial waits until it is closed
 
 	mu     sync.Mutex
 	change func(way, int, []byte) [][]byte // called with each message and its index, from 0; nil forwards all
@@ -59,6 +60,13 @@ func (r *relay) longestInline() int {
 }
 
 func (r *relay) Dial(ctx context.Context, endpoint string, p messenger.Pattern) (messenger.Conn, error) {
+	if r.mayDial != nil {
+		select {
+		case <-r.mayDial:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
 	c, err := r.Transport.Dial(ctx, endpoint, p)
 	return &relayedConn{Conn: c, relay: r}, err
 }
