@@ -121,6 +121,8 @@ func TestAdviceIsAnswered(t *testing.T) {
 				words[i] = value
 			} else if w == "%v" && words[i-1] == "upmap" {
 				words[i] = values["PG"]
+			} else if w == "%s" && words[i-1] == "noout" {
+				words[i] = "osd.0"
 			} else if strings.HasPrefix(w, "%") {
 				words[i] = verbs[group]
 			}

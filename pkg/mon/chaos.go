@@ -56,6 +56,10 @@ func duringChaos(h status.Health, run *status.ChaosRun) status.Health {
 		c := &h.Checks[i]
 		if slices.Contains(chaosSymptoms, c.Code) {
 			c.Next, c.Remedies = []string{run.Advice()}, []status.Remedy{{}} // to be shown as it is
+			c.Commands = nil
+			if command := run.Command(); command != "" {
+				c.Commands = []status.Command{{Text: command}}
+			}
 		}
 		if c.Code == "OSDMAP_FLAGS" {
 			c.Why = "the chaos run may have set it"

@@ -37,10 +37,18 @@ func (r *ChaosRun) State() string {
 	return "A chaos run is in progress"
 }
 
+// Command returns the shell command in Advice, or "" if there is none.
+func (r *ChaosRun) Command() string {
+	if r.Abandoned {
+		return "zeph chaos clean"
+	}
+	return ""
+}
+
 // Advice says what to do about the problems that the run may have caused.
 func (r *ChaosRun) Advice() string {
 	if r.Abandoned {
-		return "to undo the faults of the chaos run, on the machine that started it: zeph chaos clean"
+		return "to undo the faults of the chaos run, on the machine that started it: " + r.Command()
 	}
 	return "wait until the chaos run ends and undoes its faults"
 }
@@ -70,6 +78,9 @@ type Check struct {
 	// Monitors of release 0.8 and older send neither of these. Later ones always send a Remedy for the first step.
 	Remedies []Remedy  `json:"remedies,omitempty"`
 	Shortage *Shortage `json:"shortage,omitempty"` // for POOL_TOO_FEW_PLACES, unless the cause is less simple
+
+	// Commands lists the shell commands in Next, in order. Monitors of release 0.11 and older send none.
+	Commands []Command `json:"commands,omitempty"`
 }
 
 // Codes lists all health check codes, sorted.

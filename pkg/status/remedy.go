@@ -13,6 +13,13 @@ type Remedy struct {
 	InLab       string   `json:"in_lab,omitempty"`        // the step's text for a lab; empty if it is the same
 }
 
+// Command is a shell command that a step of a health check's advice contains word for word. Names in it are quoted. A
+// word in capitals, such as FILE, may stand for something that only the operator knows.
+type Command struct {
+	Step int    `json:"step"` // index in Check.Next; the command may be in that step's Remedy.InLab too
+	Text string `json:"text"`
+}
+
 // RemedyKind says what a step of advice asks for.
 type RemedyKind string
 

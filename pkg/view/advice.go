@@ -63,17 +63,35 @@ func remedyAt(c *status.Check, step int) status.Remedy {
 // causes other checks.
 func Advise(checks []status.Check, daemons []Daemon) []status.Check {
 	checks = reviseAdvice(checks, daemons)
-	for _, c := range checks {
+	for i := range checks {
+		c := &checks[i]
 		if c.Code != "OSD_DOWN" && c.Code != "MON_DOWN" {
 			continue
 		}
-		for i, text := range c.Next {
-			if r := remedyAt(&c, i); r.Kind == status.Revive && len(r.Daemons) > 0 {
-				c.Next[i] = cmp.Or(labCommand(r.Daemons[0], daemons), text)
+		for step := range c.Next {
+			r := remedyAt(c, step)
+			if r.Kind != status.Revive || len(r.Daemons) == 0 {
+				continue
+			}
+			if text, command := labCommand(r.Daemons[0], daemons); command != "" {
+				reword(c, step, text+": "+command, command)
 			}
 		}
 	}
 	return checks
+}
+
+// reword replaces the text of a step, in a check whose Next is not shared. The step keeps the commands that the new
+// text still contains, and gains the given ones, which must follow those in the text.
+func reword(c *status.Check, step int, text string, commands ...string) {
+	c.Next[step] = text
+	c.Commands = slices.DeleteFunc(slices.Clone(c.Commands), func(old status.Command) bool {
+		return old.Step == step && (!strings.Contains(text, old.Text) || slices.Contains(commands, old.Text))
+	})
+	for _, command := range commands {
+		c.Commands = append(c.Commands, status.Command{Step: step, Text: command})
+	}
+	slices.SortStableFunc(c.Commands, func(a, b status.Command) int { return cmp.Compare(a.Step, b.Step) })
 }
 
 // reviseAdvice is the part of Advise that also suits the simulator, because it adds no lab commands.
@@ -91,11 +109,12 @@ func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 		checks = slices.Insert(slices.Delete(checks, at, at+1), 0, cause)
 	}
 	for i := range checks {
-		next := slices.Clone(checks[i].Next)
-		for j, text := range next {
-			r := remedyAt(&checks[i], j)
-			if len(daemons) > 0 {
-				next[j] = cmp.Or(r.InLab, text)
+		c := &checks[i]
+		c.Next = slices.Clone(c.Next)
+		for j := range c.Next {
+			r := remedyAt(c, j)
+			if len(daemons) > 0 && r.InLab != "" {
+				reword(c, j, r.InLab)
 			}
 			switch {
 			case r.Kind != status.Revive:
@@ -104,12 +123,12 @@ func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 				for _, name := range r.Daemons {
 					steps.add(name, remedyFor(name, daemons))
 				}
-				next[j] = steps.String()
+				reword(c, j, steps.String())
 			case len(daemons) == 0 && r.MayBePaused:
-				next[j] += "; if they are running, look for a network partition: zeph heartbeat matrix"
+				const matrix = "zeph heartbeat matrix"
+				reword(c, j, c.Next[j]+"; if they are running, look for a network partition: "+matrix, matrix)
 			}
 		}
-		checks[i].Next = next
 	}
 	return checks
 }
@@ -161,15 +180,15 @@ func remedyFor(name string, daemons []Daemon) string {
 	return await
 }
 
-// labCommand returns advice with the command that brings back a lab's daemon, or "" if it is neither dead nor paused.
-func labCommand(name string, daemons []Daemon) string {
+// labCommand returns the advice and the command that bring back a lab's daemon, if it is dead or paused.
+func labCommand(name string, daemons []Daemon) (text, command string) {
 	d := daemonNamed(daemons, name)
 	if d == nil || (d.State != Dead && d.State != Paused) {
-		return ""
+		return "", ""
 	}
 	verb := map[State]string{Dead: "start", Paused: "resume"}[d.State]
 	kind, id, _ := strings.Cut(name, ".")
-	return verb + " " + name + ": zeph lab " + kind + " " + verb + " " + id
+	return verb + " " + name, "zeph lab " + kind + " " + verb + " " + id
 }
 
 // remedies lists the daemons that need each remedy.

@@ -68,6 +68,7 @@ interface Check {
   muted: boolean
   remedies?: Remedy[]
   shortage?: Shortage
+  commands?: Command[]
 }
 
 interface Client {
@@ -75,6 +76,11 @@ interface Client {
   op?: string
   pg?: string
   waits_ms?: number
+}
+
+interface Command {
+  step: number
+  text: string
 }
 
 interface Daemon {

@@ -1,23 +1,48 @@
 package health
 
 import (
+	"fmt"
+	"slices"
+
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
-// advice is a step of a check's advice that clients may adapt, with the facts that they need for that. Other steps are
-// appended to Check.Next directly.
+// advice is one step of a check's advice. Its commands and facts accompany the text as values, so that no client has to
+// find them in a sentence that contains users' names.
 type advice struct {
-	text string
+	text     string
+	commands []string // in the order in which they appear in text, or in InLab
 	status.Remedy
 }
 
-func (a advice) addTo(c *status.Check) {
-	a.Step = len(c.Next)
-	c.Next = append(c.Next, a.text)
-	if a.Kind != "" || a.InLab != "" {
-		c.Remedies = append(c.Remedies, a.Remedy)
+// say returns a step that has no command yet.
+func say(format string, args ...any) advice { return advice{}.say(format, args...) }
+
+// run returns a step that consists of a shell command.
+func run(format string, args ...any) advice { return advice{}.command(format, args...) }
+
+// endingIn returns a step whose text was composed elsewhere, with the command that it contains, if any.
+func endingIn(text, command string) advice {
+	if command == "" {
+		return advice{text: text}
 	}
+	return advice{text: text, commands: []string{command}}
+}
+
+// say continues the step's text.
+func (a advice) say(format string, args ...any) advice {
+	return a.within("", fmt.Sprintf(format, args...))
+}
+
+// run continues the step with a colon and a shell command.
+func (a advice) run(format string, args ...any) advice { return a.say(": ").command(format, args...) }
+
+// command continues the step with a shell command.
+func (a advice) command(format string, args ...any) advice {
+	command := fmt.Sprintf(format, args...)
+	a.commands = append(slices.Clip(a.commands), command)
+	return a.within("", command)
 }
 
 // within returns the advice with more text around it.
@@ -29,23 +54,67 @@ func (a advice) within(before, after string) advice {
 	return a
 }
 
-// withCommands ends the advice with what to do for an installed daemon, and with the command for a lab.
-func (a advice) withCommands(installed, inLab string) advice {
-	a.InLab = a.text + ": " + inLab
-	a.text += installed + ", or in a lab: " + inLab
+// orInLab takes a continuation of the step for installed daemons, and adds the command for a lab as an alternative.
+func (a advice) orInLab(installed advice, format string, args ...any) advice {
+	both := installed.say(", or in a lab").run(format, args...)
+	both.InLab = a.run(format, args...).text
+	return both
+}
+
+// or returns the advice, or the other one if it is empty.
+func (a advice) or(other advice) advice {
+	if a.text == "" {
+		return other
+	}
 	return a
 }
 
+// isSame reports whether two steps read the same.
+func (a advice) isSame(other advice) bool { return a.text == other.text }
+
 // waitAdvice returns advice such as "wait: recovery is in progress".
 func waitAdvice(wait, reason string) advice {
-	return advice{wait + ": " + reason, status.Remedy{Kind: status.Await, Wait: wait, Reason: reason}}
+	return advice{text: wait + ": " + reason, Remedy: status.Remedy{Kind: status.Await, Wait: wait, Reason: reason}}
 }
 
 // reviveAdvice returns advice to bring back OSDs.
 func reviveAdvice(text string, ids ...osdmap.OSDID) advice {
-	a := advice{text, status.Remedy{Kind: status.Revive}}
+	a := advice{text: text, Remedy: status.Remedy{Kind: status.Revive}}
 	for _, id := range ids[:min(len(ids), maxDetails)] {
 		a.Daemons = append(a.Daemons, id.String())
 	}
 	return a
+}
+
+// check is a status.Check while it is being composed.
+type check struct {
+	Code, Severity string
+	Summary, Why   string
+	Detail         []string
+	Next           []advice
+	Count          int
+	Shortage       *status.Shortage
+}
+
+// report returns the check as clients get it.
+func (c *check) report() status.Check {
+	r := status.Check{
+		Code: c.Code, Severity: c.Severity, Summary: c.Summary, Why: c.Why, Detail: c.Detail, Next: []string{},
+		Count: max(c.Count, countOf(c.Detail), 1), Shortage: c.Shortage,
+		Remedies: []status.Remedy{{Kind: status.Inspect}}, // see text.go
+	}
+	if r.Detail == nil {
+		r.Detail = []string{}
+	}
+	for step, a := range c.Next {
+		r.Next = append(r.Next, a.text)
+		for _, command := range a.commands {
+			r.Commands = append(r.Commands, status.Command{Step: step, Text: command})
+		}
+		if a.Kind != "" || a.InLab != "" {
+			a.Step = step
+			r.Remedies = append(r.Remedies, a.Remedy)
+		}
+	}
+	return r
 }

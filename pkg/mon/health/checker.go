@@ -43,7 +43,7 @@ func (c *Checker) Health(v *soft.View, mutes []Mute, mayName func(pool string) b
 // findFaults runs all checks and returns the problems found, most severe first. A check that passes returns nil.
 func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool) []status.Check {
 	faults, blocking := []status.Check{}, blockingOSDs(v, pgs)
-	for _, c := range []*status.Check{
+	for _, c := range []*check{
 		checkStrayMons(v),
 		checkOutdated(v), checkUnconfirmed(v), checkMonsDown(v), checkLearners(v), checkMonNetsplit(v), checkMonClocks(v),
 		checkDown(v), checkSilent(v), checkFlags(v), checkOSDFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
@@ -58,18 +58,9 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 		checkSharedHosts(v), checkOrphans(v), checkMismatch(v, pgs), checkPGMemory(v),
 		checkPGPNum(v), checkWeights(v), checkHosts(v), checkFailedReplicas(v), checkKept(v), checkGatewayClocks(v),
 	} {
-		if c == nil {
-			continue
+		if c != nil {
+			faults = append(faults, c.report())
 		}
-		c.Count = max(c.Count, countOf(c.Detail), 1)
-		if c.Detail == nil {
-			c.Detail = []string{}
-		}
-		if c.Next == nil {
-			c.Next = []string{}
-		}
-		c.Remedies = slices.Insert(c.Remedies, 0, status.Remedy{Kind: status.Inspect}) // see text.go
-		faults = append(faults, *c)
 	}
 	slices.SortStableFunc(faults, func(a, b status.Check) int {
 		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Code, b.Code)) // HEALTH_ERR before HEALTH_WARN

@@ -461,6 +461,7 @@ func TestChecks(t *testing.T) {
 			for _, f := range faults {
 				texts = slices.Concat(texts, f.Detail, []string{f.Why}, f.Next)
 				got = append(got, brief(f))
+				checkCommands(t, &f)
 			}
 			if !slices.Equal(got, tc.want) {
 				t.Fatalf("faults:\n got %q\nwant %q", got, tc.want)

@@ -10,11 +10,11 @@ import (
 	"zeph/pkg/status"
 )
 
-func checkMonClocks(v *soft.View) *status.Check {
-	c := &status.Check{
+func checkMonClocks(v *soft.View) *check {
+	c := &check{
 		Code: "MON_CLOCK_SKEW", Severity: status.Warn,
 		Why:  "the cluster uses the median of the monitors' clocks, so it believes a wrong time that most share",
-		Next: []string{"zeph mon ls", "synchronize the clocks of all machines (NTP)"},
+		Next: []advice{run("zeph mon ls"), say("synchronize the clocks of all machines (NTP)")},
 	}
 	var names []string
 	for _, m := range v.Monmap {
@@ -36,7 +36,7 @@ func checkMonClocks(v *soft.View) *status.Check {
 	return c
 }
 
-func checkOSDClocks(v *soft.View) *status.Check {
+func checkOSDClocks(v *soft.View) *check {
 	var ids []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
@@ -48,12 +48,12 @@ func checkOSDClocks(v *soft.View) *status.Check {
 	if len(ids) == 0 {
 		return nil
 	}
-	return &status.Check{
+	return &check{
 		Code: "OSD_CLOCK_SKEW", Severity: status.Warn, Detail: d.list(),
 		Summary: aboutOSDs(ids, "has a clock that is far from the monitors' time",
 			"have clocks that are far from the monitors' time"),
 		Why:  "an OSD's clock dates the objects that it writes, and its scrubs",
-		Next: []string{"zeph osd tree", "synchronize the clocks of all machines (NTP), including the monitors'"},
+		Next: []advice{run("zeph osd tree"), say("synchronize the clocks of all machines (NTP), including the monitors'")},
 	}
 }
 

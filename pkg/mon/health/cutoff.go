@@ -1,8 +1,6 @@
 package health
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +16,7 @@ import (
 const minCutOff = 3 * time.Second
 
 // checkUnreachable finds OSDs that clients cannot reach.
-func checkUnreachable(v *soft.View) *status.Check {
+func checkUnreachable(v *soft.View) *check {
 	by := map[osdmap.OSDID][]soft.CutOff{}
 	for _, r := range v.CutOffs {
 		if !r.IsVoid(v.Map, v.Now) && v.Now.Mono-r.Since >= minCutOff {
@@ -43,18 +41,20 @@ func checkUnreachable(v *soft.View) *status.Check {
 	if h, p, ok := cutLast(publicAddr(v, ids[0]), ":"); ok {
 		host, port = strings.Trim(h, "[]"), p
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "OSD_UNREACHABLE", Severity: status.Warn, Summary: "clients cannot reach " + status.OSDNames(ids), Detail: d.list(),
 		Why: "other OSDs can reach them, so they stay up, but operations from the affected clients block and time out",
-		Next: []string{
-			"zeph heartbeat matrix",
-			fmt.Sprintf("from a client, check whether a firewall blocks the port: nc -vz %s %s", host, port),
-			fmt.Sprintf("from a client, check whether the network drops full-size packets: ping -M do -s 1472 %s", host),
+		Next: []advice{
+			run("zeph heartbeat matrix"),
+			say("from a client, check whether a firewall blocks the port").
+				run("nc -vz %s %s", host, port),
+			say("from a client, check whether the network drops full-size packets").
+				run("ping -M do -s 1472 %s", host),
 		},
 	}
 	reported := func(id osdmap.OSDID, a osdmap.Addr) bool { return by[id] != nil && a.Name == "public.data" }
-	if advice := cmp.Or(lostAddrAdvice(v, ids...), loopbackAdvice(v, reported)); advice != "" {
-		c.Next = []string{c.Next[0], advice}
+	if fix := lostAddrAdvice(v, ids...).or(loopbackAdvice(v, reported)); fix.text != "" {
+		c.Next = []advice{c.Next[0], fix}
 	}
 	return c
 }

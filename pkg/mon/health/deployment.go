@@ -9,9 +9,12 @@ import (
 
 // This file has the advice whose commands depend on the tool that runs the daemons.
 
-// podsOf is followed by a component of the Helm chart. Kubernetes restarts pods by itself, so the operator needs to see
-// why it has not.
-const podsOf = "see why its pod is not ready: kubectl describe pod -l app.kubernetes.io/component="
+// withPod continues advice about a component of the Helm chart. Kubernetes restarts pods by itself, so the operator
+// needs to see why it has not.
+func (a advice) withPod(component string) advice {
+	return a.say("; see why its pod is not ready").
+		run("kubectl describe pod -l app.kubernetes.io/component=%s", component)
+}
 
 // composeStart returns the command that starts a Compose service without touching any other container.
 func composeStart(service string) string {
@@ -27,15 +30,15 @@ func startOSDAdvice(v *soft.View, g *status.Going) advice {
 	start := reviveAdvice(fmt.Sprintf("start %v again", g.OSD), g.OSD)
 	switch v.Self.Deployment {
 	case soft.Compose:
-		return start.within("", ": "+composeStart(soft.ComposeService(g.OSD, g.Host)))
+		return start.run("%s", composeStart(soft.ComposeService(g.OSD, g.Host)))
 	case soft.Kubernetes:
-		return start.within("", "; "+podsOf+"osd")
+		return start.withPod("osd")
 	}
 	if g.Host != "" {
-		start = start.within("", " on host "+g.Host)
+		start = start.say(" on host %s", g.Host)
 	}
-	id := fmt.Sprint(int32(g.OSD))
-	return start.withCommands(": systemctl start zeph-osd@"+id, "zeph lab osd start "+id)
+	id := int32(g.OSD)
+	return start.orInLab(start.run("systemctl start zeph-osd@%d", id), "zeph lab osd start %d", id)
 }
 
 // silentOSDAdvice says how to bring back an OSD that does not respond. A container takes its address with it when it
@@ -44,37 +47,39 @@ func silentOSDAdvice(v *soft.View, g *status.Going) advice {
 	switch v.Self.Deployment {
 	case soft.Compose:
 		service := soft.ComposeService(g.OSD, g.Host)
-		return startOSDAdvice(v, g).within("", "; if it is paused: docker compose unpause "+service)
+		return startOSDAdvice(v, g).say("; if it is paused").run("docker compose unpause %s", service)
 	case soft.Kubernetes:
 		return startOSDAdvice(v, g)
 	}
-	return reviveAdvice(fmt.Sprintf("if %v is paused, resume it", g.OSD), g.OSD).
-		withCommands(": kill -CONT its process", fmt.Sprintf("zeph lab osd resume %d", int32(g.OSD))).
-		within("", "; otherwise check its host and network, and restart it if it has exited")
+	resume := reviveAdvice(fmt.Sprintf("if %v is paused, resume it", g.OSD), g.OSD)
+	return resume.orInLab(resume.say(": kill -CONT its process"), "zeph lab osd resume %d", int32(g.OSD)).
+		say("; otherwise check its host and network, and restart it if it has exited")
 }
 
 // missingMonAdvice says how to bring back a monitor that does not respond.
-func missingMonAdvice(v *soft.View, name string) string {
+func missingMonAdvice(v *soft.View, name string) advice {
+	a := advice{Remedy: status.Remedy{Kind: status.Revive, Daemons: []string{"mon." + name}}}
 	switch v.Self.Deployment {
 	case soft.Compose:
 		service := shellWord("mon-" + name)
-		return fmt.Sprintf("start mon.%s again: %s; if it is paused: docker compose unpause %s",
-			name, composeStart(service), service)
+		return a.say("start mon.%s again", name).run("%s", composeStart(service)).
+			say("; if it is paused").run("docker compose unpause %s", service)
 	case soft.Kubernetes:
-		return fmt.Sprintf("start mon.%s again; %smon", name, podsOf)
+		return a.say("start mon.%s again", name).withPod("mon")
 	}
-	return fmt.Sprintf("restart mon.%s, resume it if it is paused, or find out why mon.%s cannot reach it",
-		name, v.Self.Name)
+	return a.say("restart mon.%s, resume it if it is paused, or find out why mon.%s cannot reach it", name, v.Self.Name)
 }
 
 // addOSDsAdvice says how to add OSDs.
 func addOSDsAdvice(v *soft.View) advice {
 	switch v.Self.Deployment {
 	case soft.Compose:
-		return advice{text: "start the missing OSDs: docker compose up -d; if they do not join, see " +
-			"docker compose logs; for more than six, raise ZEPH_EXTRA in .env first"}
+		return say("start the missing OSDs").run("docker compose up -d").
+			say("; if they do not join, see ").command("docker compose logs").
+			say("; for more than six, raise ZEPH_EXTRA in .env first")
 	case soft.Kubernetes:
-		return advice{text: "add OSDs: raise osd.replicas with helm upgrade"}
+		return say("add OSDs: raise osd.replicas with helm upgrade")
 	}
-	return advice{text: "add OSDs"}.withCommands(" with zeph-osd mkfs", "zeph lab osd add")
+	add := say("add OSDs")
+	return add.orInLab(add.say(" with zeph-osd mkfs"), "zeph lab osd add")
 }

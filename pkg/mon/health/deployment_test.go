@@ -24,7 +24,7 @@ func TestAdviceOfDeployments(t *testing.T) {
 		v := &soft.View{Self: soft.Self{Name: "a", Deployment: name}}
 		own, extra := &status.Going{OSD: 3, Host: "h2"}, &status.Going{OSD: 6, Host: "3f9c1a7be204"}
 		all := strings.Join([]string{
-			startOSDAdvice(v, own).text, silentOSDAdvice(v, own).text, silentOSDAdvice(v, extra).text, missingMonAdvice(v, "b"),
+			startOSDAdvice(v, own).text, silentOSDAdvice(v, own).text, silentOSDAdvice(v, extra).text, missingMonAdvice(v, "b").text,
 			addOSDsAdvice(v).text,
 		}, "\n")
 		for _, text := range want {

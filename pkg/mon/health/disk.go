@@ -21,14 +21,14 @@ const (
 
 // checkSlowDisks finds OSDs whose disk is much slower than the others. Every write waits for its slowest replica, so
 // one such disk slows down the whole cluster.
-func checkSlowDisks(v *soft.View) *status.Check {
+func checkSlowDisks(v *soft.View) *check {
 	commits := map[osdmap.OSDID]time.Duration{}
 	for _, id := range v.SortedOSDs() {
 		if d := v.CommitOf(id); d > 0 {
 			commits[id] = d
 		}
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "OSD_SLOW_COMMIT", Severity: status.Warn,
 		Why: "a write is acknowledged only when every replica is on disk, so this disk delays every write that involves it",
 	}
@@ -48,19 +48,21 @@ func checkSlowDisks(v *soft.View) *status.Check {
 	}
 	c.Summary, c.Detail = aboutOSDs(slow, "has a slow disk", "have slow disks"), d.list()
 	first := int32(slow[0])
-	c.Next = []string{
-		fmt.Sprintf("zeph osd stats %d", first),
-		fmt.Sprintf("to end the delays at once, stop osd.%d, if its PGs can do without it: zeph osd ok-to-stop %[1]d",
-			first),
-		fmt.Sprintf("check the disk of osd.%d: its health (smartctl -a DEVICE), and what else is using it", first),
-		fmt.Sprintf("marking a running OSD out helps only after its data has moved: zeph osd out %d", first),
-		fmt.Sprintf("or speed up reads only, by making other OSDs primary for its PGs: zeph osd primary-affinity %d 0", first),
+	c.Next = []advice{
+		run("zeph osd stats %d", first),
+		say("to end the delays at once, stop osd.%d, if its PGs can do without it", first).
+			run("zeph osd ok-to-stop %d", first),
+		say("check the disk of osd.%d: its health (smartctl -a DEVICE), and what else is using it", first),
+		say("marking a running OSD out helps only after its data has moved").
+			run("zeph osd out %d", first),
+		say("or speed up reads only, by making other OSDs primary for its PGs").
+			run("zeph osd primary-affinity %d 0", first),
 	}
 	return c
 }
 
 // checkCorruptReads finds OSDs that have read corrupt data since they started.
-func checkCorruptReads(v *soft.View, pgs []pgWithState) *status.Check {
+func checkCorruptReads(v *soft.View, pgs []pgWithState) *check {
 	var ids []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
@@ -73,16 +75,16 @@ func checkCorruptReads(v *soft.View, pgs []pgWithState) *status.Check {
 		return nil
 	}
 	first := int32(ids[0])
-	return &status.Check{
+	return &check{
 		Code: "OSD_TOO_MANY_REPAIRS", Severity: status.Warn,
 		Summary: aboutOSDs(ids, "has read corrupt data", "have read corrupt data"), Detail: d.list(),
 		Why: "data from the disk failed its checksum, " + afterCorruptReads(v, pgs, ids) +
 			"; a disk, cable or memory is failing",
-		Next: []string{
-			fmt.Sprintf("zeph osd stats %d", first),
-			fmt.Sprintf("check the disk's error counters on the host of osd.%d: smartctl -a DEVICE", first),
-			fmt.Sprintf("if the disk is failing, drain and then replace it: zeph osd drain %d", first),
-			fmt.Sprintf("the warning clears when osd.%d restarts", first),
+		Next: []advice{
+			run("zeph osd stats %d", first),
+			say("check the disk's error counters on the host of osd.%d: smartctl -a DEVICE", first),
+			say("if the disk is failing, drain and then replace it").run("zeph osd drain %d", first),
+			say("the warning clears when osd.%d restarts", first),
 		},
 	}
 }

@@ -1,4 +1,4 @@
-// Package health implements the cluster's health checks. Each check is a function from a soft.View to a status.Check,
+// Package health implements the cluster's health checks. Each check is a function from a soft.View to a check,
 // which states the problem, what it means and what to do. docs/operate/troubleshoot.md lists the checks.
 //
 //	soft.View ──▶ Checker ──▶ status.Health ──▶ Watch ──▶ cluster log lines, expired mutes
@@ -36,7 +36,7 @@
 //	sharedhost.go            replicas that separate take steps put on one host
 //	site.go                  disks that have moved to another machine
 //	loopback.go              advice for OSDs that advertise a loopback or lost address
-//	advice.go                the facts behind the advice that clients adapt
+//	advice.go                steps of advice, with their commands and the facts that clients need to adapt them
 //	deployment.go            advice whose commands depend on the tool that runs the daemons
 //	text.go                  message conventions and formatting
 package health

@@ -10,7 +10,7 @@ import (
 )
 
 // checkFailedReplicas finds the replicas that are down because a transaction was rejected (protocol 5.15).
-func checkFailedReplicas(v *soft.View) *status.Check {
+func checkFailedReplicas(v *soft.View) *check {
 	var ids []osdmap.OSDID
 	var d details
 	total := 0
@@ -28,15 +28,15 @@ func checkFailedReplicas(v *soft.View) *status.Check {
 		return nil
 	}
 	d.all = max(d.all, total) // include the replicas that were counted but not named
-	return &status.Check{
+	return &check{
 		Code: "PG_REPLICA_FAILED", Severity: status.Err, Detail: d.list(),
 		Summary: fmt.Sprintf("%s failed on %s", units.CountText(total, "PG replica"), status.OSDNames(ids)),
 		Why: "a transaction was invalid or broke an invariant, which is a bug in Zeph. The replica keeps its data, but " +
 			"counts as down until its OSD restarts",
-		Next: []string{
-			fmt.Sprintf("zeph osd stats %d", int32(ids[0])),
-			fmt.Sprintf("restart %s to reload the replica", withHost(v, ids[0])),
-			`report the line "pg replica failed" from that OSD's log`,
+		Next: []advice{
+			run("zeph osd stats %d", int32(ids[0])),
+			say("restart %s to reload the replica", withHost(v, ids[0])),
+			say(`report the line "pg replica failed" from that OSD's log`),
 		},
 	}
 }

@@ -15,7 +15,7 @@ import (
 // fullCheck fills in the health check c with the OSDs at the given fullness level. The how argument is the message's
 // wording for that level, such as "nearly full". The also argument lists extra OSDs to include even if their usage is
 // below that level.
-func fullCheck(v *soft.View, also []osdmap.OSDID, level soft.Fullness, how string, c status.Check) *status.Check {
+func fullCheck(v *soft.View, also []osdmap.OSDID, level soft.Fullness, how string, c check) *check {
 	var ids []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
@@ -38,25 +38,25 @@ func usedText(v *soft.View, id osdmap.OSDID) string {
 	return fmt.Sprintf("%s has used %s %% of %s", withHost(v, id), status.Share(b.Used, b.Size).Percent(), units.SizeText(b.Size))
 }
 
-func checkFull(v *soft.View) *status.Check {
+func checkFull(v *soft.View) *check {
 	why := "writes that need space are rejected across the whole cluster until space is freed"
 	if !v.IsClusterFull() {
 		why = "writes continue, except for those that a full OSD would have to store"
 	}
-	return fullCheck(v, nil, soft.Full, "full", status.Check{Code: "OSD_FULL", Severity: status.Err, Why: why})
+	return fullCheck(v, nil, soft.Full, "full", check{Code: "OSD_FULL", Severity: status.Err, Why: why})
 }
 
 // checkBackfillFull finds OSDs that are too full for backfill. The blocking argument lists OSDs that are holding up a
 // PG because they are short of space; they are included even if their usage is below the backfillfull ratio.
-func checkBackfillFull(v *soft.View, blocking []osdmap.OSDID) *status.Check {
-	return fullCheck(v, blocking, soft.BackfillFull, "too full for backfill", status.Check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
+func checkBackfillFull(v *soft.View, blocking []osdmap.OSDID) *check {
+	return fullCheck(v, blocking, soft.BackfillFull, "too full for backfill", check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
 		Why: "recovery and backfill to these OSDs are paused; once an OSD is full, all writes that need space are rejected"})
 }
 
 // checkNearFull finds OSDs that are nearly full. It depends only on the fullness ratios, so an alert on OSD_NEARFULL
 // keeps firing even if checkBackfillFull also lists the OSD for blocking a PG. OSDs that share a file system also count
 // together.
-func checkNearFull(v *soft.View) *status.Check {
+func checkNearFull(v *soft.View) *check {
 	var crowded []osdmap.OSDID
 	var shared details
 	for _, vol := range v.Volumes() {
@@ -66,17 +66,17 @@ func checkNearFull(v *soft.View) *status.Check {
 				status.OSDNames(vol.OSDs), units.SizeText(vol.Free))
 		}
 	}
-	c := fullCheck(v, crowded, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
+	c := fullCheck(v, crowded, soft.NearFull, "nearly full", check{Code: "OSD_NEARFULL", Severity: status.Warn,
 		Why: "once any OSD is full, all writes that need space are rejected"})
 	if c != nil && len(crowded) > 0 {
 		c.Why = strings.Join(shared.list(), "; ") + "; " + c.Why
-		c.Next = slices.Insert(c.Next, 1, "free space on the shared file system, or move OSDs to disks of their own")
+		c.Next = slices.Insert(c.Next, 1, say("free space on the shared file system, or move OSDs to disks of their own"))
 	}
 	return c
 }
 
 // checkWriteFull finds OSDs that reject writes although they are below the full ratio (protocol 7.4).
-func checkWriteFull(v *soft.View) *status.Check {
+func checkWriteFull(v *soft.View) *check {
 	limits := v.WriteLimits()
 	if len(limits) == 0 {
 		return nil
@@ -86,7 +86,7 @@ func checkWriteFull(v *soft.View) *status.Check {
 	for _, id := range ids {
 		d.add("%s and accepts writes of at most %s", usedText(v, id), units.SizeText(limits[id]))
 	}
-	return &status.Check{
+	return &check{
 		Code: "OSD_WRITEFULL", Severity: status.Err, Detail: d.list(),
 		Summary: aboutOSDs(ids, "is too full for large writes", "are too full for large writes"),
 		Why:     "clients' writes have been rejected, because each may take only a small share of an OSD's free space",
@@ -108,7 +108,7 @@ func blockingOSDs(v *soft.View, pgs []pgWithState) []osdmap.OSDID {
 
 // tooFullCheck completes the health check c by listing the PGs that are waiting for disk space. work selects the
 // blocked activity, either "recovery" or "backfill".
-func tooFullCheck(v *soft.View, pgs []pgWithState, work string, c status.Check) *status.Check {
+func tooFullCheck(v *soft.View, pgs []pgWithState, work string, c check) *check {
 	var waiting []pgWithState
 	var d details
 	word := work + "_toofull"
@@ -135,12 +135,12 @@ func tooFullCheck(v *soft.View, pgs []pgWithState, work string, c status.Check) 
 	return &c
 }
 
-func checkRecoveryFull(v *soft.View, pgs []pgWithState) *status.Check {
-	return tooFullCheck(v, pgs, "recovery", status.Check{Code: "PG_RECOVERY_FULL", Severity: status.Err,
+func checkRecoveryFull(v *soft.View, pgs []pgWithState) *check {
+	return tooFullCheck(v, pgs, "recovery", check{Code: "PG_RECOVERY_FULL", Severity: status.Err,
 		Why: "copies stay missing, and access to those objects may block; recovery resumes by itself once there is space"})
 }
 
-func checkPGBackfillFull(v *soft.View, pgs []pgWithState) *status.Check {
-	return tooFullCheck(v, pgs, "backfill", status.Check{Code: "PG_BACKFILL_FULL", Severity: status.Warn,
+func checkPGBackfillFull(v *soft.View, pgs []pgWithState) *check {
+	return tooFullCheck(v, pgs, "backfill", check{Code: "PG_BACKFILL_FULL", Severity: status.Warn,
 		Why: "the remaining space is kept for clients; backfill resumes by itself once there is more"})
 }

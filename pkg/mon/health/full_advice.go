@@ -1,7 +1,6 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,42 +11,45 @@ import (
 )
 
 // spaceAdvice returns the steps for OSDs that are short of space, starting with a diagnostic command.
-func spaceAdvice(v *soft.View, ids []osdmap.OSDID) []string {
-	next := []string{"zeph osd df"}
+func spaceAdvice(v *soft.View, ids []osdmap.OSDID) []advice {
+	next := []advice{run("zeph osd df")}
 	if v.BalancerWouldRelieve(ids) {
-		next = append(next, "other OSDs have room, so let the balancer move data to them: zeph balancer on")
+		next = append(next, say("other OSDs have room, so let the balancer move data to them").
+			run("zeph balancer on"))
 	}
 	duties := v.Duties(ids)
 	// Name only one OSD, because each is judged on the assumption that the others keep their data.
 	if i := slices.IndexFunc(ids, func(id osdmap.OSDID) bool { return duties[id].CanStartOver() }); i >= 0 {
 		return append(next,
-			fmt.Sprintf("%v is full of obsolete data: its PGs need only %s, and are complete on other OSDs; "+
-				"stop it, and give up its store: zeph osd replace %d --yes",
-				ids[i], units.SizeText(duties[ids[i]].Bytes), ids[i]),
-			fmt.Sprintf("then start %v with an empty data directory", ids[i]))
+			say("%v is full of obsolete data: its PGs need only %s, and are complete on other OSDs; stop it, "+
+				"and give up its store", ids[i], units.SizeText(duties[ids[i]].Bytes)).
+				run("zeph osd replace %d --yes", ids[i]),
+			say("then start %v with an empty data directory", ids[i]))
 	}
 	if len(ids) == 0 {
-		return append(next, "add OSDs or delete data")
+		return append(next, say("add OSDs or delete data"))
 	}
-	next = append(next, fmt.Sprintf("make space on %v: delete data that you do not need; deletes still work", ids[0]))
+	next = append(next, say("make space on %v: delete data that you do not need; deletes still work", ids[0]))
 	next = append(next, snapAdvice(v)...)
 	next = append(next, gcAdvice("POOL"))
 	rules := rulesOf(v.Map)
 	next = append(next, growthAdvice(v, rules, ids))
 	if !rules.dependOn(func(id osdmap.OSDID) bool { return id == ids[0] }) {
 		next = append(next,
-			fmt.Sprintf("if %v is fuller than the others, see what balancing would gain: zeph balancer eval", ids[0]))
+			say("if %v is fuller than the others, see what balancing would gain", ids[0]).
+				run("zeph balancer eval"))
 	}
 	return next
 }
 
 // gcAdvice points to the chunks that interrupted uploads have left in a pool, which no listing shows.
-func gcAdvice(pool string) string {
-	return "see if uploads that were interrupted over an hour ago still take space: zeph gc " + pool + " --dry-run"
+func gcAdvice(pool string) advice {
+	return say("see if uploads that were interrupted over an hour ago still take space").
+		run("zeph gc %s --dry-run", pool)
 }
 
 // growthAdvice says where new OSDs would relieve the given ones.
-func growthAdvice(v *soft.View, rules poolRules, ids []osdmap.OSDID) string {
+func growthAdvice(v *soft.View, rules poolRules, ids []osdmap.OSDID) advice {
 	var domains []string
 	for _, id := range ids[:min(len(ids), maxDetails)] {
 		if name := fixedDomain(v, rules, id); name != "" && !slices.Contains(domains, name) {
@@ -55,10 +57,10 @@ func growthAdvice(v *soft.View, rules poolRules, ids []osdmap.OSDID) string {
 		}
 	}
 	if len(domains) == 0 {
-		return "add OSDs; data will rebalance onto them"
+		return say("add OSDs; data will rebalance onto them")
 	}
 	kind, _, _ := strings.Cut(domains[0], " ")
-	return fmt.Sprintf("add an OSD to %s, or add a %s; "+
+	return say("add an OSD to %s, or add a %s; "+
 		"every %[2]s holds a replica, so a new disk relieves only its own %[2]s",
 		strings.Join(domains, " and to "), kind)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // checkGatewayClocks finds the S3 gateways that have reported that their clocks are far off.
-func checkGatewayClocks(v *soft.View) *status.Check {
+func checkGatewayClocks(v *soft.View) *check {
 	var lines []string
 	for _, r := range v.GatewayClocks {
 		if r.IsVoid(v.Now) {
@@ -36,9 +36,9 @@ func checkGatewayClocks(v *soft.View) *status.Check {
 	if len(lines) > 1 {
 		summary = fmt.Sprintf("the clocks of %d S3 gateways are far from the monitors' time", len(lines))
 	}
-	return &status.Check{
+	return &check{
 		Code: "S3_CLOCK_SKEW", Severity: status.Warn, Summary: summary, Detail: d.list(),
 		Why:  "such a gateway applies no lifecycle rules, and rejects writes that would get a default retention",
-		Next: []string{"zeph mon ls", "synchronize the clocks of all machines (NTP), including the monitors'"},
+		Next: []advice{run("zeph mon ls"), say("synchronize the clocks of all machines (NTP), including the monitors'")},
 	}
 }

@@ -13,18 +13,22 @@ import (
 )
 
 // checkHeartbeat finds OSDs that get no heartbeat replies from peers that are up.
-func checkHeartbeat(v *soft.View) *status.Check {
+func checkHeartbeat(v *soft.View) *check {
 	list := v.LostHeartbeats()
 	if len(list) == 0 {
 		return nil
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "OSD_HEARTBEAT", Severity: status.Warn,
-		Why:  "an unresponsive OSD delays operations in its PGs; it is marked down once enough failure domains report it",
-		Next: []string{"zeph heartbeat matrix", "if every line involves the same OSD, check its log and disk", "otherwise check the network between the hosts: " + fullPackets},
+		Why: "an unresponsive OSD delays operations in its PGs; it is marked down once enough failure domains report it",
+		Next: []advice{
+			run("zeph heartbeat matrix"),
+			say("if every line involves the same OSD, check its log and disk"),
+			say("otherwise check the network between the hosts: %s", fullPackets),
+		},
 	}
-	if advice := peersAdvice(v, ""); advice != "" {
-		c.Next = []string{c.Next[0], advice, c.Next[1]}
+	if fix := peersAdvice(v, advice{}); fix.text != "" {
+		c.Next = []advice{c.Next[0], fix, c.Next[1]}
 	}
 	var ids []osdmap.OSDID
 	for _, d := range list { // sorted by OSD
@@ -43,7 +47,7 @@ func checkHeartbeat(v *soft.View) *status.Check {
 	}
 	if v.Map.Has(osdmap.FlagNoDown) {
 		c.Why = "an unresponsive OSD blocks operations in its PGs, and the flag nodown keeps it from being marked down"
-		c.Next = slices.Insert(c.Next, 1, "to let the PGs continue without it: zeph flag unset nodown")
+		c.Next = slices.Insert(c.Next, 1, say("to let the PGs continue without it").run("zeph flag unset nodown"))
 	}
 	return c
 }
@@ -118,7 +122,7 @@ func noContactText(v *soft.View, id osdmap.OSDID) string {
 // nil.
 func HeartbeatWords(v *soft.View) []string {
 	words := append([]string{}, describeLost(v, v.LostHeartbeats())...)
-	for _, c := range []*status.Check{checkSlowPings(v), checkMonNetsplit(v)} {
+	for _, c := range []*check{checkSlowPings(v), checkMonNetsplit(v)} {
 		if c != nil {
 			words = append(words, c.Detail...)
 		}

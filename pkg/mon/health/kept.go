@@ -10,7 +10,7 @@ import (
 )
 
 // checkKept finds the data that OSDs keep because its removal is not proven (protocol 11.5).
-func checkKept(v *soft.View) *status.Check {
+func checkKept(v *soft.View) *check {
 	var ids []osdmap.OSDID
 	var d details
 	total := 0
@@ -23,14 +23,15 @@ func checkKept(v *soft.View) *status.Check {
 	if total == 0 {
 		return nil
 	}
-	return &status.Check{
+	return &check{
 		Code: "OSD_KEPT_PGS", Severity: status.Warn, Detail: d.list(),
 		Summary: fmt.Sprintf("obsolete data is kept in %s on %s", units.CountText(total, "PG replica"), status.OSDNames(ids)),
 		Why: "a pool or snapshot was removed, or a PG moved, in epochs that these OSDs missed and that the monitors have " +
 			"no record of. Monitors with an old state would look the same, so the data is kept",
-		Next: []string{
-			"zeph pool ls",
-			fmt.Sprintf("if no pool, snapshot or object is missing, free the space: zeph osd release %d --yes", int32(ids[0])),
+		Next: []advice{
+			run("zeph pool ls"),
+			say("if no pool, snapshot or object is missing, free the space").
+				run("zeph osd release %d --yes", int32(ids[0])),
 		},
 	}
 }

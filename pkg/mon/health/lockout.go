@@ -1,8 +1,6 @@
 package health
 
 import (
-	"fmt"
-
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -26,16 +24,16 @@ func lockedOutWhy(locked []osdmap.OSDID) string {
 }
 
 // lockedOutAdvice returns the steps with which OSDs register new keys. It returns nil if there are no such OSDs.
-func lockedOutAdvice(v *soft.View, locked []osdmap.OSDID) (next []string) {
+func lockedOutAdvice(v *soft.View, locked []osdmap.OSDID) (next []advice) {
 	if len(locked) == 0 {
 		return nil
 	}
 	locked = locked[:min(len(locked), maxDetails)]
 	for _, id := range locked {
 		if v.HasOtherKey(id) {
-			next = append(next, fmt.Sprintf("remove the outdated key: zeph auth rm %v --yes", id))
+			next = append(next, say("remove the outdated key").run("zeph auth rm %v --yes", id))
 		}
 	}
-	return append(next, "register new keys for "+status.OSDNames(locked)+": delete the file keyring from the OSD's "+
-		"directory, and restart it with the client.bootstrap-osd keyring next to its cluster file")
+	return append(next, say("register new keys for %s: delete the file keyring from the OSD's directory, and restart it "+
+		"with the client.bootstrap-osd keyring next to its cluster file", status.OSDNames(locked)))
 }

@@ -1,8 +1,6 @@
 package health
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 
 	"zeph/pkg/mon/soft"
@@ -11,12 +9,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// loopbackAdvice returns advice for OSDs that advertise a loopback address while the monitors do not, or "" if there
+// loopbackAdvice returns advice for OSDs that advertise a loopback address while the monitors do not, or none if there
 // are no such OSDs. This setup works on a single machine, so it is not a health check in itself; it is only suggested
 // as the likely cause when an OSD is unreachable. Only addresses for which match returns true are considered.
-func loopbackAdvice(v *soft.View, match func(osdmap.OSDID, osdmap.Addr) bool) string {
+func loopbackAdvice(v *soft.View, match func(osdmap.OSDID, osdmap.Addr) bool) advice {
 	if !slices.ContainsFunc(v.Monmap, func(m wire.MonInfo) bool { return !osdmap.IsLoopback(m.Control) }) {
-		return ""
+		return advice{}
 	}
 	var ids []osdmap.OSDID
 	setting := "--cluster-network or --cluster-addr"
@@ -33,26 +31,27 @@ func loopbackAdvice(v *soft.View, match func(osdmap.OSDID, osdmap.Addr) bool) st
 		}
 	}
 	if len(ids) == 0 {
-		return ""
+		return advice{}
 	}
-	return "other machines cannot reach the loopback address of " + status.OSDNames(ids) + ": set " + setting + ", and restart"
+	return say("other machines cannot reach the loopback address of %s: set %s, and restart",
+		status.OSDNames(ids), setting)
 }
 
-// lostAddrAdvice returns advice for the first of the OSDs whose machine no longer has its address, or "" if there is
-// none.
-func lostAddrAdvice(v *soft.View, ids ...osdmap.OSDID) string {
+// lostAddrAdvice returns advice for the first of the OSDs whose machine no longer has its address, if there is
+// one.
+func lostAddrAdvice(v *soft.View, ids ...osdmap.OSDID) advice {
 	for _, id := range ids {
 		if s := v.OSD(id); s.Beacon.LostAddr != "" && (s.Up || s.BootWaitReason(v.Now.Mono) != "") {
-			return fmt.Sprintf("the machine of %s no longer has the address %s: restore it, or restart the OSD with "+
+			return say("the machine of %s no longer has the address %s: restore it, or restart the OSD with "+
 				"the new --public-addr or --cluster-addr, or with --public-network, which follows changes", withHost(v, id), s.Beacon.LostAddr)
 		}
 	}
-	return ""
+	return advice{}
 }
 
 // peersAdvice returns advice for OSDs that cannot reach each other. If any OSD advertises a lost or loopback address,
 // it suggests fixing that; if not, it returns the default advice given in otherwise.
-func peersAdvice(v *soft.View, otherwise string) string {
+func peersAdvice(v *soft.View, otherwise advice) advice {
 	all := func(osdmap.OSDID, osdmap.Addr) bool { return true }
-	return cmp.Or(lostAddrAdvice(v, v.SortedOSDs()...), loopbackAdvice(v, all), otherwise)
+	return lostAddrAdvice(v, v.SortedOSDs()...).or(loopbackAdvice(v, all)).or(otherwise)
 }

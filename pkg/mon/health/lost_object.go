@@ -1,7 +1,6 @@
 package health
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -79,33 +78,35 @@ func (o userObject) String() string {
 }
 
 // advice returns the ways to get rid of an object that is corrupt everywhere.
-func (o userObject) advice() (next []string) {
+func (o userObject) advice() (next []advice) {
 	if o.isChunk { // the chunk may be from an earlier put, and the object intact
-		next = append(next, fmt.Sprintf("if %s has since been replaced or removed, only drop its old chunks: zeph gc %s",
-			o.arguments(), shell.Quote(o.pool)))
+		next = append(next, say("if %s has since been replaced or removed, only drop its old chunks", o.arguments()).
+			run("zeph gc %s", shell.Quote(o.pool)))
 	}
-	restore := "restore the buckets from a backup: zeph backup restore DIR --pool " + shell.Quote(o.pool) + " --as NAME"
+	restore := say("restore the buckets from a backup").
+		run("zeph backup restore DIR --pool %s --as NAME", shell.Quote(o.pool))
 	switch key := o.s3Key(); {
 	case key != "":
 		if len(key) > longestWholeKey {
-			next = append(next, fmt.Sprintf("show the whole S3 key: zeph xattr get %s s3.key", o.arguments()))
+			next = append(next, say("show the whole S3 key").run("zeph xattr get %s s3.key", o.arguments()))
 		}
-		return append(next, fmt.Sprintf("with an S3 client, upload %s again or delete it; if the bucket has versions, "+
-			"delete the unreadable one", o.s3URL()),
-			"the gateway then removes the old data within minutes; to do that at once: zeph rm "+o.arguments())
+		return append(next, say("with an S3 client, upload %s again or delete it; if the bucket has versions, delete the "+
+			"unreadable one", o.s3URL()),
+			say("the gateway then removes the old data within minutes; to do that at once").
+				run("zeph rm %s", o.arguments()))
 	case o.namespace != "" && s3IndexName.MatchString(o.name):
-		return append(next, fmt.Sprintf("the index of the bucket %s is corrupt, so %s", shell.Quote(o.namespace), restore))
+		return append(next, restore.within("the index of the bucket "+shell.Quote(o.namespace)+" is corrupt, so ", ""))
 	case o.namespace == "" && s3StateName.MatchString(o.name):
-		next = append(next, fmt.Sprintf("if an S3 gateway uses the pool, leave %s alone, and %s", o.arguments(), restore))
+		next = append(next, restore.within("if an S3 gateway uses the pool, leave "+o.arguments()+" alone, and ", ""))
 	}
-	next = append(next, fmt.Sprintf("if you have a copy, write it again: zeph put %s FILE", o.arguments()))
+	next = append(next, say("if you have a copy, write it again").run("zeph put %s FILE", o.arguments()))
 	if !o.isChunk {
 		next = append(next,
-			fmt.Sprintf("if that copy is larger than 4 MiB: zeph put %[1]s /dev/null && zeph put %[1]s FILE",
-				o.arguments()),
-			"if a put does not help, its omap is corrupt: save what you can still read, and then remove it")
+			say("if that copy is larger than 4 MiB").
+				run("zeph put %[1]s /dev/null && zeph put %[1]s FILE", o.arguments()),
+			say("if a put does not help, its omap is corrupt: save what you can still read, and then remove it"))
 	}
-	return append(next, "or remove it: zeph rm "+o.arguments())
+	return append(next, say("or remove it").run("zeph rm %s", o.arguments()))
 }
 
 // maxAdvisedObjects limits the objects that one check gives commands for. The others follow as these are resolved.
@@ -113,34 +114,36 @@ const maxAdvisedObjects = 5
 
 // adviseOnLost returns the advice for the first corrupt object of each selected PG, unless an OSD that is down may
 // have it.
-func adviseOnLost(v *soft.View, pgs []pgWithState, mayName func(pool string) bool, selects func(*soft.PG) bool) (next []string) {
-	advised := map[string]bool{} // several chunks or clones can lead to the same advice
+func adviseOnLost(v *soft.View, pgs []pgWithState, mayName func(pool string) bool, selects func(*soft.PG) bool) []advice {
+	var advised [][]advice // several chunks or clones can lead to the same advice
 	for _, one := range pgs {
 		p := v.PGs[one.pg]
 		if p == nil || !selects(p) || !p.Unreadable.Exact || len(p.Blocked) > 0 || !mayName(one.pool.Name) {
 			continue
 		}
-		advice := userObjectOf(one.pool, &p.Unreadable).advice()
+		steps := userObjectOf(one.pool, &p.Unreadable).advice()
 		if p.Unreadable.Clone {
-			advice = adviseOnClone(v.Map, one.pool, p.Unreadable.Snap)
+			steps = adviseOnClone(v.Map, one.pool, p.Unreadable.Snap)
 		} else if one.pool.Size > 1 && len(v.Map.Snaps(one.pool.ID)) > 0 {
-			advice = slices.Insert(advice, 0, "snapshots cannot keep a corrupt version, "+
-				"so if you need its intact ranges, save them first with the --offset and --length options of get")
+			steps = slices.Insert(steps, 0, say("snapshots cannot keep a corrupt version, "+
+				"so if you need its intact ranges, save them first with the --offset and --length options of get"))
 		}
-		if text := strings.Join(advice, "\n"); !advised[text] && len(advised) < maxAdvisedObjects {
-			advised[text], next = true, append(next, advice...)
+		isRepeat := func(earlier []advice) bool { return slices.EqualFunc(earlier, steps, advice.isSame) }
+		if len(advised) < maxAdvisedObjects && !slices.ContainsFunc(advised, isRepeat) {
+			advised = append(advised, steps)
 		}
 	}
-	return next
+	return slices.Concat(advised...)
 }
 
 // adviseOnClone returns the advice for a corrupt version that only snapshots keep.
-func adviseOnClone(m *osdmap.Map, pool *osdmap.Pool, oldest osdmap.Epoch) []string {
+func adviseOnClone(m *osdmap.Map, pool *osdmap.Pool, oldest osdmap.Epoch) []advice {
 	for _, s := range m.Snaps(pool.ID) {
 		if s.ID == oldest {
-			return []string{fmt.Sprintf("once you no longer need the rest of the snapshot, remove it: zeph snap rm %s %s",
-				shell.Quote(pool.Name), shell.Quote(s.Name))}
+			return []advice{say("once you no longer need the rest of the snapshot, remove it").
+				run("zeph snap rm %s", snapArguments(pool.Name, s.Name))}
 		}
 	}
-	return []string{"remove the snapshots in which it is unreadable: zeph snap ls " + shell.Quote(pool.Name)}
+	return []advice{say("remove the snapshots in which it is unreadable").
+		run("zeph snap ls %s", shell.Quote(pool.Name))}
 }

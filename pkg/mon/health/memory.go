@@ -1,8 +1,6 @@
 package health
 
 import (
-	"fmt"
-
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -13,7 +11,7 @@ import (
 const memoryPerPG = 2 << 20
 
 // checkPGMemory finds the OSDs on which even the shortest PG logs would exceed their budget (protocol 9.10).
-func checkPGMemory(v *soft.View) *status.Check {
+func checkPGMemory(v *soft.View) *check {
 	var ids []osdmap.OSDID
 	var d details
 	var most uint32
@@ -27,15 +25,15 @@ func checkPGMemory(v *soft.View) *status.Check {
 	if len(ids) == 0 {
 		return nil
 	}
-	return &status.Check{
+	return &check{
 		Code: "OSD_TOO_MANY_PGS", Severity: status.Warn, Detail: d.list(),
 		Summary: "the memory limit is too low for the number of PGs on " + status.OSDNames(ids),
 		Why:     "each PG keeps a log of its recent writes in memory, so an OSD may be killed once these logs have filled",
-		Next: []string{
-			"zeph osd df",
-			fmt.Sprintf("raise the memory limit of these OSDs to at least %s, and restart them one at a time",
+		Next: []advice{
+			run("zeph osd df"),
+			say("raise the memory limit of these OSDs to at least %s, and restart them one at a time",
 				units.SizeText(uint64(most)*memoryPerPG)),
-			"or add OSDs, so that each has fewer PGs",
+			say("or add OSDs, so that each has fewer PGs"),
 		},
 	}
 }

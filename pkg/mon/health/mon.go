@@ -10,23 +10,23 @@ import (
 	"zeph/pkg/status"
 )
 
-func checkMonsDown(v *soft.View) *status.Check {
+func checkMonsDown(v *soft.View) *check {
 	m := v.MonCounts()
 	m.Missing = slices.DeleteFunc(m.Missing, func(name string) bool { return slices.Contains(v.Self.Strays, name) })
 	if len(m.Missing) == 0 {
 		return nil
 	}
 	needed := m.Total/2 + 1
-	c := &status.Check{
+	c := &check{
 		Code: "MON_DOWN", Severity: status.Warn,
 		Summary: fmt.Sprintf("%d of %d monitors are not responding: mon.%s", len(m.Missing), m.Total, strings.Join(m.Missing, ", mon.")),
 		Why:     fmt.Sprintf("a quorum needs %d of the monitors, and %d can be reached", needed, len(m.Quorum)),
-		Next: []string{
-			"zeph mon ls",
+		Next: []advice{
+			run("zeph mon ls"),
 			missingMonAdvice(v, m.Missing[0]),
-			"if it is permanently lost, remove it and then add a replacement: zeph mon rm " + shellWord(m.Missing[0]),
+			say("if it is permanently lost, remove it and then add a replacement").
+				run("zeph mon rm %s", shellWord(m.Missing[0])),
 		},
-		Remedies: []status.Remedy{{Step: 1, Kind: status.Revive, Daemons: []string{"mon." + m.Missing[0]}}},
 	}
 	if len(m.Missing) == 1 {
 		c.Summary = fmt.Sprintf("mon.%s is not responding", m.Missing[0])
@@ -50,7 +50,7 @@ func checkMonsDown(v *soft.View) *status.Check {
 }
 
 // checkLearners finds monitors whose join is in progress or was abandoned.
-func checkLearners(v *soft.View) *status.Check {
+func checkLearners(v *soft.View) *check {
 	var names []string
 	for _, m := range v.Members {
 		if !m.Voter {
@@ -60,14 +60,14 @@ func checkLearners(v *soft.View) *status.Check {
 	if len(names) == 0 {
 		return nil
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "MON_JOINING", Severity: status.Warn, Count: len(names),
 		Summary: fmt.Sprintf("mon.%s has not finished joining", names[0]),
 		Why:     "a new monitor gets its vote when it has copied the log; until then, the quorum does not depend on it",
-		Next: []string{
-			"zeph mon ls",
-			fmt.Sprintf("if mon.%s is running, wait; otherwise start it again, and it will continue", names[0]),
-			"to give up on it, stop it and run: zeph mon rm " + shellWord(names[0]) + " --yes",
+		Next: []advice{
+			run("zeph mon ls"),
+			say("if mon.%s is running, wait; otherwise start it again, and it will continue", names[0]),
+			say("to give up on it, stop it and run").run("zeph mon rm %s --yes", shellWord(names[0])),
 		},
 	}
 	if len(names) > 1 {
@@ -81,8 +81,8 @@ func checkLearners(v *soft.View) *status.Check {
 const apartFor = soft.ContactLifetime + 2*time.Second
 
 // checkMonNetsplit finds monitors that cannot reach each other, although the leader reaches both.
-func checkMonNetsplit(v *soft.View) *status.Check {
-	c := &status.Check{
+func checkMonNetsplit(v *soft.View) *check {
+	c := &check{
 		Code: "MON_NETSPLIT", Severity: status.Warn,
 		Why: "the leader can reach both; if it fails, they may be unable to elect a new one",
 	}
@@ -104,27 +104,33 @@ func checkMonNetsplit(v *soft.View) *status.Check {
 	if len(names) > 2 {
 		c.Summary = "some monitors cannot reach each other: " + strings.Join(names, ", ")
 	}
-	c.Next = []string{"zeph heartbeat matrix", "check the network between the hosts of " + strings.Join(names, " and ") + ": " + fullPackets}
+	c.Next = []advice{
+		run("zeph heartbeat matrix"),
+		say("check the network between the hosts of %s: %s", strings.Join(names, " and "), fullPackets),
+	}
 	return c
 }
 
-func checkOutdated(v *soft.View) *status.Check {
+func checkOutdated(v *soft.View) *check {
 	if !v.HasLostEpochs() || isLeaderStray(v) { // the other monitors still have those epochs
 		return nil
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "MON_OLD_STATE", Severity: status.Err, Summary: v.OutdatedSummary(),
 		Why: "a monitor may have started without its disk, or from a backup, or those with the newest state may be lost; " +
 			"until the state is recovered, the map is frozen and OSDs cannot boot",
-		Next: []string{
-			"zeph log", // the last log line shows when the state was last current
-			"first check that each monitor's disk was mounted when it started; if not, stop it, mount the disk, and start it again",
-			"otherwise stop all monitors; the OSDs can keep running, unless the cluster requires authentication",
-			"recover the state of one monitor from the OSDs, as described in docs/operate/recover.md: zeph-mon recover --from-osds",
+		Next: []advice{
+			run("zeph log"), // the last log line shows when the state was last current
+			say("first check that each monitor's disk was mounted when it started; if not, stop it, mount the " +
+				"disk, and start it again"),
+			say("otherwise stop all monitors; the OSDs can keep running, unless the cluster requires authentication"),
+			say("recover the state of one monitor from the OSDs, as described in docs/operate/recover.md").
+				run("zeph-mon recover --from-osds"),
 		},
 	}
 	if id := v.Evidence().OSD; !v.IsOutdated() && !v.Map.IsUp(id) {
-		c.Next = append(c.Next, fmt.Sprintf("if %v is permanently gone, give up the epochs that only it had: zeph osd lost %d --yes", id, id))
+		c.Next = append(c.Next, say("if %v is permanently gone, give up the epochs that only it had", id).
+			run("zeph osd lost %d --yes", id))
 	}
 	if v.MostOSDsFollow() {
 		c.Detail = []string{fmt.Sprintf("most OSDs follow the monitors' maps. If clients have written since the monitors lost these "+
@@ -134,7 +140,7 @@ func checkOutdated(v *soft.View) *status.Check {
 }
 
 // checkUnconfirmed finds the OSDs for which recovered monitors are waiting (protocol 14.12).
-func checkUnconfirmed(v *soft.View) *status.Check {
+func checkUnconfirmed(v *soft.View) *check {
 	if v.Unconfirmed == 0 || v.HasLostEpochs() {
 		return nil
 	}
@@ -145,28 +151,28 @@ func checkUnconfirmed(v *soft.View) *status.Check {
 	if len(awaited) == 0 {
 		return nil
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "MON_UNCONFIRMED", Severity: status.Err, Count: len(awaited),
 		Summary: "the recovered monitors are waiting for " + status.OSDNames(awaited),
 		Why: fmt.Sprintf("these OSDs may have maps after epoch %d, which only the lost monitors had. "+
 			"No OSD gets a map or boots, and most changes wait, until most OSDs have shown that they have none",
 			v.Unconfirmed),
-		Next: append([]string{"zeph osd tree"}, lockedOutAdvice(v, locked)...),
+		Next: append([]advice{run("zeph osd tree")}, lockedOutAdvice(v, locked)...),
 	}
 	if len(locked) > 0 {
 		c.Why += "; " + lockedOutWhy(locked)
 	}
 	if len(absent) > 0 {
 		ids := idList(absent[:min(len(absent), maxDetails)])
-		reviveAdvice("start "+status.OSDNames(absent), absent...).addTo(c)
+		c.Next = append(c.Next, reviveAdvice("start "+status.OSDNames(absent), absent...))
 		c.Next = append(c.Next, findAdvice(v),
-			fmt.Sprintf("if they are permanently gone: zeph osd lost %s --yes", ids))
+			say("if they are permanently gone").run("zeph osd lost %s --yes", ids))
 	}
 	return c
 }
 
 // findAdvice returns what to do about running OSDs that have not found a recovered monitor (protocol 14.21).
-func findAdvice(v *soft.View) string {
-	return "if they are running, put the current address of mon." + v.Self.Name + " into their cluster files, " +
-		"and restart the OSDs of release 0.5 or older"
+func findAdvice(v *soft.View) advice {
+	return say("if they are running, put the current address of mon.%s into their cluster files, "+
+		"and restart the OSDs of release 0.5 or older", v.Self.Name)
 }

@@ -13,7 +13,7 @@ import (
 func isLeaderStray(v *soft.View) bool { return len(v.Self.Strays) > len(v.Monmap)/2 }
 
 // checkStrayMons finds monitors whose state comes from another log (protocol 14.25).
-func checkStrayMons(v *soft.View) *status.Check {
+func checkStrayMons(v *soft.View) *check {
 	strays := v.Self.Strays
 	if len(strays) == 0 {
 		return nil
@@ -28,16 +28,16 @@ func checkStrayMons(v *soft.View) *status.Check {
 			break
 		}
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "MON_STRAY", Severity: status.Err, Count: len(strays),
 		Summary: fmt.Sprintf("mon.%s has a different state from the other monitors", strays[0]),
 		Why: "a monitor that starts with an empty directory and an outdated cluster file founds a cluster of its own; " +
 			"the quorum cannot rely on it, and clients that reach it may not see your pools",
-		Next: []string{
-			"zeph mon ls",
-			fmt.Sprintf("stop mon.%s, and move its data directory aside", strays[0]),
-			"update the cluster file on its host: " + refresh,
-			fmt.Sprintf("start mon.%s with an empty directory, and it joins as a new member", strays[0]),
+		Next: []advice{
+			run("zeph mon ls"),
+			say("stop mon.%s, and move its data directory aside", strays[0]),
+			say("update the cluster file on its host").run("%s", refresh),
+			say("start mon.%s with an empty directory, and it joins as a new member", strays[0]),
 		},
 	}
 	if len(strays) > 1 {

@@ -10,13 +10,13 @@ import (
 )
 
 // checkOSDFlags reports the OSDs and buckets that have their own noout flag.
-func checkOSDFlags(v *soft.View) *status.Check {
+func checkOSDFlags(v *soft.View) *check {
 	groups := v.FlagGroups()
 	if len(groups) == 0 {
 		return nil
 	}
-	c := &status.Check{
-		Code: "OSD_FLAGS", Severity: status.Warn, Next: []string{"zeph flag ls"},
+	c := &check{
+		Code: "OSD_FLAGS", Severity: status.Warn, Next: []advice{run("zeph flag ls")},
 		Why: "these OSDs are not marked out while they are down, so their replicas are not rebuilt elsewhere",
 	}
 	var d details
@@ -34,7 +34,7 @@ func checkOSDFlags(v *soft.View) *status.Check {
 			leave = "zeph host maintenance exit " + g.Name
 		}
 		if len(c.Next) <= maxDetails {
-			c.Next = append(c.Next, "when the work is done: "+leave)
+			c.Next = append(c.Next, say("when the work is done").run("%s", leave))
 		}
 	}
 	c.Detail = d.list()
@@ -45,7 +45,8 @@ func checkOSDFlags(v *soft.View) *status.Check {
 	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
 		if p.Known && p.Features&osdmap.FeatureOSDFlags == 0 {
 			c.Summary += fmt.Sprintf(", which %s would ignore as the leader", p.Name)
-			c.Next = append([]string{c.Next[0], fmt.Sprintf("upgrade %s, or use the flag for the whole cluster: zeph flag set noout", p.Name)}, c.Next[1:]...)
+			c.Next = append([]advice{c.Next[0], say("upgrade %s, or use the flag for the whole cluster", p.Name).
+				run("zeph flag set noout")}, c.Next[1:]...)
 			break
 		}
 	}

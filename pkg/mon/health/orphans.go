@@ -1,8 +1,6 @@
 package health
 
 import (
-	"fmt"
-
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -10,7 +8,7 @@ import (
 )
 
 // checkOrphans finds the OSDs that store objects outside any PG, including OSDs that are down.
-func checkOrphans(v *soft.View) *status.Check {
+func checkOrphans(v *soft.View) *check {
 	var ids []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
@@ -31,17 +29,18 @@ func checkOrphans(v *soft.View) *status.Check {
 	if len(ids) == 0 {
 		return nil
 	}
-	return &status.Check{
+	return &check{
 		Code: "OSD_ORPHANED_OBJECTS", Severity: status.Warn, Detail: d.list(),
 		Summary: "objects outside any PG are kept on " + status.OSDNames(ids),
 		Why: "on arm64, releases up to 0.7 moved the last PG of a pool without its objects. Clients cannot read the " +
 			"objects that were left behind, and these may be the only copies",
-		Next: []string{
-			"zeph osd tree",
-			fmt.Sprintf("stop %v, and save them on its host: zeph-osd store orphans export --data DIR DESTINATION", ids[0]),
-			"put them back, as docs/operate/recover.md describes",
-			"then free the space: zeph-osd store orphans discard --data DIR --yes",
-			"start the OSD again, so that it reports that they are gone",
+		Next: []advice{
+			run("zeph osd tree"),
+			say("stop %v, and save them on its host", ids[0]).
+				run("zeph-osd store orphans export --data DIR DESTINATION"),
+			say("put them back, as docs/operate/recover.md describes"),
+			say("then free the space").run("zeph-osd store orphans discard --data DIR --yes"),
+			say("start the OSD again, so that it reports that they are gone"),
 		},
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-func checkDown(v *soft.View) *status.Check {
+func checkDown(v *soft.View) *check {
 	var in []status.Going
 	var ids []osdmap.OSDID
 	osds := v.OSDCounts()
@@ -25,7 +25,7 @@ func checkDown(v *soft.View) *status.Check {
 	if len(in) == 0 {
 		return nil
 	}
-	c := &status.Check{Code: "OSD_DOWN", Severity: status.Warn, Summary: aboutOSDs(ids, "is down", "are down")}
+	c := &check{Code: "OSD_DOWN", Severity: status.Warn, Summary: aboutOSDs(ids, "is down", "are down")}
 	if len(in) == 1 && in[0].Host != "" {
 		c.Summary = fmt.Sprintf("%v (host %s) is down", in[0].OSD, in[0].Host)
 	}
@@ -37,7 +37,7 @@ func checkDown(v *soft.View) *status.Check {
 	}
 	c.Detail = d.list()
 	locked, others := splitLockedOut(v, ids)
-	c.Next = append([]string{"zeph osd tree"}, lockedOutAdvice(v, locked)...)
+	c.Next = append([]advice{run("zeph osd tree")}, lockedOutAdvice(v, locked)...)
 	if len(others) == 0 {
 		c.Why = lockedOutWhy(locked)
 		return c
@@ -50,29 +50,34 @@ func checkDown(v *soft.View) *status.Check {
 	}
 	c.Why = "the affected PGs continue with fewer replicas, or block if too few are left; "
 	if v.Map.Has(osdmap.FlagNoUp) {
-		c.Next = append(c.Next, "no OSD can rejoin while the flag noup is set: zeph flag unset noup")
+		c.Next = append(c.Next, say("no OSD can rejoin while the flag noup is set").run("zeph flag unset noup"))
 	}
-	downAdvice(v, first).addTo(c)
+	c.Next = append(c.Next, downAdvice(v, first))
 	switch {
 	case first.IfFailed != "":
 		c.Why += first.OSD.String() + " may hold data that no other OSD has"
-		c.Next = append(c.Next, first.IfFailed)
+		c.Next = append(c.Next, ifFailedAdvice(v.Needs()[first.OSD], first.OSD))
 	case first.Destroyed:
 		c.Why += first.OSD.String() + " is waiting for its new disk"
 	case osds.NoPlace:
 		c.Why += "CRUSH finds no other OSDs for the missing replicas"
-		c.Next = append(c.Next, fmt.Sprintf("if its disk has failed, fit a new one: zeph osd replace %d --yes", int32(first.OSD)))
+		c.Next = append(c.Next, say("if its disk has failed, fit a new one").
+			run("zeph osd replace %d --yes", int32(first.OSD)))
 	case recoveryFlag(v) != "":
 		c.Why += "the flag " + recoveryFlag(v) + " holds up the rebuilding of the missing replicas"
-		c.Next = append(c.Next, "to let them be rebuilt once it is marked out: zeph flag unset "+recoveryFlag(v))
+		c.Next = append(c.Next, say("to let them be rebuilt once it is marked out").
+			run("zeph flag unset %s", recoveryFlag(v)))
 	case first.OutSeconds >= 0:
 		c.Why += "once an OSD is marked out, its replicas are rebuilt elsewhere"
 		c.Next = append(c.Next,
-			fmt.Sprintf("or wait: in %s, %v will be marked out and its data recovered on other OSDs", units.SecondsText(first.OutSeconds), first.OSD),
-			"to prevent that during maintenance: zeph flag set noout "+cmp.Or(first.Host, first.OSD.String()))
+			say("or wait: in %s, %v will be marked out and its data recovered on other OSDs",
+				units.SecondsText(first.OutSeconds), first.OSD),
+			say("to prevent that during maintenance").
+				run("zeph flag set noout %s", cmp.Or(first.Host, first.OSD.String())))
 	default:
 		c.Why += "once an OSD is marked out, its replicas are rebuilt elsewhere"
-		c.Next = append(c.Next, fmt.Sprintf("if it is permanently lost, recover its data on other OSDs: zeph osd out %d", int32(first.OSD)))
+		c.Next = append(c.Next, say("if it is permanently lost, recover its data on other OSDs").
+			run("zeph osd out %d", int32(first.OSD)))
 	}
 	return c
 }
@@ -104,17 +109,17 @@ func downAdvice(v *soft.View, g *status.Going) advice {
 	start := startOSDAdvice(v, g)
 	switch reason := v.OSD(g.OSD).Reason; {
 	case g.Destroyed:
-		return advice{text: fmt.Sprintf("start %v with an empty data directory", g.OSD)}
-	case lostAddrAdvice(v, g.OSD) != "":
-		return advice{text: lostAddrAdvice(v, g.OSD)}
+		return say("start %v with an empty data directory", g.OSD)
+	case lostAddrAdvice(v, g.OSD).text != "":
+		return lostAddrAdvice(v, g.OSD)
 	case reason == wire.NoProgress:
-		return advice{text: fmt.Sprintf("check the log and disk of %v: it replies to pings but is making no progress; it will rejoin once it recovers", g.OSD)}
+		return say("check the log and disk of %v: it replies to pings but is making no progress; it will rejoin once it recovers", g.OSD)
 	case g.Waits != "" && reason != 0:
-		return advice{text: peersAdvice(v, fmt.Sprintf("check the network between %v and its peers: it will rejoin once it can reach enough of them; %s", g.OSD, fullPackets))}
+		return peersAdvice(v, say("check the network between %v and its peers: it will rejoin once it can reach enough of them; %s", g.OSD, fullPackets))
 	case g.Waits != "":
 		return waitAdvice("wait", g.OSD.String()+" will rejoin automatically")
 	case reason == wire.Blocked:
-		return advice{text: peersAdvice(v, fmt.Sprintf("check the network between %v and its peers: %s", g.OSD, fullPackets))}
+		return peersAdvice(v, say("check the network between %v and its peers: %s", g.OSD, fullPackets))
 	case g.Silent:
 		return silentOSDAdvice(v, g)
 	case reason == wire.Refused:
@@ -138,14 +143,14 @@ var flagMeanings = map[osdmap.Flags]string{
 	osdmap.FlagNoRebalance: "data moves only to replace missing replicas, so new OSDs stay empty",
 }
 
-func checkFlags(v *soft.View) *status.Check {
+func checkFlags(v *soft.View) *check {
 	f := v.Map.Flags() &^ (osdmap.FlagFull | osdmap.FlagNearFull)
 	if f == 0 {
 		return nil
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "OSDMAP_FLAGS", Severity: status.Warn, Summary: fmt.Sprintf("flags are set: %v", f),
-		Why: "an operator has disabled something that the cluster normally does", Next: []string{"zeph flag ls"},
+		Why: "an operator has disabled something that the cluster normally does", Next: []advice{run("zeph flag ls")},
 	}
 	words := status.List(f.String())
 	if len(words) == 1 {
@@ -159,7 +164,7 @@ func checkFlags(v *soft.View) *status.Check {
 		words = append(status.List((f &^ osdmap.FlagPause).String()), "pause")
 	}
 	for _, w := range words {
-		c.Next = append(c.Next, "if it is no longer needed: zeph flag unset "+w)
+		c.Next = append(c.Next, say("if it is no longer needed").run("zeph flag unset %s", w))
 	}
 	return c
 }
@@ -183,20 +188,20 @@ func whoSetFlag(v *soft.View, f osdmap.Flags) string {
 	return ""
 }
 
-func checkTooFewOSDs(v *soft.View) *status.Check {
+func checkTooFewOSDs(v *soft.View) *check {
 	n, size := v.OSDCounts().Total, v.Settings.DefaultSize
 	if n >= size {
 		return nil
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "TOO_FEW_OSDS", Severity: status.Warn, Summary: fmt.Sprintf("the cluster has %s, but a new pool needs %d by default", units.CountText(n, "OSD"), size),
 		Why:  "each replica needs its own OSD, so such a pool would be undersized",
-		Next: []string{"zeph osd tree"},
+		Next: []advice{run("zeph osd tree")},
 	}
-	addOSDsAdvice(v).addTo(c)
+	c.Next = append(c.Next, addOSDsAdvice(v))
 	if n > 1 { // a size of 1 would turn replication off
-		c.Next = append(c.Next, fmt.Sprintf("if the cluster will stay this small, lower the default pool size: "+
-			"zeph config set mon osd_pool_default_size %d", n))
+		c.Next = append(c.Next, say("if the cluster will stay this small, lower the default pool size").
+			run("zeph config set mon osd_pool_default_size %d", n))
 	}
 	return c
 }
@@ -204,8 +209,8 @@ func checkTooFewOSDs(v *soft.View) *status.Check {
 // promisedDrift is the maximum clock drift that leases tolerate, in parts per million (protocol 6.2).
 const promisedDrift = 10_000
 
-func checkClockDrift(v *soft.View) *status.Check {
-	c := &status.Check{
+func checkClockDrift(v *soft.View) *check {
+	c := &check{
 		Code: "OSD_CLOCK_DRIFT", Severity: status.Err, Summary: "OSD clocks are running at different rates",
 		Why: "clock rates must not differ by more than 1 %; beyond that, a partitioned OSD might briefly serve stale data",
 	}
@@ -234,45 +239,46 @@ func checkClockDrift(v *soft.View) *status.Check {
 		return nil
 	}
 	c.Detail = d.list()
-	c.Next = []string{
-		fmt.Sprintf("zeph osd stats %d", int32(suspect)),
-		"stop the OSD with the bad clock, which is the one that differs from several others",
-		"check the clock source on its host",
+	c.Next = []advice{
+		run("zeph osd stats %d", int32(suspect)),
+		say("stop the OSD with the bad clock, which is the one that differs from several others"),
+		say("check the clock source on its host"),
 	}
 	if pairs[suspect] > 1 {
 		c.Summary = fmt.Sprintf("the clock of %v runs at a different rate than other OSDs' clocks", suspect)
-		c.Next[1] = fmt.Sprintf("stop %v until its clock is fixed", withHost(v, suspect))
+		c.Next[1] = say("stop %v until its clock is fixed", withHost(v, suspect))
 	}
 	return c
 }
 
-func checkSilent(v *soft.View) *status.Check {
+func checkSilent(v *soft.View) *check {
 	silent := v.SilentOSDs()
 	held := v.WhySilentStayUp(silent)
 	if held == "" {
 		return nil
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "OSD_SILENT", Severity: status.Warn,
 		Summary: aboutOSDs(silent, "is sending no beacons but is still marked up", "are sending no beacons but are still marked up"),
 	}
 	locked, others := splitLockedOut(v, silent)
 	c.Why = lockedOutWhy(locked)
 	if len(locked) > 0 {
-		c.Next = append([]string{"zeph osd tree"}, lockedOutAdvice(v, locked)...)
+		c.Next = append([]advice{run("zeph osd tree")}, lockedOutAdvice(v, locked)...)
 	}
 	if len(others) > 0 {
 		c.Why = "the leader, mon." + v.Self.Name + ", gets no beacons from them but does not mark them down: " + held +
 			". It is more likely that the network to the leader is broken"
-		c.Next = append(c.Next, "zeph heartbeat matrix")
+		c.Next = append(c.Next, run("zeph heartbeat matrix"))
 		if v.Recovered && v.OSD(others[0]).BeaconAt == 0 {
 			c.Why += ", or that they do not know the recovered monitors"
 			c.Next = append(c.Next, findAdvice(v))
 		}
 		c.Next = append(c.Next,
-			"check the network between these OSDs and mon."+v.Self.Name,
-			"make another monitor the leader: zeph mon transfer",
-			"if they are really down, mark them down: zeph osd down "+idList(others[:min(len(others), maxDetails)]))
+			say("check the network between these OSDs and mon.%s", v.Self.Name),
+			say("make another monitor the leader").run("zeph mon transfer"),
+			say("if they are really down, mark them down").
+				run("zeph osd down %s", idList(others[:min(len(others), maxDetails)])))
 	}
 	var d details
 	for _, id := range silent {

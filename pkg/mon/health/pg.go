@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -30,11 +29,11 @@ func appendPGStates(pgs []pgWithState, v *soft.View) []pgWithState {
 	return pgs
 }
 
-func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
-	c := &status.Check{Code: "PG_AVAILABILITY", Severity: status.Warn, Why: "client operations on these PGs block until they are active again"}
+func checkAvailability(v *soft.View, pgs []pgWithState) *check {
+	c := &check{Code: "PG_AVAILABILITY", Severity: status.Warn, Why: "client operations on these PGs block until they are active again"}
 	tooFew, agreeing := 0, 0
 	waiting := len(v.Unreported()) > 0
-	look := ""
+	var look advice
 	var needed, corrupt []osdmap.OSDID
 	var ruleCheck string
 	var fewest fewestShards
@@ -64,8 +63,8 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		if p != nil {
 			needed, corrupt = append(append(needed, p.Blocked...), unjoined...), append(corrupt, p.Anew...)
 		}
-		if look == "" && answers(v, pg) {
-			look = fmt.Sprintf("zeph pg query %v", pg)
+		if look.text == "" && answers(v, pg) {
+			look = run("zeph pg query %v", pg)
 		}
 		mapping, _ := v.Mappings.Table.PG(pg)
 		fewest.add(pool, pg, &mapping)
@@ -99,7 +98,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	if fewest.text != "" {
 		c.Why += "; " + fewest.text
 	}
-	c.Next = []string{cmp.Or(look, "zeph osd tree")}
+	c.Next = []advice{look.or(run("zeph osd tree"))}
 	slices.Sort(needed)
 	needed = slices.Compact(needed)
 	locked, others := splitLockedOut(v, needed)
@@ -107,17 +106,18 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	switch {
 	case len(locked) > 0 && len(others) == 0: // they are running already
 	case tooFew == d.all && len(needed) == 0:
-		c.Next = append(c.Next, "their pool's rule cannot place all replicas; see "+ruleCheck)
+		c.Next = append(c.Next, say("their pool's rule cannot place all replicas; see %s", ruleCheck))
 	case agreeing == d.all && len(needed) == 0:
-		waitAdvice("wait a few seconds", "the PGs are peering").addTo(c)
+		c.Next = append(c.Next, waitAdvice("wait a few seconds", "the PGs are peering"))
 	case len(needed) > 0 && !slices.ContainsFunc(needed, func(id osdmap.OSDID) bool { return !slices.Contains(corrupt, id) }):
-		c.Next = append(c.Next, "they are waiting for corrupt replicas; see PG_COPY_DAMAGED")
+		c.Next = append(c.Next, say("they are waiting for corrupt replicas; see PG_COPY_DAMAGED"))
 	case len(needed) > 0 && !slices.ContainsFunc(needed, v.Map.IsDown):
-		c.Next = append(c.Next, "the OSDs that they are waiting for are up, so check that they reach each other: zeph heartbeat matrix")
+		c.Next = append(c.Next, say("the OSDs that they are waiting for are up, so check that they reach each other").
+			run("zeph heartbeat matrix"))
 	case len(needed) > 0:
-		startOrResume(v, "that they are waiting for", needed).addTo(c)
+		c.Next = append(c.Next, startOrResume(v, "that they are waiting for", needed))
 	default:
-		startDown(v, "").addTo(c)
+		c.Next = append(c.Next, startDown(v, ""))
 	}
 	c.Next = append(c.Next, ifFailed(v, soft.Awaited, soft.MayHold)...)
 	return c
@@ -125,14 +125,19 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 
 // ifFailed returns what to do if the disks of the down OSDs have failed, for the first kind of need that any of them
 // has.
-func ifFailed(v *soft.View, kinds ...soft.Need) []string {
+func ifFailed(v *soft.View, kinds ...soft.Need) []advice {
 	needs := v.Needs()
 	for _, need := range kinds {
 		if ids := soft.WithNeed(needs, need); len(ids) > 0 {
-			return []string{need.IfFailed(ids[:min(len(ids), maxDetails)]...)}
+			return []advice{ifFailedAdvice(need, ids[:min(len(ids), maxDetails)]...)}
 		}
 	}
 	return nil
+}
+
+// ifFailedAdvice returns what to do if the disks of OSDs with this need have failed.
+func ifFailedAdvice(need soft.Need, ids ...osdmap.OSDID) advice {
+	return endingIn(need.IfFailed(ids...), need.GiveUpCommand(ids...))
 }
 
 // startDown returns advice to start the OSDs that are down. The advice includes the given reason.
@@ -144,7 +149,7 @@ func startDown(v *soft.View, why string) advice {
 		}
 	}
 	if len(ids) == 0 {
-		return advice{text: "all OSDs are up, so check that they reach each other: zeph heartbeat matrix"}
+		return say("all OSDs are up, so check that they reach each other").run("zeph heartbeat matrix")
 	}
 	return startOrResume(v, "that are down"+why, ids)
 }
@@ -176,11 +181,11 @@ func pgText(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, state string) (stri
 	return text, mapping
 }
 
-func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
-	c := &status.Check{Code: "PG_DEGRADED", Severity: status.Warn}
+func checkDegraded(v *soft.View, pgs []pgWithState) *check {
+	c := &check{Code: "PG_DEGRADED", Severity: status.Warn}
 	tooFew, noPlace, copies := 0, 0, uint64(0)
 	left := redundancy{lostAt: lastLostAt(v.Map), isUninformed: isUninformed(v, pgs)}
-	advice := "" // advice for the first PG whose recovery is stalled
+	var unstall advice // for the first PG whose recovery is stalled
 	// number of degraded PGs that are in erasure pools
 	coded := 0
 	var fewest fewestShards
@@ -196,8 +201,8 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 			lacking = p.Degraded
 		}
 		copies += lacking
-		if advice == "" {
-			advice = v.Stall(pg).Next
+		if unstall.text == "" {
+			unstall = stallAdvice(v.Stall(pg))
 		}
 		if code := ruleCheckOf(v, pg); code != "" {
 			tooFew, ruleCheck = tooFew+1, code
@@ -233,22 +238,23 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 		parts, counted = "replicas and shards", "copies or shards"
 	}
 	c.Why = left.risk(&counts, &fewest, coded == d.all)
-	if advice == "" && recoveryFlag(v) == "" && counts.Unconfirmed == 0 && counts.Unfound+counts.Corrupt == 0 {
+	if unstall.text == "" && recoveryFlag(v) == "" && counts.Unconfirmed == 0 && counts.Unfound+counts.Corrupt == 0 {
 		c.Why += "; missing " + parts + " are recovered automatically if there are OSDs to hold them"
 	}
 	osds := v.OSDCounts()
-	c.Next = []string{"zeph status"}
+	c.Next = []advice{run("zeph status")}
 	switch {
 	case tooFew == d.all && (len(osds.Down) == 0 || ruleCheck == "POOL_TOO_FEW_PLACES"):
-		c.Next = append(c.Next, "their pool's rule cannot place all replicas; see "+ruleCheck)
+		c.Next = append(c.Next, say("their pool's rule cannot place all replicas; see %s", ruleCheck))
 	case osds.NoPlace && noPlace == d.all && len(osds.Down) > 0:
-		startDown(v, ", because CRUSH finds no others for the missing "+parts).addTo(c)
+		c.Next = append(c.Next, startDown(v, ", because CRUSH finds no others for the missing "+parts))
 	case slices.ContainsFunc(osds.Down, func(g status.Going) bool { return g.In }):
-		startDown(v, ", which is faster than recovering their data").addTo(c)
-	case left.recovering > 0 && advice == "":
-		waitAdvice("wait", "recovery is in progress").addTo(c)
+		c.Next = append(c.Next, startDown(v, ", which is faster than recovering their data"))
+	case left.recovering > 0 && unstall.text == "":
+		c.Next = append(c.Next, waitAdvice("wait", "recovery is in progress"))
 	default:
-		c.Next = append(c.Next, cmp.Or(advice, "if recovery does not start, find out what the PGs wait for: zeph pg ls"))
+		c.Next = append(c.Next,
+			unstall.or(say("if recovery does not start, find out what the PGs wait for").run("zeph pg ls")))
 	}
 	all := counts.Copies
 	if copies == 0 { // the PGs are empty, or recovery is just finishing
@@ -261,12 +267,13 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 
 // checkCorruptCopies finds PG replicas that their OSD could not read at startup (protocol 5.11), or that have
 // lost writes that no other replica has (5.19).
-func checkCorruptCopies(v *soft.View, pgs []pgWithState) *status.Check {
-	c := &status.Check{
+func checkCorruptCopies(v *soft.View, pgs []pgWithState) *check {
+	c := &check{
 		Code: "PG_COPY_DAMAGED", Severity: status.Warn,
 		Why: "an OSD could not read these replicas when it started, or has lost writes to them, so a disk, cable or memory is failing. Each counts as missing until it has been backfilled",
 	}
-	look, damaged, stuck := "", osdmap.NoOSD, osdmap.NoOSD
+	var look advice
+	damaged, stuck := osdmap.NoOSD, osdmap.NoOSD
 	remedy := waitAdvice("wait", "the replica is backfilled from the others automatically")
 	var d details
 	for _, one := range pgs {
@@ -278,8 +285,8 @@ func checkCorruptCopies(v *soft.View, pgs []pgWithState) *status.Check {
 		if d.all == 0 {
 			damaged = p.Anew[0]
 		}
-		if look == "" && answers(v, pg) {
-			look = fmt.Sprintf("zeph pg query %v", pg)
+		if look.text == "" && answers(v, pg) {
+			look = run("zeph pg query %v", pg)
 		}
 		text := fmt.Sprintf("pg %v of %s is %s: the replica on %s is corrupt", pg, pool.Name, state, status.OSDNames(p.Anew))
 		switch stall := v.Stall(pg); {
@@ -288,7 +295,7 @@ func checkCorruptCopies(v *soft.View, pgs []pgWithState) *status.Check {
 			text += " and may have held acknowledged writes that no reachable OSD has"
 		case stall.Why != "":
 			text += ", and is not backfilled because " + stall.Why
-			remedy = advice{text: stall.Next}
+			remedy = stallAdvice(stall)
 		case status.HasState(state, "active"):
 			text += " and is being backfilled from the others"
 		}
@@ -298,15 +305,16 @@ func checkCorruptCopies(v *soft.View, pgs []pgWithState) *status.Check {
 		return nil
 	}
 	c.Summary, c.Detail = aboutPGs(d.all, "has a corrupt replica", "have corrupt replicas"), d.list()
-	c.Next = []string{cmp.Or(look, "zeph osd tree")}
+	c.Next = []advice{look.or(run("zeph osd tree"))}
 	if stuck == osdmap.NoOSD {
-		remedy.addTo(c)
+		c.Next = append(c.Next, remedy)
 	} else {
 		c.Severity = status.Err
-		c.Next = append(c.Next, "start the OSDs that these PGs are waiting for",
-			fmt.Sprintf("if there are none, abandon that replica and any writes that only it had: stop %v, then run zeph osd lost %d --yes",
-				stuck, int32(stuck)))
+		c.Next = append(c.Next, say("start the OSDs that these PGs are waiting for"),
+			say("if there are none, abandon that replica and any writes that only it had: stop %v, then run ", stuck).
+				command("zeph osd lost %d --yes", int32(stuck)))
 	}
-	c.Next = append(c.Next, fmt.Sprintf("check the disk's error counters (smartctl -a DEVICE); if it is failing, drain and then replace it: zeph osd drain %d", int32(damaged)))
+	c.Next = append(c.Next, say("check the disk's error counters (smartctl -a DEVICE); if it is failing, drain and then replace it").
+		run("zeph osd drain %d", int32(damaged)))
 	return c
 }

@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/units"
 )
 
-func checkRedundancy(v *soft.View) *status.Check {
-	c := &status.Check{Code: "POOL_NO_REDUNDANCY", Severity: status.Warn, Why: "a single disk failure would destroy the only copy of some objects"}
+func checkRedundancy(v *soft.View) *check {
+	c := &check{Code: "POOL_NO_REDUNDANCY", Severity: status.Warn, Why: "a single disk failure would destroy the only copy of some objects"}
 	first := ""
 	var d details
 	for p := range v.Map.Pools() {
@@ -22,10 +22,10 @@ func checkRedundancy(v *soft.View) *status.Check {
 			d.add("pool %s has size 1", p.Name)
 		}
 	}
-	c.Next = []string{"zeph pool ls"}
+	c.Next = []advice{run("zeph pool ls")}
 	if d.all > 0 {
 		c.Summary = fmt.Sprintf("pool %s has only one copy of each object", first)
-		c.Next = append(c.Next, fmt.Sprintf("increase the pool's size: zeph pool set %s size 3", shellWord(first)))
+		c.Next = append(c.Next, say("increase the pool's size").run("zeph pool set %s size 3", shellWord(first)))
 	}
 	if d.all > 1 {
 		c.Summary = fmt.Sprintf("%d pools have only one copy of each object", d.all)
@@ -40,7 +40,7 @@ func checkRedundancy(v *soft.View) *status.Check {
 		}
 		d.add("pool %s has min_size %d, which equals k", p.Name, p.MinSize)
 		if len(c.Next) <= maxDetails {
-			c.Next = append(c.Next, fmt.Sprintf("raise min_size: zeph pool set %s min_size %d", shellWord(p.Name), p.K+1))
+			c.Next = append(c.Next, say("raise min_size").run("zeph pool set %s min_size %d", shellWord(p.Name), p.K+1))
 		}
 	}
 	if d.all == 0 {
@@ -51,9 +51,9 @@ func checkRedundancy(v *soft.View) *status.Check {
 }
 
 // checkPGPNum finds pools whose pgp_num is below their pg_num and is not being raised.
-func checkPGPNum(v *soft.View) *status.Check {
-	c := &status.Check{
-		Code: "SMALLER_PGP_NUM", Severity: status.Warn, Next: []string{"zeph pool ls"},
+func checkPGPNum(v *soft.View) *check {
+	c := &check{
+		Code: "SMALLER_PGP_NUM", Severity: status.Warn, Next: []advice{run("zeph pool ls")},
 		Why: "the PGs beyond pgp_num stay on the OSDs of the PGs that they were split from, so they do not spread the data more evenly",
 	}
 	var d details
@@ -64,7 +64,8 @@ func checkPGPNum(v *soft.View) *status.Check {
 		c.Summary = fmt.Sprintf("pool %s has pg_num %d, but pgp_num %d", p.Name, p.PGNum, p.PGPNum)
 		d.add("%s", c.Summary)
 		if len(c.Next) <= maxDetails {
-			c.Next = append(c.Next, fmt.Sprintf("raise pgp_num, which moves data: zeph pool set %s pgp_num %d", shellWord(p.Name), p.PGNum))
+			c.Next = append(c.Next, say("raise pgp_num, which moves data").
+				run("zeph pool set %s pgp_num %d", shellWord(p.Name), p.PGNum))
 		}
 	}
 	if d.all == 0 {
@@ -77,9 +78,9 @@ func checkPGPNum(v *soft.View) *status.Check {
 	return c
 }
 
-func checkResizes(v *soft.View) *status.Check {
-	c := &status.Check{
-		Code: "POOL_RESIZE_WAITS", Severity: status.Warn, Next: []string{"zeph status"},
+func checkResizes(v *soft.View) *check {
+	c := &check{
+		Code: "POOL_RESIZE_WAITS", Severity: status.Warn, Next: []advice{run("zeph status")},
 		Why: "the data is not spread over the OSDs as planned until the resize has finished",
 	}
 	var d details
@@ -89,8 +90,11 @@ func checkResizes(v *soft.View) *status.Check {
 		}
 		c.Summary = fmt.Sprintf("the resize of pool %s waits %s", r.Pool, r.Waits)
 		d.add("pool %s: %s; no step for %s, waits %s", r.Pool, r.Progress(), units.SecondsText(r.Seconds), r.Waits)
-		next := strings.Replace(cmp.Or(r.Next, "find the PGs that are not clean: zeph pg ls"), "POOL", shellWord(r.Pool), 1)
-		if !slices.Contains(c.Next, next) && len(c.Next) <= maxDetails {
+		next := say("find the PGs that are not clean").run("zeph pg ls")
+		if r.Next != "" {
+			next = run("%s", strings.Replace(r.Next, "POOL", shellWord(r.Pool), 1))
+		}
+		if !slices.ContainsFunc(c.Next, next.isSame) && len(c.Next) <= maxDetails {
 			c.Next = append(c.Next, next)
 		}
 	}
@@ -104,9 +108,9 @@ func checkResizes(v *soft.View) *status.Check {
 	return c
 }
 
-func checkTooFewPGs(v *soft.View) *status.Check {
-	c := &status.Check{
-		Code: "POOL_TOO_FEW_PGS", Severity: status.Warn, Next: []string{"zeph pool autoscale-status"},
+func checkTooFewPGs(v *soft.View) *check {
+	c := &check{
+		Code: "POOL_TOO_FEW_PGS", Severity: status.Warn, Next: []advice{run("zeph pool autoscale-status")},
 		Why: "a few large PGs fill the OSDs unevenly, and only a few OSDs can work on their recovery",
 	}
 	var d details
@@ -114,7 +118,7 @@ func checkTooFewPGs(v *soft.View) *status.Check {
 		c.Summary = fmt.Sprintf("pool %s has %s, and should have %d", a.Name, units.CountText(int(a.PGNum), "PG"), a.Ideal)
 		d.add("%s: %s", c.Summary, a.Reason)
 		if len(c.Next) <= maxDetails {
-			c.Next = append(c.Next, fmt.Sprintf("zeph pool set %s pg_num %d", shellWord(a.Name), a.Ideal))
+			c.Next = append(c.Next, run("zeph pool set %s pg_num %d", shellWord(a.Name), a.Ideal))
 		}
 	}
 	if d.all == 0 {

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/units"
 )
 
-func checkPoolFull(v *soft.View) *status.Check {
-	c := &status.Check{Code: "POOL_FULL", Severity: status.Warn, Why: "writes to a pool that has reached its quota are rejected"}
+func checkPoolFull(v *soft.View) *check {
+	c := &check{Code: "POOL_FULL", Severity: status.Warn, Why: "writes to a pool that has reached its quota are rejected"}
 	var first osdmap.Pool
 	var stored uint64 // bytes stored in the first full pool found
 	var d details
@@ -32,14 +32,15 @@ func checkPoolFull(v *soft.View) *status.Check {
 	if d.all > 1 {
 		c.Summary = fmt.Sprintf("%d pools have reached their quotas", d.all)
 	}
-	c.Next = []string{"zeph df", "delete objects; deletes still work", "or raise the quota, for example by doubling it: " + raiseQuota(&first, stored)}
+	c.Next = []advice{run("zeph df"), say("delete objects; deletes still work"),
+		say("or raise the quota, for example by doubling it").run("%s", raiseQuota(&first, stored))}
 	c.Next = append(c.Next, gcAdvice(shellWord(first.Name)))
 	return c
 }
 
 // checkPoolNearFull finds pools that are close to their quota, or would be if omap data counted against the quota.
-func checkPoolNearFull(v *soft.View) *status.Check {
-	c := &status.Check{Code: "POOL_NEAR_FULL", Severity: status.Warn, Why: "writes to a pool are rejected once it reaches its quota"}
+func checkPoolNearFull(v *soft.View) *check {
+	c := &check{Code: "POOL_NEAR_FULL", Severity: status.Warn, Why: "writes to a pool are rejected once it reaches its quota"}
 	isNear := func(used, limit uint64) bool {
 		percent := v.Settings.QuotaWarning
 		return percent > 0 && limit > 0 && used >= limit/100*percent+limit%100*percent/100
@@ -50,16 +51,17 @@ func checkPoolNearFull(v *soft.View) *status.Check {
 			continue
 		}
 		u := v.QuotaUse(&p)
-		text, summary, advice := poolUseText(&p, &u), "is close to its quota", "delete objects, or raise the quota: "
+		text, summary, raise := poolUseText(&p, &u), "is close to its quota", "delete objects, or raise the quota"
 		switch {
 		case v.OmapWouldFill(&p, &u):
 			text += fmt.Sprintf(", but an older release set that quota, so %s of omaps do not count yet", units.SizeText(u.OmapBytes))
-			summary, advice = "would be full or nearly full if its quota counted omaps", "set a quota that leaves room for the omaps: "
+			summary, raise = "would be full or nearly full if its quota counted omaps", "set a quota that leaves room for the omaps"
 		case !isNear(u.Stored(), p.Quota.MaxBytes) && !isNear(u.Objects, p.Quota.MaxObjects):
 			continue
 		}
 		if d.all == 0 {
-			c.Summary, c.Next = fmt.Sprintf("pool %s %s", p.Name, summary), []string{"zeph df", advice + raiseQuota(&p, u.Stored())}
+			c.Summary = fmt.Sprintf("pool %s %s", p.Name, summary)
+			c.Next = []advice{run("zeph df"), say("%s", raise).run("%s", raiseQuota(&p, u.Stored()))}
 			c.Next = append(c.Next, gcAdvice(shellWord(p.Name)))
 		}
 		d.add("%s", text)

@@ -10,9 +10,10 @@ import (
 
 // withRejected adds the objects that an OSD rejects as malformed (protocol 10.12) to the result of checkCorrupt, which
 // may be nil. Names and reasons, which may quote keys, are included only for pools that mayName accepts.
-func withRejected(c *status.Check, v *soft.View, pgs []pgWithState, mayName func(pool string) bool) *status.Check {
+func withRejected(c *check, v *soft.View, pgs []pgWithState, mayName func(pool string) bool) *check {
 	var d details
-	total, first, query := 0, "", ""
+	var query advice
+	total, first := 0, ""
 	for _, one := range pgs {
 		p := v.PGs[one.pg]
 		if p == nil || p.Rejected.Count == 0 {
@@ -24,7 +25,7 @@ func withRejected(c *status.Check, v *soft.View, pgs []pgWithState, mayName func
 		}
 		total += int(r.Count)
 		if first == "" {
-			first, query = what, fmt.Sprintf("zeph pg query %v", one.pg)
+			first, query = what, run("zeph pg query %v", one.pg)
 		}
 		d.add("pg %v: %s cannot be copied to %v%s", one.pg, what, r.OSD, why)
 	}
@@ -36,8 +37,8 @@ func withRejected(c *status.Check, v *soft.View, pgs []pgWithState, mayName func
 		summary = fmt.Sprintf("%s cannot be copied, such as %s", units.CountText(total, "object"), first)
 	}
 	if c == nil {
-		c = &status.Check{
-			Code: "PG_DAMAGED", Severity: status.Err, Summary: summary, Next: []string{query},
+		c = &check{
+			Code: "PG_DAMAGED", Severity: status.Err, Summary: summary, Next: []advice{query},
 			Why: "an OSD rejects these objects as malformed, because of an older release or a bug in Zeph. They are " +
 				"missing a replica, and writes to them fail",
 		}
@@ -45,7 +46,7 @@ func withRejected(c *status.Check, v *soft.View, pgs []pgWithState, mayName func
 		c.Summary += "; " + summary
 	}
 	c.Count, c.Detail = c.Count+total, append(c.Detail, d.list()...)
-	c.Next = append(c.Next, "upgrade all OSDs to the same release",
-		"if that does not help, save and remove the objects that cannot be copied, and report the error")
+	c.Next = append(c.Next, say("upgrade all OSDs to the same release"),
+		say("if that does not help, save and remove the objects that cannot be copied, and report the error"))
 	return c
 }

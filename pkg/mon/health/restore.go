@@ -9,14 +9,15 @@ import (
 )
 
 // checkRestores finds the pools that zeph backup restore has marked. The monitors cannot tell whether it still runs.
-func checkRestores(v *soft.View) *status.Check {
-	c := &status.Check{
+func checkRestores(v *soft.View) *check {
+	c := &check{
 		Code: "POOL_RESTORE_UNFINISHED", Severity: status.Warn,
 		Why: "objects may be missing, and until a restore has reached its end, backups leave its pools out",
-		Next: []string{
-			"zeph pool ls",
-			"unless the restore is still running, repeat its command, with an intact copy if the generation is corrupt",
-			"or keep the pools as they are: zeph backup abandon",
+		Next: []advice{
+			run("zeph pool ls"),
+			say("unless the restore is still running, repeat its command, with an intact copy if the generation " +
+				"is corrupt"),
+			say("or keep the pools as they are").run("zeph backup abandon"),
 		},
 	}
 	var d details

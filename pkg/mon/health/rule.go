@@ -46,39 +46,39 @@ func fewerCopies(c *soft.ShortPool) string {
 }
 
 // shortPoolAdvice returns the ways to fix a pool's shortage of OSDs.
-func shortPoolAdvice(m *osdmap.Map, c *soft.ShortPool) []string {
-	next := []string{"add OSDs that the rule can choose"}
+func shortPoolAdvice(m *osdmap.Map, c *soft.ShortPool) []advice {
+	next := []advice{say("add OSDs that the rule can choose")}
 	if drained := soft.Drained(m, &c.Pool); len(drained) > 0 {
-		next = append(next, fmt.Sprintf("or give a drained OSD a weight: zeph crush weight %v WEIGHT", drained[0]))
+		next = append(next, say("or give a drained OSD a weight").run("zeph crush weight %v WEIGHT", drained[0]))
 	}
 	if spread := shortpool.SpreadCommand(m, &c.Pool); spread != "" {
-		next = append(next, "or let replicas share a failure domain, on different OSDs: "+spread)
+		next = append(next, say("or let replicas share a failure domain, on different OSDs").run("%s", spread))
 	} else {
-		next = append(next, fmt.Sprintf("or use another rule: zeph pool set %s rule RULE", shellWord(c.Pool.Name)))
+		next = append(next, say("or use another rule").run("zeph pool set %s rule RULE", shellWord(c.Pool.Name)))
 	}
 	switch {
 	case c.Pool.K > 0:
-		next = append(next, "or create the pool from a profile with fewer shards or a smaller crush-failure-domain")
+		next = append(next, say("or create the pool from a profile with fewer shards or a smaller crush-failure-domain"))
 	case c.Found > 1: // a size of 1 would turn replication off
-		next = append(next, "or reduce the pool's size: "+fewerCopies(c))
+		next = append(next, say("or reduce the pool's size").run("%s", fewerCopies(c)))
 	}
 	return next
 }
 
 // checkTooFewDomains finds pools whose CRUSH rule has too few failure domains to place all replicas, even counting OSDs
 // that are out.
-func checkTooFewDomains(v *soft.View) *status.Check {
+func checkTooFewDomains(v *soft.View) *check {
 	pools := v.Mappings.ShortPools()
 	if len(pools) == 0 {
 		return nil
 	}
 	first := &pools[0]
-	c := &status.Check{
+	c := &check{
 		Code: "POOL_TOO_FEW_PLACES", Severity: status.Warn,
 		Summary: fmt.Sprintf("pool %s needs %s, but rule %s finds OSDs for only %d: %s", first.Pool.Name,
 			sizeText(&first.Pool), ruleName(v.Map, &first.Pool), first.Found, first.Cause) + otherPools(len(pools)),
 		Why:  "even when all OSDs are up and in, its PGs are undersized or stay on OSDs that the rule no longer chooses",
-		Next: slices.Concat([]string{"zeph osd tree"}, shortPoolAdvice(v.Map, first), namesakeAdvice(v)),
+		Next: slices.Concat([]advice{run("zeph osd tree")}, shortPoolAdvice(v.Map, first), namesakeAdvice(v)),
 	}
 	if short, ok := shortpool.Of(v.Map, &first.Pool); ok {
 		c.Shortage = (*status.Shortage)(&short)
@@ -106,22 +106,22 @@ func PoolWarning(m *osdmap.Map, pool *osdmap.Pool) string {
 	if !short {
 		return sharedHostsWarning(m, pool)
 	}
-	advice := shortPoolAdvice(m, &c)
-	return fmt.Sprintf("%s; %s, %s", shortPoolText(m, &c), advice[0], advice[len(advice)-1])
+	steps := shortPoolAdvice(m, &c)
+	return fmt.Sprintf("%s; %s, %s", shortPoolText(m, &c), steps[0].text, steps[len(steps)-1].text)
 }
 
 // checkUnmapped finds PGs that are not mapped as their CRUSH rule requires, although the hierarchy has enough failure
 // domains. (Ceph merely shows these PGs as remapped or undersized indefinitely.)
-func checkUnmapped(v *soft.View) *status.Check {
+func checkUnmapped(v *soft.View) *check {
 	misfits := v.Mappings.Misfits()
 	if len(misfits) == 0 {
 		return nil
 	}
 	first := &misfits[0]
-	c := &status.Check{
+	c := &check{
 		Code: "PG_NO_PLACE", Severity: status.Warn, Summary: misfitText(v, first) + otherPools(len(misfits)),
 		Why:  "these PGs are undersized, or keep replicas where the rule does not want them; such a replica is not replaced if its OSD stops",
-		Next: []string{"zeph osd tree"},
+		Next: []advice{run("zeph osd tree")},
 	}
 	var d details
 	for i := range misfits {
@@ -129,11 +129,11 @@ func checkUnmapped(v *soft.View) *status.Check {
 		c.Count += len(f.PGs)
 		at, _ := v.Mappings.Table.PG(f.PGs[0])
 		d.add("%s; for example, pg %v has up %v, acting %v", misfitText(v, f), f.PGs[0], status.IDs(at.Up), status.IDs(at.Acting))
-		if next := misfitAdvice(v, f); !slices.Contains(c.Next, next) && len(c.Next) <= maxDetails {
+		if next := misfitAdvice(v, f); !slices.ContainsFunc(c.Next, next.isSame) && len(c.Next) <= maxDetails {
 			c.Next = append(c.Next, next)
 		}
 	}
-	c.Detail, c.Next = d.list(), append(c.Next, "or add OSDs that the rule can choose")
+	c.Detail, c.Next = d.list(), append(c.Next, say("or add OSDs that the rule can choose"))
 	return c
 }
 
@@ -141,20 +141,21 @@ func misfitText(v *soft.View, f *soft.Misfit) string {
 	return fmt.Sprintf("rule %s is not satisfied in %s of pool %s: %s", ruleName(v.Map, &f.Pool), units.CountText(len(f.PGs), "PG"), f.Pool.Name, f.Cause)
 }
 
-func misfitAdvice(v *soft.View, f *soft.Misfit) string {
+func misfitAdvice(v *soft.View, f *soft.Misfit) advice {
 	switch f.Remedy {
 	case soft.MarkIn:
-		return "mark the OSDs that are out back in, and start any that are down: zeph osd in " + idList(f.OSDs[:min(len(f.OSDs), maxDetails)])
+		return say("mark the OSDs that are out back in, and start any that are down").
+			run("zeph osd in %s", idList(f.OSDs[:min(len(f.OSDs), maxDetails)]))
 	case soft.RemoveUpmap:
-		return fmt.Sprintf("remove the upmap: zeph osd upmap %v --rm", f.PGs[0])
+		return say("remove the upmap").run("zeph osd upmap %v --rm", f.PGs[0])
 	case soft.MoreTries:
 		return triesAdvice(v.Map.Crush())
 	}
-	return fmt.Sprintf("change the hierarchy, or use another rule: zeph pool set %s rule RULE", shellWord(f.Pool.Name))
+	return say("change the hierarchy, or use another rule").run("zeph pool set %s rule RULE", shellWord(f.Pool.Name))
 }
 
 // triesAdvice suggests a number of tries that is well above what any rule has, unless that would be too expensive.
-func triesAdvice(m *crush.Map) string {
+func triesAdvice(m *crush.Map) advice {
 	most := m.Tunables.TotalTries
 	for _, rule := range m.Rules {
 		for _, step := range rule.Steps {
@@ -165,10 +166,10 @@ func triesAdvice(m *crush.Map) string {
 	}
 	for _, tries := range []int{500, 2000, 10_000} {
 		if tries >= 2*most {
-			return fmt.Sprintf("give CRUSH more tries: zeph crush tries %d", tries)
+			return say("give CRUSH more tries").run("zeph crush tries %d", tries)
 		}
 	}
-	return "even out the weights of the failure domains"
+	return say("even out the weights of the failure domains")
 }
 
 // ruleCheckOf returns the code of the health check that flags a PG's mapping as violating its CRUSH rule, or "" if the

@@ -117,7 +117,7 @@ func TestTriesAdvice(t *testing.T) {
 	for inRule, want := range map[int32]string{100: "crush tries 500", 500: "crush tries 2000", 10_000: "domains"} {
 		rule := crush.Rule{Steps: []crush.Step{{Op: crush.OpSetChooseTries, Arg1: inRule}}}
 		m := &crush.Map{Tunables: crush.DefaultTunables(), Rules: []crush.Rule{rule}}
-		if got := triesAdvice(m); !strings.HasSuffix(got, want) {
+		if got := triesAdvice(m).text; !strings.HasSuffix(got, want) {
 			t.Errorf("with %d tries: %q, want %q", inRule, got, want)
 		}
 	}

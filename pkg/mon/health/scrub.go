@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/status"
 )
 
-func checkScrubs(v *soft.View, pgs []pgWithState) *status.Check {
-	c := &status.Check{
+func checkScrubs(v *soft.View, pgs []pgWithState) *check {
+	c := &check{
 		Code: "PG_NOT_SCRUBBED", Severity: status.Warn,
 		Why: "their replicas have not been compared, so a missing or outdated object can go unnoticed",
 	}
@@ -21,8 +21,8 @@ func checkScrubs(v *soft.View, pgs []pgWithState) *status.Check {
 	})
 }
 
-func checkDeepScrubs(v *soft.View, pgs []pgWithState) *status.Check {
-	c := &status.Check{
+func checkDeepScrubs(v *soft.View, pgs []pgWithState) *check {
+	c := &check{
 		Code: "PG_NOT_DEEP_SCRUBBED", Severity: status.Warn,
 		Why: "their replicas have not been read in full, so corruption can go unnoticed",
 	}
@@ -45,7 +45,7 @@ type scrubKind struct {
 const farAhead = 24 * time.Hour
 
 // withOverdue completes a check with the PGs whose scrubs are overdue, or returns nil if there are none.
-func withOverdue(c *status.Check, v *soft.View, pgs []pgWithState, kind scrubKind) *status.Check {
+func withOverdue(c *check, v *soft.View, pgs []pgWithState, kind scrubKind) *check {
 	if kind.limit == 0 {
 		return nil
 	}
@@ -73,19 +73,20 @@ func withOverdue(c *status.Check, v *soft.View, pgs []pgWithState, kind scrubKin
 		return nil
 	}
 	c.Summary = fmt.Sprintf("%s not been %sbed in time", aboutPGs(d.all, "has", "have"), kind.verb)
-	c.Detail, c.Next = d.list(), []string{fmt.Sprintf("zeph pg query %v", first.pg)}
+	c.Detail, c.Next = d.list(), []advice{run("zeph pg query %v", first.pg)}
 	switch {
 	case v.Map.Has(kind.flag):
-		c.Next = append(c.Next, "let scheduled scrubs run: zeph flag unset no"+kind.verb)
+		c.Next = append(c.Next, say("let scheduled scrubs run").run("zeph flag unset no%s", kind.verb))
 	case first.pool.Flags&kind.poolFlag != 0:
 		c.Next = append(c.Next,
-			fmt.Sprintf("let scheduled scrubs run: zeph pool set %s no%s false", shellWord(first.pool.Name), kind.verb))
+			say("let scheduled scrubs run").
+				run("zeph pool set %s no%s false", shellWord(first.pool.Name), kind.verb))
 	case !status.HasState(first.state, "clean"):
-		c.Next = append(c.Next, "only clean PGs are scrubbed on schedule, so fix the other problems first")
+		c.Next = append(c.Next, say("only clean PGs are scrubbed on schedule, so fix the other problems first"))
 	default:
-		c.Next = append(c.Next, "if the scrubs do not catch up, allow more at a time with the setting osd_max_scrubs")
+		c.Next = append(c.Next, say("if the scrubs do not catch up, allow more at a time with the setting osd_max_scrubs"))
 	}
-	c.Next = append(c.Next, fmt.Sprintf("to start one now: zeph pg %s %v", kind.verb, first.pg))
+	c.Next = append(c.Next, say("to start one now").run("zeph pg %s %v", kind.verb, first.pg))
 	return c
 }
 

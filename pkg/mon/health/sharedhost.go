@@ -12,18 +12,20 @@ import (
 
 // checkSharedHosts finds pools whose CRUSH rule has several take steps that choose the same host, as a rule for SSD
 // primaries does if the hosts have both kinds of disks.
-func checkSharedHosts(v *soft.View) *status.Check {
+func checkSharedHosts(v *soft.View) *check {
 	pools := v.Mappings.SharedHosts()
 	if len(pools) == 0 {
 		return nil
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "POOL_SHARED_HOST", Severity: status.Warn, Summary: sharedHostsText(&pools[0]) + otherPools(len(pools)),
 		Why: "the take steps of a rule choose hosts independently, so one failed host can block these PGs or lose their data",
-		Next: []string{
-			"zeph osd tree",
-			"make each take step select different hosts, and apply the map: zeph crush set FILE",
-			fmt.Sprintf("or use a rule with one take step: zeph pool set %s rule RULE", shell.Quote(pools[0].Pool.Name)),
+		Next: []advice{
+			run("zeph osd tree"),
+			say("make each take step select different hosts, and apply the map").
+				run("zeph crush set FILE"),
+			say("or use a rule with one take step").
+				run("zeph pool set %s rule RULE", shell.Quote(pools[0].Pool.Name)),
 		},
 	}
 	var d details

@@ -11,13 +11,13 @@ import (
 )
 
 // checkHosts finds OSDs whose disk has moved to another machine, but which are still in their old CRUSH host.
-func checkHosts(v *soft.View) *status.Check {
+func checkHosts(v *soft.View) *check {
 	strays := v.Strays()
 	if len(strays) == 0 {
 		return nil
 	}
-	c := &status.Check{
-		Code: "OSD_HOST_MISMATCH", Severity: status.Warn, Next: []string{"zeph osd tree"},
+	c := &check{
+		Code: "OSD_HOST_MISMATCH", Severity: status.Warn, Next: []advice{run("zeph osd tree")},
 		Why: "CRUSH counts one machine as two hosts, so a PG can have several replicas on it, and lose them all if it fails",
 	}
 	var ids []osdmap.OSDID
@@ -26,12 +26,14 @@ func checkHosts(v *soft.View) *status.Check {
 		ids = append(ids, s.OSD)
 		d.add("%s now runs on machine %s, together with %s", withHost(v, s.OSD), s.Machine.Name, withHost(v, s.Neighbor))
 		if len(c.Next) <= maxDetails {
-			c.Next = append(c.Next, fmt.Sprintf("correct its location, which moves data: zeph crush move %v %s", s.OSD, newLocation(v, s)))
+			c.Next = append(c.Next, say("correct its location, which moves data").
+				run("zeph crush move %v %s", s.OSD, newLocation(v, s)))
 		}
 	}
 	c.Summary = aboutOSDs(ids, "has moved to another machine, but is still in its old CRUSH host",
 		"have moved to other machines, but are still in their old CRUSH hosts")
-	c.Detail, c.Next = d.list(), append(c.Next, "or, if the disks will move back soon: zeph health mute OSD_HOST_MISMATCH")
+	c.Detail = d.list()
+	c.Next = append(c.Next, say("or, if the disks will move back soon").run("zeph health mute OSD_HOST_MISMATCH"))
 	return c
 }
 
@@ -57,7 +59,7 @@ func besideHost(v *soft.View, id osdmap.OSDID, host string) string {
 
 // namesakeAdvice returns the commands that split a CRUSH host whose OSDs have different IP addresses, as they do on
 // machines that share a host name. Containers on one machine have different addresses too, so they get no such advice.
-func namesakeAdvice(v *soft.View) []string {
+func namesakeAdvice(v *soft.View) []advice {
 	var moves []string
 	addrs := make(map[string][]string) // by CRUSH host
 	for id, o := range v.Map.OSDs() {
@@ -77,8 +79,8 @@ func namesakeAdvice(v *soft.View) []string {
 	if len(moves) == 0 || v.Self.Deployment != "" {
 		return nil
 	}
-	return []string{"or, if several machines share a host name, give each its own location: " +
-		strings.Join(moves[:min(len(moves), maxDetails)], " && ")}
+	return []advice{say("or, if several machines share a host name, give each its own location").
+		run("%s", strings.Join(moves[:min(len(moves), maxDetails)], " && "))}
 }
 
 // unusedName returns the nth of the names HOST-2, HOST-3 and so on that the CRUSH map does not have.

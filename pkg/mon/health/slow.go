@@ -25,7 +25,7 @@ type slowOp struct {
 const maxSlowOps = 3
 
 // checkSlowOps finds slow operations. Object names are included only for pools that mayName accepts.
-func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
+func checkSlowOps(v *soft.View, mayName func(pool string) bool) *check {
 	var ids []osdmap.OSDID // OSDs with slow operations
 	var named []slowOp
 	total := 0
@@ -44,10 +44,10 @@ func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 	if total == 0 {
 		return nil
 	}
-	c := &status.Check{Code: "SLOW_OPS", Severity: status.Warn, Why: "clients are waiting for these operations"}
+	c := &check{Code: "SLOW_OPS", Severity: status.Warn, Why: "clients are waiting for these operations"}
 	if len(named) == 0 { // OSDs of older releases only report a count
 		c.Summary = fmt.Sprintf("%s on %s", units.CountText(total, "slow operation"), status.OSDNames(ids))
-		c.Next = []string{fmt.Sprintf("zeph osd stats %d", int32(ids[0])), "check the disks and the load on the hosts of these OSDs"}
+		c.Next = []advice{run("zeph osd stats %d", int32(ids[0])), say("check the disks and the load on the hosts of these OSDs")}
 		return c
 	}
 	slices.SortStableFunc(named, func(a, b slowOp) int { return cmp.Compare(b.age, a.age) })
@@ -64,9 +64,9 @@ func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 	if total == 1 {
 		c.Summary, c.Detail, which = c.Detail[0], nil, "this one"
 	}
-	c.Next = []string{
-		fmt.Sprintf("zeph osd ops %d", int32(named[0].osd)),
-		fmt.Sprintf("check %s, which is holding up %s: its disk, its network and the load on its host", withHost(v, mostAwaited(named)), which),
+	c.Next = []advice{
+		run("zeph osd ops %d", int32(named[0].osd)),
+		say("check %s, which is holding up %s: its disk, its network and the load on its host", withHost(v, mostAwaited(named)), which),
 	}
 	return c
 }

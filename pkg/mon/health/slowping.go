@@ -17,7 +17,7 @@ type roundTrip struct {
 }
 
 // checkSlowPings finds OSDs whose pings are slow, compared with the grace period or with a pool's read lease.
-func checkSlowPings(v *soft.View) *status.Check {
+func checkSlowPings(v *soft.View) *check {
 	limit := v.SlowPingLimit()
 	if limit == 0 {
 		return nil
@@ -35,11 +35,15 @@ func checkSlowPings(v *soft.View) *status.Check {
 		d.add("round trip from %v to %v: %d ms on average, most recently %d ms",
 			t.from, t.to, t.mean.Milliseconds(), t.last.Milliseconds())
 	}
-	c := &status.Check{
+	c := &check{
 		Code: "OSD_SLOW_PING_TIME_BACK", Severity: status.Warn, Detail: d.list(),
 		Summary: fmt.Sprintf("pings between OSDs take up to %d ms", longest.Milliseconds()),
 		Why:     "every operation that involves both OSDs takes at least this long; if pings get much slower, OSDs are marked down",
-		Next:    []string{"zeph heartbeat matrix", "check the load on these machines: pings queue behind other work", "check the network between them"},
+		Next: []advice{
+			run("zeph heartbeat matrix"),
+			say("check the load on these machines: pings queue behind other work"),
+			say("check the network between them"),
+		},
 	}
 	suspects := commonEnds(trips)
 	if len(suspects) == 1 {
@@ -52,7 +56,7 @@ func checkSlowPings(v *soft.View) *status.Check {
 	c.Why = "a primary serves reads only while its replicas renew its lease, and these round trips take too long for that"
 	c.Next = append(c.Next, leaseAdvice(v, pools, max(longest, latest))...)
 	if len(suspects) == 1 {
-		c.Next = append(c.Next, fmt.Sprintf("or, if other OSDs can take its data: zeph osd out %d", int32(suspects[0])))
+		c.Next = append(c.Next, say("or, if other OSDs can take its data").run("zeph osd out %d", int32(suspects[0])))
 	}
 	return c
 }
@@ -115,15 +119,15 @@ func commonEnds(trips []roundTrip) []osdmap.OSDID {
 }
 
 // leaseAdvice returns the commands that give the pools a lease of two round trips.
-func leaseAdvice(v *soft.View, pools []string, trip time.Duration) (next []string) {
+func leaseAdvice(v *soft.View, pools []string, trip time.Duration) (next []advice) {
 	lease := (2 * trip).Round(200 * time.Millisecond)
 	if grace := lease * 5 / 2; grace > v.Settings.Grace { // the monitors would reject the lease
-		const text = "to allow a longer lease, at the cost of slower failover: zeph config set osd osd_heartbeat_grace %v"
-		next = append(next, fmt.Sprintf(text, grace))
+		next = append(next, say("to allow a longer lease, at the cost of slower failover").
+			run("zeph config set osd osd_heartbeat_grace %v", grace))
 	}
 	for _, name := range pools[:min(len(pools), maxDetails)] {
-		const text = "to serve reads at this latency: zeph pool set %s read_lease_interval %v"
-		next = append(next, fmt.Sprintf(text, shellWord(name), lease))
+		next = append(next, say("to serve reads at this latency").
+			run("zeph pool set %s read_lease_interval %v", shellWord(name), lease))
 	}
 	return next
 }

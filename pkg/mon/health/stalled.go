@@ -1,13 +1,11 @@
 package health
 
 import (
-	"fmt"
-
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/status"
 )
 
-func checkStalled(v *soft.View) *status.Check {
+func checkStalled(v *soft.View) *check {
 	stalled := v.StalledPGs()
 	if len(stalled) == 0 {
 		return nil
@@ -16,10 +14,12 @@ func checkStalled(v *soft.View) *status.Check {
 	for _, s := range stalled {
 		d.add("pg %v has copied no object for %s: %s", s.PG, durationText(s.For), s.Why)
 	}
-	return &status.Check{
+	return &check{
 		Code: "PG_RECOVERY_STALLED", Severity: status.Warn, Detail: d.list(),
 		Summary: aboutPGs(len(stalled), "is", "are") + " making no progress with recovery or backfill",
 		Why:     "their objects stay degraded or misplaced, and other PGs may be queued behind them",
-		Next:    []string{fmt.Sprintf("zeph pg query %v", stalled[0].PG), stalled[0].Next},
+		Next:    []advice{run("zeph pg query %v", stalled[0].PG), stallAdvice(stalled[0].Stall)},
 	}
 }
+
+func stallAdvice(s soft.Stall) advice { return endingIn(s.Next, s.Command) }

@@ -14,8 +14,8 @@ import (
 
 // Health messages are written for an operator in a hurry. The summary says what is affected and how. The first
 // suggested step is a read-only command that runs exactly as printed; later steps may change something. A command at
-// the end of a step follows a colon, so that it is easy to copy. Destructive commands omit --yes, so that running them
-// only prints what they would do.
+// the end of a step follows a colon, so that it is easy to copy. Add it with run or advice.run, so that
+// clients also get it as a value. Destructive commands omit --yes, so that running them only prints what they would do.
 
 // maxDetails is the maximum number of detail lines per check.
 const maxDetails = 10
@@ -100,3 +100,11 @@ func withHost(v *soft.View, id osdmap.OSDID) string {
 
 // shellWord quotes name for a shell if it contains special characters.
 func shellWord(name string) string { return shell.Quote(name) }
+
+// snapArguments returns the words that name a snapshot in a command.
+func snapArguments(pool, snap string) string {
+	if strings.HasPrefix(snap, "-") {
+		return shell.Quote(pool) + " -- " + shell.Quote(snap)
+	}
+	return shell.Quote(pool) + " " + shell.Quote(snap)
+}

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/units"
 )
 
-func checkUnfound(v *soft.View, pgs []pgWithState, mayName func(pool string) bool) *status.Check {
-	c := &status.Check{
+func checkUnfound(v *soft.View, pgs []pgWithState, mayName func(pool string) bool) *check {
+	c := &check{
 		Code: "OBJECT_UNFOUND", Severity: status.Err,
 		Why: "no reachable OSD has the newest version of these objects, so operations on them block",
 	}
@@ -36,9 +36,9 @@ func checkUnfound(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 	}
 	c.Count = int(total)
 	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
-	c.Next = []string{fmt.Sprintf("zeph pg unfound list %v", first)}
+	c.Next = []advice{run("zeph pg unfound list %v", first)}
 	if len(v.Down) > 0 && othersMayHave {
-		startDown(v, ", because one of them may have the objects").addTo(c)
+		c.Next = append(c.Next, startDown(v, ", because one of them may have the objects"))
 		c.Next = append(c.Next, ifFailed(v, soft.Awaited)...) // the PG gives up no object while it waits for an OSD
 	}
 	pool, _ := v.Map.Pool(first.Pool)
@@ -56,27 +56,27 @@ func checkUnfound(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 	if corrupt == total && !othersMayHave {
 		if pool.K == 0 {
 			c.Next = append(c.Next,
-				fmt.Sprintf("go back to older versions, if any exist: zeph pg unfound revert %v", first))
+				say("go back to older versions, if any exist").run("zeph pg unfound revert %v", first))
 		}
 		c.Next = append(c.Next,
-			fmt.Sprintf(
-				"or delete all of the PG's unfound objects, with their attributes and omaps: zeph pg unfound delete %v",
-				first))
+			say("or delete all of the PG's unfound objects, with their attributes and omaps").
+				run("zeph pg unfound delete %v", first))
 		return c
 	}
 	if pool.K > 0 {
 		c.Next = append(c.Next,
-			fmt.Sprintf("if they are permanently lost, delete them: zeph pg unfound delete %v", first))
+			say("if they are permanently lost, delete them").run("zeph pg unfound delete %v", first))
 		return c
 	}
 	c.Next = append(c.Next,
-		fmt.Sprintf("if they are permanently lost, revert to their previous versions: zeph pg unfound revert %v", first),
-		fmt.Sprintf("or delete them: zeph pg unfound delete %v", first))
+		say("if they are permanently lost, revert to their previous versions").
+			run("zeph pg unfound revert %v", first),
+		say("or delete them").run("zeph pg unfound delete %v", first))
 	return c
 }
 
-func checkCorrupt(v *soft.View, pgs []pgWithState, mayName func(pool string) bool) *status.Check {
-	c := &status.Check{
+func checkCorrupt(v *soft.View, pgs []pgWithState, mayName func(pool string) bool) *check {
+	c := &check{
 		Code: "PG_DAMAGED", Severity: status.Err,
 		Why: "a scrub found replicas that are corrupt or differ; reads stay correct as long as one replica is intact",
 	}
@@ -109,28 +109,29 @@ func checkCorrupt(v *soft.View, pgs []pgWithState, mayName func(pool string) boo
 	}
 	c.Count = int(total)
 	c.Summary, c.Detail = fmt.Sprintf("%s inconsistent, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
-	c.Next = []string{
-		fmt.Sprintf("zeph pg list-inconsistent %v", first),
-		fmt.Sprintf("repair the corrupt replicas from an intact one: zeph pg repair %v", first),
+	c.Next = []advice{
+		run("zeph pg list-inconsistent %v", first),
+		say("repair the corrupt replicas from an intact one").run("zeph pg repair %v", first),
 	}
 	if pool, _ := v.Map.Pool(first.Pool); pool.K > 0 {
 		c.Why = fmt.Sprintf("a scrub found shards that are corrupt or do not match their parity; "+
 			"an object can be rebuilt from %d intact shards", pool.K)
-		c.Next[1] = fmt.Sprintf("rebuild the corrupt shards from the others: zeph pg repair %v", first)
+		c.Next[1] = say("rebuild the corrupt shards from the others").run("zeph pg repair %v", first)
 	}
 	if corrupt > 0 {
 		c.Why = whyCorrupt(corrupt, mayReturn(v))
 		c.Next = c.Next[:1]
 		if mayReturn(v) {
-			startDown(v, ", because one of them may have the objects").addTo(c)
+			c.Next = append(c.Next, startDown(v, ", because one of them may have the objects"))
 		}
-		advice := adviseOnLost(v, pgs, mayName, func(p *soft.PG) bool { return p.PGStat.Damaged > 0 })
-		c.Next = append(c.Next, advice...)
-		if len(repairable) > 0 || len(advice) == 0 {
+		lost := adviseOnLost(v, pgs, mayName, func(p *soft.PG) bool { return p.PGStat.Damaged > 0 })
+		c.Next = append(c.Next, lost...)
+		if len(repairable) > 0 || len(lost) == 0 {
 			c.Next = append(c.Next,
-				fmt.Sprintf("repair the objects that still have intact data: zeph pg repair %v", append(repairable, first)[0]))
+				say("repair the objects that still have intact data").
+					run("zeph pg repair %v", append(repairable, first)[0]))
 		}
-		c.Next = append(c.Next, "docs/operate/recover.md explains how to replace lost objects from a backup")
+		c.Next = append(c.Next, say("docs/operate/recover.md explains how to replace lost objects from a backup"))
 	}
 	return c
 }

@@ -1,8 +1,6 @@
 package health
 
 import (
-	"fmt"
-
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -10,13 +8,13 @@ import (
 )
 
 // checkWeights finds OSDs whose disk has grown or shrunk since their CRUSH weight was set.
-func checkWeights(v *soft.View) *status.Check {
+func checkWeights(v *soft.View) *check {
 	resized := v.ResizedOSDs()
 	if len(resized) == 0 {
 		return nil
 	}
-	c := &status.Check{
-		Code: "OSD_WEIGHT_MISMATCH", Severity: status.Warn, Next: []string{"zeph osd df"},
+	c := &check{
+		Code: "OSD_WEIGHT_MISMATCH", Severity: status.Warn, Next: []advice{run("zeph osd df")},
 		Why: "OSDs receive data in proportion to their CRUSH weights, so a disk that has grown stays partly unused, and one that has shrunk fills up first",
 	}
 	var ids []osdmap.OSDID
@@ -29,10 +27,12 @@ func checkWeights(v *soft.View) *status.Check {
 		}
 		d.add("%s has %s to %s, but its weight %v is for %s", withHost(v, r.OSD), how, units.SizeText(r.Size), r.Weight, units.SizeText(uint64(r.Weight)<<24))
 		if len(c.Next) <= maxDetails {
-			c.Next = append(c.Next, fmt.Sprintf("match the weight to the capacity, which moves data: zeph crush weight %v %v", r.OSD, w))
+			c.Next = append(c.Next, say("match the weight to the capacity, which moves data").
+				run("zeph crush weight %v %v", r.OSD, w))
 		}
 	}
 	c.Summary = aboutOSDs(ids, "has a CRUSH weight that no longer fits its capacity", "have CRUSH weights that no longer fit their capacity")
-	c.Detail, c.Next = d.list(), append(c.Next, "or keep the current weights: zeph health mute OSD_WEIGHT_MISMATCH")
+	c.Detail = d.list()
+	c.Next = append(c.Next, say("or keep the current weights").run("zeph health mute OSD_WEIGHT_MISMATCH"))
 	return c
 }

@@ -67,18 +67,30 @@ func WithNeed(needs map[osdmap.OSDID]Need, n Need) []osdmap.OSDID {
 // IfFailed returns what to do if the disks of OSDs with this need have failed, or "" if they are not needed. Health,
 // status and "osd replace" all give this advice.
 func (n Need) IfFailed(ids ...osdmap.OSDID) string {
-	disk, it, has, list := "the disk of "+status.OSDNames(ids)+" has", "it", "has", ""
+	disk, it, has := "the disk of "+status.OSDNames(ids)+" has", "it", "has"
 	if len(ids) > 1 {
 		disk, it, has = "the disks of "+status.OSDNames(ids)+" have", "they", "have"
 	}
+	switch n {
+	case Awaited:
+		return fmt.Sprintf("if %s failed, give up the writes that only %s %s: %s", disk, it, has, n.GiveUpCommand(ids...))
+	case MayHold:
+		return fmt.Sprintf("if %s failed, give up the data that only %s %s: %s", disk, it, has, n.GiveUpCommand(ids...))
+	}
+	return ""
+}
+
+// GiveUpCommand returns the command with which IfFailed ends.
+func (n Need) GiveUpCommand(ids ...osdmap.OSDID) string {
+	list := ""
 	for _, id := range ids {
 		list += fmt.Sprintf("%d ", int32(id))
 	}
 	switch n {
 	case Awaited:
-		return fmt.Sprintf("if %s failed, give up the writes that only %s %s: zeph osd lost %s--yes", disk, it, has, list)
+		return "zeph osd lost " + list + "--yes"
 	case MayHold:
-		return fmt.Sprintf("if %s failed, give up the data that only %s %s: zeph osd replace %s--yes --force", disk, it, has, list)
+		return "zeph osd replace " + list + "--yes --force"
 	}
 	return ""
 }

@@ -84,13 +84,14 @@ func (v *View) stallOf(pg osdmap.PGID) Stall {
 	switch {
 	case len(p.Blocked) > 0 && !hasAny(p.State, "recovering", "backfilling"):
 		awaited := status.OSDNames(p.Blocked)
-		return Stall{"it is waiting for " + awaited, fmt.Sprintf("start %s; zeph pg query %v says why", awaited, pg)}
+		query := fmt.Sprintf("zeph pg query %v", pg)
+		return Stall{"it is waiting for " + awaited, "start " + awaited + "; " + query + " says why", query}
 	case !hasAny(p.State, "recovering", "backfilling"):
-		return Stall{"it is waiting for a reservation, to copy objects to " + names,
-			"if other PGs hold the reservations, allow more at a time with the setting osd_max_backfills"}
+		return Stall{Why: "it is waiting for a reservation, to copy objects to " + names,
+			Next: "if other PGs hold the reservations, allow more at a time with the setting osd_max_backfills"}
 	case p.Limit != "" && p.Limit != "clients":
-		return Stall{"it is held back by " + p.Limit, "raise the setting " + p.Limit}
+		return Stall{Why: "it is held back by " + p.Limit, Next: "raise the setting " + p.Limit}
 	}
-	return Stall{"it is waiting for objects to reach " + names,
-		fmt.Sprintf("check the disks and the network links of pg %v's OSDs, starting with %s", pg, names)}
+	return Stall{Why: "it is waiting for objects to reach " + names,
+		Next: fmt.Sprintf("check the disks and the network links of pg %v's OSDs, starting with %s", pg, names)}
 }

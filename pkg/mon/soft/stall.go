@@ -13,9 +13,15 @@ import (
 
 // Stall explains why recovery or backfill is not progressing. The zero value means that it is not stalled.
 type Stall struct {
-	Why  string // a clause, such as "osd.3 is too full"
-	Next string // what the operator should do
+	Why     string // a clause, such as "osd.3 is too full"
+	Next    string // what the operator should do
+	Command string // the shell command in Next; empty if there is none
 }
+
+// stallWith returns a Stall whose advice ends with a command.
+func stallWith(why, next, command string) Stall { return Stall{why, next + ": " + command, command} }
+
+const healthDetail = "zeph health detail"
 
 // stallAfter is how long recovery may go without any progress before it is reported as stalled.
 const stallAfter = 30 * time.Second
@@ -35,8 +41,8 @@ func (v *View) Stall(pg osdmap.PGID) Stall {
 	if idle < stallAfter || phaseOf(v.PGState(pg)) == nothingToCopy {
 		return Stall{}
 	}
-	return Stall{"nothing has been copied for " + units.SecondsText(int64(idle/time.Second)),
-		fmt.Sprintf("find out which OSD is not responding: zeph pg query %v", pg)}
+	return stallWith("nothing has been copied for "+units.SecondsText(int64(idle/time.Second)),
+		"find out which OSD is not responding", fmt.Sprintf("zeph pg query %v", pg))
 }
 
 // obstacle returns what is known to block a reported PG's recovery or backfill, or the zero Stall if nothing is.
@@ -44,23 +50,23 @@ func (v *View) obstacle(pg osdmap.PGID) Stall {
 	p, state := v.PGs[pg], v.PGState(pg)
 	recovers, backfills := hasAny(state, "recovering", "recovery_wait"), hasAny(state, "backfilling", "backfill_wait")
 	flag := func(name string) Stall {
-		return Stall{"the flag " + name + " is set", "unset the flag to let the data move: zeph flag unset " + name}
+		return stallWith("the flag "+name+" is set", "unset the flag to let the data move", "zeph flag unset "+name)
 	}
 	switch {
 	case hasAny(state, "recovery_toofull", "backfill_toofull"):
 		return SpaceStall(v.TooFullFor(pg))
 	case p.Rejected.Count > 0:
-		return Stall{fmt.Sprintf("pg %v has objects that cannot be copied", pg),
-			"find out which objects cannot be copied, and why: zeph health detail"}
+		return stallWith(fmt.Sprintf("pg %v has objects that cannot be copied", pg),
+			"find out which objects cannot be copied, and why", healthDetail)
 	case p.Unfound > 0 && len(p.Blocked) == 0 && p.Unreadable.Corrupt > 0:
-		return Stall{fmt.Sprintf("pg %v has corrupt objects", pg),
-			"find out which objects are corrupt, and how to replace them: zeph health detail"}
+		return stallWith(fmt.Sprintf("pg %v has corrupt objects", pg),
+			"find out which objects are corrupt, and how to replace them", healthDetail)
 	case p.Unfound > 0 && len(p.Blocked) == 0:
-		return Stall{fmt.Sprintf("pg %v has unfound objects", pg),
-			"find out how to get the unfound objects back, or give them up: zeph health detail"}
+		return stallWith(fmt.Sprintf("pg %v has unfound objects", pg),
+			"find out how to get the unfound objects back, or give them up", healthDetail)
 	case p.Unfound > 0:
-		return Stall{fmt.Sprintf("pg %v has unfound objects", pg),
-			fmt.Sprintf("start the OSDs that may have the unfound objects: zeph pg unfound list %v", pg)}
+		return stallWith(fmt.Sprintf("pg %v has unfound objects", pg),
+			"start the OSDs that may have the unfound objects", fmt.Sprintf("zeph pg unfound list %v", pg))
 	case !recovers && !backfills:
 		return Stall{}
 	case v.Map.Has(osdmap.FlagNoRecover):
@@ -76,18 +82,18 @@ func (v *View) obstacle(pg osdmap.PGID) Stall {
 // SpaceStall returns a Stall that describes recovery or backfill being blocked because the given OSDs are too full.
 func SpaceStall(ids []osdmap.OSDID) Stall {
 	if len(ids) == 0 {
-		return Stall{"an OSD is too full", "add OSDs or delete data"}
+		return Stall{Why: "an OSD is too full", Next: "add OSDs or delete data"}
 	}
 	verb := " is"
 	if len(ids) > 1 {
 		verb = " are"
 	}
-	return Stall{status.OSDNames(ids) + verb + " too full", MakeSpaceOn(ids[0])}
+	return Stall{status.OSDNames(ids) + verb + " too full", MakeSpaceOn(ids[0]), healthDetail}
 }
 
 // MakeSpaceOn returns advice for an OSD that is running out of space.
 func MakeSpaceOn(id osdmap.OSDID) string {
-	return fmt.Sprintf("find out how to make space on %v: zeph health detail", id)
+	return fmt.Sprintf("find out how to make space on %v: %s", id, healthDetail)
 }
 
 // isStranded reports whether a PG's missing or misplaced replicas have no source or target OSD for recovery. Such

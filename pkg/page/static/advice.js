@@ -1,28 +1,31 @@
 // Renders the advice of health checks, with each command as a button that copies it.
 import { h } from './dom.js'
 
-// A command ends at the first word that continues the sentence.
-const command = /\bzeph(?: (?!(?:shows|repairs|restores|removes|finds|and|for|then|or|to|if|is|from)\b)[\w.=/-]+)+/g
-
 /**
- * advice renders one suggested step of a health check.
- * @param {string} text
- * @param {Record<string, string>} names what placeholders such as PG stand for
+ * advice renders one suggested step of a health check. Only a command that the check has as a value gets a button,
+ * because a sentence does not show where a command with a user's names in it ends.
+ * @param {Check} check
+ * @param {number} step
  */
-export function advice(text, names) {
+export function advice({ next, commands = [] }, step) {
   /** @type {import('./dom.js').Child[]} */
   const parts = []
-  let end = 0
-  for (const match of text.matchAll(command)) {
-    const whole = match[0].replace(/\b(?:PG|OSD)\b/g, word => names[word] ?? word)
-    parts.push(text.slice(end, match.index), copyButton(whole))
-    end = match.index + match[0].length
+  let rest = next[step]
+  // Search from the end, because a name earlier in the sentence may look like the command.
+  for (const { text } of commands.filter(command => command.step === step).reverse()) {
+    const at = rest.lastIndexOf(text)
+    if (at < 0) continue
+    parts.unshift(copyButton(text), rest.slice(at + text.length))
+    rest = rest.slice(0, at)
   }
-  return h('li', {}, ...parts, text.slice(end))
+  return h('li', {}, rest, ...parts)
 }
 
-/** @param {string} text */
-const copyButton = text => h('button', {
+/**
+ * copyButton renders a command as a button that copies it.
+ * @param {string} text
+ */
+export const copyButton = text => h('button', {
   class: 'command', title: 'copy', onclick: async (/** @type {MouseEvent} */ event) => {
     const button = /** @type {HTMLElement} */ (event.currentTarget)
     const copied = await copy(text)

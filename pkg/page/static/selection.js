@@ -57,7 +57,7 @@ function nothing(page) {
   const down = status?.osds.down.find(d => d.in)
   if (down) return ofOSD(page, down.osd)
   const check = status?.health.checks.find(c => !c.muted)
-  if (check) return [h('h2', {}, sentence(check.summary)), ...explained(page, check, {})]
+  if (check) return [h('h2', {}, sentence(check.summary)), ...explained(page, check)]
   const act = page.source.act && page.about.verbs?.length
   return [h('h2', {}, 'Select an OSD or a PG'), h('p', {}, act ? 'An OSD, a host, a rack or a monitor can be killed, paused or cut off. A PG shows where its copies are.' : 'An OSD shows its state. A PG shows where its copies are.')]
 }
@@ -66,10 +66,9 @@ function nothing(page) {
  * explained renders what a health check means and what to do. The simulator has no command line, so it omits the steps.
  * @param {Page} page
  * @param {Check} check
- * @param {Record<string, string>} names
  * @returns {Child[]}
  */
-const explained = (page, check, names) => [h('p', {}, sentence(check.why)), check.next.length > 0 && page.about.kind !== 'simulator' && h('ol', { class: 'next' }, ...check.next.map(text => advice(text, names)))]
+const explained = (page, check) => [h('p', {}, sentence(check.why)), check.next.length > 0 && page.about.kind !== 'simulator' && h('ol', { class: 'next' }, ...check.next.map((_, step) => advice(check, step)))]
 
 /**
  * ofOSD describes an OSD.
@@ -105,7 +104,7 @@ function ofOSD(page, id) {
     down?.reason && h('p', {}, sentence(down.reason)),
     down?.waits && h('p', {}, sentence(down.waits)),
     !down && h('p', {}, `${count(here, 'PG')}, primary for ${leads}${use?.known ? `; ${size(use.used_bytes)} of ${size(use.size_bytes)} used` : ''}. CRUSH weight ${node.crush_weight}.`),
-    ...checks.slice(0, 2).flatMap(check => explained(page, check, { OSD: String(id) })),
+    ...checks.slice(0, 2).flatMap(check => explained(page, check)),
   ]
 }
 
@@ -182,7 +181,7 @@ function ofPG(page, name) {
       ? `As last reported: ${count(pg.objects, 'object')} including chunks, ${size(pg.bytes)}, pool ${pg.pool}, version ${pg.version}.`
       : `Pool ${pg.pool}. Its size is unknown until its primary reports.`),
     ...watched(page, pg).map(text => h('p', {}, text)),
-    ...checks.slice(0, 1).flatMap(check => explained(page, check, { PG: name })),
+    ...checks.slice(0, 1).flatMap(check => explained(page, check)),
   ]
 }
 
@@ -266,6 +265,6 @@ function ofMon(page, mon) {
     h('h2', {}, name, h('small', {}, about)),
     actionGrid(page, faultsOf(page, { name, daemons: [name] })),
     mons && h('p', {}, `${mons.quorum.length} of ${count(mons.total, 'monitor')} in quorum. The map can only change while a majority is.`),
-    ...checks.slice(0, 1).flatMap(check => explained(page, check, {})),
+    ...checks.slice(0, 1).flatMap(check => explained(page, check)),
   ]
 }
