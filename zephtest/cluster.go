@@ -12,6 +12,7 @@ import (
 
 	"zeph/pkg/client"
 	"zeph/pkg/messenger"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -28,6 +29,7 @@ type Cluster struct {
 	keys    keys
 	log     *slog.Logger
 	daemons []*daemon
+	stores  map[osdmap.OSDID]*locked // the OSDs' stores, unless they are on disk
 	admin   *client.Client
 	planned int // number of monitors ever created, including removed ones
 }
@@ -69,6 +71,7 @@ func Start(t testing.TB, mons, osds int, opts ...Option) *Cluster {
 		t.Fatalf("zephtest: a cluster needs at least one monitor and one OSD, not %d and %d", mons, osds)
 	}
 	c := &Cluster{t: t, dir: t.TempDir(), network: newNetwork(), file: &world.Cluster{FSID: world.NewUUID()}}
+	c.stores = make(map[osdmap.OSDID]*locked)
 	c.opts = options{level: slog.LevelWarn, hosts: max(osds, 1)}
 	for _, o := range opts {
 		o(&c.opts)

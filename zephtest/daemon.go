@@ -206,6 +206,7 @@ const storeSize = 1 << 30
 func (c *Cluster) newStore(id osdmap.OSDID) (open func() (store.Store, func() error, error), discard func(), err error) {
 	if !c.opts.disk {
 		st := lock(mem.New(mem.Config{Size: storeSize}))
+		c.stores[id] = st
 		err := submit(st, osd.Mkfs(c.file.FSID, id, world.NewUUID()))
 		return func() (store.Store, func() error, error) { return st, closeNothing, nil }, func() { st.Close() }, err
 	}

@@ -24,6 +24,7 @@
 //	cluster.go    Start, clients, pools, commands, waiting, and stopping and restarting daemons
 //	daemon.go     how monitors and OSDs are created and run
 //	network.go    the network between the daemons, and its faults
+//	corrupt.go    corruption of objects
 //	keys.go       authentication
 //	store.go      an in-memory store that is safe for concurrent use
 package zephtest

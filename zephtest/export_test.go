@@ -90,3 +90,18 @@ func (c *Cluster) Held() int {
 	}
 	return most
 }
+
+// FailStore makes an OSD's in-memory store die. The result stops the OSD, and returns the error that it had exited with.
+func (c *Cluster) FailStore(id osdmap.OSDID) (exit func() error) {
+	st := c.stores[id]
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	st.st.Fail(0)
+	return func() error {
+		d := c.daemon(id.String())
+		d.kill()
+		err := d.err
+		d.err = nil
+		return err
+	}
+}

@@ -110,6 +110,12 @@ func (l *locked) Stats() store.Stats {
 	return l.st.Stats()
 }
 
+func (l *locked) Failure() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.st.Failure()
+}
+
 func (l *locked) Fsck(ctx context.Context, depth store.Depth, report func(store.Finding)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -64,7 +64,8 @@
 //
 // A store that has failed to write or sync is dead: every call returns ErrDead, and the state on disk is unknown until
 // a new process opens the store. Retrying is unsafe, because a sync that follows a failed sync may succeed without
-// writing anything, as Ceph and PostgreSQL both discovered.
+// writing anything, as Ceph and PostgreSQL both discovered. The error also wraps the cause of death, which may be a
+// *CorruptError about something other than what was read, so check for ErrDead first.
 //
 // # Files
 //

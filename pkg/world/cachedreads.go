@@ -27,7 +27,7 @@ func (r *readers) readCached(e core.Read, memory *readMemory) bool {
 	}
 	r.finish(e.Token, m)
 	r.mu.Unlock()
-	r.w.box.put(core.ReadDone{Token: e.Token, Result: result, Took: r.w.measured.end(e.Token, r.w.cfg.Clock)})
+	r.deliver(e.Token, result)
 	return true
 }
 

@@ -128,7 +128,18 @@ func (r *readers) read(e reading) {
 	}
 	r.finish(e.Token, m)
 	r.mu.Unlock()
-	r.w.box.put(core.ReadDone{Token: e.Token, Result: result, Took: r.w.measured.end(e.Token, r.w.cfg.Clock)})
+	r.deliver(e.Token, result)
+}
+
+// deliver passes the result of a read to the core. If the store has died, it stops the world instead. The read's errors
+// then say nothing about what was read, and the core would report healthy objects as corrupt. Once this OSD has
+// exited, clients resend their requests to the next primary.
+func (r *readers) deliver(t core.Token, result any) {
+	if err := store.Failure(r.store); err != nil {
+		r.w.storeFailed(err)
+		return
+	}
+	r.w.box.put(core.ReadDone{Token: t, Result: result, Took: r.w.measured.end(t, r.w.cfg.Clock)})
 }
 
 // finish keeps the memory that a successful read has used, and releases the rest. r.mu must be held.

@@ -151,6 +151,14 @@ func (s *Store) Close() error {
 	return nil
 }
 
+// Failure implements store.FailureReporter.
+func (s *Store) Failure() error {
+	if s.dead == "" {
+		return nil
+	}
+	return s.deadError()
+}
+
 func (s *Store) deadError() error { return fmt.Errorf("%s: %w", s.dead, store.ErrDead) }
 
 var _ store.Store = (*Store)(nil)
