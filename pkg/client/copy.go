@@ -18,7 +18,8 @@ import (
 //
 // The destination is created atomically, with one exception: attributes and omap entries beyond the first 1000, or
 // beyond the first 1 MiB, are written afterwards. If those later writes fail, Copy returns the Info of the incomplete
-// copy along with the error. They fail with ErrMismatch if another client has written to the destination meanwhile.
+// copy along with the error. They fail with ErrMismatch if another client has written to the destination meanwhile, or
+// has removed it. So unless opt has conditions, ErrNotFound always means that the source does not exist.
 //
 // An object that has grown through appends or partial writes is not striped. If such an object is at most 14 MiB, its
 // copy is also unstriped, so the copy can still be appended to and partially overwritten.
@@ -125,10 +126,13 @@ func (p Pool) continueCopy(ctx context.Context, copied *Info, w *Write) error {
 	defer cancel()
 	w.parts = slices.Insert(w.parts, 0, isVersion(copied.Version))
 	v, err := p.Apply(ctx, copied.Name, w)
-	if err == nil {
+	switch {
+	case err == nil:
 		copied.Version = v
-	} else if errors.Is(err, ErrMismatch) {
+	case errors.Is(err, ErrMismatch):
 		err = fmt.Errorf("%w; another client wrote to it during the copy, so attributes or omap entries are missing", err)
+	case errors.Is(err, ErrNotFound) && isConflict(err): // the caller would take ErrNotFound for a removed source
+		err = p.wrap("copy to", copied.Name, fmt.Errorf("%w: another client removed it during the copy", ErrMismatch))
 	}
 	return err
 }
@@ -185,9 +189,7 @@ func (p Pool) copyRows(ctx context.Context, name string, v Version, to Pool, cop
 		for _, row := range page.rows {
 			w.SetOmap(row.Key, row.Value)
 		}
-		if err := to.continueCopy(ctx, copied, w); errors.Is(err, ErrNotFound) {
-			return nil // the copy has been removed in the meantime
-		} else if err != nil {
+		if err := to.continueCopy(ctx, copied, w); err != nil {
 			return err
 		}
 	}

@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"testing"
@@ -169,5 +170,23 @@ func TestCopySparesAnotherWriter(t *testing.T) {
 	wantError(t, p.RemoveVersion(t.Context(), "to", copied.Version), ErrMismatch)
 	if got := omapOf(t, p, "to"); len(got) > 0 {
 		t.Errorf("the other client's object has the entries %v", got)
+	}
+}
+
+// TestRemovedCopyIsAnError checks that a copy that was removed before it was complete counts neither as a success, nor
+// as a source that does not exist.
+func TestRemovedCopyIsAnError(t *testing.T) {
+	t.Parallel()
+	_, p := demo(t)
+	rows := make(map[string]string)
+	for i := range 9 {
+		rows[fmt.Sprint("key", i)] = "value"
+	}
+	setOmap(t, p, "from", rows)
+	_, err := p.Copy(t.Context(), "from", p, "to", PutOptions{Progress: func(int) {
+		wantError(t, p.Remove(t.Context(), "to"), nil)
+	}})
+	if !errors.Is(err, ErrMismatch) || errors.Is(err, ErrNotFound) {
+		t.Errorf("got %v", err)
 	}
 }
