@@ -73,6 +73,11 @@ func (t *transfer) end(verb string, res *dirResult) error {
 }
 
 func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.PutOptions, limit uploadLimit) error {
+	top, err := openSourceDir(root)
+	if err != nil {
+		return err
+	}
+	defer top.Close()
 	fails := &failures{a: o.a}
 	found, err := walk(root, t.directory(), nil, fails)
 	for _, dir := range found.vanished {
@@ -80,6 +85,9 @@ func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.P
 	}
 	if err != nil {
 		return localfile.Error(root, localfile.Cause(err))
+	}
+	if err := top.check(); err != nil { // otherwise the walk may have taken all files for removed ones
+		return err
 	}
 	for _, s := range found.skipped {
 		o.a.Warn("%s: skipped: not a regular file", client.QuoteName(filepath.Join(root, s)))

@@ -41,7 +41,8 @@ func lstatUncached(path string) (fs.FileInfo, error) {
 	return os.Lstat(path)
 }
 
-// isAbsent reports whether an error proves that a path does not exist.
+// isAbsent reports whether the error of a local file operation proves that a path does not exist. Never pass it an
+// error that may come from the cluster; see missingFileError.
 func isAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }

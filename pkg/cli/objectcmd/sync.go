@@ -6,9 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -16,7 +13,6 @@ import (
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
-	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
@@ -90,7 +86,7 @@ type syncer struct {
 	dest   destination
 	modes  modeSupport
 
-	top      fs.FileInfo                  // the source directory of an upload, when it was listed
+	top      *sourceDir                   // nil unless this is an upload
 	uploaded func() map[contentState]bool // the files in it; computed on first use, which is rare
 
 	mu     sync.Mutex
@@ -172,15 +168,11 @@ func (s *syncer) resolve(ctx context.Context, cmd *cobra.Command, c *client.Clie
 
 func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 	if s.upload {
-		// An open directory keeps its inode number, even on file systems that invent them.
-		dir, err := os.Open(s.root + string(filepath.Separator))
-		if err == nil {
-			defer dir.Close()
-			s.top, err = dir.Stat()
+		var err error
+		if s.top, err = openSourceDir(s.root); err != nil {
+			return err
 		}
-		if err != nil {
-			return localfile.Error(client.QuoteName(s.root), localfile.Cause(err))
-		}
+		defer s.top.Close()
 	}
 	daemon.LimitHeapGrowth() // both listings are held until the end
 	pairs, err := s.list(ctx)

@@ -65,7 +65,7 @@ func (s *syncer) checkNoFile(ctx context.Context, p *filePair) error {
 	if err != nil {
 		return s.fileError(twin, err)
 	}
-	if err := s.checkRoot(); err != nil {
+	if err := s.top.check(); err != nil {
 		return err
 	}
 	if info == nil || info.IsDir() {

@@ -113,7 +113,7 @@ func (s *syncer) sameContent(ctx context.Context, p *filePair, object *client.St
 func (s *syncer) sumOfFile(ctx context.Context, p *filePair) (string, error) {
 	f, err := os.Open(s.local(p.path))
 	if err != nil {
-		return "", s.fileError(p, err)
+		return "", markMissing(s.fileError(p, err))
 	}
 	defer f.Close()
 	defer context.AfterFunc(ctx, func() { f.Close() })() // interrupts the copy
@@ -133,7 +133,7 @@ func (s *syncer) uploadFile(ctx context.Context, p *filePair) (syncAction, error
 	// Open the file even if it is unchanged, because --delete requires that all of the source is readable.
 	in, err := openInput(ctx, s.a, s.local(p.path))
 	if err != nil {
-		return unchanged, err
+		return unchanged, markMissing(err)
 	}
 	defer in.Close()
 	if in.was == nil {
@@ -197,6 +197,9 @@ func (s *syncer) setStat(ctx context.Context, object client.Info, stat fileStat)
 // download makes a file match its object.
 func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) {
 	object, err := s.p.State(ctx, p.object)
+	if err == nil && p.file.exists {
+		err = s.refreshFile(p)
+	}
 	var sameData, sameStat bool
 	if err == nil && p.file.exists {
 		sameData, sameStat, err = s.compare(ctx, p, object)
@@ -238,6 +241,19 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 	info, err = s.dest.fetch(ctx, s.p, download{p.object, to, private, check, finish}, s.fails.bar)
 	p.size = info.Size
 	return action, err
+}
+
+// refreshFile checks that the listing still describes the file of a download, since that alone can make it count as
+// unchanged. A file that has been removed is downloaded again.
+func (s *syncer) refreshFile(p *filePair) error {
+	now, err := lstat(s.local(p.path))
+	if err == nil {
+		err = stillIs(now, p.file)
+	}
+	if err == nil && now == nil {
+		p.file = fileRecord{}
+	}
+	return s.fileError(p, err)
 }
 
 // applyStat gives a file its object's mode and time, as far as the file system allows. It reports whether it has set

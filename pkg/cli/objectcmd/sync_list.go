@@ -34,7 +34,7 @@ func (s *syncer) list(ctx context.Context) ([]*filePair, error) {
 	}
 	s.result.Skipped = skipped
 	if s.upload {
-		if err := s.checkRoot(); err != nil {
+		if err := s.top.check(); err != nil {
 			return nil, err
 		}
 		for _, rel := range found.vanished { // it may have been renamed, so its objects stay
