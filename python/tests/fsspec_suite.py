@@ -369,3 +369,24 @@ def test_several_files_of_any_size_or_none(fs, tmp_path):
     fs.get("fs/d", str(tmp_path), recursive=True)
     assert {path: (tmp_path / path[3:]).read_bytes() for path in files} == files
     pytest.raises(FileNotFoundError, fs.get, ["fs/d/a", "fs/d/bad"], str(tmp_path) + "/")
+
+
+def test_unreadable_directory_is_not_taken_for_empty(fs, tmp_path, monkeypatch):
+    (tmp_path / "locked").mkdir()
+    (tmp_path / "locked" / "a").write_bytes(b"a")
+    scandir = os.scandir
+
+    def deny(path):     # modes do not apply to root
+        if path.endswith("locked"):
+            raise PermissionError(path)
+        return scandir(path)
+
+    with monkeypatch.context() as patch, pytest.raises(PermissionError, match="locked"):
+        patch.setattr(os, "scandir", deny)
+        fs.put(str(tmp_path), "fs/d", recursive=True)
+
+
+def test_removed_pool_hides_no_other(fs, monkeypatch):
+    fs.pipe("fs/a", b"a")
+    monkeypatch.setattr(zeph.Cluster, "pools", lambda _: ["fs", "just-removed"])
+    assert fs.find("") == ["fs/a"]

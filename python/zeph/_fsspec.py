@@ -213,7 +213,10 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         if not path:
             tree = {name: _directory(name) for name in self._cluster().pools()}
             for name in list(tree) if depth != 1 else []:
-                tree.update(self._tree(name, depth and depth - 1))
+                try:
+                    tree.update(self._tree(name, depth and depth - 1))
+                except NoPool:  # it has just been removed; find would take this error for a missing root, and return nothing
+                    del tree[name]
             return tree
         pool, name = self._split(path)
         if file := _stat(pool, name):
@@ -400,6 +403,9 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
     @_bulk
     def put(self, lpath: Any, rpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
         pairs = paths.Selection(LocalFileSystem(), lpath).pair(self, rpath, recursive, maxdepth)
+        for source, _ in pairs if recursive else []:
+            if os.path.isdir(source):   # fsspec takes a directory that it cannot read for an empty one
+                os.scandir(source).close()
         _transfer(self.put_file, pairs, callback, options)
 
     @_bulk
