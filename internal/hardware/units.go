@@ -36,7 +36,8 @@ var rateUnits = []struct {
 	{"KB", 1000}, {"Kbit", 125}, {"Tb", 1000 * Gbit}, {"Gb", Gbit}, {"Mb", Gbit / 1000}, {"kb", 125},
 }
 
-// UnmarshalText parses a rate, such as 200MB/s, 1.5 GiB/s, 10Gbit/s or 10Gbps.
+// UnmarshalText parses a rate, such as 200MB/s, 1.5 GiB/s, 10Gbit/s or 10Gbps. It rounds down to whole bytes per
+// second.
 func (r *Rate) UnmarshalText(text []byte) error {
 	all := strings.TrimSpace(string(text))
 	unit := strings.TrimLeft(all, "0123456789.")
@@ -53,7 +54,7 @@ func (r *Rate) UnmarshalText(text []byte) error {
 		*r = n
 		return nil
 	}
-	return fmt.Errorf("%q: expected a rate, such as 200MB/s or 10Gbit/s", text)
+	return fmt.Errorf("%q: expected a rate with at most twelve digits before the point and six decimals, such as 200MB/s or 10Gbit/s", text)
 }
 
 // String returns the exact rate, in a form that UnmarshalText parses.

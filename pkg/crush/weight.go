@@ -32,8 +32,11 @@ func (w Weight) String() string {
 
 // ParseWeight converts a decimal such as "1.5". It rounds down to 16 fractional bits.
 func ParseWeight(s string) (Weight, error) {
-	if s == "" || strings.Trim(s, "0123456789.") != "" || strings.Count(s, ".") > 1 || len(s) > 40 {
+	if s == "" || strings.Trim(s, "0123456789.") != "" || strings.Count(s, ".") > 1 {
 		return 0, fmt.Errorf("weight %q: expected a decimal number such as 1.5", s)
+	}
+	if len(s) > 40 {
+		return 0, fmt.Errorf("weight %q: expected at most 40 characters", s)
 	}
 	r, ok := new(big.Rat).SetString(s)
 	if !ok {

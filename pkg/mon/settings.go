@@ -163,7 +163,7 @@ func formatDuration(d time.Duration) string {
 func parseShare(s string) (osdmap.Ratio, error) {
 	n, err := units.ParseMillionths(s)
 	if err != nil || n > uint64(osdmap.Whole) {
-		return 0, fmt.Errorf("%q: expected a fraction from 0 to 1, such as 0.25", s)
+		return 0, fmt.Errorf("%q: expected a fraction from 0 to 1, such as 0.25, with at most six decimal places", s)
 	}
 	return osdmap.Ratio(n), nil
 }

@@ -44,8 +44,9 @@ Settings that also exist in Ceph have the same names.
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", s.Name, s.Default, s.Reader, s.Doc)
 	}
 	fmt.Fprint(&b, `
-Durations are written as 500ms, 2s, 1.5m or 1h; a plain number means seconds, as in Ceph. Sizes accept the suffixes K, M,
-G and T, which are powers of 1024. Ratios are decimal numbers from 0 to 1.
+Durations are written as 500ms, 2s, 1.5m or 1h, and are rounded down to milliseconds; a plain number means seconds, as in
+Ceph. Sizes accept the suffixes K, M, G and T, which are powers of 1024, also in lowercase as Docker writes them, and are
+rounded down to bytes. Ratios are decimal numbers from 0 to 1, with up to six decimal places.
 
 This page is generated from `+"`pkg/mon/settings.go`"+` by `+"`go test ./pkg/mon -run TestSettingsPage -update`"+`.
 `)

@@ -147,7 +147,7 @@ func (d *setting) set(s *Settings, value string) error {
 	if d.ratio != nil {
 		n, err := units.ParseMillionths(value)
 		if err != nil || n == 0 || n > uint64(osdmap.Whole) {
-			return fmt.Errorf("%q: expected a fraction above 0 and at most 1", value)
+			return fmt.Errorf("%q: expected a fraction above 0 and at most 1, with at most six decimal places", value)
 		}
 		*d.ratio(s) = osdmap.Ratio(n)
 		return nil

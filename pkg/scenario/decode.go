@@ -24,6 +24,7 @@ type decoder struct {
 	// iterated, so its random order cannot affect the results.
 	positions map[string]token.Position
 	problems  []Problem
+	warnings  []Problem // see Warnings
 
 	settings map[string]string // see Scenario.Settings
 	zeros    []string          // see Scenario.Zeros
@@ -201,6 +202,8 @@ func (d *decoder) fillValue(n ast.Node, path string, into reflect.Value) {
 		if text, ok := d.scalar(n, path); ok {
 			if err := into.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(text)); err != nil {
 				d.problem(position(n), "%v", err)
+			} else {
+				d.warnOfBareShare(n, path, text, into.Addr().Interface())
 			}
 		}
 	case into.Kind() == reflect.Struct:

@@ -128,7 +128,7 @@ const maxFrequency Frequency = million * million
 func (f *Frequency) UnmarshalText(text []byte) error {
 	n, err := units.ParseMillionths(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(string(text)), "/s")))
 	if *f = Frequency(n); err != nil || *f < 1000 || *f > maxFrequency {
-		return fmt.Errorf("%q: expected a rate from 0.001/s to 1000000/s, such as 200/s", text)
+		return fmt.Errorf("%q: expected a rate from 0.001/s to 1000000/s with at most six decimals, such as 200/s", text)
 	}
 	return nil
 }

@@ -57,10 +57,14 @@ func (d *decoder) setting(p *ast.MappingValueNode, fields []string) {
 	if !ok {
 		return
 	}
-	var share Percent
 	if truth, ok := parseBool(text); ok && doc.Kind == mon.Bool {
 		text = strconv.FormatBool(truth)
-	} else if doc.Kind == mon.Share && strings.HasSuffix(text, "%") && share.UnmarshalText([]byte(text)) == nil {
+	} else if doc.Kind == mon.Share && strings.HasSuffix(text, "%") {
+		var share Percent
+		if err := share.UnmarshalText([]byte(text)); err != nil {
+			d.problem(position(p.Value), "%s: %v", doc.Name, err)
+			return
+		}
 		text = share.Fraction()
 	}
 	if err := doc.Check(text); err != nil {
@@ -75,10 +79,13 @@ func (d *decoder) setting(p *ast.MappingValueNode, fields []string) {
 
 // parseRatio parses the value of a setting that is a share. As in zeph config set, a plain number up to 1 is a fraction.
 func (p *Percent) parseRatio(text string) error {
+	text = strings.TrimSpace(text)
 	millionths, err := units.ParseMillionths(text)
 	switch {
-	case err != nil || millionths > 1_000_000:
+	case strings.HasSuffix(text, "%") || millionths > million:
 		return p.UnmarshalText([]byte(text))
+	case err != nil:
+		return fmt.Errorf("%q: expected a fraction with at most four decimal places, or a percentage with two", text)
 	case millionths%100 != 0:
 		return fmt.Errorf("%q: expected at most four decimal places", text)
 	}

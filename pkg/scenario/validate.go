@@ -367,7 +367,7 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 	case step.Do == "fill":
 		var p Percent
 		if err := p.UnmarshalText([]byte(step.To)); err != nil || p < 100 {
-			c.want(false, path+".to", "to %q: expected a share of the disk, such as 97 %%", step.To)
+			c.want(false, path+".to", "to %q: expected a share of the disk with at most two decimal places, such as 97 %%", step.To)
 		}
 	case step.Do == "balancer" || step.Do == "load":
 		c.want(step.To == "on" || step.To == "off", path+".to", "to %q: expected on or off", step.To)

@@ -11,20 +11,15 @@ import (
 // Percent is a percentage, stored in hundredths of a percent.
 type Percent int
 
-// UnmarshalText parses a percentage, such as "99 %", "99.5%" or "30".
+// UnmarshalText parses a percentage with at most two decimal places, such as "99 %", "99.5%" or "30".
 func (p *Percent) UnmarshalText(text []byte) error {
-	s := strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(string(text)), "%"))
-	whole, part, dotted := strings.Cut(s, ".")
-	n, err := strconv.ParseUint(whole, 10, 16)
-	hundredths := uint64(0)
-	if dotted && err == nil {
-		hundredths, err = strconv.ParseUint((part + "00")[:max(2, len(part))], 10, 8)
+	const hundredth = million / 100
+	n, err := units.ParseMillionths(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(string(text)), "%")))
+	if err != nil || n%hundredth != 0 || n > 100*million {
+		return fmt.Errorf("%q: expected a share from 0 to 100 %%, with at most two decimal places", text)
 	}
-	if v := n*100 + hundredths; err == nil && v <= 100_00 {
-		*p = Percent(v)
-		return nil
-	}
-	return fmt.Errorf("%q: expected a share from 0 to 100 %%", text)
+	*p = Percent(n / hundredth)
+	return nil
 }
 
 // String returns the form that UnmarshalText parses.

@@ -55,9 +55,8 @@ func (d Decimal) MarshalJSON() ([]byte, error) { return []byte(d.String()), nil 
 // UnmarshalJSON parses a decimal, ignoring digits beyond the sixth decimal place.
 func (d *Decimal) UnmarshalJSON(b []byte) error {
 	whole, rest, _ := strings.Cut(string(b), ".")
-	rest = (rest + "000000")[:6]
-	n, err := strconv.ParseInt(whole+rest, 10, 64)
-	if err != nil {
+	n, err := strconv.ParseInt(whole+(rest + "000000")[:6], 10, 64)
+	if err != nil || strings.Trim(rest, "0123456789") != "" { // an exponent must not be ignored with the last digits
 		return fmt.Errorf("%q: expected a decimal", b)
 	}
 	*d = Decimal(n)

@@ -3,6 +3,7 @@
 package units
 
 import (
+	"errors"
 	"fmt"
 	"math/bits"
 	"strconv"
@@ -12,41 +13,68 @@ import (
 
 const prefixes = "KMGTPE"
 
-// ParseSize parses a number of bytes: 4096, 1_000_000, 1e9, or with a unit based on 1024: 64K, 1.5G, 10 TiB.
+// ParseSize parses a number of bytes: 4096, 1_000_000, 1e9, or with a unit based on 1024: 64K, 1.5G, 10 TiB. A unit may
+// also be all in lowercase, as Docker writes it: 256k, 4m, 1gb. 4Mb is an error, because it may mean bits. A fraction
+// of a byte is rounded down.
+//
+// Where a duration may be meant too, try ParseDuration first, because 1m is also a minute.
 func ParseSize(text string) (uint64, error) {
-	number := strings.TrimSuffix(strings.TrimSuffix(strings.TrimSpace(text), "B"), "i")
-	unit := uint64(1)
-	if n := len(number); n > 0 {
-		if i := strings.IndexByte(prefixes, number[n-1]); i >= 0 {
-			number, unit = strings.TrimSpace(number[:n-1]), 1<<(10*(i+1))
-		}
+	number, unit := cutSizeUnit(strings.TrimSpace(text))
+	n, err := parseDecimal(strings.ReplaceAll(strings.TrimSpace(number), "_", ""), unit)
+	if err == errDigits {
+		return 0, fmt.Errorf("%q: %w", text, err)
 	}
-	n, ok := parseDecimal(strings.ReplaceAll(number, "_", ""), unit)
-	if !ok {
+	if err != nil {
 		return 0, fmt.Errorf("%q: expected a size in bytes, such as 4096, 64M or 1.5GiB", text)
 	}
 	return n, nil
 }
 
-// parseDecimal multiplies a decimal, such as 1.5 or 2e9, by a unit, and rounds the result down. It reports false if the
-// text is not a decimal, or the result is 2^63 or more.
-func parseDecimal(text string, unit uint64) (uint64, bool) {
+// cutSizeUnit splits a size into its number and the bytes in its unit.
+func cutSizeUnit(text string) (number string, unit uint64) {
+	number = strings.TrimSuffix(strings.TrimSuffix(text, "B"), "i")
+	letters := prefixes
+	if text == strings.ToLower(text) {
+		number = strings.TrimSuffix(strings.TrimSuffix(text, "b"), "i")
+		letters = "kmgtp" // e starts an exponent
+	}
+	if n := len(number); n > 0 {
+		if i := strings.IndexByte(letters, number[n-1]); i >= 0 {
+			return number[:n-1], 1 << (10 * (i + 1))
+		}
+	}
+	return number, 1
+}
+
+// The errors of parseDecimal.
+var (
+	errNumber = errors.New("not a decimal, or too large")
+	errDigits = errors.New("expected at most 19 digits")
+)
+
+// parseDecimal multiplies a decimal, such as 1.5 or 2e9, by a unit, and rounds the result down. The result must be less
+// than 2^63.
+func parseDecimal(text string, unit uint64) (uint64, error) {
 	text, exponent := strings.ToLower(text), 0
 	if mantissa, power, ok := strings.Cut(text, "e"); ok {
 		n, err := strconv.ParseUint(strings.TrimPrefix(power, "+"), 10, 5)
 		if err != nil {
-			return 0, false
+			return 0, errNumber
 		}
 		text, exponent = mantissa, int(n)
 	}
 	whole, part, _ := strings.Cut(text, ".")
+	if !isDigits(whole + part) {
+		return 0, errNumber
+	}
+	part = strings.TrimRight(part, "0")
 	digits := strings.TrimLeft(whole+part, "0")
-	if whole+part == "" || strings.Trim(digits, "0123456789") != "" || len(digits) > 19 || len(part) > 19 {
-		return 0, false
+	if len(digits) > 19 || len(part) > 19 {
+		return 0, errDigits
 	}
 	n, err := strconv.ParseUint("0"+digits, 10, 64)
 	if err != nil {
-		return 0, false
+		return 0, errNumber
 	}
 	divisor := uint64(1)
 	for range len(part) {
@@ -59,17 +87,23 @@ func parseDecimal(text string, unit uint64) (uint64, bool) {
 		}
 		high, low := bits.Mul64(n, 10)
 		if high != 0 {
-			return 0, false
+			return 0, errNumber
 		}
 		n = low
 	}
 	high, low := bits.Mul64(n, unit)
 	if high >= divisor {
-		return 0, false
+		return 0, errNumber
 	}
 	n, _ = bits.Div64(high, low, divisor)
-	return n, n < 1<<63
+	if n >= 1<<63 {
+		return 0, errNumber
+	}
+	return n, nil
 }
+
+// isDigits reports whether text consists of one or more decimal digits.
+func isDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
 // durations lists the duration units. Names are matched in order, so a name must precede any name that is a prefix of
 // it: ms comes before m.
@@ -87,7 +121,7 @@ const longest = 36_500 * 24 * time.Hour
 
 // ParseDuration parses a duration: 300ms, 1.5s, 1m30s, 7d, or a number of seconds. It accepts whatever
 // time.Duration.String returns, except for negative durations. The deterministic, I/O-free packages use it because they
-// are not allowed to call time.ParseDuration.
+// are not allowed to call time.ParseDuration. A fraction of a nanosecond is rounded down.
 func ParseDuration(text string) (time.Duration, error) {
 	bad := fmt.Errorf("%q: expected a duration, such as 500ms, 2s or 1m30s", text)
 	rest := strings.TrimSpace(text)
@@ -108,8 +142,11 @@ func ParseDuration(text string) (time.Duration, error) {
 		if unit == 0 {
 			return 0, bad
 		}
-		d, ok := parseDecimal(number, uint64(unit))
-		if !ok || time.Duration(d) > longest-sum {
+		d, err := parseDecimal(number, uint64(unit))
+		if err == errDigits {
+			return 0, fmt.Errorf("%q: %w", text, err)
+		}
+		if err != nil || time.Duration(d) > longest-sum {
 			return 0, bad
 		}
 		sum += time.Duration(d)
@@ -136,11 +173,13 @@ func (f DurationFlag) Set(text string) error {
 	return f.Flag.Set(d.String())
 }
 
-// ParseMillionths parses a decimal number with at most six fractional digits, and returns its value in millionths.
+// ParseMillionths parses a decimal number with at most six decimal places, not counting trailing zeros, and returns its
+// value in millionths. The number must be less than 10^12.
 func ParseMillionths(s string) (uint64, error) {
 	whole, part, _ := strings.Cut(s, ".")
-	if len(part) > 6 || len(whole) > 12 || whole == "" {
-		return 0, fmt.Errorf("%q: not a decimal, or too many digits", s)
+	part = strings.TrimRight(part, "0")
+	if whole == "" || !isDigits(whole+part) || len(part) > 6 || len(strings.TrimLeft(whole, "0")) > 12 {
+		return 0, fmt.Errorf("%q: expected a number with at most twelve digits before the point, and six decimal places", s)
 	}
 	return strconv.ParseUint(whole+(part + "000000")[:6], 10, 64)
 }

@@ -13,12 +13,14 @@ func TestParseSize(t *testing.T) {
 	for text, want := range map[string]uint64{
 		"0": 0, "512": 512, "512B": 512, "4KiB": 4096, "4 KiB": 4096, "64K": 64 << 10, "2MB": 2 << 20, "1.5G": 3 << 29, "10T": 10 << 40, "1_000_000": 1e6,
 		"1e9": 1e9, "2.5e3": 2500, "1.5e0K": 1536, "7.5E": 15 << 59, "0.1K": 102, ".5K": 512, "9223372036854775807": math.MaxInt64, "00012": 12,
+		"4m": 4 << 20, "256k": 256 << 10, "1gb": 1 << 30, "1.5 gib": 3 << 29, "512b": 512, "512 B": 512, "1E3": 1000, "1e3k": 1000 << 10,
 	} {
 		if got, err := ParseSize(text); err != nil || got != want {
 			t.Errorf("%q: %d, %v, want %d", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "G", "-1", "+1", "NaN", "Inf", "0x10", "1e30", "8E", "1e99", "1.2.3", "4 4", "4KK", "1e", "e5", ".", "9223372036854775808", "1,5G"} {
+	for _, text := range []string{"", "G", "-1", "+1", "NaN", "Inf", "0x10", "1e30", "8E", "1e99", "1.2.3", "4 4", "4KK", "1e", "e5", ".", "9223372036854775808", "1,5G",
+		"4Mb", "4Kb", "4mB", "4kB", "4Mib", "4e", "4eb", "4mm", "4ms", "m"} {
 		if n, err := ParseSize(text); err == nil {
 			t.Errorf("%q: %d", text, n)
 		}

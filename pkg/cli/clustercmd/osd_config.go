@@ -76,13 +76,15 @@ func newOSDConfig(id osdmap.OSDID, shown *osd.Shown, wanted *status.Config) *osd
 // sameSetting reports whether two strings represent the same duration or number, such as 1m0s and 60s, or 67108864 and
 // 64M.
 func sameSetting(a, b string) bool {
-	if x, err := units.ParseSize(a); err == nil {
-		y, err := units.ParseSize(b)
-		return err == nil && x == y
+	// Durations come first, because a size would read 1m as a mebibyte, and round a ratio down to 0.
+	x, errX := units.ParseDuration(a)
+	y, errY := units.ParseDuration(b)
+	if errX == nil && errY == nil {
+		return x == y
 	}
-	x, err := units.ParseDuration(a)
-	y, other := units.ParseDuration(b)
-	return a == b || (err == nil && other == nil && x == y)
+	m, errM := units.ParseSize(a)
+	n, errN := units.ParseSize(b)
+	return a == b || (errM == nil && errN == nil && m == n)
 }
 
 func (c *osdConfig) WriteText(w *bufio.Writer) {

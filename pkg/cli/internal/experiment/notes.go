@@ -119,11 +119,15 @@ func (s *Summary) notes() ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
+		var warnings []string // the command has printed those of the file, but not those of a varied value
+		for _, w := range scenario.Warnings(text) {
+			warnings = append(warnings, w.Text)
+		}
 		for _, r := range p.results {
 			if r.Measured == nil {
 				continue
 			}
-			for _, note := range Notes(parsed, s.Target, r.Measured) {
+			for _, note := range slices.Concat(warnings, Notes(parsed, s.Target, r.Measured)) {
 				if points[note] == nil {
 					texts = append(texts, note)
 				}

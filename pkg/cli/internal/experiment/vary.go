@@ -78,7 +78,7 @@ func (v Vary) overlaps(other Vary) bool {
 
 // magnitudes returns the values as positions on an axis, or nil unless they are distinct quantities of one kind.
 func (v Vary) magnitudes() []float64 {
-	for _, parse := range []func(string) (float64, error){parseAmount, parseSeconds} {
+	for _, parse := range []func(string) (float64, error){parseAmount, parseSeconds, parseBytes} {
 		var all []float64
 		for _, text := range v.Values {
 			if x, err := parse(text); err == nil && x >= 0 && !math.IsInf(x, 0) && !slices.Contains(all, x) {
@@ -117,4 +117,10 @@ func parseAmount(text string) (float64, error) {
 func parseSeconds(text string) (float64, error) {
 	d, err := units.ParseDuration(text)
 	return d.Seconds(), err
+}
+
+// parseBytes parses a size. It is tried after parseSeconds, so that 1m is a minute unless another value is a size.
+func parseBytes(text string) (float64, error) {
+	n, err := units.ParseSize(text)
+	return float64(n), err
 }
