@@ -95,6 +95,7 @@ internal/sockbuf            io  messenger/zmq,units                          -
 internal/clienttransport    io  internal/sockbuf                             -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
 pkg/messenger/messengertest/script io wire,internal/script                   -
+internal/numbertest  io    -                                                 -
 internal/bubble      io    -                                                 -
 pkg/messenger/messengertest io  messenger,messenger/messengertest/script,internal/bubble  -
 internal/diskspace   io    -                                                 unix
@@ -174,7 +175,7 @@ internal/idp         io    internal/testenv                                  -
 internal/chaostest   io    internal/testenv,chaos/verdict                    -
 internal/manual      io    -                                                 -
 internal/latereply   io    messenger                                         -
-internal/smalldisk   io    internal/testenv                                  -
+internal/smalldisk   io    internal/testenv                                  unix
 internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
 

@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 // smallTmpfsEnv is set in the child process, which has its own mount namespace and so can mount file systems.
@@ -14,6 +16,17 @@ const smallTmpfsEnv = "ZEPH_SMALL_TMPFS"
 
 // Run re-executes the test in a child process, with a small file system mounted at dir.
 func Run(t *testing.T, size string, test func(t *testing.T, dir string)) {
+	run(t, size, 0, test, "-test.timeout=5m")
+}
+
+// RunAsUser is like Run, but the child is not root, so the modes of files apply to it. It passes further flags to the
+// child.
+func RunAsUser(t *testing.T, size string, test func(t *testing.T, dir string), flags ...string) {
+	run(t, size, 1, test, flags...)
+}
+
+// run implements Run. The child has the user and group id in its namespace.
+func run(t *testing.T, size string, id int, test func(t *testing.T, dir string), flags ...string) {
 	if dir := os.Getenv(smallTmpfsEnv); dir != "" {
 		if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
 			t.Skip("this test needs to mount a tmpfs: ", err)
@@ -21,12 +34,14 @@ func Run(t *testing.T, size string, test func(t *testing.T, dir string)) {
 		test(t, dir)
 		return
 	}
-	again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=5m")
+	again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
+	again.Args = append(again.Args, flags...)
 	again.Env = append(os.Environ(), smallTmpfsEnv+"="+t.TempDir())
 	again.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWNS | syscall.CLONE_NEWUSER,
-		UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
-		GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
+		UidMappings: []syscall.SysProcIDMap{{ContainerID: id, HostID: os.Getuid(), Size: 1}},
+		GidMappings: []syscall.SysProcIDMap{{ContainerID: id, HostID: os.Getgid(), Size: 1}},
+		AmbientCaps: []uintptr{unix.CAP_SYS_ADMIN}, // to mount
 	}
 	out, err := again.CombinedOutput()
 	exited := (*exec.ExitError)(nil)
