@@ -81,6 +81,14 @@ type Check struct {
 
 	// Commands lists the shell commands in Next, in order. Monitors of release 0.11 and older send none.
 	Commands []Command `json:"commands,omitempty"`
+	// SlowPings is set for OSD_SLOW_PING_TIME_BACK, except by monitors of release 0.11 and older.
+	SlowPings *SlowPings `json:"slow_pings,omitempty"`
+}
+
+// SlowPings describes the slow round trips between OSDs.
+type SlowPings struct {
+	OSDs        []osdmap.OSDID `json:"osds,omitempty"` // the likely culprits; empty if no OSD stands out
+	BlocksReads bool           `json:"blocks_reads"`   // some primaries cannot renew their read leases in time
 }
 
 // Codes lists all health check codes, sorted.

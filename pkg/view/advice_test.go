@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -95,5 +96,50 @@ func TestShortPoolComesFirst(t *testing.T) {
 	}
 	if v := Judge(s); v.Headline != "Pool archive needs 6 hosts, has 3" || v.Detail != "" || !strings.HasPrefix(v.Next.Detail, "add 3 hosts") {
 		t.Errorf("%+v", v)
+	}
+}
+
+func TestSlowPingsAreNotCalledServed(t *testing.T) {
+	const summary = "pings between OSDs take up to 902 ms, to and from osd.2 (host h2)"
+	for _, c := range []struct {
+		summary string
+		facts   *status.SlowPings // nil from monitors of release 0.11
+		want    string
+	}{
+		{"reworded", &status.SlowPings{OSDs: []osdmap.OSDID{2}, BlocksReads: true}, "Some reads are blocked"},
+		{"reworded", &status.SlowPings{OSDs: []osdmap.OSDID{2}}, "Some operations are slow"},
+		{summary + ", which blocks reads", nil, "Some reads are blocked"},
+		{summary, nil, "Some operations are slow"},
+	} {
+		s := cluster(checks(status.Check{Code: slowPingsCode, Severity: status.Warn, Summary: c.summary, SlowPings: c.facts}))
+		if got := Judge(s).Clients; got.Text != c.want || got.Level == Good {
+			t.Errorf("%s: clients: %+v, want %q", c.summary, got, c.want)
+		}
+		if got := Advise(s.Health.Checks, nil)[0].SlowPings.OSDs; !slices.Equal(got, []osdmap.OSDID{2}) {
+			t.Errorf("%s: the slow OSDs are %v", c.summary, got)
+		}
+	}
+}
+
+// A step that is reworded has the commands of its new text, and no others.
+func TestCommandsFollowTheText(t *testing.T) {
+	const installed, inLab = "systemctl start zeph-osd@2", "zeph lab osd start 2"
+	given := []status.Check{{
+		Code: "OSD_DOWN", Next: []string{"start osd.2: " + installed + ", or in a lab: " + inLab},
+		Remedies: []status.Remedy{{Kind: status.Revive, Daemons: []string{"osd.2"}, InLab: "start osd.2: " + inLab}},
+		Commands: []status.Command{{Text: installed}, {Text: inLab}},
+	}}
+	for _, c := range []struct {
+		daemons []Daemon
+		want    []status.Command
+	}{
+		{[]Daemon{{Name: "osd.2", State: Dead}}, []status.Command{{Text: inLab}}},
+		{[]Daemon{{Name: "osd.2", State: Paused}}, []status.Command{{Text: "zeph lab osd resume 2"}}},
+		{[]Daemon{{Name: "osd.2", State: Runs, CutFrom: []string{"mon.a"}}, {Name: "mon.a", State: Runs}}, nil},
+		{nil, []status.Command{{Text: installed}, {Text: inLab}}},
+	} {
+		if got := Advise(given, c.daemons)[0].Commands; !slices.Equal(got, c.want) {
+			t.Errorf("%v: got %v, want %v", c.daemons, got, c.want)
+		}
 	}
 }

@@ -3,24 +3,31 @@ package view
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"zeph/internal/shortpool"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
-// Monitors of release 0.8 and older send their health checks only as sentences. This file recovers the facts from those
-// releases' wording, and is the only one in this package that decides anything by reading a sentence.
+// Monitors of release 0.8 and older send their health checks only as sentences, as those up to 0.11 do for slow
+// pings. This file recovers the facts from those releases' wording, and is the only one in this package that decides
+// anything by reading a sentence.
 
 var (
 	oldStart   = regexp.MustCompile(`^((resume or |re)?start |if osd\.\d+ is paused|if its process is running)`)
 	oldDaemon  = regexp.MustCompile(`\b(osd\.\d+|mon\.\w+)`)
 	oldHost    = regexp.MustCompile(`\bhost \S+`) // a user's name, which may look like a daemon's
+	oldSlowOSD = regexp.MustCompile(`, to and from osd\.(\d+)`)
 	oldCommand = regexp.MustCompile(`(:| with) [^:;]*, or in a lab:`)
 )
 
 // withFacts returns a check with the facts that an old monitor leaves out.
 func withFacts(c status.Check) status.Check {
+	if c.Code == slowPingsCode && c.SlowPings == nil {
+		c.SlowPings = oldSlowPings(c.Summary)
+	}
 	if len(c.Remedies) > 0 {
 		return c
 	}
@@ -45,4 +52,14 @@ func withFacts(c status.Check) status.Check {
 		c.Remedies = append(c.Remedies, r)
 	}
 	return c
+}
+
+func oldSlowPings(summary string) *status.SlowPings {
+	pings := &status.SlowPings{BlocksReads: strings.HasSuffix(summary, ", which blocks reads")}
+	if m := oldSlowOSD.FindStringSubmatch(summary); m != nil {
+		if id, err := strconv.ParseInt(m[1], 10, 32); err == nil {
+			pings.OSDs = []osdmap.OSDID{osdmap.OSDID(id)}
+		}
+	}
+	return pings
 }

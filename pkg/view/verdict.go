@@ -331,6 +331,8 @@ func clientsOf(s *status.Status) Answer {
 		return Answer{Level: Bad, Text: "Some operations are blocked", Detail: "access to unfound objects waits, as do listings of their pools"}
 	case check(s, "OSD_UNREACHABLE") != nil:
 		return Answer{Level: Bad, Text: "Some operations are blocked", Detail: check(s, "OSD_UNREACHABLE").Summary}
+	case blocksReads(s):
+		return Answer{Level: Bad, Text: "Some reads are blocked", Detail: "primaries cannot renew their read leases in time"}
 	case p.PrimaryFull > 0:
 		return Answer{Level: Bad, Text: "Listings are blocked in " + pgsText(p.PrimaryFull, p),
 			Detail: "the primary has no space for its missing objects; to use another one: zeph osd primary-affinity OSD 0"}
@@ -345,7 +347,18 @@ func clientsOf(s *status.Status) Answer {
 	if c := cmp.Or(check(s, "OSD_SILENT"), check(s, "OSD_HEARTBEAT")); c != nil {
 		return Answer{Level: Warn, Text: "Some operations may be blocked", Detail: c.Summary}
 	}
+	if c := check(s, slowPingsCode); c != nil {
+		return Answer{Level: Warn, Text: "Some operations are slow", Detail: c.Summary}
+	}
 	return served(s.IO.ReadOps + s.IO.WriteOps)
+}
+
+const slowPingsCode = "OSD_SLOW_PING_TIME_BACK"
+
+// blocksReads reports whether round trips between OSDs take too long for read leases.
+func blocksReads(s *status.Status) bool {
+	c := check(s, slowPingsCode)
+	return c != nil && withFacts(*c).SlowPings.BlocksReads
 }
 
 // served returns the answer for clients that are being served, at the given number of operations per second.

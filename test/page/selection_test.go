@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/page"
 	"zeph/pkg/status"
 )
@@ -43,5 +44,19 @@ func TestDeadOSDHasNoPGCount(t *testing.T) {
 	p.says(`[data-osd="0"] .name`, `\d+ PGs`)
 	if got := p.text("[data-osd='1'] .name"); strings.Contains(got, "PG") {
 		t.Errorf("the card says %q", got)
+	}
+}
+
+func TestSlowOSDIsMarked(t *testing.T) {
+	frame := model{osds: 6, pgs: 32}.frame(1000)
+	frame.Status.Health.Checks = []status.Check{{
+		Code: "OSD_SLOW_PING_TIME_BACK", Severity: status.Warn, Summary: "pings are slow", Detail: []string{},
+		Next: []string{}, SlowPings: &status.SlowPings{OSDs: []osdmap.OSDID{2}, BlocksReads: true},
+	}}
+	p := newTab(t, 1366, 768)
+	p.open(record(t, page.About{}, frame))
+	p.says(`[data-osd="2"] .tag`, "slow network")
+	if n := eval[int](p, `document.querySelectorAll('.osd.slow').length`); n != 1 {
+		t.Errorf("%d OSDs are marked", n)
 	}
 }

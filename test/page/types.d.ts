@@ -69,6 +69,7 @@ interface Check {
   remedies?: Remedy[]
   shortage?: Shortage
   commands?: Command[]
+  slow_pings?: SlowPings
 }
 
 interface Client {
@@ -555,6 +556,11 @@ interface Shortage {
   has: number
   erasure?: boolean
   spread_command?: string
+}
+
+interface SlowPings {
+  osds?: number[]
+  blocks_reads: boolean
 }
 
 interface Snapshot {

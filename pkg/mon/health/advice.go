@@ -94,13 +94,14 @@ type check struct {
 	Next           []advice
 	Count          int
 	Shortage       *status.Shortage
+	SlowPings      *status.SlowPings
 }
 
 // report returns the check as clients get it.
 func (c *check) report() status.Check {
 	r := status.Check{
 		Code: c.Code, Severity: c.Severity, Summary: c.Summary, Why: c.Why, Detail: c.Detail, Next: []string{},
-		Count: max(c.Count, countOf(c.Detail), 1), Shortage: c.Shortage,
+		Count: max(c.Count, countOf(c.Detail), 1), Shortage: c.Shortage, SlowPings: c.SlowPings,
 		Remedies: []status.Remedy{{Kind: status.Inspect}}, // see text.go
 	}
 	if r.Detail == nil {

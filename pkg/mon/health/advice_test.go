@@ -6,7 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/mon/soft/softtest"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -42,5 +46,32 @@ func TestCommandsNameTheObject(t *testing.T) {
 		if want := "<rm><demo/" + name + "><-n><my ns>"; err != nil || string(out) != want {
 			t.Errorf("%s: got %q, %v; want %q", command, out, err, want)
 		}
+	}
+}
+
+func TestSlowOSDsAreNamed(t *testing.T) {
+	t.Parallel()
+	c := softtest.New()
+	slowOSD(5*time.Second, 900_000)(c)
+	got := checkSlowPings(c.View()).SlowPings
+	if !slices.Equal(got.OSDs, []osdmap.OSDID{2}) || !got.BlocksReads {
+		t.Errorf("one slow OSD: got %+v", got)
+	}
+
+	// The link of the host of osd.0 and osd.1 is slow, so no OSD is part of every slow round trip.
+	v := &soft.View{Facts: soft.Facts{OSDs: map[osdmap.OSDID]*soft.OSD{}}}
+	var trips []roundTrip
+	for from := range osdmap.OSDID(6) {
+		s := &soft.OSD{}
+		s.Heartbeats = slices.Grow(s.Heartbeats, 5)[:5]
+		v.OSDs[from] = s
+		for to := range osdmap.OSDID(6) {
+			if (from < 2) != (to < 2) {
+				trips = append(trips, roundTrip{from: from, to: to})
+			}
+		}
+	}
+	if got := slowToMostPeers(v, trips); !slices.Equal(got, []osdmap.OSDID{0, 1}) {
+		t.Errorf("a slow host: got %v", got)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // withPod continues advice about a component of the Helm chart. Kubernetes restarts pods by itself, so the operator
 // needs to see why it has not.
 func (a advice) withPod(component string) advice {
-	return a.say("; see why its pod is not ready").
+	return a.say("see why its pod is not ready").
 		run("kubectl describe pod -l app.kubernetes.io/component=%s", component)
 }
 
@@ -32,7 +32,7 @@ func startOSDAdvice(v *soft.View, g *status.Going) advice {
 	case soft.Compose:
 		return start.run("%s", composeStart(soft.ComposeService(g.OSD, g.Host)))
 	case soft.Kubernetes:
-		return start.withPod("osd")
+		return start.say("; ").withPod("osd")
 	}
 	if g.Host != "" {
 		start = start.say(" on host %s", g.Host)
@@ -56,18 +56,50 @@ func silentOSDAdvice(v *soft.View, g *status.Going) advice {
 		say("; otherwise check its host and network, and restart it if it has exited")
 }
 
-// missingMonAdvice says how to bring back a monitor that does not respond.
-func missingMonAdvice(v *soft.View, name string) advice {
+// missingMonAdvice says how to bring back a monitor that does not respond. The leader cannot tell a partition from a
+// container that has stopped, so the advice names both.
+func missingMonAdvice(v *soft.View, name string) []advice {
 	a := advice{Remedy: status.Remedy{Kind: status.Revive, Daemons: []string{"mon." + name}}}
+	heal := a.say("if mon.%s is running, heal the network partition that cuts it off", name)
 	switch v.Self.Deployment {
 	case soft.Compose:
 		service := shellWord("mon-" + name)
-		return a.say("start mon.%s again", name).run("%s", composeStart(service)).
+		revive := heal.say("; if it has stopped").run("%s", composeStart(service)).
 			say("; if it is paused").run("docker compose unpause %s", service)
+		return []advice{revive, composePartitionAdvice(service, "")}
 	case soft.Kubernetes:
-		return a.say("start mon.%s again", name).withPod("mon")
+		return []advice{heal.say("; otherwise ").withPod("mon")}
 	}
-	return a.say("restart mon.%s, resume it if it is paused, or find out why mon.%s cannot reach it", name, v.Self.Name)
+	return []advice{heal.say("; if it is paused, resume it; otherwise restart it")}
+}
+
+// composePartitionAdvice says how to heal either kind of partition of a Compose service's container. Only an extra OSD
+// needs the container's name.
+func composePartitionAdvice(service, container string) advice {
+	return say("to heal a partition that Zeph has injected").run("docker compose exec client zeph chaos heal").
+		say("; if the container has lost a network, ").reconnect(service, container)
+}
+
+// reconnect continues advice about a Compose container that is missing one of its networks. Restarting it does not
+// bring the network back, and an OSD then fails to start.
+func (a advice) reconnect(service, container string) advice {
+	if service == soft.ExtraOSDs { // recreating the service would restart or remove its other containers
+		return a.say("connect it again").run("docker network connect NETWORK %s", shellWord(container))
+	}
+	return a.say("recreate it, which keeps its data").run("docker compose up -d --no-deps --force-recreate %s", service)
+}
+
+// partitionedOSDAdvice returns the step, if any, for an OSD that is down although its container may be running.
+func partitionedOSDAdvice(v *soft.View, g *status.Going) []advice {
+	isExplained := g.Destroyed || g.Maintenance != "" || lostAddrAdvice(v, g.OSD).text != ""
+	if v.Self.Deployment != soft.Compose || isExplained {
+		return nil
+	}
+	service := soft.ComposeService(g.OSD, g.Host)
+	if g.Goodbye {
+		return []advice{say("if its container has lost a network, it cannot start, so ").reconnect(service, g.Host)}
+	}
+	return []advice{composePartitionAdvice(service, g.Host)}
 }
 
 // addOSDsAdvice says how to add OSDs.

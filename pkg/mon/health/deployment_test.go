@@ -2,6 +2,7 @@ package health
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,15 +19,21 @@ func TestAdviceOfDeployments(t *testing.T) {
 			"docker compose up -d --no-deps --no-recreate h2-osd-3",
 			"docker compose unpause h2-osd-3", "docker compose start osd-extra",
 			"docker compose up -d --no-deps --no-recreate mon-b",
+			"--force-recreate h2-osd-3", "--force-recreate mon-b", "docker network connect NETWORK 3f9c1a7be204",
 		},
 		soft.Kubernetes: {"kubectl describe pod", "component=osd", "component=mon", "helm upgrade"},
 	} {
 		v := &soft.View{Self: soft.Self{Name: "a", Deployment: name}}
 		own, extra := &status.Going{OSD: 3, Host: "h2"}, &status.Going{OSD: 6, Host: "3f9c1a7be204"}
-		all := strings.Join([]string{
-			startOSDAdvice(v, own).text, silentOSDAdvice(v, own).text, silentOSDAdvice(v, extra).text, missingMonAdvice(v, "b").text,
-			addOSDsAdvice(v).text,
-		}, "\n")
+		steps := slices.Concat(
+			[]advice{startOSDAdvice(v, own), silentOSDAdvice(v, own), silentOSDAdvice(v, extra), addOSDsAdvice(v)},
+			missingMonAdvice(v, "b"), partitionedOSDAdvice(v, own), partitionedOSDAdvice(v, extra))
+		c := (&check{Next: steps}).report()
+		checkCommands(t, &c)
+		all := strings.Join(c.Next, "\n")
+		if !strings.Contains(all, "if mon.b is running, heal the network partition") {
+			t.Errorf("deployment %q: the advice does not allow for a partitioned monitor:\n%s", name, all)
+		}
 		for _, text := range want {
 			if !strings.Contains(all, text) {
 				t.Errorf("deployment %q: no %q in\n%s", name, text, all)

@@ -42,6 +42,11 @@ func loopbackAdvice(v *soft.View, match func(osdmap.OSDID, osdmap.Addr) bool) ad
 func lostAddrAdvice(v *soft.View, ids ...osdmap.OSDID) advice {
 	for _, id := range ids {
 		if s := v.OSD(id); s.Beacon.LostAddr != "" && (s.Up || s.BootWaitReason(v.Now.Mono) != "") {
+			if v.Self.Deployment == soft.Compose {
+				host := v.Tree.Name(id, "host")
+				return say("the container of %v has lost the network of its address %s, so ", id, s.Beacon.LostAddr).
+					reconnect(soft.ComposeService(id, host), host)
+			}
 			return say("the machine of %s no longer has the address %s: restore it, or restart the OSD with "+
 				"the new --public-addr or --cluster-addr, or with --public-network, which follows changes", withHost(v, id), s.Beacon.LostAddr)
 		}

@@ -21,13 +21,10 @@ func checkMonsDown(v *soft.View) *check {
 		Code: "MON_DOWN", Severity: status.Warn,
 		Summary: fmt.Sprintf("%d of %d monitors are not responding: mon.%s", len(m.Missing), m.Total, strings.Join(m.Missing, ", mon.")),
 		Why:     fmt.Sprintf("a quorum needs %d of the monitors, and %d can be reached", needed, len(m.Quorum)),
-		Next: []advice{
-			run("zeph mon ls"),
-			missingMonAdvice(v, m.Missing[0]),
-			say("if it is permanently lost, remove it and then add a replacement").
-				run("zeph mon rm %s", shellWord(m.Missing[0])),
-		},
+		Next:    append([]advice{run("zeph mon ls")}, missingMonAdvice(v, m.Missing[0])...),
 	}
+	c.Next = append(c.Next, say("if it is permanently lost, remove it and then add a replacement").
+		run("zeph mon rm %s", shellWord(m.Missing[0])))
 	if len(m.Missing) == 1 {
 		c.Summary = fmt.Sprintf("mon.%s is not responding", m.Missing[0])
 	}

@@ -53,6 +53,7 @@ func checkDown(v *soft.View) *check {
 		c.Next = append(c.Next, say("no OSD can rejoin while the flag noup is set").run("zeph flag unset noup"))
 	}
 	c.Next = append(c.Next, downAdvice(v, first))
+	c.Next = append(c.Next, partitionedOSDAdvice(v, first)...)
 	switch {
 	case first.IfFailed != "":
 		c.Why += first.OSD.String() + " may hold data that no other OSD has"

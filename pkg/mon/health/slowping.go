@@ -46,6 +46,10 @@ func checkSlowPings(v *soft.View) *check {
 		},
 	}
 	suspects := commonEnds(trips)
+	c.SlowPings = &status.SlowPings{OSDs: suspects, BlocksReads: len(pools) > 0}
+	if len(suspects) == 0 {
+		c.SlowPings.OSDs = slowToMostPeers(v, trips)
+	}
 	if len(suspects) == 1 {
 		c.Summary += ", to and from " + withHost(v, suspects[0])
 	}
@@ -116,6 +120,21 @@ func commonEnds(trips []roundTrip) []osdmap.OSDID {
 		ends = slices.DeleteFunc(ends, func(id osdmap.OSDID) bool { return id != t.from && id != t.to })
 	}
 	return ends
+}
+
+// slowToMostPeers returns the OSDs whose round trips to most of their peers are among the given ones, as those of a
+// host with a slow link are.
+func slowToMostPeers(v *soft.View, trips []roundTrip) (ids []osdmap.OSDID) {
+	slow := make(map[osdmap.OSDID]int)
+	for _, t := range trips {
+		slow[t.from]++
+	}
+	for _, id := range v.SortedOSDs() {
+		if 2*slow[id] > len(v.OSDs[id].Heartbeats) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // leaseAdvice returns the commands that give the pools a lease of two round trips.

@@ -43,6 +43,13 @@ export function isCutOff({ daemons = [] }, { state, disk, cut_from: lost = [] },
 }
 
 /**
+ * isSlowIn reports whether a health check blames an OSD for slow round trips.
+ * @param {Check} check
+ * @param {number} id
+ */
+export const isSlowIn = (check, id) => check.slow_pings?.osds?.includes(id) ?? false
+
+/**
  * stateOf returns the state of an OSD in a word, and the card's style. In a lab or the simulator, this includes
  * failures that the monitors have not noticed yet, and `cut` is set if the OSD is running behind a partition.
  * @param {Page} page
@@ -57,10 +64,10 @@ export function stateOf({ moment: { frame } }, osd) {
   if (down && cut) return out ? { tag: 'cut off, out', look: 'out', cut } : { tag: 'cut off, down', look: 'down', cut }
   if (down) return out ? { tag: 'down, out', look: 'out' } : { tag: 'down', look: 'down' }
   const member = out ? { tag: 'out', look: 'leaving' } : osd.crush_weight === 0 ? { tag: 'weight 0', look: 'leaving' } : { tag: '', look: '' }
-  if (!process) return member
-  if (process.state !== 'runs') return { tag: process.state, look: 'dead' }
+  if (process && process.state !== 'runs') return { tag: process.state, look: 'dead' }
   if (cut) return { tag: 'cut off', look: 'dead', cut }
-  if (process.disk) return { tag: `${process.disk} disk`, look: 'slow' }
+  if (process?.disk) return { tag: `${process.disk} disk`, look: 'slow' }
+  if (frame.status?.health.checks.some(check => isSlowIn(check, osd.id))) return { tag: 'slow network', look: 'slow' }
   return member
 }
 

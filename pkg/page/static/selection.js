@@ -1,7 +1,7 @@
 // The box beside the map: the selected OSD, host, rack, PG or monitor, what is wrong with it, and what to do.
 import { advice } from './advice.js'
 import { ofBucket } from './buckets.js'
-import { isCutOff, stateOf } from './card.js'
+import { isCutOff, isSlowIn, stateOf } from './card.js'
 import { $, draw, h } from './dom.js'
 import { actionGrid, faultsOf, movesOf } from './faults.js'
 import { followButton } from './pgopen.js'
@@ -85,7 +85,7 @@ function ofOSD(page, id) {
   const down = frame.status?.osds.down.find(d => d.osd === id)
   const use = frame.use?.osds.find(u => u.id === id)
   const { tag, cut } = stateOf(page, node)
-  const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
+  const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name) || isSlowIn(c, id))
   let about = tag || 'up'
   if (down) {
     about = `${down.in ? 'down' : 'down and out'} for ${duration(down.down_seconds)}`

@@ -16,8 +16,8 @@ others() {
 		grep -vE "^($1) " | sort
 }
 
-# advised SERVICE prints the command that health gives for starting the service.
-advised() { zeph health detail | grep -oE "docker compose (up|start) [a-z -]*$1" | sort -u | grep .; }
+# advised SERVICE prints the command that health gives for the service, of the kind that matches $remedy.
+advised() { zeph health detail | grep -oE "docker compose [a-z -]*($remedy) $1" | sort -u | grep .; }
 
 # survives SERVICE COMMAND... applies the command to one of the service's containers, and follows the advice.
 survives() {
@@ -45,10 +45,15 @@ for version in 1.29 current; do
 	docker compose up -d --build --scale osd-extra=2
 	docker compose exec -T relay zeph relay config >zeph.yaml
 	await whole
+	remedy='--no-recreate|start'
 	survives h2-osd-2 docker rm -f
 	survives h1-osd-0 docker stop
 	survives mon-c docker rm -f
 	survives mon-b reconnect_and_stop
 	survives osd-extra docker stop
+	remedy=--force-recreate
+	survives h2-osd-3 docker network disconnect zeph_cluster
+	survives h3-osd-4 docker network disconnect zeph_public
+	survives mon-c docker network disconnect zeph_public
 	docker compose down -v
 done
