@@ -74,7 +74,9 @@ func loadNotes(s *scenario.Scenario, m *measure.Result, load *measure.Load) (all
 		"workload.rate was not reached, because each of the %s waits for its previous request; arrivals do not", render.Plural(lanes, "lane"))
 	note(closed && !byRate && w.Think/2 > latency,
 		"throughput is limited by the clients' pauses (workload.think), not by the cluster; to saturate it, set think: 0s and add lanes")
-	note(closed && m.Unavailable > 0, "clients wait during an outage instead of sending more, so percentiles understate it; workload.arrivals avoids that")
+	hadOutage := m.Unavailable > 0 || hidesStall(load.Reads) || hidesStall(load.Writes)
+	note(!open && !s.IsIdle() && hadOutage,
+		"clients wait during an outage instead of sending more, so percentiles understate it; workload.arrivals avoids that")
 	note(len(m.Marks) > 0 && m.Marks[0].At < m.Warmup, "a step is taken within workload.warmup, so the clients' results miss some or all of its effect")
 	note(open && s.SetsZero("workload.rate"), "workload.rate 0 does not stop arrivals or a trace")
 	note(!open && s.IsIdle() && (w.Size != nil || w.Reads != nil || w.Zipf != nil || w.Hot > 0),
@@ -86,6 +88,9 @@ func loadNotes(s *scenario.Scenario, m *measure.Result, load *measure.Load) (all
 		"workload.size exceeds the size of the objects in some pools, where a request covers one whole object instead")
 	return all
 }
+
+// hidesStall reports whether some request waited for seconds, although the 99th percentile shows no sign of that.
+func hidesStall(l measure.Latency) bool { return l.Max >= time.Second && l.Max > 10*l.P99 }
 
 // maxNotes limits the notes of a study, because some depend on the seed.
 const maxNotes = 24
