@@ -3,6 +3,7 @@
 #   docker compose up -d --build                    start the cluster; its data outlives the containers
 #   docker compose --profile demo up -d --build     the same, with the web UI on port 9283 and the relay
 #   docker compose exec client zeph status          print its state
+#   docker compose exec client zeph chaos cut h1    partition a host for ten minutes, or until zeph chaos heal
 #   docker compose --profile h4 up -d               add the spare host h4; the README shows how it leaves again
 #   echo ZEPH_EXTRA=2 >>.env; docker compose up -d  add two OSDs, which join without a command
 #   docker compose --profile relay up -d            also start a relay on port 7180, for clients on the host
@@ -52,6 +53,7 @@ x-env: &env
   ZEPH_MESSENGER: ${ZEPH_MESSENGER:-zmq}
   ZEPH_SEND_BUFFER: ${ZEPH_SEND_BUFFER:-auto}
   ZEPH_RECEIVE_BUFFER: ${ZEPH_RECEIVE_BUFFER:-auto}
+  ZEPH_FAULTS_DIR: /faults # gives daemons the gate, with which zeph chaos partitions and delays them
 
 x-osd-env: &osd-env
   <<: *env
@@ -63,7 +65,8 @@ x-osd-env: &osd-env
 services:
   # Writes the cluster file once, with the fsid and the monitor addresses, and generates the keys. The "cluster" volume
   # holds what every container may know. The "keys" volume holds the keys of the monitors and of client.admin, and no
-  # OSD mounts it.
+  # OSD mounts it. The "faults" volume holds the injected network faults, and only services with the administrator's key
+  # can write to it. It is mounted here to inherit the owner of the image's /data.
   setup:
     <<: *zeph
     build:
@@ -77,7 +80,7 @@ services:
     environment: {ZEPH_AUTH: "${ZEPH_AUTH:-none}", ZEPH_KEYRING: /keys}
     restart: "no"
     network_mode: none
-    volumes: ["cluster:/cluster", "keys:/keys"]
+    volumes: ["cluster:/cluster", "keys:/keys", "faults:/data"]
 
   # A monitor's hostname keeps its address resolvable after docker network disconnect, which drops its DNS alias.
   mon-a:
@@ -85,57 +88,57 @@ services:
     hostname: mon-a
     command: [zeph-mon, run, --mkfs, --name, a]
     environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-a:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "keys:/keys:ro", "mon-a:/data"]
   mon-b:
     <<: *mon
     hostname: mon-b
     command: [zeph-mon, run, --mkfs, --name, b]
     environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-b:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "keys:/keys:ro", "mon-b:/data"]
   mon-c:
     <<: *mon
     hostname: mon-c
     command: [zeph-mon, run, --mkfs, --name, c]
     environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "mon-c:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "keys:/keys:ro", "mon-c:/data"]
 
   # Health advice derives the name of an OSD's service from its host and id.
   h1-osd-0:
     <<: *osd
     environment: {<<: *osd-env, ZEPH_ID: 0, ZEPH_CRUSH_LOCATION: host=h1 rack=r1}
-    volumes: ["cluster:/cluster:ro", "osd-0:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "osd-0:/data"]
   h1-osd-1:
     <<: *osd
     environment: {<<: *osd-env, ZEPH_ID: 1, ZEPH_CRUSH_LOCATION: host=h1 rack=r1}
-    volumes: ["cluster:/cluster:ro", "osd-1:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "osd-1:/data"]
   h2-osd-2:
     <<: *osd
     environment: {<<: *osd-env, ZEPH_ID: 2, ZEPH_CRUSH_LOCATION: host=h2 rack=r2}
-    volumes: ["cluster:/cluster:ro", "osd-2:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "osd-2:/data"]
   h2-osd-3:
     <<: *osd
     environment: {<<: *osd-env, ZEPH_ID: 3, ZEPH_CRUSH_LOCATION: host=h2 rack=r2}
-    volumes: ["cluster:/cluster:ro", "osd-3:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "osd-3:/data"]
   h3-osd-4:
     <<: *osd
     environment: {<<: *osd-env, ZEPH_ID: 4, ZEPH_CRUSH_LOCATION: host=h3 rack=r1}
-    volumes: ["cluster:/cluster:ro", "osd-4:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "osd-4:/data"]
   h3-osd-5:
     <<: *osd
     environment: {<<: *osd-env, ZEPH_ID: 5, ZEPH_CRUSH_LOCATION: host=h3 rack=r1}
-    volumes: ["cluster:/cluster:ro", "osd-5:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "osd-5:/data"]
 
   # The spare host. Commands without its profile neither start nor remove it. Its ids leave room for ZEPH_EXTRA.
   h4-osd-40:
     <<: *osd
     profiles: [h4]
     environment: {<<: *osd-env, ZEPH_ID: 40, ZEPH_CRUSH_LOCATION: host=h4 rack=r2}
-    volumes: ["cluster:/cluster:ro", "osd-40:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "osd-40:/data"]
   h4-osd-41:
     <<: *osd
     profiles: [h4]
     environment: {<<: *osd-env, ZEPH_ID: 41, ZEPH_CRUSH_LOCATION: host=h4 rack=r2}
-    volumes: ["cluster:/cluster:ro", "osd-41:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "osd-41:/data"]
 
   # ZEPH_EXTRA is the number of these OSDs. Keep it in the file .env: an "up" without it removes them all at once, and
   # so does one after --scale osd-extra=N. docs/operate/compose.md explains how to remove one. Each counts as a separate
@@ -146,7 +149,7 @@ services:
     command: [zeph-osd, run, --mkfs, --adopt]
     scale: ${ZEPH_EXTRA:-0}
     environment: {<<: *osd-env, ZEPH_DATA: /data/%h, ZEPH_MIN_ID: 6} # ids 0 to 5 belong to the services above
-    volumes: ["cluster:/cluster:ro", "osd-extra:/data"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "osd-extra:/data"]
 
   # Prints the cluster log, for docker compose logs client. Run commands here with docker compose exec client zeph …
   client:
@@ -155,7 +158,7 @@ services:
     networks: [public]
     depends_on: {mon-a: {condition: service_started}}
     environment: {<<: *env, ZEPH_KEYRING: /keys}
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "tmp:/tmp"] # not a tmpfs, which would count against mem_limit
+    volumes: ["cluster:/cluster:ro", "faults:/faults", "keys:/keys:ro", "tmp:/tmp"] # a tmpfs would count against mem_limit
 
   # Lets clients on the host reach all daemons through one port. It has no login, so it admits every user of the host.
   relay:
@@ -166,7 +169,7 @@ services:
     ports: ["127.0.0.1:${ZEPH_RELAY_PORT:-7180}:7180"]
     depends_on: {mon-a: {condition: service_started}}
     environment: {<<: *env, ZEPH_KEYRING: /keys, ZEPH_RELAY_ADDRESS: "127.0.0.1:${ZEPH_RELAY_PORT:-7180}"}
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro"]
+    volumes: ["cluster:/cluster:ro", "faults:/faults", "keys:/keys:ro"]
 
   # The web UI, the course that it links to, and the metrics endpoint.
   serve:
@@ -176,8 +179,8 @@ services:
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_PAGE_PORT:-9283}:9283"]
     depends_on: {mon-a: {condition: service_started}}
-    environment: {<<: *env, ZEPH_KEYRING: /keys, ZEPH_COURSE: "${ZEPH_COURSE:-true}"}
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "tmp:/tmp"]
+    environment: {<<: *env, ZEPH_KEYRING: /keys, ZEPH_COURSE: "${ZEPH_COURSE:-true}", ZEPH_PAGE_RELAY: "relay:7180"}
+    volumes: ["cluster:/cluster:ro", "faults:/faults", "keys:/keys:ro", "tmp:/tmp"]
 
   # The S3 gateway. It has no access key until you create one, or set the first two variables below in .env:
   #   docker compose exec s3 zeph-s3 key add client.admin
@@ -215,4 +218,4 @@ networks:
   public: {ipam: {config: [{subnet: "${ZEPH_PUBLIC_NETWORK:-10.77.1.0/24}"}]}}
   cluster: {internal: true, ipam: {config: [{subnet: "${ZEPH_CLUSTER_NETWORK:-10.77.2.0/24}"}]}}
 
-volumes: {cluster: , keys: , mon-a: , mon-b: , mon-c: , osd-0: , osd-1: , osd-2: , osd-3: , osd-4: , osd-5: , osd-40: , osd-41: , osd-extra: , tmp: }
+volumes: {cluster: , faults: , keys: , mon-a: , mon-b: , mon-c: , osd-0: , osd-1: , osd-2: , osd-3: , osd-4: , osd-5: , osd-40: , osd-41: , osd-extra: , tmp: }

@@ -122,7 +122,8 @@ pkg/daemon           io    client,messenger/backend,units,internal/diskspace,int
 pkg/salvage          io    daemon,osd,store/disk                             -
 pkg/lab              io    client,internal/diskspace,internal/cutgate,internal/logcap  unix
 pkg/chaos/internal/engine io lab                                             -
-pkg/chaos/targets    io    chaos/internal/engine,scenario                    yaml
+pkg/chaos/internal/gate io chaos/internal/engine                             -
+pkg/chaos/targets    io    chaos/internal/gate,scenario                      yaml
 pkg/chaos/record     io    chaos/targets,history                             -
 pkg/chaos/internal/cause io chaos/record                                     -
 pkg/chaos/workload   io    chaos/internal/cause                              -

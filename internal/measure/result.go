@@ -49,7 +49,8 @@ type Result struct {
 	ReadHistogram  []Bin `json:"read_histogram,omitempty"`
 	WriteHistogram []Bin `json:"write_histogram,omitempty"`
 
-	// Notes names the steps that had no effect, and the ways in which the replay differs from its trace.
+	// Notes names the steps that had no effect, the ways in which the replay differs from its trace, and what made a
+	// lab's network faults.
 	Notes []string `json:"notes,omitempty"`
 
 	Detection *Detection `json:"detection,omitempty"` // nil on a lab, and in the results of releases up to 0.7

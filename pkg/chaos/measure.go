@@ -191,6 +191,9 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	result := m.recorder.Finish(m.end)
 	result.Detection = seen.detection(marks, m.end)
 	result.Notes = l.plan.Notes
+	if made := r.networkMechanisms().String(); made != "" {
+		result.Notes = append(result.Notes, made)
+	}
 	for i, part := range l.plan.Parts() {
 		measured := result.Load
 		if result.Workloads != nil {

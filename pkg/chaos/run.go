@@ -240,6 +240,7 @@ func (r *run) execute(ctx context.Context) error {
 		return r.asInterrupted(ctx, err)
 	}
 	defer r.operator.Close()
+	defer func() { r.facts.Network = r.networkMechanisms() }()
 	watching, stop := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()

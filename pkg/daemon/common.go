@@ -40,6 +40,7 @@ type Common struct {
 	// Sizes of the sockets' buffers: auto, kernel, or a size such as 4M. If empty, they come from the environment.
 	SendBuffer, ReceiveBuffer string
 
+	name        string        // see SetName
 	profileTime time.Duration // length of the CPU profile that SIGUSR1 starts; 0: the signal is ignored
 
 	openFiles []fs.FileInfo // files in Data that the daemon has open; see Hold
@@ -214,18 +215,21 @@ func (c *Common) ReadCluster() (*world.Cluster, error) {
 	return f, nil
 }
 
-// Transport returns the configured transport. In a lab (a local test cluster), the transport also enforces injected
-// network partitions.
+// SetName tells the transports that are created afterwards which daemon this is, such as osd.3.
+func (c *Common) SetName(name string) { c.name = name }
+
+// Transport returns the configured transport. In a lab or the Compose cluster, the transport also enforces injected
+// partitions and delays.
 func (c *Common) Transport() (messenger.Transport, error) {
 	sizes, err := sockbuf.Resolve(c.SendBuffer, c.ReceiveBuffer)
 	if err != nil {
 		return nil, err
 	}
 	t, err := backend.Named(c.Messenger, sizes.Fill(zmq.Settings{}))
-	if file := os.Getenv(cutgate.Env); err == nil && file != "" {
-		t = cutgate.Wrap(t, file)
+	if err != nil {
+		return nil, err
 	}
-	return t, err
+	return cutgate.Wrap(t, c.name), nil
 }
 
 // WarnOfBuffers logs a warning for each buffer size that the kernel caps. A daemon calls it once.

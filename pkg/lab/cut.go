@@ -152,8 +152,12 @@ func (l *Lab) Rejoin(ctx context.Context, name string) error {
 		if _, err := s.find(name); err != nil {
 			return err
 		}
+		healed, err := l.expiringFaults().Heal(name)
+		if err != nil {
+			return err
+		}
 		left := slices.DeleteFunc(slices.Clone(s.Cuts), func(c Cut) bool { return c.Daemon == name })
-		if len(left) == len(s.Cuts) {
+		if len(left) == len(s.Cuts) && len(healed) == 0 {
 			return fmt.Errorf("%s is not cut off", name)
 		}
 		s.Cuts = left

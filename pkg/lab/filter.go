@@ -21,15 +21,15 @@ var ErrNoCuts = errors.New("this network fault needs a lab with a packet filter:
 // explains why not.
 func CanCut(host string) error {
 	if os.Getuid() != 0 {
-		return errors.New("partitions require root")
+		return errors.New("the packet filter requires root")
 	}
 	for _, tool := range []string{"iptables", "iptables-restore"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			return fmt.Errorf("partitions require %s: apt-get install iptables", tool)
+			return fmt.Errorf("the packet filter requires %s: apt-get install iptables", tool)
 		}
 	}
 	if ip := net.ParseIP(host); ip != nil && ip.To4() == nil {
-		return fmt.Errorf("partitions require an IPv4 address, not %s", host)
+		return fmt.Errorf("the packet filter requires an IPv4 address, not %s", host)
 	}
 	return nil
 }

@@ -9,20 +9,20 @@ import (
 	"zeph/internal/cutgate"
 )
 
-// In a lab without a packet filter, the daemons enforce partitions themselves; see package cutgate.
+// In a lab without a packet filter, the daemons enforce cuts themselves; see package cutgate. In every lab, they also
+// enforce the faults that expire, which are not part of the lab's state.
+
+// FaultsDir returns the directory in which the lab's daemons find the faults of zeph chaos cut and zeph chaos delay.
+func (l *Lab) FaultsDir() string { return filepath.Join(l.dir, "cuts") }
+
+func (l *Lab) expiringFaults() cutgate.Dir { return cutgate.Dir(l.FaultsDir()) }
 
 // gateFile returns the path of a daemon's partition rules file. The daemon reads the file and blocks the listed traffic
 // itself.
-func (l *Lab) gateFile(d *Daemon) string { return filepath.Join(l.dir, "cuts", d.Name) }
+func (l *Lab) gateFile(d *Daemon) string { return filepath.Join(l.FaultsDir(), d.Name) }
 
-// gateEnv returns the environment variable that points a daemon to its partition rules file. It returns nil if the lab
-// uses a packet filter instead.
-func (l *Lab) gateEnv(s *state, d *Daemon) []string {
-	if s.supportsCuts() {
-		return nil
-	}
-	return []string{cutgate.Env + "=" + l.gateFile(d)}
-}
+// gateEnv returns the environment variable that gives a daemon its gate.
+func (l *Lab) gateEnv(d *Daemon) []string { return []string{cutgate.Env + "=" + l.gateFile(d)} }
 
 // checkGates returns an error if c needs a packet filter, so that the daemons cannot enforce it themselves.
 func (l *Lab) checkGates(s *state, c Cut) error {

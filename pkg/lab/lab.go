@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"zeph/pkg/lab/running"
@@ -36,6 +37,7 @@ func (l *Lab) List() ([]Daemon, error) {
 	if err != nil {
 		return nil, err
 	}
+	expiring, _ := l.expiringFaults().List() // if the file is unreadable, the daemons apply none either
 	list := []Daemon{}
 	for _, d := range s.Daemons {
 		d.State = d.currentState()
@@ -43,6 +45,11 @@ func (l *Lab) List() ([]Daemon, error) {
 			d.setExited(d.State)
 		}
 		d.Faults = s.faults(d)
+		for _, f := range expiring {
+			if slices.Contains(f.Side, d.Name) {
+				d.Faults = append(d.Faults, f.Effect())
+			}
+		}
 		list = append(list, *d)
 	}
 	return list, nil
@@ -52,7 +59,7 @@ func (l *Lab) List() ([]Daemon, error) {
 // error if a daemon may still be running.
 func (l *Lab) Down(ctx context.Context) error {
 	err := l.update(ctx, func(s *state) error {
-		err := l.removeNetworkFaults(s)
+		err := errors.Join(l.removeNetworkFaults(s), l.expiringFaults().Clear())
 		for _, d := range s.Daemons {
 			err = errors.Join(err, d.endTwin(), d.checkUnlocked())
 		}
@@ -83,7 +90,7 @@ func (l *Lab) Down(ctx context.Context) error {
 func (l *Lab) Mend(ctx context.Context) error {
 	return l.update(ctx, func(s *state) error {
 		s.clearRules()
-		err := l.setUpNetwork(s)
+		err := errors.Join(l.setUpNetwork(s), l.expiringFaults().Clear())
 		for _, d := range s.Daemons {
 			err = errors.Join(err, d.endTwin())
 		}

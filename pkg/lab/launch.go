@@ -84,7 +84,7 @@ func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 	cmd.Dir = d.Folder
 	cmd.Stdout, cmd.Stderr = out, log
 	cmd.ExtraFiles = socks.files
-	cmd.Env = slices.Concat(s.environ(), processors(d, len(s.Daemons)), l.gateEnv(s, d), placementEnv(d), d.Env)
+	cmd.Env = slices.Concat(s.environ(), processors(d, len(s.Daemons)), l.gateEnv(d), placementEnv(d), d.Env)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: s.credential(d)}
 	if err := l.inDaemonNamespace(s, d, func() error { return d.start(cmd) }); err != nil {
 		return err

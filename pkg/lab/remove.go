@@ -52,7 +52,7 @@ func (l *Lab) removeOwnFiles(s *state) error {
 	// The state does not list the web UI of a copied lab, nor the partition rules of a removed OSD.
 	page, gates := l.newBeside(pageKind), filepath.Dir(l.gateFile(&Daemon{Name: "any"}))
 	files := slices.Concat([]string{page.Log(), page.stdout()}, matching(gates, "osd.*"), matching(gates, "mon.*"),
-		l.clientKeyrings(), []string{l.ClusterFile(), l.noteFile()})
+		matching(gates, "faults.json*"), l.clientKeyrings(), []string{l.ClusterFile(), l.noteFile()})
 	for _, name := range world.KeyNames {
 		files = append(files, world.KeyringOf(l.ClusterFile(), name))
 	}

@@ -125,6 +125,9 @@ func (hs *handshake) accept(take func(*terms) error) error {
 	if err == nil {
 		err = hs.checkHello(ask)
 	}
+	if c, ok := hs.conn.(PeerNamer); ok && err == nil {
+		c.NamePeer(ask.Entity)
+	}
 	var met *meeting
 	if err == nil {
 		met, err = hs.meet(ask)

@@ -158,7 +158,7 @@ func (l *Link) connect(s *Session) error {
 	if err != nil {
 		return err
 	}
-	conn, err := l.m.dial(s, l.to.Addrs, l.class.String(), Dealer)
+	conn, err := l.m.dial(s, l.to, l.class.String(), Dealer)
 	if err != nil {
 		return err
 	}

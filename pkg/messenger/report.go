@@ -146,7 +146,7 @@ func (r *reporter) awaitReport() bool {
 func (r *reporter) serve() error {
 	ctx, cancel := context.WithTimeout(r.ctx, r.m.limits.Hello)
 	defer cancel()
-	conn, err := r.m.dialEndpoint(ctx, r.to.Addrs, Reports, Push)
+	conn, err := r.m.dialEndpoint(ctx, r.to, Reports, Push)
 	if err != nil {
 		return err
 	}

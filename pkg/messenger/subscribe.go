@@ -84,7 +84,7 @@ func (s *Subscription) run() {
 func (s *Subscription) receive() error {
 	ctx, cancel := context.WithTimeout(s.ctx, s.m.limits.Hello)
 	defer cancel()
-	conn, err := s.m.dialEndpoint(ctx, s.to.Addrs, Hints, Sub)
+	conn, err := s.m.dialEndpoint(ctx, s.to, Hints, Sub)
 	if err != nil {
 		return err
 	}

@@ -207,6 +207,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 }
 
 func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *identityFile, keys *world.Auth, ready func(), other func(core.Effect), stderr io.Writer) (*world.World, error) {
+	s.SetName("mon." + s.name)
 	transport, err := s.Transport()
 	if err != nil {
 		return nil, err

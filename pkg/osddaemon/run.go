@@ -102,6 +102,7 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) (err error
 		return err
 	}
 	id := osdmap.OSDID(s.id)
+	s.SetName(id.String())
 	log := s.Logger(stderr).With("osd", int32(id))
 	s.WarnOfBuffers(log)
 	for _, text := range s.overridden {

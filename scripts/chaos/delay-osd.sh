@@ -1,6 +1,6 @@
 #!/bin/sh
 # Delay everything that an OSD sends, as a long or congested link does. At 200 ms no OSD is marked down, but everything
-# is slower. At 3 s the OSD is effectively partitioned. Needs root and iptables.
+# is slower. At 3 s the OSD is effectively partitioned.
 #
 #   scripts/chaos/delay-osd.sh [flags of zeph chaos run]
 set -eu

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/cutgate"
 	"zeph/internal/preview"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
@@ -19,10 +20,11 @@ import (
 )
 
 // Hands executes individual scenario steps on a running cluster, for interactive use. A step's effect lasts until
-// another step undoes it. Operator commands work on any cluster, but faults can be injected only into a lab.
+// another step undoes it. Operator commands work on any cluster, but faults need a lab or NewGateHands.
 type Hands struct {
 	lab    *lab.Lab          // nil if the cluster is not a lab
 	target *targets.Attached // nil if lab is nil
+	gates  cutgate.Dir       // set by NewGateHands
 }
 
 // NewHands returns a Hands for the given lab. If the cluster is not a lab, pass nil.
@@ -61,7 +63,13 @@ func OperatorVerbs() []string { return slices.Clone(operatorVerbs) }
 // missing tool.
 func (h *Hands) FaultVerbs() (can []string, cannot map[string]string) {
 	cannot = map[string]string{}
+	if h.gates != "" {
+		can = slices.Clone(gateVerbs)
+	}
 	for _, verb := range faultVerbs {
+		if slices.Contains(can, verb) {
+			continue
+		}
 		if err := h.can(verb); err != nil {
 			cannot[verb] = err.Error()
 			continue
@@ -86,6 +94,9 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	}
 	if step.NamesZone() {
 		return nil, fmt.Errorf("%s: only the simulator can select a zone; name its hosts or daemons instead", step)
+	}
+	if h.gates != "" && slices.Contains(gateVerbs, step.Do) {
+		return h.takeAtGate(ctx, step, c, leader)
 	}
 	if !slices.Contains(operatorVerbs, step.Do) {
 		if err := h.checkLabStep(ctx, step, c); err != nil {
@@ -167,6 +178,11 @@ func (h *Hands) layout(ctx context.Context, step *scenario.Step, c *client.Clien
 	if h.target != nil {
 		if daemons, err = h.target.Daemons(ctx); err != nil {
 			return nil, err
+		}
+	}
+	if h.gates != "" {
+		for _, mon := range c.Cluster().Mons {
+			daemons = append(daemons, targets.Daemon{Name: "mon." + mon.Name})
 		}
 	}
 	r := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))

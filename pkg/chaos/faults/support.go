@@ -35,8 +35,8 @@ func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []s
 			return nil, fmt.Errorf("scenario %s: %s: %w", s.Name, step.Do, err)
 		}
 		if step.Power && !isShared { // a shared cluster freezes the process instead
-			if err := t.Can("cut"); err != nil {
-				return nil, fmt.Errorf("scenario %s: %s with power: true requires partitions, or the kernel would refuse connections to the killed process: %w", s.Name, step.Do, err)
+			if err := t.Can("refuse"); err != nil { // like that verb, it needs more than the gate
+				return nil, fmt.Errorf("scenario %s: %s with power: true requires a packet filter, or the kernel would refuse connections to the killed process: %w", s.Name, step.Do, err)
 			}
 		}
 	}

@@ -108,6 +108,8 @@ type Facts struct {
 	LeastMoved   uint64   `json:"least_bytes"`
 	Inconsistent []string `json:"unequal"` // inconsistencies found by the final scrubs
 
+	Network Mechanisms `json:"network_faults,omitzero"`
+
 	Cluster *Cluster `json:"cluster,omitempty"` // nil if the run created its own cluster
 }
 

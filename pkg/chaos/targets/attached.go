@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/cutgate"
 	"zeph/pkg/lab"
 )
 
@@ -33,7 +34,7 @@ func (t Attached) Can(verb string) error {
 	return l.CanCut()
 }
 
-// Heal removes all partitions.
+// Heal removes all partitions, and the faults of zeph chaos cut and delay.
 func (t Attached) Heal(ctx context.Context) error {
 	l, err := t.open()
 	if err != nil {
@@ -43,10 +44,12 @@ func (t Attached) Heal(ctx context.Context) error {
 	for _, c := range cuts {
 		err = errors.Join(err, l.Heal(ctx, c))
 	}
-	return err
+	_, errExpiring := cutgate.Dir(l.FaultsDir()).Heal()
+	return errors.Join(err, errExpiring)
 }
 
 // HealSide removes every partition in which one side consists of exactly the given daemons; see lab.Partitions.
+// If there is none, it takes them out of the faults of zeph chaos cut and delay instead.
 func (t Attached) HealSide(ctx context.Context, daemons []string) error {
 	l, err := t.open()
 	if err != nil {
@@ -59,6 +62,9 @@ func (t Attached) HealSide(ctx context.Context, daemons []string) error {
 	side := slices.Sorted(slices.Values(daemons))
 	matching := slices.DeleteFunc(lab.Partitions(cuts), func(p lab.Partition) bool { return !slices.Equal(p.Side, side) })
 	if len(matching) == 0 {
+		if healed, err := cutgate.Dir(l.FaultsDir()).Heal(daemons...); err != nil || len(healed) > 0 {
+			return err
+		}
 		return fmt.Errorf("no partition has %s as its side", strings.Join(daemons, ", "))
 	}
 	for _, p := range matching {

@@ -25,6 +25,7 @@ type labTarget struct {
 	scenario  *scenario.Scenario // set by Up
 	added     atomic.Int32       // number of OSDs added after startup
 	delays    delayQueues
+	gates     labGates
 	repeaters sync.Map // maps a daemon's name to the *lab.Repeater that duplicates its messages
 	purged    sync.Map // names of OSDs that were purged
 }
@@ -36,6 +37,9 @@ func (t *labTarget) dir() string { return cmp.Or(t.directory, filepath.Join(t.op
 func (t *labTarget) open() (*lab.Lab, error) { return lab.Open(t.dir()) }
 
 func (t *labTarget) Can(verb string) error {
+	if t.UsesGate(verb) {
+		return nil
+	}
 	switch verb {
 	case "cut", "refuse", "shrink", "block":
 		return lab.CanCut("127.0.0.1")
@@ -60,7 +64,11 @@ func (t *labTarget) Up(ctx context.Context, s *scenario.Scenario) error {
 	for _, c := range settingsOf(s) {
 		o.Config = append(o.Config, lab.Setting{Who: c[0], Name: c[1], Value: c[2]})
 	}
-	if _, err := lab.Up(ctx, o); err != nil {
+	l, err := lab.Up(ctx, o)
+	if err != nil {
+		return err
+	}
+	if err := t.gates.check(l); err != nil {
 		return err
 	}
 	c, err := t.Connect(ctx, ClientOptions{Name: "maker"})
@@ -81,6 +89,9 @@ func (t *labTarget) Do(ctx context.Context, f Fault) error {
 	l, err := t.open()
 	if err != nil {
 		return err
+	}
+	if t.UsesGate(f.Verb) {
+		return t.gates.do(l, f)
 	}
 	switch f.Verb {
 	case "kill":
@@ -188,6 +199,9 @@ func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 }
 
 func (t *labTarget) Undo(ctx context.Context, f Fault) error {
+	if t.UsesGate(f.Verb) {
+		return t.gates.lease.Remove(f.String())
+	}
 	l, err := t.open()
 	if err != nil {
 		return err
@@ -266,7 +280,7 @@ func (t *labTarget) Mend(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = errors.Join(l.Mend(ctx), t.delays.close())
+	err = errors.Join(t.gates.lease.Clear(), l.Mend(ctx), t.delays.close())
 	t.repeaters.Range(func(name, _ any) bool { err = errors.Join(err, t.closeRepeater(name.(string))); return true })
 	if err != nil {
 		return err
@@ -297,6 +311,7 @@ func (t *labTarget) Mend(ctx context.Context) error {
 }
 
 func (t *labTarget) Down(ctx context.Context) error {
+	_ = t.gates.lease.Clear() // stops the renewals; the lab removes the faults in any case
 	l, err := t.open()
 	if errors.Is(err, lab.ErrNoLab) {
 		return nil

@@ -65,6 +65,9 @@ func (r *Report) summary(list func([]finding) []string) string {
 	}
 	if !slices.Contains(r.Verdict.VoidKinds, notInjected) { // the story assumes that every fault has happened
 		s.Lines = append(s.Lines, r.story.faults...)
+		if made := f.Network.String(); made != "" {
+			s.Add("The %s.", made)
+		}
 	}
 	if r.story.rebalances {
 		s.Add("Data moved: %s.", r.movedText())

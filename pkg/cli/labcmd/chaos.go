@@ -40,7 +40,7 @@ const verboseUsage = "print all measurements after the verdict, as in the run's 
 func allTargets() []string { return append(chaos.Targets(), chaos.RunningTarget) }
 
 func chaosCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("chaos", "Inject faults into a cluster of real processes and check the results",
+	cmd := cmdline.Group("chaos", "Inject faults into a cluster of real processes and check the results",
 		chaosRunCommand(a),
 		chaosVerifyCommand(a),
 		chaosListCommand(a),
@@ -58,6 +58,8 @@ func chaosCommand(a *app.App) *cobra.Command {
 			return a.Print(cleaned{undone, removed})
 		}),
 	)
+	cmd.AddCommand(networkCommands(a)...)
+	return cmd
 }
 
 func chaosRunCommand(a *app.App) *cobra.Command {

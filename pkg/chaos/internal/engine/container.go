@@ -30,8 +30,14 @@ type Container struct {
 		Labels   map[string]string
 	}
 	HostConfig      struct{ AutoRemove bool }
-	Mounts          []struct{ Type, Name, Source, Destination string }
+	Mounts          []Mount
 	NetworkSettings struct{ Networks map[string]Endpoint }
+}
+
+// Mount is a volume or directory in a container.
+type Mount struct {
+	Type, Name, Source, Destination string
+	RW                              bool
 }
 
 // Endpoint holds a container's addresses in one network.
@@ -71,6 +77,11 @@ func (c *Container) HostDir(destination string) string {
 		}
 	}
 	return ""
+}
+
+// CanWrite reports whether something is mounted writable at a path in the container.
+func (c *Container) CanWrite(destination string) bool {
+	return slices.ContainsFunc(c.Mounts, func(m Mount) bool { return m.Destination == destination && m.RW })
 }
 
 // Runs reports whether the container's command starts a daemon with the given binary.

@@ -37,6 +37,7 @@ type Cluster struct {
 	progress   func(format string, args ...any)
 	journal    *journal
 	deployment deployment
+	gates      *gates         // nil while undoing a journal
 	admin      *client.Client // nil while not connected
 	members    members
 	daemons    []targets.Daemon
@@ -90,6 +91,9 @@ func (c *Cluster) open(ctx context.Context) error {
 	if err := c.findDaemons(ctx, s); err != nil {
 		return err
 	}
+	if err := c.gates.checkNoFaults(); err != nil {
+		return err
+	}
 	return c.fitScenario(s)
 }
 
@@ -100,7 +104,11 @@ func (c *Cluster) findDaemons(ctx context.Context, s *snapshot) error {
 	for _, name := range c.members.names() {
 		c.daemons = append(c.daemons, targets.Daemon{Name: name, Location: locations[name]})
 	}
-	return c.findDeployment(ctx)
+	if err := c.findDeployment(ctx); err != nil {
+		return err
+	}
+	c.gates = openGates(c.deployment, c.members.names())
+	return nil
 }
 
 // fitScenario adapts the scenario to the cluster, and returns an error if it cannot run there.
@@ -119,6 +127,7 @@ func (c *Cluster) osds() []string {
 // Close disconnects and releases the lock. It undoes nothing.
 func (c *Cluster) Close() {
 	c.disconnect()
+	c.gates.close()
 	c.journal.unlock()
 }
 
@@ -188,13 +197,18 @@ func (c *Cluster) Daemons(context.Context) ([]targets.Daemon, error) {
 
 // Mend undoes the run's faults, and restores the flags and weights that it has changed.
 func (c *Cluster) Mend(ctx context.Context) error {
-	return errors.Join(c.undoFaults(ctx), c.undoCommands(ctx))
+	return errors.Join(c.gates.clear(), c.undoFaults(ctx), c.undoCommands(ctx))
 }
 
 // Down undoes all changes of the run, including its pools, and then deletes the journal.
 func (c *Cluster) Down(ctx context.Context) error {
 	c.forgetIfShutDown(ctx)
 	hitMonitor := len(c.faults(func(f *fault) bool { return !isOSD(f.Daemon) })) > 0
+	c.touched.Range(func(name, _ any) bool {
+		hitMonitor = hitMonitor || !isOSD(name.(string))
+		return true
+	})
+	_ = c.gates.clear()            // at worst, these faults expire
 	errFaults := c.undoFaults(ctx) // first, because the rest needs a quorum
 	err := c.restoreCluster(ctx)
 	if err != nil && hitMonitor { // the monitors may have been holding an election

@@ -111,7 +111,7 @@ func (p *composeDeployment) String() string { return "Compose project " + p.Proj
 func (p *composeDeployment) daemons() []string { return slices.Collect(maps.Keys(p.Containers)) }
 
 func (p *composeDeployment) can(string) error {
-	return cannot("network and disk faults need root in containers; use a running lab, or --target compose")
+	return cannot("refused connections and disk faults need root in containers; use a running lab, or --target compose")
 }
 
 // checkEngine returns an error if the docker command now talks to another engine, where nothing can be concluded from

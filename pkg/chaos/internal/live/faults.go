@@ -69,6 +69,9 @@ func (c *Cluster) Do(ctx context.Context, f targets.Fault) error {
 	if err := c.Can(f.Verb); err != nil {
 		return err
 	}
+	if c.gates.handles(f.Verb) {
+		return c.doAtGate(f)
+	}
 	defer c.lockDaemon(f.Daemon)()
 	before, err := c.deployment.inspect(ctx, f.Daemon)
 	if err != nil {
@@ -105,6 +108,9 @@ func (c *Cluster) Do(ctx context.Context, f targets.Fault) error {
 
 // Undo undoes a fault if this run has injected it.
 func (c *Cluster) Undo(ctx context.Context, f targets.Fault) error {
+	if c.gates.handles(f.Verb) {
+		return c.gates.lease.Remove(f.String())
+	}
 	same := c.faults(func(entry *fault) bool { return entry.String() == f.String() })
 	if len(same) == 0 {
 		return nil

@@ -151,6 +151,8 @@ func (j *journal) undoLeftovers(ctx context.Context) (directory string, err erro
 	c := &Cluster{journal: &journal{path: j.path, changes: left}, deployment: left.Lab}
 	if left.Compose != nil {
 		c.deployment = left.Compose
+	} else {
+		endAbandoned(left.Lab)
 	}
 	defer c.disconnect()
 	if err := c.Down(ctx); err != nil {

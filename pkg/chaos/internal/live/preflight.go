@@ -229,8 +229,8 @@ func (c *Cluster) checkStep(m *osdmap.Map, layout *scenario.Layout, step *scenar
 			}
 		}
 	}
-	if step.Do == "cut" && selectors.Has(scenario.Clients) {
-		return c.Can("refuse") // like that verb, it needs a packet filter
+	if step.Do == "cut" && selectors.Has(scenario.Clients) && !c.gates.handles("cut") {
+		return c.Can("refuse") // like that verb, a lab's own cut needs a packet filter for clients
 	}
 	if step.Do != "pool" {
 		return nil

@@ -19,13 +19,14 @@ var (
 		"check", "down", "flag", "heal", "in", "kill", "out", "pause", "pool", "repair", "resume", "reweight", "scrub",
 		"start", "stop", "wait",
 	}
-	labVerbs = []string{"cut", "refuse", "slow", "stick"} // on containers, these would need root
+	// These depend on the cluster: on its gates, or on being a lab that has the tools for them.
+	labVerbs = []string{"cut", "delay", "refuse", "slow", "stick"}
 )
 
 // allowedKinds lists the random faults that consist of allowed verbs.
 var allowedKinds = []string{
-	"all", "client", "contend", "crash", "cut", "disk", "double", "flap", "isolate", "mon", "out", "pause",
-	"refuse", "reset", "scrub", "stop",
+	"all", "client", "contend", "crash", "cut", "delay", "disk", "double", "flap", "isolate", "lag", "mon", "out",
+	"pause", "refuse", "reset", "scrub", "stop",
 }
 
 var monSelectors = []scenario.SelectorKind{scenario.OneMon, scenario.AllMons, scenario.Leader}
@@ -36,14 +37,12 @@ var hazards = map[string]string{
 	"balancer": "leaves upmaps behind",
 	"churn":    "changes the CRUSH map and purges OSDs",
 	"create":   "leaves a pool behind",
-	"delay":    "needs root, and would block packets after a crash",
 	"drain":    "changes the CRUSH map",
 	"drop":     "needs root, and would keep losing packets after a crash",
 	"eio":      "makes a disk fail",
 	"fill":     "fills a disk",
 	"full":     "fills a disk",
 	"gone":     "loses an OSD permanently",
-	"lag":      "needs root, and would block packets after a crash",
 	"load":     "overloads the cluster",
 	"lose":     "destroys a disk",
 	"pool":     "changes the CRUSH map",
@@ -110,6 +109,11 @@ func cannot(format string, args ...any) error { return unsupported(fmt.Sprintf(f
 func (c *Cluster) Can(verb string) error {
 	switch {
 	case slices.Contains(commonVerbs, verb):
+		return nil
+	case c.gates.handles(verb):
+		if err := c.gates.check(); err != nil {
+			return cannot("%v", err)
+		}
 		return nil
 	case slices.Contains(labVerbs, verb):
 		return c.deployment.can(verb)

@@ -1,11 +1,3 @@
-// Package cutgate partitions the daemons of a lab without a packet filter, and therefore without root.
-//
-// The lab writes a file of Rules for each daemon and names it in the daemon's environment. The daemon wraps its
-// transport in a gate that holds back the traffic that the rules block. As with lost TCP packets, neither side gets an
-// error, and a connection that outlasts the partition loses no bytes.
-//
-// Only the side that dials a connection knows who its peer is, so that side blocks traffic in both directions. The gate
-// has no background goroutine; it reloads the rules file as needed during dials, reads and writes.
 package cutgate
 
 import (
@@ -16,13 +8,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"sync/atomic"
-	"time"
+	"strings"
 
 	"zeph/pkg/durable"
 )
 
-// Env is the environment variable that holds the path of a daemon's rules file.
+// Env is the environment variable that holds the path of a lab daemon's file of Rules. The directory of that file is
+// also the lab's Dir.
 const Env = "ZEPH_LAB_CUTS"
 
 // Everyone is a wildcard port for Rules. It matches all connections, including inbound ones.
@@ -36,7 +28,6 @@ type Rules struct {
 
 func (r *Rules) blocksOut(port int) bool { return matches(r.Out, port) }
 func (r *Rules) blocksIn(port int) bool  { return matches(r.In, port) }
-func (r *Rules) blocksAny(port int) bool { return r.blocksOut(port) || r.blocksIn(port) }
 
 func matches(ports []int, port int) bool {
 	return slices.Contains(ports, port) || slices.Contains(ports, Everyone)
@@ -77,29 +68,8 @@ func announce(file string) {
 	_ = os.WriteFile(file+pidSuffix, []byte(strconv.Itoa(os.Getpid())), 0o644)
 }
 
-// maxAge is how long the rules are cached, and therefore the longest delay before a change to the file takes effect.
-const maxAge = 50 * time.Millisecond
-
-// ruleFile caches the rules in a file.
-type ruleFile struct {
-	name   string
-	cached atomic.Pointer[snapshot]
-}
-
-type snapshot struct {
-	Rules
-	read time.Time
-}
-
-// rules returns the current rules. A missing or unreadable file blocks nothing.
-func (f *ruleFile) rules() *Rules {
-	s := f.cached.Load()
-	if s == nil || time.Since(s.read) >= maxAge {
-		s = &snapshot{read: time.Now()}
-		if text, err := os.ReadFile(f.name); err == nil {
-			_ = json.Unmarshal(text, &s.Rules) // Write replaces the file atomically, so it is never partial
-		}
-		f.cached.Store(s)
-	}
-	return &s.Rules
+// PortOf returns the port of an endpoint such as tcp://127.0.0.1:7100, or 0 if it has none.
+func PortOf(endpoint string) int {
+	port, _ := strconv.Atoi(endpoint[strings.LastIndexByte(endpoint, ':')+1:])
+	return port
 }

@@ -36,15 +36,15 @@ func (p pipe) Read(b []byte) (int, error)                { return p.end.Read(b) 
 func (p pipe) Writev(bufs [][]byte, _ bool) (int, error) { return p.end.Write(bufs[0]) }
 func (p pipe) Close() error                              { return p.end.Close() }
 
-func TestGate(t *testing.T) {
-	t.Parallel()
+func TestPortRules(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "cuts", "osd.0")
+	t.Setenv(Env, file)
 	bubble.Test(t, func(t *testing.T) {
 		set := func(r Rules) {
 			if err := Write(file, r); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(maxAge)
+			time.Sleep(MaxAge)
 		}
 		// result runs an operation in the background, and returns a function that reports whether it has finished.
 		result := func(op func() error) func() (bool, error) {
@@ -60,7 +60,7 @@ func TestGate(t *testing.T) {
 			}
 		}
 		inner := &pipes{}
-		gated := Wrap(inner, file)
+		gated := Wrap(inner, "")
 		if !IsObeyed(file, os.Getpid()) || IsObeyed(file, os.Getpid()+1) {
 			t.Error("IsObeyed does not identify this process")
 		}
