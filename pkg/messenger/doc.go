@@ -104,7 +104,7 @@
 //	reportseal.go                               encrypting reports
 //	watchdog.go, transit.go                     progress of connections, and closing those that hang
 //	flow.go, repetition.go                      waiting for a slow link instead of sending again
-//	transport.go, peer.go                       what a transport implements, and how peers are named
+//	transport.go, peer.go, peername.go          what a transport implements, and how peers are named
 //	copy.go                                     keeps a copied cluster apart from its original
 //	stats.go, wirelog.go, tap.go                statistics, the wire log and live message inspection
 package messenger

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -35,7 +36,8 @@ func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []s
 			return nil, fmt.Errorf("scenario %s: %s: %w", s.Name, step.Do, err)
 		}
 		if step.Power && !isShared { // a shared cluster freezes the process instead
-			if err := t.Can("refuse"); err != nil { // like that verb, it needs more than the gate
+			// The gate can cut, but it cannot hide a dead process from clients. Like "refuse", that takes a packet filter.
+			if err := cmp.Or(t.Can("cut"), t.Can("refuse")); err != nil {
 				return nil, fmt.Errorf("scenario %s: %s with power: true requires a packet filter, or the kernel would refuse connections to the killed process: %w", s.Name, step.Do, err)
 			}
 		}

@@ -43,7 +43,7 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 	monEnv, _ := like["mon-a"]["environment"].(map[string]any)
 	delete(monEnv, "ZEPH_DEPLOYMENT")
 	file.Services = map[string]service{"client": like["client"]}
-	file.Volumes = map[string]any{"cluster": nil, "keys": nil, "tmp": nil}
+	file.Volumes = map[string]any{"cluster": nil, "faults": nil, "keys": nil, "tmp": nil}
 
 	created, _ := like["setup"]["command"].([]any)
 	created = slices.DeleteFunc(slices.Clone(created), func(arg any) bool { return strings.Contains(fmt.Sprint(arg), "=mon-") })

@@ -49,19 +49,19 @@ func TestBuildComposeFile(t *testing.T) {
 	if err := json.Unmarshal(text, &got); err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Services) != 1+3+4+1+1+1 || len(got.Volumes) != 3+3+4+1+1 {
+	if len(got.Services) != 1+3+4+1+1+1 || len(got.Volumes) != 4+3+4+1+1 {
 		t.Errorf("%d services, %d volumes: %s", len(got.Services), len(got.Volumes), text)
 	}
 	if s := got.Services["setup"]; s.Build.Context != "/src" || !strings.HasSuffix(strings.Join(s.Command, " "), " /cluster/zeph.yaml a=mon-a b=mon-b c=mon-c") {
 		t.Errorf("setup: %+v", s)
 	}
-	if s := got.Services["mon-c"]; strings.Join(s.Command, " ") != "zeph-mon run --mkfs --name c" || strings.Join(s.Volumes, " ") != "cluster:/cluster:ro keys:/keys:ro mon-c:/data" {
+	if s := got.Services["mon-c"]; strings.Join(s.Command, " ") != "zeph-mon run --mkfs --name c" || strings.Join(s.Volumes, " ") != "cluster:/cluster:ro faults:/faults:ro keys:/keys:ro mon-c:/data" {
 		t.Errorf("mon-c: %+v", s)
 	}
 	if env := got.Services["mon-c"].Environment; env["ZEPH_DEPLOYMENT"] != nil || env["ZEPH_DATA"] == nil {
 		t.Errorf("mon-c: %v", env)
 	}
-	if s := got.Services["osd-3"]; s.Environment["ZEPH_ID"] != 3.0 || s.Environment["ZEPH_CRUSH_LOCATION"] != "host=h3 rack=r1" || strings.Join(s.Volumes, " ") != "cluster:/cluster:ro osd-3:/data" || len(s.Depends_On) != 4 {
+	if s := got.Services["osd-3"]; s.Environment["ZEPH_ID"] != 3.0 || s.Environment["ZEPH_CRUSH_LOCATION"] != "host=h3 rack=r1" || strings.Join(s.Volumes, " ") != "cluster:/cluster:ro faults:/faults:ro osd-3:/data" || len(s.Depends_On) != 4 {
 		t.Errorf("osd-3: %+v", s)
 	}
 	if s := got.Services["osd-extra"]; *s.Scale != 0 {

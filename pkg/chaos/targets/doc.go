@@ -13,6 +13,7 @@
 //	calls.go            parallel calls, and cluster queries
 //	cluster_setup.go    settings and pools of a new cluster
 //	lab.go, netns.go    local processes; attached.go wraps an already running lab
+//	lab_gate.go         a lab's partitions and delays without a packet filter
 //	compose*.go         containers
 //	network_fault.go    partitions and delays, for all targets
 //	fill.go, rot.go     full disks, corrupt blocks
