@@ -29,8 +29,9 @@ func TestBucketsStandForOSDs(t *testing.T) {
 	t.Parallel()
 	exempt := []string{
 		"osd new", "crush create-or-move", // these create one OSD
-		"osd upmap", // a replica is on one OSD
-		"tap",       // needs a real client; see TestTapBucket
+		"osd upmap",                              // a replica is on one OSD
+		"tap",                                    // needs a real client; see TestTapBucket
+		"chaos cut", "chaos delay", "chaos heal", // need real processes; see TestNetworkFaultsOnLab
 	}
 	values := map[string]string{
 		"WEIGHT": "1", "AFFINITY": "1", "CLASS": "ssd", "FLAG": "noout", "NAME": "osd_max_backfills", "VALUE": "3", "--yes": "--yes",

@@ -58,7 +58,7 @@ func networkCommands(a *app.App) []*cobra.Command {
 			warnOfLabCuts(a)
 			return a.Print(activeFaults(faults))
 		}))
-	helper := cmdline.Verb("gate", "Change a Compose project's network faults for a zeph on the host", cmdline.ExactArgs(),
+	helper := cmdline.Verb("gate", "Change a Compose project's network faults on behalf of commands on the host", cmdline.ExactArgs(),
 		func(*cobra.Command, []string) error { return chaos.ServeGate(a.Stdin, a.Stdout) })
 	helper.Hidden = true
 	return []*cobra.Command{cut, delay, heal, list, helper}
