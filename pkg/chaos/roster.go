@@ -98,7 +98,9 @@ func (r *roster) selectOne(word string, side []string) ([]string, error) {
 	var names []string
 	devices, _ := r.crush.SelectDevices(word) // the error below also covers monitors
 	for _, id := range devices {
-		names = append(names, osdmap.OSDID(id).String())
+		if name := osdmap.OSDID(id).String(); slices.Contains(r.osds, name) {
+			names = append(names, name)
+		}
 	}
 	if len(names) == 0 {
 		return nil, selectionError(fmt.Sprintf("%q is neither a daemon nor a host or rack with OSDs; the cluster has %s, "+
