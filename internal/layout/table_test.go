@@ -51,13 +51,14 @@ pkg/pg/internal/footprint core  store,internal/erasure                       -
 pkg/pg               core  pg/internal/fallback,core,placement,status,units,internal/headroom,pg/internal/footprint,internal/sched  xxhash
 internal/top         core  wire,store,caps,placement,status                  xxhash
 internal/compat      core  core                                              -
+internal/paged       core  core                                              -
 pkg/mon/soft         core  core,status,internal/balance,internal/headroom -
 pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft,internal/restoremark,internal/shortpool  -
 pkg/mon/query        core  mon/health,internal/guard                         -
-pkg/mon              core  mapsync,mon/query,internal/raftrecord,internal/compat,internal/cephreply,internal/top  cbor
-pkg/objecter         core  core,mapsync,placement,units                      -
-pkg/osd              core  core,mapsync,pg,units,internal/compat,internal/top             -
+pkg/mon              core  mapsync,mon/query,internal/raftrecord,internal/compat,internal/cephreply,internal/top,internal/paged  cbor
+pkg/objecter         core  core,mapsync,placement,units,internal/paged       -
+pkg/osd              core  core,mapsync,pg,units,internal/compat,internal/top,internal/paged  -
 internal/browse      core  -                                                 -
 pkg/history          core  -                                                 porcupine
 internal/realmap     core  mon/soft,internal/measure                         -

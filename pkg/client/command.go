@@ -5,11 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
+	"math/rand/v2"
 	"strings"
 	"time"
 
 	"zeph/internal/oldmon"
+	"zeph/internal/paged"
 	"zeph/pkg/core"
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
@@ -35,7 +36,7 @@ func (c *Client) MonCommand(ctx context.Context, name string, args Args) (*Answe
 	defer c.explainMonWait(ctx)()
 	var answer *Answer
 	err := c.polls.Send(ctx, name, args, func(args map[string]string) (err error) {
-		answer, err = c.command(ctx, name, args, event)
+		answer, err = c.monCommand(ctx, name, args, event)
 		return err
 	})
 	if strings.HasPrefix(name, "snap ") && oldmon.IsMissing(err, oldmon.Command) {
@@ -70,26 +71,76 @@ func (c *Client) OSDCommand(ctx context.Context, osd osdmap.OSDID, name string, 
 	})
 }
 
-// command sends a command. A large reply is split into parts, so the command is resent with an increasing offset until
-// all parts have been received.
-func (c *Client) command(ctx context.Context, name string, args Args,
-	event func(core.Token, []wire.Setting, time.Duration) core.Event) (*Answer, error) {
-	var all *Answer
+// commandEvent returns the event for one request of a command.
+type commandEvent func(core.Token, []wire.Setting, time.Duration) core.Event
+
+// command sends a command to one daemon, and returns its whole reply.
+func (c *Client) command(ctx context.Context, name string, args Args, event commandEvent) (*Answer, error) {
+	return c.untilWhole(ctx, name, func(f *paged.Fetch) error {
+		return c.fetchPages(ctx, f, args, event, true)
+	})
+}
+
+// monCommand is like command, for the monitors. If they are too old to keep the client's replies apart, it repeats a
+// command that has several pages while no other of that name is in flight.
+func (c *Client) monCommand(ctx context.Context, name string, args Args, event commandEvent) (*Answer, error) {
+	alone := false
+	return c.untilWhole(ctx, name, func(f *paged.Fetch) error {
+		for {
+			release, err := c.turns.take(ctx, name, alone, c.cfg.Timeout)
+			if err != nil {
+				return err
+			}
+			err = c.fetchPages(ctx, f, args, event, alone)
+			release()
+			if err != errUnverifiable {
+				return err
+			}
+			*f, alone = paged.Fetch{}, true
+		}
+	})
+}
+
+// errUnverifiable means that the pages of a reply could get mixed up with those of another.
+var errUnverifiable = errors.New("the reply has no checksum")
+
+// fetchPages sends a command, and then requests the remaining pages of its reply.
+func (c *Client) fetchPages(ctx context.Context, f *paged.Fetch, args Args, event commandEvent, mayTrust bool) error {
 	for {
 		d, err := c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
-			return event(tok, settings(args, all), timeout)
+			return event(tok, f.Args(settings(args)), timeout)
 		})
-		if err != nil {
+		if isComplete, err := f.Add(d.Body, d.Bulk, err); isComplete || err != nil {
+			return err
+		}
+		if !mayTrust && !f.IsVerifiable() {
+			return errUnverifiable
+		}
+	}
+}
+
+// untilWhole repeats fetch while it loses its reply halfway, for as long as the client's timeout. The pauses are random
+// and grow, because the clients of an old monitor evict each other's replies.
+func (c *Client) untilWhole(ctx context.Context, name string, fetch func(*paged.Fetch) error) (*Answer, error) {
+	const leastPause, mostPause = 20 * time.Millisecond, 4 * time.Second
+	deadline := time.Now().Add(c.cfg.Timeout)
+	for pause := leastPause; ; pause = min(2*pause, mostPause) {
+		var f paged.Fetch
+		err := fetch(&f)
+		switch {
+		case err == nil:
+			return &Answer{Text: f.First.Text, Epoch: f.First.Epoch, JSON: bytes.TrimSpace(f.JSON)}, nil
+		case !errors.Is(err, paged.ErrGone):
 			return nil, named(name, err)
+		case !time.Now().Before(deadline):
+			return nil, named(name, withDeadline(fmt.Errorf("%w: %w", ErrTimeout, err)))
 		}
-		reply := d.Body.(*wire.CommandReply)
-		if all == nil {
-			all = &Answer{Text: reply.Text, Epoch: reply.Epoch}
-		}
-		all.JSON = append(all.JSON, d.Bulk...)
-		if uint64(len(all.JSON)) >= reply.Size || len(d.Bulk) == 0 {
-			all.JSON = bytes.TrimSpace(all.JSON)
-			return all, nil
+		select {
+		case <-time.After(min(rand.N(pause), time.Until(deadline))):
+		case <-ctx.Done():
+			return nil, named(name, &canceledError{ctx.Err(), err})
+		case <-c.ended:
+			return nil, named(name, ErrClosed)
 		}
 	}
 }
@@ -103,15 +154,11 @@ func named(command string, err error) error {
 	return fmt.Errorf("%s: %w", command, err)
 }
 
-// settings converts command arguments to their wire form. received is the part of a multi-part reply that has arrived
-// so far, or nil for the first request. If it is set, settings adds the offset of the next part.
-func settings(args Args, received *Answer) []wire.Setting {
+// settings converts command arguments to their wire form.
+func settings(args Args) []wire.Setting {
 	var list []wire.Setting
 	for _, name := range sortedKeys(args) {
 		list = append(list, wire.Setting{Name: name, Value: args[name]})
-	}
-	if received != nil {
-		list = append(list, wire.Setting{Name: "offset", Value: strconv.Itoa(len(received.JSON))})
 	}
 	return list
 }

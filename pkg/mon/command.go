@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"zeph/internal/guard"
+	"zeph/internal/paged"
 	"zeph/internal/raftrecord"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
@@ -198,13 +199,8 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 				c.member(&l.membership, a, args{cmd, &a})
 			}
 		})
-	case c.query != nil && isPageRequest(cmd):
-		b, offset, err := l.pages.find(a.key.GID, cmd)
-		if err != nil {
-			l.c.fail(a, err)
-			return
-		}
-		l.replyPage(a, b, offset)
+	case c.query != nil && paged.IsLater(cmd):
+		l.laterPage(a, cmd)
 	case l.skipsBarrier(cmd):
 		l.answerQuery(a, &c, cmd, c.approves)
 	case c.query != nil:
@@ -294,14 +290,15 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command, needsBarrie
 		l.afterBarrier(a, func() { l.answerQuery(a, c, cmd, nil) })
 		return
 	}
+	page, busy := l.pages.First(l.c.now.Mono, a.peer(), cmd, jsonOf(v))
+	if busy != nil {
+		l.c.fail(a, busy)
+		return
+	}
 	if c.answered != nil {
 		c.answered(l, args{cmd, &a}, v)
 	}
-	b := jsonOf(v)
-	if len(b) > pageBytes {
-		l.pages.keep(a.key.GID, cmd, b)
-	}
-	l.replyPage(a, b, 0)
+	l.replyPage(a, page)
 }
 
 // commandError converts err to the error reply for cmd. It keeps the error's code if it has one, and otherwise uses

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/paged"
 	"zeph/pkg/core"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -164,7 +165,7 @@ func (e *enrolment) askAny(cmd *wire.Command, then func([]byte)) {
 	}
 	to := others[e.nextMon%len(others)]
 	e.asking = true
-	call := core.Call{Send: core.Send{To: destOf(&to), Class: wire.Control, Type: wire.TypeCommand, Body: cmd}, Expect: pageBytes, Timeout: forwardTimeout}
+	call := core.Call{Send: core.Send{To: destOf(&to), Class: wire.Control, Type: wire.TypeCommand, Body: cmd}, Expect: paged.PageBytes, Timeout: forwardTimeout}
 	e.c.call(call, func(ev core.Answered) {
 		e.asking = false
 		if _, ok := ev.Body.(*wire.CommandReply); ok {

@@ -3,6 +3,7 @@ package mon
 import (
 	"time"
 
+	"zeph/internal/paged"
 	"zeph/pkg/core"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/health"
@@ -61,7 +62,7 @@ type leader struct {
 	joins      joins // boots being batched
 	membership membership
 	audit      audit
-	pages      pages // large replies that clients fetch page by page
+	pages      *paged.Cache // large replies that clients fetch page by page
 	checker    health.Checker
 	watch      health.Watch
 
@@ -73,6 +74,7 @@ type leader struct {
 func newLeader(c *Core, term uint64) *leader {
 	l := &leader{c: c, term: term, soft: soft.New(term, c.now.Mono), audit: newAudit(c.now.Mono)}
 	l.live.addr = c.cfg.Reports
+	l.pages = paged.NewCache(pageCacheBytes)
 	l.poolKeyMons = make(map[string]bool)
 	l.membership = membership{c: c, lead: l, changes: make(map[wire.Asker][]asker)}
 	return l
@@ -249,6 +251,7 @@ func (l *leader) tick() {
 	if !l.ready || l.c.st.m == nil {
 		return
 	}
+	l.pages.Expire(l.c.now.Mono)
 	l.membership.retryRemovals()
 	v := l.view() // the view stays valid below, because queued intents do not change the state until they are applied
 	if v.MayConfirm() {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/paged"
 	"zeph/internal/raftrecord"
 	"zeph/pkg/core"
 	"zeph/pkg/mapsync"
@@ -169,10 +170,7 @@ func (c *Core) forwarded(a asker, f *wire.Forward) {
 	c.lead.ask(origin, f.Type, body)
 }
 
-const (
-	forwardTimeout = 10 * time.Second
-	pageBytes      = 512 << 10 // maximum JSON bytes in one message
-)
+const forwardTimeout = 10 * time.Second
 
 // forward forwards a request to the leader and relays the reply.
 func (c *Core) forward(a asker, typ wire.Type, body any) {
@@ -185,7 +183,7 @@ func (c *Core) forward(a asker, typ wire.Type, body any) {
 	a.repeatable = true
 	switch body := body.(type) {
 	case *wire.Command:
-		expect, a.repeatable = pageBytes, commands[body.Name].query != nil
+		expect, a.repeatable = paged.PageBytes, commands[body.Name].query != nil
 	case *wire.GetMaps:
 		expect = mapsync.MaxBytes
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/paged"
 	"zeph/pkg/core"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -80,7 +81,7 @@ func TestAnswersComeInPages(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(bulk) > pageBytes {
+			if len(bulk) > paged.PageBytes {
 				t.Errorf("a page of %d bytes", len(bulk))
 			}
 			reply, whole = body.(*wire.CommandReply), append(whole, bulk...)
@@ -100,6 +101,44 @@ func TestAnswersComeInPages(t *testing.T) {
 		}
 	}
 	w.from(t, "client.x", wire.TypeCommand, &wire.Command{Name: "status", Args: []wire.Setting{{Name: "offset", Value: "7"}}})
+}
+
+// TestPagesBelongToTheirReply lets one client fetch two different replies to the same command at once.
+func TestPagesBelongToTheirReply(t *testing.T) {
+	t.Parallel()
+	w := leadingWorld(t)
+	var fetches []*paged.Fetch
+	next := func(i int) (isComplete bool) {
+		w.onAnswer = func(body any, bulk []byte, failed *wire.Error) {
+			if failed != nil {
+				t.Fatal(failed)
+			}
+			var err error
+			if isComplete, err = fetches[i].Add(body, bulk, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.from(t, "client.x", wire.TypeCommand, &wire.Command{Name: "pg ls", Args: fetches[i].Args(nil)})
+		w.onAnswer = nil
+		return isComplete
+	}
+	for i, name := range []string{"a", "b"} {
+		fetches = append(fetches, new(paged.Fetch))
+		if err := w.do(strings.Fields("cmd pool create pg_num=4096 name=" + name)); err != nil {
+			t.Fatal(err)
+		}
+		if next(i) {
+			t.Fatal("the reply has only one page")
+		}
+	}
+	for i := range fetches {
+		for !next(i) {
+		}
+		var list status.PGList
+		if err := json.Unmarshal(fetches[i].JSON, &list); err != nil || len(list.PGs) != 4096*(i+1) {
+			t.Errorf("reply %d: %d PGs, %v", i, len(list.PGs), err)
+		}
+	}
 }
 
 // TestChangesLeadToTheSameMaps checks hazard H30 of test/mutants/hazards.md. A client that starts with a full map

@@ -3,6 +3,7 @@ package mon
 import (
 	"errors"
 
+	"zeph/internal/paged"
 	"zeph/pkg/core"
 	"zeph/pkg/wire"
 )
@@ -32,7 +33,7 @@ func (c *Core) passTap(a asker, cmd *wire.Command, name string) {
 		c.fail(a, wire.NotFound.Errorf("mon.%s does not exist", name))
 		return
 	}
-	c.passOn(to, a, wire.TypeCommand, cmd, pageBytes, func(ev core.Answered) {
+	c.passOn(to, a, wire.TypeCommand, cmd, paged.PageBytes, func(ev core.Answered) {
 		refused := (*wire.Error)(nil)
 		switch {
 		// An older monitor does not support this command and tries to forward it to the leader, which yields NoQuorum.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/paged"
 	"zeph/pkg/core"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -106,6 +107,9 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	case op.shard != 0: // the caller falls back to the primary, which can decode the shard from others
 		o.finish(op, Done{Err: ev.Err})
 		return
+	case op.isLaterPage() && paged.IsGone(ev.Err): // no retry can succeed, so the caller must start again
+		o.finish(op, Done{Err: failed})
+		return
 	case !rejected:
 		o.unanswered(op, c, ev.Err)
 		return
@@ -147,6 +151,12 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	default:
 		o.retry(op, failed, ev)
 	}
+}
+
+// isLaterPage reports whether the operation fetches the rest of a command's reply.
+func (op *op) isLaterPage() bool {
+	cmd, ok := op.body.(*wire.Command)
+	return ok && paged.IsLater(cmd)
 }
 
 // continued converts a page of a PG listing into a page of a pool listing. If the page is the last one in its PG's hash

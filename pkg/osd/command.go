@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"zeph/internal/paged"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
@@ -21,7 +22,8 @@ type commands struct {
 	numbers  func() Numbers                   // returns the reply to "osd stats"
 	toPG     func(osdmap.PGID, core.Received) // passes a command to the PG that executes it
 
-	exported []byte // cached reply to "export maps", which the client fetches in parts
+	pages    *paged.Cache // large replies, other than that to "export maps"
+	exported []byte       // cached reply to "export maps", which the client fetches in parts
 }
 
 // run executes an operator's command. Commands about a PG are only handled by its primary, except for "pg query", which
@@ -31,17 +33,22 @@ func (c *commands) run(m core.Received, cmd *wire.Command) {
 		c.gate.noAccess(&m, what)
 		return
 	}
+	if offset, _ := cmd.Arg("offset"); paged.IsLater(cmd) && offset != "0" && cmd.Name != "export maps" {
+		page, err := c.pages.Later(c.now.Mono, m.From, cmd)
+		c.replyPage(m.Request, page, err)
+		return
+	}
 	switch cmd.Name {
 	case "osd stats":
-		c.answer(m.Request, cmd, c.numbers())
+		c.answer(m, cmd, c.numbers())
 	case "osd ops":
-		c.answer(m.Request, cmd, c.ops.inProgress())
+		c.answer(m, cmd, c.ops.inProgress())
 	case "config show":
-		c.answer(m.Request, cmd, c.settings.shown())
+		c.answer(m, cmd, c.settings.shown())
 	case "tap":
 		c.tap(cmd.Args, func(ev core.Answered) { c.tapped(m.Request, ev) })
 	case "osd kept", "osd release":
-		c.gaps.release(cmd.Name == "osd release", func(r any) { c.answer(m.Request, cmd, r) })
+		c.gaps.release(cmd.Name == "osd release", func(r any) { c.answer(m, cmd, r) })
 	case "export maps":
 		c.exportMaps(m.Request, cmd)
 	default:
@@ -76,7 +83,7 @@ func (c *commands) pgCommand(m core.Received, cmd *wire.Command) {
 		return
 	}
 	if cmd.Name == "pg query" {
-		c.answer(m.Request, cmd, s.pg.Explain())
+		c.answer(m, cmd, s.pg.Explain())
 		return
 	}
 	if !s.primary() {
@@ -115,16 +122,24 @@ func (c *commands) exportMaps(to core.Request, cmd *wire.Command) {
 	})
 }
 
-// answer encodes a value as JSON and replies with the part that starts at the requested offset.
-func (c *commands) answer(to core.Request, cmd *wire.Command, v any) {
+// answer encodes a value as JSON and replies with its first page.
+func (c *commands) answer(m core.Received, cmd *wire.Command, v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
-		c.fail(to, wire.Internal.Errorf("%v", err))
+		c.fail(m.Request, wire.Internal.Errorf("%v", err))
 		return
 	}
-	if from, ok := c.offset(to, cmd); ok {
-		c.answerPart(to, b, from)
+	page, busy := c.pages.First(c.now.Mono, m.From, cmd, b)
+	c.replyPage(m.Request, page, busy)
+}
+
+// replyPage replies with a page, or with the error of looking for it.
+func (c *commands) replyPage(to core.Request, page paged.Page, err *wire.Error) {
+	if err != nil {
+		c.fail(to, err)
+		return
 	}
+	c.reply(to, &wire.CommandReply{Epoch: c.epoch(), Size: page.Size, Checksum: page.Checksum}, page.Bulk)
 }
 
 // offset returns a command's "offset" argument, which defaults to 0. If the argument is invalid, it fails the command
@@ -142,10 +157,11 @@ func (c *commands) offset(to core.Request, cmd *wire.Command) (int, bool) {
 	return n, true
 }
 
-// answerPart replies with up to maxAnswer bytes of b, starting at the given offset.
+// answerPart replies with one page of b, starting at the given offset.
 func (c *commands) answerPart(to core.Request, b []byte, from int) {
 	from = min(from, len(b))
-	c.reply(to, &wire.CommandReply{Epoch: c.epoch(), Size: uint64(len(b))}, b[from:min(from+maxAnswer, len(b))])
+	c.reply(to, &wire.CommandReply{Epoch: c.epoch(), Size: uint64(len(b))}, b[from:min(from+paged.PageBytes, len(b))])
 }
 
-const maxAnswer = 512 << 10 // maximum bytes per reply; the client fetches the rest by offset
+// pageCacheBytes limits the large replies that an OSD keeps while clients fetch them.
+const pageCacheBytes = 8 << 20

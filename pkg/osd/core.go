@@ -3,6 +3,7 @@ package osd
 import (
 	"fmt"
 
+	"zeph/internal/paged"
 	"zeph/internal/sched"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
@@ -78,7 +79,8 @@ func New(cfg Config) *Core {
 		pgs: c.pgs, gaps: c.gaps, settings: c.settings, gate: c.gate, ops: c.ops, beats: c.beats, commits: c.commits,
 	}
 	c.commands = &commands{
-		env: c.env, gate: c.gate, pgs: c.pgs, gaps: c.gaps, ops: c.ops, settings: c.settings, numbers: c.numbers, toPG: c.toPG,
+		pages: paged.NewCache(pageCacheBytes),
+		env:   c.env, gate: c.gate, pgs: c.pgs, gaps: c.gaps, ops: c.ops, settings: c.settings, numbers: c.numbers, toPG: c.toPG,
 	}
 	return c
 }

@@ -44,6 +44,7 @@ func (c *Core) tick() {
 	c.fetch.askIfBehind()
 	c.waiting.expire(c.deliverHeld)
 	c.ops.update(c.passBusy)
+	c.commands.pages.Expire(c.now.Mono)
 	c.sched.Advance(c.now.Mono)
 	c.beats.tick()
 	if c.phase == up {

@@ -1,11 +1,11 @@
 package sim
 
 import (
-	"cmp"
+	"errors"
 	"slices"
-	"strconv"
 	"time"
 
+	"zeph/internal/paged"
 	"zeph/internal/policy"
 	"zeph/pkg/core"
 	"zeph/pkg/mon"
@@ -107,7 +107,7 @@ func (h *policyHost) Command(c *policy.Command, then func(policy.Answer, error))
 	if c.IsChange {
 		h.changes++
 	}
-	h.fetch(c, policy.Answer{}, func(a policy.Answer, err error) {
+	h.fetch(c, new(paged.Fetch), func(a policy.Answer, err error) {
 		if c.IsChange {
 			h.changes--
 		}
@@ -122,12 +122,9 @@ func (h *policyHost) Command(c *policy.Command, then func(policy.Answer, error))
 	})
 }
 
-// fetch sends a command, and repeats it until it has all pages of the reply. so has the pages so far.
-func (h *policyHost) fetch(c *policy.Command, so policy.Answer, then func(policy.Answer, error)) {
-	args := c.Args
-	if len(so.JSON) > 0 {
-		args = append(slices.Clip(args), wire.Setting{Name: "offset", Value: strconv.Itoa(len(so.JSON))})
-	}
+// fetch sends a command, and repeats it until f has all pages of the reply.
+func (h *policyHost) fetch(c *policy.Command, f *paged.Fetch, then func(policy.Answer, error)) {
+	args := f.Args(c.Args)
 	h.client.c.w.Note(h.client.n.name, "command", c.Name)
 	h.client.submit(func(t core.Token) core.Event {
 		if c.PG.Pool != 0 {
@@ -135,18 +132,16 @@ func (h *policyHost) fetch(c *policy.Command, so policy.Answer, then func(policy
 		}
 		return objecter.MonCommand{Token: t, Name: c.Name, Args: args, Timeout: policy.Timeout}
 	}, func(d objecter.Done) {
-		if d.Err != nil {
-			then(policy.Answer{}, d.Err)
-			return
+		switch isComplete, err := f.Add(d.Body, d.Bulk, d.Err); {
+		case errors.Is(err, paged.ErrGone) && !h.hasEnded:
+			h.fetch(c, new(paged.Fetch), then)
+		case err != nil:
+			then(policy.Answer{}, err)
+		case isComplete:
+			then(policy.Answer{Text: f.First.Text, Epoch: f.First.Epoch, JSON: f.JSON}, nil)
+		default:
+			h.fetch(c, f, then)
 		}
-		reply := d.Body.(*wire.CommandReply)
-		so.Epoch = cmp.Or(so.Epoch, reply.Epoch)
-		so.Text, so.JSON = so.Text+reply.Text, append(so.JSON, d.Bulk...)
-		if uint64(len(so.JSON)) < reply.Size && len(d.Bulk) > 0 {
-			h.fetch(c, so, then)
-			return
-		}
-		then(so, nil)
 	})
 }
 

@@ -28,11 +28,14 @@ func (c *Command) Arg(name string) (string, bool) {
 type CommandReply struct {
 	Text  string       `cbor:"1,keyasint,omitempty"` // human-readable result
 	Epoch osdmap.Epoch `cbor:"2,keyasint,omitzero"`  // first osdmap epoch that includes the change
-	// Total length of the JSON result. If the bulk data is shorter, fetch the rest by repeating the command with an
-	// "offset" argument.
+	// Total length of the JSON result. If the bulk data is shorter, fetch the rest by repeating the command with the
+	// number of bytes received as its "offset" argument. If that fails as "overtaken" or "expired", start again.
 	Size uint64 `cbor:"3,keyasint,omitzero"`
 	// Creation time of the monitor's cluster, if the command asked for it.
 	Created osdmap.UnixMilli `cbor:"4,keyasint,omitzero"`
+	// If the result has several pages, the first 8 bytes of its SHA-256, big-endian and with the lowest bit set; 0 from
+	// release 0.11 and older.
+	Checksum uint64 `cbor:"5,keyasint,omitzero"`
 }
 
 // Forward wraps a request that a monitor relays to the leader. The request's bulk data is forwarded with it.

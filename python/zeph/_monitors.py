@@ -9,7 +9,7 @@ import threading
 import time
 from typing import Any
 
-from zeph import _green, errors
+from zeph import _green, _pages, errors
 from zeph._hints import Hints
 from zeph._link import Peer
 from zeph._moncache import MonitorCache
@@ -52,6 +52,7 @@ class Monitors:
                  proxy: str = "") -> None:
         self._client, self._advice = client, advice
         self.hints = Hints(proxy)
+        self._turns = _pages.Turns()
         self._lock = threading.Lock()       # guards the fields below
         self._learn_at = time.monotonic() + LEARN_EVERY
         # The one that replied last comes first.
@@ -98,19 +99,35 @@ class Monitors:
         return self.query("pool ls", {}, deadline)  # the first list may be from an earlier cluster
 
     def command(self, name: str, args: dict[str, str], deadline: float, changes: bool = True, only: str | None = None) -> CommandAnswer:
-        """Sends a command to any monitor, or to a given one. A long reply is fetched in parts by repeating the
-        command."""
+        """Sends a command to any monitor, or to a given one. It starts again if a long reply is lost halfway."""
         to = self._named(only) if only else None
-        text, raw = None, b""
+        alone, pauses = False, _pages.Pauses(deadline)
         while True:
-            given = {**args, "offset": str(len(raw))} if raw else args
+            try:
+                with self._turns.take(name, alone, deadline):
+                    answer = self._fetch(name, args, deadline, changes, to, alone)
+            except _pages.Gone as e:
+                pauses.wait(f"{name}: {e}")
+                continue
+            if answer:
+                self._learn()
+                return answer
+            alone = True
+
+    def _fetch(self, name: str, args: dict[str, str], deadline: float, changes: bool, to: Peer | None,
+               alone: bool) -> CommandAnswer | None:
+        """Sends a command, and requests all pages of its reply. Returns None if that is safe only in a turn alone."""
+        def ask(given: dict[str, str], is_page: bool) -> Answer:
             body: Body = {1: name, 2: [{1: k, 2: v} for k, v in sorted(given.items())]}
             body.update({CREATED: self._created} if self._created else {IDENTIFY: True})
-            answer = self._ask(Type.COMMAND, body, deadline, changes, to)
-            text = answer.body.get(1) or "" if text is None else text
-            raw += bytes(answer.bulk)
-            if len(raw) >= (answer.body.get(3) or 0) or not answer.bulk:
-                return CommandAnswer(text, raw.strip())
+            return self._ask(Type.COMMAND, body, deadline, changes and not is_page, to, is_page)
+
+        pages = _pages.Pages(ask(args, False))
+        if not pages.is_complete and not pages.checksum and not alone:
+            return None
+        while not pages.is_complete:
+            pages.add(ask({**args, "offset": str(len(pages.raw))}, True))
+        return CommandAnswer(pages.text, pages.raw.strip())
 
     def _named(self, entity: str) -> Peer:
         """Returns a monitor, which may be newer than the cluster file."""
@@ -127,11 +144,13 @@ class Monitors:
     def ticket(self, deadline: float) -> Body:
         """Requests a ticket for this client's key. Returns the reply's body, which is empty if the cluster has no
         keys."""
-        return self._ask(Type.TICKET, {}, deadline, False).body
+        answer = self._ask(Type.TICKET, {}, deadline, False)
+        self._learn()
+        return answer.body
 
-    def _ask(self, type: Type, body: Body, deadline: float, changes: bool, to: Peer | None = None) -> Answer:
+    def _ask(self, type: Type, body: Body, deadline: float, changes: bool, to: Peer | None = None, is_page: bool = False) -> Answer:
         """Sends a request to the monitors in turn, or to a given one, until it gets a reply."""
-        request = Request(0, changes, deadline, self._advice)
+        request = (_pages.PageRequest if is_page else Request)(0, changes, deadline, self._advice)
         try:
             while True:
                 if not request.open:
@@ -148,7 +167,6 @@ class Monitors:
                     self._learn(now=True)   # only the other monitors can show whether the cluster is gone
         except errors.Error as e:
             raise request.outcome(self._with_rejection(e)) from e
-        self._learn()
         return answer
 
     def _with_rejection(self, error: errors.Error) -> errors.Error:
