@@ -53,7 +53,7 @@ func (s *Session) cancelCall(id uint64) bool {
 
 // startCall sends a request: see Link.Go.
 func (s *Session) startCall(m *Message, timeout time.Duration, done func(*Message, error)) {
-	c := call{done: done, expect: m.Expect, timeout: timeout, patience: m.Patience, elastic: m.Elastic}
+	c := call{done: done, expect: m.Expect, spare: m.Spare, timeout: timeout, patience: m.Patience, elastic: m.Elastic}
 	m.Flags &^= wire.Reply | wire.Failed
 	if err := s.send(m, &c); err != nil {
 		done(nil, err)
@@ -86,7 +86,7 @@ func (s *Session) callAndWait(ctx context.Context, m *Message) (*Message, error)
 	w := s.m.waiters.Get().(*waiter)
 	defer s.m.waiters.Put(w)
 	m.Flags &^= wire.Reply | wire.Failed
-	c := call{done: w.done, expect: m.Expect}
+	c := call{done: w.done, expect: m.Expect, spare: m.Spare}
 	if err := s.send(m, &c); err != nil {
 		return nil, err
 	}
@@ -107,6 +107,6 @@ func (s *Session) callAndWait(ctx context.Context, m *Message) (*Message, error)
 func (s *Session) isAwaited(request uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, wanted := s.calls.costOf(request)
+	_, wanted := s.calls.reservationOf(request)
 	return wanted
 }

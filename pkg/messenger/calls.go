@@ -16,10 +16,7 @@ type calls struct {
 	pending callTable
 	lastID  uint64
 
-	// The replies that this side is waiting for must fit in the peer's send queue, so that a requester is never
-	// disconnected for reading slowly.
-	replyLimit int // reply bytes that the peer will queue for this side; 0 (unknown) allows one call at a time
-	reserved   int // reply bytes reserved by the calls that were sent
+	reserved reservations
 
 	onTimer  func() // called when a deadline may have passed
 	timer    *time.Timer
@@ -42,12 +39,12 @@ type call struct {
 	deadline time.Time     // zero means no deadline
 	// Progress reports from the peer can extend the deadline up to this time. If it is zero, the deadline is fixed.
 	latestDeadline time.Time
-	startedAt      time.Time // zero if this call's round trip is not measured
-	cost           int       // credit reserved for the reply, in bytes
-	// sent is set once the request has been encoded for sending. From then on, cost counts against the flow control
-	// credit.
+	startedAt      time.Time   // zero if this call's round trip is not measured
+	room           reservation // the space reserved for the reply
+	// sent is set once the request has been encoded for sending. From then on, its room counts as reserved.
 	sent   bool
 	expect int // maximum size of the reply's bulk payload, in bytes
+	spare  int // see Message.Spare
 	id     uint64
 
 	elastic  bool      // see Message.Elastic
@@ -63,29 +60,23 @@ const ownIDBit = 1 << 63
 const timedEvery = 16
 
 // open records the reply limit that the peer announced in the handshake.
-func (cs *calls) open(t *terms) { cs.replyLimit = t.replies }
+func (cs *calls) open(t *terms) { cs.reserved.limit = t.replies }
 
 func (cs *calls) len() int { return cs.pending.len() }
 
-// canReserve reports whether the peer has room for another reply of cost bytes. To let oversized replies through, the
-// limit is ignored if no replies are outstanding.
-func (cs *calls) canReserve(cost int) bool {
-	return cost == 0 || cs.reserved == 0 || cs.reserved+cost <= cs.replyLimit
-}
-
-// costOf returns the bytes to reserve for a call's reply. wanted is false if the call has already completed.
-func (cs *calls) costOf(id uint64) (cost int, wanted bool) {
+// reservationOf returns the space to reserve for a call's reply. wanted is false if the call has already completed.
+func (cs *calls) reservationOf(id uint64) (_ reservation, wanted bool) {
 	if c := cs.pending.get(id); c != nil {
-		return c.cost, true
+		return c.room, true
 	}
-	return 0, false
+	return reservation{}, false
 }
 
 // markSent reserves the bytes for the reply to a request that has been encoded, up to position end of the stream.
 func (cs *calls) markSent(id, end uint64) {
 	if c := cs.pending.get(id); c != nil {
 		c.sent, c.end = true, end
-		cs.reserved += c.cost
+		cs.reserved.add(c.room)
 	}
 }
 
@@ -143,7 +134,7 @@ func (cs *calls) stopTimer() {
 func (cs *calls) take(id uint64) (call, bool) {
 	c, ok := cs.pending.take(id)
 	if ok && c.sent {
-		cs.reserved -= c.cost
+		cs.reserved.remove(c.room)
 	}
 	return c, ok
 }

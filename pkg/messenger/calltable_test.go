@@ -16,14 +16,14 @@ func TestCallTable(t *testing.T) {
 		for step := range rapid.IntRange(1, 300).Draw(t, "steps") {
 			id := rapid.SampledFrom([]uint64{next + 1, next + 1, next + 1, next, next - 1, next - 15, next - 16, next - 17, 7, 23}).Draw(t, "id")
 			if _, there := model[id]; !there && (id == next+1 || id < 100) {
-				table.put(&call{id: id, cost: step, done: func(*Message, error) {}})
+				table.put(&call{id: id, expect: step, done: func(*Message, error) {}})
 				model[id] = step
 				next = max(next, id)
 				continue
 			}
 			c, ok := table.take(id)
-			if want, there := model[id]; ok != there || c.cost != want {
-				t.Fatalf("take %x: %v, %d; want %v, %d", id, ok, c.cost, there, want)
+			if want, there := model[id]; ok != there || c.expect != want {
+				t.Fatalf("take %x: %v, %d; want %v, %d", id, ok, c.expect, there, want)
 			}
 			delete(model, id)
 		}
@@ -31,7 +31,7 @@ func TestCallTable(t *testing.T) {
 			t.Fatalf("%d calls, %d ids, want %d", table.len(), len(table.ids()), len(model))
 		}
 		for _, id := range table.ids() {
-			if c := table.get(id); c == nil || c.cost != model[id] {
+			if c := table.get(id); c == nil || c.expect != model[id] {
 				t.Fatalf("call %x: %v, want %d", id, c, model[id])
 			}
 		}

@@ -91,6 +91,7 @@
 //	party.go, prove.go, proofqueue.go           authentication, and which peers must authenticate
 //	message.go, buffer.go                       messages and their memory
 //	call.go, calls.go, calltable.go             outstanding requests
+//	reserve.go                                  room for their replies in the peer's queue
 //	outbox.go, batch.go, section.go, write.go   sending
 //	turn.go                                     writing one goroutine's messages together
 //	framereader.go, frame.go, read.go, unread.go   receiving

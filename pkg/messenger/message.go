@@ -33,6 +33,8 @@ type Message struct {
 
 	// Expect is the maximum size, in bytes, of the reply's bulk data. It applies only to requests.
 	Expect int
+	// Spare is the part of Expect that replies rarely fill, such as the room for a full page of a listing.
+	Spare int
 
 	// Fill pads a message without Bulk to this many bytes, using zeros. The size is capped at wire.FullPacket and at
 	// the peer's message size limit. 0 means no padding.
@@ -168,7 +170,7 @@ func (m *Message) isRequest() bool { return m.Request != 0 && m.Flags&wire.Reply
 
 func (m *Message) reset() {
 	m.Header, m.Body, m.Bulk, m.Sections = wire.Header{}, nil, nil, nil
-	m.Expect, m.Fill, m.Patience, m.Reserved, m.Free = 0, 0, 0, false, nil
+	m.Expect, m.Spare, m.Fill, m.Patience, m.Reserved, m.Free = 0, 0, 0, 0, false, nil
 	m.Elastic, m.FreeLate = false, false
 	m.session, m.counted, m.budget, m.mem, m.long = nil, 0, nil, nil, nil
 	if m.answered.Load() {

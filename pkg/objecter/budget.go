@@ -1,8 +1,11 @@
 package objecter
 
+import "zeph/pkg/wire"
+
 // budget limits the operations in flight. Operations beyond the limit wait in a queue.
 type budget struct {
 	ops, bytes int
+	spare      int     // the operations' spare bytes, which count only beyond wire.ReplyOverdraft
 	queue      opQueue // operations waiting for budget
 
 	// See window.go.
@@ -62,7 +65,8 @@ func (o *Objecter) mustHold(op *op) bool {
 // fitsBudget reports whether an operation fits in the remaining budget. It always fits if nothing else is in flight.
 func (o *Objecter) fitsBudget(op *op) bool {
 	b := &o.budget
-	return b.ops == 0 || (b.ops < o.cfg.MaxOps && b.bytes+op.cost() <= o.cfg.MaxBytes)
+	excess := max(0, b.spare+op.spare-wire.ReplyOverdraft)
+	return b.ops == 0 || (b.ops < o.cfg.MaxOps && b.bytes+op.cost()+excess <= o.cfg.MaxBytes)
 }
 
 func (o *Objecter) charge(op *op) {
@@ -70,6 +74,7 @@ func (o *Objecter) charge(op *op) {
 	op.charged = true
 	b.ops++
 	b.bytes += op.cost()
+	b.spare += op.spare
 	op.stretch.admittedAt, op.stretch.ahead = o.now.Mono, b.bytes
 	if o.joinsBacklog(op) {
 		b.enterWindow(op)
@@ -83,6 +88,7 @@ func (o *Objecter) release(op *op) {
 		op.charged = false
 		o.budget.ops--
 		o.budget.bytes -= op.cost()
+		o.budget.spare -= op.spare
 		o.budget.leaveWindow(op)
 	}
 }

@@ -42,7 +42,8 @@
 //
 // The number and total size of in-flight operations are limited, and further operations wait in a queue. If the queue
 // is full, an operation fails immediately with core.ErrQueueFull. Operations that are blocked by the cluster's state do
-// not count toward the in-flight limits, but do count toward the queue length.
+// not count toward the in-flight limits, but do count toward the queue length. Those that wait at an OSD, in a PG
+// that is not active, do count. The room for listings and attributes is therefore mostly exempt from the size limit.
 //
 // # Files
 //

@@ -31,6 +31,7 @@ type op struct {
 	body  any // request body; reads and writes build a new one for each attempt
 	bulk  []byte
 	reply int // maximum bytes of data in the reply
+	spare int // the part of reply for attributes, omap entries and listings, which are usually far below their limits
 
 	snap       osdmap.Epoch // see Object.Snap
 	verifies   bool         // see wire.Read
@@ -148,12 +149,17 @@ func newOp(ev core.Event) (*op, time.Duration) {
 		return &op{token: ev.Token, kind: write, what: "write", pool: ev.Object.Pool, obj: ev.Object.placed(),
 			snap: ev.Object.Snap, steps: ev.Steps, bulk: ev.Bulk}, ev.Timeout
 	case Read:
+		reply, spare := ev.Expect, 0
+		if reply == 0 {
+			reply, spare = expect(ev.Steps)
+		}
 		return &op{token: ev.Token, kind: read, what: "read", pool: ev.Object.Pool, obj: ev.Object.placed(),
 			snap: ev.Object.Snap, direct: ev.Direct, shard: ev.Shard, osd: ev.Holder,
 			prefersShards: ev.PreferShards, isReferred: ev.isReferred,
-			steps: ev.Steps, bulk: ev.Bulk, verifies: ev.Verifies, reply: cmp.Or(ev.Expect, expect(ev.Steps))}, ev.Timeout
+			steps: ev.Steps, bulk: ev.Bulk, verifies: ev.Verifies, reply: reply, spare: spare}, ev.Timeout
 	case List:
-		return &op{token: ev.Token, kind: list, what: "list", pool: Pool{ID: ev.PG.Pool}, pg: ev.PG, reply: 256 << 10,
+		const page = 256 << 10
+		return &op{token: ev.Token, kind: list, what: "list", pool: Pool{ID: ev.PG.Pool}, pg: ev.PG, reply: page, spare: page,
 			body: &wire.List{Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max, Corrupt: true}}, ev.Timeout
 	case ListPool:
 		op, _ := newOp(List{Token: ev.Token, Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max})
@@ -215,18 +221,18 @@ func (op *op) check() error {
 	return nil
 }
 
-// expect returns the maximum size of a read's reply, in bytes.
-func expect(steps []wire.Step) int {
+// expect returns the maximum size of a read's reply, in bytes, and how much of that is not for an object's data.
+func expect(steps []wire.Step) (reply, spare int) {
 	// Estimated reply sizes in bytes. "value" is the estimate for one xattr, one omap value or a list of all xattrs,
 	// and "page" is the estimate for one page of an omap listing.
 	const value, page = 64 << 10, 1 << 20
-	n := 0
+	data, n := 0, 0
 	for _, s := range steps {
 		switch {
 		case s.Op == wire.StepRead && s.Length > 0:
-			n += int(min(s.Length, wire.MaxDataFrame))
+			data += int(min(s.Length, wire.MaxDataFrame))
 		case s.Op == wire.StepRead:
-			n += wire.MaxDataFrame
+			data += wire.MaxDataFrame
 		case s.Op == wire.StepGetXattr || s.Op == wire.StepGetOmap:
 			n += value
 		case s.Op == wire.StepListXattrs:
@@ -239,14 +245,15 @@ func expect(steps []wire.Step) int {
 			n += page + value
 		}
 	}
-	return min(n, wire.MaxDataFrame-wire.HeaderSize-wire.ReplyAllowance)
+	reply = min(data+n, wire.MaxDataFrame-wire.HeaderSize-wire.ReplyAllowance)
+	return reply, max(0, reply-data)
 }
 
 // mayTakeEffect reports whether some attempt may have changed something, or may still do so.
 func (op *op) mayTakeEffect() bool { return op.kind.changes() && (op.openSends > 0 || op.wasForgotten) }
 
-// cost returns the number of bytes that the operation charges to the budget.
-func (op *op) cost() int { return len(op.bulk) + op.reply }
+// cost returns the number of bytes that the operation is likely to move.
+func (op *op) cost() int { return len(op.bulk) + op.reply - op.spare }
 
 // finish completes an operation.
 func (o *Objecter) finish(op *op, d Done) {

@@ -226,6 +226,10 @@ func millis(d time.Duration) wire.Millis { return wire.Millis(max(1, d/time.Mill
 
 // call sends a request and returns the call number assigned to it.
 func (o *Objecter) call(s core.Send, op *op, id uint64, reply int, timeout time.Duration) uint64 {
+	spare := 0
+	if op != nil {
+		spare = min(op.spare, reply)
+	}
 	patience := time.Duration(0)
 	if op != nil && !op.kind.forMons() { // wait for a busy OSD, but fail over from a slow monitor
 		patience = op.deadline - o.now.Mono
@@ -237,7 +241,7 @@ func (o *Objecter) call(s core.Send, op *op, id uint64, reply int, timeout time.
 	if s.Trace != 0 {
 		o.emit(core.Measure{Token: core.Token{N: n}})
 	}
-	o.emit(core.Call{Send: s, Token: core.Token{N: n}, ID: id, Expect: reply, Timeout: timeout, Patience: patience})
+	o.emit(core.Call{Send: s, Token: core.Token{N: n}, ID: id, Expect: reply, Spare: spare, Timeout: timeout, Patience: patience})
 	return n
 }
 

@@ -13,6 +13,7 @@ const (
 	MaxSubscriptions  = 64              // topic prefixes that one connection may subscribe to
 	MaxTopic          = 64              // length of a topic prefix
 	ReplyAllowance    = 4 << 10         // size of a reply beyond its header and the requested bulk
+	ReplyOverdraft    = 80 << 20        // how far a client's reservations may exceed an OSD's reply queue
 
 	HelloTimeout = 2 * time.Second // from the start of a connection to its hello
 	StallTimeout = 5 * time.Second // a peer is dropped if it reads less than the stall bytes limit in this time

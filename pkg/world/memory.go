@@ -25,6 +25,9 @@ import (
 func (w *World) limits() messenger.Limits {
 	l := w.cfg.Limits
 	w.limitConnections(&l)
+	if data := &l.Class[wire.Data]; w.cfg.Entity.Kind() == wire.Client {
+		data.Overdraft = cmp.Or(data.Overdraft, wire.ReplyOverdraft)
+	}
 	if w.messageMemory == nil {
 		return l
 	}

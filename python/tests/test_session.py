@@ -2,8 +2,9 @@
 import unittest
 
 from zeph import errors
-from zeph._session import WINDOW, Call, Lost, Refused, Sender, Session
-from zeph._wire import HEADER, Class, Flag, Header, Malformed, Type, dumps, parse
+from zeph._connection import OMAP_PAGE
+from zeph._session import OVERDRAFT, WINDOW, Call, Lost, Refused, Sender, Session
+from zeph._wire import LONGEST_FRAME, HEADER, Class, Flag, Header, Malformed, Type, dumps, parse
 
 ID = bytes(range(16))
 
@@ -49,11 +50,23 @@ class TestSession(unittest.TestCase):
         self.assertEqual((first.answer and bytes(first.answer.bulk), self.sent()), (b"bulk", [2]))
 
     def test_spare_room_is_reserved_but_not_expected(self) -> None:
-        first = self.post(1, spare=5000)
-        self.post(2, spare=5000)
+        first = self.post(1, spare=OVERDRAFT // 2 + 5000)
+        self.post(2, spare=OVERDRAFT // 2 + 5000)
         self.assertEqual((self.sent(), self.session.expected), ([1], first.cost))
         self.session.take(self.frame(Header(type=Type.WRITE, flags=Flag.REPLY, request=1), {1: 2}))
         self.assertEqual(self.sent(), [2])
+
+    def test_stuck_calls_leave_room(self) -> None:
+        """The calls of each row get no reply, as in a PG that is not active."""
+        page, get, chunk, largest = (0, OMAP_PAGE), (128 << 10, 80 << 10), (4 << 20, 0), (16 << 20, 0)
+        for stuck, n, last, is_sent in ((page, 64, get, True), (page, 64, largest, True), (get, 64, get, True), (get, 64, largest, True),
+                                        (largest, 1, get, True), (page, 90, page, False), (get, 124, get, False), (chunk, 4, chunk, False)):
+            with self.subTest(stuck=stuck, n=n, last=last):
+                self.setUp()
+                self.session.replies, self.session.window = LONGEST_FRAME, WINDOW
+                for request, (expect, spare) in enumerate([stuck] * n + [last], 1):
+                    self.post(request, expect=expect, spare=spare)
+                self.assertEqual(len(self.sent()), n + is_sent)
 
     def test_credit_for_the_daemon(self) -> None:
         note = self.frame(Header(type=Type.PING), {1: 0}, bytes(WINDOW // 16))

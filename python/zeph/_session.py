@@ -27,6 +27,10 @@ from zeph._wire import HEADER, LONGEST_FRAME, Body, Bytes, Class, Flag, Header, 
 
 WINDOW = 64 << 20       # bytes that the daemon may have in flight; more than the longest frame
 ALLOWANCE = 128 + 4096  # bytes that a reply may have in addition to the expected bulk
+# A call keeps its room in the daemon's reply queue even while it waits in a stuck PG. To leave room for others, small
+# calls have a limit of their own, and the spare parts of all calls count only against the limit plus an overdraft.
+SMALL = ALLOWANCE + (128 << 10)     # the highest cost of a small call, which covers the first request of a get
+OVERDRAFT = 80 << 20
 SOFTWARE = "zeph-python"
 FEATURES = 1 << 1 | 1 << 2 | 1 << 3     # pg_split, pg_upmap_primaries and snapshots: see osdmap.Features
 SEALED = 1              # feature bit in a welcome: all later messages are sealed
@@ -91,6 +95,7 @@ class Call:
         self.expect, self.need, self.epoch = expect, need, epoch
         self.cost = ALLOWANCE + expect      # size of the reply, apart from spare
         self.reserve = self.cost + spare    # its maximum size; spare is for results that are usually small, such as an omap's page
+        self.is_small = self.cost <= SMALL
         self.size = len(bulk) + expect      # bytes of data in both directions
         self.pool, self.osd = 0, ""         # where it goes, if it is for an OSD
         self.is_held = False                # it waits for room in the client's window
@@ -144,7 +149,8 @@ class Session:
         self.sent = self.done = 0                   # bytes sent; of these, bytes that the daemon has credited
         self.received = self.credited = 0           # bytes received; of these, bytes that were credited
         self.expected = 0                           # reply bytes that the calls in flight expect
-        self.reserved = 0                           # the room that they take in the daemon's reply queue
+        self._small = 0                             # of these, the bytes of small calls
+        self.reserved = 0                           # the room that the calls take in the daemon's reply queue
         self.full_at = -math.inf                    # when the daemon last said that it has no memory to read more
         self.calls: dict[int, Call] = {}            # calls in flight, by request id
         self.queue: collections.deque[Call] = collections.deque()
@@ -238,6 +244,7 @@ class Session:
         call = self.calls.pop(request, None)
         if call:
             self.expected -= call.cost
+            self._small -= call.cost if call.is_small else 0
             self.reserved -= call.reserve
         return call
 
@@ -253,13 +260,14 @@ class Session:
                 self.queue.popleft()
                 call.end(error=errors.TooLarge(f"a request of {size} bytes; {self.to} accepts at most {self.longest}"))
                 continue
-            if not self._may_send(size, call.reserve):
+            if not self._has_credit(size) or not self._has_room(call):
                 break
             self.queue.popleft()
             self._close(call.request)
             self.calls[call.request] = call
             self.sent += size
             self.expected += call.cost
+            self._small += call.cost if call.is_small else 0
             self.reserved += call.reserve
             call.sent, call.sign = True, time.monotonic()
             yield self._frame(Header(type=call.type, request=call.request, need=call.need, epoch=call.epoch), call.body, call.bulk)
@@ -267,10 +275,19 @@ class Session:
             self.credited = self.received
             yield self._frame(Header(type=Type.CREDIT), dumps({1: self.credited}), b"")
 
-    def _may_send(self, size: int, reserve: int) -> bool:
-        """Reports whether there is credit. One message and one call are always allowed."""
+    def _has_credit(self, size: int) -> bool:
+        """Reports whether a message fits in the daemon's window. One message is always allowed."""
         in_flight = self.sent - self.done
-        return (not in_flight or in_flight + size <= self.window) and (not self.reserved or self.reserved + reserve <= self.replies)
+        return not in_flight or in_flight + size <= self.window
+
+    def _has_room(self, call: Call) -> bool:
+        """Reports whether a call's reply fits in the daemon's queue. A limit applies only once it has been used."""
+        if not self.reserved:
+            return True
+        used = self._small if call.is_small else self.expected - self._small
+        fits_share = not used or used + call.cost <= self.replies
+        overdraft = OVERDRAFT if self.of == Class.DATA and self.replies else 0
+        return fits_share and self.reserved + call.reserve <= self.replies + overdraft
 
     def take(self, frame: Bytes) -> Optional[Call]:
         """Handles a frame of the open session. It settles and returns the call that the frame replies to."""
