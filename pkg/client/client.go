@@ -76,7 +76,7 @@ type Client struct {
 	replaced atomic.Bool // an operation has failed with ErrNewCluster, so the map is void
 
 	polls monpoll.Fallback
-	turns commandTurns
+	turns commandLocks
 
 	isElastic   bool          // the caller has not set Config.Timeout
 	cleanupTime time.Duration // limits the cleanup after a timeout or cancellation

@@ -77,22 +77,22 @@ type commandEvent func(core.Token, []wire.Setting, time.Duration) core.Event
 // command sends a command to one daemon, and returns its whole reply.
 func (c *Client) command(ctx context.Context, name string, args Args, event commandEvent) (*Answer, error) {
 	return c.untilWhole(ctx, name, func(f *paged.Fetch) error {
-		return c.fetchPages(ctx, f, args, event, true)
+		return c.fetchPages(ctx, f, args, event, func() bool { return true })
 	})
 }
 
-// monCommand is like command, for the monitors. If they are too old to keep the client's replies apart, it repeats a
-// command that has several pages while no other of that name is in flight.
+// monCommand is like command, for the monitors. If they are too old to keep the client's replies apart, a command with
+// several pages must not overlap with another of that name, and is repeated if it has.
 func (c *Client) monCommand(ctx context.Context, name string, args Args, event commandEvent) (*Answer, error) {
 	alone := false
 	return c.untilWhole(ctx, name, func(f *paged.Fetch) error {
 		for {
-			release, err := c.turns.take(ctx, name, alone, c.cfg.Timeout)
+			turn, err := c.turns.take(ctx, name, alone, c.cfg.Timeout)
 			if err != nil {
 				return err
 			}
-			err = c.fetchPages(ctx, f, args, event, alone)
-			release()
+			err = c.fetchPages(ctx, f, args, event, turn.keepAlone)
+			turn.release()
 			if err != errUnverifiable {
 				return err
 			}
@@ -104,8 +104,9 @@ func (c *Client) monCommand(ctx context.Context, name string, args Args, event c
 // errUnverifiable means that the pages of a reply could get mixed up with those of another.
 var errUnverifiable = errors.New("the reply has no checksum")
 
-// fetchPages sends a command, and then requests the remaining pages of its reply.
-func (c *Client) fetchPages(ctx context.Context, f *paged.Fetch, args Args, event commandEvent, mayTrust bool) error {
+// fetchPages sends a command, and then requests the remaining pages of its reply. If they have no checksum, it
+// continues only if mayTrust agrees.
+func (c *Client) fetchPages(ctx context.Context, f *paged.Fetch, args Args, event commandEvent, mayTrust func() bool) error {
 	for {
 		d, err := c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
 			return event(tok, f.Args(settings(args)), timeout)
@@ -113,19 +114,20 @@ func (c *Client) fetchPages(ctx context.Context, f *paged.Fetch, args Args, even
 		if isComplete, err := f.Add(d.Body, d.Bulk, err); isComplete || err != nil {
 			return err
 		}
-		if !mayTrust && !f.IsVerifiable() {
+		if !f.IsVerifiable() && !mayTrust() {
 			return errUnverifiable
 		}
 	}
 }
 
 // untilWhole repeats fetch while it loses its reply halfway, for as long as the client's timeout. The pauses are random
-// and grow, because the clients of an old monitor evict each other's replies.
+// and grow with the monitor's load, because the clients of an old monitor evict each other's replies.
 func (c *Client) untilWhole(ctx context.Context, name string, fetch func(*paged.Fetch) error) (*Answer, error) {
-	const leastPause, mostPause = 20 * time.Millisecond, 4 * time.Second
 	deadline := time.Now().Add(c.cfg.Timeout)
-	for pause := leastPause; ; pause = min(2*pause, mostPause) {
+	pause := 10 * time.Millisecond
+	for {
 		var f paged.Fetch
+		started := time.Now()
 		err := fetch(&f)
 		switch {
 		case err == nil:
@@ -135,6 +137,7 @@ func (c *Client) untilWhole(ctx context.Context, name string, fetch func(*paged.
 		case !time.Now().Before(deadline):
 			return nil, named(name, withDeadline(fmt.Errorf("%w: %w", ErrTimeout, err)))
 		}
+		pause = min(4*max(pause, time.Since(started)), c.cfg.Timeout/3+1)
 		select {
 		case <-time.After(min(rand.N(pause), time.Until(deadline))):
 		case <-ctx.Done():

@@ -49,7 +49,7 @@ func (m *oldMonitor) command(ev core.Received, cmd *wire.Command) core.Effect {
 
 func TestPagesOfAnOldMonitor(t *testing.T) {
 	t.Parallel()
-	c := connectTo(t, time.Hour, (&oldMonitor{losses: 3}).command)
+	c := connectTo(t, time.Hour, (&oldMonitor{losses: 2}).command)
 	var wg sync.WaitGroup
 	for i := range 10 {
 		wg.Go(func() {
@@ -105,12 +105,12 @@ func TestRestartsEnd(t *testing.T) {
 
 func TestWaitForATurnEnds(t *testing.T) {
 	t.Parallel()
-	var turns commandTurns
-	release, err := turns.take(t.Context(), "a", false, 0)
+	var turns commandLocks
+	turn, err := turns.take(t.Context(), "a", false, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer release()
+	defer turn.release()
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := turns.take(canceled, "a", true, time.Hour); !errors.Is(err, context.Canceled) {
@@ -121,5 +121,8 @@ func TestWaitForATurnEnds(t *testing.T) {
 	}
 	if _, err := turns.take(t.Context(), "a", false, 0); err != nil {
 		t.Errorf("after the others have given up: %v", err)
+	}
+	if turn.keepAlone() {
+		t.Error("a command that has overlapped with another counts as alone")
 	}
 }

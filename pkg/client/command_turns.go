@@ -7,79 +7,101 @@ import (
 	"time"
 )
 
-// commandTurns lets a monitor command run while the client sends no other with the same name. A monitor of release 0.11
+// commandLocks lets a monitor command run while the client sends no other with the same name. A monitor of release 0.11
 // or older needs that to keep a paged reply apart from the others. The zero value is ready to use.
-type commandTurns struct {
+type commandLocks struct {
 	mu     sync.Mutex
-	byName map[string]*commandTurn
+	byName map[string]*commandLock
 }
 
-// commandTurn is a readers-writer lock for one command name, whose waits can be canceled.
-type commandTurn struct {
+// commandLock is a readers-writer lock for one command name, whose waits can be canceled.
+type commandLock struct {
 	running   int           // commands in flight
 	exclusive int           // commands that are running alone, or waiting to
-	changed   chan struct{} // closed and replaced when either number has decreased
+	wasShared bool          // commands have overlapped since running was last 0
+	changed   chan struct{} // closed and replaced when a command leaves
 }
 
-// take waits until a command may run, alone or beside others. Unless it fails, the caller must call release.
-func (ts *commandTurns) take(ctx context.Context, name string, alone bool, timeout time.Duration) (release func(), _ error) {
-	exclusive := 0
-	if alone {
-		exclusive = 1
-	}
+// commandTurn is one command's hold on a commandLock.
+type commandTurn struct {
+	locks              *commandLocks
+	name               string
+	isRunning, isAlone bool
+}
+
+// take waits until a command may run, alone or beside others. Unless it fails, the caller must release the turn.
+func (ls *commandLocks) take(ctx context.Context, name string, alone bool, timeout time.Duration) (*commandTurn, error) {
 	deadline := time.Now().Add(timeout)
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	t := ts.turn(name)
-	t.exclusive += exclusive
-	for (alone && t.running > 0) || (!alone && t.exclusive > 0) {
-		changed := t.changed
-		ts.mu.Unlock()
-		err := awaitTurn(ctx, changed, deadline)
-		ts.mu.Lock()
-		t = ts.turn(name)
-		if err != nil {
-			ts.leave(name, 0, exclusive)
-			return nil, err
+	t := &commandTurn{locks: ls, name: name, isAlone: alone}
+	if alone {
+		ls.with(name, func(l *commandLock) { l.exclusive++ })
+	}
+	for changed := t.tryStart(); changed != nil; changed = t.tryStart() {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			t.release()
+			return nil, ctx.Err()
+		case <-time.After(time.Until(deadline)):
+			t.release()
+			return nil, withDeadline(fmt.Errorf("%w: an earlier call is still waiting for the monitors", ErrTimeout))
 		}
 	}
-	t.running++
-	return func() {
-		ts.mu.Lock()
-		defer ts.mu.Unlock()
-		ts.leave(name, 1, exclusive)
-	}, nil
+	return t, nil
 }
 
-func awaitTurn(ctx context.Context, changed <-chan struct{}, deadline time.Time) error {
-	select {
-	case <-changed:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(time.Until(deadline)):
-		return withDeadline(fmt.Errorf("%w: an earlier call of this command is still waiting for the monitors", ErrTimeout))
+// with calls a function with the lock for a name, which exists only while it is in use.
+func (ls *commandLocks) with(name string, use func(*commandLock)) {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	if ls.byName == nil {
+		ls.byName = make(map[string]*commandLock)
+	}
+	l := ls.byName[name]
+	if l == nil {
+		l = &commandLock{changed: make(chan struct{})}
+		ls.byName[name] = l
+	}
+	use(l)
+	if l.running == 0 && l.exclusive == 0 {
+		delete(ls.byName, name)
 	}
 }
 
-func (ts *commandTurns) turn(name string) *commandTurn {
-	if ts.byName == nil {
-		ts.byName = make(map[string]*commandTurn)
-	}
-	if ts.byName[name] == nil {
-		ts.byName[name] = &commandTurn{changed: make(chan struct{})}
-	}
-	return ts.byName[name]
+// tryStart returns nil if the command may run now, or else a channel that says when to try again.
+func (t *commandTurn) tryStart() (changed <-chan struct{}) {
+	t.locks.with(t.name, func(l *commandLock) {
+		if (t.isAlone && l.running > 0) || (!t.isAlone && l.exclusive > 0) {
+			changed = l.changed
+			return
+		}
+		l.wasShared = l.running > 0
+		l.running++
+		t.isRunning = true
+	})
+	return changed
 }
 
-// leave subtracts a command from the counts, and wakes those that wait.
-func (ts *commandTurns) leave(name string, running, exclusive int) {
-	t := ts.byName[name]
-	t.running -= running
-	t.exclusive -= exclusive
-	close(t.changed)
-	t.changed = make(chan struct{})
-	if t.running == 0 && t.exclusive == 0 {
-		delete(ts.byName, name)
-	}
+// keepAlone reports whether the command has run alone so far. If so, it stays alone until it is released.
+func (t *commandTurn) keepAlone() bool {
+	t.locks.with(t.name, func(l *commandLock) {
+		if !t.isAlone && !l.wasShared {
+			t.isAlone = true
+			l.exclusive++
+		}
+	})
+	return t.isAlone
+}
+
+func (t *commandTurn) release() {
+	t.locks.with(t.name, func(l *commandLock) {
+		if t.isRunning {
+			l.running--
+		}
+		if t.isAlone {
+			l.exclusive--
+		}
+		close(l.changed)
+		l.changed = make(chan struct{})
+	})
 }

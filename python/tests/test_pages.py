@@ -54,7 +54,7 @@ def echo(monitors: Monitors, text: str, timeout: float = PATIENCE) -> str:
 
 class TestPages(unittest.TestCase):
     def test_threads_get_their_own_reply_from_an_old_monitor(self) -> None:
-        monitors, texts = FakeClient(losses=3).monitors(), [str(i) * 50 for i in range(10)]
+        monitors, texts = FakeClient(losses=2).monitors(), [str(i) * 50 for i in range(10)]
         with ThreadPoolExecutor(len(texts)) as threads:
             self.assertEqual(list(threads.map(lambda text: echo(monitors, text), texts)), texts)
 

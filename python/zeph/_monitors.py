@@ -7,6 +7,7 @@ import enum
 import json
 import threading
 import time
+from collections.abc import Callable
 from typing import Any
 
 from zeph import _green, _pages, errors
@@ -104,8 +105,8 @@ class Monitors:
         alone, pauses = False, _pages.Pauses(deadline)
         while True:
             try:
-                with self._turns.take(name, alone, deadline):
-                    answer = self._fetch(name, args, deadline, changes, to, alone)
+                with self._turns.take(name, alone, deadline) as keep_alone:
+                    answer = self._fetch(name, args, deadline, changes, to, keep_alone)
             except _pages.Gone as e:
                 pauses.wait(f"{name}: {e}")
                 continue
@@ -115,15 +116,15 @@ class Monitors:
             alone = True
 
     def _fetch(self, name: str, args: dict[str, str], deadline: float, changes: bool, to: Peer | None,
-               alone: bool) -> CommandAnswer | None:
-        """Sends a command, and requests all pages of its reply. Returns None if that is safe only in a turn alone."""
+               keep_alone: Callable[[], bool]) -> CommandAnswer | None:
+        """Sends a command, and requests all pages of its reply. Returns None if it must be repeated alone."""
         def ask(given: dict[str, str], is_page: bool) -> Answer:
             body: Body = {1: name, 2: [{1: k, 2: v} for k, v in sorted(given.items())]}
             body.update({CREATED: self._created} if self._created else {IDENTIFY: True})
             return self._ask(Type.COMMAND, body, deadline, changes and not is_page, to, is_page)
 
         pages = _pages.Pages(ask(args, False))
-        if not pages.is_complete and not pages.checksum and not alone:
+        if not pages.is_complete and not pages.checksum and not keep_alone():
             return None
         while not pages.is_complete:
             pages.add(ask({**args, "offset": str(len(pages.raw))}, True))

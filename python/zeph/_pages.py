@@ -1,13 +1,12 @@
 """Collects a command's reply that needs several messages, as internal/paged does in Go (protocol 14.26)."""
 from __future__ import annotations
 
-import collections
 import contextlib
 import hashlib
 import random
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from zeph import errors
 from zeph._link import Peer
@@ -16,7 +15,7 @@ from zeph._session import Answer, Call, Refused
 from zeph._wire import Code
 
 TEXT, SIZE, CHECKSUM = 1, 3, 5      # keys of a command's reply
-MOST_PAUSE = 4.0                    # seconds before a command starts again
+MOST_PAUSE = 10.0                   # seconds before a command starts again
 
 
 class Gone(Exception):
@@ -58,18 +57,19 @@ def _checksum(raw: bytes) -> int:
 
 
 class Pauses:
-    """Random and growing pauses between attempts, because the clients of an old monitor evict each other's replies."""
+    """Random pauses that grow with the monitor's load, because an old monitor's clients evict each other's replies."""
 
     def __init__(self, deadline: float) -> None:
-        self._deadline, self._most = deadline, LEAST_PAUSE
+        self._deadline, self._most, self._resumed_at = deadline, LEAST_PAUSE, time.monotonic()
 
     def wait(self, why: str) -> None:
-        """Pauses. Raises TryAgain when the time is up."""
+        """Pauses after a failed attempt. Raises TryAgain when the time is up."""
+        self._most = min(4 * max(self._most, time.monotonic() - self._resumed_at), MOST_PAUSE)
         pause = random.SystemRandom().uniform(0, self._most)    # the program may have seeded the default generator
         time.sleep(max(0.0, min(pause, self._deadline - time.monotonic())))
-        if time.monotonic() >= self._deadline:
+        self._resumed_at = time.monotonic()
+        if self._resumed_at >= self._deadline:
             raise errors.TryAgain(f"no answer in time: {why}")
-        self._most = min(2 * self._most, MOST_PAUSE)
 
 
 class Turns:
@@ -80,31 +80,41 @@ class Turns:
 
     def __init__(self) -> None:
         self._changed = threading.Condition()
-        self._running: collections.Counter[str] = collections.Counter()     # commands in flight, by name
-        self._exclusive: collections.Counter[str] = collections.Counter()   # those that run alone, or wait to
+        self._running: dict[Turn, str] = {}     # the commands in flight, with their names
+        self._exclusive: dict[Turn, str] = {}   # those that run alone, or wait to
 
     @contextlib.contextmanager
-    def take(self, name: str, alone: bool, deadline: float) -> Iterator[None]:
-        """Waits until a command may run, alone or beside others. Raises TryAgain when the time is up."""
-        obstacles = self._running if alone else self._exclusive
-        with contextlib.ExitStack() as counts:
+    def take(self, name: str, alone: bool, deadline: float) -> Iterator[Callable[[], bool]]:
+        """Waits until a command may run, alone or beside others. Raises TryAgain when the time is up.
+
+        The result reports whether the command has run alone so far, in which case it then stays alone.
+        """
+        turn = Turn()
+        try:
             with self._changed:
                 if alone:
-                    counts.enter_context(self._counted(self._exclusive, name))
-                if not self._changed.wait_for(lambda: not obstacles[name], deadline - time.monotonic()):
-                    raise errors.TryAgain(f'no answer in time: another thread\'s "{name}" is still waiting for the monitors')
-                counts.enter_context(self._counted(self._running, name))
-            yield
-
-    @contextlib.contextmanager
-    def _counted(self, counter: collections.Counter[str], name: str) -> Iterator[None]:
-        """Counts a command. The caller holds the lock on entry, but not on exit."""
-        counter[name] += 1
-        try:
-            yield
+                    self._exclusive[turn] = name
+                obstacles = self._running if alone else self._exclusive
+                if not self._changed.wait_for(lambda: name not in obstacles.values(), deadline - time.monotonic()):
+                    raise errors.TryAgain(f'no answer in time: an earlier "{name}" is still waiting for the monitors')
+                for other in [other for other, its_name in self._running.items() if its_name == name]:
+                    turn.has_overlapped = other.has_overlapped = True
+                self._running[turn] = name
+            yield lambda: self._keep_alone(turn, name)
         finally:
             with self._changed:
-                counter[name] -= 1
-                if not counter[name]:
-                    del counter[name]
+                self._running.pop(turn, None)
+                self._exclusive.pop(turn, None)
                 self._changed.notify_all()
+
+    def _keep_alone(self, turn: Turn, name: str) -> bool:
+        with self._changed:
+            if not turn.has_overlapped:
+                self._exclusive[turn] = name
+            return not turn.has_overlapped
+
+
+class Turn:
+    """One attempt of a command."""
+
+    has_overlapped = False      # another command with its name has been in flight at the same time
