@@ -25,7 +25,8 @@ import (
 func (w *World) limits() messenger.Limits {
 	l := w.cfg.Limits
 	w.limitConnections(&l)
-	if data := &l.Class[wire.Data]; w.cfg.Entity.Kind() == wire.Client {
+	if w.cfg.Entity.Kind() == wire.Client {
+		data := &l.Class[wire.Data]
 		data.Overdraft = cmp.Or(data.Overdraft, wire.ReplyOverdraft)
 	}
 	if w.messageMemory == nil {
