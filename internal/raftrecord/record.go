@@ -3,7 +3,7 @@
 // of all monitors.
 //
 // Monitors of different releases exchange these types as JSON, so fields and kinds may be added but never changed.
-// Monitors are named without the "mon." prefix. Nothing carries a time, because the monitors' clocks may disagree.
+// Monitors are named without the "mon." prefix. Nothing carries a time of day, because their clocks may disagree.
 package raftrecord
 
 // Command is the name of the monitor command that returns a Record. The monitor that receives it serves it.
@@ -14,6 +14,9 @@ type Record struct {
 	State
 	Log    []Entry `json:"log"`    // the end of the log, oldest first
 	Events []Event `json:"events"` // of elections and of each term's first entry, ordered by Seq
+	// Ages holds how many milliseconds ago each of Events first happened, by Seq. It omits the events from before the
+	// machine was last suspended or its clock was set, and is missing up to release 0.11.
+	Ages map[uint64]int64 `json:"ages_ms,omitempty"`
 }
 
 // State is the state of a Raft node.

@@ -49,14 +49,17 @@ type reply struct {
 	mon    string
 	record raftrecord.Record // zero if err is set
 	err    error
+
+	askedAt, repliedAt time.Time
 }
 
 func askOne(ctx context.Context, c *client.Client, mon string) reply {
+	askedAt := time.Now()
 	answer, err := c.QueryMon(ctx, mon, raftrecord.Command, nil)
 	if err != nil {
 		return reply{mon: mon, err: err}
 	}
-	r := reply{mon: mon}
+	r := reply{mon: mon, askedAt: askedAt, repliedAt: time.Now()}
 	if err := json.Unmarshal(answer.JSON, &r.record); err != nil {
 		return reply{mon: mon, err: wire.Malformed.Errorf("its record is unreadable: %v", err)}
 	}

@@ -66,7 +66,7 @@ func merge(replies []reply) *View {
 	v := &View{Log: mergeLogs(replies), Elections: []Story{}, Changes: []Story{}}
 	events := make(map[storyKey]eventsByMon)
 	texts := make(map[storyKey]string)
-	add := func(key storyKey, mon string, e raftrecord.Event) {
+	add := func(key storyKey, mon string, e event) {
 		if events[key] == nil {
 			events[key] = make(eventsByMon)
 		}
@@ -77,13 +77,13 @@ func merge(replies []reply) *View {
 		v.Mons = append(v.Mons, monitorOf(r))
 		newestTerm = max(newestTerm, r.record.Term)
 		for _, e := range r.record.Events {
-			add(storyKey{term: e.Term}, r.mon, e)
+			add(storyKey{term: e.Term}, r.mon, event{e, r.spanOf(&e)})
 		}
 		for _, entry := range r.record.Log {
 			key := storyKey{entry.Index, entry.Term}
 			texts[key] = entry.Text
 			for _, e := range entry.Events {
-				add(key, r.mon, e)
+				add(key, r.mon, event{Event: e})
 			}
 		}
 	}

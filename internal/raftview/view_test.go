@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	rec "zeph/internal/raftrecord"
 	_ "zeph/internal/testenv"
@@ -65,10 +66,36 @@ mon.b grants mon.c its pre-vote
 mon.c asks mon.b for a vote; log
 mon.b grants mon.c its vote
 mon.c has a majority of the votes (2, with its own), and is the leader of term 3
-mon.a steps down as the leader: why
+mon.a steps down as the leader: why (the records do not show whether this was before or after mon.c won)
 mon.a follows mon.c in term 3
 mon.b: new-kind of a later release
 `)
+}
+
+// No message links the step down of mon.a to the election. mon.b timed out 2 s before it was asked, and won 0.5 s later.
+func TestOrderOfStepDown(t *testing.T) {
+	const timesOut, stepsDown = "mon.b times out without a heartbeat from mon.a, and becomes a candidate\n", "mon.a steps down as the leader: why"
+	const wins = "mon.b has a majority of the votes (2, with its own), and is the leader of term 3\n"
+	const unknown = " (the records do not show whether this was before or after mon.b won)"
+	for name, tt := range map[string]struct {
+		age       int64 // of the step down, in milliseconds
+		roundTrip time.Duration
+		want      string
+	}{
+		"partitioned":     {2500, time.Millisecond, stepsDown + "\n" + timesOut + wins},
+		"in the election": {1700, time.Millisecond, timesOut + stepsDown + "\n" + wins},
+		"paused":          {100, time.Millisecond, timesOut + wins + stepsDown + "\n"},
+		"slow reply":      {1700, time.Second, timesOut + wins + stepsDown + unknown + "\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := recorded("a", rec.State{}, rec.Event{Kind: rec.StepsDown, Detail: "why"})
+			b := recorded("b", rec.State{}, rec.Event{Kind: rec.TimesOut, Peer: "a"}, rec.Event{Kind: rec.Wins, Detail: "2"})
+			a.record.Ages, b.record.Ages = map[uint64]int64{1: tt.age}, map[uint64]int64{1: 2000, 2: 1500}
+			asked := time.Unix(1000, 0)
+			a.askedAt, a.repliedAt, b.askedAt, b.repliedAt = asked, asked.Add(tt.roundTrip), asked, asked
+			wantStory(t, merge([]reply{a, b}).Elections[0], "\nterm 3: mon.b won\n"+tt.want)
+		})
+	}
 }
 
 // mon.a had been campaigning on its own before mon.b started and won.

@@ -118,5 +118,8 @@ func (w *wording) sentence(e *placed, peers []string) string {
 	if e.Count > 1 {
 		text += fmt.Sprintf(" (%d times)", e.Count)
 	}
+	if e.mayPrecede != "" {
+		text += fmt.Sprintf(" (the records do not show whether this was before or after mon.%s won)", e.mayPrecede)
+	}
 	return text
 }

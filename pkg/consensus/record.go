@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -33,6 +34,7 @@ type recorder struct {
 	state   raftrecord.State
 	seq     uint64 // of the newest event
 	events  []raftrecord.Event
+	times   []time.Time // when each of events first happened
 	entries []keptEntry
 
 	campaign  uint64 // the term that this member last campaigned for; 0 once it knows a leader
@@ -55,7 +57,27 @@ func newRecorder(name string, committed func() uint64) *recorder {
 }
 
 // add records an event of an election. r.mu must be held.
-func (r *recorder) add(e raftrecord.Event) { r.events = r.appended(r.events, e, keptEvents) }
+func (r *recorder) add(e raftrecord.Event) {
+	before := r.seq
+	r.events = r.appended(r.events, e, keptEvents)
+	if r.seq != before {
+		r.times = append(r.times, time.Now())
+		r.times = r.times[len(r.times)-len(r.events):]
+	}
+}
+
+// ages returns Record.Ages. A monotonic clock may stop while the machine is suspended, so an age counts only if the wall
+// clock confirms it. r.mu must be held.
+func (r *recorder) ages() map[uint64]int64 {
+	const tolerance = 50 * time.Millisecond
+	now, ages := time.Now(), make(map[uint64]int64)
+	for i, at := range r.times {
+		if age := now.Sub(at); (now.Round(0).Sub(at.Round(0)) - age).Abs() < tolerance {
+			ages[r.events[i].Seq] = age.Milliseconds()
+		}
+	}
+	return ages
+}
 
 // appended adds e to a list of at most limit events, or counts it if the list already has it. r.mu must be held.
 func (r *recorder) appended(list []raftrecord.Event, e raftrecord.Event, limit int) []raftrecord.Event {
@@ -158,7 +180,7 @@ func (r *recorder) read(applied uint64) (raftrecord.Record, []keptEntry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.noteCommit(applied)
-	record := raftrecord.Record{State: r.state, Events: slices.Clone(r.events)}
+	record := raftrecord.Record{State: r.state, Events: slices.Clone(r.events), Ages: r.ages()}
 	record.Applied = applied
 	record.Last = max(record.Last, applied) // a snapshot may have replaced the whole log
 	entries := slices.Clone(r.entries)

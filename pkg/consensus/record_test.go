@@ -78,6 +78,17 @@ func TestRecordOfElection(t *testing.T) {
 		if !slices.ContainsFunc(lost.Events, func(e raftrecord.Event) bool { return strings.Contains(e.Detail, "a majority") }) {
 			t.Errorf("no reason for stepping down: %+v", lost.Events)
 		}
+		ageOf := func(r raftrecord.Record, kind raftrecord.Kind) (age int64) {
+			for _, e := range r.Events {
+				if e.Kind == kind {
+					age = r.Ages[e.Seq]
+				}
+			}
+			return age
+		}
+		if down, win := ageOf(lost, raftrecord.StepsDown), ageOf(won, raftrecord.Wins); win < 10_000 || down <= win {
+			t.Errorf("the old leader stepped down %d ms ago, and the new one won %d ms ago", down, win)
+		}
 		if end := lost.Log[len(lost.Log)-1]; end.Index != before.Last+1 || end.Kind != raftrecord.NoOp || end.Term != won.Term {
 			t.Errorf("the old leader's log ends with %+v", end)
 		}
