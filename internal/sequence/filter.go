@@ -193,6 +193,9 @@ func (f *Filter) message(e *Event) {
 	}
 }
 
+// restatedLogs are the log messages that add nothing to a PG's states.
+var restatedLogs = []string{"pg interval", "pg created", "pg removed", "pg recovered", "pg scrub started", "pg scrub finished"}
+
 func (f *Filter) log(e *Event) {
 	pg, object := e.arg("pg"), e.arg("object")
 	key := e.Node + " " + pg
@@ -202,7 +205,7 @@ func (f *Filter) log(e *Event) {
 		f.state(e, key)
 	case e.Message == "pg active":
 		f.active[key] = " on " + e.arg("acting") + " from " + e.arg("version")
-	case slices.Contains([]string{"pg interval", "pg created", "pg removed", "pg scrub started", "pg scrub finished"}, e.Message):
+	case slices.Contains(restatedLogs, e.Message):
 	case f.showsAll():
 		f.add(e, Note, words(e.Message, e.Args))
 	case f.PG != "" && (f.Object == "" || object == "" || strings.HasSuffix(object, ":"+f.Object)):

@@ -21,6 +21,9 @@ var (
 // errStalled is the cause recorded when a connection is closed because its peer stopped transferring data.
 var errStalled = errors.New("peer stalled")
 
+// errOverflow is the cause recorded when a peer sends requests, but lets their replies overflow its queue.
+var errOverflow = fmt.Errorf("%w: its queue of replies has overflowed", errStalled)
+
 // withCause returns an error that wraps both arguments, or only the first if the cause adds no information.
 func withCause(ending, cause error) error {
 	if cause == nil || errors.Is(cause, ending) {

@@ -29,6 +29,7 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 	}
 	l.logGivenUp(b)
 	l.logDroppedScrubs(b)
+	l.story.noteBeacon(l.soft, l.c.now.Mono, b)
 	id := l.c.st.identify(a.entity, a.who)
 	l.soft.Beacon(l.c.st.m, history{l.c.st}, l.c.now.Mono, b, id.isProven())
 	l.soft.OSD(b.OSD).Lacks = a.lacks

@@ -54,6 +54,8 @@ type Core struct {
 	hadLeader bool        // a leader has been known since startup
 	outdated  bool        // the leader has said that the monitors have lost epochs
 	lead      *leader     // nil unless this monitor is the leader
+
+	succession succession
 }
 
 // New returns the core of a monitor.
@@ -252,6 +254,11 @@ func (c *Core) publishLines(old *State) {
 // leader struct, because the leader's unreplicated in-memory state is valid for only one term.
 func (c *Core) leading(ev core.Leading) {
 	changed := ev.Leader != c.leader
+	if hasLeader := ev.Me || !ev.Leader.IsZero(); !c.leader.IsZero() && !hasLeader {
+		c.succession = succession{c.leader, c.now.Mono}
+	} else if !c.leader.IsZero() && (changed || ev.Term != c.term) {
+		c.succession = succession{former: c.leader}
+	}
 	c.term, c.leader = ev.Term, ev.Leader
 	if ev.Me {
 		c.leader = c.entity

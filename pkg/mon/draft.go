@@ -23,6 +23,7 @@ type draft struct {
 	config  []configEdit
 	mons    []monEdit
 	trim    osdmap.Epoch
+	story   []wire.LogLine // lines that are not about the draft's change of the map
 	lines   []wire.LogLine
 	answers []answer
 	auth    *authEdit  // nil if the auth database does not change
@@ -46,7 +47,7 @@ func (d *draft) empty() bool { return d.onlyReplies() && len(d.answers) == 0 }
 
 // onlyReplies reports whether the draft changes nothing but the stored replies.
 func (d *draft) onlyReplies() bool {
-	return !d.changed && d.create == nil && len(d.config)+len(d.mons)+len(d.lines) == 0 && d.trim == 0 && d.auth == nil
+	return !d.changed && d.create == nil && len(d.config)+len(d.mons)+len(d.story)+len(d.lines) == 0 && d.trim == 0 && d.auth == nil
 }
 
 // edit modifies the draft's osdmap.Change. If the result would not be a valid map, it returns the error and leaves the
@@ -129,7 +130,7 @@ func (s *State) auditLine(a *asker, text string) wire.LogLine {
 func (d *draft) entry() (*entry, error) {
 	e := &entry{
 		Base: d.st.version, Time: d.time, Create: d.create, Config: slices.Concat(d.edits, d.config), Mons: d.mons,
-		Trim: d.trim, Lines: slices.Concat(d.preface, d.lines), Answers: d.answers, Auth: d.auth,
+		Trim: d.trim, Lines: slices.Concat(d.story, d.preface, d.lines), Answers: d.answers, Auth: d.auth,
 	}
 	if d.changed {
 		b, err := d.c.Encode()
@@ -137,7 +138,7 @@ func (d *draft) entry() (*entry, error) {
 			return nil, err
 		}
 		e.Change = b
-		for i := range e.Lines {
+		for i := len(d.story); i < len(e.Lines); i++ {
 			e.Lines[i].Epoch = d.c.Epoch()
 		}
 	}

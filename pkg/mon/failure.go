@@ -209,6 +209,7 @@ func (w *markDown) plan(l *leader, d *draft) verdict {
 		host = " (host " + name + ")"
 	}
 	d.note("warn", l.c.entity.String(), fmt.Sprintf("%v%s is down: %s", w.osd, host, w.why))
+	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) { l.story.failover.noteDown(w.osd, e, l.c.now.Mono) })
 	s := l.soft.OSD(w.osd)
 	s.WhyDown, s.Reason = w.why, w.how
 	return planned

@@ -65,6 +65,7 @@ type leader struct {
 	pages      *paged.Cache // large replies that clients fetch page by page
 	checker    health.Checker
 	watch      health.Watch
+	story      story
 
 	watchedSecond time.Duration // time of the last health comparison, in whole seconds
 	nextPeriod    time.Duration // when the ticket clock next advances (see ticketLife)
@@ -107,6 +108,8 @@ func (l *leader) start() {
 	l.applied()
 	if l.c.st.m == nil {
 		l.enqueue(&createCluster{}, urgent)
+	} else {
+		l.story.election = l.electionText()
 	}
 	l.flush()
 	l.answerQuestions()

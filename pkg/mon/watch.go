@@ -7,13 +7,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// watchHealth runs the health checks once a second, logs those that are raised or cleared, and expires mutes.
+// watchHealth runs the health checks once a second, logs those that are raised or cleared, and expires mutes. It
+// also continues the story.
 func (l *leader) watchHealth(v *soft.View) {
 	second := l.c.now.Mono / time.Second
 	if second == l.watchedSecond {
 		return
 	}
 	l.watchedSecond = second
+	l.tellStory(v)
 	mutes := l.c.st.mutes()
 	l.soft.ForgetMoves(v.History)
 	// omit object names, because all clients can read the cluster log

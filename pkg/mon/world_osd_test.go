@@ -231,6 +231,10 @@ func (w *world) beacons() {
 func (w *world) beacon(o *fakeOSD, what string, opts options) {
 	b := &wire.Beacon{OSD: o.id, GID: o.gid(), Size: o.size, Used: o.used, Complete: true, Term: o.term, Config: o.config, SlowOps: o.slow, Slowest: o.slowest, Unheard: o.unheard, Hears: o.hears, Commit: o.commit, Auth: o.auth, Unproven: o.unproven, Use: o.uses, Refused: o.refused}
 	o.uses, o.refused = nil, nil
+	copies := func(key string) wire.Copies {
+		return wire.Copies{Objects: opts.number(key, 0), Bytes: 100 * opts.number(key, 0)}
+	}
+	b.Copied = wire.Copied{Restored: copies("restored"), Moved: copies("moved"), Before: opts.number("before", 0)}
 	if n := w.mons[w.leader]; n != nil && n.state.(*State).m != nil {
 		st := n.state.(*State)
 		w.fill(b, st)

@@ -33,6 +33,8 @@ type beacons struct {
 	term uint64        // Raft term of the last leader that replied; 0 if none has
 	sent map[osdmap.PGID]sentStat
 	turn int // index in pgSet.order at which the next beacon resumes its round-robin reporting
+
+	copied wire.Copied // what no leader has acknowledged yet; the PGs add to it
 }
 
 // sentStat holds a PG's statistics as last acknowledged by a leader.
@@ -97,6 +99,9 @@ func (b *beacons) send() {
 	if b.cfg.VolumeID != 0 {
 		msg.Volume = wire.Volume{ID: b.cfg.VolumeID, Free: b.stats.DiskFree, Reserved: b.stats.Reserved}
 	}
+	if b.copied.Restored.Objects+b.copied.Moved.Objects > 0 {
+		msg.Copied = b.copied
+	}
 	msg.Reporting = b.ops.top.state()
 	msg.Orphans = b.cfg.Orphans[:min(len(b.cfg.Orphans), maxOrphaned)]
 	b.addFailedPGs(msg)
@@ -112,6 +117,7 @@ func (b *beacons) send() {
 			b.next = min(b.next, b.now.Mono+200*time.Millisecond)
 			return
 		}
+		b.copied = b.copied.Minus(msg.Copied)
 		if b.gid == gid {
 			b.confirmed(stats, r.Term)
 			b.onAnswer(r)

@@ -40,6 +40,8 @@ type counts struct {
 	recovered                                uint64 // bytes copied by recovery and backfill
 	givenUp                                  uint64 // unfound objects that an operator has deleted or reverted
 	corrupt                                  uint64 // number of times corruption was detected
+
+	run copiedRun
 }
 
 // newEnv returns the environment of a PG, with its host. iv must point to the PG's current interval.
@@ -67,6 +69,9 @@ func newEnv(cfg Config, iv *wire.PGInterval) *env {
 	}
 	if cfg.Sched == nil {
 		cfg.Sched = new(sched.Scheduler)
+	}
+	if cfg.Copied == nil {
+		cfg.Copied = new(wire.Copied)
 	}
 	if cfg.Parts == nil {
 		cfg.Parts = new(PartTraffic)

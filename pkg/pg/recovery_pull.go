@@ -245,6 +245,7 @@ func (tr *transfer) noteReply(id osdmap.OSDID, t fallback.Testimony) {
 // pulled completes a pull whose object is durable.
 func (rec *recovery) pulled(tr *transfer) {
 	tr.stored = true
+	rec.countCopy(tr, nil)
 	if !tr.reverts && rec.scrub.forgetLost(tr.key) { // an OSD outside the acting set had it
 		rec.scrub.noteCorruptReplica()
 	}

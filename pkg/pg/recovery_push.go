@@ -198,6 +198,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 	case a.Last || hasItAlready: // the replica is no longer missing the object
 		rec.endTransfer(tr)
 		rec.counts.recovered += tr.bytes
+		rec.countCopy(tr, q)
 		if tr.batch != 0 {
 			rec.pace().transferred(tr.bytes, tr.startedAt)
 			rec.backfill.batches[id].pushDone(tr)

@@ -29,6 +29,7 @@ type Config struct {
 	Links   *sched.Links // the OSD's slow links; may be nil
 	Parts   *PartTraffic // shared by all PGs of the OSD; if nil, the PG creates its own
 	Gaps    *Gaps        // shared by all PGs of the OSD; if nil, the PG creates its own
+	Copied  *wire.Copied // shared by all PGs of the OSD, which add to it; if nil, the PG creates its own
 	Logs    *LogBudget   // shared by all PGs of the OSD; if nil, only the settings limit the log
 
 	Sched *sched.Scheduler // shared by all PGs of the OSD; if nil, the PG creates its own

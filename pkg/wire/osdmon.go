@@ -166,6 +166,37 @@ type Beacon struct {
 	MaxCopies uint32 `cbor:"70,keyasint,omitzero"` // number of PG replicas that its memory allows; 0: unknown
 
 	Volume Volume `cbor:"75,keyasint,omitzero"` // zero if unknown, and from releases up to 0.9
+
+	Copied Copied `cbor:"82,keyasint,omitzero"` // zero if there is nothing new, and from releases up to 0.11
+}
+
+// Copied is what an OSD's primary PGs have copied since the last beacon that got a reply.
+type Copied struct {
+	Restored Copies `cbor:"1,keyasint,omitzero"` // replicas that were missing
+	Moved    Copies `cbor:"2,keyasint,omitzero"` // replicas that were misplaced
+	// Number of objects that earlier beacons have reported. If it is unchanged, this beacon includes the previous one's.
+	Before uint64 `cbor:"3,keyasint,omitzero"`
+}
+
+// Copies is an amount of recovery or backfill. Each replica or shard counts as an object.
+type Copies struct {
+	Objects uint64 `cbor:"1,keyasint,omitzero"`
+	Bytes   uint64 `cbor:"2,keyasint,omitzero"` // of data, without attributes and omaps
+}
+
+// Plus returns the sum of two amounts.
+func (c Copies) Plus(o Copies) Copies { return Copies{c.Objects + o.Objects, c.Bytes + o.Bytes} }
+
+func (c Copies) minus(o Copies) Copies {
+	return Copies{c.Objects - min(c.Objects, o.Objects), c.Bytes - min(c.Bytes, o.Bytes)}
+}
+
+// Minus returns what is left to report after an earlier report.
+func (c Copied) Minus(earlier Copied) Copied {
+	return Copied{
+		Restored: c.Restored.minus(earlier.Restored), Moved: c.Moved.minus(earlier.Moved),
+		Before: c.Before + earlier.Restored.Objects + earlier.Moved.Objects,
+	}
 }
 
 // Volume describes the file system that holds an OSD's store.
