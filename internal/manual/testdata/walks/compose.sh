@@ -33,6 +33,16 @@ printed sub-write
 says 'relay config --with-key' zeph tap mon.a
 block docs/start/compose.md 'kill-osd.sh' scripts/ 'chaos_run scripts/'
 reported same "$(find docs -type f | wc -l)"
+before 'zeph status' 'await says "osd  4 of 6 up" zeph status'
+block README.md 'zeph chaos cut'
+printed 'osd.0, osd.1 partitioned' 'Host h1 is down'
+store demo
+await says 'osd.0' docker compose logs client
+block README.md 'zeph chaos heal'
+printed 'healed: osd.0, osd.1'
+await clean
+stored demo
+zeph rm -r demo/samples/ --yes
 block docs/start/compose.md 'host wait'
 printed 'the least possible was' 'h4 has joined' 'no OSD has more than its share'
 test "$(zeph osd df -o json | grep -cE '"pgs": 1[123]\b')" = 8
