@@ -231,6 +231,13 @@ func TestContainersCannotReadAdminKeys(t *testing.T) {
 		if isOSD {
 			osds++
 		}
+		// Whoever can write the faults can partition the cluster, so that is only for the administrator's tools.
+		if mayWrite := slices.Contains([]string{"client", "relay", "serve"}, name); slices.Contains(s.Volumes, "faults:/faults") != mayWrite {
+			t.Errorf("%s has the volumes %v", name, s.Volumes)
+		}
+		if isDaemon := isOSD || strings.HasPrefix(name, "mon-"); slices.Contains(s.Volumes, "faults:/faults:ro") != isDaemon {
+			t.Errorf("%s has the volumes %v", name, s.Volumes)
+		}
 		if needs := !isOSD && name != "prometheus"; secret != needs {
 			t.Errorf("%s has the volumes %v", name, s.Volumes)
 		}

@@ -227,3 +227,23 @@ func TestFaultsBetweenMessengers(t *testing.T) {
 		}
 	}
 }
+
+// endless is a connection that never blocks.
+type endless struct{ messenger.Conn }
+
+func (endless) Read(p []byte) (int, error)                { return len(p), nil }
+func (endless) Writev(bufs [][]byte, _ bool) (int, error) { return len(bufs[0]), nil }
+
+func TestNoCopiesWithoutFaults(t *testing.T) {
+	d := Dir(t.TempDir())
+	bubble.Test(t, func(t *testing.T) {
+		c, bufs := newConn(endless{}, &gate{daemon: "osd.0", dir: d}, &peer{name: "osd.1"}), [][]byte{make([]byte, 4096)}
+		allocations := testing.AllocsPerRun(100, func() {
+			_, _ = c.Writev(bufs, true)
+			_, _ = c.Read(bufs[0])
+		})
+		if allocations > 0 {
+			t.Errorf("a write and a read allocate %v times", allocations)
+		}
+	})
+}
