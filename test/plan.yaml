@@ -101,6 +101,8 @@ ci:
       # The simulator's tests take the same actions as these two.
       - TestLab/actions
       - TestLab/objects
+      # It starts containers.
+      - TestCompose
       # These simulate or animate long runs, which takes too much CPU time.
       - TestFollowExplainsOtherStalls
       - TestFollowFailover

@@ -30,6 +30,9 @@ type About struct {
 	Verbs  []string          `json:"verbs,omitempty"`  // allowed actions, such as kill; empty if read-only
 	Cannot map[string]string `json:"cannot,omitempty"` // for each unavailable action, the reason, such as needing root
 
+	// Compose is set for the Compose cluster, whose faults expire, and whose frames say when Verbs are unavailable.
+	Compose bool `json:"compose,omitempty"`
+
 	// MaxUpload is the size in bytes of the largest file that can be uploaded through the web UI. If it is 0, the web
 	// UI has no access to objects.
 	MaxUpload int64 `json:"max_upload,omitempty"`

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/cutgate"
 	"zeph/internal/monpoll"
 	"zeph/pkg/client"
 	"zeph/pkg/metrics"
@@ -38,6 +39,7 @@ type collector struct {
 	wake chan struct{} // signals the loop to poll immediately
 
 	loaded func() bool // reports whether the load generator started from the web UI is running
+	guest  *guest      // nil unless the web UI acts through a relay
 
 	mu       sync.Mutex
 	cluster  *client.Client // nil while disconnected
@@ -63,6 +65,10 @@ type collector struct {
 	chaos    *status.ChaosRun // as of the last reply; nil if there was no run
 	outage   outage           // zero while a leader replies
 	top      *status.Top      // nil if the leader collects no live statistics
+
+	roster   roster            // as of the last reply; zero unless the cluster has a gate and is not a lab
+	services map[string]string // as of the last reply; nil without a guest
+	auth     string            // who had to authenticate at the last reply; empty without a guest
 }
 
 // clusterID tells a cluster from a new one at the same addresses.
@@ -216,12 +222,16 @@ func (c *collector) collect(ctx context.Context) {
 // frame builds a frame from the cluster's replies and, for a lab, the state of its processes.
 func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 	f := view.Frame{TimeMS: time.Now().UnixMilli(), Log: log}
-	if c.cfg.Lab != nil {
-		// truthOf fails only if the lab was removed. The error is ignored, because the frame then already reports that
-		// there is no quorum.
-		f.Daemons, f.Partitions, _ = truthOf(c.cfg.Lab)
-		f.Load, f.Balancer = c.loaded(), c.balancer
-		f.Mons = c.outage.voters
+	c.addTruth(&f, a)
+	if c.guest != nil {
+		if a.Err == nil {
+			c.services, c.auth = servicesOf(monNames(a.Status), a.Tree), a.Status.Auth
+		}
+		f.Load, f.Services = c.loaded(), c.services
+		if c.feed.isWatched() { // scrapes and probes need no buttons
+			c.guest.look()
+		}
+		f.ReadOnly = c.guest.readOnly(c.auth)
 	}
 	if a.Err == nil {
 		f.Status, f.Tree, f.PGs, f.Use, f.Home, f.Mons = a.Status, a.Tree, a.PGs, a.Use, c.home, monNames(a.Status)
@@ -245,6 +255,29 @@ func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 		f.Verdict.Detail = a.Err.Error()
 	}
 	return f
+}
+
+// addTruth adds what is known about the daemons regardless of the monitors.
+func (c *collector) addTruth(f *view.Frame, a *metrics.State) {
+	var faults []cutgate.Fault
+	switch {
+	case c.cfg.Lab != nil:
+		faults = faultsIn(c.cfg.Lab.FaultsDir())
+		// truthOf fails only if the lab was removed. The error is ignored, because the frame then already reports that
+		// there is no quorum.
+		f.Daemons, f.Partitions, _ = truthOf(c.cfg.Lab, faults)
+		f.Load, f.Balancer = c.loaded(), c.balancer
+	case c.cfg.FaultsDir == "":
+		return
+	case a.Err == nil:
+		faults, c.roster = faultsIn(c.cfg.FaultsDir), rosterOf(a.Status, a.Tree)
+		f.Daemons = presume(faults, c.roster)
+	default:
+		faults = faultsIn(c.cfg.FaultsDir)
+		f.Daemons = presume(faults, c.roster.without(c.outage.silent))
+	}
+	f.Mons = c.outage.voters
+	listFaults(f, faults)
 }
 
 func monNames(s *status.Status) []string {

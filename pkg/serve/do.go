@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"encoding/json"
@@ -14,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/cutgate"
 	"zeph/internal/guard/guarded"
 	"zeph/pkg/chaos"
 	"zeph/pkg/lab"
@@ -60,6 +62,7 @@ type actions struct {
 	with   *collector
 	load   *load
 	taken  taken
+	guest  *guest // nil unless the web UI acts through a relay
 
 	life    context.Context // canceled when the server shuts down
 	undoing sync.WaitGroup  // steps that are waiting to be undone
@@ -67,13 +70,16 @@ type actions struct {
 
 // about adds the actions that the web UI is permitted to perform to the About response.
 func (a *actions) about(act Act, about *page.About) {
-	if act == None {
+	if act == None && a.guest == nil {
 		return
 	}
-	a.verbs = chaos.OperatorVerbs()
-	if act == Faults {
+	a.verbs, about.Compose = chaos.OperatorVerbs(), a.guest != nil
+	if act == Faults || about.Compose {
 		can, cannot := a.hands.FaultVerbs()
-		a.verbs, a.cannot = slices.Concat(a.verbs, can, []string{"load"}), cannot
+		a.verbs = slices.Concat(a.verbs, can, []string{"load"})
+		if act == Faults { // under Compose, no tool would make the others available
+			a.cannot = cannot
+		}
 	}
 	about.Verbs, about.Cannot, about.Token = a.verbs, a.cannot, a.token
 }
@@ -140,11 +146,18 @@ func (a *actions) do(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, fmt.Errorf("query %q: expected yes=true or none", query))
 		return
 	}
-	if err := a.take(ctx, step); err != nil {
-		refuse(w, http.StatusConflict, err)
-		return
+	take := a.take
+	if a.guest != nil {
+		take = a.takeAsGuest
 	}
-	answer(w, []byte(`{"ok":true}`))
+	switch err := take(ctx, step); {
+	case isReadOnly(err):
+		refuse(w, http.StatusForbidden, err)
+	case err != nil:
+		refuse(w, http.StatusConflict, err)
+	default:
+		answer(w, []byte(`{"ok":true}`))
+	}
 }
 
 // check returns an error if the request is not authorized to make changes.
@@ -215,6 +228,35 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	}
 	return nil
 }
+
+// takeAsGuest is like take, but first checks that a client without a key could do as much, and then acts as that client.
+// A fault expires by itself, so it outlasts this server.
+func (a *actions) takeAsGuest(ctx context.Context, step *scenario.Step) error {
+	isUndo := step.Do == "heal" || (step.Do == "load" && step.To == "off")
+	c, err := a.guest.admit(ctx, isUndo)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	switch {
+	case step.Do == "load":
+		return a.switchLoad(ctx, step)
+	case expires(step):
+		step.For = cmp.Or(step.For, cutgate.DefaultDuration)
+	case step.For != 0:
+		return fmt.Errorf("%s: expected no key for: under Compose, only cut and delay take a duration", step.Do)
+	}
+	began := time.Now()
+	if _, err := a.hands.Take(ctx, step, c, a.with.leader()); err != nil {
+		return err
+	}
+	a.taken.add(*step, began)
+	a.say(step.String())
+	return nil
+}
+
+// expires reports whether a step is a network fault of the kinds that a gate ends by itself.
+func expires(step *scenario.Step) bool { return step.Do == "cut" || step.Do == "delay" }
 
 // switchLoad starts or stops the load generator. Unlike other steps, it is not added to the recorded scenario, because
 // a scenario defines its own workload.

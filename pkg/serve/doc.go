@@ -18,9 +18,11 @@
 //	raft.go       the monitors' Raft
 //	quorum.go     what the web UI says while the monitors have no leader
 //	do.go         steps taken in the web UI: operator commands, and growth and faults in a lab
-//	load.go       the load that the web UI can start in a lab
+//	relay.go      under Compose: the check that a step grants nothing that the relay does not
+//	load.go       the load that the web UI can start
 //	replay.go     these steps as a scenario
 //	replay_shape.go the cluster on which that scenario starts
 //	objects.go    the placement of objects, and access to a lab's objects
 //	truth.go      the actual state of a lab's processes, regardless of what the monitors know
+//	gate.go       the partitions and delays that daemons apply themselves; the services of Compose
 package serve

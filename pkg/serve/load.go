@@ -32,10 +32,11 @@ const (
 // loadMark starts each of the load generator's objects, because a user's object may have the same name.
 const loadMark = "written by the load generator\n"
 
-// load is a load generator that the web UI can start and stop. It reads and writes objects in all pools of a lab.
+// load is a load generator that the web UI can start and stop. It reads and writes objects in all pools.
 type load struct {
 	connect func(context.Context) (*client.Client, error)
-	say     func(string) // appends a line to the log
+	say     func(string)                // appends a line to the log
+	check   func(context.Context) error // if set, the load stops once this finds that the web UI is read-only
 
 	running atomic.Bool
 	mu      sync.Mutex // serializes start and stop
@@ -99,6 +100,10 @@ func (l *load) run(ctx context.Context, c *client.Client) {
 				l.say("load off, because a new cluster has replaced the old one")
 				return
 			}
+			if l.check != nil && isReadOnly(l.check(ctx)) {
+				l.say("load off, because the web UI is read-only")
+				return
+			}
 			if lap := driver.Lap(); lap.Failed > 0 {
 				l.say(fmt.Sprintf("load: %d failed: %v", lap.Failed, lap.Errors[0]))
 			}
@@ -142,7 +147,7 @@ func pickPool(ctx context.Context, c *client.Client) (client.Pool, error) {
 	}
 	pools := slices.Collect(m.Pools())
 	if len(pools) == 0 {
-		return client.Pool{}, errors.New("the cluster has no pool to write to: create one first")
+		return client.Pool{}, errors.New("the cluster has no pool to write to: create one first: zeph pool create NAME")
 	}
 	pool, err := c.Pool(ctx, pools[mrand.IntN(len(pools))].Name)
 	if err != nil {

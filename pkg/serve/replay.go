@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,9 +35,24 @@ func (t *taken) add(step scenario.Step, at time.Time) {
 		t.began = at
 	}
 	step.At = at.Sub(t.began).Truncate(time.Millisecond)
+	if step.Do == "heal" {
+		t.dropExpiry(&step)
+	}
 	t.steps = append(t.steps, step)
 	if len(t.steps) > maxSteps {
 		t.steps = t.steps[1:]
+	}
+}
+
+// dropExpiry removes the duration from the faults that a step heals early, so that a replay does not wait for it.
+func (t *taken) dropExpiry(heal *scenario.Step) {
+	on := heal.Selectors()
+	for i := range t.steps {
+		s := &t.steps[i]
+		isActive := expires(s) && s.At+s.For > heal.At
+		if isActive && (len(on) == 0 || slices.Equal(on, s.Selectors())) {
+			s.For = 0
+		}
 	}
 }
 

@@ -7,10 +7,13 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"zeph/internal/connlimit"
+	"zeph/internal/socks"
 	"zeph/pkg/chaos"
+	"zeph/pkg/chaos/faults"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/metrics"
@@ -24,6 +27,13 @@ type Config struct {
 	Connect func(context.Context) (*client.Client, error) // connects to the cluster; retried until it succeeds
 	Lab     *lab.Lab                                      // nil unless the cluster is a lab
 	Act     Act                                           // what the web UI may change
+
+	// FaultsDir is the directory from which the daemons read partitions and delays, unless the cluster is a lab. It is
+	// empty if they have none.
+	FaultsDir string
+	// Relay, if set, lets the web UI do what the users of that relay can, and inject the faults of FaultsDir. Act must
+	// then be None, and Lab nil.
+	Relay *Relay
 
 	// Hosts lists the host names that the web UI accepts in addition to the server's own, such as a proxy's name.
 	Hosts []string
@@ -50,7 +60,30 @@ func New(cfg Config) (*Server, error) {
 	s.actions = &actions{hands: chaos.NewHands(cfg.Lab), token: rand.Text(), feed: s.feed, with: s.collector}
 	s.actions.load = &load{connect: cfg.Connect, say: s.actions.say}
 	s.collector.loaded = s.actions.load.running.Load
+	if cfg.Relay != nil {
+		if err := s.actThrough(*cfg.Relay); err != nil {
+			return nil, err
+		}
+	}
 	return s, nil
+}
+
+// actThrough makes every action depend on a relay.
+func (s *Server) actThrough(r Relay) error {
+	if s.cfg.Act != None || s.cfg.Lab != nil {
+		return errors.New("the web UI can act through a relay only on a cluster that is not a lab, and in no other way")
+	}
+	if _, err := socks.ParseProxy(socks.Scheme + r.Addr); err != nil {
+		return fmt.Errorf("the relay's address %q: expected HOST:PORT", r.Addr)
+	}
+	g := newGuest(r)
+	s.collector.guest, s.actions.guest = g, g
+	s.actions.load.connect = func(ctx context.Context) (*client.Client, error) { return g.admit(ctx, false) }
+	s.actions.load.check = g.check
+	if s.cfg.FaultsDir != "" {
+		s.actions.hands = faults.NewGateHands(s.cfg.FaultsDir)
+	}
+	return nil
 }
 
 // Run serves requests on the listener until ctx is done.
@@ -60,11 +93,12 @@ func (s *Server) Run(ctx context.Context, at net.Listener) error {
 		return errors.Join(fmt.Errorf("%v is reachable from other machines, and there is no login: the web UI can only make changes when it listens on a loopback address", at.Addr()), at.Close())
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	collected := make(chan struct{})
-	go func() {
-		s.collector.run(ctx)
-		close(collected)
-	}()
+	var polling sync.WaitGroup
+	if g := s.actions.guest; g != nil {
+		g.isLocal = local
+		polling.Go(func() { g.run(ctx) })
+	}
+	polling.Go(func() { s.collector.run(ctx) })
 	s.actions.life = ctx
 	server := &http.Server{
 		Handler:           s.handler(local),
@@ -81,7 +115,7 @@ func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	cancel()
 	s.actions.load.stop()
 	s.actions.undoing.Wait()
-	<-collected
+	polling.Wait()
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}

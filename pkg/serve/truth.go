@@ -3,18 +3,20 @@ package serve
 import (
 	"slices"
 
+	"zeph/internal/cutgate"
 	"zeph/pkg/lab"
 	"zeph/pkg/view"
 )
 
 // Daemons returns the actual state of a lab's processes, or nil if the lab cannot be read.
 func Daemons(l *lab.Lab) []view.Daemon {
-	daemons, _, _ := truthOf(l)
+	daemons, _, _ := truthOf(l, faultsIn(l.FaultsDir()))
 	return daemons
 }
 
-// truthOf returns the actual state of a lab's processes and partitions, regardless of what the monitors know.
-func truthOf(l *lab.Lab) (daemons []view.Daemon, sides [][]string, err error) {
+// truthOf returns the actual state of a lab's processes and partitions, regardless of what the monitors know. The
+// daemons also show the faults of the lab's gate.
+func truthOf(l *lab.Lab, faults []cutgate.Fault) (daemons []view.Daemon, sides [][]string, err error) {
 	list, err := l.List()
 	if err != nil {
 		return nil, nil, err
@@ -38,6 +40,7 @@ func truthOf(l *lab.Lab) (daemons []view.Daemon, sides [][]string, err error) {
 		}
 		daemons = append(daemons, one)
 	}
+	applyFaults(daemons, faults)
 	for _, p := range lab.Partitions(cuts) {
 		sides = append(sides, p.Side)
 	}

@@ -21,6 +21,9 @@ func daemonNamed(daemons []Daemon, name string) *Daemon {
 	return nil
 }
 
+// isObserved reports whether the daemons' processes were observed, as they are in a lab or the simulator.
+func isObserved(daemons []Daemon) bool { return len(daemons) > 0 && !daemons[0].Presumed }
+
 // isPartitioned reports whether a daemon works, but is on the losing side of a partition: it is cut off from most
 // monitors, or from a daemon that has lost no more peers than it has.
 func isPartitioned(daemons []Daemon, name string) bool {
@@ -44,6 +47,16 @@ func isPartitioned(daemons []Daemon, name string) bool {
 	return 2*lost > mons
 }
 
+// delayed returns the daemons whose messages a fault delays.
+func delayed(daemons []Daemon) (names []string) {
+	for _, d := range daemons {
+		if d.Delayed {
+			names = append(names, d.Name)
+		}
+	}
+	return names
+}
+
 // allPartitioned reports whether a partition is the only reason why the OSDs are down.
 func allPartitioned(down []status.Going, daemons []Daemon) bool {
 	return !slices.ContainsFunc(down, func(g status.Going) bool { return !isPartitioned(daemons, g.OSD.String()) })
@@ -58,8 +71,8 @@ func remedyAt(c *status.Check, step int) status.Remedy {
 }
 
 // Advise returns the health checks with advice that allows for partitions. It replaces advice to start a daemon that
-// daemons shows to be partitioned. If daemons is empty, as it is outside labs and the simulator, the advice names both
-// possibilities; otherwise it names only a lab's commands. A pool with too few failure domains comes first, because it
+// daemons shows to be partitioned. In labs and the simulator, the advice names only a lab's commands; elsewhere it
+// names both possibilities. A pool with too few failure domains comes first, because it
 // causes other checks.
 func Advise(checks []status.Check, daemons []Daemon) []status.Check {
 	checks = reviseAdvice(checks, daemons)
@@ -111,9 +124,12 @@ func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 	for i := range checks {
 		c := &checks[i]
 		c.Next = slices.Clone(c.Next)
+		if names := delayed(daemons); len(names) > 0 && c.Code == slowPingsCode && len(c.Next) > 1 {
+			reword(c, 1, "heal the links of "+listOf(names, "daemons")+", which an injected fault delays")
+		}
 		for j := range c.Next {
 			r := remedyAt(c, j)
-			if len(daemons) > 0 && r.InLab != "" {
+			if isObserved(daemons) && r.InLab != "" {
 				reword(c, j, r.InLab)
 			}
 			switch {
@@ -121,10 +137,10 @@ func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 			case slices.ContainsFunc(r.Daemons, func(name string) bool { return isPartitioned(daemons, name) }):
 				steps := make(remedies)
 				for _, name := range r.Daemons {
-					steps.add(name, remedyFor(name, daemons))
+					steps.add(name, cmp.Or(remedyFor(name, daemons), startOr))
 				}
 				reword(c, j, steps.String())
-			case len(daemons) == 0 && r.MayBePaused:
+			case !isObserved(daemons) && r.MayBePaused:
 				const matrix = "zeph heartbeat matrix"
 				reword(c, j, c.Next[j]+"; if they are running, look for a network partition: "+matrix, matrix)
 			}
@@ -176,6 +192,8 @@ func remedyFor(name string, daemons []Daemon) string {
 		return unstick
 	case isPartitioned(daemons, name):
 		return heal
+	case d.Presumed:
+		return ""
 	}
 	return await
 }

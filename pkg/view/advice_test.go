@@ -143,3 +143,20 @@ func TestCommandsFollowTheText(t *testing.T) {
 		}
 	}
 }
+
+// Under Compose, a fault tells who is partitioned, but not which other processes are running.
+func TestPresumedDaemons(t *testing.T) {
+	daemons := []Daemon{
+		{Name: "osd.1", State: Runs, Presumed: true, CutFrom: []string{"osd.2", "osd.3"}},
+		{Name: "osd.2", State: Runs, Presumed: true, CutFrom: []string{"osd.1"}},
+		{Name: "osd.3", State: Runs, Presumed: true, CutFrom: []string{"osd.1"}},
+	}
+	given := []status.Check{{
+		Code: "PG_DEGRADED", Next: []string{"start them", "add OSDs"},
+		Remedies: []status.Remedy{{Kind: status.Revive, Daemons: []string{"osd.1", "osd.2"}}, {Step: 1, InLab: "zeph lab osd add"}},
+	}}
+	want := []string{"heal the partition that cuts off osd.1; start osd.2 (if running, check the network)", "add OSDs"}
+	if got := Advise(given, daemons)[0].Next; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -26,7 +26,10 @@ func failureHeadline(s *status.Status, down []status.Going, daemons []Daemon) Ve
 	}
 	v := Verdict{Level: Warn, Headline: who + " down", Detail: since}
 	if allPartitioned(failed, daemons) {
-		v.Headline, v.Detail = who+" partitioned", "still running, but marked down "+sinceText(failed, false)
+		v.Headline, v.Detail = who+" partitioned", "marked down "+sinceText(failed, false)
+		if isObserved(daemons) {
+			v.Detail = "still running, but " + v.Detail
+		}
 	}
 	v.Headline += duringMaintenance(down)
 	return v

@@ -32,14 +32,21 @@ type Frame struct {
 	// were taken on the cluster.
 	Log  []status.LogLine `json:"log,omitempty"`
 	Mons []string         `json:"mons,omitempty"` // names of the monitors that vote, such as "a"
-	// Daemons is the actual state of the daemons, regardless of what the monitors know. It is set only in labs and the
-	// simulator.
+	// Daemons is the actual state of the daemons, regardless of what the monitors know. It is set in labs and the
+	// simulator, and under Compose while there are Faults.
 	Daemons []Daemon `json:"daemons,omitempty"`
 	// Partitions lists the network partitions that can be healed separately. Each is given as the sorted names of the
-	// daemons on one side. Like Load and Balancer, it is set only in labs and the simulator.
+	// daemons on one side. It is set where Daemons is, and Balancer only in labs and the simulator.
 	Partitions [][]string       `json:"partitions,omitempty"`
 	Load       bool             `json:"load,omitempty"` // whether the web UI's load generator is running
 	Balancer   *status.Balancer `json:"balancer,omitempty"`
+	// Faults lists the partitions and delays that expire by themselves. Those partitions are in Partitions too.
+	Faults []NetworkFault `json:"faults,omitempty"`
+
+	// ReadOnly says why the web UI cannot act at this moment. Like Services, it is set only under Compose.
+	ReadOnly string `json:"read_only,omitempty"`
+	// Services maps each daemon that has a Compose service to itself to that service, quoted for a shell.
+	Services map[string]string `json:"services,omitempty"`
 
 	Clients []Client `json:"clients,omitempty"` // only in the simulator
 	// ClientOps is the number of operations per second that the clients complete. It is set only in the simulator, which
@@ -68,6 +75,18 @@ type Daemon struct {
 	State   State    `json:"state"`
 	Disk    string   `json:"disk,omitempty"`     // slow or stuck; empty if it works
 	CutFrom []string `json:"cut_from,omitempty"` // daemons that it cannot reach, or that cannot reach it
+	Delayed bool     `json:"delayed,omitempty"`  // a fault delays its messages
+	// Presumed is set outside labs and the simulator, where State is only inferred, and is always Runs.
+	Presumed bool `json:"presumed,omitempty"`
+}
+
+// NetworkFault is a partition or a delay that expires.
+type NetworkFault struct {
+	Side    []string `json:"side"`               // the daemons that it was injected into
+	Effect  string   `json:"effect"`             // such as "partitioned from mon.a"
+	DelayUS int64    `json:"delay_us,omitempty"` // added to each message; 0 for a partition
+	UntilMS int64    `json:"until_ms"`           // when it expires
+	OfRun   bool     `json:"of_run,omitempty"`   // a chaos run keeps renewing it, and heals it
 }
 
 // State is the state of a process.

@@ -162,6 +162,9 @@ func (t *truth) addFaults(v *Verdict) {
 			v.Headline, v.Detail = t.slowDisks()
 		case len(d.CutFrom) > 0:
 			v.Headline, v.Detail = d.Name+" is cut off from "+listOf(d.CutFrom, "daemons"), ""
+		case d.Delayed:
+			v.Headline = "The messages of " + listOf(delayed(t.Daemons), "daemons") + " are delayed"
+			v.Detail = "Whatever depends on them takes longer"
 		default:
 			continue
 		}

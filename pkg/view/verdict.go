@@ -509,13 +509,17 @@ func recovery(s *status.Status) (Answer, bool) {
 }
 
 // checksOf returns the active health checks. It omits muted checks, and checks that the more recent PG states
-// contradict.
+// contradict. Blocked reads come before other warnings.
 func checksOf(s *status.Status) []status.Check {
 	var all []status.Check
 	for _, c := range s.Health.Checks {
 		over := c.Muted || (c.Code == "PG_AVAILABILITY" && waitingPGs(&s.PGs) == 0) ||
 			(c.Code == "PG_DEGRADED" && pgsWith(&s.PGs, "clean") == s.PGs.Total)
-		if !over {
+		switch {
+		case over:
+		case c.Code == slowPingsCode && blocksReads(s) && !hasError(all):
+			all = slices.Insert(all, 0, c)
+		default:
 			all = append(all, c)
 		}
 	}

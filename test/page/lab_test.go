@@ -63,6 +63,16 @@ func TestLab(t *testing.T) {
 	t.Run("copied advice", func(t *testing.T) { copiedAdviceOnLab(t, l) })
 	t.Run("raft", func(t *testing.T) { raftOnLab(t, l) })
 	t.Run("course", func(t *testing.T) { courseOnLab(t, l) })
+	t.Run("fault of a command", func(t *testing.T) {
+		cluster := "--cluster=" + filepath.Join(l.dir, "zeph.yaml")
+		p := newTab(t, 1366, 768)
+		p.open(l.page)
+		l.zeph(cluster, "chaos", "cut", "mon.c")
+		p.says(".mons", "mon.c cut off")
+		p.says("#ongoing", "mon.c partitioned, .* left")
+		p.act("#ongoing", "Heal partition", "is healed")
+		p.wait(`!document.querySelector('.partition, .mon.cut, .mon.gone') && /leads/.test(document.querySelector('.mons').innerText)`)
+	})
 	t.Run("confirmation", func(t *testing.T) {
 		cluster := "--cluster=" + filepath.Join(l.dir, "zeph.yaml")
 		l.zeph(cluster, "osd", "out", "h1")

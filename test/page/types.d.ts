@@ -9,6 +9,7 @@ interface About {
   token?: string
   verbs?: string[]
   cannot?: Record<string, string>
+  compose?: boolean
   max_upload?: number
   course?: string
   open_ms?: number
@@ -89,6 +90,8 @@ interface Daemon {
   state: 'runs' | 'dead' | 'paused' | 'hung'
   disk?: string
   cut_from?: string[]
+  delayed?: boolean
+  presumed?: boolean
 }
 
 interface Data {
@@ -192,6 +195,9 @@ interface Frame {
   partitions?: string[][]
   load?: boolean
   balancer?: Balancer
+  faults?: NetworkFault[]
+  read_only?: string
+  services?: Record<string, string>
   clients?: Client[]
   client_ops_per_second?: number
   pg_states?: Record<string, string>
@@ -304,6 +310,14 @@ interface Mute {
   code: string
   sticky: boolean
   until_ms: number
+}
+
+interface NetworkFault {
+  side: string[]
+  effect: string
+  delay_us?: number
+  until_ms: number
+  of_run?: boolean
 }
 
 interface OSDCounts {

@@ -13,16 +13,23 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/clienttransport"
+	"zeph/internal/cutgate"
 	"zeph/internal/logcap"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
 	"zeph/pkg/lab"
+	"zeph/pkg/messenger/zmq"
 	"zeph/pkg/page"
 	"zeph/pkg/serve"
 	"zeph/pkg/view"
+	"zeph/pkg/world"
 )
+
+// relayVariable holds the HOST:PORT of the Compose cluster's relay, which gives the web UI its buttons; see serve.Relay.
+const relayVariable = "ZEPH_PAGE_RELAY"
 
 func serveCommand(a *app.App) *cobra.Command {
 	var listen, act string
@@ -66,6 +73,12 @@ func serveCommand(a *app.App) *cobra.Command {
 		if config.Act, err = whatToAct(cmd, act, at.Addr(), config.Lab); err != nil {
 			return errors.Join(err, at.Close())
 		}
+		if config.Lab == nil {
+			config.FaultsDir = os.Getenv(cutgate.DirEnv)
+			if addr := os.Getenv(relayVariable); addr != "" && act == "" {
+				config.Relay = &serve.Relay{Addr: addr, Connect: guestConnector(a)}
+			}
+		}
 		server, err := serve.New(config)
 		if err != nil {
 			return errors.Join(err, at.Close())
@@ -88,14 +101,36 @@ func serveCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// labDaemons implements app.App.LabDaemons.
-func labDaemons(a *app.App) []view.Daemon {
-	if _, path, err := a.ReadCluster(); err == nil {
-		if l := labOf(path); l != nil {
-			return serve.Daemons(l)
+// guestConnector returns a function that connects to the cluster through a proxy, without any key.
+func guestConnector(a *app.App) func(ctx context.Context, proxy string) (*client.Client, error) {
+	return func(ctx context.Context, proxy string) (*client.Client, error) {
+		file, _, err := a.ReadCluster()
+		if err != nil {
+			return nil, err
 		}
+		transport, err := clienttransport.New("", zmq.Settings{})
+		if err != nil {
+			return nil, err
+		}
+		outside := &world.Cluster{FSID: file.FSID, Version: file.Version, Mons: file.Mons, Proxy: proxy}
+		return client.Connect(ctx, client.Config{Cluster: outside, Transport: transport, Software: a.Options().Software})
 	}
-	return nil
+}
+
+// labDaemons implements app.App.LabDaemons. Inside the Compose cluster, it knows at least the injected network faults.
+func labDaemons(a *app.App) []view.Daemon {
+	file, path, err := a.ReadCluster()
+	if err != nil {
+		return nil
+	}
+	if l := labOf(path); l != nil {
+		return serve.Daemons(l)
+	}
+	var mons []string
+	for _, m := range file.Mons {
+		mons = append(mons, m.Name)
+	}
+	return serve.GatedDaemons(os.Getenv(cutgate.DirEnv), mons)
 }
 
 // labOf returns the lab that owns a cluster file, or nil if no lab does.

@@ -5,6 +5,7 @@ import (
 
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/status"
+	"zeph/pkg/wire"
 )
 
 // This file has the advice whose commands depend on the tool that runs the daemons.
@@ -66,7 +67,7 @@ func missingMonAdvice(v *soft.View, name string) []advice {
 		service := shellWord("mon-" + name)
 		revive := heal.say("; if it has stopped").run("%s", composeStart(service)).
 			say("; if it is paused").run("docker compose unpause %s", service)
-		return []advice{revive, composePartitionAdvice(service, "")}
+		return append([]advice{revive}, composePartitionAdvice(service, "")...)
 	case soft.Kubernetes:
 		return []advice{heal.say("; otherwise ").withPod("mon")}
 	}
@@ -75,9 +76,11 @@ func missingMonAdvice(v *soft.View, name string) []advice {
 
 // composePartitionAdvice says how to heal either kind of partition of a Compose service's container. Only an extra OSD
 // needs the container's name.
-func composePartitionAdvice(service, container string) advice {
-	return say("to heal a partition that Zeph has injected").run("docker compose exec client zeph chaos heal").
-		say("; if the container has lost a network, ").reconnect(service, container)
+func composePartitionAdvice(service, container string) []advice {
+	return []advice{
+		say("to heal a partition that Zeph has injected").run("docker compose exec client zeph chaos heal"),
+		say("if its container has lost a network, ").reconnect(service, container),
+	}
 }
 
 // reconnect continues advice about a Compose container that is missing one of its networks. Restarting it does not
@@ -89,17 +92,17 @@ func (a advice) reconnect(service, container string) advice {
 	return a.say("recreate it, which keeps its data").run("docker compose up -d --no-deps --force-recreate %s", service)
 }
 
-// partitionedOSDAdvice returns the step, if any, for an OSD that is down although its container may be running.
+// partitionedOSDAdvice returns the steps, if any, for an OSD that is down although its container may be running.
 func partitionedOSDAdvice(v *soft.View, g *status.Going) []advice {
 	isExplained := g.Destroyed || g.Maintenance != "" || lostAddrAdvice(v, g.OSD).text != ""
 	if v.Self.Deployment != soft.Compose || isExplained {
 		return nil
 	}
 	service := soft.ComposeService(g.OSD, g.Host)
-	if g.Goodbye {
+	if g.Goodbye || v.OSD(g.OSD).Reason == wire.Refused { // a partition is silent
 		return []advice{say("if its container has lost a network, it cannot start, so ").reconnect(service, g.Host)}
 	}
-	return []advice{composePartitionAdvice(service, g.Host)}
+	return composePartitionAdvice(service, g.Host)
 }
 
 // addOSDsAdvice says how to add OSDs.

@@ -48,7 +48,7 @@ export function ofBucket(page, name) {
   const stored = held.every(hasReported) ? size(held.reduce((sum, pg) => sum + here(pg) * pg.bytes / (pg.k || 1), 0)) : 'size unknown'
   return [
     h('h2', {}, target.name, h('small', {}, `${up} of ${count(osds.length, 'OSD')} up`)),
-    osds.length > 0 && actionGrid(page, [...faultsOf(page, target), ...movesOf(target, osds), bucket.type === 'host' && adding('Add OSD', name, 1)]),
+    osds.length > 0 && actionGrid(page, [...faultsOf(page, target), ...movesOf(target, osds), bucket.type === 'host' && adding('Add OSD', name, 1)], target),
     h('p', {}, `Replicas of ${count(held.length, 'PG')}, ${stored}` +
       `${osds.length > 0 && osds.length <= 8 ? `, on ${list(target.daemons)}` : ''}. CRUSH weight ${bucket.crush_weight}.`),
     up > 0 && held.length > 0 && h('p', {}, needed > 0 ? `If it fails, ${count(needed, 'PG')} would have fewer replicas than min_size and stop serving.` : 'If it fails, its PGs keep enough replicas to serve.'),

@@ -67,7 +67,7 @@ export function stateOf({ moment: { frame } }, osd) {
   if (process && process.state !== 'runs') return { tag: process.state, look: 'dead' }
   if (cut) return { tag: 'cut off', look: 'dead', cut }
   if (process?.disk) return { tag: `${process.disk} disk`, look: 'slow' }
-  if (frame.status?.health.checks.some(check => isSlowIn(check, osd.id))) return { tag: 'slow network', look: 'slow' }
+  if (process?.delayed || frame.status?.health.checks.some(check => isSlowIn(check, osd.id))) return { tag: 'slow network', look: 'slow' }
   return member
 }
 

@@ -1,5 +1,6 @@
 // The actions on selected daemons: faults, and changes that move data to or from OSDs.
 import { actionButtons } from './actions.js'
+import { chosen, engineButtons, mayHaveStopped } from './compose.js'
 import { h } from './dom.js'
 
 /**
@@ -19,9 +20,10 @@ const lasts = 20e9 // nanoseconds until a disk fault clears
  * actionGrid renders the buttons of a selection.
  * @param {Page} page
  * @param {(Action | false | undefined)[]} actions
+ * @param {Target} [target] the selected daemons, if any
  */
-export function actionGrid(page, actions) {
-  const buttons = actionButtons(page, actions)
+export function actionGrid(page, actions, target) {
+  const buttons = [...actionButtons(page, actions), ...target ? engineButtons(page, target) : []]
   return buttons.length > 0 && h('div', { key: 'faults', class: 'faults' }, ...buttons)
 }
 
@@ -37,7 +39,7 @@ export function actionGrid(page, actions) {
 function actionOn(target, daemons, label, step, done) {
   const whole = daemons.length === target.daemons.length
   const selectable = target.site || /^(host h|rack r)\d+$/.test(target.name) // scenarios know only these names
-  const harmless = !['kill', 'pause', 'cut', 'slow', 'stick', 'rot'].includes(step.do)
+  const harmless = !['kill', 'pause', 'cut', 'delay', 'slow', 'stick', 'rot'].includes(step.do)
   const on = whole && selectable ? target.name : daemons.join(', ')
   return daemons.length > 0 && { label, step: { ...step, on }, done: done(whole ? target.name : on), harmless }
 }
@@ -47,8 +49,9 @@ function actionOn(target, daemons, label, step, done) {
  * @param {Page} page
  * @param {Target} target
  */
-export function faultsOf({ moment: { frame } }, target) {
+export function faultsOf({ about, moment: { frame } }, target) {
   const { daemons } = target
+  if (about.compose) return networkFaultsOf(frame, target)
   const inState = (/** @type {string[]} */ ...states) => daemons.filter(name => frame.daemons?.some(d => d.name === name && states.includes(d.state)))
   const running = inState('runs')
   const isCut = frame.partitions?.some(side => (target.site ? isSiteOf : isSameSet)(side, daemons))
@@ -64,6 +67,31 @@ export function faultsOf({ moment: { frame } }, target) {
     actionOn(target, disks, 'Corrupt a block', { do: 'rot' }, name => `a block on ${name} is corrupt, which goes unnoticed until it is read: try a deep scrub`),
   ]
 }
+
+/**
+ * networkFaultsOf is faultsOf for the Compose cluster.
+ * @param {Frame} frame
+ * @param {Target} target
+ */
+function networkFaultsOf(frame, target) {
+  const { faults = [] } = frame
+  const { duration, delay } = chosen
+  const own = faults.filter(fault => !fault.of_run && target.daemons.some(name => fault.side.includes(name)))
+  const [isCut, isDelayed] = [own.some(fault => !fault.delay_us), own.some(fault => fault.delay_us)]
+  const responds = !target.daemons.every(name => mayHaveStopped(frame, name))
+  return [
+    isCut ? healing(target) : responds && actionOn(target, target.daemons, 'Cut its links', { do: 'cut', for: duration.ns },
+      name => `${name} is partitioned from all other daemons, for ${duration.label}`),
+    isDelayed ? undelaying(target) : responds && actionOn(target, target.daemons, 'Delay its links', { do: 'delay', by: delay.ns, for: duration.ns },
+      name => `each message to or from ${name} takes ${delay.label} longer, for ${duration.label}`),
+  ]
+}
+
+/**
+ * undelaying returns the action that ends the delay of a target's links, and any partition around it.
+ * @param {Target} target
+ */
+export const undelaying = target => actionOn(target, target.daemons, 'Heal its links', { do: 'heal' }, name => `the links of ${name} are healed`)
 
 /**
  * healing returns the action that heals the partition around a target.

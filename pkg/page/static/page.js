@@ -9,7 +9,7 @@ import { History } from './history.js'
  * known, it is added as `pg`.
  * @typedef {{browse: string, match?: string, object?: string}} Browse
  *
- * Source supplies frames. Only a simulator can advance; only labs and simulators act.
+ * Source supplies frames. Only a simulator can advance; only labs, simulators and Compose inject faults.
  * @typedef {object} Source
  * @property {(page: Page) => Promise<void>} open starts supplying frames
  * @property {(name: string, args: Record<string, string>) => Promise<any>} [ask] sends the cluster a read-only command
@@ -85,6 +85,11 @@ export class Page {
   /** whether an earlier time than the newest is shown; several moments can have the same time */
   get past() {
     return this.moment.time < this.history.moments[this.last].time
+  }
+
+  /** why the cluster takes no step right now; '' if it does */
+  get readOnly() {
+    return this.history.moments[this.last]?.frame.read_only ?? ''
   }
 
   /** whether the newest moment is out of date */

@@ -58,7 +58,7 @@ function nothing(page) {
   if (down) return ofOSD(page, down.osd)
   const check = status?.health.checks.find(c => !c.muted)
   if (check) return [h('h2', {}, sentence(check.summary)), ...explained(page, check)]
-  const act = page.source.act && page.about.verbs?.length
+  const act = page.source.act && page.about.verbs?.length && !page.readOnly
   return [h('h2', {}, 'Select an OSD or a PG'), h('p', {}, act ? 'An OSD, a host, a rack or a monitor can be killed, paused or cut off. A PG shows where its copies are.' : 'An OSD shows its state. A PG shows where its copies are.')]
 }
 
@@ -98,8 +98,8 @@ function ofOSD(page, id) {
   const target = { name, daemons: [name] }
   return [
     h('h2', {}, name, h('small', {}, about)),
-    actionGrid(page, [...faultsOf(page, target), ...movesOf(target, [node])]),
-    cut && process?.cut_from && h('p', {}, `It is running and keeps its data, but a partition separates it from ${
+    actionGrid(page, [...faultsOf(page, target), ...movesOf(target, [node])], target),
+    cut && process?.cut_from && h('p', {}, `It ${process.presumed ? '' : 'is running and '}keeps its data, but a partition separates it from ${
       process.cut_from.length > 4 ? count(process.cut_from.length, 'daemon') : list(process.cut_from)}. It rejoins once the partition heals.`),
     down?.reason && h('p', {}, sentence(down.reason)),
     down?.waits && h('p', {}, sentence(down.waits)),
@@ -261,9 +261,10 @@ function ofMon(page, mon) {
   if (process && isCutOff(frame, process, false)) about = 'cut off by a partition'
   else if (gone) about = process?.state ?? 'not responding'
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
+  const target = { name, daemons: [name] }
   return [
     h('h2', {}, name, h('small', {}, about)),
-    actionGrid(page, faultsOf(page, { name, daemons: [name] })),
+    actionGrid(page, faultsOf(page, target), target),
     mons && h('p', {}, `${mons.quorum.length} of ${count(mons.total, 'monitor')} in quorum. The map can only change while a majority is.`),
     ...checks.slice(0, 1).flatMap(check => explained(page, check)),
   ]

@@ -1,11 +1,12 @@
 // The actions on the whole cluster, above the map, and the ongoing partitions and balancing, below it.
 import { actionButtons, take } from './actions.js'
 import { adding, osdsBelow } from './buckets.js'
+import { faultSettings } from './compose.js'
 import { closeDialog, openDialog } from './dialog.js'
 import { $, draw, h } from './dom.js'
-import { healing, isSameSet, isSiteOf } from './faults.js'
+import { healing, isSameSet, isSiteOf, undelaying } from './faults.js'
 import { objectsButton } from './objects.js'
-import { count, list } from './words.js'
+import { count, duration, list } from './words.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
@@ -23,7 +24,8 @@ export function drawTools(page) {
   const corrupt = pgs.filter(pg => pg.state.includes('inconsistent')).map(pg => `pg ${pg.pg}`)
   const pools = [...new Set(pgs.map(pg => pg.pool))]
   // Other clusters have no toolbar, because acting on all of their PGs at once is not a matter for one click.
-  draw($('tools'), objectsButton(page), page.about.kind !== 'cluster' && page.source.act ? actionButtons(page, [
+  const hasToolbar = page.source.act && (page.about.kind !== 'cluster' || page.about.compose)
+  draw($('tools'), objectsButton(page), hasToolbar ? actionButtons(page, [
     frame.load
       ? { label: 'Stop client load', step: { do: 'load', to: 'off' }, done: 'the load has stopped', harmless }
       : { label: 'Start client load', step: { do: 'load', to: 'on' }, done: 'clients are reading and writing objects', harmless },
@@ -36,9 +38,10 @@ export function drawTools(page) {
     corrupt.length > 0
       ? { label: 'Repair PGs', step: { do: 'repair', on: corrupt.join(', ') }, done: `repairing ${list(corrupt)} from the intact replicas`, harmless }
       : pgs.length > 0 && { label: 'Deep-scrub all PGs', step: { do: 'scrub', on: 'all pgs', deep: true }, done: 'all PGs are being scrubbed; one with a corrupt replica turns inconsistent', harmless },
-  ]) : [])
+  ]) : [], page.about.verbs?.includes('delay') && page.about.compose && !page.readOnly ? faultSettings(page) : [])
   const sides = new Map(frame.partitions?.map(side => [side.join(), side])) // partitions with the same side heal together
   draw($('ongoing'), ...[...sides.values()].map(side => partition(page, nodes, side)),
+    ...(frame.faults ?? []).filter(fault => fault.delay_us).map(fault => delay(page, nodes, fault)),
     balancing && h('span', { key: 'balancer' }, `Balancer: ${frame.balancer?.reason || frame.balancer?.state}`))
 }
 
@@ -128,11 +131,47 @@ function newPool(page, pools, nodes) {
  * @param {string[]} side
  */
 function partition(page, nodes, side) {
+  const target = targetOf(nodes, side)
+  const fault = page.moment.frame.faults?.find(f => !f.delay_us && isSameSet(f.side, side))
+  return h('span', { key: side.join(), class: 'partition', title: fault?.effect }, `${target.name} partitioned${endOf(page, fault)}`,
+    ...actionButtons(page, [!fault?.of_run && healing(target)]))
+}
+
+/**
+ * delay renders a delay, with a button that ends it.
+ * @param {Page} page
+ * @param {TreeNode[]} nodes
+ * @param {NetworkFault} fault
+ */
+function delay(page, nodes, fault) {
+  const target = targetOf(nodes, fault.side)
+  return h('span', { key: `${fault.side} ${fault.effect}`, class: 'partition delay', title: fault.effect },
+    `${target.name} delayed by ${(fault.delay_us ?? 0) / 1000} ms${endOf(page, fault)}`,
+    ...actionButtons(page, [!fault.of_run && undelaying(target)]))
+}
+
+/**
+ * endOf says when a fault ends. It returns '' for one that lasts until it is healed.
+ * @param {Page} page
+ * @param {NetworkFault} [fault]
+ */
+function endOf({ moment }, fault) {
+  if (!fault) return ''
+  return fault.of_run ? ', in a chaos run' : `, ${duration(Math.max(0, Math.ceil((fault.until_ms - moment.time) / 1000)))} left`
+}
+
+/**
+ * targetOf names one side of a fault.
+ * @param {TreeNode[]} nodes
+ * @param {string[]} side
+ * @returns {import('./faults.js').Target}
+ */
+function targetOf(nodes, side) {
   const zone = nodes.find(n => n.type === 'zone' && isSiteOf(side, osdsBelow(nodes, n).map(osd => osd.name)))
   const bucket = zone ?? (side.length > 1 && ['host', 'rack'].flatMap(type => nodes.filter(n => n.type === type))
     .find(n => isSameSet(side, osdsBelow(nodes, n).map(osd => osd.name))))
   const name = bucket ? `${bucket.type} ${bucket.name}` : list(side)
   const hasClients = side.some(node => node.startsWith('client.')) // a step can only name them all
   const daemons = [...side.filter(node => !node.startsWith('client.')), ...(hasClients ? ['clients'] : [])]
-  return h('span', { key: side.join(), class: 'partition' }, `${name} partitioned`, ...actionButtons(page, [healing({ name, daemons, site: Boolean(zone) })]))
+  return { name, daemons, site: Boolean(zone) }
 }
