@@ -43,7 +43,7 @@ pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 internal/guard       core  status,wire,caps,placement                        -
 internal/cephreply   core  internal/guard                                    -
-internal/shortpool   core  units,placement,status                        -
+internal/shortpool   core  units,placement,status,internal/shell         -
 pkg/view             core  placement,status,internal/shortpool -
 internal/erasure     core  store,wire                                        reedsolomon
 pkg/pg/internal/fallback core wire                                           -
@@ -52,7 +52,7 @@ pkg/pg               core  pg/internal/fallback,core,placement,status,units,inte
 internal/top         core  wire,store,caps,placement,status                  xxhash
 internal/compat      core  core                                              -
 internal/paged       core  core                                              -
-pkg/mon/soft         core  core,status,internal/balance,internal/headroom -
+pkg/mon/soft         core  core,status,internal/balance,internal/headroom,internal/shortpool -
 pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft,internal/restoremark,internal/shortpool  -
 pkg/mon/query        core  mon/health,internal/guard                         -

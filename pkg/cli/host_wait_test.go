@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -76,6 +77,22 @@ func TestHostWaitForAnotherDisk(t *testing.T) {
 		c := startGrowing(t, 1, "h1")
 		c.expect(t, "zeph host wait osd.6", cmdline.ExitDone, "")
 		c.expect(t, "zeph host wait h1", cmdline.ExitDone, `(?s)moved \d.*h1 has gained osd.6,`)
+	})
+}
+
+func TestHostWaitNamesAMissingRack(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		c := startGrowing(t, 2, "h7")
+		for _, n := range "012" {
+			c.expect(t, fmt.Sprintf("zeph crush move h%c rack=r%c root=default", n, n), cmdline.ExitDone, "")
+		}
+		c.expect(t, "zeph crush rule create-replicated racks --type rack", cmdline.ExitDone, "")
+		c.expect(t, "zeph pool set sim rule racks", cmdline.ExitDone, "")
+		advice := c.expect(t, "zeph host wait h7", cmdline.ExitFailed, "(?s)h7 is in no rack.*repeat the command: (.*)\n")
+		c.expect(t, "zeph health detail", cmdline.ExitDone, "(?s)h7 is in no rack.*"+advice)
+		c.expect(t, strings.Replace(advice, "NAME", "r3", 1), cmdline.ExitDone, "")
+		c.expect(t, "zeph host wait h7", cmdline.ExitDone, "h7 has joined with 2 OSDs")
 	})
 }
 

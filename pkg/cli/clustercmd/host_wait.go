@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/oldmon"
+	"zeph/internal/shortpool"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -185,7 +186,10 @@ func (j *arrival) remaining(ctx context.Context) (string, error) {
 	// The balancer is also blocked whenever its own moves make PGs peer, which the status does not count as unclean.
 	isPaused := isBlocked && m.Flags()&(osdmap.FlagNoRebalance|osdmap.FlagNoBackfill|osdmap.FlagNoRecover) != 0
 	down := slices.DeleteFunc(dataTakers(m, osds), m.IsUp)
+	outside := j.checkDomains(m, osds)
 	switch unsettled := unsettledPGs(&s.PGs); {
+	case unsettled > 0 && outside != nil && time.Since(j.started) >= settleTime:
+		return "", outside
 	case unsettled > 0 && isBlocked && isStill:
 		err := fmt.Errorf("%s: no data is moving, with %s to go, and the balancer %s",
 			verbOf(j.cmd), render.Plural(unsettled, "PG"), render.OneLine(j.balancer.Reason))
@@ -198,6 +202,20 @@ func (j *arrival) remaining(ctx context.Context) (string, error) {
 		return "the balancer is evening out the OSDs", nil
 	}
 	return "", nil
+}
+
+// checkDomains returns an error if a pool's rule cannot use the OSDs, because they are in none of its failure domains.
+// The PGs for which CRUSH draws them never become clean.
+func (j *arrival) checkDomains(m *osdmap.Map, osds []osdmap.OSDID) error {
+	for pool := range m.Pools() {
+		for _, o := range shortpool.Outsiders(m, &pool) {
+			if slices.ContainsFunc(o.OSDs, func(id osdmap.OSDID) bool { return slices.Contains(osds, id) }) {
+				err := fmt.Errorf("%s: %v, so the rule of pool %s cannot use it", verbOf(j.cmd), o, render.Plain(pool.Name))
+				return cmdline.WithAdvice(err, "put it into its %s, and then repeat the command: %s", o.Domain, o.Command())
+			}
+		}
+	}
+	return nil
 }
 
 // whyNoData is like remaining, for hosts whose OSDs are all drained or out. It allows a moment for a new OSD to appear,

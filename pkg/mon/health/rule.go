@@ -78,7 +78,8 @@ func checkTooFewDomains(v *soft.View) *check {
 		Summary: fmt.Sprintf("pool %s needs %s, but rule %s finds OSDs for only %d: %s", first.Pool.Name,
 			sizeText(&first.Pool), ruleName(v.Map, &first.Pool), first.Found, first.Cause) + otherPools(len(pools)),
 		Why:  "even when all OSDs are up and in, its PGs are undersized or stay on OSDs that the rule no longer chooses",
-		Next: slices.Concat([]advice{run("zeph osd tree")}, shortPoolAdvice(v.Map, first), namesakeAdvice(v)),
+		Next: slices.Concat([]advice{run("zeph osd tree")}, outsiderAdvice(v.Map, &first.Pool),
+			shortPoolAdvice(v.Map, first), namesakeAdvice(v)),
 	}
 	if short, ok := shortpool.Of(v.Map, &first.Pool); ok {
 		c.Shortage = (*status.Shortage)(&short)
@@ -129,8 +130,14 @@ func checkUnmapped(v *soft.View) *check {
 		c.Count += len(f.PGs)
 		at, _ := v.Mappings.Table.PG(f.PGs[0])
 		d.add("%s; for example, pg %v has up %v, acting %v", misfitText(v, f), f.PGs[0], status.IDs(at.Up), status.IDs(at.Acting))
-		if next := misfitAdvice(v, f); !slices.ContainsFunc(c.Next, next.isSame) && len(c.Next) <= maxDetails {
-			c.Next = append(c.Next, next)
+		steps := []advice{misfitAdvice(v, f)}
+		if f.Remedy == soft.MoveItems {
+			steps = outsiderAdvice(v.Map, &f.Pool)
+		}
+		for _, next := range steps {
+			if !slices.ContainsFunc(c.Next, next.isSame) && len(c.Next) <= maxDetails {
+				c.Next = append(c.Next, next)
+			}
 		}
 	}
 	c.Detail, c.Next = d.list(), append(c.Next, say("or add OSDs that the rule can choose"))
@@ -152,6 +159,15 @@ func misfitAdvice(v *soft.View, f *soft.Misfit) advice {
 		return triesAdvice(v.Map.Crush())
 	}
 	return say("change the hierarchy, or use another rule").run("zeph pool set %s rule RULE", shellWord(f.Pool.Name))
+}
+
+// outsiderAdvice returns a step for each host that a pool's rule cannot use, because it is in no failure domain.
+func outsiderAdvice(m *osdmap.Map, pool *osdmap.Pool) (next []advice) {
+	outsiders := shortpool.Outsiders(m, pool)
+	for _, o := range outsiders[:min(len(outsiders), maxDetails)] {
+		next = append(next, say("put %s into its %s", o.Name, o.Domain).run("%s", o.Command()))
+	}
+	return next
 }
 
 // triesAdvice suggests a number of tries that is well above what any rule has, unless that would be too expensive.

@@ -3,6 +3,7 @@ package soft
 import (
 	"slices"
 
+	"zeph/internal/shortpool"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/status"
@@ -27,6 +28,7 @@ const (
 	RemoveUpmap               // remove the upmap of the first PG in Misfit.PGs
 	MoreTries                 // raise the number of CRUSH retries
 	EditCrush                 // change the hierarchy or the rule
+	MoveItems                 // put the items that are outside the rule's failure domains into one
 )
 
 // badPGs returns the PGs of a pool that have too few OSDs, or OSDs that the rule does not permit. It examines each
@@ -54,10 +56,12 @@ func explainMisfit(t *placement.Table, pool *osdmap.Pool, rule *placement.Constr
 	f := Misfit{Pool: *pool, PGs: bad, Remedy: EditCrush}
 	at, _ := t.PG(bad[0])
 	room := rule.Capacity(m.IsIn)
-	out := reached(m, rule, m.IsOut)
+	out, outsiders := reached(m, rule, m.IsOut), shortpool.Outsiders(m, pool)
 	switch {
 	case isComplete(pool, at.Raw) && rule.Allows(at.Raw):
 		f.Cause, f.Remedy = "an upmap overrides the rule", RemoveUpmap
+	case len(outsiders) > 0 && !isComplete(pool, at.Raw):
+		f.Cause, f.Remedy = outsiders[0].String(), MoveItems
 	case room.Least < int(pool.Size) && rule.Capacity(m.Exists) != room:
 		f.Cause, f.Remedy, f.OSDs = room.Limit+", and "+areText(out)+" out", MarkIn, out
 	case room.Least < int(pool.Size):
