@@ -248,8 +248,7 @@ func TestSafeToDestroy(t *testing.T) {
 		{"out and empty", func(c *cluster) { c.Out(3); c.PGs[0].State = "active+degraded" }, "true []"},
 		{"down, all clean", func(c *cluster) { c.Down(3); c.Out(3) }, "true []"},
 		{"down, one not clean", func(c *cluster) { c.Down(3); c.Out(3); c.PGs[0].State = "active+degraded" }, "false [{1.0 it is active+degraded, and may need this data}]"},
-		{"down, one moving", func(c *cluster) { c.Down(3); c.Out(3); c.PGs[0].State = "active+remapped+backfilling" },
-			"false [{1.0 it is active+remapped+backfilling, and may need this data}]"},
+		{"down, one moving", func(c *cluster) { c.Down(3); c.Out(3); c.PGs[0].State = "active+remapped+backfilling" }, "true []"},
 		{"down with all other replicas", func(c *cluster) { c.Pass(time.Second); c.Down(1, 2, 3); c.PGs[0].State = "active+clean" }, "false [{1.1 it is stale+active+clean, and may need this data}]"},
 		{"unreported", func(c *cluster) { c.Out(3); unreported(c) }, "false []" + whyUnknown},
 	})

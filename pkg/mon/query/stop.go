@@ -59,14 +59,14 @@ func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, left []osdmap.O
 // these OSDs, no unclean PG might need their data, and none of the OSDs that are up holds a replica.
 func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	r := &status.SafeToDestroy{OSDs: ids, Bad: []status.PGRisk{}, Unknown: v.WhyUnknown()}
-	down, drained := false, true
+	down, emptied := false, true
 	for _, id := range ids {
 		s := v.OSD(id)
 		o, _ := v.Map.OSD(id)
 		wasUp := o.GID != 0 // an OSD that was never up has no data
 		down = down || (!s.Up && wasUp)
 		weight, _ := soft.CrushWeight(v.Map.Crush(), id)
-		drained = drained && weight == 0
+		emptied = emptied && (weight == 0 || v.Map.IsOut(id))
 		if why := v.WhyKeepOrphans(id); why != "" {
 			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: why})
 		}
@@ -84,7 +84,7 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 					why = fmt.Sprintf("%v serves it", id)
 				}
 			}
-			if why == "" && down && !needsNoOtherOSD(v, &pool, pg, drained) {
+			if why == "" && down && !needsNoOtherOSD(v, &pool, pg, emptied) {
 				why = "it is " + state + ", and may need this data"
 			}
 			if why != "" {
@@ -96,14 +96,14 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	return r
 }
 
-// needsNoOtherOSD reports whether a PG is known to need nothing from OSDs that are down. The balancer may still be
-// moving PGs after a drain, so for drained OSDs it is enough that the PG has all its replicas, and all are complete.
-func needsNoOtherOSD(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, areDrained bool) bool {
+// needsNoOtherOSD reports whether a PG is known to need nothing from OSDs that are down. Other PGs may be moving for
+// hours, so for OSDs that are drained or out it is enough that the PG has all its replicas, and all are complete.
+func needsNoOtherOSD(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, areEmptied bool) bool {
 	state, complete := v.PGState(pg), len(v.CompleteOSDs(pg))
 	if status.HasState(state, "clean") {
 		return complete > 0
 	}
-	return areDrained && status.HasState(state, "active") && complete == int(pool.Size)
+	return areEmptied && status.HasState(state, "active") && complete == int(pool.Size)
 }
 
 // MonOkToStop reports whether a monitor can safely stop now.
