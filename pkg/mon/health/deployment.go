@@ -87,7 +87,8 @@ func composePartitionAdvice(service, container string) []advice {
 // bring the network back, and an OSD then fails to start.
 func (a advice) reconnect(service, container string) advice {
 	if service == soft.ExtraOSDs { // recreating the service would restart or remove its other containers
-		return a.say("connect it again").run("docker network connect NETWORK %s", shellWord(container))
+		return a.say("connect it to that network again").
+			run("docker network connect NETWORK %s", shellWord(container))
 	}
 	return a.say("recreate it, which keeps its data").run("docker compose up -d --no-deps --force-recreate %s", service)
 }
