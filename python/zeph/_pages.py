@@ -79,7 +79,7 @@ class Turns:
     """
 
     def __init__(self) -> None:
-        self._changed = threading.Condition()
+        self._changed = threading.Condition(threading.Lock())   # not an RLock, which a later eventlet patch replaces
         self._running: dict[Turn, str] = {}     # the commands in flight, with their names
         self._exclusive: dict[Turn, str] = {}   # those that run alone, or wait to
 
