@@ -32,12 +32,12 @@ func (g *gate) rules() *snapshot {
 		return s
 	}
 	s = &snapshot{read: time.Now()}
-	if g.portFile != "" {
+	if g.portFile != "" && !isMissing(g.portFile) {
 		if text, err := os.ReadFile(g.portFile); err == nil {
 			_ = json.Unmarshal(text, &s.ports) // Write replaces the file atomically, so it is never partial
 		}
 	}
-	if g.daemon != "" {
+	if g.daemon != "" && !isMissing(g.dir.file()) {
 		s.faults, _ = g.dir.List()
 	}
 	g.cached.Store(s)

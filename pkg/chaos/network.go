@@ -62,8 +62,10 @@ func (n *Network) Start(ctx context.Context, f NetworkFault, duration time.Durat
 	if f.From, err = r.selectAll(f.From, f.Side); err != nil {
 		return f, err
 	}
-	isAlone := len(f.Side) == 1 && slices.Equal(f.Side, f.From)
-	if isAlone || (hasPeers && len(f.From) == 0) {
+	if len(f.Side) == 1 { // as in "leader --from mons"
+		f.From = slices.DeleteFunc(f.From, func(name string) bool { return name == f.Side[0] })
+	}
+	if hasPeers && len(f.From) == 0 {
 		return f, selectionError("no daemon is on the other side")
 	}
 	mustObey := r.running

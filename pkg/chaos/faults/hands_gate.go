@@ -78,7 +78,10 @@ func gateFaultOf(step *scenario.Step, l *scenario.Layout, side []string) (cutgat
 	if step.From.Has(scenario.Clients) {
 		f.From = append(f.From, lab.Clients)
 	}
-	if len(f.From) == 0 || (len(side) == 1 && slices.Equal(side, f.From)) {
+	if len(side) == 1 {
+		f.From = slices.DeleteFunc(f.From, func(name string) bool { return name == side[0] })
+	}
+	if len(f.From) == 0 {
 		return f, errors.New("no daemon is on the other side")
 	}
 	return f, nil
