@@ -11,6 +11,7 @@ const maxHops = 4
 // A chain's price puts backfills first. Upmap items come next, so that a free choice leads back to CRUSH's.
 const (
 	backfillPrice = 32
+	restartPrice  = 8 // for discarding what a backfill has copied
 	itemPrice     = 3
 	hopPrice      = 1
 )
@@ -35,13 +36,14 @@ type chain struct {
 func (c *chain) extended(p *pg, to *osd) chain {
 	at := p.position(c.to)
 	backfills, items := count(p.holds(p.acting, at, c.to.id)), count(p.holds(p.raw, at, c.to.id))
+	restarts := count(p.isStarted && backfills == 0)
 	if to != nil {
 		backfills -= count(p.holds(p.acting, at, to.id))
 		items -= count(p.holds(p.raw, at, to.id))
 	}
 	return chain{
 		before: c, pg: p, to: to, hops: c.hops + 1,
-		price:     c.price + backfills*backfillPrice + items*itemPrice + hopPrice,
+		price:     c.price + backfills*backfillPrice + restarts*restartPrice + items*itemPrice + hopPrice,
 		backfills: c.backfills + backfills,
 		bytes:     c.bytes + int64(backfills)*int64(p.bytes),
 	}

@@ -16,8 +16,9 @@ type Input struct {
 	Bytes placement.Bytes       // size of one replica or shard of a PG; nil if unknown
 	Disks map[osdmap.OSDID]Disk // optional; listed OSDs are not filled beyond backfillfull_ratio
 
-	// Running has the PGs whose backfill has started, which a plan leaves alone. It is for Options.Automatic.
-	Running map[osdmap.PGID]bool
+	// For Options.Automatic, Running has the PGs that a plan leaves alone, usually because of their backfill. Started has
+	// the PGs whose backfill has copied something, which a plan changes only if nothing else does as well.
+	Running, Started map[osdmap.PGID]bool
 }
 
 // Disk is the capacity and the current usage of an OSD, in bytes.
@@ -39,6 +40,7 @@ type cluster struct {
 	scratch []osdmap.OSDID // backing array for the slice that cluster.moved returns
 
 	hasUrgent bool // see isUrgent; only in automatic plans
+	awaiting  int  // see Plan.Pinned
 }
 
 type osd struct {
@@ -79,7 +81,7 @@ type pg struct {
 	acting []osdmap.OSDID // the OSDs that have the PG's data, including OSDs that are down
 	pinned bool           // upmap items cannot move this PG
 
-	isRunning bool // see Input.Running
+	isRunning, isStarted bool // see Input
 }
 
 func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
@@ -126,7 +128,7 @@ func newCluster(in Input, opt Options) *cluster {
 		}
 	}
 	if opt.Automatic {
-		c.notePending()
+		c.notePending(opt)
 	}
 	return c
 }

@@ -4,6 +4,7 @@
 //	placement.Table, sizes of PGs ──▶ cluster ──▶ Eval       how far each OSD is from its share
 //	                                          ──▶ Optimize   moves that relieve the fullest OSDs
 //	                                          ──▶ Hold       moves that cancel pending backfill
+//	                                          ──▶ Keep       moves that keep PGs in place across a change
 //	                                          ──▶ Rescue     other OSDs for incomplete replicas that do not fit
 //	                                          ──▶ Advise     the pg_num that each pool should have
 //	placement.Table ──────────────────────────────▶ Review     upmaps that are illegal or have no effect

@@ -7,7 +7,7 @@ import (
 )
 
 // notePending records which moves an automatic plan may change, and which it must not get in the way of.
-func (c *cluster) notePending() {
+func (c *cluster) notePending(opt Options) {
 	ratio := uint64(c.osdmap.Ratios().NearFull)
 	for i := range c.osds {
 		disk, known := c.in.Disks[c.osds[i].id]
@@ -17,11 +17,14 @@ func (c *cluster) notePending() {
 	for _, pool := range c.pools {
 		for i := range pool.pgs {
 			p := &pool.pgs[i]
-			p.isRunning = c.in.Running[p.id]
-			p.pinned = p.pinned || c.awaitsReturn(p)
+			p.isRunning, p.isStarted = c.in.Running[p.id], c.in.Started[p.id]
+			if !opt.DropDormant && c.awaitsReturn(p) {
+				p.pinned = true
+				c.awaiting++
+			}
 			if p.missing(p.acting) > 0 {
 				pool.hasPending = pool.hasPending || p.movable()
-				c.hasUrgent = c.hasUrgent || c.isUrgent(p)
+				c.hasUrgent = c.hasUrgent || (!opt.StandsIn && c.isUrgent(p))
 			}
 		}
 	}

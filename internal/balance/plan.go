@@ -26,6 +26,11 @@ type Options struct {
 	// cancelled, the plan does only that, regardless of MaxBytes. It never holds up a drain or the relief of a full OSD.
 	Automatic bool
 
+	// DropDormant lets an automatic plan move the PGs that have dormant upmap items, which it then drops.
+	DropDormant bool
+	// StandsIn marks an automatic plan whose moves replace the ones that CRUSH would have made. It yields to no drain.
+	StandsIn bool
+
 	SkipPools []osdmap.PoolID // pools whose PGs count towards the load, but are not moved
 	Primaries bool            // also balance primaries; clients must support pg_upmap_primaries
 	KeepData  bool            // move no data, so that only primaries can be balanced
@@ -42,6 +47,7 @@ type Plan struct {
 	Stop      Stop       // why there are no more moves
 	Obstacles []Obstacle // what the plan cannot fix, if Stop is Blocked; the fullest OSD is first
 	Redirects bool       // the moves only change pending ones, and add no backfill in total
+	Pinned    int        // PGs that an automatic plan has left alone because of their dormant items
 
 	Before, After *Report
 
@@ -135,7 +141,7 @@ type planner struct {
 
 func newPlanner(in Input, opt Options) *planner {
 	pl := &planner{cluster: newCluster(in, opt), opt: opt, plan: &Plan{Stop: Done}}
-	pl.plan.BackfillBefore = pl.backfill()
+	pl.plan.BackfillBefore, pl.plan.Pinned = pl.backfill(), pl.awaiting
 	return pl
 }
 

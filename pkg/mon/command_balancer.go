@@ -17,6 +17,7 @@ const (
 	balancerTarget = "balancer"
 	balancerOn     = "balancer_active"
 	balancerMode   = "balancer_mode"
+	balancerOwes   = "balancer_owes" // set from the epoch that holds a change back until its plan is complete
 )
 
 // The values of balancerOn. Older releases take any value for "on".
@@ -40,6 +41,7 @@ var balancerCommands = map[string]command{
 }
 
 func (s *State) balancerIsOn() bool { return s.setFor(balancerOn, balancerTarget) != "" }
+func (s *State) balancerOwes() bool { return s.setFor(balancerOwes, balancerTarget) != "" }
 func (s *State) balancerMode() string {
 	return cmp.Or(s.setFor(balancerMode, balancerTarget), modeUpmap)
 }
@@ -55,7 +57,7 @@ func (d *draft) store(who, name, value string) bool {
 }
 
 func turnBalancerOn(v *view, d *draft, _ args) (outcome, error) {
-	v.balancer.calm.unsettle() // even if it is on already, the operator wants it to act now
+	v.balancer.unsettle() // even if it is on already, the operator wants it to act now
 	if !d.store(balancerTarget, balancerOn, onByCommand) {
 		return outcome{text: "the balancer is on already", unchanged: true}, nil
 	}
@@ -64,10 +66,14 @@ func turnBalancerOn(v *view, d *draft, _ args) (outcome, error) {
 }
 
 func turnBalancerOff(_ *view, d *draft, _ args) (outcome, error) {
-	if !d.store(balancerTarget, balancerOn, "") {
+	if !d.stopBalancer() {
 		return outcome{text: "the balancer is off already", unchanged: true}, nil
 	}
-	return outcome{text: "the balancer is off", warning: "; its upmaps stay"}, nil
+	warning := "; its upmaps stay"
+	if d.st.balancerOwes() {
+		warning += ", and so do the PGs that it was holding for the last change; to move them: zeph balancer optimize --execute"
+	}
+	return outcome{text: "the balancer is off", warning: warning}, nil
 }
 
 // yieldBalancer turns off a balancer that nobody has asked for, because it could undo the operator's own upmaps. It
@@ -77,6 +83,12 @@ func (d *draft) yieldBalancer() bool {
 	if now.setFor(balancerOn, balancerTarget) != onByDefault {
 		return false
 	}
+	return d.stopBalancer()
+}
+
+// stopBalancer turns the balancer off, and reports whether it was on.
+func (d *draft) stopBalancer() bool {
+	d.store(balancerTarget, balancerOwes, "")
 	return d.store(balancerTarget, balancerOn, "")
 }
 
@@ -110,9 +122,9 @@ func balancerStatus(v *view, _ args) (any, error) {
 	}
 	r.Upmaps, r.UpmapPrimaries = balance.CountUpmaps(v.Map)
 	if r.Active {
-		b := v.balancer
-		r.State, r.Reason = cmp.Or(b.state, status.BalancerWorking), cmp.Or(b.reason, "plans its first moves")
-		r.PlannedMS, r.Blocked = b.plannedAt, b.isBlocked
+		shown := &v.balancer.shown
+		r.State, r.Reason = cmp.Or(shown.State, status.BalancerWorking), cmp.Or(shown.Reason, "plans its first moves")
+		r.PlannedMS, r.Blocked = shown.PlannedMS, shown.Blocked
 	}
 	return r, nil
 }

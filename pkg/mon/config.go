@@ -39,8 +39,7 @@ type Config struct {
 	// PrimesTemps makes the leader add pg_temps to the epoch that moves PGs, like Ceph's mon_osd_prime_pg_temp. Without
 	// it, the primaries request them, as recorded simulations expect.
 	PrimesTemps bool
-	// Heals makes the leader keep dormant upmaps, redirect replicas that do not fit, wait out brief imbalances, and log
-	// dropped scrubs. Without it, the leader acts and replies as in release 0.10, which recorded simulations expect.
+	// Deprecated: Heals has no effect. The leader always acts as if it were true.
 	Heals bool
 
 	// Reports is the address at which OSDs reach this monitor's reports endpoint. If it is empty, the "top" command
@@ -58,7 +57,7 @@ type Config struct {
 // ShippedConfig returns the configuration of zeph-mon, to which the caller adds the monitor's identity. The simulator
 // starts from this too, so features are turned on here and not in the daemon. The values may change in any release.
 func ShippedConfig() Config {
-	return Config{TunePlacement: true, Archive: true, Logins: true, FindsStrays: true, PrimesTemps: true, Heals: true}
+	return Config{TunePlacement: true, Archive: true, Logins: true, FindsStrays: true, PrimesTemps: true}
 }
 
 // Validate checks the configuration and returns all errors found.

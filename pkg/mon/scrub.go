@@ -9,9 +9,6 @@ import (
 
 // logDroppedScrubs tells the operator about the scrubs that a beacon shows to have been cut short (protocol 12.3).
 func (l *leader) logDroppedScrubs(b *wire.Beacon) {
-	if !l.c.cfg.Heals {
-		return
-	}
 	var lines []wire.LogLine
 	for i := range b.PGs {
 		pg := osdmap.PGID(b.PGs[i].PG)

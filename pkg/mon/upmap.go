@@ -21,11 +21,7 @@ func (l *leader) removeBadUpmaps(d *draft) {
 		return
 	}
 	d.onCommit = append(d.onCommit, func(osdmap.Epoch) { l.upmapsReviewed = true })
-	review := balance.Review
-	if l.c.cfg.Heals {
-		review = balance.ReviewKeepingDormant
-	}
-	moves := review(d.tableFrom(l.mappings.Table))
+	moves := balance.ReviewKeepingDormant(d.tableFrom(l.mappings.Table))
 	if len(moves) == 0 {
 		return
 	}

@@ -57,7 +57,7 @@ func (l *leader) newView() soft.View {
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, OmapQuotas: l.omapQuotas, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
 		NoOut: l.noOut, Fitted: l.fitted, Sites: l.sites, Unconfirmed: l.unconfirmed, Ahead: l.ahead,
-		Recovered: l.recovered, Orphans: l.orphans, Heals: c.cfg.Heals, BalancerOn: l.balancerOn,
+		Recovered: l.recovered, Orphans: l.orphans, BalancerOn: l.balancerOn,
 	}
 }
 

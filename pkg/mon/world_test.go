@@ -306,12 +306,11 @@ func (w *world) do(words []string) error {
 // start creates monitors.
 func (w *world) start(names []string, opts options) {
 	cfg := Config{FSID: fsidOf(1), TunePlacement: opts["tuned"] != "", PrimesTemps: opts["primes"] != ""}
-	cfg.Heals = opts["heals"] != ""
 	if w.keys = opts["keys"] != ""; w.keys {
 		cfg.Auth, cfg.Archive, cfg.Logins = authFor(), true, true
 	}
 	for _, name := range slices.Sorted(maps.Keys(opts)) {
-		if name != "keys" && name != "tuned" && name != "primes" && name != "heals" {
+		if name != "keys" && name != "tuned" && name != "primes" {
 			cfg.Settings = append(cfg.Settings, wire.Setting{Name: name, Value: opts[name]})
 		}
 	}

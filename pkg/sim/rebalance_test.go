@@ -44,7 +44,6 @@ seconds: 3600`, cluster, objects))
 	o := Options{Seed: seed, Scenario: s, Quiet: true}
 	o.upgrade()
 	settings := o.settings()
-	settings.cores.mon.Heals = true
 	r := &rebalancing{Running: newRunning(settings, o), t: t}
 	if !r.startCluster() || !r.startExperiment() {
 		t.Fatal(r.findings.violations)

@@ -77,7 +77,7 @@ func checkTooFewDomains(v *soft.View) *check {
 		Code: "POOL_TOO_FEW_PLACES", Severity: status.Warn,
 		Summary: fmt.Sprintf("pool %s needs %s, but rule %s finds OSDs for only %d: %s", first.Pool.Name,
 			sizeText(&first.Pool), ruleName(v.Map, &first.Pool), first.Found, first.Cause) + otherPools(len(pools)),
-		Why:  "even when all OSDs are up and in, its PGs are undersized or stay on OSDs that the rule no longer chooses",
+		Why: "even when all OSDs are up and in, its PGs are undersized or stay on OSDs that the rule no longer chooses",
 		Next: slices.Concat([]advice{run("zeph osd tree")}, outsiderAdvice(v.Map, &first.Pool),
 			shortPoolAdvice(v.Map, first), namesakeAdvice(v)),
 	}

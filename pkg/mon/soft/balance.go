@@ -25,10 +25,8 @@ func (v *View) BalanceInput() balance.Input {
 	limits := headroom.Of(v.Map)
 	for id, o := range v.OSDs {
 		disk := balance.Disk{Size: o.Beacon.Size, Used: o.Beacon.Used}
-		if v.Heals {
-			disk.Limit = limits.RecoveryLimit(disk.Size)
-		}
 		if disk.Size > 0 {
+			disk.Limit = limits.RecoveryLimit(disk.Size)
 			in.Disks[id] = disk
 		}
 	}
@@ -59,6 +57,35 @@ func (v *View) RunningBackfills() map[osdmap.PGID]bool {
 	return running
 }
 
+// UnplannablePGs returns the PGs that even a plan for a change of the placement leaves alone: the ones that are not
+// active, that are recovering missing replicas, or whose backfill has at most a quarter left.
+func (v *View) UnplannablePGs() map[osdmap.PGID]bool {
+	all := make(map[osdmap.PGID]bool)
+	for pool := range v.Map.Pools() {
+		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
+			pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
+			p := v.PGs[pg]
+			if !v.isActive(pg) || hasAny(p.State, "degraded", "undersized") {
+				all[pg] = true
+			} else if whole := p.Objects * v.newcomers(mapping.Up, mapping.Acting); whole > 0 && p.Misplaced <= whole/4 {
+				all[pg] = true
+			}
+		}
+	}
+	return all
+}
+
+// MayStay reports whether a PG has data, and all of its replicas, so that it loses nothing by waiting for a plan.
+func (v *View) MayStay(pg osdmap.PGID) bool {
+	p := v.PGs[pg]
+	if p == nil || p.Objects == 0 || hasAny(p.State, "degraded", "undersized") {
+		return false
+	}
+	pool, _ := v.Map.Pool(pg.Pool)
+	mapping, _ := v.Mappings.Table.PG(pg)
+	return len(mapping.UpMembers()) == int(pool.Size) && len(mapping.ActingMembers()) == int(pool.Size)
+}
+
 // WhyNotRebalance returns what the balancer is waiting for, as a phrase that completes the sentence "the balancer waits
 // …". It returns "" if the balancer may move data.
 func (v *View) WhyNotRebalance() string {
@@ -78,6 +105,11 @@ func (v *View) WhyNotRemap() string {
 			return fmt.Sprintf("while the flag %v is set", f)
 		}
 	}
+	return v.WhyNotActive()
+}
+
+// WhyNotActive is like WhyNotRebalance, but waits only for PGs that are not active.
+func (v *View) WhyNotActive() string {
 	if n := v.countPGs(func(pg osdmap.PGID) bool { return !v.isActive(pg) }); n > 0 {
 		return "for " + units.CountText(n, "PG") + " to become active"
 	}

@@ -51,7 +51,7 @@ const adviceEffort = 50_000
 
 // BalancerWouldRelieve reports whether the balancer is off, and is known to have a move that relieves one of the OSDs.
 func (v *View) BalancerWouldRelieve(ids []osdmap.OSDID) bool {
-	if !v.Heals || v.BalancerOn {
+	if v.BalancerOn {
 		return false
 	}
 	in := v.BalanceInput()

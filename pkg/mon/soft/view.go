@@ -37,8 +37,10 @@ type View struct {
 	Unconfirmed   osdmap.Epoch                  // the last epoch before a recovery that the OSDs have yet to confirm; otherwise 0
 	Ahead         map[osdmap.OSDID]osdmap.Epoch // while Unconfirmed is set, the OSDs that have shown a later epoch
 	Recovered     bool                          // the monitors have been through a disaster recovery
-	Heals         bool                          // see mon.Config.Heals
 	BalancerOn    bool
+
+	// Deprecated: Heals has no effect. A view always acts as if it were true.
+	Heals bool
 
 	Facts
 }

@@ -1,0 +1,123 @@
+package mon
+
+import (
+	"fmt"
+	"slices"
+
+	"zeph/internal/balance"
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// maxHeld bounds the upmaps that holding adds to an epoch. Any further PGs start to move where CRUSH puts them.
+const maxHeld = 4096
+
+// placementChange says how a draft changes where data belongs.
+type placementChange uint8
+
+const (
+	noChange  placementChange = iota
+	newPool                   // it only creates a pool
+	absence                   // OSDs are marked out automatically, or come back from that, as around a reboot
+	reshaping                 // anything else changes weights, the CRUSH map, or a pool's rule or size
+)
+
+func (d *draft) placementChange() placementChange {
+	if !d.changed || d.st.m == nil {
+		return noChange
+	}
+	change := noChange
+	for _, p := range d.c.Pools {
+		if was, existed := d.st.m.Pool(p.ID); !existed {
+			change = max(change, newPool)
+		} else if was.Rule != p.Rule || was.Size != p.Size {
+			return reshaping
+		}
+	}
+	for id, o := range d.c.OSDs {
+		was, _ := d.st.m.OSD(id)
+		returns := was.OldWeight != 0 && o.Weight != nil && *o.Weight == was.OldWeight
+		if o.AutoOut || returns {
+			change = max(change, absence)
+		} else if o.Weight != nil || o.Remove || o.Destroy {
+			return reshaping
+		}
+	}
+	if d.c.Crush != nil {
+		return reshaping
+	}
+	return change
+}
+
+// upmappedPGs returns the PGs whose upmaps a draft sets or removes.
+func (d *draft) upmappedPGs() map[osdmap.PGID]bool {
+	pgs := make(map[osdmap.PGID]bool)
+	if d.changed {
+		for pg := range d.c.UpmapItems {
+			pgs[pg] = true
+		}
+		for pg := range d.c.Upmap {
+			pgs[pg] = true
+		}
+	}
+	return pgs
+}
+
+// holdPlacement keeps PGs where they are in the epoch that would move them, so that the balancer plans before any data
+// moves (protocol 22.9). It leaves alone the PGs in commanded, whose upmaps the draft's commands have chosen.
+//
+// Nothing is held around a reboot, because the OSDs that return should get the PGs back that their disks still have.
+func (l *leader) holdPlacement(d *draft, commanded map[osdmap.PGID]bool) {
+	next := State{config: d.st.editConfig(d.config)}
+	if !next.balancerIsOn() || d.placementChange() != reshaping {
+		return
+	}
+	v := l.view()
+	if hasOldMonitors(v) {
+		return
+	}
+	in := v.BalanceInput()
+	in.Table, in.Started = d.tableFrom(v.Mappings.Table), v.RunningBackfills()
+	opt := balance.Options{MaxMoves: maxHeld, SkipPools: slices.Concat(resizingPoolIDs(v.Map), resizingPoolIDs(d.m))}
+	moves := balance.Keep(v.Mappings.Table, in, opt, func(pg osdmap.PGID) bool { return !commanded[pg] && v.MayStay(pg) })
+	if len(moves) > 0 {
+		if err := d.edit(func(c *osdmap.Change) { balance.AddTo(c, moves) }); err != nil {
+			l.c.log(core.Error, "PGs cannot be held in place", "epoch", d.m.Epoch(), "err", err)
+			return
+		}
+		d.note("info", l.c.entity.String(), fmt.Sprintf("balancer: holds %s in place until it has planned for this change",
+			units.CountText(len(moves), "PG")))
+		d.store(balancerTarget, balancerOwes, "true")
+	}
+}
+
+// wakeBalancer makes the balancer plan at once if the draft changes the placement.
+func (l *leader) wakeBalancer(d *draft) {
+	change := d.placementChange()
+	if change == noChange || !d.st.balancerIsOn() {
+		return
+	}
+	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) {
+		b, now := &l.balancer, l.c.now.Mono
+		b.round = nil // its plan is out of date
+		b.phase = b.phase.afterChange()
+		b.hurry(now)
+		b.report(status.BalancerWorking, fmt.Sprintf("plans for the changes of epoch %d", e))
+		switch change {
+		case absence:
+			b.pinsUntil = now + l.c.st.patience()
+		case reshaping: // even if it restores the weights, the upmaps that went with them are gone
+			b.unsettle()
+		}
+	})
+}
+
+// unsettle makes the balancer act on any imbalance, until it has finished.
+func (b *balancer) unsettle() {
+	if b.baseline == nil {
+		b.baseline = new(baseline)
+	}
+	b.baseline.settled = nil
+}
