@@ -65,12 +65,13 @@ internal/realmap     core  mon/soft,internal/measure                         -
 pkg/scenario         core  internal/realmap,mon,internal/hardware,internal/yamlfile           yaml
 internal/summary     core  scenario,units                                    -
 internal/workload    core  scenario,core                                     -
+pkg/sim/internal/operations core core                                          -
 pkg/sim/internal/resource core  core,store,internal/hardware,internal/measure     -
 internal/preview     core  scenario,view,internal/balance                    -
 internal/policy      core  wire                                              -
 internal/sequence    pure  -                                                 -
 internal/pgview      core  wire                                              -
-pkg/sim              core  internal/policy,internal/pgview,internal/sequence,core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,sim/internal/resource,internal/workload  -
+pkg/sim              core  internal/policy,internal/pgview,internal/sequence,core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse,sim/internal/resource,sim/internal/operations,internal/workload  -
 
 internal/lineproc    io    -                                                 -
 internal/userscript  io    -                                                 -

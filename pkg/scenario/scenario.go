@@ -99,9 +99,9 @@ type Scenario struct {
 	Pace time.Duration `json:"pace,omitempty" yaml:"pace"`
 	// Scripted events, in order. May be combined with faults.
 	Steps []Step `json:"steps,omitempty" yaml:"steps"`
-	// How the run ends: healed (all OSDs come back; the default), lost (one OSD is lost permanently) or few (too few
-	// OSDs are left to serve, for a while). With hardware or data, OSDs that a clean cluster has marked out stay
-	// out by default.
+	// How the run ends: healed (all OSDs come back; the default), lost (one OSD is lost permanently), few (too few
+	// OSDs are left to serve, for a while) or settled (the [outcome](../internals/checkers.md#a-generated-operator)
+	// of the steps is checked). With hardware or data, OSDs that a clean cluster has marked out stay out by default.
 	End End `json:"end" yaml:"end"`
 	// How soon after the faults end the cluster must be healthy again. Default 90s, which with hardware or data
 	// counts from recovery's last progress.
@@ -235,7 +235,10 @@ const (
 	Healed End = "healed" // all OSDs come back
 	Lost   End = "lost"   // one OSD is lost permanently
 	Few    End = "few"    // for a while, fewer than min_size OSDs are left
+
+	// Settled checks how the cluster comes to rest after the last step, before anything is undone.
+	Settled End = "settled"
 )
 
 // Ends lists all ways in which a run can end.
-var Ends = []End{Healed, Lost, Few}
+var Ends = []End{Healed, Lost, Few, Settled}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"zeph/pkg/units"
@@ -49,8 +50,10 @@ type Step struct {
 	// For drop: the share of packets lost in each direction, such as 5 %.
 	Loss *Percent `json:"loss,omitempty" yaml:"loss"`
 	// For fill: how full the disk becomes, such as 97 %. For reweight and weight: a weight, such as 0.5. For
-	// balancer and load: on or off. For change: the edits.
+	// balancer and load: on or off. For change: the edits. For command: its name.
 	To string `json:"to,omitempty" yaml:"to"`
+	// For command: its arguments, each as NAME=VALUE; see the [commands](wire.md#commands).
+	Args []string `json:"args,omitempty" yaml:"args"`
 	// For add: the number of OSDs.
 	Count int `json:"count,omitempty" yaml:"count"`
 	// For kill: also cut the machine's power, so that connections time out instead of being refused.
@@ -175,6 +178,8 @@ func (s *Step) String() string {
 	switch s.Do {
 	case "change":
 		return "change: " + abbreviated(s.To)
+	case "command":
+		return strings.Join(append([]string{s.To}, s.Args...), " ")
 	case "check":
 		add(" that ", s.That.String())
 	case "balancer", "load":

@@ -238,7 +238,7 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 		{"from", step.From != nil}, {"way", step.Way != ""}, {"by", step.By != 0}, {"to", step.To != ""},
 		{"count", step.Count != 0}, {"power", step.Power}, {"pool", step.Pool != ""}, {"size", step.Size != 0}, {"min_size", step.Min != 0}, {"read_lease_interval", step.Lease != 0},
 		{"object", step.Object != ""}, {"bytes", step.Bytes != 0}, {"k", step.K != 0}, {"failure_domain", step.Domain != ""},
-		{"value", step.Value != ""}, {"loss", step.Loss != nil},
+		{"value", step.Value != ""}, {"loss", step.Loss != nil}, {"args", step.Args != nil},
 		{"pg_num", step.PGs != 0}, {"flag", step.Flag != ""}, {"deep", step.Deep}, {"random", step.Random != ""}, {"that", step.That != nil},
 	} {
 		needs := slices.Contains(verb.Needs, k.name)
@@ -360,6 +360,9 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 		s.checkKind(c, path+".random", step.Random)
 	}
 	c.want(slices.Contains([]string{"", "both", "in", "out"}, step.Way), path+".way", "way %q: expected both, in or out", step.Way)
+	for _, arg := range step.Args {
+		c.want(strings.Index(arg, "=") > 0, path+".args", "args %q: expected NAME=VALUE", arg)
+	}
 	loss := step.LostShare()
 	c.want(loss >= 0 && loss < 100_00, path+".loss", "loss %v: expected less than 100 %%; to lose every packet, use cut", loss)
 	switch {
@@ -367,7 +370,7 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 	case step.Do == "fill":
 		var p Percent
 		if err := p.UnmarshalText([]byte(step.To)); err != nil || p < 100 {
-			c.want(false, path+".to", "to %q: expected a share of the disk with at most two decimal places, such as 97 %%", step.To)
+			c.want(false, path+".to", "to %q: expected a share of the disk from 1 %%, with at most two decimal places, such as 97 %%", step.To)
 		}
 	case step.Do == "balancer" || step.Do == "load":
 		c.want(step.To == "on" || step.To == "off", path+".to", "to %q: expected on or off", step.To)

@@ -33,4 +33,9 @@ func (s *Spec) upgrade() {
 	}
 }
 
-func (o *Options) upgrade() { o.HistoryTimeout = cmp.Or(o.HistoryTimeout, o.Check) }
+func (o *Options) upgrade() {
+	o.HistoryTimeout = cmp.Or(o.HistoryTimeout, o.Check)
+	if o.Operator && o.Scenario == nil {
+		o.Scenario = operatorScenario(o.Seed)
+	}
+}

@@ -41,6 +41,9 @@ type Options struct {
 	// LegacyMix makes Mixed choose as it did up to release 0.10, which keeps the runs of recorded seeds. No seed then
 	// has the daemons' configuration, and those with every feature neither prime pg_temp nor have log budgets.
 	LegacyMix bool
+	// Operator generates the scenario from the seed: an operator overlaps and undoes changes to a cluster with the
+	// balancer, which must then settle. It is ignored if Scenario is set.
+	Operator bool
 	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
 	// planned faults and operations.
 	Luck    uint64
@@ -95,6 +98,8 @@ func (o *Options) settings() settings {
 	}
 	if s.Hardware != nil {
 		s.useHardware()
+	} else if s.End == scenario.Settled {
+		s.useShipped()
 	}
 	s.scaleLimits(o)
 	if o.Mixed {
@@ -107,11 +112,16 @@ func (o *Options) settings() settings {
 	if s.End == "" { // an experiment, which would spend a third of its time on moving the data back
 		s.End, s.keepsOut = scenario.Healed, true
 	}
+	s.keepsOut = s.keepsOut || s.End == scenario.Settled
 	return s
 }
 
 // Validate reports every problem with the options.
 func (o *Options) Validate() error {
+	if o.Operator && o.Scenario == nil {
+		o = new(*o)
+		o.upgrade()
+	}
 	if o.Scenario != nil && len(o.Erasure) > 0 {
 		return errors.New("erasure codes cannot be combined with a scenario; set cluster.k in the scenario instead")
 	}
@@ -201,6 +211,7 @@ type Running struct {
 	timeline   *timeline   // nil if the scenario has no steps
 	meter      *phaseMeter // nil if the scenario has no zones
 	gauge      *gauge      // nil unless the run is measured
+	settling   *settling   // nil unless the run ends as scenario.Settled
 	policy     *policyHost // nil unless the run has a policy
 
 	availability availability
@@ -252,6 +263,7 @@ func (r *Running) begin() bool {
 		r.conditions.askHealth()
 	}
 	r.narrator.start()
+	r.startSettling()
 	r.startSteps()
 	r.startPolicy()
 	return true
@@ -321,6 +333,7 @@ func (r *Running) conclude() *Report {
 	r.policy.finish()
 	if r.injector.started && !c.w.halted {
 		underFaults := r.availability
+		r.settling.check()
 		r.endSteps()
 		r.endAndCheck()
 		verdict = (&historyChecker{r.findings, r.ledger}).checkHistory(cmp.Or(c.opt.HistoryTimeout, 10*time.Second))

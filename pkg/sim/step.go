@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
 	"zeph/pkg/store"
@@ -37,6 +36,7 @@ var stepFuncs = map[string]stepFunc{
 	"add":     once(func(st *stepper, s *scenario.Step) { st.c.addOSDs(s) }),
 	"change":  once((*stepper).change),
 	"check":   once((*stepper).check),
+	"command": once((*stepper).command),
 	"cut":     onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Cut(a, b, wire.AllClasses) }),
 	"delay":   onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),
 	"drop":    onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.dropPackets(a, b, s.LostShare()) }),
@@ -49,6 +49,7 @@ var stepFuncs = map[string]stepFunc{
 	"load":    (*stepper).switchLoad,
 	"lose":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.operator.loseDisk(o) }, nil),
 	"pause":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.Pause() }),
+	"purge":   onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.purgeWhenSafe(o) }, nil),
 	"put":     once((*stepper).put),
 	"refuse":  onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
 	"release": (*stepper).releaseLinks,
@@ -57,9 +58,11 @@ var stepFuncs = map[string]stepFunc{
 	"slow":    faultOnNodes(func(s *scenario.Step, o *Node) { o.SlowDisk(s.By) }),
 	"start":   onNodes(releaseNode, nil),
 	"stick":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.stickDisk() }),
-	"stop":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.c.hold(o); o.Put(core.Stop{}) }, releaseNode),
+	"stop":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.stop(o) }, releaseNode),
 	"strike":  once((*stepper).injectOnce),
 	"wait":    once(func(*stepper, *scenario.Step) {}),
+
+	"safe-stop": (*stepper).stopIfSafe,
 }
 
 func releaseNode(st *stepper, _ *scenario.Step, o *Node) { st.release(o) }

@@ -18,6 +18,7 @@ type timeline struct {
 	conditions *conditions
 	meter      *phaseMeter
 	gauge      *gauge
+	settling   *settling
 
 	lastTaken time.Duration // when the most recent step was executed
 	busyUntil time.Duration // when the last of the steps so far was executed or undone, or will be undone by its For
@@ -33,7 +34,7 @@ type timeline struct {
 func (r *Running) startSteps() {
 	if r.c.cfg.Steps != nil {
 		r.timeline = &timeline{c: r.c, injector: r.injector, narrator: r.narrator, story: r.story, conditions: r.conditions,
-			meter: r.meter, gauge: r.gauge, lastTaken: r.c.w.now}
+			meter: r.meter, gauge: r.gauge, settling: r.settling, lastTaken: r.c.w.now}
 		r.timeline.scheduleNext()
 	}
 }
@@ -140,6 +141,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	if !slices.Contains([]string{"check", "get", "put", "wait"}, s.Do) {
 		t.meter.next(s.String())
 	}
+	t.settling.noteStep(s)
 	back := st.takeStep(s, nodes)
 	undo := func() {
 		if back != nil && !t.c.faultsEnded {

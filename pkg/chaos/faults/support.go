@@ -63,8 +63,8 @@ func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []s
 	for _, err := range missing {
 		faults = append(faults, err.Error())
 	}
-	if s.End == scenario.Few {
-		faults = append(faults, "end: few")
+	if s.End == scenario.Few || s.End == scenario.Settled {
+		faults = append(faults, "end: "+string(s.End))
 	}
 	if s.Workload.Watchers > 0 {
 		faults = append(faults, "workload: watchers")

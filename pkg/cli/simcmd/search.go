@@ -119,7 +119,7 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	}
 	// A scenario restricts what can happen, so report unreached rare states only for searches without one.
 	switch {
-	case o.Scenario != nil:
+	case o.Scenario != nil, o.Operator:
 	case o.Erasure != nil || o.Mixed:
 		out.Missed = sim.NotReachedWithErasure(out.reached)
 	default:

@@ -3,6 +3,7 @@ package simcmd
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"runtime"
@@ -22,6 +23,7 @@ func simShrinkCommand(a *app.App) *cobra.Command {
 	var f simFlags
 	var seed uint64
 	var jobs int
+	var out string
 	cmd := &cobra.Command{
 		Use:   "shrink --seed N",
 		Short: "Minimize a failing run while preserving its violation",
@@ -38,17 +40,18 @@ func simShrinkCommand(a *app.App) *cobra.Command {
 				return cmdline.Usagef(cmd,
 					"a cluster from a map cannot be made smaller; to drop steps, use zeph sim run --steps")
 			}
-			return simShrink(cmd.Context(), a, o, &f, max(1, jobs))
+			return simShrink(cmd.Context(), a, o, &f, max(1, jobs), out)
 		},
 	}
 	f.add(a, cmd)
 	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices")
 	cmd.Flags().IntVarP(&jobs, "jobs", "j", runtime.GOMAXPROCS(0), "`number` of concurrent runs; does not affect the result")
+	cmd.Flags().StringVar(&out, "out", "", "also write the smallest run to `FILE` as a scenario, if its steps alone reproduce it")
 	return cmd
 }
 
 // simShrink minimizes a failing simulation. If interrupted, it prints the smallest failing run found so far.
-func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs int) error {
+func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs int, out string) error {
 	began := time.Now()
 	show := statusLine(a)
 	s, err := sim.Shrink(o, jobs, tryAll, func(s *sim.Shrinking) bool {
@@ -78,6 +81,17 @@ func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs
 	for _, op := range s.Last.BegunOps {
 		r.Ops = append(r.Ops, op.Describe())
 	}
+	if out == "" {
+		return a.Print(&r)
+	}
+	text, err := s.ScenarioFile()
+	if err == nil {
+		err = a.WriteFile(out, text)
+	}
+	if err != nil {
+		return errors.Join(a.Print(&r), fmt.Errorf("%s was not written: %w", out, err))
+	}
+	r.Replay = (&simFlags{scenario: out, plan: simPlan{luck: s.Best.Luck}}).replay(o.Seed)
 	return a.Print(&r)
 }
 

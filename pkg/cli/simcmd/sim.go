@@ -33,6 +33,7 @@ type simFlags struct {
 	faults, erasure          []string
 	snapshots, fastRecovery  bool
 	mixed, legacyMix         bool
+	operator                 bool
 	end                      string
 	plan                     simPlan
 	policy                   policyFlags // only for zeph sim run
@@ -60,7 +61,8 @@ func (f *simFlags) add(a *app.App, cmd *cobra.Command) {
 	cmd.Flags().IntVar(&f.pgs, "pgs", 0, "`number` of placement groups")
 	cmd.Flags().IntVar(&f.seconds, "seconds", 0, "`number` of virtual seconds during which faults are injected")
 	cmd.Flags().StringSliceVar(&f.faults, "faults", nil, "`KINDS` of random faults, separated by commas, or none; zeph sim faults lists them")
-	cmd.Flags().StringVar(&f.end, "end", "", "final `STATE`: healed, lost (one OSD is lost permanently) or few (too few OSDs are left for a while)")
+	cmd.Flags().StringVar(&f.end, "end", "", "final `STATE`: healed, lost (one OSD is lost permanently), "+
+		"few (too few OSDs are left for a while) or settled (the outcome of a scenario's steps is checked)")
 	cmd.Flags().StringSliceVar(&f.erasure, "erasure", nil, "use an erasure pool with one of these `CODES`, such as 2+1,2+2,4+2")
 	cmd.Flags().BoolVar(&f.snapshots, "snapshots", false, "add snapshots to the other faults, and PG splits for some seeds")
 	cmd.Flags().BoolVar(&f.fastRecovery, "fast-recovery", false,
@@ -68,6 +70,9 @@ func (f *simFlags) add(a *app.App, cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.mixed, "mixed", false,
 		"let the seed add fast recovery, erasure pools, snapshots, splits, the balancer and watchers, alone and together")
 	cmd.Flags().BoolVar(&f.legacyMix, "legacy-mix", false, "with --mixed, choose settings as release 0.10 did, for recorded seeds")
+	cmd.Flags().BoolVar(&f.operator, "operator", false,
+		"let the seed generate an operator who overlaps and undoes changes, and check how the cluster settles")
+	cmd.MarkFlagsMutuallyExclusive("operator", "scenario")
 	f.plan.add(cmd.Flags())
 	words := func(of []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
@@ -106,7 +111,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 	warnOfMessenger(a, cmd)
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
 	o.Snapshots, o.FastRecovery, o.Mixed = f.snapshots, f.fastRecovery, f.mixed
-	o.LegacyMix = f.legacyMix
+	o.LegacyMix, o.Operator = f.legacyMix, f.operator
 	o.Open, o.Memory = tracefile.Open, daemon.AvailableMemory()
 	if err := f.maps.check(cmd); err != nil {
 		return o, cmdline.Usagef(cmd, "%w", err)
@@ -168,6 +173,9 @@ func (f *simFlags) replay(seed uint64) string {
 	}
 	if f.mixed {
 		b.WriteString(" --mixed")
+	}
+	if f.operator {
+		b.WriteString(" --operator")
 	}
 	if f.legacyMix {
 		b.WriteString(" --legacy-mix")
