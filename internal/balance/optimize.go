@@ -225,6 +225,8 @@ type candidate struct {
 	saves  int
 	rank   uint64 // breaks the remaining ties
 	undoes bool   // the target is the OSD that CRUSH chose, so the move undoes an upmap
+	// isUpmapped is set in automatic plans if CRUSH did not choose the source, so that the move needs no further upmap.
+	isUpmapped bool
 }
 
 // perfect is the best possible candidate.yield. A move achieves it if every byte moved reduces excess load and the PG
@@ -236,6 +238,7 @@ func (c *candidate) betterThan(other *candidate) bool {
 		cmp.Compare(c.yield, other.yield),
 		cmp.Compare(c.saves, other.saves),
 		cmp.Compare(count(c.undoes), count(other.undoes)),
+		cmp.Compare(count(c.isUpmapped), count(other.isUpmapped)),
 		cmp.Compare(c.rank, other.rank),
 	) > 0
 }
@@ -266,7 +269,7 @@ func (s *search) newCandidate(p *pg, from, to *osd) candidate {
 	c := candidate{
 		pg: p, to: to, waste: load - relief + added, yield: perfect, rank: s.rank(p),
 		saves:  count(!p.holds(p.acting, at, from.id)) + count(p.holds(p.acting, at, to.id)),
-		undoes: p.holds(p.raw, at, to.id),
+		undoes: p.holds(p.raw, at, to.id), isUpmapped: s.opt.Automatic && !p.holds(p.raw, at, from.id),
 	}
 	if c.waste > 0 || load < 8*overhead {
 		c.yield = int64(mulDiv(relief, perfect-1, load+overhead)) - int64(mulDiv(added, perfect-1, load+overhead))

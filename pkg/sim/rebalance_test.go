@@ -19,7 +19,7 @@ import (
 // What a join or a drain may cost with the balancer on.
 const (
 	maxExcess  = 0.10 // of the fullest OSD over its share
-	maxTraffic = 1.35 // as a multiple of the change in the OSDs' shares
+	maxTraffic = 1.15 // as a multiple of the change in the OSDs' shares
 )
 
 // rebalancing is an idle cluster with data, in which hosts join and are drained.
