@@ -52,7 +52,7 @@ type Step struct {
 	// For fill: how full the disk becomes, such as 97 %. For reweight and weight: a weight, such as 0.5. For
 	// balancer and load: on or off. For change: the edits. For command: its name.
 	To string `json:"to,omitempty" yaml:"to"`
-	// For command: its arguments, each as NAME=VALUE; see the [commands](wire.md#commands).
+	// For command: its arguments, each as NAME=VALUE; see the [commands](policies.md#commands).
 	Args []string `json:"args,omitempty" yaml:"args"`
 	// For add: the number of OSDs.
 	Count int `json:"count,omitempty" yaml:"count"`

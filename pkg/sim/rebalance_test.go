@@ -214,7 +214,7 @@ func TestUpmapsDoNotPileUp(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates an hour of backfill")
 	const rounds, replicas = 20, 64 * 3
-	r := startRebalancing(t, 2, "osds: 8, hosts: 4, pg_num: 64", 960)
+	r := startRebalancing(t, 1, "osds: 8, hosts: 4, pg_num: 64", 960)
 	hosts := []int{0, 1, 2, 3}
 	for round := range rounds {
 		join := r.measure("join", func() { hosts = append(hosts, r.join(1, 2)...) })
