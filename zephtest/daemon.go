@@ -137,8 +137,12 @@ func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.
 			},
 			LogDests: func(s core.State) []core.Dest { return s.(*mon.State).Dests() },
 		})
-		cfg := mon.Config{Name: m.Name, FSID: c.file.FSID, Seed: world.NewSeed(), Mons: mons, Auth: coreKeys, Settings: c.opts.demands(), Software: "zephtest"}
-		cfg.Reports = reports
+		cfg := mon.ShippedConfig()
+		cfg.TunePlacement, cfg.Archive, cfg.Logins = false, false, false
+		cfg.Name, cfg.FSID, cfg.Seed = m.Name, c.file.FSID, world.NewSeed()
+		cfg.Mons, cfg.Reports = mons, reports
+		cfg.Auth, cfg.Settings = coreKeys, c.opts.demands()
+		cfg.Software = "zephtest"
 		return w, mon.New(cfg), closeNothing, err
 	}
 	return d
@@ -185,12 +189,12 @@ func (c *Cluster) startOSD(id osdmap.OSDID) string {
 			closeIt()
 			return nil, nil, nil, err
 		}
-		cfg := osd.Config{
-			Software: "zephtest",
-			ID:       id, FSID: c.file.FSID, Seed: world.NewSeed(), Mons: mons, MonmapVersion: known, Addrs: w.Addrs(), Weight: 0x10000, HasKey: true,
-			Location: []string{fmt.Sprintf("host=h%d", int(id)%c.opts.hosts), "root=default"},
-		}
-		cfg.Settings.PG.Bundles = true
+		cfg := osd.ShippedConfig(0)
+		cfg.ID, cfg.FSID, cfg.Seed = id, c.file.FSID, world.NewSeed()
+		cfg.Mons, cfg.MonmapVersion = mons, known
+		cfg.Addrs, cfg.HasKey = w.Addrs(), true
+		cfg.Location, cfg.Weight = []string{fmt.Sprintf("host=h%d", int(id)%c.opts.hosts), "root=default"}, 0x10000
+		cfg.Software = "zephtest"
 		cfg.Settings.PG.MinLog, cfg.Settings.PG.DegradedLog = c.opts.log, c.opts.log
 		return w, osd.New(cfg), closeIt, cfg.Validate()
 	}

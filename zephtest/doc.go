@@ -13,6 +13,13 @@
 //
 // The Cluster methods fail the test on error, so call them only from the test's own goroutine.
 //
+// # Configuration
+//
+// The daemons start from the same configuration as zeph-mon and zeph-osd, [mon.ShippedConfig] and [osd.ShippedConfig],
+// and the clients are those of package client. There are three exceptions. As in a lab, placement is plain CRUSH, and
+// the balancer is off until a test turns it on. The monitors write no audit files, and they reject logins through an
+// identity provider.
+//
 // # Virtual time
 //
 // A cluster that is started inside [testing/synctest.Test] runs on that test's fake clock, so timeouts take no real
