@@ -75,10 +75,13 @@ func (r *request) Path(...string) string {
 
 // handle is a middleware that serves all S3 requests. It leaves CORS preflights and admin API requests to versitygw.
 func (rt *router) handle(ctx fiber.Ctx) error {
+	r := &request{Ctx: ctx, router: rt}
 	if ctx.Method() == http.MethodOptions || ctx.Method() == http.MethodPatch {
+		if err := r.limitBody(); err != nil {
+			return r.fail(err)
+		}
 		return ctx.Next()
 	}
-	r := &request{Ctx: ctx, router: rt}
 	r.bind()
 	ctx.Locals(requestKey{}, r)
 	// Delete the request ID headers to avoid duplicates: versitygw's ProcessController sets them again under lowercase
@@ -96,23 +99,27 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 	}, "", &controllers.Services{})
 }
 
+// fail responds with an error to a request that has not reached serve.
+func (r *request) fail(err error) error {
+	r.Response().Header.Del(utils.HeaderAmzRequestID)
+	r.Response().Header.Del(utils.HeaderAmzID2)
+	failed := func(fiber.Ctx) (*response, error) { return &response{}, err }
+	return controllers.ProcessController(r.Ctx, failed, "", &controllers.Services{})
+}
+
 // serve runs a request through the processing steps. A signature covers the request as it was sent, so only the steps
 // after authenticate may rewrite it.
 func (r *request) serve() (*response, error) {
-	dry := isDryRun(r.RequestCtx())
-	for _, step := range []func() error{
-		r.resolve, r.applyCORS, r.route, r.readForwarded, r.authenticate, r.checkInputs,
-		r.admitAnonymous, r.checkBody, r.admitSigned,
-	} {
-		if err := step(); err != nil {
-			return nil, err
-		}
-		if dry && r.op != nil && r.op.body != streamBody { // the remaining steps would need the body
-			break
-		}
+	if err := runSteps(r.resolve, r.applyCORS, r.route, r.limitBody); err != nil {
+		return nil, err
 	}
-	if dry {
+	dry := isDryRun(r.RequestCtx())
+	if dry && r.op.body != streamBody { // the remaining steps would need the body
 		return nil, nil
+	}
+	err := runSteps(r.readForwarded, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody, r.admitSigned)
+	if err != nil || dry {
+		return nil, err
 	}
 	res, err := r.op.serve(r)
 	// A checksum mismatch may mean that Content-Length was too small. Close the connection, so that the rest of the
@@ -121,6 +128,16 @@ func (r *request) serve() (*response, error) {
 		r.Response().SetConnectionClose()
 	}
 	return res, err
+}
+
+// runSteps calls each step in turn, until one fails.
+func runSteps(steps ...func() error) error {
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // resolve extracts the bucket and key from the request's host and path.

@@ -58,6 +58,7 @@ func (r *request) authenticateForm() error {
 		return err
 	}
 	r.Locals(formKey{}, file) // the HTTP server closes the file at the end of the request
+	r.Request().ResetBody()   // or BodyRaw would read whatever follows the form into memory
 	if r.key = fields["key"]; r.key == "" {
 		return s3err.PostAuth.MissingField("key")
 	}

@@ -70,6 +70,7 @@ const (
 	maxRequests    = 1 << 10
 	requestMemory  = 768 << 10       // per request, including its share of the buffers that bucket.Config.Memory limits
 	writeBuffer    = 20 << 10        // lets an inline object and its headers be sent with one system call
+	keptBuffer     = 16 << 10        // the largest body buffer that a connection keeps for its next request
 	idleTimeout    = 3 * time.Minute // how long an idle connection stays open
 )
 
@@ -85,8 +86,11 @@ type Server struct {
 	draining    atomic.Bool // set by Drain
 }
 
-// setGlobals applies the versitygw settings that all servers in a process share.
-var setGlobals = sync.OnceFunc(func() { utils.SetBucketNameValidationStrict(true) })
+// setGlobals applies the versitygw and fasthttp settings that all servers in a process share.
+var setGlobals = sync.OnceFunc(func() {
+	utils.SetBucketNameValidationStrict(true)
+	fasthttp.SetBodySizePoolLimit(keptBuffer, keptBuffer)
+})
 
 // New returns a server, which does no work until Serve is called.
 func New(cfg Config) (*Server, error) {

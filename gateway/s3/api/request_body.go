@@ -1,0 +1,71 @@
+package api
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/versity/versitygw/s3err"
+)
+
+// Limits on the bodies that are read into memory, in bytes. Each leaves room for XML escapes and indentation.
+const (
+	maxDocument  = 1 << 20  // for every request without a limit of its own
+	maxBatch     = 8 << 20  // 1,000 keys of 1,024 bytes that are all escaped, or 10,000 parts with checksums
+	maxLifecycle = 16 << 20 // 1,000 rules, each with a long prefix and ten long tags
+)
+
+// largeDocuments holds the limits of the operations whose valid documents can exceed maxDocument.
+var largeDocuments = map[string]int64{
+	"DeleteObjects":                   maxBatch,
+	"CompleteMultipartUpload":         maxBatch,
+	"PutBucketLifecycleConfiguration": maxLifecycle,
+}
+
+// streams reports whether the operation processes its body as it arrives, instead of reading it into memory.
+func (op *operation) streams() bool { return op.body == streamBody || op.body == formBody }
+
+// bodyLimit returns the size of the largest body that the request may have, unless that body is streamed.
+func (r *request) bodyLimit() int64 {
+	if r.op != nil && largeDocuments[r.op.name] > 0 {
+		return largeDocuments[r.op.name]
+	}
+	return maxDocument
+}
+
+// limitBody rejects a body that is too large to be read into memory. It must precede authenticate, which may hash the
+// body. That includes operations that take no body, and requests that are not S3 operations, for which r.op is nil.
+func (r *request) limitBody() error {
+	if r.op != nil && r.op.streams() {
+		return nil
+	}
+	length := int64(r.Request().Header.ContentLength())
+	if length > r.bodyLimit() {
+		return r.bodyTooLarge()
+	}
+	if length == -1 && !isDryRun(r.RequestCtx()) {
+		return r.readChunked()
+	}
+	return nil
+}
+
+// readChunked reads a body that has no declared length, because BodyRaw would read it without a limit.
+func (r *request) readChunked() error {
+	body, err := io.ReadAll(io.LimitReader(r.bodyReader(), r.bodyLimit()+1))
+	if err != nil {
+		return s3err.GetAPIError(s3err.ErrIncompleteBody)
+	}
+	if int64(len(body)) > r.bodyLimit() {
+		return r.bodyTooLarge()
+	}
+	r.Request().SetBodyRaw(body)
+	return nil
+}
+
+func (r *request) bodyTooLarge() error {
+	err := s3err.GetMaxMessageLengthExceeded(r.bodyLimit())
+	err.Description = fmt.Sprintf("The body of this request may have at most %d MiB.", r.bodyLimit()>>20)
+	if r.op != nil && r.op.name == "CreateBucket" {
+		err.Description += " Its URL names only a bucket. To upload an object, add its key: /BUCKET/KEY."
+	}
+	return err
+}
