@@ -312,7 +312,7 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 			DeleteMarker: new(true), LastModified: lastModified(&s.Object), VersionId: new(versionOf(&s.Object)),
 		}, err
 	}
-	r, err := b.read(of, s.Object, s.key, s.offset, s.length)
+	r, err := b.download(of, s)
 	if err != nil {
 		return nil, err
 	}

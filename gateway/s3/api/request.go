@@ -29,6 +29,7 @@ type router struct {
 	replacement *replacement
 	rejections  *rejectionLog
 	proxies     *Proxies
+	shares      *shares
 }
 
 // request is an S3 request in flight. It presents itself to versitygw as a path-style request that was matched by
@@ -38,6 +39,7 @@ type request struct {
 	*router
 	admission
 	premises    premises
+	holds       holds
 	forwarded   forwarded
 	backend     *permitted // see bind
 	controller  controllers.S3ApiController
@@ -76,8 +78,9 @@ func (r *request) Path(...string) string {
 // handle is a middleware that serves all S3 requests. It leaves CORS preflights and admin API requests to versitygw.
 func (rt *router) handle(ctx fiber.Ctx) error {
 	r := &request{Ctx: ctx, router: rt}
+	defer r.processed()
 	if ctx.Method() == http.MethodOptions || ctx.Method() == http.MethodPatch {
-		if err := r.limitBody(); err != nil {
+		if err := runSteps(r.takeSlot, r.limitBody); err != nil {
 			return r.fail(err)
 		}
 		return ctx.Next()
@@ -110,15 +113,22 @@ func (r *request) fail(err error) error {
 // serve runs a request through the processing steps. A signature covers the request as it was sent, so only the steps
 // after authenticate may rewrite it.
 func (r *request) serve() (*response, error) {
-	if err := runSteps(r.resolve, r.applyCORS, r.route, r.limitBody); err != nil {
+	if err := runSteps(r.takeSlot, r.resolve, r.applyCORS, r.route, r.limitBody); err != nil {
 		return nil, err
 	}
 	dry := isDryRun(r.RequestCtx())
 	if dry && r.op.body != streamBody { // the remaining steps would need the body
 		return nil, nil
 	}
-	err := runSteps(r.readForwarded, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody, r.admitSigned)
-	if err != nil || dry {
+	err := runSteps(r.readForwarded, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody)
+	r.holds.body.resume()
+	if err != nil {
+		return nil, err
+	}
+	if err := r.admitSigned(); err != nil || dry {
+		return nil, err
+	}
+	if err := r.reserveListing(); err != nil {
 		return nil, err
 	}
 	res, err := r.op.serve(r)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 
@@ -32,8 +33,9 @@ func (r *request) bodyLimit() int64 {
 	return maxDocument
 }
 
-// limitBody rejects a body that is too large to be read into memory. It must precede authenticate, which may hash the
-// body. That includes operations that take no body, and requests that are not S3 operations, for which r.op is nil.
+// limitBody rejects a body that is too large to be read into memory, and reserves memory for any other. It must precede
+// authenticate, which may hash even the body of an operation that takes none. r.op is nil for a request that is not an
+// S3 operation.
 func (r *request) limitBody() error {
 	if r.op != nil && r.op.streams() {
 		return nil
@@ -42,22 +44,32 @@ func (r *request) limitBody() error {
 	if length > r.bodyLimit() {
 		return r.bodyTooLarge()
 	}
-	if length == -1 && !isDryRun(r.RequestCtx()) {
+	if isDryRun(r.RequestCtx()) {
+		return nil
+	}
+	if length == -1 {
 		return r.readChunked()
 	}
-	return nil
+	return r.reserveBody(length)
 }
 
 // readChunked reads a body that has no declared length, because BodyRaw would read it without a limit.
 func (r *request) readChunked() error {
-	body, err := io.ReadAll(io.LimitReader(r.bodyReader(), r.bodyLimit()+1))
+	var body bytes.Buffer
+	_, err := body.ReadFrom(io.LimitReader(r.bodyReader(), freeMemory+1))
+	if err == nil && body.Len() > freeMemory {
+		if err := r.reserveBody(r.bodyLimit()); err != nil {
+			return err
+		}
+		_, err = body.ReadFrom(io.LimitReader(r.bodyReader(), r.bodyLimit()-freeMemory))
+	}
 	if err != nil {
 		return s3err.GetAPIError(s3err.ErrIncompleteBody)
 	}
-	if int64(len(body)) > r.bodyLimit() {
+	if int64(body.Len()) > r.bodyLimit() {
 		return r.bodyTooLarge()
 	}
-	r.Request().SetBodyRaw(body)
+	r.Request().SetBodyRaw(body.Bytes())
 	return nil
 }
 

@@ -48,7 +48,7 @@ type Config struct {
 	Proxies    *Proxies          // nil if no proxy is trusted
 }
 
-// requests returns how many requests may be in flight.
+// requests returns how many requests may be processed at once.
 func (c *Config) requests() int {
 	if c.Memory == 0 {
 		return maxRequests
@@ -83,6 +83,8 @@ type Server struct {
 
 	replacement *replacement
 	rejections  *rejectionLog
+	shares      *shares
+	connections int         // how many may be open
 	draining    atomic.Bool // set by Drain
 }
 
@@ -112,6 +114,8 @@ func New(cfg Config) (*Server, error) {
 	s := &Server{backend: &permitted{newBackend(cfg.Store), access}, root: cfg.Root.AccessKey, log: cfg.Log}
 	s.backend.acls = cfg.ACLs
 	s.replacement = &replacement{client: cfg.Client, log: cfg.Log}
+	s.connections = min(maxConnections, connlimit.Clients())
+	s.shares = newShares(&cfg, s.connections)
 	s.rejections = &rejectionLog{log: cfg.Log}
 	if s.backend.kms, err = openKMS(s.backend.ctx, cfg.Store, access.keys.cipher, cfg.Encryption, cfg.Log); err != nil {
 		return nil, err
@@ -140,9 +144,11 @@ func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fibe
 	root := middlewares.RootUserConfig{Access: cfg.Root.AccessKey, Secret: cfg.Root.SecretKey}
 	requests := &router{
 		s.backend, root, region, cfg.Domain, cfg.Origin, cfg.Region == "", s.replacement, s.rejections, cfg.Proxies,
+		s.shares,
 	}
 	options := append(more,
-		s3api.WithQuiet(), s3api.WithKeepAlive(), s3api.WithAdminServer(), s3api.WithConcurrencyLimiter(maxConnections, cfg.requests()),
+		s3api.WithQuiet(), s3api.WithKeepAlive(), s3api.WithAdminServer(),
+		s3api.WithConcurrencyLimiter(maxConnections, maxConnections), // it cannot queue requests; see takeSlot
 		s3api.WithMiddleware("/", requests.handle))
 	if cfg.Origin != "" {
 		options = append(options, s3api.WithCORSAllowOrigin(cfg.Origin))
@@ -189,7 +195,7 @@ func (s *Server) Serve(l net.Listener) error {
 	background.Go(func() { s.backend.access.keys.cipher.preload(ctx) })
 	defer background.Wait()
 	defer stop()
-	l, connState := connlimit.HTTP(l, min(maxConnections, connlimit.Clients()))
+	l, connState := connlimit.HTTP(l, s.connections)
 	// fasthttp numbers the states as net/http does.
 	s.app.Server().ConnState = func(c net.Conn, state fasthttp.ConnState) { connState(c, http.ConnState(state)) }
 	// Close l directly: if Close runs before the HTTP server has registered the listener, nothing else would make

@@ -127,6 +127,15 @@ func testObjects(t *testing.T, s *Store) {
 	if n, err := io.Copy(io.Discard, r); n != o.Size-1 || err != nil {
 		t.Errorf("a read in small chunks returned %d bytes, %v", n, err)
 	}
+	for range smallChunks { // and the small chunks too
+		s.small <- struct{}{}
+	}
+	if got := read(t, s, o, 1, 3*ReaderMemory+1); len(got) != 3*ReaderMemory+1 {
+		t.Errorf("a read in the smallest chunks returned %d bytes", len(got))
+	}
+	for range smallChunks {
+		<-s.small
+	}
 	for range sharedChunks {
 		<-s.ahead
 	}

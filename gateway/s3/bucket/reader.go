@@ -11,13 +11,18 @@ import (
 
 // A reader prefetches chunks, so that cluster reads overlap with sending data to the client. Chunks count against a
 // shared limit, because thousands of readers would otherwise exhaust memory. A reader that has no chunk may always read
-// a small one, so slow clients cannot stall the others.
+// a smaller one, so slow clients cannot stall the others.
 const (
 	chunkSize    = client.PieceSize
 	smallChunk   = 256 << 10
-	chunksAhead  = 3  // per reader, in addition to the chunk being sent
-	sharedChunks = 48 // across all readers
+	chunksAhead  = 3    // per reader, in addition to the chunk being sent
+	sharedChunks = 48   // across all readers
+	smallChunks  = 1024 // across all readers
 )
+
+// ReaderMemory is the most data that a reader holds outside the shared limits, in bytes. The caller must limit the
+// number of readers accordingly.
+const ReaderMemory = 64 << 10
 
 // extent is a range of a data object.
 type extent struct {
@@ -44,7 +49,18 @@ type chunk struct {
 	release func()        // recycles data's buffer; valid only if err is nil
 	done    chan struct{} // closed when the data has arrived or err is set
 	err     error
-	shared  bool // counts against the shared limit
+	limit   chan struct{} // the shared limit that the chunk counts against; nil for none
+}
+
+// countAgainst counts the chunk against a shared limit, and returns false if that has been reached.
+func (c *chunk) countAgainst(limit chan struct{}) bool {
+	select {
+	case limit <- struct{}{}:
+		c.limit = limit
+		return true
+	default:
+		return false
+	}
 }
 
 // Read returns the next bytes.
@@ -103,16 +119,15 @@ func (r *reader) request() {
 		n := min(e.length, chunkSize-e.offset%chunkSize)
 		idle := r.now == nil && len(r.chunks) == 0
 		c := &chunk{done: make(chan struct{})}
-		if !idle || n > smallChunk {
-			select {
-			case r.b.store.ahead <- struct{}{}:
-				c.shared = true
-			default:
-				if !idle {
-					return
-				}
-				n = smallChunk
-			}
+		switch store := r.b.store; {
+		case idle && n <= ReaderMemory:
+		case (!idle || n > smallChunk) && c.countAgainst(store.ahead):
+		case !idle:
+			return
+		case c.countAgainst(store.small):
+			n = min(n, smallChunk)
+		default:
+			n = ReaderMemory
 		}
 		name, offset := e.name, uint64(e.offset)
 		r.chunks = append(r.chunks, c)
@@ -139,8 +154,8 @@ func (r *reader) free(c *chunk) {
 	if c.err == nil {
 		c.release()
 	}
-	if c.shared {
-		<-r.b.store.ahead
+	if c.limit != nil {
+		<-c.limit
 	}
 }
 

@@ -40,6 +40,7 @@ type Store struct {
 	stop      context.CancelFunc
 	work      sync.WaitGroup // background goroutines
 	ahead     chan struct{}  // semaphore for the readers' shared prefetch limit
+	small     chan struct{}  // semaphore for the small chunks that readers get beyond that limit
 	readers   readers
 	lists     partLists
 	minPart   int64 // minPartSize, except in tests
@@ -80,6 +81,7 @@ func newStore(cfg Config, t times) *Store {
 	s.cleaner, s.shardInline = newCleaner(s), shardInline
 	memory := cmp.Or(cfg.Memory, math.MaxInt64)
 	s.ahead = make(chan struct{}, min(memory/4/chunkSize, sharedChunks))
+	s.small = make(chan struct{}, min(memory/16/smallChunk, smallChunks))
 	s.uploads = newUploadBudget(min(memory/4, uploadMemory), cfg.Log)
 	s.compareFor = settleTimeout / 2
 	return s
