@@ -84,9 +84,6 @@ const (
 // probeInterval returns the unit of every heartbeat timer except the time between plain pings. It does not shrink with
 // that time, because pinging more often does not make a healthy peer reply sooner (protocol 15.14).
 func (e *env) probeInterval() time.Duration {
-	if e.cfg.LegacyProbes {
-		return e.set.HeartbeatInterval
-	}
 	return max(e.set.HeartbeatInterval, defaultHeartbeatInterval)
 }
 

@@ -63,8 +63,7 @@ type Config struct {
 	// Buffer returns n bytes with undefined contents, which the OSD releases with core.Recycle. It may be nil.
 	Buffer func(n int) []byte
 
-	// LegacyProbes lets a short heartbeat interval also shorten the timers of protocol 15.14. It exists so that the
-	// simulator's generated runs keep their traces.
+	// Deprecated: LegacyProbes has no effect. A short heartbeat interval never shortens the timers of protocol 15.14.
 	LegacyProbes bool
 
 	Rare core.Rare // records which rare code paths a simulation has covered; may be nil

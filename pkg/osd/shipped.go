@@ -29,7 +29,6 @@ func ShippedConfig(memory int64) Config {
 	cfg := Config{ShardBytes: uint64(shardBytes)}
 	cfg.LogBytes, cfg.MaxPGs = logBudget(uint64(memory))
 	cfg.Settings.PG = pg.Settings{IdleDepth: idleRecoveryDepth, Bundles: true, TransferBytes: recoveryBytes}
-	cfg.Settings.PG.CarriesScrubs = true
 	return cfg
 }
 

@@ -20,7 +20,7 @@ import (
 //	                     maxlog=N limits the log, rows=N a transaction, and page=N a message; larger ones are printed.
 //	                     degraded=N and maxdups=N, after log and dups, raise DegradedLog and MaxDups.
 //	                     capacity=BYTES is the size of each store, by default 1,000,000. With "scheduled", recovery is
-//	                     paced, and the store's queue is bounded, as in a daemon. "carries" sets CarriesScrubs
+//	                     paced, and the store's queue is bounded, as in a daemon.
 //
 // The map (each line makes one epoch; a comma and a space separate several changes):
 //

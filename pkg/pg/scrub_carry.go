@@ -6,7 +6,6 @@ package pg
 // stop keeps an operator's request when the interval or round ends.
 func (s *scrubber) stop() {
 	switch {
-	case !s.settings.CarriesScrubs:
 	case s.byOperator:
 		s.carriedScrub = new(s.scrubKind)
 	case s.postponed != nil && s.postponed.byOperator:

@@ -85,7 +85,8 @@ type Settings struct {
 	// At full speed, a PG doubles RecoveryOps only if the data in flight then stays within TransferBytes; 0: always.
 	TransferBytes int
 	Bundles       bool // recovery copies many small objects in one message, if the other replica enables this too
-	CarriesScrubs bool // an operator's scrub outlasts the interval, which recorded simulations do not expect
+	// Deprecated: CarriesScrubs has no effect. An operator's scrub always outlasts the interval.
+	CarriesScrubs bool
 	// Busy is true while clients are using any PG on this OSD. Light scrubs are then postponed, and a fixed pace
 	// is slower.
 	Busy      bool

@@ -92,8 +92,6 @@ func (w *world) begin(args []string) {
 			w.set.RecoveryOps = number
 		case "scheduled":
 			w.set.IdleDepth = 512
-		case "carries":
-			w.set.CarriesScrubs = true
 		case "bundles":
 			w.set.Bundles = true
 		case "scrub":

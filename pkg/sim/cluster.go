@@ -27,8 +27,7 @@ type settings struct {
 	Luck  uint64
 	PG    pg.Settings
 
-	cores       coreConfigs
-	isGenerated bool // the seed has chosen settings, because there is no scenario or it is a swarm
+	cores coreConfigs
 
 	logBytes  map[int]uint64 // log budgets that replace the one in cores, by OSD
 	openEnded bool           // Seconds is only an estimate; see scenario.Scenario.PlannedSeconds

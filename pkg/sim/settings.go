@@ -17,7 +17,7 @@ import (
 // effects of another.
 func generateSettings(o Options) settings {
 	r := core.RandFor(o.Seed, "draw")
-	s := settings{Seed: o.Seed, Luck: o.Luck, isGenerated: true}
+	s := settings{Seed: o.Seed, Luck: o.Luck}
 	s.Name = fmt.Sprintf("seed %d", o.Seed)
 	s.Mons = cmp.Or(o.Mons, pick(r, 1, 3, 3, 3, 5))
 	s.OSDs = cmp.Or(o.OSDs, pick(r, 3, 4, 5, 5, 5, 6, 7))

@@ -57,7 +57,6 @@ func (c *Cluster) osdConfig(id int, addrs []osdmap.Addr, s Start) osd.Config {
 	}
 	cfg.Moved, cfg.Orphans = s.Moved, c.orphans[id]
 	cfg.Settings.HeartbeatInterval, cfg.Settings.HeartbeatGrace = c.cfg.Heartbeat, c.cfg.Grace
-	cfg.LegacyProbes = c.cfg.isGenerated
 	cfg.Settings.PG = c.cfg.PG
 	cfg.LogBytes, cfg.MaxPGs = c.cfg.logBudget(id), c.maxPGs[id]
 	cfg.Atlas, cfg.Rare = c.atlas, c.countRareState

@@ -36,7 +36,6 @@ var differences = []struct{ fields, reason string }{
 	{"mon.ClockTolerance", "the wall clocks of a generated run differ by hours"},
 	{"mon.Settings osd.Settings.HeartbeatInterval osd.Settings.HeartbeatGrace",
 		"the scenario or the seed chooses them, as an operator can"},
-	{"osd.LegacyProbes", "recorded seeds keep their traces; it has no effect at the default heartbeat interval"},
 	{"mon_osd_down_out_interval", "scenario files rely on their documented default of 10m, on every target"},
 	{"osd.Settings.PG.MinLog osd.Settings.PG.DegradedLog", "a seed shortens the logs, or its few writes would never trim one"},
 	{"osd.Buffer", "the model charges for encoding where the daemon takes a buffer from its pool"},
