@@ -157,7 +157,7 @@ func (h *hold) resume() {
 	}
 }
 
-// resize replaces the estimate of an open hold with the real size. It never waits, because that memory is already in use.
+// resize replaces the estimate of an open hold with the real size. It never waits, because that memory is in use.
 func (h *hold) resize(bytes int64) {
 	if h == nil {
 		return
