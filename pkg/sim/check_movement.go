@@ -88,7 +88,11 @@ func (m *movement) check(f *findings) {
 	}
 	// What had been copied when a change was undone is wasted, and what had arrived must go back.
 	wasted := 2 * (m.sentAtUndo - m.sentBefore)
-	if sent := m.sent - m.sentBefore; sent > least*mostMovedPercent/100+largest+wasted {
+	allowed := least*mostMovedPercent/100 + largest
+	if m.changes[0].Do == "kill" {
+		allowed *= 2 // recovery must not wait for a plan, so the data goes where CRUSH puts it, and may then move again
+	}
+	if sent := m.sent - m.sentBefore; sent > allowed+wasted {
 		f.violation(movesTooMuch, fmt.Sprintf("after %v, %s were copied, although %s would have been enough",
 			m.changes[0], units.SizeText(sent), units.SizeText(least+wasted)))
 	}
