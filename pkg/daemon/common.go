@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"zeph/internal/cutgate"
+	"zeph/internal/logqueue"
 	"zeph/internal/sockbuf"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/backend"
@@ -251,10 +252,18 @@ func (c *Common) Logger(w io.Writer) *slog.Logger {
 		}
 		return slog.NewTextHandler(w, o)
 	}
-	h := format(w)
-	if logsToJournal() {
-		h = newJournalHandler(w, format)
+	handler := func(w io.Writer) slog.Handler {
+		if logsToJournal() {
+			return newJournalHandler(w, format)
+		}
+		return format(w)
 	}
+	if queue, ok := w.(*logqueue.Writer); ok {
+		queue.SetNotice(func(out io.Writer, dropped int) {
+			slog.New(handler(out)).Error("log lines were dropped while the output was stalled", "lines", dropped)
+		})
+	}
+	h := handler(w)
 	if c.Fail != "" {
 		h = crashHandler{h, c.Fail, die}
 	}

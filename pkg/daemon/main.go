@@ -16,6 +16,7 @@ import (
 
 	"zeph/internal/closedpipe"
 	"zeph/internal/logcap"
+	"zeph/internal/logqueue"
 )
 
 // usageError marks an invalid command line or setting, detected before any work was done.
@@ -43,7 +44,9 @@ func Main(root *cobra.Command) int {
 	keepWithinMemory(ctx)
 	go logcap.Watch(ctx)
 	return closedpipe.Run(ctx, func(ctx context.Context, stdout, stderr io.Writer) int {
-		return execute(ctx, root, os.Args[1:], stdout, stderr)
+		log := logqueue.New(stderr)
+		defer log.Flush(lastLinesTimeout)
+		return execute(ctx, root, os.Args[1:], stdout, log)
 	})
 }
 
@@ -76,11 +79,7 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	if logsToJournal() {
 		stderr = prefixWriter{stderr, journalError}
 	}
-	// The log file may be on the same hung disk that has kept the daemon from exiting.
-	_ = runWithin(ctx, time.Second, func() error {
-		_, failure := fmt.Fprintf(stderr, "%s: %v\n", root.Name(), err)
-		return failure
-	})
+	fmt.Fprintf(stderr, "%s: %v\n", root.Name(), err)
 	if IsUsage(err) {
 		fmt.Fprintf(stderr, "  see: %s --help\n", root.Name())
 		return 2
@@ -101,6 +100,9 @@ func addVersion(root *cobra.Command) {
 		return run(cmd, args)
 	}
 }
+
+// lastLinesTimeout is how long an exiting daemon waits for its log, which may be on the hung disk that has ended it.
+const lastLinesTimeout = time.Second
 
 // endTimeout is how long a daemon may take to exit after a signal.
 const endTimeout = 5 * time.Second
