@@ -3,9 +3,12 @@ package objectcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -48,6 +51,7 @@ type destination struct {
 	// Held from the check of a file to its replacement, so that two objects that name one new file cannot both pass.
 	mu    sync.Mutex
 	dirty map[string]bool // directories with entries that are not yet durable
+	used  map[string]bool // directories with a downloaded file somewhere below them, which must still be there at the end
 
 	hasFixedModes atomic.Bool // the mode or time of some file could not be set
 }
@@ -69,7 +73,9 @@ func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar 
 		err = d.makeDir(filepath.Dir(f.to))
 	}
 	d.mu.Unlock()
-	if err != nil {
+	if errors.As(err, new(stopError)) {
+		return client.Info{}, err
+	} else if err != nil {
 		return client.Info{}, localfile.Error(client.QuoteName(f.to), localfile.Cause(err))
 	}
 	return fetch(ctx, p, f.object, f.to, bar, f.private, func(out *localfile.Output, info client.Info) error {
@@ -88,9 +94,28 @@ func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar 
 				return err
 			}
 			d.touch(filepath.Dir(out.Name()))
-			return rename()
+			if err := rename(); err != nil {
+				return err
+			}
+			d.use(filepath.Dir(f.to))
+			return nil
 		})
 	})
+}
+
+// use records that a directory has received a file.
+func (d *destination) use(dir string) {
+	if d.used == nil {
+		d.used = map[string]bool{}
+	}
+	for ; !d.used[dir]; dir = filepath.Dir(dir) {
+		d.used[dir] = true
+	}
+}
+
+func lostDirError(dir string) error {
+	return stopError{fmt.Errorf("%s was moved or removed, with files that had been downloaded; repeat the command",
+		client.QuoteName(dir))}
 }
 
 func (d *destination) touch(dir string) {
@@ -106,15 +131,23 @@ func (d *destination) makeDir(dir string) error {
 		if _, err := os.Stat(at); !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
+		if d.used[at] {
+			return lostDirError(at)
+		}
 		d.touch(filepath.Dir(at))
 	}
 	return os.MkdirAll(dir, 0o777)
 }
 
-// sync makes the downloads so far durable, with one sync for each directory.
+// sync makes the downloads so far durable, with one sync for each directory. It fails if any of those is gone.
 func (d *destination) sync() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	for _, dir := range slices.Sorted(maps.Keys(d.used)) {
+		if _, err := os.Stat(dir); isAbsent(err) {
+			return lostDirError(dir)
+		}
+	}
 	for dir := range d.dirty {
 		if err := localfile.SyncDir(dir); err != nil && !isAbsent(err) {
 			return localfile.Error(client.QuoteName(dir), localfile.Cause(err))
