@@ -112,8 +112,14 @@ func (s *settling) awaitClean() bool {
 		followed = append(followed, command)
 	}
 	health, _ := lookAtLeader[*status.Status](s.c, "status")
-	s.violation(doesNotSettle, fmt.Sprintf("after following the advice %q: %s%s; health says %+v",
-		followed, s.c.uncleanPGs(), strings.Join(s.c.resizingPools(), "; "), health.Health.Checks))
+	problems := append([]string{s.c.uncleanPGs()}, s.c.resizingPools()...)
+	for _, check := range health.Health.Checks {
+		problems = append(problems, "health says "+check.Summary)
+	}
+	for _, command := range followed {
+		problems = append(problems, "it did not help to run "+command)
+	}
+	s.violation(doesNotSettle, strings.Join(problems, "; "))
 	return false
 }
 
@@ -174,6 +180,8 @@ func (s *settling) monitorCommand(words []string) (name string, args []string) {
 		return name, []string{"name", words[3], "location", location}
 	case "crush tries":
 		return name, []string{"tries", words[3]}
+	case "flag unset":
+		return name, []string{"flag", words[3]}
 	case "osd out":
 		return name, []string{"ids", strings.Join(words[3:], ",")}
 	}
