@@ -17,6 +17,8 @@ const (
 
 	// peeringPatience is how long a plan that is owed waits for PGs to become active, before it leaves them out.
 	peeringPatience = 3 * time.Second
+	// longestPlan is how long a command that stops the balancer waits for such a plan.
+	longestPlan = 5 * time.Second
 )
 
 // balancer is the leader's automatic balancer (protocol 22.4). It works in rounds: it takes a snapshot of the cluster,
@@ -28,7 +30,8 @@ type balancer struct {
 
 	next       time.Duration // when the next round starts
 	nextRescue time.Duration // when it next looks for replicas that do not fit
-	activeAt   time.Duration // time of the last change that woke it, or of its last moves
+	wokenAt    time.Duration // time of the last change to the placement, or at which this leader took over
+	activeAt   time.Duration // the same, or the time of its last moves
 	pinsUntil  time.Duration // until when dormant upmaps keep it from moving their PGs (22.8)
 
 	shown status.Balancer // what it is doing; only State, Reason, Blocked and PlannedMS are set
@@ -58,7 +61,7 @@ func (l *leader) balance(v *soft.View) {
 	}
 	if b.baseline == nil {
 		b.baseline = inheritBaseline(st, v)
-		b.activeAt, b.pinsUntil = v.Now.Mono, v.Now.Mono+st.patience()
+		b.wokenAt, b.activeAt, b.pinsUntil = v.Now.Mono, v.Now.Mono, v.Now.Mono+st.patience()
 	}
 	if b.round == nil && v.Now.Mono >= b.nextRescue {
 		b.startRescue(st, v)

@@ -9,6 +9,7 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
+	"zeph/pkg/wire"
 )
 
 // maxHeld bounds the upmaps that holding adds to an epoch. Any further PGs start to move where CRUSH puts them.
@@ -93,6 +94,16 @@ func (l *leader) holdPlacement(d *draft, commanded map[osdmap.PGID]bool) {
 	}
 }
 
+// awaitPlan returns an error that clients retry, if a command could strand the PGs that are held for a plan.
+func (l *leader) awaitPlan(c *command) *wire.Error {
+	b := &l.balancer
+	isOverdue := b.baseline != nil && l.c.now.Mono >= b.wokenAt+longestPlan
+	if !c.followsPlan || !l.c.st.balancerOwes() || isOverdue {
+		return nil
+	}
+	return wire.Busy.Errorf("the balancer is still planning for the last change")
+}
+
 // wakeBalancer makes the balancer plan at once if the draft changes the placement.
 func (l *leader) wakeBalancer(d *draft) {
 	change := d.placementChange()
@@ -103,6 +114,7 @@ func (l *leader) wakeBalancer(d *draft) {
 		b, now := &l.balancer, l.c.now.Mono
 		b.round = nil // its plan is out of date
 		b.phase = b.phase.afterChange()
+		b.wokenAt = now
 		b.hurry(now)
 		b.report(status.BalancerWorking, fmt.Sprintf("plans for the changes of epoch %d", e))
 		switch change {

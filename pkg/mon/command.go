@@ -1,6 +1,7 @@
 package mon
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,6 +36,8 @@ type command struct {
 	// inDoubt allows a change before a disaster recovery is confirmed. Such a command either helps to finish the
 	// recovery, or changes keys, which a second recovery in the same directory keeps.
 	inDoubt bool
+
+	followsPlan bool // it can stop the balancer, so it waits a moment for a plan that is owed (protocol 22.9)
 
 	isPolled bool // the query accepts the argument allowStale
 
@@ -383,7 +386,7 @@ func (w *change) plan(l *leader, d *draft) verdict {
 	if w.rejection != nil {
 		return w.reject(l, d, w.rejection)
 	}
-	if err := w.command.whyPostponed(l.view(), args{w.cmd, &w.askers[0]}); err != nil {
+	if err := cmp.Or(w.command.whyPostponed(l.view(), args{w.cmd, &w.askers[0]}), l.awaitPlan(w.command)); err != nil {
 		if w.halfDone != "" {
 			w.cancel(l, err)
 			return done

@@ -33,9 +33,9 @@ const (
 )
 
 var balancerCommands = map[string]command{
-	"osd upmap":       {args: "items primaries epoch yes", change: osdUpmap},
+	"osd upmap":       {args: "items primaries epoch yes", change: osdUpmap, followsPlan: true},
 	"balancer on":     {change: turnBalancerOn},
-	"balancer off":    {change: turnBalancerOff},
+	"balancer off":    {change: turnBalancerOff, followsPlan: true},
 	"balancer mode":   {args: "mode yes", change: setBalancerMode},
 	"balancer status": {query: balancerStatus, isPolled: true},
 }

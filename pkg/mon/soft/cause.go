@@ -46,22 +46,61 @@ func causeEpoch(reported string) (osdmap.Epoch, bool) {
 
 // describeEpoch describes what changed in an epoch, or gives just its number if the change has been trimmed.
 func describeEpoch(h History, e osdmap.Epoch) string {
+	e = plannedFor(h, e)
 	number := fmt.Sprintf("epoch %d", e)
-	b, ok := h.Change(e)
-	if !ok {
-		return number
-	}
-	c, err := osdmap.DecodeChange(b)
-	if err != nil {
+	c := changeIn(h, e)
+	if c == nil {
 		return number
 	}
 	return fmt.Sprintf("%s (%s)", cmp.Or(describeChange(c), logLineOf(h, e), "the map changed"), number)
 }
 
-// logLineOf returns the start of the latest cluster log line about an epoch.
+// changeIn returns the change that produced an epoch, or nil if it has been trimmed.
+func changeIn(h History, e osdmap.Epoch) *osdmap.Change {
+	b, ok := h.Change(e)
+	if !ok {
+		return nil
+	}
+	c, err := osdmap.DecodeChange(b)
+	if err != nil {
+		return nil
+	}
+	return c
+}
+
+// How the cluster log's lines about upmaps start.
+const (
+	balancerLine = "balancer: "
+	holdLine     = balancerLine + "holds "
+	reviewLine   = "pg "
+)
+
+// planWindow is how soon after a change the balancer's moves count as its plan for that change.
+const planWindow osdmap.UnixMilli = 10_000
+
+// plannedFor returns the epoch of the change for which the balancer made the moves in epoch e (protocol 22.9), or else e.
+func plannedFor(h History, e osdmap.Epoch) osdmap.Epoch {
+	plan := changeIn(h, e)
+	if plan == nil || len(plan.UpmapItems) == 0 {
+		return e
+	}
+	isPlan := false
+	for line := range h.Lines() {
+		isPlan = isPlan || (line.Epoch == e && strings.HasPrefix(line.Text, balancerLine))
+		if isPlan && strings.HasPrefix(line.Text, holdLine) {
+			if held := changeIn(h, line.Epoch); held != nil && plan.Modified-held.Modified <= planWindow {
+				return line.Epoch
+			}
+			break
+		}
+	}
+	return e
+}
+
+// logLineOf returns the start of the latest cluster log line about an epoch, apart from the upmaps that it has entailed.
 func logLineOf(h History, e osdmap.Epoch) string {
 	for line := range h.Lines() {
-		if line.Epoch == e {
+		if line.Epoch == e && !strings.HasPrefix(line.Text, balancerLine) && !strings.HasPrefix(line.Text, reviewLine) {
 			parts := strings.SplitN(line.Text, ": ", 3)
 			return strings.Join(parts[:min(2, len(parts))], ": ")
 		}
@@ -92,7 +131,8 @@ func describeChange(c *osdmap.Change) string {
 	for _, p := range c.Pools {
 		words = append(words, "pool "+p.Name)
 	}
-	if len(c.Upmap)+len(c.UpmapItems)+len(c.UpmapPrimary) > 0 {
+	isEntailed := len(words) > 0 || c.Crush != nil
+	if len(c.Upmap)+len(c.UpmapItems)+len(c.UpmapPrimary) > 0 && !isEntailed {
 		words = append(words, "upmap")
 	}
 	if len(words) > 4 {
