@@ -38,7 +38,7 @@ type Options struct {
 	// Every eighth seed gets all of them. Some of the other seeds get clocks that are wrong by years, or a slow link.
 	// About a third of all seeds configure the cores as the daemons do.
 	Mixed bool
-	// LegacyMix makes Mixed choose as it did up to release 0.10, which keeps the runs of recorded seeds. No seed then
+	// LegacyMix makes Mixed choose as it did up to release 0.10, so recorded seeds keep their settings. No seed then
 	// has the daemons' configuration, and those with every feature neither prime pg_temp nor have log budgets.
 	LegacyMix bool
 	// Operator generates the scenario from the seed: an operator overlaps and undoes changes to a cluster with the
