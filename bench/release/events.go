@@ -38,6 +38,8 @@ var events = map[string]event{
 	"drain":  {4, (*cluster).drain, move},
 	"reboot": {3, (*cluster).reboot, fault},
 	"idle":   {3, (*cluster).followLog, calm},
+
+	"crush-drain": {4, (*cluster).drainByCrush, move},
 }
 
 // run lets the event happen, and returns the time until the cluster is clean.
@@ -50,12 +52,19 @@ func (e event) run(ctx context.Context, c *cluster) (time.Duration, error) {
 		from = time.Now()
 	}
 	clean, err := c.awaitClean(ctx)
+	if err == nil && e.kind == move {
+		err = lab.Sleep(ctx, moveWindow-time.Since(from))
+	}
 	return clean.Sub(from), err
 }
 
 const (
 	awayTime = 3 * time.Second // how long a daemon stays away after the cluster has noticed
 	idleTime = 8 * time.Second
+
+	// moveWindow is how long the clients run at least during a move. Otherwise, the faster build's p99 would rest on
+	// fewer requests, and so be closer to its longest wait.
+	moveWindow = 12 * time.Second
 )
 
 // kill kills a daemon, after reading the counters that are lost with its process.
@@ -118,6 +127,13 @@ func (c *cluster) killLeader(ctx context.Context) error {
 func (c *cluster) join(ctx context.Context) error { return c.growTo(ctx, 4) }
 
 func (c *cluster) drain(ctx context.Context) error { return c.zeph(ctx, "host drain h4") }
+
+func (c *cluster) drainByCrush(ctx context.Context) error {
+	if err := c.zeph(ctx, "balancer off"); err != nil {
+		return err
+	}
+	return c.drain(ctx)
+}
 
 // reboot keeps a host away past its automatic out. Its replicas have no other host to go to, so ideally nothing moves
 // except what clients write in the meantime. It takes the last host, which CRUSH fills least evenly, so that the

@@ -25,6 +25,7 @@ var defaultTrials = []trial{
 	{"drain", "writes"},
 	{"pause", "reads"},
 	{"idle", "none"},
+	{"crush-drain", "writes"},
 }
 
 const (
