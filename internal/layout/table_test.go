@@ -16,7 +16,6 @@ pkg/units            core  -                                                 -
 internal/hardware    core  units                                             -
 internal/measure     core  -                                                 -
 internal/logcap      io    -                                                 -
-internal/logqueue    io    -                                                 -
 internal/connlimit   io    -                                                 -
 internal/textfile    pure  -                                                 -
 internal/shell       pure  -                                                 -
@@ -121,7 +120,8 @@ internal/guard/guarded io  client,internal/guard                             -
 internal/raftview    io    client,internal/raftrecord                        -
 internal/s3backup    io    osdmap                                            -
 pkg/trace            io    client,view                                       -
-pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr,internal/logcap,internal/logqueue,internal/closedpipe  cobra,pflag,yaml
+pkg/daemon/internal/logqueue io -                                            -
+pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr,internal/logcap,daemon/internal/logqueue,internal/closedpipe  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
 pkg/lab              io    client,internal/diskspace,internal/cutgate,internal/logcap  unix
 pkg/chaos/internal/engine io lab                                             -

@@ -16,8 +16,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"zeph/internal/cutgate"
-	"zeph/internal/logqueue"
 	"zeph/internal/sockbuf"
+	"zeph/pkg/daemon/internal/logqueue"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/backend"
 	"zeph/pkg/messenger/zmq"

@@ -16,7 +16,7 @@ import (
 
 	"zeph/internal/closedpipe"
 	"zeph/internal/logcap"
-	"zeph/internal/logqueue"
+	"zeph/pkg/daemon/internal/logqueue"
 )
 
 // usageError marks an invalid command line or setting, detected before any work was done.

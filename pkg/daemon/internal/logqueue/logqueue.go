@@ -93,9 +93,13 @@ func (w *Writer) drain(drained chan struct{}) {
 		}
 		w.mu.Lock()
 		// The entry stays until it is empty, because more lines may have been dropped meanwhile.
-		if head := &w.queue[0]; first.line != nil {
+		head := &w.queue[0]
+		if first.line != nil {
 			w.bytes, head.line = w.bytes-len(first.line), nil
-		} else if head.dropped -= first.dropped; head.dropped == 0 {
+		} else {
+			head.dropped -= first.dropped
+		}
+		if head.dropped == 0 {
 			w.queue = w.queue[1:]
 		}
 	}
