@@ -26,6 +26,28 @@ func TestGeneratedOperator(t *testing.T) {
 	}
 }
 
+// TestDeadDiskEndsEven kills an OSD that many upmaps lead to, because it is the only one of its host.
+func TestDeadDiskEndsEven(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "simulates minutes of recovery")
+	s, err := scenario.Parse("pins", []byte(`name: pins
+cluster: {mons: 1, osd_hosts: [h0, h0, h0, h1, h1, h1, h2, h3, h4], pg_num: 32, k: 2, size: 3, min_size: 2}
+data: {objects: 512, size: 256KiB}
+settings: {osd_heartbeat_interval: 2s, osd_heartbeat_grace: 10s, mon_osd_down_out_interval: 15s, balancer_interval: 2s}
+workload: {writers: 0, readers: 0}
+steps:
+  - {do: balancer, to: "on"}
+  - {when: balancer resting, within: 5m, do: wait}
+  - {when: all pgs clean, within: 5m, do: wait}
+  - {after: 5s, do: kill, osd: 7}
+end: settled
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	mustPass(t, Options{Seed: 1, Scenario: s, Quiet: true})
+}
+
 func TestOperatorScenariosAreValid(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(300) {

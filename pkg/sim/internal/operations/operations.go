@@ -46,7 +46,7 @@ type pool struct {
 // Scenario returns the text of the scenario for a seed.
 func Scenario(seed uint64) []byte {
 	p := &plan{rand: core.RandFor(seed, "operator"), dead: -1}
-	cluster := p.pickCluster()
+	cluster := p.pickCluster(seed%5 == 0)
 	if seed%3 == 0 {
 		p.add(0, singleChanges[p.rand.IntN(len(singleChanges))](p)...)
 	}
@@ -75,11 +75,16 @@ end: settled
 `, cluster, strings.Join(p.steps, "\n"))
 }
 
-// pickCluster picks the hosts and the pools, and returns their keys.
-func (p *plan) pickCluster() string {
+// pickCluster picks the hosts and the pools, and returns their keys. A lopsided cluster has a few large hosts among small
+// ones, which leaves the balancer little choice.
+func (p *plan) pickCluster(isLopsided bool) string {
 	var hosts, pools []string
+	sizes := []int{1, 2, 2, 2, 3}
+	if isLopsided {
+		sizes = []int{1, 1, 1, 3, 3}
+	}
 	for host := range firstHosts {
-		for range []int{1, 2, 2, 2, 3}[p.rand.IntN(5)] {
+		for range sizes[p.rand.IntN(len(sizes))] {
 			p.hosts, hosts = append(p.hosts, host), append(hosts, fmt.Sprint("h", host))
 		}
 	}
