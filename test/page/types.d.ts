@@ -640,6 +640,7 @@ interface Step {
   by?: number
   loss?: number
   to?: string
+  args?: string[]
   count?: number
   power?: boolean
   pool?: string
