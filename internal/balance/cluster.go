@@ -19,6 +19,10 @@ type Input struct {
 	// For Options.Automatic, Running has the PGs that a plan leaves alone, usually because of their backfill. Started has
 	// the PGs whose backfill has copied something, which a plan changes only if nothing else does as well.
 	Running, Started map[osdmap.PGID]bool
+
+	// Previous has the mappings of the last epoch, if Table is for one that is still being drafted. They say where the
+	// data is, because the draft has no pg_temp for its own changes yet.
+	Previous *placement.Table
 }
 
 // Disk is the capacity and the current usage of an OSD, in bytes.
@@ -147,10 +151,7 @@ func (c *cluster) addPool(p *pool) {
 	for seed, m := range c.in.Table.Pool(p.ID) {
 		g := pg{id: osdmap.PGID{Pool: p.ID, Seed: uint32(seed)}, pool: p, raw: m.Raw}
 		g.start = c.in.Table.Mapper().Upmapped(g.id, m.Raw)
-		g.osds, g.acting = g.start, g.start
-		if temp, ok := c.osdmap.PGTemp(g.id); ok {
-			g.acting = temp
-		}
+		g.osds, g.acting = g.start, c.holders(&g)
 		if c.in.Bytes != nil {
 			g.bytes = c.in.Bytes(g.id)
 		}
@@ -162,6 +163,19 @@ func (c *cluster) addPool(p *pool) {
 		_, g.pinned = c.osdmap.Upmap(g.id)
 		p.pgs = append(p.pgs, g)
 	}
+}
+
+// holders returns the OSDs that have a PG's data, including OSDs that are down.
+func (c *cluster) holders(p *pg) []osdmap.OSDID {
+	if temp, ok := c.osdmap.PGTemp(p.id); ok {
+		return temp
+	}
+	if t := c.in.Previous; t != nil {
+		if was, existed := t.PG(p.id); existed {
+			return t.Mapper().Upmapped(p.id, was.Raw)
+		}
+	}
+	return p.start
 }
 
 // osd returns the OSD with the given id, or nil if id is NoOSD (an unfilled position in a mapping) or beyond max_osd.

@@ -126,6 +126,9 @@ func (p *Plan) cutShort() bool {
 	return p.Stop == MoveLimit || p.Stop == ByteLimit || p.Stop == Yielded
 }
 
+// IsComplete reports whether the search has run out of moves. After redirects, it has yet to look for additional ones.
+func (p *Plan) IsComplete() bool { return !p.cutShort() && !p.Redirects }
+
 // Obstacle is an OSD that stays above its limit, a PG that Hold cannot keep in place, or a pool with uneven primaries.
 type Obstacle struct {
 	Subject string `json:"subject"` // such as "osd.5" or "pg 3.1a"

@@ -101,11 +101,8 @@ func (b *balancer) startRound(st *State, v *soft.View) {
 		b.pause(v.Now.Mono, min(interval, time.Second))
 		return
 	}
-	r := &balanceRound{epoch: v.Epoch(), table: v.Mappings.Table, opt: balance.Options{
-		Tolerance: st.share("balancer_tolerance"), MaxMoves: int(st.number("balancer_max_moves")), Automatic: true,
-		Primaries: st.balancerMode() == modeUpmapRead, SkipPools: resizingPoolIDs(v.Map),
-		DropDormant: v.Now.Mono >= b.pinsUntil,
-	}}
+	r := &balanceRound{epoch: v.Epoch(), table: v.Mappings.Table, opt: b.options(st, v)}
+	r.opt.Primaries = st.balancerMode() == modeUpmapRead
 	in := v.BalanceInput()
 	report := balance.Eval(in)
 	s := b.baseline.observe(st, v, in, report, r.opt)
@@ -133,6 +130,14 @@ func (b *balancer) startRound(st *State, v *soft.View) {
 	in.Running, in.Started = r.spared(v), v.RunningBackfills()
 	r.running, r.search = len(in.Running), balance.NewSearch(in, r.opt)
 	b.round = r
+}
+
+// options returns what all automatic plans have in common.
+func (b *balancer) options(st *State, v *soft.View) balance.Options {
+	return balance.Options{
+		Tolerance: st.share("balancer_tolerance"), MaxMoves: int(st.number("balancer_max_moves")), Automatic: true,
+		SkipPools: resizingPoolIDs(v.Map), DropDormant: b.baseline != nil && v.Now.Mono >= b.pinsUntil,
+	}
 }
 
 // reportPhase reports the phase that a round starts in. While the balancer works, its last action says more.

@@ -2,11 +2,13 @@ package mon
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"zeph/internal/balance"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"
@@ -14,6 +16,9 @@ import (
 
 // maxHeld bounds the upmaps that holding adds to an epoch. Any further PGs start to move where CRUSH puts them.
 const maxHeld = 4096
+
+// searchesAtOnce is how many searches planAtOnce makes: one redirects the forced moves, and one adds to them.
+const searchesAtOnce = 2
 
 // placementChange says how a draft changes where data belongs.
 type placementChange uint8
@@ -81,8 +86,10 @@ func (l *leader) holdPlacement(d *draft, commanded map[osdmap.PGID]bool) {
 	}
 	in := v.BalanceInput()
 	in.Table, in.Started = d.tableFrom(v.Mappings.Table), v.RunningBackfills()
-	opt := balance.Options{MaxMoves: maxHeld, SkipPools: slices.Concat(resizingPoolIDs(v.Map), resizingPoolIDs(d.m))}
-	moves := balance.Keep(v.Mappings.Table, in, opt, func(pg osdmap.PGID) bool { return !commanded[pg] && v.MayStay(pg) })
+	opt := l.balancer.options(&next, v)
+	opt.SkipPools = append(opt.SkipPools, resizingPoolIDs(d.m)...)
+	mayStay := func(pg osdmap.PGID) bool { return !commanded[pg] && v.MayStay(pg) }
+	moves := balance.Keep(v.Mappings.Table, in, balance.Options{MaxMoves: maxHeld, SkipPools: opt.SkipPools}, mayStay)
 	if len(moves) > 0 {
 		if err := d.edit(func(c *osdmap.Change) { balance.AddTo(c, moves) }); err != nil {
 			l.c.log(core.Error, "PGs cannot be held in place", "epoch", d.m.Epoch(), "err", err)
@@ -90,8 +97,57 @@ func (l *leader) holdPlacement(d *draft, commanded map[osdmap.PGID]bool) {
 		}
 		d.note("info", l.c.entity.String(), fmt.Sprintf("balancer: holds %s in place until it has planned for this change",
 			units.CountText(len(moves), "PG")))
+	}
+	owes := len(moves) > 0
+	in.Table = d.tableFrom(v.Mappings.Table)
+	if startsToMove(v.Mappings.Table, in.Table, mayStay) {
+		in.Previous, in.Running = v.Mappings.Table, v.UnplannablePGs()
+		maps.Copy(in.Running, commanded)
+		isComplete := l.planAtOnce(d, in, opt)
+		owes = !isComplete || v.WhyNotActive() != ""
+	}
+	if owes {
 		d.store(balancerTarget, balancerOwes, "true")
 	}
+}
+
+// startsToMove reports whether one of the selected PGs gets an OSD that neither has its data nor was about to get it.
+func startsToMove(before, after *placement.Table, selects func(osdmap.PGID) bool) bool {
+	for pool := range after.Map().Pools() {
+		for seed, is := range after.Pool(pool.ID) {
+			pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
+			was, existed := before.PG(pg)
+			isNew := func(id osdmap.OSDID) bool {
+				return id != osdmap.NoOSD && !slices.Contains(was.Up, id) && !slices.Contains(was.Acting, id)
+			}
+			if existed && slices.ContainsFunc(is.Up, isNew) && selects(pg) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// planAtOnce plans in the epoch of a change, because replicas that cannot be held start to move with it. It does no more
+// than a round and a tick allow, and reports whether the plan is complete.
+func (l *leader) planAtOnce(d *draft, in balance.Input, opt balance.Options) (isComplete bool) {
+	opt.StandsIn = true
+	for range searchesAtOnce {
+		plan := balance.NewSearch(in, opt).Run(planEffort / searchesAtOnce)
+		if plan == nil {
+			return false
+		}
+		if err := l.applyPlan(d, plan); err != nil {
+			l.c.log(core.Error, "a plan of the balancer does not fit the map", "epoch", d.m.Epoch(), "err", err)
+			return false
+		}
+		opt.MaxMoves -= len(plan.Moves)
+		if !plan.Redirects || opt.MaxMoves == 0 {
+			return plan.IsComplete()
+		}
+		in.Table = d.tableFrom(in.Previous)
+	}
+	return false
 }
 
 // awaitPlan returns an error that clients retry, if a command could strand the PGs that are held for a plan.

@@ -62,7 +62,7 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 		r.conclude(l, d)
 		return done
 	}
-	if err := r.apply(l, d); err != nil {
+	if err := l.applyPlan(d, r.result); err != nil {
 		l.c.log(core.Error, "a plan of the balancer does not fit the map", "epoch", r.epoch, "err", err)
 		b.round = nil
 		return done
@@ -74,17 +74,17 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
-// apply adds the round's moves to a draft, and logs them.
-func (r *balanceRound) apply(l *leader, d *draft) error {
-	if len(r.result.Moves) == 0 {
+// applyPlan adds a plan's moves to a draft, and logs them.
+func (l *leader) applyPlan(d *draft, plan *balance.Plan) error {
+	if len(plan.Moves) == 0 {
 		return nil
 	}
-	if err := d.edit(func(c *osdmap.Change) { balance.AddTo(c, r.result.Moves) }); err != nil {
+	if err := d.edit(func(c *osdmap.Change) { balance.AddTo(c, plan.Moves) }); err != nil {
 		return err
 	}
-	for _, m := range r.result.Moves {
+	for _, m := range plan.Moves {
 		reason := m.Reason
-		if m.Bytes > 0 && !r.result.Redirects {
+		if m.Bytes > 0 && !plan.Redirects {
 			reason = "moves " + units.SizeText(m.Bytes) + " and " + reason
 		}
 		d.note("info", l.c.entity.String(), fmt.Sprintf("balancer: %s: %s", describeMove(&m), reason))
@@ -118,8 +118,7 @@ func (r *balanceRound) committed(l *leader, e osdmap.Epoch) {
 
 // isExhaustive reports whether the search has found every move that there is.
 func (r *balanceRound) isExhaustive() bool {
-	isComplete := r.result.Stop == balance.Done || r.result.Stop == balance.Blocked
-	return isComplete && !r.result.Redirects && !r.opt.KeepData && !r.isRescue()
+	return r.result.IsComplete() && !r.opt.KeepData && !r.isRescue()
 }
 
 // completesPlan reports whether the round has the last of the moves that the balancer owes.
@@ -177,7 +176,9 @@ func (b *balancer) finish(v *soft.View, r *balanceRound, e osdmap.Epoch) {
 		return
 	}
 	b.phase, b.baseline = resting, baselineAfter(r, e, v.Now.Mono)
-	if len(r.result.Moves) == 0 { // otherwise the next round reports it, once the PGs have peered
-		b.report(status.BalancerResting, b.baseline.describe(r.result.After))
+	if len(r.result.Moves) > 0 { // the next round reports the rest, as soon as the PGs have peered
+		b.phase = checking
+		return
 	}
+	b.report(status.BalancerResting, b.baseline.describe(r.result.After))
 }
