@@ -107,17 +107,20 @@ func (s *Search) Run(effort int) *Plan {
 		if effort <= 0 {
 			return nil
 		}
-		r, before := s.redirector, s.redirector.effort
-		if !r.step() {
+		before := s.effort
+		if !s.redirector.step() {
 			s.redirector = nil
 		}
-		effort -= r.effort - before + len(s.byFill)
+		effort -= s.effort - before + len(s.byFill)
 	}
-	for !s.opt.KeepData && !s.plan.Redirects && !s.plan.cutShort() && s.explained < len(s.byFill) {
+	mayAdd := !s.opt.KeepData && !s.opt.PendingOnly && !s.plan.Redirects
+	for mayAdd && !s.plan.cutShort() && s.explained < len(s.byFill) {
 		if effort <= 0 {
 			return nil
 		}
-		effort -= s.step() * len(s.byFill)
+		before := s.effort
+		s.step()
+		effort -= s.effort - before + len(s.byFill)
 	}
 	// A new primary would interrupt a running backfill.
 	if s.opt.Primaries && !s.plan.Redirects && len(s.in.Running) == 0 {
@@ -129,8 +132,8 @@ func (s *Search) Run(effort int) *Plan {
 }
 
 // step tries to move a PG off the fullest OSD that is not stuck (known to have no possible move). Once all OSDs are
-// stuck, each call instead records why one OSD stays above its limit. It returns the number of PGs examined.
-func (s *Search) step() int {
+// stuck, each call instead records why one OSD stays above its limit.
+func (s *Search) step() {
 	for _, from := range slices.Backward(s.byFill) {
 		if from.excess() == 0 || s.stuck[from.id] || s.osdmap.IsDown(from.id) {
 			continue
@@ -140,20 +143,19 @@ func (s *Search) step() int {
 		} else {
 			s.progress = s.take(from, best)
 		}
-		return len(from.pgs) + 1
+		return
 	}
 	if s.progress {
 		clear(s.stuck)
 		s.progress = false
-		return 0
+		return
 	}
 	s.explained++
 	o := s.byFill[len(s.byFill)-s.explained]
-	if o.excess() == 0 {
-		return 0
+	if o.excess() > 0 {
+		s.block(o.id.String(), "stays at %v: %s", o.deviation(), s.obstacle(o))
+		s.effort += len(o.pgs) * len(s.byFill)
 	}
-	s.block(o.id.String(), "stays at %v: %s", o.deviation(), s.obstacle(o))
-	return len(o.pgs)
 }
 
 const (
@@ -186,6 +188,7 @@ type search struct {
 	variant   uint32 // selects the tie-breaks; see rank
 	byFill    []*osd // the OSDs with nonzero weight, emptiest first
 	allowance uint64 // extra bytes that may still be moved to keep pools spread out
+	effort    int    // (PG, target OSD) pairs examined so far
 }
 
 func compareFill(a, b *osd) int { return cmp.Or(cmp.Compare(a.fill, b.fill), cmp.Compare(a.id, b.id)) }
@@ -284,6 +287,7 @@ func (s *search) bestMove(from *osd) candidate {
 	for _, p := range s.worthMoving(from) {
 		// try evaluates one target, and reports whether fuller targets can be skipped because they cannot be better.
 		try := func(to *osd) bool {
+			s.effort++
 			if to == nil || !s.improves(p, from, to) {
 				return false
 			}

@@ -40,3 +40,9 @@ func (c *cluster) isUrgent(p *pg) bool {
 
 // mustYield reports whether a new backfill from an OSD has to wait, because it would compete with more urgent ones.
 func (c *cluster) mustYield(from *osd) bool { return c.hasUrgent && !from.needsRelief }
+
+// isSentByCrush reports whether a replica has yet to arrive on an OSD, and no older upmap has chosen that OSD.
+func (p *pg) isSentByCrush(to *osd) bool {
+	at := p.position(to)
+	return !p.holds(p.acting, at, to.id) && p.start[at] == p.raw[at]
+}

@@ -30,6 +30,9 @@ type Options struct {
 	DropDormant bool
 	// StandsIn marks an automatic plan whose moves replace the ones that CRUSH would have made. It yields to no drain.
 	StandsIn bool
+	// PendingOnly restricts an automatic plan to choosing where the replicas go that CRUSH moves anyway. If they move
+	// because an OSD is out, the plan's items lose their effect when it is back in.
+	PendingOnly bool
 
 	SkipPools []osdmap.PoolID // pools whose PGs count towards the load, but are not moved
 	Primaries bool            // also balance primaries; clients must support pg_upmap_primaries

@@ -24,7 +24,6 @@ type redirector struct {
 	*search
 	tried    []bool // by OSD: no chain starts there in this pass
 	progress bool   // this pass has taken a chain
-	effort   int    // pairs examined so far
 	saved    int64  // bytes of backfill that the plan has cancelled, less those that it has added
 }
 
@@ -130,6 +129,9 @@ func (s *chainSearch) extend(c *chain) {
 		if p.pool != s.pool || !p.movable() || s.overfills(c, p) {
 			continue
 		}
+		if s.opt.PendingOnly && !p.isSentByCrush(c.to) {
+			continue
+		}
 		for _, ids := range [][]osdmap.OSDID{p.acting, p.raw} {
 			for _, id := range ids {
 				if to := s.osd(id); to != nil && !slices.Contains(p.osds, id) {
@@ -185,6 +187,9 @@ func (s *chainSearch) isPromising(c *chain) bool {
 func (s *chainSearch) try(c chain) {
 	if !s.isAffordable(&c) || !s.isPromising(&c) || c.repeats() || slices.Contains(c.pg.osds, c.to.id) {
 		return
+	}
+	if s.opt.PendingOnly && slices.Contains(c.pg.raw, c.to.id) {
+		return // that would undo an older item
 	}
 	isLoop := c.to == s.from
 	if (isLoop && c.backfills >= 0) || !s.hasRoom(c.to, c.pg) || !s.canMove(c.pg, c.before.to, c.to) {

@@ -1,6 +1,8 @@
 package balance
 
 import (
+	"fmt"
+	"math"
 	"slices"
 	"testing"
 
@@ -104,5 +106,41 @@ func TestNewMovesYieldToDrain(t *testing.T) {
 	}
 	if plan := Optimize(after.afterBackfill(), unlimited); len(plan.Moves) == 0 {
 		t.Error("balancing does not continue after the drain")
+	}
+}
+
+// TestPendingOnlyLeavesNoTraceOfAReboot compares a reboot during which replacements were redirected with a plain one.
+func TestPendingOnlyLeavesNoTraceOfAReboot(t *testing.T) {
+	t.Parallel()
+	lopsided := []host{{1, 1, 1}, {1}, {1}, {1, 1}, {1, 1, 1}, {1}}
+	redirects := 0
+	for seed := range uint64(22) {
+		rule := []string{"hosts", "ec"}[seed%2]
+		old := evened(layout{lopsided, []poolSpec{{rule, 3, 64, tib}}}, seed)
+		id := osdmap.OSDID(seed / 2)
+		out := old.autoOut(id)
+		out = out.apply(ReviewKeepingDormant(out.Table))
+		out.Previous = old.Table
+		plan := NewSearch(out, Options{Automatic: true, StandsIn: true, PendingOnly: true}).Run(math.MaxInt)
+		if plan.BackfillAfter > plan.BackfillBefore {
+			t.Errorf("seed %d: the backfill grows from %d to %d", seed, plan.BackfillBefore, plan.BackfillAfter)
+		}
+		redirects += len(plan.Moves)
+
+		back := func(in Input) Input {
+			in = in.imagine(fmt.Sprint("osd in ", id))
+			return in.apply(Review(in.Table))
+		}
+		plain, planned := back(out), back(out.apply(plan.Moves))
+		for pg, want := range plain.each {
+			got, _ := planned.Table.PG(pg)
+			was, _ := old.Table.PG(pg)
+			if slices.Equal(want.Up, was.Up) && !slices.Equal(got.Up, want.Up) {
+				t.Errorf("seed %d: pg %v returns to %v instead of %v", seed, pg, got.Up, want.Up)
+			}
+		}
+	}
+	if redirects == 0 {
+		t.Error("no replica was redirected")
 	}
 }

@@ -124,7 +124,9 @@ func (b *balancer) startRound(st *State, v *soft.View) {
 	}
 	moving, budget := v.MoveBudget()
 	r.moving = moving
-	if !r.opt.StandsIn {
+	if r.opt.StandsIn {
+		r.opt.MaxMoves = maxStandIns
+	} else {
 		r.opt.MaxBytes, r.opt.AtLeastOne = max(budget-min(r.moving, budget), 1), r.moving == 0
 	}
 	in.Running, in.Started = r.spared(v), v.RunningBackfills()

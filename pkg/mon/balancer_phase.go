@@ -1,7 +1,7 @@
 package mon
 
 // phase is the state of the automatic balancer. The balancer plans from where the data is: a change that anyone else
-// makes to the placement is held back in its own epoch (see leader.holdPlacement), and moves only as planned.
+// makes to the placement is held back in its own epoch (see firstPlan), and moves only as planned.
 //
 //	      a change is held back                   a plan is complete
 //	any ─────────────────────────▶ planning ──────────────────────────▶ adapting ──┐
@@ -31,8 +31,8 @@ const (
 var phases = [...]struct {
 	works   bool // it searches for moves until a round finds none
 	hurries bool // the next round does not wait for balancer_interval
-	// Its moves take the place of CRUSH's, so like those they wait for no flag, drain, degraded PG or budget, and they
-	// replace any backfill that is not nearly done.
+	// Its moves take the place of CRUSH's, so they wait for no flag, drain, degraded PG or budget, come in one round,
+	// and replace any backfill that is not nearly done.
 	standsIn bool
 }{
 	resting:  {},

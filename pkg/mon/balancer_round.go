@@ -62,8 +62,7 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 		r.conclude(l, d)
 		return done
 	}
-	if err := l.applyPlan(d, r.result); err != nil {
-		l.c.log(core.Error, "a plan of the balancer does not fit the map", "epoch", r.epoch, "err", err)
+	if !l.applyPlan(d, r.result) {
 		b.round = nil
 		return done
 	}
@@ -74,22 +73,28 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
-// applyPlan adds a plan's moves to a draft, and logs them.
-func (l *leader) applyPlan(d *draft, plan *balance.Plan) error {
+// applyPlan adds a plan's moves to a draft, logs them, and reports whether they fit.
+func (l *leader) applyPlan(d *draft, plan *balance.Plan) bool {
 	if len(plan.Moves) == 0 {
-		return nil
+		return true
 	}
 	if err := d.edit(func(c *osdmap.Change) { balance.AddTo(c, plan.Moves) }); err != nil {
-		return err
+		l.c.log(core.Error, "a plan of the balancer does not fit the map", "epoch", d.epoch(), "err", err)
+		return false
 	}
-	for _, m := range plan.Moves {
+	logged := min(len(plan.Moves), int(d.st.number("balancer_max_moves")))
+	for _, m := range plan.Moves[:logged] {
 		reason := m.Reason
 		if m.Bytes > 0 && !plan.Redirects {
 			reason = "moves " + units.SizeText(m.Bytes) + " and " + reason
 		}
 		d.note("info", l.c.entity.String(), fmt.Sprintf("balancer: %s: %s", describeMove(&m), reason))
 	}
-	return nil
+	if rest := len(plan.Moves) - logged; rest > 0 {
+		d.note("info", l.c.entity.String(),
+			fmt.Sprintf("balancer: made %s; zeph map diff lists them", units.CountText(rest, "more move")))
+	}
+	return true
 }
 
 // committed continues once the round's moves are part of epoch e.

@@ -117,7 +117,7 @@ func (l *leader) flush() {
 	if !frozen {
 		commanded := d.upmappedPGs()
 		l.removeBadUpmaps(d)
-		l.holdPlacement(d, commanded)
+		l.planChange(d, commanded)
 		l.wakeBalancer(d)
 		l.primeTemps(d)
 		l.removeUselessTemps(d)

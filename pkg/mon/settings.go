@@ -46,7 +46,7 @@ var settings = []Setting{
 	{authCluster, Word, "none", "mon", "require daemons to authenticate: none or cephx; global only (Ceph: cephx)", 0, []string{"none", cephx}},
 	{authService, Word, "none", "mon", "require clients to authenticate as well: none or cephx; global only (Ceph: cephx)", 0, []string{"none", cephx}},
 	{"balancer_interval", Duration, "10s", "mon", "time between rounds of the automatic balancer, except while it catches up with a change of OSDs or weights", 100, nil},
-	{"balancer_max_moves", Number, "32", "mon", "maximum number of moves in one round of the automatic balancer", 1, nil},
+	{"balancer_max_moves", Number, "32", "mon", "maximum number of moves in one round of the automatic balancer, apart from moves that replace CRUSH's after a change", 1, nil},
 	{"balancer_tolerance", Share, "0.01", "mon", "fraction by which an OSD may exceed its fair share of the data after balancing; automatic balancing starts at twice this value", 100, nil},
 	{"mon_clock_drift_allowed", Duration, "500ms", "mon", "warn when a monitor's clock differs from the leader's by more than this", 1, nil},
 	{"mon_max_pg_per_osd", Number, "250", "mon", "reject a pool that would put more PG replicas than this on the average OSD", 1, nil},
