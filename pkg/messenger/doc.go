@@ -51,6 +51,7 @@
 //	                          A peer that lets this fill up is not reading, and is disconnected.
 //	queued in total           Send. Beyond it, a peer's replies must fit in Reserve, including replies to calls
 //	                          that it has abandoned. Blocked sessions are closed until the total fits again.
+//	queued for all clients    Config.Replies. Beyond it, large replies to reads are replaced with wire.Busy.
 //	sent by a peer            Window. A peer that has sent more than this without a Credit is disconnected.
 //	replies from a peer       Each call reserves the size of its reply in the peer's queue, so a peer that reads
 //	                          slowly is not disconnected as long as it respects its reservations.
@@ -97,6 +98,7 @@
 //	framereader.go, frame.go, read.go, unread.go   receiving
 //	slices.go                                   encrypting and decrypting large payloads one slice at a time
 //	credit.go, budget.go, charge.go             per-session flow control, and the daemon's memory budget
+//	replybudget.go                              the daemon's memory for replies to clients
 //	line.go, evict.go                           waiting for memory, and closing sessions that withhold it
 //	downlink.go                                 how quickly a peer takes large messages
 //	accept.go, stranger.go, inbound.go          connections that peers dialled

@@ -53,6 +53,10 @@ type Message struct {
 	// call to Turn.Write. If Turn is nil, the message is written immediately.
 	Turn *Turn
 
+	// Refusable lets the messenger reply with wire.Busy instead, if Config.Replies has no room. It is for the reply to a
+	// request that has had no effect.
+	Refusable bool
+
 	Reserved bool   // the message may use the part of the queue that is reserved for replies
 	Free     func() // optional; called when Body and Bulk are no longer needed
 	FreeLate bool   // also delay Free until an encrypted copy of a large Bulk has been written
@@ -171,7 +175,7 @@ func (m *Message) isRequest() bool { return m.Request != 0 && m.Flags&wire.Reply
 func (m *Message) reset() {
 	m.Header, m.Body, m.Bulk, m.Sections = wire.Header{}, nil, nil, nil
 	m.Expect, m.Spare, m.Fill, m.Patience, m.Reserved, m.Free = 0, 0, 0, 0, false, nil
-	m.Elastic, m.FreeLate = false, false
+	m.Elastic, m.FreeLate, m.Refusable = false, false, false
 	m.session, m.counted, m.budget, m.mem, m.long = nil, 0, nil, nil, nil
 	if m.answered.Load() {
 		m.answered.Store(false)
@@ -188,11 +192,19 @@ func (m *Message) Reply(r *Message) error {
 	r.Type, r.Request, r.Trace = m.Type, m.Request, m.Trace
 	r.Flags = r.Flags&wire.Failed | wire.Reply
 	err := m.session.send(r, nil)
-	if err == ErrTooLarge && r.Flags&wire.Failed == 0 {
-		refusal := wire.TooLarge.Errorf("the reply has %d bytes", r.size())
-		m.session.send(&Message{Header: wire.Header{Type: m.Type, Request: m.Request, Flags: wire.Reply | wire.Failed}, Body: errorBody(refusal)}, nil)
+	switch {
+	case err == ErrTooLarge && r.Flags&wire.Failed == 0:
+		m.replyInstead(r, wire.TooLarge.Errorf("the reply has %d bytes", r.size()))
+	case err == errNoRoom:
+		m.replyInstead(r, err)
 	}
 	return err
+}
+
+// replyInstead sends an error in place of the reply r, which could not be queued.
+func (m *Message) replyInstead(r *Message, err error) {
+	h := wire.Header{Type: m.Type, Request: m.Request, Flags: wire.Reply | wire.Failed}
+	m.session.send(&Message{Header: h, Body: errorBody(err), Turn: r.Turn}, nil)
 }
 
 // Fail responds to a request with an error. An error that is neither a *wire.Error nor a wire.Code is sent as an

@@ -12,9 +12,11 @@ type writer struct {
 
 	ready     *batch
 	spare     *batch
-	queued    int      // total bytes of messages that are paused, ready or being written
-	uncounted int      // change in queued that has not yet been applied to Messenger.queued
-	callbacks []func() // functions to call after mu is released: see afterUnlock
+	queued    int          // total bytes of messages that are paused, ready or being written
+	uncounted int          // change in queued that has not yet been applied to Messenger.queued
+	inFiles   int          // lower bound on the queued bytes that need no memory: see bytesInFiles
+	held      atomic.Int64 // the other queued bytes, if they count against Config.Replies
+	callbacks []func()     // functions to call after mu is released: see afterUnlock
 
 	writing      bool          // a goroutine has the write token
 	drained      chan struct{} // closed when nothing is left to write; nil if no goroutine is waiting for that
@@ -126,6 +128,7 @@ func (w *writer) afterWrite(b *batch, n, settled int, wait bool) (next *batch, h
 	if w.state == ended {
 		return nil, true
 	}
+	w.inFiles -= min(w.inFiles, settled)
 	w.addQueued(-settled)
 	w.noteSpeed(b.empty())
 	switch {
@@ -213,6 +216,7 @@ func (w *writer) acceptToken(b *batch) *batch {
 // total is updated only in coarse steps and when the queue empties. mu is held.
 func (w *writer) addQueued(n int) {
 	w.queued += n
+	w.countHeld()
 	w.uncounted += n
 	if w.uncounted >= countStep || w.uncounted <= -countStep || w.queued == 0 {
 		w.m.queued[w.class].Add(int64(w.uncounted))

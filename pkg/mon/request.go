@@ -22,6 +22,7 @@ type asker struct {
 	lacks      osdmap.Features // see core.Received.Lacks
 	forwarded  bool
 	repeatable bool // the request is read-only or idempotent, so it is safe to retry
+	isReadOnly bool // see core.Reply.ReadOnly
 	identify   bool // see wire.Command.Identify
 }
 
@@ -38,7 +39,7 @@ func (c *Core) reply(a asker, body any, bulk []byte) {
 	if a.forwarded {
 		body = &wire.Forwarded{Body: wire.AppendBody(nil, body)}
 	}
-	c.emit(core.Reply{To: a.req, Epoch: c.st.Epoch(), Body: body, Bulk: bulk})
+	c.emit(core.Reply{To: a.req, Epoch: c.st.Epoch(), Body: body, Bulk: bulk, ReadOnly: a.isReadOnly})
 }
 
 // fail replies to a request with an error.
@@ -89,6 +90,7 @@ func (c *Core) received(ev core.Received) {
 	case *wire.Forward:
 		c.forwarded(a, body)
 	case *wire.Command:
+		a.isReadOnly = isReadOnly(body)
 		switch body.Name {
 		case tapCommand:
 			c.tap(a, body)
@@ -102,6 +104,15 @@ func (c *Core) received(ev core.Received) {
 	default:
 		c.fail(a, wire.NoHandler.Errorf("a monitor does not serve %v", ev.Type))
 	}
+}
+
+// isReadOnly reports whether a command has no effect, not even on the leader's memory.
+func isReadOnly(cmd *wire.Command) bool {
+	c := commands[cmd.Name]
+	if c.query == nil {
+		return cmd.Name == raftrecord.Command
+	}
+	return c.answered == nil || paged.IsLater(cmd)
 }
 
 // askLeader handles a request locally if this monitor is the leader, and forwards it to the leader otherwise.

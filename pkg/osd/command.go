@@ -35,7 +35,7 @@ func (c *commands) run(m core.Received, cmd *wire.Command) {
 	}
 	if offset, _ := cmd.Arg("offset"); paged.IsLater(cmd) && offset != "0" && cmd.Name != "export maps" {
 		page, err := c.pages.Later(c.now.Mono, m.From, cmd)
-		c.replyPage(m.Request, page, err)
+		c.replyPage(m.Request, page, err, true)
 		return
 	}
 	switch cmd.Name {
@@ -130,16 +130,19 @@ func (c *commands) answer(m core.Received, cmd *wire.Command, v any) {
 		return
 	}
 	page, busy := c.pages.First(c.now.Mono, m.From, cmd, b)
-	c.replyPage(m.Request, page, busy)
+	c.replyPage(m.Request, page, busy, cmd.Name != "osd release")
 }
 
 // replyPage replies with a page, or with the error of looking for it.
-func (c *commands) replyPage(to core.Request, page paged.Page, err *wire.Error) {
+func (c *commands) replyPage(to core.Request, page paged.Page, err *wire.Error, isReadOnly bool) {
 	if err != nil {
 		c.fail(to, err)
 		return
 	}
-	c.reply(to, &wire.CommandReply{Epoch: c.epoch(), Size: page.Size, Checksum: page.Checksum}, page.Bulk)
+	body := &wire.CommandReply{Epoch: c.epoch(), Size: page.Size, Checksum: page.Checksum}
+	if to != 0 {
+		c.emit(core.Reply{To: to, Epoch: c.epoch(), Body: body, Bulk: page.Bulk, ReadOnly: isReadOnly})
+	}
 }
 
 // offset returns a command's "offset" argument, which defaults to 0. If the argument is invalid, it fails the command
@@ -160,7 +163,7 @@ func (c *commands) offset(to core.Request, cmd *wire.Command) (int, bool) {
 // answerPart replies with one page of b, starting at the given offset.
 func (c *commands) answerPart(to core.Request, b []byte, from int) {
 	from = min(from, len(b))
-	c.reply(to, &wire.CommandReply{Epoch: c.epoch(), Size: uint64(len(b))}, b[from:min(from+paged.PageBytes, len(b))])
+	c.replyPage(to, paged.Page{Bulk: b[from:min(from+paged.PageBytes, len(b))], Size: uint64(len(b))}, nil, true)
 }
 
 // pageCacheBytes limits the large replies that an OSD keeps while clients fetch them.

@@ -39,7 +39,9 @@ func (ga *gatherer) holders(k store.Key) []osdmap.OSDID {
 // cannot be collected, the callback gets nil.
 func (ga *gatherer) readObject(k store.Key, read core.Read, then func(any)) {
 	through := func(view objectView, then func(*objectView)) {
-		ga.host.readWith(core.Read{Client: read.Client, For: read.For, Do: func(r store.Reader) any {
+		pass := read
+		pass.MaySkip = read.MaySkip && view.objects == nil // collecting the shards again would cost too much
+		pass.Do = func(r store.Reader) any {
 			view := view
 			view.Reader = r
 			view.result = read.Do(&view)
@@ -47,7 +49,13 @@ func (ga *gatherer) readObject(k store.Key, read core.Read, then func(any)) {
 				metered.ReserveReply(int(min(view.wanted, store.MaxWrite)))
 			}
 			return &view
-		}}, func(res any) { then(res.(*objectView)) })
+		}
+		ga.host.readWith(pass, func(res any) {
+			if isSkipped(res) {
+				res = &objectView{result: res}
+			}
+			then(res.(*objectView))
+		})
 	}
 	through(objectView{}, func(first *objectView) {
 		o := shardedObject{k, wire.PGVersion(first.info.Version), first.info.Size}
@@ -91,6 +99,14 @@ type objectView struct {
 	wanted  uint64            // total length of ranges
 	changed bool              // a repair replaced the local shard between the two runs
 	result  any
+}
+
+// Bytes implements core.Sized.
+func (v *objectView) Bytes() int {
+	if s, ok := v.result.(core.Sized); ok {
+		return s.Bytes()
+	}
+	return 0
 }
 
 // errChanged aborts the second pass of an erasure-coded read if the object's version or the requested ranges differ

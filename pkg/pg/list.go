@@ -142,9 +142,13 @@ func (li *lister) startRead(l *listing) {
 	}
 	l.step = listReading
 	discards := li.own.discards
-	li.host.read(query.read, func(res any) {
+	read := core.Read{Do: query.read, Client: true, For: l.request, MaySkip: true, IsPage: true}
+	li.host.readWith(read, func(res any) {
 		switch {
 		case !slices.Contains(li.lists, l): // the PG has stopped
+		case isSkipped(res):
+			li.dropListing(l)
+			li.host.fail(l.request, li.host.noRoomForReply())
 		case li.own.discards != discards: // the page may omit an object that a repair has just discarded
 			l.step = listQueued
 		default:

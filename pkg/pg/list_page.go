@@ -34,6 +34,18 @@ type listed struct {
 	hidden  *store.Key  // an object with a corrupt key, which older clients might silently skip
 }
 
+// listedBytes is the approximate memory of an object in a page, without its name.
+const listedBytes = 160
+
+// Bytes implements core.Sized.
+func (l *listed) Bytes() int {
+	n := listedBytes * len(l.keys)
+	for i := range l.keys {
+		n += len(l.keys[i].Namespace) + len(l.keys[i].Name)
+	}
+	return n
+}
+
 // listStart returns the first key of a PG that a listing may show.
 func listStart(span store.Span, l *wire.List) store.Key {
 	from, _ := span.Bounds()

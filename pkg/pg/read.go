@@ -34,6 +34,8 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 			a.err = qu.group.checkAgainstLog(k, a.reply.Version)
 		}
 		switch {
+		case isSkipped(res):
+			qu.endOp(op, nil, nil, qu.host.noRoomForReply())
 		case ok && a.err == nil:
 			qu.endRead(op, a)
 		case !ok || qu.handleReadError(k, a.err):
@@ -50,9 +52,36 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 func (op *operation) storeRead(do func(store.Reader) any) core.Read {
 	read := core.Read{Do: do, Client: true}
 	if len(op.requests) > 0 {
-		read.For = op.requests[0]
+		read.For, read.MaySkip, read.IsPage = op.requests[0], true, readsPage(op.read.Steps)
 	}
 	return read
+}
+
+// fewValues is the number of attribute lists and omap values, of up to 64 KiB each, that still make a small reply.
+const fewValues = 4
+
+// readsPage reports whether a read may return many attributes or omap values; see core.Read.IsPage.
+func readsPage(steps []wire.Step) bool {
+	values := 0
+	for i := range steps {
+		switch op := steps[i].Op; {
+		case op == wire.StepListOmap, op == wire.StepScanOmap:
+			return true
+		case op != wire.StepRead && op.Uses()&wire.GetsBulk != 0:
+			values++
+		}
+	}
+	return values > fewValues
+}
+
+func isSkipped(result any) bool {
+	_, ok := result.(core.Skipped)
+	return ok
+}
+
+// noRoomForReply returns the reply to a request whose read was skipped.
+func (h *host) noRoomForReply() *wire.Error {
+	return wire.Busy.Errorf("%v has too many replies that clients have not read yet", h.cfg.OSD)
 }
 
 // endRead replies to a read that has succeeded.

@@ -21,6 +21,9 @@ type readResult struct {
 	located  uint64              // bytes in sections, or in the shards that the client fetches itself
 }
 
+// Bytes implements core.Sized.
+func (a *readResult) Bytes() int { return len(a.bulk) + resultSize*len(a.reply.Results) }
+
 // resultSize is an upper bound on the size of an encoded wire.Result, in bytes. A reply has room for maxSteps results
 // in addition to a maximum-size payload.
 const resultSize = 8

@@ -64,7 +64,9 @@ func (qu *queue) startSnapRead(o *object, op *operation) outcome {
 	o.readers++
 	qu.host.readWith(op.storeRead(func(r store.Reader) any { return readAtSnap(r, k, rd, bulk) }), func(res any) {
 		o.readers--
-		if !qu.endSnapRead(op, res.(*snapResult)) {
+		if isSkipped(res) {
+			qu.endOp(op, nil, nil, qu.host.noRoomForReply())
+		} else if !qu.endSnapRead(op, res.(*snapResult)) {
 			o.retry(op)
 		}
 		qu.run(o)

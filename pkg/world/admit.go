@@ -73,6 +73,9 @@ func (r *run) admit(m *messenger.Message, body any) (int, error) {
 			return 0, err
 		}
 	}
+	if err := r.w.checkRoomForResults(m); err != nil {
+		return 0, err
+	}
 	size, err := decodedSize(m)
 	if err == nil {
 		err = m.Charge(size)

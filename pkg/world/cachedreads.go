@@ -25,7 +25,7 @@ func (r *readers) readCached(e core.Read, memory *readMemory) bool {
 		r.mu.Unlock()
 		return false
 	}
-	r.finish(e.Token, m)
+	r.finish(&e, m, result)
 	r.mu.Unlock()
 	r.deliver(e.Token, result)
 	return true

@@ -65,7 +65,8 @@ type Config struct {
 
 	// Memory limits the bytes that an OSD holds for received messages and for data in flight to its peers. The default
 	// is 128 MiB. At the limit, flow control stops peers from sending more, and the OSD delays reading more data from
-	// the store. Monitors and clients ignore this field and are bounded only by Limits.
+	// the store. Any daemon may hold half as much in replies to clients; for a monitor, that is at most an eighth of the
+	// Go runtime's memory limit. Otherwise, monitors and clients are bounded only by Limits.
 	Memory int64
 
 	Limits   messenger.Limits

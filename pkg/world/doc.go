@@ -62,6 +62,7 @@
 //   - admit.go, report.go: which messages a peer may send; reports, which have no flow control
 //   - storage.go, readers.go, readbudget.go, memory.go: transactions, reads, and the memory that messages and
 //     reads share
+//   - replies.go, readturns.go: the memory for replies to clients, and the reads that wait for it
 //   - backlog.go: waiting for slow links
 //   - cachedreads.go: reads that the store's cache can serve at once
 //   - measured.go: how long effects take, for traced requests

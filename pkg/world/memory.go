@@ -19,6 +19,9 @@ import (
 //	3/16  data that clients read, until it has been sent; a third is closed to slow clients: see readbudget.go
 //	1/16  data from other reads, such as for recovery
 //
+// Replies to clients also count against a budget of half that size until they are sent, whatever they contain: see
+// replies.go and readturns.go.
+//
 // While a primary replicates a write, it reuses the buffer of the client's message, so the data is not counted twice.
 
 // limits returns the messenger limits. In an OSD, each peer may use only a share of the memory for in-flight messages.
@@ -61,9 +64,8 @@ func (w *World) limitConnections(l *messenger.Limits) {
 // dataEffect is an effect whose payload references the memory of a store read. free releases that memory.
 type dataEffect struct {
 	core.Effect
-	// The memory is from a reserve, which would otherwise let every new slow client hold an encrypted copy.
-	freeLate bool
-	free     func()
+	bytes int
+	free  func()
 }
 
 // stepRead passes the result of a read to the core. The read's memory is released once the resulting messages have been
@@ -87,7 +89,7 @@ func (l *loop) stepRead(now core.Time, token core.Token, ev core.Event) {
 		if n > 0 {
 			left -= n
 			size, owner := n, i == last
-			l.effects[i] = dataEffect{l.effects[i], l.readers.isFromReserve(taken), func() {
+			l.effects[i] = dataEffect{l.effects[i], n, func() {
 				if owner {
 					buffers.Put(taken.buffer)
 				}
@@ -128,7 +130,7 @@ func onlyUser(effects []core.Effect, memory []byte, sends bool) int {
 func (l *loop) carryOutData(e dataEffect) {
 	switch inner := e.Effect.(type) {
 	case core.Reply:
-		l.reply(inner, e.free, e.freeLate)
+		l.reply(inner, e.free, e.bytes)
 	case core.Send:
 		l.currentRun().send(inner, e.free)
 	}
@@ -163,9 +165,10 @@ const (
 )
 
 // evictSlowClient disconnects a client that is not consuming its read replies while other clients' reads are waiting
-// for memory.
+// for memory, or are being refused.
 func (w *World) evictSlowClient() {
-	if w.readers == nil || !w.readers.starving(starvingAfter) {
+	isStarving := w.readers != nil && w.readers.starving(starvingAfter)
+	if !isStarving && w.replies.Held() < w.replies.Limit() {
 		return
 	}
 	if r := w.currentRun(); r != nil {

@@ -139,11 +139,6 @@ func (r *readers) grant(l *readMemory, b *readBudget, n int) {
 	}
 }
 
-// isFromReserve reports whether a read's memory belongs to one of the two reserves.
-func (r *readers) isFromReserve(l *readMemory) bool {
-	return l.budget == &r.budgets[fastClients] || l.budget == &r.budgets[untriedClients]
-}
-
 func countDown[K comparable](counts map[K]int, k K) {
 	counts[k]--
 	if counts[k] == 0 {
@@ -212,7 +207,7 @@ func (r *readers) review() {
 			r.unreserve(request)
 		}
 	}
-	if len(r.queue) > 0 {
+	if len(r.queue)+len(r.turns.lines) > 0 {
 		r.more.Broadcast()
 	}
 }

@@ -32,6 +32,8 @@ type readers struct {
 	finished map[core.Token]*readMemory // memory of finished reads, until the core has processed the result
 	reserved map[core.Request]*reservation
 	budgets  [numBudgets]readBudget
+	turns    *readTurns
+	held     chan struct{} // signaled when a read has to wait for its turn
 	last     uint64
 	stopped  bool
 
@@ -47,6 +49,7 @@ type reading struct {
 	order  uint64     // sequence number among all reads
 	needs  int        // bytes needed, known after an attempt that ran out of memory; 0 before any attempt
 	since  time.Time  // when it started waiting for memory
+	heldAt time.Time  // when it started waiting for its turn; see readturns.go
 }
 
 // readMemory is the memory that one read uses.
@@ -65,6 +68,7 @@ func newReaders(w *World, s store.Store) *readers {
 		w: w, store: s, cached: s.Cached(), budgets: newBudgets(w.cfg.Memory),
 		finished: make(map[core.Token]*readMemory), reserved: make(map[core.Request]*reservation),
 		bySession: make(map[clientSession]int), byHost: make(map[string]int),
+		turns: newReadTurns(w.replies), held: make(chan struct{}, 1),
 	}
 	r.more.L = &r.mu
 	return r
@@ -87,6 +91,9 @@ func (r *readers) initialMemory(e *core.Read) readMemory {
 // add runs a read immediately if it needs no disk I/O, and queues it otherwise. It is called on the loop goroutine.
 func (r *readers) add(e core.Read) {
 	memory := r.initialMemory(&e)
+	if r.turns.isShort() && r.addToLine(e, memory) {
+		return
+	}
 	if r.readCached(e, &memory) {
 		return
 	}
@@ -97,7 +104,16 @@ func (r *readers) add(e core.Read) {
 	r.more.Signal()
 }
 
+// addToLine is like waitsForTurn, for a read that is not queued yet.
+func (r *readers) addToLine(e core.Read, memory readMemory) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.last++
+	return r.waitsForTurn(&reading{Read: e, memory: memory, order: r.last})
+}
+
 func (r *readers) run(wg *sync.WaitGroup) {
+	wg.Go(r.wakeForRoom)
 	for range r.w.cfg.Readers {
 		wg.Go(func() {
 			for e, ok := r.takeNext(); ok; e, ok = r.takeNext() {
@@ -126,7 +142,7 @@ func (r *readers) read(e reading) {
 		r.mu.Unlock()
 		return
 	}
-	r.finish(e.Token, m)
+	r.finish(&e.Read, m, result)
 	r.mu.Unlock()
 	r.deliver(e.Token, result)
 }
@@ -143,13 +159,14 @@ func (r *readers) deliver(t core.Token, result any) {
 }
 
 // finish keeps the memory that a successful read has used, and releases the rest. r.mu must be held.
-func (r *readers) finish(t core.Token, m *meteredReader) {
+func (r *readers) finish(e *core.Read, m *meteredReader, result any) {
+	r.countResult(e, result)
 	r.releaseLocked(&m.readMemory, m.left)
 	switch {
 	case m.reserves:
 		r.reserve(&m.readMemory)
 	case m.bytes > 0:
-		r.finished[t] = new(m.readMemory)
+		r.finished[e.Token] = new(m.readMemory)
 	}
 }
 
@@ -167,9 +184,16 @@ func (r *readers) takeNext() (reading, bool) {
 		if i, budget := r.first(); i >= 0 {
 			e := r.queue[i]
 			r.queue = slices.Delete(r.queue, i, i+1)
+			if r.waitsForTurn(&e) {
+				continue
+			}
 			if budget != nil {
 				r.grant(&e.memory, budget, e.needs)
 			}
+			return e, true
+		}
+		if e, ok := r.turns.next(time.Now()); ok {
+			r.more.Signal() // the next line may have room too
 			return e, true
 		}
 		r.more.Wait()
@@ -358,16 +382,16 @@ func (m *meteredReader) Locate(k store.Key, off, n uint64) []*io.SectionReader {
 
 // take tries to reserve n bytes of memory, and reports whether it succeeded.
 func (m *meteredReader) take(n int) bool {
-	if n > fewBytes {
+	wanted := n
+	if m.once || m.to.isClient { // many small reads count as one large one, and each retry asks for twice as much
+		wanted = max(n, m.returned)
+	}
+	if wanted > fewBytes {
 		m.r.identify(&m.to)
 	}
 	m.r.mu.Lock()
 	defer m.r.mu.Unlock()
 	if lacking := n - m.left; lacking > 0 {
-		wanted := n
-		if m.once { // many small reads count as one large one, and each retry asks for twice as much
-			wanted = max(n, m.returned)
-		}
 		budget := m.budget
 		isAlone := m.bytes > 0 && budget.used == m.bytes
 		if wanted > fewBytes && !isAlone {

@@ -36,7 +36,8 @@ type World struct {
 	// messageMemory is the budget for received messages, which all incarnations of an OSD share. If it is nil, each
 	// messenger has its own limits.
 	messageMemory *messenger.Budget
-	tap           messenger.Tap // captures the messages of all incarnations
+	replies       *messenger.ReplyBudget // for everything that is queued for clients
+	tap           messenger.Tap          // captures the messages of all incarnations
 	tapReads      sync.WaitGroup
 	ready         sync.Once
 	open          sync.Once // ensures that the warning about unauthenticated access is logged only once
@@ -76,6 +77,7 @@ func New(cfg Config) (*World, error) {
 	if cfg.Entity.Kind() == wire.OSD {
 		w.messageMemory = messenger.NewBudget(cfg.Memory / 4 * 3)
 	}
+	w.replies = newReplyBudget(&cfg)
 	if cfg.Store != nil {
 		w.store = newStorage(w, cfg.Store)
 		w.readers = newReaders(w, cfg.Store)
