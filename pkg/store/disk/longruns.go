@@ -36,12 +36,17 @@ func (s *space) allocate(n uint64) (extent, error) {
 
 // provideRun finds or creates a run of n free blocks.
 func (s *space) provideRun(n uint64) (start uint64, ok bool) {
-	if start, ok := s.nextRun(s.longFrom, n); ok || n < directBlocks || s.growthFailed {
+	start, ok = s.nextRun(s.longFrom, n)
+	wasRefused := s.refusedRun > 0 && n >= s.refusedRun
+	if ok || n < directBlocks || wasRefused {
 		return start, ok
 	}
 	run, err := s.growRun(n)
-	s.growthFailed = err != nil // shorter runs will do
-	if err != nil || run.n == 0 {
+	if err != nil { // shorter runs from the free blocks will do
+		s.refusedRun = directBlocks
+		return 0, false
+	}
+	if run.n == 0 {
 		return 0, false
 	}
 	s.units.noteFreed()
@@ -53,18 +58,23 @@ func (s *space) provideRun(n uint64) (start uint64, ok bool) {
 
 // growRun preallocates a run of at least n blocks, or returns an empty one if the space cannot be spared. It adds as
 // many blocks as were allocated recently, which saves system calls, and is not so much that they would be shed again.
+// A refusal is remembered, because each of the many short runs of a write would otherwise ask the file system again.
 func (s *space) growRun(n uint64) (extent, error) {
 	length := max(n, min(s.step, s.taken-s.takenBefore)) + 1 // one more for a partial last block
+	room := s.roomAbove(s.backed())
 	if start, ok := s.vacantRuns.find(s.notVacant(), 0, n); ok {
-		length = min(length, s.roomAbove(s.backed()))
+		length = min(length, room)
 		if length < n {
+			s.refusedRun = length + 1
 			return extent{}, nil
 		}
 		return s.fillRun(start, s.alignEnd(start+length, start+n))
 	}
 	start := s.used.skipBack(0, s.size, false)
-	end := s.alignEnd(s.size+min(length, s.roomAbove(s.size)), start+n)
+	roomAtEnd := room - min(room, s.inHoles)
+	end := s.alignEnd(s.size+min(length, roomAtEnd), start+n)
 	if end < start+n {
+		s.refusedRun = min(n, max(end-start, room)+1) // a shorter run may still fit into holes
 		return extent{}, nil
 	}
 	return between(start, end), s.extend(end)

@@ -104,6 +104,30 @@ func TestFullStoreUsesEveryGap(t *testing.T) {
 	}
 }
 
+// A store that may not grow must not ask for the disk's free space for each short run, and must grow again once it may.
+func TestRefusedGrowthIsRemembered(t *testing.T) {
+	t.Parallel()
+	for _, hasHoles := range []bool{false, true} {
+		s, _ := agedSpace(1 << 16)
+		if hasHoles {
+			for block := uint64(2); block < 2*regionBlocks; block += 4 {
+				s.release(extent{1<<15 + block, 2})
+			}
+			s.setHole(extent{1 << 15, 2 * regionBlocks}, true)
+		}
+		calls, free := 0, uint64(100)
+		s.keep, s.disk = free, func() uint64 { calls++; return free }
+		if runs := allocateAll(t, s, regionBlocks); len(runs) < regionBlocks/4 || calls > 2 {
+			t.Errorf("holes: %t; a write of %d runs asked for the free space %d times", hasHoles, len(runs), calls)
+		}
+		free = 1 << 20
+		s.endCheckpoint()
+		if runs := allocateAll(t, s, regionBlocks); len(runs) != 1 {
+			t.Errorf("holes: %t; with space on the disk, a write got %d runs", hasHoles, len(runs))
+		}
+	}
+}
+
 // A trickle of large writes must not make the file grow and shrink in turn.
 func TestNewRunsAreNotShed(t *testing.T) {
 	t.Parallel()

@@ -56,11 +56,11 @@ type space struct {
 	shared map[uint64]struct{}
 
 	// The search for long runs; see longruns.go.
-	freeRuns     runIndex
-	vacantRuns   runIndex // runs of blocks that are either free or in holes
-	longFrom     uint64   // where the next search for a large write starts
-	takenBefore  uint64   // the value of taken a few seconds ago
-	growthFailed bool     // a long run could not be preallocated since the last checkpoint
+	freeRuns    runIndex
+	vacantRuns  runIndex // runs of blocks that are either free or in holes
+	longFrom    uint64   // where the next search for a large write starts
+	takenBefore uint64   // the value of taken a few seconds ago
+	refusedRun  uint64   // runs of this length or more are not preallocated until the next checkpoint; 0 if none
 
 	// Blocks that were returned to the file system; see holes.go.
 	holes     blockSet
@@ -309,7 +309,7 @@ func (s *space) endCheckpoint() {
 	if len(s.covered) > 0 {
 		s.units.noteFreed()
 	}
-	s.covered, s.growthFailed = nil, false
+	s.covered, s.refusedRun = nil, 0
 }
 
 // release frees blocks immediately.
