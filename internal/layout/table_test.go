@@ -19,6 +19,7 @@ internal/logcap      io    -                                                 -
 internal/connlimit   io    -                                                 -
 internal/textfile    pure  -                                                 -
 internal/shell       pure  -                                                 -
+internal/lastlines   io    -                                                 -
 internal/closedpipe  io    -                                                 -
 pkg/mapfile          pure  internal/textfile                                 -
 internal/yamlfile    core  internal/textfile                                 yaml
@@ -108,9 +109,9 @@ pkg/blockio          io    internal/diskspace                                uni
 pkg/blockio/powerloss io   blockio                                           -
 pkg/boltmeta         io    blockio,internal/filesystem                       bbolt
 pkg/store/journal    io    blockio,durable                                   xxhash
-pkg/consensus        io    core,messenger,boltmeta,durable,units,internal/raftrecord  raft,hclog,bbolt
-pkg/store/disk       io    store,store/journal,boltmeta,durable,buffers      bbolt,xxhash,btree
-pkg/world            io    core,internal/socks,internal/connlimit,store,durable,internal/yamlfile,internal/compat yaml,unix
+pkg/consensus        io    core,messenger,boltmeta,durable,units,internal/raftrecord,internal/lastlines  raft,hclog,bbolt
+pkg/store/disk       io    store,store/journal,boltmeta,durable,buffers,internal/lastlines  bbolt,xxhash,btree
+pkg/world            io    core,internal/socks,internal/connlimit,store,durable,internal/yamlfile,internal/compat,internal/lastlines yaml,unix
 pkg/lab/running      io    durable,internal/textfile                         -
 internal/moncache    io    world,status,lab/running                          -
 pkg/client/internal/archive io    store                                             xxhash
@@ -121,7 +122,7 @@ internal/raftview    io    client,internal/raftrecord                        -
 internal/s3backup    io    osdmap                                            -
 pkg/trace            io    client,view                                       -
 pkg/daemon/internal/logqueue io -                                            -
-pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr,internal/logcap,daemon/internal/logqueue,internal/closedpipe  cobra,pflag,yaml
+pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr,internal/logcap,daemon/internal/logqueue,internal/closedpipe,internal/lastlines  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
 pkg/lab              io    client,internal/diskspace,internal/cutgate,internal/logcap  unix
 pkg/chaos/internal/engine io lab                                             -

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"zeph/internal/lastlines"
 	"zeph/pkg/core"
 )
 
@@ -60,6 +61,7 @@ func (f *fsm) Apply(e *raft.Log) any { return f.ApplyBatch([]*raft.Log{e})[0] }
 
 // ApplyBatch applies commands and configurations, in order.
 func (f *fsm) ApplyBatch(entries []*raft.Log) []any {
+	defer lastlines.OnPanic()
 	if f.changed != nil {
 		defer f.changed()
 	}

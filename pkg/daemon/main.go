@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/closedpipe"
+	"zeph/internal/lastlines"
 	"zeph/internal/logcap"
 	"zeph/pkg/daemon/internal/logqueue"
 )
@@ -46,6 +47,11 @@ func Main(root *cobra.Command) int {
 	return closedpipe.Run(ctx, func(ctx context.Context, stdout, stderr io.Writer) int {
 		log := logqueue.New(stderr)
 		defer log.Flush(lastLinesTimeout)
+		lastlines.SetFlush(func() bool {
+			// A line of its own shows whether the output is stalled, even if nothing was queued.
+			fmt.Fprintf(log, "%s: exiting after a panic\n", root.Name())
+			return log.Flush(lastLinesTimeout)
+		})
 		return execute(ctx, root, os.Args[1:], stdout, log)
 	})
 }
@@ -102,7 +108,7 @@ func addVersion(root *cobra.Command) {
 }
 
 // lastLinesTimeout is how long an exiting daemon waits for its log, which may be on the hung disk that has ended it.
-const lastLinesTimeout = time.Second
+var lastLinesTimeout = time.Second
 
 // endTimeout is how long a daemon may take to exit after a signal.
 const endTimeout = 5 * time.Second
@@ -111,7 +117,10 @@ const endTimeout = 5 * time.Second
 // may block f forever.
 func runWithin(ctx context.Context, timeout time.Duration, f func() error) error {
 	done := make(chan error, 1)
-	go func() { done <- f() }()
+	go func() {
+		defer lastlines.OnPanic()
+		done <- f()
+	}()
 	select {
 	case err := <-done:
 		return err

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"zeph/internal/lastlines"
 	"zeph/pkg/core"
 )
 
@@ -20,6 +21,7 @@ func (w *World) borrowLoop() {
 	}
 	l, more := w.running, true
 	defer func() { w.box.release(more || l.ended != nil) }()
+	defer lastlines.OnPanic()
 	for n := 0; more && n <= maxBorrowedTurns; n++ { // the last pass finds the mailbox empty, and sets the alarm
 		more = l.pass()
 	}

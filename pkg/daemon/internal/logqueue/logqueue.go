@@ -107,14 +107,12 @@ func (w *Writer) drain(drained chan struct{}) {
 	close(drained)
 }
 
-// Flush waits until all lines have been written, or until the limit has passed.
-func (w *Writer) Flush(limit time.Duration) {
+// Flush waits until all lines have been written, or until the limit has passed. It reports whether they have.
+func (w *Writer) Flush(limit time.Duration) bool {
 	w.mu.Lock()
 	drained := w.drained
 	w.mu.Unlock()
-	if drained != nil {
-		isClosedWithin(drained, limit)
-	}
+	return drained == nil || isClosedWithin(drained, limit)
 }
 
 func isClosedWithin(c <-chan struct{}, limit time.Duration) bool {
