@@ -32,6 +32,8 @@ type State struct {
 	Commit   uint64   `json:"commit_index"`
 	Applied  uint64   `json:"applied_index"`
 	DiskHung bool     `json:"disk_hung,omitempty"` // the node sends and accepts nothing until its disk recovers
+
+	SlowCommitMS int64 `json:"slow_commit_ms,omitempty"` // how long its disk takes for a commit; 0 unless that is slow
 }
 
 // Role is a node's role in Raft.

@@ -29,6 +29,7 @@ type healthScript struct {
 	Restore  bool              `yaml:"restore"`
 	Recover  []int             `yaml:"recover"`
 	Learner  string            `yaml:"learner"`
+	SlowMon  string            `yaml:"slow_mon"`
 	Stray    string            `yaml:"stray"`
 	Machines []string          `yaml:"machines"`
 	Steps    []any             `yaml:"steps"`
@@ -105,6 +106,9 @@ func (s *healthScript) start(t *testing.T) simulated {
 	}
 	if s.Learner != "" {
 		c.AbandonJoin(s.Learner)
+	}
+	if s.SlowMon != "" {
+		c.ReportSlowDisk(s.SlowMon, 800*time.Millisecond)
 	}
 	if s.Stray != "" {
 		c.Advance(c.Now() + 2*time.Second)

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -76,8 +77,23 @@ func (c *Client) probeMons(ctx context.Context) []monProbe {
 	return probes
 }
 
-// whyNoQuorum explains why the monitors cannot serve a call, or returns "" if the probes do not show that.
+// whyNoQuorum explains why the monitors do not serve a call, or returns "" if the probes do not show that.
 func whyNoQuorum(probes []monProbe) string {
+	var slow []string
+	for _, p := range probes {
+		if p.state.DiskHung || p.state.SlowCommitMS > 0 {
+			slow = append(slow, "mon."+p.name)
+		}
+	}
+	why := whyNoLeader(probes)
+	if len(slow) == 0 {
+		return why
+	}
+	return "the disk is slow, hung or full on " + strings.Join(slow, ", ") + "; " + cmp.Or(why, "for details: zeph mon raft")
+}
+
+// whyNoLeader explains why the monitors have no leader, or returns "" if the probes do not show that.
+func whyNoLeader(probes []monProbe) string {
 	var newest raftrecord.State
 	for _, p := range probes {
 		if p.state.Role == raftrecord.Leader {

@@ -13,6 +13,8 @@ func TestWhyNoQuorum(t *testing.T) {
 		return monProbe{name, true, raftrecord.State{Role: role, Last: 9, Voters: []string{"a", "b", "c"}}}
 	}
 	a, b, c := voter("a", raftrecord.Candidate), monProbe{name: "b"}, monProbe{name: "c"}
+	slow, hung := voter("b", raftrecord.Follower), voter("c", raftrecord.Leader)
+	slow.state.SlowCommitMS, hung.state.DiskHung = 800, true
 	for _, tt := range []struct {
 		probes []monProbe
 		want   string
@@ -23,6 +25,8 @@ func TestWhyNoQuorum(t *testing.T) {
 		{[]monProbe{{name: "a"}, b, c}, "no monitor replies (mon.a, mon.b, mon.c)"},
 		{[]monProbe{a, voter("b", raftrecord.Follower), c}, "have not elected"},
 		{[]monProbe{a, voter("b", raftrecord.Leader), c}, ""},
+		{[]monProbe{a, slow, c}, "slow, hung or full on mon.b; the monitors have not elected"},
+		{[]monProbe{a, slow, hung}, "slow, hung or full on mon.b, mon.c; for details"},
 		{[]monProbe{{name: "a", replies: true}, {name: "b", replies: true}, c}, ""},
 	} {
 		if got := whyNoQuorum(tt.probes); !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {

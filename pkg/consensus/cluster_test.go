@@ -52,6 +52,7 @@ type testMember struct {
 	cut    bool
 	paused chan struct{} // closed when the process resumes; nil if it is not paused
 	hung   chan struct{} // closed when the disk recovers; nil if it is healthy
+	slow   time.Duration // how long each write takes
 
 	stop  context.CancelFunc
 	ended chan error
@@ -142,8 +143,9 @@ func (m *testMember) start() {
 // write is called before each write to the log store.
 func (m *testMember) write() {
 	m.mu.Lock()
-	hung := m.hung
+	hung, slow := m.hung, m.slow
 	m.mu.Unlock()
+	time.Sleep(slow)
 	if hung != nil {
 		<-hung
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -18,6 +19,7 @@ const (
 	kindSnapshot   = 5
 	kindIdentify   = 6
 	kindOrigin     = 7
+	kindDisk       = 8
 )
 
 // Size limits on the fields of a request.
@@ -144,6 +146,9 @@ func (r *reader) number() uint64 {
 	}
 	return 0
 }
+
+// duration reads a number of nanoseconds.
+func (r *reader) duration() time.Duration { return time.Duration(min(r.number(), math.MaxInt64)) }
 
 // bytes reads a byte string and returns a copy of it, because raft retains the slice.
 func (r *reader) bytes(limit int) []byte {

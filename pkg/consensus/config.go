@@ -25,12 +25,16 @@ type Config struct {
 	Call    Caller           // sends calls to the other members
 	Deliver func(core.Event) // receives Leading, Applied, Proposed and Members events, one at a time, in order
 	Log     *slog.Logger     // if nil, nothing is logged
+	// SlowDisk, if set, is told how long a write takes whenever that changes while writes keep exceeding HangAfter, and
+	// is told 0 once they no longer do. It must not block.
+	SlowDisk func(write time.Duration)
 
 	Heartbeat time.Duration // a follower starts an election after this long without a leader; default 500ms
-	Election  time.Duration // election timeout; default 1s
+	Election  time.Duration // election timeout, to which slow disks add their time; default 1s
 	Lease     time.Duration // a leader steps down after this long without replies from a majority; default 500ms
 	// HangAfter is how long a disk write may block before the member stops communicating with its peers. The member
-	// resumes when the write completes. The default is 500ms.
+	// resumes when the write completes. The default is 500ms. If the others have no majority with faster disks, the
+	// member waits up to ten times as long, and the only voter waits without limit.
 	HangAfter time.Duration
 	ExitAfter time.Duration // Run returns if a disk write takes longer than this; default 5s
 	// WaitForDisk keeps Run from returning because of a hung write, so that the member resumes however long its disk
@@ -105,12 +109,12 @@ func (c *Config) raft(logTimer *writeTimer, sinks ...hclog.SinkAdapter) *raft.Co
 	return r
 }
 
-// timeouts returns the RPC timeouts. They are chosen so that the leader keeps its lease if a single heartbeat is lost,
-// and so that an append does not time out on a disk that is slow but not hung.
+// timeouts returns the RPC timeouts. They are chosen so that the leader keeps its lease if a single heartbeat is lost.
+// An append that times out on a slow disk is sent again, and succeeds as soon as the first one is stored.
 //
 // With the defaults, a heartbeat is sent every 200 ms. After 500 ms of silence a follower starts an election and a
 // leader without a majority steps down. TCP retransmits a lost packet after 200 ms, so one lost packet causes 400 ms of
 // silence, which is within both timeouts.
 func (c *Config) timeouts() timeouts {
-	return timeouts{beat: 2 * min(c.Heartbeat, c.Lease) / 5, heartbeat: c.Lease, vote: c.Election, append: 2 * c.Election, part: 5 * c.Election, install: 30 * c.Election}
+	return timeouts{beat: 2 * min(c.Heartbeat, c.Lease) / 5, slowWrite: c.HangAfter, heartbeat: c.Lease, vote: c.Election, append: 2 * c.Election, part: 5 * c.Election, install: 30 * c.Election}
 }

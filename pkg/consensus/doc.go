@@ -18,7 +18,8 @@
 //
 //   - A member whose disk hangs goes silent. While a write takes longer than HangAfter, it sends and accepts nothing,
 //     so that the others elect a new leader. After ExitAfter, Run returns ErrDisk, unless WaitForDisk is set.
-//   - A member whose disk fails does the same, but without any delay. The error is hidden from raft, which would panic.
+//   - If the other members' disks are slow too, it waits longer before it goes silent, and elections get more time.
+//   - A member whose disk fails goes silent at once. The error is hidden from raft, which would panic.
 //   - A member whose disk is full uses up its preallocated space, and then stays silent until space is freed.
 //   - A vote is cast for an id, not for an address. The id consists of a name and a store, so a monitor that has lost
 //     its store is a different member.
@@ -29,6 +30,7 @@
 //
 //   - Pipelining can block a follower forever (hashicorp/raft#612), so it is off.
 //   - Heartbeats that bypass the main loop race with it, and can lead to two leaders in one term. They are queued.
+//   - The leader's lease cannot be changed at run time, so a member that is writing acknowledges heartbeats itself.
 //   - VerifyLeader and the last-contact time count replies to messages sent before a read arrived. Reads use a barrier.
 //   - A leader with a hung disk keeps sending heartbeats (#503), and errors of the log store make raft panic or treat
 //     an unknown outcome as a failure. The safeguards above cover both.
@@ -62,6 +64,7 @@
 //	timeout now      nothing more
 //	identify         nothing more; the response carries the responding member's id
 //	origin           nothing more; the response is version, id, address, term 0, then the origin as stored
+//	disk             only leader u8 (0 or 1); the response is id bytes, latest and sustained write time u64 (ns)
 //	snapshot (Body)  last index u64, last term u64, configuration index u64, size u64, configuration bytes
 //	every response   version u8, id bytes, address bytes, term u64, success u8, last index u64, no backoff u8
 //
@@ -72,6 +75,7 @@
 //   - fsm.go, snapshots.go: the state machine and its snapshots
 //   - logstore.go, openlog.go, bounds.go, row.go, stable.go: the log on disk
 //   - writetimer.go, lock.go: detecting a hung disk, and locking the directory
+//   - slowdisk.go: comparing the members' disks, and fitting the timeouts to them
 //   - space.go, unsaved.go: a full disk
 //   - transport.go, serve.go, codec.go, peer.go: outgoing and incoming calls, and their encoding
 //   - idle.go: fewer heartbeats while there is nothing to append

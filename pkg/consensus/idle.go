@@ -1,9 +1,12 @@
 package consensus
 
 import (
+	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"zeph/pkg/wire"
 )
 
 // Even with nothing to append, raft tries to send each follower 13 heartbeats and 13 appends per second, so that
@@ -124,7 +127,8 @@ func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *r
 			return nil
 		}
 		t.doubt(id)
-		if err != nil || resp.Term > args.Term {
+		isWriting := errors.Is(err, wire.Busy) // such a follower still replies to a plain heartbeat
+		if !isWriting && (err != nil || resp.Term > args.Term) {
 			return err
 		}
 	}

@@ -31,6 +31,9 @@ func TestLateVote(t *testing.T) {
 				}
 			},
 			Call: func(_ context.Context, to core.Member, _ wire.Class, call *wire.LogCall, b []byte) (*wire.LogReply, []byte, error) {
+				if call.Kind == kindDisk {
+					return nil, nil, core.ErrDown
+				}
 				request, err := decodeRequest(call.Kind, b)
 				if err != nil {
 					t.Error(err)

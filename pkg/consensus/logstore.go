@@ -210,6 +210,13 @@ func (s *logStore) Set(key, value []byte) error {
 	return err
 }
 
+// stage sets a value that becomes durable with the next Set, which saves a commit.
+func (s *logStore) stage(key, value []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stable = s.stable.with(string(key), value)
+}
+
 // Get returns the value stored under key, or nil.
 func (s *logStore) Get(key []byte) ([]byte, error) {
 	s.mu.Lock()

@@ -44,6 +44,10 @@ type Node struct {
 	changed   chan struct{} // signaled when the leader or this member's raft state may have changed
 	announced core.Leading  // the last Leading event
 
+	peerDisks      peerDisks
+	diskTests      chan struct{} // signaled when the leader asks about this member's disk; capacity 1
+	announcedWrite time.Duration // the last value passed to Config.SlowDisk
+
 	urgentChanges atomic.Int32 // queued removals and transfers, which do not wait for a new member to catch up
 
 	mu      sync.Mutex
@@ -61,7 +65,8 @@ func Open(cfg Config) (*Node, error) {
 	}
 	n := &Node{cfg: cfg, queue: newQueue(), ready: make(chan struct{}), stopping: make(chan struct{}), failed: make(chan error, 1), excluded: make(chan error, 1),
 		proposals: make(chan proposal, cfg.Pending), changes: make(chan core.ChangeMembers, cfg.Pending), changed: make(chan struct{}, 1)}
-	n.lineTimer = newWriteTimer()
+	n.lineTimer, n.diskTests = newWriteTimer(), make(chan struct{}, 1)
+	n.peerDisks.speeds, n.peerDisks.asked = make(map[raft.ServerID]diskSpeed), make(map[raft.ServerID]bool)
 	n.fsm = newFSM(cfg.Machine, n.queue.put)
 	if err := n.open(); err != nil {
 		return nil, err
@@ -74,6 +79,8 @@ func Open(cfg Config) (*Node, error) {
 	n.transport.lastEntry = func() (stored, applied uint64) { return n.store.currentBounds().last, n.fsm.lastApplied() }
 	n.store.added, n.fsm.changed = n.transport.hasNews, n.transport.hasNews
 	n.transport.excludes, n.transport.excluded = n.fsm.excludes, n.exclude
+	n.transport.writeAge, n.transport.electionTimeout = n.store.writeTimer.age, n.electionTimeout
+	n.transport.campaigns = n.campaigns
 	n.transport.logID = n.fsm.logID.Load
 	return n, nil
 }
@@ -118,6 +125,16 @@ func (n *Node) isLeader() bool {
 	}
 }
 
+// campaigns reports whether this member is a candidate that has yet to enter the given term.
+func (n *Node) campaigns(term uint64) bool {
+	select {
+	case <-n.ready:
+		return n.raft.State() == raft.Candidate && n.raft.CurrentTerm() < term
+	default:
+		return false
+	}
+}
+
 // applied returns the index up to which raft has applied entries or restored a snapshot.
 func (n *Node) applied() uint64 {
 	select {
@@ -153,8 +170,6 @@ func (n *Node) member(id raft.ServerID) bool {
 	_, known := n.server(id)
 	return known
 }
-
-func (n *Node) hung() bool { return n.store.writeTimer.hung(n.cfg.HangAfter) }
 
 // Stalled returns how long raft has been blocked in its current write, or 0 if there is none. Waiting for space on a
 // full disk does not count, because a restart would not help.
@@ -198,6 +213,7 @@ func (n *Node) run(ctx context.Context) error {
 	var working sync.WaitGroup
 	working.Go(n.propose)
 	working.Go(n.change)
+	working.Go(n.testDisk)
 	err := n.supervise(ctx)
 	return n.stop(err, &working)
 }
@@ -285,8 +301,8 @@ func (n *Node) observe() {
 }
 
 // supervise announces leader changes and checks the disk until Run has to return. Its timer runs only while there are
-// writes, to avoid waking an idle process. No term change is missed, because raft persists a new term before using it,
-// and that write starts the timer.
+// writes or an election, to avoid waking an idle process. No term change is missed, because raft persists a new term
+// before using it, and that write starts the timer.
 func (n *Node) supervise(ctx context.Context) error {
 	every := min(readEvery, n.cfg.HangAfter/4)
 	tick := time.NewTimer(every)
@@ -307,10 +323,12 @@ func (n *Node) supervise(ctx context.Context) error {
 		case <-tick.C:
 			ticking = false
 		}
-		if !ticking && (written || n.store.writeTimer.isRunning()) {
+		if !ticking && (written || n.store.writeTimer.isRunning() || n.raft.State() == raft.Candidate) {
 			tick.Reset(every)
 			ticking, written = true, false
 		}
+		n.adaptToDisks()
+		n.announceSlowWrite()
 		if hung := n.hung(); hung != silent {
 			silent = hung
 			n.announce() // first, because the warning blocks if the log file is on the same disk
@@ -371,6 +389,9 @@ func (n *Node) Serve(ctx context.Context, from wire.Entity, call *wire.LogCall, 
 	default:
 		return nil, nil, wire.Busy.Errorf("the log of %s is not open yet", n.cfg.Name)
 	}
+	if call.Kind == kindDisk {
+		return n.serveDisk(bulk)
+	}
 	return n.transport.serve(ctx, from, call, bulk)
 }
 
@@ -392,6 +413,7 @@ const stopTimeout = 5 * time.Second
 // has shut down. Closing the transport makes a leader lose its lease and step down, which completes the proposals.
 func (n *Node) stop(err error, working *sync.WaitGroup) error {
 	n.transport.close()
+	n.peerDisks.calls.Wait()
 	idle := n.refuseNew()
 	close(n.stopping)
 	if errors.Is(err, ErrDisk) {

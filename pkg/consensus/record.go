@@ -194,7 +194,7 @@ func (r *recorder) read(applied uint64) (raftrecord.Record, []keptEntry) {
 // in reply to "mon raft". It waits for neither raft nor the disk, and may be called at any time.
 func (n *Node) Inspect() ([]byte, error) {
 	record, entries := n.record.read(n.applied())
-	record.DiskHung = n.hung()
+	record.DiskHung, record.SlowCommitMS = n.hung(), n.slowWrite().Milliseconds()
 	record.Voters = []string{}
 	votes := false
 	for _, s := range n.servers() {

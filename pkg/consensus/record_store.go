@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"encoding/binary"
 	"strings"
 
 	"github.com/hashicorp/raft"
@@ -89,6 +90,10 @@ func (s recordedStore) DeleteRange(lowest, highest uint64) error {
 
 // SetUint64 stores a number under a key.
 func (s recordedStore) SetUint64(key []byte, n uint64) error {
+	if string(key) == keyVoteTerm { // raft stores the candidate next, and only then acts on the vote
+		s.stage(key, binary.BigEndian.AppendUint64(nil, n))
+		return nil
+	}
 	if err := s.logStore.SetUint64(key, n); err != nil || string(key) != keyCurrentTerm {
 		return err
 	}

@@ -188,6 +188,7 @@ func TestRecordIsBounded(t *testing.T) {
 			t.Errorf("%d events", n)
 		}
 
+		a.c.Heal(lone) // the leader goes silent only if the others can do without it
 		a.c.Hang(leader)
 		a.c.Do(leader, core.Propose{Token: core.Token{N: 1 << 40}, Command: logtest.Command(1<<40, 0)})
 		time.Sleep(time.Second)

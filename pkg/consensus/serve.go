@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -92,24 +93,46 @@ func (t *transport) handle(ctx context.Context, from wire.Entity, call *wire.Log
 func (t *transport) submit(ctx context.Context, request any, data io.Reader) (answer, error) {
 	answered := make(chan raft.RPCResponse, 1)
 	rpc := raft.RPC{Command: request, Reader: data, RespChan: answered}
-	select {
-	case t.rpc <- rpc:
-	case <-ctx.Done():
-		return answer{}, ctx.Err()
-	case <-t.done.Done():
-		return answer{}, errClosed
-	}
-	select {
-	case r := <-answered:
-		if r.Error != nil {
-			return answer{}, r.Error
+	check := time.NewTicker(t.times.beat / 4)
+	defer check.Stop()
+	for queue := t.rpc; ; {
+		select {
+		case queue <- rpc:
+			queue = nil
+		case r := <-answered:
+			if r.Error != nil {
+				return answer{}, r.Error
+			}
+			return answerOf(r.Response)
+		case <-check.C:
+			if !t.isHeldUp(request) {
+				continue
+			}
+			if r, ok := request.(*raft.AppendEntriesRequest); ok && isHeartbeat(r) {
+				return answer{term: r.Term, success: true}, nil
+			}
+			return answer{}, errWriting
+		case <-ctx.Done():
+			return answer{}, ctx.Err()
+		case <-t.done.Done():
+			return answer{}, errClosed
 		}
-		return answerOf(r.Response)
-	case <-ctx.Done():
-		return answer{}, ctx.Err()
-	case <-t.done.Done():
-		return answer{}, errClosed
 	}
+}
+
+// isHeldUp reports whether a request should stop waiting for raft's main loop, which is blocked during a write.
+//
+// A heartbeat is then acknowledged without raft, or the leader would lose its lease at every slow write. That is safe,
+// because the lease only makes a leader step down: neither commits nor reads rely on it. A pre-vote is rejected,
+// because the write may be for an election that another candidate would only split.
+func (t *transport) isHeldUp(request any) bool {
+	switch r := request.(type) {
+	case *raft.AppendEntriesRequest:
+		return len(r.Entries) == 0 && t.writeAge() > 0
+	case *raft.RequestPreVoteRequest:
+		return t.writeAge() > t.times.slowWrite
+	}
+	return false
 }
 
 // incomingSnapshot is a snapshot that another member is sending. It is spooled to a file first, because otherwise

@@ -45,7 +45,6 @@ func (s *logStore) reserveSpace() {
 func (s *logStore) commit(do func(*bbolt.Tx) error) error {
 	defer s.writeTimer.full.Store(false)
 	for {
-		s.writeTimer.begin()
 		err := boltmeta.Update(s.db, do)
 		if !diskspace.IsRejectedCommit(err) {
 			return err
@@ -55,6 +54,7 @@ func (s *logStore) commit(do func(*bbolt.Tx) error) error {
 		if s.writeTimer.failed.Load() { // see Node.abandon
 			select {}
 		}
+		s.writeTimer.begin()
 	}
 }
 

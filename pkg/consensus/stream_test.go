@@ -65,7 +65,7 @@ func TestLargeSnapshot(t *testing.T) {
 
 // testTransport returns a transport that is not attached to raft, so the test itself replies to incoming requests.
 func testTransport(t *testing.T) *transport {
-	tr := newTransport("b/2", "y", nil, t.TempDir(), timeouts{install: 5 * time.Second})
+	tr := newTransport("b/2", "y", nil, t.TempDir(), timeouts{install: 5 * time.Second, beat: time.Second})
 	tr.hung = func() bool { return false }
 	tr.applied = func() uint64 { return 5 }
 	t.Cleanup(tr.close)

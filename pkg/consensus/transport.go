@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -40,6 +41,7 @@ const (
 
 var (
 	errHung    = errors.New("the disk is hung")
+	errWriting = errors.New("raft is waiting for the disk")
 	errClosed  = errors.New("the log is closed")
 	errNoReply = errors.New("no response")
 )
@@ -57,6 +59,10 @@ type transport struct {
 	lastEntry func() (stored, applied uint64)
 	// member reports whether the log has a member with this id.
 	member func(raft.ServerID) bool
+
+	writeAge        func() time.Duration   // returns how long the current disk write has been running
+	electionTimeout func() time.Duration   // returns times.vote, extended for slow disks
+	campaigns       func(term uint64) bool // reports whether this member still needs pre-votes for a term
 
 	excludes func(member string) bool // see core.Excluder
 	excluded func(error)              // called when a peer reports that this member was dropped; see ErrExcluded
@@ -82,6 +88,7 @@ type transport struct {
 type timeouts struct {
 	heartbeat, vote, append, part, install time.Duration
 	beat                                   time.Duration // heartbeat interval; see awaitBeat
+	slowWrite                              time.Duration // Config.HangAfter
 }
 
 // contact records when a member last replied to a call.
@@ -103,6 +110,8 @@ func newTransport(id, addr string, call Caller, dir string, times timeouts) *tra
 	t := &transport{id: raft.ServerID(id), addr: raft.ServerAddress(addr), call: call, times: times, started: time.Now(), dir: dir,
 		rpc: make(chan raft.RPC), contacts: make(map[raft.ServerID]*contact), news: make(chan struct{}),
 		excludes: func(string) bool { return false }, excluded: func(error) {}, logID: func() uint64 { return 0 }}
+	t.writeAge = func() time.Duration { return 0 }
+	t.electionTimeout = func() time.Duration { return times.vote }
 	t.record = newRecorder(nameOf(id), func() uint64 { return 0 })
 	t.done, t.stop = context.WithCancel(context.Background())
 	return t
@@ -139,16 +148,37 @@ func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // RequestVote asks a member for its vote.
 func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return t.request(id, addr, args, resp, t.times.vote)
+	return t.request(id, addr, args, resp, t.electionTimeout())
 }
 
 // RequestPreVote asks a member whether it would vote for this one. Any failure is reported as errNoReply, because raft
 // matches on the error text and would count a peer's "unexpected command" error as a granted vote.
+//
+// Raft repeats a failed pre-vote only after the election timeout. If slow disks have extended that timeout, the request
+// is repeated here at the usual interval, because a pre-vote writes nothing.
 func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if err := t.request(id, addr, args, resp, t.times.vote); err != nil {
-		return errNoReply
+	deadline := time.Now().Add(2 * (t.electionTimeout() - t.times.vote))
+	for {
+		err := t.request(id, addr, args, resp, t.times.vote)
+		isFinal := err == nil && (resp.Granted || resp.Term > args.Term)
+		if !isFinal && time.Now().Before(deadline) && t.pauseCampaign(args.Term) {
+			continue
+		}
+		if err != nil {
+			return errNoReply
+		}
+		return nil
 	}
-	return nil
+}
+
+// pauseCampaign waits for a random part of an election timeout, and reports whether pre-votes are still needed.
+func (t *transport) pauseCampaign(term uint64) bool {
+	select {
+	case <-time.After(t.times.vote/2 + rand.N(t.times.vote)):
+		return t.campaigns(term)
+	case <-t.done.Done():
+		return false
+	}
 }
 
 // TimeoutNow asks a member to start an election immediately.

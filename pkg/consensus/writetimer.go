@@ -16,6 +16,8 @@ type writeTimer struct {
 
 	begunAt atomic.Int64 // when the latest write started, in nanoseconds since clock.base
 
+	last, previous atomic.Int64 // durations of the two most recent writes that have completed
+
 	started chan struct{} // signaled when a write starts; capacity 1
 }
 
@@ -32,7 +34,21 @@ func (w *writeTimer) begin() {
 	}
 }
 
-func (w *writeTimer) end() { w.begun.Store(0) }
+func (w *writeTimer) end() {
+	took := w.age()
+	w.begun.Store(0)
+	w.previous.Store(w.last.Swap(int64(took)))
+}
+
+// speed describes the recent writes, including the current one.
+func (w *writeTimer) speed() diskSpeed {
+	age, last, previous := w.age(), time.Duration(w.last.Load()), time.Duration(w.previous.Load())
+	s := diskSpeed{latest: max(age, last), sustained: min(last, max(age, previous))}
+	if w.failed.Load() || w.full.Load() {
+		s.latest = forever
+	}
+	return s
+}
 
 // isRunning reports whether a write is in progress.
 func (w *writeTimer) isRunning() bool { return w.begun.Load() != 0 }
@@ -58,6 +74,11 @@ func (w *writeTimer) elapsed() time.Duration {
 	if !w.isRunning() {
 		return 0
 	}
+	return w.sinceBegin()
+}
+
+// sinceBegin returns how long ago the latest write started.
+func (w *writeTimer) sinceBegin() time.Duration {
 	begunAt := time.Duration(w.begunAt.Load())
 	return time.Since(w.clock.base) - begunAt
 }

@@ -38,6 +38,8 @@ type Core struct {
 	pinged      []*pingedMon // the other monitors, sorted by name
 	claim       claim
 
+	slowCommit time.Duration // see SlowDisk
+
 	enrolment enrolment
 	transfers []transfer // leadership transfers waiting for the next leader
 
@@ -114,6 +116,8 @@ func (c *Core) Step(now core.Time, ev core.Event) []core.Effect {
 		c.leading(ev)
 	case core.Members:
 		c.members = ev.Members
+	case SlowDisk:
+		c.slowCommit = ev.Commit
 	case core.Fired:
 		c.fired(ev.Key)
 	case core.Continue:

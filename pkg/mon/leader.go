@@ -1,6 +1,7 @@
 package mon
 
 import (
+	"slices"
 	"time"
 
 	"zeph/internal/paged"
@@ -25,8 +26,9 @@ type leader struct {
 	gathering    bool     // the mon_osd_gather timer is running
 	continueSent bool     // a core.Continue is pending and will trigger a flush
 
-	questions       []question // requests waiting for a barrier
-	barrierUnderWay bool       // a barrier is in flight
+	questions       []question    // requests waiting for a barrier
+	barrierUnderWay bool          // a barrier is in flight
+	lastBarrier     time.Duration // when the last barrier ended
 
 	soft       *soft.State   // unreplicated state built from the reports of daemons and clients
 	mappings   soft.Mappings // current mapping of every PG
@@ -272,6 +274,7 @@ func (l *leader) tick() {
 	l.autoscale(v)
 	l.trim()
 	l.watchDate()
+	l.probeSlowDisks(v)
 	l.watchHealth(v)
 	l.beginAuthWhenReady()
 	l.countTicketTime()
@@ -291,13 +294,38 @@ func (l *leader) afterPause(passed time.Duration) {
 type question struct {
 	asker
 	answer func() // sends the reply or fails the request
+	// mayShare lets a resend use the barrier of an earlier attempt, which also started after the client's call did.
+	// Otherwise a barrier that takes longer than the client waits for one attempt would never be of any use.
+	mayShare bool
 }
 
 // afterBarrier calls answer once a barrier confirms that this monitor is still the leader. If the barrier fails, the
 // request fails too.
 func (l *leader) afterBarrier(a asker, answer func()) {
-	l.questions = append(l.questions, question{a, answer})
+	l.questions = append(l.questions, question{asker: a, answer: answer})
 	l.answerQuestions()
+}
+
+// afterCommandBarrier is afterBarrier for a command, whose resends keep its request id.
+func (l *leader) afterCommandBarrier(a asker, answer func()) {
+	l.questions = append(l.questions, question{asker: a, answer: answer, mayShare: a.key.Request != 0})
+	l.answerQuestions()
+}
+
+// takeResends removes and returns the waiting questions that may share the barrier of the asked ones.
+func (l *leader) takeResends(asked []question) (resends []question) {
+	keys := make(map[wire.Asker]bool, len(asked))
+	for _, q := range asked {
+		keys[q.key] = true
+	}
+	l.questions = slices.DeleteFunc(l.questions, func(q question) bool {
+		isResend := q.mayShare && keys[q.key]
+		if isResend {
+			resends = append(resends, q)
+		}
+		return isResend
+	})
+	return resends
 }
 
 // refuse rejects a request based on the current state. Even a rejection needs a barrier, because a deposed leader might
@@ -315,7 +343,10 @@ func (l *leader) answerQuestions() {
 	asked := l.questions
 	l.questions, l.barrierUnderWay = nil, true
 	l.c.barrier(func(p core.Proposed) {
-		l.barrierUnderWay = false
+		l.barrierUnderWay, l.lastBarrier = false, l.c.now.Mono
+		if p.Outcome == core.Committed && len(l.questions) > 0 {
+			asked = append(asked, l.takeResends(asked)...)
+		}
 		for _, q := range asked {
 			if p.Outcome == core.Committed {
 				q.answer()

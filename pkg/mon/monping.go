@@ -17,6 +17,7 @@ type pingedMon struct {
 	answeredAt time.Duration // time of the last reply, or of the first ping if there was none
 	rtt        time.Duration // round-trip time of the last ping; 0 until the first reply
 	key        []byte        // prefix of the other monitor's cluster key; empty if it has none
+	commit     time.Duration // age of the commit that was in progress at the last reply
 
 	isStray bool         // its state comes from another log
 	epoch   osdmap.Epoch // its newest epoch, if that was behind this monitor's in its last reply; otherwise 0
@@ -40,6 +41,7 @@ func (c *Core) pingMons() {
 		c.call(core.Call{Send: core.Send{To: to, Class: wire.Control, Type: wire.TypePing, Body: body, Full: true}, Timeout: time.Second}, func(a core.Answered) {
 			if pong, ok := a.Body.(*wire.Pong); ok {
 				p.answeredAt, p.rtt, p.key = c.now.Mono, max(c.now.Mono-sent, 1), pong.Key
+				p.commit = time.Duration(pong.Commit) * time.Microsecond
 			}
 		})
 		c.compareState(p, to)

@@ -136,7 +136,7 @@ func (c *Core) ownProof() *wire.Who {
 // noLeader returns the error to send when a request needs the leader and this monitor is not the leader.
 func (c *Core) noLeader() *wire.Error {
 	if c.leader.IsZero() || c.leader == c.entity {
-		return wire.NoQuorum.Errorf("%v does not know which monitor is the leader", c.entity)
+		return wire.NoQuorum.Errorf("%v does not know which monitor is the leader%s", c.entity, c.slowDisksText())
 	}
 	return wire.NoQuorum.Errorf("%v is not the leader; %v is", c.entity, c.leader)
 }
@@ -289,6 +289,7 @@ func (c *Core) reportToLeader() {
 	}
 	body := &wire.Follow{Name: c.cfg.Name, Epoch: c.st.Epoch(), Clock: c.now.Wall, Term: c.term, Hears: c.ownHeartbeats(), Software: c.cfg.Software}
 	body.OldClients = c.served.Report(c.now.Mono)
+	body.SlowCommit = wire.Millis(c.slowCommit / time.Millisecond)
 	body.PoolKeys = c.cfg.Auth != nil && c.cfg.Auth.Derive != nil
 	c.call(core.Call{Send: core.Send{To: to, Class: wire.Control, Type: wire.TypeFollow, Body: body, Full: true}, Timeout: time.Second},
 		func(ev core.Answered) {

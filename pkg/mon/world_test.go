@@ -45,6 +45,7 @@ import (
 //	health [detail=CODE why=CODE next=CODE], osds, lines  print health checks; OSDs; the end of the cluster log
 //	hold, commit, lose, late         hold proposals; commit them; end them as unknown and never commit them;
 //	                                 end them as unknown, but commit them with the next leader, or at agree
+//	barriers hold|end                hold barriers from now on; end the one in flight
 //	show io moving pgs …             print parts of the status
 //	epochs [n=60]                    make n epochs without printing them
 //	maps [whole] [after= epoch= as=client.x via=b]     request maps from a monitor; made=other: the requester has
@@ -81,6 +82,7 @@ type world struct {
 	held     []heldProposal
 	removals []func() // completes the held removals of monitors
 	late     [][]byte
+	barriers heldBarriers
 	requests map[core.Request]request
 	next     core.Request
 	apart    map[string]string
@@ -207,6 +209,8 @@ func (w *world) do(words []string) error {
 		w.hold = true
 	case "commit", "lose", "late":
 		w.releaseHeld(verb)
+	case "barriers":
+		w.controlBarriers(plain[0])
 	case "agree":
 		w.commitLate()
 	case "cut", "mend":
@@ -408,7 +412,7 @@ func (w *world) effect(n *node, e core.Effect) {
 			n.lags = false
 			w.queueEvent(n, core.Applied{State: n.state})
 		}
-		w.queueEvent(n, core.Proposed{Token: e.Token, Outcome: outcome})
+		w.endBarrier(n, core.Proposed{Token: e.Token, Outcome: outcome})
 	case core.ChangeMembers:
 		w.printf("%s asks the log: %s mon.%s", n.name, map[core.MemberAction]string{core.AddMember: "add", core.RemoveMember: "remove", core.TransferTo: "transfer to"}[e.Action], e.Member.Name)
 		commit := func() {

@@ -12,6 +12,40 @@ import (
 	"zeph/pkg/lab"
 )
 
+// TestSlowDisk checks that three monitors with slow disks serve changes and queries, and that health names the disks. A
+// barrier takes longer here than a client waits for one attempt.
+func TestSlowDisk(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "waits for commits of 1.5 s")
+	testenv.Needs(t, lab.CanHang())
+	l := newLostMons(t)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*testenv.Patience)
+	defer cancel()
+	c, err := client.Open(ctx, func(o *client.OpenOptions) { o.ClusterFile, o.Timeout = l.ClusterFile(), 2*testenv.Patience })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for _, name := range []string{"mon.a", "mon.b", "mon.c"} {
+		if err := l.Slow(ctx, name, 1500*time.Millisecond); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := l.Kill(ctx, "osd.1"); err != nil {
+		t.Fatal(err)
+	}
+	for health := ""; !strings.Contains(health, "mon.a, mon.b, mon.c have slow disks") || !strings.Contains(health, "OSD_DOWN"); {
+		answer, err := c.MonCommand(ctx, "health", nil)
+		if err != nil {
+			t.Fatalf("%v; the last health was %s", err, health)
+		}
+		health = string(answer.JSON)
+	}
+	if _, err := c.MonCommand(ctx, "osd out", client.Args{"id": "1"}); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestHungDisk checks that a monitor fails its health check while a write hangs, and serves again afterward.
 func TestHungDisk(t *testing.T) {
 	t.Parallel()

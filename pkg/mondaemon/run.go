@@ -250,6 +250,7 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 			return consensus.Open(consensus.Config{
 				Dir: s.Data, Name: s.name, Store: store, Addr: m.Control, Machine: mon.Machine(),
 				Call: ways.Call, Deliver: deliver, Log: ways.Logger, WaitForDisk: true,
+				SlowDisk: func(write time.Duration) { ways.Deliver(mon.SlowDisk{Commit: write}) },
 			})
 		},
 		LogDests: func(st core.State) []core.Dest { return st.(*mon.State).Dests() },

@@ -2,8 +2,10 @@ package sim
 
 import (
 	"slices"
+	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mon"
 	"zeph/pkg/wire"
 )
 
@@ -61,6 +63,15 @@ func (l *Live) AbandonJoin(name string) {
 	learner := core.Member{Name: name, ID: name + "/", Addr: "sim://mon." + name}
 	for _, n := range l.run.c.mons {
 		n.Put(core.Members{Members: append(n.member.l.memberList(), learner)})
+	}
+}
+
+// ReportSlowDisk tells a monitor that its commits are slow, as its log would. The simulated log keeps its speed.
+func (l *Live) ReportSlowDisk(name string, commit time.Duration) {
+	for _, n := range l.run.c.mons {
+		if n.name == "mon."+name {
+			n.Put(mon.SlowDisk{Commit: commit})
+		}
 	}
 }
 

@@ -14,6 +14,8 @@ type Follow struct {
 	PoolKeys bool   `cbor:"7,keyasint,omitzero"`  // the monitor supports pool keys
 
 	OldClients []OldClient `cbor:"8,keyasint,omitempty"` // clients of older releases that it served in the last hour
+
+	SlowCommit Millis `cbor:"9,keyasint,omitzero"` // how long its disk takes for a commit; 0 unless that is slow
 }
 
 // HeardMon reports how another monitor is responding to the sender's pings.

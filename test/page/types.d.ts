@@ -491,6 +491,7 @@ interface RaftState {
   commit_index: number
   applied_index: number
   disk_hung?: boolean
+  slow_commit_ms?: number
 }
 
 interface RaftStep {

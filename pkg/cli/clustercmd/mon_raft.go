@@ -136,6 +136,8 @@ func (r *raftOverview) writeMons(w *bufio.Writer) {
 		switch {
 		case s.DiskHung:
 			note = "silent, because its disk is hung or full"
+		case s.SlowCommitMS > 0:
+			note = fmt.Sprintf("its disk is slow: %d ms or more for a commit", s.SlowCommitMS)
 		case s.Leader != "" && s.Leader != m.Name:
 			note = "follows mon." + s.Leader
 		}

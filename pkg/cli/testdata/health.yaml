@@ -10,6 +10,7 @@
 #   restore   the monitors' directories are replaced by a backup
 #   recover   the seconds at which all monitors are lost, and one is recovered from the running OSDs
 #   learner   a monitor that has stopped while it joined
+#   slow_mon  a monitor whose disk is slow
 #   stray     a monitor that has founded a cluster of its own
 #   machines  the machines on which osd.0 is started, one after the other
 #   orphans   the number of objects outside any PG with which osd.0 restarts
@@ -44,6 +45,11 @@ MON_OLD_STATE:
   about: Someone has copied an old backup into the directories of all monitors.
   restore: true
   says: "the monitors have an old state: their newest map has epoch …, but osd.… has a map of epoch …"
+
+MON_SLOW_COMMIT:
+  about: A monitor's disk is busy.
+  slow_mon: b
+  says: mon.b has a slow disk
 
 MON_STRAY:
   about: A reinstalled host has founded a cluster of its own.

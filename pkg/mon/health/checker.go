@@ -44,7 +44,7 @@ func (c *Checker) Health(v *soft.View, mutes []Mute, mayName func(pool string) b
 func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool) []status.Check {
 	faults, blocking := []status.Check{}, blockingOSDs(v, pgs)
 	for _, c := range []*check{
-		checkStrayMons(v),
+		checkStrayMons(v), checkMonDisks(v),
 		checkOutdated(v), checkUnconfirmed(v), checkMonsDown(v), checkLearners(v), checkMonNetsplit(v), checkMonClocks(v),
 		checkDown(v), checkSilent(v), checkFlags(v), checkOSDFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
 		checkOSDClocks(v), checkScrubs(v, pgs), checkDeepScrubs(v, pgs),

@@ -114,6 +114,8 @@ var checkCases = []struct {
 		[]string{"WARN MON_DOWN 1: mon.c is not responding"}, []string{"mon.c last responded 3.0 s ago", "if one more fails", "zeph mon rm c"}},
 	{"monitor joining", func(c *cluster) { c.Learner = "d"; c.Pass(5 * time.Second) },
 		[]string{"WARN MON_JOINING 1: mon.d has not finished joining"}, []string{"zeph mon rm d --yes"}},
+	{"slow monitor", func(c *cluster) { c.Follows["b"].SlowCommit = 800; c.Pass(time.Second) },
+		[]string{"WARN MON_SLOW_COMMIT 1: mon.b has a slow disk"}, []string{"mon.b takes 800 ms", "zeph mon raft"}},
 	{"stray monitor", func(c *cluster) { c.Strays = []string{"c"}; c.Pass(5 * time.Second) },
 		[]string{"ERR MON_STRAY 1: mon.c has a different state from the other monitors"}, []string{"stop mon.c"}},
 	{"stray leader", func(c *cluster) { c.Strays = []string{"b", "c"}; c.Pass(5 * time.Second) },

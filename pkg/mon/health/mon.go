@@ -73,6 +73,33 @@ func checkLearners(v *soft.View) *check {
 	return c
 }
 
+// checkMonDisks finds monitors whose disks are slow or stuck (protocol 14.5).
+func checkMonDisks(v *soft.View) *check {
+	var names, detail []string
+	for _, m := range v.Members {
+		if commit := v.MonSlowCommit(m.Name); commit > 0 {
+			names = append(names, "mon."+m.Name)
+			detail = append(detail, fmt.Sprintf("mon.%s takes %s ms or more for a commit", m.Name, millis(commit)))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	c := &check{
+		Code: "MON_SLOW_COMMIT", Severity: status.Warn, Count: len(names), Detail: detail,
+		Summary: names[0] + " has a slow disk",
+		Why:     "commands, elections and marking an OSD down wait for the disks of a majority of the monitors",
+		Next: []advice{
+			run("zeph mon raft"),
+			say("check the disk of %s: its health (smartctl -a DEVICE), and what else is using it", names[0]),
+		},
+	}
+	if len(names) > 1 {
+		c.Summary = strings.Join(names, ", ") + " have slow disks"
+	}
+	return c
+}
+
 // apartFor is how long one monitor's pings to another must go unanswered before the link counts as broken. It is longer
 // than the leader needs to notice a stopped monitor, so that a stopped monitor is not reported as a broken link.
 const apartFor = soft.ContactLifetime + 2*time.Second

@@ -20,6 +20,7 @@ type Mon struct {
 
 	Lacks      osdmap.Features // features that the leader supports and this monitor does not
 	OldClients []wire.OldClient
+	SlowCommit time.Duration // how long its disk takes for a commit; 0 unless that is slow
 
 	clock        monClock
 	contactSince time.Duration // when its reports started, or resumed after a silence
@@ -45,7 +46,22 @@ func (s *State) Follow(now core.Time, f *wire.Follow) {
 	s.Mons[f.Name] = &Mon{
 		LastContact: now.Mono, Epoch: f.Epoch, Skew: int64(clock.at(now.Mono) - now.Wall), Heartbeats: f.Hears,
 		Software: f.Software, OldClients: f.OldClients, clock: clock, contactSince: contactSince,
+		SlowCommit: time.Duration(f.SlowCommit) * time.Millisecond,
 	}
+}
+
+// MonSlowCommit returns how long the named monitor's disk takes for a commit, or 0 if it is not known to be slow.
+func (v *View) MonSlowCommit(name string) time.Duration {
+	commit := v.Self.SlowCommits[name]
+	if m := v.Mons[name]; m != nil && v.MonHeard(name) {
+		commit = max(commit, m.SlowCommit)
+	}
+	return commit
+}
+
+// HasSlowMon reports whether any monitor's disk is known to be slow.
+func (v *View) HasSlowMon() bool {
+	return slices.ContainsFunc(v.Members, func(m core.Member) bool { return v.MonSlowCommit(m.Name) > 0 })
 }
 
 // IsLearner reports whether the named monitor is a member without a vote, as it is while it joins.

@@ -54,6 +54,8 @@ type Self struct {
 
 	Clock  osdmap.UnixMilli // its own wall clock
 	Strays []string         // monitors whose state comes from another log than its own
+
+	SlowCommits map[string]time.Duration // by name, itself if its disk is slow, and monitors that are stuck in a commit
 }
 
 // Settings holds the cluster settings that a View depends on. docs/reference/settings.md describes them.
