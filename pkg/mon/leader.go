@@ -136,6 +136,9 @@ func (l *leader) end() {
 // ask authorizes and executes a request to the leader. If authorization fails, it checks again after a barrier, because
 // this monitor may not have applied the latest changes to the auth database yet.
 func (l *leader) ask(a asker, typ wire.Type, body any) {
+	if l.rejectForHungDisk(a, body) {
+		return
+	}
 	cmd, isCommand := body.(*wire.Command)
 	if isOld := isCommand && !l.ready && l.c.cfg.Auth != nil; !isOld && l.c.st.admit(&a, typ, body) == nil {
 		l.carryOut(a, body)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"zeph/pkg/mon/soft"
+	"zeph/pkg/wire"
 )
 
 // SlowDisk is an event that says how long the disk with this monitor's log takes for a commit.
@@ -20,6 +21,9 @@ const (
 	// stuckCommit is the age from which a commit in progress shows that another monitor's disk is slow. Such a monitor
 	// is silent and sends no reports, but it still replies to pings.
 	stuckCommit = 5 * time.Second
+	// hopelessCommit is the commit time from which a leader rejects what would wait for its disk. Clients give up
+	// sooner by default, and the only voter keeps leading, so their requests would pile up for as long as it hangs.
+	hopelessCommit = 30 * time.Second
 )
 
 // probeSlowDisks makes the monitors write, because an idle cluster would not notice that a slow disk has recovered.
@@ -27,6 +31,20 @@ func (l *leader) probeSlowDisks(v *soft.View) {
 	if !l.barrierUnderWay && l.c.now.After(l.lastBarrier+probeDisksEvery) && v.HasSlowMon() {
 		l.afterBarrier(asker{}, func() {})
 	}
+}
+
+// rejectForHungDisk rejects a client's request that needs a disk which is hung, and reports whether it did.
+func (l *leader) rejectForHungDisk(a asker, body any) bool {
+	if l.c.slowCommit < hopelessCommit {
+		return false
+	}
+	cmd, isCommand := body.(*wire.Command)
+	_, isTicket := body.(*wire.TicketAsk)
+	needsDisk := isTicket || (isCommand && !l.skipsBarrier(cmd))
+	if needsDisk {
+		l.c.fail(a, wire.NoQuorum.Errorf("the disk of %v has not finished a commit for %v", l.c.entity, l.c.slowCommit))
+	}
+	return needsDisk
 }
 
 // slowCommits returns the commit times of the slow disks that this monitor knows of without reports, by monitor name.

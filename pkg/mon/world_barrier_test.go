@@ -1,6 +1,10 @@
 package mon
 
-import "zeph/pkg/core"
+import (
+	"time"
+
+	"zeph/pkg/core"
+)
 
 // heldBarriers lets a script decide when a barrier ends.
 type heldBarriers struct {
@@ -27,4 +31,12 @@ func (w *world) controlBarriers(verb string) {
 	default:
 		w.t.Fatalf("barriers %s: expected hold, or end while a barrier is in flight", verb)
 	}
+}
+
+func (w *world) slowDisk(name, commit string) {
+	d, err := time.ParseDuration(commit)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.queueEvent(w.mons[name], SlowDisk{Commit: d})
 }

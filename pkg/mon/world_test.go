@@ -46,6 +46,7 @@ import (
 //	hold, commit, lose, late         hold proposals; commit them; end them as unknown and never commit them;
 //	                                 end them as unknown, but commit them with the next leader, or at agree
 //	barriers hold|end                hold barriers from now on; end the one in flight
+//	slowdisk a 800ms                 a monitor's log reports how long its commits take
 //	show io moving pgs …             print parts of the status
 //	epochs [n=60]                    make n epochs without printing them
 //	maps [whole] [after= epoch= as=client.x via=b]     request maps from a monitor; made=other: the requester has
@@ -211,6 +212,8 @@ func (w *world) do(words []string) error {
 		w.releaseHeld(verb)
 	case "barriers":
 		w.controlBarriers(plain[0])
+	case "slowdisk":
+		w.slowDisk(plain[0], plain[1])
 	case "agree":
 		w.commitLate()
 	case "cut", "mend":

@@ -90,8 +90,9 @@ func checkMonDisks(v *soft.View) *check {
 		Summary: names[0] + " has a slow disk",
 		Why:     "commands, elections and marking an OSD down wait for the disks of a majority of the monitors",
 		Next: []advice{
-			run("zeph mon raft"),
+			run("zeph mon ls"),
 			say("check the disk of %s: its health (smartctl -a DEVICE), and what else is using it", names[0]),
+			say("to see whether elections keep failing").run("zeph mon raft"),
 		},
 	}
 	if len(names) > 1 {
