@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/hardware"
 	"zeph/internal/measure"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/scenario"
@@ -37,8 +38,6 @@ func Notes(s *scenario.Scenario, target string, m *measure.Result) []string {
 	note(hardware && s.Zones > 0, "cluster.zones: links between zones have latency, but no limit on their bandwidth")
 	note(hardware && s.UsesKeys(), "authentication and encryption take no CPU time in the simulator")
 	note(s.Swarm, "swarm: each seed has another cluster and workload, so a mean describes none of them")
-	note(s.Swarm && s.Heartbeat != 0 && s.Heartbeat < defaults.Heartbeat,
-		"swarm: a short osd_heartbeat_interval also shortens the timeouts of pings, unlike in a real cluster")
 	note(sim && s.MinLog != defaults.MinLog && !s.Swarm, "settings.osd_min_pg_log_entries exists only in the simulator")
 	note(len(s.Faults) > 0, "faults: random faults stay within what the pools can survive, so they do not model failure rates; see zeph durability")
 	note(s.End != "" && s.End != scenario.Healed, "end: %s happens after the measurements, so it affects only the verdict", s.End)
@@ -111,6 +110,7 @@ func (s *Summary) notes() ([]string, error) {
 	var texts []string
 	points := make(map[string][]int) // to which each text applies
 	measured := 0
+	var scenarios []*scenario.Scenario
 	for i, p := range s.Points {
 		if !slices.ContainsFunc(p.results, func(r finished) bool { return r.Measured != nil }) {
 			continue
@@ -124,7 +124,8 @@ func (s *Summary) notes() ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		var warnings []string // the command has printed those of the file, but not those of a varied value
+		scenarios = append(scenarios, parsed)
+		var warnings []string // the command has printed the file's warnings, but none for a varied value
 		for _, w := range scenario.Warnings(text) {
 			warnings = append(warnings, w.Text)
 		}
@@ -140,6 +141,9 @@ func (s *Summary) notes() ([]string, error) {
 			}
 		}
 	}
+	if s.Target == scenario.Sim && comparesPoolTypesWithoutCPU(scenarios) {
+		all = append(all, noCPUForErasure)
+	}
 	for _, text := range texts[:min(len(texts), maxNotes)] {
 		switch at := points[text]; {
 		case len(at) == measured:
@@ -154,6 +158,28 @@ func (s *Summary) notes() ([]string, error) {
 		all = append(all, fmt.Sprintf("%d more are left out; zeph sim run prints all notes of a run", len(texts)-maxNotes))
 	}
 	return all, nil
+}
+
+// noCPUForErasure is the note for a study that compares pool types without a CPU model.
+const noCPUForErasure = "without hardware.cpu, erasure coding and its extra messages take no time, so erasure pools look " +
+	"faster than they are, and may wrongly beat replicated ones; zeph sim calibrate measures a CPU"
+
+// comparesPoolTypesWithoutCPU reports whether the scenarios have pools of both types between them, and simulate an
+// erasure pool on hardware without any processor.
+func comparesPoolTypesWithoutCPU(scenarios []*scenario.Scenario) bool {
+	hasReplicated, hasFreeErasure := false, false
+	for _, s := range scenarios {
+		for _, p := range s.AllPools() {
+			hasReplicated = hasReplicated || p.K == 0
+			hasFreeErasure = hasFreeErasure || (p.K > 0 && s.Hardware != nil && !hasCPU(s.Hardware))
+		}
+	}
+	return hasReplicated && hasFreeErasure
+}
+
+func hasCPU(h *scenario.Hardware) bool {
+	isOverridden := slices.ContainsFunc(h.Overrides, func(o hardware.Override) bool { return o.CPU != hardware.CPU{} })
+	return h.CPU != hardware.CPU{} || isOverridden
 }
 
 // hasNoEffect reports whether a varied key changes no measurement, in a study whose runs have all been executed.
