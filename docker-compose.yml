@@ -18,9 +18,7 @@
 #
 # If no image can be pulled: run make image-binaries, and put ZEPH_BUILD_TARGET=local in front of the first command.
 
-x-zeph: &zeph
-  image: zeph:${ZEPH_VERSION:-latest}
-  pull_policy: never # the setup service builds it
+x-service: &service
   read_only: true
   restart: unless-stopped
   init: false
@@ -30,6 +28,11 @@ x-zeph: &zeph
   pids_limit: 256
   stop_grace_period: 10s
   logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
+
+x-zeph: &zeph
+  <<: *service
+  image: zeph:${ZEPH_VERSION:-latest}
+  pull_policy: never # the setup service builds it
 
 x-mon: &mon
   <<: *zeph
@@ -206,10 +209,9 @@ services:
 
   # Keeps its data until the container is removed.
   prometheus:
-    <<: *zeph
+    <<: *service
     profiles: [metrics]
     image: ${ZEPH_PROMETHEUS_IMAGE:-prom/prometheus:v3.13.2}
-    pull_policy: if_not_present
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_PROMETHEUS_PORT:-9090}:9090"]
     volumes: ["./deploy/prometheus:/etc/prometheus:ro", "/prometheus"]
