@@ -18,6 +18,8 @@ var (
 	fileName = regexp.MustCompile(`[\w*/]+\.go\b`)
 	// listEntry matches an indented line that names a Go file.
 	listEntry = regexp.MustCompile(`(?m)^\s+.*\.go\b`)
+	// readingList matches the section of a package comment that picks the essential files.
+	readingList = regexp.MustCompile(`(?s)# Where to start\n.*?(\n# |$)`)
 	// platform matches the end of a file name that selects a platform.
 	platform = regexp.MustCompile(`(_(linux|darwin|windows|unix|js|wasm|amd64|arm64|other))+\.go$`)
 )
@@ -48,6 +50,7 @@ func TestFileLists(t *testing.T) {
 		return len(found) > 0
 	}
 	for dir, comment := range comments {
+		comment = readingList.ReplaceAllString(comment, "$1") // it is selective, and TestTheCore checks it
 		unlisted := files[dir]
 		for _, pattern := range fileName.FindAllString(comment, -1) {
 			covers := func(name string) bool {

@@ -33,6 +33,16 @@
 // Apply executes several steps on one object atomically. Put and Apply can be conditional. Attribute names that start
 // with "zeph." are reserved for the library.
 //
+// # Where to start
+//
+// To see how the library works, read these files in this order. Package objecter continues where they end.
+//
+//	put.go       Put, which stores a small object in one write
+//	pool.go      turns a call into a request, which is a list of steps
+//	client.go    passes the request to the core, and waits for its result
+//	get.go       reads the object back
+//	striping.go  stores a large object in chunks
+//
 // # Files
 //
 //	client.go      Client: connects and passes operations to the core (pkg/objecter)

@@ -12,6 +12,21 @@
 //	                       ▼ beacons, reports
 //	                  soft.State ──▶ soft.View ──▶ the leader's plans, package health, package query
 //
+// # Where to start
+//
+// These files take a failure and a join through the monitors. Read them in this order, with docs/internals/tour.md as
+// a guide.
+//
+//	core.go            the Core type, which dispatches each event
+//	leader.go          what only the leader does
+//	failure.go         turns failure reports into a decision to mark an OSD down
+//	intent.go          collects such decisions, and proposes them as one entry
+//	machine.go         applies a committed entry on every monitor
+//	autoout.go         marks an OSD out if it stays down
+//	boot.go            marks an OSD up, and adds a new one to the CRUSH map
+//	balancer_first.go  keeps PGs in place while the balancer plans
+//	pgtemp_prime.go    keeps the old OSDs serving while data moves
+//
 // # One entry at a time
 //
 // An intent is a change that the leader wants to make, such as a boot, an up_thru, a command or marking a failed OSD
@@ -76,6 +91,7 @@
 //	features.go                                 opts into features, and rejects peers without them
 //	former_names.go                             remembers the names that pools have lost
 //	config.go, monmap.go, enrol.go, monping.go  this monitor, the list of all monitors, and pings between them
+//	slowdisk.go                                 which monitors have slow disks
 //	stray.go                                    finds monitors whose state comes from another log
 //	membership.go, transfer.go                  adds and removes monitors; transfers leadership
 //	command.go, command_*.go                    operator commands, by noun

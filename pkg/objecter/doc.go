@@ -19,6 +19,16 @@
 //	  └─▶ waiting ── new map ─────┘  └─ retry, reset, 5 s of silence, new interval ──▶ resent
 //	      (paused, full, down, no map)
 //
+// # Where to start
+//
+// These files take a write through the client. Read them in this order, with docs/internals/tour.md as a guide.
+//
+//	objecter.go  the Objecter type, which dispatches each event
+//	op.go        starts an operation, and gives it a request id
+//	route.go     finds its PG and primary in the osdmap
+//	send.go      sends it, and sends it again
+//	answer.go    decides what a reply means for the caller
+//
 // # Guarantees
 //
 // A write is executed at most once. Every attempt carries the same request id, and is marked as a resend if an earlier

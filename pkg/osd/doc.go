@@ -8,6 +8,20 @@
 // The PG state machines replicate and recover objects. This package does the rest: it boots and stops the OSD, stores
 // osdmaps, monitors other OSDs, throttles client operations, and batches the requests of many PGs into single messages.
 //
+// # Where to start
+//
+// These files take a write and a failure through an OSD. Read them in this order, with docs/internals/tour.md as a
+// guide.
+//
+//	core.go        the Core type, which dispatches each event
+//	messages.go    compares a sender's epoch with the OSD's own
+//	clients.go     admits a client's operation
+//	pgs.go         passes events to a PG
+//	neighbours.go  chooses the peers to ping
+//	beat.go        pings them, and recognizes a failure
+//	report.go      reports that failure to the monitors
+//	maps.go        stores a new osdmap before the OSD acts on it
+//
 // # Parts
 //
 // Core dispatches events and drives the PGs:

@@ -17,6 +17,33 @@
 // Numbers such as 5.2 refer to rules in docs/internals/protocol.md, and labels such as H9 refer to hazards in
 // test/mutants/hazards.md.
 //
+// # Where to start
+//
+// These files take a write, a failure and a join through a replicated PG. Read them in this order, with
+// docs/internals/tour.md as a guide. The other files add features, such as scrub, snapshots and erasure coding.
+//
+//	pg.go              the PG type, which dispatches each event
+//	queue.go           each object's queue of operations, which is also its lock
+//	write_start.go     the checks before a write gets a version
+//	write.go           orders a write, sends it to the replicas and replies
+//	replicated.go      what each replica of a replicated pool stores
+//	local.go           this OSD's replica, and the transactions that change it
+//	subwrite.go        a replica applies a write and acknowledges it
+//	read.go            serves a read
+//	lease.go           the right to serve reads
+//	interval.go        a new map ends an interval and starts the next
+//	peering.go         the phases in which a new primary takes over
+//	replica.go         a replica's side of peering
+//	witness.go         whose replies the primary has to wait for
+//	peering_choose.go  picks the authoritative log and the acting set
+//	log.go             merges that log into a replica
+//	lease_bounds.go    waits out the leases of earlier primaries
+//	recovery.go        copies the objects that a replica has missed
+//	backfill.go        copies a whole PG to a new replica
+//	pace_load.go       classifies the clients' load
+//	turns.go           lets recovery and clients take turns
+//	pace_batch.go      sizes a backfill batch
+//
 // # Parts
 //
 // The PG type processes each osdmap, and dispatches events to the role that this OSD has in the current interval. Each
