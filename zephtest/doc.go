@@ -16,7 +16,7 @@
 // # Configuration
 //
 // The daemons start from the same configuration as zeph-mon and zeph-osd, [mon.ShippedConfig] and [osd.ShippedConfig],
-// and the clients are those of package client. There are three exceptions. As in a lab, placement is plain CRUSH, and
+// and the clients come from package client. There are three exceptions. As in a lab, placement is plain CRUSH, and
 // the balancer is off until a test turns it on. The monitors write no audit files, and they reject logins through an
 // identity provider.
 //

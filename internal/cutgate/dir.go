@@ -120,7 +120,7 @@ func (d Dir) End(faults []Fault) error {
 	})
 }
 
-// Clear ends all faults, including those of a run. It works on a full disk.
+// Clear ends all faults, including the faults of a run. It works on a full disk.
 func (d Dir) Clear() error {
 	if err := os.Remove(d.file()); !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -55,7 +55,7 @@ func (d Dir) acknowledge(daemon string) {
 	}
 }
 
-// Ungated returns those of the given daemons for which no other process obeys the faults in d.
+// Ungated returns the given daemons for which no other process obeys the faults in d.
 func (d Dir) Ungated(daemons []string) (ungated []string, err error) {
 	f, err := os.Open(string(d))
 	if errors.Is(err, os.ErrNotExist) {

@@ -68,7 +68,7 @@ func IsLater(cmd *wire.Command) bool {
 }
 
 // First returns the first page of a command's result, and keeps the result if more pages follow. If the cache is full
-// of results that clients are still fetching, it returns Busy, because evicting those would let nobody finish.
+// of results that clients are still fetching, it returns Busy, because evicting those would let no client finish.
 func (c *Cache) First(now time.Duration, client core.Peer, cmd *wire.Command, json []byte) (Page, *wire.Error) {
 	if len(json) <= PageBytes {
 		return Page{Bulk: json, Size: uint64(len(json))}, nil
@@ -94,7 +94,7 @@ func (c *Cache) First(now time.Duration, client core.Peer, cmd *wire.Command, js
 	return r.page(0, k.first), nil
 }
 
-// keyFor chooses the length of a result's first page, which must differ from that of the client's other results.
+// keyFor chooses the length of a result's first page, which must differ from the lengths in the client's other results.
 func (c *Cache) keyFor(client core.Peer, cmd *wire.Command, r *result) key {
 	k := key{client: client, command: identity(cmd)}
 	for n := uint64(binary.BigEndian.Uint32(r.hash[8:])); ; n++ {
@@ -136,7 +136,7 @@ func (c *Cache) gone(now time.Duration, k key, cmd *wire.Command) *wire.Error {
 	return code.Errorf("%s: the rest of this reply is no longer available; repeat the command", cmd.Name)
 }
 
-// Expire drops the results that nobody has asked for in a long time.
+// Expire drops the results that no client has asked for in a long time.
 func (c *Cache) Expire(now time.Duration) {
 	c.drop(func(e *entry) bool { return now-e.usedAt >= keepFor })
 }

@@ -20,7 +20,7 @@ type Fetch struct {
 	JSON  []byte             // the pages so far
 }
 
-// Args returns the arguments of the next request, given those of the command.
+// Args returns the arguments of the next request, given the command's arguments.
 func (f *Fetch) Args(args []wire.Setting) []wire.Setting {
 	if f.First == nil {
 		return args

@@ -92,7 +92,7 @@ func (all eventsByMon) stepDownBefore(mon string, e *event) int {
 	return slices.IndexFunc(all[mon], func(s event) bool { return s.Kind == raftrecord.StepsDown && s.at.isBefore(e.at) })
 }
 
-// markUnordered marks the step downs that follow the win only for lack of evidence.
+// markUnordered marks the step downs that follow the win only because evidence is missing.
 func markUnordered(story []placed) {
 	won := slices.IndexFunc(story, func(e placed) bool { return e.Kind == raftrecord.Wins })
 	if won < 0 {

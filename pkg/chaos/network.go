@@ -69,7 +69,7 @@ func (n *Network) Start(ctx context.Context, f NetworkFault, duration time.Durat
 		return f, selectionError("no daemon is on the other side")
 	}
 	mustObey := r.running
-	if mustObey == nil { // without a quorum, nobody knows which daemons are running
+	if mustObey == nil { // without a quorum, it is unknown which daemons are running
 		mustObey = f.Side
 	}
 	if err := cmp.Or(gate.CheckObeyed(n.live, mustObey, n.live.Advice), ctx.Err()); err != nil {

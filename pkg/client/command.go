@@ -101,7 +101,7 @@ func (c *Client) monCommand(ctx context.Context, name string, args Args, event c
 	})
 }
 
-// errUnverifiable means that the pages of a reply could get mixed up with those of another.
+// errUnverifiable means that the pages of a reply could get mixed up with another reply's pages.
 var errUnverifiable = errors.New("the reply has no checksum")
 
 // fetchPages sends a command, and then requests the remaining pages of its reply. If they have no checksum, it

@@ -33,7 +33,7 @@ type roster struct {
 	mons    []string // such as "a"
 	osds    []string // such as osd.3
 	missing []string // the daemons that are down or silent
-	stopped []string // those of them that have shut down gracefully
+	stopped []string // the ones among them that have shut down gracefully
 }
 
 func rosterOf(s *status.Status, tree *status.OSDTree) roster {

@@ -20,7 +20,7 @@ import (
 
 // Relay describes the relay of a Compose cluster, which lets the web UI act although it does not listen on loopback.
 //
-// Whoever can reach the web UI can also reach the relay. So the web UI gives nobody new rights if it acts only while a
+// Whoever can reach the web UI can also reach the relay. So the web UI grants no new rights if it acts only while a
 // client without a key can administer the cluster through that relay, and sends its commands as that client.
 type Relay struct {
 	Addr string // HOST:PORT, in one of this machine's networks

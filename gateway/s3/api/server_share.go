@@ -22,7 +22,7 @@ var errOverloaded = s3err.APIError{
 const evictInterval = time.Second
 
 // share is a part of the gateway's memory. Requests that do not fit wait in order of arrival, and clients that have
-// stalled are disconnected to make room for them. As long as nobody waits, a client may stall for any length of time.
+// stalled are disconnected to make room for them. As long as no request waits, a client may stall for any length of time.
 type share struct {
 	size      int64         // bytes
 	maxQueued int           // how many requests may wait

@@ -61,7 +61,7 @@ func TestShare(t *testing.T) {
 		}
 		held[2].awaitClient()
 		time.Sleep(time.Hour)
-		wantClosed("while nobody waits", false, false, false)
+		wantClosed("while no request waits", false, false, false)
 
 		queue()
 		time.Sleep(s.maxWait / 2)
@@ -153,7 +153,7 @@ func TestResponsesHoldMemory(t *testing.T) {
 		t.Error("a stalled download was not disconnected")
 	}
 
-	// Listings and large documents are refused only while their own shares are taken.
+	// Listings and large documents are rejected only while their own shares are taken.
 	document := fmt.Sprintf("<Delete>%s<Object><Key>other</Key></Object></Delete>", strings.Repeat(" ", freeMemory))
 	for s, req := range map[*share][2]string{all.listings: {"GET /"}, all.bodies: {"POST /?delete", document}} {
 		s.awaitEmpty(t)

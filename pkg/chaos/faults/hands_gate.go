@@ -15,7 +15,7 @@ import (
 )
 
 // NewGateHands returns a Hands for a cluster that is not a lab, but whose daemons find their network faults in dir, as
-// those of the Compose cluster do. It supports cut, delay and heal. Its faults expire after the step's For, or else
+// the Compose cluster's daemons do. It supports cut, delay and heal. Its faults expire after the step's For, or else
 // after ten minutes.
 func NewGateHands(dir string) *Hands { return &Hands{gates: cutgate.Dir(dir)} }
 
@@ -41,7 +41,7 @@ func (h *Hands) takeAtGate(ctx context.Context, step *scenario.Step, c *client.C
 	if step.Do == "heal" {
 		healed, err := h.gates.Heal(side...)
 		if err == nil && len(healed) == 0 {
-			err = fmt.Errorf("heal: %v has no partition or delay, apart from those of a chaos run", step.Selectors())
+			err = fmt.Errorf("heal: %v has no partition or delay, apart from a chaos run's", step.Selectors())
 		}
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (h *Hands) takeAtGate(ctx context.Context, step *scenario.Step, c *client.C
 		return nil, fmt.Errorf("%s: %w", step.Do, err)
 	}
 	running, _, err := gate.Running(ctx, c)
-	if err != nil { // without a quorum, nobody knows which daemons are running
+	if err != nil { // without a quorum, it is unknown which daemons are running
 		running = side
 	}
 	if err := gate.CheckObeyed(h.gates, running, gate.UpdateCompose); err != nil {

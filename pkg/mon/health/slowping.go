@@ -122,8 +122,8 @@ func commonEnds(trips []roundTrip) []osdmap.OSDID {
 	return ends
 }
 
-// slowToMostPeers returns the OSDs whose round trips to most of their peers are among the given ones, as those of a
-// host with a slow link are.
+// slowToMostPeers returns the OSDs whose round trips to most of their peers are among the given ones, as happens on a
+// host with a slow link.
 func slowToMostPeers(v *soft.View, trips []roundTrip) (ids []osdmap.OSDID) {
 	slow := make(map[osdmap.OSDID]int)
 	for _, t := range trips {

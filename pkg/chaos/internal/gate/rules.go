@@ -8,7 +8,7 @@ import (
 	"zeph/internal/cutgate"
 )
 
-// Rules holds a cluster's faults. The methods are those of cutgate.Dir.
+// Rules holds a cluster's faults. It has the same methods as cutgate.Dir.
 type Rules interface {
 	List() ([]cutgate.Fault, error)
 	Start(faults []cutgate.Fault, duration time.Duration) error
