@@ -60,7 +60,7 @@ test: test-binaries ## run the quick tests that an edit can have affected; needs
 test-ci: test image-binaries ## run one path through each part of Zeph, as CI does
 	@$(TIER) ci
 
-test-all: test image-binaries ## run all tests, or some parts of them (PARTS="race walks"); see docs/internals/testing.md
+test-all: test image-binaries ## run all tests, or some parts of them (PARTS="race walks"); see test/README.md
 	@$(TIER) test-all $(PARTS)
 
 CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet k8s-vet staticcheck s3-staticcheck bench-staticcheck darwin windows wasm page-types page-lint python-lint python-types

@@ -269,10 +269,10 @@ func TestDependenciesAreDecided(t *testing.T) {
 		}
 		mods += string(mod)
 	}
-	page := documents(t)["docs/design/code.md"]
+	page := documents(t)["DEPENDENCIES.md"]
 	for _, m := range regexp.MustCompile(`(?m)^(?:require )?\s*(\S+\.\S+/\S+) (v\S+)$`).FindAllStringSubmatch(mods, -1) {
 		if row := "| `" + m[1] + "` | " + m[2] + " |"; !strings.Contains(page, row) {
-			t.Errorf("docs/design/code.md has no row %q", row)
+			t.Errorf("DEPENDENCIES.md has no row %q", row)
 		}
 	}
 }

@@ -20,7 +20,7 @@ import (
 
 const (
 	primerPage  = "docs/internals/primer.md"
-	primerWords = 1500 // as "wc -w" counts them; a student should finish the primer in one sitting
+	primerWords = 1500 // a student should finish the primer in one sitting
 	primerRules = 15
 )
 
@@ -34,7 +34,7 @@ var (
 )
 
 func TestPrimerIsShort(t *testing.T) {
-	if words := len(strings.Fields(documents(t)[primerPage])); words > primerWords {
+	if words := countWords(documents(t)[primerPage]); words > primerWords {
 		t.Errorf("%s has %d words, and the limit is %d: leave the details to protocol.md", primerPage, words, primerWords)
 	}
 }

@@ -46,7 +46,7 @@ func TestWalks(t *testing.T) {
 				if variable, ok := strings.CutPrefix(program, "$"); !ok {
 					testenv.Program(t, program, debian)
 				} else if os.Getenv(variable) == "" {
-					testenv.Needs(t, fmt.Errorf("%s is not set; see docs/internals/testing.md", variable))
+					testenv.Needs(t, fmt.Errorf("%s is not set; see test/README.md", variable))
 				}
 			}
 			w.run(t)

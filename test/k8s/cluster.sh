@@ -16,7 +16,7 @@ export KUBECONFIG=$state/kubeconfig HOME=$state
 
 for program in etcd kube-{apiserver,controller-manager,scheduler,proxy} kubelet kubectl helm coredns containerd ctr \
 	runc iptables openssl /usr/lib/cni/bridge; do
-	command -v "$program" >/dev/null || { echo "$0: $program is missing; see docs/internals/testing.md" >&2; exit 1; }
+	command -v "$program" >/dev/null || { echo "$0: $program is missing; see test/README.md" >&2; exit 1; }
 done
 
 # start runs a daemon in the background, with its output in /var/log/NAME.log and its process id in /run/NAME.pid.

@@ -199,7 +199,7 @@ func TestEveryNameExists(t *testing.T) {
 // TestManualListsTheParts compares the plan with the table that says which parts to run after a change.
 func TestManualListsTheParts(t *testing.T) {
 	p, _ := ourPlan(t)
-	text, err := os.ReadFile(root + "/docs/internals/testing.md")
+	text, err := os.ReadFile(root + "/test/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,7 +213,7 @@ func TestManualListsTheParts(t *testing.T) {
 		planned = append(planned, part.Name)
 	}
 	if !slices.Equal(listed, planned) {
-		t.Errorf("docs/internals/testing.md lists the parts %q, and %s has %q", listed, planFile, planned)
+		t.Errorf("test/README.md lists the parts %q, and %s has %q", listed, planFile, planned)
 	}
 }
 

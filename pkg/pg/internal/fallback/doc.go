@@ -10,5 +10,5 @@
 // member has the write. A sound disk keeps it until a later write or removal replaces it. So as long as each interval had
 // a sound member, the newest state that the members still have includes every acknowledged write.
 //
-// The tests run Decide on every state of a small model of the protocol; see docs/internals/validation.md.
+// The tests run Decide on every state of a small model of the protocol; see README.md.
 package fallback

@@ -3,7 +3,7 @@ package fallback
 import "math/bits"
 
 // The model is one object of a replicated PG. This file has its states and steps, and model_check_test.go what must
-// hold in each state. docs/internals/validation.md describes both.
+// hold in each state. README.md describes both.
 
 const (
 	maxOSDs      = 4
