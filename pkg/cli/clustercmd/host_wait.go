@@ -67,7 +67,7 @@ type arrival struct {
 func (j *arrival) wait(ctx context.Context) error {
 	err := followProgress(ctx, j.a, j.name(), j.poll)
 	if ctx.Err() != nil {
-		return cmdline.WithAdvice(errors.New("interrupted"), "the data keeps moving; repeat the command to follow it")
+		return cmdline.WithAdvice(errors.New("interrupted"), "that has stopped only the waiting; repeat the command to follow the data")
 	}
 	if err != nil {
 		return err

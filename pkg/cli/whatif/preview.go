@@ -202,7 +202,7 @@ func (s moveSummary) WriteText(w *bufio.Writer) {
 	}
 	w.WriteString("\n")
 	s.warnOfSpace(w)
-	if s.ExcludesBalancer && s.Copies > 0 {
+	if s.ExcludesBalancer && (s.Copies > 0 || s.removed() > 0) {
 		w.WriteString(balancerText)
 	}
 	if s.Incomplete {
