@@ -21,9 +21,14 @@ import (
 
 // Key is an entity's secret: an X25519 key pair. The zero Key means no key.
 type Key struct {
-	private *[32]byte // behind a pointer so that no fmt verb prints the secret
+	private **ecdh.PrivateKey // behind two pointers so that no fmt verb prints the secret
 	public  wire.PublicKey
 }
+
+func keyOf(k *ecdh.PrivateKey) Key { return Key{&k, wire.PublicKey(k.PublicKey().Bytes())} }
+
+// secret returns the private key's 32 bytes.
+func (k Key) secret() []byte { return (*k.private).Bytes() }
 
 // NewKey returns a random key.
 func NewKey() Key {
@@ -31,8 +36,7 @@ func NewKey() Key {
 	if err != nil {
 		panic("auth: " + err.Error()) // the system's random source never fails
 	}
-	private := [32]byte(k.Bytes())
-	return Key{&private, wire.PublicKey(k.PublicKey().Bytes())}
+	return keyOf(k)
 }
 
 // ParseKey parses the format that Text returns. It catches most typos, because the text holds both the private and the
@@ -46,7 +50,7 @@ func ParseKey(text string) (Key, error) {
 	if err != nil || string(p.PublicKey().Bytes()) != string(b[32:]) {
 		return Key{}, errors.New("key: its halves do not match, so it was changed or mistyped")
 	}
-	return Key{(*[32]byte)(b), wire.PublicKey(b[32:])}, nil
+	return keyOf(p), nil
 }
 
 // Text returns the key in base64. The result is secret.
@@ -54,7 +58,7 @@ func (k Key) Text() string {
 	if k.IsZero() {
 		return ""
 	}
-	return base64.StdEncoding.EncodeToString(append(k.private[:], k.public[:]...))
+	return base64.StdEncoding.EncodeToString(append(k.secret(), k.public[:]...))
 }
 
 // Public returns the public key.

@@ -68,8 +68,8 @@ func TestKeysDoNotPrintSecrets(t *testing.T) {
 		for _, value := range []any{key, signer, held, held.E, []Key{key}} {
 			text := fmt.Sprintf(verb, value)
 			for _, secret := range []string{
-				key.Text()[:20], signer.Text()[:20], fmt.Sprintf("%x", key.private[:8]), fmt.Sprintf("%x", (*signer.private)[:8]),
-				strings.Trim(fmt.Sprint(key.private[:8]), "[]"), strings.Trim(fmt.Sprint((*signer.private)[:8]), "[]"),
+				key.Text()[:20], signer.Text()[:20], fmt.Sprintf("%x", key.secret()[:8]), fmt.Sprintf("%x", (*signer.private)[:8]),
+				strings.Trim(fmt.Sprint(key.secret()[:8]), "[]"), strings.Trim(fmt.Sprint((*signer.private)[:8]), "[]"),
 			} {
 				if strings.Contains(text, secret) {
 					t.Errorf("%s of %T shows a secret", verb, value)

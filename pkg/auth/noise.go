@@ -18,7 +18,9 @@ import (
 //
 // Message 1 can be replayed, so it proves nothing. The responder only trusts the initiator's key once it has received a
 // frame that decrypts with the session keys; the confirm frame serves this purpose.
-var suite = noise.NewCipherSuite(noise.DH25519, noise.CipherAESGCM, noise.HashSHA256)
+func newSuite(k Key) noise.CipherSuite {
+	return noise.NewCipherSuite(&x25519{static: *k.private}, noise.CipherAESGCM, noise.HashSHA256)
+}
 
 // Lengths of the two messages in bytes, without their payloads.
 const (
@@ -47,8 +49,8 @@ type Channel struct {
 
 func newHandshake(k Key, dials bool, hello []byte) (Handshake, error) {
 	s, err := noise.NewHandshakeState(noise.Config{
-		CipherSuite: suite, Pattern: noise.HandshakeIX, Initiator: dials, Prologue: hello,
-		StaticKeypair: noise.DHKey{Private: k.private[:], Public: k.public[:]},
+		CipherSuite: newSuite(k), Pattern: noise.HandshakeIX, Initiator: dials, Prologue: hello,
+		StaticKeypair: noise.DHKey{Private: k.secret(), Public: k.public[:]},
 	})
 	return Handshake{s}, err
 }

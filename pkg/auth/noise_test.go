@@ -81,7 +81,7 @@ func checkDirection(t *testing.T, out, in *Sealer) {
 func TestRekey(t *testing.T) {
 	t.Parallel()
 	key := [32]byte{1, 2, 3}
-	s, want := newSealer(key), noise.UnsafeNewCipherState(suite, key, 0)
+	s, want := newSealer(key), noise.UnsafeNewCipherState(librarySuite, key, 0)
 	s.turnTo(2 * rekeyEvery)
 	want.Rekey()
 	want.Rekey()
