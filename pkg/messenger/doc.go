@@ -17,7 +17,8 @@
 //
 // A Link is the dialing side's handle for its sessions with one peer. When a session closes, the link redials after 20
 // ms, and then with randomized backoff of up to 500 ms. Link.Wake skips the remaining delay. With Config.Lazy, a link
-// redials only when there is a message to send.
+// redials only when there is a message to send. So does a link between OSDs whose last dial was refused. An OSD also
+// paces its first dials to other OSDs; see dialQueue.
 //
 // # Authentication
 //
@@ -87,9 +88,10 @@
 // # Files
 //
 //	messenger.go, config.go, errors.go          the Messenger, its settings and errors
-//	link.go, redial.go                          the dialling side, and its backoff
+//	link.go, redial.go, dialqueue.go            the dialling side, its backoff and its pacing
 //	session.go, sessionbase.go, hello.go        a session from hello to close
 //	party.go, prove.go, proofqueue.go           authentication, and which peers must authenticate
+//	ticketcache.go                              tickets that have already been verified
 //	message.go, buffer.go                       messages and their memory
 //	call.go, calls.go, calltable.go             outstanding requests
 //	reserve.go                                  room for their replies in the peer's queue

@@ -52,7 +52,7 @@ type hello struct {
 // dial performs the handshake over a connection that this side dialled: it sends the hello and reads the peer's Welcome
 // reply. proof is the credential to present to the peer, or nil.
 func (hs *handshake) dial(to Peer, proof *wire.HelloProof) error {
-	timer := time.AfterFunc(hs.m.limits.Hello, func() { hs.conn.Close() })
+	timer := time.AfterFunc(hs.welcomeTimeout(), func() { hs.conn.Close() })
 	defer timer.Stop()
 	ask := wire.Hello{
 		Class: hs.class, FSID: hs.m.cfg.cluster(to.Entity.Kind()),
@@ -73,6 +73,15 @@ func (hs *handshake) dial(to Peer, proof *wire.HelloProof) error {
 		return err
 	}
 	return hs.checkAnswer(greeted, answer, to)
+}
+
+// welcomeTimeout returns how long the peer has to reply to the hello. It has already completed the ZMTP handshake, so
+// it is running. If it is slow, an OSD waits as long as the accepting side does, because starting over costs both more.
+func (hs *handshake) welcomeTimeout() time.Duration {
+	if hs.m.cfg.Entity.Kind() == wire.OSD {
+		return maxHelloTimes * hs.m.limits.Hello
+	}
+	return hs.m.limits.Hello
 }
 
 // checkWelcome validates the peer's reply to this side's hello.

@@ -2,8 +2,10 @@ package messenger
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"zeph/pkg/wire"
@@ -17,15 +19,25 @@ type Link struct {
 	to    Peer
 	class wire.Class
 
+	isBetweenOSDs bool // an OSD has hundreds of such links, so they are careful with the CPU
+
 	session   atomic.Pointer[Session] // the current session, or the last one
 	dialNow   chan struct{}           // signaled when the link should dial without delay
 	needed    chan struct{}           // signaled when a message was sent while no session was open
 	closed    chan struct{}
 	closeOnce sync.Once
+
+	created    time.Time
+	hasDialled bool        // used only by run
+	hasOpened  bool        // used only by run
+	isPending  atomic.Bool // see IsOpening
 }
 
 func (m *Messenger) newLink(to Peer, c wire.Class) *Link {
 	l := &Link{m: m, to: to, class: c, dialNow: make(chan struct{}, 1), needed: make(chan struct{}, 1), closed: make(chan struct{})}
+	l.created = time.Now()
+	l.isBetweenOSDs = m.cfg.Entity.Kind() == wire.OSD && to.Entity.Kind() == wire.OSD
+	l.isPending.Store(l.isBetweenOSDs)
 	l.session.Store(m.newSession(l, c))
 	return l
 }
@@ -48,7 +60,7 @@ func (l *Link) Go(m *Message, timeout time.Duration, done func(*Message, error))
 // use returns the session to send on. If that session is not open, it prompts a lazy link to connect.
 func (l *Link) use() *Session {
 	s := l.session.Load()
-	if l.m.cfg.Lazy && !s.isOpen() {
+	if (l.m.cfg.Lazy || l.isBetweenOSDs) && !s.isOpen() {
 		wake(l.needed)
 	}
 	return s
@@ -70,6 +82,19 @@ func (l *Link) Peer() Peer { return l.to }
 
 // Up reports whether a session is open.
 func (l *Link) Up() bool { return l.session.Load().isOpen() }
+
+// IsOpening reports whether the first session between two OSDs is taking a while, for a reason that does not suggest a
+// failed peer: this side is waiting for its ticket or its other handshakes, or the peer is working on the handshake.
+func (l *Link) IsOpening() bool {
+	if !l.isPending.Load() {
+		return false
+	}
+	age := time.Since(l.created)
+	return age > dialPeriod && age < maxOpening
+}
+
+// maxOpening limits IsOpening, so that an OSD that never gets a ticket or a welcome reports its peers in the end.
+const maxOpening = time.Minute
 
 // Wake cuts short the delay between connection attempts. It is called when the osdmap shows that the peer is up.
 func (l *Link) Wake() { wake(l.dialNow) }
@@ -105,21 +130,23 @@ func (l *Link) Closed() bool {
 func (l *Link) run() {
 	pause := redial{limits: l.m.limits}
 	for {
-		if l.runSession(l.session.Load()) {
+		err := l.runSession(l.session.Load())
+		if err == nil {
 			pause.reset()
 		}
-		if !pause.wait(l.closed, l.dialNow) || !l.prepareSession() || !l.waitUntilNeeded() {
+		if !pause.wait(l.closed, l.dialNow) || !l.prepareSession() {
+			return
+		}
+		// An OSD that refuses connections has usually exited, and its next incarnation gets a new link.
+		isGone := l.isBetweenOSDs && errors.Is(err, syscall.ECONNREFUSED)
+		if (l.m.cfg.Lazy || isGone) && !l.waitUntilNeeded() {
 			return
 		}
 	}
 }
 
-// waitUntilNeeded waits until a lazy link has a message to send. It returns false if the link was closed
-// first.
+// waitUntilNeeded waits until the link has a message to send. It returns false if the link was closed first.
 func (l *Link) waitUntilNeeded() bool {
-	if !l.m.cfg.Lazy {
-		return true
-	}
 	select {
 	case <-l.needed:
 		return true
@@ -131,15 +158,15 @@ func (l *Link) waitUntilNeeded() bool {
 	}
 }
 
-// runSession dials the peer and reads from the session until it closes. It reports whether the session was ever open.
-func (l *Link) runSession(s *Session) (opened bool) {
+// runSession dials the peer and reads from the session until it closes. It fails if the session never opened.
+func (l *Link) runSession(s *Session) error {
 	if err := l.connect(s); err != nil {
 		s.end(err)
 		s.finish(false)
 		if !l.Closed() {
 			l.notify(Unreachable, nil, err)
 		}
-		return false
+		return err
 	}
 	select {
 	case <-l.needed: // clear the dial request: the message that raised it is already queued on this session
@@ -149,7 +176,7 @@ func (l *Link) runSession(s *Session) (opened bool) {
 	s.end(s.in.readAll())
 	s.finish(true)
 	l.notify(Reset, s, s.cause)
-	return true
+	return nil
 }
 
 // connect dials the peer and opens the session.
@@ -158,6 +185,29 @@ func (l *Link) connect(s *Session) error {
 	if err != nil {
 		return err
 	}
+	wasQueued := false
+	if l.isBetweenOSDs && !l.hasDialled { // later attempts are paced by their backoff
+		if wasQueued, err = l.m.dials.begin(s.ctx, l.class); err != nil {
+			return err
+		}
+		defer l.m.dials.end()
+		l.hasDialled = true
+	}
+	l.isPending.Store(wasQueued) // among many handshakes, a slow start of this one says little about the peer
+	if err := l.reach(s); err != nil {
+		l.isPending.Store(false)
+		return err
+	}
+	isFirst := l.isBetweenOSDs && !l.hasOpened
+	l.isPending.Store(isFirst)
+	err = s.openDialled(l.to, proof)
+	l.isPending.Store(isFirst && errors.Is(err, wire.Busy))
+	l.hasOpened = l.hasOpened || err == nil
+	return err
+}
+
+// reach dials the peer and does the ZMTP handshake, which shows that its process is running.
+func (l *Link) reach(s *Session) error {
 	conn, err := l.m.dial(s, l.to, l.class.String(), Dealer)
 	if err != nil {
 		return err
@@ -165,10 +215,7 @@ func (l *Link) connect(s *Session) error {
 	if err := s.attach(conn); err != nil {
 		return err
 	}
-	if err := conn.Handshake(time.Now().Add(l.m.limits.Hello)); err != nil {
-		return err
-	}
-	return s.openDialled(l.to, proof)
+	return conn.Handshake(time.Now().Add(l.m.limits.Hello))
 }
 
 // prepareSession creates the next session before dialling, so that messages can be queued on it. It returns false if

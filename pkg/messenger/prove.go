@@ -77,7 +77,7 @@ func (hs *handshake) checkAnswer(greeted auth.Handshake, a hello, to Peer) error
 	}
 	proof, channel, err := greeted.Finish(a.message, a.bulk)
 	if err == nil {
-		hs.terms.who, err = party.check(a.Entity, channel.Peer, proof.Ticket)
+		hs.terms.who, err = hs.m.identify(a.Entity, channel.Peer, proof.Ticket)
 	}
 	if err == nil && hs.terms.who.Claims.Entity == "" && party.insistsOn(to.Entity) {
 		err = errors.New("it presented no ticket")
@@ -95,21 +95,21 @@ func (hs *handshake) checkAnswer(greeted auth.Handshake, a hello, to Peer) error
 
 func (p *Party) insistsOn(e wire.Entity) bool { return p.Insist != nil && p.Insist(e) }
 
-// check verifies the ticket presented by a peer that holds key, and returns the peer's identity. An empty ticket is
+// identify verifies the ticket presented by a peer that holds key, and returns the peer's identity. An empty ticket is
 // allowed, but an invalid one is an error.
-func (p *Party) check(e wire.Entity, key wire.PublicKey, ticket []byte) (*wire.Who, error) {
+func (m *Messenger) identify(e wire.Entity, key wire.PublicKey, ticket []byte) (*wire.Who, error) {
 	who := &wire.Who{Key: key}
 	if len(ticket) == 0 {
 		return who, nil
 	}
-	claims, err := auth.OpenTicket(ticket, p.Cluster)
+	claims, err := m.tickets.open(ticket)
 	switch {
 	case err != nil:
 		return nil, err
 	case claims.Entity != e.String() || claims.Key != key:
 		return nil, fmt.Errorf("its ticket belongs to %s with another name or key", claims.Entity)
 	}
-	who.Claims = *claims
+	who.Claims = claims
 	return who, nil
 }
 
@@ -154,9 +154,18 @@ func (hs *handshake) meet(a hello) (*meeting, error) {
 	return &meeting{met, ticket}, err
 }
 
+// proofPatience returns how long this handshake may wait in the proofQueue. OSDs wait longer for a welcome than other
+// peers do; see welcomeTimeout.
+func (hs *handshake) proofPatience() time.Duration {
+	if hs.terms.peer.Entity.Kind() == wire.OSD {
+		return 2 * hs.m.limits.Hello
+	}
+	return hs.m.limits.Hello / 4
+}
+
 // readGreeting reads handshake message 1 and verifies the peer's gid and ticket.
 func (hs *handshake) readGreeting(a hello) (auth.Handshake, error) {
-	if err := hs.m.proofs.begin(hs.m.limits.Hello / 4); err != nil {
+	if err := hs.m.proofs.begin(hs.proofPatience()); err != nil {
 		return auth.Handshake{}, err
 	}
 	defer hs.m.proofs.end()
@@ -168,7 +177,7 @@ func (hs *handshake) readGreeting(a hello) (auth.Handshake, error) {
 	if a.Kind == wire.Client && auth.GID(key, proof.Salt) != a.GID {
 		return met, wire.NoAccess.Errorf("the gid of %v is not derived from its key", a.Entity)
 	}
-	if hs.terms.who, err = party.check(a.Entity, key, proof.Ticket); err != nil {
+	if hs.terms.who, err = hs.m.identify(a.Entity, key, proof.Ticket); err != nil {
 		return met, wire.NoAccess.Errorf("%v: %v", a.Entity, err)
 	}
 	hs.terms.ticket = ticketDigest(proof.Ticket)
@@ -187,7 +196,7 @@ func (hs *handshake) answerGreeting(met *meeting, h *wire.Header, w *wire.Welcom
 	hs.sender.ticket = ticketDigest(met.ticket)
 	message := hs.encodeHello(h, wire.AppendBody(nil, w), auth.AnswerSize(&proof))
 	proof.Digest = sha256.Sum256(message)
-	if err := hs.m.proofs.begin(hs.m.limits.Hello / 4); err != nil {
+	if err := hs.m.proofs.begin(hs.proofPatience()); err != nil {
 		return err
 	}
 	answer, channel, err := met.Answer(&proof)

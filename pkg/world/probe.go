@@ -15,6 +15,9 @@ import (
 func timeoutExplainer(l *messenger.Link) func(error) error {
 	before, began := l.Session(), l.Session().Transit()
 	return func(err error) error {
+		if err != nil && l.IsOpening() {
+			return core.ErrOpening
+		}
 		if !errors.Is(err, context.DeadlineExceeded) || !began.Open || l.Session() != before {
 			return err
 		}

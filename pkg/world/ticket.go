@@ -152,19 +152,32 @@ func (t *tickets) ask(ctx context.Context) (*wire.TicketReply, error) {
 			others = append(others, l)
 		}
 	}
-	err := error(core.ErrDown)
+	err, timeout := error(core.ErrDown), t.timeout()
 	for _, l := range append(connected, others...) {
 		var reply *wire.TicketReply
-		if reply, err = askOne(ctx, l); err == nil || errors.As(err, new(*ticketError)) || errors.Is(err, wire.NoHandler) {
+		if reply, err = askOne(ctx, l, timeout); err == nil || errors.As(err, new(*ticketError)) || errors.Is(err, wire.NoHandler) {
 			return reply, err
 		}
 	}
 	return nil, fmt.Errorf("get a ticket: %w", err)
 }
 
+// timeout returns how long each monitor has to reply. If none has replied in time, they may all be slow. An OSD can
+// reach no peer without a ticket, so it then waits longer, instead of discarding one late reply after another.
+func (t *tickets) timeout() time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.failed && t.got == 0 && t.id.w.cfg.Entity.Kind() == wire.OSD {
+		return slowTicketTimeout
+	}
+	return ticketTimeout
+}
+
+const ticketTimeout, slowTicketTimeout = time.Second, 5 * time.Second
+
 // askOne requests a ticket from one monitor.
-func askOne(ctx context.Context, l *messenger.Link) (*wire.TicketReply, error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+func askOne(ctx context.Context, l *messenger.Link, timeout time.Duration) (*wire.TicketReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	m := messenger.Message{Header: wire.Header{Type: wire.TypeTicket, Need: need(wire.TypeTicket)}, Body: wire.AppendBody(nil, &wire.TicketAsk{})}
 	a, err := l.Call(ctx, &m)
