@@ -2,6 +2,7 @@ package osd
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -28,6 +29,7 @@ type heartbeats struct {
 		osds []osdmap.OSDID // this OSD's neighbors, computed from the osdmap in near.of
 	}
 	graces []wire.PeerGrace // longer grace periods for flapping peers, set by the leader
+	late   lateness         // extends the grace periods
 	cutOff bool             // traffic to most peers is being lost; see isCutOff
 	fell   bool             // the OSD has been marked down while running
 	turn   int              // index in peers at which the next beacon resumes its round-robin reporting
@@ -188,6 +190,9 @@ func (h *heartbeats) mayPing(p *peer) bool {
 
 func (h *heartbeats) ping(p *peer) {
 	p.next = h.nextDue(h.set.HeartbeatInterval)
+	if p.answered { // until then, each ping shows whether the session is still being opened
+		p.next += time.Duration(h.late.skippedPings(h.set.HeartbeatGrace)) * h.set.HeartbeatInterval
+	}
 	to, ok := h.dest(p.id)
 	if !ok || !h.mayPing(p) {
 		return
@@ -202,6 +207,9 @@ func (h *heartbeats) ping(p *peer) {
 	h.call(core.Send{To: to, Class: wire.Heartbeat, Type: wire.TypePing, Body: ping, Reserved: true, Full: full}, 2*h.set.HeartbeatGrace,
 		func(a core.Answered) {
 			p.out--
+			if errors.Is(a.Err, core.ErrOpening) { // the peer could not have replied yet (protocol 15.16)
+				p.heard, p.progress = h.now.Mono, h.now.Mono
+			}
 			pong, ok := a.Body.(*wire.Pong)
 			if !ok || h.peer(p.id) != p {
 				return // no reply, or a late reply from an incarnation that is no longer a peer
@@ -237,8 +245,9 @@ func (h *heartbeats) pong(p *peer, sent, pause time.Duration, pong *wire.Pong) {
 }
 
 // weighted scales a change to the average round-trip time by the time that its ping stands for. That average extends
-// the grace period, so frequent pings must not make it forget a slow spell sooner.
+// the grace period, so frequent pings must not make it forget a slow spell sooner, nor skipped ones later.
 func (h *heartbeats) weighted(change, pause time.Duration) time.Duration {
+	change *= time.Duration(1 + h.late.skippedPings(h.set.HeartbeatGrace))
 	if !h.pingsOften() {
 		return change
 	}
@@ -307,13 +316,13 @@ func (h *heartbeats) setGraces(list []wire.PeerGrace) {
 }
 
 // grace returns how long a peer may go without replying before it is reported as failed. The period grows with the
-// peer's typical latency, and the leader extends it for OSDs that flap (protocol 15.7).
+// peer's typical latency and with this OSD's lateness, and the leader extends it for OSDs that flap (protocol 15.7).
 func (h *heartbeats) grace(p *peer) time.Duration {
 	g := h.set.HeartbeatGrace
 	if i, ok := slices.BinarySearchFunc(h.graces, p.id, func(g wire.PeerGrace, id osdmap.OSDID) int { return cmp.Compare(g.OSD, id) }); ok {
 		g = max(g, h.graces[i].Grace.Duration())
 	}
-	return g + min(4*p.rtt, h.set.HeartbeatGrace/2)
+	return g + min(4*p.rtt, h.set.HeartbeatGrace/2) + h.late.extraGrace(h.set.HeartbeatGrace)
 }
 
 // faultOf returns why a peer is unhealthy, or the zero value.

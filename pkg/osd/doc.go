@@ -49,7 +49,7 @@
 //	mapServer        serve.go                          serves osdmaps to peers
 //	fetcher          fetch.go, outdated.go             fetches osdmaps; detects monitors with stale maps
 //	heartbeats       beat.go, neighbours.go, paths.go  which OSDs to ping, and the pings (protocol 15)
-//	heartbeats       report.go, drift.go               failure reports; clock drift
+//	heartbeats       report.go, late.go, drift.go      failure reports; this OSD's own lateness; clock drift
 //	portTester       reach.go                          probes the ports of an OSD that wants to boot again
 //	commits          commits.go                        disk commit latency
 //	leases           leases.go                         batches all PGs' leases into one message per peer

@@ -96,7 +96,7 @@ func (h *heartbeats) pathPause(p *peer) time.Duration {
 func (w *path) record(sent time.Duration, err error) {
 	var refusal *wire.Error
 	switch {
-	case err == nil, errors.As(err, &refusal), errors.Is(err, core.ErrBusy):
+	case err == nil, errors.As(err, &refusal), errors.Is(err, core.ErrBusy), errors.Is(err, core.ErrOpening):
 		w.since, w.lost = 0, false
 		return
 	case errors.Is(err, core.ErrQueueFull), errors.Is(err, core.ErrReset):

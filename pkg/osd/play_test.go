@@ -32,6 +32,7 @@ type play struct {
 	pgs    bool // show the PGs' log output
 
 	now    time.Duration
+	late   time.Duration // added to the timers that the OSD sets
 	timers []timer
 	queue  []core.Event // events that the OSD gets after the current one
 
@@ -121,7 +122,7 @@ func (p *play) effect(e core.Effect) {
 	case core.Continue:
 		p.put(e)
 	case core.SetTimer:
-		p.timers = append(p.timers, timer{e.At, e.Key})
+		p.timers = append(p.timers, timer{e.At + p.late, e.Key})
 	case core.Rename:
 		p.gid = e.GID
 		p.show("begins a new run")

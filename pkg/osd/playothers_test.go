@@ -52,6 +52,8 @@ func (p *play) call(e core.Call) {
 				return
 			}
 			answer(&wire.Pong{Sent: b.Sent, Clock: uint64(p.now.Microseconds())}, nil)
+		case "opening":
+			p.put(core.Answered{Token: e.Token, From: e.To.Peer, Err: core.ErrOpening})
 		case "stuck":
 			answer(&wire.Pong{Sent: b.Sent, Commit: uint64(p.now.Microseconds())}, nil)
 		default:

@@ -24,7 +24,7 @@ func (h *heartbeats) checkPeer(p *peer) {
 		}
 		p.reported, p.fault = 0, fault{}
 		h.failure(p, true)
-	case now.reason != 0 && (isNew || h.now.Mono-p.reported >= time.Second):
+	case now.reason != 0 && (isNew || h.now.Mono-p.reported >= h.late.reportPause()):
 		if isNew {
 			h.log(core.Warn, "peer is unhealthy", "peer", p.id, "reason", now, "for", h.now.Mono-now.since, "epoch", h.epoch())
 		}

@@ -25,6 +25,7 @@ import (
 //	stop                                      shut osd.0 down gracefully
 //	at TIME                                   let the clock run until TIME; timers fire
 //	sleep TIME                                suspend the machine of osd.0 for TIME
+//	late TIME                                 timers fire this much too late from now on
 //	change EDIT; EDIT; …                      make a new osdmap for each EDIT:
 //	     up N · down N · bye N                osd.N comes up as a new incarnation · goes down · goes down gracefully
 //	     me                                   the current incarnation of osd.0 comes up
@@ -41,6 +42,7 @@ import (
 //	                                          show only beacons that differ
 //	osd N silent|refuses|stuck|narrow|well    osd.N ignores pings · refuses connections · has a hung disk ·
 //	                                          gets only small packets
+//	osd N opening                             the first sessions with osd.N are still being opened
 //	osd N CLASS lost|unread|busy|old|well     pings by CLASS are lost · wait because osd.N does not read ·
 //	                                          wait behind data · are rejected by an old release
 //	osd N takes TIME                          pings to osd.N have this round trip, on every class
@@ -111,6 +113,8 @@ func (p *play) do(w []string) {
 	case "sleep":
 		p.now += p.duration(w[1])
 		p.at(p.now.String())
+	case "late":
+		p.late = p.duration(w[1])
 	case "change":
 		for _, edit := range strings.Split(strings.Join(w[1:], " "), ";") {
 			p.edit(strings.Fields(edit))

@@ -36,7 +36,9 @@ func (c *Core) tick() {
 	if c.cur == nil || c.phase == stopping {
 		return
 	}
-	if late := c.now.Mono - c.rest.tick; late > 5*tickEvery {
+	late := c.now.Mono - c.rest.tick
+	c.beats.late.note(c.now.Mono, late)
+	if late > 5*tickEvery {
 		c.beats.awoken(late)
 	}
 	c.life.tick()
