@@ -17,11 +17,19 @@ import (
 // reportLifetime is how long a failure report stays valid unless the reporter sends it again.
 const reportLifetime = 10 * time.Second
 
+// Each check goes through all reports, and a lost rack causes thousands. So between two ticks, the leader checks after
+// each of the first checkedReports reports, and then only once per reportBatch. The next tick checks the rest.
+const checkedReports, reportBatch = 64, 32
+
 // failure handles a failure report or its withdrawal. Neither changes the map directly, so it replies immediately. The
 // epoch in the reply tells the reporter whether its map is stale.
 func (l *leader) failure(a asker, f *wire.Failure) {
 	l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
-	if l.soft.Failure(l.c.st.m, l.c.now.Mono, f) {
+	if !l.soft.Failure(l.c.st.m, l.c.now.Mono, f) {
+		return
+	}
+	l.reportsSinceTick++
+	if l.reportsSinceTick <= checkedReports || l.reportsSinceTick%reportBatch == 0 {
 		l.markReportedDown(l.view())
 	}
 }

@@ -59,6 +59,8 @@ type leader struct {
 
 	live liveStats
 
+	reportsSinceTick int // number of failure reports; see checkedReports
+
 	chaosHeard time.Duration // when a chaos run last reported; 0 if none has in this term
 
 	joins      joins // boots being batched
@@ -265,6 +267,7 @@ func (l *leader) tick() {
 	if v.MayConfirm() {
 		l.enqueue(confirmation{}, urgent)
 	}
+	l.reportsSinceTick = 0
 	l.markReportedDown(v)
 	l.markSilentDown(v)
 	l.markOut(v)
