@@ -40,7 +40,7 @@ type Options struct {
 	Pool    Pool          // the first pool; default: a pool named demo
 	NoPool  bool          // create no pool
 	Config  []Setting     // cluster settings, applied before the pool is created
-	Timeout time.Duration // timeout for the whole startup; default 60s
+	Timeout time.Duration // timeout for the whole startup; by default, Up fails after a minute without progress
 	Page    bool          // also start the web UI (zeph serve)
 	PageAt  string        // HOST:PORT of the web UI; default: loopback, on the previous port if it is still free
 
@@ -91,7 +91,6 @@ func (o *Options) setDefaults() error {
 	o.Pool.Size = cmp.Or(o.Pool.Size, min(3, o.Hosts))
 	o.Pool.MinSize = cmp.Or(o.Pool.MinSize, o.Pool.Size/2+1)
 	o.Pool.PGs = cmp.Or(o.Pool.PGs, 32)
-	o.Timeout = cmp.Or(o.Timeout, time.Minute)
 	o.Progress = cmp.Or(o.Progress, o.Talk, io.Discard)
 	return o.validate()
 }

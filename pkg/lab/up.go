@@ -44,6 +44,7 @@ func Up(ctx context.Context, opts Options) (*Lab, error) {
 	}
 	defer unlock()
 	u := &startup{l: l, opts: opts, began: time.Now()}
+	u.progress.shownAt = u.began
 	if err := u.run(ctx); err != nil {
 		return nil, errors.Join(err, u.cleanUp())
 	}
@@ -64,6 +65,9 @@ type startup struct {
 	l     *Lab
 	opts  Options
 	began time.Time
+
+	progress progress
+	printing sync.Mutex // serializes writes to Options.Progress
 
 	mu    sync.Mutex // guards the lab's state, because daemons start in parallel
 	s     *state
@@ -304,6 +308,8 @@ func (u *startup) startOne(ctx context.Context, d *Daemon, socks *sockets) error
 	}
 	d.Unmade = false
 	u.started = append(u.started, d)
+	u.progress.advance()
+	u.showWaiting(fmt.Sprintf("%d of %d daemons have been started", len(u.started), len(u.s.Daemons)))
 	return u.l.save(u.s)
 }
 

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,6 +44,7 @@ func (u *startup) finish(ctx context.Context, conn commander) error {
 
 // announce starts the web UI and the S3 gateway, and prints that the lab is ready.
 func (u *startup) announce(ctx context.Context, conn commander) error {
+	u.progress.advance()
 	u.printPage(ctx, conn)
 	if err := u.printS3(ctx, conn); err != nil {
 		return err
@@ -58,7 +60,10 @@ func (u *startup) announce(ctx context.Context, conn commander) error {
 }
 
 func (u *startup) print(format string, args ...any) {
+	u.printing.Lock()
+	defer u.printing.Unlock()
 	fmt.Fprintf(u.opts.Progress, format+"\n", args...)
+	u.progress.notePrinted()
 }
 
 func (u *startup) elapsed() string { return seconds(time.Since(u.began)) }
@@ -78,7 +83,7 @@ func ids(daemons []*Daemon) string {
 }
 
 func (u *startup) awaitQuorum(ctx context.Context, conn commander) error {
-	if err := forEach(u.startableMons(), func(d *Daemon) error { return d.pollReady(ctx) }); err != nil {
+	if err := cmp.Or(u.pollAllReady(ctx, u.startableMons())...); err != nil {
 		return err
 	}
 	_, err := u.awaitLeader(ctx, conn, u.startableMons())
@@ -87,10 +92,11 @@ func (u *startup) awaitQuorum(ctx context.Context, conn commander) error {
 
 // awaitLeader waits until the ready monitors have elected a leader.
 func (u *startup) awaitLeader(ctx context.Context, conn commander, mons []*Daemon) (*status.Status, error) {
-	st, err := waitStatus(ctx, conn, hasLeader)
+	st, err := u.waitStatus(ctx, conn, hasLeader)
 	if err != nil {
 		return nil, err
 	}
+	u.progress.advance()
 	u.print("%-11s quorum in %s, leader %s (term %d)", "mon "+ids(mons), u.elapsed(), st.Mons.Leader, st.Mons.Term)
 	return st, nil
 }
@@ -148,7 +154,7 @@ func (u *startup) applyConfig(ctx context.Context, conn commander) error {
 
 func (u *startup) awaitOSDs(ctx context.Context) error {
 	osds := u.startableOSDs()
-	if err := forEach(osds, func(d *Daemon) error { return d.pollReady(ctx) }); err != nil {
+	if err := cmp.Or(u.pollAllReady(ctx, osds)...); err != nil {
 		return err
 	}
 	u.printOSDs(osds)
@@ -213,12 +219,13 @@ func (u *startup) makePool(ctx context.Context, conn commander, p *Pool) error {
 		return fmt.Errorf("pool %s: %w", p.Name, err)
 	}
 	u.newPGs += p.PGs
+	u.progress.advance()
 	u.print("%-11s size %d, min_size %d, %s, rule %s", "pool "+p.Name, p.Size, p.MinSize, units.CountText(p.PGs, "PG"), rule)
 	return nil
 }
 
 func (u *startup) awaitHealthy(ctx context.Context, conn commander) error {
-	st, err := waitStatus(ctx, conn, func(st *status.Status) bool {
+	st, err := u.waitStatus(ctx, conn, func(st *status.Status) bool {
 		return u.isHealthy(st.Health) && st.Known && st.PGs.Total >= u.newPGs
 	})
 	if err == nil {
@@ -263,7 +270,7 @@ func summaries(h status.Health) string {
 }
 
 // waitStatus polls the cluster's status until wanted returns true.
-func waitStatus(ctx context.Context, conn commander, wanted func(*status.Status) bool) (*status.Status, error) {
+func (u *startup) waitStatus(ctx context.Context, conn commander, wanted func(*status.Status) bool) (*status.Status, error) {
 	var last *status.Status
 	for {
 		text, err := conn.MonCommand(ctx, "status", nil)
@@ -273,9 +280,11 @@ func waitStatus(ctx context.Context, conn commander, wanted func(*status.Status)
 				return nil, fmt.Errorf("status: %w", err)
 			}
 			last = st
+			u.progress.observe(st)
 			if wanted(st) {
 				return st, nil
 			}
+			u.showWaiting(describeWait(st))
 		}
 		if ended := Sleep(ctx, 5*pollInterval); ended != nil {
 			return last, timeoutError(ended, last, err)

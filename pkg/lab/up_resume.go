@@ -3,7 +3,6 @@ package lab
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -23,6 +22,9 @@ const (
 	// stuckWait is how long Up waits for the next PG to become active. It is longer than the default read lease,
 	// because after a crash PGs wait for the old lease to expire.
 	stuckWait = 10 * time.Second
+
+	// stuckWaitPerOSD lengthens stuckWait in a large lab, whose OSDs must connect to each other before any PG can peer.
+	stuckWaitPerOSD = 500 * time.Millisecond
 )
 
 // resume waits until a previously healthy lab serves clients again. It fails only if the monitors have no quorum. Any
@@ -38,7 +40,7 @@ func (u *startup) resume(ctx context.Context, conn commander) error {
 		return err
 	}
 	if !slices.Contains(st.Flags, "noup") { // OSDs cannot become ready while noup is set
-		osds, problems := awaitReady(limited, conn, u.startableOSDs(), allActive)
+		osds, problems := u.awaitReady(limited, conn, u.startableOSDs(), allActive)
 		u.printProblems(problems)
 		u.printOSDs(osds)
 	}
@@ -63,7 +65,7 @@ func (u *startup) resume(ctx context.Context, conn commander) error {
 
 // resumeMons waits for a quorum, which need not include every monitor.
 func (u *startup) resumeMons(ctx context.Context, conn commander) (*status.Status, error) {
-	mons, problems := awaitReady(ctx, conn, u.startableMons(), hasLeader)
+	mons, problems := u.awaitReady(ctx, conn, u.startableMons(), hasLeader)
 	if len(mons) == 0 {
 		return nil, errors.Join(append(problems, context.Cause(ctx))...)
 	}
@@ -80,20 +82,15 @@ func (u *startup) printProblems(problems []error) {
 // awaitReady waits until each daemon is ready or has exited. Once the enough callback returns true for the cluster's
 // status, the remaining daemons get at most stragglerWait longer. It returns the daemons that are ready, and an
 // explanation for each one that is not.
-func awaitReady(ctx context.Context, conn commander, daemons []*Daemon, enough func(*status.Status) bool) (ready []*Daemon, problems []error) {
+func (u *startup) awaitReady(ctx context.Context, conn commander, daemons []*Daemon, enough func(*status.Status) bool) (ready []*Daemon, problems []error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
 	watch.Go(func() {
-		if _, err := waitStatus(ctx, conn, enough); err == nil && Sleep(ctx, stragglerWait) == nil {
+		if _, err := u.waitStatus(ctx, conn, enough); err == nil && Sleep(ctx, stragglerWait) == nil {
 			cancel(context.DeadlineExceeded)
 		}
 	})
-	errs := make([]error, len(daemons))
-	var polls sync.WaitGroup
-	for i, d := range daemons {
-		polls.Go(func() { errs[i] = d.pollReady(ctx) })
-	}
-	polls.Wait()
+	errs := u.pollAllReady(ctx, daemons)
 	cancel(nil)
 	watch.Wait()
 	for i, d := range daemons {
@@ -110,7 +107,8 @@ func awaitReady(ctx context.Context, conn commander, daemons []*Daemon, enough f
 // one.
 func (u *startup) awaitServing(ctx context.Context, conn commander) *status.Status {
 	most, progressed := -1, time.Now()
-	st, _ := waitStatus(ctx, conn, func(st *status.Status) bool { // a timeout is not an error here
+	patience := max(stuckWait, time.Duration(len(u.startableOSDs()))*stuckWaitPerOSD)
+	st, _ := u.waitStatus(ctx, conn, func(st *status.Status) bool { // a timeout is not an error here
 		if n := activePGs(st); n > most && st.Known {
 			most, progressed = n, time.Now()
 		}
@@ -122,7 +120,7 @@ func (u *startup) awaitServing(ctx context.Context, conn commander) *status.Stat
 		case allActive(st):
 			return !slices.ContainsFunc(st.Health.Checks, followsRestart) || time.Since(progressed) > settleWait
 		}
-		return time.Since(progressed) > stuckWait
+		return time.Since(progressed) > patience
 	})
 	return st
 }
@@ -145,9 +143,4 @@ func activePGs(st *status.Status) (n int) {
 		}
 	}
 	return n
-}
-
-// withTimeout applies Options.Timeout to a context.
-func (u *startup) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, u.opts.Timeout, fmt.Errorf("not healthy within %v: %w", u.opts.Timeout, context.DeadlineExceeded))
 }

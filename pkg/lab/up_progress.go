@@ -1,0 +1,141 @@
+package lab
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"zeph/pkg/status"
+)
+
+const (
+	// stallTimeout is how long Up waits for the next step of the startup, unless Options.Timeout is set.
+	stallTimeout = time.Minute
+	// showEvery is how long Up may be silent before it prints what it is waiting for.
+	showEvery = 5 * time.Second
+)
+
+// progress tracks how far a startup has come. Only a new record counts as progress, so a cluster that flaps cannot keep
+// Up waiting forever.
+type progress struct {
+	mu       sync.Mutex
+	advanced time.Time // time of the last progress
+	records  [3]int    // the most OSDs that were up, PGs that were active, and PGs that were clean
+	shownAt  time.Time // when Up last printed a line
+	shown    string    // what Up last said that it was waiting for
+}
+
+// advance records a step that happens only once, such as the start of a daemon.
+func (p *progress) advance() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.advanced = time.Now()
+}
+
+// observe records progress if the status is better than every earlier one in some respect.
+func (p *progress) observe(st *status.Status) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i, n := range [...]int{st.OSDs.Up, activePGs(st), cleanPGs(st)} {
+		if n > p.records[i] {
+			p.records[i], p.advanced = n, time.Now()
+		}
+	}
+}
+
+// stalledFor returns the time since the last progress.
+func (p *progress) stalledFor() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return time.Since(p.advanced)
+}
+
+// notePrinted records that Up has printed a line.
+func (p *progress) notePrinted() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.shownAt = time.Now()
+}
+
+// takeTurn reports whether the caller should print that Up is waiting for the given thing, and assumes that it will.
+func (p *progress) takeTurn(awaited string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if awaited == "" || awaited == p.shown || time.Since(p.shownAt) < showEvery {
+		return false
+	}
+	p.shown, p.shownAt = awaited, time.Now()
+	return true
+}
+
+// withTimeout returns a context that ends after Options.Timeout or, without one, when the startup stalls.
+func (u *startup) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if limit := u.opts.Timeout; limit != 0 {
+		return context.WithTimeoutCause(ctx, limit, fmt.Errorf("not healthy within %v: %w", limit, context.DeadlineExceeded))
+	}
+	u.progress.advance()
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		for Sleep(ctx, stallTimeout-u.progress.stalledFor()) == nil {
+			if u.progress.stalledFor() >= stallTimeout {
+				cancel(fmt.Errorf("not healthy, and no progress for %v: %w", stallTimeout, context.DeadlineExceeded))
+			}
+		}
+	}()
+	return ctx, func() { cancel(nil) }
+}
+
+// showWaiting prints what Up is waiting for, if that has changed and Up has been silent for a while.
+func (u *startup) showWaiting(awaited string) {
+	if u.progress.takeTurn(awaited) {
+		u.print("%-11s %s: %s", "waiting", u.elapsed(), awaited)
+	}
+}
+
+// describeWait says what a cluster with the given status is still missing. It is empty if nothing is.
+func describeWait(st *status.Status) string {
+	switch {
+	case !hasLeader(st):
+		return "the monitors have no leader"
+	case st.OSDs.Up < st.OSDs.Total:
+		return fmt.Sprintf("%d of %d OSDs are up", st.OSDs.Up, st.OSDs.Total)
+	case activePGs(st) < st.PGs.Total:
+		return fmt.Sprintf("%d of %d PGs are active", activePGs(st), st.PGs.Total)
+	}
+	return summaries(st.Health)
+}
+
+// pollAllReady waits until each daemon is ready or has failed, and returns the daemons' errors in order.
+func (u *startup) pollAllReady(ctx context.Context, daemons []*Daemon) []error {
+	errs := make([]error, len(daemons))
+	results := make(chan bool)
+	for i, d := range daemons {
+		go func() {
+			errs[i] = d.pollReady(ctx)
+			results <- errs[i] == nil
+		}()
+	}
+	ready := 0
+	for range daemons {
+		if <-results {
+			ready++
+			u.progress.advance()
+		}
+		if ready > 0 && ready < len(daemons) {
+			u.showWaiting(fmt.Sprintf("%d of %d daemons are ready", ready, len(daemons)))
+		}
+	}
+	return errs
+}
+
+func cleanPGs(st *status.Status) (n int) {
+	for _, s := range st.PGs.States {
+		if slices.Contains(strings.Split(s.State, "+"), "clean") {
+			n += s.Count
+		}
+	}
+	return n
+}
