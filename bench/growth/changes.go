@@ -188,12 +188,20 @@ func measureJoin(ctx context.Context, b *bench) error {
 
 // addTogether adds n OSDs concurrently.
 func (c *cluster) addTogether(ctx context.Context, n int) error {
+	return together(n, func(int) error {
+		_, err := c.AddOSD(ctx, -1, "")
+		return err
+	})
+}
+
+// together calls do concurrently for 0 to n-1, and returns the first error.
+func together(n int, do func(int) error) error {
 	errs := make([]error, n)
-	var adding sync.WaitGroup
+	var all sync.WaitGroup
 	for i := range n {
-		adding.Go(func() { _, errs[i] = c.AddOSD(ctx, -1, "") })
+		all.Go(func() { errs[i] = do(i) })
 	}
-	adding.Wait()
+	all.Wait()
 	for _, err := range errs {
 		if err != nil {
 			return err

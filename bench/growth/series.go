@@ -30,6 +30,7 @@ var all = []*series{
 	{"split", "From 32 to 128 PGs, at 400 operations/s", "objects", []string{failed, slowest, p99, copied, completed, mislisted, took}, measureSplit},
 	{"idle", "An idle cluster of three monitors", "OSDs", []string{healthy, monsCPU, osdsCPU, allCPU}, measureIdle},
 	{"burst", "256 clients that write at once", "", []string{opsPerS, p50, p99, slowest, peak, failed, down}, measureBurst},
+	{"large", "Many OSDs on few cores", "OSDs", []string{took, down, monsCPU, osdsCPU, peak}, measureLarge},
 }
 
 // Metric names. CPU usage is in percent of one core.
