@@ -44,6 +44,7 @@ type peer struct {
 	pinged    time.Duration // when the last ping was sent
 	out       int           // number of pings in flight
 	heard     time.Duration // time of the peer's last reply, or when this OSD started pinging it
+	opening   time.Duration // when the heartbeat session was last found to be still opening; 0 if never
 	answered  bool          // the peer has replied at least once
 	full      time.Duration // time of the peer's last reply to a full-size ping; 0 if never
 	progress  time.Duration // when the peer's event loop and disk last made progress
@@ -209,6 +210,7 @@ func (h *heartbeats) ping(p *peer) {
 			p.out--
 			if errors.Is(a.Err, core.ErrOpening) { // the peer could not have replied yet (protocol 15.16)
 				p.heard, p.progress = h.now.Mono, h.now.Mono
+				p.opening = h.now.Mono
 			}
 			pong, ok := a.Body.(*wire.Pong)
 			if !ok || h.peer(p.id) != p {
@@ -227,7 +229,10 @@ func (h *heartbeats) ping(p *peer) {
 func (h *heartbeats) pong(p *peer, sent, pause time.Duration, pong *wire.Pong) {
 	rtt := h.now.Mono - sent
 	p.last = rtt
-	if p.answered {
+	switch {
+	case sent < p.opening: // the ping has waited for the handshake, which says nothing about later round trips
+		rtt = p.rtt
+	case p.answered:
 		rtt = p.rtt + h.weighted((rtt-p.rtt)/8, pause)
 	}
 	if h.now.Mono-p.heard > h.set.HeartbeatGrace {
