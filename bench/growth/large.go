@@ -45,6 +45,9 @@ func measureLarge(ctx context.Context, b *bench) error {
 
 func (c *cluster) measureStart(ctx context.Context, b *bench, _ int) (values, error) {
 	v := values{took: c.healthyAfter.Seconds()}
+	if err := sleep(ctx, 3*b.each()); err != nil { // the last sessions are opened after the cluster is healthy
+		return nil, err
+	}
 	if err := c.shares(v, func() error { return sleep(ctx, 2*b.each()) }); err != nil {
 		return nil, err
 	}

@@ -20,6 +20,8 @@ import (
 // If an earlier Up was interrupted, it creates whatever is missing. If the lab is running, Up only starts a web
 // UI or gateway that is down; unless that fails, the error is a *RunningError.
 //
+// Without Options.Timeout, Up waits for as long as the startup makes progress, and reports it to Progress.
+//
 // When restarting a lab that was healthy before, Up does not wait for full health: it returns as soon as the cluster
 // can serve clients, or when the number of active PGs stops growing. Health warnings and daemons that failed to start
 // are reported to Progress.
