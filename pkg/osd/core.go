@@ -40,7 +40,8 @@ type Core struct {
 	unlogged pg.Unlogged  // updated by the PGs
 	logs     pg.LogBudget // read by the PGs
 
-	watches pg.WatchLoad   // updated by the PGs
+	watches pg.WatchLoad // updated by the PGs
+	attrs   pg.AttrMemory
 	txnPool pg.TxnPool     // used by the PGs
 	trim    pg.TrimPace    // updated by the PGs
 	parts   pg.PartTraffic // updated by the PGs

@@ -19,7 +19,7 @@ func (c *Core) divideLogBudget() { c.logs = pg.LogBudget{Bytes: c.cfg.LogBytes, 
 func (c *Core) pgConfig(id osdmap.PGID) pg.Config {
 	return pg.Config{
 		PG: id, OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Seed: c.cfg.Seed, Space: c.space, Rare: c.cfg.Rare,
-		Shards: c.shards, Buffer: c.cfg.Buffer, UncleanStops: c.stats.UncleanStops, ARM64: c.cfg.ARM64,
+		Shards: c.shards, Attrs: &c.attrs, Buffer: c.cfg.Buffer, UncleanStops: c.stats.UncleanStops, ARM64: c.cfg.ARM64,
 		Watches: &c.watches, Txns: &c.txnPool, Trim: &c.trim, Parts: &c.parts, Links: &c.links, Gaps: &c.gaps.record,
 		Sched: c.sched, Disk: &c.disk, Unlogged: &c.unlogged, Logs: &c.logs, Copied: &c.beacons.copied,
 		Settings: c.pgSettings(),

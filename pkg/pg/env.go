@@ -52,6 +52,9 @@ func newEnv(cfg Config, iv *wire.PGInterval) *env {
 	if cfg.Shards == nil {
 		cfg.Shards = NewShardMemory(0)
 	}
+	if cfg.Attrs == nil {
+		cfg.Attrs = new(AttrMemory)
+	}
 	if cfg.Watches == nil {
 		cfg.Watches = new(WatchLoad)
 	}

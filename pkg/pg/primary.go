@@ -173,6 +173,7 @@ func (p *primary) needsNothing(q *peer) bool {
 // stop fails every pending request because the interval or round is ending.
 func (p *primary) stop(reason *wire.Error) {
 	p.watchers.stop(reason)
+	p.queue.releaseAllAttrs()
 	p.queue.dropClients(reason)
 	p.recovery.reverter.stop(reason)
 	p.queue.writer.stop()

@@ -31,6 +31,7 @@ type queue struct {
 	ops        []*operation              // all unanswered operations, in arrival order
 	byAsker    map[wire.Asker]*operation // the writes in ops, by client and request id
 	objects    map[store.Key]*object     // per-object lock and queue, for objects with operations
+	attrBytes  int                       // the sum of the objects' attrBytes
 	wasServing bool                      // the PG was serving after the last event
 	hadLease   bool                      // the PG held the lease after the last event
 
@@ -61,6 +62,8 @@ type object struct {
 	loading bool         // the object's state is being read from the store into proj
 	proj    projected    // projected state once all in-flight writes are applied
 	clone   *cloneState  // clone state read by loadClone; nil except while it reruns the queue
+
+	attrBytes int // what proj counts against AttrMemory
 
 	awaitsDisk bool // the write at the head of the queue waits for room in the store's queue
 
@@ -218,6 +221,7 @@ func (qu *queue) run(o *object) {
 		}
 	}
 	if o.readers == 0 && o.writers == 0 && !o.loading {
+		qu.releaseAttrs(o)
 		delete(qu.objects, o.key)
 	}
 }
@@ -299,8 +303,15 @@ func (qu *queue) load(o *object) {
 		if ok && got.err == nil {
 			got.err = qu.group.checkAgainstLog(k, got.p.version)
 		}
+		var noRoom *wire.Error
+		isAwaited := len(o.queue) > 0 && o.queue[0] == head && !head.done
+		if ok && got.err == nil && isAwaited && head.then == nil {
+			noRoom = qu.chargeAttrs(o, &got.p)
+		}
 		switch {
 		case !ok: // the data that the write compares is unavailable
+		case noRoom != nil:
+			qu.endOp(head, nil, nil, noRoom)
 		case got.err == nil:
 			o.proj, o.known = got.p, true
 			if got.resolved != nil {

@@ -23,6 +23,7 @@ type Config struct {
 
 	Unlogged *Unlogged // shared by all PGs of the OSD; if nil, the PG creates its own
 
+	Attrs   *AttrMemory  // shared by all PGs of the OSD; if nil, the PG creates its own
 	Watches *WatchLoad   // shared by all PGs of the OSD; if nil, the PG creates its own
 	Txns    *TxnPool     // shared by all PGs of the OSD; if nil, the PG creates its own
 	Trim    *TrimPace    // shared by all PGs of the OSD; if nil, the PG creates its own

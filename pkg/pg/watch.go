@@ -60,6 +60,7 @@ type parked struct {
 type WatchLoad struct {
 	watches     int
 	notifyBytes int // approximate memory used by notifies and listings in progress
+	resultBytes int // the most that the results of the notifies in progress can grow to
 }
 
 const (
@@ -166,7 +167,7 @@ func (ws *watchers) register(o *watched, who wire.Watcher) *wire.Error {
 	}
 	w := &watch{who: who, granted: never}
 	for _, n := range o.notifies {
-		n.offerTo(w)
+		ws.offer(n, w)
 	}
 	o.watches = append(o.watches, w)
 	ws.cfg.Watches.watches++
@@ -345,7 +346,7 @@ func (ws *watchers) stop(reason *wire.Error) {
 		for _, n := range o.notifies {
 			// Some watchers may have received the notify, so its failure is never definite.
 			ws.host.fail(n.request, wire.Interrupted.Errorf("%s", reason.Text))
-			ws.release(len(n.payload))
+			ws.releaseNotify(n)
 		}
 		for _, l := range o.listings {
 			ws.host.fail(l.request, reason)

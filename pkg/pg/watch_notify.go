@@ -18,6 +18,7 @@ type notify struct {
 	payload []byte
 	unacked int            // number of watches that have yet to acknowledge it
 	results []wire.Watcher // the watches that have acknowledged the notify or expired
+	charged int            // its part of WatchLoad.resultBytes
 }
 
 const (
@@ -25,6 +26,9 @@ const (
 	// window, so that a client's own notifies cannot block the acknowledgements that they are waiting for.
 	maxNotifyBytes = 16 << 20
 	notifyOverhead = 1 << 10 // bytes charged for each request, in addition to its payload
+
+	// maxResultBytes limits the memory that the watchers' replies to an OSD's notifies in progress may take.
+	maxResultBytes = 32 << 20
 
 	maxNotifyResults = 10 * wire.MaxWatchers // keeps the reply to a notify within the message size limit
 )
@@ -41,6 +45,12 @@ func (ws *watchers) reserve(n int) *wire.Error {
 // release undoes reserve.
 func (ws *watchers) release(n int) { ws.cfg.Watches.notifyBytes -= n + notifyOverhead }
 
+// releaseNotify releases the memory of a notify that has ended.
+func (ws *watchers) releaseNotify(n *notify) {
+	ws.release(len(n.payload))
+	ws.cfg.Watches.resultBytes -= n.charged
+}
+
 // handleNotify queues a notify for all watchers of an object.
 func (ws *watchers) handleNotify(o *watched, r core.Received, body *wire.Notify) *wire.Error {
 	if err := wire.CheckNotifyPayload(len(r.Bulk)); err != nil {
@@ -52,6 +62,9 @@ func (ws *watchers) handleNotify(o *watched, r core.Received, body *wire.Notify)
 		o.notifies[i].request = r.Request
 		return nil
 	}
+	if ws.cfg.Watches.resultBytes+len(o.watches)*wire.MaxNotifyReply > maxResultBytes {
+		return wire.Busy.Errorf("%v has too many notifies in progress for this number of watchers", ws.cfg.OSD)
+	}
 	if err := ws.reserve(len(r.Bulk)); err != nil {
 		return err
 	}
@@ -59,15 +72,17 @@ func (ws *watchers) handleNotify(o *watched, r core.Received, body *wire.Notify)
 		parked: ws.park(r, body.Timeout), asker: asker, from: r.From.Entity.String(), floor: body.Floor, payload: r.Bulk,
 	}
 	for _, w := range o.watches {
-		n.offerTo(w)
+		ws.offer(n, w)
 	}
 	o.notifies = append(o.notifies, n)
 	return nil
 }
 
-// offerTo queues the notify for delivery to a watch and makes it wait for the acknowledgement. If the watch expired and
+// offer queues the notify for delivery to a watch and makes it wait for the acknowledgement. If the watch expired and
 // has registered again, its earlier result is discarded.
-func (n *notify) offerTo(w *watch) {
+func (ws *watchers) offer(n *notify, w *watch) {
+	n.charged += wire.MaxNotifyReply
+	ws.cfg.Watches.resultBytes += wire.MaxNotifyReply
 	n.results = slices.DeleteFunc(n.results, func(r wire.Watcher) bool { return isSameWatch(&r, &w.who) })
 	n.unacked++
 	w.unacked = append(w.unacked, n)
@@ -110,7 +125,7 @@ func (ws *watchers) completeNotifies(o *watched) {
 func (ws *watchers) endNotify(n *notify, waits string) {
 	reply := &wire.NotifyReply{Watchers: n.results, Waits: waits}
 	ws.host.emit(core.Reply{To: n.request, Epoch: ws.Epoch(), Body: reply})
-	ws.release(len(n.payload))
+	ws.releaseNotify(n)
 }
 
 // expireNotifies ends the notifies and listings that have timed out.

@@ -107,15 +107,18 @@ func TestWatchLimits(t *testing.T) {
 	}
 	for i := range wire.MaxOSDWatchers {
 		want(send(&wire.Watch{Target: on(i / wire.MaxWatchers), Cookie: id + 1}, 0), "")
+		if i == 0 { // with a single watcher, the payloads reach their limit before the results do
+			for range maxNotifyBytes / (wire.MaxNotifyPayload + notifyOverhead) {
+				want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload), "")
+			}
+			want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload), "busy: osd.0 has 16 MiB of notifies")
+		}
 	}
 	want(send(&wire.Watch{Target: on(0), Cookie: id + 1}, 0), "the object already has 100 watchers")
 	want(send(&wire.Watch{Target: on(-1), Cookie: id + 1}, 0), "osd.0 already has 10000 watchers")
 	want(send(&wire.Watch{Target: on(0), Cookie: 1}, wire.MaxNotifyReply+1), "the limit is 4096")
 	want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload+1), "the limit is 65536")
-	for range maxNotifyBytes / (wire.MaxNotifyPayload + notifyOverhead) {
-		want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload), "")
-	}
-	want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload), "busy: osd.0 has 16 MiB of notifies")
+	want(send(&wire.Notify{Target: on(1)}, 0), "busy: osd.0 has too many notifies in progress for this number of watchers")
 	if w.do("map down 2"); *pg.cfg.Watches != (WatchLoad{}) {
 		t.Errorf("after an interval change: %+v", *pg.cfg.Watches)
 	}
