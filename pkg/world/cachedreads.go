@@ -15,7 +15,7 @@ func (r *readers) readCached(e core.Read, memory *readMemory) bool {
 	c, m := &r.onLoop.cached, &r.onLoop.metered
 	*c = cachedReader{Reader: r.cached}
 	*m = meteredReader{Reader: c, r: r, readMemory: *memory, left: memory.bytes}
-	result := e.Do(m)
+	result := r.do(&e, m)
 	r.mu.Lock()
 	if c.failed || m.lacking > 0 {
 		r.releaseLocked(&m.readMemory, m.bytes-memory.bytes)

@@ -34,6 +34,7 @@ type readers struct {
 	budgets  [numBudgets]readBudget
 	turns    *readTurns
 	held     chan struct{} // signaled when a read has to wait for its turn
+	pages    int           // reads with IsPage that are running
 	last     uint64
 	stopped  bool
 
@@ -118,6 +119,7 @@ func (r *readers) run(wg *sync.WaitGroup) {
 		wg.Go(func() {
 			for e, ok := r.takeNext(); ok; e, ok = r.takeNext() {
 				r.read(e)
+				r.endPage(&e)
 			}
 		})
 	}
@@ -126,7 +128,7 @@ func (r *readers) run(wg *sync.WaitGroup) {
 // read executes a read, and requeues it if there is not enough memory.
 func (r *readers) read(e reading) {
 	m := &meteredReader{Reader: r.store, r: r, readMemory: e.memory, left: e.memory.bytes}
-	result := e.Do(m)
+	result := r.do(&e.Read, m)
 	r.mu.Lock()
 	if m.lacking > 0 {
 		r.releaseLocked(&m.readMemory, m.bytes)
@@ -161,6 +163,10 @@ func (r *readers) deliver(t core.Token, result any) {
 // finish keeps the memory that a successful read has used, and releases the rest. r.mu must be held.
 func (r *readers) finish(e *core.Read, m *meteredReader, result any) {
 	r.countResult(e, result)
+	if _, ok := result.(core.Skipped); ok {
+		r.noteLargePage(e)
+		m.left, m.reserves = m.bytes, false
+	}
 	r.releaseLocked(&m.readMemory, m.left)
 	switch {
 	case m.reserves:
@@ -184,21 +190,56 @@ func (r *readers) takeNext() (reading, bool) {
 		if i, budget := r.first(); i >= 0 {
 			e := r.queue[i]
 			r.queue = slices.Delete(r.queue, i, i+1)
+			if r.isAbandoned(&e) {
+				r.skip(&e)
+				continue
+			}
 			if r.waitsForTurn(&e) {
 				continue
 			}
 			if budget != nil {
 				r.grant(&e.memory, budget, e.needs)
 			}
+			r.beginPage(&e)
 			return e, true
 		}
-		if e, ok := r.turns.next(time.Now()); ok {
+		if e, ok := r.turns.next(time.Now(), r.mayBeginPage()); ok {
 			r.more.Signal() // the next line may have room too
+			r.beginPage(&e)
 			return e, true
 		}
 		r.more.Wait()
 	}
 	return reading{}, false
+}
+
+// isAbandoned reports whether a read is for a client that has disconnected, and may be skipped.
+func (r *readers) isAbandoned(e *reading) bool {
+	if !e.MaySkip {
+		return false
+	}
+	s := r.w.box.sessionOf(e.For)
+	return s != nil && !s.IsOpen()
+}
+
+// mayBeginPage reports whether another page would still leave a reader for other reads. A page can take seconds, if a
+// listing passes over many objects. r.mu must be held.
+func (r *readers) mayBeginPage() bool { return r.pages < max(1, r.w.cfg.Readers-1) }
+
+// beginPage counts a read that is about to run, if it is a page. r.mu must be held.
+func (r *readers) beginPage(e *reading) {
+	if e.IsPage {
+		r.pages++
+	}
+}
+
+// endPage undoes beginPage.
+func (r *readers) endPage(e *reading) {
+	if e.IsPage {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.pages--
+	}
 }
 
 // first returns the index of the first runnable read, or -1, and the budget for the memory that it waits for, if any.
@@ -207,6 +248,9 @@ func (r *readers) first() (int, *readBudget) {
 	var full budgetSet
 	for i := range r.queue {
 		e := &r.queue[i]
+		if e.IsPage && !r.mayBeginPage() {
+			continue
+		}
 		if e.needs == 0 {
 			return i, nil
 		}
@@ -285,6 +329,9 @@ type meteredReader struct {
 	returned int  // bytes returned so far
 	lacking  int  // size of a reservation that failed; if nonzero, the read's result is invalid
 	reserves bool // the memory is for the request's next read; see ReserveReply
+
+	mustBeSmall bool // there is no room for a large page
+	omapBytes   int  // returned so far, if mustBeSmall is set
 }
 
 // fewBytes is the number of bytes that a read may always use without waiting for memory.

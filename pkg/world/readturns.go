@@ -7,6 +7,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/messenger"
+	"zeph/pkg/store"
 )
 
 // The messenger refuses a reply that does not fit its budget, but by then the read has used memory and time, and the
@@ -22,6 +23,9 @@ const (
 	leastResult = 1 << 10
 	// turnPatience is how long a read waits for its turn, and how long a client's pages are expected to stay large.
 	turnPatience = time.Second
+	// Reads in line count against the OSD's limit on operations, by default 4,096, and must leave room for other clients.
+	// Once maxInLines are waiting, a read is skipped at once unless its line is shorter than shortLine.
+	maxInLines, shortLine = 2048, 4
 )
 
 // replySession is the part of a messenger.Session that readTurns needs.
@@ -42,8 +46,9 @@ type readTurns struct {
 	bySession map[replySession]int64     // the part of results that was read while memory was short
 	largeAt   map[replySession]time.Time // when a session last got a large page while memory was short
 
-	lines []*line // in the order of their turns
-	byKey map[lineKey]*line
+	lines   []*line // in the order of their turns
+	byKey   map[lineKey]*line
+	waiting int // the number of reads in all lines
 }
 
 // result is the result of a read, on its way to the messenger.
@@ -91,30 +96,43 @@ func (t *readTurns) hasRoom(k lineKey, now time.Time) bool {
 	return t.used() < t.replies.Limit() || now.Sub(t.largeAt[k.session]) >= turnPatience
 }
 
-// hold puts a read in line unless it may run now, and reports whether it did.
-func (t *readTurns) hold(e reading, s replySession, now time.Time) bool {
+// turn is what happens to a new read.
+type turn uint8
+
+const (
+	runsNow turn = iota
+	waitsInLine
+	isSkipped
+)
+
+// hold puts a read in line, unless it may run now or there is no room in the lines.
+func (t *readTurns) hold(e reading, s replySession, now time.Time) turn {
 	k := lineKey{s, e.IsPage}
 	l := t.byKey[k]
 	if l == nil {
 		if t.hasRoom(k, now) {
-			return false
+			return runsNow
 		}
 		l = &line{lineKey: k}
 		t.byKey[k], t.lines = l, append(t.lines, l)
 	}
+	if t.waiting >= maxInLines && len(l.reads) >= shortLine {
+		return isSkipped
+	}
 	e.heldAt = now
 	l.reads = append(l.reads, e)
-	return true
+	t.waiting++
+	return waitsInLine
 }
 
 // next removes and returns the read whose turn it is, if any.
-func (t *readTurns) next(now time.Time) (reading, bool) {
-	i := slices.IndexFunc(t.lines, func(l *line) bool { return t.hasRoom(l.lineKey, now) })
+func (t *readTurns) next(now time.Time, mayBePage bool) (reading, bool) {
+	i := slices.IndexFunc(t.lines, func(l *line) bool { return (mayBePage || !l.isPage) && t.hasRoom(l.lineKey, now) })
 	if i < 0 {
 		return reading{}, false
 	}
 	l := t.lines[i]
-	e := l.pop()
+	e := t.pop(l)
 	t.lines = slices.Delete(t.lines, i, i+1)
 	if len(l.reads) > 0 {
 		t.lines = append(t.lines, l)
@@ -124,7 +142,8 @@ func (t *readTurns) next(now time.Time) (reading, bool) {
 	return e, true
 }
 
-func (l *line) pop() reading {
+func (t *readTurns) pop(l *line) reading {
+	t.waiting--
 	e := l.reads[0]
 	l.reads[0] = reading{}
 	l.reads = l.reads[1:]
@@ -135,7 +154,7 @@ func (l *line) pop() reading {
 func (t *readTurns) expire(now time.Time) (late []reading) {
 	t.lines = slices.DeleteFunc(t.lines, func(l *line) bool {
 		for len(l.reads) > 0 && now.Sub(l.reads[0].heldAt) >= turnPatience {
-			late = append(late, l.pop())
+			late = append(late, t.pop(l))
 		}
 		if len(l.reads) == 0 {
 			delete(t.byKey, l.lineKey)
@@ -184,14 +203,22 @@ func resultBytes(result any) int64 {
 	return 0
 }
 
-// waitsForTurn puts a new read in line if its reply may not fit, and reports whether it did. r.mu must be held.
+// waitsForTurn puts a new read in line, or skips it, if its reply may not fit. It returns false if the read may run.
+// r.mu must be held.
 func (r *readers) waitsForTurn(e *reading) bool {
 	if !e.MaySkip || e.needs > 0 || !r.turns.isShort() {
 		return false
 	}
 	s := r.w.box.sessionOf(e.For)
-	if s == nil || !r.turns.hold(*e, s, time.Now()) {
+	if s == nil {
 		return false
+	}
+	switch r.turns.hold(*e, s, time.Now()) {
+	case runsNow:
+		return false
+	case isSkipped:
+		r.skip(e)
+		return true
 	}
 	r.more.Signal() // its line may have room
 	select {
@@ -199,6 +226,38 @@ func (r *readers) waitsForTurn(e *reading) bool {
 	default:
 	}
 	return true
+}
+
+// do runs a read. While the budget is full, a page is abandoned as soon as it turns out to be too large to be sent.
+func (r *readers) do(e *core.Read, m *meteredReader) any {
+	m.mustBeSmall = e.MaySkip && e.IsPage && r.turns.used() >= r.turns.replies.Limit()
+	result := e.Do(m)
+	if m.omapBytes > messenger.SmallBacklog {
+		return core.Skipped{}
+	}
+	return result
+}
+
+// Omap implements store.Reader.
+func (m *meteredReader) Omap(k store.Key, from, to string, max int) ([]store.Row, bool, error) {
+	rows, more, err := m.Reader.Omap(k, from, to, max)
+	if !m.mustBeSmall {
+		return rows, more, err
+	}
+	for _, row := range rows {
+		m.omapBytes += len(row.Key) + len(row.Value)
+	}
+	if m.omapBytes > messenger.SmallBacklog {
+		return nil, false, store.ErrBusy
+	}
+	return rows, more, err
+}
+
+// noteLargePage makes the next pages of a read's session wait for room. r.mu must be held.
+func (r *readers) noteLargePage(e *core.Read) {
+	if s := r.w.box.sessionOf(e.For); s != nil {
+		r.turns.largeAt[s] = time.Now()
+	}
 }
 
 // countResult counts the result of a read until the loop has sent it. r.mu must be held.
@@ -251,12 +310,14 @@ func (r *readers) wakeForRoom() {
 // skipLateReads completes the reads that have waited too long for their turn, without running them.
 func (r *readers) skipLateReads() {
 	r.mu.Lock()
-	late := r.turns.expire(time.Now())
-	for i := range late {
-		r.releaseLocked(&late[i].memory, late[i].memory.bytes)
+	defer r.mu.Unlock()
+	for _, e := range r.turns.expire(time.Now()) {
+		r.skip(&e)
 	}
-	r.mu.Unlock()
-	for _, e := range late {
-		r.deliver(e.Token, core.Skipped{})
-	}
+}
+
+// skip completes a read without running it. r.mu must be held.
+func (r *readers) skip(e *reading) {
+	r.releaseLocked(&e.memory, e.memory.bytes)
+	r.deliver(e.Token, core.Skipped{})
 }

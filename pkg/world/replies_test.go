@@ -132,7 +132,7 @@ func (c *crowd) checkNothingIsLeft() {
 	r := c.osd.readers
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if t := r.turns; t.used() != 0 || len(t.byToken)+len(t.bySession)+len(t.largeAt)+len(t.lines)+len(t.byKey) != 0 {
+	if t := r.turns; t.used() != 0 || t.waiting+len(t.byToken)+len(t.bySession)+len(t.largeAt)+len(t.lines)+len(t.byKey) != 0 {
 		c.t.Errorf("left over: %d bytes, %+v", t.used(), t)
 	}
 }
