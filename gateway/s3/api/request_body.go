@@ -37,10 +37,10 @@ func (r *request) bodyLimit() int64 {
 // authenticate, which may hash even the body of an operation that takes none. r.op is nil for a request that is not an
 // S3 operation.
 func (r *request) limitBody() error {
-	if r.op != nil && r.op.streams() {
-		return nil
-	}
 	length := int64(r.Request().Header.ContentLength())
+	if r.op != nil && r.op.streams() {
+		return r.reserveUpload(length)
+	}
 	if length > r.bodyLimit() {
 		return r.bodyTooLarge()
 	}

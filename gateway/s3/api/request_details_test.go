@@ -153,7 +153,7 @@ func testFormLimits(w *wire) {
 	used.Store(maxFormDisk - 1)
 	for extra, fits := range []bool{true, true, false} {
 		form := formBytes("file=" + strings.Repeat("x", fileMemory+extra))
-		_, file, err := readForm(bytes.NewReader(form), "cut", &used)
+		_, file, err := readForm(bytes.NewReader(form), "cut", &used, func() error { return nil })
 		if err == nil {
 			w.must(file.Close())
 		}
@@ -476,7 +476,7 @@ func FuzzForm(f *testing.F) {
 	f.Add(formBytes("key=${filename}", "X-Amz-Meta-A=1", "x-amz-meta-a=2", "file=data", "submit=1"))
 	f.Add(formBytes("file=1", "file=2"))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		fields, file, err := readForm(bytes.NewReader(body), "cut", new(atomic.Int64))
+		fields, file, err := readForm(bytes.NewReader(body), "cut", new(atomic.Int64), func() error { return nil })
 		if err != nil {
 			return
 		}

@@ -9,6 +9,7 @@ import (
 	"mime/multipart"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/versity/versitygw/s3err"
@@ -27,11 +28,13 @@ const (
 
 // readForm reads the body of a form upload. It returns the fields by lowercase name, with ${filename} expanded, and the
 // file, which the caller must close. The used counter tracks the disk space taken by all buffered form uploads.
+// reserve is called before more than freeMemory bytes of fields are kept.
 //
 // S3 ignores all fields that follow the file. Because some clients send the file first, readForm ignores only the
 // trailing fields that have no meaning in S3, such as a submit button.
-func readForm(body io.Reader, boundary string, used *atomic.Int64) (_ map[string]string, _ *formFile, err error) {
-	f := &form{fields: inputSet{}, budget: maxFields, used: used}
+func readForm(body io.Reader, boundary string, used *atomic.Int64,
+	reserve func() error) (_ map[string]string, _ *formFile, err error) {
+	f := &form{fields: inputSet{}, budget: maxFields, used: used, reserve: sync.OnceValue(reserve)}
 	parts := multipart.NewReader(body, boundary)
 	for err == nil {
 		var part *multipart.Part
@@ -68,6 +71,34 @@ type form struct {
 	file   *formFile     // nil until the file has been reached
 	budget int           // bytes left for further fields
 	used   *atomic.Int64 // bytes on disk across all buffered form uploads
+
+	reserve func() error // see readForm; only its first call has an effect
+}
+
+// spend counts n bytes of fields.
+func (f *form) spend(n int) error {
+	f.budget -= n
+	switch {
+	case f.budget < 0:
+		return errFieldsTooLarge
+	case maxFields-f.budget > freeMemory:
+		return f.reserve()
+	}
+	return nil
+}
+
+// readField reads a field's value in steps, so that it reserves memory before it holds much.
+func (f *form) readField(part io.Reader) (string, error) {
+	var value strings.Builder
+	for {
+		n, err := io.CopyN(&value, part, freeMemory/8)
+		if err != nil && err != io.EOF {
+			return "", err
+		}
+		if full := f.spend(int(n)); full != nil || err == io.EOF {
+			return value.String(), full
+		}
+	}
 }
 
 // add reads one part of the form. The filename attribute is not enough to tell which part is the uploaded file: some
@@ -84,14 +115,13 @@ func (f *form) add(part *multipart.Part) error {
 		f.file = &formFile{name: filename[strings.LastIndexByte(filename, '\\')+1:], used: f.used}
 		return f.file.fill(part)
 	}
-	data, err := io.ReadAll(io.LimitReader(part, int64(f.budget)+1))
+	if err := f.spend(len(name)); err != nil {
+		return err
+	}
+	value, err := f.readField(part)
 	if err != nil {
 		return err
 	}
-	if f.budget -= len(name) + len(data); f.budget < 0 {
-		return errFieldsTooLarge
-	}
-	value := string(data)
 	if earlier, ok := f.fields[name]; ok && strings.HasPrefix(name, "x-amz-meta-") {
 		value = earlier + "," + value
 	}
@@ -108,8 +138,8 @@ func (f *form) add(part *multipart.Part) error {
 func (f *form) expand() error {
 	const variable = "${filename}"
 	for name, value := range f.fields {
-		if f.budget -= strings.Count(value, variable) * len(f.file.name); f.budget < 0 {
-			return errFieldsTooLarge
+		if err := f.spend(strings.Count(value, variable) * len(f.file.name)); err != nil {
+			return err
 		}
 		f.fields[name] = strings.ReplaceAll(value, variable, f.file.name)
 	}

@@ -32,18 +32,21 @@ const assumedMemory = 8 << 30
 // that it cannot crowd out the others.
 type shares struct {
 	slots     *share // requests that are being processed, each counted as 1
+	uploads   *share // large streamed bodies, each counted as 1, until they have been processed
 	bodies    *share // large request documents, until they have been processed
 	listings  *share // large response documents, until they have been sent
 	downloads *share // until they have been sent
 }
 
 // newShares returns the shares of a server that accepts the given number of connections. Downloads can take half of
-// those, and the queues for memory less than the other half.
+// those, and no queue takes more than the other half.
 func newShares(cfg *Config, connections int) *shares {
 	memory := cmp.Or(cfg.Memory, assumedMemory)
 	downloads := min(memory/6, int64(connections/2)*bucket.ReaderMemory)
 	return &shares{
-		slots:     &share{size: int64(cfg.requests()), maxQueued: connections, maxWait: shortWait},
+		slots: &share{size: int64(cfg.requests()), maxQueued: connections, maxWait: shortWait},
+		// An upload that did not wait also has a slot, so slow uploads must leave some of those to other requests.
+		uploads:   &share{size: int64(cfg.requests()) * 3 / 4, maxQueued: connections / 2, maxWait: shortWait, maxStall: maxStall},
 		bodies:    &share{size: memory / 16, maxQueued: connections / 16, maxWait: longWait, maxStall: maxStall},
 		listings:  &share{size: memory / 8, maxQueued: connections / 4, maxWait: longWait, maxStall: maxStall},
 		downloads: &share{size: downloads, maxQueued: connections / 8, maxWait: shortWait, maxStall: maxStall},
@@ -51,7 +54,7 @@ func newShares(cfg *Config, connections int) *shares {
 }
 
 // holds is the memory that a request has reserved. Each field is nil if it has none of that kind.
-type holds struct{ slot, body, listing, download *hold }
+type holds struct{ slot, upload, body, listing, download *hold }
 
 // holdsKey is the context key for a request's *holds.
 type holdsKey struct{}
@@ -78,6 +81,7 @@ func (r *request) reserve(s *share, bytes int64) (*hold, error) {
 // processed returns the memory that the request does not need for sending its response.
 func (r *request) processed() {
 	r.holds.slot.Close()
+	r.holds.upload.Close()
 	if r.holds.body != nil && !r.Request().IsBodyStream() { // versitygw must still drain a body that was not read
 		r.Request().ReleaseBody(0)
 	}
@@ -96,6 +100,27 @@ func (r *request) reserveBody(size int64) (err error) {
 	r.holds.body, err = r.reserve(r.shares.bodies, parseFactor*size)
 	r.holds.body.awaitClient()
 	return err
+}
+
+// reserveUpload waits until a streamed body of the given size, which is negative if unknown, may be received.
+func (r *request) reserveUpload(size int64) (err error) {
+	isSmall := size >= 0 && size <= freeMemory
+	if !isSmall && !isDryRun(r.RequestCtx()) {
+		r.holds.upload, err = r.reserve(r.shares.uploads, 1)
+	}
+	return err
+}
+
+// watchedReader is a request body that tells its hold when it waits for the client.
+type watchedReader struct {
+	body io.Reader
+	hold *hold
+}
+
+func (w watchedReader) Read(p []byte) (int, error) {
+	w.hold.awaitClient()
+	defer w.hold.resume()
+	return w.body.Read(p)
 }
 
 // largeResponses lists the operations whose response documents can be large.

@@ -18,9 +18,9 @@ func (r *request) reportTruncation() {
 	if !ok {
 		body = r.bodyReader()
 	}
-	var guarded io.Reader = truncationReader{body}
+	var guarded io.Reader = truncationReader{watchedReader{body, r.holds.upload}}
 	if withTrailer, ok := body.(middlewares.ChecksumReader); ok {
-		guarded = trailerReader{withTrailer}
+		guarded = trailerReader{withTrailer, guarded}
 	}
 	utils.ContextKeyBodyReader.Set(r, guarded)
 }
@@ -37,6 +37,9 @@ func (t truncationReader) Read(p []byte) (int, error) {
 }
 
 // trailerReader is a truncationReader for a body that also has a checksum in its trailer.
-type trailerReader struct{ middlewares.ChecksumReader }
+type trailerReader struct {
+	middlewares.ChecksumReader
+	guarded io.Reader
+}
 
-func (t trailerReader) Read(p []byte) (int, error) { return truncationReader{t.ChecksumReader}.Read(p) }
+func (t trailerReader) Read(p []byte) (int, error) { return t.guarded.Read(p) }
