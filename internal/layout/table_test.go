@@ -16,7 +16,7 @@ pkg/units            core  -                                                 -
 internal/hardware    core  units                                             -
 internal/measure     core  -                                                 -
 internal/logcap      io    -                                                 -
-internal/connlimit   io    -                                                 -
+internal/connlimit   io    -                                                 unix
 internal/textfile    pure  -                                                 -
 internal/shell       pure  -                                                 -
 internal/lastlines   io    -                                                 -
@@ -191,7 +191,7 @@ gateway/s3/internal/authz  io    -                                           -
 gateway/s3/api       io    gateway/s3/bucket,gateway/s3/internal/authz       versitygw,fiber,fasthttp,aws,crc64nvme,sio
 gateway/s3/s3test    io    gateway/s3/api,zephtest                           -
 gateway/s3/clienttest      io  -                                             -
-gateway/s3/internal/s3daemon  io  gateway/s3/api,daemon,internal/restoremark  cobra,pflag,unix
+gateway/s3/internal/s3daemon  io  gateway/s3/api,daemon,internal/restoremark  cobra,pflag
 gateway/s3/cmd/zeph-s3     io  gateway/s3/internal/s3daemon                  -
 gateway/s3/cmd/image       io  gateway/s3/internal/s3daemon,cli              -
 

@@ -42,7 +42,7 @@ func IsUsage(err error) bool { return errors.As(err, new(usageError)) }
 func Main(root *cobra.Command) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // so that a second signal kills the process immediately
-	keepWithinMemory(ctx)
+	KeepWithinMemory(ctx)
 	go logcap.Watch(ctx)
 	return closedpipe.Run(ctx, func(ctx context.Context, stdout, stderr io.Writer) int {
 		log := logqueue.New(stderr)

@@ -23,9 +23,9 @@ const (
 	findEvery = 12
 )
 
-// keepWithinMemory keeps the Go runtime's memory limit in line with the process's cgroup until ctx is done. GOMEMLIMIT
-// in the environment takes precedence.
-func keepWithinMemory(ctx context.Context) {
+// KeepWithinMemory keeps the Go runtime's memory limit in line with the process's cgroup until ctx is done. GOMEMLIMIT
+// in the environment takes precedence. Main calls it.
+func KeepWithinMemory(ctx context.Context) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}

@@ -52,7 +52,10 @@ func BenchmarkLargeCluster(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		n, sent = n+1, sent+len(text)
+		n++
+		for _, part := range text {
+			sent += len(part)
+		}
 	}
 	b.ReportMetric(float64(sent/n), "B/frame")
 	b.ReportMetric(float64(f.bytes), "B/feed")

@@ -11,6 +11,7 @@
 // # Files
 //
 //	server.go     Server: the endpoints
+//	memory.go     limits on the memory of requests and responses
 //	collector.go  polls the cluster and builds frames
 //	feed.go       the newest frames and log lines, and their readers
 //	events.go     frames as server-sent events

@@ -2,7 +2,9 @@ package serve
 
 import (
 	"fmt"
+	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -23,9 +25,10 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	defer frames.close()
 	s.collector.look()
 	control := http.NewResponseController(w)
-	send := func(format string, args ...any) error {
+	send := func(head string, data net.Buffers) error {
 		_ = control.SetWriteDeadline(time.Now().Add(writeTimeout))
-		if _, err := fmt.Fprintf(w, format+"\n\n", args...); err != nil {
+		event := slices.Concat(net.Buffers{[]byte(head + "\ndata: ")}, data, net.Buffers{[]byte("\n\n")})
+		if _, err := event.WriteTo(w); err != nil {
 			return err
 		}
 		return control.Flush()
@@ -33,12 +36,12 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	// Tell the browser when the stream opened, so that it treats earlier frames as history rather than live updates.
-	err := send("event: opened\ndata: {\"time_ms\":%d}", time.Now().UnixMilli())
+	err := send("event: opened", net.Buffers{fmt.Appendf(nil, `{"time_ms":%d}`, time.Now().UnixMilli())})
 	for err == nil {
 		var n uint64
-		var frame []byte
+		var frame [][]byte
 		if n, frame, err = frames.next(r.Context()); err == nil {
-			err = send("id: %d\ndata: %s", n, frame)
+			err = send(fmt.Sprint("id: ", n), frame)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package serve
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"reflect"
@@ -235,8 +234,8 @@ func (r *reader) close() {
 	r.f.alone = r.f.alone || r.f.pages == 0
 }
 
-// next waits for the next frame, and returns its number and its JSON.
-func (r *reader) next(ctx context.Context) (uint64, []byte, error) {
+// next waits for the next frame, and returns its number and the parts of its JSON. The frame itself is not copied.
+func (r *reader) next(ctx context.Context) (uint64, [][]byte, error) {
 	for {
 		r.f.mu.Lock()
 		e, added := r.choose(), r.f.added
@@ -293,16 +292,16 @@ func (f *feed) current() ([]byte, error) {
 	return json.Marshal(&frame)
 }
 
-// withLog adds log lines to a JSON-encoded frame.
-func withLog(frame []byte, lines []status.LogLine) ([]byte, error) {
+// withLog returns the parts of a JSON-encoded frame with log lines added.
+func withLog(frame []byte, lines []status.LogLine) ([][]byte, error) {
 	if len(lines) == 0 {
-		return frame, nil
+		return [][]byte{frame}, nil
 	}
 	log, err := json.Marshal(lines)
 	if err != nil {
 		return nil, err
 	}
-	return bytes.Join([][]byte{[]byte(`{"log":`), log, []byte(","), frame[1:]}, nil), nil
+	return [][]byte{[]byte(`{"log":`), log, []byte(","), frame[1:]}, nil
 }
 
 // isWatched reports whether any browser is connected.

@@ -65,7 +65,7 @@ func read(t *testing.T, r *reader) *view.Frame {
 		return nil
 	}
 	f := &view.Frame{}
-	if err := json.Unmarshal(text, f); err != nil {
+	if err := json.Unmarshal(slices.Concat(text...), f); err != nil {
 		t.Fatal(err)
 	}
 	return f

@@ -41,8 +41,9 @@ type objectRequest struct {
 
 // objectOp is an operation on objects.
 type objectOp struct {
-	args    []string      // the query parameters that it accepts
-	timeout time.Duration // limit on the whole operation; if 0, only the client's per-request timeout applies
+	args    []string                                // the query parameters that it accepts
+	timeout time.Duration                           // limit on the whole operation; if 0, only the client's per-request timeout applies
+	limit   func(http.HandlerFunc) http.HandlerFunc // buffered or streamed
 	// do returns the JSON response, or nil if it has written the response itself.
 	do func(context.Context, *Server, *objectRequest) (any, error)
 }
@@ -50,11 +51,11 @@ type objectOp struct {
 var ofObject = []string{"pool", "object"}
 
 var objectOps = map[string]objectOp{
-	"list":  {[]string{"pool", "after", "match"}, askTimeout, listObjects},
-	"stat":  {ofObject, objectTime, statObject},
-	"trace": {ofObject, objectTime, traceObject},
-	"put":   {ofObject, uploadTime, putObject},
-	"get":   {ofObject, 0, getObject},
+	"list":  {[]string{"pool", "after", "match"}, askTimeout, buffered, listObjects},
+	"stat":  {ofObject, objectTime, buffered, statObject},
+	"trace": {ofObject, objectTime, buffered, traceObject},
+	"put":   {ofObject, uploadTime, streamed, putObject},
+	"get":   {ofObject, 0, streamed, getObject},
 }
 
 // hasObjects reports whether the web UI may read and write objects. This requires the Faults permission level, which
@@ -63,24 +64,32 @@ func (s *Server) hasObjects() bool { return s.cfg.Act == Faults }
 
 // place explains an object's placement. It reads only the map, so it is available on every cluster.
 func (s *Server) place(w http.ResponseWriter, r *http.Request) {
-	s.serveObjects(w, r, objectOp{ofObject, askTimeout, placeObject})
+	s.serveObjects(w, r, objectOp{args: ofObject, timeout: askTimeout, do: placeObject})
 }
 
-// objects serves the operations on a lab's objects. Even read-only operations use POST, because the authorization check
-// needs the Origin header, which browsers omit from a same-origin GET.
-func (s *Server) objects(w http.ResponseWriter, r *http.Request) {
-	op, known := objectOps[r.PathValue("op")]
+// objects returns the handler for the operations on a lab's objects. Even read-only operations use POST, because the
+// authorization check needs the Origin header, which browsers omit from a same-origin GET.
+func (s *Server) objects() http.HandlerFunc {
+	handlers := make(map[string]http.HandlerFunc)
+	for name, op := range objectOps {
+		handlers[name] = op.limit(func(w http.ResponseWriter, r *http.Request) { s.serveObjects(w, r, op) })
+	}
+	return func(w http.ResponseWriter, r *http.Request) { s.admitObjects(w, r, handlers[r.PathValue("op")]) }
+}
+
+// admitObjects passes a request to its operation's handler, which is nil if there is no such operation.
+func (s *Server) admitObjects(w http.ResponseWriter, r *http.Request, handle http.HandlerFunc) {
 	switch err := s.actions.check(r); {
 	case !s.hasObjects():
 		refuse(w, http.StatusForbidden, errors.New("the web UI can access objects only on a lab, with --act faults"))
 	case err != nil:
 		refuse(w, http.StatusForbidden, err)
-	case !known:
+	case handle == nil:
 		refuse(w, http.StatusNotFound, fmt.Errorf("%q: expected list, stat, trace, put or get", r.PathValue("op")))
 	case r.ContentLength > maxUpload:
 		refuse(w, http.StatusRequestEntityTooLarge, errUploadSize)
 	default:
-		s.serveObjects(w, r, op)
+		handle(w, r)
 	}
 }
 

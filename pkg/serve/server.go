@@ -109,7 +109,7 @@ func (s *Server) Run(ctx context.Context, at net.Listener) error {
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 	}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
-	at, server.ConnState = connlimit.HTTP(at, connlimit.Clients())
+	at, server.ConnState = connlimit.HTTP(connlimit.LimitUnsent(at), connlimit.Clients())
 	err := server.Serve(at)
 	stop()
 	cancel()
@@ -140,18 +140,18 @@ func (s *Server) handler(local bool) http.Handler {
 	}
 	own.Handle("/", page.Handler(about))
 	own.HandleFunc("GET /api/events", s.events)
-	own.HandleFunc("GET /api/frame", s.frame)
-	own.HandleFunc("GET /api/ask", s.ask)
-	own.HandleFunc("GET /api/raft", s.raft)
+	own.HandleFunc("GET /api/frame", buffered(s.frame))
+	own.HandleFunc("GET /api/ask", buffered(s.ask))
+	own.HandleFunc("GET /api/raft", buffered(s.raft))
 	own.HandleFunc("POST /api/do", s.actions.do)
-	own.HandleFunc("POST /api/preview", s.actions.preview)
-	own.HandleFunc("GET /api/done", s.actions.done)
-	own.HandleFunc("GET /api/place", s.place)
-	own.HandleFunc("POST /api/objects/{op}", s.objects)
+	own.HandleFunc("POST /api/preview", buffered(s.actions.preview))
+	own.HandleFunc("GET /api/done", buffered(s.actions.done))
+	own.HandleFunc("GET /api/place", buffered(s.place))
+	own.HandleFunc("POST /api/objects/{op}", s.objects())
 
 	mux := http.NewServeMux()
 	mux.Handle("/", page.GuardHosts(local, s.cfg.Hosts, own))
-	mux.Handle("GET /metrics", metrics.Handler(s.collector.scrape))
+	mux.Handle("GET /metrics", buffered(metrics.Handler(s.collector.scrape).ServeHTTP))
 	mux.HandleFunc("GET /livez", s.live)
 	mux.HandleFunc("GET /readyz", s.ready)
 	return mux

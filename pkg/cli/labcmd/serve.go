@@ -91,6 +91,7 @@ func serveCommand(a *app.App) *cobra.Command {
 			ctx = untilLabEnds(ctx, filepath.Dir(path))
 			go logcap.Watch(ctx)
 		}
+		daemon.KeepWithinMemory(ctx)
 		return server.Run(ctx, at)
 	})
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9283", "`ADDRESS` to listen on; port 0 picks a free port")

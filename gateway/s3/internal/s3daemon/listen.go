@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/connlimit"
 	"zeph/internal/textfile"
 	"zeph/pkg/daemon"
 )
@@ -22,7 +23,7 @@ func listen(address string) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	return limitUnsent(l), nil
+	return connlimit.LimitUnsent(l), nil
 }
 
 // reachable returns an address that local clients can use to reach a listener.

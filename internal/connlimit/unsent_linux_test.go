@@ -1,4 +1,4 @@
-package s3daemon
+package connlimit
 
 import (
 	"net"
@@ -8,10 +8,11 @@ import (
 )
 
 func TestUnsentLimit(t *testing.T) {
-	l, err := listen("127.0.0.1:0")
+	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+	l = LimitUnsent(l)
 	defer l.Close()
 	client, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {
