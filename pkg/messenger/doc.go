@@ -51,7 +51,8 @@
 //	queued for a peer         Outbox. Beyond it, Send returns ErrQueueFull. Replies may use Reserve in addition.
 //	                          A peer that lets this fill up is not reading, and is disconnected.
 //	queued in total           Send. Beyond it, a peer's replies must fit in Reserve, including replies to calls
-//	                          that it has abandoned. Blocked sessions are closed until the total fits again.
+//	                          that it has abandoned, unless Config.Replies applies.
+//	                          Blocked sessions are closed until the total fits again.
 //	queued for all clients    Config.Replies. Beyond it, large replies to reads are replaced with wire.Busy.
 //	sent by a peer            Window. A peer that has sent more than this without a Credit is disconnected.
 //	replies from a peer       Each call reserves the size of its reply in the peer's queue, so a peer that reads

@@ -12,17 +12,23 @@ func TestRoomForReplies(t *testing.T) {
 	limits := ClassLimits{Message: size, Outbox: 4 * size, Reserve: 3 * size, Send: 100 * size}
 	for _, c := range []struct {
 		name      string
-		others    int // messages that the session has queued, and that are not replies
-		elsewhere int // bytes that other sessions have queued
+		others    int  // messages that the session has queued, and that are not replies
+		elsewhere int  // bytes that other sessions have queued
+		isClient  bool // the peer is a client, for which there is a ReplyBudget
 		want      int
 	}{
-		{"room in the class", 0, 0, 7},
-		{"room in the class, behind other messages", 2, 0, 5},
-		{"a full class", 0, limits.Send, 4},
-		{"a full class, behind other messages", 2, limits.Send, 4},
+		{"room in the class", 0, 0, false, 7},
+		{"room in the class, behind other messages", 2, 0, false, 5},
+		{"a full class", 0, limits.Send, false, 4},
+		{"a full class, behind other messages", 2, limits.Send, false, 4},
+		{"a full class, and a budget for replies", 0, limits.Send, true, 7},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			base := &sessionBase{m: new(Messenger), class: wire.Data, limits: &limits, state: connecting}
+			if c.isClient {
+				base.peer.Entity, _ = wire.ParseEntity("client.admin")
+				base.m.cfg.Replies = NewReplyBudget(mib)
+			}
 			writer := newWriter(base)
 			o := outbox{sessionBase: base, writer: &writer}
 			queue := func(h wire.Header) {
