@@ -25,6 +25,7 @@ type Cache struct {
 	limit, bytes int
 	results      map[hash]*result
 	entries      map[key]*entry
+	pace         pace
 }
 
 type hash = [sha256.Size]byte
@@ -70,6 +71,7 @@ func IsLater(cmd *wire.Command) bool {
 // First returns the first page of a command's result, and keeps the result if more pages follow. If the cache is full
 // of results that clients are still fetching, it returns Busy, because evicting those would let no client finish.
 func (c *Cache) First(now time.Duration, client core.Peer, cmd *wire.Command, json []byte) (Page, *wire.Error) {
+	c.pace.add(now, cmd.Name, len(json))
 	if len(json) <= PageBytes {
 		return Page{Bulk: json, Size: uint64(len(json))}, nil
 	}

@@ -280,6 +280,10 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command, needsBarrie
 		l.c.fail(a, wire.NoQuorum.Errorf("the cluster has not been created yet"))
 		return
 	}
+	if busy := l.pages.Admit(l.c.now.Mono, cmd); busy != nil {
+		l.c.fail(a, busy)
+		return
+	}
 	v, err := c.query(l.viewFor(&a, &l.checker), args{cmd, &a})
 	if errors.Is(err, wire.NoAccess) {
 		l.refused(&a, commandError(cmd, err))
