@@ -13,8 +13,9 @@ import (
 // between two daemons that replicate to each other: even if client writes have filled their partition, a daemon still
 // has memory to accept replicated writes.
 type Budget struct {
-	parts [wire.NumClasses][2]*budget // by class, one part for clients and one for daemons
-	small [wire.NumClasses][2]*budget // for small messages; if nil, they are charged to the regular parts
+	parts    [wire.NumClasses][2]*budget // by class, one part for clients and one for daemons
+	small    [wire.NumClasses][2]*budget // for small messages; if nil, they are charged to the regular parts
+	maxSmall int                         // the size in bytes of the largest such message
 	// For the data of clients on fast links, while slow transfers fill their regular part; may be nil.
 	express *budget
 
@@ -38,7 +39,7 @@ func (b *Budget) isSlow(c wire.Class, k wire.Kind) bool {
 // NewBudget returns a budget of the given size, divided among the kinds of traffic.
 func NewBudget(bytes int64) *Budget {
 	part := func(of64 int64) *budget { return newBudget(int(max(1, bytes*of64/64))) }
-	b := new(Budget)
+	b := &Budget{maxSmall: maxSmall}
 	b.parts[wire.Data] = [2]*budget{part(22), part(22)}
 	b.express = part(2)
 	b.small[wire.Data] = [2]*budget{part(3), part(3)}
@@ -50,9 +51,11 @@ func NewBudget(bytes int64) *Budget {
 }
 
 // budgetByClass returns a budget in which each traffic class gets ClassLimits.Receive bytes for clients and the same
-// amount for daemons.
+// amount for daemons. Clients' shortest control messages get an eighth more, so that a monitor's ordinary commands do not
+// wait behind large ones whose senders have stalled.
 func budgetByClass(l *Limits) *Budget {
-	b := new(Budget)
+	b := &Budget{maxSmall: freeCharge}
+	b.small[wire.Control][side(wire.Client)] = newBudget(l.Class[wire.Control].Receive / 8)
 	for c := range wire.NumClasses {
 		b.parts[c] = [2]*budget{newBudget(l.Class[c].Receive), newBudget(l.Class[c].Receive)}
 	}
@@ -85,14 +88,14 @@ func (b *Budget) held(c wire.Class) int64 {
 	return sum
 }
 
-// maxSmall is the size in bytes of the largest message that is charged to Budget.small: 64 KiB of data, with its
+// maxSmall is the size in bytes of the largest message that NewBudget charges to Budget.small: 64 KiB of data, with its
 // header and body.
 const maxSmall = 68 * kib
 
 // partFor returns the part of the budget to which an n-byte message is charged.
 func (b *Budget) partFor(c wire.Class, k wire.Kind, n int) *budget {
 	from := side(k)
-	if small := b.small[c][from]; small != nil && n <= maxSmall {
+	if small := b.small[c][from]; small != nil && n <= b.maxSmall {
 		return small
 	}
 	return b.parts[c][from]
