@@ -42,7 +42,7 @@ groups:
   # They are too slow for the race detector, which gets only their tests of concurrent code.
   heavy: [./pkg/store/disk, ./pkg/cli, ./test/limits]
   # All other packages of the main module are concurrent, and run under the race detector.
-  not-concurrent: [pure, loops, tools, drivers, heavy, ./pkg/chaos, ./test/links]
+  not-concurrent: [pure, loops, tools, drivers, heavy, ./pkg/chaos, ./test/links, ./test/crowds]
 
 # Tests that no tier runs, with the target that does.
 elsewhere:
@@ -117,6 +117,9 @@ ci:
       - TestPGIsExplainedByItsOwnCheck
       - TestScenarioOfALesson
     flags: [-story-seeds=1]
+  - name: crowds
+    packages: [./test/crowds]
+    run: [TestCrowds/osd/encrypted/erasure/read/many_of_list_omap]
   - name: arm64-hashes
     packages: [./test/platforms]
     run: [TestARM64Hashes]
@@ -310,6 +313,15 @@ test-all:
         packages: [./test/links]
         flags: [-run=SlowLink/replicated/backfill]
         env: [ZEPH_TEST_MESSENGER=zmq4]
+
+  - part: crowds
+    jobs:
+      - name: crowds-osd
+        packages: [./test/crowds]
+        run: [TestCrowds/osd]
+      - name: crowds
+        packages: [./test/crowds]
+        skip: [TestCrowds/osd]
 
   # PARTS=platforms selects all four pieces.
   - part: platforms-arm64
