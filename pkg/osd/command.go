@@ -24,6 +24,9 @@ type commands struct {
 
 	pages    *paged.Cache // large replies, other than that to "export maps"
 	exported []byte       // cached reply to "export maps", which the client fetches in parts
+
+	exportsDue  []core.Request // the requests for "export maps" that wait for the next read
+	isExporting bool           // such a read is running
 }
 
 // run executes an operator's command. Commands about a PG are only handled by its primary, except for "pg query", which
@@ -105,6 +108,17 @@ func (c *commands) exportMaps(to core.Request, cmd *wire.Command) {
 		c.answerPart(to, c.exported, from)
 		return
 	}
+	c.exportsDue = append(c.exportsDue, to)
+	c.readExport()
+}
+
+// readExport reads the maps once for all requests that are waiting, so that a crowd does not get a copy each.
+func (c *commands) readExport() {
+	if c.isExporting || len(c.exportsDue) == 0 {
+		return
+	}
+	requests := c.exportsDue
+	c.exportsDue, c.isExporting = nil, true
 	c.read(func(r store.Reader) any {
 		kept, err := ReadKept(r)
 		if err != nil {
@@ -113,12 +127,18 @@ func (c *commands) exportMaps(to core.Request, cmd *wire.Command) {
 		return kept.Encode()
 	}, func(result any) {
 		b, ok := result.([]byte)
-		if !ok {
-			c.fail(to, wire.Internal.Errorf("read maps: %v", result))
-			return
+		if ok {
+			c.exported = b
 		}
-		c.exported = b
-		c.answerPart(to, b, 0)
+		for _, to := range requests {
+			if ok {
+				c.answerPart(to, b, 0)
+			} else {
+				c.fail(to, wire.Internal.Errorf("read maps: %v", result))
+			}
+		}
+		c.isExporting = false
+		c.readExport()
 	})
 }
 
