@@ -119,7 +119,7 @@ ci:
     flags: [-story-seeds=1]
   - name: crowds
     packages: [./test/crowds]
-    run: [TestCrowds/osd/encrypted/erasure/read/many_of_list_omap]
+    flags: [-run=TestCrowds/osd/encrypted/erasure/read/many_of_list_omap]
   - name: arm64-hashes
     packages: [./test/platforms]
     run: [TestARM64Hashes]
@@ -316,12 +316,8 @@ test-all:
 
   - part: crowds
     jobs:
-      - name: crowds-osd
-        packages: [./test/crowds]
-        run: [TestCrowds/osd]
       - name: crowds
         packages: [./test/crowds]
-        skip: [TestCrowds/osd]
 
   # PARTS=platforms selects all four pieces.
   - part: platforms-arm64
