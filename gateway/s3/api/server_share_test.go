@@ -153,9 +153,11 @@ func TestResponsesHoldMemory(t *testing.T) {
 		t.Error("a stalled download was not disconnected")
 	}
 
-	// Listings and large documents are rejected only while their own shares are taken.
+	// Listings, large documents and large uploads are rejected only while their own shares are taken.
 	document := fmt.Sprintf("<Delete>%s<Object><Key>other</Key></Object></Delete>", strings.Repeat(" ", freeMemory))
-	for s, req := range map[*share][2]string{all.listings: {"GET /"}, all.bodies: {"POST /?delete", document}} {
+	for s, req := range map[*share][2]string{
+		all.listings: {"GET /"}, all.bodies: {"POST /?delete", document}, all.uploads: {"PUT /upload", document},
+	} {
 		s.awaitEmpty(t)
 		s.edit(func() { s.maxQueued = 0 })
 		h, _ := s.take(s.size, &fakeConn{}, nil)

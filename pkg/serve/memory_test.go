@@ -1,0 +1,72 @@
+package serve
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"zeph/internal/bubble"
+)
+
+// stalledClient takes no bytes until the server gives up on it.
+type stalledClient struct {
+	*httptest.ResponseRecorder
+	aborted chan struct{}
+}
+
+func (c stalledClient) Write([]byte) (int, error) {
+	<-c.aborted
+	return 0, http.ErrHandlerTimeout
+}
+
+func (c stalledClient) SetWriteDeadline(time.Time) error {
+	close(c.aborted)
+	return nil
+}
+
+func responseOf(h http.HandlerFunc, target string) *httptest.ResponseRecorder {
+	w := httptest.NewRecorder()
+	h(w, httptest.NewRequest("GET", target, nil))
+	return w
+}
+
+func TestStalledClientHoldsItsResponseOnlyBriefly(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		h := buffered(func(w http.ResponseWriter, r *http.Request) {
+			size := maxUnsent
+			if r.URL.Path == "/small" {
+				size = freeBytes
+			}
+			answer(w, make([]byte, size))
+		})
+		go h(stalledClient{httptest.NewRecorder(), make(chan struct{})}, httptest.NewRequest("GET", "/large", nil))
+		synctest.Wait()
+		if w := responseOf(h, "/large"); w.Code != http.StatusServiceUnavailable || w.Header().Get("Retry-After") == "" {
+			t.Errorf("a large response without room: %d %v", w.Code, w.Header())
+		}
+		if w := responseOf(h, "/small"); w.Code != http.StatusOK || w.Header().Get("Content-Type") != "application/json" {
+			t.Errorf("a small response: %d %v", w.Code, w.Header())
+		}
+		time.Sleep(maxStall)
+		if w := responseOf(h, "/large"); w.Code != http.StatusOK || w.Body.Len() != maxUnsent {
+			t.Errorf("a large response after the stall: %d, with %d bytes", w.Code, w.Body.Len())
+		}
+	})
+}
+
+func TestTransfersTakeTurns(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		h := streamed(func(http.ResponseWriter, *http.Request) { time.Sleep(turnWait * 3 / 2) })
+		for range maxTransfers {
+			go responseOf(h, "/")
+		}
+		synctest.Wait()
+		for _, want := range []int{http.StatusServiceUnavailable, http.StatusOK} {
+			if got := responseOf(h, "/").Code; got != want {
+				t.Errorf("got %d, want %d", got, want)
+			}
+		}
+	})
+}
