@@ -24,6 +24,7 @@ type tickets struct {
 	renewAt time.Duration // when to request a new ticket
 	asking  chan struct{} // closed when the in-flight request completes; nil if there is none
 	failed  bool          // a request has got no reply
+	areSlow bool          // the last request timed out, and no monitor said why
 }
 
 // ticketTick is the resolution of the coarse clock in which ticket timestamps are expressed.
@@ -153,27 +154,44 @@ func (t *tickets) ask(ctx context.Context) (*wire.TicketReply, error) {
 		}
 	}
 	err, timeout := error(core.ErrDown), t.timeout()
+	hasTimedOut, hasReply := false, false
 	for _, l := range append(connected, others...) {
 		var reply *wire.TicketReply
 		if reply, err = askOne(ctx, l, timeout); err == nil || errors.As(err, new(*ticketError)) || errors.Is(err, wire.NoHandler) {
 			return reply, err
 		}
+		hasTimedOut = hasTimedOut || errors.Is(err, context.DeadlineExceeded)
+		hasReply = hasReply || errors.As(err, new(*messenger.Refusal))
 	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.areSlow = hasTimedOut && !hasReply
 	return nil, fmt.Errorf("get a ticket: %w", err)
 }
 
-// timeout returns how long each monitor has to reply. If none has replied in time, they may all be slow. An OSD can
-// reach no peer without a ticket, so it then waits longer, instead of discarding one late reply after another.
+// timeout returns how long each monitor has to reply. If none has replied in time, they may all be slow. No OSD can be
+// reached without a ticket, so a process then waits longer for its first one, instead of discarding every late reply.
+// A client does not do that during an election, because a hung monitor would delay it after the others have recovered.
 func (t *tickets) timeout() time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.failed && t.got == 0 && t.id.w.cfg.Entity.Kind() == wire.OSD {
+	switch {
+	case t.got > 0:
+		return ticketTimeout
+	case t.failed && t.id.w.cfg.Entity.Kind() == wire.OSD:
 		return slowTicketTimeout
+	case t.areSlow:
+		return barrierTicketTimeout
 	}
 	return ticketTimeout
 }
 
-const ticketTimeout, slowTicketTimeout = time.Second, 5 * time.Second
+const (
+	ticketTimeout     = time.Second
+	slowTicketTimeout = 5 * time.Second
+	// barrierTicketTimeout covers two barriers, the one in flight and the request's own, if a commit takes 2 s.
+	barrierTicketTimeout = 10 * time.Second
+)
 
 // askOne requests a ticket from one monitor.
 func askOne(ctx context.Context, l *messenger.Link, timeout time.Duration) (*wire.TicketReply, error) {
