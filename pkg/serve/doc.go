@@ -12,6 +12,7 @@
 //
 //	server.go     Server: the endpoints
 //	memory.go     limits on the memory of requests and responses
+//	transfers.go  limits on uploads and downloads
 //	collector.go  polls the cluster and builds frames
 //	feed.go       the newest frames and log lines, and their readers
 //	events.go     frames as server-sent events

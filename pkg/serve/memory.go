@@ -14,10 +14,9 @@ import (
 
 // The limits of one route. Each has its own, so that a crowd at one route does not keep others from being served.
 const (
-	maxBuilding  = 8        // responses that are being built
-	maxTransfers = 4        // uploads or downloads of objects, which buffer several chunks each
-	maxUnsent    = 32 << 20 // bytes of built responses that clients have not received yet
-	freeBytes    = 32 << 10 // a response up to this size is covered by the limit on connections
+	maxBuilding = 8        // responses that are being built
+	maxUnsent   = 32 << 20 // bytes of built responses that clients have not received yet
+	freeBytes   = 32 << 10 // a response up to this size is covered by the limit on connections
 
 	turnWait = 10 * time.Second // how long a request waits for its turn
 	// A client that has not received progressBytes within maxStall is disconnected if another needs its memory.
@@ -47,18 +46,8 @@ func newRouteMemory(atOnce int) *routeMemory {
 	return &routeMemory{turns: make(chan struct{}, atOnce), sending: make(map[*unsentResponse]struct{})}
 }
 
-// streamed returns a handler that runs h for a few requests at a time.
-func streamed(h http.HandlerFunc) http.HandlerFunc {
-	m := newRouteMemory(maxTransfers)
-	return func(w http.ResponseWriter, r *http.Request) {
-		if !m.inTurn(r, func() { h(w, r) }) {
-			refuseOverloaded(w)
-		}
-	}
-}
-
-// buffered is like streamed, for a handler with a short request body and a response that fits in memory. A request
-// needs its turn only while h runs, which never waits for the client.
+// buffered returns a handler that runs h for a few requests at a time. They must have short bodies, and responses that
+// fit in memory. A request needs its turn only while h runs, which never waits for the client.
 func buffered(h http.HandlerFunc) http.HandlerFunc {
 	m := newRouteMemory(maxBuilding)
 	return func(w http.ResponseWriter, r *http.Request) {

@@ -70,3 +70,31 @@ func TestTransfersTakeTurns(t *testing.T) {
 		}
 	})
 }
+
+func TestPausedDownloadsGiveWay(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		h := streamed(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("data")) })
+		var paused []stalledClient
+		for range maxTransfers {
+			c := stalledClient{httptest.NewRecorder(), make(chan struct{})}
+			paused = append(paused, c)
+			go h(c, httptest.NewRequest("GET", "/", nil))
+		}
+		time.Sleep(time.Minute)
+		if w := responseOf(h, "/"); w.Code != http.StatusOK || w.Body.String() != "data" {
+			t.Errorf("a download beside paused ones: %d %q", w.Code, w.Body)
+		}
+		kept := 0
+		for _, c := range paused {
+			select {
+			case <-c.aborted:
+			default:
+				kept++
+				close(c.aborted)
+			}
+		}
+		if kept != maxTransfers-1 {
+			t.Errorf("%d paused downloads are still connected, want all but one", kept)
+		}
+	})
+}
