@@ -230,15 +230,20 @@ type candidate struct {
 	undoes bool   // the target is the OSD that CRUSH chose, so the move undoes an upmap
 	// isUpmapped is set in automatic plans if CRUSH did not choose the source, so that the move needs no further upmap.
 	isUpmapped bool
+	bonus      int64 // counts like yield; see itemBonus
 }
 
 // perfect is the best possible candidate.yield. A move achieves it if every byte moved reduces excess load and the PG
 // is large enough to justify the fixed cost of a move.
 const perfect = 1 << 30
 
+// itemBonus is the yield that an upmap item is worth in a plan that replaces CRUSH's moves. Holding PGs has added many
+// items, which would pile up if a slightly better fit always won over removing one. A larger bonus moves more data.
+const itemBonus = perfect / 32
+
 func (c *candidate) betterThan(other *candidate) bool {
 	return other.pg == nil || cmp.Or(
-		cmp.Compare(c.yield, other.yield),
+		cmp.Compare(c.yield+c.bonus, other.yield+other.bonus),
 		cmp.Compare(c.saves, other.saves),
 		cmp.Compare(count(c.undoes), count(other.undoes)),
 		cmp.Compare(count(c.isUpmapped), count(other.isUpmapped)),
@@ -273,6 +278,9 @@ func (s *search) newCandidate(p *pg, from, to *osd) candidate {
 		pg: p, to: to, waste: load - relief + added, yield: perfect, rank: s.rank(p),
 		saves:  count(!p.holds(p.acting, at, from.id)) + count(p.holds(p.acting, at, to.id)),
 		undoes: p.holds(p.raw, at, to.id), isUpmapped: s.opt.Automatic && !p.holds(p.raw, at, from.id),
+	}
+	if s.opt.StandsIn {
+		c.bonus = int64(count(c.undoes)+count(c.isUpmapped)) * itemBonus
 	}
 	if c.waste > 0 || load < 8*overhead {
 		c.yield = int64(mulDiv(relief, perfect-1, load+overhead)) - int64(mulDiv(added, perfect-1, load+overhead))
