@@ -197,7 +197,7 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 	case c.query == nil && l.view().IsOutdated():
 		l.refuse(a, commandError(cmd, outdatedError(l.view(), wire.Denied)))
 	case c.member != nil:
-		l.afterCommandBarrier(a, func() {
+		l.afterSharedBarrier(a, func() {
 			if !l.membership.absorbResend(a, cmd) {
 				c.member(&l.membership, a, args{cmd, &a})
 			}
@@ -207,7 +207,7 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 	case l.skipsBarrier(cmd):
 		l.answerQuery(a, &c, cmd, c.approves)
 	case c.query != nil:
-		l.afterCommandBarrier(a, func() { l.answerQuery(a, &c, cmd, nil) })
+		l.afterSharedBarrier(a, func() { l.answerQuery(a, &c, cmd, nil) })
 	default:
 		l.enqueue(&change{askers: []asker{a}, key: a.key, command: &c, cmd: cmd}, urgent)
 	}
@@ -294,7 +294,7 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command, needsBarrie
 		return
 	}
 	if needsBarrier != nil && needsBarrier(v) {
-		l.afterCommandBarrier(a, func() { l.answerQuery(a, c, cmd, nil) })
+		l.afterSharedBarrier(a, func() { l.answerQuery(a, c, cmd, nil) })
 		return
 	}
 	page, busy := l.pages.First(l.c.now.Mono, a.peer(), cmd, jsonOf(v))
@@ -422,7 +422,7 @@ func (w *change) plan(l *leader, d *draft) verdict {
 	if given.isTrue(dryRun) {
 		*d = before
 		for _, a := range w.askers {
-			l.afterCommandBarrier(a, func() { l.c.reply(a, &wire.CommandReply{Text: "not done: " + o.text, Epoch: l.c.st.Epoch()}, nil) })
+			l.afterSharedBarrier(a, func() { l.c.reply(a, &wire.CommandReply{Text: "not done: " + o.text, Epoch: l.c.st.Epoch()}, nil) })
 		}
 		return done
 	}

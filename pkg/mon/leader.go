@@ -187,7 +187,7 @@ func (l *leader) carryOut(a asker, body any) {
 	}
 	switch body := body.(type) {
 	case *wire.TicketAsk:
-		l.afterBarrier(a, func() { l.ticket(a, body) })
+		l.afterSharedBarrier(a, func() { l.ticket(a, body) })
 	case *wire.GetMaps:
 		l.c.getMaps(a, body)
 	case *wire.Boot:
@@ -312,8 +312,8 @@ func (l *leader) afterBarrier(a asker, answer func()) {
 	l.answerQuestions()
 }
 
-// afterCommandBarrier is afterBarrier for a command, whose resends keep its request id.
-func (l *leader) afterCommandBarrier(a asker, answer func()) {
+// afterSharedBarrier is afterBarrier for a client's request, whose resends keep its request id.
+func (l *leader) afterSharedBarrier(a asker, answer func()) {
 	l.questions = append(l.questions, question{asker: a, answer: answer, mayShare: a.key.Request != 0})
 	l.answerQuestions()
 }
