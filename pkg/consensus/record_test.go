@@ -86,7 +86,9 @@ func TestRecordOfElection(t *testing.T) {
 			}
 			return age
 		}
-		if down, win := ageOf(lost, raftrecord.StepsDown), ageOf(won, raftrecord.Wins); win < 10_000 || down <= win {
+		// The cut was 20 s ago. Either event can come first, because the lease is as long as a follower's timeout.
+		down, win := ageOf(lost, raftrecord.StepsDown), ageOf(won, raftrecord.Wins)
+		if down < 19_000 || down >= 20_000 || win < 10_000 || win >= 20_000 {
 			t.Errorf("the old leader stepped down %d ms ago, and the new one won %d ms ago", down, win)
 		}
 		if end := lost.Log[len(lost.Log)-1]; end.Index != before.Last+1 || end.Kind != raftrecord.NoOp || end.Term != won.Term {
