@@ -15,6 +15,7 @@ package mon
 //	      ▼                             that lasts, or room is short                │
 //	  watching ────────────────────────────────────────────────────────▶ evening ───┘
 //
+// If the last round has made moves, the balancer passes through checking, to report its rest once the PGs have peered.
 // In every phase, rescue rounds also redirect the replicas that do not fit (protocol 22.6).
 type phase uint8
 

@@ -4,7 +4,7 @@ import "time"
 
 // lateness measures how late this OSD's timer has fired recently. An OSD that is short of CPU reads its peers' replies
 // late, and peers on the same machine also send them late, so it should be slower to report them (protocol 15.15). The
-// idea is that of "Lifeguard: Local Health Awareness for More Accurate Failure Detection" (Dadgar et al., 2018).
+// idea comes from "Lifeguard: Local Health Awareness for More Accurate Failure Detection" (Dadgar et al., 2018).
 type lateness struct {
 	sum time.Duration // of the ticks' delays, each of which fades over lateMemory
 	at  time.Duration // time of the last tick

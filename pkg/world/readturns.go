@@ -289,7 +289,7 @@ func (r *readers) resultsSent(tokens []core.Token) {
 
 // wakeForRoom wakes a reader whenever clients have taken replies while reads are in line. It runs until the world stops.
 func (r *readers) wakeForRoom() {
-	var freed <-chan struct{} // nil while there is no line, so that replies wake nobody
+	var freed <-chan struct{} // nil while no read is waiting, so that replies cause no wakeup
 	for {
 		select {
 		case <-r.held:

@@ -29,7 +29,7 @@ type httpCrowd struct {
 	clients int
 	// request returns a client's request without a body, and the body.
 	request func(client int) (*http.Request, []byte)
-	// status is that of a proper response, if it is not a success.
+	// status is the expected HTTP status, if it is not a success.
 	status int
 	// isLong is set if finishing every transfer would take long. Most clients then hang up instead of resuming.
 	isLong bool
