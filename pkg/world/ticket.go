@@ -24,7 +24,7 @@ type tickets struct {
 	renewAt time.Duration // when to request a new ticket
 	asking  chan struct{} // closed when the in-flight request completes; nil if there is none
 	failed  bool          // a request has got no reply
-	areSlow bool          // the last request timed out, and no monitor said why
+	areSlow bool          // a request has timed out, and no monitor said why
 }
 
 // ticketTick is the resolution of the coarse clock in which ticket timestamps are expressed.
@@ -153,11 +153,15 @@ func (t *tickets) ask(ctx context.Context) (*wire.TicketReply, error) {
 			others = append(others, l)
 		}
 	}
+	links := append(connected, others...)
+	if t.shouldAskAll() {
+		return askAll(ctx, links)
+	}
 	err, timeout := error(core.ErrDown), t.timeout()
 	hasTimedOut, hasReply := false, false
-	for _, l := range append(connected, others...) {
+	for _, l := range links {
 		var reply *wire.TicketReply
-		if reply, err = askOne(ctx, l, timeout); err == nil || errors.As(err, new(*ticketError)) || errors.Is(err, wire.NoHandler) {
+		if reply, err = askOne(ctx, l, timeout); isFinal(err) {
 			return reply, err
 		}
 		hasTimedOut = hasTimedOut || errors.Is(err, context.DeadlineExceeded)
@@ -169,21 +173,27 @@ func (t *tickets) ask(ctx context.Context) (*wire.TicketReply, error) {
 	return nil, fmt.Errorf("get a ticket: %w", err)
 }
 
-// timeout returns how long each monitor has to reply. If none has replied in time, they may all be slow. No OSD can be
-// reached without a ticket, so a process then waits longer for its first one, instead of discarding every late reply.
-// A client does not do that during an election, because a hung monitor would delay it after the others have recovered.
+// isFinal reports whether a monitor has issued or denied a ticket, so that no other one needs to be asked.
+func isFinal(err error) bool {
+	return err == nil || errors.As(err, new(*ticketError)) || errors.Is(err, wire.NoHandler)
+}
+
+// timeout returns how long each monitor has to reply. If none has replied in time, they may all be slow. An OSD can
+// reach no peer without a ticket, so it then waits longer, instead of discarding one late reply after another.
 func (t *tickets) timeout() time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch {
-	case t.got > 0:
-		return ticketTimeout
-	case t.failed && t.id.w.cfg.Entity.Kind() == wire.OSD:
+	if t.failed && t.got == 0 && t.id.w.cfg.Entity.Kind() == wire.OSD {
 		return slowTicketTimeout
-	case t.areSlow:
-		return barrierTicketTimeout
 	}
 	return ticketTimeout
+}
+
+// shouldAskAll reports whether this is a client that still needs its first ticket from monitors that may all be slow.
+func (t *tickets) shouldAskAll() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.areSlow && t.got == 0 && t.id.w.cfg.Entity.Kind() != wire.OSD
 }
 
 const (
@@ -191,7 +201,49 @@ const (
 	slowTicketTimeout = 5 * time.Second
 	// barrierTicketTimeout covers two barriers, the one in flight and the request's own, if a commit takes 2 s.
 	barrierTicketTimeout = 10 * time.Second
+	// ticketRetryDelay is how long askAll waits before it asks a monitor again.
+	ticketRetryDelay = 500 * time.Millisecond
 )
+
+// askAll gives the monitors enough time for a slow barrier. It asks them all at once, so that one that hangs cannot
+// delay the client after the others have recovered.
+func askAll(ctx context.Context, links []*messenger.Link) (*wire.TicketReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, barrierTicketTimeout)
+	defer cancel()
+	type result struct {
+		reply *wire.TicketReply
+		err   error
+	}
+	results := make(chan result, len(links))
+	for _, l := range links {
+		go func() {
+			reply, err := keepAsking(ctx, l)
+			results <- result{reply, err}
+		}()
+	}
+	last := result{err: core.ErrDown}
+	for range links {
+		if last = <-results; isFinal(last.err) {
+			return last.reply, last.err
+		}
+	}
+	return nil, fmt.Errorf("get a ticket: %w", last.err)
+}
+
+// keepAsking asks one monitor until its reply is final, the link is closed or ctx is done.
+func keepAsking(ctx context.Context, l *messenger.Link) (*wire.TicketReply, error) {
+	for {
+		reply, err := askOne(ctx, l, barrierTicketTimeout)
+		if isFinal(err) || l.Closed() {
+			return reply, err
+		}
+		select {
+		case <-time.After(ticketRetryDelay):
+		case <-ctx.Done():
+			return nil, err
+		}
+	}
+}
 
 // askOne requests a ticket from one monitor.
 func askOne(ctx context.Context, l *messenger.Link, timeout time.Duration) (*wire.TicketReply, error) {

@@ -1,10 +1,12 @@
 package world
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"zeph/internal/bubble"
+	"zeph/pkg/auth"
 	"zeph/pkg/core"
 	"zeph/pkg/messenger/inproc"
 	"zeph/pkg/wire"
@@ -35,5 +37,39 @@ func TestClientWaitsForSlowTicket(t *testing.T) {
 			time.Sleep(ticketTimeout) // the link's backoff, in virtual time
 		}
 		t.Errorf("the client has not reached the OSD: %v", err)
+	})
+}
+
+// Monitors that all hang look like slow ones. When one of them recovers, the client must not wait for another.
+func TestHungMonitorDoesNotDelayTicket(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		start := time.Now()
+		s := &stage{t, inproc.New(), "inproc://*", func() time.Duration { return time.Since(start) }}
+		c := s.authority()
+		osd := c.member("osd.1", nil)
+		asMonitor := func(cfg *Config) { cfg.Auth = c.mon.cfg.Auth }
+		var requests atomic.Int32
+		hung := s.actor("mon.b", nil, asMonitor)
+		recovering := s.actor("mon.c", func(ev core.Event) []core.Effect {
+			if _, ok := ev.(core.Received); ok && requests.Add(1) == 1 {
+				return nil
+			}
+			return c.answer(ev)
+		}, asMonitor)
+		client := s.actor("client.alice", nil, func(cfg *Config) {
+			cfg.Auth = &Auth{Key: auth.NewKey(), Cluster: c.public()}
+			cfg.Monitors = []core.Dest{hung.dest(0), recovering.dest(0)}
+		})
+		for time.Since(start) < barrierTicketTimeout {
+			client.does(core.Call{
+				Send:    core.Send{To: osd.dest(0), Class: wire.Control, Type: wire.TypePing, Body: new(wire.Ping)},
+				Timeout: ticketTimeout,
+			})
+			if next[core.Answered](client).Err == nil {
+				return
+			}
+			time.Sleep(ticketTimeout) // the link's backoff, in virtual time
+		}
+		t.Error("the client is still waiting for the hung monitor")
 	})
 }
