@@ -62,7 +62,9 @@ func (ws *watchers) handleNotify(o *watched, r core.Received, body *wire.Notify)
 		o.notifies[i].request = r.Request
 		return nil
 	}
-	if ws.cfg.Watches.resultBytes+len(o.watches)*wire.MaxNotifyReply > maxResultBytes {
+	// An object leaves free a quarter of what its earlier notifies take, so that a slow watcher does not block other objects.
+	each := len(o.watches) * wire.MaxNotifyReply
+	if ws.cfg.Watches.resultBytes+each+len(o.notifies)*each/4 > maxResultBytes {
 		return wire.Busy.Errorf("%v has too many notifies in progress for this number of watchers", ws.cfg.OSD)
 	}
 	if err := ws.reserve(len(r.Bulk)); err != nil {

@@ -80,33 +80,68 @@ func watcherNames(all []wire.Watcher) (names []string) {
 	return names
 }
 
-// TestWatchLimits exceeds each watch and notify limit, and checks that an interval change releases everything that was
-// charged against the limits.
-func TestWatchLimits(t *testing.T) {
+// watchProbe sends requests straight to the primary of a clean PG.
+type watchProbe struct {
+	*world
+	lastID uint64
+}
+
+func newWatchProbe(t *testing.T) *watchProbe {
 	w := &world{t: t}
 	w.do("cluster 3")
 	w.do("until clean")
-	pg, id := w.osds[0].pg, uint64(0)
-	send := func(body any, bulk int) string {
-		id++
-		effects := pg.Step(w.time(w.osds[0]), core.Received{
-			From: core.Peer{Entity: clientEntity("c"), GID: 7}, Epoch: pg.Epoch(), Request: core.Request(id), ID: id,
-			Body: body, Bulk: make([]byte, bulk),
-		})
-		if i := slices.IndexFunc(effects, func(e core.Effect) bool { _, ok := e.(core.Fail); return ok }); i >= 0 {
-			return effects[i].(core.Fail).Err.Error()
-		}
-		return ""
+	return &watchProbe{world: w}
+}
+
+// request returns the error with which the primary has refused a request, or "".
+func (p *watchProbe) request(body any, bulk int) string {
+	p.lastID++
+	pg := p.osds[0].pg
+	effects := pg.Step(p.time(p.osds[0]), core.Received{
+		From: core.Peer{Entity: clientEntity("c"), GID: 7}, Epoch: pg.Epoch(), Request: core.Request(p.lastID), ID: p.lastID,
+		Body: body, Bulk: make([]byte, bulk),
+	})
+	if i := slices.IndexFunc(effects, func(e core.Effect) bool { _, ok := e.(core.Fail); return ok }); i >= 0 {
+		return effects[i].(core.Fail).Err.Error()
 	}
-	on := func(object int) wire.Target { return wire.Target{PG: wire.PG(thePG), Object: fmt.Sprint(object)} }
+	return ""
+}
+
+func numberedObject(n int) wire.Target { return wire.Target{PG: wire.PG(thePG), Object: fmt.Sprint(n)} }
+
+// TestSlowWatchersLeaveRoom piles up notifies that no watcher acknowledges, on one object after another.
+func TestSlowWatchersLeaveRoom(t *testing.T) {
+	p := newWatchProbe(t)
+	for object := range 3 {
+		on := numberedObject(object)
+		for range wire.MaxWatchers {
+			if refusal := p.request(&wire.Watch{Target: on, Cookie: p.lastID + 1}, 0); refusal != "" {
+				t.Fatal(refusal)
+			}
+		}
+		accepted := 0
+		for p.request(&wire.Notify{Target: on}, 0) == "" {
+			accepted++
+		}
+		if used := p.osds[0].pg.cfg.Watches.resultBytes; accepted == 0 || used > maxResultBytes {
+			t.Fatalf("object %d: %d notifies were accepted, and %d bytes are reserved", object, accepted, used)
+		}
+	}
+}
+
+// TestWatchLimits exceeds each watch and notify limit, and checks that an interval change releases everything that was
+// charged against the limits.
+func TestWatchLimits(t *testing.T) {
+	w := newWatchProbe(t)
+	pg, send, on := w.osds[0].pg, w.request, numberedObject
 	want := func(got, text string) {
 		t.Helper()
 		if !strings.Contains(got, text) || text == "" && got != "" {
-			t.Fatalf("request %d: got %q, want %q", id, got, text)
+			t.Fatalf("request %d: got %q, want %q", w.lastID, got, text)
 		}
 	}
 	for i := range wire.MaxOSDWatchers {
-		want(send(&wire.Watch{Target: on(i / wire.MaxWatchers), Cookie: id + 1}, 0), "")
+		want(send(&wire.Watch{Target: on(i / wire.MaxWatchers), Cookie: w.lastID + 1}, 0), "")
 		if i == 0 { // with a single watcher, the payloads reach their limit before the results do
 			for range maxNotifyBytes / (wire.MaxNotifyPayload + notifyOverhead) {
 				want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload), "")
@@ -114,8 +149,8 @@ func TestWatchLimits(t *testing.T) {
 			want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload), "busy: osd.0 has 16 MiB of notifies")
 		}
 	}
-	want(send(&wire.Watch{Target: on(0), Cookie: id + 1}, 0), "the object already has 100 watchers")
-	want(send(&wire.Watch{Target: on(-1), Cookie: id + 1}, 0), "osd.0 already has 10000 watchers")
+	want(send(&wire.Watch{Target: on(0), Cookie: w.lastID + 1}, 0), "the object already has 100 watchers")
+	want(send(&wire.Watch{Target: on(-1), Cookie: w.lastID + 1}, 0), "osd.0 already has 10000 watchers")
 	want(send(&wire.Watch{Target: on(0), Cookie: 1}, wire.MaxNotifyReply+1), "the limit is 4096")
 	want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload+1), "the limit is 65536")
 	want(send(&wire.Notify{Target: on(1)}, 0), "busy: osd.0 has too many notifies in progress for this number of watchers")
