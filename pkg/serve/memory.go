@@ -2,6 +2,7 @@ package serve
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"maps"
@@ -50,6 +51,24 @@ func newRouteMemory(atOnce int) *routeMemory {
 // fit in memory. A request needs its turn only while h runs, which never waits for the client.
 func buffered(h http.HandlerFunc) http.HandlerFunc {
 	m := newRouteMemory(maxBuilding)
+	return bufferedIn(func([]byte) *routeMemory { return m }, h)
+}
+
+// bufferedSteps is like buffered, for requests that hold a step. Repairs have turns of their own, because other steps
+// may be waiting for the quorum that only a repair can restore.
+func bufferedSteps(h http.HandlerFunc) http.HandlerFunc {
+	repairs, others := newRouteMemory(maxBuilding), newRouteMemory(maxBuilding)
+	return bufferedIn(func(body []byte) *routeMemory {
+		var step struct{ Do string }
+		if json.Unmarshal(body, &step) == nil && slices.Contains([]string{"heal", "resume", "start"}, step.Do) {
+			return repairs
+		}
+		return others
+	}, h)
+}
+
+// bufferedIn is like buffered, but a request's body decides which limits apply to it.
+func bufferedIn(memoryFor func(body []byte) *routeMemory, h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxStep))
 		if err != nil {
@@ -57,6 +76,7 @@ func buffered(h http.HandlerFunc) http.HandlerFunc {
 			return
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
+		m := memoryFor(body)
 		built := &builtResponse{header: http.Header{}, status: http.StatusOK}
 		if !m.inTurn(r, func() { h(built, r) }) || !m.send(w, built) {
 			refuseOverloaded(w)

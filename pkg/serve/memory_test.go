@@ -3,6 +3,7 @@ package serve
 import (
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -52,6 +53,37 @@ func TestStalledClientHoldsItsResponseOnlyBriefly(t *testing.T) {
 		time.Sleep(maxStall)
 		if w := responseOf(h, "/large"); w.Code != http.StatusOK || w.Body.Len() != maxUnsent {
 			t.Errorf("a large response after the stall: %d, with %d bytes", w.Code, w.Body.Len())
+		}
+	})
+}
+
+func TestRepairsDoNotWaitBehindOtherSteps(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		quorum := make(chan struct{})
+		defer close(quorum)
+		h := bufferedSteps(func(_ http.ResponseWriter, r *http.Request) {
+			if step, err := readStep(r.Body); err != nil {
+				t.Error(err)
+			} else if step.Do == "out" {
+				<-quorum
+			}
+		})
+		do := func(verb string) int {
+			w := httptest.NewRecorder()
+			h(w, httptest.NewRequest("POST", "/", strings.NewReader(`{"do":"`+verb+`"}`)))
+			return w.Code
+		}
+		for range maxBuilding {
+			go do("out")
+		}
+		synctest.Wait()
+		for _, verb := range []string{"heal", "resume", "start"} {
+			if got := do(verb); got != http.StatusOK {
+				t.Errorf("%s behind steps that wait for a quorum: got %d", verb, got)
+			}
+		}
+		if got := do("in"); got != http.StatusServiceUnavailable {
+			t.Errorf("another step: got %d, want 503", got)
 		}
 	})
 }

@@ -143,7 +143,7 @@ func (s *Server) handler(local bool) http.Handler {
 	own.HandleFunc("GET /api/frame", buffered(s.frame))
 	own.HandleFunc("GET /api/ask", buffered(s.ask))
 	own.HandleFunc("GET /api/raft", buffered(s.raft))
-	own.HandleFunc("POST /api/do", buffered(s.actions.do))
+	own.HandleFunc("POST /api/do", bufferedSteps(s.actions.do))
 	own.HandleFunc("POST /api/preview", buffered(s.actions.preview))
 	own.HandleFunc("GET /api/done", buffered(s.actions.done))
 	own.HandleFunc("GET /api/place", buffered(s.place))
