@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,8 +23,10 @@ func (c stalledClient) Write([]byte) (int, error) {
 	return 0, http.ErrHandlerTimeout
 }
 
-func (c stalledClient) SetWriteDeadline(time.Time) error {
-	close(c.aborted)
+func (c stalledClient) SetWriteDeadline(at time.Time) error {
+	if !at.After(time.Now()) {
+		close(c.aborted)
+	}
 	return nil
 }
 
@@ -90,7 +93,7 @@ func TestRepairsDoNotWaitBehindOtherSteps(t *testing.T) {
 
 func TestTransfersTakeTurns(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		h := streamed(func(http.ResponseWriter, *http.Request) { time.Sleep(turnWait * 3 / 2) })
+		h := streamed(func(http.ResponseWriter, *http.Request) { time.Sleep(transferWait * 3 / 2) })
 		for range maxTransfers {
 			go responseOf(h, "/")
 		}
@@ -128,5 +131,33 @@ func TestPausedDownloadsGiveWay(t *testing.T) {
 		if kept != maxTransfers-1 {
 			t.Errorf("%d paused downloads are still connected, want all but one", kept)
 		}
+	})
+}
+
+// burstyClient sleeps for longer than other requests wait for a turn, as curl --limit-rate does, and then reads on.
+type burstyClient struct{ stalledClient }
+
+func (c burstyClient) Write(p []byte) (int, error) {
+	select {
+	case <-c.aborted:
+		return 0, http.ErrHandlerTimeout
+	case <-time.After(2 * turnWait):
+		return c.ResponseRecorder.Write(p)
+	}
+}
+
+func TestSlowDownloadsAllArrive(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		h := streamed(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("data")) })
+		var downloads sync.WaitGroup
+		for range maxTransfers + 2 {
+			downloads.Go(func() {
+				c := burstyClient{stalledClient{httptest.NewRecorder(), make(chan struct{})}}
+				if h(c, httptest.NewRequest("GET", "/", nil)); c.Body.String() != "data" {
+					t.Errorf("a slow download: %d %q", c.Code, c.Body)
+				}
+			})
+		}
+		downloads.Wait()
 	})
 }

@@ -86,6 +86,9 @@ func (s *Server) actThrough(r Relay) error {
 	return nil
 }
 
+// responseTime is the server's write timeout.
+const responseTime = time.Minute
+
 // Run serves requests on the listener until ctx is done.
 func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	local := page.IsLocal(at.Addr())
@@ -103,7 +106,7 @@ func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	server := &http.Server{
 		Handler:           s.handler(local),
 		ReadHeaderTimeout: 10 * time.Second,
-		WriteTimeout:      time.Minute, // the event stream sets a deadline per frame instead
+		WriteTimeout:      responseTime, // the event stream sets a deadline per frame instead
 		IdleTimeout:       time.Minute,
 		MaxHeaderBytes:    64 << 10,
 		BaseContext:       func(net.Listener) context.Context { return ctx },

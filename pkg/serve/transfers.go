@@ -12,6 +12,11 @@ import (
 const (
 	maxTransfers = 4                      // uploads or downloads of objects at once, which buffer several chunks each
 	stallCheck   = 250 * time.Millisecond // how often a waiting request looks for a stalled client
+
+	// A client that limits its rate reads megabytes at once and then sleeps, so a short pause is not a stall.
+	transferStall = 30 * time.Second
+	// transferWait is how long a request waits for its turn: longer than any upload, but shorter than responseTime.
+	transferWait = uploadTime + 5*time.Second
 )
 
 // transfers are the requests to one route that hold their memory while they wait for their clients.
@@ -31,6 +36,7 @@ func streamed(h http.HandlerFunc) http.HandlerFunc {
 			return
 		}
 		defer func() { <-all.turns }()
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(responseTime)) // the wait does not count
 		t := &transfer{ResponseWriter: w, ReadCloser: r.Body, all: all}
 		r = r.WithContext(r.Context()) // a copy, because the server still needs the original body
 		r.Body = t
@@ -40,7 +46,7 @@ func streamed(h http.HandlerFunc) http.HandlerFunc {
 
 // awaitTurn returns false if that takes too long.
 func (all *transfers) awaitTurn(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, turnWait)
+	ctx, cancel := context.WithTimeout(ctx, transferWait)
 	defer cancel()
 	for {
 		select {
@@ -59,7 +65,7 @@ func (all *transfers) dropStalled() {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for t, since := range all.blocked {
-		if time.Since(since) >= maxStall {
+		if time.Since(since) >= transferStall {
 			control := http.NewResponseController(t.ResponseWriter)
 			_ = control.SetReadDeadline(time.Now())
 			_ = control.SetWriteDeadline(time.Now())
