@@ -174,7 +174,7 @@ func (b watchedBody) WriteTo(w io.Writer) (int64, error) {
 }
 
 // progressStep is how many bytes a client must receive within maxStall to count as making progress.
-const progressStep = 512 << 10
+const progressStep = 64 << 10
 
 type watchedWriter struct {
 	w    io.Writer

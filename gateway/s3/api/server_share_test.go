@@ -169,3 +169,31 @@ func TestResponsesHoldMemory(t *testing.T) {
 	}
 	all.slots.awaitEmpty(t)
 }
+
+// slowWriter takes 8 KiB per second.
+type slowWriter struct{}
+
+func (slowWriter) Write(p []byte) (int, error) {
+	time.Sleep(time.Duration(len(p)) * time.Second / (8 << 10))
+	return len(p), nil
+}
+
+func TestSlowDownloadIsNotStalled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, conn := &share{size: 1, maxQueued: 1, maxWait: time.Hour, maxStall: maxStall}, &fakeConn{}
+		h, err := s.take(1, conn, func() {})
+		if err != nil {
+			t.Fatal(err)
+		}
+		go func() {
+			defer h.Close()
+			_, _ = watchedWriter{slowWriter{}, h}.Write(make([]byte, 1<<20))
+		}()
+		if _, err := s.take(1, &fakeConn{}, func() {}); err != nil {
+			t.Errorf("the request that waited: %v", err)
+		}
+		if conn.closed.Load() {
+			t.Error("a download that was making progress was disconnected")
+		}
+	})
+}
