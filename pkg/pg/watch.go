@@ -167,7 +167,9 @@ func (ws *watchers) register(o *watched, who wire.Watcher) *wire.Error {
 	}
 	w := &watch{who: who, granted: never}
 	for _, n := range o.notifies {
-		ws.offer(n, w)
+		if n.started {
+			ws.offer(n, w)
+		}
 	}
 	o.watches = append(o.watches, w)
 	ws.cfg.Watches.watches++
@@ -223,6 +225,7 @@ func (ws *watchers) proceed(o *watched) {
 	if !ws.canAct() {
 		return
 	}
+	ws.startNotifies(o)
 	for _, w := range o.watches {
 		if w.renewal != nil {
 			ws.grant(o, w)

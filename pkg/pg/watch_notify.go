@@ -19,6 +19,7 @@ type notify struct {
 	unacked int            // number of watches that have yet to acknowledge it
 	results []wire.Watcher // the watches that have acknowledged the notify or expired
 	charged int            // its part of WatchLoad.resultBytes
+	started bool           // it has been offered to the watches; until then, it waits for room for its results
 }
 
 const (
@@ -62,22 +63,33 @@ func (ws *watchers) handleNotify(o *watched, r core.Received, body *wire.Notify)
 		o.notifies[i].request = r.Request
 		return nil
 	}
-	// An object leaves free a quarter of what its earlier notifies take, so that a slow watcher does not block other objects.
-	each := len(o.watches) * wire.MaxNotifyReply
-	if ws.cfg.Watches.resultBytes+each+len(o.notifies)*each/4 > maxResultBytes {
-		return wire.Busy.Errorf("%v has too many notifies in progress for this number of watchers", ws.cfg.OSD)
-	}
 	if err := ws.reserve(len(r.Bulk)); err != nil {
 		return err
 	}
 	n := &notify{
 		parked: ws.park(r, body.Timeout), asker: asker, from: r.From.Entity.String(), floor: body.Floor, payload: r.Bulk,
 	}
-	for _, w := range o.watches {
-		ws.offer(n, w)
-	}
 	o.notifies = append(o.notifies, n)
+	ws.startNotifies(o)
 	return nil
+}
+
+// startNotifies offers an object's waiting notifies to its watches, in order, while there is room for their results. An
+// object leaves free a quarter of what its earlier notifies take, so that a slow watcher does not block other objects.
+func (ws *watchers) startNotifies(o *watched) {
+	each := len(o.watches) * wire.MaxNotifyReply
+	for earlier, n := range o.notifies {
+		if n.started {
+			continue
+		}
+		if ws.cfg.Watches.resultBytes+each+earlier*each/4 > maxResultBytes {
+			return
+		}
+		n.started = true
+		for _, w := range o.watches {
+			ws.offer(n, w)
+		}
+	}
 }
 
 // offer queues the notify for delivery to a watch and makes it wait for the acknowledgement. If the watch expired and
@@ -107,10 +119,11 @@ func (w *watch) acknowledge(asker wire.Asker, reply []byte) {
 // caller must have checked that this primary knows all of the object's watchers.
 func (ws *watchers) completeNotifies(o *watched) {
 	o.notifies = slices.DeleteFunc(o.notifies, func(n *notify) bool {
-		if n.unacked == 0 {
+		isComplete := n.started && n.unacked == 0
+		if isComplete {
 			ws.endNotify(n, "")
 		}
-		return n.unacked == 0
+		return isComplete
 	})
 	for _, l := range o.listings {
 		reply := &wire.WatchersReply{}
@@ -135,6 +148,11 @@ func (ws *watchers) expireNotifies(o *watched) {
 	o.notifies = slices.DeleteFunc(o.notifies, func(n *notify) bool {
 		if !ws.now.After(n.deadline) {
 			return false
+		}
+		if !n.started {
+			ws.host.fail(n.request, wire.Busy.Errorf("%v has too many notifies in progress for this number of watchers", ws.cfg.OSD))
+			ws.releaseNotify(n)
+			return true
 		}
 		waits := ws.graceText()
 		if late := o.withdraw(n); len(late) > 0 {

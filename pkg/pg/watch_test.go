@@ -119,12 +119,15 @@ func TestSlowWatchersLeaveRoom(t *testing.T) {
 				t.Fatal(refusal)
 			}
 		}
-		accepted := 0
-		for p.request(&wire.Notify{Target: on}, 0) == "" {
-			accepted++
+		load := p.osds[0].pg.cfg.Watches
+		before := load.resultBytes
+		for range 200 { // those without room wait in line, because retries after busy can starve
+			if refusal := p.request(&wire.Notify{Target: on}, 0); refusal != "" {
+				t.Fatal(refusal)
+			}
 		}
-		if used := p.osds[0].pg.cfg.Watches.resultBytes; accepted == 0 || used > maxResultBytes {
-			t.Fatalf("object %d: %d notifies were accepted, and %d bytes are reserved", object, accepted, used)
+		if load.resultBytes == before || load.resultBytes > maxResultBytes {
+			t.Fatalf("object %d: the reserved bytes went from %d to %d", object, before, load.resultBytes)
 		}
 	}
 }
@@ -153,7 +156,7 @@ func TestWatchLimits(t *testing.T) {
 	want(send(&wire.Watch{Target: on(-1), Cookie: w.lastID + 1}, 0), "osd.0 already has 10000 watchers")
 	want(send(&wire.Watch{Target: on(0), Cookie: 1}, wire.MaxNotifyReply+1), "the limit is 4096")
 	want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload+1), "the limit is 65536")
-	want(send(&wire.Notify{Target: on(1)}, 0), "busy: osd.0 has too many notifies in progress for this number of watchers")
+	want(send(&wire.Notify{Target: on(1)}, 0), "") // it waits for room
 	if w.do("map down 2"); *pg.cfg.Watches != (WatchLoad{}) {
 		t.Errorf("after an interval change: %+v", *pg.cfg.Watches)
 	}
