@@ -73,7 +73,8 @@ func (h *health) handle(ctx fiber.Ctx) error {
 	default:
 		return ctx.Next()
 	}
-	if err != nil && h.replacement.check() != nil {
+	// A cached result can be older than the discovery of a new cluster.
+	if check != "live" && h.replacement.check() != nil {
 		return ctx.Status(http.StatusServiceUnavailable).SendString(errNewCluster.Description + "\n")
 	}
 	if err != nil {
