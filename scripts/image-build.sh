@@ -7,15 +7,18 @@
 set -eu
 export CGO_ENABLED=0
 
-# Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and the commands and their
-# libraries for flags, charts and YAML are compiled without inlining, except for the durability model's numeric loops.
-not_inlined='zeph/pkg/cli zeph/pkg/chaos zeph/pkg/learn
-	github.com/spf13 gonum.org/v1/plot codeberg.org/go-pdf codeberg.org/go-latex github.com/goccy/go-yaml'
+# Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and code that is off the data path
+# is compiled without inlining. That is the commands, except for the durability model's numeric loops; the libraries for
+# flags, charts, YAML and Protocol Buffers; and the package that sets up the S3 library's routes.
+not_inlined='zeph/pkg/cli zeph/pkg/chaos zeph/pkg/lab zeph/pkg/learn zeph/internal/cephreply github.com/spf13
+	gonum.org/v1/plot codeberg.org/go-pdf codeberg.org/go-latex golang.org/x/image github.com/goccy/go-yaml
+	google.golang.org/protobuf'
 
 run_go() {
 	verb=$1
 	shift
 	set -- -gcflags=zeph/pkg/cli/internal/durability=-dwarf=false "$@"
+	set -- '-gcflags=github.com/versity/versitygw/s3api=-l -dwarf=false' "$@"
 	for tree in $not_inlined; do
 		set -- "-gcflags=$tree/...=-l -dwarf=false" "$@"
 	done
