@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -48,6 +49,7 @@ type tab struct {
 	mu     sync.Mutex
 	asked  []string // addresses that the page requested
 	errors []string // errors that scripts threw
+	failed []string // the reasons for which requests failed
 }
 
 // findBrowser prefers Chromium's headless shell. The full browser renders pages in the same way, but also builds a
@@ -94,9 +96,10 @@ func addHelpers(ctx context.Context, target *chromedp.Target) error {
 	return err
 }
 
-// listen records requests and script errors.
+// listen records requests, their failures and script errors.
 func (p *tab) listen(_ context.Context, target *chromedp.Target) error {
 	requests := cdp.Events(p.ctx, target, network.RequestWillBeSent)
+	failures := cdp.Events(p.ctx, target, network.LoadingFailed)
 	thrown := cdp.Events(p.ctx, target, runtime.ExceptionThrown)
 	go func() {
 		for e, err := range requests {
@@ -105,6 +108,16 @@ func (p *tab) listen(_ context.Context, target *chromedp.Target) error {
 			}
 			p.mu.Lock()
 			p.asked = append(p.asked, e.Request.URL)
+			p.mu.Unlock()
+		}
+	}()
+	go func() {
+		for e, err := range failures {
+			if err != nil {
+				return
+			}
+			p.mu.Lock()
+			p.failed = append(p.failed, e.ErrorText)
 			p.mu.Unlock()
 		}
 	}()
@@ -164,8 +177,15 @@ func (p *tab) wait(expression string) {
 	defer cancel()
 	if _, err := chromedp.Run(ctx, chromedp.Poll[any]("!!("+expression+")", chromedp.WithPollingTimeout(patience))); err != nil {
 		p.picture("failed")
-		p.t.Fatalf("wait for %s: %v; the page says %.400q", expression, err, p.text("body"))
+		p.t.Fatalf("wait for %s: %v; the page says %.400q; failed requests: %q", expression, err, p.text("body"), p.failures())
 	}
+}
+
+// failures returns the different reasons for which requests have failed.
+func (p *tab) failures() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Compact(slices.Sorted(slices.Values(p.failed)))
 }
 
 // text returns the text of an element, as the browser shows it.

@@ -39,10 +39,29 @@ func startCompose(t *testing.T) *compose {
 		"COMPOSE_PROJECT_NAME=page", "COMPOSE_PROFILES=demo", "ZEPH_BUILD_TARGET=local", "ZEPH_VERSION=page",
 		"DOCKER_BUILDKIT=0",
 	}}
+	omitLinkLocalAddresses(t)
 	t.Cleanup(func() { c.run("docker compose down -v -t 1") })
 	c.run("docker compose up -d --build")
 	c.zeph("pool create demo --pg-num 32")
 	return c
+}
+
+// omitLinkLocalAddresses keeps new interfaces in the test's own network from getting an IPv6 address. A container's
+// interface would get one a second or two after its start, and Chromium aborts its requests whenever an address changes.
+func omitLinkLocalAddresses(t *testing.T) {
+	t.Helper()
+	const setting, none = "/proc/sys/net/ipv6/conf/default/addr_gen_mode", "1"
+	was, err := os.ReadFile(setting)
+	if errors.Is(err, os.ErrNotExist) { // the kernel has no IPv6
+		return
+	}
+	if err == nil {
+		err = os.WriteFile(setting, []byte(none), 0)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.WriteFile(setting, was, 0) })
 }
 
 // repeatWithOwnEngine runs the test again, with a network and a container engine of its own.
