@@ -85,6 +85,9 @@ func TestFullDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if st := s.Stats(); st.Size > disk.size-keptFree(t) {
+			t.Fatalf("with %d objects, the store claims more capacity than the disk has: %+v", n, st)
+		}
 	}
 	if st := s.Stats(); n < 40 || st.Used < st.Size*9/10 {
 		t.Errorf("full with %d objects: %+v", n, st)

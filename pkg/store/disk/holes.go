@@ -156,6 +156,20 @@ func (b *blockFile) emptyRanges() (empty []extent) {
 	return empty
 }
 
+// ownedBlocks is like backedBlocks, but leaves out blocks that the file system could not preallocate. Until those are
+// written, their space is still part of the disk's free space.
+func (b *blockFile) ownedBlocks() uint64 {
+	backed := b.backedBlocks()
+	if b.ownsSpace {
+		return backed
+	}
+	info, err := os.Stat(b.Name())
+	if err != nil {
+		return backed
+	}
+	return min(backed, allocated(info)/store.BlockSize)
+}
+
 // findHoles determines which free blocks are holes, once Open has marked the blocks in use.
 //
 // Unlike real holes, any unwritten blocks among the empty ranges count towards the file's disk usage, so subtracting

@@ -62,7 +62,7 @@ func (c *capacity) measure() {
 	}
 	c.diskLow.Store(free < margin/2)
 	free -= min(free, margin)
-	backed := c.blocks.backedBlocks()
+	backed := c.blocks.ownedBlocks()
 	reserved := backed - min(backed, used+waiting) // free blocks within the block file
 	most := total + free + (reserved+waiting)*store.BlockSize
 	c.diskFree.Store(free)
