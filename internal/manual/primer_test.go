@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode"
 
 	"zeph/internal/lessons"
 	"zeph/internal/script"
@@ -32,6 +33,16 @@ var (
 	viewLesson    = regexp.MustCompile("#lesson=([a-z-]+)")
 	codeSpan      = regexp.MustCompile("`([^`]+)`")
 )
+
+// countWords counts only what has a letter or a digit, because the bars of tables and the bullets of lists are no prose.
+func countWords(text string) (n int) {
+	for word := range strings.FieldsSeq(text) {
+		if strings.ContainsFunc(word, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }) {
+			n++
+		}
+	}
+	return n
+}
 
 func TestPrimerIsShort(t *testing.T) {
 	if words := countWords(documents(t)[primerPage]); words > primerWords {
