@@ -140,6 +140,7 @@ func TestRealLab(t *testing.T) {
 	}
 	x.run(cmdline.ExitFailed, "lab", "ls")
 	t.Run("foreground", func(t *testing.T) { testForeground(t, &terminal{t, x.dir}) })
+	t.Run("temporary", func(t *testing.T) { testTemporary(t, &terminal{t, x.dir}) })
 	t.Run("power failure", func(t *testing.T) { testPowerFailure(t, &terminal{t, x.dir}) })
 }
 

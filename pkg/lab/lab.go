@@ -12,7 +12,8 @@ import (
 
 // Lab is a cluster of processes on this machine, with all of its data under one directory.
 type Lab struct {
-	dir string
+	dir  string
+	fsid string // of a temporary lab; if it is empty, the Lab stands for whichever cluster the directory holds
 }
 
 // Open opens the lab in a directory, whether or not it is running.

@@ -53,6 +53,10 @@ type Options struct {
 	Unlisted   bool // do not register the lab as running, so commands find it only through its directory
 	Foreground bool // the caller stops the lab on Ctrl-C, so Up does not suggest zeph lab down
 
+	// Temporary is for a lab that the caller will remove. Up then returns ErrExists instead of restarting a lab, and
+	// removes the data if it fails. The Lab that it returns never acts on another lab that takes over its directory.
+	Temporary bool
+
 	Note string // text to keep with a new lab, such as the flags that created it; see Lab.Note
 
 	MonArgs, OSDArgs []string  // additional flags for the daemons

@@ -1,6 +1,8 @@
 package lab
 
 import (
+	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -66,4 +68,57 @@ func TestRemoveKeepsWhatIsNotItsOwn(t *testing.T) {
 	if want := []string{"notes.txt", "osd.7", "page", "s3", "zeph.client.other.keyring"}; !slices.Equal(left, want) {
 		t.Errorf("left %v, want %v", left, want)
 	}
+}
+
+// TestTemporaryLab checks that a temporary lab neither takes over an earlier lab, nor acts on a later one.
+func TestTemporaryLab(t *testing.T) {
+	t.Parallel()
+	f := &fakeMons{}
+	lasting := f.options(t, filepath.Join(t.TempDir(), "lab"))
+	lasting.Mons, lasting.OSDs = 1, 1
+	temporary := lasting
+	temporary.Temporary = true
+	first, err := Up(t.Context(), temporary)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(first.Down(t.Context()), first.Remove()); err != nil {
+		t.Fatal(err)
+	}
+
+	second := up(t, f, lasting)
+	if err := first.Down(t.Context()); !errors.Is(err, ErrNoLab) {
+		t.Errorf("stopping a lab that has been replaced: %v", err)
+	}
+	if err := second.Down(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if err := first.Remove(); !errors.Is(err, ErrNoLab) {
+		t.Errorf("removing a lab that has been replaced: %v", err)
+	}
+	if _, err := Up(t.Context(), temporary); !errors.Is(err, ErrExists) {
+		t.Errorf("starting a temporary lab over another: %v", err)
+	}
+	if got := list(t, second); len(got) != 2 || !got[0].hasStore() {
+		t.Errorf("the second lab has %+v", got)
+	}
+}
+
+// TestInterruptedTemporaryLab interrupts the start at a point where any other lab keeps its data.
+func TestInterruptedTemporaryLab(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	f := &fakeMons{unhealthy: true}
+	f.onStatus = func() {
+		if len(f.commands) == 2 { // the rule and the pool have been created
+			cancel()
+		}
+	}
+	opts := f.options(t, filepath.Join(t.TempDir(), "lab"))
+	opts.Temporary = true
+	if _, err := Up(ctx, opts); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want %v", err, context.Canceled)
+	}
+	nothingLeft(t, opts.Dir)
 }

@@ -72,6 +72,9 @@ func (l *Lab) load() (*state, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(l.dir, "lab.json"), err)
 	}
+	if l.fsid != "" && l.fsid != s.FSID {
+		return nil, fmt.Errorf("%s: %w: another lab has replaced it", l.dir, ErrNoLab)
+	}
 	return s, s.adoptDir(l.dir)
 }
 

@@ -50,8 +50,14 @@ func Up(ctx context.Context, opts Options) (*Lab, error) {
 	if err := u.run(ctx); err != nil {
 		return nil, errors.Join(err, u.cleanUp())
 	}
+	if opts.Temporary {
+		l.fsid = u.s.FSID
+	}
 	return l, nil
 }
+
+// ErrExists means that the directory of a temporary lab already holds another.
+var ErrExists = errors.New("the directory already holds a lab")
 
 // RunningError is returned by Up if the lab is already running.
 type RunningError struct {
@@ -73,7 +79,7 @@ type startup struct {
 
 	mu    sync.Mutex // guards the lab's state, because daemons start in parallel
 	s     *state
-	isNew bool // this call created the cluster and no user data exists yet, so cleanUp may remove it
+	isNew bool // this call created the cluster, which is temporary or has no user data yet, so cleanUp may remove it
 
 	removed map[string]string // monitors that must not start; see state.removed
 	lost    map[string]bool   // daemons whose directories are missing
@@ -117,6 +123,8 @@ func (u *startup) run(ctx context.Context) error {
 func (u *startup) prepare(ctx context.Context) error {
 	s, err := u.l.load()
 	switch {
+	case err == nil && u.opts.Temporary:
+		return fmt.Errorf("%s: %w", u.l.dir, ErrExists)
 	case err == nil:
 		if alive := s.running(); len(alive) > 0 {
 			advice := s.adviseToStart()

@@ -196,7 +196,9 @@ func (u *startup) createPool(ctx context.Context, conn commander) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	u.isNew = false // from now on cleanUp must keep the data, because other clients can write to the pool
+	if !u.opts.Temporary {
+		u.isNew = false // from now on cleanUp must keep the data, because other clients can write to the pool
+	}
 	if u.s.Setup.Pool == nil {
 		return nil
 	}

@@ -115,15 +115,14 @@ func (f *labFlags) dirToStart() (string, error) {
 	if f.dir != "" {
 		return f.dir, nil
 	}
-	file := os.Getenv("ZEPH_CLUSTER")
-	if f.app.Cluster != "" || file != "" {
+	if f.app.Cluster != "" || os.Getenv("ZEPH_CLUSTER") != "" {
 		if there, err := f.labOfClusterFile(); err != nil {
 			return "", err
 		} else if there != nil {
 			return there.Dir(), nil
 		}
 	}
-	if dir := filepath.Dir(file); filepath.Base(file) == "zeph.yaml" && lab.IsEmpty(dir) {
+	if dir := emptyClusterDir(); dir != "" {
 		return dir, nil
 	}
 	return lab.DefaultDir()
@@ -144,16 +143,20 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 	var opts lab.Options
 	var settings []string
 	var auth string
-	var noPage, remove bool
+	var noPage bool
 	cmd := cmdline.Verb("up", "Create or restart a cluster and leave it running", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		if opts.Foreground && os.Getpid() == 1 {
 			return runAsInit(a)
 		}
+		chooseDir := l.dirToStart
+		if opts.Temporary {
+			chooseDir = l.dirOfTemporary
+		}
 		var err error
-		if opts.Dir, err = l.dirToStart(); err != nil {
+		if opts.Dir, err = chooseDir(); err != nil {
 			return err
 		}
-		if err := refuseFlagsOfNewLab(cmd, opts.Dir); err != nil {
+		if err := refuseFlagsOfNewLab(cmd, opts.Dir); err != nil && !opts.Temporary { // that never reuses a lab
 			if !opts.Foreground {
 				return errors.Join(err, printAddresses(a, opts.Dir))
 			}
@@ -167,7 +170,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		if err := checkS3Flags(cmd, &opts); err != nil {
 			return err
 		}
-		if remove && !opts.Foreground {
+		if opts.Temporary && !opts.Foreground {
 			return cmdline.WithAdvice(cmdline.Usagef(cmd, "--rm requires --foreground"), "to remove a lab's data: zeph lab down --rm")
 		}
 		for _, name := range []string{"mons", "osds", "hosts", "racks", "size", "pg-num"} {
@@ -189,7 +192,6 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		if err := opts.Check(); err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
-		warnIfShadowed(a, opts.Dir)
 		buffers, _ := sockbuf.Resolve(opts.SendBuffer, opts.ReceiveBuffer) // already validated by Check
 		for _, text := range buffers.Warnings() {
 			a.Warn("%s", text)
@@ -204,7 +206,10 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		}
 		if opts.Foreground {
 			a.OnInterrupt("stopping the lab", "kills its daemons, which loses no acknowledged write")
-			return upUntilSignal(cmd.Context(), a, opts, remove)
+			if opts.Temporary {
+				return upTemporary(cmd, a, opts)
+			}
+			return upUntilSignal(cmd.Context(), a, opts)
 		}
 		a.OnInterrupt("stopping the daemons that this command has started", leavesDaemons(opts.Dir))
 		return upLab(cmd.Context(), a, opts)
@@ -214,7 +219,8 @@ cluster, that cluster is restarted with its data. If it is already running, its 
 Flags that shape a new cluster, such as --osds, may then only repeat the values it was created with.
 
 Without --dir, the lab uses the directory of $ZEPH_CLUSTER if that holds a lab or is empty, and
-otherwise ~/.local/state/zeph/lab.`
+otherwise ~/.local/state/zeph/lab. With --rm, the lab is always a new one: unless you choose an empty
+directory in one of these ways, it gets a temporary directory.`
 	f := cmd.Flags()
 	f.IntVar(&opts.Mons, "mons", 3, "`number` of monitors; must be odd")
 	f.IntVar(&opts.OSDs, "osds", 6, "`number` of OSDs")
@@ -237,7 +243,7 @@ otherwise ~/.local/state/zeph/lab.`
 	f.BoolVar(&opts.S3ACLs, flagACLs, false, "enable ACLs, such as public-read, in new S3 buckets (default: disabled, as on AWS)")
 	f.StringSliceVar(&opts.S3KMSKeys, flagKMSKey, nil, "`NAME` of a key that the S3 gateway creates for aws:kms encryption; may be repeated")
 	f.BoolVar(&opts.Foreground, flagForeground, false, "print the cluster log and restart crashed daemons until interrupted, then stop the cluster")
-	f.BoolVar(&remove, flagRemove, false, "with --foreground, remove the data on exit")
+	f.BoolVar(&opts.Temporary, flagRemove, false, "with --foreground, create a new lab and remove its data on exit")
 	f.StringArrayVar(&settings, "set", nil, "change a setting, given as `WHO/NAME=VALUE`, such as mon/mon_osd_down_out_interval=8s; may be repeated")
 	return cmd
 }
@@ -280,6 +286,11 @@ func labDownCommand(a *app.App, f *labFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if remove {
+			if err := f.checkRemovable(cmd, l); err != nil {
+				return err
+			}
+		}
 		a.OnInterrupt("killing the daemons that have not stopped yet", leavesDaemons(l.Dir()))
 		if err := l.Down(cmd.Context()); err != nil {
 			return err
@@ -291,6 +302,20 @@ func labDownCommand(a *app.App, f *labFlags) *cobra.Command {
 	})
 	cmd.Flags().BoolVar(&remove, "rm", false, "also remove the data")
 	return cmd
+}
+
+// checkRemovable rejects the removal of a lab that open has found only because $ZEPH_CLUSTER names none. Otherwise,
+// repeating the removal of the lab in that variable would remove a second one.
+func (f *labFlags) checkRemovable(cmd *cobra.Command, l *lab.Lab) error {
+	file := os.Getenv("ZEPH_CLUSTER")
+	if f.dir != "" || file == "" {
+		return nil
+	}
+	if named, err := f.labOfClusterFile(); named != nil || err != nil {
+		return err
+	}
+	err := cmdline.Usagef(cmd, "--rm: ZEPH_CLUSTER is %s, which is not the cluster file of a lab", file)
+	return cmdline.WithAdvice(err, "there is another lab in %s; to remove that one, name it with --dir", l.Dir())
 }
 
 // removeLab removes a stopped lab, and says what is left of its directory.

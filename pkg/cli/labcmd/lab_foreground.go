@@ -53,17 +53,25 @@ func runAsInit(a *app.App) error {
 	return err
 }
 
-// upLab starts a lab. With JSON or YAML output it then prints a description of the lab; with text output it shows only
-// the startup progress.
+// upLab starts a lab and leaves it running.
 func upLab(ctx context.Context, a *app.App, opts lab.Options) error {
+	warnIfShadowed(a, opts.Dir)
 	up, err := lab.Up(ctx, opts)
-	if running := (*lab.RunningError)(nil); errors.As(err, &running) && !opts.Foreground {
+	if running := (*lab.RunningError)(nil); errors.As(err, &running) {
 		return reportRunning(a, opts, running)
 	}
-	if err != nil || a.Output == render.FormatTable {
+	if err != nil {
 		return err
 	}
-	return printLab(a, up)
+	return printStarted(a, up)
+}
+
+// printStarted describes a lab that has just started, unless the output is text, where the progress has done so.
+func printStarted(a *app.App, l *lab.Lab) error {
+	if a.Output == render.FormatTable {
+		return nil
+	}
+	return printLab(a, l)
 }
 
 // reportRunning prints the addresses of a lab that is already running. It returns an error unless the lab has
@@ -114,15 +122,16 @@ func printAddresses(a *app.App, dir string) error {
 
 // upUntilSignal starts a lab, supervises it and prints the cluster log. The first signal stops the lab gracefully; a
 // second one kills the daemons immediately.
-func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove bool) error {
+func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options) error {
+	warnIfShadowed(a, opts.Dir)
 	closedpipe.Ignore(ctx) // a script may read only up to the ready line, and then use the lab
 	ctx, hurry, stop := twoSignals(ctx)
 	defer stop()
-	if err := upLab(ctx, a, opts); err != nil {
+	l, err := lab.Up(ctx, opts)
+	if err != nil {
 		return err
 	}
-	l, err := lab.Open(opts.Dir)
-	if err != nil {
+	if err := printStarted(a, l); err != nil {
 		return err
 	}
 	a.Cluster = l.ClusterFile()
@@ -143,7 +152,7 @@ func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove boo
 	if err := errors.Join(err, l.Down(hurry)); err != nil {
 		return err
 	}
-	if remove {
+	if opts.Temporary {
 		return removeLab(a, l)
 	}
 	return a.PrintDone(nil, stillThere(l))

@@ -30,8 +30,9 @@ func s3Command(a *app.App) *cobra.Command {
 	l := &labFlags{app: a}
 	cmd := labUpCommand(a, l)
 	cmd.Use, cmd.Short = "s3", "Run a development S3 server on a local cluster"
-	cmd.Long = `Start a local cluster with an S3 gateway in front of it. Ctrl-C stops both and keeps their data.
-This is the same as "zeph lab up --s3 --foreground --no-pool".
+	cmd.Long = `Start a local cluster with an S3 gateway in front of it. Ctrl-C stops both and keeps their data,
+unless you ask for a temporary server with --rm. This is the same as
+"zeph lab up --s3 --foreground --no-pool".
 
 The root user and the initial buckets come from ZEPH_S3_ACCESS_KEY, ZEPH_S3_SECRET_KEY and
 ZEPH_S3_BUCKETS, or from MINIO_ROOT_USER, MINIO_ROOT_PASSWORD and MINIO_DEFAULT_BUCKETS.`
