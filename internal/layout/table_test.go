@@ -161,7 +161,7 @@ pkg/cli/internal/relay io    client                                           un
 pkg/cli/clustercmd   io    cli/whatif,internal/raftview,cli/internal/balancecmd,internal/cephreply,cli/internal/relay,osd,view,mon/soft,internal/placer,internal/s3pools  cobra
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra
 pkg/cli/internal/backup io    client,internal/s3backup,internal/restoremark,internal/diskspace,internal/shell,units  xxhash,unix
-pkg/cli/objectcmd    io    cli/app,cli/internal/backup,trace,buffers,internal/loadgen,internal/s3backup,internal/connlimit  cobra,pflag,xxhash,unix
+pkg/cli/objectcmd    io    cli/app,cli/internal/backup,trace,buffers,internal/loadgen,internal/s3pools,internal/connlimit  cobra,pflag,xxhash,unix
 pkg/cli/internal/backupcmd io    cli/app,cli/internal/backup                       cobra
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why,internal/placer           cobra

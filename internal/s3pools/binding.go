@@ -1,5 +1,5 @@
 // Package s3pools reads which data pools the S3 buckets of a pool use. The gateway writes these records, and the
-// commands that rename and remove pools consult them. docs/reference/s3-format.md describes the format.
+// commands that rename, remove and roll back pools consult them. docs/reference/s3-format.md describes the format.
 package s3pools
 
 import (

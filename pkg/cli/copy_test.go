@@ -88,11 +88,13 @@ func TestCopyPrefix(t *testing.T) {
 		want string
 	}{
 		{"demo/a/ other/1", 0, "copied 2 objects"},
-		{"demo/a other/2/", 0, "copied 3 objects"},
-		{"demo/a. other/3 --to-namespace ns", 0, "copied 1 object"},
+		{"demo/a other/2/ --prefix", 0, "copied 3 objects"},
+		{"demo/a. other/3 --to-namespace ns --prefix", 0, "copied 1 object"},
 		{"demo/b other", 1, "has no object"},
 		{"demo demo/backup", 1, "into itself"},
-		{"demo/a demo/a2", 1, "into itself"},
+		{"demo/a demo/a2 --prefix", 1, "into itself"},
+		{"demo/a demo/a/b", 1, "into itself"},
+		{"demo/a demo", 1, "into itself"},
 		{"demo/a/ demo", 1, "failed: 1\nthe copy is incomplete"}, // a/a/x would overwrite a/x
 	} {
 		if code, said := runOn(t, c, strings.Fields("cp -r "+tt.line)); code != tt.code || !strings.Contains(said, tt.want) {

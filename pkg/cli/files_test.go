@@ -171,23 +171,6 @@ func TestPutAsksForName(t *testing.T) {
 	}
 }
 
-// TestRemovePrefix checks that when "rm -r" is rejected for lack of confirmation, it lists the objects that it would
-// have removed.
-func TestRemovePrefix(t *testing.T) {
-	t.Parallel()
-	s := newShell(t)
-	for _, name := range []string{"photos/1", "photos/2", "photos/3", "photos/4", "photos.tar", "photos-of-the-wedding/1"} {
-		s.ok(nil, "put", "demo/"+name, "-")
-	}
-	s.partlyFails("", []string{"6 objects with the prefix \"photos\" would be removed from pool demo: photos-of-the-wedding/1, photos.tar, photos/1, photos/2, photos/3 and 1 more",
-		"add --yes; for the directory only, use demo/photos/"}, "rm", "-r", "demo/photos")
-	s.fails(cmdline.ExitFailed, "pool demo has no object whose name starts", "rm", "-r", "demo/none")
-	s.ok(nil, "rm", "-r", "demo/photos/", "--yes")
-	if got := s.ok(nil, "ls", "demo"); got != "photos-of-the-wedding/1\nphotos.tar\n" {
-		t.Errorf("left: %s", got)
-	}
-}
-
 // TestPutLinkedDir stores a directory through a symlink to it.
 func TestPutLinkedDir(t *testing.T) {
 	t.Parallel()

@@ -176,11 +176,9 @@ func TestDirs(t *testing.T) {
 		}
 	}
 	s.fails(cmdline.ExitDone, "skipped 1 empty directory", "put", "demo/x", t.TempDir())
-	s.ok([]byte("sibling"), "put", "demo/x0/f", "-")
-	s.fails(cmdline.ExitDone, "such as x0/f; for the directory alone, use demo/x/", "get", "-r", "demo/x", t.TempDir())
 	s.fails(cmdline.ExitFailed, "would be removed from pool demo", "rm", "-r", "demo/x")
 	s.ok(nil, "rm", "-r", "demo/x", "--yes")
-	s.fails(cmdline.ExitFailed, "whose name starts with", "get", "-r", "demo/x", to)
+	s.fails(cmdline.ExitFailed, "has no object named", "get", "-r", "demo/x", to)
 	s.ok([]byte("evil"), "put", "demo/x/../../up", "-")
 	s.fails(cmdline.ExitFailed, "cannot be written as a file under a directory", "get", "-r", "demo/x/", to)
 }

@@ -31,7 +31,7 @@ var bulkCommands = []bulkCommand{
 	{name: "get", line: "get -r src DST --parallel 1", from: inPool, to: inDirectory},
 	{name: "cp", line: "cp -r src dst --parallel 1", from: inPool, to: inPool, keepsOmaps: true},
 	{name: "cp-snap", line: "cp -r src dst --snap snap", from: inSnapshot, to: inPool, keepsOmaps: true},
-	{name: "rm", line: "rm -r dst/item --yes", from: nowhere, to: inPool, deletes: true},
+	{name: "rm", line: "rm -r --prefix dst/item --yes", from: nowhere, to: inPool, deletes: true},
 	{name: "sync-up", line: "sync SRC dst --delete --parallel 1", from: inDirectory, to: inMirrorPool, deletes: true},
 	{name: "sync-down", line: "sync src DST --delete --parallel 1", from: inPool, to: inMirror, deletes: true},
 	{name: "sync-snap", line: "sync src DST --delete --snap snap", from: inSnapshot, to: inMirror, deletes: true},

@@ -143,7 +143,7 @@ func (d *drill) afterGatewaysHaveRun(t *testing.T) {
 	if pools := d.zeph(t, "pool ls"); strings.Contains(pools, "demo") || len(d.pods(t, "s3")) > 0 {
 		t.Fatalf("the rejected restore has changed the pools, or gateways are running:\n%s", pools)
 	}
-	d.zeph(t, "pool rm s3 s3 --yes")
+	d.zeph(t, "pool rm s3 s3 --yes --force")
 	check(t, d.restore(t))
 	d.checkRestored(t)
 }

@@ -13,13 +13,14 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"zeph/internal/s3pools"
 	"zeph/pkg/client"
 )
 
 // The xattrs of a data object, which let a sweep find the index entry that references it.
 const (
-	attrKey    = "s3.key"    // the key of the S3 object
-	attrUpload = "s3.upload" // the upload object that the part belongs to
+	attrKey    = s3pools.AttrKey // the key of the S3 object
+	attrUpload = "s3.upload"     // the upload object that the part belongs to
 )
 
 // dataID returns the unique ID at the start of a data object's name. The rest of the name is a prefix of the S3 key,

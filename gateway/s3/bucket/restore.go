@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 
 	"zeph/gateway/s3/index"
 	"zeph/internal/s3backup"
+	"zeph/internal/s3pools"
 	"zeph/internal/shell"
 	"zeph/pkg/client"
 )
@@ -324,10 +324,7 @@ func (c *dataCheck) find(ctx context.Context, data string) error {
 	return err
 }
 
-// dataName matches the names that run.newName returns.
-var dataName = regexp.MustCompile(`^[` + digitSet + `]+-[0-9a-f]+\.`)
-
-func isData(info client.Info) bool { return info.Namespace != "" && dataName.MatchString(info.Name) }
+func isData(info client.Info) bool { return info.Namespace != "" && s3pools.IsDataName(info.Name) }
 
 func isShard(info client.Info) bool { return info.Namespace != "" && index.IsShard(info.Name) }
 

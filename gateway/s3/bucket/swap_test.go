@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -59,13 +60,19 @@ func TestSwappedDataPool(t *testing.T) {
 			t.Errorf("with the data pool %q, the warnings are %v, want %q", dataPool, got, text)
 		}
 	}
+	usersOf := func(limited context.Context, name string) ([]s3pools.User, error) {
+		m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+		want(t, "map", err, nil)
+		pool, _ := m.PoolNamed(name)
+		return s3pools.Users(limited, c, m, pool.ID)
+	}
 	usedBy := func(pool string, users ...s3pools.User) {
 		t.Helper()
-		if got := s3pools.Users(ctx, c, pool); !slices.Equal(got, users) {
-			t.Errorf("the pool %s is used by %+v, want %+v", pool, got, users)
+		if got, err := usersOf(ctx, pool); !reflect.DeepEqual(got, users) || err != nil {
+			t.Errorf("the pool %s is used by %+v, want %+v: %v", pool, got, users, err)
 		}
 	}
-	bucket := s3pools.User{Home: "s3", Label: "data", ByID: true, Buckets: 1}
+	bucket := s3pools.User{Home: "s3", Label: "data", ByID: true, Buckets: []string{"b"}}
 	warns("next", "")
 	copyPool(t, v.data, next)
 	warns("data", "")
@@ -84,8 +91,11 @@ func TestSwappedDataPool(t *testing.T) {
 	want(t, "bind while a gateway runs", Bind(ctx, v.pool, "data", "data", true), ErrRunning)
 	want(t, "close", s.Close(), nil)
 	usedBy("old", bucket)
+	if got, err := s3pools.BucketsWithData(ctx, v.data); !slices.Equal(got, bucket.Buckets) || err != nil {
+		t.Errorf("the data pool has data of the buckets %q, want %q: %v", got, bucket.Buckets, err)
+	}
 	usedBy("data")
-	usedBy("s3", s3pools.User{Home: "s3", Buckets: 1})
+	usedBy("s3", s3pools.User{Home: "s3", Buckets: []string{"b"}})
 
 	// A binding of release 0.5 has no name. Binding it again confirms the choice of the old pool.
 	b, err := s3pools.ReadBinding(ctx, v.pool, "data")
@@ -148,8 +158,8 @@ func TestSwappedDataPool(t *testing.T) {
 
 	expired, cancel := context.WithCancel(ctx)
 	cancel()
-	if got := s3pools.Users(expired, c, "data"); got != nil {
-		t.Errorf("without time to read, the users are %+v", got)
+	if got, err := usersOf(expired, "data"); got != nil || err == nil {
+		t.Errorf("without time to read, the users are %+v, and the error is %v", got, err)
 	}
 }
 

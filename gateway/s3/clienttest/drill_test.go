@@ -229,7 +229,7 @@ func TestDrill(t *testing.T) {
 	if out := d.zeph("backup restore backup --pool s3 --as drill"); !strings.Contains(out, "not compared: drill, drill-data") {
 		t.Errorf("a repeated restore has printed:\n%s", out)
 	}
-	for _, change := range []string{"pool rm drill-data drill-data --yes", "pool create drill-data --pg-num 2"} {
+	for _, change := range []string{"pool rm drill-data drill-data --yes --force", "pool create drill-data --pg-num 2"} {
 		d.zeph(change)
 		d.fails("backup restore backup --pool s3 --as drill", "drill-data has been removed or emptied")
 	}
@@ -276,7 +276,7 @@ func TestDrill(t *testing.T) {
 			must(data.Put(ctx, info.Name, bytes.NewReader(make([]byte, info.Size)), client.PutOptions{}))
 		}
 	}
-	d.zeph("pool rm imported imported --yes")
+	d.zeph("pool rm imported imported --yes --force")
 	d.zeph("backup create second")
 	d.fails("backup restore second --pool s3 --as garbled", `busy/"garbled"`, "1 version cannot be decrypted")
 	if out := d.zeph("pool ls -o json"); strings.Count(out, "restored-in-part:") != 2 {

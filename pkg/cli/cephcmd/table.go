@@ -296,7 +296,7 @@ var radosCommands = []cephCommand{
 	{"listwatchers OBJECT", "watchers POOL/OBJECT --namespace NAMESPACE", radosWatchers, ""},
 	{"bench SECONDS write", "bench write POOL --seconds SECONDS --threads THREADS --size BLOCK=4M --objects COUNT --keep KEEP --namespace NAMESPACE", nil, ""},
 	{"bench SECONDS seq|rand", "bench read POOL --seconds SECONDS --threads THREADS --size BLOCK=4M --objects COUNT --namespace NAMESPACE", nil, ""},
-	{"cleanup", "", nil, "zeph bench removes its objects at the end; to remove those that --keep left: zeph rm -r POOL/PREFIX"},
+	{"cleanup", "", nil, "zeph bench removes its objects at the end; to remove those that --keep left: zeph rm -r --prefix POOL/bench-"},
 	{"list-inconsistent-pg POOL", "pg ls --pool POOL --state inconsistent", reply("rados list-inconsistent-pg poolstr=POOL"), ""},
 	{"list-inconsistent-obj PG", "pg list-inconsistent PG", reply("rados list-inconsistent-obj pgid=PG"), ""},
 	{"mkpool POOL", "pool create POOL", unformatted, ""},

@@ -114,7 +114,7 @@ func poolCreateArgs(cmd *cobra.Command, args []string) error {
 
 // poolRemoveCommand returns the pool removal command, which requires the pool's name twice to prevent accidents.
 func poolRemoveCommand(a *app.App) *cobra.Command {
-	var yes bool
+	var yes, force bool
 	cmd := cmdline.Verb("rm POOL POOL --yes", "Remove a pool and all of its objects; type its name twice", cmdline.ArgRange(1, "POOL", "POOL"), func(cmd *cobra.Command, args []string) error {
 		typedTwice := len(args) == 2 && args[0] == args[1]
 		if !typedTwice || !yes {
@@ -128,7 +128,11 @@ func poolRemoveCommand(a *app.App) *cobra.Command {
 			return err
 		}
 		return a.WithCluster(cmd, func(_ context.Context, c app.Commander) error {
-			warnOfS3Removal(cmd.Context(), a, c, args[0])
+			if !force {
+				if err := checkS3Removal(cmd.Context(), c, args[0]); err != nil {
+					return err
+				}
+			}
 			remove := app.Arguments{"name": args[0], "name2": args[1], "yes": "true"}
 			raw, text, err := a.Change(cmd.Context(), c, "pool rm", remove)
 			if err != nil {
@@ -137,6 +141,7 @@ func poolRemoveCommand(a *app.App) *cobra.Command {
 			return a.PrintDone(raw, text)
 		})
 	})
+	cmd.Flags().BoolVar(&force, "force", false, "proceed even if the pool holds the data of S3 buckets, or if that is unknown")
 	cmd.ValidArgsFunction = a.CompletePools
 	return cmdline.AddYes(cmd, &yes)
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/s3backup"
+	"zeph/internal/s3pools"
 	"zeph/internal/shell"
 	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
@@ -205,7 +205,7 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 	if res.Objects == 0 && err == nil && (j.opt.Prefix != "" || j.opt.Namespace != nil) {
 		j.a.Warn("no object matches --prefix or --namespace")
 	}
-	if holdsBuckets(ctx, p) {
+	if isHome, _ := s3pools.IsHome(ctx, p); isHome { // the archive is complete, so an error only costs the hint
 		j.a.Warn("pool %s holds S3 buckets, and another cluster may be unable to decrypt their objects; "+
 			"zeph backup create also saves the encryption keys and the data pools", render.Plain(p.Name()))
 	}
@@ -225,13 +225,6 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 		}
 	}
 	return j.end("exported", archiveResult{Pool: p.Name(), File: file}, res, err, note)
-}
-
-// holdsBuckets reports whether a pool is known to be an S3 gateway's.
-func holdsBuckets(ctx context.Context, p client.Pool) bool {
-	p, _ = p.Namespace("")
-	_, err := p.GetXattr(ctx, s3backup.Object, s3backup.AttrFormat)
-	return err == nil
 }
 
 // keepArchive makes an archive durable under the name file. An incomplete one does not replace the file that f was

@@ -20,10 +20,10 @@ import (
 const flagToNamespace = "to-namespace"
 
 func cpCommand(a *app.App) *cobra.Command {
-	var recursive bool
+	var recursive recursion
 	var parallel int
 	var toNamespace string
-	cmd := objectCommand(a, "cp POOL/NAME POOL/NAME", "Copy an object, a prefix or a whole pool",
+	cmd := objectCommand(a, "cp POOL/NAME POOL/NAME", "Copy an object, a directory or a whole pool",
 		cmdline.ExactArgs("POOL/NAME", "POOL/NAME"), func(cmd *cobra.Command, o *objects, args []string) error {
 			dest := *o
 			dest.snap = ""
@@ -33,22 +33,24 @@ func cpCommand(a *app.App) *cobra.Command {
 			switch {
 			case parallel < 1:
 				return cmdline.Usagef(cmd, "--parallel %d: expected at least 1", parallel)
-			case recursive:
-				return o.copyAll(cmd, &dest, parseTarget(args[0]), parseTarget(args[1]), parallel)
+			case recursive.isOn:
+				return o.copyAll(cmd, &dest, recursive.of(args[0]), parseTarget(args[1]), parallel)
 			}
 			return o.copyOne(cmd, &dest, parseTarget(args[0]), parseTarget(args[1]))
 		})
 	cmd.Long = `Copy an object with its data, attributes and omap. An existing object is replaced, but keeps any
 attributes that the source does not have. The data passes through this command.
 
-With -r, copy all objects whose names start with NAME, replacing that prefix with the destination's.
+` + recursionHelp + `
+
+In the names of the copies, the destination's NAME takes the place of the source's.
 A whole pool is copied with all of its namespaces unless a flag selects one. Each object is copied
 from a single version, but only --snap makes the copy as a whole consistent. After a failure or
 Ctrl-C, finished copies are kept and unfinished ones are removed.`
 	cmd.Example = "  zeph cp demo/cat.jpg backup               to backup/cat.jpg\n" +
 		"  zeph cp -r demo backup                    the whole pool\n" +
 		"  zeph cp -r demo/photos/ backup/2024/      photos/cat.jpg becomes 2024/cat.jpg"
-	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "copy all objects whose names start with NAME")
+	recursive.addTo(cmd, "copy")
 	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects to transfer concurrently")
 	cmd.Flags().StringVar(&toNamespace, flagToNamespace, "", "copy into the namespace `NAME` (default the source's)")
 	return cmd
@@ -131,7 +133,8 @@ func prefixAt(from, to target) string {
 // treeCopy is the state of one cp -r.
 type treeCopy struct {
 	o             *objects
-	from, to      target // the name fields hold prefixes
+	from          *selection
+	to            target // its name replaces the selection's at the start of each copy's name
 	src, dst      client.Pool
 	allNamespaces bool
 	fails         *failures
@@ -161,15 +164,15 @@ type copyFailure struct {
 
 const maxFailures = 100
 
-func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from, to target, parallel int) error {
+func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from *selection, to target, parallel int) error {
 	if from.pool == "" || to.pool == "" {
 		return cmdline.Usagef(cmd, "a pool is missing")
 	}
-	to.name = prefixAt(from, to)
-	return o.withPools(cmd, dest, from, to, func(ctx context.Context, src, dst client.Pool) error {
-		if src == dst && strings.HasPrefix(to.name, from.name) {
-			err := fmt.Errorf("cp: cannot copy %s into itself: the names of the copies would also start with %q", from.shown(), from.name)
-			return cmdline.WithAdvice(err, "choose another pool, prefix or --%s; a prefix that ends in a slash selects only that directory", flagToNamespace)
+	to.name = prefixAt(from.target, to)
+	return o.withPools(cmd, dest, from.target, to, func(ctx context.Context, src, dst client.Pool) error {
+		if src == dst && from.has(to.name) {
+			err := fmt.Errorf("cp: cannot copy %s into itself: the copies would be among the objects that are being copied", from.shown())
+			return cmdline.WithAdvice(err, "choose another pool, name or --%s", flagToNamespace)
 		}
 		t := &treeCopy{o: o, from: from, to: to, src: src, dst: dst, fails: &failures{a: o.a, bar: o.a.StartProgress(from.shown(), "", -1)}}
 		t.allNamespaces = from.name == "" && !cmd.Flags().Changed("namespace") && !cmd.Flags().Changed(flagToNamespace)
@@ -184,7 +187,7 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 	var listErr error
 	listed := 0
 	objects := func(yield func(client.Info) bool) {
-		for info, err := range t.src.List(ctx, client.ListOptions{Prefix: t.from.name, AllNamespaces: t.allNamespaces}) {
+		for info, err := range t.from.list(ctx, t.src, t.allNamespaces) {
 			// An error with Name set means that only this object is corrupt, so the listing continues and only this
 			// object's copy fails.
 			if err != nil && info.Name == "" {
@@ -208,7 +211,7 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 	case listed == 0 && stopped != nil:
 		return stopped
 	case listed == 0 && t.from.name != "":
-		return noMatchError("cp", t.from)
+		return t.from.noSourceError("cp")
 	}
 	if err := t.printResult(stopped == nil); err != nil {
 		return err
@@ -252,9 +255,9 @@ func (t *treeCopy) copyListed(ctx context.Context, object client.Info) (_ client
 			return client.Info{}, err
 		}
 	}
-	// Reject a destination name that falls under the source prefix, because the copy could overwrite another source
+	// Reject a destination name that is itself selected, because the copy could overwrite another source
 	// object. For example, when copying the prefix a/ to the root of the same pool, a/a/x would be copied to a/x.
-	if src == dst && strings.HasPrefix(toName, t.from.name) {
+	if src == dst && t.from.has(toName) {
 		return client.Info{}, fmt.Errorf("copy %s: its copy %s would be among the objects that are being copied",
 			target{t.from.pool, object.Name}.shown(), client.QuoteName(toName))
 	}

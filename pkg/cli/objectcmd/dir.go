@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -137,7 +136,7 @@ type sizedInput struct{ *input }
 
 func (in sizedInput) Len() int { return int(min(in.size-in.read, client.PieceSize)) }
 
-func (o *objects) getDir(cmd *cobra.Command, t target, dir string, parallel int) error {
+func (o *objects) getDir(cmd *cobra.Command, t *selection, dir string, parallel int) error {
 	if t.pool == "" {
 		return cmdline.Usagef(cmd, "a pool is missing")
 	}
@@ -147,7 +146,7 @@ func (o *objects) getDir(cmd *cobra.Command, t target, dir string, parallel int)
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 		var files []*filePair
 		var refused []refusal
-		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
+		for info, err := range t.list(ctx, p, false) {
 			if err != nil && !isCorrupt(info, err) { // a corrupt object does not abort the other downloads
 				return err
 			}
@@ -161,15 +160,14 @@ func (o *objects) getDir(cmd *cobra.Command, t target, dir string, parallel int)
 		res := &dirResult{Folder: dir, Target: t.String(), LeftOut: []string{"attributes", "omaps", "modification times"}}
 		if t.name == "" && !cmd.Flags().Changed("namespace") {
 			if others := otherNamespaces(ctx, p); others != "" && isEmpty {
-				return cmdline.WithAdvice(noMatchError("get", t), "this leaves out %s; for a backup, use: zeph pool export %s FILE", others, shell.Quote(t.pool))
+				return cmdline.WithAdvice(t.noSourceError("get"), "this leaves out %s; for a backup, use: zeph pool export %s FILE", others, shell.Quote(t.pool))
 			} else if others != "" {
 				res.LeftOut = append(res.LeftOut, others)
 			}
 		}
 		if isEmpty {
-			return noMatchError("get", t)
+			return t.noSourceError("get")
 		}
-		warnOfSiblings(o.a, t, files)
 		files, refused = withoutCollisions(files, refused)
 		files, collided := locateFiles(dir, files)
 		fails := &failures{a: o.a}
@@ -203,20 +201,6 @@ func (o *objects) getDir(cmd *cobra.Command, t target, dir string, parallel int)
 		}
 		return all.end("read", res)
 	})
-}
-
-// warnOfSiblings warns if a prefix names a directory, such as lab1, but also matches objects outside it, as in lab10.
-func warnOfSiblings(a *app.App, t target, files []*filePair) {
-	if t.name == "" || strings.HasSuffix(t.name, "/") {
-		return
-	}
-	t.name += "/"
-	isInside := func(f *filePair) bool { return strings.HasPrefix(f.object, t.name) }
-	outside := slices.IndexFunc(files, func(f *filePair) bool { return !isInside(f) })
-	if outside >= 0 && slices.ContainsFunc(files, isInside) {
-		a.Warn("the prefix also matches objects such as %s; for the directory alone, use %s",
-			client.QuoteName(files[outside].object), shell.Quote(t.shown()))
-	}
 }
 
 // locateFiles records what is at the paths of downloads under root now. It rejects an object whose path
@@ -268,5 +252,5 @@ func otherNamespaces(ctx context.Context, p client.Pool) string {
 
 // noMatchError returns the error for a prefix that matches no object.
 func noMatchError(verb string, t target) error {
-	return cmdline.WithAdvice(fmt.Errorf("%s: pool %s has no object whose name starts with %q", verb, t.pool, t.name), "list the objects: zeph ls %s", shell.Quote(t.pool))
+	return (&selection{target: t, isPrefix: true}).noMatchError(verb)
 }

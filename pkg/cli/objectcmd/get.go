@@ -20,19 +20,19 @@ import (
 )
 
 func getCommand(a *app.App) *cobra.Command {
-	var recursive bool
+	var recursive recursion
 	var parallel int
 	var part byteRange
-	cmd := objectCommand(a, "get POOL/NAME [FILE|-]", "Download an object, or with -r all objects with a prefix", cmdline.ArgRange(1, "POOL/NAME", "FILE"),
+	cmd := objectCommand(a, "get POOL/NAME [FILE|-]", "Download an object, or with -r a whole directory", cmdline.ArgRange(1, "POOL/NAME", "FILE"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
-			if recursive && part.isGiven() {
+			if recursive.isOn && part.isGiven() {
 				return cmdline.Usagef(cmd, "-r reads whole objects and cannot be combined with --offset or --length")
 			}
-			if recursive {
+			if recursive.isOn {
 				if len(args) < 2 {
 					return cmdline.Usagef(cmd, "DIR is missing")
 				}
-				return o.getDir(cmd, parseTarget(args[0]), args[1], parallel)
+				return o.getDir(cmd, recursive.of(args[0]), args[1], parallel)
 			}
 			t, err := objectTarget(cmd, args[0])
 			if err != nil {
@@ -61,16 +61,18 @@ func getCommand(a *app.App) *cobra.Command {
 Output to stdout (-) starts immediately, so a checksum mismatch is reported at the end.
 If stdout is a terminal, binary data is rejected.
 
-With -r, download all objects whose names start with NAME into the directory given as the second
-argument, using the rest of each name as its path. If two objects conflict as files, such as a and
-a/b, or a and A where case is ignored, an error names the one that is skipped. This saves only the data
-of one namespace; for a backup, use zeph pool export.
+` + recursionHelp + `
+
+The objects are downloaded into the directory given as the second argument, with the rest of each name
+as its path. If two objects conflict as files, such as a and a/b, or a and A where case is ignored, an
+error names the one that is skipped. This saves only the data of one namespace; for a backup, use
+zeph pool export.
 
 An existing file is replaced and keeps its mode. For a symbolic link, the target is replaced and the
 link remains. Where modes cannot be set, a file is not replaced if more users could then read it.`
 	cmd.Flags().StringVar(&part.offset, "offset", "", "start reading at this `byte` offset, such as 100 or 4K")
 	cmd.Flags().StringVar(&part.length, "length", "", "read at most this many `bytes`, such as 100 or 4K")
-	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "read all objects whose names start with NAME")
+	recursive.addTo(cmd, "download")
 	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects to transfer concurrently")
 	return cmd
 }

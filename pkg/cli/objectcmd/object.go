@@ -5,9 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -110,116 +107,8 @@ func (all objectInfos) WriteText(w *bufio.Writer) {
 	}
 }
 
-func rmCommand(a *app.App) *cobra.Command {
-	var recursive, everywhere, yes bool
-	cmd := objectCommand(a, "rm POOL/NAME...", "Remove objects, or with -r all objects with a prefix", cmdline.AtLeastOneArg("POOL/NAME"),
-		func(cmd *cobra.Command, o *objects, args []string) error {
-			if recursive {
-				if len(args) > 1 {
-					return cmdline.Usagef(cmd, "-r accepts only one prefix")
-				}
-				return o.removeAll(cmd, parseTarget(args[0]), everywhere, yes)
-			}
-			if everywhere {
-				return cmdline.Usagef(cmd, "--all-namespaces requires -r")
-			}
-			targets, err := objectTargets(cmd, args)
-			if err != nil {
-				return err
-			}
-			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
-				return o.each(ctx, c, targets, func(p client.Pool, t target) error { return p.Remove(ctx, t.name) })
-			})
-		})
-	cmd.Long = `Remove objects. With -r, remove all objects whose names start with NAME. Note that demo/photos also
-matches photos.tar, whereas demo/photos/ matches only the directory. An object that is written after
-it was listed is kept.`
-	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "remove all objects whose names start with NAME")
-	cmd.Flags().BoolVar(&everywhere, "all-namespaces", false, "with -r, remove the objects from every namespace of the pool")
-	cmd.MarkFlagsMutuallyExclusive("all-namespaces", "namespace")
-	return cmdline.AddYes(cmd, &yes)
-}
-
-func (o *objects) removeAll(cmd *cobra.Command, t target, everywhere, yes bool) error {
-	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
-		var names []string
-		var found []client.Info
-		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name, AllNamespaces: everywhere}) {
-			if err != nil && !isCorrupt(info, err) {
-				return err
-			}
-			names, found = append(names, info.Name), append(found, info)
-		}
-		if len(names) == 0 && !yes {
-			return noMatchError("rm", t)
-		}
-		slices.Sort(names)
-		if err := cmdline.RequireYes(cmd, yes, "%s with the prefix %q would be removed from pool %s: %s", objectsText(len(names)), t.name,
-			t.pool, someOf(names, t.name)); err != nil {
-			if alone := t.name + "/"; slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, alone) }) {
-				err = cmdline.WithAdvice(err, "to confirm, add --yes; for the directory only, use %s", target{t.pool, alone}.shown())
-			}
-			return err
-		}
-		fails := &failures{a: o.a}
-		removed := atomic.Int64{}
-		err := forEachParallel(ctx, 8, found, func(ctx context.Context, object client.Info) (err error) {
-			in := p
-			if everywhere {
-				if in, err = p.Namespace(object.Namespace); err != nil {
-					return fails.add(err)
-				}
-			}
-			err = removeListed(ctx, in, object.Name, object.Version)
-			if err == nil {
-				removed.Add(1)
-			}
-			if errors.Is(err, client.ErrNotFound) {
-				err = nil
-			}
-			return fails.add(err)
-		})
-		if err != nil {
-			return err
-		}
-		n := removed.Load()
-		return errors.Join(o.a.PrintSummary(app.Summary{JSON: map[string]int64{"removed": n}, Line: "removed " + objectsText(int(n))}), fails.end())
-	})
-}
-
-// removeListed removes the version of an object that a listing reported, but keeps anything written since.
-func removeListed(ctx context.Context, p client.Pool, name string, v client.Version) error {
-	err := p.RemoveVersion(ctx, name, v)
-	if errors.Is(err, client.ErrMismatch) {
-		t := target{p.Name(), name}.shown()
-		return cmdline.WithAdvice(fmt.Errorf("%s was kept, because it changed after it was listed", t), "to remove it anyway, repeat the command")
-	}
-	return err
-}
-
 // objectsText formats a number of objects.
 func objectsText(n int) string { return render.Plural(n, "object") }
-
-// someOf formats up to five of the names that matched prefix, and counts the rest. Names that are not under prefix+"/"
-// are listed first, because the user may not expect them to match: the prefix "logs" also matches "logs-old".
-func someOf(names []string, prefix string) string {
-	const most = 5
-	var inside, some []string
-	for _, name := range names {
-		if strings.HasPrefix(name, prefix+"/") {
-			inside = append(inside, name)
-		} else if len(some) < most {
-			some = append(some, client.QuoteName(name))
-		}
-	}
-	for _, name := range inside[:min(len(inside), most-len(some))] {
-		some = append(some, client.QuoteName(name))
-	}
-	if more := len(names) - len(some); more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(some, ", "), more)
-	}
-	return strings.Join(some, ", ")
-}
 
 // maxAppend is the maximum number of bytes that one command can append to an object, or store as an xattr or omap
 // value.

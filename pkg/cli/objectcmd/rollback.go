@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/shell"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -21,11 +20,12 @@ import (
 )
 
 func snapRollbackCommand(a *app.App) *cobra.Command {
-	var recursive, yes, dryRun bool
-	cmd := objectCommand(a, "rollback POOL/NAME SNAP", "Restore an object from a snapshot, or with -r all objects with a prefix",
+	var recursive recursion
+	var yes, dryRun bool
+	cmd := objectCommand(a, "rollback POOL/NAME SNAP", "Restore an object from a snapshot, or with -r a directory or a pool",
 		cmdline.ExactArgs("POOL/NAME", "SNAP"), func(cmd *cobra.Command, o *objects, args []string) error {
-			t := parseTarget(args[0])
-			if _, err := t.named(cmd); err != nil && !recursive {
+			t := recursive.of(args[0])
+			if _, err := t.named(cmd); err != nil && !recursive.isOn {
 				return cmdline.WithAdvice(err, "expected POOL/NAME, such as demo/cat.jpg; to roll back a whole pool, add -r")
 			}
 			return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
@@ -33,30 +33,37 @@ func snapRollbackCommand(a *app.App) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				r := &rollback{o: o, pool: p, snap: snap, target: t, Target: t.String(), Snap: args[1], DryRun: dryRun}
-				r.allNamespaces = recursive && t.name == "" && !cmd.Flags().Changed("namespace")
-				todo, err := r.plan(ctx, recursive)
+				r := &rollback{o: o, pool: p, snap: snap, target: t, isRecursive: recursive.isOn, Target: t.String(), Snap: args[1], DryRun: dryRun}
+				r.allNamespaces = r.isRecursive && t.name == "" && !cmd.Flags().Changed("namespace")
+				if err := r.checkNotS3Home(ctx); err != nil {
+					return err
+				}
+				todo, err := r.plan(ctx)
 				if err != nil {
 					return err
 				}
-				r.warnOfS3(ctx)
+				if err := r.checkNotS3Data(ctx, todo); err != nil {
+					return err
+				}
 				if dryRun {
 					return cmp.Or(r.show(todo), r.lostError())
 				}
-				if recursive && len(todo) > 0 {
+				if r.isRecursive && len(todo) > 0 {
 					if err := r.confirm(cmd, todo, yes); err != nil {
 						return err
 					}
 				}
-				return cmp.Or(r.run(ctx, todo, recursive), r.lostError())
+				return cmp.Or(r.run(ctx, todo), r.lostError())
 			})
 		})
 	cmd.Long = `Restore an object's data, attributes, omap and modification time from a snapshot. If the snapshot does
 not contain the object, it is removed. Objects that already match the snapshot are skipped.
 
-With -r, roll back all objects whose names start with NAME, one by one. A whole pool is rolled back
-with all of its namespaces unless --namespace selects one. If that is interrupted, repeat it.`
-	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "roll back all objects whose names start with NAME")
+` + recursionHelp + `
+
+The objects are rolled back one by one; if that is interrupted, repeat it. A whole pool is rolled back
+with all of its namespaces unless --namespace selects one. For S3 buckets, use zeph-s3 restore.`
+	recursive.addTo(cmd, "roll back")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only list the objects that would be restored or removed")
 	return cmdline.AddYes(cmd, &yes)
 }
@@ -65,7 +72,8 @@ with all of its namespaces unless --namespace selects one. If that is interrupte
 type rollback struct {
 	o             *objects
 	pool, snap    client.Pool
-	target        target
+	target        *selection
+	isRecursive   bool // otherwise only the object with the target's own name is rolled back
 	allNamespaces bool
 	lost          []string // names of the objects that the snapshot has lost; they are left as they are
 
@@ -94,10 +102,18 @@ const (
 	rollbackParallel = 8 // objects that are compared or restored at a time
 )
 
+// includes reports whether the rollback covers the object with the given name.
+func (r *rollback) includes(name string) bool {
+	if r.isRecursive {
+		return r.target.has(name)
+	}
+	return name == r.target.name
+}
+
 // plan returns the changes that the rollback has to make, sorted by name.
-func (r *rollback) plan(ctx context.Context, recursive bool) ([]*rollbackChange, error) {
+func (r *rollback) plan(ctx context.Context) ([]*rollbackChange, error) {
 	find := r.findOne
-	if recursive {
+	if r.isRecursive {
 		find = r.findAll
 	}
 	todo, err := find(ctx)
@@ -113,7 +129,7 @@ func (r *rollback) plan(ctx context.Context, recursive bool) ([]*rollbackChange,
 			return err
 		}
 		differs, err := p.Differs(ctx, c.Name, r.snap)
-		if recursive && errors.Is(err, client.ErrDamaged) {
+		if r.isRecursive && errors.Is(err, client.ErrDamaged) {
 			return nil // run reports it
 		}
 		if !differs {
@@ -142,12 +158,11 @@ func (r *rollback) findOne(ctx context.Context) ([]*rollbackChange, error) {
 	return []*rollbackChange{c}, err
 }
 
-// findAll returns the objects under the target's prefix whose current version is not their version in the snapshot.
+// findAll returns the selected objects whose current version is not their version in the snapshot.
 func (r *rollback) findAll(ctx context.Context) (todo []*rollbackChange, err error) {
 	type name struct{ namespace, name string }
-	opt := client.ListOptions{Prefix: r.target.name, AllNamespaces: r.allNamespaces}
 	inSnap := map[name]client.Info{}
-	for info, err := range r.snap.List(ctx, opt) {
+	for info, err := range r.target.list(ctx, r.snap, r.allNamespaces) {
 		if err != nil && !isCorrupt(info, err) {
 			return nil, err
 		}
@@ -156,7 +171,7 @@ func (r *rollback) findAll(ctx context.Context) (todo []*rollbackChange, err err
 			r.lost = append(r.lost, info.Name)
 		}
 	}
-	for now, err := range r.pool.List(ctx, opt) {
+	for now, err := range r.target.list(ctx, r.pool, r.allNamespaces) {
 		if err != nil && !isCorrupt(now, err) {
 			return nil, err
 		}
@@ -181,7 +196,7 @@ func (r *rollback) findAll(ctx context.Context) (todo []*rollbackChange, err err
 		}
 	}
 	if len(todo)+len(r.lost) == 0 && r.Unchanged == 0 && r.target.name != "" {
-		return nil, noMatchError("snap rollback", r.target)
+		return nil, r.target.noMatchError("snap rollback")
 	}
 	return todo, nil
 }
@@ -193,16 +208,7 @@ func (r *rollback) lostError() error {
 	}
 	slices.Sort(r.lost)
 	return fmt.Errorf("snapshot %s has lost %s, which the rollback leaves unchanged: %s; try another snapshot, or a backup",
-		r.Snap, objectsText(len(r.lost)), someOf(r.lost, r.target.name))
-}
-
-// warnOfS3 warns if the pool belongs to an S3 gateway, which has its own command for this.
-func (r *rollback) warnOfS3(ctx context.Context) {
-	if holdsBuckets(ctx, r.pool) {
-		r.o.a.Warn("pool %s holds S3 buckets, and this command can revive removed access keys and ignores data pools; "+
-			"stop the gateways and use: zeph-s3 restore --pool %s --snap %s",
-			r.target.pool, shell.Quote(r.target.pool), shell.Quote(r.Snap))
-	}
+		r.Snap, objectsText(len(r.lost)), someOf(r.lost))
 }
 
 func (r *rollback) poolOf(c *rollbackChange) (client.Pool, error) {
@@ -219,7 +225,7 @@ func (r *rollback) confirm(cmd *cobra.Command, todo []*rollbackChange, yes bool)
 	}
 	slices.Sort(names)
 	return cmdline.RequireYes(cmd, yes, "%s in pool %s would lose all changes since snapshot %s: %s",
-		objectsText(len(names)), r.target.pool, r.Snap, someOf(names, r.target.name))
+		objectsText(len(names)), r.target.pool, r.Snap, someOf(names))
 }
 
 // show prints the result of a dry run.
@@ -256,7 +262,7 @@ func (r *rollback) summary(verb string) string {
 // run makes the changes and prints the result. It stops at the first failure, except that a recursive rollback
 // continues past objects that the snapshot cannot provide, because repeating it would not help. The removals come
 // first, because they free the space that an older OSD's copies need.
-func (r *rollback) run(ctx context.Context, todo []*rollbackChange, recursive bool) error {
+func (r *rollback) run(ctx context.Context, todo []*rollbackChange) error {
 	bar := r.o.a.StartProgress(r.target.shown(), "", -1)
 	defer bar.End()
 	var restored, removed atomic.Int64
@@ -276,7 +282,7 @@ func (r *rollback) run(ctx context.Context, todo []*rollbackChange, recursive bo
 				restored.Add(1)
 			case errors.Is(err, client.ErrNotFound) && action == actionRemove:
 				return nil // the object was removed after it was listed
-			case errors.Is(err, client.ErrDamaged) && action == actionRestore && recursive: // a listing does not check chunks
+			case errors.Is(err, client.ErrDamaged) && action == actionRestore && r.isRecursive: // a listing does not check chunks
 				mu.Lock()
 				defer mu.Unlock()
 				r.lost = append(r.lost, c.Name)

@@ -24,7 +24,7 @@ s3 before -T body
 
 mistake() {
 	await grep -F 'zeph pool copy s3-data.old s3-data && zeph-s3 data-pools bind --pool s3 s3-data=s3-data' gateway.log
-	await says 'is still the data pool of 1 S3 bucket' zeph pool rm s3-data.old
+	says 'is the data pool of 1 S3 bucket (photos)' zeph pool rm s3-data.old s3-data.old --yes
 	stop
 	says 'to complete it: zeph pool copy s3-data.old s3-data' zeph-s3 data-pools bind s3-data=s3-data
 	zeph pool copy s3-data.old s3-data
