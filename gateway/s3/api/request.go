@@ -96,10 +96,13 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 	utils.ContextKeyRootAccessKey.Set(r, rt.root.Access)
 	utils.ContextKeyAccount.Set(r, auth.Account{})
 	utils.ContextKeyIsRoot.Set(r, false)
-	return controllers.ProcessController(r, func(fiber.Ctx) (*response, error) {
-		res, err := rt.replacement.guard(r.serve)
-		return cmp.Or(res, &response{}), r.logRejection(err)
-	}, "", &controllers.Services{})
+	res, failure := rt.replacement.guard(r.serve)
+	res, failure = cmp.Or(res, &response{}), r.logRejection(failure)
+	served := func(fiber.Ctx) (*response, error) { return res, failure }
+	if err := controllers.ProcessController(r, served, "", &controllers.Services{}); err != nil {
+		return err
+	}
+	return r.writeReferences(res.Data, failure)
 }
 
 // fail responds with an error to a request that has not reached serve.

@@ -18,7 +18,7 @@ func parseDeletes(doc []byte) (objects []types.ObjectIdentifier, quiet bool, err
 		Quiet  bool
 		Object []struct{ Key, VersionId, ETag, LastModifiedTime, Size *string }
 	}
-	if xml.Unmarshal(doc, &parsed) != nil {
+	if doc, err = documentWithPlaceholders(doc); err != nil || xml.Unmarshal(doc, &parsed) != nil {
 		return nil, false, s3err.GetAPIError(s3err.ErrMalformedXML)
 	}
 	if len(parsed.Object) > maxDeletes {
@@ -32,6 +32,10 @@ func parseDeletes(doc []byte) (objects []types.ObjectIdentifier, quiet bool, err
 		badSize := e.Size != nil && o.Size == nil
 		if text(e.Key) == "" || badETag || badTime || badSize {
 			return nil, false, invalid("MalformedXML", "Object %d has no key or an invalid condition.", i+1)
+		}
+		*o.Key = withoutPlaceholders(*o.Key)
+		if o.VersionId != nil {
+			*o.VersionId = withoutPlaceholders(*o.VersionId)
 		}
 		objects = append(objects, o)
 	}

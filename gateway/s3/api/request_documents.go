@@ -101,7 +101,13 @@ func (r *request) checkBody() error {
 	if err != nil || r.op.document == nil || len(r.BodyRaw()) == 0 {
 		return err
 	}
-	return r.op.document.check(r.BodyRaw())
+	doc := r.BodyRaw()
+	if r.op.name == "DeleteObjects" { // the only document that names objects
+		if doc, err = documentWithPlaceholders(doc); err != nil {
+			return err
+		}
+	}
+	return r.op.document.check(doc)
 }
 
 // hasFraming reports whether the client said where the body ends. If it did not, the HTTP server reports a length of 0,

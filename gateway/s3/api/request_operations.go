@@ -230,10 +230,10 @@ var operations = []operation{
 
 	{"CompleteMultipartUpload", "POST /bucket/key?uploadId",
 		writeConditions + "x-amz-checksum-* x-amz-mp-object-size" + sseInputs,
-		auth.PutObjectAction, partsBody, completeSchema, by(ctl.CompleteMultipartUpload)},
+		auth.PutObjectAction, partsBody, completeSchema, withoutForbiddenKey(ctl.CompleteMultipartUpload)},
 	{"CreateMultipartUpload", "POST /bucket/key?uploads", newObjectInputs +
 		"x-amz-checksum-algorithm x-amz-checksum-type x-amz-metadata-directive",
-		auth.PutObjectAction, noBody, nil, by(ctl.CreateMultipartUpload)},
+		auth.PutObjectAction, noBody, nil, withoutForbiddenKey(ctl.CreateMultipartUpload)},
 }
 
 // route determines which S3 operation the request invokes.

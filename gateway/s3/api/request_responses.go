@@ -94,6 +94,29 @@ func listedVersions(list s3response.ListVersionsResult, markers []bool) any {
 	}{list, list.EncodingType, entries}
 }
 
+// withoutForbiddenKey wraps a controller that starts or completes a multipart upload. If XML forbids a character of the
+// key, it leaves the key out of the reply. The client knows the key already, and most could not parse a character
+// reference to it, so they could never upload such an object in parts.
+func withoutForbiddenKey(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
+	return func(r *request) (*response, error) {
+		res, err := controller(r.controller, r)
+		if !strings.ContainsFunc(r.key, isForbiddenInXML) {
+			return res, err
+		}
+		switch doc := res.Data.(type) {
+		case s3response.InitiateMultipartUploadResult:
+			res.Data = struct {
+				s3response.InitiateMultipartUploadResult
+				Key *string
+			}{InitiateMultipartUploadResult: doc}
+		case s3response.CompleteMultipartUploadResult:
+			doc.Key = nil
+			res.Data = doc
+		}
+		return res, err
+	}
+}
+
 // sortedTags wraps a versitygw controller that returns tags in random order, and sorts them by key.
 func sortedTags(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
 	return func(r *request) (*response, error) {

@@ -70,7 +70,7 @@ func TestRequests(t *testing.T) {
 		"copy-tags": testCopyTags, "detail-headers": testDetailHeaders, "write-only": testWriteOnly,
 		"indirect-reads": testIndirectReads, "enforced-conditions": testEnforcedConditions,
 		"copy-source": testCopySource, "missing-length": testMissingLength, "truncated-body": testTruncatedBody,
-		"body-limits": testBodyLimits,
+		"body-limits": testBodyLimits, "references": testReferences, "references-in-deletes": testReferencesInDeletes,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := base
