@@ -24,7 +24,7 @@ type decoder struct {
 	// iterated, so its random order cannot affect the results.
 	positions map[string]token.Position
 	problems  []Problem
-	warnings  []Problem // see Warnings
+	isStored  bool // see ParseStored
 
 	settings map[string]string // see Scenario.Settings
 	zeros    []string          // see Scenario.Zeros
@@ -200,10 +200,12 @@ func (d *decoder) fillValue(n ast.Node, path string, into reflect.Value) {
 		d.words(n, path, into)
 	case into.Addr().Type().Implements(textual):
 		if text, ok := d.scalar(n, path); ok {
-			if err := into.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(text)); err != nil {
+			value := into.Addr().Interface().(encoding.TextUnmarshaler)
+			if _, isShare := value.(*Percent); d.isStored && (isShare || isAboutShare(value, text)) {
+				text = withPercentSign(text)
+			}
+			if err := value.UnmarshalText([]byte(text)); err != nil {
 				d.problem(position(n), "%v", err)
-			} else {
-				d.warnOfBareShare(n, path, text, into.Addr().Interface())
 			}
 		}
 	case into.Kind() == reflect.Struct:
@@ -215,6 +217,12 @@ func (d *decoder) fillValue(n ast.Node, path string, into reflect.Value) {
 	default:
 		d.parse(n, path, func(text string) error { return parseScalar(text, into) })
 	}
+}
+
+// isAboutShare reports whether value is a claim, and text one of those that end with a share.
+func isAboutShare(value any, text string) bool {
+	_, isClaim := value.(*Claim)
+	return isClaim && strings.HasPrefix(strings.TrimSpace(text), "available")
 }
 
 // fillList fills a slice, element by element.

@@ -26,6 +26,6 @@
 //	erasure.go, put.go                  erasure codes; steps that write an object
 //	condition.go                        conditions and claims
 //	parse.go, decode.go, values.go      parsing; format.go does the reverse
-//	validate.go, warnings.go            validation
+//	validate.go                         validation
 //	shipped.go, lesson.go               the built-in scenarios and their explanations
 package scenario

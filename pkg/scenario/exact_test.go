@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"encoding"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -76,25 +77,39 @@ func TestSharesInFiles(t *testing.T) {
 	}
 }
 
-func TestBareSharesGetAWarning(t *testing.T) {
+func TestBareShares(t *testing.T) {
 	t.Parallel()
-	var got []string
-	for _, w := range Warnings([]byte(`
-settings: {target_max_misplaced_ratio: 0.2, mon_osd_min_up_ratio: 0.2}
-workload: {hot: 1, append: 20, cas: 0, remove: 0.5 %}
-steps:
-  - {at: 1s, do: drop, osd: 1, loss: 0.2}
-expect: [available at least 0.99, healthy within 1s]
-`)) {
-		text, _, _ := strings.Cut(w.Text, ";")
-		got = append(got, fmt.Sprintf("%d: %s", w.Line, text))
+	for _, test := range []struct{ form, share, advice string }{
+		{"workload: {hot: %s}", "1", "write 100% or 1%"},
+		{"workload: {reads: %s}", "0.7", "write 70% or 0.7%"},
+		{"workloads: [{name: web, reads: %s}]", "0.07", "write 7% or 0.07%"},
+		{"steps: [{do: drop, osd: 1, loss: %s}]", "0.2", "write 20% or 0.2%"},
+		{"steps: [{do: fill, osd: 1, to: %s}]", "1.0", "write 100% or 1%"},
+		{"expect: [available at least %s]", "0.99", "write 99% or 0.99%"},
+		{"expect: [available at most %s]", "0.5", "write 50% or 0.5%"},
+	} {
+		bare := fmt.Appendf(nil, test.form, test.share)
+		if _, err := Parse("", bare); err == nil || !strings.Contains(err.Error(), test.advice) {
+			t.Errorf("%s: got %v, want %q", bare, err, test.advice)
+		}
+		signed, err := Parse("", fmt.Appendf(nil, test.form, test.share+" %"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored, err := ParseStored("", bare)
+		if err != nil || !slices.Equal(stored.Format(), signed.Format()) {
+			t.Fatalf("%s has not kept its meaning as a stored file: %v", bare, err)
+		}
+		if _, err := Parse("", stored.Format()); err != nil {
+			t.Errorf("%s is written in a form that is rejected: %v", bare, err)
+		}
 	}
-	want := []string{
-		"3: hot: 1 means 1 %, not 100 %",
-		"5: loss: 0.2 means 0.20 %, not 20 %",
-		"6: expect: available at least 0.99 means 0.99 %, not 99 %",
+	const clear = "settings: {target_max_misplaced_ratio: 0.2}\nworkload: {append: 20, cas: 0}"
+	if s, err := Parse("", []byte(clear)); err != nil || s.MaxMisplaced != 20_00 || s.Workload.Append != 20_00 {
+		t.Errorf("got %+v, %v", s, err)
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q", got)
+	var step Step // as the web UI sends it
+	if err := json.Unmarshal([]byte(`{"do": "drop", "loss": "0.2"}`), &step); err == nil {
+		t.Errorf("a bare share in JSON is read as %v", step.Loss)
 	}
 }

@@ -62,6 +62,12 @@ func ParseForAnyCluster(file string, text []byte) (*Scenario, error) {
 	return parse(file, text, &checker{anyDaemons: true})
 }
 
+// ParseStored is like ParseForAnyCluster, for the copy of a scenario in the directory of a past run or study. It accepts
+// whatever an earlier release has run, with the meaning that it had then.
+func ParseStored(file string, text []byte) (*Scenario, error) {
+	return parse(file, text, &checker{anyDaemons: true, isStored: true})
+}
+
 // SetsSeconds reports whether a valid scenario file has the key seconds. Parse fills in the longest time that the steps
 // can take, but a run that sees how long they did take can end sooner.
 func SetsSeconds(text []byte) bool {
@@ -74,6 +80,7 @@ func SetsSeconds(text []byte) bool {
 
 func parse(file string, text []byte, c *checker) (s *Scenario, err error) {
 	d := newDecoder(text)
+	d.isStored = c.isStored
 	fail := func() error {
 		slices.SortStableFunc(d.problems, func(a, b Problem) int {
 			if a.Line != b.Line {
@@ -98,7 +105,11 @@ func parse(file string, text []byte, c *checker) (s *Scenario, err error) {
 	s.Settings, s.Zeros = d.settings, d.zeros
 	slices.Sort(s.Zeros)
 	for i := range s.Steps {
-		s.Steps[i].Line = d.positions[fmt.Sprintf("steps[%d]", i)].Line
+		step := &s.Steps[i]
+		step.Line = d.positions[fmt.Sprintf("steps[%d]", i)].Line
+		if c.isStored && step.Do == "fill" {
+			step.To = withPercentSign(step.To)
+		}
 	}
 	misread := len(d.problems)
 	d.checkWhole(s, c)

@@ -53,6 +53,7 @@ type checker struct {
 	problems   []problem
 	anyCluster bool // the cluster is unknown, so assume that everything exists
 	anyDaemons bool // like anyCluster, but only for daemons, hosts and racks
+	isStored   bool // see ParseStored
 }
 
 // exists records a problem if ok, the result of an existence check, is false. It records nothing if the cluster is
@@ -369,7 +370,9 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 	case step.To == "":
 	case step.Do == "fill":
 		var p Percent
-		if err := p.UnmarshalText([]byte(step.To)); err != nil || p < 100 {
+		if err := units.CheckShare(step.To); err != nil {
+			c.want(false, path+".to", "to: %v", err)
+		} else if err := p.UnmarshalText([]byte(step.To)); err != nil || p < 100 {
 			c.want(false, path+".to", "to %q: expected a share of the disk from 1 %%, with at most two decimal places, such as 97 %%", step.To)
 		}
 	case step.Do == "balancer" || step.Do == "load":

@@ -11,8 +11,12 @@ import (
 // Percent is a percentage, stored in hundredths of a percent.
 type Percent int
 
-// UnmarshalText parses a percentage with at most two decimal places, such as "99 %", "99.5%" or "30".
+// UnmarshalText parses a percentage with at most two decimal places, such as "99 %", "99.5%" or "30". A number
+// above 0 and up to 1 needs its percent sign.
 func (p *Percent) UnmarshalText(text []byte) error {
+	if err := units.CheckShare(string(text)); err != nil {
+		return err
+	}
 	const hundredth = million / 100
 	n, err := units.ParseMillionths(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(string(text)), "%")))
 	if err != nil || n%hundredth != 0 || n > 100*million {
@@ -20,6 +24,15 @@ func (p *Percent) UnmarshalText(text []byte) error {
 	}
 	*p = Percent(n / hundredth)
 	return nil
+}
+
+// withPercentSign adds the sign to a share that ends text, if that share is ambiguous. Up to release 0.12, such a share
+// was a percentage.
+func withPercentSign(text string) string {
+	if words := strings.Fields(text); len(words) > 0 && units.CheckShare(words[len(words)-1]) != nil {
+		return text + " %"
+	}
+	return text
 }
 
 // String returns the form that UnmarshalText parses.

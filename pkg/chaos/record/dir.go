@@ -38,11 +38,7 @@ func Read(dir string) (*Record, error) {
 		return nil, err
 	}
 	r := &Record{Facts: report.Facts}
-	parse := scenario.Parse
-	if r.Facts.Cluster != nil {
-		parse = scenario.ParseForAnyCluster
-	}
-	if r.Scenario, err = parse(filepath.Join(dir, ScenarioFile), text); err != nil {
+	if r.Scenario, err = scenario.ParseStored(filepath.Join(dir, ScenarioFile), text); err != nil {
 		return nil, err
 	}
 	if r.Facts.Cluster != nil {

@@ -159,7 +159,7 @@ type Row struct {
 func MissingReport(dir string) *Report {
 	name := strings.TrimRight(filepath.Base(dir), "-0123456789") // strip the trailing seed
 	if text, err := os.ReadFile(filepath.Join(dir, record.ScenarioFile)); err == nil {
-		if s, err := scenario.Parse(dir, text); err == nil && s.Name != "" {
+		if s, err := scenario.ParseStored(dir, text); err == nil && s.Name != "" {
 			name = s.Name
 		}
 	}

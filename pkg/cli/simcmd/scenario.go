@@ -54,16 +54,8 @@ func openFile(name string) (io.ReadCloser, error) {
 	return file, nil
 }
 
-// ScenarioText returns a scenario's text and the name to use for it in error messages. It prints the scenario's warnings.
+// ScenarioText returns a scenario's text and the name to use for it in error messages.
 func ScenarioText(a *app.App, name string) (string, []byte, error) {
-	name, text, err := findScenario(a, name)
-	for _, w := range scenario.Warnings(text) {
-		a.Warn("%s:%d:%d: %s", name, w.Line, w.Column, w.Text)
-	}
-	return name, text, err
-}
-
-func findScenario(a *app.App, name string) (string, []byte, error) {
 	if name == "-" {
 		text, err := io.ReadAll(io.LimitReader(a.Stdin, 2<<20))
 		return "standard input", text, err

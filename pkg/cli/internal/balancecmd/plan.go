@@ -75,7 +75,7 @@ func (f *planFlags) command(a *app.App, verb, short string, planner func(balance
 }
 
 func (f *planFlags) addTolerance(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.tolerance, "tolerance", "", "how far above its share an OSD may stay, in `PERCENT` (default balancer_tolerance, or 1)")
+	cmd.Flags().StringVar(&f.tolerance, "tolerance", "", "how far above its share an OSD may stay, in `PERCENT` (default balancer_tolerance, or 1%)")
 }
 
 func (f *planFlags) addPools(a *app.App, cmd *cobra.Command) {
@@ -133,9 +133,12 @@ func (f *planFlags) options(cmd *cobra.Command) (opt balance.Options, err error)
 		}
 	}
 	if given("tolerance") {
+		if err := units.CheckShare(f.tolerance); err != nil {
+			return opt, cmdline.Usagef(cmd, "--tolerance %w", err)
+		}
 		percent, err := strconv.ParseFloat(strings.TrimSpace(strings.TrimSuffix(f.tolerance, "%")), 64)
 		if err != nil || !(percent >= 0.01 && percent <= 100) {
-			return opt, cmdline.Usagef(cmd, "--tolerance %q: expected a percentage from 0.01 to 100", f.tolerance)
+			return opt, cmdline.Usagef(cmd, "--tolerance %q: expected a percentage from 0.01%% to 100%%", f.tolerance)
 		}
 		opt.Tolerance = osdmap.Ratio(math.Round(percent * float64(osdmap.Whole/100)))
 	}

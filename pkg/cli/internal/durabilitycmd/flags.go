@@ -86,6 +86,9 @@ func unlessZero[T comparable](show func(T) string) func(T) string {
 
 func percent(to *float64, least, most float64) pflag.Value {
 	return value[float64]{to, func(text string) (float64, error) {
+		if err := units.CheckShare(text); err != nil {
+			return 0, err
+		}
 		digits, isPercent := strings.CutSuffix(strings.TrimSpace(text), "%")
 		x, err := strconv.ParseFloat(strings.TrimSpace(digits), 64)
 		if isPercent {

@@ -70,7 +70,7 @@ func (s *Summary) modelError() ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		parsed, err := load(p.Scenario, text)
+		parsed, err := load(scenario.ParseStored, p.Scenario, text)
 		if err != nil {
 			return nil, err
 		}

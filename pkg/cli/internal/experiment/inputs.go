@@ -17,8 +17,8 @@ import (
 var fileKeys = []string{"hardware", "hardware.file", "workload.trace", "map.osdmap", "map.crush", "map.pg_dump"}
 
 // load parses a scenario, and reads the files that it names.
-func load(file string, text []byte) (*scenario.Scenario, error) {
-	s, err := scenario.Parse(file, text)
+func load(parse func(string, []byte) (*scenario.Scenario, error), file string, text []byte) (*scenario.Scenario, error) {
+	s, err := parse(file, text)
 	if err != nil {
 		return nil, err
 	}

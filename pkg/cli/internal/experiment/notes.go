@@ -120,20 +120,16 @@ func (s *Summary) notes() ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		parsed, err := scenario.Parse(p.Scenario, text)
+		parsed, err := scenario.ParseStored(p.Scenario, text)
 		if err != nil {
 			return nil, err
 		}
 		scenarios = append(scenarios, parsed)
-		var warnings []string // the command has printed the file's warnings, but none for a varied value
-		for _, w := range scenario.Warnings(text) {
-			warnings = append(warnings, w.Text)
-		}
 		for _, r := range p.results {
 			if r.Measured == nil {
 				continue
 			}
-			for _, note := range slices.Concat(warnings, Notes(parsed, s.Target, r.Measured)) {
+			for _, note := range Notes(parsed, s.Target, r.Measured) {
 				if points[note] == nil {
 					texts = append(texts, note)
 				}

@@ -88,7 +88,7 @@ func (p *Plan) addPoint(doc *node, point int) error {
 			return err
 		}
 	}
-	s, err := load("", doc.file())
+	s, err := load(scenario.Parse, "", doc.file())
 	if err == nil && p.Target == scenario.Lab {
 		err = checkLab(s, doc, p.memory)
 	} else if err == nil {

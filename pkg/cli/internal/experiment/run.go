@@ -98,7 +98,7 @@ func (d *Dir) runWith(ctx context.Context, execute runner, o Options) error {
 		if j.text, err = os.ReadFile(d.join(pointFile(r.point))); err != nil {
 			return err
 		}
-		if j.scenario, err = load(d.join(pointFile(r.point)), j.text); err != nil {
+		if j.scenario, err = load(scenario.ParseStored, d.join(pointFile(r.point)), j.text); err != nil {
 			return err
 		}
 		result, err := o.Policies.execute(ctx, d, r, j, execute)
