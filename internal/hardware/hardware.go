@@ -26,7 +26,8 @@ type Spec struct {
 	Uplink Rate `json:"uplink,omitempty" yaml:"uplink"`
 	// Mean one-way latency of an idle network. Default 50us.
 	Latency time.Duration `json:"latency" yaml:"latency"`
-	// Each host's processor; see below. Default: unlimited.
+	// Each host's processor: the keys below, or unlimited, with which work takes no time. That is the default, but a
+	// [comparison of pool types](experiments.md#comparing-pool-types) must state it.
 	CPU CPU `json:"cpu,omitzero" yaml:"cpu"`
 	// Memory in which each host keeps recently used objects. Default: none.
 	Cache Size `json:"cache,omitempty" yaml:"cache" zero:"plain"`
@@ -69,8 +70,10 @@ type Spread struct {
 	P999 Factor `json:"p999" yaml:"p999"`
 }
 
-// CPU is a host's processor. The zero value is unlimited.
+// CPU is a host's processor. The zero value is unlimited, unless it inherits from another description.
 type CPU struct {
+	// Unlimited is set by `cpu: unlimited`, and excludes all other fields.
+	Unlimited bool `json:"unlimited,omitempty" yaml:"-"`
 	// Number of cores. Default 1.
 	Cores int `json:"cores" yaml:"cores"`
 	// CPU time to send a message, and again to receive it.
@@ -135,9 +138,18 @@ func (s Spec) Over(base Spec) Spec {
 	return s
 }
 
+// IsStated reports whether a description says anything about the processor, if only that it is unlimited.
+func (c CPU) IsStated() bool { return c != CPU{} }
+
+// IsLimited reports whether the processor's work takes time.
+func (c CPU) IsLimited() bool { return c.IsStated() && !c.Unlimited }
+
 func (c CPU) over(base CPU) CPU {
+	if c.Unlimited || !c.IsStated() {
+		return cmp.Or(c, base)
+	}
 	return CPU{
-		cmp.Or(c.Cores, base.Cores), cmp.Or(c.Message, base.Message), cmp.Or(c.Throughput, base.Throughput), cmp.Or(c.Commit, base.Commit),
+		false, cmp.Or(c.Cores, base.Cores), cmp.Or(c.Message, base.Message), cmp.Or(c.Throughput, base.Throughput), cmp.Or(c.Commit, base.Commit),
 		cmp.Or(c.Read, base.Read), cmp.Or(c.Write, base.Write), cmp.Or(c.Spread, base.Spread),
 	}
 }

@@ -15,6 +15,12 @@ import (
 	"zeph/internal/yamlfile"
 )
 
+// unlimitedCPU is how a file states that processors take no time.
+const unlimitedCPU = "unlimited"
+
+// CalibratedCPU is an example of hardware.cpu, rounded from what zeph sim calibrate measured on a small virtual machine.
+const CalibratedCPU = "{cores: 2, message: 40us, throughput: 5GB/s, commit: 400us}"
+
 // fillShorthand fills a value that a file may give in several forms, and reports whether the type is one of those.
 func (d *decoder) fillShorthand(n ast.Node, at string, into reflect.Value) bool {
 	_, isText := n.(*ast.StringNode)
@@ -26,6 +32,14 @@ func (d *decoder) fillShorthand(n ast.Node, at string, into reflect.Value) bool 
 		return isText
 	case *hardware.Disk:
 		d.fillDisk(n, at, v)
+	case *hardware.CPU:
+		if isText {
+			text, _ := d.scalar(n, at)
+			if v.Unlimited = text == unlimitedCPU; !v.Unlimited {
+				d.problem(position(n), "cpu %q: expected %s, or keys such as %s", text, unlimitedCPU, CalibratedCPU)
+			}
+		}
+		return isText
 	case *Sizes:
 		if text, ok := d.sizesText(n, at); ok {
 			if err := v.UnmarshalText([]byte(text)); err != nil {

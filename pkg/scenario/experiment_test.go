@@ -155,3 +155,24 @@ func TestObjectsPerOSD(t *testing.T) {
 		}
 	}
 }
+
+func TestUnlimitedCPU(t *testing.T) {
+	t.Parallel()
+	s, err := Parse("", []byte("hardware: {cpu: unlimited, overrides: [{host: h1, cpu: {message: 40us}}, "+
+		"{host: [h2, h3], cpu: {message: 9us}}, {host: h3, cpu: unlimited}]}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s, err = Parse("", s.Format()); err != nil {
+		t.Fatal(err)
+	}
+	for host, isLimited := range []bool{false, true, true, false} {
+		cpu := s.Hardware.At(hardware.Place{OSD: -1, Host: host, Rack: -1}).CPU
+		if !cpu.IsStated() || cpu.IsLimited() != isLimited {
+			t.Errorf("h%d has %+v", host, cpu)
+		}
+	}
+	if _, err := Parse("", []byte("hardware: {cpu: fast}")); err == nil || !strings.Contains(err.Error(), "expected unlimited") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"zeph/internal/hardware"
 )
 
 // Format returns a scenario as a file that Parse accepts, omitting values that Parse would fill in by default.
@@ -127,6 +129,9 @@ func flowValue(v reflect.Value) string {
 	}
 	if d, ok := v.Interface().(time.Duration); ok {
 		return d.String()
+	}
+	if cpu, ok := v.Interface().(hardware.CPU); ok && cpu.Unlimited {
+		return unlimitedCPU
 	}
 	switch v.Kind() {
 	case reflect.Struct:

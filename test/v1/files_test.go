@@ -142,3 +142,24 @@ func testStudies(t *testing.T, r release) {
 		events(old, scenario).compare(t, events(now, scenario))
 	}
 }
+
+// TestRejectedStudies has release 0.12 run a study that the current zeph would reject, because it has a bare share
+// and compares pool types without a CPU. Its results must still open.
+func TestRejectedStudies(t *testing.T) {
+	begin(t)
+	dir := t.TempDir()
+	const text = "{cluster: {mons: 1}, hardware: {disk: ssd}, workload: {reads: 0.5}, seconds: 1}"
+	must(t, os.WriteFile(filepath.Join(dir, "pools.yaml"), []byte(text), 0o644))
+	results := func(p programs, args ...string) []byte {
+		cmd := exec.Command(p.zeph(), append([]string{"experiment", "--out", "study"}, args...)...)
+		cmd.Dir = dir
+		run(t, cmd)
+		rows, err := os.ReadFile(filepath.Join(dir, "study/results.csv"))
+		must(t, err)
+		return rows
+	}
+	want := results(v012.programs(t), "pools.yaml", "--vary", "cluster.k=0,2", "--seeds", "1")
+	if got := results(current.programs(t), "--merge", "study"); !bytes.Equal(got, want) {
+		t.Errorf("the results are\n%s\nand were\n%s", got, want)
+	}
+}

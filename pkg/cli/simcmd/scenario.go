@@ -15,6 +15,7 @@ import (
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/internal/experiment"
 	"zeph/pkg/cli/internal/simmap"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/scenario"
@@ -42,7 +43,10 @@ func readScenario(a *app.App, name string, maps *mapFlags) (*scenario.Scenario, 
 	if err != nil {
 		return nil, err
 	}
-	return s, simmap.Load(s)
+	if err := simmap.Load(s); err != nil {
+		return nil, err
+	}
+	return s, experiment.CheckCPU(s)
 }
 
 // openFile opens a file that a scenario names. The error does not repeat the name.

@@ -11,7 +11,7 @@ about: an OSD dies; three replicas are rebuilt by copying, but an erasure pool r
 #   - Its requests also keep more disks busy: a read of 64 KiB needs four instead of one, and a write six instead of
 #     three. A write of less than a stripe (16 KiB) must read the old data first.
 cluster: {osds: 12, hosts: 12, pg_num: 64, k: 0}
-hardware: {disk: hdd, nic: 1Gbit/s}
+hardware: {disk: hdd, nic: 1Gbit/s, cpu: {cores: 2, message: 40us, throughput: 5GB/s, commit: 400us}}
 data: {objects: 1000, size: 4MiB}
 workload: {size: 64KiB, reads: 70 %, arrivals: 40/s}
 steps:

@@ -49,8 +49,8 @@ func ModelError(s *scenario.Scenario) []string {
 	if !h.Disk.Spread.IsSet() && !h.CPU.Spread.IsSet() {
 		all = append(all, constantTimes)
 	}
-	if hasFlash && h.CPU == (hardware.CPU{}) {
-		all = append(all, "without hardware.cpu, processors take no time, although they usually limit small requests on flash; see zeph sim calibrate")
+	if hasFlash && !h.CPU.IsLimited() {
+		all = append(all, "with an unlimited hardware.cpu, processors take no time, although they usually limit small requests on flash; see zeph sim calibrate")
 	}
 	isSkewed := func(w scenario.Workload) bool { return (w.Zipf != nil && *w.Zipf > 0) || w.Hot > 0 || w.Trace != "" }
 	if h.Cache == 0 && (isSkewed(s.Workload) || slices.ContainsFunc(s.Workloads, isSkewed)) {

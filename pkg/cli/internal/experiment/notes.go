@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/hardware"
 	"zeph/internal/measure"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/scenario"
@@ -18,7 +17,6 @@ import (
 const NoHardware = "the scenario has no hardware, so data takes no time to move; add a line such as: hardware: {disk: hdd}"
 
 // Notes names the inputs of a filled scenario that do not affect a run's measurements as they would in a real cluster.
-// They are not rejected, because released scenario files must keep working.
 func Notes(s *scenario.Scenario, target string, m *measure.Result) []string {
 	var all []string
 	note := func(applies bool, format string, args ...any) {
@@ -120,7 +118,7 @@ func (s *Summary) notes() ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		parsed, err := scenario.ParseStored(p.Scenario, text)
+		parsed, err := load(scenario.ParseStored, p.Scenario, text)
 		if err != nil {
 			return nil, err
 		}
@@ -137,7 +135,7 @@ func (s *Summary) notes() ([]string, error) {
 			}
 		}
 	}
-	if s.Target == scenario.Sim && comparesPoolTypesWithoutCPU(scenarios) {
+	if s.Target == scenario.Sim && CheckCPU(scenarios...) != nil { // a study of release 0.12 or older
 		all = append(all, noCPUForErasure)
 	}
 	for _, text := range texts[:min(len(texts), maxNotes)] {
@@ -154,28 +152,6 @@ func (s *Summary) notes() ([]string, error) {
 		all = append(all, fmt.Sprintf("%d more are left out; zeph sim run prints all notes of a run", len(texts)-maxNotes))
 	}
 	return all, nil
-}
-
-// noCPUForErasure is the note for a study that compares pool types without a CPU model.
-const noCPUForErasure = "without hardware.cpu, erasure coding and its extra messages take no time, so erasure pools look " +
-	"faster than they are, and may wrongly beat replicated ones; zeph sim calibrate measures a CPU"
-
-// comparesPoolTypesWithoutCPU reports whether the scenarios have pools of both types between them, and simulate an
-// erasure pool on hardware without any processor.
-func comparesPoolTypesWithoutCPU(scenarios []*scenario.Scenario) bool {
-	hasReplicated, hasFreeErasure := false, false
-	for _, s := range scenarios {
-		for _, p := range s.AllPools() {
-			hasReplicated = hasReplicated || p.K == 0
-			hasFreeErasure = hasFreeErasure || (p.K > 0 && s.Hardware != nil && !hasCPU(s.Hardware))
-		}
-	}
-	return hasReplicated && hasFreeErasure
-}
-
-func hasCPU(h *scenario.Hardware) bool {
-	isOverridden := slices.ContainsFunc(h.Overrides, func(o hardware.Override) bool { return o.CPU != hardware.CPU{} })
-	return h.CPU != hardware.CPU{} || isOverridden
 }
 
 // hasNoEffect reports whether a varied key changes no measurement, in a study whose runs have all been executed.

@@ -53,6 +53,11 @@ func NewPlan(s Study, name string, text []byte, memory uint64) (*Plan, error) {
 			return nil, p.explain(point, err, invalid)
 		}
 	}
+	if s.Target == scenario.Sim {
+		if err := CheckCPU(p.Scenarios...); err != nil {
+			return nil, err
+		}
+	}
 	// Make the stored scenario name the copies, so that it still runs after the directory has moved.
 	if stored, _ := base.withFiles(func(file string) (string, error) {
 		if copied, err := p.copyName(file); err == nil {

@@ -12,6 +12,6 @@ about: published result; large reads and writes with 6+2 erasure coding, against
 #   - In the report, a primary gathers the shards and sends the object on, which nearly doubles the traffic of a read.
 #     Zeph's clients fetch the shards themselves, so its reads do not slow down.
 cluster: {osds: 10, pg_num: 256, k: 0}
-hardware: {disk: nvme, nic: 20Gbit/s}
+hardware: {disk: nvme, nic: 20Gbit/s, cpu: unlimited}
 workload: {writers: 10, lanes: 8, think: 0s, size: 4MiB, reads: 100 %, objects: 2000, warmup: 200ms}
 seconds: 1

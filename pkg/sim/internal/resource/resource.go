@@ -99,7 +99,7 @@ func (m *Model) Host(name string, at hardware.Place) *Host {
 	spec := m.spec.At(at)
 	h := &Host{nic: m.newDuplex(name+" nic", spec.NIC), rack: at.Rack, cpu: spec.CPU, rand: m.rand}
 	h.Cache.limit = uint64(spec.Cache)
-	if spec.CPU != (hardware.CPU{}) {
+	if spec.CPU.IsLimited() {
 		h.cores = m.newServer(name+" cpu", spec.CPU.Cores)
 	}
 	if at.Rack >= 0 && spec.Uplink != 0 {
