@@ -186,7 +186,7 @@ func notFound(format string, args ...any) error { return wire.NotFound.Errorf(fo
 func (l *leader) command(a asker, cmd *wire.Command) {
 	c, ok := commands[cmd.Name]
 	if !ok {
-		l.c.fail(a, wire.Denied.Errorf("command %q: the monitors have no such command%s", cmd.Name, likelyCommands(cmd.Name)))
+		l.c.fail(a, unknownCommand(cmd.Name))
 		return
 	}
 	if err := c.check(cmd); err != nil {

@@ -27,18 +27,25 @@ var clusterCommands = map[string]command{
 }
 
 // setFlag sets or clears a flag. It rejects the flags that the leader manages itself.
-func setFlag(d *draft, a args, on bool) (outcome, error) {
+// flag parses the argument "flag".
+func (a args) flag() (osdmap.Flags, error) {
 	name, err := a.required("flag")
 	if err != nil {
-		return outcome{}, err
+		return 0, err
 	}
 	f, err := osdmap.ParseFlag(name)
+	if err == nil && f&(osdmap.FlagFull|osdmap.FlagNearFull) != 0 {
+		err = fmt.Errorf("flag %s cannot be set by hand: it reflects how full the OSDs are", name)
+	}
+	return f, err
+}
+
+func setFlag(d *draft, a args, on bool) (outcome, error) {
+	f, err := a.flag()
 	if err != nil {
 		return outcome{}, err
 	}
-	if f&(osdmap.FlagFull|osdmap.FlagNearFull) != 0 {
-		return outcome{}, fmt.Errorf("flag %s cannot be set by hand: it reflects how full the OSDs are", name)
-	}
+	name := a.text("flag")
 	state, already := "not set", d.m.Flags()&f == 0
 	if on {
 		state, already = "set", d.m.Has(f)
@@ -111,7 +118,7 @@ func configRemove(v *view, d *draft, a args) (outcome, error) {
 		return outcome{}, err
 	}
 	if _, ok := settingNamed(name); !ok {
-		return outcome{}, notFound("setting %q does not exist; zeph config ls lists the settings", name)
+		return outcome{}, unknownSetting(name)
 	}
 	if _, ok := slices.BinarySearchFunc(d.st.config, configEdit{Who: who, Name: name}, compareConfig); !ok {
 		return outcome{text: fmt.Sprintf("%s is not set for %s", name, who), unchanged: true}, nil
@@ -150,7 +157,7 @@ func configGet(v *view, a args) (*status.Config, error) {
 	kind, _, _ := strings.Cut(who, ".")
 	if name := a.text("name"); name != "" {
 		if _, ok := settingNamed(name); !ok {
-			return nil, notFound("setting %q does not exist; zeph config ls lists the settings", name)
+			return nil, unknownSetting(name)
 		}
 	}
 	r := &status.Config{Version: v.st.configVersion, Settings: []status.Setting{}}

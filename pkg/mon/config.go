@@ -93,7 +93,7 @@ func (c *Config) Validate() error {
 func checkSetting(name, value string) (string, error) {
 	s, ok := settingNamed(name)
 	if !ok {
-		return "", notFound("setting %q does not exist; zeph config ls lists the settings", name)
+		return "", unknownSetting(name)
 	}
 	v, err := s.canonical(value)
 	if err != nil {

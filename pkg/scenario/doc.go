@@ -23,6 +23,7 @@
 //	realmap.go                          the maps of a real cluster
 //	selector.go, layout.go              what a step acts on
 //	commands.go                         steps that are operator commands
+//	effect.go                           steps that have no effect
 //	erasure.go, put.go                  erasure codes; steps that write an object
 //	condition.go                        conditions and claims
 //	parse.go, decode.go, values.go      parsing; format.go does the reverse

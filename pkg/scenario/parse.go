@@ -150,7 +150,10 @@ func (d *decoder) checkWhole(s *Scenario, c *checker) {
 		return // the simulator validates the rest after generating the missing values
 	}
 	s.Fill()
-	for _, p := range s.problems(c) {
+	if len(s.problems(c)) == 0 && !c.isStored {
+		s.checkOrder(c)
+	}
+	for _, p := range c.problems {
 		d.problem(d.positionOf(p.path), "%s", p.text)
 	}
 }

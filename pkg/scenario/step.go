@@ -93,6 +93,10 @@ type Step struct {
 	// Alternative to `for`: undo the step as soon as this condition holds.
 	Until *Condition `json:"until,omitempty" yaml:"until"`
 
+	// By default, the run fails unless the step [takes effect](#steps-without-effect). With `rejected`, it fails unless
+	// the monitors reject the step. With `any`, it accepts both.
+	Outcome string `json:"outcome,omitempty" yaml:"outcome"`
+
 	// Line is the step's line number in the file.
 	Line int `json:"-" yaml:"-"`
 }

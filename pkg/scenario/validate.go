@@ -250,6 +250,7 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 	c.want(step.For == 0 || verb.Undo != "", path+".for", "%s: it cannot be undone, so it has no key for", verb.Name)
 	c.want(step.Until == nil || verb.Undo != "", path+".until", "%s: it cannot be undone, so it has no key until", verb.Name)
 	c.want(step.Until == nil || step.For == 0, path+".until", "for and until: expected only one of them")
+	checkOutcome(c, path, step, verb)
 	if verb.On != nil {
 		s.checkSelectors(c, path+".on", verb, step.Selectors(), verb.On)
 	}

@@ -17,6 +17,9 @@ type Verb struct {
 	// not have this flag.
 	ByHand    bool
 	ByCommand bool // the verb is an operator command, so it needs no access to processes, disks or links
+	Guarded   bool // the monitors may reject the step, as they may any fault that is ByCommand
+	// After lists the verbs whose faults this one ends. If it is not nil, the verb has no effect without one of them.
+	After []string
 	// NoFault is true if a step with this verb is not counted as a fault. For a `strike` step, only the random fault
 	// that it injects is counted.
 	NoFault bool
@@ -27,6 +30,8 @@ var (
 	onDaemons   = []SelectorKind{OneOSD, OneMon, Host, Rack, Zone, AllOSDs, AllMons, Leader, AnyOSD, Primary, Replicas, Members}
 	onProcesses = append(slices.Clone(onDaemons), Clients)
 	onPGs       = []SelectorKind{PG, AllPGs}
+
+	linkVerbs = []string{"cut", "delay", "drop", "hold", "refuse"}
 )
 
 // Verbs lists all verbs, sorted by name.
@@ -40,7 +45,7 @@ var Verbs = []Verb{
 	{Name: "check", Doc: "a condition must hold now, or the run fails",
 		Needs: []string{"that"}, Where: everywhere, NoFault: true},
 	{Name: "command", Doc: "the monitors get the command `to`, such as crush move, with the arguments in `args`",
-		Needs: []string{"to"}, Takes: []string{"args"}, Where: onlySim},
+		Needs: []string{"to"}, Takes: []string{"args"}, Where: onlySim, Guarded: true},
 	{Name: "create", Doc: "an empty pool is created, which the workload does not use; it needs `size` or `k`",
 		Needs: []string{"pool", "pg_num"}, Takes: []string{"size", "min_size", "k", "failure_domain"},
 		Where: everywhere, ByCommand: true},
@@ -64,7 +69,7 @@ var Verbs = []Verb{
 	{Name: "hang", Doc: "OSD event loops stall, but the OSDs still respond to pings", Undo: "resume",
 		Needs: []string{"on"}, On: onOSDs, Where: onlySim},
 	{Name: "heal", Doc: "all links work again; with `on`, only those broken by the steps that acted on exactly these daemons",
-		On: onProcesses, Where: everywhere, ByHand: true, NoFault: true},
+		On: onProcesses, Where: everywhere, ByHand: true, NoFault: true, After: linkVerbs},
 	{Name: "hold", Doc: "messages that `on` sends to `from` wait in order, until their connection is reset after 5 s; " +
 		"`clients` includes the client of put and get", Undo: "release",
 		Needs: []string{"on", "from"}, On: onProcesses, Where: onlySim},
@@ -83,29 +88,31 @@ var Verbs = []Verb{
 	{Name: "pool", Doc: "a pool's size, min_size, pg_num or read_lease_interval is changed",
 		Takes: []string{"pool", "size", "min_size", "pg_num", "read_lease_interval"}, Where: everywhere, ByCommand: true},
 	{Name: "purge", Doc: "as soon as safe-to-destroy agrees, OSDs are stopped and purged, and their ids join again with empty disks",
-		Needs: []string{"on"}, On: onOSDs, Where: onlySim},
+		Needs: []string{"on"}, On: onOSDs, Where: onlySim, Guarded: true},
 	{Name: "put", Doc: "an object is written once, outside the workload",
 		Needs: []string{"object"}, Takes: []string{"pool", "bytes", "value"}, Where: onlySim, NoFault: true},
 	{Name: "refuse", Doc: "connections between two sides are reset and new ones are refused, as by a rejecting firewall", Undo: "heal",
 		Needs: []string{"on"}, Takes: []string{"from"}, On: onDaemons, Where: everywhere, ByHand: true},
 	{Name: "release", Doc: "the links work again that earlier steps with exactly these two sides have held or broken",
-		Needs: []string{"on", "from"}, On: onProcesses, Where: onlySim, NoFault: true},
+		Needs: []string{"on", "from"}, On: onProcesses, Where: onlySim, NoFault: true, After: linkVerbs},
 	{Name: "repair", Doc: "corrupt objects in placement groups are repaired",
 		Needs: []string{"on"}, On: onPGs, Where: everywhere, ByHand: true, ByCommand: true, NoFault: true},
 	{Name: "resume", Doc: "paused processes continue",
-		Needs: []string{"on"}, On: onDaemons, Where: everywhere, ByHand: true, NoFault: true},
+		Needs: []string{"on"}, On: onDaemons, Where: everywhere, ByHand: true, NoFault: true,
+		After: []string{"pause", "hang"}},
 	{Name: "reweight", Doc: "OSDs are reweighted to `to`, from 0 to 1; at 0.5 they keep half of their data", Undo: "weight 1",
 		Needs: []string{"on", "to"}, On: onOSDs, Where: everywhere, ByHand: true, ByCommand: true},
 	{Name: "rot", Doc: "one block of one object is corrupted on each OSD",
 		Needs: []string{"on"}, On: onOSDs, Where: everywhere},
 	{Name: "safe-stop", Doc: "OSDs shut down if ok-to-stop agrees, and the run fails unless their PGs keep serving", Undo: "start",
-		Needs: []string{"on"}, On: onOSDs, Where: onlySim},
+		Needs: []string{"on"}, On: onOSDs, Where: onlySim, Guarded: true},
 	{Name: "scrub", Doc: "the replicas of placement groups are compared",
 		Needs: []string{"on"}, Takes: []string{"deep"}, On: onPGs, Where: everywhere, ByHand: true, ByCommand: true, NoFault: true},
 	{Name: "slow", Doc: "latency is added to each commit on OSD disks", Undo: "normal speed",
 		Needs: []string{"on", "by"}, On: onOSDs, Where: everywhere, ByHand: true},
 	{Name: "start", Doc: "processes restart with their existing disks",
-		Needs: []string{"on"}, On: onProcesses, Where: everywhere, ByHand: true, NoFault: true},
+		Needs: []string{"on"}, On: onProcesses, Where: everywhere, ByHand: true, NoFault: true,
+		After: []string{"kill", "stop", "safe-stop"}},
 	{Name: "stick", Doc: "disks hang: they commit nothing and report no error", Undo: "works again",
 		Needs: []string{"on"}, On: onDaemons, Where: everywhere, ByHand: true},
 	{Name: "stop", Doc: "processes shut down gracefully (SIGTERM)", Undo: "start",

@@ -85,7 +85,7 @@ func TestSafeToDestroyChecker(t *testing.T) {
 		c.w.Run(c.w.now + time.Second)
 		old := c.actingNodes(c.pgOf(c.names[0]))[0]
 		old.Crash(false)
-		run.operator.repeatCommand("osd out", "id", idOf(old))
+		run.operator.repeatCommand(alwaysRetry, "osd out", "id", idOf(old))
 		c.w.Run(c.w.now + 15*time.Second)
 		for id, o := range c.osds {
 			c.gone[id] = isLastCopy && o != old // the checkers disregard these disks, but the leader does not know

@@ -32,7 +32,7 @@ func TestAwayForWeeks(t *testing.T) {
 	}
 	away := c.osds[4]
 	away.Crash(true)
-	run.operator.repeatCommand("osd out", "id", "4")
+	run.operator.repeatCommand(alwaysRetry, "osd out", "id", "4")
 	first, open := c.state().Epoch(), 0
 	for n := 0; int(c.state().Epoch()-first) < *manyEpochs; n++ {
 		open++
@@ -45,7 +45,7 @@ func TestAwayForWeeks(t *testing.T) {
 		t.Errorf("the monitors keep maps from e%d on, so the OSD, which has e%d, misses none of them", oldest, first)
 	}
 	away.Start()
-	run.operator.repeatCommand("osd in", "id", "4")
+	run.operator.repeatCommand(alwaysRetry, "osd in", "id", "4")
 	if !c.runUntil(time.Minute, func() bool { return c.state().Map().IsUp(4) && c.allClean() }) {
 		t.Errorf("the OSD has not recovered after a minute: %s", c.uncleanPGs())
 	}

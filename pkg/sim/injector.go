@@ -69,13 +69,14 @@ type injector struct {
 	needs    *needChecker
 	replicas diskRecords
 
-	started    bool
-	count      int          // number of faults so far, including those of scenario steps
-	injected   []*Strike    // the random faults so far, in order
-	partitions []*partition // link faults injected by scenario steps, oldest first
-	recreating bool         // whether recreatePool is in progress
-	ruleBefore string       // the first pool's original rule; empty until restrictToClass has run
-	retiring   bool         // whether removeWhileAway is in progress
+	started       bool
+	count         int          // number of faults so far, including those of scenario steps
+	withoutEffect int          // how many of those were steps that had no effect; known when the faults end
+	injected      []*Strike    // the random faults so far, in order
+	partitions    []*partition // link faults injected by scenario steps, oldest first
+	recreating    bool         // whether recreatePool is in progress
+	ruleBefore    string       // the first pool's original rule; empty until restrictToClass has run
+	retiring      bool         // whether removeWhileAway is in progress
 
 	lagsUntil  time.Duration // when the last message that lagLinks has delayed will have arrived
 	contending bool          // whether contend is in progress

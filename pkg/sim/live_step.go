@@ -80,7 +80,7 @@ func (l *Live) isCut(seconds int) bool { return l.changed || seconds < l.length 
 
 // Done returns the run so far as a scenario, consisting of the initial cluster and the steps taken. The original
 // scenario's expectations are omitted if the run has deviated from that scenario, because they hold only for the
-// scenario as a whole.
+// scenario as a whole. For the same reason, its steps need not have had an effect then.
 func (l *Live) Done() scenario.Scenario {
 	if l.report != nil {
 		return l.whole
@@ -91,7 +91,7 @@ func (l *Live) Done() scenario.Scenario {
 	if !l.isCut(s.Seconds) {
 		return s
 	}
-	s.Steps, s.Expect = s.Steps[:t.taken], nil
+	s.Steps, s.Expect = scenario.Excusing(s.Steps[:t.taken], t.withoutEffect()), nil
 	if t.taken == 0 {
 		s.Steps = []scenario.Step{{Do: "wait"}} // a scenario without steps would produce a different trace; see NewLive
 	}

@@ -18,23 +18,32 @@ func (op *operator) runCommand(name string, args ...string) {
 	op.c.runUntil(20*time.Second, func() bool { return over })
 }
 
-// sendCommands sends a scenario step's commands to the monitors.
-func (op *operator) sendCommands(all []scenario.Command) {
+// onReply receives the result of a command, and says whether to send it again if it has failed.
+type onReply func(err error) (retry bool)
+
+func alwaysRetry(error) bool { return true }
+
+// sendCommands sends a scenario step's commands. One for a PG is sent only once.
+func (op *operator) sendCommands(all []scenario.Command, then onReply) {
 	for _, one := range all {
 		if one.PG == "" {
-			op.repeatCommand(one.Name, one.Args...)
+			op.repeatCommand(then, one.Name, one.Args...)
 		} else if id, ok := op.c.parsePG(one.PG); ok {
-			op.commandPG(id, one.Name)
+			op.commandPGThen(id, one.Name, func(d objecter.Done) { then(d.Err) })
 		}
 	}
 }
 
 // repeatCommand sends a command and retries until it succeeds or the fault phase ends.
-func (op *operator) repeatCommand(name string, args ...string) {
+func (op *operator) repeatCommand(then onReply, name string, args ...string) {
 	op.command(func(d objecter.Done) {
-		if d.Err != nil && !op.c.faultsEnded {
-			op.narrateRejection(name, d.Err)
-			op.c.w.After(time.Second, func() { op.repeatCommand(name, args...) })
+		retry := then(d.Err)
+		if d.Err == nil || op.c.faultsEnded {
+			return
+		}
+		op.narrateRejection(name, d.Err)
+		if retry {
+			op.c.w.After(time.Second, func() { op.repeatCommand(then, name, args...) })
 		}
 	}, name, args...)
 }

@@ -185,6 +185,8 @@ type Report struct {
 	Measured *Measured `json:"measured,omitempty"` // see Options.Measure; a prediction only with hardware
 	Stopped  bool      `json:"stopped,omitempty"`  // Options.Progress abandoned the run, so there is no result
 
+	stepsWithoutEffect []int // indexes into Scenario.Steps
+
 	// Deprecated: use BeyondBudget.
 	Beyond string `json:"-"`
 	// Deprecated: use BegunOps.
@@ -219,6 +221,8 @@ type Running struct {
 	isHealed     bool              // every PG became clean
 	unchecked    []string          // see Report.Unchecked
 	record       func(*view.Frame) // nil unless the run is being recorded
+
+	stepsWithoutEffect []int // as of the end of the faults
 }
 
 // NewRunning prepares a run.
@@ -445,11 +449,11 @@ func (r *Running) report(v *history.Verdict) *Report {
 	c := r.c
 	rep := &Report{
 		Seed: c.opt.Seed, Scenario: c.cfg.Scenario, OK: len(r.findings.violations) == 0, Violations: r.findings.violations, Counts: r.ledger.counts,
-		Objects: v.Objects, Undecided: v.Undecided, BeyondBudget: r.budget.why, Faults: r.injector.count, Epochs: c.state().Epoch(), Virtual: c.w.now,
+		Objects: v.Objects, Undecided: v.Undecided, BeyondBudget: r.budget.why, Faults: r.injector.count - r.injector.withoutEffect, Epochs: c.state().Epoch(), Virtual: c.w.now,
 		Gap: r.availability.gap, Healing: r.healing, Steps: c.w.steps, TraceHash: c.w.Hash(), Reached: c.reached,
 		Story: r.story.lines, Shares: r.narrator.finishShares(r.availability.gap), Lost: r.budget.lostWrites, MarkedDown: r.narrator.markedDown,
 	}
-	rep.Unchecked = r.unchecked
+	rep.Unchecked, rep.stepsWithoutEffect = r.unchecked, r.stepsWithoutEffect
 	rep.Strikes = r.injector.injected
 	for _, s := range rep.Strikes {
 		s.describe()

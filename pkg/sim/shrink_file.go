@@ -11,6 +11,9 @@ import (
 // runs that file to prove it, and returns an error if the violation needs faults or operations that no file can name.
 func (s *Shrinking) ScenarioFile() ([]byte, error) {
 	small := s.Last.Scenario
+	if s.What != stepWithoutEffect { // the steps that are left may have depended on those that were dropped
+		small.Steps = scenario.Excusing(small.Steps, s.Last.stepsWithoutEffect)
+	}
 	small.Steps = withoutPauses(small.Steps)
 	text := small.Format()
 	parsed, err := scenario.Parse("the shrunken run", text)

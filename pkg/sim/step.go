@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,10 +19,13 @@ type stepper struct {
 	story      *story
 	conditions *conditions
 	gauge      *gauge
+	effect     *effect
 }
 
 // takeStep applies a step to its selected nodes. It returns a function that undoes the step, or nil.
 func (st *stepper) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
+	// The step is applied despite an obstacle, because some of its selectors may match.
+	st.effect.obstacle = st.obstacleTo(s, nodes)
 	if scenario.VerbNamed(s.Do).ByCommand {
 		return st.operate(s, nodes)
 	}
@@ -49,12 +53,12 @@ var stepFuncs = map[string]stepFunc{
 	"load":    (*stepper).switchLoad,
 	"lose":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.operator.loseDisk(o) }, nil),
 	"pause":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.Pause() }),
-	"purge":   onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.purgeWhenSafe(o) }, nil),
+	"purge":   (*stepper).purgeAll,
 	"put":     once((*stepper).put),
 	"refuse":  onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
 	"release": (*stepper).releaseLinks,
 	"resume":  onNodes(func(_ *stepper, _ *scenario.Step, o *Node) { o.Resume() }, nil),
-	"rot":     onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.corruptOn(o) }, nil),
+	"rot":     (*stepper).rot,
 	"slow":    faultOnNodes(func(s *scenario.Step, o *Node) { o.SlowDisk(s.By) }),
 	"start":   onNodes(releaseNode, nil),
 	"stick":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.stickDisk() }),
@@ -110,6 +114,7 @@ func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 	return func(st *stepper, s *scenario.Step, nodes []*Node) func() {
 		w := st.c.w
 		from := st.c.nodesNamed(st.layout().OtherSide(s, namesOf(nodes)))
+		st.requireLinks(nodes, from)
 		end := w.inject(func() {
 			eachPair(nodes, from, func(a, b *Node) {
 				if s.Way != "in" {
@@ -122,6 +127,12 @@ func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 		})
 		return st.trackPartition(s, nodes, nodes, from, end)
 	}
+}
+
+// requireLinks records that a step has no effect unless there is a link between its two sides.
+func (st *stepper) requireLinks(near, far []*Node) {
+	st.effect.await(1, "nothing is on the other side")
+	eachPair(near, far, func(_, _ *Node) { st.effect.achieved = 1 })
 }
 
 // eachPair calls do for every pair of distinct nodes, one from each side.
@@ -139,6 +150,7 @@ func eachPair(side, other []*Node, do func(a, b *Node)) {
 func (st *stepper) operate(s *scenario.Step, nodes []*Node) (undo func()) {
 	c := st.c
 	switch {
+	case s.Outcome == scenario.Rejected: // the checkers must not expect the change
 	case s.Do == "create":
 		c.laterPools = append(c.laterPools, s.Pool)
 	case s.Do == "pool" && !slices.Contains(c.laterPools, s.Pool):
@@ -146,8 +158,15 @@ func (st *stepper) operate(s *scenario.Step, nodes []*Node) (undo func()) {
 	}
 	osds := slices.DeleteFunc(slices.Clone(c.osds), func(o *Node) bool { return !slices.Contains(nodes, o) })
 	do, back := s.Commands(st.layout(), namesOf(osds))
-	st.operator.sendCommands(do)
-	return func() { st.operator.sendCommands(back) }
+	st.effect.awaitReplies(len(do))
+	if len(do) > 0 && do[0].PG != "" { // some PGs may be busy with a scrub of their own
+		st.effect.awaitReplies(1)
+	}
+	st.operator.sendCommands(do, func(err error) (retry bool) {
+		st.effect.noteReply(err)
+		return s.Outcome != scenario.Rejected || !errors.Is(err, wire.Denied)
+	})
+	return func() { st.operator.sendCommands(back, alwaysRetry) }
 }
 
 // check reports a violation unless the step's condition holds.
@@ -160,6 +179,7 @@ func (st *stepper) check(s *scenario.Step) {
 // injectOnce injects the random fault that a step names.
 func (st *stepper) injectOnce(s *scenario.Step) {
 	st.strike = &Strike{Kind: s.Random, Number: 1, At: st.c.w.now - st.c.began, fromScenario: true}
+	st.effect.strike, st.effect.why = st.strike, "the fault found nothing to strike"
 	st.execute()
 }
 
@@ -220,22 +240,35 @@ func (st *stepper) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 	}
 }
 
+// rot corrupts as many of the OSDs' disks as the fault budget allows.
+func (st *stepper) rot(_ *scenario.Step, nodes []*Node) (undo func()) {
+	corrupted := 0
+	for _, o := range nodes {
+		if st.corruptOn(o) {
+			corrupted++
+		}
+	}
+	st.effect.achieved = corrupted
+	return nil
+}
+
 // corruptOn corrupts a block of one object on an OSD's disk, provided that the object's other replicas are intact.
-func (st *stepper) corruptOn(o *Node) {
+func (st *stepper) corruptOn(o *Node) (isCorrupt bool) {
 	c := st.c
 	if st.budget.hasFaultyDisk() || !c.allIntact() {
 		st.noEffect("nothing rots on " + o.name + ": other replicas may be corrupt or missing")
-		return
+		return false
 	}
 	pool, _ := c.state().Map().Pool(c.pools[0].id)
 	first := uint32(st.rand.IntN(int(pool.PGNum)))
 	for i := range pool.PGNum {
 		id := osdmap.PGID{Pool: c.pools[0].id, Seed: (first + i) % pool.PGNum}
 		if acting := c.actingNodes(id); len(acting) > 2 && slices.Contains(acting, o) && st.corruptIn(o, store.SpanOf(id, pool.PGNum), acting) {
-			return
+			return true
 		}
 	}
 	st.noEffect("nothing rots on " + o.name + ": it has no object with enough intact replicas")
+	return false
 }
 
 // corruptIn corrupts an object in one placement group, and reports whether it found a suitable one.
@@ -282,12 +315,6 @@ func (st *stepper) recordPoolChange(s *scenario.Step) {
 	if p == &st.c.pools[0] {
 		st.c.cfg.Size, st.c.cfg.MinSize = p.Size, p.MinSize
 	}
-}
-
-// noEffect records in the run's narrative why a step had no effect.
-func (st *stepper) noEffect(why string) {
-	st.operator.setback = why
-	st.story.narrate("sim", why)
 }
 
 // switchLoad stops or restarts the clients' operations.

@@ -24,18 +24,13 @@ const (
 	guardPatience = 20 * time.Second
 )
 
-// command sends a step's command once. A rejection does not fail the run, because the cluster may have changed.
+// command sends a step's command once.
 func (st *stepper) command(s *scenario.Step) {
-	var args []string
-	for _, arg := range s.Args {
-		name, value, _ := strings.Cut(arg, "=")
-		args = append(args, name, value)
-	}
-	st.operator.command(func(d objecter.Done) {
-		if d.Err != nil {
-			st.operator.narrateRejection(s.To, d.Err)
-		}
-	}, s.To, args...)
+	st.effect.awaitReplies(1)
+	st.operator.repeatCommand(func(err error) (retry bool) {
+		st.effect.noteReply(err)
+		return false
+	}, s.To, s.Command().Args...)
 }
 
 func idsArgument(nodes ...*Node) wire.Setting {
@@ -59,6 +54,7 @@ func (st *stepper) stopIfSafe(_ *scenario.Step, nodes []*Node) (undo func()) {
 	answer, err := lookAtLeader[*status.OkToStop](c, "osd ok-to-stop", idsArgument(nodes...))
 	if err != nil || !answer.OK || slices.ContainsFunc(c.held, isUnnoticed) {
 		st.noEffect("nothing is stopped, because ok-to-stop does not agree")
+		st.effect.isRejected = err == nil && !answer.OK
 		return nil
 	}
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(o *Node) bool { return slices.Contains(c.held, o) })
@@ -89,6 +85,29 @@ func (st *stepper) checkServing(stopped []*Node, waiting []osdmap.PGID, deadline
 	})
 }
 
+// purgeAll purges each OSD when that is safe. If the step is meant to be rejected, it only asks the guard.
+func (st *stepper) purgeAll(s *scenario.Step, nodes []*Node) (undo func()) {
+	const why = "safe-to-destroy does not agree"
+	if s.Outcome != scenario.Rejected {
+		st.effect.await(len(nodes), why+" before the run ends")
+		st.effect.isPending = true
+		for _, o := range nodes {
+			st.purgeWhenSafe(o)
+		}
+		return nil
+	}
+	switch answer, err := lookAtLeader[*status.SafeToDestroy](st.c, "osd safe-to-destroy", idsArgument(nodes...)); {
+	case err != nil:
+		st.noEffect(err.Error())
+	case answer.Safe:
+		st.noEffect("safe-to-destroy agrees")
+	default:
+		st.noEffect("nothing is purged, because " + why)
+		st.effect.isRejected = true
+	}
+	return nil
+}
+
 // purgeWhenSafe waits for safe-to-destroy, and then stops an OSD and erases its disk, as the guard's yes allows. The
 // fault budget is not charged, so any data that this loses is a violation.
 func (st *stepper) purgeWhenSafe(o *Node) {
@@ -97,9 +116,14 @@ func (st *stepper) purgeWhenSafe(o *Node) {
 	switch {
 	case c.faultsEnded:
 	case err != nil || !answer.Safe || slices.Contains(c.held, o):
+		st.effect.isRejected = err == nil && !answer.Safe
+		if err == nil && answer.Safe {
+			st.effect.why = "another step keeps " + o.name + " stopped"
+		}
 		c.w.After(time.Second, func() { st.purgeWhenSafe(o) })
 	default:
 		st.story.narrate("sim", "safe-to-destroy agrees, so "+o.name+" is stopped and purged")
+		st.effect.why = "the run ended before " + o.name + " was purged"
 		st.stop(o)
 		c.w.After(time.Second, func() { st.purge(o, c.w.now+guardPatience) })
 	}
@@ -114,6 +138,7 @@ func (st *stepper) purge(o *Node, deadline time.Duration) {
 			state := c.pgState(id)
 			return scenario.HasWord(state, "degraded") || scenario.HasWord(state, "undersized")
 		}
+		st.effect.noteReply(d.Err)
 		entry, _ := c.state().Map().OSD(osdmap.OSDID(slices.Index(c.osds, o)))
 		if slices.ContainsFunc(c.allPGs(), isDegraded) {
 			deadline = c.w.now + guardPatience

@@ -13,6 +13,7 @@ import (
 func (st *stepper) holdLinks(s *scenario.Step, nodes []*Node) (undo func()) {
 	w := st.c.w
 	near, far := st.sidesOf(s, nodes)
+	st.requireLinks(near, far)
 	end := w.inject(func() { eachPair(near, far, func(a, b *Node) { w.Cut(a, b, wire.AllClasses) }) })
 	return st.trackPartition(s, nodes, near, far, end)
 }

@@ -79,6 +79,11 @@ func (n *narrator) countFault(kind string) {
 	n.current = i + 1
 }
 
+// uncountFault takes back countFault for a step that has turned out to have no effect.
+func (n *narrator) uncountFault(kind string) {
+	n.shares[slices.IndexFunc(n.shares, func(s Share) bool { return s.Fault == kind })].Times--
+}
+
 // start starts observing the cluster, for the rest of the run.
 func (n *narrator) start() {
 	n.m, n.leader, n.uncleanSince = n.c.state().Map(), n.c.log.Leader(), -1
@@ -255,5 +260,5 @@ func (n *narrator) finishShares(longestGap time.Duration) []Share {
 			s.Gap = min(s.Gap, longestGap)
 		}
 	}
-	return n.shares
+	return slices.DeleteFunc(slices.Clone(n.shares), func(s Share) bool { return s.Times == 0 })
 }

@@ -25,6 +25,7 @@ type timeline struct {
 	untils    int           // number of steps that wait for their Until
 	next      int           // index of the next step to schedule
 	taken     int           // number of steps executed so far
+	effects   []*effect     // of the steps executed so far
 	// generation of the step list; a live run increments it when it edits the pending steps, which cancels the
 	// scheduled step
 	plan int
@@ -127,7 +128,9 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	}
 	t.taken++
 	c, verb := t.c, scenario.VerbNamed(s.Do)
-	st := &stepper{t.injector.newFault("step/"+strconv.Itoa(t.next), nil), t.story, t.conditions, t.gauge}
+	e := &effect{wanted: 1, achieved: 1}
+	t.effects = append(t.effects, e)
+	st := &stepper{t.injector.newFault("step/"+strconv.Itoa(t.next), nil), t.story, t.conditions, t.gauge, e}
 	t.lastTaken, t.busyUntil = c.w.now, max(t.busyUntil, c.w.now+s.For)
 	nodes := c.nodesNamed(st.layout().Targets(s)) // select only once, because `any osd` is random
 	selected := describeSelected(s, nodes)
@@ -136,13 +139,17 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	}
 	if !verb.NoFault {
 		t.injector.count++
-		t.narrator.countFault(s.Do)
 	}
 	if !slices.Contains([]string{"check", "get", "put", "wait"}, s.Do) {
 		t.meter.next(s.String())
 	}
 	t.settling.noteStep(s)
 	back := st.takeStep(s, nodes)
+	mayTakeEffect := e.isPending && s.Outcome != scenario.Rejected
+	e.isCounted = !verb.NoFault && (!e.isNone() || mayTakeEffect)
+	if e.isCounted {
+		t.narrator.countFault(s.Do)
+	}
 	undo := func() {
 		if back != nil && !t.c.faultsEnded {
 			what := s.Selectors().String() + s.Flag
@@ -174,6 +181,10 @@ func (t *timeline) takeStep(s *scenario.Step) {
 // balancer off.
 func (r *Running) endSteps() {
 	r.timeline.checkUntaken()
+	if r.timeline != nil {
+		r.stepsWithoutEffect = r.timeline.withoutEffect()
+		r.timeline.checkEffects()
+	}
 	r.c.held = nil
 	r.clients.setIdle(false)
 	for i := range r.c.cfg.Steps {

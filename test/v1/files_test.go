@@ -158,7 +158,7 @@ func TestRejectedStudies(t *testing.T) {
 		must(t, err)
 		return rows
 	}
-	want := results(v012.programs(t), "pools.yaml", "--vary", "cluster.k=0,2", "--seeds", "1")
+	want := results(released("0.12").programs(t), "pools.yaml", "--vary", "cluster.k=0,2", "--seeds", "1")
 	if got := results(current.programs(t), "--merge", "study"); !bytes.Equal(got, want) {
 		t.Errorf("the results are\n%s\nand were\n%s", got, want)
 	}

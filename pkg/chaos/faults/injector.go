@@ -229,6 +229,14 @@ func (in *injector) undoVerbs(ctx context.Context, names []string, verbs ...stri
 	return in.undoFaults(ctx, done)
 }
 
+// hasStepFault reports whether a step's fault with one of the given verbs is active on a daemon.
+func (in *injector) hasStepFault(name string, verbs ...string) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	hasVerb := func(m record.Mark) bool { return slices.Contains(verbs, m.Fault.Verb) }
+	return in.reserved[name] == nil && slices.ContainsFunc(in.active[name], hasVerb)
+}
+
 // undoAll undoes all faults, including those that were not injected through this injector. Afterwards, every daemon
 // counts as healthy.
 func (in *injector) undoAll(ctx context.Context) error {

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -64,6 +65,8 @@ func actingNames(m *osdmap.Map, pg osdmap.PGID) []string {
 	return names
 }
 
+var errNoMatch = errors.New("no daemon matched")
+
 // awaitVictims returns a layout in which each of a step's selectors matches a daemon. A selector may briefly match
 // nothing, for example while there is no leader, or the target may fail to list its daemons. In either case
 // awaitVictims retries for up to targets.OpTimeout, the same timeout that clients use.
@@ -78,9 +81,9 @@ func awaitVictims(ctx context.Context, s *scenario.Step, layout func() (*scenari
 		} else if i := slices.IndexFunc(all, func(t scenario.Selector) bool {
 			return !slices.Contains(nonDaemonSelectors, t.Kind) && len(l.Select(t)) == 0
 		}); i >= 0 && s.Do != "add" { // an "add" step may name a host that does not exist yet
-			err = fmt.Errorf("no daemon matched %q", all[i])
+			err = fmt.Errorf("%w %q", errNoMatch, all[i])
 			if !slices.Contains(roleSelectors, all[i].Kind) {
-				err = cause.Errorf(record.NotInjected, "%w", err)
+				err = cause.Errorf(record.Unmet, "%w", err)
 			}
 		}
 		if err == nil {

@@ -3,8 +3,6 @@ package faults
 import (
 	"slices"
 
-	"zeph/pkg/chaos/internal/cause"
-	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/lab"
 	"zeph/pkg/scenario"
@@ -45,7 +43,7 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 		}
 	}
 	if len(all) == 0 {
-		return nil, cause.Errorf(record.NotInjected, "no daemon is on the other side: %v", s.From)
+		return nil, noEffect("no daemon is on the other side: %v", s.From)
 	}
 	return all, nil
 }

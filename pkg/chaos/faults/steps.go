@@ -3,9 +3,11 @@ package faults
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"zeph/pkg/chaos/internal/cause"
@@ -21,8 +23,7 @@ type stepper struct {
 	*cluster
 	rand *rand.Rand // used only by the takeSteps goroutine
 
-	// Functions that undo the network faults injected by steps, keyed by the partitioned side (see sideOf).
-	partitions map[string][]undoFunc
+	partitions []*partition
 	rotten     []string // the static objects that a step has corrupted
 	timed      []timedUndo
 }
@@ -55,8 +56,8 @@ func (st *stepper) takeSteps(ctx context.Context) {
 			text = step.When.String() + ": " + text
 		}
 		st.journal.logMark(record.Mark{Text: text, Step: i + 1})
-		if err := st.takeStep(ctx, step, cmp.Or(step.At, last)); err != nil && ctx.Err() == nil {
-			st.journal.FailIn(record.InStep, "step %d, %v: %v", i+1, step, err)
+		if err := st.takeStep(ctx, step, cmp.Or(step.At, last)); ctx.Err() == nil {
+			st.checkOutcome(i+1, step, err)
 		}
 	}
 }
@@ -102,6 +103,9 @@ func (st *stepper) takeStep(ctx context.Context, s *scenario.Step, due time.Dura
 	daemons := candidates(s, l)
 	st.awaitUndos(daemons, due)
 	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := st.obstacleTo(s, daemons); err != nil {
 		return err
 	}
 	var undo undoFunc
@@ -168,10 +172,12 @@ var stepFuncs = map[string]func(*stepper, context.Context, *scenario.Step, *scen
 
 // breakDaemons injects the fault named by the step's verb into each daemon that the step selects.
 func (st *stepper) breakDaemons(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	if s.Selectors().Has(scenario.Clients) {
-		return st.killClients(ctx), nil
+	undo, err := st.injector.injectStep(ctx, faultsOf(s, l.Select(s.Selectors()...)))
+	if err != nil || !s.Selectors().Has(scenario.Clients) {
+		return undo, err
 	}
-	return st.injector.injectStep(ctx, faultsOf(s, l.Select(s.Selectors()...)))
+	restartClients := st.killClients(ctx)
+	return func(ctx context.Context) error { return errors.Join(undo(ctx), restartClients(ctx)) }, nil
 }
 
 func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
@@ -180,21 +186,34 @@ func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario
 	if err != nil {
 		return nil, err
 	}
-	if st.partitions == nil {
-		st.partitions = make(map[string][]undoFunc)
-	}
 	undo, err := st.injector.injectStep(ctx, all)
 	if err != nil {
 		return nil, err
 	}
-	side := sideOf(s, daemons)
-	st.partitions[side] = append(st.partitions[side], undo)
-	return undo, nil
+	return st.trackPartition(sideOf(s, daemons), undo), nil
+}
+
+// partition is a network fault that a step has injected.
+type partition struct {
+	side    string // see sideOf
+	undo    undoFunc
+	isEnded atomic.Bool
+}
+
+// trackPartition lets a later step heal a network fault, and returns a function that ends it.
+func (st *stepper) trackPartition(side string, undo undoFunc) undoFunc {
+	p := &partition{side: side}
+	p.undo = func(ctx context.Context) error {
+		p.isEnded.Store(true)
+		return undo(ctx)
+	}
+	st.partitions = append(st.partitions, p)
+	return p.undo
 }
 
 func (st *stepper) dropPackets(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
 	if s.LostShare() == 0 { // the baseline of a study; a lab.Cut without a share would lose every packet
-		return nil, nil
+		return st.trackPartition(sideOf(s, candidates(s, l)), func(context.Context) error { return nil }), nil
 	}
 	return st.breakLinks(ctx, s, l)
 }
@@ -208,12 +227,19 @@ func (st *stepper) resume(ctx context.Context, s *scenario.Step, l *scenario.Lay
 }
 
 func (st *stepper) heal(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	if len(s.Selectors()) == 0 {
-		return nil, st.injector.undoVerbs(ctx, st.injector.daemonNames(), targets.NetworkVerbs...)
+	healsAll, side := len(s.Selectors()) == 0, sideOf(s, l.Select(s.Selectors()...))
+	var undos []undoFunc
+	for _, p := range st.partitions {
+		if !p.isEnded.Load() && (healsAll || p.side == side) {
+			undos = append(undos, p.undo)
+		}
 	}
-	undos := st.partitions[sideOf(s, l.Select(s.Selectors()...))]
-	if undos == nil {
-		st.journal.Log("nothing is healed: no partition has %v as its side", s.Selectors())
+	switch {
+	case undos != nil:
+	case !healsAll:
+		return nil, noEffect("no partition has %v as its side", s.Selectors())
+	case !st.scenario.HasRandomFaults():
+		return nil, noEffect("no link is broken")
 	}
 	return nil, targets.InParallel(undos, func(undo undoFunc) error { return undo(ctx) })
 }

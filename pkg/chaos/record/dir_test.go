@@ -1,6 +1,7 @@
 package record
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -39,5 +40,18 @@ func TestBadDirs(t *testing.T) {
 		if _, err := Read(dir); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: expected %q", err, want)
 		}
+	}
+}
+
+// Up to release 0.12, a run accepted a share without its sign as a percentage.
+func TestOldShareKeepsItsMeaning(t *testing.T) {
+	dir := t.TempDir()
+	err := errors.Join(os.CopyFS(dir, os.DirFS("../testdata/kill-one")),
+		os.WriteFile(filepath.Join(dir, ScenarioFile), []byte("expect: [available at least 0.99]"), 0o644))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r, err := Read(dir); err != nil || r.Scenario.Expect[0].String() != "available at least 0.99 %" {
+		t.Errorf("got %+v, %v", r, err)
 	}
 }

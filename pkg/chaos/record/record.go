@@ -69,6 +69,7 @@ type Mark struct {
 	Step  int            `json:"step,omitempty"`  // in a "say" mark, the 1-based number of the step being announced
 	Ended bool           `json:"ended,omitempty"` // set in the "say" mark that ends the fault phase
 	Down  string         `json:"down,omitempty"`  // in a "say" mark, the OSD that a command is about to mark down
+	Idle  int            `json:"idle,omitempty"`  // in a "say" mark, the number of a step that has had no effect
 }
 
 // Facts holds everything that a run recorded apart from its history, faults and samples. Times are relative to when the

@@ -185,9 +185,13 @@ func describeFault(g *faultGroup, effect FaultEffect) (text string, isHealTold b
 
 // describeCommands returns a sentence about the steps that changed the cluster without harming a daemon, or "".
 func (r *run) describeCommands() string {
+	idle := map[int]bool{}
+	for _, m := range r.Marks {
+		idle[m.Idle] = true
+	}
 	var steps []string
 	for _, m := range r.Marks {
-		if m.Step < 1 || m.Step > len(r.Scenario.Steps) {
+		if m.Step < 1 || m.Step > len(r.Scenario.Steps) || idle[m.Step] {
 			continue
 		}
 		step := &r.Scenario.Steps[m.Step-1]

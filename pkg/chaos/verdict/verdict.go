@@ -237,7 +237,7 @@ func (r *run) hadFault() bool {
 		if m.Ended {
 			break
 		}
-		if m.What == "do" || (m.What == "say" && m.Step == 0 && m.Down == "") {
+		if m.What == "do" || (m.What == "say" && m.Step == 0 && m.Idle == 0 && m.Down == "") {
 			return true
 		}
 	}

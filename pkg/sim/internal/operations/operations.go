@@ -102,10 +102,11 @@ func (p *plan) pickCluster(isLopsided bool) string {
 	return fmt.Sprintf("osds: %d, osd_hosts: [%s], pools: [%s]", len(hosts), strings.Join(hosts, ", "), strings.Join(pools, ", "))
 }
 
-// add appends steps, of which the first follows a pause in milliseconds.
+// add appends steps, of which the first follows a pause in milliseconds. The operator does not know whether the monitors
+// will accept them.
 func (p *plan) add(pause int, steps ...string) {
 	for _, step := range steps {
-		p.steps = append(p.steps, fmt.Sprintf("  - {after: %dms, %s}", max(pause, 200), step))
+		p.steps = append(p.steps, fmt.Sprintf("  - {after: %dms, %s, outcome: any}", max(pause, 200), step))
 		pause = 0
 	}
 }
