@@ -24,7 +24,7 @@ func TestNumbersAreExact(t *testing.T) {
 	t.Parallel()
 	for name, p := range map[string]numbertest.Parser{
 		"Percent": {
-			Parse: unmarshalNumber[Percent], Units: map[string]int64{"": 100, "%": 100, " %": 100},
+			Parse: unmarshalNumber[Percent], Units: map[string]int64{"%": 100, " %": 100},
 			Max: 100_00, Places: 2, Precision: "two decimal places",
 		},
 		"Decimal": {

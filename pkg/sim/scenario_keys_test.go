@@ -61,7 +61,7 @@ cluster: {mons: 1, osds: 3, pg_num: 1}
 workload: {rate: 0}
 settings: {osd_beacon_interval: 100ms, mon_osd_auto_mark_new_in: True, mon_max_pg_per_osd: 2,
   auth_cluster_required: cephx, auth_service_required: cephx}
-steps: [{do: create, pool: big, pg_num: 8, size: 3}]`)
+steps: [{do: create, pool: big, pg_num: 8, size: 3, outcome: rejected}]`)
 	if _, ok := run.c.state().Map().PoolNamed("big"); ok {
 		t.Error("the monitors accepted more than mon_max_pg_per_osd")
 	}
