@@ -20,7 +20,8 @@ func CheckChange(cmd *wire.Command) error {
 		return fmt.Errorf("%s only reads, so it changes nothing", cmd.Name)
 	}
 	var err error
-	switch a := (args{cmd: cmd}); cmd.Name {
+	a := args{cmd: cmd}
+	switch cmd.Name {
 	case "config set":
 		_, err = checkSetting(a.text("name"), a.text("value"))
 	case "config rm":

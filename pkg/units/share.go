@@ -2,7 +2,7 @@ package units
 
 import (
 	"fmt"
-	"strconv"
+	"math/big"
 	"strings"
 )
 
@@ -10,9 +10,16 @@ import (
 // a fraction by that, and others a percentage. It leaves all other checks to the caller's parser.
 func CheckShare(text string) error {
 	text = strings.TrimSpace(text)
-	x, err := strconv.ParseFloat(text, 64)
-	if err != nil || !(x > 0 && x <= 1) {
+	x, ok := new(big.Rat).SetString(text)
+	if !ok || x.Sign() <= 0 || x.Cmp(big.NewRat(1, 1)) > 0 {
 		return nil
 	}
-	return fmt.Errorf("%s is ambiguous as a share: write %.10g%% or %.10g%%", text, 100*x, x)
+	asFraction := new(big.Rat).Mul(x, big.NewRat(100, 1))
+	return fmt.Errorf("%s is ambiguous as a share: write %s%% or %s%%", text, shortDecimal(asFraction), shortDecimal(x))
+}
+
+// shortDecimal formats a number without trailing zeros.
+func shortDecimal(x *big.Rat) string {
+	const places = 12 // more than any share needs
+	return strings.TrimSuffix(strings.TrimRight(x.FloatString(places), "0"), ".")
 }

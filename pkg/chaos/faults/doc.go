@@ -16,6 +16,7 @@
 //	steps.go, step_faults.go    steps; layout.go describes the cluster for their selectors
 //	random.go, random_*.go      random faults: when they occur, and what each kind does
 //	injector.go, operator.go    the two ways to change a cluster
+//	step_effect.go              whether a step has had the outcome that its scenario asks for
 //	blame.go                    whether the run or the daemon has caused an injection to fail
 //	rot.go                      bit rot: which block to corrupt
 //	moved.go                    reading an OSD's count of moved bytes before a fault ends its process

@@ -56,7 +56,8 @@ func (st *stepper) takeSteps(ctx context.Context) {
 			text = step.When.String() + ": " + text
 		}
 		st.journal.logMark(record.Mark{Text: text, Step: i + 1})
-		if err := st.takeStep(ctx, step, cmp.Or(step.At, last)); ctx.Err() == nil {
+		err := st.takeStep(ctx, step, cmp.Or(step.At, last))
+		if ctx.Err() == nil {
 			st.checkOutcome(i+1, step, err)
 		}
 	}
