@@ -199,12 +199,20 @@ func (b *s3Backend) UploadPartCopy(ctx context.Context, in *s3.UploadPartCopyInp
 	if err := b.checkSelfCopy(from, to, srcKey); err != nil {
 		return none, err
 	}
+	target, err := b.bucket(to.bucket)
+	if err != nil {
+		return none, err
+	}
+	p := bucket.Part{Number: int(*in.PartNumber)}
+	if replacesSource(from, to, &src, target) {
+		p.Source = src.ETag
+	}
 	r, err := b.read(from, src, srcKey, offset, length)
 	if err != nil {
 		return none, err
 	}
 	defer r.Close()
-	p, shown, err := b.putPart(ctx, to, int(*in.PartNumber), r, &struct{}{}, &length, true)
+	p, shown, err := b.putPart(ctx, to, p, r, &struct{}{}, &length, true)
 	if err != nil {
 		return none, err
 	}

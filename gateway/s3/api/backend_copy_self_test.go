@@ -42,6 +42,21 @@ func testLateSelfCopy(w *wire, hook *commitHook) {
 	}
 	races(rewrite)
 	races(inPlace)
+	inParts := func(result string, meanwhile func()) {
+		w.Helper()
+		start()
+		upload := "/k?uploadId=" + w.begin("k")
+		etag := w.element(w.want("200", "PUT "+upload+"&partNumber=1", "", w.source("k")).body, "ETag")
+		hook.before(meanwhile)
+		w.want(result, "POST "+upload,
+			"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>"+etag+"</ETag></Part></CompleteMultipartUpload>")
+	}
+	inParts("200", func() {})
+	inParts("OperationAborted", func() { w.want("204", "DELETE /k", "") })
+	w.want("NoSuchKey", "GET /k", "")
+	inParts("OperationAborted", replace)
+	w.intact()
+
 	hook.before(replace)
 	copyOnto("OperationAborted", "k?versionId=null")
 	w.intact()

@@ -86,6 +86,8 @@ func apiError(err error, of subject) error {
 		return s3err.GetAPIError(s3err.ErrInvalidPart)
 	case errors.Is(err, bucket.ErrPartOrder):
 		return s3err.GetAPIError(s3err.ErrInvalidPartOrder)
+	case errors.Is(err, bucket.ErrSourceChanged):
+		return errConcurrentChange
 	case errors.Is(err, bucket.ErrPartTooSmall):
 		return s3err.GetAPIError(s3err.ErrEntityTooSmall)
 	case errors.Is(err, bucket.ErrKeyTooLong):

@@ -63,7 +63,7 @@ func (b *s3Backend) CreateMultipartUpload(ctx context.Context, in s3response.Cre
 // UploadPart stores a part of an upload.
 func (b *s3Backend) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.UploadPartOutput, error) {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
-	p, shown, err := b.putPart(ctx, of, int(*in.PartNumber), in.Body, in, in.ContentLength, false)
+	p, shown, err := b.putPart(ctx, of, bucket.Part{Number: int(*in.PartNumber)}, in.Body, in, in.ContentLength, false)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (b *s3Backend) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3
 // putPart stores a part of a multipart upload. It returns the part and the checksum to include in the response. If
 // copied is set (UploadPartCopy), the client is not required to supply a checksum.
 func (b *s3Backend) putPart(
-	ctx context.Context, of subject, number int, r io.Reader, request any, length *int64, copied bool,
+	ctx context.Context, of subject, p bucket.Part, r io.Reader, request any, length *int64, copied bool,
 ) (bucket.Part, map[string]string, error) {
 	var none bucket.Part
 	u, err := b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
@@ -109,11 +109,11 @@ func (b *s3Backend) putPart(
 			return none, nil, err
 		}
 	}
-	data, plain, err := key.encrypt(kept, number)
+	data, plain, err := key.encrypt(kept, p.Number)
 	if err != nil {
 		return none, nil, err
 	}
-	p := bucket.Part{Number: number, MaxSize: key.storedSize(length)}
+	p.MaxSize = key.storedSize(length)
 	p, err = b.store.PutPart(b.ctx, of.bucket, of.key, of.upload, p, data, func(p *bucket.Part) error {
 		plain.describe(&p.Size, &p.ETag)
 		p.Checksums = key.sealChecksums(map[string]string{stored: kept.sum()})

@@ -13,22 +13,23 @@ import (
 
 // Sentinel errors returned by this package.
 var (
-	ErrNoBucket     = errors.New("the bucket does not exist")
-	ErrBucketExists = errors.New("the bucket exists")
-	ErrBusy         = errors.New("the bucket is being removed")
-	ErrNotEmpty     = errors.New("the bucket is not empty")
-	ErrNoKey        = errors.New("there is no object with this key")
-	ErrNoVersion    = errors.New("there is no such version of the object")
-	ErrMarker       = errors.New("the version is a delete marker")
-	ErrNoUpload     = errors.New("there is no such upload")
-	ErrCondition    = errors.New("a condition is not met")
-	ErrPart         = errors.New("a part is missing, or differs from what was uploaded")
-	ErrPartOrder    = errors.New("the parts are not in order")
-	ErrPartTooSmall = errors.New("a part that is not the last one is smaller than 5 MiB")
-	ErrTooLarge     = errors.New("the metadata of the object are too large")
-	ErrBodyTooLong  = errors.New("the body is longer than announced")
-	ErrLocked       = errors.New("the version is protected by a retention period or a legal hold")
-	ErrKeyTooLong   = errors.New("the key has more than 1024 bytes")
+	ErrNoBucket      = errors.New("the bucket does not exist")
+	ErrBucketExists  = errors.New("the bucket exists")
+	ErrBusy          = errors.New("the bucket is being removed")
+	ErrNotEmpty      = errors.New("the bucket is not empty")
+	ErrNoKey         = errors.New("there is no object with this key")
+	ErrNoVersion     = errors.New("there is no such version of the object")
+	ErrMarker        = errors.New("the version is a delete marker")
+	ErrNoUpload      = errors.New("there is no such upload")
+	ErrCondition     = errors.New("a condition is not met")
+	ErrPart          = errors.New("a part is missing, or differs from what was uploaded")
+	ErrPartOrder     = errors.New("the parts are not in order")
+	ErrPartTooSmall  = errors.New("a part that is not the last one is smaller than 5 MiB")
+	ErrSourceChanged = errors.New("the object has changed since a part was copied from it")
+	ErrTooLarge      = errors.New("the metadata of the object are too large")
+	ErrBodyTooLong   = errors.New("the body is longer than announced")
+	ErrLocked        = errors.New("the version is protected by a retention period or a legal hold")
+	ErrKeyTooLong    = errors.New("the key has more than 1024 bytes")
 )
 
 // A bucket's versioning states. The state is empty if versioning was never enabled.
@@ -111,6 +112,9 @@ type Part struct {
 	Checksums map[string]string `json:"checksums,omitempty"`
 	Data      string            `json:"data"` // the Zeph object with the data
 	MaxSize   int64             `json:"-"`    // an input to PutPart; see Object.MaxSize
+
+	// Source is set if the part was copied from the object that its upload will replace, and is that object's ETag.
+	Source string `json:"source,omitempty"`
 }
 
 // ListOptions selects the range of a listing.

@@ -302,8 +302,13 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 	}
 	o := u.Object
 	o.Parts, o.Size, o.Upload = len(list), 0, id
-	for _, p := range list {
+	sources := map[string]bool{}
+	for i, p := range list {
 		o.Size += p.Size
+		if p.Source != "" {
+			sources[p.Source] = true
+		}
+		list[i].Source = "" // the finished object does not need it
 	}
 	if finish != nil {
 		if err := finish(&o, list); err != nil {
@@ -329,6 +334,11 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 		}
 		if err := c.check(v.object()); err != nil {
 			return err
+		}
+		for etag := range sources { // otherwise the copy would undo an acknowledged write
+			if now := v.object(); now == nil || now.ETag != etag {
+				return ErrSourceChanged
+			}
 		}
 		v.rows.Set(kindUpload, id, nil)
 		unused := garbage{Data: u.Data, Upload: true, Needed: o.Data, After: s.Times().Cluster()}
