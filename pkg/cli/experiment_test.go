@@ -51,7 +51,7 @@ func TestExperimentRejectsBeforeItWrites(t *testing.T) {
 	}
 }
 
-func TestSimulatorSaysThatItIgnoresTheMessenger(t *testing.T) {
+func TestSimulatorRejectsTheMessenger(t *testing.T) {
 	t.Setenv("ZEPH_MESSENGER", "") // the flag sets it
 	file := filepath.Join(t.TempDir(), "tiny.yaml")
 	if err := os.WriteFile(file, []byte("cluster: {mons: 1, osds: 3, pg_num: 1}\nseconds: 1"), 0o644); err != nil {
@@ -63,7 +63,7 @@ func TestSimulatorSaysThatItIgnoresTheMessenger(t *testing.T) {
 	} {
 		var stdout, stderr bytes.Buffer
 		code := run(t.Context(), append(args, "--messenger", "zmq4"), &stdout, &stderr)
-		if code != 0 || !strings.Contains(stderr.String(), "the simulator ignores --messenger") {
+		if code != 2 || !strings.Contains(stderr.String(), "--messenger: it applies only to real connections") {
 			t.Errorf("%s: exit code %d: %s", args, code, &stderr)
 		}
 	}

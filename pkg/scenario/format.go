@@ -26,6 +26,9 @@ func (s *Scenario) Format() []byte {
 	if !s.Swarm {
 		short.dropDefaults()
 	}
+	if short.Workload.Think > 0 { // it overrides the rate, and a file cannot have both
+		short.Workload.Rate = 0
+	}
 	var b strings.Builder
 	written := make(map[string]bool)
 	fields := reflect.ValueOf(short)

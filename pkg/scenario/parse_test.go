@@ -131,6 +131,7 @@ func TestProblems(t *testing.T) {
 		{"cluster: {pools: [{min_size: 0}]}", "min_size: expected a value above zero"},
 		{"steps: [{at: 5s, do: wait}, {at: 0s, do: wait}]", "at 0s: a previous step is at 5s"},
 		{"workload: {think: 0s, rate: 5}", "think and rate: expected only one"},
+		{"workload: {think: 1s, rate: 5}", "think and rate: expected only one"},
 		{"seconds: 1.5s", "expected a number of whole seconds"},
 		{"swarm: yes", "expected true or false"},
 		{"steps: [{do: put, object: a, bytes: 5M}, {do: put, object: b, bytes: 5T}]", "expected less than 2 GiB"},

@@ -149,7 +149,9 @@ func (d *decoder) checkWrittenWorkload(path string, w *Workload) {
 	if w.Trace != "" {
 		d.reject(path+".objects", "it does not apply to a trace, which names its objects")
 	}
-	if w.Rate > 0 && slices.Contains(d.zeros, path+".think") {
+	// Earlier releases let a think above zero override the rate.
+	overridesRate := w.Think > 0 && !d.isStored
+	if w.Rate > 0 && (overridesRate || slices.Contains(d.zeros, path+".think")) {
 		d.problem(d.positionOf(path+".think"), "think and rate: expected only one of them")
 	}
 }

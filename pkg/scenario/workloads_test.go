@@ -72,3 +72,18 @@ func TestBadWorkloadsAreRejected(t *testing.T) {
 		}
 	}
 }
+
+// Fill derives think from rate, but a file may not have both.
+func TestRateIsWrittenWithoutThink(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"workload: {rate: 5}", "workloads: [{name: a, rate: 5}]", "swarm: true\nworkload: {rate: 5}"} {
+		s, err := Parse("", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Fill()
+		if _, err := Parse("", s.Format()); err != nil {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}

@@ -152,10 +152,10 @@ func (f *experimentFlags) run(a *app.App, cmd *cobra.Command, name string) error
 	if f.target == scenario.Sim && slices.ContainsFunc(plan.Scenarios, func(s *scenario.Scenario) bool { return s.Hardware == nil }) {
 		a.Warn(experiment.NoHardware)
 	}
-	if f.target == scenario.Sim {
-		warnOfMessenger(a, cmd)
-	} else {
+	if f.target == scenario.Lab {
 		a.WarnOfBuffers()
+	} else if err := rejectTransportFlags(cmd); err != nil {
+		return err
 	}
 	dir, err := plan.Open(f.out)
 	if err != nil {
@@ -183,8 +183,8 @@ func (f *experimentFlags) mergeShards(a *app.App, cmd *cobra.Command, dirs []str
 	if f.maps.given() {
 		return cmdline.Usagef(cmd, "a map does not apply to --merge, which runs nothing")
 	}
-	for _, name := range transportFlags(cmd) {
-		a.Warn("--merge ignores --%s, because it runs nothing", name)
+	if err := rejectTransportFlags(cmd); err != nil {
+		return err
 	}
 	dir, err := experiment.Merge(f.out, dirs)
 	if err != nil {

@@ -39,7 +39,9 @@ your actions as a file for "zeph sim run".`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: completeLessons,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			warnOfMessenger(a, cmd)
+			if err := rejectTransportFlags(cmd); err != nil {
+				return err
+			}
 			if len(args) == 0 {
 				return simPlay(a, cmd, listen, "")
 			}

@@ -88,17 +88,15 @@ func (f *simFlags) add(a *app.App, cmd *cobra.Command) {
 	a.CompleteFlag(cmd, "end", words(ends))
 }
 
-// warnOfMessenger tells a user who has chosen a transport that a simulation has none.
-func warnOfMessenger(a *app.App, cmd *cobra.Command) {
-	for _, name := range transportFlags(cmd) {
-		a.Warn("the simulator ignores --%s; to compare transports, use zeph experiment --target lab", name)
+// rejectTransportFlags returns an error if a flag configures real connections, which a command does not make.
+func rejectTransportFlags(cmd *cobra.Command) error {
+	for _, name := range []string{"messenger", sockbuf.Send.Flag, sockbuf.Receive.Flag} {
+		if cmd.Flags().Changed(name) {
+			return cmdline.Usagef(cmd, "--%s: it applies only to real connections; to compare transports, "+
+				"use zeph experiment --target lab", name)
+		}
 	}
-}
-
-// transportFlags returns the given flags that configure real connections.
-func transportFlags(cmd *cobra.Command) []string {
-	all := []string{"messenger", sockbuf.Send.Flag, sockbuf.Receive.Flag}
-	return slices.DeleteFunc(all, func(name string) bool { return !cmd.Flags().Changed(name) })
+	return nil
 }
 
 // simOptions validates the flags and converts them to run options.
@@ -108,7 +106,9 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 			return sim.Options{}, cmdline.Usagef(cmd, "--%s %d: expected a positive number", name, n)
 		}
 	}
-	warnOfMessenger(a, cmd)
+	if err := rejectTransportFlags(cmd); err != nil {
+		return sim.Options{}, err
+	}
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
 	o.Snapshots, o.FastRecovery, o.Mixed = f.snapshots, f.fastRecovery, f.mixed
 	o.LegacyMix, o.Operator = f.legacyMix, f.operator

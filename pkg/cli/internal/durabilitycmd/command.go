@@ -84,8 +84,8 @@ type run struct {
 	format   format
 	variants []*variant // of the latest point
 	result   result
-	warnings []string // about the flags that have had no effect at any point
-	stage    string   // which point is being evaluated, for the progress line
+	idle     []idleFlag // those that have had no effect at any point
+	stage    string     // which point is being evaluated, for the progress line
 }
 
 // eachPoint sets the varied keys to the values of each point in turn.
@@ -128,14 +128,17 @@ func (r *run) run(cmd *cobra.Command, points [][]string) (err error) {
 	if err := r.eachPoint(points, func(point []string) error { return r.evaluatePoint(cmd, actual, point) }); err != nil {
 		return err
 	}
+	if i := slices.IndexFunc(r.idle, func(f idleFlag) bool { return f.isMistake }); i >= 0 {
+		return cmdline.Usagef(cmd, "%s", r.idle[i].text)
+	}
 	if r.out != "" {
 		if err := r.writeReport(cmd.Context()); err != nil {
 			return err
 		}
 	}
 	r.progress("")
-	for _, w := range r.warnings {
-		r.a.Warn("%s", w)
+	for _, f := range r.idle {
+		r.a.Warn("%s", f.text)
 	}
 	if r.format.isCSV {
 		for _, p := range r.result.Skipped {
@@ -274,13 +277,13 @@ func (r *run) describe(v *variant) []assumption {
 	if c.Racks() > 0 {
 		cluster += " in " + render.Plural(c.Racks(), "rack")
 	}
-	assumptions, warnings := r.assumptions(v.source, c)
+	assumptions, idle := r.assumptions(v.source, c)
 	if r.result.Cluster == "" {
-		r.result.Cluster, r.warnings = cluster, warnings
+		r.result.Cluster, r.idle = cluster, idle
 	} else if r.result.Cluster != cluster && slices.ContainsFunc(levels, r.result.varies) {
 		r.result.Cluster = "generated clusters of several sizes"
 	}
-	r.warnings = slices.DeleteFunc(r.warnings, func(w string) bool { return !slices.Contains(warnings, w) })
+	r.idle = slices.DeleteFunc(r.idle, func(f idleFlag) bool { return !slices.Contains(idle, f) })
 	r.result.assume(assumptions)
 	return assumptions
 }

@@ -301,24 +301,32 @@ type assumption struct {
 	Meaning string `json:"meaning"`
 }
 
-// assumptions lists every input of the model. It also returns a warning for each flag that was given in vain.
+// idleFlag is a flag that was given, but has no effect.
+type idleFlag struct {
+	text      string
+	isMistake bool // the cause is another flag, and not the cluster
+}
+
+// assumptions lists every input of the model. It also returns the flags that were given in vain.
 //
 // The list becomes the CSV's columns, on which programs rely. New inputs therefore go at the end, and an input that a
 // command line has always listed gets only a warning if it has no effect.
-func (f *flags) assumptions(s *source, c *durability.Cluster) (all []assumption, warnings []string) {
+func (f *flags) assumptions(s *source, c *durability.Cluster) (all []assumption, idle []idleFlag) {
 	r := &f.risks
-	warn := func(name, void string) {
+	const notLow = "with --load idle, because it is not low"
+	note := func(name, void string, isMistake bool) {
 		if void != "" && f.Changed(name) {
-			warnings = append(warnings, fmt.Sprintf("--%s has no effect %s", name, void))
+			idle = append(idle, idleFlag{fmt.Sprintf("--%s has no effect %s", name, void), isMistake})
 		}
 	}
+	warn := func(name, void string) { note(name, void, false) }
 	// add lists a flag. unset is what to show if the flag has no value, and void is why it has no effect.
 	add := func(name, unset, void, meaning string, args ...any) {
 		text := f.Lookup(name).Value.String()
 		if text == "" {
 			text = unset
 		}
-		warn(name, void)
+		note(name, void, void != notLow)
 		if void == "" {
 			all = append(all, assumption{"--" + name, text, fmt.Sprintf(meaning, args...)})
 		}
@@ -343,7 +351,9 @@ func (f *flags) assumptions(s *source, c *durability.Cluster) (all []assumption,
 	add("sector-errors", "off", "", "sectors that become unreadable, per disk and year")
 	add("scrub-interval", "0", when(r.SectorErrors == 0, "without --sector-errors"), "between deep scrubs, if an operator repairs what they find at once")
 	add("ure", "off", "", "unrecoverable errors per bit read")
-	add("outage", "", when(f.outage == 0, "at 0"), "hosts lost at once: %s", share(f.outage))
+	if f.outage > 0 {
+		add("outage", "", "", "hosts lost at once: %s", share(f.outage))
+	}
 	add("down-out", "0", "", "from a failure to the start of the rebuild%s", s.downOutNote)
 	if r.Repair > 0 {
 		add("repair-time", "", "", "duration of every PG's rebuild, however endangered it is")
@@ -380,8 +390,8 @@ func (f *flags) assumptions(s *source, c *durability.Cluster) (all []assumption,
 	}[f.load])
 	add("recovery-profile", "", cmp.Or(fixed, when(f.load == idleLoad, "with --load idle")), "Zeph's scheduler leaves rebuilds a share of the hardware: %.0f %%", 100*(1-c.Recovery.Yielded))
 	add("max-backfills", "", fixed, "PGs that an OSD rebuilds at once")
-	lifted := cmp.Or(fixed, when(c.Recovery.Bytes+c.Recovery.Objects == 0 && float64(f.maxBytes)+f.maxOps > 0, "with --load idle, because it is not low"))
+	lifted := cmp.Or(fixed, when(c.Recovery.Bytes+c.Recovery.Objects == 0 && float64(f.maxBytes)+f.maxOps > 0, notLow))
 	add("recovery-max-bytes", "unlimited", lifted, "per second that a primary pushes beside clients")
 	add("recovery-max-ops", "unlimited", lifted, "objects per second that a primary pushes beside clients")
-	return all, warnings
+	return all, idle
 }

@@ -120,9 +120,9 @@ func TestCaveatsAppearOnlyWhereTheyApply(t *testing.T) {
 	t.Parallel()
 	const common = "--topology hosts=4 --pg-num 4 --precision 50% --afr 0 "
 	for note, c := range map[string]struct{ with, without string }{
-		"repaired at once":            {"--sector-errors 1 --scrub-interval 0", "--scrub-interval 0"},
+		"repaired at once":            {"--sector-errors 1 --scrub-interval 0", "--sector-errors 1"},
 		"exceeds the usable capacity": {"--fill 100%", "--fill 50%"},
-		"Outages fill much":           {"--host-outages 1 --downtime 100d --load idle", "--downtime 100d"},
+		"Outages fill much":           {"--host-outages 1 --downtime 100d --load idle", "--host-outages 1 --load idle"},
 	} {
 		for line, want := range map[string]bool{c.with: true, c.without: false} {
 			if notes := pools(t, common+line)[0].Notes; strings.Contains(strings.Join(notes, " "), note) != want {
