@@ -1,4 +1,5 @@
 """fsspec's abstract tests, pandas and pyarrow on the cluster in $ZEPH_CLUSTER. test_fsspec.py runs this with pytest."""
+import contextlib
 import gc
 import gzip
 import os
@@ -11,7 +12,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import fsspec
 import pandas
+import pyarrow.csv
 import pyarrow.dataset
+import pyarrow.fs
 import pyarrow.parquet
 import pytest
 from fsspec.tests import abstract
@@ -95,6 +98,84 @@ def test_only_close_commits(fs, mode, data, compression):
     with fs.open("fs/a", mode, compression=compression) as file:
         file.write(data)
     assert (gzip.decompress if compression else bytes)(fs.cat("fs/a")) == b"new"
+
+
+@pytest.mark.parametrize("compression", [None, "gzip", "bz2", "xz", "zip"])
+@pytest.mark.parametrize("mode, data", [("w", "new"), ("wb", b"new")])
+def test_a_failed_block_keeps_the_object(fs, mode, data, compression):
+    fs.pipe("fs/a", b"old")
+    for opener in (lambda: fsspec.open("zeph://fs/a", mode, compression=compression),
+                   lambda: contextlib.closing(fs.open("fs/a", mode, compression=compression))):
+        with pytest.raises(KeyboardInterrupt), opener() as file:
+            file.write(data)
+            raise KeyboardInterrupt
+        assert fs.cat("fs/a") == b"old"
+    try:
+        raise KeyError
+    except KeyError:
+        with fsspec.open("zeph://fs/a", mode, compression=compression) as file:
+            file.write(data)
+    with fsspec.open("zeph://fs/a", compression=compression) as file:
+        assert file.read() == b"new"
+
+
+@pytest.mark.parametrize("cache", ["simplecache", "filecache"])
+def test_a_failed_block_behind_a_cache_keeps_the_object(fs, cache):
+    def write(text):
+        with fsspec.open(f"{cache}::zeph://fs/a", "w") as file:
+            file.write(text)
+            if text == "half":
+                raise KeyError
+
+    write("old")
+    pytest.raises(KeyError, write, "half")
+    assert fs.cat("fs/a") == b"old"
+    with pytest.raises(KeyError), contextlib.ExitStack() as stack:
+        stack.callback(write, "report")
+        raise KeyError
+    assert fs.cat("fs/a") == b"report"
+
+
+class Unwritable:
+    def __reduce__(self):
+        raise KeyboardInterrupt
+
+    __str__ = __reduce__
+
+
+def test_a_failure_in_pandas_keeps_the_object(fs, monkeypatch):
+    frame = pandas.DataFrame({"a": [1, Unwritable()]})
+    monkeypatch.setattr("pandas.io.stata.StataWriter._write_data", lambda *_: str(Unwritable()))
+    for name, write in (("a.csv", frame.to_csv), ("a.csv.gz", frame.to_csv), ("a.csv.zip", frame.to_csv),
+                        ("a.pickle", frame.to_pickle), ("a.dta", FRAME.to_stata)):
+        fs.pipe(f"fs/{name}", b"old")
+        pytest.raises(KeyboardInterrupt, write, f"zeph://fs/{name}")
+        assert fs.cat(f"fs/{name}") == b"old", name
+
+
+def test_a_handler_of_pandas_keeps_the_object(fs, monkeypatch):
+    """to_stata closes its file in an except clause, which a KeyboardInterrupt does not reach."""
+    monkeypatch.setattr("pandas.io.stata.StataWriter._write_data", lambda *_: 1 / 0)
+    fs.pipe("fs/a", b"old")
+    pytest.raises(ZeroDivisionError, FRAME.to_stata, "zeph://fs/a")
+    assert fs.cat("fs/a") == b"old"
+
+
+def test_a_failure_in_pyarrow_keeps_the_object(fs):
+    table, arrow = pyarrow.table({"n": [1]}), pyarrow.fs.PyFileSystem(pyarrow.fs.FSSpecHandler(fs))
+    fs.pipe("fs/a", b"old")
+    with pytest.raises(KeyError), pyarrow.parquet.ParquetWriter("fs/a", table.schema, filesystem=fs) as writer:
+        writer.write(table)
+        raise KeyError
+    for compression in None, "gzip":
+        with pytest.raises(KeyError), arrow.open_output_stream("fs/a", compression=compression) as stream:
+            pyarrow.csv.write_csv(table, stream)
+            raise KeyError
+    with pytest.raises(OSError, match="BYTE_STREAM_SPLIT"):
+        FRAME.to_parquet("zeph://fs/a", use_dictionary=False, column_encoding="BYTE_STREAM_SPLIT")
+    pyarrow.parquet.ParquetWriter("fs/a", table.schema, filesystem=fs).write(table)     # never closed
+    gc.collect()
+    assert fs.cat("fs/a") == b"old"
 
 
 def test_transaction(fs):

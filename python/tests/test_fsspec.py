@@ -20,7 +20,8 @@ class Fsspec(unittest.TestCase):
             # fsspec finds the file system through the wheel's entry point. The other tests check current dependencies.
             env = {**os.environ, "PYTHONPATH": str(test_wheel.build(directory)), "ZEPH_CLUSTER": lab.start().file}
             done = subprocess.run([python, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--basetemp", os.path.join(directory, "tmp"),
-                                   "tests/fsspec_suite.py", "tests/test_checksum.py", "tests/test_open.py::Writing", "tests/test_wire.py"],
+                                   "tests/fsspec_suite.py", "tests/test_checksum.py", "tests/test_closing.py",
+                                   "tests/test_open.py::Writing", "tests/test_wire.py"],
                                   cwd=test_wheel.SOURCE, env=env, capture_output=True, text=True, timeout=600, check=False)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         self.assertRegex(done.stdout, r"\n\d+ passed")

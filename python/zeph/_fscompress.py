@@ -51,17 +51,30 @@ class Compressed(io.BufferedIOBase):
             self._file.write(self._spool.parts.pop(0))
 
     def close(self) -> None:
-        if not self.closed:
-            with self._file:
-                self._compressor.close()
-                self._drain()
+        self._finish()
+        self._file.close()
+
+    def _finish(self) -> None:
+        """Writes the end of the compressed data."""
+        if self.closed:
+            return
+        try:
+            self._compressor.close()
+            self._drain()
+        except BaseException:
+            self._file.abort()
+            raise
 
     def abort(self) -> None:
         self._file.abort()
         self._compressor.close()
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
-        (self.abort if kind else self.close)()
+        if kind:
+            self.abort()
+        elif not self.closed:
+            with self._file:    # unlike close, this tells it that the block has succeeded
+                self._finish()
 
     def __del__(self) -> None:
         self._compressor.close()    # unlike the inherited finalizer, this does not commit

@@ -33,12 +33,13 @@ from fsspec.implementations.local import LocalFileSystem
 
 from zeph import _fspaths as paths
 from zeph import _green, _localfile
+from zeph._closing import is_upload_of_failed_block
 from zeph._fscompress import Compressed
 from zeph._fsreads import Locate, Range, ranges_of, read_ahead, read_all
 from zeph._reader import ObjectReader
 from zeph._request import DEFAULT_TIMEOUT
 from zeph._wire import Version
-from zeph._writer import ObjectWriter, TextWriter
+from zeph._writer import ObjectWriter, TextWriter, log_interrupted
 from zeph.cluster import Cluster, connect
 from zeph.errors import Changed, Damaged, NoAccess, NoPool, NotFound, TryAgain
 from zeph.pool import Info, Pool
@@ -261,7 +262,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def open(self, path: str, mode: str = "rb", block_size: int | None = None, cache_options: Any = None, compression: str | None = None,
              **options: Any) -> Any:
-        """Opens a file that behaves like those of Pool.open. The inherited wrappers would commit after an exception."""
+        """Opens a file that behaves like those of Pool.open. The inherited wrappers have no abort method."""
         if "r" in mode:
             return super().open(path, mode, compression=compression, **options)
         text = {key: options.pop(key) for key in ("encoding", "errors", "newline") if key in options and "b" not in mode}
@@ -354,6 +355,9 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         """The inherited method would store a mix of two versions of a file, and check the mode before it writes."""
         if os.path.isdir(lpath):
             self.makedirs(rpath, exist_ok=True)
+            return
+        if is_upload_of_failed_block():
+            log_interrupted(rpath)
             return
         callback = callback or NoOpCallback()
         with open(lpath, "rb") as source, self.open(rpath, _write_mode(mode), **options) as target:

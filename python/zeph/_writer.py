@@ -10,6 +10,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, Callable, cast
 
 from zeph import _steps as steps
+from zeph._closing import Cause, Opening
 from zeph._put import Conditions, Stored, StripedPut, put_plain
 from zeph._reader import Context
 from zeph._record import PIECE, Records
@@ -60,6 +61,10 @@ class Upload:
         return memoryview(chunk)
 
 
+def log_interrupted(name: str) -> None:
+    logging.getLogger("zeph").warning("zeph: %r was not stored, because an exception interrupted it", name)
+
+
 class ObjectWriter(io.BufferedIOBase):
     """A binary file that replaces an object when it is closed; see Pool.open. Until then, even flush stores nothing."""
 
@@ -69,6 +74,7 @@ class ObjectWriter(io.BufferedIOBase):
         self.name = upload.name
         self.info: Info | None = None   #: describes the object after a successful close
         self._describe, self._context = describe, context
+        self._opening = Opening()
         self._lock = threading.RLock()  # guards the fields below
         self._upload: Upload | None = upload    # None after it was committed or aborted
         self._position = 0
@@ -97,17 +103,38 @@ class ObjectWriter(io.BufferedIOBase):
             except BaseException as error:
                 self._failure = self._failure or str(error) or type(error).__name__
                 self._discard()
-                with self._context():   # entered only on errors, because it would slow down short writes
-                    raise
+                # A wrapper flushes before it closes, and an error from that would hide the one that ended its block.
+                if not isinstance(error, Exception) or self._opening.cause_of_close() is not Cause.FAILURE:
+                    with self._context():   # entered only on errors, because it would slow down short writes
+                        raise
             self._position += len(view)
         return len(view)
 
     def close(self) -> None:
-        """Commits the object. It raises the same errors as Pool.put, and the file is closed either way."""
+        """Commits the object. It raises the same errors as Pool.put, and the file is closed either way.
+
+        If close is called because a with block has failed, such as that of a wrapper, it acts like abort.
+        """
         with self._lock:
-            if self._ignore_close:
-                self._ignore_close = False
-            elif not self.closed:
+            if self.closed:
+                return
+            cause = Cause.FINALIZER if self._ignore_close else self._opening.cause_of_close()
+            self._ignore_close = False
+            if cause is Cause.REQUEST:
+                self._finish()
+            elif cause is Cause.FAILURE:
+                self.abort()
+                log_interrupted(self.name)
+            elif cause is Cause.UNKNOWN:
+                self.abort()
+                with self._context():
+                    raise Failed("nothing was stored, because the file was closed during an exception, and on this "
+                                 "version of Python, zeph cannot tell whether it is complete; upgrade zeph, or close "
+                                 "the file after the handler")
+
+    def _finish(self) -> None:
+        with self._lock:
+            if not self.closed:
                 super().close()
                 if not self._deferred:
                     self._commit()
@@ -135,7 +162,7 @@ class ObjectWriter(io.BufferedIOBase):
             raise Failed(f"nothing was stored, because an earlier write failed: {self._failure}")
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
-        (self.abort if kind else self.close)()
+        (self.abort if kind else self._finish)()
 
     def _dealloc_warn(self, wrapper: object) -> None:
         """Keeps a garbage-collected TextIOWrapper or BufferedWriter from committing. They call this before close."""
@@ -162,7 +189,11 @@ class TextWriter(io.TextIOWrapper):
         cast(ObjectWriter, self.buffer).abort()
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
-        (self.abort if kind else self.close)()
+        if kind:
+            self.abort()
+        elif not self.closed:
+            with self.buffer:   # unlike close, this tells it that the block has succeeded
+                self.flush()
 
     def __del__(self) -> None:
         """Leaves the ObjectWriter to its own finalizer. The inherited one would flush, which may send requests."""

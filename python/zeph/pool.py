@@ -179,7 +179,8 @@ class Pool:
         reads of data that is not already buffered raise Changed.
 
         A file for writing replaces the object atomically when it is closed, as put does. The object stays unchanged if
-        the file's with block raises an exception, if its abort method is called, or if it is never closed.
+        an exception ends the with block of the file or of a wrapper such as io.TextIOWrapper, if its abort method is
+        called, or if it is left to the garbage collector. A call to close in an except or finally clause stores it.
 
         encoding, errors, newline: as for the built-in open, except that the default encoding is always UTF-8
         if_version, xattrs:        as for put
