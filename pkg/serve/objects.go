@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"mime"
 	"net/http"
 	"net/url"
@@ -30,6 +31,9 @@ const (
 
 var errUploadSize = fmt.Errorf("the web UI stores files of up to %d MiB: use zeph put for larger ones", maxUpload>>20)
 
+// errPrecondition marks a put that was rejected because the object is not in the state that the request names.
+var errPrecondition = errors.New("the object has changed")
+
 // objectRequest is a request that concerns a pool or one of its objects.
 type objectRequest struct {
 	w    http.ResponseWriter
@@ -54,7 +58,7 @@ var objectOps = map[string]objectOp{
 	"list":  {[]string{"pool", "after", "match"}, askTimeout, buffered, listObjects},
 	"stat":  {ofObject, objectTime, buffered, statObject},
 	"trace": {ofObject, objectTime, buffered, traceObject},
-	"put":   {ofObject, uploadTime, streamed, putObject},
+	"put":   {[]string{"pool", "object", "if_absent", "if_version"}, uploadTime, streamed, putObject},
 	"get":   {ofObject, 0, streamed, getObject},
 }
 
@@ -119,6 +123,8 @@ func (s *Server) serveObjects(w http.ResponseWriter, r *http.Request, op objectO
 	switch tooLarge := new(http.MaxBytesError); {
 	case errors.As(err, &tooLarge):
 		refuse(w, http.StatusRequestEntityTooLarge, errUploadSize)
+	case errors.Is(err, errPrecondition):
+		refuse(w, http.StatusPreconditionFailed, err)
 	case errors.Is(err, client.ErrNoPool):
 		refuse(w, http.StatusNotFound, err)
 	case err != nil:
@@ -200,10 +206,37 @@ func traceObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) 
 	return trace.Run(ctx, q.pool, q.name, trace.Options{TraceOptions: probe, Tries: traceTries})
 }
 
+// putConditions returns the conditions among a put's parameters.
+func putConditions(args url.Values) (opt client.PutOptions, _ error) {
+	switch opt.IfAbsent = args.Has("if_absent"); {
+	case opt.IfAbsent && args.Has("if_version"):
+		return opt, errors.New("expected either if_absent or if_version, not both")
+	case opt.IfAbsent && args.Get("if_absent") != "true":
+		return opt, fmt.Errorf("if_absent=%q: expected true", args.Get("if_absent"))
+	case args.Has("if_version"):
+		text, v := args.Get("if_version"), new(client.Version)
+		if _, err := fmt.Sscanf(text, "%d'%d", &v.Epoch, &v.Seq); err != nil || v.String() != text {
+			return opt, fmt.Errorf("if_version=%q: expected a version that stat has returned, such as 12'345", text)
+		}
+		opt.IfVersion = v
+	}
+	return opt, nil
+}
+
 func putObject(ctx context.Context, s *Server, q *objectRequest) (any, error) {
+	opt, err := putConditions(q.args)
+	if err != nil {
+		return nil, err
+	}
 	// The error is ignored because net/http's server always supports deadlines.
 	_ = http.NewResponseController(q.w).SetReadDeadline(time.Now().Add(uploadTime))
-	info, err := q.pool.Put(ctx, q.name, http.MaxBytesReader(q.w, q.r.Body, maxUpload), client.PutOptions{})
+	body := http.MaxBytesReader(q.w, q.r.Body, maxUpload)
+	info, err := q.pool.Put(ctx, q.name, body, opt)
+	isGone := opt.IfVersion != nil && errors.Is(err, client.ErrNotFound)
+	if isGone || errors.Is(err, client.ErrExists) || errors.Is(err, client.ErrMismatch) {
+		_, _ = io.Copy(io.Discard, body) // a browser that cannot finish its upload may not show the response
+		return nil, fmt.Errorf("%w: %w", errPrecondition, err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -60,6 +60,7 @@ func TestLab(t *testing.T) {
 	l := startLab(t, "mon/balancer_interval=1s", "mon/target_max_misplaced_ratio=1")
 	t.Run("five seconds", func(t *testing.T) { fiveSeconds(t, l) })
 	t.Run("objects", func(t *testing.T) { objectsOnLab(t, l) })
+	t.Run("racing uploads", func(t *testing.T) { racingUploadsOnLab(t, l) })
 	t.Run("copied advice", func(t *testing.T) { copiedAdviceOnLab(t, l) })
 	t.Run("raft", func(t *testing.T) { raftOnLab(t, l) })
 	t.Run("course", func(t *testing.T) { courseOnLab(t, l) })

@@ -153,6 +153,7 @@ func TestObjectsInSimulator(t *testing.T) {
 	p := newTab(t, 1366, 768)
 	p.open(server.URL + "#t=2")
 	storeAndFollow(p, 4<<20)
+	racingUploadsInSimulator(p)
 	p.drop("reg.1000", `'x'`)
 	p.contains(".transfers .failed", "choose another name")
 
@@ -207,6 +208,12 @@ func objectsOnLab(t *testing.T, l *lab) {
 		{"list?pool=demo", token, "http://page.example", 0, http.StatusForbidden},
 		{"put" + odd, token, own, 1 << 40, http.StatusRequestEntityTooLarge},
 		{"put" + odd + "&append=1", token, own, 0, http.StatusBadRequest},
+		{"put" + odd + "&if_absent=true", token, own, 0, http.StatusPreconditionFailed},
+		{"put" + odd + "&if_version=1'1", token, own, 0, http.StatusPreconditionFailed},
+		{"put?pool=demo&object=huge&if_version=1'1", token, own, 0, http.StatusPreconditionFailed},
+		{"put" + odd + "&if_version=", token, own, 0, http.StatusBadRequest},
+		{"put" + odd + "&if_absent=no", token, own, 0, http.StatusBadRequest},
+		{"put" + odd + "&if_absent=true&if_version=1'1", token, own, 0, http.StatusBadRequest},
 		{"get?pool=demo&object=huge", token, own, 0, http.StatusNotFound},
 		{"list?pool=none", token, own, 0, http.StatusNotFound},
 	} {

@@ -1,12 +1,13 @@
 // Access to objects, with one interface for a lab and for the simulator.
-import { request } from './cluster.js'
+import { Conflict, request } from './cluster.js'
 
 /**
  * @typedef {object} Access
  * @property {(op: string, pool: string, args: Record<string, string>) => Promise<any>} ask executes list, place, stat
  *   or trace
  * @property {(pool: string, object: string) => Promise<Blob>} get
- * @property {(pool: string, file: File) => Promise<void>} put resolves once the write is acknowledged
+ * @property {(pool: string, file: File, old: StoredObject | null) => Promise<void>} put replaces exactly the version
+ *   `old`, or creates the object if that is null. It resolves once the write is acknowledged, or throws a Conflict.
  */
 
 /**
@@ -38,8 +39,11 @@ function onServer(about) {
         throw new Error('the download was interrupted, because the object changed or became unreadable: try again')
       })
     },
-    async put(pool, file) {
-      await request(`api/objects/put?${new URLSearchParams({ pool, object: file.name })}`, { ...post, body: file })
+    async put(pool, file, old) {
+      const query = new URLSearchParams({ pool, object: file.name })
+      if (old) query.set('if_version', old.version)
+      else query.set('if_absent', 'true')
+      await request(`api/objects/put?${query}`, { ...post, body: file })
     },
   }
 }
@@ -60,12 +64,26 @@ function inSimulator(source, call) {
       const bytes = new Uint8Array(text.length).map((_, i) => text.charCodeAt(i))
       return new Blob([bytes], { type: 'application/octet-stream' })
     },
-    async put(pool, file) {
+    async put(pool, file, old) {
       const object = file.name
-      await source.act?.({ do: 'put', pool, object, bytes: file.size }, await base64Of(file))
-      while (!(await call('objects', 'stored', pool, { object })).done) await new Promise(wake => setTimeout(wake, poll))
+      const content = await base64Of(file)
+      const isDone = async () => (await call('objects', 'stored', pool, { object })).done
+      const isIdle = () => isDone().catch(() => true) // there has been no write, or it has failed
+      // The simulation does not advance between this check and the write, and one client sends all put steps in order.
+      const check = async () => {
+        const now = await isIdle() && await call('objects', 'stat', pool, { object })
+        if (!now || now.object?.version !== old?.version) throw new Conflict('not stored: the object keeps changing')
+      }
+      await until(isIdle)
+      await source.act?.({ do: 'put', pool, object, bytes: file.size }, content, check)
+      await until(isDone)
     },
   }
+}
+
+/** @param {() => Promise<boolean>} condition */
+async function until(condition) {
+  while (!await condition()) await new Promise(wake => setTimeout(wake, poll))
 }
 
 /** @param {File} file */

@@ -67,6 +67,9 @@ async function copySteps() {
     textToCopy(yaml))
 }
 
+/** Conflict is the error of a write whose object is no longer in the state that the write expects. */
+export class Conflict extends Error {}
+
 /**
  * request returns the JSON response, or throws the error that it contains.
  * @param {string} address
@@ -79,6 +82,7 @@ export async function request(address, how) {
     throw error // the connection broke halfway
   })
   if (answer.confirm) throw new Unconfirmed(answer.error)
+  if (response.status === 412) throw new Conflict(answer.error)
   if (!response.ok || answer.error) throw new Error(answer.error ?? `${address}: ${response.status} ${response.statusText}`)
   return answer
 }

@@ -13,8 +13,8 @@ import { History } from './history.js'
  * @typedef {object} Source
  * @property {(page: Page) => Promise<void>} open starts supplying frames
  * @property {(name: string, args: Record<string, string>) => Promise<any>} [ask] sends the cluster a read-only command
- * @property {(step: Step, base64?: string) => Promise<string | void>} [act] takes a step, with its content if it is a
- *   put; the result says why it had no effect, if so
+ * @property {(step: Step, base64?: string, check?: () => Promise<void>) => Promise<string | void>} [act] takes a step,
+ *   with its content and its precondition if it is a simulated put; the result says why it had no effect, if so
  * @property {(step: Step) => Promise<void>} [confirm] takes a step that act has rejected as Unconfirmed
  * @property {(step: Step) => Promise<Preview>} [preview] computes the data movement that a step would cause
  * @property {import('./engine.js').Engine} [call] calls the simulator

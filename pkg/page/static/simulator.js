@@ -123,8 +123,9 @@ class Simulator {
   /**
    * @param {Step} step
    * @param {string} [base64]
+   * @param {() => Promise<void>} [check] runs at the moment of the step, and throws to prevent it
    */
-  async act(step, base64) {
+  async act(step, base64, check) {
     let setback = ''
     await this.#inTurn(async () => {
       const page = this.#page
@@ -132,6 +133,7 @@ class Simulator {
       if (isStory(this.#lessons[this.#lesson])) page.showsAll = true // a dropped file is not part of the story
       if (step.do === 'put') page.show(page.last) // a new run from the past would lose earlier uploads
       if (this.#ended || page.past) await this.#goBack(page.moment.time * 1000)
+      await check?.()
       const taken = { at: this.#now, step, base64 }
       setback = (await this.#take(taken)).setback ?? ''
       this.#taken.push(taken)

@@ -1,5 +1,6 @@
 // Uploads and downloads, and the lines that report their progress.
 import { accessTo } from './access.js'
+import { Conflict } from './cluster.js'
 import { h } from './dom.js'
 import { messageOf } from './query.js'
 import { mib, printable, sentence, size } from './words.js'
@@ -10,6 +11,8 @@ import { mib, printable, sentence, size } from './words.js'
  * Transfer is one file. `replace` is set while the user has yet to confirm that an object may be overwritten.
  * @typedef {{name: string, text: string, state: 'busy' | 'done' | 'failed', replace?: () => void}} Transfer
  */
+
+const tries = 3 // puts of one file, while other clients keep creating and removing its object
 
 /** @type {Transfer[]} */
 let transfers = []
@@ -99,7 +102,7 @@ export async function upload(page, files, directories = []) {
     else if (file.size > limit) fail(transfer, `not stored: it has ${file.size.toLocaleString('en')} bytes, and the limit is ${mib(limit)}; ${other}`)
     return transfer.state === 'busy' ? [{ transfer, file }] : []
   })
-  for (const { transfer, file } of queue) await store(page, pool, file, transfer, false)
+  for (const { transfer, file } of queue) await store(page, pool, file, transfer, null)
 }
 
 /**
@@ -131,20 +134,19 @@ const fail = (transfer, text) => Object.assign(transfer, { text, state: 'failed'
  * @param {string} pool
  * @param {File} file
  * @param {Transfer} transfer
- * @param {boolean} replace whether an existing object may be overwritten
+ * @param {StoredObject | null} confirmed the object that the user has agreed to overwrite
  */
-async function store(page, pool, file, transfer, replace) {
-  const access = accessTo(page)
+async function store(page, pool, file, transfer, confirmed) {
   const object = file.name
   Object.assign(transfer, { text: `storing ${size(file.size)}…`, state: 'busy', replace: undefined })
   page.changed()
   try {
-    const old = replace ? null : (await access?.ask('stat', pool, { object }))?.object
-    if (old) {
-      fail(transfer, `not stored: pool ${pool} already has an object with this name (${size(old.size)})`)
-      transfer.replace = () => store(page, pool, file, transfer, true)
+    const other = await putUnlessTaken(page, pool, file, confirmed)
+    if (other) {
+      const why = confirmed ? 'the object has changed since you were asked' : `pool ${pool} already has an object with this name`
+      fail(transfer, `not stored: ${why} (${size(other.size)}); this file has ${size(file.size)}`)
+      transfer.replace = () => store(page, pool, file, transfer, other)
     } else {
-      await access?.put(pool, file)
       stored++
       Object.assign(transfer, { text: `stored ${size(file.size)} in pool ${pool}`, state: 'done' })
       if (transfers.length === 1 && page.chosen && 'browse' in page.chosen) browse(page, { browse: pool, object })
@@ -153,6 +155,30 @@ async function store(page, pool, file, transfer, replace) {
     fail(transfer, messageOf(error))
   }
   report(page, pool, transfer)
+}
+
+/**
+ * putUnlessTaken stores a file, unless that would overwrite anything but the confirmed version. It then returns the
+ * object that is in the way.
+ * @param {Page} page
+ * @param {string} pool
+ * @param {File} file
+ * @param {StoredObject | null} confirmed
+ * @returns {Promise<StoredObject | null>}
+ */
+async function putUnlessTaken(page, pool, file, confirmed) {
+  const access = accessTo(page)
+  for (let attempt = 1; ; attempt++) {
+    /** @type {StoredObject | null} */
+    const old = (await access?.ask('stat', pool, { object: file.name }))?.object ?? null
+    if (old && old.version !== confirmed?.version) return old
+    try {
+      await access?.put(pool, file, old)
+      return null
+    } catch (error) {
+      if (!(error instanceof Conflict) || attempt === tries) throw error
+    }
+  }
 }
 
 /**

@@ -1,0 +1,164 @@
+package page
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// holdNextPut delays the tab's next upload until releasePut, after the web UI has checked the name.
+func (p *tab) holdNextPut() {
+	p.t.Helper()
+	eval[any](p, `{
+		const send = fetch
+		window.releasePut = null
+		window.fetch = async (address, how) => {
+			if (address.startsWith('api/objects/put')) {
+				window.fetch = send
+				await new Promise(resolve => { window.releasePut = resolve })
+			}
+			return send(address, how)
+		}
+	}`)
+}
+
+func (p *tab) awaitHeldPut() {
+	p.t.Helper()
+	p.wait(`window.releasePut`)
+}
+
+// releasePut lets the delayed upload continue, and checks that the web UI then asks about the other object.
+func (p *tab) releasePut(question string) {
+	p.t.Helper()
+	eval[any](p, `releasePut()`)
+	p.awaitUploads()
+	if !eval[bool](p, `!!document.querySelector('.transfers .replace')`) {
+		p.t.Fatalf("the web UI did not ask before it replaced the object: %q", p.text("#objects"))
+	}
+	p.contains(".transfers .failed", question)
+}
+
+func (p *tab) awaitUploads() {
+	p.t.Helper()
+	p.wait(`document.querySelector('.transfers') && !document.querySelector('.transfers .busy')`)
+}
+
+// racingUploadsOnLab lets one upload overtake another of the same name. The slower one must ask, and replace only the
+// version that it has asked about.
+func racingUploadsOnLab(t *testing.T, l *lab) {
+	cluster := "--cluster=" + filepath.Join(l.dir, "zeph.yaml")
+	holds := func(name, want string) {
+		t.Helper()
+		if got := l.zeph(cluster, "cat", "demo/"+name); got != want {
+			t.Fatalf("%s has %d bytes, %.20q, want %d, %.20q", name, len(got), got, len(want), want)
+		}
+	}
+	first, second := newTab(t, 1366, 768), newTab(t, 1366, 768)
+	first.open(l.page)
+	second.open(l.page)
+
+	const striped = 20 << 20
+	first.holdNextPut()
+	first.drop("thesis.pdf", `new ArrayBuffer(20 << 20)`)
+	first.awaitHeldPut()
+	first.drop("thesis.pdf", `'later'`)
+	first.contains(".transfers .done", "Stored 5 B")
+	first.releasePut("already has an object with this name (5 B); this file has 20")
+	first.picture("conflict")
+	holds("thesis.pdf", "later")
+
+	// Another tab replaces the object while the confirmed upload is in flight.
+	replaceInSecondTab := func(content string) {
+		t.Helper()
+		second.drop("thesis.pdf", quoted(content))
+		second.push(".transfers .replace")
+		second.awaitUploads()
+		holds("thesis.pdf", content)
+	}
+	first.holdNextPut()
+	first.push(".transfers .replace")
+	first.awaitHeldPut()
+	replaceInSecondTab("second")
+	first.releasePut("has changed since you were asked (6 B)")
+	holds("thesis.pdf", "second")
+
+	// It does so again before the user confirms.
+	replaceInSecondTab("seventh")
+	first.push(".transfers .replace")
+	first.contains(".transfers .failed", "has changed since you were asked (7 B)")
+	holds("thesis.pdf", "seventh")
+	first.push(".transfers .replace")
+	first.awaitUploads()
+	holds("thesis.pdf", string(make([]byte, striped)))
+
+	// If the object is removed while the confirmed upload is in flight, there is nothing to ask about.
+	second.drop("thesis.pdf", `'last'`)
+	second.holdNextPut()
+	second.push(".transfers .replace")
+	second.awaitHeldPut()
+	l.zeph(cluster, "rm", "demo/thesis.pdf")
+	eval[any](second, `releasePut()`)
+	second.awaitUploads()
+	holds("thesis.pdf", "last")
+
+	// The condition also holds if the other write arrives when some of the chunks have been stored.
+	token := eval[string](first, `fetch('about.json').then(r => r.json()).then(about => about.token)`)
+	version := eval[string](first, `fetch('api/objects/stat?pool=demo&object=thesis.pdf',
+		{ method: 'POST', headers: { 'Zeph-Token': `+quoted(token)+` } }).then(r => r.json()).then(r => r.object.version)`)
+	for name, condition := range map[string]string{"draft": "if_absent=true", "thesis.pdf": "if_version=" + url.QueryEscape(version)} {
+		address := "/api/objects/put?pool=demo&object=" + name
+		overtake := readerFunc(func([]byte) (int, error) {
+			if code := l.post(token, address, strings.NewReader("faster")); code != http.StatusOK {
+				t.Errorf("the other put of %s: status %d", name, code)
+			}
+			return 0, io.EOF
+		})
+		slow := io.MultiReader(strings.NewReader(strings.Repeat("x", striped)), overtake)
+		if code := l.post(token, address+"&"+condition, slow); code != http.StatusPreconditionFailed {
+			t.Errorf("a put with %s: status %d", condition, code)
+		}
+		holds(name, "faster")
+	}
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+// post sends a request as the web UI does, and returns its status, or 0 if it fails.
+func (l *lab) post(token, path string, body io.Reader) int {
+	origin := strings.TrimSuffix(l.page, "/")
+	request, err := http.NewRequestWithContext(l.t.Context(), "POST", origin+path, body)
+	if err != nil {
+		l.t.Error(err)
+		return 0
+	}
+	request.Header.Set("Zeph-Token", token)
+	request.Header.Set("Origin", origin)
+	reply, err := http.DefaultClient.Do(request)
+	if err != nil {
+		l.t.Error(err)
+		return 0
+	}
+	_ = reply.Body.Close()
+	return reply.StatusCode
+}
+
+// racingUploadsInSimulator drops two files of one name at the same moment, so that both find the name free.
+func racingUploadsInSimulator(p *tab) {
+	p.t.Helper()
+	eval[any](p, `for (const content of ['one', 'two']) {
+		const dataTransfer = new DataTransfer()
+		dataTransfer.items.add(new File([content], 'twice'))
+		document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }))
+	}`)
+	p.awaitUploads()
+	if n := eval[int](p, `document.querySelectorAll('.transfers .replace').length`); n != 1 {
+		p.t.Fatalf("%d uploads ask before they replace the object, want 1: %q", n, p.text(".transfers"))
+	}
+	p.push(".transfers .replace")
+	p.wait(`document.querySelectorAll('.transfers .done').length === 2`)
+}
