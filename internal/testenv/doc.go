@@ -1,8 +1,8 @@
 // Package testenv makes tests independent of the machine and the user that run them.
 //
 // Importing it isolates the test process and its children: they see none of the user's Zeph, Ceph or AWS settings and
-// none of the user's labs, and they run in UTC with the C locale and umask 022. A test that starts a lab points
-// XDG_RUNTIME_DIR and XDG_STATE_HOME at a directory of its own.
+// none of the user's labs, they cache no checksums, and they run in UTC with the C locale and umask 022. A test that
+// starts a lab points XDG_RUNTIME_DIR and XDG_STATE_HOME at a directory of its own.
 //
 // Tests come in two sizes. A plain "go test" runs the tests that need only Go and finish quickly. Every other test
 // starts by calling [Long] or, if it has a prerequisite, [Needs], [Program] or [Python]. A missing prerequisite skips

@@ -41,6 +41,7 @@ func init() {
 	const nowhere = "/proc/none" // contains no labs, and not even root can create it
 	for name, value := range map[string]string{
 		Isolated: "yes", "TZ": "UTC", "LANG": "C.UTF-8", "XDG_RUNTIME_DIR": nowhere, "XDG_STATE_HOME": nowhere,
+		"ZEPH_CACHE_DIR": "off", // XDG_CACHE_HOME must stay, because it holds Go's build cache
 	} {
 		os.Setenv(name, value)
 	}

@@ -71,11 +71,10 @@ func TestSync(t *testing.T) {
 	s.syncs("upload a, upload d/b, upload d/e/c, upload large", src, "demo/p")
 	mirrored("download a, download d/b, download d/e/c, download large")
 
-	// A new time or mode transfers no data, and only --checksum finds a change that keeps the size and time.
+	// A new time or mode transfers no data, and a change that keeps the size and time is found in both directions.
 	noError(t, os.Chmod(in("d/b"), 0o400), os.Chtimes(in("large"), past, past), os.WriteFile(in("a"), []byte("A"), 0), os.Chtimes(in("a"), past, past))
-	s.syncs("update d/b, update large", src, "demo/p")
-	s.syncs("upload a", src, "demo/p", "--checksum")
-	mirrored("download a, update d/b, update large", "--checksum")
+	s.syncs("update d/b, update large, upload a", src, "demo/p")
+	mirrored("download a, update d/b, update large")
 
 	// A put keeps the attribute, which must not hide the new data.
 	s.ok([]byte("B"), "put", "demo/p/a", "-")

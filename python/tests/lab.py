@@ -36,8 +36,8 @@ class Lab:
 
     def zeph(self, *args: str, data: bytes = b"") -> bytes:
         """Runs the command line with an input. Returns its output, or raises an error with its message."""
-        done = subprocess.run([self.program, *args], input=data, capture_output=True, env={**os.environ, "ZEPH_CLUSTER": self.file},
-                              timeout=300, check=False)
+        done = subprocess.run([self.program, *args], input=data, capture_output=True, timeout=300, check=False,
+                              env={**os.environ, "ZEPH_CLUSTER": self.file, "ZEPH_CACHE_DIR": "off"})
         if done.returncode:
             raise AssertionError(f"zeph {' '.join(args)}: {done.stderr.decode()}")
         return done.stdout

@@ -34,17 +34,24 @@ func syncCommand(a *app.App) *cobra.Command {
 				if err := s.resolve(ctx, cmd, c, args[0], args[1]); err != nil {
 					return err
 				}
+				file, err := sumsFile(s.root, exclude)
+				if err != nil {
+					s.warnOfNoCache(err)
+				}
+				s.sums = loadSums(file)
 				return s.run(ctx, cmd)
 			})
 		})
 	cmd.Long = `Make DESTINATION match SOURCE, transferring only what has changed. One of them is a directory, and the
 other is POOL or POOL/PREFIX. If a directory has the name of a pool, write it as ./NAME.
 
-A file is unchanged if its size and modification time match. If only the time differs, or with
---checksum, the content decides. The permissions and modification times of files are preserved, in the
-attribute file.stat. Symbolic links, devices and empty directories are skipped, and new directories get
-default permissions. Omaps, other attributes and other namespaces are not copied; for a backup of a
-pool, use zeph pool export.
+A file is unchanged if its checksum matches the object's. A cache in the user's cache directory, or in
+$ZEPH_CACHE_DIR, saves reading the files that have not been touched since the last sync. On Windows, FAT
+and network file systems, every file is read. --checksum reads all files and objects in any case.
+
+The permissions and modification times of files are preserved, in the attribute file.stat. Symbolic
+links, devices and empty directories are skipped, and new directories get default permissions. Omaps,
+other attributes and other namespaces are not copied; for a backup of a pool, use zeph pool export.
 
 An object that the cluster knows to have lost data is uploaded again, or else is an error.
 
@@ -55,7 +62,7 @@ A file that vanishes from the source is skipped, but an unmounted source is an e
 If the directory ignores differences in names, such as case, two objects may name one file. The second
 is then not downloaded, and --delete does not remove it from the pool unless the file has its content.
 A file that changes while it is read is not uploaded. A file system without permissions, such as FAT,
-does not replace the stored ones. Where times cannot be set, each sync reads the files to compare them.
+does not replace the stored ones.
 
 An excluded path is neither transferred nor deleted. A pattern matches at any depth unless it starts
 with a slash, and a matching directory is excluded as a whole. * and ? match within a name, ** also
@@ -64,7 +71,7 @@ across directories; [a-z], {a,b} and \ work as in a shell. A final slash matches
 	cmd.ValidArgsFunction = nil // complete file names
 	cmd.Flags().BoolVar(&s.delete, "delete", false, "remove what the source does not have")
 	cmd.Flags().BoolVar(&s.result.DryRun, "dry-run", false, "only list what would change")
-	cmd.Flags().BoolVar(&s.checksum, "checksum", false, "read and compare the content even if the size and modification time match")
+	cmd.Flags().BoolVar(&s.checksum, "checksum", false, "read every file and object, instead of using cached and stored checksums")
 	cmd.Flags().StringArrayVar(&exclude, "exclude", nil, "skip paths that match `PATTERN`; may be repeated")
 	cmd.Flags().BoolVarP(&s.quiet, "quiet", "q", false, "print only the summary")
 	cmd.Flags().IntVar(&s.parallel, "parallel", 16, "`number` of files to compare and transfer concurrently")
@@ -85,6 +92,7 @@ type syncer struct {
 	fails  *failures
 	dest   destination
 	modes  modeSupport
+	sums   *sumCache
 
 	top      *sourceDir                   // nil unless this is an upload
 	uploaded func() map[contentState]bool // the files in it; computed on first use, which is rare
@@ -240,10 +248,21 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 		s.fails.bar.Clear()
 		s.a.Warn("nothing was deleted, because there were errors")
 	}
+	if !s.result.DryRun {
+		if err := s.sums.save(err == nil); err != nil {
+			s.fails.bar.Clear()
+			s.warnOfNoCache(err)
+		}
+	}
 	if s.dest.hasFixedModes.Load() {
 		warnOfFixedModes(s.a, s.fails.bar, s.root)
 	}
 	return errors.Join(s.printResult(pairs), cmp.Or(err, s.fails.end()))
+}
+
+func (s *syncer) warnOfNoCache(err error) {
+	s.a.Warn("checksums cannot be cached, so the next sync reads the files again: %v; set ZEPH_CACHE_DIR to a "+
+		"writable directory, or to off", err)
 }
 
 // local returns the path of a file in the directory.

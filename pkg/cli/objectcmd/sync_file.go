@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -75,9 +76,6 @@ func (s *syncer) compare(ctx context.Context, p *filePair, object *client.State)
 	if err != nil {
 		return false, false, err
 	}
-	if sameTime && !mustRead {
-		return true, sameStat, nil
-	}
 	sameData, err = s.sameContent(ctx, p, object, mustRead)
 	return sameData, sameStat, err
 }
@@ -101,21 +99,39 @@ func (s *syncer) mustRead(ctx context.Context, object *client.State) (bool, erro
 // sameContent compares a file with an object's stored checksum, or with its data if mustRead is set.
 func (s *syncer) sameContent(ctx context.Context, p *filePair, object *client.State, mustRead bool) (bool, error) {
 	sum, err := s.sumOfFile(ctx, p)
+	if !s.upload && errors.Is(err, fs.ErrPermission) { // a download can replace a file that it may not read
+		return false, nil
+	}
 	sumDecides := object.Sum != "" && (sum != object.Sum || !mustRead)
 	if err != nil || sumDecides {
 		return err == nil && sum == object.Sum, err
 	}
-	hash := xxhash.New() // an object that was appended to has no stored checksum
-	_, err = s.p.GetTo(ctx, p.object, hash)
-	return sum == fmt.Sprintf("%016x", hash.Sum64()), err
+	// An object that was appended to has no stored checksum.
+	if cached, ok := s.sums.get(s.objectKey(object.Info)); ok && !mustRead {
+		return sum == sumText(cached), nil
+	}
+	hash := xxhash.New()
+	read, err := s.p.GetTo(ctx, p.object, hash)
+	if err == nil && read.Sum == "" {
+		s.sums.put(s.objectKey(read), hash.Sum64())
+	}
+	return sum == sumText(hash.Sum64()), err
 }
 
+// sumText formats a checksum as client.Info does.
+func sumText(sum uint64) string { return fmt.Sprintf("%016x", sum) }
+
+// sumOfFile returns the checksum of a pair's file, which it reads unless the cache has it.
 func (s *syncer) sumOfFile(ctx context.Context, p *filePair) (string, error) {
 	f, err := os.Open(s.local(p.path))
 	if err != nil {
 		return "", markMissing(s.fileError(p, err))
 	}
 	defer f.Close()
+	key := s.sums.fileKey(p.path, f)
+	if sum, ok := s.sums.get(key); ok && !s.checksum {
+		return sumText(sum), nil
+	}
 	defer context.AfterFunc(ctx, func() { f.Close() })() // interrupts the copy
 	hash := xxhash.New()
 	_, err = io.Copy(hash, f)
@@ -125,7 +141,8 @@ func (s *syncer) sumOfFile(ctx context.Context, p *filePair) (string, error) {
 	if err != nil {
 		return "", s.fileError(p, err)
 	}
-	return fmt.Sprintf("%016x", hash.Sum64()), nil
+	s.sums.put(key, hash.Sum64())
+	return sumText(hash.Sum64()), nil
 }
 
 // uploadFile makes an object match its file.
@@ -173,9 +190,13 @@ func (s *syncer) uploadFile(ctx context.Context, p *filePair) (syncAction, error
 		}
 		opt.Xattrs = map[string][]byte{statAttr: stat.attr(sum)}
 	}
+	key := s.sums.fileKey(p.path, in.file)
 	info, err := s.p.Put(ctx, p.object, in, opt)
 	if err != nil {
 		return unchanged, err
+	}
+	if stored, err := strconv.ParseUint(info.Sum, 16, 64); err == nil && sum == "" {
+		s.sums.put(key, stored)
 	}
 	warnOfDiscarded(s.fails.a, s.p, info)
 	p.size = info.Size
@@ -243,8 +264,8 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 	return action, err
 }
 
-// refreshFile checks that the listing still describes the file of a download, since that alone can make it count as
-// unchanged. A file that has been removed is downloaded again.
+// refreshFile checks that the listing still describes the file of a download, because its size, time and mode are
+// compared. A file that has been removed is downloaded again.
 func (s *syncer) refreshFile(p *filePair) error {
 	now, err := lstat(s.local(p.path))
 	if err == nil {
