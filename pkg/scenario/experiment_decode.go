@@ -18,7 +18,7 @@ import (
 // unlimitedCPU is how a file states that processors take no time.
 const unlimitedCPU = "unlimited"
 
-// CalibratedCPU is an example of hardware.cpu, rounded from what zeph sim calibrate measured on a small virtual machine.
+// CalibratedCPU is an example of hardware.cpu, rounded from what zeph sim calibrate measured on two cores.
 const CalibratedCPU = "{cores: 2, message: 40us, throughput: 5GB/s, commit: 400us}"
 
 // fillShorthand fills a value that a file may give in several forms, and reports whether the type is one of those.

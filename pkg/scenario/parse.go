@@ -62,8 +62,8 @@ func ParseForAnyCluster(file string, text []byte) (*Scenario, error) {
 	return parse(file, text, &checker{anyDaemons: true})
 }
 
-// ParseStored is like ParseForAnyCluster, for the copy of a scenario in the directory of a past run or study. It accepts
-// whatever an earlier release has run, with the meaning that it had then.
+// ParseStored is like ParseForAnyCluster, for the copy of a scenario in the directory of a past run or study. It
+// accepts whatever an earlier release has run, with the meaning that it had then.
 func ParseStored(file string, text []byte) (*Scenario, error) {
 	return parse(file, text, &checker{anyDaemons: true, isStored: true})
 }
