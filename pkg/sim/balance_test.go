@@ -1,9 +1,15 @@
 package sim
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 
 	"zeph/internal/testenv"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/scenario"
+	"zeph/pkg/wire"
 )
 
 // TestBalancer runs a few seeds of the scenario in which the balancer works while operators change the map.
@@ -37,4 +43,42 @@ func TestRedirectsUnderFaults(t *testing.T) {
 	if rounds == 0 {
 		t.Fail()
 	}
+}
+
+// TestOnlyRescuesMayBeUneven shows the checker a move that leaves the OSDs as uneven as before. It needs the reason that
+// the OSD which loses the replica has no room, and that must be plausible.
+func TestOnlyRescuesMayBeUneven(t *testing.T) {
+	t.Parallel()
+	run := NewRunning(Options{Seed: 1, Scenario: &scenario.Scenario{Mons: 1, OSDs: 4, PGs: 1}})
+	if !run.startCluster() {
+		t.Fatal(run.findings.violations)
+	}
+	c, ck := run.c, run.checkers.mappings
+	before, up := must(placement.NewTable(c.state().Map())), c.mapping(c.pgAt(0)).Up
+	from, stays, to := up[0], up[1], osdmap.OSDID(0)
+	for slices.Contains(up, to) {
+		to++
+	}
+	run.operator.runCommand("osd upmap", "items", fmt.Sprintf("%v %d %d", c.pgAt(0), from, to))
+	after := must(placement.NewTable(c.state().Map()))
+	expect := func(when, reason string, violations int) {
+		t.Helper()
+		ck.checkProgress(before, after, []wire.LogLine{{Text: "balancer: " + reason}})
+		if got := run.findings.violations; len(got) != violations {
+			t.Errorf("%s: violations %v, want %d", when, got, violations)
+		}
+		run.findings.violations = nil
+	}
+	noRoomOn := func(id osdmap.OSDID) string { return fmt.Sprintf("goes to %v, because %v has no room", to, id) }
+
+	expect("a disk without a limit", noRoomOn(from), 1)
+	heal := c.w.inject(func() {
+		c.osds[from].limitDisk(1 << 20)
+		c.osds[stays].limitDisk(1 << 20)
+	})
+	expect("a rescue", noRoomOn(from), 0)
+	expect("an ordinary move off a limited disk", "relieves "+from.String(), 1)
+	expect("an OSD that keeps its replica", noRoomOn(stays), 1)
+	heal()
+	expect("a rescue from a limit that has just ended", noRoomOn(from), 0)
 }

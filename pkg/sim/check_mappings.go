@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"zeph/pkg/crush"
@@ -10,6 +11,7 @@ import (
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
+	"zeph/pkg/wire"
 )
 
 const (
@@ -58,9 +60,47 @@ func (ck *mappingChecker) checkUpmaps(s *mon.State, byCommand bool) {
 	// sorted in descending order, lexicographically smaller. While all PGs are smaller than smallestLoad, the balancer
 	// treats them as equal in size, so this check can use PG counts in place of utilization.
 	small := !slices.ContainsFunc(ck.c.osds, mayHoldLargePG)
-	if small && len(change.UpmapItems) > 0 && slices.Compare(sortedFills(after), sortedFills(before)) >= 0 {
-		ck.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))
+	if small && len(change.UpmapItems) > 0 {
+		ck.checkProgress(before, after, s.LinesOf(m.Epoch()))
 	}
+}
+
+// checkProgress checks that a round makes the OSDs more even, unless it is a rescue. lines is what it has logged.
+func (ck *mappingChecker) checkProgress(before, after *placement.Table, lines []wire.LogLine) {
+	isMoreEven := slices.Compare(sortedFills(after), sortedFills(before)) < 0
+	if !isMoreEven && !ck.isRescue(before, after, lines) {
+		ck.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", after.Map().Epoch()))
+	}
+}
+
+// isRescue reports whether a round redirects a replica that does not fit (protocol 22.6). The round must give that
+// reason, and a PG must really leave the OSD that it names. That OSD must have had a limited disk, although the limit may
+// have ended before the monitors could learn of it.
+func (ck *mappingChecker) isRescue(before, after *placement.Table, lines []wire.LogLine) bool {
+	for i, o := range ck.c.osds {
+		id := osdmap.OSDID(i)
+		reason := fmt.Sprintf("because %v has no room", id)
+		givesReason := slices.ContainsFunc(lines, func(l wire.LogLine) bool { return strings.HasSuffix(l.Text, reason) })
+		if givesReason && o.wasLimited && losesPG(before, after, id) {
+			return true
+		}
+	}
+	return false
+}
+
+// losesPG reports whether a change of the mappings takes a PG away from an OSD.
+func losesPG(before, after *placement.Table, id osdmap.OSDID) bool {
+	for pool := range before.Map().Pools() {
+		for seed, was := range before.Pool(pool.ID) {
+			pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
+			is, _ := after.PG(pg)
+			if slices.Contains(before.Mapper().Upmapped(pg, was.Raw), id) &&
+				!slices.Contains(after.Mapper().Upmapped(pg, is.Raw), id) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // changesPendingMove reports whether a change remaps a PG whose data has yet to arrive.

@@ -32,7 +32,18 @@ type removalChecker struct {
 	stores map[osdmap.OSDID][]osdmap.UUID
 
 	redundant []wire.PGEntry // the deletions of clones whose head still had the same content
+
+	markers map[cloneVersion]osdmap.Epoch // the last epoch that each loss marker serves
 }
+
+// cloneVersion is a clone, as one log entry has left it.
+type cloneVersion struct {
+	key     store.Key
+	version store.Version
+}
+
+// lossMarkers is the modification time of a loss marker for epoch 0 (protocol 25.10).
+const lossMarkers osdmap.UnixMilli = 1 << 56
 
 // removal is the commit that removed a pool or a snapshot.
 type removal struct {
@@ -44,7 +55,8 @@ type removal struct {
 
 func newRemovalChecker(base checker) *removalChecker {
 	return &removalChecker{checker: base, removed: map[thing]removal{}, maps: map[*Node]*osdmap.Map{},
-		pools: map[osdmap.PoolID]osdmap.Pool{}, stores: map[osdmap.OSDID][]osdmap.UUID{}}
+		pools: map[osdmap.PoolID]osdmap.Pool{}, stores: map[osdmap.OSDID][]osdmap.UUID{},
+		markers: map[cloneVersion]osdmap.Epoch{}}
 }
 
 // checkCommit matches the pools and snapshots that a committed command removes with the clients' orders.
@@ -170,6 +182,8 @@ func (ck *removalChecker) checkEffect(n *Node, effect core.Effect) {
 			ck.checkPG(n, op.PG)
 		case op.Kind == store.OpRemove && op.Key.IsClone():
 			removesClone = true
+		case op.Kind == store.OpSetVersion && op.Key.IsClone() && op.Modified >= lossMarkers:
+			ck.markers[cloneVersion{op.Key, op.Version}] = osdmap.Epoch(op.Modified - lossMarkers)
 		case op.Kind == store.OpAppendLog && removesClone && len(op.Entries) == 1:
 			ck.checkTrim(n, op.PG.Pool, op.Entries[0].Entry)
 		}
@@ -200,16 +214,22 @@ func (ck *removalChecker) checkPG(n *Node, id osdmap.PGID) {
 }
 
 // checkTrim checks the log entry that goes with the deletion of a clone. A clone serves the snapshots after its own
-// epoch, up to its last write's epoch.
+// epoch, up to its last write's epoch. A loss marker names the last epoch that it serves.
 func (ck *removalChecker) checkTrim(n *Node, pool osdmap.PoolID, encoded []byte) {
 	var e wire.PGEntry
 	if err := wire.ParseBody(encoded, &e, false); err != nil || !e.Delete || e.Object.Clone.IsZero() {
 		return
 	}
 	ck.record(n)
+	clone := headOf(pool, &e.Object)
+	clone.Clone = store.Version(e.Object.Clone)
+	until, isMarker := ck.markers[cloneVersion{clone, store.Version(e.Prior)}]
+	if !isMarker {
+		until = e.Prior.Epoch
+	}
 	for _, s := range ck.snaps {
-		if s.Pool == pool && e.Object.Clone.Epoch < s.ID && s.ID <= e.Prior.Epoch && !ck.isRemoved(pool, s.ID) &&
-			!ck.isRedundant(n, pool, &e) {
+		isServed := s.Pool == pool && e.Object.Clone.Epoch < s.ID && s.ID <= until
+		if isServed && !ck.isRemoved(pool, s.ID) && !ck.isRedundant(n, pool, &e) {
 			ck.wrongData(removedWithoutOrder, fmt.Sprintf("%s deletes clone %v of %s, but no client has removed snapshot %d",
 				n.name, e.Object.Clone, e.Object.Name, s.ID))
 		}
@@ -222,12 +242,16 @@ func (ck *removalChecker) isRedundant(n *Node, pool osdmap.PoolID, e *wire.PGEnt
 	if slices.ContainsFunc(ck.redundant, func(r wire.PGEntry) bool { return r.Version == e.Version && r.Object == e.Object }) {
 		return true
 	}
-	head, err := n.Store().Stat(store.Key{Pool: pool, Hash: e.Object.Hash, Namespace: e.Object.Namespace, Name: e.Object.Name})
+	head, err := n.Store().Stat(headOf(pool, &e.Object))
 	if err != nil || head.Version != store.Version(e.Object.Clone) {
 		return false
 	}
 	ck.redundant = append(ck.redundant, *e)
 	return true
+}
+
+func headOf(pool osdmap.PoolID, o *wire.PGObject) store.Key {
+	return store.Key{Pool: pool, Hash: o.Hash, Namespace: o.Namespace, Name: o.Name}
 }
 
 // checkMonitors checks that the monitors have every pool and snapshot that an OSD has acted on and that no client has

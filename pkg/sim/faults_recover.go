@@ -57,7 +57,7 @@ func restoreMonitors(f *fault) {
 		old := d.pickState(f.monsSince)
 		d.narrate(fmt.Sprintf("the monitors start from copies of their directories, at epoch %d", d.epochOf(old)))
 		d.revertKeys(d.c.followed[old].(*mon.State))
-		d.start(old, nil, d.c.mons...)
+		d.start(old, d.c.followed[old].(*mon.State).Issued(), nil, d.c.mons...)
 	})
 }
 
@@ -149,11 +149,16 @@ func (d *disaster) recover(base int, own core.State, plan *mon.Recovery, from st
 		plan.Without = append(plan.Without, m.spec.Member)
 	}
 	d.narrate(fmt.Sprintf("the operator recovers mon.%s from %s, at epoch %d", plan.Mon.Name, from, d.epochOf(base)))
-	d.start(base, reloaded(must(mon.Recover(own, plan))), c.mons[d.first])
+	known := d.epochOf(base)
+	if plan.OSDs != nil { // the OSDs may be partway through the epochs that an earlier recovery has skipped
+		known = max(known, plan.OSDs.Epoch)
+	}
+	d.start(base, known, reloaded(must(mon.Recover(own, plan))), c.mons[d.first])
 }
 
-// start starts monitors from the followed states up to index base, and the recovered state, if there is one.
-func (d *disaster) start(base int, recovered *mon.State, mons ...*Node) {
+// start starts monitors from the followed states up to index base, and the recovered state, if there is one. For
+// known, see staleWatch.newestKnown.
+func (d *disaster) start(base int, known osdmap.Epoch, recovered *mon.State, mons ...*Node) {
 	c := d.c
 	states := slices.Clip(c.followed[:base+1])
 	if recovered != nil {
@@ -169,7 +174,7 @@ func (d *disaster) start(base int, recovered *mon.State, mons ...*Node) {
 		m.isWithheld = false
 		c.restart(m)
 	}
-	d.stale = &staleWatch{disaster: d, base: base, isCopy: recovered == nil, maps: map[*Node]osdView{}}
+	d.stale = &staleWatch{disaster: d, base: base, newestKnown: known, isCopy: recovered == nil, maps: map[*Node]osdView{}}
 	d.stale.begin()
 	if d.stale != nil {
 		c.countRareState("the monitors have lost epochs")

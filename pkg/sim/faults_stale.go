@@ -43,6 +43,9 @@ type staleWatch struct {
 	*disaster
 	base   int  // index of the last followed state that the monitors have
 	isCopy bool // they started from copied directories, so they do not know that they may be stale
+	// The newest epoch that an OSD can have without showing that the monitors are stale. A copy from before the
+	// confirmation of a recovery has that recovery's epochs, but has forgotten that it gave them out.
+	newestKnown osdmap.Epoch
 
 	maps       map[*Node]osdView // never iterated
 	mayMislead bool              // the monitors may have heard from too few witnesses, at some time
@@ -149,20 +152,11 @@ func (w *staleWatch) look(o *Node) osdView {
 	}
 	if m != v.m || m == nil {
 		v.m, v.isFollowed = m, m == nil || w.c.isFollowed(m)
-		v.isWitness = m != nil && v.isFollowed && m.Epoch() > w.newestKnown()
+		v.isWitness = m != nil && v.isFollowed && m.Epoch() > w.newestKnown
 	}
 	v.node = node
 	w.maps[o] = v
 	return v
-}
-
-// newestKnown returns the newest epoch that an OSD can have without showing that the monitors are stale. A copy from
-// before the confirmation of a recovery has that recovery's epochs, but has forgotten that it gave them out.
-func (w *staleWatch) newestKnown() osdmap.Epoch {
-	if w.isCopy {
-		return w.c.followed[w.base].(*mon.State).Issued()
-	}
-	return w.epochOf(w.base)
 }
 
 // areMajority reports whether most of the OSDs that are up or in, according to the recovered map, are witnesses.

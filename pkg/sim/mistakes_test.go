@@ -1,12 +1,16 @@
 package sim
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"zeph/internal/testenv"
 	"zeph/pkg/core"
+	"zeph/pkg/mon"
+	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -50,6 +54,38 @@ func TestDisasterWithKeys(t *testing.T) {
 		}
 	}
 	t.Errorf("no run has reached %q", state)
+}
+
+// TestRecoveryWithinJump loses the monitors again while the OSDs are partway through the epochs that the first recovery
+// has skipped. A recovery from those OSDs has all their epochs, but one from the first backup has lost some.
+func TestRecoveryWithinJump(t *testing.T) {
+	t.Parallel()
+	for _, fromOSDs := range []bool{true, false} {
+		run := idleCluster(t)
+		c := run.c
+		backup, before := c.state(), c.state().Epoch()
+		d := &disaster{fault: run.injector.newFault("disaster", nil)}
+		d.disaster = d
+		d.stopMonitors(d.recoverFromOSDs)
+		hasStarted := func(o *Node) bool { return o.Core().(*osd.Core).Epoch() > before }
+		for !slices.ContainsFunc(c.osds, hasStarted) && c.w.now < time.Minute {
+			c.w.Run(c.w.now + 20*time.Microsecond)
+		}
+		d.stopMonitors(func() {})
+		c.w.Run(c.w.now + 2*time.Second)
+		maps := d.readOSDs()
+		if maps.Epoch <= before || maps.Epoch >= c.state().Epoch() {
+			t.Fatalf("the OSDs have epoch %d, which is not between %d and %d", maps.Epoch, before, c.state().Epoch())
+		}
+		plan := &mon.Recovery{Backup: reloaded(backup)}
+		if fromOSDs {
+			plan = &mon.Recovery{OSDs: maps}
+		}
+		d.recover(c.statesBefore(before+1)-1, mon.Machine().New(), plan, "a test")
+		if isStale := d.stale != nil; isStale == fromOSDs {
+			t.Errorf("from the OSDs: %v, but the monitors count as stale: %v", fromOSDs, isStale)
+		}
+	}
 }
 
 // TestRemovalChecker shows the checker deletions that no OSD makes. They need an order for the very pool or snapshot,
@@ -97,6 +133,16 @@ func TestRemovalChecker(t *testing.T) {
 	expect("a clone of a removed snapshot", "")
 	trimNewest()()
 	expect("a clone of its successor with the same name", removedWithoutOrder)
+
+	newest := c.state().Map().Snaps(pool.id)[0].ID
+	for until, want := range map[osdmap.Epoch]string{newest - 1: "", newest: removedWithoutOrder} {
+		var txn store.Txn
+		marker := store.Key{Pool: pool.id, Name: "o", Clone: store.Version{Epoch: newest - 1, Seq: 1}}
+		txn.SetVersion(marker, store.Version{Epoch: newest, Seq: 2}, lossMarkers+osdmap.UnixMilli(until))
+		ck.checkEffect(c.osds[1], core.Submit{Txn: &txn})
+		trimNewest()()
+		expect(fmt.Sprintf("a loss marker up to epoch %d, with snapshot %d", until, newest), want)
+	}
 
 	command("pool create", c.likeFirstPool(sidePool)...)
 	side, _ := c.state().Map().PoolNamed(sidePool)
