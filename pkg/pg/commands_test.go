@@ -143,6 +143,10 @@ func (w *world) command(name string, args []string) {
 			r.reject = true
 			w.net.rules = append(w.net.rules, r)
 		}
+	case "choke":
+		w.net.choked = w.net.parse(args, false)
+	case "unchoke":
+		w.net.choked = nil
 	case "release":
 		for _, r := range w.net.parse(args, false) {
 			w.net.rules = slices.DeleteFunc(w.net.rules, func(have rule) bool {

@@ -71,6 +71,7 @@ type peer struct {
 	openBytes     int            // payload of the sub-write calls that have not completed
 	sendRound     uint64         // incremented to resend sub-writes; failures from older rounds are ignored
 	stalled       bool           // a sub-write failed, and the next tick resends it
+	queueWasFull  bool           // while stalled: that sub-write found the send queue full
 	rejectedWrite *rejectedWrite // nil unless the peer has rejected a write as malformed (7.14)
 	unackedGrowth uint64         // bytes by which unacknowledged writes may grow the store
 

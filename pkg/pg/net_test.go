@@ -19,6 +19,7 @@ type network struct {
 	w      *world
 	queue  []*message
 	rules  []rule
+	choked []rule // the directions whose send queue is full
 	record []*message
 	on     bool // whether sent messages are appended to record
 	calls  []*message
@@ -138,6 +139,10 @@ func (n *network) send(o *testOSD, s core.Send, call *core.Call) {
 	if call != nil {
 		m.deadline = n.w.now + call.Timeout
 		n.calls = append(n.calls, m)
+	}
+	if call != nil && slices.ContainsFunc(n.choked, func(r rule) bool { return r.hits(m) }) {
+		n.answered(m, nil, nil, core.ErrQueueFull)
+		return
 	}
 	n.put(m)
 }

@@ -80,6 +80,7 @@ import (
 //	                     calls still wait
 //	cut 0-1              drops all messages
 //	refuse 0-1           drops all messages, and calls fail immediately
+//	choke 0>1            the send queue is full, so new calls fail immediately, until "unchoke"
 //	reset 0-1            resets the sessions: messages in flight are lost, and calls fail
 //	send again           delivers every message again that was sent since "record" (pushes, leases and peering, but no
 //	                     sub-writes, because these are calls)
