@@ -314,7 +314,8 @@ func (w *world) printTimes(t *wire.Times) {
 }
 
 func (w *world) clientReply(op *clientOp, body any, bulk []byte, failed *wire.Error) {
-	if failed != nil && op.list != nil {
+	isRevert := strings.HasPrefix(op.what, "pg unfound revert")
+	if failed != nil && (op.list != nil || isRevert) {
 		w.printf("%s: %v", op, failed)
 		return
 	}

@@ -34,7 +34,8 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 		if c.Name == "pg unfound revert" {
 			mode = revertOnRequest
 		}
-		pg.pri.recovery.reverter.handleCommand(r.Request, mode)
+		force, _ := c.Arg("force")
+		pg.pri.recovery.reverter.handleCommand(r.Request, mode, force == "true")
 	default:
 		pg.pri.scrub.handleCommand(r.Request, c)
 	}

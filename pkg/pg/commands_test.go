@@ -386,9 +386,13 @@ func (w *world) ask(name string) {
 		w.out = append(w.out, o.pg.Explain().Why...)
 		return
 	}
+	command := &wire.Command{Name: name}
+	if plain, isForced := strings.CutSuffix(name, " --force"); isForced {
+		command = &wire.Command{Name: plain, Args: []wire.Setting{{Name: "force", Value: "true"}}}
+	}
 	w.net.reqs++
 	o.reqs[core.Request(w.net.reqs)] = &message{client: &clientOp{c: &testClient{name: "op"}, what: name}}
-	o.queue = append(o.queue, core.Received{Class: wire.Control, Type: wire.TypeCommand, Request: core.Request(w.net.reqs), Body: &wire.Command{Name: name}})
+	o.queue = append(o.queue, core.Received{Class: wire.Control, Type: wire.TypeCommand, Request: core.Request(w.net.reqs), Body: command})
 }
 
 // nameAndClone returns an object's name. For a clone, it adds the version that the clone preserves, as in a@4'1.

@@ -37,12 +37,14 @@ func (li *lister) missingFrom(l *listing) (keys []store.Key, end *store.Key) {
 
 // mayShow reports whether a listing may include an object at a version. Only a clone's record tells for certain,
 // because a loss marker serves fewer snapshots than its version suggests.
-func mayShow(l *wire.List, k store.Key, v wire.PGVersion) bool {
+func (li *lister) mayShow(l *wire.List, k store.Key, v wire.PGVersion) bool {
 	switch {
 	case !l.All && k.Namespace != l.Namespace:
 		return false
 	case l.Snap == 0:
 		return !k.IsClone()
+	case li.own.mayBeDetached(k) && !li.queue.recovery.isCorruptEverywhere(k): // its snapshots may yet change (25.13)
+		return true
 	}
 	return serves(k, store.Version(v), l.Snap)
 }
@@ -52,7 +54,7 @@ func (li *lister) newInquiry(l *listing) *inquiry {
 	in := &inquiry{sent: never}
 	keys, _ := li.missingFrom(l)
 	for _, k := range keys {
-		if mayShow(&l.list, k, li.own.missing.need[k].Need) {
+		if li.mayShow(&l.list, k, li.own.missing.need[k].Need) {
 			in.keys = append(in.keys, k)
 		}
 	}
@@ -128,7 +130,7 @@ func (li *lister) addStandIns(query *pageQuery, l *listing) (undescribed []store
 	for _, k := range keys {
 		need := li.own.missing.need[k].Need
 		record, isDescribed := in.records[k]
-		isUnknown := mayShow(&l.list, k, need) && (!isDescribed || record.Version != need)
+		isUnknown := li.mayShow(&l.list, k, need) && (!isDescribed || record.Version != need)
 		if isUnknown && !li.queue.recovery.isCorruptEverywhere(k) {
 			undescribed = append(undescribed, k)
 			continue

@@ -124,6 +124,7 @@ type ordering interface {
 	isLagging(*peer) bool                  // reports whether a target has yet to store an acknowledged write
 	completeWrites()                       // completes the writes that all acting OSDs now have
 	orderRevert(store.Key, *wire.SubWrite) // assigns a version to a write that gives up an unfound object
+	orderDetach(store.Key, *wire.SubWrite) // the same, but the object stays missing everywhere
 	isHeldBack(store.Key) bool             // reports whether backfill or a scrub blocks writes to the object
 	mayBeSettled() wire.PGVersion          // the newest entry that is durable on all acting OSDs, and will not be undone
 }

@@ -21,6 +21,7 @@ import (
 //	      └────────────────────────┘
 //
 // The log entry has no steps. It gives the primary's copy a new version, which the other members are then missing.
+// If a snapshot has been created since the unfound version, another entry comes first; see detach.
 type reverter struct {
 	*env
 	own      *localReplica
@@ -37,9 +38,11 @@ type reverter struct {
 // revertRequest is a "pg unfound revert" or "pg unfound delete" command.
 type revertRequest struct {
 	mode     revertMode
+	force    bool           // a revert may make snapshots lose objects
 	waiting  []core.Request // more than one if the command has been repeated
 	resolved []store.Key
 	obstacle string // why an object is left, if there is more to say than that it has no fallback
+	cost     snapshotCost
 }
 
 // revert is the work on one unfound object.
@@ -72,9 +75,9 @@ func (v *reverter) consider(k store.Key, lost *lostObject) bool {
 }
 
 // handleCommand starts an operator's command. The PG must be serving.
-func (v *reverter) handleCommand(to core.Request, mode revertMode) {
+func (v *reverter) handleCommand(to core.Request, mode revertMode, force bool) {
 	switch unasked := v.recovery.mayHaveUnfound(); {
-	case v.request != nil && v.request.mode == mode:
+	case v.request != nil && v.request.mode == mode && v.request.force == force:
 		v.request.waiting = append(v.request.waiting, to)
 	case v.request != nil:
 		v.host.fail(to, wire.Denied.Errorf("pg %v: another command is still working on its unfound objects", v.cfg.PG))
@@ -84,7 +87,8 @@ func (v *reverter) handleCommand(to core.Request, mode revertMode) {
 		v.host.fail(to, wire.Denied.Errorf("pg %v: %v may have the objects: start these OSDs, or mark them lost", v.cfg.PG, unasked))
 	default:
 		v.stop(nil) // the command covers the objects that are being resolved automatically
-		v.request, v.queue = &revertRequest{mode: mode, waiting: []core.Request{to}}, v.recovery.unfoundKeys()
+		v.request = &revertRequest{mode: mode, force: force, waiting: []core.Request{to}}
+		v.queue = v.recovery.unfoundKeys()
 	}
 }
 
@@ -155,7 +159,7 @@ func (v *reverter) advance(r *revert) {
 		v.abandon(r, "")
 	case !v.mayChange(r):
 		if v.request != nil && v.now.Mono > r.since+revertPatience {
-			v.abandon(r, "recovery or a scrub is still working on them; try again later")
+			v.abandon(r, "recovery, a scrub or a slow OSD is still working on them; try again later")
 		}
 	case r.fallbacks[0].Absent || r.fetched:
 		v.readFamily(r)
@@ -198,7 +202,7 @@ func (v *reverter) mayChange(r *revert) bool {
 	}
 	isInFamily := func(tr *transfer) bool { return tr.key.Head() == head }
 	isHeldBack := func(k store.Key) bool { return v.writes.isHeldBack(k) || rec.isRepairing(k) }
-	return may && !slices.ContainsFunc(rec.activeByHash[head.Hash], isInFamily) &&
+	return may && !v.isDetaching(r.key) && !slices.ContainsFunc(rec.activeByHash[head.Hash], isInFamily) &&
 		!slices.ContainsFunc(r.family(), isHeldBack)
 }
 
@@ -308,12 +312,20 @@ func (v *reverter) finish(r *revert, stored map[store.Key]localSource) {
 	case r.mode == revertIfSafe && loss.until != 0:
 		v.leaveToOperator(r)
 		return
+	case r.mode == revertOnRequest && loss.until != 0 && !v.request.force:
+		v.request.cost.add(k, v.snapsLosing(loss))
+		v.abandon(r, "")
+		return
 	// An older release would serve a loss marker as an empty object, and cannot address an object by its hash.
 	case len(older) > 0 && (loss.until != 0 || isAddressedByHash):
 		v.abandon(r, fmt.Sprintf("upgrade %s first", namesOf(older)))
 		return
 	}
 	v.updateSnapshots(r, loss, stored)
+	if !k.IsClone() && v.host.isInSnapshot(cloneKey(k, r.need), v.own.nextVersion()) {
+		v.detach(r)
+		return
+	}
 	switch {
 	case k == loss.clone && loss.until != 0: // the marker has replaced it
 	case f.Absent:
@@ -379,9 +391,15 @@ func (v *reverter) remove(k store.Key, prior wire.PGVersion) {
 // relabel gives the local copy of an object a new version, which recovery then pushes to the other members. If modified
 // is 0, the object gets the current time.
 func (v *reverter) relabel(k store.Key, prior wire.PGVersion, modified osdmap.UnixMilli) {
-	sub, need := v.entryFor(k, prior), wire.PGMissing{Object: objectOf(k), Need: v.own.nextVersion()}
+	sub := v.entryFor(k, prior)
 	sub.Modified = modified
 	v.writes.orderRevert(k, sub)
+	v.markMissingOnMembers(k, sub.Version)
+}
+
+// markMissingOnMembers records that the other members have no copy of the version that a revert has made.
+func (v *reverter) markMissingOnMembers(k store.Key, version wire.PGVersion) {
+	need := wire.PGMissing{Object: objectOf(k), Need: version}
 	for _, q := range v.group.members() {
 		if !isBeyondCursor(q.info, k) {
 			q.missing.set(k, need)
@@ -398,6 +416,12 @@ func (v *reverter) reply() {
 	}
 	v.counts.givenUp += uint64(len(req.resolved))
 	text := fmt.Sprintf("pg %v: %s %s", v.cfg.PG, units.CountText(len(req.resolved), "object"), what)
+	if req.cost.objects > 0 {
+		for _, to := range req.waiting {
+			v.host.fail(to, wire.Denied.Errorf("%s, but %v; to accept that loss, add --force", text, &req.cost))
+		}
+		return
+	}
 	older := v.group.membersWhere(func(q *peer) bool { return q.activated && q.predates(release04) })
 	switch left := v.recovery.countUnfound(); {
 	case left == 0:
@@ -467,4 +491,9 @@ func (ws *writer) orderRevert(k store.Key, sub *wire.SubWrite) {
 	ws.queue.trimmer.noteCloned(k)
 	ws.queue.trimmer.noteLoss(&store.Item{Key: k, Info: store.Info{Modified: sub.Modified}})
 	ws.orderWithoutClient(k, sub)
+}
+
+// orderDetach orders a write without steps that every member only logs, including the primary.
+func (ws *writer) orderDetach(k store.Key, sub *wire.SubWrite) {
+	ws.orderLocked(&write{sub: sub, key: k, extent: logAndMissing})
 }

@@ -123,7 +123,7 @@ import (
 //	shards               shows each OSD's shard number, objects and kept writes
 //	show 0 log|length|info|missing|lacking|report|objects|temps|why|waits|leases|past|dups|reservations|priority|scrub|scrubs
 //	show 0 fallbacks     shows what the primary has decided about its unfound objects
-//	ask COMMAND          sends a command to the primary: "ask pg unfound delete". "ask pg why" shows only the
+//	ask COMMAND          sends a command to the primary: "ask pg unfound revert [--force]". "ask pg why" shows only the
 //	                     explanation from "pg query"
 func TestScripts(t *testing.T) {
 	script.Play(t, func(t *testing.T) script.Machine {

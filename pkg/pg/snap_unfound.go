@@ -2,10 +2,14 @@ package pg
 
 import (
 	"errors"
+	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -60,6 +64,45 @@ func (v *reverter) lossOf(r *revert, stored map[store.Key]localSource) loss {
 		return loss{clone: l.clone, kept: !f.Safe && !isLossMarker(c.Info.Modified)}
 	}
 	return l
+}
+
+// snapsLosing returns the snapshots that a loss affects.
+func (v *reverter) snapsLosing(l loss) []osdmap.Snap {
+	isSpared := func(s osdmap.Snap) bool { return !serves(l.clone, store.Version{Epoch: l.until}, s.ID) }
+	return slices.DeleteFunc(slices.Clone(v.host.snaps()), isSpared)
+}
+
+// snapshotCost describes what an operator's revert would take from the snapshots.
+type snapshotCost struct {
+	objects int
+	first   []string // the first few objects, each with its snapshots
+}
+
+// mostNamedInCost limits the objects that a snapshotCost names, and the snapshots of each.
+const mostNamedInCost = 3
+
+func (c *snapshotCost) add(k store.Key, snaps []osdmap.Snap) {
+	c.objects++
+	if len(c.first) == mostNamedInCost {
+		return
+	}
+	var names []string
+	for _, s := range snaps[:min(len(snaps), mostNamedInCost)] {
+		names = append(names, strconv.Quote(s.Name))
+	}
+	text := fmt.Sprintf("%q in snapshot %s", clipText(k.Name), strings.Join(names, ", "))
+	if more := len(snaps) - len(names); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	c.first = append(c.first, text)
+}
+
+func (c *snapshotCost) String() string {
+	list := strings.Join(c.first, "; ")
+	if c.objects > len(c.first) {
+		list += "; and others"
+	}
+	return fmt.Sprintf("reverting the rest would make snapshots lose %s (%s)", units.CountText(c.objects, "object"), list)
 }
 
 // updateSnapshots logs the changes to an object's clones that must precede giving up its unfound version.

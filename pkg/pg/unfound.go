@@ -174,7 +174,7 @@ func (rec *recovery) discardLost(k store.Key) { rec.reverter.remove(k, rec.unfou
 
 // awaitsSecondReplica reports whether a read has to wait because no other member has the object, and if so recovers it.
 // The object's last write may never have been acknowledged, and one faulty disk would then undo what the client has
-// read (8.7). A full store may keep the read waiting for long, so it does so only if that write is in question.
+// read (8.7).
 func (rec *recovery) awaitsSecondReplica(k store.Key) bool {
 	if !rec.backend.readsNeedTwoReplicas() {
 		return false
@@ -189,13 +189,19 @@ func (rec *recovery) awaitsSecondReplica(k store.Key) bool {
 		if waits || !needed || q.target {
 			continue
 		}
-		isStalled := rec.isTooFull(q) || rec.isRejected(k)
-		waits = !isStalled || !rec.own.wasReplicated(m.Need)
+		waits = rec.isWorthAwaiting(q, k)
 	}
 	if waits {
 		rec.demand(k)
 	}
 	return waits
+}
+
+// isWorthAwaiting reports whether a client should wait until a member has an object. If the member is too full or has
+// rejected the object, that may take long, so it does only if the last write is not known to have reached two replicas.
+func (rec *recovery) isWorthAwaiting(q *peer, k store.Key) bool {
+	isStalled := rec.isTooFull(q) || rec.isRejected(k)
+	return !isStalled || !rec.own.wasReplicated(q.missing.need[k].Need)
 }
 
 // countsAsReplica reports whether a member has an object, for the purposes of rule 8.7.
@@ -209,8 +215,6 @@ func (c *localReplica) wasReplicated(v wire.PGVersion) bool {
 }
 
 // mayBeUndone reports whether an object's last write may have been interrupted, and one faulty disk could still undo it.
-// It makes an exception if the other members are too full or have rejected the object, because freeing space starts
-// with a listing.
 func (rec *recovery) mayBeUndone(k store.Key) bool {
 	holders, isAwaited := 0, false
 	if m, isMissing := rec.own.missing.need[k]; isMissing {
@@ -221,7 +225,7 @@ func (rec *recovery) mayBeUndone(k store.Key) bool {
 	for _, q := range rec.group.members() {
 		if q.countsAsReplica(k) {
 			holders++
-		} else if !q.target && !rec.isTooFull(q) && !rec.isRejected(k) {
+		} else if !q.target && rec.isWorthAwaiting(q, k) {
 			isAwaited = isAwaited || rec.own.mayHaveInterrupted(q.id, q.missing.need[k].Need)
 		}
 	}

@@ -413,11 +413,11 @@ func (cl *client) commandPG(pg osdmap.PGID, name string) {
 }
 
 // commandPGThen is like commandPG, and passes the result to the then callback.
-func (cl *client) commandPGThen(pg osdmap.PGID, name string, then func(objecter.Done)) {
+func (cl *client) commandPGThen(pg osdmap.PGID, name string, then func(objecter.Done), args ...wire.Setting) {
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "command").str("text", name).pg(pg).end(nil)
 	cl.submit(func(token core.Token) core.Event {
 		return objecter.OSDCommand{Token: token, PG: pg, Name: name, Timeout: 5 * time.Second,
-			Args: []wire.Setting{{Name: "pg", Value: pg.String()}}}
+			Args: append([]wire.Setting{{Name: "pg", Value: pg.String()}}, args...)}
 	}, then)
 }
 

@@ -125,9 +125,17 @@ func (op *operator) runAdvised(text, name, arg string) bool {
 	if name == "pg unfound revert" {
 		op.budget.noteRevert(id)
 	}
+	op.repairPG(id, text, name)
+	return true
+}
+
+// repairPG runs an advised command on a PG. If the reply asks for --force, the operator has no better choice.
+func (op *operator) repairPG(id osdmap.PGID, text, name string, args ...wire.Setting) {
 	op.commandPGThen(id, name, func(d objecter.Done) {
 		var objects []string
 		switch {
+		case d.Err != nil && strings.HasSuffix(d.Err.Error(), "add --force") && args == nil:
+			op.repairPG(id, text, name, wire.Setting{Name: "force", Value: "true"})
 		case d.Err != nil, strings.HasSuffix(d.Body.(*wire.CommandReply).Text, "has no unfound objects"): // the report was stale
 		case strings.Contains(d.Body.(*wire.CommandReply).Text, "has no space"): // no reason to delete the objects instead
 		case name != "pg repair" && json.Unmarshal(d.Bulk, &objects) == nil && len(objects) == 0:
@@ -139,8 +147,7 @@ func (op *operator) runAdvised(text, name, arg string) bool {
 			op.c.countRareState("operator runs " + name)
 			op.story.narrate("sim", "as health advises, the operator runs "+text)
 		}
-	})
-	return true
+	}, args...)
 }
 
 // replace follows the advice to put a corrupt object again, if the operator has a copy, or to remove it.

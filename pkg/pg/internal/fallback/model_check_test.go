@@ -300,12 +300,19 @@ func (m *model) continueAfter(s state, e id) {
 	for primary := range m.osds {
 		for reached := acting; reached != 0 && acting.has(primary); reached = (reached - 1) & acting {
 			n := m.fallBack(&s, e, primary, reached)
-			m.visit(&n, step{"a fallback reaches %04b, with the result of %d", uint8(reached), e})
-			if lost := &n.osds[faultyOSD]; lost.corrupt && !acting.has(faultyOSD) {
-				lost.corrupt = false
-				m.visit(&n, step{"a fallback reaches %04b, with the result of %d, and osd.0 returns", uint8(reached), e})
-			}
+			m.visitWithReturn(n, step{"a fallback reaches %04b, with the result of %d", uint8(reached), e})
+			n = m.detach(&s, e, primary, reached)
+			m.visitWithReturn(n, step{"the first step reaches %04b, for the result of %d", uint8(reached), e})
 		}
+	}
+}
+
+func (m *model) visitWithReturn(s state, how step) {
+	m.visit(&s, how)
+	if lost := &s.osds[faultyOSD]; lost.corrupt && !s.acting[s.now].has(faultyOSD) {
+		lost.corrupt = false
+		how.format += ", and osd.0 returns"
+		m.visit(&s, how)
 	}
 }
 

@@ -358,6 +358,18 @@ func (m *model) fallBack(s *state, e id, primary int, reached set) state {
 	return n
 }
 
+// detach logs the entry that precedes a fallback if a snapshot contains the unfound version (25.13). The primary has
+// fetched the copy, but nobody gets the new version.
+func (m *model) detach(s *state, e id, primary int, reached set) state {
+	n := *s
+	if !s.log[e].removes {
+		n.osds[primary].store(e)
+	}
+	n.append(entry{content: s.log[s.head].content}, reached)
+	n.stalled = reached != s.acting[s.now]
+	return n
+}
+
 // observe lets the clients see all that they can: a write is acknowledged, also as a resend, once every member has it,
 // and can be read once two members do. Seeing more only makes the checks stricter, so this is not a choice.
 func (m *model) observe(s *state) {
