@@ -181,13 +181,15 @@ func runPGCommand(a *app.App, cmd *cobra.Command, name, pg string, args app.Argu
 }
 
 func pgUnfoundCommand(a *app.App) *cobra.Command {
+	var force bool
 	runOn := func(name, short, harm string) *cobra.Command {
 		var yes bool
 		cmd := cmdline.Verb(name+" PG --yes", short, cmdline.ExactArgs("PG"), func(cmd *cobra.Command, args []string) error {
 			if err := cmdline.RequireYes(cmd, yes, harm, args[0]); err != nil {
 				return err
 			}
-			return runPGCommand(a, cmd, "pg unfound "+name, args[0], app.Arguments{"yes": "true"}, nil)
+			given := app.Arguments{"yes": "true", "force": app.BoolArg(force)}
+			return runPGCommand(a, cmd, "pg unfound "+name, args[0], given, nil)
 		})
 		return cmdline.AddYes(cmd, &yes)
 	}
@@ -195,9 +197,13 @@ func pgUnfoundCommand(a *app.App) *cobra.Command {
 	list.RunE = func(cmd *cobra.Command, args []string) error {
 		return runPGCommand(a, cmd, "pg unfound list", args[0], nil, parseAnswer(showUnfound))
 	}
+	revert := runOn("revert",
+		"Revert a PG's unfound objects to the newest surviving version; newer writes are lost; not in erasure pools",
+		"the unfound objects of pg %s would revert to an older version, and newer acknowledged writes would be lost permanently")
+	revert.Flags().BoolVar(&force, "force", false, "revert even if snapshots then lose objects")
 	return cmdline.Group("unfound", "List, revert or delete objects that no reachable OSD has",
 		list,
-		runOn("revert", "Revert a PG's unfound objects to the newest surviving version; newer writes are lost; not in erasure pools", "the unfound objects of pg %s would revert to an older version, and newer acknowledged writes would be lost permanently"),
+		revert,
 		runOn("delete", "Delete a PG's unfound objects", "the unfound objects of pg %s would be lost permanently"),
 	)
 }
