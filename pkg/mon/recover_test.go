@@ -3,7 +3,9 @@ package mon
 import (
 	"testing"
 
+	"zeph/pkg/mon/health"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
 )
 
 // TestRecoveriesFromOneBackup checks that each kind of recovery keeps the log's id, and that its revocations outrank
@@ -34,4 +36,19 @@ func TestRecoveriesFromOneBackup(t *testing.T) {
 	check("the same backup", Machine().New(), Recovery{Time: 300, Backup: backup, OSDs: fromOSDs()})
 	check("a survivor", previous, Recovery{Time: 200})
 	check("only OSDs", Machine().New(), Recovery{Time: 100, OSDs: fromOSDs(), Auth: &Auth{}})
+}
+
+// TestRecoveredMutes checks that a recovery from the OSDs keeps only the mutes without an end. The end of the others is
+// in the lost monitors' time, which a wrong clock may have put years ahead.
+func TestRecoveredMutes(t *testing.T) {
+	settings := &wire.AllSettings{Version: 1}
+	for _, m := range []health.Mute{{Code: "OSD_DOWN"}, {Code: "OSD_FLAGS", Until: 1 << 50}} {
+		e := muteEdit(&m)
+		settings.Set = append(settings.Set, wire.SetFor{Who: e.Who, Name: e.Name, Value: e.Value})
+	}
+	s := Machine().New().(*State)
+	s.useSettings(&Rebuilt{settings: settings}, false)
+	if got := s.mutes(); len(got) != 1 || got[0].Code != "OSD_DOWN" {
+		t.Errorf("the recovered mutes are %+v", got)
+	}
 }
