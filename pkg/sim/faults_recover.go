@@ -54,11 +54,16 @@ func restoreMonitors(f *fault) {
 			d.recover(old, mon.Machine().New(), &mon.Recovery{Backup: reloaded(d.c.followed[old])}, "a backup")
 			return
 		}
-		old := d.pickState(f.monsSince)
-		d.narrate(fmt.Sprintf("the monitors start from copies of their directories, at epoch %d", d.epochOf(old)))
-		d.revertKeys(d.c.followed[old].(*mon.State))
-		d.start(old, d.c.followed[old].(*mon.State).Issued(), nil, d.c.mons...)
+		d.startFromCopies(d.pickState(f.monsSince))
 	})
+}
+
+// startFromCopies starts all monitors from copies of their directories, which have the followed state with index base.
+func (d *disaster) startFromCopies(base int) {
+	copied := d.c.followed[base].(*mon.State)
+	d.narrate(fmt.Sprintf("the monitors start from copies of their directories, at epoch %d", copied.Epoch()))
+	d.revertKeys(copied)
+	d.start(base, copied.Issued(), nil, d.c.mons...)
 }
 
 // rebuildMonitors loses all monitors, and recovers one from the OSDs.

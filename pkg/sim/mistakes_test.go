@@ -143,6 +143,16 @@ func TestRemovalChecker(t *testing.T) {
 		trimNewest()()
 		expect(fmt.Sprintf("a loss marker up to epoch %d, with snapshot %d", until, newest), want)
 	}
+	clear(ck.markers)
+
+	var unchanged store.Txn
+	unchanged.SetVersion(store.Key{Pool: pool.id, Name: "o"}, store.Version{Epoch: newest - 1, Seq: 1}, 1)
+	if err := c.osds[0].Store().Submit(&unchanged, func(error) {}); err != nil {
+		t.Fatal(err)
+	}
+	c.osds[0].Store().Commit(1)
+	trimNewest()()
+	expect("a clone whose head has the same content", "")
 
 	command("pool create", c.likeFirstPool(sidePool)...)
 	side, _ := c.state().Map().PoolNamed(sidePool)

@@ -38,9 +38,6 @@ type Options struct {
 	// Every eighth seed gets all of them. Some of the other seeds get clocks that are wrong by years, or a slow link.
 	// About a third of all seeds configure the cores as the daemons do.
 	Mixed bool
-	// LegacyMix makes Mixed choose as it did up to release 0.10, so recorded seeds keep their settings. No seed then
-	// has the daemons' configuration, and those with every feature neither prime pg_temp nor have log budgets.
-	LegacyMix bool
 	// Operator generates the scenario from the seed: an operator overlaps and undoes changes to a cluster with the
 	// balancer, which must then settle. It is ignored if Scenario is set.
 	Operator bool
@@ -103,7 +100,7 @@ func (o *Options) settings() settings {
 	}
 	s.scaleLimits(o)
 	if o.Mixed {
-		features.pickCores(&s, o.LegacyMix)
+		features.pickCores(&s)
 	}
 	s.referSmallReads(o)
 	if s.IsExperiment() && s.Seconds == 0 {
@@ -124,9 +121,6 @@ func (o *Options) Validate() error {
 	}
 	if o.Scenario != nil && len(o.Erasure) > 0 {
 		return errors.New("erasure codes cannot be combined with a scenario; set cluster.k in the scenario instead")
-	}
-	if o.LegacyMix && !o.Mixed {
-		return errors.New("the legacy mix applies only to mixed runs; add --mixed")
 	}
 	if o.Snapshots && len(o.Erasure) > 0 {
 		return errors.New("erasure pools have no snapshots")

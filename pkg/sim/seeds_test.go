@@ -31,29 +31,6 @@ func read(file string) *scenario.Scenario {
 	return s
 }
 
-// spelledOut returns o with explicit lists of faults and operations, parsed from the comma-separated form
-// that zeph sim shrink prints.
-func spelledOut(o Options, strikes, ops string) Options {
-	o.Strikes, o.Ops = []Strike{}, []Op{}
-	for text := range strings.FieldsFuncSeq(strikes, isComma) {
-		s, err := ParseStrike(text)
-		if err != nil {
-			panic(err)
-		}
-		o.Strikes = append(o.Strikes, s)
-	}
-	for text := range strings.FieldsFuncSeq(ops, isComma) {
-		op, err := ParseOp(text)
-		if err != nil {
-			panic(err)
-		}
-		o.Ops = append(o.Ops, op)
-	}
-	return o
-}
-
-func isComma(r rune) bool { return r == ',' }
-
 // replayCommand returns the command that reproduces a run.
 func replayCommand(o *Options) string {
 	text := fmt.Sprintf("zeph sim run --seed %d", o.Seed)
@@ -66,9 +43,12 @@ func replayCommand(o *Options) string {
 		}
 	}
 	if o.Scenario != nil {
-		file := "testdata/mutants/" + o.Scenario.Name + ".yaml"
-		if _, err := os.Stat(file); err != nil {
-			file = "../../test/soak-sim/" + o.Scenario.Name + ".yaml"
+		var file string
+		for _, dir := range []string{"testdata/mutants", "testdata/rare", "../../test/soak-sim"} {
+			file = path.Join(dir, o.Scenario.Name+".yaml")
+			if _, err := os.Stat(file); err == nil {
+				break
+			}
 		}
 		text += " --scenario " + path.Join("pkg/sim", file)
 	}
@@ -79,9 +59,6 @@ func replayCommand(o *Options) string {
 		if isSet {
 			text += flag
 		}
-	}
-	if o.LegacyMix {
-		text += " --legacy-mix"
 	}
 	if o.End != "" {
 		text += " --end " + string(o.End)

@@ -93,12 +93,8 @@ func (m mix) addFeatures(s *settings) {
 }
 
 // pickCores chooses the configuration of the cores. About a third of the seeds run what ships, and the others vary it.
-// For isLegacy, see Options.LegacyMix.
-func (m mix) pickCores(s *settings, isLegacy bool) {
-	if isLegacy && m.everything {
-		return
-	}
-	if !isLegacy && !s.hasSmallLimits() && core.RandFor(s.Seed, "draw/shipped").IntN(100) < 40 {
+func (m mix) pickCores(s *settings) {
+	if !s.hasSmallLimits() && core.RandFor(s.Seed, "draw/shipped").IntN(100) < 40 {
 		s.useShipped()
 		return
 	}

@@ -32,7 +32,7 @@ type simFlags struct {
 	mons, osds, pgs, seconds int
 	faults, erasure          []string
 	snapshots, fastRecovery  bool
-	mixed, legacyMix         bool
+	mixed                    bool
 	operator                 bool
 	end                      string
 	plan                     simPlan
@@ -69,7 +69,6 @@ func (f *simFlags) add(a *app.App, cmd *cobra.Command) {
 		"recover as zeph-osd does: in bundles, and as fast as the clients allow")
 	cmd.Flags().BoolVar(&f.mixed, "mixed", false,
 		"let the seed add fast recovery, erasure pools, snapshots, splits, the balancer and watchers, alone and together")
-	cmd.Flags().BoolVar(&f.legacyMix, "legacy-mix", false, "with --mixed, choose settings as release 0.10 did, for recorded seeds")
 	cmd.Flags().BoolVar(&f.operator, "operator", false,
 		"let the seed generate an operator who overlaps and undoes changes, and check how the cluster settles")
 	cmd.MarkFlagsMutuallyExclusive("operator", "scenario")
@@ -111,7 +110,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 	}
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
 	o.Snapshots, o.FastRecovery, o.Mixed = f.snapshots, f.fastRecovery, f.mixed
-	o.LegacyMix, o.Operator = f.legacyMix, f.operator
+	o.Operator = f.operator
 	o.Open, o.Memory = tracefile.Open, daemon.AvailableMemory()
 	if err := f.maps.check(cmd); err != nil {
 		return o, cmdline.Usagef(cmd, "%w", err)
@@ -176,9 +175,6 @@ func (f *simFlags) replay(seed uint64) string {
 	}
 	if f.operator {
 		b.WriteString(" --operator")
-	}
-	if f.legacyMix {
-		b.WriteString(" --legacy-mix")
 	}
 	if f.erasure != nil {
 		fmt.Fprintf(b, " --erasure %s", strings.Join(f.erasure, ","))
