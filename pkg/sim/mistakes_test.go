@@ -173,3 +173,17 @@ func TestRemovalChecker(t *testing.T) {
 	ck.checkIDs()
 	expect("another pool and another store", idIsReused+"; "+idIsReused)
 }
+
+// TestLateMessagesPostponeTheNotice checks that stale monitors get their time to notice a witness only once a delayed
+// message has arrived, which may be long after its fault has ended.
+func TestLateMessagesPostponeTheNotice(t *testing.T) {
+	t.Parallel()
+	c := idleCluster(t).c
+	witness, leader := c.osds[0], c.mons[0]
+	heal := c.w.inject(func() { c.w.Delay(witness, leader, time.Minute) })
+	c.w.Run(c.w.now + 10*time.Second)
+	heal()
+	if late, other := c.clearAt(witness, leader), c.clearAt(c.osds[1], leader); late < c.w.now+50*time.Second || other != c.w.now {
+		t.Errorf("at %v, the delayed route is clear at %v, and another at %v", c.w.now, late, other)
+	}
+}

@@ -4,9 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"zeph/pkg/core"
 	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
+	"zeph/pkg/wire"
 )
 
 // These tests check the simulator's operator and faults, whose mistakes would make correct runs fail.
@@ -64,6 +66,35 @@ func TestCopyFromBeforeConfirmation(t *testing.T) {
 	d.stopMonitors(func() {})
 	if d.startFromCopies(unconfirmed); d.stale == nil {
 		t.Error("the monitors do not count as stale")
+	}
+}
+
+// TestOperatorAwaitsUnusedMaps stops the monitors while the only OSD with their newest map is shutting down. It has
+// stored that map without using it, so the operator can tell that it is a witness only once it has exited.
+func TestOperatorAwaitsUnusedMaps(t *testing.T) {
+	t.Parallel()
+	run := idleCluster(t)
+	c, o := run.c, run.c.osds[0]
+	c.w.inject(func() {
+		for _, other := range c.osds[1:] {
+			c.w.Cut(c.mons[0], other, wire.AllClasses)
+			c.w.Cut(o, other, wire.AllClasses)
+		}
+	})
+	speedUp := c.w.inject(func() { o.SlowDisk(500 * time.Millisecond) })
+	run.operator.runCommand("flag set", "flag", "noscrub")
+	c.w.Run(c.w.now + 100*time.Millisecond)
+	speedUp()
+	o.Put(core.Stop{})
+	d, hasDecided := &disaster{fault: run.injector.newFault("disaster", nil)}, false
+	d.stopMonitors(func() {
+		hasDecided = true
+		if o.hasUnusedMaps() {
+			t.Error("the operator goes on while an OSD hides a map")
+		}
+	})
+	if !c.runUntil(time.Second, o.hasUnusedMaps) || !c.runUntil(time.Minute, func() bool { return hasDecided }) {
+		t.Errorf("the OSD never has an unused map, or the operator never goes on: %v", hasDecided)
 	}
 }
 
