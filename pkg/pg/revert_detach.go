@@ -6,8 +6,8 @@ import (
 )
 
 // A revert that is interrupted leaves a divergent copy or tombstone, which the next primary cannot tell from a client's
-// write. It must then assume that the snapshots between the unfound version and that write contained the unfound version.
-// So a revert changes an object only if no snapshot lies in between. Otherwise it takes two steps (25.13):
+// write. It must then assume that the snapshots between the unfound version and that write contained the former. So a
+// revert changes an object only if no snapshot lies in between. Otherwise it takes two steps (25.13):
 //
 //	unfound    snapshot     clones   detach                            revert
 //	───●──────────▲───────────●────────●── all acting OSDs have it ──────●──▶

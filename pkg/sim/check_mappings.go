@@ -74,8 +74,8 @@ func (ck *mappingChecker) checkProgress(before, after *placement.Table, lines []
 }
 
 // isRescue reports whether a round redirects a replica that does not fit (protocol 22.6). The round must give that
-// reason, and a PG must really leave the OSD that it names. That OSD must have had a limited disk, although the limit may
-// have ended before the monitors could learn of it.
+// reason, and a PG must really leave the OSD that it names. That OSD must have had a limited disk, although the limit
+// may have ended before the monitors could learn of it.
 func (ck *mappingChecker) isRescue(before, after *placement.Table, lines []wire.LogLine) bool {
 	for i, o := range ck.c.osds {
 		id := osdmap.OSDID(i)

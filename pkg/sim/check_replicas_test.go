@@ -63,8 +63,8 @@ func TestRemovedObjectsNeedNoBackup(t *testing.T) {
 	}
 }
 
-// TestWritesThatALogMustKeep checks when I4 starts to require an acknowledged write of a replica. The write must be on its
-// disk, and the replica must have reached the interval that acknowledged it.
+// TestWritesThatALogMustKeep checks when I4 starts to require an acknowledged write of a replica. The write must be on
+// its disk, and the replica must have reached the interval that acknowledged it.
 func TestWritesThatALogMustKeep(t *testing.T) {
 	t.Parallel()
 	run := idleCluster(t)

@@ -179,7 +179,8 @@ func (d *disaster) start(base int, known osdmap.Epoch, recovered *mon.State, mon
 		m.isWithheld = false
 		c.restart(m)
 	}
-	d.stale = &staleWatch{disaster: d, base: base, newestKnown: known, isCopy: recovered == nil, maps: map[*Node]osdView{}}
+	d.stale = &staleWatch{disaster: d, base: base, newestKnown: known, isCopy: recovered == nil,
+		maps: map[*Node]osdView{}}
 	d.stale.begin()
 	if d.stale != nil {
 		c.countRareState("the monitors have lost epochs")
