@@ -203,5 +203,7 @@ func TestBench(t *testing.T) {
 		t.Errorf("left: %q", left)
 	}
 	s.fails(cmdline.ExitUsage, "size", "bench", "write", "demo", "--size", "much")
+	s.fails(cmdline.ExitUsage, "write 100% or 1%", "bench", "mixed", "demo", "--reads", "1")
+	s.fails(cmdline.ExitUsage, "from 0% to 100%", "bench", "mixed", "demo", "--reads", "101%")
 	s.fails(cmdline.ExitUsage, "at most 1M", "bench", "overwrite", "demo", "--size", "2M")
 }

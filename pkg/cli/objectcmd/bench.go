@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,15 +38,32 @@ type benchFlags struct {
 	partial bool // each write replaces only a part of an object
 }
 
+// parsePercentage parses a whole percentage, whose sign is optional unless it could be taken for a fraction.
+func parsePercentage(text string) (int, error) {
+	if err := units.CheckShare(text); err != nil {
+		return 0, err
+	}
+	n, err := strconv.Atoi(strings.TrimSpace(strings.TrimSuffix(text, "%")))
+	if err != nil || n < 0 || n > 100 {
+		return 0, fmt.Errorf("%q: expected a whole percentage from 0%% to 100%%", text)
+	}
+	return n, nil
+}
+
 func benchVerb(a *app.App, use, short string, reads int) *cobra.Command {
-	f := &benchFlags{reads: reads, partial: use == "overwrite"}
+	f := &benchFlags{partial: use == "overwrite"}
+	share := fmt.Sprintf("%d%%", reads)
 	cmd := objectCommand(a, use+" POOL", short, cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, o *objects, args []string) error {
+		var err error
+		if f.reads, err = parsePercentage(share); err != nil {
+			return cmdline.Usagef(cmd, "--reads: %w", err)
+		}
 		size, err := units.ParseSize(f.size)
 		switch {
 		case err != nil:
 			return cmdline.Usagef(cmd, "--size: %w", err)
-		case size == 0, f.threads < 1, f.seconds <= 0, f.reads < 0, f.reads > 100, size > 1<<30:
-			return cmdline.Usagef(cmd, "expected --size, --threads and --seconds above 0, --size at most 1G, --reads from 0 to 100")
+		case size == 0, f.threads < 1, f.seconds <= 0, size > 1<<30:
+			return cmdline.Usagef(cmd, "expected --size, --threads and --seconds above 0, and --size at most 1G")
 		case f.partial && size > overwrittenSize:
 			return cmdline.Usagef(cmd, "--size %s: expected at most 1M, the size of the objects", f.size)
 		}
@@ -68,7 +87,7 @@ func benchVerb(a *app.App, use, short string, reads int) *cobra.Command {
 		cmd.Flags().Lookup("size").Usage = "`SIZE` of each write, at most 1M"
 	}
 	if use == "mixed" {
-		cmd.Flags().IntVar(&f.reads, "reads", reads, "`percentage` of operations that are reads")
+		cmd.Flags().StringVar(&share, "reads", share, "`percentage` of operations that are reads")
 	}
 	return cmd
 }
