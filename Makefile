@@ -338,6 +338,9 @@ PGS  = 32768
 sim-scale: ## lose a rack of a large simulated cluster (OSDS=1000 PGS=32768)
 	@go test $(PROFILED) ./pkg/sim -run RackLost -scale-osds $(OSDS) -scale-pgs $(PGS) -timeout 0 -v
 
+sim-release: ## search with seeds derived from the commit, and check that every probe is hit (FOR=1h)
+	@GOGC=1600 go run $(PROFILED) ./test/search -commit $$(git rev-parse HEAD) -for $(or $(FOR),1h)
+
 sim-reached: ## check that a fixed set of seeds reaches every rare state of the cores
 	@go test ./pkg/sim -run TestReached -reached $(or $(REACHED),400) -timeout 0 -v
 

@@ -34,6 +34,7 @@ groups:
     - ./pkg/boltmeta
     - ./test/crush-diff
     - ./test/mutants
+    - ./test/search
     - ./test/soak-lab
     - ./test/testsum
     - ./test/wiredoc

@@ -212,6 +212,7 @@ test/soak-heartbeat  io    lab,internal/loadgen                              -
 test/soak-watch      io    lab,internal/stats                                -
 test/soak-lab        io    chaos                                             -
 test/lessons         io    sim,internal/lessons                              yaml
+test/search          io    sim                                               -
 test/hunt            io    sim                                               -
 test/testsum         io    -                                                 yaml
 `

@@ -1,0 +1,38 @@
+package main
+
+import (
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// excuses lists the probes that a search need not hit, each with the reason.
+var excuses = map[string]string{}
+
+// probeCall matches a call that counts a probe with a fixed name.
+var probeCall = regexp.MustCompile(`\.(?:[sS]ometimes|countRareState)\("([^"]+)"\)`)
+
+// findProbes returns the names of the probes in the source tree, in order. A run reports only those that it has hit, so
+// only the source can tell which others there are.
+func findProbes(source fs.FS) ([]string, error) {
+	var probes []string
+	err := fs.WalkDir(source, "pkg", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.Name() == "testdata" || entry.Name() == "node_modules" {
+			return fs.SkipDir
+		}
+		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+			return nil
+		}
+		text, err := fs.ReadFile(source, name)
+		for _, call := range probeCall.FindAllSubmatch(text, -1) {
+			probes = append(probes, string(call[1]))
+		}
+		return err
+	})
+	slices.Sort(probes)
+	return slices.Compact(probes), err
+}
