@@ -22,8 +22,8 @@ const (
 type durabilityChecker struct{ checker }
 
 // checkDurability checks that a write is durable on enough disks by the time the client receives its acknowledgement
-// (I3).
-func (ck *durabilityChecker) checkDurability(op *history.Operation, v wire.PGVersion) {
+// (I3). ackedIn is the epoch of the client's map at that time.
+func (ck *durabilityChecker) checkDurability(op *history.Operation, v wire.PGVersion, ackedIn osdmap.Epoch) {
 	at, ever := ck.ledger.lastRemove[op.Object]
 	removedRecently := ever && at+20*time.Second > op.Begin
 	if op.Kind.Removes() || removedRecently {
@@ -31,7 +31,7 @@ func (ck *durabilityChecker) checkDurability(op *history.Operation, v wire.PGVer
 	}
 	key := ck.c.keyOf(op.Object)
 	faulty := ck.budget.faultyDisks(key) // each may have lost the write since
-	if without, interval := ck.firstActingWithout(ck.c.pgOf(op.Object), key, v, faulty); without != "" {
+	if without, interval := ck.firstActingWithout(ck.c.pgOf(op.Object), key, v, ackedIn, faulty); without != "" {
 		ck.wrongData("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is not on %s, which is acting in interval %v", op.Kind, op.Object, v, without, interval), ck.c.objectSubject(op.Object))
 		return
 	}
@@ -49,14 +49,16 @@ func (ck *durabilityChecker) checkDurability(op *history.Operation, v wire.PGVer
 
 // firstActingWithout returns an OSD that should have a write but does not: one that is in the acting set of the
 // interval in which the write was made. It returns "" if there is no such OSD or if that interval has ended.
-func (ck *durabilityChecker) firstActingWithout(id osdmap.PGID, key store.Key, v wire.PGVersion, faulty []osdmap.UUID) (name string, interval osdmap.Epoch) {
+func (ck *durabilityChecker) firstActingWithout(id osdmap.PGID, key store.Key, v wire.PGVersion, ackedIn osdmap.Epoch,
+	faulty []osdmap.UUID) (name string, interval osdmap.Epoch) {
 	primary := ck.c.osdCore(ck.c.mapping(id).ActingPrimary)
 	if primary == nil || primary.PG(id) == nil {
 		return "", 0
 	}
 	iv := &primary.PG(id).History().Interval
-	// Skip the check if the write belongs to an older interval, or to one that this OSD has not seen yet.
-	if iv.First > v.Epoch || primary.PG(id).Epoch() < v.Epoch {
+	// Skip the check if the write belongs to an older interval, or if an interval that this OSD has not seen yet may have
+	// made it, or acknowledged its resend.
+	if iv.First > v.Epoch || primary.PG(id).Epoch() < max(v.Epoch, ackedIn) {
 		return "", 0
 	}
 	for _, m := range iv.Acting {

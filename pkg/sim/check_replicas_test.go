@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/pkg/objecter"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -92,5 +93,20 @@ func TestWritesThatALogMustKeep(t *testing.T) {
 	}
 	if !isRequired(ackedWrite{version: now.Head, interval: now.Interval}) {
 		t.Error("a durable write of the current interval is not required")
+	}
+}
+
+// TestResendAcknowledgedLater checks that I3 blames the members of a write's interval only if that interval has
+// acknowledged it. A paused primary still shows the old interval while a second daemon answers the resend in its place.
+func TestResendAcknowledgedLater(t *testing.T) {
+	t.Parallel()
+	run := idleCluster(t)
+	c, id := run.c, run.c.pgAt(0)
+	now := c.osdCore(c.mapping(id).ActingPrimary).PG(id).Epoch()
+	for ackedIn, isBlamed := range map[osdmap.Epoch]bool{now: true, now + 1: false} {
+		without, _ := run.checkers.durability.firstActingWithout(id, c.keyOf("reg.0"), wire.PGVersion{Epoch: now, Seq: 1}, ackedIn, nil)
+		if (without != "") != isBlamed {
+			t.Errorf("a write of e%d that is acknowledged in e%d: %q is blamed", now, ackedIn, without)
+		}
 	}
 }

@@ -373,7 +373,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	if reply, ok := d.Body.(*wire.WriteReply); ok && op.Outcome == history.Done && reply.Version.Compare(cl.set.ledger.acked[op.Object].version) > 0 {
 		cl.set.ledger.acked[op.Object] = ackedWrite{reply.Version, op.Kind.Removes(), op.Begin, cl.c.intervalOf(op.Object)}
 		cl.set.budget.noteAcked(op, reply.Version)
-		cl.set.durability.checkDurability(&op, reply.Version)
+		cl.set.durability.checkDurability(&op, reply.Version, d.Epoch)
 		cl.set.writes.complete(op.Object, op.End-op.Begin, &d)
 	}
 	cl.set.ledger.history = append(cl.set.ledger.history, op)
