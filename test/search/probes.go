@@ -8,7 +8,10 @@ import (
 )
 
 // excuses lists the probes that a search need not hit, each with the reason.
-var excuses = map[string]string{}
+var excuses = map[string]string{
+	"pg backfill ends with the wrong number of objects": "no fault hides objects from listings; h265_backfill_counts does",
+	"pg scrub finds a wrong shard with valid checksums": "no fault forges checksums; h80_wrong_shard does",
+}
 
 // probeCall matches a call that counts a probe with a fixed name.
 var probeCall = regexp.MustCompile(`\.(?:[sS]ometimes|countRareState)\("([^"]+)"\)`)

@@ -25,12 +25,14 @@ type kind struct {
 	spent time.Duration
 }
 
-// allKinds returns the kinds of runs. Half of the time goes to mixed runs, a fifth to the operator, and the rest to the
-// scenarios that aim at rare states and at planted bugs.
+// allKinds returns the kinds of runs. The scenarios, which aim at rare states and at planted bugs, share 30% of the time.
 func allKinds(source fs.FS) ([]*kind, error) {
+	codes := []scenario.Code{{K: 2, M: 1}, {K: 2, M: 2}, {K: 4, M: 2}}
 	kinds := []*kind{
-		{flags: "--mixed", options: sim.Options{Mixed: true}, share: 0.5},
+		{flags: "--mixed", options: sim.Options{Mixed: true}, share: 0.45},
 		{flags: "--operator", options: sim.Options{Operator: true}, share: 0.2},
+		// Only these runs have the clients fetch the shards of small objects.
+		{flags: "--erasure 2+1,2+2,4+2", options: sim.Options{Erasure: codes}, share: 0.05},
 	}
 	for _, dir := range []string{"pkg/sim/testdata/rare", "pkg/sim/testdata/mutants"} {
 		files, err := fs.Glob(source, dir+"/*.yaml")
