@@ -46,6 +46,22 @@ func (l *listed) Bytes() int {
 	return n
 }
 
+// isSupersededBy reports whether the page ends with a clone of the item's object, although the item serves the snapshot
+// too. The newer version then counts, as in findClone.
+func (l *listed) isSupersededBy(it *store.Item, snap osdmap.Epoch) bool {
+	if len(l.keys) == 0 {
+		return false
+	}
+	last := l.keys[len(l.keys)-1]
+	return last.IsClone() && last.Head() == it.Key.Head() && itemServes(it, snap) && mayOutrank(it)
+}
+
+// dropLast removes the last object from the page.
+func (l *listed) dropLast() {
+	n := len(l.keys) - 1
+	l.keys, l.reply.Objects = l.keys[:n], l.reply.Objects[:n]
+}
+
 // listStart returns the first key of a PG that a listing may show.
 func listStart(span store.Span, l *wire.List) store.Key {
 	from, _ := span.Bounds()
@@ -73,7 +89,9 @@ func (q *pageQuery) read(r store.Reader) any {
 		if q.end != nil && it.Key.Compare(*q.end) >= 0 {
 			break
 		}
-		if !filter.selects(&it.Item) {
+		if page.isSupersededBy(&it.Item, q.list.Snap) {
+			page.dropLast()
+		} else if !filter.selects(&it.Item) {
 			continue
 		}
 		if len(reply.Objects) == limit {

@@ -170,11 +170,12 @@ func stepsOn(it *store.Item, steps []wire.Step) []wire.Step {
 	return steps
 }
 
-// findClone returns the clone that serves a snapshot, or a zero Item if there is none. If a corrupt record with the
-// object's hash may be that clone, it returns the record and an error.
+// findClone returns the clone that serves a snapshot, or a zero Item if there is none. If two do, that is the one with
+// the newer version (25.5). If a corrupt record with the object's hash may be that clone, it returns the record and an
+// error.
 func findClone(r store.Reader, head store.Key, snap osdmap.Epoch) (store.Item, error) {
 	const page = 16 // small, because most objects have few clones and the rest of a page is unrelated objects
-	var suspect store.Item
+	var found, suspect store.Item
 	from, to := store.Key{Pool: head.Pool, Hash: head.Hash}, store.Key{Pool: head.Pool + 1}
 	for more := true; more; {
 		var items []store.Item
@@ -184,24 +185,30 @@ func findClone(r store.Reader, head store.Key, snap osdmap.Epoch) (store.Item, e
 		}
 		for _, it := range items {
 			from = it.Key.Next()
+			mayBeNewer := it.Key.Head() == head && it.Key.Clone.Epoch < snap
 			switch {
-			case it.Key.Hash != head.Hash:
+			case it.Key.Hash != head.Hash, found.Key.IsClone() && !mayBeNewer:
 				more = false
 			case !it.Key.IsClone() || !itemServes(&it, snap):
 			case it.Damaged:
-				suspect = it
-			case it.Key.Head() == head && isLossMarker(it.Info.Modified):
-				return it, errLostInSnapshot
-			case it.Key.Head() == head:
-				return it, nil
+				found, suspect = store.Item{}, it
+			case it.Key.Head() == head && (!found.Key.IsClone() || mayOutrank(&it)):
+				found = it
 			}
 		}
 	}
-	if suspect.Damaged {
+	switch {
+	case isLossMarker(found.Info.Modified):
+		return found, errLostInSnapshot
+	case !found.Key.IsClone() && suspect.Damaged:
 		return suspect, &store.CorruptError{Part: store.PartObject, Key: suspect.Key, Why: "its record is corrupt"}
 	}
-	return store.Item{}, nil
+	return found, nil
 }
+
+// mayOutrank reports whether a clone counts instead of an older one that serves the same snapshot. A loss marker does
+// not, because its version may be made up; see inventVersion.
+func mayOutrank(it *store.Item) bool { return !isLossMarker(it.Info.Modified) }
 
 // snapFilter selects the items that a listing shows: either the heads, or the heads and clones that serve a snapshot.
 type snapFilter struct {
