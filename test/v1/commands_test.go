@@ -32,7 +32,8 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// TestCommandTrees checks that the current binaries accept every command and flag in the help texts of the releases.
+// TestCommandTrees checks that the current binaries accept every command and flag in the help texts of the releases,
+// apart from the flags whose removal the changelog announces.
 func TestCommandTrees(t *testing.T) { forEachSince(t, v03, testCommandTree) }
 
 func testCommandTree(t *testing.T, r release) {
@@ -54,7 +55,7 @@ func testCommandTree(t *testing.T, r release) {
 			}
 			now := flagsIn(help)
 			for _, flag := range released[name] {
-				if !slices.Contains(now, flag) {
+				if !slices.Contains(now, flag) && !isRemovalAnnounced(t, flag) {
 					t.Errorf("%s %s: %s was removed", filepath.Base(program), name, flag)
 				}
 			}
