@@ -207,7 +207,7 @@ page-lint: ## lint all JavaScript
 	@$(NPM) test/page/node_modules/.bin/eslint -c test/page/eslint.config.js --max-warnings 0 pkg/page/static test/page/eslint.config.js gateway/s3/clienttest/testdata/js/sdk.js
 
 python-lint: ## lint all Python
-	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 bench python test/links scripts pkg gateway deploy internal/policyproc docs/examples
+	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 bench python test/links scripts pkg gateway deploy internal/policyproc internal/manual docs/examples
 
 python-types: ## type-check the Python package, and the policies
 	@$(call NEEDS,mypy,mypy) cd python && $(PYTHON) -m mypy --no-error-summary && \

@@ -13,8 +13,8 @@
 #
 # With Compose 1.29, the command is docker-compose.
 #
-# The cluster has keys, which the daemons and the "client" service use. It also accepts unauthenticated clients, unless
-# it is created with ZEPH_AUTH=cephx docker compose up -d --build.
+# The cluster requires keys, which the daemons and the "client" service have; the README shows how the host gets one.
+# A cluster that is created with ZEPH_AUTH=none docker compose up -d --build also admits clients without a key.
 #
 # If no image can be pulled: run make image-binaries, and put ZEPH_BUILD_TARGET=local in front of the first command.
 
@@ -80,7 +80,7 @@ services:
         VERSION: ${ZEPH_VERSION:-unknown}
         REVISION: ${ZEPH_REVISION:-unknown}
     command: [zeph-mon, new-cluster, --keep, --keys, --cluster, /cluster/zeph.yaml, a=mon-a, b=mon-b, c=mon-c]
-    environment: {ZEPH_AUTH: "${ZEPH_AUTH:-none}", ZEPH_KEYRING: /keys}
+    environment: {ZEPH_AUTH: "${ZEPH_AUTH:-cephx}", ZEPH_KEYRING: /keys}
     restart: "no"
     network_mode: none
     volumes: ["cluster:/cluster", "keys:/keys", "faults:/data"]
@@ -163,7 +163,7 @@ services:
     environment: {<<: *env, ZEPH_KEYRING: /keys}
     volumes: ["cluster:/cluster:ro", "faults:/faults", "keys:/keys:ro", "tmp:/tmp"] # a tmpfs would count against mem_limit
 
-  # Lets clients on the host reach all daemons through one port. It has no login, so it admits every user of the host.
+  # Lets clients on the host reach all daemons through one port. The daemons check their keys.
   relay:
     <<: *zeph
     profiles: [relay, demo]

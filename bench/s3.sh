@@ -87,7 +87,7 @@ if selected radosgw; then
 fi
 {
 	# Installed daemons use all CPUs, whereas a lab would divide them.
-	GOMAXPROCS=$(nproc) zeph lab up --dir "$dir/lab" --mons 1 --osds 4 --hosts 4 --racks 1 --no-page &&
+	GOMAXPROCS=$(nproc) zeph lab up --dir "$dir/lab" --mons 1 --osds 4 --hosts 4 --racks 1 --auth none --no-page &&
 	zeph osd erasure-code-profile set two-two k=2 m=2 &&
 	zeph pool create shards erasure two-two --pg-num 32 &&
 	zeph pool create index --pg-num 32

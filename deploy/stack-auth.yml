@@ -1,7 +1,4 @@
-# Additions to stack.yml for a cluster that requires authentication:
-#
-#   zeph-mon new-cluster --auth cephx --cluster deploy/zeph.yaml a=mon-a b=mon-b c=mon-c    once: also generates keys
-#   docker stack deploy -c deploy/stack.yml -c deploy/stack-auth.yml zeph
+# Distributes the keys of the cluster in stack.yml, which says how to use both files.
 #
 # OSD nodes get the bootstrap key with which OSDs register, but neither the cluster key nor client.admin's key.
 version: "3.8"

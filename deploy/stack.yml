@@ -1,12 +1,15 @@
 # The cluster of docker-compose.yml as a Swarm stack, for more than one host: three monitors, and an OSD on each node.
 #
-#   zeph-mon new-cluster --cluster deploy/zeph.yaml a=mon-a b=mon-b c=mon-c    once: create the cluster file
+#   zeph-mon new-cluster --cluster deploy/zeph.yaml a=mon-a b=mon-b c=mon-c    once: create the cluster file and keys
 #   docker node update --label-add zeph.mon.a=true NODE                       choose the node of each monitor: a, b, c
-#   docker stack deploy -c deploy/stack.yml zeph
+#   docker stack deploy -c deploy/stack.yml -c deploy/stack-auth.yml zeph
+#
+# stack-auth.yml distributes the keys, without which the monitors do not start. Leave it out only for a cluster that was
+# created with --auth none, and then keep the networks private, because they are not encrypted.
 #
 # Every node needs the image: push it to your own registry and set ZEPH_IMAGE, or load dist/zeph-image.tar on each node.
 # Volumes stay on their node, so daemons do not move to other nodes. A lost node is a lost OSD, whose data Zeph recovers
-# from the others. These overlay networks are not encrypted: add driver_opts encrypted, or use a trusted network.
+# from the others.
 version: "3.8"
 
 # The cluster keeps serving while a new image is rolled out. A daemon that is asked to stop keeps running until the

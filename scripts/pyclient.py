@@ -6,6 +6,8 @@ usage: pyclient.py [--cluster FILE] map                     print the epoch of t
        pyclient.py [--cluster FILE] put POOL/OBJECT [FILE]  store a file, or standard input
        pyclient.py [--cluster FILE] get POOL/OBJECT [FILE]  read to a file, or standard output
 
+It does not authenticate, so start a cluster that needs no key: zeph lab up --auth none
+
 It keeps no map and computes no placement: it asks a monitor where an object is. It stores an object as one message of
 at most 16 MiB. Zeph's own clients stripe objects over 4 MiB, and this one neither reads nor replaces a striped object.
 """

@@ -2,6 +2,9 @@
 -- messages in them. docs/reference/wire.md explains the fields. Wireshark 4.4 and later decode ZMTP without
 -- this script (-d tcp.port==PORT,zmtp), but not the messages.
 --
+-- A cluster that requires authentication encrypts its messages, so start one that does not:
+--
+--   zeph lab up --auth none
 --   tshark -X lua_script:scripts/zeph.lua -d tcp.port==PORT,zeph -i lo -f 'tcp port PORT'
 
 local zeph = Proto("zeph", "Zeph over ZMTP")

@@ -290,6 +290,7 @@ test-all:
           - TestWalks/compose-slips
           - TestWalks/container
           - TestWalks/raft-compose
+          - TestWalks/stranger
 
   - part: chaos
     jobs:

@@ -36,7 +36,7 @@ func startZeph(ctx context.Context, b build, o options, encrypted bool) (*zeph, 
 			return nil, fmt.Errorf("%w: run make build, or name another directory with -zeph", err)
 		}
 	}
-	opts := lab.Options{Mons: 1, OSDs: o.osds(), Hosts: o.osds(), Racks: 1, NoPool: o.erasure, Auth: encrypted,
+	opts := lab.Options{Mons: 1, OSDs: o.osds(), Hosts: o.osds(), Racks: 1, NoPool: o.erasure, Auth: encrypted, Open: !encrypted,
 		Bin: lab.Binaries{Mon: program("zeph-mon"), OSD: program("zeph-osd")}}
 	if o.changes != nil {
 		opts.Mons, opts.NoPool, opts.Location = changeMons, true, hostOf

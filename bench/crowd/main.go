@@ -58,7 +58,7 @@ func run(ctx context.Context) error {
 }
 
 func bench(ctx context.Context, o options) (err error) {
-	l, err := lab.NewScratch(ctx, "bench-crowd", lab.Options{Progress: os.Stderr})
+	l, err := lab.NewScratch(ctx, "bench-crowd", lab.Options{Open: true, Progress: os.Stderr})
 	if err != nil {
 		return err
 	}

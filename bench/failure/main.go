@@ -48,7 +48,7 @@ func run(ctx context.Context) (err error) {
 	keep := flag.Bool("keep", false, "keep the logs")
 	flag.Parse()
 	uncuttable := lab.CanCut("127.0.0.1")
-	l, err := lab.NewScratch(ctx, "bench-failure", lab.Options{Progress: os.Stderr, Cuts: uncuttable == nil})
+	l, err := lab.NewScratch(ctx, "bench-failure", lab.Options{Open: true, Progress: os.Stderr, Cuts: uncuttable == nil})
 	if err != nil {
 		return err
 	}

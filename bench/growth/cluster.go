@@ -23,6 +23,7 @@ type cluster struct {
 // start starts a lab, and connects one client.
 func start(ctx context.Context, o lab.Options) (*cluster, error) {
 	began := time.Now()
+	o.Open = true // each client of a crowd has a name of its own, and no key
 	l, err := lab.NewScratch(ctx, "bench-growth", o)
 	if err != nil {
 		return nil, err

@@ -19,6 +19,7 @@ internal/logcap      io    -                                                 -
 internal/connlimit   io    -                                                 unix
 internal/textfile    pure  -                                                 -
 internal/shell       pure  -                                                 -
+internal/advice      pure  -                                                 -
 internal/lastlines   io    -                                                 -
 internal/closedpipe  io    -                                                 -
 pkg/mapfile          pure  internal/textfile                                 -
@@ -116,7 +117,7 @@ pkg/lab/running      io    durable,internal/textfile                         -
 internal/moncache    io    world,status,lab/running                          -
 pkg/client/internal/archive io    store                                             xxhash
 internal/monpoll     io    internal/oldmon                                   -
-pkg/client           io    objecter,internal/clienttransport,internal/moncache,internal/monpoll,internal/raftrecord,client/internal/archive  xxhash
+pkg/client           io    objecter,internal/advice,internal/clienttransport,internal/moncache,internal/monpoll,internal/raftrecord,client/internal/archive  xxhash
 internal/guard/guarded io  client,internal/guard                             -
 internal/raftview    io    client,internal/raftrecord                        -
 internal/s3backup    io    osdmap                                            -

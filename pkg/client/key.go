@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"zeph/internal/advice"
 	"zeph/pkg/auth"
 	"zeph/pkg/wire"
 	"zeph/pkg/world"
@@ -57,7 +58,8 @@ func (c *Client) explainRefusal(err error) error {
 		return err
 	}
 	if c.cfg.Cluster.Proxy != "" {
-		return fmt.Errorf("%w; to include the key in the cluster file: zeph relay config --with-key", &keyError{err, c.noKey})
+		return fmt.Errorf("%w; to include the key in the cluster file: zeph relay config --with-key; "+
+			"under Docker Compose: %s", &keyError{err, c.noKey}, advice.ComposeClusterFile)
 	}
 	return &keyError{err, c.noKey}
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"zeph/internal/advice"
 	"zeph/internal/socks"
 )
 
@@ -49,6 +50,6 @@ func composeAdvice(dir string) string {
 	if err != nil || !bytes.Contains(text, []byte("ZEPH_RELAY_ADDRESS")) {
 		return ""
 	}
-	return "; under Docker Compose: docker compose --profile demo up -d --build && " +
-		"docker compose exec -T relay zeph relay config >zeph.yaml; if its setup fails: docker compose logs setup"
+	return "; under Docker Compose: docker compose --profile demo up -d --build; " +
+		advice.ComposeClusterFile + "; if its setup fails: docker compose logs setup"
 }

@@ -82,7 +82,7 @@ func SyncDir(dir string) error { return syncDir(dir) }
 func MkdirAll(dir string, mode fs.FileMode) error {
 	dir = filepath.Clean(dir)
 	parent := filepath.Dir(dir)
-	if info, err := os.Stat(dir); err == nil && info.IsDir() {
+	if isDir(dir) {
 		// Ignore permission errors, because the parent may belong to another user and be unreadable.
 		if err := SyncDir(parent); !errors.Is(err, fs.ErrPermission) {
 			return err
@@ -98,4 +98,20 @@ func MkdirAll(dir string, mode fs.FileMode) error {
 		return err
 	}
 	return SyncDir(parent)
+}
+
+// MkdirPrivate is like MkdirAll for a directory that only its owner may enter, even among the members of its group. Its
+// missing parents get the usual mode, and an existing directory keeps its mode.
+func MkdirPrivate(dir string) error {
+	if parent := filepath.Dir(filepath.Clean(dir)); !isDir(parent) {
+		if err := MkdirAll(parent, 0o755); err != nil {
+			return err
+		}
+	}
+	return MkdirAll(dir, 0o700)
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
 }

@@ -24,7 +24,7 @@ func (l *Lab) newBeside(k Kind) *Daemon {
 // startBeside starts a sidecar, passing its listening socket as descriptor 3. It does not wait for the process to be
 // ready, because the lab has already opened the socket and the kernel queues connections.
 func (d *Daemon) startBeside(cmd *exec.Cmd, socks *sockets) error {
-	if err := durable.MkdirAll(d.Folder, 0o755); err != nil {
+	if err := durable.MkdirPrivate(d.Folder); err != nil {
 		return err
 	}
 	log, err := os.OpenFile(d.Log(), os.O_CREATE|os.O_WRONLY|os.O_TRUNC|os.O_APPEND, 0o644)

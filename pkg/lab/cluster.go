@@ -1,8 +1,6 @@
 package lab
 
 import (
-	"crypto/rand"
-
 	"zeph/pkg/durable"
 	"zeph/pkg/lab/running"
 	"zeph/pkg/osdmap"
@@ -59,10 +57,4 @@ func (l *Lab) writeClusterFile(s *state) error {
 }
 
 // newUUID returns a random UUID (RFC 9562, version 4).
-func newUUID() string {
-	var u osdmap.UUID
-	rand.Read(u[:]) // never fails
-	u[6] = u[6]&0x0f | 0x40
-	u[8] = u[8]&0x3f | 0x80
-	return u.String()
-}
+func newUUID() string { return world.NewUUID().String() }

@@ -15,6 +15,7 @@ func (l *Lab) Connect(ctx context.Context) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	cluster.Keys.Path = "" // a keyring that the environment selects belongs to another cluster
 	s, err := l.load()
 	if err != nil {
 		return nil, err

@@ -33,7 +33,7 @@ func (u *startup) writeKeys() error {
 			continue
 		}
 		own := auth.Keyring{Entries: []auth.Entry{*e}}
-		err := errors.Join(durable.MkdirAll(d.Folder, 0o755), durable.WriteFile(filepath.Join(d.Folder, "keyring"), own.Encode(), 0o600))
+		err := errors.Join(durable.MkdirPrivate(d.Folder), durable.WriteFile(filepath.Join(d.Folder, "keyring"), own.Encode(), 0o600))
 		if err != nil {
 			return err
 		}
@@ -47,7 +47,7 @@ func (u *startup) writeKeys() error {
 func (u *startup) newKeyring() *auth.Keyring {
 	var settings map[string]string
 	if u.opts.Auth {
-		settings = map[string]string{"auth_cluster_required": "cephx", "auth_service_required": "cephx"}
+		settings = world.StrictSettings()
 	}
 	ring := auth.FirstKeys(settings)
 	for _, d := range u.s.daemonsOf(OSD) {

@@ -17,6 +17,7 @@ import (
 	"zeph/internal/diskspace"
 	"zeph/internal/sockbuf"
 	"zeph/pkg/durable"
+	"zeph/pkg/world"
 )
 
 // flags returns the flags that are common to a daemon's mkfs and run subcommands.
@@ -35,7 +36,8 @@ func (l *Lab) flags(s *state, d *Daemon) []string {
 
 // environ returns the environment that all of the lab's processes start with.
 func (s *state) environ() []string {
-	env := os.Environ()
+	// They find their keys beside the lab's cluster file, whichever keyring the user has selected for other commands.
+	env := slices.DeleteFunc(os.Environ(), func(pair string) bool { return strings.HasPrefix(pair, world.KeyringVariable+"=") })
 	for name, value := range map[string]string{
 		clienttransport.Variable: s.Messenger,
 		sockbuf.Send.Variable:    s.SendBuffer,
@@ -50,7 +52,7 @@ func (s *state) environ() []string {
 
 // mkfs creates the daemon's data directory.
 func (l *Lab) mkfs(ctx context.Context, s *state, d *Daemon) error {
-	if err := durable.MkdirAll(d.Folder, 0o755); err != nil {
+	if err := durable.MkdirPrivate(d.Folder); err != nil {
 		return err
 	}
 	cmd := s.Bin.command(ctx, d.Kind, append([]string{"mkfs"}, l.flags(s, d)...)...)

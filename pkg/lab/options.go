@@ -9,6 +9,7 @@ import (
 
 	"zeph/internal/clienttransport"
 	"zeph/internal/sockbuf"
+	"zeph/pkg/world"
 )
 
 // Options describes the cluster that Up creates. Zero values select the defaults.
@@ -31,7 +32,10 @@ type Options struct {
 
 	Capacity uint64 // bytes per OSD; default: a share of the free space in Dir
 
-	Auth bool // require authentication from clients and daemons
+	// A new lab requires daemons and clients to authenticate, unless $ZEPH_AUTH is none. These two override that: with
+	// Auth it always does, and with Open it also admits clients without a key.
+	Auth, Open bool
+
 	Cuts bool // enforce partitions with a packet filter; requires root and iptables (see CanCut)
 	// Netns allows network partitions and gives each daemon its own network namespace and address. It requires root,
 	// iptables and the ip command (see CanNetns).
@@ -96,7 +100,11 @@ func (o *Options) setDefaults() error {
 	o.Pool.MinSize = cmp.Or(o.Pool.MinSize, o.Pool.Size/2+1)
 	o.Pool.PGs = cmp.Or(o.Pool.PGs, 32)
 	o.Progress = cmp.Or(o.Progress, o.Talk, io.Discard)
-	return o.validate()
+	var err error
+	if !o.Auth && !o.Open {
+		o.Auth, err = world.IsStrict("")
+	}
+	return errors.Join(err, o.validate())
 }
 
 // Check validates all options except Dir.
@@ -121,6 +129,7 @@ func (o *Options) validate() error {
 	wrong(o.Hosts < 1 || o.Hosts > o.OSDs, "hosts %d, OSDs %d: expected 1 to %d hosts", o.Hosts, o.OSDs, o.OSDs)
 	wrong(o.Racks < 1 || o.Racks > o.Hosts, "racks %d, hosts %d: expected 1 to %d racks", o.Racks, o.Hosts, o.Hosts)
 	wrong(!o.NoPool && (o.Pool.Size < 1 || o.Pool.Size > o.Hosts), "size %d, hosts %d: each replica needs its own host, expected a size of 1 to %d", o.Pool.Size, o.Hosts, o.Hosts)
+	wrong(o.Auth && o.Open, "both Auth and Open are requested: expected only one of them")
 	wrong(o.Netns && o.Cuts, "both Cuts and Netns are requested: expected only one of them")
 	if o.Messenger != "" {
 		errs = append(errs, clienttransport.Check(o.Messenger))

@@ -33,7 +33,7 @@ func ownS3Keys(dir string) (s3Keys, error) {
 	}
 	keys = s3Keys{rand.Text()[:20], rand.Text()}
 	text := fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", keys.AccessKey, keys.SecretKey)
-	return keys, errors.Join(durable.MkdirAll(dir, 0o755), durable.WriteFile(s3KeysFile(dir), []byte(text), 0o600))
+	return keys, errors.Join(durable.MkdirPrivate(dir), durable.WriteFile(s3KeysFile(dir), []byte(text), 0o600))
 }
 
 // ownMasterKey returns the file with the gateway's master key, generating it on first use.
@@ -45,7 +45,7 @@ func ownMasterKey(dir string) (string, error) {
 	key := make([]byte, 32)
 	rand.Read(key) // never fails
 	text := base64.StdEncoding.AppendEncode(nil, key)
-	return file, errors.Join(durable.MkdirAll(dir, 0o755), durable.WriteFile(file, text, 0o600))
+	return file, errors.Join(durable.MkdirPrivate(dir), durable.WriteFile(file, text, 0o600))
 }
 
 // s3KeysFile returns the path of the file that holds the S3 keys that the lab generated, in the format of

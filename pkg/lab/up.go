@@ -13,6 +13,7 @@ import (
 
 	"zeph/pkg/durable"
 	"zeph/pkg/lab/running"
+	"zeph/pkg/world"
 )
 
 // Up starts a cluster in a directory and waits until it is healthy. If the directory holds a stopped lab, Up restarts
@@ -218,7 +219,7 @@ func (u *startup) create() error {
 		}
 	}
 	u.isNew = true
-	u.s = &state{Keys: true, Netns: o.Netns, FSID: newUUID(), Host: o.Addr, MonArgs: o.MonArgs, OSDArgs: o.OSDArgs, Bin: o.Bin, Capacity: o.Capacity, Setup: o.initialSetup()}
+	u.s = &state{Keys: true, Netns: o.Netns, FSID: world.NewFSID(o.Auth).String(), Host: o.Addr, MonArgs: o.MonArgs, OSDArgs: o.OSDArgs, Bin: o.Bin, Capacity: o.Capacity, Setup: o.initialSetup()}
 	u.s.Messenger = o.Messenger
 	u.s.SendBuffer, u.s.ReceiveBuffer = o.SendBuffer, o.ReceiveBuffer
 	if o.Cuts {

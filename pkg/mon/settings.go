@@ -43,8 +43,8 @@ const (
 func Settings() []Setting { return slices.Clone(settings) }
 
 var settings = []Setting{
-	{authCluster, Word, "none", "mon", "require daemons to authenticate: none or cephx; global only (Ceph: cephx)", 0, []string{"none", cephx}},
-	{authService, Word, "none", "mon", "require clients to authenticate as well: none or cephx; global only (Ceph: cephx)", 0, []string{"none", cephx}},
+	{authCluster, Word, "none", "mon", "require daemons to authenticate: none or cephx, which a new cluster sets unless it has --auth none; global only", 0, []string{"none", cephx}},
+	{authService, Word, "none", "mon", "require clients to authenticate as well: none or cephx, which a new cluster sets unless it has --auth none; global only", 0, []string{"none", cephx}},
 	{"balancer_interval", Duration, "10s", "mon", "time between rounds of the automatic balancer, except while it catches up with a change of OSDs or weights", 100, nil},
 	{"balancer_max_moves", Number, "32", "mon", "maximum number of moves in one round of the automatic balancer, apart from moves that replace CRUSH's after a change", 1, nil},
 	{"balancer_tolerance", Share, "0.01", "mon", "fraction by which an OSD may exceed its fair share of the data after balancing; automatic balancing starts at twice this value", 100, nil},

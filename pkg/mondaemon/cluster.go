@@ -1,6 +1,7 @@
 package mondaemon
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,6 +22,7 @@ import (
 func clusterCommand() *cobra.Command {
 	var k keyFlags
 	var keys bool
+	var mode string
 	cmd := &cobra.Command{
 		Use:   "new-cluster NAME=HOST[:PORT]...",
 		Short: "Write the cluster file and keys for a new cluster",
@@ -29,27 +31,45 @@ func clusterCommand() *cobra.Command {
 Each monitor listens on three consecutive ports, starting at PORT (default 7100). Monitors that share a host and
 have no PORT get 7100, 7110 and so on.
 
-With --keys, three keyring files are written next to the cluster file zeph.yaml:
+All daemons and clients of the cluster must authenticate. Three keyring files are written next to the cluster file
+zeph.yaml:
 
   zeph.mon.keyring                   only for monitor hosts: anyone who has it controls the cluster
   zeph.client.admin.keyring          for administrators; clients use it if they find it
   zeph.client.bootstrap-osd.keyring  for OSD hosts, which use it to register their own keys
 
-Clients without a key are still served. With --auth cephx, all clients and daemons must authenticate.`,
+With --auth none, the cluster has no keys, and admits anyone who can reach it. With --keys instead, it has keys, but
+also admits clients without one.`,
 		Example: "  zeph-mon new-cluster a=localhost\n" +
-			"  zeph-mon new-cluster --auth cephx --cluster zeph.yaml a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
+			"  zeph-mon new-cluster --cluster zeph.yaml a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			mode = cmp.Or(mode, os.Getenv(world.AuthVariable))
+			isStrict, invalid := world.IsStrict(mode)
+			if keys && mode == "" {
+				isStrict = false
+			}
 			c, err := newCluster(args)
-			if err = errors.Join(err, k.check()); err != nil {
+			if err = errors.Join(err, invalid); err != nil {
 				return daemon.Usage(err)
 			}
-			if _, err := os.Lstat(k.Cluster); err == nil && !k.Keep {
+			c.FSID = world.NewFSID(isStrict)
+			_, err = os.Lstat(k.Cluster)
+			isNew := err != nil
+			if !isNew && !k.Keep {
 				return fmt.Errorf("cluster file %s: %w", k.Cluster, fs.ErrExist)
+			}
+			if isStrict {
+				k.Settings = world.StrictSettings()
+			} else if isNew && mode == world.AuthNone {
+				if err := k.checkNotStrict(); err != nil {
+					return err
+				}
 			}
 			// Write the keys before the cluster file, so that an interruption cannot leave a cluster file without the
 			// keys that were requested.
-			if keys || k.auth == strict {
+			asksForKeys := keys || mode == world.AuthCephx
+			if asksForKeys || (isStrict && isNew) {
 				if err := k.write(cmd.OutOrStdout()); err != nil {
 					return err
 				}
@@ -75,8 +95,8 @@ Clients without a key are still served. With --auth cephx, all clients and daemo
 	f := cmd.Flags()
 	f.StringVar(&k.Cluster, "cluster", "zeph.yaml", "the `file` to write")
 	f.BoolVar(&k.Keep, "keep", false, "keep existing files instead of failing, and add the missing ones")
-	f.BoolVar(&keys, "keys", false, "also generate the cluster's keys")
-	f.StringVar(&k.auth, "auth", lax, "cephx: daemons and clients must authenticate (implies --keys); none: keys are optional")
+	f.BoolVar(&keys, "keys", false, "generate keys, but also admit clients without one, unless --auth is cephx")
+	f.StringVar(&mode, "auth", "", "`mode`: cephx requires daemons and clients to authenticate, and none does not (default cephx)")
 	f.StringVar(&k.Dir, "keyring", "", "`directory` for the monitor and administrator keyrings; default: the cluster file's directory")
 	return cmd
 }

@@ -151,6 +151,65 @@ func TestNewClusterWithKeys(t *testing.T) {
 	}
 }
 
+// TestNewClusterAuth checks which clusters have keys, and which require them. An earlier command may have left files.
+func TestNewClusterAuth(t *testing.T) {
+	for _, tt := range []struct{ earlier, flags, variable, want string }{
+		{want: "required"},
+		{flags: "--keep", want: "required"},
+		{flags: "--keys", variable: "cephx", want: "required"},
+		{flags: "--auth cephx", variable: "none", want: "required"},
+		{flags: "--keys", want: "optional"},
+		{flags: "--keys --auth none", want: "optional"},
+		{flags: "--auth none", want: "no keys"},
+		{variable: "none", want: "no keys"},
+		{earlier: "--auth none", flags: "--keep", want: "no keys"},
+		{earlier: "--auth none", flags: "--keep --keys", want: "optional"},
+		{earlier: "--keys", flags: "--keep --keys", variable: "cephx", want: "optional"}, // an upgrade under Compose
+	} {
+		file := filepath.Join(t.TempDir(), "zeph.yaml")
+		run := func(flags, variable string) {
+			t.Setenv(world.AuthVariable, variable)
+			if variable == "" {
+				os.Unsetenv(world.AuthVariable)
+			}
+			if _, err := runMon(append(strings.Fields("new-cluster a=127.0.0.1 "+flags), "--cluster", file)...); err != nil {
+				t.Fatalf("%+v: %v", tt, err)
+			}
+		}
+		if tt.earlier != "" {
+			run(tt.earlier, "")
+		}
+		run(tt.flags, tt.variable)
+		cluster, err := world.ReadCluster(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := "no keys"
+		if ring, err := auth.ReadKeyring(world.KeyringOf(file, auth.MonName)); err == nil {
+			got = "optional"
+			if len(ring.Entries[0].Settings) > 0 {
+				got = "required"
+			}
+		}
+		if got != tt.want || world.IsStrictFSID(cluster.FSID) != (got == "required") {
+			t.Errorf("%+v: got %s, and the fsid %v", tt, got, cluster.FSID)
+		}
+	}
+}
+
+// TestOpenClusterBesideStrictKeys checks that --auth none is not silently overruled by an earlier cluster's keyring.
+func TestOpenClusterBesideStrictKeys(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "zeph.yaml")
+	_, err := runMon("new-cluster", "--cluster", file, "a=127.0.0.1")
+	if err := errors.Join(err, os.Remove(file)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := runMon("new-cluster", "--cluster", file, "--auth", "none", "a=127.0.0.1"); err == nil || !strings.Contains(err.Error(), "move it away") {
+		t.Errorf("got %v", err)
+	}
+}
+
 // TestNewKeys checks that new-keys writes only the keyrings for an existing cluster.
 func TestNewKeys(t *testing.T) {
 	t.Parallel()

@@ -171,7 +171,7 @@ func (s *settings) join(ctx context.Context, file *world.Cluster, me world.Clust
 		me.Store = earlier.Store
 	}
 	current.Mons = append(current.Mons, me)
-	if err := durable.MkdirAll(s.Data, 0o755); err != nil {
+	if err := durable.MkdirPrivate(s.Data); err != nil {
 		return err
 	}
 	text := append([]byte("# The monitors when this monitor joined.\n"), current.Encode()...)

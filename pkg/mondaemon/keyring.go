@@ -25,8 +25,8 @@ type keys struct {
 	settings []wire.Setting // initial settings of a new cluster
 }
 
-// keys reads the monitor's keyring.
-func (s *settings) keys() (k keys, err error) {
+// keys reads the monitor's keyring. It is an error if there is none, although the cluster was meant to require it.
+func (s *settings) keys(fsid osdmap.UUID) (k keys, err error) {
 	if err := s.takeKeyring(); err != nil {
 		return k, err
 	}
@@ -38,6 +38,16 @@ func (s *settings) keys() (k keys, err error) {
 		return k, err
 	}
 	k.core, k.settings = coreKeys(ring)
+	if !world.IsStrictFSID(fsid) {
+		return k, nil
+	}
+	if k.core == nil {
+		return k, fmt.Errorf("the cluster of %s requires authentication, so mon.%s needs the monitors' keyring: copy %s "+
+			"from where zeph-mon new-cluster wrote it, or DATA/keyring from another monitor; "+
+			"for a cluster that admits anyone, run new-cluster with --auth none",
+			s.Cluster, s.name, world.KeyringOf(s.Cluster, auth.MonName))
+	}
+	k.settings = sortedSettings(world.StrictSettings()) // the keyring may be older than the cluster file
 	return k, nil
 }
 
@@ -90,9 +100,12 @@ func coreKeys(ring *auth.Keyring) (*mon.Auth, []wire.Setting) {
 			keys.First = append(keys.First, mon.AuthEntity{Name: c.Name, Key: c.Key.Text(), Mon: c.Caps[caps.Mon], OSD: c.Caps[caps.OSD]})
 		}
 	}
-	var settings []wire.Setting
-	for _, name := range slices.Sorted(maps.Keys(e.Settings)) {
-		settings = append(settings, wire.Setting{Name: name, Value: e.Settings[name]})
+	return keys, sortedSettings(e.Settings)
+}
+
+func sortedSettings(values map[string]string) (settings []wire.Setting) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		settings = append(settings, wire.Setting{Name: name, Value: values[name]})
 	}
-	return keys, settings
+	return settings
 }

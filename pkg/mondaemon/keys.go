@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,30 +19,13 @@ import (
 	"zeph/pkg/world"
 )
 
-// The values that --auth accepts. The settings auth_cluster_required and auth_service_required use the same values.
-const (
-	lax    = "none"
-	strict = "cephx"
-)
-
 // keyFlags are the flags of commands that generate a cluster's keys.
 type keyFlags struct {
 	world.NewKeys
-	auth string
-}
-
-func (k *keyFlags) check() error {
-	if k.auth != lax && k.auth != strict {
-		return fmt.Errorf("--auth %q: expected %s or %s", k.auth, lax, strict)
-	}
-	return nil
 }
 
 // write writes the keyring files and prints their names.
 func (k *keyFlags) write(stdout io.Writer) error {
-	if k.auth == strict {
-		k.Settings = map[string]string{"auth_cluster_required": strict, "auth_service_required": strict}
-	}
 	if err := k.checkLeftovers(); err != nil {
 		return err
 	}
@@ -76,9 +61,26 @@ func (k *keyFlags) checkLeftovers() error {
 	return nil
 }
 
+// checkNotStrict returns an error if an earlier keyring of the monitors would make a new cluster require authentication.
+func (k *keyFlags) checkNotStrict() error {
+	file := k.Files()[auth.MonName]
+	ring, err := auth.ReadKeyring(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if e, ok := ring.Entry(auth.MonName); ok && slices.Contains(slices.Collect(maps.Values(e.Settings)), world.AuthCephx) {
+		return fmt.Errorf("the monitors would find %s, which requires authentication: move it away, or pass --auth %s",
+			file, world.AuthCephx)
+	}
+	return nil
+}
+
 // keysCommand returns the command that generates keys for a cluster that has none.
 func keysCommand() *cobra.Command {
-	k := keyFlags{auth: lax}
+	var k keyFlags
 	cmd := &cobra.Command{
 		Use:   "new-keys --out DIR",
 		Short: "Generate keys for a cluster that has none",

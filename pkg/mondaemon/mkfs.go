@@ -70,7 +70,7 @@ func (s *settings) mkfs(join bool, make makeFunc) (identity, error) {
 			return id, fmt.Errorf("cluster file %s: %w", s.Cluster, err)
 		}
 	}
-	if err := durable.MkdirAll(s.Data, 0o755); err != nil {
+	if err := durable.MkdirPrivate(s.Data); err != nil {
 		return id, err
 	}
 	if old, err := readIdentity(s.Data); err == nil {

@@ -237,7 +237,7 @@ func (r *recovery) identity(m *world.ClusterMon, cluster *world.Cluster) (identi
 	if id.store.IsZero() {
 		id.store = world.NewUUID()
 	}
-	if err := durable.MkdirAll(r.Data, 0o755); err != nil {
+	if err := durable.MkdirPrivate(r.Data); err != nil {
 		return id, err
 	}
 	me := core.Member{Name: r.name, ID: consensus.MemberID(r.name, id.store.String()), Addr: m.Control, Voter: true}

@@ -35,7 +35,8 @@ func runCommand() *cobra.Command {
 
 With --mkfs and an empty directory, a monitor joins the cluster if that is already running, and replaces any stopped
 monitor with the same name. The cluster file need not list the new monitor: --public-addr or --public-network sets its
-address, which the directory then remembers. If the cluster has keys, put zeph.mon.keyring next to the cluster file.`,
+address, which the directory then remembers. The monitor also needs zeph.mon.keyring next to the cluster file, unless
+the cluster has no keys.`,
 		Example: "  zeph-mon run --mkfs --name a --data mon.a\n" +
 			"  zeph-mon run --mkfs --name d --data /var/lib/zeph/mon.d --public-addr 10.0.0.4",
 		Args: daemon.NoArgs,
@@ -141,7 +142,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 			return err
 		}
 	}
-	keys, err := s.keys()
+	keys, err := s.keys(cluster.FSID)
 	if err != nil {
 		return err
 	}

@@ -78,7 +78,7 @@ func (s *settings) endReservation() { _ = os.Remove(filepath.Join(s.Data, reserv
 
 // reserveStore returns the UUID that the store will get, generating and saving one on the first attempt.
 func (s *settings) reserveStore() (osdmap.UUID, error) {
-	if err := durable.MkdirAll(s.Data, 0o755); err != nil {
+	if err := durable.MkdirPrivate(s.Data); err != nil {
 		return osdmap.UUID{}, err
 	}
 	var fresh osdmap.UUID

@@ -188,7 +188,8 @@ type Error struct {
 // WantsKey returns the error for a sender that must authenticate but has not. It uses a code that release 0.1
 // understands.
 func WantsKey(sender Entity) *Error {
-	return &Error{Code: Denied, Text: fmt.Sprintf("this cluster demands a key, and %v has shown none", sender), Keys: true}
+	text := fmt.Sprintf("this cluster demands a key, and %v has shown none; only a cluster with --auth none needs no key", sender)
+	return &Error{Code: Denied, Text: text, Keys: true}
 }
 
 // Error returns the code's name and the text.

@@ -69,6 +69,6 @@
 //   - replog.go, monaddrs.go: the member of the replicated log, and where the other monitors are
 //   - monsearch.go: how OSDs and clients find a monitor that is not in their monmap
 //   - lookups.go: logging failed name lookups
-//   - auth.go, ticket.go, open.go, keyrings.go, newkeys.go: keys, tickets and keyring files
+//   - auth.go, ticket.go, open.go, strict.go, keyrings.go, newkeys.go: keys, tickets and keyring files
 //   - cluster.go, cluster_parse.go, yaml.go: the cluster file
 package world

@@ -20,6 +20,8 @@ TELL_AFTER = 5.0                        # seconds before a waiting request is lo
 MOST_EXTENDED = 3                       # sends of a request whose progress may extend a default timeout
 # Before returning these, an OSD checks for the result of an earlier send of a write.
 HARMLESS = {Code.NOT_FOUND, Code.EXISTS, Code.MISMATCH, Code.NO_POOL}
+_INCLUDE_KEY = ("; to include the key in the cluster file: zeph relay config --with-key; under Docker Compose: "
+                "rm -f zeph.yaml; (umask 077; docker compose exec -T relay zeph relay config --with-key >zeph.yaml)")
 
 
 class DefaultTimeout(float):
@@ -197,7 +199,7 @@ class Client:
                 self.network.drop(to, call.session)
             if e.wants_key:
                 name = shlex.quote(self.network.sender.entity)
-                inline = "; to include the key in the cluster file: zeph relay config --with-key" if self.network.proxy else ""
+                inline = _INCLUDE_KEY if self.network.proxy else ""
                 raise errors.NoAccess(f"{e}: {self._no_key} (an administrator prints one: zeph auth get {name}{inline})") from e
             if to.entity.startswith("osd.") and e.code in (Code.WRONG_CLUSTER, Code.WRONG_PEER):
                 request.lost(call, Lost(f"another daemon has taken the place of {to}: {e}"))   # ask the monitors again

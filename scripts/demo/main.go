@@ -22,7 +22,6 @@ import (
 
 	"zeph/pkg/lab"
 	"zeph/pkg/units"
-	"zeph/pkg/world"
 )
 
 func main() {
@@ -53,8 +52,6 @@ func run(ctx context.Context) (err error) {
 	dir := flag.String("dir", "", "`DIR` for the cluster (default: a temporary one)")
 	keep := flag.Bool("keep", false, "keep the cluster's directory, with the logs")
 	flag.Parse()
-	// Ignore any keyring set in the environment, because it belongs to the user's own cluster rather than the demo's.
-	os.Unsetenv(world.KeyringVariable)
 	directory := "."
 	if flag.NArg() > 0 {
 		directory = flag.Arg(0)

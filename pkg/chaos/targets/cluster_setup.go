@@ -14,6 +14,7 @@ import (
 	"zeph/pkg/mon"
 	"zeph/pkg/scenario"
 	"zeph/pkg/status"
+	"zeph/pkg/world"
 )
 
 // These functions set up a new cluster once its monitors respond. All targets use them.
@@ -26,7 +27,7 @@ func settingsOf(s *scenario.Scenario) (all [][3]string) {
 		readers[doc.Name] = doc.Reader
 	}
 	for _, set := range s.ClusterSettings() {
-		if !strings.HasPrefix(set[0], "auth_") { // they are "none", the default, or the scenario is not supported
+		if !strings.HasPrefix(set[0], "auth_") { // they apply when the cluster is created; see isOpen
 			all = append(all, [3]string{readers[set[0]], set[0], set[1]})
 		}
 	}
@@ -35,6 +36,11 @@ func settingsOf(s *scenario.Scenario) (all [][3]string) {
 		all = append(all, [3]string{"osd", "osd_max_scrubs", "4"})
 	}
 	return all
+}
+
+// isOpen reports whether a scenario asks for a cluster that does not require authentication.
+func isOpen(s *scenario.Scenario) bool {
+	return s.Settings["auth_cluster_required"] == world.AuthNone || s.Settings["auth_service_required"] == world.AuthNone
 }
 
 // LocationOf returns the CRUSH location of one of a scenario's initial OSDs, in the format of --crush-location.

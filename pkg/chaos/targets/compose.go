@@ -31,7 +31,7 @@ import (
 //
 //	docker-compose.json   the services, for docker-compose
 //	compose.json          active changes (composeState), written before they are applied
-//	zeph.yaml             the cluster file, copied from the containers
+//	zeph.yaml             the cluster file, copied from the containers with the administrator's keyring
 type composeTarget struct {
 	opts Options
 

@@ -6,11 +6,13 @@ import (
 	"net"
 	"net/netip"
 
+	"zeph/pkg/auth"
 	"zeph/pkg/chaos/internal/engine"
 	"zeph/pkg/client"
 	"zeph/pkg/durable"
 	"zeph/pkg/lab"
 	"zeph/pkg/messenger/zmq"
+	"zeph/pkg/world"
 )
 
 // Connect creates an in-process client that dials from inside a container's network namespace: either the client
@@ -70,6 +72,13 @@ func (t *composeTarget) fetchCluster(ctx context.Context) error {
 	}
 	text, err := engine.ReadFile(ctx, c.ID, "/cluster/zeph.yaml")
 	if err != nil {
+		return err
+	}
+	key, err := engine.ReadFile(ctx, c.ID, world.KeyringOf("/keys/zeph.yaml", auth.AdminName))
+	if err != nil {
+		return err
+	}
+	if err := durable.WriteFile(world.KeyringOf(t.path("zeph.yaml"), auth.AdminName), key, 0o600); err != nil {
 		return err
 	}
 	return durable.WriteFile(t.path("zeph.yaml"), text, 0o644)

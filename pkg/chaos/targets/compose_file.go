@@ -9,6 +9,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"zeph/pkg/scenario"
+	"zeph/pkg/world"
 )
 
 // composeFile is the contents of docker-compose.json. JSON is valid YAML, so docker-compose reads it.
@@ -57,6 +58,9 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 		started["mon-"+name] = map[string]any{"condition": "service_started"}
 	}
 	file.Services["setup"] = like["setup"].withChanges(service{"command": created})
+	if isOpen(s) {
+		file.Services["setup"].setEnv(map[string]any{world.AuthVariable: world.AuthNone})
+	}
 	for i := range s.OSDs {
 		file.add(fmt.Sprint("osd-", i), like["h1-osd-0"], service{"depends_on": started},
 			map[string]any{"ZEPH_ID": i, "ZEPH_CRUSH_LOCATION": LocationOf(s, i)})

@@ -61,6 +61,7 @@ func (t *labTarget) Up(ctx context.Context, s *scenario.Scenario) error {
 		Netns:    t.netns, Cuts: !t.netns && lab.CanCut("127.0.0.1") == nil,
 		Capacity: 4<<30 + t.opts.Stored, Timeout: 2 * time.Minute,
 	}
+	o.Open = isOpen(s)
 	for _, c := range settingsOf(s) {
 		o.Config = append(o.Config, lab.Setting{Who: c[0], Name: c[1], Value: c[2]})
 	}

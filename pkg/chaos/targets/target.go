@@ -133,6 +133,7 @@ func dial(ctx context.Context, clusterFile string, settings zmq.Settings, option
 	if err != nil {
 		return nil, err
 	}
+	cluster.Keys.Path = "" // a keyring that the environment selects belongs to another cluster
 	transport, err := clienttransport.New("", settings)
 	if err != nil {
 		return nil, err

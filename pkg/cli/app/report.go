@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 
+	"zeph/internal/advice"
 	"zeph/internal/shell"
 	"zeph/pkg/auth"
 	"zeph/pkg/cli/cmdline"
@@ -42,8 +43,8 @@ func (a *App) Report(err error) int {
 		text = strings.Replace(text, e.Error(), e.Text, 1)
 	}
 	fmt.Fprintf(a.Stderr, "zeph: %s\n", text)
-	if advice := cmdline.Advice(err); advice != "" {
-		fmt.Fprintf(a.Stderr, "  %s\n", advice)
+	if next := cmdline.Advice(err); next != "" {
+		fmt.Fprintf(a.Stderr, "  %s\n", next)
 	}
 	switch {
 	case cmdline.IsUsage(err):
@@ -57,8 +58,7 @@ func (a *App) Report(err error) int {
 }
 
 const privilegedAdvice = "select the administrator's keyring: --keyring FILE\n" +
-	"  under Docker Compose, add the key to your cluster file: " +
-	"chmod 600 zeph.yaml && docker compose exec -T relay zeph relay config --with-key >zeph.yaml"
+	"  under Docker Compose, add the key to your cluster file: " + advice.ComposeClusterFile
 
 // adviseOnKeys suggests a next step for a request that was rejected because of a missing key or insufficient caps.
 func (a *App) adviseOnKeys(err error) error {

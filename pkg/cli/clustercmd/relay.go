@@ -63,8 +63,8 @@ func relayCommand(a *app.App) *cobra.Command {
 OSDs that are up. Clients use it if their cluster file has the line proxy: socks5://HOST:PORT.
 
 The relay has no login. Anyone who can reach its port can do what they could do in the cluster's
-network, which is everything unless the cluster requires authentication.`
-	cmd.Example = "  zeph relay\n  zeph relay config 127.0.0.1:7180 >outside.yaml"
+network: what their key allows, or everything if the cluster was created with --auth none.`
+	cmd.Example = "  zeph relay\n  zeph relay config --with-key 127.0.0.1:7180 >outside.yaml"
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:7180", "`ADDRESS` to listen on; port 0 picks a free port")
 	cmd.Flags().IntVar(&cfg.MaxConnections, "max-connections", 4096, "limit on open connections; a client needs up to two for each daemon")
 	cmd.AddCommand(relayConfigCommand(a))
@@ -109,8 +109,8 @@ func relayConfigCommand(a *app.App) *cobra.Command {
 	cmd.Long = `Print the cluster file with a proxy line added. HOST:PORT is where clients reach the proxy, and
 defaults to $` + relayAddressVariable + `. The command does not contact the cluster.
 
-If the cluster requires authentication, add --with-key. Clients that use the file then connect as
-the client that --name selects here.`
+The file has no key, so you can give it to users who have their own. With --with-key, clients that
+use the file connect as the client that --name selects here.`
 	cmd.Example = "  zeph relay config 127.0.0.1:7180 >outside.yaml\n  zeph --name client.app relay config --with-key 127.0.0.1:7180 >app.yaml"
 	cmd.Flags().BoolVar(&withKey, "with-key", false, "include the client's secret key")
 	return cmd

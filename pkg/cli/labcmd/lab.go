@@ -23,6 +23,7 @@ import (
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/lab/running"
+	"zeph/pkg/world"
 )
 
 func labCommand(a *app.App) *cobra.Command {
@@ -178,10 +179,14 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 				return cmdline.Usagef(cmd, "--%s %d: expected at least 1", name, n)
 			}
 		}
-		if auth != "none" && auth != "cephx" {
-			return cmdline.Usagef(cmd, "--auth %q: expected none or cephx", auth)
+		if opts.Auth, err = world.IsStrict(auth); err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
 		}
-		opts.Auth, opts.Page = auth == "cephx", !noPage
+		opts.Open, opts.Page = !opts.Auth, !noPage
+		auth = world.AuthNone // the lab's note records the mode that it really gets
+		if opts.Auth {
+			auth = world.AuthCephx
+		}
 		for _, s := range settings {
 			set, err := labSetting(s)
 			if err != nil {
@@ -231,7 +236,7 @@ directory in one of these ways, it gets a temporary directory.`
 	f.IntVar(&opts.Pool.Size, "size", 0, "`number` of replicas in the first pool (default 3, or the number of hosts if that is lower)")
 	f.IntVar(&opts.Pool.PGs, "pg-num", 32, "`number` of placement groups in the first pool")
 	f.BoolVar(&opts.NoPool, "no-pool", false, "do not create a pool")
-	f.StringVar(&auth, "auth", "none", "authentication `MODE`: cephx requires keys from clients and daemons; none does not")
+	f.StringVar(&auth, "auth", "", "authentication `MODE`: cephx admits only those who have a key, and none admits everyone (default $ZEPH_AUTH, then cephx)")
 	f.StringVar(&opts.Messenger, "messenger", "zmq", "`TRANSPORT` for all messages: zmq, or zmq4 to have the library zmq4 read and write them")
 	f.StringVar(&opts.SendBuffer, sockbuf.Send.Flag, "", sockbuf.Send.Usage())
 	f.StringVar(&opts.ReceiveBuffer, sockbuf.Receive.Flag, "", sockbuf.Receive.Usage())

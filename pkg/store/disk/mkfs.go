@@ -23,7 +23,7 @@ func Mkfs(dir string, id Identity) (Identity, error) {
 	if id.Store.IsZero() {
 		id.Store = newUUID()
 	}
-	if err := durable.MkdirAll(dir, 0o755); err != nil {
+	if err := durable.MkdirPrivate(dir); err != nil {
 		return Identity{}, err
 	}
 	lock, err := lockDir(dir)

@@ -8,7 +8,7 @@ read -r _ okta _ _ aws _ <<<"$(xargs <issuers)"
 lab=~/.local/state/zeph/lab
 as_app() { zeph --name client.app --keyring "${keyring:-zeph.client.app.keyring}" "$@"; }
 
-block docs/operate/secure.md 'zeph lab up --auth cephx'
+block docs/operate/secure.md 'zeph lab up'
 printed client.admin
 store demo
 
@@ -72,7 +72,7 @@ zeph lab down --rm
 
 # A cluster without keys gets them.
 mkdir ~/old && cd ~/old
-zeph-mon new-cluster --cluster zeph.yaml a=127.0.0.1
+zeph-mon new-cluster --auth none --cluster zeph.yaml a=127.0.0.1
 declare -A pids
 start() { # start NAME COMMAND... also stops the daemon's previous process
 	if [ -n "${pids[$1]}" ]; then kill "${pids[$1]}" && wait "${pids[$1]}"; fi

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 
+	"zeph/internal/advice"
 	"zeph/pkg/chaos/internal/engine"
 	"zeph/pkg/world"
 )
@@ -33,7 +34,7 @@ func relayConfig(ctx context.Context, project string) (*world.Cluster, error) {
 	case 1:
 	default:
 		return nil, errors.New("several Compose projects are running; to select one, run this in its directory: " +
-			"docker compose exec -T relay zeph relay config --with-key >zeph.yaml")
+			advice.ComposeClusterFile)
 	}
 	text, err := engine.Docker(ctx, "exec", relays[0].ID, "zeph", "relay", "config", "--with-key")
 	if err != nil {

@@ -130,7 +130,7 @@ func (r *release) newCluster(ctx context.Context) (map[string][]byte, error) {
 	if err := r.checkNoData(ctx); err != nil {
 		return nil, err
 	}
-	cluster := world.Cluster{FSID: world.NewUUID()}
+	cluster := world.Cluster{FSID: world.NewFSID(true)}
 	for i := range r.mons {
 		// The pod's DNS search path supplies the cluster domain.
 		m, err := moncache.At(strconv.Itoa(i), fmt.Sprintf("%s-mon-%d.%s.svc", r.name, i, r.api.namespace))
@@ -140,7 +140,7 @@ func (r *release) newCluster(ctx context.Context) (map[string][]byte, error) {
 		m.Store = world.NewUUID()
 		cluster.Mons = append(cluster.Mons, m)
 	}
-	ring := auth.FirstKeys(map[string]string{"auth_cluster_required": "cephx", "auth_service_required": "cephx"})
+	ring := auth.FirstKeys(world.StrictSettings())
 	mon, _ := ring.Entry(auth.MonName)
 	for _, e := range chartClients {
 		e.Key, e.Cluster = auth.NewKey(), []auth.ClusterPublic{mon.Signer.Public()}
