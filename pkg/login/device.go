@@ -99,7 +99,7 @@ func (c *Checker) poll(ctx context.Context, text string, trusted []Trust) ([]wir
 	if err != nil || !slices.Contains(trusted, d.from) {
 		return nil, nil, errors.New("this login was not started here, or its issuer is no longer trusted: start again")
 	}
-	token, err := d.exchange(ctx)
+	token, err := c.exchange(ctx, d)
 	if err != nil {
 		wait, err := d.next(err)
 		return nil, wait, err
@@ -110,12 +110,26 @@ func (c *Checker) poll(ctx context.Context, text string, trusted []Trust) ([]wir
 	}
 	// Retry the verification here, because the device code has been consumed and a later poll could not fetch the token
 	// again.
-	all, err := retry(ctx, func() ([]wire.Claim, error) { return c.check(ctx, proof, []Trust{d.from}) })
+	pause := func(err error) time.Duration {
+		if errors.As(err, new(unknownKeyError)) {
+			return recentTime
+		}
+		return issuerPause(err)
+	}
+	all, err := retry(ctx, pause, func() ([]wire.Claim, error) { return c.check(ctx, proof, []Trust{d.from}) })
 	return all, nil, err
 }
 
-// exchange makes a single request to the issuer for the user's token.
-func (d deviceLogin) exchange(ctx context.Context) (*oauth2.Token, error) {
+// exchange makes a single request to the issuer for the user's token. That uses up the device code, so it first fetches
+// the keys that the token will be verified with. While they are unavailable, the client keeps polling.
+func (c *Checker) exchange(ctx context.Context, d deviceLogin) (*oauth2.Token, error) {
+	set, err := c.keysOf(ctx, d.from.Issuer)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := set.ids(ctx); err != nil {
+		return nil, err
+	}
 	config, err := configOf(ctx, d.from)
 	if err != nil {
 		return nil, err

@@ -91,9 +91,13 @@ func TestDevicePolling(t *testing.T) {
 		"expired":           {1, token("503", "expired_token"), []int{1, 2}, "in time"},
 		"other errors":      {1, token("invalid_grant"), []int{1}, "invalid_grant"},
 		"every endpoint busy": {
-			1, map[string][]string{discovery: {"503"}, "/device": {"429 2"}, "/keys": {"503", "429"}}, []int{1}, "",
+			1, map[string][]string{discovery: {"503"}, "/device": {"429 2"}, "/keys": {"503", "429"}}, []int{1 + 2 + 6}, "",
 		},
-		"busy for too long": {1, map[string][]string{"/device": {"429 120"}}, nil, "try again in 2m0s"},
+		// The code works only once, so it is not used until the keys have arrived.
+		"keys fail once":     {1, map[string][]string{"/keys": {"500"}}, []int{1 + 2}, ""},
+		"keys fail for long": {1, map[string][]string{"/keys": {"500", "hang", "500", "404"}}, []int{1 + 2 + 5 + 4 + 8 + 16}, ""},
+		"discovery fails":    {1, map[string][]string{discovery: {"500"}}, []int{1}, ""},
+		"busy for too long":  {1, map[string][]string{"/device": {"429 120"}}, nil, "try again in 2m0s"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			signer := &fakeIssuer{Server: &httptest.Server{URL: scriptedURL}, rsa: ownKey()}

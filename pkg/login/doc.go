@@ -9,6 +9,7 @@
 // claims to decide who may log in.
 //
 // Issuers are contacted over HTTPS, with limits on the number, duration and size of requests (see transport). Their
-// signing keys are cached for a minute, so login attempts with bad tokens put no load on the issuers. Only logins
+// signing keys are cached for a minute. A token that they do not verify has them fetched again, but at most every five
+// seconds, so login attempts with bad tokens put no load on the issuers. A request that fails is retried. Only logins
 // depend on an issuer, so an issuer outage affects nothing but new logins.
 package login

@@ -154,7 +154,9 @@ func checkToken(t *testing.T, c *Checker, f *fakeIssuer, token string) (claims, 
 	return all, err
 }
 
-// laterClock is the system clock plus an offset that a test can advance.
-type laterClock struct{ ahead atomic.Int64 }
-
-func (c *laterClock) now() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) }
+// stopCacheClock makes a Checker's cache age only when the test calls the returned function.
+func stopCacheClock(c *Checker) (advance func(time.Duration)) {
+	var passed atomic.Int64
+	c.client.Transport.(*transport).now = func() time.Time { return time.Unix(0, passed.Load()) }
+	return func(d time.Duration) { passed.Add(int64(d)) }
+}

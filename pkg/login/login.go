@@ -68,11 +68,11 @@ func (c *Checker) Ask(ctx context.Context, ask *wire.TicketAsk, trusted []Trust)
 	case len(trusted) == 0:
 		return nil, nil, errors.New("no issuer is trusted for this name: see zeph auth trust")
 	case ask.Token != "":
-		all, err = retry(ctx, func() ([]wire.Claim, error) { return c.check(ctx, ask.Token, trusted) })
+		all, err = retry(ctx, issuerPause, func() ([]wire.Claim, error) { return c.check(ctx, ask.Token, trusted) })
 	case ask.Device != "":
 		all, wait, err = c.poll(ctx, ask.Device, trusted)
 	default:
-		wait, err = retry(ctx, func() (*wire.TicketReply, error) { return c.begin(ctx, trusted) })
+		wait, err = retry(ctx, issuerPause, func() (*wire.TicketReply, error) { return c.begin(ctx, trusted) })
 	}
 	var issuer *IssuerError
 	if errors.As(err, &issuer) {
@@ -92,23 +92,18 @@ func (c *Checker) check(ctx context.Context, token string, trusted []Trust) ([]w
 	if err != nil {
 		return nil, fmt.Errorf("token: %w", err)
 	}
-	provider, err := oidc.NewProvider(ctx, from.Issuer)
+	set, err := c.keysOf(ctx, from.Issuer)
 	if err != nil {
-		return nil, fmt.Errorf("issuer %s: %w", from.Issuer, clip(err))
+		return nil, err
 	}
-	var keys struct {
-		URL string `json:"jwks_uri"`
-	}
-	if err := provider.Claims(&keys); err != nil {
-		return nil, fmt.Errorf("issuer %s: %w", from.Issuer, clip(err))
-	}
-	set := &keySet{keys: oidc.NewRemoteKeySet(ctx, keys.URL)}
 	proven, err := oidc.NewVerifier(from.Issuer, set, &oidc.Config{ClientID: from.Audience, SupportedSigningAlgs: algorithms, Now: c.now}).Verify(ctx, token)
 	var issuer *IssuerError
 	var ended *oidc.TokenExpiredError
 	switch {
 	case errors.As(set.err, &issuer):
 		return nil, issuer
+	case errors.As(set.err, new(unknownKeyError)):
+		return nil, fmt.Errorf("token: %w", set.err)
 	case errors.As(err, &ended):
 		return nil, fmt.Errorf("token: it expired at %s: get a new one", ended.Expiry.UTC().Format(time.RFC3339))
 	case err != nil:
@@ -128,19 +123,6 @@ func (c *Checker) check(ctx context.Context, token string, trusted []Trust) ([]w
 	return all, nil
 }
 
-// keySet wraps a remote key set to capture the error from signature verification, because the OIDC verifier flattens
-// that error to a string.
-type keySet struct {
-	keys *oidc.RemoteKeySet
-	err  error
-}
-
-// VerifySignature returns the token's payload if it was signed by one of the keys.
-func (s *keySet) VerifySignature(ctx context.Context, token string) (payload []byte, err error) {
-	payload, s.err = s.keys.VerifySignature(ctx, token)
-	return payload, s.err
-}
-
 // read returns a token's claims without verifying its signature, in order to find the issuer that can verify it.
 func read(token string) (claims, error) {
 	if len(token) > maxToken {
@@ -150,20 +132,33 @@ func read(token string) (claims, error) {
 	if len(parts) != 3 {
 		return nil, errors.New("expected an ID token, which has three dot-separated parts")
 	}
-	var header struct {
-		Type string `json:"typ"`
-	}
-	text, err := base64.RawURLEncoding.DecodeString(parts[0])
-	if err != nil || json.Unmarshal(text, &header) != nil {
-		return nil, errors.New("its first part is not base64-encoded JSON")
+	header, err := headerOf(token)
+	if err != nil {
+		return nil, err
 	}
 	if header.Type != "" && !strings.EqualFold(header.Type, "JWT") {
 		return nil, fmt.Errorf("expected an ID token, not one of type %.40q", header.Type)
 	}
-	if text, err = base64.RawURLEncoding.DecodeString(parts[1]); err != nil {
+	text, err := base64.RawURLEncoding.DecodeString(parts[1])
+	if err != nil {
 		return nil, errors.New("its second part is not base64")
 	}
 	return parseClaims(text)
+}
+
+// tokenHeader is the first part of a token.
+type tokenHeader struct {
+	Type  string `json:"typ"`
+	KeyID string `json:"kid"`
+}
+
+func headerOf(token string) (h tokenHeader, err error) {
+	first, _, _ := strings.Cut(token, ".")
+	text, err := base64.RawURLEncoding.DecodeString(first)
+	if err != nil || json.Unmarshal(text, &h) != nil {
+		return h, errors.New("its first part is not base64-encoded JSON")
+	}
+	return h, nil
 }
 
 // find returns the Trust that matches a token's issuer and audience.
@@ -175,9 +170,14 @@ func (c *Checker) find(all claims, trusted []Trust) (Trust, error) {
 	for _, t := range trusted {
 		if t.Issuer != "" && t.Issuer == issuer {
 			known = true
-			if acceptable && slices.Contains(audience, t.Audience) {
-				return t, nil
+			if !slices.Contains(audience, t.Audience) {
+				continue
 			}
+			if !acceptable {
+				return Trust{}, fmt.Errorf("it has several audiences, %.200q, so both the token and the trust rule need the claim azp, "+
+					"which names the client that it was issued to", strings.Join(audience, ", "))
+			}
+			return t, nil
 		}
 	}
 	if !known {

@@ -2,9 +2,11 @@ package login
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
@@ -45,7 +47,7 @@ func TestInvalidTokensAreRejected(t *testing.T) {
 		"no issuer":                    {f.token(map[string]any{"iss": nil}), "is not trusted for this name"},
 		"another audience":             {f.token(map[string]any{"aud": "other"}), "not the trusted audience"},
 		"no audience":                  {f.token(map[string]any{"aud": nil}), "not the trusted audience"},
-		"several audiences":            {f.token(map[string]any{"aud": []string{"zeph", "other"}}), "not the trusted audience"},
+		"several audiences":            {f.token(map[string]any{"aud": []string{"zeph", "other"}}), "the trust rule need the claim azp"},
 		"issued to another client":     {f.token(map[string]any{"azp": "other"}), "issued to another client"},
 		"over":                         {f.token(map[string]any{"iat": now - 700, "exp": now - 100}), "it expired at"},
 		"from the future":              {f.token(map[string]any{"iat": now + 120, "exp": now + 600}), "issued in the future"},
@@ -137,8 +139,8 @@ func TestMisbehavingIssuerFailsLogin(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := newFakeIssuer(t, ownKey())
-			var late laterClock
-			c := newLocalChecker(t, f, late.now)
+			c := newLocalChecker(t, f, time.Now)
+			advance := stopCacheClock(c)
 			f.serve.Store(&test.serve)
 			var wg sync.WaitGroup
 			token := f.token(nil)
@@ -151,32 +153,62 @@ func TestMisbehavingIssuerFailsLogin(t *testing.T) {
 			}
 			wg.Wait()
 			if n := f.asked.Load(); n != 1 {
-				t.Errorf("the issuer was asked %d times within a minute", n)
+				t.Errorf("the issuer was asked %d times within a second", n)
 			}
 			f.serve.Store(nil)
-			late.ahead.Add(int64(time.Minute))
-			if _, err := checkToken(t, c, f, f.token(map[string]any{"exp": late.now().Unix() + 60})); err != nil {
+			advance(keepTime) // a response that is valid JSON is cached for that long
+			if _, err := checkToken(t, c, f, token); err != nil {
 				t.Errorf("a minute later, when the issuer is well again: %v", err)
 			}
 		})
 	}
 }
 
-// TestBadTokensDoNotFloodIssuer checks that a flood of tokens signed with unknown keys causes no extra requests to the
-// issuer.
+// TestBadTokensDoNotFloodIssuer checks that a flood of tokens signed with unknown keys causes only one request to the
+// issuer every few seconds.
 func TestBadTokensDoNotFloodIssuer(t *testing.T) {
 	t.Parallel()
 	f, other := newFakeIssuer(t, ownKey()), newFakeIssuer(t, otherKey())
 	c := newLocalChecker(t, f, time.Now)
+	advance := stopCacheClock(c)
 	for i := range 1000 {
 		token := other.sign("ES256", fmt.Sprintf(`{"alg":"ES256","kid":"k%d"}`, i), f.payload(nil))
-		if _, err := checkToken(t, c, f, token); err == nil {
-			t.Fatal("a token of another key was accepted")
+		if _, err := checkToken(t, c, f, token); err == nil || !strings.Contains(err.Error(), "which its issuer does not publish") {
+			t.Fatalf("a token of another key: %v", err)
 		}
+		advance(4 * recentTime / 1000)
 	}
-	if n := f.asked.Load(); n != 2 {
-		t.Errorf("the issuer was asked %d times; want 2: for its description and its keys", n)
+	if n := f.asked.Load(); n != 2+4 {
+		t.Errorf("the issuer was asked %d times; want 6: for its description and its keys, and four times for new keys", n)
 	}
+}
+
+// TestNewKey checks that a token is accepted as soon as its key is published, and that the cached keys outlast a failed
+// attempt to fetch newer ones.
+func TestNewKey(t *testing.T) {
+	t.Parallel()
+	signer := &fakeIssuer{Server: &httptest.Server{URL: scriptedURL}, rsa: ownKey()}
+	next := &fakeIssuer{Server: signer.Server, rsa: otherKey()}
+	bubble.Test(t, func(t *testing.T) {
+		issuer := &scriptedIssuer{signer: signer, script: map[string][]string{}}
+		c := newChecker(issuer, time.Now, answerTime)
+		mustAccept := func(from *fakeIssuer, when string) {
+			t.Helper()
+			if _, err := checkToken(t, c, from, from.token(nil)); err != nil {
+				t.Errorf("%s: %v", when, err)
+			}
+		}
+		mustAccept(signer, "at first")
+		issuer.signer = next
+		mustAccept(next, "after the key has changed")
+
+		time.Sleep(recentTime)
+		issuer.script["/keys"] = slices.Repeat([]string{"500"}, 100)
+		if _, err := checkToken(t, c, next, next.token(nil)); !errors.As(err, new(*IssuerError)) {
+			t.Errorf("during an outage, a key that is not cached: %v", err)
+		}
+		mustAccept(signer, "during an outage")
+	})
 }
 
 // slow is an http.RoundTripper that responds after the given delay.

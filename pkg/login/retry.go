@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// retryTime is the total time that a request spends waiting for a busy issuer. It is short enough for the last attempt
+// retryTime is the total time that a request spends waiting for a busy or failing issuer. It is short enough for the last attempt
 // to finish within the monitor's login timeout.
 const retryTime = 6 * time.Second
 
@@ -46,15 +46,26 @@ func seconds(n int64) time.Duration {
 	return time.Duration(min(max(n, 0), int64(maxInterval/time.Second))) * time.Second
 }
 
-// retry calls f again while the issuer is busy, with exponential backoff, until retryTime is used up.
-func retry[T any](ctx context.Context, f func() (T, error)) (T, error) {
+// issuerPause returns how long to wait before asking an issuer again after an error, or 0 if the error is not the
+// issuer's failure.
+func issuerPause(err error) time.Duration {
+	if busy, ok := errors.AsType[*busyError](err); ok {
+		return busy.wait
+	}
+	if errors.As(err, new(*IssuerError)) {
+		return failureTime
+	}
+	return 0
+}
+
+// retry calls f again while pause returns a time for its error, with exponential backoff, until retryTime is used up.
+func retry[T any](ctx context.Context, pause func(error) time.Duration, f func() (T, error)) (T, error) {
 	for left, backoff := retryTime, time.Second; ; backoff *= 2 {
 		result, err := f()
-		busy, ok := errors.AsType[*busyError](err)
-		if !ok {
+		if pause(err) == 0 {
 			return result, err
 		}
-		wait := max(busy.wait, backoff)
+		wait := max(pause(err), backoff)
 		if left -= wait; left < 0 {
 			return result, err
 		}

@@ -20,7 +20,11 @@ const (
 	answerTime = 5 * time.Second // timeout of a request to an issuer, including the response
 	answerSize = 1 << 20         // maximum response size in bytes
 	atOnce     = 8               // maximum concurrent requests to issuers
-	keepTime   = time.Minute     // how long the response to a GET is cached
+
+	// How long the result of a GET is cached, which also limits the rate of requests to an issuer.
+	keepTime    = time.Minute
+	recentTime  = 5 * time.Second // for a request with wantRecent
+	failureTime = time.Second     // if it has failed, unless the issuer asks for a longer pause
 )
 
 // IssuerError means that an issuer was unreachable or sent an unusable response. It does not imply that the token is
@@ -39,8 +43,7 @@ func (e *IssuerError) Error() string {
 func (e *IssuerError) Unwrap() error { return e.Err }
 
 // transport is the http.RoundTripper for all requests to issuers. It limits their concurrency, duration and response
-// size, and does not follow redirects. It caches the result of a GET for a minute, even if the GET failed. A busyError
-// expires earlier if the issuer's Retry-After is shorter. Responses must be JSON.
+// size, and does not follow redirects. It caches the result of a GET, even if the GET failed. Responses must be JSON.
 type transport struct {
 	base  http.RoundTripper
 	slots chan struct{}
@@ -48,7 +51,21 @@ type transport struct {
 	limit time.Duration // request timeout
 
 	mu   sync.Mutex
-	kept map[string]*answer // cached responses by URL
+	kept map[cacheKey]*answer
+}
+
+// cacheKey identifies a cached response. Recent responses are kept apart from the others, so that a failure to get one
+// does not replace a response that is still good.
+type cacheKey struct {
+	url      string
+	isRecent bool
+}
+
+type recentKey struct{}
+
+// wantRecent returns a context whose requests get responses that are at most recentTime old.
+func wantRecent(ctx context.Context) context.Context {
+	return context.WithValue(ctx, recentKey{}, true)
 }
 
 // answer is a cached or in-flight response to a GET. Concurrent requests for the same URL wait for the same answer.
@@ -61,19 +78,25 @@ type answer struct {
 }
 
 // lifetime returns how long the response is cached.
-func (a *answer) lifetime() time.Duration {
+func (a *answer) lifetime(key cacheKey) time.Duration {
 	select {
 	case <-a.done:
-		if busy, ok := errors.AsType[*busyError](a.err); ok {
-			return min(busy.wait, keepTime)
-		}
 	default:
+		return keepTime
+	}
+	switch busy, isBusy := errors.AsType[*busyError](a.err); {
+	case isBusy:
+		return min(busy.wait, keepTime)
+	case a.err != nil:
+		return failureTime
+	case key.isRecent:
+		return recentTime
 	}
 	return keepTime
 }
 
 func newTransport(base http.RoundTripper, now func() time.Time, limit time.Duration) *transport {
-	return &transport{base: base, slots: make(chan struct{}, atOnce), now: now, limit: limit, kept: make(map[string]*answer)}
+	return &transport{base: base, slots: make(chan struct{}, atOnce), now: now, limit: limit, kept: make(map[cacheKey]*answer)}
 }
 
 // RoundTrip sends a request, or returns the cached response to an identical one.
@@ -92,7 +115,7 @@ func (t *transport) answer(req *http.Request) (*http.Response, []byte, error) {
 	if req.Method != http.MethodGet {
 		return t.ask(req.Context(), req)
 	}
-	a, first := t.keep(req.URL.String())
+	a, first := t.keep(cacheKey{req.URL.String(), req.Context().Value(recentKey{}) != nil})
 	if first { // other callers may share the response, so detach from this caller's context
 		ctx := context.WithoutCancel(req.Context())
 		go func() {
@@ -110,16 +133,16 @@ func (t *transport) answer(req *http.Request) (*http.Response, []byte, error) {
 
 // keep returns the cache entry for a URL. If first is true, the entry is new and the caller must fetch the URL to fill
 // it.
-func (t *transport) keep(address string) (a *answer, first bool) {
+func (t *transport) keep(key cacheKey) (a *answer, first bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.now()
-	maps.DeleteFunc(t.kept, func(_ string, a *answer) bool { return now.Sub(a.at) >= a.lifetime() })
-	if a = t.kept[address]; a != nil {
+	maps.DeleteFunc(t.kept, func(key cacheKey, a *answer) bool { return now.Sub(a.at) >= a.lifetime(key) })
+	if a = t.kept[key]; a != nil {
 		return a, false
 	}
 	a = &answer{at: now, done: make(chan struct{})}
-	t.kept[address] = a
+	t.kept[key] = a
 	return a, true
 }
 
