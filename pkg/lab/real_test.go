@@ -48,6 +48,7 @@ func (w progressLog) Write(p []byte) (int, error) {
 func TestRealCluster(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	opts := Options{Dir: filepath.Join(t.TempDir(), "lab"), OSDs: 4, Hosts: 4, Cuts: CanRepeat() == nil, Bin: daemons(t), Progress: progressLog{t}}
+	opts.Open = true // pyclient.py has no key
 	l, err := Up(t.Context(), opts)
 	if err != nil {
 		t.Fatal(err)

@@ -19,13 +19,15 @@ ERASURE = bool(os.environ.get("ZEPH_TEST_ERASURE"))
 
 
 class Lab:
-    """A cluster with four OSDs on three hosts. Its pool demo has three replicas, or 2+1 shards with ZEPH_TEST_ERASURE."""
+    """A cluster with four OSDs on three hosts. Its pool demo has three replicas, or 2+1 shards with ZEPH_TEST_ERASURE.
+
+    Unless the flags say otherwise, it needs no key, so that tests can also use plain sessions."""
 
     def __init__(self, program: str, *flags: str) -> None:
         self.program, self.folder = program, tempfile.mkdtemp(prefix="zeph-python-")
         self.file = os.path.join(self.folder, "lab", "zeph.yaml")
         atexit.register(self._end)
-        self.lab("up", "--osds", "4", "--mons", "1", "--no-page", *flags, *["--no-pool"] * ERASURE)
+        self.lab("up", "--osds", "4", "--mons", "1", "--no-page", "--auth", "none", *flags, *["--no-pool"] * ERASURE)
         if ERASURE:
             self.zeph("osd", "erasure-code-profile", "set", "demo", "k=2", "m=1")
             self.zeph("pool", "create", "demo", "erasure", "demo")

@@ -37,8 +37,8 @@ func newLab(t *testing.T, isEncrypted bool, flags ...string) *lab {
 		check(t, programs.Put(name, l.path("real", file)))
 		l.cgroups.wrap(t, l.path(file), l.path("real", file))
 	}
-	if isEncrypted {
-		flags = append(flags, "--auth", "cephx")
+	if !isEncrypted {
+		flags = append(flags, "--auth", "none")
 	}
 	t.Cleanup(func() { l.command("zeph", "lab", "down", "--dir", l.path("lab")).Run() })
 	up := []string{"lab", "up", "--dir", l.path("lab"), "--no-page", "--no-pool", "--osds", "3"}

@@ -113,7 +113,7 @@ func newLab(t *testing.T, poolType string) *lab {
 	}
 	l.limit(unlimited)
 	t.Cleanup(func() { l.command("./zeph lab down --dir lab").Run() })
-	l.run("./zeph lab up --dir lab --mons 1 --osds 3 --pg-num 1 --no-page --addr %s", l.addr)
+	l.run("./zeph lab up --dir lab --mons 1 --osds 3 --pg-num 1 --no-page --auth none --addr %s", l.addr)
 	if poolType == "erasure" {
 		l.run("./zeph osd erasure-code-profile set ec21 k=2 m=1")
 		l.run("./zeph pool create data erasure ec21 --pg-num 8")

@@ -116,12 +116,11 @@ block docs/operate/compose.md 'zeph-mon recover'
 await runs 7
 stored demo
 
-# A second project, which requires authentication, with the current Compose.
+# A second project, with the current Compose.
 git clone -q ~/upstream ~/second
 cd ~/second
 cat >.env <<END
 COMPOSE_PROFILES=relay
-ZEPH_AUTH=cephx
 ZEPH_EXTRA=1
 ZEPH_RELAY_PORT=7181
 ZEPH_PUBLIC_NETWORK=10.78.1.0/24
