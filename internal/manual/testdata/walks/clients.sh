@@ -14,7 +14,7 @@ store demo
 
 ctrl_c 'zeph serve' 'curl -fsS http://127.0.0.1:9283/metrics | grep "pool=\"demo\""'
 block docs/experiment/web-ui.md 'client.page'
-says client.page zeph whoami --name client.page
+zeph whoami --name client.page --keyring zeph.client.page.keyring | grep client.page
 
 block docs/use/erasure.md 'zeph pool create archive'
 store archive
