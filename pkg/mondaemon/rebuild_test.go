@@ -37,6 +37,7 @@ func newLostMons(t *testing.T) *lostMons {
 		t.Fatal(err)
 	}
 	l, err := lab.Up(t.Context(), lab.Options{Dir: filepath.Join(t.TempDir(), "lab"), OSDs: 3, Pool: lab.Pool{PGs: 4}, Bin: lab.Binaries{Mon: built(), OSD: osd},
+		Open:   true, // only then does a running OSD hand out its maps without the monitors
 		Config: []lab.Setting{{Who: "global", Name: "osd_max_backfills", Value: "5"}}})
 	if err != nil {
 		t.Fatal(err)

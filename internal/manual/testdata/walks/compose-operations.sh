@@ -69,8 +69,10 @@ for command in 'get demo/a -' 'get demo/readme -' 'pool export demo -'; do
 	grep 'exec -T' ~/copy
 done
 fails docker compose exec client zeph put demo/b - <~/file
-fails docker compose exec h1-osd-0 zeph-osd export-maps >~/copy
-docker compose exec -T h1-osd-0 zeph-osd export-maps >~/osd.0.maps # as in recover.md
+docker compose stop h1-osd-0
+fails docker compose run --rm --no-deps h1-osd-0 zeph-osd export-maps >~/copy
+docker compose run --rm -T --no-deps h1-osd-0 zeph-osd export-maps >~/osd.0.maps # as in recover.md
+docker compose start h1-osd-0
 test -s ~/osd.0.maps
 
 echo ZEPH_EXTRA=2 >>.env
