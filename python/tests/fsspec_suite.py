@@ -1,5 +1,6 @@
 """fsspec's abstract tests, pandas and pyarrow on the cluster in $ZEPH_CLUSTER. test_fsspec.py runs this with pytest."""
 import contextlib
+import errno
 import gc
 import gzip
 import os
@@ -394,6 +395,54 @@ def test_get_into_an_open_file(fs, pool, tmp_path):
         fs.get("fs/a", file.name)
         file.seek(0)
         assert file.read() == b"stored"
+
+
+def test_get_replaces_a_closed_file_atomically(fs, pool, tmp_path):
+    pool.put("a", b"stored")
+    local = tmp_path / "a"
+    local.write_bytes(b"old")
+    local.chmod(0o750)
+    before = local.stat()
+    fs.get("fs/a", str(local))
+    assert not os.path.samestat(before, local.stat())
+    assert (local.read_bytes(), local.stat().st_mode, os.listdir(tmp_path)) == (b"stored", before.st_mode, ["a"])
+
+
+@pytest.mark.parametrize("old", [b"", b"old", b"a longer old content"])
+def test_get_keeps_hard_links(fs, pool, tmp_path, old):
+    pool.put("a", b"stored")
+    (tmp_path / "a").write_bytes(old)
+    os.link(tmp_path / "a", tmp_path / "b")
+    fs.get("fs/a", str(tmp_path / "a"))
+    assert ((tmp_path / "b").read_bytes(), sorted(os.listdir(tmp_path))) == (b"stored", ["a", "b"])
+
+
+def test_full_disk_leaves_an_open_file_intact(fs, pool, tmp_path, monkeypatch):
+    def fill_up(source, target) -> None:
+        target.write(source.read(2))
+        raise OSError(errno.ENOSPC, "the disk is full")
+
+    pool.put("a", b"the stored content")
+    (tmp_path / "a").write_bytes(b"old")
+    monkeypatch.setattr(shutil, "copyfileobj", fill_up)
+    with open(tmp_path / "a", "rb") as file:
+        with pytest.raises(OSError, match="full"):
+            fs.get("fs/a", file.name)
+        assert file.read() == b"old"
+
+
+@pytest.mark.parametrize("size", [1, SMALL + 1])
+def test_get_respects_stored_modes(fs, pool, tmp_path, size):
+    for name in "new", "old", "open":
+        pool.put(f"d/{name}", bytes(size), xattrs={"file.stat": b"0600 1.000000000 0000000000000000"})
+    pool.put("d/usual", bytes(size))
+    for name in "old", "open", "usual":
+        (tmp_path / name).write_bytes(b"old")
+        (tmp_path / name).chmod(0o644)
+    with open(tmp_path / "open", "rb"):
+        fs.get("fs/d/", str(tmp_path), recursive=True)
+    modes = {file.name: file.stat().st_mode & 0o777 for file in tmp_path.iterdir()}
+    assert modes == {"new": 0o600, "old": 0o600, "open": 0o600, "usual": 0o644}
 
 
 def test_get_two_names_of_one_file(fs, pool, tmp_path):

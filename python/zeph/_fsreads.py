@@ -15,7 +15,8 @@ SMALL = 1 << 20     # bytes of a file or range that is read ahead
 THREADS = 16
 _BATCH = 64         # results that are held at a time
 
-Outcome = Union[bytes, Exception, None]     # None if the caller has to read the range itself
+Fetched = tuple[bytes, dict[str, bytes]]    # the data, and for a whole file its attributes
+Outcome = Union[Fetched, Exception, None]   # None if the caller has to read the range itself
 Locate = Callable[[str], tuple[Pool, str]]  # returns the pool of a path and the name in it; any thread may call it
 
 
@@ -43,7 +44,10 @@ def read_all(locate: Locate, cat_file: Callable[..., bytes], ranges: Sequence[Ra
     results: list[bytes | Exception] = []
     for one, outcome in zip(ranges, read_ahead(locate, ranges, lambda _: raises)):
         try:
-            results.append(cat_file(*one) if outcome is None else outcome)
+            if outcome is None:
+                results.append(cat_file(*one))
+            else:
+                results.append(outcome if isinstance(outcome, Exception) else outcome[0])
         except Exception as error:
             results.append(error)
         if raises and isinstance(results[-1], Exception):
@@ -91,7 +95,7 @@ def _read(locate: Locate, one: Range) -> Outcome:
             return pool._get_at_most(name, SMALL)
         start = one.start or 0
         if one.end is not None and 0 <= start < one.end <= start + SMALL:
-            return pool.read(name, start, one.end - start)
+            return pool.read(name, start, one.end - start), {}
     except Exception as error:
         return error
     return None

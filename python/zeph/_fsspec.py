@@ -11,6 +11,9 @@
   pass the result of glob. Two files cannot be copied or moved to the same name.
 - rm and mv keep a file that is written after they have listed or copied it, and raise Mismatch. put raises Changed, and
   stores nothing, if the local file changes while it is read. get replaces a local file only with a complete download.
+- get replaces a file atomically, unless it is empty, is open in this process, has hard links, or has an owner, ACL or
+  directory that rules out a new file. It then copies the download into it, and a crash meanwhile leaves a mix of both.
+- get gives a file no wider permissions than the mode that zeph put or zeph sync has stored. put stores no mode.
 - cat, cat_ranges and get read up to 16 small files at a time.
 - Append mode and blockcache:: are not supported, and fsspec's cache options have no effect.
 """
@@ -344,12 +347,20 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def get_file(self, rpath: str, lpath: Any = None, callback: Any = None, outfile: Any = None, **options: Any) -> None:
         """The inherited method would empty the local file before the download has succeeded."""
-        download = partial(super().get_file, rpath, callback=callback or NoOpCallback(), **options)
+        callback = callback or NoOpCallback()
         if outfile is not None or not isinstance(lpath, (str, os.PathLike)) or self.isdir(rpath):
-            download(lpath, outfile=outfile)
+            super().get_file(rpath, lpath, callback=callback, outfile=outfile, **options)
             return
-        with _localfile.replacing(os.fspath(lpath)) as file:
-            download(file)
+        with self.open(rpath, "rb", **options) as source:
+            if isinstance(source, ObjectReader):
+                xattrs = source._stream.xattrs
+            else:   # a decompressor hides the reader
+                pool, name = self._object(rpath)
+                xattrs = pool.xattrs(name)
+            callback.set_size(getattr(source, "size", None))
+            with _localfile.replacing(os.fspath(lpath), _localfile.mode_limit(xattrs)) as file:
+                while data := source.read(self.blocksize):
+                    callback.relative_update(file.write(data))
 
     def put_file(self, lpath: Any, rpath: str, callback: Any = None, mode: str = "overwrite", **options: Any) -> None:
         """The inherited method would store a mix of two versions of a file, and check the mode before it writes."""
@@ -391,16 +402,17 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         ahead = read_ahead(self._locator(), [] if options else [Range(source) for source, _ in pairs], _stops_get)
 
         def get_file(source: str, target: str, callback: Any = None, **options: Any) -> None:
-            data, callback = next(ahead, None), callback or NoOpCallback()
+            outcome, callback = next(ahead, None), callback or NoOpCallback()
             targets.claim(target)
-            if isinstance(data, bytes):
+            if isinstance(outcome, tuple):
+                data, xattrs = outcome
                 callback.set_size(len(data))
-                with _localfile.replacing(target) as file:
+                with _localfile.replacing(target, _localfile.mode_limit(xattrs)) as file:
                     callback.relative_update(file.write(data))
-            elif data is None or not _stops_get(data):
+            elif outcome is None or not _stops_get(outcome):
                 self.get_file(source, target, callback, **options)
             else:
-                raise data
+                raise outcome
 
         _transfer(get_file, pairs, callback, options)
 

@@ -3,49 +3,173 @@ from __future__ import annotations
 
 import errno
 import os
+import re
 import secrets
 import shutil
+import stat
+import sys
 import tempfile
 from contextlib import contextmanager, suppress
-from typing import BinaryIO, Iterable, Iterator, cast
+from typing import BinaryIO, Iterable, Iterator, Mapping, cast
+
+
+def mode_limit(xattrs: Mapping[str, bytes]) -> int:
+    """Returns the permission bits that an object's file may have, given the mode that zeph put or zeph sync has stored.
+
+    The owner keeps all bits, so that a later download can write the file. Whoever may read it may also execute it.
+    """
+    stored = re.match(rb"(0[0-7]{3})( |\Z)", xattrs.get("file.stat", b""))
+    mode = int(stored[1], 8) if stored else 0o777
+    return 0o700 | mode | (mode & 0o044) >> 2
 
 
 @contextmanager
-def replacing(path: str) -> Iterator[BinaryIO]:
-    """Yields a file whose content becomes that of path once it is complete. Pipes and devices are written directly."""
+def replacing(path: str, limit: int) -> Iterator[BinaryIO]:
+    """Yields a file whose content becomes that of path once it is complete. Pipes and devices are written directly.
+
+    The file gets no permissions beyond limit, unless its file system does not allow setting them.
+    """
     if not os.path.exists(path):
-        yield from _creating(os.path.realpath(path))
+        yield from _creating(os.path.realpath(path), limit)
     elif os.path.isfile(path):
-        yield from _rewriting(path)
+        yield from _overwriting(path, limit)
     else:
         with open(path, "wb") as file:
             yield file
 
 
-def _creating(path: str) -> Iterator[BinaryIO]:
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    temporary = os.path.join(os.path.dirname(path), f".zeph-{secrets.token_hex(8)}.tmp")
+@contextmanager
+def _temporary(directory: str, mode: int) -> Iterator[BinaryIO]:
+    """Yields a new file, and removes it afterwards unless it has been renamed."""
+    path = os.path.join(directory, f".zeph-{secrets.token_hex(8)}.tmp")
     try:
-        with open(temporary, "xb") as file:
+        with open(path, "x+b", opener=lambda name, flags: os.open(name, flags, mode)) as file:
+            _narrow(path, mode | 0o700)     # some shares ignore the mode of a new file
             yield file
-            file.flush()
-            os.fsync(file.fileno())
-        os.replace(temporary, path)
     finally:
         with suppress(FileNotFoundError):
-            os.remove(temporary)
+            os.remove(path)
 
 
-def _rewriting(path: str) -> Iterator[BinaryIO]:
-    """Keeps the file's inode, because callers may have it open, as with tempfile.NamedTemporaryFile."""
+def _narrow(path: str, limit: int) -> None:
+    mode = stat.S_IMODE(os.stat(path).st_mode)
+    if mode & 0o777 & ~limit:
+        with suppress(OSError):     # the file system has no modes, or the file belongs to another user
+            os.chmod(path, mode & limit)
+
+
+def _sync(file: BinaryIO) -> None:
+    file.flush()
+    os.fsync(file.fileno())
+
+
+def _creating(path: str, limit: int) -> Iterator[BinaryIO]:
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with _temporary(os.path.dirname(path), 0o666 & limit) as file:
+        yield file
+        _sync(file)
+        file.close()
+        os.replace(file.name, path)
+
+
+def _overwriting(path: str, limit: int) -> Iterator[BinaryIO]:
+    open(path, "r+b").close()   # a rename would also replace a file that is write-protected
     directory = os.path.dirname(os.path.realpath(path))
-    with open(path, "r+b") as file, tempfile.TemporaryFile(dir=directory if os.access(directory, os.W_OK) else None) as copy:
-        yield cast(BinaryIO, copy)
-        copy.seek(0)
-        shutil.copyfileobj(copy, file)
-        file.truncate()
-        file.flush()
-        os.fsync(file.fileno())
+    if os.access(directory, os.W_OK):
+        with _temporary(directory, 0o600) as file:
+            gains_readers = os.stat(file.name).st_mode & ~os.stat(path).st_mode & 0o044   # on a share without modes
+            if not gains_readers:
+                yield file
+                _publish(file, path, limit)
+                return
+    with tempfile.TemporaryFile() as unnamed:
+        yield cast(BinaryIO, unnamed)
+        _copy_into(path, cast(BinaryIO, unnamed), limit)
+
+
+def _publish(file: BinaryIO, path: str, limit: int) -> None:
+    """Renames a download over a file, which is atomic, unless someone would notice that it is another inode."""
+    if not _is_in_use(os.stat(path)) and _imitate(file.name, path, limit):
+        _sync(file)
+        file.close()
+        try:
+            os.replace(file.name, os.path.realpath(path))
+            return
+        except OSError as error:
+            if error.errno not in (errno.EBUSY, errno.EACCES, errno.EPERM):     # a mount point, or on Windows an open file
+                raise
+    file.close()
+    with open(file.name, "rb") as download:
+        _copy_into(path, download, limit)
+
+
+def _is_in_use(old: os.stat_result) -> bool:
+    """Reports whether a file may be read through another name or an open handle, as with tempfile.NamedTemporaryFile.
+
+    Only the handles of this process are known. Another process may hold an empty file, which has nothing to lose.
+    """
+    if old.st_nlink != 1 or old.st_size == 0:
+        return True
+    if sys.platform == "win32":     # the rename fails if the file is open
+        return False
+    try:
+        descriptors = os.listdir("/dev/fd")
+    except OSError:
+        return True
+    for descriptor in descriptors:
+        with suppress(OSError):     # it has been closed since
+            if os.path.samestat(old, os.fstat(int(descriptor))):
+                return True
+    return False
+
+
+def _imitate(new: str, path: str, limit: int) -> bool:
+    """Gives a new file the owner and mode of path. Reports whether it has them now, and also the same ACL and attributes."""
+    old = os.stat(path)
+    mode = old.st_mode & limit
+    try:
+        if sys.platform != "win32":
+            with suppress(PermissionError):
+                os.chown(new, old.st_uid, old.st_gid)
+        now = os.stat(new)
+        if (now.st_uid, now.st_gid) != (old.st_uid, old.st_gid) or _attributes(new) != _attributes(path):
+            return False
+        with suppress(PermissionError):
+            os.chmod(new, mode)
+        return stat.S_IMODE(os.stat(new).st_mode) in (mode, stat.S_IMODE(old.st_mode))
+    except OSError:
+        return False
+
+
+def _attributes(path: str) -> dict[str, bytes]:
+    """Returns a file's extended attributes, which include its ACL. Python can read them only on Linux."""
+    if sys.platform == "linux":
+        try:
+            return {name: os.getxattr(path, name) for name in os.listxattr(path)}
+        except OSError as error:
+            if error.errno != errno.ENOTSUP:
+                raise
+    return {}
+
+
+def _copy_into(path: str, download: BinaryIO, limit: int) -> None:
+    """Overwrites a file in place. It first appends what the file grows by, so that a full disk leaves it as it was."""
+    _narrow(path, limit)
+    size, old_size = download.seek(0, os.SEEK_END), os.path.getsize(path)
+    try:
+        with open(path, "ab") as file:
+            download.seek(old_size)
+            shutil.copyfileobj(download, file)
+            _sync(file)
+    except BaseException:
+        os.truncate(path, old_size)
+        raise
+    with open(path, "r+b") as file:
+        download.seek(0)
+        while data := download.read(min(1 << 20, old_size - file.tell())):
+            file.write(data)
+        file.truncate(size)
+        _sync(file)
 
 
 def state(info: os.stat_result) -> tuple[int, int]:

@@ -31,6 +31,7 @@ class Stream:
     def __init__(self, records: Records, name: str, record: Record, first: bytes) -> None:
         """first is the data that was read along with the record."""
         self._snapshot, self._record = Snapshot(records, name, record), record
+        self.xattrs = record.xattrs
         self._chunk = record.manifest.piece_size if record.manifest else PIECE
         self._team = Team(_AHEAD)
         self._ahead: dict[int, Future[bytes]] = {}  # by chunk index

@@ -113,11 +113,11 @@ class Pool:
             data, record = _get.get(self._records, name)
         return data, _info(name, record)
 
-    def _get_at_most(self, name: str, limit: int) -> bytes | None:
-        """Like get, but returns None for an object of more than limit bytes."""
+    def _get_at_most(self, name: str, limit: int) -> tuple[bytes, dict[str, bytes]] | None:
+        """Like get, but also returns the attributes. Returns None for an object of more than limit bytes."""
         with self._doing("get", name):
             data, record = _get.get(self._records, name, limit=limit)
-        return data if record.size <= limit else None
+        return (data, record.xattrs) if record.size <= limit else None
 
     def get_to(self, name: str, file: BinaryIO) -> Info:
         """Writes an object to an open binary file. Only a few chunks are in memory at a time.
