@@ -21,6 +21,8 @@ internal/textfile    pure  -                                                 -
 internal/shell       pure  -                                                 -
 internal/advice      pure  -                                                 -
 internal/lastlines   io    -                                                 -
+internal/private     io    -                                                 -
+internal/filestat    io    -                                                 -
 internal/closedpipe  io    -                                                 -
 pkg/mapfile          pure  internal/textfile                                 -
 internal/yamlfile    core  internal/textfile                                 yaml
@@ -115,7 +117,7 @@ pkg/store/disk       io    store,store/journal,boltmeta,durable,buffers,internal
 pkg/world            io    core,internal/socks,internal/connlimit,store,durable,internal/yamlfile,internal/compat,internal/lastlines yaml,unix
 pkg/lab/running      io    durable,internal/textfile                         -
 internal/moncache    io    world,status,lab/running                          -
-pkg/client/internal/archive io    store                                             xxhash
+pkg/client/internal/archive io    store,internal/filestat                           xxhash
 internal/monpoll     io    internal/oldmon                                   -
 pkg/client           io    objecter,internal/advice,internal/clienttransport,internal/moncache,internal/monpoll,internal/raftrecord,client/internal/archive  xxhash
 internal/guard/guarded io  client,internal/guard                             -
@@ -150,7 +152,7 @@ pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cob
 pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/terminal,internal/guard  cobra,pflag
 pkg/cli/render       io    client,units,internal/terminal                    -
 pkg/cli/cmdline      io    client,scenario                                   cobra,pflag
-pkg/cli/localfile    io    cli/cmdline                                       -
+pkg/cli/localfile    io    cli/cmdline,internal/private                      -
 pkg/cli/app          io    cli/localfile,cli/render,daemon,view,internal/terminal,internal/guard/guarded  cobra
 pkg/cli/mapinput     io    cli/app                                           cobra
 pkg/cli/internal/pgsizes io    cli/mapinput,internal/balance                     cobra
@@ -192,7 +194,7 @@ gateway/s3/internal/authz  io    -                                           -
 gateway/s3/api       io    gateway/s3/bucket,gateway/s3/internal/authz       versitygw,fiber,fasthttp,aws,crc64nvme,sio
 gateway/s3/s3test    io    gateway/s3/api,zephtest                           -
 gateway/s3/clienttest      io  -                                             -
-gateway/s3/internal/s3daemon  io  gateway/s3/api,daemon,internal/restoremark  cobra,pflag
+gateway/s3/internal/s3daemon  io  gateway/s3/api,daemon,internal/restoremark,internal/private  cobra,pflag
 gateway/s3/cmd/zeph-s3     io  gateway/s3/internal/s3daemon                  -
 gateway/s3/cmd/image       io  gateway/s3/internal/s3daemon,cli              -
 

@@ -69,3 +69,23 @@ func TestShareKeepsPrivateFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestShareGetsPrivateObjects(t *testing.T) {
+	t.Parallel()
+	s, src := newShell(t), t.TempDir()
+	noError(t, os.WriteFile(src+"/a", []byte("secret"), 0o600))
+	s.ok(nil, "put", "demo/a", src+"/a")
+	for _, option := range []string{"--chmod-deny", "--chmod-ignore", "--chmod-normal"} {
+		share, behind := mountShare(t, option)
+		for range 2 { // a new file, and then an existing one
+			_, stderr, code := s.run(nil, "get", "demo/a", share+"/a")
+			isFixed := option != "--chmod-normal"
+			if code != 0 || strings.Contains(stderr, "only the data") != isFixed {
+				t.Errorf("%s: exit code %d:\n%s", option, code, stderr)
+			}
+			if !isFixed {
+				hasMode(t, 0o600, behind+"/a")
+			}
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,10 @@ type PutOptions struct {
 
 	Xattrs   map[string][]byte // attributes to set atomically with the data
 	Progress func(bytes int)   // called concurrently as data is stored; may be nil
+
+	// If not nil, SumXattrs is called with the checksum of the data, and returns further attributes to set atomically with
+	// it. Xattrs takes precedence over them.
+	SumXattrs func(sum string) map[string][]byte
 
 	omap *omapPage     // if not nil, replaces the omap
 	lost *MetadataLoss // set by Put
@@ -146,6 +151,18 @@ func (o *PutOptions) check() error {
 	return nil
 }
 
+// addSumXattrs adds the attributes that depend on the checksum of the data. It leaves the caller's maps unchanged.
+func (o *PutOptions) addSumXattrs(sum string) error {
+	if o.SumXattrs == nil {
+		return nil
+	}
+	attrs := map[string][]byte{}
+	maps.Copy(attrs, o.SumXattrs(sum))
+	maps.Copy(attrs, o.Xattrs)
+	o.Xattrs = attrs
+	return o.check()
+}
+
 // attrs returns the steps that set the caller's attributes and omap.
 func (o *PutOptions) attrs() steps {
 	var list []steps
@@ -217,7 +234,11 @@ const blindBytes = 64 << 10
 // so an unconditional put takes one round trip unless it replaces a striped object.
 func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOptions) (Info, error) {
 	defer c.free()
-	w := &plainPut{content: c, sum: sumOf(c.bytes), opt: opt}
+	sum := sumOf(c.bytes)
+	if err := opt.addSumXattrs(sum); err != nil {
+		return Info{}, err
+	}
+	w := &plainPut{content: c, sum: sum, opt: opt}
 	done := func(reply *wire.WriteReply) (Info, error) {
 		opt.reportProgress(len(c.bytes))
 		return Info{Size: uint64(len(c.bytes)), Version: reply.Version, Modified: modifiedOf(reply), Sum: w.sum}, nil

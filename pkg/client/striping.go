@@ -47,6 +47,9 @@ func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Re
 		return Info{}, opt.explain(err)
 	}
 	m, err := s.store(ctx, first, r)
+	if err == nil {
+		err = s.opt.addSumXattrs(m.Sum)
+	}
 	var info Info
 	if err == nil {
 		info, err = s.finish(ctx, m)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/private"
 	"zeph/internal/shell"
 	"zeph/internal/textfile"
 	"zeph/pkg/auth"
@@ -80,6 +81,7 @@ func printKey(a *app.App, cmd *cobra.Command, name string, args app.Arguments) e
 		if e.Key == "" {
 			return noKeyOf(e)
 		}
+		private.Output(a.Stdout)
 		_, err = fmt.Fprintln(a.Stdout, e.Key)
 		return err
 	})
@@ -286,6 +288,7 @@ func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Argument
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		e, err := app.Ask[status.AuthEntity](ctx, c, name, args)
 		if name == "auth rotate" && errors.Is(err, client.ErrUnknown) { // this process may hold the only valid key
+			private.Output(a.Stdout)
 			fmt.Fprintf(a.Stdout, "[%s]\n\tkey = %s\n", args["name"], args["key"])
 			return cmdline.WithAdvice(err, "if the old key is no longer accepted, replace it in its keyring with the printed key")
 		}
@@ -299,10 +302,12 @@ func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Argument
 		}
 		text := (&auth.Keyring{Entries: []auth.Entry{*entry}}).Encode()
 		if out == "-" {
+			private.Output(a.Stdout)
 			return a.Print(keyringResult{e, text})
 		}
 		if err := saveKeyring(a, out, entry); err != nil {
 			if name == "auth rotate" { // do not lose the new key: the user may need it for the next command
+				private.Output(a.Stdout)
 				a.Stdout.Write(text)
 			}
 			return err

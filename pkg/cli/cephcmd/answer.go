@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/cephreply"
+	"zeph/internal/private"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/mapinput"
@@ -27,7 +28,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// cephAnswer specifies how a command produces Ceph-compatible output. At most one field is set.
+// cephAnswer specifies how a command produces Ceph-compatible output. At most one of reply, convert and run is set.
 type cephAnswer struct {
 	// reply is a command prefix from cephreply.Commands, followed by argument templates. In the template name=VALUE,
 	// the placeholder VALUE is replaced by the command-line argument of that name. In name=a|b, the value is a or b,
@@ -37,6 +38,8 @@ type cephAnswer struct {
 	convert func(output []byte, given arguments) (any, error)
 	// run, if set, is called instead of running a zeph command.
 	run func(ctx context.Context, a *app.App, given arguments, t *translation) error
+
+	isSecret bool // the result of convert contains a key
 }
 
 // arguments holds a command line's argument values, keyed by the argument names in its cephCommand pattern.
@@ -199,6 +202,9 @@ func (tr *translator) runConverted(ctx context.Context, a *cephAnswer, given arg
 	if err != nil {
 		return err
 	}
+	if a.isSecret { // the command could not protect stdout, because it wrote to the buffer
+		private.Output(tr.app.Stdout)
+	}
 	return t.print(tr.app, cephreply.Reply{JSON: value})
 }
 
@@ -229,12 +235,12 @@ var (
 		}
 		return t.print(a, version)
 	}}
-	cephKey = &cephAnswer{convert: func(output []byte, _ arguments) (any, error) {
+	cephKey = &cephAnswer{isSecret: true, convert: func(output []byte, _ arguments) (any, error) {
 		return object{"key": string(bytes.TrimSpace(output))}, nil
 	}}
-	cephKeyring = converted(func(e *object, _ arguments) any {
+	cephKeyring = &cephAnswer{isSecret: true, convert: converted(func(e *object, _ arguments) any {
 		return []object{{"entity": (*e)["entity"], "key": (*e)["key"], "caps": (*e)["caps"]}}
-	})
+	}).convert}
 	cephNewOSD  = converted(func(osd *struct{ ID int }, _ arguments) any { return object{"osdid": osd.ID} })
 	cephSuccess = converted(func(r *struct{ Done string }, _ arguments) any { return object{"success": r.Done} })
 )

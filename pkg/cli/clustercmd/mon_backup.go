@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/private"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
@@ -34,6 +35,7 @@ func monBackupCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			if args[0] == "-" {
+				private.Output(a.Stdout)
 				return a.WriteFile("-", append(raw, '\n'))
 			}
 			if err := localfile.WriteSecret(args[0], append(raw, '\n')); err != nil {

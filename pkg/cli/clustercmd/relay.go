@@ -6,12 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/private"
 	"zeph/internal/socks"
 	"zeph/pkg/auth"
 	"zeph/pkg/cli/app"
@@ -102,7 +102,7 @@ func relayConfigCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			header += "# It contains a secret key, so only you should be able to read it.\n"
-			makePrivate(a.Stdout)
+			private.Output(a.Stdout)
 		}
 		return a.Print(&clusterFileText{header + string(outside.Encode())})
 	})
@@ -135,13 +135,4 @@ func ownKey(a *app.App, file *world.Cluster) (*auth.Entry, error) {
 		return nil, cmdline.WithAdvice(fmt.Errorf("relay config --with-key: the key of %s is from a login, and expires", e.Name), "omit --with-key, and log in through the proxy")
 	}
 	return &auth.Entry{Name: e.Name, Key: e.Key, Cluster: e.Cluster}, nil
-}
-
-// makePrivate restricts an output that is a regular file to its owner.
-func makePrivate(output io.Writer) {
-	if f, ok := output.(*os.File); ok {
-		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			_ = f.Chmod(info.Mode().Perm() &^ 0o077) // if this fails, commands that read the file warn about it
-		}
-	}
 }

@@ -11,28 +11,29 @@ import (
 	"strings"
 	"syscall"
 
+	"zeph/internal/private"
 	"zeph/pkg/durable"
 )
 
 // Write writes a file atomically, by writing a temporary file and renaming it over the old one.
 func Write(path string, content []byte) error {
-	return replaceFile(path, content, func(*Output) error { return nil })
+	return replaceFile(path, content, fs.ModePerm, func(*Output) error { return nil })
 }
 
 // WriteSecret writes a file that only its owner may read, even if the file that it replaces was readable by others.
 func WriteSecret(path string, content []byte) error {
-	return replaceFile(path, content, func(f *Output) error {
+	return replaceFile(path, content, OwnerOnly, func(f *Output) error {
 		if !f.Replaces() {
 			return nil
 		}
 		f.old = nil // prevents Finish from restoring the old file's mode
-		return f.Chmod(0o600)
+		return f.Chmod(OwnerOnly)
 	})
 }
 
 // replaceFile writes a file atomically, calling prepare before it writes the content.
-func replaceFile(path string, content []byte, prepare func(*Output) error) error {
-	f, err := Create(path)
+func replaceFile(path string, content []byte, limit fs.FileMode, prepare func(*Output) error) error {
+	f, err := CreateWithin(path, limit)
 	if err == nil {
 		defer f.Discard()
 		err = prepare(f)
@@ -55,13 +56,18 @@ type Output struct {
 	*os.File
 	path  string      // the file that Finish replaces; empty if writing directly
 	old   fs.FileInfo // the file being replaced; nil if there is none
+	limit fs.FileMode // the permission bits that the file may have
 	named bool        // whether Finish has renamed the temporary file to path
 
-	hasFixedMode bool // the file system did not let Finish set the old file's mode
+	hasFixedMode bool // the file system did not allow setting the old file's mode, or one within limit
 }
 
 // Create starts writing a file. It follows symbolic links, so that the target is replaced and the links remain.
-func Create(path string) (*Output, error) {
+func Create(path string) (*Output, error) { return CreateWithin(path, fs.ModePerm) }
+
+// CreateWithin is like Create, but neither the file nor its temporary file gets permissions beyond limit, even if the old
+// file had them. If the file system does not allow that, the file is still written; see HasFixedMode.
+func CreateWithin(path string, limit fs.FileMode) (*Output, error) {
 	at, old, open, err := FollowLinks(path)
 	switch {
 	case err != nil:
@@ -71,6 +77,9 @@ func Create(path string) (*Output, error) {
 	case open && old.Mode().IsRegular():
 		// Append, so that output already written to this descriptor by other processes is preserved.
 		f, err := os.OpenFile(at, os.O_WRONLY|os.O_APPEND, 0)
+		if err == nil {
+			private.Restrict(f, limit|0o700)
+		}
 		return &Output{File: f}, err
 	case open, old != nil && !old.Mode().IsRegular():
 		f, err := os.OpenFile(at, os.O_WRONLY, 0)
@@ -80,10 +89,14 @@ func Create(path string) (*Output, error) {
 	if old != nil {
 		mode = 0o600 // Finish sets the final mode
 	}
-	f, err := os.OpenFile(besideName(at), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	o := &Output{File: f, path: at, old: old}
-	if err != nil || old == nil {
+	f, err := os.OpenFile(besideName(at), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode&limit)
+	o := &Output{File: f, path: at, old: old, limit: limit}
+	if err != nil {
 		return o, err
+	}
+	o.enforceLimit()
+	if old == nil {
+		return o, nil
 	}
 	// Find out now whether the mode was ignored, before the temporary file exposes any data.
 	if err := o.checkReaders(); err != nil {

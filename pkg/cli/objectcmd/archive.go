@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/private"
 	"zeph/internal/s3pools"
 	"zeph/internal/shell"
 	"zeph/internal/terminal"
@@ -168,23 +169,26 @@ modification times. Restore them with zeph pool import; tar x yields only their 
 
 Each object is exported as of one version, but only --snap makes the archive as a whole consistent.
 FILE is replaced only by a complete archive. If some objects cannot be read, the others go into
-FILE.incomplete, and the exit code is 1.`
+FILE.incomplete, and the exit code is 1. Only its owner can read the archive, because it may hold
+secrets, such as the keys of an S3 pool.`
 	cmd.Example = "  zeph pool export demo demo.tar --snap monday\n  zeph pool export demo - | zstd >demo.tar.zst"
 	return cmd
 }
 
 func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) error {
 	w, f := j.a.Stdout, &localfile.Output{}
-	if file != "-" {
+	if file == "-" {
+		private.Output(w)
+	} else {
 		var err error
-		if f, err = localfile.Create(file); err != nil {
+		if f, err = localfile.CreateWithin(file, localfile.OwnerOnly); err != nil {
 			return localfile.Error(client.QuoteName(file), localfile.Cause(err))
 		}
 		defer f.Discard()
 		if terminal.Is(f.File) {
 			return localfile.Error(client.QuoteName(file), terminal.ErrBinary)
 		}
-		w = &fileSink{f: f, to: file, bar: new(app.Progress)}
+		w = &fileSink{f: f, w: f, to: file, bar: new(app.Progress)}
 	}
 	finish := func() error { return nil }
 	if f.Replaces() {

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"zeph/internal/filestat"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/client"
@@ -59,10 +60,10 @@ type destination struct {
 // download is the download of one file.
 type download struct {
 	object, to string
-	private    bool         // only its owner can read the file until finish has run
-	check      func() error // returns an error unless what is at to may be replaced
+	shielded   func() fs.FileMode // returns the bits that the file keeps despite a stored mode; see dirModes
+	check      func() error       // returns an error unless what is at to may be replaced
 	// If not nil, it is called with the complete temporary file.
-	finish func(path string, object client.Info) error
+	finish func(path string, object *client.State) error
 }
 
 // fetch downloads a file. It is durable only after sync.
@@ -78,13 +79,19 @@ func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar 
 	} else if err != nil {
 		return client.Info{}, localfile.Error(client.QuoteName(f.to), localfile.Cause(err))
 	}
-	return fetch(ctx, p, f.object, f.to, bar, f.private, func(out *localfile.Output, info client.Info) error {
+	limit := func(stored filestat.Stat) fs.FileMode {
+		if !stored.HasMode {
+			return stored.Limit()
+		}
+		return stored.Limit() | f.shielded()
+	}
+	return fetch(ctx, p, f.object, f.to, bar, limit, func(out *localfile.Output, object *client.State) error {
 		return out.Commit(func(rename func() error) error {
 			if out.HasFixedMode() {
 				d.hasFixedModes.Store(true)
 			}
 			if f.finish != nil {
-				if err := f.finish(out.Name(), info); err != nil {
+				if err := f.finish(out.Name(), object); err != nil {
 					return err
 				}
 			}

@@ -105,8 +105,9 @@ func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.P
 		defer fails.bar.End()
 		opt.Progress = fails.bar.Add
 		all := &transfer{failures: fails}
+		dirs := &dirModes{root: root}
 		err := limit.each(ctx, files, func(ctx context.Context, f *filePair) error {
-			return all.add(o.putOne(ctx, p, f.object, localPath(root, f.path), opt))
+			return all.add(o.putOne(ctx, p, f, dirs, opt))
 		})
 		if err != nil {
 			return err
@@ -116,8 +117,8 @@ func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.P
 }
 
 // putOne uploads one file of a directory.
-func (o *objects) putOne(ctx context.Context, p client.Pool, name, path string, opt client.PutOptions) (client.Info, error) {
-	in, err := openInput(ctx, o.a, path)
+func (o *objects) putOne(ctx context.Context, p client.Pool, f *filePair, dirs *dirModes, opt client.PutOptions) (client.Info, error) {
+	in, err := openInput(ctx, o.a, localPath(dirs.root, f.path))
 	if err != nil {
 		return client.Info{}, err
 	}
@@ -126,7 +127,10 @@ func (o *objects) putOne(ctx context.Context, p client.Pool, name, path string, 
 	if in.size > 0 {
 		data = sizedInput{in}
 	}
-	info, err := p.Put(ctx, name, data, opt)
+	if in.was != nil {
+		opt.SumXattrs = attrIfPrivate(dirs.statOf(f.path, recordOf(in.was)))
+	}
+	info, err := p.Put(ctx, f.object, data, opt)
 	warnOfDiscarded(o.a, p, info)
 	return info, err
 }
@@ -183,9 +187,11 @@ func (o *objects) getDir(cmd *cobra.Command, t *selection, dir string, parallel 
 		defer fails.bar.End()
 		all := &transfer{failures: fails}
 		var dest destination
+		dirs := &dirModes{root: dir}
 		err := forEachParallel(ctx, parallel, files, func(ctx context.Context, f *filePair) error {
 			to := localPath(dir, f.path)
-			return all.add(dest.fetch(ctx, p, download{object: f.object, to: to, check: func() error {
+			shielded := func() fs.FileMode { return dirs.shielded(f.path) }
+			return all.add(dest.fetch(ctx, p, download{object: f.object, to: to, shielded: shielded, check: func() error {
 				_, now, _, err := localfile.FollowLinks(to)
 				if isAbsent(err) {
 					return nil

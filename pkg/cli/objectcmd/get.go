@@ -5,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/filestat"
+	"zeph/internal/private"
 	"zeph/internal/shell"
 	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
@@ -69,7 +72,10 @@ error names the one that is skipped. This saves only the data of one namespace; 
 zeph pool export.
 
 An existing file is replaced and keeps its mode. For a symbolic link, the target is replaced and the
-link remains. Where modes cannot be set, a file is not replaced if more users could then read it.`
+link remains. Where modes cannot be set, a file is not replaced if more users could then read it.
+
+If zeph put or zeph sync has stored a mode with the object, the file gets no wider permissions than
+that, even if it already exists.`
 	cmd.Flags().StringVar(&part.offset, "offset", "", "start reading at this `byte` offset, such as 100 or 4K")
 	cmd.Flags().StringVar(&part.length, "length", "", "read at most this many `bytes`, such as 100 or 4K")
 	recursive.addTo(cmd, "download")
@@ -88,7 +94,7 @@ func catCommand(a *app.App) *cobra.Command {
 				a.CleansUp.Store(false)
 				w := bufio.NewWriterSize(terminal.Output(a.Stdout), 1<<16)
 				return o.each(ctx, c, targets, func(p client.Pool, t target) error {
-					_, err := p.GetTo(ctx, t.name, w)
+					_, err := p.GetWithState(ctx, t.name, w, o.protectStdout)
 					if cut := w.Flush(); cut != nil {
 						return stopError{cut}
 					}
@@ -125,19 +131,27 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 		if to == "-" {
 			// exit immediately on interrupt: there is no temporary file, and stdout may block forever
 			o.a.CleansUp.Store(false)
-			_, err = p.GetTo(ctx, t.name, counted{terminal.Output(o.a.Stdout), bar})
+			_, err = p.GetWithState(ctx, t.name, counted{terminal.Output(o.a.Stdout), bar}, o.protectStdout)
 			return err
 		}
 		if special, err := os.Stat(to); err == nil && !special.Mode().IsRegular() {
 			o.a.CleansUp.Store(false) // exit immediately on interrupt, because opening a pipe may block forever
 		}
-		finish := func(f *localfile.Output, _ client.Info) error { return finishFile(o.a, bar, f, to) }
-		if info, err = fetch(ctx, p, t.name, to, bar, false, finish); err != nil {
+		finish := func(f *localfile.Output, _ *client.State) error { return finishFile(o.a, bar, f, to) }
+		if info, err = fetch(ctx, p, t.name, to, bar, filestat.Stat.Limit, finish); err != nil {
 			return err
 		}
 		bar.End()
 		return printTransfer(o.a, t, to, info, bar)
 	})
+}
+
+// protectStdout narrows the mode of a file that stdout is redirected to, before it receives a private object.
+func (o *objects) protectStdout(object *client.State) error {
+	if stat := statOfObject(object); stat.IsPrivate() {
+		private.Restrict(o.a.Stdout, stat.Limit()|0o700)
+	}
+	return nil
 }
 
 // isDirectory reports whether a name is written like a directory, or has objects under it. The search is brief, because
@@ -157,26 +171,26 @@ func isDirectory(ctx context.Context, p client.Pool, name string) bool {
 }
 
 // fetch downloads an object to a file. It calls finish to give the file its name, once the whole object has been read
-// and its checksum verified. If private is set, only its owner can read a new file.
-func fetch(ctx context.Context, p client.Pool, name, to string, bar *app.Progress, private bool,
-	finish func(*localfile.Output, client.Info) error) (client.Info, error) {
-	f, err := localfile.Create(to)
-	if err != nil {
-		return client.Info{}, localfile.Unwritable(to, err)
+// and its checksum verified. limit returns the permissions that the file may have.
+func fetch(ctx context.Context, p client.Pool, name, to string, bar *app.Progress,
+	limit func(filestat.Stat) fs.FileMode, finish func(*localfile.Output, *client.State) error) (client.Info, error) {
+	sink := &fileSink{to: to, bar: bar}
+	defer sink.discard()
+	var object *client.State
+	var createErr error
+	// The file is created only once its mode is known, because a chmod would not lock out a user who has opened it.
+	info, err := p.GetWithState(ctx, name, sink, func(version *client.State) error {
+		object = version
+		createErr = sink.create(limit(statOfObject(object)))
+		return createErr
+	})
+	if createErr != nil {
+		return client.Info{}, localfile.Unwritable(to, createErr)
 	}
-	defer f.Discard()
-	if private {
-		_ = f.Chmod(0o600) // its owner is denied this only by a file system without modes
-	}
-	w := io.Writer(counted{terminal.Output(f.File), bar})
-	if f.Replaces() {
-		w = &fileSink{f: f, to: to, bar: bar}
-	}
-	info, err := p.GetTo(ctx, name, w)
 	if err != nil {
 		return client.Info{}, err
 	}
-	if err := finish(f, info); errors.Is(err, errChangedLocally) {
+	if err := finish(sink.f, object); errors.Is(err, errChangedLocally) {
 		return client.Info{}, localfile.Error(client.QuoteName(to), err)
 	} else if err != nil {
 		return client.Info{}, localfile.Unwritable(to, err)
@@ -184,16 +198,43 @@ func fetch(ctx context.Context, p client.Pool, name, to string, bar *app.Progres
 	return info, nil
 }
 
-// fileSink writes to a file and can restart from offset 0.
+// fileSink writes a download to a file, and can start over if that is a temporary file.
 type fileSink struct {
-	f       *localfile.Output
-	to      string // destination as given by the user
+	f       *localfile.Output // nil until create has succeeded
+	w       io.Writer         // f, behind a check if it is a terminal
+	to      string            // destination as given by the user
 	bar     *app.Progress
 	written int
 }
 
+// create opens the file for a version of the object. Each version gets its own temporary file, because their modes may
+// differ, but a pipe or device stays open.
+func (s *fileSink) create(limit fs.FileMode) error {
+	if s.f != nil && !s.f.Replaces() {
+		s.f.Restrict(limit | 0o700)
+		return nil
+	}
+	s.discard()
+	f, err := localfile.CreateWithin(s.to, limit)
+	if err != nil {
+		return err
+	}
+	s.f, s.w = f, f
+	if !f.Replaces() {
+		s.w = terminal.Output(f.File)
+	}
+	return nil
+}
+
+func (s *fileSink) discard() {
+	if s.f != nil {
+		s.f.Discard()
+		s.f = nil
+	}
+}
+
 func (s *fileSink) Write(b []byte) (int, error) {
-	n, err := s.f.Write(b)
+	n, err := s.w.Write(b)
 	s.bar.Add(n)
 	s.written += n
 	if err != nil {
@@ -202,13 +243,12 @@ func (s *fileSink) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Restart discards what has been written. It is called when the object is replaced during the read.
+// Restart is called when the object is replaced during the read. The next call to create discards what has been written.
 func (s *fileSink) Restart() error {
+	if !s.f.Replaces() {
+		return client.ErrChanged
+	}
 	s.bar.Add(-s.written)
 	s.written = 0
-	if err := s.f.Truncate(0); err != nil {
-		return err
-	}
-	_, err := s.f.Seek(0, io.SeekStart)
-	return err
+	return nil
 }

@@ -7,10 +7,42 @@ import (
 	"path/filepath"
 	"sync"
 
+	"zeph/internal/filestat"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/client"
 )
+
+// statOfFile returns what an object records of a file.
+func statOfFile(f fileRecord) filestat.Stat {
+	mode := f.mode.Perm()
+	if onWindows { // every writable file shows 0666, which on another system would let all users write it
+		mode &^= 0o022
+	}
+	return filestat.Stat{Mode: mode, Modified: f.modified(), HasMode: true, IsCurrent: true}
+}
+
+// statOfObject returns what an object has recorded of its file. Unless that is current, the time is the object's own.
+func statOfObject(object *client.State) filestat.Stat {
+	stat := filestat.Parse(object.Xattrs, object.Sum)
+	if !stat.IsCurrent {
+		stat.Modified = object.Modified
+	}
+	return stat
+}
+
+// attrOf returns the PutOptions.SumXattrs that records a file's mode and time together with its data.
+func attrOf(stat filestat.Stat) func(sum string) map[string][]byte {
+	return func(sum string) map[string][]byte { return map[string][]byte{filestat.Attr: stat.Encode(sum)} }
+}
+
+// attrIfPrivate is like attrOf, but records nothing for an ordinary file, which would only make its put slower.
+func attrIfPrivate(stat filestat.Stat) func(sum string) map[string][]byte {
+	if !stat.IsPrivate() {
+		return nil
+	}
+	return attrOf(stat)
+}
 
 // modeSupport finds out which file systems store permissions. Others, such as FAT, show the same made-up ones for every
 // file. It is safe for concurrent use.

@@ -96,6 +96,10 @@ just a pool or ends in a slash, the object is named after the file. A file that 
 being read is not stored. Bytes of a file name that are not UTF-8 become private-use characters, which
 get and sync convert back.
 
+If some users cannot read a file, because of its mode or of a directory in the uploaded tree, the
+object records that in the attribute file.stat, and downloads of it are private too. Like a file, it
+stays private when it is overwritten. To undo that: zeph xattr rm POOL/NAME file.stat
+
 With --offset, the file's contents (at most 16 MiB) overwrite the object from that offset on, and
 any gap before it is filled with zeros. The object must not be striped, which means that it was
 stored with at most 4 MiB.`
@@ -129,6 +133,9 @@ func (o *objects) putFile(cmd *cobra.Command, t target, path string, opt client.
 		bar := startTransfer(o.a, t.name, in.size, in.typed)
 		defer bar.End()
 		opt.Progress = bar.Add
+		if in.was != nil {
+			opt.SumXattrs = attrIfPrivate(statOfFile(recordOf(in.was)))
+		}
 		info, err := p.Put(ctx, t.name, in, opt)
 		bar.End()
 		if err != nil {

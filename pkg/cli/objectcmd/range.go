@@ -127,19 +127,21 @@ func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) 
 		return err
 	}
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
-		info, err := p.Stat(ctx, t.name)
+		object, err := p.State(ctx, t.name)
 		if err != nil {
 			return err
 		}
+		info := object.Info
 		n := min(n, info.Size-min(from, info.Size))
 		bar := startTransfer(o.a, t.name, int64(n), to == "-" && terminal.Is(o.a.Stdout))
 		defer bar.End()
 		if to == "-" {
 			// exit immediately on interrupt: there is no temporary file, and stdout may block forever
 			o.a.CleansUp.Store(false)
+			o.protectStdout(object)
 			return copyPart(ctx, p, info, counted{terminal.Output(o.a.Stdout), bar}, from, n)
 		}
-		f, err := localfile.Create(to)
+		f, err := localfile.CreateWithin(to, statOfObject(object).Limit())
 		if err != nil {
 			return localfile.Unwritable(to, err)
 		}

@@ -53,6 +53,9 @@ The permissions and modification times of files are preserved, in the attribute 
 links, devices and empty directories are skipped, and new directories get default permissions. Omaps,
 other attributes and other namespaces are not copied; for a backup of a pool, use zeph pool export.
 
+A file is stored without the permissions that a directory in the tree denies, so 0644 in a directory of
+0700 becomes 0600. A download leaves those bits of an existing file in such a directory as they are.
+
 An object that the cluster knows to have lost data is uploaded again, or else is an error.
 
 --delete takes effect after the transfers, and only if there was no error. If the source is empty, it
@@ -92,6 +95,7 @@ type syncer struct {
 	fails  *failures
 	dest   destination
 	modes  modeSupport
+	dirs   dirModes
 	sums   *sumCache
 
 	top      *sourceDir                   // nil unless this is an upload
@@ -158,6 +162,7 @@ func (s *syncer) resolve(ctx context.Context, cmd *cobra.Command, c *client.Clie
 		s.root, s.remote = from, parseTarget(to)
 	}
 	s.remote.name = s.remote.directory()
+	s.dirs.root = s.root
 	switch {
 	case from == "-" || to == "-" || from == "" || to == "":
 		return cmdline.Usagef(cmd, "expected a directory and POOL[/PREFIX]")

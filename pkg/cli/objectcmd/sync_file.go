@@ -13,46 +13,13 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"zeph/internal/filestat"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/client"
 )
 
-// statAttr is the attribute that holds a file's permissions, its modification time and its checksum, as in
-// "0644 1700000000.123456789 f15915c6f8b56754". A put keeps an object's attributes, so the checksum is needed to tell
-// whether the rest still describes the data.
-const statAttr = "file.stat"
-
 // coarsestTime is the resolution of modification times on FAT.
 const coarsestTime = 2 * time.Second
-
-// fileStat is what a sync preserves of a file, besides its content.
-type fileStat struct {
-	mode     fs.FileMode
-	modified time.Time
-	known    bool // if false, the object has no valid statAttr, and modified is the object's own time
-}
-
-func statOfFile(f fileRecord) fileStat {
-	mode := f.mode.Perm()
-	if onWindows { // every writable file shows 0666, which on another system would let all users write it
-		mode &^= 0o022
-	}
-	return fileStat{mode, f.modified(), true}
-}
-
-func (f fileStat) attr(sum string) []byte {
-	return fmt.Appendf(nil, "%04o %d.%09d %s", uint32(f.mode), f.modified.Unix(), f.modified.Nanosecond(), sum)
-}
-
-func statOfObject(info client.Info, attr []byte) fileStat {
-	var mode uint32
-	var seconds, nanos int64
-	fmt.Sscanf(string(attr), "%o %d.%d", &mode, &seconds, &nanos)
-	if f := (fileStat{fs.FileMode(mode).Perm(), time.Unix(seconds, nanos), true}); info.Sum != "" && string(f.attr(info.Sum)) == string(attr) {
-		return f
-	}
-	return fileStat{modified: info.Modified}
-}
 
 func (s *syncer) fileError(p *filePair, err error) error {
 	if err == nil {
@@ -67,10 +34,10 @@ func (s *syncer) compare(ctx context.Context, p *filePair, object *client.State)
 	if uint64(p.file.size) != object.Size {
 		return false, false, nil
 	}
-	ours, theirs := statOfFile(p.file), statOfObject(object.Info, object.Xattrs[statAttr])
-	sameTime := ours.modified.Equal(theirs.modified)
-	sameMode := ours.mode == theirs.mode || !theirs.known
-	closeInTime := ours.modified.Sub(theirs.modified).Abs() < coarsestTime
+	ours, theirs := statOfFile(p.file), statOfObject(object)
+	sameTime := ours.Modified.Equal(theirs.Modified)
+	sameMode := s.hasSameMode(p, theirs)
+	closeInTime := ours.Modified.Sub(theirs.Modified).Abs() < coarsestTime
 	sameStat = (sameTime && sameMode) || (closeInTime && !s.modes.stores(s.local(p.path), p.file))
 	mustRead, err := s.mustRead(ctx, object)
 	if err != nil {
@@ -78,6 +45,27 @@ func (s *syncer) compare(ctx context.Context, p *filePair, object *client.State)
 	}
 	sameData, err = s.sameContent(ctx, p, object, mustRead)
 	return sameData, sameStat, err
+}
+
+// hasSameMode reports whether the destination's mode can stay as it is.
+func (s *syncer) hasSameMode(p *filePair, stored filestat.Stat) bool {
+	if !s.upload {
+		mode := statOfFile(p.file).Mode
+		return !stored.HasMode || mode == stored.Mode || mode == s.modeFor(p, stored)
+	}
+	ours := s.dirs.statOf(p.path, p.file)
+	if stored.IsCurrent || ours.IsPrivate() {
+		return stored.HasMode && ours.Mode == stored.Mode
+	}
+	return true
+}
+
+// modeFor returns the mode that a download gives a pair's file. An outdated stored mode only narrows the file's own.
+func (s *syncer) modeFor(p *filePair, stored filestat.Stat) fs.FileMode {
+	if stored.IsCurrent {
+		return stored.Mode | s.dirs.shielded(p.path)
+	}
+	return (statOfFile(p.file).Mode & stored.Limit()) | s.dirs.shielded(p.path)
 }
 
 // mustRead reports whether only an object's data can show that it matches its file. The stored size, time and checksum
@@ -157,14 +145,14 @@ func (s *syncer) uploadFile(ctx context.Context, p *filePair) (syncAction, error
 		return unchanged, s.fileError(p, errors.New("it is no longer a regular file"))
 	}
 	p.file = recordOf(in.was)
-	stat := statOfFile(p.file)
+	stat := s.dirs.statOf(p.path, p.file)
 	if p.listed {
 		object, err := s.p.State(ctx, p.object)
 		var sameData, sameStat bool
 		if err == nil {
-			stored := statOfObject(object.Info, object.Xattrs[statAttr])
-			if stored.known && stored.mode != stat.mode && !s.modes.stores(s.local(p.path), p.file) {
-				stat.mode = stored.mode
+			stored := statOfObject(object)
+			if stored.HasMode && stored.Mode != stat.Mode && !s.modes.stores(s.local(p.path), p.file) {
+				stat.Mode = stored.Mode
 			}
 			sameData, sameStat, err = s.compare(ctx, p, object)
 		}
@@ -182,36 +170,26 @@ func (s *syncer) uploadFile(ctx context.Context, p *filePair) (syncAction, error
 	if s.result.DryRun {
 		return uploaded, nil
 	}
-	// For a small file, a second read costs less than a second write.
-	opt, sum := client.PutOptions{Progress: s.fails.bar.Add}, ""
-	if in.size <= client.PieceSize {
-		if sum, err = s.sumOfFile(ctx, p); err != nil {
-			return unchanged, err
-		}
-		opt.Xattrs = map[string][]byte{statAttr: stat.attr(sum)}
-	}
+	opt := client.PutOptions{Progress: s.fails.bar.Add, SumXattrs: attrOf(stat)}
 	key := s.sums.fileKey(p.path, in.file)
 	info, err := s.p.Put(ctx, p.object, in, opt)
 	if err != nil {
 		return unchanged, err
 	}
-	if stored, err := strconv.ParseUint(info.Sum, 16, 64); err == nil && sum == "" {
+	if stored, err := strconv.ParseUint(info.Sum, 16, 64); err == nil {
 		s.sums.put(key, stored)
 	}
 	warnOfDiscarded(s.fails.a, s.p, info)
 	p.size = info.Size
-	if info.Sum != sum {
-		err = s.setStat(ctx, info, stat)
-	}
-	return uploaded, err
+	return uploaded, nil
 }
 
 // setStat records a file's time and mode in an object, unless the object has changed in the meantime.
-func (s *syncer) setStat(ctx context.Context, object client.Info, stat fileStat) error {
+func (s *syncer) setStat(ctx context.Context, object client.Info, stat filestat.Stat) error {
 	if s.result.DryRun {
 		return nil
 	}
-	_, err := s.p.Apply(ctx, object.Name, new(client.Write).IsVersion(object.Version).SetXattr(statAttr, stat.attr(object.Sum)))
+	_, err := s.p.Apply(ctx, object.Name, new(client.Write).IsVersion(object.Version).SetXattr(filestat.Attr, stat.Encode(object.Sum)))
 	return err
 }
 
@@ -239,16 +217,20 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 	if s.result.DryRun {
 		return action, nil
 	}
-	// The object may be replaced before it is read, so its attribute is validated against what was read.
 	var hasTime bool
-	finish := func(path string, info client.Info) (err error) {
-		hasTime, err = s.applyStat(path, statOfObject(info, object.Xattrs[statAttr]))
+	finish := func(path string, version *client.State) (err error) {
+		stat := statOfObject(version)
+		stat.HasMode = stat.IsCurrent || (stat.HasMode && sameData) // a new file has been created within the limit
+		if stat.HasMode {
+			stat.Mode = s.modeFor(p, stat)
+		}
+		hasTime, err = s.applyStat(path, stat)
 		return err
 	}
 	check := func() error { return s.checkListed(p) }
 	if sameData {
 		if err = check(); err == nil {
-			err = finish(to, info)
+			err = finish(to, object)
 		}
 		if !hasTime {
 			action = unchanged
@@ -258,8 +240,8 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 	if s.delete && errors.Is(check(), syscall.EISDIR) {
 		_ = syscall.Rmdir(to) // it is empty, or else the download fails
 	}
-	private := statOfObject(info, object.Xattrs[statAttr]).known
-	info, err = s.dest.fetch(ctx, s.p, download{p.object, to, private, check, finish}, s.fails.bar)
+	shielded := func() fs.FileMode { return s.dirs.shielded(p.path) }
+	info, err = s.dest.fetch(ctx, s.p, download{p.object, to, shielded, check, finish}, s.fails.bar)
 	p.size = info.Size
 	return action, err
 }
@@ -279,12 +261,12 @@ func (s *syncer) refreshFile(p *filePair) error {
 
 // applyStat gives a file its object's mode and time, as far as the file system allows. It reports whether it has set
 // the time.
-func (s *syncer) applyStat(path string, stat fileStat) (bool, error) {
+func (s *syncer) applyStat(path string, stat filestat.Stat) (bool, error) {
 	var modeErr error
-	if stat.known {
-		modeErr = os.Chmod(path, stat.mode)
+	if stat.HasMode {
+		modeErr = os.Chmod(path, stat.Mode)
 	}
-	timeErr := os.Chtimes(path, time.Time{}, stat.modified)
+	timeErr := os.Chtimes(path, time.Time{}, stat.Modified)
 	if modeErr == nil && timeErr == nil {
 		return true, nil
 	}

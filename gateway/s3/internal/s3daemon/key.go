@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/gateway/s3/api"
+	"zeph/internal/private"
 	"zeph/internal/shell"
 	"zeph/internal/textfile"
 	"zeph/pkg/client"
@@ -115,6 +116,7 @@ func keyAddCommand() *cobra.Command {
 				fmt.Fprintf(cmd.ErrOrStderr(), "zeph-s3: warning: %v\n", err)
 			}
 			shown := shownKey{Entity: key.Entity, AccessKey: key.AccessKey, SecretKey: key.SecretKey, Created: key.Created}
+			private.Output(cmd.OutOrStdout())
 			return out.print(cmd, shown, func(w io.Writer) {
 				fmt.Fprintf(w, "access key\t%s\nsecret key\t%s\n", key.AccessKey, key.SecretKey)
 			})

@@ -168,6 +168,23 @@ func TestProgram(t *testing.T) {
 			t.Errorf("removing an earlier key with the same name returned %v", err)
 		}
 	})
+	t.Run("RedirectedKey", func(t *testing.T) {
+		out, err := os.Create(filepath.Join(t.TempDir(), "key"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer out.Close()
+		root := command()
+		root.SetArgs([]string{"key", "add", "--user", "carol"})
+		root.SetOut(out)
+		root.SetErr(io.Discard)
+		if err := errors.Join(out.Chmod(0o644), root.ExecuteContext(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		if info, err := out.Stat(); err != nil || info.Mode() != 0o600 {
+			t.Errorf("got %v, %v", info, err)
+		}
+	})
 	t.Run("MissingPool", func(t *testing.T) {
 		for _, c := range []struct {
 			command string

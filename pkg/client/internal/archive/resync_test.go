@@ -67,7 +67,7 @@ func restamp(archive []byte, id uint64) (out []byte) {
 			}
 			at += n
 		}
-		h := appendUstar(nil, paxName, "", 'x', uint64(len(pax)), 0)
+		h := appendUstar(nil, paxName, "", 'x', usualMode, uint64(len(pax)), 0)
 		if id != 0 {
 			setField(h[linkAt:][:100], fmt.Sprintf(stampFormat, id, len(out), number))
 			octal(h[148:154], checksum(h))

@@ -3,9 +3,11 @@ package archive
 import (
 	"bytes"
 	"fmt"
+	"io/fs"
 	"strconv"
 	"strings"
 
+	"zeph/internal/filestat"
 	"zeph/pkg/store"
 )
 
@@ -14,6 +16,8 @@ const (
 	maxOctal = 1<<33 - 1 // the largest size or time that a ustar header can hold
 
 	paxName = "PaxHeader" // the name in each PAX header
+
+	usualMode fs.FileMode = 0o644
 
 	// Fields that tar ignores in a PAX header.
 	linkAt      = 157 // offset of the link name, which holds a stamp
@@ -79,9 +83,17 @@ func appendHeaders(
 	}
 	pax = appendPAX(pax, "comment", r.comment())
 	seconds := min(modified/1000, maxOctal)
-	b = appendUstar(b, paxName, l.String(), 'x', uint64(len(pax)), seconds)
+	b = appendUstar(b, paxName, l.String(), 'x', usualMode, uint64(len(pax)), seconds)
 	b = append(append(b, pax...), padding(uint64(len(pax)))...)
-	return append(appendUstar(b, name, "", '0', size, seconds), sparseMap...)
+	return append(appendUstar(b, name, "", '0', r.mode(), size, seconds), sparseMap...)
+}
+
+// mode returns the permissions with which tar extracts a member.
+func (r *record) mode() fs.FileMode {
+	if r.Kind == kindOmap { // the omaps of an S3 pool can hold secret keys
+		return 0o600
+	}
+	return usualMode & filestat.Parse(r.Xattrs, r.Sum).Limit()
 }
 
 // appendPAX appends "LENGTH KEY=VALUE\n", where LENGTH includes its own digits.
@@ -93,11 +105,11 @@ func appendPAX(b []byte, key, value string) []byte {
 }
 
 // appendUstar appends a header block, with the fields at the offsets that POSIX specifies.
-func appendUstar(b []byte, name, prefix string, typ byte, size, seconds uint64) []byte {
+func appendUstar(b []byte, name, prefix string, typ byte, mode fs.FileMode, size, seconds uint64) []byte {
 	b = append(b, zeros[:block]...)
 	h := b[len(b)-block:]
 	setField(h[:100], name)
-	octal(h[100:107], 0o644)
+	octal(h[100:107], uint64(mode))
 	octal(h[108:115], 0) // owner
 	octal(h[116:123], 0) // group
 	octal(h[124:135], size)
