@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/filestat"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
@@ -106,6 +107,7 @@ var radosStat = reading(func(ctx context.Context, r *objectRead) error {
 
 var radosXattrs = reading(func(ctx context.Context, r *objectRead) error {
 	attrs, err := r.pool.Xattrs(ctx, r.name)
+	delete(attrs, filestat.Attr) // put adds it for a private file, but scripts expect only the attributes that they have set
 	for _, name := range slices.Sorted(maps.Keys(attrs)) {
 		r.line(name)
 	}
