@@ -1,8 +1,8 @@
 // Package filestat defines the attribute in which an object records the mode and time of the file that it came from.
 //
 // The value also has the checksum of the data, as in "0644 1700000000.123456789 f15915c6f8b56754". Writes keep an
-// object's attributes, so the checksum tells whether the value still describes the data. If it does not, the mode remains
-// as an upper limit, just as a private file stays private when it is overwritten or appended to.
+// object's attributes, so the checksum tells whether the value still describes the data. If it does not, the mode
+// remains as an upper limit, just as a private file stays private when it is overwritten or appended to.
 package filestat
 
 import (
@@ -52,8 +52,8 @@ func Parse(attrs map[string][]byte, sum string) Stat {
 // IsPrivate reports whether the mode keeps some users from reading the file.
 func (s Stat) IsPrivate() bool { return s.HasMode && s.Mode&0o044 != 0o044 }
 
-// Limit returns the permission bits that a file with the object's data may have. Whoever may read it may also execute it,
-// so that a download does not disable the script that it replaces.
+// Limit returns the permission bits that a file with the object's data may have. Whoever may read it may also execute
+// it, so that a download does not disable the script that it replaces.
 func (s Stat) Limit() fs.FileMode {
 	if !s.HasMode {
 		return fs.ModePerm

@@ -13,8 +13,9 @@ import (
 // Output restricts w to its owner if it is a regular file. Call it before writing a secret to w.
 func Output(w io.Writer) { Restrict(w, 0o700) }
 
-// Restrict clears the permission bits of w that are not in limit, if w is a regular file. It leaves terminals, pipes and
-// devices alone. It ignores errors, because some file systems have no modes, and the output must still arrive there.
+// Restrict clears the permission bits of w that are not in limit, if w is a regular file. It leaves terminals, pipes
+// and devices alone. It ignores errors, because some file systems have no modes, and the output must still arrive
+// there.
 func Restrict(w io.Writer, limit fs.FileMode) {
 	switch f := w.(type) {
 	case Restricter:

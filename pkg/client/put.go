@@ -27,8 +27,8 @@ type PutOptions struct {
 	Xattrs   map[string][]byte // attributes to set atomically with the data
 	Progress func(bytes int)   // called concurrently as data is stored; may be nil
 
-	// If not nil, SumXattrs is called with the checksum of the data, and returns further attributes to set atomically with
-	// it. Xattrs takes precedence over them.
+	// If not nil, SumXattrs is called with the checksum of the data, and returns further attributes to set atomically
+	// with it. Xattrs takes precedence over them.
 	SumXattrs func(sum string) map[string][]byte
 
 	omap *omapPage     // if not nil, replaces the omap

@@ -107,7 +107,8 @@ var radosStat = reading(func(ctx context.Context, r *objectRead) error {
 
 var radosXattrs = reading(func(ctx context.Context, r *objectRead) error {
 	attrs, err := r.pool.Xattrs(ctx, r.name)
-	delete(attrs, filestat.Attr) // put adds it for a private file, but scripts expect only the attributes that they have set
+	// A put adds this for a private file, but scripts expect only the attributes that they have set.
+	delete(attrs, filestat.Attr)
 	for _, name := range slices.Sorted(maps.Keys(attrs)) {
 		r.line(name)
 	}

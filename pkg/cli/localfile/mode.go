@@ -18,7 +18,8 @@ const othersRead fs.FileMode = 0o044
 // OwnerOnly is the mode of a file that contains secrets.
 const OwnerOnly fs.FileMode = 0o600
 
-// enforceLimit narrows the mode of a new temporary file, in case the file system has ignored the one it was created with.
+// enforceLimit narrows the mode of a new temporary file, in case the file system has ignored the one it was created
+// with.
 func (o *Output) enforceLimit() {
 	forbidden := othersRead &^ o.limit
 	if forbidden == 0 || runtime.GOOS == "windows" {
@@ -29,8 +30,8 @@ func (o *Output) enforceLimit() {
 	o.hasFixedMode = err == nil && now.Mode()&forbidden != 0
 }
 
-// Restrict lowers the limit of a file that has already been created. An empty temporary file is exchanged for a new one,
-// because another user may have opened it.
+// Restrict lowers the limit of a file that has already been created. An empty temporary file is exchanged for a new
+// one, because another user may have opened it.
 func (o *Output) Restrict(limit fs.FileMode) {
 	if now, err := o.Stat(); err == nil && now.Size() == 0 && o.Replaces() {
 		if fresh, err := CreateWithin(o.path, o.limit&limit); err == nil {
@@ -43,8 +44,8 @@ func (o *Output) Restrict(limit fs.FileMode) {
 	private.Restrict(o.File, limit)
 }
 
-// keepMode gives the temporary file the old file's mode, within the limit. If the file system does not allow that, it is
-// enough that the file gains no readers.
+// keepMode gives the temporary file the old file's mode, within the limit. If the file system does not allow that, it
+// is enough that the file gains no readers.
 func (o *Output) keepMode() error {
 	err := o.Chmod(o.old.Mode().Perm() & o.limit)
 	if IsNotAllowed(err) {

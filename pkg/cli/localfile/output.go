@@ -65,8 +65,8 @@ type Output struct {
 // Create starts writing a file. It follows symbolic links, so that the target is replaced and the links remain.
 func Create(path string) (*Output, error) { return CreateWithin(path, fs.ModePerm) }
 
-// CreateWithin is like Create, but neither the file nor its temporary file gets permissions beyond limit, even if the old
-// file had them. If the file system does not allow that, the file is still written; see HasFixedMode.
+// CreateWithin is like Create, but neither the file nor its temporary file gets permissions beyond limit, even if the
+// old file had them. If the file system does not allow that, the file is still written; see HasFixedMode.
 func CreateWithin(path string, limit fs.FileMode) (*Output, error) {
 	at, old, open, err := FollowLinks(path)
 	switch {

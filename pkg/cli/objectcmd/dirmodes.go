@@ -9,15 +9,16 @@ import (
 	"zeph/internal/filestat"
 )
 
-// dirModes finds the permissions that the directories of a tree, including its root, deny to the files below them. Pools
-// have no directories, so an upload takes those bits from each file's mode instead. It is safe for concurrent use.
+// dirModes finds the permissions that the directories of a tree, including its root, deny to the files below them.
+// Pools have no directories, so an upload takes those bits from each file's mode instead. It is safe for concurrent
+// use.
 type dirModes struct {
 	root  string
 	known sync.Map // the result of denied, by directory
 }
 
-// deniedBy returns the bits of the group, of other users or of both, if a directory does not let them enter and list it.
-// A directory that they cannot list hides its files from them, which the directory of a download would not.
+// deniedBy returns the bits of the group, of other users or of both, if a directory does not let them enter and list
+// it. A directory that they cannot list hides its files from them, which the directory of a download would not.
 func deniedBy(dir fs.FileMode) (denied fs.FileMode) {
 	if dir&0o050 != 0o050 {
 		denied |= 0o070

@@ -243,7 +243,8 @@ func (s *fileSink) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Restart is called when the object is replaced during the read. The next call to create discards what has been written.
+// Restart is called when the object is replaced during the read. The next call to create discards what has been
+// written.
 func (s *fileSink) Restart() error {
 	if !s.f.Replaces() {
 		return client.ErrChanged
