@@ -65,7 +65,7 @@ func (sh *shape) export(steps []scenario.Step, latest *osdmap.Map) ([]byte, erro
 		s.HostRacks = n.hostRacks
 	}
 	next := s.OSDs
-	for _, step := range steps {
+	for _, step := range withCauses(steps) {
 		step.On, step.From = n.translate(step.Selectors()), n.translate(step.From)
 		step.OSD, step.Mon, step.Host, step.Rack = nil, nil, nil, nil
 		if step.Do == "add" && step.On == nil && next+step.Count <= len(n.osds) { // each OSD got a host of its own
@@ -83,6 +83,19 @@ func (sh *shape) export(steps []scenario.Step, latest *osdmap.Map) ([]byte, erro
 		note += "# Edit this file before you run it: " + strings.ReplaceAll(err.Error(), "\n", "; ") + "\n"
 	}
 	return append([]byte(note), s.Format()...), nil
+}
+
+// withCauses omits the steps that end a fault from outside the web UI, such as a partition by zeph chaos cut. A replay
+// does not have that fault, so they would fail it.
+func withCauses(steps []scenario.Step) []scenario.Step {
+	var kept []scenario.Step
+	for _, step := range steps {
+		causes := scenario.VerbNamed(step.Do).After
+		if causes == nil || slices.ContainsFunc(kept, func(s scenario.Step) bool { return slices.Contains(causes, s.Do) }) {
+			kept = append(kept, step)
+		}
+	}
+	return kept
 }
 
 // withSettings returns an unfilled scenario that has the cluster's settings, except those for single daemons and for
