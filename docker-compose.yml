@@ -174,7 +174,8 @@ services:
     environment: {<<: *env, ZEPH_KEYRING: /keys, ZEPH_RELAY_ADDRESS: "127.0.0.1:${ZEPH_RELAY_PORT:-7180}"}
     volumes: ["cluster:/cluster:ro", "faults:/faults", "keys:/keys:ro"]
 
-  # The web UI, the course that it links to, and the metrics endpoint.
+  # The web UI, the course that it links to, and the metrics endpoint. Its buttons need the owner's link:
+  #   docker compose exec serve zeph serve link
   serve:
     <<: *zeph
     profiles: [metrics, demo]
@@ -182,7 +183,7 @@ services:
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_PAGE_PORT:-9283}:9283"]
     depends_on: {mon-a: {condition: service_started}}
-    environment: {<<: *env, ZEPH_KEYRING: /keys, ZEPH_COURSE: "${ZEPH_COURSE:-true}", ZEPH_PAGE_RELAY: "relay:7180"}
+    environment: {<<: *env, ZEPH_KEYRING: /keys, ZEPH_COURSE: "${ZEPH_COURSE:-true}", ZEPH_DEPLOYMENT: compose}
     volumes: ["cluster:/cluster:ro", "faults:/faults", "keys:/keys:ro", "tmp:/tmp"]
 
   # The S3 gateway. It has no access key until you create one, or set the first two variables below in .env:

@@ -127,7 +127,8 @@ pkg/trace            io    client,view                                       -
 pkg/daemon/internal/logqueue io -                                            -
 pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate,internal/hostaddr,internal/logcap,daemon/internal/logqueue,internal/closedpipe,internal/lastlines  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
-pkg/lab              io    client,internal/diskspace,internal/cutgate,internal/logcap  unix
+internal/weblink     io    world                                             -
+pkg/lab              io    client,internal/weblink,internal/diskspace,internal/cutgate,internal/logcap  unix
 pkg/chaos/internal/engine io lab                                             -
 pkg/chaos/internal/gate io chaos/internal/engine                             -
 pkg/chaos/targets    io    chaos/internal/gate,scenario                      yaml

@@ -64,6 +64,10 @@ func (k Key) Text() string {
 // Public returns the public key.
 func (k Key) Public() wire.PublicKey { return k.public }
 
+// Derive derives a 32-byte secret for the given purpose, which reveals nothing about the key or about the secrets for
+// other purposes. The key must not be zero.
+func (k Key) Derive(purpose string) []byte { return derive(k.secret(), purpose) }
+
 // IsZero reports whether there is no key.
 func (k Key) IsZero() bool { return k.public.IsZero() }
 
@@ -117,8 +121,10 @@ func (k ClusterKey) Public() ClusterPublic {
 // Derive derives a 32-byte secret for the given purpose from the cluster key. The secret reveals nothing about the
 // cluster key or about the secrets for other purposes. Stored data is encrypted with these secrets, so the derivation
 // must never change.
-func (k ClusterKey) Derive(purpose string) []byte {
-	secret, err := hkdf.Key(sha256.New, k.private.Seed(), nil, "zeph derived secret: "+purpose, 32)
+func (k ClusterKey) Derive(purpose string) []byte { return derive(k.private.Seed(), purpose) }
+
+func derive(key []byte, purpose string) []byte {
+	secret, err := hkdf.Key(sha256.New, key, nil, "zeph derived secret: "+purpose, 32)
 	if err != nil {
 		panic("auth: " + err.Error()) // HKDF fails only if the requested length is invalid
 	}

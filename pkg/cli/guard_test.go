@@ -11,7 +11,6 @@ import (
 
 	"zeph/internal/testenv"
 	"zeph/pkg/cli/cmdline"
-	"zeph/pkg/page"
 	"zeph/pkg/status"
 )
 
@@ -93,13 +92,13 @@ func TestFrontEndsShareGuards(t *testing.T) {
 // webUI returns a function that takes a step in the running lab's web UI, and reports whether it was accepted.
 func webUI(x *terminal) func(step string, confirmed bool) (string, bool) {
 	var ls struct{ Page string }
-	var about page.About
+	var token string
 	request := func(method, path, body string) (string, bool) {
 		r, err := http.NewRequestWithContext(x.t.Context(), method, ls.Page+path, strings.NewReader(body))
 		if err != nil {
 			x.t.Fatal(err)
 		}
-		r.Header = http.Header{"Zeph-Token": {about.Token}, "Origin": {ls.Page}}
+		r.Header = http.Header{"Zeph-Token": {token}, "Origin": {ls.Page}}
 		response, err := http.DefaultClient.Do(r)
 		if err != nil {
 			x.t.Fatal(err)
@@ -111,9 +110,7 @@ func webUI(x *terminal) func(step string, confirmed bool) (string, bool) {
 	if err := json.Unmarshal([]byte(x.run(cmdline.ExitDone, "lab", "ls", "-o", "json")), &ls); err != nil {
 		x.t.Fatal(err)
 	}
-	if text, _ := request("GET", "/about.json", ""); json.Unmarshal([]byte(text), &about) != nil {
-		x.t.Fatalf("about.json: %s", text)
-	}
+	token = ownerToken(x, ls.Page)
 	return func(step string, confirmed bool) (string, bool) {
 		return request("POST", "/api/do"+map[bool]string{true: "?yes=true"}[confirmed], step)
 	}

@@ -41,7 +41,7 @@ func TestServeRefuses(t *testing.T) {
 		{"--listen 127.0.0.1:0 --act all", cmdline.ExitUsage, "expected one of: none, operator, faults"},
 		{"--listen 127.0.0.1:0 --act faults", cmdline.ExitUsage, "this cluster is not a lab"},
 		{"--listen 127.0.0.1:0 --course=perhaps", cmdline.ExitUsage, "--course"},
-		{"--listen 0.0.0.0:0 --act operator", cmdline.ExitUsage, "has no login\n  listen on 127.0.0.1"},
+		{"--listen 0.0.0.0:0 --act operator", cmdline.ExitUsage, "unencrypted\n  listen on 127.0.0.1"},
 	} {
 		var stderr strings.Builder
 		code := run(t.Context(), append([]string{"--cluster", file, "serve"}, strings.Fields(c.flags)...), io.Discard, &stderr)
@@ -49,6 +49,18 @@ func TestServeRefuses(t *testing.T) {
 			t.Errorf("serve %s: exit code %d, want %d and %q: %s", c.flags, code, c.code, c.want, &stderr)
 		}
 	}
+}
+
+// ownerToken returns the token of the running lab's web UI, which is at address.
+func ownerToken(x *terminal, address string) string {
+	x.t.Helper()
+	var printed struct{ Link string }
+	err := json.Unmarshal([]byte(x.run(cmdline.ExitDone, "serve", "link", "-o", "json")), &printed)
+	token, ok := strings.CutPrefix(printed.Link, address+"/#token=")
+	if err != nil || !ok {
+		x.t.Fatalf("the link to %s is %q: %v", address, printed.Link, err)
+	}
+	return token
 }
 
 // testPage uses the web UI of the running lab to kill and restart an OSD. It returns a function that checks that the
@@ -77,8 +89,12 @@ func testPage(x *terminal) (ended func()) {
 		}
 		return answer.StatusCode, string(text)
 	}
+	token := ownerToken(x, ls.Page)
+	if text := x.run(cmdline.ExitDone, "lab", "ls"); strings.Contains(text, token) || !strings.Contains(text, "zeph serve link") {
+		x.t.Errorf("lab ls without a terminal should name the command instead of the link:\n%s", text)
+	}
 	var about page.About
-	if _, text := request("GET", "/about.json", "", ""); json.Unmarshal([]byte(text), &about) != nil || about.Kind != page.Lab || about.Token == "" {
+	if _, text := request("GET", "/about.json", token, ""); json.Unmarshal([]byte(text), &about) != nil || about.Kind != page.Lab || !about.Owner {
 		x.t.Fatalf("about.json: %s", text)
 	}
 	for _, c := range []struct {
@@ -87,13 +103,13 @@ func testPage(x *terminal) (ended func()) {
 		state       view.State // expected state of osd.2 after the request
 	}{
 		{"", `{"do":"kill","on":"osd.2"}`, 403, view.Runs},
-		{about.Token, `{"do":"kill","on":"osd.9"}`, 409, view.Runs},
-		{about.Token, `{"do":"kill"}`, 409, view.Runs},
-		{about.Token, `{"do":"explode","on":"osd.2"}`, 400, view.Runs},
-		{about.Token, `{"do":"pause","on":"osd.2"}`, 200, view.Paused},
-		{about.Token, `{"do":"resume","on":"osd.2"}`, 200, view.Runs},
-		{about.Token, `{"do":"kill","on":"osd.2"}`, 200, view.Dead},
-		{about.Token, `{"do":"start","on":"osd.2"}`, 200, view.Runs},
+		{token, `{"do":"kill","on":"osd.9"}`, 409, view.Runs},
+		{token, `{"do":"kill"}`, 409, view.Runs},
+		{token, `{"do":"explode","on":"osd.2"}`, 400, view.Runs},
+		{token, `{"do":"pause","on":"osd.2"}`, 200, view.Paused},
+		{token, `{"do":"resume","on":"osd.2"}`, 200, view.Runs},
+		{token, `{"do":"kill","on":"osd.2"}`, 200, view.Dead},
+		{token, `{"do":"start","on":"osd.2"}`, 200, view.Runs},
 	} {
 		if code, text := request("POST", "/api/do", c.token, c.step); code != c.code {
 			x.t.Errorf("%s with token %q: %d %s, want %d", c.step, c.token, code, text, c.code)

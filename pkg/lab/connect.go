@@ -11,11 +11,10 @@ import (
 
 // Connect connects a client to the lab's cluster.
 func (l *Lab) Connect(ctx context.Context) (*client.Client, error) {
-	cluster, err := world.ReadCluster(l.ClusterFile())
+	cluster, err := l.readCluster()
 	if err != nil {
 		return nil, err
 	}
-	cluster.Keys.Path = "" // a keyring that the environment selects belongs to another cluster
 	s, err := l.load()
 	if err != nil {
 		return nil, err
@@ -25,6 +24,16 @@ func (l *Lab) Connect(ctx context.Context) (*client.Client, error) {
 		return nil, err
 	}
 	return client.Connect(ctx, client.Config{Cluster: cluster, Transport: transport, Name: cluster.Keys.NameOr("lab")})
+}
+
+// readCluster returns the lab's cluster file, with the lab's own keys.
+func (l *Lab) readCluster() (*world.Cluster, error) {
+	cluster, err := world.ReadCluster(l.ClusterFile())
+	if err != nil {
+		return nil, err
+	}
+	cluster.Keys.Path = "" // a keyring that the environment selects belongs to another cluster
+	return cluster, nil
 }
 
 // ClientSettings returns the settings for a client that connects from the given node of the lab's network. node is a

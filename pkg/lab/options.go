@@ -66,6 +66,8 @@ type Options struct {
 	MonArgs, OSDArgs []string  // additional flags for the daemons
 	Bin              Binaries  // default: FindBinaries
 	Progress         io.Writer // receives human-readable progress; default: discarded
+	// ShowSecrets adds the owner's link to the web UI and the S3 secret key to the progress. Set it only for a terminal.
+	ShowSecrets bool
 
 	// Deprecated: use Progress.
 	Talk io.Writer

@@ -4,6 +4,9 @@ import (
 	"context"
 	"os/exec"
 	"time"
+
+	"zeph/internal/shell"
+	"zeph/internal/weblink"
 )
 
 // pageKind is the kind of the web UI process.
@@ -36,6 +39,30 @@ func (l *Lab) PageAddress() string {
 	return s.Page.url()
 }
 
+// PageLinkCommand returns the command that prints the owner's link to the lab's web UI.
+func (l *Lab) PageLinkCommand() string {
+	return weblink.Command + " --cluster " + shell.Quote(l.ClusterFile())
+}
+
+// DescribePage tells the user how to open the lab's web UI at address. With showSecrets, it returns the owner's link,
+// and otherwise the address and the command that prints the link.
+func (l *Lab) DescribePage(address string, showSecrets bool) string {
+	if showSecrets {
+		if link, err := l.pageLink(address); err == nil { // otherwise the command reports the error
+			return link
+		}
+	}
+	return address + "   to print the owner's link: " + l.PageLinkCommand()
+}
+
+func (l *Lab) pageLink(address string) (string, error) {
+	cluster, err := l.readCluster()
+	if err != nil {
+		return "", err
+	}
+	return weblink.Owner{Cluster: cluster}.Link(address)
+}
+
 // HasPage reports whether pid is the process that serves the lab's web UI. It returns false if the lab has been removed
 // or is down.
 func (l *Lab) HasPage(pid int) bool {
@@ -57,7 +84,7 @@ func (u *startup) printPage(ctx context.Context, conn commander) {
 		u.print("%-11s not started: %v", "page", err)
 		return
 	}
-	u.print("%-11s %s", "page", u.s.Page.url())
+	u.print("%-11s %s", "page", u.l.DescribePage(u.s.Page.url(), u.opts.ShowSecrets))
 }
 
 // runPage starts the web UI and waits until it is ready. A failure is recorded, so that the next Up tries again.

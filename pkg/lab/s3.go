@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"zeph/internal/shell"
 )
 
 // s3Kind is the kind of the S3 gateway process.
@@ -44,6 +46,8 @@ type S3 struct {
 	AccessKey string `json:"access_key,omitempty"` // empty if the keys came from the environment or are unreadable
 	SecretKey string `json:"secret_key,omitempty"`
 	Command   string `json:"command"` // an AWS CLI command line that lists the buckets
+
+	keysFile string // holds the generated keys
 }
 
 // String returns the endpoint and the keys in human-readable form.
@@ -52,6 +56,22 @@ func (s *S3) String() string {
 		return s.Endpoint
 	}
 	return s.Endpoint + "   access key " + s.AccessKey + "   secret key " + s.SecretKey
+}
+
+// Describe returns the endpoint with the keys, and a command that lists the buckets. Without showSecrets, both name the
+// file that holds the secret key instead.
+func (s *S3) Describe(showSecrets bool) (text, command string) {
+	if showSecrets || s.SecretKey == "" {
+		return s.String(), s.Command
+	}
+	return s.Endpoint + "   access key " + s.AccessKey + "   secret key in " + s.keysFile, s.commandWith(s.fileVariable())
+}
+
+func (s *S3) fileVariable() string { return "AWS_SHARED_CREDENTIALS_FILE=" + shell.Quote(s.keysFile) }
+
+// commandWith returns the command that lists the buckets, with the variable assignments that supply its keys.
+func (s *S3) commandWith(keys string) string {
+	return fmt.Sprintf("%s aws --endpoint-url %s s3 ls", keys, s.Endpoint)
 }
 
 // S3 returns the lab's S3 gateway, or nil if none is running.
@@ -78,18 +98,18 @@ func (l *Lab) HasKMSKeys(names []string) bool {
 }
 
 func (d *s3Server) describe() *S3 {
-	s3 := &S3{Endpoint: d.url()}
+	s3 := &S3{Endpoint: d.url(), keysFile: s3KeysFile(d.Folder)}
 	if out, _ := os.ReadFile(d.stdout()); bytes.HasPrefix(out, []byte("s3 https:")) {
 		// The gateway serves TLS because its environment variables supplied a certificate.
 		s3.Endpoint = strings.Replace(s3.Endpoint, "http:", "https:", 1)
 	}
-	keys := "AWS_SHARED_CREDENTIALS_FILE=" + s3KeysFile(d.Folder)
+	keys := s3.fileVariable()
 	if d.Given != nil {
 		keys = d.Given.environment()
 	} else if own, err := readS3Keys(d.Folder); err == nil {
 		keys, s3.AccessKey, s3.SecretKey = own.environment(), own.AccessKey, own.SecretKey
 	}
-	s3.Command = fmt.Sprintf("%s aws --endpoint-url %s s3 ls", keys, s3.Endpoint)
+	s3.Command = s3.commandWith(keys)
 	return s3
 }
 
@@ -182,7 +202,8 @@ func (u *startup) printS3(ctx context.Context, conn commander) error {
 	first := u.s.S3 == nil
 	s3, err := u.runS3(ctx, conn)
 	if errors.Is(err, errStillStarting) {
-		u.print("%-11s %s", "s3", u.s.S3.describe())
+		text, _ := u.s.S3.describe().Describe(u.opts.ShowSecrets)
+		u.print("%-11s %s", "s3", text)
 		u.print("%-11s serves as soon as the cluster does; its log: %s", "", u.s.S3.Log())
 		return nil
 	}
@@ -195,8 +216,9 @@ func (u *startup) printS3(ctx context.Context, conn commander) error {
 		u.print("%-11s not started: %v", "s3", err)
 		return nil
 	}
-	u.print("%-11s %s", "s3", s3)
-	u.print("%-11s %s", "", s3.Command)
+	text, command := s3.Describe(u.opts.ShowSecrets)
+	u.print("%-11s %s", "s3", text)
+	u.print("%-11s %s", "", command)
 	if first && u.opts.S3At == "" && !strings.HasSuffix(s3.Endpoint, ":"+s3Port) {
 		u.print("%-11s not on port %s, which is in use", "", s3Port)
 	}

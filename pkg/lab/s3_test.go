@@ -51,8 +51,18 @@ func s3Lab(t *testing.T) (Options, *strings.Builder) {
 	return opts, talk
 }
 
+func TestS3KeepsItsSecretOutOfLogs(t *testing.T) {
+	opts, talk := s3Lab(t)
+	l := up(t, &fakeMons{}, opts)
+	file := filepath.Join(l.Dir(), "s3", "credentials")
+	if said := talk.String(); strings.Contains(said, l.S3().SecretKey) || !strings.Contains(said, "secret key in "+file) {
+		t.Errorf("want the file instead of the secret key:\n%s", said)
+	}
+}
+
 func TestS3(t *testing.T) {
 	opts, talk := s3Lab(t)
+	opts.ShowSecrets = true
 	l := up(t, &fakeMons{}, opts)
 	first := l.S3()
 	if first == nil {

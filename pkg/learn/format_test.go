@@ -42,7 +42,7 @@ func startAnswer(t *testing.T, name string) string {
 	files, err := l.Starter("")
 	must(t, err)
 	dir := t.TempDir()
-	must(t, errors.Join(l.Prepare(t.Context(), dir, nil), writeFiles(dir, files)))
+	must(t, errors.Join(l.Prepare(t.Context(), dir, nil, false), writeFiles(dir, files)))
 	return dir
 }
 

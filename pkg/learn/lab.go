@@ -59,13 +59,14 @@ func Find(number int) (*Lab, error) {
 }
 
 // Prepare performs any setup that the lab needs beyond its files, such as starting the cluster for lab 6. dir is the
-// answer's directory, and status messages are written to progress.
-func (l *Lab) Prepare(ctx context.Context, dir string, progress io.Writer) error {
+// answer's directory, and status messages are written to progress. With showSecrets, they include the owner's link to
+// the web UI.
+func (l *Lab) Prepare(ctx context.Context, dir string, progress io.Writer, showSecrets bool) error {
 	if l.isTeachers() {
 		return writeFiles(filepath.Join(dir, labCopy), l.definition().public())
 	}
 	if l.Number == 6 {
-		return startOnCall(ctx, dir, lab.Options{Page: true, Progress: progress})
+		return startOnCall(ctx, dir, lab.Options{Page: true, Progress: progress, ShowSecrets: showSecrets})
 	}
 	return nil
 }

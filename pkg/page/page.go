@@ -26,11 +26,16 @@ type About struct {
 	Name string `json:"name,omitempty"` // cluster name, for display
 	// simulator only: where it runs, either "worker" (WebAssembly) or "http" (POST sim/NAME)
 	Engine string            `json:"engine,omitempty"`
-	Token  string            `json:"token,omitempty"`  // sent in the Zeph-Token header of POST api/do
+	Token  string            `json:"token,omitempty"`  // simulator only: identifies the tab in the header Zeph-Token
 	Verbs  []string          `json:"verbs,omitempty"`  // allowed actions, such as kill; empty if read-only
 	Cannot map[string]string `json:"cannot,omitempty"` // for each unavailable action, the reason, such as needing root
 
-	// Compose is set for the Compose cluster, whose faults expire, and whose frames say when Verbs are unavailable.
+	// Owner is set if the request had the token of the owner's link. A visitor gets LinkCommand instead, which prints
+	// that link if the web UI's URL is appended to it.
+	Owner       bool   `json:"owner,omitempty"`
+	LinkCommand string `json:"link_command,omitempty"`
+
+	// Compose is set for the owner of the Compose cluster, whose faults expire.
 	Compose bool `json:"compose,omitempty"`
 
 	// MaxUpload is the size in bytes of the largest file that can be uploaded through the web UI. If it is 0, the web

@@ -16,13 +16,25 @@ import (
 	"zeph/pkg/wire"
 )
 
-// questions lists the read-only commands that the web UI may send. The value is true if the command goes to a PG's
-// primary, and false if it goes to the monitors.
-var questions = map[string]bool{
-	"status": false, "health": false, "df": false, "heartbeat matrix": false, "flag ls": false, "mon ls": false,
-	"osd tree": false, "osd df": false, "osd ls": false, "osd ok-to-stop": false, "osd safe-to-destroy": false,
-	"pool ls": false, "pool get": false, "pg ls": false, "pg map": false,
-	"pg query": true, "pg unfound list": true, "pg list-inconsistent": true,
+// question is a read-only command that the web UI may send.
+type question struct {
+	ofPG bool // it goes to a PG's primary instead of the monitors
+	// public returns the part of a reply that visitors see. If it is nil, only the owner may ask.
+	public func(reply []byte) ([]byte, error)
+}
+
+// nameless is a question to the monitors whose reply names no stored object.
+var nameless = question{public: func(reply []byte) ([]byte, error) { return reply, nil }}
+
+var questions = map[string]question{
+	"status": {public: redacted(publicStatus)}, "health": {public: redacted(publicHealth)},
+
+	"df": nameless, "heartbeat matrix": nameless, "flag ls": nameless, "mon ls": nameless,
+	"osd tree": nameless, "osd df": nameless, "osd ls": nameless,
+	"osd ok-to-stop": nameless, "osd safe-to-destroy": nameless,
+	"pool ls": nameless, "pool get": nameless, "pg ls": nameless, "pg map": nameless,
+
+	"pg query": {ofPG: true}, "pg unfound list": {ofPG: true}, "pg list-inconsistent": {ofPG: true},
 }
 
 const askTimeout = 5 * time.Second
@@ -35,7 +47,7 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	}
 	name := args["name"]
 	delete(args, "name")
-	ofPG, ok := questions[name]
+	q, ok := questions[name]
 	if !ok {
 		names := make([]string, 0, len(questions))
 		for n := range questions {
@@ -43,6 +55,11 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 		}
 		slices.Sort(names)
 		refuse(w, http.StatusNotFound, fmt.Errorf("%q: expected one of: %s", name, strings.Join(names, ", ")))
+		return
+	}
+	who := s.roleOf(r)
+	if who != owner && q.public == nil {
+		s.refuseVisitor(w, r)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), askTimeout)
@@ -53,7 +70,7 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var reply *client.Answer
-	if ofPG {
+	if q.ofPG {
 		var id osdmap.PGID
 		if id, err = osdmap.ParsePGID(args["pg"]); err == nil {
 			delete(args, "pg")
@@ -66,7 +83,14 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 		refuse(w, codeOf(err), err)
 		return
 	}
-	answer(w, reply.JSON)
+	text := []byte(reply.JSON)
+	if who != owner {
+		if text, err = q.public(text); err != nil {
+			refuse(w, http.StatusInternalServerError, err)
+			return
+		}
+	}
+	answer(w, text)
 }
 
 // codeOf returns the HTTP status for a cluster error.

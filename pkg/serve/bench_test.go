@@ -39,13 +39,13 @@ func BenchmarkLargeCluster(b *testing.B) {
 	}
 	two := [2]view.Frame{largeFrame(1, first.Home), largeFrame(2, first.Home)}
 	f := newFeed()
-	page, _ := f.open(0)
+	page, _ := f.open(0, owner)
 	n, sent := 0, 0
 	for b.Loop() {
 		if err := json.Unmarshal(answer, new(status.PGList)); err != nil {
 			b.Fatal(err)
 		}
-		if err := f.add(two[n%2], time.UnixMilli(1e12+int64(n)*500)); err != nil {
+		if err := f.add(two[n%2], nil, time.UnixMilli(1e12+int64(n)*500)); err != nil {
 			b.Fatal(err)
 		}
 		_, text, err := page.next(b.Context())

@@ -39,7 +39,6 @@ type collector struct {
 	wake chan struct{} // signals the loop to poll immediately
 
 	loaded func() bool // reports whether the load generator started from the web UI is running
-	guest  *guest      // nil unless the web UI acts through a relay
 
 	mu       sync.Mutex
 	cluster  *client.Client // nil while disconnected
@@ -67,8 +66,7 @@ type collector struct {
 	top      *status.Top      // nil if the leader collects no live statistics
 
 	roster   roster            // as of the last reply; zero unless the cluster has a gate and is not a lab
-	services map[string]string // as of the last reply; nil without a guest
-	auth     string            // who had to authenticate at the last reply; empty without a guest
+	services map[string]string // as of the last reply; nil except under Compose
 }
 
 // clusterID tells a cluster from a new one at the same addresses.
@@ -205,7 +203,8 @@ func (c *collector) collect(ctx context.Context) {
 		return
 	}
 	framed := time.Now()
-	a.Err = errors.Join(a.Err, c.feed.add(c.frame(&a, log), framed))
+	frame := c.frame(&a, log)
+	a.Err = errors.Join(a.Err, c.feed.add(frame, redact(frame, a.Status), framed))
 	if a.Err == nil {
 		c.took += time.Since(framed)
 	}
@@ -223,30 +222,24 @@ func (c *collector) collect(ctx context.Context) {
 func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 	f := view.Frame{TimeMS: time.Now().UnixMilli(), Log: log}
 	c.addTruth(&f, a)
-	if c.guest != nil {
+	if c.cfg.Compose {
 		if a.Err == nil {
-			c.services, c.auth = servicesOf(monNames(a.Status), a.Tree), a.Status.Auth
+			c.services = servicesOf(monNames(a.Status), a.Tree)
 		}
 		f.Load, f.Services = c.loaded(), c.services
-		if c.feed.isWatched() { // scrapes and probes need no buttons
-			c.guest.look()
-		}
-		f.ReadOnly = c.guest.readOnly(c.auth)
 	}
 	if a.Err == nil {
 		f.Status, f.Tree, f.PGs, f.Use, f.Home, f.Mons = a.Status, a.Tree, a.PGs, a.Use, c.home, monNames(a.Status)
-		if c.top != nil { // Frames are public, so include only the hot PGs, never object or client names.
+		if c.top != nil { // Visitors see frames, so include only the hot PGs, never object or client names.
 			f.Hot = view.HotPGs(c.top, len(a.PGs.PGs))
 		}
 	}
-	f.Verdict = view.JudgeFrame(&f)
+	judge(&f)
 	if a.Err != nil {
 		c.outage.amend(&f.Verdict)
 	}
 	if f.Status != nil {
-		advised := *f.Status // the metrics share the original
-		advised.Health.Checks = view.Advise(advised.Health.Checks, f.Daemons)
-		f.Status, c.chaos = &advised, advised.Health.Chaos
+		c.chaos = f.Status.Health.Chaos
 	} else if c.chaos != nil { // some scenarios take the quorum away
 		f.Verdict.Next = view.Answer{Level: view.Warn, Text: "A chaos run was in progress",
 			Detail: "if it has ended without undoing its faults: zeph chaos clean"}
@@ -255,6 +248,28 @@ func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 		f.Verdict.Detail = a.Err.Error()
 	}
 	return f
+}
+
+// judge adds the verdict to a frame, and adapts the advice in its status to the daemons.
+func judge(f *view.Frame) {
+	f.Verdict = view.JudgeFrame(f)
+	if f.Status != nil {
+		advised := *f.Status // the metrics share the original
+		advised.Health.Checks = view.Advise(advised.Health.Checks, f.Daemons)
+		f.Status = &advised
+	}
+}
+
+// redact returns what visitors get instead of a frame's status and verdict, or nil if they may see both. reported is the
+// status from which the frame was built.
+func redact(f view.Frame, reported *status.Status) *redaction {
+	if reported == nil || !slices.ContainsFunc(reported.Health.Checks, isPrivate) {
+		return nil
+	}
+	public := publicStatus(*reported)
+	f.Status = &public
+	judge(&f)
+	return &redaction{f.Status, f.Verdict}
 }
 
 // addTruth adds what is known about the daemons regardless of the monitors.

@@ -3,7 +3,6 @@ package serve
 import (
 	"cmp"
 	"context"
-	"crypto/subtle"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -57,12 +56,12 @@ type actions struct {
 	hands  *chaos.Hands
 	verbs  []string
 	cannot map[string]string // for each verb that this machine or lab does not support, the reason why
-	token  string
 	feed   *feed
 	with   *collector
 	load   *load
 	taken  taken
-	guest  *guest // nil unless the web UI acts through a relay
+
+	isCompose bool // see Config.Compose
 
 	life    context.Context // canceled when the server shuts down
 	undoing sync.WaitGroup  // steps that are waiting to be undone
@@ -70,10 +69,10 @@ type actions struct {
 
 // about adds the actions that the web UI is permitted to perform to the About response.
 func (a *actions) about(act Act, about *page.About) {
-	if act == None && a.guest == nil {
+	if act == None && !a.isCompose {
 		return
 	}
-	a.verbs, about.Compose = chaos.OperatorVerbs(), a.guest != nil
+	a.verbs, about.Compose = chaos.OperatorVerbs(), a.isCompose
 	if act == Faults || about.Compose {
 		can, cannot := a.hands.FaultVerbs()
 		a.verbs = slices.Concat(a.verbs, can, []string{"load"})
@@ -81,7 +80,7 @@ func (a *actions) about(act Act, about *page.About) {
 			a.cannot = cannot
 		}
 	}
-	about.Verbs, about.Cannot, about.Token = a.verbs, a.cannot, a.token
+	about.Verbs, about.Cannot = a.verbs, a.cannot
 }
 
 // requested returns the step in the request body. If the step is not allowed, it responds with an error and returns
@@ -146,28 +145,19 @@ func (a *actions) do(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, fmt.Errorf("query %q: expected yes=true or none", query))
 		return
 	}
-	take := a.take
-	if a.guest != nil {
-		take = a.takeAsGuest
-	}
-	switch err := take(ctx, step); {
-	case isReadOnly(err):
-		refuse(w, http.StatusForbidden, err)
-	case err != nil:
+	if err := a.take(ctx, step); err != nil {
 		refuse(w, http.StatusConflict, err)
-	default:
-		answer(w, []byte(`{"ok":true}`))
+		return
 	}
+	answer(w, []byte(`{"ok":true}`))
 }
 
-// check returns an error if the request is not authorized to make changes.
+// check returns an error if a request of the owner may not make changes.
 func (a *actions) check(r *http.Request) error {
 	origin, err := url.Parse(r.Header.Get("Origin"))
 	switch {
 	case len(a.verbs) == 0:
 		return errors.New("the web UI is read-only: to allow changes, start zeph serve with --act")
-	case subtle.ConstantTimeCompare([]byte(r.Header.Get("Zeph-Token")), []byte(a.token)) != 1:
-		return errors.New("the Zeph-Token header is not valid for this server: reload the page")
 	case err != nil || origin.Host != r.Host || origin.Host == "":
 		return fmt.Errorf("the request comes from another origin: %q, but its Host header is %q; a reverse proxy must "+
 			"pass Host on (nginx: proxy_set_header Host $http_host), and zeph serve needs that name in --allow-host",
@@ -190,10 +180,17 @@ func readStep(body io.Reader) (*scenario.Step, error) {
 }
 
 // take executes a step and announces it to all browsers. A step with a duration is undone when the duration elapses or
-// the server shuts down.
+// the server shuts down. Under Compose, a fault expires by itself instead, so it outlasts this server.
 func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	if step.Do == "load" {
 		return a.switchLoad(ctx, step)
+	}
+	switch {
+	case !a.isCompose:
+	case expires(step):
+		step.For = cmp.Or(step.For, cutgate.DefaultDuration)
+	case step.For != 0:
+		return fmt.Errorf("%s: expected no key for: under Compose, only cut and delay take a duration", step.Do)
 	}
 	c, err := a.with.connected(ctx)
 	if err != nil {
@@ -210,8 +207,8 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 		return err
 	}
 	a.taken.add(*step, began)
-	a.say(step.String())
-	if undo != nil && step.For > 0 {
+	a.announce("", step)
+	if undo != nil && step.For > 0 && !a.isCompose {
 		a.undoing.Go(func() {
 			limit := stepTime
 			if lab.Sleep(a.life, step.For) != nil {
@@ -219,39 +216,13 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), limit)
 			defer cancel()
-			text := "undone: " + step.String()
 			if err := undo(ctx); err != nil {
-				text = fmt.Sprintf("not undone: %v: %v", step, err)
+				a.tellOwner(fmt.Sprintf("not undone: %v: %v", step, err))
+				return
 			}
-			a.say(text)
+			a.announce("undone: ", step)
 		})
 	}
-	return nil
-}
-
-// takeAsGuest is like take, but first checks that a client without a key could do as much, and then acts as that client.
-// A fault expires by itself, so it outlasts this server.
-func (a *actions) takeAsGuest(ctx context.Context, step *scenario.Step) error {
-	isUndo := step.Do == "heal" || (step.Do == "load" && step.To == "off")
-	c, err := a.guest.admit(ctx, isUndo)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	switch {
-	case step.Do == "load":
-		return a.switchLoad(ctx, step)
-	case expires(step):
-		step.For = cmp.Or(step.For, cutgate.DefaultDuration)
-	case step.For != 0:
-		return fmt.Errorf("%s: expected no key for: under Compose, only cut and delay take a duration", step.Do)
-	}
-	began := time.Now()
-	if _, err := a.hands.Take(ctx, step, c, a.with.leader()); err != nil {
-		return err
-	}
-	a.taken.add(*step, began)
-	a.say(step.String())
 	return nil
 }
 
@@ -272,13 +243,25 @@ func (a *actions) switchLoad(ctx context.Context, step *scenario.Step) error {
 		a.load.stop()
 	}
 	if err == nil {
-		a.say(step.String())
+		a.announce("", step)
 	}
 	return err
 }
 
-// say appends a line to the log shown in the web UI.
-func (a *actions) say(text string) {
-	a.feed.say(status.LogLine{TimeMS: osdmap.UnixMilli(time.Now().UnixMilli()), Level: "info", Channel: "step", Who: "page", Text: text})
+// announce appends a step to the log shown in the web UI.
+func (a *actions) announce(prefix string, step *scenario.Step) {
+	a.say(logLine{stepLine(prefix + step.String()), step.Object == ""})
+}
+
+// tellOwner appends a line that visitors do not see, because it may name an object.
+func (a *actions) tellOwner(text string) { a.say(logLine{LogLine: stepLine(text)}) }
+
+func (a *actions) say(line logLine) {
+	a.feed.say(line)
 	a.with.outdate()
+}
+
+func stepLine(text string) status.LogLine {
+	now := osdmap.UnixMilli(time.Now().UnixMilli())
+	return status.LogLine{TimeMS: now, Level: "info", Channel: "step", Who: "page", Text: text}
 }

@@ -8,9 +8,15 @@
 // frames (snapshots of the cluster). Each browser reads the frames at its own pace, and a browser that falls behind
 // skips some of them.
 //
+// The server acts with its own key, so it acts only for the owner, whose requests carry the token from the owner's link.
+// Everybody else is a visitor, who must learn no object's name or data. Commands, health checks and log lines reach
+// visitors only if they are listed as public.
+//
 // # Files
 //
 //	server.go     Server: the endpoints
+//	owner.go      tells the owner from visitors
+//	visitor.go    what visitors see of health and the log
 //	memory.go     limits on the memory of requests and responses
 //	transfers.go  limits on uploads and downloads
 //	collector.go  polls the cluster and builds frames
@@ -20,7 +26,6 @@
 //	raft.go       the monitors' Raft
 //	quorum.go     what the web UI says while the monitors have no leader
 //	do.go         steps taken in the web UI: operator commands, and growth and faults in a lab
-//	relay.go      under Compose: the check that a step grants nothing that the relay does not
 //	load.go       the load that the web UI can start
 //	replay.go     these steps as a scenario
 //	replay_shape.go the cluster on which that scenario starts

@@ -38,7 +38,8 @@ type feed struct {
 	bytes  int     // size of all frames
 	most   int     // maximum total frame size, in bytes
 	newest *view.Frame
-	lines  []status.LogLine
+	hidden *redaction // of the newest frame
+	lines  []logLine
 	gone   uint64        // number of log lines dropped so far
 	added  chan struct{} // closed when a frame is added
 	pages  int           // number of open readers
@@ -52,23 +53,49 @@ type entry struct {
 	whole bool   // complete rather than incremental, so a reader can start here
 	json  []byte // the encoded frame, without log lines
 	lines uint64 // total number of log lines up to this frame
+
+	redacted []byte // replaces json for visitors; nil if they see the same
+}
+
+func (e *entry) size() int { return len(e.json) + len(e.redacted) }
+
+// seenBy returns a copy of the entry that has only the JSON for a role.
+func (e *entry) seenBy(who role) *entry {
+	seen := &entry{n: e.n, json: e.json, lines: e.lines}
+	if who != owner && e.redacted != nil {
+		seen.json = e.redacted
+	}
+	return seen
+}
+
+// redaction holds what visitors get instead of the parts of a frame that name objects.
+type redaction struct {
+	status  *status.Status
+	verdict view.Verdict
+}
+
+func (r *redaction) apply(frame view.Frame) *view.Frame {
+	frame.Status, frame.Verdict = r.status, r.verdict
+	return &frame
 }
 
 func newFeed() *feed { return &feed{most: maxBytes, added: make(chan struct{})} }
 
 // add appends a frame, which must be complete: it must include all PGs and their home OSDs (see view.Home). The frame's
-// log lines are stored separately.
-func (f *feed) add(frame view.Frame, now time.Time) error {
+// log lines are stored separately. hidden is nil if visitors may see the whole frame.
+func (f *feed) add(frame view.Frame, hidden *redaction, now time.Time) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.lines = append(f.lines, frame.Log...)
+	for _, line := range frame.Log {
+		f.lines = append(f.lines, fromCluster(line))
+	}
 	if n := len(f.lines) - maxLines; n > 0 {
 		f.lines, f.gone = slices.Delete(f.lines, 0, n), f.gone+uint64(n)
 	}
 	frame.Log = nil
 	before := f.newest
 	frame.Gap = f.isGap(now)
-	f.newest, f.alone = &frame, f.pages == 0
+	f.newest, f.hidden, f.alone = &frame, hidden, f.pages == 0
 	e := entry{n: uint64(now.UnixMilli()), at: now, whole: true, lines: f.gone + uint64(len(f.lines))}
 	// The first frame's number is the current Unix time in milliseconds, so it is higher than any number that an
 	// earlier server process used. When a browser reconnects after a server restart, its last frame number therefore
@@ -85,7 +112,12 @@ func (f *feed) add(frame view.Frame, now time.Time) error {
 	if e.json, err = json.Marshal(sent); err != nil {
 		return err
 	}
-	f.frames, f.bytes = append(f.frames, e), f.bytes+len(e.json)
+	if hidden != nil {
+		if e.redacted, err = json.Marshal(hidden.apply(*sent)); err != nil {
+			return err
+		}
+	}
+	f.frames, f.bytes = append(f.frames, e), f.bytes+e.size()
 	f.removeOld(now)
 	close(f.added)
 	f.added = make(chan struct{})
@@ -107,7 +139,7 @@ func (f *feed) isGap(now time.Time) bool {
 }
 
 // say appends a log line, which is sent with the next frame.
-func (f *feed) say(line status.LogLine) {
+func (f *feed) say(line logLine) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.lines = append(f.lines, line)
@@ -184,7 +216,7 @@ func (f *feed) removeOld(now time.Time) {
 		// once the start of the next group is older than allFor.
 		closed := next < len(f.frames) && now.Sub(f.frames[next].at) > allFor
 		if i < newestWhole && (over > 0 || age > keysFor || (!e.whole && closed)) {
-			f.bytes, over = f.bytes-len(e.json), over-len(e.json)
+			f.bytes, over = f.bytes-e.size(), over-e.size()
 			continue
 		}
 		kept = append(kept, e)
@@ -192,7 +224,7 @@ func (f *feed) removeOld(now time.Time) {
 	clear(f.frames[len(kept):])
 	f.frames = kept
 	for len(f.frames) > 1 && !f.frames[0].whole {
-		f.bytes -= len(f.frames[0].json)
+		f.bytes -= f.frames[0].size()
 		f.frames = slices.Delete(f.frames, 0, 1)
 	}
 }
@@ -200,6 +232,7 @@ func (f *feed) removeOld(now time.Time) {
 // reader reads a feed for one browser.
 type reader struct {
 	f     *feed
+	who   role
 	frame uint64 // last frame read; 0 if none
 	lines uint64 // log lines read or skipped
 	until uint64 // newest frame when the reader was opened; maxLag applies only to later frames
@@ -207,14 +240,18 @@ type reader struct {
 
 // open returns a reader that resumes after the given frame number, even if that frame has been dropped. If all retained
 // frames are newer, the reader starts with the oldest one. open returns false if too many readers are open.
-func (f *feed) open(after uint64) (*reader, bool) {
+func (f *feed) open(after uint64, who role) (*reader, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.pages >= maxPages {
+	most := maxPages
+	if who == owner {
+		most += ownerPages
+	}
+	if f.pages >= most {
 		return nil, false
 	}
 	f.pages++
-	r := &reader{f: f}
+	r := &reader{f: f, who: who}
 	if n := len(f.frames); n > 0 {
 		r.until = f.frames[n-1].n
 	}
@@ -240,7 +277,7 @@ func (r *reader) next(ctx context.Context) (uint64, [][]byte, error) {
 		r.f.mu.Lock()
 		e, added := r.choose(), r.f.added
 		if e != nil {
-			lines := r.f.linesBetween(r.lines, e.lines)
+			lines := linesFor(r.who, r.f.linesBetween(r.lines, e.lines))
 			r.frame, r.lines = e.n, e.lines
 			r.f.mu.Unlock()
 			text, err := withLog(e.json, lines)
@@ -264,30 +301,33 @@ func (r *reader) choose() *entry {
 	}
 	lags := r.frame > r.until && len(all)-i > maxLag
 	if !lags && (all[i].whole || all[i].n == r.frame+1) {
-		return &entry{n: all[i].n, json: all[i].json, lines: all[i].lines}
+		return all[i].seenBy(r.who)
 	}
 	for ; i < len(all); i++ {
 		if all[i].whole && (!lags || len(all)-i <= maxLag) {
-			return &entry{n: all[i].n, json: all[i].json, lines: all[i].lines}
+			return all[i].seenBy(r.who)
 		}
 	}
 	return nil
 }
 
-// linesBetween returns the log lines numbered [from, to). The caller holds the lock.
-func (f *feed) linesBetween(from, to uint64) []status.LogLine {
+// linesBetween returns the log lines numbered [from, to). The caller holds the lock while it uses them.
+func (f *feed) linesBetween(from, to uint64) []logLine {
 	from, to = max(from, f.gone), max(to, f.gone)
-	return slices.Clone(f.lines[from-f.gone : to-f.gone])
+	return f.lines[from-f.gone : to-f.gone]
 }
 
-// current returns the newest frame in full, with the whole log.
-func (f *feed) current() ([]byte, error) {
+// current returns the newest frame in full, with the whole log, as a role sees them.
+func (f *feed) current(who role) ([]byte, error) {
 	f.mu.Lock()
 	frame := view.Frame{}
 	if f.newest != nil {
 		frame = *f.newest
 	}
-	frame.Log = slices.Clone(f.lines)
+	if who != owner && f.hidden != nil {
+		frame = *f.hidden.apply(frame)
+	}
+	frame.Log = linesFor(who, f.lines)
 	f.mu.Unlock()
 	return json.Marshal(&frame)
 }

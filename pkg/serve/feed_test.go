@@ -39,7 +39,7 @@ func (f *frames) add(n int) {
 		}
 		list.PGs[0].Objects = uint64(f.n)
 		frame := view.Frame{TimeMS: int64(f.n), PGs: list, Home: f.home, Log: []status.LogLine{{Seq: uint64(f.n)}}}
-		if err := f.feed.add(frame, f.now); err != nil {
+		if err := f.feed.add(frame, nil, f.now); err != nil {
 			f.t.Fatal(err)
 		}
 		f.now = f.now.Add(framePause)
@@ -48,7 +48,7 @@ func (f *frames) add(n int) {
 
 func (f *frames) open(after uint64) *reader {
 	f.t.Helper()
-	r, ok := f.feed.open(after)
+	r, ok := f.feed.open(after, owner)
 	if !ok {
 		f.t.Fatal("the feed has no place for a reader")
 	}

@@ -35,8 +35,7 @@ const loadMark = "written by the load generator\n"
 // load is a load generator that the web UI can start and stop. It reads and writes objects in all pools.
 type load struct {
 	connect func(context.Context) (*client.Client, error)
-	say     func(string)                // appends a line to the log
-	check   func(context.Context) error // if set, the load stops once this finds that the web UI is read-only
+	say     func(string) // appends a line to the log
 
 	running atomic.Bool
 	mu      sync.Mutex // serializes start and stop
@@ -98,10 +97,6 @@ func (l *load) run(ctx context.Context, c *client.Client) {
 		case <-laps.C:
 			if _, err := c.Map(ctx, client.MapOptions{}); errors.Is(err, client.ErrNewCluster) {
 				l.say("load off, because a new cluster has replaced the old one")
-				return
-			}
-			if l.check != nil && isReadOnly(l.check(ctx)) {
-				l.say("load off, because the web UI is read-only")
 				return
 			}
 			if lap := driver.Lap(); lap.Failed > 0 {

@@ -240,7 +240,7 @@ func putObject(ctx context.Context, s *Server, q *objectRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.actions.say(fmt.Sprintf("put %q (%d bytes) into pool %s", q.name, info.Size, q.pool.Name()))
+	s.actions.tellOwner(fmt.Sprintf("put %q (%d bytes) into pool %s", q.name, info.Size, q.pool.Name()))
 	return map[string]any{"object": storedObject(info)}, nil
 }
 

@@ -2,7 +2,6 @@ package serve
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"zeph/internal/connlimit"
-	"zeph/internal/socks"
 	"zeph/pkg/chaos"
 	"zeph/pkg/chaos/faults"
 	"zeph/pkg/client"
@@ -31,9 +29,15 @@ type Config struct {
 	// FaultsDir is the directory from which the daemons read partitions and delays, unless the cluster is a lab. It is
 	// empty if they have none.
 	FaultsDir string
-	// Relay, if set, lets the web UI do what the users of that relay can, and inject the faults of FaultsDir. Act must
-	// then be None, and Lab nil.
-	Relay *Relay
+	// Compose gives the owner the buttons of the Compose cluster: operator commands, the load, and the faults of
+	// FaultsDir. Its container cannot listen on loopback, and publishes the port there instead. Act must then be None,
+	// and Lab nil.
+	Compose bool
+
+	// Token returns the token of the owner's link. If it is nil or fails, everybody is a visitor.
+	Token func() (string, error)
+	// LinkCommand is the command that prints that link, if the web UI's URL is appended to it.
+	LinkCommand string
 
 	// Hosts lists the host names that the web UI accepts in addition to the server's own, such as a proxy's name.
 	Hosts []string
@@ -55,35 +59,18 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Act == Faults && cfg.Lab == nil {
 		return nil, errors.New("faults can only be injected into a lab, and this cluster is not one")
 	}
+	if cfg.Compose && (cfg.Act != None || cfg.Lab != nil) {
+		return nil, errors.New("the buttons of the Compose cluster cannot be combined with a lab or with other actions")
+	}
 	s := &Server{cfg: cfg, feed: newFeed()}
 	s.collector = newCollector(cfg, s.feed)
-	s.actions = &actions{hands: chaos.NewHands(cfg.Lab), token: rand.Text(), feed: s.feed, with: s.collector}
-	s.actions.load = &load{connect: cfg.Connect, say: s.actions.say}
+	s.actions = &actions{hands: chaos.NewHands(cfg.Lab), feed: s.feed, with: s.collector, isCompose: cfg.Compose}
+	s.actions.load = &load{connect: cfg.Connect, say: s.actions.tellOwner}
 	s.collector.loaded = s.actions.load.running.Load
-	if cfg.Relay != nil {
-		if err := s.actThrough(*cfg.Relay); err != nil {
-			return nil, err
-		}
+	if cfg.Compose && cfg.FaultsDir != "" {
+		s.actions.hands = faults.NewGateHands(cfg.FaultsDir)
 	}
 	return s, nil
-}
-
-// actThrough makes every action depend on a relay.
-func (s *Server) actThrough(r Relay) error {
-	if s.cfg.Act != None || s.cfg.Lab != nil {
-		return errors.New("the web UI can act through a relay only on a cluster that is not a lab, and in no other way")
-	}
-	if _, err := socks.ParseProxy(socks.Scheme + r.Addr); err != nil {
-		return fmt.Errorf("the relay's address %q: expected HOST:PORT", r.Addr)
-	}
-	g := newGuest(r)
-	s.collector.guest, s.actions.guest = g, g
-	s.actions.load.connect = func(ctx context.Context) (*client.Client, error) { return g.admit(ctx, false) }
-	s.actions.load.check = g.check
-	if s.cfg.FaultsDir != "" {
-		s.actions.hands = faults.NewGateHands(s.cfg.FaultsDir)
-	}
-	return nil
 }
 
 // responseTime is the server's write timeout.
@@ -93,14 +80,10 @@ const responseTime = time.Minute
 func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	local := page.IsLocal(at.Addr())
 	if s.cfg.Act != None && !local {
-		return errors.Join(fmt.Errorf("%v is reachable from other machines, and there is no login: the web UI can only make changes when it listens on a loopback address", at.Addr()), at.Close())
+		return errors.Join(fmt.Errorf("%v is reachable from other machines, and the owner's link would travel unencrypted: the web UI can only make changes when it listens on a loopback address", at.Addr()), at.Close())
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var polling sync.WaitGroup
-	if g := s.actions.guest; g != nil {
-		g.isLocal = local
-		polling.Go(func() { g.run(ctx) })
-	}
 	polling.Go(func() { s.collector.run(ctx) })
 	s.actions.life = ctx
 	server := &http.Server{
@@ -132,25 +115,31 @@ func (s *Server) handler(local bool) http.Handler {
 	if s.cfg.Lab != nil {
 		about.Kind = page.Lab
 	}
-	s.actions.about(s.cfg.Act, &about)
-	if s.hasObjects() {
-		about.MaxUpload = maxUpload
-	}
 	own := http.NewServeMux()
 	if s.cfg.Course != nil {
 		about.Course = "course/"
 		own.Handle("/course/", http.StripPrefix("/course", s.cfg.Course))
 	}
-	own.Handle("/", page.Handler(about))
+	ofOwner, ofVisitor := about, about
+	ofOwner.Owner, ofVisitor.LinkCommand = true, s.cfg.LinkCommand
+	s.actions.about(s.cfg.Act, &ofOwner)
+	if s.hasObjects() {
+		ofOwner.MaxUpload = maxUpload
+	}
+	own.Handle("/", s.byRole(page.Handler(ofOwner), page.Handler(ofVisitor)))
+
+	// These routes respond according to the request's role.
 	own.HandleFunc("GET /api/events", s.events)
 	own.HandleFunc("GET /api/frame", buffered(s.frame))
 	own.HandleFunc("GET /api/ask", buffered(s.ask))
+	// These know nothing about objects that the request does not say.
 	own.HandleFunc("GET /api/raft", buffered(s.raft))
-	own.HandleFunc("POST /api/do", bufferedSteps(s.actions.do))
-	own.HandleFunc("POST /api/preview", buffered(s.actions.preview))
-	own.HandleFunc("GET /api/done", buffered(s.actions.done))
 	own.HandleFunc("GET /api/place", buffered(s.place))
-	own.HandleFunc("POST /api/objects/{op}", s.objects())
+
+	own.Handle("POST /api/do", s.ownerOnly(bufferedSteps(s.actions.do)))
+	own.Handle("POST /api/preview", s.ownerOnly(buffered(s.actions.preview)))
+	own.Handle("GET /api/done", s.ownerOnly(buffered(s.actions.done)))
+	own.Handle("POST /api/objects/{op}", s.ownerOnly(s.objects()))
 
 	mux := http.NewServeMux()
 	mux.Handle("/", page.GuardHosts(local, s.cfg.Hosts, own))
@@ -168,7 +157,7 @@ func (s *Server) frame(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusServiceUnavailable, err)
 		return
 	}
-	text, err := s.feed.current()
+	text, err := s.feed.current(s.roleOf(r))
 	if err != nil {
 		refuse(w, http.StatusInternalServerError, err)
 		return

@@ -75,9 +75,22 @@ func (s *site) send(method, path, body string, headers ...string) (int, string) 
 // watch opens the web UI's frame stream, and returns a function that waits for a frame with the given headline.
 func (s *site) watch() (await func(headline string) view.Frame) {
 	s.t.Helper()
+	next := s.watchFrames()
+	return func(headline string) view.Frame {
+		s.t.Helper()
+		return next(headline, func(f view.Frame) bool { return f.Verdict.Headline == headline })
+	}
+}
+
+// watchFrames is like watch, for any condition. Headers are name-value pairs.
+func (s *site) watchFrames(headers ...string) (await func(what string, is func(view.Frame) bool) view.Frame) {
+	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.t.Context(), "GET", s.base+"/api/events", nil)
 	if err != nil {
 		s.t.Fatal(err)
+	}
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
 	}
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
@@ -85,7 +98,7 @@ func (s *site) watch() (await func(headline string) view.Frame) {
 	}
 	s.t.Cleanup(func() { answer.Body.Close() })
 	lines := bufio.NewReader(answer.Body)
-	return func(headline string) view.Frame {
+	return func(what string, is func(view.Frame) bool) view.Frame {
 		s.t.Helper()
 		last := ""
 		for end := time.Now().Add(testenv.Patience); time.Now().Before(end); {
@@ -101,11 +114,12 @@ func (s *site) watch() (await func(headline string) view.Frame) {
 			if err := json.Unmarshal([]byte(text), &f); err != nil {
 				s.t.Fatal(err)
 			}
-			if last = f.Verdict.Headline; last == headline {
+			last = f.Verdict.Headline
+			if is(f) {
 				return f
 			}
 		}
-		s.t.Fatalf("no frame has the headline %q; the last one has %q", headline, last)
+		s.t.Fatalf("no frame has %q; the last headline is %q", what, last)
 		return view.Frame{}
 	}
 }
@@ -122,7 +136,9 @@ func TestServer(t *testing.T) {
 		file.Keys.Ring = &auth.Keyring{Entries: []auth.Entry{{Name: "client.page", Key: key, Cluster: file.Keys.Ring.Entries[0].Cluster}}}
 		return client.Connect(ctx, client.Config{Cluster: &file, Transport: c.Transport(), Name: "page"})
 	}
-	s := start(t, serve.Config{Name: "tried", Connect: connect, Act: serve.None})
+	cfg := ownedConfig(c)
+	cfg.Name, cfg.Connect = "tried", connect
+	s := start(t, cfg)
 
 	const foreign = "page.example:80"
 	for _, r := range []struct {
@@ -156,9 +172,9 @@ func TestServer(t *testing.T) {
 		{"GET", "/readyz", foreign, 200, "ok"},
 		{"GET", "/metrics", foreign, 200, "zeph_up 1"},
 	} {
-		var headers []string
+		headers := []string{"Zeph-Token", ownerToken}
 		if r.host != "" {
-			headers = []string{"Host", r.host}
+			headers = append(headers, "Host", r.host)
 		}
 		if code, text := s.send(r.method, r.path, "{}", headers...); code != r.code || !strings.Contains(text, r.has) {
 			t.Errorf("%s %s, host %q: %d %.300s, want %d and %q", r.method, r.path, r.host, code, text, r.code, r.has)

@@ -43,9 +43,8 @@ type Frame struct {
 	// Faults lists the partitions and delays that expire by themselves. Those partitions are in Partitions too.
 	Faults []NetworkFault `json:"faults,omitempty"`
 
-	// ReadOnly says why the web UI cannot act at this moment. Like Services, it is set only under Compose.
-	ReadOnly string `json:"read_only,omitempty"`
-	// Services maps each daemon that has a Compose service to itself to that service, quoted for a shell.
+	// Services maps each daemon that has a Compose service to itself to that service, quoted for a shell. It is set
+	// only under Compose.
 	Services map[string]string `json:"services,omitempty"`
 
 	Clients []Client `json:"clients,omitempty"` // only in the simulator

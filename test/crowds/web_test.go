@@ -2,7 +2,6 @@ package crowds
 
 import (
 	"bytes"
-	"encoding/json"
 	"go/ast"
 	"go/types"
 	"net/http"
@@ -10,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/weblink"
 	"zeph/pkg/client"
 )
 
@@ -76,13 +76,11 @@ func webRows(t *testing.T, isEncrypted bool) {
 	_, err = pool.Put(t.Context(), "large", bytes.NewReader(make([]byte, 64<<20)), client.PutOptions{})
 	check(t, err)
 	server, addr := l.serve("zeph-serve", l.path("zeph"), "serve", "--act", "faults", "--course")
-	text, _, err := fetch(newRequest("GET", addr, "/about.json"), nil)
+	token, err := weblink.Owner{Cluster: l.admin.Cluster()}.Token()
 	check(t, err)
-	var about struct{ Token string }
-	check(t, json.Unmarshal(text, &about))
 	request := func(method string, of webRequest) (*http.Request, []byte) {
 		r := newRequest(method, addr, of.target)
-		r.Header.Set("Zeph-Token", about.Token)
+		r.Header.Set("Zeph-Token", token)
 		r.Header.Set("Origin", "http://"+addr)
 		return r, of.body
 	}

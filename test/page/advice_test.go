@@ -35,7 +35,7 @@ func copiedAdviceOnLab(t *testing.T, l *lab) {
 	file := filepath.Join(t.TempDir(), "data")
 	zeph("put", intact, cluster)
 	p := newTab(t, 1366, 768)
-	p.open(l.page)
+	p.open(l.link())
 	for _, name := range corrupt {
 		mark := rand.Text()
 		if err := os.WriteFile(file, append([]byte(mark), bytes.Repeat([]byte("x"), 300_000)...), 0o600); err != nil {

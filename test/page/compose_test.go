@@ -99,8 +99,8 @@ func (c *compose) zeph(args string) string {
 	return c.run("docker compose exec -T client zeph --timeout 2m " + args)
 }
 
-// open opens the web UI, once its server responds.
-func (c *compose) open(p *tab) {
+// awaitServer waits until the web UI's server responds.
+func (c *compose) awaitServer() {
 	c.t.Helper()
 	deadline := time.Now().Add(patience)
 	for now := range time.Tick(100 * time.Millisecond) {
@@ -113,18 +113,31 @@ func (c *compose) open(p *tab) {
 			c.t.Fatal(err)
 		}
 	}
-	p.open(c.page)
 }
 
-// post sends a step as the web UI does, whether or not it shows a button for it.
-func (c *compose) post(p *tab, step string) (code int, body string) {
+// open opens the web UI as a visitor, and then the link that its command prints.
+func (c *compose) open(p *tab) {
+	c.t.Helper()
+	c.awaitServer()
+	p.open(c.page)
+	p.wait(`!document.querySelector('#tools button')`)
+	p.picture("visitor")
+	link := c.run(strings.Replace(p.text("#visitor code"), "exec", "exec -T", 1))
+	p.paste(strings.TrimSpace(link))
+	_, token, _ := strings.Cut(strings.TrimSpace(link), "#token=")
+	if strings.Contains(c.run("docker compose logs"), token) {
+		c.t.Error("the token is in a log")
+	}
+}
+
+// post sends a step as a visitor.
+func (c *compose) post(step string) (code int, body string) {
 	c.t.Helper()
 	r, err := http.NewRequest("POST", c.page+"/api/do", strings.NewReader(step))
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	r.Header.Set("Origin", c.page)
-	r.Header.Set("Zeph-Token", eval[string](p, `fetch('about.json').then(r => r.json()).then(about => about.token)`))
 	response, err := http.DefaultClient.Do(r)
 	if err != nil {
 		c.t.Fatal(err)
@@ -160,7 +173,7 @@ func TestCompose(t *testing.T) {
 	p := newTab(t, 1366, 768)
 	c.open(p)
 	for _, step := range []func(*compose, *tab){
-		loadAndScrub, partitionHost, delayOSD, partitionMonitors, outAndIn, killByCommand, exportClicks, loseTheRight,
+		loadAndScrub, partitionHost, delayOSD, partitionMonitors, outAndIn, killByCommand, exportClicks, withoutTheRelay,
 	} {
 		p.settles(6, 32)
 		p.wait(`!document.querySelector('.partition') && !document.querySelector('.mon.gone')`)
@@ -184,8 +197,8 @@ func partitionHost(c *compose, p *tab) {
 	p.says("#ongoing", `host h2 partitioned, (9|10) min`)
 	p.wait(`document.querySelectorAll('.host.cut').length === 1`)
 	p.picture("partition")
-	c.run("docker compose restart serve") // the fault outlasts the server, whose token changes
-	c.open(p)
+	c.run("docker compose restart serve") // the fault outlasts the server, and so does the tab
+	c.awaitServer()
 	p.act("#ongoing", "Heal partition", "is healed")
 }
 
@@ -256,23 +269,11 @@ func exportClicks(_ *compose, p *tab) {
 	p.activate(button("dialog", "close"))
 }
 
-// loseTheRight stops the relay, and then requires authentication, while the same page stays open.
-func loseTheRight(c *compose, p *tab) {
-	isReadOnly := func(why string) {
-		if code, body := c.post(p, `{"do":"cut","on":"osd.0"}`); code != http.StatusForbidden || !strings.Contains(body, why) {
-			p.t.Errorf("got %d %s, want the reason %q", code, body, why)
-		}
-		p.says("#outcome", why)
-		p.wait(`!document.querySelector('#tools button, .faults button, .partition')`)
+// withoutTheRelay checks that the buttons depend only on the owner's link.
+func withoutTheRelay(c *compose, p *tab) {
+	if code, body := c.post(`{"do":"cut","on":"osd.0"}`); code != http.StatusForbidden || !strings.Contains(body, "serve link") {
+		p.t.Errorf("a visitor gets %d %s", code, body)
 	}
-	p.act("#tools", "Start client load", "^Clients are reading")
 	c.run("docker compose stop relay")
-	isReadOnly("the relay is not running")
-	p.says("#log", "load off, because the web UI is read-only")
-	p.picture("no-relay")
-	c.run("docker compose start relay")
-	p.wait(button("#tools", "Start client load"))
-	c.zeph("config set global auth_cluster_required cephx --force")
-	c.zeph("config set global auth_service_required cephx --force")
-	isReadOnly("requires authentication")
+	p.act("#tools", "Deep-scrub all PGs", "^All PGs are being scrubbed")
 }

@@ -21,6 +21,8 @@ type lab struct {
 	bin  string // directory with the binaries
 	dir  string
 	page string // address of the web UI
+
+	token string // of the owner's link
 }
 
 // startLab builds the binaries, and starts a lab with settings such as mon/mon_osd_down_out_interval=1m.
@@ -38,8 +40,14 @@ func startLab(t *testing.T, settings ...string) *lab {
 		up = append(up, "--set", s)
 	}
 	l.page = address.FindString(l.zeph(up...))
+	_, l.token, _ = strings.Cut(strings.TrimSpace(l.zeph("serve", "link", "--cluster", l.clusterFile())), "#token=")
 	return l
 }
+
+func (l *lab) clusterFile() string { return filepath.Join(l.dir, "zeph.yaml") }
+
+// link returns the owner's link.
+func (l *lab) link() string { return l.page + "/#token=" + l.token }
 
 // zeph runs a command, and returns its output.
 func (l *lab) zeph(args ...string) string {
@@ -59,6 +67,8 @@ func TestLab(t *testing.T) {
 	findBrowser(t) // skip before building anything
 	l := startLab(t, "mon/balancer_interval=1s", "mon/target_max_misplaced_ratio=1")
 	t.Run("five seconds", func(t *testing.T) { fiveSeconds(t, l) })
+	t.Run("visitor and owner", func(t *testing.T) { visitorAndOwner(t, l) })
+	t.Run("restart", func(t *testing.T) { restartWithOpenTab(t, l) })
 	t.Run("objects", func(t *testing.T) { objectsOnLab(t, l) })
 	t.Run("racing uploads", func(t *testing.T) { racingUploadsOnLab(t, l) })
 	t.Run("copied advice", func(t *testing.T) { copiedAdviceOnLab(t, l) })
@@ -67,7 +77,7 @@ func TestLab(t *testing.T) {
 	t.Run("fault of a command", func(t *testing.T) {
 		cluster := "--cluster=" + filepath.Join(l.dir, "zeph.yaml")
 		p := newTab(t, 1366, 768)
-		p.open(l.page)
+		p.open(l.link())
 		l.zeph(cluster, "chaos", "cut", "mon.c")
 		p.says(".mons", "mon.c cut off")
 		p.says("#ongoing", "mon.c partitioned, .* left")
@@ -78,7 +88,7 @@ func TestLab(t *testing.T) {
 		cluster := "--cluster=" + filepath.Join(l.dir, "zeph.yaml")
 		l.zeph(cluster, "osd", "out", "h1")
 		p := newTab(t, 1366, 768)
-		p.open(l.page)
+		p.open(l.link())
 		p.choose("host h2")
 		p.act(".faults", "Mark out", "room for only 1 of its 3 replicas")
 		p.wait(button("dialog", "Mark out anyway"))
@@ -89,7 +99,7 @@ func TestLab(t *testing.T) {
 	})
 	t.Run("actions", func(t *testing.T) {
 		p := newTab(t, 1366, 768)
-		p.open(l.page)
+		p.open(l.link())
 		// Set noout, because on a busy machine a partition may last long enough for OSDs to be marked out.
 		l.zeph("--cluster", filepath.Join(l.dir, "zeph.yaml"), "flag", "set", "noout")
 		useEveryAction(p, "h2", "demo")
@@ -105,7 +115,7 @@ func TestLab(t *testing.T) {
 // the same cluster is served without its lab directory, the UI has no fault buttons and rejects fault injection.
 func fiveSeconds(t *testing.T, l *lab) {
 	p := newTab(t, 1366, 768)
-	p.open(l.page)
+	p.open(l.link())
 	p.wait(`document.querySelector('h1').innerText === 'All is well'`)
 	p.picture("well")
 	p.choose("osd.3")
@@ -131,7 +141,7 @@ func fiveSeconds(t *testing.T, l *lab) {
 	}
 
 	other := l.serveAsCluster(t)
-	p.open(other)
+	p.open(other + "/#token=" + l.token)
 	p.choose("osd.1")
 	if n := eval[int](p, `document.querySelectorAll('.faults button, #tools button').length`); n != 0 {
 		t.Errorf("%d buttons break a cluster that is not a lab", n)
@@ -157,7 +167,7 @@ func fiveSeconds(t *testing.T, l *lab) {
 // courseOnLab follows the link from a lab's web UI to the course, and starts a lesson there.
 func courseOnLab(t *testing.T, l *lab) {
 	p := newTab(t, 1366, 768)
-	p.open(l.page)
+	p.open(l.link())
 	p.says("header a", "^Take the course$")
 	p.open(eval[string](p, `document.querySelector('header a').href`) + "#lesson=rack-loss")
 	p.says("#lesson h2", "A rack loses power")
@@ -176,13 +186,14 @@ func (l *lab) serveAsCluster(t *testing.T) string {
 	if err := os.WriteFile(elsewhere, cluster, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	return serve(t, filepath.Join(l.bin, "zeph"), elsewhere)
+	at, _ := l.serve(t, "--listen", "127.0.0.1:0", "--cluster", elsewhere, "--keyring", l.dir)
+	return at
 }
 
-// serve starts zeph serve for a cluster file, and returns its address.
-func serve(t *testing.T, zeph, cluster string) string {
+// serve starts zeph serve, and returns its address and a function that kills it.
+func (l *lab) serve(t *testing.T, flags ...string) (at string, kill func()) {
 	t.Helper()
-	s := exec.Command(zeph, "serve", "--listen", "127.0.0.1:0", "--cluster", cluster)
+	s := exec.Command(filepath.Join(l.bin, "zeph"), append([]string{"serve"}, flags...)...)
 	out, err := s.StdoutPipe()
 	if err == nil {
 		err = s.Start()
@@ -190,16 +201,17 @@ func serve(t *testing.T, zeph, cluster string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
+	kill = func() {
 		_ = s.Process.Kill()
 		_ = s.Wait()
-	})
+	}
+	t.Cleanup(kill)
 	var text strings.Builder
 	for buf := make([]byte, 256); ; {
 		n, err := out.Read(buf)
 		text.Write(buf[:n])
 		if found := address.FindString(text.String()); found != "" && strings.HasSuffix(text.String(), "\n") {
-			return strings.TrimSuffix(found, "/")
+			return strings.TrimSuffix(found, "/"), kill
 		}
 		if err != nil {
 			t.Fatalf("zeph serve ended: %s", text.String())

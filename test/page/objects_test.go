@@ -174,12 +174,12 @@ func TestObjectsInSimulator(t *testing.T) {
 // objectsOnLab exercises the object actions on a lab, and then tests the server's validation of object requests.
 func objectsOnLab(t *testing.T, l *lab) {
 	p := newTab(t, 1366, 768)
-	p.open(l.page)
+	p.open(l.link())
 	storeAndFollow(p, 64<<20)
 
 	// Create more objects than fit on one page of the listing. Only two are uploaded by drag and drop, because
 	// rendering each upload's progress is slow; the rest go through the API.
-	token := eval[string](p, `fetch('about.json').then(r => r.json()).then(about => about.token)`)
+	token := l.token
 	eval[any](p, `Promise.all([...Array(99).keys()].map(i => fetch('api/objects/put?pool=demo&object=many' + i,
 		{ method: 'POST', headers: { 'Zeph-Token': `+quoted(token)+` }, body: 'x' }))).then(() => {
 		const dataTransfer = new DataTransfer()

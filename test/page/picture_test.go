@@ -18,7 +18,7 @@ func TestPicture(t *testing.T) {
 	}
 	p := newTab(t, 1440, 900)
 	l := startLab(t, "mon/mon_osd_down_out_interval=15s")
-	p.open(l.page + "#theme=dark")
+	p.open(l.link() + "&theme=dark")
 	p.act("#tools", "Start client load", "^Clients are reading")
 	p.wait(`/^[1-9]/.test(document.querySelector('.answers div:nth-child(2) p').innerText)`) // operations per second
 	// Let the timeline show some history.

@@ -12,7 +12,7 @@ import (
 // raftOnLab does the exercises of docs/experiment/raft.md with the buttons of the Raft view.
 func raftOnLab(t *testing.T, l *lab) {
 	p := newTab(t, 1366, 768)
-	p.open(l.page)
+	p.open(l.link())
 	card := func(mon string) string { return fmt.Sprintf("[data-mon=%s]", mon) }
 	is := func(mon, role string) {
 		t.Helper()
@@ -74,7 +74,7 @@ func raftOnLab(t *testing.T, l *lab) {
 		t.Error("the view does not fit")
 	}
 
-	// A web UI that may not act, like that of the Compose cluster, shows the same without buttons, even if it starts now.
+	// A visitor sees the same without buttons, even if the server starts now.
 	p.do(chromedp.EmulateViewport(390, 844))
 	p.open(l.serveAsCluster(t) + "#raft")
 	p.says(card("a"), "candidate")
@@ -86,7 +86,7 @@ func raftOnLab(t *testing.T, l *lab) {
 		t.Error("the view is wider than a phone")
 	}
 
-	p.open(l.page + "#raft")
+	p.open(l.link() + "&raft")
 	act("b", "Start", "has been started")
 	act("c", "Start", "has been started")
 	p.says(".raft-head", "is the leader")

@@ -7,6 +7,8 @@ interface About {
   name?: string
   engine?: string
   token?: string
+  owner?: boolean
+  link_command?: string
   verbs?: string[]
   cannot?: Record<string, string>
   compose?: boolean
@@ -196,7 +198,6 @@ interface Frame {
   load?: boolean
   balancer?: Balancer
   faults?: NetworkFault[]
-  read_only?: string
   services?: Record<string, string>
   clients?: Client[]
   client_ops_per_second?: number

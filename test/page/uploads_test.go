@@ -57,8 +57,8 @@ func racingUploadsOnLab(t *testing.T, l *lab) {
 		}
 	}
 	first, second := newTab(t, 1366, 768), newTab(t, 1366, 768)
-	first.open(l.page)
-	second.open(l.page)
+	first.open(l.link())
+	second.open(l.link())
 
 	const striped = 20 << 20
 	first.holdNextPut()
@@ -105,7 +105,7 @@ func racingUploadsOnLab(t *testing.T, l *lab) {
 	holds("thesis.pdf", "last")
 
 	// The condition also holds if the other write arrives when some of the chunks have been stored.
-	token := eval[string](first, `fetch('about.json').then(r => r.json()).then(about => about.token)`)
+	token := l.token
 	version := eval[string](first, `fetch('api/objects/stat?pool=demo&object=thesis.pdf',
 		{ method: 'POST', headers: { 'Zeph-Token': `+quoted(token)+` } }).then(r => r.json()).then(r => r.object.version)`)
 	for name, condition := range map[string]string{"draft": "if_absent=true", "thesis.pdf": "if_version=" + url.QueryEscape(version)} {

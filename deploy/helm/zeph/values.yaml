@@ -83,7 +83,7 @@ s3:
     requests: {cpu: 50m, memory: 128Mi}
     limits: {cpu: "4", memory: 512Mi}
 
-# The read-only web UI, which also serves the metrics. It has no login.
+# The read-only web UI, which also serves the metrics. It shows no objects, and asks for no login.
 web:
   enabled: true
   # More host names to accept, such as the name of an Ingress.

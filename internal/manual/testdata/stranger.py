@@ -112,13 +112,40 @@ def fetch(address: str, method: str, path: str, body: bytes = b"", token: str = 
     return reply.status, content
 
 
+def try_events(address: str) -> None:
+    """Reads the web UI's recorded frames, up to the first live one."""
+    connection = http.client.HTTPConnection(address, timeout=PATIENCE)
+    connection.request("GET", "/api/events", headers={"Host": "localhost"})
+    opened = None
+    for line in connection.getresponse():
+        inspect(f"GET {address}/api/events", line)
+        if line.startswith(b"data: "):
+            time = json.loads(line[6:])["time_ms"]
+            opened = opened or time
+            if time > opened:
+                break
+    connection.close()
+
+
 def try_web(address: str) -> None:
     """Sends the requests of the web UI and of an S3 client."""
     _, about = fetch(address, "GET", "/about.json")
     token = re.search(rb'"token":"([^"]*)"', about)
-    for path in "/", "/api/frame", "/api/raft", "/metrics", "/api/ask?name=pg+query&pg=1.0":
+    for path in [
+        "/", "/api/frame", "/api/raft", "/api/place?pool=private&object=known", "/metrics", "/readyz",
+        "/course/about.json", "/api/ask?name=status", "/api/ask?name=health&detail=true",
+        "/api/ask?name=top", "/api/ask?name=log",
+    ]:
         fetch(address, "GET", path)
+    try_events(address)
     for method, path, body in [
+        ("GET", "/api/ask?name=pg+query&pg=1.0", b""),
+        ("GET", "/api/ask?name=pg+unfound+list&pg=1.0", b""),
+        ("GET", "/api/ask?name=pg+list-inconsistent&pg=1.0", b""),
+        ("GET", "/api/done", b""),
+        ("POST", "/api/preview", json.dumps({"do": "out", "on": "osd.0"}).encode()),
+        ("POST", "/api/objects/stat?pool=private&object=known", b""),
+        ("POST", "/api/objects/trace?pool=private&object=known", b""),
         ("POST", "/api/objects/list?pool=private", b""),
         ("POST", "/api/objects/get?pool=private&object=known", b""),
         ("POST", "/api/objects/put?pool=private&object=planted", b"mine"),

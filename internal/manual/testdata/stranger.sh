@@ -14,6 +14,7 @@ plant() {
 	printf '%s\n' {content,name}-of-the-payroll >/srv/stranger/secrets
 	zeph auth ls -o json | grep -q client.admin
 	zeph auth get client.admin | awk '$1 == "key" { print $3 }' | grep . >>/srv/stranger/secrets
+	zeph serve link | sed -n 's/.*#token=//p' | grep . >>/srv/stranger/secrets
 }
 
 # findings prints what the stranger can get or change. It tries every file in the owner's directory, every command line,

@@ -24,7 +24,7 @@ func ListenHTTP(cmd *cobra.Command, address string) (net.Listener, error) {
 	return at, err
 }
 
-// Serving is what zeph serve prints once it is listening.
+// Serving is what a web server prints once it is listening.
 type Serving struct {
 	Address string `json:"address"`
 }

@@ -63,3 +63,6 @@ func (a *App) WriteFile(path string, content []byte) error {
 	}
 	return localfile.Write(path, content)
 }
+
+// IsStderrTerminal reports whether messages go to a terminal, and not into a log.
+func (a *App) IsStderrTerminal() bool { return terminal.Is(a.rawStderr()) }

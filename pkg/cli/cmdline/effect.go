@@ -14,7 +14,7 @@ var Looking = strings.Split("audit head,audit verify,auth get,auth get-key,cat,c
 	"crush compile,crush decompile,crush dump,crush test,crush tree,crush why,durability,log,ls,map diff,mon dump,mon file,mon ok-to-stop,omap get,omap ls,"+
 	"osd dump,osd erasure-code-profile get,osd ok-to-stop,osd safe-to-destroy,pg list-inconsistent,pg unfound list,place compare,place object,place pgs,pool get,"+
 	"backup ls,backup verify,balancer eval,balancer hold,balancer optimize,pool autoscale-status,"+
-	"sim scenarios,snap diff,snap ls,stat,version,watch,watchers,whatif,whoami,xattr get,xattr ls", ",")
+	"serve link,sim scenarios,snap diff,snap ls,stat,version,watch,watchers,whatif,whoami,xattr get,xattr ls", ",")
 
 // Effect classifies a command as read-only, mutating or destructive, based on the worst that it can do.
 type Effect int

@@ -15,8 +15,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/private"
 	"zeph/internal/shell"
 	"zeph/internal/sockbuf"
+	"zeph/internal/terminal"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -207,7 +209,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		}
 		opts.Progress = a.Stderr
 		if a.Output == render.FormatTable {
-			opts.Progress = a.Stdout
+			opts.Progress, opts.ShowSecrets = a.Stdout, terminal.Is(a.Stdout)
 		}
 		if opts.Foreground {
 			a.OnInterrupt("stopping the lab", "kills its daemons, which loses no acknowledged write")
@@ -444,11 +446,11 @@ func (f *labFlags) list() (render.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newLabList(l)
+	return newLabList(f.app, l)
 }
 
 func printLab(a *app.App, l *lab.Lab) error {
-	r, err := newLabList(l)
+	r, err := newLabList(a, l)
 	if err != nil {
 		return err
 	}
@@ -462,23 +464,37 @@ type labList struct {
 	Page    string       `json:"page,omitempty"` // URL of the web UI
 	S3      *lab.S3      `json:"s3,omitempty"`   // the S3 gateway, if any
 	Daemons []lab.Daemon `json:"daemons"`
+
+	pageText, s3Text, s3Command string // for the text form, which has secrets only on a terminal
 }
 
-func newLabList(l *lab.Lab) (*labList, error) {
+func newLabList(a *app.App, l *lab.Lab) (*labList, error) {
 	daemons, err := l.List()
 	if err != nil {
 		return nil, err
 	}
-	return &labList{l.Dir(), l.ClusterFile(), l.PageAddress(), l.S3(), daemons}, nil
+	list := &labList{Dir: l.Dir(), Cluster: l.ClusterFile(), Page: l.PageAddress(), S3: l.S3(), Daemons: daemons}
+	showSecrets := terminal.Is(a.Stdout)
+	if list.Page != "" {
+		list.pageText = l.DescribePage(list.Page, showSecrets)
+	}
+	if list.S3 == nil {
+		return list, nil
+	}
+	list.s3Text, list.s3Command = list.S3.Describe(showSecrets)
+	if a.Output != render.FormatTable && list.S3.SecretKey != "" {
+		private.Output(a.Stdout)
+	}
+	return list, nil
 }
 
 func (l *labList) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "lab %s\n", render.Plain(l.Dir))
 	if l.Page != "" {
-		fmt.Fprintf(w, "page %s\n", l.Page)
+		fmt.Fprintf(w, "page %s\n", render.Plain(l.pageText))
 	}
 	if l.S3 != nil {
-		fmt.Fprintf(w, "s3 %s\n   %s\n", l.S3, l.S3.Command)
+		fmt.Fprintf(w, "s3 %s\n   %s\n", render.Plain(l.s3Text), render.Plain(l.s3Command))
 	}
 	t := render.Columns("NAME<", "STATE<", "PID", "LOCATION<", "ADDRESSES<", "DIRECTORY<")
 	for _, d := range l.Daemons {

@@ -113,7 +113,7 @@ func printAddresses(a *app.App, dir string) error {
 	if err != nil || a.Output != render.FormatTable {
 		return nil
 	}
-	list, err := newLabList(l)
+	list, err := newLabList(a, l)
 	if err != nil || !slices.ContainsFunc(list.Daemons, func(d lab.Daemon) bool { return d.Pid != 0 }) {
 		return nil
 	}

@@ -95,7 +95,7 @@ func startLab(ctx context.Context, a *app.App, lab *learn.Lab, files map[string]
 		}
 	}
 	a.OnInterrupt("stopping", "may leave "+dir+" incomplete")
-	if err := lab.Prepare(ctx, dir, a.Stderr); err != nil {
+	if err := lab.Prepare(ctx, dir, a.Stderr, a.IsStderrTerminal()); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {

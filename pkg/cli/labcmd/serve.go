@@ -13,23 +13,24 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/clienttransport"
 	"zeph/internal/cutgate"
 	"zeph/internal/logcap"
+	"zeph/internal/weblink"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
 	"zeph/pkg/lab"
-	"zeph/pkg/messenger/zmq"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/page"
 	"zeph/pkg/serve"
 	"zeph/pkg/view"
-	"zeph/pkg/world"
 )
 
-// relayVariable holds the HOST:PORT of the Compose cluster's relay, which gives the web UI its buttons; see serve.Relay.
-const relayVariable = "ZEPH_PAGE_RELAY"
+const defaultListen = "127.0.0.1:9283"
+
+// isCompose reports whether this process runs in the service "serve" of the Compose cluster.
+func isCompose() bool { return os.Getenv("ZEPH_DEPLOYMENT") == soft.Compose }
 
 func serveCommand(a *app.App) *cobra.Command {
 	var listen, act string
@@ -52,7 +53,14 @@ func serveCommand(a *app.App) *cobra.Command {
 			}
 		}
 		config := serve.Config{Name: filepath.Base(filepath.Dir(path)), Version: app.ThisBuild().Version, Lab: labOf(path)}
-		config.Hosts = hosts
+		config.Hosts, config.LinkCommand = hosts, linkCommand(cmd, config.Lab)
+		config.Token = func() (string, error) {
+			owner, err := ownerOf(a)
+			if err != nil {
+				return "", err
+			}
+			return owner.Token()
+		}
 		config.Connect = func(ctx context.Context) (*client.Client, error) { return app.OpenClient(ctx, a) }
 		withCourse, err := offersCourse(cmd, config.Lab != nil)
 		if err != nil {
@@ -75,15 +83,13 @@ func serveCommand(a *app.App) *cobra.Command {
 		}
 		if config.Lab == nil {
 			config.FaultsDir = os.Getenv(cutgate.DirEnv)
-			if addr := os.Getenv(relayVariable); addr != "" && act == "" {
-				config.Relay = &serve.Relay{Addr: addr, Connect: guestConnector(a)}
-			}
+			config.Compose = isCompose() && act == ""
 		}
 		server, err := serve.New(config)
 		if err != nil {
 			return errors.Join(err, at.Close())
 		}
-		if err := a.Print(&app.Serving{Address: "http://" + at.Addr().String()}); err != nil {
+		if err := printServing(a, weblink.Owner{Cluster: cluster, Name: a.Name}, at.Addr(), config.LinkCommand); err != nil {
 			return errors.Join(err, at.Close())
 		}
 		ctx := cmd.Context()
@@ -94,28 +100,13 @@ func serveCommand(a *app.App) *cobra.Command {
 		daemon.KeepWithinMemory(ctx)
 		return server.Run(ctx, at)
 	})
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9283", "`ADDRESS` to listen on; port 0 picks a free port")
-	cmd.Flags().StringVar(&act, "act", "", "`ACTIONS` that the web UI allows: none, operator (such as marking OSDs out) or faults (also inject faults into a lab) (default faults for a lab, otherwise none)")
+	cmd.Flags().StringVar(&listen, "listen", defaultListen, "`ADDRESS` to listen on; port 0 picks a free port")
+	cmd.Flags().StringVar(&act, "act", "", "`ACTIONS` that the web UI allows its owner: none, operator (such as marking OSDs out) or faults (also inject faults into a lab) (default faults for a lab, otherwise none)")
 	cmd.Flags().StringArrayVar(&hosts, "allow-host", nil, "also serve the web UI under this host `NAME`, such as a proxy's; may be repeated")
 	cmd.Flags().Bool("course", false, "also serve the course, whose simulated clusters run on this machine (default $"+courseVariable+", or else true for a lab)")
 	a.CompleteFlag(cmd, "act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
+	cmd.AddCommand(serveLinkCommand(a))
 	return cmd
-}
-
-// guestConnector returns a function that connects to the cluster through a proxy, without any key.
-func guestConnector(a *app.App) func(ctx context.Context, proxy string) (*client.Client, error) {
-	return func(ctx context.Context, proxy string) (*client.Client, error) {
-		file, _, err := a.ReadCluster()
-		if err != nil {
-			return nil, err
-		}
-		transport, err := clienttransport.New("", zmq.Settings{})
-		if err != nil {
-			return nil, err
-		}
-		outside := &world.Cluster{FSID: file.FSID, Version: file.Version, Mons: file.Mons, Proxy: proxy}
-		return client.Connect(ctx, client.Config{Cluster: outside, Transport: transport, Software: a.Options().Software})
-	}
 }
 
 // labDaemons implements app.App.LabDaemons. Inside the Compose cluster, it knows at least the injected network faults.
@@ -162,7 +153,7 @@ func whatToAct(cmd *cobra.Command, act string, at net.Addr, l *lab.Lab) (serve.A
 	case known == serve.Faults && l == nil:
 		return known, cmdline.Usagef(cmd, "--act faults: this cluster is not a lab: its cluster file is not in a lab's directory")
 	case known != serve.None && !page.IsLocal(at):
-		return known, cmdline.WithAdvice(cmdline.Usagef(cmd, "--act %s with --listen %v: other machines could reach the web UI, which has no login", act, at),
+		return known, cmdline.WithAdvice(cmdline.Usagef(cmd, "--act %s with --listen %v: the owner's link would cross the network unencrypted", act, at),
 			"listen on 127.0.0.1 and use an SSH tunnel from elsewhere: ssh -L 9283:127.0.0.1:9283 HOST")
 	}
 	return known, nil

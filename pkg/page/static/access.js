@@ -1,5 +1,6 @@
 // Access to objects, with one interface for a lab and for the simulator.
 import { Conflict, request } from './cluster.js'
+import { headersWith } from './token.js'
 
 /**
  * @typedef {object} Access
@@ -26,7 +27,7 @@ export function accessTo(page) {
  * @returns {Access}
  */
 function onServer(about) {
-  const post = { method: 'POST', headers: { 'Zeph-Token': about.token ?? '' } }
+  const post = { method: 'POST', headers: headersWith(about.token) }
   return {
     ask(op, pool, args) {
       const query = new URLSearchParams({ pool, ...args })

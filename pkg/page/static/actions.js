@@ -62,7 +62,7 @@ const pending = new Set()
 export function actionButtons(page, actions) {
   const { verbs = [], cannot = {} } = page.about
   return actions.flatMap(action => {
-    if (!action || !page.source.act || page.readOnly || !(verbs.includes(action.step.do) || action.step.do in cannot)) return []
+    if (!action || !page.source.act || !(verbs.includes(action.step.do) || action.step.do in cannot)) return []
     const point = (/** @type {Event} */ event) => aimAt(page, action, /** @type {Element} */ (event.currentTarget))
     const leave = (/** @type {Event} */ event) => {
       if (page.aim?.button === event.currentTarget) page.aim = null
@@ -218,7 +218,6 @@ export function drawOutcome(page) {
 /** @param {Page} page */
 function lineOf(page) {
   const { aim, outcome } = page
-  if (page.readOnly) return outcome?.level === 'error' ? outcome : { level: 'idle', text: page.readOnly }
   if (!aim) return outcome ?? { level: 'idle', text: 'Point at a button to preview what would move' }
   const { action: { label }, preview, error } = aim
   if (error) return { level: 'warning', text: `${label}: ${error}` }

@@ -2,6 +2,8 @@
 import { Unconfirmed } from './actions.js'
 import { openDialog, textToCopy } from './dialog.js'
 import { h } from './dom.js'
+import { listen } from './events.js'
+import { headersWith } from './token.js'
 
 /** @typedef {import('./page.js').Page} Page */
 
@@ -17,26 +19,23 @@ const silence = 10_000 // milliseconds without a frame before the server counts 
 export function cluster(about) {
   let last = Date.now()
   let open = false
+  const headers = headersWith(about.token)
   const post = (/** @type {string} */ address, /** @type {Step} */ step) =>
-    request(address, { method: 'POST', headers: { 'Zeph-Token': about.token ?? '' }, body: JSON.stringify(step) })
+    request(address, { method: 'POST', headers, body: JSON.stringify(step) })
   return {
     async open(page) {
       page.history.keep = kept
       page.playing = true
-      const events = new EventSource('api/events') // reconnects automatically
-      events.onmessage = event => {
+      listen('api/events', headers, (name, data) => {
+        open = true
         last = Date.now()
         page.trouble = ''
-        page.add(JSON.parse(event.data))
-      }
-      events.addEventListener('opened', event => { // the first frames are history
-        last = Date.now()
-        page.trouble = ''
-        page.opened = JSON.parse(event.data).time_ms
+        if (name !== 'opened') return page.add(JSON.parse(data))
+        const { time_ms, owner } = JSON.parse(data)
+        if (about.owner && !owner) location.reload() // the server's key has changed, so the buttons no longer work
+        page.opened = time_ms // the first frames are history
         page.changed()
-      })
-      events.onopen = () => { open = true }
-      events.onerror = () => { open = false }
+      }, () => { open = false })
       setInterval(() => {
         const quiet = Date.now() - last
         if (open && quiet < silence) return
@@ -44,21 +43,23 @@ export function cluster(about) {
         const known = page.moment ? 'this is its last known state' : 'its state is not known'
         page.trouble = `The server has not responded${since}. The cluster may be fine; ${known}.`
         page.changed()
-        if (events.readyState === EventSource.CLOSED) location.reload() // the browser gave up
       }, 1000)
     },
     length: () => shortest,
-    controls: () => about.verbs?.length ? [h('button', { class: 'plain', onclick: copySteps }, 'copy as scenario')] : [],
-    ask: (name, args) => request(`api/ask?${new URLSearchParams({ name, ...args })}`),
+    controls: () => about.verbs?.length ? [h('button', { class: 'plain', onclick: () => copySteps(headers) }, 'copy as scenario')] : [],
+    ask: about.owner ? (name, args) => request(`api/ask?${new URLSearchParams({ name, ...args })}`, { headers }) : undefined,
     act: about.verbs?.length ? async step => { await post('api/do', step) } : undefined,
     confirm: async step => { await post('api/do?yes=true', step) },
     preview: step => post('api/preview', step),
   }
 }
 
-/** copySteps shows the steps taken so far as a scenario. */
-async function copySteps() {
-  const { yaml } = await request('api/done').catch((/** @type {Error} */ error) => ({ yaml: '', error }))
+/**
+ * copySteps shows the steps taken so far as a scenario.
+ * @param {Record<string, string>} headers
+ */
+async function copySteps(headers) {
+  const { yaml } = await request('api/done', { headers }).catch((/** @type {Error} */ error) => ({ yaml: '', error }))
   if (!yaml) return openDialog('No scenario yet', h('p', {}, 'Break something first: each click becomes a step.'))
   openDialog('These clicks as a scenario',
     h('p', {}, 'Save it as FILE, then replay it in the simulator or on a new lab:'),

@@ -63,7 +63,7 @@ export function mayHaveStopped({ status, daemons }, name) {
 export function engineButtons(page, { name, daemons }) {
   const { frame } = page.moment
   const { services = {} } = frame
-  if (page.readOnly || !daemons.every(daemon => daemon in services)) return []
+  if (!page.about.compose || !daemons.every(daemon => daemon in services)) return []
   const names = daemons.map(daemon => services[daemon]).join(' ')
   return Object.entries(commands).filter(([label]) => label !== 'Start' || daemons.some(daemon => mayHaveStopped(frame, daemon))).map(([label, steps]) =>
     h('button', { key: label, title: 'Show the docker compose command', onclick: () => openDialog(`${label}: ${name}`,

@@ -21,6 +21,7 @@ import { recorded, recording } from './recording.js'
 import { drawSelection } from './selection.js'
 import { simulator } from './simulator.js'
 import { drawStrip, listenToStrip } from './strip.js'
+import { introduce, linkedToken } from './token.js'
 import { drawTools } from './tools.js'
 import { drawTop, followTheme } from './top.js'
 import { listenToDrops } from './transfers.js'
@@ -52,17 +53,20 @@ function drawAll(page) {
 async function start() {
   followTheme()
   const inside = recorded()
-  const about = inside?.about ?? await request('about.json')
+  const { about, isRejected } = inside
+    ? { about: inside.about, isRejected: false }
+    : await introduce(headers => request('about.json', { headers }))
   if (!about.kind) throw new Error('about.json does not describe a cluster')
   const source = inside ? recording(about, inside.frames) : about.kind === 'simulator' ? simulator(about) : cluster(about)
   const page = new Page(about, source, drawAll)
+  if (isRejected) page.notices.push('The token in this link is not valid here: it is incomplete, or belongs to another cluster or key.')
   document.title = `Zeph ${about.name || about.kind}`
   listenToDrops(page)
   listenToKeys(page)
   listenToStrip(page)
   addEventListener('resize', () => page.changed())
   addEventListener('hashchange', () => { // the user went back or forward, or opened another link to this page
-    if (!source.visit?.(asked())) location.reload()
+    if (linkedToken() !== undefined || !source.visit?.(asked())) location.reload()
   })
   page.changed()
   run(page)

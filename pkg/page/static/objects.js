@@ -101,6 +101,7 @@ function ofPool(page, chosen) {
     h('small', {}, `${contents(pgs)}, ${count(pgs.length, 'PG')}`),
     closeButton(page))
   const access = accessTo(page)
+  if (page.about.link_command) return [head, h('p', {}, 'A visitor cannot list objects.')]
   if (!access || !page.about.max_upload) return [head, h('p', {}, 'The web UI lists objects only on a lab that allows faults, and in the simulator.')]
   const match = chosen.match ?? ''
   const after = pages.at(-1) ?? ''
@@ -217,7 +218,7 @@ function ofObject(page, chosen, object) {
  * @param {PG | undefined} pg
  */
 function existence(page, pg) {
-  if (!page.about.max_upload) return h('p', { class: 'absent' }, 'This object may not exist: the web UI does not read this cluster’s objects, but zeph stat does. The name maps as follows.')
+  if (!page.about.max_upload) return h('p', { class: 'absent' }, 'This object may not exist: this page cannot read the cluster’s objects, but zeph stat can. The name maps as follows.')
   if (!stating.value) return h('p', {}, 'Asking its primary…')
   const info = stating.value.object
   if (!info) return h('p', { class: 'absent' }, 'This object does not exist. If it were stored, it would be placed as follows.')

@@ -87,11 +87,6 @@ export class Page {
     return this.moment.time < this.history.moments[this.last].time
   }
 
-  /** why the cluster takes no step right now; '' if it does */
-  get readOnly() {
-    return this.history.moments[this.last]?.frame.read_only ?? ''
-  }
-
   /** whether the newest moment is out of date */
   get stale() {
     return this.trouble !== '' || this.opened > 0

@@ -25,7 +25,7 @@ export function drawTools(page) {
   const pools = [...new Set(pgs.map(pg => pg.pool))]
   // Other clusters have no toolbar, because acting on all of their PGs at once is not a matter for one click.
   const hasToolbar = page.source.act && (page.about.kind !== 'cluster' || page.about.compose)
-  draw($('tools'), objectsButton(page), hasToolbar ? actionButtons(page, [
+  draw($('tools'), visitorNote(page.about), objectsButton(page), hasToolbar ? actionButtons(page, [
     frame.load
       ? { label: 'Stop client load', step: { do: 'load', to: 'off' }, done: 'the load has stopped', harmless }
       : { label: 'Start client load', step: { do: 'load', to: 'on' }, done: 'clients are reading and writing objects', harmless },
@@ -38,11 +38,24 @@ export function drawTools(page) {
     corrupt.length > 0
       ? { label: 'Repair PGs', step: { do: 'repair', on: corrupt.join(', ') }, done: `repairing ${list(corrupt)} from the intact replicas`, harmless }
       : pgs.length > 0 && { label: 'Deep-scrub all PGs', step: { do: 'scrub', on: 'all pgs', deep: true }, done: 'all PGs are being scrubbed; one with a corrupt replica turns inconsistent', harmless },
-  ]) : [], page.about.verbs?.includes('delay') && page.about.compose && !page.readOnly ? faultSettings(page) : [])
+  ]) : [], page.about.verbs?.includes('delay') && page.about.compose ? faultSettings(page) : [])
   const sides = new Map(frame.partitions?.map(side => [side.join(), side])) // partitions with the same side heal together
   draw($('ongoing'), ...[...sides.values()].map(side => partition(page, nodes, side)),
     ...(frame.faults ?? []).filter(fault => fault.delay_us).map(fault => delay(page, nodes, fault)),
     balancing && h('span', { key: 'balancer' }, `Balancer: ${frame.balancer?.reason || frame.balancer?.state}`))
+}
+
+/**
+ * visitorNote tells a visitor how the owner gets in.
+ * @param {About} about
+ */
+function visitorNote({ link_command }) {
+  if (!link_command) return null
+  const address = new URL('.', location.href).href
+  const argument = /^[\w:/.-]+$/.test(address) ? address : `'${address.replaceAll("'", '%27')}'`
+  return h('p', { key: 'visitor', id: 'visitor' },
+    'You are a visitor, so you see no objects and no buttons. If this is your cluster, open the link that this command prints: ',
+    h('code', { class: 'mono' }, `${link_command} ${argument}`))
 }
 
 /**

@@ -77,6 +77,7 @@ export function listenToDrops(page) {
  * @param {Page} page
  */
 export function obstacle(page) {
+  if (page.about.link_command) return 'A visitor cannot store files.'
   if (!page.about.max_upload) return 'The web UI can store files only on a lab that allows faults, and in the simulator.'
   return currentPool(page) === undefined ? 'There is no pool to store objects in: create one first.' : ''
 }

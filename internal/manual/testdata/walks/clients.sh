@@ -10,6 +10,9 @@ test -d ~/.local/state/zeph/lab/osd.5
 ctrl_c 'zeph serve' 'says "<html" curl -fsS http://127.0.0.1:9283'
 block docs/experiment/web-ui.md 'zeph lab ls'
 says '<html' curl -fsS "$(grep -o -m 1 'http://[^ ]*' "$OUTPUT")"
+block docs/experiment/web-ui.md 'zeph serve link'
+link=$(grep -o 'http://.*' "$OUTPUT")
+says '"owner":true' curl -fsS -H "Zeph-Token: ${link#*=}" "${link%#*}about.json"
 store demo
 
 ctrl_c 'zeph serve' 'curl -fsS http://127.0.0.1:9283/metrics | grep "pool=\"demo\""'

@@ -26,7 +26,8 @@ printed 'copying zeph from the image' 'osd  6 up, 6 in' active+clean
 same docs ~/docs-copy
 web_ui=$(grep -o -m 1 'http://[^ >]*' docs/start/compose.md)
 await says '<html' curl -fsS "$web_ui"
-await says 'pool demo was created' curl -fsS "$web_ui/api/frame"
+link=$(zeph serve link)
+await says 'pool demo was created' curl -fsS -H "Zeph-Token: ${link#*=}" "$web_ui/api/frame"
 course_runs "$web_ui"
 block README.md 'zeph trace'
 printed sub-write

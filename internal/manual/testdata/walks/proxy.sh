@@ -29,7 +29,9 @@ says AccessDenied web http://127.0.0.1:9000/files "${form[@]}" "${forged[@]}"
 
 says 401 web $ui
 await web -u reader:secret $ui
-token=$(web -u reader:secret $ui/about.json | grep -oP '"token": ?"\K[^"]+')
+block docs/operate/secure.md 'zeph serve link'
+token=$(grep -oP "^$ui/#token=\K.+" "$OUTPUT")
+says 'zeph serve link' web -u reader:secret -X POST -H "Origin: $ui" "$ui/api/objects/list?pool=s3"
 browse() { web -u reader:secret -X POST -H "Origin: $ui" -H "Zeph-Token: $token" "$ui/api/objects/list?pool=s3"; }
 browse
 says --allow-host web http://other.example.com:9283

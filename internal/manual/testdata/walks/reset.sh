@@ -20,6 +20,7 @@ s3() {
 	curl -sS -w '%{http_code}' --aws-sigv4 aws:amz:us-east-1:s3 -u admin:password \
 		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$@"
 }
+frame() { curl -fsS -H "Zeph-Token: $(inside serve link | sed 's/.*#token=//')" 127.0.0.1:9283/api/frame; }
 
 up s3 old
 zeph --cluster inside.yaml relay &
@@ -28,7 +29,7 @@ ZEPH_S3_ACCESS_KEY=admin ZEPH_S3_SECRET_KEY=password zeph-s3 run --cluster insid
 zeph-s3 check --wait 3m
 echo one | zeph put old/a -
 says 200 s3 -X PUT -d one 127.0.0.1:9000/photos/a
-await says 'pool old was created' curl -fsS 127.0.0.1:9283/api/frame
+await says 'pool old was created' frame
 mkfifo reset
 PYTHONPATH=$CHECKOUT/python /usr/bin/python3 -c '
 import zeph
@@ -54,7 +55,7 @@ says 'restart the gateway' s3 -X PUT -d two 127.0.0.1:9000/photos/b
 says 503 s3 127.0.0.1:9000/photos
 says 'restart the gateway' zeph-s3 check
 echo two | zeph put demo/a -
-await says 'pool other was created' curl -fsS 127.0.0.1:9283/api/frame
+await says 'pool other was created' frame
 test "$(zeph ls demo)" = a
 test -z "$(zeph ls other)"
 

@@ -23,13 +23,17 @@ rm mistake found
 zeph lab down --rm
 
 echo 'A lab'
-zeph lab up
+zeph lab up >lab.log
 plant
+# The owner's upload through the web UI puts the name into its log.
+link=$(zeph serve link)
+curl -fsS -H "Origin: ${link%/#*}" -H "Zeph-Token: ${link#*=}" -d content-of-the-payroll$'\n' \
+	"${link%#*}api/objects/put?pool=private&object=name-of-the-payroll"
 is_private web
 zeph lab down --rm
 
 echo 'zeph s3'
-zeph s3 >s3.log 2>&1 &
+ZEPH_S3_BUCKETS=demo zeph s3 >s3.log 2>&1 &
 zeph-s3 check --wait 3m
 await grep '^ready' s3.log
 plant
@@ -86,5 +90,8 @@ await says 'osd  6 up, 6 in' zeph status
 plant
 await curl -fsS http://127.0.0.1:9283/readyz
 is_private web
+docker compose logs >compose.log
+fails grep -Ff /srv/stranger/secrets compose.log
+test "$(docker compose exec -T serve zeph serve link)" = "$(zeph serve link)"
 docker compose exec -T relay zeph relay config >keyless.yaml
 says "$(text README.md 'up -d --build' | grep 'relay config')" zeph --cluster keyless.yaml cat private/known
