@@ -7,10 +7,10 @@ interface About {
   name?: string
   engine?: string
   token?: string
-  owner?: boolean
-  link_command?: string
   verbs?: string[]
   cannot?: Record<string, string>
+  owner?: boolean
+  link_command?: string
   compose?: boolean
   max_upload?: number
   course?: string
@@ -661,6 +661,7 @@ interface Step {
   that?: string
   for?: number
   until?: string
+  outcome?: string
 }
 
 interface StoredObject {
