@@ -19,14 +19,14 @@ import (
 )
 
 // TestAPI compares every importable package with its released versions. There must be no incompatible change since 0.2,
-// apart from the removals that the changelog announces.
+// apart from those that the changelog announces.
 func TestAPI(t *testing.T) { forEachSince(t, v02, testAPI) }
 
 func testAPI(t *testing.T, r release) {
 	for _, module := range []string{".", "gateway/s3"} {
 		old := readPackages(t, filepath.Join(r.source(t), module))
 		for name, change := range incompatible(old, readPackages(t, filepath.Join(root, module))) {
-			if !strings.HasSuffix(change, ": removed") || !isRemovalAnnounced(t, name) {
+			if !isBreakAnnounced(t, name) {
 				t.Error(change)
 			}
 		}

@@ -55,7 +55,7 @@ func testCommandTree(t *testing.T, r release) {
 			}
 			now := flagsIn(help)
 			for _, flag := range released[name] {
-				if !slices.Contains(now, flag) && !isRemovalAnnounced(t, flag) {
+				if !slices.Contains(now, flag) && !isBreakAnnounced(t, flag) {
 					t.Errorf("%s %s: %s was removed", filepath.Base(program), name, flag)
 				}
 			}
