@@ -50,6 +50,6 @@ func composeAdvice(dir string) string {
 	if err != nil || !bytes.Contains(text, []byte("ZEPH_RELAY_ADDRESS")) {
 		return ""
 	}
-	return "; under Docker Compose: docker compose --profile demo up -d --build; " +
+	return "; under Docker Compose: docker compose --profile demo up -d --build && " +
 		advice.ComposeClusterFile + "; if its setup fails: docker compose logs setup"
 }

@@ -21,7 +21,7 @@ MOST_EXTENDED = 3                       # sends of a request whose progress may 
 # Before returning these, an OSD checks for the result of an earlier send of a write.
 HARMLESS = {Code.NOT_FOUND, Code.EXISTS, Code.MISMATCH, Code.NO_POOL}
 _INCLUDE_KEY = ("; to include the key in the cluster file: zeph relay config --with-key; under Docker Compose: "
-                "rm -f zeph.yaml; (umask 077; docker compose exec -T relay zeph relay config --with-key >zeph.yaml)")
+                "rm -f zeph.yaml && (umask 077 && docker compose exec -T relay zeph relay config --with-key >zeph.yaml)")
 
 
 class DefaultTimeout(float):

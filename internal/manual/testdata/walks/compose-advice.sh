@@ -43,7 +43,7 @@ reconnect_and_stop() {
 for version in 1.29 current; do
 	test $version = 1.29 || ln -s "$ZEPH_TEST_COMPOSE" "$PLUGIN"
 	docker compose up -d --build --scale osd-extra=2
-	rm -f zeph.yaml; (umask 077; docker compose exec -T relay zeph relay config --with-key >zeph.yaml)
+	rm -f zeph.yaml && (umask 077 && docker compose exec -T relay zeph relay config --with-key >zeph.yaml)
 	await whole
 	remedy='--no-recreate|start'
 	survives h2-osd-2 docker rm -f

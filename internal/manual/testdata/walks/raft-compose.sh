@@ -10,7 +10,7 @@ touch ~/zeph/dist/ca-certificates.crt
 installed
 cd ~/zeph
 DOCKER_BUILDKIT=0 ZEPH_BUILD_TARGET=local docker compose --profile demo up -d --build
-rm -f zeph.yaml; (umask 077; docker compose exec -T relay zeph relay config --with-key >zeph.yaml)
+rm -f zeph.yaml && (umask 077 && docker compose exec -T relay zeph relay config --with-key >zeph.yaml)
 await says 'osd  6 up, 6 in' zeph status
 
 # instead_of COMMAND types the command that the page's table has for it.
