@@ -31,7 +31,9 @@ await says 'pool demo was created' curl -fsS -H "Zeph-Token: ${link#*=}" "$web_u
 course_runs "$web_ui"
 block README.md 'zeph trace'
 printed sub-write
-says 'relay config --with-key' zeph tap mon.a
+await says 'beacon' timeout 5 scripts/zeph.sh tap mon.a
+docker compose exec -T relay zeph relay config >~/keyless.yaml
+says 'relay config --with-key' zeph --cluster ~/keyless.yaml tap mon.a
 block docs/start/compose.md 'kill-osd.sh' scripts/ 'chaos_run scripts/'
 reported same "$(find docs -type f | wc -l)"
 before 'zeph status' 'await says "osd  4 of 6 up" zeph status'
