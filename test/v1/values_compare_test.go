@@ -42,12 +42,13 @@ func isExcluded(path string) bool { return uncompared.MatchString(path) }
 // whose size depends on how writes were batched, and the time until an OSD is marked out keeps running.
 var approximate = regexp.MustCompile(`\.(used_bytes|used_share|avail_bytes|max_avail_bytes|out_seconds)$`)
 
-// refinedSince has, for a release, the numbers that the next one measures more exactly. They get the same tolerance.
-var refinedSince = map[string]*regexp.Regexp{
-	"0.9": regexp.MustCompile(`\.(left_bytes|deviation_share)$`), // it counted only the objects' data
-}
-
 const tolerance = 0.05
+
+// sampled matches a PG's footprint and the numbers derived from it, which may differ by the fraction sampleTolerance.
+// The footprint includes the PG's log, whose entries hold epochs and request numbers in a variable-length encoding.
+var sampled = regexp.MustCompile(`\.(footprint_bytes|left_bytes|deviation_share)$`)
+
+const sampleTolerance = 0.001
 
 // values holds the JSON values that commands have printed, by command and key path.
 type values map[string]any
@@ -90,18 +91,18 @@ func (vs values) changes(now values) (all []string) {
 	return all
 }
 
-func isApproximate(path string) bool {
-	refined := refinedSince[lastRelease.name]
-	return approximate.MatchString(path) || (refined != nil && refined.MatchString(path))
-}
-
 func agree(path string, old, now any) bool {
 	a, wasNumber := old.(float64)
 	b, isNumber := now.(float64)
-	if wasNumber && isNumber && isApproximate(path) {
+	switch {
+	case !wasNumber || !isNumber:
+		return old == now
+	case approximate.MatchString(path):
 		return math.Abs(a-b) <= tolerance*math.Abs(a)
+	case sampled.MatchString(path):
+		return math.Abs(a-b) <= sampleTolerance*math.Abs(a)
 	}
-	return old == now
+	return a == b
 }
 
 func TestValueChanges(t *testing.T) {
@@ -119,6 +120,8 @@ func TestValueChanges(t *testing.T) {
 		{`{"down": []}`, `{"down": [4]}`, "zeph status .down.length was 0, and is 1"},
 		{`{"used_bytes": 100}`, `{"used_bytes": 101}`, ""},
 		{`{"used_bytes": 100}`, `{"used_bytes": 300}`, "zeph status .used_bytes was 100, and is 300"},
+		{`{"footprint_bytes": 2427297}`, `{"footprint_bytes": 2427306}`, ""},
+		{`{"footprint_bytes": 100}`, `{"footprint_bytes": 101}`, "zeph status .footprint_bytes was 100, and is 101"},
 	} {
 		if got := strings.Join(parse(c.old).changes(parse(c.now)), "; "); got != c.want {
 			t.Errorf("from %s to %s: got %q, want %q", c.old, c.now, got, c.want)
