@@ -20,15 +20,15 @@ type cluster struct {
 	healthyAfter time.Duration
 }
 
-// start starts a lab, and connects one client.
+// start starts a lab, which is open unless o asks for authentication, and connects one client.
 func start(ctx context.Context, o lab.Options) (*cluster, error) {
 	began := time.Now()
-	o.Open = true // each client of a crowd has a name of its own, and no key
+	o.Open = !o.Auth
 	l, err := lab.NewScratch(ctx, "bench-growth", o)
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{Scratch: l, healthyAfter: time.Since(began), crowd: &crowd{file: l.ClusterFile()}}
+	c := &cluster{Scratch: l, healthyAfter: time.Since(began), crowd: &crowd{file: l.ClusterFile(), isOpen: o.Open}}
 	if err := c.grow(ctx, 1); err != nil {
 		return nil, errors.Join(err, c.end())
 	}

@@ -14,6 +14,7 @@ import (
 // crowd is a group of in-process clients, each with its own connections.
 type crowd struct {
 	file    string // the cluster file
+	isOpen  bool   // the cluster needs no keys, so each client has a name of its own
 	clients []*client.Client
 	pools   []client.Pool // by client
 }
@@ -28,8 +29,12 @@ func (c *crowd) grow(ctx context.Context, n int) error {
 	var connecting sync.WaitGroup
 	var failed error
 	for i := len(c.clients); i < n; i++ {
+		cfg := client.Config{Cluster: cluster, Transport: zmq.New(zmq.Settings{})}
+		if c.isOpen {
+			cfg.Name = fmt.Sprintf("growth-%d", i)
+		}
 		connecting.Go(func() {
-			conn, pool, err := connect(ctx, client.Config{Cluster: cluster, Transport: zmq.New(zmq.Settings{}), Name: fmt.Sprintf("growth-%d", i)})
+			conn, pool, err := connect(ctx, cfg)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {

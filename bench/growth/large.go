@@ -16,7 +16,7 @@ import (
 // saturates the CPU, which must not get a running OSD marked down.
 func measureLarge(ctx context.Context, b *bench) error {
 	for _, n := range either(b, []int{40, 60, 100}, []int{12}) {
-		o := lab.Options{Mons: 1, OSDs: n, Hosts: 10, Pool: lab.Pool{PGs: 16 * n}}
+		o := lab.Options{Mons: 1, OSDs: n, Hosts: 10, Auth: true, Pool: lab.Pool{PGs: 16 * n}}
 		err := with(ctx, o, func(c *cluster) error {
 			for _, event := range []struct {
 				name    string
