@@ -80,7 +80,8 @@ func (m *Messenger) countRefused(endpoint string, c Conn, err error) {
 		return
 	}
 	level, refusal := slog.LevelDebug, (*wire.Error)(nil)
-	if errors.As(err, &refusal) && (refusal.Keys || refusal.Code == wire.Busy) && isWarningDue(&m.warned) {
+	isNotable := errors.As(err, &refusal) && (refusal.Keys || refusal.Code == wire.Busy)
+	if isNotable && !errors.Is(err, errOwnTicket) && isWarningDue(&m.warned) {
 		level = slog.LevelWarn
 	}
 	m.logger.Log(m.ctx, level, "connection refused", "endpoint", endpoint, "peer", c.Remote(), "err", err)

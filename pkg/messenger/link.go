@@ -84,7 +84,8 @@ func (l *Link) Peer() Peer { return l.to }
 func (l *Link) Up() bool { return l.session.Load().isOpen() }
 
 // IsOpening reports whether the first session between two OSDs is taking a while, for a reason that does not suggest a
-// failed peer: this side is waiting for its ticket or its other handshakes, or the peer is working on the handshake.
+// failed peer: this side is waiting for its ticket or its other handshakes, or the peer is working on the handshake or
+// has replied that it is busy.
 func (l *Link) IsOpening() bool {
 	if !l.isPending.Load() {
 		return false

@@ -18,8 +18,8 @@ type Party struct {
 	Cluster []auth.ClusterPublic // the cluster's public keys, which verify tickets
 
 	// Ticket returns the ticket to present to a peer. When called before dialling, it may block. When called to reply
-	// to a peer's hello, it is passed an already cancelled context and must return its cached ticket. If Ticket is nil,
-	// no ticket is presented.
+	// to a peer's hello, it is passed an already cancelled context and must return its cached ticket, or a *wire.Error
+	// that rejects the hello. If Ticket is nil, no ticket is presented.
 	Ticket func(context.Context, wire.Entity) ([]byte, error)
 
 	// Insist reports whether a peer that this side dials must authenticate. Its argument is zero if the dial does not

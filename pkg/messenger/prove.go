@@ -141,6 +141,13 @@ func (hs *handshake) meet(a hello) (*meeting, error) {
 	if len(a.bulk) == 0 {
 		return nil, hs.m.checkDemand(hs.terms.peer, hs.class, nil)
 	}
+	// The ticket comes first, because a handshake costs CPU time that would be wasted without it.
+	atOnce, cancel := context.WithCancel(hs.ctx)
+	cancel()
+	ticket, err := party.ticketFor(atOnce, a.Entity)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errOwnTicket, err)
+	}
 	met, err := hs.readGreeting(a)
 	if err == nil {
 		err = hs.m.checkDemand(hs.terms.peer, hs.class, hs.terms.who)
@@ -148,11 +155,12 @@ func (hs *handshake) meet(a hello) (*meeting, error) {
 	if err != nil {
 		return nil, err
 	}
-	atOnce, cancel := context.WithCancel(hs.ctx)
-	cancel()
-	ticket, err := party.ticketFor(atOnce, a.Entity)
-	return &meeting{met, ticket}, err
+	return &meeting{met, ticket}, nil
 }
+
+// errOwnTicket marks a handshake that has failed because this side has no ticket to present, through no fault of the
+// peer.
+var errOwnTicket = errors.New("no ticket to present")
 
 // proofPatience returns how long this handshake may wait in the proofQueue. OSDs wait longer for a welcome than other
 // peers do; see welcomeTimeout.

@@ -18,6 +18,8 @@ type authority struct {
 	signer  auth.ClusterKey
 	mon     *actor
 	version uint64 // version of newly issued tickets; accessed only by the monitor's core
+
+	isStrict bool // ticket replies say that daemons must authenticate
 }
 
 // newVersion is an event that sets the version of all tickets that the monitor issues afterwards.
@@ -47,7 +49,7 @@ func (a *authority) answer(ev core.Event) []core.Effect {
 	claims := &wire.Claims{
 		Entity: r.From.Entity.String(), Key: r.Who.Key, OSD: "allow r pool=app", Version: a.version, Until: 72,
 	}
-	return []core.Effect{core.Reply{To: r.Request, Body: &wire.TicketReply{Ticket: a.signer.Sign(claims)}}}
+	return []core.Effect{core.Reply{To: r.Request, Body: &wire.TicketReply{Ticket: a.signer.Sign(claims), Daemons: a.isStrict}}}
 }
 
 // member starts an actor with its own key and the cluster's public key, so that it can authenticate.
@@ -204,6 +206,9 @@ func TestDemand(t *testing.T) {
 		unknown.does(echo(server.dest(0), 2))
 		if a := next[core.Answered](unknown); !core.NotSent(a.Err) {
 			s.t.Errorf("%+v", a)
+		}
+		if _, err := server.identity.tickets.current(s.t.Context()); err != nil { // until then, it is busy
+			s.t.Fatal(err)
 		}
 		member := c.member("osd.3", nil)
 		member.does(echo(server.dest(0), 3))

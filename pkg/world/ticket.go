@@ -54,7 +54,13 @@ func (t *tickets) forPeer(ctx context.Context, peer wire.Entity) ([]byte, error)
 	case peer.Kind() == wire.Mon:
 		return nil, nil
 	}
-	return t.current(ctx)
+	ticket, err := t.current(ctx)
+	// Another OSD would reject a welcome without a ticket, and take this OSD for failed. It does wait for a busy one.
+	isRequired := peer.Kind() == wire.OSD && t.id.demand.Load().OSDs
+	if err == nil && ticket == nil && isRequired && t.isAwaitingFirst() {
+		return nil, wire.Busy.Errorf("%v is waiting for its first ticket", t.id.w.cfg.Entity)
+	}
+	return ticket, err
 }
 
 // current returns a ticket, requesting one if necessary. Among concurrent callers, one makes the request and the others

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"errors"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -71,5 +72,44 @@ func TestHungMonitorDoesNotDelayTicket(t *testing.T) {
 			time.Sleep(ticketTimeout) // the link's backoff, in virtual time
 		}
 		t.Error("the client is still waiting for the hung monitor")
+	})
+}
+
+// An OSD is up before it has its first ticket. Its peers must not take the wait for that ticket for a failure.
+func TestPingWaitsForThePeersFirstTicket(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		start := time.Now()
+		s := &stage{t, inproc.New(), "inproc://*", func() time.Duration { return time.Since(start) }}
+		c := s.authority()
+		c.isStrict = true
+		var isLate atomic.Bool
+		isLate.Store(true)
+		c.mon = s.actor("mon.a", func(ev core.Event) []core.Effect {
+			if r, ok := ev.(core.Received); ok && r.From.Entity.String() == "osd.2" && isLate.Load() {
+				return nil
+			}
+			return c.answer(ev)
+		}, func(cfg *Config) { cfg.Auth = c.mon.cfg.Auth })
+		early, late := c.member("osd.1", nil), c.member("osd.2", nil)
+		late.does(core.Demand{OSDs: true})
+		ping := func() error {
+			early.does(core.Call{
+				Send:    core.Send{To: late.dest(0), Class: wire.Heartbeat, Type: wire.TypePing, Body: new(wire.Ping)},
+				Timeout: time.Second,
+			})
+			defer time.Sleep(time.Second) // virtual time
+			return next[core.Answered](early).Err
+		}
+		ping() // creates the link
+		for range 5 {
+			if err := ping(); !errors.Is(err, core.ErrOpening) {
+				t.Fatalf("a ping to an OSD that has no ticket yet: got %v, want %v", err, core.ErrOpening)
+			}
+		}
+		isLate.Store(false)
+		time.Sleep(3 * slowTicketTimeout) // virtual time
+		if err := ping(); err != nil {
+			t.Errorf("a ping after the ticket has arrived: %v", err)
+		}
 	})
 }
