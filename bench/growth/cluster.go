@@ -30,7 +30,7 @@ func start(ctx context.Context, o lab.Options) (*cluster, error) {
 	}
 	c := &cluster{Scratch: l, healthyAfter: time.Since(began), crowd: &crowd{file: l.ClusterFile(), isOpen: o.Open}}
 	if err := c.grow(ctx, 1); err != nil {
-		return nil, errors.Join(err, c.end())
+		return nil, errors.Join(err, c.end(false))
 	}
 	return c, nil
 }
@@ -41,10 +41,12 @@ func with(ctx context.Context, o lab.Options, do func(*cluster) error) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(do(c), c.end())
+	err = do(c)
+	return errors.Join(err, c.end(err != nil && ctx.Err() == nil))
 }
 
-func (c *cluster) end() error { return errors.Join(c.close(), c.End(false)) }
+// end stops the lab. After a failure, it keeps the daemons' logs.
+func (c *cluster) end(hasFailed bool) error { return errors.Join(c.close(), c.End(hasFailed)) }
 
 // used is the total CPU time consumed by the monitors, the OSDs and the clients.
 type used struct{ mons, osds, clients time.Duration }

@@ -16,7 +16,7 @@ import (
 // saturates the CPU, which must not get a running OSD marked down.
 func measureLarge(ctx context.Context, b *bench) error {
 	for _, n := range either(b, []int{40, 60, 100}, []int{12}) {
-		o := lab.Options{Mons: 1, OSDs: n, Hosts: 10, Auth: true, Pool: lab.Pool{PGs: 16 * n}}
+		o := lab.Options{Mons: 1, OSDs: n, Hosts: 10, Pool: lab.Pool{PGs: 16 * n}}
 		err := with(ctx, o, func(c *cluster) error {
 			for _, event := range []struct {
 				name    string
@@ -39,8 +39,23 @@ func measureLarge(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
+		if err := measureStartWithKeys(ctx, b, o); err != nil {
+			return fmt.Errorf("%d OSDs, start with keys: %w", n, err)
+		}
 	}
 	return nil
+}
+
+// measureStartWithKeys measures the start of a cluster that requires authentication, whose handshakes cost more.
+func measureStartWithKeys(ctx context.Context, b *bench, o lab.Options) error {
+	o.Auth = true
+	return with(ctx, o, func(c *cluster) error {
+		v, err := c.measureStart(ctx, b, o.OSDs)
+		if v != nil {
+			err = errors.Join(err, b.add("start with keys, then idle", float64(o.OSDs), v))
+		}
+		return err
+	})
 }
 
 func (c *cluster) measureStart(ctx context.Context, b *bench, _ int) (values, error) {
