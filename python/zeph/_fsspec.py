@@ -265,7 +265,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def open(self, path: str, mode: str = "rb", block_size: int | None = None, cache_options: Any = None, compression: str | None = None,
              **options: Any) -> Any:
-        """Opens a file that behaves like those of Pool.open. The inherited wrappers have no abort method."""
+        """Opens a file that behaves like one from Pool.open. The inherited wrappers have no abort method."""
         if "r" in mode:
             return super().open(path, mode, compression=compression, **options)
         text = {key: options.pop(key) for key in ("encoding", "errors", "newline") if key in options and "b" not in mode}

@@ -25,7 +25,7 @@ def mode_limit(xattrs: Mapping[str, bytes]) -> int:
 
 @contextmanager
 def replacing(path: str, limit: int) -> Iterator[BinaryIO]:
-    """Yields a file whose content becomes that of path once it is complete. Pipes and devices are written directly.
+    """Yields a file that replaces the content of path once it is complete. Pipes and devices are written directly.
 
     The file gets no permissions beyond limit, unless its file system does not allow setting them.
     """

@@ -113,7 +113,7 @@ class ObjectWriter(io.BufferedIOBase):
     def close(self) -> None:
         """Commits the object. It raises the same errors as Pool.put, and the file is closed either way.
 
-        If close is called because a with block has failed, such as that of a wrapper, it acts like abort.
+        If close is called because a with block has failed, such as a wrapper's, it acts like abort.
         """
         with self._lock:
             if self.closed:

@@ -208,7 +208,7 @@ func TestCacheKeepsEntriesOfInterruptedSync(t *testing.T) {
 	syncs.Wait()
 	save(100, false)
 	if got := loadSums(file).old; len(got) != 2 {
-		t.Errorf("got %v, want the entry of one concurrent sync and that of the interrupted one", got)
+		t.Errorf("got %v, want the entries of one concurrent sync and of the interrupted one", got)
 	}
 }
 

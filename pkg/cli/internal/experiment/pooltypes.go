@@ -25,8 +25,8 @@ func CheckCPU(scenarios ...*scenario.Scenario) error {
 		noCPUForErasure, scenario.CalibratedCPU)
 }
 
-// comparesPoolTypes reports whether results for different types of pools would stand side by side, as those of two
-// scenarios or of two workloads. A cluster that merely has pools of both types is no comparison.
+// comparesPoolTypes reports whether results for different types of pools would stand side by side, as with two
+// scenarios or two workloads. A cluster that merely has pools of both types is no comparison.
 func comparesPoolTypes(scenarios []*scenario.Scenario) bool {
 	var first []bool
 	for _, s := range scenarios {

@@ -359,7 +359,7 @@ func (m *model) fallBack(s *state, e id, primary int, reached set) state {
 }
 
 // detach logs the entry that precedes a fallback if a snapshot contains the unfound version (25.13). The primary has
-// fetched the copy, but nobody gets the new version.
+// fetched the copy, but no OSD gets the new version.
 func (m *model) detach(s *state, e id, primary int, reached set) state {
 	n := *s
 	if !s.log[e].removes {
