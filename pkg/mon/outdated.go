@@ -38,7 +38,7 @@ func (l *leader) checkMap(id osdmap.OSDID, epoch osdmap.Epoch, theirs mapsync.Id
 // may simply be behind in applying entries.
 func (l *leader) noteOutdated(id osdmap.OSDID, epoch osdmap.Epoch, diverged bool) {
 	v := l.view()
-	if diverged && v.IsGivenUp(id) {
+	if diverged && v.HasGivenUpMap(id, epoch) {
 		return
 	}
 	if !v.IsOutdated() {

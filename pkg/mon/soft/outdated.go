@@ -42,7 +42,7 @@ func (v *View) Evidence() Outdated {
 		return v.Outdated
 	}
 	for _, id := range slices.Sorted(maps.Keys(v.Ahead)) {
-		if !v.IsGivenUp(id) {
+		if !v.HasGivenUpMap(id, v.Ahead[id]) {
 			return Outdated{OSD: id, Epoch: v.Ahead[id], Diverged: true}
 		}
 	}
@@ -52,10 +52,18 @@ func (v *View) Evidence() Outdated {
 // Withholds reports whether the monitors keep their maps and settings from the OSDs.
 func (v *View) Withholds() bool { return v.Unconfirmed != 0 || v.IsOutdated() }
 
-// IsGivenUp reports whether an operator has declared an OSD's data lost, along with any maps that only it has.
+// IsGivenUp reports whether an operator has declared an OSD's data lost, and it has not booted since.
 func (v *View) IsGivenUp(id osdmap.OSDID) bool {
 	o, _ := v.Map.OSD(id)
 	return o.Destroyed || o.LostAt > o.UpFrom
+}
+
+// HasGivenUpMap reports whether an operator has given up an OSD's map of an epoch that the monitors have lost. Marking an
+// OSD lost says nothing about later epochs, in which it may have booted again, or another disk may have taken its id.
+func (v *View) HasGivenUpMap(id osdmap.OSDID, epoch osdmap.Epoch) bool {
+	o, _ := v.Map.OSD(id)
+	followsRecovery := v.Unconfirmed != 0 && o.LostAt > v.Unconfirmed
+	return v.IsGivenUp(id) && (o.LostAt >= epoch || followsRecovery)
 }
 
 // MostOSDsFollow reports whether a majority of the OSDs act on the monitors' newest map.
