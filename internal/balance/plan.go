@@ -73,6 +73,7 @@ type Move struct {
 	Primary osdmap.OSDID       // for SetPrimary; NoOSD removes the entry
 	Bytes   uint64             // total size of the replicas that the move reassigns
 	Reason  string
+	Full    osdmap.OSDID // only in the plan of a Rescue: the OSD on which the replica does not fit
 }
 
 // Kind identifies the osdmap table that a Move changes.

@@ -227,7 +227,8 @@ func (r *Rescue) revert(a *arrival) {
 		}
 	}
 	if m := r.setItems(p, mapping); m != nil {
-		m.Reason = fmt.Sprintf("stays where it is, because %v has no room", a.at.id)
+		m.Full = a.at.id
+		m.Reason = fmt.Sprintf("stays where it is, because %v has no room", m.Full)
 	}
 }
 
@@ -283,5 +284,6 @@ func (r *Rescue) send(a *arrival, to *osd) {
 		s.arrivals = append(s.arrivals, &arrival{pg: p, at: to, left: p.bytes, isDegraded: a.isDegraded})
 		r.flowing += p.bytes
 	}
-	m.Reason = fmt.Sprintf("%s %v, because %v has no room", verb, to.id, a.at.id)
+	m.Full = a.at.id
+	m.Reason = fmt.Sprintf("%s %v, because %v has no room", verb, to.id, m.Full)
 }

@@ -66,6 +66,11 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 		b.round = nil
 		return done
 	}
+	if observe := l.c.cfg.OnRescue; observe != nil && r.isRescue() {
+		for _, m := range moves {
+			observe(d.epoch(), m.Full)
+		}
+	}
 	if r.completesPlan() {
 		d.store(balancerTarget, balancerOwes, "")
 	}

@@ -52,6 +52,10 @@ type Config struct {
 	// ClockTolerance, if it is above the defaults, is how far clocks may differ before the leader corrects for a
 	// monitor's or reports an OSD's. It is for simulations whose machines do not agree on the time of day.
 	ClockTolerance time.Duration
+
+	// OnRescue, if set, is called whenever the balancer proposes an epoch that redirects a replica away from an OSD on
+	// which it does not fit. It is for the simulator's checker.
+	OnRescue func(epoch osdmap.Epoch, full osdmap.OSDID)
 }
 
 // ShippedConfig returns the configuration of zeph-mon, to which the caller adds the monitor's identity. The simulator

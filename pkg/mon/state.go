@@ -228,11 +228,6 @@ func (s *State) Answered(from uint64) (askers []wire.Asker, next uint64) {
 	return askers, s.answers.end()
 }
 
-// LinesOf returns the lines of the cluster log that were written with an epoch, as far as they are still kept.
-func (s *State) LinesOf(e osdmap.Epoch) []wire.LogLine {
-	return slices.DeleteFunc(s.lines.slice(), func(l wire.LogLine) bool { return l.Epoch != e })
-}
-
 // EntryFor returns the log entry that makes a change the next epoch, without any of the checks that commands make. The
 // simulator uses it to reproduce the maps of a real cluster.
 func (s *State) EntryFor(c *osdmap.Change) ([]byte, error) {

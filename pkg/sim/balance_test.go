@@ -9,7 +9,6 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/scenario"
-	"zeph/pkg/wire"
 )
 
 // TestBalancer runs a few seeds of the scenario in which the balancer works while operators change the map.
@@ -31,21 +30,22 @@ func TestBalancer(t *testing.T) {
 func TestRedirectsUnderFaults(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "runs many seeds")
-	rounds := 0
+	rounds, rescues := 0, 0
 	for seed := range uint64(20) {
 		running := NewRunning(Options{Seed: seed + 1, Scenario: read("testdata/redirects.yaml")})
 		if r := running.Finish(); !r.OK {
 			t.Errorf("seed %d: %v", seed+1, r.Violations)
 		}
 		rounds += running.c.reached["balancer changes a pending move"]
+		rescues += len(running.c.rescues)
 	}
-	t.Logf("%d rounds have changed a pending move", rounds)
-	if rounds == 0 {
+	t.Logf("%d rounds have changed a pending move, and %d replicas were rescued", rounds, rescues)
+	if rounds == 0 || rescues == 0 {
 		t.Fail()
 	}
 }
 
-// TestOnlyRescuesMayBeUneven shows the checker a move that leaves the OSDs as uneven as before. It needs the reason that
+// TestOnlyRescuesMayBeUneven shows the checker a move that leaves the OSDs as uneven as before. It needs the claim that
 // the OSD which loses the replica has no room, and that must be plausible.
 func TestOnlyRescuesMayBeUneven(t *testing.T) {
 	t.Parallel()
@@ -61,15 +61,17 @@ func TestOnlyRescuesMayBeUneven(t *testing.T) {
 	}
 	run.operator.runCommand("osd upmap", "items", fmt.Sprintf("%v %d %d", c.pgAt(0), from, to))
 	after := must(placement.NewTable(c.state().Map()))
-	expect := func(when, reason string, violations int) {
+	expect := func(when string, claims []rescue, violations int) {
 		t.Helper()
-		ck.checkProgress(before, after, []wire.LogLine{{Text: "balancer: " + reason}})
+		c.rescues = claims
+		ck.checkProgress(before, after)
 		if got := run.findings.violations; len(got) != violations {
 			t.Errorf("%s: violations %v, want %d", when, got, violations)
 		}
 		run.findings.violations = nil
 	}
-	noRoomOn := func(id osdmap.OSDID) string { return fmt.Sprintf("goes to %v, because %v has no room", to, id) }
+	epoch := after.Map().Epoch()
+	noRoomOn := func(id osdmap.OSDID) []rescue { return []rescue{{epoch, id}} }
 
 	expect("a disk without a limit", noRoomOn(from), 1)
 	heal := c.w.inject(func() {
@@ -77,7 +79,8 @@ func TestOnlyRescuesMayBeUneven(t *testing.T) {
 		c.osds[stays].limitDisk(1 << 20)
 	})
 	expect("a rescue", noRoomOn(from), 0)
-	expect("an ordinary move off a limited disk", "relieves "+from.String(), 1)
+	expect("an ordinary move off a limited disk", nil, 1)
+	expect("a rescue in an earlier epoch", []rescue{{epoch - 1, from}}, 1)
 	expect("an OSD that keeps its replica", noRoomOn(stays), 1)
 	heal()
 	expect("a rescue from a limit that has just ended", noRoomOn(from), 0)

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"zeph/pkg/history"
+	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -56,9 +58,12 @@ func (ck *durabilityChecker) firstActingWithout(id osdmap.PGID, key store.Key, v
 		return "", 0
 	}
 	iv := &primary.PG(id).History().Interval
-	// Skip the check if the write belongs to an older interval, or if an interval that this OSD has not seen yet may have
-	// made it, or acknowledged its resend.
-	if iv.First > v.Epoch || primary.PG(id).Epoch() < max(v.Epoch, ackedIn) {
+	// Skip the check if the write belongs to an older interval, or to one that this OSD has not seen yet.
+	seen := primary.PG(id).Epoch()
+	if iv.First > v.Epoch || seen < v.Epoch {
+		return "", 0
+	}
+	if ck.c.primaryChanges(id, seen, ackedIn) { // its successor may have acknowledged a resend
 		return "", 0
 	}
 	for _, m := range iv.Acting {
@@ -68,6 +73,22 @@ func (ck *durabilityChecker) firstActingWithout(id osdmap.PGID, key store.Key, v
 		}
 	}
 	return "", 0
+}
+
+// primaryChanges reports whether a PG gets another primary, or another incarnation of it, between two epochs.
+func (c *Cluster) primaryChanges(id osdmap.PGID, from, to osdmap.Epoch) bool {
+	if from >= to {
+		return false
+	}
+	var gids []uint64
+	for _, s := range c.states()[c.statesBefore(from):c.statesBefore(to+1)] {
+		m := s.(*mon.State).Map()
+		if pool, exists := m.Pool(id.Pool); exists {
+			primary, _ := m.OSD(must(c.atlas.Mapper(m)).Map(new(placement.Scratch), &pool, id).ActingPrimary)
+			gids = append(gids, primary.GID)
+		}
+	}
+	return len(slices.Compact(gids)) > 1
 }
 
 // contentChecker compares the bytes on the disks.

@@ -3,7 +3,6 @@ package sim
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"zeph/pkg/crush"
@@ -11,7 +10,6 @@ import (
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
-	"zeph/pkg/wire"
 )
 
 const (
@@ -61,31 +59,34 @@ func (ck *mappingChecker) checkUpmaps(s *mon.State, byCommand bool) {
 	// treats them as equal in size, so this check can use PG counts in place of utilization.
 	small := !slices.ContainsFunc(ck.c.osds, mayHoldLargePG)
 	if small && len(change.UpmapItems) > 0 {
-		ck.checkProgress(before, after, s.LinesOf(m.Epoch()))
+		ck.checkProgress(before, after)
 	}
 }
 
-// checkProgress checks that a round makes the OSDs more even, unless it is a rescue. lines is what it has logged.
-func (ck *mappingChecker) checkProgress(before, after *placement.Table, lines []wire.LogLine) {
+// checkProgress checks that a round makes the OSDs more even, unless it is a rescue.
+func (ck *mappingChecker) checkProgress(before, after *placement.Table) {
 	isMoreEven := slices.Compare(sortedFills(after), sortedFills(before)) < 0
-	if !isMoreEven && !ck.isRescue(before, after, lines) {
+	if !isMoreEven && !ck.isRescue(before, after) {
 		ck.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", after.Map().Epoch()))
 	}
 }
 
-// isRescue reports whether a round redirects a replica that does not fit (protocol 22.6). The round must give that
-// reason, and a PG must really leave the OSD that it names. That OSD must have had a limited disk, although the limit
-// may have ended before the monitors could learn of it.
-func (ck *mappingChecker) isRescue(before, after *placement.Table, lines []wire.LogLine) bool {
-	for i, o := range ck.c.osds {
-		id := osdmap.OSDID(i)
-		reason := fmt.Sprintf("because %v has no room", id)
-		givesReason := slices.ContainsFunc(lines, func(l wire.LogLine) bool { return strings.HasSuffix(l.Text, reason) })
-		if givesReason && o.wasLimited && losesPG(before, after, id) {
-			return true
-		}
-	}
-	return false
+// rescue is the balancer's claim that an epoch redirects a replica which does not fit on an OSD (protocol 22.6).
+type rescue struct {
+	epoch osdmap.Epoch
+	full  osdmap.OSDID
+}
+
+func (c *Cluster) noteRescue(epoch osdmap.Epoch, full osdmap.OSDID) {
+	c.rescues = append(c.rescues, rescue{epoch, full})
+}
+
+// isRescue reports whether a round is a rescue. The balancer must claim that, and a PG must really leave the OSD that it
+// names. That OSD must have had a limited disk, although the limit may have ended before the monitors could learn of it.
+func (ck *mappingChecker) isRescue(before, after *placement.Table) bool {
+	return slices.ContainsFunc(ck.c.rescues, func(r rescue) bool {
+		return r.epoch == after.Map().Epoch() && ck.c.osds[r.full].wasLimited && losesPG(before, after, r.full)
+	})
 }
 
 // losesPG reports whether a change of the mappings takes a PG away from an OSD.

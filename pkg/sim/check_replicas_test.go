@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -96,17 +97,29 @@ func TestWritesThatALogMustKeep(t *testing.T) {
 	}
 }
 
-// TestResendAcknowledgedLater checks that I3 blames the members of a write's interval only if that interval has
-// acknowledged it. A paused primary still shows the old interval while a second daemon answers the resend in its place.
+// TestResendAcknowledgedLater checks that I3 blames the members of a write's interval unless a later primary may have
+// acknowledged it. Paused OSDs still show the old interval then. A newer map at the client is no excuse by itself.
 func TestResendAcknowledgedLater(t *testing.T) {
 	t.Parallel()
 	run := idleCluster(t)
 	c, id := run.c, run.c.pgAt(0)
-	now := c.osdCore(c.mapping(id).ActingPrimary).PG(id).Epoch()
-	for ackedIn, isBlamed := range map[osdmap.Epoch]bool{now: true, now + 1: false} {
-		without, _ := run.checkers.durability.firstActingWithout(id, c.keyOf("reg.0"), wire.PGVersion{Epoch: now, Seq: 1}, ackedIn, nil)
+	primary := c.mapping(id).ActingPrimary
+	absent := wire.PGVersion{Epoch: c.osdCore(primary).PG(id).Epoch(), Seq: 1}
+	for _, o := range c.osds {
+		o.Pause()
+	}
+	expect := func(when string, ackedIn osdmap.Epoch, isBlamed bool) {
+		t.Helper()
+		without, _ := run.checkers.durability.firstActingWithout(id, c.keyOf("reg.0"), absent, ackedIn, nil)
 		if (without != "") != isBlamed {
-			t.Errorf("a write of e%d that is acknowledged in e%d: %q is blamed", now, ackedIn, without)
+			t.Errorf("%s: %q is blamed", when, without)
 		}
 	}
+	expect("in the same epoch", absent.Epoch, true)
+	run.operator.runCommand("flag set", "flag", "noout")
+	unrelated := c.state().Epoch()
+	expect("after an unrelated change", unrelated, true)
+	run.operator.runCommand("osd down", "id", fmt.Sprint(int(primary)))
+	expect("under the next primary", c.state().Epoch(), false)
+	expect("before the client knows the next primary", unrelated, true)
 }

@@ -48,6 +48,7 @@ type Cluster struct {
 	w           *World
 	cfg         settings
 	opt         Options
+	rescues     []rescue // as proposed by the leaders
 	rand        *core.Rand
 	began       time.Duration // virtual time at which the workload and the faults started
 	faultsEnded bool

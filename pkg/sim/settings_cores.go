@@ -42,7 +42,7 @@ func (c *Cluster) monConfig(name string, s Start) mon.Config {
 	cfg.Name, cfg.FSID, cfg.Seed = name, c.fsid, s.Seed
 	cfg.Mons, cfg.Reports = c.monList, c.reportsAddr(name)
 	cfg.Auth, cfg.Settings = c.monAuth(), c.cfg.monSettings()
-	cfg.ClockTolerance = c.clockTolerance()
+	cfg.ClockTolerance, cfg.OnRescue = c.clockTolerance(), c.noteRescue
 	return cfg
 }
 

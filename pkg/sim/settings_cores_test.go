@@ -33,6 +33,7 @@ var differences = []struct{ fields, reason string }{
 	{"mon.Archive mon.Logins", "there is no audit file and no identity provider"},
 	{"mon.Auth osd.HasKey", "as in a lab, authentication is on only if the scenario asks for it"},
 	{"mon.Reports", "only a policy reads the OSDs' load"},
+	{"mon.OnRescue", "it informs a checker, and changes no behavior"},
 	{"mon.ClockTolerance", "the wall clocks of a generated run differ by hours"},
 	{"mon.Settings osd.Settings.HeartbeatInterval osd.Settings.HeartbeatGrace",
 		"the scenario or the seed chooses them, as an operator can"},

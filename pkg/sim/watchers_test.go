@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/internal/testenv"
+	"zeph/pkg/objecter"
 	"zeph/pkg/scenario"
 )
 
@@ -46,5 +47,33 @@ workload: {writers: 1, watchers: 2, objects: 1, think: 4s}
 		if len(one.received) != w.sent {
 			t.Errorf("%s received %d notifies", one.n.name, len(one.received))
 		}
+	}
+}
+
+// TestBacklogIsNoStuckWatch gives a distant watcher more notifies than it can handle before they time out. The final check
+// must wait for them, because its own notify would time out behind them.
+func TestBacklogIsNoStuckWatch(t *testing.T) {
+	t.Parallel()
+	o := aimed("\ncluster: {mons: 1, osds: 3, pg_num: 1}\nworkload: {writers: 1, watchers: 1, objects: 1}\nseconds: 1")
+	run := NewRunning(*o)
+	if !run.begin() {
+		t.Fatal(run.findings.violations)
+	}
+	run.runFaults()
+	run.clients.idle = true
+	c, watching := run.c, &run.clients.watching
+	watcher := watching.watchers[0]
+	for _, osd := range c.osds {
+		c.w.Delay(watcher.n, osd, 300*time.Millisecond)
+	}
+	for _, n := range watching.notifiers {
+		n.stopped = true
+		for range 50 {
+			n.notify(watcher.object, func(objecter.Done) {})
+		}
+	}
+	run.clients.checkWatchers()
+	if got := run.findings.violations; len(got) > 0 {
+		t.Error(got)
 	}
 }
