@@ -111,8 +111,9 @@ release: ## write archives, packages and the course to dist/release/ (PLATFORMS=
 tags: ## tag the releases in this clone, as v0.1.0 and so on
 	@scripts/release/tags.sh
 
-record-releases: ## record the data directories of each listed release that has no recording in test/v1
-	@go test ./test/v1 -run TestRecordings -record -count=1 -timeout 0
+RECORDED = Test(Recordings|Backups|IncompleteBackups|RecoveredMonitors|DormantUpmaps|OwedPlans|ChaosJournals|Studies)$$
+record-releases: ## record the files that the previous release writes, for the tests in test/v1
+	@go test ./test/v1 -run '$(RECORDED)' -record -count=1 -timeout 0
 
 release-check: ## check that the same commit gives the same release in another directory
 	@rm -rf dist/again && git clone -q . dist/again && $(MAKE) --silent release && $(MAKE) --silent -C dist/again release

@@ -86,9 +86,17 @@ ci:
       - TestJSONValues
       - TestProgramTests
       - TestRollingUpgrade/LAST
-      # These open directories that each release wrote.
-      - TestRollingUpgrade01
+      # These open recordings: the cluster of each release, and the oldest version of the other formats.
+      - TestRecording01
       - TestRecordings
+      - TestBackups/0.4
+      - TestArchiveStamps
+      - TestGenerations/0.5
+      - TestCopyOrigins/0.7
+      - TestIncompleteBackups/0.9
+      - TestRecoveredMonitors/0.5
+      - TestChaosJournals/0.6
+      - TestStudies/0.4
   - name: walks
     packages: [./internal/manual]
     run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose]

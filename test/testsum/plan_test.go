@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"slices"
@@ -58,6 +59,12 @@ var allTests = sync.OnceValues(func() (tests []goTest, err error) {
 			case name == "TestLab" && path.Dir(file) == "test/page":
 				for _, sub := range subtest.FindAllStringSubmatch(string(text), -1) {
 					tests = append(tests, goTest{path.Dir(file), name + "/" + sub[1]})
+				}
+			case strings.Contains(m[0], "forEachRecorded("):
+				suffix := "-" + strings.Split(m[0], `"`)[1] + ".tar.xz"
+				archives, _ := filepath.Glob(filepath.Join(root, path.Dir(file), "testdata/recordings/*"+suffix))
+				for _, archive := range archives {
+					tests = append(tests, goTest{path.Dir(file), name + "/" + strings.TrimSuffix(filepath.Base(archive), suffix)})
 				}
 			case strings.Contains(m[0], "forEachSince("):
 				tests = append(tests, goTest{path.Dir(file), name + "/" + p.lastRelease})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"zeph/pkg/client"
+	"zeph/pkg/lab"
 )
 
 // installed returns a release's binaries with zeph-s3 beside them, where zeph backup looks for it.
@@ -22,44 +23,128 @@ func (r release) installed(t *testing.T) programs {
 	return programs(dir)
 }
 
-// TestGenerations has a release back up a cluster whose buckets have a bound data pool, and restore them beside the
-// original. The current binaries must serve both, restore the generation into a new cluster, and continue the release's
-// backup directory.
-func TestGenerations(t *testing.T) { forEachSince(t, v05, testGenerations) }
+// The files in a recording of backups, beside the lab that they were taken from.
+const (
+	poolArchive   = "pool.tar"
+	monitorBackup = "monitors.json"
+	exportedMaps  = "maps"
+	generations   = "generations" // a backup directory with all pools
+	withCopy      = "with-copy"   // a backup directory with the pool demo and its copy, yesterday
+)
 
-func testGenerations(t *testing.T, r release) {
-	needPython(t, "boto3")
-	old, now := r.installed(t), current.installed(t)
-	oldGateway, newGateway, unboundGateway := r.gateway(t), current.gateway(t), v04.gateway(t)
-	flags := []string{"--mons", "1", "--osds", "3", "--auth", "cephx", "--no-page"}
-	c := startReleased(t, old, flags...)
-	stored := c.fill()
-	c.run(old.zeph(), "pool", "create", "s3", "--pg-num", "4")
-	c.run(old.zeph(), "pool", "create", "s3-data", "--pg-num", "4")
+var (
+	backupLabFlags = []string{"--mons", "1", "--osds", "3", "--auth", "cephx", "--no-page"}
+	rootKey        = accessKey{"root", "secret-of-root"}
+)
+
+// asRoot returns the flags of a gateway that accepts rootKey.
+func asRoot(more ...string) []string {
+	return append([]string{"--access-key", rootKey.ID, "--secret-key", rootKey.Secret}, more...)
+}
+
+// backedUpObjects returns the objects of the pool demo in a recording of backups.
+func backedUpObjects() objects {
+	all := recordedObjects(false)
+	all["x"] = repeating(1000)
+	return all
+}
+
+// recordBackups fills a cluster whose buckets have a data pool, and makes every kind of backup that the release has.
+// It restores the pool demo as yesterday and the buckets as drill, if the release can.
+func recordBackups(t *testing.T, r release, dir string) {
+	old := r.installed(t)
+	c := startReleased(t, old, backupLabFlags...)
+	zeph := func(args ...string) { c.run(old.zeph(), args...) }
+	c.withPool(func(pool client.Pool) { objects{}.storeAll(t, pool, backedUpObjects()) })
+	zeph("pool", "export", "demo", filepath.Join(dir, poolArchive))
+	if r.isSince(v07) {
+		backups := filepath.Join(dir, withCopy)
+		zeph("backup", "create", backups)
+		zeph("backup", "restore", backups, "--pool", "demo", "--as", "yesterday")
+		zeph("backup", "create", backups, "--keep", "1")
+	}
+
+	zeph("pool", "create", "s3", "--pg-num", "4")
+	zeph("pool", "create", "s3-data", "--pg-num", "4")
 	c.addClient(old, "client.s3", "allow rw")
 	c.addClient(old, "client.reader", "allow r pool=demo")
-	key := accessKey{"root", "secret-of-root"}
-	root := []string{"--access-key", key.ID, "--secret-key", key.Secret}
-	url, stop := c.startGateway(oldGateway, append(root, "--data-pool", "s3-data")...)
-	check := key.fill(t, url, "encrypt")
+	url, stop := c.startGateway(r.gateway(t), asRoot("--data-pool", "s3-data")...)
+	writeJSON(t, filepath.Join(dir, factsName), rootKey.use(t, url, "fill", "encrypt", "dump"))
 	stop()
-	backups := filepath.Join(t.TempDir(), "backups")
-	c.run(old.zeph(), "backup", "create", backups)
-	c.run(old.zeph(), "backup", "restore", backups, "--pool", "s3", "--as", "drill")
+	if r.isSince(v05) {
+		zeph("backup", "create", filepath.Join(dir, generations))
+		zeph("backup", "restore", filepath.Join(dir, generations), "--pool", "s3", "--as", "drill")
+	}
+
+	zeph("mon", "backup", filepath.Join(dir, monitorBackup))
+	c.killAll()
+	c.saveLab(filepath.Join(dir, labName))
+	c.run(old.daemons().OSD, "export-maps", "--data", filepath.Join(c.Dir(), "osd.0"), filepath.Join(dir, exportedMaps))
+}
+
+// backups extracts the release's recording of backups.
+func (r release) backups(t *testing.T) (dir string) {
+	t.Helper()
+	return r.recording(t, "backups", recordBackups)
+}
+
+// backedUpBuckets returns the check of the buckets in a recording of backups.
+func backedUpBuckets(t *testing.T, dir string) (check func(when, url string, more ...string)) {
+	t.Helper()
+	needPython(t, "boto3")
+	var dump []string
+	readJSON(t, filepath.Join(dir, factsName), &dump)
+	return rootKey.expect(t, dump)
+}
+
+// checkPool compares a pool with its expected objects.
+func (c *cluster) checkPool(name string, want objects) {
+	c.t.Helper()
+	conn := c.connect()
+	defer conn.Close()
+	pool, err := conn.Pool(c.t.Context(), name)
+	must(c.t, err)
+	want.check(c.t, pool)
+}
+
+// TestBackups rebuilds a monitor from a release's monitor backup and exported maps, and imports the release's archive
+// of a pool.
+func TestBackups(t *testing.T) { forEachRecorded(t, "backups", v04, testBackups) }
+
+func testBackups(t *testing.T, r release) {
+	now, dir, stored := current.programs(t), r.backups(t), backedUpObjects()
+	must(t, os.RemoveAll(filepath.Join(dir, labName, "mon.a")))
+	must(t, command(dir, now.daemons().Mon, "recover", "--name", "a", "--data", labName+"/mon.a", "--yes",
+		"--cluster", labName+"/zeph.yaml", "--backup", monitorBackup, "--from-osds", exportedMaps))
+	c := startRecorded(t, filepath.Join(dir, labName))
+	c.waitHealthy(0)
+	c.checkPool("demo", stored)
+	c.checkReader(now, string(stored["x"].data))
+
+	c.run(now.zeph(), "pool", "create", "restored", "--pg-num", "4")
+	c.run(now.zeph(), "pool", "import", filepath.Join(dir, poolArchive), "restored")
+	c.checkPool("restored", stored)
+}
+
+// TestGenerations starts a cluster in which a release has restored buckets beside the original. The current binaries
+// must serve both, restore the release's generation into a new cluster, and continue its backup directory.
+func TestGenerations(t *testing.T) { forEachRecorded(t, "backups", v05, testGenerations) }
+
+func testGenerations(t *testing.T, r release) {
+	now, newGateway, dir, stored := current.installed(t), current.gateway(t), r.backups(t), backedUpObjects()
+	check, backups := backedUpBuckets(t, dir), filepath.Join(dir, generations)
 
 	// The release's bindings lead each copy of the buckets to its own data pool.
-	for _, name := range []string{"mon.a", "osd.0", "osd.1", "osd.2"} {
-		c.replace(name, now)
-	}
-	c.fails(c.command(unboundGateway, "features", "--pool", "drill"), "newer release")
-	url, stop = c.startGateway(newGateway, append(root, "--pool", "drill")...)
+	c := startRecorded(t, filepath.Join(dir, labName))
+	c.waitHealthy(0)
+	url, stop := c.startGateway(newGateway, asRoot("--pool", "drill")...)
 	check("in the release's copy", url, "wipe")
 	stop()
-	url, stop = c.startGateway(newGateway, root...)
+	url, stop = c.startGateway(newGateway, asRoot()...)
 	check("after the copy was wiped", url)
 	stop()
 
-	fresh := startReleased(t, now, append(flags, "--no-pool")...)
+	fresh := startReleased(t, now, append(backupLabFlags, "--no-pool")...)
 	fresh.run(now.zeph(), "backup", "verify", backups)
 	fresh.run(now.zeph(), "backup", "restore", backups, "--credentials")
 	fresh.withPool(func(pool client.Pool) { stored.check(t, pool) })
@@ -67,12 +152,11 @@ func testGenerations(t *testing.T, r release) {
 		fresh.run(now.zeph(), "auth", "get", name, "--out", filepath.Join(fresh.Dir(), "zeph."+name+".keyring"))
 	}
 	fresh.checkReader(now, string(stored["x"].data))
-	url, stop = fresh.startGateway(newGateway, root...)
+	url, stop = fresh.startGateway(newGateway, asRoot()...)
 	check("in a new cluster", url)
 	stop()
 
-	// The nightly job runs again after the upgrade. It replaces the release's generation, and the release can read the
-	// new one.
+	// The nightly job runs again after the upgrade. It replaces the release's generation.
 	before, err := filepath.Glob(filepath.Join(backups, "*Z*"))
 	must(t, err)
 	c.run(now.zeph(), "backup", "create", backups, "--keep", "1")
@@ -80,25 +164,20 @@ func testGenerations(t *testing.T, r release) {
 	if err != nil || len(before) != 1 || len(after) != 1 || before[0] == after[0] {
 		t.Errorf("--keep 1 left %q of %q: %v", after, before, err)
 	}
-	c.run(old.zeph(), "backup", "verify", backups)
 }
 
-// TestCopyOrigins has a release restore a pool beside its original. The current binaries must know it as a copy, both
-// from the release's generation and from its monitor, so that a backup does not take the copy's removal for data loss.
-func TestCopyOrigins(t *testing.T) { forEachSince(t, v07, testCopyOrigins) }
+// TestCopyOrigins starts a cluster in which a release has restored a pool beside its original. The current binaries
+// must know it as a copy, both from the release's generation and from its monitor, so that a backup does not take the
+// copy's removal for data loss.
+func TestCopyOrigins(t *testing.T) { forEachRecorded(t, "backups", v07, testCopyOrigins) }
 
 func testCopyOrigins(t *testing.T, r release) {
-	old, now := r.programs(t), current.programs(t)
-	c := startReleased(t, old, "--mons", "1", "--osds", "3", "--no-page")
-	c.fill()
-	byRelease, byCurrent := filepath.Join(t.TempDir(), "release"), filepath.Join(t.TempDir(), "current")
-	c.run(old.zeph(), "backup", "create", byRelease)
-	c.run(old.zeph(), "backup", "restore", byRelease, "--pool", "demo", "--as", "drill")
-	c.run(old.zeph(), "backup", "create", byRelease, "--keep", "1")
-
-	c.replace("mon.a", now)
+	now, dir := current.installed(t), r.backups(t)
+	byRelease, byCurrent := filepath.Join(dir, withCopy), filepath.Join(t.TempDir(), "current")
+	c := startRecorded(t, filepath.Join(dir, labName))
+	c.waitHealthy(0)
 	c.run(now.zeph(), "backup", "create", byCurrent)
-	c.run(now.zeph(), "pool", "rm", "drill", "drill", "--yes")
+	c.run(now.zeph(), "pool", "rm", "yesterday", "yesterday", "--yes")
 	for _, backups := range []string{byRelease, byCurrent} {
 		c.run(now.zeph(), "backup", "create", backups, "--keep", "1")
 		if left, err := filepath.Glob(filepath.Join(backups, "*Z*")); err != nil || len(left) != 1 {
@@ -109,14 +188,11 @@ func testCopyOrigins(t *testing.T, r release) {
 
 // TestArchiveStamps destroys the headers of an object in a release's archive. The current zeph must use the release's
 // stamps to name that object, and to import all others.
-func TestArchiveStamps(t *testing.T) { forEachSince(t, v05, testArchiveStamps) }
+func TestArchiveStamps(t *testing.T) { forEachRecorded(t, "backups", v05, testArchiveStamps) }
 
 func testArchiveStamps(t *testing.T, r release) {
 	const lost, block = "small 14", 512 // an object without an omap, and tar's block size
-	old, now := r.programs(t), current.programs(t)
-	c := startReleased(t, old, "--mons", "1", "--osds", "3", "--no-page")
-	stored := c.fill()
-	archive := c.run(old.zeph(), "pool", "export", "demo", "-")
+	now, stored, archive := current.programs(t), backedUpObjects(), readFile(t, r.backups(t), poolArchive)
 	record := bytes.Index(archive, []byte(`"name":"`+lost+`"`))
 	data := bytes.Index(archive, stored[lost].data)
 	if record < 0 || data < record {
@@ -126,12 +202,8 @@ func testArchiveStamps(t *testing.T, r release) {
 	file := filepath.Join(t.TempDir(), "pool.tar")
 	must(t, os.WriteFile(file, archive, 0o600))
 
-	c.run(old.zeph(), "pool", "create", "restored", "--pg-num", "4")
-	c.fails(c.command(now.zeph(), "pool", "import", file, "restored"), lost)
+	c := startPresent(t, lab.Options{Mons: 1})
+	c.fails(c.command(now.zeph(), "pool", "import", file, "demo"), lost)
 	delete(stored, lost)
-	conn := c.connect()
-	defer conn.Close()
-	restored, err := conn.Pool(t.Context(), "restored")
-	must(t, err)
-	stored.check(t, restored)
+	c.checkPool("demo", stored)
 }

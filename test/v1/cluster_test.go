@@ -99,6 +99,18 @@ func (c *cluster) replace(name string, p programs) {
 	c.t.Logf("%s runs %s after %v", name, filepath.Base(string(p)), time.Since(began).Round(time.Millisecond))
 }
 
+// killAll sends SIGKILL to all daemons that have not exited.
+func (c *cluster) killAll() {
+	c.t.Helper()
+	daemons, err := c.List()
+	must(c.t, err)
+	for _, d := range daemons {
+		if d.State == lab.Running || d.State == lab.Paused {
+			must(c.t, c.Kill(c.t.Context(), d.Name))
+		}
+	}
+}
+
 // waitHealthy waits until the cluster is healthy and all daemons are up. others is the number of additional daemons
 // that the lab does not manage.
 func (c *cluster) waitHealthy(others int) {

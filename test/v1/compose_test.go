@@ -23,17 +23,34 @@ type service struct {
 	root        string // the directory that its process sees as /
 }
 
-// TestComposeFile01 runs the services in release 0.1's docker-compose.yml with the current binaries. It needs no
-// container engine: mounts provide each service's volumes, and all services share an isolated network namespace. The
-// tests in deploy/ cover real containers.
-func TestComposeFile01(t *testing.T) {
+// TestComposeVolumes01 starts the current binaries on the volumes of release 0.1, as the services in its
+// docker-compose.yml. The tests in deploy/ cover real containers.
+func TestComposeVolumes01(t *testing.T) {
 	begin(t)
+	runCompose(t, current.programs(t), v01.recording(t, "compose", recordCompose), func(client *service) []string {
+		return []string{"seq 2000 | " + client.run("zeph", "put", "demo/more", "-")}
+	})
+}
+
+func recordCompose(t *testing.T, r release, dir string) {
+	must(t, command(r.source(t), "cp", "docker-compose.yml", dir))
+	runCompose(t, r.programs(t), dir, func(client *service) []string {
+		return []string{
+			client.run("zeph", "pool", "create", "demo", "--pg-num", "8"),
+			"seq 1000 | " + client.run("zeph", "put", "demo/numbers", "-"),
+		}
+	})
+}
+
+// runCompose runs the services of the docker-compose.yml in a directory, which also holds their volumes. Once the
+// cluster is healthy, it runs the client's commands, and checks the object demo/numbers. It needs no container engine:
+// mounts provide each service's volumes, and all services share an isolated network namespace.
+func runCompose(t *testing.T, p programs, volumes string, commands func(client *service) []string) {
 	namespaces := []string{"unshare", "--net", "--mount", "--pid", "--fork", "--kill-child"}
 	if err := exec.Command(namespaces[0], append(namespaces[1:], "true")...).Run(); err != nil {
 		t.Skipf("needs Linux and root, to make namespaces: %v", err)
 	}
-	text, err := os.ReadFile(filepath.Join(v01.source(t), "docker-compose.yml"))
-	must(t, err)
+	text := readFile(t, volumes, "docker-compose.yml")
 	var file struct{ Services map[string]*service }
 	// Services override some keys inherited through YAML merge keys (<<), and the parser treats the overrides as
 	// duplicates.
@@ -49,7 +66,7 @@ func TestComposeFile01(t *testing.T) {
 	for _, name := range names {
 		s := file.Services[name]
 		s.root = filepath.Join(dir, name)
-		script = append(script, s.mounts(t, dir, hosts)...)
+		script = append(script, s.mounts(t, p, volumes, hosts)...)
 	}
 	script = append(script, file.Services["setup"].run())
 	for _, name := range names {
@@ -61,9 +78,9 @@ func TestComposeFile01(t *testing.T) {
 	script = append(script,
 		// Health does not count the OSDs that have yet to register, so it can be good with only three of them.
 		"until [ $("+client.run("zeph", "osd", "ls")+" | grep -c up+in) -eq 6 ]; do sleep 0.1; done",
-		"until "+client.run("zeph", "health", "--check")+"; do sleep 0.1; done",
-		client.run("zeph", "pool", "create", "demo", "--pg-num", "8"),
-		"seq 1000 | "+client.run("zeph", "put", "demo/numbers", "-"),
+		"until "+client.run("zeph", "health", "--check")+"; do sleep 0.1; done")
+	script = append(script, commands(client)...)
+	script = append(script,
 		client.run("zeph", "cat", "demo/numbers")+" | tail -n 1",
 		client.run("zeph", "osd", "ls"))
 	out, err := exec.Command("timeout", slices.Concat([]string{"60"}, namespaces, []string{"sh", "-c", strings.Join(script, "\n")})...).CombinedOutput()
@@ -80,8 +97,8 @@ func TestComposeFile01(t *testing.T) {
 var variable = regexp.MustCompile(`\$\{\w+:-([^}]*)\}`)
 
 // mounts returns the commands that give a service its directories: the shared volumes and the system directories.
-func (s *service) mounts(t *testing.T, dir, hosts string) []string {
-	from := map[string]string{"programs": string(current.programs(t))}
+func (s *service) mounts(t *testing.T, p programs, dir, hosts string) []string {
+	from := map[string]string{"programs": string(p)}
 	for _, system := range []string{"usr", "lib", "lib64"} {
 		if _, err := os.Stat("/" + system); err == nil {
 			from[system] = "/" + system

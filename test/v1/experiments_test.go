@@ -5,6 +5,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -30,10 +32,15 @@ func testPolicies(t *testing.T, r release) {
 	}
 }
 
-// TestChaosJournals kills a release's chaos run on a running cluster. The current zeph must undo its faults.
-func TestChaosJournals(t *testing.T) { forEachSince(t, v06, testChaosJournals) }
+// chaos returns a zeph chaos command that keeps its journals in the directory state.
+func (c *cluster) chaos(p programs, state string, args ...string) *exec.Cmd {
+	cmd := c.command(p.zeph(), append([]string{"chaos"}, args...)...)
+	cmd.Dir, cmd.Env = state, append(cmd.Env, "XDG_STATE_HOME="+state)
+	return cmd
+}
 
-func testChaosJournals(t *testing.T, r release) {
+// abandonRun starts a cluster of a release, and kills a chaos run on it that has paused an OSD and set a flag.
+func abandonRun(t *testing.T, old programs, state string) *cluster {
 	const scenario = `
 name: abandoned
 cluster: {osds: 4, pg_num: 4}
@@ -42,17 +49,8 @@ steps:
   - {at: 2s, do: flag, flag: noout, for: 9m}
 seconds: 600
 `
-	old, now, state := r.programs(t), current.programs(t), t.TempDir()
 	c := startReleased(t, old, "--mons", "1", "--osds", "4", "--hosts", "4", "--no-page")
-	chaos := func(p programs, args ...string) *exec.Cmd {
-		cmd := c.command(p.zeph(), append([]string{"chaos"}, args...)...)
-		cmd.Dir, cmd.Env = state, append(cmd.Env, "XDG_STATE_HOME="+state)
-		return cmd
-	}
-	pools := func() string { return string(c.run(now.zeph(), "ceph", "osd", "pool", "ls")) }
-	before := pools()
-
-	abandoned := chaos(old, "run", "--target", "running", "--yes", "-")
+	abandoned := c.chaos(old, state, "run", "--target", "running", "--yes", "-")
 	abandoned.Stdin, abandoned.Stdout = strings.NewReader(scenario), t.Output()
 	abandoned.Stderr = abandoned.Stdout
 	must(t, abandoned.Start())
@@ -61,12 +59,76 @@ seconds: 600
 		abandoned.Wait()
 	}
 	t.Cleanup(kill)
-	c.waitFor("the run has set its flag", func() bool { return bytes.Contains(c.zeph(now, "health", "detail"), []byte("noout")) })
+	c.waitFor("the run has set its flag", func() bool { return bytes.Contains(c.zeph(old, "health", "detail"), []byte("noout")) })
 	kill()
+	return c
+}
 
-	run(t, chaos(now, "clean"))
+// checkClean has the current zeph undo an abandoned run, which includes removing the run's pool.
+func (c *cluster) checkClean(state string) {
+	now := current.programs(c.t)
+	pools := func() []string { return strings.Fields(string(c.run(now.zeph(), "ceph", "osd", "pool", "ls"))) }
+	before := pools()
+	run(c.t, c.chaos(now, state, "clean"))
 	c.waitHealthy(0)
-	if after := pools(); after != before {
-		t.Errorf("the pools are %q, and were %q before the run", after, before)
+	if after := pools(); len(before) < 2 || !slices.Equal(after, []string{"demo"}) {
+		c.t.Errorf("zeph chaos clean left the pools %q of %q", after, before)
 	}
+}
+
+// TestAbandonedRun kills a chaos run of the previous release. The current zeph must undo its faults on the daemons that
+// are still running.
+func TestAbandonedRun(t *testing.T) {
+	begin(t)
+	state := t.TempDir()
+	abandonRun(t, previous.programs(t), state).checkClean(state)
+}
+
+// TestChaosJournals has the current zeph undo the changes in the journal of a release's chaos run, after the lab has
+// been restarted. It must also understand the release's file of timed network faults.
+func TestChaosJournals(t *testing.T) { forEachRecorded(t, "chaos", v06, testChaosJournals) }
+
+const (
+	journalDir = "zeph/chaos/undo"
+	faultsName = "faults.json"
+)
+
+func testChaosJournals(t *testing.T, r release) {
+	dir := r.recording(t, "chaos", recordChaos)
+	copyJournal(t, dir, dir, strings.NewReplacer("/recorded", dir))
+	c := startRecorded(t, filepath.Join(dir, labName))
+	c.checkClean(dir)
+	if r.isSince(v012) {
+		year := regexp.MustCompile(`("until":")\d{4}`)
+		unexpired := year.ReplaceAll(readFile(t, dir, faultsName), []byte("${1}2200"))
+		must(t, os.WriteFile(filepath.Join(c.FaultsDir(), faultsName), unexpired, 0o644))
+		list := run(t, c.chaos(current.programs(t), dir, "faults"))
+		if !bytes.Contains(list, []byte("osd.2")) || !bytes.Contains(list, []byte("7ms")) {
+			t.Errorf("the delay is not listed: %s", list)
+		}
+	}
+}
+
+func recordChaos(t *testing.T, r release, dir string) {
+	old, state := r.programs(t), t.TempDir()
+	c := abandonRun(t, old, state)
+	copyJournal(t, state, dir, strings.NewReplacer(filepath.Dir(c.Dir()), "/recorded", state, "/recorded"))
+	if r.isSince(v012) {
+		run(t, c.chaos(old, t.TempDir(), "delay", "osd.2", "--by", "7ms"))
+		must(t, command(c.FaultsDir(), "mv", faultsName, dir))
+	}
+	c.killAll()
+	c.saveLab(filepath.Join(dir, labName))
+}
+
+// copyJournal copies the only chaos journal from one state directory to another, and rewrites the paths in it.
+func copyJournal(t *testing.T, from, to string, paths *strings.Replacer) {
+	t.Helper()
+	journals, err := filepath.Glob(filepath.Join(from, journalDir, "*.json"))
+	if len(journals) != 1 {
+		t.Fatalf("the journals are %q: %v", journals, err)
+	}
+	text := paths.Replace(string(readFile(t, journals[0])))
+	must(t, os.MkdirAll(filepath.Join(to, journalDir), 0o700))
+	must(t, os.WriteFile(filepath.Join(to, journalDir, filepath.Base(journals[0])), []byte(text), 0o600))
 }

@@ -14,7 +14,7 @@ import (
 // both older releases, and with the Python client of 0.1. An OSD of each release also joins it.
 func TestNewClusterServesOldReleases(t *testing.T) {
 	begin(t)
-	oldest, previous := v01.programs(t), v02.programs(t)
+	oldest, old := v01.programs(t), v02.programs(t)
 	notes := map[string]string{v01.name: v01.notes(t), v02.name: v02.notes(t), current.name: current.notes(t)}
 	c := startPresent(t, lab.Options{})
 	for namespace, program := range notes {
@@ -23,7 +23,7 @@ func TestNewClusterServesOldReleases(t *testing.T) {
 	c.script(oldest)
 	c.python()
 	c.join(oldest, "osd.3")
-	c.join(previous, "osd.4")
+	c.join(old, "osd.4")
 	c.waitHealthy(2)
 }
 

@@ -71,6 +71,14 @@ func (o objects) store(t *testing.T, pool client.Pool, name string, now object) 
 	o[name] = now
 }
 
+// storeAll stores each of the given objects.
+func (o objects) storeAll(t *testing.T, pool client.Pool, all objects) {
+	t.Helper()
+	for name, now := range all {
+		o.store(t, pool, name, now)
+	}
+}
+
 // check compares all objects of a pool with their expected state.
 func (o objects) check(t *testing.T, pool client.Pool) {
 	t.Helper()

@@ -29,14 +29,18 @@ type release struct {
 var releases = readReleases()
 
 var (
-	v01     = released("0.1")
-	v02     = released("0.2")
-	v03     = released("0.3")
-	v04     = released("0.4")
-	v05     = released("0.5")
-	v06     = released("0.6")
-	v07     = released("0.7")
-	current = release{name: "current"}
+	v01      = released("0.1")
+	v02      = released("0.2")
+	v03      = released("0.3")
+	v04      = released("0.4")
+	v05      = released("0.5")
+	v06      = released("0.6")
+	v07      = released("0.7")
+	v09      = released("0.9")
+	v011     = released("0.11")
+	v012     = released("0.12")
+	previous = releases[len(releases)-1]
+	current  = release{name: "current"}
 )
 
 func readReleases() (all []release) {
@@ -57,6 +61,9 @@ func released(name string) release {
 
 // since returns a release and all later ones.
 func since(first release) []release { return releases[slices.Index(releases, first):] }
+
+// isSince reports whether r is the given release or a later one.
+func (r release) isSince(first release) bool { return slices.Contains(since(first), r) }
 
 // forEachSince runs a parallel subtest for a release and for each later one.
 func forEachSince(t *testing.T, first release, test func(*testing.T, release)) {

@@ -50,19 +50,14 @@ func TestBuckets02(t *testing.T) {
 	check("after the upgrade", newURL, "resume")
 }
 
-// TestCopyOfOlderBuckets imports the pools of a gateway of 0.4 beside the originals, which that gateway is still
-// serving. Each copy must be readable, and wiping it must leave the original as it is.
+// TestCopyOfOlderBuckets imports the pools of a gateway of 0.4, which bound no data pools, beside the originals. Each
+// copy must be readable, and wiping it must leave the original as it is.
 func TestCopyOfOlderBuckets(t *testing.T) {
 	begin(t)
-	needPython(t, "boto3")
-	now, oldGateway, newGateway := current.programs(t), v04.gateway(t), current.gateway(t)
-	c := startReleased(t, now, "--mons", "1", "--osds", "3", "--auth", "cephx", "--no-page", "--pool", "s3")
-	c.run(now.zeph(), "pool", "create", "s3-data", "--pg-num", "4")
-	c.addClient(now, "client.s3", "allow rw")
-	key := accessKey{"root", "secret-of-root"}
-	root := []string{"--access-key", key.ID, "--secret-key", key.Secret}
-	original, _ := c.startGateway(oldGateway, append(root, "--data-pool", "s3-data")...)
-	check := key.fill(t, original, "encrypt")
+	now, newGateway, dir := current.programs(t), current.gateway(t), v04.backups(t)
+	check := backedUpBuckets(t, dir)
+	c := startRecorded(t, filepath.Join(dir, labName))
+	c.waitHealthy(0)
 	for pool, copies := range map[string][]string{"s3": {"alone", "drill"}, "s3-data": {"drill-data"}} {
 		archive := filepath.Join(t.TempDir(), "pool.tar")
 		c.run(now.zeph(), "snap", "create", pool, "nightly")
@@ -75,15 +70,12 @@ func TestCopyOfOlderBuckets(t *testing.T) {
 	c.run(newGateway, "data-pools", "bind", "--pool", "drill", "s3-data=drill-data")
 	for _, pool := range []string{"alone", "drill"} {
 		c.run(newGateway, "restore", "--pool", pool, "--drop-unreferenced")
-		url, stop := c.startGateway(newGateway, append(root, "--pool", pool)...)
+		url, stop := c.startGateway(newGateway, asRoot("--pool", pool)...)
 		check("in the copy "+pool, url, "wipe")
 		stop()
 	}
+	original, _ := c.startGateway(newGateway, asRoot("--data-pool", "s3-data")...)
 	check("after the copies were wiped", original)
-	out, err := c.command(oldGateway, "features", "--pool", "drill").CombinedOutput()
-	if err == nil || !strings.Contains(string(out), "newer release") {
-		t.Errorf("0.4 accepts a copy whose labels name the original's data pool: %s", out)
-	}
 }
 
 // accessKey is what zeph-s3 key add prints.

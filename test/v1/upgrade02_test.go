@@ -94,13 +94,3 @@ func TestKilled02(t *testing.T) {
 	}
 	c.checkAudit(now, "mon.a", head)
 }
-
-// killAll sends SIGKILL to all daemons.
-func (c *cluster) killAll() {
-	c.t.Helper()
-	daemons, err := c.List()
-	must(c.t, err)
-	for _, d := range daemons {
-		must(c.t, c.Kill(c.t.Context(), d.Name))
-	}
-}

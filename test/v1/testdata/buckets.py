@@ -122,7 +122,8 @@ def scribble(s3: Any) -> None:
 
 
 def encrypt(s3: Any) -> None:
-    s3.put_object(Bucket=PLAIN, Key="encrypted", Body=PART, ServerSideEncryption="AES256")
+    """Stores an encrypted object. It is small, because recordings cannot compress it."""
+    s3.put_object(Bucket=PLAIN, Key="encrypted", Body=PART[:70_000], ServerSideEncryption="AES256")
 
 
 def wipe(s3: Any) -> None:
