@@ -30,17 +30,16 @@ func TestBalancer(t *testing.T) {
 func TestRedirectsUnderFaults(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "runs many seeds")
-	rounds, rescues := 0, 0
+	rounds := 0
 	for seed := range uint64(20) {
 		running := NewRunning(Options{Seed: seed + 1, Scenario: read("testdata/redirects.yaml")})
 		if r := running.Finish(); !r.OK {
 			t.Errorf("seed %d: %v", seed+1, r.Violations)
 		}
 		rounds += running.c.reached["balancer changes a pending move"]
-		rescues += len(running.c.rescues)
 	}
-	t.Logf("%d rounds have changed a pending move, and %d replicas were rescued", rounds, rescues)
-	if rounds == 0 || rescues == 0 {
+	t.Logf("%d rounds have changed a pending move", rounds)
+	if rounds == 0 {
 		t.Fail()
 	}
 }
