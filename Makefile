@@ -44,7 +44,7 @@ $(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/$(TEST_BIN)
 lint image-binaries: export GOGC := 400
 
 # Go's test cache does not see the binaries that a test starts, but it sees their hashes in the environment; see
-# internal/programs. The binaries have no commit stamp, so that a commit does not change them.
+# internal/test/programs. The binaries have no commit stamp, so that a commit does not change them.
 HASHES = $(foreach name,client mon osd,ZEPH_TEST_HASH_$(name)="$$(cksum <$(TEST_BIN)/$(name))")
 
 test-binaries: # build the binaries that the tests start
@@ -83,7 +83,7 @@ demo-placement: build ## show how placement works on an example cluster
 SEEDS = 1-200
 
 # Long simulations are optimized with a profile, which this command writes:
-# go test -trimpath ./pkg/sim -run '^$$' -bench Mixed -benchtime 50x -cpu 1 -cpuprofile test/soak-sim/cpu.pgo
+# go test -trimpath ./internal/sim -run '^$$' -bench Mixed -benchtime 50x -cpu 1 -cpuprofile test/soak-sim/cpu.pgo
 PROFILED = -pgo="$(CURDIR)/test/soak-sim/cpu.pgo"
 
 sim: ## simulate clusters with every feature under faults, in virtual time (SEEDS=1-1000)
@@ -99,7 +99,7 @@ page: ## write the simulator with its web UI to dist/page/, for any web server
 	@rm -rf dist/page && mkdir -p dist/page
 	@GOOS=js GOARCH=wasm go build -trimpath -buildvcs=false $(WASM) -ldflags='-s -w' -o dist/page/play.wasm ./cmd/play
 	@go run ./scripts/wasm-segments dist/page/play.wasm
-	@cp "$$(go env GOROOT)/lib/wasm/wasm_exec.js" pkg/page/static/* dist/page/
+	@cp "$$(go env GOROOT)/lib/wasm/wasm_exec.js" internal/web/ui/static/* dist/page/
 	@go run ./cmd/play > dist/page/about.json
 	@echo "dist/page is ready; to look at it: python3 -m http.server -d dist/page"
 
@@ -190,7 +190,7 @@ darwin: ## compile for macOS
 windows: ## compile for Windows
 	@GOOS=windows $(CROSS) ./cmd/zeph
 
-PURE = $(shell awk '/^[a-z]/ && $$2 ~ /^(pure|core)$$/ { print "./" $$1 }' internal/layout/table_test.go)
+PURE = $(shell awk '/^[a-z]/ && $$2 ~ /^(pure|core)$$/ { print "./" $$1 }' internal/test/layout/table_test.go)
 
 wasm: ## compile the pure packages and the simulator for the browser
 	@GOOS=js GOARCH=wasm GOFLAGS=-trimpath go build $(WASM) $(PURE)
@@ -205,14 +205,14 @@ page-types: ## type-check the web UI's scripts
 	@$(NPM) test/page/node_modules/.bin/tsc -p test/page
 
 page-lint: ## lint all JavaScript
-	@$(NPM) test/page/node_modules/.bin/eslint -c test/page/eslint.config.js --max-warnings 0 pkg/page/static test/page/eslint.config.js gateway/s3/clienttest/testdata/js/sdk.js
+	@$(NPM) test/page/node_modules/.bin/eslint -c test/page/eslint.config.js --max-warnings 0 internal/web/ui/static test/page/eslint.config.js gateway/s3/clienttest/testdata/js/sdk.js
 
 python-lint: ## lint all Python
-	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 bench python test/links scripts pkg gateway deploy internal/policyproc internal/manual docs/examples
+	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 bench python test/links scripts pkg gateway deploy internal/sim/policyproc internal/test/manual docs/examples
 
 python-types: ## type-check the Python package, and the policies
 	@$(call NEEDS,mypy,mypy) cd python && $(PYTHON) -m mypy --no-error-summary && \
-		$(PYTHON) -m mypy --no-error-summary ../internal/policyproc/zeph_policy.py ../docs/examples/policies
+		$(PYTHON) -m mypy --no-error-summary ../internal/sim/policyproc/zeph_policy.py ../docs/examples/policies
 
 ##@ Single suites
 
@@ -257,19 +257,19 @@ mutants: ## check that a test catches each planted bug (ARGS="-run H8"), and upd
 	@go run ./test/mutants -write $(ARGS)
 
 model: ## explore the large configurations of the model of lost data (several minutes)
-	@go test ./pkg/pg/internal/fallback -run TestModel -large -timeout 0 -v
+	@go test ./internal/core/pg/fallback -run TestModel -large -timeout 0 -v
 
 grader: ## check the right answers to labs 8 to 10 with more seeds (MORE=40)
-	@go test -timeout 0 ./pkg/learn/internal/osdlab -run 'TestRightAnswers|TestModelSolutions|TestEachStep' -more-seeds $(or $(MORE),40)
+	@go test -timeout 0 ./internal/learn/osdlab -run 'TestRightAnswers|TestModelSolutions|TestEachStep' -more-seeds $(or $(MORE),40)
 
 readme-study: ## run the simulator's walk with all five seeds of the README's study, instead of two; needs root
-	@ZEPH_TEST_STUDY_SEEDS=5 go test -count=1 -timeout 0 -run TestWalks/simulator ./internal/manual
+	@ZEPH_TEST_STUDY_SEEDS=5 go test -count=1 -timeout 0 -run TestWalks/simulator ./internal/test/manual
 
 lessons: ## record the lessons of zeph learn why again, from the planted bugs
 	@go run ./test/mutants -lessons
 
 raft-lesson: build ## record the course's lesson on Raft again, from three real monitors
-	@PATH="$(CURDIR)/bin:$$PATH" go run ./pkg/page/internal/recordraft pkg/page/static/raftrecorded.js
+	@PATH="$(CURDIR)/bin:$$PATH" go run ./internal/web/ui/recordraft internal/web/ui/static/raftrecorded.js
 
 FUZZTIME = 10s
 
@@ -284,7 +284,7 @@ fuzz: ## run every fuzz target (FUZZTIME=10s)
 
 wasm-test: ## run the reference mappings as WebAssembly under Node
 	@GOOS=js GOARCH=wasm go test -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" -run 'Equal|Straw|Root|Next' ./pkg/crush ./pkg/placement
-	@GOOS=js GOARCH=wasm go test -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" ./internal/erasure
+	@GOOS=js GOARCH=wasm go test -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" ./internal/core/erasure
 
 soak: ## simulate faults, half of the time on one PG and half under high load (HOURS=1, SEED=1)
 	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client
@@ -297,11 +297,11 @@ soak-store: ## cut the power and flip bits under the OSD store, thousands of tim
 	@ZEPH_TEST_CRASHES=2000 ZEPH_TEST_ROT_SEEDS=2000 go test ./pkg/store/disk -run 'TestPowerLoss|TestRotThenWrite' -timeout 0 -v
 
 soak-consensus: ## test the replicated log under faults in virtual time (SOAK=6h, SEED=1)
-	@go test ./pkg/consensus -run 'Soak|Corrupt|Killed' -soak $(or $(SOAK),6h) -seed $(or $(SEED),1) -timeout 0 -v
+	@go test ./internal/run/consensus -run 'Soak|Corrupt|Killed' -soak $(or $(SOAK),6h) -seed $(or $(SEED),1) -timeout 0 -v
 
 test-ceph: ## compare balancer plans and ceph output with a real Ceph; needs root, ceph-mon, ceph-osd and ceph-mgr
-	@scripts/no-uplink.sh go test -count=1 -v -run CephMonitor ./internal/balance -ceph-mon
-	@scripts/no-uplink.sh go test -count=1 -v -timeout 30m -run AgainstCeph ./pkg/cli -ceph
+	@scripts/no-uplink.sh go test -count=1 -v -run CephMonitor ./internal/core/balance -ceph-mon
+	@scripts/no-uplink.sh go test -count=1 -v -timeout 30m -run AgainstCeph ./internal/cli -ceph
 
 k8s-test: image-binaries ## test the Helm chart on a real Kubernetes; needs root (ARGS=-test.run=/Lost, KEEP=1)
 	@go run ./scripts/image-tar -o dist/k8s-old.tar -name zeph:old
@@ -337,16 +337,16 @@ OSDS = 1000
 PGS  = 32768
 
 sim-scale: ## lose a rack of a large simulated cluster (OSDS=1000 PGS=32768)
-	@go test $(PROFILED) ./pkg/sim -run RackLost -scale-osds $(OSDS) -scale-pgs $(PGS) -timeout 0 -v
+	@go test $(PROFILED) ./internal/sim -run RackLost -scale-osds $(OSDS) -scale-pgs $(PGS) -timeout 0 -v
 
 sim-release: ## search with seeds derived from the commit, and check that every probe is hit (FOR=1h)
 	@GOGC=1600 go run $(PROFILED) ./test/search -commit $$(git rev-parse HEAD) -for $(or $(FOR),1h)
 
 sim-reached: ## check that a fixed set of seeds reaches every rare state of the cores
-	@go test ./pkg/sim -run TestReached -reached $(or $(REACHED),400) -timeout 0 -v
+	@go test ./internal/sim -run TestReached -reached $(or $(REACHED),400) -timeout 0 -v
 
 sim-hashes: ## print trace hashes, which a change to comments must preserve (RUNS=200)
-	@go test ./pkg/sim -run TestManyHashes -hashes $(or $(RUNS),200) -timeout 0 -v | grep seed
+	@go test ./internal/sim -run TestManyHashes -hashes $(or $(RUNS),200) -timeout 0 -v | grep seed
 
 ##@ Benchmarks
 
@@ -382,14 +382,14 @@ bench-restic: build ## measure what restic stores for successive backups of 1 Gi
 	@bench/restic.sh
 
 bench-model: build ## compare the simulator's predictions with a lab, on twenty workloads from a seed
-	@$(BUILD) -buildvcs=false -o bin/bench-model ./pkg/cli/internal/benchmodel
+	@$(BUILD) -buildvcs=false -o bin/bench-model ./internal/cli/benchmodel
 	@bin/bench-model $(ARGS)
 
 check-durability: ## compare zeph durability with losses in the simulator (about 4 CPU minutes)
-	GOGC=400 go test ./pkg/cli/internal/durabilitycmd -run CrossCheck -v -timeout 0 -losses 30
+	GOGC=400 go test ./internal/cli/durabilitycmd -run CrossCheck -v -timeout 0 -losses 30
 
 bench-sim: ## measure how many virtual seconds one core simulates per second
-	@GOGC=400 go test $(PROFILED) ./pkg/sim -run '^$$' -bench World -cpu 1 -benchmem
+	@GOGC=400 go test $(PROFILED) ./internal/sim -run '^$$' -bench World -cpu 1 -benchmem
 
 # No target is a file.
 .PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)

@@ -1,5 +1,5 @@
 // Package deploy tests the deployment files: docker-compose.yml and the Dockerfile in the repository root,
-// stack.yml for Docker Swarm, and the Helm chart. The walks in internal/manual start the containers.
+// stack.yml for Docker Swarm, and the Helm chart. The walks in internal/test/manual start the containers.
 package deploy
 
 import (
@@ -15,9 +15,9 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
-	"zeph/pkg/mon/soft"
+	"zeph/internal/core/mon/softstate"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/osdmap"
 )
 
@@ -103,7 +103,7 @@ func TestAdviceNamesServices(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, s := range compose.Services {
-		if got := s.Environment["ZEPH_DEPLOYMENT"]; strings.HasPrefix(name, "mon-") && got != soft.Compose {
+		if got := s.Environment["ZEPH_DEPLOYMENT"]; strings.HasPrefix(name, "mon-") && got != softstate.Compose {
 			t.Errorf("%s has ZEPH_DEPLOYMENT=%v", name, got)
 		}
 		if !strings.Contains(name, "osd") {
@@ -113,7 +113,7 @@ func TestAdviceNamesServices(t *testing.T) {
 		host := "3f9c1a7be204" // without a location, it is the container's name
 		given := fmt.Sprint(s.Environment["ZEPH_ID"], " ", s.Environment["ZEPH_CRUSH_LOCATION"])
 		fmt.Sscanf(given, "%d host=%s", &id, &host)
-		if got := soft.ComposeService(id, host); got != name {
+		if got := softstate.ComposeService(id, host); got != name {
 			t.Errorf("the advice calls the service %s %s", name, got)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // These tests only render the Helm chart. test/k8s runs it on Kubernetes.

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 )
 
 // TestMachines runs the daemons on a machine whose addresses and names change. Each case is a function in

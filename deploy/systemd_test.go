@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"testing"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 )
 
 // TestSystemCallFilters runs each daemon under the system call filter of its unit, and uploads and downloads objects

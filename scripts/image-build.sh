@@ -10,14 +10,14 @@ export CGO_ENABLED=0
 # Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and code that is off the data path
 # is compiled without inlining. That is the commands, except for the durability model's numeric loops; the libraries for
 # flags, charts, YAML and Protocol Buffers; and the package that sets up the S3 library's routes.
-not_inlined='zeph/pkg/cli zeph/pkg/chaos zeph/pkg/lab zeph/pkg/learn zeph/internal/cephreply github.com/spf13
+not_inlined='zeph/internal/cli zeph/internal/lab/chaos zeph/internal/lab zeph/internal/learn zeph/internal/core/cephreply github.com/spf13
 	gonum.org/v1/plot codeberg.org/go-pdf codeberg.org/go-latex golang.org/x/image github.com/goccy/go-yaml
 	google.golang.org/protobuf'
 
 run_go() {
 	verb=$1
 	shift
-	set -- -gcflags=zeph/pkg/cli/internal/durability=-dwarf=false "$@"
+	set -- -gcflags=zeph/internal/sim/durability=-dwarf=false "$@"
 	set -- '-gcflags=github.com/versity/versitygw/s3api=-l -dwarf=false' "$@"
 	for tree in $not_inlined; do
 		set -- "-gcflags=$tree/...=-l -dwarf=false" "$@"
@@ -41,7 +41,7 @@ plan() {
 
 case ${1:-}/$# in
 binary/3)
-	run_go build -ldflags="-s -w -funcalign=16 -X zeph/pkg/daemon.release=$3" -o "$2/zeph" ./cmd/image
+	run_go build -ldflags="-s -w -funcalign=16 -X zeph/internal/run/daemon.release=$3" -o "$2/zeph" ./cmd/image
 	for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph "$2/$link"; done
 	;;
 plan/2) plan "$2" ;;

@@ -8,7 +8,7 @@
 # builds outside a clone. The script reads .git itself, because the build context has only the repository's references.
 set -eu
 case ${1:-} in
-"" | latest | unknown) version=$(sed -n 's/^const sourceVersion = "\(.*\)"$/\1/p' pkg/daemon/version.go) ;;
+"" | latest | unknown) version=$(sed -n 's/^const sourceVersion = "\(.*\)"$/\1/p' internal/run/daemon/version.go) ;;
 *) version=$1 ;;
 esac
 if [ "${2:-unknown}" != unknown ]; then

@@ -20,18 +20,18 @@
 # The tests of test/testsum fail if test-all leaves out a package, a test or a walk, or if a name here matches nothing.
 
 groups:
-  # The group "pure" has the packages without I/O or goroutines, from the table in internal/layout.
+  # The group "pure" has the packages without I/O or goroutines, from the table in internal/test/layout.
   #
   # Their long tests repeat one computation, so the race detector gets only the quick ones.
-  loops: [./pkg/cli/internal/durability, ./pkg/client/internal/archive]
+  loops: [./internal/sim/durability, ./pkg/client/internal/archive]
   # They only compute.
   tools:
     - ./scripts/...
     - ./cmd/...
-    - ./internal/layout
-    - ./pkg/cli/internal/durabilitycmd
-    - ./pkg/play
-    - ./pkg/boltmeta
+    - ./internal/test/layout
+    - ./internal/cli/durabilitycmd
+    - ./internal/web/play
+    - ./internal/disk/boltmeta
     - ./test/crush-diff
     - ./test/mutants
     - ./test/search
@@ -39,11 +39,11 @@ groups:
     - ./test/testsum
     - ./test/wiredoc
   # They drive other processes, where the race detector would see little.
-  drivers: [./deploy, ./scripts/demo, ./pkg/learn/..., ./internal/manual, ./test/v1, ./test/platforms]
+  drivers: [./deploy, ./scripts/demo, ./internal/learn/..., ./internal/test/manual, ./test/v1, ./test/platforms]
   # They are too slow for the race detector, which gets only their tests of concurrent code.
-  heavy: [./pkg/store/disk, ./pkg/cli, ./test/limits]
+  heavy: [./pkg/store/disk, ./internal/cli, ./test/limits]
   # All other packages of the main module are concurrent, and run under the race detector.
-  not-concurrent: [pure, loops, tools, drivers, heavy, ./pkg/chaos, ./test/links, ./test/crowds]
+  not-concurrent: [pure, loops, tools, drivers, heavy, ./internal/lab/chaos, ./test/links, ./test/crowds]
 
 # Tests that no tier runs, with the target that does.
 elsewhere:
@@ -66,7 +66,7 @@ ci:
   - name: race
     packages: [./...]
     # The last two take minutes with the race detector, and only drive simulations and chaos runs.
-    except: [not-concurrent, ./pkg/cli/internal/simmap, ./pkg/chaos/...]
+    except: [not-concurrent, ./internal/cli/simmap, ./internal/lab/chaos/...]
     skip: [TestHelloFloodDoesNotLockOutClients]
     size: quick
     race: true
@@ -98,7 +98,7 @@ ci:
       - TestChaosJournals/0.6
       - TestStudies/0.4
   - name: walks
-    packages: [./internal/manual]
+    packages: [./internal/test/manual]
     run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose]
   - name: s3-clients
     module: gateway/s3
@@ -138,7 +138,7 @@ test-all:
     jobs:
       - name: pure
         packages: [pure]
-        except: [./pkg/sim]
+        except: [./internal/sim]
         size: rest
       - name: tools
         packages: [tools, loops]
@@ -148,10 +148,10 @@ test-all:
   - part: simulator
     jobs:
       - name: simulator
-        packages: [./pkg/sim]
+        packages: [./internal/sim]
         size: rest
       - name: rare-states
-        packages: [./pkg/sim]
+        packages: [./internal/sim]
         run: [TestReached*]
         flags: [-reached, "400"]
       - name: old-scenarios
@@ -173,7 +173,7 @@ test-all:
         size: quick
         race: true
       - name: race-cli
-        packages: [./pkg/cli]
+        packages: [./internal/cli]
         run: ["*Copy*", TestDirs, "*Prefix*", "*Bench*", "*Watch*", "*Follow*", "*Interrupt", "*SimSearch"]
         size: quick
         race: true
@@ -246,7 +246,7 @@ test-all:
   - part: walks
     jobs:
       - name: walks-use
-        packages: [./internal/manual]
+        packages: [./internal/test/manual]
         run:
           - TestWalks/readme
           - TestWalks/quick-start
@@ -259,7 +259,7 @@ test-all:
           - TestWalks/snapshots
           - TestWalks/watch-and-top
       - name: walks-experiment
-        packages: [./internal/manual]
+        packages: [./internal/test/manual]
         run:
           - TestWalks/lab-services
           - TestWalks/policies
@@ -270,7 +270,7 @@ test-all:
   - part: operations
     jobs:
       - name: walks-operate
-        packages: [./internal/manual]
+        packages: [./internal/test/manual]
         run:
           - TestWalks/addresses
           - TestWalks/balance*
@@ -281,7 +281,7 @@ test-all:
           - TestWalks/servers
           - TestWalks/sites
       - name: walks-recover
-        packages: [./internal/manual]
+        packages: [./internal/test/manual]
         run:
           - TestWalks/backup*
           - TestWalks/disaster
@@ -290,7 +290,7 @@ test-all:
   - part: containers
     jobs:
       - name: walks-containers
-        packages: [./internal/manual]
+        packages: [./internal/test/manual]
         run:
           - TestWalks/compose
           - TestWalks/compose-advice
@@ -303,10 +303,10 @@ test-all:
   - part: chaos
     jobs:
       - name: chaos
-        packages: [./pkg/chaos]
+        packages: [./internal/lab/chaos]
         race: true
       - name: walks-chaos
-        packages: [./internal/manual]
+        packages: [./internal/test/manual]
         run: [TestWalks/chaos]
 
   - part: links
@@ -333,7 +333,7 @@ test-all:
   - part: platforms-arm64
     jobs:
       - name: arm64-store-and-client
-        packages: [./pkg/store/..., ./pkg/blockio/..., ./pkg/boltmeta, ./pkg/client/...]
+        packages: [./pkg/store/..., ./internal/disk/blockio/..., ./internal/disk/boltmeta, ./pkg/client/...]
         except: [pure]
         size: quick
         arm64: true
@@ -363,24 +363,24 @@ test-all:
   - part: deadlines
     jobs:
       - name: deadlines-chaos
-        packages: [./pkg/chaos]
+        packages: [./internal/lab/chaos]
         run: [TestScripts, TestCompose, TestNetns]
         flags: [-parallel=1]
         env: [ZEPH_TEST_DEADLINES=1]
         schedule: alone
       - name: deadlines-walk
-        packages: [./internal/manual]
+        packages: [./internal/test/manual]
         run: [TestWalks/chaos]
         env: [ZEPH_TEST_DEADLINES=1]
         schedule: alone
       - name: deadlines-messenger
-        packages: [./pkg/messenger/zmq]
+        packages: [./internal/net/messenger/zmq]
         run: [TestHelloFloodDoesNotLockOutClients, TestHeartbeatsOfDialler, TestHeartbeatsOfListener]
         flags: [-parallel=1]
         env: [ZEPH_TEST_DEADLINES=1]
         schedule: alone
       - name: deadlines-lab
-        packages: [./pkg/lab]
+        packages: [./internal/lab]
         run: [TestUpFails, TestResumeWithProblems]
         flags: [-parallel=1]
         env: [ZEPH_TEST_DEADLINES=1]

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/testenv"
-	"zeph/pkg/auth"
+	"zeph/internal/net/auth"
+	"zeph/internal/net/messenger"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
-	"zeph/pkg/messenger"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
 	"zeph/zephtest"

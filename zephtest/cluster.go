@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/net/messenger"
+	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
-	"zeph/pkg/messenger"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // Cluster is a cluster that runs in this process.
@@ -24,7 +24,7 @@ type Cluster struct {
 	t       testing.TB
 	opts    options
 	dir     string
-	file    *world.Cluster // the cluster file, which lists the initial monitors
+	file    *realtime.Cluster // the cluster file, which lists the initial monitors
 	network *network
 	keys    keys
 	log     *slog.Logger
@@ -43,7 +43,7 @@ type options struct {
 	level  slog.Level
 	memory int64
 	strict bool                            // require all daemons and clients to authenticate
-	fast   bool                            // skip debug-only checks; see world.Config.Poison
+	fast   bool                            // skip debug-only checks; see realtime.Config.Poison
 	watch  func(s store.Store) store.Store // if set, wraps each OSD's store
 	log    int                             // if set, the number of log entries that a PG keeps
 }
@@ -70,7 +70,7 @@ func Start(t testing.TB, mons, osds int, opts ...Option) *Cluster {
 	if mons < 1 || osds < 1 {
 		t.Fatalf("zephtest: a cluster needs at least one monitor and one OSD, not %d and %d", mons, osds)
 	}
-	c := &Cluster{t: t, dir: t.TempDir(), network: newNetwork(), file: &world.Cluster{FSID: world.NewUUID()}}
+	c := &Cluster{t: t, dir: t.TempDir(), network: newNetwork(), file: &realtime.Cluster{FSID: realtime.NewUUID()}}
 	c.stores = make(map[osdmap.OSDID]*locked)
 	c.opts = options{level: slog.LevelWarn, hosts: max(osds, 1)}
 	for _, o := range opts {
@@ -136,7 +136,7 @@ func (c *Cluster) Client() *client.Client {
 }
 
 // File returns the cluster file, which a client needs to connect. It lists the monitors that the cluster started with.
-func (c *Cluster) File() *world.Cluster { return c.file }
+func (c *Cluster) File() *realtime.Cluster { return c.file }
 
 // Transport returns the cluster's in-memory transport, for tests that connect their own clients.
 func (c *Cluster) Transport() messenger.Transport { return c.network.of("client") }

@@ -7,17 +7,17 @@ import (
 	"path/filepath"
 	"slices"
 
+	"zeph/internal/core"
+	"zeph/internal/core/mon"
+	"zeph/internal/core/osd"
+	"zeph/internal/run/consensus"
+	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
-	"zeph/pkg/consensus"
-	"zeph/pkg/core"
-	"zeph/pkg/mon"
-	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/store/disk"
 	"zeph/pkg/store/mem"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // daemon is a monitor or an OSD, running or not.
@@ -25,11 +25,11 @@ type daemon struct {
 	name string
 	// make creates the runtime (world) and the state machine (core) each time the daemon starts. It also returns a
 	// function that closes the daemon's store.
-	make func() (*world.World, core.Core, func() error, error)
+	make func() (*realtime.World, core.Core, func() error, error)
 	// discard releases resources shared across the daemon's incarnations, such as an in-memory store.
 	discard func()
 
-	world  *world.World // nil while the daemon is not running
+	world  *realtime.World // nil while the daemon is not running
 	cancel context.CancelFunc
 	ended  chan struct{} // closed when the current incarnation has exited
 	err    error         // error with which the last incarnation exited, if any
@@ -75,12 +75,12 @@ func (d *daemon) stop() {
 func closeNothing() error { return nil }
 
 // planMon allocates a name, a store id and addresses for a new monitor, without starting it.
-func (c *Cluster) planMon() world.ClusterMon {
+func (c *Cluster) planMon() realtime.ClusterMon {
 	name := string(rune('a' + c.planned))
 	c.planned++
 	at := func(endpoint string) string { return "inproc://mon." + name + "." + endpoint }
-	return world.ClusterMon{
-		Name: name, Store: world.NewUUID(), Control: at("control"), Bulk: at("bulk"), Hints: at("hints"),
+	return realtime.ClusterMon{
+		Name: name, Store: realtime.NewUUID(), Control: at("control"), Bulk: at("bulk"), Hints: at("hints"),
 	}
 }
 
@@ -103,7 +103,7 @@ func (c *Cluster) RemoveMon(name string) {
 }
 
 // newMon creates one of the cluster's initial monitors, which are in the cluster file.
-func (c *Cluster) newMon(m world.ClusterMon) *daemon {
+func (c *Cluster) newMon(m realtime.ClusterMon) *daemon {
 	var first []core.Member
 	var mons []mon.Mon
 	for _, m := range c.file.Mons {
@@ -116,20 +116,20 @@ func (c *Cluster) newMon(m world.ClusterMon) *daemon {
 // createMon creates a monitor. For a new cluster, the arguments "first" and "mons" describe the initial monitors. If
 // they are empty, the monitor waits until it is added to the running cluster. The monitor's Raft log skips fsync,
 // because tests do not need to survive a machine crash.
-func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.Mon) *daemon {
+func (c *Cluster) createMon(m realtime.ClusterMon, first []core.Member, mons []mon.Mon) *daemon {
 	c.t.Helper()
 	dir := filepath.Join(c.dir, "mon."+m.Name)
 	c.check(os.Mkdir(dir, 0o755))
 	c.check(consensus.Make(dir, m.Name, m.Store.String(), first))
 	d := &daemon{name: "mon." + m.Name, discard: func() {}}
-	d.make = func() (*world.World, core.Core, func() error, error) {
+	d.make = func() (*realtime.World, core.Core, func() error, error) {
 		coreKeys, worldKeys := c.keys.monAuth()
 		reports := m.Control + ".reports"
-		w, err := world.New(world.Config{
+		w, err := realtime.New(realtime.Config{
 			Entity: m.Dest().Entity, Auth: worldKeys, FSID: c.file.FSID, Transport: c.network.of(d.name), Poison: !c.opts.fast,
 			Listen:   map[string]string{"control": m.Control, "bulk": m.Bulk, "hints": m.Hints, "reports": reports},
 			Monitors: c.file.Dests(), Logger: c.log.With("mon", m.Name),
-			Log: func(env world.LogEnv) (world.LogMember, error) {
+			Log: func(env realtime.LogEnv) (realtime.LogMember, error) {
 				return consensus.Open(consensus.Config{
 					Dir: dir, Name: m.Name, Store: m.Store.String(), Addr: m.Control, Machine: mon.Machine(), NoSync: true,
 					Call: env.Call, Deliver: env.Deliver, Log: env.Logger,
@@ -139,7 +139,7 @@ func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.
 		})
 		cfg := mon.ShippedConfig()
 		cfg.TunePlacement, cfg.Archive, cfg.Logins = false, false, false
-		cfg.Name, cfg.FSID, cfg.Seed = m.Name, c.file.FSID, world.NewSeed()
+		cfg.Name, cfg.FSID, cfg.Seed = m.Name, c.file.FSID, realtime.NewSeed()
 		cfg.Mons, cfg.Reports = mons, reports
 		cfg.Auth, cfg.Settings = coreKeys, c.opts.demands()
 		cfg.Software = "zephtest"
@@ -166,7 +166,7 @@ func (c *Cluster) startOSD(id osdmap.OSDID) string {
 	open, discard, err := c.newStore(id)
 	c.check(err)
 	d.discard = discard
-	d.make = func() (*world.World, core.Core, func() error, error) {
+	d.make = func() (*realtime.World, core.Core, func() error, error) {
 		st, closeIt, err := open()
 		if err != nil {
 			return nil, nil, nil, err
@@ -178,7 +178,7 @@ func (c *Cluster) startOSD(id osdmap.OSDID) string {
 		for _, name := range endpoints {
 			listen[name] = "inproc://*"
 		}
-		w, err := world.New(world.Config{
+		w, err := realtime.New(realtime.Config{
 			Backlogs: true,
 			Entity:   osd.Entity(id), Auth: c.keys.osdAuth(id), FSID: c.file.FSID, Transport: c.network.of(d.name), Listen: listen, Poison: !c.opts.fast,
 			Monitors: mons, Hear: []wire.Type{wire.TypeMapHint},
@@ -190,7 +190,7 @@ func (c *Cluster) startOSD(id osdmap.OSDID) string {
 			return nil, nil, nil, err
 		}
 		cfg := osd.ShippedConfig(0)
-		cfg.ID, cfg.FSID, cfg.Seed = id, c.file.FSID, world.NewSeed()
+		cfg.ID, cfg.FSID, cfg.Seed = id, c.file.FSID, realtime.NewSeed()
 		cfg.Mons, cfg.MonmapVersion = mons, known
 		cfg.Addrs, cfg.HasKey = w.Addrs(), true
 		cfg.Location, cfg.Weight = []string{fmt.Sprintf("host=h%d", int(id)%c.opts.hosts), "root=default"}, 0x10000
@@ -211,7 +211,7 @@ func (c *Cluster) newStore(id osdmap.OSDID) (open func() (store.Store, func() er
 	if !c.opts.disk {
 		st := lock(mem.New(mem.Config{Size: storeSize}))
 		c.stores[id] = st
-		err := submit(st, osd.Mkfs(c.file.FSID, id, world.NewUUID()))
+		err := submit(st, osd.Mkfs(c.file.FSID, id, realtime.NewUUID()))
 		return func() (store.Store, func() error, error) { return st, closeNothing, nil }, func() { st.Close() }, err
 	}
 	dir := filepath.Join(c.dir, id.String())

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/zephtest"

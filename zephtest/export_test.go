@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"zeph/pkg/buffers"
+	"zeph/internal/net/buffers"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"

@@ -1,14 +1,14 @@
 package zephtest
 
 import (
-	"zeph/pkg/auth"
-	"zeph/pkg/caps"
+	"zeph/internal/core"
+	"zeph/internal/core/caps"
+	"zeph/internal/core/mon"
+	"zeph/internal/net/auth"
+	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
-	"zeph/pkg/core"
-	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // Auth makes the cluster require authentication from all daemons and clients. Without this option, the cluster also
@@ -56,15 +56,15 @@ func (c *Cluster) enroll(id osdmap.OSDID) {
 var untilTold = core.Demand{Mons: true, OSDs: true, Clients: true}
 
 // monAuth returns a monitor's keys, in the forms needed by its state machine (core) and its runtime (world).
-func (k *keys) monAuth() (*mon.Auth, *world.Auth) {
+func (k *keys) monAuth() (*mon.Auth, *realtime.Auth) {
 	public := k.signer.Public()
 	return &mon.Auth{Cluster: public.String(), ID: public.ID(), Sign: k.signer.Sign, Derive: k.signer.Derive, First: k.first},
-		&world.Auth{Key: auth.NewKey(), Cluster: []auth.ClusterPublic{public}, Signer: k.signer, Demand: untilTold}
+		&realtime.Auth{Key: auth.NewKey(), Cluster: []auth.ClusterPublic{public}, Signer: k.signer, Demand: untilTold}
 }
 
 // osdAuth returns the keys of an OSD.
-func (k *keys) osdAuth(id osdmap.OSDID) *world.Auth {
-	return &world.Auth{Key: k.ofOSD(id), Cluster: []auth.ClusterPublic{k.signer.Public()}, Demand: untilTold}
+func (k *keys) osdAuth(id osdmap.OSDID) *realtime.Auth {
+	return &realtime.Auth{Key: k.ofOSD(id), Cluster: []auth.ClusterPublic{k.signer.Public()}, Demand: untilTold}
 }
 
 // demands returns the settings that make a new cluster require authentication, or nil if the Auth option was not given.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 	"zeph/pkg/store"

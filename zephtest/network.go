@@ -7,8 +7,8 @@ import (
 	"sync"
 	"syscall"
 
-	"zeph/pkg/messenger"
-	"zeph/pkg/messenger/inproc"
+	"zeph/internal/net/messenger"
+	"zeph/internal/net/messenger/inproc"
 )
 
 // Fault is a network fault between two daemons, in one direction.

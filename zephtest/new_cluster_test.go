@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/bubble"
+	"zeph/internal/run/realtime"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/client"
-	"zeph/pkg/world"
 	"zeph/zephtest"
 )
 
@@ -27,7 +27,7 @@ func TestNewCluster(t *testing.T) {
 				}
 				fsid := c.File().FSID
 				if !sameFSID {
-					fsid = world.NewUUID()
+					fsid = realtime.NewUUID()
 				}
 				c.Recreate(fsid)
 				taken := c.Pool("new")

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"zeph/internal/bubble"
+	"zeph/internal/core/osd"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/client"
-	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
 	"zeph/zephtest"
 )

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

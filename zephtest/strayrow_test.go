@@ -13,8 +13,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/internal/bubble"
-	"zeph/internal/testenv"
+	"zeph/internal/test/bubble"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/net/messenger"
 	"zeph/pkg/client"
-	"zeph/pkg/messenger"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/zephtest"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/status"
 	"zeph/zephtest"
 )

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
+	"zeph/internal/view/trace"
 	"zeph/pkg/client"
 	"zeph/pkg/store"
-	"zeph/pkg/trace"
 	"zeph/zephtest"
 )
 

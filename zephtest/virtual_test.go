@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/status"
 	"zeph/zephtest"
 )

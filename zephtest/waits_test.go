@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

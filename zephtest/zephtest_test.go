@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/bubble"
-	"zeph/internal/testenv"
+	"zeph/internal/test/bubble"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 	"zeph/zephtest"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"zeph/bench/ceph/workload"
-	"zeph/pkg/units"
+	"zeph/internal/text/units"
 )
 
 // The clusters of -changes have one OSD on each host. The last one fails, joins and leaves.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"zeph/bench/internal/figures"
-	"zeph/internal/stats"
+	"zeph/internal/lab/stats"
 )
 
 // effect is one figure that was measured during a change.

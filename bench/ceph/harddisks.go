@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"zeph/bench/internal/harddisk"
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 // hardDiskRows are the default rows with -hard-disks. The cold rows come last, so that they find a used disk.

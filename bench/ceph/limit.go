@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"zeph/internal/loadgen"
+	"zeph/internal/lab/loadgen"
 )
 
 // measureLimit returns the operations per second that the machine achieves for a row's workload with raw disk or

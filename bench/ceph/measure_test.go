@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	_ "zeph/internal/testenv"
+	_ "zeph/internal/test/testenv"
 )
 
 func TestParseOutput(t *testing.T) {

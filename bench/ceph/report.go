@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"zeph/bench/internal/figures"
-	"zeph/internal/stats"
+	"zeph/internal/lab/stats"
 )
 
 // report holds the results of a run.

@@ -8,7 +8,7 @@ import (
 
 	"zeph/bench/ceph/workload"
 	"zeph/bench/internal/figures"
-	"zeph/pkg/units"
+	"zeph/internal/text/units"
 )
 
 // row is one workload, which becomes one row of the results table.

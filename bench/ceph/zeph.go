@@ -12,10 +12,10 @@ import (
 
 	"zeph/bench/ceph/workload"
 	"zeph/bench/internal/observe"
-	"zeph/internal/cutgate"
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
+	"zeph/internal/lab"
+	"zeph/internal/net/cutgate"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/status"
 )
 

@@ -8,8 +8,8 @@ import (
 	"os"
 
 	"zeph/bench/ceph/workload"
+	"zeph/internal/run/daemon"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 )
 
 // clientArgument makes this binary act as the client for Zeph. A separate process has its own CPU time.

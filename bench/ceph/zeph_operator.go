@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"zeph/bench/internal/observe"
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/status"
 )
 

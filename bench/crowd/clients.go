@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/net/messenger/zmq"
+	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
-	"zeph/pkg/messenger/zmq"
-	"zeph/pkg/world"
 )
 
 // answers holds the results of a request sent to every client in a process.
@@ -32,7 +32,7 @@ type member struct {
 // serve runs n clients in this process. Each line of stdin is a request to all of them; the response is a line of JSON
 // on stdout. It returns when stdin is closed.
 func serve(ctx context.Context, clusterFile string, n int, every time.Duration) error {
-	cluster, err := world.ReadCluster(clusterFile)
+	cluster, err := realtime.ReadCluster(clusterFile)
 	if err != nil {
 		return err
 	}

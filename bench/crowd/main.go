@@ -20,8 +20,8 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/internal/stats"
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
+	"zeph/internal/lab/stats"
 )
 
 func main() {

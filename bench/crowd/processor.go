@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 // The kinds of processes that are measured.

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"zeph/internal/loadgen"
+	"zeph/internal/lab"
+	"zeph/internal/lab/loadgen"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 )
 

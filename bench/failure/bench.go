@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"zeph/bench/internal/observe"
-	"zeph/internal/loadgen"
+	"zeph/internal/lab"
+	"zeph/internal/lab/loadgen"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/stats"
+	"zeph/internal/lab/stats"
 )
 
 // sample is the result of one fault: a duration for each measured quantity.

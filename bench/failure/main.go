@@ -28,7 +28,7 @@ import (
 	"strings"
 	"syscall"
 
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 func main() {

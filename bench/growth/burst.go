@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"zeph/bench/internal/process"
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 // measureBurst measures the cluster while many clients, each with its own connections, write at full speed.

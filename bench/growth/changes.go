@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"sync"
 
+	"zeph/internal/net/messenger/zmq"
+	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
-	"zeph/pkg/messenger/zmq"
-	"zeph/pkg/world"
 )
 
 // crowd is a group of in-process clients, each with its own connections.
@@ -21,7 +21,7 @@ type crowd struct {
 
 // grow connects additional clients concurrently until there are n clients in total.
 func (c *crowd) grow(ctx context.Context, n int) error {
-	cluster, err := world.ReadCluster(c.file)
+	cluster, err := realtime.ReadCluster(c.file)
 	if err != nil {
 		return err
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"zeph/bench/internal/process"
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"zeph/bench/internal/figures"
-	"zeph/internal/loadgen"
+	"zeph/internal/lab/loadgen"
 	"zeph/pkg/client"
 )
 

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	_ "zeph/internal/testenv"
+	_ "zeph/internal/test/testenv"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )

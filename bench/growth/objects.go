@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"zeph/bench/internal/process"
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 // measureObjects fills one OSD with objects and measures it at increasing object counts. The pool has a single replica,

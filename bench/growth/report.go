@@ -12,7 +12,7 @@ import (
 	"strconv"
 
 	"zeph/bench/internal/figures"
-	"zeph/internal/stats"
+	"zeph/internal/lab/stats"
 )
 
 // report holds the results of one or more runs.

@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 const (

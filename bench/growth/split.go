@@ -8,8 +8,8 @@ import (
 	"math"
 	"time"
 
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 )
 

@@ -9,8 +9,8 @@ import (
 	"regexp"
 	"strings"
 
-	"zeph/internal/cutgate"
-	"zeph/internal/shell"
+	"zeph/internal/net/cutgate"
+	"zeph/internal/text/shell"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"zeph/bench/internal/observe"
 	"zeph/bench/release/traffic"
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/status"
 )
 

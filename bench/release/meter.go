@@ -10,8 +10,8 @@ import (
 
 	"zeph/bench/internal/observe"
 	"zeph/bench/internal/process"
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 )
 
 // meter adds up what the daemons use during an event, across restarts.

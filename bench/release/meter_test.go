@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 func TestTotalSpansRestarts(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"zeph/bench/internal/figures"
-	"zeph/internal/stats"
+	"zeph/internal/lab/stats"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"zeph/bench/internal/figures"
-	"zeph/internal/stats"
+	"zeph/internal/lab/stats"
 )
 
 // printReport prints the figures of every run, and then the findings.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 // trial is an event under a load, as keys of events and loads.

@@ -4,7 +4,7 @@ package main
 import (
 	"os"
 
-	"zeph/pkg/mondaemon"
+	"zeph/internal/run/mondaemon"
 )
 
 func main() { os.Exit(mondaemon.Main()) }

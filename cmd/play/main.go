@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"os"
 
-	"zeph/pkg/play"
+	"zeph/internal/web/play"
 )
 
 func main() {

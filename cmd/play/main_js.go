@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 	"syscall/js"
 
-	"zeph/pkg/play"
+	"zeph/internal/web/play"
 )
 
 func main() {

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/testenv"
-	"zeph/pkg/play"
+	"zeph/internal/test/testenv"
+	"zeph/internal/web/play"
 )
 
 // maxSize is the limit for the compressed size of what a browser has to download, in bytes. It is there to catch a

@@ -4,7 +4,7 @@ package main
 import (
 	"os"
 
-	"zeph/pkg/osddaemon"
+	"zeph/internal/run/osddaemon"
 )
 
 func main() { os.Exit(osddaemon.Main()) }

@@ -5,7 +5,7 @@ package main
 import (
 	"os"
 
-	"zeph/pkg/cli"
+	"zeph/internal/cli"
 )
 
 func main() { os.Exit(cli.Main()) }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"zeph/pkg/buffers"
+	"zeph/internal/net/buffers"
 	"zeph/pkg/client/internal/archive"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"

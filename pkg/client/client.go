@@ -10,19 +10,19 @@ import (
 	"sync/atomic"
 	"time"
 
-	"zeph/internal/moncache"
-	"zeph/internal/monpoll"
-	"zeph/pkg/core"
-	"zeph/pkg/messenger"
-	"zeph/pkg/objecter"
+	"zeph/internal/core"
+	"zeph/internal/core/objecter"
+	"zeph/internal/net/messenger"
+	"zeph/internal/net/monpoll"
+	"zeph/internal/run/moncache"
+	"zeph/internal/run/realtime"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // Config selects the cluster and describes the client. Zero values select defaults.
 type Config struct {
-	Cluster   *world.Cluster      // addresses of the monitors; see world.ReadCluster
+	Cluster   *realtime.Cluster   // addresses of the monitors; see realtime.ReadCluster
 	Transport messenger.Transport // zmq.New(zmq.Settings{}), or inproc in tests
 
 	// Name identifies the client as client.NAME for keys, caps and logs. It defaults to the only client in the selected
@@ -59,16 +59,16 @@ type Config struct {
 // Client is a connection to a cluster.
 type Client struct {
 	cfg   Config
-	world *world.World
+	world *realtime.World
 	ended chan struct{} // closed when the client's event loop, world.Run, has returned
 	err   error         // result of world.Run; set before the ended channel is closed
 	stop  context.CancelFunc
-	noKey *world.NoKeyError          // lists the paths searched for a key; nil if a key was found
+	noKey *realtime.NoKeyError       // lists the paths searched for a key; nil if a key was found
 	now   atomic.Pointer[osdmap.Map] // the newest osdmap; nil until the first one arrives
 	// newestSnap is the highest snapshot id that the reply to a write has reported. The map may not have it yet.
 	newestSnap atomic.Uint32
-	mons       atomic.Pointer[world.Cluster] // newest monitor addresses; nil while the ones in cfg still apply
-	chunk      int                           // chunk size in bytes: PieceSize, unless a test overrides it
+	mons       atomic.Pointer[realtime.Cluster] // newest monitor addresses; nil while the ones in cfg still apply
+	chunk      int                              // chunk size in bytes: PieceSize, unless a test overrides it
 
 	shardReads  chan struct{} // semaphore with one element per read that is fetching shards
 	expectLarge atomic.Bool   // see firstSize
@@ -97,7 +97,7 @@ type waiter struct {
 const waitingDelay = time.Second
 
 // connect connects to a cluster through any of the monitors in seeds.
-func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client, error) {
+func connect(ctx context.Context, cfg Config, seeds []realtime.ClusterMon) (*Client, error) {
 	if cfg.Name == "" {
 		cfg.Name = cmp.Or(cfg.Cluster.Keys.OnlyClient(), "admin")
 	}
@@ -126,15 +126,15 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 	c := &Client{cfg: cfg, noKey: noKey, chunk: PieceSize, ended: make(chan struct{}), waiting: map[core.Token]*waiter{}}
 	c.cleanupTime, c.shardReads = 5*time.Second, make(chan struct{}, objecter.MaxReferrals)
 	c.isElastic = isElastic
-	mons := (&world.Cluster{Mons: seeds}).Dests()
+	mons := (&realtime.Cluster{Mons: seeds}).Dests()
 	hints := []wire.Type{wire.TypeMapHint}
 	if cfg.Deaf {
 		hints = nil
 	}
-	c.world, err = world.New(world.Config{
+	c.world, err = realtime.New(realtime.Config{
 		Entity: entity, Auth: keys, FSID: cfg.Cluster.FSID, Transport: cfg.Transport,
 		Monitors: mons, Hear: hints, Backlogs: true,
-		MoreMonitors: func() []world.ClusterMon { return moncache.Current(cfg.Cluster) }, Map: c.now.Load,
+		MoreMonitors: func() []realtime.ClusterMon { return moncache.Current(cfg.Cluster) }, Map: c.now.Load,
 		Monmap: func(m *wire.Monmap) {
 			c.mons.Store(c.clusterOf(m))
 			moncache.Save(cfg.Cluster, m)
@@ -145,7 +145,7 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	coreCfg := objecter.ShippedConfig()
-	coreCfg.Mons, coreCfg.FSID, coreCfg.Seed = mons, cfg.Cluster.FSID, world.NewSeed()
+	coreCfg.Mons, coreCfg.FSID, coreCfg.Seed = mons, cfg.Cluster.FSID, realtime.NewSeed()
 	coreCfg.Timeout, coreCfg.Elastic = cfg.Timeout, isElastic
 	coreCfg.RefuseQuota, coreCfg.Unreachable = cfg.RefuseQuota, cfg.Unreachable
 	o := objecter.New(coreCfg)
@@ -172,7 +172,7 @@ func (c *Client) Close() error {
 
 // Cluster returns the cluster configuration with the current monitor addresses, which may differ from those in
 // Config.Cluster.
-func (c *Client) Cluster() *world.Cluster {
+func (c *Client) Cluster() *realtime.Cluster {
 	if now := c.mons.Load(); now != nil {
 		return now
 	}
@@ -180,8 +180,8 @@ func (c *Client) Cluster() *world.Cluster {
 }
 
 // clusterOf builds a cluster file from an updated monmap.
-func (c *Client) clusterOf(m *wire.Monmap) *world.Cluster {
-	now := world.ClusterOf(c.cfg.Cluster.FSID, m)
+func (c *Client) clusterOf(m *wire.Monmap) *realtime.Cluster {
+	now := realtime.ClusterOf(c.cfg.Cluster.FSID, m)
 	now.Keys, now.Proxy = c.cfg.Cluster.Keys, c.cfg.Cluster.Proxy
 	return now
 }

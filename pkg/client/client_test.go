@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/bubble"
-	_ "zeph/internal/testenv"
+	"zeph/internal/test/bubble"
+	_ "zeph/internal/test/testenv"
 	"zeph/pkg/wire"
 )
 

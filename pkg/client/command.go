@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/oldmon"
-	"zeph/internal/paged"
-	"zeph/pkg/core"
-	"zeph/pkg/objecter"
+	"zeph/internal/core"
+	"zeph/internal/core/objecter"
+	"zeph/internal/core/paged"
+	"zeph/internal/net/oldmon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )

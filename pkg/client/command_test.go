@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/paged"
-	"zeph/pkg/core"
+	"zeph/internal/core"
+	"zeph/internal/core/paged"
+	"zeph/internal/run/realtime"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // connectTo returns a client of a monitor that passes its commands to a function.
@@ -24,7 +24,7 @@ func connectTo(t *testing.T, timeout time.Duration, command func(core.Received, 
 		}
 		return f.mon(ev)
 	})
-	f.cluster.Mons = []world.ClusterMon{{Name: "b", Control: w.Addrs()[0].Addr}}
+	f.cluster.Mons = []realtime.ClusterMon{{Name: "b", Control: w.Addrs()[0].Addr}}
 	return f.connect(func(c *Config) { c.Timeout = timeout })
 }
 

@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"zeph/pkg/buffers"
+	"zeph/internal/net/buffers"
 )
 
 // content buffers the data of an unstriped Put. The payloads of the steps that follow the write, such as attribute

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 )
 
 func omapOf(t *testing.T, p Pool, name string) map[string]string {

@@ -45,7 +45,7 @@
 //
 // # Files
 //
-//	client.go      Client: connects and passes operations to the core (pkg/objecter)
+//	client.go      Client: connects and passes operations to the core (internal/core/objecter)
 //	seeds.go       Connect: finds the monitors, even if the cluster file is outdated
 //	proxy.go       recognizes a relay or tunnel that is not running
 //	open.go        Open: finds the cluster and the key as the command line does

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"zeph/pkg/objecter"
+	"zeph/internal/core/objecter"
 	"zeph/pkg/wire"
 )
 

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"zeph/pkg/buffers"
-	"zeph/pkg/core"
-	"zeph/pkg/messenger"
-	"zeph/pkg/objecter"
+	"zeph/internal/core"
+	"zeph/internal/core/objecter"
+	"zeph/internal/net/buffers"
+	"zeph/internal/net/messenger"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )

@@ -10,14 +10,14 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"zeph/pkg/core"
+	"zeph/internal/core"
+	"zeph/internal/net/messenger"
+	"zeph/internal/net/messenger/inproc"
+	"zeph/internal/run/realtime"
 	"zeph/pkg/crush"
-	"zeph/pkg/messenger"
-	"zeph/pkg/messenger/inproc"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // fake is a fault-free fake cluster, so that the tests exercise only the client. It has one monitor with a single map,
@@ -25,7 +25,7 @@ import (
 type fake struct {
 	t         *testing.T
 	transport messenger.Transport
-	cluster   *world.Cluster
+	cluster   *realtime.Cluster
 	omap      *osdmap.Map
 	past      []*osdmap.Map // older maps that the monitor still stores, oldest first
 	unapplied *osdmap.Map   // a newer map, which the monitor serves only after it has replied to "pool get"
@@ -92,15 +92,15 @@ const fakeOSDs = 3
 
 func newFake(t *testing.T) *fake {
 	f := &fake{t: t, transport: inproc.New(), objects: map[fakeKey]*fakeObject{}}
-	fsid := world.NewUUID()
+	fsid := realtime.NewUUID()
 	boots := map[osdmap.OSDID]*osdmap.Boot{}
 	for id := range osdmap.OSDID(fakeOSDs) {
 		w := f.run(fmt.Sprintf("osd.%d", id), fsid, []string{"public.control", "public.data"}, f.osd)
-		boots[id] = &osdmap.Boot{GID: uint64(w.GID()), Store: world.NewUUID(), Addrs: w.Addrs()}
+		boots[id] = &osdmap.Boot{GID: uint64(w.GID()), Store: realtime.NewUUID(), Addrs: w.Addrs()}
 	}
 	f.omap = f.makeMap(fsid, boots)
 	w := f.run("mon.a", fsid, []string{"control", "hints"}, f.mon)
-	f.cluster = &world.Cluster{FSID: fsid, Mons: []world.ClusterMon{{Name: "a"}}}
+	f.cluster = &realtime.Cluster{FSID: fsid, Mons: []realtime.ClusterMon{{Name: "a"}}}
 	for _, a := range w.Addrs() {
 		if a.Name == "control" {
 			f.cluster.Mons[0].Control = a.Addr
@@ -126,7 +126,7 @@ func (f handler) Step(_ core.Time, ev core.Event) []core.Effect {
 	return nil
 }
 
-func (f *fake) run(name string, fsid osdmap.UUID, places []string, do handler) *world.World {
+func (f *fake) run(name string, fsid osdmap.UUID, places []string, do handler) *realtime.World {
 	e, err := wire.ParseEntity(name)
 	if err != nil {
 		f.t.Fatal(err)
@@ -135,7 +135,7 @@ func (f *fake) run(name string, fsid osdmap.UUID, places []string, do handler) *
 	for _, p := range places {
 		listen[p] = "inproc://*"
 	}
-	w, err := world.New(world.Config{Entity: e, FSID: fsid, Transport: f.transport, Listen: listen, Poison: true})
+	w, err := realtime.New(realtime.Config{Entity: e, FSID: fsid, Transport: f.transport, Listen: listen, Poison: true})
 	if err != nil {
 		f.t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"testing/iotest"
 	"testing/synctest"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/wire"
 )
 

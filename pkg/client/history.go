@@ -6,9 +6,9 @@ import (
 	"iter"
 	"time"
 
-	"zeph/pkg/core"
-	"zeph/pkg/mapsync"
-	"zeph/pkg/objecter"
+	"zeph/internal/core"
+	"zeph/internal/core/mapsync"
+	"zeph/internal/core/objecter"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"zeph/pkg/buffers"
+	"zeph/internal/net/buffers"
 	"zeph/pkg/client/internal/archive"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/wire"
 )
 

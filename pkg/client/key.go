@@ -4,15 +4,15 @@ import (
 	"errors"
 	"fmt"
 
-	"zeph/internal/advice"
-	"zeph/pkg/auth"
+	"zeph/internal/net/auth"
+	"zeph/internal/run/realtime"
+	"zeph/internal/text/advice"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // findAuth returns the keys that the client authenticates with. If it finds none, the client connects unauthenticated,
 // and the missing result lists the paths that were searched.
-func findAuth(keys *world.Keyrings, name string) (a *world.Auth, missing *world.NoKeyError, err error) {
+func findAuth(keys *realtime.Keyrings, name string) (a *realtime.Auth, missing *realtime.NoKeyError, err error) {
 	if a := withClusterKey(keys); a != nil {
 		return a, nil, nil
 	}
@@ -21,12 +21,12 @@ func findAuth(keys *world.Keyrings, name string) (a *world.Auth, missing *world.
 	if errors.As(err, &missing) {
 		return nil, missing, nil
 	}
-	return world.NewAuth(e, find), nil, err
+	return realtime.NewAuth(e, find), nil, err
 }
 
 // withClusterKey returns keys with full access if the user has selected a monitor's keyring file. This lets an operator
 // regain access when the client.admin key is lost.
-func withClusterKey(keys *world.Keyrings) *world.Auth {
+func withClusterKey(keys *realtime.Keyrings) *realtime.Auth {
 	if keys.Path == "" {
 		return nil
 	}
@@ -38,13 +38,13 @@ func withClusterKey(keys *world.Keyrings) *world.Auth {
 	if !ok || mon.Signer.IsZero() {
 		return nil
 	}
-	return &world.Auth{Key: auth.NewKey(), Cluster: []auth.ClusterPublic{mon.Signer.Public()}, Signer: mon.Signer}
+	return &realtime.Auth{Key: auth.NewKey(), Cluster: []auth.ClusterPublic{mon.Signer.Public()}, Signer: mon.Signer}
 }
 
 // keyError is the error of an operation that was rejected because the client has no key.
 type keyError struct {
 	refusal error
-	missing *world.NoKeyError
+	missing *realtime.NoKeyError
 }
 
 func (e *keyError) Error() string { return fmt.Sprintf("%v (%v)", e.refusal, e.missing) }

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"zeph/internal/bubble"
-	"zeph/internal/latereply"
+	"zeph/internal/test/bubble"
+	"zeph/internal/test/latereply"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"zeph/pkg/core"
-	"zeph/pkg/objecter"
+	"zeph/internal/core"
+	"zeph/internal/core/objecter"
 	"zeph/pkg/placement"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"

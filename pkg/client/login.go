@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"time"
 
-	"zeph/internal/socks"
-	"zeph/pkg/auth"
-	"zeph/pkg/core"
+	"zeph/internal/core"
+	"zeph/internal/net/auth"
+	"zeph/internal/net/socks"
+	"zeph/internal/run/realtime"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // Login describes how a person or service logs in.
@@ -44,8 +44,8 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 		e.Key = auth.NewKey()
 	}
 	answers := make(chan ticketAnswer, 1)
-	w, err := world.New(world.Config{
-		Entity: entity, Auth: &world.Auth{Key: e.Key, Cluster: cluster}, FSID: cfg.Cluster.FSID, Transport: cfg.Transport,
+	w, err := realtime.New(realtime.Config{
+		Entity: entity, Auth: &realtime.Auth{Key: e.Key, Cluster: cluster}, FSID: cfg.Cluster.FSID, Transport: cfg.Transport,
 		Monitors: cfg.Cluster.Dests(), Limits: cfg.Limits, Software: cfg.Software, Logger: cfg.Logger,
 		Other: func(e core.Effect) { answers <- e.(ticketAnswer) },
 	})

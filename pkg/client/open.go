@@ -10,15 +10,15 @@ import (
 	"path/filepath"
 	"strings"
 
-	"zeph/internal/clienttransport"
-	"zeph/internal/shell"
-	"zeph/internal/textfile"
-	"zeph/pkg/auth"
-	"zeph/pkg/lab/running"
-	"zeph/pkg/messenger"
-	"zeph/pkg/messenger/zmq"
+	"zeph/internal/net/auth"
+	"zeph/internal/net/clienttransport"
+	"zeph/internal/net/messenger"
+	"zeph/internal/net/messenger/zmq"
+	"zeph/internal/run/realtime"
+	"zeph/internal/run/runninglab"
+	"zeph/internal/text/shell"
+	"zeph/internal/text/textfile"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // OpenOptions configures Open. Zero values select the same defaults as the command line.
@@ -107,7 +107,7 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 
 // withKeyFile returns a copy of c that uses the key in KeyFile. The public keys that authenticate the monitors still
 // come from a keyring.
-func (o *OpenOptions) withKeyFile(c world.Cluster) (*world.Cluster, error) {
+func (o *OpenOptions) withKeyFile(c realtime.Cluster) (*realtime.Cluster, error) {
 	text, err := os.ReadFile(o.KeyFile)
 	if err != nil {
 		return nil, err
@@ -139,14 +139,14 @@ func (e *OpenError) Error() string { return fmt.Sprintf("%v (%s)", e.Err, e.Next
 func (e *OpenError) Unwrap() error { return e.Err }
 
 // ReadCluster finds and reads the cluster file, and also returns its path.
-func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
+func (o *OpenOptions) ReadCluster() (c *realtime.Cluster, path string, err error) {
 	if path = cmp.Or(o.ClusterFile, SelectedClusterFile()); path == "" {
-		dir, err := running.Lab()
+		dir, err := runninglab.Lab()
 		_, installed := os.Stat(InstalledClusterFile)
 		switch {
 		case err == nil:
-			path = running.ClusterFile(dir)
-		case !errors.Is(err, running.ErrNone):
+			path = runninglab.ClusterFile(dir)
+		case !errors.Is(err, runninglab.ErrNone):
 			return nil, "", &OpenError{err, "select one: ZEPH_CLUSTER=DIR/zeph.yaml"}
 		case installed == nil:
 			path = InstalledClusterFile
@@ -160,7 +160,7 @@ func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
 			"the command that was to write it may have failed: repeat that command, or remove the file" +
 				composeAdvice(filepath.Dir(path))}
 	}
-	c, err = world.ReadCluster(path)
+	c, err = realtime.ReadCluster(path)
 	if missing := (*fs.PathError)(nil); errors.Is(err, fs.ErrNotExist) && errors.As(err, &missing) {
 		return nil, path, &OpenError{fmt.Errorf("cluster file %s: %w", path, missing.Err), "a lab's directory has one: zeph lab up"}
 	}
@@ -189,7 +189,7 @@ func SelectedClusterFile() string {
 		return ""
 	}
 	if isEmptyFile(here) {
-		if _, err := running.Lab(); err == nil {
+		if _, err := runninglab.Lab(); err == nil {
 			return ""
 		}
 	}
@@ -204,7 +204,7 @@ func isEmptyFile(path string) bool {
 
 // CheckKeyring returns an error if Keyring names a file that has no key for the client, because a user who selects a
 // keyring does not intend to connect without a key.
-func (o *OpenOptions) CheckKeyring(c *world.Cluster) error {
+func (o *OpenOptions) CheckKeyring(c *realtime.Cluster) error {
 	if o.Keyring == "" || (o.Name == "" && c.Keys.OnlyClient() != "") {
 		return nil
 	}
@@ -224,7 +224,7 @@ func (o *OpenOptions) Entity() string {
 // unauthenticated, or the client's key was not found.
 func WantsKey(err error) bool {
 	refused := (*wire.Error)(nil)
-	return (errors.As(err, &refused) && refused.Keys) || errors.As(err, new(*world.NoKeyError))
+	return (errors.As(err, &refused) && refused.Keys) || errors.As(err, new(*realtime.NoKeyError))
 }
 
 func (o *OpenOptions) adviseOnKeys(err error) error {

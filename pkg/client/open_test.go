@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/auth"
-	"zeph/pkg/lab/running"
-	"zeph/pkg/world"
+	"zeph/internal/net/auth"
+	"zeph/internal/run/realtime"
+	"zeph/internal/run/runninglab"
 )
 
 // TestOpen checks that Open finds the cluster in the places that docs/use/cli.md lists, in that order.
@@ -44,7 +44,7 @@ func TestOpen(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // isolate the test from the user's lab registries
 			t.Setenv("XDG_STATE_HOME", t.TempDir())
-			t.Setenv(world.KeyringVariable, "")
+			t.Setenv(realtime.KeyringVariable, "")
 			t.Setenv("ZEPH_CLUSTER", tt.env)
 			t.Chdir(t.TempDir())
 			if tt.here != "" {
@@ -84,15 +84,15 @@ func pretendLab(t *testing.T, f *fake) {
 	wantError(t, daemon.Start(), nil)
 	t.Cleanup(func() { _ = daemon.Wait() })
 	pid := daemon.Process.Pid
-	process, _ := running.FindProcess(pid)
+	process, _ := runninglab.FindProcess(pid)
 	at, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
 	}
 	lab, err := json.Marshal(map[string]any{"daemons": []map[string]any{{"name": "mon.a", "pid": pid, "began": process.Began}}})
 	if err == nil {
-		err = errors.Join(os.WriteFile(running.ClusterFile(dir), f.cluster.Encode(), 0o644), os.WriteFile(filepath.Join(dir, "lab.json"), lab, 0o644),
-			os.Symlink(at, filepath.Join(dir, "mon.a")), running.Register(dir))
+		err = errors.Join(os.WriteFile(runninglab.ClusterFile(dir), f.cluster.Encode(), 0o644), os.WriteFile(filepath.Join(dir, "lab.json"), lab, 0o644),
+			os.Symlink(at, filepath.Join(dir, "mon.a")), runninglab.Register(dir))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +138,7 @@ func TestKeyFile(t *testing.T) {
 	good := write("app.key", key.Text()+"\r\n")
 	ring := write("ring", "[client.admin]\ncluster = "+public.String()+"\n")
 	o := OpenOptions{KeyFile: good, Config: Config{Name: "app"}}
-	c, err := o.withKeyFile(world.Cluster{Keys: world.Keyrings{Path: ring}})
+	c, err := o.withKeyFile(realtime.Cluster{Keys: realtime.Keyrings{Path: ring}})
 	wantError(t, err, nil)
 	if e, err := c.Keys.Find("client.app"); err != nil || e.Key.Public() != key.Public() || e.Cluster[0] != public {
 		t.Errorf("%+v, %v", e, err)
@@ -148,7 +148,7 @@ func TestKeyFile(t *testing.T) {
 		{ring, ring, "base64"},
 		{good, write("empty", ""), "the public key of the cluster is not known"},
 	} {
-		_, err := Open(t.Context(), func(o *OpenOptions) { o.Cluster, o.KeyFile, o.Keyring = &world.Cluster{}, tt.file, tt.keyring })
+		_, err := Open(t.Context(), func(o *OpenOptions) { o.Cluster, o.KeyFile, o.Keyring = &realtime.Cluster{}, tt.file, tt.keyring })
 		if err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%+v: %v", tt, err)
 		}

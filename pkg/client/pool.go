@@ -10,9 +10,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"zeph/pkg/buffers"
-	"zeph/pkg/core"
-	"zeph/pkg/objecter"
+	"zeph/internal/core"
+	"zeph/internal/core/objecter"
+	"zeph/internal/net/buffers"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"

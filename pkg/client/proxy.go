@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"zeph/internal/advice"
-	"zeph/internal/socks"
+	"zeph/internal/net/socks"
+	"zeph/internal/text/advice"
 )
 
 // proxyAdvice is what to do about a proxy that accepts no connections.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"zeph/internal/raftrecord"
+	"zeph/internal/core/raftrecord"
 	"zeph/pkg/wire"
 )
 

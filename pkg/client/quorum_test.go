@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/raftrecord"
+	"zeph/internal/core/raftrecord"
 )
 
 func TestWhyNoQuorum(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 
+	"zeph/internal/text/units"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
-	"zeph/pkg/units"
 )
 
 // IsFull reports whether writes that consume space are currently blocked, because the cluster is full or the pool has

@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"zeph/pkg/units"
+	"zeph/internal/text/units"
 	"zeph/pkg/wire"
 )
 

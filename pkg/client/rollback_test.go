@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 	"zeph/pkg/store"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/bitrev"
-	"zeph/pkg/core"
-	"zeph/pkg/objecter"
+	"zeph/internal/core"
+	"zeph/internal/core/bitrev"
+	"zeph/internal/core/objecter"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/store"

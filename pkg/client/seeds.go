@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"zeph/internal/moncache"
-	"zeph/internal/socks"
-	"zeph/pkg/world"
+	"zeph/internal/net/socks"
+	"zeph/internal/run/moncache"
+	"zeph/internal/run/realtime"
 )
 
 // probeDelay is how long a client tries to reach the known monitors under their known names, before it checks whether a
@@ -19,7 +19,7 @@ const probeDelay = time.Second
 
 // renamed is the error that cancels a connection attempt when a different monitor is found at a known monitor's
 // address. It holds the monitor that was found.
-type renamed struct{ world.ClusterMon }
+type renamed struct{ realtime.ClusterMon }
 
 func (r renamed) Error() string { return "mon." + r.Name + " is now at " + r.Control }
 
@@ -48,14 +48,14 @@ func Connect(ctx context.Context, cfg Config) (*Client, error) {
 	cancel(nil)
 	probes.Wait()
 	if found := (renamed{}); err != nil && errors.As(context.Cause(attempt), &found) {
-		return connect(ctx, cfg, moncache.Merge([]world.ClusterMon{found.ClusterMon}, seeds))
+		return connect(ctx, cfg, moncache.Merge([]realtime.ClusterMon{found.ClusterMon}, seeds))
 	}
 	return c, err
 }
 
 // probe checks which monitor is listening at m's address, and calls found if that monitor is not among the known ones
 // in seeds. The client has to learn the monitor's name, because a monitor rejects sessions addressed to any other name.
-func probe(ctx context.Context, cfg Config, m world.ClusterMon, seeds []world.ClusterMon, found func(error)) {
+func probe(ctx context.Context, cfg Config, m realtime.ClusterMon, seeds []realtime.ClusterMon, found func(error)) {
 	select {
 	case <-ctx.Done():
 		return
@@ -63,7 +63,7 @@ func probe(ctx context.Context, cfg Config, m world.ClusterMon, seeds []world.Cl
 	}
 	var err error
 	m.Name, err = moncache.Identify(ctx, cfg.Transport, cfg.Cluster.FSID, m.Control)
-	if err == nil && len(moncache.Merge(seeds, []world.ClusterMon{m})) > len(seeds) {
+	if err == nil && len(moncache.Merge(seeds, []realtime.ClusterMon{m})) > len(seeds) {
 		found(renamed{m})
 	}
 }

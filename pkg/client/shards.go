@@ -5,9 +5,9 @@ import (
 	"context"
 	"time"
 
-	"zeph/pkg/buffers"
-	"zeph/pkg/core"
-	"zeph/pkg/objecter"
+	"zeph/internal/core"
+	"zeph/internal/core/objecter"
+	"zeph/internal/net/buffers"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/oldmon"
+	"zeph/internal/net/oldmon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 	"zeph/zephtest"

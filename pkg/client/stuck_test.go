@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"zeph/internal/bubble"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 	"zeph/zephtest"

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

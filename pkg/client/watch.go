@@ -6,8 +6,8 @@ import (
 	"iter"
 	"time"
 
-	"zeph/pkg/core"
-	"zeph/pkg/objecter"
+	"zeph/internal/core"
+	"zeph/internal/core/objecter"
 	"zeph/pkg/wire"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"zeph/pkg/buffers"
+	"zeph/internal/net/buffers"
 	"zeph/pkg/wire"
 )
 

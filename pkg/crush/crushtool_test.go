@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // crushtool returns the path of Ceph's CRUSH map compiler. If it is not installed, the test is skipped, or fails in CI.

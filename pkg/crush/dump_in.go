@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"zeph/pkg/mapfile"
+	"zeph/internal/text/mapfile"
 )
 
 // dumpKeys are the keys that identify a JSON object as a CRUSH map.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"zeph/pkg/mapfile"
+	"zeph/internal/text/mapfile"
 )
 
 // dumpReader records the first error and all warnings while reading a dump. After an error, reading continues with zero

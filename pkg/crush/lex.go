@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"zeph/pkg/mapfile"
+	"zeph/internal/text/mapfile"
 )
 
 // SyntaxError is an error in a text map, with its position.

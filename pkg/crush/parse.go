@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"zeph/pkg/mapfile"
+	"zeph/internal/text/mapfile"
 )
 
 // ParseText reads a map in the text format that "crushtool -d" prints and "crushtool -c" compiles. The result is the

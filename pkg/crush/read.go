@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"errors"
 
-	"zeph/pkg/mapfile"
+	"zeph/internal/text/mapfile"
 )
 
 // Read reads a map in any supported format: Ceph's text format, Ceph's JSON dump or the output of MarshalBinary. The

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/text/mapfile"
 	"zeph/pkg/crush"
-	"zeph/pkg/mapfile"
 )
 
 // ParseDump reads the JSON of "ceph osd dump -f json" or "osdmaptool --dump json", which may be part of a "ceph

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"zeph/internal/text/mapfile"
 	"zeph/pkg/crush"
-	"zeph/pkg/mapfile"
 )
 
 // dumpReader records the first error and all warnings while reading a dump. After an error, reading continues with zero

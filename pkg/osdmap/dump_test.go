@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/crush"
 )
 

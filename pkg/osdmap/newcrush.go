@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"zeph/internal/shell"
+	"zeph/internal/text/shell"
 	"zeph/pkg/crush"
 )
 

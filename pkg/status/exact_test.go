@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"zeph/internal/numbertest"
+	"zeph/internal/test/numbertest"
 )
 
 func TestDecimalsAreExact(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"zeph/internal/bitrev"
+	"zeph/internal/core/bitrev"
 	"zeph/pkg/osdmap"
 )
 

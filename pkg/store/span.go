@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"zeph/internal/bitrev"
+	"zeph/internal/core/bitrev"
 	"zeph/pkg/osdmap"
 )
 

@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"zeph/internal/bitrev"
+	"zeph/internal/core/bitrev"
 )
 
 // tempNamespace holds the temporary objects. They are in pool 0, where no listing, scrub or statistic of a PG sees them

@@ -1,4 +1,4 @@
-"""Python accepts the same cluster files and keyrings as Go. internal/testenv/corpus.go describes the corpus format."""
+"""Python accepts the same cluster files and keyrings as Go. internal/test/testenv/corpus.go describes the corpus format."""
 import pathlib
 import re
 import sys
@@ -52,10 +52,10 @@ class Corpus(unittest.TestCase):
                         self.assertEqual(want.strip(), read(str(self.file)))
 
     def test_cluster_files(self) -> None:
-        self.run_corpus("pkg/world/testdata/cluster_files.txt", monitors)
+        self.run_corpus("internal/run/realtime/testdata/cluster_files.txt", monitors)
 
     def test_keyrings(self) -> None:
-        self.run_corpus("pkg/auth/testdata/keyrings.txt", entities)
+        self.run_corpus("internal/net/auth/testdata/keyrings.txt", entities)
 
     def test_a_missing_yaml_library_is_named(self) -> None:
         self.file.write_bytes(b"")

@@ -1,4 +1,4 @@
-"""mon_command with Ceph's commands. TestAgainstCeph in pkg/cli compares the replies with a real Ceph's."""
+"""mon_command with Ceph's commands. TestAgainstCeph in internal/cli compares the replies with a real Ceph's."""
 import errno
 import json
 import unittest

@@ -56,7 +56,7 @@ class TestMonitors(unittest.TestCase):
     def test_later_clients_use_the_cache(self) -> None:
         with tempfile.TemporaryDirectory() as directory:
             self.connect(directory, '  b: {control: "tcp://b:1"}\n', "mon.b")
-            # TestCache in internal/moncache expects the same name.
+            # TestCache in internal/run/moncache expects the same name.
             self.assertEqual(os.listdir(os.path.join(directory, "zeph", "monitors")), [FSID + ".db656e3c7515b1b6.json"])
             self.assertEqual(self.connect(directory, '  b: {control: "tcp://b:1"}\n', "mon.c")[:2], ["mon.b", "mon.c"])
 

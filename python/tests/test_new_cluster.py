@@ -1,4 +1,4 @@
-"""Tests when a client concludes that a new cluster has replaced its own. pkg/objecter has the same cases."""
+"""Tests when a client concludes that a new cluster has replaced its own. internal/core/objecter has the same cases."""
 import itertools
 import json
 import time

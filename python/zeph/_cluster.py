@@ -4,7 +4,7 @@
     mons:
       a: {control: "tcp://127.0.0.1:41001", bulk: "tcp://127.0.0.1:41002", hints: "tcp://127.0.0.1:41003"}
 
-The Go client accepts the same files, and the tests of both run pkg/world/testdata/cluster_files.txt.
+The Go client accepts the same files, and the tests of both run internal/run/realtime/testdata/cluster_files.txt.
 """
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from zeph._yaml import Map, line_of, parse
 INSTALLED = "/etc/zeph/zeph.yaml"   # the cluster file of daemons run by systemd
 _UUID = "[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}"
 _ENDPOINT = r"(?a)tcp://([\w.-]+|\[[\w:.%-]+\]):[0-9]+|(ipc|inproc)://.+"
-_PROXY = r"socks5h?://(?:[A-Za-z0-9_.-]{1,253}|\[([0-9A-Fa-f:.]+)\]):([1-9][0-9]{0,4})"    # as in internal/socks/client.go
+_PROXY = r"socks5h?://(?:[A-Za-z0-9_.-]{1,253}|\[([0-9A-Fa-f:.]+)\]):([1-9][0-9]{0,4})"    # as in internal/net/socks/client.go
 
 
 @dataclasses.dataclass

@@ -1,4 +1,4 @@
-"""Reads text files as editors, shells and web pages leave them. The rules are those of Go's internal/textfile."""
+"""Reads text files as editors, shells and web pages leave them. The rules are those of Go's internal/text/textfile."""
 from __future__ import annotations
 
 import re

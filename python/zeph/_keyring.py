@@ -4,7 +4,7 @@
         key = mG0x…
         cluster = 4YtA…
 
-The Go client accepts the same files, and the tests of both run pkg/auth/testdata/keyrings.txt.
+The Go client accepts the same files, and the tests of both run internal/net/auth/testdata/keyrings.txt.
 """
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Finds the user's labs (zeph lab up) that are running on this machine, as pkg/lab/running does."""
+"""Finds the user's labs (zeph lab up) that are running on this machine, as internal/run/runninglab does."""
 from __future__ import annotations
 
 import contextlib

@@ -1,4 +1,4 @@
-"""Remembers monitors that are missing from a cluster file. Go clients share this cache: see internal/moncache."""
+"""Remembers monitors that are missing from a cluster file. Go clients share this cache: see internal/run/moncache."""
 from __future__ import annotations
 
 import contextlib

@@ -209,7 +209,7 @@ class Monitors:
         return answer
 
     def _note_miss(self, monitor: Peer, miss: Miss, rejection: str = "") -> None:
-        """Moves on to the next monitor. Raises NewCluster on the proof that pkg/objecter/newcluster.go describes."""
+        """Moves on to the next monitor. Raises NewCluster on the proof that internal/core/objecter/newcluster.go describes."""
         seeds = self._seeds()   # another process may have learned of new monitors
         with self._lock:
             self._learn_at = 0.0

@@ -1,4 +1,4 @@
-"""Collects a command's reply that needs several messages, as internal/paged does in Go (protocol 14.26)."""
+"""Collects a command's reply that needs several messages, as internal/core/paged does in Go (protocol 14.26)."""
 from __future__ import annotations
 
 import contextlib

@@ -14,7 +14,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"zeph/internal/loadgen"
+	"zeph/internal/lab/loadgen"
 	"zeph/pkg/client"
 )
 

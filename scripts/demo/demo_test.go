@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 )
 
 // TestStory runs the whole demo with little data.

@@ -20,8 +20,8 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/pkg/lab"
-	"zeph/pkg/units"
+	"zeph/internal/lab"
+	"zeph/internal/text/units"
 )
 
 func main() {

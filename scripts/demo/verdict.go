@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"zeph/internal/summary"
+	"zeph/internal/sim/summary"
 )
 
 // The failures that the verdict tells apart. Each is the start of a longer message.

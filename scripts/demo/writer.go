@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"zeph/internal/loadgen"
+	"zeph/internal/lab/loadgen"
 	"zeph/pkg/client"
 )
 

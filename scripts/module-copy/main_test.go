@@ -7,27 +7,27 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 func TestRewrite(t *testing.T) {
 	for text, want := range map[string]string{
-		`import "zeph/pkg/osdmap"`:                `import "x.org/z/pkg/osdmap"`,
-		`import . "zeph/zephtest"`:                `import . "x.org/z/zephtest"`,
-		"module zeph\n":                           "module x.org/z\n",
-		"module zeph/bench\n":                     "module x.org/z/bench\n",
-		`import "zeph/gateway/s3/api"`:            `import "x.org/z/gateway/s3/api"`,
-		"replace zeph => ../\n":                   "replace x.org/z => ../\n",
-		"\tzeph v0.0.0-00010101000000\n":          "\tx.org/z v0.0.0-00010101000000\n",
-		"-X zeph/pkg/daemon.release=v1":           "-X x.org/z/pkg/daemon.release=v1",
-		"SIM = zeph/pkg/sim zeph/pkg/learn":       "SIM = x.org/z/pkg/sim x.org/z/pkg/learn",
-		`strings.HasPrefix(path, "zeph/")`:        `strings.HasPrefix(path, "x.org/z/")`,
-		"go mod edit -replace zeph=../zeph":       "go mod edit -replace x.org/z=../zeph",
-		"go build -o bin/zeph ./cmd/client":       "go build -o bin/zeph ./cmd/client",
-		"$XDG_RUNTIME_DIR/zeph/labs":              "$XDG_RUNTIME_DIR/zeph/labs",
-		"https://github.com/someone/zeph/pkg":     "https://github.com/someone/zeph/pkg",
-		"zeph osd tree":                           "zeph osd tree",
-		"\x00 zeph/pkg in a file that is no text": "\x00 zeph/pkg in a file that is no text",
+		`import "zeph/pkg/osdmap"`:                    `import "x.org/z/pkg/osdmap"`,
+		`import . "zeph/zephtest"`:                    `import . "x.org/z/zephtest"`,
+		"module zeph\n":                               "module x.org/z\n",
+		"module zeph/bench\n":                         "module x.org/z/bench\n",
+		`import "zeph/gateway/s3/internal/api"`:       `import "x.org/z/gateway/s3/internal/api"`,
+		"replace zeph => ../\n":                       "replace x.org/z => ../\n",
+		"\tzeph v0.0.0-00010101000000\n":              "\tx.org/z v0.0.0-00010101000000\n",
+		"-X zeph/internal/run/daemon.release=v1":      "-X x.org/z/internal/run/daemon.release=v1",
+		"SIM = zeph/internal/sim zeph/internal/learn": "SIM = x.org/z/internal/sim x.org/z/internal/learn",
+		`strings.HasPrefix(path, "zeph/")`:            `strings.HasPrefix(path, "x.org/z/")`,
+		"go mod edit -replace zeph=../zeph":           "go mod edit -replace x.org/z=../zeph",
+		"go build -o bin/zeph ./cmd/client":           "go build -o bin/zeph ./cmd/client",
+		"$XDG_RUNTIME_DIR/zeph/labs":                  "$XDG_RUNTIME_DIR/zeph/labs",
+		"https://github.com/someone/zeph/pkg":         "https://github.com/someone/zeph/pkg",
+		"zeph osd tree":                               "zeph osd tree",
+		"\x00 zeph/pkg in a file that is no text":     "\x00 zeph/pkg in a file that is no text",
 	} {
 		if got := string(rewrite("file", []byte(text), "x.org/z")); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)

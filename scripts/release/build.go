@@ -38,7 +38,7 @@ func (r *release) build(dir, platform string) (*program, error) {
 // buildOne builds one command of the module in a directory and returns the binary.
 func (r *release) buildOne(p *program, module, name string) ([]byte, error) {
 	path := filepath.Join(filepath.Dir(p.path), name)
-	args := []string{"build", "-C", module, "-buildvcs=false", "-ldflags=-s -w -X zeph/pkg/daemon.release=" + r.version}
+	args := []string{"build", "-C", module, "-buildvcs=false", "-ldflags=-s -w -X zeph/internal/run/daemon.release=" + r.version}
 	if r.trimpath {
 		args = append(args, "-trimpath")
 	}

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/pkg/cli"
-	"zeph/pkg/mondaemon"
-	"zeph/pkg/osddaemon"
+	"zeph/internal/cli"
+	"zeph/internal/run/mondaemon"
+	"zeph/internal/run/osddaemon"
 )
 
 // manual describes the man page of a command.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 var released = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Install the Debian package from dist/release on a fresh Debian system, and follow the manual, by running the walk
-# internal/manual/testdata/walks/servers.sh there.
+# internal/test/manual/testdata/walks/servers.sh there.
 #
 #   make release PLATFORMS=linux/amd64 && sudo make release-trial
 #   sudo scripts/release/trial.sh OLD.deb    # create the cluster with an earlier release's package, then upgrade
@@ -29,4 +29,4 @@ if [ ! -e "$base/complete" ] || [ ! -e "$base/usr/bin/curl" ]; then
 	touch "$base/complete"
 fi
 ZEPH_TEST_ROOT=$PWD/$base ZEPH_TEST_DEB=$PWD/$package ZEPH_TEST_FIRST_DEB=$earlier CI=true \
-	go test ./internal/manual -count=1 -timeout=30m -v -run 'TestWalks/^servers$'
+	go test ./internal/test/manual -count=1 -timeout=30m -v -run 'TestWalks/^servers$'

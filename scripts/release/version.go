@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"zeph/pkg/daemon"
+	"zeph/internal/run/daemon"
 )
 
 // identify reads the release's revision and time from git. The version is the commit's tag, or else the source's.

@@ -1,7 +1,7 @@
 // As-macos runs a command on Linux so that the Go code that it builds behaves as much as possible as it does on a Mac.
 // Run it in the root of the checkout.
 //
-//	go run ./test/as-macos go test -short ./pkg/lab
+//	go run ./test/as-macos go test -short ./internal/lab
 //
 // It leaves the checkout unchanged, and gives the go command an overlay in which:
 //

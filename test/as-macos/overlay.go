@@ -15,10 +15,10 @@ import (
 )
 
 // standIns has the code that exists only in the overlay. It takes the place of files that macOS does not compile,
-// because internal/programs expects every source file to exist.
+// because internal/test/programs expects every source file to exist.
 var standIns = map[string]string{
 	// It stands in for punch_darwin.go, whose system call Linux does not have.
-	"pkg/blockio/punch_other.go": `package blockio
+	"internal/disk/blockio/punch_other.go": `package blockio
 
 import (
 	"os"
@@ -31,7 +31,7 @@ func Punch(f *os.File, off, n int64) error {
 }
 `,
 	// An overlay cannot replace a file in the module cache, so this sets bbolt's variable from outside.
-	"pkg/boltmeta/resident_linux.go": `package boltmeta
+	"internal/disk/boltmeta/resident_linux.go": `package boltmeta
 
 import _ "unsafe"
 
@@ -44,10 +44,10 @@ func init() { defaultPageSize = 16384 }
 
 // unchanged lists the files and directories that must agree with the real kernel.
 var unchanged = []string{
-	"pkg/blockio/holes.go",        // has the numbers of SEEK_DATA and SEEK_HOLE
-	"pkg/blockio/punch_darwin.go", // see standIns
-	"pkg/cli/localfile/output.go", // follows /dev/stdout into /proc
-	"internal/testenv",            // needs a directory that cannot be created
+	"internal/disk/blockio/holes.go",        // has the numbers of SEEK_DATA and SEEK_HOLE
+	"internal/disk/blockio/punch_darwin.go", // see standIns
+	"internal/cli/localfile/output.go",      // follows /dev/stdout into /proc
+	"internal/test/testenv",                 // needs a directory that cannot be created
 	"test/as-macos",
 }
 

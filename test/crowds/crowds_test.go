@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // crowd is the clients of one row.

@@ -40,7 +40,7 @@ type gateway struct {
 type s3Operation struct{ name, route, bodyKind string }
 
 func s3Operations(t *testing.T) (all []s3Operation) {
-	for _, e := range entriesOf(t, "gateway/s3/api/request_operations.go", "operations") {
+	for _, e := range entriesOf(t, "gateway/s3/internal/api/request_operations.go", "operations") {
 		columns := e.(*ast.CompositeLit).Elts
 		all = append(all, s3Operation{stringOf(columns[0]), stringOf(columns[1]), types.ExprString(columns[4])})
 	}

@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // httpCrowd is a crowd of HTTP clients, each with one request.

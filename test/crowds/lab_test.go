@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/paged"
+	"zeph/internal/core"
+	"zeph/internal/core/mapsync"
+	"zeph/internal/core/paged"
 	"zeph/pkg/client"
-	"zeph/pkg/core"
-	"zeph/pkg/mapsync"
 	"zeph/pkg/wire"
 )
 

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/core"
 	"zeph/pkg/client"
-	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/weblink"
+	"zeph/internal/lab/weblink"
 	"zeph/pkg/client"
 )
 
@@ -51,7 +51,7 @@ func webRequests() map[string]webRequest {
 
 // webRoutes returns the patterns that the server registers.
 func webRoutes(t *testing.T) (routes []string) {
-	inspect(t, "pkg/serve/server.go", func(n ast.Node) {
+	inspect(t, "internal/web/serve/server.go", func(n ast.Node) {
 		call, ok := n.(*ast.CallExpr)
 		if !ok || !strings.Contains(types.ExprString(call.Fun), ".Handle") || len(call.Args) != 2 {
 			return
@@ -61,7 +61,7 @@ func webRoutes(t *testing.T) (routes []string) {
 			routes = append(routes, prefix)
 			return
 		}
-		for _, op := range entriesOf(t, "pkg/serve/objects.go", "objectOps") {
+		for _, op := range entriesOf(t, "internal/web/serve/objects.go", "objectOps") {
 			routes = append(routes, prefix+stringOf(op.(*ast.KeyValueExpr).Key))
 		}
 	})

@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/testenv"
-	"zeph/pkg/auth"
-	"zeph/pkg/core"
-	"zeph/pkg/messenger"
-	"zeph/pkg/messenger/zmq"
+	"zeph/internal/core"
+	"zeph/internal/net/auth"
+	"zeph/internal/net/messenger"
+	"zeph/internal/net/messenger/zmq"
+	"zeph/internal/run/realtime"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/wire"
-	"zeph/pkg/world"
 )
 
 // valve pauses a client's connections to one endpoint, as if its process were suspended.
@@ -80,7 +80,7 @@ func (c valveConn) Writev(bufs [][]byte, wait bool) (int, error) {
 
 // caller is a client that sends any message. It follows the protocol's flow control, but has no budget of its own.
 type caller struct {
-	*world.World
+	*realtime.World
 	valve   *valve
 	pending sync.Map // of chan core.Answered, by token
 }
@@ -144,13 +144,13 @@ func (l *lab) newCaller(t *testing.T, to core.Dest, class wire.Class) *caller {
 		}
 	}
 	entity, _ := wire.ParseEntity("client.admin")
-	cfg := world.Config{Entity: entity, FSID: cluster.FSID, Transport: c.valve, Monitors: cluster.Dests(), Limits: limits}
+	cfg := realtime.Config{Entity: entity, FSID: cluster.FSID, Transport: c.valve, Monitors: cluster.Dests(), Limits: limits}
 	find := func() (*auth.Entry, error) { return cluster.Keys.FindComplete("client.admin") }
 	if key, err := find(); err == nil {
-		cfg.Auth = world.NewAuth(key, find)
+		cfg.Auth = realtime.NewAuth(key, find)
 	}
 	var err error
-	c.World, err = world.New(cfg)
+	c.World, err = realtime.New(cfg)
 	check(t, err)
 	var running sync.WaitGroup
 	running.Go(func() { c.Run(context.Background(), c) })

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"zeph/internal/cephmap"
+	"zeph/internal/test/cephmap"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"

@@ -4,7 +4,7 @@ import (
 	"io"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // TestSlice runs a small trial for every 17th combination of test parameters (corner). A stride of 17 still covers all

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"zeph/internal/cephmap"
+	"zeph/internal/test/cephmap"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"

@@ -17,8 +17,8 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/pkg/scenario"
-	"zeph/pkg/sim"
+	"zeph/internal/sim"
+	"zeph/internal/sim/scenario"
 )
 
 func main() {

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/mon/soft"
+	"zeph/internal/core/mon/softstate"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
@@ -72,7 +72,7 @@ func (s *suite) scaleDownRefused(t *testing.T) {
 	rejected(t, "that pool wide needs", "helm upgrade zeph %s --reuse-values --set osd.replicas=3", chart)
 	s.zeph(t, "pool rm wide wide --yes")
 
-	if w, _ := soft.CrushWeight(s.osdmap(t).Crush(), 3); w == 0 || !reflect.DeepEqual(before, s.pods(t, "mon,osd")) {
+	if w, _ := softstate.CrushWeight(s.osdmap(t).Crush(), 3); w == 0 || !reflect.DeepEqual(before, s.pods(t, "mon,osd")) {
 		t.Errorf("a rejected change had an effect; osd.3 has the weight %v", w)
 	}
 	s.scaleDown(t)
@@ -82,12 +82,12 @@ func (s *suite) scaleDownRefused(t *testing.T) {
 func (s *suite) scaleDownCalledOff(t *testing.T) {
 	s.upgrade(t, "osd.replicas=4")
 	s.checkGrown(t)
-	weight, _ := soft.CrushWeight(s.osdmap(t).Crush(), 3)
+	weight, _ := softstate.CrushWeight(s.osdmap(t).Crush(), 3)
 	s.zeph(t, "flag set norebalance")
 	s.zeph(t, "flag set norecover")
 	eventually(t, func() error {
 		rejected(t, "hooks failed", "helm upgrade zeph %s --reuse-values --set osd.replicas=3 --timeout 10s", chart)
-		if w, _ := soft.CrushWeight(s.osdmap(t).Crush(), 3); w != 0 {
+		if w, _ := softstate.CrushWeight(s.osdmap(t).Crush(), 3); w != 0 {
 			return errors.New("the drain has not started")
 		}
 		return nil
@@ -96,7 +96,7 @@ func (s *suite) scaleDownCalledOff(t *testing.T) {
 		t.Error("osd.3 stopped before it was drained")
 	}
 	s.upgrade(t, "osd.replicas=4")
-	if w, _ := soft.CrushWeight(s.osdmap(t).Crush(), 3); w != weight {
+	if w, _ := softstate.CrushWeight(s.osdmap(t).Crush(), 3); w != weight {
 		t.Errorf("osd.3 has the weight %v, want %v", w, weight)
 	}
 	s.zeph(t, "flag unset norebalance")

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	_ "zeph/internal/testenv"
+	_ "zeph/internal/test/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"

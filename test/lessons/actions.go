@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"zeph/pkg/core"
-	"zeph/pkg/history"
-	"zeph/pkg/objecter"
-	"zeph/pkg/sim"
+	"zeph/internal/core"
+	"zeph/internal/core/objecter"
+	"zeph/internal/sim"
+	"zeph/internal/sim/history"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )

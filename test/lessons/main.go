@@ -4,7 +4,7 @@
 //
 // The rules are removed by planted bugs, so test/mutants has to build this command:
 //
-//	make lessons                  record all of them into pkg/page/static/why.json
+//	make lessons                  record all of them into internal/web/ui/static/why.json
 //	bin/lessons -show NAME        afterwards: print every step of one lesson, to write or repair its script
 package main
 
@@ -22,9 +22,9 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"zeph/internal/lessons"
-	"zeph/internal/sequence"
-	"zeph/pkg/history"
+	"zeph/internal/learn/lessons"
+	"zeph/internal/sim/history"
+	"zeph/internal/view/sequence"
 )
 
 // plant switches on the planted bug with the given name, or none for "". It is set by a file that test/mutants adds.

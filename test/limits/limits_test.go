@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"

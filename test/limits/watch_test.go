@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

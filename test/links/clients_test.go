@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 )
 
 // The other ways to store and fetch data work behind the link as the CLI's put and get do.

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 )
 
 // site is a private network namespace at one end of the link.

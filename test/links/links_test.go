@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 var (

@@ -18,10 +18,10 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
+	"zeph/internal/lab"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 )
 
 // TestCluster has Prometheus scrape a lab while the test takes down an OSD and then the monitor.

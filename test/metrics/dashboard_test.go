@@ -71,7 +71,7 @@ func TestDashboard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	style, err := os.ReadFile(root + "/pkg/page/static/style.css")
+	style, err := os.ReadFile(root + "/internal/web/ui/static/style.css")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 const rules = root + "/deploy/prometheus/rules.yml"

@@ -15,17 +15,17 @@ import (
 )
 
 // recordings is the file that holds the lessons of zeph learn why.
-const recordings = "pkg/page/static/why.json"
+const recordings = "internal/web/ui/static/why.json"
 
-// taught lists the mutants that test/lessons uses. All of them are in pkg/pg.
+// taught lists the mutants that test/lessons uses. All of them are in internal/core/pg.
 var taught = []string{"ack-local", "keep-divergent", "lease-unchecked", "no-dedup", "no-prior", "no-undo-record", "no-up-thru"}
 
 // buildLessons builds test/lessons. To compile the cores only once, it includes all the taught mutants, behind a
 // switch that exists only in this build.
 func buildLessons(ctx context.Context, root, program string, all []mutant) error {
 	files := map[string]string{
-		"pkg/pg/planted.go": "package pg\n\nvar Planted string\n",
-		"test/lessons/planted.go": "package main\n\nimport \"zeph/pkg/pg\"\n\n" +
+		"internal/core/pg/planted.go": "package pg\n\nvar Planted string\n",
+		"test/lessons/planted.go": "package main\n\nimport \"zeph/internal/core/pg\"\n\n" +
 			"func init() { plant = func(name string) { pg.Planted = name } }\n",
 	}
 	for _, name := range taught {

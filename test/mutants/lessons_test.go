@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // TestLessons checks that the lessons of zeph learn why are what the cores do today. It records them with two seeds,

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 const (
@@ -72,21 +72,21 @@ func hazards(page string, all []mutant) []string {
 // testedInGo maps each hazard that no script can reproduce, because it arises outside the cores, or needs a second
 // history of maps, a million keys or a malformed message, to the Go file that tests it.
 var testedInGo = map[string]string{
-	"H81":  "pkg/store/storetest/keep.go",
-	"H105": "pkg/store/storetest/clone.go",
+	"H81":  "pkg/store/internal/storetest/keep.go",
+	"H105": "pkg/store/internal/storetest/clone.go",
 	"H106": "pkg/client/verify_test.go",
-	"H190": "pkg/osd/gaps_test.go",
-	"H195": "pkg/pg/write_omap_test.go",
-	"H196": "pkg/pg/recovery_rejected_test.go",
-	"H197": "pkg/pg/recovery_rejected_test.go",
-	"H205": "pkg/store/storetest/dedup.go",
-	"H206": "pkg/pg/recovery_family_test.go",
-	"H260": "pkg/pg/disk_test.go",
-	"H261": "pkg/pg/recovery_busy_test.go",
-	"H262": "pkg/osd/busy_test.go",
-	"H263": "pkg/osd/busy_test.go",
-	"H264": "pkg/pg/recovery_busy_test.go",
-	"H275": "pkg/pg/slowlink_test.go",
+	"H190": "internal/core/osd/gaps_test.go",
+	"H195": "internal/core/pg/write_omap_test.go",
+	"H196": "internal/core/pg/recovery_rejected_test.go",
+	"H197": "internal/core/pg/recovery_rejected_test.go",
+	"H205": "pkg/store/internal/storetest/dedup.go",
+	"H206": "internal/core/pg/recovery_family_test.go",
+	"H260": "internal/core/pg/disk_test.go",
+	"H261": "internal/core/pg/recovery_busy_test.go",
+	"H262": "internal/core/osd/busy_test.go",
+	"H263": "internal/core/osd/busy_test.go",
+	"H264": "internal/core/pg/recovery_busy_test.go",
+	"H275": "internal/core/pg/slowlink_test.go",
 }
 
 // TestHazards checks that test/mutants/hazards.md lists all scripts and mutants. Each hazard needs a test script
@@ -241,12 +241,12 @@ func sample(all []mutant, can func(*mutant) bool) []mutant {
 func TestVerdict(t *testing.T) {
 	const ran = "=== RUN   TestScripts/x\n"
 	for out, want := range map[string]verdict{
-		ran + "    --- FAIL: TestScripts/x (0.00s)\n": caught,
-		ran + "panic: broken invariant\n":             caught,
-		ran + "panic: test timed out after 1m0s\n":    timedOut,
-		ran + "signal: killed\n":                      broken,
-		"--- FAIL: TestScripts (0.00s)\n":             broken,
-		"FAIL\tzeph/pkg/pg [build failed]\n":          broken,
+		ran + "    --- FAIL: TestScripts/x (0.00s)\n":  caught,
+		ran + "panic: broken invariant\n":              caught,
+		ran + "panic: test timed out after 1m0s\n":     timedOut,
+		ran + "signal: killed\n":                       broken,
+		"--- FAIL: TestScripts (0.00s)\n":              broken,
+		"FAIL\tzeph/internal/core/pg [build failed]\n": broken,
 	} {
 		if got := verdictOf(out, true, "TestScripts/x"); got != want {
 			t.Errorf("%q: got %s, want %s", out, got, want)

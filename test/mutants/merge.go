@@ -19,7 +19,7 @@ import (
 //		return pg.now.Mono < pg.pri.leases.until
 //	}
 
-// selector is the environment variable that names the active mutant. internal/testenv keeps only this prefix.
+// selector is the environment variable that names the active mutant. internal/test/testenv keeps only this prefix.
 const selector = "ZEPH_TEST_MUTANT"
 
 // merge returns the files that contain the mutants, keyed by path, and the names of the mutants that they contain.

@@ -13,7 +13,7 @@ import (
 // mutant is a planted bug that disables one protocol rule.
 type mutant struct {
 	name    string
-	pkg     string // directory relative to the root, such as pkg/pg
+	pkg     string // directory relative to the root, such as internal/core/pg
 	hazards []string
 	script  string // test that detects the mutant, such as TestScripts/h01_stale_primary; empty if no test can
 	sim     simRecord

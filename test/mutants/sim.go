@@ -20,7 +20,7 @@ type simRecord struct {
 }
 
 // scenarioDir holds the scenarios that expose mutants.
-const scenarioDir = "pkg/sim/testdata/mutants"
+const scenarioDir = "internal/sim/testdata/mutants"
 
 // Limits on the search for a seed that exposes a mutant. maxTime is CPU time, so that other load on the machine does
 // not affect it.

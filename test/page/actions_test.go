@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/scenario"
-	"zeph/pkg/sim"
+	"zeph/internal/sim"
+	"zeph/internal/sim/scenario"
 )
 
 // button returns a JavaScript expression for the button with a label, inside the elements that a selector matches.

@@ -6,14 +6,14 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"zeph/pkg/page"
+	"zeph/internal/web/ui"
 )
 
 // TestWrongAddress opens URLs with invalid parameters. The web UI must display a notice that explains what it shows
 // instead.
 func TestWrongAddress(t *testing.T) {
 	server := serveSimulator(t)
-	recording := record(t, page.About{Name: "lab"}, sick.frame(1000))
+	recording := record(t, ui.About{Name: "lab"}, sick.frame(1000))
 	for _, c := range []struct {
 		address string
 		want    []string // nil: no notice

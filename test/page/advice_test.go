@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/page"
+	"zeph/internal/web/ui"
 )
 
 // copied clicks the first button with a command that starts with a prefix, and returns what the button copies.
@@ -86,7 +86,7 @@ func TestUnknownCommandsHaveNoButton(t *testing.T) {
 	frame := sick.frame(1000)
 	frame.Status.Health.Checks[0].Next = []string{"or remove it: zeph rm demo/model:v2"}
 	p := newTab(t, 1366, 768)
-	p.open(record(t, page.About{}, frame))
+	p.open(record(t, ui.About{}, frame))
 	p.says("#selection", "or remove it: zeph rm demo.model:v2")
 	if n := eval[int](p, `document.querySelectorAll('button.command').length`); n != 0 {
 		t.Errorf("%d buttons copy a guess", n)

@@ -20,7 +20,7 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // browser is shared by all tests, because starting it takes longer than most tests do.

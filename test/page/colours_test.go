@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"testing"
 
-	"zeph/pkg/page"
+	"zeph/internal/web/ui"
 )
 
 // sights holds linear RGB matrices that simulate complete color vision deficiencies, from Machado, Oliveira and
@@ -23,7 +23,7 @@ var sights = map[string][9]float64{
 
 // TestColours checks that the style sheet's PG state colors are distinguishable, and that text has enough contrast.
 func TestColours(t *testing.T) {
-	css, err := fs.ReadFile(page.Files(), "style.css")
+	css, err := fs.ReadFile(ui.Files(), "style.css")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
-	"zeph/pkg/scenario"
+	"zeph/internal/sim/scenario"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 )
 
 // compose is the cluster of docker-compose.yml, with the profile demo.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"zeph/pkg/scenario"
+	"zeph/internal/sim/scenario"
 )
 
 // inSight returns a JavaScript expression that is true if nothing covers the middle of an element.

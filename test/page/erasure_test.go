@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/scenario"
+	"zeph/internal/sim/scenario"
 )
 
 // TestShardsAndDegradedRead opens the lesson on erasure coding at a moment when osd.1 and osd.2 are stopped and clients

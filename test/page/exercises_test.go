@@ -28,7 +28,7 @@ var manualLink = regexp.MustCompile(`\[([^\]]+)\]\(([\w./-]+\.md)[^)]*\)`)
 
 // TestRaftExercises generates the page that the lesson on Raft links to, because the static site has no manual.
 func TestRaftExercises(t *testing.T) {
-	const file = "../../pkg/page/static/raft.html"
+	const file = "../../internal/web/ui/static/raft.html"
 	source, err := os.ReadFile("../../docs/experiment/raft.md")
 	if err != nil {
 		t.Fatal(err)

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"testing"
 
+	"zeph/internal/view"
+	"zeph/internal/web/ui"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/page"
 	"zeph/pkg/status"
-	"zeph/pkg/view"
 )
 
 // model is a cluster for which a test generates frames: ten OSDs per host, ten hosts per rack, and three replicas of
@@ -76,12 +76,12 @@ func (m model) tree() *status.OSDTree {
 }
 
 // record writes the frames to an HTML recording, and returns the file's URL.
-func record(t *testing.T, about page.About, frames ...view.Frame) string {
+func record(t *testing.T, about ui.About, frames ...view.Frame) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "recording.html")
 	f, err := os.Create(name)
 	if err == nil {
-		err = page.Recording(f, about, frames...)
+		err = ui.Recording(f, about, frames...)
 	}
 	if err == nil {
 		err = f.Close()

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"zeph/pkg/page"
-	"zeph/pkg/scenario"
-	"zeph/pkg/sim"
-	"zeph/pkg/view"
+	"zeph/internal/sim"
+	"zeph/internal/sim/scenario"
+	"zeph/internal/view"
+	"zeph/internal/web/ui"
 )
 
 // growth is what the web UI's cluster diagram shows while a pool is being split and rebalanced.
@@ -54,7 +54,7 @@ func TestLessonSplitsAndBalances(t *testing.T) {
 		frames = append(frames, *run.Frame(0, ""))
 	}
 	p := newTab(t, 1440, 900)
-	p.open(record(t, page.About{Name: s.Name}, frames...) + "#play=0")
+	p.open(record(t, ui.About{Name: s.Name}, frames...) + "#play=0")
 	show := func(i int) growth {
 		t.Helper()
 		p.rewind(i)

@@ -3,10 +3,10 @@ package page
 import (
 	"testing"
 
+	"zeph/internal/view"
+	"zeph/internal/web/ui"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/page"
 	"zeph/pkg/status"
-	"zeph/pkg/view"
 )
 
 // grown returns a frame of a cluster that started with six OSDs, two to a host. Each further OSD gets one replica of
@@ -44,7 +44,7 @@ func TestJoin(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := newTab(t, 1366, 768)
-			p.open(record(t, page.About{}, grown(1, 6, false), c.first, c.second) + "#play=0")
+			p.open(record(t, ui.About{}, grown(1, 6, false), c.first, c.second) + "#play=0")
 			p.rewind(2)
 			p.says(".growth", "^"+c.want)
 		})
@@ -62,7 +62,7 @@ func TestFailureAfterJoin(t *testing.T) {
 	}
 	failed.Tree = model{osds: 8, down: []osdmap.OSDID{0, 1}}.tree()
 	p := newTab(t, 1366, 768)
-	p.open(record(t, page.About{}, grown(1, 6, false), joined, failed) + "#play=0")
+	p.open(record(t, ui.About{}, grown(1, 6, false), joined, failed) + "#play=0")
 	p.rewind(1)
 	p.says(".growth", "joined, .* (PGs|bytes) per OSD")
 	p.says("#log", "the balancer reassigns 2 PGs to even out the OSDs")
@@ -73,7 +73,7 @@ func TestFailureAfterJoin(t *testing.T) {
 // TestIncomingReplicas checks that the legend explains the cells on new OSDs, which are not recovering anything.
 func TestIncomingReplicas(t *testing.T) {
 	p := newTab(t, 1366, 768)
-	p.open(record(t, page.About{}, grown(1, 8, true)))
+	p.open(record(t, ui.About{}, grown(1, 8, true)))
 	p.says("#legend", `2\s+misplaced\s+2\s+incoming replicas`)
 	p.wait(`matching('.osd .cell.incoming').length === 2 && !document.querySelector('.osd .cell.recovering')`)
 }

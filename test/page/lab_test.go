@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
-	"zeph/pkg/scenario"
+	"zeph/internal/sim/scenario"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 )
 
 // lab is a cluster of processes on this machine.

@@ -7,9 +7,9 @@ import (
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 
+	"zeph/internal/sim/scenario"
+	"zeph/internal/web/ui"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/page"
-	"zeph/pkg/scenario"
 	"zeph/pkg/status"
 )
 
@@ -52,7 +52,7 @@ func TestTimelineLabelsDoNotOverlap(t *testing.T) {
 		last.Log = append(last.Log, status.LogLine{TimeMS: ms, Channel: "step", Text: fmt.Sprintf("%d: slow disk by 300ms for 20s", i)})
 	}
 	p := newTab(t, 1366, 768)
-	p.open(record(t, page.About{}, sick.frame(1000), last))
+	p.open(record(t, ui.About{}, sick.frame(1000), last))
 	for _, width := range []int64{1366, 390} {
 		p.do(chromedp.EmulateViewport(width, 768))
 		labels := eval[[]struct {

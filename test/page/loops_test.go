@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/page"
+	"zeph/internal/web/ui"
 )
 
 // A loop over nothing checks nothing, so a test would keep passing after a class is renamed or a list is lost. Loops
@@ -32,7 +32,7 @@ func nonEmpty[T any](t *testing.T, list []T) []T {
 
 func TestMatchingNeedsEverySelector(t *testing.T) {
 	p := newTab(t, 1366, 768)
-	p.open(record(t, page.About{}, sick.frame(1000)))
+	p.open(record(t, ui.About{}, sick.frame(1000)))
 	got := eval[string](p, `try { String(matching('.osd', '.renamed')) } catch (error) { error.message }`)
 	if got != "nothing matches .renamed" {
 		t.Errorf("got %q", got)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/chromedp/chromedp/kb"
 
-	"zeph/internal/testenv"
-	"zeph/pkg/page"
+	"zeph/internal/test/testenv"
+	"zeph/internal/web/ui"
 )
 
 // TestNames runs axe-core to find accessibility problems that affect users of a screen reader, a keyboard or large
@@ -17,7 +17,7 @@ import (
 func TestNames(t *testing.T) {
 	p := newTab(t, 1440, 900)
 	for _, theme := range []string{"dark", "light"} {
-		p.open(record(t, page.About{Name: "lab"}, sick.frame(1000)) + "#theme=" + theme)
+		p.open(record(t, ui.About{Name: "lab"}, sick.frame(1000)) + "#theme=" + theme)
 		p.checkAccessibility(theme)
 		p.picture(theme)
 	}
@@ -40,7 +40,7 @@ func (p *tab) checkAccessibility(name string) {
 func TestKeyboard(t *testing.T) {
 	p := newTab(t, 1440, 900)
 	// The last frame is late, so that playback cannot end before the test has seen it start.
-	p.open(record(t, page.About{Name: "lab"}, model{osds: 6, pgs: 32}.frame(1000), sick.frame(5000), sick.frame(600_000)))
+	p.open(record(t, ui.About{Name: "lab"}, model{osds: 6, pgs: 32}.frame(1000), sick.frame(5000), sick.frame(600_000)))
 	focused := func() string { return eval[string](p, `document.activeElement.innerText.trim()`) }
 
 	eval[any](p, `document.querySelector('[data-osd="0"]').focus()`)

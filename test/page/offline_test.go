@@ -11,8 +11,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"zeph/pkg/page"
-	"zeph/pkg/play"
+	"zeph/internal/web/play"
+	"zeph/internal/web/ui"
 )
 
 // TestOffline runs the simulator in the browser as WebAssembly. The web UI must make no external requests, and must
@@ -34,7 +34,7 @@ func TestOffline(t *testing.T) {
 		t.Fatal(err)
 	}
 	mux := http.NewServeMux()
-	mux.Handle("/", page.Handler(play.About("worker")))
+	mux.Handle("/", ui.Handler(play.About("worker")))
 	for name, file := range map[string]string{"/play.wasm": program, "/wasm_exec.js": filepath.Join(strings.TrimSpace(string(goroot)), "lib/wasm/wasm_exec.js")} {
 		mux.HandleFunc(name, func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, file) })
 	}

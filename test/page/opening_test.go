@@ -11,8 +11,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"zeph/pkg/page"
-	"zeph/pkg/view"
+	"zeph/internal/view"
+	"zeph/internal/web/ui"
 )
 
 // TestOpeningShowsThePastAsThePast opens the web UI of a server that last polled the cluster a minute ago, when an OSD
@@ -21,7 +21,7 @@ import (
 func TestOpeningShowsThePastAsThePast(t *testing.T) {
 	answered := make(chan struct{})
 	mux := http.NewServeMux()
-	mux.Handle("/", page.Handler(page.About{Kind: page.Cluster, Name: "tried"}))
+	mux.Handle("/", ui.Handler(ui.About{Kind: ui.Cluster, Name: "tried"}))
 	mux.HandleFunc("GET /api/events", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		now := time.Now().Add(-time.Hour).UnixMilli() // the server's clock may differ from the browser's

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/web/ui"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/page"
 	"zeph/pkg/status"
 )
 
@@ -14,7 +14,7 @@ var sick = model{osds: 6, pgs: 32, down: []osdmap.OSDID{3}}
 
 func TestRecordingOpensFromDisk(t *testing.T) {
 	p := newTab(t, 1440, 900)
-	p.open(record(t, page.About{Name: "lab"}, model{osds: 6, pgs: 32}.frame(1000), sick.frame(5000)) + "#t=4")
+	p.open(record(t, ui.About{Name: "lab"}, model{osds: 6, pgs: 32}.frame(1000), sick.frame(5000)) + "#t=4")
 	if got := p.text("h1"); got != "osd.3 is down" {
 		t.Errorf("headline %q", got)
 	}
@@ -38,7 +38,7 @@ func TestTextsOfUsersStayText(t *testing.T) {
 	frame.Log = []status.LogLine{{Seq: 1, TimeMS: 1000, Text: hostile, Channel: "step"}}
 	frame.Verdict.Headline = hostile
 	p := newTab(t, 1440, 900)
-	p.open(record(t, page.About{Name: hostile}, frame) + "#pg=1.0")
+	p.open(record(t, ui.About{Name: hostile}, frame) + "#pg=1.0")
 	p.wait(`document.querySelector('#selection').innerText.includes('<b>bold</b>')`)
 	p.click("[data-osd='3'] .name")
 	p.wait(`document.querySelector('#selection').innerText.includes('<b>bold</b>')`)

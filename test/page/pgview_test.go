@@ -10,8 +10,8 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"zeph/pkg/scenario"
-	"zeph/pkg/sim"
+	"zeph/internal/sim"
+	"zeph/internal/sim/scenario"
 )
 
 // follow opens an address that shows the PG view.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/web/ui"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/page"
 )
 
 // TestManyOSDs opens large clusters, and logs how long the browser takes to draw a new frame.
@@ -17,7 +17,7 @@ func TestManyOSDs(t *testing.T) {
 			well := m
 			well.down = nil
 			p := newTab(t, 1440, 900)
-			p.open(record(t, page.About{Name: "large"}, well.frame(1000), m.frame(5000)) + "#t=4&theme=dark")
+			p.open(record(t, ui.About{Name: "large"}, well.frame(1000), m.frame(5000)) + "#t=4&theme=dark")
 			// The rack and host of the down OSD are shown first.
 			p.wait(`document.querySelector('[data-osd="` + fmt.Sprint(m.osds-3) + `"]').getBoundingClientRect().top < 700`)
 			p.picture("down")

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/web/ui"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/page"
 	"zeph/pkg/status"
 )
 
@@ -32,7 +32,7 @@ func TestUnlistedPGIsExplained(t *testing.T) {
 		Why: "no OSD has the newest version", Detail: []string{}, Next: []string{},
 	}}
 	p := newTab(t, 1366, 768)
-	p.open(record(t, page.About{}, frame) + "#t=1&pg=1.0")
+	p.open(record(t, ui.About{}, frame) + "#t=1&pg=1.0")
 	p.says("#selection", `PG 1.0[^]*has the newest version`)
 }
 
@@ -54,7 +54,7 @@ func TestSlowOSDIsMarked(t *testing.T) {
 		Next: []string{}, SlowPings: &status.SlowPings{OSDs: []osdmap.OSDID{2}, BlocksReads: true},
 	}}
 	p := newTab(t, 1366, 768)
-	p.open(record(t, page.About{}, frame))
+	p.open(record(t, ui.About{}, frame))
 	p.says(`[data-osd="2"] .tag`, "slow network")
 	if n := eval[int](p, `document.querySelectorAll('.osd.slow').length`); n != 1 {
 		t.Errorf("%d OSDs are marked", n)

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/play"
-	"zeph/pkg/scenario"
-	"zeph/pkg/sim"
+	"zeph/internal/sim"
+	"zeph/internal/sim/scenario"
+	"zeph/internal/web/play"
 )
 
 // finalVerdict makes the web UI run the checkers, and returns the hash that it shows.

@@ -10,15 +10,15 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/browse"
-	"zeph/internal/pgview"
-	"zeph/internal/raftview"
-	"zeph/internal/why"
-	"zeph/pkg/page"
-	"zeph/pkg/scenario"
+	"zeph/internal/sim/scenario"
+	"zeph/internal/view"
+	"zeph/internal/view/browse"
+	"zeph/internal/view/pgview"
+	"zeph/internal/view/raftview"
+	"zeph/internal/view/trace"
+	"zeph/internal/view/why"
+	"zeph/internal/web/ui"
 	"zeph/pkg/status"
-	"zeph/pkg/trace"
-	"zeph/pkg/view"
 )
 
 var update = flag.Bool("update", false, "write types.d.ts and raft.html")
@@ -32,11 +32,11 @@ func TestTypes(t *testing.T) {
 		reflect.TypeFor[scenario.Condition](): "string",
 		reflect.TypeFor[view.Level]():         "Level",
 		reflect.TypeFor[view.State]():         union(view.Runs, view.Dead, view.Paused, view.Hung),
-		reflect.TypeFor[page.Kind]():          union(page.Cluster, page.Lab, page.Simulator, page.Recorded),
+		reflect.TypeFor[ui.Kind]():            union(ui.Cluster, ui.Lab, ui.Simulator, ui.Recorded),
 	}}
 	w.name(reflect.TypeFor[view.Frame]())
 	w.name(reflect.TypeFor[view.Preview]())
-	w.name(reflect.TypeFor[page.About]())
+	w.name(reflect.TypeFor[ui.About]())
 	w.name(reflect.TypeFor[scenario.Step]())
 	w.name(reflect.TypeFor[browse.Listing]())
 	w.name(reflect.TypeFor[why.Explanation]())

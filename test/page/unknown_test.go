@@ -3,9 +3,9 @@ package page
 import (
 	"testing"
 
-	"zeph/pkg/page"
+	"zeph/internal/view"
+	"zeph/internal/web/ui"
 	"zeph/pkg/status"
-	"zeph/pkg/view"
 )
 
 // rateAt shows a moment of the timeline, and returns the rate that the timeline's canvas prints.
@@ -33,7 +33,7 @@ func TestUnknownIsNotZero(t *testing.T) {
 
 	p := newTab(t, 1440, 900)
 	frames := []view.Frame{noLeader(1000), busy, noLeader(3000), collecting, healthy.frame(5000), healthy.frame(9000)}
-	p.open(record(t, page.About{}, frames...) + "#t=1&pg=1.0")
+	p.open(record(t, ui.About{}, frames...) + "#t=1&pg=1.0")
 	for _, c := range []struct{ name, moment, rate, place, text string }{
 		{"no reply yet", "0", "ops/s unknown", "#legend", "^The OSDs and PGs are unknown"},
 		{"busy", "1", "250 ops/s", "#legend", `32\s+clean`},

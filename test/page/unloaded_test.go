@@ -8,7 +8,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"zeph/pkg/page"
+	"zeph/internal/web/ui"
 )
 
 // TestUnloaded withholds one of the web UI's files at a time, as a broken proxy might. The UI must say so.
@@ -20,7 +20,7 @@ func TestUnloaded(t *testing.T) {
 	} {
 		t.Run(file[1:], func(t *testing.T) {
 			mux := http.NewServeMux()
-			mux.Handle("/", page.Handler(page.About{Kind: page.Simulator, Engine: "worker"}))
+			mux.Handle("/", ui.Handler(ui.About{Kind: ui.Simulator, Engine: "worker"}))
 			mux.Handle(file, http.NotFoundHandler())
 			server := httptest.NewServer(mux)
 			defer server.Close()

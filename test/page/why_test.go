@@ -7,8 +7,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"zeph/internal/lessons"
-	"zeph/pkg/page"
+	"zeph/internal/learn/lessons"
+	"zeph/internal/web/ui"
 )
 
 // TestWhy goes from the simulator's menu to the recorded lessons, and steps through each of them. Every caption must
@@ -21,7 +21,7 @@ func TestWhy(t *testing.T) {
 		t.Fatalf("the last lesson in the menu is %q", value)
 	}
 	p.do(chromedp.Navigate(server.URL + "/why.html"))
-	all, err := lessons.Read(page.Files())
+	all, err := lessons.Read(ui.Files())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/internal/programs"
+	"zeph/internal/test/programs"
 )
 
 // inCheckout returns the absolute path of a file in the checkout.
@@ -73,7 +73,7 @@ func runScripts(t *testing.T, bin string, scripts ...string) {
 			run(t, env, bin+"/zeph", "lab", "down", "--dir", dir+"/lab")
 		}
 	})
-	const shell = `. "$CHECKOUT/internal/manual/testdata/reader.sh"
+	const shell = `. "$CHECKOUT/internal/test/manual/testdata/reader.sh"
 		cd "$WALK"
 		for script; do . "$CHECKOUT/test/platforms/testdata/$script"; done`
 	t.Log(run(t, env, "bash", append([]string{"-c", shell, "bash"}, scripts...)...))

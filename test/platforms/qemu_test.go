@@ -3,7 +3,7 @@ package platforms
 import (
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 var forARM64 = []string{"GOOS=linux", "GOARCH=arm64", "CGO_ENABLED=0"}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/idp"
-	"zeph/internal/testenv"
+	"zeph/internal/test/idp"
+	"zeph/internal/test/testenv"
 )
 
 // TestWindows runs each script in testdata/windows.

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"zeph/pkg/scenario"
-	"zeph/pkg/sim"
+	"zeph/internal/sim"
+	"zeph/internal/sim/scenario"
 )
 
 // kind is a kind of run. All kinds go through the same seeds.
@@ -34,7 +34,7 @@ func allKinds(source fs.FS) ([]*kind, error) {
 		// Only these runs have the clients fetch the shards of small objects.
 		{flags: "--erasure 2+1,2+2,4+2", options: sim.Options{Erasure: codes}, share: 0.05},
 	}
-	for _, dir := range []string{"pkg/sim/testdata/rare", "pkg/sim/testdata/mutants"} {
+	for _, dir := range []string{"internal/sim/testdata/rare", "internal/sim/testdata/mutants"} {
 		files, err := fs.Glob(source, dir+"/*.yaml")
 		if err != nil || len(files) == 0 {
 			return nil, fmt.Errorf("%s has no scenarios; run the search from the root of the repository", dir)

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	_ "zeph/internal/testenv"
-	"zeph/pkg/sim"
+	"zeph/internal/sim"
+	_ "zeph/internal/test/testenv"
 )
 
 var source = os.DirFS("../..")

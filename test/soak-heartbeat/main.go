@@ -23,9 +23,9 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/internal/loadgen"
+	"zeph/internal/lab"
+	"zeph/internal/lab/loadgen"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/status"
 )
 

@@ -5,7 +5,7 @@
 //	make soak-lab ARGS='-for 1h -seed 7'
 //	make soak-lab ARGS='-erasure 4+2'
 //
-// It generates a scenario from the seed, and pkg/chaos runs and checks the scenario; see docs/experiment/chaos.md. A
+// It generates a scenario from the seed, and internal/lab/chaos runs and checks the scenario; see docs/experiment/chaos.md. A
 // fault sends SIGKILL, SIGSTOP or SIGTERM to up to two OSDs or one monitor, marks OSDs out, or occasionally kills all
 // daemons. At the end the cluster must be healthy, with all OSDs up and in. The seed determines the sequence of faults,
 // but their effects still vary from run to run because the processes are real.
@@ -24,8 +24,8 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/pkg/chaos"
-	"zeph/pkg/scenario"
+	"zeph/internal/lab/chaos"
+	"zeph/internal/sim/scenario"
 )
 
 // longestRun limits the duration of one run, because the checkers keep its whole history in memory.

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"zeph/pkg/scenario"
+	"zeph/internal/sim/scenario"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	_ "zeph/internal/testenv"
-	"zeph/pkg/scenario"
+	"zeph/internal/sim/scenario"
+	_ "zeph/internal/test/testenv"
 )
 
 // The longest generated scenario must be valid, be fully supported by a lab, and include every kind of fault.

@@ -22,9 +22,9 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/internal/stats"
+	"zeph/internal/lab"
+	"zeph/internal/lab/stats"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 )
 

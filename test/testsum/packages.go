@@ -19,7 +19,7 @@ func (p *plan) packageArgs(e entry) ([]string, error) {
 	return p.packages(e)
 }
 
-// packages returns the packages with tests that a job includes, as paths from its module such as ./pkg/osd.
+// packages returns the packages with tests that a job includes, as paths from its module such as ./internal/core/osd.
 func (p *plan) packages(e entry) ([]string, error) {
 	included, err := p.expand(e.Packages)
 	if err != nil {
@@ -58,7 +58,7 @@ func (p *plan) expand(names []string) (patterns []string, err error) {
 	return patterns, nil
 }
 
-// matchesAny reports whether one of the patterns, such as ./pkg/osd or ./pkg/..., includes a package.
+// matchesAny reports whether one of the patterns, such as ./internal/core/osd or ./pkg/..., includes a package.
 func matchesAny(patterns []string, pkg string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		tree, isTree := strings.CutSuffix(pattern, "...")

@@ -61,7 +61,7 @@ var (
 // readPlan reads the plan of the checkout in root.
 func readPlan(root string) (*plan, error) {
 	texts := make(map[string][]byte)
-	const layout, releases = "internal/layout/table_test.go", "scripts/release/releases.txt"
+	const layout, releases = "internal/test/layout/table_test.go", "scripts/release/releases.txt"
 	for _, name := range []string{planFile, layout, releases} {
 		text, err := os.ReadFile(filepath.Join(root, name))
 		if err != nil {
@@ -186,7 +186,7 @@ func (p *plan) goTestArgs(e entry) (args []string, err error) {
 	}
 	switch {
 	case e.Race:
-		// With the race detector, a test in virtual time limits its process to one CPU (see internal/bubble), which would
+		// With the race detector, a test in virtual time limits its process to one CPU (see internal/test/bubble), which would
 		// starve the clusters of the tests beside it.
 		args = append(args, "-count=1", "-parallel=1")
 	case e.ARM64: // Emulated tests keep their CPUs busy, and go test never caches their results.

@@ -22,7 +22,7 @@ type event struct {
 	Elapsed float64 // seconds
 }
 
-// shortReason starts a message of each test that -short skips or shortens; see internal/testenv.
+// shortReason starts a message of each test that -short skips or shortens; see internal/test/testenv.
 const shortReason = "not with -short: "
 
 // tally holds the test counts for one job or for all jobs.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // stream turns "action test output" lines into the events of package p.

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"testing"
 
-	"zeph/internal/testenv"
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
+	"zeph/internal/test/testenv"
 )
 
 var record = flag.Bool("record", false, "create the recordings that are missing (make record-releases)")

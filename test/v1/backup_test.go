@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 )
 
 // installed returns a release's binaries with zeph-s3 beside them, where zeph backup looks for it.

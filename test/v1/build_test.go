@@ -11,9 +11,9 @@ import (
 	"sync"
 	"testing"
 
-	shared "zeph/internal/programs"
-	"zeph/internal/testenv"
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
+	shared "zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 )
 
 // artifacts maps a path to the function that creates it once.

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/status"
 )
 

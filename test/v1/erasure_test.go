@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 // TestOptIntoErasure checks that an erasure pool cannot be created while daemons of older releases are running, and

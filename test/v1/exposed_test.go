@@ -13,16 +13,16 @@ import (
 // methods without importing the package, so they fall under the promise of compatibility. Do not add to this list.
 var frozen = []string{
 	"zeph/gateway/s3/internal/clock",
-	"zeph/internal/balance",
-	"zeph/internal/browse",
-	"zeph/internal/hardware",
-	"zeph/internal/measure",
-	"zeph/internal/pgview",
-	"zeph/internal/policy",
-	"zeph/internal/realmap",
-	"zeph/internal/s3backup",
-	"zeph/internal/sched",
-	"zeph/pkg/learn/internal/osdlab",
+	"zeph/internal/core/balance",
+	"zeph/internal/view/browse",
+	"zeph/internal/sim/hardware",
+	"zeph/internal/sim/measure",
+	"zeph/internal/view/pgview",
+	"zeph/internal/sim/policy",
+	"zeph/internal/sim/realmap",
+	"zeph/internal/backup/s3backup",
+	"zeph/internal/core/sched",
+	"zeph/internal/learn/osdlab",
 }
 
 // TestAPIExposesNoMoreInternalPackages keeps the other internal packages free to change.

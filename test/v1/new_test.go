@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 // TestNewClusterServesOldReleases starts a current cluster and checks that it works with the scripts and programs of

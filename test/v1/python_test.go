@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // python is the path of Debian's Python interpreter, the one that can import modules installed from Debian packages.

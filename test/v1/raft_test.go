@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"zeph/internal/raftview"
+	"zeph/internal/view/raftview"
 )
 
 // A monitor of a release without "mon raft" passes the command to the leader. It must appear as "no details" whether

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 const root = "../.."

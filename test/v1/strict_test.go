@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/lab"
+	"zeph/internal/lab"
 )
 
 // TestAuthenticationRejects01 starts a cluster that requires authentication. Client programs built with release 0.1 are

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 )
 
 // TestRollingUpgrade02 upgrades the daemons of a 0.2 cluster one by one, with authentication required and under load

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 )
 
 // filled is a cluster that one release has created and filled: a replicated pool with a snapshot, an erasure pool, and S3 buckets.

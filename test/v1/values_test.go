@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/status"
 	"zeph/pkg/store/disk"
 )

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"zeph/internal/loadgen"
+	"zeph/internal/lab/loadgen"
 )
 
 // measureSteady starts an operation in every Interval until the period arrives. Each one is timed from when it was due,

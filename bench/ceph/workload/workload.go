@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"time"
 
-	"zeph/internal/loadgen"
+	"zeph/internal/lab/loadgen"
 )
 
 // Pool is a pool of the system under test.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	_ "zeph/internal/testenv"
+	_ "zeph/internal/test/testenv"
 )
 
 // counter is a Pool that counts the calls for each object. All objects have the given size.

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"time"
 
+	"zeph/internal/lab"
 	"zeph/pkg/client"
-	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 )
 

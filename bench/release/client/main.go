@@ -12,8 +12,8 @@ import (
 	"os"
 
 	"zeph/bench/release/traffic"
+	"zeph/internal/run/daemon"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 )
 
 func main() {

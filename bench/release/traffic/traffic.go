@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"zeph/internal/loadgen"
-	"zeph/internal/stats"
+	"zeph/internal/lab/loadgen"
+	"zeph/internal/lab/stats"
 	"zeph/pkg/client"
 )
 

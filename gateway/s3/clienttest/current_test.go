@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"zeph/gateway/s3/s3test"
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // TestCurrentClients runs recent releases of the AWS CLI, boto3 and the JavaScript SDK with their default settings.

@@ -24,10 +24,10 @@ import (
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 
-	"zeph/gateway/s3/api"
-	"zeph/gateway/s3/bucket"
-	"zeph/internal/programs"
-	"zeph/internal/testenv"
+	"zeph/gateway/s3/internal/api"
+	"zeph/gateway/s3/internal/bucket"
+	"zeph/internal/test/programs"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
 )
 

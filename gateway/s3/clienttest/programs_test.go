@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // python is the path of Debian's Python interpreter, for which the AWS CLI, s3cmd and boto3 are installed.

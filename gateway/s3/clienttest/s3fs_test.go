@@ -10,7 +10,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // TestS3fs runs ordinary file commands on a bucket that s3fs-fuse has mounted.

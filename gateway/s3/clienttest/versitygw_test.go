@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"zeph/gateway/s3/s3test"
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // flow is the environment variable that makes the test binary run versitygw's tests. Those tests need a separate

@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"zeph/gateway/s3/api"
-	"zeph/gateway/s3/bucket"
-	"zeph/pkg/auth"
+	"zeph/gateway/s3/internal/api"
+	"zeph/gateway/s3/internal/bucket"
+	"zeph/internal/net/auth"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"zeph/gateway/s3/s3test"
-	_ "zeph/internal/testenv"
+	_ "zeph/internal/test/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 
-	"zeph/internal/diskspace"
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
+	"zeph/internal/disk/diskspace"
 	"zeph/pkg/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os"
 	"sync"
 
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 )

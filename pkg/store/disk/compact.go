@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"zeph/pkg/boltmeta"
-	"zeph/pkg/durable"
+	"zeph/internal/disk/boltmeta"
+	"zeph/internal/disk/durable"
 	"zeph/pkg/store"
-	"zeph/pkg/store/journal"
+	"zeph/pkg/store/disk/internal/journal"
 )
 
 // Compacted is the result of Compact. Sizes are the disk space used by the store's files, in bytes.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/pkg/durable"
+	"zeph/internal/disk/durable"
 	"zeph/pkg/store"
 )
 

@@ -7,10 +7,10 @@ import (
 	"os"
 	"time"
 
-	"zeph/pkg/blockio"
-	"zeph/pkg/durable"
+	"zeph/internal/disk/blockio"
+	"zeph/internal/disk/durable"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/store/journal"
+	"zeph/pkg/store/disk/internal/journal"
 )
 
 // Identity identifies the cluster, OSD and disk that a store belongs to. It never changes.

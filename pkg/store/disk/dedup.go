@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"zeph/pkg/buffers"
+	"zeph/internal/net/buffers"
 	"zeph/pkg/store"
 )
 

@@ -10,8 +10,8 @@ import (
 	"reflect"
 	"testing"
 
-	"zeph/internal/testenv"
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
+	"zeph/internal/test/testenv"
 )
 
 // TestEveryBit flips each bit of a small index in turn. Every read must give the right answer or an error, both at once

@@ -14,7 +14,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
-	"zeph/pkg/store/storetest"
+	"zeph/pkg/store/internal/storetest"
 )
 
 var (

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"zeph/internal/smalldisk"
-	"zeph/internal/testenv"
+	"zeph/internal/test/smalldisk"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/store"
 )
 

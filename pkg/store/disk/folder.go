@@ -12,8 +12,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/pkg/blockio"
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/blockio"
+	"zeph/internal/disk/boltmeta"
 	"zeph/pkg/store"
 )
 

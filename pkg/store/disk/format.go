@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"zeph/internal/diskspace"
+	"zeph/internal/disk/diskspace"
 	"zeph/pkg/store"
 )
 

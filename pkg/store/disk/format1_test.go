@@ -14,7 +14,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/pkg/blockio/powerloss"
+	"zeph/internal/disk/blockio/powerloss"
 	"zeph/pkg/store"
 )
 

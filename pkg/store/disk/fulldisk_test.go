@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/diskspace"
-	"zeph/internal/testenv"
+	"zeph/internal/disk/diskspace"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/store"
 )
 

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"zeph/pkg/boltmeta"
-	"zeph/pkg/durable"
+	"zeph/internal/disk/boltmeta"
+	"zeph/internal/disk/durable"
 )
 
 // guard runs a function that uses bbolt and converts its panics to errors.

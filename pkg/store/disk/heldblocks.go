@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"zeph/internal/diskspace"
+	"zeph/internal/disk/diskspace"
 	"zeph/pkg/store"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/smalldisk"
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
+	"zeph/internal/test/smalldisk"
 	"zeph/pkg/store"
 )
 

@@ -4,7 +4,7 @@ import (
 	"os"
 	"slices"
 
-	"zeph/internal/diskspace"
+	"zeph/internal/disk/diskspace"
 	"zeph/pkg/store"
 )
 

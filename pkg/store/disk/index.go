@@ -12,9 +12,9 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/pkg/blockio"
-	"zeph/pkg/boltmeta"
-	"zeph/pkg/durable"
+	"zeph/internal/disk/blockio"
+	"zeph/internal/disk/boltmeta"
+	"zeph/internal/disk/durable"
 )
 
 // indexDB is the bbolt file that holds the index. Only checkpoints change it. The committer reads its non-atomic fields

@@ -3,7 +3,7 @@ package disk
 import (
 	"bytes"
 
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
 )
 
 // indexSource is the index's layer of a view. It checks each row that it passes, and the rows on both sides of a key

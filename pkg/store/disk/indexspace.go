@@ -4,8 +4,8 @@ import (
 	"os"
 	"time"
 
-	"zeph/internal/diskspace"
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
+	"zeph/internal/disk/diskspace"
 	"zeph/pkg/store"
 )
 

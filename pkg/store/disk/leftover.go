@@ -11,7 +11,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/pkg/store/journal"
+	"zeph/pkg/store/disk/internal/journal"
 )
 
 // ErrLostSuper is returned by Mkfs for a directory that contains data but no super file.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
 	"zeph/pkg/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"io"
 	"testing"
 
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
 	"zeph/pkg/store"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"zeph/pkg/durable"
+	"zeph/internal/disk/durable"
 )
 
 // location identifies a store's directory by its lock file and its machine. The lock alone cannot stop two processes

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"syscall"
 
-	"zeph/internal/diskspace"
-	"zeph/internal/filesystem"
-	"zeph/pkg/durable"
+	"zeph/internal/disk/diskspace"
+	"zeph/internal/disk/durable"
+	"zeph/internal/disk/filesystem"
 )
 
 // lockDir locks the directory for this process. The kernel releases the lock when the process exits, even after a

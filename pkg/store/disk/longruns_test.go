@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"zeph/internal/diskspace"
+	"zeph/internal/disk/diskspace"
 	"zeph/pkg/store"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"zeph/internal/shell"
-	"zeph/pkg/store/journal"
+	"zeph/internal/text/shell"
+	"zeph/pkg/store/disk/internal/journal"
 )
 
 // LossError reports that the journal has, or may have, lost durable transactions. The store cannot be opened until

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
 	"zeph/pkg/store"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/pkg/boltmeta"
-	"zeph/pkg/durable"
-	"zeph/pkg/store/journal"
+	"zeph/internal/disk/boltmeta"
+	"zeph/internal/disk/durable"
+	"zeph/pkg/store/disk/internal/journal"
 )
 
 const journalName = "journal"

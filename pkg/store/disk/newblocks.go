@@ -3,7 +3,7 @@ package disk
 import (
 	"slices"
 
-	"zeph/internal/diskspace"
+	"zeph/internal/disk/diskspace"
 	"zeph/pkg/store"
 )
 

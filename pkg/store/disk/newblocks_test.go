@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/pkg/blockio/powerloss"
+	"zeph/internal/disk/blockio/powerloss"
 	"zeph/pkg/store"
 )
 

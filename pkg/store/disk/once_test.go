@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
 	"zeph/pkg/store"
 )
 

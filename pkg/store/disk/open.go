@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
 )
 
 // open opens the store's files. If it hits a corrupt page that the initial check of a large index skipped, it repairs

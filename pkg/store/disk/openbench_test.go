@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"zeph/internal/bitrev"
+	"zeph/internal/core/bitrev"
 	"zeph/pkg/store"
 )
 

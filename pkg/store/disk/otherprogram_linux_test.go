@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/smalldisk"
+	"zeph/internal/test/smalldisk"
 	"zeph/pkg/store"
 )
 

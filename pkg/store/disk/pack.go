@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"math"
 
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
 	"zeph/pkg/store"
 )
 

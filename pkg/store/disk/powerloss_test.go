@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"testing"
 
-	"zeph/internal/testenv"
-	"zeph/pkg/blockio/powerloss"
+	"zeph/internal/disk/blockio/powerloss"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/store"
 )
 

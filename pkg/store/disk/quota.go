@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/pkg/blockio"
+	"zeph/internal/disk/blockio"
 )
 
 // A user's disk quota is not reflected in the file system's free space, so the store detects an exhausted quota by

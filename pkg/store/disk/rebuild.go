@@ -10,8 +10,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/pkg/boltmeta"
-	"zeph/pkg/durable"
+	"zeph/internal/disk/boltmeta"
+	"zeph/internal/disk/durable"
 	"zeph/pkg/store"
 )
 

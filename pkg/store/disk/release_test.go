@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/diskspace"
-	"zeph/internal/testenv"
-	"zeph/pkg/blockio/powerloss"
+	"zeph/internal/disk/blockio/powerloss"
+	"zeph/internal/disk/diskspace"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/store"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/internal/testenv"
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/store"
 )
 

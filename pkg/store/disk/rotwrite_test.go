@@ -12,8 +12,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/internal/testenv"
-	"zeph/pkg/store/storetest"
+	"zeph/internal/test/testenv"
+	"zeph/pkg/store/internal/storetest"
 )
 
 // rotSeedsEnv sets the number of bits that TestRotThenWrite flips, one in each copy of a store:

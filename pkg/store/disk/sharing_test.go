@@ -13,10 +13,10 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 	"zeph/pkg/store"
+	"zeph/pkg/store/internal/storetest"
 	"zeph/pkg/store/mem"
-	"zeph/pkg/store/storetest"
 )
 
 // sharingTxn generates the nth transaction of a workload that keeps, undoes and settles writes to a few objects, and

@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"zeph/internal/diskspace"
-	"zeph/pkg/blockio"
-	"zeph/pkg/durable"
-	"zeph/pkg/store/journal"
+	"zeph/internal/disk/blockio"
+	"zeph/internal/disk/diskspace"
+	"zeph/internal/disk/durable"
+	"zeph/pkg/store/disk/internal/journal"
 )
 
 // The state file records two facts that cannot be determined from the journal itself: whether the journal was closed

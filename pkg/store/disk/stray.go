@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
 )
 
 // A stray is a row whose key is corrupt but still in order, so that no check of its page notices. Its seal covers the

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"zeph/pkg/durable"
+	"zeph/internal/disk/durable"
 	"zeph/pkg/osdmap"
 )
 

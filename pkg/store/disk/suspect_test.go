@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
 	"zeph/pkg/store"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
 )
 
 // A range tombstone deletes any number of adjacent rows for the cost of writing a single row. It hides the rows in

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
 	"zeph/pkg/store"
-	"zeph/pkg/store/storetest"
+	"zeph/pkg/store/internal/storetest"
 )
 
 // slowPurge configures a store to use a tombstone for nearly every range deletion, and to purge only one entry per

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"zeph/internal/smalldisk"
+	"zeph/internal/test/smalldisk"
 )
 
 // TestUncleanStopOnFullDisk checks that the store can mark itself as open on a completely full disk, even if the state

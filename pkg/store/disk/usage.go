@@ -3,7 +3,7 @@ package disk
 import (
 	"path/filepath"
 
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
 	"zeph/pkg/store"
 )
 

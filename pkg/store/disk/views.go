@@ -4,7 +4,7 @@ import (
 	"errors"
 	"sync"
 
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
 	"zeph/pkg/store"
 )
 

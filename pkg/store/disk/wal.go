@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"zeph/pkg/store"
-	"zeph/pkg/store/journal"
+	"zeph/pkg/store/disk/internal/journal"
 )
 
 // wal is the write-ahead log: the journal, and the state file that records where the journal ends and whether it was

@@ -5,7 +5,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"zeph/pkg/boltmeta"
+	"zeph/internal/disk/boltmeta"
 )
 
 // write writes the frozen table to the index in several commits. Only the last commit records the newest journal

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"zeph/pkg/store"
+	"zeph/pkg/store/internal/storetest"
 	"zeph/pkg/store/mem"
-	"zeph/pkg/store/storetest"
 )
 
 func TestContract(t *testing.T) {

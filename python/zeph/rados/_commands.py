@@ -1,6 +1,6 @@
 """mon_command: Ceph's commands, and Zeph's own.
 
-The monitors build Ceph's replies to queries, with the code that the ceph command line uses (internal/cephreply). This
+The monitors build Ceph's replies to queries, with the code that the ceph command line uses (internal/core/cephreply). This
 module renames the arguments of changes, and adds Zeph's own keys to the replies of commands that both systems have.
 """
 from __future__ import annotations

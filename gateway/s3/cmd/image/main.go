@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"zeph/gateway/s3/internal/s3daemon"
-	"zeph/pkg/cli"
+	"zeph/internal/cli"
 )
 
 func main() {

@@ -19,7 +19,7 @@ import (
 	"sync"
 	"time"
 
-	"zeph/internal/monpoll"
+	"zeph/internal/net/monpoll"
 	"zeph/pkg/client"
 )
 

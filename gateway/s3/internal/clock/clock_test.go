@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"zeph/internal/monpoll"
-	_ "zeph/internal/testenv"
+	"zeph/internal/net/monpoll"
+	_ "zeph/internal/test/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"

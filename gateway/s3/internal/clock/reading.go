@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/monpoll"
+	"zeph/internal/net/monpoll"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"zeph/pkg/units"
+	"zeph/internal/text/units"
 )
 
 const (

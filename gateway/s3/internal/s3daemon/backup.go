@@ -17,14 +17,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/gateway/s3/api"
-	"zeph/gateway/s3/bucket"
-	"zeph/internal/s3backup"
-	"zeph/internal/shell"
+	"zeph/gateway/s3/internal/api"
+	"zeph/gateway/s3/internal/bucket"
+	"zeph/internal/backup/s3backup"
+	"zeph/internal/disk/durable"
+	"zeph/internal/run/daemon"
+	"zeph/internal/text/shell"
+	"zeph/internal/text/units"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
-	"zeph/pkg/durable"
-	"zeph/pkg/units"
 )
 
 // backup holds the flags and the state of the subcommands of "backup". Their argument is the path of the files that

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/gateway/s3/bucket"
-	"zeph/internal/s3backup"
+	"zeph/gateway/s3/internal/bucket"
+	"zeph/internal/backup/s3backup"
+	"zeph/internal/run/daemon"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 )
 
 // poolSteps returns the subcommands of "backup" that need a pool, but no files. Each prints its result as JSON.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/pkg/daemon"
+	"zeph/internal/run/daemon"
 )
 
 // checkCommand returns the command that runs a health check. It exists because the container image does not include

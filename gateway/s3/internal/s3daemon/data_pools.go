@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/gateway/s3/bucket"
-	"zeph/internal/shell"
+	"zeph/gateway/s3/internal/bucket"
+	"zeph/internal/run/daemon"
+	"zeph/internal/text/shell"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 )
 
 func dataPoolsCommand() *cobra.Command {

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"zeph/internal/textfile"
-	"zeph/pkg/daemon"
+	"zeph/internal/run/daemon"
+	"zeph/internal/text/textfile"
 )
 
 // ofMinIO maps each flag to the equivalent environment variables of MinIO and its container images. If several are set,

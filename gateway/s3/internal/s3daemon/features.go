@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/gateway/s3/api"
-	"zeph/gateway/s3/bucket"
+	"zeph/gateway/s3/internal/api"
+	"zeph/gateway/s3/internal/bucket"
+	"zeph/internal/run/daemon"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 )
 
 // shownFeature is a feature of the storage format as the commands print it.

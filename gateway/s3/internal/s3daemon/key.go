@@ -15,12 +15,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/gateway/s3/api"
-	"zeph/internal/private"
-	"zeph/internal/shell"
-	"zeph/internal/textfile"
+	"zeph/gateway/s3/internal/api"
+	"zeph/internal/disk/private"
+	"zeph/internal/run/daemon"
+	"zeph/internal/text/shell"
+	"zeph/internal/text/textfile"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 	"zeph/pkg/status"
 )
 

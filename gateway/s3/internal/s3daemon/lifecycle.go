@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/gateway/s3/api"
+	"zeph/gateway/s3/internal/api"
+	"zeph/internal/run/daemon"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 )
 
 // shownLifecycle is the state of a bucket's lifecycle rules as the commands print it.

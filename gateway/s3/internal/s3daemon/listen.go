@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"zeph/internal/connlimit"
-	"zeph/internal/textfile"
-	"zeph/pkg/daemon"
+	"zeph/internal/net/connlimit"
+	"zeph/internal/run/daemon"
+	"zeph/internal/text/textfile"
 )
 
 // listen opens a listener for a --listen address.

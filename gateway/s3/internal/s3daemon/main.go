@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"zeph/gateway/s3/api"
+	"zeph/gateway/s3/internal/api"
+	"zeph/internal/run/daemon"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 )
 
 // Main runs zeph-s3, and returns its exit code.

@@ -24,8 +24,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"zeph/gateway/s3/api"
-	_ "zeph/internal/testenv"
+	"zeph/gateway/s3/internal/api"
+	_ "zeph/internal/test/testenv"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 
-	"zeph/internal/oldmon"
-	"zeph/internal/shell"
+	"zeph/internal/net/oldmon"
+	"zeph/internal/text/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/wire"
 )

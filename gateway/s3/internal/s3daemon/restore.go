@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/gateway/s3/api"
-	"zeph/gateway/s3/bucket"
-	"zeph/internal/shell"
+	"zeph/gateway/s3/internal/api"
+	"zeph/gateway/s3/internal/bucket"
+	"zeph/internal/run/daemon"
+	"zeph/internal/text/shell"
+	"zeph/internal/text/units"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
-	"zeph/pkg/units"
 )
 
 // restore holds the flags and the result of the command "restore".

@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"zeph/gateway/s3/api"
-	"zeph/internal/shell"
-	"zeph/internal/sockbuf"
+	"zeph/gateway/s3/internal/api"
+	"zeph/internal/net/sockbuf"
+	"zeph/internal/run/daemon"
+	"zeph/internal/text/shell"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 )
 
 // settings holds the server's configuration.

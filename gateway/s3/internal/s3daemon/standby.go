@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/restoremark"
+	"zeph/internal/core/restoremark"
 	"zeph/pkg/client"
 )
 

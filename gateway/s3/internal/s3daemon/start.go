@@ -7,10 +7,10 @@ import (
 	"net"
 	"time"
 
-	"zeph/gateway/s3/api"
-	"zeph/gateway/s3/bucket"
+	"zeph/gateway/s3/internal/api"
+	"zeph/gateway/s3/internal/bucket"
+	"zeph/internal/run/daemon"
 	"zeph/pkg/client"
-	"zeph/pkg/daemon"
 )
 
 // gateway holds the parts of a server that depend on the cluster.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // sample is an object with its data and omap.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"zeph/internal/testenv"
+	"zeph/internal/test/testenv"
 )
 
 // numbered returns n objects, some of which have omaps or holes.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"zeph/internal/filestat"
+	"zeph/internal/disk/filestat"
 	"zeph/pkg/store"
 )
 

@@ -4,7 +4,7 @@ package main
 import (
 	"fmt"
 
-	"zeph/pkg/sim"
+	"zeph/internal/sim"
 )
 
 func main() {

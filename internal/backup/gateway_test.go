@@ -1,0 +1,31 @@
+package backup
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"zeph/internal/backup/s3backup"
+)
+
+func TestRunningGatewayIsTyped(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	for _, c := range []struct {
+		stdout, message string
+		running         bool
+	}{
+		{`{"running":true}`, "in other words", true},
+		{"", s3backup.ErrRunning.Error() + "; stop all gateways of the pool s3", true}, // release 0.6
+		{"", "no pool named a gateway is running", false},
+	} {
+		script := "#!/bin/sh\necho '" + c.stdout + "'\necho 'zeph-s3: " + c.message + "' >&2\nexit 1\n"
+		s := &site{t: t}
+		s.expect(os.WriteFile(filepath.Join(dir, "zeph-s3"), []byte(script), 0o700), "")
+		err := (&Cluster{Report: s}).runGateway(t.Context(), nil, "check-idle", "")
+		if s.expect(err, c.message); errors.Is(err, s3backup.ErrRunning) != c.running {
+			t.Errorf("%+v: got %#v", c, err)
+		}
+	}
+}

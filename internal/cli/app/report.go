@@ -1,0 +1,80 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"syscall"
+
+	"zeph/internal/cli/cmdline"
+	"zeph/internal/net/auth"
+	"zeph/internal/text/advice"
+	"zeph/internal/text/shell"
+	"zeph/pkg/client"
+	"zeph/pkg/wire"
+)
+
+// Report prints the error, if any, and returns the exit code.
+func (a *App) Report(err error) int {
+	switch {
+	case err == nil:
+		return cmdline.ExitDone
+	case errors.As(err, new(cmdline.ExitError)):
+		var code cmdline.ExitError
+		errors.As(err, &code)
+		return int(code)
+	case errors.Is(err, syscall.EPIPE), errors.Is(err, io.ErrClosedPipe):
+		return cmdline.ExitFailed // the process reading our output has exited, so print no error
+	case errors.Is(err, context.Canceled):
+		err = errors.New("interrupted")
+	}
+	denied := client.WantsKey(err) || errors.Is(err, wire.NoAccess)
+	if denied {
+		err = a.adviseOnKeys(err)
+	}
+	if e, ok := errors.AsType[*wire.Error](err); ok && e.Privileged {
+		err = cmdline.WithAdvice(err, "%s", privilegedAdvice)
+	}
+	text := err.Error()
+	// The code Denied also stands for invalid values, where its name would suggest a missing permission.
+	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.Denied && e.Text != "" && !denied {
+		text = strings.Replace(text, e.Error(), e.Text, 1)
+	}
+	fmt.Fprintf(a.Stderr, "zeph: %s\n", text)
+	if next := cmdline.Advice(err); next != "" {
+		fmt.Fprintf(a.Stderr, "  %s\n", next)
+	}
+	switch {
+	case cmdline.IsUsage(err):
+		return cmdline.ExitUsage
+	case denied:
+		return cmdline.ExitDenied
+	case errors.Is(err, wire.NoQuorum), errors.Is(err, wire.Expired), errors.Is(err, client.ErrTimeout), errors.Is(err, context.DeadlineExceeded):
+		return cmdline.ExitNoAnswer
+	}
+	return cmdline.ExitFailed
+}
+
+const privilegedAdvice = "select the administrator's keyring: --keyring FILE\n" +
+	"  under Docker Compose, add the key to your cluster file: " + advice.ComposeClusterFile
+
+// adviseOnKeys suggests a next step for a request that was rejected because of a missing key or insufficient caps.
+func (a *App) adviseOnKeys(err error) error {
+	switch {
+	case client.WantsKey(err) && a.ClientName() == auth.AdminName:
+		return cmdline.WithAdvice(err, "select its keyring: --keyring FILE; if the key is lost, print it on a monitor's host: zeph --keyring DATA/keyring auth get %s", auth.AdminName)
+	case client.WantsKey(err):
+		return cmdline.WithAdvice(err, "select a keyring: --keyring FILE; an administrator can create one: zeph auth get-or-create %s mon 'allow r' osd 'allow rw pool=POOL'", shell.Quote(a.ClientName()))
+	case cmdline.Advice(err) != "":
+		return err
+	}
+	return cmdline.WithAdvice(err, "to see your caps: zeph whoami; an administrator can change them: zeph auth caps")
+}
+
+// ClientName returns the name that this client uses.
+func (a *App) ClientName() string {
+	o := a.Options()
+	return o.Entity()
+}

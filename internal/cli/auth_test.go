@@ -1,0 +1,144 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"zeph/internal/cli/app"
+	"zeph/internal/cli/cmdline"
+	"zeph/internal/net/auth"
+	"zeph/internal/run/realtime"
+	"zeph/pkg/client"
+	"zeph/zephtest"
+)
+
+// TestKeyringFile checks that --out writes a usable keyring that only its owner can read, regardless of the mode of the
+// file it replaces.
+func TestKeyringFile(t *testing.T) {
+	t.Chdir("testdata")
+	file := filepath.Join(t.TempDir(), "app.keyring")
+	for _, command := range []string{"auth get-or-create client.app --out ", "auth rotate client.app --out "} {
+		stdout, stderr, code := zeph(strings.Fields(command + file)...)
+		if code != cmdline.ExitDone || stdout != "" || stderr != "wrote the keyring of client.app to "+file+"\n" {
+			t.Errorf("%s: exit code %d, stdout %q, stderr %q", command, code, stdout, stderr)
+		}
+		info, err := os.Stat(file)
+		if err != nil || info.Mode() != 0o600 {
+			t.Errorf("%s: %v, %v", command, info, err)
+		}
+		ring, err := auth.ReadKeyring(file)
+		if err != nil || len(ring.Entries) != 1 || ring.Entries[0].Key.IsZero() || len(ring.Entries[0].Cluster) != 1 {
+			t.Errorf("%s: %v, %v", command, ring, err)
+		}
+		if err := os.Chmod(file, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// TestOutKeepsTheRestOfAKeyring checks what --out does with an existing file.
+func TestOutKeepsTheRestOfAKeyring(t *testing.T) {
+	t.Chdir("testdata")
+	file := filepath.Join(t.TempDir(), "keyring")
+	fresh, _, _ := zeph("auth", "get", "client.app")
+	other := strings.Replace(fresh, "client.app", "client.other", 1)
+	for _, c := range []struct{ old, want, warning string }{
+		{"# ours\n[client.app]\n\tkey = old\n\n" + other, "# ours\n" + fresh + "\n" + other, ""},
+		{other + "[mgr.x]\n", other + "[mgr.x]\n\n" + fresh, ""},
+		{"[client.b]\nkey = ?\n", "[client.b]\nkey = ?\n\n" + fresh, "line 2: [client.b]"},
+		{other, fresh, ""}, // a single-entry keyring, such as an earlier --out would write, is replaced
+		{"no keyring\n", fresh, ""},
+	} {
+		if err := os.WriteFile(file, []byte(c.old), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, stderr, code := zeph("auth", "get", "client.app", "--out", file)
+		if got, _ := os.ReadFile(file); code != cmdline.ExitDone || string(got) != c.want || !strings.Contains(stderr, c.warning) {
+			t.Errorf("%q: exit code %d, stderr %q, file %q", c.old, code, stderr, got)
+		}
+	}
+}
+
+// TestRotatedKeyIsNotLost checks that a rotated key is printed if the keyring file cannot be written. Otherwise the
+// user would be left without a valid key, since the old one is already revoked.
+func TestRotatedKeyIsNotLost(t *testing.T) {
+	t.Chdir("testdata")
+	stdout, stderr, code := zeph("auth", "rotate", "client.app", "--out", "/none/app.keyring")
+	if code != cmdline.ExitFailed || !strings.HasPrefix(stdout, "[client.app]\n\tkey = ") || !strings.Contains(stderr, "/none/app.keyring") {
+		t.Errorf("exit code %d, stdout %q, stderr %q", code, stdout, stderr)
+	}
+}
+
+// lostReply is a cluster whose replies never arrive. It records the key that it was sent.
+type lostReply struct {
+	recorded
+	key *string
+}
+
+func (l lostReply) MonCommand(_ context.Context, _ string, args map[string]string) ([]byte, string, error) {
+	*l.key = args["key"]
+	return nil, "", client.ErrUnknown
+}
+
+// TestRotationWithUnknownOutcome checks that the new key is printed if it may have replaced the old one.
+func TestRotationWithUnknownOutcome(t *testing.T) {
+	t.Parallel()
+	var key string
+	var out bytes.Buffer
+	a := &app.App{Stdout: &out, Stderr: io.Discard, Connect: func(context.Context, *app.App) (app.Commander, error) {
+		return lostReply{key: &key}, nil
+	}}
+	code := runApp(t.Context(), a, []string{"auth", "rotate", "client.admin"})
+	if code == cmdline.ExitDone || out.String() != "[client.admin]\n\tkey = "+key+"\n" {
+		t.Errorf("exit code %d, stdout %q", code, &out)
+	}
+}
+
+// TestDeniedCommandNamesMissingCap checks that a client cannot do more than its caps permit, that the exit code is 3,
+// and that the message names the missing cap.
+func TestDeniedCommandNamesMissingCap(t *testing.T) {
+	t.Parallel()
+	c := zephtest.Start(t, 1, 3, zephtest.Auth())
+	c.Pool("app")
+	c.Pool("other")
+	key := auth.NewKey()
+	c.Command(nil, "auth get-or-create", client.Args{"name": "client.bob", "key": key.Text(), "mon": "allow r", "osd": "allow rw pool=app, allow r pool=other"})
+	file := *c.File()
+	admin, err := file.Keys.Find(auth.AdminName)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file.Keys = realtime.Keyrings{Ring: &auth.Keyring{Entries: []auth.Entry{{Name: "client.bob", Key: key, Cluster: admin.Cluster}}}}
+	open := func(ctx context.Context, a *app.App) (*client.Client, error) {
+		return client.Connect(ctx, client.Config{Cluster: &file, Transport: c.Transport(), Name: strings.TrimPrefix(cmp.Or(a.Name, "client.bob"), "client.")})
+	}
+	for _, test := range []struct {
+		command string
+		code    int
+		want    string
+	}{
+		{"put app/x -", cmdline.ExitDone, ""},
+		{"put other/x -", cmdline.ExitDenied, `allow rw pool=app, allow r pool=other`},
+		{"ls other", cmdline.ExitDone, ""},
+		{"osd out 1", cmdline.ExitDenied, `needs "allow w"`},
+		{"auth get client.admin", cmdline.ExitDenied, `mon caps are "allow r"`},
+		{"config set global auth_service_required none", cmdline.ExitDenied, `mon caps are "allow r"`},
+		{"status --name client.eve", cmdline.ExitDenied, "there is no key for client.eve"},
+		{"put app/x - --name client.eve", cmdline.ExitDenied, "there is no key for client.eve"},
+	} {
+		var out bytes.Buffer
+		a := &app.App{Stdin: strings.NewReader("x"), Stdout: &out, Stderr: &out, Open: open, Connect: func(ctx context.Context, a *app.App) (app.Commander, error) {
+			cl, err := open(ctx, a)
+			return app.ClusterConnection{Client: cl}, err
+		}}
+		if code := runApp(t.Context(), a, strings.Fields(test.command)); code != test.code || !strings.Contains(out.String(), test.want) {
+			t.Errorf("zeph %s: exit code %d, want %d with %q: %s", test.command, code, test.code, test.want, out.String())
+		}
+	}
+}

@@ -1,0 +1,61 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"zeph/internal/cli/app"
+	"zeph/internal/cli/render"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+// oldMonitors is a cluster whose monitors do not know the command "top".
+type oldMonitors struct{ app.Commander }
+
+func (oldMonitors) Close() error { return nil }
+
+func (oldMonitors) MonCommand(_ context.Context, name string, _ map[string]string) ([]byte, string, error) {
+	return nil, "", wire.Denied.Errorf("command %q: the monitors have no such command", name)
+}
+
+func TestTopOnOlderMonitors(t *testing.T) {
+	if _, err := askTop(t.Context(), oldMonitors{}, nil); err == nil || !strings.Contains(err.Error(), "older release") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// The full-screen display fits the terminal, escapes names, and restores the screen when it is interrupted.
+func TestTopOnScreen(t *testing.T) {
+	r := new(topResult)
+	for i := range 50 {
+		r.top.PGs = append(r.top.PGs, status.TopPG{PG: fmt.Sprint("1.", i), Pool: "p"})
+		r.top.Objects = append(r.top.Objects, status.TopObject{Pool: "p", Name: fmt.Sprint(i, "\x1b]0;\n", strings.Repeat("x", 1000))})
+	}
+	var out strings.Builder
+	a := &app.App{Stdout: &out, Connect: func(context.Context, *app.App) (app.Commander, error) { return oldMonitors{}, nil }}
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	cmd := app.AddWatch(new(cobra.Command))
+	cmd.SetContext(ctx)
+	if err := cmd.Flags().Set("watch", "100ms"); err != nil {
+		t.Fatal(err)
+	}
+	err := a.ShowFullScreen(cmd, func(context.Context, app.Commander) (render.Result, error) {
+		if out.Len() > 0 {
+			interrupt()
+		}
+		return r, nil
+	})
+	got := out.String()
+	if err != nil || !strings.HasPrefix(got, "\x1b[?1049h") || !strings.HasSuffix(got, "\x1b[?1049l") || strings.Contains(got, "\x1b]") {
+		t.Errorf("error %v, output %q", err, got)
+	}
+	if strings.Count(got, "\n") != 23 || !strings.Contains(got, `$'p/0\033]0;\nxx`) || strings.Contains(got, strings.Repeat("x", 80)) {
+		t.Errorf("the output does not fill 24 rows of 80 columns:\n%s", got)
+	}
+}

@@ -1,0 +1,35 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"strings"
+	"testing"
+
+	"zeph/internal/cli/app"
+)
+
+func TestOffersCourse(t *testing.T) {
+	for _, c := range []struct {
+		flags, variable string
+		isLab           bool
+		want, isError   bool
+	}{
+		{},
+		{isLab: true, want: true},
+		{variable: "true", want: true},
+		{variable: "false", isLab: true},
+		{variable: "perhaps", isError: true},
+		{flags: "--course", variable: "false", want: true},
+		{flags: "--course=false", variable: "true", isLab: true},
+	} {
+		t.Setenv(courseVariable, c.variable)
+		cmd := serveCommand(new(app.App))
+		if err := cmd.ParseFlags(strings.Fields(c.flags)); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := offersCourse(cmd, c.isLab); got != c.want || (err != nil) != c.isError {
+			t.Errorf("%+v: got %v, %v", c, got, err)
+		}
+	}
+}

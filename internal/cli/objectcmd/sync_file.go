@@ -1,0 +1,284 @@
+package objectcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"zeph/internal/cli/localfile"
+	"zeph/internal/disk/filestat"
+	"zeph/pkg/client"
+)
+
+// coarsestTime is the resolution of modification times on FAT.
+const coarsestTime = 2 * time.Second
+
+func (s *syncer) fileError(p *filePair, err error) error {
+	if err == nil {
+		return nil
+	}
+	return localfile.Error(client.QuoteName(s.local(p.path)), localfile.Cause(err))
+}
+
+// compare reports whether a pair that exists on both sides has the same content, and whether it also has the same time
+// and mode, as far as its file system can store them.
+func (s *syncer) compare(ctx context.Context, p *filePair, object *client.State) (sameData, sameStat bool, err error) {
+	if uint64(p.file.size) != object.Size {
+		return false, false, nil
+	}
+	ours, theirs := statOfFile(p.file), statOfObject(object)
+	sameTime := ours.Modified.Equal(theirs.Modified)
+	sameMode := s.hasSameMode(p, theirs)
+	closeInTime := ours.Modified.Sub(theirs.Modified).Abs() < coarsestTime
+	sameStat = (sameTime && sameMode) || (closeInTime && !s.modes.stores(s.local(p.path), p.file))
+	mustRead, err := s.mustRead(ctx, object)
+	if err != nil {
+		return false, false, err
+	}
+	sameData, err = s.sameContent(ctx, p, object, mustRead)
+	return sameData, sameStat, err
+}
+
+// hasSameMode reports whether the destination's mode can stay as it is.
+func (s *syncer) hasSameMode(p *filePair, stored filestat.Stat) bool {
+	if !s.upload {
+		mode := statOfFile(p.file).Mode
+		return !stored.HasMode || mode == stored.Mode || mode == s.modeFor(p, stored)
+	}
+	ours := s.dirs.statOf(p.path, p.file)
+	if stored.IsCurrent || ours.IsPrivate() {
+		return stored.HasMode && ours.Mode == stored.Mode
+	}
+	return true
+}
+
+// modeFor returns the mode that a download gives a pair's file. An outdated stored mode only narrows the file's own.
+func (s *syncer) modeFor(p *filePair, stored filestat.Stat) fs.FileMode {
+	if stored.IsCurrent {
+		return stored.Mode | s.dirs.shielded(p.path)
+	}
+	return (statOfFile(p.file).Mode & stored.Limit()) | s.dirs.shielded(p.path)
+}
+
+// mustRead reports whether only an object's data can show that it matches its file. The stored size, time and checksum
+// outlast the loss of that data.
+func (s *syncer) mustRead(ctx context.Context, object *client.State) (bool, error) {
+	if s.checksum || object.Corrupt {
+		return true, nil
+	}
+	if !object.Striped {
+		return false, nil
+	}
+	err := s.p.Probe(ctx, object.Name)
+	if errors.Is(err, client.ErrDamaged) {
+		return true, nil
+	}
+	return false, err
+}
+
+// sameContent compares a file with an object's stored checksum, or with its data if mustRead is set.
+func (s *syncer) sameContent(ctx context.Context, p *filePair, object *client.State, mustRead bool) (bool, error) {
+	sum, err := s.sumOfFile(ctx, p)
+	if !s.upload && errors.Is(err, fs.ErrPermission) { // a download can replace a file that it may not read
+		return false, nil
+	}
+	sumDecides := object.Sum != "" && (sum != object.Sum || !mustRead)
+	if err != nil || sumDecides {
+		return err == nil && sum == object.Sum, err
+	}
+	// An object that was appended to has no stored checksum.
+	if cached, ok := s.sums.get(s.objectKey(object.Info)); ok && !mustRead {
+		return sum == sumText(cached), nil
+	}
+	hash := xxhash.New()
+	read, err := s.p.GetTo(ctx, p.object, hash)
+	if err == nil && read.Sum == "" {
+		s.sums.put(s.objectKey(read), hash.Sum64())
+	}
+	return sum == sumText(hash.Sum64()), err
+}
+
+// sumText formats a checksum as client.Info does.
+func sumText(sum uint64) string { return fmt.Sprintf("%016x", sum) }
+
+// sumOfFile returns the checksum of a pair's file, which it reads unless the cache has it.
+func (s *syncer) sumOfFile(ctx context.Context, p *filePair) (string, error) {
+	f, err := os.Open(s.local(p.path))
+	if err != nil {
+		return "", markMissing(s.fileError(p, err))
+	}
+	defer f.Close()
+	key := s.sums.fileKey(p.path, f)
+	if sum, ok := s.sums.get(key); ok && !s.checksum {
+		return sumText(sum), nil
+	}
+	defer context.AfterFunc(ctx, func() { f.Close() })() // interrupts the copy
+	hash := xxhash.New()
+	_, err = io.Copy(hash, f)
+	if ctx.Err() != nil {
+		return "", ctx.Err()
+	}
+	if err != nil {
+		return "", s.fileError(p, err)
+	}
+	s.sums.put(key, hash.Sum64())
+	return sumText(hash.Sum64()), nil
+}
+
+// uploadFile makes an object match its file.
+func (s *syncer) uploadFile(ctx context.Context, p *filePair) (syncAction, error) {
+	// Open the file even if it is unchanged, because --delete requires that all of the source is readable.
+	in, err := openInput(ctx, s.a, s.local(p.path))
+	if err != nil {
+		return unchanged, markMissing(err)
+	}
+	defer in.Close()
+	if in.was == nil {
+		return unchanged, s.fileError(p, errors.New("it is no longer a regular file"))
+	}
+	p.file = recordOf(in.was)
+	stat := s.dirs.statOf(p.path, p.file)
+	if p.listed {
+		object, err := s.p.State(ctx, p.object)
+		var sameData, sameStat bool
+		if err == nil {
+			stored := statOfObject(object)
+			if stored.HasMode && stored.Mode != stat.Mode && !s.modes.stores(s.local(p.path), p.file) {
+				stat.Mode = stored.Mode
+			}
+			sameData, sameStat, err = s.compare(ctx, p, object)
+		}
+		switch {
+		case errors.Is(err, client.ErrNotFound), errors.Is(err, client.ErrDamaged):
+		case err != nil:
+			return unchanged, err
+		case sameData && sameStat:
+			return unchanged, nil
+		case sameData && object.Sum != "": // without a checksum, the attribute would not be valid
+			return updated, s.setStat(ctx, object.Info, stat)
+		}
+	}
+	p.size = uint64(in.size)
+	if s.result.DryRun {
+		return uploaded, nil
+	}
+	opt := client.PutOptions{Progress: s.fails.bar.Add, SumXattrs: attrOf(stat)}
+	key := s.sums.fileKey(p.path, in.file)
+	info, err := s.p.Put(ctx, p.object, in, opt)
+	if err != nil {
+		return unchanged, err
+	}
+	if stored, err := strconv.ParseUint(info.Sum, 16, 64); err == nil {
+		s.sums.put(key, stored)
+	}
+	warnOfDiscarded(s.fails.a, s.p, info)
+	p.size = info.Size
+	return uploaded, nil
+}
+
+// setStat records a file's time and mode in an object, unless the object has changed in the meantime.
+func (s *syncer) setStat(ctx context.Context, object client.Info, stat filestat.Stat) error {
+	if s.result.DryRun {
+		return nil
+	}
+	_, err := s.p.Apply(ctx, object.Name, new(client.Write).IsVersion(object.Version).SetXattr(filestat.Attr, stat.Encode(object.Sum)))
+	return err
+}
+
+// download makes a file match its object.
+func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) {
+	object, err := s.p.State(ctx, p.object)
+	if err == nil && p.file.exists {
+		err = s.refreshFile(p)
+	}
+	var sameData, sameStat bool
+	if err == nil && p.file.exists {
+		sameData, sameStat, err = s.compare(ctx, p, object)
+	}
+	if err != nil || (sameData && sameStat) {
+		return unchanged, err
+	}
+	action, info, to := updated, object.Info, s.local(p.path)
+	if sameData { // the time and mode of a file with hard links also belong to its other names
+		sameData = !p.file.hasLinks
+	}
+	p.size = info.Size
+	if !sameData {
+		action = fetched
+	}
+	if s.result.DryRun {
+		return action, nil
+	}
+	var hasTime bool
+	finish := func(path string, version *client.State) (err error) {
+		stat := statOfObject(version)
+		stat.HasMode = stat.IsCurrent || (stat.HasMode && sameData) // a new file has been created within the limit
+		if stat.HasMode {
+			stat.Mode = s.modeFor(p, stat)
+		}
+		hasTime, err = s.applyStat(path, stat)
+		return err
+	}
+	check := func() error { return s.checkListed(p) }
+	if sameData {
+		if err = check(); err == nil {
+			err = finish(to, object)
+		}
+		if !hasTime {
+			action = unchanged
+		}
+		return action, s.fileError(p, err)
+	}
+	if s.delete && errors.Is(check(), syscall.EISDIR) {
+		_ = syscall.Rmdir(to) // it is empty, or else the download fails
+	}
+	shielded := func() fs.FileMode { return s.dirs.shielded(p.path) }
+	info, err = s.dest.fetch(ctx, s.p, download{p.object, to, shielded, check, finish}, s.fails.bar)
+	p.size = info.Size
+	return action, err
+}
+
+// refreshFile checks that the listing still describes the file of a download, because its size, time and mode are
+// compared. A file that has been removed is downloaded again.
+func (s *syncer) refreshFile(p *filePair) error {
+	now, err := lstat(s.local(p.path))
+	if err == nil {
+		err = stillIs(now, p.file)
+	}
+	if err == nil && now == nil {
+		p.file = fileRecord{}
+	}
+	return s.fileError(p, err)
+}
+
+// applyStat gives a file its object's mode and time, as far as the file system allows. It reports whether it has set
+// the time.
+func (s *syncer) applyStat(path string, stat filestat.Stat) (bool, error) {
+	var modeErr error
+	if stat.HasMode {
+		modeErr = os.Chmod(path, stat.Mode)
+	}
+	timeErr := os.Chtimes(path, time.Time{}, stat.Modified)
+	if modeErr == nil && timeErr == nil {
+		return true, nil
+	}
+	if timeErr != nil && !localfile.IsNotAllowed(timeErr) {
+		return false, timeErr
+	}
+	// Where other files take a mode, the cause is this file, which may belong to another user.
+	if modeErr != nil {
+		if info, _ := lstat(path); info == nil || s.modes.stores(path, recordOf(info)) {
+			return false, modeErr
+		}
+	}
+	s.dest.hasFixedModes.Store(true)
+	return timeErr == nil, nil
+}

@@ -1,0 +1,211 @@
+package faults
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"zeph/internal/lab"
+	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/net/cutgate"
+	"zeph/internal/sim/preview"
+	"zeph/internal/sim/scenario"
+	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
+)
+
+// Hands executes individual scenario steps on a running cluster, for interactive use. A step's effect lasts until
+// another step undoes it. Operator commands work on any cluster, but faults need a lab or NewGateHands.
+type Hands struct {
+	lab    *lab.Lab          // nil if the cluster is not a lab
+	target *targets.Attached // nil if lab is nil
+	gates  cutgate.Dir       // set by NewGateHands
+}
+
+// NewHands returns a Hands for the given lab. If the cluster is not a lab, pass nil.
+func NewHands(l *lab.Lab) *Hands {
+	if l == nil {
+		return &Hands{}
+	}
+	return &Hands{lab: l, target: targets.Attach(l)}
+}
+
+// The step verbs that Hands supports: operatorVerbs work on any cluster, and faultVerbs need a lab.
+var operatorVerbs, faultVerbs = verbsByHand()
+
+// labVerbs lists the verbs that Hands supports in addition to those marked ByHand in scenario.Verbs. They require a
+// lab, even the ones that are plain operator commands.
+var labVerbs = []string{"add", "balancer", "create", "drain", "pool", "rot", "weight"}
+
+// verbsByHand returns the step verbs that can be used interactively, in two lists: operator commands, which work on any
+// cluster, and verbs that require a lab.
+func verbsByHand() (commands, others []string) {
+	for i := range scenario.Verbs {
+		switch v := &scenario.Verbs[i]; {
+		case v.ByHand && v.ByCommand:
+			commands = append(commands, v.Name)
+		case v.ByHand || slices.Contains(labVerbs, v.Name):
+			others = append(others, v.Name)
+		}
+	}
+	return commands, others
+}
+
+// OperatorVerbs returns the verbs that work on any cluster.
+func OperatorVerbs() []string { return slices.Clone(operatorVerbs) }
+
+// FaultVerbs returns the fault verbs that this lab supports, and maps each unsupported verb to the reason, such as a
+// missing tool.
+func (h *Hands) FaultVerbs() (can []string, cannot map[string]string) {
+	cannot = map[string]string{}
+	if h.gates != "" {
+		can = slices.Clone(gateVerbs)
+	}
+	for _, verb := range faultVerbs {
+		if slices.Contains(can, verb) {
+			continue
+		}
+		if err := h.can(verb); err != nil {
+			cannot[verb] = err.Error()
+			continue
+		}
+		can = append(can, verb)
+	}
+	return can, cannot
+}
+
+func (h *Hands) can(verb string) error {
+	if h.target == nil {
+		return errors.New("this cluster is not a lab")
+	}
+	return h.target.Can(verb)
+}
+
+// Take executes a step immediately. leader is the name of the leader monitor, such as "a", or empty if unknown. The
+// returned function undoes the step; it is nil if the step cannot be undone.
+func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client, leader string) (undo func(context.Context) error, err error) {
+	if err := step.Validate(); err != nil {
+		return nil, err
+	}
+	if step.NamesZone() {
+		return nil, fmt.Errorf("%s: only the simulator can select a zone; name its hosts or daemons instead", step)
+	}
+	if h.gates != "" && slices.Contains(gateVerbs, step.Do) {
+		return h.takeAtGate(ctx, step, c, leader)
+	}
+	if !slices.Contains(operatorVerbs, step.Do) {
+		if err := h.checkLabStep(ctx, step, c); err != nil {
+			return nil, err
+		}
+	}
+	l, err := awaitVictims(ctx, step, func() (*scenario.Layout, error) { return h.layout(ctx, step, c, leader) })
+	if err != nil {
+		return nil, err
+	}
+	if scenario.VerbNamed(step.Do).ByCommand {
+		return (&operator{client: c}).takeStep(ctx, step, l)
+	}
+	daemons := l.Select(step.Selectors()...)
+	undoes := func(verb string) error {
+		return targets.InParallel(daemons, func(name string) error { return h.target.Undo(ctx, targets.Fault{Verb: verb, Daemon: name}) })
+	}
+	switch step.Do {
+	case "start":
+		return nil, undoes("kill")
+	case "resume":
+		return nil, undoes("pause")
+	case "add":
+		return nil, h.addOSDs(ctx, step, c)
+	case "rot":
+		return nil, targets.InParallel(daemons, func(osd string) error { return h.rot(ctx, c, osd) })
+	case "heal":
+		if len(daemons) > 0 {
+			return nil, h.target.HealSide(ctx, daemons)
+		}
+		return nil, h.target.Heal(ctx)
+	}
+	faults := faultsOf(step, daemons)
+	if slices.Contains(targets.NetworkVerbs, step.Do) {
+		if faults, err = linkFaultsOf(step, l, daemons); err != nil {
+			return nil, fmt.Errorf("%s: %w", step.Do, err)
+		}
+	}
+	err = targets.InParallel(faults, func(f targets.Fault) error { return h.target.Do(ctx, f) })
+	return func(ctx context.Context) error {
+		return targets.InParallel(faults, func(f targets.Fault) error { return h.target.Undo(ctx, f) })
+	}, err
+}
+
+// checkLabStep returns an error if step, which requires a lab, cannot be executed now.
+func (h *Hands) checkLabStep(ctx context.Context, step *scenario.Step, c *client.Client) error {
+	if !slices.Contains(faultVerbs, step.Do) {
+		return fmt.Errorf("%s: expected one of: %s", step.Do, strings.Join(slices.Concat(operatorVerbs, faultVerbs), ", "))
+	}
+	if err := h.can(step.Do); err != nil {
+		return fmt.Errorf("%s: %w", step.Do, err)
+	}
+	if step.Selectors().Has(scenario.Clients) {
+		return fmt.Errorf("%s: a lab does not control its clients: expected daemons", step.Do)
+	}
+	if !preview.Supports(step.Do) {
+		return nil
+	}
+	p, err := h.Preview(ctx, step, c)
+	if err == nil && p.Obstacle != "" {
+		err = errors.New(p.Obstacle)
+	}
+	return err
+}
+
+// mapTime is how long Hands.layout waits for the client to receive its first osdmap.
+const mapTime = 2 * time.Second
+
+// layout returns the current cluster layout for resolving a step's selectors. Failing to get an osdmap is an error only
+// for steps that send operator commands, so that faults can still be undone while the monitors have no quorum.
+func (h *Hands) layout(ctx context.Context, step *scenario.Step, c *client.Client, leader string) (*scenario.Layout, error) {
+	asking, cancel := context.WithTimeout(ctx, mapTime)
+	defer cancel()
+	m, err := c.Map(asking, client.MapOptions{})
+	if err != nil && scenario.VerbNamed(step.Do).ByCommand {
+		return nil, err
+	}
+	var daemons []targets.Daemon
+	if h.target != nil {
+		if daemons, err = h.target.Daemons(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if h.gates != "" {
+		for _, mon := range c.Cluster().Mons {
+			daemons = append(daemons, targets.Daemon{Name: "mon." + mon.Name})
+		}
+	}
+	r := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
+	if m == nil {
+		return newLayout(daemons, nil, nil, leader, r), nil
+	}
+	if h.target == nil {
+		for id := range m.OSDs() {
+			daemons = append(daemons, targets.Daemon{Name: id.String()})
+		}
+	}
+	locations := preview.Locations(m.Crush())
+	// prefer the osdmap's location, because an OSD may have been moved since the lab created it
+	for i := range daemons {
+		daemons[i].Location = cmp.Or(locations[daemons[i].Name], daemons[i].Location)
+	}
+	var pgs []osdmap.PGID
+	for p := range m.Pools() {
+		for seed := range p.PGNum {
+			pgs = append(pgs, osdmap.PGID{Pool: p.ID, Seed: seed})
+		}
+	}
+	l := newLayout(daemons, m, pgs, leader, r)
+	l.FirstPool = preview.FirstPool(m).Name
+	return l, nil
+}

@@ -1,0 +1,108 @@
+package lab
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"zeph/internal/run/runninglab"
+)
+
+// Lab is a cluster of processes on this machine, with all of its data under one directory.
+type Lab struct {
+	dir  string
+	fsid string // of a temporary lab; if it is empty, the Lab stands for whichever cluster the directory holds
+}
+
+// Open opens the lab in a directory, whether or not it is running.
+func Open(dir string) (*Lab, error) {
+	abs, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	l := &Lab{dir: abs}
+	if _, err := l.load(); err != nil {
+		return nil, err
+	}
+	return l, nil
+}
+
+// Dir returns the lab's directory.
+func (l *Lab) Dir() string { return l.dir }
+
+// List returns the lab's daemons with their current state: monitors, then OSDs.
+func (l *Lab) List() ([]Daemon, error) {
+	s, err := l.load()
+	if err != nil {
+		return nil, err
+	}
+	expiring, _ := l.expiringFaults().List() // if the file is unreadable, the daemons apply none either
+	list := []Daemon{}
+	for _, d := range s.Daemons {
+		d.State = d.currentState()
+		if d.hasExited() {
+			d.setExited(d.State)
+		}
+		d.Faults = s.faults(d)
+		for _, f := range expiring {
+			if slices.Contains(f.Side, d.Name) {
+				d.Faults = append(d.Faults, f.Effect())
+			}
+		}
+		list = append(list, *d)
+	}
+	return list, nil
+}
+
+// Down stops all daemons with SIGTERM, falling back to SIGKILL after a timeout. The data is kept. It returns an
+// error if a daemon may still be running.
+func (l *Lab) Down(ctx context.Context) error {
+	err := l.update(ctx, func(s *state) error {
+		err := errors.Join(l.removeNetworkFaults(s), l.expiringFaults().Clear())
+		for _, d := range s.Daemons {
+			err = errors.Join(err, d.endTwin(), d.checkUnlocked())
+		}
+		for _, d := range s.running() {
+			if d.isDiskHeld() {
+				err = errors.Join(err, d.releaseDisk(ctx))
+			}
+		}
+		// Stop the S3 gateway before the OSDs, because the gateway may still be writing. Stop the OSDs before the
+		// monitors, so that the OSDs can report their shutdown.
+		var osds, mons []*Daemon
+		for _, d := range s.running() {
+			if d.Kind == OSD {
+				osds = append(osds, d)
+			} else {
+				mons = append(mons, d)
+			}
+		}
+		return errors.Join(err, terminate(ctx, withProcess(s.s3()), exitTimeout), terminate(ctx, append(osds, withProcess(s.page())...), exitTimeout), terminate(ctx, mons, exitTimeout), l.removeNetwork())
+	})
+	if err != nil {
+		return err
+	}
+	return runninglab.Unregister(l.dir)
+}
+
+// Mend undoes all faults on running daemons: partitions, hung disks, pauses and duplicate OSD instances (see Twin).
+func (l *Lab) Mend(ctx context.Context) error {
+	return l.update(ctx, func(s *state) error {
+		s.clearRules()
+		err := errors.Join(l.setUpNetwork(s), l.expiringFaults().Clear())
+		for _, d := range s.Daemons {
+			err = errors.Join(err, d.endTwin())
+		}
+		for _, d := range s.running() {
+			if d.isDiskHeld() {
+				err = errors.Join(err, d.releaseDisk(ctx))
+			}
+			if d.currentState() == Paused {
+				err = errors.Join(err, d.signalAndWait(ctx, syscall.SIGCONT, Running))
+			}
+		}
+		return err
+	})
+}

@@ -1,0 +1,75 @@
+package cutgate
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"zeph/internal/net/messenger"
+)
+
+// dialTimeout is how long a dial waits for a partition to heal. It matches the default of zmq.Settings.DialTimeout.
+const dialTimeout = 4 * time.Second
+
+// Wrap puts a gate in front of a transport if Env or DirEnv is set. daemon is this process's name, such as osd.3, or
+// empty if the process only talks to a daemon.
+func Wrap(t messenger.Transport, daemon string) messenger.Transport {
+	g := &gate{daemon: daemon, dir: Dir(os.Getenv(DirEnv)), portFile: os.Getenv(Env)}
+	switch {
+	case g.portFile != "":
+		g.dir = Dir(filepath.Dir(g.portFile))
+		announce(g.portFile)
+	case g.dir == "" || daemon == "":
+		return t
+	}
+	if daemon != "" {
+		g.dir.acknowledge(daemon)
+	}
+	return &transport{t, g}
+}
+
+type transport struct {
+	messenger.Transport
+	gate *gate
+}
+
+func (t *transport) Listen(endpoint string, p messenger.Pattern) (messenger.Listener, error) {
+	l, err := t.Transport.Listen(endpoint, p)
+	if err != nil {
+		return nil, err
+	}
+	return &listener{l, t.gate}, nil
+}
+
+// Dial takes a round trip, as TCP's handshake does.
+func (t *transport) Dial(ctx context.Context, endpoint string, p messenger.Pattern) (messenger.Conn, error) {
+	to := &peer{port: PortOf(endpoint)}
+	if entity := messenger.DialledPeer(ctx); !entity.IsZero() {
+		to.name = entity.String()
+	}
+	waiting, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	if !await(waiting, time.Now(), func() effect { return t.gate.roundTrip(to) }) {
+		return nil, fmt.Errorf("dial %q: %w", endpoint, waiting.Err())
+	}
+	c, err := t.Transport.Dial(ctx, endpoint, p)
+	if err != nil {
+		return nil, err
+	}
+	return newConn(c, t.gate, to), nil
+}
+
+type listener struct {
+	messenger.Listener
+	gate *gate
+}
+
+func (l *listener) Accept() (messenger.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return newConn(c, l.gate, &peer{}), nil
+}

@@ -1,0 +1,45 @@
+// Calls into the simulator, which runs in a web worker or on the server.
+import { request } from './cluster.js'
+
+/**
+ * Engine calls one of the simulator's functions, which internal/web/play lists, and throws any error that it returns.
+ * @typedef {(name: string, ...args: any[]) => Promise<any>} Engine
+ */
+
+/**
+ * engineOf returns the engine that the server offers.
+ * @param {About} about
+ * @returns {Engine}
+ */
+export function engineOf(about) {
+  if (about.engine === 'worker') return inWorker()
+  return (name, ...args) => request(`sim/${name}`, { method: 'POST', headers: { 'Zeph-Token': about.token ?? '' }, body: JSON.stringify(args) })
+}
+
+/** @returns {Engine} */
+function inWorker() {
+  const worker = new Worker('worker.js')
+  /** @type {Map<number, (value: any) => void>} */
+  const waiting = new Map()
+  let last = 0
+  worker.onmessage = ({ data: { id, value } }) => {
+    waiting.get(id)?.(value)
+    waiting.delete(id)
+  }
+  let failure = '' // why the worker cannot run
+  worker.onerror = () => {
+    failure = 'the simulator cannot load: check that the server is reachable, and reload the page'
+    for (const resolve of waiting.values()) resolve({ error: failure })
+    waiting.clear()
+  }
+  return async (call, ...args) => {
+    if (failure) throw new Error(failure)
+    const id = ++last
+    const value = await new Promise(resolve => {
+      waiting.set(id, resolve)
+      worker.postMessage({ id, call, args })
+    })
+    if (value?.error) throw new Error(value.error)
+    return value
+  }
+}
