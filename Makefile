@@ -208,7 +208,7 @@ page-lint: ## lint all JavaScript
 	@$(NPM) test/page/node_modules/.bin/eslint -c test/page/eslint.config.js --max-warnings 0 internal/web/ui/static test/page/eslint.config.js gateway/s3/clienttest/testdata/js/sdk.js
 
 python-lint: ## lint all Python
-	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 bench python test/links scripts pkg gateway deploy internal/sim/policyproc internal/test/manual docs/examples
+	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 bench python test/links scripts pkg internal gateway deploy docs/examples
 
 python-types: ## type-check the Python package, and the policies
 	@$(call NEEDS,mypy,mypy) cd python && $(PYTHON) -m mypy --no-error-summary && \
@@ -327,8 +327,8 @@ soak-lab: build ## inject random faults into real processes, and check every rep
 	@bin/soak-lab $(ARGS)
 
 soak-s3: ## crash and reconfigure S3 gateways, move their clocks, and compare the buckets with the replies (MINUTES=10)
-	@cd gateway/s3 && go test ./bucket -run TestChaos -soak $(or $(MINUTES),10)m -timeout 0 -v
-	@cd gateway/s3 && go test ./api -run 'TestModel|TestClockJumps' -soak $(or $(MINUTES),10)m -timeout 0 -v
+	@cd gateway/s3 && go test ./internal/bucket -run TestChaos -soak $(or $(MINUTES),10)m -timeout 0 -v
+	@cd gateway/s3 && go test ./internal/api -run 'TestModel|TestClockJumps' -soak $(or $(MINUTES),10)m -timeout 0 -v
 
 soak-update: ## swap daemons between release 0.1 and this tree under load (MINUTES=10)
 	@go test ./test/v1 -run TestSoakUpdate -soak $(or $(MINUTES),10)m -timeout 0 -v

@@ -8,16 +8,17 @@ set -eu
 export CGO_ENABLED=0
 
 # Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and code that is off the data path
-# is compiled without inlining. That is the commands, except for the durability model's numeric loops; the libraries for
+# is compiled without inlining. That is the commands, except for the load driver of zeph bench; the libraries for
 # flags, charts, YAML and Protocol Buffers; and the package that sets up the S3 library's routes.
-not_inlined='zeph/internal/cli zeph/internal/lab/chaos zeph/internal/lab zeph/internal/learn zeph/internal/core/cephreply github.com/spf13
+not_inlined='zeph/internal/cli zeph/internal/backup zeph/internal/lab zeph/internal/learn
+	zeph/internal/core/cephreply github.com/spf13
 	gonum.org/v1/plot codeberg.org/go-pdf codeberg.org/go-latex golang.org/x/image github.com/goccy/go-yaml
 	google.golang.org/protobuf'
 
 run_go() {
 	verb=$1
 	shift
-	set -- -gcflags=zeph/internal/sim/durability=-dwarf=false "$@"
+	set -- -gcflags=zeph/internal/lab/loadgen=-dwarf=false "$@"
 	set -- '-gcflags=github.com/versity/versitygw/s3api=-l -dwarf=false' "$@"
 	for tree in $not_inlined; do
 		set -- "-gcflags=$tree/...=-l -dwarf=false" "$@"
@@ -31,7 +32,7 @@ plan() {
 	mkdir -p "$1/stable"
 	run_go list -deps -f '{{.ImportPath}} {{join .Deps " "}} ' ./cmd/image >"$1/all"
 	sed '/^zeph\//d; s/ .*//' "$1/all" >"$1/libraries.txt"
-	sed -E '/^zeph\//!d; /zeph\/pkg\/(pg|osd) /d; s/ .*//' "$1/all" >"$1/stable/packages.txt"
+	sed -E '/^zeph\//!d; /zeph\/internal\/core\/(pg|osd) /d; s/ .*//' "$1/all" >"$1/stable/packages.txt"
 	path='{{slice $.ImportPath (len "zeph/")}}/{{.}} {{end}}'
 	# shellcheck disable=SC2046
 	run_go list -f "{{range .GoFiles}}$path{{range .SFiles}}$path{{range .EmbedFiles}}$path" \

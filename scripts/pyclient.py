@@ -21,7 +21,7 @@ import time
 
 import zmq
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "pkg", "messenger", "zmq", "testdata"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "internal", "net", "messenger", "zmq", "testdata"))
 
 from zephsession import Refused, Session  # noqa: E402
 from zephwire import FAILED, REPLY, loads  # noqa: E402

@@ -39,7 +39,7 @@ groups:
     - ./test/testsum
     - ./test/wiredoc
   # They drive other processes, where the race detector would see little.
-  drivers: [./deploy, ./scripts/demo, ./internal/learn/..., ./internal/test/manual, ./test/v1, ./test/platforms]
+  drivers: [./deploy, ./scripts/demo, ./internal/learn, ./internal/learn/osdlab, ./internal/test/manual, ./test/v1, ./test/platforms]
   # They are too slow for the race detector, which gets only their tests of concurrent code.
   heavy: [./pkg/store/disk, ./internal/cli, ./test/limits]
   # All other packages of the main module are concurrent, and run under the race detector.
@@ -55,7 +55,7 @@ test:
     size: quick
   - name: gateway
     module: gateway/s3
-    packages: [./api, ./bucket, ./index, ./internal/..., ./s3test]
+    packages: [./internal/..., ./s3test]
     size: quick
 
 ci:
@@ -227,14 +227,15 @@ test-all:
     jobs:
       - name: gateway
         module: gateway/s3
-        packages: [./api, ./internal/..., ./s3test]
+        packages: [./internal/..., ./s3test]
+        except: [./internal/index, ./internal/bucket]
         size: rest
       - name: s3-clients
         module: gateway/s3
         packages: [./clienttest]
       - name: race-gateway
         module: gateway/s3
-        packages: [./index, ./bucket]
+        packages: [./internal/index, ./internal/bucket]
         race: true
 
   - part: web-ui

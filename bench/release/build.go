@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -122,11 +123,47 @@ func (b build) compileClient(ctx context.Context) error {
 		return err
 	}
 	fmt.Fprintln(os.Stderr, "building the client of", b.name)
-	mod := b.tool("go.mod")
+	mod, overlay := b.tool("go.mod"), b.tool("overlay.json")
+	if err := writeOverlay(overlay, source); err != nil {
+		return err
+	}
 	return runAll(ctx,
 		[]string{"cp", filepath.Join(source, "go.mod"), filepath.Join(source, "go.sum"), b.work},
 		[]string{"go", "mod", "edit", "-module", "zeph/bench", "-require", "zeph@v0.0.0",
 			"-replace", "zeph=" + source, mod},
-		[]string{"go", "build", "-C", "bench", "-modfile", mod, "-buildvcs=false",
+		[]string{"go", "build", "-C", "bench", "-modfile", mod, "-overlay", overlay, "-buildvcs=false",
 			"-o", b.tool("client"), "./release/client"})
+}
+
+// loadGenerator lists the internal packages that the client imports. They import only the standard library and each
+// other, so they compile in any release's module.
+var loadGenerator = []string{"internal/lab/loadgen", "internal/lab/stats"}
+
+// writeOverlay writes a file for go build -overlay that puts this tree's load generator into the module in source,
+// which may have it in another directory or in another version.
+func writeOverlay(file, source string) error {
+	source, err := filepath.Abs(source)
+	if err != nil {
+		return err
+	}
+	here, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	replace := make(map[string]string)
+	for _, dir := range loadGenerator {
+		theirs, _ := filepath.Glob(filepath.Join(source, dir, "*.go"))
+		for _, name := range theirs {
+			replace[name] = "" // hides the file
+		}
+		ours, _ := filepath.Glob(filepath.Join(here, dir, "*.go"))
+		for _, name := range ours {
+			replace[filepath.Join(source, dir, filepath.Base(name))] = name
+		}
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text, 0o644)
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // advised matches a zeph command mentioned in a message, from "zeph" to the next punctuation mark.
-var advised = regexp.MustCompile(`\bzeph ([a-z][^:;,?()"\n]*)`)
+var advised = regexp.MustCompile(`(?:^|[^\w.])zeph ([a-z][^:;,?()"\n]*)`)
 
 // advice is a zeph command that is mentioned in a user-facing message.
 type advice struct {
@@ -35,7 +35,7 @@ type advice struct {
 func allAdvice(t *testing.T) []advice {
 	t.Helper()
 	var all []advice
-	for _, dir := range []string{"../../pkg"} {
+	for _, dir := range []string{"../../pkg", "../../internal"} {
 		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	smallOSDMap = "internal/simmap/testdata/osdmap.json"
-	smallCrush  = "internal/simmap/testdata/crush.txt"
+	smallOSDMap = "simmap/testdata/osdmap.json"
+	smallCrush  = "simmap/testdata/crush.txt"
 )
 
 // TestSimMovesWhatWhatifMoves gives both commands the same flags. The change invalidates upmaps.
@@ -131,7 +131,7 @@ func TestDataDoesNotFit(t *testing.T) {
 		{"sim", "run", "--seed", "1", "--pool", "ec", "--change", "osd out h3"},
 		{"sim", "run", "--seed", "1", "--pool", "ec", "--scenario", file},
 	} {
-		args := append(command, "--osdmap", "internal/space/testdata/report.json", "--bytes", "rep=750M")
+		args := append(command, "--osdmap", "space/testdata/report.json", "--bytes", "rep=750M")
 		stdout, stderr, code := zephWith(nil, args...)
 		before, after, _ := strings.Cut(stdout, "WARNING: not enough space: 3 OSDs")
 		if code != 0 || strings.Count(before, "\n") > 1 || !strings.Contains(after, "106.5 % full") {

@@ -47,8 +47,8 @@ func buildLessons(ctx context.Context, root, program string, all []mutant) error
 		return err
 	}
 	args := []string{"build", "-overlay", overlay, "-ldflags=-s -w", "-o", program}
-	for _, pkg := range []string{"pg", "osd", "sim"} { // the lessons run for far less time than the compiler
-		args = append(args, "-gcflags=zeph/pkg/"+pkg+"=-N -l -dwarf=false")
+	for _, pkg := range []string{"core/pg", "core/osd", "sim"} { // the lessons run for far less time than the compiler
+		args = append(args, "-gcflags=zeph/internal/"+pkg+"=-N -l -dwarf=false")
 	}
 	cmd := exec.CommandContext(ctx, "go", append(args, "./test/lessons")...)
 	cmd.Dir = root

@@ -97,9 +97,13 @@ func TestHazards(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	named, err := testdataFiles(root, "h*_*.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
 	text := string(b)
 	for _, h := range hazards(text, all) {
-		scripts, names := scriptsOf(t, h, all), mutantsOf(h, all)
+		scripts, names := scriptsOf(t, h, named, all), mutantsOf(h, all)
 		if len(scripts) == 0 {
 			t.Errorf("%s has no script", h)
 		}
@@ -123,18 +127,17 @@ func TestHazards(t *testing.T) {
 }
 
 // scriptsOf returns the paths, relative to the repository root, of the scripts that are named after a hazard or used by
-// its mutants.
-func scriptsOf(t *testing.T, hazard string, all []mutant) []string {
+// its mutants. named lists the scripts that are named after any hazard.
+func scriptsOf(t *testing.T, hazard string, named []string, all []mutant) []string {
 	t.Helper()
 	if file, ok := testedInGo[hazard]; ok {
 		return []string{file}
 	}
 	var number int
 	fmt.Sscanf(hazard, "H%d", &number)
-	files, err := filepath.Glob(fmt.Sprintf("%s/pkg/*/testdata/h%02d_*.txt", root, number))
-	if err != nil {
-		t.Fatal(err)
-	}
+	files := slices.DeleteFunc(slices.Clone(named), func(file string) bool {
+		return !strings.HasPrefix(filepath.Base(file), fmt.Sprintf("h%02d_", number))
+	})
 	if len(files) == 0 {
 		return nil
 	}
@@ -156,7 +159,8 @@ func scriptsOf(t *testing.T, hazard string, all []mutant) []string {
 func links(files []string) string {
 	var all []string
 	for _, file := range files {
-		pkg := strings.Split(file, "/")[1]
+		dir, _, _ := strings.Cut(filepath.ToSlash(filepath.Dir(file)), "/testdata")
+		pkg := filepath.Base(dir)
 		name := strings.TrimSuffix(filepath.Base(file), ".txt")
 		all = append(all, fmt.Sprintf("[%s: %s](../../%s)", pkg, name, file))
 	}

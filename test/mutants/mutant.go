@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -27,17 +28,30 @@ type edit struct {
 	old, new string
 }
 
+// testdataFiles returns the files that match a pattern in the testdata directory of any package.
+func testdataFiles(root, pattern string) (files []string, err error) {
+	visit := func(dir string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.Name() != "testdata" {
+			return err
+		}
+		found, err := filepath.Glob(filepath.Join(dir, pattern))
+		files = append(files, found...)
+		return cmp.Or(err, fs.SkipDir)
+	}
+	for _, top := range []string{"internal", "pkg"} {
+		if err := filepath.WalkDir(filepath.Join(root, top), visit); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
 // readMutants reads all mutant files in the source tree.
 func readMutants(root string) ([]mutant, error) {
-	files, err := filepath.Glob(filepath.Join(root, "pkg", "*", "testdata", "mutants", "*.txt"))
+	files, err := testdataFiles(root, "mutants/*.txt")
 	if err != nil {
 		return nil, err
 	}
-	below, err := filepath.Glob(filepath.Join(root, "pkg", "*", "*", "testdata", "mutants", "*.txt"))
-	if err != nil {
-		return nil, err
-	}
-	files = append(files, below...)
 	var all []mutant
 	var errs []error
 	for _, file := range files {

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path"
 	"reflect"
 	"slices"
 	"strings"
@@ -90,7 +91,7 @@ func (w *typeWriter) name(t reflect.Type) string {
 		return "Record<string, " + w.name(t.Elem()) + ">"
 	case reflect.Struct:
 		w.known[t] = t.Name()
-		if strings.HasPrefix(t.PkgPath(), "zeph/internal/raft") { // its Step and State are not those of a scenario
+		if strings.HasPrefix(path.Base(t.PkgPath()), "raft") { // its Step and State are not those of a scenario
 			w.known[t] = "Raft" + t.Name()
 		}
 		w.written = append(w.written, w.fields(t))

@@ -20,7 +20,7 @@ var probeCall = regexp.MustCompile(`\.(?:[sS]ometimes|countRareState)\("([^"]+)"
 // only the source can tell which others there are.
 func findProbes(source fs.FS) ([]string, error) {
 	var probes []string
-	err := fs.WalkDir(source, "pkg", func(name string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(source, "internal", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

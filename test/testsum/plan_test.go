@@ -237,7 +237,7 @@ func TestJobCommands(t *testing.T) {
 		{entry{Packages: []string{"./a"}, Module: "s3", Schedule: "idle"}, 0, "nice -n 10 go test -C s3 -json -vet=off -timeout=60m -short=false -count=1 ./a"},
 		{entry{Packages: []string{"./a"}, Size: "quick", Race: true}, 1, goTest + "-race -short -count=1 -parallel=1 ./a"},
 		{entry{Packages: []string{"./a"}, Run: []string{"TestA/LAST", "TestB*"}}, 1, goTest + `-short=false -count=1 -run=^TestA$/^0\.6$|^TestB.*$ ./a`},
-		{entry{Packages: []string{"stores"}, Except: []string{"./pkg/store/disk", "./pkg/store/disk/internal/journal"}, Flags: []string{"-x"}}, 1,
+		{entry{Packages: []string{"stores"}, Except: []string{"./pkg/store/disk/..."}, Flags: []string{"-x"}}, 1,
 			goTest + "-short=false -count=1 ./pkg/store ./pkg/store/mem -x"},
 		{entry{Packages: []string{"store"}}, 0, `no group "store"`},
 		{entry{Packages: []string{"./a"}, Size: "big"}, 0, "expected quick or rest"},

@@ -19,7 +19,7 @@ func testPolicies(t *testing.T, r release) {
 	needPython(t, "json")
 	dir := t.TempDir()
 	must(t, os.CopyFS(dir, os.DirFS(filepath.Join(r.source(t), "docs/examples/policies"))))
-	module, err := os.ReadFile(filepath.Join(r.source(t), "internal/sim/policyproc/zeph_policy.py"))
+	module, err := os.ReadFile(filepath.Join(r.source(t), "internal/policyproc/zeph_policy.py"))
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "zeph_policy.py"), module, 0o644)) // Python looks beside the script first
 	for name, command := range map[string]string{"demote": "primary-affinity", "throttle": "config set", "balance": "upmap"} {

@@ -10,14 +10,16 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 
 	"zeph/bench/release/traffic"
-	"zeph/internal/run/daemon"
 	"zeph/pkg/client"
 )
 
 func main() {
-	daemon.AddHeapHeadroom() // as the zeph command and the S3 gateway do
+	// This ballast makes the garbage collector run as often as in the zeph command and the S3 gateway. They get it from
+	// an internal package, whose path depends on the release.
+	defer runtime.KeepAlive(make([]byte, 16<<20))
 	if err := run(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "client:", err)
 		os.Exit(1)

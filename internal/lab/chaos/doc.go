@@ -8,15 +8,15 @@
 // This package sequences the phases of a run. The work is done by these packages, each of which imports only packages
 // listed below it:
 //
-//	live       the user's running cluster as a target, in internal/
+//	live       the user's running cluster as a target
 //	verdict    checks a record
 //	faults     executes the steps, injects random faults, and undoes them
 //	watch      polls the cluster's state
 //	workload   the clients and their operations
 //	record     the files in a run's directory
 //	targets    the clusters: a lab, network namespaces, containers
-//	gate       partitions and delays through the daemons' gates, in internal/
-//	engine     the container engine's commands, in internal/
+//	gate       partitions and delays through the daemons' gates
+//	engine     the container engine's commands
 //
 // Files:
 //

@@ -63,8 +63,10 @@ func (rs rows) closure(t *testing.T, of string, packages []string) []string {
 	t.Helper()
 	all := make(map[string]bool)
 	for _, name := range packages {
-		if _, full := rs[name]; !full { // the table may omit the pkg/ prefix
-			name = "pkg/" + name
+		for _, omitted := range []string{"pkg/", "internal/"} {
+			if _, ok := rs[omitted+name]; ok {
+				name = omitted + name
+			}
 		}
 		r, ok := rs[name]
 		if !ok {

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	tourFile   = regexp.MustCompile(`pkg/[\w/]+\.go\b`)
+	tourFile   = regexp.MustCompile(`(?:pkg|internal)/[\w/]+\.go\b`)
 	coreFigure = regexp.MustCompile(`about\s+([\d,]+)\s+lines\s+of\s+Go\s+in\s+about\s+(\d+)\s+files`)
 )
 

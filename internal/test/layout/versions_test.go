@@ -14,7 +14,7 @@ import (
 func TestModulesAgree(t *testing.T) {
 	type use struct{ version, file string }
 	first, modules := map[string]use{}, 0
-	for _, pattern := range []string{"../../../go.mod", "../../[^.]*/go.mod", "../../../gateway/*/go.mod", "../../../test/*/go.mod"} {
+	for _, pattern := range []string{"../../../go.mod", "../../../[^.]*/go.mod", "../../../gateway/*/go.mod", "../../../test/*/go.mod"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			text, err := os.ReadFile(file)

@@ -84,9 +84,11 @@ func causes(t *testing.T, row, cell string) []string {
 	cell = testsIn.ReplaceAllString(cell, "")
 	return slices.DeleteFunc(matches(regexp.MustCompile("`([^`]+)`"), cell), func(name string) bool {
 		if strings.HasSuffix(name, ".txt") {
-			found, _ := filepath.Glob(filepath.Join(root, "pkg", "*", "testdata", name))
-			nested, _ := filepath.Glob(filepath.Join(root, "pkg", "*", "*", "testdata", name))
-			if len(found)+len(nested) == 0 {
+			hasScript := func(dir string) bool {
+				found, _ := filepath.Glob(filepath.Join(root, dir, "testdata", name))
+				return len(found) > 0
+			}
+			if !slices.ContainsFunc(sourceDirs(t), hasScript) {
 				t.Errorf("%s: script %s does not exist", row, name)
 			}
 			return true

@@ -2,12 +2,15 @@ package manual
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"zeph/internal/test/testenv"
 )
 
 var (
@@ -74,15 +77,10 @@ var (
 // TestCitedRulesExist checks that each rule number in a comment is in docs/internals/protocol.md.
 func TestCitedRulesExist(t *testing.T) {
 	rules := matches(rule, documents(t)["docs/internals/protocol.md"])
-	packages, err := filepath.Glob(filepath.Join(root, "pkg", "*"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, dir := range packages {
-		dir = filepath.Join("pkg", filepath.Base(dir))
+	for _, dir := range sourceDirs(t) {
 		text := sources(t, dir, ".go")
 		numbers := matches(cited, text)
-		if dir == filepath.Join("pkg", "pg") {
+		if dir == "internal/core/pg" {
 			numbers = append(numbers, matches(short, text)...)
 		}
 		for _, number := range numbers {
@@ -91,6 +89,28 @@ func TestCitedRulesExist(t *testing.T) {
 			}
 		}
 	}
+}
+
+// sourceDirs returns the directories of the product's packages, as paths from the root.
+func sourceDirs(t *testing.T) (dirs []string) {
+	t.Helper()
+	tree := testenv.SourceTree(root)
+	for _, top := range []string{"cmd", "gateway", "internal", "pkg", "zephtest"} {
+		err := fs.WalkDir(tree, top, func(name string, entry fs.DirEntry, err error) error {
+			switch {
+			case err != nil || !entry.IsDir():
+				return err
+			case entry.Name() == "testdata" || entry.Name() == "node_modules":
+				return fs.SkipDir
+			}
+			dirs = append(dirs, name)
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dirs
 }
 
 // sources returns the text of a package's files whose names end in the given suffix.

@@ -170,7 +170,7 @@ var fileName = regexp.MustCompile(`\.(md|go|jpg|db|yaml|json)$`)
 // without a file name exists.
 func TestToursNameExistingCode(t *testing.T) {
 	known := make(map[string]bool)
-	for _, dir := range []string{"cmd", "pkg", "zephtest"} {
+	for _, dir := range []string{"cmd", "internal", "pkg", "zephtest"} {
 		err := fs.WalkDir(testenv.SourceTree(root), dir, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") {
 				return err

@@ -74,7 +74,7 @@ while_paused() {
 }
 echo 'steps: [{at: 5m, do: kill, on: osd.0}]' >long.yaml
 echo 'seconds: 600' >>long.yaml
-for command in "$WALK/demo -size 1G $CHECKOUT/pkg" 'zeph chaos run long.yaml' 'zeph experiment long.yaml --target lab --out state/study'; do
+for command in "$WALK/demo -size 1G $CHECKOUT/internal" 'zeph chaos run long.yaml' 'zeph experiment long.yaml --target lab --out state/study'; do
 	echo "$command"
 	touch started
 	while_paused $command
