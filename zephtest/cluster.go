@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/net/messenger"
 	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
@@ -136,10 +135,10 @@ func (c *Cluster) Client() *client.Client {
 }
 
 // File returns the cluster file, which a client needs to connect. It lists the monitors that the cluster started with.
-func (c *Cluster) File() *realtime.Cluster { return c.file }
+func (c *Cluster) File() *client.Cluster { return c.file }
 
 // Transport returns the cluster's in-memory transport, for tests that connect their own clients.
-func (c *Cluster) Transport() messenger.Transport { return c.network.of("client") }
+func (c *Cluster) Transport() client.Transport { return c.network.of("client") }
 
 // Command sends a command to the monitors, such as "osd out" with {"id": "3"}. It decodes the JSON reply into out,
 // unless out is nil.

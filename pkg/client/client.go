@@ -12,7 +12,6 @@ import (
 
 	"zeph/internal/core"
 	"zeph/internal/core/objecter"
-	"zeph/internal/net/messenger"
 	"zeph/internal/net/monpoll"
 	"zeph/internal/run/moncache"
 	"zeph/internal/run/realtime"
@@ -22,8 +21,10 @@ import (
 
 // Config selects the cluster and describes the client. Zero values select defaults.
 type Config struct {
-	Cluster   *realtime.Cluster   // addresses of the monitors; see realtime.ReadCluster
-	Transport messenger.Transport // zmq.New(zmq.Settings{}), or inproc in tests
+	Cluster *Cluster // addresses of the monitors; see ReadCluster
+	// Transport is ZeroMQ by default, with the back end that $ZEPH_MESSENGER names and the sizes in $ZEPH_SEND_BUFFER
+	// and $ZEPH_RECEIVE_BUFFER.
+	Transport Transport
 
 	// Name identifies the client as client.NAME for keys, caps and logs. It defaults to the only client in the selected
 	// keyring file, or else "admin".
@@ -53,7 +54,7 @@ type Config struct {
 	// paused". It may be nil.
 	OnWaiting func(why string)
 
-	Limits messenger.Limits
+	Limits Limits
 }
 
 // Client is a connection to a cluster.
@@ -172,7 +173,7 @@ func (c *Client) Close() error {
 
 // Cluster returns the cluster configuration with the current monitor addresses, which may differ from those in
 // Config.Cluster.
-func (c *Client) Cluster() *realtime.Cluster {
+func (c *Client) Cluster() *Cluster {
 	if now := c.mons.Load(); now != nil {
 		return now
 	}

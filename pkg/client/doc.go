@@ -47,6 +47,7 @@
 //
 //	client.go      Client: connects and passes operations to the core (internal/core/objecter)
 //	seeds.go       Connect: finds the monitors, even if the cluster file is outdated
+//	aliases.go     the types that the library shares with the daemons
 //	proxy.go       recognizes a relay or tunnel that is not running
 //	open.go        Open: finds the cluster and the key as the command line does
 //	key.go, login.go finds the client's key; LogIn

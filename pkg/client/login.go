@@ -9,7 +9,6 @@ import (
 
 	"zeph/internal/core"
 	"zeph/internal/net/auth"
-	"zeph/internal/net/socks"
 	"zeph/internal/run/realtime"
 	"zeph/pkg/wire"
 )
@@ -21,22 +20,22 @@ type Login struct {
 
 	// Key is the key from the previous login. Reusing it lets processes that have already loaded the keyring file keep
 	// working after the new login. If Key is zero, a new key is generated.
-	Key auth.Key
+	Key Key
 }
 
 // LogIn logs in as client.NAME, where NAME is cfg.Name. It returns a keyring entry that clients can connect with until
 // the login expires. It blocks until the user completes the login or ctx is done.
-func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
+func LogIn(ctx context.Context, cfg Config, l Login) (*KeyringEntry, error) {
 	name := "client." + cfg.Name
 	entity, err := wire.ParseEntity(name)
 	if err != nil {
 		return nil, fmt.Errorf("log in: %w", err)
 	}
-	cluster, err := cfg.Cluster.Keys.ClusterKeys(name)
-	if err != nil {
+	if err := cfg.prepareTransport(); err != nil {
 		return nil, fmt.Errorf("log in: %w", err)
 	}
-	if cfg.Transport, err = socks.Route(cfg.Transport, cfg.Cluster.Proxy); err != nil {
+	cluster, err := cfg.Cluster.Keys.ClusterKeys(name)
+	if err != nil {
 		return nil, fmt.Errorf("log in: %w", err)
 	}
 	e := &auth.Entry{Name: name, Key: l.Key, Cluster: cluster}

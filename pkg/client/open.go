@@ -11,9 +11,6 @@ import (
 	"strings"
 
 	"zeph/internal/net/auth"
-	"zeph/internal/net/clienttransport"
-	"zeph/internal/net/messenger"
-	"zeph/internal/net/messenger/zmq"
 	"zeph/internal/run/realtime"
 	"zeph/internal/run/runninglab"
 	"zeph/internal/text/shell"
@@ -32,8 +29,7 @@ type OpenOptions struct {
 	KeyFile string // optional file with just the client's key; overrides the key in the keyring
 
 	// Config holds all other settings. Its Name field may include the "client." prefix. Open defaults Config.Cluster to
-	// the contents of the cluster file, and Config.Transport to ZeroMQ, with the back end that $ZEPH_MESSENGER names
-	// and the sizes in $ZEPH_SEND_BUFFER and $ZEPH_RECEIVE_BUFFER.
+	// the contents of the cluster file.
 	Config
 }
 
@@ -69,16 +65,8 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 		return nil, o.adviseOnKeys(err)
 	}
 	o.Name = strings.TrimPrefix(o.Name, "client.")
-	if o.Transport == nil {
-		var err error
-		if o.Transport, err = newTransport(); err != nil {
-			return nil, err
-		}
-		if o.Logger != nil {
-			for _, text := range clienttransport.Warnings() {
-				o.Logger.Warn(text)
-			}
-		}
+	if err := o.defaultTransport(); err != nil {
+		return nil, err
 	}
 	c, err := Connect(ctx, o.Config)
 	switch {
@@ -123,9 +111,6 @@ func (o *OpenOptions) withKeyFile(c realtime.Cluster) (*realtime.Cluster, error)
 	return &c, nil
 }
 
-// newTransport returns the default transport. Tests replace it.
-var newTransport = func() (messenger.Transport, error) { return clienttransport.New("", zmq.Settings{}) }
-
 // OpenError is an error from Open that includes advice for the user.
 type OpenError struct {
 	Err  error
@@ -139,7 +124,7 @@ func (e *OpenError) Error() string { return fmt.Sprintf("%v (%s)", e.Err, e.Next
 func (e *OpenError) Unwrap() error { return e.Err }
 
 // ReadCluster finds and reads the cluster file, and also returns its path.
-func (o *OpenOptions) ReadCluster() (c *realtime.Cluster, path string, err error) {
+func (o *OpenOptions) ReadCluster() (c *Cluster, path string, err error) {
 	if path = cmp.Or(o.ClusterFile, SelectedClusterFile()); path == "" {
 		dir, err := runninglab.Lab()
 		_, installed := os.Stat(InstalledClusterFile)
@@ -204,7 +189,7 @@ func isEmptyFile(path string) bool {
 
 // CheckKeyring returns an error if Keyring names a file that has no key for the client, because a user who selects a
 // keyring does not intend to connect without a key.
-func (o *OpenOptions) CheckKeyring(c *realtime.Cluster) error {
+func (o *OpenOptions) CheckKeyring(c *Cluster) error {
 	if o.Keyring == "" || (o.Name == "" && c.Keys.OnlyClient() != "") {
 		return nil
 	}

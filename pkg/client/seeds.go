@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/net/clienttransport"
+	"zeph/internal/net/messenger/zmq"
 	"zeph/internal/net/socks"
 	"zeph/internal/run/moncache"
 	"zeph/internal/run/realtime"
@@ -24,16 +26,12 @@ type renamed struct{ realtime.ClusterMon }
 func (r renamed) Error() string { return "mon." + r.Name + " is now at " + r.Control }
 
 // Connect connects to a cluster. It returns once a monitor has sent the osdmap. If cfg.Cluster names a
-// proxy, cfg.Transport must come from zmq.New.
+// proxy, cfg.Transport must be the default.
 //
 // If the cluster has monitors that are missing from cfg.Cluster, the client saves their addresses in the user's state
 // directory, so that later connections work even after all the monitors in cfg.Cluster have been replaced.
 func Connect(ctx context.Context, cfg Config) (*Client, error) {
-	if cfg.Cluster == nil || cfg.Transport == nil {
-		return nil, errors.New("connect: the Config needs a Cluster and a Transport")
-	}
-	var err error
-	if cfg.Transport, err = socks.Route(cfg.Transport, cfg.Cluster.Proxy); err != nil {
+	if err := cfg.prepareTransport(); err != nil {
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	seeds := moncache.Seeds(cfg.Cluster)
@@ -52,6 +50,37 @@ func Connect(ctx context.Context, cfg Config) (*Client, error) {
 	}
 	return c, err
 }
+
+// prepareTransport routes the transport, or else the default one, through the cluster's proxy.
+func (cfg *Config) prepareTransport() (err error) {
+	if cfg.Cluster == nil {
+		return errors.New("the Config needs a Cluster; see client.ReadCluster")
+	}
+	if err := cfg.defaultTransport(); err != nil {
+		return err
+	}
+	cfg.Transport, err = socks.Route(cfg.Transport, cfg.Cluster.Proxy)
+	return err
+}
+
+// defaultTransport gives cfg the default transport if it has none.
+func (cfg *Config) defaultTransport() (err error) {
+	if cfg.Transport != nil {
+		return nil
+	}
+	if cfg.Transport, err = newTransport(); err != nil {
+		return err
+	}
+	if cfg.Logger != nil {
+		for _, text := range clienttransport.Warnings() {
+			cfg.Logger.Warn(text)
+		}
+	}
+	return nil
+}
+
+// newTransport returns the default transport. Tests replace it.
+var newTransport = func() (Transport, error) { return clienttransport.New("", zmq.Settings{}) }
 
 // probe checks which monitor is listening at m's address, and calls found if that monitor is not among the known ones
 // in seeds. The client has to learn the monitor's name, because a monitor rejects sessions addressed to any other name.

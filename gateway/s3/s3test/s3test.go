@@ -129,14 +129,17 @@ func (s *Server) Environ() []string {
 	return env
 }
 
+// Credentials are an AccessKey with its SecretKey.
+type Credentials = api.Credentials
+
 // User creates a cluster entity, such as client.app, and returns an access key for it. The osd argument holds the
 // entity's OSD caps, such as "allow rw pool=s3 namespace=photos" for the bucket photos.
-func (s *Server) User(entity, osd string) api.Credentials {
+func (s *Server) User(entity, osd string) Credentials {
 	s.t.Helper()
 	s.Cluster.Command(nil, "auth get-or-create", client.Args{"name": entity, "key": auth.NewKey().Text(), "mon": "allow r", "osd": osd})
 	key := api.NewKey(entity)
 	check(s.t, s.keys.Add(s.t.Context(), key))
-	return api.Credentials{AccessKey: key.AccessKey, SecretKey: key.SecretKey}
+	return Credentials{AccessKey: key.AccessKey, SecretKey: key.SecretKey}
 }
 
 func check(t testing.TB, err error) {

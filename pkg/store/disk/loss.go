@@ -9,12 +9,15 @@ import (
 )
 
 // LossError reports that the journal has, or may have, lost durable transactions. The store cannot be opened until
-// AcceptLoss is called. The error wraps a *journal.LossError.
+// AcceptLoss is called. The error wraps a *JournalLoss.
 type LossError struct {
 	Dir     string
-	Journal *journal.LossError
+	Journal *JournalLoss
 	Partial bool // an interrupted checkpoint has written parts of the lost transactions to the index
 }
+
+// JournalLoss says where the journal is corrupt, and which transactions it has lost.
+type JournalLoss = journal.LossError
 
 // Error describes the file, the loss and what the operator can do next.
 func (e *LossError) Error() string {
