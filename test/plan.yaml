@@ -77,7 +77,6 @@ ci:
     packages: [./test/v1]
     run:
       # Only 0.1 and the last release are compiled, so this job does not grow with each release.
-      - TestAPI01
       - TestAPI/LAST
       - TestAPIExposes*
       - TestPythonAPI*

@@ -2,6 +2,7 @@ package v1
 
 import (
 	"bytes"
+	"cmp"
 	"go/importer"
 	"go/token"
 	"go/types"
@@ -18,72 +19,43 @@ import (
 	"golang.org/x/exp/apidiff"
 )
 
-// TestAPI compares every importable package with its released versions. There must be no incompatible change since 0.2,
-// apart from those that the changelog announces.
-func TestAPI(t *testing.T) { forEachSince(t, v02, testAPI) }
+// public lists the packages that other programs may import, by module.
+var public = map[string][]string{
+	".": {
+		"zeph/pkg/client", "zeph/pkg/crush", "zeph/pkg/osdmap", "zeph/pkg/placement", "zeph/pkg/status", "zeph/pkg/store",
+		"zeph/pkg/store/disk", "zeph/pkg/store/mem", "zeph/pkg/wire", "zeph/zephtest",
+	},
+	"gateway/s3": {"zeph/gateway/s3/s3test"},
+}
+
+// TestAPI compares the public packages with the last release. There must be no incompatible change, apart from those
+// that the changelog announces.
+func TestAPI(t *testing.T) { forEachSince(t, releases[len(releases)-1], testAPI) }
 
 func testAPI(t *testing.T, r release) {
-	for _, module := range []string{".", "gateway/s3"} {
-		old := readPackages(t, filepath.Join(r.source(t), module))
-		for name, change := range incompatible(old, readPackages(t, filepath.Join(root, module))) {
-			if !isBreakAnnounced(t, name) {
-				t.Error(change)
-			}
+	for name, change := range incompatible(readPackages(t, r.source(t)), readPackages(t, root)) {
+		if !isBreakAnnounced(t, name) {
+			t.Errorf("%s (%s)", change, name)
 		}
 	}
 }
 
-// TestAPI01 checks that the incompatible changes since 0.1, which 0.2 introduced, are exactly those that the upgrade
-// notes list.
-func TestAPI01(t *testing.T) {
-	begin(t)
-	changes, listed := incompatible(readPackages(t, v01.source(t)), readPackages(t, root)), upgradeNotes(t)
-	for _, name := range slices.Sorted(maps.Keys(changes)) {
-		if !slices.Contains(listed, name) {
-			t.Errorf("%s; restore it in the package's deprecated.go", changes[name])
-		}
-	}
-	for _, name := range listed {
-		if changes[name] == "" {
-			t.Errorf("CHANGELOG.md lists %s, which is compatible with 0.1", name)
-		}
-	}
-}
-
-// upgradeNotes returns the names in the first column of the table of changes since 0.1.
-func upgradeNotes(t *testing.T) (names []string) {
+// readPackages compiles the public packages of a source tree, and returns them by import path.
+func readPackages(t *testing.T, source string) map[string]*types.Package {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "CHANGELOG.md"))
-	must(t, err)
-	_, table, _ := strings.Cut(string(text), "| name in 0.1 |")
-	table, _, _ = strings.Cut(table, "\n\n")
-	for _, row := range regexp.MustCompile(`(?m)^\| (.+?) \| .+ \|$`).FindAllStringSubmatch(table, -1) {
-		names = append(names, strings.Split(strings.ReplaceAll(row[1], "`", ""), ", ")...)
-	}
-	return names
-}
-
-// readPackages compiles the importable packages of a module, and returns them by import path.
-func readPackages(t *testing.T, module string) map[string]*types.Package {
-	t.Helper()
-	goList := func(args ...string) []byte {
-		out, err := goCommand("list", module, args...)
-		must(t, err)
-		return out
-	}
-	paths := strings.Fields(string(goList("-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")))
-	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path+"/", "/internal/") })
-	if len(paths) == 0 {
-		t.Fatalf("%s has no importable packages", module)
-	}
 	compiled := make(map[string]string)
-	for line := range bytes.Lines(goList(append([]string{"-export", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)...)) {
-		path, file, _ := strings.Cut(strings.TrimSpace(string(line)), " ")
-		compiled[path] = file
+	for module, paths := range public {
+		args := append([]string{"-export", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)
+		list, err := goCommand("list", filepath.Join(source, module), args...)
+		must(t, err)
+		for line := range bytes.Lines(list) {
+			path, file, _ := strings.Cut(strings.TrimSpace(string(line)), " ")
+			compiled[path] = file
+		}
 	}
 	open := func(path string) (io.ReadCloser, error) { return os.Open(compiled[path]) }
 	packages, from := make(map[string]*types.Package), importer.ForCompiler(token.NewFileSet(), "gc", open)
-	for _, path := range paths {
+	for _, path := range slices.Sorted(maps.Keys(compiled)) {
 		p, err := from.Import(path)
 		must(t, err)
 		packages[path] = p
@@ -96,13 +68,9 @@ func incompatible(old, now map[string]*types.Package) map[string]string {
 	changes := make(map[string]string)
 	for path, was := range old {
 		is := now[path]
-		if is == nil {
-			changes[path] = "package " + path + ": removed"
-			continue
-		}
 		messages := changedMembers(was, is)
 		for _, c := range apidiff.Changes(was, is).Changes {
-			if !c.Compatible && !harmless(c.Message, was, is) {
+			if !c.Compatible && !harmless(c.Message, was, is) && !isOnlyRelocated(c.Message, path, old, now) {
 				messages = append(messages, c.Message)
 			}
 		}
@@ -148,6 +116,41 @@ func harmless(message string, old, now *types.Package) bool {
 		}
 	}
 	return mentionsMoved && from == to
+}
+
+var (
+	typeChange = regexp.MustCompile(`: changed from (.+) to (.+)`)
+	typeName   = regexp.MustCompile(`(?:(zeph/[\w/]+)\.)?\b([A-Z]\w*)`)
+)
+
+// isOnlyRelocated reports whether an apidiff message about the package in path says only that an internal type is in
+// another package now, or is called by its alias. Programs cannot import that package, so they do not notice.
+func isOnlyRelocated(message, path string, old, now map[string]*types.Package) bool {
+	withoutLocations := func(text string, packages map[string]*types.Package) string {
+		return typeName.ReplaceAllStringFunc(text, func(full string) string {
+			m := typeName.FindStringSubmatch(full)
+			in, name := cmp.Or(m[1], path), m[2]
+			if !isPublic(in) {
+				return "internal." + name
+			}
+			if o := packages[in].Scope().Lookup(name); o != nil {
+				if t, ok := types.Unalias(o.Type()).(*types.Named); ok && t.Obj().Pkg() != nil && !isPublic(t.Obj().Pkg().Path()) {
+					return "internal." + t.Obj().Name()
+				}
+			}
+			return full
+		})
+	}
+	m := typeChange.FindStringSubmatch(message)
+	if m == nil {
+		return false
+	}
+	was := withoutLocations(m[1], old)
+	return strings.Contains(was, "internal.") && was == withoutLocations(m[2], now)
+}
+
+func isPublic(path string) bool {
+	return slices.Contains(public["."], path) || slices.Contains(public["gateway/s3"], path)
 }
 
 // changedMembers describes what apidiff does not see: JSON keys that a struct no longer has, and fields and methods

@@ -130,7 +130,13 @@ func (r release) program(t *testing.T, name string) string {
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	must(t, err)
 	// Files that are named one by one take their imports from the module in which the go command runs.
-	files = slices.DeleteFunc(files, func(file string) bool { return strings.HasSuffix(file, "_test.go") })
+	unused := "connect01.go"
+	if r == v01 {
+		unused = "connect.go"
+	}
+	files = slices.DeleteFunc(files, func(file string) bool {
+		return strings.HasSuffix(file, "_test.go") || filepath.Base(file) == unused
+	})
 	return r.artifact(t, name, func(file string) error { return build(source, file, files...) })
 }
 

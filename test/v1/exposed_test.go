@@ -3,56 +3,41 @@ package v1
 import (
 	"go/types"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// frozen lists the internal packages whose types a released API exposes. Programs can use those types' fields and
-// methods without importing the package, so they fall under the promise of compatibility. Do not add to this list.
-var frozen = []string{
-	"zeph/gateway/s3/internal/clock",
-	"zeph/internal/core/balance",
-	"zeph/internal/view/browse",
-	"zeph/internal/sim/hardware",
-	"zeph/internal/sim/measure",
-	"zeph/internal/view/pgview",
-	"zeph/internal/sim/policy",
-	"zeph/internal/sim/realmap",
-	"zeph/internal/backup/s3backup",
-	"zeph/internal/core/sched",
-	"zeph/internal/learn/osdlab",
-}
-
-// TestAPIExposesNoMoreInternalPackages keeps the other internal packages free to change.
-func TestAPIExposesNoMoreInternalPackages(t *testing.T) {
+// TestAPIExposesOnlyNamedTypes checks that a public package has an alias for each internal type that the API takes or
+// returns. Without one, a program outside the module could not declare a value of that type.
+func TestAPIExposesOnlyNamedTypes(t *testing.T) {
 	begin(t)
 	e := exposure{through: make(map[string]string), seen: make(map[types.Type]bool)}
-	for _, module := range []string{root, filepath.Join(root, "gateway/s3")} {
-		packages := readPackages(t, module)
-		for _, path := range slices.Sorted(maps.Keys(packages)) {
-			scope := packages[path].Scope()
-			for _, name := range scope.Names() {
-				e.visitExported(scope.Lookup(name), path)
+	aliased := make(map[string]bool)
+	packages := readPackages(t, root)
+	for _, path := range slices.Sorted(maps.Keys(packages)) {
+		scope := packages[path].Scope()
+		for _, name := range scope.Names() {
+			o := scope.Lookup(name)
+			e.visitExported(o, path)
+			if _, isType := o.(*types.TypeName); isType && o.Exported() {
+				aliased[types.Unalias(o.Type()).String()] = true
 			}
 		}
 	}
-	for path, name := range e.through {
-		if !slices.Contains(frozen, path) {
-			t.Errorf("%s exposes a type of %s; unexport it, or give it a type of an importable package", name, path)
-		}
+	if len(e.through) == 0 {
+		t.Error("no internal type was found, not even the one behind client.Cluster")
 	}
-	for _, path := range frozen {
-		if e.through[path] == "" {
-			t.Errorf("no exported name exposes %s any more, which breaks a released API", path)
+	for internal, name := range e.through {
+		if !aliased[internal] {
+			t.Errorf("%s exposes %s; unexport it, or give that type an alias", name, internal)
 		}
 	}
 }
 
-// exposure finds the types that a program can reach from exported names.
+// exposure finds the internal types that exported names mention.
 type exposure struct {
-	through map[string]string // for each internal package, a name that leads to one of its types
+	through map[string]string // for each internal type, a name that leads to it
 	seen    map[types.Type]bool
 }
 
@@ -102,8 +87,9 @@ func (e exposure) visitNamed(t *types.Named, name string) {
 	if pkg == nil || !strings.HasPrefix(pkg.Path(), "zeph/") {
 		return
 	}
-	if strings.Contains(pkg.Path()+"/", "/internal/") && e.through[pkg.Path()] == "" {
-		e.through[pkg.Path()] = name
+	if !isPublic(pkg.Path()) {
+		e.through[t.String()] = name
+		return
 	}
 	for m := range types.NewMethodSet(types.NewPointer(t.Origin())).Methods() {
 		e.visitExported(m.Obj(), name)

@@ -10,15 +10,11 @@ import (
 	"os"
 
 	"zeph/pkg/client"
-	"zeph/pkg/messenger/zmq"
-	"zeph/pkg/world"
 )
 
 func main() {
 	ctx := context.Background()
-	cluster, err := world.ReadCluster(os.Getenv("ZEPH_CLUSTER"))
-	check(err)
-	c, err := client.Connect(ctx, client.Config{Cluster: cluster, Transport: zmq.New(zmq.Settings{}), Software: os.Args[1]})
+	c, err := connect(ctx, os.Getenv("ZEPH_CLUSTER"), os.Args[1])
 	check(err)
 	defer c.Close()
 	pool, err := c.Pool(ctx, "demo")

@@ -13,10 +13,6 @@ import (
 	"log"
 	"os"
 	"time"
-
-	"zeph/pkg/client"
-	"zeph/pkg/messenger/zmq"
-	"zeph/pkg/world"
 )
 
 func main() {
@@ -24,12 +20,8 @@ func main() {
 	if len(os.Args) != 4 {
 		log.Fatal("usage: notes CLUSTER-FILE POOL NAMESPACE")
 	}
-	cluster, err := world.ReadCluster(os.Args[1])
-	if err != nil {
-		log.Fatal(err)
-	}
 	ctx := context.Background()
-	c, err := client.Connect(ctx, client.Config{Cluster: cluster, Transport: zmq.New(zmq.Settings{})})
+	c, err := connect(ctx, os.Args[1], "")
 	if err != nil {
 		log.Fatal(err)
 	}
