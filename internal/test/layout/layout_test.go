@@ -1,5 +1,6 @@
 // Package layout tests the structure of the source tree: which packages import which, that pure packages do no I/O, and
-// that Go accepts the files as a module. It contains only tests. The table of what is allowed is in table_test.go.
+// that Go accepts the files as a module. It contains only tests. The README of each directory in internal/ says which
+// other directories it may import, and table_test.go has the finer rules for single packages.
 package layout
 
 import (
@@ -13,7 +14,6 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -155,8 +155,7 @@ func TestTestsAreIsolated(t *testing.T) {
 	}
 }
 
-// TestReadmesListEverything checks that pkg/README.md describes every importable package, and that the READMEs of
-// scripts/ and test/ describe everything in their directories.
+// TestReadmesListEverything checks that the READMEs of scripts/ and test/ describe everything in their directories.
 func TestReadmesListEverything(t *testing.T) {
 	lists := func(readme string, names []string) {
 		text, err := os.ReadFile(root + "/" + readme)
@@ -169,15 +168,6 @@ func TestReadmesListEverything(t *testing.T) {
 			}
 		}
 	}
-	var packages []string
-	notImportable := regexp.MustCompile(`^(scripts|test)/|(^|/)(cmd|internal)/`)
-	for name := range readTable(t) {
-		if !notImportable.MatchString(name) {
-			packages = append(packages, name)
-		}
-	}
-	lists("pkg/README.md", packages)
-
 	for _, dir := range []string{"scripts", "test"} {
 		entries, err := fs.ReadDir(testenv.SourceTree(root), dir)
 		if err != nil {

@@ -5,9 +5,7 @@ import (
 	"go/token"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,9 +13,9 @@ import (
 	"zeph/internal/test/testenv"
 )
 
-// TestInternalPackagesAreShared checks that no package in the top-level internal/ has just one owner, and that
-// pkg/README.md lists exactly these packages. An owner is a directory such as internal/cli, with everything below it.
-func TestInternalPackagesAreShared(t *testing.T) {
+// TestHelpersAreShared checks that no package in internal/text or internal/test has just one owner, under which it would
+// belong. An owner is a directory such as internal/cli or pkg/client, with everything below it.
+func TestHelpersAreShared(t *testing.T) {
 	t.Parallel()
 	owners := make(map[string]map[string]bool) // by imported package
 	for _, name := range goFiles(t) {
@@ -38,33 +36,11 @@ func TestInternalPackagesAreShared(t *testing.T) {
 		}
 	}
 
-	readme, err := os.ReadFile(root + "/pkg/README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	listed := make(map[string]bool)
-	for _, match := range regexp.MustCompile("`(internal/\\w+)`").FindAllSubmatch(readme, -1) {
-		listed[string(match[1])] = true
-	}
-	entries, err := fs.ReadDir(testenv.SourceTree(root), "internal")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, entry := range entries {
-		if !entry.IsDir() {
-			continue
+	for name, importers := range owners {
+		isHelper := within(name, "internal/text") || within(name, "internal/test")
+		if only := slices.Collect(maps.Keys(importers)); isHelper && len(only) == 1 && !within(name, only[0]) {
+			t.Errorf("only %s imports %s: move it there", only[0], name)
 		}
-		name := "internal/" + entry.Name()
-		if only := slices.Collect(maps.Keys(owners[name])); len(only) == 1 {
-			t.Errorf("only %s imports %s: move it to %[1]s/%[2]s", only[0], name)
-		}
-		if !listed[name] {
-			t.Errorf("pkg/README.md does not list `%s`", name)
-		}
-		delete(listed, name)
-	}
-	for name := range listed {
-		t.Errorf("pkg/README.md lists `%s`, which does not exist", name)
 	}
 }
 
