@@ -99,7 +99,7 @@ page: ## write the simulator with its web UI to dist/page/, for any web server
 	@rm -rf dist/page && mkdir -p dist/page
 	@GOOS=js GOARCH=wasm go build -trimpath -buildvcs=false $(WASM) -ldflags='-s -w' -o dist/page/play.wasm ./cmd/play
 	@go run ./scripts/wasm-segments dist/page/play.wasm
-	@cp "$$(go env GOROOT)/lib/wasm/wasm_exec.js" internal/web/ui/static/* dist/page/
+	@cp -R "$$(go env GOROOT)/lib/wasm/wasm_exec.js" internal/web/ui/static/* dist/page/
 	@go run ./cmd/play > dist/page/about.json
 	@echo "dist/page is ready; to look at it: python3 -m http.server -d dist/page"
 
@@ -269,7 +269,7 @@ lessons: ## record the lessons of zeph learn why again, from the planted bugs
 	@go run ./test/mutants -lessons
 
 raft-lesson: build ## record the course's lesson on Raft again, from three real monitors
-	@PATH="$(CURDIR)/bin:$$PATH" go run ./internal/web/ui/recordraft internal/web/ui/static/raftrecorded.js
+	@PATH="$(CURDIR)/bin:$$PATH" go run ./internal/web/ui/recordraft internal/web/ui/static/lessons/raftrecorded.js
 
 FUZZTIME = 10s
 

@@ -26,7 +26,7 @@ func TestSimPlay(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkSimPlay(t, file, "mine")
-	menu, err := fs.ReadFile(ui.Files(), "course.js")
+	menu, err := fs.ReadFile(ui.Files(), "lessons/course.js")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,7 @@
 //
 // The rules are removed by planted bugs, so test/mutants has to build this command:
 //
-//	make lessons                  record all of them into internal/web/ui/static/why.json
+//	make lessons                  record all of them into internal/web/ui/static/lessons/why.json
 //	bin/lessons -show NAME        afterwards: print every step of one lesson, to write or repair its script
 package main
 

@@ -15,7 +15,7 @@ import (
 )
 
 // recordings is the file that holds the lessons of zeph learn why.
-const recordings = "internal/web/ui/static/why.json"
+const recordings = "internal/web/ui/static/lessons/why.json"
 
 // taught lists the mutants that test/lessons uses. All of them are in internal/core/pg.
 var taught = []string{"ack-local", "keep-divergent", "lease-unchecked", "no-dedup", "no-prior", "no-undo-record", "no-up-thru"}

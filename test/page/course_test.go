@@ -72,7 +72,7 @@ func TestMenu(t *testing.T) {
 	p.says("#lesson h2", "^The risk of one replica$")
 
 	// A link opens the user's changed copy of a scenario, to which the lesson's story may not apply.
-	if !eval[bool](p, `import('./course.js').then(({ arrange }) => {
+	if !eval[bool](p, `import('./lessons/course.js').then(({ arrange }) => {
 		const [own, builtIn] = arrange(['changed', 'original'].map(text => ({ name: 'rack-loss', text }))).filter(l => l.name === 'rack-loss')
 		return own.text === 'changed' && !own.follows && !!builtIn.follows
 	})`) {

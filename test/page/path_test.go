@@ -36,10 +36,10 @@ type pathLesson struct {
 
 // readPath is a JavaScript expression for a list of pathLesson.
 const readPath = `(async () => {
-	const { arrange } = await import('./course.js')
-	const { glossary } = await import('./glossary.js')
-	const { stories } = await import('./pgstories.js')
-	const { termsIn } = await import('./terms.js')
+	const { arrange } = await import('./lessons/course.js')
+	const { glossary } = await import('./lessons/glossary.js')
+	const { stories } = await import('./lessons/stories/pgstories.js')
+	const { termsIn } = await import('./lessons/terms.js')
 	return arrange([]).filter(lesson => lesson.number > 0).map(({ name, goal, closing }) => {
 		const { chapters } = stories.find(story => story.name === name)
 		const captions = chapters.map(c => c.text).join()

@@ -32,7 +32,7 @@ func (p *tab) follow(address string) {
 // takeView makes the open view the global variable view, and turns off its slow motion.
 func (p *tab) takeView() {
 	p.t.Helper()
-	eval[any](p, `import('./pgopen.js').then(m => { window.view = m.currentView(); view.speed = Infinity })`)
+	eval[any](p, `import('./pgview/pgopen.js').then(m => { window.view = m.currentView(); view.speed = Infinity })`)
 }
 
 // enter presses a button with the keyboard.

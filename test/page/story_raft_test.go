@@ -47,7 +47,7 @@ func checkPictures(t *testing.T, chapters []told, patterns []string) {
 // TestStoryOfRaft checks that the recording shows what the captions say. It must pass with every new recording.
 func TestStoryOfRaft(t *testing.T) {
 	p := openBoard(t, "elect-a-leader")
-	cast := eval[struct{ Old, Heir, Voter string }](p, `import('./raftframes.js').then(m => m.facts)`)
+	cast := eval[struct{ Old, Heir, Voter string }](p, `import('./lessons/raftframes.js').then(m => m.facts)`)
 	roles := strings.NewReplacer(cast.Old, "OLD", cast.Heir, "HEIR", cast.Voter, "VOTER")
 	chapters := eval[[]told](p, tellAll)
 	for i := range chapters {

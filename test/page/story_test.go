@@ -249,7 +249,7 @@ func checkAllStoriesAreTold(p *tab, lessons []string) {
 	p.t.Helper()
 	withOwnTests := []string{"add-a-host", "elect-a-leader"}
 	tested := slices.Sorted(slices.Values(slices.Concat(lessons, withOwnTests)))
-	stories := eval[[]string](p, `import('./pgstories.js').then(m => m.stories.map(story => story.name).sort())`)
+	stories := eval[[]string](p, `import('./lessons/stories/pgstories.js').then(m => m.stories.map(story => story.name).sort())`)
 	if !slices.Equal(tested, stories) {
 		p.t.Errorf("the tests tell %q, but the stories are %q", tested, stories)
 	}
@@ -263,7 +263,7 @@ func checkAllStoriesAreTold(p *tab, lessons []string) {
 // retell starts a story from its beginning, with a seed and a heartbeat grace of so many seconds.
 func (p *tab) retell(lesson string, seed, grace int) {
 	p.t.Helper()
-	eval[any](p, fmt.Sprintf(`import('./saved.js').then(saved => {
+	eval[any](p, fmt.Sprintf(`import('./lessons/saved.js').then(saved => {
 		saved.forgetAll()
 		const { source } = view.page
 		const lesson = source.lesson().menu.lessons.find(lesson => lesson.name === %q)

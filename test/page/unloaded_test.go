@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"path"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -14,11 +15,11 @@ import (
 // TestUnloaded withholds one of the web UI's files at a time, as a broken proxy might. The UI must say so.
 func TestUnloaded(t *testing.T) {
 	for file, want := range map[string]string{
-		"/map.js":     "The web UI has not loaded",
-		"/about.json": "The web UI cannot load: about.json: 404",
-		"/worker.js":  "the simulator cannot load",
+		"/dashboard/map.js": "The web UI has not loaded",
+		"/about.json":       "The web UI cannot load: about.json: 404",
+		"/worker.js":        "the simulator cannot load",
 	} {
-		t.Run(file[1:], func(t *testing.T) {
+		t.Run(path.Base(file), func(t *testing.T) {
 			mux := http.NewServeMux()
 			mux.Handle("/", ui.Handler(ui.About{Kind: ui.Simulator, Engine: "worker"}))
 			mux.Handle(file, http.NotFoundHandler())

@@ -14,7 +14,7 @@ import (
 )
 
 // File is the name of the recordings among the web UI's files.
-const File = "why.json"
+const File = "lessons/why.json"
 
 // Wrong marks the step at which a client gets a wrong result. The run has one earlier mark, which names the cause.
 const Wrong = "wrong result"

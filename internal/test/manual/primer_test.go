@@ -85,7 +85,7 @@ func TestPrimerLessons(t *testing.T) {
 			t.Errorf("zeph learn why has no lesson %s", name)
 		}
 	}
-	scenes := sources(t, "internal/web/ui/static", "pgscenes.js")
+	scenes := sources(t, "internal/web/ui/static/lessons", "pgscenes.js")
 	for _, name := range matches(viewLesson, primer) {
 		if !strings.Contains(scenes, "name: '"+name+"'") {
 			t.Errorf("the PG view has no lesson %s", name)

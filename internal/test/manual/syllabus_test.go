@@ -26,7 +26,7 @@ const pathLength = 12
 
 // TestGuidesFollowTheCourse compares the lessons in the teacher's guides with those in the web UI's menu.
 func TestGuidesFollowTheCourse(t *testing.T) {
-	source, err := os.ReadFile(filepath.Join(root, "internal/web/ui/static/course.js"))
+	source, err := os.ReadFile(filepath.Join(root, "internal/web/ui/static/lessons/course.js"))
 	if err != nil {
 		t.Fatal(err)
 	}

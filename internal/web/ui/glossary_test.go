@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	markedTerm = regexp.MustCompile(`\[\[(?:[\w ]+\|)?([\w ]+)\]\]`) // as in static/terms.js
+	markedTerm = regexp.MustCompile(`\[\[(?:[\w ]+\|)?([\w ]+)\]\]`) // as in static/lessons/terms.js
 	boldTerm   = regexp.MustCompile(`\*\*([^*]+)\*\*`)
 	link       = regexp.MustCompile(`\[([^\]]+)\]\([^)]+\)`)
 	tableRow   = regexp.MustCompile(`^\| (.+) \| (.+) \|$`)
@@ -25,7 +25,7 @@ var (
 // TestGlossary generates the definitions of the terms that the lessons mark, from the manual's glossary.
 func TestGlossary(t *testing.T) {
 	t.Parallel()
-	const file = "static/glossary.js"
+	const file = "static/lessons/glossary.js"
 	markdown, err := os.ReadFile("../../../docs/reference/glossary.md")
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,13 @@ func TestGlossary(t *testing.T) {
 
 // markedTerms returns the terms that the web UI's scripts mark, sorted.
 func markedTerms(t *testing.T) []string {
-	names, err := fs.Glob(Files(), "*.js")
+	var names []string
+	err := fs.WalkDir(Files(), ".", func(name string, _ fs.DirEntry, err error) error {
+		if strings.HasSuffix(name, ".js") {
+			names = append(names, name)
+		}
+		return err
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,14 @@
 // Package ui contains the web UI: the static files and the handler that serves them.
+//
+// The top of the directory static has what a URL names: the HTML pages, with their entry points and base styles. The
+// other scripts are in these directories:
+//
+//	shared     the state of the web UI, and helpers for drawing and wording
+//	sources    where frames and objects come from: a cluster, the simulator or a recording
+//	dashboard  the map of the cluster, and the boxes and controls around it
+//	pgview     the view that follows one PG message by message
+//	raftview   the view of the monitors' Raft
+//	lessons    the course, with its stories and their pictures, and the recorded lessons of why.html
 package ui
 
 import (

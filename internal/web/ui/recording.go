@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -93,7 +94,7 @@ type bundle struct {
 }
 
 var (
-	importLine = regexp.MustCompile(`(?m)^import \{ ([$\w, ]+) \} from '\./(\w+)\.js'$`)
+	importLine = regexp.MustCompile(`(?m)^import \{ ([$\w, ]+) \} from '(\.[\w./]*/\w+\.js)'$`)
 	exportLine = regexp.MustCompile(`(?m)^export ((?:async )?function|class|const) ([$\w]+)`)
 	otherLine  = regexp.MustCompile(`(?m)^(import|export)\b.*`)
 )
@@ -109,7 +110,7 @@ func (b *bundle) add(name string) error {
 		return err
 	}
 	for _, m := range importLine.FindAllSubmatch(source, -1) {
-		if err := b.add(string(m[2]) + ".js"); err != nil {
+		if err := b.add(path.Join(path.Dir(name), string(m[2]))); err != nil {
 			return err
 		}
 	}
@@ -117,7 +118,10 @@ func (b *bundle) add(name string) error {
 	for _, m := range exportLine.FindAllSubmatch(source, -1) {
 		exports = append(exports, string(m[2]))
 	}
-	source = importLine.ReplaceAll(source, []byte("const { ${1} } = from_${2}()"))
+	source = importLine.ReplaceAllFunc(source, func(line []byte) []byte {
+		m := importLine.FindSubmatch(line)
+		return fmt.Appendf(nil, "const { %s } = %s()", m[1], identifier(path.Join(path.Dir(name), string(m[2]))))
+	})
 	source = exportLine.ReplaceAll(source, []byte("${1} ${2}"))
 	if m := otherLine.Find(source); m != nil {
 		return fmt.Errorf("%s: %q: expected import { a } from './file.js', or an exported declaration", name, m)
@@ -125,6 +129,11 @@ func (b *bundle) add(name string) error {
 	if bytes.Contains(source, []byte("</script")) || bytes.Contains(source, []byte("<!--")) {
 		return fmt.Errorf("%s: it would end the script element", name)
 	}
-	fmt.Fprintf(&b.script, "const from_%s = (() => {\n%s\nconst exports = { %s }\nreturn () => exports\n})()\n", strings.TrimSuffix(name, ".js"), source, strings.Join(exports, ", "))
+	fmt.Fprintf(&b.script, "const %s = (() => {\n%s\nconst exports = { %s }\nreturn () => exports\n})()\n", identifier(name), source, strings.Join(exports, ", "))
 	return nil
+}
+
+// identifier returns the name of the function that holds a module, such as from_shared$dom for shared/dom.js.
+func identifier(module string) string {
+	return "from_" + strings.ReplaceAll(strings.TrimSuffix(module, ".js"), "/", "$")
 }

@@ -1,0 +1,49 @@
+// The right half of the Raft view: one election or one change, step by step.
+import { h } from '../shared/dom.js'
+import { diagram, tones } from './raftstage.js'
+
+/** @typedef {import('./raftview.js').View} View */
+
+/**
+ * stories renders the list of elections, and the story that is shown.
+ * @param {View} view
+ * @param {RaftView} raft
+ */
+export function stories(view, raft) {
+  if (!view.shown) return [h('h2', {}, 'Elections'), h('p', { class: 'raft-hint' }, 'No monitor that replies has recorded an election.')]
+  const { story, at } = view.shown
+  const isLast = at === story.steps.length - 1
+  return [
+    h('div', { class: 'raft-terms', role: 'group', 'aria-label': 'elections' },
+      h('button', { class: 'plain', 'aria-pressed': String(!view.chosen), onclick: () => view.followNewest() }, 'Newest election'),
+      ...raft.elections.toReversed().map(s => h('button', {
+        key: String(s.term), class: 'plain', title: s.title, onclick: () => view.choose(s, 0),
+        'aria-pressed': String(view.chosen !== null && !story.index && story.term === s.term),
+      }, `term ${s.term}`))),
+    h('h2', {}, story.title),
+    stage(raft, story.steps.slice(0, at + 1)),
+    h('p', { class: 'raft-caption' }, story.steps[at]?.text),
+    h('div', { class: 'raft-controls' },
+      h('button', { class: 'plain', 'aria-disabled': at === 0 && 'true', onclick: () => view.choose(story, 0) }, 'First'),
+      h('button', { class: 'plain', 'aria-disabled': at === 0 && 'true', onclick: () => view.move(-1) }, 'Previous'),
+      h('button', { class: 'plain', 'aria-disabled': isLast && 'true', onclick: () => view.move(1) }, 'Next'),
+      h('span', {}, `step ${at + 1} of ${story.steps.length}`)),
+    h('ol', { class: 'raft-steps' }, ...story.steps.map((step, i) => h('li', { class: i > at ? 'later' : '' },
+      h('button', { class: tones[step.kind], 'aria-current': i === at && 'step', onclick: () => view.choose(story, i) }, step.text)))),
+    h('p', { class: 'raft-hint' }, 'Independent steps may have happened in another order.'),
+  ]
+}
+
+/**
+ * stage draws the monitors in the roles that the steps so far have shown, and the messages of the last step.
+ * @param {RaftView} raft
+ * @param {RaftStep[]} steps
+ */
+function stage({ mons }, steps) {
+  const actors = mons.map(({ name }) => ({
+    name,
+    role: steps.findLast(step => step.mon === name && step.role)?.role,
+    acts: steps.at(-1)?.mon === name,
+  }))
+  return diagram(actors, steps.slice(-1), { height: 190, radius: 33 })
+}
