@@ -116,12 +116,6 @@ type Member struct {
 const LostMonitorsAdvice = "if most monitors are permanently lost, stop all monitors, run zeph-mon recover on the one " +
 	"with the newest state, and start it again; monitors with new directories then join it automatically"
 
-// LostMonitors is the wording of LostMonitorsAdvice in release 0.2.
-//
-// Deprecated: Use [LostMonitorsAdvice].
-const LostMonitors = "if most monitors are lost for good, stop all monitors, run zeph-mon recover on the one with the newest state, " +
-	"and start it again; monitors with new folders then join it automatically"
-
 // ChangeMembers adds or removes a member, or transfers leadership. It completes with Proposed.
 type ChangeMembers struct {
 	Token  Token

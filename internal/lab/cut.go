@@ -22,11 +22,6 @@ type Cut struct {
 	Queue int `json:"queue,omitempty"`
 	// Loss, if nonzero, is how many of a million packets are lost, at random, instead of all.
 	Loss int `json:"loss,omitempty"`
-
-	// Deprecated: use Daemon.
-	Of string `json:"-"`
-	// Deprecated: use Direction.
-	Way Direction `json:"-"`
 }
 
 // Direction selects the packets that a cut affects, from the point of view of the cut's daemon.
@@ -40,7 +35,6 @@ const (
 )
 
 func (c Cut) String() string {
-	c = c.upgraded()
 	text := "cut off"
 	if c.Queue > 0 {
 		text = "delayed"
@@ -70,7 +64,6 @@ func (c Cut) String() string {
 // was created without Options.Cuts or Options.Netns, c must not set Refuse, Large, Port, Queue or Loss, and c.From
 // must not include Clients.
 func (l *Lab) Cut(ctx context.Context, c Cut) error {
-	c = c.upgraded()
 	return l.update(ctx, func(s *state) error {
 		if !s.supportsCuts() {
 			if err := l.checkGates(s, c); err != nil {
@@ -135,9 +128,7 @@ func (l *Lab) Heal(ctx context.Context, c Cut) error {
 
 // RemoveFrom returns the cuts slice with the first element that equals c removed.
 func (c Cut) RemoveFrom(cuts []Cut) []Cut {
-	c = c.upgraded()
 	for i, o := range cuts {
-		o = o.upgraded()
 		hasSameEffect := c.Refuse == o.Refuse && c.Queue == o.Queue && c.Loss == o.Loss
 		if c.Daemon == o.Daemon && c.Direction == o.Direction && hasSameEffect && slices.Equal(c.From, o.From) {
 			return slices.Concat(cuts[:i], cuts[i+1:])

@@ -69,9 +69,6 @@ type Options struct {
 	// ShowSecrets adds the owner's link to the web UI and the S3 secret key to the progress. Set it only for a terminal.
 	ShowSecrets bool
 
-	// Deprecated: use Progress.
-	Talk io.Writer
-
 	connect dialer // connects to the monitors; nil selects the real client, and tests substitute a fake
 }
 
@@ -101,7 +98,7 @@ func (o *Options) setDefaults() error {
 	o.Pool.Size = cmp.Or(o.Pool.Size, min(3, o.Hosts))
 	o.Pool.MinSize = cmp.Or(o.Pool.MinSize, o.Pool.Size/2+1)
 	o.Pool.PGs = cmp.Or(o.Pool.PGs, 32)
-	o.Progress = cmp.Or(o.Progress, o.Talk, io.Discard)
+	o.Progress = cmp.Or(o.Progress, io.Discard)
 	var err error
 	if !o.Auth && !o.Open {
 		o.Auth, err = realtime.IsStrict("")

@@ -32,6 +32,13 @@ const (
 	mostAdvice    = 10 // commands that health may advise before the cluster has to be clean
 )
 
+// generateScenario gives the options the scenario that Operator asks for, unless they have one.
+func (o *Options) generateScenario() {
+	if o.Operator && o.Scenario == nil {
+		o.Scenario = operatorScenario(o.Seed)
+	}
+}
+
 // operatorScenario returns the scenario of Options.Operator.
 func operatorScenario(seed uint64) *scenario.Scenario {
 	s, err := scenario.Parse("the generated operator", operations.Scenario(seed))

@@ -15,7 +15,7 @@ func TestLogBudget(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			o := Options{Seed: seed, OSDs: 5, PGs: 2, Seconds: 10, Mixed: true, Quiet: true}
-			o.upgrade()
+			o.generateScenario()
 			s := o.settings()
 			if !s.hasSmallLimits() {
 				s.PG.MinLog, s.PG.DegradedLog = 2, 1000

@@ -26,11 +26,6 @@ type Spec struct {
 
 	// CarryOut executes the effects that are specific to this kind of core. It may be nil.
 	CarryOut func(n *Node, effect core.Effect)
-
-	// Deprecated: use Hints.
-	Hears bool
-	// Deprecated: use CarryOut.
-	Own func(n *Node, effect core.Effect)
 }
 
 // Start is passed to Spec.Make.
@@ -95,7 +90,6 @@ type process struct {
 
 // Add adds a node, which is initially down.
 func (w *World) Add(spec Spec) *Node {
-	spec.upgrade()
 	entity, err := wire.ParseEntity(spec.Entity)
 	if err != nil {
 		panic("sim: Add: " + err.Error())

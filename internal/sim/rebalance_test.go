@@ -42,7 +42,7 @@ seconds: 3600`, cluster, objects))
 		t.Fatal(err)
 	}
 	o := Options{Seed: seed, Scenario: s, Quiet: true}
-	o.upgrade()
+	o.generateScenario()
 	settings := o.settings()
 	r := &rebalancing{Running: newRunning(settings, o), t: t}
 	if !r.startCluster() || !r.startExperiment() {

@@ -68,9 +68,6 @@ type Options struct {
 	Progress func(Progress) (goOn bool)
 	// Policy, if set, manages the cluster during the fault phase. Only zeph itself can provide one.
 	Policy policy.Policy
-
-	// Deprecated: use HistoryTimeout.
-	Check time.Duration
 }
 
 // settings resolves the options into the run's settings.
@@ -117,7 +114,7 @@ func (o *Options) settings() settings {
 func (o *Options) Validate() error {
 	if o.Operator && o.Scenario == nil {
 		o = new(*o)
-		o.upgrade()
+		o.generateScenario()
 	}
 	if o.Scenario != nil && len(o.Erasure) > 0 {
 		return errors.New("erasure codes cannot be combined with a scenario; set cluster.k in the scenario instead")
@@ -180,11 +177,6 @@ type Report struct {
 	Stopped  bool      `json:"stopped,omitempty"`  // Options.Progress abandoned the run, so there is no result
 
 	stepsWithoutEffect []int // indexes into Scenario.Steps
-
-	// Deprecated: use BeyondBudget.
-	Beyond string `json:"-"`
-	// Deprecated: use BegunOps.
-	Begun []Op `json:"-"`
 }
 
 // Run executes one simulation. A panic in a core propagates to the caller. To see the events that led up to a panic,
@@ -221,7 +213,7 @@ type Running struct {
 
 // NewRunning prepares a run.
 func NewRunning(o Options) *Running {
-	o.upgrade()
+	o.generateScenario()
 	return newRunning(o.settings(), o)
 }
 
@@ -457,7 +449,6 @@ func (r *Running) report(v *history.Verdict) *Report {
 		rep.Measured = r.gauge.result
 	}
 	rep.Began, rep.BegunOps = c.began, r.ledger.started
-	rep.Beyond, rep.Begun = rep.BeyondBudget, rep.BegunOps
 	if r.availability.polls > 0 {
 		rep.Available = 1000 * r.availability.activePolls / r.availability.polls
 	}

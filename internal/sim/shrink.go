@@ -39,7 +39,7 @@ var ErrNothingWrong = errors.New("nothing is wrong in this run")
 // jobs argument. The callback may execute a batch in parallel without affecting the result. After each batch, Shrink
 // reports progress to the tell callback; if tell returns false, Shrink stops and returns the smallest run so far.
 func Shrink(o Options, jobs int, try func([]Options) []*Report, tell func(*Shrinking) bool) (*Shrinking, error) {
-	o.upgrade()
+	o.generateScenario()
 	s := &Shrinking{Best: o, try: try, progress: tell, jobs: jobs}
 	s.Last = try([]Options{o})[0]
 	s.Runs = 1

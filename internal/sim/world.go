@@ -28,15 +28,6 @@ type Config struct {
 	Commit         time.Duration // minimum disk commit latency; default 300 µs
 	DriftPPM       int           // maximum clock drift, in parts per million
 	SameWallClocks bool          // start every node's wall clock at the same value
-
-	// Deprecated: use NoTrace.
-	Blind bool
-	// Deprecated: use EncodeMessages.
-	Codec bool
-	// Deprecated: use SlowMessages.
-	Slow int
-	// Deprecated: use SameWallClocks.
-	Together bool
 }
 
 func (c *Config) defaults() {
@@ -95,7 +86,6 @@ type World struct {
 
 // New returns a world without nodes.
 func New(cfg Config) *World {
-	cfg.upgrade()
 	cfg.defaults()
 	w := &World{cfg: cfg, byEntity: make(map[wire.Entity]*Node), rand: core.RandFor(cfg.Seed, "network")}
 	w.lateUntil = make(map[[2]*Node]time.Duration)

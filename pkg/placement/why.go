@@ -29,9 +29,6 @@ type ExplainedStep struct {
 type Event struct {
 	Draw     *crush.Draw
 	Decision *crush.Decision
-
-	// Deprecated: use Decision.
-	Judgement *crush.Judgement
 }
 
 // Why explains how an object's OSDs were chosen.
@@ -67,7 +64,7 @@ func (r recorder) Step(s crush.Step) {
 
 func (r recorder) Draw(d crush.Draw) { r.add(Event{Draw: &d}) }
 
-func (r recorder) Decide(d crush.Decision) { r.add(Event{Decision: &d, Judgement: judgementOf(d)}) }
+func (r recorder) Decide(d crush.Decision) { r.add(Event{Decision: &d}) }
 
 func (r recorder) add(ev Event) {
 	last := &r.e.Steps[len(r.e.Steps)-1]

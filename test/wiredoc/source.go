@@ -40,8 +40,7 @@ func (src *source) read(dir string) error {
 	}
 	var files []*ast.File
 	for _, name := range names {
-		if strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "deprecated.go" {
-			// Skip tests and deprecated aliases, which are not part of the wire format.
+		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
 		file, err := parser.ParseFile(fset, name, nil, parser.ParseComments)

@@ -39,8 +39,6 @@ type Config struct {
 	// PrimesTemps makes the leader add pg_temps to the epoch that moves PGs, like Ceph's mon_osd_prime_pg_temp. Without
 	// it, the primaries request them, as recorded simulations expect.
 	PrimesTemps bool
-	// Deprecated: Heals has no effect. The leader always acts as if it were true.
-	Heals bool
 
 	// Reports is the address at which OSDs reach this monitor's reports endpoint. If it is empty, the "top" command
 	// fails while this monitor is the leader.

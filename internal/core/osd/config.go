@@ -63,17 +63,11 @@ type Config struct {
 	// Buffer returns n bytes with undefined contents, which the OSD releases with core.Recycle. It may be nil.
 	Buffer func(n int) []byte
 
-	// Deprecated: LegacyProbes has no effect. A short heartbeat interval never shortens the timers of protocol 15.14.
-	LegacyProbes bool
-
 	Rare core.Rare // records which rare code paths a simulation has covered; may be nil
 
 	// Atlas caches decoded osdmaps and their PG mappings, and may be shared by OSDs on the same goroutine. If it is
 	// nil, the OSD creates its own.
 	Atlas *placement.Atlas
-
-	// Deprecated: use MonmapVersion.
-	Know uint64
 }
 
 // Validate returns all errors in the configuration.

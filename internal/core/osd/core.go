@@ -56,7 +56,7 @@ type Core struct {
 // New returns the core of an OSD. The configuration must be valid.
 func New(cfg Config) *Core {
 	c := &Core{env: newEnv(cfg)}
-	c.mons = &monitors{env: c.env, all: cfg.Mons, version: max(cfg.MonmapVersion, cfg.Know)}
+	c.mons = &monitors{env: c.env, all: cfg.Mons, version: cfg.MonmapVersion}
 	c.pgs = &pgSet{byID: map[osdmap.PGID]*localPG{}}
 	c.gaps = &gaps{env: c.env, pgs: c.pgs, onChange: func() { c.toAll(pg.GapsChanged{}) }}
 	c.maps = &maps{env: c.env, gaps: c.gaps, onDurable: c.enforce}

@@ -1,8 +1,6 @@
 package pg
 
 import (
-	"cmp"
-
 	"zeph/internal/core"
 	"zeph/internal/core/sched"
 	"zeph/pkg/osdmap"
@@ -46,7 +44,7 @@ type counts struct {
 
 // newEnv returns the environment of a PG, with its host. iv must point to the PG's current interval.
 func newEnv(cfg Config, iv *wire.PGInterval) *env {
-	if cfg.Space = cmp.Or(cfg.Space, cfg.Room); cfg.Space == nil {
+	if cfg.Space == nil {
 		cfg.Space = NewSpaceTracker()
 	}
 	if cfg.Shards == nil {

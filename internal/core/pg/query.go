@@ -93,9 +93,6 @@ type QueryPeer struct {
 	Missing   int          `json:"missing"`
 	Reserved  string       `json:"reservation,omitempty"` // granted, asked or refused
 	Info      *QueryInfo   `json:"info,omitempty"`
-
-	// Deprecated: use Reserved.
-	Slot string `json:"-"`
 }
 
 // QueryBound describes a lease that was granted in an earlier interval and may still be valid.
@@ -146,7 +143,6 @@ func (p *primary) describe(q *Query) {
 			qp.Acked = peer.acked.String()
 		}
 		qp.Reserved = p.recovery.reservationAt(peer)
-		qp.Slot = qp.Reserved
 		if peer.info != nil && !peer.hasNoReplica {
 			qp.Info = queryInfo(peer.info)
 		}

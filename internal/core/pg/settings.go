@@ -45,9 +45,6 @@ type Config struct {
 	ARM64        bool   // the OSD runs on arm64, where releases up to 0.7 left incomplete replicas (10.21)
 
 	Settings
-
-	// Deprecated: use Space.
-	Room *SpaceTracker
 }
 
 // Settings holds the PG options that can change at run time. To change them, send the PG a Settings value as an event.
@@ -86,8 +83,6 @@ type Settings struct {
 	// At full speed, a PG doubles RecoveryOps only if the data in flight then stays within TransferBytes; 0: always.
 	TransferBytes int
 	Bundles       bool // recovery copies many small objects in one message, if the other replica enables this too
-	// Deprecated: CarriesScrubs has no effect. An operator's scrub always outlasts the interval.
-	CarriesScrubs bool
 	// Busy is true while clients are using any PG on this OSD. Light scrubs are then postponed, and a fixed pace
 	// is slower.
 	Busy      bool

@@ -45,9 +45,6 @@ type Plan struct {
 
 	// Policy, if set, manages the cluster while Measure measures it. Only zeph itself can provide one.
 	Policy policy.Policy
-
-	// Deprecated: use Progress.
-	Talk func(format string, args ...any)
 }
 
 // ErrInterrupted means that the run was stopped before there was a verdict. All faults were undone, unless the error
@@ -79,9 +76,6 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	}
 	if p.Folder, err = filepath.Abs(p.Folder); err != nil {
 		return nil, err
-	}
-	if p.Progress == nil {
-		p.Progress = p.Talk
 	}
 	if p.Progress == nil {
 		p.Progress = func(string, ...any) {}

@@ -202,7 +202,6 @@ func (m *Messenger) sleep(d time.Duration) bool {
 
 func (m *Messenger) notify(e PeerEvent) {
 	if m.cfg.OnPeer != nil {
-		e.Place = e.Endpoint
 		m.cfg.OnPeer(e)
 	}
 }

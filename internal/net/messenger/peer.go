@@ -29,9 +29,6 @@ type PeerEvent struct {
 	Session  *Session // nil for Unreachable and for Hints
 	Link     *Link    // the link that the session belongs to; nil if the peer dialled
 	Cause    error    // the reason for Reset and Unreachable; nil for Up
-
-	// Deprecated: use Endpoint.
-	Place string
 }
 
 // EventKind is the kind of a PeerEvent.

@@ -49,11 +49,6 @@ type LogEnv struct {
 	Logger  *slog.Logger
 }
 
-// LogWays is the former name of LogEnv.
-//
-// Deprecated: use LogEnv.
-type LogWays = LogEnv
-
 func newReplog(w *World, open func(LogEnv) (LogMember, error)) (*replog, error) {
 	l := &replog{w: w, mons: newMonAddrs(w.cfg.Monitors)}
 	l.ctx, l.cancel = context.WithCancel(background)

@@ -20,9 +20,6 @@ type Kind struct {
 	// the random choice would change the runs that those seeds produce.
 	OnlyOnRequest bool
 	NeedsZones    bool // the kind acts on a whole zone, so the scenario must have zones
-
-	// Deprecated: use OnlyOnRequest.
-	Asked bool `json:"-"`
 }
 
 // Kinds lists all kinds of random faults. The simulator picks from this list by index, so reordering it changes the run

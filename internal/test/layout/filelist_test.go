@@ -41,7 +41,7 @@ func TestFileLists(t *testing.T) {
 		if file.Name.Name != "main" { // a command's comment is its usage, in which file names are examples
 			comments[dir] += file.Doc.Text()
 		}
-		if base != "doc.go" && base != "deprecated.go" {
+		if base != "doc.go" {
 			files[dir] = append(files[dir], base)
 		}
 	}

@@ -39,9 +39,6 @@ type View struct {
 	Recovered     bool                          // the monitors have been through a disaster recovery
 	BalancerOn    bool
 
-	// Deprecated: Heals has no effect. A view always acts as if it were true.
-	Heals bool
-
 	Facts
 }
 

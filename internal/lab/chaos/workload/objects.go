@@ -2,7 +2,6 @@ package workload
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strings"
 
 	"zeph/internal/lab/chaos/targets"
@@ -68,32 +67,6 @@ func StaticValues() map[string]string {
 		values[fmt.Sprint("still.", i)] = fmt.Sprint("s.", i, ";")
 	}
 	return values
-}
-
-// TextOnDisk returns a string that is stored on the given OSD's disk as part of a static object. It returns "" if the
-// OSD holds no static object or m is nil.
-//
-// Deprecated: the result is wrong for erasure pools. Use StaticValues and ValueBody.
-func (w *Workload) TextOnDisk(m *osdmap.Map, osd string, r *rand.Rand) string {
-	if m == nil {
-		return ""
-	}
-	first := r.IntN(staticObjects)
-	for i := range staticObjects {
-		i = (first + i) % staticObjects
-		object := fmt.Sprint("still.", i)
-		pool, ok := m.PoolNamed(w.PoolOf(object))
-		if !ok {
-			continue
-		}
-		for _, id := range targets.Acting(m, placement.Object{Name: object}.PG(&pool)) {
-			if id.String() == osd {
-				value := StaticValues()[object]
-				return valueRecord(value, r.IntN(recordCount(value)))
-			}
-		}
-	}
-	return ""
 }
 
 // Hash returns a 16-bit hash of a name, for seeds and for choices that must be the same in every run.

@@ -26,11 +26,6 @@ type Command struct {
 	Code    wire.Code     // for Fail: the error code to reply with
 	Types   []wire.Type   // for Subscribe and Publish: the hint types
 	Limits  *Limits       // for Start: the node's limits
-
-	// Deprecated: use Endpoint.
-	Place string
-	// Deprecated: use NoHandler.
-	Deaf bool
 }
 
 // Verb identifies a command. The package comment describes each.

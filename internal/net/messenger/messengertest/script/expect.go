@@ -1,7 +1,6 @@
 package script
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 )
@@ -43,8 +42,7 @@ func (x *expectation) missing(w World) string {
 		return "never seen: " + x.groups[0].String()
 	}
 	st := w.State(x.node)
-	counts := map[string]int{"holds": st.Kept, "subscribers": cmp.Or(st.Subscribers, st.Heard),
-		"dropped": cmp.Or(st.DroppedReports, st.Lost)}
+	counts := map[string]int{"holds": st.Kept, "subscribers": st.Subscribers, "dropped": st.DroppedReports}
 	if n, ok := counts[x.state]; ok && n != x.count {
 		return fmt.Sprintf("%s %d", x.state, n)
 	}

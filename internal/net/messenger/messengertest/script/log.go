@@ -1,7 +1,6 @@
 package script
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"sync"
@@ -16,9 +15,6 @@ type Event struct {
 	Session  uint64 // number of the session, unique within the node; 0 outside a session
 	Kind     Kind
 	What     string // the event in script notation (see the package comment); empty for Up, Reset and Unreachable
-
-	// Deprecated: use Endpoint.
-	Place string
 }
 
 // Kind classifies events for the log's consistency checks.
@@ -66,7 +62,6 @@ func (l *Log) Changed() <-chan struct{} { return l.changed }
 
 // Add logs an event and checks it against the rules that apply to every script.
 func (l *Log) Add(e Event) {
-	e.Endpoint = cmp.Or(e.Endpoint, e.Place)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	key := stream{e.Node, e.Peer, e.Endpoint, e.Dialled}
@@ -134,7 +129,6 @@ func subject(what string) string {
 
 // String returns the event as scripts write it.
 func (e Event) String() string {
-	e.Endpoint = cmp.Or(e.Endpoint, e.Place)
 	word := ""
 	switch e.Kind {
 	case Up:

@@ -90,7 +90,6 @@ func (st *statement) run(w World, log *Log) error {
 		return nil
 	case st.command != nil:
 		c := *st.command
-		c.Place, c.Deaf = c.Endpoint, c.NoHandler
 		return w.Do(&c)
 	}
 	w.Wait(func() bool { return st.expect.advance(w, log) || log.Err() != nil })

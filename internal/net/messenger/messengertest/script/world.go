@@ -29,11 +29,6 @@ type State struct {
 	Calls          int // outstanding calls
 	Subscribers    int // peers that subscribe to the node's hints
 	DroppedReports int // reports that the node has dropped so far
-
-	// Deprecated: use Subscribers.
-	Heard int
-	// Deprecated: use DroppedReports.
-	Lost int
 }
 
 // Open creates a World that records its nodes' events in log. It returns false if the World does not support every
