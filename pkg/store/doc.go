@@ -73,6 +73,8 @@
 //   - key.go, span.go, version.go, attr.go, page.go, digest.go: keys, PGs, versions and listings
 //   - keep.go, clone.go, temp.go: kept writes, clones and temporary objects
 //   - split.go: PG splits
-//   - locate.go, omapsize.go, sample.go, once.go: optional interfaces of a Reader
+//   - omapsize.go: the size of an omap
+//   - locate.go, sample.go, once.go: what only a store on a disk can do. A wrapper does not inherit these interfaces
+//     by embedding a Reader, because they would bypass its Read
 //   - errors.go, limits.go, check.go, against.go, chain.go: errors, and transaction validation
 package store

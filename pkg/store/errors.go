@@ -21,21 +21,6 @@ var (
 	ErrDead = errors.New("store is dead")
 )
 
-// FailureReporter is implemented by stores that can die. A type that wraps a Store must forward it.
-type FailureReporter interface {
-	// Failure returns the error that every call now returns, which wraps ErrDead, or nil while the store works. It must
-	// be cheap, because the OSD calls it after every read.
-	Failure() error
-}
-
-// Failure returns the reason why a store is dead. It returns nil if the store works, or is not a FailureReporter.
-func Failure(r Reader) error {
-	if reporter, ok := r.(FailureReporter); ok {
-		return reporter.Failure()
-	}
-	return nil
-}
-
 // CorruptError reports corrupt data or metadata. The store returns no bytes from the corrupt part.
 type CorruptError struct {
 	Part Part

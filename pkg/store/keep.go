@@ -2,7 +2,6 @@ package store
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 
 	"zeph/pkg/osdmap"
@@ -86,18 +85,4 @@ func (t *Txn) checkKeep(keep *Op) error {
 		}
 	}
 	return nil
-}
-
-// KeptLister is implemented by the Readers of stores that support Txn.Keep. A type that wraps a Reader must forward it.
-type KeptLister interface {
-	// Kept lists all kept writes of a PG, including corrupt ones, oldest first.
-	Kept(pg osdmap.PGID) ([]KeptWrite, error)
-}
-
-// Kept lists the kept writes of a PG, oldest first. Unless r is a KeptLister, the error wraps errors.ErrUnsupported.
-func Kept(r Reader, pg osdmap.PGID) ([]KeptWrite, error) {
-	if lister, ok := r.(KeptLister); ok {
-		return lister.Kept(pg)
-	}
-	return nil, fmt.Errorf("pg %v: a %T cannot list kept writes: %w", pg, r, errors.ErrUnsupported)
 }

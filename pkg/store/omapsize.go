@@ -1,17 +1,7 @@
 package store
 
-// OmapSizer is implemented by Readers that can report the size of an omap without copying it.
-type OmapSizer interface {
-	// OmapBytes returns the total length of the keys and values in an object's omap.
-	OmapBytes(k Key) (uint64, error)
-}
-
-// OmapBytes returns the total length of the keys and values in an object's omap. Unless r is an OmapSizer, it reads the
-// whole omap.
-func OmapBytes(r Reader, k Key) (uint64, error) {
-	if sizer, ok := r.(OmapSizer); ok {
-		return sizer.OmapBytes(k)
-	}
+// MeasureOmap computes Reader.OmapBytes by reading the whole omap, for a Reader that does not know the size.
+func MeasureOmap(r Reader, k Key) (uint64, error) {
 	var sum uint64
 	for from := ""; ; {
 		rows, more, err := r.Omap(k, from, "", 0)

@@ -26,6 +26,10 @@ type Store interface {
 	// acknowledges.
 	Stats() Stats
 
+	// Failure returns the error that every call now returns, which wraps ErrDead, or nil while the store works. It must
+	// be cheap, because the OSD calls it after every read.
+	Failure() error
+
 	// Fsck reads the whole store and reports each inconsistency, in order. It returns an error only if it could not
 	// read the store. Transactions may run concurrently with Fsck, but they use extra disk space until Fsck finishes.
 	Fsck(ctx context.Context, depth Depth, report func(Finding)) error
@@ -51,6 +55,9 @@ type Reader interface {
 	// Omap lists an object's omap entries with from <= key < to. If to is empty, there is no upper limit.
 	Omap(k Key, from, to string, max int) (rows []Row, more bool, err error)
 
+	// OmapBytes returns the total length of the keys and values in an object's omap.
+	OmapBytes(k Key) (uint64, error)
+
 	// List lists the objects with from <= key < to; Span.Bounds gives the range for a PG. A corrupt object or a missing
 	// PG does not make List fail.
 	List(from, to Key, max int) (items []Item, more bool, err error)
@@ -69,6 +76,9 @@ type Reader interface {
 
 	// Rows lists a PG's own key-value pairs, as Omap does for an object.
 	Rows(pg osdmap.PGID, from, to string, max int) (rows []Row, more bool, err error)
+
+	// Kept lists all kept writes of a PG, including corrupt ones, oldest first.
+	Kept(pg osdmap.PGID) ([]KeptWrite, error)
 
 	// Verify reads a whole object and reports all corruption in it.
 	Verify(k Key) (Verified, error)

@@ -221,6 +221,6 @@ func listedOmapBytes(r store.Reader, k store.Key, info *store.Info) uint64 {
 	if info.OmapRows == 0 {
 		return 0
 	}
-	size, _ := store.OmapBytes(r, k)
+	size, _ := r.OmapBytes(k)
 	return size
 }

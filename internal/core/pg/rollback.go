@@ -143,7 +143,7 @@ func readSource(r store.Reader, k store.Key, head *projected, snap osdmap.Epoch,
 		src.err = v.Damage[0]
 	}
 	if src.err == nil {
-		src.bytes, src.err = store.OmapBytes(r, src.key)
+		src.bytes, src.err = r.OmapBytes(src.key)
 	}
 	return src
 }

@@ -112,8 +112,8 @@ func (qu *queue) loadClone(o *object, k store.Key) {
 			isMarker: isLossMarker(clone.Modified),
 		}
 		if c.rows < c.headRows { // an omap that cannot be read counts as empty, like a clone that does not exist
-			c.headBytes, _ = store.OmapBytes(r, k.Head())
-			c.bytes, _ = store.OmapBytes(r, k)
+			c.headBytes, _ = r.OmapBytes(k.Head())
+			c.bytes, _ = r.OmapBytes(k)
 		}
 		return c
 	}, func(res any) {

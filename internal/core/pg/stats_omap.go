@@ -94,7 +94,7 @@ func (s omapSlice) measure(r store.Reader, pg *store.PGState) omapSlice {
 	for _, k := range s.keys {
 		// A removed or corrupt omap counts as empty. Repairing a corrupt omap rewrites it, so it is then measured
 		// again.
-		size, _ := store.OmapBytes(r, k)
+		size, _ := r.OmapBytes(k)
 		s.sizes = append(s.sizes, size)
 	}
 	return s

@@ -26,7 +26,7 @@ func (s omapSize) extraSlices() uint64 { return s.entries/store.MaxPage + s.byte
 // measureOmap returns the size of an object's omap. It does I/O, so it runs outside the state machine.
 func measureOmap(r store.Reader, k store.Key, info store.Info) (size omapSize, err error) {
 	if size.entries = info.OmapRows; size.entries > 0 {
-		size.bytes, err = store.OmapBytes(r, k)
+		size.bytes, err = r.OmapBytes(k)
 	}
 	return size, err
 }

@@ -68,7 +68,7 @@ func (c *cachedReader) Omap(k store.Key, from, to string, max int) ([]store.Row,
 }
 
 func (c *cachedReader) OmapBytes(k store.Key) (uint64, error) {
-	n, err := store.OmapBytes(c.Reader, k)
+	n, err := c.Reader.OmapBytes(k)
 	return n, c.note(err)
 }
 
@@ -108,6 +108,6 @@ func (c *cachedReader) Verify(k store.Key) (store.Verified, error) {
 }
 
 func (c *cachedReader) Kept(pg osdmap.PGID) ([]store.KeptWrite, error) {
-	kept, err := store.Kept(c.Reader, pg)
+	kept, err := c.Reader.Kept(pg)
 	return kept, c.note(err)
 }

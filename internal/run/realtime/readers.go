@@ -19,7 +19,7 @@ import (
 // free.
 type readers struct {
 	w      *World
-	store  store.Reader
+	store  store.Store
 	cached store.Reader // cache-only reader, for reads that run directly on the loop goroutine
 	onLoop struct {     // wrappers around cached, reused by every read on the loop
 		cached  cachedReader
@@ -153,7 +153,7 @@ func (r *readers) read(e reading) {
 // then say nothing about what was read, and the core would report healthy objects as corrupt. Once this OSD has
 // exited, clients resend their requests to the next primary.
 func (r *readers) deliver(t core.Token, result any) {
-	if err := store.Failure(r.store); err != nil {
+	if err := r.store.Failure(); err != nil {
 		r.w.storeFailed(err)
 		return
 	}
@@ -411,15 +411,6 @@ func (m *meteredReader) Extend(dst []byte, n int) ([]byte, error) {
 	m.buffer = buffers.Get(len(dst) + n)
 	copy(m.buffer, dst)
 	return m.buffer, nil
-}
-
-// OmapBytes implements store.OmapSizer by forwarding to the wrapped reader. Embedding store.Reader does not promote
-// this optional method.
-func (m *meteredReader) OmapBytes(k store.Key) (uint64, error) { return store.OmapBytes(m.Reader, k) }
-
-// Kept implements store.KeptLister by forwarding to the wrapped reader.
-func (m *meteredReader) Kept(pg osdmap.PGID) ([]store.KeptWrite, error) {
-	return store.Kept(m.Reader, pg)
 }
 
 // Locate implements store.Locator. It reserves no memory, because the returned sections only refer to file ranges.

@@ -162,5 +162,8 @@ func (cachedReader) Verify(store.Key) (store.Verified, error) {
 	return store.Verified{}, store.ErrUncached
 }
 
+// OmapBytes reads the omap, as far as it is cached.
+func (c cachedReader) OmapBytes(k store.Key) (uint64, error) { return store.MeasureOmap(c, k) }
+
 // Kept returns ErrUncached.
 func (cachedReader) Kept(osdmap.PGID) ([]store.KeptWrite, error) { return nil, store.ErrUncached }

@@ -84,7 +84,7 @@ func checkSharing(t *testing.T, s *Store, acked uint64) uint64 {
 func sameContents(t *testing.T, s *Store, model store.Reader) {
 	t.Helper()
 	contents := func(r store.Reader) (all []any) {
-		kept, keptErr := store.Kept(r, pgOne)
+		kept, keptErr := r.Kept(pgOne)
 		p, pgErr := r.PG(pgOne)
 		items, _, err := r.List(store.Key{Pool: 1}, store.Key{Pool: 2}, 0)
 		all = append(all, kept, p.Stats, p.LostWrites, errors.Join(keptErr, pgErr, err))

@@ -151,7 +151,7 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// Failure implements store.FailureReporter.
+// Failure implements store.Store.
 func (s *Store) Failure() error {
 	if s.dead == "" {
 		return nil

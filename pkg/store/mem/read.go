@@ -94,14 +94,14 @@ func (s *Store) Omap(k store.Key, from, to string, max int) ([]store.Row, bool, 
 	return s.intactPage(o.damagedRows, store.CorruptError{Part: store.PartOmap, Key: k}, o.omap, from, to, max)
 }
 
-// OmapBytes implements store.OmapSizer. Cloning asks for the size after each slice, so it must not read the omap.
+// OmapBytes implements store.Reader. Cloning asks for the size after each slice, so it must not read the omap.
 func (s *Store) OmapBytes(k store.Key) (uint64, error) {
 	o, err := s.get(k)
 	if err != nil {
 		return 0, err
 	}
 	if len(o.damagedRows) > 0 { // read it after all, to report the corruption
-		return store.OmapBytes(struct{ store.Reader }{s}, k)
+		return store.MeasureOmap(s, k)
 	}
 	return o.omapBytes, nil
 }

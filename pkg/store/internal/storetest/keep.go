@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// sharingCases cover shards, kept writes and clones. They are skipped unless the store is a store.KeptLister.
+// sharingCases cover shards, kept writes and clones.
 var sharingCases = []testCase{
 	{"xor", Options{}, testXor},
 	{"shard holes", Options{}, testShardHoles},
@@ -49,7 +49,7 @@ func (f *fixture) undo(after int) {
 
 func (f *fixture) wantKept(pg osdmap.PGID, want ...store.KeptWrite) {
 	f.Helper()
-	if got, err := store.Kept(f.Store, pg); err != nil || !slices.Equal(got, want) {
+	if got, err := f.Store.Kept(pg); err != nil || !slices.Equal(got, want) {
 		f.Fatalf("kept writes of pg %v: %v, error %v, want %v", pg, got, err, want)
 	}
 }
@@ -177,7 +177,7 @@ func testKeepRejected(f *fixture) {
 		f.wantError(f.submit(func(t *store.Txn) { t.Keep(ids[0], v); c.add(t) }), c.want)
 	}
 	f.wantKept(ids[0])
-	_, err := store.Kept(f.Store, osdmap.PGID{Pool: 2})
+	_, err := f.Store.Kept(osdmap.PGID{Pool: 2})
 	f.wantError(err, store.ErrNotFound)
 }
 

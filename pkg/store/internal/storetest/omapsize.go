@@ -30,11 +30,11 @@ func testOmapBytes(f *fixture) {
 		{"fill again", fill, 2000},
 	} {
 		f.do(step.change)
-		if got, err := store.OmapBytes(f.Store, k); got != step.want || err != nil {
+		if got, err := f.Store.OmapBytes(k); got != step.want || err != nil {
 			f.Fatalf("%s: the omap has %d bytes, want %d; error %v", step.name, got, step.want, err)
 		}
 	}
 	f.do(func(t *store.Txn) { t.Remove(k) })
-	_, err := store.OmapBytes(f.Store, k)
+	_, err := f.Store.OmapBytes(k)
 	f.wantError(err, store.ErrNotFound)
 }

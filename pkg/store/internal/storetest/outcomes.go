@@ -387,11 +387,9 @@ func testClose(f *fixture) {
 	f.wantError(err, store.ErrDead)
 	_, err = f.Store.PGs()
 	f.wantError(err, store.ErrDead)
-	if reporter, ok := f.Store.(store.FailureReporter); ok {
-		f.wantError(reporter.Failure(), store.ErrDead)
-	}
+	f.wantError(f.Store.Failure(), store.ErrDead)
 	f.Reopen(f.T)
-	if err := store.Failure(f.Store); err != nil {
+	if err := f.Store.Failure(); err != nil {
 		f.Errorf("the reopened store reports a failure: %v", err)
 	}
 	if s := f.pg(pgOne); s.Stats.LogEntries != n {

@@ -20,9 +20,6 @@ func walkAll(t *testing.T, open Open, seeds, steps int, sharing bool) {
 	for seed := range seeds {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w := &walk{fixture: fixture{t, open(t, Options{})}, rng: rng(seed), model: newModel(), sharing: sharing}
-			if sharing {
-				w.requireSharing()
-			}
 			for range steps {
 				w.step()
 				w.compare()

@@ -116,9 +116,7 @@ func (r *rot) fill(f *fixture) {
 			r.keys = append(r.keys, k)
 		}
 	}
-	if f.canShare() {
-		r.share(f)
-	}
+	r.share(f)
 }
 
 // rotShard returns the key of a shard that has a clone and a kept write, along with its PG and its data before that
@@ -151,9 +149,6 @@ func (r *rot) share(f *fixture) {
 // undo reverts all kept writes. It returns an error if a shard then reports its old version but does not have its old
 // content.
 func (r *rot) undo(f *fixture) error {
-	if !f.canShare() {
-		return nil
-	}
 	for i := range rotShards {
 		k, pg, want := rotShard(i)
 		_ = f.submit(func(t *store.Txn) { t.Undo(pg, store.Version{}) }) // may fail if the flipped bit is in the PG's key

@@ -69,9 +69,7 @@ func Run(t *testing.T, open Open) {
 	t.Run("random", func(t *testing.T) { Random(t, open, 5, 40) })
 	for _, c := range sharingCases {
 		t.Run(c.name, func(t *testing.T) {
-			f := &fixture{t, open(t, c.options)}
-			f.requireSharing()
-			c.run(f)
+			c.run(&fixture{t, open(t, c.options)})
 		})
 	}
 	t.Run("random sharing", func(t *testing.T) { RandomSharing(t, open, 3, 60) })
@@ -142,18 +140,6 @@ var cases = []testCase{
 type fixture struct {
 	*testing.T
 	*Subject
-}
-
-// canShare reports whether the store supports shards, kept writes and clones, which are optional.
-func (f *fixture) canShare() bool {
-	_, ok := f.Store.(store.KeptLister)
-	return ok
-}
-
-func (f *fixture) requireSharing() {
-	if !f.canShare() {
-		f.Skip("the store is not a store.KeptLister")
-	}
 }
 
 // submit submits a transaction, and waits for its outcome.
