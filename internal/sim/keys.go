@@ -19,7 +19,8 @@ type Identity struct {
 	Mons []core.Dest
 }
 
-// tickets manages a process's authentication ticket in the same way as package realtime does for real daemons and clients.
+// tickets manages a process's authentication ticket in the same way as package realtime does for real daemons and
+// clients.
 type tickets struct {
 	who     *core.Who     // the ticket presented to OSDs; nil until one is obtained
 	got     time.Duration // when the ticket was obtained

@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// monSearch models how package realtime finds a monitor that is missing from a core's monmap (protocol 14.21). The cluster
-// files of the simulated processes list every monitor. The model sends no probes, and takes as long as the real search.
+// monSearch models how package realtime finds a monitor that is missing from a core's monmap (protocol 14.21). The
+// cluster files of the simulated processes list every monitor. The model sends no probes, and takes as long as the real
+// search.
 type monSearch struct {
 	known       []core.Dest   // the core's monmap; nil while it uses the cluster file
 	silentSince time.Duration // the first of the latest calls that no known monitor could serve; 0 if one could

@@ -30,8 +30,8 @@ func TestAnyOSDIsDrawnOnce(t *testing.T) {
 	}
 }
 
-// TestCatalogue checks that the simulator implements exactly the faults and step verbs that internal/sim/scenario lists as
-// supported in simulation. Verbs that are operator commands need no simulator-specific function.
+// TestCatalogue checks that the simulator implements exactly the faults and step verbs that internal/sim/scenario lists
+// as supported in simulation. Verbs that are operator commands need no simulator-specific function.
 func TestCatalogue(t *testing.T) {
 	t.Parallel()
 	var kinds, verbs []string

@@ -20,8 +20,8 @@
 // Such a mutant is not run.
 //
 // A header line such as "sim leases 12 1.5s not linearizable (I1, I5)" records that the simulator also detects the
-// mutant. Its fields are the scenario in internal/sim/testdata/mutants, the first seed that exposes the bug, the CPU time
-// needed to reach that seed from seed 1, and the violation.
+// mutant. Its fields are the scenario in internal/sim/testdata/mutants, the first seed that exposes the bug, the CPU
+// time needed to reach that seed from seed 1, and the violation.
 //
 // Mutants never touch the source tree: the edited files are substituted for the originals at build time, with the go
 // command's -overlay flag. Mutants that change only function bodies share one build; see merge.go.

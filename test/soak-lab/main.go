@@ -5,10 +5,10 @@
 //	make soak-lab ARGS='-for 1h -seed 7'
 //	make soak-lab ARGS='-erasure 4+2'
 //
-// It generates a scenario from the seed, and internal/lab/chaos runs and checks the scenario; see docs/experiment/chaos.md. A
-// fault sends SIGKILL, SIGSTOP or SIGTERM to up to two OSDs or one monitor, marks OSDs out, or occasionally kills all
-// daemons. At the end the cluster must be healthy, with all OSDs up and in. The seed determines the sequence of faults,
-// but their effects still vary from run to run because the processes are real.
+// It generates a scenario from the seed, and internal/lab/chaos runs and checks the scenario; see
+// docs/experiment/chaos.md. A fault sends SIGKILL, SIGSTOP or SIGTERM to up to two OSDs or one monitor, marks OSDs out,
+// or occasionally kills all daemons. At the end the cluster must be healthy, with all OSDs up and in. The seed
+// determines the sequence of faults, but their effects still vary from run to run because the processes are real.
 //
 // Every hour, the command starts a new cluster with the next seed. A failed run's directory is kept.
 package main

@@ -90,7 +90,8 @@ func ConnectCluster(ctx context.Context, a *App) (Commander, error) {
 	return ClusterConnection{c}, nil
 }
 
-// MonCommand sends an operator's command, which is rejected if it is harmful and not confirmed: see internal/core/guard.
+// MonCommand sends an operator's command, which is rejected if it is harmful and not confirmed: see
+// internal/core/guard.
 func (c ClusterConnection) MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, string, error) {
 	return splitAnswer(guarded.Operator(ctx, c.Client, name, args))
 }

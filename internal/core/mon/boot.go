@@ -115,8 +115,8 @@ func (l *leader) boot(a asker, ask *wire.Boot) {
 //
 // An OSD waits for its previous incarnation when its store has been moved to another host. If all OSDs are moved at
 // once, no peer is left to report the previous incarnations as failed, and mon_osd_min_up_ratio prevents that many OSDs
-// from being marked down for missing beacons (see softstate.View.WhySilentStayUp). That limit protects healthy OSDs that
-// cannot reach this monitor, so it does not apply here: the new incarnation has just reached the monitor.
+// from being marked down for missing beacons (see softstate.View.WhySilentStayUp). That limit protects healthy OSDs
+// that cannot reach this monitor, so it does not apply here: the new incarnation has just reached the monitor.
 func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
 	o, ok := l.c.st.m.OSD(ask.OSD)

@@ -48,9 +48,9 @@
 // state the PGs are in. This soft state is not replicated: it is built from beacons and failure reports and lasts for
 // one term. A new leader starts without it (15.5), and reports "unknown" until every OSD that is up has sent a beacon.
 //
-// Package softstate stores this state and combines it with the map and the settings in a read-only view. Package health runs
-// health checks on a view, and package query uses one to answer commands. Both return types from package status and do
-// not depend on the leader.
+// Package softstate stores this state and combines it with the map and the settings in a read-only view. Package health
+// runs health checks on a view, and package query uses one to answer commands. Both return types from package status
+// and do not depend on the leader.
 //
 // # Units
 //

@@ -13,7 +13,8 @@ import (
 
 const settingsPage = "../../../docs/reference/settings.md"
 
-// TestSettingsPage checks that the reference page matches the settings table. To regenerate the page: go test ./internal/core/mon
+// TestSettingsPage checks that the reference page matches the settings table. To regenerate the page: go test
+// ./internal/core/mon
 // -run TestSettingsPage -update
 func TestSettingsPage(t *testing.T) {
 	t.Parallel()

@@ -1,5 +1,5 @@
-// Package realtime runs one core (an event-driven state machine that does no I/O) in real time. It connects the core to a
-// messenger, a store and, for monitors, a replicated log.
+// Package realtime runs one core (an event-driven state machine that does no I/O) in real time. It connects the core to
+// a messenger, a store and, for monitors, a replicated log.
 //
 //	                 ┌──────────── World ────────────┐
 //	messenger ──▶ decode ──▶ mailbox ──▶ loop ──▶ core.Step

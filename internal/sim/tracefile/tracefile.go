@@ -1,5 +1,5 @@
-// Package tracefile opens the traces that internal/sim/workload parses. It is a package of its own so that the simulator's
-// WebAssembly build, which reads no files, does not contain a decompressor.
+// Package tracefile opens the traces that internal/sim/workload parses. It is a package of its own so that the
+// simulator's WebAssembly build, which reads no files, does not contain a decompressor.
 package tracefile
 
 import (

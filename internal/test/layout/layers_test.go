@@ -45,8 +45,8 @@ func layerOf(pkg string) string {
 	return layer
 }
 
-// readLayers returns what each top directory of internal/ may import, according to its README. A directory may name only
-// the ones that internal/README.md lists before it, so they form no cycle.
+// readLayers returns what each top directory of internal/ may import, according to its README. A directory may name
+// only the ones that internal/README.md lists before it, so they form no cycle.
 func readLayers(t *testing.T) map[string][]string {
 	t.Helper()
 	layers := make(map[string][]string)

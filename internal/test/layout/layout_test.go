@@ -90,7 +90,8 @@ func TestTree(t *testing.T) {
 	}
 }
 
-// dependencies returns the transitive imports of each package and each test binary (named like zeph/internal/core/osd.test).
+// dependencies returns the transitive imports of each package and each test binary (named like
+// zeph/internal/core/osd.test).
 var dependencies = sync.OnceValues(func() (map[string][]string, error) {
 	const format = `{{.ImportPath}}:{{join .Deps " "}}`
 	all := make(map[string][]string)

@@ -13,8 +13,8 @@ import (
 	"zeph/internal/test/testenv"
 )
 
-// TestHelpersAreShared checks that no package in internal/text or internal/test has just one owner, under which it would
-// belong. An owner is a directory such as internal/cli or pkg/client, with everything below it.
+// TestHelpersAreShared checks that no package in internal/text or internal/test has just one owner, under which it
+// would belong. An owner is a directory such as internal/cli or pkg/client, with everything below it.
 func TestHelpersAreShared(t *testing.T) {
 	t.Parallel()
 	owners := make(map[string]map[string]bool) // by imported package

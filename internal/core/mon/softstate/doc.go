@@ -1,5 +1,5 @@
-// Package softstate holds the monitor leader's soft state, meaning the in-memory state built from daemon reports, and the
-// read-only view of the cluster that is derived from it.
+// Package softstate holds the monitor leader's soft state, meaning the in-memory state built from daemon reports, and
+// the read-only view of the cluster that is derived from it.
 //
 //	beacons, reports ──▶ State ──┐
 //	                             ├──▶ View ──▶ the leader's plans, health checks, queries

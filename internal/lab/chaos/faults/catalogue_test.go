@@ -27,8 +27,8 @@ func TestKindsMatchCatalogue(t *testing.T) {
 	}
 }
 
-// Each target implements exactly the step verbs that internal/sim/scenario lists for it. Verbs that are operator commands need
-// no target-specific action.
+// Each target implements exactly the step verbs that internal/sim/scenario lists for it. Verbs that are operator
+// commands need no target-specific action.
 func TestVerbsMatchCatalogue(t *testing.T) {
 	t.Parallel()
 	for name := range stepFuncs {

@@ -9,8 +9,9 @@
 //	> kill b
 //	> a sees call 1 reset, reset b
 //
-// The notation is the same as in zeph/internal/test/script, except that commands have no expected output. Real messengers
-// run concurrently and their events have no fixed order, so a script instead states which events it waits for.
+// The notation is the same as in zeph/internal/test/script, except that commands have no expected output. Real
+// messengers run concurrently and their events have no fixed order, so a script instead states which events it waits
+// for.
 //
 // A command consists of statements separated by semicolons. # starts a comment. Each message has an id, which is used
 // only once in a script. A range such as 1..500 stands for consecutive messages. The incarnations of node b are b@1,
