@@ -15,7 +15,6 @@ require (
 	github.com/valyala/fasthttp v1.81.0
 	github.com/versity/versitygw v1.8.0
 	golang.org/x/sync v0.25.0
-	golang.org/x/sys v0.50.0
 	zeph v0.0.0
 )
 
@@ -112,6 +111,8 @@ require (
 	golang.org/x/image v0.39.0 // indirect
 	golang.org/x/net v0.63.0 // indirect
 	golang.org/x/oauth2 v0.38.0 // indirect
+	golang.org/x/sys v0.50.0 // indirect
+	golang.org/x/term v0.48.0 // indirect
 	golang.org/x/text v0.44.0 // indirect
 	golang.org/x/time v0.15.0 // indirect
 	gonum.org/v1/gonum v0.18.0 // indirect

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"zeph/internal/cli/cmdline"
-	"zeph/internal/cli/render"
 )
 
 func TestConvertThereAndBack(t *testing.T) {
@@ -97,14 +96,6 @@ func TestNoBinaryOnTerminal(t *testing.T) {
 	const want = "zeph: stdout: not writing a binary map to a terminal\n  use --out FILE, or --to text\n"
 	if stderr.String() != want {
 		t.Errorf("stderr %q, want %q", stderr.String(), want)
-	}
-	null, err := os.Create(os.DevNull)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer null.Close()
-	if render.IsTerminal(null) {
-		t.Errorf("isTerminal(%s) is true", os.DevNull)
 	}
 }
 

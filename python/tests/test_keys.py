@@ -34,7 +34,6 @@ class TestKeys(unittest.TestCase):
                     "a mark and Windows line ends": b"\xef\xbb\xbf" + RING.replace("\n", "\r\n").encode(),
                     "old Mac line ends": RING.replace("\n", "\r").encode(),
                     "UTF-16": RING.encode("utf-16"),
-                    "UTF-16 without a mark": RING.encode("utf-16-be"),
                     "comments and no spaces": b"# of jo\n\n" + RING.replace("\t", "").replace(" = ", "=").encode(),
                     "quotes": RING.replace("key = ", 'key = "').replace("Wg==", 'Wg=="').encode()}.items():
                 with open(path, "wb") as f:

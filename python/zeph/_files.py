@@ -1,11 +1,12 @@
 """Reads text files as editors, shells and web pages leave them. The rules are those of Go's internal/text/textfile."""
 from __future__ import annotations
 
+import codecs
 import re
 
 LONGEST = 1 << 20   # bytes
 
-_COLOR = re.compile(rb"\x1b\[[\0-?]*.?", re.DOTALL)
+_COLOR = re.compile(r"\x1b\[[\0-?]*.?", re.DOTALL)
 _INVISIBLE = "\ufeff\u200b\u2060"
 # Unicode's spaces, and the non-breaking space of Windows' legacy encodings as surrogateescape decodes it.
 _SPACES = "\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000\udca0"
@@ -28,7 +29,9 @@ def read_text(path: str) -> str:
 
 def decode(data: bytes) -> str:
     """Returns the text of a file with this content. Bytes that are not valid UTF-8 become U+FFFD."""
-    text = _COLOR.sub(b"", _to_utf8(data)).decode(errors="surrogateescape")
+    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    encoding, errors = ("utf-16", "replace") if is_utf16 else ("utf-8-sig", "surrogateescape")
+    text = _COLOR.sub("", data.decode(encoding, errors))
     if "\0" in text:
         raise ValueError("expected text in UTF-8, not a binary file")
     return re.sub("[\udc80-\udcff]", "\ufffd", plain_spaces(text.replace("\r\n", "\n").replace("\r", "\n")))
@@ -37,15 +40,3 @@ def decode(data: bytes) -> str:
 def plain_spaces(text: str) -> str:
     """Replaces non-breaking spaces with ASCII spaces and removes zero-width characters, except in quoted strings."""
     return _ODD_SPACE.sub(lambda m: m[1] or (" " if m[2] else ""), text)
-
-
-def _to_utf8(data: bytes) -> bytes:
-    if data[:2] in (b"\xff\xfe", b"\xfe\xff"):
-        encoding = "utf-16"
-    elif re.match(rb"[^\0]\0[^\0]\0", data):
-        encoding = "utf-16-le"
-    elif re.match(rb"\0[^\0]\0[^\0]", data):
-        encoding = "utf-16-be"
-    else:
-        return data.removeprefix(b"\xef\xbb\xbf")
-    return data[:len(data) & ~1].decode(encoding, "replace").encode()

@@ -12,6 +12,7 @@ import (
 
 	"zeph/internal/cli/render"
 	"zeph/internal/core/guard"
+	"zeph/internal/run/terminal"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -64,14 +65,14 @@ func (a *App) poolOf(ctx context.Context, c Commander, name string, args Argumen
 // isInteractive reports whether the user can be prompted.
 func (a *App) isInteractive() bool {
 	in, ok := a.Stdin.(io.Writer)
-	return ok && render.IsTerminal(in) && render.IsTerminal(a.Stdout)
+	return ok && terminal.Is(in) && terminal.Is(a.Stdout)
 }
 
 // ConfirmOnTerminal prints a warning and returns nil if the user wants to continue. It reads the reply from the
 // controlling terminal, so it also works for a command whose standard input is data.
 func (a *App) ConfirmOnTerminal(ctx context.Context, warning string) error {
 	errNoTerminal := errors.New("there is no terminal to ask on, so nothing has changed" + guard.ConfirmAdvice)
-	if !render.IsTerminal(a.rawStderr()) {
+	if !terminal.Is(a.rawStderr()) {
 		return errNoTerminal
 	}
 	device := "/dev/tty"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"zeph/internal/cli/render"
+	"zeph/internal/run/terminal"
 )
 
 // OnInterrupt declares that the command cleans up after an interrupt, and how it tells the user. doing completes
@@ -33,7 +33,7 @@ func (a *App) AnnounceCleanup() {
 	if c.doing == "" {
 		return
 	}
-	if out := a.rawStderr(); render.IsTerminal(out) {
+	if out := a.rawStderr(); terminal.Is(out) {
 		io.WriteString(out, eraseLine) // the echo of Ctrl-C, and any progress line
 	}
 	fmt.Fprintf(a.Stderr, "zeph: interrupted; %s\n  A second Ctrl-C %s\n", c.doing, c.second)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"zeph/internal/cli/render"
+	"zeph/internal/run/terminal"
 )
 
 // Progress shows how far a long task is, on one line of the terminal. Without a terminal it only counts. Its methods
@@ -36,7 +37,7 @@ func (a *App) StartProgress(label, unit string, total int64) *Progress {
 	p := &Progress{Begun: time.Now(), unit: unit, label: label}
 	p.Total.Store(total)
 	out := a.rawStderr()
-	if render.IsTerminal(out) && total != 0 {
+	if terminal.Is(out) && total != 0 {
 		p.out = out
 		go func() {
 			for p.draw() {

@@ -13,6 +13,7 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
 	"zeph/internal/net/monpoll"
+	"zeph/internal/run/terminal"
 	"zeph/pkg/client"
 )
 
@@ -98,7 +99,7 @@ func (a *App) printOnce(ctx context.Context, fetch func(context.Context) (render
 	switch {
 	case a.Output == render.FormatYAML:
 		page.WriteString("---\n")
-	case a.Output == render.FormatTable && render.IsTerminal(a.Stdout):
+	case a.Output == render.FormatTable && terminal.Is(a.Stdout):
 		_, err = io.WriteString(a.Stdout, "\x1b[H\x1b[2J"+page.String())
 		return err
 	case a.Output == render.FormatTable:

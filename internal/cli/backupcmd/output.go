@@ -14,6 +14,7 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/localfile"
 	"zeph/internal/cli/render"
+	"zeph/internal/run/terminal"
 )
 
 // reporter draws a progress line on a terminal, and otherwise prints lines for a log.
@@ -33,7 +34,7 @@ func (r *reporter) Step(label string, total int64) func(int) {
 	r.mu.Lock()
 	r.bar = bar
 	r.mu.Unlock()
-	if total != 0 && render.IsTerminal(r.a.Stderr) {
+	if total != 0 && terminal.Is(r.a.Stderr) {
 		return bar.Add
 	}
 	r.Note("%s", label)

@@ -13,6 +13,7 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/render"
 	"zeph/internal/disk/filestat"
+	"zeph/internal/run/terminal"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 )
@@ -62,7 +63,7 @@ func reading(read func(context.Context, *objectRead) error) *cephAnswer {
 
 // line prints an object name or key on its own line. On a terminal, control characters are escaped.
 func (r *objectRead) line(text string) {
-	if render.IsTerminal(r.a.Stdout) {
+	if terminal.Is(r.a.Stdout) {
 		text = render.Plain(text)
 	}
 	r.out.WriteString(text + "\n")

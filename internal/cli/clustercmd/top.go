@@ -13,6 +13,7 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
 	"zeph/internal/net/oldmon"
+	"zeph/internal/run/terminal"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
@@ -34,7 +35,7 @@ func topCommand(a *app.App) *cobra.Command {
 			return cmdline.Usagef(cmd, "--pool: expected the name of a pool")
 		}
 		show := a.PrintFromCluster
-		if !once && a.Output == render.FormatTable && render.IsTerminal(a.Stdout) {
+		if !once && a.Output == render.FormatTable && terminal.Is(a.Stdout) {
 			show = a.ShowFullScreen
 		}
 		return show(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {

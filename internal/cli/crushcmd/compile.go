@@ -11,7 +11,7 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/localfile"
 	"zeph/internal/cli/mapinput"
-	"zeph/internal/cli/render"
+	"zeph/internal/run/terminal"
 	"zeph/pkg/crush"
 )
 
@@ -82,7 +82,7 @@ func convert(a *app.App, in, form, out string) error {
 
 // writeMap writes a map to a file, or to stdout for "-".
 func writeMap(a *app.App, out, form string, src []byte) error {
-	if form == "cbor" && out == "-" && render.IsTerminal(a.Stdout) {
+	if form == "cbor" && out == "-" && terminal.Is(a.Stdout) {
 		return cmdline.WithAdvice(errors.New("stdout: not writing a binary map to a terminal"), "use --out FILE, or --to text")
 	}
 	return a.WriteFile(out, src)

@@ -13,6 +13,7 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
 	"zeph/internal/cli/whatif"
+	"zeph/internal/run/terminal"
 	"zeph/internal/sim/durability"
 	"zeph/internal/sim/placer"
 	"zeph/pkg/placement"
@@ -290,7 +291,7 @@ func (r *run) describe(v *variant) []assumption {
 
 // progress replaces the status line on a terminal.
 func (r *run) progress(text string) {
-	if render.IsTerminal(r.a.Stderr) {
+	if terminal.Is(r.a.Stderr) {
 		fmt.Fprintf(r.a.Stderr, "\r\x1b[K%s", text)
 	}
 }

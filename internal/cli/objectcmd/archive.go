@@ -156,7 +156,7 @@ func exportCommand(a *app.App) *cobra.Command {
 				file = "-"
 			}
 			switch {
-			case file == "-" && render.IsTerminal(a.Stdout):
+			case file == "-" && terminal.Is(a.Stdout):
 				return cmdline.Usagef(cmd, "stdout is a terminal: give a file, or pipe the archive into a command; %s", terminal.ContainerAdvice)
 			case slices.Contains([]string{".zst", ".gz", ".tgz", ".xz", ".bz2", ".lz4", ".zip"}, filepath.Ext(file)):
 				return cmdline.WithAdvice(cmdline.Usagef(cmd, "%s: the archive would not be compressed", file),

@@ -89,7 +89,7 @@ func xattrCommand(a *app.App) *cobra.Command {
 
 // raw writes a value to stdout verbatim. If stdout is a terminal, it instead escapes the value and adds a newline.
 func raw(a *app.App, v []byte) error {
-	if render.IsTerminal(a.Stdout) {
+	if terminal.Is(a.Stdout) {
 		v = append([]byte(render.Plain(string(v))), '\n')
 	}
 	_, err := terminal.Output(a.Stdout).Write(v)

@@ -3,14 +3,10 @@ package render
 import (
 	"fmt"
 	"io"
-	"os"
-	"runtime"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"zeph/internal/run/terminal"
 )
 
 // Plain escapes unprintable characters other than newlines, using Go syntax. This prevents untrusted text, such as
@@ -49,22 +45,4 @@ func (w PlainWriter) Write(p []byte) (int, error) {
 		return 0, err
 	}
 	return len(p), nil
-}
-
-// IsTerminal reports whether w is a terminal. It returns false for the null device, even though that is also a
-// character device.
-func IsTerminal(w io.Writer) bool {
-	if runtime.GOOS == "windows" { // where os.SameFile cannot tell a console from the null device
-		return terminal.Is(w)
-	}
-	f, ok := w.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := f.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
-		return false
-	}
-	null, err := os.Stat(os.DevNull)
-	return err != nil || !os.SameFile(info, null)
 }

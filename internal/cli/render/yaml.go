@@ -12,6 +12,7 @@ import (
 // writeYAML writes a result as YAML by converting its JSON form, so that both formats have the same keys in the same
 // order. It quotes any string that a YAML parser might read as another type, such as "1e3" (a number) or "no" (a
 // boolean). Quoted strings use JSON syntax, which is valid YAML and escapes control characters.
+// yaml.JSONToYAML does neither, so it would change some object names.
 func writeYAML(w *bufio.Writer, r Result) error {
 	text, err := json.Marshal(r)
 	if err != nil {

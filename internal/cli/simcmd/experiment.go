@@ -15,6 +15,7 @@ import (
 	"zeph/internal/cli/experiment"
 	"zeph/internal/cli/render"
 	"zeph/internal/run/daemon"
+	"zeph/internal/run/terminal"
 	"zeph/internal/sim/scenario"
 )
 
@@ -221,7 +222,7 @@ func adviseOnStudy(err error) error {
 
 // progressLine is like statusLine, but if stderr is not a terminal, it prints a line now and then for the log of a job.
 func progressLine(a *app.App) func(string) {
-	if w, ok := a.Stderr.(render.PlainWriter); ok && render.IsTerminal(w.Writer) {
+	if w, ok := a.Stderr.(render.PlainWriter); ok && terminal.Is(w.Writer) {
 		return statusLine(a)
 	}
 	var last time.Time

@@ -12,6 +12,7 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/experiment"
 	"zeph/internal/cli/render"
+	"zeph/internal/run/terminal"
 	"zeph/internal/sim"
 	"zeph/internal/sim/measure"
 	"zeph/internal/sim/scenario"
@@ -134,7 +135,7 @@ func showProgress(ctx context.Context, a *app.App) (progress func(sim.Progress) 
 	}
 	show, every := statusLine(a), time.Second/2
 	done = func() { show("") }
-	if !render.IsTerminal(out) {
+	if !terminal.Is(out) {
 		show, done, every = func(line string) { fmt.Fprintln(a.Stderr, line) }, func() {}, 10*time.Second
 	}
 	next := time.Now().Add(max(every, 2*time.Second))

@@ -15,6 +15,7 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
+	"zeph/internal/run/terminal"
 	"zeph/internal/sim"
 	"zeph/internal/sim/scenario"
 )
@@ -113,7 +114,7 @@ func statusLine(a *app.App) func(string) {
 	if w, ok := out.(render.PlainWriter); ok {
 		out = w.Writer // render.PlainWriter would escape the control characters that replace the line
 	}
-	if !render.IsTerminal(out) {
+	if !terminal.Is(out) {
 		return func(string) {}
 	}
 	return func(line string) { fmt.Fprintf(out, "\r\x1b[K%s", line) }

@@ -3,8 +3,9 @@ package osddaemon
 import (
 	"fmt"
 	"io"
-	"os"
 	"time"
+
+	"zeph/internal/run/terminal"
 )
 
 // progress shows a status line that updates in place on a terminal. For any other output it shows nothing.
@@ -14,10 +15,8 @@ type progress struct {
 }
 
 func newProgress(w io.Writer) *progress {
-	if f, ok := w.(*os.File); ok {
-		if info, err := f.Stat(); err == nil && info.Mode()&os.ModeCharDevice != 0 {
-			return &progress{w: w}
-		}
+	if terminal.Is(w) {
+		return &progress{w: w}
 	}
 	return &progress{}
 }

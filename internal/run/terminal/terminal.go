@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -38,12 +39,6 @@ const (
 	// command has started.
 	sizeWait = 2 * time.Second
 )
-
-// Is reports whether a reader or writer is a terminal.
-func Is(stream any) bool {
-	_, _, ok := Size(stream)
-	return ok
-}
 
 // Output returns w, or if w is a terminal, a writer that fails instead of letting the terminal corrupt the data.
 func Output(w io.Writer) io.Writer {
@@ -73,6 +68,10 @@ func (o *output) Write(data []byte) (int, error) {
 func Input(r io.Reader, prompt io.Writer) io.Reader {
 	if !Is(r) {
 		return r
+	}
+	endKey := "Ctrl-D"
+	if runtime.GOOS == "windows" {
+		endKey = "Ctrl-Z and Enter"
 	}
 	fmt.Fprintf(prompt, "reading from the terminal; end with %s\n", endKey)
 	return &input{r: r}

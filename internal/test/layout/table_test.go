@@ -17,7 +17,7 @@ internal/sim/hardware                       core  text/units                    
 internal/sim/measure                        core  -                                         -
 internal/run/logcap                         io    -                                         -
 internal/net/connlimit                      io    -                                         unix
-internal/text/textfile                      pure  -                                         -
+internal/text/textfile                      pure  -                                         text
 internal/text/shell                         pure  -                                         -
 internal/text/advice                        pure  -                                         -
 internal/run/lastlines                      io    -                                         -
@@ -83,7 +83,7 @@ internal/sim/policyproc                     io    run/userscript,sim/policy,run/
 internal/view/why                           io    placement                                 -
 internal/sim/placer                         io    placement,run/userscript                  -
 internal/sim/durability                     io    sim/hardware                              -
-internal/run/terminal                       io    -                                         unix
+internal/run/terminal                       io    -                                         term
 internal/test/script                        io    -                                         -
 internal/test/cephmap                       io    osdmap                                    -
 internal/lab/stats                          io    -                                         -
@@ -151,7 +151,7 @@ internal/learn                              io    sim/policyproc,web/ui,lab,sim,
 internal/backup/s3pools                     io    client,backup/s3backup                    -
 internal/run/mondaemon                      io    core/mon,run/daemon,run/consensus,run/salvage,net/login  cobra,pflag
 internal/run/osddaemon                      io    core/osd,run/daemon,client,store/disk,run/salvage,run/terminal,core/guard  cobra,pflag
-internal/cli/render                         io    client,text/units,run/terminal            -
+internal/cli/render                         io    client,text/units                         -
 internal/cli/cmdline                        io    client,sim/scenario                       cobra,pflag
 internal/cli/localfile                      io    cli/cmdline,disk/private                  -
 internal/cli/app                            io    cli/localfile,cli/render,run/daemon,view,run/terminal,run/guarded  cobra
@@ -247,6 +247,8 @@ var libraries = map[string]string{
 	"yaml":        "github.com/goccy/go-yaml",
 	"porcupine":   "github.com/anishathalye/porcupine",
 	"raft":        "github.com/hashicorp/raft",
+	"term":        "golang.org/x/term",
+	"text":        "golang.org/x/text",
 	"unix":        "golang.org/x/sys/unix",
 	"versitygw":   "github.com/versity/versitygw",
 	"x509roots":   "golang.org/x/crypto/x509roots/fallback",

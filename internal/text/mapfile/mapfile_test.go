@@ -27,8 +27,6 @@ func TestTextReadsAllForms(t *testing.T) {
 		"byte-order mark":     []byte("\ufeff" + want),
 		"UTF-16, little":      asUTF16("\ufeff"+want, binary.LittleEndian),
 		"UTF-16, big":         asUTF16("\ufeff"+want, binary.BigEndian),
-		"UTF-16, no mark":     asUTF16(want, binary.LittleEndian),
-		"UTF-16, big, none":   asUTF16(want, binary.BigEndian),
 		"classic Mac":         []byte(strings.ReplaceAll(want, "\n", "\r")),
 		"colours":             []byte("\x1b[1;39mdevice\x1b[0m 0 osd.0\n\x1b[32m# grün 🐙\n\x1b[0m"),
 		"colours, cut at end": []byte(want + "\x1b[3"),

@@ -1,14 +1,16 @@
-// Package textfile reads text in the forms that editors, shells and web pages produce: with a byte-order mark, in
-// UTF-16, with any line ending, or with non-breaking spaces. Every text file that Zeph reads goes through this package;
-// object data never does. python/zeph/_files.py implements the same rules.
+// Package textfile reads text in the forms that editors, shells and web pages produce: in UTF-8 or UTF-16 with a
+// byte-order mark, with any line ending, or with non-breaking spaces. Every text file that Zeph reads goes through this
+// package; object data never does. python/zeph/_files.py implements the same rules.
 package textfile
 
 import (
 	"bytes"
 	"errors"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	encoding "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // ErrBinary is returned by Text for a file that contains a zero byte.
@@ -73,30 +75,11 @@ func isAlphanumeric(c byte) bool {
 	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')
 }
 
-// toUTF8 converts UTF-16 to UTF-8, and removes the byte-order mark.
-func toUTF8(src []byte) []byte {
-	mark := markOf(src)
-	src = bytes.TrimPrefix(src, mark)
-	if len(mark) == 2 {
-		return decodeUTF16(src, bytes.IndexByte(mark, 0xfe))
-	}
-	return src
-}
+// newDecoder returns a transformer that removes a byte-order mark, and converts UTF-16 that has one to UTF-8.
+func newDecoder() transform.Transformer { return encoding.BOMOverride(transform.Nop) }
 
-// decodeUTF16 converts UTF-16 to UTF-8. high is the index of the high byte in each unit.
-func decodeUTF16(src []byte, high int) []byte {
-	unit := func(i int) rune { return rune(src[i+high])<<8 | rune(src[i+1-high]) }
-	text := make([]byte, 0, len(src)/2)
-	for i := 0; i+1 < len(src); i += 2 {
-		r := unit(i)
-		if utf16.IsSurrogate(r) && i+3 < len(src) {
-			if pair := utf16.DecodeRune(r, unit(i+2)); pair != utf8.RuneError {
-				r = pair
-				i += 2
-			}
-		}
-		text = utf8.AppendRune(text, r)
-	}
+func toUTF8(src []byte) []byte {
+	text, _, _ := transform.Bytes(newDecoder(), src) // cannot fail, because invalid UTF-16 becomes U+FFFD
 	return text
 }
 

@@ -2,7 +2,10 @@ package textfile
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 	"testing"
+	"testing/iotest"
 	"unicode/utf8"
 
 	_ "zeph/internal/test/testenv"
@@ -23,14 +26,37 @@ func TestText(t *testing.T) {
 			t.Errorf("%q: %q, %v; want %q", src, got, err, want)
 		}
 	}
-	if _, err := Text([]byte("abc\x00")); err != ErrBinary {
-		t.Errorf("a zero byte: %v", err)
+	for _, src := range []string{"abc\x00", "a\x00b\x00", "\x00a\x00b"} { // UTF-16 without a mark is not guessed
+		if _, err := Text([]byte(src)); err != ErrBinary {
+			t.Errorf("%q: %v", src, err)
+		}
+	}
+}
+
+func TestLines(t *testing.T) {
+	want := []string{"a", "", "b\xe9", "c", "d"}
+	for src, want := range map[string][]string{
+		"a\n\r\nb\xe9\r\ufeffc\r\nd":              want,
+		"\ufeffa\r\rb\xe9\nc\nd\r":                want,
+		"\xff\xfea\x00\r\x00\n\x00\xe9\x00\n\x00": {"a", "é"},
+		"\xfe\xff\x00a\x00\n\x00\xe9":             {"a", "é"},
+		"a":                                       {"a"},
+		"":                                        nil,
+	} {
+		var got []string
+		lines := Lines(iotest.OneByteReader(strings.NewReader(src)))
+		for lines.Scan() {
+			got = append(got, lines.Text())
+		}
+		if lines.Err() != nil || !slices.Equal(got, want) {
+			t.Errorf("%q: %q, %v; want %q", src, got, lines.Err(), want)
+		}
 	}
 }
 
 func TestValue(t *testing.T) {
 	const want = "a\u00a0b"
-	for _, src := range []string{want, "\ufeff\u00a0" + want + "\u200b\r\n", "\xff\xfea\x00\xa0\x00b\x00\r\x00\n"} {
+	for _, src := range []string{want, "\ufeff\u00a0" + want + "\u200b\r\n", "\xff\xfea\x00\xa0\x00b\x00\r\x00\n\x00"} {
 		if got := Value([]byte(src)); got != want {
 			t.Errorf("%q: %q", src, got)
 		}

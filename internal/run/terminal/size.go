@@ -1,14 +1,16 @@
-//go:build unix
-
 package terminal
 
 import (
 	"os"
 
-	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 )
 
-const endKey = "Ctrl-D"
+// Is reports whether a reader or writer is a terminal.
+func Is(stream any) bool {
+	_, _, ok := Size(stream)
+	return ok
+}
 
 // Size returns the size of a terminal, or zeros if that is unknown. ok is false if the stream is not a terminal.
 func Size(stream any) (rows, columns int, ok bool) {
@@ -18,9 +20,8 @@ func Size(stream any) (rows, columns int, ok bool) {
 		return 0, 0, false
 	}
 	_ = conn.Control(func(fd uintptr) { // fails only for a closed file
-		if size, err := unix.IoctlGetWinsize(int(fd), unix.TIOCGWINSZ); err == nil {
-			rows, columns, ok = int(size.Row), int(size.Col), true
-		}
+		ok = term.IsTerminal(int(fd))
+		columns, rows, _ = term.GetSize(int(fd)) // zeros if it fails
 	})
 	return rows, columns, ok
 }
