@@ -330,7 +330,7 @@ soak-s3: ## crash and reconfigure S3 gateways, move their clocks, and compare th
 	@cd gateway/s3 && go test ./internal/bucket -run TestChaos -soak $(or $(MINUTES),10)m -timeout 0 -v
 	@cd gateway/s3 && go test ./internal/api -run 'TestModel|TestClockJumps' -soak $(or $(MINUTES),10)m -timeout 0 -v
 
-soak-update: ## swap daemons between release 0.1 and this tree under load (MINUTES=10)
+soak-update: ## swap daemons between the previous release and this tree under load (MINUTES=10)
 	@go test ./test/v1 -run TestSoakUpdate -soak $(or $(MINUTES),10)m -timeout 0 -v
 
 OSDS = 1000

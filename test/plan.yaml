@@ -76,7 +76,7 @@ ci:
   - name: releases
     packages: [./test/v1]
     run:
-      # Only 0.1 and the last release are compiled, so this job does not grow with each release.
+      # Only the last release is compiled, so this job does not grow with each release.
       - TestAPI/LAST
       - TestAPIExposes*
       - TestPythonAPI*
@@ -85,6 +85,7 @@ ci:
       - TestJSONValues
       - TestProgramTests
       - TestRollingUpgrade/LAST
+      - TestTooOld*
       # These open recordings: the cluster of each release, and the oldest version of the other formats.
       - TestRecording01
       - TestRecordings

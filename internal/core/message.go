@@ -76,6 +76,8 @@ type Received struct {
 	// runs an older release. In that case, Software holds the sender's software name and version, if it reported them.
 	Lacks    osdmap.Features
 	Software string
+
+	TooOld error // why the sender's release is not supported; nil if it is
 }
 
 // Recycle lets the runtime reuse the buffer that holds a received message's bulk payload. The core emits it once it no

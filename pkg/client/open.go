@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"zeph/internal/core/compat"
 	"zeph/internal/net/auth"
 	"zeph/internal/run/realtime"
 	"zeph/internal/run/runninglab"
@@ -74,7 +75,7 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 		return c, nil
 	case WantsKey(err):
 		return nil, o.adviseOnKeys(err)
-	case errors.Is(err, wire.NoAccess), errors.Is(err, context.Canceled):
+	case errors.Is(err, wire.NoAccess), errors.Is(err, context.Canceled), errors.Is(err, compat.ErrTooOld):
 		return nil, err
 	case errors.Is(err, wire.WrongCluster) && o.Cluster.Proxy != "":
 		return nil, &OpenError{err, path + " is from an earlier cluster: " +

@@ -4,15 +4,16 @@ import "zeph/pkg/osdmap"
 
 // Hello opens a session and is the first message on a connection. Its header names the sender.
 type Hello struct {
-	Class    Class       `cbor:"1,keyasint"`          // class of all messages on this connection
-	FSID     osdmap.UUID `cbor:"2,keyasint,omitzero"` // the sender's cluster; zero: unknown
-	Features uint64      `cbor:"3,keyasint,omitzero"` // features that the sender supports, as bits of osdmap.Features
-	Max      uint32      `cbor:"4,keyasint"`          // largest message that the sender accepts, in bytes, with header
-	Window   uint64      `cbor:"5,keyasint"`          // number of bytes that the sender can buffer
-	To       string      `cbor:"6,keyasint,omitzero"` // entity that the hello is meant for; empty: any
-	ToGID    GID         `cbor:"7,keyasint,omitzero"` // expected gid of that entity; 0: any
-	Software string      `cbor:"8,keyasint,omitzero"` // name and version, for display
-	Slices   bool        `cbor:"9,keyasint,omitzero"` // the sender supports sliced messages
+	Class    Class       `cbor:"1,keyasint"`           // class of all messages on this connection
+	FSID     osdmap.UUID `cbor:"2,keyasint,omitzero"`  // the sender's cluster; zero: unknown
+	Features uint64      `cbor:"3,keyasint,omitzero"`  // features that the sender supports, as bits of osdmap.Features
+	Max      uint32      `cbor:"4,keyasint"`           // largest message that the sender accepts, in bytes, with header
+	Window   uint64      `cbor:"5,keyasint"`           // number of bytes that the sender can buffer
+	To       string      `cbor:"6,keyasint,omitzero"`  // entity that the hello is meant for; empty: any
+	ToGID    GID         `cbor:"7,keyasint,omitzero"`  // expected gid of that entity; 0: any
+	Software string      `cbor:"8,keyasint,omitzero"`  // name and version, for display
+	Slices   bool        `cbor:"9,keyasint,omitzero"`  // the sender supports sliced messages
+	Protocol uint32      `cbor:"10,keyasint,omitzero"` // the protocol that the sender speaks; 0 up to release 0.12
 }
 
 // Welcome is the reply to a Hello, and starts the session.
@@ -26,7 +27,13 @@ type Welcome struct {
 	Software string      `cbor:"7,keyasint,omitzero"` // name and version, for display
 	// Distinguishes a cloned cluster from its original (same FSID); zero: the original.
 	Copy osdmap.UUID `cbor:"8,keyasint,omitzero"`
+
+	Protocol uint32 `cbor:"9,keyasint,omitzero"` // the protocol that this side speaks; 0 up to release 0.12
 }
+
+// Protocol is the number that this release sends in a hello or a welcome. It rises when peers need to tell a release
+// from earlier ones.
+const Protocol = 1
 
 // FeatureSealed is set in Welcome.Features if all further messages in the session are sealed (encrypted and
 // authenticated).

@@ -32,6 +32,8 @@ type Boot struct {
 
 	LostAddr string `cbor:"15,keyasint,omitempty"` // with Waits: an address of the OSD that its machine no longer has
 	Diverged bool   `cbor:"16,keyasint,omitzero"`  // with Waits: the monitors' maps do not descend from the OSD's newest
+
+	Protocol uint32 `cbor:"17,keyasint,omitzero"` // as in its hello, which a forwarding monitor does not pass on
 }
 
 // Done is the reply to requests that change the osdmap.
@@ -167,7 +169,9 @@ type Beacon struct {
 
 	Volume Volume `cbor:"75,keyasint,omitzero"` // zero if unknown, and from releases up to 0.9
 
-	Copied Copied `cbor:"82,keyasint,omitzero"` // zero if there is nothing new, and from releases up to 0.11
+	Copied Copied `cbor:"82,keyasint,omitzero"` // zero if there is nothing new
+
+	Protocol uint32 `cbor:"90,keyasint,omitzero"` // as in its hello, which a forwarding monitor does not pass on
 }
 
 // Copied is what an OSD's primary PGs have copied since the last beacon that got a reply.

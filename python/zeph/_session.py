@@ -23,6 +23,7 @@ from typing import Optional
 from zeph import _buffers, errors
 from zeph._keyring import Key
 from zeph._noise import GREETING, Channel, Handshake, Unsealed
+from zeph._release import PROTOCOL, why_too_old
 from zeph._wire import HEADER, LONGEST_FRAME, Body, Bytes, Class, Flag, Header, Malformed, Mode, Type, body_of, dumps, parse
 
 WINDOW = 64 << 20       # bytes that the daemon may have in flight; more than the longest frame
@@ -171,7 +172,7 @@ class Session:
 
     def hello(self) -> bytes:
         """Returns the first frame."""
-        body: Body = {1: int(self.of), 3: FEATURES, 4: LONGEST_FRAME, 5: WINDOW, 8: SOFTWARE}
+        body: Body = {1: int(self.of), 3: FEATURES, 4: LONGEST_FRAME, 5: WINDOW, 8: SOFTWARE, 10: PROTOCOL}
         if not self.to.startswith("mon."):  # any monitor will do, such as one that has taken over this one's address
             body[6] = self.to
         if self.to_gid:
@@ -199,6 +200,8 @@ class Session:
             self.to = h.entity
         if h.session != body.get(1) or not any(h.session) or h.entity != self.to or not body.get(5):
             raise Malformed(f"the welcome of {h.entity} is not valid")
+        if why := why_too_old(h.entity, body.get(9), body.get(7)):
+            raise Lost(why)     # another monitor may have been upgraded
         self.id, self.gid, self.last_received = h.session, h.gid, 1
         self._check_proof(frame[:end], frame[end:], bool((body.get(3) or 0) & SEALED))
         self.longest, self.window, self.replies = body.get(4) or 0, body[5], body.get(6) or 0

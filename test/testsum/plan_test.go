@@ -66,7 +66,7 @@ var allTests = sync.OnceValues(func() (tests []goTest, err error) {
 				for _, archive := range archives {
 					tests = append(tests, goTest{path.Dir(file), name + "/" + strings.TrimSuffix(filepath.Base(archive), suffix)})
 				}
-			case strings.Contains(m[0], "forEachSince("):
+			case strings.Contains(m[0], "forEachSince("), strings.Contains(m[0], "forPrevious("):
 				tests = append(tests, goTest{path.Dir(file), name + "/" + p.lastRelease})
 			default:
 				tests = append(tests, goTest{path.Dir(file), name})

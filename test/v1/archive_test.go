@@ -49,13 +49,13 @@ func forEachRecorded(t *testing.T, kind string, first release, test func(*testin
 	}
 }
 
-// recording extracts one of the release's recordings into a new directory. With -record, it creates the recording
-// first if it is missing.
+// recording extracts one of the release's recordings into a new directory. With -record, it first has write create
+// the recording, if that is missing and the release is the previous one.
 func (r release) recording(t *testing.T, kind string, write recorder) (dir string) {
 	t.Helper()
 	testenv.Program(t, "xz", "xz-utils")
 	archive := r.archive(kind)
-	if *record {
+	if *record && r == previous {
 		r.recordIfMissing(t, archive, write)
 	}
 	switch info, err := os.Stat(archive); {

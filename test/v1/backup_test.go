@@ -49,20 +49,18 @@ func backedUpObjects() objects {
 	return all
 }
 
-// recordBackups fills a cluster whose buckets have a data pool, and makes every kind of backup that the release has.
-// It restores the pool demo as yesterday and the buckets as drill, if the release can.
+// recordBackups fills a cluster whose buckets have a data pool, and makes every kind of backup. It restores the pool
+// demo as yesterday, and the buckets as drill.
 func recordBackups(t *testing.T, r release, dir string) {
 	old := r.installed(t)
 	c := startReleased(t, old, backupLabFlags...)
 	zeph := func(args ...string) { c.run(old.zeph(), args...) }
 	c.withPool(func(pool client.Pool) { objects{}.storeAll(t, pool, backedUpObjects()) })
 	zeph("pool", "export", "demo", filepath.Join(dir, poolArchive))
-	if r.isSince(v07) {
-		backups := filepath.Join(dir, withCopy)
-		zeph("backup", "create", backups)
-		zeph("backup", "restore", backups, "--pool", "demo", "--as", "yesterday")
-		zeph("backup", "create", backups, "--keep", "1")
-	}
+	backups := filepath.Join(dir, withCopy)
+	zeph("backup", "create", backups)
+	zeph("backup", "restore", backups, "--pool", "demo", "--as", "yesterday")
+	zeph("backup", "create", backups, "--keep", "1")
 
 	zeph("pool", "create", "s3", "--pg-num", "4")
 	zeph("pool", "create", "s3-data", "--pg-num", "4")
@@ -71,10 +69,8 @@ func recordBackups(t *testing.T, r release, dir string) {
 	url, stop := c.startGateway(r.gateway(t), asRoot("--data-pool", "s3-data")...)
 	writeJSON(t, filepath.Join(dir, factsName), rootKey.use(t, url, "fill", "encrypt", "dump"))
 	stop()
-	if r.isSince(v05) {
-		zeph("backup", "create", filepath.Join(dir, generations))
-		zeph("backup", "restore", filepath.Join(dir, generations), "--pool", "s3", "--as", "drill")
-	}
+	zeph("backup", "create", filepath.Join(dir, generations))
+	zeph("backup", "restore", filepath.Join(dir, generations), "--pool", "s3", "--as", "drill")
 
 	zeph("mon", "backup", filepath.Join(dir, monitorBackup))
 	c.killAll()

@@ -86,6 +86,9 @@ type programs string
 
 func (r release) programs(t *testing.T) programs {
 	t.Helper()
+	if r != current && r != previous {
+		t.Fatalf("release %s is no longer built; use its recordings", r.name)
+	}
 	source := r.source(t)
 	return programs(r.artifact(t, "bin", func(dir string) error {
 		if err := os.Mkdir(dir, 0o755); err != nil {
@@ -93,12 +96,8 @@ func (r release) programs(t *testing.T) programs {
 		}
 		p := programs(dir)
 		zeph, mon, osd := p.zeph(), p.daemons().Mon, p.daemons().OSD
-		switch r {
-		case current:
+		if r == current {
 			return errors.Join(shared.Put("client", zeph), shared.Put("mon", mon), shared.Put("osd", osd))
-		case v01:
-			return errors.Join(build(source, zeph, "./cmd/client"), build(source, mon, "./cmd/mon"),
-				build(source, osd, "./cmd/osd"))
 		}
 		// As in the release's packages, zeph acts as a daemon when it is started under that name.
 		if err := build(source, zeph, "./cmd/zeph"); err != nil {
@@ -130,13 +129,7 @@ func (r release) program(t *testing.T, name string) string {
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	must(t, err)
 	// Files that are named one by one take their imports from the module in which the go command runs.
-	unused := "connect01.go"
-	if r == v01 {
-		unused = "connect.go"
-	}
-	files = slices.DeleteFunc(files, func(file string) bool {
-		return strings.HasSuffix(file, "_test.go") || filepath.Base(file) == unused
-	})
+	files = slices.DeleteFunc(files, func(file string) bool { return strings.HasSuffix(file, "_test.go") })
 	return r.artifact(t, name, func(file string) error { return build(source, file, files...) })
 }
 

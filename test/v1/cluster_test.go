@@ -55,7 +55,7 @@ func startDaemons(t *testing.T, p programs, opts lab.Options) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: t.TempDir()}
 	c.use(p)
-	opts.Open = !opts.Auth // the oldest releases have no keys
+	opts.Open = !opts.Auth
 	opts.Dir, opts.Bin, opts.Progress = filepath.Join(t.TempDir(), "lab"), programs(c.bin).daemons(), t.Output()
 	var err error
 	c.Lab, err = lab.Up(t.Context(), opts)

@@ -32,9 +32,9 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// TestCommandTrees checks that the current binaries accept every command and flag in the help texts of the releases,
-// apart from the flags whose removal the changelog announces.
-func TestCommandTrees(t *testing.T) { forEachSince(t, v03, testCommandTree) }
+// TestCommandTrees checks that the current binaries accept every command and flag in the help texts of the previous
+// release, apart from the flags whose removal the changelog announces.
+func TestCommandTrees(t *testing.T) { forPrevious(t, testCommandTree) }
 
 func testCommandTree(t *testing.T, r release) {
 	binaries := func(r release) []string {

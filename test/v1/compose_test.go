@@ -24,28 +24,11 @@ type service struct {
 }
 
 // TestComposeVolumes01 starts the current binaries on the volumes of release 0.1, as the services in its
-// docker-compose.yml. The tests in deploy/ cover real containers.
+// docker-compose.yml. It needs no container engine: mounts provide each service's volumes, and all services share an
+// isolated network namespace. The tests in deploy/ cover real containers.
 func TestComposeVolumes01(t *testing.T) {
 	begin(t)
-	runCompose(t, current.programs(t), v01.recording(t, "compose", recordCompose), func(client *service) []string {
-		return []string{"seq 2000 | " + client.run("zeph", "put", "demo/more", "-")}
-	})
-}
-
-func recordCompose(t *testing.T, r release, dir string) {
-	must(t, command(r.source(t), "cp", "docker-compose.yml", dir))
-	runCompose(t, r.programs(t), dir, func(client *service) []string {
-		return []string{
-			client.run("zeph", "pool", "create", "demo", "--pg-num", "8"),
-			"seq 1000 | " + client.run("zeph", "put", "demo/numbers", "-"),
-		}
-	})
-}
-
-// runCompose runs the services of the docker-compose.yml in a directory, which also holds their volumes. Once the
-// cluster is healthy, it runs the client's commands, and checks the object demo/numbers. It needs no container engine:
-// mounts provide each service's volumes, and all services share an isolated network namespace.
-func runCompose(t *testing.T, p programs, volumes string, commands func(client *service) []string) {
+	p, volumes := current.programs(t), v01.recording(t, "compose", nil)
 	namespaces := []string{"unshare", "--net", "--mount", "--pid", "--fork", "--kill-child"}
 	if err := exec.Command(namespaces[0], append(namespaces[1:], "true")...).Run(); err != nil {
 		t.Skipf("needs Linux and root, to make namespaces: %v", err)
@@ -78,9 +61,8 @@ func runCompose(t *testing.T, p programs, volumes string, commands func(client *
 	script = append(script,
 		// Health does not count the OSDs that have yet to register, so it can be good with only three of them.
 		"until [ $("+client.run("zeph", "osd", "ls")+" | grep -c up+in) -eq 6 ]; do sleep 0.1; done",
-		"until "+client.run("zeph", "health", "--check")+"; do sleep 0.1; done")
-	script = append(script, commands(client)...)
-	script = append(script,
+		"until "+client.run("zeph", "health", "--check")+"; do sleep 0.1; done",
+		"seq 2000 | "+client.run("zeph", "put", "demo/more", "-"),
 		client.run("zeph", "cat", "demo/numbers")+" | tail -n 1",
 		client.run("zeph", "osd", "ls"))
 	out, err := exec.Command("timeout", slices.Concat([]string{"60"}, namespaces, []string{"sh", "-c", strings.Join(script, "\n")})...).CombinedOutput()

@@ -12,10 +12,10 @@ import (
 )
 
 // TestCorruptEverywhere backs up, removes and replaces objects that are corrupt on every OSD. Only the primary and the
-// monitor have been upgraded from release 0.8, whose zeph must take the backup for incomplete.
+// monitor have been upgraded from the previous release, whose zeph must take the backup for incomplete.
 func TestCorruptEverywhere(t *testing.T) {
 	begin(t)
-	old, now, dir := released("0.8").programs(t), current.programs(t), t.TempDir()
+	old, now, dir := previous.programs(t), current.programs(t), t.TempDir()
 	c := startReleased(t, old, "--mons", "1", "--osds", "3", "--pg-num", "2", "--no-page")
 	c.replace("mon.a", now)
 	c.replace("osd.0", now)

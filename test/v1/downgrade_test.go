@@ -14,8 +14,8 @@ import (
 
 // TestDowngrade backs the section "Downgrading" of docs/operate/upgrade.md. The current release creates a cluster, and
 // uses every feature that a cluster can require, a rollback, and inline and encrypted S3 objects. Then each daemon
-// returns to an older release under load, and later to the current one.
-func TestDowngrade(t *testing.T) { forEachSince(t, v03, testDowngrade) }
+// returns to the previous release under load, and later to the current one.
+func TestDowngrade(t *testing.T) { forPrevious(t, testDowngrade) }
 
 func testDowngrade(t *testing.T, r release) {
 	old, now := r.programs(t), current.programs(t)

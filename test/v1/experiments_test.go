@@ -113,10 +113,8 @@ func recordChaos(t *testing.T, r release, dir string) {
 	old, state := r.programs(t), t.TempDir()
 	c := abandonRun(t, old, state)
 	copyJournal(t, state, dir, strings.NewReplacer(filepath.Dir(c.Dir()), "/recorded", state, "/recorded"))
-	if r.isSince(v012) {
-		run(t, c.chaos(old, t.TempDir(), "delay", "osd.2", "--by", "7ms"))
-		must(t, command(c.FaultsDir(), "mv", faultsName, dir))
-	}
+	run(t, c.chaos(old, t.TempDir(), "delay", "osd.2", "--by", "7ms"))
+	must(t, command(c.FaultsDir(), "mv", faultsName, dir))
 	c.killAll()
 	c.saveLab(filepath.Join(dir, labName))
 }

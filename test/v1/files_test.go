@@ -9,7 +9,7 @@ import (
 )
 
 // TestLabs manages a running lab of a release with the current zeph, which must recognize the lab's processes.
-func TestLabs(t *testing.T) { forEachSince(t, v03, testLabs) }
+func TestLabs(t *testing.T) { forPrevious(t, testLabs) }
 
 func testLabs(t *testing.T, r release) {
 	now := current.programs(t)

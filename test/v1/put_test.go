@@ -19,33 +19,24 @@ var putSizes = []int{10, 20, client.PieceSize + 1, client.PieceSize + 2, 200_000
 // from one release to the other.
 func TestPutsInMixedPGs(t *testing.T) {
 	begin(t)
-	now := current.programs(t)
-	for _, r := range releases {
-		t.Run(r.name, func(t *testing.T) {
-			old := r.programs(t)
-			flags := []string{"--mons", "1", "--osds", "3"}
-			if r != v01 { // 0.1 has no web UI
-				flags = append(flags, "--no-page")
-			}
-			c := startReleased(t, old, flags...)
-			c.replace("mon.a", now)
-			c.replace("osd.0", now)
-			c.withPool(func(pool client.Pool) {
-				c.putWhile(pool, func() {
-					must(t, c.Kill(t.Context(), "osd.0"))
-					c.exchange(old, now)
-					must(t, c.Start(t.Context(), "osd.0"))
-					c.waitHealthy(0)
-				})
-				if left, err := pool.GC(t.Context(), client.GCOptions{DryRun: true}); err != nil || left != (client.GCResult{}) {
-					t.Errorf("the puts left %+v, %v", left, err)
-				}
-			})
-			c.replace("osd.1", now)
-			c.replace("osd.2", now)
+	old, now := previous.programs(t), current.programs(t)
+	c := startReleased(t, old, "--mons", "1", "--osds", "3", "--no-page")
+	c.replace("mon.a", now)
+	c.replace("osd.0", now)
+	c.withPool(func(pool client.Pool) {
+		c.putWhile(pool, func() {
+			must(t, c.Kill(t.Context(), "osd.0"))
 			c.exchange(old, now)
+			must(t, c.Start(t.Context(), "osd.0"))
+			c.waitHealthy(0)
 		})
-	}
+		if left, err := pool.GC(t.Context(), client.GCOptions{DryRun: true}); err != nil || left != (client.GCResult{}) {
+			t.Errorf("the puts left %+v, %v", left, err)
+		}
+	})
+	c.replace("osd.1", now)
+	c.replace("osd.2", now)
+	c.exchange(old, now)
 }
 
 // putWhile overwrites objects in all PGs, from before do starts until after it has returned. Every put must succeed.
@@ -95,41 +86,4 @@ func (c *cluster) exchange(a, b programs) {
 		}
 		a, b = b, a
 	}
-}
-
-// TestWriteOnlyPut checks that a write-only client can put once the primaries are upgraded, that it is told why it cannot
-// before, and that old clients can use its objects.
-func TestWriteOnlyPut(t *testing.T) {
-	begin(t)
-	old, now := v03.programs(t), current.programs(t)
-	c := startReleased(t, old, "--mons", "1", "--osds", "3", "--auth", "cephx", "--no-page")
-	c.addClient(old, "client.drop", "allow w pool=demo")
-	put := func(size int) ([]byte, error) {
-		cmd := c.command(now.zeph(), "--name", "client.drop", "put", "demo/turns", "-")
-		cmd.Stdin = bytes.NewReader(bytes.Repeat([]byte{'w'}, size))
-		return cmd.CombinedOutput()
-	}
-	for _, size := range putSizes[1:3] {
-		if out, err := put(size); err == nil || !bytes.Contains(out, []byte("release 0.3 or older")) {
-			t.Errorf("%d bytes to an old OSD: %v: %s", size, err, out)
-		}
-	}
-	for _, name := range []string{"mon.a", "osd.0", "osd.1", "osd.2"} {
-		c.replace(name, now)
-	}
-	for _, size := range putSizes {
-		if out, err := put(size); err != nil {
-			t.Fatalf("%d bytes: %v: %s", size, err, out)
-		}
-		if got := c.run(old.zeph(), "get", "demo/turns", "-"); !bytes.Equal(got, bytes.Repeat([]byte{'w'}, size)) {
-			t.Errorf("got %d bytes of %d", len(got), size)
-		}
-	}
-	c.exchange(old, now)
-	c.run(old.zeph(), "gc", "demo")
-	c.withPool(func(pool client.Pool) {
-		if left, err := pool.GC(t.Context(), client.GCOptions{DryRun: true}); err != nil || left != (client.GCResult{}) {
-			t.Errorf("the old release's gc left %+v, %v", left, err)
-		}
-	})
 }

@@ -28,11 +28,11 @@ func pythonChanges(t *testing.T, old, now string) string {
 	return string(run(t, exec.Command(python, "-B", "testdata/python_api.py", old, now)))
 }
 
-// TestPythonAPI compares the public names and signatures of the Python package with its releases.
+// TestPythonAPI compares the public names and signatures of the Python package with the previous release.
 func TestPythonAPI(t *testing.T) {
 	begin(t)
 	needPython(t, "zmq, cryptography, yaml, cbor2, xxhash")
-	for _, r := range since(v02) {
+	for _, r := range since(previous) {
 		if changes := pythonChanges(t, filepath.Join(r.source(t), "python"), filepath.Join(root, "python")); changes != "" {
 			t.Errorf("incompatible with %s:\n%s", r.name, changes)
 		}
@@ -74,29 +74,12 @@ func TestPythonAPIFindsChanges(t *testing.T) {
 	}
 }
 
-// unittest02 runs unittest with a workaround for a race in the Python package of 0.2. If a daemon accepts a connection
-// and dies before the client has queued its hello, the client blocks in send forever, whichever release the daemon runs.
-const unittest02 = `
-import contextlib, unittest, zmq
-blocking = zmq.Socket.send
-def send(socket, data, flags=0, **options):
-    if flags or socket.type != zmq.DEALER:
-        return blocking(socket, data, flags, **options)
-    with contextlib.suppress(zmq.Again):
-        blocking(socket, data, zmq.NOBLOCK, **options)
-zmq.Socket.send = send
-unittest.main(module=None)
-`
-
-// TestReleasedPython runs the released Python packages against the current daemons, using each release's own tests. They
-// cover objects, zeph.rados, a killed OSD and a cluster that requires authentication, and since 0.3 snapshots and watches.
+// TestReleasedPython runs the previous release's Python package against the current daemons, using its own tests. They
+// cover objects, zeph.rados, snapshots, watches and a killed OSD.
 func TestReleasedPython(t *testing.T) {
-	forEachSince(t, v02, func(t *testing.T, r release) {
+	forPrevious(t, func(t *testing.T, r release) {
 		needPython(t, "zmq, cryptography")
 		args := []string{"-m", "unittest", "tests.test_pool", "tests.test_rados", "tests.test_snap", "tests.test_watch"}
-		if r == v02 {
-			args = []string{"-c", unittest02, "tests.test_pool", "tests.test_rados", "tests.test_examples", "tests.test_keys"}
-		}
 		cmd := exec.Command(python, append([]string{"-B"}, args...)...)
 		cmd.Dir = filepath.Join(r.source(t), "python")
 		cmd.Env = append(os.Environ(), "ZEPH_TEST_PROGRAMS=", "PATH="+string(current.programs(t))+":"+os.Getenv("PATH"))

@@ -90,16 +90,12 @@ func recordCluster(t *testing.T, r release, dir string) {
 	old, gateway := r.programs(t), r.gateway(t)
 	flags := strings.Fields("--mons 1 --osds 4 --hosts 4 --auth cephx --no-page")
 	c := &filled{cluster: startReleased(t, old, flags...), pools: map[string]objects{"demo": {}}}
-	f := facts{HasSnap: r != v02}
+	f := facts{HasSnap: true}
 	c.run(old.zeph(), "pool", "create", "s3", "--pg-num", "4")
-	if r != v02 {
-		c.run(old.zeph(), "pool", "create", "cold", "erasure", "--pg-num", "4")
-		c.pools["cold"] = objects{}
-	}
+	c.run(old.zeph(), "pool", "create", "cold", "erasure", "--pg-num", "4")
+	c.pools["cold"] = objects{}
 	c.eachPool(func(pool client.Pool, stored objects) { stored.storeAll(t, pool, recordedObjects(false)) })
-	if f.HasSnap {
-		c.run(old.zeph(), "snap", "create", "demo", "monday")
-	}
+	c.run(old.zeph(), "snap", "create", "demo", "monday")
 	f.Pools, f.Key = slices.Sorted(maps.Keys(c.pools)), c.addAccessKey(old, gateway)
 	url, stop := c.startGateway(gateway)
 	f.Buckets = f.Key.use(t, url, "fill", "dump")

@@ -1,8 +1,8 @@
-// Package v1 tests backward compatibility with every release: existing programs, scripts, files and data directories
-// must keep working, and clusters must support rolling upgrades.
+// Package v1 tests backward compatibility. The previous release's programs and scripts must keep working, clusters must
+// support rolling upgrades from it, and the stored data of every release must open.
 //
-// Most tests need the released binaries, which are built from the commits in scripts/release/releases.txt. Their
-// sources stay in zeph/releases in the user's cache directory, which is safe to delete.
+// Only the previous release is built, from its commit in scripts/release/releases.txt. The data of the others comes from
+// testdata/recordings. Sources stay in zeph/releases in the user's cache directory, which is safe to delete.
 package v1
 
 import (
@@ -31,7 +31,6 @@ var releases = readReleases()
 var (
 	v01      = released("0.1")
 	v02      = released("0.2")
-	v03      = released("0.3")
 	v04      = released("0.4")
 	v05      = released("0.5")
 	v06      = released("0.6")
@@ -75,6 +74,9 @@ func forEachSince(t *testing.T, first release, test func(*testing.T, release)) {
 		})
 	}
 }
+
+// forPrevious runs a subtest for the previous release.
+func forPrevious(t *testing.T, test func(*testing.T, release)) { forEachSince(t, previous, test) }
 
 // work is a temporary directory for artifacts shared between tests. It is removed after all tests have run.
 var work string

@@ -13,43 +13,6 @@ import (
 	"testing"
 )
 
-// TestBuckets02 fills buckets through the gateway of 0.2, with an access key of that release, in a cluster that
-// requires authentication. The current gateway must serve the same contents to the same key: first alongside the old
-// gateway on old daemons, after the daemons are upgraded, and after the secret keys are encrypted.
-func TestBuckets02(t *testing.T) {
-	begin(t)
-	needPython(t, "boto3")
-	old, now := v02.programs(t), current.programs(t)
-	oldGateway, newGateway := v02.gateway(t), current.gateway(t)
-	c := startReleased(t, old, "--mons", "1", "--osds", "3", "--auth", "cephx", "--no-page", "--pool", "s3")
-	key := c.addAccessKey(old, oldGateway)
-	oldURL, stopOld := c.startGateway(oldGateway)
-	check := key.fill(t, oldURL)
-	newURL, stopNew := c.startGateway(newGateway)
-	check("with old daemons", newURL)
-	for _, name := range []string{"osd.0", "mon.a", "osd.1", "osd.2"} {
-		c.replace(name, now)
-	}
-	check("through the old gateway, with upgraded daemons", oldURL)
-	stopOld()
-	stopNew()
-
-	// On its own, the current gateway enables no feature that would keep the old one from starting again.
-	newURL, stopNew = c.startGateway(newGateway)
-	key.use(t, newURL, "scribble")
-	oldURL, stopOld = c.startGateway(oldGateway)
-	check("after a downgrade", oldURL, "scribble")
-	stopOld()
-
-	c.run(newGateway, "features", "enable", "inline", "encrypted-keys")
-	if keys := c.run(newGateway, "key", "ls", "-o", "json"); !strings.Contains(string(keys), `"encrypted": true`) {
-		t.Errorf("the secret key is not encrypted: %s", keys)
-	}
-	stopNew()
-	newURL, _ = c.startGateway(newGateway)
-	check("after the upgrade", newURL, "resume")
-}
-
 // TestCopyOfOlderBuckets imports the pools of a gateway of 0.4, which bound no data pools, beside the originals. Each
 // copy must be readable, and wiping it must leave the original as it is.
 func TestCopyOfOlderBuckets(t *testing.T) {
@@ -122,9 +85,13 @@ func (k accessKey) expect(t *testing.T, want []string) (check func(when, url str
 // use runs steps of testdata/buckets.py, and returns the lines that they print.
 func (k accessKey) use(t *testing.T, url string, steps ...string) []string {
 	t.Helper()
+	return strings.Split(string(run(t, k.command(url, steps...))), "\n")
+}
+
+func (k accessKey) command(url string, steps ...string) *exec.Cmd {
 	cmd := exec.Command(python, append([]string{"-B", "testdata/buckets.py", url, k.ID, k.Secret}, steps...)...)
 	cmd.Env = []string{"AWS_EC2_METADATA_DISABLED=true", "AWS_CONFIG_FILE=" + os.DevNull}
-	return strings.Split(string(run(t, cmd)), "\n")
+	return cmd
 }
 
 // startGateway starts a zeph-s3 as client.s3, unless flags name another client. It runs until stop is called or the

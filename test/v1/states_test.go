@@ -198,9 +198,6 @@ func recordCorruption(t *testing.T, r release, dir string) {
 	c.corruptEverywhere(stored["interrupted"].data[:64])
 	c.fails(c.command(old.zeph(), "backup", "create", backups), "2 objects could not be read")
 	c.interruptPut(old, "demo/unborn")
-	if r == v09 { // release 0.12 rejects this put
-		c.interruptPut(old, "demo/interrupted")
-	}
 	c.killAll()
 	c.saveLab(filepath.Join(dir, labName))
 }

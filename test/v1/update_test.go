@@ -14,8 +14,8 @@ import (
 
 // objects01 returns the objects in the recording of release 0.1, which are large enough that their migration takes
 // several steps.
-func objects01(isChanged bool) objects {
-	all := recordedObjects(isChanged)
+func objects01() objects {
+	all := recordedObjects(true)
 	for i := range 3 {
 		all[fmt.Sprint("large ", i)] = repeating(13<<20 + i)
 	}
@@ -27,9 +27,9 @@ func objects01(isChanged bool) objects {
 // authentication, as docs/operate/secure.md describes.
 func TestRecording01(t *testing.T) {
 	begin(t)
-	now, dir := current.programs(t), v01.recording(t, "", record01)
+	now, dir := current.programs(t), v01.recording(t, "", nil)
 	killWhileMoving(t, now, dir, "osd.1")
-	c, stored := startRecorded(t, dir), objects01(true)
+	c, stored := startRecorded(t, dir), objects01()
 	c.waitHealthy(0)
 	c.withPool(func(pool client.Pool) {
 		stored.check(t, pool)
@@ -43,32 +43,6 @@ func TestRecording01(t *testing.T) {
 	})
 	c.waitHealthy(0)
 	c.switchToKeys(now, current.notes(t))
-}
-
-// record01 is recordCluster for release 0.1, which has no keys, snapshots or buckets.
-func record01(t *testing.T, r release, dir string) {
-	c, stored := startReleased(t, r.programs(t), "--osds", "3"), objects{}
-	c.replace("mon.a", r.programs(t)) // a monitor writes a snapshot at its first restart
-	c.withPool(func(pool client.Pool) {
-		stored.storeAll(t, pool, objects01(false))
-		must(t, c.Stop(t.Context(), "osd.2"))
-		must(t, pool.Remove(t.Context(), "removed"))
-		for _, name := range []string{"overwritten", "added"} {
-			stored.store(t, pool, name, objects01(true)[name])
-		}
-	})
-	for _, name := range []string{"osd.0", "osd.1", "mon.a", "mon.b", "mon.c"} {
-		must(t, c.Kill(t.Context(), name))
-	}
-	c.saveLab(dir)
-}
-
-// osd returns the command that starts an OSD, without the sockets that the lab would pass to it.
-func (c *cluster) osd(p programs, name string, flags ...string) (cmd *exec.Cmd, dir string, out *bytes.Buffer) {
-	dir, out = filepath.Join(c.Dir(), name), new(bytes.Buffer)
-	cmd = exec.Command(p.daemons().OSD, append([]string{"run", "--data", dir, "--cluster", c.ClusterFile()}, flags...)...)
-	cmd.Stdout, cmd.Stderr = out, out
-	return cmd, dir, out
 }
 
 // killWhileMoving starts an OSD without monitors, and kills it while its store migrates old data to the block file. It

@@ -85,7 +85,7 @@ func (c *filled) recoverOSD(name string, p programs, n int) {
 
 // TestRollingUpgrade upgrades a released cluster one daemon at a time, under load from an old and a new client. While
 // the releases are mixed, OSDs of each one recover from the other, and gateways of both serve the same buckets.
-func TestRollingUpgrade(t *testing.T) { forEachSince(t, v03, testRollingUpgrade) }
+func TestRollingUpgrade(t *testing.T) { forPrevious(t, testRollingUpgrade) }
 
 func testRollingUpgrade(t *testing.T, r release) {
 	old, now := r.programs(t), current.programs(t)
@@ -138,7 +138,7 @@ func (c *cluster) checkMixedVersions(old, now programs) {
 
 // TestKilled kills all daemons of a released cluster while one OSD has missed writes, and starts the current daemons on
 // their directories.
-func TestKilled(t *testing.T) { forEachSince(t, v03, testKilled) }
+func TestKilled(t *testing.T) { forPrevious(t, testKilled) }
 
 func testKilled(t *testing.T, r release) {
 	now, gateway := current.programs(t), current.gateway(t)

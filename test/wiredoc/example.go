@@ -24,8 +24,10 @@ func example(src *source) string {
 	welcome.Kind, welcome.Entity = entity("osd.3")
 	return dump(src, "A hello from client.admin to osd.3", hello, &wire.Hello{
 		Class: wire.Data, FSID: fsid, Max: wire.MaxDataFrame, Window: 32 << 20, To: "osd.3", Software: "example 1.0",
+		Protocol: wire.Protocol,
 	}) + "\n" + dump(src, "The welcome from osd.3", welcome, &wire.Welcome{
 		Session: session, FSID: fsid, Max: wire.MaxDataFrame, Window: 32 << 20, Replies: 64 << 20, Software: "zeph-osd",
+		Protocol: wire.Protocol,
 	})
 }
 

@@ -3,12 +3,18 @@ package kube
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strconv"
 	"strings"
 
+	"zeph/internal/cli/app"
+	"zeph/internal/core/compat"
 	"zeph/pkg/client"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
 )
 
 // release is one installation of the chart, as its values describe it.
@@ -30,10 +36,59 @@ func (r *release) prepare(ctx context.Context) error {
 		return err
 	}
 	admin := client.OpenOptions{Config: client.Config{Cluster: cluster}}
+	if err := r.checkVersions(ctx, admin); err != nil {
+		return err
+	}
 	if err := r.leaveZones(ctx, admin); err != nil {
 		return err
 	}
 	return r.resize(ctx, admin)
+}
+
+// checkVersions rejects an upgrade from a release that is too old, before Helm replaces a pod. A cluster that does not
+// reply passes, because an upgrade may be the way to repair it, and the daemons check each other too.
+func (r *release) checkVersions(ctx context.Context, admin client.OpenOptions) error {
+	set, err := find[statefulSet](ctx, r.api, r.api.setPath(r.name+"-mon"))
+	if err != nil || set == nil {
+		return err
+	}
+	admin.Timeout = requestTimeout
+	c, err := r.open(ctx, func(to *client.OpenOptions) { *to = admin })
+	if err == nil {
+		defer c.Close()
+		err = checkDaemons(ctx, app.ClusterConnection{Client: c})
+	}
+	if errors.Is(err, compat.ErrTooOld) {
+		return fmt.Errorf("no pod was replaced, because the cluster has daemons that are %w: upgrade to the chart and "+
+			"image of 0.12 first, wait until every pod runs it, and then repeat this upgrade", compat.ErrTooOld)
+	}
+	if err != nil {
+		r.log.Warn("cannot check which release the cluster runs; it must be 0.12 or later", "err", err)
+	}
+	return nil
+}
+
+// checkDaemons returns an error if a running OSD is too old. Monitors of 0.12 still accept such OSDs.
+func checkDaemons(ctx context.Context, c app.Commander) error {
+	list, err := app.Ask[status.OSDList](ctx, c, "osd ls", nil)
+	if err != nil {
+		return err
+	}
+	mons, err := app.Ask[status.MonList](ctx, c, "mon ls", nil)
+	if err != nil {
+		return err
+	}
+	for _, o := range list.OSDs {
+		// The list has no protocol numbers, but an OSD with the image of a monitor is as good as that monitor.
+		twin := strings.Replace(o.Software, "zeph-osd", "zeph-mon", 1)
+		if !o.Up || slices.ContainsFunc(mons.Mons, func(m status.Mon) bool { return m.Software == twin }) {
+			continue
+		}
+		if err := compat.CheckRelease(wire.Entity{}, 0, o.Software); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // withUninstallAdvice completes the advice in an error of prepare. Helm records an install that a hook has rejected,

@@ -1,5 +1,5 @@
-// Package compat helps monitors and OSDs deal with peers that run an older release. It tracks the clients that enabling
-// a feature would exclude, and rejects peers that do not support a feature that the cluster requires (protocol 20).
+// Package compat helps with peers that run an older release (protocol 20). It recognizes the releases that are too old,
+// tracks the clients that enabling a feature would exclude, and rejects peers that do not support a required feature.
 package compat
 
 import (

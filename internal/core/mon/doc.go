@@ -89,6 +89,7 @@
 //	scrub.go                                    logs the scrubs that were dropped
 //	other_cluster.go                            rejects the clients of an earlier cluster with the same fsid
 //	features.go                                 opts into features, and rejects peers without them
+//	too_old.go                                  rejects the releases that are too old
 //	former_names.go                             remembers the names that pools have lost
 //	config.go, monmap.go, enrol.go, monping.go  this monitor, the list of all monitors, and pings between them
 //	slowdisk.go                                 which monitors have slow disks

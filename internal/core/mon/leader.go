@@ -192,7 +192,7 @@ func (l *leader) carryOut(a asker, body any) {
 		l.c.getMaps(a, body)
 	case *wire.Boot:
 		switch {
-		case !l.checkSender(a, body.OSD):
+		case !l.checkSender(a, body.OSD), !l.checkRelease(a, body.Protocol, body.Software):
 		case body.Epoch > l.c.st.Epoch():
 			l.afterBarrier(a, func() { l.bootWithNewerMap(a, body) })
 		default:
@@ -215,7 +215,7 @@ func (l *leader) carryOut(a asker, body any) {
 			l.failure(a, body)
 		}
 	case *wire.Beacon:
-		if l.checkSender(a, body.OSD) {
+		if l.checkSender(a, body.OSD) && l.checkRunningRelease(a, body) {
 			l.beacon(a, body)
 		}
 	case *wire.CutOff:

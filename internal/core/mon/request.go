@@ -64,7 +64,7 @@ func (c *Core) received(ev core.Received) {
 		a.who = &ev.Who.Who
 	}
 	a.identify = asksIdentity(ev.Body)
-	if c.rejectOtherCluster(a, ev.Body) || c.rejectAsStray(a) || c.rejectOld(a, ev.Body) {
+	if c.rejectOtherCluster(a, ev.Body) || c.rejectAsStray(a) || c.rejectTooOld(a, &ev) || c.rejectOld(a, ev.Body) {
 		return
 	}
 	c.noteOldClient(a, &ev)

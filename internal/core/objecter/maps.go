@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"zeph/internal/core"
+	"zeph/internal/core/compat"
 	"zeph/internal/core/mapsync"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -269,6 +270,8 @@ func (o *Objecter) mapsFailed(c *call, err error) {
 		switch {
 		case ms.m == nil && o.allHaveOtherFSID():
 			o.refusedMaps(wire.WrongCluster.Errorf("no monitor belongs to cluster %v", o.cfg.FSID))
+		case ms.m == nil && o.allAreTooOld():
+			o.refusedMaps(err)
 		case o.allHaveOtherFSID():
 			o.leaveCluster("no monitor has its fsid any more, so the cluster file is outdated")
 		case rejectsAgain && o.isQuorumImpossible():
@@ -283,9 +286,16 @@ func (o *Objecter) mapsFailed(c *call, err error) {
 	o.review() // update each blocked operation's reason for waiting, which may now be that no monitor responds
 }
 
+// allAreTooOld reports whether every monitor runs a release that this client does not work with (protocol 20.6).
+func (o *Objecter) allAreTooOld() bool {
+	return !slices.ContainsFunc(o.cfg.Mons, func(m core.Dest) bool {
+		return !errors.Is(o.maps.monErrs[m.Entity], compat.ErrTooOld)
+	})
+}
+
 // refusedMaps fails the operations that are waiting for the first osdmap after the monitors have denied this client
-// access to it, or have all turned out to belong to another cluster.
-func (o *Objecter) refusedMaps(why *wire.Error) {
+// access to it, or have all turned out to belong to another cluster or to be too old.
+func (o *Objecter) refusedMaps(why error) {
 	for op := o.ops.first; op != nil; {
 		next := op.next
 		if !op.kind.forMons() && op.sends == 0 {

@@ -37,6 +37,9 @@ type gate struct {
 // admit reports whether a message's sender may be served. If not, it rejects the message.
 func (g *gate) admit(m *core.Received) bool {
 	err := g.checkSender(m)
+	if err == nil && m.TooOld != nil {
+		err = compat.Rejection(m.TooOld)
+	}
 	if err == nil && m.Lacks != 0 {
 		err = g.checkFeatures(m)
 	}

@@ -94,7 +94,7 @@ func (b *beacons) send() {
 		Commit: uint32(min(b.commits.reported()/time.Microsecond, math.MaxUint32)), Auth: b.gate.keys.version, Software: b.cfg.Software,
 		OldClients: b.gate.old.Report(b.now.Mono), Rejected: b.space.Rejected(b.now.Mono), LostAddr: b.lostAddr,
 		Epoch: b.epoch(), Made: b.cur.Map().Modified(), Digest: b.cfg.Atlas.Digest(b.cur.Map()),
-		KeptPGs: uint32(len(b.gaps.kept())), Clock: b.now.Wall, MaxCopies: b.cfg.MaxPGs,
+		KeptPGs: uint32(len(b.gaps.kept())), Clock: b.now.Wall, MaxCopies: b.cfg.MaxPGs, Protocol: b.cfg.Protocol,
 	}
 	if b.cfg.VolumeID != 0 {
 		msg.Volume = wire.Volume{ID: b.cfg.VolumeID, Free: b.stats.DiskFree, Reserved: b.stats.Reserved}

@@ -127,7 +127,7 @@ func (l *lifecycle) boot() {
 	ask := &wire.Boot{
 		OSD: l.cfg.ID, GID: gid, Store: l.super.Store, GIDs: l.runs(), Addrs: l.cfg.Addrs,
 		Location: l.cfg.Location, Weight: l.cfg.Weight, ZeroWeight: l.cfg.ZeroWeight, Class: l.cfg.Class, Size: l.stats.Size,
-		Epoch: l.epoch(), Software: l.cfg.Software, Host: l.cfg.Host,
+		Epoch: l.epoch(), Software: l.cfg.Software, Protocol: l.cfg.Protocol, Host: l.cfg.Host,
 	}
 	l.mons.ask(wire.TypeBoot, ask, bootTimeout, func(a core.Answered) {
 		l.booting = false

@@ -25,6 +25,7 @@ type Config struct {
 	Class    string   // device class; only used for a new OSD
 	Host     string   // host name, shown to users
 	Software string   // name and version of the binary, shown to users
+	Protocol uint32   // wire.Protocol, which keeps the monitors from judging the release by Software
 
 	// ZeroWeight gives a new OSD a CRUSH weight of 0, which cannot be requested through Weight because a zero Weight
 	// selects the default. Older monitors ignore this field and use Weight.

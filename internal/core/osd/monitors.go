@@ -2,9 +2,12 @@ package osd
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"zeph/internal/core"
+	"zeph/internal/core/compat"
 	"zeph/pkg/wire"
 )
 
@@ -16,6 +19,8 @@ type monitors struct {
 	at  int // index of the selected monitor
 
 	version uint64 // version of the monmap that the list was taken from; 0 if unknown
+
+	tooOld []wire.Entity // the monitors that have turned out to be too old, since the last reply from any monitor
 }
 
 // update replaces the monitor list if the given monmap is newer.
@@ -74,8 +79,24 @@ func (m *monitors) send(ask core.Send, timeout time.Duration, then func(core.Ans
 		if a.Err != nil && !refusal(a.Err) {
 			m.failed(to)
 		}
+		m.checkRelease(to.Entity, a.Err)
 		then(a)
 	})
+}
+
+// checkRelease stops the OSD once every monitor has turned out to be too old (protocol 20.6). err is the result of a
+// request.
+func (m *monitors) checkRelease(mon wire.Entity, err error) {
+	if err == nil {
+		m.tooOld = nil
+	}
+	if !errors.Is(err, compat.ErrTooOld) || slices.Contains(m.tooOld, mon) {
+		return
+	}
+	m.tooOld = append(m.tooOld, mon)
+	if !slices.ContainsFunc(m.all, func(d core.Dest) bool { return !slices.Contains(m.tooOld, d.Entity) }) {
+		m.exit(fmt.Errorf("%v cannot join its cluster: %w", m.cfg.ID, err))
+	}
 }
 
 // refusal reports whether a request was rejected permanently, so that retrying is pointless.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/core/compat"
 	"zeph/internal/net/auth"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -32,6 +33,7 @@ type terms struct {
 
 	lacks    osdmap.Features // see Session.Lacks
 	software string
+	tooOld   error // see Session.TooOld
 
 	who            *wire.Who       // the peer's authenticated identity, or nil
 	ticket         wire.CapsDigest // digest of the ticket that the peer presented
@@ -58,7 +60,7 @@ func (hs *handshake) dial(to Peer, proof *wire.HelloProof) error {
 		Class: hs.class, FSID: hs.m.cfg.cluster(to.Entity.Kind()),
 		Max: uint32(hs.limits.Message), Window: uint64(hs.limits.Window),
 		To: to.Entity.String(), ToGID: to.GID, Software: hs.m.cfg.Software, Features: uint64(osdmap.SupportedFeatures()),
-		Slices: proof != nil,
+		Slices: proof != nil, Protocol: wire.Protocol,
 	}
 	h := wire.Header{Type: wire.TypeHello, Request: 1}
 	greeted, err := hs.greet(&h, wire.AppendBody(nil, &ask), proof)
@@ -115,6 +117,9 @@ func (hs *handshake) checkWelcome(a hello, to Peer) error {
 		// Not a *wire.Error, which would mean that the peer has another fsid.
 		return fmt.Errorf("%w: %v belongs to another copy of cluster %v", wire.WrongCluster, to, w.FSID)
 	}
+	if err := hs.m.checkRelease(a.Entity, w.Protocol, w.Software); err != nil {
+		return err
+	}
 	hs.terms = terms{
 		peer: Peer{Entity: a.Entity, GID: a.GID}, id: w.Session,
 		longest: clamp(uint64(w.Max)), window: clamp(w.Window), replies: clamp(w.Replies),
@@ -156,7 +161,7 @@ func (hs *handshake) accept(take func(*terms) error) error {
 	answer := wire.Welcome{
 		Session: hs.terms.id, FSID: hs.m.cfg.cluster(hs.terms.peer.Entity.Kind()), Max: uint32(hs.limits.Message),
 		Window: uint64(hs.limits.Window), Replies: uint64(hs.limits.Reserve),
-		Software: hs.m.cfg.Software, Copy: hs.m.cfg.Copy,
+		Software: hs.m.cfg.Software, Copy: hs.m.cfg.Copy, Protocol: wire.Protocol,
 	}
 	h := wire.Header{Type: wire.TypeHello, Flags: wire.Reply, Request: ask.Request}
 	if met == nil {
@@ -193,8 +198,18 @@ func (hs *handshake) checkHello(a hello) error {
 	}
 	hs.terms = terms{peer: peer, longest: clamp(uint64(h.Max)), window: clamp(h.Window), sliced: h.Slices}
 	hs.terms.lacks, hs.terms.software = osdmap.SupportedFeatures()&^osdmap.Features(h.Features), h.Software
+	hs.terms.tooOld = hs.m.checkRelease(a.Entity, h.Protocol, h.Software)
 	rand.Read(hs.terms.id[:]) // never fails
 	return nil
+}
+
+// checkRelease returns an error if a peer is too old. It also logs that, because such a peer may say nothing itself.
+func (m *Messenger) checkRelease(peer wire.Entity, protocol uint32, software string) error {
+	err := compat.CheckRelease(peer, protocol, software)
+	if err != nil && isWarningDue(&m.metOld) {
+		m.logger.Warn("a peer is too old", "err", err)
+	}
+	return err
 }
 
 func sameCluster[U comparable](a, b U) bool {

@@ -37,6 +37,7 @@ type Messenger struct {
 	stats     totals
 	warned    atomic.Int64 // time of the last warning about an unauthenticated peer, in Unix nanoseconds
 	misused   atomic.Int64 // time of the last warning from warnOfMisuse, in Unix nanoseconds
+	metOld    atomic.Int64 // likewise, for a peer whose release is too old
 	proofs    *proofQueue  // limits the number of concurrent authentication handshake computations
 	tickets   ticketCache
 	dials     dialQueue

@@ -28,6 +28,7 @@ type Session struct {
 	who      *wire.Who
 	lacks    osdmap.Features
 	software string
+	tooOld   error
 
 	// The session's components. Each holds pointers only to components listed before it, and uses callbacks to reach
 	// the later ones.
@@ -75,6 +76,10 @@ func (s *Session) Who() *wire.Who { return s.who }
 // Lacks returns the features that this release supports but the peer's hello did not announce, along with the peer's
 // software name and version. Both results are zero if this side dialled.
 func (s *Session) Lacks() (features osdmap.Features, software string) { return s.lacks, s.software }
+
+// TooOld returns an error if the peer has dialled, and runs a release that is too old. Its session is opened anyway,
+// because such a peer retries a rejected hello silently, but shows the rejection of a request.
+func (s *Session) TooOld() error { return s.tooOld }
 
 // Class returns the session's traffic class.
 func (s *Session) Class() wire.Class { return s.class }
@@ -172,7 +177,7 @@ func (s *Session) open(t terms) error {
 		return s.cause
 	}
 	s.peer.Entity, s.peer.GID, s.who = t.peer.Entity, t.peer.GID, t.who
-	s.lacks, s.software = t.lacks, t.software
+	s.lacks, s.software, s.tooOld = t.lacks, t.software, t.tooOld
 	s.sender.session = t.id
 	s.in.expectSender(&t)
 	if s.channel = t.channel; s.channel != nil {

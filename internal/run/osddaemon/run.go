@@ -245,6 +245,7 @@ func (s *settings) core(cluster *realtime.Cluster, mons []core.Dest, known uint6
 	cfg.Location, cfg.Class = s.crushLocation(), s.class
 	cfg.Weight, cfg.ZeroWeight = s.crushWeight(st.Stats().Size), s.hasZeroWeight()
 	cfg.Host, cfg.Software, cfg.Started = hostname(), daemon.Software("zeph-osd"), s.started
+	cfg.Protocol = wire.Protocol
 	cfg.Moved, cfg.VolumeID = st.Moved(), st.VolumeID()
 	cfg.ARM64 = runtime.GOARCH == "arm64"
 	cfg.Buffer = buffers.Get

@@ -73,6 +73,7 @@ func (r *run) receive(m *messenger.Message, body any, size int, first uint64) {
 	if s := m.Session(); s != nil {
 		ev.Session, ev.Class = first+s.Number(), s.Class()
 		ev.Who, _ = s.Tag.(*core.Who)
+		ev.TooOld = s.TooOld()
 		if lacks, software := s.Lacks(); lacks != 0 {
 			ev.Lacks, ev.Software = lacks, software
 		}

@@ -186,10 +186,13 @@ func (l *replog) serve(m *messenger.Message, call *wire.LogCall) {
 
 // checkFeatures rejects a call if either the caller or this monitor does not support a feature that the other requires.
 // A monitor without the feature would misread the log, so it must neither receive entries nor win an election (protocol
-// 20.5).
+// 20.5). The same goes for one that is too old (20.6).
 func (l *replog) checkFeatures(m *messenger.Message, call *wire.LogCall) *wire.Error {
 	if err := compat.Check(l.w.cfg.Entity, ^osdmap.SupportedFeatures(), call.Requires); err != nil {
 		return err
+	}
+	if err := m.Session().TooOld(); err != nil {
+		return compat.Rejection(err)
 	}
 	lacks, _ := m.Session().Lacks()
 	return compat.Check(m.Entity, lacks, osdmap.Features(l.requires.Load()))

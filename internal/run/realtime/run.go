@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"zeph/internal/core"
+	"zeph/internal/core/compat"
 	"zeph/internal/net/messenger"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -229,7 +230,7 @@ func withDetail(e, from, cause error) error {
 	refusal, refused := errors.AsType[*wire.Error](cause)
 	return &detailedError{
 		error: e, detail: strings.TrimPrefix(cause.Error(), from.Error()+": "),
-		otherFSID: refused && refusal.Code == wire.WrongCluster,
+		otherFSID: refused && refusal.Code == wire.WrongCluster, tooOld: errors.Is(cause, compat.ErrTooOld),
 	}
 }
 
@@ -238,9 +239,12 @@ type detailedError struct {
 	error
 	detail    string
 	otherFSID bool // the handshake has shown that the peer belongs to another cluster
+	tooOld    bool // it has shown that the peer runs a release that is too old
 }
 
-func (c *detailedError) Is(target error) bool { return c.otherFSID && target == wire.WrongCluster }
+func (c *detailedError) Is(target error) bool {
+	return (c.otherFSID && target == wire.WrongCluster) || (c.tooOld && target == compat.ErrTooOld)
+}
 
 func (c *detailedError) Error() string { return c.error.Error() + ": " + c.detail }
 

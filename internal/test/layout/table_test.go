@@ -61,7 +61,7 @@ internal/core/mon/softstate/softtest        core  core/mon/softstate            
 internal/core/mon/health                    core  core/mon/softstate,core/restoremark,core/shortpool  -
 internal/core/mon/query                     core  core/mon/health,core/guard                -
 internal/core/mon                           core  core/mapsync,core/mon/query,core/raftrecord,core/compat,core/cephreply,core/top,core/paged  cbor
-internal/core/objecter                      core  core,core/mapsync,placement,text/units,core/paged  -
+internal/core/objecter                      core  core,core/mapsync,placement,text/units,core/paged,core/compat  -
 internal/core/osd                           core  core,core/mapsync,core/pg,text/units,core/compat,core/top,core/paged  -
 internal/view/browse                        core  -                                         -
 internal/sim/history                        core  -                                         porcupine
@@ -92,7 +92,7 @@ internal/cli/report                         io    -                             
 internal/net/buffers                        io    -                                         -
 internal/net/auth                           io    wire,core/caps                            noise
 internal/net/login                          io    wire                                      oidc,oauth2
-internal/net/messenger                      io    wire,net/buffers,net/auth                 -
+internal/net/messenger                      io    wire,net/buffers,net/auth,core/compat     -
 internal/net/socks                          io    net/messenger                             -
 internal/net/hostaddr                       io    -                                         -
 internal/net/messenger/zmq                  io    net/socks,net/hostaddr                    zmq4,unix

@@ -116,11 +116,6 @@ def resume(s3: Any) -> None:
     assert s3.get_object(Bucket=LOCKED, Key="deleted")["Body"].read() == b"second"
 
 
-def scribble(s3: Any) -> None:
-    """Stores an object that is small enough to be inline."""
-    s3.put_object(Bucket=PLAIN, Key="small", Body=b"small")
-
-
 def encrypt(s3: Any) -> None:
     """Stores an encrypted object. It is small, because recordings cannot compress it."""
     s3.put_object(Bucket=PLAIN, Key="encrypted", Body=PART[:70_000], ServerSideEncryption="AES256")
@@ -138,7 +133,7 @@ def main(endpoint: str, access_key: str, secret_key: str, *steps: str) -> None:
     s3 = boto3.client("s3", endpoint_url=endpoint, aws_access_key_id=access_key, aws_secret_access_key=secret_key,
                       region_name="us-east-1", config=config)
     for step in steps:
-        {f.__name__: f for f in (fill, dump, resume, scribble, encrypt, wipe)}[step](s3)
+        {f.__name__: f for f in (fill, dump, resume, encrypt, wipe)}[step](s3)
 
 
 if __name__ == "__main__":

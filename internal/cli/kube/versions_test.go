@@ -1,0 +1,48 @@
+package kube
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"testing"
+
+	"zeph/internal/cli/app"
+	"zeph/internal/core/compat"
+	"zeph/pkg/client"
+	"zeph/pkg/status"
+)
+
+func TestPrepareRejectsOldMonitors(t *testing.T) {
+	for cause, want := range map[error]string{
+		fmt.Errorf("mon.0 is %w", compat.ErrTooOld): "upgrade to the chart and image of 0.12 first",
+		errors.New("no quorum"):                     "", // the upgrade may be the repair
+	} {
+		r, f := newRelease(t)
+		wantError(t, r.prepare(t.Context()), "") // an install asks no cluster
+		f.osds = r.osds
+		r.open = func(context.Context, ...func(*client.OpenOptions)) (*client.Client, error) { return nil, cause }
+		wantError(t, r.prepare(t.Context()), want)
+	}
+}
+
+// versions is a cluster with one monitor and one OSD, which replies only with their versions.
+type versions struct {
+	app.Commander
+	mon, osd string
+}
+
+func (v versions) MonCommand(_ context.Context, name string, _ map[string]string) ([]byte, string, error) {
+	var reply any = status.MonList{Mons: []status.Mon{{Software: "zeph-mon " + v.mon}}}
+	if name == "osd ls" {
+		reply = status.OSDList{OSDs: []status.OSD{{Up: true, Software: "zeph-osd " + v.osd}}}
+	}
+	text, err := json.Marshal(reply)
+	return text, "", err
+}
+
+func TestOldOSDsBlockAnUpgrade(t *testing.T) {
+	wantError(t, checkDaemons(t.Context(), versions{mon: "0.12.0", osd: "0.11.0"}), "older than 0.12")
+	wantError(t, checkDaemons(t.Context(), versions{mon: "0.12.0", osd: "0.12.0"}), "")
+	wantError(t, checkDaemons(t.Context(), versions{mon: "0.3.0", osd: "0.3.0"}), "") // the image builder's own version
+}
