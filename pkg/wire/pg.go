@@ -111,6 +111,9 @@ type PGInfo struct {
 
 	// LogShare is the memory that the OSD has for this PG's log, in bytes; 0: no limit. It is sent, but not stored.
 	LogShare uint64 `cbor:"70,keyasint,omitzero"`
+	// Disjoint is true if the replica has found, since it was last activated, that its log has no entry in common with
+	// the authoritative one. It is sent, but not stored.
+	Disjoint bool `cbor:"71,keyasint,omitzero"`
 }
 
 // PGRemoval records that a replica has removed an object.

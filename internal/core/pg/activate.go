@@ -14,6 +14,7 @@ func (p *peering) activate() {
 	var t store.Txn
 	p.own.noteWhole()
 	p.backend.adoptLog(&t)
+	p.own.disjoint = false
 	p.own.info.LES = p.iv.First
 	p.own.confirm()
 	p.own.putInfo(&t)
@@ -138,6 +139,8 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 		return
 	}
 	q.activated = true
+	// The member has adopted the authoritative log.
+	p.disjoint = slices.DeleteFunc(p.disjoint, func(other osdmap.OSDID) bool { return other == id })
 	q.info, q.hasNoReplica = &a.Info, false
 	for _, m := range q.listed {
 		q.missing.set(p.host.keyOf(m.Object), m)

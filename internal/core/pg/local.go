@@ -24,6 +24,7 @@ type localReplica struct {
 	trimmingIn   uint64 // the intervalSeq in which trimRest is at work; 0 if it is not
 	missing      missing
 	unsure       bool                    // this replica may have lost objects
+	disjoint     bool                    // see wire.PGInfo.Disjoint
 	discards     uint64                  // number of objects that repairs have removed until they are recovered
 	replicated   wire.PGVersion          // the writes up to here have reached two replicas; not stored
 	temps        map[store.Key]*omapSize // the objects that are being assembled, and their omaps so far
@@ -58,7 +59,7 @@ func (c *localReplica) describe() wire.PGInfo {
 	info.Unsure, info.LogShare = c.unsure, c.cfg.Logs.share()
 	info.Confirmed, info.Unconfirmed = 0, c.isUnconfirmed()
 	info.Removals, info.RemovalTail = nil, wire.PGVersion{}
-	info.Held = c.backend.held()
+	info.Held, info.Disjoint = c.backend.held(), c.disjoint
 	return info
 }
 

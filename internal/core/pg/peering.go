@@ -340,6 +340,7 @@ func (p *peering) fetchLog() {
 	if a.haveLog {
 		a.log = p.backend.logToKeep(a)
 		if _, ok := common(&p.own.log, &a.log); !ok {
+			p.own.disjoint = true
 			p.noteDisjoint(p.cfg.OSD)
 			p.setPhase(getInfo)
 			return

@@ -173,6 +173,9 @@ func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 	}
 	for _, c := range p.replicas() {
 		if c.osd == id {
+			if c.info.Disjoint { // it found that in an earlier interval, which ended when it was left out
+				return false
+			}
 			return !c.info.Incomplete && c.info.LastUpdate.Compare(auth.info.LogTail) >= 0
 		}
 	}

@@ -209,7 +209,8 @@ func (rep *replica) activate(from core.Peer, a *wire.PGActivate) {
 	rep.recovery.notePrimary(&a.Info)
 	rep.own.mergeHistory(&a.Info)
 	rep.own.noteWhole()
-	if !rep.own.backend.activate(&t, a) {
+	rep.own.disjoint = !rep.own.backend.activate(&t, a)
+	if rep.own.disjoint {
 		rep.host.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{Apart: true, Info: rep.own.describe()}, nil)
 		return
 	}
