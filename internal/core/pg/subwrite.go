@@ -20,27 +20,20 @@ type subWriter struct {
 	// activated is true once the activation transaction has been submitted. Sub-writes can only be applied after that.
 	activated  bool
 	round      uint64                       // peering round of the activation
-	early      []earlyWrite                 // sub-writes that arrived before the activation
-	earlyBytes int                          // total bytes of the sub-writes in early
 	unanswered []core.Request               // sub-write requests that are awaiting a reply
 	traced     map[core.Request]*traced     // timings of unanswered traced requests; allocated on first use
 	blocked    bool                         // a sub-write waits for a store read, or for room in the store's queue
-	queued     []earlyWrite                 // sub-writes deferred while blocked is set
+	queued     []queuedWrite                // sub-writes deferred while blocked is set
 	unstored   map[store.Key]unstoredWrites // objects with writes that are not durable yet
 }
 
-// earlyWrite is a buffered sub-write.
-type earlyWrite struct {
+// queuedWrite is a deferred sub-write.
+type queuedWrite struct {
 	r core.Received
 	w *wire.SubWrite
 
 	since time.Duration // when it arrived
 }
-
-// maxEarlyBytes limits the sub-writes that are buffered while waiting for an activation. It is small because if the
-// buffers of all PGs together exhausted the OSD's message memory, the activations that they are waiting for could never
-// be received.
-const maxEarlyBytes = 1 << 20
 
 // handleSubWrite applies a write from the primary, which arrived at the given time, if it is the next in sequence (7.3).
 func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite, since time.Duration) {
@@ -51,14 +44,8 @@ func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite, since tim
 		drop()
 		return
 	}
-	if !sw.activated {
-		size := len(r.Bulk) + 512
-		if sw.earlyBytes+size > maxEarlyBytes {
-			sw.host.fail(r.Request, wire.Busy.Errorf("pg %v: this replica is not activated yet", sw.cfg.PG))
-			return
-		}
-		sw.host.sometimes("pg gets a write before its activation")
-		sw.early, sw.earlyBytes = append(sw.early, earlyWrite{r, w, since}), sw.earlyBytes+size
+	if !sw.activated { // a primary sends no write before the activation is acknowledged
+		sw.host.fail(r.Request, wire.Busy.Errorf("pg %v: this replica is not activated yet", sw.cfg.PG))
 		return
 	}
 	if w.Round != sw.round {
@@ -66,7 +53,7 @@ func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite, since tim
 		return
 	}
 	if sw.blocked {
-		sw.queued = append(sw.queued, earlyWrite{r, w, since})
+		sw.queued = append(sw.queued, queuedWrite{r, w, since})
 		return
 	}
 	reply := &wire.SubWriteReply{PG: w.PG, Interval: w.Interval, Round: w.Round, To: r.From.GID}
@@ -265,18 +252,12 @@ func (sw *subWriter) replyToSubWrite(to core.Request, reply *wire.SubWriteReply)
 	sw.host.emit(core.Reply{To: to, Epoch: sw.Epoch(), Body: reply})
 }
 
-// activate applies the sub-writes that were buffered until activation, and stops buffering.
-func (sw *subWriter) activate(round uint64) {
-	early := sw.early
-	sw.activated, sw.round, sw.early, sw.earlyBytes = true, round, nil, 0
-	for _, w := range early {
-		sw.handleSubWrite(w.r, w.w, w.since)
-	}
-}
+// activate starts accepting the sub-writes of a round of peering.
+func (sw *subWriter) activate(round uint64) { sw.activated, sw.round = true, round }
 
 // dropAll drops all unanswered sub-writes at the end of the interval.
 func (sw *subWriter) dropAll() {
-	for _, w := range slices.Concat(sw.early, sw.queued) {
+	for _, w := range sw.queued {
 		sw.host.emit(core.Drop{To: w.r.Request})
 	}
 	sw.queued = nil

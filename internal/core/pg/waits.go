@@ -39,7 +39,7 @@ func (pg *PG) waitsFor(r core.Request) Waits {
 
 // waitsFor returns what a sub-write is waiting for.
 func (sw *subWriter) waitsFor(r core.Request) Waits {
-	isQueued := slices.ContainsFunc(sw.queued, func(w earlyWrite) bool { return w.r.Request == r })
+	isQueued := slices.ContainsFunc(sw.queued, func(w queuedWrite) bool { return w.r.Request == r })
 	if isQueued || slices.Contains(sw.unanswered, r) {
 		return ownDisk
 	}
