@@ -78,6 +78,7 @@ type rescue struct {
 }
 
 func (c *Cluster) noteRescue(epoch osdmap.Epoch, full osdmap.OSDID) {
+	c.countRareState("balancer rescues a replica")
 	c.rescues = append(c.rescues, rescue{epoch, full})
 }
 
@@ -125,13 +126,11 @@ func mayHoldLargePG(o *Node) bool {
 	})
 }
 
-// ruleProblem describes how a PG's mapping violates its CRUSH rule, or returns "". It supports only rules with one take
-// and one choose step.
-func ruleProblem(t *placement.Table, pg osdmap.PGID) string {
-	m := t.Map()
-	pool, _ := m.Pool(pg.Pool)
-	rule, _ := m.Crush().Rule(pool.Rule)
-	domains := make(map[osdmap.OSDID]crush.ItemID) // failure domain of each OSD that the rule can choose
+// domainsOf returns the failure domain of each OSD that a rule can choose. It supports only rules with one take and one
+// choose step.
+func domainsOf(m *osdmap.Map, id crush.RuleID) map[osdmap.OSDID]crush.ItemID {
+	rule, _ := m.Crush().Rule(id)
+	domains := make(map[osdmap.OSDID]crush.ItemID)
 	var root crush.ItemID
 	var walk func(id, domain crush.ItemID, kind crush.TypeID)
 	walk = func(id, domain crush.ItemID, kind crush.TypeID) {
@@ -156,6 +155,15 @@ func ruleProblem(t *placement.Table, pg osdmap.PGID) string {
 			walk(root, root, crush.TypeID(step.Arg2))
 		}
 	}
+	return domains
+}
+
+// ruleProblem describes how a PG's mapping violates its CRUSH rule, or returns "".
+func ruleProblem(t *placement.Table, pg osdmap.PGID) string {
+	m := t.Map()
+	pool, _ := m.Pool(pg.Pool)
+	rule, _ := m.Crush().Rule(pool.Rule)
+	domains := domainsOf(m, pool.Rule)
 	mapping, _ := t.PG(pg)
 	used := make(map[crush.ItemID]osdmap.OSDID)
 	for _, id := range t.Mapper().Upmapped(pg, mapping.Raw) {

@@ -22,10 +22,10 @@ type movement struct {
 	sent uint64 // bytes that recovery and backfill have delivered
 
 	changes    []*scenario.Step
-	hasOthers  bool     // a step has been taken for which the least is not known, or while data was moving
-	loads      []uint64 // of each OSD, before the first change
-	sentBefore uint64   // at the first change
-	sentAtUndo uint64   // when the change was undone, or else the same
+	hasOthers  bool       // a step has been taken for which the least is not known, or while data was moving
+	before     []placedPG // at the first change
+	sentBefore uint64     // at the first change
+	sentAtUndo uint64     // when the change was undone, or else the same
 }
 
 func (m *movement) start(c *Cluster) {
@@ -54,37 +54,28 @@ func (m *movement) noteStep(s *scenario.Step) {
 		m.changes, m.sentAtUndo = append(m.changes, s), m.sent
 	case len(m.changes) == 0 && (slices.Contains([]string{"add", "drain", "kill"}, s.Do) || isCommand("crush move")):
 		m.hasOthers = m.hasOthers || !m.c.allClean() || s.For > 0 || s.Until != nil
-		m.changes, m.loads, m.sentBefore, m.sentAtUndo = append(m.changes, s), m.currentLoads(), m.sent, m.sent
+		m.changes, m.before, m.sentBefore, m.sentAtUndo = append(m.changes, s), m.placement(), m.sent, m.sent
 	default:
 		m.hasOthers = true
 	}
 }
 
-// currentLoads returns the bytes that each OSD serves.
-func (m *movement) currentLoads() []uint64 {
-	loads := make([]uint64, len(m.c.osds))
+// placement returns the OSDs that serve each PG.
+func (m *movement) placement() (all []placedPG) {
 	for _, pg := range m.c.allPGs() {
-		at := m.c.mapping(pg)
-		for _, id := range at.ActingMembers() {
-			loads[id] += m.c.replicaBytes(pg)
-		}
+		all = append(all, placedPG{pg.Pool, m.c.mapping(pg).Acting, m.c.replicaBytes(pg)})
 	}
-	return loads
+	return all
 }
 
 func (m *movement) check(f *findings) {
 	if len(m.changes) == 0 || m.hasOthers {
 		return
 	}
-	var least, largest uint64
-	for id, load := range m.currentLoads() {
-		if id < len(m.loads) {
-			load -= min(load, m.loads[id])
-		}
-		least += load
-	}
-	for _, pg := range m.c.allPGs() {
-		largest = max(largest, m.c.replicaBytes(pg))
+	after := m.placement()
+	least, largest := leastMoved(m.c.state().Map(), m.before, after), uint64(0)
+	for _, pg := range after {
+		largest = max(largest, pg.bytes)
 	}
 	// What had been copied when a change was undone is wasted, and what had arrived must go back.
 	wasted := 2 * (m.sentAtUndo - m.sentBefore)
