@@ -81,7 +81,7 @@ func TestInboxKeepsOrderAndLosesNothing(t *testing.T) {
 	}
 }
 
-// The random number sequence must not change, because recorded seeds would no longer reproduce their runs.
+// The random number sequence must be the same on every machine, or a seed would not reproduce its run.
 func TestRandStaysAsItIs(t *testing.T) {
 	t.Parallel()
 	r := RandFor(42, "osd.3/timer")

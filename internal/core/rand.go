@@ -21,6 +21,19 @@ func RandFor(seed uint64, name string) *Rand {
 	return r
 }
 
+// Reseed restarts the generator from a hash of two numbers. Unlike RandFor, it allocates nothing.
+func (r *Rand) Reseed(a, b uint64) {
+	r.hi = scramble(a + scramble(b))
+	r.lo = scramble(r.hi + a)
+}
+
+// scramble is the output function of SplitMix64, in which each bit of the input affects every bit of the result.
+func scramble(x uint64) uint64 {
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}
+
 // Uint64 returns the next pseudorandom number.
 func (r *Rand) Uint64() uint64 {
 	const mulHi, mulLo = 2549297995355413924, 4865540595714422341

@@ -48,7 +48,7 @@ func newDisk(n *Node) *disk {
 func (d *disk) crash() {
 	keep := 0
 	if p := d.store.Pending(); p > 0 {
-		keep = d.n.rand.IntN(p + 1)
+		keep = d.n.random().IntN(p + 1)
 	}
 	d.store.Crash(keep)
 	d.queued, d.outcomes, d.overrun, d.committing, d.onResume = nil, nil, nil, false, nil
@@ -124,7 +124,7 @@ func (d *disk) commit() {
 		d.writeBatch(batch, done)
 		return
 	}
-	d.after(d.n.w.cfg.Commit+randomDuration(d.n.rand, 0, d.n.w.cfg.Commit)+time.Duration(n)*10*time.Microsecond+d.slow, done)
+	d.after(d.n.w.cfg.Commit+randomDuration(d.n.random(), 0, d.n.w.cfg.Commit)+time.Duration(n)*10*time.Microsecond+d.slow, done)
 }
 
 // after calls do after a delay, unless the process crashes first. The call is deferred while the disk is stuck or the
@@ -171,9 +171,9 @@ func (d *disk) read(proc *process, e core.Read) {
 		d.after(0, func() { d.readModeled(e, reader(), deliver) })
 		return
 	}
-	d.after(randomDuration(d.n.rand, 5*time.Microsecond, 2*d.n.w.cfg.Commit), func() {
+	d.after(randomDuration(d.n.random(), 5*time.Microsecond, 2*d.n.w.cfg.Commit), func() {
 		result := e.Do(reader())
-		d.after(randomDuration(d.n.rand, 0, 100*time.Microsecond), func() { deliver(result) })
+		d.after(randomDuration(d.n.random(), 0, 100*time.Microsecond), func() { deliver(result) })
 	})
 }
 

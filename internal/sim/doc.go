@@ -25,8 +25,8 @@
 //
 // The same seed produces the same run, byte for byte, which World.Hash can verify. To keep runs deterministic, the
 // package never reads a real clock, starts a goroutine, or iterates over a map where order matters. Each component has
-// its own random generator, derived from the seed and a name, so that consuming an extra random number for a disk does
-// not change the numbers used for the links.
+// its own random generator, derived from the seed and a name. Delays come from a hash of the seed, the virtual time and
+// the node or link, so one more message or disk access changes no other delay.
 //
 // Comments name rules by their number: I1 is in docs/internals/invariants.md, H1 in test/mutants/hazards.md, and
 // "protocol 5.3" in docs/internals/protocol.md.

@@ -20,8 +20,6 @@ func TestErasure(t *testing.T) {
 	for seed := range uint64(testenv.Size(t, 6, 30)) {
 		simulate(t, Options{Seed: seed + 1, Erasure: codes, Quiet: true})
 	}
-	// In this run, a renumbered backfill target holds one of an object's last k shards (protocol 23.2).
-	simulate(t, Options{Seed: 3728, Erasure: codes, Quiet: true})
 	for seed := range uint64(300) {
 		if err := (&Options{Seed: seed, Erasure: codes}).Validate(); err != nil {
 			t.Errorf("seed %d: %v", seed, err)

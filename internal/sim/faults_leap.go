@@ -63,7 +63,7 @@ func (n *Node) setLeap(by time.Duration) {
 }
 
 // clockTolerance returns the value of mon.Config.ClockTolerance. The clocks of a generated run differ by hours, which
-// the monitors are told to overlook, so that recorded seeds keep their runs. A run with leaps has the real limits.
+// the monitors are told to overlook, so that health can be OK. A run with leaps has the real limits.
 func (c *Cluster) clockTolerance() time.Duration {
 	hasLeaps := slices.ContainsFunc(c.plan(), func(s *Strike) bool { return scenario.KindLabel(s.Kind) == "clock-leap" }) ||
 		slices.ContainsFunc(c.cfg.Steps, func(s scenario.Step) bool { return scenario.KindLabel(s.Random) == "clock-leap" })

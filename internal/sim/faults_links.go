@@ -89,14 +89,14 @@ func truncateMessages(f *fault) {
 func (s *session) rollTruncated(side int, m *message) bool {
 	w := s.w
 	share := w.linkFaults[s.process[side].n.index][s.process[1-side].n.index].truncate
-	if share == 0 || m.body == nil || !w.rand.Chance(share) {
+	if share == 0 || m.body == nil || !w.random().Chance(share) {
 		return false
 	}
 	whole := wire.AppendBody(nil, m.body)
 	if len(whole) == 0 {
 		return false
 	}
-	part := whole[:w.rand.IntN(len(whole))]
+	part := whole[:w.random().IntN(len(whole))]
 	if err := wire.ParseBody(part, m.typ.NewBody(m.kind.flags()), true); err == nil {
 		panic(fmt.Sprintf("sim: %v %v: %d of %d bytes of %+v are understood", m.typ, kindNames[m.kind], len(part), len(whole), m.body))
 	}

@@ -79,7 +79,7 @@ func (proc *process) setTimer(e core.SetTimer) {
 	n := proc.n
 	at := max(n.clock.worldTime(e.At), n.w.now)
 	if n.timerDelay > 0 {
-		at += randomDuration(n.rand, 0, n.timerDelay)
+		at += randomDuration(n.random(), 0, n.timerDelay)
 	}
 	n.w.queue.add(at, func() {
 		switch {
@@ -105,7 +105,7 @@ func failDiskWrite(f *fault) {
 // fail makes the disk reject all requests until the process restarts. Some of the pending transactions become durable.
 func (d *disk) fail() {
 	d.failed = true
-	d.store.Fail(d.n.rand.IntN(d.store.Pending() + 1))
+	d.store.Fail(d.n.random().IntN(d.store.Pending() + 1))
 	d.submitQueued()
 }
 

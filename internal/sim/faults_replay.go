@@ -34,16 +34,16 @@ func (f *fault) alterMessages(from *Node, what string, with func(*linkFaults)) {
 func (s *session) replay(side int, m *message) {
 	from, w := s.process[side], s.w
 	share := w.linkFaults[from.n.index][s.process[1-side].n.index].repeat
-	if share == 0 || !w.rand.Chance(share) {
+	if share == 0 || !w.random().Chance(share) {
 		return
 	}
-	if m.kind != requested || s.class == wire.Heartbeat || side != dialler || w.rand.IntN(8) == 0 {
+	if m.kind != requested || s.class == wire.Heartbeat || side != dialler || w.random().IntN(8) == 0 {
 		s.close(1-side, false)
 		return
 	}
 	again := &message{kind: requested, typ: m.typ, epoch: m.epoch, body: resent(m.body), bulk: m.bulk, id: m.id, trace: m.trace}
 	l, first := s.link, m.call
-	w.After(randomDuration(w.rand, 0, pick(w.rand, 10*time.Millisecond, time.Second, 20*time.Second)), func() {
+	w.After(randomDuration(w.random(), 0, pick(w.random(), 10*time.Millisecond, time.Second, 20*time.Second)), func() {
 		if !first.executed || !from.alive() || from.gid != s.gid[side] || l.closed || l.hasCall(again.id) {
 			return
 		}
@@ -77,9 +77,9 @@ func resent(body any) any {
 // hints.
 func (proc *process) replayHint(to *Node, ev core.Received) {
 	w := proc.n.w
-	if share := w.linkFaults[proc.n.index][to.index].repeat; share > 0 && w.rand.Chance(share) {
+	if share := w.linkFaults[proc.n.index][to.index].repeat; share > 0 && w.random().Chance(share) {
 		receiver := to.process
-		w.After(randomDuration(w.rand, 0, 5*time.Second), func() {
+		w.After(randomDuration(w.random(), 0, 5*time.Second), func() {
 			if receiver.alive() && !to.paused {
 				receiver.put(ev)
 			}

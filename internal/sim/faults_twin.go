@@ -46,7 +46,7 @@ func (w *World) addTwin(of *Node, spec Spec) *Node {
 	t := w.Add(spec)
 	w.byEntity[of.entity] = of
 	t.name = of.name + "'"
-	t.rand = core.RandFor(w.rand.Uint64(), t.name)
+	t.rand, t.dice = core.RandFor(w.random().Uint64(), t.name), core.DiceFor(w.cfg.Seed, t.name)
 	t.zone, t.isTwin, of.twin = of.zone, true, t
 	return t
 }

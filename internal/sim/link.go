@@ -143,7 +143,7 @@ func (l *link) redial() {
 	}
 	pause := max(l.pause, redialMin)
 	l.pause = min(pause*3/2, redialMax)
-	w.After(pause-randomDuration(proc.n.rand, 0, pause/4), func() {
+	w.After(pause-randomDuration(proc.n.random(), 0, pause/4), func() {
 		if proc.alive() && !l.closed {
 			l.dial()
 		}

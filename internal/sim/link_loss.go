@@ -38,7 +38,7 @@ func (w *World) dropPackets(from, to *Node, share scenario.Percent) {
 // rollLoss decides whether a packet is lost.
 func (w *World) rollLoss(from, to *Node) bool {
 	share := w.linkFaults[from.index][to.index].loss
-	return share > 0 && w.rand.Chance(share)
+	return share > 0 && w.random().Chance(share)
 }
 
 // losePacket decides whether the messages that are due are lost. If so, it schedules their retransmission.

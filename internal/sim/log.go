@@ -35,7 +35,7 @@ type Log struct {
 	cfg             LogConfig
 	machine         core.Machine
 	members         []*member
-	rand            *core.Rand
+	dice            core.Dice
 	states          []core.State // states[i] is the result of the first i commands
 	term            uint64
 	leader          *member       // leader of the current term, if any
@@ -79,8 +79,8 @@ func (w *World) NewLog(machine core.Machine, cfg LogConfig) *Log {
 	cfg.Commit = cmp.Or(cfg.Commit, time.Millisecond)
 	cfg.Slow = cmp.Or(cfg.Slow, 2*time.Millisecond)
 	cfg.Lag = cmp.Or(cfg.Lag, 5*time.Millisecond)
-	l := &Log{w: w, cfg: cfg, machine: machine, states: []core.State{machine.New()}, rand: core.RandFor(w.cfg.Seed, "log")}
-	l.electionTimeout = randomDuration(l.rand, 500*time.Millisecond, 2*time.Second)
+	l := &Log{w: w, cfg: cfg, machine: machine, states: []core.State{machine.New()}, dice: core.DiceFor(w.cfg.Seed, "log")}
+	l.electionTimeout = randomDuration(l.random(), 500*time.Millisecond, 2*time.Second)
 	w.After(0, l.tick)
 	return l
 }
@@ -146,7 +146,7 @@ func (l *Log) tick() {
 	w.After(50*time.Millisecond, l.tick)
 	if l.leader != nil && l.leader.hasMajority() {
 		l.lastContact = w.now
-		if l.cfg.Depose > 0 && l.rand.Chance(l.cfg.Depose) {
+		if l.cfg.Depose > 0 && l.random().Chance(l.cfg.Depose) {
 			l.elect(nil)
 		}
 		// An election takes two round trips, one for the pre-vote and one for the vote.
@@ -155,10 +155,10 @@ func (l *Log) tick() {
 	}
 	for _, m := range l.members {
 		m.catchUp()
-		if m.ledTerm != 0 && m.ledTerm != l.term && m.isRunning() && l.rand.IntN(8) == 0 {
+		if m.ledTerm != 0 && m.ledTerm != l.term && m.isRunning() && l.random().IntN(8) == 0 {
 			m.stepDown()
 		}
-		if m.isRunning() && m.knownTerm != l.term && l.leader != nil && m != l.leader && m.reaches(l.leader) && l.rand.IntN(3) == 0 {
+		if m.isRunning() && m.knownTerm != l.term && l.leader != nil && m != l.leader && m.reaches(l.leader) && l.random().IntN(3) == 0 {
 			m.learnLeader()
 		}
 	}
@@ -181,13 +181,13 @@ func (l *Log) elect(want *member) {
 		can = append(can, l.leader) // re-elect the current leader in a new term
 	}
 	l.endTerm()
-	next := can[l.rand.IntN(len(can))]
-	l.term += 1 + uint64(l.rand.IntN(3)/2)
+	next := can[l.random().IntN(len(can))]
+	l.term += 1 + uint64(l.random().IntN(3)/2)
 	l.leader, l.lastContact = next, l.w.now
 	if next.ledTerm != 0 {
 		next.stepDown() // the proposals from its earlier term complete with an unknown outcome
 	}
-	l.electionTimeout = randomDuration(l.rand, 500*time.Millisecond, 2*time.Second)
+	l.electionTimeout = randomDuration(l.random(), 500*time.Millisecond, 2*time.Second)
 	next.ledTerm, next.knownTerm = l.term, l.term
 	l.w.trace.begin(l.w.now, next.n.name, "leads").num("term", l.term).end(nil)
 	next.n.process.put(core.Leading{Term: l.term, Me: true, Leader: next.n.entity})
@@ -195,7 +195,7 @@ func (l *Log) elect(want *member) {
 
 // endTerm ends the term. A random prefix of the pending proposals still commits, and the rest never do.
 func (l *Log) endTerm() {
-	keep := l.rand.IntN(len(l.pending) + 1)
+	keep := l.random().IntN(len(l.pending) + 1)
 	for i, p := range l.pending {
 		if i < keep && p.command != nil {
 			l.append(p)
@@ -249,7 +249,7 @@ func (m *member) catchUp() {
 	}
 	m.applying = true
 	proc := m.n.process
-	l.w.After(randomDuration(l.rand, 0, l.cfg.Lag)+l.w.randomDistance(l.leader.n, m.n), func() {
+	l.w.After(randomDuration(l.random(), 0, l.cfg.Lag)+l.w.randomDistance(l.random(), l.leader.n, m.n), func() {
 		if !proc.alive() {
 			return
 		}
@@ -265,16 +265,16 @@ func (m *member) catchUp() {
 func (m *member) apply() {
 	l := m.l
 	to := l.last()
-	if behind := to - m.applied; behind > 1 && l.rand.IntN(4) == 0 {
-		to = m.applied + 1 + uint64(l.rand.IntN(int(behind)))
+	if behind := to - m.applied; behind > 1 && l.random().IntN(4) == 0 {
+		to = m.applied + 1 + uint64(l.random().IntN(int(behind)))
 	}
 	if to > m.applied {
 		from := m.applied + 1
-		if l.rand.Chance(l.cfg.Install) {
+		if l.random().Chance(l.cfg.Install) {
 			from = to + 1
 		}
 		m.applied = to
-		if l.rand.IntN(4) == 0 {
+		if l.random().IntN(4) == 0 {
 			m.persisted = m.applied
 		}
 		m.n.process.put(core.Applied{From: from, To: to, State: l.states[to]})
@@ -294,12 +294,12 @@ func (m *member) propose(t core.Token, command []byte) {
 	l := m.l
 	p := &proposal{m: m, run: m.n.process, token: t, command: command}
 	switch {
-	case m.ledTerm == 0, l.cfg.Refuse > 0 && l.rand.Chance(l.cfg.Refuse):
+	case m.ledTerm == 0, l.cfg.Refuse > 0 && l.random().Chance(l.cfg.Refuse):
 		p.fail(core.Refused)
 	case m != l.leader || m.ledTerm != l.term:
 		m.stale = append(m.stale, p)
 	default:
-		l.lastDue = max(l.lastDue, l.w.now+l.cfg.Commit+randomDuration(l.rand, 0, l.cfg.Slow)+m.randomQuorumTrip())
+		l.lastDue = max(l.lastDue, l.w.now+l.cfg.Commit+randomDuration(l.random(), 0, l.cfg.Slow)+m.randomQuorumTrip())
 		p.due = l.lastDue
 		l.pending = append(l.pending, p)
 		l.commitDue()
@@ -335,7 +335,7 @@ func (m *member) learnLeader() {
 	}
 	m.knownTerm = l.term
 	proc, leading := m.n.process, core.Leading{Term: l.term, Leader: l.leader.n.entity}
-	if !l.rand.Chance(l.cfg.Skip) {
+	if !l.random().Chance(l.cfg.Skip) {
 		proc.put(leading)
 		return
 	}
@@ -351,7 +351,7 @@ func (m *member) start() {
 	l := m.l
 	m.ledTerm, m.knownTerm, m.committed, m.stale, m.applying = 0, 0, nil, nil, false
 	if m.applied > m.persisted {
-		m.applied = m.persisted + uint64(l.rand.IntN(int(m.applied-m.persisted)+1))
+		m.applied = m.persisted + uint64(l.random().IntN(int(m.applied-m.persisted)+1))
 	}
 	m.persisted = m.applied
 	if !m.isOutside {

@@ -54,7 +54,8 @@ type Node struct {
 	isWithheld  bool     // the operator keeps it down during a disaster, so Start does nothing
 	isLockedOut bool     // the monitors have lost the key of this OSD; see disaster.revertKeys
 	starts      int
-	rand        *core.Rand
+	rand        *core.Rand // for its clocks and the seeds of its processes
+	dice        core.Dice
 	faults      layers[nodeFaults]
 	paused      bool
 	hung        bool // the event loop is stalled, but the messenger still answers pings
@@ -95,7 +96,7 @@ func (w *World) Add(spec Spec) *Node {
 		panic("sim: Add: " + err.Error())
 	}
 	n := &Node{w: w, index: len(w.nodes), name: spec.Entity, entity: entity, zone: noZone, spec: spec,
-		rand: core.RandFor(w.cfg.Seed, spec.Entity)}
+		rand: core.RandFor(w.cfg.Seed, spec.Entity), dice: core.DiceFor(w.cfg.Seed, spec.Entity)}
 	n.clock = n.randomClock()
 	if spec.Disk {
 		n.disk = newDisk(n)
@@ -303,7 +304,7 @@ func (proc *process) scheduleTurn() {
 	if n.w.isModeled() {
 		longest = modeledTurnDelay
 	}
-	n.w.queue.add(max(n.w.now, proc.busyUntil)+randomDuration(n.rand, time.Microsecond, longest), proc.event)
+	n.w.queue.add(max(n.w.now, proc.busyUntil)+randomDuration(n.random(), time.Microsecond, longest), proc.event)
 }
 
 // takeTurn dequeues the pending events, reads the clock once, and feeds the events to the core.

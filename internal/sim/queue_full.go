@@ -27,7 +27,7 @@ func (w *World) rollQueueFull(from, to *Node, c wire.Class, reserved bool) bool 
 	if reserved {
 		share /= reservedShare
 	}
-	return share > 0 && w.rand.Chance(share)
+	return share > 0 && w.random().Chance(share)
 }
 
 // rollSendRejected decides at random whether a message hits a full send queue.

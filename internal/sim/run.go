@@ -34,8 +34,8 @@ type Options struct {
 	// idle.
 	FastRecovery bool
 	// Mixed lets the seed add features to the run, alone and together: fast recovery, an erasure pool, snapshots, PG
-	// splits, the balancer, watchers, partial writes, late replies, contending clients, and the operator's mistakes.
-	// Every eighth seed gets all of them. Some of the other seeds get clocks that are wrong by years, or a slow link.
+	// splits, the balancer, watchers, partial writes, late replies, contending clients, the operator's mistakes,
+	// clocks that are wrong by years, and a slow link. Every eighth seed gets all of them.
 	// About a third of all seeds configure the cores as the daemons do.
 	Mixed bool
 	// Operator generates the scenario from the seed: an operator overlaps and undoes changes to a cluster with the

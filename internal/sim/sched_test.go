@@ -21,7 +21,12 @@ const (
 
 func (r rebuild) under(t *testing.T, workload string) *Measured {
 	t.Helper()
-	return experiment(t, fmt.Sprintf(`
+	return r.withSeed(t, 1, workload)
+}
+
+func (r rebuild) withSeed(t *testing.T, seed uint64, workload string) *Measured {
+	t.Helper()
+	o := experimentOptions(t, fmt.Sprintf(`
 cluster: {mons: 1, pg_num: 8, %s}
 hardware: {%s}
 data: {objects: %s}
@@ -33,6 +38,8 @@ steps:
   - {when: clean, within: 20m, do: wait}
   - {do: load, to: off}
 `, r.cluster, r.hardware, r.data, workload, r.settings))
+	o.Seed = seed
+	return mustPass(t, o).Measured
 }
 
 // kept returns the clients' throughput during recovery, as a share of their throughput before the fault.
@@ -41,7 +48,8 @@ func kept(m *Measured) float64 {
 	return float64(m.RecoveryLoad.MilliOpsPerSecond()) / float64(first.MilliOpsPerSecond())
 }
 
-// TestRecoveryUsesWhatClientsLeave compares recovery under a light and a saturating load with recovery alone.
+// TestRecoveryUsesWhatClientsLeave compares recovery under a light and a saturating load with recovery alone. It
+// adds up several seeds, because a short recovery takes two or eight seconds by chance.
 func TestRecoveryUsesWhatClientsLeave(t *testing.T) {
 	testenv.Long(t, "simulates several recoveries")
 	t.Parallel()
@@ -56,18 +64,27 @@ func TestRecoveryUsesWhatClientsLeave(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			alone, light, heavy := c.under(t, noClients), c.under(t, lightLoad), c.under(t, saturating)
-			if got := light.Recovery.Seconds() / alone.Recovery.Seconds(); got > c.slowdown {
+			const seeds = 4
+			var aloneTime, lightTime, heavyTime time.Duration
+			share := 0.0
+			for seed := uint64(1); seed <= seeds; seed++ {
+				alone, heavy := c.withSeed(t, seed, noClients), c.withSeed(t, seed, saturating)
+				aloneTime += *alone.Recovery
+				lightTime += *c.withSeed(t, seed, lightLoad).Recovery
+				heavyTime += *heavy.Recovery
+				share += kept(heavy) / seeds
+				if got := heavy.Bottleneck().Name; got != "clients" || alone.Limit != nil && alone.Limit.Name == got {
+					t.Errorf("the bottleneck is %q under a saturating load, and %v alone", got, alone.Bottleneck())
+				}
+			}
+			if got := lightTime.Seconds() / aloneTime.Seconds(); got > c.slowdown {
 				t.Errorf("a light load slows recovery down %.2f times", got)
 			}
-			if got := kept(heavy); got < 0.6 {
-				t.Errorf("saturating clients keep %.0f %% of their throughput", 100*got)
+			if share < 0.6 {
+				t.Errorf("saturating clients keep %.0f %% of their throughput", 100*share)
 			}
-			if *heavy.Recovery > 10**alone.Recovery {
-				t.Errorf("recovery takes %v under a saturating load, and %v alone", *heavy.Recovery, *alone.Recovery)
-			}
-			if got := heavy.Bottleneck().Name; got != "clients" || alone.Limit != nil && alone.Limit.Name == got {
-				t.Errorf("the bottleneck is %q under a saturating load, and %v alone", got, alone.Bottleneck())
+			if heavyTime > 10*aloneTime {
+				t.Errorf("the recoveries take %v under a saturating load, and %v alone", heavyTime, aloneTime)
 			}
 		})
 	}

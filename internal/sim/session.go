@@ -278,7 +278,7 @@ func (s *session) abandon(proc *process, tellPeers bool) {
 // ones.
 func (s *session) sendEnd(side int) {
 	p := &s.pipe[side]
-	keep := s.w.rand.IntN(len(p.queue) + 1)
+	keep := s.w.random().IntN(len(p.queue) + 1)
 	clear(p.queue[keep:])
 	p.queue = p.queue[:keep]
 	end := &message{kind: ended, arrives: s.w.now + s.w.latency(s.process[side].n, s.process[1-side].n, s.class, 0)}
@@ -291,7 +291,7 @@ func (s *session) sendEnd(side int) {
 
 // noticeSilence closes one side's end after the time it takes to detect a silent peer.
 func (s *session) noticeSilence(side int) {
-	s.w.After(wire.StallTimeout+randomDuration(s.w.rand, 0, wire.StallTimeout), func() { s.close(side, true) })
+	s.w.After(wire.StallTimeout+randomDuration(s.w.random(), 0, wire.StallTimeout), func() { s.close(side, true) })
 }
 
 // failCalls fails the outstanding calls, in order.
@@ -345,7 +345,7 @@ func (w *World) resetBetween(from, to *Node) {
 	sessions := append([]*session(nil), from.process.sessions...)
 	for _, s := range sessions {
 		if s.process[0].n == to || s.process[1].n == to {
-			s.close(w.rand.IntN(2), false)
+			s.close(w.random().IntN(2), false)
 		}
 	}
 }
@@ -358,8 +358,8 @@ func (w *World) ResetSome(perMillion int) {
 		}
 		sessions := append([]*session(nil), n.process.sessions...)
 		for _, s := range sessions {
-			if s.process[dialler].n == n && w.rand.Chance(perMillion) {
-				s.close(w.rand.IntN(2), false)
+			if s.process[dialler].n == n && w.random().Chance(perMillion) {
+				s.close(w.random().IntN(2), false)
 			}
 		}
 	}
@@ -369,7 +369,7 @@ func (w *World) ResetSome(perMillion int) {
 func (proc *process) publish(e *core.Publish) {
 	n, w := proc.n, proc.n.w
 	for _, to := range w.nodes {
-		if to == n || !to.spec.Hints || !to.Up() || w.linkFaults[n.index][to.index].loseHints || w.rand.Chance(w.cfg.HintLoss) {
+		if to == n || !to.spec.Hints || !to.Up() || w.linkFaults[n.index][to.index].loseHints || w.random().Chance(w.cfg.HintLoss) {
 			continue
 		}
 		if w.rollLoss(n, to) {

@@ -23,7 +23,7 @@ func generateSettings(o Options) settings {
 	s.OSDs = cmp.Or(o.OSDs, pick(r, 3, 4, 5, 5, 5, 6, 7))
 	s.PGs = cmp.Or(o.PGs, pick(r, 1, 1, 2, 4, 8, 16))
 	s.Hosts = s.OSDs
-	// Always consume the random number, so that later random choices do not depend on the OSD count.
+	// Always consume the random number, so that --osds changes no other choice.
 	if shared := r.IntN(4) == 0; shared && s.OSDs > 4 {
 		s.Hosts = (s.OSDs + 1) / 2
 	}
@@ -117,13 +117,8 @@ func (s *settings) hasSpareHosts() bool {
 	return (!slices.ContainsFunc(s.AllPools(), usesAllHosts) || s.OSDs >= 2*s.Hosts) && hasSpareInEachZone(&s.Scenario)
 }
 
-// seededKinds lists the fault kinds that take part in the random choices when a run is generated from its seed. Newer
-// kinds are excluded, because they would consume extra random numbers and so change the run of every recorded seed.
-var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
-	newer := slices.Concat(mistakes, races, []string{"backlog", "balance", "clock-leap", "partial-write",
-		"partial-write-bad-disk", "reject-transaction", "resize", "slow-link", "snap"})
-	return k.NeedsZones || slices.Contains(newer, scenario.KindLabel(k.Name))
-})
+// seededKinds lists the fault kinds that a seed may pick for a run that it generates.
+var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool { return k.OnlyOnRequest })
 
 // pickFaults picks the fault kinds and their rates. If want is not nil, those kinds are used and only the rates are
 // random.
@@ -133,14 +128,12 @@ func (s *settings) pickFaults(r *core.Rand, want []string) {
 	if want == nil {
 		share := pick(r, 100_000, 250_000, 500_000)
 		for _, k := range seededKinds {
-			if r.Chance(share) && !k.OnlyOnRequest {
+			if r.Chance(share) {
 				want = append(want, k.Name)
 			}
 		}
-		for len(want) == 0 {
-			if k := pick(r, seededKinds...); !k.OnlyOnRequest {
-				want = []string{k.Name}
-			}
+		if len(want) == 0 {
+			want = []string{pick(r, seededKinds...).Name}
 		}
 	}
 	for _, kind := range want {
@@ -165,6 +158,7 @@ func scenarioSettings(o Options) settings {
 	s.PG = pg.Settings{MinLog: s.MinLog}
 	s.World = Config{EncodeMessages: o.Seed%10 == 0, Commit: 500 * time.Microsecond, DriftPPM: 1_000, SameWallClocks: true}
 	s.Log = LogConfig{Slow: 5 * time.Millisecond, Lag: 5 * time.Millisecond}
+	s.useShipped()
 	return s.overridden(&o)
 }
 
@@ -253,6 +247,10 @@ func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 		fitZones(&generated, given)
 	}
 	generated.Fill()
+	merged := settings{Scenario: generated}
+	if given.End == "" && generated.End == scenario.Lost && !merged.hasSpareHosts() {
+		generated.End = scenario.Healed // the seed chose that end for another cluster
+	}
 	return generated
 }
 

@@ -13,8 +13,8 @@ import (
 
 // coreConfigs holds the configurations from which a run's cores start, before they get their identities.
 //
-// The zero value is the legacy configuration, in which pg_temp is not primed and logs have no budget. Plain seeds and
-// scenarios without hardware keep it, because regressions, planted bugs, lessons and graded labs record their runs.
+// A scenario runs what ships. A run that is generated from its seed starts from the zero value, in which pg_temp is not
+// primed and logs have no budget, and Options.Mixed varies that.
 type coreConfigs struct {
 	mon    mon.Config
 	osd    osd.Config // the settings of its PGs are in settings.PG

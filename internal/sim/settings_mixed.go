@@ -77,9 +77,7 @@ func (m mix) addFeatures(s *settings) {
 			s.addFault(kind, 4*every)
 		}
 	}
-	// Leaps have their own generator, and stay out of the runs with every feature, so that recorded seeds of those keep
-	// their runs.
-	if !m.everything && core.RandFor(s.Seed, "draw/leap").IntN(100) < 30 {
+	if m.has(30) {
 		s.addFault("clock-leap", 2*every)
 	}
 	for _, kind := range races {
@@ -87,7 +85,7 @@ func (m mix) addFeatures(s *settings) {
 			s.addFault(kind, every)
 		}
 	}
-	if !m.everything && s.Steps == nil && core.RandFor(s.Seed, "draw/throttle").IntN(100) < 20 {
+	if m.has(20) && s.Steps == nil {
 		s.addFault("slow-link", 3*every)
 	}
 }

@@ -26,3 +26,14 @@ func TestSeedsPickOnlyFairFaults(t *testing.T) {
 		}
 	}
 }
+
+// TestSeedLosesAnOSDOnlyWithASpare checks that a seed does not end a scenario with a loss from which it cannot heal.
+func TestSeedLosesAnOSDOnlyWithASpare(t *testing.T) {
+	t.Parallel()
+	o := aimed("\nswarm: true\ncluster: {osds: 3, hosts: 3, size: 3}")
+	for o.Seed = range uint64(100) {
+		if o.settings().End == scenario.Lost {
+			t.Fatalf("seed %d loses one of three OSDs", o.Seed)
+		}
+	}
+}

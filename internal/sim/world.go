@@ -53,7 +53,8 @@ type World struct {
 	injecting    *injection // collects the faults of the World.inject call in progress; nil outside such a call
 	stoppedPipes []*pipe    // pipes blocked until resumePipes, in the order they stopped
 	lastID       uint64     // last session or request id; ids are never reused
-	rand         *core.Rand
+	dice         core.Dice
+	linkRand     core.Rand // see randomFor
 	stopped      bool
 	halted       bool // the run was abandoned, so Run only advances the time
 	steps        uint64
@@ -87,7 +88,7 @@ type World struct {
 // New returns a world without nodes.
 func New(cfg Config) *World {
 	cfg.defaults()
-	w := &World{cfg: cfg, byEntity: make(map[wire.Entity]*Node), rand: core.RandFor(cfg.Seed, "network")}
+	w := &World{cfg: cfg, byEntity: make(map[wire.Entity]*Node), dice: core.DiceFor(cfg.Seed, "network")}
 	w.lateUntil = make(map[[2]*Node]time.Duration)
 	w.linkLayers = make(map[[2]*Node]*layers[linkFaults])
 	if !cfg.NoTrace {
@@ -174,11 +175,12 @@ func randomDuration(r *core.Rand, lo, hi time.Duration) time.Duration {
 
 // latency returns a random latency for a message.
 func (w *World) latency(from, to *Node, c wire.Class, bytes int) time.Duration {
-	d := w.cfg.Latency + randomDuration(w.rand, 0, w.cfg.Jitter) + time.Duration(bytes) // 1 ns per byte
-	if w.cfg.SlowMessages > 0 && w.rand.Chance(w.cfg.SlowMessages) {
-		d += randomDuration(w.rand, 0, 100*(w.cfg.Latency+w.cfg.Jitter))
+	r := w.randomFor(from, to, c)
+	d := w.cfg.Latency + randomDuration(r, 0, w.cfg.Jitter) + time.Duration(bytes) // 1 ns per byte
+	if w.cfg.SlowMessages > 0 && r.Chance(w.cfg.SlowMessages) {
+		d += randomDuration(r, 0, 100*(w.cfg.Latency+w.cfg.Jitter))
 	}
-	d += w.randomDistance(from, to)
+	d += w.randomDistance(r, from, to)
 	if delay := w.linkFaults[from.index][to.index].delay; delay > 0 {
 		d += delay
 		link := [2]*Node{from, to}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"zeph/internal/core"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/crush"
 )
@@ -43,13 +44,12 @@ func (g geography) longestRoundTrip() (most time.Duration) {
 // areApart reports whether two nodes are in different zones.
 func areApart(a, b *Node) bool { return a.zone != b.zone && a.zone != noZone && b.zone != noZone }
 
-// randomDistance returns the inter-zone latency of a message. It consumes no random numbers if both nodes are in the
-// same zone.
-func (w *World) randomDistance(from, to *Node) time.Duration {
+// randomDistance returns the inter-zone latency of a message.
+func (w *World) randomDistance(r *core.Rand, from, to *Node) time.Duration {
 	if !areApart(from, to) {
 		return 0
 	}
-	return w.zones.rtt[from.zone][to.zone]/2 + randomDuration(w.rand, 0, w.zones.jitter)
+	return w.zones.rtt[from.zone][to.zone]/2 + randomDuration(r, 0, w.zones.jitter)
 }
 
 // randomQuorumTrip returns the inter-zone latency of a commit: the round-trip time from this member to the farthest
@@ -59,7 +59,7 @@ func (m *member) randomQuorumTrip() time.Duration {
 	var trips []time.Duration
 	for _, o := range m.l.members {
 		if m.reaches(o) {
-			trips = append(trips, w.randomDistance(m.n, o.n)+w.randomDistance(o.n, m.n))
+			trips = append(trips, w.randomDistance(m.l.random(), m.n, o.n)+w.randomDistance(m.l.random(), o.n, m.n))
 		}
 	}
 	slices.Sort(trips)

@@ -22,7 +22,7 @@ type Config struct {
 	Software string         // binary name and version, shown to users
 
 	// TunePlacement makes a new cluster start with the placement defaults for real use, such as the balancer. Without
-	// it, the cluster uses plain CRUSH, as labs, tests and recorded simulations expect. Existing clusters ignore it.
+	// it, the cluster uses plain CRUSH, as labs, tests and simulations expect. Existing clusters ignore it.
 	TunePlacement bool
 
 	// id of the data directory; if zero, the monitor never adds or updates its own entry in the monitor list
@@ -37,7 +37,7 @@ type Config struct {
 	// one log, so they do without.
 	FindsStrays bool
 	// PrimesTemps makes the leader add pg_temps to the epoch that moves PGs, like Ceph's mon_osd_prime_pg_temp. Without
-	// it, the primaries request them, as recorded simulations expect.
+	// it, the primaries request them.
 	PrimesTemps bool
 
 	// Reports is the address at which OSDs reach this monitor's reports endpoint. If it is empty, the "top" command

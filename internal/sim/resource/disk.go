@@ -15,7 +15,7 @@ import (
 type Disk struct {
 	spec           hardware.Disk
 	slots, channel *server
-	rand           *core.Rand
+	dice           core.Dice
 }
 
 // Disk returns an OSD's disk.
@@ -26,19 +26,20 @@ func (m *Model) Disk(at hardware.Place) *Disk {
 	}
 	if m.disks[at.OSD] == nil {
 		spec := m.spec.At(at).Disk
-		m.disks[at.OSD] = &Disk{spec, m.newServer(name+" disk", spec.Depth), m.newServer(name+" disk", 1), m.rand}
+		m.disks[at.OSD] = &Disk{spec, m.newServer(name+" disk", spec.Depth), m.newServer(name+" disk", 1),
+			core.DiceFor(m.seed, name+" disk")}
 	}
 	return m.disks[at.OSD]
 }
 
 // Read queues a read of n bytes from the given number of places, and returns when it will be done.
 func (d *Disk) Read(now time.Duration, n uint64, places int) time.Duration {
-	return d.serve(now, d.spec.Read.Time(n), vary(d.rand, d.spec.Spread, time.Duration(places)*d.spec.Access))
+	return d.serve(now, d.spec.Read.Time(n), vary(d.dice.At(now), d.spec.Spread, time.Duration(places)*d.spec.Access))
 }
 
 // Write queues a write of n bytes with the given number of syncs, and returns when it will be done.
 func (d *Disk) Write(now time.Duration, n uint64, syncs int) time.Duration {
-	return d.serve(now, d.spec.Write.Time(n), vary(d.rand, d.spec.Spread, time.Duration(syncs)*d.spec.Sync))
+	return d.serve(now, d.spec.Write.Time(n), vary(d.dice.At(now), d.spec.Spread, time.Duration(syncs)*d.spec.Sync))
 }
 
 // WritesIn returns how many bytes the disk writes in the given time, but at least one block.

@@ -41,7 +41,7 @@ func (s *server) served(now time.Duration) time.Duration {
 // Model holds the resources of a cluster. Its methods create them on first use.
 type Model struct {
 	spec    hardware.Spec
-	rand    *core.Rand
+	seed    uint64
 	servers []*server
 	hosts   map[string]*Host // never iterated
 	racks   map[int]*duplex  // never iterated
@@ -54,7 +54,7 @@ type Model struct {
 // New returns the model for a filled description. The seed determines the times that have a spread.
 func New(spec hardware.Spec, seed uint64) *Model {
 	return &Model{
-		spec: spec, rand: core.RandFor(seed, "hardware"),
+		spec: spec, seed: seed,
 		hosts: map[string]*Host{}, racks: map[int]*duplex{}, disks: map[int]*Disk{},
 	}
 }
@@ -80,7 +80,7 @@ type Host struct {
 	rack   int
 	cpu    hardware.CPU
 	cores  *server // nil if they are unlimited
-	rand   *core.Rand
+	dice   core.Dice
 	Cache  Cache
 }
 
@@ -97,7 +97,7 @@ func (m *Model) Host(name string, at hardware.Place) *Host {
 	}
 	at.OSD = -1
 	spec := m.spec.At(at)
-	h := &Host{nic: m.newDuplex(name+" nic", spec.NIC), rack: at.Rack, cpu: spec.CPU, rand: m.rand}
+	h := &Host{nic: m.newDuplex(name+" nic", spec.NIC), rack: at.Rack, cpu: spec.CPU, dice: core.DiceFor(m.seed, name+" cpu")}
 	h.Cache.limit = uint64(spec.Cache)
 	if spec.CPU.IsLimited() {
 		h.cores = m.newServer(name+" cpu", spec.CPU.Cores)
@@ -137,7 +137,7 @@ func (h *Host) work(now, fixed time.Duration, n int) time.Duration {
 	if h.cores == nil {
 		return now
 	}
-	return now + vary(h.rand, h.cpu.Spread, h.cores.serve(now, fixed+h.cpu.Throughput.Time(uint64(n)))-now)
+	return now + vary(h.dice.At(now), h.cpu.Spread, h.cores.serve(now, fixed+h.cpu.Throughput.Time(uint64(n)))-now)
 }
 
 // Measure starts or stops a period that counts for Busiest.
