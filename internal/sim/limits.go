@@ -55,6 +55,7 @@ func (s *settings) scaleLimits(o *Options) {
 	s.PG.MaxLog = s.PG.DegradedLog + 2
 	s.PG.TxnRows, s.PG.PageItems = 16, pick(r, 1, 2, 5)
 	s.PG.PushBytes, s.PG.Batch = min(s.PG.PushBytes, 512), min(s.PG.Batch, 2)
+	s.cores.osd.ShardBytes = pick[uint64](r, 1, 16<<10, 1<<20)
 	s.MinLog = s.PG.MinLog
 }
 

@@ -13,16 +13,27 @@ func TestRareStates(t *testing.T) {
 	testenv.Long(t, "searches seeds")
 	const tries = 300
 	for name, state := range map[string]string{
-		"corrupt-backfill": "pg backfill waits for a comparison of the replicas",
-		"deaf-primary":     "a replica has a write that only a later interval acknowledged",
-		"decaying":         "pg resolves an unfound object by itself",
-		"decaying-alone":   "pg restores an object from a former member",
-		"late-boot":        "a late boot brings back a disk that was declared lost",
-		"paused-twins":     "a second daemon takes over an osd",
-		"skipped-maps":     "osd skips maps while it is up",
-		"slow-disk":        "a replica has an acknowledged write that is not on its disk",
-		"slow-goodbye":     "an osd that is no longer up still has a lease",
-		"slow-removal":     "pg continues a removal in a new interval",
+		"brief-boot":         "osd is marked down before it knows that it was up",
+		"corrupt-backfill":   "pg backfill waits for a comparison of the replicas",
+		"corrupt-target":     "pg backfill keeps a corrupt key on the target",
+		"deaf-primary":       "a replica has a write that only a later interval acknowledged",
+		"decaying":           "pg resolves an unfound object by itself",
+		"decaying-alone":     "pg restores an object from a former member",
+		"decaying-snapshots": "pg detaches an unfound version from its snapshots",
+		"late-boot":          "a late boot brings back a disk that was declared lost",
+		"locked-out":         "a locked-out osd registers a new key",
+		"long-absence":       "operator runs osd release",
+		"misled":             "an osd is misled by stale monitors",
+		"no-room":            "balancer rescues a replica",
+		"paused-twins":       "a second daemon takes over an osd",
+		"rolled-back":        "pg is incomplete",
+		"silent-primary":     "pg releases a reservation that is not renewed",
+		"skipped-maps":       "osd skips maps while it is up",
+		"slow-disk":          "a replica has an acknowledged write that is not on its disk",
+		"slow-goodbye":       "an osd that is no longer up still has a lease",
+		"slow-removal":       "pg continues a removal in a new interval",
+		"split-removal":      "pg splits while it is being removed",
+		"torn-shards":        "pg stray undoes a write to uncover a shard",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

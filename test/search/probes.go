@@ -10,6 +10,10 @@ import (
 // excuses lists the probes that a search need not hit, each with the reason.
 var excuses = map[string]string{
 	"pg backfill ends with the wrong number of objects": "no fault hides objects from listings; h265_backfill_counts does",
+	"pg finds a log that does not overlap with its own": "the simulated operator never gives up acknowledged writes " +
+		"on a disk that then returns; h200_disjoint_logs does",
+	"pg finishes moving an object after a crash": "a move takes two transactions only with over 8,000 omap entries, " +
+		"and no run writes so many; h127_move_interrupted does",
 	"pg scrub finds a wrong shard with valid checksums": "no fault forges checksums; h80_wrong_shard does",
 }
 
