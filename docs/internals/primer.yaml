@@ -1,4 +1,4 @@
-# The run that primer.md draws. To repeat it: zeph sim run --seed 1 --scenario docs/internals/primer.yaml
+# The run that primer.md draws. To repeat it: zeph sim run --seed 15 --scenario docs/internals/primer.yaml
 name: primer
 about: a write, and a primary that dies when only one replica has the next write
 cluster: {mons: 1, osds: 3, pg_num: 1}

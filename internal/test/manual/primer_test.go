@@ -109,7 +109,7 @@ func TestPrimerDiagrams(t *testing.T) {
 	primer := documents(t)[primerPage]
 	for i, name := range []string{"write", "failover"} {
 		e := &excerpt{Diagram: &sim.Diagram{Title: "A " + name}, write: i + 1, epochs: make(map[string]int)}
-		if r := sim.Run(sim.Options{Seed: 1, Scenario: s, Trace: e}); !r.OK || e.err != nil {
+		if r := sim.Run(sim.Options{Seed: 15, Scenario: s, Trace: e}); !r.OK || e.err != nil {
 			t.Fatal(r.Violations, e.err)
 		}
 		image := "docs/images/primer-" + name + ".svg"
