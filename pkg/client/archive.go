@@ -51,7 +51,7 @@ type ArchiveResult struct {
 
 	Identical int  // number of objects that Import found in the pool already
 	Skipped   int  // number of objects that Import left alone because of SkipExisting
-	TimesLost bool // Import could not set modification times, because an OSD runs release 0.1 or 0.2
+	TimesLost bool // always false, because every supported OSD can set modification times
 }
 
 // ErrIncomplete means that Export or Import reached the end, but some objects failed.

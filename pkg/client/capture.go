@@ -59,10 +59,10 @@ const (
 // large and busy fails with ErrChanged. The result is never nil, and needs to be freed only if the error is nil.
 func (p Pool) capture(ctx context.Context, name string, opt captureOptions) (*captured, error) {
 	first, omap := min(max(opt.size, store.BlockSize), 2*PieceSize), one(wire.Step{Op: wire.StepListOmap, Length: probeEntries}, nil)
-	verifies, scan := true, wire.StepScanOmap
+	verifies := true
 	for r := (retries{c: p.c}); ; {
 		c := &captured{Object: archive.Object{Namespace: p.ns, Name: name}}
-		err := c.read(ctx, p.verifying(verifies), first, omap, scan, opt)
+		err := c.read(ctx, p.verifying(verifies), first, omap, opt)
 		if err == nil {
 			return c, nil
 		}
@@ -70,8 +70,6 @@ func (p Pool) capture(ctx context.Context, name string, opt captureOptions) (*ca
 		switch {
 		case err == errUnverified:
 			verifies = false
-		case errors.Is(err, wire.UnknownStep) && scan == wire.StepScanOmap: // an OSD of release 0.1 or 0.2
-			scan, omap = wire.StepListOmap, listOmap("")
 		case errors.Is(err, errReplaced):
 			if err := r.pause(ctx, ErrChanged); err != nil {
 				return c, err
@@ -79,24 +77,21 @@ func (p Pool) capture(ctx context.Context, name string, opt captureOptions) (*ca
 			if c.head.manifest == nil {
 				first = min(c.head.size+c.head.size/8+firstBytes, maxCapture-store.MaxRowValue)
 			}
-			omap = omapPageStep(scan, "", maxCapture-first)
+			omap = scanOmap("", maxCapture-first)
 		default:
 			return c, err
 		}
 	}
 }
 
-// omapPageStep returns a step that reads the omap entries after a key. Only StepScanOmap can set the page's size.
-func omapPageStep(op wire.StepOp, after string, size uint64) steps {
-	if op == wire.StepListOmap {
-		return listOmap(after)
-	}
-	return one(wire.Step{Op: op, Name: after, Offset: size}, nil)
+// scanOmap returns a step that reads a page of the given size from the omap entries after a key.
+func scanOmap(after string, size uint64) steps {
+	return one(wire.Step{Op: wire.StepScanOmap, Name: after, Offset: size}, nil)
 }
 
 // read makes one attempt at a capture. Its first request reads the record, the omap page that the step omap selects,
 // and first bytes of the data.
-func (c *captured) read(ctx context.Context, p Pool, first uint64, omap steps, scan wire.StepOp, opt captureOptions) error {
+func (c *captured) read(ctx context.Context, p Pool, first uint64, omap steps, opt captureOptions) error {
 	h, a, err := p.readHead(ctx, c.Name, omap, readRange(0, first))
 	c.head, c.memory = h, a.memory
 	if err != nil {
@@ -118,7 +113,7 @@ func (c *captured) read(ctx context.Context, p Pool, first uint64, omap steps, s
 		}
 		c.Xattrs[attr.Name] = append([]byte{}, attr.Value...)
 	}
-	if err := c.readOmap(ctx, p, a.parts[1], scan, opt.keepOmap); err != nil {
+	if err := c.readOmap(ctx, p, a.parts[1], opt.keepOmap); err != nil {
 		return err
 	}
 	use := opt.use(h)
@@ -159,7 +154,7 @@ func (g *getAttempt) deliverAll(ctx context.Context, first answer) error {
 }
 
 // readOmap reads the omap, given its first page.
-func (c *captured) readOmap(ctx context.Context, p Pool, encoded []byte, scan wire.StepOp, keep bool) error {
+func (c *captured) readOmap(ctx context.Context, p Pool, encoded []byte, keep bool) error {
 	for a := (answer{}); ; {
 		page, err := parseOmap(encoded)
 		if err != nil || len(page.rows) == 0 {
@@ -178,7 +173,7 @@ func (c *captured) readOmap(ctx context.Context, p Pool, encoded []byte, scan wi
 		if !page.more {
 			return nil
 		}
-		_, a, err = p.read(ctx, c.Name, all(isVersion(c.head.version), omapPageStep(scan, after, scanBytes)))
+		_, a, err = p.read(ctx, c.Name, all(isVersion(c.head.version), scanOmap(after, scanBytes)))
 		if isConflict(err) {
 			return errReplaced
 		} else if err != nil {

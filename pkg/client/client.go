@@ -77,7 +77,6 @@ type Client struct {
 	replaced atomic.Bool // an operation has failed with ErrNewCluster, so the map is void
 
 	polls monpoll.Fallback
-	turns commandLocks
 
 	isElastic   bool          // the caller has not set Config.Timeout
 	cleanupTime time.Duration // limits the cleanup after a timeout or cancellation

@@ -12,7 +12,6 @@ import (
 	"zeph/internal/core"
 	"zeph/internal/core/objecter"
 	"zeph/internal/core/paged"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -36,12 +35,9 @@ func (c *Client) MonCommand(ctx context.Context, name string, args Args) (*Answe
 	defer c.explainMonWait(ctx)()
 	var answer *Answer
 	err := c.polls.Send(ctx, name, args, func(args map[string]string) (err error) {
-		answer, err = c.monCommand(ctx, name, args, event)
+		answer, err = c.command(ctx, name, args, event)
 		return err
 	})
-	if strings.HasPrefix(name, "snap ") && oldmon.IsMissing(err, oldmon.Command) {
-		err = fmt.Errorf("%w; snapshots need monitors and OSDs newer than release 0.2", err)
-	}
 	return answer, err
 }
 
@@ -74,39 +70,8 @@ func (c *Client) OSDCommand(ctx context.Context, osd osdmap.OSDID, name string, 
 // commandEvent returns the event for one request of a command.
 type commandEvent func(core.Token, []wire.Setting, time.Duration) core.Event
 
-// command sends a command to one daemon, and returns its whole reply.
-func (c *Client) command(ctx context.Context, name string, args Args, event commandEvent) (*Answer, error) {
-	return c.untilWhole(ctx, name, func(f *paged.Fetch) error {
-		return c.fetchPages(ctx, f, args, event, func() bool { return true })
-	})
-}
-
-// monCommand is like command, for the monitors. If they are too old to keep the client's replies apart, a command with
-// several pages must not overlap with another of that name, and is repeated if it has.
-func (c *Client) monCommand(ctx context.Context, name string, args Args, event commandEvent) (*Answer, error) {
-	alone := false
-	return c.untilWhole(ctx, name, func(f *paged.Fetch) error {
-		for {
-			turn, err := c.turns.take(ctx, name, alone, c.cfg.Timeout)
-			if err != nil {
-				return err
-			}
-			err = c.fetchPages(ctx, f, args, event, turn.keepAlone)
-			turn.release()
-			if err != errUnverifiable {
-				return err
-			}
-			*f, alone = paged.Fetch{}, true
-		}
-	})
-}
-
-// errUnverifiable means that the pages of a reply could get mixed up with another reply's pages.
-var errUnverifiable = errors.New("the reply has no checksum")
-
-// fetchPages sends a command, and then requests the remaining pages of its reply. If they have no checksum, it
-// continues only if mayTrust agrees.
-func (c *Client) fetchPages(ctx context.Context, f *paged.Fetch, args Args, event commandEvent, mayTrust func() bool) error {
+// fetchPages sends a command, and then requests the remaining pages of its reply.
+func (c *Client) fetchPages(ctx context.Context, f *paged.Fetch, args Args, event commandEvent) error {
 	for {
 		d, err := c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
 			return event(tok, f.Args(settings(args)), timeout)
@@ -114,21 +79,19 @@ func (c *Client) fetchPages(ctx context.Context, f *paged.Fetch, args Args, even
 		if isComplete, err := f.Add(d.Body, d.Bulk, err); isComplete || err != nil {
 			return err
 		}
-		if !f.IsVerifiable() && !mayTrust() {
-			return errUnverifiable
-		}
 	}
 }
 
-// untilWhole repeats fetch while it loses its reply halfway, for as long as the client's timeout. The pauses are random
-// and grow with the monitor's load, because the clients of an old monitor evict each other's replies.
-func (c *Client) untilWhole(ctx context.Context, name string, fetch func(*paged.Fetch) error) (*Answer, error) {
+// command sends a command, and returns its whole reply. It starts again while the reply is lost halfway, for as long as
+// the client's timeout. The pauses are random and grow with the daemon's load, so that clients whose replies do not all
+// fit in its cache stop evicting each other's.
+func (c *Client) command(ctx context.Context, name string, args Args, event commandEvent) (*Answer, error) {
 	deadline := time.Now().Add(c.cfg.Timeout)
 	pause := 10 * time.Millisecond
 	for {
 		var f paged.Fetch
 		started := time.Now()
-		err := fetch(&f)
+		err := c.fetchPages(ctx, &f, args, event)
 		switch {
 		case err == nil:
 			return &Answer{Text: f.First.Text, Epoch: f.First.Epoch, JSON: bytes.TrimSpace(f.JSON)}, nil

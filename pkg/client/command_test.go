@@ -1,11 +1,9 @@
 package client
 
 import (
-	"context"
 	"errors"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -28,41 +26,12 @@ func connectTo(t *testing.T, timeout time.Duration, command func(core.Received, 
 	return f.connect(func(c *Config) { c.Timeout = timeout })
 }
 
-// oldMonitor pages as release 0.11 does, which keeps only the client's latest reply to a command.
-type oldMonitor struct {
-	kept   string
-	losses int // how many more replies it loses before their second page
-}
-
-func (m *oldMonitor) command(ev core.Received, cmd *wire.Command) core.Effect {
-	text, isLater := cmd.Arg("offset")
-	switch {
-	case !isLater:
-		m.kept, _ = cmd.Arg("json")
-	case m.losses > 0:
-		m.losses--
+// forgetful is a monitor that loses every reply after its first page.
+func forgetful(ev core.Received, cmd *wire.Command) core.Effect {
+	if paged.IsLater(cmd) {
 		return core.Fail{To: ev.Request, Err: wire.Overtaken.Errorf("gone")}
 	}
-	from, _ := strconv.Atoi(text)
-	return core.Reply{To: ev.Request, Body: &wire.CommandReply{Size: uint64(len(m.kept))}, Bulk: []byte(m.kept[from : from+1])}
-}
-
-func TestPagesOfAnOldMonitor(t *testing.T) {
-	t.Parallel()
-	c := connectTo(t, time.Hour, (&oldMonitor{losses: 2}).command)
-	var wg sync.WaitGroup
-	for i := range 10 {
-		wg.Go(func() {
-			want := strings.Repeat(strconv.Itoa(i), 8)
-			if a, err := c.MonCommand(t.Context(), "echo", Args{"json": want}); err != nil || string(a.JSON) != want {
-				t.Errorf("got %v, %v; want %s", a, err, want)
-			}
-		})
-	}
-	wg.Wait()
-	if len(c.turns.byName) != 0 {
-		t.Errorf("turns are left: %v", c.turns.byName)
-	}
+	return core.Reply{To: ev.Request, Body: &wire.CommandReply{Size: 2, Checksum: 1}, Bulk: []byte("1")}
 }
 
 func TestCommandStartsAgainAfterAnElection(t *testing.T) {
@@ -96,33 +65,9 @@ func TestCommandStartsAgainAfterAnElection(t *testing.T) {
 
 func TestRestartsEnd(t *testing.T) {
 	t.Parallel()
-	c := connectTo(t, time.Hour, (&oldMonitor{losses: 1 << 30}).command)
+	c := connectTo(t, time.Hour, forgetful)
 	c.cfg.Timeout = 50 * time.Millisecond
 	if _, err := c.MonCommand(t.Context(), "echo", Args{"json": "12"}); !errors.Is(err, ErrTimeout) {
 		t.Errorf("error %v", err)
-	}
-}
-
-func TestWaitForATurnEnds(t *testing.T) {
-	t.Parallel()
-	var turns commandLocks
-	turn, err := turns.take(t.Context(), "a", false, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer turn.release()
-	canceled, cancel := context.WithCancel(t.Context())
-	cancel()
-	if _, err := turns.take(canceled, "a", true, time.Hour); !errors.Is(err, context.Canceled) {
-		t.Errorf("with a canceled context: %v", err)
-	}
-	if _, err := turns.take(t.Context(), "a", true, 0); !errors.Is(err, ErrTimeout) {
-		t.Errorf("without time: %v", err)
-	}
-	if _, err := turns.take(t.Context(), "a", false, 0); err != nil {
-		t.Errorf("after the others have given up: %v", err)
-	}
-	if turn.keepAlone() {
-		t.Error("a command that has overlapped with another counts as alone")
 	}
 }

@@ -51,7 +51,7 @@
 //	proxy.go       recognizes a relay or tunnel that is not running
 //	open.go        Open: finds the cluster and the key as the command line does
 //	key.go, login.go finds the client's key; LogIn
-//	command*.go    commands for monitors and OSDs
+//	command.go     commands for monitors and OSDs
 //	quorum.go      says which monitors a slow call is waiting for
 //	history.go     MapAt: the osdmaps of earlier epochs
 //	errors.go      the errors that callers branch on

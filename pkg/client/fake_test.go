@@ -3,6 +3,8 @@ package client
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -40,14 +42,9 @@ type fake struct {
 	before func(name string, body any) bool
 	after  func(name string, body any) bool // called after each write; if it returns false, the reply is lost
 
-	noModified bool // replies to writes omit the modification time, as in release 0.2
-
-	unknown []wire.StepOp // step operations that the OSDs reject, to simulate an older release
-
-	old       bool // the OSDs run release 0.3: they ignore OrSet, and reject the steps that were added with it
-	failover  bool // after the next write, but before its reply, an old OSD becomes the primary
-	writeOnly bool // the client may not read
-	setAside  bool // the primary cannot recover the objects, so it accepts only a removal without conditions
+	noModified bool // replies to writes omit the modification time
+	writeOnly  bool // the client may not read
+	setAside   bool // the primary cannot recover the objects, so it accepts only a removal without conditions
 }
 
 // set changes the fake's settings while its OSDs are running.
@@ -64,14 +61,11 @@ func (f *fake) admit(w *wire.Write) *wire.Error {
 	}
 	for i := range w.Steps {
 		s := &w.Steps[i]
-		if s.OrSet = s.OrSet && !f.old; s.OrSet && f.writeOnly {
+		if s.OrSet && f.writeOnly {
 			s.Op, s.OrSet = wire.StepSetXattr, false
 		}
-		switch {
-		case f.writeOnly && s.Op.Compares():
+		if f.writeOnly && s.Op.Compares() {
 			return wire.NoAccess.Errorf("client.a may not read and write in one request in pool demo")
-		case slices.Contains(f.unknown, s.Op), f.old && s.Op >= wire.StepInitXattr:
-			return wire.UnknownStep.Errorf("")
 		}
 	}
 	return nil
@@ -236,7 +230,9 @@ func (f *fake) command(ev core.Received, c *wire.Command) core.Effect {
 	if off, ok := c.Arg("offset"); ok {
 		fmt.Sscan(off, &from)
 	}
-	return core.Reply{To: ev.Request, Body: &wire.CommandReply{Text: "echoed", Size: uint64(len(json))}, Bulk: []byte(json[from:min(from+5, len(json))])}
+	hash := sha256.Sum256([]byte(json))
+	reply := &wire.CommandReply{Text: "echoed", Size: uint64(len(json)), Checksum: binary.BigEndian.Uint64(hash[:]) | 1}
+	return core.Reply{To: ev.Request, Body: reply, Bulk: []byte(json[from:min(from+5, len(json))])}
 }
 
 func (f *fake) osd(ev core.Received) core.Effect {
@@ -252,10 +248,6 @@ func (f *fake) osd(ev core.Received) core.Effect {
 			return core.Fail{To: ev.Request, Err: err}
 		}
 		reply := f.write(body, ev.Bulk)
-		if f.failover {
-			f.failover, f.old = false, true
-			return core.Fail{To: ev.Request, Err: wire.Interrupted.Errorf("")}
-		}
 		if f.after != nil && !f.after(body.Object, body) {
 			return core.Drop{To: ev.Request}
 		}

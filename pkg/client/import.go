@@ -47,7 +47,6 @@ func (p Pool) Import(ctx context.Context, r io.Reader, opt ImportOptions) (Archi
 	im := &importer{p: p, opt: opt, erasure: pool.Type == osdmap.Erasure}
 	im.lookFirst.Store(p.IsFull()) // a full pool rejects a write even if the object turns out to be there
 	res, err := readArchive(ctx, r, &opt.ArchiveOptions, im)
-	res.TimesLost = im.noTimes.Load()
 	return res, err
 }
 
@@ -213,7 +212,6 @@ type importer struct {
 	opt     ImportOptions
 	erasure bool
 
-	noTimes atomic.Bool // an OSD cannot set modification times
 	// The last object existed already, so the next one probably does too, and is read before it is written.
 	lookFirst atomic.Bool
 }
@@ -234,7 +232,7 @@ func (im *importer) restore(ctx context.Context, o *archive.Object, data *conten
 		if look {
 			h, did, err = im.inspect(ctx, p, o)
 		}
-		w := &objectWriter{p: p, o: o, noTimes: &im.noTimes}
+		w := &objectWriter{p: p, o: o}
 		switch {
 		case err != nil || did != restored:
 		case striped:

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"sync/atomic"
 
 	"zeph/pkg/client/internal/archive"
 	"zeph/pkg/wire"
@@ -10,7 +9,7 @@ import (
 
 // ImportHalf leaves an object as an import does that crashes after its first write.
 func (p Pool) ImportHalf(ctx context.Context, name string) error {
-	w := &objectWriter{p: p, o: &archive.Object{Name: name, Modified: 1234}, noTimes: new(atomic.Bool)}
+	w := &objectWriter{p: p, o: &archive.Object{Name: name, Modified: 1234}}
 	w.replace(new(head))
 	w.add(ctx, withName(wire.StepSetOmap, "half", nil))
 	w.send(ctx, false)

@@ -9,7 +9,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"zeph/pkg/client/internal/archive"
@@ -40,9 +39,8 @@ const maxBatch = 8 << 20
 // objectWriter writes one object of an archive in as few requests as possible. The first request replaces the old
 // object, and each later one requires that nobody else has written in between.
 type objectWriter struct {
-	p       Pool
-	o       *archive.Object
-	noTimes *atomic.Bool
+	p Pool
+	o *archive.Object
 
 	guard   steps    // starts the next request
 	whole   *content // if not nil, the next request writes this as the object's data
@@ -169,15 +167,8 @@ func (w *objectWriter) send(ctx context.Context, last bool) {
 	} else if w.started && last {
 		list = slices.Insert(list, 0, withName(wire.StepRemoveXattr, attrImport, nil))
 	}
-	timed := !w.noTimes.Load()
-	if timed {
-		list = append(list, one(wire.Step{Op: wire.StepSetModified, Offset: w.o.Modified}, nil))
-	}
+	list = append(list, one(wire.Step{Op: wire.StepSetModified, Offset: w.o.Modified}, nil))
 	reply, err := w.request(ctx, list)
-	if timed && errors.Is(err, wire.UnknownStep) && !errors.Is(err, ErrUnknown) {
-		w.noTimes.Store(true)
-		reply, err = w.request(ctx, list[:len(list)-1])
-	}
 	w.err = err
 	if err == nil {
 		w.guard, w.whole, w.started = isVersion(reply.Version), nil, true

@@ -246,19 +246,6 @@ func TestInterruptedPutWithoutReadPermission(t *testing.T) {
 	mustGet(t, p, "a", data)
 }
 
-// An old primary rejects the resent note, although the new one before it may have stored it. The put must go on.
-func TestFailoverToOldOSDDuringNote(t *testing.T) {
-	t.Parallel()
-	f, p := demo(t)
-	f.set(func() { f.failover = true })
-	data := bytesOf(1, 2*chunk)
-	put(t, p, "a", data)
-	mustGet(t, p, "a", data)
-	if h, _, err := p.readHead(t.Context(), "a"); err != nil || len(h.notes) > 0 {
-		t.Errorf("the record is %+v, %v", h, err)
-	}
-}
-
 // A large put finds out only at the switch that it does not understand the record. It must still clean up, because GC
 // does not understand that record either.
 func TestLargePutOverUnknownKind(t *testing.T) {

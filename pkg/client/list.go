@@ -22,7 +22,7 @@ type ListOptions struct {
 	Limit  int    // maximum number of objects to return; 0 means all
 
 	AllNamespaces bool // list every namespace and set Info.Namespace; After must be empty
-	OmapBytes     bool // set Info.OmapBytes; OSDs of releases 0.1 and 0.2 leave it at 0
+	OmapBytes     bool // set Info.OmapBytes
 }
 
 // List iterates over the objects in the pool's namespace, in hash order. It reads one page at a time, so objects that
@@ -142,7 +142,7 @@ func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions)
 		}
 		ok := team.start(func(ctx context.Context) error {
 			h, _, err := in.readHead(ctx, o.Name)
-			if errors.Is(err, ErrDamaged) { // older OSDs do not flag corrupt records in a listing
+			if errors.Is(err, ErrDamaged) { // the listing has not noticed it
 				infos[i] = listedInfo{Info{Name: o.Name}, in.wrap("list", o.Name, err)}
 				return nil
 			}

@@ -63,7 +63,7 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*KeyringEntry, error) {
 	}()
 
 	ask := &wire.TicketAsk{Token: l.Token, Begin: l.Token == ""}
-	// The poll interval starts at RFC 8628's default, because older monitors send an interval only when it changes.
+	// The poll interval is RFC 8628's default until the monitors send one.
 	every := wire.Millis(5000)
 	for {
 		w.Post(ticketRequest{ask, cmp.Or(cfg.Timeout, 30*time.Second)})

@@ -74,9 +74,6 @@ type Info struct {
 // has returned; close r to unblock it. A large Put that fails removes its chunks before it returns. If ctx's deadline
 // has passed, Put waits at most one second for that removal, which then continues in the background.
 //
-// OSDs of releases 0.1 and 0.2 do not return the modification time, so Put reads it in an extra request. If that
-// request fails, or if the object has already changed again, Info.Modified comes from the client's clock.
-//
 // A large Put starts by adding an in-progress marker (a note) to the object, which changes the object's version. A
 // concurrent large Put with IfVersion may therefore fail with ErrMismatch.
 //
@@ -111,7 +108,7 @@ func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions)
 		return Info{}, p.wrap("put", name, err)
 	}
 	info.Name, info.Discarded = name, *opt.lost
-	if info.Modified.IsZero() {
+	if info.Modified.IsZero() { // the put was superseded, or its reply came from the log of completed requests
 		info.Modified = p.modifiedAt(ctx, name, info.Version)
 	}
 	return info, nil
@@ -208,7 +205,7 @@ func (o *PutOptions) explain(err error) error {
 	if o.isConditional() || !errors.Is(err, wire.NoAccess) || !strings.Contains(err.Error(), " may not read ") {
 		return err
 	}
-	return fmt.Errorf("%w; a put needs read permission if the OSD runs release 0.3 or older, or the object is corrupt", err)
+	return fmt.Errorf("%w; a put needs read permission if the object is corrupt", err)
 }
 
 // reportProgress calls the Progress callback, if it is set.
@@ -248,17 +245,13 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 		c.sent(d.Sends, err)
 		return reply, err
 	}
-	for s := w.blind(); s.steps != nil; {
+	if s := w.blind(); s.steps != nil {
 		reply, err := write(s)
 		switch {
 		case err == nil:
 			return done(reply)
 		case !needsRecord(err):
 			return Info{}, opt.explain(err)
-		case s.steps[len(s.steps)-1].OrSet && errors.Is(err, ErrNotFound): // an older OSD has ignored OrSet
-			s = w.over(step(wire.StepAbsent))
-		default:
-			s = steps{}
 		}
 	}
 	var before *head

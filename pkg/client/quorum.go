@@ -53,7 +53,7 @@ func (c *Client) explainMonWait(ctx context.Context) (stop func()) {
 type monProbe struct {
 	name    string
 	replies bool
-	state   raftrecord.State // zero if the monitor is silent, runs an older release, or denies access
+	state   raftrecord.State // zero if the monitor is silent or denies access
 }
 
 // probeMons asks each monitor directly, which needs no quorum.

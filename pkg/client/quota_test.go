@@ -15,7 +15,7 @@ import (
 )
 
 // TestQuota checks writes that exceed a pool's quota. With RefuseQuota they fail immediately, with the pool's usage in
-// the error. Without it they wait for space, as in release 0.1. Objects can be removed from a full pool even if a large
+// the error. Without it they wait for space. Objects can be removed from a full pool even if a large
 // put has left its in-progress marker (note) on them.
 func TestQuota(t *testing.T) {
 	t.Parallel()

@@ -35,18 +35,12 @@ func TestRaces(t *testing.T) {
 	}
 	for _, text := range strings.Split(string(text), "\ncase ")[1:] {
 		lines := strings.Split(strings.TrimSpace(text), "\n")
-		for _, old := range []bool{false, true} {
-			if old && strings.HasSuffix(lines[0], "(new OSDs)") {
-				continue
-			}
-			t.Run(fmt.Sprintf("%s/old=%v", lines[0], old), func(t *testing.T) {
-				mine := newRacer(t, map[string]Version{})
-				mine.other = newRacer(t, mine.versions)
-				mine.other.f.objects = mine.f.objects
-				mine.f.set(func() { mine.f.old = old })
-				mine.run(lines[1:])
-			})
-		}
+		t.Run(lines[0], func(t *testing.T) {
+			mine := newRacer(t, map[string]Version{})
+			mine.other = newRacer(t, mine.versions)
+			mine.other.f.objects = mine.f.objects
+			mine.run(lines[1:])
+		})
 	}
 }
 
@@ -97,7 +91,7 @@ func (r *racer) run(lines []string) {
 		if !reached() {
 			r.t.Errorf("%s: the call did not reach that point", line)
 		}
-		if want := args["requests"]; want != "" && !r.f.old && want != fmt.Sprint(r.requests) {
+		if want := args["requests"]; want != "" && want != fmt.Sprint(r.requests) {
 			r.t.Errorf("%s: sent %d requests", line, r.requests)
 		}
 	}

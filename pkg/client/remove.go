@@ -46,7 +46,7 @@ func (p Pool) remove(ctx context.Context, name string, opt *PutOptions) error {
 		if err != nil {
 			return p.wrap("remove", name, err)
 		}
-		_, _, err = p.write(ctx, name, h.removeSteps(opt.IfVersion == nil && r.canCountXattrs(), &r))
+		_, _, err = p.write(ctx, name, h.removeSteps(opt.IfVersion == nil && r.isContended(), &r))
 		if err == nil {
 			if h.manifest != nil {
 				p.removeChunks(ctx, name, h.manifest)

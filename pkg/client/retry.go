@@ -15,10 +15,9 @@ import (
 // record between this call's read and its write. Other clients may write continuously, so retries are limited by time
 // and not by count.
 type retries struct {
-	c             *Client
-	conflicts     int       // number of conflicts so far
-	since         time.Time // when the first conflict happened
-	noCountXattrs bool      // the OSD runs an older release without the "count xattrs" step
+	c         *Client
+	conflicts int       // number of conflicts so far
+	since     time.Time // when the first conflict happened
 }
 
 // The delay after a conflict uses randomized exponential backoff, so that the same callers are unlikely to conflict
@@ -31,11 +30,7 @@ const (
 // retry handles the error of a failed write. After a conflict it backs off and returns nil, which tells the caller to
 // try again. For other errors, or once time has run out, it returns the error that the call should fail with.
 func (r *retries) retry(ctx context.Context, err error) error {
-	switch {
-	case r.canCountXattrs() && errors.Is(err, wire.UnknownStep) && !errors.Is(err, ErrUnknown):
-		r.noCountXattrs = true
-		return nil
-	case !isConflict(err):
+	if !isConflict(err) {
 		return err
 	}
 	return r.pause(ctx, ErrTimeout)
@@ -65,9 +60,9 @@ func (r *retries) pause(ctx context.Context, sentinel error) error {
 // minTries is the minimum number of attempts that a call makes before giving up, even if its retry time has run out.
 const minTries = 20
 
-// canCountXattrs reports whether preconditions may use the "count xattrs" step. OSDs of older releases reject that
-// step, so the client uses it only when retrying after a conflict.
-func (r *retries) canCountXattrs() bool { return r.conflicts > 0 && !r.noCountXattrs }
+// isContended reports whether the call has met a conflict. Its preconditions then count attributes instead of requiring
+// the exact version, so that unrelated writes no longer make it fail.
+func (r *retries) isContended() bool { return r.conflicts > 0 }
 
 // isConflict reports whether a write was rejected because the object was not in the expected state.
 func isConflict(err error) bool {
@@ -82,8 +77,7 @@ func needsRecord(err error) bool {
 }
 
 // unlessStriped returns a step that makes the object's kind plain. If the object is striped, the step fails instead, so
-// that the caller can look up the chunks to remove. It never fails for a client that may not read. On an OSD of release
-// 0.3 or older, it fails unless the kind is already plain.
+// that the caller can look up the chunks to remove. It never fails for a client that may not read.
 func unlessStriped() steps {
 	return one(wire.Step{Op: wire.StepIsXattr, Name: attrKind, OrSet: true}, []byte(kindPlain))
 }
@@ -98,11 +92,9 @@ func (h *head) sameLayout(r *retries) steps {
 		return all(isXattr(attrKind, []byte(kindStriped)), isXattr(attrManifest, h.manifest.raw))
 	case h.hasKind:
 		return isXattr(attrKind, []byte(h.kind))
-	case r.canCountXattrs():
+	case r.isContended():
 		return countXattrs(attrKind, 0)
 	}
-	// Require the exact version, because without the "count xattrs" step there is no way to check that an attribute is
-	// absent.
 	return isVersion(h.version)
 }
 

@@ -133,21 +133,6 @@ func TestRemoveKeepsNotes(t *testing.T) {
 	mustGet(t, p, "a", data)
 }
 
-// TestConflictsOnOlderOSDs uses OSDs from an older release, which do not support the "count xattrs" step. With such
-// OSDs, a client call that conflicts with concurrent writes keeps retrying, and succeeds once the object stops
-// changing.
-func TestConflictsOnOlderOSDs(t *testing.T) {
-	t.Parallel()
-	f, p := demo(t)
-	f.unknown = []wire.StepOp{wire.StepCountXattrs}
-	put(t, p, "a", []byte("old"))
-	f.busy("a", 4)
-	wantError(t, p.Remove(t.Context(), "a"), nil)
-	if left := f.names(""); len(left) > 0 {
-		t.Errorf("left: %q", left)
-	}
-}
-
 // TestRemoveObjectThatIsSetAside checks that only an unconditional removal destroys an object that recovery has set
 // aside.
 func TestRemoveObjectThatIsSetAside(t *testing.T) {

@@ -16,8 +16,7 @@ import (
 // The OSDs restore the object themselves, even if the pool has reached its quota. Readers see either the old object or
 // the restored one, which has a new version. An object that already matches the snapshot is not written.
 //
-// If an OSD of the object runs release 0.3, or if opt has attributes to set, Rollback uses Copy instead, with Copy's
-// atomicity and limits.
+// If opt has attributes to set, Rollback uses Copy instead, with Copy's atomicity and limits.
 func (p Pool) Rollback(ctx context.Context, name string, snap Pool, opt PutOptions) (Info, error) {
 	snap.ns = p.ns
 	for r := (retries{c: p.c}); ; {
@@ -46,14 +45,8 @@ func (p Pool) Rollback(ctx context.Context, name string, snap Pool, opt PutOptio
 			return now.info(name), nil
 		}
 		info, err := p.restore(ctx, name, snap, was, now, opt.guard(now, &r), &opt)
-		switch {
-		case err == nil:
+		if err == nil {
 			return info, nil
-		case isUnsupported(err):
-			if was.manifest != nil && !now.hasGeneration(was.manifest.Generation) {
-				p.removeChunks(ctx, name, was.manifest) // those that newer OSDs have restored
-			}
-			return p.rollBackByCopy(ctx, name, snap, was, now, opt)
 		}
 		if err := r.retry(ctx, err); err != nil {
 			return Info{}, p.wrap("roll back", name, err)
@@ -61,9 +54,8 @@ func (p Pool) Rollback(ctx context.Context, name string, snap Pool, opt PutOptio
 	}
 }
 
-// Differs reports whether Rollback would change an object. It compares the content, on the OSD. If that OSD runs
-// release 0.3, every object that has been written since the snapshot counts as different. So does an object that
-// is known to be corrupt.
+// Differs reports whether Rollback would change an object. It compares the content, on the OSD. An object that is
+// known to be corrupt counts as different.
 func (p Pool) Differs(ctx context.Context, name string, snap Pool) (bool, error) {
 	snap.ns = p.ns
 	was, err := p.readHeadAt(ctx, name, snap)
@@ -83,7 +75,7 @@ func (p Pool) Differs(ctx context.Context, name string, snap Pool) (bool, error)
 	switch {
 	case err == nil:
 		return false, nil
-	case isConflict(err), isUnsupported(err), errors.Is(err, ErrDamaged):
+	case isConflict(err), errors.Is(err, ErrDamaged):
 		return true, nil
 	}
 	return false, p.wrap("compare", name, err)
@@ -102,11 +94,6 @@ func (p Pool) readHeadAt(ctx context.Context, name string, snap Pool) (*head, er
 // (notes) of puts alone: current puts must be able to finish, and those that were canceled since must not.
 func (p Pool) stepAt(op wire.StepOp) steps {
 	return one(wire.Step{Op: op, Offset: uint64(p.snap), Name: attrNote}, nil)
-}
-
-// isUnsupported reports whether a request had no effect because an OSD runs an older release.
-func isUnsupported(err error) bool {
-	return errors.Is(err, wire.UnknownStep) && !errors.Is(err, ErrUnknown)
 }
 
 func (h *head) hasGeneration(gen string) bool {

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -41,10 +40,6 @@ func (p Pool) snapCommand(ctx context.Context, command string, args Args, reply 
 	}
 	args["name"], args["pool_id"] = pool.Name, fmt.Sprint(p.id)
 	answer, err := p.c.MonCommand(ctx, command, args)
-	if oldmon.IsMissing(err, oldmon.Argument("pool_id")) { // release 0.4 or older
-		delete(args, "pool_id")
-		answer, err = p.c.MonCommand(ctx, command, args)
-	}
 	if err != nil {
 		return err
 	}

@@ -65,10 +65,9 @@ func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Re
 // none.
 func (s *stripedPut) addNote(ctx context.Context) error {
 	if !s.opt.isConditional() {
-		// Adding the note twice does no harm, so it does not matter whether an earlier primary has executed this write.
 		err := s.writeNote(ctx, withName(wire.StepInitXattr, attrKind, []byte(kindVoid)))
 		s.blind = err == nil
-		if !needsRecord(err) && !errors.Is(err, wire.UnknownStep) {
+		if !needsRecord(err) {
 			return err
 		}
 	}

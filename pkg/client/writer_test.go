@@ -152,14 +152,14 @@ func TestPutRejectsTruncatedInput(t *testing.T) {
 
 func TestPutReturnsModified(t *testing.T) {
 	t.Parallel()
-	for _, oldOSDs := range []bool{false, true} {
+	for _, noModified := range []bool{false, true} {
 		f, p := demo(t)
 		f.mu.Lock()
-		f.noModified = oldOSDs
+		f.noModified = noModified
 		f.mu.Unlock()
 		for _, size := range []int{0, 10, chunk + 1} {
 			if info := put(t, p, "a", bytesOf(1, size)); info.Modified.UnixMilli() != 1 {
-				t.Errorf("old OSDs %v: %+v", oldOSDs, info)
+				t.Errorf("without a time in the reply %v: %+v", noModified, info)
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 """A Connection whose objects are in memory, for tests of what happens between two requests."""
 from __future__ import annotations
 
-import dataclasses
 import itertools
 import threading
 from datetime import datetime, timezone
@@ -11,7 +10,7 @@ from zeph._connection import Reply, Step
 from zeph._wire import COMPARES, Op, Version, dumps
 from zeph.errors import of_code
 
-UNKNOWN_STEP, NOT_FOUND, EXISTS, MISMATCH, NO_ACCESS = 18, 19, 20, 21, 35
+NOT_FOUND, EXISTS, MISMATCH, NO_ACCESS = 19, 20, 21, 35
 
 
 class Object:
@@ -37,7 +36,6 @@ class FakeConnection:
         self.before_read: Callable[[str, Sequence[Step]], None] = lambda name, todo: None
         self.before_write: Callable[[str, Sequence[Step]], None] = lambda name, todo: None
         self.after_write: Callable[[str, Sequence[Step]], None] = lambda name, todo: None
-        self.old = False            # the OSD runs release 0.3
         self.write_only = False     # the client may not read
         self._lock, self._writes = threading.RLock(), itertools.count(1)
 
@@ -64,10 +62,6 @@ class FakeConnection:
 
     def write(self, pool: int, namespace: str, name: str, todo: Sequence[Step]) -> Reply:
         self.before_write(name, todo)
-        if self.old:
-            if any(step.op in (Op.INIT_XATTR, Op.REMOVE_VOID) for step in todo):
-                raise of_code(UNKNOWN_STEP, "unknown step")
-            todo = [dataclasses.replace(step, or_set=False) for step in todo]
         if self.write_only:
             todo = [Step(Op.SET_XATTR, name=step.name, data=step.data) if step.or_set else step for step in todo]
             if any(step.op in COMPARES for step in todo):

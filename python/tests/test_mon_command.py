@@ -122,23 +122,8 @@ class MonCommand(unittest.TestCase):
         change("osd rm-pg-upmap-items", pgid="1.0")
         self.assertEqual(-errno.EINVAL, self.send("osd pg-upmap-items", pgid="1.0")[0])
         self.assertEqual(-errno.EINVAL, self.send("osd pause", flag="noup")[0])
-        self.assertNotIn("0.2", self.send("osd scrub", who="0")[2])
 
     def test_keys(self) -> None:
         made = self.ask("auth get-or-create", entity="client.made", caps=["mon", "allow r"])
         self.assertEqual([{"entity": "client.made", "key": self.ask("auth get-key", entity="client.made")["key"], "caps": {"mon": "allow r"}}], made)
         self.assertEqual(0, self.send("auth rm", entity="client.made", yes=True)[0])
-
-
-class OldMonitor(unittest.TestCase):
-    @staticmethod
-    def send(name: str, _: Any) -> CommandAnswer:
-        if name != "status":
-            raise errors.Denied(f'command "{name}": the monitors have no such command')
-        return CommandAnswer("", b'{"fsid": "1"}')
-
-    def test_says_what_is_missing(self) -> None:
-        status, output, text = _commands.run(self.send, "status", {"format": "json"})
-        self.assertEqual((0, {"fsid": "1"}), (status, json.loads(output)))
-        self.assertIn("only Zeph's keys", text)
-        self.assertRaisesRegex(_commands.Invalid, "release 0.2", _commands.run, self.send, "osd stat", {"format": "json"})

@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Callable, Sequence
 
 import zeph
-from tests.fake import UNKNOWN_STEP, FakeConnection
+from tests.fake import FakeConnection
 from zeph._connection import Listed, Page, Step
 from zeph._record import PIECE
 from zeph._wire import Bytes, Op
@@ -71,15 +71,6 @@ class Objects(unittest.TestCase):
             self.assertRaises(type(error), self.pool.put, "film", BIG)
             self.assertTrue(BIG == zeph.Pool(self.osds.another(), 1, "demo", "", 1).get("film"))  # type: ignore[arg-type]
 
-    def test_a_large_put_goes_on_if_an_old_primary_rejects_its_resent_note(self) -> None:
-        def fail_over() -> None:
-            self.osds.old = True
-            raise zeph.Unknown("no answer") from zeph.errors.of_code(UNKNOWN_STEP, "unknown step")
-
-        self.on_write(Op.INIT_XATTR, "zeph.kind", fail_over, after=True)
-        self.pool.put("film", BIG)
-        self.assertTrue(BIG == self.pool.get("film"))
-
     def test_a_large_put_over_an_unknown_kind_leaves_nothing(self) -> None:
         self.pool.put("film", b"old")
         xattrs = self.osds.objects["", "film"].xattrs
@@ -88,11 +79,6 @@ class Objects(unittest.TestCase):
         self.assertRaisesRegex(zeph.Failed, "unknown kind", self.pool.put, "film", BIG)
         self.assertEqual([("", "film")], list(self.osds.objects))
         self.assertEqual(before, self.osds.objects["", "film"].xattrs)
-
-    def test_a_write_only_client_learns_why_an_old_osd_rejects_it(self) -> None:
-        self.osds.write_only = self.osds.old = True
-        for data in (b"small", BIG):
-            self.assertRaisesRegex(zeph.NoAccess, "put demo/film: .* release 0.3 or older", self.pool.put, "film", data)
 
     def test_a_small_put_without_an_answer_is_unknown(self) -> None:
         self.on_write(Op.WRITE_FULL, "", self.raising(zeph.Unknown("no answer")), after=True)

@@ -41,7 +41,7 @@ class Racer:
             except zeph.Error as error:
                 got = ERRORS.get(type(error), repr(error))
             self.test.assertEqual(want or "ok", got, line)
-            if "requests" in args and not self.osds.old:
+            if "requests" in args:
                 self.test.assertEqual(int(args["requests"]), self.requests, f"{line}: the number of requests")
             self.test.assertEqual("at" in args, reached.is_set(), f"{line}: the call did not reach that point")
 
@@ -131,11 +131,8 @@ class Races(unittest.TestCase):
         self.assertTrue(cases)
         for case in cases:
             title, _, text = case.partition("\n")
-            for old in (False,) if title.endswith("(new OSDs)") else (False, True):
-                with self.subTest(title, old=old):
-                    racer = Racer(self, Racer(self))
-                    racer.osds.old = old
-                    racer.run(text)
+            with self.subTest(title):
+                Racer(self, Racer(self)).run(text)
 
     def test_cleanup_outlasts_other_writers(self) -> None:
         """A rejected put removes its chunks, even if the removal of its note meets conflicts for most of the timeout."""

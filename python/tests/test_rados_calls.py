@@ -335,7 +335,7 @@ class Races(Case):
             self.io.operate_read_op(op, "a")
         self.assertEqual([b"new", *[b"old"] * 1498, b"new"], [value for _, value in rows])
 
-    def test_an_older_osd_gives_a_clear_error(self) -> None:
+    def test_an_unknown_step_gives_a_clear_error(self) -> None:
         self.osds.before_write = mock.Mock(side_effect=zeph.errors.of_code(18, "step 2 is step 24"))
         with rados.WriteOpCtx() as op, self.assertRaisesRegex(rados.OSError, "unsupported: .* needs the current release"):
             self.io.remove_omap_range2(op, "a", "b")

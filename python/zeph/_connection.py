@@ -195,13 +195,7 @@ class Connection:
 
     def pool_command(self, pool: int, command: str, /, **args: str) -> CommandAnswer:
         """Sends a command about a pool, with its current name and with its id, in case another pool takes that name."""
-        name = self.pool_name(pool)
-        try:
-            return self.command(command, name=name, pool_id=str(pool), **args)
-        except errors.Denied as error:
-            if 'unknown argument "pool_id"' not in str(error):
-                raise
-        return self.command(command, name=name, **args)     # the monitors run release 0.4 or older
+        return self.command(command, name=self.pool_name(pool), pool_id=str(pool), **args)
 
     def command(self, name: str, /, **args: str) -> CommandAnswer:
         """Sends a command to the monitors, such as "osd out" with id="3"."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 import dataclasses
 from contextlib import closing
 from itertools import chain
-from typing import Iterator, Sequence
+from typing import Iterator
 
 from zeph import _steps as steps
 from zeph._connection import Step
@@ -21,11 +21,8 @@ _MAX_BYTES = 1 << 20    # of their names and values, unless a single one is larg
 _MAX_PLAIN = 14 << 20   # bytes of data that fit in one request along with them
 
 
-def copy(source: Records, name: str, target: Records, to_name: str, conditions: Conditions, before: Sequence[Step] = ()) -> Stored:
-    """Copies one version of an object. If the source changes meanwhile, the copy starts over.
-
-    before holds pairs of steps to execute on the copy before its attributes are set.
-    """
+def copy(source: Records, name: str, target: Records, to_name: str, conditions: Conditions) -> Stored:
+    """Copies one version of an object. If the source changes meanwhile, the copy starts over."""
     same_pool = (source.connection.fsid, source.pool, source.snap) == (target.connection.fsid, target.pool, target.snap)
     if same_pool and (source.namespace, name) == (target.namespace, to_name):
         record, _ = source.find(name)
@@ -37,7 +34,7 @@ def copy(source: Records, name: str, target: Records, to_name: str, conditions: 
             try:
                 stream, record = open_stream(source, name)
                 with closing(stream):
-                    batches = _batches(chain(before, (steps.set_xattr(*pair) for pair in record.xattrs.items()), _omap(source, name, record)))
+                    batches = _batches(chain((steps.set_xattr(*pair) for pair in record.xattrs.items()), _omap(source, name, record)))
                     first = dataclasses.replace(conditions, more=(Step(Op.CLEAR_OMAP), *next(batches)))
                     stored = _copy_data(stream, record, target, to_name, first)
                 for batch in batches:   # the condition keeps them out of an object that another client has written

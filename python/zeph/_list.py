@@ -40,7 +40,7 @@ def _objects(records: Records, prefix: str, after: str, page_size: int, corrupt:
         # An empty record may belong to a striped object or be void; its attributes tell which.
         try:
             return listed.name, records.look(listed.name)[0]
-        except Damaged:  # older OSDs do not mark corrupt records
+        except Damaged:  # the listing has not noticed it
             return listed.name, None
 
     def describe_all(page: list[Listed]) -> Iterator[tuple[str, Optional[Record]]]:

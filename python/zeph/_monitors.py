@@ -7,7 +7,6 @@ import enum
 import json
 import threading
 import time
-from collections.abc import Callable
 from typing import Any
 
 from zeph import _green, _pages, errors
@@ -53,7 +52,6 @@ class Monitors:
                  proxy: str = "") -> None:
         self._client, self._advice = client, advice
         self.hints = Hints(proxy)
-        self._turns = _pages.Turns()
         self._lock = threading.Lock()       # guards the fields below
         self._learn_at = time.monotonic() + LEARN_EVERY
         # The one that replied last comes first.
@@ -102,30 +100,24 @@ class Monitors:
     def command(self, name: str, args: dict[str, str], deadline: float, changes: bool = True, only: str | None = None) -> CommandAnswer:
         """Sends a command to any monitor, or to a given one. It starts again if a long reply is lost halfway."""
         to = self._named(only) if only else None
-        alone, pauses = False, _pages.Pauses(deadline)
+        pauses = _pages.Pauses(deadline)
         while True:
             try:
-                with self._turns.take(name, alone, deadline) as keep_alone:
-                    answer = self._fetch(name, args, deadline, changes, to, keep_alone)
+                answer = self._fetch(name, args, deadline, changes, to)
             except _pages.Gone as e:
                 pauses.wait(f"{name}: {e}")
                 continue
-            if answer:
-                self._learn()
-                return answer
-            alone = True
+            self._learn()
+            return answer
 
-    def _fetch(self, name: str, args: dict[str, str], deadline: float, changes: bool, to: Peer | None,
-               keep_alone: Callable[[], bool]) -> CommandAnswer | None:
-        """Sends a command, and requests all pages of its reply. Returns None if it must be repeated alone."""
+    def _fetch(self, name: str, args: dict[str, str], deadline: float, changes: bool, to: Peer | None) -> CommandAnswer:
+        """Sends a command, and requests all pages of its reply."""
         def ask(given: dict[str, str], is_page: bool) -> Answer:
             body: Body = {1: name, 2: [{1: k, 2: v} for k, v in sorted(given.items())]}
             body.update({CREATED: self._created} if self._created else {IDENTIFY: True})
             return self._ask(Type.COMMAND, body, deadline, changes and not is_page, to, is_page)
 
         pages = _pages.Pages(ask(args, False))
-        if not pages.is_complete and not pages.checksum and not keep_alone():
-            return None
         while not pages.is_complete:
             pages.add(ask({**args, "offset": str(len(pages.raw))}, True))
         return CommandAnswer(pages.text, pages.raw.strip())

@@ -17,7 +17,7 @@ from zeph._checksum import checksum
 from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
 from zeph._retry import Retries, is_conflict, needs_record
-from zeph._wire import Bytes, Code, Op, Version
+from zeph._wire import Bytes, Op, Version
 from zeph._workers import Team
 from zeph.errors import (Damaged, Error, Exists, Failed, Mismatch, NoAccess, NoPool, NoSnapshot, NotFound, TryAgain,
                          Unknown, without_effect)
@@ -26,8 +26,7 @@ PARALLEL = 4        # number of chunks sent or read concurrently
 _BLIND = 64 << 10   # largest object that a put with if_exists or if_absent sends without reading the record first
 
 # Makes an object's kind plain. If the object is striped, the step fails instead, so that the caller can look up the
-# chunks to remove. It never fails for a client that may not read. On an OSD of release 0.3 or older, it fails unless the
-# kind is already plain.
+# chunks to remove. It never fails for a client that may not read.
 _UNLESS_STRIPED = Step(Op.IS_XATTR, name=KIND, data=PLAIN, or_set=True)
 _SWEPT = "the put took so long that garbage collection removed it"
 
@@ -56,7 +55,7 @@ class Conditions:
             yield
         except NoAccess as error:
             if self.unconditional and " may not read " in str(error):
-                error.args = (f"{error}; a put needs read permission if the OSD runs release 0.3 or older, or the object is corrupt",)
+                error.args = (f"{error}; a put needs read permission if the object is corrupt",)
             raise
 
     def look(self, records: Records, name: str) -> Record:
@@ -174,13 +173,12 @@ def _put_plain(records: Records, name: str, data: memoryview, conditions: Condit
         blind = [*content, _UNLESS_STRIPED]
     elif len(data) <= _BLIND and conditions.if_version is None and conditions.if_absent != conditions.if_exists:
         blind = create if conditions.if_absent else over_plain
-    while blind:
+    if blind:
         try:
             return done(records.write(name, *blind))
         except Error as error:
             if not needs_record(error):
                 raise
-            blind = create if blind[-1].or_set and isinstance(error, NotFound) else []  # an older OSD has ignored or_set
     before, retries = None, Retries(records.timeout)
     while True:
         record = conditions.look(records, name)
@@ -263,9 +261,7 @@ class StripedPut:
                 self._blind = True
                 return
             except Error as error:
-                # Adding the note twice does no harm, so it does not matter whether an earlier primary has done it.
-                cause = error.__cause__ if isinstance(error, Unknown) else error
-                if not needs_record(error) and getattr(cause, "code", 0) != Code.UNKNOWN_STEP:
+                if not needs_record(error):
                     raise
         retries = Retries(self._records.timeout)
         while True:

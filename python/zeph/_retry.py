@@ -4,8 +4,7 @@ from __future__ import annotations
 import random
 import time
 
-from zeph._wire import Code
-from zeph.errors import Changed, Damaged, Error, Exists, Failed, Mismatch, NoPool, NotFound, TryAgain
+from zeph.errors import Changed, Damaged, Error, Exists, Mismatch, NoPool, NotFound, TryAgain
 
 _LONGEST_PAUSE = 0.25
 _MIN_TRIES = 20        # minimum attempts per call, even if its time is up
@@ -28,24 +27,18 @@ class Retries:
     """
 
     def __init__(self, timeout: float) -> None:
-        self._timeout, self._conflicts, self._since, self._may_count = timeout, 0, 0.0, True
+        self._timeout, self._conflicts, self._since = timeout, 0, 0.0
 
     @property
     def may_count(self) -> bool:
-        """Reports whether conditions may use the step "count xattrs".
-
-        The first attempt does not use it, because OSDs of release 0.1 reject it.
-        """
-        return self._conflicts > 0 and self._may_count
+        """Reports whether the call has met a conflict, after which its conditions count xattrs instead of naming a version."""
+        return self._conflicts > 0
 
     def after(self, error: Error) -> None:
         """Backs off if a write failed with a conflict. Raises the error otherwise, or when the time is up."""
-        if self.may_count and isinstance(error, Failed) and error.code == Code.UNKNOWN_STEP:
-            self._may_count = False
-        elif not is_conflict(error):
+        if not is_conflict(error):
             raise error
-        else:
-            self.pause(TryAgain)
+        self.pause(TryAgain)
 
     def pause(self, kind: type[TryAgain] = Changed) -> None:
         """Backs off after a conflict. When the call's time is up, it raises an error of class kind.

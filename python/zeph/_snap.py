@@ -6,13 +6,12 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import Any, Callable
 
-from zeph import _copy, _put
-from zeph import _steps as steps
+from zeph import _put
 from zeph._connection import Step
-from zeph._put import Conditions, Stored
+from zeph._put import Stored
 from zeph._record import NOTE, Record, Records
 from zeph._retry import Retries
-from zeph._wire import Code, Op, Version
+from zeph._wire import Op, Version
 from zeph.errors import Damaged, Failed, Unknown
 
 _POLL = 0.05        # seconds between two queries for the PGs that a snapshot is waiting for
@@ -74,8 +73,6 @@ def rollback(records: Records, snapshot: Records, name: str) -> Stored | None:
             version = now.version if was.version == now.version else _restore(records, name, snapshot.snap, was, now, retries)
             return Stored(was.size, version, was.sum, was.manifest is not None)
         except Failed as error:
-            if error.code == Code.UNKNOWN_STEP:     # an OSD runs release 0.3
-                return _copy_back(records, snapshot, name, was, now)
             retries.after(error)
 
 
@@ -90,15 +87,6 @@ def _restore(records: Records, name: str, snap: int, was: Record, now: Record, r
     if was.manifest:
         _put.keep_pieces(records, name, was.manifest)
     return version
-
-
-def _copy_back(records: Records, snapshot: Records, name: str, was: Record, now: Record) -> Stored:
-    """Replaces an object with a copy from a snapshot, whose data passes through this process."""
-    if was.manifest and not now.has_generation(was.manifest.generation):
-        _put.remove_pieces(records, name, was.manifest)     # those that newer OSDs have restored
-    # Each attribute is set first, so that its removal also succeeds if another client has removed it.
-    drop = [step for key in now.xattrs if key not in was.xattrs for step in (steps.set_xattr(key, b""), Step(Op.REMOVE_XATTR, name=key))]
-    return _copy.copy(snapshot, name, records, name, Conditions(), before=drop)
 
 
 def _snap(reply: dict[str, Any]) -> Snap:

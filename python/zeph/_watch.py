@@ -10,7 +10,7 @@ from typing import Iterator, Literal, Optional
 from zeph import errors
 from zeph._connection import CLOSE_TIMEOUT, Connection, _version, _version_body
 from zeph._request import Request
-from zeph._wire import Body, Bytes, Code, Type, Version
+from zeph._wire import Body, Bytes, Type, Version
 
 MAX_PAYLOAD, MAX_REPLY = 64 << 10, 4 << 10      # bytes
 LEASE = 4.95            # seconds: 5, less the permitted clock drift
@@ -119,7 +119,7 @@ class Subscription:
         if ack := self._ack:
             (gid, number), reply = ack
             body[9] = {1: gid, 2: number}
-        return _ask(self._connection, Type.WATCH, self._target, request, body, reply)
+        return self._connection.about_watchers(Type.WATCH, *self._target, request, body, reply)
 
     def _renew(self) -> list[WatchEvent]:
         """Sends one request, and returns the resulting events."""
@@ -185,7 +185,7 @@ def notify(connection: Connection, target: Target, payload: Bytes,
     with connection.notifying(connection.osd_timeout + (timeout or 0)) as (request, floor):
         request.longest_wait = timeout
         while True:
-            reply, _ = _ask(connection, Type.NOTIFY, target, request, {6: floor}, data)
+            reply, _ = connection.about_watchers(Type.NOTIFY, *target, request, {6: floor}, data)
             watchers = _watchers(reply)
             if not reply.get(2):
                 return watchers, None
@@ -196,17 +196,8 @@ def notify(connection: Connection, target: Target, payload: Bytes,
 
 def list_watchers(connection: Connection, target: Target) -> list[Watcher]:
     """Returns the watchers of an object."""
-    reply, _ = _ask(connection, Type.WATCHERS, target, connection.new_request(connection.osd_timeout), {}, b"")
+    reply, _ = connection.about_watchers(Type.WATCHERS, *target, connection.new_request(connection.osd_timeout), {}, b"")
     return _watchers(reply)
-
-
-def _ask(connection: Connection, type: Type, target: Target, request: Request, body: Body, bulk: bytes) -> tuple[Body, bytes]:
-    try:
-        return connection.about_watchers(type, *target, request, body, bulk)
-    except errors.Failed as error:
-        if error.code == Code.UNKNOWN_TYPE:
-            error.args = (f"the object's OSD runs an older release without watch and notify; upgrade the OSDs: {error}",)
-        raise
 
 
 def _watchers(reply: Body) -> list[Watcher]:

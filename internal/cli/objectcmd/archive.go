@@ -117,9 +117,6 @@ func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResul
 	out.Complete = err == nil
 	line := fmt.Sprintf("%s %s, %s in %s, %s", verb, objectsText(res.Objects), render.Size(res.Bytes), render.Took(took), render.Rate(res.Bytes, took))
 	line += counts([]string{"already there", "skipped", "failed"}, res.Identical, res.Skipped, res.Failed)
-	if res.TimesLost {
-		j.a.Warn("modification times were not restored, because an OSD runs release 0.1 or 0.2")
-	}
 	var printErr error
 	if verb == "exported" && out.File == "-" && j.a.Output != render.FormatTable { // stdout holds the archive
 		printErr = j.a.Output.Write(j.a.Stderr, render.JSON{Value: out})

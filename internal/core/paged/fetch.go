@@ -47,15 +47,11 @@ func (f *Fetch) Add(body any, bulk []byte, err error) (isComplete bool, _ error)
 	case reply.Size != f.First.Size, len(bulk) == 0:
 	case uint64(len(f.JSON)) < reply.Size:
 		return false, nil
-	case !f.IsVerifiable() || checksum(sha256.Sum256(f.JSON)) == f.First.Checksum:
+	case checksum(sha256.Sum256(f.JSON)) == f.First.Checksum:
 		return true, nil
 	}
 	return false, fmt.Errorf("%w: a page belongs to another reply", ErrGone)
 }
-
-// IsVerifiable reports whether the first page has come with a checksum. If not, the daemon may run release 0.11 or
-// older, whose monitors keep only a client's latest result for each command name.
-func (f *Fetch) IsVerifiable() bool { return f.First.Checksum != 0 }
 
 // IsGone reports whether the request for a later page has failed because the daemon does not have the result.
 func IsGone(err error) bool {

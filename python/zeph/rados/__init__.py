@@ -53,7 +53,7 @@ Monitor commands
 mon_command and mgr_command accept Zeph's native commands, Ceph's read-only commands, and those that modify flags, OSDs,
 upmaps, pools, CRUSH, settings and keys. They reject commands that are sent to OSDs, such as scrubs, and commands that
 transfer map files. For a command that exists in both systems, the JSON reply has the keys of both. A shared key has
-Ceph's value if you pass format, and Zeph's otherwise. Monitors of release 0.2 return only Zeph's keys.
+Ceph's value if you pass format, and Zeph's otherwise.
 
 Differences from Ceph
 ---------------------
@@ -67,7 +67,6 @@ Differences from Ceph
 - An xattr's name is at most 255 bytes, and an object's xattrs are at most 64 KiB in total, of which the library needs
   up to 500 bytes. One operation can have up to 1,020 steps, not counting omap changes.
 - An omap read returns as many entries as you ask for, whereas Ceph stops at 1,024.
-- OSDs of release 0.2 do not support mtime, remove_omap_range2, or operations on more than 1,000 keys.
 - Locks are stored as xattrs, and expire according to the clients' clocks.
 - On objects over 4 MiB, write, append and trunc rewrite the whole object.
 - LIBRADOS_OP_FLAG_EXCL can be set on any step of a write operation, not only new.

@@ -109,7 +109,7 @@ def _query(send: Send, prefix: str, args: Args, form: str | None) -> Result:
     try:
         # Without a format, Ceph prints text, but Zeph's own commands return JSON.
         reply = send("ceph " + prefix, {**args, "format": form or ("json" if shared else "plain")}).json()
-    except (errors.Denied, errors.NoAccess) as error:   # not a query of Ceph's, or an older monitor
+    except (errors.Denied, errors.NoAccess) as error:   # not a query of Ceph's
         return _own(send, prefix, args, form, error)
     output, number = reply["output"], reply["errno"]
     if shared and form != "plain" and (output[:1] in ("{", "[") or not form or number == errno.EINVAL):
@@ -139,25 +139,19 @@ def _own(send: Send, prefix: str, args: Args, form: str | None, why: errors.Erro
         if isinstance(why, errors.NoAccess):
             raise why from error
         if "no such command" in str(error):
-            raise Invalid(_why_unknown(send, prefix, error)) from error
+            raise Invalid(_why_unknown(prefix, error)) from error
         raise
     if not answer.json():
         return 0, b"", answer.text
     if prefix in _SHARED and form and not misspelled:
-        return 0, answer.raw, f"this reply has only Zeph's keys; Ceph's need upgraded monitors and the mon caps 'allow r' ({why})"
+        return 0, answer.raw, f"this reply has only Zeph's keys; Ceph's need the mon caps 'allow r' ({why})"
     return 0, answer.raw, ""
 
 
-def _why_unknown(send: Send, prefix: str, error: errors.Error) -> str:
+def _why_unknown(prefix: str, error: errors.Error) -> str:
     """Returns the message for a command that the monitors do not have."""
     if prefix.startswith("config-key "):
         return "unsupported: the monitors have no key-value store; use an object instead"
-    try:
-        send("ceph fsid", {})
-    except errors.Denied:
-        return f"{error}; monitors of release 0.2 have none of Ceph's commands"
-    except errors.NoAccess:                             # they have the command, but this client may not use it
-        pass
     return f"unsupported: {error}; run it with zeph ceph, which supports more commands and names the alternative to the others"
 
 
@@ -180,7 +174,7 @@ def _change(send: Send, prefix: str, args: Args, form: str | None, timeout: floa
     command, renames = _CHANGES[prefix]
     if command == "pool create":
         if args.get("pool_type", "replicated") == "replicated":
-            args.pop("pool_type", None)                 # the default; older monitors reject the argument
+            args.pop("pool_type", None)                 # the default
             renames += " erasure_code_profile:rule"     # as in Ceph, whose command line has the rule in this position
         elif args["pool_type"] != "erasure":
             raise Invalid(f"pool_type {args['pool_type']}: expected replicated or erasure")
@@ -189,7 +183,7 @@ def _change(send: Send, prefix: str, args: Args, form: str | None, timeout: floa
                 del args[name]
         if str(args.pop("pgp_num", args.get("pg_num"))) != str(args.get("pg_num")):
             raise Invalid("pgp_num must equal pg_num")
-        if args.get("autoscale_mode") == "off":         # the default; older monitors reject the argument
+        if args.get("autoscale_mode") == "off":         # the default
             del args["autoscale_mode"]
     elif command == "osd erasure-code-profile set":
         args["profile"] = " ".join(_words(args.get("profile", [])))

@@ -142,8 +142,6 @@ def translate(error: errors.Error) -> Error:
     """Translates a Zeph error to this module's exception."""
     if error.code in (Code.UNKNOWN_STEP, Code.UNKNOWN_TYPE):
         return unsupported(f"{error} (this call needs the current release on all OSDs that store the object)")
-    if isinstance(error, errors.TooLarge) and "steps, the limit is 1024" in str(error):  # from releases 0.1 and 0.2
-        return OSError(f"{error} (upgrade the OSDs to change more omap keys in one operation)", _errno.EFBIG)
     for kind, translated, number in _TRANSLATED:
         if isinstance(error, kind):
             return translated(str(error), number)

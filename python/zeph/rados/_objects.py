@@ -13,7 +13,7 @@ from zeph import _steps as steps
 from zeph._connection import Step
 from zeph._record import KIND, NOTE, PLAIN, STRIPED, SUM, VOID, Record, Records
 from zeph._retry import Retries, is_conflict
-from zeph._wire import Code, Op
+from zeph._wire import Op
 from zeph.rados import _reads
 from zeph.rados._errors import Error as RadosError
 from zeph.rados._errors import OSError
@@ -60,7 +60,6 @@ class _Write:
 
     def __init__(self, records: Records, name: str, calls: list[Call], mtime: int) -> None:
         self._records, self._name, self._calls = records, name, calls
-        self._by_version = False    # the OSD runs an older release, so every condition is one on the version
         self._stamp = [Step(Op.SET_MODIFIED, offset=1000 * mtime)] if mtime else []
 
     def attempt(self, record: Record | None) -> Version | None:
@@ -75,13 +74,10 @@ class _Write:
         except RadosError:
             self._confirm(plan, record)
             raise
-        plan.exact = plan.exact or self._by_version
         try:
             return self._send(plan, record)
         except Error as error:
-            if error.code == Code.UNKNOWN_STEP and record and not plan.exact:
-                self._by_version = True
-            elif not is_conflict(error):
+            if not is_conflict(error):
                 raise
             raise _Stale from None
 

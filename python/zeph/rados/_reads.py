@@ -6,12 +6,12 @@ import errno
 import operator
 import time
 
-from zeph import Failed, Info, TooLarge
+from zeph import Info, TooLarge
 from zeph import _steps as steps
 from zeph._connection import Step
 from zeph._record import Record, Records, parse_pairs
 from zeph._retry import Retries
-from zeph._wire import Code, Op
+from zeph._wire import Op
 from zeph.errors import Mismatch
 from zeph.rados._errors import MAX_ERRNO, ExtendMismatch, OSError, invalid
 from zeph.rados._flags import LIBRADOS_CMPXATTR_OP_EQ, LIBRADOS_CMPXATTR_OP_GT, LIBRADOS_CMPXATTR_OP_LT
@@ -59,10 +59,9 @@ def read_omap(records: Records, name: str, scans: list[Scan]) -> Record:
     If they take several requests and the object changes in between, they start over with pages that are long enough for
     a single request, which cannot conflict with a write.
     """
-    retries, batch, long_pages, may_scan = Retries(records.timeout), _MOST_SCANS, False, True
+    retries, batch, long_pages = Retries(records.timeout), _MOST_SCANS, False
     while True:
         try:
-            long_pages = long_pages and may_scan
             return _read_pages(records, name, scans, batch if long_pages else min(batch, _MOST_LISTS), long_pages)
         except Mismatch:
             long_pages = True
@@ -71,10 +70,6 @@ def read_omap(records: Records, name: str, scans: list[Scan]) -> Record:
             if batch == 1:
                 raise
             batch = max(1, min(batch, len(scans)) // 4)
-        except Failed as error:
-            if error.code != Code.UNKNOWN_STEP or not may_scan:
-                raise
-            may_scan = False    # the OSD runs an older release
 
 
 def _read_pages(records: Records, name: str, scans: list[Scan], batch: int, long_pages: bool) -> Record:
