@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -23,24 +22,12 @@ func (r *restore) recordCopy(ctx context.Context, l *layout, t *target) error {
 	if l.cluster() == r.g.ClusterID { // otherwise the id is not one of this cluster's
 		args["original_id"], args["original_name"] = fmt.Sprint(t.ID), t.Name
 	}
-	err := ask(ctx, r.Client, "backup copy set", args, nil)
-	if oldmon.IsMissing(err, oldmon.AnyArgument) { // release 0.6
-		delete(args, "original_id")
-		delete(args, "original_name")
-		err = ask(ctx, r.Client, "backup copy set", args, nil)
-	}
-	if oldmon.IsMissing(err, oldmon.Command) {
-		return nil
-	}
-	return err
+	return ask(ctx, r.Client, "backup copy set", args, nil)
 }
 
 // copyRecord returns what recordCopy has recorded for a pool, which is the zero value if there is nothing.
 func (c *Cluster) copyRecord(ctx context.Context, name string, id osdmap.PoolID) (record status.PoolCopy, err error) {
 	err = ask(ctx, c.Client, "backup copy get", client.Args{"name": name, "pool_id": fmt.Sprint(id)}, &record)
-	if oldmon.IsMissing(err, oldmon.Command) {
-		err = nil
-	}
 	return record, err
 }
 

@@ -17,7 +17,6 @@ import (
 
 	"zeph/internal/backup/s3backup"
 	"zeph/internal/disk/durable"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -138,7 +137,7 @@ func (d *Directory) record(ctx context.Context, g *Generation) {
 	if g.CheckComplete() != nil {
 		return
 	}
-	if err := ask(ctx, d.Client, "backup record", nil, nil); err != nil && !oldmon.IsMissing(err, oldmon.Command) {
+	if err := ask(ctx, d.Client, "backup record", nil, nil); err != nil {
 		d.Report.Note("zeph_backup_age_seconds does not count this backup: %v", err)
 	}
 }

@@ -83,7 +83,7 @@ func (c *Cluster) runGateway(ctx context.Context, reply any, verb, files string,
 		return fmt.Errorf("%s is from an older release; upgrade it (%s)", path, cause)
 	case err != nil && strings.HasSuffix(cause, syscall.ENOSPC.Error()):
 		return fmt.Errorf("%s%w", strings.TrimSuffix(cause, syscall.ENOSPC.Error()), syscall.ENOSPC)
-	case err != nil && reportsRunning(out.Bytes(), cause):
+	case err != nil && reportsRunning(out.Bytes()):
 		return runningError(cause)
 	case err != nil && cause != "":
 		return errors.New(cause)
@@ -98,13 +98,10 @@ func (c *Cluster) runGateway(ctx context.Context, reply any, verb, files string,
 	return json.Unmarshal(out.Bytes(), reply)
 }
 
-// reportsRunning reports whether zeph-s3 has failed with s3backup.ErrRunning, given its output and its message.
-func reportsRunning(out []byte, message string) bool {
+// reportsRunning reports whether zeph-s3 has failed with s3backup.ErrRunning, given its output.
+func reportsRunning(out []byte) bool {
 	var failure s3backup.Failure
-	if json.Unmarshal(out, &failure) != nil { // release 0.6 prints only the message
-		return strings.HasPrefix(message, s3backup.ErrRunning.Error())
-	}
-	return failure.Running
+	return json.Unmarshal(out, &failure) == nil && failure.Running
 }
 
 // runningError is s3backup.ErrRunning with the message that zeph-s3 has printed.

@@ -17,7 +17,6 @@ func TestRunningGatewayIsTyped(t *testing.T) {
 		running         bool
 	}{
 		{`{"running":true}`, "in other words", true},
-		{"", s3backup.ErrRunning.Error() + "; stop all gateways of the pool s3", true}, // release 0.6
 		{"", "no pool named a gateway is running", false},
 	} {
 		script := "#!/bin/sh\necho '" + c.stdout + "'\necho 'zeph-s3: " + c.message + "' >&2\nexit 1\n"

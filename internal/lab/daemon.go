@@ -69,7 +69,7 @@ type Address struct {
 }
 
 // allAddresses returns d.Addresses plus, for a running monitor, the address of its reports listener. The lab does not
-// configure that listener, because releases 0.1 and 0.2 would reject the flag; the monitor opens it on its own.
+// configure that listener, because the monitor opens it on its own.
 func (d *Daemon) allAddresses() []Address {
 	if d.Kind != Mon || d.Pid == 0 {
 		return d.Addresses

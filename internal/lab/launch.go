@@ -105,7 +105,7 @@ func openBlank(name string) (*os.File, error) {
 	return os.OpenFile(name, os.O_WRONLY, 0)
 }
 
-// placementEnv keeps a lab's placement predictable. It uses a variable because older monitors would reject the flag.
+// placementEnv keeps a lab's placement predictable.
 func placementEnv(d *Daemon) []string {
 	if d.Kind != Mon {
 		return nil

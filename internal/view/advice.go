@@ -110,9 +110,6 @@ func reword(c *status.Check, step int, text string, commands ...string) {
 // reviseAdvice is the part of Advise that also suits the simulator, because it adds no lab commands.
 func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 	checks = slices.Clone(checks)
-	for i := range checks {
-		checks[i] = withFacts(checks[i])
-	}
 	if short, at := shortPool(checks); at >= 0 {
 		cause := checks[at]
 		cause.Summary = short.String()
@@ -159,7 +156,7 @@ func shortPool(checks []status.Check) (short shortpool.Shortage, at int) {
 		case c.Severity == status.Err && c.Code != "PG_AVAILABILITY":
 			return short, -1
 		case c.Code == "POOL_TOO_FEW_PLACES":
-			if found := withFacts(c).Shortage; found != nil {
+			if found := c.Shortage; found != nil {
 				short, at = shortpool.Shortage(*found), i
 			}
 		}

@@ -44,8 +44,11 @@ func TestAdvise(t *testing.T) {
 	t.Parallel()
 	const waiting = "resume or start the OSDs that they are waiting for: osd.2, osd.3"
 	given := []status.Check{
-		{Code: "PG_AVAILABILITY", Next: []string{"zeph osd tree", waiting}},
-		{Code: "MON_DOWN", Next: []string{"restart mon.c, resume it if it is paused, or find out why mon.a cannot reach it"}},
+		{Code: "PG_AVAILABILITY", Next: []string{"zeph osd tree", waiting}, Remedies: []status.Remedy{
+			{Kind: status.Inspect}, {Step: 1, Kind: status.Revive, Daemons: []string{"osd.2", "osd.3"}, MayBePaused: true},
+		}},
+		{Code: "MON_DOWN", Next: []string{"restart mon.c, resume it if it is paused, or find out why mon.a cannot reach it"},
+			Remedies: []status.Remedy{{Kind: status.Revive, Daemons: []string{"mon.c"}}}},
 	}
 	got := Advise(given, partitioned("osd.2", "osd.3", "mon.c"))
 	if !slices.Equal(got[0].Next, []string{"zeph osd tree", "heal the partition that cuts off osd.2, osd.3"}) ||
@@ -60,20 +63,25 @@ func TestAdvise(t *testing.T) {
 func TestLabAdvisesItsOwnCommands(t *testing.T) {
 	t.Parallel()
 	const start = "start osd.1 again on host h2: systemctl start zeph-osd@1, or in a lab: zeph lab osd start 1"
+	const inLab = "start osd.1 again on host h2: zeph lab osd start 1"
+	revive := status.Remedy{Kind: status.Revive, Daemons: []string{"osd.1"}, InLab: inLab}
 	for _, c := range []struct {
 		code, given string
+		remedy      status.Remedy
 		state       State
 		want        string
 	}{
-		{"OSD_DOWN", start, Dead, "start osd.1: zeph lab osd start 1"},
-		{"OSD_DOWN", start, Runs, "start osd.1 again on host h2: zeph lab osd start 1"},
-		{"OSD_DOWN", start, Paused, "resume osd.1: zeph lab osd resume 1"},
-		{"OSD_DOWN", "if its process is running, find out why; otherwise " + start, Dead, "start osd.1: zeph lab osd start 1"},
-		{"OSD_DOWN", "start osd.1 with an empty data directory", Dead, "start osd.1 with an empty data directory"},
-		{"MON_DOWN", "restart mon.c, resume it if it is paused, or find out why mon.a cannot reach it", Dead, "start mon.c: zeph lab mon start c"},
-		{"TOO_FEW_OSDS", "add OSDs with zeph-osd mkfs, or in a lab: zeph lab osd add", Runs, "add OSDs: zeph lab osd add"},
+		{"OSD_DOWN", start, revive, Dead, "start osd.1: zeph lab osd start 1"},
+		{"OSD_DOWN", start, revive, Runs, inLab},
+		{"OSD_DOWN", start, revive, Paused, "resume osd.1: zeph lab osd resume 1"},
+		{"OSD_DOWN", "if its process is running, find out why; otherwise " + start, revive, Dead, "start osd.1: zeph lab osd start 1"},
+		{"OSD_DOWN", "start osd.1 with an empty data directory", status.Remedy{}, Dead, "start osd.1 with an empty data directory"},
+		{"MON_DOWN", "restart mon.c, resume it if it is paused, or find out why mon.a cannot reach it",
+			status.Remedy{Kind: status.Revive, Daemons: []string{"mon.c"}}, Dead, "start mon.c: zeph lab mon start c"},
+		{"TOO_FEW_OSDS", "add OSDs with zeph-osd mkfs, or in a lab: zeph lab osd add",
+			status.Remedy{InLab: "add OSDs: zeph lab osd add"}, Runs, "add OSDs: zeph lab osd add"},
 	} {
-		given := []status.Check{{Code: c.code, Next: []string{c.given}}}
+		given := []status.Check{{Code: c.code, Next: []string{c.given}, Remedies: []status.Remedy{c.remedy}}}
 		daemons := []Daemon{{Name: "osd.1", State: c.state}, {Name: "mon.c", State: c.state}}
 		if got := Advise(given, daemons)[0].Next[0]; got != c.want {
 			t.Errorf("%s: got %q, want %q", c.state, got, c.want)
@@ -89,7 +97,7 @@ func TestShortPoolComesFirst(t *testing.T) {
 	s := cluster(states(status.StateCount{State: "undersized+peered", Count: 32}), checks(
 		status.Check{Code: "PG_AVAILABILITY", Severity: status.Err, Summary: "32 PGs are not serving clients", Next: []string{"wait"}},
 		status.Check{Code: "POOL_TOO_FEW_PLACES", Severity: status.Warn,
-			Summary: "pool archive needs 6 shards, but rule archive finds OSDs for only 3: root default has 3 usable hosts"},
+			Shortage: &status.Shortage{Pool: "archive", Domain: "host", Needs: 6, Has: 3, Erasure: true}},
 	))
 	if first := Advise(s.Health.Checks, nil)[0]; first.Summary != "pool archive needs 6 hosts, has 3" {
 		t.Errorf("%+v", first)
@@ -100,16 +108,13 @@ func TestShortPoolComesFirst(t *testing.T) {
 }
 
 func TestSlowPingsAreNotCalledServed(t *testing.T) {
-	const summary = "pings between OSDs take up to 902 ms, to and from osd.2 (host h2)"
 	for _, c := range []struct {
 		summary string
-		facts   *status.SlowPings // nil from monitors of release 0.11
+		facts   *status.SlowPings
 		want    string
 	}{
 		{"reworded", &status.SlowPings{OSDs: []osdmap.OSDID{2}, BlocksReads: true}, "Some reads are blocked"},
 		{"reworded", &status.SlowPings{OSDs: []osdmap.OSDID{2}}, "Some operations are slow"},
-		{summary + ", which blocks reads", nil, "Some reads are blocked"},
-		{summary, nil, "Some operations are slow"},
 	} {
 		s := cluster(checks(status.Check{Code: slowPingsCode, Severity: status.Warn, Summary: c.summary, SlowPings: c.facts}))
 		if got := Judge(s).Clients; got.Text != c.want || got.Level == Good {

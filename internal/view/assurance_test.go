@@ -10,7 +10,8 @@ import (
 
 func TestAssurances(t *testing.T) {
 	t.Parallel()
-	wait := status.Check{Code: "PG_COPY_DAMAGED", Next: []string{"zeph osd tree", "wait: it is backfilled"}}
+	wait := status.Check{Code: "PG_COPY_DAMAGED", Next: []string{"zeph osd tree", "wait: it is backfilled"},
+		Remedies: []status.Remedy{{Kind: status.Inspect}, {Step: 1, Kind: status.Await, Wait: "wait", Reason: "it is backfilled"}}}
 	for _, c := range []struct {
 		status    *status.Status
 		want, not string

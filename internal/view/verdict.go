@@ -358,7 +358,7 @@ const slowPingsCode = "OSD_SLOW_PING_TIME_BACK"
 // blocksReads reports whether round trips between OSDs take too long for read leases.
 func blocksReads(s *status.Status) bool {
 	c := check(s, slowPingsCode)
-	return c != nil && withFacts(*c).SlowPings.BlocksReads
+	return c != nil && c.SlowPings != nil && c.SlowPings.BlocksReads
 }
 
 // served returns the answer for clients that are being served, at the given number of operations per second.

@@ -75,13 +75,13 @@ type Check struct {
 	// muted checks are listed last and do not affect the overall status
 	Muted bool `json:"muted"`
 
-	// Monitors of release 0.8 and older send neither of these. Later ones always send a Remedy for the first step.
+	// There is always a Remedy for the first step.
 	Remedies []Remedy  `json:"remedies,omitempty"`
 	Shortage *Shortage `json:"shortage,omitempty"` // for POOL_TOO_FEW_PLACES, unless the cause is less simple
 
-	// Commands lists the shell commands in Next, in order. Monitors of release 0.11 and older send none.
+	// Commands lists the shell commands in Next, in order.
 	Commands []Command `json:"commands,omitempty"`
-	// SlowPings is set for OSD_SLOW_PING_TIME_BACK, except by monitors of release 0.11 and older.
+	// SlowPings is set for OSD_SLOW_PING_TIME_BACK.
 	SlowPings *SlowPings `json:"slow_pings,omitempty"`
 }
 

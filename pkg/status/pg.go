@@ -49,8 +49,7 @@ type PG struct {
 	// InDoubt counts the objects whose last write reached too few shards for the PG to serve it.
 	InDoubt uint64 `json:"in_doubt_objects,omitempty"`
 
-	// Client I/O that the PG's primaries have reported since the monitor leader's election. Monitors up to release 0.6
-	// count only what the current primary has served since it started.
+	// Client I/O that the PG's primaries have reported since the monitor leader's election.
 	ReadOps    uint64 `json:"read_ops,omitempty"`
 	ReadBytes  uint64 `json:"read_bytes,omitempty"`
 	WriteOps   uint64 `json:"write_ops,omitempty"`
@@ -79,7 +78,7 @@ type PGMap struct {
 	Primary     osdmap.OSDID      `json:"primary"`    // the OSD that serves clients; -1 if none
 	PrimaryGID  string            `json:"primary_gid,omitempty"`
 	PrimaryAddr map[string]string `json:"primary_addrs"` // keyed by network and class, such as public.data
-	// PGNum is the pool's pg_num in this epoch. Older monitors, which do not support PG splitting, omit it.
+	// PGNum is the pool's pg_num in this epoch.
 	PGNum uint32 `json:"pg_num"`
 	// Raw is CRUSH's choice. It is set only if an upmap has put another OSD into Up.
 	Raw []osdmap.OSDID `json:"raw,omitempty"`

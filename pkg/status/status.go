@@ -161,7 +161,7 @@ type Moving struct {
 	Next    string `json:"next,omitempty"`    // what the operator should do to unblock the data movement
 
 	// Limit is what limits the rate: "clients", "hardware", or the name of a setting.
-	// It is empty if no PG is copying. OSDs of release 0.4 or older always count as limited by their hardware.
+	// It is empty if no PG is copying.
 	Limit   string `json:"limit,omitempty"`
 	Waiting int    `json:"waiting_pgs,omitempty"` // PGs that wait for a reservation; see osd_max_backfills
 }

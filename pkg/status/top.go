@@ -9,7 +9,7 @@ type Top struct {
 	PGs     []TopPG     `json:"pgs"`
 	Clients []TopClient `json:"clients"`
 	Objects []TopObject `json:"objects"`
-	// Disks has the OSDs whose disks were in use, by any pool and for any reason. Releases up to 0.6 do not report them.
+	// Disks has the OSDs whose disks were in use, by any pool and for any reason.
 	Disks []TopDisk `json:"disks,omitempty"`
 	// Hidden is the number of entries omitted from Clients and Objects because the caller's caps do not allow it to see
 	// them.

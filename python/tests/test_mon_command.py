@@ -6,9 +6,6 @@ from typing import Any
 
 import zeph.rados as rados
 from tests import lab
-from zeph import errors
-from zeph._monitors import CommandAnswer
-from zeph.rados import _commands
 
 
 def paths(value: Any, path: str = "") -> set[str]:

@@ -81,7 +81,7 @@ func (l *lab) corrupt(mark string) {
 	}
 }
 
-// Monitors of release 0.11 send advice only as text.
+// The web UI does not guess where a command in a sentence ends.
 func TestUnknownCommandsHaveNoButton(t *testing.T) {
 	frame := sick.frame(1000)
 	frame.Status.Health.Checks[0].Next = []string{"or remove it: zeph rm demo/model:v2"}

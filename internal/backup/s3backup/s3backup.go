@@ -33,7 +33,7 @@ const (
 	DataFile    = ".s3-data"          // the data of the versions that replaced them
 )
 
-// ErrRunning means that a gateway may be serving a pool. Release 0.6 recognizes it by its text, which must not change.
+// ErrRunning means that a gateway may be serving a pool.
 var ErrRunning = errors.New("a gateway is running, or crashed less than 3 minutes ago")
 
 // Failure is the output of a subcommand that has failed for a reason that zeph acts on. The message goes to stderr.

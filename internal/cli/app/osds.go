@@ -25,8 +25,7 @@ func SelectOSDs(cmd *cobra.Command, m *osdmap.Map, words []string) ([]osdmap.OSD
 }
 
 // OSDNumbers is like SelectOSDs, but returns the ids as strings for use in monitor commands. It fetches the osdmap only
-// if an argument does not name an OSD directly. Buckets are expanded on the client because monitors of older releases
-// accept only ids.
+// if an argument does not name an OSD directly.
 func (a *App) OSDNumbers(cmd *cobra.Command, words ...string) ([]string, error) {
 	numbers, err := cmdline.OSDNumbers(words)
 	if err == nil {

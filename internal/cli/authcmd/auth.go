@@ -124,7 +124,7 @@ func authCapsCommand(a *app.App) *cobra.Command {
 		if len(asked) == 1 {
 			return cmdline.WithAdvice(cmdline.Usagef(cmd, "the caps are missing"), "to revoke all caps: zeph auth caps %s mon ''", shell.Quote(args[0]))
 		}
-		// Validate the caps on the client, because older monitors accept any caps that are syntactically valid.
+		// Validate the caps here too, so that a mistake is a usage error.
 		for _, service := range []caps.Service{caps.Mon, caps.OSD} {
 			if text, ok := asked[string(service)]; ok {
 				if asked[string(service)], err = mon.UsableCaps(service, text); err != nil {
@@ -263,8 +263,8 @@ func capsArguments(a *app.App, cmd *cobra.Command, args []string) (app.Arguments
 	return asked, nil
 }
 
-// warnOfDeadCaps warns if an entity's stored caps can never permit anything. Such caps can exist because older monitors
-// accept them.
+// warnOfDeadCaps warns if an entity's stored caps can never permit anything. Such caps can exist because older releases
+// stored them.
 func warnOfDeadCaps(a *app.App, e *status.AuthEntity) {
 	for _, service := range []caps.Service{caps.Mon, caps.OSD} {
 		stored := e.Caps[string(service)]

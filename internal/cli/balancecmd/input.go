@@ -116,9 +116,6 @@ func (f *inputFlags) fetch(ctx context.Context, a *app.App, c app.Commander, s *
 		return nil, sizes, err
 	}
 	s.settings = config.Settings
-	if !slices.ContainsFunc(s.settings, func(set status.Setting) bool { return set.Name == "balancer_tolerance" }) {
-		return m, sizes, nil // the monitors run an older release
-	}
 	pools, err := app.Ask[status.Pools](ctx, c, "pool ls", nil)
 	if err == nil {
 		s.pools = pools.Pools

@@ -3,7 +3,6 @@ package clustercmd
 import (
 	"bufio"
 	"cmp"
-	"context"
 	"fmt"
 	"strings"
 
@@ -66,17 +65,4 @@ func showFeatures(w *bufio.Writer, f *status.Features) {
 		t.Row(render.Plain(c.Name), render.Plain(cmp.Or(software, "-")), units.SecondsText(c.Seconds)+" ago")
 	}
 	t.Write(w)
-}
-
-// oldLeaderError returns the error to report when a command needs a feature that the leader monitor is too old to
-// support.
-func oldLeaderError(a *app.App, cmd *cobra.Command) error {
-	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
-		s, err := app.Ask[status.Status](ctx, c, "status", nil)
-		if err != nil {
-			return err
-		}
-		err = fmt.Errorf("the leader, mon.%s, runs an older release that cannot do this", render.Plain(s.Mons.Leader))
-		return cmdline.WithAdvice(err, "upgrade all daemons first; to see their versions: zeph versions")
-	})
 }

@@ -12,7 +12,6 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
@@ -58,13 +57,7 @@ func changeGroupFlag(a *app.App, cmd *cobra.Command, flag string, who []string, 
 	if on {
 		verb = "set"
 	}
-	name := "osd " + verb + "-group"
-	err := a.RunChange(cmd, name, app.Arguments{"flags": flag, "who": strings.Join(who, ",")})
-	if oldmon.IsMissing(err, oldmon.Command) {
-		err = fmt.Errorf("%s: the leading monitor runs an older release, which has only flags for the whole cluster", verbOf(cmd))
-		return cmdline.WithAdvice(err, "upgrade the monitors, or use: zeph flag %s %s", verb, flag)
-	}
-	return err
+	return a.RunChange(cmd, "osd "+verb+"-group", app.Arguments{"flags": flag, "who": strings.Join(who, ",")})
 }
 
 // checkHostsCanStop returns an error if clients would be blocked while the hosts are down. Hosts that are already in

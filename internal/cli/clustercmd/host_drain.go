@@ -15,7 +15,6 @@ import (
 	"zeph/internal/cli/render"
 	"zeph/internal/cli/whatif"
 	"zeph/internal/core/mon/softstate"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -305,11 +304,6 @@ func (d *drain) retire(ctx context.Context) error {
 		}
 		args := idsArgument(d.osds).With("yes", "true")
 		_, _, err := d.a.Change(ctx, d.c, "osd retire", args)
-		// Fall back to "osd purge" for older monitors. Unlike "osd retire", it does not prevent the OSDs from rejoining
-		// the cluster with their old stores.
-		if oldmon.IsMissing(err, oldmon.Command) {
-			_, _, err = d.a.Change(ctx, d.c, "osd purge", args)
-		}
 		if !errors.Is(err, wire.Denied) || attempt == retireAttempts {
 			return err
 		}

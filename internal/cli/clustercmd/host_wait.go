@@ -14,7 +14,6 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
 	"zeph/internal/core/shortpool"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
@@ -173,9 +172,7 @@ func (j *arrival) remaining(ctx context.Context) (string, error) {
 		return "", err
 	}
 	j.balancer, err = app.Ask[status.Balancer](ctx, j.c, "balancer status", nil)
-	if oldmon.IsMissing(err, oldmon.Command) {
-		j.balancer = nil
-	} else if err != nil {
+	if err != nil {
 		return "", err
 	}
 	if slices.ContainsFunc(s.Moving, func(m status.Moving) bool { return m.Rate > 0 }) {

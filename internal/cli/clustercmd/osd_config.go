@@ -99,7 +99,7 @@ func (c *osdConfig) WriteText(w *bufio.Writer) {
 		t.Row(render.Plain(s.Name), render.OneLine(value), render.Plain(s.SetFor), render.OneLine(other))
 	}
 	t.Write(w)
-	if len(c.Started) == 0 { // older releases do not send these settings
+	if len(c.Started) == 0 {
 		return
 	}
 	fmt.Fprintf(w, "\n%v was started with\n", c.OSD)

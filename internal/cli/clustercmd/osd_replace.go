@@ -7,7 +7,6 @@ import (
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
-	"zeph/internal/net/oldmon"
 )
 
 func osdReplaceCommand(a *app.App) *cobra.Command {
@@ -34,11 +33,5 @@ command is rejected while an object may exist only on the old disk, so it does n
 // ReplaceOSDs tells the monitors that the OSDs with the given ids will restart with empty disks.
 func ReplaceOSDs(a *app.App, cmd *cobra.Command, ids []string, force bool) error {
 	args := app.Arguments{"ids": strings.Join(ids, ","), "yes": "true", "force": app.BoolArg(force)}
-	err := a.RunChange(cmd, "osd replace", args)
-	if oldmon.IsMissing(err, oldmon.Command) {
-		// Older monitors offer only "osd destroy", which has the same effect but is allowed only after all replicas
-		// have been rebuilt elsewhere.
-		return a.RunChange(cmd, "osd destroy", args)
-	}
-	return err
+	return a.RunChange(cmd, "osd replace", args)
 }

@@ -30,7 +30,7 @@ func showOSDStats(w *bufio.Writer, n *osd.Numbers) {
 	fmt.Fprintf(w, "%v  %s   epoch %d   pgs %d, primary of %d\n", n.OSD, render.Plain(n.Phase), n.Epoch, n.PGs, n.Leads)
 	fmt.Fprintf(w, "ops    %s in progress (%s), %d slow; since the start %s done, %s rejected\n",
 		render.Count(n.Ops), render.Size(n.Bytes), n.Slow, render.Count(n.Done), render.Count(n.Refused))
-	if n.Served != nil { // older releases do not send these statistics
+	if n.Served != nil {
 		showServed(w, n.Served)
 	}
 	fmt.Fprintf(w, "disk   %s of %s used, %s found corruption\n", render.Size(n.Used), render.Size(n.Size),
@@ -40,7 +40,7 @@ func showOSDStats(w *bufio.Writer, n *osd.Numbers) {
 		fmt.Fprintf(w, "net    send buffer %s; receive buffer %s\n", bufferText(n.Sockets.Send), bufferText(n.Sockets.Receive))
 	}
 	s := n.Store
-	if s.Batches == 0 { // older releases do not send these statistics
+	if s.Batches == 0 { // the store has committed nothing, or is in memory
 		return
 	}
 	ms := func(us uint64) string { return fmt.Sprintf("%.1f ms", float64(us)/1000) }

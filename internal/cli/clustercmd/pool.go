@@ -16,7 +16,6 @@ import (
 	"zeph/internal/cli/render"
 	"zeph/internal/cli/whatif"
 	"zeph/internal/core/shortpool"
-	"zeph/internal/net/oldmon"
 	"zeph/internal/text/shell"
 	"zeph/internal/text/units"
 	"zeph/pkg/status"
@@ -39,7 +38,7 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 	var args struct{ size, minSize, pgNum, rule, autoscale string }
 	var yes bool
 	cmd := cmdline.Verb("create POOL [erasure [PROFILE]]", "Create a replicated or erasure-coded pool", poolCreateArgs, func(cmd *cobra.Command, given []string) error {
-		if args.autoscale == "off" { // "off" is the default, so omit the argument, which older monitors reject
+		if args.autoscale == "off" { // the default
 			args.autoscale = ""
 		}
 		isErasure := cmdline.Optional(given, 1) == "erasure"
@@ -47,15 +46,11 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 		if isErasure {
 			poolType = "erasure"
 		}
-		err := createPool(a, cmd, app.Arguments{
+		return createPool(a, cmd, app.Arguments{
 			"name": given[0], "size": args.size, "min_size": args.minSize, "pg_num": args.pgNum, "rule": args.rule,
 			"pg_autoscale_mode": args.autoscale, "yes": app.BoolArg(yes && (args.autoscale != "" || isErasure)),
 			"type": poolType, "profile": cmdline.Optional(given, 2),
 		})
-		if isErasure && oldmon.IsMissing(err, oldmon.AnyArgument) { // releases 0.1 and 0.2 have no erasure pools
-			return oldLeaderError(a, cmd)
-		}
-		return err
 	})
 	cmd.Long = `Create a pool. By default it keeps whole replicas of each object.
 
@@ -156,11 +151,7 @@ func poolSetCommand(a *app.App) *cobra.Command {
 			e := edit("pool", "set", args[0], args[1], args[2])
 			e.Staged = slices.Contains([]string{"pg_num", "pgp_num", "pg_autoscale_mode"}, args[1])
 			set := app.Arguments{"name": args[0], "key": args[1], "value": args[2]}
-			err := whatif.RunChange(a, cmd, "pool set", set, e)
-			if oldmon.IsMissing(err, oldmon.Splitting) {
-				return oldLeaderError(a, cmd)
-			}
-			return err
+			return whatif.RunChange(a, cmd, "pool set", set, e)
 		})
 	cmd.Long = `Change a property of a pool. NAME is one of:
 

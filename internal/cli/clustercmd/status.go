@@ -92,7 +92,7 @@ func showStatus(w *bufio.Writer, s *status.Status, daemons []view.Daemon) {
 	verdict := view.JudgeFrame(&view.Frame{Status: s, Daemons: daemons})
 	showVerdict(w, verdict)
 	fmt.Fprintf(w, "cluster  %s   %s   epoch %d   %s", firstBytes(s.FSID), healthText(&s.Health), s.Epoch, leaderText(s.Mons.Leader))
-	if s.Auth != "" { // monitors of release 0.1 do not report the authentication mode
+	if s.Auth != "" {
 		fmt.Fprintf(w, "   auth %s", render.Plain(s.Auth))
 	}
 	w.WriteString("\n")

@@ -16,7 +16,6 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
 	"zeph/internal/net/messenger"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -239,9 +238,6 @@ func (t *tap) read(ctx context.Context) (*tapped, error) {
 		answer, err = t.cluster.OSDCommand(ctx, t.osd, messenger.TapCommand, t.asked)
 	} else {
 		answer, err = t.cluster.MonCommand(ctx, messenger.TapCommand, t.asked)
-	}
-	if oldmon.IsMissing(err, oldmon.Command) {
-		err = cmdline.WithAdvice(err, "%s, or the monitor that was asked, is running an older release: upgrade it", t.daemon)
 	}
 	if err != nil {
 		return nil, err

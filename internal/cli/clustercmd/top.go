@@ -3,7 +3,6 @@ package clustercmd
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -12,7 +11,6 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
-	"zeph/internal/net/oldmon"
 	"zeph/internal/run/terminal"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
@@ -60,10 +58,6 @@ On a terminal, the display is refreshed every second until you press Ctrl-C. Wit
 
 func askTop(ctx context.Context, c app.Commander, args app.Arguments) (render.Result, error) {
 	raw, _, err := c.MonCommand(ctx, "top", args.Given())
-	if oldmon.IsMissing(err, oldmon.Command) {
-		err = errors.New("top: the leading monitor runs an older release, which collects no live statistics")
-		return nil, cmdline.WithAdvice(err, "upgrade the monitors and OSDs; zeph versions shows what each one runs")
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -11,23 +11,12 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/render"
 	"zeph/pkg/status"
-	"zeph/pkg/wire"
 )
 
-// oldMonitors is a cluster whose monitors do not know the command "top".
-type oldMonitors struct{ app.Commander }
+// unasked is a cluster that gets no commands.
+type unasked struct{ app.Commander }
 
-func (oldMonitors) Close() error { return nil }
-
-func (oldMonitors) MonCommand(_ context.Context, name string, _ map[string]string) ([]byte, string, error) {
-	return nil, "", wire.Denied.Errorf("command %q: the monitors have no such command", name)
-}
-
-func TestTopOnOlderMonitors(t *testing.T) {
-	if _, err := askTop(t.Context(), oldMonitors{}, nil); err == nil || !strings.Contains(err.Error(), "older release") {
-		t.Errorf("got %v", err)
-	}
-}
+func (unasked) Close() error { return nil }
 
 // The full-screen display fits the terminal, escapes names, and restores the screen when it is interrupted.
 func TestTopOnScreen(t *testing.T) {
@@ -37,7 +26,7 @@ func TestTopOnScreen(t *testing.T) {
 		r.top.Objects = append(r.top.Objects, status.TopObject{Pool: "p", Name: fmt.Sprint(i, "\x1b]0;\n", strings.Repeat("x", 1000))})
 	}
 	var out strings.Builder
-	a := &app.App{Stdout: &out, Connect: func(context.Context, *app.App) (app.Commander, error) { return oldMonitors{}, nil }}
+	a := &app.App{Stdout: &out, Connect: func(context.Context, *app.App) (app.Commander, error) { return unasked{}, nil }}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	cmd := app.AddWatch(new(cobra.Command))

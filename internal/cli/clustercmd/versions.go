@@ -19,7 +19,7 @@ import (
 // RunningVersion is a software version and the daemons that run it.
 type RunningVersion struct {
 	Kind     string   `json:"kind"`     // mon or osd
-	Software string   `json:"software"` // name and version; empty for old releases, which do not report it
+	Software string   `json:"software"` // name and version; empty if the daemon has not reported it
 	Daemons  []string `json:"daemons"`
 }
 
@@ -87,7 +87,7 @@ func compareSoftware(a, b string) int {
 func (all *RunningVersions) WriteText(w *bufio.Writer) {
 	t := render.Columns("VERSION<", "RUNNING", "DAEMONS<")
 	for _, v := range all.Versions {
-		t.Row(render.Plain(cmp.Or(v.Software, "unknown (old release)")), fmt.Sprint(len(v.Daemons)), render.Plain(someNames(v.Daemons)))
+		t.Row(render.Plain(cmp.Or(v.Software, "unknown")), fmt.Sprint(len(v.Daemons)), render.Plain(someNames(v.Daemons)))
 	}
 	t.Write(w)
 }

@@ -8,7 +8,6 @@ import (
 	"regexp"
 
 	"zeph/internal/cli/app"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/crush"
 )
 
@@ -99,11 +98,7 @@ func renameHost(m *crush.Map, osd crush.ItemID, name string, alone bool) *crush.
 // OSDs have started, which this pod's OSD cannot do before the command succeeds. Every start of the pod repeats the
 // change, so it does no harm if a second recovery undoes it (protocol 14.22).
 func relocate(ctx context.Context, c app.Commander, log *slog.Logger, name string, args app.Arguments) error {
-	err := change(ctx, c, log, name, maps.Clone(args).With("provisional", "true"))
-	if oldmon.IsMissing(err, oldmon.Argument("provisional")) { // releases up to 0.7
-		return change(ctx, c, log, name, args)
-	}
-	return err
+	return change(ctx, c, log, name, maps.Clone(args).With("provisional", "true"))
 }
 
 // setCrush replaces the CRUSH map with next. It fails if the current map differs from base.

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// courseVariable is the default of --course. Unlike the flag, it can be given to an older release, which ignores it.
+	// courseVariable is the default of --course.
 	courseVariable = "ZEPH_COURSE"
 	// courseChild is the hidden subcommand of zeph learn that runs the course's simulator for zeph serve.
 	courseChild = "serve-course"

@@ -261,7 +261,7 @@ func (r *rollback) summary(verb string) string {
 
 // run makes the changes and prints the result. It stops at the first failure, except that a recursive rollback
 // continues past objects that the snapshot cannot provide, because repeating it would not help. The removals come
-// first, because they free the space that an older OSD's copies need.
+// first, because they free space.
 func (r *rollback) run(ctx context.Context, todo []*rollbackChange) error {
 	bar := r.o.a.StartProgress(r.target.shown(), "", -1)
 	defer bar.End()

@@ -83,7 +83,7 @@ func (r *traceResult) WriteText(w *bufio.Writer) {
 	}
 	osds.Write(w)
 	for _, osd := range t.Silent {
-		fmt.Fprintf(w, "\n%v runs an older release, which reports no timings.", osd)
+		fmt.Fprintf(w, "\n%v has reported no timings.", osd)
 	}
 	w.WriteString("\nSlowest: " + t.Text + "\n")
 	if len(t.TriesUS) > 1 && slices.Max(t.TriesUS) >= 2*t.TotalUS+10_000 {

@@ -49,7 +49,7 @@ func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Ed
 	}
 	r.TooFull = tooFull(r.before, r.after, s.OnDisk(), df.OSDs)
 	r.Unmeasured = s.Unmeasured && r.Copies > 0
-	if b, err := app.Ask[status.Balancer](ctx, c, "balancer status", nil); err == nil { // older monitors have none
+	if b, err := app.Ask[status.Balancer](ctx, c, "balancer status", nil); err == nil {
 		r.ExcludesBalancer = b.Active
 	}
 	return r, nil

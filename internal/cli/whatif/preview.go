@@ -15,7 +15,6 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/pgsizes"
 	"zeph/internal/cli/render"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 )
@@ -100,9 +99,6 @@ func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, 
 // description of its effect.
 func check(ctx context.Context, c app.Commander, name string, args app.Arguments) (string, error) {
 	_, text, err := c.MonCommand(ctx, name, maps.Clone(args).With("dry_run", "true").Given())
-	if oldmon.IsMissing(err, oldmon.Argument("dry_run")) { // older monitors have no dry run
-		return "", nil
-	}
 	return text, err
 }
 

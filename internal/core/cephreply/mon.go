@@ -122,7 +122,7 @@ func monOkToStop(q *request) Reply {
 			return q.fail(EBUSY, "mon.%s is needed: %s", name, answer.Why)
 		}
 	}
-	// The leader answers for one monitor at a time, and an older one does not count the votes.
+	// The leader answers for one monitor at a time.
 	if why := guard.QuorumWithout(l, names...); why != "" {
 		return q.fail(EBUSY, "%s", why)
 	}

@@ -69,7 +69,7 @@ func poolLine(p object) string {
 	return line
 }
 
-// poolIO returns the client I/O by pool. The map is empty if the monitors do not measure it.
+// poolIO returns the client I/O by pool. The map is empty if the client may not read it.
 func (q *request) poolIO() map[osdmap.PoolID]*status.PoolIO {
 	byPool := make(map[osdmap.PoolID]*status.PoolIO)
 	for _, io := range askIfAble[status.PoolsIO](q, "pool io").Pools {

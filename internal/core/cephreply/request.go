@@ -146,12 +146,11 @@ func ask[T any](q *request, name string, args Args) *T {
 	return value
 }
 
-// askIfAble is like ask, but returns the zero value if the monitors are too old to support the command or the client's
-// caps do not permit it.
+// askIfAble is like ask, but returns the zero value if the client's caps do not permit the command.
 func askIfAble[T any](q *request, name string) *T {
 	hadFailed := q.err != nil
 	value := ask[T](q, name, nil)
-	if !hadFailed && (errors.Is(q.err, wire.Denied) || errors.Is(q.err, wire.NoAccess)) {
+	if !hadFailed && errors.Is(q.err, wire.NoAccess) {
 		q.err = nil
 	}
 	return value

@@ -7,11 +7,14 @@ package monpoll
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
-	"zeph/internal/net/oldmon"
+	"zeph/pkg/wire"
 )
 
 const allowStale = "allow_stale"
@@ -46,11 +49,17 @@ func (f *Fallback) Send(ctx context.Context, name string, args map[string]string
 	}
 	stale := map[string]string{allowStale: "true"}
 	maps.Copy(stale, args)
-	if err := send(stale); !oldmon.IsMissing(err, oldmon.Argument(allowStale)) {
+	if err := send(stale); !rejectsStale(err) {
 		return err
 	}
 	f.rejected.Store(name, time.Now())
 	return send(args)
+}
+
+// rejectsStale reports whether err says that a command does not take allow_stale. It has the same code as any other
+// invalid request, so only the text tells them apart.
+func rejectsStale(err error) bool {
+	return errors.Is(err, wire.Denied) && strings.Contains(err.Error(), ": unknown argument "+strconv.Quote(allowStale))
 }
 
 func (f *Fallback) isRejected(name string) bool {

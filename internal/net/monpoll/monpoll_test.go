@@ -14,7 +14,7 @@ import (
 func TestFallback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var f Fallback
-		accepted := []string{"status"} // as in release 0.10
+		accepted := []string{"status"}
 		expect := func(ctx context.Context, name string, wantStale ...bool) {
 			t.Helper()
 			var sent []bool

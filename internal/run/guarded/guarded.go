@@ -4,23 +4,17 @@ package guarded
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"maps"
+	"slices"
 	"strings"
 
 	"zeph/internal/core/guard"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/client"
-	"zeph/pkg/osdmap"
-	"zeph/pkg/status"
-	"zeph/pkg/wire"
 )
 
 // Cluster is the part of a client.Client that this package uses.
 type Cluster interface {
 	MonCommand(ctx context.Context, name string, args client.Args) (*client.Answer, error)
-	Map(ctx context.Context, opt client.MapOptions) (*osdmap.Map, error)
 }
 
 // Operator sends a command from the CLI, under the guard unless the operator has overridden it: with the argument "yes"
@@ -31,8 +25,6 @@ func Operator(ctx context.Context, c Cluster, name string, args client.Args) (*c
 		override = "force"
 	}
 	switch {
-	case name == "mon ok-to-stop":
-		return monOkToStop(ctx, c, args)
 	case args[override] == "" && args["dry_run"] == "":
 		return Command(ctx, c, name, args)
 	case Covers(name) && !strings.HasPrefix(name, "pool "): // only pool commands pass "yes" on to the monitors
@@ -42,88 +34,24 @@ func Operator(ctx context.Context, c Cluster, name string, args client.Args) (*c
 	return c.MonCommand(ctx, name, args)
 }
 
-// monOkToStop corrects the reply of a leader of release 0.4 or older, which does not count the votes.
-func monOkToStop(ctx context.Context, c Cluster, args client.Args) (*client.Answer, error) {
-	var r status.MonOkToStop
-	answer, err := ask(ctx, c, "mon ok-to-stop", args, &r)
-	if err != nil || !r.OK {
-		return answer, err
-	}
-	var mons status.MonList
-	if _, err := ask(ctx, c, "mon ls", nil, &mons); err != nil {
-		return nil, err
-	}
-	if r.Why = guard.QuorumWithout(&mons, r.Mon); r.Why != "" {
-		r.OK = false
-		answer.JSON, err = json.Marshal(r)
-	}
-	return answer, err
-}
-
-// ask sends a query, and parses the reply into value.
-func ask(ctx context.Context, c Cluster, name string, args client.Args, value any) (*client.Answer, error) {
-	answer, err := c.MonCommand(ctx, name, args)
-	if err != nil {
-		return nil, err
-	}
-	return answer, json.Unmarshal(answer.JSON, value)
-}
-
 // Command sends a command under the guard.
 func Command(ctx context.Context, c Cluster, name string, args client.Args) (*client.Answer, error) {
-	if !Covers(name) {
-		return c.MonCommand(ctx, name, args)
+	if Covers(name) {
+		args = with(args, guard.Arg)
 	}
-	answer, err := c.MonCommand(ctx, name, with(args, guard.Arg))
-	if !oldmon.IsMissing(err, oldmon.Argument(guard.Arg)) {
-		return answer, err
-	}
-	warning, err := checkHere(ctx, c, name, args)
-	if err != nil {
-		return nil, err
-	}
-	if answer, err = c.MonCommand(ctx, name, args); err == nil {
-		answer.Text += warning
-	}
-	return answer, err
+	return c.MonCommand(ctx, name, args)
 }
 
-// checkHere runs the guard on behalf of a leader of release 0.4 or older. Unlike the leader, it cannot see a change
-// that another operator makes at the same moment.
-func checkHere(ctx context.Context, c Cluster, name string, args client.Args) (warning string, err error) {
-	before, err := stateFor(ctx, c, name)
-	if err != nil {
-		return "", err
-	}
-	after, unknown := predictions[name](before, args)
-	if unknown == nil {
-		warning, err = guard.Check(before, after)
-	} else {
-		err = guard.NeedsYes("cannot tell whether the pools would keep their redundancy: %v", unknown)
-	}
-	rejected, ok := errors.AsType[*wire.Error](err)
-	if !ok {
-		return warning, err
-	}
-	// Do not ask the operator to override the guard for a command that would fail anyway.
-	_, err = c.MonCommand(ctx, name, with(args, "dry_run"))
-	if err != nil && !oldmon.IsMissing(err, oldmon.Argument("dry_run")) {
-		return "", err
-	}
-	rejected.Text = name + ": " + rejected.Text
-	return "", rejected
+// covered lists the commands that are sent under the guard. The others either cannot fail guard.Check, or always need
+// the operator's confirmation; a test lists them.
+var covered = []string{
+	"pool create", "pool set", "osd out", "osd drain", "osd reweight",
+	"crush add", "crush move", "crush weight", "crush set-device-class", "crush rm-device-class",
+	"auth rm", "auth caps", "auth untrust",
 }
 
-// stateFor fetches the part of the cluster's state that a command can change.
-func stateFor(ctx context.Context, c Cluster, name string) (guard.State, error) {
-	if !isAuth(name) {
-		m, err := c.Map(ctx, client.MapOptions{Fresh: true})
-		return guard.State{Map: m}, err
-	}
-	var list status.AuthList
-	_, err := ask(ctx, c, "auth ls", nil, &list)
-	return guard.State{Entities: list.Entities}, err
-}
+// Covers reports whether a monitor command is sent under the guard.
+func Covers(command string) bool { return slices.Contains(covered, command) }
 
 func isAuth(command string) bool { return strings.HasPrefix(command, "auth ") }
 

@@ -2,33 +2,20 @@ package guarded
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 	"testing"
 
-	"zeph/internal/core/guard"
 	"zeph/internal/net/auth"
 	"zeph/internal/test/testenv"
 	"zeph/pkg/client"
-	"zeph/pkg/status"
-	"zeph/pkg/wire"
 	"zeph/zephtest"
 )
 
-// rehearsal turns every guarded command into a dry run. If isOld is set, it also replies like a leader of release 0.4.
-type rehearsal struct {
-	*client.Client
-	isOld bool
-}
+// rehearsal turns every guarded command into a dry run.
+type rehearsal struct{ *client.Client }
 
 func (r rehearsal) MonCommand(ctx context.Context, name string, args client.Args) (*client.Answer, error) {
-	switch {
-	case r.isOld && args[guard.Arg] != "":
-		return nil, wire.Denied.Errorf("%s: unknown argument %q; expected name", name, guard.Arg)
-	case r.isOld && name == "mon ok-to-stop":
-		text, err := json.Marshal(status.MonOkToStop{OK: true, Mon: args["name"]})
-		return &client.Answer{JSON: text}, err
-	case Covers(name):
+	if Covers(name) {
 		args = with(args, "dry_run")
 	}
 	return r.Client.MonCommand(ctx, name, args)
@@ -45,8 +32,8 @@ func parse(line string) (string, client.Args) {
 	return name, args
 }
 
-// TestLeadersAgree checks that a command gets the same verdict from the leader as from the prediction for an older one.
-func TestLeadersAgree(t *testing.T) {
+// TestVerdicts checks which commands the leader rejects under the guard, and how the operator overrides that.
+func TestVerdicts(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "starts a cluster")
 	c := zephtest.Start(t, 2, 4, zephtest.Auth())
@@ -96,15 +83,13 @@ func TestLeadersAgree(t *testing.T) {
 			c.Command(nil, name, args)
 			continue
 		}
-		for _, isOld := range []bool{false, true} {
-			_, err := Operator(t.Context(), rehearsal{c.Client(), isOld}, name, args)
-			if (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) {
-				t.Errorf("%s (older leader: %t): got %v, want %q", step.line, isOld, err, step.want)
-			}
+		_, err := Operator(t.Context(), rehearsal{c.Client()}, name, args)
+		if (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) {
+			t.Errorf("%s: got %v, want %q", step.line, err, step.want)
 		}
 	}
-	answer, err := Operator(t.Context(), rehearsal{c.Client(), true}, "mon ok-to-stop", client.Args{"name": "b"})
+	answer, err := Operator(t.Context(), c.Client(), "mon ok-to-stop", client.Args{"name": "b"})
 	if err != nil || !strings.Contains(string(answer.JSON), "no quorum") {
-		t.Errorf("mon ok-to-stop with an older leader: %v, %v", answer, err)
+		t.Errorf("mon ok-to-stop: %v, %v", answer, err)
 	}
 }

@@ -32,7 +32,6 @@ pkg/placement                               pure  osdmap                        
 internal/core/restoremark                   pure  osdmap                                    -
 internal/core/balance                       core  placement,text/units                      -
 pkg/wire                                    core  osdmap                                    cbor
-internal/net/oldmon                         core  wire                                      -
 internal/core/bitrev                        pure  -                                         -
 pkg/store                                   core  osdmap,core/bitrev                        -
 internal/core/headroom                      core  store                                     -
@@ -118,7 +117,7 @@ internal/run/realtime                       io    core,net/socks,net/connlimit,s
 internal/run/runninglab                     io    disk/durable,text/textfile                -
 internal/run/moncache                       io    run/realtime,status,run/runninglab        -
 pkg/client/internal/archive                 io    store,disk/filestat                       xxhash
-internal/net/monpoll                        io    net/oldmon                                -
+internal/net/monpoll                        io    wire                                      -
 pkg/client                                  io    core/objecter,text/advice,net/clienttransport,run/moncache,net/monpoll,core/raftrecord,client/internal/archive  xxhash
 internal/run/guarded                        io    client,core/guard                         -
 internal/view/raftview                      io    client,core/raftrecord                    -

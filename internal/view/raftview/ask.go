@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"zeph/internal/core/raftrecord"
-	"zeph/internal/net/oldmon"
 	"zeph/pkg/client"
 	"zeph/pkg/wire"
 )
@@ -75,14 +74,8 @@ func isRejected(err error) bool {
 // contactOf classifies a monitor that has sent no record, and explains why.
 func contactOf(err error) (Contact, string) {
 	refused, replied := errors.AsType[*wire.Error](err)
-	switch {
-	case !replied || refused.Code == wire.Closing:
+	if !replied || refused.Code == wire.Closing {
 		return NoReply, "it is stopped, paused or unreachable"
-	case isRejected(err):
-		return NoDetails, refused.Error()
-	// An older monitor passes every unknown command to the leader, which rejects it, or else finds no leader.
-	case oldmon.IsMissing(err, oldmon.Command), refused.Code == wire.NoQuorum, refused.Code == wire.Lost:
-		return NoDetails, "it runs an older release"
 	}
 	return NoDetails, refused.Error()
 }

@@ -32,7 +32,7 @@ type Trace struct {
 	Sends    int            `json:"sends"`
 	Slowest  Stage          `json:"slowest"`          // the longest stage on the critical path
 	Text     string         `json:"text"`             // human-readable description of Slowest
-	Silent   []osdmap.OSDID `json:"silent,omitempty"` // OSDs that report no timings because they run an older release
+	Silent   []osdmap.OSDID `json:"silent,omitempty"` // OSDs whose replies had no timings
 	Stages   []Stage        `json:"stages"`
 	Messages []view.Message `json:"messages"`           // times are relative to the start of the operation
 	Left     []osdmap.OSDID `json:"left,omitempty"`     // OSDs that stopped serving the PG during the operation

@@ -50,7 +50,7 @@ func TestHandler(t *testing.T) {
 		OSDs: map[osdmap.OSDID]json.RawMessage{
 			0: json.RawMessage(`{"ops":2,"ops_done":123,"ops_refused":4,"slow_ops":1,"txns":9,"damaged_reads":5,` +
 				`"served":{"read_bytes":0,"written_bytes":7,"up_to_us":[100,2000000],"ops":[3,2,1],"ops_sum_us":9500000}}`),
-			1: json.RawMessage(`{"ops":0,"ops_done":8}`), // an older release
+			1: json.RawMessage(`{"ops":0,"ops_done":8}`), // without the optional fields
 		},
 	})
 	for _, want := range []string{

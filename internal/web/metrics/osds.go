@@ -48,8 +48,7 @@ func (out output) osds(l *status.OSDDF) {
 	}
 }
 
-// osdStats holds the fields of the "osd stats" reply that are exported as metrics. The last field is absent from
-// replies sent by OSDs that run older releases.
+// osdStats holds the fields of the "osd stats" reply that are exported as metrics.
 type osdStats struct {
 	Ops     uint64  `json:"ops"`
 	Done    uint64  `json:"ops_done"`

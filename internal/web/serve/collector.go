@@ -328,7 +328,7 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 		func() error { return query(ctx, cluster, "pg ls", nil, &a.PGs) },
 		func() error { return query(ctx, cluster, "log", lines, &log) },
 		func() error {
-			c.top = nil // stays nil on older monitors, which do not support this command
+			c.top = nil // the frame can do without it
 			_ = query(ctx, cluster, "top", client.Args{"limit": strconv.Itoa(maxHotPGs)}, &c.top)
 			return nil
 		},
@@ -340,7 +340,7 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 	}
 	if c.cfg.Lab != nil {
 		questions = append(questions, func() error {
-			_ = query(ctx, cluster, "balancer status", nil, &c.balancer) // older monitors do not support this command
+			_ = query(ctx, cluster, "balancer status", nil, &c.balancer) // the frame can do without it
 			return nil
 		})
 	}

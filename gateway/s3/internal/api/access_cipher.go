@@ -44,7 +44,7 @@ func (p *poolKeys) fetch(ctx context.Context, force bool) error {
 	args := client.Args{"pool": name, "force": strconv.FormatBool(force)}
 	answer, err := p.pool.Client().MonCommand(ctx, "auth pool-keys", args)
 	if err != nil {
-		return fmt.Errorf("get the encryption key of pool %s (monitors of release 0.2 have none): %w", name, err)
+		return fmt.Errorf("get the encryption key of pool %s: %w", name, err)
 	}
 	var got status.PoolKeys
 	if err := json.Unmarshal(answer.JSON, &got); err != nil {

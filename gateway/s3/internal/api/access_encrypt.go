@@ -57,9 +57,6 @@ func (k Keys) requiresAuth(ctx context.Context) (bool, error) {
 		ctx = monpoll.Watching(ctx)
 	}
 	answer, err := k.pool.Client().MonCommand(ctx, "auth whoami", nil)
-	if errors.Is(err, client.ErrDenied) { // release 0.1 has neither this command nor authentication
-		return false, nil
-	}
 	if err != nil {
 		return false, err
 	}

@@ -186,6 +186,6 @@ func (w *watcher) report(ctx context.Context, t Times) {
 	}
 	host, _ := os.Hostname() // only helps to find the gateway
 	args := client.Args{"host": host, "skew_ms": strconv.FormatInt(skew.Milliseconds(), 10)}
-	// Monitors up to release 0.5 reject it, and the log has the warning.
+	// If the report is lost, the log still has the warning.
 	_, _ = w.mons.MonCommand(monpoll.Watching(ctx), "s3 clock", args)
 }

@@ -16,7 +16,6 @@ import (
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
-	"zeph/pkg/wire"
 )
 
 const (
@@ -33,7 +32,6 @@ type machines struct {
 	measured time.Time
 	reported string // the last skew_ms
 
-	isOld     bool // the monitors run release 0.8
 	isDeposed bool // the leader still replies, but the others no longer report to it
 	barriers  int
 	polls     monpoll.Fallback
@@ -79,8 +77,6 @@ func (m *machines) serve(name string, args client.Args) (*client.Answer, error) 
 	}
 	var reply any
 	switch {
-	case allowsStale && m.isOld:
-		return nil, wire.Denied.Errorf(`%s: unknown argument "allow_stale"`, name)
 	case m.mons[0] == down:
 		return nil, client.ErrTimeout
 	case name == "status":
@@ -94,7 +90,7 @@ func (m *machines) serve(name string, args client.Args) (*client.Answer, error) 
 		reply = list
 	default:
 		m.reported = args["skew_ms"]
-		return nil, errors.New("the monitors have no such command") // as in release 0.5
+		return nil, errors.New("the report was lost")
 	}
 	text, err := json.Marshal(reply)
 	return &client.Answer{JSON: text}, err
@@ -253,17 +249,15 @@ func TestReports(t *testing.T) {
 	})
 }
 
-func TestOnlyOldMonitorsWriteBarriers(t *testing.T) {
-	for _, isOld := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			m := &machines{mons: []time.Duration{0, 0, 0}, isOld: isOld}
-			c := m.start(t, slog.DiscardHandler)
-			pass(time.Minute)
-			if _, err := c.Now().Agreed(); err != nil || (m.barriers > 0) != isOld {
-				t.Errorf("old monitors: %t; got %d barriers, and the error %v", isOld, m.barriers, err)
-			}
-		})
-	}
+func TestPollsWriteNoBarriers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &machines{mons: []time.Duration{0, 0, 0}}
+		c := m.start(t, slog.DiscardHandler)
+		pass(time.Minute)
+		if _, err := c.Now().Agreed(); err != nil || m.barriers > 0 {
+			t.Errorf("got %d barriers, and the error %v", m.barriers, err)
+		}
+	})
 }
 
 // A deposed leader whose clock jumps with the gateway's must not make objects expire.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 
-	"zeph/internal/net/oldmon"
 	"zeph/internal/text/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/wire"
@@ -24,9 +23,6 @@ func (c *cluster) findPool(ctx context.Context, cl *client.Client) (client.Pool,
 		return client.Pool{}, err
 	}
 	answer, err := cl.MonCommand(ctx, "pool create", client.Args{"name": c.pool, "first": "true"})
-	if oldmon.IsMissing(err, oldmon.Argument("first")) { // release 0.4
-		answer, err = cl.MonCommand(ctx, "pool create", client.Args{"name": c.pool})
-	}
 	if err != nil && !errors.Is(err, client.ErrExists) {
 		return client.Pool{}, fmt.Errorf("there is no pool %s, and it cannot be created: %w; "+
 			"an administrator can create an empty one: zeph pool create %s", c.pool, err, shell.Quote(c.pool))

@@ -2,14 +2,12 @@ package live
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/net/monpoll"
-	"zeph/pkg/client"
 )
 
 // A run reports several times within the four seconds after which the monitors take it for abandoned.
@@ -30,9 +28,9 @@ func (c *Cluster) ReportAlive(ctx context.Context) (stop func(), err error) {
 	wg.Go(func() {
 		for {
 			attempt, cancel := context.WithTimeout(ctx, reportTimeout)
-			_, err := conn.MonCommand(monpoll.Watching(attempt), "chaos alive", nil)
+			_, _ = conn.MonCommand(monpoll.Watching(attempt), "chaos alive", nil)
 			cancel()
-			if errors.Is(err, client.ErrDenied) || lab.Sleep(ctx, reportInterval) != nil { // 0.6 or older denies it
+			if lab.Sleep(ctx, reportInterval) != nil {
 				return
 			}
 		}

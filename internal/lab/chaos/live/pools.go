@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"zeph/internal/net/oldmon"
 	"zeph/internal/text/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/crush"
@@ -136,10 +135,5 @@ func (c *Cluster) removePool(ctx context.Context, own *ownPool) error {
 		return nil
 	}
 	args := client.Args{"name": p.Name, "name2": p.Name, "yes": "true", "pool_id": strconv.Itoa(int(p.ID))}
-	err = c.send(ctx, "pool rm", args)
-	if oldmon.IsMissing(err, oldmon.Argument("pool_id")) { // 0.5 or older
-		delete(args, "pool_id")
-		err = c.send(ctx, "pool rm", args)
-	}
-	return err
+	return c.send(ctx, "pool rm", args)
 }
