@@ -19,17 +19,17 @@ OLD, NEW = 1000, 2000
 
 class Addresses:
     """A network of fake monitors. Each letter of `at` says what is at one address: a monitor of the client's cluster
-    (o), the same on release 0.5 (5), one of a new cluster (n), one with another fsid (f), or nothing (-)."""
+    (o), one of a new cluster (n), one with another fsid (f), or nothing (-)."""
 
-    def __init__(self, at: str, may_dump: bool = True) -> None:
-        self.at, self._may_dump = at, may_dump
+    def __init__(self, at: str) -> None:
+        self.at = at
         self.executed: list[tuple[str, str]] = []   # the monitor's letter and the command
         self._endpoints = {f"mon.{i}": str(i) for i in range(len(at))}
         self.monitors = Monitors(Client(self, mock.Mock(), ""), self._endpoints)    # type: ignore[arg-type]
         self.list_pools()
 
     def list_pools(self) -> None:
-        self.monitors.list_pools(time.monotonic() + 30)
+        self.monitors.query("pool ls", {}, time.monotonic() + 30)
 
     def is_connected(self, _: Peer) -> bool:
         return True
@@ -42,12 +42,10 @@ class Addresses:
         call.sent = kind != "f"
         if kind == "f" or body.get(CREATED, created) != created:
             raise Refused({1: int(Code.WRONG_CLUSTER)})
-        if body[1] == "osd dump" and not self._may_dump:
-            raise Refused({1: int(Code.NO_ACCESS)})
         self.executed.append((kind, body[1]))
         mons = [{"name": entity[4:], "addrs": {"control": at}} for entity, at in self._endpoints.items()]
-        content = json.dumps({"created_ms": created, "mons": mons}).encode()
-        return Answer(Header(type=Type.COMMAND), {} if kind == "5" else {REPLY_CREATED: created}, content)
+        content = json.dumps({"mons": mons}).encode()
+        return Answer(Header(type=Type.COMMAND), {REPLY_CREATED: created}, content)
 
 
 class TestNewCluster(unittest.TestCase):
@@ -89,18 +87,6 @@ class TestNewCluster(unittest.TestCase):
         net.at = "nnn"
         with self.assertRaises(errors.NewCluster):
             net.monitors.command("status", {}, time.monotonic() + 30, only="mon.1")
-
-    def test_older_release(self) -> None:
-        self.assertNotIn(("o", "osd dump"), Addresses("o").executed)
-        net = Addresses("5")
-        for net.at in "5o":     # an upgrade
-            net.list_pools()
-        self.assertEqual(net.executed.count(("5", "osd dump")), 1)
-        for may_dump in (True, False):
-            net = Addresses("5", may_dump)
-            net.list_pools()
-            net.at = "n"
-            self.assertRaises(errors.NewCluster, net.list_pools)
 
     def test_write_in_flight(self) -> None:
         request = Request(1, True, 0)

@@ -17,22 +17,19 @@ PGS, OSDS = 12, 3
 
 
 class Moved(unittest.TestCase):
-    knows_neighbors = False
-
     def setUp(self) -> None:
         self.addresses = [f"tcp://old:{osd}" for osd in range(OSDS)]
-        self.epoch = self.lookups = self.misses = self.rejections = 0
+        self.epoch = self.lookups = self.misses = 0
         self.miss: Callable[[Callable[[], bool]], object] = lambda moved: None  # what a send to an old address does
-        monitors = mock.Mock(query=self.query, list_pools=lambda _: {"pools": [{"id": 1, "name": "demo", "pg_num": PGS}]})
+        monitors = mock.Mock(query=self.query)
         self.hints = monitors.hints = mock.Mock(poll=lambda: 0.0, confirms=lambda epoch: False)
         self.connection = Connection.__new__(Connection)
         self.connection._places, self.connection._client = Places(monitors), mock.Mock(send=self.send)
         self.ask_all()
 
     def query(self, name: str, args: dict[str, str], deadline: float) -> Any:
-        if "neighbors" in args and not self.knows_neighbors:
-            self.rejections += 1
-            raise errors.Denied('pg map: unknown argument "neighbors"')
+        if name == "pool ls":
+            return {"pools": [{"id": 1, "name": "demo", "pg_num": PGS}]}
         self.lookups += 1
         led = [{"primary": osd, "primary_addrs": {"public.data": address}, "pg_seeds": range(osd, PGS, OSDS)}
                for osd, address in enumerate(self.addresses)]
@@ -55,12 +52,6 @@ class Moved(unittest.TestCase):
         for pg in range(PGS):
             self.connection._ask_osd(Type.LIST, 1, pg, {}, request=Request(1, False, time.monotonic() + 60))
 
-    def test_a_rejected_connection(self) -> None:
-        self.move(1)
-        self.ask_all()
-        self.assertEqual((1, PGS // OSDS), (self.misses, self.lookups))
-        self.assertEqual(1, self.rejections)
-
     def test_several_silent_osds(self) -> None:
         self.miss = lambda moved: self.assertTrue(moved())
         self.move(0, 1, 2)
@@ -73,10 +64,6 @@ class Moved(unittest.TestCase):
         self.assertRaises(errors.TryAgain, self.ask_all)
         self.ask_all()
         self.assertEqual(1, self.misses)
-
-
-class MovedWithNeighbors(Moved):
-    knows_neighbors = True
 
     def test_a_rejected_connection(self) -> None:
         self.assertEqual(1, self.lookups)

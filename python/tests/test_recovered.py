@@ -12,7 +12,7 @@ DOUBTED = {"pools": [], "doubt": "the recovery is unconfirmed"}
 
 class TestDoubt(unittest.TestCase):
     def places(self, *replies: object) -> Places:
-        return Places(mock.Mock(list_pools=mock.Mock(side_effect=replies)))
+        return Places(mock.Mock(query=mock.Mock(side_effect=replies)))
 
     def test_waits_for_the_pool(self) -> None:
         later = time.monotonic() + 600

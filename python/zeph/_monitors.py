@@ -59,7 +59,6 @@ class Monitors:
         self._current: list[Peer] = []      # the monitors in the newest monmap; empty until that is known
         self._cache: MonitorCache | None = None
         self._created = 0                   # when the cluster was created; 0 until a monitor has said so
-        self._is_undated = False            # pool ids are in use, although the creation time could not be learned
         self._misses: dict[Peer, Miss] = {}     # the latest of each monitor since the last reply to a command
         self._has_replied = False
 
@@ -82,20 +81,6 @@ class Monitors:
     def query(self, name: str, args: dict[str, str], deadline: float) -> Any:
         """Sends a read-only command. Returns the decoded JSON."""
         return self.command(name, args, deadline, changes=False).json()
-
-    def list_pools(self, deadline: float) -> Any:
-        """Returns the reply to "pool ls". Its ids are valid in one cluster only, so this also learns which that is."""
-        pools = self.query("pool ls", {}, deadline)
-        if self._created or self._is_undated:
-            return pools
-        try:    # the replies of monitors up to release 0.5 do not have the creation time
-            created = self.query("osd dump", {}, deadline)["created_ms"]
-        except errors.NoAccess:
-            created = 0
-        with self._lock:
-            self._created = self._created or created
-            self._is_undated = not self._created
-        return self.query("pool ls", {}, deadline)  # the first list may be from an earlier cluster
 
     def command(self, name: str, args: dict[str, str], deadline: float, changes: bool = True, only: str | None = None) -> CommandAnswer:
         """Sends a command to any monitor, or to a given one. It starts again if a long reply is lost halfway."""
@@ -193,11 +178,8 @@ class Monitors:
             self._has_replied = True
             if call.type == Type.COMMAND:   # a request for a ticket names no cluster, so a new one serves it too
                 self._misses = {}
-            if created and not self._is_undated:
+            if created:
                 self._created = self._created or created
-        if created and self._is_undated and not request.changes:
-            self._client.leave_cluster('the monitors have a newer release, and without access to "osd dump" that looks '
-                                       "the same", is_proof=False)
         return answer
 
     def _note_miss(self, monitor: Peer, miss: Miss, rejection: str = "") -> None:

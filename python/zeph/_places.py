@@ -1,7 +1,6 @@
 """Caches what the monitors report about pools, where their PGs are served, and whether the cluster is paused."""
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import difflib
 import shlex
@@ -81,7 +80,6 @@ class Places:
         self._epoch = 0                     # the newest epoch reported by an OSD
         self._least = 0                     # places from older epochs are stale; see require
         self._heard = 0.0                   # when it was seen
-        self._asks_neighbors = True         # the monitors can locate many PGs at once
 
     def pool_named(self, name: str, deadline: float) -> Pool:
         """Returns the pool that currently has a name."""
@@ -106,7 +104,7 @@ class Places:
         """Asks the monitors for the pools. Waits while they may have lost the pool with the wanted id or name."""
         request = Request(0, False, deadline)
         while True:
-            answer = self._monitors.list_pools(deadline)
+            answer = self._monitors.query("pool ls", {}, deadline)
             if not answer.get("doubt") or any(wanted in (p["id"], p["name"]) for p in answer["pools"]):
                 break
             request.last = f"cannot tell whether pool {wanted!r} exists: {answer['doubt']}"
@@ -162,7 +160,7 @@ class Places:
             name = pool.name_in(pg)
         now = time.monotonic()
         try:
-            at = self._locate({"pool": pool.name, "object": name}, deadline)
+            at = self._monitors.query("pg map", {"pool": pool.name, "object": name, "neighbors": "true"}, deadline)
         except errors.NoPool:
             at = {}
         if at.get("pool_id") != pool.id:    # it was removed or renamed
@@ -180,15 +178,6 @@ class Places:
 
         neighbors = [place for led in at.get("neighbors", []) for place in places(led, led["pg_seeds"])]
         return next(iter(places(at, [pg])), None), neighbors
-
-    def _locate(self, args: dict[str, str], deadline: float) -> Any:
-        """Sends "pg map", and asks for the PG's neighbors unless the monitors are too old to know the argument."""
-        if self._asks_neighbors:
-            with contextlib.suppress(errors.Denied):
-                return self._monitors.query("pg map", {**args, "neighbors": "true"}, deadline)
-        at = self._monitors.query("pg map", args, deadline)
-        self._asks_neighbors = False    # only now is it clear that the argument was the problem
-        return at
 
     def doubt(self, place: Place) -> None:
         """Makes the next request for a PG ask the monitors, unless there is newer information."""

@@ -159,10 +159,9 @@ class Client:
         self.ids = itertools.count(1)
         self._replaced = ""         # the text of NewCluster; empty until there is reason to raise it
 
-    def leave_cluster(self, reason: str, is_proof: bool = True) -> NoReturn:
+    def leave_cluster(self, reason: str) -> NoReturn:
         """Raises NewCluster, as all later requests will, because their pool ids mean nothing in the new cluster."""
-        self._replaced = (f"a new cluster {'has' if is_proof else 'may have'} replaced the one that this client "
-                          f"connected to: {reason} (connect again to use it)")
+        self._replaced = f"a new cluster has replaced the one that this client connected to: {reason} (connect again to use it)"
         raise errors._NewClusterFailed(self._replaced)
 
     def distrust(self, to: Peer, call: Call, request: Request) -> None:

@@ -15,8 +15,8 @@ import (
 // evenness says how evenly the OSDs are filled, and what the balancer does about it.
 type evenness struct {
 	Fullest  balance.OSD      `json:"fullest"`
-	Balancer *status.Balancer `json:"balancer,omitempty"` // nil if the monitors are too old to have one
-	Gain     *balancerGain    `json:"gain,omitempty"`     // set if the balancer is off, and would help
+	Balancer *status.Balancer `json:"balancer,omitempty"`
+	Gain     *balancerGain    `json:"gain,omitempty"` // set if the balancer is off, and would help
 
 	measure balance.Measure
 }

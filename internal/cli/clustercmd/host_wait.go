@@ -55,8 +55,8 @@ type arrival struct {
 	osds  []osdmap.OSDID // of the hosts, in the newest map
 	m     *osdmap.Map    // the newest map
 
-	before   *osdmap.Map      // from before the newest OSDs joined; nil if unknown
-	balancer *status.Balancer // nil if the monitors are too old to have one
+	before   *osdmap.Map // from before the newest OSDs joined; nil if unknown
+	balancer *status.Balancer
 
 	started    time.Time
 	lastChange time.Time // when an OSD was last seen to arrive, or a PG to be unclean

@@ -13,8 +13,8 @@
 // The pod NAME-osd-N runs osd.N, and the pod NAME-mon-N runs mon.N. Every command derives its work from the current
 // state of Kubernetes and the cluster, so it can be interrupted and run again.
 //
-// The chart passes new flags as environment variables, which an older image ignores: an
-// upgrade that reuses its values keeps the old image.
+// The chart passes new flags as environment variables, which an older image ignores: an upgrade that reuses its
+// values keeps the old image.
 package kube
 
 import (
