@@ -132,9 +132,6 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 			if err != nil {
 				return asInvalid(err)
 			}
-			if cmd.Flags().Changed("group") {
-				a.Warn("--group has no effect, because all students get the same hidden seeds")
-			}
 			if cmd.Flags().Changed("secret") && answer.Lab.Number == 0 && lab == "" {
 				return cmdline.Usagef(cmd, "--secret requires --lab for a teacher's lab, because students can edit their copy of it")
 			}
@@ -147,7 +144,6 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 	}
 	seeds.add(cmd)
 	cmd.Flags().StringVar(&lab, "lab", "", "`DIR` or zip file of the teacher's lab to grade the answer with")
-	cmd.Flags().String("group", "", "`NAME` of the group; accepted for older scripts, and has no effect")
 	return cmd
 }
 
