@@ -13,7 +13,7 @@ import (
 func TestShardsAndDegradedRead(t *testing.T) {
 	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
-	p.open(server.URL + "#lesson=erasure-coding&t=19&pg=1.0")
+	p.open(server.URL + "#lesson=erasure-coding&t=19&pg=1.2")
 	p.wait(`document.querySelector('.decoding')`)
 	p.picture("degraded-read")
 	for selector, want := range map[string]string{
