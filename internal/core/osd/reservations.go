@@ -94,7 +94,7 @@ func (r *reservations) grant(kind reservationKind) {
 func (r *reservations) revokeBelow(q *reservationQueue, priority uint8) bool {
 	victim := -1
 	for i, h := range slices.Backward(q.held) {
-		if !h.Pinned && h.Priority < priority {
+		if h.Priority < priority {
 			victim, priority = i, h.Priority
 		}
 	}

@@ -16,14 +16,12 @@ func TestReservationOrder(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		priorities []uint8
-		pinned     bool
 		want       string // +N: granted to PG N; -N: revoked
 	}{
-		{"arrival order", []uint8{1, 1, 1, 1}, false, "+0 +1 +2 +3"},
-		{"priority, then arrival", []uint8{9, 9, 1, 5, 7, 5}, false, "+0 +1 +4 +3 +5 +2"},
-		{"the least urgent gives way", []uint8{1, 5, 9, 9, 9}, false, "+0 +1 -0 +2 -1 +3 +4"},
-		{"the newest gives way", []uint8{1, 1, 5}, false, "+0 +1 -1 +2"},
-		{"pinned", []uint8{1, 1, 1, 9}, true, "+0 +1 +3 +2"},
+		{"arrival order", []uint8{1, 1, 1, 1}, "+0 +1 +2 +3"},
+		{"priority, then arrival", []uint8{9, 9, 1, 5, 7, 5}, "+0 +1 +4 +3 +5 +2"},
+		{"the least urgent gives way", []uint8{1, 5, 9, 9, 9}, "+0 +1 -0 +2 -1 +3 +4"},
+		{"the newest gives way", []uint8{1, 1, 5}, "+0 +1 -1 +2"},
 	} {
 		var events []string
 		r := reservations{env: &env{}, notify: func(id osdmap.PGID, ev any) {
@@ -32,7 +30,7 @@ func TestReservationOrder(t *testing.T) {
 		}}
 		r.set.MaxBackfills = 2
 		for seed, p := range c.priorities {
-			r.ask(pg.RequestReservation{PG: osdmap.PGID{Seed: uint32(seed)}, Priority: p, Pinned: c.pinned})
+			r.ask(pg.RequestReservation{PG: osdmap.PGID{Seed: uint32(seed)}, Priority: p})
 		}
 		for q := r.queue(reservationKind{}); len(q.held) > 0; {
 			r.free(reservationKind{}, q.held[0].PG)

@@ -96,9 +96,6 @@ func (p *peering) prepareActivation(q *peer) {
 	}
 	a.Entries = slices.Clone(p.own.log.entries[p.own.log.after(a.Since):])
 	q.activation, q.activationSent, q.listed = a, never, nil
-	if q.mustUpgrade = isTooLongForOlder(q); q.mustUpgrade {
-		p.host.logWarn("pg cannot activate a member: its release cannot receive so long a log; upgrade it", "osd", q.id)
-	}
 }
 
 // heavyPageRepeats is how much later a long page of an activation is resent, as a multiple of Settings.Repeat.
@@ -107,7 +104,7 @@ const heavyPageRepeats = 5
 // sendActivations sends every unacknowledged activation that is due to be sent or resent (2.3).
 func (p *peering) sendActivations() {
 	for _, q := range p.group.members() {
-		if q.activated || q.mustUpgrade || p.now.Mono < q.postponedUntil || !p.host.shouldRepeat(q.activationSent) {
+		if q.activated || p.now.Mono < q.postponedUntil || !p.host.shouldRepeat(q.activationSent) {
 			continue
 		}
 		q.activationSent = p.now.Mono
@@ -135,6 +132,10 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 		}
 		return
 	}
+	if a.Received == 0 && !a.Describes { // release 0.6 or older
+		p.ignoreTooOld(id)
+		return
+	}
 	if !p.assembleReply(q, a) {
 		return
 	}
@@ -147,10 +148,8 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	}
 	q.listed = nil
 	q.missing.interrupted = a.Info.Interrupted
-	q.release, q.bundles = releaseOfActivated(a), a.Bundles
-	q.probes, q.replaces, q.standsIn = a.Probes, a.Replaces, a.StandsIn
+	q.bundles, q.probes = a.Bundles, a.Probes
 	q.logShare = a.Info.LogShare
-	q.keepsLog = p.own.wouldOverflowTrim(q)
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)
 	p.space.SetPeer(id, q.gid, StoreSpace{Used: a.Used, Size: a.Size, Coming: a.Coming, Spare: a.Spare, At: a.At})
@@ -178,9 +177,6 @@ func (p *peering) awaitActivation() {
 	}
 	if len(p.blocked) > 0 {
 		p.why = "waiting for other OSDs to activate their replicas"
-		if older := p.group.membersWhere(func(q *peer) bool { return q.mustUpgrade }); len(older) > 0 {
-			p.why += "; the log is too long for the release on " + namesOf(older) + ": upgrade it"
-		}
 		return
 	}
 	p.why = ""

@@ -39,12 +39,9 @@ func (h *host) entryPage(entries []wire.PGEntry) []wire.PGEntry {
 	})])
 }
 
-// activationPage returns the next message of a member's activation. An older release gets everything at once.
+// activationPage returns the next message of a member's activation.
 func (p *peering) activationPage(q *peer) *wire.PGActivate {
 	a := *q.activation
-	if q.predates(release04) {
-		return &a
-	}
 	total, skip := len(a.Entries)+len(a.Dups), int(a.Skip)
 	dups := a.Dups[max(0, skip-len(a.Entries)):]
 	a.Entries = p.host.entryPage(a.Entries[min(skip, len(a.Entries)):])
@@ -62,6 +59,9 @@ func (p *peering) activationPage(q *peer) *wire.PGActivate {
 // arrived, and otherwise asks for the next page and returns nil.
 func (rep *replica) assembleActivation(a *wire.PGActivate) *wire.PGActivate {
 	if a.MissingAfter != (wire.PGObject{}) { // only an activated replica can be asked this
+		return nil
+	}
+	if a.Number == 0 { // the primary runs release 0.3 or older, and would take a page for the whole missing set
 		return nil
 	}
 	if a.Skip == 0 && !a.More {
@@ -93,9 +93,6 @@ func (rep *replica) assembleActivation(a *wire.PGActivate) *wire.PGActivate {
 // missingPage returns the page of the missing set that an activation requests, and whether more pages follow. Until the
 // primary has the last page it sends no writes, so the set can only shrink in the meantime.
 func (c *localReplica) missingPage(a *wire.PGActivate) (page []wire.PGMissing, more bool) {
-	if a.Number == 0 { // the primary runs an older release
-		return c.missing.list(), false
-	}
 	keys := c.missing.keys
 	if a.MissingAfter != (wire.PGObject{}) {
 		at, _ := slices.BinarySearchFunc(keys, c.host.keyOf(a.MissingAfter).Next(), store.Key.Compare)
@@ -133,16 +130,6 @@ func (p *peering) assembleReply(q *peer, r *wire.PGActivated) bool {
 	q.activationSent = never
 	p.sendActivations()
 	return false
-}
-
-// isTooLongForOlder reports whether a member runs an older release, and has to receive more log entries than that
-// release accepts in one message.
-func isTooLongForOlder(q *peer) bool {
-	const maxElements = 1 << 16
-	if !q.predates(release04) {
-		return false
-	}
-	return len(q.activation.Entries) > maxElements || len(wire.AppendBody(nil, q.activation)) > wire.MaxDataFrame
 }
 
 // isNewerActivation reports whether the primary has replaced activation b with a.

@@ -32,7 +32,6 @@ func postponedTarget(t *testing.T) (*world, *peer) {
 func TestWaitsEndPostponement(t *testing.T) {
 	t.Parallel()
 	for name, wait := range map[string]func(*world){
-		"the target's release": func(w *world) { w.wantOutput("touch c1 a 5000", "done") },
 		"lagging writes": func(w *world) {
 			for range 4 {
 				w.wantOutput(fmt.Sprint("fill c1 large ", maxLaggingBytes/2), "done")

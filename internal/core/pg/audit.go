@@ -113,7 +113,7 @@ func (f *backfill) awaitsAudit() bool {
 func (s *scrubber) startAudit() {
 	s.audits, s.consulted = true, nil
 	for _, q := range s.group.peers {
-		isTarget := q.isMember() && q.target && !q.failed && !q.predates(release04)
+		isTarget := q.isMember() && q.target && !q.failed
 		if isTarget || (q.needsAudit() && !s.iv.isActing(q.id)) {
 			s.consulted = append(s.consulted, q.id)
 		}

@@ -457,7 +457,7 @@ func (w *world) show(o *testOSD, what string) {
 	case "reservations":
 		w.printf("as primary %v, as another copy %v", o.ownReservation, o.remoteReservation)
 	case "priority":
-		w.printf("%d, pinned %v", o.lastRequest.Priority, o.lastRequest.Pinned)
+		w.printf("%d", o.lastRequest.Priority)
 	case "lacking":
 		s := o.pg.Stat()
 		w.printf("%d degraded, %d misplaced", s.Degraded, s.Misplaced)

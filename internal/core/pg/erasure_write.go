@@ -45,8 +45,8 @@ func (ws *erasureIO) encode(w *write) outcome {
 	}
 	w.shards = ws.host.code().Encode(o.proj.size, changes, data, op.encoding.replaced, ws.host.buffer)
 	for _, shard := range w.shards {
-		if out := ws.checkFits(w, shard.Steps, shard.Bulk); out != undecided {
-			return out
+		if err := checkSize(w.key, w.sub.Key, shard.Steps, shard.Bulk); err != nil {
+			return ws.queue.failOp(w.op, err)
 		}
 	}
 	return undecided

@@ -106,7 +106,6 @@ type RequestReservation struct {
 	Urgent bool // Priority is above the lowest, for PGs that are only misplaced; the OSD uses only Priority
 
 	Priority uint8 // the PG with the highest value goes first, and may preempt a lower one
-	Pinned   bool  // once granted, the reservation cannot be taken over
 }
 
 // ReleaseReservation releases a reservation or cancels a pending request. It is a no-op if there is neither.

@@ -42,10 +42,9 @@ type peer struct {
 	infoRequested time.Duration // when the info was last requested
 	shard         uint8         // the replica's shard number, as reported or as assigned in its activation; 0: none
 	logShare      uint64        // see wire.PGInfo.LogShare
-	release       release
-	failed        bool // the replica has failed (5.15)
-	toldToRemove  bool // the OSD is a stray, and has not announced itself since it was told to remove its replica
-	audited       bool // an audit in this round has covered the replica
+	failed        bool          // the replica has failed (5.15)
+	toldToRemove  bool          // the OSD is a stray, and has not announced itself since it was told to remove its replica
+	audited       bool          // an audit in this round has covered the replica
 
 	// target is true if the peer is a backfill target. This field and all following fields are only meaningful if the
 	// peer is a member; see isMember.
@@ -53,14 +52,10 @@ type peer struct {
 	activation     *wire.PGActivate // nil if the peer is not a member
 	activationSent time.Duration    // when the activation was last sent
 	postponedUntil time.Duration    // it is not sent before then; see staggerActivation
-	mustUpgrade    bool             // the activation is too large for the peer's release
 	listed         []wire.PGMissing // the pages of the peer's missing set that have arrived so far
 	activated      bool             // the peer has acknowledged that its activation is durable
 	bundles        bool             // the peer accepts bundles of small objects
 	probes         bool             // the peer can be asked whether a pushed part has arrived
-	standsIn       bool             // see wire.PGActivated.StandsIn
-	replaces       bool             // the peer understands wire.SubWrite.Replaces
-	keepsLog       bool             // the peer must not be told to trim its log; see wouldOverflowTrim
 	missing        missing          // objects that the peer is missing
 	complete       wire.PGVersion   // the peer has every object up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored

@@ -66,7 +66,7 @@ func (li *lister) newInquiry(l *listing) *inquiry {
 
 // unanswered returns the objects for which an inquiry still needs a member's records.
 func (li *lister) unanswered(in *inquiry, q *peer) []wire.PGObject {
-	if q.predates(release07) || slices.Contains(in.replied, q.id) {
+	if !q.activated || slices.Contains(in.replied, q.id) {
 		return nil
 	}
 	var objects []wire.PGObject

@@ -70,7 +70,6 @@ func (li *lister) objectWaitsFor(k store.Key) Waits {
 	rec := li.queue.recovery
 	object := fmt.Sprintf("object %q in pg %v", clipText(k.Name), li.cfg.PG)
 	w, _ := rec.waitsFor(k)
-	older := li.group.membersWhere(func(q *peer) bool { return q.countsAsReplica(k) && q.predates(release07) })
 	switch {
 	case rec.isUnfound(k):
 		w.Text = fmt.Sprintf("for %s, which is unfound; see: zeph pg unfound list %v", object, li.cfg.PG)
@@ -79,10 +78,8 @@ func (li *lister) objectWaitsFor(k store.Key) Waits {
 	case len(rec.tooFullOSDs()) > 0:
 		w.OSDs = rec.tooFullOSDs()
 		w.Text = fmt.Sprintf("for space on %s, to recover %s", namesOf(w.OSDs), object)
-	case rec.mayBeUndone(k) && len(older) == 0:
+	case rec.mayBeUndone(k):
 		w.Text = fmt.Sprintf("for the recovery of %s, which is not on two acting OSDs yet", object)
-	case len(older) > 0:
-		w.Text = fmt.Sprintf("for the recovery of %s, because the older release on %s cannot describe it", object, namesOf(older))
 	default:
 		w.Text = fmt.Sprintf("for the recovery of %s, which no acting OSD can describe", object)
 	}

@@ -108,18 +108,8 @@ func (n *network) send(o *testOSD, s core.Send, call *core.Call) {
 		n.w.t.Fatalf("to %v", s.To.Entity)
 	}
 	m := &message{from: o.id, to: id, fromGID: o.gid, toGID: s.To.GID, class: s.Class, typ: s.Type, epoch: s.Epoch, body: copied(s.Body), bulk: s.Bulk, call: call}
-	if a, ok := m.body.(*wire.PGActivated); ok && o.older {
-		a.Extended, a.Bundles, a.Restores, a.Keeps = false, false, false, false
-		a.FullLimits, a.Describes = false, false
-	}
-	if r, ok := m.body.(*wire.PGReserve); ok && o.older {
-		r.Priority = 0
-	}
 	if notify, ok := m.body.(*wire.PGNotify); ok && o.older {
 		notify.Paged = false
-	}
-	if a, ok := m.body.(*wire.PGActivated); ok && (o.older || o.speaks07) {
-		a.Replaces = false
 	}
 	if o.speaks07 {
 		speakAs07(m.body)

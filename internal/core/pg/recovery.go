@@ -74,7 +74,6 @@ type transfer struct {
 	corruptAt   []osdmap.OSDID // OSDs on which the current part is corrupt
 	malformed   string         // why this OSD has rejected the current part from a source in corruptAt, if it has
 	corrupt     bool           // an earlier attempt to pull the object from another source met corruption
-	destroys    bool           // the push may start, although the destination will remove its old copy first
 	round       uint64         // distinguishes this transfer from earlier ones with the same object and destination
 	turn        familyTurn     // see takeTurn
 	current     part           // the part in flight

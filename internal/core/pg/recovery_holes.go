@@ -6,12 +6,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// omitZeros returns the data to push for a part, and adjusts the part's offset (10.10). Receivers before release 0.4
-// get all of it, because they derive the object's size from the data.
-func omitZeros(to *peer, p *wire.PGPush, data []byte) (kept []byte, isCopy bool) {
+// omitZeros returns the data to push for a part, and adjusts the part's offset (10.10).
+func omitZeros(p *wire.PGPush, data []byte) (kept []byte, isCopy bool) {
 	from, end := nonzeroBlocks(p.Offset, data)
 	isWorthCopying := end-from < len(data)-len(data)/8
-	if !isWorthCopying || to.predates(release04) {
+	if !isWorthCopying {
 		return data, false
 	}
 	p.Offset += uint64(from)

@@ -26,12 +26,9 @@ func TestPartsKeepHoles(t *testing.T) {
 		for p := (wire.PGPush{Size: uint64(len(data))}); !p.Last; p.Part++ {
 			end := min(p.Size, p.Offset+wholeBlocks(p.Offset, rand.IntN(8*store.BlockSize)))
 			p.Last = end == p.Size
-			part, to := data[p.Offset:end], &peer{release: []release{release03, release04}[seed%2]}
-			sent, isCopy := omitZeros(to, &p, part)
-			if isCopy && to.predates(release04) {
-				t.Errorf("seed %d: release 0.3 gets %d of %d bytes", seed, len(sent), len(part))
-			}
-			if len(sent) > 0 && !to.predates(release04) && !bytes.Contains(part, []byte{1}) {
+			part := data[p.Offset:end]
+			sent, _ := omitZeros(&p, part)
+			if len(sent) > 0 && !bytes.Contains(part, []byte{1}) {
 				t.Errorf("seed %d: a hole of %d bytes is sent", seed, len(sent))
 			}
 			addPart(&txn, k, &p, sent, 0)

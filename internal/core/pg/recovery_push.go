@@ -2,7 +2,6 @@ package pg
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"zeph/pkg/osdmap"
@@ -43,35 +42,6 @@ func (rec *recovery) push(tr *transfer) {
 	})
 }
 
-// prepareDestructivePush prepares a push in several parts to a replica of release 0.3 or older, which removes its old
-// copy when the first part arrives. The push starts only if the whole object is intact, and while no other member's
-// copy is being replaced in this way (10.9). The members take turns from the end of the acting set, so that the next
-// primary keeps its copy longest: an older release reverts only to the primary's copy.
-func (rec *recovery) prepareDestructivePush(tr *transfer) {
-	k := tr.key
-	isRival := func(other *transfer) bool { return other.key == k && other.destroys }
-	goesFirst := func(q *peer) bool {
-		acting := osdsOf(rec.iv.Acting)
-		isLater := slices.Index(acting, q.id) > slices.Index(acting, tr.to.id)
-		return isLater && q.predates(release04) && q.missing.has(k) && !rec.isTooFull(q)
-	}
-	if !tr.to.target &&
-		(slices.ContainsFunc(rec.activeByHash[k.Hash], isRival) || slices.ContainsFunc(rec.group.members(), goesFirst)) {
-		rec.endTransfer(tr)
-		rec.delayPush(k)
-		return
-	}
-	tr.destroys = true
-	rec.host.read(func(r store.Reader) any { return isIntact(r, k) }, func(res any) {
-		tr.reading = false
-		if res.(bool) {
-			rec.push(tr)
-		} else {
-			rec.cannotPush(tr, &partRead{corrupt: true})
-		}
-	})
-}
-
 // isIntact reads a whole object, and reports whether it exists and has no corruption. It does I/O, so it runs outside
 // the state machine.
 func isIntact(r store.Reader, k store.Key) bool {
@@ -98,16 +68,12 @@ func (rec *recovery) pushDelete(tr *transfer) {
 
 // sendPush sends a part of an object, or a request to delete it.
 func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
-	if olderReleaseRejects(tr.to, tr.key, push, data) {
-		rec.setAside(tr, "its release cannot receive this many attributes; upgrade it")
-		return
-	}
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
 	push.Urgent, tr.growth = tr.client, rec.host.partGrowth(tr.key, push, data)
 	tr.sentLast, tr.probed = push.Last, false
 	rec.pace().spend(len(data), tr.client)
 	tr.bytes = push.Offset + uint64(len(data))
-	if kept, isCopy := omitZeros(tr.to, push, data); isCopy {
+	if kept, isCopy := omitZeros(push, data); isCopy {
 		rec.host.recycle(data)
 		data = kept
 	}

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An OSD may reject a part of an object as malformed, because of a bug or because it runs an older release. Sending the
+// An OSD may reject a part of an object as malformed, because of a bug. Sending the
 // part again is unlikely to help, so the primary sets the object aside and reports it (10.12). The object is retried
 // rarely, holds no lock or reservation in between, and can be removed.
 
@@ -30,7 +30,7 @@ const (
 	longestPause = time.Minute
 	// maxSkipped is how many rejected objects backfill skips. If there are more, the target itself is at fault.
 	maxSkipped = 100
-	// noPart is the part number in the reply to a malformed push. It makes older releases ignore the reply.
+	// noPart is the part number in the reply to a malformed push.
 	noPart = math.MaxUint64
 )
 
@@ -57,23 +57,6 @@ func (rec *recovery) pullRejected(from osdmap.OSDID, p *wire.PGPush, why string)
 	}
 }
 
-// olderReleaseRejects reports whether a member's release would reject a part, which it does without replying. Releases
-// up to 0.4 use one store operation for each attribute, and repeat the object's name in each.
-func olderReleaseRejects(q *peer, k store.Key, p *wire.PGPush, data []byte) bool {
-	if !q.predates(release05) || len(p.Attrs) <= bundledAttrs {
-		return false
-	}
-	var t store.Txn
-	for _, a := range p.Attrs {
-		t.SetAttr(k, a.Name, a.Value)
-	}
-	rest := *p
-	rest.Attrs = nil
-	addPart(&t, k, &rest, data, 0)
-	const extraOps = 16 // for the missing set, an undo and a move
-	return len(t.Ops) > store.MaxTxnOps-extraOps || t.Bytes() > maxOlderBytes
-}
-
 // setAside ends a transfer that its destination has rejected.
 func (rec *recovery) setAside(tr *transfer, why string) {
 	k, by, last := tr.key, rec.cfg.OSD, rec.rejected[tr.key]
@@ -90,9 +73,9 @@ func (rec *recovery) setAside(tr *transfer, why string) {
 		"object", k.String(), "rejected by", by, "error", why, "retry", pause)
 	switch {
 	case tr.batch == 0:
-	case !tr.to.predates(release04) && !tr.delete && by != rec.iv.Up[0] && len(rec.rejected) <= maxSkipped:
+	case !tr.delete && by != rec.iv.Up[0] && len(rec.rejected) <= maxSkipped:
 		rec.backfill.batches[by].skip(tr, rec.backend.asMissing(k, tr.need))
-	default: // a future primary could serve no listing without the object, and an older release would forget about it
+	default: // a future primary could serve no listing without the object
 		rec.backfill.batches[by].pushFailed(tr)
 	}
 	rec.writes.completeWrites()

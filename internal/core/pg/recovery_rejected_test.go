@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"zeph/pkg/osdmap"
-	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
@@ -223,27 +222,6 @@ func TestRejectedSourceOfUnfinishedRollback(t *testing.T) {
 	w.net.edit = nil
 	w.do("until clean")
 	w.wantOutput("get c1 a 01009", `""`)
-}
-
-// TestTooManyAttributesForOlderRelease checks that the primary names an object that an older replica would reject
-// without a reply, and recovers it after the upgrade.
-func TestTooManyAttributesForOlderRelease(t *testing.T) {
-	t.Parallel()
-	w := &world{t: t}
-	w.doAll("cluster 3", "stop 2", "map down 2", "wait 1s", "write c1 a 1")
-	attrs := make([]store.Row, store.MaxTxnOps)
-	for i := range attrs {
-		attrs[i].Key = fmt.Sprintf("%04x", i)
-	}
-	for _, o := range w.osds[:2] {
-		var txn store.Txn
-		txn.SetAttrs(w.key("a"), attrs...)
-		mustStore(t, o.store, &txn)
-	}
-	w.doAll("older 2", "map up 2", "wait 1s")
-	w.wantRejected("a", "upgrade it")
-	w.doAll("stop 2", "map down 2", "upgrade 2", "map up 2", "until clean")
-	w.wantOutput("compare", "3 equal copies")
 }
 
 // rejectWrites makes the sub-writes that change an object malformed for some OSDs.

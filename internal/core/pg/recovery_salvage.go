@@ -237,10 +237,6 @@ func (s salvager) giveUp(k store.Key, left *remains) (bool, *wire.Error) {
 	if c := left.family[loss.clone]; c.corrupt || isLossMarker(c.Info.Modified) { // left by an interrupted write
 		loss.kept, loss.until = false, s.Epoch()
 	}
-	older := s.group.membersWhere(func(q *peer) bool { return q.predates(release04) })
-	if len(older) > 0 && loss.until != 0 {
-		return false, wire.Damaged.Errorf("object %v is corrupt and in a snapshot: upgrade %s first", k, namesOf(older))
-	}
 	s.host.sometimes("pg replaces an object that is corrupt everywhere")
 	s.host.logWarn("pg gives up a corrupt object for a client's write", "object", k.String())
 	v.updateSnapshots(r, loss, left.family)

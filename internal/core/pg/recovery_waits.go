@@ -47,7 +47,7 @@ func (rec *recovery) successor() osdmap.OSDID {
 	var best *peer
 	for _, q := range rec.group.members() {
 		hasSpace := !rec.isTooFull(q) && !rec.host.isPeerTooFullFor(q.id, rec.rejectedPart)
-		canBackfill := q.standsIn && !q.target && (q.missing.len() == 0 || hasSpace)
+		canBackfill := q.activated && !q.target && (q.missing.len() == 0 || hasSpace)
 		if canBackfill && (best == nil || q.missing.len() < best.missing.len()) {
 			best = q
 		}

@@ -149,7 +149,6 @@ func (rep *replica) sendNotify(round uint64) {
 // durable. Without that wait, a partitioned former primary could still receive acknowledgements for writes that the new
 // primary does not know about (5.2).
 func (rep *replica) handleQuery(q *wire.PGQuery) {
-	// A different K means that the primary runs an older release, which treats an erasure-coded PG as replicated.
 	if uint32(q.K) != rep.pool.K {
 		return
 	}
@@ -245,6 +244,7 @@ func (rep *replica) sendActivated(a *wire.PGActivate) {
 	page, more := rep.own.missingPage(a)
 	rep.host.afterDurable(func() {
 		s := rep.host.ownSpace()
+		// Without the flags that are always true, a primary of release 0.12 would take this OSD for an old one.
 		rep.host.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{
 			Info: info, Missing: page, MissingAfter: a.MissingAfter, More: more, Bounds: rep.bounds.remaining(), Lease: lease,
 			Used: s.Used, Size: s.Size, Coming: s.Coming, Spare: s.Spare, At: s.At, Extended: true,

@@ -112,11 +112,7 @@ func (rec replicatedRecovery) mayRejoin(q *peer) bool            { return rec.gr
 func (rec replicatedRecovery) readsNeedTwoReplicas() bool        { return true }
 func (rec replicatedRecovery) mayRevert(k store.Key) bool        { return !k.IsClone() } // older ones may be partial
 
-func (rec replicatedRecovery) preparePart(tr *transfer, p *wire.PGPush, bulk []byte, then func([]byte)) {
-	if tr.to != nil && !p.Last && tr.to.predates(release04) && !tr.destroys {
-		rec.prepareDestructivePush(tr)
-		return
-	}
+func (replicatedRecovery) preparePart(_ *transfer, _ *wire.PGPush, bulk []byte, then func([]byte)) {
 	then(bulk)
 }
 
@@ -124,11 +120,9 @@ func (rec replicatedRecovery) batchLimits(q *peer) batchLimits {
 	return rec.pace().batchLimitsFor(q.id)
 }
 
-// Only a serving PG can give up unfound objects, so one below min_size has to be backfilled first. Targets of older
-// releases might not record those objects as missing.
+// Only a serving PG can give up unfound objects, so one below min_size has to be backfilled first.
 func (rec replicatedRecovery) passesUnfound() bool {
-	isOlderTarget := func(q *peer) bool { return q.target && q.predates(release04) }
-	return rec.iv.isBelowMinSize() && !slices.ContainsFunc(rec.group.members(), isOlderTarget)
+	return rec.iv.isBelowMinSize()
 }
 
 func (replicatedRecovery) asMissing(k store.Key, need wire.PGVersion) wire.PGMissing {

@@ -13,7 +13,7 @@ type grant struct {
 
 	requested bool          // the primary has requested the reservation
 	revoked   bool          // it was taken over, and the primary has not confirmed that with a release yet
-	revocable bool          // the primary understands wire.ReserveRevoke
+	revocable bool          // the request has a priority, so its primary expects wire.ReserveRevoke
 	round     uint64        // peering round of the request
 	renewed   time.Duration // when the primary last requested or renewed it
 }
@@ -36,20 +36,11 @@ func (g *grant) handleReserve(v *wire.PGReserve) {
 	}
 }
 
-// requestFor returns the request to this OSD for a primary's request. A primary of release 0.4 or older sends no
-// priority, so it is derived from the acting set. Only a rejection stops such a primary, which treats it as a full OSD.
-// That is harmless in backfill, but would raise a health error in recovery, whose reservation is therefore pinned.
+// requestFor returns the request to this OSD for a primary's request.
 func (g *grant) requestFor(v *wire.PGReserve) RequestReservation {
-	r := RequestReservation{PG: g.cfg.PG, Remote: true, Scrub: g.policy.scrub, Priority: v.Priority}
-	switch {
-	case r.Scrub || r.Priority != 0:
-	case v.Backfill:
-		r.Priority = g.host.priorityFor(len(g.iv.Acting))
-	default:
-		r.Priority, r.Pinned = g.host.priorityFor(len(g.iv.Acting)-1), true
+	return RequestReservation{
+		PG: g.cfg.PG, Remote: true, Scrub: g.policy.scrub, Priority: v.Priority, Urgent: v.Priority > misplacedPriority,
 	}
-	r.Urgent = r.Priority > misplacedPriority
-	return r
 }
 
 // revoke tells the primary that a more urgent PG has taken over the reservation.

@@ -303,8 +303,6 @@ func readRecords(r store.Reader, keys []store.Key) map[store.Key]localSource {
 func (v *reverter) finish(r *revert, stored map[store.Key]localSource) {
 	k, f := r.key, r.fallbacks[0]
 	loss := v.lossOf(r, stored)
-	older := v.group.membersWhere(func(q *peer) bool { return q.predates(release04) })
-	isAddressedByHash := !k.IsClone() && isMisnamed(k, &v.pool)
 	switch {
 	case k.IsClone() && r.mode != deleteOnRequest && loss.until != 0:
 		v.abandon(r, "")
@@ -315,10 +313,6 @@ func (v *reverter) finish(r *revert, stored map[store.Key]localSource) {
 	case r.mode == revertOnRequest && loss.until != 0 && !v.request.force:
 		v.request.cost.add(k, v.snapsLosing(loss))
 		v.abandon(r, "")
-		return
-	// An older release would serve a loss marker as an empty object, and cannot address an object by its hash.
-	case len(older) > 0 && (loss.until != 0 || isAddressedByHash):
-		v.abandon(r, fmt.Sprintf("upgrade %s first", namesOf(older)))
 		return
 	}
 	v.updateSnapshots(r, loss, stored)
@@ -422,13 +416,10 @@ func (v *reverter) reply() {
 		}
 		return
 	}
-	older := v.group.membersWhere(func(q *peer) bool { return q.activated && q.predates(release04) })
 	switch left := v.recovery.countUnfound(); {
 	case left == 0:
 	case req.obstacle != "":
 		text += fmt.Sprintf("; %d left: %s", left, req.obstacle)
-	case len(older) > 0 && req.mode == revertOnRequest:
-		text += fmt.Sprintf("; %d left: %s may have an older version, but must be upgraded first", left, namesOf(older))
 	case req.mode == revertOnRequest:
 		text += fmt.Sprintf("; %d left without an older version here", left)
 	default:

@@ -188,9 +188,6 @@ func (rs *restorer) order(o *object, op *operation, keep string) outcome {
 	if ws.awaitMembers() || !rs.mayWrite(src.key) {
 		return waiting
 	}
-	if old := rs.group.membersWhere(func(q *peer) bool { return q.predates(release04) }); len(old) > 0 {
-		return qu.failOp(op, wire.UnknownStep.Errorf("the release on %s cannot roll back objects", namesOf(old)))
-	}
 	omap := cloneState{key: o.key, headRows: src.rows, headBytes: src.bytes}
 	mark := restoreMark{Source: wire.PGVersion(src.key.Clone), Asker: op.asker, Keep: keep, Key: op.write.Key}
 	attrs := restoredAttrs(src.attrs, o.proj.attrs, keep)

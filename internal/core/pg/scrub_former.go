@@ -29,7 +29,7 @@ func (g *group) toConsult() (ids []osdmap.OSDID) {
 	for _, q := range g.peers {
 		switch {
 		case !q.hasReplica():
-		case q.failed || g.canCatchUp(q) || q.predates(release04):
+		case q.failed || g.canCatchUp(q):
 			return nil
 		default:
 			ids = append(ids, q.id)

@@ -65,7 +65,7 @@ func testimonyIn(p *wire.PGPush, q *peer) fallback.Testimony {
 		return faultyTestimony
 	case !p.Have.IsZero() && !p.Delete:
 		return fallback.Testimony{Kind: fallback.Has, Version: p.Have, Faulty: p.Lost}
-	case q != nil && q.predates(release04): // an older release does not say what it has
+	case q != nil && q.info == nil: // it has not replied in this interval, so its release is unknown
 		return fallback.Testimony{Kind: fallback.Unknown}
 	case p.Delete: // a tombstone that is newer than the needed version
 		return fallback.Testimony{Kind: fallback.Absent, Version: p.Have, Faulty: p.Lost}

@@ -1,8 +1,6 @@
 package pg
 
 import (
-	"slices"
-
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -24,10 +22,6 @@ func (ws *writer) trimTo() wire.PGVersion {
 		return wire.PGVersion{}
 	}
 	to := earlier(log.tailKeeping(keep), ws.completeOnAll())
-	if slices.ContainsFunc(ws.group.members(), func(q *peer) bool { return q.predates(release04) }) {
-		// An older release trims everything in one transaction, and expects a log entry for each missing object.
-		return earlier(to, log.tailKeeping(len(log.entries)-ws.host.trimSlice()))
-	}
 	if limit := ws.group.logLimits().most; len(log.entries) >= limit {
 		// The missing sets are stored separately, so a member only needs to have the entries, not their objects.
 		forced := earlier(log.tailKeeping(limit-max(1, limit/16)), ws.storedOnActing())
@@ -42,8 +36,7 @@ func (ws *writer) trimTo() wire.PGVersion {
 // hasExcess reports whether the log is longer than its budget allows, and all members can trim it without a write.
 func (ws *writer) hasExcess() bool {
 	limits := ws.group.logLimits()
-	isOlder := func(q *peer) bool { return q.predates(release04) }
-	return limits.isLowered && len(ws.own.log.entries) > limits.most && !slices.ContainsFunc(ws.group.members(), isOlder)
+	return limits.isLowered && len(ws.own.log.entries) > limits.most
 }
 
 // trimExcess trims a log that is over its budget, because the next write may never come. The members follow with the
@@ -63,15 +56,6 @@ func (c *localReplica) sparingUnsettled(tail wire.PGVersion) wire.PGVersion {
 		return tail
 	}
 	return earlier(tail, c.info.Settled)
-}
-
-// maxOlderTrim is the largest number of entries that an older release can safely trim along with a write.
-const maxOlderTrim = store.MaxTxnRows - 4*maxSteps
-
-// wouldOverflowTrim reports whether an activated member runs an older release, and has such an old log tail that its
-// store would reject the next trim. That member keeps its log until it is upgraded.
-func (c *localReplica) wouldOverflowTrim(q *peer) bool {
-	return q.predates(release04) && c.log.tail.Seq > q.info.LogTail.Seq+maxOlderTrim
 }
 
 // tailKeeping returns the tail that the log would have if it kept only its newest n entries.

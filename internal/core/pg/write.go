@@ -154,15 +154,12 @@ func (ws *writer) sendWrites(q *peer) {
 		q.lastSent = w.sub.Version
 		sub := *w.sub
 		sub.To, sub.EntryOnly = to.GID, slices.Contains(w.logOnlyAt, q.id)
-		if q.keepsLog {
-			sub.Trim = wire.PGVersion{}
-		}
 		var bulk []byte
 		sub.Steps, bulk = w.stepsFor(q)
 		if ws.maySkipSteps(q, w) {
 			sub.Steps, bulk = ws.skipSteps(q, w), nil
 		}
-		sub.Replaces = sub.Replaces && q.replaces && startsWithRemoval(sub.Steps)
+		sub.Replaces = sub.Replaces && startsWithRemoval(sub.Steps)
 		round, trace := q.sendRound, uint64(0)
 		if !q.target { // not traced for backfill targets, since the client does not wait for them
 			trace = w.traced().sentTo(q.id, ws.now)

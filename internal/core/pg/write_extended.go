@@ -16,8 +16,6 @@ import (
 const (
 	maxOps  = 16_000
 	maxRows = 65_000
-	// maxOlderBytes limits Txn.Bytes for releases up to 0.4. Later stores accept whatever fits into a sub-write.
-	maxOlderBytes = store.MaxTxnBytes - 1<<20
 
 	// maxEncoded limits the encoded steps and payload of a sub-write, leaving 4 KiB of the frame for its other fields.
 	maxEncoded = wire.MaxDataFrame - 4<<10
@@ -25,69 +23,14 @@ const (
 	maxModified = 253_402_214_400_000
 )
 
-// isExtended reports whether the changes need features that replicas running release 0.1 or 0.2 do not have. Those
-// releases silently skip unknown steps, and they use one store operation per omap key, so they cannot apply more than
-// maxOps steps.
-func isExtended(changes []wire.Step) bool {
-	return len(changes) > maxOps || slices.ContainsFunc(changes, func(s wire.Step) bool {
-		return releaseFor(s.Op) > release02
-	})
-}
-
-// awaitMembers reports whether an extended write (see isExtended) must wait because a backfill target has not
-// acknowledged its activation yet. Only that acknowledgement tells the primary whether the target supports extended
-// writes. A waiting write is retried when the next member is activated.
+// awaitMembers reports whether a rollback or a replacement must wait, because a backfill target has not acknowledged its
+// activation yet, which shows that its release is supported (7.11). The write is retried when a member is activated.
 func (ws *writer) awaitMembers() bool {
 	if !slices.ContainsFunc(ws.group.members(), func(q *peer) bool { return !q.activated }) {
 		return false
 	}
 	ws.throttled, ws.targetsCaughtUp = true, false
 	return true
-}
-
-// checkExtended returns an error if the changes are extended, and a member does not support that.
-func (ws *writer) checkExtended(changes []wire.Step) *wire.Error {
-	if !isExtended(changes) {
-		return nil
-	}
-	for _, q := range ws.group.members() {
-		if q.predates(release03) {
-			return wire.UnknownStep.Errorf("%v runs an older release, which cannot remove an omap range, set a modification time, "+
-				"or apply more than %d steps; upgrade it", q.id, maxOps)
-		}
-		if i := slices.IndexFunc(changes, func(s wire.Step) bool { return q.predates(releaseFor(s.Op)) }); i >= 0 {
-			return wire.UnknownStep.Errorf("%v runs an older release, which cannot apply the step %q; upgrade it",
-				q.id, changes[i].Op)
-		}
-	}
-	return nil
-}
-
-// checkFits rejects a write unless every member can receive and store the given changes.
-func (ws *writer) checkFits(w *write, changes []wire.Step, bulk []byte) outcome {
-	if err := checkSize(w.key, w.sub.Key, changes, bulk); err != nil {
-		return ws.queue.failOp(w.op, err)
-	}
-	if len(changes) <= maxSteps {
-		return undecided
-	}
-	var t store.Txn
-	addSteps(&t, w.key, changes, bulk)
-	if t.Bytes() > maxOlderBytes {
-		return ws.requireFullLimits(w.op, "apply this many steps with such long names")
-	}
-	return undecided
-}
-
-// requireFullLimits rejects a write if a member runs release 0.4 or older, whose store overestimates its size.
-func (ws *writer) requireFullLimits(op *operation, what string) outcome {
-	if ws.awaitMembers() {
-		return waiting
-	}
-	if old := ws.group.membersWhere(func(q *peer) bool { return q.predates(release05) }); len(old) > 0 {
-		return ws.queue.failOp(op, wire.TooLarge.Errorf("the release on %s cannot %s; upgrade it", namesOf(old), what))
-	}
-	return undecided
 }
 
 // checkSize returns an error if the changes do not fit into a sub-write or a transaction. locator is the object's

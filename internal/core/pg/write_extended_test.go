@@ -44,35 +44,6 @@ func TestExtendedWritesReachEveryReplica(t *testing.T) {
 	}
 }
 
-// TestStepsNeedTheirRelease checks that the step table alone keeps a step from a member that is too old for it.
-func TestStepsNeedTheirRelease(t *testing.T) {
-	w := &world{t: t}
-	w.do("cluster 3")
-	ws := &w.osds[0].pg.pri.queue.writer
-	for op, needed := range map[wire.StepOp]release{
-		wire.StepWrite: release02, wire.StepSetModified: release03, wire.StepRestore: release04,
-	} {
-		for r := range release05 + 1 {
-			ws.group.peerOf(1).release = r
-			if err := ws.checkExtended([]wire.Step{{Op: op}}); (err != nil) != (r < needed) {
-				t.Errorf("%v for a member with release number %d: got %v", op, r, err)
-			}
-		}
-	}
-}
-
-func TestExtendedWriteWaitsForTheActivationOfATarget(t *testing.T) {
-	w := &world{t: t}
-	for _, command := range []string{"cluster 4", "write c1 a x", "hold 3>* pg activated", "map raw 0,1,3, temp 0,1,2"} {
-		w.do(command)
-	}
-	w.wantOutput("write c1 b x", "done")
-	if got := w.do("touch c1 a 5000"); len(got) > 0 {
-		t.Fatalf("got %q before the target's release is known", got)
-	}
-	w.wantOutput("release 3>* pg activated", "touch a 5000: done")
-}
-
 // The store accepts every write that passes checkSize.
 func TestCheckSize(t *testing.T) {
 	descending := setKeys(maxOps + 1)
@@ -120,6 +91,32 @@ func TestScanOmap(t *testing.T) {
 		got, err := scanOmap(w.primary().store, w.key("a"), tt.step)
 		if err != nil || len(got.Pairs) != tt.n || got.More != tt.more {
 			t.Errorf("%+v: got %d entries, more %v, %v; want %d, %v", tt.step, len(got.Pairs), got.More, err, tt.n, tt.more)
+		}
+	}
+}
+
+// TestActivationShowsAnOldRelease checks that a replica of release 0.4 to 0.6, which sends Paged, is not activated.
+func TestActivationShowsAnOldRelease(t *testing.T) {
+	w := &world{t: t}
+	w.doAll("cluster 3", "stop 2", "map down 2", "wait 1s")
+	w.net.edit = func(m *message) {
+		if a, ok := m.body.(*wire.PGActivated); ok && m.from == 2 {
+			a.Describes = false
+		}
+	}
+	w.doAll("map up 2", "wait 1s")
+	if q := w.primary().pg.pri.group.peerOf(2); !q.isMember() || q.activated {
+		t.Errorf("osd.2 is a member: %t, activated: %t", q.isMember(), q.activated)
+	}
+}
+
+// TestEveryReleaseAppliesEveryStep fails for a step that replicas of the previous release do not know. The primary sends
+// steps unchecked, so such a step needs a flag in wire.PGActivated and a check in checkMembers.
+func TestEveryReleaseAppliesEveryStep(t *testing.T) {
+	const oldestSupported = 12
+	for op := range wire.StepOp(255) {
+		if op.ReplicatedSince() > oldestSupported {
+			t.Errorf("replicas of release 0.%d cannot apply the step %v", oldestSupported, op)
 		}
 	}
 }

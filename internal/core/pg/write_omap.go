@@ -25,9 +25,9 @@ type measuredOmap struct {
 func (ws *writer) checkOmap(w *write) outcome {
 	op, next := w.op, &w.next
 	limit, advice := ws.backend.omapLimit(w.key)
-	m, sets := op.omap, setsBeforeRemoval(w.sub.Steps)
+	m := op.omap
 	switch {
-	case next.rows <= limit.entries && next.omapBytes <= limit.bytes && w.obj.proj.rows+sets <= store.MaxOmapRows:
+	case next.rows <= limit.entries && next.omapBytes <= limit.bytes:
 		return undecided
 	case m == nil || m.base != w.obj.proj.version:
 		ws.measureOmap(w)
@@ -40,21 +40,7 @@ func (ws *writer) checkOmap(w *write) outcome {
 			m.after.bytes, units.SizeText(limit.bytes), advice))
 	}
 	next.rows, next.omapBytes = m.after.entries, m.after.bytes
-	if m.before.entries+sets > store.MaxOmapRows {
-		return ws.requireFullLimits(op, "overwrite this many keys of a nearly full omap")
-	}
 	return undecided
-}
-
-// setsBeforeRemoval returns how many entries a write sets in the existing omap. The stores of releases up to 0.4 count
-// each of them as new, and check their limit before they get to a removal of the object.
-func setsBeforeRemoval(changes []wire.Step) (n uint64) {
-	for i := 0; i < len(changes) && changes[i].Op != wire.StepRemove; i++ {
-		if changes[i].Op == wire.StepSetOmap {
-			n++
-		}
-	}
-	return n
 }
 
 // measureOmap sets the omap field of a write's operation once the earlier writes are stored, and then retries it.

@@ -3,7 +3,6 @@ package pg
 import (
 	"slices"
 
-	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -209,9 +208,6 @@ func (rp replacer) carryOver(w *write) outcome {
 	case keeps && left.omap == omapTooLarge:
 		return rp.reject(w.op, ", and its omap is too large to keep; "+saveAndRemove)
 	}
-	if older := rp.cannotReplace(w); len(rp.iv.Acting)-len(older) < int(rp.pool.K) {
-		return rp.reject(w.op, "; remove it first, or upgrade "+namesOf(older))
-	}
 	if isRemoval(w.sub.Steps[0]) {
 		return undecided
 	}
@@ -224,15 +220,6 @@ func (rp replacer) carryOver(w *write) outcome {
 	w.sub.Steps = slices.Concat([]wire.Step{{Op: wire.StepRemove}, {Op: wire.StepCreate}}, steps, w.sub.Steps)
 	w.bulk = append(bulk, w.bulk...)
 	return undecided
-}
-
-// cannotReplace returns the acting members that might only log the write, because they run release 0.8 or older and
-// may not have its prior version. Their shards would have to be decoded from the others.
-func (rp replacer) cannotReplace(w *write) []osdmap.OSDID {
-	return rp.group.membersWhere(func(q *peer) bool {
-		hasPrior := !q.missing.has(w.key) && !q.info.Unsure && w.op.remains.isLocal
-		return !q.target && !q.replaces && !hasPrior
-	})
 }
 
 // giveUp is the last step. It takes the place of cloneFirst, because a clone would be corrupt too.

@@ -122,13 +122,7 @@ func (ws *writer) plan(w *write) outcome {
 
 // checkMembers rejects a write that some member could not receive or apply, because members cannot reject it.
 func (ws *writer) checkMembers(w *write) outcome {
-	if isExtended(w.sub.Steps) && ws.awaitMembers() {
-		return waiting
-	}
-	if out := ws.checkFits(w, w.sub.Steps, w.bulk); out != undecided {
-		return out
-	}
-	if err := ws.checkExtended(w.sub.Steps); err != nil {
+	if err := checkSize(w.key, w.sub.Key, w.sub.Steps, w.bulk); err != nil {
 		return ws.queue.failOp(w.op, err)
 	}
 	return undecided
