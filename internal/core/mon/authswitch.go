@@ -15,8 +15,7 @@ import (
 )
 
 // beginAuth is an intent (a queued state change) that adds an auth database to a cluster created without one. It waits
-// until every monitor has reported that it holds the cluster key. A monitor that has not reported this may be running
-// an older release, which would silently drop the database from its state.
+// until every monitor has reported that it holds the cluster key.
 type beginAuth struct{}
 
 func (*beginAuth) absorb(_ *leader, other intent) bool { _, same := other.(*beginAuth); return same }

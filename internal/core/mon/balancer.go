@@ -83,14 +83,8 @@ func (b *balancer) whyWait(st *State, v *softstate.View) string {
 		return ""
 	case st.balancerOwes():
 		return v.WhyNotActive()
-	case hasOldMonitors(v): // "balancer on" checks this, but a new cluster has skipped that command
-		return "for all monitors to be upgraded"
 	}
 	return v.WhyNotRebalance()
-}
-
-func hasOldMonitors(v *softstate.View) bool {
-	return (&view{View: v}).checkMonitors(osdmap.FeatureBalancer) != nil
 }
 
 func (b *balancer) startRound(st *State, v *softstate.View) {

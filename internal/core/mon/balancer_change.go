@@ -71,9 +71,6 @@ func (l *leader) planChange(d *draft, commanded map[osdmap.PGID]bool) {
 		return
 	}
 	v := l.view()
-	if hasOldMonitors(v) {
-		return
-	}
 	p := &firstPlan{l: l, d: d, v: v, commanded: commanded, opt: l.balancer.options(next, v)}
 	p.opt.SkipPools = append(p.opt.SkipPools, resizingPoolIDs(d.m)...)
 	if owes := p.make(change); owes {

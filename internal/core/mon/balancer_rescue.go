@@ -16,7 +16,7 @@ const rescueEvery = time.Second
 // startRescue starts a round that redirects the replicas that do not fit, if there are any (protocol 22.6). Unlike other
 // rounds, it does not wait for degraded PGs or growing pools, because those may be waiting for it.
 func (b *balancer) startRescue(st *State, v *softstate.View) {
-	if v.WhyNotRemap() != "" || hasOldMonitors(v) {
+	if v.WhyNotRemap() != "" {
 		return
 	}
 	b.nextRescue = v.Now.Mono + rescueEvery

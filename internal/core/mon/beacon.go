@@ -12,9 +12,6 @@ import (
 // beacon stores the statistics in an OSD's beacon and replies with any updates for that OSD.
 func (l *leader) beacon(a asker, b *wire.Beacon) {
 	has := b.Epoch
-	for i := range b.PGs { // OSDs up to release 0.4 report only the epochs of their PGs
-		has = max(has, b.PGs[i].Epoch)
-	}
 	if l.checkMap(b.OSD, has, mapsync.Identity{Made: b.Made, Digest: b.Digest}) {
 		l.c.fail(a, wire.Busy.Errorf("the monitors' history does not have %v's map of epoch %d", b.OSD, has))
 		return

@@ -61,8 +61,7 @@ func turnBalancerOn(v *view, d *draft, _ args) (outcome, error) {
 	if !d.store(balancerTarget, balancerOn, onByCommand) {
 		return outcome{text: "the balancer is on already", unchanged: true}, nil
 	}
-	return outcome{text: "the balancer is on", warning: "; to follow it: zeph balancer status"},
-		v.checkMonitors(osdmap.FeatureBalancer)
+	return outcome{text: "the balancer is on", warning: "; to follow it: zeph balancer status"}, nil
 }
 
 func turnBalancerOff(_ *view, d *draft, _ args) (outcome, error) {

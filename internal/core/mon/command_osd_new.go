@@ -74,8 +74,7 @@ func (d *draft) osdWithStore(store osdmap.UUID) (osdmap.OSDID, bool) {
 		if e.Name != reservedFor || e.Value != store.String() {
 			continue
 		}
-		// Check that the OSD has never booted, because a leader running an older release does not remove the
-		// reservation when the OSD boots.
+		// Check that the OSD has never booted, because older releases left the reservation in the state.
 		id, _ := osdNamed(e.Who)
 		if o, exists := d.m.OSD(id); exists && o.UpFrom == 0 {
 			return id, true

@@ -96,11 +96,6 @@ func (v *view) setUpmaps(d *draft, items, primaries []balance.Move, a args) (opt
 			return "", fmt.Errorf("pg %v: %w", m.PG, err)
 		}
 	}
-	if slices.ContainsFunc(items, func(m balance.Move) bool { return len(m.Items) > 0 }) {
-		if err := v.checkMonitors(osdmap.FeatureBalancer); err != nil {
-			return "", err
-		}
-	}
 	if err := d.addMoves(items); err != nil || len(primaries) == 0 {
 		return "", err
 	}

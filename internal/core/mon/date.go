@@ -137,7 +137,7 @@ func (l *leader) date() osdmap.UnixMilli {
 	return median
 }
 
-// noteDate keeps the leader's date, in case this monitor is elected next. It is 0 from an older release.
+// noteDate keeps the leader's date, in case this monitor is elected next.
 func (c *Core) noteDate(date osdmap.UnixMilli) {
 	c.dateOffset = 0
 	if date != 0 {

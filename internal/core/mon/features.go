@@ -86,21 +86,6 @@ func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 	return text, d.edit(func(c *osdmap.Change) { c.Require |= f })
 }
 
-// checkMonitors returns an error if a monitor is known not to support a feature. Unlike require, it does not enable the
-// feature and ignores OSDs. Use it for state that an older monitor would preserve but, as leader, would fail to update.
-func (v *view) checkMonitors(f osdmap.Features) error {
-	var old []string
-	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
-		if p.Known && p.Features&f == 0 {
-			old = append(old, describePeer(p))
-		}
-	}
-	if len(old) > 0 {
-		return fmt.Errorf("this needs the feature %v in all monitors; upgrade %s first", f, listPeers(old))
-	}
-	return nil
-}
-
 func (v *view) oldClients() []softstate.Peer {
 	return v.OldClients(v.served.Report(v.Now.Mono), compat.Memory)
 }

@@ -5,9 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/internal/core/mon/softstate"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/wire"
 )
 
 // Per-OSD and per-bucket noout flags are replicated as settings for the pseudo-daemon noOutTarget, each named after its
@@ -38,24 +36,7 @@ func (d *draft) setNoOut(name string, on bool) bool {
 	return true
 }
 
-func osdSetGroup(v *view, d *draft, a args) (outcome, error) {
-	o, err := changeGroup(d, a, true)
-	if err != nil {
-		return outcome{}, err
-	}
-	// Check that the monitors support the flag, because a leader running an older release would ignore it. Skip any
-	// monitor that is down, so that the flag can still be set for maintenance of that monitor's host. If such a monitor
-	// comes back with an older release, the OSD_FLAGS health check reports it.
-	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
-		if !p.Known && p.Age <= softstate.ContactLifetime {
-			return outcome{}, wire.Busy.Errorf("waiting for a report from %s", p.Name)
-		}
-	}
-	if err := v.checkMonitors(osdmap.FeatureOSDFlags); err != nil {
-		return outcome{}, fmt.Errorf("%w, or set the flag for the whole cluster: zeph flag set noout", err)
-	}
-	return o, nil
-}
+func osdSetGroup(_ *view, d *draft, a args) (outcome, error) { return changeGroup(d, a, true) }
 
 func osdUnsetGroup(_ *view, d *draft, a args) (outcome, error) { return changeGroup(d, a, false) }
 

@@ -21,8 +21,7 @@ func (s *State) LogID() uint64 {
 	return uint64(s.m.Created())
 }
 
-// compareState finds out whether another monitor is a stray. It asks for maps, so it also works with older monitors,
-// which accept the entries of any log.
+// compareState finds out whether another monitor is a stray.
 func (c *Core) compareState(p *pingedMon, to core.Dest) {
 	if !c.cfg.FindsStrays || c.lead == nil || c.st.m == nil {
 		return

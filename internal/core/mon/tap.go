@@ -34,15 +34,10 @@ func (c *Core) passTap(a asker, cmd *wire.Command, name string) {
 		return
 	}
 	c.passOn(to, a, wire.TypeCommand, cmd, paged.PageBytes, func(ev core.Answered) {
-		refused := (*wire.Error)(nil)
-		switch {
-		// An older monitor does not support this command and tries to forward it to the leader, which yields NoQuorum.
-		case errors.As(ev.Err, &refused) && refused.Code == wire.NoQuorum:
-			c.fail(a, wire.Denied.Errorf("%v runs an older release, which has no command %q", to.Entity, cmd.Name))
-		case ev.Err != nil && refused == nil:
+		if _, isRejection := errors.AsType[*wire.Error](ev.Err); ev.Err != nil && !isRejection {
 			c.fail(a, wire.Denied.Errorf("%v cannot be reached: %v", to.Entity, ev.Err))
-		default:
-			c.passBack(a, wire.TypeCommand, ev)
+			return
 		}
+		c.passBack(a, wire.TypeCommand, ev)
 	})
 }

@@ -14,8 +14,8 @@ import (
 const removalsLogged = 8
 
 // removeBadUpmaps edits the draft's map to remove upmaps that violate their CRUSH rule or have no effect, so that no
-// epoch contains an invalid upmap (protocol 22.2). A new leader also checks the map that it inherits, because monitors
-// of older releases do not remove such upmaps.
+// epoch contains an invalid upmap (protocol 22.2). A new leader also checks the map that it inherits, because older
+// releases left such upmaps in it.
 func (l *leader) removeBadUpmaps(d *draft) {
 	if d.m == nil || !balance.HasUpmaps(d.m) || (l.upmapsReviewed && !remaps(d.c)) {
 		return

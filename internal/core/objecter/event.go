@@ -141,8 +141,7 @@ type GetOldMaps struct {
 	Timeout time.Duration
 }
 
-// Traced starts a Write or Read and asks the OSDs for a latency breakdown. The reply body then includes a wire.Times,
-// unless the OSDs run an older release.
+// Traced starts a Write or Read and asks the OSDs for a latency breakdown. The reply body then includes a wire.Times.
 type Traced struct {
 	Op core.Event
 	ID uint32 // nonzero trace id, carried by every message that the operation causes

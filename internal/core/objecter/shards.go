@@ -73,8 +73,8 @@ func (r Read) ShardReads(reply *wire.ReadReply) ([]Read, error) {
 	return reads, nil
 }
 
-// shardPause is a period after a failure in which reads go through the primaries, so that an OSD that is hung,
-// unreachable or of an older release does not delay every read. It is zero before the first failure.
+// shardPause is a period after a failure in which reads go through the primaries, so that an OSD that is hung or
+// unreachable does not delay every read. It is zero before the first failure.
 type shardPause struct {
 	end, length time.Duration
 }

@@ -162,10 +162,6 @@ func (o *Objecter) watchMessage(op *op, target wire.Target, timeout wire.Millis)
 
 // finishWatchOp converts the outcome of an operation into the result for the caller.
 func (o *Objecter) finishWatchOp(op *op, d Done) Done {
-	if errors.Is(d.Err, wire.UnknownType) {
-		d.Err = fmt.Errorf("%v runs an older release without watch and notify; upgrade the OSDs: %w",
-			op.lastErrorBy, d.Err)
-	}
 	switch {
 	case op.kind == notify:
 		o.notifies = slices.DeleteFunc(o.notifies, func(id uint64) bool { return id == op.id })

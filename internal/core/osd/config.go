@@ -28,7 +28,7 @@ type Config struct {
 	Protocol uint32   // wire.Protocol, which keeps the monitors from judging the release by Software
 
 	// ZeroWeight gives a new OSD a CRUSH weight of 0, which cannot be requested through Weight because a zero Weight
-	// selects the default. Older monitors ignore this field and use Weight.
+	// selects the default.
 	ZeroWeight bool
 
 	// Moved is set if the store has been copied or moved to another directory or machine since the OSD was last up. In

@@ -35,7 +35,7 @@ func (s *clusterSettings) apply(r *wire.BeaconReply) bool {
 // keep persists the cluster-wide settings from a beacon reply if they have changed.
 func (s *clusterSettings) keep(r *wire.BeaconReply) {
 	if r.All.Version != r.Config {
-		return // no settings in the reply: they are unchanged, or the monitor runs an older release
+		return // no settings in the reply: they are unchanged
 	}
 	row := wire.AppendBody([]byte{settingsVersion}, &r.All)
 	if bytes.Equal(row, s.kept) {

@@ -28,13 +28,13 @@ type Numbers struct {
 	Txns    uint64       `json:"txns"`          // store transactions since startup
 	Damaged uint64       `json:"damaged_reads"` // reads that found corruption since startup
 	Store   StoreNumbers `json:"store"`
-	Served  *Served      `json:"served"` // nil if the OSD runs an older release
+	Served  *Served      `json:"served"`
 	Peers   []PeerState  `json:"peers"`
 
 	// Bytes that recovery and backfill have copied since startup, for the PGs of which this OSD was the primary.
 	Recovered uint64 `json:"recovered_bytes,omitzero"`
 
-	Sockets *Sockets `json:"sockets,omitempty"` // nil if the OSD is simulated, or runs an older release
+	Sockets *Sockets `json:"sockets,omitempty"` // nil if the OSD is simulated
 }
 
 // Sockets describes the kernel's buffers for each of an OSD's connections.

@@ -91,8 +91,7 @@ func (h *heartbeats) pathPause(p *peer) time.Duration {
 	return pathRest
 }
 
-// record updates the path with the result of a ping. Any reply shows that the path works, even an error, because older
-// releases reject pings on the data class.
+// record updates the path with the result of a ping. Any reply shows that the path works, even an error.
 func (w *path) record(sent time.Duration, err error) {
 	var refusal *wire.Error
 	switch {

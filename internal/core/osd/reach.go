@@ -1,7 +1,6 @@
 package osd
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -46,8 +45,7 @@ func (h *heartbeats) askReach(p *peer) {
 				p.reaches = p.reaches && b.Classes.Has(class)
 			}
 		default:
-			// A peer on an older release does not support this request, so treat its rejection as success.
-			p.reaches = errors.Is(a.Err, wire.UnknownType)
+			p.reaches = false
 		}
 		h.onAnswer()
 	})

@@ -72,8 +72,7 @@ func (pg *PG) stepAside() {
 // nextStepAside returns when a failed replica has to repeat its request.
 func (pg *PG) nextStepAside() time.Duration { return pg.steppedAside + pg.settings.Repeat }
 
-// reportFailure tells the primary that this replica has failed. A primary of an older release sees a corrupt replica,
-// so it does not rely on this one either.
+// reportFailure tells the primary that this replica has failed.
 func (pg *PG) reportFailure(round uint64) {
 	pg.host.send(pg.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{
 		Info: wire.PGInfo{Incomplete: true, Damaged: true}, Bounds: pg.bounds.remaining(), K: uint8(pg.pool.K),

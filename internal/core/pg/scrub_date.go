@@ -42,7 +42,7 @@ func (c *localReplica) noteBorn() {
 	}
 }
 
-// mergeScrubs merges in another replica's scrub history. OSDs up to release 0.5 pass stamps on without their leads.
+// mergeScrubs merges in another replica's scrub history. Stamps that releases up to 0.5 stored have no leads.
 func (c *localReplica) mergeScrubs(theirs *wire.PGInfo) {
 	info := &c.info
 	switch {

@@ -116,7 +116,7 @@ func (s *Scheduler) Turn() time.Duration {
 // HasClients reports whether this OSD, or any peer as far as it has said, is serving clients.
 func (s *Scheduler) HasClients() bool { return s.turn > 0 || len(s.peers) > 0 }
 
-// TurnOf is like Turn, for another OSD. It returns 0 for an OSD of release 0.4 or older.
+// TurnOf is like Turn, for another OSD. It returns 0 unless that OSD has reported it recently.
 func (s *Scheduler) TurnOf(id osdmap.OSDID, now time.Duration) time.Duration {
 	if p := s.peers[id]; now < p.expires {
 		return p.turn

@@ -72,8 +72,7 @@ func advice(err error) string {
 }
 
 // countRefused counts and logs a connection that failed to become a session. A client beyond Limits.Clients is logged
-// at warning level. So is a peer that has no authentication key, because a daemon running release 0.1 logs nothing
-// itself.
+// at warning level. So is a peer that has no authentication key.
 func (m *Messenger) countRefused(endpoint string, c Conn, err error) {
 	m.stats.refused.Add(1)
 	if m.warnOfMisuse(endpoint, c, err) {

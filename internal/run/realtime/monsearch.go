@@ -138,7 +138,7 @@ func (r *run) findMonitor(known []core.Dest, ours *osdmap.Map) (found *core.Dest
 }
 
 // askCreated asks a monitor when its cluster was created. The command needs a quorum but no caps, so it also works for
-// an OSD whose key the monitors have lost. Monitors up to release 0.5 reply without the time.
+// an OSD whose key the monitors have lost.
 func (r *run) askCreated(mon core.Dest, ours osdmap.UnixMilli) (reply wire.CommandReply, err error) {
 	ctx, cancel := context.WithTimeout(background, searchTimeout)
 	defer cancel()

@@ -198,6 +198,5 @@ func checkUnconfirmed(v *softstate.View) *check {
 
 // findAdvice returns what to do about running OSDs that have not found a recovered monitor (protocol 14.21).
 func findAdvice(v *softstate.View) advice {
-	return say("if they are running, put the current address of mon.%s into their cluster files, "+
-		"and restart the OSDs of release 0.5 or older", v.Self.Name)
+	return say("if they are running, put the current address of mon.%s into their cluster files", v.Self.Name)
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"zeph/internal/core/mon/softstate"
-	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -41,14 +40,6 @@ func checkOSDFlags(v *softstate.View) *check {
 	c.Summary = names[0] + " is in maintenance (noout)"
 	if len(names) > 1 {
 		c.Summary = fmt.Sprintf("%s and %d more are in maintenance (noout)", names[0], len(names)-1)
-	}
-	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
-		if p.Known && p.Features&osdmap.FeatureOSDFlags == 0 {
-			c.Summary += fmt.Sprintf(", which %s would ignore as the leader", p.Name)
-			c.Next = append([]advice{c.Next[0], say("upgrade %s, or use the flag for the whole cluster", p.Name).
-				run("zeph flag set noout")}, c.Next[1:]...)
-			break
-		}
 	}
 	return c
 }

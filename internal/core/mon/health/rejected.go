@@ -39,7 +39,7 @@ func withRejected(c *check, v *softstate.View, pgs []pgWithState, mayName func(p
 	if c == nil {
 		c = &check{
 			Code: "PG_DAMAGED", Severity: status.Err, Summary: summary, Next: []advice{query},
-			Why: "an OSD rejects these objects as malformed, because of an older release or a bug in Zeph. They are " +
+			Why: "an OSD rejects these objects as malformed, because of a bug in Zeph. They are " +
 				"missing a replica, and writes to them fail",
 		}
 	} else {

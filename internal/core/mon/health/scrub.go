@@ -57,7 +57,7 @@ func withOverdue(c *check, v *softstate.View, pgs []pgWithState, kind scrubKind)
 			continue
 		}
 		last := kind.last(p)
-		since := cmp.Or(last, p.Born) // OSDs up to release 0.5 do not report Born
+		since := cmp.Or(last, p.Born)
 		age := time.Duration(clockOf(v, p)-osdmap.UnixMilli(since)) * time.Millisecond
 		if since == 0 || (-farAhead <= age && age <= kind.limit) {
 			continue
