@@ -32,7 +32,7 @@ twice() { step "$1" && step "$1"; }
 rejected() { fails step "$1" && printed "$2"; }
 
 # advice WORDS prints the command that follows the words in the last output, and follow WORDS types it.
-advice() { grep -aoP -m 1 "\Q$1\E: \K[^;()\"]+" "$OUTPUT" || echo false; }
+advice() { grep -aoP -m 1 "\Q$1\E: \K(&& \([^()]*\)|[^;()\"])+" "$OUTPUT" || echo false; }
 follow() { step "$(advice "$1")"; }
 
 # interrupted LINE CONDITION... presses Ctrl-C once the condition holds. A quick command may have finished by then.
