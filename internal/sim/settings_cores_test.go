@@ -26,6 +26,7 @@ var differences = []struct{ fields, reason string }{
 	{"osd.Moved osd.Orphans osd.VolumeID osd.ARM64", "facts about the store and its machine"},
 	{"mon.Software mon.Deployment osd.Software osd.Host osd.Started osd.Sockets",
 		"they describe a process to its operator"},
+	{"osd.Protocol", "it tells releases apart, and the simulator runs only one"},
 
 	{"mon.TunePlacement", "as in a lab, PGs are placed alike on every target, and the balancer runs only on request"},
 	{"mon.FindsStrays", "simulated monitors share one log, so their maps cannot diverge"},
