@@ -14,7 +14,7 @@ func TestPGIsExplainedByItsOwnCheck(t *testing.T) {
 	server := serveSimulator(t)
 	for pg, want := range map[string]string{
 		"1.0": `a copy is missing[^]*missing replicas are recovered`,
-		"2.0": `clients are blocked[^]*operations on these PGs block`,
+		"2.3": `clients are blocked[^]*operations on these PGs block`,
 	} {
 		p := newTab(t, 1366, 768)
 		p.open(server.URL + "#lesson=rack-loss&t=10&pg=" + pg)

@@ -198,8 +198,20 @@ func (e *Envelope) explainRecovery(body any) {
 		e.add("object", b.Object.Name)
 		e.add("version", b.Version)
 	case *wire.PGBundle:
-		e.add("objects", len(b.Objects))
+		if len(b.Objects) != 1 {
+			e.add("objects", len(b.Objects))
+			return
+		}
+		e.set(requests[unbundled[b.Step]])
+		e.add("object", b.Objects[0].Object.Name)
+		e.add("version", b.Objects[0].Version)
 	}
+}
+
+// unbundled has the message for which each kind of bundle stands. A bundle of one object is shown as that message.
+var unbundled = map[wire.Bundling]wire.Type{
+	wire.BundlePull: wire.TypePGPull, wire.BundlePulled: wire.TypePGPush,
+	wire.BundlePush: wire.TypePGPush, wire.BundlePushed: wire.TypePGPushed,
 }
 
 func (e *Envelope) addPayload(bulk []byte) {

@@ -130,3 +130,25 @@ func paragraphs(rule string) string {
 	}
 	return "<p>" + rule + "</p>\n"
 }
+
+// TestBundleOfOne checks that the lessons, which speak of pulls and pushes, also find those that travel in a bundle.
+func TestBundleOfOne(t *testing.T) {
+	for _, tt := range []struct {
+		step    wire.Bundling
+		objects int
+		want    string
+	}{
+		{wire.BundlePull, 1, "pull"},
+		{wire.BundlePulled, 1, "push"},
+		{wire.BundlePush, 1, "push"},
+		{wire.BundlePushed, 1, "pushed"},
+		{wire.BundlePush, 2, "bundle"},
+	} {
+		var e Envelope
+		body := &wire.PGBundle{Step: tt.step, Objects: make([]wire.PGBundled, tt.objects)}
+		e.Explain(&Content{Type: wire.TypePGBundle, Body: body}, osdmap.PGID{Pool: 1}, false)
+		if e.Label != tt.want {
+			t.Errorf("step %d with %d objects is labeled %q, want %q", tt.step, tt.objects, e.Label, tt.want)
+		}
+	}
+}

@@ -62,15 +62,20 @@ export const hostsOf = ({ osds }) => [...new Set(osds.map(osd => osd.host ?? '')
  */
 export function movesOf(m) {
   const { up } = m.beforeStep
-  const columns = hostsOf(m.state).flatMap(host => host.names)
+  const hosts = hostsOf(m.state)
+  const columns = hosts.flatMap(host => host.names)
+  /** @type {(name: string, among: string[]) => boolean} */
+  const sharesHost = (name, among) => hosts.some(({ names }) => names.includes(name) && names.some(n => among.includes(n)))
   return pgsOf(m).flatMap(whole => {
     const { pg } = whole
     const before = up?.[pg] ?? []
-    // Old and new replicas are paired in the order of the picture's columns, so that their arrows rarely overlap.
     const gone = columns.filter(name => before.includes(name) && !m.up(pg).includes(name))
     const added = columns.filter(name => !before.includes(name) && m.up(pg).includes(name))
-    return added.flatMap((to, i) => {
-      const from = gone[i]
+    // A replica that stays on its host is paired with its successor there. The others are paired in the order of the
+    // picture's columns, so that their arrows rarely overlap.
+    const leaving = gone.filter(name => !sharesHost(name, added))
+    return added.flatMap(to => {
+      const from = gone.find(name => sharesHost(name, [to])) ?? leaving.shift()
       return from ? { ...whole, from, to, share: shareOn(m.state, to, whole), isOver: objectsOn(m.state, from, pg) === 0 } : []
     })
   })
