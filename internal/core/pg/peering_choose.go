@@ -105,10 +105,25 @@ func (p *peering) forgetfulOSD() osdmap.OSDID {
 		return osdmap.NoOSD
 	}
 	iv := p.own.intervalAt(p.own.info.HistoryLES)
-	if iv == nil || len(iv.Acting) != 1 || isLost(p.m, iv.Acting[0], iv.First) || !p.deniesActivation(iv.Acting[0], iv.First) {
-		return osdmap.NoOSD
+	candidates := p.own.info.Past // if that interval has been compacted, a newer one with the same member stands for it
+	if iv != nil {
+		candidates = []wire.PGInterval{*iv}
 	}
-	return iv.Acting[0].OSD
+	forgetful, les := osdmap.NoOSD, p.own.info.HistoryLES
+	for _, iv := range candidates {
+		if len(iv.Acting) != 1 || iv.Last < les {
+			continue
+		}
+		m, since := iv.Acting[0], min(iv.First, les)
+		if isLost(p.m, m, iv.First) || !p.deniesActivation(m, since) {
+			continue
+		}
+		if forgetful != osdmap.NoOSD && forgetful != m.OSD {
+			return osdmap.NoOSD // it may have been either
+		}
+		forgetful = m.OSD
+	}
+	return forgetful
 }
 
 // deniesActivation reports whether a member has replied that it has not been activated since an epoch.
