@@ -20,6 +20,7 @@ func TestRareStates(t *testing.T) {
 		"decaying":           "pg resolves an unfound object by itself",
 		"decaying-alone":     "pg restores an object from a former member",
 		"decaying-snapshots": "pg detaches an unfound version from its snapshots",
+		"former-members":     "pg finds that an object on a former member was removed",
 		"late-boot":          "a late boot brings back a disk that was declared lost",
 		"locked-out":         "a locked-out osd registers a new key",
 		"long-absence":       "operator runs osd release",
