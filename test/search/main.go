@@ -3,9 +3,9 @@
 //
 //	go run ./test/search -commit HASH [-for 1h] [-jobs N]
 //
-// It shares its time between mixed runs, the generated operator, erasure pools, and the scenarios in internal/sim/testdata. It
-// fails if a run has a violation, or if a probe was never hit and has no excuse. A probe is a rare state that a core or
-// the simulator counts.
+// It shares its time between mixed runs, the generated operator, erasure pools, and the scenarios in
+// internal/sim/testdata. It fails if a run has a violation, or if a probe was never hit and has no excuse. A probe is a
+// rare state that a core or the simulator counts.
 package main
 
 import (
