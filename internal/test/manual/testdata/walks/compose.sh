@@ -31,7 +31,9 @@ await says 'pool demo was created' curl -fsS -H "Zeph-Token: ${link#*=}" "$web_u
 course_runs "$web_ui"
 block README.md 'zeph trace'
 printed sub-write
-await says 'beacon' timeout 5 scripts/zeph.sh tap mon.a
+# Only the leader gets beacons.
+tap_leader() { timeout 5 scripts/zeph.sh tap "$(zeph status | grep -oP -m 1 'leader \Kmon\.[a-c]')"; }
+await says 'beacon' tap_leader
 docker compose exec -T relay zeph relay config >~/keyless.yaml
 says 'relay config --with-key' zeph --cluster ~/keyless.yaml tap mon.a
 block docs/start/compose.md 'kill-osd.sh' scripts/ 'chaos_run scripts/'
