@@ -106,6 +106,11 @@ func TestAdviceIsAnswered(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
 	c.Pool("demo")
+	// Some advice marks an OSD down, and some gives up its disk. A running OSD would exit if both came before its next
+	// boot, so confirmed commands get one that has stopped.
+	stopped := c.AddOSD()
+	c.WaitHealthy()
+	c.Stop(stopped)
 	values := map[string]string{"OSD": "0", "PG": "1.0", "POOL": "demo", "RULE": "replicated_rule", "SIZE": "1G", "WEIGHT": "1", "NAME": "other", "%d": "0"}
 	verbs := map[string]string{"osd": "0", "pg": "1.0", "pool": "demo", "mon": "a"}
 	var done, answered [][]string
@@ -126,6 +131,9 @@ func TestAdviceIsAnswered(t *testing.T) {
 			} else if strings.HasPrefix(w, "%") {
 				words[i] = verbs[group]
 			}
+		}
+		if i := slices.Index(words, "0"); i >= 0 && group == "osd" && slices.Contains(words, "--yes") {
+			words[i] = strings.TrimPrefix(stopped, "osd.")
 		}
 		if slices.ContainsFunc(done, func(other []string) bool { return slices.Equal(other, words) }) {
 			continue
