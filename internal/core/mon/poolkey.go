@@ -78,7 +78,7 @@ func isGateway(c *caps.Caps, pool string) bool {
 	return c.AllowsOSD(caps.Read, all) && c.AllowsOSD(caps.Write, all)
 }
 
-// checkPoolKeyMons returns an error unless every monitor is known to support pool keys.
+// checkPoolKeyMons returns an error unless every monitor is known to be able to derive pool keys.
 func (v *view) checkPoolKeyMons() error {
 	var missing []string
 	for _, m := range v.Monmap {
@@ -89,18 +89,18 @@ func (v *view) checkPoolKeyMons() error {
 	if len(missing) == 0 {
 		return nil
 	}
-	text := "these monitors are down or run an older release: " + strings.Join(missing, ", ")
+	text := "these monitors are down, or do not have the cluster key: " + strings.Join(missing, ", ")
 	if !v.Now.After(v.Since + followWait) {
 		return wire.Busy.Errorf("%s", text)
 	}
-	return errors.New(text + "; start or upgrade them")
+	return errors.New(text + "; start them with zeph.mon.keyring")
 }
 
 // notePoolKeys logs that a pool's keys were read, and records the current key in the auth database.
 func notePoolKeys(l *leader, a args, answer any) {
 	r := answer.(*status.PoolKeys)
 	l.audit.note(l.c.st.auditLine(a.from, poolKeysCommand+": the keys of pool "+r.Name+" were read"))
-	if l.viewFor(nil, nil).checkPoolKeyMons() == nil { // an older monitor would drop the record
+	if l.viewFor(nil, nil).checkPoolKeyMons() == nil {
 		l.enqueue(&recordPoolKey{poolKey{r.Pool, r.Name, r.Keys[0]}}, urgent)
 	}
 }

@@ -42,7 +42,6 @@ type maps struct {
 	failures    int                   // number of failed requests since the last success
 	timeouts    int                   // number of requests that timed out since the last success
 	monErrs     map[wire.Entity]error // the last error of each monitor since the last success
-	strays      map[wire.Entity]bool  // monitors that must get no commands; see noteStray
 	polls       int                   // number of periodic map requests since the current map arrived; see pollMaps
 	lagging     int                   // number of consecutive replies from monitors that lack a committed epoch
 	isLost      bool                  // the monitors have discarded m's epoch, so the next full map replaces it
@@ -164,7 +163,6 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 		ms.processing = true
 		err = o.takeReply(reply, ev.Bulk)
 		ms.processing = false
-		ms.noteStray(c.to.Entity, reply, err)
 	}
 	if err == nil && ms.askedMon && o.epoch() == had && reply.Newest < ms.follower.Mentioned() {
 		o.missed()

@@ -45,23 +45,8 @@ func (o *Objecter) isQuorumImpossible() bool {
 	return remaining <= len(o.cfg.Mons)/2
 }
 
-// noteStray tracks the monitors that have sent another cluster's map instead of rejecting the request, as those up to
-// release 0.5 do. They would also execute a command with an old pool id. err is the result of processing the reply.
-func (ms *maps) noteStray(mon wire.Entity, reply *wire.GetMapsReply, err error) {
-	switch {
-	case isRejection(err):
-		if ms.strays == nil {
-			ms.strays = make(map[wire.Entity]bool)
-		}
-		ms.strays[mon] = true
-	case reply.Made != 0 && ms.askedAfter.Fits(reply): // it has the client's map, so it has rejoined
-		delete(ms.strays, mon)
-	}
-}
-
 // forgetRejections is called when the monmap changes, because a monitor's name may now stand for another address.
 func (ms *maps) forgetRejections() {
-	ms.strays = nil
 	for mon, err := range ms.monErrs {
 		if isRejection(err) {
 			delete(ms.monErrs, mon)

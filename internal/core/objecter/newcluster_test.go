@@ -20,7 +20,6 @@ const oldCreated, newCreated osdmap.UnixMilli = 1000, 2000
 //	r  a recovered monitor of the client's cluster, with another map history
 //	u  a monitor of the client's cluster whose recovery is unconfirmed
 //	n  a monitor of a new cluster
-//	5  a monitor of a new cluster that runs release 0.5, and so ignores the creation time
 //	f  a monitor with another fsid
 //	-  nothing
 type addresses struct {
@@ -195,19 +194,6 @@ func TestStaleRejection(t *testing.T) {
 		for _, a.at = range []string{"n--", "-n-", "--n", "ooo"} {
 			if err := a.getMap(); errors.Is(err, ErrNewCluster) {
 				t.Fatalf("%s, seed %d: %v", a.at, seed, err)
-			}
-		}
-	}
-}
-
-// TestNewClusterOfOlderRelease checks that a full map counts as a rejection, and that its sender gets no commands.
-func TestNewClusterOfOlderRelease(t *testing.T) {
-	for at, want := range map[string]error{"5": ErrNewCluster, "55-": ErrNewCluster, "5--": ErrTimeout} {
-		a := connectTo(t, len(at), 1)
-		a.at = at
-		for _, err := range []error{a.getMap(), a.command()} {
-			if !errors.Is(err, want) || a.executed != "" {
-				t.Errorf("%s: %v, executed by %q; want %v", at, err, a.executed, want)
 			}
 		}
 	}

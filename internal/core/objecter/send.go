@@ -73,11 +73,6 @@ func (o *Objecter) attemptMon(op *op) {
 	if op.mon < 0 {
 		op.mon, op.leaderThen = o.maps.commandMon(o), o.maps.leader
 	}
-	if o.maps.strays[o.cfg.Mons[op.mon].Entity] {
-		o.chooseMon(op)
-		o.pause(op)
-		return
-	}
 	if o.admit(op) {
 		o.send(op, route{to: o.cfg.Mons[op.mon]})
 	}

@@ -34,7 +34,6 @@ type source struct {
 	arrived time.Duration
 
 	enabled bool          // the OSD's latest beacon says that it pushes reports
-	ignored int           // consecutive beacons with reporting disabled, although the leader offered its endpoint
 	awaited bool          // a beacon has announced a report that has not arrived yet
 	since   time.Duration // when awaited was set
 }
@@ -70,11 +69,7 @@ func withinLimits(t *wire.Top) bool {
 // Beacon records the reporting state from the beacon of an OSD that is up.
 func (b *Board) Beacon(now time.Duration, id osdmap.OSDID, gid wire.GID, r wire.Reporting) {
 	s := b.source(id, gid)
-	if s.enabled = r.Enabled; s.enabled {
-		s.ignored = 0
-	} else {
-		s.ignored++
-	}
+	s.enabled = r.Enabled
 	if !s.awaited {
 		s.since = now
 	}
@@ -91,13 +86,10 @@ func (b *Board) current(id osdmap.OSDID, o *osdmap.OSD) *source {
 
 // missing explains which OSDs are up but not included in the statistics. addr is the leader's reports endpoint.
 func (b *Board) missing(now time.Duration, m *osdmap.Map, addr string) []string {
-	var unheard, old, lost []string
+	var unheard, lost []string
 	for id, o := range m.OSDs() {
 		switch s := b.current(id, &o); {
 		case !o.Up:
-		// allow two beacons, because the reply that tells the OSD the endpoint may be lost
-		case s != nil && s.ignored > 2:
-			old = append(old, id.String())
 		case s == nil || (!s.enabled && s.report == nil):
 			unheard = append(unheard, id.String())
 		case s.awaited && now-s.since >= lostAfter:
@@ -114,7 +106,6 @@ func (b *Board) missing(now time.Duration, m *osdmap.Map, addr string) []string 
 			texts = append(texts, fmt.Sprintf("no data from %s: %s", strings.Join(osds, ", "), why))
 		}
 	}
-	explain(old, "older releases send no reports; zeph versions shows what to upgrade")
 	explain(lost, "reports to "+addr+" are lost or late; if a firewall blocks that port, "+
 		"open it or choose another with zeph-mon run --listen reports=ENDPOINT")
 	explain(unheard, "the leader or the OSD has just started")

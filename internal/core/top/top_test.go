@@ -241,7 +241,7 @@ func TestMissingOSDsAreExplained(t *testing.T) {
 		l.Add(now, 3, softtest.GID(3), l.report("client.a", 1, wire.Target{Object: "x"}))
 	}
 	got := l.top(3 * time.Second).Missing
-	want := []string{"no data from osd.0: older releases", "no data from osd.1: reports to tcp://mon:1", "no data from osd.2: the leader"}
+	want := []string{"no data from osd.1: reports to tcp://mon:1", "no data from osd.0, osd.2: the leader"}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
 		t.Errorf("got %q, want %q", got, want)
 	}

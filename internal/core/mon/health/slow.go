@@ -45,7 +45,7 @@ func checkSlowOps(v *softstate.View, mayName func(pool string) bool) *check {
 		return nil
 	}
 	c := &check{Code: "SLOW_OPS", Severity: status.Warn, Why: "clients are waiting for these operations"}
-	if len(named) == 0 { // OSDs of older releases only report a count
+	if len(named) == 0 { // the beacons have only a count
 		c.Summary = fmt.Sprintf("%s on %s", units.CountText(total, "slow operation"), status.OSDNames(ids))
 		c.Next = []advice{run("zeph osd stats %d", int32(ids[0])), say("check the disks and the load on the hosts of these OSDs")}
 		return c

@@ -29,7 +29,7 @@ func (v *View) CompleteOSDs(pg osdmap.PGID) []osdmap.OSDID {
 	if !v.hasPeered(pg) || p.Unfound > 0 || p.PGStat.Damaged > 0 || p.InDoubt > 0 {
 		return nil
 	}
-	named := len(p.Lacking) > 0 // releases up to 0.3 do not name the members that are missing objects
+	named := len(p.Lacking) > 0 // otherwise any member of a degraded PG may be missing objects
 	if !named && status.HasState(state, "degraded") && !status.HasState(state, "undersized") {
 		return nil
 	}

@@ -77,7 +77,7 @@ func (v *View) stallOf(pg osdmap.PGID) Stall {
 	p := v.PGs[pg]
 	targets := slices.DeleteFunc(slices.Clone(p.Up), func(id osdmap.OSDID) bool { return slices.Contains(p.Acting, id) })
 	receivers := slices.Compact(slices.Sorted(slices.Values(append(targets, p.Lacking...))))
-	if len(receivers) == 0 { // releases up to 0.3 do not report Lacking
+	if len(receivers) == 0 { // the report does not name them
 		receivers = p.Up
 	}
 	names := status.OSDNames(receivers)
