@@ -118,3 +118,13 @@ func TestPromptIsForOnePool(t *testing.T) {
 		}
 	}
 }
+
+// TestProgressOnTerminal checks that a command shows its progress line although its messages are escaped.
+func TestProgressOnTerminal(t *testing.T) {
+	t.Parallel()
+	s := &shell{t: t}
+	shown, code := s.onTerminal("", "durability --osds 6")
+	if code != cmdline.ExitDone || !strings.Contains(shown, "\rplacing PGs\x1b[K") {
+		t.Errorf("exit code %d: %q", code, shown)
+	}
+}

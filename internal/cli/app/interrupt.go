@@ -34,7 +34,7 @@ func (a *App) AnnounceCleanup() {
 		return
 	}
 	if out := a.rawStderr(); terminal.Is(out) {
-		io.WriteString(out, eraseLine) // the echo of Ctrl-C, and any progress line
+		io.WriteString(out, terminal.EraseLine) // the echo of Ctrl-C, and any progress line
 	}
 	fmt.Fprintf(a.Stderr, "zeph: interrupted; %s\n  A second Ctrl-C %s\n", c.doing, c.second)
 }

@@ -23,24 +23,22 @@ type Progress struct {
 
 	mu    sync.Mutex
 	label string
-	out   io.Writer // nil without a terminal, and after End
+	out   *terminal.Line // nil without a terminal, and after End
 }
 
 const (
 	progressEvery = 100 * time.Millisecond
 	progressWidth = 100 // the longest line
-	eraseLine     = "\r\x1b[K"
 )
 
 // StartProgress starts a progress line for total units, or bytes if unit is "". The caller must call End.
 func (a *App) StartProgress(label, unit string, total int64) *Progress {
 	p := &Progress{Begun: time.Now(), unit: unit, label: label}
 	p.Total.Store(total)
-	out := a.rawStderr()
-	if terminal.Is(out) && total != 0 {
+	if out := a.ProgressLine(); out.IsVisible() && total != 0 {
 		p.out = out
 		go func() {
-			for p.draw() {
+			for p.draw(a.rawStderr()) {
 				time.Sleep(progressEvery)
 			}
 		}()
@@ -66,7 +64,7 @@ func (p *Progress) Clear() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.out != nil {
-		io.WriteString(p.out, eraseLine)
+		p.out.Erase()
 	}
 }
 
@@ -75,21 +73,20 @@ func (p *Progress) End() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.out != nil {
-		io.WriteString(p.out, eraseLine)
+		p.out.Erase()
 	}
 	p.out = nil
 }
 
 // draw draws the line, and reports false if it has been removed.
-func (p *Progress) draw() bool {
+func (p *Progress) draw(screen io.Writer) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.out == nil {
 		return false
 	}
-	_, columns := terminalSize(p.out)
-	// Line wrapping is off meanwhile, because wide characters can make the line longer than its count of runes.
-	fmt.Fprintf(p.out, "\x1b[?7l\r%s\x1b[K\x1b[?7h", p.line(min(columns-1, progressWidth), time.Since(p.Begun)))
+	_, columns := terminalSize(screen)
+	p.out.Show(p.line(min(columns-1, progressWidth), time.Since(p.Begun)))
 	return true
 }
 
@@ -118,6 +115,9 @@ func (p *Progress) line(width int, elapsed time.Duration) string {
 	}
 	return string(label) + " " + figures
 }
+
+// ProgressLine returns a line on stderr, for progress that is a text and not a count.
+func (a *App) ProgressLine() *terminal.Line { return terminal.NewLine(a.rawStderr()) }
 
 // rawStderr returns stderr without the wrapper that escapes control characters.
 func (a *App) rawStderr() io.Writer {

@@ -14,7 +14,6 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/localfile"
 	"zeph/internal/cli/render"
-	"zeph/internal/run/terminal"
 )
 
 // reporter draws a progress line on a terminal, and otherwise prints lines for a log.
@@ -34,7 +33,7 @@ func (r *reporter) Step(label string, total int64) func(int) {
 	r.mu.Lock()
 	r.bar = bar
 	r.mu.Unlock()
-	if total != 0 && terminal.Is(r.a.Stderr) {
+	if total != 0 && r.a.IsStderrTerminal() {
 		return bar.Add
 	}
 	r.Note("%s", label)

@@ -21,7 +21,7 @@ import (
 
 // Command returns "zeph durability". translate is as for whatif.Command.
 func Command(a *app.App, translate func(words []string) []string) *cobra.Command {
-	r := &run{a: a}
+	r := &run{a: a, progress: a.ProgressLine()}
 	cmd := &cobra.Command{
 		Use:   "durability",
 		Short: "Estimate how likely each pool is to lose data",
@@ -87,6 +87,7 @@ type run struct {
 	result   result
 	idle     []idleFlag // those that have had no effect at any point
 	stage    string     // which point is being evaluated, for the progress line
+	progress *terminal.Line
 }
 
 // eachPoint sets the varied keys to the values of each point in turn.
@@ -125,7 +126,7 @@ func (r *run) run(cmd *cobra.Command, points [][]string) (err error) {
 			return err
 		}
 	}
-	defer r.progress("")
+	defer r.progress.Erase()
 	if err := r.eachPoint(points, func(point []string) error { return r.evaluatePoint(cmd, actual, point) }); err != nil {
 		return err
 	}
@@ -137,7 +138,7 @@ func (r *run) run(cmd *cobra.Command, points [][]string) (err error) {
 			return err
 		}
 	}
-	r.progress("")
+	r.progress.Erase()
 	for _, f := range r.idle {
 		r.a.Warn("%s", f.text)
 	}
@@ -232,7 +233,7 @@ func (r *run) listSkipped(s *source) error {
 
 // evaluate builds a variant, and adds its pools to the result.
 func (r *run) evaluate(ctx context.Context, v *variant, point []string) error {
-	r.progress(r.stage + "placing PGs")
+	r.progress.Show(r.stage + "placing PGs")
 	if err := v.build(ctx, r.a.Stderr); err != nil {
 		return err
 	}
@@ -254,7 +255,7 @@ func (r *run) evaluate(ctx context.Context, v *variant, point []string) error {
 // eachResult evaluates the pools of a variant that the user wants to see.
 func (r *run) eachResult(ctx context.Context, v *variant, risks durability.Risks, o durability.Options, use func(*poolResult, durability.Result)) error {
 	o.Wanted = func(pool int) bool {
-		r.progress(r.stage + "sampling pool " + render.OneLine(v.rows[pool].Name))
+		r.progress.Show(r.stage + "sampling pool " + render.OneLine(v.rows[pool].Name))
 		return v.shows(v.rows[pool].Name)
 	}
 	results, err := durability.Evaluate(ctx, v.cluster, risks, o)
@@ -287,11 +288,4 @@ func (r *run) describe(v *variant) []assumption {
 	r.idle = slices.DeleteFunc(r.idle, func(f idleFlag) bool { return !slices.Contains(idle, f) })
 	r.result.assume(assumptions)
 	return assumptions
-}
-
-// progress replaces the status line on a terminal.
-func (r *run) progress(text string) {
-	if terminal.Is(r.a.Stderr) {
-		fmt.Fprintf(r.a.Stderr, "\r\x1b[K%s", text)
-	}
 }

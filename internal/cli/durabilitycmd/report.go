@@ -75,7 +75,7 @@ func (r *run) writeReport(ctx context.Context) error {
 			write(filepath.Join("figures", f.name+"."+format), image, failure)
 		}
 	}
-	r.progress("")
+	r.progress.Erase()
 	if err == nil {
 		fmt.Fprintf(r.a.Stderr, "wrote %s\n", filepath.Join(r.out, "report.html"))
 	}

@@ -13,9 +13,7 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/experiment"
-	"zeph/internal/cli/render"
 	"zeph/internal/run/daemon"
-	"zeph/internal/run/terminal"
 	"zeph/internal/sim/scenario"
 )
 
@@ -220,10 +218,10 @@ func adviseOnStudy(err error) error {
 	return err
 }
 
-// progressLine is like statusLine, but if stderr is not a terminal, it prints a line now and then for the log of a job.
+// progressLine shows progress on a terminal, and otherwise prints a line now and then for the log of a job.
 func progressLine(a *app.App) func(string) {
-	if w, ok := a.Stderr.(render.PlainWriter); ok && terminal.Is(w.Writer) {
-		return statusLine(a)
+	if line := a.ProgressLine(); line.IsVisible() {
+		return line.Show
 	}
 	var last time.Time
 	return func(line string) {

@@ -5,14 +5,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/experiment"
 	"zeph/internal/cli/render"
-	"zeph/internal/run/terminal"
 	"zeph/internal/sim"
 	"zeph/internal/sim/measure"
 	"zeph/internal/sim/scenario"
@@ -129,13 +127,9 @@ func writeTimeline(w *bufio.Writer, m *sim.Measured) {
 // showProgress returns a function for sim.Options.Progress that stops the run when ctx is done, and one that cleans up.
 // A run that takes a while gets a status line on a terminal, and otherwise a line every ten seconds.
 func showProgress(ctx context.Context, a *app.App) (progress func(sim.Progress) bool, done func()) {
-	out := io.Writer(a.Stderr)
-	if w, ok := out.(render.PlainWriter); ok {
-		out = w.Writer
-	}
-	show, every := statusLine(a), time.Second/2
+	show, every := a.ProgressLine().Show, time.Second/2
 	done = func() { show("") }
-	if !terminal.Is(out) {
+	if !a.IsStderrTerminal() {
 		show, done, every = func(line string) { fmt.Fprintln(a.Stderr, line) }, func() {}, 10*time.Second
 	}
 	next := time.Now().Add(max(every, 2*time.Second))

@@ -89,7 +89,7 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	next.Store(o.Seed)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	show := statusLine(a)
+	show := a.ProgressLine().Show
 	for range max(1, jobs) {
 		wg.Go(func() {
 			for seed := next.Add(1) - 1; begins(seed); seed = next.Add(1) - 1 {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"runtime"
 	"sync"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
-	"zeph/internal/run/terminal"
 	"zeph/internal/sim"
 	"zeph/internal/sim/scenario"
 )
@@ -54,7 +52,7 @@ func simShrinkCommand(a *app.App) *cobra.Command {
 // simShrink minimizes a failing simulation. If interrupted, it prints the smallest failing run found so far.
 func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs int, out string) error {
 	began := time.Now()
-	show := statusLine(a)
+	show := a.ProgressLine().Show
 	s, err := sim.Shrink(o, jobs, tryAll, func(s *sim.Shrinking) bool {
 		show(fmt.Sprintf("%s: steps %d, strikes %d, operations %d, PGs %d, OSDs %d, runs %d", s.Step, len(s.Best.Steps), len(s.Best.Strikes), len(s.Best.Ops),
 			s.Best.PGs, s.Best.OSDs, s.Runs))
@@ -105,19 +103,6 @@ func tryAll(all []sim.Options) []*sim.Report {
 	}
 	wg.Wait()
 	return reports
-}
-
-// statusLine returns a function that overwrites the current line on a terminal, or clears it when given "". Without a
-// terminal the function does nothing.
-func statusLine(a *app.App) func(string) {
-	out := io.Writer(a.Stderr)
-	if w, ok := out.(render.PlainWriter); ok {
-		out = w.Writer // render.PlainWriter would escape the control characters that replace the line
-	}
-	if !terminal.Is(out) {
-		return func(string) {}
-	}
-	return func(line string) { fmt.Fprintf(out, "\r\x1b[K%s", line) }
 }
 
 // shrinkResult describes the smallest failing run that shrinking found.

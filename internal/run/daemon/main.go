@@ -45,6 +45,9 @@ func Main(root *cobra.Command) int {
 	KeepWithinMemory(ctx)
 	go logcap.Watch(ctx)
 	return closedpipe.Run(ctx, func(ctx context.Context, stdout, stderr io.Writer) int {
+		if !runsDaemon(root, os.Args[1:]) {
+			return execute(ctx, root, os.Args[1:], stdout, stderr)
+		}
 		log := logqueue.New(stderr)
 		defer log.Flush(lastLinesTimeout)
 		lastlines.SetFlush(func() bool {
@@ -54,6 +57,13 @@ func Main(root *cobra.Command) int {
 		})
 		return execute(ctx, root, os.Args[1:], stdout, log)
 	})
+}
+
+// runsDaemon reports whether a command line starts a daemon, which must keep serving while its output is stalled. Other
+// commands write to stderr directly, so that they lose no line and can tell whether it is a terminal.
+func runsDaemon(root *cobra.Command, args []string) bool {
+	cmd, _, err := root.Find(args)
+	return err == nil && cmd.Name() == "run" && cmd.Parent() == root
 }
 
 func execute(ctx context.Context, root *cobra.Command, args []string, stdout, stderr io.Writer) int {

@@ -24,17 +24,19 @@ const (
 
 // panickingDaemon logs, says so on its standard output, and panics.
 func panickingDaemon() {
-	os.Args = os.Args[:1]
+	os.Args = []string{"daemon", "run"}
 	if os.Getenv(panicVariable) == "true" { // the output resumes, however late a busy machine lets it
 		lastLinesTimeout = testenv.Patience
 	}
-	os.Exit(Main(&cobra.Command{Use: "daemon", RunE: func(cmd *cobra.Command, _ []string) error {
+	root := &cobra.Command{Use: "daemon"}
+	root.AddCommand(&cobra.Command{Use: "run", RunE: func(cmd *cobra.Command, _ []string) error {
 		for i := range panicLines {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%1000s line %d\n", "", i)
 		}
 		fmt.Println("logged")
 		panic("broken invariant")
-	}}))
+	}})
+	os.Exit(Main(root))
 }
 
 // TestPanicWithStalledLog checks that a daemon that panics writes its queued lines if its output resumes, and exits
@@ -65,5 +67,27 @@ func TestPanicWithStalledLog(t *testing.T) {
 		if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 2 {
 			t.Errorf("resumes: %t; %v, want exit code 2", resumes, err)
 		}
+	}
+}
+
+// TestToolsGetTheRealStderr checks that a command other than run can tell whether it is on a terminal.
+func TestToolsGetTheRealStderr(t *testing.T) {
+	const variable = "STDERR_OF_A_TOOL"
+	if os.Getenv(variable) != "" {
+		os.Args = []string{"daemon", "fsck"}
+		root := &cobra.Command{Use: "daemon"}
+		root.AddCommand(&cobra.Command{Use: "fsck", RunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.ErrOrStderr() != os.Stderr {
+				return fmt.Errorf("stderr is a %T", cmd.ErrOrStderr())
+			}
+			return nil
+		}})
+		os.Exit(Main(root))
+	}
+	t.Parallel()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestToolsGetTheRealStderr$")
+	cmd.Env = append(os.Environ(), variable+"=1")
+	if err := cmd.Run(); err != nil { // its stderr is the null device, because a pipe is always wrapped
+		t.Errorf("the command did not get os.Stderr: %v", err)
 	}
 }

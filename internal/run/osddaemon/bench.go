@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/run/daemon"
+	"zeph/internal/run/terminal"
 	"zeph/internal/text/units"
 )
 
@@ -36,9 +37,9 @@ The last row uses an aged store, which was given 12,000 small objects and has lo
 			if err != nil {
 				return daemon.Usage(err)
 			}
-			line := newProgress(cmd.ErrOrStderr())
-			result, err := runBench(cmd.Context(), f.Data, wholePlan(seconds), func(row, rows int) { line.show("row %d of %d", row, rows) })
-			line.end()
+			line := terminal.NewLine(cmd.ErrOrStderr())
+			result, err := runBench(cmd.Context(), f.Data, wholePlan(seconds), func(row, rows int) { line.Update("row %d of %d", row, rows) })
+			line.Erase()
 			if err != nil {
 				return fmt.Errorf("benchmark in directory %s: %w", f.Data, interrupted(err))
 			}

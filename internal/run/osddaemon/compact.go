@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/run/daemon"
+	"zeph/internal/run/terminal"
 	"zeph/internal/text/units"
 	"zeph/pkg/store/disk"
 )
@@ -33,18 +34,18 @@ A running OSD returns most unused space by itself, but keeps a reserve.`,
 				return err
 			}
 			var c disk.Compacted
-			line := newProgress(cmd.ErrOrStderr())
+			line := terminal.NewLine(cmd.ErrOrStderr())
 			err := untilInterrupted(cmd.Context(), func() (err error) {
 				c, err = disk.Compact(cmd.Context(), f.Data, func(step string, done, all uint64) {
 					if all == 0 {
-						line.show("%s", step)
+						line.Update("%s", step)
 					} else {
-						line.show("%s: %d %%", step, 100*done/all)
+						line.Update("%s: %d %%", step, 100*done/all)
 					}
 				})
 				return err
 			})
-			line.end()
+			line.Erase()
 			if errors.Is(err, context.Canceled) {
 				return fmt.Errorf("directory %s: interrupted: the store is intact, and the command can be run again", f.Data)
 			}

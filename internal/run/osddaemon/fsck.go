@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/run/daemon"
+	"zeph/internal/run/terminal"
 	"zeph/internal/text/units"
 	"zeph/pkg/store"
 	"zeph/pkg/store/disk"
@@ -55,10 +56,10 @@ zeph pg repair on their PGs, which restores them from other OSDs.`,
 				if deep {
 					depth = store.Deep
 				}
-				line := newProgress(cmd.ErrOrStderr())
+				line := terminal.NewLine(cmd.ErrOrStderr())
 				err := dir.Fsck(cmd.Context(), depth, func(one store.Finding) { result.Findings = append(result.Findings, newFinding(one)) },
-					func(done, all uint64) { line.show("objects checked: %d of %d", done, all) })
-				line.end()
+					func(done, all uint64) { line.Update("objects checked: %d of %d", done, all) })
+				line.Erase()
 				if err != nil {
 					return fmt.Errorf("directory %s: the check did not finish: %w", f.Data, interrupted(err))
 				}

@@ -16,6 +16,7 @@ import (
 	"zeph/internal/disk/durable"
 	"zeph/internal/run/daemon"
 	"zeph/internal/run/realtime"
+	"zeph/internal/run/terminal"
 	"zeph/internal/text/shell"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
@@ -143,9 +144,9 @@ store instead. The command discards nothing if the journal is intact.`,
 				return err
 			}
 			result := acceptedLoss{Folder: f.Data}
-			line := newProgress(cmd.ErrOrStderr())
+			line := terminal.NewLine(cmd.ErrOrStderr())
 			err := untilInterrupted(cmd.Context(), func() error {
-				line.show("replaying the journal of %s", f.Data)
+				line.Update("replaying the journal of %s", f.Data)
 				loss, err := disk.AcceptLoss(f.Data, disk.Config{})
 				if loss == nil || err != nil {
 					return err
@@ -153,7 +154,7 @@ store instead. The command discards nothing if the journal is intact.`,
 				result.Lost, result.Loss, result.Partial = true, loss.Journal.Error(), loss.Partial
 				return durable.WriteFile(filepath.Join(f.Data, acceptedName), []byte(result.Loss+"\n"), 0o640)
 			})
-			line.end()
+			line.Erase()
 			if err != nil {
 				return withStopAdvice(err)
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/run/daemon"
+	"zeph/internal/run/terminal"
 	"zeph/internal/text/units"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store/disk"
@@ -117,14 +118,14 @@ func discardOrphansCommand() *cobra.Command {
 			var result struct {
 				Objects uint64 `json:"objects"`
 			}
-			line := newProgress(cmd.ErrOrStderr())
+			line := terminal.NewLine(cmd.ErrOrStderr())
 			err := untilInterrupted(cmd.Context(), func() (err error) {
 				result.Objects, err = disk.DiscardOrphans(cmd.Context(), f.Data, func(n uint64) {
-					line.show("objects discarded: %d", n)
+					line.Update("objects discarded: %d", n)
 				})
 				return err
 			})
-			line.end()
+			line.Erase()
 			if err != nil {
 				return withStopAdvice(interrupted(err))
 			}

@@ -16,6 +16,7 @@ import (
 
 	"zeph/internal/disk/durable"
 	"zeph/internal/run/daemon"
+	"zeph/internal/run/terminal"
 	"zeph/internal/text/units"
 	"zeph/pkg/store"
 	"zeph/pkg/store/disk"
@@ -43,9 +44,9 @@ The exit code is 1 if an object is corrupt. All other objects are still exported
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.read(cmd, func(dir *disk.Folder) error {
 				e := &orphanExport{Directory: filepath.Clean(args[0])}
-				line := newProgress(cmd.ErrOrStderr())
+				line := terminal.NewLine(cmd.ErrOrStderr())
 				err := e.run(cmd.Context(), dir, line)
-				line.end()
+				line.Erase()
 				if err != nil {
 					return fmt.Errorf("export to %s: %w", e.Directory, interrupted(err))
 				}
@@ -86,7 +87,7 @@ func (e *orphanExport) show(w io.Writer) {
 }
 
 // run exports all orphans durably, because the operator may discard them next. After an error it leaves nothing behind.
-func (e *orphanExport) run(ctx context.Context, dir *disk.Folder, line *progress) error {
+func (e *orphanExport) run(ctx context.Context, dir *disk.Folder, line *terminal.Line) error {
 	if _, err := os.Lstat(e.Directory); err == nil {
 		return errors.New("it already exists: name a new directory")
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -98,7 +99,7 @@ func (e *orphanExport) run(ctx context.Context, dir *disk.Folder, line *progress
 			if err != nil {
 				return err
 			}
-			line.show("objects exported: %d", e.Objects)
+			line.Update("objects exported: %d", e.Objects)
 			return errors.Join(json.NewEncoder(w).Encode(entry), ctx.Err())
 		})
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"zeph/internal/run/daemon"
+	"zeph/internal/run/terminal"
 	"zeph/pkg/store/disk"
 )
 
@@ -61,11 +62,11 @@ func (f *dataDir) read(cmd *cobra.Command, do func(*disk.Folder) error) error {
 	if err := f.check(); err != nil {
 		return err
 	}
-	line := newProgress(cmd.ErrOrStderr())
+	line := terminal.NewLine(cmd.ErrOrStderr())
 	return untilInterrupted(cmd.Context(), func() error {
-		line.show("reading the records of %s", f.Data)
+		line.Update("reading the records of %s", f.Data)
 		dir, err := disk.OpenFolder(f.Data)
-		line.end()
+		line.Erase()
 		if err != nil {
 			return withStopAdvice(err)
 		}
