@@ -9,10 +9,10 @@ import (
 )
 
 // markSilentDown marks down the OSDs that have stopped sending beacons, which covers the case where no peer is left to
-// report them as failed (protocol 15.4). If too few OSDs would remain up, the likelier explanation is that this monitor
-// is partitioned from them. In that case it marks none down, and relies on failure reports from the OSDs that can reach
-// it.
+// report them as failed (protocol 15.4). If this monitor hears from too few OSDs, it may be partitioned from them. In
+// that case it marks none down, and relies on failure reports from the OSDs that can reach it.
 func (l *leader) markSilentDown(v *softstate.View) {
+	l.soft.NoteIsolation(v)
 	if v.Map.Has(osdmap.FlagNoDown) {
 		return
 	}

@@ -58,7 +58,7 @@ var settings = []Setting{
 	{"mon_osd_gather", Duration, "50ms", "mon", "how long failures and other map changes are batched into one epoch", 0, nil},
 	{"mon_osd_max_auto_out_ratio", Share, "0.25", "mon", "maximum fraction of all OSDs that may be marked out automatically", 0, nil},
 	{"mon_osd_min_down_reporters", Number, "2", "mon", "number of failure domains that must report an OSD before it is marked down; small clusters need fewer", 1, nil},
-	{"mon_osd_min_up_ratio", Share, "0.3", "mon", "do not mark OSDs down for missing beacons if less than this fraction of all OSDs would stay up", 0, nil},
+	{"mon_osd_min_up_ratio", Share, "0.3", "mon", "do not mark OSDs down for missing beacons while less than this fraction of all OSDs sends any", 0, nil},
 	{"mon_osd_report_timeout", Duration, "10s", "mon", "mark an OSD down when it has sent no beacon for this long", 1000, nil},
 	{"mon_osd_reporter_subtree_level", Word, "host", "mon", "CRUSH type of the failure domains by which failure reports are counted", 0, nil},
 	{"mon_pool_quota_warn_threshold", Number, "0", "mon", "warn when a pool has used this percentage of its quota; 0: never", 0, nil},

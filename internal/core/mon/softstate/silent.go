@@ -3,6 +3,7 @@ package softstate
 import (
 	"fmt"
 
+	"zeph/internal/text/units"
 	"zeph/pkg/osdmap"
 )
 
@@ -22,22 +23,45 @@ func (v *View) isSilent(id osdmap.OSDID) bool {
 	return s != nil && s.Up && v.Now.After(v.LastContact(s)+v.Settings.ReportTimeout)
 }
 
-// WhySilentStayUp explains why OSDs that have stopped sending beacons are not being marked down, or returns "" if they
-// can be. It applies the same minimum ratio of up OSDs as Ceph's OSDMonitor::can_mark_down. An OSD that is waiting to
-// boot counts as up: it shows that the leader is not cut off, and it may be waiting for the silent OSDs' replies (15.8).
-func (v *View) WhySilentStayUp(silent []osdmap.OSDID) string {
-	all, up := uint64(0), uint64(0)
+// hearsTooFew reports whether the leader hears from too few OSDs to tell their failure from its own partition. The
+// limit is the minimum ratio of Ceph's OSDMonitor::can_mark_down.
+//
+// The beacons of a partition expire one by one, so an OSD stops counting as heard well before it counts as silent. One
+// that is waiting to boot counts too: it reaches the leader, and may be waiting for the silent OSDs' replies (15.8).
+func (v *View) hearsTooFew() (heard, all uint64, tooFew bool) {
 	for id, o := range v.Map.OSDs() {
 		all++
 		s := v.OSDs[id]
-		waitsToBoot := !o.Up && s != nil && s.BootWaitReason(v.Now.Mono) != ""
-		if o.Up || waitsToBoot {
-			up++
+		if s == nil {
+			continue
+		}
+		sendsBeacons := o.Up && !v.Now.After(v.LastContact(s)+v.Settings.ReportTimeout/2)
+		waitsToBoot := !o.Up && s.BootWaitReason(v.Now.Mono) != ""
+		if sendsBeacons || waitsToBoot {
+			heard++
 		}
 	}
-	stay, least := up-uint64(len(silent)), v.Settings.MinUpRatio
-	if len(silent) == 0 || stay*uint64(osdmap.Whole) >= all*uint64(least) {
+	return heard, all, heard*uint64(osdmap.Whole) < all*uint64(v.Settings.MinUpRatio)
+}
+
+// NoteIsolation records whether the leader hears from too few OSDs at the time of a view.
+func (s *State) NoteIsolation(v *View) {
+	if _, _, tooFew := v.hearsTooFew(); tooFew {
+		s.isolatedAt = v.Now.Mono
+	}
+}
+
+// WhySilentStayUp explains why OSDs that have stopped sending beacons are not being marked down, or returns "" if they
+// can be. After a partition, the OSDs return one by one, so the last of them gets a full timeout (H350).
+func (v *View) WhySilentStayUp(silent []osdmap.OSDID) string {
+	if len(silent) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("only %d of %d OSDs would stay up, and mon_osd_min_up_ratio is %v", stay, all, least)
+	if heard, all, tooFew := v.hearsTooFew(); tooFew {
+		return fmt.Sprintf("it hears from only %d of %d OSDs, and mon_osd_min_up_ratio is %v", heard, all, v.Settings.MinUpRatio)
+	}
+	if timeout := v.Settings.ReportTimeout; v.isolatedAt > 0 && !v.Now.After(v.isolatedAt+timeout) {
+		return "it heard from too few OSDs until recently, and gives the rest " + units.TenthsText(timeout) + " to return"
+	}
+	return ""
 }

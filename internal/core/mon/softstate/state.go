@@ -24,11 +24,12 @@ type Facts struct {
 
 	GatewayClocks []GatewayClock // S3 gateways whose clocks are far off
 
-	witnessAt time.Duration // when the last OSD confirmed a recovery; 0 until any OSD has responded
-	mapAt     time.Duration // when this leader first saw the newest map
-	lockouts  map[osdmap.OSDID]lockout
-	traffic   *traffic
-	resizedAt map[osdmap.PoolID]time.Duration // when each pool's resize was requested or most recently advanced
+	witnessAt  time.Duration // when the last OSD confirmed a recovery; 0 until any OSD has responded
+	mapAt      time.Duration // when this leader first saw the newest map
+	isolatedAt time.Duration // when it last heard from too few OSDs; 0 if it never has
+	lockouts   map[osdmap.OSDID]lockout
+	traffic    *traffic
+	resizedAt  map[osdmap.PoolID]time.Duration // when each pool's resize was requested or most recently advanced
 }
 
 // State is the soft state of a leader. Its methods store what daemons and clients report.
