@@ -58,6 +58,13 @@ x-env: &env
   ZEPH_RECEIVE_BUFFER: ${ZEPH_RECEIVE_BUFFER:-auto}
   ZEPH_FAULTS_DIR: /faults # gives daemons the gate, with which zeph chaos partitions and delays them
 
+x-mon-env: &mon-env
+  <<: *env
+  ZEPH_DATA: /data/mon
+  ZEPH_KEYRING: /keys
+  ZEPH_DEPLOYMENT: compose
+  ZEPH_ELECTION_TIMEOUT: ${ZEPH_ELECTION_TIMEOUT:-500ms}
+
 x-osd-env: &osd-env
   <<: *env
   ZEPH_DATA: /data/osd
@@ -90,19 +97,19 @@ services:
     <<: *mon
     hostname: mon-a
     command: [zeph-mon, run, --mkfs, --name, a]
-    environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
+    environment: *mon-env
     volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "keys:/keys:ro", "mon-a:/data"]
   mon-b:
     <<: *mon
     hostname: mon-b
     command: [zeph-mon, run, --mkfs, --name, b]
-    environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
+    environment: *mon-env
     volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "keys:/keys:ro", "mon-b:/data"]
   mon-c:
     <<: *mon
     hostname: mon-c
     command: [zeph-mon, run, --mkfs, --name, c]
-    environment: {<<: *env, ZEPH_DATA: /data/mon, ZEPH_KEYRING: /keys, ZEPH_DEPLOYMENT: compose}
+    environment: *mon-env
     volumes: ["cluster:/cluster:ro", "faults:/faults:ro", "keys:/keys:ro", "mon-c:/data"]
 
   # Health advice derives the name of an OSD's service from its host and id.

@@ -30,6 +30,7 @@ type healthScript struct {
 	Recover  []int             `yaml:"recover"`
 	Learner  string            `yaml:"learner"`
 	SlowMon  string            `yaml:"slow_mon"`
+	Timeouts map[string]string `yaml:"timeouts"`
 	Stray    string            `yaml:"stray"`
 	Machines []string          `yaml:"machines"`
 	Steps    []any             `yaml:"steps"`
@@ -109,6 +110,13 @@ func (s *healthScript) start(t *testing.T) simulated {
 	}
 	if s.SlowMon != "" {
 		c.ReportSlowDisk(s.SlowMon, 800*time.Millisecond)
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Timeouts)) {
+		timeout, err := time.ParseDuration(s.Timeouts[name])
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.RestartWithElectionTimeout(name, timeout)
 	}
 	if s.Stray != "" {
 		c.Advance(c.Now() + 2*time.Second)

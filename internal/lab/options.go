@@ -30,6 +30,8 @@ type Options struct {
 	// environment.
 	SendBuffer, ReceiveBuffer string
 
+	ElectionTimeout time.Duration // of the monitors; by default, it comes from the environment
+
 	Capacity uint64 // bytes per OSD; default: a share of the free space in Dir
 
 	// A new lab requires daemons and clients to authenticate, unless $ZEPH_AUTH is none. These two override that: with

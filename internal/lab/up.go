@@ -220,6 +220,9 @@ func (u *startup) create() error {
 	}
 	u.isNew = true
 	u.s = &state{Keys: true, Netns: o.Netns, FSID: realtime.NewFSID(o.Auth).String(), Host: o.Addr, MonArgs: o.MonArgs, OSDArgs: o.OSDArgs, Bin: o.Bin, Capacity: o.Capacity, Setup: o.initialSetup()}
+	if o.ElectionTimeout != 0 {
+		u.s.MonArgs = append([]string{"--election-timeout", o.ElectionTimeout.String()}, o.MonArgs...)
+	}
 	u.s.Messenger = o.Messenger
 	u.s.SendBuffer, u.s.ReceiveBuffer = o.SendBuffer, o.ReceiveBuffer
 	if o.Cuts {

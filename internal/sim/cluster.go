@@ -73,9 +73,10 @@ type Cluster struct {
 
 	real *realMap // nil unless the scenario has a map
 
-	orphans  map[int][]wire.Orphans // see Live.RestartWithOrphans
-	maxPGs   map[int]uint32         // by OSD; see osd.Config
-	machines map[int]string         // by OSD id, the host names set by Live.RestartOn
+	orphans  map[int][]wire.Orphans   // see Live.RestartWithOrphans
+	maxPGs   map[int]uint32           // by OSD; see osd.Config
+	timeouts map[string]time.Duration // the election timeouts that monitors report, by name
+	machines map[int]string           // by OSD id, the host names set by Live.RestartOn
 
 	pools           []createdPool    // the scenario's pools; makePools sets their ids
 	laterPools      []string         // names of the pools that steps create; the workload does not use them

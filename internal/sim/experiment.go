@@ -139,6 +139,10 @@ func (o *Options) checkExperiment(s *settings) error {
 	if err := o.checkMap(s); err != nil {
 		return err
 	}
+	if s.ElectionTimeout != 0 {
+		return errors.New("cluster.election_timeout: the simulator does not run Raft; use real processes, with " +
+			"zeph experiment --target lab or with zeph chaos run")
+	}
 	if s.Hardware != nil && s.Hardware.File != "" {
 		return fmt.Errorf("hardware %s: files cannot be read here; copy its keys into the scenario", s.Hardware.File)
 	}

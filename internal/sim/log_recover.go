@@ -75,6 +75,21 @@ func (l *Live) ReportSlowDisk(name string, commit time.Duration) {
 	}
 }
 
+// RestartWithElectionTimeout restarts a monitor, which then reports this timeout. The simulated log keeps its timing.
+func (l *Live) RestartWithElectionTimeout(name string, timeout time.Duration) {
+	c := l.run.c
+	if c.timeouts == nil {
+		c.timeouts = make(map[string]time.Duration)
+	}
+	c.timeouts[name] = timeout
+	for _, n := range c.mons {
+		if n.name == "mon."+name {
+			n.Crash(false)
+			n.Start()
+		}
+	}
+}
+
 // RevealStray shows the monitors a request in which one of them names another cluster, as if it had founded its own.
 func (l *Live) RevealStray(name string) {
 	request := core.Received{Type: wire.TypeGetMaps, Body: &wire.GetMaps{Created: l.run.c.state().Map().Created() + 1}}

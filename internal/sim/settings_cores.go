@@ -43,6 +43,7 @@ func (c *Cluster) monConfig(name string, s Start) mon.Config {
 	cfg.Mons, cfg.Reports = c.monList, c.reportsAddr(name)
 	cfg.Auth, cfg.Settings = c.monAuth(), c.cfg.monSettings()
 	cfg.ClockTolerance, cfg.OnRescue = c.clockTolerance(), c.noteRescue
+	cfg.ElectionTimeout = c.timeouts[name]
 	return cfg
 }
 

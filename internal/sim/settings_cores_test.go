@@ -29,6 +29,7 @@ var differences = []struct{ fields, reason string }{
 	{"osd.Protocol", "it tells releases apart, and the simulator runs only one"},
 
 	{"mon.TunePlacement", "as in a lab, PGs are placed alike on every target, and the balancer runs only on request"},
+	{"mon.ElectionTimeout", "the simulator has no Raft, and the core only reports this value"},
 	{"mon.FindsStrays", "simulated monitors share one log, so their maps cannot diverge"},
 	{"mon.Store mon.Joins osd.MonmapVersion", "the simulator manages the members of that log"},
 	{"mon.Archive mon.Logins", "there is no audit file and no identity provider"},

@@ -16,6 +16,8 @@ type Follow struct {
 	OldClients []OldClient `cbor:"8,keyasint,omitempty"` // clients of older releases that it served in the last hour
 
 	SlowCommit Millis `cbor:"9,keyasint,omitzero"` // how long its disk takes for a commit; 0 unless that is slow
+
+	ElectionTimeout Millis `cbor:"10,keyasint,omitzero"` // its start-up option; 0 if it does not say
 }
 
 // HeardMon reports how another monitor is responding to the sender's pings.

@@ -161,7 +161,8 @@ func (s *Summary) hasNoEffect(key int) bool {
 	}
 	same := func(a, b finished) bool {
 		return a.Measured != nil && a.Verdict == b.Verdict && slices.Equal(a.cells(), b.cells()) &&
-			slices.Equal(a.detectionCells(), b.detectionCells()) && maps.Equal(a.policyValues(), b.policyValues())
+			slices.Equal(a.detectionCells(), b.detectionCells()) && slices.Equal(a.electionCells(), b.electionCells()) &&
+			maps.Equal(a.policyValues(), b.policyValues())
 	}
 	for i, p := range s.Points {
 		if s.choices(i)[key] > 0 && !slices.EqualFunc(p.results, s.Points[s.withFirstValue(i, key)].results, same) {

@@ -50,7 +50,7 @@ func (s *Summary) page(figures []figure, source []byte) *report.Page {
 		intro.Text = append(intro.Text, fmt.Sprintf("Only the first %d of %d figures are drawn for each column.", maxFacets, facets))
 	}
 	p := &report.Page{Title: s.Name, Sections: []report.Section{intro}}
-	topics := []string{aboutRecovery, aboutClientsInRecovery, aboutClients, aboutDetection, aboutPolicy}
+	topics := []string{aboutRecovery, aboutClientsInRecovery, aboutClients, aboutDetection, aboutElections, aboutPolicy}
 	for _, topic := range append(topics, s.workloadTopics()...) {
 		if section := s.topicSection(topic, figures); section != nil {
 			p.Sections = append(p.Sections, *section)
@@ -94,7 +94,7 @@ func (s *Summary) topicSection(topic string, figures []figure) *report.Section {
 		return nil
 	}
 	section := &report.Section{Heading: topic, Table: s.table(quantities, quantity.title)}
-	if topic != aboutRecovery && topic != aboutDetection && topic != aboutPolicy {
+	if !slices.Contains([]string{aboutRecovery, aboutDetection, aboutElections, aboutPolicy}, topic) {
 		section.Text = []string{"In a run with fewer than 1,000 reads or writes, their p99.9 is simply the slowest one."}
 	}
 	if topic == aboutClientsInRecovery && len(s.Unfinished) > 0 {

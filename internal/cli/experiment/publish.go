@@ -87,7 +87,7 @@ func (s *Summary) csv() []byte {
 			for _, c := range r.cells() {
 				row = append(row, c.Value)
 			}
-			for _, c := range slices.Concat(r.cells(), r.workloadCells(), r.detectionCells()) {
+			for _, c := range slices.Concat(r.cells(), r.workloadCells(), r.detectionCells(), r.electionCells()) {
 				if c.AtLeast {
 					bounds = append(bounds, c.Name)
 				}
@@ -98,7 +98,17 @@ func (s *Summary) csv() []byte {
 		}
 	}
 	rows = s.withMapColumns(s.withPolicyColumns(rows))
-	return report.CSV(s.withColumns(rows, (*Result).detectionCells))
+	rows = s.withColumns(rows, (*Result).detectionCells)
+	if s.hasElections() {
+		rows = s.withColumns(rows, (*Result).electionCells)
+	}
+	return report.CSV(rows)
+}
+
+// hasElections reports whether any run has measured the monitors' elections.
+func (s *Summary) hasElections() bool {
+	hasThem := func(r finished) bool { return r.Measured != nil && r.Measured.Elections != nil }
+	return slices.ContainsFunc(s.Points, func(p Point) bool { return slices.ContainsFunc(p.results, hasThem) })
 }
 
 // finishedRuns returns the runs in the order of their rows in results.csv.

@@ -72,6 +72,11 @@ func (r *Result) detectionCells() []measure.Column {
 	return cmp.Or(r.Measured, new(measure.Result)).Detection.Columns()
 }
 
+// electionCells returns the columns about the monitors' Raft.
+func (r *Result) electionCells() []measure.Column {
+	return cmp.Or(r.Measured, new(measure.Result)).Elections.Columns()
+}
+
 // number is the value of a run in a numeric column.
 type number struct {
 	value   float64
@@ -84,7 +89,7 @@ func (r *Result) numbers() map[string]number {
 	for name, value := range r.policyValues() {
 		all[name] = number{value: value}
 	}
-	for _, c := range slices.Concat(r.cells(), r.workloadCells(), r.mapCells(), r.detectionCells()) {
+	for _, c := range slices.Concat(r.cells(), r.workloadCells(), r.mapCells(), r.detectionCells(), r.electionCells()) {
 		if c.Name == measure.RecoveryBound {
 			c.Name, c.AtLeast = "recovery_seconds", true
 		}
@@ -115,6 +120,7 @@ type column struct {
 const (
 	aboutRecovery          = "Recovery"
 	aboutDetection         = "Failure detection"
+	aboutElections         = "Elections"
 	aboutClientsInRecovery = "Clients during recovery"
 	aboutClients           = "Clients during the whole run"
 )
@@ -129,6 +135,9 @@ var columns = []column{
 	{aboutRecovery, "uplink_bytes", "recovery traffic between racks", "bytes", ""},
 	{aboutDetection, measure.LiveMarkedDownColumn, "live OSDs marked down", "", "LIVE OSDS MARKED DOWN"},
 	{aboutDetection, measure.DetectionColumn, "time to detect a crash", "s", "CRASH DETECTION"},
+	{aboutElections, measure.LeaderlessColumn, "time without a leader", "s", "NO LEADER"},
+	{aboutElections, measure.ElectionsColumn, "elections", "", "ELECTIONS"},
+	{aboutElections, measure.CommandWaitColumn, "longest wait of a command", "s", "LONGEST COMMAND"},
 	{aboutClientsInRecovery, "recovery_ops_per_second", "throughput during recovery", "ops/s", "RATE"},
 	{aboutClientsInRecovery, "recovery_read_p99_ms", "p99 read latency during recovery", "ms", "READ P99"},
 	{aboutClientsInRecovery, "recovery_write_p99_ms", "p99 write latency during recovery", "ms", "WRITE P99"},

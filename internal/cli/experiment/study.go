@@ -57,7 +57,7 @@ const revision = 2
 
 // labVariables are the environment variables that a lab's daemons inherit, and that change their speed or behavior.
 var labVariables = []string{
-	"GOGC", "GOMAXPROCS", "GOMEMLIMIT", "ZEPH_CONFIG", "ZEPH_FAIL", "ZEPH_LOG_LEVEL", "ZEPH_WALL_SKEW",
+	"GOGC", "GOMAXPROCS", "GOMEMLIMIT", "ZEPH_CONFIG", "ZEPH_ELECTION_TIMEOUT", "ZEPH_FAIL", "ZEPH_LOG_LEVEL", "ZEPH_WALL_SKEW",
 	messenger.WireLogVariable, sockbuf.Send.Variable, sockbuf.Receive.Variable,
 }
 

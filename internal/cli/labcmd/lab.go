@@ -18,6 +18,7 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
+	"zeph/internal/core/mon"
 	"zeph/internal/disk/private"
 	"zeph/internal/lab"
 	"zeph/internal/net/sockbuf"
@@ -181,6 +182,9 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 				return cmdline.Usagef(cmd, "--%s %d: expected at least 1", name, n)
 			}
 		}
+		if err := mon.CheckElectionTimeout(opts.ElectionTimeout); err != nil && cmd.Flags().Changed("election-timeout") {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
 		if opts.Auth, err = realtime.IsStrict(auth); err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
@@ -228,6 +232,9 @@ Flags that shape a new cluster, such as --osds, may then only repeat the values 
 Without --dir, the lab uses the directory of $ZEPH_CLUSTER if that holds a lab or is empty, and
 otherwise ~/.local/state/zeph/lab. With --rm, the lab is always a new one: unless you choose an empty
 directory in one of these ways, it gets a temporary directory.`
+	cmd.Example = "  zeph lab up                          start 3 monitors and 6 OSDs on 3 hosts, or restart the lab\n" +
+		"  zeph lab up --osds 12 --hosts 4      start a larger lab\n" +
+		"  zeph lab up --foreground --rm        start a temporary lab, which Ctrl-C removes"
 	f := cmd.Flags()
 	f.IntVar(&opts.Mons, "mons", 3, "`number` of monitors; must be odd")
 	f.IntVar(&opts.OSDs, "osds", 6, "`number` of OSDs")
@@ -242,6 +249,7 @@ directory in one of these ways, it gets a temporary directory.`
 	f.StringVar(&opts.Messenger, "messenger", "zmq", "`TRANSPORT` for all messages: zmq, or zmq4 to have the library zmq4 read and write them")
 	f.StringVar(&opts.SendBuffer, sockbuf.Send.Flag, "", sockbuf.Send.Usage())
 	f.StringVar(&opts.ReceiveBuffer, sockbuf.Receive.Flag, "", sockbuf.Receive.Usage())
+	f.DurationVar(&opts.ElectionTimeout, "election-timeout", 0, "`TIME` without a leader after which the monitors may hold an election, from 100ms to 5s (default 500ms)")
 	f.BoolVar(&opts.Cuts, "cuts", false, "enforce partitions with a packet filter, which allows all flags of zeph lab osd cut; requires root and iptables")
 	f.BoolVar(&noPage, flagNoPage, false, "do not start the web UI (zeph serve)")
 	f.StringVar(&opts.PageAt, flagPageListen, "", "`ADDRESS` of the web UI, such as 0.0.0.0:9283; it is read-only if other machines can reach it (default a port on 127.0.0.1)")

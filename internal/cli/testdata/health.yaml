@@ -11,6 +11,7 @@
 #   recover   the seconds at which all monitors are lost, and one is recovered from the running OSDs
 #   learner   a monitor that has stopped while it joined
 #   slow_mon  a monitor whose disk is slow
+#   timeouts  the election timeouts with which monitors restart
 #   stray     a monitor that has founded a cluster of its own
 #   machines  the machines on which osd.0 is started, one after the other
 #   orphans   the number of objects outside any PG with which osd.0 restarts
@@ -56,6 +57,11 @@ MON_STRAY:
   run: [zeph mon transfer a]
   stray: b
   says: mon.b has a different state from the other monitors
+
+MON_TIMEOUT_MISMATCH:
+  about: Only one monitor has been restarted with a longer election timeout.
+  timeouts: {a: 500ms, b: 2s, c: 500ms}
+  says: the monitors have different election timeouts
 
 MON_UNCONFIRMED:
   about: All monitors are lost, and one is recovered while most OSDs are down.

@@ -46,6 +46,8 @@ type Config struct {
 
 	// Deployment is the tool whose commands advice names: "compose", "kubernetes", or empty for systemd and labs.
 	Deployment string
+	// ElectionTimeout is the timeout that the log was started with. The core only compares it with the other monitors'.
+	ElectionTimeout time.Duration
 
 	// ClockTolerance, if it is above the defaults, is how far clocks may differ before the leader corrects for a
 	// monitor's or reports an OSD's. It is for simulations whose machines do not agree on the time of day.

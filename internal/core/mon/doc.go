@@ -93,6 +93,7 @@
 //	former_names.go                             remembers the names that pools have lost
 //	config.go, monmap.go, enrol.go, monping.go  this monitor, the list of all monitors, and pings between them
 //	slowdisk.go                                 which monitors have slow disks
+//	election_timeout.go                         the default and the range of that option
 //	stray.go                                    finds monitors whose state comes from another log
 //	membership.go, transfer.go                  adds and removes monitors; transfers leadership
 //	command.go, command_*.go                    operator commands, by noun

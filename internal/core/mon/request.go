@@ -290,6 +290,7 @@ func (c *Core) reportToLeader() {
 	body := &wire.Follow{Name: c.cfg.Name, Epoch: c.st.Epoch(), Clock: c.now.Wall, Term: c.term, Hears: c.ownHeartbeats(), Software: c.cfg.Software}
 	body.OldClients = c.served.Report(c.now.Mono)
 	body.SlowCommit = wire.Millis(c.slowCommit / time.Millisecond)
+	body.ElectionTimeout = wire.Millis(c.cfg.ElectionTimeout / time.Millisecond)
 	body.PoolKeys = c.cfg.Auth != nil && c.cfg.Auth.Derive != nil
 	c.call(core.Call{Send: core.Send{To: to, Class: wire.Control, Type: wire.TypeFollow, Body: body, Full: true}, Timeout: time.Second},
 		func(ev core.Answered) {

@@ -52,7 +52,7 @@ func (l *leader) newView() softstate.View {
 		Now: core.Time{Mono: c.now.Mono, Wall: l.date()},
 		Self: softstate.Self{
 			Name: c.cfg.Name, Software: c.cfg.Software, Deployment: c.cfg.Deployment, Heartbeats: c.ownHeartbeats(),
-			Clock: c.now.Wall, Strays: c.strays(), SlowCommits: c.slowCommits(),
+			Clock: c.now.Wall, Strays: c.strays(), SlowCommits: c.slowCommits(), ElectionTimeout: c.cfg.ElectionTimeout,
 		},
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, OmapQuotas: l.omapQuotas, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,

@@ -26,6 +26,7 @@
 //	mechanism.go whether the gate or the packet filter made a run's network faults
 //	measure.go   Measure: a run of zeph experiment, with the clients in load.go and the recording in meter.go
 //	detection.go how soon Measure saw crashed OSDs marked down, and how often live ones
+//	elections.go how long Measure saw no leader, and how long commands waited
 //	policy.go    connects a user's policy to such a run
 //	stalls.go    detects stalls of the machine itself
 //	scrub.go     the last phase, which compares all replicas

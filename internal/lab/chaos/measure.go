@@ -158,6 +158,11 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	wg.Go(func() { m.follow(running, r.operator, minPause) })
 	var seen incarnations
 	wg.Go(func() { seen.follow(running, r.operator, m.now) })
+	var elections *electionMeter
+	if touchesMons(r.scenario) {
+		elections = new(electionMeter)
+		wg.Go(func() { elections.follow(running, r.operator, m.now) })
+	}
 	wg.Go(func() { loadErr = l.run(ctx, running, m, sent) })
 	wg.Go(func() { policyErr = r.hostPolicy(running, abort) })
 	stopFaults := r.breaker.Strike(ctx)
@@ -190,6 +195,9 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	}
 	result := m.recorder.Finish(m.end)
 	result.Detection = seen.detection(marks, m.end)
+	if elections != nil {
+		result.Elections = elections.result(m.end)
+	}
 	result.Notes = l.plan.Notes
 	if made := r.networkMechanisms().String(); made != "" {
 		result.Notes = append(result.Notes, made)

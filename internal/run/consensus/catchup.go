@@ -38,13 +38,13 @@ func (t *transport) matchOf(id raft.ServerID) match {
 //
 // It gives up after joinTimeout, or as soon as a removal or a leadership transfer is waiting.
 func (n *Node) awaitCatchUp(id raft.ServerID) bool {
-	tick := time.NewTicker(n.cfg.Heartbeat / 20)
+	tick := time.NewTicker(usualTimeout / 20)
 	defer tick.Stop()
 	deadline := time.Now().Add(joinTimeout)
 	target, roundStart := n.raft.LastIndex(), time.Now()
 	for !time.Now().After(deadline) && n.urgentChanges.Load() == 0 {
 		if m := n.transport.matchOf(id); m.index >= target && !m.at.Before(roundStart) {
-			if time.Since(roundStart) <= n.cfg.Election {
+			if time.Since(roundStart) <= 2*n.cfg.patience() {
 				return true
 			}
 			target, roundStart = n.raft.LastIndex(), time.Now()

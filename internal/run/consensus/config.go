@@ -29,9 +29,9 @@ type Config struct {
 	// is told 0 once they no longer do. It must not block.
 	SlowDisk func(write time.Duration)
 
-	Heartbeat time.Duration // a follower starts an election after this long without a leader; default 500ms
-	Election  time.Duration // election timeout, to which slow disks add their time; default 1s
-	Lease     time.Duration // a leader steps down after this long without replies from a majority; default 500ms
+	// ElectionTimeout is how long a follower waits for the leader before it may start an election, and how long a leader
+	// waits for a majority before it steps down. The default is 500ms.
+	ElectionTimeout time.Duration
 	// HangAfter is how long a disk write may block before the member stops communicating with its peers. The member
 	// resumes when the write completes. The default is 500ms. If the others have no majority with faster disks, the
 	// member waits up to ten times as long, and the only voter waits without limit.
@@ -53,11 +53,19 @@ type Config struct {
 // MaxCommand is the maximum length of a command in bytes.
 const MaxCommand = 8 << 20
 
+const (
+	usualTimeout = 500 * time.Millisecond // the default ElectionTimeout
+	longestBeat  = 200 * time.Millisecond // the longest interval between heartbeats
+)
+
+// campaign returns how long a candidate waits for votes, if the disks are fast. Raft calls this the election timeout.
+func (c *Config) campaign() time.Duration { return 2 * c.ElectionTimeout }
+
+// patience is the unit of the timeouts that a short ElectionTimeout must not shorten, such as those of transfers.
+func (c *Config) patience() time.Duration { return max(c.ElectionTimeout, usualTimeout) }
+
 func (c *Config) setDefaults() {
-	c.Heartbeat = cmp.Or(c.Heartbeat, 500*time.Millisecond)
-	c.Election = cmp.Or(c.Election, time.Second)
-	// Raft rejects a lease longer than the heartbeat timeout.
-	c.Lease = min(cmp.Or(c.Lease, 500*time.Millisecond), c.Heartbeat)
+	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, usualTimeout)
 	c.HangAfter = cmp.Or(c.HangAfter, 500*time.Millisecond)
 	c.ExitAfter = cmp.Or(c.ExitAfter, 5*time.Second)
 
@@ -98,7 +106,7 @@ func (c *Config) raft(logTimer *writeTimer, sinks ...hclog.SinkAdapter) *raft.Co
 	r := raft.DefaultConfig()
 	r.ProtocolVersion = protocolVersion
 	r.LocalID = raft.ServerID(c.id())
-	r.HeartbeatTimeout, r.ElectionTimeout, r.LeaderLeaseTimeout = c.Heartbeat, c.Election, c.Lease
+	r.HeartbeatTimeout, r.ElectionTimeout, r.LeaderLeaseTimeout = c.ElectionTimeout, c.campaign(), c.ElectionTimeout
 	r.BatchApplyCh = true // write queued commands to disk in one batch
 	r.ShutdownOnRemove = false
 	r.SnapshotThreshold, r.TrailingLogs, r.SnapshotInterval = c.SnapshotAfter, c.Keep, c.SnapshotEvery
@@ -116,5 +124,9 @@ func (c *Config) raft(logTimer *writeTimer, sinks ...hclog.SinkAdapter) *raft.Co
 // leader without a majority steps down. TCP retransmits a lost packet after 200 ms, so one lost packet causes 400 ms of
 // silence, which is within both timeouts.
 func (c *Config) timeouts() timeouts {
-	return timeouts{beat: 2 * min(c.Heartbeat, c.Lease) / 5, slowWrite: c.HangAfter, heartbeat: c.Lease, vote: c.Election, append: 2 * c.Election, part: 5 * c.Election, install: 30 * c.Election}
+	return timeouts{
+		beat: min(2*c.ElectionTimeout/5, longestBeat), slowWrite: c.HangAfter,
+		heartbeat: c.ElectionTimeout, vote: c.campaign(),
+		append: 4 * c.patience(), part: 10 * c.patience(), install: 60 * c.patience(),
+	}
 }

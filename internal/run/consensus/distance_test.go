@@ -28,6 +28,27 @@ func TestDistance(t *testing.T) {
 	}
 }
 
+// TestLongTimeoutSpansDistance checks the advice for round trips that are too long for the default timeout.
+func TestLongTimeoutSpansDistance(t *testing.T) {
+	edit := func(c *Config) { c.ElectionTimeout = time.Second }
+	inBubble(t, 3, edit, func(t *testing.T, a *observer) { testDistance(t, a, 250*time.Millisecond) })
+}
+
+// TestHeartbeatInterval checks that a longer election timeout does not make heartbeats rarer.
+func TestHeartbeatInterval(t *testing.T) {
+	atEachTimeout(t, func(t *testing.T, edit func(*Config)) {
+		inBubble(t, 3, edit, func(t *testing.T, a *observer) {
+			follower := a.c.members[(a.commitSomewhere()+1)%3].node
+			for range 1000 {
+				time.Sleep(10 * ms)
+				if silence := time.Since(follower.raft.LastContact()); silence > longestBeat+10*ms { // with the network's delay
+					t.Fatalf("a follower has heard nothing for %v", silence)
+				}
+			}
+		})
+	})
+}
+
 func testDistance(t *testing.T, a *observer, rtt time.Duration) {
 	// separate gives each message a latency of rtt/2 plus up to rtt/3 of jitter, and drops all messages between the
 	// given members.

@@ -81,10 +81,21 @@ func (t *transport) awaitNews(id raft.ServerID, r *raft.AppendEntriesRequest) bo
 		}
 		select {
 		case <-news:
+		case <-t.beatInstead(id):
+			return false
 		case <-t.done.Done():
 			return false
 		}
 	}
+}
+
+// beatInstead returns a channel that says when a held append must serve as a heartbeat. Raft pauses for up to a fifth of
+// the election timeout between two heartbeats, so with a long timeout it sends too few. Otherwise the channel is nil.
+func (t *transport) beatInstead(id raft.ServerID) <-chan time.Time {
+	if t.times.heartbeat/5 <= t.times.beat {
+		return nil
+	}
+	return time.After(t.untilBeat(id))
 }
 
 // hold records that an empty append to a follower is being held back, and returns a channel that is closed when there
@@ -139,14 +150,18 @@ func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *r
 	return err
 }
 
-// awaitBeat waits until the next heartbeat to a follower is due, which is at most times.beat after the follower last
-// accepted one. Heartbeats to all followers are aligned, so that the process wakes only once for all of them.
-func (t *transport) awaitBeat(id raft.ServerID) {
+// untilBeat returns the time until the next heartbeat to a follower is due, which is at most times.beat after the
+// follower last accepted one. Heartbeats to all followers are aligned, so that the process wakes only once for them.
+func (t *transport) untilBeat(id raft.ServerID) time.Duration {
 	t.mu.Lock()
 	followed := t.contact(id).followed
 	t.mu.Unlock()
 	beat := t.times.beat
-	due := time.NewTimer(min(beat-time.Since(t.started)%beat, time.Until(followed.Add(beat))))
+	return min(beat-time.Since(t.started)%beat, time.Until(followed.Add(beat)))
+}
+
+func (t *transport) awaitBeat(id raft.ServerID) {
+	due := time.NewTimer(t.untilBeat(id))
 	defer due.Stop()
 	select {
 	case <-due.C:

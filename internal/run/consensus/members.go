@@ -177,7 +177,7 @@ func (n *Node) server(id raft.ServerID) (raft.Server, bool) {
 // successor returns a voter that has replied recently, or "".
 func (n *Node) successor() raft.ServerID {
 	for _, s := range n.raft.GetConfiguration().Configuration().Servers {
-		if s.Suffrage == raft.Voter && string(s.ID) != n.cfg.id() && n.transport.answeredWithin(s.ID, n.cfg.Heartbeat) {
+		if s.Suffrage == raft.Voter && string(s.ID) != n.cfg.id() && n.transport.answeredWithin(s.ID, n.cfg.ElectionTimeout) {
 			return s.ID
 		}
 	}
@@ -198,7 +198,7 @@ func (n *Node) transfer(id raft.ServerID) core.Proposed {
 		return core.Proposed{Outcome: core.Committed} // this member is already the leader
 	case !known || s.Suffrage != raft.Voter:
 		return refused(fmt.Errorf("%s is not a voting member", id))
-	case !n.transport.answeredWithin(id, n.cfg.Heartbeat):
+	case !n.transport.answeredWithin(id, n.cfg.ElectionTimeout):
 		return refused(fmt.Errorf("%s is not responding", id))
 	}
 	if err := n.raft.LeadershipTransferToServer(s.ID, s.Address).Error(); err != nil {

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -15,6 +16,8 @@ import (
 
 // observer collects the events of a cluster's members.
 type observer struct {
+	patience time.Duration // how long until waits; default: a minute
+
 	t       *testing.T
 	c       *cluster
 	next    uint64
@@ -48,13 +51,14 @@ func (a *observer) collect() {
 
 func (a *observer) until(what string, true func() bool) {
 	a.t.Helper()
-	for range 1200 {
+	patience := cmp.Or(a.patience, time.Minute)
+	for range patience / (50 * time.Millisecond) {
 		if a.collect(); true() {
 			return
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	a.t.Fatalf("after a minute it is still not true that %s", what)
+	a.t.Fatalf("after %v it is still not true that %s", patience, what)
 }
 
 // leader returns the index of the member that the other members accept as leader.

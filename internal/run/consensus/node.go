@@ -433,7 +433,7 @@ func (n *Node) stop(err error, working *sync.WaitGroup) error {
 	select {
 	case <-ended:
 		return err
-	case <-time.After(stopTimeout + 2*n.cfg.Lease + n.cfg.ExitAfter):
+	case <-time.After(stopTimeout + 2*n.cfg.patience() + n.cfg.ExitAfter):
 		return fmt.Errorf("%w: raft did not stop in time", ErrDisk)
 	}
 }

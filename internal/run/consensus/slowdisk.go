@@ -2,7 +2,6 @@ package consensus
 
 import (
 	"context"
-	"errors"
 	"math"
 	"slices"
 	"sync"
@@ -27,7 +26,7 @@ const (
 	forever = time.Duration(math.MaxInt64)
 )
 
-// diskSpeed describes a member's recent writes. The zero value means that they are fast, or that nothing is known.
+// diskSpeed describes a member's recent writes. The zero value means that they are fast.
 type diskSpeed struct {
 	latest    time.Duration // duration of the last write, or age of the current one if that is longer
 	sustained time.Duration // what two consecutive writes have both taken, so that a single pause does not count
@@ -36,8 +35,8 @@ type diskSpeed struct {
 // peerDisks holds what the other voters have last reported about their disks.
 type peerDisks struct {
 	mu     sync.Mutex
-	speeds map[raft.ServerID]diskSpeed
-	asked  map[raft.ServerID]bool // members with a request in flight
+	speeds map[raft.ServerID]diskSpeed // without the members that have not replied to their latest request
+	asked  map[raft.ServerID]bool      // members with a request in flight
 	calls  sync.WaitGroup
 }
 
@@ -56,19 +55,21 @@ func (n *Node) otherVoters() (others []raft.Server, majority int) {
 	return others, voters/2 + 1
 }
 
-// fastest returns the time within which count of the members can write, or forever if there are too few of them.
+// fastest returns the time within which count of the members are known to write, or forever if there are too few.
 func (p *peerDisks) fastest(count int, members []raft.Server, measure func(diskSpeed) time.Duration) time.Duration {
 	if count == 0 {
 		return 0
-	}
-	if count > len(members) {
-		return forever
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var times []time.Duration
 	for _, s := range members {
-		times = append(times, measure(p.speeds[s.ID]))
+		if speed, hasReplied := p.speeds[s.ID]; hasReplied {
+			times = append(times, measure(speed))
+		}
+	}
+	if count > len(times) {
+		return forever
 	}
 	slices.Sort(times)
 	return times[count-1]
@@ -94,15 +95,24 @@ func (n *Node) hangLimit() time.Duration {
 }
 
 // electionTimeout returns how long an election may take on the current disks. The candidate stores its term and its
-// vote, and then each voter does the same.
+// vote, and then each voter does the same. Voters that are unreachable or hung cast no vote, so they do not count.
 func (n *Node) electionTimeout() time.Duration {
 	others, majority := n.otherVoters()
-	voter := n.peerDisks.fastest(majority-1, others, func(s diskSpeed) time.Duration { return s.sustained })
-	slowest := max(voter, n.store.writeTimer.speed().sustained)
-	if slowest < n.cfg.Election/8 {
-		return n.cfg.Election
+	longest := maxHangFactor * n.cfg.HangAfter
+	voter := n.peerDisks.fastest(majority-1, others, func(s diskSpeed) time.Duration {
+		if s.latest > longest {
+			return forever
+		}
+		return s.sustained
+	})
+	slowest := n.store.writeTimer.speed().sustained
+	if voter != forever { // otherwise no majority can vote, and more time would only delay the next attempt
+		slowest = max(slowest, voter)
 	}
-	return n.cfg.Election + 4*min(slowest, maxHangFactor*n.cfg.HangAfter)
+	if slowest < n.cfg.campaign()/8 {
+		return n.cfg.campaign()
+	}
+	return n.cfg.campaign() + 4*min(slowest, longest)
 }
 
 // adaptToDisks keeps the knowledge of the other disks current while it matters, and fits the election timeout to it.
@@ -163,31 +173,29 @@ func (n *Node) askAboutDisks() {
 		}
 		p.asked[s.ID] = true
 		p.calls.Go(func() {
-			speed := n.askAboutDisk(s)
+			speed, hasReplied := n.askAboutDisk(s)
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			p.speeds[s.ID] = speed
+			if hasReplied {
+				p.speeds[s.ID] = speed
+			} else {
+				delete(p.speeds, s.ID)
+			}
 			delete(p.asked, s.ID)
 		})
 	}
 }
 
 // askAboutDisk bypasses the transport, because silent members ask and reply too, and a reply must not count as contact.
-func (n *Node) askAboutDisk(s raft.Server) diskSpeed {
-	ctx, cancel := context.WithTimeout(n.transport.done, n.cfg.Lease)
+func (n *Node) askAboutDisk(s raft.Server) (speed diskSpeed, hasReplied bool) {
+	ctx, cancel := context.WithTimeout(n.transport.done, n.cfg.patience())
 	defer cancel()
 	to := core.Member{Name: nameOf(string(s.ID)), ID: string(s.ID), Addr: string(s.Address)}
 	_, b, err := n.cfg.Call(ctx, to, wire.Control, &wire.LogCall{Kind: kindDisk}, appendBool(nil, n.isLeader()))
-	if errors.Is(err, wire.Malformed) {
-		return diskSpeed{} // releases up to 0.11 do not know the request
-	}
 	r := &reader{b: b}
 	id := r.bytes(maxName)
-	speed := diskSpeed{latest: r.duration(), sustained: r.duration()}
-	if err != nil || r.end() != nil || string(id) != string(s.ID) {
-		return diskSpeed{latest: forever}
-	}
-	return speed
+	speed = diskSpeed{latest: r.duration(), sustained: r.duration()}
+	return speed, err == nil && r.end() == nil && string(id) == string(s.ID)
 }
 
 // serveDisk replies to askAboutDisk.

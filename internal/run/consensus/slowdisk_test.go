@@ -7,12 +7,25 @@ import (
 	"time"
 
 	"zeph/internal/core"
+	"zeph/internal/core/mon"
 	"zeph/internal/run/consensus/logtest"
 )
 
 const ms = time.Millisecond
 
+// splitVotes is enough time for many elections on slow disks. Raft's timers are random, so any of them may be split.
+const splitVotes = 10 * time.Minute
+
 func waitForDisk(c *Config) { c.WaitForDisk = true }
+
+// atEachTimeout runs a test with the default election timeout, and at both ends of the monitors' range.
+func atEachTimeout(t *testing.T, test func(t *testing.T, edit func(*Config))) {
+	for _, timeout := range []time.Duration{mon.MinElectionTimeout, mon.DefaultElectionTimeout, mon.MaxElectionTimeout} {
+		t.Run(fmt.Sprint(timeout), func(t *testing.T) {
+			test(t, func(c *Config) { c.WaitForDisk, c.ElectionTimeout = true, timeout })
+		})
+	}
+}
 
 // slowDown sets how long the writes of member m take.
 func (c *cluster) slowDown(m int, write time.Duration) {
@@ -36,7 +49,9 @@ func (a *observer) commitSomewhere() int {
 
 // TestSlowDisksKeepALeader slows the disks of a running cluster, so that no majority without the leader is much faster.
 // Every command and barrier must succeed, in the same term.
-func TestSlowDisksKeepALeader(t *testing.T) {
+func TestSlowDisksKeepALeader(t *testing.T) { atEachTimeout(t, testSlowDisksKeepALeader) }
+
+func testSlowDisksKeepALeader(t *testing.T, edit func(*Config)) {
 	const down = -1
 	for _, writes := range [][]time.Duration{ // the leader's comes first
 		{800 * ms},
@@ -53,7 +68,7 @@ func TestSlowDisksKeepALeader(t *testing.T) {
 		{2000 * ms, 2000 * ms, 2000 * ms, 2000 * ms, 2000 * ms},
 	} {
 		t.Run(fmt.Sprint(writes), func(t *testing.T) {
-			inBubble(t, len(writes), waitForDisk, func(t *testing.T, a *observer) {
+			inBubble(t, len(writes), edit, func(t *testing.T, a *observer) {
 				l := a.commitSomewhere()
 				time.Sleep(time.Second)
 				for i, write := range writes {
@@ -83,12 +98,15 @@ func TestSlowDisksKeepALeader(t *testing.T) {
 }
 
 // TestSlowDisksElect checks that members with slow disks replace a leader that is killed or whose disk hangs.
-func TestSlowDisksElect(t *testing.T) {
+func TestSlowDisksElect(t *testing.T) { atEachTimeout(t, testSlowDisksElect) }
+
+func testSlowDisksElect(t *testing.T, edit func(*Config)) {
 	faults := map[string]func(*cluster, int){"killed": (*cluster).Crash, "hung": (*cluster).Hang}
 	for name, inject := range faults {
 		for _, write := range []time.Duration{800 * ms, 2000 * ms} {
 			t.Run(fmt.Sprint(name, " ", write), func(t *testing.T) {
-				inBubble(t, 3, waitForDisk, func(t *testing.T, a *observer) {
+				inBubble(t, 3, edit, func(t *testing.T, a *observer) {
+					a.patience = splitVotes
 					for m := range 3 {
 						a.c.slowDown(m, write)
 					}
@@ -110,10 +128,13 @@ func TestSlowDisksElect(t *testing.T) {
 }
 
 // TestSlowLeaderGivesWay checks that a leader whose disk alone is slow is replaced, and that it reports its disk.
-func TestSlowLeaderGivesWay(t *testing.T) {
-	inBubble(t, 3, waitForDisk, func(t *testing.T, a *observer) {
+func TestSlowLeaderGivesWay(t *testing.T) { atEachTimeout(t, testSlowLeaderGivesWay) }
+
+func testSlowLeaderGivesWay(t *testing.T, edit func(*Config)) {
+	inBubble(t, 3, edit, func(t *testing.T, a *observer) {
 		slow := a.commitSomewhere()
-		a.c.slowDown(slow, 2*time.Second)
+		write := max(2*time.Second, 4*a.c.members[slow].config().ElectionTimeout) // its silence outlasts the timeout
+		a.c.slowDown(slow, write)
 		for range 5 {
 			a.commitSomewhere()
 			time.Sleep(3 * time.Second)
@@ -122,7 +143,9 @@ func TestSlowLeaderGivesWay(t *testing.T) {
 			t.Error("the member with the slow disk still leads")
 		}
 		for m := range 3 {
-			if got := a.record(m).SlowCommitMS; (got == 2000) != (m == slow) {
+			got := a.record(m).SlowCommitMS
+			isReported := got == write.Milliseconds() || (write > 5*time.Second && got >= 5000) // while it is in progress
+			if isReported != (m == slow) {
 				t.Errorf("member %d reports commits of %d ms, and member %d is the slow one", m, got, slow)
 			}
 		}
@@ -160,8 +183,10 @@ func TestSlowDiskIsAnnounced(t *testing.T) {
 
 // TestHeartbeatsProveNoRead checks that a barrier still waits for a majority's disks, although members that are writing
 // acknowledge heartbeats without raft.
-func TestHeartbeatsProveNoRead(t *testing.T) {
-	inBubble(t, 3, waitForDisk, func(t *testing.T, a *observer) {
+func TestHeartbeatsProveNoRead(t *testing.T) { atEachTimeout(t, testHeartbeatsProveNoRead) }
+
+func testHeartbeatsProveNoRead(t *testing.T, edit func(*Config)) {
+	inBubble(t, 3, edit, func(t *testing.T, a *observer) {
 		l := a.commitSomewhere()
 		time.Sleep(time.Second)
 		a.c.Hang((l + 1) % 3)

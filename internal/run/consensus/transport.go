@@ -87,7 +87,7 @@ type transport struct {
 // timeouts holds the timeout for each kind of call.
 type timeouts struct {
 	heartbeat, vote, append, part, install time.Duration
-	beat                                   time.Duration // heartbeat interval; see awaitBeat
+	beat                                   time.Duration // heartbeat interval; see untilBeat
 	slowWrite                              time.Duration // Config.HangAfter
 }
 

@@ -81,7 +81,7 @@ func fill(flags *pflag.FlagSet, origin string, find func(name string) ([]string,
 
 // sharedVariables matches the ZEPH_ variables that must not trigger an unknown-variable warning. They may be set in an
 // environment shared by all daemons, even though not every daemon has a flag for them.
-var sharedVariables = regexp.MustCompile(`^ZEPH_(S3_.*|TEST_.*|KEYRING|WIRE_LOG|LAB_(CUTS|SHARES_CPUS)|AUTH|CACHE_DIR|COURSE|DEPLOYMENT|FAULTS_DIR|PLAIN_CRUSH|(PUBLIC|CLUSTER)_(NETWORK|ADDR))$`)
+var sharedVariables = regexp.MustCompile(`^ZEPH_(S3_.*|TEST_.*|KEYRING|WIRE_LOG|LAB_(CUTS|SHARES_CPUS)|AUTH|CACHE_DIR|COURSE|DEPLOYMENT|ELECTION_TIMEOUT|FAULTS_DIR|PLAIN_CRUSH|(PUBLIC|CLUSTER)_(NETWORK|ADDR))$`)
 
 // warnOfVariables logs the ZEPH_ variables that no command of this binary reads. They are probably misspelled, but they
 // are not treated as errors, because the environment is shared with other software.

@@ -155,6 +155,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	cfg.Mons, cfg.Store, cfg.Joins = mons(cluster), id.store, id.joins
 	cfg.Auth, cfg.Settings = keys.core, keys.settings
 	cfg.Software, cfg.Deployment = daemon.Software("zeph-mon"), s.deployment
+	cfg.ElectionTimeout = s.electionTimeout
 	if s.plainCrush {
 		cfg.TunePlacement = false
 	}
@@ -250,7 +251,7 @@ func (s *settings) world(m *realtime.ClusterMon, cluster *realtime.Cluster, file
 			}
 			return consensus.Open(consensus.Config{
 				Dir: s.Data, Name: s.name, Store: store, Addr: m.Control, Machine: mon.Machine(),
-				Call: ways.Call, Deliver: deliver, Log: ways.Logger, WaitForDisk: true,
+				Call: ways.Call, Deliver: deliver, Log: ways.Logger, WaitForDisk: true, ElectionTimeout: s.electionTimeout,
 				SlowDisk: func(write time.Duration) { ways.Deliver(mon.SlowDisk{Commit: write}) },
 			})
 		},

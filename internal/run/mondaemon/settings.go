@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -11,6 +12,7 @@ import (
 	"zeph/internal/core/mon/softstate"
 	"zeph/internal/run/daemon"
 	"zeph/internal/run/realtime"
+	"zeph/internal/text/units"
 	"zeph/pkg/wire"
 )
 
@@ -27,16 +29,22 @@ type settings struct {
 
 	deployment string
 	plainCrush bool
+
+	electionTimeout time.Duration
 }
 
 func (s *settings) flags(f *pflag.FlagSet) {
 	s.Common.Flags(f)
 	f.StringVar(&s.name, "name", "", "`name` of the monitor, such as a")
+	f.DurationVar(&s.electionTimeout, "election-timeout", mon.DefaultElectionTimeout,
+		"`time` without a leader after which an election may start, from 100ms to 5s; give all monitors the same")
+	flag := f.Lookup("election-timeout")
+	flag.Value = units.DurationFlag{Flag: flag.Value}
 }
 
 // validate returns an error that lists every problem with the settings.
 func (s *settings) validate() error {
-	errs := []error{s.Common.Complete(listenerNames)}
+	errs := []error{s.Common.Complete(listenerNames), mon.CheckElectionTimeout(s.electionTimeout)}
 	if err := checkName(s.name); err != nil {
 		errs = append(errs, fmt.Errorf("--name: %w", err))
 	}

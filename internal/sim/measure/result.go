@@ -55,6 +55,8 @@ type Result struct {
 
 	Detection *Detection `json:"detection,omitempty"` // nil on a lab, and in the results of releases up to 0.7
 
+	Elections *Elections `json:"elections,omitempty"` // nil unless the run is on a lab, and has a step on monitors
+
 	Map *Map `json:"map,omitempty"` // nil unless the scenario has a map
 
 	Timeline []Sample `json:"timeline"`

@@ -52,6 +52,9 @@ type Scenario struct {
 	// Lease duration in all pools, which is how long a primary may serve reads without a reply from its replicas.
 	// Default 800ms, or 0.4 times osd_heartbeat_grace if that is less.
 	Lease time.Duration `json:"read_lease_interval" yaml:"cluster.read_lease_interval"`
+	// The monitors' [election timeout](../operate/configure.md#the-election-timeout), from 100ms to 5s. Default 500ms.
+	// The simulator has no Raft, and rejects this key.
+	ElectionTimeout time.Duration `json:"election_timeout,omitempty" yaml:"cluster.election_timeout"`
 
 	// The [maps of a real cluster](real-maps.md), which replace the OSDs, hosts and pools above, and data; see below.
 	// Simulator only.

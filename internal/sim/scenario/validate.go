@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/core/mon"
 	"zeph/internal/text/units"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
@@ -90,6 +91,10 @@ func (s *Scenario) problems(c *checker) []problem {
 		s.checkPools(c)
 	}
 	c.want(validLease(s.Lease), "cluster.read_lease_interval", "%s", leaseProblem(s.Lease))
+	if s.ElectionTimeout != 0 {
+		err := mon.CheckElectionTimeout(s.ElectionTimeout)
+		c.want(err == nil, "cluster.election_timeout", "%v", err)
+	}
 	c.want(s.Seconds >= 0, "seconds", "%d seconds: expected zero or more", s.Seconds)
 	c.want(s.Heal >= 0, "heal", "%d seconds: expected zero or more", s.Heal)
 	validPace := s.Pace == 0 || (s.Pace > 0 && s.Swarm)

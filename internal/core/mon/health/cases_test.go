@@ -30,6 +30,12 @@ var checkCases = []struct {
 		[]string{"WARN MON_JOINING 1: mon.d has not finished joining"}, []string{"zeph mon rm d --yes"}},
 	{"slow monitor", func(c *cluster) { c.Follows["b"].SlowCommit = 800; c.Pass(time.Second) },
 		[]string{"WARN MON_SLOW_COMMIT 1: mon.b has a slow disk"}, []string{"mon.b takes 800 ms", "zeph mon raft"}},
+	{"election timeouts differ", func(c *cluster) {
+		c.Follows["b"].ElectionTimeout, c.Follows["c"].ElectionTimeout = 500, 2000
+		c.Pass(time.Second)
+	}, []string{"WARN MON_TIMEOUT_MISMATCH 2: the monitors have different election timeouts"},
+		[]string{"mon.c has an election timeout of 2s", "--election-timeout"}},
+	{name: "election timeout unknown", setup: func(c *cluster) { c.Follows["b"].ElectionTimeout = 2000; c.Pass(time.Second) }},
 	{"stray monitor", func(c *cluster) { c.Strays = []string{"c"}; c.Pass(5 * time.Second) },
 		[]string{"ERR MON_STRAY 1: mon.c has a different state from the other monitors"}, []string{"stop mon.c"}},
 	{"stray leader", func(c *cluster) { c.Strays = []string{"b", "c"}; c.Pass(5 * time.Second) },
@@ -89,7 +95,7 @@ var checkCases = []struct {
 		[]string{"WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"zeph lab osd resume 3"}},
 	{name: "OSD down and out", setup: func(c *cluster) { c.Down(3); c.Out(3) }},
 	{"most OSDs silent", silent(10*time.Second, 1, 2, 3),
-		[]string{"WARN OSD_SILENT 3: 3 OSDs are sending no beacons but are still marked up: osd.1, osd.2, osd.3"}, []string{"only 1 of 4 OSDs would stay up", "zeph osd down 1 2 3"}},
+		[]string{"WARN OSD_SILENT 3: 3 OSDs are sending no beacons but are still marked up: osd.1, osd.2, osd.3"}, []string{"it hears from only 1 of 4 OSDs", "zeph osd down 1 2 3"}},
 	{name: "most OSDs late", setup: silent(9*time.Second, 1, 2, 3)},
 	{name: "few OSDs silent", setup: silent(10*time.Second, 2, 3)},
 	{"host in maintenance", func(c *cluster) { c.NoOut = []string{"h1"} },

@@ -44,7 +44,7 @@ func (c *Checker) Health(v *softstate.View, mutes []Mute, mayName func(pool stri
 func findFaults(v *softstate.View, pgs []pgWithState, mayName func(pool string) bool) []status.Check {
 	faults, blocking := []status.Check{}, blockingOSDs(v, pgs)
 	for _, c := range []*check{
-		checkStrayMons(v), checkMonDisks(v),
+		checkStrayMons(v), checkMonDisks(v), checkElectionTimeouts(v),
 		checkOutdated(v), checkUnconfirmed(v), checkMonsDown(v), checkLearners(v), checkMonNetsplit(v), checkMonClocks(v),
 		checkDown(v), checkSilent(v), checkFlags(v), checkOSDFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
 		checkOSDClocks(v), checkScrubs(v, pgs), checkDeepScrubs(v, pgs),

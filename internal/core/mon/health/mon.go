@@ -73,6 +73,31 @@ func checkLearners(v *softstate.View) *check {
 	return c
 }
 
+// checkElectionTimeouts finds monitors that were started with different election timeouts.
+func checkElectionTimeouts(v *softstate.View) *check {
+	var detail []string
+	timeouts := make(map[time.Duration]bool)
+	for _, m := range v.Members {
+		if timeout := v.MonElectionTimeout(m.Name); timeout > 0 {
+			timeouts[timeout] = true
+			detail = append(detail, fmt.Sprintf("mon.%s has an election timeout of %v", m.Name, timeout))
+		}
+	}
+	if len(timeouts) < 2 {
+		return nil
+	}
+	return &check{
+		Code: "MON_TIMEOUT_MISMATCH", Severity: status.Warn, Count: len(detail), Detail: detail,
+		Summary: "the monitors have different election timeouts",
+		Why: "a monitor with a shorter timeout may start needless elections, and one with a longer timeout delays " +
+			"the necessary ones",
+		Next: []advice{
+			run("zeph mon ls"),
+			say("restart the monitors one at a time, all with the same --election-timeout or ZEPH_ELECTION_TIMEOUT"),
+		},
+	}
+}
+
 // checkMonDisks finds monitors whose disks are slow or stuck (protocol 14.5).
 func checkMonDisks(v *softstate.View) *check {
 	var names, detail []string

@@ -22,6 +22,8 @@ type Mon struct {
 	OldClients []wire.OldClient
 	SlowCommit time.Duration // how long its disk takes for a commit; 0 unless that is slow
 
+	ElectionTimeout time.Duration // 0 if it does not say
+
 	clock        monClock
 	contactSince time.Duration // when its reports started, or resumed after a silence
 }
@@ -46,7 +48,8 @@ func (s *State) Follow(now core.Time, f *wire.Follow) {
 	s.Mons[f.Name] = &Mon{
 		LastContact: now.Mono, Epoch: f.Epoch, Skew: int64(clock.at(now.Mono) - now.Wall), Heartbeats: f.Hears,
 		Software: f.Software, OldClients: f.OldClients, clock: clock, contactSince: contactSince,
-		SlowCommit: time.Duration(f.SlowCommit) * time.Millisecond,
+		SlowCommit:      time.Duration(f.SlowCommit) * time.Millisecond,
+		ElectionTimeout: time.Duration(f.ElectionTimeout) * time.Millisecond,
 	}
 }
 
@@ -57,6 +60,17 @@ func (v *View) MonSlowCommit(name string) time.Duration {
 		commit = max(commit, m.SlowCommit)
 	}
 	return commit
+}
+
+// MonElectionTimeout returns the election timeout of the named monitor, or 0 if it is not known.
+func (v *View) MonElectionTimeout(name string) time.Duration {
+	switch {
+	case name == v.Self.Name:
+		return v.Self.ElectionTimeout.Truncate(time.Millisecond) // as the others report theirs
+	case v.MonHeard(name):
+		return v.Mons[name].ElectionTimeout
+	}
+	return 0
 }
 
 // HasSlowMon reports whether any monitor's disk is known to be slow.

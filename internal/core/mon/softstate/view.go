@@ -53,6 +53,8 @@ type Self struct {
 	Strays []string         // monitors whose state comes from another log than its own
 
 	SlowCommits map[string]time.Duration // by name, itself if its disk is slow, and monitors that are stuck in a commit
+
+	ElectionTimeout time.Duration // its start-up option; 0 in the simulator, which has no Raft
 }
 
 // Settings holds the cluster settings that a View depends on. docs/reference/settings.md describes them.

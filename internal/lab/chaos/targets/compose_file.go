@@ -43,6 +43,9 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 	// Health advice for that deployment would name the OSD services of docker-compose.yml, which do not exist here.
 	monEnv, _ := like["mon-a"]["environment"].(map[string]any)
 	delete(monEnv, "ZEPH_DEPLOYMENT")
+	if s.ElectionTimeout != 0 {
+		like["mon-a"].setEnv(map[string]any{"ZEPH_ELECTION_TIMEOUT": s.ElectionTimeout.String()})
+	}
 	file.Services = map[string]service{"client": like["client"]}
 	file.Volumes = map[string]any{"cluster": nil, "faults": nil, "keys": nil, "tmp": nil}
 

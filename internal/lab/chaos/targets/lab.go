@@ -59,7 +59,7 @@ func (t *labTarget) Up(ctx context.Context, s *scenario.Scenario) error {
 		Dir: t.dir(), Mons: s.Mons, OSDs: s.OSDs, Hosts: s.Hosts, Racks: max(1, s.Racks), NoPool: true,
 		Location: func(id int) string { return LocationOf(s, id) },
 		Netns:    t.netns, Cuts: !t.netns && lab.CanCut("127.0.0.1") == nil,
-		Capacity: 4<<30 + t.opts.Stored, Timeout: 2 * time.Minute,
+		Capacity: 4<<30 + t.opts.Stored, Timeout: 2 * time.Minute, ElectionTimeout: s.ElectionTimeout,
 	}
 	o.Open = isOpen(s)
 	for _, c := range settingsOf(s) {

@@ -38,3 +38,7 @@ block docs/experiment/raft.md 'zeph lab mon start b'
 block docs/experiment/raft.md 'zeph lab mon start c'
 await shows '^c +follower'
 await clean
+
+block docs/experiment/raft.md 'zeph experiment election-timeout' 100ms,500ms,2s 500ms 1ms,80ms 1ms
+printed 'NO LEADER' 'ELECTIONS' 'LONGEST COMMAND'
+grep -q Elections raft/report.html
