@@ -100,6 +100,9 @@ ci:
   - name: walks
     packages: [./internal/test/manual]
     run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose]
+  - name: injected-faults
+    packages: [./internal/cli]
+    run: [TestFaultsAndObservers, TestFaultCommands]
   - name: s3-clients
     module: gateway/s3
     packages: [./clienttest]

@@ -77,7 +77,7 @@ func (z *zeph) restartAsInstalled(ctx context.Context) error {
 	daemons, err := z.lab.List()
 	for _, d := range daemons {
 		if err == nil {
-			err = z.lab.SetEnv(ctx, d.Name, "GOMAXPROCS=", cutgate.Env+"=")
+			err = z.lab.SetEnv(ctx, d.Name, "GOMAXPROCS=", cutgate.DirEnv+"=")
 		}
 	}
 	return err

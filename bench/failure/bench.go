@@ -104,7 +104,7 @@ func (b *bench) pauseOSD(ctx context.Context, i int) (sample, error) {
 func (b *bench) cutOSD(ctx context.Context, i int) (sample, error) {
 	return b.faultOSD(ctx, i, func(ctx context.Context, name string) error {
 		return b.lab.Cut(ctx, lab.Cut{Daemon: name})
-	}, b.lab.Rejoin)
+	}, func(ctx context.Context, name string) error { return b.lab.Heal(ctx, lab.Cut{Daemon: name}) })
 }
 
 func (b *bench) hangOSD(ctx context.Context, i int) (sample, error) {

@@ -29,9 +29,10 @@ func TestBucketsStandForOSDs(t *testing.T) {
 	t.Parallel()
 	exempt := []string{
 		"osd new", "crush create-or-move", // these create one OSD
-		"osd upmap",                              // a replica is on one OSD
-		"tap",                                    // needs a real client; see TestTapBucket
-		"chaos cut", "chaos delay", "chaos heal", // need real processes; see TestNetworkFaultsOnLab
+		"osd upmap", // a replica is on one OSD
+		"tap",       // needs a real client; see TestTapBucket
+		// These need real processes; see TestFaultsAndObservers.
+		"chaos cut", "chaos delay", "chaos heal", "chaos kill", "chaos pause", "chaos refuse", "chaos slow", "chaos stick", "chaos stop",
 	}
 	values := map[string]string{
 		"WEIGHT": "1", "AFFINITY": "1", "CLASS": "ssd", "FLAG": "noout", "NAME": "osd_max_backfills", "VALUE": "3", "--yes": "--yes",

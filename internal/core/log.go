@@ -1,6 +1,10 @@
 package core
 
-import "zeph/pkg/wire"
+import (
+	"time"
+
+	"zeph/pkg/wire"
+)
 
 // Machine is a state machine driven by a replicated log. Its state is a pure function of the log's commands. A State is
 // never modified, so callers may retain it.
@@ -88,6 +92,9 @@ type Leading struct {
 	Term   uint64
 	Me     bool        // this member is the leader, so it may propose
 	Leader wire.Entity // zero if unknown
+	// Silence is how long ago this member last heard from the leader that it has followed until now. It is 0 if that
+	// is unknown, or if it has not lost a leader.
+	Silence time.Duration
 }
 
 // Applied reports that the state now includes the commands with log indexes in [From, To]. After a restart, or when a

@@ -31,8 +31,12 @@ func (l *Lab) Resume(ctx context.Context, name string) error {
 		if d.currentState() != Paused {
 			return fmt.Errorf("%s is not paused", name)
 		}
-		return d.signalAndWait(ctx, syscall.SIGCONT, Running)
+		return d.resume(ctx)
 	})
+}
+
+func (d *Daemon) resume(ctx context.Context) error {
+	return d.signalAndWait(ctx, syscall.SIGCONT, Running)
 }
 
 // signalAndWait sends a signal and waits for the process to reach the given state, which can take a while if the

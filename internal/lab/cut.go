@@ -60,21 +60,15 @@ func (c Cut) String() string {
 	return text
 }
 
-// Cut creates a partition, which lasts until Heal or Rejoin is called, even across restarts of the daemon. If the lab
-// was created without Options.Cuts or Options.Netns, c must not set Refuse, Large, Port, Queue or Loss, and c.From
-// must not include Clients.
+// Cut creates a partition, which lasts until it is healed, even across restarts of the daemon. It uses the packet filter
+// if the lab was created with Options.Cuts or Options.Netns. Otherwise it uses the gates, and c must not need a filter.
 func (l *Lab) Cut(ctx context.Context, c Cut) error {
 	return l.update(ctx, func(s *state) error {
-		if !s.supportsCuts() {
-			if err := l.checkGates(s, c); err != nil {
-				return err
-			}
-		}
 		if err := s.checkCut(c); err != nil {
 			return err
 		}
-		if slices.Contains(c.From, c.Daemon) {
-			return fmt.Errorf("%s: cannot be cut off from itself", c.Daemon)
+		if !s.supportsCuts() {
+			return l.cutAtGates(c)
 		}
 		if c.Port != "" {
 			if _, err := s.portOf(c); err != nil {
@@ -105,18 +99,12 @@ func (l *Lab) CanCut() error {
 	return CanCut(s.Host)
 }
 
-// Cuts returns the active cuts and delays.
-func (l *Lab) Cuts() ([]Cut, error) {
-	s, err := l.load()
-	if err != nil {
-		return nil, err
-	}
-	return s.Cuts, nil
-}
-
 // Heal removes the first active cut that equals c. It is not an error if there is no such cut.
 func (l *Lab) Heal(ctx context.Context, c Cut) error {
 	return l.update(ctx, func(s *state) error {
+		if !s.supportsCuts() {
+			return l.healAtGates(c)
+		}
 		left := c.RemoveFrom(s.Cuts)
 		if len(left) == len(s.Cuts) {
 			return nil
@@ -137,28 +125,21 @@ func (c Cut) RemoveFrom(cuts []Cut) []Cut {
 	return cuts
 }
 
-// Rejoin heals all of a daemon's partitions.
-func (l *Lab) Rejoin(ctx context.Context, name string) error {
-	return l.update(ctx, func(s *state) error {
-		if _, err := s.find(name); err != nil {
-			return err
-		}
-		healed, err := l.expiringFaults().Heal(name)
-		if err != nil {
-			return err
-		}
-		left := slices.DeleteFunc(slices.Clone(s.Cuts), func(c Cut) bool { return c.Daemon == name })
-		if len(left) == len(s.Cuts) && len(healed) == 0 {
-			return fmt.Errorf("%s is not cut off", name)
-		}
-		s.Cuts = left
-		return l.applyCuts(s)
-	})
+// CheckCut returns an error if the sides of a cut do not fit the lab.
+func (l *Lab) CheckCut(c Cut) error {
+	s, err := l.load()
+	if err != nil {
+		return err
+	}
+	return s.checkCut(c)
 }
 
 // checkCut returns an error if a cut names a daemon or client that the lab does not have. A cut may name an individual
 // client only if the lab uses network namespaces.
 func (s *state) checkCut(c Cut) error {
+	if slices.Contains(c.From, c.Daemon) {
+		return fmt.Errorf("%s: cannot be cut off from itself", c.Daemon)
+	}
 	for i, name := range append([]string{c.Daemon}, c.From...) {
 		if (name == Clients && (i > 0 || s.Netns)) || (s.Netns && strings.HasPrefix(name, clientPrefix)) {
 			continue
@@ -173,7 +154,7 @@ func (s *state) checkCut(c Cut) error {
 // applyCuts installs the rules for the cuts in s, replacing all previously installed rules.
 func (l *Lab) applyCuts(s *state) error {
 	if !s.supportsCuts() {
-		return l.writeGates(s)
+		return nil
 	}
 	if !s.Netns {
 		return l.filter().Set(s.filterRules())
@@ -195,7 +176,8 @@ func (l *Lab) setUpNetwork(s *state) error {
 		return l.applyCuts(s)
 	}
 	if s.Groups == 0 {
-		return l.writeGates(s)
+		l.syncFaults(s)
+		return nil
 	}
 	if err := CanCut(s.Host); err != nil {
 		return err
@@ -213,7 +195,7 @@ func (l *Lab) removeNetworkFaults(s *state) error {
 		return l.setRouterRules(nil)
 	}
 	if s.Groups == 0 {
-		return l.writeGates(s)
+		return nil
 	}
 	return errors.Join(l.filter().Remove(), l.applyDetours(s))
 }

@@ -129,11 +129,11 @@ func TestCut(t *testing.T) {
 	must(l.Kill(ctx, "osd.0"))
 	must(l.Start(ctx, "osd.0")) // gets new ports
 	seen("silence", "cut off")
-	must(l.Rejoin(ctx, "osd.0"))
+	must(l.Heal(ctx, Cut{Daemon: "osd.0"}))
 	seen("open")
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
 	seen("refused", "cut off, refused")
-	must(l.Rejoin(ctx, "osd.0"))
+	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true}))
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"osd.1"}}))
 	seen("open", "cut off from osd.1") // still reachable, because only osd.1 is partitioned from osd.0
 	if got := dial(t, find(t, l, "osd.1"), "open"); got != "open" {
@@ -150,7 +150,6 @@ func TestCut(t *testing.T) {
 	seen("open")
 	must(l.Cut(ctx, Cut{Daemon: "osd.0"}))
 	for want, err := range map[string]error{
-		"osd.1 is not cut off":                    l.Rejoin(ctx, "osd.1"),
 		"osd.7: no such daemon in this lab":       l.Cut(ctx, Cut{Daemon: "osd.7"}),
 		"osd.0: cannot be cut off from itself":    l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"osd.0"}}),
 		"mon.x: no such daemon in this lab":       l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"mon.x"}}),

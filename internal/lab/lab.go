@@ -5,7 +5,6 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
-	"syscall"
 
 	"zeph/internal/run/runninglab"
 )
@@ -14,6 +13,8 @@ import (
 type Lab struct {
 	dir  string
 	fsid string // of a temporary lab; if it is empty, the Lab stands for whichever cluster the directory holds
+
+	isForRun bool // see ForRun
 }
 
 // Open opens the lab in a directory, whether or not it is running.
@@ -38,7 +39,7 @@ func (l *Lab) List() ([]Daemon, error) {
 	if err != nil {
 		return nil, err
 	}
-	expiring, _ := l.expiringFaults().List() // if the file is unreadable, the daemons apply none either
+	listed, _ := l.FaultList().List() // if the list is unreadable, the daemons apply none of it either
 	list := []Daemon{}
 	for _, d := range s.Daemons {
 		d.State = d.currentState()
@@ -46,8 +47,8 @@ func (l *Lab) List() ([]Daemon, error) {
 			d.setExited(d.State)
 		}
 		d.Faults = s.faults(d)
-		for _, f := range expiring {
-			if slices.Contains(f.Side, d.Name) {
+		for _, f := range listed {
+			if f.IsGated() && !f.Hidden && slices.Contains(f.Side, d.Name) {
 				d.Faults = append(d.Faults, f.Effect())
 			}
 		}
@@ -60,7 +61,7 @@ func (l *Lab) List() ([]Daemon, error) {
 // error if a daemon may still be running.
 func (l *Lab) Down(ctx context.Context) error {
 	err := l.update(ctx, func(s *state) error {
-		err := errors.Join(l.removeNetworkFaults(s), l.expiringFaults().Clear())
+		err := errors.Join(l.removeNetworkFaults(s), l.FaultList().Clear())
 		for _, d := range s.Daemons {
 			err = errors.Join(err, d.endTwin(), d.checkUnlocked())
 		}
@@ -91,7 +92,7 @@ func (l *Lab) Down(ctx context.Context) error {
 func (l *Lab) Mend(ctx context.Context) error {
 	return l.update(ctx, func(s *state) error {
 		s.clearRules()
-		err := errors.Join(l.setUpNetwork(s), l.expiringFaults().Clear())
+		err := errors.Join(l.setUpNetwork(s), l.endGatedFaults())
 		for _, d := range s.Daemons {
 			err = errors.Join(err, d.endTwin())
 		}
@@ -100,7 +101,7 @@ func (l *Lab) Mend(ctx context.Context) error {
 				err = errors.Join(err, d.releaseDisk(ctx))
 			}
 			if d.currentState() == Paused {
-				err = errors.Join(err, d.signalAndWait(ctx, syscall.SIGCONT, Running))
+				err = errors.Join(err, d.resume(ctx))
 			}
 		}
 		return err

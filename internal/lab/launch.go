@@ -16,6 +16,7 @@ import (
 	"zeph/internal/disk/diskspace"
 	"zeph/internal/disk/durable"
 	"zeph/internal/net/clienttransport"
+	"zeph/internal/net/cutgate"
 	"zeph/internal/net/sockbuf"
 	"zeph/internal/run/realtime"
 )
@@ -82,11 +83,13 @@ func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 	}
 	defer out.Close()
 
+	l.makeFaultList()
+	l.noteStart(d)
 	cmd := s.Bin.command(context.Background(), d.Kind, slices.Concat([]string{"run"}, l.flags(s, d), socks.flags())...)
 	cmd.Dir = d.Folder
 	cmd.Stdout, cmd.Stderr = out, log
 	cmd.ExtraFiles = socks.files
-	cmd.Env = slices.Concat(s.environ(), processors(d, len(s.Daemons)), l.gateEnv(d), placementEnv(d), d.Env)
+	cmd.Env = slices.Concat(s.environ(), processors(d, len(s.Daemons)), []string{cutgate.DirEnv + "=" + string(l.FaultList())}, placementEnv(d), d.Env)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: s.credential(d)}
 	if err := l.inDaemonNamespace(s, d, func() error { return d.start(cmd) }); err != nil {
 		return err

@@ -56,7 +56,9 @@ func (l *Lab) update(ctx context.Context, change func(*state) error) error {
 	if err != nil {
 		return err
 	}
+	l.syncFaults(s)
 	err = change(s)
+	l.syncFaults(s)
 	saved := l.save(s)
 	if err == nil {
 		err = saved

@@ -71,7 +71,7 @@ func TestNetns(t *testing.T) {
 	must(l.Kill(ctx, "osd.0"))
 	must(l.Start(ctx, "osd.0")) // gets new ports
 	seen("osd.1", "silence")
-	must(l.Rejoin(ctx, "osd.0"))
+	must(l.Mend(ctx))
 	seen("osd.1", "open")
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{Clients}, Refuse: true}))
 	seen("client.0", "refused")

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"zeph/internal/net/cutgate"
 )
 
 // Replace gives a stopped OSD an empty disk. The monitors let the OSD rejoin only after "zeph osd replace" has declared
@@ -41,13 +43,17 @@ func (l *Lab) Replace(ctx context.Context, name string) error {
 func (l *Lab) RemoveOSD(ctx context.Context, name string) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)
+		listed, _ := l.FaultList().List() // if the list is unreadable, none of it applies
+		outlastsIt := func(f cutgate.Fault) bool {
+			return f.IsNetwork() && f.Until.IsZero() && slices.Contains(slices.Concat(f.Side, f.From), name)
+		}
 		switch {
 		case err != nil:
 			return err
 		case d.Kind != OSD || !d.hasExited():
 			return fmt.Errorf("%s is %s: only a stopped OSD can be removed", name, d.currentState())
-		case slices.ContainsFunc(s.Cuts, func(c Cut) bool { return c.Daemon == name || slices.Contains(c.From, name) }):
-			return fmt.Errorf("%s is part of a network partition: undo it first with zeph lab mend", name)
+		case slices.ContainsFunc(listed, outlastsIt):
+			return fmt.Errorf("%s is part of a network partition: undo it first with zeph chaos heal", name)
 		}
 		if err := s.checkErasable(d); err != nil {
 			return err

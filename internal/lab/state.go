@@ -39,7 +39,7 @@ type state struct {
 	Groups int   `json:"groups,omitempty"` // first Unix group id assigned to the daemons; 0 if none are assigned
 	Keys   bool  `json:"keys,omitempty"`   // whether the daemons have keys
 	Netns  bool  `json:"netns,omitempty"`  // whether each daemon has a network namespace
-	Cuts   []Cut `json:"cuts,omitempty"`   // active cuts and delays
+	Cuts   []Cut `json:"cuts,omitempty"`   // the rules of the packet filter
 
 	// Complete is set when the cluster first becomes healthy. While it is false, Up resumes the initial setup.
 	Complete bool          `json:"complete"`

@@ -28,23 +28,41 @@ func isObserved(daemons []Daemon) bool { return len(daemons) > 0 && !daemons[0].
 // monitors, or from a daemon that has lost no more peers than it has.
 func isPartitioned(daemons []Daemon, name string) bool {
 	d := daemonNamed(daemons, name)
-	if d == nil || d.State != Runs || d.Disk == "stuck" {
+	if d == nil || d.State != Runs || d.Disk == "stuck" || d.isOnWinningSide(daemons) {
 		return false
 	}
+	return d.lacksMostMons(daemons) || slices.ContainsFunc(daemons, func(other Daemon) bool {
+		return slices.Contains(d.CutFrom, other.Name) && len(other.CutFrom) <= len(d.CutFrom)
+	})
+}
+
+// lacksMostMons reports whether a daemon is cut off from most monitors.
+func (d *Daemon) lacksMostMons(all []Daemon) bool {
 	mons, lost := 0, 0
-	for _, other := range daemons {
-		isCut := slices.Contains(d.CutFrom, other.Name)
-		if isCut && len(other.CutFrom) <= len(d.CutFrom) {
-			return true
-		}
+	for _, other := range all {
 		if strings.HasPrefix(other.Name, "mon.") {
 			mons++
-			if isCut {
+			if slices.Contains(d.CutFrom, other.Name) {
 				lost++
 			}
 		}
 	}
 	return 2*lost > mons
+}
+
+// isOnWinningSide reports whether a daemon stays with the monitors, while all daemons that it is cut off from have lost
+// them. That side carries on even if it is the smaller one, unless monitors are alone on it.
+func (d *Daemon) isOnWinningSide(all []Daemon) bool {
+	hasOSD := false
+	for i := range all {
+		other := &all[i]
+		if !slices.Contains(d.CutFrom, other.Name) {
+			hasOSD = hasOSD || strings.HasPrefix(other.Name, "osd.")
+		} else if !other.lacksMostMons(all) {
+			return false
+		}
+	}
+	return hasOSD && !d.lacksMostMons(all)
 }
 
 // delayed returns the daemons whose messages a fault delays.
@@ -198,7 +216,7 @@ func remedyFor(name string, daemons []Daemon) string {
 // labCommand returns the advice and the command that bring back a lab's daemon, if it is dead or paused.
 func labCommand(name string, daemons []Daemon) (text, command string) {
 	d := daemonNamed(daemons, name)
-	if d == nil || (d.State != Dead && d.State != Paused) {
+	if d == nil || d.Presumed || (d.State != Dead && d.State != Paused) {
 		return "", ""
 	}
 	verb := map[State]string{Dead: "start", Paused: "resume"}[d.State]

@@ -40,8 +40,8 @@ type Frame struct {
 	Partitions [][]string       `json:"partitions,omitempty"`
 	Load       bool             `json:"load,omitempty"` // whether the web UI's load generator is running
 	Balancer   *status.Balancer `json:"balancer,omitempty"`
-	// Faults lists the partitions and delays that expire by themselves. Those partitions are in Partitions too.
-	Faults []NetworkFault `json:"faults,omitempty"`
+	// Faults lists the injected faults of a running cluster. The partitions among them are in Partitions too.
+	Faults []Fault `json:"faults,omitempty"`
 
 	// Services maps each daemon that has a Compose service to itself to that service, quoted for a shell. It is set
 	// only under Compose.
@@ -75,17 +75,8 @@ type Daemon struct {
 	Disk    string   `json:"disk,omitempty"`     // slow or stuck; empty if it works
 	CutFrom []string `json:"cut_from,omitempty"` // daemons that it cannot reach, or that cannot reach it
 	Delayed bool     `json:"delayed,omitempty"`  // a fault delays its messages
-	// Presumed is set outside labs and the simulator, where State is only inferred, and is always Runs.
+	// Presumed is set outside labs and the simulator, where State is only inferred from the injected faults.
 	Presumed bool `json:"presumed,omitempty"`
-}
-
-// NetworkFault is a partition or a delay that expires.
-type NetworkFault struct {
-	Side    []string `json:"side"`               // the daemons that it was injected into
-	Effect  string   `json:"effect"`             // such as "partitioned from mon.a"
-	DelayUS int64    `json:"delay_us,omitempty"` // added to each message; 0 for a partition
-	UntilMS int64    `json:"until_ms"`           // when it expires
-	OfRun   bool     `json:"of_run,omitempty"`   // a chaos run keeps renewing it, and heals it
 }
 
 // State is the state of a process.

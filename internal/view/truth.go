@@ -17,10 +17,13 @@ import (
 func JudgeFrame(f *Frame) Verdict {
 	t := truth{f, make(map[osdmap.OSDID]string)}
 	if f.Status == nil {
-		return t.withoutLeader()
+		v := t.withoutLeader()
+		v.allowForFaults(f.Faults)
+		return v
 	}
 	v := t.withLeader()
 	v.matchNext(f.Status)
+	v.allowForFaults(f.Faults)
 	v.allowForChaos(f.Status)
 	v.isMaintenance, v.Data.assures, v.Next.assures = false, 0, 0 // so that a verdict equals its copy from JSON
 	return v
@@ -38,7 +41,7 @@ func (t truth) withLeader() Verdict {
 		if n.Type != "osd" || n.Status != "up" || i < 0 {
 			continue
 		}
-		if word := f.Daemons[i].trouble(len(f.Daemons)); word != "" {
+		if word := f.Daemons[i].trouble(f.Daemons); word != "" {
 			t.unnoticed[osdmap.OSDID(n.ID)] = word
 		}
 	}
@@ -59,15 +62,14 @@ func (t truth) withLeader() Verdict {
 	return v
 }
 
-// trouble returns a short description of the daemon's fault, or "" if it is healthy. all is the total number of
-// daemons.
-func (d *Daemon) trouble(all int) string {
+// trouble returns a short description of the daemon's fault, or "" if it is healthy.
+func (d *Daemon) trouble(all []Daemon) string {
 	switch {
 	case d.State != Runs:
 		return string(d.State)
 	case d.Disk == "stuck":
 		return "stuck"
-	case len(d.CutFrom) > 0 && 2*len(d.CutFrom) >= all-1:
+	case len(d.CutFrom) > 0 && 2*len(d.CutFrom) >= len(all)-1 && !d.isOnWinningSide(all):
 		return "cut off"
 	}
 	return ""
@@ -146,7 +148,7 @@ func (t *truth) tooFewWork() int {
 func (t *truth) addFaults(v *Verdict) {
 	for i := range t.Daemons {
 		d := &t.Daemons[i]
-		word := d.trouble(len(t.Daemons))
+		word := d.trouble(t.Daemons)
 		isOSD := strings.HasPrefix(d.Name, "osd.")
 		switch {
 		case !isOSD && !t.isVoter(d):
@@ -160,7 +162,7 @@ func (t *truth) addFaults(v *Verdict) {
 			v.Headline, v.Detail = d.Name+" is "+word, "The other monitors carry on"
 		case d.Disk != "":
 			v.Headline, v.Detail = t.slowDisks()
-		case len(d.CutFrom) > 0:
+		case len(d.CutFrom) > 0 && !d.isOnWinningSide(t.Daemons):
 			v.Headline, v.Detail = d.Name+" is cut off from "+listOf(d.CutFrom, "daemons"), ""
 		case d.Delayed:
 			v.Headline = "The messages of " + listOf(delayed(t.Daemons), "daemons") + " are delayed"
@@ -201,7 +203,7 @@ func (t *truth) withoutLeader() Verdict {
 	var broken []string
 	for i := range t.Daemons {
 		d := &t.Daemons[i]
-		if word := d.trouble(len(t.Daemons)); word != "" && t.isVoter(d) {
+		if word := d.trouble(t.Daemons); word != "" && t.isVoter(d) {
 			broken = append(broken, d.Name+" is "+word)
 		}
 	}

@@ -16,6 +16,7 @@ type Verdict struct {
 	Level    Level  `json:"level"`
 	Headline string `json:"headline"`
 	Detail   string `json:"detail,omitempty"`
+	Fault    string `json:"fault,omitempty"` // names the injected faults and how to end them; empty if there are none
 
 	Data    Answer `json:"data"`    // is the data safe?
 	Clients Answer `json:"clients"` // are clients served?

@@ -39,6 +39,11 @@ func startCompose(t *testing.T) *compose {
 		"COMPOSE_PROJECT_NAME=page", "COMPOSE_PROFILES=demo", "ZEPH_BUILD_TARGET=local", "ZEPH_VERSION=page",
 		"DOCKER_BUILDKIT=0",
 	}}
+	bin := t.TempDir() // for the commands that the web UI shows, which find the cluster through its relay
+	if err := programs.Put("client", filepath.Join(bin, "zeph")); err != nil {
+		t.Fatal(err)
+	}
+	c.env = append(c.env, "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	omitLinkLocalAddresses(t)
 	t.Cleanup(func() { c.run("docker compose down -v -t 1") })
 	c.run("docker compose up -d --build")
@@ -249,12 +254,13 @@ func outAndIn(_ *compose, p *tab) {
 func killByCommand(c *compose, p *tab) {
 	p.choose("osd.3")
 	p.activate(button(".faults", "Kill…"))
-	p.says("dialog[open]", "docker compose kill h2-osd-3")
+	p.says("dialog[open]", "zeph chaos kill osd.3")
 	p.picture("kill")
 	commands := eval[[]string](p, `matching('dialog pre').map(pre => pre.textContent)`)
 	p.activate(button("dialog", "close"))
 	c.run(commands[0])
 	p.says("h1", "^osd.3 is down")
+	p.says(".injected", "osd.3 killed")
 	p.picture("killed")
 	c.run(commands[1])
 }

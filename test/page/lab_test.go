@@ -81,6 +81,7 @@ func TestLab(t *testing.T) {
 		l.zeph(cluster, "chaos", "cut", "mon.c")
 		p.says(".mons", "mon.c cut off")
 		p.says("#ongoing", "mon.c partitioned, .* left")
+		p.says(".injected", "mon.c partitioned from .* zeph chaos heal")
 		p.act("#ongoing", "Heal partition", "is healed")
 		p.wait(`!document.querySelector('.partition, .mon.cut, .mon.gone') && /leads/.test(document.querySelector('.mons').innerText)`)
 	})

@@ -169,6 +169,17 @@ interface Explanation {
   acting: OSDSet
 }
 
+interface Fault {
+  verb: string
+  side: string[]
+  from?: string[]
+  effect: string
+  ending: string
+  delay_us?: number
+  until_ms?: number
+  of_run?: boolean
+}
+
 interface Field {
   name: string
   value: string
@@ -197,7 +208,7 @@ interface Frame {
   partitions?: string[][]
   load?: boolean
   balancer?: Balancer
-  faults?: NetworkFault[]
+  faults?: Fault[]
   services?: Record<string, string>
   clients?: Client[]
   client_ops_per_second?: number
@@ -311,14 +322,6 @@ interface Mute {
   code: string
   sticky: boolean
   until_ms: number
-}
-
-interface NetworkFault {
-  side: string[]
-  effect: string
-  delay_us?: number
-  until_ms: number
-  of_run?: boolean
 }
 
 interface OSDCounts {
@@ -731,6 +734,7 @@ interface Verdict {
   level: Level
   headline: string
   detail?: string
+  fault?: string
   data: Answer
   clients: Answer
   next: Answer

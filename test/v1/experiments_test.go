@@ -101,7 +101,7 @@ func testChaosJournals(t *testing.T, r release) {
 	if r.isSince(v012) {
 		year := regexp.MustCompile(`("until":")\d{4}`)
 		unexpired := year.ReplaceAll(readFile(t, dir, faultsName), []byte("${1}2200"))
-		must(t, os.WriteFile(filepath.Join(c.FaultsDir(), faultsName), unexpired, 0o644))
+		must(t, os.WriteFile(filepath.Join(string(c.FaultList()), faultsName), unexpired, 0o644))
 		list := run(t, c.chaos(current.programs(t), dir, "faults"))
 		if !bytes.Contains(list, []byte("osd.2")) || !bytes.Contains(list, []byte("7ms")) {
 			t.Errorf("the delay is not listed: %s", list)
@@ -114,7 +114,7 @@ func recordChaos(t *testing.T, r release, dir string) {
 	c := abandonRun(t, old, state)
 	copyJournal(t, state, dir, strings.NewReplacer(filepath.Dir(c.Dir()), "/recorded", state, "/recorded"))
 	run(t, c.chaos(old, t.TempDir(), "delay", "osd.2", "--by", "7ms"))
-	must(t, command(c.FaultsDir(), "mv", faultsName, dir))
+	must(t, command(string(c.FaultList()), "mv", faultsName, dir))
 	c.killAll()
 	c.saveLab(filepath.Join(dir, labName))
 }

@@ -34,15 +34,16 @@ type App struct {
 
 	Connect func(context.Context, *App) (Commander, error)      // connects for administrative commands
 	Open    func(context.Context, *App) (*client.Client, error) // connects for object operations
-	// LabDaemons returns the actual state of the cluster's processes if it is a lab, and otherwise nil. It may be nil.
-	LabDaemons func() []view.Daemon
+	// Observer implements Observe. It is nil on systems without labs.
+	Observer func(hasTrouble bool) ([]view.Daemon, []view.Fault)
 	// SkipCompletions is set if the command line is known not to be a shell's request for completions.
 	SkipCompletions bool
 
 	CleansUp      atomic.Bool // set if the command cleans up after an interrupt, so the process must not exit early
 	BreaksCluster atomic.Bool // set if the command injects faults, which it undoes after an interrupt
 
-	cleanup atomic.Pointer[cleanup] // see OnInterrupt
+	cleanup     atomic.Pointer[cleanup] // see OnInterrupt
+	namedFaults atomic.Bool             // see NameFaults
 }
 
 const defaultTimeout = 30 * time.Second

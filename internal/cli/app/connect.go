@@ -72,6 +72,7 @@ func (a *App) waitPrinter() func(why string) {
 		mu.Lock()
 		defer mu.Unlock()
 		if why != last {
+			a.nameActiveFaults()
 			fmt.Fprintf(a.Stderr, "zeph: waiting: %s\n", why)
 		}
 		last = why

@@ -37,6 +37,11 @@ func (a *App) Report(err error) int {
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Privileged {
 		err = cmdline.WithAdvice(err, "%s", privilegedAdvice)
 	}
+	isTimeout := errors.Is(err, wire.NoQuorum) || errors.Is(err, wire.Expired) || errors.Is(err, client.ErrTimeout) ||
+		errors.Is(err, context.DeadlineExceeded)
+	if isTimeout {
+		a.nameActiveFaults()
+	}
 	text := err.Error()
 	// The code Denied also stands for invalid values, where its name would suggest a missing permission.
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.Denied && e.Text != "" && !denied {
@@ -51,7 +56,7 @@ func (a *App) Report(err error) int {
 		return cmdline.ExitUsage
 	case denied:
 		return cmdline.ExitDenied
-	case errors.Is(err, wire.NoQuorum), errors.Is(err, wire.Expired), errors.Is(err, client.ErrTimeout), errors.Is(err, context.DeadlineExceeded):
+	case isTimeout:
 		return cmdline.ExitNoAnswer
 	}
 	return cmdline.ExitFailed

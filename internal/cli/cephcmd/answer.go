@@ -145,15 +145,15 @@ type labSource struct {
 func (s labSource) Query(name string, args cephreply.Args) (any, error) {
 	reply, err := s.source.Query(name, args)
 	var h status.Health
-	if err != nil || name != "health" || s.a.LabDaemons == nil || json.Unmarshal(reply.(json.RawMessage), &h) != nil {
+	if err != nil || name != "health" || json.Unmarshal(reply.(json.RawMessage), &h) != nil {
 		return reply, err
 	}
-	daemons := s.a.LabDaemons()
+	daemons, faults := s.a.Observe(len(h.Checks) > 0)
 	if len(daemons) == 0 {
 		return reply, nil
 	}
 	for i := range h.Checks {
-		h.Checks[i].Next = view.Advise(h.Checks[i:i+1], daemons)[0].Next
+		h.Checks[i].Next = view.HealFirst(view.Advise(h.Checks[i:i+1], daemons), faults)[0].Next
 	}
 	raw, err := json.Marshal(h)
 	return json.RawMessage(raw), err

@@ -67,10 +67,15 @@ func health(a *app.App, cmd *cobra.Command, detail, check bool) error {
 		if err != nil {
 			return nil, err
 		}
-		return app.NewAnswer(raw, func(w *bufio.Writer, now *status.Health) {
-			now.Checks = view.Advise(now.Checks, labDaemons(a, detail && len(now.Checks) > 0))
-			showHealth(w, now, detail)
-		}, h)
+		*h = status.Health{}
+		if err := app.UnmarshalAnswer(raw, h); err != nil {
+			return nil, err
+		}
+		daemons, faults := a.Observe(detail && len(h.Checks) > 0)
+		advised := *h
+		advised.Checks = view.HealFirst(view.Advise(h.Checks, daemons), faults)
+		show := func(w *bufio.Writer) { showHealth(w, &advised, faults, detail) }
+		return app.Answer{Raw: withList(raw, "faults", faults), Show: show}, nil
 	})
 	if err != nil || !check {
 		return err
@@ -90,8 +95,11 @@ func healthCode(health string) error {
 	return cmdline.ExitError(1)
 }
 
-func showHealth(w *bufio.Writer, h *status.Health, detail bool) {
+func showHealth(w *bufio.Writer, h *status.Health, faults []view.Fault, detail bool) {
 	fmt.Fprintln(w, healthText(h))
+	if len(faults) > 0 {
+		fmt.Fprintf(w, "  injected fault: %s\n", render.OneLine(view.FaultsText(faults)))
+	}
 	if h.Chaos != nil {
 		fmt.Fprintf(w, "  %s; %s\n", h.Chaos.State(), h.Chaos.Advice())
 		if pool := h.Chaos.Pool; detail && h.Chaos.Abandoned && pool != "" {

@@ -68,7 +68,7 @@ func (d *drain) stopAdvice(ctx context.Context, osds []osdmap.OSDID) string {
 	const stop = "stop them and repeat the command: "
 	numbers := app.Numbers(osds)
 	inLab := "zeph lab osd stop " + strings.Join(numbers, " ")
-	if len(labDaemons(d.a, true)) > 0 {
+	if daemons, _ := d.a.Observe(true); len(daemons) > 0 && !daemons[0].Presumed {
 		return stop + inLab
 	}
 	switch deployment(ctx, d.c) {

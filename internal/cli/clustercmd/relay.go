@@ -16,6 +16,7 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/disk/private"
 	"zeph/internal/net/auth"
+	"zeph/internal/net/cutgate"
 	"zeph/internal/net/socks"
 	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
@@ -57,6 +58,7 @@ func relayCommand(a *app.App) *cobra.Command {
 			return errors.Join(err, l.Close())
 		}
 		cfg.Cluster, cfg.Logger = file, slog.New(slog.NewTextHandler(a.Stderr, nil))
+		cfg.Faults = cutgate.Dir(os.Getenv(cutgate.DirEnv))
 		return relay.Run(cmd.Context(), l, cfg)
 	})
 	cmd.Long = `Run a SOCKS5 proxy that connects only to this cluster's monitors and to the public addresses of the

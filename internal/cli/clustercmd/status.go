@@ -40,13 +40,14 @@ func RunStatus(a *app.App) func(*cobra.Command, []string) error {
 		if now.Known && now.Data.Pools > 0 {
 			notes = append(notes, sharedHostNotes(ctx, c, now.Epoch)...)
 		}
+		daemons, faults := a.Observe(len(now.OSDs.Down)+len(now.Mons.Missing)+len(now.Health.Checks) > 0)
 		show := func(w *bufio.Writer) {
-			showStatus(w, &now, labDaemons(a, len(now.OSDs.Down)+len(now.Mons.Missing)+len(now.Health.Checks) > 0))
+			showStatus(w, &now, daemons, faults)
 			for _, note := range notes {
 				fmt.Fprintf(w, "note %s\n", note)
 			}
 		}
-		return app.Answer{Raw: withNotes(raw, notes), Show: show}, nil
+		return app.Answer{Raw: withList(withList(raw, "notes", notes), "faults", faults), Show: show}, nil
 	}
 	return func(cmd *cobra.Command, _ []string) error { return a.PrintFromCluster(cmd, query) }
 }
@@ -70,26 +71,18 @@ func flappingNotes(all []status.Flapping) []string {
 	return []string{text + "; check its network and load, or raise osd_heartbeat_grace; for the reasons: zeph log"}
 }
 
-// withNotes adds the key "notes" to the monitors' status. It edits the JSON text, which keeps the order of the keys,
-// and any that only a later release knows.
-func withNotes(raw []byte, notes []string) []byte {
-	if len(notes) == 0 {
+// withList adds a key to a reply of the monitors, unless the list is empty. It edits the JSON text, which keeps the order
+// of the keys, and any that only a later release knows.
+func withList[T any](raw []byte, key string, list []T) []byte {
+	if len(list) == 0 {
 		return raw
 	}
-	list, _ := json.Marshal(notes) // cannot fail for strings
-	return fmt.Appendf(nil, `%s,"notes":%s}`, raw[:bytes.LastIndexByte(raw, '}')], list)
+	text, _ := json.Marshal(list) // cannot fail for strings and numbers
+	return fmt.Appendf(nil, `%s,%q:%s}`, raw[:bytes.LastIndexByte(raw, '}')], key, text)
 }
 
-// labDaemons returns the actual state of the cluster's processes if it is a lab that has trouble, and otherwise nil.
-func labDaemons(a *app.App, trouble bool) []view.Daemon {
-	if !trouble || a.LabDaemons == nil {
-		return nil
-	}
-	return a.LabDaemons()
-}
-
-func showStatus(w *bufio.Writer, s *status.Status, daemons []view.Daemon) {
-	verdict := view.JudgeFrame(&view.Frame{Status: s, Daemons: daemons})
+func showStatus(w *bufio.Writer, s *status.Status, daemons []view.Daemon, faults []view.Fault) {
+	verdict := view.JudgeFrame(&view.Frame{Status: s, Daemons: daemons, Faults: faults})
 	showVerdict(w, verdict)
 	fmt.Fprintf(w, "cluster  %s   %s   epoch %d   %s", firstBytes(s.FSID), healthText(&s.Health), s.Epoch, leaderText(s.Mons.Leader))
 	if s.Auth != "" {
@@ -141,6 +134,9 @@ func flagsWithoutCheck(s *status.Status) []string {
 // are being served, and what happens next.
 func showVerdict(w *bufio.Writer, v view.Verdict) {
 	fmt.Fprintln(w, withDetail(v.Headline, v.Detail))
+	if v.Fault != "" {
+		fmt.Fprintf(w, "  %-8s %s\n", "fault", render.OneLine(v.Fault))
+	}
 	for _, a := range []struct {
 		about string
 		view.Answer

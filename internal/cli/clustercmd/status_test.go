@@ -33,7 +33,7 @@ func TestStatusDoesNotRepeatFlags(t *testing.T) {
 	}
 	var out strings.Builder
 	w := bufio.NewWriter(&out)
-	showStatus(w, s, nil)
+	showStatus(w, s, nil, nil)
 	w.Flush()
 	if strings.Count(out.String(), "noout") != 1 || !strings.Contains(out.String(), "flags  nearfull\n") {
 		t.Errorf("expected each flag once:\n%s", &out)

@@ -58,7 +58,7 @@ func chaosCommand(a *app.App) *cobra.Command {
 			return a.Print(cleaned{undone, removed})
 		}),
 	)
-	cmd.AddCommand(networkCommands(a)...)
+	cmd.AddCommand(faultCommands(a)...)
 	return cmd
 }
 

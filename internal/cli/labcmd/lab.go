@@ -21,6 +21,7 @@ import (
 	"zeph/internal/core/mon"
 	"zeph/internal/disk/private"
 	"zeph/internal/lab"
+	"zeph/internal/net/cutgate"
 	"zeph/internal/net/sockbuf"
 	"zeph/internal/run/realtime"
 	"zeph/internal/run/runninglab"
@@ -47,7 +48,7 @@ func labCommand(a *app.App) *cobra.Command {
 			if err := l.Mend(cmd.Context()); err != nil {
 				return err
 			}
-			return a.PrintDone(nil, "all partitions, disk faults and pauses are undone; to start a stopped OSD: zeph lab osd start")
+			return a.PrintDone(nil, "all partitions, disk faults and pauses are undone; to also start what was killed: zeph chaos heal")
 		}),
 	)
 	cmd.PersistentFlags().StringVar(&l.dir, "dir", "", "the lab's data `DIR` (default the cluster file's directory, or the running lab's; up has its own default)")
@@ -220,10 +221,10 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 			if opts.Temporary {
 				return upTemporary(cmd, a, opts)
 			}
-			return upUntilSignal(cmd.Context(), a, opts)
+			return nameFaultsOnError(a, opts.Dir, upUntilSignal(cmd.Context(), a, opts))
 		}
 		a.OnInterrupt("stopping the daemons that this command has started", leavesDaemons(opts.Dir))
-		return upLab(cmd.Context(), a, opts)
+		return nameFaultsOnError(a, opts.Dir, upLab(cmd.Context(), a, opts))
 	})
 	cmd.Long = `Start a cluster of processes on this machine and leave it running. If the directory already holds a
 cluster, that cluster is restarted with its data. If it is already running, its addresses are printed.
@@ -250,7 +251,7 @@ directory in one of these ways, it gets a temporary directory.`
 	f.StringVar(&opts.SendBuffer, sockbuf.Send.Flag, "", sockbuf.Send.Usage())
 	f.StringVar(&opts.ReceiveBuffer, sockbuf.Receive.Flag, "", sockbuf.Receive.Usage())
 	f.DurationVar(&opts.ElectionTimeout, "election-timeout", 0, "`TIME` without a leader after which the monitors may hold an election, from 100ms to 5s (default 500ms)")
-	f.BoolVar(&opts.Cuts, "cuts", false, "enforce partitions with a packet filter, which allows all flags of zeph lab osd cut; requires root and iptables")
+	f.BoolVar(&opts.Cuts, "cuts", false, "add a packet filter, for zeph chaos refuse and all flags of zeph lab osd cut; requires root and iptables")
 	f.BoolVar(&noPage, flagNoPage, false, "do not start the web UI (zeph serve)")
 	f.StringVar(&opts.PageAt, flagPageListen, "", "`ADDRESS` of the web UI, such as 0.0.0.0:9283; it is read-only if other machines can reach it (default a port on 127.0.0.1)")
 	f.BoolVar(&opts.S3, flagS3, false, "also start the S3 gateway (zeph-s3) and print its address and keys")
@@ -374,10 +375,10 @@ func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 	add.Flags().StringVar(&at, "location", "", "CRUSH `LOCATION` of the OSD, such as 'host=h1 rack=r1' (default the host with the fewest OSDs)")
 	osd := f.osdNames
 	cmd := cmdline.Group("osd", "Add, start and stop OSDs, and inject faults", add, labReplaceCommand(a, f), labRemoveCommand(a, f),
-		labDaemonCommand(a, f, "kill OSD", "Kill an OSD with SIGKILL, simulating a crash", "was killed", osd, (*lab.Lab).Kill),
+		labDaemonCommand(a, f, "kill OSD", "Kill an OSD with SIGKILL, simulating a crash", "was killed", osd, injecting(cutgate.Kill)),
 		labDaemonCommand(a, f, "stop OSD", "Stop an OSD gracefully with SIGTERM", "has stopped", osd, (*lab.Lab).Stop),
 		labDaemonCommand(a, f, "start OSD", "Start a stopped OSD with its existing data", "is up", osd, (*lab.Lab).Start),
-		labDaemonCommand(a, f, "pause OSD", "Pause an OSD with SIGSTOP; its connections stay open, but it does not respond", "is paused", osd, (*lab.Lab).Pause),
+		labDaemonCommand(a, f, "pause OSD", "Pause an OSD with SIGSTOP; its connections stay open, but it does not respond", "is paused", osd, injecting(cutgate.Pause)),
 		labDaemonCommand(a, f, "resume OSD", "Resume a paused OSD", "is resumed", osd, (*lab.Lab).Resume),
 	)
 	cmd.AddCommand(labFaultCommands(a, f, "OSD", osd)...)
@@ -385,14 +386,12 @@ func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 }
 
 func labMonCommand(a *app.App, f *labFlags) *cobra.Command {
-	mon := func(_ *cobra.Command, _ *lab.Lab, s string) ([]string, error) {
-		return []string{"mon." + cmdline.MonID(s)}, nil
-	}
+	mon := f.monNames
 	cmd := cmdline.Group("mon", "Start and stop monitors, and inject faults",
-		labDaemonCommand(a, f, "kill MON", "Kill a monitor with SIGKILL, simulating a crash", "was killed", mon, (*lab.Lab).Kill),
+		labDaemonCommand(a, f, "kill MON", "Kill a monitor with SIGKILL, simulating a crash", "was killed", mon, injecting(cutgate.Kill)),
 		labDaemonCommand(a, f, "stop MON", "Stop a monitor gracefully with SIGTERM", "has stopped", mon, (*lab.Lab).Stop),
 		labDaemonCommand(a, f, "start MON", "Start a stopped monitor with its existing data", "is ready", mon, (*lab.Lab).Start),
-		labDaemonCommand(a, f, "pause MON", "Pause a monitor with SIGSTOP; its connections stay open, but it does not respond", "is paused", mon, (*lab.Lab).Pause),
+		labDaemonCommand(a, f, "pause MON", "Pause a monitor with SIGSTOP; its connections stay open, but it does not respond", "is paused", mon, injecting(cutgate.Pause)),
 		labDaemonCommand(a, f, "resume MON", "Resume a paused monitor", "is resumed", mon, (*lab.Lab).Resume),
 	)
 	cmd.AddCommand(labFaultCommands(a, f, "MON", mon)...)

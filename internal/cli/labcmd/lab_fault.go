@@ -5,6 +5,8 @@ package labcmd
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,6 +14,9 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/lab"
+	"zeph/internal/lab/chaos"
+	"zeph/internal/lab/chaos/inject"
+	"zeph/internal/net/cutgate"
 )
 
 // labFaultCommands returns the commands that inject and undo faults on running daemons of one kind.
@@ -19,11 +24,37 @@ func labFaultCommands(a *app.App, f *labFlags, what string, name daemonNames) []
 	daemon := daemonText(what)
 	return []*cobra.Command{
 		labCut(a, f, what, name),
-		labDaemonCommand(a, f, "rejoin "+what, "Connect "+daemon+" to the network again after a cut", "is no longer cut off", name, (*lab.Lab).Rejoin),
-		labDaemonCommand(a, f, "hang "+what, "Make the disk of "+daemon+" hang, so that writes never complete; requires strace", "has a hung disk", name, (*lab.Lab).Hang),
+		labDaemonCommand(a, f, "rejoin "+what, "Connect "+daemon+" to the network again after a cut", "is no longer cut off", name, rejoin),
+		labDaemonCommand(a, f, "hang "+what, "Make the disk of "+daemon+" hang, so that writes never complete; requires strace", "has a hung disk", name, injecting(cutgate.Stick)),
 		labSlow(a, f, what, name),
 		labDaemonCommand(a, f, "unhang "+what, "Restore the hung or slow disk of "+daemon+" to normal", "has a working disk again", name, (*lab.Lab).Unhang),
 	}
+}
+
+// injecting returns the function that injects a verb's fault into a daemon's process or disk.
+func injecting(verb string) func(*lab.Lab, context.Context, string) error {
+	return func(l *lab.Lab, ctx context.Context, daemon string) error {
+		return l.Inject(ctx, cutgate.Fault{Verb: verb, Side: []string{daemon}})
+	}
+}
+
+// cutAtGates is zeph chaos cut for one daemon, without an expiry.
+func cutAtGates(ctx context.Context, l *lab.Lab, c lab.Cut) error {
+	if err := l.CheckCut(c); err != nil {
+		return err
+	}
+	f := cutgate.Fault{Verb: cutgate.Cut, Side: []string{c.Daemon}, Way: string(c.Direction)}
+	f.From = slices.SortedFunc(slices.Values(c.From), chaos.CompareNames)
+	_, err := inject.ForLab(l).Start(ctx, f, cutgate.UntilHealed, nil)
+	return err
+}
+
+func rejoin(l *lab.Lab, ctx context.Context, daemon string) error {
+	healed, err := inject.ForLab(l).HealLinks(ctx, daemon)
+	if err == nil && len(healed) == 0 {
+		return fmt.Errorf("%s is not cut off", daemon)
+	}
+	return err
 }
 
 // daemonText returns the phrase that help text uses for the placeholder OSD or MON, such as "a monitor".
@@ -35,10 +66,12 @@ func daemonText(what string) string {
 }
 
 func labSlow(a *app.App, f *labFlags, what string, name daemonNames) *cobra.Command {
-	var by time.Duration
+	by := 300 * time.Millisecond
 	cmd := labDaemonCommand(a, f, "slow "+what, "Make each commit to the disk of "+daemonText(what)+" take longer, until unhang; requires strace", "has a slow disk", name,
-		func(l *lab.Lab, ctx context.Context, daemon string) error { return l.Slow(ctx, daemon, by) })
-	cmd.Flags().DurationVar(&by, "by", 300*time.Millisecond, "latency to add to each commit")
+		func(l *lab.Lab, ctx context.Context, daemon string) error {
+			return l.Inject(ctx, cutgate.Fault{Verb: cutgate.Slow, Side: []string{daemon}, Delay: by})
+		})
+	addLatencyFlag(cmd, &by, "latency to add to each commit")
 	return cmd
 }
 
@@ -48,6 +81,9 @@ func labCut(a *app.App, f *labFlags, what string, name daemonNames) *cobra.Comma
 	cmd := labDaemonCommand(a, f, "cut "+what, "Cut "+daemonText(what)+" off from the network", "is cut off", name, func(l *lab.Lab, ctx context.Context, daemon string) error {
 		c := cut
 		c.Daemon = daemon
+		if !c.NeedsFilter() {
+			return cutAtGates(ctx, l, c)
+		}
 		err := l.Cut(ctx, c)
 		if errors.Is(err, lab.ErrNoCuts) {
 			err = cmdline.WithAdvice(err, "start another lab: zeph lab up --cuts --dir DIR")

@@ -13,6 +13,8 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/lab"
+	"zeph/internal/lab/chaos"
+	"zeph/internal/sim/scenario"
 	"zeph/pkg/crush"
 )
 
@@ -38,6 +40,14 @@ func (f *labFlags) osdNames(cmd *cobra.Command, l *lab.Lab, word string) ([]stri
 	if id, err := cmdline.OSDNumber(word); err == nil {
 		return []string{"osd." + id}, nil
 	}
+	s, err := scenario.ParseSelector(word)
+	switch {
+	case err != nil:
+	case s.Kind == scenario.Host, s.Kind == scenario.Rack, s.Kind == scenario.Zone:
+		word = strings.Replace(s.String(), " ", "=", 1)
+	default:
+		return f.selectOfKind(cmd, l, word, lab.OSD)
+	}
 	osds, err := f.osdsInBucket(cmd, l, word)
 	var all, wanted []string
 	for _, d := range osds {
@@ -53,12 +63,37 @@ func (f *labFlags) osdNames(cmd *cobra.Command, l *lab.Lab, word string) ([]stri
 	return wanted, nil
 }
 
-// peerNames is like osdNames, but also accepts the name of a monitor or a client.
+// monNames returns the monitor that word names, or the ones that a selector such as "leader" selects.
+func (f *labFlags) monNames(cmd *cobra.Command, l *lab.Lab, word string) ([]string, error) {
+	if s, err := scenario.ParseSelector(word); err == nil && (s.Kind == scenario.Leader || s.Kind == scenario.AllMons) {
+		return f.selectOfKind(cmd, l, word, lab.Mon)
+	}
+	return []string{"mon." + cmdline.MonID(word)}, nil
+}
+
+// peerNames accepts what osdNames and monNames do, except that a monitor's name needs its prefix, and also "clients".
 func (f *labFlags) peerNames(cmd *cobra.Command, l *lab.Lab, word string) ([]string, error) {
-	if strings.HasPrefix(word, "mon.") || word == lab.Clients {
-		return []string{word}, nil
+	switch s, _ := scenario.ParseSelector(word); s.Kind {
+	case scenario.Clients:
+		return []string{lab.Clients}, nil
+	case scenario.OneMon, scenario.Leader, scenario.AllMons:
+		return f.monNames(cmd, l, word)
 	}
 	return f.osdNames(cmd, l, word)
+}
+
+// selectOfKind resolves a word as the commands of zeph chaos do, and requires the daemons to be of one kind.
+func (f *labFlags) selectOfKind(cmd *cobra.Command, l *lab.Lab, word string, kind lab.Kind) ([]string, error) {
+	u, err := chaos.OpenUserCluster(cmd.Context(), f.appOf(l).Options())
+	if err != nil {
+		return nil, err
+	}
+	defer u.Close()
+	names, err := u.Select(cmd.Context(), word)
+	if err == nil && !strings.HasPrefix(names[0], string(kind)+".") {
+		return nil, cmdline.Usagef(cmd, "%q is %s, but this command is for daemons of the type %s", word, names[0], kind)
+	}
+	return names, asUsage(err)
 }
 
 // appliesTo reports whether a lab command does anything for a daemon in the given state.

@@ -21,7 +21,6 @@ import (
 	"zeph/internal/net/cutgate"
 	"zeph/internal/run/daemon"
 	"zeph/internal/run/logcap"
-	"zeph/internal/view"
 	"zeph/internal/web/serve"
 	"zeph/internal/web/ui"
 	"zeph/pkg/client"
@@ -107,22 +106,6 @@ func serveCommand(a *app.App) *cobra.Command {
 	a.CompleteFlag(cmd, "act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
 	cmd.AddCommand(serveLinkCommand(a))
 	return cmd
-}
-
-// labDaemons implements app.App.LabDaemons. Inside the Compose cluster, it knows at least the injected network faults.
-func labDaemons(a *app.App) []view.Daemon {
-	file, path, err := a.ReadCluster()
-	if err != nil {
-		return nil
-	}
-	if l := labOf(path); l != nil {
-		return serve.Daemons(l)
-	}
-	var mons []string
-	for _, m := range file.Mons {
-		mons = append(mons, m.Name)
-	}
-	return serve.GatedDaemons(os.Getenv(cutgate.DirEnv), mons)
 }
 
 // labOf returns the lab that owns a cluster file, or nil if no lab does.

@@ -57,7 +57,8 @@ type Core struct {
 	outdated  bool        // the leader has said that the monitors have lost epochs
 	lead      *leader     // nil unless this monitor is the leader
 
-	succession succession
+	succession  succession
+	faultEvents []FaultEvent
 }
 
 // New returns the core of a monitor.
@@ -118,6 +119,11 @@ func (c *Core) Step(now core.Time, ev core.Event) []core.Effect {
 		c.members = ev.Members
 	case SlowDisk:
 		c.slowCommit = ev.Commit
+	case FaultEvents:
+		c.faultEvents = ev.Events
+		if c.lead != nil {
+			c.lead.tellFaults()
+		}
 	case core.Fired:
 		c.fired(ev.Key)
 	case core.Continue:
@@ -259,9 +265,12 @@ func (c *Core) publishLines(old *State) {
 func (c *Core) leading(ev core.Leading) {
 	changed := ev.Leader != c.leader
 	if hasLeader := ev.Me || !ev.Leader.IsZero(); !c.leader.IsZero() && !hasLeader {
-		c.succession = succession{c.leader, c.now.Mono}
+		c.succession = succession{c.leader, max(1, c.now.Mono-ev.Silence)}
 	} else if !c.leader.IsZero() && (changed || ev.Term != c.term) {
 		c.succession = succession{former: c.leader}
+		if ev.Silence > 0 {
+			c.succession.lostAt = max(1, c.now.Mono-ev.Silence)
+		}
 	}
 	c.term, c.leader = ev.Term, ev.Leader
 	if ev.Me {

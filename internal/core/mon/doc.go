@@ -83,6 +83,7 @@
 //	site.go                                     records the machine on which each OSD boots
 //	watch.go, mute.go                           logs health changes; mutes checks
 //	story.go, story_copying.go                  logs how elections, failovers, recoveries and rebalancings end
+//	story_faults.go                             logs the starts and ends of injected faults
 //	resize.go                                   moves pg_num and pgp_num to their targets
 //	autoscale.go                                raises the targets of pools that have too few PGs
 //	upmap.go, balancer*.go                      removes invalid upmaps; the automatic balancer

@@ -26,7 +26,7 @@ type story struct {
 // succession is what a monitor has seen of the change of leader that is in progress, or was the last.
 type succession struct {
 	former wire.Entity   // the last leader that it knew; zero if there was none since it started
-	lostAt time.Duration // when it lost that leader; 0 if it went straight to the next
+	lostAt time.Duration // when it last heard from that leader; 0 if that is unknown
 }
 
 // tellStory logs what there is to tell. Call it once a second.
@@ -37,6 +37,9 @@ func (l *leader) tellStory(v *softstate.View) {
 		if text != "" {
 			lines = append(lines, wire.LogLine{Level: "info", Who: l.c.entity.String(), Channel: "cluster", Text: text})
 		}
+	}
+	if s.election != "" {
+		l.tellFaults() // the ones that the last leader has missed, which have probably caused the election
 	}
 	s.election = ""
 	if len(lines) > 0 {
@@ -69,7 +72,7 @@ func (l *leader) electionText() string {
 	}
 	text += fmt.Sprintf(": it won the election for term %d", l.term)
 	if s.lostAt != 0 {
-		text += ", which took " + shortDuration(l.c.now.Mono-s.lostAt)
+		text += ", after " + shortDuration(l.c.now.Mono-s.lostAt) + " without a leader"
 	}
 	return text
 }

@@ -15,6 +15,7 @@
 //	workload   the clients and their operations
 //	record     the files in a run's directory
 //	targets    the clusters: a lab, network namespaces, containers
+//	inject     single faults in a running cluster
 //	gate       partitions and delays through the daemons' gates
 //	engine     the container engine's commands
 //
@@ -22,7 +23,7 @@
 //
 //	run.go       Run: the phases of a run, from creating the cluster to the report
 //	running.go   the additional phases of a run on the user's cluster
-//	network.go   Network: partitions and delays in the user's cluster without a run; roster.go selects their daemons
+//	single.go    UserCluster: single faults in the user's cluster; roster.go selects their daemons
 //	mechanism.go whether the gate or the packet filter made a run's network faults
 //	measure.go   Measure: a run of zeph experiment, with the clients in load.go and the recording in meter.go
 //	detection.go how soon Measure saw crashed OSDs marked down, and how often live ones

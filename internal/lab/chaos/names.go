@@ -23,6 +23,9 @@ func Unsupported(target string, s *scenario.Scenario) (steps, kinds []string) {
 	return s.Unsupported(target)
 }
 
+// CompareNames orders the names of daemons: monitors before OSDs, and OSDs by number.
+func CompareNames(a, b string) int { return targets.CompareNames(a, b) }
+
 // Hands executes individual scenario steps on a running cluster, for interactive use.
 type Hands = faults.Hands
 

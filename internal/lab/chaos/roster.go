@@ -3,66 +3,193 @@ package chaos
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"regexp"
+	"math/rand/v2"
 	"slices"
 	"strings"
 
 	"zeph/internal/lab/chaos/gate"
-	"zeph/internal/lab/chaos/live"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/net/cutgate"
+	"zeph/internal/sim/scenario"
 	"zeph/pkg/client"
-	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 )
 
-// roster is what the monitors know about the daemons. Any part may be missing, since faults can silence the monitors.
+// roster is what the lab, the container engine and the monitors know about the daemons. Any part may be missing,
+// because faults can silence the monitors, and a container cannot see the others.
 type roster struct {
-	mons, osds []string
-	crush      *crush.Map
-	running    []string
-	leader     string
-	err        error // why a part is missing
+	scenario.Layout
+	m       *osdmap.Map
+	members []string // the daemons that the monitors list
+	running []string
+	err     error // why the monitors' part is missing
+
+	groups map[string][]string // what each word that is not a daemon's name has selected
 }
 
-func readRoster(ctx context.Context, n *live.Network) *roster {
-	ctx, cancel := context.WithTimeout(ctx, gate.QueryTimeout)
+// needMonitors reports whether only the monitors can say exactly what words select.
+func needMonitors(words []string) bool {
+	local := []scenario.SelectorKind{
+		scenario.OneOSD, scenario.OneMon, scenario.AllOSDs, scenario.AllMons, scenario.AnyOSD, scenario.Others, scenario.Clients,
+	}
+	return slices.ContainsFunc(words, func(word string) bool {
+		s, err := scenario.ParseSelector(word)
+		return err != nil || !slices.Contains(local, s.Kind)
+	})
+}
+
+func (u *UserCluster) readRoster(ctx context.Context, askMonitors bool) (*roster, error) {
+	daemons, errDaemons := u.Daemons(ctx)
+	faults, errFaults := u.Faults(ctx)
+	if err := cmp.Or(errDaemons, errFaults); err != nil {
+		return nil, err
+	}
+	r := &roster{groups: map[string][]string{}}
+	r.Rand = rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
+	for _, d := range daemons {
+		r.add(d.Name, d.Location)
+		if d.IsAlive {
+			r.running = append(r.running, d.Name)
+		}
+	}
+	for _, name := range u.Mons {
+		r.add(name, "")
+	}
+	switch {
+	case !askMonitors && daemons != nil:
+	case r.lacksQuorum(faults):
+		r.err = errors.New("they have no quorum")
+	default:
+		r.err = r.askMonitors(ctx, u)
+	}
+	return r, ctx.Err()
+}
+
+func (r *roster) add(name, location string) {
+	switch {
+	case slices.Contains(r.all(), name):
+	case strings.HasPrefix(name, "mon."):
+		r.Mons = append(r.Mons, name)
+	default:
+		r.OSDs = append(r.OSDs, scenario.OSD{Name: name, Location: location})
+	}
+}
+
+// all returns the sorted names of the known daemons.
+func (r *roster) all() []string {
+	names := slices.Clone(r.Mons)
+	for _, osd := range r.OSDs {
+		names = append(names, osd.Name)
+	}
+	slices.SortFunc(names, targets.CompareNames)
+	return names
+}
+
+// isComplete reports whether the OSDs are known, and not only the monitors of the cluster file.
+func (r *roster) isComplete() bool { return len(r.OSDs) > 0 || r.m != nil }
+
+func (r *roster) isRunning(name string) bool { return slices.Contains(r.running, name) }
+
+// lacksQuorum reports whether it is clear that no majority of the monitors can reply, so that asking is a waste of time.
+func (r *roster) lacksQuorum(faults []cutgate.Fault) bool {
+	isCut := func(a, b string) bool {
+		return slices.ContainsFunc(faults, func(f cutgate.Fault) bool {
+			return f.IsPartition() && (f.Affects(a, b) || f.Affects(b, a))
+		})
+	}
+	awake := slices.DeleteFunc(slices.Clone(r.Mons), func(name string) bool {
+		isStopped := r.running != nil && !r.isRunning(name)
+		return isStopped || slices.ContainsFunc(faults, func(f cutgate.Fault) bool {
+			return (f.EndsProcess() || f.Verb == cutgate.Pause) && f.Side[0] == name
+		})
+	})
+	couldReply := func(leader string) bool {
+		voters := slices.DeleteFunc(slices.Clone(awake), func(name string) bool { return isCut(leader, name) })
+		isReachable := slices.ContainsFunc(voters, func(name string) bool { return !isCut(name, cutgate.Clients) })
+		return isReachable && 2*len(voters) > len(r.Mons)
+	}
+	return !slices.ContainsFunc(awake, couldReply)
+}
+
+func (r *roster) askMonitors(ctx context.Context, u *UserCluster) error {
+	ctx, cancel := context.WithTimeout(ctx, u.patience)
 	defer cancel()
-	c, err := n.Connect(ctx)
+	c, err := u.Connect(ctx, u.patience)
 	if err != nil {
-		return &roster{err: err}
+		return err
 	}
 	defer c.Close()
-	r := &roster{}
-	m, err := c.Map(ctx, client.MapOptions{})
-	if err != nil {
-		return &roster{err: err}
+	if r.m, err = c.Map(ctx, client.MapOptions{}); err != nil {
+		return err
 	}
-	r.running, r.leader, r.err = gate.Running(ctx, c)
-	r.crush = m.Crush()
-	for id := range m.OSDs() {
-		r.osds = append(r.osds, id.String())
+	for id := range r.m.OSDs() {
+		r.add(id.String(), "")
 	}
-	for _, mon := range c.Cluster().Mons {
-		r.mons = append(r.mons, "mon."+mon.Name)
+	known, err := gate.AskMonitors(ctx, c)
+	for _, name := range known.Members {
+		r.add(name, "")
 	}
-	return r
+	if r.running == nil {
+		r.running = known.Running
+	}
+	r.members, r.Leader = known.Members, known.Leader
+	return err
+}
+
+// spell returns the same text for all spellings of a word.
+func spell(word string) string {
+	if s, err := scenario.ParseSelector(word); err == nil {
+		return s.String()
+	}
+	return word
+}
+
+// joinPhrases joins the arguments that form one selector, such as "the" and "leader", so that they need no quotes.
+func joinPhrases(args []string) (words []string) {
+	const longest = 5 // "the primary of pg 1.0"
+	for len(args) > 0 {
+		n := min(longest, len(args))
+		for ; n > 1; n-- {
+			// Any text after "mon." would pass for the name of a monitor.
+			if s, err := scenario.ParseSelector(strings.Join(args[:n], " ")); err == nil && s.Kind != scenario.OneMon {
+				break
+			}
+		}
+		words, args = append(words, strings.Join(args[:n], " ")), args[n:]
+	}
+	return words
+}
+
+// selectOtherSide replaces the words in f.From with names. It leaves f.From empty if that means the same.
+func (r *roster) selectOtherSide(f *cutgate.Fault) (err error) {
+	isAll := len(f.From) == 2 && slices.Contains(f.From, string(scenario.Others)) && slices.Contains(f.From, cutgate.Clients)
+	if len(f.From) == 0 || isAll {
+		f.From = nil
+		return nil
+	}
+	if f.From, err = r.selectAll(f.From, f.Side); err != nil {
+		return err
+	}
+	if len(f.Side) == 1 { // as in "leader --from mons"
+		f.From = slices.DeleteFunc(f.From, func(name string) bool { return name == f.Side[0] })
+	}
+	if len(f.From) == 0 {
+		return selectionError("no daemon is on the other side")
+	}
+	return nil
 }
 
 // selectAll returns the sorted names that words select. side is nil, or the first side if the words are the other one.
 func (r *roster) selectAll(words, side []string) (all []string, err error) {
 	for _, word := range words {
-		var names []string
-		switch {
-		case word == cutgate.Clients && side != nil:
-			names = []string{word}
-		case word == cutgate.Clients:
-			return nil, selectionError("clients can only be on the other side: name the daemons, and add --from clients")
-		default:
-			if names, err = r.selectOne(word, side); err != nil {
-				return nil, err
-			}
+		names, err := r.selectOne(word, side)
+		if err != nil {
+			return nil, err
+		}
+		if name := spell(word); side == nil && !slices.Equal(names, []string{name}) {
+			r.groups[name] = names
 		}
 		all = append(all, names...)
 	}
@@ -70,41 +197,69 @@ func (r *roster) selectAll(words, side []string) (all []string, err error) {
 	return slices.Compact(all), nil
 }
 
-var (
-	osdNumber  = regexp.MustCompile(`^(0|[1-9][0-9]*)$`)
-	daemonName = regexp.MustCompile(`^(osd\.(0|[1-9][0-9]*)|mon\.\S+)$`)
-)
-
 func (r *roster) selectOne(word string, side []string) ([]string, error) {
-	if osdNumber.MatchString(word) {
-		word = "osd." + word
-	}
-	all := slices.Concat(r.mons, r.osds)
-	switch {
-	case slices.Contains(all, word), r.crush == nil && daemonName.MatchString(word):
-		return []string{word}, nil
-	case r.crush == nil, word == "leader" && r.leader == "":
-		return nil, fmt.Errorf("the monitors cannot say what %q is, so name the daemons, or end all faults with "+
-			"zeph chaos heal: %w", word, cmp.Or(r.err, error(selectionError("there is no leader"))))
-	case word == "leader":
-		return []string{r.leader}, nil
-	case word == "mons":
-		return r.mons, nil
-	case word == "osds" && len(r.osds) > 0:
-		return r.osds, nil
-	case word == "others" && side != nil:
-		return slices.DeleteFunc(all, func(name string) bool { return slices.Contains(side, name) }), nil
-	}
+	s, errSyntax := scenario.ParseSelector(word)
+	isComplete := r.isComplete()
 	var names []string
-	devices, _ := r.crush.SelectDevices(word) // the error below also covers monitors
+	switch {
+	case errSyntax != nil, s.Kind == scenario.Host, s.Kind == scenario.Rack, s.Kind == scenario.Zone:
+		names = r.osdsIn(word)
+	case s.Kind == scenario.Clients && side == nil:
+		return nil, selectionError("clients can only be on the other side: name the daemons, and add --from clients")
+	case s.Kind == scenario.Clients:
+		return []string{cutgate.Clients}, nil
+	case s.Kind == scenario.OneOSD && !isComplete:
+		return []string{s.String()}, nil
+	case s.Kind == scenario.OneOSD, s.Kind == scenario.OneMon:
+		if slices.Contains(r.all(), s.String()) {
+			return []string{s.String()}, nil
+		}
+	case s.Kind == scenario.Others && side != nil && isComplete:
+		return slices.DeleteFunc(r.all(), func(name string) bool { return slices.Contains(side, name) }), nil
+	default:
+		r.Acting = r.acting
+		names = r.Select(s)
+	}
+	switch {
+	case len(names) > 0:
+		return names, nil
+	case r.err != nil && (!isComplete || needMonitors([]string{word})):
+		return nil, fmt.Errorf("the monitors cannot say what %q is, so name the daemons, or end all faults with %s: %w",
+			word, cutgate.HealCommand, r.err)
+	}
+	return nil, selectionError(fmt.Sprintf("%q is neither a daemon nor a host, rack or PG with OSDs; the cluster has %s, "+
+		"and zeph osd tree shows the hosts and racks", word, strings.Join(r.all(), ", ")))
+}
+
+// osdsIn returns the OSDs in a bucket, such as h1, host=h1 or "host h1". Without a map, it uses the locations that the
+// OSDs were started with.
+func (r *roster) osdsIn(bucket string) (names []string) {
+	if strings.Contains(bucket, " ") {
+		bucket = strings.Join(strings.Fields(spell(bucket)), "=")
+	}
+	if r.m == nil {
+		for _, osd := range r.OSDs {
+			isIt := func(at string) bool { return at == bucket || strings.HasSuffix(at, "="+bucket) }
+			if slices.ContainsFunc(strings.Fields(osd.Location), isIt) {
+				names = append(names, osd.Name)
+			}
+		}
+		return names
+	}
+	devices, _ := r.m.Crush().SelectDevices(bucket) // the caller's error also covers monitors
 	for _, id := range devices {
-		if name := osdmap.OSDID(id).String(); slices.Contains(r.osds, name) {
-			names = append(names, name)
+		if r.m.Exists(osdmap.OSDID(id)) {
+			names = append(names, osdmap.OSDID(id).String())
 		}
 	}
-	if len(names) == 0 {
-		return nil, selectionError(fmt.Sprintf("%q is neither a daemon nor a host or rack with OSDs; the cluster has %s, "+
-			"and zeph osd tree shows the hosts and racks", word, strings.Join(all, ", ")))
+	return names
+}
+
+func (r *roster) acting(pg string) (names []string) {
+	if id, err := osdmap.ParsePGID(pg); err == nil && r.m != nil && r.m.HasPG(id) {
+		for _, osd := range targets.Acting(r.m, id) {
+			names = append(names, osd.String())
+		}
 	}
-	return names, nil
+	return names
 }

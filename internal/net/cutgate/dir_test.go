@@ -2,6 +2,7 @@ package cutgate
 
 import (
 	"bufio"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -34,19 +35,74 @@ func TestLifetimes(t *testing.T) {
 		must(t, d.Renew(run, 10*time.Minute))
 		time.Sleep(5 * time.Minute)
 		want("started twice", "[osd.0, osd.1 partitioned from mon.a "+ofRun+"]")
-		healed, err := d.Heal("osd.1")
-		if fmt.Sprint(healed) != "[osd.1 partitioned from mon.a]" || err != nil {
-			t.Errorf("healed %v, %v", healed, err)
-		}
+		all, err := d.List()
+		must(t, err)
+		all[0].Side = []string{"osd.1"}
+		must(t, d.End(all[:1]))
 		want("one daemon healed", "[osd.0 partitioned from mon.a "+ofRun+"]")
 		must(t, d.Renew(run, 10*time.Minute))
-		_, err = d.Heal()
-		must(t, err)
+		all[0].Side = []string{"osd.0"}
+		must(t, d.End(all[:1]))
 		time.Sleep(9 * time.Minute)
 		want("renewed, and the rest healed", "["+ofRun+"]")
 		time.Sleep(time.Minute)
 		want("not renewed", "[]")
+		wantEvents(t, d,
+			"fault injected at 00:00:00.000 UTC: osd.0, osd.1 partitioned from mon.a, for 1m0s",
+			"fault ended at 00:00:00.000 UTC (replaced): osd.0, osd.1 partitioned from mon.a",
+			"fault injected at 00:00:00.000 UTC: osd.0, osd.1 partitioned from mon.a, for 1h0m0s",
+			"fault injected at 00:00:00.000 UTC: "+ofRun+", by a chaos run",
+			"fault ended at 00:05:00.000 UTC (healed): osd.1 partitioned from mon.a",
+			"fault ended at 00:05:00.000 UTC (healed): osd.0 partitioned from mon.a",
+			"fault ended at 00:15:00.000 UTC (expired): "+ofRun)
 	})
+}
+
+func wantEvents(t *testing.T, d Dir, want ...string) {
+	t.Helper()
+	events, err := d.Events()
+	if !slices.EqualFunc(events, want, func(e Event, text string) bool { return e.Text == text }) {
+		t.Errorf("events %v, %v; want %q", events, err, want)
+	}
+}
+
+// Daemons of release 0.12 take every entry of faults.json for a network fault, and need its expiry.
+func TestFileOfRelease012(t *testing.T) {
+	d := Dir(t.TempDir())
+	const old = `[{"side":["osd.0"],"delay_ns":1000000,"until":"2999-01-01T00:00:00Z"}]`
+	must(t, os.WriteFile(d.file(), []byte(old), 0o644))
+	must(t, d.Start([]Fault{{Verb: Kill, Side: []string{"osd.1"}}, {Side: []string{"osd.2"}}}, UntilHealed))
+	if all, err := d.List(); len(all) != 3 || all[0].Verb != Delay {
+		t.Errorf("the list has %v, %v", all, err)
+	}
+	var seen []struct{ Until time.Time }
+	text, err := os.ReadFile(d.file())
+	must(t, errors.Join(err, json.Unmarshal(text, &seen)))
+	if len(seen) != 2 || seen[1].Until.Before(time.Now()) {
+		t.Errorf("faults.json has %s", text)
+	}
+}
+
+func TestReplaces(t *testing.T) {
+	a, b := []string{"osd.0"}, []string{"osd.1"}
+	old := Fault{Verb: Delay, Side: a, From: b, Way: Out, Delay: time.Second}
+	for _, c := range []struct {
+		f    Fault
+		want bool
+	}{
+		{Fault{Verb: Delay, Side: a, From: b, Way: Out, Delay: 1}, true},
+		{Fault{Verb: Delay, Side: a, From: b, Delay: 1}, true},
+		{Fault{Verb: Delay, Side: b, From: a, Way: In, Delay: 1}, true},
+		{Fault{Verb: Delay, Side: b, From: a, Way: Out, Delay: 1}, false},
+		{Fault{Verb: Delay, Side: a, From: b, Way: In, Delay: 1}, false},
+		{Fault{Verb: Delay, Side: a, From: b, Delay: 1, OfRun: true}, false},
+		{Fault{Verb: Cut, Side: a, From: b}, false},
+		{Fault{Verb: Kill, Side: a}, false},
+	} {
+		if got := c.f.Replaces(&old); got != c.want {
+			t.Errorf("%v replaces %v: %v", c.f, old, got)
+		}
+	}
 }
 
 func TestBadFaults(t *testing.T) {
@@ -63,8 +119,7 @@ func TestBadFaults(t *testing.T) {
 	if _, err := d.List(); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("a corrupt file: %v", err)
 	}
-	_, err := d.Heal()
-	must(t, err)
+	must(t, d.Clear())
 	must(t, d.Start([]Fault{{Side: side}}, time.Hour))
 }
 
@@ -84,7 +139,8 @@ func TestConcurrentWriters(t *testing.T) {
 	}
 }
 
-// A daemon acknowledges the rules for as long as it lives, and writes nothing.
+// A daemon acknowledges the rules for as long as it lives, and writes nothing. Its start ends an earlier kill, but it can
+// itself be paused.
 func TestAcknowledgement(t *testing.T) {
 	const variable = "ZEPH_TEST_GATE_DIR"
 	if dir := os.Getenv(variable); dir != "" {
@@ -102,6 +158,7 @@ func TestAcknowledgement(t *testing.T) {
 			t.Errorf("ungated: %v, %v; want %v", got, err, names)
 		}
 	}
+	must(t, d.Start([]Fault{{Verb: Kill, Side: []string{"osd.1"}}, {Verb: Kill, Side: []string{"osd.10"}}}, UntilHealed))
 	daemon := exec.Command(os.Args[0], "-test.run=^TestAcknowledgement$")
 	daemon.Env = append(os.Environ(), variable+"="+string(d))
 	_, errIn := daemon.StdinPipe()
@@ -110,20 +167,26 @@ func TestAcknowledgement(t *testing.T) {
 	_, err := bufio.NewReader(out).ReadString('\n')
 	must(t, err)
 	want("osd.10")
+	must(t, d.Start([]Fault{{Verb: Pause, Side: []string{"osd.1"}}}, UntilHealed))
+	if all, err := d.List(); fmt.Sprint(all) != "[osd.10 killed osd.1 paused]" {
+		t.Errorf("the list has %v, %v", all, err)
+	}
 	must(t, daemon.Process.Kill())
 	_ = daemon.Wait() // reports the kill
 	want("osd.1", "osd.10")
-	if entries, _ := os.ReadDir(string(d)); len(entries) > 0 {
-		t.Errorf("the daemon wrote %v", entries)
+	if entries, _ := os.ReadDir(string(d)); len(entries) != 2 { // injected.json and the lock
+		t.Errorf("the daemon has written a file: %v", entries)
 	}
 }
 
 func FuzzParseFaults(f *testing.F) {
 	f.Add([]byte(`[{"side":["osd.0"],"from":["clients"],"way":"out","delay_ns":5,"until":"2030-01-01T00:00:00Z"}]`))
 	f.Add([]byte(`[null]`))
+	f.Add([]byte(`{"faults":[{"verb":"kill","side":["osd.0"]}],"events":[{"text":"a"}]}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		all, _ := parseFaults(text)
-		for _, fault := range all {
+		rest, _ := parseRecord(text)
+		for _, fault := range append(all, rest.Faults...) {
 			if len(fault.Side) == 0 || fault.Delay < 0 || fault.Affects(fault.Side[0], fault.Side[0]) {
 				t.Errorf("%q gives the invalid fault %+v", text, fault)
 			}

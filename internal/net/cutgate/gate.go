@@ -2,44 +2,35 @@ package cutgate
 
 import (
 	"context"
-	"encoding/json"
-	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 )
 
-// MaxAge is how long daemons cache the rules, and therefore the longest time until a change takes effect.
+// MaxAge is how long daemons cache the faults, and therefore the longest time until a change takes effect.
 const MaxAge = 50 * time.Millisecond
 
-// gate caches the rules of one daemon.
+// gate caches the faults for one daemon.
 type gate struct {
-	daemon   string // empty if no Fault applies to this process
-	dir      Dir
-	portFile string // the file of Rules; empty outside a lab
-	cached   atomic.Pointer[snapshot]
+	daemon string
+	dir    Dir
+	cached atomic.Pointer[snapshot]
 }
 
 type snapshot struct {
-	ports  Rules
 	faults []Fault
 	read   time.Time
 }
 
-// rules returns the current rules. A missing or unreadable file blocks nothing.
+// rules returns the current faults. A missing or unreadable file blocks nothing.
 func (g *gate) rules() *snapshot {
 	s := g.cached.Load()
 	if s != nil && time.Since(s.read) < MaxAge {
 		return s
 	}
 	s = &snapshot{read: time.Now()}
-	if g.portFile != "" && !isMissing(g.portFile) {
-		if text, err := os.ReadFile(g.portFile); err == nil {
-			_ = json.Unmarshal(text, &s.ports) // Write replaces the file atomically, so it is never partial
-		}
-	}
-	if g.daemon != "" && !isMissing(g.dir.file()) {
-		s.faults, _ = g.dir.List()
-	}
+	all, _ := g.dir.readGated()
+	s.faults = slices.DeleteFunc(all, func(f Fault) bool { return f.hasExpired(s.read) })
 	g.cached.Store(s)
 	return s
 }
@@ -47,7 +38,6 @@ func (g *gate) rules() *snapshot {
 // peer is the other end of a connection.
 type peer struct {
 	name string // a daemon's name or Clients; empty if it is unknown, or if the peer's gate is in charge
-	port int    // the peer's listening port; 0 if the peer dialled
 }
 
 // effect is what the rules do to the traffic in one direction. The zero value lets it pass.
@@ -56,15 +46,8 @@ type effect struct {
 	delay     time.Duration
 }
 
-func (g *gate) outbound(to *peer) effect {
-	s := g.rules()
-	return s.effect(g.daemon, to.name, s.ports.blocksOut(to.port))
-}
-
-func (g *gate) inbound(from *peer) effect {
-	s := g.rules()
-	return s.effect(from.name, g.daemon, s.ports.blocksIn(from.port))
-}
+func (g *gate) outbound(to *peer) effect  { return g.rules().effect(g.daemon, to.name) }
+func (g *gate) inbound(from *peer) effect { return g.rules().effect(from.name, g.daemon) }
 
 func (g *gate) roundTrip(p *peer) effect {
 	out, in := g.outbound(p), g.inbound(p)
@@ -73,8 +56,8 @@ func (g *gate) roundTrip(p *peer) effect {
 
 // effect combines the faults between a sender and a receiver. Delays do not add up, because a step that delays a group
 // from itself names each link twice.
-func (s *snapshot) effect(sender, receiver string, isPortBlocked bool) effect {
-	e := effect{isBlocked: isPortBlocked}
+func (s *snapshot) effect(sender, receiver string) effect {
+	var e effect
 	if sender == "" || receiver == "" {
 		return e
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"zeph/internal/net/messenger"
@@ -13,21 +12,15 @@ import (
 // dialTimeout is how long a dial waits for a partition to heal. It matches the default of zmq.Settings.DialTimeout.
 const dialTimeout = 4 * time.Second
 
-// Wrap puts a gate in front of a transport if Env or DirEnv is set. daemon is this process's name, such as osd.3, or
-// empty if the process only talks to a daemon.
+// Wrap puts a gate in front of a transport if DirEnv is set. daemon is this process's name, such as osd.3, or empty if
+// the process only talks to a daemon.
 func Wrap(t messenger.Transport, daemon string) messenger.Transport {
-	g := &gate{daemon: daemon, dir: Dir(os.Getenv(DirEnv)), portFile: os.Getenv(Env)}
-	switch {
-	case g.portFile != "":
-		g.dir = Dir(filepath.Dir(g.portFile))
-		announce(g.portFile)
-	case g.dir == "" || daemon == "":
+	dir := Dir(os.Getenv(DirEnv))
+	if dir == "" || daemon == "" {
 		return t
 	}
-	if daemon != "" {
-		g.dir.acknowledge(daemon)
-	}
-	return &transport{t, g}
+	dir.acknowledge(daemon)
+	return &transport{t, &gate{daemon: daemon, dir: dir}}
 }
 
 type transport struct {
@@ -45,7 +38,7 @@ func (t *transport) Listen(endpoint string, p messenger.Pattern) (messenger.List
 
 // Dial takes a round trip, as TCP's handshake does.
 func (t *transport) Dial(ctx context.Context, endpoint string, p messenger.Pattern) (messenger.Conn, error) {
-	to := &peer{port: PortOf(endpoint)}
+	to := &peer{}
 	if entity := messenger.DialledPeer(ctx); !entity.IsZero() {
 		to.name = entity.String()
 	}

@@ -183,7 +183,7 @@ func (m *Messenger) dialEndpoint(ctx context.Context, to Peer, name string, p Pa
 	if endpoint == "" {
 		return nil, fmt.Errorf("the peer has no endpoint for %s", name)
 	}
-	return m.cfg.Transport.Dial(context.WithValue(ctx, dialledPeerKey{}, to.Entity), endpoint, p)
+	return m.cfg.Transport.Dial(WithDialledPeer(ctx, to.Entity), endpoint, p)
 }
 
 // spawn starts a goroutine that Close waits for.

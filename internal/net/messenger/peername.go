@@ -10,6 +10,11 @@ import (
 
 type dialledPeerKey struct{}
 
+// WithDialledPeer returns the context for a Transport.Dial to the given entity.
+func WithDialledPeer(ctx context.Context, e wire.Entity) context.Context {
+	return context.WithValue(ctx, dialledPeerKey{}, e)
+}
+
 // DialledPeer returns the entity that the messenger wants to reach, given the context of Transport.Dial. It is zero if
 // any entity will do.
 func DialledPeer(ctx context.Context) wire.Entity {

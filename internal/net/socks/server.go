@@ -1,6 +1,7 @@
 package socks
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"slices"
@@ -21,6 +22,10 @@ func ReadRequest(c io.ReadWriter) (target string, err error) {
 	methods, err := readCounted(c)
 	if err != nil {
 		return "", err
+	}
+	if slices.Equal(methods, []byte{methodFaults}) {
+		_, err := c.Write([]byte{version, methodFaults})
+		return "", cmp.Or(err, ErrAsksFaults)
 	}
 	if !slices.Contains(methods, methodNoAuth) {
 		_, err := c.Write([]byte{version, methodUnacceptable})

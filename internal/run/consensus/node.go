@@ -351,7 +351,11 @@ func (n *Node) supervise(ctx context.Context) error {
 func (n *Node) announce() {
 	l := n.leading()
 	if l != n.announced {
+		hadFollowed := !n.announced.Me && !n.announced.Leader.IsZero()
 		n.announced = l
+		if last := n.raft.LastContact(); hadFollowed && !last.IsZero() && (l.Me || l.Leader.IsZero()) {
+			l.Silence = time.Since(last)
+		}
 		n.queue.put(l)
 	}
 }

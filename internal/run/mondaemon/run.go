@@ -197,6 +197,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 		return err
 	}
 	defer w.Close()
+	background.Go(func() { watchFaults(func(ev core.Event) { w.Post(ev) }, ended) })
 	cfg.Reports = announcedReports(w.Addrs(), m.Control)
 	if err := s.Hold("lock", "log.db"); err != nil {
 		return err

@@ -80,6 +80,7 @@ func reference(t *testing.T) string {
 		roles = append(roles, "`"+string(r)+"`")
 	}
 	fmt.Fprintf(&b, "%s. Combine several in a list, or with commas. They are resolved when the step runs.\n", strings.Join(roles, ", "))
+	b.WriteString("\nThe short forms of the command line also work: `3`, `h1`, `r1`, `z1`, `osds`, `mons` and `leader`.\n")
 	b.WriteString("\nA zone selects the OSDs, monitors and clients in it that the verb can act on. " +
 		"`others` means all other OSDs and monitors, and also the clients in other zones if `on` names a zone.\n")
 	fmt.Fprintf(&b, "\n## Conditions: `when`, `until`, `that`\n\n```\n%s```\n", indented(docs["Condition"]))

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,9 +44,25 @@ type Selector struct {
 
 var numberWords = []string{"", "one", "two", "three", "four", "five", "six"}
 
-// ParseSelector parses a selector.
+// shortForms maps the spellings that suit a command line to the spellings of SelectorKinds.
+var shortForms = []struct {
+	pattern *regexp.Regexp
+	long    string
+}{
+	{regexp.MustCompile(`^leader$`), string(Leader)},
+	{regexp.MustCompile(`^(osds|mons)$`), "all $1"},
+	{regexp.MustCompile(`^(0|[1-9][0-9]*)$`), "osd.$1"},
+	{regexp.MustCompile(`^(?:host=)?(h(?:0|[1-9][0-9]*))$`), "host $1"},
+	{regexp.MustCompile(`^(?:rack=)?(r(?:0|[1-9][0-9]*))$`), "rack $1"},
+	{regexp.MustCompile(`^(?:zone=)?(z(?:0|[1-9][0-9]*))$`), "zone $1"},
+}
+
+// ParseSelector parses a selector. It also accepts short forms, such as leader, mons, 3 and h1.
 func ParseSelector(text string) (Selector, error) {
 	text = strings.Join(strings.Fields(text), " ")
+	for _, short := range shortForms {
+		text = short.pattern.ReplaceAllString(text, short.long)
+	}
 	for _, r := range []SelectorKind{AllOSDs, AllMons, Leader, AnyOSD, Others, Clients, AllPGs} {
 		if text == string(r) {
 			return Selector{Kind: r}, nil

@@ -106,7 +106,7 @@ internal/net/messenger/messengertest        io    net/messenger,net/messenger/me
 internal/disk/diskspace                     io    -                                         unix
 internal/disk/filesystem                    io    -                                         -
 internal/disk/durable                       io    disk/filesystem                           -
-internal/net/cutgate                        io    net/messenger,disk/durable                -
+internal/net/cutgate                        io    net/messenger                             -
 internal/disk/blockio                       io    disk/diskspace                            unix
 internal/disk/blockio/powerloss             io    disk/blockio                              -
 internal/disk/boltmeta                      io    disk/blockio,disk/filesystem              bbolt
@@ -130,13 +130,14 @@ internal/lab/weblink                        io    run/realtime                  
 internal/lab                                io    client,lab/weblink,disk/diskspace,net/cutgate,run/logcap  unix
 internal/lab/chaos/engine                   io    lab                                       -
 internal/lab/chaos/gate                     io    lab/chaos/engine                          -
+internal/lab/chaos/inject                   io    lab/chaos/gate                            -
 internal/lab/chaos/targets                  io    lab/chaos/gate,sim/scenario               yaml
 internal/lab/chaos/record                   io    lab/chaos/targets,sim/history             -
 internal/lab/chaos/cause                    io    lab/chaos/record                          -
 internal/lab/chaos/workload                 io    lab/chaos/cause                           -
 internal/lab/chaos/watch                    io    lab/chaos/workload                        -
-internal/lab/chaos/faults                   io    lab/chaos/watch,sim/preview,core/erasure,run/guarded  -
-internal/lab/chaos/live                     io    lab/chaos/cause,sim/preview,run/guarded,core/headroom,lab/loadgen  -
+internal/lab/chaos/faults                   io    lab/chaos/watch,lab/chaos/inject,sim/preview,core/erasure,run/guarded  -
+internal/lab/chaos/live                     io    lab/chaos/cause,lab/chaos/inject,sim/preview,run/guarded,core/headroom,lab/loadgen  -
 internal/lab/chaos/verdict                  io    lab/chaos/workload,sim/summary            -
 internal/sim/tracefile                      io    -                                         -
 internal/lab/chaos                          io    sim/policy,lab/chaos/faults,lab/chaos/verdict,lab/chaos/live,sim/tracefile,sim/workload,sim/measure,lab/loadgen  -
@@ -160,7 +161,7 @@ internal/cli/balancecmd                     io    cli/pgsizes                   
 internal/cli/space                          io    cli/pgsizes,sim/realmap                   -
 internal/cli/whatif                         io    cli/space,core/headroom                   cobra
 internal/cli/kube                           io    cli/whatif,core/mon/softstate             cobra
-internal/cli/clustercmd/relay               io    client                                    unix
+internal/cli/clustercmd/relay               io    client,net/cutgate                        unix
 internal/cli/clustercmd                     io    cli/whatif,view/raftview,cli/balancecmd,core/cephreply,cli/clustercmd/relay,core/osd,view,core/mon/softstate,sim/placer,backup/s3pools  cobra
 internal/cli/cephcmd                        io    cli/clustercmd                            cobra
 internal/backup                             io    client,backup/s3backup,core/restoremark,disk/diskspace,text/shell,text/units  xxhash,unix

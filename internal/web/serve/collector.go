@@ -255,7 +255,7 @@ func judge(f *view.Frame) {
 	f.Verdict = view.JudgeFrame(f)
 	if f.Status != nil {
 		advised := *f.Status // the metrics share the original
-		advised.Health.Checks = view.Advise(advised.Health.Checks, f.Daemons)
+		advised.Health.Checks = view.HealFirst(view.Advise(advised.Health.Checks, f.Daemons), f.Faults)
 		f.Status = &advised
 	}
 }
@@ -272,23 +272,23 @@ func redact(f view.Frame, reported *status.Status) *redaction {
 	return &redaction{f.Status, f.Verdict}
 }
 
-// addTruth adds what is known about the daemons regardless of the monitors.
+// addTruth adds what is known about the daemons regardless of the monitors. It ignores errors, because the daemons
+// apply no fault from a list that they cannot read, and the frame of a lab that was removed already has no quorum.
 func (c *collector) addTruth(f *view.Frame, a *metrics.State) {
 	var faults []cutgate.Fault
 	switch {
 	case c.cfg.Lab != nil:
-		faults = faultsIn(c.cfg.Lab.FaultsDir())
-		// truthOf fails only if the lab was removed. The error is ignored, because the frame then already reports that
-		// there is no quorum.
-		f.Daemons, f.Partitions, _ = truthOf(c.cfg.Lab, faults)
+		faults, _ = c.cfg.Lab.Faults()
+		f.Daemons = LabDaemons(c.cfg.Lab, faults)
 		f.Load, f.Balancer = c.loaded(), c.balancer
 	case c.cfg.FaultsDir == "":
 		return
 	case a.Err == nil:
-		faults, c.roster = faultsIn(c.cfg.FaultsDir), rosterOf(a.Status, a.Tree)
+		faults, _ = cutgate.Dir(c.cfg.FaultsDir).List()
+		c.roster = rosterOf(a.Status, a.Tree)
 		f.Daemons = presume(faults, c.roster)
 	default:
-		faults = faultsIn(c.cfg.FaultsDir)
+		faults, _ = cutgate.Dir(c.cfg.FaultsDir).List()
 		f.Daemons = presume(faults, c.roster.without(c.outage.silent))
 	}
 	f.Mons = c.outage.voters

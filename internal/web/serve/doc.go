@@ -31,5 +31,5 @@
 //	replay_shape.go the cluster on which that scenario starts
 //	objects.go    the placement of objects, and access to a lab's objects
 //	truth.go      the actual state of a lab's processes, regardless of what the monitors know
-//	gate.go       the partitions and delays that daemons apply themselves; the services of Compose
+//	faults.go     the injected faults, and what they imply for the daemons; the services of Compose
 package serve

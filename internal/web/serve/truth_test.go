@@ -4,7 +4,8 @@ import (
 	"reflect"
 	"testing"
 
-	"zeph/internal/lab"
+	"zeph/internal/net/cutgate"
+	"zeph/internal/view"
 )
 
 // TestCutFrom checks that a partition is reported for the daemons on both sides, whichever side the fault names, and
@@ -13,22 +14,27 @@ func TestCutFrom(t *testing.T) {
 	t.Parallel()
 	names := []string{"mon.a", "osd.0", "osd.1", "osd.2"}
 	for _, c := range []struct {
-		cut  lab.Cut
+		cut  cutgate.Fault
 		want map[string][]string
 	}{
-		{lab.Cut{Daemon: "osd.1"}, map[string][]string{"mon.a": {"osd.1"}, "osd.0": {"osd.1"}, "osd.1": {"mon.a", "osd.0", "osd.2"}, "osd.2": {"osd.1"}}},
-		{lab.Cut{Daemon: "osd.1", From: []string{"osd.2"}, Direction: lab.In}, map[string][]string{"osd.1": {"osd.2"}, "osd.2": {"osd.1"}}},
-		{lab.Cut{Daemon: "osd.1", From: []string{lab.Clients}}, map[string][]string{}},
-		{lab.Cut{Daemon: "osd.1", Queue: 3}, map[string][]string{}},
+		{cutgate.Fault{Verb: cutgate.Cut, Side: names[2:3]}, map[string][]string{"mon.a": {"osd.1"}, "osd.0": {"osd.1"}, "osd.1": {"mon.a", "osd.0", "osd.2"}, "osd.2": {"osd.1"}}},
+		{cutgate.Fault{Verb: cutgate.Cut, Side: names[2:3], From: []string{"osd.2"}, Way: cutgate.In}, map[string][]string{"osd.1": {"osd.2"}, "osd.2": {"osd.1"}}},
+		{cutgate.Fault{Verb: cutgate.Cut, Side: names[2:3], From: []string{cutgate.Clients}}, map[string][]string{}},
+		{cutgate.Fault{Verb: cutgate.Delay, Side: names[2:3]}, map[string][]string{}},
 	} {
 		got := make(map[string][]string)
+		var daemons []view.Daemon
 		for _, name := range names {
-			if from := cutFrom(name, names, []lab.Cut{c.cut}); from != nil {
-				got[name] = from
+			daemons = append(daemons, view.Daemon{Name: name})
+		}
+		applyFaults(daemons, []cutgate.Fault{c.cut})
+		for _, d := range daemons {
+			if d.CutFrom != nil {
+				got[d.Name] = d.CutFrom
 			}
 		}
 		if !reflect.DeepEqual(got, c.want) {
-			t.Errorf("%s %v: %v, want %v", c.cut.Daemon, c.cut, got, c.want)
+			t.Errorf("%v: %v, want %v", c.cut, got, c.want)
 		}
 	}
 }

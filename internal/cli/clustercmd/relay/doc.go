@@ -10,6 +10,8 @@
 // a target, it asks a monitor for the newest maps, because the client may have heard of a new OSD first. While no
 // monitor responds, the last known maps apply.
 //
+// The relay also tells its clients which faults have been injected, since they cannot read the volume with the list.
+//
 // Each connection has its own goroutines and buffers, so a daemon or client that hangs delays no other. Connections
 // beyond Config.MaxConnections are closed at once.
 package relay

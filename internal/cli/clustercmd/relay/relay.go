@@ -10,17 +10,19 @@ import (
 	"syscall"
 	"time"
 
+	"zeph/internal/net/cutgate"
 	"zeph/internal/net/socks"
 	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
 )
 
-// Config configures a relay. All fields are required.
+// Config configures a relay. All fields but Faults are required.
 type Config struct {
 	Cluster        *realtime.Cluster                             // its monitors are always allowed
 	Connect        func(context.Context) (*client.Client, error) // connects to read the maps; retried on failure
 	MaxConnections int
 	Logger         *slog.Logger
+	Faults         cutgate.Dir // the list of injected faults; empty if the cluster has none
 }
 
 const (
@@ -38,6 +40,7 @@ type server struct {
 	dial   socks.DialFunc
 	slots  chan struct{} // holds one element for each open connection
 	log    *limitedLog
+	faults cutgate.Dir
 }
 
 // Run serves clients until ctx is done. It then closes the listener and all connections.
@@ -50,6 +53,8 @@ func Run(ctx context.Context, l net.Listener, cfg Config) error {
 	following.Go(func() { t.follow(ctx, cfg.Connect, cfg.Logger) })
 	dialer := net.Dialer{Timeout: dialTimeout, Control: limitRetransmission}
 	s := &server{allows: t.allows, dial: dialer.DialContext, slots: make(chan struct{}, cfg.MaxConnections), log: &limitedLog{to: cfg.Logger}}
+	s.faults = cfg.Faults
+	following.Go(func() { settleFaults(ctx, cfg.Faults) })
 	return s.run(ctx, l)
 }
 
@@ -92,6 +97,10 @@ func (s *server) serve(ctx context.Context, c net.Conn) {
 	defer context.AfterFunc(ctx, func() { c.Close() })()
 	c.SetDeadline(time.Now().Add(handshakeTimeout))
 	target, err := socks.ReadRequest(c)
+	if errors.Is(err, socks.ErrAsksFaults) {
+		s.tellFaults(c)
+		return
+	}
 	if err != nil {
 		if err != io.EOF && ctx.Err() == nil { // a port probe connects and sends nothing
 			s.log.warn("invalid handshake", "client", c.RemoteAddr(), "err", err)

@@ -6,11 +6,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -127,4 +129,26 @@ func AwaitDaemon(ctx context.Context, id, daemon string) error {
 			return fmt.Errorf("%s does not respond; see docker logs %.12s: %w", daemon, id, err)
 		}
 	}
+}
+
+// CheckRestartable returns an error if stopping the containers would destroy them or the data of their daemons.
+func CheckRestartable(ctx context.Context, containers ...*Container) error {
+	var volumes []string
+	for _, c := range containers {
+		if c.HostConfig.AutoRemove {
+			return fmt.Errorf("container %.12s was started with --rm, so a fault would remove it", c.ID)
+		}
+		if volume := c.DataVolume(); volume != "" {
+			volumes = append(volumes, volume)
+		}
+	}
+	if len(volumes) == 0 {
+		return nil
+	}
+	const format = `{{if .Options}}{{index .Options "type"}}{{end}}`
+	types, err := Words(ctx, append([]string{"volume", "inspect", "--format", format}, volumes...)...)
+	if slices.Contains(types, "tmpfs") || slices.Contains(types, "ramfs") {
+		return errors.New("a daemon has a volume in memory, so a fault would destroy its data")
+	}
+	return err
 }

@@ -23,6 +23,6 @@
 //	journal.go                  Journal
 //	support.go                  which scenarios a target can run on this machine
 //	hands.go                    individual steps on a running cluster
-//	hands_gate.go               partitions and delays on a cluster that is not a lab
+//	hands_fault.go              the steps among them that package inject executes
 //	hands_lab.go                previews of steps, and adding OSDs to a lab
 package faults

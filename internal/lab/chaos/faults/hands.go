@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"zeph/internal/lab"
+	"zeph/internal/lab/chaos/inject"
 	"zeph/internal/lab/chaos/targets"
-	"zeph/internal/net/cutgate"
 	"zeph/internal/sim/preview"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/client"
@@ -22,9 +22,9 @@ import (
 // Hands executes individual scenario steps on a running cluster, for interactive use. A step's effect lasts until
 // another step undoes it. Operator commands work on any cluster, but faults need a lab or NewGateHands.
 type Hands struct {
-	lab    *lab.Lab          // nil if the cluster is not a lab
-	target *targets.Attached // nil if lab is nil
-	gates  cutgate.Dir       // set by NewGateHands
+	lab      *lab.Lab          // nil if the cluster is not a lab
+	target   *targets.Attached // nil if lab is nil
+	injector *inject.Injector  // nil if the cluster allows no faults
 }
 
 // NewHands returns a Hands for the given lab. If the cluster is not a lab, pass nil.
@@ -32,7 +32,7 @@ func NewHands(l *lab.Lab) *Hands {
 	if l == nil {
 		return &Hands{}
 	}
-	return &Hands{lab: l, target: targets.Attach(l)}
+	return &Hands{lab: l, target: targets.Attach(l), injector: inject.ForLab(l)}
 }
 
 // The step verbs that Hands supports: operatorVerbs work on any cluster, and faultVerbs need a lab.
@@ -63,7 +63,7 @@ func OperatorVerbs() []string { return slices.Clone(operatorVerbs) }
 // missing tool.
 func (h *Hands) FaultVerbs() (can []string, cannot map[string]string) {
 	cannot = map[string]string{}
-	if h.gates != "" {
+	if h.injector != nil {
 		can = slices.Clone(gateVerbs)
 	}
 	for _, verb := range faultVerbs {
@@ -95,13 +95,14 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	if step.NamesZone() {
 		return nil, fmt.Errorf("%s: only the simulator can select a zone; name its hosts or daemons instead", step)
 	}
-	if h.gates != "" && slices.Contains(gateVerbs, step.Do) {
-		return h.takeAtGate(ctx, step, c, leader)
-	}
-	if !slices.Contains(operatorVerbs, step.Do) {
+	needsOnlyGates := h.injector != nil && slices.Contains(gateVerbs, step.Do)
+	if !needsOnlyGates && !slices.Contains(operatorVerbs, step.Do) {
 		if err := h.checkLabStep(ctx, step, c); err != nil {
 			return nil, err
 		}
+	}
+	if slices.Contains(injectorVerbs, step.Do) {
+		return h.takeFault(ctx, step, c, leader)
 	}
 	l, err := awaitVictims(ctx, step, func() (*scenario.Layout, error) { return h.layout(ctx, step, c, leader) })
 	if err != nil {
@@ -123,22 +124,8 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 		return nil, h.addOSDs(ctx, step, c)
 	case "rot":
 		return nil, targets.InParallel(daemons, func(osd string) error { return h.rot(ctx, c, osd) })
-	case "heal":
-		if len(daemons) > 0 {
-			return nil, h.target.HealSide(ctx, daemons)
-		}
-		return nil, h.target.Heal(ctx)
 	}
-	faults := faultsOf(step, daemons)
-	if slices.Contains(targets.NetworkVerbs, step.Do) {
-		if faults, err = linkFaultsOf(step, l, daemons); err != nil {
-			return nil, fmt.Errorf("%s: %w", step.Do, err)
-		}
-	}
-	err = targets.InParallel(faults, func(f targets.Fault) error { return h.target.Do(ctx, f) })
-	return func(ctx context.Context) error {
-		return targets.InParallel(faults, func(f targets.Fault) error { return h.target.Undo(ctx, f) })
-	}, err
+	return nil, fmt.Errorf("%s: %w", step.Do, targets.ErrCannot)
 }
 
 // checkLabStep returns an error if step, which requires a lab, cannot be executed now.
@@ -180,7 +167,7 @@ func (h *Hands) layout(ctx context.Context, step *scenario.Step, c *client.Clien
 			return nil, err
 		}
 	}
-	if h.gates != "" {
+	if h.injector != nil && h.lab == nil {
 		for _, mon := range c.Cluster().Mons {
 			daemons = append(daemons, targets.Daemon{Name: "mon." + mon.Name})
 		}

@@ -259,8 +259,6 @@ func (st *striker) strikeMon(ctx context.Context, r *rand.Rand) {
 		return
 	case st.target.Can(f.Verb) != nil:
 		f.Verb = "pause"
-	case f.Verb == "stick" && st.operator.shared != nil: // a monitor of 0.10 or older would exit, and stay down
-		f.Verb = "pause"
 	case f.Verb == "cut":
 		f.From = st.injector.otherDaemons(names[0], "mon.")
 	}
@@ -270,13 +268,6 @@ func (st *striker) strikeMon(ctx context.Context, r *rand.Rand) {
 	}
 	defer include()
 	st.injector.injectReserved(ctx, f, names, duration)
-	if f.Verb != "stick" || ctx.Err() != nil {
-		return
-	}
-	// Up to release 0.10, a monitor exits if its disk hangs, so restart it if necessary.
-	if err := st.target.Undo(ctx, targets.Fault{Verb: "kill", Daemon: names[0]}); err != nil && ctx.Err() == nil {
-		st.journal.Fail("undo stick %s: %v", names[0], err)
-	}
 }
 
 func (st *striker) strikeClient(ctx context.Context, r *rand.Rand) {

@@ -54,10 +54,25 @@ func (r *Remote) Renew(faults []cutgate.Fault, lease time.Duration) error {
 	return err
 }
 
-// Heal implements Rules.
-func (r *Remote) Heal(daemons ...string) ([]cutgate.Fault, error) {
-	result, err := r.call(request{Do: "heal", Daemons: daemons})
-	return result.Faults, err
+// End implements Rules.
+func (r *Remote) End(faults []cutgate.Fault) error {
+	_, err := r.call(request{Do: "end", Faults: faults})
+	return err
+}
+
+// Clear implements Rules.
+func (r *Remote) Clear() error {
+	_, err := r.call(request{Do: "clear"})
+	return err
+}
+
+// CheckRelease returns an error if the helper is too old for anything but the partitions and delays of a run.
+func (r *Remote) CheckRelease() error {
+	result, err := r.call(request{Do: "ungated"})
+	if err == nil && result.Version < version {
+		return fmt.Errorf("the image of Compose project %s is older than this zeph; %s", r.project, UpdateCompose)
+	}
+	return err
 }
 
 // Ungated implements Rules.
@@ -84,12 +99,14 @@ func (r *Remote) call(req request) (reply, error) {
 	if err != nil && isReused { // the helper's container may have been restarted, and every request can be repeated
 		result, err = r.exchange(req)
 	}
-	if err == nil && result.Error != "" {
+	switch {
+	case err != nil:
+	case result.IsCorrupt:
+		err = fmt.Errorf("the volume faults: %w", cutgate.ErrCorrupt)
+	case result.Error != "":
 		err = fmt.Errorf("service %s: %s", r.service, result.Error)
 	}
-	for i := range result.Faults {
-		result.Faults[i].Until = time.Now().Add(result.Faults[i].Until.Sub(result.Now))
-	}
+	cutgate.Rebase(result.Faults, result.Now)
 	return result, err
 }
 
@@ -131,7 +148,7 @@ func (r *Remote) startHelper(ctx context.Context) error {
 		return path.Base(c.Path) != "zeph" || !c.CanWrite(c.Env(cutgate.DirEnv))
 	})
 	if len(writers) == 0 {
-		return fmt.Errorf("no running container of Compose project %s can write the rules for network faults; "+
+		return fmt.Errorf("no running container of Compose project %s can write the list of faults; "+
 			"to start one: docker compose up -d client", r.project)
 	}
 	// "client" sorts first. It has no profile, so every upgrade includes it.

@@ -12,35 +12,42 @@ import (
 // QueryTimeout limits a question to the monitors. Faults must work without their reply, since they may be the victims.
 const QueryTimeout = 5 * time.Second
 
-// Running returns the monitors in the quorum and the OSDs that are up, and the leader's name, such as mon.a.
-func Running(ctx context.Context, c *client.Client) (daemons []string, leader string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, QueryTimeout)
-	defer cancel()
+// Roster is what the monitors know about the daemons.
+type Roster struct {
+	Members []string // all monitors and OSDs
+	Running []string // the monitors in the quorum, and the OSDs that are up
+	Leader  string   // such as mon.a
+}
+
+// AskMonitors returns the roster, which is zero after an error.
+func AskMonitors(ctx context.Context, c *client.Client) (r Roster, err error) {
 	answer, err := c.MonCommand(ctx, "mon ls", nil)
 	if err != nil {
-		return nil, "", err
+		return r, err
 	}
 	var list status.MonList
 	if err := json.Unmarshal(answer.JSON, &list); err != nil {
-		return nil, "", err
+		return r, err
 	}
 	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
 	if err != nil {
-		return nil, "", err
+		return r, err
 	}
 	for i := range list.Mons {
 		mon := &list.Mons[i]
+		r.Members = append(r.Members, "mon."+mon.Name)
 		if mon.Leader {
-			leader = "mon." + mon.Name
+			r.Leader = "mon." + mon.Name
 		}
 		if mon.Leader || mon.Heard {
-			daemons = append(daemons, "mon."+mon.Name)
+			r.Running = append(r.Running, "mon."+mon.Name)
 		}
 	}
 	for id, osd := range m.OSDs() {
+		r.Members = append(r.Members, id.String())
 		if osd.Up {
-			daemons = append(daemons, id.String())
+			r.Running = append(r.Running, id.String())
 		}
 	}
-	return daemons, leader, nil
+	return r, nil
 }

@@ -8,12 +8,13 @@ import (
 	"zeph/internal/net/cutgate"
 )
 
-// Rules holds a cluster's faults. It has the same methods as cutgate.Dir.
+// Rules is a cluster's list of faults. Its methods are described at cutgate.Dir.
 type Rules interface {
 	List() ([]cutgate.Fault, error)
 	Start(faults []cutgate.Fault, duration time.Duration) error
 	Renew(faults []cutgate.Fault, lease time.Duration) error
-	Heal(daemons ...string) ([]cutgate.Fault, error)
+	End(faults []cutgate.Fault) error
+	Clear() error
 	Ungated(daemons []string) ([]string, error)
 }
 

@@ -18,11 +18,16 @@ type request struct {
 	Daemons  []string        `json:"daemons,omitempty"`
 }
 
+// version is 0 in the replies of release 0.12, which lists only partitions and delays.
+const version = 1
+
 type reply struct {
-	Faults  []cutgate.Fault `json:"faults,omitempty"`
-	Daemons []string        `json:"daemons,omitempty"`
-	Now     time.Time       `json:"now"` // the engine may run in a virtual machine, with a clock of its own
-	Error   string          `json:"error,omitempty"`
+	Version   int             `json:"version"`
+	IsCorrupt bool            `json:"corrupt,omitempty"` // Error is cutgate.ErrCorrupt
+	Faults    []cutgate.Fault `json:"faults,omitempty"`
+	Daemons   []string        `json:"daemons,omitempty"`
+	Now       time.Time       `json:"now"` // the engine may run in a virtual machine, with a clock of its own
+	Error     string          `json:"error,omitempty"`
 }
 
 // Serve executes the requests of a Remote until in ends. If the Remote has renewed faults, Serve then ends them, since
@@ -59,16 +64,18 @@ func execute(dir cutgate.Dir, r *request) (result reply) {
 		err = dir.Start(r.Faults, r.Duration)
 	case "renew":
 		err = dir.Renew(r.Faults, r.Duration)
-	case "heal":
-		result.Faults, err = dir.Heal(r.Daemons...)
+	case "end":
+		err = dir.End(r.Faults)
+	case "clear":
+		err = dir.Clear()
 	case "ungated":
 		result.Daemons, err = dir.Ungated(r.Daemons)
 	default:
-		err = fmt.Errorf("unknown request %q; %s", r.Do, UpdateCompose)
+		err = fmt.Errorf("unknown request %q: the host and the containers must have the same release", r.Do)
 	}
 	if err != nil {
-		result.Error = err.Error()
+		result.Error, result.IsCorrupt = err.Error(), errors.Is(err, cutgate.ErrCorrupt)
 	}
-	result.Now = time.Now()
+	result.Version, result.Now = version, time.Now()
 	return result
 }

@@ -54,10 +54,11 @@ type Cluster struct {
 // it undoes what a crashed run has left in this cluster. It adapts a rolling restart in s to the cluster's OSDs. The
 // caller must call Close.
 func Open(ctx context.Context, s *scenario.Scenario, o Options) (*Cluster, error) {
-	source, fsid, err := findCluster(ctx, o.Client)
+	source, file, err := findCluster(ctx, o.Client)
 	if err != nil {
 		return nil, err
 	}
+	fsid := file.FSID
 	j, err := lockJournal(fsid.String())
 	if err != nil {
 		return nil, err

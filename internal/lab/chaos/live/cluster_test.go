@@ -57,8 +57,7 @@ func TestUnsupported(t *testing.T) {
 		"steps: [{do: lose, osd: 1}]":                                         "lose (destroys a disk)",
 		"faults: [{kind: crash}, {kind: purge}]":                              "purge (tries to purge an OSD)",
 		"faults: [{kind: clock-jump}]":                                        "(needs a cluster that the run creates)",
-		"steps: [{do: stick, on: the leader}]":                                "stick on a monitor",
-		"steps: [{do: stick, mon: a}]":                                        "stick on a monitor",
+		"steps: [{do: stick, mon: a}]":                                        "",
 		"steps: [{do: stick, osd: 1}]":                                        "",
 		"steps: [{do: pool, pg_num: 64}]":                                     "pool with pg_num",
 	} {

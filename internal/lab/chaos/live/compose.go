@@ -12,7 +12,10 @@ import (
 	"time"
 
 	"zeph/internal/lab/chaos/engine"
+	"zeph/internal/lab/chaos/gate"
+	"zeph/internal/lab/chaos/inject"
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/net/cutgate"
 	"zeph/internal/run/realtime"
 )
 
@@ -23,6 +26,20 @@ type composeDeployment struct {
 	Project    string                     `json:"project"`
 	Engine     string                     `json:"engine"`     // the engine's id
 	Containers map[string]daemonContainer `json:"containers"` // by daemon name
+
+	listOnce sync.Once
+	list     *gate.Remote
+}
+
+// faultList returns the project's list of faults. The caller must close it in the end.
+func (p *composeDeployment) faultList() *gate.Remote {
+	p.listOnce.Do(func() { p.list = gate.NewRemote(p.Project) })
+	return p.list
+}
+
+// listed returns a fault's entry in that list.
+func (p *composeDeployment) listed(f targets.Fault) cutgate.Fault {
+	return cutgate.Fault{Verb: f.Verb, Side: []string{f.Daemon}, OfRun: true, Container: p.Containers[f.Daemon].ID}
 }
 
 // daemonContainer is the container of a daemon. Its id fixes its command and volumes, so the proof stays valid.
@@ -53,6 +70,7 @@ func findProject(ctx context.Context, ms members) (*composeDeployment, error) {
 		return !isDaemon || c.Project() != p.Project
 	})
 	var mu sync.Mutex
+	var members []*engine.Container
 	var unreadable error // matters only if a member is not found
 	err = targets.InParallel(daemons, func(c engine.Container) error {
 		id, err := identityOf(ctx, &c)
@@ -62,6 +80,7 @@ func findProject(ctx context.Context, ms members) (*composeDeployment, error) {
 		if !ms.include(id, c.ListensOn) {
 			return nil
 		}
+		members = append(members, &c)
 		return p.add(id, &c)
 	})
 	if len(p.Containers) == 0 {
@@ -73,7 +92,7 @@ func findProject(ctx context.Context, ms members) (*composeDeployment, error) {
 	if p.Engine, err = engine.ID(ctx); err != nil {
 		return p, err
 	}
-	return p, p.checkVolumes(ctx)
+	return p, engine.CheckRestartable(ctx, members...)
 }
 
 func (p *composeDeployment) add(id identity, c *engine.Container) error {
@@ -81,29 +100,7 @@ func (p *composeDeployment) add(id identity, c *engine.Container) error {
 		return fmt.Errorf("containers %.12s and %.12s both have the store of %s: stop one of them", other.ID, c.ID, id.name)
 	}
 	p.Containers[id.name] = daemonContainer{ID: c.ID, Store: id.store, Volume: c.DataVolume()}
-	if c.HostConfig.AutoRemove {
-		return fmt.Errorf("the container of %s was started with --rm, so a fault would remove it", id.name)
-	}
 	return nil
-}
-
-// checkVolumes rejects volumes in memory, which the engine discards when their container stops.
-func (p *composeDeployment) checkVolumes(ctx context.Context) error {
-	var volumes []string
-	for _, c := range p.Containers {
-		if c.Volume != "" {
-			volumes = append(volumes, c.Volume)
-		}
-	}
-	if len(volumes) == 0 {
-		return nil
-	}
-	const format = `{{if .Options}}{{index .Options "type"}}{{end}}`
-	types, err := engine.Words(ctx, append([]string{"volume", "inspect", "--format", format}, volumes...)...)
-	if slices.Contains(types, "tmpfs") || slices.Contains(types, "ramfs") {
-		return fmt.Errorf("%v has a volume in memory, so a fault would destroy its data", p)
-	}
-	return err
 }
 
 func (p *composeDeployment) String() string { return "Compose project " + p.Project }
@@ -150,20 +147,14 @@ func (p *composeDeployment) do(ctx context.Context, f targets.Fault) error {
 	if !endsProcess(f) && f.Verb != "pause" {
 		return p.can(f.Verb)
 	}
-	_, err := engine.Docker(ctx, f.Verb, p.Containers[f.Daemon].ID)
-	return err
+	return inject.IntoContainer(ctx, p.faultList(), p.listed(f))
 }
 
 func (p *composeDeployment) undo(ctx context.Context, f targets.Fault) error {
-	id := p.Containers[f.Daemon].ID
-	if f.Verb == "pause" {
-		_, err := engine.Docker(ctx, "unpause", id)
+	if err := inject.UndoInContainer(ctx, p.faultList(), p.listed(f)); err != nil || f.Verb == "pause" {
 		return err
 	}
-	if _, err := engine.Docker(ctx, "start", id); err != nil {
-		return err
-	}
-	return engine.AwaitDaemon(ctx, id, f.Daemon)
+	return engine.AwaitDaemon(ctx, p.Containers[f.Daemon].ID, f.Daemon)
 }
 
 func (p *composeDeployment) log(ctx context.Context, daemon string, since time.Time) ([]byte, error) {

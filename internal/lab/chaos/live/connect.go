@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/run/realtime"
@@ -24,31 +25,35 @@ type clientSource struct {
 
 // findCluster returns the cluster that any other command would use. If there is none, it asks the relay of the only
 // running Compose project, so that users who work through docker compose exec need no cluster file.
-func findCluster(ctx context.Context, o client.OpenOptions) (clientSource, osdmap.UUID, error) {
+func findCluster(ctx context.Context, o client.OpenOptions) (clientSource, *realtime.Cluster, error) {
 	file, path, err := o.ReadCluster()
 	if errors.Is(err, runninglab.ErrNone) && o.Name == "" && o.Keyring == "" {
 		file, err := relayConfig(ctx, "")
 		if err != nil {
-			return clientSource{}, osdmap.UUID{}, fmt.Errorf("found no cluster file and no running lab, and %w", err)
+			return clientSource{}, nil, fmt.Errorf("found no cluster file and no running lab, and %w", err)
 		}
-		return clientSource{fetched: file}, file.FSID, nil
+		return clientSource{fetched: file}, file, nil
 	}
 	if err != nil {
-		return clientSource{}, osdmap.UUID{}, err
+		return clientSource{}, nil, err
 	}
 	source := clientSource{Name: o.Name}
 	source.ClusterFile, err = filepath.Abs(path)
 	if err == nil && file.Keys.Path != "" {
 		source.Keyring, err = filepath.Abs(file.Keys.Path)
 	}
-	return source, file.FSID, err
+	return source, file, err
 }
 
 // open connects a client. It reads the cluster file each time, because a lab rewrites it if a monitor's ports change.
 func (s clientSource) open(ctx context.Context, keepOldMap bool) (*client.Client, error) {
+	return s.openWithTimeout(ctx, targets.OpTimeout, keepOldMap)
+}
+
+func (s clientSource) openWithTimeout(ctx context.Context, timeout time.Duration, keepOldMap bool) (*client.Client, error) {
 	return client.Open(ctx, func(o *client.OpenOptions) {
 		o.ClusterFile, o.Keyring, o.Cluster, o.Name = s.ClusterFile, s.Keyring, s.fetched, s.Name
-		o.Timeout, o.Deaf = targets.OpTimeout, keepOldMap
+		o.Timeout, o.Deaf = timeout, keepOldMap
 	})
 }
 

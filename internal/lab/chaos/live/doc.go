@@ -29,7 +29,7 @@
 //	journal.go                 the journal, its lock, and Clean
 //	faults.go                  faults in daemons
 //	gate.go                    partitions and delays, which expire and are therefore not in the journal
-//	network.go                 finding the gates for faults outside a run
+//	find.go                    finding the cluster for faults outside a run
 //	commands.go                flags and weights
 //	pools.go                   the workload's pools
 //	objects.go                 verifying the user's objects

@@ -1,8 +1,8 @@
 package live
 
 import (
-	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"zeph/internal/lab"
@@ -17,9 +17,6 @@ type gates struct {
 	rules gate.Rules
 	check func() error // returns nil if all members obey the rules
 	lease gate.Lease
-
-	hasFilter bool // the cluster is a lab with a packet filter
-	isLab     bool
 }
 
 // openGates prepares the gates of the given daemons. It starts nothing yet.
@@ -27,28 +24,20 @@ func openGates(d deployment, daemons []string) *gates {
 	g, advice := &gates{}, gate.UpdateCompose
 	switch d := d.(type) {
 	case *composeDeployment:
-		g.rules = gate.NewRemote(d.Project)
+		g.rules = d.faultList()
 	case *labDeployment:
 		l, err := lab.Open(d.Dir)
 		if err != nil {
 			return &gates{check: func() error { return err }}
 		}
-		g.rules, advice = cutgate.Dir(l.FaultsDir()), gate.UpdateLab
-		g.isLab, g.hasFilter = true, !errors.Is(l.CanCut(), lab.ErrNoCuts)
+		g.rules, advice = l.FaultList(), gate.UpdateLab
 	}
 	g.check = sync.OnceValue(func() error { return gate.CheckObeyed(g.rules, daemons, advice) })
 	return g
 }
 
-// handles reports whether a verb's faults go through the lease. Partitions do not if a lab has a packet filter, or
-// daemons of a release that knows only the lab's own cuts.
-func (g *gates) handles(verb string) bool {
-	if g == nil || !gate.Makes(verb) {
-		return false
-	}
-	isLabCut := verb == "cut" && g.isLab && (g.hasFilter || g.check() != nil)
-	return !isLabCut
-}
+// handles reports whether a verb's faults go through the lease.
+func (g *gates) handles(verb string) bool { return g != nil && gate.Makes(verb) }
 
 // checkNoFaults rejects a cluster in which the user has injected faults, which a run could not tell from its own.
 func (g *gates) checkNoFaults() error {
@@ -56,8 +45,10 @@ func (g *gates) checkNoFaults() error {
 		return nil
 	}
 	faults, _ := g.rules.List() // a cluster without gates can still run other faults, and Can explains the error
+	// A daemon that has exited is either marked out, and then takes no part, or fails the checks of the cluster's health.
+	faults = slices.DeleteFunc(faults, func(f cutgate.Fault) bool { return !f.IsNetwork() })
 	if len(faults) > 0 {
-		return fmt.Errorf("the cluster already has a fault (%v): end it first with zeph chaos heal", faults[0])
+		return fmt.Errorf("the cluster already has a fault (%v): end it first with %s", faults[0], cutgate.HealCommand)
 	}
 	return nil
 }
@@ -74,7 +65,7 @@ func (g *gates) clear() error {
 // run's helper has already done so.
 func endAbandoned(l *labDeployment) {
 	if opened, err := lab.Open(l.Dir); err == nil {
-		_ = cutgate.Dir(opened.FaultsDir()).Renew(nil, 0) // they expire anyway
+		_ = opened.FaultList().Renew(nil, 0) // they expire anyway
 	}
 }
 
@@ -88,9 +79,7 @@ func (g *gates) close() {
 }
 
 // UsesGate implements targets.Gated.
-func (c *Cluster) UsesGate(verb string) bool {
-	return c.gates.handles(verb) || (verb == "cut" && c.gates != nil && !c.gates.hasFilter)
-}
+func (c *Cluster) UsesGate(verb string) bool { return c.gates.handles(verb) }
 
 func (c *Cluster) doAtGate(f targets.Fault) error {
 	if err := c.gates.lease.Add(c.gates.rules, f.String(), gate.FaultOf(f.Daemon, f.From, f.Way, f.By)); err != nil {

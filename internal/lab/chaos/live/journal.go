@@ -151,6 +151,7 @@ func (j *journal) undoLeftovers(ctx context.Context) (directory string, err erro
 	c := &Cluster{journal: &journal{path: j.path, changes: left}, deployment: left.Lab}
 	if left.Compose != nil {
 		c.deployment = left.Compose
+		defer left.Compose.faultList().Close()
 	} else {
 		endAbandoned(left.Lab)
 	}

@@ -63,7 +63,7 @@ func checkNoFaults(daemons []lab.Daemon) error {
 		d := &daemons[i]
 		faults := slices.DeleteFunc(slices.Clone(d.Faults), func(f string) bool { return slices.Contains(d.Env, f) })
 		if d.State == lab.Running && len(faults) > 0 {
-			return fmt.Errorf("%s already has a fault (%s): undo it first; zeph lab ls lists the faults", d.Name, faults[0])
+			return fmt.Errorf("%s already has a fault (%s): end it first with zeph chaos heal", d.Name, faults[0])
 		}
 	}
 	return nil

@@ -229,9 +229,6 @@ func (c *Cluster) checkStep(m *osdmap.Map, layout *scenario.Layout, step *scenar
 			}
 		}
 	}
-	if step.Do == "cut" && selectors.Has(scenario.Clients) && !c.gates.handles("cut") {
-		return c.Can("refuse") // like that verb, a lab's own cut needs a packet filter for clients
-	}
 	if step.Do != "pool" {
 		return nil
 	}

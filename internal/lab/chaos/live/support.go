@@ -29,8 +29,6 @@ var allowedKinds = []string{
 	"pause", "refuse", "reset", "scrub", "stop",
 }
 
-var monSelectors = []scenario.SelectorKind{scenario.OneMon, scenario.AllMons, scenario.Leader}
-
 // hazards says why a verb or random fault is not allowed.
 var hazards = map[string]string{
 	"add":      "leaves new OSDs behind",
@@ -78,9 +76,6 @@ func Unsupported(s *scenario.Scenario) (parts []string) {
 		isAllowed := slices.Contains(commonVerbs, step.Do) || slices.Contains(labVerbs, step.Do)
 		if !isAllowed && !slices.Contains(simulated, step.Do) {
 			reject(step.Do, hazards[step.Do])
-		}
-		if step.Do == "stick" && slices.ContainsFunc(monSelectors, step.Selectors().Has) {
-			reject("stick on a monitor", "it may exit, and stay down")
 		}
 		if step.Do == "pool" && step.PGs > 0 {
 			reject("pool with pg_num", "the first PG split locks out old releases")

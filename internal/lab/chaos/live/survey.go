@@ -12,11 +12,11 @@ import (
 // adds the caller's own conditions. Unlike Open, Survey needs no lock and no healthy cluster.
 func Survey(ctx context.Context, o client.OpenOptions, all []*scenario.Scenario,
 	check func(targets.Target, *scenario.Scenario) error) ([]error, error) {
-	source, fsid, err := findCluster(ctx, o)
+	source, file, err := findCluster(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{journal: &journal{changes: changes{FSID: fsid.String(), Client: source}}}
+	c := &Cluster{journal: &journal{changes: changes{FSID: file.FSID.String(), Client: source}}}
 	defer c.disconnect()
 	if err := c.connectFirst(ctx); err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"zeph/internal/lab"
+	"zeph/internal/net/cutgate"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/client"
 )
@@ -34,7 +35,13 @@ func openLab(o Options) (Target, error) { return &labTarget{opts: o}, nil }
 
 func (t *labTarget) dir() string { return cmp.Or(t.directory, filepath.Join(t.opts.Folder, "cluster")) }
 
-func (t *labTarget) open() (*lab.Lab, error) { return lab.Open(t.dir()) }
+func (t *labTarget) open() (*lab.Lab, error) {
+	l, err := lab.Open(t.dir())
+	if err != nil {
+		return nil, err
+	}
+	return l.ForRun(), nil
+}
 
 func (t *labTarget) Can(verb string) error {
 	if t.UsesGate(verb) {
@@ -101,11 +108,9 @@ func (t *labTarget) Do(ctx context.Context, f Fault) error {
 				return err
 			}
 		}
-		return l.Kill(ctx, f.Daemon)
-	case "stop":
-		return l.Stop(ctx, f.Daemon)
-	case "pause":
-		return l.Pause(ctx, f.Daemon)
+		fallthrough
+	case "stop", "pause", "stick", "slow":
+		return l.Inject(ctx, cutgate.Fault{Verb: f.Verb, Side: []string{f.Daemon}, Delay: f.By})
 	case "cut", "refuse", "drop", "shrink", "block":
 		return l.Cut(ctx, f.labCut())
 	case "delay":
@@ -120,10 +125,6 @@ func (t *labTarget) Do(ctx context.Context, f Fault) error {
 			t.delays.add(f, q)
 		}
 		return err
-	case "stick":
-		return l.Hang(ctx, f.Daemon)
-	case "slow":
-		return l.Slow(ctx, f.Daemon, f.By)
 	case "eio":
 		return l.FailCommit(ctx, f.Daemon)
 	case "replace":

@@ -5,7 +5,6 @@ import (
 
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos/gate"
-	"zeph/internal/net/cutgate"
 )
 
 // Gated is a target whose daemons can make network faults themselves. Other targets use a packet filter.
@@ -44,7 +43,7 @@ func (g *labGates) check(l *lab.Lab) error {
 	for i := range daemons {
 		names = append(names, daemons[i].Name)
 	}
-	g.ungated = gate.CheckObeyed(cutgate.Dir(l.FaultsDir()), names, "build zeph-mon and zeph-osd again")
+	g.ungated = gate.CheckObeyed(l.FaultList(), names, "build zeph-mon and zeph-osd again")
 	return err
 }
 
@@ -52,5 +51,5 @@ func (g *labGates) do(l *lab.Lab, f Fault) error {
 	if g.ungated != nil {
 		return g.ungated
 	}
-	return g.lease.Add(cutgate.Dir(l.FaultsDir()), f.String(), gate.FaultOf(f.Daemon, f.From, f.Way, f.By))
+	return g.lease.Add(l.FaultList(), f.String(), gate.FaultOf(f.Daemon, f.From, f.Way, f.By))
 }

@@ -22,7 +22,7 @@ stored demo
 test "$(zeph pool ls | grep -c chaos)" = 0
 before 'zeph chaos delay' 'await says "Host h1 is partitioned" zeph status'
 block docs/experiment/chaos.md 'zeph chaos cut'
-printed 'for 2m0s' 'healed: osd.0, osd.1 partitioned' 'healed: osd.2 delayed by 100ms'
+printed 'for 2m0s' 'healed: osd.0, osd.1 partitioned' 'healed: osd.2 delayed by 100ms' 'healed: osd.3 killed'
 await clean
 stored demo
 zeph lab down --rm

@@ -40,11 +40,17 @@ block docs/start/compose.md 'kill-osd.sh' scripts/ 'chaos_run scripts/'
 reported same "$(find docs -type f | wc -l)"
 before 'zeph status' 'await says "osd  4 of 6 up" zeph status'
 block README.md 'zeph chaos cut'
-printed 'osd.0, osd.1 partitioned' 'Host h1 is down'
+printed 'osd.0, osd.1 partitioned' 'Host h1 is partitioned' 'to end it: zeph chaos heal'
 store demo
 await says 'osd.0' docker compose logs client
 block README.md 'zeph chaos heal'
 printed 'healed: osd.0, osd.1'
+says 'on the host' docker compose exec -T client zeph chaos kill osd.3
+zeph chaos kill osd.3
+says 'osd.3 killed' zeph health detail
+await says 'osd.3 killed' curl -fsS http://127.0.0.1:9283/api/frame
+says 'healed: osd.3 killed' zeph chaos heal
+await says '): osd.3 killed' zeph log --last 1000
 await clean
 stored demo
 zeph rm -r demo/samples/ --yes

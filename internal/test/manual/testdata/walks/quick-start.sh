@@ -9,7 +9,7 @@ store demo
 block docs/start/quick-start.md 'zeph ls demo'
 printed docs/start/quick-start.md acting
 
-block docs/start/quick-start.md 'zeph lab osd kill 3'
+block docs/start/quick-start.md 'zeph chaos kill osd.3'
 printed "$(tail -n 1 README.md)"
 await says osd.3 zeph health detail
 stored demo

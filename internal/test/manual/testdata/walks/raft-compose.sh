@@ -1,4 +1,4 @@
-# The Raft exercises on the Compose cluster, with the page's replacement for each command of the lab.
+# The Raft exercises on the Compose cluster, where the page's commands for faults are the same as on a lab.
 # needs: dockerd:docker.io curl:curl $ZEPH_TEST_COMPOSE
 . "$TESTDATA/containers.sh"
 ln -s "$ZEPH_TEST_COMPOSE" "$PLUGIN"
@@ -13,27 +13,22 @@ DOCKER_BUILDKIT=0 ZEPH_BUILD_TARGET=local docker compose --profile demo up -d --
 rm -f zeph.yaml && (umask 077 && docker compose exec -T relay zeph relay config --with-key >zeph.yaml)
 await says 'osd  6 up, 6 in' zeph status
 
-# instead_of COMMAND types the command that the page's table has for it.
-instead_of() {
-	local line
-	line=$(grep -F "| \`$1\` |" "$CHECKOUT/docs/experiment/raft.md" | cut -d'`' -f4 | grep .)
-	${line/LEADER/$old}
-}
 shows() { zeph mon raft | grep -E "$1"; }
 
 await shows '^mon.. is the leader'
-old=$(zeph mon raft | sed -n 's/^mon\.\(.\) is the leader.*/\1/p' | grep .)
 block docs/experiment/raft.md 'zeph osd out 3'
 printed 'osd.3 out'
-instead_of 'zeph lab mon pause LEADER'
+zeph chaos pause leader
+old=$(zeph chaos faults | sed -n 's/^mon\.\(.\) paused.*/\1/p' | grep .)
 await shows "^mon.[^$old] is the leader"
-instead_of 'zeph lab mon resume LEADER'
+zeph chaos heal leader
 await shows "^$old +follower"
-instead_of 'zeph lab mon kill b c'
+zeph chaos kill mon.b mon.c
+says 'mon.b killed' zeph --timeout 1s status
 await shows '^a +candidate'
 await says '"candidate"' curl -fsS http://127.0.0.1:9283/api/raft
-instead_of 'zeph lab mon start b'
+zeph chaos heal mon.b
 await shows '^mon.[ab] is the leader'
 shows '^c +no reply'
-instead_of 'zeph lab mon start c'
+zeph chaos heal mon.c
 await shows '^c +follower'

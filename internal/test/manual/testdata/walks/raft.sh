@@ -18,24 +18,28 @@ index=$(awk '/epoch [0-9]+: osd.3 out/ { print $1 }' "$OUTPUT")
 block docs/experiment/raft.md '--entry INDEX' INDEX "$index"
 printed 'appends entry' 'stores entry' 'commits entry' 'applies entry'
 
+# paused prints the monitor that was the leader when the reader paused it.
+paused() { zeph chaos faults | sed -n 's/^mon\.\(.\) paused.*/\1/p' | grep .; }
+has_successor() { local old; old=$(paused) && shows "^mon.[^$old] is the leader" "^$old +no reply" "times out without a heartbeat from mon.$old"; }
 await leader
-old=$(leader)
-ctrl_c 'zeph mon raft' "shows '^mon.[^$old] is the leader' '^$old +no reply' 'times out without a heartbeat from mon.$old'"
-block docs/experiment/raft.md 'zeph lab mon pause' LEADER "$old"
+ctrl_c 'zeph mon raft' has_successor
+block docs/experiment/raft.md 'zeph chaos pause leader'
+old=$(paused)
+await says 'without a leader' zeph log
 term=$(await leader && term_of "$(leader)")
 for step in 'grants mon' 'is the leader of term' 'commits entry'; do await says "$step" zeph mon raft --term "$term"; done
 ctrl_c 'zeph mon raft' "shows '^$old +follower'"
-block docs/experiment/raft.md 'zeph lab mon resume' LEADER "$old"
+block docs/experiment/raft.md 'zeph chaos heal leader'
 says "mon.$old steps down" zeph mon raft -o json
 
 ctrl_c 'zeph mon raft' "shows '^No leader' '^a +candidate' 'gets no pre-vote from mon.b' 'tries again'"
-block docs/experiment/raft.md 'zeph lab mon kill'
+block docs/experiment/raft.md 'zeph chaos kill mon.b'
 term=$(term_of a)
 await shows 'not started' 'tries again \(([3-9]|[0-9]{2,}) times\)'
 test "$(term_of a)" = "$term"
 ctrl_c 'zeph mon raft' "shows '^mon.[ab] is the leader' 'its log ends with entry'"
-block docs/experiment/raft.md 'zeph lab mon start b'
-block docs/experiment/raft.md 'zeph lab mon start c'
+block docs/experiment/raft.md 'zeph chaos heal mon.b'
+block docs/experiment/raft.md 'zeph chaos heal mon.c'
 await shows '^c +follower'
 await clean
 

@@ -35,23 +35,26 @@ export function faultSettings(page) {
   return [menu('duration', 'Faults last', durations), menu('delay', 'Delay by', delays)]
 }
 
-const start = 'docker compose up -d --no-deps --no-recreate'
-const resume = 'docker compose unpause'
-
-/** Each button's commands, with the sentence that introduces them. */
-const commands = {
-  Start: [['If it has stopped:', start], ['If it is paused:', resume]],
-  Kill: [['To stop it without warning:', 'docker compose kill'], ['To start it again, with its data:', start]],
-  Pause: [['To freeze it:', 'docker compose pause'], ['To let it continue:', resume]],
-}
+/**
+ * Each button's commands, with the sentence that introduces them.
+ * @param {string} daemons their names
+ * @param {string} services their Compose services
+ */
+const commandsFor = (daemons, services) => ({
+  Start: [['If a fault has stopped or paused it:', `zeph chaos heal ${daemons}`],
+    ['If it has stopped otherwise:', `docker compose up -d --no-deps --no-recreate ${services}`]],
+  Kill: [['To stop it without warning:', `zeph chaos kill ${daemons}`], ['To start it again, with its data:', `zeph chaos heal ${daemons}`]],
+  Pause: [['To freeze it:', `zeph chaos pause ${daemons}`], ['To let it continue:', `zeph chaos heal ${daemons}`]],
+})
 
 /**
- * mayHaveStopped reports whether a daemon is not known to respond, and no fault explains that.
+ * mayHaveStopped reports whether a daemon is not known to respond, and no network fault explains that.
  * @param {Frame} frame
  * @param {string} name
  */
 export function mayHaveStopped({ status, daemons }, name) {
-  if (daemons?.some(d => d.name === name)) return false
+  const known = daemons?.find(d => d.name === name)
+  if (known) return known.state !== 'runs'
   return !status || status.osds.down.some(down => name === `osd.${down.osd}`) || status.mons.missing.some(mon => name === `mon.${mon}`)
 }
 
@@ -64,9 +67,9 @@ export function engineButtons(page, { name, daemons }) {
   const { frame } = page.moment
   const { services = {} } = frame
   if (!page.about.compose || !daemons.every(daemon => daemon in services)) return []
-  const names = daemons.map(daemon => services[daemon]).join(' ')
+  const commands = commandsFor(daemons.join(' '), daemons.map(daemon => services[daemon]).join(' '))
   return Object.entries(commands).filter(([label]) => label !== 'Start' || daemons.some(daemon => mayHaveStopped(frame, daemon))).map(([label, steps]) =>
-    h('button', { key: label, title: 'Show the docker compose command', onclick: () => openDialog(`${label}: ${name}`,
-      h('p', {}, 'The web UI has no access to Docker. Run these commands in the directory of docker-compose.yml.'),
-      ...steps.flatMap(([text, command]) => [h('p', {}, text), textToCopy(`${command} ${names}`)])) }, `${label}…`))
+    h('button', { key: label, title: 'Show the command', onclick: () => openDialog(`${label}: ${name}`,
+      h('p', {}, 'The web UI has no access to Docker. Run these commands on the host, in the directory of docker-compose.yml.'),
+      ...steps.flatMap(([text, command]) => [h('p', {}, text), textToCopy(command)])) }, `${label}…`))
 }

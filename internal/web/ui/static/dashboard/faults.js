@@ -77,7 +77,7 @@ function networkFaultsOf(frame, target) {
   const { faults = [] } = frame
   const { duration, delay } = chosen
   const own = faults.filter(fault => !fault.of_run && target.daemons.some(name => fault.side.includes(name)))
-  const [isCut, isDelayed] = [own.some(fault => !fault.delay_us), own.some(fault => fault.delay_us)]
+  const [isCut, isDelayed] = ['cut', 'delay'].map(verb => own.some(fault => fault.verb === verb))
   const responds = !target.daemons.every(name => mayHaveStopped(frame, name))
   return [
     isCut ? healing(target) : responds && actionOn(target, target.daemons, 'Cut its links', { do: 'cut', for: duration.ns },

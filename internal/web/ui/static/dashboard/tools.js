@@ -41,7 +41,7 @@ export function drawTools(page) {
   ]) : [], page.about.verbs?.includes('delay') && page.about.compose ? faultSettings(page) : [])
   const sides = new Map(frame.partitions?.map(side => [side.join(), side])) // partitions with the same side heal together
   draw($('ongoing'), ...[...sides.values()].map(side => partition(page, nodes, side)),
-    ...(frame.faults ?? []).filter(fault => fault.delay_us).map(fault => delay(page, nodes, fault)),
+    ...(frame.faults ?? []).filter(fault => fault.verb === 'delay').map(fault => delay(page, nodes, fault)),
     balancing && h('span', { key: 'balancer' }, `Balancer: ${frame.balancer?.reason || frame.balancer?.state}`))
 }
 
@@ -145,7 +145,7 @@ function newPool(page, pools, nodes) {
  */
 function partition(page, nodes, side) {
   const target = targetOf(nodes, side)
-  const fault = page.moment.frame.faults?.find(f => !f.delay_us && isSameSet(f.side, side))
+  const fault = page.moment.frame.faults?.find(f => ['cut', 'refuse'].includes(f.verb) && isSameSet(f.side, side))
   return h('span', { key: side.join(), class: 'partition', title: fault?.effect }, `${target.name} partitioned${endOf(page, fault)}`,
     ...actionButtons(page, [!fault?.of_run && healing(target)]))
 }
@@ -154,23 +154,24 @@ function partition(page, nodes, side) {
  * delay renders a delay, with a button that ends it.
  * @param {Page} page
  * @param {TreeNode[]} nodes
- * @param {NetworkFault} fault
+ * @param {Fault} fault
  */
 function delay(page, nodes, fault) {
   const target = targetOf(nodes, fault.side)
   return h('span', { key: `${fault.side} ${fault.effect}`, class: 'partition delay', title: fault.effect },
-    `${target.name} delayed by ${(fault.delay_us ?? 0) / 1000} ms${endOf(page, fault)}`,
+    `${target.name} delayed${fault.delay_us ? ` by ${fault.delay_us / 1000} ms` : ''}${endOf(page, fault)}`,
     ...actionButtons(page, [!fault.of_run && undelaying(target)]))
 }
 
 /**
  * endOf says when a fault ends. It returns '' for one that lasts until it is healed.
  * @param {Page} page
- * @param {NetworkFault} [fault]
+ * @param {Fault} [fault]
  */
 function endOf({ moment }, fault) {
-  if (!fault) return ''
-  return fault.of_run ? ', in a chaos run' : `, ${duration(Math.max(0, Math.ceil((fault.until_ms - moment.time) / 1000)))} left`
+  if (fault?.of_run) return ', in a chaos run'
+  if (!fault?.until_ms) return ''
+  return `, ${duration(Math.max(0, Math.ceil((fault.until_ms - moment.time) / 1000)))} left`
 }
 
 /**

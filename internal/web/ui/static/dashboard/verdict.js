@@ -44,7 +44,8 @@ export function drawVerdict(page) {
     page.trouble && h('p', { class: 'trouble', role: 'alert' }, page.trouble),
     h('div', { class: 'head' },
       h('svg', { class: `sign ${verdict.level}`, viewBox: '0 0 46 46', role: 'img', 'aria-label': sign.name }, sign.outline, sign.inside),
-      h('div', {}, h('h1', {}, verdict.headline), h('p', {}, sentence(withClientNames(verdict.detail ?? ''))))),
+      h('div', {}, h('h1', {}, verdict.headline), h('p', {}, sentence(withClientNames(verdict.detail ?? ''))),
+        verdict.fault && h('p', { class: 'injected' }, `Injected: ${verdict.fault}`))),
     h('div', { class: 'answers' },
       answer('Data', verdict.data), answer('Clients', verdict.clients), answer('Next', verdict.next, status && progress(status, verdict.next))))
   if (said !== verdict.headline && !isTelling(page)) $('said').textContent = said = verdict.headline

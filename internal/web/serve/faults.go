@@ -3,6 +3,7 @@ package serve
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"zeph/internal/core/mon/softstate"
 	"zeph/internal/net/cutgate"
@@ -12,20 +13,10 @@ import (
 	"zeph/pkg/status"
 )
 
-// faultsIn returns the active faults of a gate's directory, which may be "". Daemons apply no fault from a file that
-// they cannot read, so an error means that there are none.
-func faultsIn(dir string) []cutgate.Fault {
-	if dir == "" {
-		return nil
-	}
-	faults, _ := cutgate.Dir(dir).List()
-	return faults
-}
-
-// GatedDaemons is like Daemons, for a cluster that is not a lab. It returns the daemons that the partitions and delays
-// in a directory name, and the given monitors, such as "a". It returns nil if there is no such fault.
-func GatedDaemons(dir string, mons []string) []view.Daemon {
-	return presume(faultsIn(dir), roster{mons: mons})
+// PresumedDaemons is like LabDaemons, for a cluster that is not a lab. It returns the daemons that the faults name, and
+// the given monitors, such as "a". It returns nil if there are no faults.
+func PresumedDaemons(faults []cutgate.Fault, mons []string) []view.Daemon {
+	return presume(faults, roster{mons: mons})
 }
 
 // roster is what the monitors last said about the daemons.
@@ -62,10 +53,10 @@ func (r roster) without(silentMons []string) roster {
 	return r
 }
 
-// presume returns the daemons that seem to be running, with the faults that affect them, or nil if there are no faults.
+// presume returns the daemons with the state in which the faults have left them, or nil if there are no faults.
 // Processes cannot be observed outside a lab, so a daemon that is missing counts only if a fault explains its absence.
 func presume(faults []cutgate.Fault, r roster) []view.Daemon {
-	if len(faults) == 0 {
+	if faults = cutgate.Visible(faults); len(faults) == 0 {
 		return nil
 	}
 	names := slices.Clone(r.osds)
@@ -80,21 +71,35 @@ func presume(faults []cutgate.Fault, r roster) []view.Daemon {
 	var daemons []view.Daemon
 	for _, name := range slices.Compact(names) {
 		isExplained := slices.Contains(affected, name) && !slices.Contains(r.stopped, name)
-		if name != cutgate.Clients && (isExplained || !slices.Contains(r.missing, name)) {
-			daemons = append(daemons, view.Daemon{Name: name, State: view.Runs, Presumed: true})
+		state := presumedState(name, faults)
+		if name != cutgate.Clients && (isExplained || state != view.Runs || !slices.Contains(r.missing, name)) {
+			daemons = append(daemons, view.Daemon{Name: name, State: state, Presumed: true})
 		}
 	}
 	applyFaults(daemons, faults)
 	return daemons
 }
 
-// applyFaults adds the effects of a gate's faults to the daemons.
-func applyFaults(daemons []view.Daemon, faults []cutgate.Fault) {
+func presumedState(daemon string, faults []cutgate.Fault) view.State {
 	for _, f := range faults {
+		switch {
+		case !slices.Contains(f.Side, daemon):
+		case f.EndsProcess():
+			return view.Dead
+		case f.Verb == cutgate.Pause:
+			return view.Paused
+		}
+	}
+	return view.Runs
+}
+
+// applyFaults adds the effects of partitions and delays to the daemons.
+func applyFaults(daemons []view.Daemon, faults []cutgate.Fault) {
+	for _, f := range cutgate.Visible(faults) {
 		for i := range daemons {
 			d := &daemons[i]
-			if f.Delay > 0 {
-				d.Delayed = d.Delayed || slices.Contains(f.Side, d.Name)
+			if !f.IsPartition() {
+				d.Delayed = d.Delayed || (f.Verb == cutgate.Delay && slices.Contains(f.Side, d.Name))
 				continue
 			}
 			for _, other := range daemons {
@@ -107,13 +112,26 @@ func applyFaults(daemons []view.Daemon, faults []cutgate.Fault) {
 	}
 }
 
-// listFaults adds a gate's faults to those that a frame lists.
+// ViewOf returns the faults that observers show.
+func ViewOf(faults []cutgate.Fault) (shown []view.Fault) {
+	for _, f := range cutgate.Visible(faults) {
+		one := view.Fault{
+			Verb: f.Verb, Side: f.Side, From: f.From, Effect: f.Effect(), Ending: f.Ending(time.Now()),
+			DelayUS: f.Delay.Microseconds(), OfRun: f.OfRun,
+		}
+		if !f.Until.IsZero() {
+			one.UntilMS = f.Until.UnixMilli()
+		}
+		shown = append(shown, one)
+	}
+	return shown
+}
+
+// listFaults adds the faults to a frame.
 func listFaults(frame *view.Frame, faults []cutgate.Fault) {
-	for _, f := range faults {
-		frame.Faults = append(frame.Faults, view.NetworkFault{
-			Side: f.Side, Effect: f.Effect(), DelayUS: f.Delay.Microseconds(), UntilMS: f.Until.UnixMilli(), OfRun: f.OfRun,
-		})
-		if f.Delay == 0 {
+	frame.Faults = ViewOf(faults)
+	for _, f := range cutgate.Visible(faults) {
+		if f.IsPartition() {
 			frame.Partitions = append(frame.Partitions, f.Side)
 		}
 	}

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"io"
 	"net"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"zeph/internal/net/messenger"
 	"zeph/internal/test/bubble"
 	_ "zeph/internal/test/testenv"
+	"zeph/pkg/wire"
 )
 
 // pipes is a transport whose connections are pipes, with the test at the other end.
@@ -36,15 +35,17 @@ func (p pipe) Read(b []byte) (int, error)                { return p.end.Read(b) 
 func (p pipe) Writev(bufs [][]byte, _ bool) (int, error) { return p.end.Write(bufs[0]) }
 func (p pipe) Close() error                              { return p.end.Close() }
 
-func TestPortRules(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "cuts", "osd.0")
-	t.Setenv(Env, file)
+func TestPartitionHoldsTraffic(t *testing.T) {
+	d := Dir(t.TempDir())
 	bubble.Test(t, func(t *testing.T) {
-		set := func(r Rules) {
-			if err := Write(file, r); err != nil {
-				t.Fatal(err)
-			}
-			time.Sleep(MaxAge)
+		set := func(from, way string) {
+			must(t, d.Clear())
+			start(t, d, Fault{Side: []string{"osd.0"}, From: []string{from}, Way: way}, UntilHealed)
+		}
+		to := func(name string) context.Context {
+			entity, err := wire.ParseEntity(name)
+			must(t, err)
+			return messenger.WithDialledPeer(t.Context(), entity)
 		}
 		// result runs an operation in the background, and returns a function that reports whether it has finished.
 		result := func(op func() error) func() (bool, error) {
@@ -60,16 +61,13 @@ func TestPortRules(t *testing.T) {
 			}
 		}
 		inner := &pipes{}
-		gated := Wrap(inner, "")
-		if !IsObeyed(file, os.Getpid()) || IsObeyed(file, os.Getpid()+1) {
-			t.Error("IsObeyed does not identify this process")
-		}
+		gated := &transport{inner, &gate{daemon: "osd.0", dir: d}}
 
-		set(Rules{In: []int{7}})
-		if _, err := gated.Dial(t.Context(), "tcp://127.0.0.1:7", messenger.Dealer); !errors.Is(err, context.DeadlineExceeded) {
+		set("osd.7", In)
+		if _, err := gated.Dial(to("osd.7"), "tcp://127.0.0.1:7", messenger.Dealer); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a dial across the partition returns %v, want a timeout", err)
 		}
-		c, err := gated.Dial(t.Context(), "tcp://127.0.0.1:8", messenger.Dealer)
+		c, err := gated.Dial(to("osd.8"), "tcp://127.0.0.1:8", messenger.Dealer)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -77,14 +75,14 @@ func TestPortRules(t *testing.T) {
 
 		got := make([]byte, 4)
 		read := result(func() error { _, err := c.Read(got); return err })
-		set(Rules{In: []int{8}}) // change the rules while the read is blocked
+		set("osd.8", In) // change the rules while the read is blocked
 		if n, err := c.Writev([][]byte{[]byte("ping")}, true); n != 4 || err != nil {
 			t.Errorf("a write in the open direction returns %d, %v", n, err)
 		}
 		if ended, _ := read(); ended {
 			t.Fatal("the echo crosses the partition")
 		}
-		set(Rules{Out: []int{Everyone}})
+		set("osd.8", Out)
 		if ended, err := read(); !ended || err != nil || string(got) != "ping" {
 			t.Errorf("after healing, the read returns %q, %v (ended: %v)", got, err, ended)
 		}

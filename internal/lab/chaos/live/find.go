@@ -8,58 +8,76 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos/engine"
-	"zeph/internal/lab/chaos/gate"
+	"zeph/internal/lab/chaos/inject"
 	"zeph/internal/net/cutgate"
 	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 )
 
-// Network is the gates of the user's cluster, for faults outside a run. Finding them needs no monitor, so that any
-// partition can be healed.
-type Network struct {
-	gate.Rules
-	Advice string // what to do about daemons without a gate
+// Found is the user's cluster, for faults outside a run. Finding it needs no monitor, so that any fault can be healed.
+type Found struct {
+	*inject.Injector
+	Mons []string // the monitors in the cluster file, such as mon.a
 
+	fsid   osdmap.UUID
 	source clientSource
 }
 
-// OpenNetwork finds the gates of the cluster that any other command would use. The caller must call Close.
-func OpenNetwork(ctx context.Context, o client.OpenOptions) (*Network, error) {
-	source, fsid, err := findCluster(ctx, o)
+// Find finds the cluster that any other command would use. The caller must call Close.
+func Find(ctx context.Context, o client.OpenOptions) (*Found, error) {
+	source, file, err := findCluster(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	n := &Network{Advice: gate.UpdateCompose, source: source}
-	if dir := os.Getenv(cutgate.DirEnv); dir != "" { // in one of the project's containers
-		n.Rules = cutgate.Dir(dir)
-		return n, nil
+	f := &Found{fsid: file.FSID, source: source}
+	for _, mon := range file.Mons {
+		f.Mons = append(f.Mons, "mon."+mon.Name)
 	}
-	if l := labWith(fsid, source.ClusterFile); l != nil {
-		n.Rules, n.Advice = cutgate.Dir(l.FaultsDir()), gate.UpdateLab
-		return n, nil
+	if l := labWith(f.fsid, source.ClusterFile); l != nil {
+		f.Injector = inject.ForLab(l)
+		return f, nil
 	}
-	project, err := projectWith(ctx, fsid)
+	if dir := os.Getenv(cutgate.DirEnv); dir != "" {
+		f.Injector = inject.InContainer(cutgate.Dir(dir))
+		return f, nil
+	}
+	project, err := projectWith(ctx, f.fsid)
 	if err != nil {
 		return nil, err
 	}
-	n.Rules = gate.NewRemote(project)
-	return n, nil
+	f.Injector = inject.ForProject(project, daemonIn)
+	return f, nil
 }
 
 // Connect connects a client in the same way as the user's commands do.
-func (n *Network) Connect(ctx context.Context) (*client.Client, error) {
-	return n.source.open(ctx, false)
+func (f *Found) Connect(ctx context.Context, timeout time.Duration) (*client.Client, error) {
+	return f.source.openWithTimeout(ctx, timeout, false)
 }
 
-// Close releases what OpenNetwork has opened. Faults stay.
-func (n *Network) Close() {
-	if remote, ok := n.Rules.(*gate.Remote); ok {
-		remote.Close()
+// UndoAbandonedRun undoes the changes of this user's run on the cluster, if it has crashed, and returns its directory.
+func (f *Found) UndoAbandonedRun(ctx context.Context) (directory string, err error) {
+	if !HasJournal() {
+		return "", nil
 	}
+	return cleanOne(ctx, f.fsid.String())
+}
+
+// daemonIn returns the name of a container's daemon. It reads the store only if the container's settings do not say,
+// because that takes a command for each container.
+func daemonIn(ctx context.Context, c *engine.Container) (string, error) {
+	if id := c.Env("ZEPH_ID"); id != "" && c.Runs("zeph-osd") && !slices.Contains(c.Args, "--id") {
+		return "osd." + id, nil
+	}
+	if i := slices.Index(c.Args, "--name"); i >= 0 && i+1 < len(c.Args) && c.Runs("zeph-mon") {
+		return "mon." + c.Args[i+1], nil
+	}
+	id, err := identityOf(ctx, c)
+	return id.name, err
 }
 
 // labWith returns the lab that owns a cluster file, or else the only running lab with an fsid, or else nil.
@@ -82,7 +100,7 @@ func labWith(fsid osdmap.UUID, clusterFile string) *lab.Lab {
 
 // projectWith returns the Compose project whose containers have a cluster file with an fsid.
 func projectWith(ctx context.Context, fsid osdmap.UUID) (string, error) {
-	const scope = "only a lab of this user, or a Compose project on the current container engine, can be partitioned"
+	const scope = "only a lab of this user, or a Compose project on the current container engine, can be given faults"
 	all, err := engine.List(ctx, "status=running", "label="+engine.ProjectLabel)
 	if err != nil {
 		return "", fmt.Errorf("no lab runs cluster %v, and the containers could not be listed: %w; %s", fsid, err, scope)
@@ -90,8 +108,9 @@ func projectWith(ctx context.Context, fsid osdmap.UUID) (string, error) {
 	var matches []string
 	isRead := map[string]bool{}
 	for _, c := range all {
-		isDaemon := c.Runs("zeph-mon") || c.Runs("zeph-osd")
-		if !isDaemon || isRead[c.Project()] {
+		// The clients' containers count too, because faults may have stopped all daemons.
+		isMember := c.Runs("zeph-mon") || c.Runs("zeph-osd") || c.Env(cutgate.DirEnv) != ""
+		if !isMember || isRead[c.Project()] {
 			continue
 		}
 		text, err := engine.ReadFile(ctx, c.ID, c.Env("ZEPH_CLUSTER"))

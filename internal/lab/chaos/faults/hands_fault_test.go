@@ -7,7 +7,7 @@ import (
 	"zeph/internal/sim/scenario"
 )
 
-func TestGateFaultOf(t *testing.T) {
+func TestFaultOf(t *testing.T) {
 	l := &scenario.Layout{
 		Mons: []string{"mon.a"},
 		OSDs: []scenario.OSD{{Name: "osd.0", Location: "host=h1"}, {Name: "osd.1", Location: "host=h1"}, {Name: "osd.2"}},
@@ -24,7 +24,7 @@ func TestGateFaultOf(t *testing.T) {
 			t.Fatal(err)
 		}
 		step := &s.Steps[0]
-		f, err := gateFaultOf(step, l, l.Select(step.Selectors()...))
+		f, err := faultOf(step, l, l.Select(step.Selectors()...))
 		got := f.String()
 		if err != nil {
 			got = err.Error()

@@ -1,0 +1,60 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"context"
+	"os"
+	"time"
+
+	"zeph/internal/cli/app"
+	"zeph/internal/cli/clustercmd/relay"
+	"zeph/internal/lab"
+	"zeph/internal/net/cutgate"
+	"zeph/internal/view"
+	"zeph/internal/web/serve"
+)
+
+// relayTimeout limits the question to the relay, which replies from a file.
+const relayTimeout = 2 * time.Second
+
+// observe implements app.App.Observe. The faults come from the lab's directory, from the volume inside the Compose
+// cluster, or from its relay. If none can be read, the command has only the monitors to go by.
+func observe(a *app.App, hasTrouble bool) ([]view.Daemon, []view.Fault) {
+	file, path, err := a.ReadCluster()
+	if err != nil {
+		return nil, nil
+	}
+	var faults []cutgate.Fault
+	if l := labOf(path); l != nil {
+		faults, _ = l.Faults()
+		if !hasTrouble && len(faults) == 0 {
+			return nil, nil
+		}
+		return serve.LabDaemons(l, faults), serve.ViewOf(faults)
+	}
+	if dir := cutgate.Dir(os.Getenv(cutgate.DirEnv)); dir != "" {
+		faults, _ = dir.List()
+	} else if file.Proxy != "" {
+		ctx, cancel := context.WithTimeout(context.Background(), relayTimeout)
+		defer cancel()
+		faults, _ = relay.Faults(ctx, file.Proxy)
+	}
+	var mons []string
+	for _, m := range file.Mons {
+		mons = append(mons, m.Name)
+	}
+	return serve.PresumedDaemons(faults, mons), serve.ViewOf(faults)
+}
+
+// nameFaultsOnError names the faults of the lab in dir, which may be the reason why a command has failed.
+func nameFaultsOnError(a *app.App, dir string, err error) error {
+	if err == nil {
+		return nil
+	}
+	if l, errOpen := lab.Open(dir); errOpen == nil {
+		faults, _ := l.Faults()
+		a.NameFaults(serve.ViewOf(faults))
+	}
+	return err
+}
