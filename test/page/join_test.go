@@ -57,6 +57,7 @@ func TestFailureAfterJoin(t *testing.T) {
 	for i, text := range []string{
 		"balancer: pg 1.1 has no upmap: relieves osd.3; removes an upmap item",
 		"balancer: pg 1.2 has the upmap osd.1 → osd.6: cancels a backfill, to move less data",
+		"balancer: changed the upmaps of 3 PGs, which zeph map diff lists; for example, pg 1.3 has no upmap: osd.2 has no room",
 	} {
 		joined.Log = append(joined.Log, status.LogLine{Seq: uint64(100 + i), TimeMS: 9000, Epoch: 9, Text: text})
 	}
@@ -66,6 +67,7 @@ func TestFailureAfterJoin(t *testing.T) {
 	p.rewind(1)
 	p.says(".growth", "joined, .* (PGs|bytes) per OSD")
 	p.says("#log", "the balancer reassigns 2 PGs to even out the OSDs")
+	p.says("#log", "the balancer redirects 3 PGs away from OSDs without room")
 	p.rewind(2)
 	p.wait(`!document.querySelector('.growth') && !document.querySelector('#log').textContent.includes('upmap')`)
 }

@@ -124,7 +124,7 @@ func testOwedPlans(t *testing.T, r release) {
 // balancerProgress reports whether a cluster log says that the balancer has held PGs, and has moved one since.
 func balancerProgress(log []byte) (hasHeld, hasPlanned bool) {
 	_, since, hasHeld := bytes.Cut(log, []byte("until it has planned"))
-	return hasHeld, bytes.Contains(since, []byte("balancer: pg "))
+	return hasHeld, bytes.Contains(since, []byte("balancer: pg ")) || bytes.Contains(since, []byte("balancer: changed "))
 }
 
 func recordOwedPlan(t *testing.T, r release, dir string) {

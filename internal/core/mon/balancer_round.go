@@ -78,6 +78,9 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
+// moveMessage starts the lines in which the leader's own log gives the reason for each move of a plan.
+const moveMessage = "the balancer has changed an upmap"
+
 // applyPlan adds a plan's moves to a draft, logs them, and reports whether they fit.
 func (l *leader) applyPlan(d *draft, plan *balance.Plan) bool {
 	if len(plan.Moves) == 0 {
@@ -87,17 +90,14 @@ func (l *leader) applyPlan(d *draft, plan *balance.Plan) bool {
 		l.c.log(core.Error, "a plan of the balancer does not fit the map", "epoch", d.epoch(), "err", err)
 		return false
 	}
-	logged := min(len(plan.Moves), int(d.st.number("balancer_max_moves")))
-	for _, m := range plan.Moves[:logged] {
-		reason := m.Reason
-		if m.Bytes > 0 && !plan.Redirects {
-			reason = "moves " + units.SizeText(m.Bytes) + " and " + reason
-		}
-		d.note("info", l.c.entity.String(), fmt.Sprintf("balancer: %s: %s", describeMove(&m), reason))
-	}
-	if rest := len(plan.Moves) - logged; rest > 0 {
-		d.note("info", l.c.entity.String(),
-			fmt.Sprintf("balancer: made %s; zeph map diff lists them", units.CountText(rest, "more move")))
+	d.note("info", l.c.entity.String(), "balancer: "+describePlan(plan))
+	if len(plan.Moves) > 1 {
+		detailed := plan.Moves[:min(len(plan.Moves), int(d.st.number("balancer_max_moves")))]
+		d.onCommit = append(d.onCommit, func(e osdmap.Epoch) {
+			for i := range detailed {
+				l.c.log(core.Info, moveMessage, "move", explainMove(plan, &detailed[i]), "epoch", e)
+			}
+		})
 	}
 	return true
 }

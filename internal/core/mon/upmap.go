@@ -6,6 +6,7 @@ import (
 
 	"zeph/internal/core"
 	"zeph/internal/core/balance"
+	"zeph/internal/text/units"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 )
@@ -92,6 +93,29 @@ func (s *State) checkPlanEpoch(epoch osdmap.Epoch) error {
 		}
 	}
 	return nil
+}
+
+// describePlan describes a plan of the balancer in one line. Its first move stands for the others, which have the same
+// purpose.
+func describePlan(plan *balance.Plan) string {
+	first := explainMove(plan, &plan.Moves[0])
+	if len(plan.Moves) == 1 {
+		return first
+	}
+	pgs := make(map[osdmap.PGID]bool)
+	for i := range plan.Moves {
+		pgs[plan.Moves[i].PG] = true
+	}
+	return fmt.Sprintf("changed the upmaps of %s, which zeph map diff lists; for example, %s",
+		units.CountText(len(pgs), "PG"), first)
+}
+
+// explainMove describes the effect of a plan's move, and its reason.
+func explainMove(plan *balance.Plan, m *balance.Move) string {
+	if m.Bytes > 0 && !plan.Redirects {
+		return fmt.Sprintf("%s: moves %s and %s", describeMove(m), units.SizeText(m.Bytes), m.Reason)
+	}
+	return describeMove(m) + ": " + m.Reason
 }
 
 // describeMove describes the effect of a move, such as "pg 1.a has the upmap osd.3 → osd.5".

@@ -451,6 +451,9 @@ func (w *world) effect(n *node, e core.Effect) {
 	case core.Drop:
 		delete(w.requests, e.To)
 	case core.Log:
+		if e.Message == moveMessage {
+			w.printf("  %v", e.Args[1])
+		}
 		if w.printWarnings && e.Level >= core.Warn {
 			w.printf("%s warns: %s %v", n.name, e.Message, e.Args)
 		}

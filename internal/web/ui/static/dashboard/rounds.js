@@ -1,4 +1,5 @@
-// The monitors log every upmap that they change. The web UI shows one line for each epoch instead.
+// The monitors log a plan with one of its upmaps, and monitors of release 0.12 logged every upmap. The web UI shows one
+// plain line for each epoch instead.
 import { count } from '../shared/words.js'
 
 /** @type {{ pattern: RegExp, summary: (pgs: string) => string }[]} */
@@ -9,6 +10,8 @@ const kinds = [
   { pattern: /^pg (\S+): removed an upmap|^removed \d+ more upmaps/, summary: () => 'some exceptions to CRUSH’s placement no longer apply, and were removed' },
 ]
 
+const plan = /^balancer: changed the upmaps of (\S+ PGs?), .*?; for example, (.*)$/
+
 /**
  * withRoundsSummed replaces each epoch's lines about upmaps with a summary.
  * @param {LogLine[]} lines
@@ -17,8 +20,10 @@ export function withRoundsSummed(lines) {
   /** @type {Map<string, { line: LogLine, pgs: Set<string | undefined> }>} */
   const rounds = new Map()
   return lines.flatMap(line => {
-    const kind = kinds.find(({ pattern }) => pattern.test(line.text))
+    const [, pgs, example] = plan.exec(line.text) ?? []
+    const kind = kinds.find(({ pattern }) => pattern.test(example ? `balancer: ${example}` : line.text))
     if (!kind) return [line]
+    if (pgs) return [{ ...line, text: kind.summary(pgs) }]
     const key = `${line.epoch} ${kinds.indexOf(kind)}`
     const known = rounds.get(key)
     const round = known ?? { line: { ...line }, pgs: new Set() }
