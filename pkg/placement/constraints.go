@@ -147,6 +147,16 @@ func (t *Take) device(id osdmap.OSDID) device {
 // Weight returns the CRUSH weight of an OSD, or 0 if this take … emit sequence cannot choose the OSD.
 func (t *Take) Weight(id osdmap.OSDID) crush.Weight { return t.device(id).weight }
 
+// Path returns the root, followed by the item that each choose step must pick to reach an OSD, which ends with the OSD
+// itself. It returns nil if the sequence cannot reach the OSD. Do not modify the result.
+func (t *Take) Path(id osdmap.OSDID) []crush.ItemID { return t.device(id).path }
+
+// IsNested reports whether the sequence puts several replicas into a bucket that it has chosen, such as two on each of
+// three hosts.
+func (t *Take) IsNested() bool {
+	return len(t.levels) > 1 && slices.ContainsFunc(t.levels[1:], func(l level) bool { return l.n > 1 })
+}
+
 // Part returns the part of a mapping that this take … emit sequence fills.
 func (t *Take) Part(mapping []osdmap.OSDID) []osdmap.OSDID {
 	return mapping[min(t.First, len(mapping)):min(t.First+t.Count, len(mapping))]

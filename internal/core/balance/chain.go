@@ -66,14 +66,26 @@ func (c *chain) repeats() bool {
 	return false
 }
 
-// compareFills compares the fills of the chain's OSDs after it with those before it, fullest first. A negative result
-// means that the chain makes them more even.
+// compareFills is loadChange.compareFills for the chain's OSDs.
 func (c *chain) compareFills() int {
-	change := make(map[*osd]int64, maxHops+1)
+	change := make(loadChange, maxHops+1)
 	for hop := range c.backward {
-		change[hop.before.to] -= int64(hop.pg.load())
-		change[hop.to] += int64(hop.pg.load())
+		change.move(hop.pg, hop.before.to, hop.to)
 	}
+	return change.compareFills()
+}
+
+// loadChange has the bytes that some moves add to the load of each OSD.
+type loadChange map[*osd]int64
+
+func (change loadChange) move(p *pg, from, to *osd) {
+	change[from] -= int64(p.load())
+	change[to] += int64(p.load())
+}
+
+// compareFills compares the OSDs' fills after the moves with their fills before, fullest first. A negative result means
+// that the moves make them more even.
+func (change loadChange) compareFills() int {
 	var before, after []uint64
 	for o, bytes := range change {
 		before, after = append(before, o.fill), append(after, o.fillAt(o.load+uint64(bytes)))

@@ -60,6 +60,7 @@ type osd struct {
 	incoming uint64 // bytes assigned to the OSD that have not arrived yet
 
 	needsRelief bool // its disk is nearfull or worse; only in automatic plans
+	hasFilled   bool // the plan takes PGs from it for the sake of a much emptier OSD
 }
 
 type pool struct {

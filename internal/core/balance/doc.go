@@ -2,9 +2,11 @@
 // only integers, so monitors, the simulator and "zeph balancer" compute the same plan from the same input.
 //
 //	placement.Table, sizes of PGs ──▶ cluster ──▶ Eval       how far each OSD is from its share
-//	                                          ──▶ Optimize   moves that relieve the fullest OSDs
+//	                                          ──▶ Optimize   moves that relieve the fullest OSDs, and fill the emptiest
 //	                                          ──▶ Hold       moves that cancel pending backfill
 //	                                          ──▶ Keep       moves that keep PGs in place across a change
+//	                                          ──▶ PlanFirst  what the monitors add to the epoch of a change
+//	                                          ──▶ Predict    where the PGs will be once the monitors have finished
 //	                                          ──▶ Rescue     other OSDs for incomplete replicas that do not fit
 //	                                          ──▶ Advise     the pg_num that each pool should have
 //	placement.Table ──────────────────────────────▶ Review     upmaps that are illegal or have no effect
@@ -25,8 +27,11 @@
 //
 // Every move leaves its PG in a mapping that placement.Constraints allows, with at least as many failure domains as
 // before. After each move that Optimize makes, the target OSD is still emptier than the source OSD was before the move,
-// so every prefix of a plan is an improvement, and planning terminates. Unless a limit cuts a plan short, planning
-// again after applying it yields no moves.
+// so every prefix of a plan is an improvement, and planning terminates. Where a nested rule makes several replicas move
+// together, they are an improvement as a whole. Unless a limit cuts a plan short, planning again after applying it
+// yields no moves.
+//
+// A complete plan leaves no upmap item whose removal would be such a move, to an OSD that is a tenth emptier.
 //
 // A plan that redirects pending moves (Options.Automatic) consists of chains of moves, and must be applied as a whole.
 // It makes the OSDs more even, and does not increase the bytes to be backfilled.

@@ -62,6 +62,15 @@ func (r *Report) Fullest() (most Deviation) {
 	return most
 }
 
+// IsWorse reports whether an OSD has moved far enough from its share to wake the automatic balancer, whose last search
+// left it at the given deviation. It must have drifted by more than the tolerance since, and be either starved or above
+// twice the tolerance. This hysteresis keeps evenly growing pools from constantly waking the balancer.
+func (o OSD) IsWorse(was, tolerance Deviation) bool {
+	isOverfull := o.Deviation > max(was, tolerance)+tolerance
+	hasEmptied := o.IsStarved && o.Deviation < was-tolerance
+	return isOverfull || hasEmptied
+}
+
 func (c *cluster) loadMeasure() Measure {
 	hasSmall, hasLarge := false, false
 	for _, p := range c.pools {
@@ -97,6 +106,8 @@ type OSD struct {
 	Load      uint64       `json:"load_bytes"`
 	Share     uint64       `json:"share_bytes"`
 	Deviation Deviation    `json:"deviation_percent"`
+
+	IsStarved bool `json:"-"` // it is a tenth emptier than the fullest OSD of its group
 }
 
 // Eval reports how far each OSD's load deviates from its fair share.
@@ -113,6 +124,11 @@ func (c *cluster) report() *Report {
 		r.Groups[i] = Group{Name: g.name(c.osdmap.Crush()), Load: g.load, Weight: g.weight}
 		byGroup[g] = &r.Groups[i]
 	}
+	highest := make(map[*group]uint64) // fill
+	for i := range c.osds {
+		o := &c.osds[i]
+		highest[o.group] = max(highest[o.group], o.fill)
+	}
 	for i := range c.osds {
 		o := &c.osds[i]
 		g := byGroup[o.group]
@@ -120,6 +136,7 @@ func (c *cluster) report() *Report {
 			continue
 		}
 		row := OSD{ID: o.id, Group: g.Name, PGs: len(o.pgs), Load: o.load, Share: o.share, Deviation: o.deviation()}
+		row.IsStarved = isBelowBy(o.fill, highest[o.group], widestGap)
 		if g.OSDs == 0 || row.Deviation > g.Fullest.Deviation {
 			g.Fullest = row
 		}

@@ -12,7 +12,8 @@ import (
 // and mayKeep selects PGs.
 //
 // A replica still moves if the rule no longer allows its OSD, if that OSD is short of space, or if staying would leave
-// the PG in fewer failure domains. Of the options, only MaxMoves and SkipPools apply.
+// the PG in fewer failure domains. Nor is it kept from an OSD that is down, because no plan could release it there. Of
+// the options, only MaxMoves and SkipPools apply.
 func Keep(before *placement.Table, in Input, opt Options, mayKeep func(osdmap.PGID) bool) []Move {
 	c := newCluster(in, Options{Automatic: true, SkipPools: opt.SkipPools})
 	var moves []Move
@@ -48,6 +49,11 @@ func (c *cluster) closestTo(p *pg, wanted []osdmap.OSDID) []osdmap.OSDID {
 	for at, id := range wanted {
 		if o := c.osd(id); o == nil || o.needsRelief || o.weight == 0 {
 			trial.acting[at] = osdmap.NoOSD
+		}
+	}
+	for _, id := range p.osds {
+		if id != osdmap.NoOSD && c.osdmap.IsDown(id) {
+			trial.acting = append(trial.acting, id) // so that it keeps its position
 		}
 	}
 	mapping := p.osds

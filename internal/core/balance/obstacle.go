@@ -12,7 +12,7 @@ func (s *search) obstacle(from *osd) string {
 	if s.osdmap.IsDown(from.id) {
 		return "it is down"
 	}
-	pgs := s.worthMoving(from)
+	pgs := worthMoving(from, from.excess())
 	if len(pgs) == 0 {
 		return "its data is in pools that are left out, or fixed by pg_upmap"
 	}
@@ -54,10 +54,6 @@ func (s *search) whyNot(p *pg, from, to *osd) string {
 
 // reaches reports whether the pool's rule can choose an OSD for a position.
 func (p *pool) reaches(at int, id osdmap.OSDID) bool {
-	for _, t := range p.rule.Takes() {
-		if at < t.First+t.Count {
-			return t.Weight(id) > 0
-		}
-	}
-	return false
+	t := p.rule.takeAt(at)
+	return t != nil && t.Weight(id) > 0
 }

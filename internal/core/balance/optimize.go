@@ -10,8 +10,9 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Optimize plans moves until no OSD is above its limit, no further move helps, or a limit in the options is reached.
-// Each move takes one replica from the fullest OSD that can still be relieved.
+// Optimize plans moves until no further move helps, or a limit in the options is reached. Each move takes a replica
+// from the fullest OSD that is above its limit and can still be relieved. Once there is none, moves fill the OSDs that
+// are a tenth emptier than others.
 //
 // The greedy search can narrowly miss its goal when PGs are few and large. Planning is cheap in that case, so Optimize
 // repeats the search with different tie-breaks and returns the best plan.
@@ -68,8 +69,9 @@ func (p *Plan) nearMiss(opt Options) bool {
 // with different tie-breaks.
 type Search struct {
 	search
-	stuck    []bool // by OSD: no move was found for it in this pass
-	progress bool   // this pass has made a move, so stuck OSDs are worth retrying
+	stuck     []bool // by OSD: no move was found for it in this pass
+	progress  bool   // this pass has made a move, so stuck OSDs are worth retrying
+	isFilling bool   // this pass fills much emptier OSDs, because no OSD above its limit can be relieved
 	// explained counts the OSDs, fullest first, for which the search has already looked for the reason why they remain
 	// above their limit.
 	explained int
@@ -132,22 +134,26 @@ func (s *Search) Run(effort int) *Plan {
 }
 
 // step tries to move a PG off the fullest OSD that is not stuck (known to have no possible move). Once all OSDs are
-// stuck, each call instead records why one OSD stays above its limit.
+// stuck in both kinds of pass, each call instead records why one OSD stays above its limit.
 func (s *Search) step() {
+	needsMove, bestMove := func(o *osd) bool { return o.excess() > 0 }, s.bestMove
+	if s.isFilling {
+		needsMove, bestMove = func(o *osd) bool { return s.isMuchEmptier(s.byFill[0], o) }, s.bestFill
+	}
 	for _, from := range slices.Backward(s.byFill) {
-		if from.excess() == 0 || s.stuck[from.id] || s.osdmap.IsDown(from.id) {
+		if !needsMove(from) || s.stuck[from.id] || s.osdmap.IsDown(from.id) {
 			continue
 		}
-		if best := s.bestMove(from); best.pg == nil {
+		if best := bestMove(from); best.pg == nil {
 			s.stuck[from.id] = true
 		} else {
 			s.progress = s.take(from, best)
 		}
 		return
 	}
-	if s.progress {
+	if s.progress || !s.isFilling {
 		clear(s.stuck)
-		s.progress = false
+		s.isFilling, s.progress = !s.progress, false
 		return
 	}
 	s.explained++
@@ -178,7 +184,7 @@ const (
 	overheadDivisor = 8192
 
 	// negligibleDivisor determines which PGs are too small to be worth moving. An OSD's smallest PGs are left alone if
-	// their total size is less than the OSD's excess load divided by this number.
+	// their total size is less than the load to be moved divided by this number.
 	negligibleDivisor = 8
 )
 
@@ -200,14 +206,23 @@ func (s *search) take(from *osd, c candidate) bool {
 		return false
 	}
 	fromWas, toWas := from.deviation(), c.to.deviation()
-	m := s.setItems(c.pg, s.moved(c.pg, c.pg.position(from), c.to.id))
+	m := s.setItems(c.pg, s.mappingAfter(from, &c))
 	if m == nil {
 		return false
 	}
-	m.Reason = fmt.Sprintf("relieves %v, %s → %v; %v %s → %v",
-		from.id, fromWas.number(), from.deviation(), c.to.id, toWas.number(), c.to.deviation())
+	source := fmt.Sprintf("%s → %v", fromWas.number(), from.deviation())
+	target := fmt.Sprintf("%s → %v", toWas.number(), c.to.deviation())
+	m.Reason = fmt.Sprintf("relieves %v, %s; %v %s", from.id, source, c.to.id, target)
+	if c.fills {
+		m.Reason = fmt.Sprintf("fills %v, %s; %v %s", c.to.id, target, from.id, source)
+		from.hasFilled = true
+	}
+	for _, other := range c.along {
+		m.Reason += fmt.Sprintf("; the rule makes %v → %v go along", other.from.id, other.to.id)
+		other.from.hasFilled = other.from.hasFilled || c.fills
+	}
 	switch {
-	case c.saves == 2:
+	case c.saves == 2*(1+len(c.along)):
 		m.Reason += "; cancels a backfill"
 	case c.undoes:
 		m.Reason += "; removes an upmap item"
@@ -221,6 +236,9 @@ func (s *search) take(from *osd, c candidate) bool {
 type candidate struct {
 	pg    *pg
 	to    *osd
+	along []shift // other replicas of the PG that must move with this one
+	fills bool    // the move is for the sake of its target; see bestFill
+
 	waste uint64 // the part of the PG's load that does not reduce the total excess; at most twice the PG's load
 	yield int64  // reduction in excess load per byte moved, in fixed point; see the constant perfect
 	// saves is the number of backfills that the move avoids: one if the source has not received the data yet, plus one
@@ -272,17 +290,28 @@ func (s *search) rank(p *pg) uint64 {
 }
 
 func (s *search) newCandidate(p *pg, from, to *osd) candidate {
-	load, at, overhead := p.load(), p.position(from), from.share/overheadDivisor
-	relief, added := min(load, from.excess()), above(to.load+load, to.limit)-to.excess()
+	at := p.position(from)
 	c := candidate{
-		pg: p, to: to, waste: load - relief + added, yield: perfect, rank: s.rank(p),
-		saves:  count(!p.holds(p.acting, at, from.id)) + count(p.holds(p.acting, at, to.id)),
+		pg: p, to: to, along: s.companions(p, from, to), yield: perfect, rank: s.rank(p),
 		undoes: p.holds(p.raw, at, to.id), isUpmapped: s.opt.Automatic && !p.holds(p.raw, at, from.id),
 	}
+	var load, relief, added uint64
+	add := func(from, to *osd) {
+		at := p.position(from)
+		load += p.load()
+		relief += min(p.load(), from.excess())
+		added += above(to.load+p.load(), to.limit) - to.excess()
+		c.saves += count(!p.holds(p.acting, at, from.id)) + count(p.holds(p.acting, at, to.id))
+	}
+	add(from, to)
+	for _, other := range c.along {
+		add(other.from, other.to)
+	}
+	c.waste = load - relief + added
 	if s.opt.StandsIn {
 		c.bonus = int64(count(c.undoes)+count(c.isUpmapped)) * itemBonus
 	}
-	if c.waste > 0 || load < 8*overhead {
+	if overhead := from.share / overheadDivisor; c.waste > 0 || load < 8*overhead {
 		c.yield = int64(mulDiv(relief, perfect-1, load+overhead)) - int64(mulDiv(added, perfect-1, load+overhead))
 	}
 	return c
@@ -292,7 +321,7 @@ func (s *search) newCandidate(p *pg, from, to *osd) candidate {
 // as the extra bytes moved fit within s.allowance.
 func (s *search) bestMove(from *osd) candidate {
 	var best, spread candidate
-	for _, p := range s.worthMoving(from) {
+	for _, p := range worthMoving(from, from.excess()) {
 		// try evaluates one target, and reports whether fuller targets can be skipped because they cannot be better.
 		try := func(to *osd) bool {
 			s.effort++
@@ -307,7 +336,7 @@ func (s *search) bestMove(from *osd) candidate {
 			if !isBest && !isSpread {
 				return enough
 			}
-			if !s.hasRoom(to, p) || !s.canMove(p, from, to) {
+			if !s.isPossible(from, &c) {
 				return false
 			}
 			if isBest {
@@ -335,13 +364,13 @@ func (s *search) bestMove(from *osd) candidate {
 }
 
 // worthMoving returns the PGs that a plan may take from an OSD, largest first. It omits PGs that are too small to
-// matter even in total, such as the PGs of empty pools.
-func (s *search) worthMoving(from *osd) []*pg {
+// matter for the wanted bytes even in total, such as the PGs of empty pools.
+func worthMoving(from *osd, wanted uint64) []*pg {
 	pgs := slices.DeleteFunc(slices.Clone(from.pgs), func(p *pg) bool { return !p.movable() })
 	slices.SortFunc(pgs, func(a, b *pg) int { return cmp.Or(cmp.Compare(b.load(), a.load()), a.id.Compare(b.id)) })
 	sum, keep := uint64(0), len(pgs)
 	for i, p := range slices.Backward(pgs) {
-		if sum += p.load(); sum >= from.excess()/negligibleDivisor {
+		if sum += p.load(); sum >= wanted/negligibleDivisor {
 			break
 		}
 		// cut the list only at a large gap in size, so that PGs of similar size are all kept or all omitted
@@ -357,6 +386,12 @@ func (s *search) improves(p *pg, from, to *osd) bool {
 	return to.group != nil && to.fillAt(to.load+p.load()) < from.fill && s.osdmap.IsUp(to.id)
 }
 
+// isPossible reports whether a candidate fits and is safe, and whether the replicas that go along leave it an
+// improvement.
+func (s *search) isPossible(from *osd, c *candidate) bool {
+	return s.hasRoom(c.to, c.pg) && s.isSafe(c.pg, s.mappingAfter(from, c)) && c.improvesTogether(from)
+}
+
 // canMove reports whether a move is legal and does not reduce the number of failure domains that the PG spans.
 func (c *cluster) canMove(p *pg, from, to *osd) bool {
 	return c.isSafe(p, c.moved(p, p.position(from), to.id))
@@ -370,7 +405,7 @@ func (c *cluster) isSafe(p *pg, mapping []osdmap.OSDID) bool {
 
 // least computes Plan.Least, a lower bound on the bytes that had to move. It assumes that each OSD only had to shed
 // load until it reached the final fill of the fullest OSD in its group. That target is capped at the OSD's own limit,
-// so that one overfull OSD does not distort the bound.
+// so that one overfull OSD does not distort the bound. What an OSD gives to much emptier ones had to move as well.
 func (s *search) least() uint64 {
 	final := make(map[*group]*osd) // the fullest OSD of each group
 	for _, o := range s.byFill {
@@ -380,6 +415,9 @@ func (s *search) least() uint64 {
 	for _, before := range s.plan.Before.OSDs {
 		o := s.osd(before.ID)
 		level := mulDiv(final[o.group].load, o.weight, final[o.group].weight)
+		if o.hasFilled {
+			level = 0
+		}
 		least += above(before.Load, max(o.load, min(level, o.limit)))
 	}
 	for _, p := range s.pools {

@@ -53,7 +53,7 @@ func (r *redirector) step() bool {
 func (r *redirector) bestChain(from *osd) *chain {
 	var searched []*pool
 	limit := r.effort + chainEffort
-	for _, p := range r.worthMoving(from) {
+	for _, p := range worthMoving(from, from.excess()) {
 		if !p.pool.hasPending || slices.Contains(searched, p.pool) {
 			continue
 		}

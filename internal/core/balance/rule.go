@@ -12,8 +12,9 @@ import (
 // rule decides which mappings the PGs of a pool may have.
 type rule struct {
 	*placement.Constraints
-	forCeph bool
-	steps   []cephStep // empty unless forCeph is set
+	isNested bool // see placement.Take.IsNested
+	forCeph  bool
+	steps    []cephStep // empty unless forCeph is set
 }
 
 // cephStep is a choose step as Ceph's monitors check it. They apply each step to the whole mapping rather than to the
@@ -38,12 +39,23 @@ func (rs *rules) of(p *osdmap.Pool) *rule {
 	key := [2]int{int(p.Rule), int(p.Size)}
 	if rs.known[key] == nil {
 		r := &rule{Constraints: placement.NewConstraints(rs.osdmap, p), forCeph: rs.forCeph}
+		r.isNested = slices.ContainsFunc(r.Takes(), func(t placement.Take) bool { return t.IsNested() })
 		if rs.forCeph && len(r.Takes()) > 0 {
 			r.steps = cephSteps(rs.osdmap.Crush(), p)
 		}
 		rs.known[key] = r
 	}
 	return rs.known[key]
+}
+
+// takeAt returns the take … emit sequence that fills a position, or nil.
+func (r *rule) takeAt(at int) *placement.Take {
+	for i := range r.Takes() {
+		if t := &r.Takes()[i]; at < t.First+t.Count {
+			return t
+		}
+	}
+	return nil
 }
 
 func cephSteps(m *crush.Map, p *osdmap.Pool) []cephStep {

@@ -2,6 +2,7 @@ package mon
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"zeph/internal/core/balance"
@@ -11,10 +12,6 @@ import (
 )
 
 const (
-	// planEffort limits how many (PG, target OSD) pairs the balancer tries in one tick. It keeps a tick within tens of
-	// milliseconds, so planning for a large cluster is spread over several ticks.
-	planEffort = 200_000
-
 	// peeringPatience is how long a plan that is owed waits for PGs to become active, before it leaves them out.
 	peeringPatience = 3 * time.Second
 	// longestPlan is how long a command that stops the balancer waits for such a plan.
@@ -24,7 +21,7 @@ const (
 // balancer is the leader's automatic balancer (protocol 22.4). It works in rounds: it takes a snapshot of the cluster,
 // decides on its phase, searches for a few moves, and proposes them if the snapshot is still valid.
 type balancer struct {
-	phase    phase
+	phase    phase         // only advance changes it
 	round    *balanceRound // the round that is being planned or proposed, or nil
 	baseline *baseline     // nil until a new leader has looked at its predecessor's last epochs
 
@@ -63,6 +60,10 @@ func (l *leader) balance(v *softstate.View) {
 		b.baseline = inheritBaseline(st, v)
 		b.wokenAt, b.activeAt, b.pinsUntil = v.Now.Mono, v.Now.Mono, v.Now.Mono+st.patience()
 	}
+	if slices.ContainsFunc(b.baseline.awaited, v.Map.IsUp) {
+		b.wake(v.Now.Mono, v.Epoch())
+		b.baseline = new(baseline)
+	}
 	if b.round == nil && v.Now.Mono >= b.nextRescue {
 		b.startRescue(st, v)
 	}
@@ -70,7 +71,7 @@ func (l *leader) balance(v *softstate.View) {
 		b.startRound(st, v)
 	}
 	if r := b.round; r != nil && r.result == nil {
-		if r.result = r.search.Run(planEffort); r.result != nil {
+		if r.result = r.search.Run(balance.TickEffort); r.result != nil {
 			l.enqueue(r, urgent)
 		}
 	}
@@ -100,7 +101,8 @@ func (b *balancer) startRound(st *State, v *softstate.View) {
 	in := v.BalanceInput()
 	report := balance.Eval(in)
 	s := b.baseline.observe(st, v, in, report, r.opt)
-	b.phase, r.isForNewPools = decide(b.phase, s)
+	b.advance(s.finding(b.phase))
+	r.isForNewPools = s.movesOnlyNewPools(b.phase)
 	b.shown.PlannedMS = v.Now.Wall
 	b.pause(v.Now.Mono, interval)
 	b.reportPhase(st, report)
@@ -119,11 +121,11 @@ func (b *balancer) startRound(st *State, v *softstate.View) {
 	moving, budget := v.MoveBudget()
 	r.moving = moving
 	if r.opt.StandsIn {
-		r.opt.MaxMoves = maxStandIns
+		r.opt.MaxMoves = balance.MaxStandIns
 	} else {
 		r.opt.MaxBytes, r.opt.AtLeastOne = max(budget-min(r.moving, budget), 1), r.moving == 0
 	}
-	in.Running, in.Started = r.spared(v), v.RunningBackfills()
+	in.Running, in.Started = r.spared(v), v.Activity().RunningBackfills()
 	r.running, r.search = len(in.Running), balance.NewSearch(in, r.opt)
 	b.round = r
 }

@@ -36,7 +36,10 @@ type baseline struct {
 	until      time.Duration // when they expire
 	wasPinned  bool          // that search had to leave alone the PGs with dormant upmaps
 
-	overSince map[osdmap.OSDID]time.Duration // since when each OSD has been too far above its share
+	// The OSDs that were down during that search, so that it could neither fill nor relieve them (protocol 22.10).
+	awaited []osdmap.OSDID
+
+	overSince map[osdmap.OSDID]time.Duration // since when each OSD has been too far from its share
 }
 
 // baselineAfter returns the baseline after a round whose plan is part of epoch e.
@@ -48,6 +51,9 @@ func baselineAfter(r *balanceRound, e osdmap.Epoch, now time.Duration) *baseline
 	}
 	for _, o := range plan.After.OSDs {
 		b.deviations[o.ID] = o.Deviation
+		if b.settled.IsDown(o.ID) {
+			b.awaited = append(b.awaited, o.ID)
+		}
 	}
 	if len(plan.Obstacles) > 0 {
 		b.obstacle = plan.Obstacles[0].Reason
@@ -97,14 +103,12 @@ func (b *baseline) observe(st *State, v *softstate.View, in balance.Input, repor
 	}
 }
 
-// isExceeded reports whether an OSD's deviation exceeds twice the tolerance, and has grown by more than the tolerance
-// since the last search. This hysteresis keeps evenly growing pools from constantly waking the balancer.
 func (b *baseline) isExceeded(o balance.OSD, tolerance balance.Deviation) bool {
-	return o.Deviation > max(b.deviations[o.ID], tolerance)+tolerance
+	return o.IsWorse(b.deviations[o.ID], tolerance)
 }
 
-// noteOverfull notes which OSDs are too full, and returns for how long the first of them has been. An OSD stays on the
-// list until it is within the tolerance.
+// noteOverfull notes which OSDs are too full or starved, and returns for how long the first of them has been. An
+// overfull OSD stays on the list until it is within the tolerance.
 func (b *baseline) noteOverfull(now time.Duration, report *balance.Report, tolerance balance.Deviation) time.Duration {
 	before := b.overSince
 	b.overSince = make(map[osdmap.OSDID]time.Duration)

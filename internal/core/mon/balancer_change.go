@@ -2,7 +2,11 @@ package mon
 
 import (
 	"fmt"
+	"time"
 
+	"zeph/internal/core"
+	"zeph/internal/core/balance"
+	"zeph/internal/text/units"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -71,11 +75,31 @@ func (l *leader) planChange(d *draft, commanded map[osdmap.PGID]bool) {
 		return
 	}
 	v := l.view()
-	p := &firstPlan{l: l, d: d, v: v, commanded: commanded, opt: l.balancer.options(next, v)}
-	p.opt.SkipPools = append(p.opt.SkipPools, resizingPoolIDs(d.m)...)
-	if owes := p.make(change); owes {
+	in, opt := v.BalanceInput(), l.balancer.options(next, v)
+	in.Table = d.tableFrom(in.Table)
+	opt.SkipPools = append(opt.SkipPools, resizingPoolIDs(d.m)...)
+	first := balance.PlanFirst(in, balance.Change{Before: v.Activity(), IsDeparture: change == departure, Commanded: commanded}, opt)
+	if isApplied := l.applyFirst(d, first); first.Owes || !isApplied {
 		d.store(balancerTarget, balancerOwes, "true")
 	}
+}
+
+// applyFirst adds a first plan to a draft, logs it, and reports whether all of it fits.
+func (l *leader) applyFirst(d *draft, first *balance.First) bool {
+	if len(first.Holds) > 0 {
+		if err := d.edit(func(c *osdmap.Change) { balance.AddTo(c, first.Holds) }); err != nil {
+			l.c.log(core.Error, "PGs cannot be held in place", "epoch", d.m.Epoch(), "err", err)
+			return false
+		}
+		d.note("info", l.c.entity.String(), fmt.Sprintf("balancer: holds %s in place until it has planned for this change",
+			units.CountText(len(first.Holds), "PG")))
+	}
+	for _, plan := range first.Plans {
+		if !l.applyPlan(d, plan) {
+			return false
+		}
+	}
+	return true
 }
 
 // awaitPlan returns an error that clients retry, if a command could strand the PGs that are held for a plan.
@@ -96,11 +120,7 @@ func (l *leader) wakeBalancer(d *draft) {
 	}
 	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) {
 		b, now := &l.balancer, l.c.now.Mono
-		b.round = nil // its plan is out of date
-		b.phase = b.phase.afterChange()
-		b.wokenAt = now
-		b.hurry(now)
-		b.report(status.BalancerWorking, fmt.Sprintf("plans for the changes of epoch %d", e))
+		b.wake(now, e)
 		switch change {
 		case departure, comeback:
 			b.pinsUntil = now + l.c.st.patience()
@@ -108,6 +128,15 @@ func (l *leader) wakeBalancer(d *draft) {
 			b.unsettle()
 		}
 	})
+}
+
+// wake makes the balancer look at the cluster at once, because of a change in epoch e.
+func (b *balancer) wake(now time.Duration, e osdmap.Epoch) {
+	b.round = nil // its plan is out of date
+	b.advance(sawChange)
+	b.wokenAt = now
+	b.hurry(now)
+	b.report(status.BalancerWorking, fmt.Sprintf("plans for the changes of epoch %d", e))
 }
 
 // unsettle makes the balancer act on any imbalance, until it has finished.

@@ -1,22 +1,23 @@
 package mon
 
 // phase is the state of the automatic balancer. The balancer plans from where the data is: a change that anyone else
-// makes to the placement is held back in its own epoch (see firstPlan), and moves only as planned.
+// makes to the placement is held back in its own epoch (see balance.PlanFirst), and moves only as planned.
 //
-//	      a change is held back                   a plan is complete
-//	any ─────────────────────────▶ planning ──────────────────────────▶ adapting ──┐
-//	                                                                         ▲      │ a round finds
-//	      another change                      an OSD is too full             │      │ no move
-//	any ─────────────────────────▶ checking ─────────────────────────────────┘      │
-//	                                  │ none is                                     │
-//	                                  ▼                                             │
-//	      ┌─────────────────────── resting ◀────────────────────────────────────────┤
-//	      │ writes make an OSD too full                                             │
-//	      ▼                             that lasts, or room is short                │
-//	  watching ────────────────────────────────────────────────────────▶ evening ───┘
+// These are all of its transitions, as phase.after makes them. A test compares the two.
 //
-// If the last round has made moves, the balancer passes through checking, to report its rest once the PGs have peered.
-// In every phase, rescue rounds also redirect the replicas that do not fit (protocol 22.6).
+//	resting, watching ─────────────────────── sawChange ────▶ checking
+//	evening ───────────────────────────────── sawChange ────▶ adapting
+//	any ───────────────────────────────────── isOwed ───────▶ planning
+//	any ───────────────────────────────────── isEven ───────▶ resting
+//	any ───────────────────────────────────── mayPass ──────▶ watching
+//	checking, planning ────────────────────── isUneven ─────▶ adapting
+//	resting, watching ─────────────────────── isUneven ─────▶ evening
+//	any ───────────────────────────────────── doneForNow ───▶ checking
+//	any ───────────────────────────────────── foundNoMove ──▶ resting
+//
+// So a join typically passes through checking, planning, adapting and resting, and an imbalance that writes cause through
+// watching, evening, checking and resting. A balancer that is turned off, or that has a new leader, starts over. In every
+// phase, rescue rounds also redirect the replicas that do not fit (protocol 22.6).
 type phase uint8
 
 const (
@@ -48,33 +49,68 @@ var phases = [...]struct {
 type situation struct {
 	owes bool // a change has been held back, and its plan is not complete
 
-	isUneven     bool // an OSD is too far above its share
+	isUneven     bool // an OSD is too far from its share
 	hasLasted    bool // for long enough that the writes which caused it will not undo it (22.7)
 	isSettled    bool // the weights and rules are the ones for which the balancer last finished
 	hasAmpleRoom bool // no disk is filling up
 	hasNewPools  bool // since it last finished; their PGs are cheapest to move while they are empty
 }
 
-// decide returns the balancer's next phase, and whether a round in it may move only the PGs of new pools.
-func decide(was phase, s situation) (next phase, onlyNewPools bool) {
-	isDueToWrites := s.isSettled && s.hasAmpleRoom && !s.hasLasted
-	switch {
-	case s.owes:
-		return planning, false
-	case !s.isUneven && !phases[was].works:
-		return resting, false
-	case isDueToWrites && !s.hasNewPools:
-		return watching, false
-	case phases[was].hurries:
-		return adapting, isDueToWrites
-	}
-	return evening, isDueToWrites
+func (s situation) isDueToWrites() bool { return s.isSettled && s.hasAmpleRoom && !s.hasLasted }
+
+// movesOnlyNewPools reports whether a round in a phase must leave the older pools alone.
+func (s situation) movesOnlyNewPools(p phase) bool {
+	return phases[p].works && !s.owes && s.isDueToWrites()
 }
 
-// afterChange returns the phase that follows a change to the placement.
-func (p phase) afterChange() phase {
-	if phases[p].works {
+// balancerEvent is what makes the balancer change its phase.
+type balancerEvent uint8
+
+const (
+	sawChange balancerEvent = iota // the placement has changed, or an OSD has come up that the last search had to leave out
+
+	// What a round finds when it starts.
+	isOwed   // see situation.owes
+	isEven   // there is nothing to do
+	mayPass  // writes have made the OSDs uneven, and may undo that
+	isUneven // it must search for moves, or has not finished searching
+
+	// How its work ends.
+	doneForNow  // it has made its last moves, or has finished with the new pools
+	foundNoMove // a search of all pools has found nothing
+)
+
+// finding returns the event with which a round starts.
+func (s situation) finding(p phase) balancerEvent {
+	switch {
+	case s.owes:
+		return isOwed
+	case !s.isUneven && !phases[p].works:
+		return isEven
+	case s.isDueToWrites() && !s.hasNewPools:
+		return mayPass
+	}
+	return isUneven
+}
+
+// after returns the phase that follows an event.
+func (p phase) after(e balancerEvent) phase {
+	switch {
+	case e == isOwed:
+		return planning
+	case e == isEven, e == foundNoMove:
+		return resting
+	case e == mayPass:
+		return watching
+	case e == isUneven && phases[p].hurries:
+		return adapting
+	case e == isUneven:
+		return evening
+	case e == sawChange && phases[p].works:
 		return max(p, adapting)
 	}
 	return checking
 }
+
+// advance is the only way in which the balancer's phase changes.
+func (b *balancer) advance(e balancerEvent) { b.phase = b.phase.after(e) }

@@ -36,9 +36,9 @@ type balanceRound struct {
 // spared returns the PGs that the round must leave alone.
 func (r *balanceRound) spared(v *softstate.View) map[osdmap.PGID]bool {
 	if r.opt.StandsIn {
-		return v.UnplannablePGs()
+		return v.Activity().Unplannable()
 	}
-	return v.RunningBackfills()
+	return v.Activity().RunningBackfills()
 }
 
 func (*balanceRound) absorb(*leader, intent) bool     { return false }
@@ -114,7 +114,7 @@ func (r *balanceRound) committed(l *leader, e osdmap.Epoch) {
 		b.report(status.BalancerWorking, fmt.Sprintf("made %s %s in epoch %d", units.CountText(len(plan.Moves), "move"), amount, e))
 	}
 	if plan.Redirects { // a new leader has not seen the change that caused the pending moves
-		b.phase = b.phase.afterChange()
+		b.advance(sawChange)
 	}
 	if phases[b.phase].hurries {
 		b.hurry(l.c.now.Mono)
@@ -182,13 +182,15 @@ func (r *balanceRound) conclude(l *leader, d *draft) {
 // finish ends the balancer's work with a round whose plan is part of the given epoch.
 func (b *balancer) finish(v *softstate.View, r *balanceRound, e osdmap.Epoch) {
 	if r.isForNewPools { // the plan says nothing about what moving the other pools could achieve
-		b.phase, b.next, b.baseline.settled = checking, v.Now.Mono, r.table.Map()
+		b.advance(doneForNow)
+		b.next, b.baseline.settled = v.Now.Mono, r.table.Map()
 		return
 	}
-	b.phase, b.baseline = resting, baselineAfter(r, e, v.Now.Mono)
+	b.baseline = baselineAfter(r, e, v.Now.Mono)
 	if len(r.result.Moves) > 0 { // the next round reports the rest, as soon as the PGs have peered
-		b.phase = checking
+		b.advance(doneForNow)
 		return
 	}
+	b.advance(foundNoMove)
 	b.report(status.BalancerResting, b.baseline.describe(r.result.After))
 }

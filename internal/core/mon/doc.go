@@ -24,7 +24,7 @@
 //	machine.go         applies a committed entry on every monitor
 //	autoout.go         marks an OSD out if it stays down
 //	boot.go            marks an OSD up, and adds a new one to the CRUSH map
-//	balancer_first.go  keeps PGs in place while the balancer plans
+//	balancer_change.go keeps PGs in place while the balancer plans
 //	pgtemp_prime.go    keeps the old OSDs serving while data moves
 //
 // # One entry at a time

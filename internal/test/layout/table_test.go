@@ -30,7 +30,6 @@ pkg/crush                                   pure  text/mapfile                  
 pkg/osdmap                                  pure  crush,text/shell                          cbor
 pkg/placement                               pure  osdmap                                    -
 internal/core/restoremark                   pure  osdmap                                    -
-internal/core/balance                       core  placement,text/units                      -
 pkg/wire                                    core  osdmap                                    cbor
 internal/core/bitrev                        pure  -                                         -
 pkg/store                                   core  osdmap,core/bitrev                        -
@@ -44,6 +43,7 @@ internal/core/raftrecord                    pure  -                             
 internal/core/mapsync                       core  wire,placement                            -
 internal/run/consensus/logtest              core  core                                      -
 pkg/status                                  core  osdmap                                    -
+internal/core/balance                       core  placement,status,text/units               -
 internal/core/guard                         core  status,wire,core/caps,placement           -
 internal/core/cephreply                     core  core/guard                                -
 internal/core/shortpool                     core  text/units,placement,status,text/shell    -

@@ -40,50 +40,15 @@ func (v *View) BalanceInput() balance.Input {
 	return in
 }
 
-// RunningBackfills returns the PGs whose backfill is copying data, or has copied some and waits to continue. Remapping
-// them would throw that work away.
-func (v *View) RunningBackfills() map[osdmap.PGID]bool {
-	running := make(map[osdmap.PGID]bool)
-	for pg, p := range v.PGs {
-		if !hasAny(p.State, "backfilling", "backfill_wait") {
-			continue
+// Activity returns what the PGs are doing, as far as it matters to the balancer.
+func (v *View) Activity() balance.Activity {
+	return balance.Activity{Table: v.Mappings.Table, Of: func(pg osdmap.PGID) balance.PGState {
+		p := v.PGs[pg]
+		if p == nil {
+			return balance.PGState{}
 		}
-		mapping, _ := v.Mappings.Table.PG(pg)
-		isPartlyDone := p.Misplaced > 0 && p.Misplaced < p.Objects*v.newcomers(mapping.Up, mapping.Acting)
-		if isPartlyDone || status.HasState(p.State, "backfilling") {
-			running[pg] = true
-		}
-	}
-	return running
-}
-
-// UnplannablePGs returns the PGs that even a plan for a change of the placement leaves alone: the ones that are not
-// active, that are recovering missing replicas, or whose backfill has at most a quarter left.
-func (v *View) UnplannablePGs() map[osdmap.PGID]bool {
-	all := make(map[osdmap.PGID]bool)
-	for pool := range v.Map.Pools() {
-		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
-			pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
-			p := v.PGs[pg]
-			if !v.isActive(pg) || hasAny(p.State, "degraded", "undersized") {
-				all[pg] = true
-			} else if whole := p.Objects * v.newcomers(mapping.Up, mapping.Acting); whole > 0 && p.Misplaced <= whole/4 {
-				all[pg] = true
-			}
-		}
-	}
-	return all
-}
-
-// MayStay reports whether a PG has data, and all of its replicas, so that it loses nothing by waiting for a plan.
-func (v *View) MayStay(pg osdmap.PGID) bool {
-	p := v.PGs[pg]
-	if p == nil || p.Objects == 0 || hasAny(p.State, "degraded", "undersized") {
-		return false
-	}
-	pool, _ := v.Map.Pool(pg.Pool)
-	mapping, _ := v.Mappings.Table.PG(pg)
-	return len(mapping.UpMembers()) == int(pool.Size) && len(mapping.ActingMembers()) == int(pool.Size)
+		return balance.PGState{State: p.State, IsActive: v.isActive(pg), Objects: p.Objects, Misplaced: p.Misplaced}
+	}}
 }
 
 // WhyNotRebalance returns what the balancer is waiting for, as a phrase that completes the sentence "the balancer waits
