@@ -126,11 +126,16 @@ func mayHoldLargePG(o *Node) bool {
 	})
 }
 
-// domainsOf returns the failure domain of each OSD that a rule can choose. It supports only rules with one take and one
-// choose step.
-func domainsOf(m *osdmap.Map, id crush.RuleID) map[osdmap.OSDID]crush.ItemID {
+// choice is a choose step of a rule.
+type choice struct {
+	domains map[osdmap.OSDID]crush.ItemID // for each OSD that the step can reach, the item that it chooses
+	most    int                           // replicas in one such item
+}
+
+// choicesOf returns the choose steps of a rule with one take step, outermost first.
+func choicesOf(m *osdmap.Map, id crush.RuleID) (choices []choice) {
 	rule, _ := m.Crush().Rule(id)
-	domains := make(map[osdmap.OSDID]crush.ItemID)
+	var domains map[osdmap.OSDID]crush.ItemID
 	var root crush.ItemID
 	var walk func(id, domain crush.ItemID, kind crush.TypeID)
 	walk = func(id, domain crush.ItemID, kind crush.TypeID) {
@@ -152,34 +157,53 @@ func domainsOf(m *osdmap.Map, id crush.RuleID) map[osdmap.OSDID]crush.ItemID {
 		if step.Op == crush.OpTake {
 			root = crush.ItemID(step.Arg1)
 		} else if step.Op.IsChoose() {
+			domains = make(map[osdmap.OSDID]crush.ItemID)
 			walk(root, root, crush.TypeID(step.Arg2))
+			for i := range choices {
+				choices[i].most *= int(step.Arg1)
+			}
+			choices = append(choices, choice{domains, 1})
 		}
 	}
-	return domains
+	return choices
 }
 
 // ruleProblem describes how a PG's mapping violates its CRUSH rule, or returns "".
 func ruleProblem(t *placement.Table, pg osdmap.PGID) string {
-	m := t.Map()
-	pool, _ := m.Pool(pg.Pool)
-	rule, _ := m.Crush().Rule(pool.Rule)
-	domains := domainsOf(m, pool.Rule)
 	mapping, _ := t.PG(pg)
-	used := make(map[crush.ItemID]osdmap.OSDID)
-	for _, id := range t.Mapper().Upmapped(pg, mapping.Raw) {
-		if id == osdmap.NoOSD {
-			continue
+	return mappingProblem(t.Map(), pg.Pool, t.Mapper().Upmapped(pg, mapping.Raw))
+}
+
+// mappingProblem is like ruleProblem, for any OSDs.
+func mappingProblem(m *osdmap.Map, poolID osdmap.PoolID, osds []osdmap.OSDID) string {
+	pool, _ := m.Pool(poolID)
+	rule, _ := m.Crush().Rule(pool.Rule)
+	for _, step := range choicesOf(m, pool.Rule) {
+		used := make(map[crush.ItemID][]osdmap.OSDID)
+		for _, id := range osds {
+			if id == osdmap.NoOSD {
+				continue
+			}
+			domain, ok := step.domains[id]
+			if !ok {
+				return fmt.Sprintf("rule %s cannot choose %v", rule.Name, id)
+			}
+			used[domain] = append(used[domain], id)
+			if len(used[domain]) > step.most {
+				return fmt.Sprintf("%v are all in %s", used[domain], m.Crush().ItemName(domain))
+			}
 		}
-		domain, ok := domains[id]
-		if !ok {
-			return fmt.Sprintf("rule %s cannot choose %v", rule.Name, id)
+		if most := (int(pool.Size) + step.most - 1) / step.most; len(used) > most {
+			return fmt.Sprintf("%v are in %d failure domains, but rule %s chooses %d", osds, len(used), rule.Name, most)
 		}
-		if other, taken := used[domain]; taken {
-			return fmt.Sprintf("%v and %v are both in %s", other, id, m.Crush().ItemName(domain))
-		}
-		used[domain] = id
 	}
 	return ""
+}
+
+// weightOf returns an OSD's CRUSH weight times its reweight.
+func weightOf(m *osdmap.Map, id osdmap.OSDID) uint64 {
+	w, _ := softstate.CrushWeight(m.Crush(), id)
+	return uint64(w) * uint64(m.Weight(id)) / uint64(crush.One)
 }
 
 // sortedFills returns each OSD's PG count relative to its weight, in descending order.
@@ -195,8 +219,7 @@ func sortedFills(t *placement.Table) []uint64 {
 	}
 	var fills []uint64
 	for id := range m.OSDs() {
-		w, _ := softstate.CrushWeight(m.Crush(), id)
-		if weight := uint64(w) * uint64(m.Weight(id)) / uint64(crush.One); weight > 0 {
+		if weight := weightOf(m, id); weight > 0 {
 			fills = append(fills, counts[id]*smallestLoad*uint64(crush.One)/weight)
 		}
 	}

@@ -79,7 +79,8 @@ func (m *movement) check(f *findings) {
 	}
 	// What had been copied when a change was undone is wasted, and what had arrived must go back.
 	wasted := 2 * (m.sentAtUndo - m.sentBefore)
-	allowed := least*mostMovedPercent/100 + largest
+	together := mostTogether(m.c.state().Map())
+	allowed := together * (least*mostMovedPercent/100 + largest)
 	if m.changes[0].Do == "kill" {
 		allowed *= 2 // recovery must not wait for a plan, so the data goes where CRUSH puts it, and may then move again
 	}

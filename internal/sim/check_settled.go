@@ -97,6 +97,8 @@ func (s *settling) check() {
 	s.checkLitter(table)
 	if s.usesPlan {
 		s.checkEven(table)
+		s.checkEmptiest(table)
+		s.checkHolds(table)
 		s.moved.check(s.findings)
 	}
 }
@@ -189,7 +191,7 @@ func (s *settling) monitorCommand(words []string) (name string, args []string) {
 		return name, []string{"tries", words[3]}
 	case "flag unset":
 		return name, []string{"flag", words[3]}
-	case "osd out":
+	case "osd out", "osd in":
 		return name, []string{"ids", strings.Join(words[3:], ",")}
 	}
 	return "", nil
@@ -231,6 +233,18 @@ func (s *settling) checkEven(table *placement.Table) {
 		now, possible := before.Fullest.Deviation, plan.After.Groups[i].Fullest.Deviation
 		if now > max(possible, tolerance)+tolerance {
 			s.violation(endsUneven, fmt.Sprintf("%v rests at %v, but a new plan reaches %v", before.Fullest.ID, now, possible))
+		}
+	}
+}
+
+// checkEmptiest checks that a new plan could not fill the emptiest OSD from one that is much fuller (22.10).
+func (s *settling) checkEmptiest(table *placement.Table) {
+	in := balance.Input{Table: table, Bytes: s.c.replicaBytes}
+	plan := balance.NewSearch(in, balance.Options{Tolerance: widestGap}).Run(math.MaxInt)
+	for i, before := range plan.Before.Groups {
+		now, possible := before.Emptiest.Deviation, plan.After.Groups[i].Emptiest.Deviation
+		if now < possible-balance.Deviation(hysteresis) {
+			s.violation(endsUneven, fmt.Sprintf("%v rests at %v, but a new plan reaches %v", before.Emptiest.ID, now, possible))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"encoding/base64"
 	"fmt"
 	"slices"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 
 	"zeph/internal/core/objecter"
 	"zeph/internal/sim/scenario"
+	"zeph/pkg/crush"
 )
 
 // runCommand sends a command to the monitors and advances the simulation until the reply arrives. It leaves the
@@ -103,7 +105,10 @@ func (op *operator) makePools() bool {
 func (op *operator) makePool(p *scenario.Pool) {
 	args := []string{"read_lease_interval", scenario.Millis(op.c.cfg.Lease)}
 	if p.PerZone > 1 {
-		args = append(args, "rule", op.addZoneRule(p))
+		args = append(args, "rule", op.addNestedRule(p, p.PerZone, "host"))
+	}
+	if p.PerHost > 1 {
+		args = append(args, "rule", op.addNestedRule(p, p.PerHost, "osd"))
 	}
 	if p.K > 0 {
 		// The leader rejects an erasure pool until every monitor has reported support for erasure coding. A monitor may
@@ -124,6 +129,38 @@ func (op *operator) makePool(p *scenario.Pool) {
 		args = append(args, "rule", "by-"+p.Domain)
 	}
 	op.runCommand("pool create", args...)
+}
+
+// addNestedRule adds a CRUSH rule that picks the pool's failure domains, and then n items of the inner type in each. It
+// returns the rule's name. No command creates such a rule, so it replaces the CRUSH map, as an operator would.
+func (op *operator) addNestedRule(p *scenario.Pool, n int, inner string) string {
+	old := op.c.state().Map().Crush()
+	root, _ := old.ItemNamed("default")
+	outerType, _ := old.TypeNamed(p.Domain)
+	innerType, _ := old.TypeNamed(inner)
+	rule := crush.Rule{Name: p.Domain + "s-" + strconv.Itoa(len(old.Rules)), Type: crush.Replicated, MinSize: 1, MaxSize: 255}
+	choose, chooseLeaf := crush.OpChooseFirstn, crush.OpChooseleafFirstn
+	if p.K > 0 {
+		rule.Type, choose, chooseLeaf = crush.Erasure, crush.OpChooseIndep, crush.OpChooseleafIndep
+	}
+	rule.Steps = []crush.Step{
+		{Op: crush.OpSetChooseTries, Arg1: 100},
+		{Op: crush.OpTake, Arg1: int32(root)},
+		{Op: choose, Arg1: int32((p.Size + n - 1) / n), Arg2: int32(outerType)},
+		{Op: chooseLeaf, Arg1: int32(n), Arg2: int32(innerType)},
+		{Op: crush.OpEmit},
+	}
+	for _, r := range old.Rules {
+		rule.ID = max(rule.ID, r.ID+1)
+	}
+	next := old.Clone()
+	next.Rules = append(next.Rules, rule)
+	encoded, err := next.MarshalBinary()
+	if err != nil {
+		panic("sim: " + err.Error())
+	}
+	op.commandUntilDone("crush set", "map", base64.StdEncoding.EncodeToString(encoded), "base", old.Fingerprint())
+	return rule.Name
 }
 
 // endBacklog lets recovery continue.

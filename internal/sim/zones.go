@@ -2,14 +2,11 @@ package sim
 
 import (
 	"cmp"
-	"encoding/base64"
 	"slices"
-	"strconv"
 	"time"
 
 	"zeph/internal/core"
 	"zeph/internal/sim/scenario"
-	"zeph/pkg/crush"
 )
 
 // noZone is the zone of a node that has no added latency to any other node and is unaffected by zone faults. In a run
@@ -89,38 +86,6 @@ func (c *Cluster) nodesByZone() [][]*Node {
 		}
 	}
 	return all
-}
-
-// addZoneRule adds a CRUSH rule that picks zones, and then p.PerZone hosts in each. It returns the rule's name. No
-// command creates such a rule, so addZoneRule replaces the CRUSH map, as an operator would.
-func (op *operator) addZoneRule(p *scenario.Pool) string {
-	old := op.c.state().Map().Crush()
-	root, _ := old.ItemNamed("default")
-	zone, _ := old.TypeNamed("zone")
-	host, _ := old.TypeNamed("host")
-	rule := crush.Rule{Name: "zones-" + strconv.Itoa(len(old.Rules)), Type: crush.Replicated, MinSize: 1, MaxSize: 255}
-	choose, chooseLeaf := crush.OpChooseFirstn, crush.OpChooseleafFirstn
-	if p.K > 0 {
-		rule.Type, choose, chooseLeaf = crush.Erasure, crush.OpChooseIndep, crush.OpChooseleafIndep
-	}
-	rule.Steps = []crush.Step{
-		{Op: crush.OpSetChooseTries, Arg1: 100},
-		{Op: crush.OpTake, Arg1: int32(root)},
-		{Op: choose, Arg1: int32((p.Size + p.PerZone - 1) / p.PerZone), Arg2: int32(zone)},
-		{Op: chooseLeaf, Arg1: int32(p.PerZone), Arg2: int32(host)},
-		{Op: crush.OpEmit},
-	}
-	for _, r := range old.Rules {
-		rule.ID = max(rule.ID, r.ID+1)
-	}
-	next := old.Clone()
-	next.Rules = append(next.Rules, rule)
-	encoded, err := next.MarshalBinary()
-	if err != nil {
-		panic("sim: " + err.Error())
-	}
-	op.commandUntilDone("crush set", "map", base64.StdEncoding.EncodeToString(encoded), "base", old.Fingerprint())
-	return rule.Name
 }
 
 // zoneOutage cuts the power to all daemons in one zone, and later restarts them in a random order.

@@ -13,19 +13,28 @@ var changes = []change{
 	(*plan).addOSD, (*plan).addHost, (*plan).addHost, (*plan).drainOSD, (*plan).drainHost, (*plan).markOut,
 	(*plan).restart, (*plan).killDisk, (*plan).purge, (*plan).purge, (*plan).reweight, (*plan).changeWeight,
 	(*plan).useRacks, (*plan).useRacks, (*plan).useClasses, (*plan).resize, (*plan).grow, (*plan).autoscale,
+	(*plan).returnWhileDown, (*plan).reweighWhileDown,
 	(*plan).createPool, (*plan).pause, (*plan).undo, (*plan).undo, (*plan).undo, (*plan).undo,
 }
 
 // singleChanges has the changes for runs in which nothing else happens.
 var singleChanges = []change{
 	(*plan).addHost, (*plan).addHost, (*plan).drainOSD, (*plan).drainHost, (*plan).killDisk,
-	(*plan).undoDrainAtOnce, (*plan).moveIntoRack, (*plan).outAndIn,
+	(*plan).undoDrainAtOnce, (*plan).moveIntoRack, (*plan).outAndIn, (*plan).addOSD, (*plan).returnWhileDown,
 }
 
-func (p *plan) addOSD() []string { return p.join(p.hosts[p.anyOSD()], 1) }
+func (p *plan) addOSD() []string {
+	host := p.hosts[p.anyOSD()]
+	if !p.isUnchanged(host) {
+		return nil
+	}
+	return p.join(host, 1)
+}
 
 // addHost adds a host. It has no rack, so a rule by rack needs health's advice afterward.
-func (p *plan) addHost() []string { return p.join(slices.Max(p.hosts)+1, 2+p.rand.IntN(2)) }
+func (p *plan) addHost() []string {
+	return p.join(slices.Max(p.hosts)+1, max(2+p.rand.IntN(2), p.leastOSDs+1))
+}
 
 func (p *plan) join(host, count int) []string {
 	if len(p.hosts)+count > mostOSDs {
@@ -35,31 +44,35 @@ func (p *plan) join(host, count int) []string {
 	return []string{fmt.Sprintf("do: add, count: %d, host: h%d", count, host)}
 }
 
-// remove returns a step that takes the data off some OSDs of a host, and remembers the step that undoes it.
-func (p *plan) remove(host int, step, undo string) []string {
-	if !p.impair(host) {
-		return nil
-	}
+// undoable returns a step, and remembers the step that undoes it.
+func (p *plan) undoable(step, undo string) []string {
 	p.undos = append(p.undos, []string{undo})
 	return []string{step}
 }
 
 func (p *plan) drainOSD() []string {
 	id := p.anyOSD()
-	return p.remove(p.hosts[id], fmt.Sprint("do: drain, osd: ", id), fmt.Sprint("do: weight, to: 1, osd: ", id))
+	if !p.mayLose(id) {
+		return nil
+	}
+	return p.undoable(fmt.Sprint("do: drain, osd: ", id), fmt.Sprint("do: weight, to: 1, osd: ", id))
 }
 
 func (p *plan) drainHost() []string {
 	host := p.hosts[p.anyOSD()]
-	return p.remove(host, fmt.Sprint("do: drain, host: h", host), fmt.Sprint("do: weight, to: 1, host: h", host))
+	if p.needsAllHosts || !p.isUnchanged(host) || !p.impair(host) {
+		return nil
+	}
+	p.changed = append(p.changed, p.osdsOn(host)...)
+	return p.undoable(fmt.Sprint("do: drain, host: h", host), fmt.Sprint("do: weight, to: 1, host: h", host))
 }
 
 func (p *plan) markOut() []string {
 	id := p.anyOSD()
-	if id == p.dead {
+	if id == p.dead || !p.mayLose(id) {
 		return nil
 	}
-	return p.remove(p.hosts[id], fmt.Sprint("do: out, osd: ", id), fmt.Sprint("do: in, osd: ", id))
+	return p.undoable(fmt.Sprint("do: out, osd: ", id), fmt.Sprint("do: in, osd: ", id))
 }
 
 // restart stops an OSD or a host, for a moment or for long enough to be marked out.
@@ -79,7 +92,7 @@ func (p *plan) restart() []string {
 // when every PG can afford it.
 func (p *plan) killDisk() []string {
 	id := p.anyOSD()
-	if p.dead >= 0 || len(p.steps) > 0 || !p.impair(p.hosts[id]) {
+	if p.dead >= 0 || len(p.steps) > 0 || !p.mayLose(id) {
 		return nil
 	}
 	p.dead = id
@@ -89,16 +102,46 @@ func (p *plan) killDisk() []string {
 // purge empties an OSD, and then reuses its id for an empty disk.
 func (p *plan) purge() []string {
 	id := p.anyOSD()
-	if id == p.dead || !p.impair(p.hosts[id]) {
+	if id == p.dead || !p.mayLose(id) {
 		return nil
 	}
 	verb := []string{"out", "drain"}[p.rand.IntN(2)]
 	return []string{fmt.Sprintf("do: %s, osd: %d", verb, id), fmt.Sprint("do: purge, osd: ", id)}
 }
 
+// returnWhileDown empties an OSD, stops it for a repair, and takes it back before it has started again.
+func (p *plan) returnWhileDown() []string {
+	id := p.anyOSD()
+	if id == p.dead || !p.mayLose(id) {
+		return nil
+	}
+	leave, comeBack := "do: out", "do: in"
+	if p.rand.IntN(2) == 0 {
+		leave, comeBack = "do: drain", "do: weight, to: 1"
+	}
+	steps := []string{fmt.Sprint(leave, ", osd: ", id)}
+	if len(p.steps) == 0 { // later, the PGs may need health's advice to become clean
+		steps = append(steps, "when: balancer resting, within: 10m, do: wait", "when: all pgs clean, within: 10m, do: wait")
+	}
+	return append(steps, whileDown(id, comeBack)...)
+}
+
+func (p *plan) reweighWhileDown() []string {
+	id := p.anyOSD()
+	if id == p.dead || !p.mayChange(id) {
+		return nil
+	}
+	return whileDown(id, "do: weight, to: 2")
+}
+
+// whileDown returns the steps that change an OSD while it is stopped, for less time than it takes to be marked out.
+func whileDown(id int, step string) []string {
+	return []string{fmt.Sprintf("do: safe-stop, osd: %d, for: 10s", id), fmt.Sprint(step, ", osd: ", id)}
+}
+
 func (p *plan) reweight() []string {
 	id := p.anyOSD()
-	if id == p.dead {
+	if id == p.dead || !p.mayChange(id) {
 		return nil
 	}
 	p.undos = append(p.undos, []string{fmt.Sprint("do: reweight, to: 1, osd: ", id)})
@@ -107,6 +150,9 @@ func (p *plan) reweight() []string {
 
 func (p *plan) changeWeight() []string {
 	id := p.anyOSD()
+	if !p.mayChange(id) {
+		return nil
+	}
 	p.undos = append(p.undos, []string{fmt.Sprint("do: weight, to: 1, osd: ", id)})
 	return []string{fmt.Sprintf("do: weight, to: %s, osd: %d", []string{"0.5", "2", "3"}[p.rand.IntN(3)], id)}
 }

@@ -19,11 +19,34 @@ const (
 	// mostImpaired is how many hosts may be without some of their OSDs. Each is in another rack, which leaves every rule
 	// four hosts, or three racks.
 	mostImpaired = 2
-	mostOSDs     = 20
+	mostOSDs     = 24
+)
+
+// shape is a kind of cluster.
+type shape struct {
+	hostSizes []int  // the numbers of OSDs that a host may start with
+	firstPool string // the keys of the largest pool; empty for three replicas or shards on different hosts
+	// leastOSDs is how many OSDs that pool needs on every host that has any. If it is not 0, the operator changes either
+	// a whole host or only one of its OSDs.
+	leastOSDs     int
+	needsAllHosts bool // no host can be drained
+}
+
+var (
+	ordinary = shape{hostSizes: []int{1, 2, 2, 2, 3}}
+	// A few large hosts among small ones leave the balancer little choice.
+	lopsided = shape{hostSizes: []int{1, 1, 1, 3, 3}}
+	// Two shards can only change their host together.
+	nested = shape{hostSizes: []int{3}, firstPool: "k: 4, size: 6, min_size: 4, per_host: 2", leastOSDs: 2}
+	// Each host has a shard of every PG, so the OSDs of a large host stay below their share whatever the balancer does.
+	wide = shape{hostSizes: []int{2, 2, 3, 4}, firstPool: "k: 4, size: 6, min_size: 5", leastOSDs: 1, needsAllHosts: true}
+
+	shapes = []shape{lopsided, nested, ordinary, wide, ordinary} // taken in turn
 )
 
 // plan is a scenario in the making, with what the operator knows about the cluster.
 type plan struct {
+	shape
 	rand  *core.Rand
 	hosts []int // of each OSD
 	pools []pool
@@ -31,6 +54,7 @@ type plan struct {
 	undos [][]string // the steps that would take back earlier ones
 
 	impaired   []int // hosts
+	changed    []int // OSDs that have been taken out of service, or given another weight
 	dead       int   // an OSD that has died, or -1
 	hasRacks   bool
 	hasClasses bool
@@ -45,9 +69,9 @@ type pool struct {
 
 // Scenario returns the text of the scenario for a seed.
 func Scenario(seed uint64) []byte {
-	p := &plan{rand: core.RandFor(seed, "operator"), dead: -1}
-	cluster := p.pickCluster(seed%5 == 0)
-	if seed%3 == 0 {
+	p := &plan{shape: shapes[seed%uint64(len(shapes))], rand: core.RandFor(seed, "operator"), dead: -1}
+	cluster := p.pickCluster()
+	for seed%3 == 0 && len(p.steps) == 0 {
 		p.add(0, singleChanges[p.rand.IntN(len(singleChanges))](p)...)
 	}
 	for wanted := 5 + p.rand.IntN(10); seed%3 != 0 && len(p.steps) < wanted; {
@@ -75,16 +99,11 @@ end: settled
 `, cluster, strings.Join(p.steps, "\n"))
 }
 
-// pickCluster picks the hosts and the pools, and returns their keys. A lopsided cluster has a few large hosts among small
-// ones, which leaves the balancer little choice.
-func (p *plan) pickCluster(isLopsided bool) string {
+// pickCluster picks the hosts and the pools, and returns their keys.
+func (p *plan) pickCluster() string {
 	var hosts, pools []string
-	sizes := []int{1, 2, 2, 2, 3}
-	if isLopsided {
-		sizes = []int{1, 1, 1, 3, 3}
-	}
 	for host := range firstHosts {
-		for range sizes[p.rand.IntN(len(sizes))] {
+		for range p.hostSizes[p.rand.IntN(len(p.hostSizes))] {
 			p.hosts, hosts = append(p.hosts, host), append(hosts, fmt.Sprint("h", host))
 		}
 	}
@@ -97,6 +116,9 @@ func (p *plan) pickCluster(isLopsided bool) string {
 		if one.isErasure {
 			kind = "k: 2, size: 3, min_size: 2"
 		}
+		if i == 0 && p.firstPool != "" {
+			kind, one.isErasure, one.pgs = p.firstPool, true, 32
+		}
 		p.pools, pools = append(p.pools, one), append(pools, fmt.Sprintf("{name: %s, pg_num: %d, %s}", one.name, one.pgs, kind))
 	}
 	return fmt.Sprintf("osds: %d, osd_hosts: [%s], pools: [%s]", len(hosts), strings.Join(hosts, ", "), strings.Join(pools, ", "))
@@ -106,6 +128,10 @@ func (p *plan) pickCluster(isLopsided bool) string {
 // will accept them.
 func (p *plan) add(pause int, steps ...string) {
 	for _, step := range steps {
+		if strings.HasPrefix(step, "when:") {
+			p.steps = append(p.steps, fmt.Sprintf("  - {%s}", step))
+			continue
+		}
 		p.steps = append(p.steps, fmt.Sprintf("  - {after: %dms, %s, outcome: any}", max(pause, 200), step))
 		pause = 0
 	}
@@ -135,6 +161,24 @@ func (p *plan) impair(host int) bool {
 	}
 	p.impaired = append(p.impaired, host)
 	return true
+}
+
+// mayChange reports whether an OSD may get another weight, and if so, records that it has.
+func (p *plan) mayChange(id int) bool {
+	isNeighbor := func(other int) bool { return other != id && p.hosts[other] == p.hosts[id] }
+	if p.leastOSDs > 0 && slices.ContainsFunc(p.changed, isNeighbor) {
+		return false
+	}
+	p.changed = append(p.changed, id)
+	return true
+}
+
+// mayLose is like mayChange, for taking the OSD out of service.
+func (p *plan) mayLose(id int) bool { return p.mayChange(id) && p.impair(p.hosts[id]) }
+
+// isUnchanged reports whether a host is known to have leastOSDs, and will keep them whatever is undone.
+func (p *plan) isUnchanged(host int) bool {
+	return p.leastOSDs == 0 || !slices.ContainsFunc(p.changed, func(id int) bool { return p.hosts[id] == host })
 }
 
 // command returns the step that sends a command to the monitors.

@@ -116,6 +116,8 @@ func TestProblems(t *testing.T) {
 		{"cluster: {zones: 3, links: [{between: [0, 1], rtt: 1ms},\n {between: [1, 0], rtt: 2ms}]}", "2:3: between: an earlier link"},
 		{"cluster: {pools: [{failure_domain: zone}, {per_zone: 2}]}", "the cluster has no zones|1:44: per_zone: requires"},
 		{"cluster: {zones: 2, pools: [{failure_domain: zone}]}", "size 3: expected 1 to 2, the number of zones"},
+		{"cluster: {osds: 5, hosts: 3, pools: [{per_host: 2}]}", "per_host 2: expected 1 to 1"},
+		{"cluster: {osds: 6, hosts: 3, pools: [{failure_domain: osd, per_host: 2}]}", "per_host: requires"},
 		{"cluster: {zones: 3, pools: [{failure_domain: zone, per_zone: 2}]}", "1:52: per_zone 2: expected 1 to 1"},
 		{"cluster: {zones: 3}\nsettings: {zone_graces: [1s, 2s]}", "2:12: zone_graces: expected one for each|expected at least 2s"},
 		{"cluster: {zones: 3}\nsteps: [{do: cut, zone: 0, from: zone z3}]", "2:28: zone z3: the cluster has 3 zones"},

@@ -130,6 +130,9 @@ type Pool struct {
 	Domain string `json:"failure_domain,omitempty" yaml:"failure_domain"`
 	// With failure_domain zone: the number of replicas or shards in each zone, on different hosts. Default 1.
 	PerZone int `json:"per_zone,omitempty" yaml:"per_zone"`
+	// With failure_domain host: the number of replicas or shards on each host, on different OSDs. Default 1. Simulator
+	// only.
+	PerHost int `json:"per_host,omitempty" yaml:"per_host"`
 	// Number of data shards, which makes this an erasure pool; see cluster.k.
 	K int `json:"k,omitempty" yaml:"k" zero:"plain"`
 }

@@ -23,10 +23,13 @@ const defaultMinLog = 1000
 // Unsupported returns the steps and random faults of a valid scenario that a target does not support. Runners reject a
 // scenario with unsupported steps, but merely skip unsupported random faults. Real clusters also ignore the
 // simulator-only setting osd_min_pg_log_entries, so that setting is listed with the skipped faults. They cannot
-// run a scenario with zones or required authentication at all, so those keys are listed with the steps.
+// run a scenario with zones, per_host or required authentication at all, so those keys are listed with the steps.
 func (s *Scenario) Unsupported(target string) (steps, faults []string) {
 	if target != Sim && s.Zones != 0 {
 		steps = append(steps, "cluster.zones")
+	}
+	if target != Sim && slices.ContainsFunc(s.Pools, func(p Pool) bool { return p.PerHost > 1 }) {
+		steps = append(steps, "cluster.pools.per_host")
 	}
 	if target != Sim && s.Settings[authCluster] == "cephx" {
 		steps = append(steps, settingsKey+"."+authCluster)

@@ -133,6 +133,9 @@ func (s *Scenario) checkPools(c *checker) {
 		room, places := s.Hosts, "hosts"
 		switch p.Domain {
 		case "host":
+			if p.PerHost > 1 {
+				room, places = s.Hosts*p.PerHost, "hosts times per_host"
+			}
 		case "osd":
 			room, places = s.OSDs, "osds"
 		case "rack":
@@ -149,6 +152,9 @@ func (s *Scenario) checkPools(c *checker) {
 		if p.PerZone != 0 {
 			s.checkPerZone(c, at("per_zone"), &p)
 		}
+		if p.PerHost != 0 {
+			s.checkPerHost(c, at("per_host"), &p)
+		}
 		c.want(p.Name != "" && !strings.ContainsAny(p.Name, "/ "), at("name"), "name %q: expected a name without spaces and slashes", p.Name)
 		c.want(p.PGs >= 1, at("pg_num"), "%d pgs: expected at least one", p.PGs)
 		c.want(p.Size >= 1 && p.Size <= room, at("size"), "size %d: expected 1 to %d, the number of %s", p.Size, room, places)
@@ -157,6 +163,21 @@ func (s *Scenario) checkPools(c *checker) {
 			p.checkCode(c, at(""))
 		}
 	}
+}
+
+// checkPerHost validates a pool that keeps several replicas or shards on each host.
+func (s *Scenario) checkPerHost(c *checker, path string, p *Pool) {
+	osds := make(map[int]int) // by host
+	for id := range s.OSDs {
+		osds[s.HostOf(id)]++
+	}
+	fewest := s.OSDs
+	for _, n := range osds {
+		fewest = min(fewest, n)
+	}
+	c.want(p.Domain == "host", path, "per_host: requires failure_domain: host")
+	c.want(p.PerHost >= 1 && p.PerHost <= fewest, path,
+		"per_host %d: expected 1 to %d, the number of OSDs in the smallest host", p.PerHost, fewest)
 }
 
 // checkCode validates the code of an erasure pool whose keys start with prefix.
