@@ -57,8 +57,7 @@ func TestHostWaitFollowsBalancer(t *testing.T) {
 		c.expect(t, "zeph flag unset norebalance", cmdline.ExitDone, "")
 		c.expect(t, "zeph host wait h7", cmdline.ExitDone, "no OSD has more than its share by PG count .*\nh7 has joined with 2 OSDs")
 		c.expect(t, "zeph pg ls", cmdline.ExitDone, "BY UPMAP")
-		c.expect(t, "zeph host drain h7 --dry-run", cmdline.ExitDone, "excludes the balancer")
-		c.expect(t, "zeph whatif osd out 7", cmdline.ExitDone, "excludes the balancer")
+		c.expect(t, "zeph pool set sim pg_num 32 --dry-run", cmdline.ExitDone, "CRUSH's moves, .* after the PGs have split")
 		for _, name := range strings.Split("abcdefghijklmnop", "") {
 			if line := c.expect(t, "zeph pg map sim/"+name, cmdline.ExitDone, "\n(CRUSH chose .*)?"); line != "" {
 				c.expect(t, "zeph crush why sim/"+name, cmdline.ExitDone, line)

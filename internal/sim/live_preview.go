@@ -28,7 +28,7 @@ func (l *Live) Preview(s scenario.Step) (*view.Preview, error) {
 	f := l.run.injector.newFault("preview", nil)
 	return preview.Of(&s, f.layout().Targets(&s), preview.Cluster{
 		Map: c.state().Map(), PGs: pgs.(*status.PGList).PGs, NextID: len(c.osds),
-		Locate: c.cfg.HostLocation,
+		Locate: c.cfg.HostLocation, Balancer: look[*status.Balancer](leader.Core().(*mon.Core), "balancer status"),
 	})
 }
 

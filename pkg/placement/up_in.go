@@ -5,6 +5,20 @@ import (
 	"zeph/pkg/osdmap"
 )
 
+// ImagineBoot returns the map after the given OSDs have started. As with the monitors, an OSD that was marked out
+// automatically gets its weight back, and any other keeps its weight.
+func ImagineBoot(m *osdmap.Map, ids []osdmap.OSDID) (*osdmap.Map, error) {
+	return applyChange(m, func(c *osdmap.Change) {
+		for _, id := range ids {
+			boot := osdmap.OSDChange{Up: upIn(m, id).Up}
+			if o, _ := m.OSD(id); o.OldWeight != 0 {
+				boot.Weight = &o.OldWeight
+			}
+			c.OSDs[id] = boot
+		}
+	})
+}
+
 // upIn returns the change that creates an OSD if necessary, and marks it up and in. The OSD keeps the store UUID
 // recorded in the map, or is given a placeholder UUID if there is none. It is also assigned a new gid, as if it had
 // restarted.

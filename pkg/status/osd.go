@@ -57,6 +57,9 @@ type OSD struct {
 type OSDDF struct {
 	OSDs []OSDUse `json:"osds"`
 	All  OSDUse   `json:"summary"`
+
+	// ReportAgeMS is the age of the oldest report from an OSD that is up. Sizes, here and of PGs, may omit later writes.
+	ReportAgeMS int64 `json:"report_age_ms,omitempty"`
 }
 
 // OSDUse shows how full one OSD is.

@@ -81,13 +81,14 @@ type drain struct {
 	m     *osdmap.Map    // the newest map seen
 	osds  []osdmap.OSDID // the OSDs of the hosts when the command started
 	moved *movement      // nil if unknown
+	left  int            // PGs that are still moving between other OSDs
 }
 
 // withDrain connects to the cluster, finds the hosts' OSDs, and calls work. The timeout applies to each request, not to
 // the drain as a whole.
 func withDrain(a *app.App, cmd *cobra.Command, hosts []string, work func(context.Context, *drain) error) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
-		m, err := c.Map(ctx)
+		m, err := app.NewestMap(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -122,15 +123,22 @@ func (d *drain) edit() whatif.Edit {
 }
 
 func (d *drain) done(text string) error {
-	return hostOutcome{Done: text, OSDs: d.osds, Moved: d.moved}.print(d.a)
+	return hostOutcome{Done: text, OSDs: d.osds, Moved: d.moved, StillMoving: d.left}.print(d.a)
 }
 
-// measure finds out what the drain has moved, even if an earlier command started it.
+// measure finds out what the drain has moved, even if an earlier command started it, and what else is still moving.
 func (d *drain) measure(ctx context.Context) {
-	if len(d.osds) > 0 {
-		d.moved = tryMovedSince(ctx, d.a, d.c, func(ctx context.Context) (*osdmap.Map, error) {
-			return lastMap(ctx, d.c, func(m *osdmap.Map) bool { return takesData(m, d.osds) })
-		})
+	if len(d.osds) == 0 {
+		return
+	}
+	d.moved = tryMovedSince(ctx, d.a, d.c, func(ctx context.Context) (*osdmap.Map, error) {
+		return lastMap(ctx, d.c, func(m *osdmap.Map) bool { return takesData(m, d.osds) })
+	})
+	ctx, cancel := d.a.WithTimeout(ctx)
+	defer cancel()
+	var err error
+	if d.left, err = countMoving(ctx, d.c); err != nil {
+		d.a.Warn("cannot tell whether other data is still moving: %v", err)
 	}
 }
 
@@ -228,7 +236,7 @@ func (d *drain) poll(ctx context.Context, report bool) (safe bool, progress stri
 func (d *drain) refreshMap(ctx context.Context) error {
 	ctx, cancel := d.a.WithTimeout(ctx)
 	defer cancel()
-	m, err := d.c.Map(ctx)
+	m, err := app.NewestMap(ctx, d.c)
 	if err != nil {
 		return err
 	}

@@ -104,6 +104,11 @@ func (j *lastJoin) visit(m *osdmap.Map) {
 		j.isOver = j.isOver || !existed || (lasted >= settleTime && !isMoving(was))
 	}
 	had, has := len(dataTakers(was, j.osds)), len(dataTakers(m, j.osds))
+	for _, id := range j.osds {
+		if o, _ := was.OSD(id); o.OldWeight != 0 && hasWeight(was, id) && isSameDisk(was, m, id) && m.IsIn(id) {
+			had++ // it is only back from a reboot
+		}
+	}
 	if has > had && (j.before == nil || j.isOver || had == 0) {
 		j.before, j.isOver = was, false
 	}

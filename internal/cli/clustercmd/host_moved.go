@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/pgsizes"
@@ -39,7 +40,7 @@ func currentPlacement(ctx context.Context, c app.Commander) (*placement.Table, p
 	if sizes.Incomplete {
 		return nil, sizes, errors.New("some OSDs have not reported to the leader yet")
 	}
-	m, err := c.Map(ctx)
+	m, err := app.NewestMap(ctx, c)
 	if err != nil {
 		return nil, sizes, err
 	}
@@ -56,11 +57,14 @@ func movedSince(ctx context.Context, c app.Commander, find findMap) (*movement, 
 	if err != nil {
 		return nil, err
 	}
-	was, err := placement.NewTable(before)
+	is, sizes, err := currentPlacement(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	is, sizes, err := currentPlacement(ctx, c)
+	was, err := withoutReboots(before, is.Map())
+	if err == nil {
+		is, err = withoutReboots(is.Map(), is.Map())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -76,18 +80,63 @@ func movedSince(ctx context.Context, c app.Commander, find findMap) (*movement, 
 	return moved, nil
 }
 
+// withoutReboots returns a map's mappings as if no OSD were rebooting, because such an OSD keeps its replicas. That is an
+// OSD which is down, and either in, or only marked out automatically and back in the current map.
+func withoutReboots(m, current *osdmap.Map) (*placement.Table, error) {
+	var rebooting []osdmap.OSDID
+	for id, o := range m.OSDs() {
+		isBack := o.OldWeight != 0 && isSameDisk(m, current, id) && current.IsIn(id)
+		if !o.Up && !o.Destroyed && (m.IsIn(id) || isBack) {
+			rebooting = append(rebooting, id)
+		}
+	}
+	m, err := placement.ImagineBoot(m, rebooting)
+	if err != nil {
+		return nil, err
+	}
+	return placement.NewTable(m)
+}
+
+// isSameDisk reports whether an OSD has the same store in two maps.
+func isSameDisk(a, b *osdmap.Map, id osdmap.OSDID) bool {
+	was, _ := a.OSD(id)
+	is, _ := b.OSD(id)
+	return was.Store == is.Store
+}
+
+// countMoving returns the number of PGs whose data has yet to reach an OSD.
+func countMoving(ctx context.Context, c app.Commander) (n int, err error) {
+	list, err := app.Ask[status.PGList](ctx, c, "pg ls", nil)
+	if err != nil {
+		return 0, err
+	}
+	for _, pg := range list.PGs {
+		isNew := func(id osdmap.OSDID) bool { return id != osdmap.NoOSD && !slices.Contains(pg.Acting, id) }
+		if slices.ContainsFunc(pg.Up, isNew) {
+			n++
+		}
+	}
+	return n, nil
+}
+
 // hostOutcome is what a command that has waited for data to move has to say.
 type hostOutcome struct {
 	Done    string         `json:"done"`
 	OSDs    []osdmap.OSDID `json:"osds"`
 	Moved   *movement      `json:"moved,omitempty"`
 	Balance *evenness      `json:"balance,omitempty"`
+
+	StillMoving int `json:"still_moving_pgs,omitempty"` // after a drain, between other OSDs
 }
 
 func (o hostOutcome) print(a *app.App) error {
 	line := o.Done
 	if o.Balance != nil {
 		line = o.Balance.String() + "\n" + line
+	}
+	if o.StillMoving > 0 {
+		line = fmt.Sprintf("data is still moving between the other OSDs, with %s to go; to follow it: zeph status --watch\n%s",
+			render.Plural(o.StillMoving, "PG"), line)
 	}
 	if o.Moved != nil {
 		line = o.Moved.String() + "\n" + line

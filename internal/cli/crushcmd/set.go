@@ -83,7 +83,7 @@ func (n *newCrush) imagine(m *osdmap.Map) (*osdmap.Map, error) {
 
 // setCrush shows the effect of a new CRUSH map and installs it if the user has confirmed.
 func setCrush(ctx context.Context, a *app.App, cmd *cobra.Command, c app.Commander, n *newCrush, yes, dry bool) error {
-	m, err := c.Map(ctx)
+	m, err := app.NewestMap(ctx, c)
 	if err != nil {
 		return err
 	}

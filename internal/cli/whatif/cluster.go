@@ -3,6 +3,7 @@ package whatif
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"zeph/internal/cli/app"
@@ -11,23 +12,61 @@ import (
 	"zeph/internal/cli/render"
 	"zeph/internal/sim/realmap"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/status"
 )
 
 // ofCluster computes the data movement that an edit would cause on the cluster. PG sizes come from the cluster unless
 // flags specify them.
 func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps *mapinput.Flags, data *pgsizes.Flags) (*result, error) {
-	m, err := c.Map(ctx)
+	m, err := app.NewestMap(ctx, c)
 	if err == nil {
 		m, err = maps.Assume(m)
 	}
 	if err != nil {
 		return nil, err
 	}
-	s, err := data.Read(a, m)
-	if err == nil && s.Of == nil {
-		s, err = pgsizes.OfCluster(ctx, c)
+	given, err := data.Read(a, m)
+	if err != nil {
+		return nil, err
 	}
+	return predict(ctx, c, func(ctx context.Context) (*result, error) {
+		if given.Of != nil {
+			return compareWithUse(ctx, c, m, edit, given)
+		}
+		s, err := pgsizes.OfCluster(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		return compareWithUse(ctx, c, m, edit, s)
+	})
+}
+
+// summarize predicts the data movement that an edit would cause on the cluster.
+func summarize(ctx context.Context, c app.Commander, edit Edit) (*result, error) {
+	return predict(ctx, c, func(ctx context.Context) (*result, error) {
+		m, err := app.NewestMap(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		return crushMoves(ctx, c, m, edit)
+	})
+}
+
+// manyPGs is the PG count above which a preview uses average PG sizes instead of fetching the size of each PG.
+const manyPGs = 4096
+
+// crushMoves computes what an edit of a map would move without the balancer.
+func crushMoves(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit) (*result, error) {
+	pgs := uint32(0)
+	for pool := range m.Pools() {
+		pgs += pool.PGNum
+	}
+	read := pgsizes.OfCluster
+	if pgs > manyPGs {
+		read = pgsizes.Averages
+	}
+	s, err := read(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -36,23 +75,64 @@ func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps
 
 // compareWithUse is like compare, but also fetches the recovery rate and OSD utilization from the cluster.
 func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
+	var awaited []osdmap.OSDID
+	apply := edit.Apply
+	edit.Apply = func(m *osdmap.Map) (*osdmap.Map, error) {
+		next, err := apply(m)
+		if err != nil {
+			return nil, err
+		}
+		awaited = downNewcomers(m, next)
+		return placement.ImagineBoot(next, awaited)
+	}
 	r, err := compare(m, edit.withReview(), s)
 	if err != nil {
 		return nil, err
 	}
-	if r.recovery, err = newRecovery(ctx, c, m, r.Bytes); err != nil {
-		return nil, err
+	r.Awaited = awaited
+	return r, r.addUse(ctx, c)
+}
+
+// downNewcomers returns the OSDs that are down, and that may have PGs only after a change.
+func downNewcomers(before, after *osdmap.Map) (ids []osdmap.OSDID) {
+	takesData := func(m *osdmap.Map, id osdmap.OSDID) bool { return m.IsIn(id) && hasWeight(m.Crush(), id) }
+	for id, o := range after.OSDs() {
+		if !o.Up && !o.Destroyed && takesData(after, id) && !takesData(before, id) {
+			ids = append(ids, id)
+		}
 	}
-	df, err := app.Ask[status.OSDDF](ctx, c, "osd df", nil)
-	if err != nil {
-		return nil, err
+	return ids
+}
+
+// addUse works out what must be copied to reach r.after, how long that takes, and which OSDs it would overfill.
+func (r *result) addUse(ctx context.Context, c app.Commander) (err error) {
+	r.Moves = movesBetween(r.before, r.after, r.sizes.Of)
+	if r.recovery, err = newRecovery(ctx, c, r.before.Map(), r.Bytes); err != nil {
+		return err
 	}
-	r.TooFull = tooFull(r.before, r.after, s.OnDisk(), df.OSDs)
-	r.Unmeasured = s.Unmeasured && r.Copies > 0
-	if b, err := app.Ask[status.Balancer](ctx, c, "balancer status", nil); err == nil {
-		r.ExcludesBalancer = b.Active
+	if r.use, err = app.Ask[status.OSDDF](ctx, c, "osd df", nil); err != nil {
+		return err
 	}
-	return r, nil
+	r.TooFull = tooFull(r.before, r.after, r.sizes.OnDisk(), r.use.OSDs)
+	r.Unmeasured = r.sizes.Unmeasured && r.Copies > 0
+	return nil
+}
+
+// movesBetween compares two tables of a running cluster. It counts no bytes for a PG that only returns to OSDs
+// which still serve it, as after an undo.
+func movesBetween(before, after *placement.Table, sizes placement.Bytes) *placement.Moves {
+	return placement.CompareTables(before, after, func(pg osdmap.PGID) uint64 {
+		old, _ := before.Map().Pool(pg.Pool)
+		pool, _ := after.Map().Pool(pg.Pool)
+		was, _ := before.PG(pg)
+		is, _ := after.PG(pg)
+		added := slices.DeleteFunc(slices.Clone(is.UpMembers()), func(id osdmap.OSDID) bool { return slices.Contains(was.Up, id) })
+		needsCopy := slices.ContainsFunc(added, func(id osdmap.OSDID) bool { return !slices.Contains(was.Acting, id) })
+		if len(added) > 0 && !needsCopy && old.PGNum == pool.PGNum && !pool.ShardsByPosition() {
+			return 0
+		}
+		return sizes(pg)
+	})
 }
 
 // withReview extends the edit with the cleanup that the monitors perform in the same epoch: removing the upmaps that

@@ -15,7 +15,7 @@ import (
 // step. It returns an empty reason if nothing prevents the drain.
 func DrainObstacle(ctx context.Context, c app.Commander, m *osdmap.Map, osds []osdmap.OSDID) (why, next string, err error) {
 	edit := WordsEdit(append([]string{"osd", "drain"}, app.Numbers(osds)...)...)
-	r, err := summarizeOn(ctx, c, m, edit)
+	r, err := crushMoves(ctx, c, m, edit)
 	if err != nil {
 		return "", "", err
 	}

@@ -13,7 +13,6 @@ import (
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
-	"zeph/internal/cli/pgsizes"
 	"zeph/internal/cli/render"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -121,62 +120,20 @@ func DryRun(ctx context.Context, a *app.App, c app.Commander, name string, args 
 	return a.Print(r)
 }
 
-// manyPGs is the PG count above which a preview uses average PG sizes instead of fetching the size of each PG.
-const manyPGs = 4096
-
-// summarize computes the data movement that an edit would cause on the cluster.
-func summarize(ctx context.Context, c app.Commander, edit Edit) (*result, error) {
-	m, err := c.Map(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return summarizeOn(ctx, c, m, edit)
-}
-
-// summarizeOn is like summarize, for a map that the caller has fetched.
-func summarizeOn(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit) (*result, error) {
-	pgs := uint32(0)
-	for pool := range m.Pools() {
-		pgs += pool.PGNum
-	}
-	read := pgsizes.OfCluster
-	if pgs > manyPGs {
-		read = pgsizes.Averages
-	}
-	s, err := read(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	return compareWithUse(ctx, c, m, edit, s)
-}
-
 // Preview prints to stderr a summary of the data that an edit would move. It gives up after PreviewTime, because the
 // preview must not hold up the change.
 func Preview(ctx context.Context, a *app.App, c app.Commander, edit Edit) error {
 	ctx, cancel := context.WithTimeout(ctx, PreviewTime)
 	defer cancel()
-	type outcome struct {
-		r   *result
-		err error
-	}
-	done := make(chan outcome, 1)
-	go func() {
-		r, err := summarize(ctx, c, edit)
-		done <- outcome{r, err}
-	}()
-	var o outcome
-	select {
-	case o = <-done:
-	case <-ctx.Done():
-	}
-	if ctx.Err() != nil {
+	r, err := summarize(ctx, c, edit)
+	if err != nil && ctx.Err() != nil {
 		return errors.New("the cluster took too long to respond")
 	}
-	if o.err != nil {
-		return o.err
+	if err != nil {
+		return err
 	}
 	w := bufio.NewWriter(a.Stderr)
-	moveSummary{o.r}.WriteText(w)
+	moveSummary{r}.WriteText(w)
 	return w.Flush()
 }
 
@@ -188,7 +145,11 @@ func (s moveSummary) WriteText(w *bufio.Writer) {
 	if s.Copies == 0 {
 		w.WriteString("no data moves")
 	} else {
-		fmt.Fprintf(w, "%d of %s remapped, %s to move", s.Remapped, render.Plural(s.PGs, "PG"), render.Size(s.Bytes))
+		amount := render.Size(s.Bytes)
+		if s.Bytes == 0 && s.Incomplete {
+			amount = "an unknown amount"
+		}
+		fmt.Fprintf(w, "%d of %s remapped, %s to move", s.Remapped, render.Plural(s.PGs, "PG"), amount)
 	}
 	if removed := s.removed(); removed > 0 {
 		fmt.Fprintf(w, ", %s of copies are removed", render.Size(removed))
@@ -198,9 +159,7 @@ func (s moveSummary) WriteText(w *bufio.Writer) {
 	}
 	w.WriteString("\n")
 	s.warnOfSpace(w)
-	if s.ExcludesBalancer && (s.Copies > 0 || s.removed() > 0) {
-		w.WriteString(balancerText)
-	}
+	s.noteConditions(w)
 	if s.Incomplete {
 		w.WriteString(incompleteText)
 	}

@@ -89,6 +89,7 @@ func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, 
 	if err != nil {
 		return err
 	}
+	r.Moves = placement.CompareTables(r.before, r.after, s.Of)
 	r.Epoch, r.Space, r.TooFull = m.Epoch(), space.Check(m, &s, plan), []fullOSD{}
 	for _, o := range r.Space.TooFull {
 		r.TooFull = append(r.TooFull, fullOSD{osdmap.OSDID(o.OSD), status.Share(o.After, o.Size)})
@@ -96,7 +97,7 @@ func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, 
 	return a.Print(r)
 }
 
-// compare computes the data movement that an edit would cause.
+// compare computes the mappings before and after an edit. The caller adds the moves between them.
 func compare(m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	imagined, err := edit.Apply(m)
 	if err != nil {
@@ -112,8 +113,7 @@ func compare(m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	}
 	return &result{
 		Epoch: m.Epoch(), Plan: edit.Text, BytesKnown: s.Of != nil, BytesUnknown: s.Unknown, Incomplete: s.Incomplete,
-		Unreached: newlyUnreached(m, imagined), Moves: placement.CompareTables(before, after, s.Of), imagined: imagined,
-		before: before, after: after,
+		Unreached: newlyUnreached(m, imagined), imagined: imagined, before: before, after: after, sizes: s,
 	}, nil
 }
 
@@ -133,10 +133,14 @@ type result struct {
 	// OSDs that are marked in but unreachable by any CRUSH rule
 	Unreached []osdmap.OSDID `json:"unreached,omitempty"`
 
+	// OSDs that are down and get data. The moves are the ones that follow once they have started.
+	Awaited []osdmap.OSDID `json:"awaited,omitempty"`
+
 	Incomplete bool `json:"bytes_incomplete,omitempty"` // some OSDs have not reported PG sizes yet
 	Unmeasured bool `json:"space_unmeasured,omitempty"` // TooFull rests on a guess of the space that some PGs occupy
 
-	ExcludesBalancer bool `json:"excludes_balancer,omitempty"` // the balancer is on, and its moves are not predicted
+	ExcludesBalancer bool `json:"excludes_balancer,omitempty"` // the balancer is on, but its moves are not predicted
+	whyExcluded      error
 
 	*placement.Moves
 	*recovery // nil when the maps come from files
@@ -146,9 +150,19 @@ type result struct {
 
 	imagined      *osdmap.Map
 	before, after *placement.Table
+	sizes         pgsizes.Sizes
+	use           *status.OSDDF // nil when the maps come from files
 }
 
-const balancerText = "this excludes the balancer, which may change the moves to even out the OSDs\n"
+// noteConditions says what may keep the moves from happening as they are shown.
+func (r *result) noteConditions(w *bufio.Writer) {
+	if len(r.Awaited) > 0 {
+		fmt.Fprintf(w, "this assumes that you start %s; no data moves to an OSD that is down\n", status.OSDNames(r.Awaited))
+	}
+	if r.ExcludesBalancer {
+		fmt.Fprintf(w, "these are CRUSH's moves, which the balancer may change: %v\n", r.whyExcluded)
+	}
+}
 
 const incompleteText = "some OSDs have not reported to the leader yet, so more bytes may move\n"
 
@@ -163,9 +177,7 @@ func (r *result) WriteText(w *bufio.Writer) {
 	if r.recovery != nil && r.Bytes > 0 {
 		fmt.Fprintf(w, "%s\n", r.recovery.describe())
 	}
-	if r.ExcludesBalancer {
-		w.WriteString(balancerText)
-	}
+	r.noteConditions(w)
 	if r.Incomplete {
 		w.WriteString(incompleteText)
 	}

@@ -22,10 +22,11 @@ import (
 
 // Cluster is the state that a step would change.
 type Cluster struct {
-	Map    *osdmap.Map
-	PGs    []status.PG           // provides the sizes of the PGs
-	NextID int                   // id of the next OSD to be added
-	Locate func(host int) string // CRUSH location of an OSD that is added on a host
+	Map      *osdmap.Map
+	PGs      []status.PG           // provides the sizes of the PGs
+	Balancer *status.Balancer      // nil if it is unknown
+	NextID   int                   // id of the next OSD to be added
+	Locate   func(host int) string // CRUSH location of an OSD that is added on a host
 }
 
 // Limits on a step entered interactively, so that a typo cannot exhaust the machine's resources.
@@ -56,11 +57,15 @@ func Of(s *scenario.Step, osds []string, c Cluster) (*view.Preview, error) {
 	if s.Do == "create" {
 		return ofNewPool(s, before)
 	}
-	sizes := sizesOf(c.PGs)
+	sizes := sizesOf(c.PGs, (*status.PG).TransferBytes)
 	after, err := c.imagine(s, osds, before, sizes)
 	if err != nil {
 		return nil, err
 	}
+	if s.Do == "drain" && !canDrain(after, osds) {
+		return &view.Preview{Obstacle: "the other hosts cannot hold all replicas: add a host first"}, nil
+	}
+	after, excluded := c.withBalancer(before, after)
 	moves := placement.CompareTables(before, after, sizes)
 	p := &view.Preview{Text: "no data moves", Changes: changesOf(moves.Flows), Up: remapped(before, after)}
 	if moves.Remapped > 0 {
@@ -69,13 +74,32 @@ func Of(s *scenario.Step, osds []string, c Cluster) (*view.Preview, error) {
 	if moves.Bytes > 0 {
 		p.Text += ", moving " + units.SizeText(moves.Bytes)
 	}
+	if excluded != nil && moves.Remapped > 0 {
+		p.Text += "; the balancer may change that"
+	}
 	if n := moves.Short.After; n > moves.Short.Before {
 		p.Warning = "CRUSH would find too few OSDs for all replicas of " + units.CountText(n, "PG")
 	}
-	if s.Do == "drain" && !canDrain(after, osds) {
-		return &view.Preview{Obstacle: "the other hosts cannot hold all replicas: add a host first"}, nil
-	}
 	return p, nil
+}
+
+// mostPortions bounds the search for the balancer's plan to about a second. The simulator has no wall clock to go by.
+const mostPortions = 50
+
+// withBalancer returns the mappings at which the balancer comes to rest after a change, if it is on. If they cannot be
+// predicted, it returns CRUSH's mappings and the reason.
+func (c Cluster) withBalancer(before, after *placement.Table) (*placement.Table, error) {
+	if c.Balancer == nil || !c.Balancer.Active {
+		return after, nil
+	}
+	portions := 0
+	givesUp := func() bool {
+		portions++
+		return portions > mostPortions
+	}
+	in := balance.Input{Table: after, Bytes: sizesOf(c.PGs, (*status.PG).DiskBytes)}
+	planned, err := balance.Predict(balance.ActivityOf(before, c.PGs), in, osdmap.Ratio(c.Balancer.Tolerance), givesUp)
+	return cmp.Or(planned, after), err
 }
 
 // imagine predicts the PG mappings after a scenario step, including the upmaps that the monitors would add or remove.
@@ -208,10 +232,10 @@ func canDrain(after *placement.Table, drained []string) bool {
 	return true
 }
 
-func sizesOf(pgs []status.PG) placement.Bytes {
+func sizesOf(pgs []status.PG, size func(*status.PG) uint64) placement.Bytes {
 	sizes := make(map[string]uint64, len(pgs))
 	for i := range pgs {
-		sizes[pgs[i].PG] = pgs[i].TransferBytes()
+		sizes[pgs[i].PG] = size(&pgs[i])
 	}
 	return func(id osdmap.PGID) uint64 { return sizes[id.String()] }
 }

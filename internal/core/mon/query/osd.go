@@ -149,6 +149,9 @@ func OSDDF(v *softstate.View) *status.OSDDF {
 		if d, ok := m.Crush().Device(crush.ItemID(id)); ok {
 			u.Class = d.Class
 		}
+		if at := v.OSD(id).BeaconAt; o.Up && at > 0 {
+			r.ReportAgeMS = max(r.ReportAgeMS, (v.Now.Mono - at).Milliseconds())
+		}
 		r.OSDs = append(r.OSDs, u)
 		r.All.SizeBytes += u.SizeBytes
 		r.All.UsedBytes += u.UsedBytes

@@ -30,6 +30,9 @@ func (h *Hands) Preview(ctx context.Context, step *scenario.Step, c *client.Clie
 		return nil, err
 	}
 	now.PGs = pgs.PGs
+	if now.Balancer, err = targets.Query[status.Balancer](ctx, c, "balancer status", nil); err != nil {
+		return nil, err
+	}
 	l, err := h.layout(ctx, step, c, "")
 	if err != nil {
 		return nil, err
