@@ -52,6 +52,9 @@ func (s *search) bestFill(from *osd) (best candidate) {
 			try(p, s.osd(id))
 		}
 	}
+	if from.excess() > 0 {
+		return best // bestMove has tried all other targets
+	}
 	emptiest := s.byFill[slices.IndexFunc(s.byFill, func(o *osd) bool { return o.group == from.group })]
 	missing := above(mulDiv(from.fill, emptiest.weight, uint64(crush.One)), emptiest.load)
 	for _, p := range worthMoving(from, missing) {

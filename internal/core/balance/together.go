@@ -10,6 +10,9 @@ import (
 // A nested rule, such as one that puts two shards on each of three hosts, lets no single shard move to a fourth host.
 // The replicas in one bucket can only leave it together.
 
+// companionEffort is about how many ordinary candidates could be examined in the time that checking the rule takes here.
+const companionEffort = 4
+
 // shift is the move of one replica.
 type shift struct{ from, to *osd }
 
@@ -20,6 +23,7 @@ func (s *search) companions(p *pg, from, to *osd) []shift {
 	if !r.isNested || slices.Contains(p.osds, to.id) {
 		return nil
 	}
+	s.effort += companionEffort
 	mapping := slices.Clone(p.osds)
 	mapping[at] = to.id
 	t := r.takeAt(at)
