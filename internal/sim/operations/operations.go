@@ -70,7 +70,7 @@ type pool struct {
 // Scenario returns the text of the scenario for a seed.
 func Scenario(seed uint64) []byte {
 	p := &plan{shape: shapes[seed%uint64(len(shapes))], rand: core.RandFor(seed, "operator"), dead: -1}
-	cluster := p.pickCluster()
+	cluster := p.pickCluster(seed%3 == 0)
 	for seed%3 == 0 && len(p.steps) == 0 {
 		p.add(0, singleChanges[p.rand.IntN(len(singleChanges))](p)...)
 	}
@@ -99,15 +99,19 @@ end: settled
 `, cluster, strings.Join(p.steps, "\n"))
 }
 
-// pickCluster picks the hosts and the pools, and returns their keys.
-func (p *plan) pickCluster() string {
+// pickCluster picks the hosts and the pools, and returns their keys. isMeasured says that the movement is checked.
+func (p *plan) pickCluster(isMeasured bool) string {
 	var hosts, pools []string
 	for host := range firstHosts {
 		for range p.hostSizes[p.rand.IntN(len(p.hostSizes))] {
 			p.hosts, hosts = append(p.hosts, host), append(hosts, fmt.Sprint("h", host))
 		}
 	}
-	for i := range []int{1, 1, 2, 4}[p.rand.IntN(4)] {
+	count := []int{1, 1, 2, 4}[p.rand.IntN(4)]
+	if isMeasured && p.firstPool != "" {
+		count = 1 // beside small shards, another pool's PGs would each be up to a quarter of an OSD, too coarse for the bound
+	}
+	for i := range count {
 		one := pool{name: fmt.Sprint("p", i), pgs: 16, size: 3, isErasure: p.rand.IntN(3) == 0}
 		if i == 0 {
 			one.pgs = 64
