@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -49,10 +47,16 @@ func lstat(path string) (fs.FileInfo, error) {
 
 // destination writes the files of a recursive download. It is safe for concurrent use.
 type destination struct {
+	root string // the directory that the user has named
+
 	// Held from the check of a file to its replacement, so that two objects that name one new file cannot both pass.
 	mu    sync.Mutex
 	dirty map[string]bool // directories with entries that are not yet durable
-	used  map[string]bool // directories with a downloaded file somewhere below them, which must still be there at the end
+
+	// The root as the first download found it; nil until then. It stays open if possible, so that no other directory can
+	// get its inode number.
+	first fs.FileInfo
+	pin   *os.File
 
 	hasFixedModes atomic.Bool // the mode or time of some file could not be set
 }
@@ -101,28 +105,28 @@ func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar 
 				return err
 			}
 			d.touch(filepath.Dir(out.Name()))
-			if err := rename(); err != nil {
-				return err
-			}
-			d.use(filepath.Dir(f.to))
-			return nil
+			return rename()
 		})
 	})
 }
 
-// use records that a directory has received a file.
-func (d *destination) use(dir string) {
-	if d.used == nil {
-		d.used = map[string]bool{}
+// checkRoot returns an error if the root is no longer the directory that has received files. Other programs may take
+// anything out of it, such as finished subdirectories. The caller must hold mu.
+func (d *destination) checkRoot() error {
+	if d.first == nil {
+		return nil
 	}
-	for ; !d.used[dir]; dir = filepath.Dir(dir) {
-		d.used[dir] = true
+	if now, err := os.Stat(d.root); err != nil || !os.SameFile(now, d.first) {
+		return stopError{fmt.Errorf("%s was moved, removed or replaced during the download; repeat the command",
+			client.QuoteName(d.root))}
 	}
+	return nil
 }
 
-func lostDirError(dir string) error {
-	return stopError{fmt.Errorf("%s was moved or removed, with files that had been downloaded; repeat the command",
-		client.QuoteName(dir))}
+func (d *destination) close() {
+	if d.pin != nil {
+		d.pin.Close()
+	}
 }
 
 func (d *destination) touch(dir string) {
@@ -134,26 +138,29 @@ func (d *destination) touch(dir string) {
 
 // makeDir creates a directory and its parents. The caller must hold mu.
 func (d *destination) makeDir(dir string) error {
+	if err := d.checkRoot(); err != nil {
+		return err
+	}
 	for at := dir; at != filepath.Dir(at); at = filepath.Dir(at) {
 		if _, err := os.Stat(at); !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
-		if d.used[at] {
-			return lostDirError(at)
-		}
 		d.touch(filepath.Dir(at))
 	}
-	return os.MkdirAll(dir, 0o777)
+	err := os.MkdirAll(dir, 0o777)
+	if err == nil && d.first == nil {
+		d.pin, _ = os.Open(d.root) // it may be writable without being readable
+		d.first, err = os.Stat(d.root)
+	}
+	return err
 }
 
-// sync makes the downloads so far durable, with one sync for each directory. It fails if any of those is gone.
+// sync makes the downloads so far durable, with one sync for each directory. It fails if the root is gone.
 func (d *destination) sync() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, dir := range slices.Sorted(maps.Keys(d.used)) {
-		if _, err := os.Stat(dir); isAbsent(err) {
-			return lostDirError(dir)
-		}
+	if err := d.checkRoot(); err != nil {
+		return err
 	}
 	for dir := range d.dirty {
 		if err := localfile.SyncDir(dir); err != nil && !isAbsent(err) {

@@ -186,7 +186,8 @@ func (o *objects) getDir(cmd *cobra.Command, t *selection, dir string, parallel 
 		fails.bar = o.a.StartProgress(dir, "", total)
 		defer fails.bar.End()
 		all := &transfer{failures: fails}
-		var dest destination
+		dest := destination{root: dir}
+		defer dest.close()
 		dirs := &dirModes{root: dir}
 		err := forEachParallel(ctx, parallel, files, func(ctx context.Context, f *filePair) error {
 			to := localPath(dir, f.path)

@@ -187,6 +187,8 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 		}
 		defer s.top.Close()
 	}
+	s.dest.root = s.root
+	defer s.dest.close()
 	daemon.LimitHeapGrowth() // both listings are held until the end
 	pairs, err := s.list(ctx)
 	if err != nil {
