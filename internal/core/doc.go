@@ -5,7 +5,7 @@
 //	           events                                      effects
 //	messages   Received, SessionReset, Unreachable         Send, Call, Reply, Fail, Drop, Publish
 //	calls      Answered                                    Call
-//	store      Durable, ReadDone                           Submit, Read, Measure
+//	store      Durable, ReadDone                           Submit, Read, Hurry, Measure
 //	time       Fired                                       SetTimer
 //	log        Leading, Applied, Proposed                  Propose, Barrier, ChangeMembers
 //	itself     Continue                                    Continue

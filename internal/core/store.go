@@ -38,7 +38,13 @@ type Read struct {
 	MaySkip bool
 	// IsPage is set if the result is usually small, but may be large without being object data, as a listing is.
 	IsPage bool
+	// Locked is the object whose lock the core holds for a read with MaySkip, or nil; see Hurry.
+	Locked *store.Key
 }
+
+// Hurry says that a write is waiting for an object's lock. The reads that hold the lock must not wait for room for their
+// replies any longer, so the runtime either runs or skips them.
+type Hurry struct{ Locked store.Key }
 
 // Skipped is the result of a Read that did not run; see Read.MaySkip. The core should reply with wire.Busy.
 type Skipped struct{}

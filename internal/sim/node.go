@@ -364,6 +364,7 @@ func (proc *process) execute(e core.Effect) {
 	case core.Continue:
 		proc.put(e)
 	case core.Measure: // ignored: the cores' own timestamps are exact in virtual time
+	case core.Hurry: // ignored: simulated reads do not wait for room for their replies
 	case core.Submit:
 		n.disk.submit(e)
 	case core.Read:

@@ -166,7 +166,7 @@ func (m *mini) effect(o *miniOSD, e core.Effect) {
 		m.end(e.To, nil, nil, e.Err)
 	case core.Drop:
 		delete(m.asked, e.To)
-	case core.Measure:
+	case core.Measure, core.Hurry:
 	case core.Submit:
 		life := o.life
 		if err := o.store.Submit(e.Txn, func(err error) {

@@ -131,7 +131,7 @@ func (p *play) effect(e core.Effect) {
 		p.show("is ready")
 	case core.Exit:
 		p.show("ends: %v", e.Err)
-	case core.Recycle:
+	case core.Recycle, core.Hurry:
 	case core.Demand:
 		p.show("keys are demanded of daemons: %v, of clients: %v", e.OSDs, e.Clients)
 	case core.Log:

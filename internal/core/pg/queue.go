@@ -66,6 +66,7 @@ type object struct {
 	attrBytes int // what proj counts against AttrMemory
 
 	awaitsDisk bool // the write at the head of the queue waits for room in the store's queue
+	needsHurry bool // a client's read has started since the last core.Hurry
 
 	restoring *restoring // the object's unfinished rollback, which all of its operations wait for; nil if none is known
 }
@@ -209,6 +210,9 @@ func (qu *queue) run(o *object) {
 		}
 		switch out := qu.start(o, op); out {
 		case waiting:
+			if op.write != nil {
+				qu.hurryReads(o)
+			}
 			return
 		case started:
 			op.started = true

@@ -19,16 +19,14 @@ func (qu *queue) dropClients(err *wire.Error) {
 	qu.lister.failAll(err)
 }
 
-// expireWaiting fails operations whose deadline has passed, and large writes that have waited too long.
+// expireWaiting fails operations whose deadline has passed, and the excess of stuck ones.
 //
 // The error is "expired" if the operation definitely was not executed. This OSD can be sure of that only if it received
 // the client's first attempt, because all later resends were then attached to the same queue entry. Otherwise the error
 // is "interrupted", meaning that the operation may have been executed.
 func (qu *queue) expireWaiting() {
+	qu.shedStuck()
 	for _, o := range qu.ops {
-		if qu.hasWaitedTooLong(o) {
-			qu.endOp(o, nil, nil, wire.Busy.Errorf("object %v: it waited %s", o.key, qu.operationWaitsFor(o).Text))
-		}
 		if o.done || o.started || o.deadline == 0 || !qu.now.After(o.deadline) {
 			continue
 		}
@@ -43,19 +41,34 @@ func (qu *queue) expireWaiting() {
 	qu.lister.expire()
 }
 
-// A write larger than largeWrite bytes waits at most largeWriteWait while its PG or object is unavailable. It then
-// fails with "busy" and the client resends it. This prevents writes queued on a down PG from using up memory that the
-// OSD's other PGs need.
+// Operations that wait for an unavailable PG or object hold memory that the OSD's other PGs need. After stuckAfter, a PG
+// therefore keeps only stuckBytes of them. The others fail with "busy", and their clients resend them.
 const (
-	largeWrite     = 64 << 10
-	largeWriteWait = 2 * time.Second
+	stuckAfter     = 2 * time.Second
+	stuckBytes     = 64 << 10
+	operationBytes = 512 // what an operation counts in addition to its data
 )
 
-// hasWaitedTooLong reports whether o is a large write that has waited longer than largeWriteWait for an unavailable PG
-// or object.
-func (qu *queue) hasWaitedTooLong(o *operation) bool {
-	if o.done || o.started || len(o.bulk) <= largeWrite || !qu.now.After(o.since+largeWriteWait) {
-		return false
+// shedStuck fails the stuck operations that exceed stuckBytes, and keeps the oldest. A write that exceeds the limit by
+// itself may wait for stuckAfter each time, so that its client does not resend much data too often.
+func (qu *queue) shedStuck() {
+	kept, isStuck := 0, false
+	for _, o := range qu.ops {
+		isOld := qu.now.After(o.since + stuckAfter)
+		if o.done || o.started || !(isOld || isStuck) {
+			continue
+		}
+		if qu.peering.serving() && !qu.recovery.isUnfound(o.key) {
+			continue
+		}
+		isStuck = true
+		isExcess := isOld
+		if len(o.bulk) <= stuckBytes {
+			isExcess = kept >= stuckBytes && o.then == nil
+			kept += len(o.bulk) + operationBytes
+		}
+		if isExcess {
+			qu.endOp(o, nil, nil, wire.Busy.Errorf("object %v: it waited %s", o.key, qu.operationWaitsFor(o).Text))
+		}
 	}
-	return qu.recovery.isUnfound(o.key) || !qu.peering.serving()
 }

@@ -26,7 +26,7 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 	}
 	op.traced.waited(qu.now)
 	qu.host.measure(op.traced)
-	qu.backend.readObject(k, op.storeRead(do), func(res any) {
+	qu.backend.readObject(k, o.storeRead(op, do), func(res any) {
 		a, ok := res.(*readResult)
 		o.readers--
 		qu.host.hasRead(op.traced)
@@ -48,13 +48,22 @@ func (qu *queue) startRead(o *object, op *operation) outcome {
 	return started
 }
 
-// storeRead returns the read of the data for an operation's reply.
-func (op *operation) storeRead(do func(store.Reader) any) core.Read {
+// storeRead returns the read of the data for an operation's reply. It holds the object's lock.
+func (o *object) storeRead(op *operation, do func(store.Reader) any) core.Read {
 	read := core.Read{Do: do, Client: true}
 	if len(op.requests) > 0 {
 		read.For, read.MaySkip, read.IsPage = op.requests[0], true, readsPage(op.read.Steps)
+		read.Locked, o.needsHurry = &op.key, true
 	}
 	return read
+}
+
+// hurryReads keeps the reads of an object from waiting for their clients, because a write is waiting for them (8.1).
+func (qu *queue) hurryReads(o *object) {
+	if o.readers > 0 && o.needsHurry {
+		o.needsHurry = false
+		qu.host.emit(core.Hurry{Locked: o.key})
+	}
 }
 
 // fewValues is the number of attribute lists and omap values, of up to 64 KiB each, that still make a small reply.

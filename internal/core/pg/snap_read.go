@@ -62,7 +62,7 @@ func (qu *queue) startSnapRead(o *object, op *operation) outcome {
 		return waiting
 	}
 	o.readers++
-	qu.host.readWith(op.storeRead(func(r store.Reader) any { return readAtSnap(r, k, rd, bulk) }), func(res any) {
+	qu.host.readWith(o.storeRead(op, func(r store.Reader) any { return readAtSnap(r, k, rd, bulk) }), func(res any) {
 		o.readers--
 		if isSkipped(res) {
 			qu.endOp(op, nil, nil, qu.host.noRoomForReply())

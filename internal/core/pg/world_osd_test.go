@@ -179,6 +179,10 @@ func (w *world) execute(o *testOSD, effects []core.Effect) {
 				break
 			}
 			o.queue = append(o.queue, core.ReadDone{Token: e.Token, Result: e.Do(o.reader())})
+		case core.Hurry:
+			if o.readsHang {
+				w.printf("osd.%d: hurries the reads of %s", o.id, e.Locked.Name)
+			}
 		case core.Continue:
 			o.queue = append(o.queue, e)
 		case core.Send:

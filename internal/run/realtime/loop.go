@@ -221,6 +221,8 @@ func (l *loop) carryOut(e core.Effect) error {
 		l.store.submit(e)
 	case core.Read:
 		l.readers.add(e)
+	case core.Hurry:
+		l.readers.hurry(e.Locked)
 	case core.SetTimer:
 		l.timers.add(e)
 	case core.Continue:

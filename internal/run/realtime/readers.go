@@ -51,6 +51,8 @@ type reading struct {
 	needs  int        // bytes needed, known after an attempt that ran out of memory; 0 before any attempt
 	since  time.Time  // when it started waiting for memory
 	heldAt time.Time  // when it started waiting for its turn; see readturns.go
+
+	isHurried bool // it must not wait for its turn
 }
 
 // readMemory is the memory that one read uses.

@@ -1,6 +1,7 @@
 package realtime
 
 import (
+	"cmp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -12,7 +13,8 @@ import (
 
 // The messenger refuses a reply that does not fit its budget, but by then the read has used memory and time, and the
 // client backs off. So while that budget is filling up, the reads that would overfill it wait before they run, and
-// their sessions take turns. A waiting read holds its object's lock, so it is skipped if its turn does not come soon.
+// their sessions take turns. A waiting read holds its object's lock, so it leaves its line as soon as a write needs that
+// lock, and is skipped if its turn does not come soon.
 
 const (
 	// backlogBytes is the amount of unsent replies at which a client's reads wait, once half of the budget is in use.
@@ -108,6 +110,12 @@ const (
 // hold puts a read in line, unless it may run now or there is no room in the lines.
 func (t *readTurns) hold(e reading, s replySession, now time.Time) turn {
 	k := lineKey{s, e.IsPage}
+	if e.isHurried {
+		if t.used() < t.replies.Limit() || t.hasRoom(k, now) {
+			return runsNow
+		}
+		return isSkipped
+	}
 	l := t.byKey[k]
 	if l == nil {
 		if t.hasRoom(k, now) {
@@ -150,17 +158,28 @@ func (t *readTurns) pop(l *line) reading {
 	return e
 }
 
-// expire removes and returns the reads that have waited too long.
-func (t *readTurns) expire(now time.Time) (late []reading) {
+// withdraw removes and returns the waiting reads that match.
+func (t *readTurns) withdraw(matches func(reading) bool) (found []reading) {
 	t.lines = slices.DeleteFunc(t.lines, func(l *line) bool {
-		for len(l.reads) > 0 && now.Sub(l.reads[0].heldAt) >= turnPatience {
-			late = append(late, t.pop(l))
-		}
+		l.reads = slices.DeleteFunc(l.reads, func(e reading) bool {
+			isMatch := matches(e)
+			if isMatch {
+				found = append(found, e)
+			}
+			return isMatch
+		})
 		if len(l.reads) == 0 {
 			delete(t.byKey, l.lineKey)
 		}
 		return len(l.reads) == 0
 	})
+	t.waiting -= len(found)
+	return found
+}
+
+// expire removes and returns the reads that have waited too long.
+func (t *readTurns) expire(now time.Time) (late []reading) {
+	late = t.withdraw(func(e reading) bool { return now.Sub(e.heldAt) >= turnPatience })
 	for s, at := range t.largeAt {
 		if now.Sub(at) >= turnPatience {
 			delete(t.largeAt, s)
@@ -226,6 +245,23 @@ func (r *readers) waitsForTurn(e *reading) bool {
 	default:
 	}
 	return true
+}
+
+// hurry implements core.Hurry. The reads go ahead of their turns, unless the budget is full.
+func (r *readers) hurry(locked store.Key) {
+	holdsLock := func(e reading) bool { return e.Locked != nil && *e.Locked == locked }
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if found := r.turns.withdraw(holdsLock); len(found) > 0 {
+		r.queue = append(r.queue, found...)
+		slices.SortFunc(r.queue, func(a, b reading) int { return cmp.Compare(a.order, b.order) })
+		r.more.Broadcast()
+	}
+	for i := range r.queue {
+		if holdsLock(r.queue[i]) {
+			r.queue[i].isHurried = true
+		}
+	}
 }
 
 // do runs a read. While the budget is full, a page is abandoned as soon as it turns out to be too large to be sent.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"zeph/internal/core"
@@ -52,6 +53,7 @@ type crowd struct {
 	*stage
 	osd   *actor
 	reads atomic.Int32 // the reads that have run
+	locks atomic.Int32 // the reads that have not completed
 	peak  atomic.Int64 // the most memory that replies have held
 }
 
@@ -60,10 +62,11 @@ const pageBytes = 1 << 20
 func newCrowd(t *testing.T) *crowd {
 	start := time.Now()
 	c := &crowd{stage: &stage{t, inproc.New(), "inproc://*", func() time.Duration { return time.Since(start) }}}
-	page := make([]byte, pageBytes)
+	page, object := make([]byte, pageBytes), &store.Key{Name: "object"}
 	c.osd = c.actor("osd.1", func(ev core.Event) []core.Effect {
 		switch ev := ev.(type) {
 		case core.ReadDone:
+			c.locks.Add(-1)
 			c.peak.Store(max(c.peak.Load(), c.osd.readers.turns.used()))
 			if p, ok := ev.Result.(pageResult); ok {
 				return []core.Effect{p.Reply}
@@ -72,12 +75,13 @@ func newCrowd(t *testing.T) *crowd {
 		case core.Received:
 			read, ok := ev.Body.(*wire.Read)
 			if !ok {
-				return []core.Effect{core.Reply{To: ev.Request, Body: &wire.WriteReply{}, Bulk: page}}
+				return []core.Effect{core.Hurry{Locked: *object}, core.Reply{To: ev.Request, Body: &wire.WriteReply{}, Bulk: page}}
 			}
+			c.locks.Add(1)
 			step := read.Steps[0]
 			return []core.Effect{core.Read{
 				Token: core.Token{N: uint64(ev.Request)}, Client: true, For: ev.Request,
-				MaySkip: true, IsPage: step.Op == wire.StepListOmap,
+				MaySkip: true, IsPage: step.Op == wire.StepListOmap, Locked: object,
 				Do: func(store.Reader) any {
 					c.reads.Add(1)
 					return pageResult{core.Reply{To: ev.Request, Body: &wire.ReadReply{}, Bulk: page[:step.Length]}}
@@ -172,6 +176,35 @@ func TestPausedReadersStayWithinBudget(t *testing.T) {
 		}
 		if n := int(c.reads.Load()) - 200; n > clients*readsEach/2 {
 			t.Errorf("%d reads ran, although most had no room", n)
+		}
+		c.checkNothingIsLeft()
+	})
+}
+
+// Reads hold their object's lock, so they stop waiting for their turns once a write needs it.
+func TestWriteDoesNotWaitForTurns(t *testing.T) {
+	const clients, readsEach = 3, 32
+	bubble.Test(t, func(t *testing.T) {
+		c := newCrowd(t)
+		all := c.clients("slow", clients, func(n int) { time.Sleep(time.Duration(n) * time.Second / (8 << 20)) })
+		writer := c.clients("writer", 1, func(int) {})[0]
+		for _, a := range all {
+			c.read(a, wire.StepListOmap, pageBytes, readsEach)
+		}
+		time.Sleep(turnPatience / 4)
+		if c.locks.Load() == 0 {
+			t.Fatal("no read is waiting")
+		}
+		writer.does(c.call(wire.TypeWrite, &wire.Write{}, pageBytes))
+		synctest.Wait()
+		if n := c.locks.Load(); n > 0 {
+			t.Errorf("%d reads still hold the lock", n)
+		}
+		for _, a := range all {
+			c.await(a, readsEach)
+		}
+		if c.peak.Load() > 2*leastReplyMemory {
+			t.Errorf("the replies held %d bytes", c.peak.Load())
 		}
 		c.checkNothingIsLeft()
 	})
