@@ -1,13 +1,18 @@
 package connlimit
 
 import (
+	"errors"
 	"io"
+	"log/slog"
 	"math"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"zeph/internal/test/bubble"
 )
 
 func TestAfford(t *testing.T) {
@@ -25,6 +30,39 @@ func TestAfford(t *testing.T) {
 			t.Errorf("%d files, %d bytes: %d connections, want %d", c.files, c.memory, got, c.want)
 		}
 	}
+}
+
+// failingListener returns its errors in order, with a connection in place of nil.
+type failingListener struct {
+	net.Listener
+	errs []error
+}
+
+func (l *failingListener) Accept() (net.Conn, error) {
+	err := l.errs[0]
+	l.errs = l.errs[1:]
+	if err != nil {
+		return nil, err
+	}
+	c, _ := net.Pipe()
+	return c, nil
+}
+
+func TestFailedAcceptIsRetried(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		var logged strings.Builder
+		failure := errors.New("too many open files")
+		failing := &failingListener{errs: []error{failure, failure, nil, failure, net.ErrClosed}}
+		l, _ := HTTP(failing, 1, slog.New(slog.NewTextHandler(&logged, nil)))
+		for _, want := range []error{nil, net.ErrClosed} {
+			if _, err := l.Accept(); err != want {
+				t.Errorf("got %v, want %v", err, want)
+			}
+		}
+		if strings.Count(logged.String(), failure.Error()) != 1 {
+			t.Errorf("want one warning, got:\n%s", &logged)
+		}
+	})
 }
 
 // Idle connections give way to requests, and no more than the limit are served at once.
@@ -48,7 +86,7 @@ func TestHTTP(t *testing.T) {
 		<-full
 	})}
 	var limited net.Listener
-	limited, s.ConnState = HTTP(l, limit)
+	limited, s.ConnState = HTTP(l, limit, slog.Default())
 	go func() { _ = s.Serve(limited) }()
 	defer s.Close()
 	var idle []net.Conn

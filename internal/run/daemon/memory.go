@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -41,11 +42,35 @@ func KeepWithinMemory(ctx context.Context) {
 	}()
 }
 
+// sockets is the state of LeaveRoomForSockets. Its lock is held while the runtime's limit is changed.
+var sockets struct {
+	sync.Mutex
+	percent int64 // the part of the runtime's limit that is left to them
+}
+
+// LeaveRoomForSockets lowers the Go runtime's memory limit by a quarter, if there is one. It is for a server with
+// thousands of connections, because cgroup v2 charges their buffers to it. Call it before sizing any budget.
+func LeaveRoomForSockets() {
+	sockets.Lock()
+	defer sockets.Unlock()
+	if sockets.percent > 0 {
+		return
+	}
+	sockets.percent = 25
+	if n := Memory(); n > 0 {
+		debug.SetMemoryLimit(withoutSockets(n))
+	}
+}
+
+func withoutSockets(limit int64) int64 { return limit - limit/100*sockets.percent }
+
 // setMemoryLimit sets the Go runtime's memory limit from the given cgroup files.
 func setMemoryLimit(files []string) {
+	sockets.Lock()
+	defer sockets.Unlock()
 	limit := int64(math.MaxInt64)
 	if n := leastLimit(files); n > 0 {
-		limit = n / 100 * memoryShare
+		limit = withoutSockets(n / 100 * memoryShare)
 	}
 	if debug.SetMemoryLimit(-1) != limit {
 		debug.SetMemoryLimit(limit)
@@ -95,16 +120,19 @@ func limitFiles(root string) []string {
 		if len(hierarchy) != 3 {
 			continue
 		}
-		version, file := "cgroup2", "memory.max"
+		// Above memory.high, the kernel throttles a process until it has freed memory.
+		version, names := "cgroup2", []string{"memory.max", "memory.high"}
 		if hierarchy[1] != "" {
 			if !slices.Contains(strings.Split(hierarchy[1], ","), "memory") {
 				continue
 			}
-			version, file = "cgroup", "memory.limit_in_bytes"
+			version, names = "cgroup", []string{"memory.limit_in_bytes"}
 		}
 		for _, m := range cgroupMounts(string(mounts), version) {
 			for dir := m.within(hierarchy[2]); ; dir = filepath.Dir(dir) {
-				files = append(files, filepath.Join(root, m.point, dir, file))
+				for _, name := range names {
+					files = append(files, filepath.Join(root, m.point, dir, name))
+				}
 				if dir == "." {
 					break
 				}

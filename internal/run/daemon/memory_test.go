@@ -22,6 +22,8 @@ func TestCgroupLimit(t *testing.T) {
 		{"version 2", "0::/a/b\n", v2, map[string]string{"a/b/memory.max": "536870912"}, 512 << 20},
 		{"version 2, a parent has less", "0::/a/b\n", v2, map[string]string{"a/b/memory.max": "536870912", "a/memory.max": "268435456"}, 256 << 20},
 		{"version 2, only a parent has one", "0::/a/b\n", v2, map[string]string{"a/b/memory.max": "max", "a/memory.max": "268435456"}, 256 << 20},
+		{"version 2, throttled", "0::/a\n", v2, map[string]string{"a/memory.max": "536870912", "a/memory.high": "268435456"}, 256 << 20},
+		{"version 2, not throttled", "0::/a\n", v2, map[string]string{"a/memory.max": "536870912", "a/memory.high": "max"}, 512 << 20},
 		{"version 2, no limit", "0::/a\n", v2, map[string]string{"a/memory.max": "max"}, 0},
 		{"version 2, in a container", "0::/\n", v2, map[string]string{"memory.max": "536870912"}, 512 << 20},
 		{"version 2, a path of the host", "0::/../../docker/x\n", v2, map[string]string{"memory.max": "536870912"}, 512 << 20},

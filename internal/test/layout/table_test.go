@@ -96,6 +96,7 @@ internal/net/socks                          io    net/messenger                 
 internal/net/hostaddr                       io    -                                         -
 internal/net/messenger/zmq                  io    net/socks,net/hostaddr                    zmq4,unix
 internal/net/messenger/inproc               io    net/messenger                             -
+internal/net/share                          io    -                                         -
 internal/net/sockbuf                        io    net/messenger/zmq,text/units              -
 internal/net/clienttransport                io    net/sockbuf                               -
 internal/net/messenger/backend              io    net/messenger/zmq,net/messenger/inproc    -
@@ -145,7 +146,7 @@ internal/learn/lessons                      io    view/sequence                 
 internal/web/ui                             io    view                                      -
 internal/web/play                           io    web/ui,sim,view/trace,view/why            -
 internal/web/metrics                        io    status                                    prometheus
-internal/web/serve                          io    web/ui,web/metrics,lab/chaos,view/trace,view/raftview,lab/loadgen,view/why,view/browse  -
+internal/web/serve                          io    web/ui,web/metrics,lab/chaos,view/trace,view/raftview,lab/loadgen,view/why,view/browse,net/share  singleflight
 internal/learn/osdlab                       io    core,sim/history,view/sequence,run/lineproc  -
 internal/learn                              io    sim/policyproc,web/ui,lab,sim,learn/osdlab,sim/placer  yaml
 internal/backup/s3pools                     io    client,backup/s3backup                    -
@@ -192,7 +193,7 @@ gateway/s3/internal/index                   io    client                        
 gateway/s3/internal/clock                   io    client,status,text/units                  -
 gateway/s3/internal/bucket                  io    gateway/s3/internal/index,gateway/s3/internal/clock,backup/s3pools  errgroup,semaphore
 gateway/s3/internal/authz                   io    -                                         -
-gateway/s3/internal/api                     io    gateway/s3/internal/bucket,gateway/s3/internal/authz  versitygw,fiber,fasthttp,aws,crc64nvme,sio
+gateway/s3/internal/api                     io    gateway/s3/internal/bucket,gateway/s3/internal/authz,net/share  versitygw,fiber,fasthttp,aws,crc64nvme,sio
 gateway/s3/s3test                           io    gateway/s3/internal/api,zephtest          -
 gateway/s3/clienttest                       io    -                                         -
 gateway/s3/internal/s3daemon                io    gateway/s3/internal/api,run/daemon,core/restoremark,disk/private  cobra,pflag
@@ -223,38 +224,39 @@ test/testsum                                io    -                             
 
 // libraries maps each library's name in the table to its import path.
 var libraries = map[string]string{
-	"aws":         "github.com/aws/aws-sdk-go-v2/service/s3", // the structures of requests, which versitygw uses
-	"bbolt":       "go.etcd.io/bbolt",
-	"btree":       "github.com/tidwall/btree",
-	"cbor":        "github.com/fxamacker/cbor/v2",
-	"cobra":       "github.com/spf13/cobra",
-	"crc64nvme":   "github.com/minio/crc64nvme",
-	"errgroup":    "golang.org/x/sync/errgroup",
-	"fasthttp":    "github.com/valyala/fasthttp", // fiber's requests
-	"fiber":       "github.com/gofiber/fiber/v3", // versitygw's HTTP server
-	"fonts":       "codeberg.org/go-fonts/liberation",
-	"opentype":    "golang.org/x/image/font/opentype",
-	"gonum":       "gonum.org/v1/gonum",
-	"plot":        "gonum.org/v1/plot",
-	"hclog":       "github.com/hashicorp/go-hclog", // raft's own log
-	"noise":       "github.com/flynn/noise",
-	"oauth2":      "golang.org/x/oauth2",
-	"oidc":        "github.com/coreos/go-oidc/v3",
-	"pflag":       "github.com/spf13/pflag", // cobra's flags
-	"semaphore":   "golang.org/x/sync/semaphore",
-	"sio":         "github.com/minio/sio",
-	"prometheus":  "github.com/prometheus/client_golang",
-	"yaml":        "github.com/goccy/go-yaml",
-	"porcupine":   "github.com/anishathalye/porcupine",
-	"raft":        "github.com/hashicorp/raft",
-	"term":        "golang.org/x/term",
-	"text":        "golang.org/x/text",
-	"unix":        "golang.org/x/sys/unix",
-	"versitygw":   "github.com/versity/versitygw",
-	"x509roots":   "golang.org/x/crypto/x509roots/fallback",
-	"reedsolomon": "github.com/klauspost/reedsolomon",
-	"xxhash":      "github.com/cespare/xxhash/v2",
-	"zmq4":        "github.com/go-zeromq/zmq4",
+	"aws":          "github.com/aws/aws-sdk-go-v2/service/s3", // the structures of requests, which versitygw uses
+	"bbolt":        "go.etcd.io/bbolt",
+	"btree":        "github.com/tidwall/btree",
+	"cbor":         "github.com/fxamacker/cbor/v2",
+	"cobra":        "github.com/spf13/cobra",
+	"crc64nvme":    "github.com/minio/crc64nvme",
+	"singleflight": "golang.org/x/sync/singleflight",
+	"errgroup":     "golang.org/x/sync/errgroup",
+	"fasthttp":     "github.com/valyala/fasthttp", // fiber's requests
+	"fiber":        "github.com/gofiber/fiber/v3", // versitygw's HTTP server
+	"fonts":        "codeberg.org/go-fonts/liberation",
+	"opentype":     "golang.org/x/image/font/opentype",
+	"gonum":        "gonum.org/v1/gonum",
+	"plot":         "gonum.org/v1/plot",
+	"hclog":        "github.com/hashicorp/go-hclog", // raft's own log
+	"noise":        "github.com/flynn/noise",
+	"oauth2":       "golang.org/x/oauth2",
+	"oidc":         "github.com/coreos/go-oidc/v3",
+	"pflag":        "github.com/spf13/pflag", // cobra's flags
+	"semaphore":    "golang.org/x/sync/semaphore",
+	"sio":          "github.com/minio/sio",
+	"prometheus":   "github.com/prometheus/client_golang",
+	"yaml":         "github.com/goccy/go-yaml",
+	"porcupine":    "github.com/anishathalye/porcupine",
+	"raft":         "github.com/hashicorp/raft",
+	"term":         "golang.org/x/term",
+	"text":         "golang.org/x/text",
+	"unix":         "golang.org/x/sys/unix",
+	"versitygw":    "github.com/versity/versitygw",
+	"x509roots":    "golang.org/x/crypto/x509roots/fallback",
+	"reedsolomon":  "github.com/klauspost/reedsolomon",
+	"xxhash":       "github.com/cespare/xxhash/v2",
+	"zmq4":         "github.com/go-zeromq/zmq4",
 }
 
 // impure lists the standard packages, including their subpackages, that a pure package must not import. They would let

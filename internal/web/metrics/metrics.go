@@ -17,20 +17,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// Handler returns a handler that calls state on each request and responds with the resulting metrics. The response has
+// Prepare calls state for a request, and returns the handler that responds with the resulting metrics. The response has
 // status 200 even if no monitor replied, in which case zeph_up is 0.
-func Handler(state func(context.Context) State) http.Handler {
-	opts := promhttp.HandlerOpts{
+func Prepare(r *http.Request, state func(context.Context) State) http.Handler {
+	ctx, cancel := inTime(r)
+	defer cancel()
+	s := state(ctx)
+	one := prometheus.NewRegistry()
+	one.MustRegister((*snapshot)(&s))
+	return promhttp.HandlerFor(one, promhttp.HandlerOpts{
 		ErrorHandling: promhttp.ContinueOnError, // one bad value must not fail the whole scrape
 		ErrorLog:      slog.NewLogLogger(slog.Default().Handler(), slog.LevelError),
-	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := inTime(r)
-		defer cancel()
-		s := state(ctx)
-		one := prometheus.NewRegistry()
-		one.MustRegister((*snapshot)(&s))
-		promhttp.HandlerFor(one, opts).ServeHTTP(w, r)
 	})
 }
 

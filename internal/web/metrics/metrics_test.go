@@ -23,7 +23,8 @@ import (
 func scrape(t testing.TB, s State) []string {
 	t.Helper()
 	w := httptest.NewRecorder()
-	Handler(func(context.Context) State { return s }).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	r := httptest.NewRequest(http.MethodGet, "/metrics", nil)
+	Prepare(r, func(context.Context) State { return s }).ServeHTTP(w, r)
 	if w.Code != http.StatusOK {
 		t.Fatalf("status %d: %s", w.Code, w.Body)
 	}
@@ -103,16 +104,16 @@ func TestNoMonitor(t *testing.T) {
 func TestScrapeTimeout(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		for header, want := range map[string]time.Duration{"10": 8 * time.Second, "0.5": 400 * time.Millisecond, "": 0, "NaN": 0, "-1": 0, "1e300": 0, "soon": 0} {
-			h := Handler(func(ctx context.Context) State {
+			state := func(ctx context.Context) State {
 				end, limited := ctx.Deadline()
 				if left := time.Until(end); limited != (want > 0) || (limited && left != want) {
 					t.Errorf("timeout %q: %v left", header, left)
 				}
 				return State{}
-			})
+			}
 			r := httptest.NewRequest(http.MethodGet, "/metrics", nil)
 			r.Header.Set("X-Prometheus-Scrape-Timeout-Seconds", header)
-			h.ServeHTTP(httptest.NewRecorder(), r)
+			Prepare(r, state).ServeHTTP(httptest.NewRecorder(), r)
 		}
 	})
 }
@@ -151,13 +152,12 @@ func TestSeries(t *testing.T) {
 // BenchmarkHandler measures a scrape of a large cluster.
 func BenchmarkHandler(b *testing.B) {
 	s := large(1000, 32768)
-	h := Handler(func(context.Context) State { return s })
 	r := httptest.NewRequest(http.MethodGet, "/metrics", nil)
 	b.ReportAllocs()
 	size := 0
 	for b.Loop() {
 		w := httptest.NewRecorder()
-		h.ServeHTTP(w, r)
+		Prepare(r, func(context.Context) State { return s }).ServeHTTP(w, r)
 		size = w.Body.Len()
 	}
 	b.ReportMetric(float64(size), "answer-bytes")

@@ -39,6 +39,14 @@ var questions = map[string]question{
 
 const askTimeout = 5 * time.Second
 
+// askLine returns the line of a request to ask. A PG whose primary does not reply must not hold up other questions.
+func askLine(r *http.Request, _ []byte) string {
+	if query := r.URL.Query(); questions[query.Get("name")].ofPG {
+		return "pg " + query.Get("pg")
+	}
+	return "monitors"
+}
+
 // ask serves a read-only command, such as ?name=pg+query&pg=1.3.
 func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	args := client.Args{}

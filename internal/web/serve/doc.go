@@ -30,6 +30,7 @@
 //	replay.go     these steps as a scenario
 //	replay_shape.go the cluster on which that scenario starts
 //	objects.go    the placement of objects, and access to a lab's objects
+//	objects_limits.go the turns and memory of requests for objects
 //	truth.go      the actual state of a lab's processes, regardless of what the monitors know
 //	faults.go     the injected faults, and what they imply for the daemons; the services of Compose
 package serve

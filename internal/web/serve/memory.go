@@ -2,73 +2,151 @@ package serve
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"maps"
+	"math"
 	"net/http"
 	"slices"
 	"strconv"
 	"sync"
 	"time"
+
+	"zeph/internal/net/share"
 )
 
 // The limits of one route. Each has its own, so that a crowd at one route does not keep others from being served.
 const (
-	maxBuilding = 8        // responses that are being built
+	maxBuilding = 8        // responses that are being built in one line
 	maxUnsent   = 32 << 20 // bytes of built responses that clients have not received yet
 	freeBytes   = 32 << 10 // a response up to this size is covered by the limit on connections
 
-	turnWait = 10 * time.Second // how long a request waits for its turn
-	// A client that has not received progressBytes within maxStall is disconnected if another needs its memory.
-	progressBytes = 64 << 10
-	maxStall      = 5 * time.Second
+	maxQueued = math.MaxInt      // a request that waits for its turn is covered by the limit on connections too
+	turnWait  = 10 * time.Second // how long it waits
+	// unsentWait is how long a built response waits for room. That is only enough for a client that has stalled already
+	// to be disconnected.
+	unsentWait = time.Second
 )
 
-var errOverloaded = errors.New("the server is busy with too many requests of this kind: try again")
+// lines gives turns to requests. Those that may have to wait for different things, such as different PGs, stand in
+// different lines, so that a line that is stuck holds up no other.
+type lines struct {
+	atOnce int64 // turns in each line
 
-// routeMemory bounds the memory of the requests to one route.
-type routeMemory struct {
-	turns chan struct{} // has an element for each request that is being processed
-
-	mu      sync.Mutex
-	unsent  int // the sum of the sizes in sending
-	sending map[*unsentResponse]struct{}
+	mu     sync.Mutex
+	byName map[string]*line // only the lines that have requests
 }
 
-// unsentResponse is a response that is being sent.
-type unsentResponse struct {
-	size       int
-	progressAt time.Time // guarded by routeMemory.mu
-	abort      func()
+type line struct {
+	turns    share.Share
+	requests int // guarded by lines.mu
 }
 
-func newRouteMemory(atOnce int) *routeMemory {
-	return &routeMemory{turns: make(chan struct{}, atOnce), sending: make(map[*unsentResponse]struct{})}
+// inTurn calls f once it is the request's turn in the named line. It returns share.ErrFull if that takes too long.
+func (all *lines) inTurn(ctx context.Context, name string, f func()) error {
+	l := all.join(name)
+	defer all.leave(name, l)
+	turn, err := l.turns.Take(ctx, 1, nil, nil)
+	if err != nil {
+		return err
+	}
+	defer turn.Release()
+	f()
+	return nil
 }
 
-// buffered returns a handler that runs h for a few requests at a time. They must have short bodies, and responses that
-// fit in memory. A request needs its turn only while h runs, which never waits for the client.
+func (all *lines) join(name string) *line {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.byName == nil {
+		all.byName = map[string]*line{}
+	}
+	l := all.byName[name]
+	if l == nil {
+		l = &line{turns: share.Share{Size: all.atOnce, MaxQueued: maxQueued, MaxWait: turnWait}}
+		all.byName[name] = l
+	}
+	l.requests++
+	return l
+}
+
+func (all *lines) leave(name string, l *line) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	l.requests--
+	if l.requests == 0 {
+		delete(all.byName, name)
+	}
+}
+
+// route bounds the memory of one route's responses, which must fit in memory.
+type route struct {
+	building lines
+	unsent   share.Share
+}
+
+func newRoute() *route {
+	return &route{
+		building: lines{atOnce: maxBuilding},
+		unsent:   share.Share{Size: maxUnsent, MaxQueued: maxBuilding, MaxWait: unsentWait},
+	}
+}
+
+// respond lets h build a response in the named line, and sends it. The request needs its turn only while h runs, which
+// must not wait for the client.
+func (rt *route) respond(w http.ResponseWriter, r *http.Request, line string, h http.HandlerFunc) {
+	built := &builtResponse{header: http.Header{}, status: http.StatusOK}
+	err := rt.building.inTurn(r.Context(), line, func() { h(built, r) })
+	if err == nil && built.body.Len() > freeBytes {
+		watched := watch(w, nil)
+		var hold *share.Hold
+		hold, err = rt.unsent.Take(r.Context(), int64(built.body.Cap()), watched.client, nil)
+		defer hold.Release()
+		w = watched
+	}
+	if err != nil {
+		refuseOverloaded(w)
+		return
+	}
+	maps.Copy(w.Header(), built.header)
+	w.Header().Set("Content-Length", strconv.Itoa(built.body.Len()))
+	w.WriteHeader(built.status)
+	_, _ = w.Write(built.body.Bytes())
+}
+
+// prepared returns a handler that first calls wait, which holds no turn, and then builds the response with its result.
+// It suits requests that all wait for the same thing.
+func prepared(wait func(*http.Request) http.HandlerFunc) http.HandlerFunc {
+	rt := newRoute()
+	return func(w http.ResponseWriter, r *http.Request) { rt.respond(w, r, "", wait(r)) }
+}
+
+// refusal returns a handler that responds with an error.
+func refusal(code int, err error) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { refuse(w, code, err) }
+}
+
+// buffered returns a handler that runs h for a few requests at a time. They must have short bodies.
 func buffered(h http.HandlerFunc) http.HandlerFunc {
-	m := newRouteMemory(maxBuilding)
-	return bufferedIn(func([]byte) *routeMemory { return m }, h)
+	return bufferedIn(func(*http.Request, []byte) string { return "" }, h)
 }
 
-// bufferedSteps is like buffered, for requests that hold a step. Repairs have turns of their own, because other steps
+// bufferedSteps is like buffered, for requests that hold a step. Repairs have a line of their own, because other steps
 // may be waiting for the quorum that only a repair can restore.
 func bufferedSteps(h http.HandlerFunc) http.HandlerFunc {
-	repairs, others := newRouteMemory(maxBuilding), newRouteMemory(maxBuilding)
-	return bufferedIn(func(body []byte) *routeMemory {
+	return bufferedIn(func(_ *http.Request, body []byte) string {
 		var step struct{ Do string }
 		if json.Unmarshal(body, &step) == nil && slices.Contains([]string{"heal", "resume", "start"}, step.Do) {
-			return repairs
+			return "repairs"
 		}
-		return others
+		return ""
 	}, h)
 }
 
-// bufferedIn is like buffered, but a request's body decides which limits apply to it.
-func bufferedIn(memoryFor func(body []byte) *routeMemory, h http.HandlerFunc) http.HandlerFunc {
+// bufferedIn is like buffered, but lineOf chooses a request's line.
+func bufferedIn(lineOf func(r *http.Request, body []byte) string, h http.HandlerFunc) http.HandlerFunc {
+	rt := newRoute()
 	return func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxStep))
 		if err != nil {
@@ -76,90 +154,13 @@ func bufferedIn(memoryFor func(body []byte) *routeMemory, h http.HandlerFunc) ht
 			return
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		m := memoryFor(body)
-		built := &builtResponse{header: http.Header{}, status: http.StatusOK}
-		if !m.inTurn(r, func() { h(built, r) }) || !m.send(w, built) {
-			refuseOverloaded(w)
-		}
+		rt.respond(w, r, lineOf(r, body), h)
 	}
 }
 
 func refuseOverloaded(w http.ResponseWriter) {
 	w.Header().Set("Retry-After", "1")
-	refuse(w, http.StatusServiceUnavailable, errOverloaded)
-}
-
-// inTurn calls f once it is the request's turn. It returns false if that takes too long.
-func (m *routeMemory) inTurn(r *http.Request, f func()) bool {
-	select {
-	case m.turns <- struct{}{}:
-	case <-time.After(turnWait):
-		return false
-	case <-r.Context().Done():
-		return false
-	}
-	defer func() { <-m.turns }()
-	f()
-	return true
-}
-
-// send writes a response. It returns false, with nothing written, if there is no room for it.
-func (m *routeMemory) send(w http.ResponseWriter, built *builtResponse) bool {
-	control := http.NewResponseController(w)
-	u := &unsentResponse{size: built.body.Cap(), abort: func() { _ = control.SetWriteDeadline(time.Now()) }}
-	if built.body.Len() > freeBytes && !m.add(u) {
-		return false
-	}
-	defer m.remove(u)
-	maps.Copy(w.Header(), built.header)
-	w.Header().Set("Content-Length", strconv.Itoa(built.body.Len()))
-	w.WriteHeader(built.status)
-	for part := range slices.Chunk(built.body.Bytes(), progressBytes) {
-		if _, err := w.Write(part); err != nil {
-			break
-		}
-		m.noteProgress(u)
-	}
-	return true
-}
-
-// add counts a response if it fits once stalled clients are disconnected. One response of any size always fits.
-func (m *routeMemory) add(u *unsentResponse) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	fits := func() bool { return m.unsent == 0 || m.unsent+u.size <= maxUnsent }
-	for other := range m.sending {
-		if !fits() && time.Since(other.progressAt) >= maxStall {
-			other.abort()
-			m.removeLocked(other)
-		}
-	}
-	if !fits() {
-		return false
-	}
-	u.progressAt = time.Now()
-	m.sending[u] = struct{}{}
-	m.unsent += u.size
-	return true
-}
-
-func (m *routeMemory) noteProgress(u *unsentResponse) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	u.progressAt = time.Now()
-}
-
-func (m *routeMemory) remove(u *unsentResponse) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.removeLocked(u)
-}
-
-func (m *routeMemory) removeLocked(u *unsentResponse) {
-	if _, isCounted := m.sending[u]; isCounted {
-		delete(m.sending, u)
-		m.unsent -= u.size
-	}
+	refuse(w, http.StatusServiceUnavailable, share.ErrFull)
 }
 
 // builtResponse is an http.ResponseWriter that keeps the response in memory.

@@ -3,12 +3,14 @@ package serve
 import (
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/net/share"
 	"zeph/internal/test/bubble"
 )
 
@@ -24,7 +26,7 @@ func (c stalledClient) Write([]byte) (int, error) {
 }
 
 func (c stalledClient) SetWriteDeadline(at time.Time) error {
-	if !at.After(time.Now()) {
+	if !at.IsZero() && !at.After(time.Now()) {
 		close(c.aborted)
 	}
 	return nil
@@ -53,7 +55,7 @@ func TestStalledClientHoldsItsResponseOnlyBriefly(t *testing.T) {
 		if w := responseOf(h, "/small"); w.Code != http.StatusOK || w.Header().Get("Content-Type") != "application/json" {
 			t.Errorf("a small response: %d %v", w.Code, w.Header())
 		}
-		time.Sleep(maxStall)
+		time.Sleep(share.MaxStall)
 		if w := responseOf(h, "/large"); w.Code != http.StatusOK || w.Body.Len() != maxUnsent {
 			t.Errorf("a large response after the stall: %d, with %d bytes", w.Code, w.Body.Len())
 		}
@@ -87,6 +89,38 @@ func TestRepairsDoNotWaitBehindOtherSteps(t *testing.T) {
 		}
 		if got := do("in"); got != http.StatusServiceUnavailable {
 			t.Errorf("another step: got %d, want 503", got)
+		}
+	})
+}
+
+// streamed returns a handler for transfers of the size in the parameter "size", or else of an unknown size.
+func streamed(h http.HandlerFunc) http.HandlerFunc {
+	all := newTransfers()
+	return func(w http.ResponseWriter, r *http.Request) {
+		size, err := strconv.ParseInt(r.FormValue("size"), 10, 64)
+		if err != nil {
+			size = -1
+		}
+		all.run(w, r, size, h)
+	}
+}
+
+func TestSmallTransferPassesSlowOnes(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		ended := make(chan struct{})
+		defer close(ended)
+		h := streamed(func(_ http.ResponseWriter, r *http.Request) {
+			if r.FormValue("size") != "6" {
+				<-ended
+			}
+		})
+		for range 2 * maxTransfers {
+			go responseOf(h, "/?size=100000000")
+		}
+		synctest.Wait()
+		began := time.Now()
+		if got := responseOf(h, "/?size=6").Code; got != http.StatusOK || time.Since(began) > 0 {
+			t.Errorf("got %d after %v", got, time.Since(began))
 		}
 	})
 }

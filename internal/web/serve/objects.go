@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/net/share"
 	"zeph/internal/view/browse"
 	"zeph/internal/view/trace"
 	"zeph/internal/view/why"
@@ -25,7 +26,7 @@ import (
 const (
 	maxUpload  = 64 << 20         // size of the largest file that the web UI may store, in bytes
 	objectTime = 10 * time.Second // timeout of a request that transfers no content
-	uploadTime = 50 * time.Second // less than the server's write timeout, so that the error reaches the browser
+	uploadTime = 50 * time.Second // timeout of an upload
 	traceTries = 3                // attempts per trace; the first may be slowed by OSDs connecting to each other
 )
 
@@ -41,13 +42,18 @@ type objectRequest struct {
 	pool client.Pool
 	args url.Values
 	name string // empty for a listing
+
+	// The result of awaitPG, if the operation needs the object's PG.
+	info    client.Info
+	statErr error
 }
 
 // objectOp is an operation on objects.
 type objectOp struct {
-	args    []string                                // the query parameters that it accepts
-	timeout time.Duration                           // limit on the whole operation; if 0, only the client's per-request timeout applies
-	limit   func(http.HandlerFunc) http.HandlerFunc // buffered or streamed
+	args     []string      // the query parameters that it accepts
+	timeout  time.Duration // limit on the whole operation; if 0, only the client's per-request timeout applies
+	needsPG  bool          // it reads or writes the object
+	newLimit func() objectLimit
 	// do returns the JSON response, or nil if it has written the response itself.
 	do func(context.Context, *Server, *objectRequest) (any, error)
 }
@@ -55,11 +61,11 @@ type objectOp struct {
 var ofObject = []string{"pool", "object"}
 
 var objectOps = map[string]objectOp{
-	"list":  {[]string{"pool", "after", "match"}, askTimeout, buffered, listObjects},
-	"stat":  {ofObject, objectTime, buffered, statObject},
-	"trace": {ofObject, objectTime, buffered, traceObject},
-	"put":   {[]string{"pool", "object", "if_absent", "if_version"}, uploadTime, streamed, putObject},
-	"get":   {ofObject, 0, streamed, getObject},
+	"list":  {[]string{"pool", "after", "match"}, askTimeout, false, inPoolLine, listObjects},
+	"stat":  {ofObject, objectTime, true, inOneLine, statObject},
+	"trace": {ofObject, objectTime, true, inOneLine, traceObject},
+	"put":   {[]string{"pool", "object", "if_absent", "if_version"}, uploadTime, true, asUpload, putObject},
+	"get":   {ofObject, 0, true, asDownload, getObject},
 }
 
 // hasObjects reports whether the web UI may read and write objects. This requires the Faults permission level, which
@@ -67,8 +73,8 @@ var objectOps = map[string]objectOp{
 func (s *Server) hasObjects() bool { return s.cfg.Act == Faults }
 
 // place explains an object's placement. It reads only the map, so it is available on every cluster.
-func (s *Server) place(w http.ResponseWriter, r *http.Request) {
-	s.serveObjects(w, r, objectOp{args: ofObject, timeout: askTimeout, do: placeObject})
+func (s *Server) place() http.HandlerFunc {
+	return s.objectHandler(objectOp{args: ofObject, timeout: askTimeout, newLimit: inOneLine, do: placeObject})
 }
 
 // objects returns the handler for the operations on a lab's objects. Even read-only operations use POST, because the
@@ -76,7 +82,7 @@ func (s *Server) place(w http.ResponseWriter, r *http.Request) {
 func (s *Server) objects() http.HandlerFunc {
 	handlers := make(map[string]http.HandlerFunc)
 	for name, op := range objectOps {
-		handlers[name] = op.limit(func(w http.ResponseWriter, r *http.Request) { s.serveObjects(w, r, op) })
+		handlers[name] = s.objectHandler(op)
 	}
 	return func(w http.ResponseWriter, r *http.Request) { s.admitObjects(w, r, handlers[r.PathValue("op")]) }
 }
@@ -97,32 +103,65 @@ func (s *Server) admitObjects(w http.ResponseWriter, r *http.Request, handle htt
 	}
 }
 
-// serveObjects executes an operation and writes its result or error.
-func (s *Server) serveObjects(w http.ResponseWriter, r *http.Request, op objectOp) {
-	ctx := r.Context()
-	if op.timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, op.timeout)
-		defer cancel()
+// objectHandler returns the handler for an operation.
+func (s *Server) objectHandler(op objectOp) http.HandlerFunc {
+	limit := op.newLimit()
+	return func(w http.ResponseWriter, r *http.Request) {
+		q := s.prepare(w, r, &op)
+		if q == nil {
+			return
+		}
+		limit(q, func(w http.ResponseWriter, r *http.Request) {
+			ctx, cancel := op.context(r)
+			defer cancel()
+			q.w, q.r = w, r
+			result, err := op.do(ctx, s, q)
+			writeResult(w, result, err)
+		})
 	}
+}
+
+// context applies the operation's timeout to a request's context.
+func (op *objectOp) context(r *http.Request) (context.Context, context.CancelFunc) {
+	if op.timeout == 0 {
+		return context.WithCancel(r.Context())
+	}
+	return context.WithTimeout(r.Context(), op.timeout)
+}
+
+// prepare does the part of an operation that needs no turn. If that fails, it responds with an error and returns nil.
+func (s *Server) prepare(w http.ResponseWriter, r *http.Request, op *objectOp) *objectRequest {
+	ctx, cancel := op.context(r)
+	defer cancel()
 	args, err := op.parse(r.URL.RawQuery)
 	if err != nil {
 		refuse(w, http.StatusBadRequest, err)
-		return
+		return nil
 	}
 	cluster, err := s.collector.connected(ctx)
 	if err != nil {
 		refuse(w, http.StatusServiceUnavailable, err)
-		return
+		return nil
 	}
-	var result any
-	pool, err := cluster.Pool(ctx, args.Get("pool"))
-	if err == nil {
-		result, err = op.do(ctx, s, &objectRequest{w, r, pool, args, args.Get("object")})
+	q := &objectRequest{w: w, r: r, args: args, name: args.Get("object")}
+	q.pool, err = cluster.Pool(ctx, args.Get("pool"))
+	if err == nil && op.needsPG {
+		err = s.awaitPG(ctx, q)
 	}
+	if err != nil {
+		writeResult(w, nil, err)
+		return nil
+	}
+	return q
+}
+
+// writeResult writes the result of an operation, or its error.
+func writeResult(w http.ResponseWriter, result any, err error) {
 	switch tooLarge := new(http.MaxBytesError); {
 	case errors.As(err, &tooLarge):
 		refuse(w, http.StatusRequestEntityTooLarge, errUploadSize)
+	case errors.Is(err, share.ErrFull):
+		refuseOverloaded(w)
 	case errors.Is(err, errPrecondition):
 		refuse(w, http.StatusPreconditionFailed, err)
 	case errors.Is(err, client.ErrNoPool):
@@ -187,22 +226,20 @@ func listObjects(ctx context.Context, _ *Server, q *objectRequest) (any, error) 
 	}, match), nil
 }
 
-func statObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
-	info, err := q.pool.Stat(ctx, q.name)
-	if errors.Is(err, client.ErrNotFound) {
+func statObject(_ context.Context, _ *Server, q *objectRequest) (any, error) {
+	if errors.Is(q.statErr, client.ErrNotFound) {
 		return map[string]any{"object": nil}, nil
 	}
-	return map[string]any{"object": storedObject(info)}, err
+	return map[string]any{"object": storedObject(q.info)}, q.statErr
 }
 
 // traceObject sends a probe write to the object's PG and returns its trace. The probe is as large as the object, capped
 // at one chunk.
 func traceObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
-	info, err := q.pool.Stat(ctx, q.name)
-	if err != nil {
-		return nil, err
+	if q.statErr != nil {
+		return nil, q.statErr
 	}
-	probe := client.TraceOptions{Size: min(info.Size, client.PieceSize)}
+	probe := client.TraceOptions{Size: min(q.info.Size, client.PieceSize)}
 	return trace.Run(ctx, q.pool, q.name, trace.Options{TraceOptions: probe, Tries: traceTries})
 }
 
@@ -231,7 +268,11 @@ func putObject(ctx context.Context, s *Server, q *objectRequest) (any, error) {
 	// The error is ignored because net/http's server always supports deadlines.
 	_ = http.NewResponseController(q.w).SetReadDeadline(time.Now().Add(uploadTime))
 	body := http.MaxBytesReader(q.w, q.r.Body, maxUpload)
-	info, err := q.pool.Put(ctx, q.name, body, opt)
+	var content io.Reader = body
+	if q.r.ContentLength >= 0 {
+		content = sizedReader{body, int(q.r.ContentLength)}
+	}
+	info, err := q.pool.Put(ctx, q.name, content, opt)
 	isGone := opt.IfVersion != nil && errors.Is(err, client.ErrNotFound)
 	if isGone || errors.Is(err, client.ErrExists) || errors.Is(err, client.ErrMismatch) {
 		_, _ = io.Copy(io.Discard, body) // a browser that cannot finish its upload may not show the response
@@ -243,6 +284,14 @@ func putObject(ctx context.Context, s *Server, q *objectRequest) (any, error) {
 	s.actions.tellOwner(fmt.Sprintf("put %q (%d bytes) into pool %s", q.name, info.Size, q.pool.Name()))
 	return map[string]any{"object": storedObject(info)}, nil
 }
+
+// sizedReader tells Put the length of a body, so that a short one does not take the memory of a whole chunk.
+type sizedReader struct {
+	io.Reader
+	length int
+}
+
+func (r sizedReader) Len() int { return r.length }
 
 func getObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
 	out := &attachment{w: q.w, name: q.name}
@@ -278,7 +327,5 @@ func (a *attachment) start() {
 
 func (a *attachment) Write(data []byte) (int, error) {
 	a.start()
-	// A large download may take longer than the server's write timeout, so limit each write instead.
-	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(time.Minute))
 	return a.w.Write(data)
 }

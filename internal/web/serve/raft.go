@@ -16,21 +16,24 @@ import (
 const raftPatience = time.Second
 
 // raft responds with the state of the monitors' Raft. It needs no quorum.
-func (s *Server) raft(w http.ResponseWriter, r *http.Request) {
+func (s *Server) raft(r *http.Request) http.HandlerFunc {
 	if r.URL.RawQuery != "" {
-		refuse(w, http.StatusBadRequest, errors.New("api/raft takes no parameters"))
-		return
+		return refusal(http.StatusBadRequest, errors.New("api/raft takes no parameters"))
 	}
-	v, err := s.askRaft(r.Context())
-	if errors.Is(err, client.ErrClosed) { // the collector reconnects from time to time while there is no quorum
-		v, err = s.askRaft(r.Context())
-	}
+	// All viewers share one query, so none of them waits for more than one.
+	text, err, _ := s.raftQuery.Do("", func() (any, error) {
+		ctx := s.actions.life // the query outlives a viewer who leaves
+		v, err := s.askRaft(ctx)
+		if errors.Is(err, client.ErrClosed) { // the collector reconnects from time to time while there is no quorum
+			v, err = s.askRaft(ctx)
+		}
+		text, _ := json.Marshal(v) // cannot fail: v contains only strings, integers and booleans
+		return text, err
+	})
 	if err != nil {
-		refuse(w, codeOf(err), err)
-		return
+		return refusal(codeOf(err), err)
 	}
-	text, _ := json.Marshal(v) // cannot fail: v contains only strings, integers and booleans
-	answer(w, text)
+	return func(w http.ResponseWriter, _ *http.Request) { answer(w, text.([]byte)) }
 }
 
 func (s *Server) askRaft(ctx context.Context) (*raftview.View, error) {

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos"
@@ -52,6 +55,9 @@ type Server struct {
 	feed      *feed
 	collector *collector
 	actions   *actions
+
+	stats     lines // see awaitPG
+	raftQuery singleflight.Group
 }
 
 // New returns a server. Nothing is started until Run is called.
@@ -62,7 +68,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Compose && (cfg.Act != None || cfg.Lab != nil) {
 		return nil, errors.New("the buttons of the Compose cluster cannot be combined with a lab or with other actions")
 	}
-	s := &Server{cfg: cfg, feed: newFeed()}
+	s := &Server{cfg: cfg, feed: newFeed(), stats: lines{atOnce: statsPerPG}}
 	s.collector = newCollector(cfg, s.feed)
 	s.actions = &actions{hands: chaos.NewHands(cfg.Lab), feed: s.feed, with: s.collector, isCompose: cfg.Compose}
 	s.actions.load = &load{connect: cfg.Connect, say: s.actions.tellOwner}
@@ -95,7 +101,7 @@ func (s *Server) Run(ctx context.Context, at net.Listener) error {
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 	}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
-	at, server.ConnState = connlimit.HTTP(connlimit.LimitUnsent(at), connlimit.Clients())
+	at, server.ConnState = connlimit.HTTP(at, connlimit.Clients(), slog.Default())
 	err := server.Serve(at)
 	stop()
 	cancel()
@@ -130,11 +136,11 @@ func (s *Server) handler(local bool) http.Handler {
 
 	// These routes respond according to the request's role.
 	own.HandleFunc("GET /api/events", s.events)
-	own.HandleFunc("GET /api/frame", buffered(s.frame))
-	own.HandleFunc("GET /api/ask", buffered(s.ask))
+	own.HandleFunc("GET /api/frame", prepared(s.frame))
+	own.HandleFunc("GET /api/ask", bufferedIn(askLine, s.ask))
 	// These know nothing about objects that the request does not say.
-	own.HandleFunc("GET /api/raft", buffered(s.raft))
-	own.HandleFunc("GET /api/place", buffered(s.place))
+	own.HandleFunc("GET /api/raft", prepared(s.raft))
+	own.HandleFunc("GET /api/place", s.place())
 
 	own.Handle("POST /api/do", s.ownerOnly(bufferedSteps(s.actions.do)))
 	own.Handle("POST /api/preview", s.ownerOnly(buffered(s.actions.preview)))
@@ -143,26 +149,32 @@ func (s *Server) handler(local bool) http.Handler {
 
 	mux := http.NewServeMux()
 	mux.Handle("/", ui.GuardHosts(local, s.cfg.Hosts, own))
-	mux.Handle("GET /metrics", buffered(metrics.Handler(s.collector.scrape).ServeHTTP))
+	mux.Handle("GET /metrics", prepared(s.scrape))
 	mux.HandleFunc("GET /livez", s.live)
 	mux.HandleFunc("GET /readyz", s.ready)
 	return mux
 }
 
 // frame responds with the newest frame.
-func (s *Server) frame(w http.ResponseWriter, r *http.Request) {
+func (s *Server) frame(r *http.Request) http.HandlerFunc {
 	ctx, cancel := context.WithTimeout(r.Context(), 2*monTimeout)
 	defer cancel()
 	if _, err := s.collector.fresh(ctx, framePause, false); err != nil {
-		refuse(w, http.StatusServiceUnavailable, err)
-		return
+		return refusal(http.StatusServiceUnavailable, err)
 	}
-	text, err := s.feed.current(s.roleOf(r))
-	if err != nil {
-		refuse(w, http.StatusInternalServerError, err)
-		return
+	return func(w http.ResponseWriter, r *http.Request) {
+		text, err := s.feed.current(s.roleOf(r))
+		if err != nil {
+			refuse(w, http.StatusInternalServerError, err)
+			return
+		}
+		answer(w, text)
 	}
-	answer(w, text)
+}
+
+// scrape responds with the metrics.
+func (s *Server) scrape(r *http.Request) http.HandlerFunc {
+	return metrics.Prepare(r, s.collector.scrape).ServeHTTP
 }
 
 const (

@@ -1,111 +1,72 @@
 package serve
 
 import (
-	"context"
 	"io"
 	"net/http"
-	"slices"
-	"sync"
 	"time"
+
+	"zeph/internal/net/share"
+	"zeph/pkg/client"
 )
 
 const (
-	maxTransfers = 4                      // uploads or downloads of objects at once, which buffer several chunks each
-	stallCheck   = 250 * time.Millisecond // how often a waiting request looks for a stalled client
+	maxTransfers  = 4         // large uploads or downloads at once, which buffer several chunks each
+	smallMemory   = 32 << 20  // bytes for the transfers of up to one chunk
+	leastTransfer = 128 << 10 // what a transfer of any size is charged, for its request to the cluster and its socket
 
-	// A client that limits its rate reads megabytes at once and then sleeps, so a short pause is not a stall.
-	transferStall = 30 * time.Second
-	// transferWait is how long a request waits for its turn: longer than any upload, but shorter than responseTime.
+	// transferWait is how long a request waits for its turn, which is longer than any upload takes.
 	transferWait = uploadTime + 5*time.Second
 )
 
-// transfers are the requests to one route that hold their memory while they wait for their clients.
-type transfers struct {
-	turns chan struct{} // has an element for each running transfer
+// transfers are the requests to one route that hold their memory while they wait for their clients. Small ones have a
+// share of their own, so that they do not wait behind large ones that are slow.
+type transfers struct{ small, large *share.Share }
 
-	mu      sync.Mutex
-	blocked map[*transfer]time.Time // since when each has been waiting for its client, if it is
-}
-
-// streamed returns a handler that runs h for a few requests at a time. A stalled client loses its turn to one that waits.
-func streamed(h http.HandlerFunc) http.HandlerFunc {
-	all := &transfers{turns: make(chan struct{}, maxTransfers), blocked: make(map[*transfer]time.Time)}
-	return func(w http.ResponseWriter, r *http.Request) {
-		if !all.awaitTurn(r.Context()) {
-			refuseOverloaded(w)
-			return
-		}
-		defer func() { <-all.turns }()
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(responseTime)) // the wait does not count
-		t := &transfer{ResponseWriter: w, ReadCloser: r.Body, all: all}
-		r = r.WithContext(r.Context()) // a copy, because the server still needs the original body
-		r.Body = t
-		h(t, r)
+func newTransfers() *transfers {
+	return &transfers{
+		small: &share.Share{Size: smallMemory, MaxQueued: maxQueued, MaxWait: transferWait},
+		large: &share.Share{Size: maxTransfers, MaxQueued: maxQueued, MaxWait: transferWait},
 	}
 }
 
-// awaitTurn returns false if that takes too long.
-func (all *transfers) awaitTurn(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, transferWait)
-	defer cancel()
-	for {
-		select {
-		case all.turns <- struct{}{}:
-			return true
-		case <-time.After(stallCheck):
-			all.dropStalled()
-		case <-ctx.Done():
-			return false
-		}
+// run calls h once there is room for a transfer of the given size, which is negative if unknown.
+func (all *transfers) run(w http.ResponseWriter, r *http.Request, size int64, h http.HandlerFunc) {
+	s, part := all.large, int64(1)
+	if size >= 0 && size <= client.PieceSize {
+		s, part = all.small, max(size, leastTransfer)
 	}
+	watched := watch(w, r.Body)
+	hold, err := s.Take(r.Context(), part, watched.client, nil)
+	if err != nil {
+		refuseOverloaded(w)
+		return
+	}
+	defer hold.Release()
+	r = r.WithContext(r.Context()) // a copy, because the server still needs the original body
+	r.Body = watched
+	h(watched, r)
 }
 
-// dropStalled disconnects one client that has stalled, if there is any.
-func (all *transfers) dropStalled() {
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	for t, since := range all.blocked {
-		if time.Since(since) >= transferStall {
-			control := http.NewResponseController(t.ResponseWriter)
-			_ = control.SetReadDeadline(time.Now())
-			_ = control.SetWriteDeadline(time.Now())
-			delete(all.blocked, t)
-			return
-		}
-	}
-}
-
-// transfer is a request's body and its response, which note when they wait for the client.
-type transfer struct {
+// watched is a request's body and its response, whose progress a share can see.
+type watched struct {
 	http.ResponseWriter
 	io.ReadCloser
-	all *transfers
+	client *share.Client
+}
+
+// watch lifts the server's write timeout, because a share disconnects the client if it stalls while others are waiting.
+func watch(w http.ResponseWriter, body io.ReadCloser) *watched {
+	// The errors are ignored because net/http's server always supports deadlines.
+	control := http.NewResponseController(w)
+	_ = control.SetWriteDeadline(time.Time{})
+	return &watched{w, body, share.NewClient(func() {
+		_ = control.SetReadDeadline(time.Now())
+		_ = control.SetWriteDeadline(time.Now())
+	})}
 }
 
 // Unwrap is for http.ResponseController.
-func (t *transfer) Unwrap() http.ResponseWriter { return t.ResponseWriter }
+func (w *watched) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-func (t *transfer) Read(p []byte) (int, error) { return t.await(t.ReadCloser.Read, p) }
-
-func (t *transfer) Write(p []byte) (written int, _ error) {
-	for part := range slices.Chunk(p, progressBytes) {
-		n, err := t.await(t.ResponseWriter.Write, part)
-		written += n
-		if err != nil {
-			return written, err
-		}
-	}
-	return written, nil
-}
-
-func (t *transfer) await(call func([]byte) (int, error), p []byte) (int, error) {
-	t.all.mu.Lock()
-	t.all.blocked[t] = time.Now()
-	t.all.mu.Unlock()
-	defer func() {
-		t.all.mu.Lock()
-		defer t.all.mu.Unlock()
-		delete(t.all.blocked, t)
-	}()
-	return call(p)
-}
+func (w *watched) Read(p []byte) (int, error)  { return w.client.Receive(w.ReadCloser, p) }
+func (w *watched) Write(p []byte) (int, error) { return w.client.Send(w.ResponseWriter, p) }

@@ -116,15 +116,14 @@ func (r *request) fail(err error) error {
 // serve runs a request through the processing steps. A signature covers the request as it was sent, so only the steps
 // after authenticate may rewrite it.
 func (r *request) serve() (*response, error) {
-	if err := runSteps(r.takeSlot, r.resolve, r.applyCORS, r.route, r.limitBody); err != nil {
+	if err := runSteps(r.takeSlot, r.resolve, r.applyCORS, r.route, r.awaitIndex, r.limitBody); err != nil {
 		return nil, err
 	}
 	dry := isDryRun(r.RequestCtx())
 	if dry && r.op.body != streamBody { // the remaining steps would need the body
 		return nil, nil
 	}
-	err := runSteps(r.readForwarded, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody)
-	r.holds.body.resume()
+	err := runSteps(r.readForwarded, r.authenticate, r.checkInputs, r.admitAnonymous, r.reserveParsed, r.checkBody)
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ func (r *request) bodyLimit() int64 {
 	return maxDocument
 }
 
-// limitBody rejects a body that is too large to be read into memory, and reserves memory for any other. It must precede
+// limitBody rejects a body that is too large to be read into memory, and receives any other. It must precede
 // authenticate, which may hash even the body of an operation that takes none. r.op is nil for a request that is not an
 // S3 operation.
 func (r *request) limitBody() error {
@@ -47,10 +47,28 @@ func (r *request) limitBody() error {
 	if isDryRun(r.RequestCtx()) {
 		return nil
 	}
-	if length == -1 {
-		return r.readChunked()
+	if length == 0 || length < -1 || !r.Request().IsBodyStream() {
+		return nil
 	}
-	return r.reserveBody(length)
+	return r.withoutSlot(func() error {
+		if length == -1 {
+			return r.readChunked()
+		}
+		return r.readDeclared(length)
+	})
+}
+
+// readDeclared reads a body of a known length, into a buffer of exactly that size.
+func (r *request) readDeclared(length int64) error {
+	if err := r.reserveBody(length); err != nil {
+		return err
+	}
+	body := make([]byte, length)
+	if _, err := io.ReadFull(r.bodyReader(), body); err != nil {
+		return s3err.GetAPIError(s3err.ErrIncompleteBody)
+	}
+	r.Request().SetBodyRaw(body)
+	return nil
 }
 
 // readChunked reads a body that has no declared length, because BodyRaw would read it without a limit.
@@ -58,7 +76,8 @@ func (r *request) readChunked() error {
 	var body bytes.Buffer
 	_, err := body.ReadFrom(io.LimitReader(r.bodyReader(), freeMemory+1))
 	if err == nil && body.Len() > freeMemory {
-		if err := r.reserveBody(r.bodyLimit()); err != nil {
+		// The buffer doubles as it grows.
+		if err := r.reserveBody(2 * r.bodyLimit()); err != nil {
 			return err
 		}
 		_, err = body.ReadFrom(io.LimitReader(r.bodyReader(), r.bodyLimit()-freeMemory))
@@ -69,6 +88,7 @@ func (r *request) readChunked() error {
 	if int64(body.Len()) > r.bodyLimit() {
 		return r.bodyTooLarge()
 	}
+	r.holds.body.Resize(int64(body.Cap()))
 	r.Request().SetBodyRaw(body.Bytes())
 	return nil
 }

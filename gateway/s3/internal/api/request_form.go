@@ -53,8 +53,8 @@ func (r *request) authenticateForm() error {
 	if err != nil || kind != fiber.MIMEMultipartForm {
 		return s3err.GetPreconditionFailedErr(s3err.ConditionPostBucket)
 	}
-	body, reserve := watchedReader{r.bodyReader(), r.holds.upload}, func() error { return r.reserveBody(maxFields) }
-	fields, file, err := readForm(body, params["boundary"], r.backend.formDisk, reserve)
+	reserve := func() error { return r.reserveBody((1 + parseFactor) * maxFields) }
+	fields, file, err := readForm(r.bodyReader(), params["boundary"], r.backend.formDisk, reserve)
 	if err != nil {
 		return err
 	}

@@ -107,7 +107,7 @@ func (w *wire) slowPut(path string, headers ...string) (finish func() reply) {
 		req = signer.SignV4(*req, w.user, testSecret, "", DefaultRegion)
 	}
 	conn, server := net.Pipe()
-	go w.server.app.Server().ServeConn(server)
+	go w.server.app.Server().ServeConn(watch(server))
 	done := make(chan reply, 1)
 	go func() {
 		defer conn.Close() // unblocks the writes if the gateway replies early

@@ -18,7 +18,7 @@ func (r *request) reportTruncation() {
 	if !ok {
 		body = r.bodyReader()
 	}
-	var guarded io.Reader = truncationReader{watchedReader{body, r.holds.upload}}
+	var guarded io.Reader = truncationReader{body}
 	if withTrailer, ok := body.(middlewares.ChecksumReader); ok {
 		guarded = trailerReader{withTrailer, guarded}
 	}

@@ -195,13 +195,13 @@ func (s *Server) Serve(l net.Listener) error {
 	background.Go(func() { s.backend.access.keys.cipher.preload(ctx) })
 	defer background.Wait()
 	defer stop()
-	l, connState := connlimit.HTTP(l, s.connections)
+	l, connState := connlimit.HTTP(l, s.connections, s.log)
 	// fasthttp numbers the states as net/http does.
-	s.app.Server().ConnState = func(c net.Conn, state fasthttp.ConnState) { connState(c, http.ConnState(state)) }
+	s.app.Server().ConnState = func(c net.Conn, state fasthttp.ConnState) { connState(watchedOf(c).Conn, http.ConnState(state)) }
 	// Close l directly: if Close runs before the HTTP server has registered the listener, nothing else would make
 	// s.app.Listener return.
 	context.AfterFunc(ctx, func() { l.Close() })
-	return s.app.Listener(l, fiber.ListenConfig{DisableStartupMessage: true})
+	return s.app.Listener(watchingListener{l}, fiber.ListenConfig{DisableStartupMessage: true})
 }
 
 // Drain asks clients to close their connections, and returns once none is open or ctx is done. The server keeps serving

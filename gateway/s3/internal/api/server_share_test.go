@@ -7,78 +7,15 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"zeph/gateway/s3/internal/bucket"
+	"zeph/internal/net/share"
 	"zeph/zephtest"
 )
-
-type fakeConn struct{ closed atomic.Bool }
-
-func (c *fakeConn) Close() error {
-	c.closed.Store(true)
-	return nil
-}
-
-func TestShare(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := &share{size: 3, maxQueued: 1, maxWait: 10 * time.Second, maxStall: 20 * time.Second}
-		var conns [3]fakeConn
-		var held [3]*hold
-		for i := range held {
-			held[i], _ = s.take(1, &conns[i], func() { t.Error("a request waits although it fits") })
-		}
-		results := make(chan error, 1)
-		queue := func() {
-			go func() {
-				h, err := s.take(1, &fakeConn{}, func() {})
-				h.Close()
-				results <- err
-			}()
-			synctest.Wait()
-		}
-		wantClosed := func(when string, want ...bool) {
-			t.Helper()
-			for i := range conns {
-				if got := conns[i].closed.Load(); got != want[i] {
-					t.Errorf("%s: connection %d is closed: %v", when, i, got)
-				}
-			}
-		}
-
-		held[1].awaitClient()
-		queue()
-		if _, err := s.take(1, &fakeConn{}, func() { t.Error("the queue has no limit") }); err != errOverloaded {
-			t.Errorf("with a full queue: got %v", err)
-		}
-		if err := <-results; err != errOverloaded {
-			t.Errorf("after the longest wait: got %v", err)
-		}
-		held[2].awaitClient()
-		time.Sleep(time.Hour)
-		wantClosed("while no request waits", false, false, false)
-
-		queue()
-		time.Sleep(s.maxWait / 2)
-		wantClosed("while one request waits", false, true, false)
-		held[1].Close()
-		if err := <-results; err != nil {
-			t.Errorf("after an eviction: got %v", err)
-		}
-		held[0].resize(5)
-		for _, h := range held {
-			h.Close()
-		}
-		if s.used != 0 || len(s.held) != 0 {
-			t.Errorf("%d bytes are still held", s.used)
-		}
-	})
-}
 
 // startGet sends a GET, and reads only the headers of the response.
 func (w *wire) startGet(path string) (*http.Response, net.Conn) {
@@ -99,24 +36,14 @@ func (w *wire) startGet(path string) (*http.Response, net.Conn) {
 	return res, conn
 }
 
-// edit changes a share while the server is running.
-func (s *share) edit(change func()) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	change()
-}
-
 // awaitEmpty waits until all of a share's memory has been returned.
-func (s *share) awaitEmpty(t *testing.T) {
+func awaitEmpty(t *testing.T, s *share.Share) {
 	t.Helper()
-	for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(time.Millisecond) {
-		var used int64
-		s.edit(func() { used = s.used })
-		if used == 0 {
-			return
+	for start := time.Now(); s.Used() > 0; time.Sleep(time.Millisecond) {
+		if time.Since(start) > time.Minute {
+			t.Fatal("a share's memory was not returned")
 		}
 	}
-	t.Fatal("a share's memory was not returned")
 }
 
 func TestResponsesHoldMemory(t *testing.T) {
@@ -126,7 +53,7 @@ func TestResponsesHoldMemory(t *testing.T) {
 	w.T, w.bucket = t, "crowd"
 	all := w.server.shares
 	downloads := all.downloads
-	downloads.edit(func() { downloads.size, downloads.maxQueued = bucket.ReaderMemory, 0 })
+	downloads.Size, downloads.MaxQueued = bucket.ReaderMemory, 0
 	large := strings.Repeat("x", 24<<20) // more than the sockets can buffer
 	w.want("200", "PUT /", "")
 	w.want("200", "PUT /k", "precious")
@@ -140,14 +67,14 @@ func TestResponsesHoldMemory(t *testing.T) {
 	if n, err := io.Copy(io.Discard, paused.Body); n != int64(len(large)) || err != nil {
 		t.Errorf("a resumed download got %d bytes, %v", n, err)
 	}
-	downloads.awaitEmpty(t)
+	awaitEmpty(t, downloads)
 
 	_, abandoned := w.startGet("/large")
 	abandoned.Close()
-	downloads.awaitEmpty(t)
+	awaitEmpty(t, downloads)
 
 	stalled, _ := w.startGet("/large")
-	downloads.edit(func() { downloads.maxQueued, downloads.maxStall = 1, 0 })
+	downloads.MaxQueued, downloads.Stall = 1, time.Nanosecond
 	w.want("206", "GET /large", "", "Range: bytes=0-99999")
 	if _, err := io.Copy(io.Discard, stalled.Body); err == nil {
 		t.Error("a stalled download was not disconnected")
@@ -155,45 +82,41 @@ func TestResponsesHoldMemory(t *testing.T) {
 
 	// Listings, large documents and large uploads are rejected only while their own shares are taken.
 	document := fmt.Sprintf("<Delete>%s<Object><Key>other</Key></Object></Delete>", strings.Repeat(" ", freeMemory))
-	for s, req := range map[*share][2]string{
+	for s, req := range map[*share.Share][2]string{
 		all.listings: {"GET /"}, all.bodies: {"POST /?delete", document}, all.uploads: {"PUT /upload", document},
+		all.parsed: {"POST /?delete", document},
 	} {
-		s.awaitEmpty(t)
-		s.edit(func() { s.maxQueued = 0 })
-		h, _ := s.take(s.size, &fakeConn{}, nil)
+		awaitEmpty(t, s)
+		s.MaxQueued = 0
+		h, _ := s.Take(t.Context(), s.Size, nil, nil)
 		w.want("SlowDown", req[0], req[1])
 		w.intact()
-		h.Close()
+		h.Release()
 		w.want("200", req[0], req[1])
-		s.awaitEmpty(t)
+		awaitEmpty(t, s)
 	}
-	all.slots.awaitEmpty(t)
+	awaitEmpty(t, all.slots)
+	awaitEmpty(t, all.unchecked)
 }
 
-// slowWriter takes 8 KiB per second.
-type slowWriter struct{}
-
-func (slowWriter) Write(p []byte) (int, error) {
-	time.Sleep(time.Duration(len(p)) * time.Second / (8 << 10))
-	return len(p), nil
-}
-
-func TestSlowDownloadIsNotStalled(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s, conn := &share{size: 1, maxQueued: 1, maxWait: time.Hour, maxStall: maxStall}, &fakeConn{}
-		h, err := s.take(1, conn, func() {})
-		if err != nil {
-			t.Fatal(err)
-		}
-		go func() {
-			defer h.Close()
-			_, _ = watchedWriter{slowWriter{}, h}.Write(make([]byte, 1<<20))
-		}()
-		if _, err := s.take(1, &fakeConn{}, func() {}); err != nil {
-			t.Errorf("the request that waited: %v", err)
-		}
-		if conn.closed.Load() {
-			t.Error("a download that was making progress was disconnected")
-		}
-	})
+// A client that is sending a document holds only the memory for its bytes.
+func TestSlowDocumentHoldsLittle(t *testing.T) {
+	cluster := zephtest.Start(t, 1, 1)
+	cluster.Pool("s3")
+	w := serveOn(t, cluster)
+	w.T, w.bucket = t, "crowd"
+	w.want("200", "PUT /", "")
+	all, conn := w.server.shares, w.dial()
+	awaitEmpty(t, all.slots)
+	const start = "POST /crowd?delete HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n%65536s"
+	fmt.Fprintf(conn, start, testDomain, maxDocument, "")
+	for began := time.Now(); all.bodies.Used() == 0 && time.Since(began) < time.Minute; {
+		time.Sleep(time.Millisecond)
+	}
+	body, parsed, slots := all.bodies.Used(), all.parsed.Used(), all.slots.Used()
+	if body != maxDocument || parsed+slots > 0 {
+		t.Errorf("it holds %d bytes for the body, %d for parsing, and %d slots", body, parsed, slots)
+	}
+	conn.Close()
+	awaitEmpty(t, all.bodies)
 }

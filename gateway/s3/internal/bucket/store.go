@@ -3,6 +3,7 @@ package bucket
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math"
@@ -168,6 +169,19 @@ func (s *Store) space(ctx context.Context, name string) (*space, error) {
 		return nil, err
 	}
 	return s.spaceOf(b)
+}
+
+// AwaitIndex waits until the index shard of a key replies, or all of a bucket's shards if the key is empty. It fails only
+// if one of them is unavailable, and leaves other errors to the operation that follows.
+func (s *Store) AwaitIndex(ctx context.Context, bucket, key string) error {
+	b, err := s.space(ctx, bucket)
+	if err == nil {
+		err = b.index.Await(ctx, key)
+	}
+	if errors.Is(err, client.ErrTimeout) {
+		return err
+	}
+	return nil
 }
 
 // spaceOf returns a bucket's namespace and index. All callers share one Index, so that their changes can be batched.

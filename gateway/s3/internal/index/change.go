@@ -17,6 +17,7 @@ type shard struct {
 	x       *Index
 	name    string
 	payload atomic.Int64 // the value of attrPayload when the writer goroutine last read it
+	replies replies
 
 	mu      sync.Mutex
 	waiting []*change

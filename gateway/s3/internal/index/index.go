@@ -26,6 +26,7 @@
 //	payload.go  object data that the caller keeps in rows
 //	fence.go    makes changes conditional on the bucket's configuration
 //	remove.go   removal
+//	await.go    waits until shards reply
 //	scan.go     Scan: merges the rows of all shards
 package index
 
@@ -117,6 +118,7 @@ func (x *Index) Get(ctx context.Context, kind byte, key, sub string) ([]byte, er
 	}
 	s := x.shard(key)
 	value, err := x.pool.GetOmap(ctx, s.name, storedKey(kind, key, sub))
+	s.replies.note(err)
 	if errors.Is(err, client.ErrNotFound) {
 		_, err = s.state(ctx) // distinguish a missing row from a missing shard
 		return nil, err

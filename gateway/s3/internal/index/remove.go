@@ -22,6 +22,7 @@ const (
 // state reads a shard's attributes and the given ranges of its omap.
 func (s *shard) state(ctx context.Context, ranges ...client.OmapRange) (*client.State, error) {
 	now, err := s.x.pool.State(ctx, s.name, ranges...)
+	s.replies.note(err)
 	if errors.Is(err, client.ErrNotFound) {
 		err = ErrRemoved
 	}

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"zeph/internal/net/connlimit"
 	"zeph/internal/run/daemon"
 	"zeph/internal/text/textfile"
 )
@@ -20,10 +19,7 @@ func listen(address string) (net.Listener, error) {
 	if errors.Is(err, daemon.ErrPortInUse) {
 		err = fmt.Errorf("%w; to use a free one: --listen 127.0.0.1:0", err)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return connlimit.LimitUnsent(l), nil
+	return l, err
 }
 
 // reachable returns an address that local clients can use to reach a listener.

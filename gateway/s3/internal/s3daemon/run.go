@@ -115,6 +115,7 @@ func (s *settings) run(cmd *cobra.Command) error {
 		log.Warn(text)
 	}
 	serves := daemon.ReportStart()
+	daemon.LeaveRoomForSockets()
 	daemon.AddHeapHeadroom()
 	l, err := listen(s.listen)
 	if err != nil {
