@@ -4,7 +4,10 @@
 // stop before its end. The daemon must survive in the 512 MiB that Compose gives it, and serve a bystander. Then the
 // clients resume, and each request must complete or fail cleanly.
 //
-// The rows come from the product's tables of messages, steps and routes, so a new kind of request either gets a row
+// The rows under "stuck" test that no request keeps a scarce turn or reservation while it waits for something else. Their
+// crowd waits for an inactive PG or a paused monitor, and a bystander that needs neither must be served promptly.
+//
+// The other rows come from the product's tables of messages, steps and routes, so a new kind of request either gets a row
 // automatically, or fails the test until it has one. To run one row:
 //
 //	go test -v ./test/crowds -run TestCrowds/osd/encrypted/erasure/read/list_omap
@@ -38,12 +41,17 @@ func TestCrowds(t *testing.T) {
 		t.Skip("needs /proc")
 	}
 	for _, daemon := range []struct {
-		name string
-		rows func(t *testing.T, isEncrypted bool)
-	}{{"osd", osdRows}, {"monitor", monitorRows}, {"gateway", gatewayRows}, {"web-ui", webRows}} {
+		name      string
+		rows      func(t *testing.T, isEncrypted bool)
+		stuckRows func(t *testing.T)
+	}{
+		{"osd", osdRows, stuckOSDRows}, {"monitor", monitorRows, stuckMonitorRows},
+		{"gateway", gatewayRows, stuckGatewayRows}, {"web-ui", webRows, stuckWebRows},
+	} {
 		t.Run(daemon.name, func(t *testing.T) {
 			t.Run("plain", func(t *testing.T) { daemon.rows(t, false) })
 			t.Run("encrypted", func(t *testing.T) { daemon.rows(t, true) })
+			t.Run("stuck", daemon.stuckRows)
 		})
 	}
 }

@@ -71,6 +71,7 @@ func (g cgroups) wrap(t *testing.T, script, binary string) {
 type daemon struct {
 	name string
 	pid  int
+	port uint16 // of an HTTP server; otherwise 0
 }
 
 var anonymous = regexp.MustCompile(`(?:RssAnon|VmSwap):\s+(\d+) kB`)
@@ -85,14 +86,36 @@ func (d *daemon) memory() (bytes int) {
 	return bytes
 }
 
+// socketBytes returns the data in the buffers of an HTTP server's connections, which cgroup v2 charges to it.
+func (d *daemon) socketBytes() (bytes int) {
+	if d.port == 0 {
+		return 0
+	}
+	table, _ := os.ReadFile("/proc/net/tcp")
+	local, seen := fmt.Sprintf(":%04X", d.port), map[string]bool{} // a table that changes may repeat a line
+	for line := range strings.Lines(string(table)) {
+		if f := strings.Fields(line); len(f) > 4 && strings.HasSuffix(f[1], local) && !seen[f[2]] {
+			seen[f[2]] = true
+			var unsent, unread int
+			fmt.Sscanf(f[4], "%x:%x", &unsent, &unread)
+			bytes += unsent + unread
+		}
+	}
+	return bytes
+}
+
 func (d *daemon) isAlive() bool { return d.memory() > 0 }
 
 // watch samples the daemon's memory until the returned function is called, which checks that it has survived.
 func (d *daemon) watch(t *testing.T) (finish func()) {
 	stop, result := make(chan struct{}), make(chan int)
 	go func() {
-		for peak, tick := 0, time.Tick(10*time.Millisecond); ; {
-			peak = max(peak, d.memory())
+		for n, peak, tick := 0, 0, time.Tick(10*time.Millisecond); ; n++ {
+			sockets := 0
+			if n%20 == 0 { // their table is slow to read
+				sockets = d.socketBytes()
+			}
+			peak = max(peak, d.memory()+sockets)
 			select {
 			case <-tick:
 			case <-stop:

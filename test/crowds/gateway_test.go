@@ -68,7 +68,7 @@ func gatewayRows(t *testing.T, isEncrypted bool) {
 	}
 }
 
-func startGateway(t *testing.T, l *lab, isEncrypted bool) *gateway {
+func startGateway(t *testing.T, l *lab, isEncrypted bool, flags ...string) *gateway {
 	binary := *gatewayBinary
 	if binary == "" {
 		binary = l.path("real", "zeph-s3")
@@ -86,7 +86,7 @@ func startGateway(t *testing.T, l *lab, isEncrypted bool) *gateway {
 		args = append(args, "--data-pool", "data")
 	}
 	g := &gateway{isEncrypted: isEncrypted}
-	g.daemon, g.addr = l.serve("zeph-s3", binary, args...)
+	g.daemon, g.addr = l.serve("zeph-s3", binary, append(args, flags...)...)
 	return g
 }
 

@@ -3,6 +3,7 @@ package crowds
 import (
 	"bufio"
 	"context"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -76,7 +77,7 @@ func (l *lab) daemon(name string) *daemon {
 	check(l.t, err)
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	check(l.t, err)
-	return &daemon{name, pid}
+	return &daemon{name: name, pid: pid}
 }
 
 // serve starts an HTTP server under the limit, and returns the address that it prints.
@@ -102,5 +103,5 @@ func (l *lab) serve(name, binary string, args ...string) (d *daemon, addr string
 		text, _ := os.ReadFile(log.Name())
 		l.t.Fatalf("%s did not start:\n%s", name, text)
 	}
-	return &daemon{name, cmd.Process.Pid}, addr
+	return &daemon{name, cmd.Process.Pid, netip.MustParseAddrPort(addr).Port()}, addr
 }

@@ -66,9 +66,8 @@ func isRejection(err error) bool {
 	return ok && !isTemporary(err)
 }
 
-func monitorRows(t *testing.T, isEncrypted bool) {
-	l := newLargeLab(t, isEncrypted, "3")
-	l.growHistory(t)
+// monitors returns the "leader" and a "follower".
+func (l *lab) monitors(t *testing.T) map[string]core.Dest {
 	var status struct{ Mons struct{ Leader string } }
 	answer, err := l.admin.MonCommand(t.Context(), "status", nil)
 	check(t, err)
@@ -81,6 +80,13 @@ func monitorRows(t *testing.T, isEncrypted bool) {
 			mons["follower"] = to
 		}
 	}
+	return mons
+}
+
+func monitorRows(t *testing.T, isEncrypted bool) {
+	l := newLargeLab(t, isEncrypted, "3")
+	l.growHistory(t)
+	mons := l.monitors(t)
 	for _, role := range []string{"leader", "follower"} {
 		t.Run(role, func(t *testing.T) {
 			l.monitorMessages(t, mons[role], []*daemon{l.daemon(mons[role].Entity.String()), l.daemon(mons["leader"].Entity.String())})

@@ -69,38 +69,52 @@ func webRoutes(t *testing.T) (routes []string) {
 	return slices.Compact(routes)
 }
 
+// webUI is a server for a lab's web UI.
+type webUI struct {
+	*daemon
+	addr, token string
+}
+
+func startWeb(t *testing.T, l *lab) *webUI {
+	d, addr := l.serve("zeph-serve", l.path("zeph"), "serve", "--act", "faults", "--course")
+	token, err := weblink.Owner{Cluster: l.admin.Cluster()}.Token()
+	check(t, err)
+	return &webUI{d, addr, token}
+}
+
+// request returns the owner's request for a route.
+func (web *webUI) request(route string, of webRequest) (*http.Request, []byte) {
+	method := "GET"
+	if strings.HasPrefix(route, "POST") {
+		method = "POST"
+	}
+	r := newRequest(method, web.addr, of.target)
+	r.Header.Set("Zeph-Token", web.token)
+	r.Header.Set("Origin", "http://"+web.addr)
+	return r, of.body
+}
+
 func webRows(t *testing.T, isEncrypted bool) {
 	l := newLargeLab(t, isEncrypted, "1")
 	pool, err := l.admin.Pool(t.Context(), "half")
 	check(t, err)
 	_, err = pool.Put(t.Context(), "large", bytes.NewReader(make([]byte, 64<<20)), client.PutOptions{})
 	check(t, err)
-	server, addr := l.serve("zeph-serve", l.path("zeph"), "serve", "--act", "faults", "--course")
-	token, err := weblink.Owner{Cluster: l.admin.Cluster()}.Token()
-	check(t, err)
-	request := func(method string, of webRequest) (*http.Request, []byte) {
-		r := newRequest(method, addr, of.target)
-		r.Header.Set("Zeph-Token", token)
-		r.Header.Set("Origin", "http://"+addr)
-		return r, of.body
-	}
+	web := startWeb(t, l)
 	requests := webRequests()
-	_, _, err = fetch(request("POST", requests["POST /api/do"])) // gives api/done something to tell
+	_, _, err = fetch(web.request("POST /api/do", requests["POST /api/do"])) // gives api/done something to tell
 	check(t, err)
 	for _, route := range webRoutes(t) {
 		t.Run(strings.ReplaceAll(route, "/", " "), func(t *testing.T) {
-			of, method := requests[route], "GET"
-			if strings.HasPrefix(route, "POST") {
-				method = "POST"
-			}
-			c := &httpCrowd{addr: addr, clients: 800, isLong: of.isLong}
-			c.request = func(int) (*http.Request, []byte) { return request(method, of) }
+			of := requests[route]
+			c := &httpCrowd{addr: web.addr, clients: 800, isLong: of.isLong}
+			c.request = func(int) (*http.Request, []byte) { return web.request(route, of) }
 			other := "/api/ask?name=health"
 			if route == "GET /api/ask" {
 				other = "/api/frame"
 			}
-			endure(t, []*daemon{server}, c, func() error {
-				_, _, err := fetch(newRequest("GET", addr, other), nil)
+			endure(t, []*daemon{web.daemon}, c, func() error {
+				_, _, err := fetch(newRequest("GET", web.addr, other), nil)
 				return err
 			})
 		})

@@ -121,7 +121,7 @@ func (c *caller) start(call core.Call) <-chan core.Answered {
 // insist repeats a request as clients do, until its reply is not an error that calls for that.
 func (c *caller) insist(ctx context.Context, call core.Call) core.Answered {
 	for end := time.Now().Add(testenv.Patience); ; time.Sleep(50 * time.Millisecond) {
-		if a := <-c.start(call); !isTemporary(a.Err) || ctx.Err() != nil || time.Now().After(end) {
+		if a := <-c.start(call); !(isTemporary(a.Err) || isOutage(a.Err)) || ctx.Err() != nil || time.Now().After(end) {
 			return a
 		}
 	}
@@ -130,6 +130,11 @@ func (c *caller) insist(ctx context.Context, call core.Call) core.Answered {
 func isTemporary(err error) bool {
 	isDisconnected := errors.Is(err, core.ErrReset) || errors.Is(err, core.ErrDown)
 	return isDisconnected || errors.Is(err, wire.Busy)
+}
+
+// isOutage reports whether an error says that a PG or the quorum was changing.
+func isOutage(err error) bool {
+	return errors.Is(err, wire.Interrupted) || errors.Is(err, wire.WrongPrimary) || errors.Is(err, wire.NoQuorum)
 }
 
 // newCaller returns a client with an open session to a daemon.
@@ -172,7 +177,8 @@ type wireCrowd struct {
 	request func(client, n int) core.Call
 	// isExpected, if set, reports whether an error is a proper reply to the request.
 	isExpected func(error) bool
-	least      int // the size in bytes that the reply must reach for the row to be meaningful
+	isStuck    bool // the clients send their whole requests, which an outage may interrupt
+	least      int  // the size in bytes that the reply must reach for the row to be meaningful
 
 	callers []*caller
 	replies [][]<-chan core.Answered
@@ -190,7 +196,7 @@ func (c *wireCrowd) stall(t *testing.T) {
 	c.replies = make([][]<-chan core.Answered, c.clients)
 	for i, caller := range c.callers {
 		caller.valve.allowance.Store(1 << 40)
-		if i%2 == 1 && size >= slowFrom {
+		if i%2 == 1 && size >= slowFrom && !c.isStuck {
 			caller.valve.allowance.Store(int64(size - 1024))
 		}
 		caller.valve.paused.Store(new(make(chan struct{})))
@@ -231,6 +237,8 @@ func (c *wireCrowd) outcome(t *testing.T, err error) string {
 		return "completed"
 	case errors.Is(err, wire.Busy):
 		return "were refused as busy"
+	case c.isStuck && isOutage(err):
+		return "were told to retry"
 	case isTemporary(err):
 		return "were disconnected"
 	}
