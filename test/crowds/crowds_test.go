@@ -4,11 +4,13 @@
 // stop before its end. The daemon must survive in the 512 MiB that Compose gives it, and serve a bystander. Then the
 // clients resume, and each request must complete or fail cleanly.
 //
-// The rows under "stuck" test that no request keeps a scarce turn or reservation while it waits for something else. Their
-// crowd waits for an inactive PG or a paused monitor, and a bystander that needs neither must be served promptly.
+// The rows come from the product's tables of messages, steps and routes, so a new kind of request either gets a row
+// automatically, or fails the test until it has one.
 //
-// The other rows come from the product's tables of messages, steps and routes, so a new kind of request either gets a row
-// automatically, or fails the test until it has one. To run one row:
+// The rows under "stuck" test that no request keeps a scarce turn or reservation while it waits for something else.
+// Their crowd waits for an inactive PG or a paused monitor, and a bystander that needs neither must be served promptly.
+//
+// To run one row:
 //
 //	go test -v ./test/crowds -run TestCrowds/osd/encrypted/erasure/read/list_omap
 //

@@ -197,7 +197,9 @@ func (s *Server) Serve(l net.Listener) error {
 	defer stop()
 	l, connState := connlimit.HTTP(l, s.connections, s.log)
 	// fasthttp numbers the states as net/http does.
-	s.app.Server().ConnState = func(c net.Conn, state fasthttp.ConnState) { connState(watchedOf(c).Conn, http.ConnState(state)) }
+	s.app.Server().ConnState = func(c net.Conn, state fasthttp.ConnState) {
+		connState(watchedOf(c).Conn, http.ConnState(state))
+	}
 	// Close l directly: if Close runs before the HTTP server has registered the listener, nothing else would make
 	// s.app.Listener return.
 	context.AfterFunc(ctx, func() { l.Close() })

@@ -115,7 +115,7 @@ func (w *wire) useTLS() {
 	l, err := tls.Listen("tcp", "127.0.0.1:0", donor.TLS)
 	w.must(err)
 	w.want("NoSuchBucket", "GET /", "") // wait for the server to finish starting
-	go w.server.app.Server().Serve(l)
+	go w.server.app.Server().Serve(watchingListener{l})
 	dialer := &tls.Dialer{Config: donor.Client().Transport.(*http.Transport).TLSClientConfig}
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return dialer.DialContext(ctx, "tcp", l.Addr().String())
