@@ -22,6 +22,7 @@ func TestNearestVerb(t *testing.T) {
 		"pool st": "", "pool gte": "get", "flag lst": "ls", "config gt": "get", "pg qeury": "query", "mon rn": "", "crsh": "crush", "remove": "",
 		"osd info": "", "osd inf": "df", "osd find": "", "osd is": "ls", "crush get-device-class": "", "crush gt-device-class": "", "crush get": "test",
 		"crush set-device-clas": "set-device-class", "flag get": "", "lab osd stat": "", "lab osd status": "", "pool craete": "create",
+		"stauts": "status",
 	} {
 		words := strings.Fields(line)
 		cmd, rest, _ := root.Find(words[:len(words)-1])
@@ -29,6 +30,24 @@ func TestNearestVerb(t *testing.T) {
 			t.Fatalf("%s: there is no such group", line)
 		}
 		if got := cmdline.NearestVerb(cmd, words[len(words)-1]); got != want {
+			t.Errorf("zeph %s: %q is offered, want %q", line, got, want)
+		}
+	}
+}
+
+func TestVerbElsewhere(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"osd add":    "zeph lab osd add",
+		"osd kill 3": "zeph chaos kill, or zeph lab osd kill",
+		"tree":       "zeph crush tree, or zeph osd tree",
+		"osd stat":   "zeph osd stats", // and not zeph stat, which is about objects
+		"purge":      "",               // it is destructive
+	} {
+		words := strings.Fields(line)
+		group, rest, _ := Command().Find(words)
+		advice := cmdline.Advice(cmdline.RefuseUnknownVerb(group, rest))
+		if _, got, _ := strings.Cut(advice, "did you mean: "); got != want {
 			t.Errorf("zeph %s: %q is offered, want %q", line, got, want)
 		}
 	}

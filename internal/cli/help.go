@@ -17,7 +17,7 @@ type commandGroup struct{ title, commands string }
 var commonCommands = []commandGroup{
 	{"Try it, break it, measure it", "lab sim experiment chaos learn"},
 	{"Objects", "put get ls rm"},
-	{"Cluster", "status health osd host pool crush trace tap ceph"},
+	{"Cluster", "status health osd host pool crush trace ceph"},
 }
 
 // commandGroups lays out zeph help all. Both the groups and the commands in each group are ordered by how often they
@@ -30,6 +30,9 @@ var commandGroups = []commandGroup{
 	{"Access", "auth login logout whoami audit"},
 	{"Other", "version completion help"},
 }
+
+// globalFlags stands for the flags that every command inherits.
+const globalFlags = `Global flags include --timeout and -o json; "zeph help all" lists them.`
 
 // helpWidth is the column at which flag descriptions wrap.
 const helpWidth = 100
@@ -77,7 +80,7 @@ func commandUsage(cmd *cobra.Command) string {
 	add("Examples", cmd.Example)
 	add("Available Commands", strings.Join(subcommands, "\n"))
 	add("Flags", cmd.LocalFlags().FlagUsagesWrapped(helpWidth))
-	add("Global Flags", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
+	sections = append(sections, globalFlags)
 	if subcommands != nil {
 		sections = append(sections, `Use "`+cmd.CommandPath()+` [command] --help" for more information about a command.`)
 	}
@@ -87,7 +90,7 @@ func commandUsage(cmd *cobra.Command) string {
 // rootUsage returns the text of zeph --help, after the description. It fits on one screen.
 func rootUsage(root *cobra.Command) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Usage:\n  zeph COMMAND [flags]\n\nExamples:\n%s\n", root.Example)
+	fmt.Fprintf(&b, "Usage: zeph COMMAND [flags]\n\nExamples:\n%s\n", root.Example)
 	listCommands(&b, root, commonCommands)
 	b.WriteString("\n\"zeph help all\" lists all commands and the global flags; \"zeph COMMAND --help\" explains one.\n")
 	return b.String()

@@ -115,6 +115,8 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	root.Example = "  zeph lab up                      start a cluster on this machine\n" +
 		"  zeph put demo/cat.jpg cat.jpg    store a file as the object cat.jpg in the pool demo\n" +
 		"  zeph status                      show a summary of the cluster\n" +
+		"  zeph chaos kill osd.3            crash an OSD; zeph chaos heal brings it back\n" +
+		"  zeph lab osd add                 add an OSD, and watch the data move to it\n" +
 		"  zeph lab down                    stop the cluster and keep its data"
 	root.SilenceErrors = true
 	root.SilenceUsage = true

@@ -1,6 +1,7 @@
 package cmdline
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -34,10 +35,34 @@ func RefuseUnknownVerb(cmd *cobra.Command, args []string) error {
 		return nil
 	}
 	err := Usagef(cmd, "unknown command %q", args[0])
+	if found := verbElsewhere(cmd, args[0]); len(found) > 0 {
+		return WithAdvice(err, "did you mean: %s", strings.Join(found, ", or "))
+	}
 	if near := NearestVerb(cmd, args[0]); near != "" {
 		return WithAdvice(err, "did you mean: %s %s", cmd.CommandPath(), near)
 	}
 	return WithAdvice(err, "expected one of: %s", strings.Join(verbNames(cmd), ", "))
+}
+
+// verbElsewhere returns the commands that are named word and have the same subject as group, such as "zeph lab osd add"
+// for "zeph osd add". A command has that subject if its path includes the group's name, or its SuggestFor does. Like
+// NearestVerb, it leaves out destructive commands.
+func verbElsewhere(group *cobra.Command, word string) (found []string) {
+	var search func(parent *cobra.Command)
+	search = func(parent *cobra.Command) {
+		for _, cmd := range parent.Commands() {
+			if !cmd.IsAvailableCommand() {
+				continue
+			}
+			subjects := slices.Concat(strings.Fields(parent.CommandPath()), cmd.SuggestFor)
+			if cmd.Name() == word && slices.Contains(subjects, group.Name()) && EffectOf(cmd) != Destroys {
+				found = append(found, cmd.CommandPath())
+			}
+			search(cmd)
+		}
+	}
+	search(group.Root())
+	return found
 }
 
 func verbNames(cmd *cobra.Command) []string {

@@ -76,6 +76,9 @@ link remains. Where modes cannot be set, a file is not replaced if more users co
 
 If zeph put or zeph sync has stored a mode with the object, the file gets no wider permissions than
 that, even if it already exists.`
+	cmd.Example = "  zeph get demo/cat.jpg copy.jpg    download the object cat.jpg from the pool demo\n" +
+		"  zeph get -r demo/photos photos    download everything under photos/ into a directory\n" +
+		"  zeph get demo/now -               print an object"
 	cmd.Flags().StringVar(&part.offset, "offset", "", "start reading at this `byte` offset, such as 100 or 4K")
 	cmd.Flags().StringVar(&part.length, "length", "", "read at most this many `bytes`, such as 100 or 4K")
 	recursive.addTo(cmd, "download")

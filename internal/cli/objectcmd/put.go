@@ -103,6 +103,9 @@ stays private when it is overwritten. To undo that: zeph xattr rm POOL/NAME file
 With --offset, the file's contents (at most 16 MiB) overwrite the object from that offset on, and
 any gap before it is filled with zeros. The object must not be striped, which means that it was
 stored with at most 4 MiB.`
+	cmd.Example = "  zeph put demo/cat.jpg cat.jpg    store a file as the object cat.jpg in the pool demo\n" +
+		"  zeph put demo/photos photos      store each file of a directory under photos/\n" +
+		"  date | zeph put demo/now -       store the output of a command"
 	cmd.Flags().BoolVar(&opt.ifAbsent, "if-absent", false, "store the object only if it does not exist")
 	cmd.Flags().StringArrayVar(&opt.xattrs, "xattr", nil, "attribute to set, as `NAME=VALUE`; may be repeated")
 	cmd.Flags().StringVar(&opt.offset, "offset", "", "write into the object at this `byte` offset, such as 100 or 4K, instead of replacing it")
