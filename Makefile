@@ -111,7 +111,7 @@ release: ## write archives, packages and the course to dist/release/ (PLATFORMS=
 tags: ## tag the releases in this clone, as v0.1.0 and so on
 	@scripts/release/tags.sh
 
-RECORDED = Test(Recordings|Backups|IncompleteBackups|RecoveredMonitors|DormantUpmaps|OwedPlans|ChaosJournals|Studies)$$
+RECORDED = Test(Recordings|Backups|IncompleteBackups|CorruptKeys|RecoveredMonitors|DormantUpmaps|OwedPlans|ChaosJournals|Studies)$$
 record-releases: ## record the files that the previous release writes, for the tests in test/v1
 	@go test ./test/v1 -run '$(RECORDED)' -record -count=1 -timeout 0
 

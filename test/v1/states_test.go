@@ -10,9 +10,13 @@ import (
 	"strconv"
 	"testing"
 
+	"zeph/internal/core/pg"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/store"
+	"zeph/pkg/store/disk"
+	"zeph/pkg/wire"
 )
 
 // The tests in this file open recordings of rare states, which have stored formats of their own.
@@ -23,7 +27,9 @@ import (
 func TestRecoveredMonitors(t *testing.T) { forEachRecorded(t, "recovered", v05, testRecoveredMonitors) }
 
 func testRecoveredMonitors(t *testing.T, r release) {
-	c := startRecorded(t, r.recording(t, "recovered", recordRecovered))
+	dir := r.recording(t, "recovered", recordRecovered)
+	checkGaps(t, filepath.Join(dir, "osd.3"))
+	c := startRecorded(t, dir)
 	c.waitHealthy(0)
 	c.checkPool("demo", objects{"x": repeating(1000)})
 	c.run(current.programs(t).zeph(), "pool", "create", "later", "--pg-num", "1")
@@ -35,6 +41,19 @@ func testRecoveredMonitors(t *testing.T, r release) {
 	must(t, err)
 	if later.ID() <= demo.ID()+1 {
 		t.Errorf("the new pool has the id %d, which a lost one may have had", later.ID())
+	}
+}
+
+// checkGaps decodes a store's record of skipped epochs, because an OSD would also start with one that it cannot read.
+func checkGaps(t *testing.T, dir string) {
+	s, err := disk.Open(dir, disk.Config{})
+	must(t, err)
+	defer func() { must(t, s.Close()) }()
+	record, _, err := s.Read(nil, store.Key{Name: "gaps"}, 0, store.MaxWrite)
+	must(t, err)
+	var gaps pg.Gaps
+	if record[0] != 1 || wire.ParseBody(record[1:], &gaps, true) != nil || gaps.Unproven != 0 {
+		t.Errorf("the record of skipped epochs is %x, which reads as %+v", record, gaps)
 	}
 }
 
