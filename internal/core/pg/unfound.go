@@ -214,11 +214,12 @@ func (c *localReplica) wasReplicated(v wire.PGVersion) bool {
 	return v.Epoch < c.info.LEC || v.Compare(c.replicated) <= 0
 }
 
-// mayBeUndone reports whether an object's last write may have been interrupted, and one faulty disk could still undo it.
+// mayBeUndone reports whether one faulty disk could still change which version an object has. Its last write may have
+// been interrupted, and would then be undone (H241). Or a later write was, and would then be adopted (H247).
 func (rec *recovery) mayBeUndone(k store.Key) bool {
 	holders, isAwaited := 0, false
 	if m, isMissing := rec.own.missing.need[k]; isMissing {
-		isAwaited = rec.own.mayHaveInterrupted(rec.cfg.OSD, m.Need)
+		isAwaited = !rec.own.wasWrittenAlone(m.Need)
 	} else {
 		holders++
 	}
@@ -226,20 +227,16 @@ func (rec *recovery) mayBeUndone(k store.Key) bool {
 		if q.countsAsReplica(k) {
 			holders++
 		} else if !q.target && rec.isWorthAwaiting(q, k) {
-			isAwaited = isAwaited || rec.own.mayHaveInterrupted(q.id, q.missing.need[k].Need)
+			isAwaited = isAwaited || !rec.own.wasWrittenAlone(q.missing.need[k].Need)
 		}
 	}
 	return rec.backend.readsNeedTwoReplicas() && holders < 2 && isAwaited
 }
 
-// mayHaveInterrupted reports whether a write that an OSD is missing may never have been acknowledged. Even if it was not
-// sent to that OSD, it may have reached no other one either (H241). A write of an OSD that served alone does not
-// count, because the pool's min_size has accepted that risk.
-func (c *localReplica) mayHaveInterrupted(id osdmap.OSDID, v wire.PGVersion) bool {
-	if iv := c.intervalAt(v.Epoch); iv != nil && len(iv.Acting) == 1 && c.iv.MinSize < 2 {
-		return false
-	}
-	return !c.wasReplicated(v) || c.wasActingAt(id, v.Epoch)
+// wasWrittenAlone reports whether an OSD made a write while it served alone, which the pool's min_size has accepted.
+func (c *localReplica) wasWrittenAlone(v wire.PGVersion) bool {
+	iv := c.intervalAt(v.Epoch)
+	return iv != nil && len(iv.Acting) == 1 && c.iv.MinSize < 2
 }
 
 // wasActingAt reports whether an OSD is known to have been an acting member in an epoch of a past interval.
