@@ -116,6 +116,7 @@ func startFaultCommand(a *app.App, verb faultVerb) *cobra.Command {
 		}
 		return start(cmd, args)
 	})
+	cmd.SuggestFor = []string{"osd", "mon", "host"}
 	cmd.Long, cmd.Example = verb.short+"."+whoHelp+verb.help, verb.example
 	flags := cmd.Flags()
 	flags.BoolVar(&f.Hidden, "hidden", false, "keep the fault out of the status, the web UI and the log until it ends, for an exercise in diagnosis")
