@@ -3,6 +3,7 @@
 package labcmd
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"time"
@@ -15,8 +16,9 @@ import (
 	"zeph/internal/web/serve"
 )
 
-// relayTimeout limits the question to the relay, which replies from a file.
-const relayTimeout = 2 * time.Second
+// relayTimeout limits the question to the relay, unless --timeout is shorter. The relay replies from a file, and other
+// proxies reject the question at once, so only a proxy that hangs takes this long.
+const relayTimeout = 10 * time.Second
 
 // observe implements app.App.Observe. The faults come from the lab's directory, from the volume inside the Compose
 // cluster, or from its relay. If none can be read, the command has only the monitors to go by.
@@ -36,7 +38,7 @@ func observe(a *app.App, hasTrouble bool) ([]view.Daemon, []view.Fault) {
 	if dir := cutgate.Dir(os.Getenv(cutgate.DirEnv)); dir != "" {
 		faults, _ = dir.List()
 	} else if file.Proxy != "" {
-		ctx, cancel := context.WithTimeout(context.Background(), relayTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), min(cmp.Or(a.Timeout, relayTimeout), relayTimeout))
 		defer cancel()
 		faults, _ = relay.Faults(ctx, file.Proxy)
 	}

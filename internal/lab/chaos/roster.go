@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
 	"zeph/internal/lab/chaos/gate"
 	"zeph/internal/lab/chaos/targets"
@@ -29,18 +30,33 @@ type roster struct {
 	groups map[string][]string // what each word that is not a daemon's name has selected
 }
 
-// needMonitors reports whether only the monitors can say exactly what words select.
-func needMonitors(words []string) bool {
-	local := []scenario.SelectorKind{
-		scenario.OneOSD, scenario.OneMon, scenario.AllOSDs, scenario.AllMons, scenario.AnyOSD, scenario.Others, scenario.Clients,
+// need is how much a roster depends on the monitors.
+type need int
+
+const (
+	unneeded  need = iota // the lab or the container engine knows enough
+	helpful               // without them, the locations that the OSDs were started with have to do
+	essential             // only they know the leader, or the OSDs of a PG
+)
+
+// essentialTimeout is the default timeout of commands.
+const essentialTimeout = 30 * time.Second
+
+func needOf(words []string) (most need) {
+	for _, word := range words {
+		s, _ := scenario.ParseSelector(word)
+		switch s.Kind {
+		case scenario.Leader, scenario.Primary, scenario.Replicas, scenario.Members:
+			most = essential
+		case "", scenario.Host, scenario.Rack, scenario.Zone: // any other word may be a bucket
+			most = max(most, helpful)
+		}
 	}
-	return slices.ContainsFunc(words, func(word string) bool {
-		s, err := scenario.ParseSelector(word)
-		return err != nil || !slices.Contains(local, s.Kind)
-	})
+	return most
 }
 
-func (u *UserCluster) readRoster(ctx context.Context, askMonitors bool) (*roster, error) {
+// readRoster does not ask monitors that are known to have no quorum.
+func (u *UserCluster) readRoster(ctx context.Context, monitors need) (*roster, error) {
 	daemons, errDaemons := u.Daemons(ctx)
 	faults, errFaults := u.Faults(ctx)
 	if err := cmp.Or(errDaemons, errFaults); err != nil {
@@ -58,11 +74,13 @@ func (u *UserCluster) readRoster(ctx context.Context, askMonitors bool) (*roster
 		r.add(name, "")
 	}
 	switch {
-	case !askMonitors && daemons != nil:
+	case monitors == unneeded && daemons != nil:
 	case r.lacksQuorum(faults):
 		r.err = errors.New("they have no quorum")
+	case monitors == essential:
+		r.err = r.askMonitors(ctx, u, cmp.Or(u.timeout, essentialTimeout))
 	default:
-		r.err = r.askMonitors(ctx, u)
+		r.err = r.askMonitors(ctx, u, cmp.Or(u.timeout, gate.QueryTimeout))
 	}
 	return r, ctx.Err()
 }
@@ -113,10 +131,10 @@ func (r *roster) lacksQuorum(faults []cutgate.Fault) bool {
 	return !slices.ContainsFunc(awake, couldReply)
 }
 
-func (r *roster) askMonitors(ctx context.Context, u *UserCluster) error {
-	ctx, cancel := context.WithTimeout(ctx, u.patience)
+func (r *roster) askMonitors(ctx context.Context, u *UserCluster, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	c, err := u.Connect(ctx, u.patience)
+	c, err := u.Connect(ctx, timeout)
 	if err != nil {
 		return err
 	}
@@ -223,7 +241,7 @@ func (r *roster) selectOne(word string, side []string) ([]string, error) {
 	switch {
 	case len(names) > 0:
 		return names, nil
-	case r.err != nil && (!isComplete || needMonitors([]string{word})):
+	case r.err != nil && (!isComplete || needOf([]string{word}) != unneeded):
 		return nil, fmt.Errorf("the monitors cannot say what %q is, so name the daemons, or end all faults with %s: %w",
 			word, cutgate.HealCommand, r.err)
 	}

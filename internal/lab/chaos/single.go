@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +23,7 @@ import (
 // Its methods select daemons with words: the selectors of scenario steps in either spelling, or any CRUSH bucket.
 type UserCluster struct {
 	*live.Found
-	patience time.Duration // how long to wait for monitors that seem to have a quorum
+	timeout time.Duration // the user's limit for a request to the monitors; 0 for the default
 }
 
 // OpenUserCluster finds the cluster that any other command would use. The caller must call Close.
@@ -33,12 +32,12 @@ func OpenUserCluster(ctx context.Context, o client.OpenOptions) (*UserCluster, e
 	if err != nil {
 		return nil, err
 	}
-	return &UserCluster{found, cmp.Or(o.Timeout, gate.QueryTimeout)}, nil
+	return &UserCluster{found, o.Timeout}, nil
 }
 
 // Select returns the daemons that words select.
 func (u *UserCluster) Select(ctx context.Context, words ...string) ([]string, error) {
-	r, err := u.readRoster(ctx, needMonitors(words))
+	r, err := u.readRoster(ctx, needOf(words))
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +57,7 @@ func (u *UserCluster) Inject(ctx context.Context, f cutgate.Fault, duration time
 		return result, err
 	}
 	words := joinPhrases(f.Side)
-	r, err := u.readRoster(ctx, needMonitors(slices.Concat(words, f.From)))
+	r, err := u.readRoster(ctx, needOf(slices.Concat(words, f.From)))
 	if err != nil {
 		return result, err
 	}
@@ -130,7 +129,7 @@ func (u *UserCluster) restart(ctx context.Context, faults []cutgate.Fault, resul
 	if len(faults) == 0 {
 		return nil
 	}
-	r, err := u.readRoster(ctx, true)
+	r, err := u.readRoster(ctx, helpful)
 	if err != nil {
 		return err
 	}

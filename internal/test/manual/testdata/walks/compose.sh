@@ -47,7 +47,7 @@ block README.md 'zeph chaos heal'
 printed 'healed: osd.0, osd.1'
 says 'on the host' docker compose exec -T client zeph chaos kill osd.3
 zeph chaos kill osd.3
-says 'osd.3 killed' zeph health detail
+await says 'osd.3 killed' zeph health detail
 await says 'osd.3 killed' curl -fsS http://127.0.0.1:9283/api/frame
 says 'healed: osd.3 killed' zeph chaos heal
 await says '): osd.3 killed' zeph log --last 1000

@@ -24,7 +24,7 @@ await shows "^mon.[^$old] is the leader"
 zeph chaos heal leader
 await shows "^$old +follower"
 zeph chaos kill mon.b mon.c
-says 'mon.b killed' zeph --timeout 1s status
+await says 'mon.b killed' zeph --timeout 1s status
 await shows '^a +candidate'
 await says '"candidate"' curl -fsS http://127.0.0.1:9283/api/raft
 zeph chaos heal mon.b
