@@ -123,7 +123,7 @@ func TestPromptIsForOnePool(t *testing.T) {
 func TestProgressOnTerminal(t *testing.T) {
 	t.Parallel()
 	s := &shell{t: t}
-	shown, code := s.onTerminal("", "durability --osds 6")
+	shown, code := s.onTerminal("", "durability --topology hosts=3")
 	if code != cmdline.ExitDone || !strings.Contains(shown, "\rplacing PGs\x1b[K") {
 		t.Errorf("exit code %d: %q", code, shown)
 	}
