@@ -14,6 +14,7 @@ import (
 	"zeph/internal/core"
 	"zeph/internal/core/objecter"
 	"zeph/internal/sim"
+	"zeph/internal/test/bubble"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -31,7 +32,8 @@ func (c simulated) run(t *testing.T, line string) (code int, said string) {
 	var out bytes.Buffer
 	a := &app.App{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Timeout: time.Minute,
 		Connect: func(context.Context, *app.App) (app.Commander, error) { return c, nil }}
-	code = runApp(t.Context(), a, words[1:])
+	// A preview polls the cluster and has a deadline, so on the wall clock the run would depend on the machine's load.
+	bubble.Test(t, func(t *testing.T) { code = runApp(t.Context(), a, words[1:]) })
 	return code, out.String()
 }
 
