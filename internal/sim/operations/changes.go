@@ -121,7 +121,8 @@ func (p *plan) returnWhileDown() []string {
 	}
 	steps := []string{fmt.Sprint(leave, ", osd: ", id)}
 	if len(p.steps) == 0 { // later, the PGs may need health's advice to become clean
-		steps = append(steps, "when: balancer resting, within: 10m, do: wait", "when: all pgs clean, within: 10m, do: wait")
+		steps = append(steps, "after: 2s, do: wait", // for the PGs to report that they are moving
+			"when: balancer resting, within: 10m, do: wait", "when: all pgs clean, within: 10m, do: wait")
 	}
 	return append(steps, whileDown(id, comeBack)...)
 }

@@ -129,10 +129,10 @@ func (p *plan) pickCluster(isMeasured bool) string {
 }
 
 // add appends steps, of which the first follows a pause in milliseconds. The operator does not know whether the monitors
-// will accept them.
+// will accept them. A wait has its own timing.
 func (p *plan) add(pause int, steps ...string) {
 	for _, step := range steps {
-		if strings.HasPrefix(step, "when:") {
+		if strings.HasSuffix(step, "do: wait") {
 			p.steps = append(p.steps, fmt.Sprintf("  - {%s}", step))
 			continue
 		}
