@@ -147,11 +147,11 @@ func (c simulated) health(t *testing.T) *status.Health {
 	return h
 }
 
-// documentedLooks returns the first diagnostic command that docs/operate/troubleshoot.md gives for each health code.
+// documentedLooks returns the first diagnostic command that docs/reference/health.md gives for each health code.
 // The page must list all codes in order.
 func documentedLooks(t *testing.T) map[string]string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/operate/troubleshoot.md")
+	page, err := os.ReadFile("../../docs/reference/health.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func documentedLooks(t *testing.T) map[string]string {
 		looks[row[1]] = row[2]
 	}
 	if !slices.Equal(codes, status.Codes) {
-		t.Errorf("docs/operate/troubleshoot.md has the codes\n%v\nstatus.Codes has\n%v", codes, status.Codes)
+		t.Errorf("docs/reference/health.md has the codes\n%v\nstatus.Codes has\n%v", codes, status.Codes)
 	}
 	return looks
 }
@@ -192,7 +192,7 @@ func TestHealthCodes(t *testing.T) {
 					c.checkAdvice(t, &one)
 				}
 				if look := withPlaceholders(h.Checks[i].Next); look != looks[code] {
-					t.Errorf("the first advice is %q, and docs/operate/troubleshoot.md has %q", look, looks[code])
+					t.Errorf("the first advice is %q, and docs/reference/health.md has %q", look, looks[code])
 				}
 				return
 			}

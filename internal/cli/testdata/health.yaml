@@ -1,5 +1,5 @@
 # Scripts that trigger each health check. TestHealthCodes runs them on simulated clusters and then runs the first advice
-# of the raised check. docs/operate/troubleshoot.md says what the checks mean.
+# of the raised check. docs/reference/health.md says what the checks mean.
 #
 #   about     what has happened
 #   cluster   the cluster, as in a scenario; default: three OSDs, each with a replica of every PG

@@ -32,7 +32,7 @@ func (t *transport) serve(ctx context.Context, from wire.Entity, call *wire.LogC
 		err = wire.Excluded.Errorf("mon.%s was recovered without it", nameOf(string(t.id)))
 	case errors.Is(err, errOtherLog):
 		err = wire.WrongCluster.Errorf("mon.%s and %v have logs that were founded separately; see MON_STRAY in "+
-			"docs/operate/troubleshoot.md", nameOf(string(t.id)), from)
+			"docs/reference/health.md", nameOf(string(t.id)), from)
 	case errors.Is(err, errClosed):
 		err = wire.Closing.Errorf("%v", err)
 	default:

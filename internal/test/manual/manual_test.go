@@ -75,19 +75,21 @@ func TestLinksResolve(t *testing.T) {
 func TestIndexIsComplete(t *testing.T) {
 	t.Parallel()
 	texts := documents(t)
-	linksTo := func(index, page string) bool {
-		return slices.ContainsFunc(matches(link, texts[index]), func(target string) bool {
-			file, _, _ := strings.Cut(target, "#")
-			return filepath.Join(filepath.Dir(index), file) == page
-		})
-	}
 	const index = "docs/README.md"
-	for page := range texts {
-		if !strings.HasPrefix(page, "docs/") || page == index || linksTo(index, page) {
-			continue
+	listed := map[string]bool{index: true}
+	for indexes := []string{index}; len(indexes) > 0; indexes = indexes[1:] {
+		for _, target := range matches(link, texts[indexes[0]]) {
+			file, _, _ := strings.Cut(target, "#")
+			page := filepath.Join(filepath.Dir(indexes[0]), file)
+			if !listed[page] && strings.HasPrefix(page, "docs/") && filepath.Base(page) == "README.md" {
+				indexes = append(indexes, page)
+			}
+			listed[page] = true
 		}
-		if local := filepath.Join(filepath.Dir(page), "README.md"); !linksTo(index, local) || !linksTo(local, page) {
-			t.Errorf("%s is not listed in %s", page, index)
+	}
+	for page := range texts {
+		if strings.HasPrefix(page, "docs/") && !listed[page] {
+			t.Errorf("%s is not listed in %s, or in an index that it leads to", page, index)
 		}
 	}
 }

@@ -1,11 +1,11 @@
 // Package health implements the cluster's health checks. Each check is a function from a softstate.View to a check,
-// which states the problem, what it means and what to do. docs/operate/troubleshoot.md lists the checks.
+// which states the problem, what it means and what to do. docs/reference/health.md lists the checks.
 //
 //	softstate.View ──▶ Checker ──▶ status.Health ──▶ Watch ──▶ cluster log lines, expired mutes
 //
 // To add a check, write its function in the file for its subject, call it in findFaults, add its code to status.Codes,
 // and add cases to TestChecks. It also needs a script in internal/cli/testdata/health.yaml, and an entry in
-// docs/operate/troubleshoot.md.
+// docs/reference/health.md.
 //
 // # Files
 //

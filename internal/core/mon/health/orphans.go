@@ -38,7 +38,7 @@ func checkOrphans(v *softstate.View) *check {
 			run("zeph osd tree"),
 			say("stop %v, and save them on its host", ids[0]).
 				run("zeph-osd store orphans export --data DIR DESTINATION"),
-			say("put them back, as docs/operate/upgrade.md describes"),
+			say("put them back, as docs/reference/arm64.md describes"),
 			say("then free the space").run("zeph-osd store orphans discard --data DIR --yes"),
 			say("start the OSD again, so that it reports that they are gone"),
 		},
