@@ -98,13 +98,15 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	}
 	last := rec.own.lastLogged(tr.key)
 	isLoggedVersion := last != nil && tr.batch == 0 && last.Version == tr.need
+	// A member has made up the version that it needs, so no entry of a longer log can account for it (H202).
+	isUnlogged := last == nil || tr.need.Seq >= unknownSeq
 	switch {
 	case tr.batch != 0 && !got.absent && rec.scrub.isUnrepairable(tr.key):
 		rec.searchBeyondActing(tr.key, tr.need)
 	// The log has an entry for the object, but the local store has lost that write.
 	case last != nil && (!got.absent || isLoggedVersion):
 		rec.repairOwn(tr.key)
-	case last == nil && tr.batch == 0 && !rec.own.missing.has(tr.key) && !rec.scrub.isUnrepairable(tr.key) && len(rec.sources(tr.key)) > 0:
+	case isUnlogged && tr.batch == 0 && !rec.own.missing.has(tr.key) && !rec.scrub.isUnrepairable(tr.key) && len(rec.sources(tr.key)) > 0:
 		rec.makeMissing(tr.key, tr.need)
 	case !got.absent:
 		rec.repairOwn(tr.key)
