@@ -22,7 +22,7 @@ func TestNearestVerb(t *testing.T) {
 		"pool st": "", "pool gte": "get", "flag lst": "ls", "config gt": "get", "pg qeury": "query", "mon rn": "", "crsh": "crush", "remove": "",
 		"osd info": "", "osd inf": "df", "osd find": "", "osd is": "ls", "crush get-device-class": "", "crush gt-device-class": "", "crush get": "test",
 		"crush set-device-clas": "set-device-class", "flag get": "", "lab osd stat": "", "lab osd status": "", "pool craete": "create",
-		"stauts": "status",
+		"stauts": "status", "chaos hael": "heal", "chaos sotp": "stop", "lab osd satrt": "start",
 	} {
 		words := strings.Fields(line)
 		cmd, rest, _ := root.Find(words[:len(words)-1])

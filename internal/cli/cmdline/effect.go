@@ -66,6 +66,9 @@ func mayBeTypoOf(word, change string) bool {
 	if word = strings.ToLower(word); word == "" || word[0] != change[0] || len(word) > len(change)+1 {
 		return false
 	}
+	if slices.Equal(slices.Sorted(strings.SplitSeq(word, "")), slices.Sorted(strings.SplitSeq(change, ""))) {
+		return true // its letters are only out of order, so "hael" is heal, although it also resembles help
+	}
 	for part := range strings.FieldsFuncSeq(word, func(r rune) bool { return r == '-' || r == '_' }) {
 		alike := slices.DeleteFunc(slices.Clone(queryWords), func(q string) bool { return q[0] != part[0] })
 		if !strings.Contains("-"+change, "-"+part) && Nearest(part, alike) != "" {
