@@ -164,6 +164,21 @@ func spell(word string) string {
 	return word
 }
 
+// selectorsIn returns the selectors in a command's arguments, which commas may separate, as in a scenario.
+func selectorsIn(args []string) (words []string) {
+	var parts []string
+	for _, arg := range args {
+		list := strings.FieldsFunc(arg, func(r rune) bool { return r == ',' })
+		if len(list) == 0 {
+			list = []string{arg} // it must be rejected, because heal takes no selectors to mean all faults
+		}
+		for _, part := range list {
+			parts = append(parts, strings.TrimSpace(part))
+		}
+	}
+	return joinPhrases(parts)
+}
+
 // joinPhrases joins the arguments that form one selector, such as "the" and "leader", so that they need no quotes.
 func joinPhrases(args []string) (words []string) {
 	const longest = 5 // "the primary of pg 1.0"

@@ -56,7 +56,7 @@ func (u *UserCluster) Inject(ctx context.Context, f cutgate.Fault, duration time
 	if err := u.Can(f.Verb); err != nil {
 		return result, err
 	}
-	words := joinPhrases(f.Side)
+	words := selectorsIn(f.Side)
 	r, err := u.readRoster(ctx, needOf(slices.Concat(words, f.From)))
 	if err != nil {
 		return result, err
@@ -97,7 +97,7 @@ func (u *UserCluster) Undo(ctx context.Context, words ...string) (result Healed,
 	if err != nil {
 		return result, err
 	}
-	daemons, err := u.selectVictims(ctx, joinPhrases(words), active)
+	daemons, err := u.selectVictims(ctx, selectorsIn(words), active)
 	if err != nil {
 		return result, err
 	}
