@@ -230,7 +230,11 @@ func TestHang(t *testing.T) {
 		t.Fatal(err)
 	}
 	seen(Running, "disk hangs")
-	if err := l.Hang(ctx, "osd.0"); err == nil || err.Error() != "osd.0: its disk is already hung" {
+	const again = "osd.0: its disk is already hung; end that first: zeph chaos heal osd.0"
+	if err := l.Slow(ctx, "osd.0", time.Second); err == nil || err.Error() != again {
+		t.Error(err)
+	}
+	if err := l.Hang(ctx, "osd.0"); err == nil || err.Error() != again {
 		t.Error(err)
 	}
 	holder := find(t, l, "osd.0").Strace

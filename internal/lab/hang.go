@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"zeph/internal/net/cutgate"
 	"zeph/internal/run/runninglab"
 )
 
@@ -35,7 +36,7 @@ func (l *Lab) Hang(ctx context.Context, name string) error {
 	}
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if d.isDiskHeld() {
-			return fmt.Errorf("%s: its disk is already hung", name)
+			return d.diskHeldError()
 		}
 		d.Slow = false
 		return d.holdDisk(func(files []string, messages string) (Hold, error) { return HangFiles(ctx, d.Pid, files, messages) })
@@ -49,11 +50,20 @@ func (l *Lab) Slow(ctx context.Context, name string, by time.Duration) error {
 	}
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if d.isDiskHeld() {
-			return fmt.Errorf("%s: its disk is already hung or slow", name)
+			return d.diskHeldError()
 		}
 		d.Slow = true
 		return d.holdDisk(func(files []string, messages string) (Hold, error) { return SlowFiles(ctx, d.Pid, files, messages, by) })
 	})
+}
+
+// diskHeldError returns the error for a second fault in a daemon's disk.
+func (d *Daemon) diskHeldError() error {
+	fault := "hung"
+	if d.Slow {
+		fault = "slow"
+	}
+	return fmt.Errorf("%s: its disk is already %s; end that first: %s %s", d.Name, fault, cutgate.HealCommand, d.Name)
 }
 
 // ErrKeptRunning means that FailCommit has injected its error, but the daemon has ignored it.
@@ -70,7 +80,7 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 	callsFile := func() string { return filepath.Join(failing.Folder, "strace.calls") }
 	err := l.withRunning(ctx, name, func(d *Daemon) error {
 		if d.isDiskHeld() {
-			return fmt.Errorf("%s: its disk is already hung or slow", name)
+			return d.diskHeldError()
 		}
 		failing = *d
 		err := d.holdDisk(func(files []string, messages string) (Hold, error) {
