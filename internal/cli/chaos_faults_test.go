@@ -132,6 +132,7 @@ func TestFaultCommands(t *testing.T) {
 		x.says(ok, "chaos delay 1 --from 0 --by 3ms --for 1h", "this replaces: osd.0 delayed by 4ms")
 		x.says(ok, "chaos delay 0 --by 1ms --for 1h", "still applies instead: osd.1 delayed by 3ms")
 		x.says(ok, "chaos heal 2", "nothing was healed", "still active")
+		x.says(ok, "lab up --no-page", "injected fault: ", "zeph chaos heal")
 		x.says(ok, "lab mend")
 
 		x.says(ok, "chaos kill 2 --hidden")

@@ -216,15 +216,18 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		if a.Output == render.FormatTable {
 			opts.Progress, opts.ShowSecrets = a.Stdout, terminal.Is(a.Stdout)
 		}
+		if !opts.Temporary {
+			defer nameLabFaults(a, opts.Dir)
+		}
 		if opts.Foreground {
 			a.OnInterrupt("stopping the lab", "kills its daemons, which loses no acknowledged write")
 			if opts.Temporary {
 				return upTemporary(cmd, a, opts)
 			}
-			return nameFaultsOnError(a, opts.Dir, upUntilSignal(cmd.Context(), a, opts))
+			return upUntilSignal(cmd.Context(), a, opts)
 		}
 		a.OnInterrupt("stopping the daemons that this command has started", leavesDaemons(opts.Dir))
-		return nameFaultsOnError(a, opts.Dir, upLab(cmd.Context(), a, opts))
+		return upLab(cmd.Context(), a, opts)
 	})
 	cmd.Long = `Start a cluster of processes on this machine and leave it running. If the directory already holds a
 cluster, that cluster is restarted with its data. If it is already running, its addresses are printed.

@@ -49,14 +49,10 @@ func observe(a *app.App, hasTrouble bool) ([]view.Daemon, []view.Fault) {
 	return serve.PresumedDaemons(faults, mons), serve.ViewOf(faults)
 }
 
-// nameFaultsOnError names the faults of the lab in dir, which may be the reason why a command has failed.
-func nameFaultsOnError(a *app.App, dir string, err error) error {
-	if err == nil {
-		return nil
-	}
-	if l, errOpen := lab.Open(dir); errOpen == nil {
+// nameLabFaults names the faults of the lab in dir, which may be why it has not started, or has started only in part.
+func nameLabFaults(a *app.App, dir string) {
+	if l, err := lab.Open(dir); err == nil {
 		faults, _ := l.Faults()
 		a.NameFaults(serve.ViewOf(faults))
 	}
-	return err
 }
