@@ -81,6 +81,17 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	}
 }
 
+// addSilent amends a headline about failed OSDs if others are silent but stay marked up. Without this, the death of all
+// OSDs would read as the failure of the first one.
+func (v *Verdict) addSilent(s *status.Status) {
+	silent := activeCheck(s, "OSD_SILENT")
+	if silent == nil || isMuted(s, "OSD_DOWN") || len(unplanned(missing(s))) == 0 {
+		return
+	}
+	v.Headline += ", and others may be too"
+	v.Detail = silent.Summary
+}
+
 // orWaiting returns an answer that names the first OSD that is marked down although it is running and waiting to
 // rejoin. If there is no such OSD, it returns the fallback answer a. An OSD that waits for a known partition to heal
 // does not count.

@@ -76,6 +76,7 @@ func verdictOf(s *status.Status, daemons []Daemon) Verdict {
 	}
 	v.matchAnswers()
 	v.addStillDown(s, daemons)
+	v.addSilent(s)
 	v.addNewOSDs(s, daemons)
 	if sentence(v.Clients.Detail) == v.Headline {
 		v.Clients.Detail = "" // avoid printing the same detail twice

@@ -309,3 +309,13 @@ func TestNextForAnOSDThatPGsNeed(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+// When all OSDs die, the last ones to do so stay marked up, because none is left to report them.
+func TestHeadlineIncludesSilentOSDs(t *testing.T) {
+	t.Parallel()
+	const silent = "5 OSDs are sending no beacons but are still marked up"
+	v := Judge(cluster(down(3), checks(status.Check{Code: "OSD_SILENT", Severity: status.Warn, Summary: silent})))
+	if v.Headline != "osd.3 is down, and others may be too" || v.Detail != silent {
+		t.Errorf("%s: %s", v.Headline, v.Detail)
+	}
+}
