@@ -79,6 +79,18 @@ func (li *lister) serveLists() {
 	}
 }
 
+// afterEvent resumes a listing as soon as the objects that it is waiting for have been recovered. If it waited for the
+// next tick instead, it would get only maxAwaited objects in each.
+func (li *lister) afterEvent() {
+	isReady := func(l *listing) bool {
+		isAwaited := func(k store.Key) bool { return li.needsRecovery(l, k) }
+		return l.step == listRecovering && !slices.ContainsFunc(l.awaited, isAwaited)
+	}
+	if slices.ContainsFunc(li.lists, isReady) {
+		li.serveLists()
+	}
+}
+
 // awaitsWrites reports whether a listing must not read the store before a write in flight is done.
 func (li *lister) awaitsWrites(l *listing) bool {
 	return li.queue.writer.isWritingBefore(l.list.Snap) || li.queue.writer.isReplacingMissing()

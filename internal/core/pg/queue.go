@@ -420,6 +420,7 @@ func (qu *queue) afterEvent() {
 		qu.runAll()
 	}
 	qu.wasServing, qu.hadLease = served, leased
+	qu.lister.afterEvent()
 	qu.trimmer.afterEvent()
 }
 
