@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"zeph/internal/cli/cmdline"
 )
@@ -17,7 +18,7 @@ type commandGroup struct{ title, commands string }
 var commonCommands = []commandGroup{
 	{"Try it, break it, measure it", "lab sim experiment chaos learn"},
 	{"Objects", "put get ls rm"},
-	{"Cluster", "status health osd host pool crush trace ceph"},
+	{"Cluster", "status health osd host pool trace ceph"},
 }
 
 // commandGroups lays out zeph help all. Both the groups and the commands in each group are ordered by how often they
@@ -79,7 +80,7 @@ func commandUsage(cmd *cobra.Command) string {
 	}
 	add("Examples", cmd.Example)
 	add("Available Commands", strings.Join(subcommands, "\n"))
-	add("Flags", cmd.LocalFlags().FlagUsagesWrapped(helpWidth))
+	add("Flags", flagsOf(cmd).FlagUsagesWrapped(helpWidth))
 	sections = append(sections, globalFlags)
 	if subcommands != nil {
 		sections = append(sections, `Use "`+cmd.CommandPath()+` [command] --help" for more information about a command.`)
@@ -87,10 +88,22 @@ func commandUsage(cmd *cobra.Command) string {
 	return strings.Join(sections, "\n\n") + "\n"
 }
 
+// flagsOf returns a command's own flags and the flags of its groups, such as --dir of zeph lab, but not the global ones.
+func flagsOf(cmd *cobra.Command) *pflag.FlagSet {
+	flags := pflag.NewFlagSet(cmd.Name(), pflag.ContinueOnError)
+	flags.AddFlagSet(cmd.LocalFlags())
+	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) {
+		if cmd.Root().PersistentFlags().Lookup(f.Name) != f {
+			flags.AddFlag(f)
+		}
+	})
+	return flags
+}
+
 // rootUsage returns the text of zeph --help, after the description. It fits on one screen.
 func rootUsage(root *cobra.Command) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Usage: zeph COMMAND [flags]\n\nExamples:\n%s\n", root.Example)
+	fmt.Fprintf(&b, "Usage:\n  zeph COMMAND [flags]\n\nExamples:\n%s\n", root.Example)
 	listCommands(&b, root, commonCommands)
 	b.WriteString("\n\"zeph help all\" lists all commands and the global flags; \"zeph COMMAND --help\" explains one.\n")
 	return b.String()

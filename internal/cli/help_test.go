@@ -50,3 +50,11 @@ func TestFirstScreen(t *testing.T) {
 		t.Errorf("zeph sim run --help does not start with examples:\n%s", run)
 	}
 }
+
+func TestHelpLeavesOutOnlyGlobalFlags(t *testing.T) {
+	t.Parallel()
+	help, _, _ := zeph("lab", "down", "--help")
+	if !strings.Contains(help, "      --dir ") || strings.Contains(help, "--keyring") || !strings.Contains(help, globalFlags) {
+		t.Errorf("zeph lab down --help:\n%s", help)
+	}
+}

@@ -48,12 +48,16 @@ func testCommandTree(t *testing.T, r release) {
 			t.Errorf("%s: the help texts were not understood: %v", program, released)
 		}
 		t.Logf("%s: %d commands", filepath.Base(program), len(released))
+		global := flagsIn(helpOf(t, program, nil)) // zeph lists these only once
 		for _, name := range slices.Sorted(maps.Keys(released)) {
 			help := helpOf(t, program, strings.Fields(name))
 			if name != "" && !regexp.MustCompile(`Usage:\n  \S+ `+name+`\s`).MatchString(help) {
 				t.Errorf("%s %s: removed", filepath.Base(program), name)
 			}
 			now := flagsIn(help)
+			if strings.Contains(help, "Global flags include") {
+				now = append(now, global...)
+			}
 			for _, flag := range released[name] {
 				if !slices.Contains(now, flag) && !isBreakAnnounced(t, flag) {
 					t.Errorf("%s %s: %s was removed", filepath.Base(program), name, flag)

@@ -179,7 +179,7 @@ internal/cli/simcmd                         io    cli/cephcmd,cli/app,web/play,l
 internal/cli/durabilitycmd                  io    cli/whatif,sim/durability,sim/placer,cli/experiment  cobra,pflag
 internal/learn/course                       io    web/play                                  -
 internal/cli/labcmd                         io    learn/course,cli/clustercmd,cli/simcmd,web/serve,learn,learn/lessons,cli/durabilitycmd  cobra,pflag
-internal/cli                                io    cli/objectcmd,cli/backupcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,run/mondaemon,run/osddaemon,cli/kube,cli/durabilitycmd  cobra
+internal/cli                                io    cli/objectcmd,cli/backupcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,run/mondaemon,run/osddaemon,cli/kube,cli/durabilitycmd  cobra,pflag
 internal/test/testenv                       io    -                                         -
 internal/test/idp                           io    test/testenv                              -
 internal/test/chaostest                     io    test/testenv,lab/chaos/verdict            -
