@@ -337,6 +337,7 @@ interface OSDCounts {
 interface OSDDF {
   osds: OSDUse[]
   summary: OSDUse
+  report_age_ms?: number
 }
 
 interface OSDSet {

@@ -105,6 +105,7 @@ const further = [
       'host-loss': 'How long does recovery take?',
       'slow-uplink': 'Recovery over a thin uplink',
       'lossy-heartbeats': 'Heartbeats on a lossy network',
+      'election-timeout': 'A frozen leader, and slow links between the monitors',
     },
   },
   {
