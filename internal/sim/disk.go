@@ -23,6 +23,7 @@ type disk struct {
 	slow            time.Duration // added to each commit
 	onResume        []func()      // called once neither the disk nor the process is stalled
 	crashes         int           // how often the process has crashed
+	rollbacks       int           // how often it has returned to an earlier state
 	uncleanStops    uint64        // number of unclean shutdowns, reported in store.Stats
 	failed          bool          // the disk reported an error, so the process must exit
 	decays          int           // how often PG metadata has been corrupted

@@ -77,6 +77,7 @@ func (inj *injector) rollBack(id int, old *mem.Store, ago time.Duration) {
 	old.SetSize(o.Store().Stats().Size)
 	o.disk.store, o.disk.stale = old, true
 	o.disk.uncleanStops++
+	o.disk.rollbacks++
 	inj.replicas.forgetDisk(id)
 	inj.c.w.Note(o.name, "disk", "is as it was "+ago.String()+" ago")
 }
@@ -86,10 +87,11 @@ func (inj *injector) rollBack(id int, old *mem.Store, ago time.Duration) {
 func rollbackAllDisks(f *fault) {
 	c := f.c
 	for id, o := range c.osds {
-		d, old := o.disk, o.Store().Clone()
+		d, old, rollbacks := o.disk, o.Store().Clone(), o.disk.rollbacks
 		ago := randomDuration(f.rand, 500*time.Millisecond, 2*time.Second)
 		f.afterUnlessEnded(ago, ago, func() {
-			if o.disk != d || c.gone[id] || o.twin != nil {
+			// After another rollback, the copy could be newer than the disk, which no power failure would restore.
+			if o.disk != d || d.rollbacks != rollbacks || c.gone[id] || o.twin != nil {
 				return
 			}
 			o.Crash(true)
