@@ -99,11 +99,16 @@ func (n *Node) holds(id osdmap.PGID) bool {
 // conflictOf returns a fault of another disk that affects the same objects as f, or nil.
 func (b *budget) conflictOf(f *diskFault) *diskFault {
 	for i := range b.faults {
-		if other := &b.faults[i]; other.disk != f.disk && other.overlaps(f) {
+		if other := &b.faults[i]; other.conflictsWith(f) {
 			return other
 		}
 	}
 	return nil
+}
+
+// conflictsWith reports whether two faults on different disks together exceed the budget.
+func (f *diskFault) conflictsWith(other *diskFault) bool {
+	return f.disk != other.disk && f.overlaps(other)
 }
 
 // affords reports whether the faults are within the budget. A run can still exceed it afterwards, if the faulty disk
@@ -134,8 +139,10 @@ func (b *budget) charge(faults ...diskFault) {
 		if slices.Contains(b.faults, f) {
 			continue
 		}
-		if other := b.conflictOf(&f); other != nil {
-			b.exceedInPG(&f, other)
+		for i := range b.faults { // the earlier faults may affect different objects
+			if other := &b.faults[i]; other.conflictsWith(&f) {
+				b.exceedInPG(&f, other)
+			}
 		}
 		b.faults = append(b.faults, f)
 		b.chargeLoad(&f)

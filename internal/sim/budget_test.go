@@ -25,12 +25,13 @@ func TestBudget(t *testing.T) {
 		{"different objects", []fault{{0, "reg.0"}, {1, "reg.1"}}, nil},
 		{"one object on two disks", []fault{{0, "reg.0"}, {1, "reg.0"}}, []string{"reg.0"}},
 		{"an object and another whole disk", []fault{{0, "reg.1"}, {1, ""}}, []string{"reg.1"}},
+		{"two objects and another whole disk", []fault{{0, "reg.0"}, {0, "reg.1"}, {1, ""}}, []string{"reg.0", "reg.1"}},
 	} {
 		run := idleCluster(t)
 		c := run.c
 		for i, f := range tt.faults {
 			next := run.budget.faultOf(c.osds[f.osd], c.pgAt(0), f.object)
-			if want := i == 0 || tt.beyond == nil; run.budget.affords(next) != want {
+			if want := i < len(tt.faults)-1 || tt.beyond == nil; run.budget.affords(next) != want {
 				t.Errorf("%s: fault %d: affords is %v", tt.name, i, !want)
 			}
 			run.budget.charge(next)
