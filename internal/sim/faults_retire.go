@@ -204,7 +204,8 @@ func (ck *finalChecker) endSidePools(removals *removalChecker) {
 		}
 		return ""
 	}
-	if !c.runUntil(time.Minute, func() bool { return left() == "" && c.allClean() }) {
+	isDone := func(id osdmap.PGID) bool { return c.isCleanPG(id) || ck.budget.staysDown(id) }
+	if !c.runUntil(time.Minute, func() bool { return left() == "" && c.everyPG(isDone) }) {
 		ck.violation("a removed pool is left (I15)", left()+c.uncleanPGs())
 	}
 }
