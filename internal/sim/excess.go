@@ -12,6 +12,7 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/store"
+	"zeph/pkg/wire"
 )
 
 // excess records where a run has exceeded the fault budget. Only the affected objects may lose writes, and each loss is
@@ -85,30 +86,47 @@ func (b *budget) mayStayDown(id osdmap.PGID) bool {
 // staysDown reports whether a PG is not clean, and does not have to be.
 func (b *budget) staysDown(id osdmap.PGID) bool { return b.mayStayDown(id) && !b.c.isCleanPG(id) }
 
-// noteRevert is called when the operator reverts a PG's unfound objects. If no replica can prove that a version was
-// never acknowledged, the snapshots must report it as lost (protocol 25.10). Two combinations of faults destroy that
-// proof, and neither excuses anything about the object's head:
+// noteRevert is called when the operator reverts a PG's unfound objects.
+func (b *budget) noteRevert(id osdmap.PGID) {
+	for _, name := range b.c.names {
+		b.noteGivenUp(id, name)
+	}
+}
+
+// noteGivenUp is called when an operator or a client's write (protocol 8.10) gives up an object's version in a PG. If no
+// replica can prove that the version was never acknowledged, the snapshots must report it as lost (protocol 25.10). Two
+// combinations of faults destroy that proof, and neither excuses anything about the object's head:
 //
 //   - The object's faulty disk was the PG's only member in some map since the object's last covered write.
 //   - The object is corrupt on one disk, and a corrupt record has made a second disk of the PG untrustworthy (8.5).
-func (b *budget) noteRevert(id osdmap.PGID) {
-	for _, name := range b.c.names {
-		for _, f := range b.faults {
-			if f.node == nil || b.c.pgOf(name) != id || !b.affects(&f, name) {
-				continue
-			}
-			var why string
-			isSecond := func(g diskFault) bool { return g.inRecord && g.disk != f.disk && g.span.Has(b.c.keyOf(name)) }
-			if at := slices.IndexFunc(b.faults, isSecond); at >= 0 && f.object == name {
-				why = fmt.Sprintf("%v, while pg %s also had %v", &f, b.c.pgName(id), &b.faults[at])
-			} else if b.c.wasOnlyMember(f.disk, b.c.keyOf(name), b.of(name).covered.Epoch) {
-				why = fmt.Sprintf("%v, which served pg %s alone", &f, b.c.pgName(id))
-			} else {
-				continue
-			}
-			b.exceed(why)
-			b.snapsExposed[name] = &exposure{b.c.w.now - b.c.began, f.node.name}
+func (b *budget) noteGivenUp(id osdmap.PGID, name string) {
+	for _, f := range b.faults {
+		if f.node == nil || b.c.pgOf(name) != id || !b.affects(&f, name) {
+			continue
 		}
+		var why string
+		isSecond := func(g diskFault) bool { return g.inRecord && g.disk != f.disk && g.span.Has(b.c.keyOf(name)) }
+		if at := slices.IndexFunc(b.faults, isSecond); at >= 0 && f.object == name {
+			why = fmt.Sprintf("%v, while pg %s also had %v", &f, b.c.pgName(id), &b.faults[at])
+		} else if b.c.wasOnlyMember(f.disk, b.c.keyOf(name), b.of(name).covered.Epoch) {
+			why = fmt.Sprintf("%v, which served pg %s alone", &f, b.c.pgName(id))
+		} else {
+			continue
+		}
+		b.exceed(why)
+		b.snapsExposed[name] = &exposure{b.c.w.now - b.c.began, f.node.name}
+	}
+}
+
+// noteEffect notices a client's write that gives up a corrupt version of one of the workload's objects.
+func (b *budget) noteEffect(e core.Effect) {
+	call, _ := e.(core.Call)
+	w, isSubWrite := call.Body.(*wire.SubWrite)
+	if !isSubWrite || !w.Replaces {
+		return
+	}
+	if _, isKnown := b.c.nameIndex[w.Object]; isKnown {
+		b.noteGivenUp(osdmap.PGID(w.PG), w.Object)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/core"
 	"zeph/internal/sim/history"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -64,6 +65,7 @@ func TestUncleanPGs(t *testing.T) {
 		c, b := run.c, run.budget
 		c.osds[2].Crash(false)
 		c.gone[2] = true
+		run.ledger.side.inUse = true // the check of removed pools also waits for clean PGs
 		for i := range broken {
 			b.charge(b.faultOf(c.osds[1], c.pgAt(i), ""), b.faultOf(c.osds[2], c.pgAt(i), ""))
 		}
@@ -87,6 +89,16 @@ func TestRevertExcusesOnlySnapshots(t *testing.T) {
 	record := b.faultOf(c.osds[1], id, "reg.1")
 	record.inRecord = true
 	b.charge(record)
+	write := new(wire.SubWrite)
+	write.PG, write.Object = wire.PG(id), "reg.0"
+	if b.noteEffect(core.Call{Send: core.Send{Body: write}}); isExcused(snapshotLost, "reg.0") {
+		t.Error("an ordinary write excuses a snapshot")
+	}
+	write.Replaces = true
+	if b.noteEffect(core.Call{Send: core.Send{Body: write}}); !isExcused(snapshotLost, "reg.0") {
+		t.Error("a write that gives up the corrupt version excuses less than a revert")
+	}
+	clear(b.snapsExposed)
 	if b.noteRevert(id); !isExcused(snapshotLost, "reg.0") || isExcused(snapshotLost, "reg.2") || isExcused(writeIsGone, "reg.0") {
 		t.Errorf("exposed: in snapshots %v, heads %v", b.snapsExposed, b.exposed)
 	}

@@ -74,6 +74,7 @@ func newRunning(cfg settings, o Options) *Running {
 	c.w.onEffect = func(n *Node, e core.Effect) {
 		ck.limits.checkEffect(n, e)
 		ck.removals.checkEffect(n, e)
+		r.budget.noteEffect(e)
 		n.triggerTxnFaults(e)
 	}
 	r.clients.onEnd = func(pool osdmap.PoolID, op *history.Operation) {
