@@ -15,8 +15,20 @@ func (p Pool) Remove(ctx context.Context, name string) error {
 }
 
 // RemoveVersion is like Remove, but returns ErrMismatch unless the object still has version v, such as the one that a
-// listing reported. The zero version matches only an object whose record is corrupt.
+// listing reported. The zero version matches only an object whose record is corrupt. It takes one round trip for an
+// unstriped object that Put has stored.
 func (p Pool) RemoveVersion(ctx context.Context, name string, v Version) error {
+	if v != (Version{}) {
+		// These conditions prove what the record would show: there are no chunks to remove, and no markers to keep.
+		isSimple := all(isXattr(attrKind, []byte(kindPlain)), countXattrs(attrNote, 0))
+		_, _, err := p.write(ctx, name, all(isVersion(v), isSimple, step(wire.StepRemove)))
+		if err == nil {
+			return nil
+		}
+		if !needsRecord(err) {
+			return p.wrap("remove", name, err)
+		}
+	}
 	return p.remove(ctx, name, &PutOptions{IfVersion: &v})
 }
 

@@ -148,3 +148,39 @@ func TestRemoveObjectThatIsSetAside(t *testing.T) {
 	f.set(func() { f.setAside = false })
 	wantError(t, p.Remove(ctx, "a"), ErrNotFound)
 }
+
+// RemoveVersion skips the read of the record only where that would show nothing to clean up or to keep.
+func TestRemoveVersionLooksOnlyIfItMust(t *testing.T) {
+	t.Parallel()
+	f, p := demo(t)
+	ctx := t.Context()
+	remove := func(name string) (requests int) {
+		info, err := p.Stat(ctx, name)
+		wantError(t, err, nil)
+		count := func(string, any) bool {
+			requests++
+			return true
+		}
+		f.set(func() { f.before = count })
+		err = p.RemoveVersion(ctx, name, info.Version)
+		f.set(func() { f.before = nil })
+		wantError(t, err, nil)
+		return requests
+	}
+	put(t, p, "plain", []byte("data"))
+	if n := remove("plain"); n != 1 {
+		t.Errorf("removing a plain object took %d requests", n)
+	}
+	put(t, p, "striped", make([]byte, p.c.chunk+1))
+	remove("striped")
+	if left := f.names(p.chunks().ns); len(left) > 0 {
+		t.Errorf("the chunks %q are left", left)
+	}
+	put(t, p, "marked", []byte("data"))
+	_, _, err := p.write(ctx, "marked", setXattr(attrNote+strings.Repeat("0", 32), nil))
+	wantError(t, err, nil)
+	remove("marked")
+	if h, _, err := p.readHead(ctx, "marked"); err != nil || h.exists() || len(h.notes) != 1 {
+		t.Errorf("the record is %+v, want only the marker of the put in progress: %v", h, err)
+	}
+}
