@@ -103,7 +103,7 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 	if small := h.manifest == nil && h.size <= first; small && (h.sum == "" || h.sum == sumOf(a.parts[1])) {
 		info, err = to.Put(putCtx, toName, bytes.NewReader(a.parts[1]), opt)
 	} else {
-		info, err = p.copyBytes(ctx, putCtx, name, h.version, to, toName, opt)
+		info, err = p.copyBytes(ctx, putCtx, name, h, to, toName, opt)
 	}
 	for _, w := range later {
 		if err == nil {
@@ -147,20 +147,28 @@ func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
 	return graceful, func() { stop(); cancel() }
 }
 
-// copyBytes copies the data of version v of an object. It returns ErrChanged if the object has a different version.
-func (p Pool) copyBytes(ctx, putCtx context.Context, name string, v Version, to Pool, toName string, opt PutOptions) (Info, error) {
+// sizedReader tells Put how large a buffer to start with.
+type sizedReader struct {
+	io.Reader
+	size uint64
+}
+
+func (r sizedReader) Len() int { return int(min(r.size, store.MaxWrite)) }
+
+// copyBytes copies the data of the object with record h. It returns ErrChanged if the object has a different version.
+func (p Pool) copyBytes(ctx, putCtx context.Context, name string, h *head, to Pool, toName string, opt PutOptions) (Info, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	r, w := io.Pipe()
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		info, err := p.GetTo(ctx, name, w)
-		if err == nil && info.Version != v {
+		if err == nil && info.Version != h.version {
 			err = p.wrap("copy", name, ErrChanged)
 		}
 		w.CloseWithError(err)
 	}()
-	info, err := to.Put(putCtx, toName, r, opt)
+	info, err := to.Put(putCtx, toName, sizedReader{r, h.size}, opt)
 	cancel()
 	r.Close()
 	<-ended
