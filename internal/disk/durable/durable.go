@@ -75,7 +75,7 @@ var ErrNoDirSync = errors.New("the file system cannot sync directories")
 
 // SyncDir makes a directory's entries durable after files have been created, renamed or removed in it. Windows does not
 // allow that for every directory, and SyncDir then leaves it to the file system's journal.
-func SyncDir(dir string) error { return syncDir(dir) }
+func SyncDir(dir string) error { return syncDir(dir, (*os.File).Sync) }
 
 // MkdirAll is like os.MkdirAll, but makes the new directory entries durable. It also syncs the entry of an existing
 // directory, because another process may have just created it without a sync.

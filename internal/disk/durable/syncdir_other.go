@@ -13,12 +13,12 @@ type noDirSync struct{ error }
 
 func (e noDirSync) Unwrap() []error { return []error{e.error, ErrNoDirSync} }
 
-func syncDir(dir string) error {
+func syncDir(dir string, sync func(*os.File) error) error {
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
-	syncErr, closeErr := d.Sync(), d.Close()
+	syncErr, closeErr := sync(d), d.Close()
 	isUnsupported := errors.Is(syncErr, syscall.EINVAL) || errors.Is(syncErr, syscall.ENOTSUP)
 	if isUnsupported && closeErr == nil {
 		return noDirSync{syncErr}

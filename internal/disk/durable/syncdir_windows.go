@@ -18,10 +18,10 @@ var notFlushable = []error{
 }
 
 // syncDir opens the directory for writing, because Windows flushes no other handle.
-func syncDir(dir string) error {
+func syncDir(dir string, sync func(*os.File) error) error {
 	d, err := os.OpenFile(dir, os.O_WRONLY|syscall.FILE_FLAG_BACKUP_SEMANTICS, 0)
 	if err == nil {
-		err = errors.Join(d.Sync(), d.Close())
+		err = errors.Join(sync(d), d.Close())
 	}
 	if slices.ContainsFunc(notFlushable, func(e error) bool { return errors.Is(err, e) }) {
 		return nil

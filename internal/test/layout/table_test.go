@@ -106,7 +106,7 @@ internal/test/bubble                        io    -                             
 internal/net/messenger/messengertest        io    net/messenger,net/messenger/messengertest/script,test/bubble  -
 internal/disk/diskspace                     io    -                                         unix
 internal/disk/filesystem                    io    -                                         -
-internal/disk/durable                       io    disk/filesystem                           -
+internal/disk/durable                       io    disk/filesystem                           unix
 internal/net/cutgate                        io    net/messenger                             -
 internal/disk/blockio                       io    disk/diskspace                            unix
 internal/disk/blockio/powerloss             io    disk/blockio                              -
