@@ -29,6 +29,7 @@ type bulkCommand struct {
 var bulkCommands = []bulkCommand{
 	{name: "put", line: "put dst SRC --parallel 1", from: inDirectory, to: inPool},
 	{name: "get", line: "get -r src DST --parallel 1", from: inPool, to: inDirectory},
+	{name: "get-snap", line: "get -r src DST --snap snap", from: inSnapshot, to: inDirectory},
 	{name: "cp", line: "cp -r src dst --parallel 1", from: inPool, to: inPool, keepsOmaps: true},
 	{name: "cp-snap", line: "cp -r src dst --snap snap", from: inSnapshot, to: inPool, keepsOmaps: true},
 	{name: "rm", line: "rm -r --prefix dst/item --yes", from: nowhere, to: inPool, deletes: true},

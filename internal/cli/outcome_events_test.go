@@ -59,6 +59,7 @@ var portableEvents = []event{
 	{name: "all files removed", toFiles: removeAllFiles, editsItems: true},
 	{name: "file replaced", toFiles: replaceFile, editsItems: true},
 	{name: "subdirectory removed", toFiles: removeSubdirectories, editsItems: true},
+	{name: "subdirectory moved", toFiles: moveSubdirectories, editsItems: true},
 	{name: "subdirectory replaced", toFiles: replaceSubdirectories, editsItems: true},
 	{name: "directory removed", toFiles: removeDirectory},
 	{name: "directory replaced", toFiles: replaceDirectory},
@@ -174,6 +175,13 @@ func (p localPlace) subdirectories() []string {
 func removeSubdirectories(p localPlace, _ heldRequest) {
 	for _, name := range p.subdirectories() {
 		noError(p.s.t, os.RemoveAll(p.path(name)))
+	}
+}
+
+// moveSubdirectories takes each directory out of the place.
+func moveSubdirectories(p localPlace, _ heldRequest) {
+	for _, name := range p.subdirectories() {
+		noError(p.s.t, os.Rename(p.path(name), filepath.Join(p.s.dir, name)))
 	}
 }
 

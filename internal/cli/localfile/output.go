@@ -1,6 +1,7 @@
 package localfile
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -58,6 +59,7 @@ type Output struct {
 	old   fs.FileInfo // the file being replaced; nil if there is none
 	limit fs.FileMode // the permission bits that the file may have
 	named bool        // whether Finish has renamed the temporary file to path
+	dir   *os.Root    // the temporary file's directory, wherever it is moved; may be nil
 
 	hasFixedMode bool // the file system did not allow setting the old file's mode, or one within limit
 }
@@ -69,9 +71,15 @@ func Create(path string) (*Output, error) { return CreateWithin(path, fs.ModePer
 // old file had them. If the file system does not allow that, the file is still written; see HasFixedMode.
 func CreateWithin(path string, limit fs.FileMode) (*Output, error) {
 	at, old, open, err := FollowLinks(path)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+	return createAt(at, old, open, limit)
+}
+
+// createAt starts writing the file that FollowLinks has found.
+func createAt(at string, old fs.FileInfo, open bool, limit fs.FileMode) (*Output, error) {
+	switch {
 	case old != nil && old.IsDir():
 		return nil, syscall.EISDIR
 	case open && old.Mode().IsRegular():
@@ -89,7 +97,8 @@ func CreateWithin(path string, limit fs.FileMode) (*Output, error) {
 	if old != nil {
 		mode = 0o600 // Finish sets the final mode
 	}
-	f, err := os.OpenFile(besideName(at), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode&limit)
+	// O_NONBLOCK has no effect on a regular file, but saves the four system calls with which Go sets and clears it.
+	f, err := os.OpenFile(besideName(at), os.O_WRONLY|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, mode&limit)
 	o := &Output{File: f, path: at, old: old, limit: limit}
 	if err != nil {
 		return o, err
@@ -133,15 +142,16 @@ func (o *Output) Replaces() bool { return o.path != "" }
 
 // Finish gives the temporary file the old file's mode and owner, and durably renames it over the old file.
 func (o *Output) Finish() error {
-	if err := o.Commit(func(rename func() error) error { return rename() }); err != nil || !o.Replaces() {
+	alone := durable.NewGroup(1)
+	if err := o.Commit(alone, func(rename func() error) error { return rename() }); err != nil || !o.Replaces() {
 		return err
 	}
-	return SyncDir(filepath.Dir(o.path))
+	return SyncDir(alone, filepath.Dir(o.path))
 }
 
-// Commit is like Finish, but leaves the rename to publish, which it calls once the temporary file is durable, and leaves
-// the sync of the directory to the caller.
-func (o *Output) Commit(publish func(rename func() error) error) error {
+// Commit is like Finish, but syncs the temporary file with the others of a group. It leaves the rename to publish, which
+// it calls once the file is durable, and the sync of the directory to the caller.
+func (o *Output) Commit(syncs *durable.Group, publish func(rename func() error) error) error {
 	if !o.Replaces() {
 		return o.Close()
 	}
@@ -150,7 +160,7 @@ func (o *Output) Commit(publish func(rename func() error) error) error {
 		keepOwner(o.File, o.old)
 		err = o.keepMode()
 	}
-	if err = errors.Join(err, unlessUnsupported(o.Sync()), o.Close()); err != nil {
+	if err = errors.Join(err, unlessUnsupported(syncs.Sync(o.File)), o.Close()); err != nil {
 		return err
 	}
 	return publish(func() error {
@@ -164,8 +174,8 @@ func (o *Output) Commit(publish func(rename func() error) error) error {
 }
 
 // SyncDir makes a directory's entries durable, unless its file system or its permissions do not allow that.
-func SyncDir(dir string) error {
-	if err := durable.SyncDir(dir); !errors.Is(err, fs.ErrPermission) {
+func SyncDir(syncs *durable.Group, dir string) error {
+	if err := syncs.SyncDir(dir); !errors.Is(err, fs.ErrPermission) {
 		return unlessUnsupported(err)
 	}
 	return nil
@@ -182,8 +192,11 @@ func unlessUnsupported(err error) error {
 // Discard closes the file and removes the temporary file, unless Finish has already renamed it.
 func (o *Output) Discard() {
 	o.Close()
-	if o.Replaces() && !o.named {
-		os.Remove(o.Name())
+	if !o.Replaces() || o.named {
+		return
+	}
+	if os.Remove(o.Name()) != nil && o.dir != nil {
+		o.dir.Remove(filepath.Base(o.Name()))
 	}
 }
 
@@ -194,18 +207,25 @@ const maxLinks = 40
 // not exist. open is true if the path refers to an open file descriptor, such as /dev/stdout, which must not be
 // replaced.
 func FollowLinks(path string) (at string, info fs.FileInfo, open bool, err error) {
-	return followLinks(path, "/dev/fd")
+	return followLinks(path, "", descriptorsDir)
 }
 
-// followLinks implements FollowLinks. On macOS, the entries of the directory descriptors look like the open files
-// themselves. On Linux, that directory leads into /proc.
-func followLinks(path, descriptors string) (at string, info fs.FileInfo, open bool, err error) {
+// FollowLinksIn is like FollowLinks, for an entry of a directory whose own path has no symbolic links.
+func FollowLinksIn(dir, name string) (at string, info fs.FileInfo, open bool, err error) {
+	return followLinks(filepath.Join(dir, name), dir, descriptorsDir)
+}
+
+// descriptorsDir lists a process's open files. On macOS, its entries look like those files themselves. On Linux, it leads
+// into /proc.
+const descriptorsDir = "/dev/fd"
+
+// followLinks implements FollowLinks. resolved is the directory of path without symbolic links, or "" if it is unknown.
+func followLinks(path, resolved, descriptors string) (at string, info fs.FileInfo, open bool, err error) {
 	for range maxLinks {
 		dir, name := filepath.Split(path)
-		if dir == "" {
-			dir = "."
-		}
-		if dir, err = filepath.EvalSymlinks(dir); err != nil {
+		if resolved != "" {
+			dir, resolved = resolved, ""
+		} else if dir, err = filepath.EvalSymlinks(cmp.Or(dir, ".")); err != nil {
 			return "", nil, false, err
 		}
 		at = filepath.Join(dir, name)

@@ -157,7 +157,7 @@ func TestDescriptorsAsOnMacOS(t *testing.T) {
 	save(t, dev+"/fd/1", "")
 	save(t, dev+"/1", "")
 	for name, want := range map[string]bool{"stdout": true, "fd/1": true, "fd/9": false, "1": false} {
-		if _, _, open, err := followLinks(dev+"/"+name, dev+"/fd"); open != want || err != nil {
+		if _, _, open, err := followLinks(dev+"/"+name, "", dev+"/fd"); open != want || err != nil {
 			t.Errorf("%s: open is %v, error %v", name, open, err)
 		}
 	}

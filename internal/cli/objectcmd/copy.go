@@ -21,7 +21,7 @@ const flagToNamespace = "to-namespace"
 
 func cpCommand(a *app.App) *cobra.Command {
 	var recursive recursion
-	var parallel int
+	var parallel parallelFlag
 	var toNamespace string
 	cmd := objectCommand(a, "cp POOL/NAME POOL/NAME", "Copy an object, a directory or a whole pool",
 		cmdline.ExactArgs("POOL/NAME", "POOL/NAME"), func(cmd *cobra.Command, o *objects, args []string) error {
@@ -30,11 +30,11 @@ func cpCommand(a *app.App) *cobra.Command {
 			if cmd.Flags().Changed(flagToNamespace) {
 				dest.namespace = toNamespace
 			}
-			switch {
-			case parallel < 1:
-				return cmdline.Usagef(cmd, "--parallel %d: expected at least 1", parallel)
-			case recursive.isOn:
-				return o.copyAll(cmd, &dest, recursive.of(args[0]), parseTarget(args[1]), parallel)
+			if err := parallel.check(); err != nil {
+				return err
+			}
+			if recursive.isOn {
+				return o.copyAll(cmd, &dest, recursive.of(args[0]), parseTarget(args[1]), parallel.limit())
 			}
 			return o.copyOne(cmd, &dest, parseTarget(args[0]), parseTarget(args[1]))
 		})
@@ -51,7 +51,7 @@ Ctrl-C, finished copies are kept and unfinished ones are removed.`
 		"  zeph cp -r demo backup                    the whole pool\n" +
 		"  zeph cp -r demo/photos/ backup/2024/      photos/cat.jpg becomes 2024/cat.jpg"
 	recursive.addTo(cmd, "copy")
-	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects to transfer concurrently")
+	parallel.addTo(cmd, "objects to transfer", largeInFlight)
 	cmd.Flags().StringVar(&toNamespace, flagToNamespace, "", "copy into the namespace `NAME` (default the source's)")
 	return cmd
 }
@@ -164,7 +164,7 @@ type copyFailure struct {
 
 const maxFailures = 100
 
-func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from *selection, to target, parallel int) error {
+func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from *selection, to target, limit workLimit) error {
 	if from.pool == "" || to.pool == "" {
 		return cmdline.Usagef(cmd, "a pool is missing")
 	}
@@ -177,13 +177,13 @@ func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from *selection, to
 		t := &treeCopy{o: o, from: from, to: to, src: src, dst: dst, fails: &failures{a: o.a, bar: o.a.StartProgress(from.shown(), "", -1)}}
 		t.allNamespaces = from.name == "" && !cmd.Flags().Changed("namespace") && !cmd.Flags().Changed(flagToNamespace)
 		defer t.fails.bar.End()
-		return t.run(ctx, parallel)
+		return t.run(ctx, limit)
 	})
 }
 
 // run copies objects while the listing is still in progress, so that memory use does not grow with the number of
 // objects.
-func (t *treeCopy) run(ctx context.Context, parallel int) error {
+func (t *treeCopy) run(ctx context.Context, limit workLimit) error {
 	var listErr error
 	listed := 0
 	objects := func(yield func(client.Info) bool) {
@@ -200,7 +200,7 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 			}
 		}
 	}
-	stopped := forAllParallel(ctx, parallel, objects, t.copy)
+	stopped := forAllWithin(ctx, limit, objects, func(i client.Info) uint64 { return i.Size }, t.copy)
 	t.fails.bar.End()
 	if stopped == nil {
 		stopped = listErr

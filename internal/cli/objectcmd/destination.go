@@ -1,10 +1,12 @@
 package objectcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"sync"
@@ -12,6 +14,7 @@ import (
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/localfile"
+	"zeph/internal/disk/durable"
 	"zeph/internal/disk/filestat"
 	"zeph/pkg/client"
 )
@@ -45,13 +48,18 @@ func lstat(path string) (fs.FileInfo, error) {
 	return info, err
 }
 
+var errDirMoved = errors.New("its directory was moved or removed during the download; repeat the command")
+
 // destination writes the files of a recursive download. It is safe for concurrent use.
 type destination struct {
-	root string // the directory that the user has named
+	root     string // the directory that the user has named
+	parallel int    // the maximum number of concurrent downloads
+	syncs    *durable.Group
 
 	// Held from the check of a file to its replacement, so that two objects that name one new file cannot both pass.
 	mu    sync.Mutex
-	dirty map[string]bool // directories with entries that are not yet durable
+	dirty map[string]bool     // directories with entries that are not yet durable
+	inUse map[string]*usedDir // directories of the downloads in progress
 
 	// The root as the first download found it; nil until then. It stays open if possible, so that no other directory can
 	// get its inode number.
@@ -59,6 +67,20 @@ type destination struct {
 	pin   *os.File
 
 	hasFixedModes atomic.Bool // the mode or time of some file could not be set
+}
+
+// usedDir is a directory that stays open while files are being downloaded into it.
+type usedDir struct {
+	*localfile.Dir
+	path  string
+	users int // guarded by destination.mu
+}
+
+func newDestination(root string, parallel int) *destination {
+	return &destination{
+		root: root, parallel: parallel, syncs: durable.NewGroup(parallel),
+		dirty: map[string]bool{}, inUse: map[string]*usedDir{},
+	}
 }
 
 // download is the download of one file.
@@ -70,44 +92,91 @@ type download struct {
 	finish func(path string, object *client.State) error
 }
 
-// fetch downloads a file. It is durable only after sync.
+// fetch downloads a file. Its name is durable only after sync.
 func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar *app.Progress) (client.Info, error) {
-	d.mu.Lock()
-	err := f.check()
-	if err == nil {
-		err = d.makeDir(filepath.Dir(f.to))
-	}
-	d.mu.Unlock()
-	if errors.As(err, new(stopError)) {
-		return client.Info{}, err
-	} else if err != nil {
-		return client.Info{}, localfile.Error(client.QuoteName(f.to), localfile.Cause(err))
-	}
+	var dir *usedDir
+	defer func() { d.leave(dir) }()
+	sink := &fileSink{to: f.to, bar: bar, open: func(limit fs.FileMode) (_ *localfile.Output, err error) {
+		if err := f.check(); err != nil {
+			return nil, err
+		}
+		d.leave(dir) // the object has been replaced, and the download starts over
+		if dir, err = d.enter(filepath.Dir(f.to)); err != nil {
+			return nil, err
+		}
+		return dir.Create(filepath.Base(f.to), limit)
+	}}
 	limit := func(stored filestat.Stat) fs.FileMode {
 		if !stored.HasMode {
 			return stored.Limit()
 		}
 		return stored.Limit() | f.shielded()
 	}
-	return fetch(ctx, p, f.object, f.to, bar, limit, func(out *localfile.Output, object *client.State) error {
-		return out.Commit(func(rename func() error) error {
-			if out.HasFixedMode() {
-				d.hasFixedModes.Store(true)
-			}
-			if f.finish != nil {
-				if err := f.finish(out.Name(), object); err != nil {
-					return err
-				}
-			}
+	return fetch(ctx, p, f.object, sink, limit, func(out *localfile.Output, object *client.State) error {
+		err := out.Commit(d.syncs, func(rename func() error) error { return d.publish(f, out, object, rename) })
+		if isAbsent(err) && !dir.IsInPlace() {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			if err := f.check(); err != nil {
-				return err
-			}
-			d.touch(filepath.Dir(out.Name()))
-			return rename()
-		})
+			return cmp.Or(d.checkRoot(), errDirMoved)
+		}
+		return err
 	})
+}
+
+// publish gives a durable temporary file its name.
+func (d *destination) publish(f download, out *localfile.Output, object *client.State, rename func() error) error {
+	if out.HasFixedMode() {
+		d.hasFixedModes.Store(true)
+	}
+	if f.finish != nil {
+		if err := f.finish(out.Name(), object); err != nil {
+			return err
+		}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := f.check(); err != nil {
+		return err
+	}
+	d.dirty[filepath.Dir(out.Name())] = true
+	return rename()
+}
+
+// enter returns the directory that is at a path now, and creates it if there is none. The caller must call leave.
+func (d *destination) enter(path string) (*usedDir, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	dir := d.inUse[path]
+	if dir == nil || !dir.IsInPlace() {
+		if err := d.makeDir(path); err != nil {
+			return nil, err
+		}
+		opened, err := localfile.OpenDir(path)
+		if err != nil {
+			return nil, err
+		}
+		dir = &usedDir{Dir: opened, path: path}
+		d.inUse[path] = dir
+	}
+	dir.users++
+	return dir, nil
+}
+
+// leave closes a directory after its last download. dir may be nil.
+func (d *destination) leave(dir *usedDir) {
+	if dir == nil {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	dir.users--
+	if dir.users > 0 {
+		return
+	}
+	dir.Close()
+	if d.inUse[dir.path] == dir {
+		delete(d.inUse, dir.path)
+	}
 }
 
 // checkRoot returns an error if the root is no longer the directory that has received files. Other programs may take
@@ -129,13 +198,6 @@ func (d *destination) close() {
 	}
 }
 
-func (d *destination) touch(dir string) {
-	if d.dirty == nil {
-		d.dirty = map[string]bool{}
-	}
-	d.dirty[dir] = true
-}
-
 // makeDir creates a directory and its parents. The caller must hold mu.
 func (d *destination) makeDir(dir string) error {
 	if err := d.checkRoot(); err != nil {
@@ -145,7 +207,7 @@ func (d *destination) makeDir(dir string) error {
 		if _, err := os.Stat(at); !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
-		d.touch(filepath.Dir(at))
+		d.dirty[filepath.Dir(at)] = true
 	}
 	err := os.MkdirAll(dir, 0o777)
 	if err == nil && d.first == nil {
@@ -155,18 +217,18 @@ func (d *destination) makeDir(dir string) error {
 	return err
 }
 
-// sync makes the downloads so far durable, with one sync for each directory. It fails if the root is gone.
+// sync makes the names of the downloads so far durable, even after Ctrl-C. It fails if the root is gone.
 func (d *destination) sync() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err := d.checkRoot(); err != nil {
 		return err
 	}
-	for dir := range d.dirty {
-		if err := localfile.SyncDir(dir); err != nil && !isAbsent(err) {
+	defer clear(d.dirty)
+	return forAllParallel(context.Background(), d.parallel, maps.Keys(d.dirty), func(_ context.Context, dir string) error {
+		if err := localfile.SyncDir(d.syncs, dir); err != nil && !isAbsent(err) {
 			return localfile.Error(client.QuoteName(dir), localfile.Cause(err))
 		}
-	}
-	clear(d.dirty)
-	return nil
+		return nil
+	})
 }

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -71,7 +71,7 @@ func (t *transfer) end(verb string, res *dirResult) error {
 	return errors.Join(t.a.PrintSummary(res.summary(verb)), t.failures.end())
 }
 
-func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.PutOptions, limit uploadLimit) error {
+func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.PutOptions, limit workLimit) error {
 	top, err := openSourceDir(root)
 	if err != nil {
 		return err
@@ -123,24 +123,15 @@ func (o *objects) putOne(ctx context.Context, p client.Pool, f *filePair, dirs *
 		return client.Info{}, err
 	}
 	defer in.Close()
-	var data io.Reader = in
-	if in.size > 0 {
-		data = sizedInput{in}
-	}
 	if in.was != nil {
 		opt.SumXattrs = attrIfPrivate(dirs.statOf(f.path, recordOf(in.was)))
 	}
-	info, err := p.Put(ctx, f.object, data, opt)
+	info, err := p.Put(ctx, f.object, in.sized(), opt)
 	warnOfDiscarded(o.a, p, info)
 	return info, err
 }
 
-// sizedInput tells Put how large a buffer a file needs. Otherwise all but the smallest files get one for a whole chunk.
-type sizedInput struct{ *input }
-
-func (in sizedInput) Len() int { return int(min(in.size-in.read, client.PieceSize)) }
-
-func (o *objects) getDir(cmd *cobra.Command, t *selection, dir string, parallel int) error {
+func (o *objects) getDir(cmd *cobra.Command, t *selection, dir string, limit workLimit) error {
 	if t.pool == "" {
 		return cmdline.Usagef(cmd, "a pool is missing")
 	}
@@ -186,14 +177,14 @@ func (o *objects) getDir(cmd *cobra.Command, t *selection, dir string, parallel 
 		fails.bar = o.a.StartProgress(dir, "", total)
 		defer fails.bar.End()
 		all := &transfer{failures: fails}
-		dest := destination{root: dir}
+		dest := newDestination(dir, limit.files)
 		defer dest.close()
 		dirs := &dirModes{root: dir}
-		err := forEachParallel(ctx, parallel, files, func(ctx context.Context, f *filePair) error {
+		err := limit.each(ctx, files, func(ctx context.Context, f *filePair) error {
 			to := localPath(dir, f.path)
 			shielded := func() fs.FileMode { return dirs.shielded(f.path) }
 			return all.add(dest.fetch(ctx, p, download{object: f.object, to: to, shielded: shielded, check: func() error {
-				_, now, _, err := localfile.FollowLinks(to)
+				now, err := os.Stat(to)
 				if isAbsent(err) {
 					return nil
 				}
@@ -218,8 +209,17 @@ func locateFiles(root string, files []*filePair) (located []*filePair, refused [
 		top = real
 	}
 	names, owners := newSpeller(top), make(map[string]string) // owners has the object of each existing file
+	resolved := make(map[string]string)                       // each directory without symbolic links, or "" if that has failed
 	for _, f := range files {
-		at, info, _, err := localfile.FollowLinks(localPath(top, f.path))
+		dir, name := filepath.Split(localPath(top, f.path))
+		if _, isKnown := resolved[dir]; !isKnown {
+			resolved[dir], _ = filepath.EvalSymlinks(dir)
+		}
+		if resolved[dir] == "" {
+			located = append(located, f)
+			continue
+		}
+		at, info, _, err := localfile.FollowLinksIn(resolved[dir], name)
 		f.file = recordOf(info)
 		if err != nil || info == nil {
 			located = append(located, f) // the download checks the path again

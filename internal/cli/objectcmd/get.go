@@ -24,7 +24,7 @@ import (
 
 func getCommand(a *app.App) *cobra.Command {
 	var recursive recursion
-	var parallel int
+	var parallel parallelFlag
 	var part byteRange
 	cmd := objectCommand(a, "get POOL/NAME [FILE|-]", "Download an object, or with -r a whole directory", cmdline.ArgRange(1, "POOL/NAME", "FILE"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
@@ -35,7 +35,7 @@ func getCommand(a *app.App) *cobra.Command {
 				if len(args) < 2 {
 					return cmdline.Usagef(cmd, "DIR is missing")
 				}
-				return o.getDir(cmd, recursive.of(args[0]), args[1], parallel)
+				return o.getDir(cmd, recursive.of(args[0]), args[1], parallel.limit())
 			}
 			t, err := objectTarget(cmd, args[0])
 			if err != nil {
@@ -82,7 +82,7 @@ that, even if it already exists.`
 	cmd.Flags().StringVar(&part.offset, "offset", "", "start reading at this `byte` offset, such as 100 or 4K")
 	cmd.Flags().StringVar(&part.length, "length", "", "read at most this many `bytes`, such as 100 or 4K")
 	recursive.addTo(cmd, "download")
-	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects to transfer concurrently")
+	parallel.addTo(cmd, "objects to transfer", largeInFlight)
 	return cmd
 }
 
@@ -141,7 +141,7 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 			o.a.CleansUp.Store(false) // exit immediately on interrupt, because opening a pipe may block forever
 		}
 		finish := func(f *localfile.Output, _ *client.State) error { return finishFile(o.a, bar, f, to) }
-		if info, err = fetch(ctx, p, t.name, to, bar, filestat.Stat.Limit, finish); err != nil {
+		if info, err = fetch(ctx, p, t.name, newFileSink(to, bar), filestat.Stat.Limit, finish); err != nil {
 			return err
 		}
 		bar.End()
@@ -175,9 +175,8 @@ func isDirectory(ctx context.Context, p client.Pool, name string) bool {
 
 // fetch downloads an object to a file. It calls finish to give the file its name, once the whole object has been read
 // and its checksum verified. limit returns the permissions that the file may have.
-func fetch(ctx context.Context, p client.Pool, name, to string, bar *app.Progress,
+func fetch(ctx context.Context, p client.Pool, name string, sink *fileSink,
 	limit func(filestat.Stat) fs.FileMode, finish func(*localfile.Output, *client.State) error) (client.Info, error) {
-	sink := &fileSink{to: to, bar: bar}
 	defer sink.discard()
 	var object *client.State
 	var createErr error
@@ -188,15 +187,13 @@ func fetch(ctx context.Context, p client.Pool, name, to string, bar *app.Progres
 		return createErr
 	})
 	if createErr != nil {
-		return client.Info{}, localfile.Unwritable(to, createErr)
+		return client.Info{}, sink.explain(createErr)
 	}
 	if err != nil {
 		return client.Info{}, err
 	}
-	if err := finish(sink.f, object); errors.Is(err, errChangedLocally) {
-		return client.Info{}, localfile.Error(client.QuoteName(to), err)
-	} else if err != nil {
-		return client.Info{}, localfile.Unwritable(to, err)
+	if err := finish(sink.f, object); err != nil {
+		return client.Info{}, sink.explain(err)
 	}
 	return info, nil
 }
@@ -208,6 +205,24 @@ type fileSink struct {
 	to      string            // destination as given by the user
 	bar     *app.Progress
 	written int
+
+	open func(limit fs.FileMode) (*localfile.Output, error)
+}
+
+func newFileSink(to string, bar *app.Progress) *fileSink {
+	open := func(limit fs.FileMode) (*localfile.Output, error) { return localfile.CreateWithin(to, limit) }
+	return &fileSink{to: to, bar: bar, open: open}
+}
+
+// explain returns the error for a file that could not be created or given its name.
+func (s *fileSink) explain(err error) error {
+	switch {
+	case errors.As(err, new(stopError)):
+		return err
+	case errors.Is(err, errChangedLocally), errors.Is(err, errNotRegular), errors.Is(err, errDirMoved):
+		return localfile.Error(client.QuoteName(s.to), err)
+	}
+	return localfile.Unwritable(s.to, err)
 }
 
 // create opens the file for a version of the object. Each version gets its own temporary file, because their modes may
@@ -218,7 +233,7 @@ func (s *fileSink) create(limit fs.FileMode) error {
 		return nil
 	}
 	s.discard()
-	f, err := localfile.CreateWithin(s.to, limit)
+	f, err := s.open(limit)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 // An object may be replaced by a private one during its download, while another user has the temporary file open.
 func TestPrivateVersionGetsItsOwnTemporaryFile(t *testing.T) {
 	dir := t.TempDir()
-	sink := &fileSink{to: dir + "/a", bar: new(app.Progress)}
+	sink := newFileSink(dir+"/a", new(app.Progress))
 	defer sink.discard()
 	if err := sink.create(fs.ModePerm); err != nil {
 		t.Fatal(err)

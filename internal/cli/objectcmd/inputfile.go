@@ -15,6 +15,7 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/localfile"
+	"zeph/internal/net/buffers"
 	"zeph/internal/run/terminal"
 	"zeph/pkg/client"
 )
@@ -86,6 +87,28 @@ func (in *input) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// sized returns a reader that tells Put how large a buffer a file needs. Otherwise all but the smallest files get one
+// for a whole chunk.
+func (in *input) sized() io.Reader {
+	if in.size > 0 {
+		return sizedInput{in}
+	}
+	return in
+}
+
+type sizedInput struct{ *input }
+
+func (in sizedInput) Len() int { return int(min(in.size-in.read, client.PieceSize)) }
+
+// checksum returns the xxhash64 of a stream.
+func checksum(r io.Reader) (uint64, error) {
+	buf := buffers.Get(buffers.Shortest)
+	defer buffers.Put(buf)
+	hash := xxhash.New()
+	_, err := io.CopyBuffer(hash, struct{ io.Reader }{r}, buf) // hides a file's WriteTo, which allocates its own buffer
+	return hash.Sum64(), err
+}
+
 // recentWrite is how long after a write the times of a file may miss another. Clocks are coarse, and a write to a mapped
 // page changes the times only if the page has been written back since the last one, which Linux does after 30 s.
 const recentWrite = time.Minute
@@ -94,11 +117,11 @@ const recentWrite = time.Minute
 func (in *input) verify() error {
 	same := true
 	if in.sum != nil && in.read == in.size { // files in /proc do not have their stated size, and differ on each read
-		again := xxhash.New()
-		if _, err := io.Copy(again, io.NewSectionReader(in.file, 0, in.size)); err != nil {
+		again, err := checksum(io.NewSectionReader(in.file, 0, in.size))
+		if err != nil {
 			return err
 		}
-		same, in.sum = again.Sum64() == in.sum.Sum64(), nil
+		same, in.sum = again == in.sum.Sum64(), nil
 	}
 	now, err := in.file.Stat()
 	if err != nil {

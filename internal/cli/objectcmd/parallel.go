@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/spf13/cobra"
+
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
@@ -109,41 +111,87 @@ func forEachParallel[T any](ctx context.Context, parallel int, things []T, work 
 	return forAllParallel(ctx, parallel, slices.Values(things), work)
 }
 
-// uploadLimit limits the files that are uploaded at a time.
-type uploadLimit struct {
+// workLimit limits the files or objects that a command works on at a time.
+type workLimit struct {
 	files int
 	bytes int64 // for all of them, where none counts for more than a chunk; 0 means no limit
 }
 
-// defaultUploadLimit allows many small files, whose uploads mostly wait for a reply, but only a few large ones, whose
-// buffers take memory. It leaves most of the process's file descriptors to the connections.
-func defaultUploadLimit() uploadLimit {
-	const large, small = 8, 64
-	return uploadLimit{files: min(small, max(large, connlimit.Clients()/2)), bytes: large * client.PieceSize}
+const (
+	largeInFlight = 8
+	// smallInFlight lets the OSDs share a journal write among many objects, and a download a sync among many files.
+	smallInFlight = 512
+)
+
+// defaultLimit allows many small files, which mostly wait for a reply or a sync, but only the given number of large
+// ones, whose buffers take memory. Even with a file and a directory open for each, it leaves half of the process's file
+// descriptors to the connections.
+func defaultLimit(large int) workLimit {
+	return workLimit{files: min(smallInFlight, max(large, connlimit.Clients()/2)), bytes: int64(large) * client.PieceSize}
 }
 
-// each is like forEachParallel. It starts the files in order, so that small ones cannot starve a large one.
-func (l uploadLimit) each(ctx context.Context, files []*filePair, work func(context.Context, *filePair) error) error {
-	if l.bytes == 0 {
-		return forEachParallel(ctx, l.files, files, work)
+// parallelFlag is the flag --parallel, which replaces the default limit with a fixed number.
+type parallelFlag struct {
+	cmd      *cobra.Command
+	large, n int
+}
+
+// addTo adds the flag to a command. what says what is counted, such as "files to upload".
+func (f *parallelFlag) addTo(cmd *cobra.Command, what string, large int) {
+	f.cmd, f.large = cmd, large
+	cmd.Flags().IntVar(&f.n, "parallel", 0,
+		fmt.Sprintf("`number` of %s concurrently (default %d large ones, or up to %d small ones)", what, large, smallInFlight))
+}
+
+// check returns a usage error if the flag is given with a number that is too small.
+func (f *parallelFlag) check() error {
+	if f.cmd.Flags().Changed("parallel") && f.n < 1 {
+		return cmdline.Usagef(f.cmd, "--parallel %d: expected at least 1", f.n)
 	}
-	cost := func(f *filePair) int64 { return min(f.file.size, client.PieceSize) }
-	freed := make(chan int64, l.files+1) // has room for every file that is in progress or about to start
-	admitted := func(yield func(*filePair) bool) {
+	return nil
+}
+
+func (f *parallelFlag) limit() workLimit {
+	if f.cmd.Flags().Changed("parallel") {
+		return workLimit{files: f.n}
+	}
+	return defaultLimit(f.large)
+}
+
+// each calls work for each pair, within the limit.
+func (l workLimit) each(ctx context.Context, pairs []*filePair, work func(context.Context, *filePair) error) error {
+	size := func(p *filePair) uint64 { return max(p.size, uint64(p.file.size)) }
+	return forAllWithin(ctx, l, slices.Values(pairs), size, work)
+}
+
+// forAllWithin is like forAllParallel, within a limit. It starts the items in order, so that small ones cannot starve a
+// large one.
+func forAllWithin[T any](ctx context.Context, l workLimit, things iter.Seq[T], size func(T) uint64,
+	work func(context.Context, T) error) error {
+	if l.bytes == 0 {
+		return forAllParallel(ctx, l.files, things, work)
+	}
+	type admission struct {
+		thing T
+		cost  int64 // computed only once, because the work may change the item's size
+	}
+	freed := make(chan int64, l.files+1) // has room for every item that is in progress or about to start
+	admitted := func(yield func(admission) bool) {
 		used := int64(0)
-		for _, f := range files {
-			for len(freed) > 0 || used+cost(f) > l.bytes {
+		for thing := range things {
+			cost := int64(min(size(thing), client.PieceSize))
+			for len(freed) > 0 || used+cost > l.bytes {
 				used -= <-freed
 			}
-			used += cost(f)
-			if !yield(f) {
+			used += cost
+			if !yield(admission{thing, cost}) {
 				return
 			}
 		}
 	}
-	return forAllParallel(ctx, l.files, admitted, func(ctx context.Context, f *filePair) error {
-		defer func() { freed <- cost(f) }()
-		return work(ctx, f)
+	return forAllParallel(ctx, l.files, admitted, func(ctx context.Context, a admission) error {
+		defer func() { freed <- a.cost }()
+		return work(ctx, a.thing)
 	})
 }
 

@@ -20,8 +20,8 @@ func TestNewClusterStopsTheCommand(t *testing.T) {
 }
 
 // Files start until either limit is reached, and the rest follow as those finish.
-func TestUploadLimit(t *testing.T) {
-	limit := uploadLimit{files: 64, bytes: 8 * client.PieceSize}
+func TestWorkLimit(t *testing.T) {
+	limit := workLimit{files: 64, bytes: 8 * client.PieceSize}
 	for size, want := range map[int64]int64{0: 64, 4 << 10: 64, 1 << 20: 32, 1 << 30: 8} {
 		synctest.Test(t, func(t *testing.T) {
 			files := slices.Repeat([]*filePair{{file: fileRecord{size: size}}}, 200)
@@ -46,9 +46,9 @@ func TestUploadLimit(t *testing.T) {
 	}
 }
 
-func TestUploadLimitStopsAtAnError(t *testing.T) {
+func TestWorkLimitStopsAtAnError(t *testing.T) {
 	files := slices.Repeat([]*filePair{{file: fileRecord{size: 1 << 20}}}, 1000)
-	err := defaultUploadLimit().each(t.Context(), files, func(context.Context, *filePair) error { return client.ErrClosed })
+	err := defaultLimit(largeInFlight).each(t.Context(), files, func(context.Context, *filePair) error { return client.ErrClosed })
 	if !errors.Is(err, client.ErrClosed) {
 		t.Errorf("got %v, want ErrClosed", err)
 	}

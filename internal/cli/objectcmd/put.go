@@ -43,7 +43,7 @@ func putCommand(a *app.App) *cobra.Command {
 	var opt struct {
 		ifAbsent, recursive bool
 		xattrs              []string
-		parallel            int
+		parallel            parallelFlag
 		offset              string
 	}
 	cmd := objectCommand(a, "put POOL/NAME FILE|DIR|-", "Upload a file, a directory or stdin", cmdline.ExactArgs("POOL/NAME", "FILE"),
@@ -71,11 +71,7 @@ func putCommand(a *app.App) *cobra.Command {
 					return localfile.Error(args[1], localfile.Cause(err))
 				}
 				if info.IsDir() {
-					limit := defaultUploadLimit()
-					if cmd.Flags().Changed("parallel") {
-						limit = uploadLimit{files: opt.parallel}
-					}
-					return o.putDir(cmd, parseTarget(args[0]), args[1], put, limit)
+					return o.putDir(cmd, parseTarget(args[0]), args[1], put, opt.parallel.limit())
 				}
 			}
 			if opt.recursive {
@@ -110,7 +106,7 @@ stored with at most 4 MiB.`
 	cmd.Flags().StringArrayVar(&opt.xattrs, "xattr", nil, "attribute to set, as `NAME=VALUE`; may be repeated")
 	cmd.Flags().StringVar(&opt.offset, "offset", "", "write into the object at this `byte` offset, such as 100 or 4K, instead of replacing it")
 	cmd.Flags().BoolVarP(&opt.recursive, "recursive", "r", false, "store a directory (implied when FILE is one)")
-	cmd.Flags().IntVar(&opt.parallel, "parallel", 0, "`number` of files to upload concurrently (default 8 large files, or up to 64 small ones)")
+	opt.parallel.addTo(cmd, "files to upload", largeInFlight)
 	return cmd
 }
 

@@ -66,7 +66,8 @@ func (o *objects) removeAll(cmd *cobra.Command, t *selection, everywhere, yes bo
 		}
 		fails := &failures{a: o.a}
 		removed := atomic.Int64{}
-		err = forEachParallel(ctx, 8, found, func(ctx context.Context, object client.Info) (err error) {
+		limit := defaultLimit(largeInFlight)
+		err = forAllWithin(ctx, limit, slices.Values(found), sizeOfChunks, func(ctx context.Context, object client.Info) (err error) {
 			in := p
 			if everywhere {
 				if in, err = p.Namespace(object.Namespace); err != nil {
@@ -88,6 +89,14 @@ func (o *objects) removeAll(cmd *cobra.Command, t *selection, everywhere, yes bo
 		n := removed.Load()
 		return errors.Join(o.a.PrintSummary(app.Summary{JSON: map[string]int64{"removed": n}, Line: "removed " + objectsText(int(n))}), fails.end())
 	})
+}
+
+// sizeOfChunks returns how much of an object is in chunks, which its removal must remove with further requests.
+func sizeOfChunks(object client.Info) uint64 {
+	if object.Striped {
+		return object.Size
+	}
+	return 0
 }
 
 // removeListed removes the version of an object that a listing reported, but keeps anything written since.

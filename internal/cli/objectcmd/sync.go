@@ -21,14 +21,16 @@ import (
 func syncCommand(a *app.App) *cobra.Command {
 	s := &syncer{}
 	var exclude []string
+	var parallel parallelFlag
 	cmd := objectCommand(a, "sync SOURCE DESTINATION", "Mirror a directory to a prefix, or a prefix to a directory", cmdline.ExactArgs("SOURCE", "DESTINATION"),
 		func(cmd *cobra.Command, o *objects, args []string) (err error) {
 			if s.exclude, err = parsePatterns(exclude); err != nil {
 				return cmdline.Usagef(cmd, "--exclude %w", err)
 			}
-			if s.parallel < 1 {
-				return cmdline.Usagef(cmd, "--parallel %d: expected at least 1", s.parallel)
+			if err := parallel.check(); err != nil {
+				return err
 			}
+			s.limit = parallel.limit()
 			s.objects, s.fails, s.result.Source, s.result.Destination = o, &failures{a: a}, args[0], args[1]
 			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
 				if err := s.resolve(ctx, cmd, c, args[0], args[1]); err != nil {
@@ -77,7 +79,7 @@ across directories; [a-z], {a,b} and \ work as in a shell. A final slash matches
 	cmd.Flags().BoolVar(&s.checksum, "checksum", false, "read every file and object, instead of using cached and stored checksums")
 	cmd.Flags().StringArrayVar(&exclude, "exclude", nil, "skip paths that match `PATTERN`; may be repeated")
 	cmd.Flags().BoolVarP(&s.quiet, "quiet", "q", false, "print only the summary")
-	cmd.Flags().IntVar(&s.parallel, "parallel", 16, "`number` of files to compare and transfer concurrently")
+	parallel.addTo(cmd, "files to compare and transfer", 2*largeInFlight) // many are only compared
 	return cmdline.AddYes(cmd, &s.yes)
 }
 
@@ -85,7 +87,7 @@ across directories; [a-z], {a,b} and \ work as in a shell. A final slash matches
 type syncer struct {
 	*objects
 	delete, checksum, quiet, yes bool
-	parallel                     int
+	limit                        workLimit
 	exclude                      patterns
 
 	upload bool
@@ -93,7 +95,7 @@ type syncer struct {
 	remote target // the name is empty or ends in a slash
 	p      client.Pool
 	fails  *failures
-	dest   destination
+	dest   *destination
 	modes  modeSupport
 	dirs   dirModes
 	sums   *sumCache
@@ -187,7 +189,7 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 		}
 		defer s.top.Close()
 	}
-	s.dest.root = s.root
+	s.dest = newDestination(s.root, s.limit.files)
 	defer s.dest.close()
 	daemon.LimitHeapGrowth() // both listings are held until the end
 	pairs, err := s.list(ctx)
@@ -239,7 +241,7 @@ func (s *syncer) run(ctx context.Context, cmd *cobra.Command) error {
 	}
 	err = cmp.Or(s.each(ctx, wanted, s.transfer), s.dest.sync())
 	if err == nil && !s.result.DryRun { // the rest of the source must prove readable before anything is deleted
-		err = forEachParallel(ctx, s.parallel, blocked, func(ctx context.Context, p *filePair) error {
+		err = s.limit.each(ctx, blocked, func(ctx context.Context, p *filePair) error {
 			_, err := s.p.GetTo(ctx, p.object, io.Discard)
 			return s.fails.add(err)
 		})
@@ -277,7 +279,7 @@ func (s *syncer) local(rel string) string { return localPath(s.root, rel) }
 
 // each calls work for each pair, and records the outcomes.
 func (s *syncer) each(ctx context.Context, pairs []*filePair, work func(context.Context, *filePair) (syncAction, error)) error {
-	return forEachParallel(ctx, s.parallel, pairs, func(ctx context.Context, p *filePair) error {
+	return s.limit.each(ctx, pairs, func(ctx context.Context, p *filePair) error {
 		action, err := work(ctx, p)
 		if err == nil {
 			s.record(action, p)

@@ -67,7 +67,7 @@ func (c *cachedSyncs) write(name, content string) {
 func (c *cachedSyncs) transfers(want int, options ...func(*syncer)) {
 	c.t.Helper()
 	a := &app.App{Stdout: io.Discard, Stderr: &c.warnings}
-	s := &syncer{objects: &objects{a: a}, fails: &failures{a: a}, parallel: 4, upload: true, root: c.dir, p: c.pool}
+	s := &syncer{objects: &objects{a: a}, fails: &failures{a: a}, limit: workLimit{files: 4}, upload: true, root: c.dir, p: c.pool}
 	s.sums = loadSums(c.cache)
 	s.sums.now = func() time.Time { return time.Now().Add(time.Hour) }
 	for _, option := range options {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"strconv"
@@ -121,16 +120,15 @@ func (s *syncer) sumOfFile(ctx context.Context, p *filePair) (string, error) {
 		return sumText(sum), nil
 	}
 	defer context.AfterFunc(ctx, func() { f.Close() })() // interrupts the copy
-	hash := xxhash.New()
-	_, err = io.Copy(hash, f)
+	sum, err := checksum(f)
 	if ctx.Err() != nil {
 		return "", ctx.Err()
 	}
 	if err != nil {
 		return "", s.fileError(p, err)
 	}
-	s.sums.put(key, hash.Sum64())
-	return sumText(hash.Sum64()), nil
+	s.sums.put(key, sum)
+	return sumText(sum), nil
 }
 
 // uploadFile makes an object match its file.
@@ -172,7 +170,7 @@ func (s *syncer) uploadFile(ctx context.Context, p *filePair) (syncAction, error
 	}
 	opt := client.PutOptions{Progress: s.fails.bar.Add, SumXattrs: attrOf(stat)}
 	key := s.sums.fileKey(p.path, in.file)
-	info, err := s.p.Put(ctx, p.object, in, opt)
+	info, err := s.p.Put(ctx, p.object, in.sized(), opt)
 	if err != nil {
 		return unchanged, err
 	}
@@ -195,6 +193,9 @@ func (s *syncer) setStat(ctx context.Context, object client.Info, stat filestat.
 
 // download makes a file match its object.
 func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) {
+	if !p.file.exists && !s.result.DryRun { // there is nothing to compare
+		return s.fetch(ctx, p)
+	}
 	object, err := s.p.State(ctx, p.object)
 	if err == nil && p.file.exists {
 		err = s.refreshFile(p)
@@ -206,44 +207,43 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 	if err != nil || (sameData && sameStat) {
 		return unchanged, err
 	}
-	action, info, to := updated, object.Info, s.local(p.path)
-	if sameData { // the time and mode of a file with hard links also belong to its other names
-		sameData = !p.file.hasLinks
+	p.size = object.Size
+	needsNewFile := !sameData || p.file.hasLinks // the time and mode of a file also belong to its other names
+	switch {
+	case needsNewFile && s.result.DryRun:
+		return fetched, nil
+	case needsNewFile:
+		return s.fetch(ctx, p)
+	case s.result.DryRun:
+		return updated, nil
 	}
-	p.size = info.Size
-	if !sameData {
-		action = fetched
+	if err := s.checkListed(p); err != nil {
+		return unchanged, s.fileError(p, err)
 	}
-	if s.result.DryRun {
-		return action, nil
+	hasTime, err := s.applyStat(p, s.local(p.path), statOfObject(object))
+	if !hasTime {
+		return unchanged, s.fileError(p, err)
 	}
-	var hasTime bool
-	finish := func(path string, version *client.State) (err error) {
-		stat := statOfObject(version)
-		stat.HasMode = stat.IsCurrent || (stat.HasMode && sameData) // a new file has been created within the limit
-		if stat.HasMode {
-			stat.Mode = s.modeFor(p, stat)
-		}
-		hasTime, err = s.applyStat(path, stat)
+	return updated, nil
+}
+
+// fetch downloads a pair's object into a new file.
+func (s *syncer) fetch(ctx context.Context, p *filePair) (syncAction, error) {
+	f := download{object: p.object, to: s.local(p.path)}
+	f.shielded = func() fs.FileMode { return s.dirs.shielded(p.path) }
+	f.check = func() error { return s.checkListed(p) }
+	f.finish = func(path string, object *client.State) error {
+		stat := statOfObject(object)
+		stat.HasMode = stat.IsCurrent // otherwise it is enough that the file has been created within the limit
+		_, err := s.applyStat(p, path, stat)
 		return err
 	}
-	check := func() error { return s.checkListed(p) }
-	if sameData {
-		if err = check(); err == nil {
-			err = finish(to, object)
-		}
-		if !hasTime {
-			action = unchanged
-		}
-		return action, s.fileError(p, err)
+	if s.delete && errors.Is(f.check(), syscall.EISDIR) {
+		_ = syscall.Rmdir(f.to) // it is empty, or else the download fails
 	}
-	if s.delete && errors.Is(check(), syscall.EISDIR) {
-		_ = syscall.Rmdir(to) // it is empty, or else the download fails
-	}
-	shielded := func() fs.FileMode { return s.dirs.shielded(p.path) }
-	info, err = s.dest.fetch(ctx, s.p, download{p.object, to, shielded, check, finish}, s.fails.bar)
+	info, err := s.dest.fetch(ctx, s.p, f, s.fails.bar)
 	p.size = info.Size
-	return action, err
+	return fetched, err
 }
 
 // refreshFile checks that the listing still describes the file of a download, because its size, time and mode are
@@ -259,12 +259,12 @@ func (s *syncer) refreshFile(p *filePair) error {
 	return s.fileError(p, err)
 }
 
-// applyStat gives a file its object's mode and time, as far as the file system allows. It reports whether it has set
-// the time.
-func (s *syncer) applyStat(path string, stat filestat.Stat) (bool, error) {
+// applyStat gives a pair's file, which is at path, its object's mode and time, as far as the file system allows. It
+// reports whether it has set the time.
+func (s *syncer) applyStat(p *filePair, path string, stat filestat.Stat) (bool, error) {
 	var modeErr error
 	if stat.HasMode {
-		modeErr = os.Chmod(path, stat.Mode)
+		modeErr = os.Chmod(path, s.modeFor(p, stat))
 	}
 	timeErr := os.Chtimes(path, time.Time{}, stat.Modified)
 	if modeErr == nil && timeErr == nil {
