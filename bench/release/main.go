@@ -43,6 +43,9 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
+	if err := os.Setenv("ZEPH_CACHE_DIR", work); err != nil { // keeps zeph sync out of the user's cache
+		return err
+	}
 	var builds [2]build
 	for side, selector := range o.builds {
 		builds[side], err = findBuild(ctx, selector, filepath.Join(work, strconv.Itoa(side)))
@@ -57,7 +60,7 @@ func run(ctx context.Context, o options) (err error) {
 	defer func() { fmt.Print(&report) }()
 	deadline := time.Now().Add(o.limit)
 	if len(o.trials) > 0 {
-		err = compareEvents(ctx, &report, o.trials, builds, deadline.Add(-time.Duration(len(o.rows))*o.timePerRow()))
+		err = compareEvents(ctx, &report, o.trials, builds, deadline.Add(-o.timeOf(o.rows...)))
 	}
 	if len(o.rows) > 0 && ctx.Err() == nil {
 		err = errors.Join(err, compareThroughput(ctx, &report, o, builds, deadline))

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-const defaultRows = "write:4K:16,write:4K:64,write:4M:4,read:4K:16,read:64K:16,read:4M:4"
+const defaultRows = "write:4K:16,write:4K:64,write:4M:4,read:4K:16,read:64K:16,read:4M:4,directories"
 
 type options struct {
 	builds         [2]string // what selects the build of each side; see findBuild
@@ -26,7 +26,7 @@ func parseOptions(args []string) (o options, err error) {
 		"`version` of a release, or a directory with its binaries (default: the last release)")
 	flags.StringVar(&o.builds[subject], "subject", thisTree, "`version` or directory to examine instead of this tree")
 	rows := flags.String("rows", "",
-		"measure only the throughput of these `workloads`, each as OPERATION:SIZE:IN_FLIGHT, or all:\n"+defaultRows)
+		"measure only the throughput of these `workloads`, each as OPERATION:SIZE:IN_FLIGHT or directories, or all:\n"+defaultRows)
 	flags.IntVar(&o.pairs, "pairs", 12, "`number` of pairs of runs for each throughput workload")
 	flags.IntVar(&o.seconds, "seconds", 2, "length of each throughput run in `seconds`")
 	trials := flags.String("events", "", fmt.Sprintf(

@@ -11,10 +11,11 @@ func TestSelection(t *testing.T) {
 		rows   int
 		trials []trial
 	}{
-		"":                                 {6, defaultTrials},
+		"":                                 {7, defaultTrials},
 		"-against 0.7.0 -rows read:64K:16": {1, nil},
+		"-rows directories":                {1, nil},
 		"-events all":                      {0, defaultTrials},
-		"-rows all -events idle":           {6, []trial{{"idle", "none"}}},
+		"-rows all -events idle":           {7, []trial{{"idle", "none"}}},
 		"-events pause,join:reads":         {0, []trial{{"pause", "writes"}, {"pause", "reads"}, {"join", "reads"}}},
 	} {
 		o, err := parseOptions(strings.Fields(args))
