@@ -200,7 +200,8 @@ func (t *treeCopy) run(ctx context.Context, limit workLimit) error {
 			}
 		}
 	}
-	stopped := forAllWithin(ctx, limit, objects, func(i client.Info) uint64 { return i.Size }, t.copy)
+	t.from.measuresOmaps = true // a copy holds a page of its omap in memory, even if it has no data
+	stopped := forAllWithin(ctx, limit, objects, func(i client.Info) uint64 { return i.Size + i.OmapBytes }, t.copy)
 	t.fails.bar.End()
 	if stopped == nil {
 		stopped = listErr

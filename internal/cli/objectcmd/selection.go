@@ -49,6 +49,8 @@ type selection struct {
 	target
 	isPrefix bool // it has every name that starts with the target's, as a whole pool and NAME/ always do
 
+	measuresOmaps bool // list sets Info.OmapBytes
+
 	// nearMisses holds the first few names, in sorted order, that list has passed over although they start with the
 	// target's.
 	nearMisses []string
@@ -69,7 +71,8 @@ func (s *selection) has(name string) bool {
 // list is like Pool.List for the selected objects.
 func (s *selection) list(ctx context.Context, p client.Pool, allNamespaces bool) iter.Seq2[client.Info, error] {
 	return func(yield func(client.Info, error) bool) {
-		for info, err := range p.List(ctx, client.ListOptions{Prefix: s.name, AllNamespaces: allNamespaces}) {
+		opt := client.ListOptions{Prefix: s.name, AllNamespaces: allNamespaces, OmapBytes: s.measuresOmaps}
+		for info, err := range p.List(ctx, opt) {
 			if info.Name != "" && !s.has(info.Name) { // an error that ends the listing has no name
 				s.noteNearMiss(info.Name)
 			} else if !yield(info, err) {
