@@ -102,23 +102,28 @@ func (t *tally) end(err error) (ArchiveResult, error) {
 }
 
 const (
+	// objectsInFlight limits reads. Each may hold a page of an omap, whose size is not known in advance.
 	objectsInFlight = 48
+	// importsInFlight is higher, so that the OSDs can share a journal write among many small objects.
+	importsInFlight = 512
 	chunksInFlight  = 16 // of one object; a streamed object has the cluster to itself
 	// maxBuffered is the size up to which a striped object is held in memory, so that several can be in flight. Larger
 	// ones are streamed, one at a time.
 	maxBuffered = 32 << 20
 )
 
-// budget limits the data that the objects in flight hold in memory. Each element stands for one MiB. Smaller objects
-// are limited only by objectsInFlight.
+// budget limits the data that the objects in flight hold in memory. Each element stands for budgetUnit bytes. Smaller
+// objects are limited only by their number.
 type budget chan struct{}
 
-func newBudget() budget { return make(budget, 64) }
+const budgetUnit = 128 << 10
+
+func newBudget() budget { return make(budget, 64<<20/budgetUnit) }
 
 // take waits until size bytes fit, or until the budget is otherwise unused, and returns what to give back. Only one
 // goroutine may call it.
 func (b budget) take(size uint64) int {
-	n := int(min(size>>20, uint64(cap(b))))
+	n := int(min(size/budgetUnit, uint64(cap(b))))
 	for range n {
 		b <- struct{}{}
 	}
@@ -127,7 +132,7 @@ func (b budget) take(size uint64) int {
 
 // try is like take, but reports false instead of waiting.
 func (b budget) try(size uint64) (int, bool) {
-	for n := range int(size >> 20) {
+	for n := range int(size / budgetUnit) {
 		select {
 		case b <- struct{}{}:
 		default:
@@ -135,7 +140,7 @@ func (b budget) try(size uint64) (int, bool) {
 			return 0, false
 		}
 	}
-	return int(size >> 20), true
+	return int(size / budgetUnit), true
 }
 
 func (b budget) give(n int) {

@@ -98,7 +98,7 @@ func readArchive(ctx context.Context, in io.Reader, opt *ArchiveOptions, im *imp
 	// Writes in flight get time to finish, so that the result can say what was restored.
 	graceful, cancel := withGrace(ctx)
 	defer cancel()
-	run := &archiveRun{tally: tally{done: opt.Done}, r: r, opt: opt, im: im, team: newTeam(graceful, objectsInFlight), budget: newBudget(), stop: stop}
+	run := &archiveRun{tally: tally{done: opt.Done}, r: r, opt: opt, im: im, team: newTeam(graceful, importsInFlight), budget: newBudget(), stop: stop}
 	run.Pool, run.Snapshot, run.Created = r.Info.Pool, r.Info.Snapshot, r.Info.Created
 	for err == nil && ctx.Err() == nil {
 		err = run.next(ctx)
@@ -164,7 +164,7 @@ func (run *archiveRun) next(ctx context.Context) error {
 
 // start reads and verifies an object's data, and then restores the object in the background.
 func (run *archiveRun) start(o *archive.Object) error {
-	taken := run.budget.take(o.Size)
+	taken := run.budget.take(o.Size + o.Omap.Memory())
 	data := &content{bytes: buffers.Get(int(o.Size) + sumSpace)[:o.Size]}
 	free := func() {
 		data.free()

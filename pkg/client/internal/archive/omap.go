@@ -35,6 +35,14 @@ const (
 // NewOmap returns an empty omap. Unless keep is set, it can only be compared, by its Sum.
 func NewOmap(keep bool) *Omap { return &Omap{keep: keep, sum: xxhash.New()} }
 
+// Memory returns about how many bytes the omap holds in memory, at most, while it is being read. m may be nil.
+func (m *Omap) Memory() uint64 {
+	if m == nil {
+		return 0
+	}
+	return min(m.Bytes, spillBytes)
+}
+
 // Add appends an entry. Keys must be added in ascending order.
 func (m *Omap) Add(key string, value []byte) error {
 	start := len(m.tail)
