@@ -8,6 +8,7 @@ import (
 	"zeph/internal/sim/preview"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/view"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -27,9 +28,19 @@ func (l *Live) Preview(s scenario.Step) (*view.Preview, error) {
 	}
 	f := l.run.injector.newFault("preview", nil)
 	return preview.Of(&s, f.layout().Targets(&s), preview.Cluster{
-		Map: c.state().Map(), PGs: pgs.(*status.PGList).PGs, NextID: len(c.osds),
+		Map: c.state().Map(), PGs: pgs.(*status.PGList).PGs, NextID: len(c.osds), Joining: c.joining(),
 		Locate: c.cfg.HostLocation, Balancer: look[*status.Balancer](leader.Core().(*mon.Core), "balancer status"),
 	})
+}
+
+// joining returns the CRUSH locations of the OSDs that have been added, but are not in the map yet.
+func (c *Cluster) joining() (locations []string) {
+	for id := range c.osds {
+		if !c.state().Map().Exists(osdmap.OSDID(id)) && !c.isAbsent(id) {
+			locations = append(locations, c.location(id))
+		}
+	}
+	return locations
 }
 
 var errNoLeader = errors.New("the monitors have no leader, so the map cannot change")

@@ -5,6 +5,7 @@ package preview
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,6 +28,7 @@ type Cluster struct {
 	Balancer *status.Balancer      // nil if it is unknown
 	NextID   int                   // id of the next OSD to be added
 	Locate   func(host int) string // CRUSH location of an OSD that is added on a host
+	Joining  []string              // CRUSH locations of the OSDs that have been added, but are not in the map yet
 }
 
 // Limits on a step entered interactively, so that a typo cannot exhaust the machine's resources.
@@ -49,6 +51,9 @@ func Of(s *scenario.Step, osds []string, c Cluster) (*view.Preview, error) {
 		return &view.Preview{Obstacle: fmt.Sprintf("the web UI allows at most %d PGs in a pool", maxPGs)}, nil
 	case s.Count > maxAdded:
 		return &view.Preview{Obstacle: fmt.Sprintf("the web UI adds at most %d OSDs at once", maxAdded)}, nil
+	}
+	if obstacle := c.newHostObstacle(s); obstacle != "" {
+		return &view.Preview{Obstacle: obstacle}, nil
 	}
 	before, err := placement.NewTable(c.Map)
 	if err != nil {
@@ -100,6 +105,43 @@ func (c Cluster) withBalancer(before, after *placement.Table) (*placement.Table,
 	in := balance.Input{Table: after, Bytes: sizesOf(c.PGs, (*status.PG).DiskBytes)}
 	planned, err := balance.Predict(balance.ActivityOf(before, c.PGs), in, osdmap.Ratio(c.Balancer.Tolerance), givesUp)
 	return cmp.Or(planned, after), err
+}
+
+// newHostObstacle returns why the condition of Step.NewHost does not hold, or "".
+func (c Cluster) newHostObstacle(s *scenario.Step) string {
+	if !s.NewHost {
+		return ""
+	}
+	sizes := c.hostSizes()
+	name := fmt.Sprint("h", s.HostOf(c.NextID))
+	if _, exists := sizes[name]; exists {
+		return fmt.Sprintf("host %s already exists", name)
+	}
+	if len(sizes) == 0 {
+		return ""
+	}
+	if smallest := slices.Min(slices.Collect(maps.Values(sizes))); s.Count < smallest {
+		return fmt.Sprintf("host %s would get only %s, but the smallest host now has %d: try again", name,
+			units.CountText(s.Count, "OSD"), smallest)
+	}
+	return ""
+}
+
+// hostSizes returns the number of OSDs on each host, including the ones that are joining.
+func (c Cluster) hostSizes() map[string]int {
+	sizes := make(map[string]int)
+	m := c.Map.Crush()
+	for i := range m.Buckets {
+		if b := &m.Buckets[i]; m.TypeName(b.Type) == "host" && b.ShadowOf == 0 {
+			sizes[b.Name] = len(b.Items)
+		}
+	}
+	for _, bucket := range strings.Fields(strings.Join(c.Joining, " ")) {
+		if host, ok := strings.CutPrefix(bucket, "host="); ok {
+			sizes[host]++
+		}
+	}
+	return sizes
 }
 
 // imagine predicts the PG mappings after a scenario step, including the upmaps that the monitors would add or remove.

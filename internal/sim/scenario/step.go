@@ -97,6 +97,10 @@ type Step struct {
 	// the monitors reject the step. With `any`, it accepts both.
 	Outcome string `json:"outcome,omitempty" yaml:"outcome"`
 
+	// NewHost makes an add step from the web UI conditional: its host must not exist, and must get at least as many OSDs
+	// as the smallest one. A file needs no such key, because it lists everything that happens to its cluster.
+	NewHost bool `json:"new_host,omitempty" yaml:"-"`
+
 	// Line is the step's line number in the file.
 	Line int `json:"-" yaml:"-"`
 }

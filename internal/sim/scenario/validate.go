@@ -273,6 +273,8 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 		takes := needs || slices.Contains(verb.Takes, k.name) || (k.name == "on" && verb.On != nil)
 		c.want(!k.given || takes, path+"."+k.name, "%s: this verb has no key %s", verb.Name, k.name)
 	}
+	addsToHost := verb.Name == "add" && len(step.Selectors()) > 0
+	c.want(!step.NewHost || addsToHost, path+".do", "%s: new_host is only for an add step that names a host", verb.Name)
 	c.want(step.For == 0 || verb.Undo != "", path+".for", "%s: it cannot be undone, so it has no key for", verb.Name)
 	c.want(step.Until == nil || verb.Undo != "", path+".until", "%s: it cannot be undone, so it has no key until", verb.Name)
 	c.want(step.Until == nil || step.For == 0, path+".until", "for and until: expected only one of them")

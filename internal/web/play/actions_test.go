@@ -5,6 +5,23 @@ import (
 	"testing"
 )
 
+// A click on Add host may come from a view in which the previous host is missing, or has only some of its OSDs.
+func TestAddHostTwice(t *testing.T) {
+	t.Parallel()
+	var e Engine
+	ask[any](t, &e, "start", 1, "cluster: {mons: 1, osds: 6, hosts: 3, pg_num: 4}")
+	for _, c := range []struct{ step, want string }{
+		{`"on": "host h3", "count": 2`, `{"ok":true}`},
+		{`"on": "host h3", "count": 2`, "host h3 already exists"},
+		{`"on": "host h4", "count": 1`, "only 1 OSD, but the smallest host now has 2"},
+		{`"on": "host h4", "count": 2`, `{"ok":true}`},
+	} {
+		if got := string(e.Call("do", []byte(`[{"do": "add", "new_host": true, `+c.step+"}]"))); !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s, want %s", c.step, got, c.want)
+		}
+	}
+}
+
 // TestNoStepFailsSilently executes a sequence of steps. Every step that is rejected or has no effect must report why.
 func TestNoStepFailsSilently(t *testing.T) {
 	t.Parallel()
@@ -24,7 +41,9 @@ func TestNoStepFailsSilently(t *testing.T) {
 		{`"do": "pool", "pool": "small", "pg_num": 4`, done},
 		{`"do": "pool", "pool": "small", "min_size": 3`, `"setback":"pool set is refused`},
 		{`"do": "kill", "on": "host h3"`, "the cluster has 3 hosts"},
-		{`"do": "add", "on": "host h3", "count": 1`, done},
+		{`"do": "add", "on": "host h2", "count": 1, "new_host": true`, "host h2 already exists"},
+		{`"do": "add", "count": 1, "new_host": true`, "only for an add step that names a host"},
+		{`"do": "add", "on": "host h3", "count": 1, "new_host": true`, done},
 		{`"do": "kill", "on": "host h3, primary of pg 2.1"`, done},
 		{`"do": "rot", "on": "osd.0"`, "nothing rots"},
 		{`"do": "kill", "on": "mon.a"`, done},

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"zeph/internal/lab"
@@ -25,6 +26,8 @@ type Hands struct {
 	lab      *lab.Lab          // nil if the cluster is not a lab
 	target   *targets.Attached // nil if lab is nil
 	injector *inject.Injector  // nil if the cluster allows no faults
+
+	adding sync.Mutex // held from the check of an add step until its OSDs have started
 }
 
 // NewHands returns a Hands for the given lab. If the cluster is not a lab, pass nil.
@@ -95,6 +98,12 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	if step.NamesZone() {
 		return nil, fmt.Errorf("%s: only the simulator can select a zone; name its hosts or daemons instead", step)
 	}
+	if step.Do == "add" {
+		if !h.adding.TryLock() {
+			return nil, errors.New("other OSDs are still being added: try again when they have started")
+		}
+		defer h.adding.Unlock()
+	}
 	needsOnlyGates := h.injector != nil && slices.Contains(gateVerbs, step.Do)
 	if !needsOnlyGates && !slices.Contains(operatorVerbs, step.Do) {
 		if err := h.checkLabStep(ctx, step, c); err != nil {
@@ -126,6 +135,41 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 		return nil, targets.InParallel(daemons, func(osd string) error { return h.rot(ctx, c, osd) })
 	}
 	return nil, fmt.Errorf("%s: %w", step.Do, targets.ErrCannot)
+}
+
+// Pin replaces the step's selectors that depend on the moment or on chance, such as "the leader", with the daemons that
+// they select now. The step then acts on the same daemons whenever it is taken.
+func (h *Hands) Pin(ctx context.Context, step *scenario.Step, c *client.Client, leader string) error {
+	if err := step.Validate(); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(slices.Concat(step.On, step.From), isVariable) {
+		return nil
+	}
+	l, err := awaitVictims(ctx, step, func() (*scenario.Layout, error) { return h.layout(ctx, step, c, leader) })
+	if err != nil {
+		return err
+	}
+	var errOn, errFrom error
+	step.On, errOn = pinned(step.On, l)
+	step.From, errFrom = pinned(step.From, l)
+	return errors.Join(errOn, errFrom)
+}
+
+func isVariable(t scenario.Selector) bool {
+	return t.Kind == scenario.AnyOSD || slices.Contains(roleSelectors, t.Kind)
+}
+
+// pinned returns the selectors with each variable one replaced by the daemons that it selects.
+func pinned(all scenario.Selectors, l *scenario.Layout) (fixed scenario.Selectors, _ error) {
+	for _, t := range all {
+		if !isVariable(t) {
+			fixed = append(fixed, t)
+		} else if err := fixed.UnmarshalText([]byte(strings.Join(l.Select(t), ","))); err != nil {
+			return nil, err
+		}
+	}
+	return fixed, nil
 }
 
 // checkLabStep returns an error if step, which requires a lab, cannot be executed now.

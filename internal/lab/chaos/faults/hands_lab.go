@@ -47,7 +47,11 @@ func (h *Hands) Preview(ctx context.Context, step *scenario.Step, c *client.Clie
 
 // growable returns the newest osdmap, together with the ids and CRUSH locations that new OSDs would be assigned.
 func (h *Hands) growable(ctx context.Context, c *client.Client) (preview.Cluster, error) {
-	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+	newest, err := targets.Query[status.Status](ctx, c, "status", nil) // a follower may not have the last step's map yet
+	if err != nil {
+		return preview.Cluster{}, err
+	}
+	m, err := c.Map(ctx, client.MapOptions{AtLeast: newest.Epoch})
 	if err != nil {
 		return preview.Cluster{}, err
 	}
