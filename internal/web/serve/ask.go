@@ -131,5 +131,8 @@ func refuse(w http.ResponseWriter, code int, err error) {
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Confirm {
 		body["error"], body["confirm"] = strings.TrimSuffix(e.Text, guard.ConfirmAdvice), true
 	}
+	if errors.Is(err, client.ErrUnknown) {
+		body["unknown"] = true
+	}
 	_ = json.NewEncoder(w).Encode(body)
 }

@@ -9,7 +9,10 @@ import (
 	"time"
 
 	"zeph/internal/net/cutgate"
+	"zeph/internal/sim/scenario"
+	"zeph/internal/view"
 	"zeph/internal/web/ui"
+	"zeph/pkg/client"
 	"zeph/pkg/status"
 	"zeph/zephtest"
 )
@@ -107,6 +110,60 @@ func TestHealingNeedsNoQuorum(t *testing.T) {
 	r.do(`{"do":"heal"}`, http.StatusOK, "ok")
 	if left, _ := r.faults.List(); len(left) > 0 {
 		t.Errorf("the faults are %v", left)
+	}
+}
+
+// exported returns the steps so far as a scenario.
+func (r *composed) exported() *scenario.Scenario {
+	r.t.Helper()
+	var reply struct{ YAML string }
+	code, text := r.asOwner("GET", "/api/done", "")
+	if err := json.Unmarshal([]byte(text), &reply); err != nil || code != http.StatusOK {
+		r.t.Fatalf("api/done: %d %s", code, text)
+	}
+	s, err := scenario.Parse("exported", []byte(reply.YAML))
+	if err != nil {
+		r.t.Fatalf("%v\n%s", err, reply.YAML)
+	}
+	return s
+}
+
+// The export names the daemons that were affected, and needs no quorum.
+func TestExportNamesTheAffectedDaemons(t *testing.T) {
+	t.Parallel()
+	c := zephtest.Start(t, 3, 4)
+	c.Pool("p")
+	r := startComposed(t, c)
+	r.watch()("All is well")
+	var want []string
+	for _, on := range []string{"primary of pg 1.0", "replicas of pg 1.1", "any osd"} {
+		r.do(`{"do":"out","on":"`+on+`"}`, http.StatusOK, "ok")
+		var now status.Status
+		c.Command(&now, "status", nil)
+		m, err := c.Client().Map(t.Context(), client.MapOptions{AtLeast: now.Epoch})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out []string
+		for id, osd := range m.OSDs() {
+			if osd.Weight == 0 {
+				out = append(out, id.String())
+			}
+		}
+		want = append(want, strings.Join(out, " "), "all osds")
+		r.do(`{"do":"in","on":"all osds"}`, http.StatusOK, "ok")
+	}
+	c.Cut(zephtest.Silence, "mon.a", "mon.b", "mon.c")
+	c.Cut(zephtest.Silence, "mon.b", "mon.c")
+	defer c.Heal()
+	r.watchFrames()("no quorum", func(f view.Frame) bool { return f.Status == nil })
+	var got []string
+	for _, step := range r.exported().Steps {
+		names := strings.Split(step.Selectors().String(), ", ")
+		got = append(got, strings.Join(slices.Sorted(slices.Values(names)), " "))
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the steps act on %q, want %q", got, want)
 	}
 }
 

@@ -196,10 +196,16 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	if err != nil {
 		return err
 	}
+	if err := a.hands.Pin(ctx, step, c, a.with.leader()); err != nil { // a replay has other primaries and leaders
+		return err
+	}
 	if slices.Contains([]string{"add", "create", "pool"}, step.Do) {
 		if err := a.taken.keepShape(ctx, c); err != nil {
 			return err
 		}
+		defer a.noteShape(ctx, c)
+	} else if known, _ := a.taken.shapes(); known == nil && a.with.leader() != "" {
+		a.noteShape(ctx, c)
 	}
 	began := time.Now()
 	undo, err := a.hands.Take(ctx, step, c, a.with.leader())

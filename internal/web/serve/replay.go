@@ -24,7 +24,9 @@ type taken struct {
 	mu    sync.Mutex
 	steps []scenario.Step // At is relative to began
 	began time.Time
-	shape *shape // see initialShape
+
+	initial *shape // before the first step that added or changed OSDs or pools; nil if there has been no such step
+	latest  *shape // as the monitors last described it; nil if they never have
 }
 
 // add records a step that was taken at the given time.
@@ -56,27 +58,41 @@ func (t *taken) dropExpiry(heal *scenario.Step) {
 	}
 }
 
-// initialShape returns the cluster's layout before the first step that added or changed OSDs or pools, or nil if there
-// has been no such step.
-func (t *taken) initialShape() *shape {
+// shapes returns the layout on which a replay starts, and the latest one. Both are nil if none is known.
+func (t *taken) shapes() (first, latest *shape) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.shape
+	return cmp.Or(t.initial, t.latest), t.latest
 }
 
-// keepShape saves the layout for initialShape. Call it before each step that changes the layout.
-func (t *taken) keepShape(ctx context.Context, cluster *client.Client) error {
-	if t.initialShape() != nil {
-		return nil
-	}
+// readShape asks the monitors for the latest layout.
+func (t *taken) readShape(ctx context.Context, cluster *client.Client) error {
 	now, err := shapeOf(ctx, cluster)
 	if err != nil {
 		return err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.shape = cmp.Or(t.shape, now)
+	t.latest = now
 	return nil
+}
+
+// keepShape fixes the layout on which a replay starts. Call it before each step that changes the layout.
+func (t *taken) keepShape(ctx context.Context, cluster *client.Client) error {
+	if err := t.readShape(ctx, cluster); err != nil {
+		return err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.initial = cmp.Or(t.initial, t.latest)
+	return nil
+}
+
+// noteShape reads the layout if that is possible, for an export at a time when the monitors have no quorum.
+func (a *actions) noteShape(ctx context.Context, cluster *client.Client) {
+	ctx, cancel := context.WithTimeout(ctx, monTimeout)
+	defer cancel()
+	_ = a.taken.readShape(ctx, cluster) // the previous layout stays
 }
 
 // list returns the recorded steps, shifted so that the first one occurs at firstStep.
@@ -100,17 +116,18 @@ func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusNotFound, errors.New("no steps have been taken in the web UI yet: break something first"))
 		return
 	}
-	cluster, err := a.with.connected(ctx)
-	if err != nil {
-		refuse(w, http.StatusServiceUnavailable, err)
+	if known, _ := a.taken.shapes(); known == nil || a.with.leader() != "" {
+		if cluster, err := a.with.connected(ctx); err == nil {
+			a.noteShape(ctx, cluster)
+		}
+	}
+	first, latest := a.taken.shapes()
+	if first == nil {
+		refuse(w, http.StatusServiceUnavailable, errors.New("a scenario needs the cluster's layout and settings, but the "+
+			"monitors have not sent them: try again when they have a quorum"))
 		return
 	}
-	now, err := shapeOf(ctx, cluster)
-	if err != nil {
-		refuse(w, codeOf(err), err)
-		return
-	}
-	file, err := cmp.Or(a.taken.initialShape(), now).export(steps, now.m)
+	file, err := first.export(steps, latest.m)
 	if err != nil {
 		refuse(w, http.StatusInternalServerError, err)
 		return

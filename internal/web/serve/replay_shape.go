@@ -21,7 +21,7 @@ import (
 // shape is what a scenario can express of a cluster at one moment.
 type shape struct {
 	m        *osdmap.Map
-	mons     int
+	mons     []string // their names, sorted
 	settings []status.Setting
 }
 
@@ -38,7 +38,7 @@ func shapeOf(ctx context.Context, cluster *client.Client) (*shape, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &shape{m, now.Mons.Total, config.Settings}, nil
+	return &shape{m, monNames(now), config.Settings}, nil
 }
 
 // export returns a scenario file that takes the steps on a cluster of this shape. latest is the cluster's map after the
@@ -48,8 +48,8 @@ func (sh *shape) export(steps []scenario.Step, latest *osdmap.Map) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	s.Name, s.About, s.Mons = "from-the-page", "steps recorded in a cluster's web UI", sh.mons
-	var n numbering
+	s.Name, s.About, s.Mons = "from-the-page", "steps recorded in a cluster's web UI", len(sh.mons)
+	n := numbering{mons: slices.Clone(sh.mons)}
 	n.add(sh.m)
 	s.OSDs, s.Hosts = len(n.osds), len(n.hosts)
 	s.OSDHosts = slices.Clone(n.osdHosts)
@@ -131,11 +131,11 @@ func domainOf(m *crush.Map, id crush.RuleID) string {
 	return ""
 }
 
-// numbering translates a cluster's names to those of a scenario, which numbers OSDs, hosts, racks and pools in order
-// and without gaps. The position in each list is the number.
+// numbering translates a cluster's names to those of a scenario, which numbers daemons, hosts, racks and pools in
+// order and without gaps. The position in each list is the number.
 type numbering struct {
-	osds, hosts, racks, pools []string
-	osdHosts, hostRacks       []string // as in scenario.Scenario
+	mons, osds, hosts, racks, pools []string
+	osdHosts, hostRacks             []string // as in scenario.Scenario
 }
 
 // add numbers everything in a map that has no number yet.
@@ -177,11 +177,13 @@ func (n *numbering) translate(all scenario.Selectors) scenario.Selectors {
 		switch t := &all[i]; t.Kind {
 		case scenario.OneOSD:
 			t.N = number(&n.osds, t.String())
+		case scenario.OneMon:
+			t.Name = string(rune('a' + number(&n.mons, t.Name)))
 		case scenario.Host:
 			t.N = number(&n.hosts, fmt.Sprint("h", t.N))
 		case scenario.Rack:
 			t.N = number(&n.racks, fmt.Sprint("r", t.N))
-		case scenario.PG, scenario.Primary, scenario.Replicas, scenario.Members:
+		case scenario.PG:
 			pool, seed, _ := strings.Cut(t.Name, ".")
 			t.Name = strconv.Itoa(1+number(&n.pools, pool)) + "." + seed
 		}

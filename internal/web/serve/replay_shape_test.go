@@ -33,7 +33,7 @@ func TestExport(t *testing.T) {
 		}
 		return all
 	}
-	sh := &shape{m: before, mons: 1, settings: []status.Setting{
+	sh := &shape{m: before, mons: []string{"d"}, settings: []status.Setting{
 		{Who: "default", Name: "mon_osd_down_out_interval", Value: "60s"}, {Who: "default", Name: "osd_max_scrubs", Value: "1"},
 		{Who: "global", Name: "osd_max_backfills", Value: "4"}, {Who: "osd", Name: "osd_max_backfills", Value: "8"},
 		{Who: "mon", Name: "target_max_misplaced_ratio", Value: "1"},
@@ -42,6 +42,7 @@ func TestExport(t *testing.T) {
 		{At: time.Second, Do: "kill", On: on("osd.2, host h5")},
 		{At: 2 * time.Second, Do: "add", Count: 1, On: on("host h3")},
 		{At: 3 * time.Second, Do: "cut", OSD: []string{"5"}, From: on("rack r1")},
+		{At: 4 * time.Second, Do: "pause", On: on("mon.d")},
 	}, after)
 	if err != nil {
 		t.Fatal(err)
@@ -53,6 +54,7 @@ func TestExport(t *testing.T) {
 		"osd_hosts: [h0, h1, h1, h2], host_racks: [r0, r0, r1, r1]", "failure_domain: osd",
 		"settings: {mon_osd_down_out_interval: 1m0s, target_max_misplaced_ratio: 100 %, osd_max_backfills: 8}",
 		`do: kill, on: "osd.1, host h2"`, "do: add, on: host h3", "do: cut, on: osd.4, from: rack r0",
+		"do: pause, on: mon.a",
 	} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("%s is missing from\n%s", want, text)

@@ -163,7 +163,7 @@ function ofPG(page, name) {
   return [
     h('h2', {}, `PG ${name}`, h('small', {}, kinds.find(k => k.kind === kind)?.means)),
     actionGrid(page, [
-      primaryRuns && { label: 'Kill primary', step: { do: 'kill', on: `primary of pg ${name}` }, done: `${osdName(pg.primary)} has been killed` },
+      primaryRuns && { label: 'Kill primary', step: { do: 'kill', on: osdName(pg.primary) }, done: `${osdName(pg.primary)} has been killed` },
       kind === 'inconsistent'
         ? { label: 'Repair PG', step: { do: 'repair', on: `pg ${name}` }, done: `repairing PG ${name} from the intact replicas`, harmless: true }
         : { label: 'Deep-scrub PG', step: { do: 'scrub', on: `pg ${name}`, deep: true }, done: `PG ${name} is being scrubbed; it turns inconsistent if a replica is corrupt`, harmless: true },
