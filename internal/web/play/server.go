@@ -57,7 +57,8 @@ func NewServer(lessons ...scenario.Lesson) *Server {
 	_, _ = rand.Read(s.key[:]) // never fails
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /about.json", s.about)
-	mux.HandleFunc("POST /sim/{name}", s.call)
+	mux.HandleFunc("POST /sim/{name}", s.signed(s.call))
+	mux.HandleFunc("POST /sim/close", s.signed(s.release))
 	mux.Handle("GET /", ui.Handler(ui.About{}))
 	s.Handler = ui.Guard(true, mux)
 	return s
@@ -81,36 +82,55 @@ func (s *Server) token(id string) string {
 	return id + "." + hex.EncodeToString(mac.Sum(nil))
 }
 
-func (s *Server) call(w http.ResponseWriter, r *http.Request) {
-	token := r.Header.Get("Zeph-Token")
-	if id, _, _ := strings.Cut(token, "."); !hmac.Equal([]byte(token), []byte(s.token(id))) {
-		refuse(w, http.StatusForbidden, "the Zeph-Token header is not valid for this server: reload the page")
-		return
+// signed returns a handler that passes a request on with its token, if this server has issued that token.
+func (s *Server) signed(h func(w http.ResponseWriter, r *http.Request, token string)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		token := r.Header.Get("Zeph-Token")
+		if id, _, _ := strings.Cut(token, "."); !hmac.Equal([]byte(token), []byte(s.token(id))) {
+			refuse(w, http.StatusForbidden, "the Zeph-Token header is not valid for this server: reload the page")
+			return
+		}
+		h(w, r, token)
 	}
+}
+
+// release drops the engine of a tab that is being closed or reloaded.
+func (s *Server) release(w http.ResponseWriter, _ *http.Request, token string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.engines, token)
+	w.WriteHeader(http.StatusNoContent)
+}
+
+func (s *Server) call(w http.ResponseWriter, r *http.Request, token string) {
 	args, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if err != nil {
 		refuse(w, http.StatusRequestEntityTooLarge, err.Error())
 		return
 	}
 	defer s.evictForMemory()
-	e := s.engineOf(token)
+	name := r.PathValue("name")
+	e := s.engineOf(token, name == "start")
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(e.engine.Call(r.PathValue("name"), args))
+	_, _ = w.Write(e.engine.Call(name, args))
 }
 
-// engineOf returns a token's engine, creating it if necessary and evicting the least recently used one if there are too
-// many.
-func (s *Server) engineOf(token string) *engine {
+// engineOf returns a token's engine, or a new one. The new engine is kept only if it starts a run, in which case the
+// least recently used one is evicted if there are too many.
+func (s *Server) engineOf(token string, starts bool) *engine {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.engines[token]
 	if e == nil {
+		e = &engine{engine: Engine{Lessons: s.lessons}}
+		if !starts {
+			return e
+		}
 		if len(s.engines) == maxEngines {
 			s.evict()
 		}
-		e = &engine{engine: Engine{Lessons: s.lessons}}
 		s.engines[token] = e
 	}
 	e.used = time.Now()

@@ -2,6 +2,7 @@ package play
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -70,18 +71,41 @@ func TestServer(t *testing.T) {
 	}
 }
 
+// callAs calls a function as a tab would, and returns the response.
+func (s *Server) callAs(tab, function, args string) string {
+	r := httptest.NewRequest(http.MethodPost, "http://localhost/sim/"+function, strings.NewReader(args))
+	r.Header.Set("Zeph-Token", s.token(tab))
+	w := httptest.NewRecorder()
+	s.ServeHTTP(w, r)
+	return w.Body.String()
+}
+
+// Each load of a tab closes its run, and its last request may arrive after that.
+func TestReloadsEvictNoOtherTab(t *testing.T) {
+	t.Parallel()
+	s := NewServer()
+	args, err := json.Marshal([]any{1, small})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.callAs("other", "start", string(args))
+	for load := range maxEngines {
+		tab := fmt.Sprint(load)
+		s.callAs(tab, "start", string(args))
+		s.callAs(tab, "close", "")
+		s.callAs(tab, "done", "[]")
+	}
+	if text := s.callAs("other", "done", "[]"); !strings.Contains(text, "name: small") {
+		t.Errorf("the other tab: %s", text)
+	}
+}
+
 // TestMaxMemory sets a limit that any heap exceeds, so only the tab that was used last keeps its run.
 func TestMaxMemory(t *testing.T) {
 	t.Parallel()
 	s := NewServer()
 	s.MaxMemory = 1
-	call := func(tab, function, args string) string {
-		r := httptest.NewRequest(http.MethodPost, "http://localhost/sim/"+function, strings.NewReader(args))
-		r.Header.Set("Zeph-Token", s.token(tab))
-		w := httptest.NewRecorder()
-		s.ServeHTTP(w, r)
-		return w.Body.String()
-	}
+	call := s.callAs
 	args, err := json.Marshal([]any{1, small})
 	if err != nil {
 		t.Fatal(err)

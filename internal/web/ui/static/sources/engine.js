@@ -13,7 +13,11 @@ import { request } from './cluster.js'
  */
 export function engineOf(about) {
   if (about.engine === 'worker') return inWorker()
-  return (name, ...args) => request(`sim/${name}`, { method: 'POST', headers: { 'Zeph-Token': about.token ?? '' }, body: JSON.stringify(args) })
+  const post = { method: 'POST', headers: { 'Zeph-Token': about.token ?? '' } }
+  addEventListener('pagehide', ({ persisted }) => { // the server keeps only a few runs, and a reload starts a new one
+    if (!persisted) fetch('sim/close', { ...post, keepalive: true }).catch(() => {})
+  })
+  return (name, ...args) => request(`sim/${name}`, { ...post, body: JSON.stringify(args) })
 }
 
 /** @returns {Engine} */
