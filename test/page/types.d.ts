@@ -507,6 +507,7 @@ interface RaftStep {
   from?: string[]
   to?: string[]
   role?: string
+  was?: string
 }
 
 interface RaftStory {
@@ -666,6 +667,7 @@ interface Step {
   for?: number
   until?: string
   outcome?: string
+  new_host?: boolean
 }
 
 interface StoredObject {

@@ -56,6 +56,7 @@ type Step struct {
 	From  []string        `json:"from,omitempty"` // the senders of the messages that Mon received or waited for
 	To    []string        `json:"to,omitempty"`   // the recipients of the messages that Mon sent
 	Role  raftrecord.Role `json:"role,omitempty"` // Mon's role afterwards, if the step shows it
+	Was   raftrecord.Role `json:"was,omitempty"`  // Mon's role before, if the step shows it
 }
 
 // storyKey identifies a story. The index of an election is 0.
@@ -87,6 +88,7 @@ func merge(replies []reply) *View {
 			}
 		}
 	}
+	postponeStepDowns(events)
 	for _, key := range slices.SortedFunc(maps.Keys(events), storyKey.compare) {
 		s := Story{Term: key.term, Index: key.index, Leader: events[key].leader()}
 		s.Steps = stepsOf(events[key].ordered(s.Leader))
@@ -102,6 +104,23 @@ func merge(replies []reply) *View {
 	v.Summary = summary(v.Mons)
 	v.Mons = withAllMembers(v.Mons)
 	return v
+}
+
+// postponeStepDowns moves a leader's step down to the next election if it is all that the leader did in one without a
+// winner. A paused leader cannot know that its followers have needed several terms to elect its successor.
+func postponeStepDowns(events map[storyKey]eventsByMon) {
+	for _, key := range slices.SortedFunc(maps.Keys(events), storyKey.compare) {
+		next := events[storyKey{term: key.term + 1}]
+		if key.index != 0 || next == nil || events[key].leader() != "" {
+			continue
+		}
+		for mon, own := range events[key] {
+			if len(own) == 1 && own[0].Kind == raftrecord.StepsDown {
+				next[mon] = append(own, next[mon]...)
+				delete(events[key], mon)
+			}
+		}
+	}
 }
 
 // withAllMembers completes the monitors that were asked with the members that the most advanced log names.

@@ -70,6 +70,9 @@ mon.a steps down as the leader: why (the records do not show whether this was be
 mon.a follows mon.c in term 3
 mon.b: new-kind of a later release
 `)
+	if steps := v.Elections[0].Steps; steps[5].Role != "" || steps[7].Role != rec.Follower {
+		t.Errorf("mon.b is %q after its pre-vote, and %q after its vote", steps[5].Role, steps[7].Role)
+	}
 }
 
 // No message links the step down of mon.a to the election. mon.b timed out 2 s before it was asked, and won 0.5 s later.
@@ -95,6 +98,22 @@ func TestOrderOfStepDown(t *testing.T) {
 			a.askedAt, a.repliedAt, b.askedAt, b.repliedAt = asked, asked.Add(tt.roundTrip), asked, asked
 			wantStory(t, merge([]reply{a, b}).Elections[0], "\nterm 3: mon.b won\n"+tt.want)
 		})
+	}
+}
+
+// mon.a was paused, and its followers needed two terms to elect mon.b. Both led at once, if the times show that.
+func TestOldLeaderLeadsUntilItStepsDown(t *testing.T) {
+	for want, ages := range map[rec.Role]map[uint64]int64{rec.Leader: {1: 100}, "": nil} {
+		a := recorded("a", rec.State{}, rec.Event{Kind: rec.StepsDown}, rec.Event{Kind: rec.Follows, Peer: "b"})
+		b := recorded("b", rec.State{}, rec.Event{Kind: rec.TimesOut, Peer: "a"}, rec.Event{Kind: rec.Wins})
+		a.record.Events[1].Term, b.record.Events[1].Term = 4, 4
+		a.record.Ages, b.record.Ages = ages, map[uint64]int64{1: 2000, 2: 1500}
+		now := time.Unix(1000, 0)
+		a.askedAt, a.repliedAt, b.askedAt, b.repliedAt = now, now, now, now
+		steps := merge([]reply{a, b}).Elections[1].Steps
+		if len(steps) != 3 || steps[0].Kind != rec.Wins || steps[1].Kind != rec.StepsDown || steps[1].Was != want {
+			t.Errorf("got %+v, want a step down from the role %q after the win", steps, want)
+		}
 	}
 }
 

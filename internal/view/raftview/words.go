@@ -23,6 +23,7 @@ type wording struct {
 	text      string // the sentence, with the placeholders that sentence replaces
 	direction direction
 	role      raftrecord.Role // the monitor's role afterwards; empty if the event does not show it
+	was       raftrecord.Role // its role before the event, likewise
 	// repeats is set if the step only repeats its cause, and so is shown only if the peer has not recorded that.
 	repeats bool
 	joins   bool // consecutive steps that differ only in their peer become one
@@ -30,11 +31,11 @@ type wording struct {
 
 var wordings = map[raftrecord.Kind]wording{
 	raftrecord.TimesOut: {text: "{mon} times out without a heartbeat from {peer}, and becomes a candidate",
-		role: raftrecord.Candidate},
+		was: raftrecord.Follower, role: raftrecord.Candidate},
 	raftrecord.Retries:   {text: "{mon} has no majority when its election timer expires, and tries again"},
 	raftrecord.HandsOver: {text: "{mon} hands over, and tells {peer} to start an election", direction: outgoing},
 	raftrecord.TakesOver: {text: "{mon} becomes a candidate at the request of {peer}, which needs no pre-vote",
-		role: raftrecord.Candidate},
+		was: raftrecord.Follower, role: raftrecord.Candidate},
 	raftrecord.Asks: {text: "{mon} asks {peer} for a {vote}; {detail}", direction: outgoing, joins: true,
 		role: raftrecord.Candidate},
 	raftrecord.Grants:  {text: "{mon} grants {peer} its {vote}", direction: outgoing},
@@ -50,8 +51,9 @@ var wordings = map[raftrecord.Kind]wording{
 	raftrecord.Follows: {text: "{mon} follows {peer} in term {term}", direction: incoming, role: raftrecord.Follower},
 	raftrecord.GivesUp: {text: "{mon} hears from {peer}, {detail}, and follows it again", direction: incoming,
 		role: raftrecord.Follower},
-	raftrecord.StepsDown: {text: "{mon} steps down as the leader: {detail}", role: raftrecord.Follower},
-	raftrecord.Discards:  {text: "{mon} discards its uncommitted {detail}, where the log of {peer} differs"},
+	raftrecord.StepsDown: {text: "{mon} steps down as the leader: {detail}", was: raftrecord.Leader,
+		role: raftrecord.Follower},
+	raftrecord.Discards: {text: "{mon} discards its uncommitted {detail}, where the log of {peer} differs"},
 
 	raftrecord.Proposes: {text: "{mon} appends entry {index} to its log in term {term}", role: raftrecord.Leader},
 	raftrecord.Sends: {text: "{mon} sends entry {index} to {peer}", direction: outgoing, joins: true,
@@ -86,6 +88,12 @@ func stepsOf(story []placed) []Step {
 		}
 		slices.Sort(peers)
 		s := Step{Mon: e.mon, Kind: e.Kind, Text: w.sentence(&e, peers), Count: e.Count, Role: w.role}
+		if e.mayPrecede == "" { // otherwise, the story would show two leaders without evidence
+			s.Was = w.was
+		}
+		if e.Kind == raftrecord.Grants && !e.PreVote { // a candidate that votes for another one has given up
+			s.Role = raftrecord.Follower
+		}
 		switch w.direction {
 		case outgoing:
 			s.To = peers

@@ -21,7 +21,7 @@ export function stories(view, raft) {
         'aria-pressed': String(view.chosen !== null && !story.index && story.term === s.term),
       }, `term ${s.term}`))),
     h('h2', {}, story.title),
-    stage(raft, story.steps.slice(0, at + 1)),
+    stage(raft, story.steps, at),
     h('p', { class: 'raft-caption' }, story.steps[at]?.text),
     h('div', { class: 'raft-controls' },
       h('button', { class: 'plain', 'aria-disabled': at === 0 && 'true', onclick: () => view.choose(story, 0) }, 'First'),
@@ -35,15 +35,16 @@ export function stories(view, raft) {
 }
 
 /**
- * stage draws the monitors in the roles that the steps so far have shown, and the messages of the last step.
+ * stage draws the monitors in their roles after a step, and that step's messages.
  * @param {RaftView} raft
  * @param {RaftStep[]} steps
+ * @param {number} at
  */
-function stage({ mons }, steps) {
-  const actors = mons.map(({ name }) => ({
-    name,
-    role: steps.findLast(step => step.mon === name && step.role)?.role,
-    acts: steps.at(-1)?.mon === name,
-  }))
-  return diagram(actors, steps.slice(-1), { height: 190, radius: 33 })
+function stage({ mons }, steps, at) {
+  const actors = mons.map(({ name }) => {
+    const changes = (/** @type {RaftStep} */ step) => step.mon === name && step.role
+    const role = steps.slice(0, at + 1).findLast(changes)?.role ?? steps.find(changes)?.was
+    return { name, role, acts: steps[at]?.mon === name }
+  })
+  return diagram(actors, steps.slice(at, at + 1), { height: 190, radius: 33 })
 }

@@ -92,6 +92,18 @@ export class Page {
     return this.trouble !== '' || this.opened > 0
   }
 
+  /** whether the view of a real cluster has stopped following it, or has yet to catch up */
+  get behind() {
+    const isReal = this.about.kind === 'cluster' || this.about.kind === 'lab'
+    return isReal && (!this.playing || this.at < this.last)
+  }
+
+  /** goLive shows the newest moment, and follows the cluster from there. */
+  goLive() {
+    this.playing = true
+    this.show(this.last)
+  }
+
   /** changed schedules a redraw for the next animation frame. */
   changed() {
     if (this.#asked) return
