@@ -51,6 +51,9 @@ import { unmarked } from './terms.js'
 /** How often a chapter's steps are taken before the story gives up. The stories need no less than an even chance. */
 const mostAttempts = 20
 
+/** Two taps within this many milliseconds are a double tap. */
+const doubleTap = 500
+
 export class Teller {
   /** the index of the chapter that is shown, or that the view is moving to */
   at = 0
@@ -62,6 +65,8 @@ export class Teller {
   guess = null
   /** whether the lesson's conclusion has replaced the last chapter's text */
   isClosing = false
+  /** whether Continue has just been tapped, so that the next tap may not be meant for the button that replaces it */
+  isJustTapped = false
 
   /** @type {Told[]} the chapters that have happened */
   #told = []
@@ -70,6 +75,7 @@ export class Teller {
   #since = 0 // when the story last took a step
   #isHurried = false
   #isOver = false
+  #tapTimer = 0
 
   /**
    * @param {View} view
@@ -156,6 +162,17 @@ export class Teller {
     } else if (!this.isAsking) {
       await this.#go(this.at + 1)
     }
+  }
+
+  /** tap is proceed for the Continue button. */
+  tap() {
+    this.isJustTapped = true
+    clearTimeout(this.#tapTimer)
+    this.#tapTimer = setTimeout(() => {
+      this.isJustTapped = false
+      this.view.page.changed()
+    }, doubleTap)
+    return this.proceed()
   }
 
   async back() {

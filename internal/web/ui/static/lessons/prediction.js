@@ -9,11 +9,11 @@ const unsure = 'I don’t know'
  * options renders the question and its possible answers. The group takes the focus, and not its first button, so that
  * pressing Enter once too often does not answer it.
  * @param {Prediction} prediction
- * @param {(option: number) => unknown} predict gets -1 for "I don't know"
+ * @param {(option: number) => import('../shared/dom.js').Props} propsOf an option's button; it gets -1 for "I don't know"
  */
-export function options(prediction, predict) {
+export function options(prediction, propsOf) {
   const option = (/** @type {string} */ text, /** @type {number} */ i) =>
-    h('button', { class: 'plain', onclick: () => predict(i) }, text)
+    h('button', { class: 'plain', ...propsOf(i) }, text)
   return [
     h('p', { id: 'question' }, prediction.question),
     h('div', { class: 'options', role: 'group', tabindex: -1, 'aria-labelledby': 'question' },
