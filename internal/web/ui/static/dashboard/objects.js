@@ -7,7 +7,7 @@ import { Query } from '../shared/query.js'
 import { isOSD } from './shards.js'
 import { hasReported, kindOf, kinds } from '../shared/states.js'
 import { timeline } from './timeline.js'
-import { browse, currentPool, download, forgetEnded, obstacle, poolsOf, storedCount, transferLines, upload } from './transfers.js'
+import { browse, currentPool, download, forgetDone, obstacle, poolsOf, storedCount, transferLines, upload } from './transfers.js'
 import { clock, count, mib, osdName, printable, sentence, size } from '../shared/words.js'
 
 /**
@@ -52,7 +52,7 @@ export function drawObjects(page) {
   const moved = chosen !== shown
   if (moved) for (const query of [listing, placing, stating, tracing]) query.clear()
   if (moved && chosen?.object === undefined && (shown?.object === undefined || chosen?.browse !== shown.browse)) pages = []
-  if (moved && (!chosen || chosen.object !== undefined)) forgetEnded()
+  if (moved && (!chosen || chosen.object !== undefined)) forgetDone()
   shown = chosen
   box.hidden = !chosen
   if (!chosen) return draw(box)

@@ -1,5 +1,5 @@
 // Uploads and downloads, and the lines that report their progress.
-import { accessTo } from '../sources/access.js'
+import { accessTo, Uncertain } from '../sources/access.js'
 import { Conflict } from '../sources/cluster.js'
 import { h } from '../shared/dom.js'
 import { messageOf } from '../shared/query.js'
@@ -8,8 +8,18 @@ import { mib, printable, sentence, size } from '../shared/words.js'
 /**
  * @typedef {import('../shared/page.js').Page} Page
  *
- * Transfer is one file. `replace` is set while the user has yet to confirm that an object may be overwritten.
- * @typedef {{name: string, text: string, state: 'busy' | 'done' | 'failed', replace?: () => void}} Transfer
+ * Transfer is one file.
+ * @typedef {object} Transfer
+ * @property {string} pool
+ * @property {string} name
+ * @property {'stored' | 'downloaded'} goal
+ * @property {string} text
+ * @property {'busy' | 'done' | 'failed'} state
+ * @property {{label: 'retry' | 'replace', work: Work}} [again] its next attempt, unless that would be pointless
+ * @property {() => void} [cancel] set while it waits for its turn or is in flight
+ *
+ * Work is an attempt, which marks its transfer as done or throws.
+ * @typedef {(signal: AbortSignal) => Promise<void>} Work
  */
 
 const tries = 3 // puts of one file, while other clients keep creating and removing its object
@@ -50,10 +60,14 @@ export function browse(page, what) {
 }
 
 /**
- * listenToDrops stores the files that are dropped anywhere on the page.
+ * listenToDrops stores the files that are dropped anywhere on the page. The browser asks before it leaves
+ * the page with uploads in progress.
  * @param {Page} page
  */
 export function listenToDrops(page) {
+  addEventListener('beforeunload', event => {
+    if (transfers.some(t => t.state === 'busy' && t.goal === 'stored')) event.preventDefault()
+  })
   const hasFiles = (/** @type {DragEvent} */ event) => event.dataTransfer?.types.includes('Files')
   document.addEventListener('dragover', event => {
     if (!hasFiles(event) || !page.moment) return
@@ -97,78 +111,127 @@ export async function upload(page, files, directories = []) {
   browse(page, { browse: pool })
   const limit = page.about.max_upload ?? 0
   const other = page.about.kind === 'lab' ? 'use zeph put for larger files' : 'a lab accepts larger files'
-  const queue = begin(files.map(file => file.name)).flatMap((transfer, i) => {
-    const file = files[i]
-    if (directories.includes(file.name)) fail(transfer, 'not stored: it is a directory, so drop the files in it instead')
-    else if (file.size > limit) fail(transfer, `not stored: it has ${file.size.toLocaleString('en')} bytes, and the limit is ${mib(limit)}; ${other}`)
-    return transfer.state === 'busy' ? [{ transfer, file }] : []
+  const added = files.map(file => {
+    const transfer = waiting(pool, file.name, 'stored', signal => store(page, transfer, file, null, signal))
+    const tooLarge = file.size > limit && `it has ${file.size.toLocaleString('en')} bytes, and the limit is ${mib(limit)}; ${other}`
+    const why = directories.includes(file.name) ? 'it is a directory, so drop the files in it instead' : tooLarge
+    if (why) Object.assign(transfer, { text: `not stored: ${why}`, state: 'failed', again: undefined })
+    return transfer
   })
-  for (const { transfer, file } of queue) await store(page, pool, file, transfer, null)
+  add(added)
+  await runInOrder(page, added.filter(transfer => transfer.again))
 }
 
 /**
- * begin adds transfers, and removes the lines of those that have ended.
- * @param {string[]} names
+ * download saves an object as a file.
+ * @param {Page} page
+ * @param {string} pool
+ * @param {string} object
  */
-function begin(names) {
-  /** @type {Transfer[]} */
-  const added = names.map(name => ({ name, text: 'waiting…', state: 'busy' }))
-  forgetEnded()
-  transfers.push(...added)
-  return added
+export async function download(page, pool, object) {
+  const transfer = waiting(pool, object, 'downloaded', async signal => {
+    transfer.text = 'downloading…'
+    const blob = await accessTo(page, signal)?.get(pool, object) ?? new Blob()
+    const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(blob), download: object })
+    link.click()
+    setTimeout(() => URL.revokeObjectURL(link.href), 60_000) // the browser reads it after the click returns
+    Object.assign(transfer, { text: `downloaded ${size(blob.size)}`, state: 'done' })
+  })
+  add([transfer])
+  await runInOrder(page, [transfer])
 }
 
-/** forgetEnded removes the lines of all transfers except those that are in progress or await confirmation. */
-export function forgetEnded() {
-  transfers = transfers.filter(t => t.state === 'busy' || t.replace)
+/**
+ * waiting returns a transfer that has not started.
+ * @param {string} pool
+ * @param {string} name
+ * @param {Transfer['goal']} goal
+ * @param {Work} work
+ * @returns {Transfer}
+ */
+const waiting = (pool, name, goal, work) => ({ pool, name, goal, text: '', state: 'busy', again: { label: 'retry', work } })
+
+/** @param {Transfer[]} added */
+function add(added) {
+  forgetDone()
+  transfers = transfers.concat(added)
+}
+
+/** forgetDone removes the lines of the transfers that have succeeded. A failure stays until it is dismissed. */
+export function forgetDone() {
+  transfers = transfers.filter(t => t.state !== 'done')
+}
+
+/**
+ * runInOrder starts or repeats transfers, one after another. It skips those that are already on their way.
+ * @param {Page} page
+ * @param {Transfer[]} all
+ */
+async function runInOrder(page, all) {
+  const queue = all.filter(transfer => !transfer.cancel).map(transfer => {
+    const controller = new AbortController()
+    const cancel = () => controller.abort(new Error('it was canceled'))
+    const cancelWaiting = () => {
+      cancel()
+      transfer.cancel = undefined
+      fail(transfer, controller.signal.reason)
+    }
+    Object.assign(transfer, { text: 'waiting…', state: 'busy', cancel: cancelWaiting })
+    return { transfer, cancel, signal: controller.signal }
+  })
+  page.changed()
+  for (const { transfer, cancel, signal } of queue) {
+    if (signal.aborted) continue
+    transfer.cancel = cancel
+    await transfer.again?.work(signal).catch(error => fail(transfer, error))
+    transfer.cancel = undefined
+    const isBoxClosed = !(page.chosen && 'browse' in page.chosen)
+    if (transfer.state === 'failed' && isBoxClosed) browse(page, { browse: transfer.pool })
+    page.changed()
+  }
 }
 
 /**
  * @param {Transfer} transfer
- * @param {string} text
+ * @param {unknown} error
  */
-const fail = (transfer, text) => Object.assign(transfer, { text, state: 'failed' })
+function fail(transfer, error) {
+  const outcome = error instanceof Uncertain ? 'may or may not be stored' : `not ${transfer.goal}`
+  Object.assign(transfer, { text: `${outcome}: ${messageOf(error)}`, state: 'failed' })
+}
 
 /**
  * store stores one file. If it is the only transfer, the new object is then selected.
  * @param {Page} page
- * @param {string} pool
- * @param {File} file
  * @param {Transfer} transfer
+ * @param {File} file
  * @param {StoredObject | null} confirmed the object that the user has agreed to overwrite
+ * @param {AbortSignal} signal
  */
-async function store(page, pool, file, transfer, confirmed) {
-  const object = file.name
-  Object.assign(transfer, { text: `storing ${size(file.size)}…`, state: 'busy', replace: undefined })
-  page.changed()
-  try {
-    const other = await putUnlessTaken(page, pool, file, confirmed)
-    if (other) {
-      const why = confirmed ? 'the object has changed since you were asked' : `pool ${pool} already has an object with this name`
-      fail(transfer, `not stored: ${why} (${size(other.size)}); this file has ${size(file.size)}`)
-      transfer.replace = () => store(page, pool, file, transfer, other)
-    } else {
-      stored++
-      Object.assign(transfer, { text: `stored ${size(file.size)} in pool ${pool}`, state: 'done' })
-      if (transfers.length === 1 && page.chosen && 'browse' in page.chosen) browse(page, { browse: pool, object })
-    }
-  } catch (error) {
-    fail(transfer, messageOf(error))
+async function store(page, transfer, file, confirmed, signal) {
+  const { pool } = transfer
+  transfer.text = `storing ${size(file.size)}…`
+  const other = await putUnlessTaken(accessTo(page, signal), pool, file, confirmed)
+  if (other) {
+    const why = confirmed ? 'the object has changed since you were asked' : `pool ${pool} already has an object with this name`
+    transfer.again = { label: 'replace', work: signal => store(page, transfer, file, other, signal) }
+    throw new Error(`${why} (${size(other.size)}); this file has ${size(file.size)}`)
   }
-  report(page, pool, transfer)
+  stored++
+  Object.assign(transfer, { text: `stored ${size(file.size)} in pool ${pool}`, state: 'done', again: undefined })
+  if (transfers.length === 1 && page.chosen && 'browse' in page.chosen) browse(page, { browse: pool, object: file.name })
 }
 
 /**
  * putUnlessTaken stores a file, unless that would overwrite anything but the confirmed version. It then returns the
  * object that is in the way.
- * @param {Page} page
+ * @param {import('../sources/access.js').Access | null} access
  * @param {string} pool
  * @param {File} file
  * @param {StoredObject | null} confirmed
  * @returns {Promise<StoredObject | null>}
  */
-async function putUnlessTaken(page, pool, file, confirmed) {
-  const access = accessTo(page)
+async function putUnlessTaken(access, pool, file, confirmed) {
   for (let attempt = 1; ; attempt++) {
     /** @type {StoredObject | null} */
     const old = (await access?.ask('stat', pool, { object: file.name }))?.object ?? null
@@ -183,49 +246,31 @@ async function putUnlessTaken(page, pool, file, confirmed) {
 }
 
 /**
- * download saves an object as a file.
- * @param {Page} page
- * @param {string} pool
- * @param {string} object
- */
-export async function download(page, pool, object) {
-  const [transfer] = begin([object])
-  transfer.text = 'downloading…'
-  page.changed()
-  try {
-    const blob = await accessTo(page)?.get(pool, object) ?? new Blob()
-    const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(blob), download: object })
-    link.click()
-    setTimeout(() => URL.revokeObjectURL(link.href), 60_000) // the browser reads it after the click returns
-    Object.assign(transfer, { text: `downloaded ${size(blob.size)}`, state: 'done' })
-  } catch (error) {
-    fail(transfer, `not downloaded: ${messageOf(error)}`)
-  }
-  report(page, pool, transfer)
-}
-
-/**
- * report shows the outcome of a transfer. A failure reopens the box if the user has closed it in the meantime.
- * @param {Page} page
- * @param {string} pool
- * @param {Transfer} transfer
- */
-function report(page, pool, transfer) {
-  if (transfer.state === 'failed' && !(page.chosen && 'browse' in page.chosen)) browse(page, { browse: pool })
-  page.changed()
-}
-
-/**
- * transferLines renders the transfers.
+ * transferLines renders the transfers, after buttons for whatever several of them have in common.
  * @param {Page} page
  */
 export function transferLines(page) {
-  const dismiss = (/** @type {Transfer} */ transfer) => {
-    transfers = transfers.filter(t => t !== transfer)
-    page.changed()
+  const busy = transfers.filter(t => t.state === 'busy')
+  const failed = transfers.filter(t => t.state === 'failed')
+  const retriable = failed.filter(t => t.again?.label === 'retry')
+  const button = (/** @type {string} */ name, /** @type {string} */ text, /** @type {() => unknown} */ act) =>
+    h('button', { key: name, class: `plain ${name}`, 'aria-label': text === '×' && name, onclick: () => {
+      act()
+      page.changed()
+    } }, text)
+  const dismiss = (/** @type {Transfer[]} */ some) => {
+    const gone = new Set(some)
+    transfers = transfers.filter(t => !gone.has(t))
   }
-  return h('ul', { key: 'transfers', class: 'transfers', 'aria-live': 'polite' }, ...transfers.map(t => h('li', { class: t.state },
-    h('span', {}, h('bdi', {}, printable(t.name)), ' ', t.state === 'busy' ? t.text : sentence(t.text)),
-    t.replace && h('button', { class: 'plain replace', onclick: t.replace }, 'replace'),
-    t.state !== 'busy' && h('button', { class: 'plain', 'aria-label': 'dismiss', onclick: () => dismiss(t) }, '×'))))
+  return [
+    (busy.length > 1 || failed.length > 1) && h('div', { key: 'all transfers', class: 'pages all-transfers' },
+      h('span', {}, [busy.length > 0 && `${busy.length} to go`, failed.length > 0 && `${failed.length} failed`].filter(Boolean).join(', ')),
+      busy.length > 1 && button('cancel', 'cancel all', () => busy.forEach(t => t.cancel?.())),
+      retriable.length > 1 && button('retry', 'retry all', () => runInOrder(page, retriable)),
+      failed.length > 1 && button('dismiss', 'dismiss all', () => dismiss(failed))),
+    h('ul', { key: 'transfers', class: 'transfers', 'aria-live': 'polite' }, ...transfers.map(t => h('li', { class: t.state },
+      h('span', {}, h('bdi', {}, printable(t.name)), ' ', t.state === 'busy' ? t.text : sentence(t.text)),
+      t.state === 'failed' && t.again && button(t.again.label, t.again.label, () => runInOrder(page, [t])),
+      t.state === 'busy' ? button('cancel', 'cancel', () => t.cancel?.()) : button('dismiss', '×', () => dismiss([t]))))),
+  ]
 }

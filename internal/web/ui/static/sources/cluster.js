@@ -3,7 +3,9 @@ import { Unconfirmed } from '../dashboard/actions.js'
 import { openDialog, textToCopy } from '../shared/dialog.js'
 import { h } from '../shared/dom.js'
 import { listen } from './events.js'
+import { messageOf } from '../shared/query.js'
 import { headersWith } from '../shared/token.js'
+import { sentence } from '../shared/words.js'
 
 /** @typedef {import('../shared/page.js').Page} Page */
 
@@ -59,8 +61,8 @@ export function cluster(about) {
  * @param {Record<string, string>} headers
  */
 async function copySteps(headers) {
-  const { yaml } = await request('api/done', { headers }).catch((/** @type {Error} */ error) => ({ yaml: '', error }))
-  if (!yaml) return openDialog('No scenario yet', h('p', {}, 'Break something first: each click becomes a step.'))
+  const { yaml, error } = await request('api/done', { headers }).catch(error => ({ error }))
+  if (error) return openDialog('Cannot copy the scenario', h('p', { class: 'refusal' }, sentence(messageOf(error))))
   openDialog('These clicks as a scenario',
     h('p', {}, 'Save it as FILE, then replay it in the simulator or on a new lab:'),
     textToCopy('zeph sim run --seed 1 --scenario FILE'),
@@ -70,6 +72,9 @@ async function copySteps(headers) {
 
 /** Conflict is the error of a write whose object is no longer in the state that the write expects. */
 export class Conflict extends Error {}
+
+/** Rejected is an error that the server has sent, for a request that has had no effect. */
+export class Rejected extends Error {}
 
 /**
  * request returns the JSON response, or throws the error that it contains.
@@ -84,6 +89,7 @@ export async function request(address, how) {
   })
   if (answer.confirm) throw new Unconfirmed(answer.error)
   if (response.status === 412) throw new Conflict(answer.error)
+  if (answer.error && !answer.unknown) throw new Rejected(answer.error)
   if (!response.ok || answer.error) throw new Error(answer.error ?? `${address}: ${response.status} ${response.statusText}`)
   return answer
 }
