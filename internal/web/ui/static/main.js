@@ -30,6 +30,7 @@ import { drawVerdict, drawWaiting } from './dashboard/verdict.js'
 /** @param {Page} page */
 function drawAll(page) {
   document.body.classList.toggle('stale', page.stale)
+  document.body.classList.toggle('behind', Boolean(page.moment) && page.behind)
   if (!page.moment) return drawWaiting(page)
   drawLesson(page) // first, because its column takes width from the others
   drawTop(page)

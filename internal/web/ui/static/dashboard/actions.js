@@ -1,7 +1,8 @@
 // Buttons that take a scenario step, and the status line that shows a step's preview, progress and outcome.
 import { closeDialog, openDialog } from '../shared/dialog.js'
 import { $, draw, h } from '../shared/dom.js'
-import { count, list, osdName, sentence } from '../shared/words.js'
+import { messageOf } from '../shared/query.js'
+import { clock, count, list, osdName, sentence } from '../shared/words.js'
 
 /**
  * @typedef {import('../shared/page.js').Page} Page
@@ -51,11 +52,29 @@ const noQuorum = 'the monitors have no quorum, so the map cannot change'
 /** Unconfirmed is the error for a step that the cluster takes only if the user accepts the harm that it describes. */
 export class Unconfirmed extends Error {}
 
-/** @type {Set<string>} the steps in flight, as JSON */
+/** @type {Set<string>} the steps in flight, by keyOf */
 const pending = new Set()
 
 /**
- * actionButtons renders the actions that the server offers. One that needs a missing tool is disabled and says why.
+ * keyOf is the same for steps that must not overlap. An addition changes what the next one's button would ask for.
+ * @param {Step} step
+ */
+const keyOf = step => step.do === 'add' ? step.do : JSON.stringify(step)
+
+/**
+ * hindrance returns why a step cannot be taken, or ''. Its values come from the view, so the view of a real cluster must
+ * be live. The simulator instead goes back to the moment that is shown.
+ * @param {Page} page
+ * @param {Step} step
+ */
+function hindrance(page, step) {
+  if (page.behind) return 'this view is not live, so go live first'
+  if (page.stale) return 'this view is out of date, so wait until it is live again'
+  return page.about.cannot?.[step.do] ?? ''
+}
+
+/**
+ * actionButtons renders the actions that the server offers. One that cannot be taken is disabled and says why.
  * @param {Page} page
  * @param {(Action | false | undefined)[]} actions
  */
@@ -71,7 +90,7 @@ export function actionButtons(page, actions) {
     return h('button', {
       key: action.label, title: effects[action.step.do], 'data-do': action.step.do,
       class: action.harmless ? 'harmless' : '', 'aria-describedby': 'outcome',
-      'aria-disabled': action.step.do in cannot && 'true', 'aria-busy': pending.has(JSON.stringify(action.step)) && 'true',
+      'aria-disabled': hindrance(page, action.step) !== '' && 'true', 'aria-busy': pending.has(keyOf(action.step)) && 'true',
       onpointerenter: (/** @type {PointerEvent} */ event) => event.pointerType !== 'touch' && point(event),
       onfocus: (/** @type {FocusEvent} */ event) => /** @type {Element} */ (event.currentTarget).matches(':focus-visible') && point(event),
       onpointerleave: leave, onblur: leave,
@@ -122,9 +141,6 @@ async function previewOf(page, step) {
   }
 }
 
-/** @param {unknown} error */
-const messageOf = error => error instanceof Error ? error.message : String(error)
-
 /**
  * press handles a click. A step that moves data must be confirmed on a real cluster, and on a touch screen, which
  * cannot show the preview beforehand.
@@ -134,7 +150,7 @@ const messageOf = error => error instanceof Error ? error.message : String(error
  */
 async function press(page, action, touched) {
   const stuck = moving.includes(action.step.do) && !page.moment.frame.status
-  const why = page.about.cannot?.[action.step.do] ?? (stuck && noQuorum)
+  const why = hindrance(page, action.step) || (stuck && noQuorum)
   if (why) return page.report('error', `${action.label}: ${why}`)
   if (action.open) return action.open()
   if (!moving.includes(action.step.do) || (!touched && page.about.kind !== 'cluster')) return take(page, action)
@@ -163,23 +179,30 @@ function ask(page, action, effect, harmful) {
 }
 
 /**
- * take takes an action's step and reports the outcome.
+ * take takes an action's step and reports the outcome. It returns the error that it has reported, or ''.
  * @param {Page} page
  * @param {Action} action
  * @param {boolean} [confirmed] the user has accepted the harm
  */
 export async function take(page, action, confirmed) {
   const { label, step, done } = action
-  const key = JSON.stringify(step)
+  const key = keyOf(step)
+  const fail = (/** @type {string} */ text) => {
+    page.report('error', text)
+    return text
+  }
+  const why = hindrance(page, step) || (pending.has(key) && 'the previous click is still in progress')
+  if (why) return fail(`${label}: ${why}`)
   page.report('busy', `${label}: in progress…`)
-  if (pending.has(key)) return
   pending.add(key)
   try {
     const setback = await (confirmed ? page.source.confirm?.(step) : page.source.act?.(step))
-    page.report(setback ? 'error' : 'good', setback || done)
+    if (setback) return fail(setback)
+    page.report('good', done)
+    return ''
   } catch (error) {
-    page.report('error', `${label}: ${messageOf(error)}`)
     if (error instanceof Unconfirmed) ask(page, action, error.message, true)
+    return fail(`${label}: ${messageOf(error)}`)
   } finally {
     pending.delete(key)
   }
@@ -203,21 +226,26 @@ function describe({ moment: { frame } }, { text, warning, changes = [] }) {
  */
 export function drawOutcome(page) {
   if (page.aim && !page.aim.button.isConnected) page.aim = null // a removed button gets no leave event
+  if (page.behind) page.aim = null
   if (page.aim) refresh(page, page.aim)
   const { level, text } = lineOf(page)
   const line = $('outcome')
-  line.hidden = !page.source.act
+  line.hidden = !page.source.act && !page.behind
   line.className = level
   line.onclick = () => { // on a phone, the line covers the bottom of the screen
     page.outcome = null
     page.changed()
   }
-  draw(line, sentence(text))
+  draw(line, sentence(text), page.behind && h('button', { key: 'live', onclick: () => page.goLive() }, 'Go live'))
 }
 
 /** @param {Page} page */
 function lineOf(page) {
   const { aim, outcome } = page
+  if (page.behind) {
+    const buttons = page.source.act ? ', and the buttons are off' : ''
+    return { level: 'past', text: `Not live: this is the cluster at ${clock(page.moment.time)}${buttons}` }
+  }
   if (!aim) return outcome ?? { level: 'idle', text: 'Point at a button to preview what would move' }
   const { action: { label }, preview, error } = aim
   if (error) return { level: 'warning', text: `${label}: ${error}` }

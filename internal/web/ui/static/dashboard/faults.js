@@ -1,7 +1,9 @@
 // The actions on selected daemons: faults, and changes that move data to or from OSDs.
 import { actionButtons } from './actions.js'
+import { osdsBelow } from './buckets.js'
 import { chosen, engineButtons, mayHaveStopped } from './compose.js'
 import { h } from '../shared/dom.js'
+import { list } from '../shared/words.js'
 
 /**
  * @typedef {import('../shared/page.js').Page} Page
@@ -54,14 +56,14 @@ export function faultsOf({ about, moment: { frame } }, target) {
   if (about.compose) return networkFaultsOf(frame, target)
   const inState = (/** @type {string[]} */ ...states) => daemons.filter(name => frame.daemons?.some(d => d.name === name && states.includes(d.state)))
   const running = inState('runs')
-  const isCut = frame.partitions?.some(side => (target.site ? isSiteOf : isSameSet)(side, daemons))
+  const cut = enclosing(frame, frame.partitions ?? [], target)
   const disks = daemons.length === 1 && daemons[0].startsWith('osd.') ? running : []
   return [
     actionOn(target, inState('dead'), 'Start', { do: 'start' }, name => `${name} has been started`),
     actionOn(target, inState('paused', 'hung'), 'Resume', { do: 'resume' }, name => `${name} is running again`),
     actionOn(target, inState('runs', 'paused', 'hung'), 'Kill', { do: 'kill' }, name => `${name} has been killed`),
     actionOn(target, running, 'Pause', { do: 'pause' }, name => `${name} is paused`),
-    isCut ? healing(target) : running.length > 0 && actionOn(target, daemons, 'Cut its links', { do: 'cut' }, name => `${name} is partitioned from all other daemons`),
+    cut ? healing(cut) : running.length > 0 && actionOn(target, daemons, 'Cut its links', { do: 'cut' }, name => `${name} is partitioned from all other daemons`),
     actionOn(target, disks, 'Slow its disk', { do: 'slow', by: 300e6, for: lasts }, name => `each commit on ${name} takes 300 ms longer, for 20 s`),
     actionOn(target, disks, 'Hang its disk', { do: 'stick', for: lasts }, name => `the disk of ${name} hangs for 20 s`),
     actionOn(target, disks, 'Corrupt a block', { do: 'rot' }, name => `a block on ${name} is corrupt, which goes unnoticed until it is read: try a deep scrub`),
@@ -76,15 +78,43 @@ export function faultsOf({ about, moment: { frame } }, target) {
 function networkFaultsOf(frame, target) {
   const { faults = [] } = frame
   const { duration, delay } = chosen
-  const own = faults.filter(fault => !fault.of_run && target.daemons.some(name => fault.side.includes(name)))
-  const [isCut, isDelayed] = ['cut', 'delay'].map(verb => own.some(fault => fault.verb === verb))
+  const sidesOf = (/** @type {string} */ verb) => faults.filter(f => f.verb === verb && !f.of_run).map(f => f.side)
+  const [cut, delayed] = ['cut', 'delay'].map(verb => enclosing(frame, sidesOf(verb), target))
   const responds = !target.daemons.every(name => mayHaveStopped(frame, name))
   return [
-    isCut ? healing(target) : responds && actionOn(target, target.daemons, 'Cut its links', { do: 'cut', for: duration.ns },
+    cut ? healing(cut) : responds && actionOn(target, target.daemons, 'Cut its links', { do: 'cut', for: duration.ns },
       name => `${name} is partitioned from all other daemons, for ${duration.label}`),
-    isDelayed ? undelaying(target) : responds && actionOn(target, target.daemons, 'Delay its links', { do: 'delay', by: delay.ns, for: duration.ns },
+    delayed ? undelaying(delayed) : responds && actionOn(target, target.daemons, 'Delay its links', { do: 'delay', by: delay.ns, for: duration.ns },
       name => `each message to or from ${name} takes ${delay.label} longer, for ${duration.label}`),
   ]
+}
+
+/**
+ * enclosing returns the smallest side of a fault that has all of a target's daemons, such as the partitioned host of an
+ * OSD. The whole side is healed, because a scenario cannot heal a part of it.
+ * @param {Frame} frame
+ * @param {string[][]} sides
+ * @param {Target} target
+ */
+function enclosing(frame, sides, { daemons }) {
+  const [side] = sides.filter(side => daemons.every(name => side.includes(name))).sort((a, b) => a.length - b.length)
+  return side && targetOf(frame.tree?.nodes ?? [], side)
+}
+
+/**
+ * targetOf names one side of a fault.
+ * @param {TreeNode[]} nodes
+ * @param {string[]} side
+ * @returns {Target}
+ */
+export function targetOf(nodes, side) {
+  const zone = nodes.find(n => n.type === 'zone' && isSiteOf(side, osdsBelow(nodes, n).map(osd => osd.name)))
+  const bucket = zone ?? (side.length > 1 && ['host', 'rack'].flatMap(type => nodes.filter(n => n.type === type))
+    .find(n => isSameSet(side, osdsBelow(nodes, n).map(osd => osd.name))))
+  const name = bucket ? `${bucket.type} ${bucket.name}` : list(side)
+  const hasClients = side.some(node => node.startsWith('client.')) // a step can only name them all
+  const daemons = [...side.filter(node => !node.startsWith('client.')), ...(hasClients ? ['clients'] : [])]
+  return { name, daemons, site: Boolean(zone) }
 }
 
 /**
@@ -110,7 +140,7 @@ export const isSameSet = (a, b) => a.length === b.length && a.every(name => b.in
  * @param {string[]} side
  * @param {string[]} osds
  */
-export const isSiteOf = (side, osds) => side.length > osds.length && isSameSet(side.filter(name => name.startsWith('osd.')), osds)
+const isSiteOf = (side, osds) => side.length > osds.length && isSameSet(side.filter(name => name.startsWith('osd.')), osds)
 
 /**
  * movesOf returns the actions that move data to or from a target's OSDs.

@@ -10,18 +10,16 @@ const turn = 50 // milliseconds
 /** @param {Page} page */
 export function drawPlayer(page) {
   const live = page.about.kind === 'cluster' || page.about.kind === 'lab'
-  const behind = page.at < page.last
-  const slow = page.playing && !behind && page.pace > 0 && page.pace < 0.8 * page.speed
+  const { behind } = page
+  const slow = page.playing && page.at === page.last && page.pace > 0 && page.pace < 0.8 * page.speed
   draw($('player'),
     h('button', { class: 'play', 'aria-label': page.playing ? 'pause' : 'play', onclick: () => page.togglePlaying() },
       h('svg', { viewBox: '0 0 16 16', 'aria-hidden': 'true' }, h('path', { d: page.playing ? 'M4 3h3v10h-3zM9 3h3v10h-3z' : 'M4 2.5l9.5 5.5-9.5 5.5z' }))),
     h('button', { 'aria-label': `speed ${page.speed}`, title: slow ? `this machine simulates ${page.pace.toFixed(1)} seconds per second` : 'change the speed', onclick: () => faster(page) },
       `speed ${slow ? page.pace.toFixed(1) : page.speed === 0.25 ? '¼' : page.speed}×`),
     h('span', { class: 'clock' }, clock(page.moment.time)),
-    live && h('button', { class: `now${behind ? '' : page.stale ? ' stale' : ' is'}`, 'aria-pressed': String(!behind), title: 'show the newest moment', onclick: () => {
-      page.playing = true
-      page.show(page.last)
-    } }, behind ? 'go live' : page.stale ? 'not live' : 'live'))
+    live && h('button', { class: `now${behind ? '' : page.stale ? ' stale' : ' is'}`, 'aria-pressed': String(!behind), title: 'show the newest moment', onclick: () => page.goLive() },
+      behind ? 'go live' : page.stale ? 'not live' : 'live'))
 }
 
 /** @param {Page} page */

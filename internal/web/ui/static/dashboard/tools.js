@@ -1,12 +1,12 @@
 // The actions on the whole cluster, above the map, and the ongoing partitions and balancing, below it.
 import { actionButtons, take } from './actions.js'
-import { adding, osdsBelow } from './buckets.js'
+import { adding } from './buckets.js'
 import { faultSettings } from './compose.js'
 import { closeDialog, openDialog } from '../shared/dialog.js'
 import { $, draw, h } from '../shared/dom.js'
-import { healing, isSameSet, isSiteOf, undelaying } from './faults.js'
+import { healing, isSameSet, targetOf, undelaying } from './faults.js'
 import { objectsButton } from './objects.js'
-import { count, duration, list } from '../shared/words.js'
+import { count, duration, list, sentence } from '../shared/words.js'
 
 /**
  * @typedef {import('../shared/page.js').Page} Page
@@ -59,15 +59,21 @@ function visitorNote({ link_command }) {
 }
 
 /**
- * growth returns the actions that add an OSD to the smallest host, and a host of the same size.
+ * growth returns the actions that add an OSD to the smallest host that is not drained, and a host of the
+ * smallest size.
  * @param {TreeNode[]} nodes
  */
 function growth(nodes) {
-  const hosts = nodes.filter(n => n.type === 'host' && /^h\d+$/.test(n.name))
-    .map(n => ({ number: Number(n.name.slice(1)), osds: n.children.length }))
-    .sort((a, b) => a.osds - b.osds || a.number - b.number)
-  const next = Math.max(0, ...hosts.map(host => host.number)) + 1
-  return [hosts.length > 0 && adding('Add OSD', `h${hosts[0].number}`, 1), adding('Add host', `h${next}`, hosts[0]?.osds || 1)]
+  const numberOf = (/** @type {TreeNode} */ host) => Number(/^h(\d+)$/.exec(host.name)?.[1] ?? -1)
+  const hosts = nodes.filter(n => n.type === 'host')
+    .sort((a, b) => a.children.length - b.children.length || numberOf(a) - numberOf(b))
+  const smallest = hosts.find(host => numberOf(host) >= 0 && host.crush_weight > 0)
+  const next = Math.max(0, ...hosts.map(numberOf)) + 1
+  const newHost = adding('Add host', `h${next}`, hosts[0]?.children.length || 1)
+  return [
+    smallest && adding('Add OSD', smallest.name, 1),
+    newHost && { ...newHost, step: { ...newHost.step, new_host: true } },
+  ]
 }
 
 /**
@@ -112,13 +118,17 @@ function newPool(page, pools, nodes) {
   const label = 'Create pool'
   const step = { do: 'create', pool: `pool${n}`, pg_num: 16, size: Math.max(1, Math.min(3, hosts)) }
   const field = (/** @type {string} */ text, /** @type {import('../shared/dom.js').Props} */ props) => h('label', {}, text, h('input', { required: true, ...props }))
-  const submit = (/** @type {SubmitEvent} */ event) => {
+  const submit = async (/** @type {SubmitEvent} */ event) => {
     event.preventDefault()
-    const form = new FormData(/** @type {HTMLFormElement} */ (event.currentTarget))
+    const element = /** @type {HTMLFormElement} */ (event.currentTarget)
+    const form = new FormData(element)
     const pool = String(form.get('pool'))
-    closeDialog()
     const keys = form.has('size') ? { size: Number(form.get('size')) } : codes[Number(form.get('code'))].keys
-    take(page, { label, step: { do: 'create', pool, pg_num: Number(form.get('pgs')), ...keys }, done: `pool ${pool} has been created` })
+    const wanted = { do: 'create', pool, pg_num: Number(form.get('pgs')), ...keys }
+    const error = await take(page, { label, step: wanted, done: `pool ${pool} has been created` })
+    if (!element.isConnected) return // another dialog has replaced the form
+    if (error) draw($('form-error'), sentence(error)) // drawing the whole form would reset its fields
+    else closeDialog()
   }
   const pickCode = (/** @type {Event} */ event) => {
     const select = /** @type {HTMLSelectElement} */ (event.currentTarget)
@@ -133,7 +143,8 @@ function newPool(page, pools, nodes) {
       h('label', {}, 'Redundancy', h('select', { name: 'code', onchange: pickCode },
         h('option', { value: 'replicas' }, 'Replicas'), ...codes.map((code, i) => h('option', { value: String(i) }, code.label)))),
       field('Replicas', { name: 'size', type: 'number', min: 1, value: String(step.size) }),
-      h('button', { class: 'plain confirm' }, label)))
+      h('button', { class: 'plain confirm' }, label)),
+    h('p', { id: 'form-error', class: 'refusal', role: 'alert' }))
   return { label, step, done: '', harmless: true, open }
 }
 
@@ -172,20 +183,4 @@ function endOf({ moment }, fault) {
   if (fault?.of_run) return ', in a chaos run'
   if (!fault?.until_ms) return ''
   return `, ${duration(Math.max(0, Math.ceil((fault.until_ms - moment.time) / 1000)))} left`
-}
-
-/**
- * targetOf names one side of a fault.
- * @param {TreeNode[]} nodes
- * @param {string[]} side
- * @returns {import('./faults.js').Target}
- */
-function targetOf(nodes, side) {
-  const zone = nodes.find(n => n.type === 'zone' && isSiteOf(side, osdsBelow(nodes, n).map(osd => osd.name)))
-  const bucket = zone ?? (side.length > 1 && ['host', 'rack'].flatMap(type => nodes.filter(n => n.type === type))
-    .find(n => isSameSet(side, osdsBelow(nodes, n).map(osd => osd.name))))
-  const name = bucket ? `${bucket.type} ${bucket.name}` : list(side)
-  const hasClients = side.some(node => node.startsWith('client.')) // a step can only name them all
-  const daemons = [...side.filter(node => !node.startsWith('client.')), ...(hasClients ? ['clients'] : [])]
-  return { name, daemons, site: Boolean(zone) }
 }
