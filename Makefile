@@ -239,7 +239,7 @@ test-erasure: build ## run the tests of the Go and Python clients on erasure poo
 	@go test ./pkg/client -erasure
 	@ZEPH_TEST_ERASURE=1 $(MAKE) --no-print-directory python-test
 
-page-test: page-vet test-binaries image-binaries ## test the web UI in Chromium, and keep screenshots in dist/pictures
+page-test: page-vet test-binaries image-binaries ## test the web UI in Chromium and Firefox, and keep screenshots in dist/pictures
 	@rm -rf dist/pictures && mkdir -p dist/pictures
 	@go test -C test/page -short=false -count=1 -artifacts -outputdir "$(CURDIR)/dist/pictures" .
 

@@ -113,8 +113,10 @@ ci:
       # The simulator's tests take the same actions as these two.
       - TestLab/actions
       - TestLab/objects
-      # It starts containers.
+      # These start containers, a second browser, or a second cluster.
       - TestCompose
+      - TestFirefox
+      - TestOtherCluster
       # These simulate or animate long runs, which takes too much CPU time.
       - TestFollowExplainsOtherStalls
       - TestFollowFailover

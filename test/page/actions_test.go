@@ -42,10 +42,13 @@ func (p *tab) rewind(moment int) {
 	eval[any](p, fmt.Sprintf(`{ const time = document.querySelector('#strip input'); time.value = %d; time.oninput() }`, moment))
 }
 
+// isCurrent is a JavaScript expression that is true while frames arrive. Otherwise, the buttons are off.
+const isCurrent = `!document.body.classList.contains('stale')`
+
 // act clicks a button and waits for the status line to report the outcome.
 func (p *tab) act(within, label, outcome string) {
 	p.t.Helper()
-	p.activate(button(within, label))
+	p.activate(isCurrent + " && " + button(within, label))
 	p.says("#outcome:is(.good, .error)", outcome)
 }
 
@@ -154,8 +157,10 @@ func useEveryAction(p *tab, host, pool string) {
 	p.act(".partition:first-child", "Heal partition", "osd.0 is healed")
 	p.wait(`document.querySelector('[data-osd="0"]:not(.down, .dead)') && document.querySelectorAll('.osd.down').length === 2`)
 	p.says("#ongoing", "^host "+host+` partitioned\s+Heal partition$`)
-	p.act(".faults", "Heal partition", "is healed")
+	p.choose("osd." + eval[string](p, `document.querySelector('.host.cut .osd').dataset.osd`))
+	p.act(".faults", "Heal partition", "host "+host+" is healed")
 	p.settles(6, 32)
+	p.choose("host " + host)
 
 	p.act(".faults", "Drain its data", "add a host first")
 	p.grows("Add host", 8)
@@ -167,13 +172,14 @@ func useEveryAction(p *tab, host, pool string) {
 	p.moves(".faults", "Double weight", "has CRUSH weight 2", 32)
 	p.moves("#tools", "Double the PGs", "into 64 PGs", 64)
 
-	create := func(name, outcome string) {
-		eval[any](p, button("#tools", "Create pool")+".click()")
-		eval[any](p, fmt.Sprintf(`{ const form = document.querySelector('dialog[open] form'); form.pool.value = %q; form.pgs.value = 4; form.requestSubmit() }`, name))
-		p.says("#outcome:is(.good, .error)", outcome)
-	}
-	create(pool, "already exists")
-	create("more", "has been created")
+	p.activate(button("#tools", "Create pool"))
+	const form = `document.querySelector('dialog[open] form')`
+	eval[any](p, fmt.Sprintf(`{ const form = %s; form.pool.value = %q; form.pgs.value = 4; form.requestSubmit() }`, form, pool))
+	p.says("dialog[open] .refusal", "already exists")
+	p.pictures("rejected-pool")
+	eval[any](p, form+`.pool.value = 'more'; `+form+`.requestSubmit()`) // it still has the number of PGs
+	p.says("#outcome.good", "has been created")
+	p.wait("!" + form)
 	p.settles(9, 68)
 
 	p.previews("#tools", "Turn balancer on")

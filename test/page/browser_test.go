@@ -5,6 +5,7 @@ package page
 import (
 	"context"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -209,7 +210,7 @@ func (p *tab) press(keys string) {
 // picture saves a screenshot for go test -artifacts.
 func (p *tab) picture(name string) {
 	p.t.Helper()
-	if flag.Lookup("test.artifacts").Value.String() != "true" {
+	if !keepsPictures() {
 		return // it would be deleted unseen
 	}
 	png, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
@@ -220,6 +221,25 @@ func (p *tab) picture(name string) {
 		p.t.Errorf("picture %s: %v", name, err)
 	}
 }
+
+// pictures is picture in both themes, each on a laptop and on a phone.
+func (p *tab) pictures(name string) {
+	p.t.Helper()
+	if !keepsPictures() {
+		return
+	}
+	was := eval[[]int64](p, `[innerWidth, innerHeight]`)
+	for _, size := range [][2]int64{{1280, 800}, {390, 844}} {
+		p.do(chromedp.EmulateViewport(size[0], size[1]))
+		for _, theme := range []string{"dark", "light"} {
+			eval[any](p, fmt.Sprintf(`document.documentElement.dataset.theme = %q`, theme))
+			p.picture(fmt.Sprint(name, "-", theme, "-", size[0]))
+		}
+	}
+	p.do(chromedp.EmulateViewport(was[0], was[1]))
+}
+
+func keepsPictures() bool { return flag.Lookup("test.artifacts").Value.String() == "true" }
 
 // eval returns the value of a JavaScript expression, or of its promise, once the web UI has drawn any pending change.
 func eval[T any](p *tab, expression string) T {

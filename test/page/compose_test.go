@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/sim/scenario"
 	"zeph/internal/test/programs"
 	"zeph/internal/test/testenv"
 )
@@ -69,11 +68,9 @@ func omitLinkLocalAddresses(t *testing.T) {
 	t.Cleanup(func() { os.WriteFile(setting, was, 0) })
 }
 
-// repeatWithOwnEngine runs the test again, with a network and a container engine of its own.
-func repeatWithOwnEngine(t *testing.T) {
+// repeatWithoutUplink runs the test again, with a network and a container engine of its own.
+func repeatWithoutUplink(t *testing.T) {
 	t.Helper()
-	testenv.Program(t, "dockerd", "docker.io")
-	testenv.Program(t, "docker-compose", "docker-compose")
 	if os.Getuid() != 0 {
 		testenv.Needs(t, errors.New("scripts/no-uplink.sh needs root"))
 	}
@@ -171,14 +168,17 @@ func TestCompose(t *testing.T) {
 	testenv.Long(t, "starts containers")
 	findBrowser(t) // skip before building anything
 	if os.Getenv("ZEPH_NO_UPLINK") == "" {
-		repeatWithOwnEngine(t)
+		testenv.Program(t, "dockerd", "docker.io")
+		testenv.Program(t, "docker-compose", "docker-compose")
+		repeatWithoutUplink(t)
 		return
 	}
 	c := startCompose(t)
 	p := newTab(t, 1366, 768)
 	c.open(p)
 	for _, step := range []func(*compose, *tab){
-		loadAndScrub, partitionHost, delayOSD, partitionMonitors, outAndIn, killByCommand, exportClicks, withoutTheRelay,
+		loadAndScrub, partitionHost, delayOSD, partitionMonitors, outAndIn, killByCommand, exportClicks,
+		raftUnderCompose, courseUnderCompose, withoutTheRelay,
 	} {
 		p.settles(6, 32)
 		p.wait(`!document.querySelector('.partition') && !document.querySelector('.mon.gone')`)
@@ -244,7 +244,7 @@ func partitionMonitors(c *compose, p *tab) {
 func outAndIn(_ *compose, p *tab) {
 	p.choose("osd.1")
 	for _, to := range []string{"out", "in"} {
-		p.activate(button(".faults", "Mark "+to))
+		p.activate(isCurrent + " && " + button(".faults", "Mark "+to))
 		p.activate(button("dialog[open]", "Mark "+to))
 		p.says("#outcome.good", "is marked "+to)
 	}
@@ -266,13 +266,39 @@ func killByCommand(c *compose, p *tab) {
 }
 
 func exportClicks(_ *compose, p *tab) {
-	p.activate(button("header", "copy as scenario"))
-	p.says("dialog[open]", "do: delay")
-	text := eval[string](p, `matching('dialog pre').at(-1).textContent`)
-	if _, err := scenario.Parse("copied", []byte(text)); err != nil || strings.Contains(text, "Edit this file") {
-		p.t.Errorf("%v in\n%s", err, text)
-	}
-	p.activate(button("dialog", "close"))
+	p.exported("do: delay")
+}
+
+// raftUnderCompose partitions the leader with the Raft view's button, and pauses its successor by command.
+func raftUnderCompose(c *compose, p *tab) {
+	p.push("#raft")
+	first := p.leaderOtherThan("none")
+	p.activate(isCurrent + " && " + button(monCard(first), "Cut its links"))
+	p.leaderOtherThan(first)
+	p.hasRole(first, "candidate")
+	p.pictures("raft")
+	p.activate(isCurrent + " && " + button(monCard(first), "Heal partition"))
+	p.hasRole(first, "follower")
+
+	second := p.leaderOtherThan("none")
+	c.run("zeph chaos pause mon." + second)
+	p.hasRole(second, "no reply")
+	p.leaderOtherThan(second)
+	c.run("zeph chaos heal mon." + second)
+	p.hasRole(second, "follower")
+	showsTwoLeaders(p, second)
+	p.activate(button("#raftview", "Back to the map"))
+}
+
+// courseUnderCompose takes a lesson as a visitor, for which the container starts another process.
+func courseUnderCompose(c *compose, owner *tab) {
+	p := newTab(owner.t, 1366, 768)
+	p.open(c.page)
+	followCourse(p)
+	p.pick("first-object")
+	takeFirstLesson(p)
+	p.untilReloaded(`location.reload()`)
+	p.wait(`document.querySelector('.pg-story.closing')`)
 }
 
 // withoutTheRelay checks that the buttons depend only on the owner's link.

@@ -7,6 +7,7 @@ replace zeph => ../../
 require (
 	github.com/chromedp/cdproto v0.161.4
 	github.com/chromedp/chromedp v0.24.8
+	github.com/coder/websocket v1.8.17
 	github.com/yuin/goldmark v1.7.13
 	zeph v0.0.0-00010101000000-000000000000
 )

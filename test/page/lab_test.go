@@ -1,15 +1,18 @@
 package page
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"zeph/internal/sim"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/test/programs"
 	"zeph/internal/test/testenv"
@@ -71,6 +74,9 @@ func TestLab(t *testing.T) {
 	t.Run("restart", func(t *testing.T) { restartWithOpenTab(t, l) })
 	t.Run("objects", func(t *testing.T) { objectsOnLab(t, l) })
 	t.Run("racing uploads", func(t *testing.T) { racingUploadsOnLab(t, l) })
+	t.Run("failed uploads", func(t *testing.T) { failedUploadsOnLab(t, l) })
+	t.Run("past", func(t *testing.T) { pastOnLab(t, l) })
+	t.Run("replay", func(t *testing.T) { replayOfLab(t, l) })
 	t.Run("copied advice", func(t *testing.T) { copiedAdviceOnLab(t, l) })
 	t.Run("raft", func(t *testing.T) { raftOnLab(t, l) })
 	t.Run("course", func(t *testing.T) { courseOnLab(t, l) })
@@ -104,12 +110,100 @@ func TestLab(t *testing.T) {
 		// Set noout, because on a busy machine a partition may last long enough for OSDs to be marked out.
 		l.zeph("--cluster", filepath.Join(l.dir, "zeph.yaml"), "flag", "set", "noout")
 		useEveryAction(p, "h2", "demo")
-		eval[any](p, button("header", "copy as scenario")+".click()")
-		p.says("dialog[open]", "do: balancer")
-		if _, err := scenario.Parse("copied", []byte(eval[string](p, `[...document.querySelectorAll('dialog pre')].at(-1).textContent`))); err != nil {
-			t.Error(err)
-		}
+		p.exported("do: balancer")
+		addHostTwice(p, l)
 	})
+}
+
+// pastOnLab checks that no button acts while the view is paused or shows the past.
+func pastOnLab(t *testing.T, l *lab) {
+	p := newTab(t, 1366, 768)
+	p.open(l.link())
+	p.choose("osd.1")
+	for _, leave := range []func(){func() { p.push("#player .play") }, func() { p.rewind(0) }} {
+		leave()
+		p.says("#outcome.past", "^Not live")
+		p.says("#player .now", "go live")
+		eval[any](p, `matching('[data-do]').forEach(b => b.click())`)
+		if eval[bool](p, `!!document.querySelector('dialog[open], [data-do]:not([aria-disabled])')`) {
+			t.Error("a button is still on")
+		}
+		p.pictures("past")
+		p.checkAccessibility("the past")
+		p.activate(button("#outcome", "Go live"))
+		p.wait(`!document.querySelector('[data-do=add][aria-disabled]')`)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if slices.ContainsFunc(p.asked, func(url string) bool { return strings.Contains(url, "api/do") }) {
+		t.Error("a step was sent")
+	}
+}
+
+// replayOfLab kills a primary and starts it again. In the simulator, where the PG has other OSDs, the exported scenario
+// must do the same to the same OSD.
+func replayOfLab(t *testing.T, l *lab) {
+	at, _ := l.serve(t, "--cluster", l.clusterFile(), "--listen", "127.0.0.1:0") // it has no earlier steps
+	p := newTab(t, 1366, 768)
+	p.open(at + "/#token=" + l.token)
+	p.activate(button("header", "copy as scenario"))
+	p.says("dialog[open]", "No steps have been taken")
+	p.activate(button("dialog", "close"))
+	p.settles(6, 32)
+	p.search("1.3")
+	p.act(".faults", "Kill primary", "has been killed")
+	victim := strings.Fields(p.text("#outcome"))[0]
+	p.choose(victim)
+	p.act(".faults", "Start", "has been started")
+	s := p.exported("do: start")
+	run := sim.NewLive(sim.Options{Seed: 1, Scenario: s})
+	if err := run.Begin(); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range [][]string{{victim}, nil} {
+		run.Advance(s.Steps[i].At + time.Microsecond)
+		var dead []string
+		for _, d := range run.Frame(1, "").Daemons {
+			if d.State == "dead" {
+				dead = append(dead, d.Name)
+			}
+		}
+		if !slices.Equal(dead, want) || s.Steps[i].On.String() != victim {
+			t.Errorf("after %v, %q are dead, want %q", &s.Steps[i], dead, want)
+		}
+	}
+	p.settles(6, 32)
+}
+
+// exported copies the clicks as a scenario, which must match a pattern and need no editing.
+func (p *tab) exported(pattern string) *scenario.Scenario {
+	p.t.Helper()
+	p.activate(button("header", "copy as scenario"))
+	p.says("dialog[open]", pattern)
+	text := eval[string](p, `matching('dialog pre').at(-1).textContent`)
+	s, err := scenario.Parse("copied", []byte(text))
+	if err != nil || strings.Contains(text, "Edit this file") {
+		p.t.Fatalf("%v in\n%s", err, text)
+	}
+	p.activate(button("dialog", "close"))
+	return s
+}
+
+// addHostTwice sends the steps of two clicks at once, and then those of outdated views.
+func addHostTwice(p *tab, l *lab) {
+	add := func(host string, osds int) int {
+		step := fmt.Sprintf(`{"do":"add","on":"host %s","count":%d,"new_host":true}`, host, osds)
+		return l.post(l.token, "/api/do", strings.NewReader(step))
+	}
+	codes := make(chan int)
+	for range 2 {
+		go func() { codes <- add("h5", 2) }()
+	}
+	got := []int{<-codes, <-codes, add("h5", 2), add("h1", 2), add("h6", 1)}
+	if slices.Sort(got); !slices.Equal(got, []int{200, 409, 409, 409, 409}) {
+		p.t.Errorf("the statuses are %v, want one success", got)
+	}
+	p.settles(11, 68)
 }
 
 // fiveSeconds kills an OSD of a real lab with a click. Within five seconds the web UI must show what is wrong. When
@@ -165,19 +259,33 @@ func fiveSeconds(t *testing.T, l *lab) {
 	}
 }
 
-// courseOnLab follows the link from a lab's web UI to the course, and starts a lesson there.
 func courseOnLab(t *testing.T, l *lab) {
 	p := newTab(t, 1366, 768)
 	p.open(l.link())
+	followCourse(p)
+}
+
+// followCourse follows the link from a cluster's web UI to the course, and takes the first step of a lesson there.
+func followCourse(p *tab) {
+	p.t.Helper()
 	p.says("header a", "^Take the course$")
 	p.open(eval[string](p, `document.querySelector('header a').href`) + "#lesson=rack-loss")
 	p.says("#lesson h2", "A rack loses power")
 	p.atChapter("1 of 6")
 	p.wait(`document.querySelector('[data-node="osd.5"]')`)
+	p.tap("Continue")
+	p.atChapter("2 of 6")
 }
 
 // serveAsCluster starts a second web UI, which does not know that the cluster is a lab, and returns its address.
 func (l *lab) serveAsCluster(t *testing.T) string {
+	t.Helper()
+	at, _ := l.serve(t, "--listen", "127.0.0.1:0", "--cluster", l.copyClusterFile(t), "--keyring", l.dir)
+	return at
+}
+
+// copyClusterFile returns a cluster file outside the lab's directory, which leads to the cluster but not to the lab.
+func (l *lab) copyClusterFile(t *testing.T) string {
 	t.Helper()
 	cluster, err := os.ReadFile(filepath.Join(l.dir, "zeph.yaml"))
 	if err != nil {
@@ -187,8 +295,7 @@ func (l *lab) serveAsCluster(t *testing.T) string {
 	if err := os.WriteFile(elsewhere, cluster, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	at, _ := l.serve(t, "--listen", "127.0.0.1:0", "--cluster", elsewhere, "--keyring", l.dir)
-	return at
+	return elsewhere
 }
 
 // serve starts zeph serve, and returns its address and a function that kills it.

@@ -116,6 +116,7 @@ func storeAndFollow(p *tab, limit int) {
 	p.contains(".transfers .failed", fmt.Sprintf("the limit is %d MiB", limit>>20))
 	p.contains("#objects .rows", oddName)
 	p.picture("list")
+	p.push(".transfers .failed .dismiss")
 	if n := eval[int](p, `document.querySelectorAll('img, bdi *').length`); n != 0 {
 		t.Errorf("%d elements were made from a name", n)
 	}

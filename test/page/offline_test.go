@@ -15,10 +15,9 @@ import (
 	"zeph/internal/web/ui"
 )
 
-// TestOffline runs the simulator in the browser as WebAssembly. The web UI must make no external requests, and must
-// keep working after its server has stopped, for the whole first lesson, which is taken on a phone, and beyond.
-func TestOffline(t *testing.T) {
-	p := newTab(t, 390, 740)
+// serveStaticSite builds and serves the simulator as WebAssembly, with its web UI.
+func serveStaticSite(t *testing.T) *httptest.Server {
+	t.Helper()
 	program := filepath.Join(t.TempDir(), "play.wasm")
 	build := exec.Command("go", "-C", "../..", "build", "-trimpath", "-buildvcs=false", "-gcflags=all=-l", "-gcflags=runtime=", "-gcflags=internal/...=", "-ldflags=-s -w", "-o", program, "./cmd/play")
 	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm", "GOFLAGS=") // same settings as "make page"
@@ -39,7 +38,15 @@ func TestOffline(t *testing.T) {
 		mux.HandleFunc(name, func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, file) })
 	}
 	server := httptest.NewServer(mux)
-	defer server.Close()
+	t.Cleanup(server.Close)
+	return server
+}
+
+// TestOffline runs the simulator in the browser as WebAssembly. The web UI must make no external requests, and must
+// keep working after its server has stopped, for the whole first lesson, which is taken on a phone, and beyond.
+func TestOffline(t *testing.T) {
+	p := newTab(t, 390, 740)
+	server := serveStaticSite(t)
 	p.open(server.URL)
 	server.CloseClientConnections()
 	server.Close()

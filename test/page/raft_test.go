@@ -9,27 +9,67 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
+// monCard returns the selector of a monitor's card in the Raft view.
+func monCard(mon string) string { return "[data-mon=" + mon + "]" }
+
+func (p *tab) hasRole(mon, role string) {
+	p.t.Helper()
+	p.wait(fmt.Sprintf(`document.querySelector(%q)?.dataset.role === %q`, monCard(mon), role))
+}
+
+// leaderOtherThan waits until the Raft view shows another monitor as the leader, and returns that one.
+func (p *tab) leaderOtherThan(mon string) string {
+	p.t.Helper()
+	p.wait(`window.leader = document.querySelector('[data-mon][data-role=leader]:not(` + monCard(mon) + `)')?.dataset.mon`)
+	return eval[string](p, `leader`)
+}
+
+// showsTwoLeaders steps through the election that has replaced a paused leader, once that one is a follower.
+func showsTwoLeaders(p *tab, old string) {
+	p.t.Helper()
+	// It need not be the newest one, because a busy machine causes further elections.
+	term := eval[int](p, `fetch('api/raft').then(r => r.json()).then(({ elections }) =>
+		elections.findLast(e => e.steps.some(s => s.mon === '`+old+`' && s.kind === 'steps-down')).term)`)
+	p.activate(button(".raft-terms", fmt.Sprint("term ", term)))
+	p.says(".raft-controls", "step 1 of")
+	p.press(kb.ArrowRight + kb.ArrowRight)
+	p.says(".raft-controls", "step 3 of")
+	p.activate(`matching('.raft-steps button').find(b => b.innerText.includes('is the leader of term'))`)
+	p.wait(`document.querySelectorAll('.raft-stage [data-role=leader]').length === 2`)
+}
+
+// staysAtItsStep reloads the Raft view, and then lets a step arrive that comes before the chosen one.
+func staysAtItsStep(p *tab) {
+	p.t.Helper()
+	caption, position := p.text(".raft-caption"), p.text(".raft-controls span")
+	p.untilReloaded(`location.reload()`)
+	p.contains(".raft-caption", caption)
+	p.contains(".raft-controls", position)
+	eval[any](p, `{
+		const original = fetch
+		window.fetch = async (address, how) => {
+			const response = await original(address, how)
+			if (address !== 'api/raft') return response
+			const raft = await response.json()
+			for (const { steps } of raft.elections) steps.unshift({ mon: 'a', kind: 'late', text: 'a late arrival', count: 1 })
+			return Response.json(raft)
+		}
+	} null`)
+	p.says(".raft-steps", "a late arrival")
+	if got := p.text(".raft-caption"); got != caption {
+		p.t.Errorf("the view has moved from %q to %q", caption, got)
+	}
+}
+
 // raftOnLab does the exercises of docs/experiment/raft.md with the buttons of the Raft view.
 func raftOnLab(t *testing.T, l *lab) {
 	p := newTab(t, 1366, 768)
 	p.open(l.link())
-	card := func(mon string) string { return fmt.Sprintf("[data-mon=%s]", mon) }
-	is := func(mon, role string) {
-		t.Helper()
-		p.wait(fmt.Sprintf(`document.querySelector(%q)?.dataset.role === %q`, card(mon), role))
-	}
 	act := func(mon, label, outcome string) {
 		t.Helper()
-		p.activate(button(card(mon), label))
+		p.activate(isCurrent + " && " + button(monCard(mon), label))
 		p.says(".raft-status.good", "mon."+mon+" "+outcome)
 	}
-	pictures := func(name string) {
-		for _, theme := range []string{"dark", "light"} {
-			eval[any](p, fmt.Sprintf(`document.documentElement.dataset.theme = %q`, theme))
-			p.picture(name + "-" + theme)
-		}
-	}
-	const leader = `document.querySelector('[data-mon][data-role=leader]')?.dataset.mon`
 
 	p.push("#raft")
 	cluster := "--cluster=" + filepath.Join(l.dir, "zeph.yaml")
@@ -40,36 +80,33 @@ func raftOnLab(t *testing.T, l *lab) {
 	p.press(kb.ArrowRight)
 	p.says(".raft-caption", "sends entry")
 	p.says(".raft-steps", "commits entry")
-	pictures("change")
+	p.pictures("change")
 	eval[any](p, button(".raft-terms", "Newest election")+".click()")
 
-	p.wait(leader)
-	old := eval[string](p, leader)
+	old := p.leaderOtherThan("none")
 	act(old, "Pause", "is paused")
-	is(old, "no reply")
-	p.wait(leader)
+	p.hasRole(old, "no reply")
+	p.leaderOtherThan(old)
 	p.push(`.raft-terms [title$=won]`)
 	// If both followers time out at once, they split the votes, and the term that one of them wins starts with a retry.
 	p.says(".raft-steps", "(times out|tries again)[^]*grants mon.. its vote[^]*is the leader of term")
-	pictures("paused")
+	p.pictures("paused")
 	act(old, "Resume", "is running again")
-	is(old, "follower")
-	p.push(`.raft-terms [title$=won]`)
-	p.says(".raft-steps", "mon."+old+" (steps down|follows)")
-	p.says(".raft-controls", "step 1 of")
-	p.press(kb.ArrowRight + kb.ArrowRight)
-	p.says(".raft-controls", "step 3 of")
-	pictures("resumed")
+	p.hasRole(old, "follower")
+	showsTwoLeaders(p, old)
+	p.pictures("resumed")
+	staysAtItsStep(p)
 	eval[any](p, button(".raft-terms", "Newest election")+".click()")
 
 	act("b", "Kill", "has been killed")
 	act("c", "Kill", "has been killed")
-	is("a", "candidate")
+	p.hasRole("a", "candidate")
 	p.says(".raft-head", "No leader is known")
 	p.says(".raft-steps", "gets no pre-vote from mon.b")
 	p.says(".raft-steps", `tries again \(\d+ times\)`)
-	p.wait(button(card("c"), "Start"))
-	pictures("minority")
+	p.wait(button(monCard("c"), "Start"))
+	p.pictures("minority")
+	p.exported("do: kill, on: mon.c")
 	if eval[bool](p, `[document.documentElement, ...matching('.raft-now', '.raft-past')].some(e => e.scrollHeight > e.clientHeight || e.scrollWidth > e.clientWidth)`) {
 		t.Error("the view does not fit")
 	}
@@ -77,7 +114,7 @@ func raftOnLab(t *testing.T, l *lab) {
 	// A visitor sees the same without buttons, even if the server starts now.
 	p.do(chromedp.EmulateViewport(390, 844))
 	p.open(l.serveAsCluster(t) + "#raft")
-	p.says(card("a"), "candidate")
+	p.says(monCard("a"), "candidate")
 	p.picture("phone")
 	if n := eval[int](p, `document.querySelectorAll('.raft-mons button').length`); n != 0 {
 		t.Errorf("a read-only web UI has %d buttons", n)

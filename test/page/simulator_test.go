@@ -2,9 +2,12 @@ package page
 
 import (
 	"fmt"
+	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"zeph/internal/sim"
 	"zeph/internal/sim/scenario"
@@ -24,6 +27,27 @@ func serveSimulator(t *testing.T, lessons ...scenario.Lesson) *httptest.Server {
 	server := httptest.NewServer(play.NewServer(lessons...))
 	t.Cleanup(server.Close)
 	return server
+}
+
+// TestReloadEndsTheRun checks that a reload tells the server to drop the old run, which would count toward its limit.
+func TestReloadEndsTheRun(t *testing.T) {
+	simulator, closed := play.NewServer(), make(chan struct{})
+	noteClose := sync.OnceFunc(func() { close(closed) })
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		simulator.ServeHTTP(w, r)
+		if r.URL.Path == "/sim/close" && r.Header.Get("Zeph-Token") != "" {
+			noteClose()
+		}
+	}))
+	t.Cleanup(server.Close)
+	p := newTab(t, 1366, 768)
+	p.open(server.URL + "#t=0")
+	p.untilReloaded(`location.reload()`)
+	select {
+	case <-closed:
+	case <-time.After(patience):
+		t.Error("the old run was not closed")
+	}
 }
 
 // TestSimulatorStops stops the server under a running page. Playback and each control must report that.

@@ -50,6 +50,10 @@ func TestStoryOfFailover(t *testing.T) {
 	p.press(kb.ArrowRight) // it must not pass the prediction
 	p.picture("prediction")
 	p.checkAccessibility("a prediction")
+	p.tap("Back")
+	p.atChapter("2 of 12")
+	p.click("#story-continue")
+	p.atChapter("3 of 12")
 	p.enter(".pg-story .options button:nth-child(2)")
 	p.atChapter("4 of 12")
 	p.click("#story-back")
@@ -77,7 +81,7 @@ func TestStoryOfFailover(t *testing.T) {
 		p.atChapter(fmt.Sprint(chapter, " of 12"))
 	}
 	p.click("#story-continue")
-	p.click("#story-controls")
+	p.tap("Take the controls")
 	p.says(".pg-caption", "Your turn")
 	p.click("#pg-read")
 	p.rests("returns x = B")
@@ -317,6 +321,42 @@ func TestStoryFits(t *testing.T) {
 	}
 	p.enter("#show-all")
 	p.wait(`document.querySelector('#pg-write')`)
+}
+
+// TestDoubleTap taps whatever replaces Continue. The timer that ends a double tap is held, so the machine's speed does
+// not matter.
+func TestDoubleTap(t *testing.T) {
+	p := newTab(t, 390, 740)
+	p.follow(serveSimulator(t).URL + "#lesson=one-write")
+	eval[any](p, `{
+		const original = setTimeout
+		window.setTimeout = (wake, ms) => ms === 500 ? void (window.endTap = wake) : original(wake, ms)
+	} null`)
+	tapAll := func(isNext, appears string) {
+		t.Helper()
+		eval[any](p, `(async ({ teller }) => {
+			while (!(`+isNext+`)) await (teller.isAsking ? teller.predict(0) : teller.proceed())
+		})(view)`)
+		p.push("#story-continue")
+		p.wait(`document.querySelector('` + appears + `')`)
+		eval[any](p, `matching('.pg-story button:not(.term, .pg-buttons #story-back)').forEach(b => b.click())`)
+	}
+	tapAll(`teller.story.chapters[teller.at + 1].prediction === 'asks'`, ".waiting .options")
+	if !eval[bool](p, `view.teller.isAsking`) {
+		t.Fatal("a double tap has left the question")
+	}
+	p.pictures("question")
+	eval[any](p, `endTap()`)
+	p.tap("I don’t know")
+	p.wait(`view.teller.guess === -1 && view.teller.isWaiting`)
+
+	tapAll(`teller.isLast`, ".pg-story.closing")
+	if !eval[bool](p, `location.hash.includes('one-write') && !view.page.showsAll`) {
+		t.Fatal("a double tap has left the conclusion")
+	}
+	eval[any](p, `endTap()`)
+	p.tap("Next lesson")
+	p.wait(`!location.hash.includes('one-write')`)
 }
 
 // TestContinueShowsThatItWorks holds the server's replies back after Continue has been pressed.

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -121,6 +122,58 @@ func racingUploadsOnLab(t *testing.T, l *lab) {
 			t.Errorf("a put with %s: status %d", condition, code)
 		}
 		holds(name, "faster")
+	}
+}
+
+// failedUploadsOnLab cancels uploads that wait, loses the connection of another one, and then retries them.
+func failedUploadsOnLab(t *testing.T, l *lab) {
+	p := newTab(t, 1366, 768)
+	p.open(l.link())
+	const warns = `!dispatchEvent(new Event('beforeunload', { cancelable: true }))`
+	line := func(n int) string { return fmt.Sprintf(".transfers li:nth-child(%d)", n) }
+	// Like requests for a PG that is not active, these wait until they are aborted.
+	eval[any](p, `{
+		window.send = fetch
+		window.fetch = (address, how) => {
+			if (address.includes('put?') && address.includes('=lost')) return Promise.reject(new TypeError('the connection is lost'))
+			if (!address.includes('=stuck')) return send(address, how)
+			return new Promise((_, reject) => { how.signal.onabort = () => reject(how.signal.reason) })
+		}
+		const dataTransfer = new DataTransfer()
+		for (const name of ['stuck', 'queued', 'lost', 'fine']) dataTransfer.items.add(new File([name], name))
+		document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }))
+	}`)
+	p.contains(line(2), "waiting")
+	if !eval[bool](p, warns) {
+		t.Error("a reload would drop the uploads without a warning")
+	}
+	p.push(line(2) + " .cancel")
+	p.contains(line(2), "Not stored: it was canceled")
+	p.pictures("uploads")
+	p.push(line(1) + " .cancel")
+	p.contains(line(4), "Stored")
+	if eval[bool](p, warns) {
+		t.Error("a reload warns, although no upload is in progress")
+	}
+
+	p.push("#browse")
+	p.wait(`document.querySelector('#objects').hidden`)
+	p.push("#browse")
+	p.wait(`document.querySelectorAll('.transfers li').length === 3`)
+	p.contains(line(1), "Not stored: it was canceled")
+	p.contains(line(3), "May or may not be stored: the connection is lost")
+	p.pictures("failed-uploads")
+	p.checkAccessibility("failed uploads")
+
+	eval[any](p, `void (window.fetch = send)`)
+	p.push(line(3) + " .retry")
+	p.contains(line(3), "Stored")
+	p.push(".all-transfers .retry")
+	p.wait(`document.querySelectorAll('.transfers .done').length === 3`)
+	for _, name := range []string{"stuck", "queued", "lost", "fine"} {
+		if got := l.zeph("--cluster", l.clusterFile(), "cat", "demo/"+name); got != name {
+			t.Errorf("%s holds %q", name, got)
+		}
 	}
 }
 
