@@ -27,6 +27,7 @@ func TestOtherCluster(t *testing.T) {
 	p.says(".notice", "not valid here")
 	p.paste(link)
 	p.settles(6, 32)
+	p.says("#selection", "An OSD shows its state") // and not that it can be killed
 	outAndIn(nil, p)
 	if verbs := eval[string](p, `matching('[data-do]').map(b => b.dataset.do).join()`); verbs != "out" {
 		t.Errorf("an OSD that is in offers %s", verbs)

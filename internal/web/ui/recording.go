@@ -90,6 +90,7 @@ func parts(files fs.FS) (html, style, script string, err error) {
 type bundle struct {
 	files  fs.FS
 	done   []string
+	open   []string // the modules that wait for their imports
 	script bytes.Buffer
 }
 
@@ -101,10 +102,14 @@ var (
 
 // add appends a module, preceded by the modules that it imports.
 func (b *bundle) add(name string) error {
+	if slices.Contains(b.open, name) {
+		return fmt.Errorf("%s imports %s: a bundle cannot have a cycle", strings.Join(b.open, " imports "), name)
+	}
 	if slices.Contains(b.done, name) {
 		return nil
 	}
-	b.done = append(b.done, name)
+	b.done, b.open = append(b.done, name), append(b.open, name)
+	defer func() { b.open = b.open[:len(b.open)-1] }()
 	source, err := fs.ReadFile(b.files, name)
 	if err != nil {
 		return err

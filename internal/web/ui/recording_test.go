@@ -59,6 +59,7 @@ func TestBundleRefusesWhatItWouldBreak(t *testing.T) {
 		"const end = '</script>'",
 		"import { a } from './absent.js'",
 		"import { a } from './no-identifier.js'",
+		"import { a } from './main.js'",
 	} {
 		b := bundle{files: fstest.MapFS{"main.js": {Data: []byte(source)}, "no-identifier.js": {}}}
 		if err := b.add("main.js"); err == nil {

@@ -1,21 +1,11 @@
-// Hosts, racks and zones: their OSDs, and the panel of a selected one.
+// Hosts, racks and zones: the panel of a selected one.
+import { osdsBelow } from './tree.js'
 import { h } from '../shared/dom.js'
 import { actionGrid, faultsOf, movesOf } from './faults.js'
 import { hasReported } from '../shared/states.js'
 import { count, list, size } from '../shared/words.js'
 
 /** @typedef {import('../shared/page.js').Page} Page */
-
-/**
- * osdsBelow returns the OSDs in a bucket.
- * @param {TreeNode[]} nodes the whole tree, depth first
- * @param {TreeNode} bucket
- */
-export function osdsBelow(nodes, bucket) {
-  const rest = nodes.slice(nodes.indexOf(bucket) + 1)
-  const end = rest.findIndex(node => node.depth <= bucket.depth)
-  return rest.slice(0, end < 0 ? rest.length : end).filter(node => node.type === 'osd')
-}
 
 /**
  * adding returns the action that adds OSDs to a host, which need not exist yet.

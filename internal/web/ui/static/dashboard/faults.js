@@ -1,9 +1,8 @@
 // The actions on selected daemons: faults, and changes that move data to or from OSDs.
 import { actionButtons } from './actions.js'
-import { osdsBelow } from './buckets.js'
 import { chosen, engineButtons, mayHaveStopped } from './compose.js'
 import { h } from '../shared/dom.js'
-import { list } from '../shared/words.js'
+import { targetOf } from './tree.js'
 
 /**
  * @typedef {import('../shared/page.js').Page} Page
@@ -102,22 +101,6 @@ function enclosing(frame, sides, { daemons }) {
 }
 
 /**
- * targetOf names one side of a fault.
- * @param {TreeNode[]} nodes
- * @param {string[]} side
- * @returns {Target}
- */
-export function targetOf(nodes, side) {
-  const zone = nodes.find(n => n.type === 'zone' && isSiteOf(side, osdsBelow(nodes, n).map(osd => osd.name)))
-  const bucket = zone ?? (side.length > 1 && ['host', 'rack'].flatMap(type => nodes.filter(n => n.type === type))
-    .find(n => isSameSet(side, osdsBelow(nodes, n).map(osd => osd.name))))
-  const name = bucket ? `${bucket.type} ${bucket.name}` : list(side)
-  const hasClients = side.some(node => node.startsWith('client.')) // a step can only name them all
-  const daemons = [...side.filter(node => !node.startsWith('client.')), ...(hasClients ? ['clients'] : [])]
-  return { name, daemons, site: Boolean(zone) }
-}
-
-/**
  * undelaying returns the action that ends the delay of a target's links, and any partition around it.
  * @param {Target} target
  */
@@ -128,19 +111,6 @@ export const undelaying = target => actionOn(target, target.daemons, 'Heal its l
  * @param {Target} target
  */
 export const healing = target => actionOn(target, target.daemons, 'Heal partition', { do: 'heal' }, name => `the partition of ${name} is healed`)
-
-/**
- * @param {string[]} a
- * @param {string[]} b
- */
-export const isSameSet = (a, b) => a.length === b.length && a.every(name => b.includes(name))
-
-/**
- * isSiteOf reports whether one side of a partition consists of the given OSDs plus monitors or clients.
- * @param {string[]} side
- * @param {string[]} osds
- */
-const isSiteOf = (side, osds) => side.length > osds.length && isSameSet(side.filter(name => name.startsWith('osd.')), osds)
 
 /**
  * movesOf returns the actions that move data to or from a target's OSDs.

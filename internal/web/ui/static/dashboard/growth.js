@@ -1,5 +1,5 @@
 // What moved after OSDs were added, and why they are still not equally full.
-import { osdsBelow } from './buckets.js'
+import { osdsBelow } from './tree.js'
 import { h } from '../shared/dom.js'
 import { isOSD } from './shards.js'
 import { hasReported, kindOf } from '../shared/states.js'

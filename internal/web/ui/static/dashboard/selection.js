@@ -58,7 +58,7 @@ function nothing(page) {
   if (down) return ofOSD(page, down.osd)
   const check = status?.health.checks.find(c => !c.muted)
   if (check) return [h('h2', {}, sentence(check.summary)), ...explained(page, check)]
-  const act = page.source.act && page.about.verbs?.length
+  const act = page.source.act && page.about.verbs?.includes('kill')
   return [h('h2', {}, 'Select an OSD or a PG'), h('p', {}, act ? 'An OSD, a host, a rack or a monitor can be killed, paused or cut off. A PG shows where its copies are.' : 'An OSD shows its state. A PG shows where its copies are.')]
 }
 

@@ -4,8 +4,9 @@ import { adding } from './buckets.js'
 import { faultSettings } from './compose.js'
 import { closeDialog, openDialog } from '../shared/dialog.js'
 import { $, draw, h } from '../shared/dom.js'
-import { healing, isSameSet, targetOf, undelaying } from './faults.js'
+import { healing, undelaying } from './faults.js'
 import { objectsButton } from './objects.js'
+import { isSameSet, targetOf } from './tree.js'
 import { count, duration, list, sentence } from '../shared/words.js'
 
 /**

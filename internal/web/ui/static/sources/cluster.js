@@ -73,7 +73,7 @@ async function copySteps(headers) {
 /** Conflict is the error of a write whose object is no longer in the state that the write expects. */
 export class Conflict extends Error {}
 
-/** Rejected is an error that the server has sent, for a request that has had no effect. */
+/** Rejected is an error that the server has sent, unless it says that the outcome is unknown. */
 export class Rejected extends Error {}
 
 /**
