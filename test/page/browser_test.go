@@ -222,14 +222,14 @@ func (p *tab) picture(name string) {
 	}
 }
 
-// pictures is picture in both themes, each on a laptop and on a phone.
+// pictures is picture in both themes, each on a phone and on a laptop.
 func (p *tab) pictures(name string) {
 	p.t.Helper()
 	if !keepsPictures() {
 		return
 	}
 	was := eval[[]int64](p, `[innerWidth, innerHeight]`)
-	for _, size := range [][2]int64{{1280, 800}, {390, 844}} {
+	for _, size := range [][2]int64{{390, 844}, {1280, 800}} {
 		p.do(chromedp.EmulateViewport(size[0], size[1]))
 		for _, theme := range []string{"dark", "light"} {
 			eval[any](p, fmt.Sprintf(`document.documentElement.dataset.theme = %q`, theme))

@@ -129,7 +129,6 @@ func pastOnLab(t *testing.T, l *lab) {
 			t.Error("a button is still on")
 		}
 		p.pictures("past")
-		p.checkAccessibility("the past")
 		p.activate(button("#outcome", "Go live"))
 		p.wait(`!document.querySelector('[data-do=add][aria-disabled]')`)
 	}

@@ -27,15 +27,18 @@ func (p *tab) leaderOtherThan(mon string) string {
 // showsTwoLeaders steps through the election that has replaced a paused leader, once that one is a follower.
 func showsTwoLeaders(p *tab, old string) {
 	p.t.Helper()
-	// It need not be the newest one, because a busy machine causes further elections.
-	term := eval[int](p, `fetch('api/raft').then(r => r.json()).then(({ elections }) =>
-		elections.findLast(e => e.steps.some(s => s.mon === '`+old+`' && s.kind === 'steps-down')).term)`)
+	// A busy machine causes further elections, and may even have deposed the leader before it was paused.
+	term := eval[int](p, `fetch('api/raft').then(r => r.json()).then(({ elections }) => {
+		const won = elections.filter(e => e.steps.some(s => s.kind === 'wins'))
+		return (won.findLast(e => e.steps.some(s => s.mon === '`+old+`' && s.kind === 'steps-down')) ?? won.at(-1)).term
+	})`)
 	p.activate(button(".raft-terms", fmt.Sprint("term ", term)))
 	p.says(".raft-controls", "step 1 of")
 	p.press(kb.ArrowRight + kb.ArrowRight)
 	p.says(".raft-controls", "step 3 of")
 	p.activate(`matching('.raft-steps button').find(b => b.innerText.includes('is the leader of term'))`)
-	p.wait(`document.querySelectorAll('.raft-stage [data-role=leader]').length === 2`)
+	p.wait(`document.querySelectorAll('.raft-stage [data-role=leader]').length ===
+		1 + matching('.raft-steps .later').filter(step => step.innerText.includes('steps down')).length`)
 }
 
 // staysAtItsStep reloads the Raft view, and then lets a step arrive that comes before the chosen one.

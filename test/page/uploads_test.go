@@ -127,7 +127,7 @@ func racingUploadsOnLab(t *testing.T, l *lab) {
 
 // failedUploadsOnLab cancels uploads that wait, loses the connection of another one, and then retries them.
 func failedUploadsOnLab(t *testing.T, l *lab) {
-	p := newTab(t, 1366, 768)
+	p := newTab(t, 390, 844)
 	p.open(l.link())
 	const warns = `!dispatchEvent(new Event('beforeunload', { cancelable: true }))`
 	line := func(n int) string { return fmt.Sprintf(".transfers li:nth-child(%d)", n) }

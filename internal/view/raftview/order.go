@@ -92,6 +92,11 @@ func (all eventsByMon) stepDownBefore(mon string, e *event) int {
 	return slices.IndexFunc(all[mon], func(s event) bool { return s.Kind == raftrecord.StepsDown && s.at.isBefore(e.at) })
 }
 
+// find returns the position of a monitor's first event of a kind, or -1.
+func (all eventsByMon) find(mon string, kind raftrecord.Kind) int {
+	return slices.IndexFunc(all[mon], func(e event) bool { return e.Kind == kind })
+}
+
 // markUnordered marks the step downs that follow the win only because evidence is missing.
 func markUnordered(story []placed) {
 	won := slices.IndexFunc(story, func(e placed) bool { return e.Kind == raftrecord.Wins })

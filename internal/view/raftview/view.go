@@ -106,18 +106,27 @@ func merge(replies []reply) *View {
 	return v
 }
 
-// postponeStepDowns moves a leader's step down to the next election if it is all that the leader did in one without a
-// winner. A paused leader cannot know that its followers have needed several terms to elect its successor.
+// postponeStepDowns moves a leader's step down from an election without a winner to the next one with a winner, unless
+// it is known to precede that win. A paused leader cannot know that its followers have needed several terms.
 func postponeStepDowns(events map[storyKey]eventsByMon) {
-	for _, key := range slices.SortedFunc(maps.Keys(events), storyKey.compare) {
-		next := events[storyKey{term: key.term + 1}]
-		if key.index != 0 || next == nil || events[key].leader() != "" {
+	var won eventsByMon // the next election with a winner
+	var win event
+	for _, key := range slices.Backward(slices.SortedFunc(maps.Keys(events), storyKey.compare)) {
+		all := events[key]
+		if key.index != 0 {
 			continue
 		}
-		for mon, own := range events[key] {
-			if len(own) == 1 && own[0].Kind == raftrecord.StepsDown {
-				next[mon] = append(own, next[mon]...)
-				delete(events[key], mon)
+		if leader := all.leader(); leader != "" {
+			won, win = all, event{}
+			if i := all.find(leader, raftrecord.Wins); i >= 0 {
+				win = all[leader][i]
+			}
+			continue
+		}
+		for mon, own := range all {
+			if i := all.find(mon, raftrecord.StepsDown); i >= 0 && won != nil && !own[i].at.isBefore(win.at) {
+				won[mon] = slices.Insert(won[mon], 0, own[i])
+				all[mon] = slices.Delete(own, i, i+1)
 			}
 		}
 	}

@@ -104,9 +104,10 @@ func TestOrderOfStepDown(t *testing.T) {
 // mon.a was paused, and its followers needed two terms to elect mon.b. Both led at once, if the times show that.
 func TestOldLeaderLeadsUntilItStepsDown(t *testing.T) {
 	for want, ages := range map[rec.Role]map[uint64]int64{rec.Leader: {1: 100}, "": nil} {
-		a := recorded("a", rec.State{}, rec.Event{Kind: rec.StepsDown}, rec.Event{Kind: rec.Follows, Peer: "b"})
+		a := recorded("a", rec.State{}, rec.Event{Kind: rec.StepsDown}, rec.Event{Kind: rec.Grants, Peer: "b"},
+			rec.Event{Kind: rec.Follows, Peer: "b"})
 		b := recorded("b", rec.State{}, rec.Event{Kind: rec.TimesOut, Peer: "a"}, rec.Event{Kind: rec.Wins})
-		a.record.Events[1].Term, b.record.Events[1].Term = 4, 4
+		a.record.Events[2].Term, b.record.Events[1].Term = 4, 4
 		a.record.Ages, b.record.Ages = ages, map[uint64]int64{1: 2000, 2: 1500}
 		now := time.Unix(1000, 0)
 		a.askedAt, a.repliedAt, b.askedAt, b.repliedAt = now, now, now, now
