@@ -40,7 +40,7 @@ type ListOptions struct {
 // object, so Info.Sum is set only for striped and empty objects.
 func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
-		what := &wire.List{Namespace: p.ns, All: opt.AllNamespaces, Omap: opt.OmapBytes}
+		what := &wire.List{Namespace: p.ns, All: opt.AllNamespaces, Omap: opt.OmapBytes, Prefix: opt.Prefix}
 		if opt.AllNamespaces && opt.After != "" {
 			yield(Info{}, p.wrap("list", "", errors.New("a listing of all namespaces cannot start after an object")))
 			return
@@ -82,7 +82,8 @@ func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter
 		for more := true; more; {
 			d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
 				return objecter.ListPool{Token: tok, Pool: objecter.Pool{ID: p.id, Name: p.name}, Snap: p.snap,
-					Namespace: what.Namespace, All: what.All, From: from, Max: what.Max, Omap: what.Omap, Timeout: timeout}
+					Namespace: what.Namespace, All: what.All, From: from, Max: what.Max, Omap: what.Omap,
+					Prefix: what.Prefix, Timeout: timeout}
 			})
 			if err != nil {
 				yield(nil, p.wrap("list", "", err))

@@ -55,6 +55,7 @@ func (s *scanner) next(ctx context.Context) (*wire.Listed, error) {
 			return nil, nil
 		}
 		list := objecter.ListPool{Pool: objecter.Pool{ID: s.p.id, Name: s.p.name}, Snap: s.p.snap, All: s.opt.Namespace == nil, From: s.from}
+		list.Prefix = s.opt.Prefix
 		if !list.All {
 			list.Namespace = *s.opt.Namespace
 		}

@@ -193,3 +193,23 @@ func TestGCAsksForNewSnapshots(t *testing.T) {
 	}})
 	expect(t, err, nil)
 }
+
+// A prefix is any bytes, but a request can carry only text of a limited length.
+func TestListWithAnyPrefix(t *testing.T) {
+	t.Parallel()
+	p := zephtest.Start(t, 1, 1).Pool("demo")
+	for _, name := range []string{"ä", "äb", "b"} {
+		_, err := p.Put(t.Context(), name, strings.NewReader("data"), client.PutOptions{})
+		expect(t, err, nil)
+	}
+	for prefix, want := range map[string]int{"ä": 2, "ä"[:1]: 2, "b": 1, "c": 0, strings.Repeat("b", 1<<20): 0} {
+		got := 0
+		for _, err := range p.List(t.Context(), client.ListOptions{Prefix: prefix}) {
+			expect(t, err, nil)
+			got++
+		}
+		if got != want {
+			t.Errorf("the prefix %.10q selects %d objects, want %d", prefix, got, want)
+		}
+	}
+}

@@ -122,6 +122,9 @@ type List struct {
 	Corrupt bool         `cbor:"7,keyasint,omitzero"` // the client understands the Corrupt field of listed objects
 	Omap    bool         `cbor:"8,keyasint,omitzero"` // report the size of each omap
 	Snap    osdmap.Epoch `cbor:"9,keyasint,omitzero"` // id of the snapshot to list; 0: the current objects
+	// If set, the reply may leave out the names that do not start with it, so a page may be empty although more follow.
+	// They still count toward Max. Releases up to 0.12 ignore this field.
+	Prefix string `cbor:"10,keyasint,omitempty"`
 }
 
 // Cursor is a position in the order of a PG's objects.

@@ -89,6 +89,8 @@ type ListPool struct {
 
 	Omap bool         // also return the size of each object's omap
 	Snap osdmap.Epoch // id of the snapshot to list; 0 for the current objects
+
+	Prefix string // the OSD may leave out the names that do not start with it
 }
 
 // MonCommand sends a command to the monitors.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"time"
+	"unicode/utf8"
 
 	"zeph/internal/core"
 	"zeph/pkg/osdmap"
@@ -163,8 +164,12 @@ func newOp(ev core.Event) (*op, time.Duration) {
 			body: &wire.List{Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max, Corrupt: true}}, ev.Timeout
 	case ListPool:
 		op, _ := newOp(List{Token: ev.Token, Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max})
-		op.pool, op.byPosition, op.body.(*wire.List).Omap = ev.Pool, true, ev.Omap
-		op.snap = ev.Snap
+		op.pool, op.byPosition, op.snap = ev.Pool, true, ev.Snap
+		body := op.body.(*wire.List)
+		body.Omap = ev.Omap
+		if len(ev.Prefix) <= store.MaxName && utf8.ValidString(ev.Prefix) { // or the OSD might reject the request
+			body.Prefix = ev.Prefix
+		}
 		return op, ev.Timeout
 	case Watch, Notify, ListWatchers:
 		return newWatchOp(ev)

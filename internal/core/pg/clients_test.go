@@ -205,6 +205,8 @@ func (op *clientOp) fillList(args []string) {
 			op.list.Max = uint32(number(value))
 		case "namespace":
 			op.list.Namespace = value
+		case "prefix":
+			op.list.Prefix = value
 		default:
 			panic("list: unknown option " + arg)
 		}

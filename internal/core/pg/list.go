@@ -3,6 +3,7 @@ package pg
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"zeph/internal/core"
@@ -203,8 +204,8 @@ func (li *lister) endRead(l *listing, res any) {
 	li.finishPage(l, page)
 }
 
-// finishPage ends a page before its first object in question, and replies with the rest. A client may take an empty
-// page for the end of the PG, so the listing continues instead of replying with one.
+// finishPage ends a page before its first object in question, and replies with the rest. A client that gives no
+// prefix may take an empty page for the end of the PG, so the listing continues instead of replying with one.
 func (li *lister) finishPage(l *listing, page *listed) {
 	reply := page.reply
 	inQuestion := func(k store.Key) bool { return li.isInQuestion(l, k) }
@@ -219,6 +220,9 @@ func (li *lister) finishPage(l *listing, page *listed) {
 		li.serveLists()
 		return
 	}
+	// The prefix applies only now, so that one request reads no more of the store than a page, however few names match.
+	isOther := func(o wire.Listed) bool { return !strings.HasPrefix(o.Name, l.list.Prefix) }
+	reply.Objects = slices.DeleteFunc(reply.Objects, isOther)
 	l.step, l.page, l.shownUpto = listWithheld, reply, li.own.info.LastUpdate
 	li.replyToLists()
 }

@@ -110,8 +110,8 @@ import (
 //	                     with snap=ID, a read or a listing uses that snapshot
 //	watch c1 OBJ [seen=E'S] [ack=GID.ID] [reply=TEXT]  starts a watch, or with seen renews it; gids count from 100
 //	unwatch c1 OBJ; notify c1 OBJ TEXT; watchers c1 OBJ
-//	list c1 [long] [max=N] [next] [namespace=NS]  lists one page, which ends with "…" if more follow. long shows the
-//	                     objects' details, and next continues after the client's last page
+//	list c1 [long] [max=N] [next] [namespace=NS] [prefix=P]  lists one page, which ends with "…" if more follow. long
+//	                     shows the objects' details, and next continues after the client's last page
 //	stat c1 OBJ; xattr c1 OBJ; omap c1 OBJ KEY VALUE; omapget c1 OBJ
 //	get c1 OBJ KEY       reads an omap key
 //
