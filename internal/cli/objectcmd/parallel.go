@@ -31,6 +31,7 @@ type failures struct {
 	mu      sync.Mutex
 	count   int
 	silent  int      // consecutive timeouts so far
+	gaveUp  error    // set after maxSilent of them
 	advices []string // deduplicated advice, printed at the end
 }
 
@@ -54,6 +55,10 @@ func (f *failures) add(err error) error {
 			return err
 		}
 	}
+	isSilence := errors.Is(err, client.ErrTimeout) || errors.Is(err, client.ErrUnknown)
+	if isSilence && f.gaveUp != nil { // hundreds of requests may time out together
+		return f.gaveUp
+	}
 	err = withLibraryAdvice(err)
 	if f.of == 1 {
 		return err
@@ -64,14 +69,16 @@ func (f *failures) add(err error) error {
 	if advice := cmdline.Advice(err); advice != "" && !slices.Contains(f.advices, advice) {
 		f.advices = append(f.advices, advice)
 	}
-	if !errors.Is(err, client.ErrTimeout) && !errors.Is(err, client.ErrUnknown) {
+	if !isSilence {
 		f.silent = 0
 		return nil
 	}
 	if f.silent++; f.silent < maxSilent {
 		return nil
 	}
-	return cmdline.WithAdvice(fmt.Errorf("the others were skipped: %w, %d times in a row", client.ErrTimeout, f.silent), "find out what is wrong: zeph status")
+	skipped := fmt.Errorf("the others were skipped: %w, %d times in a row", client.ErrTimeout, f.silent)
+	f.gaveUp = cmdline.WithAdvice(skipped, "find out what is wrong: zeph status")
+	return f.gaveUp
 }
 
 // end prints the collected advice and returns the command's error. That error carries only an exit code, because the

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
+	"zeph/internal/cli/app"
 	"zeph/pkg/client"
 )
 
@@ -16,6 +18,19 @@ func TestNewClusterStopsTheCommand(t *testing.T) {
 	fails := &failures{of: 2}
 	if err := fails.add(fmt.Errorf("put: %w", client.ErrNewCluster)); !errors.Is(err, client.ErrNewCluster) {
 		t.Errorf("got %v, want ErrNewCluster", err)
+	}
+}
+
+func TestSimultaneousTimeoutsDoNotFloodTheScreen(t *testing.T) {
+	var said strings.Builder
+	fails := &failures{a: &app.App{Stderr: &said}}
+	for i := 1; i <= smallInFlight; i++ {
+		if err := fails.add(client.ErrTimeout); (err != nil) != (i >= maxSilent) {
+			t.Fatalf("timeout %d has the result %v", i, err)
+		}
+	}
+	if lines := strings.Count(said.String(), "\n"); lines != maxSilent {
+		t.Errorf("%d lines, want %d", lines, maxSilent)
 	}
 }
 
