@@ -9,11 +9,15 @@ import (
 // Monitors reject the releases that are too old (protocol 20.6). Only a quorum may turn away OSDs and clients, which
 // give up at a rejection: a monitor that was upgraded too early must not stop a cluster that runs without it.
 
-// rejectTooOld rejects a request from a monitor or client that is too old, and reports whether it did. A client gets its
-// maps and tickets, because it would retry those requests silently. OSDs are left to the leader.
+// rejectTooOld rejects a request from a monitor or client that is too old, and reports whether it did. A quorum gives a
+// client its maps and tickets, because it would retry those requests silently. OSDs are left to the leader.
 func (c *Core) rejectTooOld(a asker, ev *core.Received) bool {
 	if ev.TooOld == nil || a.entity.Kind() == wire.OSD {
 		return false
+	}
+	if a.entity.Kind() == wire.Client && ev.Type == wire.TypeGetMaps && c.leader.IsZero() {
+		c.fail(a, c.noLeader()) // the map may be stale, and an old client would not ask another monitor
+		return true
 	}
 	isSilent := ev.Type == wire.TypeGetMaps || ev.Type == wire.TypeTicket
 	if a.entity.Kind() == wire.Client && (isSilent || c.leader.IsZero()) {

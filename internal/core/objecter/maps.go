@@ -42,7 +42,7 @@ type maps struct {
 	failures    int                   // number of failed requests since the last success
 	timeouts    int                   // number of requests that timed out since the last success
 	monErrs     map[wire.Entity]error // the last error of each monitor since the last success
-	polls       int                   // number of periodic map requests since the current map arrived; see pollMaps
+	trustedFrom time.Duration         // when the current map arrived, or leaveStaleMon last changed the monitor
 	lagging     int                   // number of consecutive replies from monitors that lack a committed epoch
 	isLost      bool                  // the monitors have discarded m's epoch, so the next full map replaces it
 	doubt       string                // why m may be missing pools that exist; see wire.GetMapsReply.Doubt
@@ -104,6 +104,7 @@ func (o *Objecter) askMapsFor(op *op) {
 // only one request.
 func (o *Objecter) askMapsAfterFailure() {
 	if o.now.Mono-o.maps.askedAt >= failurePause {
+		o.leaveStaleMon()
 		o.askMaps()
 	}
 }
@@ -352,7 +353,7 @@ func (o *Objecter) install(m *osdmap.Map) error {
 	if err != nil {
 		return err
 	}
-	o.maps.m, o.maps.mapper, o.maps.polls, o.maps.isLost = m, mapper, 0, false
+	o.maps.m, o.maps.mapper, o.maps.trustedFrom, o.maps.isLost = m, mapper, o.now.Mono, false
 	o.maps.mappings = map[osdmap.PGID]placement.Mapping{}
 	for pg := range o.newestVersions {
 		if !m.HasPG(pg) {
@@ -412,15 +413,25 @@ func (o *Objecter) pollMaps() {
 		return
 	}
 	if !ms.askAgain {
-		if ms.polls++; ms.polls%pollsPerMon == 0 {
-			ms.mon = (ms.mon + 1) % len(o.cfg.Mons)
-		}
+		o.leaveStaleMon()
 	}
 	o.askMaps()
 }
 
-// pollsPerMon is how many times in a row one monitor is polled for maps before the client moves on to the next. The
-// client rotates because a monitor that is partitioned from the quorum still replies, but with a stale map.
+// leaveStaleMon moves on to the next monitor if an operation has waited for a while, and this one has had no newer map.
+// A monitor that is partitioned from the quorum still replies, but with a stale map.
+func (o *Objecter) leaveStaleMon() {
+	ms := &o.maps
+	if o.ops.len == 0 || ms.call != 0 {
+		return
+	}
+	if o.now.Mono-max(ms.trustedFrom, o.ops.first.begun) >= pollsPerMon*o.cfg.Poll {
+		ms.mon = (ms.mon + 1) % len(o.cfg.Mons)
+		ms.trustedFrom = o.now.Mono
+	}
+}
+
+// pollsPerMon is for how many poll intervals one monitor is asked for a newer map.
 const pollsPerMon = 3
 
 // commandMon returns the index of the monitor to try first for a command.
