@@ -2,8 +2,11 @@
 import dataclasses
 import random
 import socket
+import struct
 import unittest
 from unittest import mock
+
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 import zeph
 from tests.fake import FakeConnection
@@ -11,6 +14,7 @@ from zeph import _buffers, _zmtp
 from zeph._connection import Reply
 from zeph._noise import LARGE, REKEY_EVERY, Sealer, Unsealed
 from zeph._record import PIECE
+from zeph._wire import SLICE, TAG, Header, Malformed, Mode, parse
 
 
 class Reads(unittest.TestCase):
@@ -52,6 +56,33 @@ class Reads(unittest.TestCase):
                 modified = bytearray(sealed)
                 modified[at] ^= 1
                 self.assertRaises(Unsealed, incoming.open, counter, b"header", 4, memoryview(modified))
+
+    def test_slices_cannot_be_moved_or_cut_off(self) -> None:
+        key, bulk = bytes(32), random.Random(1).randbytes(3 * SLICE + 5)
+
+        def sliced(counter: int) -> list[bytes]:
+            """Encrypts the bulk as wire.md describes."""
+            return [AESGCM(key).encrypt(struct.pack(">IQ", (i + 1) << 8 | (i == 3), 2 * counter + 1), bulk[i * SLICE:][:SLICE], b"")
+                    for i in range(4)]
+
+        def opened(*slices: bytes) -> bytes:
+            body = Sealer(key).seal(2, b"header", b"body", b"")[1]
+            return bytes(Sealer(key).open(2, b"header", 4, memoryview(b"".join((body, *slices))), is_sliced=True)[1])
+
+        a, b, c, last = sliced(2)
+        self.assertTrue(opened(a, b, c, last) == bulk)
+        for name, slices in {"swapped": (b, a, c, last), "repeated": (a, a, c, last), "left out": (a, c, last),
+                             "cut off": (a, b, c), "shortened": (a, b, c, last[:-1]), "modified": (a, b[::-1], c, last),
+                             "of another message": (a, sliced(3)[1], c, last)}.items():
+            with self.subTest(name):
+                self.assertRaises(Unsealed, opened, *slices)
+
+    def test_the_header_says_how_many_slices_follow(self) -> None:
+        for bulk, tags in {0: 1, 1: 2, SLICE: 2, SLICE + 1: 3}.items():
+            frame = Header(Mode.SLICED, entity="osd.1").encode(4, bulk) + bytes(4 + bulk + tags * TAG)
+            self.assertEqual(4 + bulk, parse(frame).payload)
+            for wrong in frame[:-TAG], frame + bytes(TAG):
+                self.assertRaises(Malformed, parse, wrong)
 
     def test_unverified_data_that_is_corrupt_is_read_again(self) -> None:
         osds = FakeConnection()

@@ -19,7 +19,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from zeph import _buffers
-from zeph._wire import TAG, Bytes
+from zeph._wire import SLICE, TAG, Bytes
 
 NAME = b"Noise_IX_25519_AESGCM_SHA256"
 GREETING = 32 + 32              # bytes of message 1 without its payload: two public keys
@@ -49,16 +49,28 @@ def _open(cipher: AESGCM, number: int, sealed: Bytes, header: Bytes) -> bytes:
         raise Unsealed(_MODIFIED) from e
 
 
-def _open_large(key: bytes, number: int, sealed: Bytes) -> memoryview:
-    """Like _open without a header. It avoids the copies that AESGCM needs in older versions of cryptography."""
-    decryptor = Cipher(algorithms.AES(key), modes.GCM(_nonce(number), bytes(sealed[-TAG:]))).decryptor()
-    opened = _buffers.take(len(sealed))     # update_into requires room for almost one more block
-    size = decryptor.update_into(sealed[:-TAG], opened)
-    try:
-        decryptor.finalize()
-    except InvalidTag as e:
-        raise Unsealed(_MODIFIED) from e
+def _open_large(key: bytes, parts: list[tuple[int, Bytes]]) -> memoryview:
+    """Decrypts parts, each with the number of its nonce, into one buffer.
+
+    It avoids the copies that AESGCM needs in older versions of cryptography.
+    """
+    opened = _buffers.take(sum(len(sealed) for _, sealed in parts))     # update_into needs room for almost another block
+    size, aes = 0, algorithms.AES(key)
+    for number, sealed in parts:
+        decryptor = Cipher(aes, modes.GCM(_nonce(number), bytes(sealed[-TAG:]))).decryptor()
+        size += decryptor.update_into(sealed[:-TAG], opened[size:])
+        try:
+            decryptor.finalize()
+        except InvalidTag as e:
+            raise Unsealed(_MODIFIED) from e
     return opened[:size]
+
+
+def _slices(number: int, sealed: Bytes) -> list[tuple[int, Bytes]]:
+    """Splits sliced bulk. Each nonce has the slice's position and marks the last one, so none can be moved or cut off."""
+    starts = range(0, len(sealed), SLICE + TAG)
+    return [(position << 72 | (position == len(starts)) << 64 | number, sealed[start:start + SLICE + TAG])
+            for position, start in enumerate(starts, 1)]
 
 
 class Sealer:
@@ -80,13 +92,15 @@ class Sealer:
         sealed = self._cipher.encrypt(_nonce(2 * counter), body, header)
         return (header, sealed, self._cipher.encrypt(_nonce(2 * counter + 1), bytes(bulk), b"")) if len(bulk) else (header, sealed)
 
-    def open(self, counter: int, header: Bytes, body: int, sealed: Bytes) -> tuple[Bytes, Bytes]:
+    def open(self, counter: int, header: Bytes, body: int, sealed: Bytes, is_sliced: bool = False) -> tuple[Bytes, Bytes]:
         """Returns the body, which has the given length, and the bulk."""
         self._turn_to(counter)
         opened = _open(self._cipher, 2 * counter, sealed[:body + TAG], header)
         rest = sealed[body + TAG:]
+        if is_sliced:
+            return opened, _open_large(self._key, _slices(2 * counter + 1, rest))
         if len(rest) >= LARGE:
-            return opened, _open_large(self._key, 2 * counter + 1, rest)
+            return opened, _open_large(self._key, [(2 * counter + 1, rest)])
         return opened, _open(self._cipher, 2 * counter + 1, rest, b"") if len(rest) else b""
 
 

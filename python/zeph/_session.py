@@ -179,6 +179,8 @@ class Session:
             body[7] = self.to_gid
         if self.sender.fsid:
             body[2] = self.sender.fsid
+        if self.sender.key:
+            body[9] = True  # a daemon can then encrypt a large reply in slices, through one small buffer
         header, encoded, key = Header(type=Type.HELLO, request=1), dumps(body), self.sender.key
         if key is None:
             return b"".join(self._stamp(header, encoded, 0))
@@ -295,14 +297,14 @@ class Session:
     def take(self, frame: Bytes) -> Optional[Call]:
         """Handles a frame of the open session. It settles and returns the call that the frame replies to."""
         h = parse(frame)
-        mode = Mode.SEALED if self.channel else Mode.NONE
+        modes = (Mode.SEALED, Mode.SLICED) if self.channel else (Mode.NONE,)
         late = h.counter != self.last_received + 1 if self.channel else h.counter <= self.last_received
-        if (h.session, h.entity, h.gid, h.mode) != (self.id, self.to, self.gid, mode) or late:
+        if (h.session, h.entity, h.gid) != (self.id, self.to, self.gid) or h.mode not in modes or late:
             raise Malformed(f"message of another session: {h}")
         self.last_received = h.counter
         rest = memoryview(frame)[HEADER.size:]
         if self.channel:
-            encoded, bulk = self.channel.incoming.open(h.counter, frame[:HEADER.size], h.body, rest)
+            encoded, bulk = self.channel.incoming.open(h.counter, frame[:HEADER.size], h.body, rest, h.mode == Mode.SLICED)
             _buffers.recycle(frame)
         else:
             encoded, bulk = rest[:h.body], rest[h.body:]

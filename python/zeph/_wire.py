@@ -21,8 +21,10 @@ MAGIC, FORMAT = b"ZEPH", 1
 HEADER = struct.Struct("<4sBBHIBBH16sQQQQ32sIIQ16s")  # magic, format, and the fields of Header
 KINDS = {"mon": 1, "osd": 2, "client": 3}             # by the part of an entity's name before the dot
 TAG = 16                                              # bytes that encryption adds to a body, and to bulk
+SLICE = 256 << 10                                     # bytes of bulk that have one tag, in the mode SLICED
 LONGEST_NAME = 32                                     # longest entity name, in bytes
-LONGEST_FRAME = (16 << 20) + (64 << 10)               # on the data class, in bytes
+LONGEST_FRAME = (16 << 20) + (64 << 10)               # on the data class, in bytes, without tags
+MOST_TAGS = (2 + LONGEST_FRAME // SLICE) * TAG        # bytes of the tags of such a frame
 
 _DEEPEST = 8                                          # levels of nesting in a body
 _BYTES, _TEXT, _ARRAY, _MAP, _SIMPLE = 2, 3, 4, 5, 7  # CBOR's major types; 0 and 1 are integers
@@ -37,7 +39,7 @@ _encoders: collections.deque[Any] = collections.deque(maxlen=4)
 class Mode(enum.IntEnum):
     """How body and bulk are protected."""
 
-    NONE, SEALED, PUBLISHED = 0, 2, 3
+    NONE, SEALED, PUBLISHED, SLICED = 0, 2, 3, 6
 
 
 class Type(enum.IntEnum):
@@ -128,6 +130,13 @@ class Header:
         return HEADER.pack(MAGIC, FORMAT, self.mode, self.type, self.payload, self.need, self.kind, self.flags, self.session, self.counter,
                            self.request, self.clock, self.gid, self.entity.encode(), self.epoch, self.body, self.trace, self.caps)
 
+    def tags(self) -> int:
+        """Returns the number of tags in the frame: one for the body, and one for each part of the bulk."""
+        bulk = self.payload - self.body
+        if self.mode == Mode.SEALED:
+            return 2 if bulk else 1
+        return 1 + -(-bulk // SLICE) if self.mode == Mode.SLICED else 0
+
 
 def parse(frame: Bytes) -> Header:
     """Parses the header of a frame and validates its lengths."""
@@ -138,8 +147,7 @@ def parse(frame: Bytes) -> Header:
         raise Malformed(f"the frame starts with {magic!r} and version {version}, expected {MAGIC!r} and {FORMAT}")
     h = Header(*fields)
     h.entity = fields[11].rstrip(b"\0").decode("ascii", "replace")
-    tags = 0 if h.mode != Mode.SEALED else TAG if h.payload == h.body else 2 * TAG
-    if h.body > h.payload or HEADER.size + h.payload + tags != len(frame):
+    if h.body > h.payload or HEADER.size + h.payload + h.tags() * TAG != len(frame):
         raise Malformed(f"body of {h.body}, payload of {h.payload}, frame of {len(frame)} bytes")
     return h
 

@@ -23,7 +23,7 @@ from typing import Any, Optional
 
 from zeph import _buffers, _green
 from zeph._session import Lost
-from zeph._wire import LONGEST_FRAME, Bytes, Malformed
+from zeph._wire import LONGEST_FRAME, MOST_TAGS, Bytes, Malformed
 
 if sys.platform == "linux":
     import fcntl
@@ -271,7 +271,7 @@ class Dealer:
             flags, size = yield 2
             if flags & _LONG:
                 size = int.from_bytes(bytes([size]) + (yield 7), "big")
-            if flags & ~_LONG != (0 if self._held is None else _COMMAND) or size > LONGEST_FRAME:
+            if flags & ~_LONG != (0 if self._held is None else _COMMAND) or size > LONGEST_FRAME + MOST_TAGS:
                 raise Malformed(f"unexpected ZMTP frame with flags {flags:#x} and {size} bytes")
             if self._held is None:
                 self.frames.append((yield size))
