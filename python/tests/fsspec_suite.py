@@ -23,7 +23,7 @@ from fsspec.tests import abstract
 import zeph
 from tests import lab
 from zeph._connection import Connection
-from zeph._fsreads import SMALL
+from zeph._fsbatch import SMALL
 
 FRAME = pandas.DataFrame({"year": [2025, 2025, 2026], "city": ["Köln", "Oslo", "Lima"]})
 
@@ -520,3 +520,80 @@ def test_removed_pool_hides_no_other(fs, monkeypatch):
     fs.pipe("fs/a", b"a")
     monkeypatch.setattr(zeph.Cluster, "pools", lambda _: ["fs", "just-removed"])
     assert fs.find("") == ["fs/a"]
+
+
+@pytest.fixture
+def requests(monkeypatch):
+    """Counts the scans of a pool, and the other requests to OSDs."""
+    counts = []
+
+    def count(owner, method):
+        original = getattr(owner, method)
+        monkeypatch.setattr(owner, method, lambda *args, **options: (counts.append(method), original(*args, **options))[1])
+
+    count(zeph.Pool, "list")
+    count(Connection, "read")
+    count(Connection, "write")
+    return counts
+
+
+@pytest.mark.parametrize("source", ["fs/t", "fs/t/*", "fs/t/d*/e", [f"fs/t/d{i}/e/f" for i in range(40)]], ids=str)
+def test_a_recursive_call_lists_once(fs, tmp_path, requests, source):
+    fs.pipe({f"fs/t/d{i}/e/f": b"%d" % i for i in range(40)})
+    targets = [f"fs/c/{i}" for i in range(40)] if isinstance(source, list) else "fs/c/"
+    for call in (lambda: fs.copy(source, targets, recursive=True), lambda: fs.expand_path(source, recursive=True),
+                 lambda: fs.rm(source, recursive=True)):
+        requests.clear()
+        call()
+        assert requests.count("list") <= 1 + (isinstance(source, list) or "*" in source)    # rm looks for hidden directories
+    assert sorted(fs.cat("fs/c", recursive=True, on_error="omit").values()) == sorted(b"%d" % i for i in range(40))
+    assert not fs.exists("fs/t")
+
+
+def test_requests_for_each_file(fs, tmp_path, requests):
+    for i in range(100):
+        (tmp_path / f"up/{i % 10}/deep").mkdir(parents=True, exist_ok=True)
+        (tmp_path / f"up/{i % 10}/deep/{i}").write_bytes(b"%d" % i)
+    calls = {"put": lambda: fs.put(str(tmp_path / "up"), "fs/t", recursive=True),
+             "get": lambda: fs.get("fs/t", str(tmp_path / "down"), recursive=True),
+             "walk": lambda: list(fs.walk("fs/t")), "du": lambda: fs.du("fs/t", withdirs=True),
+             "rm": lambda: fs.rm("fs/t", recursive=True)}
+    for name, call in calls.items():
+        requests.clear()
+        call()
+        assert requests.count("list") <= 2, name    # a put also surveys the pool, and looks at its destination
+        assert len(requests) <= {"put": 100 + 80, "get": 105, "rm": 105}.get(name, 5), name
+    assert (tmp_path / "down/7/deep/37").read_bytes() == b"37"
+
+
+@pytest.mark.parametrize("options", [{}, {"maxdepth": 2}, {"topdown": False}])
+def test_walk_matches_local_files(fs, tmp_path, options):
+    for name in "a", "b/c", "b/d/e", "b/d/f/g", "b.x/h", "b0":
+        fs.pipe_file(f"fs/t/{name}", b"x")
+    fs.get("fs/t", str(tmp_path), recursive=True)
+
+    def walk(system, root):
+        return {path[len(root):]: (sorted(dirs), sorted(files)) for path, dirs, files in system.walk(root, **options)}
+
+    assert walk(fs, "fs/t") == walk(fsspec.filesystem("file"), str(tmp_path / "t"))
+    assert list(fs.walk("fs/none")) == []
+    fs.rm("fs/t/b/c")
+    assert walk(fs, "fs/t")["/b"][1] == []
+
+
+def test_files_of_one_call_do_not_conflict(fs, tmp_path):
+    (tmp_path / "x").write_bytes(b"x")
+    (tmp_path / "y").write_bytes(b"y")
+    (tmp_path / "z").write_bytes(b"z")
+    sources = [str(tmp_path / name) for name in "xyz"]
+    pytest.raises(NotADirectoryError, fs.put, sources, ["fs/first", "fs/a", "fs/a/b"])
+    pytest.raises(IsADirectoryError, fs.put, sources, ["fs/first", "fs/c/d", "fs/c"])
+    assert not fs.exists("fs/a/b") and not fs.isfile("fs/c")
+    fs.put(sources, ["fs/0", "fs/1", "fs/2"], mode="create")
+    pytest.raises(FileExistsError, fs.put, sources[::-1], ["fs/new", "fs/newer", "fs/2"], mode="create")
+    fs.copy(["fs/0", "fs/1", "fs/2"], ["fs/1", "fs/2", "fs/3"])     # in order, because each copy reads the previous one
+    assert fs.cat("fs/3") == b"x"
+    with fs.transaction:
+        fs.put(sources, ["fs/t/x", "fs/t/y", "fs/t/z"])
+        assert not fs.exists("fs/t")
+    assert fs.cat("fs/t/z") == b"z"

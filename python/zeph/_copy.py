@@ -9,8 +9,8 @@ from typing import Iterator
 from zeph import _steps as steps
 from zeph._connection import Step
 from zeph._put import Conditions, Stored, put_plain
-from zeph._reader import Stream, open_stream
-from zeph._record import Record, Records, parse_pairs
+from zeph._reader import Stream
+from zeph._record import PIECE, Record, Records, parse_pairs
 from zeph._retry import Retries, is_conflict
 from zeph._wire import Op
 from zeph._writer import Upload
@@ -32,9 +32,10 @@ def copy(source: Records, name: str, target: Records, to_name: str, conditions: 
     try:
         while True:
             try:
-                stream, record = open_stream(source, name)
-                with closing(stream):
-                    batches = _batches(chain((steps.set_xattr(*pair) for pair in record.xattrs.items()), _omap(source, name, record)))
+                record, (first_entry, data) = source.find(name, Step(Op.LIST_OMAP, length=1), steps.read_range(0, PIECE))
+                omap = _omap(source, name, record) if parse_pairs(first_entry)[0] else iter(())
+                with closing(Stream(source, name, record, data)) as stream:
+                    batches = _batches(chain((steps.set_xattr(*pair) for pair in record.xattrs.items()), omap))
                     first = dataclasses.replace(conditions, more=(Step(Op.CLEAR_OMAP), *next(batches)))
                     stored = _copy_data(stream, record, target, to_name, first)
                 for batch in batches:   # the condition keeps them out of an object that another client has written

@@ -1,11 +1,14 @@
 """Paths and patterns for the fsspec file system: which files a call selects, and where each one goes."""
 from __future__ import annotations
 
+import contextlib
 import errno
+import functools
 import glob
 import os
 import posixpath
-from typing import Any, Mapping
+from itertools import takewhile
+from typing import Any, Callable, ContextManager, Mapping
 
 from fsspec import AbstractFileSystem
 from fsspec.utils import other_paths
@@ -37,15 +40,21 @@ class Selection:
     """
 
     def __init__(self, fs: AbstractFileSystem, paths: Any, removes: bool = False,
-                 listed: Mapping[str, object] | None = None) -> None:
-        """The file system may record in listed what it finds while it expands the paths: None for a directory."""
+                 listed: Mapping[str, object] | None = None,
+                 scanning: Callable[[list[str]], ContextManager[object]] = contextlib.nullcontext) -> None:
+        """The file system may record in listed what it finds while it expands the paths: None for a directory.
+
+        The paths are expanded in the context that scanning returns for the directories that contain all matches.
+        """
+        self._scanning = scanning
         self._fs, self._given, self._listed = fs, paths, {} if listed is None else listed
         self._single = isinstance(paths, (str, os.PathLike))
         self._paths = [fs._strip_protocol(path) for path in ([paths] if self._single else paths)]
         self._removes = removes
         self._expanded: list[str] | None = None
+        self._pattern = functools.cache(self._find_pattern)     # each answer may take a scan
 
-    def _pattern(self, path: str) -> str | None:
+    def _find_pattern(self, path: str) -> str | None:
         """Returns the pattern that a path stands for, or None if it is literal."""
         if not ("*" in path if self._removes else glob.has_magic(path)) or self._fs.exists(path):
             return None
@@ -61,7 +70,9 @@ class Selection:
         if maxdepth is not None and maxdepth < 1:
             raise ValueError("maxdepth must be at least 1")
         if self._expanded is None:
-            self._expanded = sorted({found for path in self._paths for found in self._expand(path, recursive, maxdepth)})
+            roots = ["/".join(takewhile(lambda part: not glob.has_magic(part), path.split("/"))) for path in self._paths]
+            with self._scanning(roots):
+                self._expanded = sorted({found for path in self._paths for found in self._expand(path, recursive, maxdepth)})
         if not self._expanded:
             raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), self._given)
         return self._expanded

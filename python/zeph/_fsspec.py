@@ -14,7 +14,9 @@
 - get replaces a file atomically, unless it is empty, is open in this process, has hard links, or has an owner, ACL or
   directory that rules out a new file. It then copies the download into it, and a crash meanwhile leaves a mix of both.
 - get gives a file no wider permissions than the mode that zeph put or zeph sync has stored. put stores no mode.
-- cat, cat_ranges and get read up to 16 small files at a time.
+- A recursive call lists once, so walk does not show what changes while it runs. Nothing is cached between calls.
+- cat, cat_ranges, get, put, copy, mv and rm handle up to 16 small files at a time. If one fails, files that come later
+  in the order may have been handled.
 - Append mode and blockcache:: are not supported, and fsspec's cache options have no effect.
 """
 from __future__ import annotations
@@ -24,36 +26,35 @@ import errno
 import math
 import os
 import shutil
-import stat
 import threading
 from functools import partial, wraps
-from typing import Any, Callable, Iterable, Iterator
+from itertools import starmap
+from typing import Any, Callable, Iterable, Iterator, Mapping
 
 from fsspec import AbstractFileSystem
 from fsspec.callbacks import NoOpCallback
 from fsspec.core import get_compression
 from fsspec.implementations.local import LocalFileSystem
 
+from zeph import _fsbatch as batch
+from zeph import _fslist as listing
 from zeph import _fspaths as paths
 from zeph import _green, _localfile
 from zeph._closing import is_upload_of_failed_block
 from zeph._fscompress import Compressed
-from zeph._fsreads import Locate, Range, ranges_of, read_ahead, read_all
+from zeph._fslist import Entry
+from zeph._fsplaces import Places, Plan
+from zeph._fsreads import Locate, Range, ranges_of, read_all
 from zeph._reader import ObjectReader
 from zeph._request import DEFAULT_TIMEOUT
 from zeph._wire import Version
 from zeph._writer import ObjectWriter, TextWriter, log_interrupted
 from zeph.cluster import Cluster, connect
-from zeph.errors import Changed, Damaged, NoAccess, NoPool, NotFound, TryAgain
+from zeph.errors import Changed, NoAccess, NoPool, NotFound
 from zeph.pool import Info, Pool
-
-Entry = dict[str, Any]  # fsspec's description of a file or directory
 
 # fsspec's options that only tune its caches. This file system caches no listings, and files have their own read-ahead.
 _CACHE_OPTIONS = {"block_size", "cache_options", "cache_type", "listings_expiry_time", "max_paths", "refresh", "size", "use_listings_cache"}
-
-_SURVEY = 10_000        # objects that are listed to find the directories of a pool
-_REMEMBERED = 100_000   # maximum directories per pool that are kept in memory
 
 
 def _bulk(method: Callable[..., Any]) -> Callable[..., Any]:
@@ -62,11 +63,11 @@ def _bulk(method: Callable[..., Any]) -> Callable[..., Any]:
     def call(self: ZephFileSystem, *args: Any, **options: Any) -> Any:
         if hasattr(self._call, "pools"):
             return method(self, *args, **options)
-        self._call.pools, self._call.listed = {}, {}
+        self._call.pools, self._call.listed, self._call.plan = {}, {}, Plan()
         try:
             return method(self, *args, **options)
         finally:
-            del self._call.pools, self._call.listed
+            del self._call.pools, self._call.listed, self._call.plan
     return call
 
 
@@ -75,7 +76,6 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     protocol = "zeph"
 
-    du = _bulk(AbstractFileSystem.du)
     pipe = _bulk(AbstractFileSystem.pipe)
 
     def __init__(self, cluster: str | None = None, *, name: str | None = None, keyring: str | None = None,
@@ -90,10 +90,10 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         # By process id and monkey patch, because a connection survives neither a fork nor a patch.
         self._clusters: dict[tuple[int, str], Cluster] = {}
         self._connecting: dict[tuple[int, str], threading.Lock] = {}
-        # During a _bulk method, pools has the pools by name. listed has the version of each listed path, or None for a
-        # directory.
+        # During a _bulk method, pools has the pools by name. listed has the Info of each listed path, or None for a
+        # directory. plan has the files that the call writes. While paths are expanded, scans has a Scan by pool name.
         self._call = threading.local()
-        self._directories: dict[int, set[str]] = {}  # by pool id; see _check_place
+        self._places = Places()
 
     def _cluster(self) -> Cluster:
         key = os.getpid(), _green.patched_by("threading")
@@ -115,7 +115,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             pools[pool] = self._cluster().pool(pool).in_namespace(self._namespace)
         normal = paths.normalize(name, path)
         # Other clients can store a name such as a//b. It is not listed, but its exact path still reaches it.
-        return pools[pool], name if normal != name and _stat(pools[pool], name) else normal
+        return pools[pool], name if normal != name and listing.stat(pools[pool], name) else normal
 
     def _resolve(self, path: str) -> str:
         """Returns the one spelling of a path."""
@@ -139,28 +139,11 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             return self._object(path)
         return locate
 
-    def _check_place(self, pool: Pool, name: str) -> None:
-        """Rejects a new file that would be unlisted, below a file, or in the place of a directory.
-
-        Ruling out a directory takes a scan of the pool, which is too slow for every write. So this method scans only
-        for a name that it has seen as a directory. If it misses one, the file and the directory's files are all listed.
-        """
-        path = f"{pool.name}/{name}"
-        if not paths.is_normal(name):
-            raise OSError(errno.EINVAL, "an object has this exact name, which listings omit; move or remove it first", path)
-        _check_parents(pool, name)
-        known = self._directories.get(pool.id)
-        if known is None or len(known) > _REMEMBERED:
-            known = self._directories[pool.id] = set()
-            with contextlib.suppress(Damaged, NoAccess, TryAgain):  # the write may succeed even if a listing cannot
-                for info in pool.list(limit=_SURVEY):
-                    known.update(paths.parents(info.name))
-        if name in known:
-            with contextlib.suppress(NoAccess):
-                if not _stat(pool, name) and any(_below(pool, name)):
-                    raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), path)
-            known.discard(name)
-        known.update(paths.parents(name))
+    def _destination(self, path: str) -> tuple[Pool, str]:
+        """Splits the path of a file that is about to be written, and checks that it may be."""
+        pool, name = self._object(path)
+        self._places.check(pool, name, getattr(self._call, "plan", None) or Plan())
+        return pool, name
 
     # Directories. Objects are listed in hash order, so each listing scans the whole namespace.
 
@@ -168,13 +151,14 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         _check_options(options)
         path = self._strip_protocol(path)
         if not path:
-            return _directory(path)
+            return listing.directory(path)
         pool, name = self._split(path)
-        if file := _stat(pool, name):
-            return {**file, "name": path}
-        if name and not any(_below(pool, name)):
-            raise _not_found(path)
-        return _directory(path)
+        scan = self._scan(pool)
+        if info := scan.stat(pool, name):
+            return listing.file(path, info)
+        if name and not any(scan.below(pool, name)):
+            raise listing.not_found(path)
+        return listing.directory(path)
 
     # The inherited exists and isfile return False after any error, such as a timeout.
 
@@ -186,7 +170,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def isfile(self, path: str) -> bool:
         try:
-            return _stat(*self._object(path)) is not None
+            return listing.stat(*self._object(path)) is not None
         except (NoPool, IsADirectoryError):
             return False
 
@@ -211,11 +195,25 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         found = {name: entry for name, entry in sorted(tree.items()) if withdirs or entry["type"] == "file"}
         return found if detail else list(found)
 
+    def walk(self, path: str, maxdepth: int | None = None, *args: Any, **options: Any) -> Any:
+        """Scans a pool once, whereas the inherited method would scan it for each directory."""
+        _check_options(options.keys() - {"detail", "on_error", "topdown"})
+        return listing.Walker(self._tree, maxdepth).walk(self._strip_protocol(path), maxdepth, *args, **options)
+
+    def du(self, path: str, total: bool = True, maxdepth: int | None = None, **options: Any) -> Any:
+        """Takes the sizes from the listing, whereas the inherited method would look up each path again."""
+        sizes = {name: entry["size"] for name, entry in self.find(path, maxdepth, detail=True, **options).items()}
+        return sum(sizes.values()) if total else sizes
+
+    def _scan(self, pool: Pool) -> listing.Scan:
+        scans: dict[str, listing.Scan] = getattr(self._call, "scans", {})
+        return scans.get(pool.name) or listing.Scan()
+
     def _tree(self, path: str, depth: int | None) -> dict[str, Entry]:
         """Returns the entries of a path and of up to depth levels below it. Nothing is listed below a path that is a file.
         """
         if not path:
-            tree = {name: _directory(name) for name in self._cluster().pools()}
+            tree = {name: listing.directory(name) for name in self._cluster().pools()}
             for name in list(tree) if depth != 1 else []:
                 try:
                     tree.update(self._tree(name, depth and depth - 1))
@@ -223,22 +221,10 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
                     del tree[name]
             return tree
         pool, name = self._split(path)
-        if file := _stat(pool, name):
-            return {path: {**file, "name": path}}
-        tree, versions = {path: _directory(path)}, {}
-        for info in _below(pool, name):
-            parts = info.name[len(name):].lstrip("/").split("/")
-            for level in range(1, min(len(parts), depth or len(parts)) + 1):
-                entry = "/".join([path, *parts[:level]])
-                if level == len(parts):
-                    tree[entry], versions[entry] = {**_file(pool, info), "name": entry}, info.version
-                else:
-                    tree.setdefault(entry, _directory(entry))
-        if name and len(tree) == 1:
-            raise _not_found(path)
+        found = self._scan(pool).tree(pool, name, path, depth)
         if hasattr(self._call, "listed"):
-            self._call.listed.update(dict.fromkeys(tree) | versions)
-        return tree
+            self._call.listed.update(found)
+        return {one: listing.file(one, info) if info else listing.directory(one) for one, info in found.items()}
 
     def mkdir(self, path: str, create_parents: bool = True, exist_ok: bool = True) -> None:
         """Only checks that the directory could exist. Libraries call this implicitly, so a typo must not create a pool."""
@@ -247,9 +233,9 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         if self._strip_protocol(path):
             pool, name = self._split(path)
             with contextlib.suppress(NoAccess):
-                if _stat(pool, name):
+                if listing.stat(pool, name):
                     raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
-            _check_parents(pool, name)
+            Plan().check_parents(pool, name)
 
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
         self.mkdir(path, exist_ok=exist_ok)
@@ -280,9 +266,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def _open(self, path: str, mode: str = "rb", autocommit: bool = True, **options: Any) -> Any:
         _check_options(options)
-        pool, name = self._object(path)
-        if mode in ("wb", "xb"):
-            self._check_place(pool, name)
+        pool, name = self._destination(path) if mode in ("wb", "xb") else self._object(path)
         file: Any = pool.open(name, mode)
         if isinstance(file, ObjectReader):
             file.__class__ = _Reader
@@ -331,19 +315,21 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         _check_options(options)
         self._copy_file(path1, path2)
 
-    def _copy_file(self, path1: str, path2: str) -> Version | None:
+    def _copy_file(self, source: str, target: str) -> Version | None:
         """Returns the version that the source had before it was copied, or None if it is a directory."""
-        (pool, name), (to_pool, to_name) = self._split(path1), self._split(path2)
-        if (pool.id, name) == (to_pool.id, to_name):    # otherwise mv would remove the only copy
-            raise shutil.SameFileError(f"{path1} and {path2} are the same file")
-        if info := _info(pool, name):
-            to_pool, to_name = self._object(path2)
-            self._check_place(to_pool, to_name)
-            pool.copy(name, to_name, pool=to_pool)
-            return info.version
-        if name and not any(_below(pool, name)):    # a directory needs no copy, but must exist
-            raise _not_found(self._strip_protocol(path1))
+        pool, name = self._source(source, target)
+        if info := listing.stat(pool, name):
+            return _copy(pool, info, *self._destination(target))
+        if name and not any(listing.below(pool, name)):     # a directory needs no copy, but must exist
+            raise listing.not_found(self._strip_protocol(source))
         return None
+
+    def _source(self, source: str, target: str) -> tuple[Pool, str]:
+        """Splits the path of a file that is about to be copied."""
+        (pool, name), (to_pool, to_name) = self._split(source), self._split(target)
+        if (pool.id, name) == (to_pool.id, to_name):    # otherwise mv would remove the only copy
+            raise shutil.SameFileError(f"{source} and {target} are the same file")
+        return pool, name
 
     def get_file(self, rpath: str, lpath: Any = None, callback: Any = None, outfile: Any = None, **options: Any) -> None:
         """The inherited method would empty the local file before the download has succeeded."""
@@ -375,46 +361,85 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             callback.set_size((was := os.fstat(source.fileno())).st_size)
             while data := source.read(self.blocksize):
                 callback.relative_update(target.write(data))
-            if stat.S_ISREG(was.st_mode) and _localfile.state(was) != _localfile.state(os.fstat(source.fileno())):
-                raise Changed(f"{lpath} changed while it was read, so it was not stored")
+            _localfile.check_unchanged(source, was)
 
     # Several files at once. The inherited methods would take a name such as trial[1] for a pattern.
 
     def expand_path(self, path: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any) -> list[str]:
         _check_options(options.keys() - {"start", "end"})   # cat passes its range along
-        return paths.Selection(self, path).expand(recursive, maxdepth)
+        return self._select(path, recursive).expand(recursive, maxdepth)
+
+    def _select(self, path: Any, recursive: bool, removes: bool = False) -> paths.Selection:
+        """Returns a selection. If it is recursive, it scans each pool once, however many directories it has."""
+        @contextlib.contextmanager
+        def scanning(roots: list[str]) -> Iterator[None]:
+            self._call.scans = listing.scans(roots if recursive else [])
+            try:
+                yield
+            finally:
+                del self._call.scans
+        return paths.Selection(self, path, removes, getattr(self._call, "listed", None), scanning)
 
     @_bulk
     def copy(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, on_error: str | None = None,
              **options: Any) -> None:
-        for source, target in paths.Selection(self, path1).pair(self, path2, recursive, maxdepth):
+        _check_options(options)
+        pairs = self._select(path1, recursive).pair(self, path2, recursive, maxdepth)
+        self._copy_all(pairs, skips_missing=on_error != "raise" and bool(on_error or recursive))
+
+    def _copy_all(self, pairs: list[tuple[str, str]], skips_missing: bool) -> dict[str, Version | None]:
+        """Returns the version that each source had before it was copied, or None if it is not a file."""
+        listed, locate = self._call.listed, self._locator()
+        in_order = not {self._resolve(source) for source, _ in pairs}.isdisjoint(self._resolve(target) for _, target in pairs)
+        unlisted = [] if in_order else [source for source, _ in pairs if source not in listed]
+        for source, info in zip(unlisted, batch.outcomes(partial(lambda path: listing.stat(*locate(path)), one) for one in unlisted)):
+            if isinstance(info, Info):
+                listed[source] = info
+
+        def is_fatal(error: Exception) -> bool:
+            return not (skips_missing and isinstance(error, NotFound)) or isinstance(error, NoPool)
+
+        def job(source: str, target: str) -> batch.Job[Version]:
+            pool, _ = self._source(source, target)
+            info = listed.get(source)
+            if in_order or not info or info.size > batch.SMALL:
+                return None
+            return partial(_copy, pool, info, *self._destination(target))
+
+        copied: dict[str, Version | None] = {}
+        for (source, target), outcome in zip(pairs, batch.outcomes(starmap(job, pairs), is_fatal)):
             try:
-                self.cp_file(source, target, **options)
+                if not self._is_listed_directory(source):
+                    copied[source] = batch.result(outcome) or self._copy_file(source, target)
             except NotFound as error:
-                if on_error == "raise" or not (on_error or recursive) or isinstance(error, NoPool):
+                if is_fatal(error):
                     raise
+        return copied
+
+    def _is_listed_directory(self, path: str) -> bool:
+        return path in self._call.listed and self._call.listed[path] is None
 
     @_bulk
     def get(self, rpath: Any, lpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
-        selection = paths.Selection(self, rpath, listed=self._call.listed)
-        pairs = selection.pair(LocalFileSystem(), lpath, recursive, maxdepth)
-        targets = _localfile.Targets(target for _, target in pairs)
-        ahead = read_ahead(self._locator(), [] if options else [Range(source) for source, _ in pairs], _stops_get)
+        pairs = self._select(rpath, recursive).pair(LocalFileSystem(), lpath, recursive, maxdepth)
+        targets, locate = _localfile.Targets(target for _, target in pairs), self._locator()
+
+        def job(source: str, target: str) -> batch.Job[int]:
+            info = self._call.listed.get(source)
+            if options or len(pairs) == 1 or self._is_listed_directory(source) or info and info.size > batch.SMALL:
+                return None
+            if os.path.islink(target):  # it may lead to another target, and the earlier download must win
+                return None
+            return partial(_get_small, locate, source, target, targets)
 
         def get_file(source: str, target: str, callback: Any = None, **options: Any) -> None:
-            outcome, callback = next(ahead, None), callback or NoOpCallback()
-            targets.claim(target)
-            if isinstance(outcome, tuple):
-                data, xattrs = outcome
-                callback.set_size(len(data))
-                with _localfile.replacing(target, _localfile.mode_limit(xattrs)) as file:
-                    callback.relative_update(file.write(data))
-            elif outcome is None or not _stops_get(outcome):
-                self.get_file(source, target, callback, **options)
-            else:
-                raise outcome
+            with targets.claiming(target):
+                if self._is_listed_directory(source):
+                    os.makedirs(target, exist_ok=True)
+                else:
+                    self.get_file(source, target, callback, **options)
 
-        _transfer(get_file, pairs, callback, options)
+        batch.transfer(pairs, job, get_file, callback, options)
 
     @_bulk
     def put(self, lpath: Any, rpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
@@ -422,7 +447,15 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         for source, _ in pairs if recursive else []:
             if os.path.isdir(source):   # fsspec takes a directory that it cannot read for an empty one
                 os.scandir(source).close()
-        _transfer(self.put_file, pairs, callback, options)
+        is_plain = len(pairs) > 1 and options.keys() <= {"mode"} and not self._intrans and not is_upload_of_failed_block()
+        if_absent = _write_mode(options.get("mode", "overwrite")) == "xb"
+
+        def job(source: str, target: str) -> batch.Job[int]:
+            if is_plain and os.path.isfile(source):
+                return partial(_put_small, source, *self._destination(target), if_absent)
+            return None
+
+        batch.transfer(pairs, job, self.put_file, callback, options)
 
     @_bulk
     def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any) -> None:
@@ -430,7 +463,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         _check_options(options)
         if self._strip_protocol(path1) == self._strip_protocol(path2):
             return
-        selection = paths.Selection(self, path1, removes=True)
+        selection = self._select(path1, recursive, removes=True)
         sources = selection.expand(recursive, maxdepth)
         pairs = selection.pair(self, path2, recursive, maxdepth)
         for source in sorted(set(sources) - {source for source, _ in pairs}):
@@ -444,26 +477,24 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         for source, target in pairs:
             if self._resolve(target) in moving and self.isfile(target):
                 raise shutil.SameFileError(f"{source} would replace {target}, which is among the files to move")
-        copied = {source: self._copy_file(source, target) for source, target in pairs}
+        copied = self._copy_all(pairs, skips_missing=False)
+        self._remove_all({source: version for source in sources if (version := copied.get(source))})
         for source in sources:
-            if version := copied.get(source):
-                self._remove(source, version)
-            elif not recursive and self.isdir(source):
+            if not recursive and not copied.get(source) and self.isdir(source):
                 raise _is_directory(source)
 
     @_bulk
     def rm(self, path: Any, recursive: bool = False, maxdepth: int | None = None) -> None:
         """Removes objects. A pool is emptied, but not removed."""
-        selected = paths.Selection(self, path, removes=True).expand(recursive, maxdepth)
-        for one in selected:
-            if version := self._call.listed.get(one):
-                self._remove(one, version)
-            elif not recursive:
-                self.rm_file(one)
-            elif one not in self._call.listed:  # a directory disappears with its last object
-                self._remove(one, None)
-        if recursive:
+        selected, listed = self._select(path, recursive, removes=True).expand(recursive, maxdepth), self._call.listed
+        versions = {one: info.version for one in selected if (info := listed.get(one))}
+        if recursive:   # a directory disappears with its last object
+            self._remove_all({**{one: None for one in selected if one not in listed}, **versions})
             self._remove_hidden(set(selected), maxdepth)
+        else:
+            self._remove_all(versions)
+            locate = self._locator()
+            batch.run(partial(self._remove_file, locate, one) for one in selected if one not in versions)
 
     def _remove_hidden(self, selected: set[str], maxdepth: int | None) -> None:
         """Removes the directories that selected files of the same name have hidden. It scans each pool at most once."""
@@ -480,15 +511,24 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
                 for info in pool.list(os.path.commonprefix([name + "/" for name in files])):
                     above = enumerate(reversed(paths.parents(info.name)), 1)
                     if paths.is_normal(info.name) and any(level <= files.get(parent, 0) for level, parent in above):
-                        self._remove(f"{pool_name}/{info.name}", info.version)
+                        self._remove_all({f"{pool_name}/{info.name}": info.version})
 
-    def _remove(self, path: str, version: Version | None) -> None:
-        with contextlib.suppress(NotFound, IsADirectoryError):
-            pool, name = self._object(path)
-            pool.remove(name, if_version=version)
+    def _remove_all(self, versions: Mapping[str, Version | None]) -> None:
+        """Removes the files that still exist, each only if it has the version given, if any."""
+        locate = self._locator()
+
+        def remove(path: str, version: Version | None) -> None:
+            with contextlib.suppress(NotFound, IsADirectoryError):
+                pool, name = locate(path)
+                pool.remove(name, if_version=version)
+
+        batch.run(partial(remove, *one) for one in versions.items())
 
     def rm_file(self, path: str) -> None:
-        pool, name = self._object(path)
+        self._remove_file(self._object, path)
+
+    def _remove_file(self, locate: Locate, path: str) -> None:
+        pool, name = locate(path)
         try:
             pool.remove(name)
         except NotFound:
@@ -525,29 +565,34 @@ def _check_options(options: Iterable[str]) -> None:
         raise TypeError(f"the zeph file system does not support the option {unknown[0]!r}")
 
 
-def _check_parents(pool: Pool, name: str) -> None:
-    for parent in paths.parents(name):
-        with contextlib.suppress(NoAccess):     # the client's caps may cover only a prefix
-            if _stat(pool, parent):
-                raise NotADirectoryError(errno.ENOTDIR, f"{pool.name}/{parent} is a file", f"{pool.name}/{name}")
+def _copy(pool: Pool, source: Info, to_pool: Pool, to_name: str) -> Version:
+    """Returns a version that the source had before it was copied."""
+    pool.copy(source.name, to_name, pool=to_pool)
+    return source.version
 
 
-def _stops_get(error: Exception) -> bool:
-    """Reports whether reading a path as a file has failed for another reason than that it may be a directory."""
-    return not isinstance(error, (FileNotFoundError, IsADirectoryError))
+def _get_small(locate: Locate, source: str, target: str, targets: _localfile.Targets) -> int | None:
+    """Downloads a file, and returns its size. Returns None if it is large, or may be a directory."""
+    try:
+        pool, name = locate(source)
+        fetched = pool._get_at_most(name, batch.SMALL)
+    except (FileNotFoundError, IsADirectoryError):
+        return None
+    if fetched is None:
+        return None
+    data, xattrs = fetched
+    with _localfile.replacing(target, _localfile.mode_limit(xattrs), partial(targets.claiming, target)) as file:
+        return file.write(data)
 
 
-def _transfer(move: Callable[..., Any], pairs: list[tuple[str, str]], callback: Any, options: dict[str, Any]) -> None:
-    """Downloads or uploads files, and reports the progress to one of fsspec's callbacks."""
-    callback = callback or NoOpCallback()
-    callback.set_size(len(pairs))
-    for source, target in callback.wrap(pairs):
-        if hasattr(callback, "branched"):
-            with callback.branched(source, target) as child:
-                move(source, target, callback=child, **options)
-        else:   # Debian 12's fsspec
-            callback.branch(source, target, options)
-            move(source, target, **options)
+def _put_small(source: str, pool: Pool, name: str, if_absent: bool) -> int | None:
+    """Uploads a file, and returns its size. Returns None if it is large."""
+    with open(source, "rb") as file:
+        was = os.fstat(file.fileno())
+        if was.st_size > batch.SMALL or len(data := file.read(was.st_size + 1)) > was.st_size:    # as in /proc
+            return None
+        _localfile.check_unchanged(file, was)
+    return pool.put(name, data, if_absent=if_absent).size
 
 
 def _write_mode(mode: str) -> str:
@@ -556,38 +601,5 @@ def _write_mode(mode: str) -> str:
     return "xb" if mode == "create" else "wb"
 
 
-def _below(pool: Pool, name: str) -> Iterator[Info]:
-    """Lists the objects below a directory, except those whose names are not valid paths, such as a//b or a/../b."""
-    return (info for info in pool.list(name and name + "/") if paths.is_normal(info.name))
-
-
-def _stat(pool: Pool, name: str) -> Entry | None:
-    """Describes an object, or returns None if there is none."""
-    info = _info(pool, name)
-    return _file(pool, info) if info else None
-
-
-def _info(pool: Pool, name: str) -> Info | None:
-    try:
-        return pool.stat(name) if name else None
-    except NoPool:
-        raise
-    except NotFound:
-        return None
-
-
-def _file(pool: Pool, info: Info) -> Entry:
-    return {"name": f"{pool.name}/{info.name}", "type": "file", "size": info.size, "version": str(info.version),
-            "mtime": info.modified and info.modified.timestamp()}
-
-
-def _directory(path: str) -> Entry:
-    return {"name": path, "type": "directory", "size": 0}
-
-
 def _is_directory(path: str) -> IsADirectoryError:
     return IsADirectoryError(errno.EISDIR, "it is a directory (pass recursive=True)", path)
-
-
-def _not_found(path: str) -> NotFound:
-    return NotFound(f"zeph://{path}: there is no such object or directory")

@@ -1,4 +1,4 @@
-"""Writes the local files of downloads."""
+"""Writes the local files of downloads, and checks the files of uploads."""
 from __future__ import annotations
 
 import errno
@@ -9,8 +9,15 @@ import shutil
 import stat
 import sys
 import tempfile
-from contextlib import contextmanager, suppress
-from typing import BinaryIO, Iterable, Iterator, Mapping, cast
+import threading
+from contextlib import contextmanager, nullcontext, suppress
+from typing import BinaryIO, Callable, ContextManager, Iterable, Iterator, Mapping, cast
+
+from zeph.errors import Changed
+
+_BUFFER = 64 << 10      # bytes; without a size, open asks whether each file is a terminal
+
+Guard = Callable[[], ContextManager[None]]  # returns the context of the step that changes a file, or forbids that step
 
 
 def mode_limit(xattrs: Mapping[str, bytes]) -> int:
@@ -24,17 +31,19 @@ def mode_limit(xattrs: Mapping[str, bytes]) -> int:
 
 
 @contextmanager
-def replacing(path: str, limit: int) -> Iterator[BinaryIO]:
+def replacing(path: str, limit: int, guard: Guard = nullcontext) -> Iterator[BinaryIO]:
     """Yields a file that replaces the content of path once it is complete. Pipes and devices are written directly.
 
     The file gets no permissions beyond limit, unless its file system does not allow setting them.
     """
-    if not os.path.exists(path):
-        yield from _creating(os.path.realpath(path), limit)
+    if not os.path.lexists(path):
+        yield from _creating(path, limit, guard)
+    elif not os.path.exists(path):  # a dangling link
+        yield from _creating(os.path.realpath(path), limit, guard)
     elif os.path.isfile(path):
-        yield from _overwriting(path, limit)
+        yield from _overwriting(path, limit, guard)
     else:
-        with open(path, "wb") as file:
+        with guard(), open(path, "wb") as file:
             yield file
 
 
@@ -43,7 +52,7 @@ def _temporary(directory: str, mode: int) -> Iterator[BinaryIO]:
     """Yields a new file, and removes it afterwards unless it has been renamed."""
     path = os.path.join(directory, f".zeph-{secrets.token_hex(8)}.tmp")
     try:
-        with open(path, "x+b", opener=lambda name, flags: os.open(name, flags, mode)) as file:
+        with open(path, "x+b", buffering=_BUFFER, opener=lambda name, flags: os.open(name, flags, mode)) as file:
             _narrow(path, mode | 0o700)     # some shares ignore the mode of a new file
             yield file
     finally:
@@ -63,16 +72,19 @@ def _sync(file: BinaryIO) -> None:
     os.fsync(file.fileno())
 
 
-def _creating(path: str, limit: int) -> Iterator[BinaryIO]:
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    with _temporary(os.path.dirname(path), 0o666 & limit) as file:
+def _creating(path: str, limit: int, guard: Guard) -> Iterator[BinaryIO]:
+    directory = os.path.dirname(path) or os.curdir
+    if not os.path.isdir(directory):
+        os.makedirs(directory, exist_ok=True)
+    with _temporary(directory, 0o666 & limit) as file:
         yield file
         _sync(file)
         file.close()
-        os.replace(file.name, path)
+        with guard():
+            os.replace(file.name, path)
 
 
-def _overwriting(path: str, limit: int) -> Iterator[BinaryIO]:
+def _overwriting(path: str, limit: int, guard: Guard) -> Iterator[BinaryIO]:
     open(path, "r+b").close()   # a rename would also replace a file that is write-protected
     directory = os.path.dirname(os.path.realpath(path))
     if os.access(directory, os.W_OK):
@@ -80,26 +92,28 @@ def _overwriting(path: str, limit: int) -> Iterator[BinaryIO]:
             gains_readers = os.stat(file.name).st_mode & ~os.stat(path).st_mode & 0o044   # on a share without modes
             if not gains_readers:
                 yield file
-                _publish(file, path, limit)
+                _publish(file, path, limit, guard)
                 return
     with tempfile.TemporaryFile() as unnamed:
         yield cast(BinaryIO, unnamed)
-        _copy_into(path, cast(BinaryIO, unnamed), limit)
+        with guard():
+            _copy_into(path, cast(BinaryIO, unnamed), limit)
 
 
-def _publish(file: BinaryIO, path: str, limit: int) -> None:
+def _publish(file: BinaryIO, path: str, limit: int, guard: Guard) -> None:
     """Renames a download over a file, which is atomic, unless someone would notice that it is another inode."""
     if not _is_in_use(os.stat(path)) and _imitate(file.name, path, limit):
         _sync(file)
         file.close()
         try:
-            os.replace(file.name, os.path.realpath(path))
+            with guard():
+                os.replace(file.name, os.path.realpath(path))
             return
         except OSError as error:
             if error.errno not in (errno.EBUSY, errno.EACCES, errno.EPERM):     # a mount point, or on Windows an open file
                 raise
     file.close()
-    with open(file.name, "rb") as download:
+    with guard(), open(file.name, "rb") as download:
         _copy_into(path, download, limit)
 
 
@@ -172,9 +186,15 @@ def _copy_into(path: str, download: BinaryIO, limit: int) -> None:
         _sync(file)
 
 
-def state(info: os.stat_result) -> tuple[int, int]:
+def _state(info: os.stat_result) -> tuple[int, int]:
     """Returns what a write to a file changes."""
     return info.st_size, info.st_mtime_ns
+
+
+def check_unchanged(file: BinaryIO, was: os.stat_result) -> None:
+    """Raises Changed if a file that is being uploaded has been written since it had this status."""
+    if stat.S_ISREG(was.st_mode) and _state(was) != _state(os.fstat(file.fileno())):
+        raise Changed(f"{file.name} changed while it was read, so it was not stored")
 
 
 class Targets:
@@ -183,8 +203,16 @@ class Targets:
     def __init__(self, paths: Iterable[str]) -> None:
         self._before = {path: _file_state(path) for path in paths}
         self._claimed: dict[str, str] = {}  # paths by their case-folded form
+        self._lock = threading.Lock()       # held from a check until its file has been written
 
-    def claim(self, path: str) -> None:
+    @contextmanager
+    def claiming(self, path: str) -> Iterator[None]:
+        """Returns the context in which one thread at a time may write a file."""
+        with self._lock:
+            self._claim(path)
+            yield
+
+    def _claim(self, path: str) -> None:
         """Raises FileExistsError if anything has written to a file since the call started, such as an earlier download."""
         now, first = _file_state(path), self._claimed.setdefault(path.casefold(), path)
         changed = now != self._before[path]
@@ -196,4 +224,4 @@ class Targets:
 
 
 def _file_state(path: str) -> tuple[int, int] | None:
-    return state(os.stat(path)) if os.path.isfile(path) else None
+    return _state(os.stat(path)) if os.path.isfile(path) else None
