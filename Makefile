@@ -366,6 +366,10 @@ bench-s3: build s3 ## compare the S3 gateway with MinIO and Ceph's radosgw on th
 	@go test -C gateway/s3 -c -o ../../bin/bench-s3 ./clienttest
 	@bench/s3.sh $(ARGS)
 
+bench-features: build s3 ## time each feature through each interface, on directories; needs root, see bench/README.md
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-features ./features
+	@PYTHONPATH=$(CURDIR)/python scripts/no-uplink.sh bin/bench-features $(ARGS)
+
 bench-growth: build ## measure how speed, memory and CPU scale with clients, OSDs, PGs and objects (ARGS=-quick)
 	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-growth ./growth
 	@bin/bench-growth $(ARGS)
