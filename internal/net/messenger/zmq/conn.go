@@ -24,7 +24,6 @@ type conn struct {
 	reader          reader
 	writer          writer
 	sendBuffer      int           // see Settings.SendBuffer
-	mayGrow         bool          // the send buffer has the default size for a near peer; used only by the writer
 	unacknowledged  time.Duration // see Settings.Unacknowledged
 
 	closing  sync.Once

@@ -10,10 +10,6 @@ import (
 	"unsafe"
 )
 
-// fileSendBuffer is the size in bytes of the socket send buffer on a connection that sends large file ranges; see
-// Settings.SendBuffer.
-const fileSendBuffer = 2 << 20
-
 // SendFile implements messenger.FileSender with sendfile(2).
 func (c *conn) SendFile(bufs [][]byte, file io.ReaderAt, off int64, n int, wait bool) (int, error) {
 	opened, ok := file.(syscall.Conn)
@@ -23,10 +19,6 @@ func (c *conn) SendFile(bufs [][]byte, file io.ReaderAt, off int64, n int, wait 
 	source, err := opened.SyscallConn()
 	if err != nil {
 		return 0, err
-	}
-	if c.mayGrow && n > NearSendBuffer {
-		c.mayGrow = false
-		c.setSendBuffer(fileSendBuffer)
 	}
 	t := transfer{front: &c.writer.batch, bufs: bufs, off: off, n: n}
 	closed := source.Control(func(from uintptr) {

@@ -37,8 +37,7 @@ type Settings struct {
 	//
 	// By default, Linux autotunes the buffer if the round trip takes 1 ms or more. Nearer peers, and all peers on other
 	// systems, get 256 KiB. That makes large messages a third faster on low-latency links, where autotuning grows the
-	// buffer until the data no longer fits in the CPU caches (see BenchmarkBuffers). If such a connection sends large
-	// parts of files, it gets 2 MiB, because their bytes do not pass through those caches.
+	// buffer until the data no longer fits in the CPU caches (see BenchmarkBuffers).
 	SendBuffer int
 
 	// ReceiveBuffer is the size of the socket's receive buffer in bytes. The default is KernelSize (autotuning),

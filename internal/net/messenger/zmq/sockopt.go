@@ -44,7 +44,6 @@ func (c *conn) fitSendBuffer(isDistant bool) {
 		c.limitUnsent()
 	default:
 		c.setSendBuffer(NearSendBuffer)
-		c.mayGrow = true
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"zeph/internal/net/messenger"
 )
 
-// Only the default buffer of a near peer is resized for a file. In every other one, a stalled peer pins few bytes.
+// Whatever the size of the buffer, a stalled peer pins few bytes of a file.
 func TestSendBufferFitsPeer(t *testing.T) {
 	t.Parallel()
 	const fileSize = 16 << 20
@@ -29,7 +29,7 @@ func TestSendBufferFitsPeer(t *testing.T) {
 		isDistant bool
 		fixedAt   int // 0 for autotuning
 	}{
-		"near":                   {0, false, fileSendBuffer},
+		"near":                   {0, false, NearSendBuffer},
 		"distant":                {0, true, 0},
 		"kernel":                 {KernelSize, false, 0},
 		"as large as by default": {NearSendBuffer, false, NearSendBuffer},
