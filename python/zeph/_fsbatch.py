@@ -75,6 +75,7 @@ def result(outcome: Outcome[T]) -> T | None:
 
 def run(jobs: Iterable[Job[None]]) -> None:
     """Runs jobs until one fails, and raises its error."""
+    outcome: Outcome[None]
     for outcome in outcomes(jobs):
         result(outcome)
 
