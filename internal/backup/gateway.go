@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -75,6 +76,10 @@ func (c *Cluster) runGateway(ctx context.Context, reply any, verb, files string,
 		} else {
 			c.Report.Note("%s", lines.Text())
 		}
+	}
+	if err := lines.Err(); err != nil {
+		c.Report.Note("the rest of the messages of %s are not shown: %v", path, err)
+		_, _ = io.Copy(io.Discard, stderr) // or else it would wait forever to write them
 	}
 	switch err := cmd.Wait(); {
 	case ctx.Err() != nil:

@@ -12,7 +12,7 @@ import (
 	"zeph/internal/net/messenger"
 )
 
-// Whatever the size of the buffer, a stalled peer pins few bytes of a file.
+// A near peer keeps its small buffer for a file. In every other buffer, a stalled peer pins few bytes.
 func TestSendBufferFitsPeer(t *testing.T) {
 	t.Parallel()
 	const fileSize = 16 << 20
