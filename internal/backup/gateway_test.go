@@ -28,3 +28,16 @@ func TestRunningGatewayIsTyped(t *testing.T) {
 		}
 	}
 }
+
+// A gateway that is not read would wait forever, and the backup with it.
+func TestGatewayWithOverlongMessage(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	script := "#!/bin/sh\nprintf '%3000000s' x >&2\necho 7\n"
+	s := &site{t: t}
+	s.expect(os.WriteFile(filepath.Join(dir, "zeph-s3"), []byte(script), 0o700), "")
+	var reply int
+	if s.expect((&Cluster{Report: s}).runGateway(t.Context(), &reply, "check-idle", ""), ""); reply != 7 {
+		t.Errorf("the reply is %d, want 7", reply)
+	}
+}

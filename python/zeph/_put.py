@@ -491,10 +491,10 @@ def remove_corrupt(records: Records, name: str) -> bool:
     return True
 
 
-def _remove_plain(records: Records, name: str, version: Version | None) -> bool:
+def _remove_plain(records: Records, name: str, version: Version) -> bool:
     """Removes an unstriped object without reading its record first. Returns False if the record has to be read."""
     try:
-        records.write(name, Step(Op.IS_VERSION, version=version), steps.is_xattr(KIND, PLAIN), steps.count_xattrs(NOTE, 0), Step(Op.REMOVE))
+        records.write(name, steps.is_version(version), steps.is_xattr(KIND, PLAIN), steps.count_xattrs(NOTE, 0), Step(Op.REMOVE))
     except Error as error:
         if needs_record(error):
             return False
@@ -504,7 +504,7 @@ def _remove_plain(records: Records, name: str, version: Version | None) -> bool:
 
 def remove(records: Records, name: str, if_version: Version | None = None) -> None:
     """Removes an object, but keeps the notes of puts in progress, so that they can finish."""
-    if if_version not in (None, Version()) and _remove_plain(records, name, if_version):
+    if if_version is not None and if_version != Version() and _remove_plain(records, name, if_version):
         return
     retries = Retries(records.timeout)
     while True:

@@ -113,11 +113,6 @@ func (o *objects) each(ctx context.Context, c *client.Client, targets []target, 
 	return fails.end()
 }
 
-// forEachParallel calls work for each item, up to parallel at a time, until a call returns an error.
-func forEachParallel[T any](ctx context.Context, parallel int, things []T, work func(context.Context, T) error) error {
-	return forAllParallel(ctx, parallel, slices.Values(things), work)
-}
-
 // workLimit limits the files or objects that a command works on at a time.
 type workLimit struct {
 	files int
@@ -202,7 +197,8 @@ func forAllWithin[T any](ctx context.Context, l workLimit, things iter.Seq[T], s
 	})
 }
 
-// forAllParallel is like forEachParallel, but takes an iterator, which it consumes only as fast as the work completes.
+// forAllParallel calls work for each item, up to parallel at a time, until a call returns an error. It consumes the
+// iterator only as fast as the work completes.
 func forAllParallel[T any](ctx context.Context, parallel int, things iter.Seq[T], work func(context.Context, T) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -93,13 +93,18 @@ type rollbackChange struct {
 	Name      string `json:"name"`
 	Action    string `json:"action"` // actionRestore, actionRemove, or empty if the object matches
 	unsure    bool   // only the content can tell whether the object matches
+	size      uint64 // the larger of its sizes now and in the snapshot, in bytes, if it was listed
+}
+
+// eachChange calls work for each change, several at a time, until a call returns an error.
+func eachChange(ctx context.Context, todo []*rollbackChange, work func(context.Context, *rollbackChange) error) error {
+	size := func(c *rollbackChange) uint64 { return c.size }
+	return forAllWithin(ctx, defaultLimit(largeInFlight), slices.Values(todo), size, work)
 }
 
 const (
 	actionRestore = "restore"
 	actionRemove  = "remove"
-
-	rollbackParallel = 8 // objects that are compared or restored at a time
 )
 
 // includes reports whether the rollback covers the object with the given name.
@@ -120,7 +125,7 @@ func (r *rollback) plan(ctx context.Context) ([]*rollbackChange, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = forEachParallel(ctx, rollbackParallel, todo, func(ctx context.Context, c *rollbackChange) error {
+	err = eachChange(ctx, todo, func(ctx context.Context, c *rollbackChange) error {
 		if !c.unsure {
 			return nil
 		}
@@ -184,7 +189,7 @@ func (r *rollback) findAll(ctx context.Context) (todo []*rollbackChange, err err
 			r.Unchanged++
 			continue
 		}
-		c := &rollbackChange{Namespace: now.Namespace, Name: now.Name, Action: actionRemove}
+		c := &rollbackChange{Namespace: now.Namespace, Name: now.Name, Action: actionRemove, size: max(now.Size, was.Size)}
 		if ok {
 			c.Action, c.unsure = actionRestore, was.Size == now.Size && was.Modified.Equal(now.Modified)
 		}
@@ -192,7 +197,7 @@ func (r *rollback) findAll(ctx context.Context) (todo []*rollbackChange, err err
 	}
 	for gone, was := range inSnap {
 		if !was.Lost {
-			todo = append(todo, &rollbackChange{Namespace: gone.namespace, Name: gone.name, Action: actionRestore})
+			todo = append(todo, &rollbackChange{Namespace: gone.namespace, Name: gone.name, Action: actionRestore, size: was.Size})
 		}
 	}
 	if len(todo)+len(r.lost) == 0 && r.Unchanged == 0 && r.target.name != "" {
@@ -269,7 +274,7 @@ func (r *rollback) run(ctx context.Context, todo []*rollbackChange) error {
 	var mu sync.Mutex // guards r.lost and the warnings
 	for _, action := range []string{actionRemove, actionRestore} {
 		some := slices.DeleteFunc(slices.Clone(todo), func(c *rollbackChange) bool { return c.Action != action })
-		err := forEachParallel(ctx, rollbackParallel, some, func(ctx context.Context, c *rollbackChange) error {
+		err := eachChange(ctx, some, func(ctx context.Context, c *rollbackChange) error {
 			p, err := r.poolOf(c)
 			if err != nil {
 				return err

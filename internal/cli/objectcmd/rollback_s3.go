@@ -41,7 +41,7 @@ func (r *rollback) checkNotS3Home(ctx context.Context) error {
 
 // checkNotS3Data returns an error if the rollback would remove the data of an S3 object, as it would in a data pool.
 func (r *rollback) checkNotS3Data(ctx context.Context, todo []*rollbackChange) error {
-	return forEachParallel(ctx, rollbackParallel, todo, func(ctx context.Context, c *rollbackChange) error {
+	return eachChange(ctx, todo, func(ctx context.Context, c *rollbackChange) error {
 		if c.Action != actionRemove {
 			return nil
 		}
