@@ -8,6 +8,21 @@
 // transcript, whose output TestTranscripts compares. Every other block must be used by a walk, or be listed with a
 // reason in notRun. No page may have a comment among its commands, because an interactive zsh has no comments.
 //
+// # Figures
+//
+// Each file in testdata/figures lists simulations, and the passages that quote their results:
+//
+//	page docs/internals/validation.md
+//	$ zeph experiment osdi-latency --vary cluster.size=1,3 --seeds 1-3 --out osdi-latency
+//	> | one replica | 13 ms | {{mean "write_mean_ms" "1" | n 0}} ms |
+//
+// A command after "$" must be on the page, and one after "$?" is only described there. "cd" sets its directory. In a
+// passage, each template action computes one number from the last command's JSON (see figureFuncs), and "…" skips text
+// within a table cell. After a change to the simulator or a core, this rewrites the numbers, but not what the text
+// concludes from them:
+//
+//	go test ./internal/test/manual -run 'TestFigures$' -timeout 1h -update-figures
+//
 // # Walks
 //
 // A walk is a bash script in testdata/walks that plays a reader: it types the blocks of one or more pages, does what

@@ -336,7 +336,7 @@ func TestTranscripts(t *testing.T) {
 		for _, block := range matches(regexp.MustCompile("(?s)```console\n(.*?)```"), text) {
 			for _, transcript := range strings.Split("\n"+block, "\n$ ")[1:] {
 				command, want, _ := strings.Cut(transcript, "\n")
-				got, err := shell(zeph, command)
+				got, err := runLine(zeph, command)
 				if strings.TrimSpace(got) != strings.TrimSpace(want) || err != nil {
 					t.Errorf("%s: %s: %v\ngot\n%s\nwant\n%s", name, command, err, got, want)
 				}
@@ -348,13 +348,13 @@ func TestTranscripts(t *testing.T) {
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	zeph := buildZeph(t)
-	if out, err := shell(zeph, "ZEPH="+zeph+" sh scripts/demo-placement.sh"); err != nil {
+	if out, err := runLine(zeph, "ZEPH="+zeph+" sh scripts/demo-placement.sh"); err != nil {
 		t.Errorf("demo: %v\n%s", err, out)
 	}
 }
 
-// shell runs a shell command line in the repository root, using the given binary for "zeph".
-func shell(zeph, line string) (string, error) {
+// runLine runs a shell command line in the repository root, using the given binary for "zeph".
+func runLine(zeph, line string) (string, error) {
 	cmd := exec.Command("sh", "-c", line)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(zeph)+string(os.PathListSeparator)+os.Getenv("PATH"))
