@@ -65,7 +65,8 @@ func (in input) write(to string) error {
 	sizes := rand.New(source)
 	for i := range in.files {
 		name, size := fmt.Sprintf("f%d", i), 1<<(6+sizes.IntN(9)) // 64 B to 16 KiB
-		if dir := i / filesPerDir; in.shape != "flat" {
+		if in.shape != "flat" {
+			dir := i / filesPerDir
 			name = fmt.Sprintf("p%d/d%d/%s", dir/filesPerDir, dir, name)
 		}
 		if in.shape == "mixed" && i < largeFiles {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"text/template"
 
+	"zeph/internal/test/testenv"
 	"zeph/internal/text/shell"
 )
 
@@ -22,9 +23,7 @@ var updateFigures = flag.Bool("update-figures", false, "write the figures that T
 // TestFigures runs the commands behind the simulated figures that the manual quotes, and compares the figures. The
 // package's documentation describes the files in testdata/figures.
 func TestFigures(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes about ten minutes of CPU time")
-	}
+	testenv.Long(t)
 	zeph := buildZeph(t)
 	for _, s := range studies(t) {
 		t.Run(s.name, func(t *testing.T) {
