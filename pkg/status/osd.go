@@ -78,6 +78,10 @@ type OSDUse struct {
 	Up          bool         `json:"up"`
 	Known       bool         `json:"known"` // whether the OSD has reported to the current monitor leader
 
+	// Held is the number of PG replicas that the OSD last reported on its disk, including incomplete ones and ones that
+	// it has yet to delete. It is nil if the OSD has not reported to the current monitor leader.
+	Held *int `json:"held_pgs,omitempty"`
+
 	// Deviation compares the total size of the OSD's PGs with its fair share by weight: 0.2 means 20 % above its share.
 	// It is nil if no pool can use the OSD, or if some OSDs have not reported yet.
 	Deviation *Decimal `json:"deviation_share,omitempty"`

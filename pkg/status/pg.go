@@ -41,6 +41,8 @@ type PG struct {
 	Seconds   int64            `json:"state_seconds"` // time in this state, as observed by the monitor leader
 
 	Upmapped []osdmap.OSDID `json:"upmapped,omitempty"` // members of Up chosen by an upmap rather than by CRUSH
+	// Lacking lists the members that may be missing objects. Only the primary of an active PG knows them.
+	Lacking []osdmap.OSDID `json:"lacking,omitempty"`
 
 	// In an erasure pool, -1 in Up or Acting is a position without an OSD.
 	K int `json:"k,omitempty"` // number of shards needed for a read; 0 in a replicated pool

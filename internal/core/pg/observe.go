@@ -82,6 +82,14 @@ func (pg *PG) Knows(v wire.PGVersion) bool {
 	return v.Compare(pg.own.log.tail) <= 0 || pg.own.log.has(v)
 }
 
+// Lacking returns the members that may be missing objects, or nil unless this is the primary of an active PG.
+func (pg *PG) Lacking() []osdmap.OSDID {
+	if pg.pri == nil || !pg.pri.peering.isActive() {
+		return nil
+	}
+	return pg.pri.missingOn()
+}
+
 // Lacks reports whether an object is missing on this replica.
 func (pg *PG) Lacks(k store.Key) bool { return pg.own.missing.has(k) }
 

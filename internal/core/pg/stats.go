@@ -54,8 +54,8 @@ func (pg *PG) Stat() wire.PGStat {
 		slices.Sort(s.Blocked)
 		s.Blocked = slices.Compact(s.Blocked)
 	}
+	s.Lacking = pg.Lacking()
 	if pg.pri.peering.isActive() {
-		s.Lacking = pg.pri.missingOn()
 		s.Unjoined = pg.pri.group.membersWhere(func(q *peer) bool { return !q.activated })
 	}
 	s.Degraded, s.Misplaced = pg.pri.recovery.countMissing()

@@ -146,6 +146,9 @@ func OSDDF(v *softstate.View) *status.OSDDF {
 			AvailBytes: b.Size - min(b.Used, b.Size), Used: status.Share(b.Used, b.Size), PGs: held[id], Primary: primary[id], Up: o.Up, Known: b.Size > 0,
 			Deviation: deviations[id],
 		}
+		if b.GID != 0 {
+			u.Held = new(int(b.Copies))
+		}
 		if d, ok := m.Crush().Device(crush.ItemID(id)); ok {
 			u.Class = d.Class
 		}

@@ -67,6 +67,7 @@ func describePG(v *softstate.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *p
 	s.ToRecover, s.Recovered, s.Cause, s.Version, s.Log, s.Clean, s.Epoch = p.ToRecover, p.Recovered, p.Cause, p.Version.String(), p.Log, p.Clean, p.Epoch
 	s.Blocked, s.ScrubMS, s.DeepMS = status.IDs(p.Blocked), osdmap.UnixMilli(p.Scrubbed), osdmap.UnixMilli(p.DeepScrub)
 	s.ReadOps, s.ReadBytes, s.WriteOps, s.WriteBytes = p.IO.ReadOps, p.IO.ReadBytes, p.IO.WriteOps, p.IO.WriteBytes
+	s.Lacking = slices.Clone(p.Lacking)
 	s.InDoubt, s.Clones = p.InDoubt, p.Clones
 	s.OmapBytes, s.Footprint = p.OmapBytes, p.Footprint
 	s.Seconds = int64((v.Now.Mono - p.Since) / time.Second)
