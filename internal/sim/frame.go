@@ -57,8 +57,23 @@ func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 		}
 	}
 	f.Load = !v.r.clients.idle
-	f.Verdict = view.JudgeFrame(f)
+	view.MarkSides(f.Daemons, sidesIn(f))
+	f.Conclude()
 	return f
+}
+
+// sidesIn returns the sides of a frame's partitions. Random faults name no side, but a daemon that they have separated
+// from all others is a side by itself.
+func sidesIn(f *view.Frame) (sides [][]string) {
+	if len(f.Partitions) > 0 {
+		return f.Partitions
+	}
+	for _, d := range f.Daemons {
+		if len(d.CutFrom) == len(f.Daemons)-1 {
+			sides = append(sides, []string{d.Name})
+		}
+	}
+	return sides
 }
 
 // askLeader adds the monitor leader's view of the cluster to the frame. PG states are taken directly from the
@@ -112,7 +127,7 @@ func (v *viewer) updateStates(f *view.Frame) {
 	for i := range f.PGs.PGs {
 		p := &f.PGs.PGs[i]
 		if id, err := osdmap.ParsePGID(p.PG); err == nil {
-			p.State = v.c.shownState(id, p.State)
+			p.State, p.Lacking = v.c.shownState(id, p.State), v.c.lackingIn(id)
 		}
 		counts[p.State]++
 	}
@@ -158,6 +173,18 @@ func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 		return state + "+laggy"
 	}
 	return state
+}
+
+// lackingIn returns the members of a PG that its primary knows to be missing objects.
+func (c *Cluster) lackingIn(id osdmap.PGID) []osdmap.OSDID {
+	primary := c.mapping(id).ActingPrimary
+	if primary == osdmap.NoOSD {
+		return nil
+	}
+	if core := c.osdCore(primary); core != nil && core.PG(id) != nil {
+		return core.PG(id).Lacking()
+	}
+	return nil
 }
 
 // processState returns the actual state of a process, regardless of what the monitors believe.

@@ -24,47 +24,6 @@ func daemonNamed(daemons []Daemon, name string) *Daemon {
 // isObserved reports whether the daemons' processes were observed, as they are in a lab or the simulator.
 func isObserved(daemons []Daemon) bool { return len(daemons) > 0 && !daemons[0].Presumed }
 
-// isPartitioned reports whether a daemon works, but is on the losing side of a partition: it is cut off from most
-// monitors, or from a daemon that has lost no more peers than it has.
-func isPartitioned(daemons []Daemon, name string) bool {
-	d := daemonNamed(daemons, name)
-	if d == nil || d.State != Runs || d.Disk == "stuck" || d.isOnWinningSide(daemons) {
-		return false
-	}
-	return d.lacksMostMons(daemons) || slices.ContainsFunc(daemons, func(other Daemon) bool {
-		return slices.Contains(d.CutFrom, other.Name) && len(other.CutFrom) <= len(d.CutFrom)
-	})
-}
-
-// lacksMostMons reports whether a daemon is cut off from most monitors.
-func (d *Daemon) lacksMostMons(all []Daemon) bool {
-	mons, lost := 0, 0
-	for _, other := range all {
-		if strings.HasPrefix(other.Name, "mon.") {
-			mons++
-			if slices.Contains(d.CutFrom, other.Name) {
-				lost++
-			}
-		}
-	}
-	return 2*lost > mons
-}
-
-// isOnWinningSide reports whether a daemon stays with the monitors, while all daemons that it is cut off from have lost
-// them. That side carries on even if it is the smaller one, unless monitors are alone on it.
-func (d *Daemon) isOnWinningSide(all []Daemon) bool {
-	hasOSD := false
-	for i := range all {
-		other := &all[i]
-		if !slices.Contains(d.CutFrom, other.Name) {
-			hasOSD = hasOSD || strings.HasPrefix(other.Name, "osd.")
-		} else if !other.lacksMostMons(all) {
-			return false
-		}
-	}
-	return hasOSD && !d.lacksMostMons(all)
-}
-
 // delayed returns the daemons whose messages a fault delays.
 func delayed(daemons []Daemon) (names []string) {
 	for _, d := range daemons {
@@ -201,6 +160,8 @@ func remedyFor(name string, daemons []Daemon) string {
 		return ""
 	case d.State == Dead:
 		return start
+	case d.State == Starting:
+		return ""
 	case d.State != Runs:
 		return resume
 	case d.Disk == "stuck":

@@ -16,6 +16,7 @@ func partitioned(side ...string) (daemons []Daemon) {
 		sameSide := func(other string) bool { return slices.Contains(side, name) == slices.Contains(side, other) }
 		daemons = append(daemons, Daemon{Name: name, State: Runs, CutFrom: slices.DeleteFunc(slices.Clone(names), sameSide)})
 	}
+	MarkSides(daemons, [][]string{side})
 	return daemons
 }
 
@@ -140,7 +141,7 @@ func TestCommandsFollowTheText(t *testing.T) {
 	}{
 		{[]Daemon{{Name: "osd.2", State: Dead}}, []status.Command{{Text: inLab}}},
 		{[]Daemon{{Name: "osd.2", State: Paused}}, []status.Command{{Text: "zeph lab osd resume 2"}}},
-		{[]Daemon{{Name: "osd.2", State: Runs, CutFrom: []string{"mon.a"}}, {Name: "mon.a", State: Runs}}, nil},
+		{[]Daemon{{Name: "osd.2", State: Runs, CutFrom: []string{"mon.a"}, Cut: CutOff}, {Name: "mon.a", State: Runs}}, nil},
 		{nil, []status.Command{{Text: installed}, {Text: inLab}}},
 	} {
 		if got := Advise(given, c.daemons)[0].Commands; !slices.Equal(got, c.want) {
@@ -152,7 +153,7 @@ func TestCommandsFollowTheText(t *testing.T) {
 // Under Compose, a fault tells who is partitioned, but not which other processes are running.
 func TestPresumedDaemons(t *testing.T) {
 	daemons := []Daemon{
-		{Name: "osd.1", State: Runs, Presumed: true, CutFrom: []string{"osd.2", "osd.3"}},
+		{Name: "osd.1", State: Runs, Presumed: true, CutFrom: []string{"osd.2", "osd.3"}, Cut: CutOff},
 		{Name: "osd.2", State: Runs, Presumed: true, CutFrom: []string{"osd.1"}},
 		{Name: "osd.3", State: Runs, Presumed: true, CutFrom: []string{"osd.1"}},
 	}

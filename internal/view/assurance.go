@@ -111,7 +111,7 @@ func (t *truth) isVoter(d *Daemon) bool {
 func (t *truth) canElect() bool {
 	working := slices.DeleteFunc(slices.Clone(t.Daemons), func(d Daemon) bool { return !t.isVoter(&d) })
 	voters := max(len(working), len(t.Mons))
-	working = slices.DeleteFunc(working, func(d Daemon) bool { return d.trouble(t.Daemons) != "" })
+	working = slices.DeleteFunc(working, func(d Daemon) bool { return d.trouble() != "" })
 	return slices.ContainsFunc(working, func(candidate Daemon) bool {
 		votes := 0
 		for _, d := range working {

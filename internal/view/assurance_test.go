@@ -19,6 +19,7 @@ func TestAssurances(t *testing.T) {
 		{cluster(func(s *status.Status) { s.PGs.Unfound, s.PGs.Corrupt = 1, 1 }), "1 object corrupt", "running"},
 		{cluster(func(s *status.Status) { s.PGs.Damaged, s.PGs.Corrupt = 1, 1 }), "Some operations fail", "repair"},
 		{cluster(func(s *status.Status) { s.PGs.Unconfirmed = 2 }), "Not confirmed in 2", "All is well"},
+		{cluster(func(s *status.Status) { s.PGs.Unconfirmed = 2 }), "Some reads may be blocked", "Served"},
 		{cluster(func(s *status.Status) { s.PGs.Unreplicated = 8 }), "Only one copy in 8", "Safe"},
 		{cluster(checks(status.Check{Code: "POOL_RESTORE_UNFINISHED"})), "Objects may be missing", "Safe"},
 		{cluster(checks(status.Check{Code: "OSD_ORPHANED_OBJECTS"})), "Objects may be missing", "Safe"},
@@ -36,9 +37,6 @@ func TestAssurances(t *testing.T) {
 func TestElectionIsPromisedOnlyWithAMajority(t *testing.T) {
 	t.Parallel()
 	voters := func(names ...string) func(*Frame) { return func(f *Frame) { f.Mons = names } }
-	cut := func(name, from string) func(*Frame) {
-		return daemon(name, func(d *Daemon) { d.CutFrom = []string{from} })
-	}
 	dead := state("mon.a", Dead)
 	for name, c := range map[string]struct {
 		frame *Frame
@@ -48,7 +46,7 @@ func TestElectionIsPromisedOnlyWithAMajority(t *testing.T) {
 		"a removed monitor runs":    {lab(noLeader, dead, voters("a", "b")), false},
 		"a removed monitor is dead": {lab(noLeader, dead, state("mon.b", Dead), voters("c")), true},
 		"voters outside the lab":    {lab(noLeader, dead, voters("a", "b", "c", "d", "e")), false},
-		"the survivors are apart":   {lab(noLeader, dead, cut("mon.b", "mon.c"), cut("mon.c", "mon.b")), false},
+		"the survivors are apart":   {lab(noLeader, dead, cut("mon.b", "mon.c")), false},
 	} {
 		if next := JudgeFrame(c.frame).Next; strings.Contains(next.Detail, "will elect") != c.want {
 			t.Errorf("%s: %+v", name, next)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/text/units"
 	"zeph/pkg/status"
 )
 
@@ -14,13 +15,8 @@ import (
 // before any maintenance, because the operator already knows about the maintenance.
 func failureHeadline(s *status.Status, down []status.Going, daemons []Daemon) Verdict {
 	failed := unplanned(down)
-	hosts := slices.DeleteFunc(slices.Clone(s.OSDs.HostsDown), func(host string) bool {
-		return slices.ContainsFunc(down, func(g status.Going) bool { return g.Host == host && g.Maintenance != "" })
-	})
-	who, since := subject("", "", namesOf(failed)), sinceText(failed, true)
-	if len(hosts) > 0 {
-		who, since = subject("Host", "Hosts", hosts), sinceText(failed, false)
-	}
+	hosts := hostsDown(s, failed)
+	who, since := hostsAndOSDs(hosts, failed), sinceText(failed, len(hosts) == 0)
 	if first, last := failed[0], failed[len(failed)-1]; first.Seconds > last.Seconds+1 { // more than rounding
 		since = first.OSD.String() + " " + since
 	}
@@ -33,6 +29,36 @@ func failureHeadline(s *status.Status, down []status.Going, daemons []Daemon) Ve
 	}
 	v.Headline += duringMaintenance(down)
 	return v
+}
+
+// hostsDown returns the hosts of some OSDs on which all OSDs are down, none of them for maintenance.
+func hostsDown(s *status.Status, some []status.Going) []string {
+	return slices.DeleteFunc(slices.Clone(s.OSDs.HostsDown), func(host string) bool {
+		isMeant := slices.ContainsFunc(some, func(g status.Going) bool { return g.Host == host })
+		isPlanned := slices.ContainsFunc(missing(s), func(g status.Going) bool { return g.Host == host && g.Maintenance != "" })
+		return !isMeant || isPlanned
+	})
+}
+
+// elsewhere returns the OSDs that are on none of the hosts.
+func elsewhere(down []status.Going, hosts []string) []status.Going {
+	return slices.DeleteFunc(slices.Clone(down), func(g status.Going) bool { return slices.Contains(hosts, g.Host) })
+}
+
+// hostsAndOSDs is like subject, but names an OSD only if it does not name its host, as in "Host h1 and osd.4 are".
+func hostsAndOSDs(hosts []string, down []status.Going) string {
+	others := namesOf(elsewhere(down, hosts))
+	switch {
+	case len(hosts) == 0:
+		return subject("", "", others)
+	case len(others) == 0:
+		return subject("Host", "Hosts", hosts)
+	}
+	named := units.CountText(len(hosts), "host")
+	if len(hosts) == 1 {
+		named = "Host " + hosts[0]
+	}
+	return named + " and " + listOf(others, "more OSDs") + " are"
 }
 
 // stillDown returns the OSDs that are down and have been marked out. As in Ceph, no health check reports these OSDs,
@@ -52,18 +78,19 @@ func mutesDown(s *status.Status) bool {
 // addStillDown amends the headline to mention OSDs that are down and out. Without this, the headline would report good
 // health, or name only the down OSDs that are still in.
 func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
-	out := stillDown(s)
+	failed := unplanned(missing(s))
+	out := elsewhere(stillDown(s), hostsDown(s, failed)) // the headline names those hosts already
 	if len(out) == 0 {
 		return
 	}
-	still := subject("", "", namesOf(out)) + " still down"
+	still := hostsAndOSDs(hostsDown(s, out), out) + " still down"
 	if allPartitioned(out, daemons) {
-		still = subject("", "", namesOf(out)) + " still partitioned"
+		still = hostsAndOSDs(hostsDown(s, out), out) + " still partitioned"
 	}
 	detail := fmt.Sprintf("%v is marked out, and has been down %s", out[0].OSD, sinceText(out, false))
-	switch failed := unplanned(missing(s)); {
+	switch {
 	case len(failed) > 0:
-		v.Headline += " and " + still
+		v.Headline += " and " + uncapitalized(still)
 		v.Detail = fmt.Sprintf("%v has been down %s", failed[0].OSD, sinceText(failed, false))
 	case v.isMaintenance:
 		v.Headline, v.Detail = still+duringMaintenance(missing(s)), detail

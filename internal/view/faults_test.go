@@ -23,25 +23,6 @@ func TestVerdictNamesFaults(t *testing.T) {
 	}
 }
 
-// The side that keeps the monitors is not to blame, even if it has fewer OSDs.
-func TestSmallerSideWithMonitors(t *testing.T) {
-	f := lab()
-	far := []string{"osd.0", "osd.1", "osd.2"}
-	for i := range f.Daemons {
-		d := &f.Daemons[i]
-		for _, other := range f.Daemons {
-			if slices.Contains(far, d.Name) != slices.Contains(far, other.Name) {
-				d.CutFrom = append(d.CutFrom, other.Name)
-			}
-		}
-	}
-	for _, d := range f.Daemons {
-		if isBlamed := d.trouble(f.Daemons) != ""; isBlamed != slices.Contains(far, d.Name) {
-			t.Errorf("%s is blamed: %v", d.Name, isBlamed)
-		}
-	}
-}
-
 func TestHealFirst(t *testing.T) {
 	checks := []status.Check{
 		{Code: "OSD_DOWN", Next: []string{"purge it"}, Commands: []status.Command{{Text: "purge"}}},

@@ -10,6 +10,8 @@ import (
 type Frame struct {
 	TimeMS  int64   `json:"time_ms"` // wall clock; in the simulator, time since the clients started
 	Verdict Verdict `json:"verdict"`
+	// Unnoticed lists the PGs that a fault blocks, although their state does not show it yet.
+	Unnoticed []string `json:"unnoticed,omitempty"`
 	// Gap is set if the cluster was not polled since the previous frame, so nothing is known about that period.
 	Gap bool `json:"gap,omitempty"`
 
@@ -74,7 +76,10 @@ type Daemon struct {
 	State   State    `json:"state"`
 	Disk    string   `json:"disk,omitempty"`     // slow or stuck; empty if it works
 	CutFrom []string `json:"cut_from,omitempty"` // daemons that it cannot reach, or that cannot reach it
+	Cut     Cut      `json:"cut,omitempty"`      // what that means for it; set by MarkSides
 	Delayed bool     `json:"delayed,omitempty"`  // a fault delays its messages
+	// CutFromClients is set if a partition separates it from all clients. The simulator observes its clients instead.
+	CutFromClients bool `json:"cut_from_clients,omitempty"`
 	// Presumed is set outside labs and the simulator, where State is only inferred from the injected faults.
 	Presumed bool `json:"presumed,omitempty"`
 }
@@ -88,6 +93,8 @@ const (
 	Dead   State = "dead"
 	Paused State = "paused"
 	Hung   State = "hung" // the event loop is stalled, but the process still replies to pings
+
+	Starting State = "starting" // a new OSD whose store is being created, so it has no process yet
 )
 
 // Client describes a client and its oldest in-flight operation.

@@ -12,6 +12,12 @@ import (
 // other news comes first.
 func (v *Verdict) addNewOSDs(s *status.Status, daemons []Daemon) {
 	late := slices.DeleteFunc(slices.Clone(s.OSDs.Down), func(g status.Going) bool { return !g.NeverUp })
+	var starting []string
+	for _, d := range daemons {
+		if d.State == Starting {
+			starting = append(starting, d.Name)
+		}
+	}
 	switch {
 	case v.Level != Good:
 	case len(late) > 0 && !mutesDown(s):
@@ -20,6 +26,8 @@ func (v *Verdict) addNewOSDs(s *status.Status, daemons []Daemon) {
 		advice := fmt.Sprintf("start %s, or read the daemon's log; to release an id that you do not need: zeph osd purge %s",
 			strings.Join(namesOf(late[:min(len(late), maxNamed)]), ", "), idsOf(late))
 		v.Next = orWaiting(late, daemons, Answer{Level: Warn, Text: needsAction, Detail: advice})
+	case len(starting) > 0:
+		v.Level, v.Headline, v.Detail = Busy, subject("", "", starting)+" starting", ""
 	case len(s.OSDs.Joining) > 0:
 		var names []string
 		for _, id := range s.OSDs.Joining {

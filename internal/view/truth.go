@@ -14,8 +14,54 @@ import (
 // JudgeFrame returns the verdict (health summary) for a frame, which must list all PGs. Judge uses only the monitors'
 // status, whereas JudgeFrame also uses information that is available only in a lab or the simulator: daemons that have
 // failed although the osdmap still shows them as up, and clients that are blocked.
-func JudgeFrame(f *Frame) Verdict {
-	t := truth{f, make(map[osdmap.OSDID]string)}
+func JudgeFrame(f *Frame) Verdict { return truthOf(f).verdict() }
+
+// Conclude sets the fields that follow from the rest of a frame: Verdict and Unnoticed.
+func (f *Frame) Conclude() {
+	t := truthOf(f)
+	f.Verdict, f.Unnoticed = t.verdict(), nil
+	if !t.hasDetails() {
+		return
+	}
+	for i := range f.PGs.PGs {
+		if p := &f.PGs.PGs[i]; !t.isReportedBlocked(p) && t.isBroken(p) {
+			f.Unnoticed = append(f.Unnoticed, p.PG)
+		}
+	}
+}
+
+// truth holds the actual state of the daemons in a frame, which the monitors may not have noticed yet.
+type truth struct {
+	*Frame
+	osds      map[osdmap.OSDID]*Daemon // the OSDs that the osdmap shows as up, if their actual state is known
+	unnoticed map[osdmap.OSDID]string  // the fault of each one that has failed
+}
+
+func truthOf(f *Frame) *truth {
+	t := &truth{f, make(map[osdmap.OSDID]*Daemon), make(map[osdmap.OSDID]string)}
+	if !t.hasDetails() {
+		return t
+	}
+	for _, n := range f.Tree.Nodes {
+		d := daemonNamed(f.Daemons, n.Name)
+		if n.Type != "osd" || n.Status != "up" || d == nil {
+			continue
+		}
+		t.osds[osdmap.OSDID(n.ID)] = d
+		if word := d.trouble(); word != "" {
+			t.unnoticed[osdmap.OSDID(n.ID)] = word
+		}
+	}
+	return t
+}
+
+// hasDetails reports whether the frame has what it takes to compare the daemons with the monitors' view.
+func (t *truth) hasDetails() bool {
+	return t.Status != nil && len(t.Daemons) > 0 && t.Tree != nil && t.PGs != nil
+}
+
+func (t *truth) verdict() Verdict {
+	f := t.Frame
 	if f.Status == nil {
 		v := t.withoutLeader()
 		v.allowForFaults(f.Faults)
@@ -30,22 +76,16 @@ func JudgeFrame(f *Frame) Verdict {
 }
 
 // withLeader returns the verdict for a frame that has the monitors' status.
-func (t truth) withLeader() Verdict {
+func (t *truth) withLeader() Verdict {
 	f := t.Frame
 	v := verdictOf(f.Status, f.Daemons)
-	if len(f.Daemons) == 0 || f.Tree == nil || f.PGs == nil {
+	if f.PGs != nil {
+		v.Clients = t.clients(v.Clients)
+	}
+	if !t.hasDetails() {
 		return v
 	}
-	for _, n := range f.Tree.Nodes {
-		i := slices.IndexFunc(f.Daemons, func(d Daemon) bool { return d.Name == n.Name })
-		if n.Type != "osd" || n.Status != "up" || i < 0 {
-			continue
-		}
-		if word := f.Daemons[i].trouble(f.Daemons); word != "" {
-			t.unnoticed[osdmap.OSDID(n.ID)] = word
-		}
-	}
-	v.Data, v.Clients = t.data(v.Data), t.clients(v.Clients)
+	v.Data = t.data(v.Data)
 	if len(t.unnoticed) > 0 {
 		known := ""
 		if len(missing(f.Status)) > 0 {
@@ -62,23 +102,17 @@ func (t truth) withLeader() Verdict {
 	return v
 }
 
-// trouble returns a short description of the daemon's fault, or "" if it is healthy.
-func (d *Daemon) trouble(all []Daemon) string {
+// trouble returns a short description of the daemon's fault, or "" if it has not failed.
+func (d *Daemon) trouble() string {
 	switch {
-	case d.State != Runs:
+	case d.State != Runs && d.State != Starting:
 		return string(d.State)
 	case d.Disk == "stuck":
 		return "stuck"
-	case len(d.CutFrom) > 0 && 2*len(d.CutFrom) >= len(all)-1 && !d.isOnWinningSide(all):
+	case d.Cut == CutOff:
 		return "cut off"
 	}
 	return ""
-}
-
-// truth holds the actual state of the daemons in a frame, which the monitors may not have noticed yet.
-type truth struct {
-	*Frame
-	unnoticed map[osdmap.OSDID]string // the fault of each OSD that has failed but that the osdmap still shows as up
 }
 
 // maxParts is the maximum number of different problems that a headline names.
@@ -102,7 +136,7 @@ func (t *truth) headline(known string) string {
 		}
 	}
 	if known != "" {
-		parts = append(parts, strings.ToLower(known[:1])+known[1:])
+		parts = append(parts, uncapitalized(known))
 	}
 	if len(parts) > maxParts {
 		return fmt.Sprintf("%d OSDs are not working", len(t.unnoticed)+len(missing(t.Status)))
@@ -148,21 +182,19 @@ func (t *truth) tooFewWork() int {
 func (t *truth) addFaults(v *Verdict) {
 	for i := range t.Daemons {
 		d := &t.Daemons[i]
-		word := d.trouble(t.Daemons)
-		isOSD := strings.HasPrefix(d.Name, "osd.")
-		switch {
-		case !isOSD && !t.isVoter(d):
+		switch word := d.trouble(); {
+		case !isOSD(d.Name) && !t.isVoter(d):
 			continue
-		case word != "" && isOSD:
+		case word != "" && isOSD(d.Name):
 			v.Headline, v.Detail = d.Name+" is "+word, "The cluster can do without it"
 		case word != "" && !t.canElect():
-			v.Headline, v.Detail = d.Name+" is "+word, "Too few monitors are left for a quorum"
+			v.Headline, v.Detail = d.Name+" is "+word, "The other monitors are too few for a quorum"
 			v.Next = NoLeader("").Next
 		case word != "":
 			v.Headline, v.Detail = d.Name+" is "+word, "The other monitors carry on"
 		case d.Disk != "":
 			v.Headline, v.Detail = t.slowDisks()
-		case len(d.CutFrom) > 0 && !d.isOnWinningSide(t.Daemons):
+		case d.Cut == CutPartly:
 			v.Headline, v.Detail = d.Name+" is cut off from "+listOf(d.CutFrom, "daemons"), ""
 		case d.Delayed:
 			v.Headline = "The messages of " + listOf(delayed(t.Daemons), "daemons") + " are delayed"
@@ -172,6 +204,10 @@ func (t *truth) addFaults(v *Verdict) {
 		}
 		v.Level = Warn
 		return
+	}
+	// The simulator's random faults name no side.
+	if slices.ContainsFunc(t.Daemons, func(d Daemon) bool { return d.Cut == CutOpposite }) {
+		v.Level, v.Headline, v.Detail = Warn, "Some daemons cannot reach each other", ""
 	}
 }
 
@@ -203,7 +239,7 @@ func (t *truth) withoutLeader() Verdict {
 	var broken []string
 	for i := range t.Daemons {
 		d := &t.Daemons[i]
-		if word := d.trouble(t.Daemons); word != "" && t.isVoter(d) {
+		if word := d.trouble(); word != "" && t.isVoter(d) {
 			broken = append(broken, d.Name+" is "+word)
 		}
 	}
@@ -243,9 +279,11 @@ func (t *truth) data(a Answer) Answer {
 	lacking, last, gone := 0, t.Status.PGs.LastCopy, 0
 	atK, belowK := t.Status.PGs.NoParity, 0
 	for i := range t.PGs.PGs {
-		acting := t.PGs.PGs[i].Acting
+		if !t.isBroken(&t.PGs.PGs[i]) { // OSDs that are cut off together keep their PGs
+			continue
+		}
 		broken, working := 0, 0
-		for _, id := range acting {
+		for _, id := range t.PGs.PGs[i].Acting {
 			if t.unnoticed[id] != "" {
 				broken++
 			} else if id >= 0 {
@@ -273,6 +311,7 @@ func (t *truth) data(a Answer) Answer {
 		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(gone, &t.Status.PGs), Detail: "none of their OSDs is working"}
 	case belowK > 0:
 		return tooFewShards(belowK, &t.Status.PGs)
+	case t.Status.PGs.Unconfirmed > 0: // the remaining members may not have the data
 	case last > 0:
 		return lastCopy(last, &t.Status.PGs)
 	case atK > 0:
@@ -302,9 +341,16 @@ func (t *truth) longestWait() string {
 // clients adjusts the answer to "are clients served?" for faults and waiting clients that the monitors do not know
 // about.
 func (t *truth) clients(a Answer) Answer {
-	waiting := 0
+	waiting, laggy, peering := 0, 0, 0
 	for i := range t.PGs.PGs {
-		if t.waits(&t.PGs.PGs[i]) {
+		switch p := &t.PGs.PGs[i]; {
+		case t.isBroken(p):
+			waiting++
+		case status.HasState(p.State, "laggy"): // only reads need the lease that its primary is missing
+			laggy++
+		case mayHavePeered(p):
+			peering++
+		case t.isReportedBlocked(p):
 			waiting++
 		}
 	}
@@ -313,7 +359,12 @@ func (t *truth) clients(a Answer) Answer {
 	// A pause flag already explains why clients are waiting.
 	case slices.Contains(t.Status.Flags, "pauserd") || slices.Contains(t.Status.Flags, "pausewr"):
 	case waiting > 0:
-		return Answer{Level: Bad, Text: "Blocked in " + pgsText(waiting, &t.Status.PGs), Detail: longest}
+		return Answer{Level: Bad, Text: "Blocked in " + pgsText(waiting+laggy, &t.Status.PGs), Detail: longest}
+	case laggy > 0:
+		return Answer{Level: Bad, Text: "Cannot read in " + pgsText(laggy, &t.Status.PGs), Detail: longest}
+	case peering > 0 && longest == "" && t.Status.PGs.Unjoined == 0:
+		return Answer{Level: Warn, Text: "May be blocked in " + pgsText(peering, &t.Status.PGs),
+			Detail: "they pause to peer, and have not reported since"}
 	case longest != "" && a.Level != Bad:
 		return Answer{Level: Bad, Text: "Blocked", Detail: longest}
 	case a.Level != Good && a.Level != Unknown:
@@ -325,8 +376,35 @@ func (t *truth) clients(a Answer) Answer {
 	return a
 }
 
-// waits reports whether operations in a PG are blocked. A single failed OSD in the acting set blocks the PG, because
-// every acting OSD must acknowledge a write.
-func (t *truth) waits(p *status.PG) bool {
-	return !status.Serves(p.State) || slices.ContainsFunc(p.Acting, func(id osdmap.OSDID) bool { return t.unnoticed[id] != "" })
+// isReportedBlocked reports whether a PG's state shows that it does not serve. The state "unknown" shows nothing while
+// a new monitor leader is still collecting reports.
+func (t *truth) isReportedBlocked(p *status.PG) bool {
+	isAwaited := p.State == "unknown" && !(t.Status.Known && t.PGs.Known)
+	return !status.Serves(p.State) && !isAwaited
+}
+
+// reportSeconds is how long a PG's new state may take to reach the monitors.
+const reportSeconds = 2
+
+// mayHavePeered reports whether a PG is shown as peering, but may be serving again. Peering usually takes less time than
+// its report does.
+func mayHavePeered(p *status.PG) bool {
+	isPeering := status.HasState(p.State, "peering") || status.HasState(p.State, "activating")
+	return isPeering && (p.Epoch < p.Interval || p.Seconds < reportSeconds)
+}
+
+// isBroken reports whether a fault keeps a PG from completing writes. One failed OSD or link in the acting set is
+// enough, because every acting OSD must acknowledge a write.
+func (t *truth) isBroken(p *status.PG) bool {
+	primary := t.osds[p.Primary]
+	if primary != nil && primary.CutFromClients {
+		return true
+	}
+	return slices.ContainsFunc(p.Acting, func(id osdmap.OSDID) bool {
+		d := t.osds[id]
+		if d == nil {
+			return false
+		}
+		return d.State != Runs || d.Disk == "stuck" || slices.Contains(d.CutFrom, p.Primary.String())
+	})
 }

@@ -20,7 +20,8 @@ func lab(changes ...func(*Frame)) *Frame {
 		name := fmt.Sprint("osd.", id)
 		f.Daemons = append(f.Daemons, Daemon{Name: name, State: Runs})
 		f.Tree.Nodes = append(f.Tree.Nodes, status.TreeNode{ID: int32(id), Name: name, Type: "osd", Status: "up"})
-		f.PGs.PGs = append(f.PGs.PGs, status.PG{State: "active+clean", Acting: []osdmap.OSDID{osdmap.OSDID(id), osdmap.OSDID((id + 1) % 4)}})
+		f.PGs.PGs = append(f.PGs.PGs, status.PG{State: "active+clean", Primary: osdmap.OSDID(id),
+			Acting: []osdmap.OSDID{osdmap.OSDID(id), osdmap.OSDID((id + 1) % 4)}})
 	}
 	f.Status.OSDs.Up = 4
 	for _, change := range changes {
@@ -53,6 +54,18 @@ func waiting(ms int64) func(*Frame) {
 	return func(f *Frame) { f.Clients = []Client{{Name: "w0"}, {Name: "w1", Op: "write reg.4", WaitsMS: ms}} }
 }
 
+// unreported changes a frame to one from a leader that has just been elected.
+func unreported(f *Frame) {
+	f.Status.Known, f.Status.PGs.States = false, []status.StateCount{{State: "unknown", Count: 4}}
+	for i := range f.PGs.PGs {
+		f.PGs.PGs[i].State = "unknown"
+	}
+}
+
+func peeringFor(seconds int64) func(*Frame) {
+	return func(f *Frame) { f.PGs.PGs[0].State, f.PGs.PGs[0].Seconds = "peering", seconds }
+}
+
 func noLeader(f *Frame) { f.Status, f.Tree, f.PGs = nil, nil, nil }
 
 func TestJudgeFrame(t *testing.T) {
@@ -79,12 +92,35 @@ func TestJudgeFrame(t *testing.T) {
 			[4]string{"4 OSDs are not working", "Unavailable in 4 of 4 PGs", "Blocked in 4 of 4 PGs", "Needs your action"},
 		},
 		{
-			"cut off", lab(daemon("osd.2", func(d *Daemon) { d.CutFrom = []string{"mon.a", "mon.b", "osd.0", "osd.1"} })),
+			"cut off", lab(cut("osd.2", "")),
 			[4]string{"osd.2 is cut off", "Only one copy left in 2 of 4 PGs", "Blocked in 2 of 4 PGs", "Other OSDs will report it"},
 		},
 		{
-			"a link is cut", lab(daemon("osd.2", func(d *Daemon) { d.CutFrom = []string{"osd.0"} })),
+			"a link is cut", lab(cut("osd.2", "osd.0")),
 			[4]string{"osd.2 is cut off from osd.0", "Safe", "Served", "Nothing to do"},
+		},
+		{
+			"a link within a PG is cut", lab(cut("osd.2", "osd.1")),
+			[4]string{"osd.2 is cut off from osd.1", "Safe", "Blocked in 1 of 4 PGs", "Not known yet"},
+		},
+		{
+			"the larger side is cut off", lab(cut("osd.0 osd.1 osd.2", "")),
+			[4]string{"osd.0, osd.1 and osd.2 are cut off", "Only one copy left in 2 of 4 PGs", "Blocked in 2 of 4 PGs", "Other OSDs will report it"},
+		},
+		{"a monitor is cut off", lab(cut("mon.b", "")), [4]string{"mon.b is cut off", "Safe", "Served", "Nothing to do"}},
+		{
+			"clients cannot reach an OSD", lab(daemon("osd.2", func(d *Daemon) { d.CutFromClients = true })),
+			[4]string{"Clients blocked in 1 of 4 PGs", "Safe", "Blocked in 1 of 4 PGs", "Not known yet"},
+		},
+		{
+			"a new leader has no reports", lab(unreported),
+			[4]string{"The monitors are collecting reports", "Not known yet", "Not known yet", "Not known yet"},
+		},
+		{"a PG has started to peer", lab(peeringFor(0)), [4]string{"All is well", "Safe", "May be blocked in 1 of 4 PGs", "Nothing to do"}},
+		{"a PG keeps peering", lab(peeringFor(5)), [4]string{"Clients blocked in 1 of 4 PGs", "Safe", "Blocked in 1 of 4 PGs", "Not known yet"}},
+		{
+			"a new OSD has no process yet", lab(func(f *Frame) { f.Daemons = append(f.Daemons, Daemon{Name: "osd.4", State: Starting}) }),
+			[4]string{"osd.4 is starting", "Safe", "Served", "Nothing to do"},
 		},
 		{
 			"two slow disks", lab(daemon("osd.1", func(d *Daemon) { d.Disk = "slow" }), daemon("osd.2", func(d *Daemon) { d.Disk = "slow" })),

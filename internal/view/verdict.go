@@ -92,7 +92,7 @@ func (v *Verdict) matchAnswers() {
 	case v.Data.Level == Bad:
 		v.Level, v.Headline = Bad, v.Data.Text
 	case v.Clients.Level == Bad:
-		v.Level, v.Headline = Bad, "Clients "+strings.ToLower(v.Clients.Text[:1])+v.Clients.Text[1:]
+		v.Level, v.Headline = Bad, "Clients "+uncapitalized(v.Clients.Text)
 	case v.Data.Level == Warn && v.Data.assures != dataIsSafe:
 		v.Level, v.Headline = Warn, v.Data.Text
 	}
@@ -239,6 +239,9 @@ func sentence(text string) string {
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
+// uncapitalized returns a headline or an answer, for use within a sentence.
+func uncapitalized(text string) string { return strings.ToLower(text[:1]) + text[1:] }
+
 // dataOf returns the answer to "is the data safe?".
 func dataOf(s *status.Status) Answer {
 	p := &s.PGs
@@ -348,6 +351,10 @@ func clientsOf(s *status.Status) Answer {
 	// The PGs of an OSD that is unresponsive but still marked up keep the state that they last reported.
 	if c := cmp.Or(check(s, "OSD_SILENT"), check(s, "OSD_HEARTBEAT")); c != nil {
 		return Answer{Level: Warn, Text: "Some operations may be blocked", Detail: c.Summary}
+	}
+	if p.Unconfirmed > 0 {
+		return Answer{Level: Warn, Text: "Some reads may be blocked",
+			Detail: "a read waits until the PG's OSDs have enough of its object"}
 	}
 	if c := check(s, slowPingsCode); c != nil {
 		return Answer{Level: Warn, Text: "Some operations are slow", Detail: c.Summary}

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"slices"
 	"testing"
 
 	"zeph/pkg/osdmap"
@@ -24,6 +25,18 @@ func down(ids ...osdmap.OSDID) func(*status.Status) {
 	return func(s *status.Status) {
 		for _, id := range ids {
 			s.OSDs.Down = append(s.OSDs.Down, status.Going{OSD: id, In: true, Seconds: 7, OutSeconds: 23, Why: "it does not answer"})
+		}
+	}
+}
+
+// hostDown makes some OSDs that are down the only ones of a host.
+func hostDown(host string, ids ...osdmap.OSDID) func(*status.Status) {
+	return func(s *status.Status) {
+		s.OSDs.HostsDown = append(s.OSDs.HostsDown, host)
+		for i := range s.OSDs.Down {
+			if g := &s.OSDs.Down[i]; slices.Contains(ids, g.OSD) {
+				g.Host = host
+			}
 		}
 	}
 }
@@ -92,7 +105,7 @@ func TestJudge(t *testing.T) {
 			[4]string{"Clients blocked in 2 of 32 PGs", "Safe", "Blocked in 2 of 32 PGs", "Not known yet"},
 		},
 		{
-			"a host is down", cluster(down(2, 3), func(s *status.Status) { s.OSDs.HostsDown = []string{"h2"} }),
+			"a host is down", cluster(down(2, 3), hostDown("h2", 2, 3)),
 			[4]string{"Host h2 is down", "Safe", "Served", "Recovery starts in 23 s"},
 		},
 		{
@@ -217,6 +230,22 @@ func TestJudge(t *testing.T) {
 	}
 	if v := NoLeader("timed out"); v.Level != Bad || v.Headline != "No monitor quorum" || v.Detail != "timed out" {
 		t.Errorf("without a leader: %+v", v)
+	}
+}
+
+func TestEachDownOSDIsNamedOnce(t *testing.T) {
+	t.Parallel()
+	h1 := hostDown("h1", 0, 1)
+	secondIsOut := func(s *status.Status) { s.OSDs.Down[1].In = false }
+	for want, s := range map[string]*status.Status{
+		"Host h1 is down":                                               cluster(down(0, 1), h1, firstIsOut),
+		"Host h1 and osd.4 are down":                                    cluster(down(0, 1, 4), h1),
+		"Host h1 is still down, but the data is safe":                   cluster(down(0, 1), h1, firstIsOut, secondIsOut),
+		"osd.4 is down and host h1 is still down, but the data is safe": cluster(down(0, 1, 4), h1, firstIsOut, secondIsOut),
+	} {
+		if got := Judge(s).Headline; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
 

@@ -252,7 +252,7 @@ func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 
 // judge adds the verdict to a frame, and adapts the advice in its status to the daemons.
 func judge(f *view.Frame) {
-	f.Verdict = view.JudgeFrame(f)
+	f.Conclude()
 	if f.Status != nil {
 		advised := *f.Status // the metrics share the original
 		advised.Health.Checks = view.HealFirst(view.Advise(advised.Health.Checks, f.Daemons), f.Faults)
@@ -292,7 +292,7 @@ func (c *collector) addTruth(f *view.Frame, a *metrics.State) {
 		f.Daemons = presume(faults, c.roster.without(c.outage.silent))
 	}
 	f.Mons = c.outage.voters
-	listFaults(f, faults)
+	f.Faults, f.Partitions = ViewOf(faults), sidesOf(faults)
 }
 
 func monNames(s *status.Status) []string {

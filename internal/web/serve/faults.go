@@ -96,20 +96,32 @@ func presumedState(daemon string, faults []cutgate.Fault) view.State {
 // applyFaults adds the effects of partitions and delays to the daemons.
 func applyFaults(daemons []view.Daemon, faults []cutgate.Fault) {
 	for _, f := range cutgate.Visible(faults) {
+		separates := func(a, b string) bool { return f.Affects(a, b) || f.Affects(b, a) }
 		for i := range daemons {
 			d := &daemons[i]
 			if !f.IsPartition() {
 				d.Delayed = d.Delayed || (f.Verb == cutgate.Delay && slices.Contains(f.Side, d.Name))
 				continue
 			}
+			d.CutFromClients = d.CutFromClients || separates(d.Name, cutgate.Clients)
 			for _, other := range daemons {
-				isCut := f.Affects(d.Name, other.Name) || f.Affects(other.Name, d.Name)
-				if isCut && !slices.Contains(d.CutFrom, other.Name) {
+				if separates(d.Name, other.Name) && !slices.Contains(d.CutFrom, other.Name) {
 					d.CutFrom = append(d.CutFrom, other.Name)
 				}
 			}
 		}
 	}
+	view.MarkSides(daemons, sidesOf(faults))
+}
+
+// sidesOf returns the daemons that each visible partition names.
+func sidesOf(faults []cutgate.Fault) (sides [][]string) {
+	for _, f := range cutgate.Visible(faults) {
+		if f.IsPartition() {
+			sides = append(sides, f.Side)
+		}
+	}
+	return sides
 }
 
 // ViewOf returns the faults that observers show.
@@ -125,16 +137,6 @@ func ViewOf(faults []cutgate.Fault) (shown []view.Fault) {
 		shown = append(shown, one)
 	}
 	return shown
-}
-
-// listFaults adds the faults to a frame.
-func listFaults(frame *view.Frame, faults []cutgate.Fault) {
-	frame.Faults = ViewOf(faults)
-	for _, f := range cutgate.Visible(faults) {
-		if f.IsPartition() {
-			frame.Partitions = append(frame.Partitions, f.Side)
-		}
-	}
 }
 
 // servicesOf returns the Compose service of each daemon that has one to itself.

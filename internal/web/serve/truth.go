@@ -17,7 +17,7 @@ func LabDaemons(l *lab.Lab, faults []cutgate.Fault) (daemons []view.Daemon) {
 		if slices.ContainsFunc(faults, func(f cutgate.Fault) bool { return f.Hidden && slices.Contains(f.Side, d.Name) }) {
 			continue
 		}
-		one := view.Daemon{Name: d.Name, State: stateOf(d.State)}
+		one := view.Daemon{Name: d.Name, State: stateOf(d)}
 		switch {
 		case slices.Contains(d.Faults, lab.DiskHangs):
 			one.Disk = "stuck"
@@ -30,12 +30,14 @@ func LabDaemons(l *lab.Lab, faults []cutgate.Fault) (daemons []view.Daemon) {
 	return daemons
 }
 
-func stateOf(s lab.State) view.State {
-	switch s {
-	case lab.Running:
+func stateOf(d *lab.Daemon) view.State {
+	switch {
+	case d.State == lab.Running:
 		return view.Runs
-	case lab.Paused:
+	case d.State == lab.Paused:
 		return view.Paused
+	case d.Unmade:
+		return view.Starting
 	}
 	return view.Dead
 }

@@ -4,9 +4,17 @@ import (
 	"reflect"
 	"testing"
 
+	"zeph/internal/lab"
 	"zeph/internal/net/cutgate"
 	"zeph/internal/view"
 )
+
+func TestNewOSDIsNotDead(t *testing.T) {
+	t.Parallel()
+	if got := stateOf(&lab.Daemon{State: lab.Stopped, Unmade: true}); got != view.Starting {
+		t.Errorf("an OSD whose store is being created is %s", got)
+	}
+}
 
 // TestCutFrom checks that a partition is reported for the daemons on both sides, whichever side the fault names, and
 // that a delay is not reported as a partition.
