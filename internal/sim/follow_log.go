@@ -115,11 +115,19 @@ func (log *followedLog) isMissing(e *wire.PGEntry) bool {
 	}
 	o := e.Object
 	key := store.Key{Pool: log.id.Pool, Hash: o.Hash, Namespace: o.Namespace, Name: o.Name, Clone: store.Version(o.Clone)}
+	versions := log.store.Versions(key)
+	if len(versions) == 0 {
+		return true
+	}
+	// An erasure-coded PG keeps the shard that a write has replaced, so that it can undo the write.
+	isKept := func(old store.Info) bool { return wire.PGVersion(old.Version) == e.Version }
+	if slices.ContainsFunc(versions[:len(versions)-1], isKept) {
+		return false
+	}
 	if log.replica != nil && log.replica.Lacks(key) {
 		return true
 	}
-	versions := log.store.Versions(key)
-	return len(versions) == 0 || wire.PGVersion(versions[len(versions)-1].Version).Compare(e.Version) < 0
+	return wire.PGVersion(versions[len(versions)-1].Version).Compare(e.Version) < 0
 }
 
 // inspected returns the disk's content for an observer. A store counts the reads that find corruption, and the OSD

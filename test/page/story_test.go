@@ -142,7 +142,7 @@ var storyFacts = map[string]map[int]string{
 	"one-erasure-pg": {
 		4: `sub-read .*shard `,
 		6: `^(x durable,x durable\|){2}x durable\|x durable $`,
-		7: `^(x \w+,x divergent\|){2}x \w+\|x \w+ `,
+		7: `^(x durable,x divergent\|){2}x durable\|x durable `,
 		8: `^x durable,x divergent(\|x durable,x durable){3} resend `,
 		9: `sub-read .*shard .*value .*arrived`,
 	},
@@ -221,10 +221,7 @@ var pictureFacts = map[string]map[int]string{
 func TestStoriesFindTheirStops(t *testing.T) {
 	p := newTab(t, 1366, 768)
 	p.follow(serveSimulator(t).URL)
-	// Painting would take most of the time, and so would drawing the way from one stop to the next.
-	eval[any](p, `document.body.style.opacity = 0
-		const media = matchMedia
-		window.matchMedia = query => query.includes('reduced-motion') ? { matches: true } : media(query); null`)
+	p.hurry()
 	lessons := slices.Sorted(maps.Keys(pictureFacts))
 	checkAllStoriesAreTold(p, lessons)
 	for _, lesson := range lessons {
@@ -246,6 +243,14 @@ func TestStoriesFindTheirStops(t *testing.T) {
 	if !eval[bool](p, `!!(stageHad.label && stageHad.line)`) {
 		t.Error("checkStage has found no label or no line in any story: update its selectors")
 	}
+}
+
+// hurry stops painting, and drawing the way from one stop to the next, which would take most of a story's time.
+func (p *tab) hurry() {
+	p.t.Helper()
+	eval[any](p, `document.body.style.opacity = 0
+		const media = matchMedia
+		window.matchMedia = query => query.includes('reduced-motion') ? { matches: true } : media(query); null`)
 }
 
 // checkAllStoriesAreTold compares the web UI's stories with those that the tests have facts about.
@@ -275,7 +280,7 @@ func (p *tab) retell(lesson string, seed, grace int) {
 		window.previous = document.querySelector('#pgview')
 		source.visit(new URLSearchParams({ lesson: lesson.name, seed: %d }))
 	})`, lesson, grace, seed))
-	p.wait(`!previous.isConnected`)
+	p.wait(`!previous?.isConnected`)
 	p.atChapter("1 of ")
 	p.takeView()
 }

@@ -276,6 +276,9 @@ export class View {
     return this.inTurn(async () => {
       if (this.tape.followsAll) {
         closePG()
+        // A story that simulates in strides has no frame at the stop itself, and the one before it is a chapter old.
+        const { page } = this
+        if (page.moment.time < Math.floor(this.to.us / 1000)) page.show(Math.min(page.at + 1, page.last))
         $('show-all').focus()
         return
       }

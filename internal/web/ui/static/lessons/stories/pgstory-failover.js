@@ -126,6 +126,7 @@ export const failover = {
       title: 'The old primary returns',
       steps: ({ cast: [old] }) => [{ do: 'start', on: old }],
       until: m => m.primary?.state === 'active+clean',
+      lingers: () => 1.5e6, // until the monitors know it too, whose verdict the student gets with the controls
       text: ({ cast: [old] }) => `${old} restarts and becomes the primary again, so it too asks for the logs. It ` +
         'keeps B, which is in the winning log. If no other OSD had stored B, it would have had to undo its entry.',
       messages: m => m.arrived('info').filter(info => info.to === m.cast[0]),

@@ -139,6 +139,7 @@ export const rebalance = {
       title: 'Never short of a replica',
       shows: 'contrast',
       until: isSettled,
+      lingers: () => 1.5e6, // until the monitors know it too, whose verdict the student gets with the controls
       lapse: 3500,
       text: () => `${host} is empty, and can be switched off. Unlike in lesson 4, every object had at least three replicas ` +
         'the whole time. Each is back where it started, because CRUSH always gives the same answer for the same hosts.',

@@ -95,6 +95,7 @@ export const shardLoss = {
       title: 'The OSDs return',
       steps: m => [{ do: 'start', on: m.cast.slice(1, 4).join(', ') }, { do: 'pool', min_size: k + 1 }],
       until: m => m.isAnswered && m.pgIs('active', 'clean'),
+      lingers: () => 1.5e6, // until the monitors know it too, whose verdict the student gets with the controls
       lapse: 1500,
       text: () => 'They restart with their shards, and min_size goes back to 5. The waiting read completes, and the PG ' +
         'is [[clean]].',
