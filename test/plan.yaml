@@ -117,6 +117,8 @@ ci:
       - TestCompose
       - TestFirefox
       - TestOtherCluster
+      - TestFramesOfALab
+      - TestSearchOnALab
       # These simulate or animate long runs, which takes too much CPU time.
       - TestFollowExplainsOtherStalls
       - TestFollowFailover
@@ -124,6 +126,7 @@ ci:
       - TestFollowFoldsRoutine
       - TestFollowSaysWhyNothingHappens
       - TestFurtherStories
+      - TestHandOverOfEveryLesson
       - TestLessonHasTheHashOfTheCommandLine
       - TestLessonSplitsAndBalances
       - TestLinkToALaterMoment

@@ -87,6 +87,7 @@ func TestUnknownCommandsHaveNoButton(t *testing.T) {
 	frame.Status.Health.Checks[0].Next = []string{"or remove it: zeph rm demo/model:v2"}
 	p := newTab(t, 1366, 768)
 	p.open(record(t, ui.About{}, frame))
+	p.push("#selection summary")
 	p.says("#selection", "or remove it: zeph rm demo.model:v2")
 	if n := eval[int](p, `document.querySelectorAll('button.command').length`); n != 0 {
 		t.Errorf("%d buttons copy a guess", n)

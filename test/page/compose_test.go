@@ -226,7 +226,7 @@ func delayOSD(_ *compose, p *tab) {
 func partitionMonitors(c *compose, p *tab) {
 	p.chooseMon("mon.c")
 	p.act(".faults", "Cut its links", "^mon.c is partitioned")
-	p.says("#selection", "heal the partition that cuts off mon.c")
+	p.wait(`document.querySelector('#selection').textContent.includes('heal the partition that cuts off mon.c')`) // folded
 	p.picture("monitor")
 	if said := c.zeph("status"); !strings.Contains(said, "heal the partition that cuts off mon.c") {
 		p.t.Errorf("zeph status says:\n%s", said)

@@ -18,7 +18,7 @@ func TestShardsAndDegradedRead(t *testing.T) {
 	p.picture("degraded-read")
 	for selector, want := range map[string]string{
 		"#legend":        `shard\s+1\s+is data,\s+5p\s+is parity`,
-		"#selection":     `(?s)4 of 6 shards are available.*osd.[12] and osd.[12] are missing`,
+		"#selection":     `(?s)4 of 6 shards are complete.*osd.[12] and osd.[12] are missing`,
 		".decoding":      `^osd.\d decoded shards? [1-4]( and [1-4])? from shards? .*[56]p`,
 		"[data-osd='0']": `\d data shards?, \d parity shards?`,
 	} {

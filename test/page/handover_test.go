@@ -1,6 +1,9 @@
 package page
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // handOver is JavaScript that reads a story to its end, takes the controls, and returns how the dashboard differs from
 // the story's last state.
@@ -44,8 +47,8 @@ func checkHandOver(t *testing.T, lessons ...string) {
 	}
 	for _, lesson := range nonEmpty(t, lessons) {
 		p.retell(lesson, 1, 3)
-		for _, difference := range eval[[]string](p, handOver) {
-			t.Errorf("%s: %s", lesson, difference)
+		if differences := eval[[]string](p, handOver); len(differences) > 0 {
+			t.Errorf("%s: %s", lesson, strings.Join(differences, "; "))
 		}
 	}
 }

@@ -89,10 +89,12 @@ interface Command {
 
 interface Daemon {
   name: string
-  state: 'runs' | 'dead' | 'paused' | 'hung'
+  state: 'runs' | 'dead' | 'paused' | 'hung' | 'starting'
   disk?: string
   cut_from?: string[]
+  cut?: 'off' | 'partly' | 'opposite'
   delayed?: boolean
+  cut_from_clients?: boolean
   presumed?: boolean
 }
 
@@ -194,6 +196,7 @@ interface Flapping {
 interface Frame {
   time_ms: number
   verdict: Verdict
+  unnoticed?: string[]
   gap?: boolean
   status?: Status
   tree?: OSDTree
@@ -364,6 +367,7 @@ interface OSDUse {
   primary: number
   up: boolean
   known: boolean
+  held_pgs?: number
   deviation_share?: number
 }
 
@@ -405,6 +409,7 @@ interface PG {
   last_deep_scrub_ms: number
   state_seconds: number
   upmapped?: number[]
+  lacking?: number[]
   k?: number
   shards?: number[]
   in_doubt_objects?: number

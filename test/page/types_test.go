@@ -32,7 +32,8 @@ func TestTypes(t *testing.T) {
 		reflect.TypeFor[scenario.Selectors](): "string",
 		reflect.TypeFor[scenario.Condition](): "string",
 		reflect.TypeFor[view.Level]():         "Level",
-		reflect.TypeFor[view.State]():         union(view.Runs, view.Dead, view.Paused, view.Hung),
+		reflect.TypeFor[view.State]():         union(view.Runs, view.Dead, view.Paused, view.Hung, view.Starting),
+		reflect.TypeFor[view.Cut]():           union(view.CutOff, view.CutPartly, view.CutOpposite),
 		reflect.TypeFor[ui.Kind]():            union(ui.Cluster, ui.Lab, ui.Simulator, ui.Recorded),
 	}}
 	w.name(reflect.TypeFor[view.Frame]())

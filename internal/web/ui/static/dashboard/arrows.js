@@ -2,7 +2,7 @@
 import { $, draw, h } from '../shared/dom.js'
 import { gridOf } from './map.js'
 import { pitch } from './shapes.js'
-import { isCopying } from '../shared/states.js'
+import { isCopying, lacks } from '../shared/states.js'
 
 /**
  * @typedef {import('../shared/page.js').Page} Page
@@ -45,7 +45,7 @@ function flows(page) {
   for (const pg of page.moment.pgs) {
     if (!isCopying(pg.state)) continue
     for (const id of new Set([...pg.acting, ...pg.up])) {
-      if (id === pg.primary || !page.history.lacks(pg, id)) continue
+      if (id === pg.primary || !lacks(pg, id)) continue
       const pair = `${pg.primary} ${id}`
       pairs.set(pair, (pairs.get(pair) ?? 0) + 1)
     }

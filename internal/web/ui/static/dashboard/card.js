@@ -25,22 +25,17 @@ const shrunk = 0.5
 /** With more columns than this, cells are too small for shard numbers. */
 const mostNumbered = 24
 
-/** The least height of a row with shard numbers, in pixels. */
-const legibleRow = 13
-
 /** The average width of a letter in a pool's name, in the units of `pitch`. */
-const letterWidth = 6
+const letterWidth = 7.5
 
 /**
- * isCutOff reports whether a daemon works, but is on the losing side of a partition. The daemons on the other side have
- * lost peers too, so it must have lost at least half of them, unless the monitors already miss it.
- * @param {Frame} frame
- * @param {Daemon} process
- * @param {boolean} missed
+ * isCutOff reports whether a daemon works, but a partition keeps it out of the cluster. Unless the fault has separated
+ * it from all others, that shows only once the monitors miss it.
+ * @param {Daemon | undefined} process
+ * @param {boolean} [missed]
  */
-export function isCutOff({ daemons = [] }, { state, disk, cut_from: lost = [] }, missed) {
-  return state === 'runs' && disk !== 'stuck' && lost.length > 0 && (missed || 2 * lost.length >= daemons.length - 1)
-}
+export const isCutOff = (process, missed) =>
+  process?.state === 'runs' && process.disk !== 'stuck' && (missed ? process.cut !== undefined : process.cut === 'off')
 
 /**
  * isSlowIn reports whether a health check blames an OSD for slow round trips.
@@ -60,7 +55,9 @@ export function stateOf({ moment: { frame } }, osd) {
   const down = osd.status !== 'up'
   const out = osd.reweight === 0
   const process = frame.daemons?.find(d => d.name === osd.name)
-  const cut = process !== undefined && isCutOff(frame, process, down)
+  const cut = isCutOff(process, down)
+  const isJoining = frame.status?.osds.joining?.includes(osd.id) && (process?.state ?? 'runs') === 'runs'
+  if (process?.state === 'starting' || (isJoining && !cut)) return { tag: 'starting', look: 'leaving' }
   if (down && cut) return out ? { tag: 'cut off, out', look: 'out', cut } : { tag: 'cut off, down', look: 'down', cut }
   if (down) return out ? { tag: 'down, out', look: 'out' } : { tag: 'down', look: 'down' }
   const member = out ? { tag: 'out', look: 'leaving' } : osd.crush_weight === 0 ? { tag: 'weight 0', look: 'leaving' } : { tag: '', look: '' }
@@ -204,7 +201,7 @@ function cellsOf(page, osd, { columns, rows, places, labels = [] }, cursor, numb
     } else extend(`cell ${cell}${dim}`, cellPath(cell, column, row))
     if (copy && isUpmapped(copy, osd)) extend(`upmap${dim}`, upmapPath(column, row))
   })
-  return h('svg', { viewBox: `0 0 ${columns * pitch - 2} ${rows * pitch - 2}`, 'aria-hidden': 'true', style: { minHeight: numbers.length > 0 ? `${rows * legibleRow}px` : '' } },
+  return h('svg', { viewBox: `0 0 ${columns * pitch - 2} ${rows * pitch - 2}`, 'aria-hidden': 'true' },
     ...[...paths].map(([name, d]) => d !== '' && h('path', { key: name, class: name, d, transform: name.startsWith('cell shard') && `scale(${shrunk})` })),
     ...numbers,
     ...labels.map(label => poolLabel(label, columns)),

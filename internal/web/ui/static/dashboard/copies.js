@@ -1,5 +1,5 @@
 // Computes the map's cells: the replicas that each OSD holds, is missing or is receiving.
-import { kindOf } from '../shared/states.js'
+import { kindOf, lacks } from '../shared/states.js'
 
 /**
  * @typedef {import('../shared/page.js').Page} Page
@@ -61,7 +61,7 @@ export function countIncoming(page) {
  * @param {Page} page
  * @param {(osd: number, pg: PG, cell: Cell) => void} visit
  */
-function eachCopy({ history, moment: { frame, pgs, home } }, visit) {
+function eachCopy({ moment: { frame, pgs, home } }, visit) {
   /** @type {Map<number, boolean>} whether each down OSD is still in */
   const down = new Map(frame.status?.osds.down.map(d => [d.osd, d.in]))
   for (const { name, state } of frame.daemons ?? []) { // the map may not show yet that a process is dead
@@ -74,7 +74,7 @@ function eachCopy({ history, moment: { frame, pgs, home } }, visit) {
     for (const osd of acting) {
       if (down.has(osd)) {
         if (down.get(osd)) visit(osd, pg, 'missing')
-      } else if ((kind === 'recovering' || kind === 'degraded') && history.lacks(pg, osd)) visit(osd, pg, kind === 'degraded' ? 'planned' : kind)
+      } else if ((kind === 'recovering' || kind === 'degraded') && lacks(pg, osd)) visit(osd, pg, kind === 'degraded' ? 'planned' : kind)
       else visit(osd, pg, kind === 'recovering' ? 'source' : kind)
     }
     for (const osd of up) if (!acting.includes(osd) && !down.has(osd)) visit(osd, pg, kind === 'misplaced' ? 'incoming' : 'planned')

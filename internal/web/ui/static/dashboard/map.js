@@ -26,6 +26,12 @@ const most = { cards: 12, wideCards: 16, smallCards: 200, cells: 2000 }
 /** @type {Map<number, Grid>} each OSD's grid from the last render */
 let grids = new Map()
 
+/** The width of the room for cells on a card, divided by its height, as last measured. */
+let aspect = 2
+
+/** The cells keep their places until that changes by this factor, which one more line in the headline does not do. */
+const reflowAt = 1.25
+
 /** @param {number} osd */
 export const gridOf = osd => grids.get(osd)
 
@@ -37,6 +43,21 @@ export function drawMap(page) {
   const { tree } = page.moment.frame
   drawLegend(page)
   if (!tree) return
+  $('racks').style.setProperty('--side', String(Math.sqrt(page.moment.pgs.length)))
+  drawRacks(page, tree)
+  const room = document.querySelector('.cards .osd svg')?.getBoundingClientRect()
+  if (!room?.width || !room.height) return
+  const measured = room.width / room.height
+  if (Math.max(measured / aspect, aspect / measured) < reflowAt) return
+  aspect = measured
+  drawRacks(page, tree)
+}
+
+/**
+ * @param {Page} page
+ * @param {OSDTree} tree
+ */
+function drawRacks(page, tree) {
   const racks = racksOf(tree)
   const osds = racks.flatMap(rack => rack.hosts.flatMap(host => host.osds))
   const detail = osds.length <= most.cards ? 'cards' : osds.length <= most.smallCards ? 'small' : osds.length <= most.cells ? 'cells' : 'hosts'
@@ -45,12 +66,11 @@ export function drawMap(page) {
   const tallest = racks.reduce((n, rack) => rack.hosts.reduce((n, host) => Math.max(n, host.osds.length), n), 1)
   const rows = detail === 'cards' && tallest === 1 ? Math.ceil(osds.length / 4) : 1 // one row of many hosts would be narrow
   const columns = (/** @type {Rack} */ rack) => Math.ceil(rack.hosts.length / rows)
-  const narrow = racks.reduce((n, rack) => n + columns(rack), 0) >= 3 * rows * tallest // the map is about twice as wide as high
   grids = new Map()
   const worstOf = units ? worstByOSD(page) : new Map()
   if (!units) {
     const copies = copiesByOSD(page)
-    const grid = detail === 'cards' ? wholeGrids(page, narrow) : packedGrid
+    const grid = detail === 'cards' ? wholeGrids(page) : packedGrid
     for (const osd of osds) grids.set(osd.id, grid(copies.get(osd.id) ?? []))
   }
   /** @param {Host} host */
@@ -157,11 +177,10 @@ function brokenFirst(racks) {
 /**
  * wholeGrids returns a function that puts an OSD's replicas into a grid with a position for every PG in the cluster.
  * @param {Page} page
- * @param {boolean} narrow whether the cards are taller than they are wide
  * @returns {(copies: Copy[]) => Grid}
  */
-function wholeGrids({ history, moment: { pgs } }, narrow) {
-  const { columns, rows, at, labels } = positions(pgs, history.firstPGNum, narrow)
+function wholeGrids({ history, moment: { pgs } }) {
+  const { columns, rows, at, labels } = positions(pgs, history.firstPGNum, aspect)
   const length = at.reduce((last, place) => Math.max(last, place), -1) + 1
   return copies => {
     const byPG = new Map(copies.map(copy => [copy.pg, copy]))

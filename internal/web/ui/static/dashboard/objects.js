@@ -53,6 +53,7 @@ export function drawObjects(page) {
   if (moved) for (const query of [listing, placing, stating, tracing]) query.clear()
   if (moved && chosen?.object === undefined && (shown?.object === undefined || chosen?.browse !== shown.browse)) pages = []
   if (moved && (!chosen || chosen.object !== undefined)) forgetDone()
+  if (moved && chosen?.pages) pages = chosen.pages
   shown = chosen
   box.hidden = !chosen
   if (!chosen) return draw(box)

@@ -3,12 +3,16 @@ import { accessTo } from '../sources/access.js'
 import { h } from '../shared/dom.js'
 import { messageOf } from '../shared/query.js'
 import { poolsOf } from './transfers.js'
-import { printable } from '../shared/words.js'
+import { count, printable, sentence } from '../shared/words.js'
 
 /**
  * @typedef {import('../shared/page.js').Page} Page
  * @typedef {import('../shared/page.js').Choice} Choice
+ * @typedef {import('../sources/access.js').Access} Access
  */
+
+/** The most pages of a pool that one search reads. A page covers up to 5,000 objects. */
+const mostPages = 20
 
 /** the latest search: the text, and what to tell the user about it */
 let latest = { text: '', says: '' }
@@ -46,38 +50,102 @@ async function find(page, text) {
   if (text === '') return
   const search = latest = { text, says: 'Searching…' }
   page.changed()
-  const found = await lookUp(page, text).catch(error => `The search for “${printable(text)}” failed: ${messageOf(error)}`)
+  const found = await lookUp(page, text, () => search === latest)
   if (search !== latest) return
   search.says = typeof found === 'string' ? found : ''
-  if (typeof found !== 'string' && JSON.stringify(found) !== JSON.stringify(page.chosen)) page.choose(found)
+  if (typeof found !== 'string') select(page, found)
   page.changed()
 }
 
 /**
- * lookUp returns what a text names, or a sentence that says why nothing was found. It accepts osd.3 or 3, mon.a, a PG
- * such as 1.c, a host, a rack, a zone, a pool, POOL/OBJECT, or all or part of an object's name.
+ * @param {Page} page
+ * @param {Choice} choice
+ */
+function select(page, choice) {
+  if (JSON.stringify(choice) !== JSON.stringify(page.chosen)) page.choose(choice)
+}
+
+/**
+ * lookUp returns what a text names, or what to say instead. It accepts osd.3 or 3, mon.a, a PG such as 1.c, a host, a
+ * rack, a zone, a pool, or all or part of an object's name, with or without POOL/ before it.
  * @param {Page} page
  * @param {string} text
+ * @param {() => boolean} isWanted is false once another search has started
  * @returns {Promise<Choice | string>}
  */
-async function lookUp(page, text) {
+async function lookUp(page, text, isWanted) {
   const pools = [...poolsOf(page).keys()]
   const known = inFrame(page, pools, text)
   if (known) return known
+  if (page.moment.reported === null) return 'The search is incomplete, because the monitors do not reply.'
   const access = accessTo(page)
   const pool = pools.find(name => text.startsWith(`${name}/`))
-  if (pool && access) return { browse: pool, object: text.slice(pool.length + 1) || undefined }
+  if (pool && access) {
+    const object = text.slice(pool.length + 1) || undefined
+    if (!object || !page.about.max_upload) return { browse: pool, object }
+    select(page, { browse: pool, object }) // where it belongs is known at once, even if its PG is blocked
+    const shown = page.chosen
+    const { found, gaps } = await findObject(access, [pool], object, isWanted)
+    if (page.chosen !== shown) return ''
+    return found ?? (gaps.length > 0 ? incomplete(gaps) : '')
+  }
   const nothing = `There is no OSD, PG, monitor, host or pool named “${printable(text)}”`
   if (!access) return `${nothing}.`
   if (!page.about.max_upload) return `${nothing}. To see where an object belongs, search for POOL/OBJECT.`
-  const stats = await Promise.allSettled(pools.map(name => access.ask('stat', name, { object: text })))
-  const exact = stats.findIndex(s => s.status === 'fulfilled' && s.value.object)
-  if (exact >= 0) return { browse: pools[exact], object: text }
-  for (const s of stats) if (s.status === 'rejected') throw s.reason
-  /** @type {Listing[]} */
-  const lists = await Promise.all(pools.map(name => access.ask('list', name, { match: text })))
-  const similar = lists.findIndex(list => list.objects.length > 0)
-  return similar >= 0 ? { browse: pools[similar], match: text } : `${nothing}, and no such object exists.`
+  const { found, gaps } = await findObject(access, pools, text, isWanted)
+  return found ?? (gaps.length > 0 ? incomplete(gaps) : `${nothing}, and no such object exists.`)
+}
+
+/** @param {string[]} gaps */
+const incomplete = gaps => `Nothing was found, but the search is incomplete. ${sentence(gaps[0])}`
+
+/**
+ * findObject returns the object with a name, or else a list of objects whose names contain it.
+ * @param {Access} access
+ * @param {string[]} pools
+ * @param {string} name
+ * @param {() => boolean} isWanted
+ * @returns {Promise<{found?: Choice, gaps: string[]}>} gaps says why parts of the pools could not be searched
+ */
+async function findObject(access, pools, name, isWanted) {
+  /** @type {string[]} */
+  const gaps = []
+  /** @param {(pool: string) => Promise<Choice | undefined>} look */
+  const inAnyPool = async look => {
+    const attempts = pools.map(pool => look(pool).catch(error => {
+      gaps.push(`pool ${printable(pool)}: ${messageOf(error)}`)
+    }))
+    return (await Promise.all(attempts)).find(Boolean) ?? undefined
+  }
+  const exact = await inAnyPool(async pool => {
+    const { object } = await access.ask('stat', pool, { object: name })
+    return object ? { browse: pool, object: name } : undefined
+  })
+  return { found: exact ?? await inAnyPool(pool => firstMatches(access, pool, name, isWanted)), gaps }
+}
+
+/**
+ * firstMatches returns the first page of a pool's list that has a match. It throws unless it has seen the whole pool.
+ * @param {Access} access
+ * @param {string} pool
+ * @param {string} match
+ * @param {() => boolean} isWanted
+ * @returns {Promise<Choice | undefined>}
+ */
+async function firstMatches(access, pool, match, isWanted) {
+  /** @type {string[]} */
+  const pages = []
+  let scanned = 0
+  while (pages.length < mostPages && isWanted()) {
+    /** @type {Listing} */
+    const list = await access.ask('list', pool, { match, after: pages.at(-1) ?? '' })
+    if (list.objects.length > 0) return { browse: pool, match, pages }
+    if (list.trouble) throw new Error(list.trouble)
+    if (!list.more) return undefined
+    scanned += list.scanned
+    pages.push(list.last ?? '')
+  }
+  throw new Error(`only the first ${count(scanned, 'object')} were searched; zeph ls lists them all`)
 }
 
 /**

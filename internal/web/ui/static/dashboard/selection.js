@@ -1,6 +1,6 @@
 // The box beside the map: the selected OSD, host, rack, PG or monitor, what is wrong with it, and what to do.
 import { advice } from '../shared/advice.js'
-import { ofBucket } from './buckets.js'
+import { holdings, ofBucket } from './buckets.js'
 import { isCutOff, isSlowIn, stateOf } from './card.js'
 import { $, draw, h } from '../shared/dom.js'
 import { actionGrid, faultsOf, movesOf } from './faults.js'
@@ -27,8 +27,18 @@ export function drawSelection(page) {
   if (page.reveal) {
     box.scrollTop = 0
     box.scrollIntoView({ block: 'nearest' }) // in a low window, the page scrolls
+    shownOnMap(page.chosen)?.scrollIntoView({ block: 'nearest' }) // on a phone, the box may have covered it
   }
   page.reveal = false
+}
+
+/**
+ * shownOnMap returns the card of a selected OSD, or the heading of a selected bucket.
+ * @param {Page['chosen']} chosen
+ */
+function shownOnMap(chosen) {
+  if (chosen && 'osd' in chosen) return document.querySelector(`[data-osd="${chosen.osd}"]`)
+  return chosen && 'bucket' in chosen ? document.querySelector(`[data-bucket="${CSS.escape(chosen.bucket)}"]`) : null
 }
 
 /**
@@ -64,11 +74,17 @@ function nothing(page) {
 
 /**
  * explained renders what a health check means and what to do. The simulator has no command line, so it omits the steps.
+ * Elsewhere they are folded, because they would leave no room for the log.
  * @param {Page} page
  * @param {Check} check
  * @returns {Child[]}
  */
-const explained = (page, check) => [h('p', {}, sentence(check.why)), check.next.length > 0 && page.about.kind !== 'simulator' && h('ol', { class: 'next' }, ...check.next.map((_, step) => advice(check, step)))]
+function explained(page, check) {
+  const why = h('p', {}, sentence(check.why))
+  if (check.next.length === 0 || page.about.kind === 'simulator') return [why]
+  const steps = h('ol', { class: 'next' }, ...check.next.map((_, step) => advice(check, step)))
+  return [h('details', { key: check.code }, h('summary', {}, `What to do about ${check.code}`), why, steps)]
+}
 
 /**
  * ofOSD describes an OSD.
@@ -83,18 +99,16 @@ function ofOSD(page, id) {
   if (!node) return [h('h2', {}, name), h('p', {}, 'There is no such OSD at this moment.')]
   const process = frame.daemons?.find(d => d.name === name)
   const down = frame.status?.osds.down.find(d => d.osd === id)
-  const use = frame.use?.osds.find(u => u.id === id)
-  const { tag, cut } = stateOf(page, node)
+  const { tag, look, cut } = stateOf(page, node)
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name) || isSlowIn(c, id))
   let about = tag || 'up'
   if (down) {
     about = `${down.in ? 'down' : 'down and out'} for ${duration(down.down_seconds)}`
     if (cut) about = `cut off, ${about}`
-  } else if (process && process.state !== 'runs') {
+  } else if (look === 'dead' && frame.status) {
     about += ', but the monitors have not noticed yet'
   }
   const leads = pgs.filter(pg => pg.primary === id).length
-  const here = pgs.filter(pg => pg.acting.includes(id)).length
   const target = { name, daemons: [name] }
   return [
     h('h2', {}, name, h('small', {}, about)),
@@ -103,7 +117,7 @@ function ofOSD(page, id) {
       process.cut_from.length > 4 ? count(process.cut_from.length, 'daemon') : list(process.cut_from)}. It rejoins once the partition heals.`),
     down?.reason && h('p', {}, sentence(down.reason)),
     down?.waits && h('p', {}, sentence(down.waits)),
-    !down && h('p', {}, `${count(here, 'PG')}, primary for ${leads}${use?.known ? `; ${size(use.used_bytes)} of ${size(use.size_bytes)} used` : ''}. CRUSH weight ${node.crush_weight}.`),
+    !down && h('p', {}, `${holdings(frame, [node])} It is primary for ${count(leads, 'PG')}. CRUSH weight ${node.crush_weight}.`),
     ...checks.slice(0, 2).flatMap(check => explained(page, check)),
   ]
 }
@@ -258,7 +272,7 @@ function ofMon(page, mon) {
   const mons = frame.status?.mons
   const gone = process ? process.state !== 'runs' : mons?.missing.includes(mon)
   let about = roleOf(mon, mons)
-  if (process && isCutOff(frame, process, false)) about = 'cut off by a partition'
+  if (isCutOff(process, mons?.missing.includes(mon))) about = 'cut off by a partition'
   else if (gone) about = process?.state ?? 'not responding'
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
   const target = { name, daemons: [name] }

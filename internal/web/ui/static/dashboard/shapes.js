@@ -4,7 +4,7 @@ import { h } from '../shared/dom.js'
 
 /** @typedef {import('../shared/states.js').Kind | 'source' | 'incoming' | 'planned' | 'missing' | 'away' | 'leaves' | 'arrives' | 'none'} Cell */
 
-const square = 'm5 3h6a2 2 0 0 1 2 2v6a2 2 0 0 1-2 2h-6a2 2 0 0 1-2-2v-6a2 2 0 0 1 2-2z'
+const square = 'm4.25 2.25h7.5a2 2 0 0 1 2 2v7.5a2 2 0 0 1-2 2h-7.5a2 2 0 0 1-2-2v-7.5a2 2 0 0 1 2-2z'
 
 /** @type {Record<Cell, string>} */
 const shapes = {
@@ -44,11 +44,11 @@ export const icon = cell =>
   h('svg', { viewBox: '0 0 16 16', class: 'icon', 'aria-hidden': 'true' }, h('path', { class: `cell ${cell}`, d: cellPath(cell, 0, 0) }))
 
 /**
- * upmapPath returns the path of the ring that marks an upmapped replica.
+ * upmapPath returns the path of the line under an upmapped replica.
  * @param {number} column
  * @param {number} row
  */
-export const upmapPath = (column, row) => `M${column * pitch} ${row * pitch}m15.4 8a7.4 7.4 0 1 1-14.8 0a7.4 7.4 0 1 1 14.8 0`
+export const upmapPath = (column, row) => `M${column * pitch} ${row * pitch}m3.5 16.2h9`
 
 /** upmapIcon describes an upmapped replica, for the legend. */
 export const upmapIcon = () => h('svg', { viewBox: '-1 -1 18 18', class: 'icon', 'aria-hidden': 'true' },

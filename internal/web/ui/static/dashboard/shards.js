@@ -1,5 +1,6 @@
 // Erasure-coded PGs: which OSD holds which shard, and how a degraded read is decoded.
 import { h } from '../shared/dom.js'
+import { isActive, lacks } from '../shared/states.js'
 import { count, list, osdName } from '../shared/words.js'
 
 /** @typedef {import('../shared/page.js').Page} Page */
@@ -51,7 +52,8 @@ export function shardLegend(pgs) {
 }
 
 /**
- * shardList renders a PG's shards in order, each with the OSD that holds it.
+ * shardList renders a PG's shards in order, each with the OSD that it is assigned to. Only the primary of an active PG
+ * knows which OSDs have all of their shard.
  * @param {Page} page
  * @param {PG} pg
  */
@@ -60,15 +62,20 @@ export function shardList({ moment: { frame, home } }, pg) {
   const holders = new Map(pg.acting.filter(id => shardOn(pg, id) > 0 && !isDead(id)).map(id => [shardOn(pg, id), id]))
   if (holders.size === 0) return [] // the primary has not reported the numbers yet
   const size = Math.max(home[pg.pg]?.length ?? 0, ...holders.keys())
+  const complete = [...holders.values()].filter(osd => !lacks(pg, osd)).length
+  const summary = isActive(pg.state)
+    ? `${complete} of ${size} shards ${complete === 1 ? 'is' : 'are'} complete.`
+    : `${holders.size} of ${size} shards have an OSD, but which are complete is not known while the PG is not active.`
   return [
     h('ol', { class: 'shards', 'aria-label': 'shards' }, ...Array.from({ length: size }, (_, i) => {
       const [shard, osd] = [i + 1, holders.get(i + 1)]
-      return h('li', { class: osd === undefined ? 'absent' : '' },
+      const isIncomplete = osd !== undefined && lacks(pg, osd)
+      return h('li', { class: osd === undefined ? 'absent' : isIncomplete ? 'incomplete' : '' },
         h('b', { class: isParity(pg, shard) ? 'parity' : '' }, shardName(pg, shard)),
         h('span', { class: 'unseen' }, isParity(pg, shard) ? ' parity, ' : ' data, '),
-        osd === undefined ? 'missing' : osdName(osd))
+        osd === undefined ? 'missing' : osdName(osd), isIncomplete && h('small', {}, ' incomplete'))
     })),
-    h('p', {}, `${holders.size} of ${size} shards are available. Reads need any ${pg.k}, and min_size is ${pg.min_size}.`),
+    h('p', {}, `${summary} Reads need any ${pg.k}, and min_size is ${pg.min_size}.`),
   ]
 }
 

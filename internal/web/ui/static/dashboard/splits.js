@@ -24,10 +24,10 @@ export function parsePG(name) {
  * each starts on a new row, under a row for its name.
  * @param {PG[]} pgs
  * @param {Map<string, number>} firstPGNum by pool id
- * @param {boolean} narrow whether the cards are taller than they are wide
+ * @param {number} aspect the width of the room for cells, divided by its height
  * @returns {{columns: number, rows: number, at: number[], labels: Label[]}}
  */
-export function positions(pgs, firstPGNum, narrow) {
+export function positions(pgs, firstPGNum, aspect) {
   /** @type {Map<string, number>} */
   const blocks = new Map()
   /** @type {string[]} */
@@ -43,10 +43,9 @@ export function positions(pgs, firstPGNum, narrow) {
     depth = Math.max(depth, bitLength(path))
     return { block, path }
   })
-  if (blocks.size * 2 ** depth > sparsest * pgs.length) return positions(pgs, new Map(), narrow)
-  const numbered = pgs.some(pg => pg.k) // shard numbers need tall rows, and would spill out of very large cells
-  const aspect = narrow ? 0.75 : numbered ? 4 : 2
-  const across = Math.max(numbered ? 8 : 4, Math.ceil(Math.sqrt(aspect * blocks.size)))
+  if (blocks.size * 2 ** depth > sparsest * pgs.length) return positions(pgs, new Map(), aspect)
+  const fewest = pgs.some(pg => pg.k) ? 8 : 4 // shard numbers would spill out of very large cells
+  const across = bestAcross(poolOfBlock, aspect, fewest)
   const width = 2 ** Math.ceil(depth / 2)
   const height = 2 ** depth / width
   const { corners, rows, labels } = placeBlocks(poolOfBlock, across, height)
@@ -61,6 +60,20 @@ export function positions(pgs, firstPGNum, narrow) {
     return (corner.row + row) * across * width + corner.column * width + column
   })
   return { columns: across * width, rows, at, labels }
+}
+
+/**
+ * bestAcross returns the number of blocks per row with which they are largest. It ignores splits, so that they move no
+ * block.
+ * @param {string[]} pools the name of each block's pool
+ * @param {number} aspect
+ * @param {number} fewest
+ */
+function bestAcross(pools, aspect, fewest) {
+  const sizeWith = (/** @type {number} */ across) => Math.min(aspect / across, 1 / placeBlocks(pools, across, 1).rows)
+  const least = Math.max(fewest, Math.floor(Math.sqrt(aspect * pools.length)))
+  const candidates = Array.from({ length: 6 }, (_, i) => least + i) // names and partial rows favor a few more
+  return candidates.reduce((best, across) => sizeWith(across) > sizeWith(best) ? across : best)
 }
 
 /**

@@ -16,8 +16,8 @@ export function drawTop(page) {
     const process = daemons.find(d => d.name === `mon.${name}`)
     const gone = process ? process.state !== 'runs' : status?.mons.missing.includes(name)
     const leads = status?.mons.leader === name
-    const cut = process !== undefined && isCutOff(page.moment.frame, process, false)
-    const how = leads ? ' leads' : cut ? ' cut off' : gone ? ` ${process ? process.state : 'is gone'}` : ''
+    const cut = isCutOff(process, status?.mons.missing.includes(name))
+    const how = cut ? ' cut off' : gone ? ` ${process ? process.state : 'is gone'}` : leads ? ' leads' : ''
     return h('button', {
       key: name, class: `mon${cut ? ' cut' : gone ? ' gone' : ''}${leads ? ' leads' : ''}`, onclick: () => page.choose({ mon: name }),
       'aria-pressed': String(page.chosen !== null && 'mon' in page.chosen && page.chosen.mon === name),

@@ -1,6 +1,4 @@
 // In a lab or the simulator, the headline knows of a failure before the cluster does, so it can disagree with the PGs' states.
-import { stateOf } from './card.js'
-import { kindOf } from '../shared/states.js'
 import { count } from '../shared/words.js'
 
 /**
@@ -9,14 +7,8 @@ import { count } from '../shared/words.js'
  * @param {PG[]} pgs
  */
 export function unnoticedIn(page, pgs) {
-  const { daemons, tree, status } = page.moment.frame
-  if (!daemons || !tree || !status) return ''
-  const failed = tree.nodes.filter(node => {
-    if (node.type !== 'osd') return false
-    const { look, tag } = stateOf(page, node)
-    return look === 'dead' || tag === 'stuck disk'
-  })
-  const blocked = pgs.filter(pg => kindOf(pg.state) !== 'inactive' && failed.some(osd => pg.acting.includes(osd.id)))
+  const unnoticed = new Set(page.moment.frame.unnoticed)
+  const blocked = pgs.filter(pg => unnoticed.has(pg.pg))
   if (blocked.length === 0) return ''
   const which = pgs.length === 1 ? 'this PG is' : count(blocked.length, 'more is', 'more are')
   return `That is the cluster’s own view. In truth, ${which} blocked.`

@@ -6,8 +6,8 @@ import { History } from '../sources/history.js'
  * @typedef {{osd: number} | {pg: string} | {mon: string} | {bucket: string} | Browse} Choice
  *
  * Browse is a pool whose objects are listed, filtered by `match`, or one object in it. Once the PG of the object is
- * known, it is added as `pg`.
- * @typedef {{browse: string, match?: string, object?: string}} Browse
+ * known, it is added as `pg`. With `pages`, the list starts after the last of these names.
+ * @typedef {{browse: string, match?: string, pages?: string[], object?: string}} Browse
  *
  * Source supplies frames. Only a simulator can advance; only labs, simulators and Compose inject faults.
  * @typedef {object} Source

@@ -49,6 +49,19 @@ function judge(words) {
 export const isCopying = state => kindOf(state) === 'recovering' || kindOf(state) === 'misplaced' && state.includes('backfilling')
 
 /**
+ * isActive reports whether a PG in this state has peered with enough OSDs, according to a current report.
+ * @param {string} state
+ */
+export const isActive = state => state.split('+').includes('active') && kindOf(state) !== 'unknown'
+
+/**
+ * lacks reports whether an OSD in a PG's up or acting set may still be missing some of its data.
+ * @param {PG} pg
+ * @param {number} osd
+ */
+export const lacks = (pg, osd) => !pg.acting.includes(osd) || (isActive(pg.state) && (pg.lacking?.includes(osd) ?? false))
+
+/**
  * hasReported reports whether the monitor leader has heard from a PG's primary. Until then, the PG's counts are zero.
  * @param {PG} pg
  */

@@ -2,7 +2,7 @@
 import { growthOf } from './joins.js'
 import { withoutHoles } from '../dashboard/shards.js'
 import { parsePG } from '../dashboard/splits.js'
-import { kindOf, tally } from '../shared/states.js'
+import { tally } from '../shared/states.js'
 
 /**
  * Moment is a complete frame plus the values derived from it.
@@ -30,8 +30,6 @@ export class History {
 
   /** @type {Map<string, PG>} by name, as last seen */
   #pgs = new Map()
-  /** @type {Map<string, number[]>} each PG's acting set when it was last clean */
-  #whole = new Map()
   /** @type {Set<string>} */
   #lines = new Set()
   /** @type {Map<string, number>} by pool id: its number of PGs when it was first seen */
@@ -81,23 +79,12 @@ export class History {
   }
 
   /**
-   * lacks reports whether a member of a PG is still missing some of its data.
-   * @param {PG} pg
-   * @param {number} osd
-   */
-  lacks(pg, osd) {
-    const whole = this.#whole.get(pg.pg)
-    return whole !== undefined && !whole.includes(osd)
-  }
-
-  /**
    * before returns the moments before a time, without the log.
    * @param {number} time
    */
   before(time) {
     const earlier = new History(this.keep)
     earlier.moments = this.moments.filter(m => m.time < time)
-    earlier.#whole = new Map(this.#whole)
     earlier.firstPGNum = this.firstPGNum
     return earlier
   }
@@ -141,10 +128,7 @@ export class History {
     if (before?.frame.status && isUnchanged) return before.pgs
     if (!frame.partial) this.#pgs.clear()
     if (!frame.partial) this.#notePools(changed)
-    for (const pg of changed) {
-      this.#pgs.set(pg.pg, pg)
-      if (kindOf(pg.state) === 'clean') this.#whole.set(pg.pg, pg.acting)
-    }
+    for (const pg of changed) this.#pgs.set(pg.pg, pg)
     return [...this.#pgs.values()]
   }
 

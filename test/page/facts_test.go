@@ -1,0 +1,133 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"zeph/internal/sim/scenario"
+	"zeph/internal/test/testenv"
+	"zeph/internal/web/ui"
+	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
+)
+
+// openScenario shows a scenario in the simulator. The link's parameters select the moment.
+func openScenario(t *testing.T, text, parameters string) *tab {
+	t.Helper()
+	server := serveSimulator(t, scenario.Lesson{Name: "own", Look: []string{}, Text: text})
+	p := newTab(t, 1280, 800)
+	p.open(server.URL + "#lesson=own&" + parameters)
+	return p
+}
+
+func TestOnlyThePartitionedRackIsCutOff(t *testing.T) {
+	p := openScenario(t, `
+cluster: {osds: 6, osd_hosts: [h0, h0, h1, h1, h2, h2], host_racks: [r0, r0, r1], pg_num: 8}
+workload: {writers: 1, think: 500ms}
+steps: [{at: 500ms, do: cut, on: rack r0}]`, "t=1")
+	p.says("#verdict h1", "^4 OSDs are cut off")
+	got := eval[[]string](p, `matching('.cut:is(.osd, .mon)').map(e => e.dataset.osd ?? e.innerText)`)
+	if !slices.Equal(got, []string{"0", "1", "2", "3"}) {
+		t.Errorf("the daemons that are drawn as cut off are %q", got)
+	}
+}
+
+func TestDrainedHostHoldsItsReplicas(t *testing.T) {
+	p := openScenario(t, `
+cluster: {osds: 4, pg_num: 8}
+workload: {writers: 1, objects: 16, think: 50ms}
+steps:
+  - {at: 1s, do: flag, flag: norecover}
+  - {at: 1s, do: flag, flag: nobackfill}
+  - {at: 1500ms, do: drain, on: host h1}`, "t=3")
+	p.choose("host h1")
+	p.says("#selection", `holds [1-8] PG replicas?, and uses [1-9].*CRUSH weight 0`)
+}
+
+// TestShardsThatWereNeverCopied replaces two OSDs of a 2+1 PG while nothing may be copied.
+func TestShardsThatWereNeverCopied(t *testing.T) {
+	p := openScenario(t, `
+cluster: {osds: 6, k: 2, size: 3, min_size: 2, pg_num: 1}
+workload: {writers: 1, objects: 4, think: 50ms}
+steps:
+  - {at: 500ms, do: load, to: "off"}
+  - {at: 1s, do: flag, flag: norecover}
+  - {at: 1s, do: flag, flag: nobackfill}
+  - {at: 1500ms, do: stop, osd: 5}
+  - {at: 2s, do: out, osd: 5}
+  - {at: 2500ms, do: stop, osd: 1}
+  - {at: 3s, do: out, osd: 1}`, "t=5&pg=1.0")
+	p.says("#selection", `1 of 3 shards is complete`)
+	p.wait(`document.querySelectorAll('.shards .incomplete').length === 2`)
+	p.says("#verdict", "Some reads may be blocked")
+	p.picture("shards")
+}
+
+func TestSearchWithInactivePGs(t *testing.T) {
+	p := openScenario(t, `
+cluster: {osds: 3, pg_num: 2}
+workload: {writers: 1, think: 500ms}
+steps: [{at: 500ms, do: stop, osd: [1, 2]}]`, "t=2")
+	p.search("reg")
+	p.says("#found", "the search is incomplete. Pool sim: ")
+}
+
+// TestSearchOnALab looks for part of a name that is beyond the objects that one listing examines.
+func TestSearchOnALab(t *testing.T) {
+	testenv.Long(t, "stores thousands of objects")
+	p := newTab(t, 1366, 768)
+	l := startLab(t)
+	pool := l.demoPool()
+	const writers, objects = 20, 5200
+	var all sync.WaitGroup
+	for first := range writers {
+		all.Go(func() {
+			for i := first; i < objects; i += writers {
+				if _, err := pool.WriteAt(t.Context(), fmt.Sprintf("x-%d-y", i), 0, []byte("x")); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	all.Wait()
+	var last string
+	for info, err := range pool.List(t.Context(), client.ListOptions{}) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		last = info.Name
+	}
+	p.open(l.link())
+	for _, prefix := range []string{"", "demo/"} {
+		p.search(prefix + strings.Trim(last, "xy"))
+		p.contains("#objects .rows", last)
+		p.search("nowhere")
+		p.contains("#found", "no such object exists")
+		p.push("#browse")
+		p.wait(`document.querySelector('#objects').hidden`)
+	}
+}
+
+// TestMapUsesItsRoom shows 128 PGs during a failure on a laptop, and then on a phone.
+func TestMapUsesItsRoom(t *testing.T) {
+	p := newTab(t, 1280, 800)
+	p.open(record(t, ui.About{}, model{osds: 6, pgs: 128, down: []osdmap.OSDID{3}}.frame(1000)))
+	for _, size := range [][2]int64{{1280, 800}, {1024, 1100}} {
+		p.do(chromedp.EmulateViewport(size[0], size[1]))
+		p.wait(`(svg => {
+			const room = svg.getBoundingClientRect(), { width, height } = svg.viewBox.baseVal
+			return width * height * svg.getScreenCTM().a ** 2 > 0.7 * room.width * room.height
+		})(document.querySelector('.osd svg'))`)
+		p.wait(`document.querySelector('#log').offsetHeight > document.querySelector('aside').offsetHeight / 2`)
+	}
+	p.do(chromedp.EmulateViewport(390, 740))
+	p.wait(inSight(`document.querySelector('[data-osd="0"]')`))
+	p.push(`[data-osd="5"] .name`)
+	p.wait(`document.querySelector('#selection.open') && ` + inSight(`document.querySelector('[data-osd="5"]')`))
+}
