@@ -23,7 +23,7 @@ var updateFigures = flag.Bool("update-figures", false, "write the figures that T
 // TestFigures runs the commands behind the simulated figures that the manual quotes, and compares the figures. The
 // package's documentation describes the files in testdata/figures.
 func TestFigures(t *testing.T) {
-	testenv.Long(t)
+	testenv.Long(t, "runs the studies that the manual quotes")
 	zeph := buildZeph(t)
 	for _, s := range studies(t) {
 		t.Run(s.name, func(t *testing.T) {
