@@ -45,6 +45,8 @@ OMAP_ENTRY = VALUE + (2 << 10)  # with its key and the encoded lengths
 OMAP_PAGE = (1 << 20) + VALUE
 LIST_PAGE = 256 << 10
 
+_PREFIX = 200   # characters of a listing's prefix that are sent, which is always below the limit on names
+
 
 @dataclasses.dataclass
 class Step:
@@ -340,14 +342,18 @@ class Connection:
         with self._lock:
             self._newest[pg] = max(version, self._newest.get(pg, version))
 
-    def list(self, pool: int, namespace: str, after: Optional[Position] = None, limit: int = 0, snap: int = 0) -> Page:
+    def list(self, pool: int, namespace: str, after: Optional[Position] = None, limit: int = 0, snap: int = 0,
+             prefix: str = "") -> Page:
         """Returns a page of a namespace's objects. after is the previous page's next, or comes from position_after.
 
         limit is the maximum number of objects; 0 means as many as fit in a message. A page may be empty even though
-        more objects follow. A striped object has size 0 here, because that is the size of its record.
+        more objects follow. A striped object has size 0 here, because that is the size of its record. The OSD may leave
+        out the names that do not start with prefix.
         """
         hash, name = after or Position()
         body: Body = {2: namespace, 5: limit, 7: True}  # 7: this client understands Listed.corrupt
+        if prefix:  # any start of it will do, and one that is not valid text matches nothing anyway
+            body[10] = prefix[:_PREFIX].encode(errors="ignore").decode()
         if snap:
             body[9] = snap
             self._places.require(snap)

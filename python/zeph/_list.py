@@ -53,7 +53,7 @@ def _objects(records: Records, prefix: str, after: str, page_size: int, corrupt:
     connection = records.connection
     position = connection.position_after(records.namespace, after) if after else None
     while True:
-        page = connection.list(records.pool, records.namespace, position, page_size, records.snap)
+        page = connection.list(records.pool, records.namespace, position, page_size, records.snap, prefix)
         for name, record in describe_all([listed for listed in page.objects if listed.name.startswith(prefix)]):
             if record is None:
                 corrupt.append(name)
