@@ -6,37 +6,50 @@ data in flight would only make requests time out on a slow network.
 from __future__ import annotations
 
 import collections
-from itertools import islice, starmap
-from typing import Any, Callable, Iterable, Iterator, Optional, TypeVar, Union
+from dataclasses import dataclass
+from typing import Any, Callable, Generic, Iterable, Iterator, Optional, TypeVar, Union
 
 from fsspec.callbacks import NoOpCallback
 
 from zeph._workers import Team
 
-SMALL = 1 << 20     # bytes of a file or range that is handled along with others
-THREADS = 16
-_BATCH = 256        # jobs between two reports of progress
+SMALL = 1 << 20         # bytes of a file or range that is handled along with others
+_THREADS = 64           # lets the OSDs share a sync among many small writes
+_IN_FLIGHT = 16 * SMALL     # bytes of the jobs that run at a time
+_BATCH, _BATCH_BYTES = 1024, 64 * SMALL     # jobs whose data and outcomes are held at a time, and their bytes
 
 T = TypeVar("T")
-Job = Optional[Callable[[], Optional[T]]]   # may run in any thread; None, as a job or a result, leaves it to the caller
-Outcome = Union[T, Exception, None]
+Outcome = Union[T, Exception, None]     # None if the caller has to handle the file itself
 
 
-def outcomes(jobs: Iterable[Job[T]], is_fatal: Callable[[Exception], bool] = lambda _: True,
+@dataclass
+class Job(Generic[T]):
+    """A call that may run in any thread. It returns None to leave its file to the caller."""
+
+    run: Callable[[], Optional[T]]
+    size: int = 0   # the most bytes that it transfers
+
+
+def outcomes(jobs: Iterable[Optional[Job[T]]], is_fatal: Callable[[Exception], bool] = lambda _: True,
              has_effects: bool = True) -> Iterator[Outcome[T]]:
-    """Yields the result or the error of each job, in order. No job is running while the caller does.
+    """Yields the result or the error of each job, in order, and None where there is no job.
 
-    After a fatal error, the jobs of its batch that have not started yield None. A KeyboardInterrupt waits for the running
-    jobs, unless they have no effects.
+    No job is running while the caller does, or while jobs is advanced. That is the time for local files, because each
+    system call would otherwise pass the interpreter lock to another thread. After a fatal error, the jobs of its batch
+    that have not started yield None. A KeyboardInterrupt waits for the running jobs, unless they have no effects.
     """
-    rest = iter(jobs)
-    size = 1    # the first job looks up the pool, so that the others need not
-    while some := list(islice(rest, size)):
-        yield from _run_batch(some, is_fatal, has_effects)
-        size = _BATCH
+    some: list[Optional[Job[T]]] = []
+    size, most = 0, 1   # the first job looks up the pool, so that the others need not
+    for job in jobs:
+        some.append(job)
+        size += job.size if job else 0
+        if len(some) == most or size >= _BATCH_BYTES:
+            yield from _run_batch(some, is_fatal, has_effects)
+            some, size, most = [], 0, _BATCH
+    yield from _run_batch(some, is_fatal, has_effects)
 
 
-def _run_batch(jobs: list[Job[T]], is_fatal: Callable[[Exception], bool], has_effects: bool) -> list[Outcome[T]]:
+def _run_batch(jobs: list[Optional[Job[T]]], is_fatal: Callable[[Exception], bool], has_effects: bool) -> list[Outcome[T]]:
     results: list[Outcome[T]] = [None] * len(jobs)
     todo = collections.deque((i, job) for i, job in enumerate(jobs) if job)     # popleft and clear are atomic
 
@@ -47,7 +60,7 @@ def _run_batch(jobs: list[Job[T]], is_fatal: Callable[[Exception], bool], has_ef
             except IndexError:
                 return
             try:
-                results[i] = job()
+                results[i] = job.run()
             except Exception as error:
                 results[i] = error
                 if is_fatal(error):
@@ -55,9 +68,10 @@ def _run_batch(jobs: list[Job[T]], is_fatal: Callable[[Exception], bool], has_ef
 
     if len(todo) == 1:
         work()
-    team = Team(THREADS)
+    threads = min(len(todo), _THREADS, _IN_FLIGHT // max([1, *(job.size for _, job in todo)]))
+    team = Team(threads)
     try:
-        for worker in [team.submit(work) for _ in range(min(len(todo), THREADS))]:
+        for worker in [team.submit(work) for _ in range(threads)]:
             worker.result()
     finally:
         todo.clear()
@@ -73,21 +87,19 @@ def result(outcome: Outcome[T]) -> T | None:
     return outcome
 
 
-def run(jobs: Iterable[Job[None]]) -> None:
-    """Runs jobs until one fails, and raises its error."""
+def run(calls: Iterable[Callable[[], None]]) -> None:
+    """Makes calls until one fails, and raises its error."""
     outcome: Outcome[None]
-    for outcome in outcomes(jobs):
+    for outcome in outcomes(map(Job, calls)):
         result(outcome)
 
 
-def transfer(pairs: list[tuple[str, str]], job: Callable[[str, str], Job[int]], move: Callable[..., Any], callback: Any,
+def transfer(pairs: list[tuple[str, str]], sizes: Iterator[Outcome[int]], move: Callable[..., Any], callback: Any,
              options: dict[str, Any]) -> None:
     """Downloads or uploads files, and reports the progress to one of fsspec's callbacks.
 
-    job returns the job for a source and a target, whose result is the file's size. move transfers the other files.
+    sizes transfers the small files, and yields the outcome for each pair. move transfers the others.
     """
-    sizes = outcomes(starmap(job, pairs))
-
     def report(source: str, target: str, callback: Any = None, **options: Any) -> None:
         size = result(next(sizes))
         if size is None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Any, Callable, NamedTuple, Optional, Sequence
 
-from zeph._fsbatch import SMALL, outcomes, result
+from zeph._fsbatch import SMALL, Job, outcomes, result
 from zeph.pool import Pool
 
 Locate = Callable[[str], tuple[Pool, str]]  # returns the pool of a path and the name in it; any thread may call it
@@ -32,7 +32,7 @@ def read_all(locate: Locate, cat_file: Callable[..., bytes], ranges: Sequence[Ra
              raises: bool) -> list[bytes | Exception]:
     """Returns the data or the error of each range. If raises is set, it raises the first error instead."""
     results: list[bytes | Exception] = []
-    jobs = (partial(_read_small, locate, one) if len(ranges) > 1 else None for one in ranges)
+    jobs = (Job(partial(_read_small, locate, one), SMALL) if len(ranges) > 1 else None for one in ranges)
     for one, outcome in zip(ranges, outcomes(jobs, lambda _: raises, has_effects=False)):
         try:
             data = result(outcome)

@@ -15,7 +15,7 @@
   directory that rules out a new file. It then copies the download into it, and a crash meanwhile leaves a mix of both.
 - get gives a file no wider permissions than the mode that zeph put or zeph sync has stored. put stores no mode.
 - A recursive call lists once, so walk does not show what changes while it runs. Nothing is cached between calls.
-- cat, cat_ranges, get, put, copy, mv and rm handle up to 16 small files at a time. If one fails, files that come later
+- cat, cat_ranges, get, put, copy, mv and rm handle 16 to 64 small files at a time. If one fails, files that come later
   in the order may have been handled.
 - Append mode and blockcache:: are not supported, and fsspec's cache options have no effect.
 """
@@ -38,6 +38,7 @@ from fsspec.implementations.local import LocalFileSystem
 
 from zeph import _fsbatch as batch
 from zeph import _fslist as listing
+from zeph import _fslocal as local
 from zeph import _fspaths as paths
 from zeph import _green, _localfile
 from zeph._closing import is_upload_of_failed_block
@@ -392,19 +393,20 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         listed, locate = self._call.listed, self._locator()
         in_order = not {self._resolve(source) for source, _ in pairs}.isdisjoint(self._resolve(target) for _, target in pairs)
         unlisted = [] if in_order else [source for source, _ in pairs if source not in listed]
-        for source, info in zip(unlisted, batch.outcomes(partial(lambda path: listing.stat(*locate(path)), one) for one in unlisted)):
+        lookups = (batch.Job(partial(lambda path: listing.stat(*locate(path)), one)) for one in unlisted)
+        for source, info in zip(unlisted, batch.outcomes(lookups, has_effects=False)):
             if isinstance(info, Info):
                 listed[source] = info
 
         def is_fatal(error: Exception) -> bool:
             return not (skips_missing and isinstance(error, NotFound)) or isinstance(error, NoPool)
 
-        def job(source: str, target: str) -> batch.Job[Version]:
+        def job(source: str, target: str) -> batch.Job[Version] | None:
             pool, _ = self._source(source, target)
             info = listed.get(source)
             if in_order or not info or info.size > batch.SMALL:
                 return None
-            return partial(_copy, pool, info, *self._destination(target))
+            return batch.Job(partial(_copy, pool, info, *self._destination(target)), info.size)
 
         copied: dict[str, Version | None] = {}
         for (source, target), outcome in zip(pairs, batch.outcomes(starmap(job, pairs), is_fatal)):
@@ -424,22 +426,22 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         pairs = self._select(rpath, recursive).pair(LocalFileSystem(), lpath, recursive, maxdepth)
         targets, locate = _localfile.Targets(target for _, target in pairs), self._locator()
 
-        def job(source: str, target: str) -> batch.Job[int]:
+        def job(source: str) -> batch.Job[local.Fetched] | None:
             info = self._call.listed.get(source)
-            if options or len(pairs) == 1 or self._is_listed_directory(source) or info and info.size > batch.SMALL:
+            size = info.size if info else batch.SMALL
+            if options or len(pairs) == 1 or self._is_listed_directory(source) or size > batch.SMALL:
                 return None
-            if os.path.islink(target):  # it may lead to another target, and the earlier download must win
-                return None
-            return partial(_get_small, locate, source, target, targets)
+            return local.fetch(locate, source, max(size, 1))
 
         def get_file(source: str, target: str, callback: Any = None, **options: Any) -> None:
-            with targets.claiming(target):
-                if self._is_listed_directory(source):
-                    os.makedirs(target, exist_ok=True)
-                else:
-                    self.get_file(source, target, callback, **options)
+            targets.claim(target)
+            if self._is_listed_directory(source):
+                os.makedirs(target, exist_ok=True)
+            else:
+                self.get_file(source, target, callback, **options)
 
-        batch.transfer(pairs, job, get_file, callback, options)
+        fetched = batch.outcomes((job(source) for source, _ in pairs), has_effects=False)
+        batch.transfer(pairs, local.save_all(zip((target for _, target in pairs), fetched), targets), get_file, callback, options)
 
     @_bulk
     def put(self, lpath: Any, rpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
@@ -450,12 +452,11 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         is_plain = len(pairs) > 1 and options.keys() <= {"mode"} and not self._intrans and not is_upload_of_failed_block()
         if_absent = _write_mode(options.get("mode", "overwrite")) == "xb"
 
-        def job(source: str, target: str) -> batch.Job[int]:
-            if is_plain and os.path.isfile(source):
-                return partial(_put_small, source, *self._destination(target), if_absent)
-            return None
+        def job(source: str, target: str) -> batch.Job[int] | None:
+            data = local.read_small(source) if is_plain else None
+            return None if data is None else local.upload(*self._destination(target), data, if_absent)
 
-        batch.transfer(pairs, job, self.put_file, callback, options)
+        batch.transfer(pairs, batch.outcomes(starmap(job, pairs)), self.put_file, callback, options)
 
     @_bulk
     def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any) -> None:
@@ -569,30 +570,6 @@ def _copy(pool: Pool, source: Info, to_pool: Pool, to_name: str) -> Version:
     """Returns a version that the source had before it was copied."""
     pool.copy(source.name, to_name, pool=to_pool)
     return source.version
-
-
-def _get_small(locate: Locate, source: str, target: str, targets: _localfile.Targets) -> int | None:
-    """Downloads a file, and returns its size. Returns None if it is large, or may be a directory."""
-    try:
-        pool, name = locate(source)
-        fetched = pool._get_at_most(name, batch.SMALL)
-    except (FileNotFoundError, IsADirectoryError):
-        return None
-    if fetched is None:
-        return None
-    data, xattrs = fetched
-    with _localfile.replacing(target, _localfile.mode_limit(xattrs), partial(targets.claiming, target)) as file:
-        return file.write(data)
-
-
-def _put_small(source: str, pool: Pool, name: str, if_absent: bool) -> int | None:
-    """Uploads a file, and returns its size. Returns None if it is large."""
-    with open(source, "rb") as file:
-        was = os.fstat(file.fileno())
-        if was.st_size > batch.SMALL or len(data := file.read(was.st_size + 1)) > was.st_size:    # as in /proc
-            return None
-        _localfile.check_unchanged(file, was)
-    return pool.put(name, data, if_absent=if_absent).size
 
 
 def _write_mode(mode: str) -> str:

@@ -9,15 +9,10 @@ import shutil
 import stat
 import sys
 import tempfile
-import threading
-from contextlib import contextmanager, nullcontext, suppress
-from typing import BinaryIO, Callable, ContextManager, Iterable, Iterator, Mapping, cast
+from contextlib import contextmanager, suppress
+from typing import BinaryIO, Iterable, Iterator, Mapping, cast
 
 from zeph.errors import Changed
-
-_BUFFER = 64 << 10      # bytes; without a size, open asks whether each file is a terminal
-
-Guard = Callable[[], ContextManager[None]]  # returns the context of the step that changes a file, or forbids that step
 
 
 def mode_limit(xattrs: Mapping[str, bytes]) -> int:
@@ -31,19 +26,19 @@ def mode_limit(xattrs: Mapping[str, bytes]) -> int:
 
 
 @contextmanager
-def replacing(path: str, limit: int, guard: Guard = nullcontext) -> Iterator[BinaryIO]:
+def replacing(path: str, limit: int) -> Iterator[BinaryIO]:
     """Yields a file that replaces the content of path once it is complete. Pipes and devices are written directly.
 
     The file gets no permissions beyond limit, unless its file system does not allow setting them.
     """
     if not os.path.lexists(path):
-        yield from _creating(path, limit, guard)
+        yield from _creating(path, limit)
     elif not os.path.exists(path):  # a dangling link
-        yield from _creating(os.path.realpath(path), limit, guard)
+        yield from _creating(os.path.realpath(path), limit)
     elif os.path.isfile(path):
-        yield from _overwriting(path, limit, guard)
+        yield from _overwriting(path, limit)
     else:
-        with guard(), open(path, "wb") as file:
+        with open(path, "wb") as file:
             yield file
 
 
@@ -52,7 +47,7 @@ def _temporary(directory: str, mode: int) -> Iterator[BinaryIO]:
     """Yields a new file, and removes it afterwards unless it has been renamed."""
     path = os.path.join(directory, f".zeph-{secrets.token_hex(8)}.tmp")
     try:
-        with open(path, "x+b", buffering=_BUFFER, opener=lambda name, flags: os.open(name, flags, mode)) as file:
+        with open(path, "x+b", opener=lambda name, flags: os.open(name, flags, mode)) as file:
             _narrow(path, mode | 0o700)     # some shares ignore the mode of a new file
             yield file
     finally:
@@ -72,7 +67,7 @@ def _sync(file: BinaryIO) -> None:
     os.fsync(file.fileno())
 
 
-def _creating(path: str, limit: int, guard: Guard) -> Iterator[BinaryIO]:
+def _creating(path: str, limit: int) -> Iterator[BinaryIO]:
     directory = os.path.dirname(path) or os.curdir
     if not os.path.isdir(directory):
         os.makedirs(directory, exist_ok=True)
@@ -80,11 +75,10 @@ def _creating(path: str, limit: int, guard: Guard) -> Iterator[BinaryIO]:
         yield file
         _sync(file)
         file.close()
-        with guard():
-            os.replace(file.name, path)
+        os.replace(file.name, path)
 
 
-def _overwriting(path: str, limit: int, guard: Guard) -> Iterator[BinaryIO]:
+def _overwriting(path: str, limit: int) -> Iterator[BinaryIO]:
     open(path, "r+b").close()   # a rename would also replace a file that is write-protected
     directory = os.path.dirname(os.path.realpath(path))
     if os.access(directory, os.W_OK):
@@ -92,28 +86,26 @@ def _overwriting(path: str, limit: int, guard: Guard) -> Iterator[BinaryIO]:
             gains_readers = os.stat(file.name).st_mode & ~os.stat(path).st_mode & 0o044   # on a share without modes
             if not gains_readers:
                 yield file
-                _publish(file, path, limit, guard)
+                _publish(file, path, limit)
                 return
     with tempfile.TemporaryFile() as unnamed:
         yield cast(BinaryIO, unnamed)
-        with guard():
-            _copy_into(path, cast(BinaryIO, unnamed), limit)
+        _copy_into(path, cast(BinaryIO, unnamed), limit)
 
 
-def _publish(file: BinaryIO, path: str, limit: int, guard: Guard) -> None:
+def _publish(file: BinaryIO, path: str, limit: int) -> None:
     """Renames a download over a file, which is atomic, unless someone would notice that it is another inode."""
     if not _is_in_use(os.stat(path)) and _imitate(file.name, path, limit):
         _sync(file)
         file.close()
         try:
-            with guard():
-                os.replace(file.name, os.path.realpath(path))
+            os.replace(file.name, os.path.realpath(path))
             return
         except OSError as error:
             if error.errno not in (errno.EBUSY, errno.EACCES, errno.EPERM):     # a mount point, or on Windows an open file
                 raise
     file.close()
-    with guard(), open(file.name, "rb") as download:
+    with open(file.name, "rb") as download:
         _copy_into(path, download, limit)
 
 
@@ -203,16 +195,8 @@ class Targets:
     def __init__(self, paths: Iterable[str]) -> None:
         self._before = {path: _file_state(path) for path in paths}
         self._claimed: dict[str, str] = {}  # paths by their case-folded form
-        self._lock = threading.Lock()       # held from a check until its file has been written
 
-    @contextmanager
-    def claiming(self, path: str) -> Iterator[None]:
-        """Returns the context in which one thread at a time may write a file."""
-        with self._lock:
-            self._claim(path)
-            yield
-
-    def _claim(self, path: str) -> None:
+    def claim(self, path: str) -> None:
         """Raises FileExistsError if anything has written to a file since the call started, such as an earlier download."""
         now, first = _file_state(path), self._claimed.setdefault(path.casefold(), path)
         changed = now != self._before[path]
