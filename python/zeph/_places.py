@@ -102,10 +102,16 @@ class Places:
 
     def _learn_pools(self, deadline: float, wanted: int | str) -> dict[int, Pool]:
         """Asks the monitors for the pools. Waits while they may have lost the pool with the wanted id or name."""
+        def has_wanted() -> bool:
+            return any(wanted in (p["id"], p["name"]) for p in answer["pools"])
+
+        # fsspec looks up the pool for each call, and a read barrier is a write on every monitor. As in the Go library,
+        # only the absence of a pool has to be confirmed.
+        answer = self._monitors.query("pool ls", {"allow_stale": "true"}, deadline)
         request = Request(0, False, deadline)
-        while True:
+        while not has_wanted():
             answer = self._monitors.query("pool ls", {}, deadline)
-            if not answer.get("doubt") or any(wanted in (p["id"], p["name"]) for p in answer["pools"]):
+            if not answer.get("doubt") or has_wanted():
                 break
             request.last = f"cannot tell whether pool {wanted!r} exists: {answer['doubt']}"
             request.pause()
