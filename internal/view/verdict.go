@@ -306,7 +306,7 @@ func noParity(n int, p *status.PGCounts) Answer {
 // tooFewShards returns the data safety verdict for the case where n erasure-coded PGs have fewer than k shards.
 func tooFewShards(n int, p *status.PGCounts) Answer {
 	return Answer{Level: Bad, Text: "Unavailable in " + pgsText(n, p),
-		Detail: "the running OSDs have fewer shards than reads need"}
+		Detail: "the OSDs that are up have fewer shards than reads need"}
 }
 
 // clientsOf returns the answer to "are clients served?".

@@ -22,6 +22,7 @@ from fsspec.tests import abstract
 
 import zeph
 from tests import lab
+from zeph import _localfile
 from zeph._connection import Connection
 from zeph._fsbatch import SMALL
 
@@ -597,3 +598,17 @@ def test_files_of_one_call_do_not_conflict(fs, tmp_path):
         fs.put(sources, ["fs/t/x", "fs/t/y", "fs/t/z"])
         assert not fs.exists("fs/t")
     assert fs.cat("fs/t/z") == b"z"
+
+
+def test_get_with_room_for_one_temporary_file(fs, tmp_path, monkeypatch):
+    fs.pipe({f"fs/d/{i}": b"%d" % i for i in range(10)})
+    temporary = _localfile._temporary
+
+    def scarce(directory, mode):
+        if list(tmp_path.glob(".zeph-*")):
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+        return temporary(directory, mode)
+
+    monkeypatch.setattr(_localfile, "_temporary", scarce)
+    fs.get("fs/d/", str(tmp_path), recursive=True)
+    assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == {str(i): b"%d" % i for i in range(10)}

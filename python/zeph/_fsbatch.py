@@ -16,7 +16,7 @@ from zeph._workers import Team
 SMALL = 1 << 20         # bytes of a file or range that is handled along with others
 _THREADS = 64           # lets the OSDs share a sync among many small writes
 _IN_FLIGHT = 16 * SMALL     # bytes of the jobs that run at a time
-_BATCH, _BATCH_BYTES = 1024, 64 * SMALL     # jobs whose data and outcomes are held at a time, and their bytes
+_BATCH, _BATCH_BYTES = 512, 64 * SMALL     # jobs whose data and outcomes are held at a time, and their bytes
 
 T = TypeVar("T")
 Outcome = Union[T, Exception, None]     # None if the caller has to handle the file itself
@@ -45,7 +45,7 @@ def outcomes(jobs: Iterable[Optional[Job[T]]], is_fatal: Callable[[Exception], b
         size += job.size if job else 0
         if len(some) == most or size >= _BATCH_BYTES:
             yield from _run_batch(some, is_fatal, has_effects)
-            some, size, most = [], 0, _BATCH
+            some, size, most = [], 0, min(max(_THREADS, 2 * most), _BATCH)     # a short call reports its progress, too
     yield from _run_batch(some, is_fatal, has_effects)
 
 

@@ -1,6 +1,7 @@
 """Moves small files between the cluster and local files, many at a time, for the fsspec file system."""
 from __future__ import annotations
 
+import errno
 import os
 import stat
 from contextlib import ExitStack
@@ -49,16 +50,27 @@ def fetch(locate: Locate, path: str, limit: int) -> batch.Job[Fetched]:
 def save_all(downloads: Iterator[tuple[str, batch.Outcome[Fetched]]], targets: _localfile.Targets) -> Iterator[batch.Outcome[int]]:
     """Writes what has been fetched to local paths, and yields each size. Other outcomes are passed on."""
     while some := list(islice(downloads, _OPEN)):
-        _save([(path, fetched) for path, fetched in some if isinstance(fetched, tuple)], targets)
+        unsaved = {path: fetched for path, fetched in some if isinstance(fetched, tuple)}
+        try:
+            _save(unsaved, list(unsaved), targets)
+        except OSError as error:
+            if error.errno not in (errno.ENOSPC, errno.EDQUOT, errno.EMFILE):
+                raise
+            for path in list(unsaved):  # the other temporary files may have taken the room
+                _save(unsaved, [path], targets)
         for _, fetched in some:
             yield len(fetched[0]) if isinstance(fetched, tuple) else fetched
 
 
-def _save(downloads: list[tuple[str, Fetched]], targets: _localfile.Targets) -> None:
-    """Syncs the files concurrently, so that they share the disk's flushes, and then gives them their names in order."""
+def _save(unsaved: dict[str, Fetched], paths: list[str], targets: _localfile.Targets) -> None:
+    """Syncs the files concurrently, so that they share the disk's flushes, and then gives them their names in order.
+
+    It removes each file that it has saved from unsaved.
+    """
     with ExitStack() as unfinished:
         staged: list[tuple[str, BinaryIO, ExitStack]] = []
-        for path, (data, xattrs) in downloads:
+        for path in paths:
+            data, xattrs = unsaved[path]
             one = unfinished.enter_context(ExitStack())
             file = one.enter_context(_localfile.replacing(path, _localfile.mode_limit(xattrs)))
             file.write(data)
@@ -69,3 +81,4 @@ def _save(downloads: list[tuple[str, Fetched]], targets: _localfile.Targets) -> 
         for path, _, one in staged:
             targets.claim(path)
             one.close()
+            del unsaved[path]

@@ -15,8 +15,8 @@
   directory that rules out a new file. It then copies the download into it, and a crash meanwhile leaves a mix of both.
 - get gives a file no wider permissions than the mode that zeph put or zeph sync has stored. put stores no mode.
 - A recursive call lists once, so walk does not show what changes while it runs. Nothing is cached between calls.
-- cat, cat_ranges, get, put, copy, mv and rm handle 16 to 64 small files at a time. If one fails, files that come later
-  in the order may have been handled.
+- cat, cat_ranges, get, put, copy, mv and rm handle 16 to 64 small files at a time. They report to a callback in batches
+  of up to 512 files. If one fails, or the callback raises an exception, the rest of its batch may have been handled.
 - Append mode and blockcache:: are not supported, and fsspec's cache options have no effect.
 """
 from __future__ import annotations

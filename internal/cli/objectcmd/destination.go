@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/localfile"
@@ -56,6 +57,9 @@ type destination struct {
 	parallel int    // the maximum number of concurrent downloads
 	syncs    *durable.Group
 
+	// Each download holds this for reading, or for writing if it must run alone.
+	turn sync.RWMutex
+
 	// Held from the check of a file to its replacement, so that two objects that name one new file cannot both pass.
 	mu    sync.Mutex
 	dirty map[string]bool     // directories with entries that are not yet durable
@@ -92,8 +96,21 @@ type download struct {
 	finish func(path string, object *client.State) error
 }
 
-// fetch downloads a file. Its name is durable only after sync.
+// fetch downloads a file. Its name is durable only after sync. If the disk is full, it tries again alone, because the
+// other downloads' temporary files may have taken the space, and free it when they replace their old files.
 func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar *app.Progress) (client.Info, error) {
+	d.turn.RLock()
+	info, err := d.fetchOnce(ctx, p, f, bar)
+	d.turn.RUnlock()
+	if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {
+		return info, err
+	}
+	d.turn.Lock()
+	defer d.turn.Unlock()
+	return d.fetchOnce(ctx, p, f, bar)
+}
+
+func (d *destination) fetchOnce(ctx context.Context, p client.Pool, f download, bar *app.Progress) (client.Info, error) {
 	var dir *usedDir
 	defer func() { d.leave(dir) }()
 	sink := &fileSink{to: f.to, bar: bar, open: func(limit fs.FileMode) (_ *localfile.Output, err error) {
@@ -112,7 +129,7 @@ func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar 
 		}
 		return stored.Limit() | f.shielded()
 	}
-	return fetch(ctx, p, f.object, sink, limit, func(out *localfile.Output, object *client.State) error {
+	info, err := fetch(ctx, p, f.object, sink, limit, func(out *localfile.Output, object *client.State) error {
 		err := out.Commit(d.syncs, func(rename func() error) error { return d.publish(f, out, object, rename) })
 		if isAbsent(err) && !dir.IsInPlace() {
 			d.mu.Lock()
@@ -121,6 +138,10 @@ func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar 
 		}
 		return err
 	})
+	if err != nil {
+		bar.Add(-sink.written)
+	}
+	return info, err
 }
 
 // publish gives a durable temporary file its name.
