@@ -19,14 +19,15 @@ _IN_FLIGHT = 16 * SMALL     # bytes of the jobs that run at a time
 _BATCH, _BATCH_BYTES = 512, 64 * SMALL     # jobs whose data and outcomes are held at a time, and their bytes
 
 T = TypeVar("T")
+R_co = TypeVar("R_co", covariant=True)
 Outcome = Union[T, Exception, None]     # None if the caller has to handle the file itself
 
 
-@dataclass
-class Job(Generic[T]):
+@dataclass(frozen=True)
+class Job(Generic[R_co]):
     """A call that may run in any thread. It returns None to leave its file to the caller."""
 
-    run: Callable[[], Optional[T]]
+    run: Callable[[], Optional[R_co]]
     size: int = 0   # the most bytes that it transfers
 
 
@@ -89,9 +90,10 @@ def result(outcome: Outcome[T]) -> T | None:
 
 def run(calls: Iterable[Callable[[], None]]) -> None:
     """Makes calls until one fails, and raises its error."""
-    outcome: Outcome[None]
-    for outcome in outcomes(map(Job, calls)):
-        result(outcome)
+    jobs: Iterable[Job[object]] = map(Job, calls)
+    for outcome in outcomes(jobs):
+        if isinstance(outcome, Exception):
+            raise outcome
 
 
 def transfer(pairs: list[tuple[str, str]], sizes: Iterator[Outcome[int]], move: Callable[..., Any], callback: Any,
