@@ -56,7 +56,7 @@ func copiedAdviceOnLab(t *testing.T, l *lab) {
 		if left := strings.Fields(zeph("ls", "advised")); !slices.Equal(left, []string{"model"}) {
 			t.Fatalf("%s leaves %q", command, left)
 		}
-		p.wait(`!document.querySelector('#selection').innerText.includes('zeph rm ')`)
+		p.wait(`!document.querySelector('#selection').textContent.includes('zeph rm ')`) // also while it is folded
 	}
 }
 

@@ -37,11 +37,13 @@ func TestTextsOfUsersStayText(t *testing.T) {
 	frame.Status.Health.Checks[0].Next = []string{hostile, "zeph pg repair " + hostile}
 	frame.Log = []status.LogLine{{Seq: 1, TimeMS: 1000, Text: hostile, Channel: "step"}}
 	frame.Verdict.Headline = hostile
+	const showsText = `(document.querySelectorAll('#selection details').forEach(advice => { advice.open = true }),
+		document.querySelector('#selection').innerText.includes('<b>bold</b>'))`
 	p := newTab(t, 1440, 900)
 	p.open(record(t, ui.About{Name: hostile}, frame) + "#pg=1.0")
-	p.wait(`document.querySelector('#selection').innerText.includes('<b>bold</b>')`)
+	p.wait(showsText)
 	p.click("[data-osd='3'] .name")
-	p.wait(`document.querySelector('#selection').innerText.includes('<b>bold</b>')`)
+	p.wait(showsText)
 	for _, place := range []string{"h1", "#log", "#racks"} {
 		if !strings.Contains(p.text(place), "<b>bold</b>") {
 			t.Errorf("%s has %q", place, p.text(place))
