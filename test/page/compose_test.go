@@ -213,7 +213,7 @@ func delayOSD(_ *compose, p *tab) {
 	p.choose("osd.4")
 	p.act(".faults", "Delay its links", "takes 500 ms longer, for 10 min")
 	p.says(`[data-osd="4"] .tag`, "slow network")
-	p.says("#verdict", "Some reads are blocked[^]*Heal the links of osd.4")
+	p.says("#verdict", "Some reads are blocked[^]*zeph chaos heal[^]*heal the links of osd.4")
 	p.picture("delay")
 	p.act(".faults", "Heal its links", "are healed")
 	p.setMenu("#fault-duration", "10 s")
