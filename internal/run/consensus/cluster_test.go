@@ -160,6 +160,10 @@ func (m *testMember) kill() {
 		return
 	}
 	m.heal()
+	if n.store.writeTimer.age() > n.cfg.ExitAfter {
+		// Run would report the write as hung. Virtual time advances only after the healed write has returned.
+		time.Sleep(time.Nanosecond)
+	}
 	m.stop()
 	if err := <-m.ended; err != nil {
 		m.c.t.Errorf("%s: %v", m.name, err)
