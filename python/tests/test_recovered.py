@@ -16,10 +16,10 @@ class TestDoubt(unittest.TestCase):
 
     def test_waits_for_the_pool(self) -> None:
         later = time.monotonic() + 600
-        self.assertEqual(self.places(DOUBTED, {"pools": [POOL]}).pool(1, later).name, "demo")
+        self.assertEqual(self.places(DOUBTED, DOUBTED, {"pools": [POOL]}).pool(1, later).name, "demo")
         self.assertEqual(self.places({**DOUBTED, "pools": [POOL]}).pool_named("demo", later).id, 1)
-        self.assertRaises(errors.NoPool, self.places(DOUBTED, {"pools": []}).pool_named, "demo", later)
+        self.assertRaises(errors.NoPool, self.places(DOUBTED, DOUBTED, {"pools": []}).pool_named, "demo", later)
 
     def test_timeout_names_the_state(self) -> None:
         with self.assertRaisesRegex(errors.TryAgain, "cannot tell whether pool 'demo' exists: .* unconfirmed"):
-            self.places(DOUBTED).pool_named("demo", 0.0)
+            self.places(DOUBTED, DOUBTED).pool_named("demo", 0.0)

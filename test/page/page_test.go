@@ -37,7 +37,7 @@ func TestTextsOfUsersStayText(t *testing.T) {
 	frame.Status.Health.Checks[0].Next = []string{hostile, "zeph pg repair " + hostile}
 	frame.Log = []status.LogLine{{Seq: 1, TimeMS: 1000, Text: hostile, Channel: "step"}}
 	frame.Verdict.Headline = hostile
-	const showsText = `(document.querySelectorAll('#selection details').forEach(advice => { advice.open = true }),
+	const showsText = `(document.querySelector('#selection details')?.setAttribute('open', ''),
 		document.querySelector('#selection').innerText.includes('<b>bold</b>'))`
 	p := newTab(t, 1440, 900)
 	p.open(record(t, ui.About{Name: hostile}, frame) + "#pg=1.0")
