@@ -8,7 +8,7 @@ about: a cluster grows from 3 to 12 OSDs; its PGs split and spread, and the bala
 #   - Next, pg_num rises to 64, and each PG splits in place. Nothing is copied, so the bars do not change. The flag
 #     norebalance holds this state for 4 s.
 #   - Then the new PGs move to OSDs of their own, in steps. The line below the map shows the progress.
-#   - Finally, the balancer moves single replicas until the bars line up. A ring marks each one. PGs this small all
+#   - Finally, the balancer moves single replicas until the bars line up. Each one is underlined. PGs this small all
 #     count as 1 MiB, so it evens out their number.
 #   - An OSD is killed during each of the last two stages, which only delays them.
 cluster: {mons: 3, osds: 3, pg_num: 16}

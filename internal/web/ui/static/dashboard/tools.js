@@ -35,7 +35,7 @@ export function drawTools(page) {
     ...pools.slice(0, mostSplits).map(pool => splitting(pgs, pool, pools.length > 1 ? `Double PGs of ${pool}` : 'Double the PGs')),
     balancing
       ? { label: 'Turn balancer off', step: { do: 'balancer', to: 'off' }, done: 'the balancer is off; its upmaps stay', harmless }
-      : { label: 'Turn balancer on', step: { do: 'balancer', to: 'on' }, done: 'the balancer is on; rings mark the replicas that it places', harmless },
+      : { label: 'Turn balancer on', step: { do: 'balancer', to: 'on' }, done: 'the balancer is on; the replicas that it places are underlined', harmless },
     corrupt.length > 0
       ? { label: 'Repair PGs', step: { do: 'repair', on: corrupt.join(', ') }, done: `repairing ${list(corrupt)} from the intact replicas`, harmless }
       : pgs.length > 0 && { label: 'Deep-scrub all PGs', step: { do: 'scrub', on: 'all pgs', deep: true }, done: 'all PGs are being scrubbed; one with a corrupt replica turns inconsistent', harmless },
