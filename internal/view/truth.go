@@ -346,6 +346,8 @@ func (t *truth) clients(a Answer) Answer {
 		switch p := &t.PGs.PGs[i]; {
 		case t.isBroken(p):
 			waiting++
+		case status.HasState(p.State, "stale"): // it has no primary, and the rest of its state is out of date
+			waiting++
 		case status.HasState(p.State, "laggy"): // only reads need the lease that its primary is missing
 			laggy++
 		case mayHavePeered(p):
@@ -359,7 +361,11 @@ func (t *truth) clients(a Answer) Answer {
 	// A pause flag already explains why clients are waiting.
 	case slices.Contains(t.Status.Flags, "pauserd") || slices.Contains(t.Status.Flags, "pausewr"):
 	case waiting > 0:
-		return Answer{Level: Bad, Text: "Blocked in " + pgsText(waiting+laggy, &t.Status.PGs), Detail: longest}
+		detail := longest
+		if detail == "" && laggy > 0 {
+			detail = "reads also wait in " + units.CountText(laggy, "other PG")
+		}
+		return Answer{Level: Bad, Text: "Blocked in " + pgsText(waiting, &t.Status.PGs), Detail: detail}
 	case laggy > 0:
 		return Answer{Level: Bad, Text: "Cannot read in " + pgsText(laggy, &t.Status.PGs), Detail: longest}
 	case peering > 0 && longest == "" && t.Status.PGs.Unjoined == 0:

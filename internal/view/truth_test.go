@@ -161,6 +161,27 @@ func TestJudgeFrame(t *testing.T) {
 	}
 }
 
+func TestClientsByPGState(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		states       []string
+		text, detail string
+	}{
+		{[]string{"active+laggy"}, "Cannot read in 1 of 4 PGs", ""},
+		{[]string{"stale+peering"}, "Blocked in 1 of 4 PGs", ""},
+		{[]string{"stale+active+laggy"}, "Blocked in 1 of 4 PGs", ""},
+		{[]string{"down", "active+laggy", "active+laggy"}, "Blocked in 1 of 4 PGs", "reads also wait in 2 other PGs"},
+	} {
+		f := lab()
+		for i, state := range c.states {
+			f.PGs.PGs[i].State = state
+		}
+		if got := JudgeFrame(f).Clients; got.Text != c.text || got.Detail != c.detail {
+			t.Errorf("%v: got %q, %q, want %q, %q", c.states, got.Text, got.Detail, c.text, c.detail)
+		}
+	}
+}
+
 func TestSimulatedClients(t *testing.T) {
 	t.Parallel()
 	rate := func(f *Frame) { f.ClientOps = new(uint64(250)) }
