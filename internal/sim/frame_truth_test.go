@@ -53,6 +53,7 @@ type frameChecker struct {
 	*Live
 	t       *testing.T
 	touched []string // the daemons that steps have acted on
+	farEnd  []string // the OSDs that a partition has separated from those daemons, if it names any
 
 	frame   *view.Frame
 	at      time.Duration // when frame was taken, on the world's clock
@@ -80,6 +81,7 @@ func (c *frameChecker) sample(least time.Duration, settles bool) {
 		c.Advance(c.Now() + frameStep)
 		f := c.Frame(0, "")
 		c.checkBlame(f)
+		c.checkPartitioned(f)
 		c.checkBlocked(f)
 		c.frame, c.at, c.checked = f, c.c.w.now, len(c.r.clients.ledger.history)
 	}
@@ -108,6 +110,22 @@ func (c *frameChecker) checkBlame(f *view.Frame) {
 	isUnnoticed := func(n status.TreeNode) bool { return n.Status == "up" && slices.Contains(c.touched, n.Name) }
 	if strings.Contains(v.Detail, "not noticed") && !slices.ContainsFunc(f.Tree.Nodes, isUnnoticed) {
 		c.t.Fatalf("%v: the monitors have noticed all of %v: %+v", c.Now(), c.touched, v)
+	}
+}
+
+// checkPartitioned checks the daemons that are shown as partitioned because the monitors miss them. That is true of
+// either end of a broken link, since either may be marked down, but of no other daemon.
+func (c *frameChecker) checkPartitioned(f *view.Frame) {
+	c.t.Helper()
+	if f.Status == nil {
+		return
+	}
+	for _, d := range f.Daemons {
+		isDown := slices.ContainsFunc(f.Status.OSDs.Down, func(g status.Going) bool { return g.OSD.String() == d.Name })
+		isMissed := isDown || slices.Contains(f.Status.Mons.Missing, strings.TrimPrefix(d.Name, "mon."))
+		if isMissed && d.Cut != "" && !slices.Contains(c.touched, d.Name) && !slices.Contains(c.farEnd, d.Name) {
+			c.t.Fatalf("%v: %+v is shown as partitioned, but only %v were touched: %+v", c.Now(), d, c.touched, f.Verdict)
+		}
 	}
 }
 
@@ -190,6 +208,9 @@ workload: {writers: 8, readers: 0, objects: 24, think: 60ms}`
 					i := slices.IndexFunc(mons.Quorum, func(m string) bool { return (m == mons.Leader) == (target == "leader") })
 					on = "mon." + mons.Quorum[i]
 					c.touched = []string{on}
+				}
+				if name == "cut from one" {
+					c.farEnd = []string{"osd.5"}
 				}
 				step := fault.step
 				step.On = selectorsOf(t, on)

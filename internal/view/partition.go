@@ -18,6 +18,8 @@ const (
 	// CutPartly means that a fault names the daemon, but has left it some links to the rest, or a working cluster.
 	CutPartly Cut = "partly"
 	// CutOpposite means that no fault names the daemon, but it has lost most monitors, or a peer that is not CutOff.
+	// If the monitors then miss it, it is shown as partitioned. For a monitor only other monitors count as peers, because
+	// losing an OSD cannot take it out of the quorum.
 	CutOpposite Cut = "opposite"
 )
 
@@ -32,7 +34,9 @@ func MarkSides(daemons []Daemon, sides [][]string) {
 	}
 	for i := range daemons {
 		d := &daemons[i]
-		hasLostMore := slices.ContainsFunc(d.CutFrom, func(peer string) bool { return !isCutOff[peer] })
+		hasLostMore := slices.ContainsFunc(d.CutFrom, func(peer string) bool {
+			return !isCutOff[peer] && (isMon(peer) || !isMon(d.Name))
+		})
 		if d.Cut == "" && (hasLostMore || hasMostMons(d.CutFrom, daemons)) {
 			d.Cut = CutOpposite
 		}

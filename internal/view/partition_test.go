@@ -41,7 +41,7 @@ func TestMarkSides(t *testing.T) {
 		{"a site", lab(cut("mon.a osd.0", "")), "off - - off - - -"},
 		{"two partitions", lab(cut("osd.0 osd.1", ""), cut("mon.c", "")), "- - off off off - -"},
 		{"one link", lab(cut("osd.2", "osd.0")), "- - - opposite - partly -"},
-		{"from the monitors", lab(cut("osd.2", "mon.a mon.b mon.c")), "opposite opposite opposite - - partly -"},
+		{"from the monitors", lab(cut("osd.2", "mon.a mon.b mon.c")), "- - - - - partly -"},
 		{"all monitors", lab(cut("mon.a mon.b mon.c", "")), "off off off opposite opposite opposite opposite"},
 		{"a side that carries on", lab(cut("mon.a mon.b osd.0", "")), "partly partly opposite partly opposite opposite opposite"},
 	} {
