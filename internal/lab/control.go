@@ -3,11 +3,14 @@ package lab
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"zeph/internal/run/runninglab"
 )
 
 // Kill kills a daemon with SIGKILL, simulating a crash.
@@ -135,7 +138,8 @@ func (l *Lab) AddOSD(ctx context.Context, id int, at string) (string, error) {
 			at = s.emptiestLocation()
 		}
 		added = l.newDaemon(OSD, strconv.Itoa(id), at)
-		added.Unmade = true
+		self, _ := runninglab.FindProcess(os.Getpid())
+		added.Unmade, added.Adder, added.AdderBegan = true, os.Getpid(), self.Began
 		s.add(added)
 		return nil
 	})
@@ -148,7 +152,8 @@ func (l *Lab) AddOSD(ctx context.Context, id int, at string) (string, error) {
 		if err != nil {
 			return err
 		}
-		added, d.Unmade = d, false
+		added = d
+		d.setMade()
 		err = made
 		if err == nil {
 			err = l.setUpNetwork(s)

@@ -54,6 +54,10 @@ type Daemon struct {
 	// Detour is the port of the proxy that duplicates this daemon's messages (see Repeat), or 0 if there is none.
 	Detour int `json:"detour,omitempty"`
 
+	// Adder is the pid of the process that is adding an Unmade OSD, or 0 if there is none.
+	Adder      int    `json:"adder,omitempty"`
+	AdderBegan string `json:"adder_began,omitempty"` // start time of that process, to detect a reused pid
+
 	// Strace is the pid of the strace process that hangs or slows the daemon's disk, or 0 if there is none.
 	Strace      int    `json:"strace,omitempty"`
 	StraceBegan string `json:"strace_began,omitempty"` // start time of the strace process, to detect a reused pid
@@ -116,6 +120,13 @@ func (s *state) faults(d *Daemon) []string {
 	return all
 }
 
+// IsBeingAdded reports whether AddOSD is still creating the daemon. Unmade alone does not show that, because it remains
+// set if the adding process is killed.
+func (d *Daemon) IsBeingAdded() bool {
+	p, ok := runninglab.FindProcess(d.Adder)
+	return d.Unmade && d.Adder > 0 && ok && !p.Exited && p.Began == d.AdderBegan
+}
+
 // ID returns the daemon's name without the type prefix, such as "a" for mon.a or "3" for osd.3.
 func (d *Daemon) ID() string { return strings.TrimPrefix(d.Name, string(d.Kind)+".") }
 
@@ -155,6 +166,9 @@ func (d *Daemon) currentState() State {
 	}
 	return Running
 }
+
+// setMade records that the daemon is no longer being created.
+func (d *Daemon) setMade() { d.Unmade, d.Adder, d.AdderBegan = false, 0, "" }
 
 // setExited records that the process has exited.
 func (d *Daemon) setExited(how State) { d.State, d.Pid, d.Began = how, 0, "" }

@@ -320,7 +320,7 @@ func (u *startup) startOne(ctx context.Context, d *Daemon, socks *sockets) error
 	if err := u.l.startProcess(u.s, d, socks); err != nil {
 		return err
 	}
-	d.Unmade = false
+	d.setMade()
 	u.started = append(u.started, d)
 	u.progress.advance()
 	u.showWaiting(fmt.Sprintf("%d of %d daemons have been started", len(u.started), len(u.s.Daemons)))

@@ -36,7 +36,7 @@ func stateOf(d *lab.Daemon) view.State {
 		return view.Runs
 	case d.State == lab.Paused:
 		return view.Paused
-	case d.Unmade:
+	case d.IsBeingAdded():
 		return view.Starting
 	}
 	return view.Dead

@@ -1,18 +1,26 @@
 package serve
 
 import (
+	"os"
 	"reflect"
 	"testing"
 
 	"zeph/internal/lab"
 	"zeph/internal/net/cutgate"
+	"zeph/internal/run/runninglab"
 	"zeph/internal/view"
 )
 
 func TestNewOSDIsNotDead(t *testing.T) {
 	t.Parallel()
-	if got := stateOf(&lab.Daemon{State: lab.Stopped, Unmade: true}); got != view.Starting {
+	self, _ := runninglab.FindProcess(os.Getpid())
+	d := &lab.Daemon{State: lab.Stopped, Unmade: true, Adder: os.Getpid(), AdderBegan: self.Began}
+	if got := stateOf(d); got != view.Starting {
 		t.Errorf("an OSD whose store is being created is %s", got)
+	}
+	d.AdderBegan = "another moment"
+	if got := stateOf(d); got != view.Dead {
+		t.Errorf("an OSD that nobody is adding any more is %s", got)
 	}
 }
 
