@@ -68,6 +68,37 @@ steps:
 	p.picture("shards")
 }
 
+// Older monitors never say which OSDs of a PG are missing objects.
+func TestShardsWithoutAReport(t *testing.T) {
+	f := model{osds: 6, pgs: 3}.frame(1000)
+	states := []string{"active+clean", "active+recovery_wait+degraded", "active+remapped+backfill_wait"}
+	for i, state := range states {
+		pg := &f.PGs.PGs[i]
+		pg.State, pg.K, pg.Shards = state, 2, []int{1, 2, 3}
+	}
+	p := newTab(t, 1280, 800)
+	p.open(record(t, ui.About{}, f))
+	p.search("1.0")
+	p.says("#selection", `1\.0[^]*3 of 3 shards are complete`)
+	p.search("1.1")
+	p.says("#selection", `1\.1[^]*which are complete has not been reported`)
+	p.search("1.2")
+	p.says("#selection", `1\.2[^]*which are complete has not been reported`)
+}
+
+func TestSearchBeforeAPoolWasCreated(t *testing.T) {
+	p := openScenario(t, `
+cluster: {osds: 3, pg_num: 2}
+workload: {writers: 1, think: 500ms}
+steps: [{at: 3s, do: create, pool: newer, pg_num: 2, size: 3}]`, "t=6")
+	p.settles(3, 4)
+	p.search("nowhere")
+	p.contains("#found", "no such object exists")
+	p.rewind(1)
+	p.search("elsewhere")
+	p.says("#found", "the search is incomplete. Pool newer is newer than the moment that is shown")
+}
+
 func TestSearchWithInactivePGs(t *testing.T) {
 	p := openScenario(t, `
 cluster: {osds: 3, pg_num: 2}
@@ -114,20 +145,38 @@ func TestSearchOnALab(t *testing.T) {
 	}
 }
 
+// fillsItsCard is a JavaScript expression that is true if the first OSD's cells use most of their room.
+const fillsItsCard = `(svg => {
+	const room = svg.getBoundingClientRect(), { width, height } = svg.viewBox.baseVal
+	return width * height * svg.getScreenCTM().a ** 2 > 0.7 * room.width * room.height
+})(document.querySelector('.osd svg'))`
+
 // TestMapUsesItsRoom shows 128 PGs during a failure on a laptop, and then on a phone.
 func TestMapUsesItsRoom(t *testing.T) {
 	p := newTab(t, 1280, 800)
 	p.open(record(t, ui.About{}, model{osds: 6, pgs: 128, down: []osdmap.OSDID{3}}.frame(1000)))
 	for _, size := range [][2]int64{{1280, 800}, {1024, 1100}} {
 		p.do(chromedp.EmulateViewport(size[0], size[1]))
-		p.wait(`(svg => {
-			const room = svg.getBoundingClientRect(), { width, height } = svg.viewBox.baseVal
-			return width * height * svg.getScreenCTM().a ** 2 > 0.7 * room.width * room.height
-		})(document.querySelector('.osd svg'))`)
+		p.wait(fillsItsCard)
 		p.wait(`document.querySelector('#log').offsetHeight > document.querySelector('aside').offsetHeight / 2`)
 	}
 	p.do(chromedp.EmulateViewport(390, 740))
 	p.wait(inSight(`document.querySelector('[data-osd="0"]')`))
 	p.push(`[data-osd="5"] .name`)
 	p.wait(`document.querySelector('#selection.open') && ` + inSight(`document.querySelector('[data-osd="5"]')`))
+}
+
+// TestMapBesideTheObjectBox shows three pools with 128 PGs in all on a laptop.
+func TestMapBesideTheObjectBox(t *testing.T) {
+	p := openScenario(t, `
+cluster: {osds: 6, hosts: 3, pg_num: 32}
+workload: {writers: 1, objects: 4, think: 500ms}
+steps:
+  - {at: 100ms, do: create, pool: two, pg_num: 32, size: 3}
+  - {at: 200ms, do: create, pool: three, pg_num: 64, size: 3}`, "t=4")
+	p.settles(6, 128)
+	p.push("#browse")
+	p.wait(`!document.querySelector('#objects').hidden`)
+	p.wait(fillsItsCard)
+	p.picture("three-pools")
 }

@@ -93,6 +93,8 @@ async function lookUp(page, text, isWanted) {
   if (!access) return `${nothing}.`
   if (!page.about.max_upload) return `${nothing}. To see where an object belongs, search for POOL/OBJECT.`
   const { found, gaps } = await findObject(access, pools, text, isWanted)
+  const newer = page.history.moments[page.last].pgs.find(pg => !pools.includes(pg.pool))
+  if (newer) gaps.push(`pool ${printable(newer.pool)} is newer than the moment that is shown, and was not searched`)
   return found ?? (gaps.length > 0 ? incomplete(gaps) : `${nothing}, and no such object exists.`)
 }
 

@@ -1,6 +1,6 @@
 // Erasure-coded PGs: which OSD holds which shard, and how a degraded read is decoded.
 import { h } from '../shared/dom.js'
-import { isActive, lacks } from '../shared/states.js'
+import { isActive, knowsLacking, lacks } from '../shared/states.js'
 import { count, list, osdName } from '../shared/words.js'
 
 /** @typedef {import('../shared/page.js').Page} Page */
@@ -63,9 +63,10 @@ export function shardList({ moment: { frame, home } }, pg) {
   if (holders.size === 0) return [] // the primary has not reported the numbers yet
   const size = Math.max(home[pg.pg]?.length ?? 0, ...holders.keys())
   const complete = [...holders.values()].filter(osd => !lacks(pg, osd)).length
-  const summary = isActive(pg.state)
+  const unknown = isActive(pg.state) ? 'has not been reported' : 'is not known while the PG is not active'
+  const summary = knowsLacking(pg)
     ? `${complete} of ${size} shards ${complete === 1 ? 'is' : 'are'} complete.`
-    : `${holders.size} of ${size} shards have an OSD, but which are complete is not known while the PG is not active.`
+    : `${holders.size} of ${size} shards have an OSD, but which are complete ${unknown}.`
   return [
     h('ol', { class: 'shards', 'aria-label': 'shards' }, ...Array.from({ length: size }, (_, i) => {
       const [shard, osd] = [i + 1, holders.get(i + 1)]

@@ -62,6 +62,16 @@ export const isActive = state => state.split('+').includes('active') && kindOf(s
 export const lacks = (pg, osd) => !pg.acting.includes(osd) || (isActive(pg.state) && (pg.lacking?.includes(osd) ?? false))
 
 /**
+ * knowsLacking reports whether it is known which of a PG's OSDs are missing data. Older monitors name none, so an absent
+ * list means "none" only if the state agrees.
+ * @param {PG} pg
+ */
+export function knowsLacking({ state, lacking }) {
+  const mayLack = /recover|backfill/.test(state) || (state.includes('degraded') && !state.includes('undersized'))
+  return isActive(state) && (lacking !== undefined || !mayLack)
+}
+
+/**
  * hasReported reports whether the monitor leader has heard from a PG's primary. Until then, the PG's counts are zero.
  * @param {PG} pg
  */
