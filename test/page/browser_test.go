@@ -86,15 +86,17 @@ func newTab(t *testing.T, width, height int64) *tab {
 	if err := chromedp.Do(ctx); err != nil { // the tab's lifetime is tied to the context of the first chromedp call
 		t.Fatal(err)
 	}
-	p.do(chromedp.EmulateViewport(width, height), chromedp.Func(p.listen), chromedp.Func(addHelpers))
+	p.do(chromedp.EmulateViewport(width, height), chromedp.Func(p.listen), beforeEachPage(defineMatching))
 	return p
 }
 
-// addHelpers defines the tests' own JavaScript functions in every page that a tab opens.
-func addHelpers(ctx context.Context, target *chromedp.Target) error {
-	script := page.AddScriptToEvaluateOnNewDocumentParams{Source: defineMatching}
-	_, err := cdp.Call(ctx, target, page.AddScriptToEvaluateOnNewDocument, script)
-	return err
+// beforeEachPage runs a script first in every page that a tab opens from now on.
+func beforeEachPage(source string) chromedp.Action[chromedp.Void] {
+	return chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
+		script := page.AddScriptToEvaluateOnNewDocumentParams{Source: source}
+		_, err := cdp.Call(ctx, target, page.AddScriptToEvaluateOnNewDocument, script)
+		return err
+	})
 }
 
 // listen records requests, their failures and script errors.

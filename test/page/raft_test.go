@@ -1,12 +1,17 @@
 package page
 
 import (
+	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"zeph/internal/core/raftrecord"
+	"zeph/internal/view/raftview"
 )
 
 // monCard returns the selector of a monitor's card in the Raft view.
@@ -24,21 +29,94 @@ func (p *tab) leaderOtherThan(mon string) string {
 	return eval[string](p, `leader`)
 }
 
-// showsTwoLeaders steps through the election that has replaced a paused leader, once that one is a follower.
-func showsTwoLeaders(p *tab, old string) {
+// interceptRaft is run in every page of the test. It keeps the newest reply of api/raft in raftReply, or replies with
+// what fixRaft has stored, which survives a reload.
+const interceptRaft = `{
+	const original = fetch
+	window.fixedPolls = 0
+	window.fetch = async (address, how) => {
+		if (address !== 'api/raft') return original(address, how)
+		if (sessionStorage.raft) {
+			fixedPolls++
+			return Response.json(JSON.parse(sessionStorage.raft))
+		}
+		const response = await original(address, how)
+		if (response.ok) window.raftReply = await response.clone().json()
+		return response
+	}
+}`
+
+// fixRaft makes the view show one reply until unfixRaft. Real replies differ from poll to poll, because the order of
+// steps that the records can establish depends on how fast the monitors reply.
+func fixRaft(p *tab, raft *raftview.View) {
 	p.t.Helper()
-	// A busy machine causes further elections, and may even have deposed the leader before it was paused.
-	term := eval[int](p, `fetch('api/raft').then(r => r.json()).then(({ elections }) => {
-		const won = elections.filter(e => e.steps.some(s => s.kind === 'wins'))
-		return (won.findLast(e => e.steps.some(s => s.mon === '`+old+`' && s.kind === 'steps-down')) ?? won.at(-1)).term
-	})`)
-	p.activate(button(".raft-terms", fmt.Sprint("term ", term)))
+	text, err := json.Marshal(raft)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	eval[any](p, `sessionStorage.raft = JSON.stringify(`+string(text)+`); fixedPolls = 0`)
+	p.wait(`fixedPolls >= 2`) // polls do not overlap, so the view has taken the first one
+}
+
+func unfixRaft(p *tab) { eval[any](p, `delete sessionStorage.raft`) }
+
+// takeover returns an election that mon.b wins before mon.a steps down from the role was. The role is empty if the
+// records do not show that order.
+func takeover(term uint64, was raftrecord.Role) raftview.Story {
+	return raftview.Story{Term: term, Title: fmt.Sprintf("term %d: mon.b won", term), Leader: "b", Steps: []raftview.Step{
+		{Mon: "b", Kind: raftrecord.TimesOut, Text: "mon.b times out", Was: raftrecord.Follower, Role: raftrecord.Candidate},
+		{Mon: "b", Kind: raftrecord.Wins, Text: "mon.b is the leader of term", Role: raftrecord.Leader},
+		{Mon: "a", Kind: raftrecord.StepsDown, Text: "mon.a steps down", Was: was, Role: raftrecord.Follower},
+	}}
+}
+
+// leadersAtWin steps through an election, and checks which monitors are drawn as leaders once it is won.
+func leadersAtWin(p *tab, story raftview.Story, want ...string) {
+	p.t.Helper()
+	p.activate(fmt.Sprintf(`matching('.raft-terms button').find(b => b.title === %q)`, story.Title))
 	p.says(".raft-controls", "step 1 of")
 	p.press(kb.ArrowRight + kb.ArrowRight)
 	p.says(".raft-controls", "step 3 of")
 	p.activate(`matching('.raft-steps button').find(b => b.innerText.includes('is the leader of term'))`)
-	p.wait(`document.querySelectorAll('.raft-stage [data-role=leader]').length ===
-		1 + matching('.raft-steps .later').filter(step => step.innerText.includes('steps down')).length`)
+	p.says(".raft-caption", "is the leader of term")
+	got := eval[[]string](p, `matching('.raft-stage [data-role=leader]').map(e => e.querySelector('text').textContent.replace('mon.', ''))`)
+	slices.Sort(want)
+	if !slices.Equal(got, slices.Compact(want)) {
+		p.t.Errorf("the leaders are %q, want %q: %+v", got, want, story)
+	}
+}
+
+// showsTwoLeaders steps through the election that has replaced a paused leader, once that one is a follower. A busy
+// machine causes further elections, may have deposed the leader before it was paused, and blurs the order of steps. Two
+// made-up elections therefore cover both outcomes. The view stays fixed afterwards.
+func showsTwoLeaders(p *tab, old string) {
+	p.t.Helper()
+	p.wait(`window.raftReply?.mons.every(m => m.state) && (window.wholeReply = raftReply)`)
+	raft := eval[raftview.View](p, `wholeReply`)
+	var actual raftview.Story
+	var leaders []string
+	hasOld := false
+	for _, story := range raft.Elections {
+		win := slices.IndexFunc(story.Steps, func(s raftview.Step) bool { return s.Kind == raftrecord.Wins })
+		deposesOld := slices.ContainsFunc(story.Steps, func(s raftview.Step) bool {
+			return s.Mon == old && s.Kind == raftrecord.StepsDown
+		})
+		if win < 0 || (hasOld && !deposesOld) {
+			continue
+		}
+		actual, leaders, hasOld = story, []string{story.Leader}, deposesOld
+		for _, s := range story.Steps[win:] {
+			if s.Was == raftrecord.Leader {
+				leaders = append(leaders, s.Mon)
+			}
+		}
+	}
+	ordered, unordered := takeover(1001, raftrecord.Leader), takeover(1002, "")
+	raft.Elections = append(raft.Elections, ordered, unordered)
+	fixRaft(p, &raft)
+	leadersAtWin(p, ordered, "a", "b")
+	leadersAtWin(p, unordered, "b")
+	leadersAtWin(p, actual, nonEmpty(p.t, leaders)...)
 }
 
 // staysAtItsStep reloads the Raft view, and then lets a step arrive that comes before the chosen one.
@@ -67,6 +145,7 @@ func staysAtItsStep(p *tab) {
 // raftOnLab does the exercises of docs/experiment/raft.md with the buttons of the Raft view.
 func raftOnLab(t *testing.T, l *lab) {
 	p := newTab(t, 1366, 768)
+	p.do(beforeEachPage(interceptRaft))
 	p.open(l.link())
 	act := func(mon, label, outcome string) {
 		t.Helper()
@@ -99,6 +178,7 @@ func raftOnLab(t *testing.T, l *lab) {
 	showsTwoLeaders(p, old)
 	p.pictures("resumed")
 	staysAtItsStep(p)
+	unfixRaft(p)
 	eval[any](p, button(".raft-terms", "Newest election")+".click()")
 
 	act("b", "Kill", "has been killed")
