@@ -102,6 +102,9 @@ func (w *frameWatcher) until(what string, isMet func(*view.Frame) bool) {
 	w.t.Helper()
 	blockedSince := make(map[string]int64)
 	for last, end := w.frame(), time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(end) {
+			w.t.Fatalf("gave up waiting until %s: %+v", what, last.Verdict)
+		}
 		f := w.frame()
 		if f.TimeMS == last.TimeMS {
 			continue
@@ -119,9 +122,6 @@ func (w *frameWatcher) until(what string, isMet func(*view.Frame) bool) {
 		if isMet(f) {
 			return
 		}
-		if time.Now().After(end) {
-			w.t.Fatalf("gave up waiting until %s: %+v", what, f.Verdict)
-		}
 	}
 }
 
@@ -132,7 +132,8 @@ func blockedIn(f *view.Frame) []string {
 	}
 	blocked := slices.Clone(f.Unnoticed)
 	for _, p := range f.PGs.PGs {
-		mayBeOver := status.HasState(p.State, "peering") || status.HasState(p.State, "activating")
+		isPeering := status.HasState(p.State, "peering") || status.HasState(p.State, "activating")
+		mayBeOver := isPeering && !status.HasState(p.State, "stale")
 		if p.State != "unknown" && !mayBeOver && !status.Serves(p.State) {
 			blocked = append(blocked, p.PG)
 		}
