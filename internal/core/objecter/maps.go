@@ -42,7 +42,8 @@ type maps struct {
 	failures    int                   // number of failed requests since the last success
 	timeouts    int                   // number of requests that timed out since the last success
 	monErrs     map[wire.Entity]error // the last error of each monitor since the last success
-	trustedFrom time.Duration         // when the current map arrived, or leaveStaleMon last changed the monitor
+	trustedFrom time.Duration         // when the monitor's time to supply a newer map started; see leaveStaleMon
+	isAwaited   bool                  // an operation has needed a newer map since trustedFrom
 	lagging     int                   // number of consecutive replies from monitors that lack a committed epoch
 	isLost      bool                  // the monitors have discarded m's epoch, so the next full map replaces it
 	doubt       string                // why m may be missing pools that exist; see wire.GetMapsReply.Doubt
@@ -353,7 +354,8 @@ func (o *Objecter) install(m *osdmap.Map) error {
 	if err != nil {
 		return err
 	}
-	o.maps.m, o.maps.mapper, o.maps.trustedFrom, o.maps.isLost = m, mapper, o.now.Mono, false
+	o.maps.m, o.maps.mapper, o.maps.isLost = m, mapper, false
+	o.maps.trustedFrom, o.maps.isAwaited = o.now.Mono, false
 	o.maps.mappings = map[osdmap.PGID]placement.Mapping{}
 	for pg := range o.newestVersions {
 		if !m.HasPG(pg) {
@@ -418,16 +420,20 @@ func (o *Objecter) pollMaps() {
 	o.askMaps()
 }
 
-// leaveStaleMon moves on to the next monitor if an operation has waited for a while, and this one has had no newer map.
-// A monitor that is partitioned from the quorum still replies, but with a stale map.
+// leaveStaleMon moves on to the next monitor if operations have waited for a while, and this one has had no newer map.
+// A monitor that is partitioned from the quorum still replies, but with a stale map. The wait may span several
+// operations, because each may time out sooner.
 func (o *Objecter) leaveStaleMon() {
 	ms := &o.maps
 	if o.ops.len == 0 || ms.call != 0 {
 		return
 	}
-	if o.now.Mono-max(ms.trustedFrom, o.ops.first.begun) >= pollsPerMon*o.cfg.Poll {
+	if !ms.isAwaited {
+		ms.trustedFrom, ms.isAwaited = max(ms.trustedFrom, o.ops.first.begun), true
+	}
+	if o.now.Mono-ms.trustedFrom >= pollsPerMon*o.cfg.Poll {
 		ms.mon = (ms.mon + 1) % len(o.cfg.Mons)
-		ms.trustedFrom = o.now.Mono
+		ms.trustedFrom, ms.isAwaited = o.now.Mono, false
 	}
 }
 
