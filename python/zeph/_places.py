@@ -82,8 +82,8 @@ class Places:
         self._heard = 0.0                   # when it was seen
 
     def pool_named(self, name: str, deadline: float) -> Pool:
-        """Returns the pool that currently has a name."""
-        pools = {pool.name: pool for pool in self._learn_pools(deadline, name).values()}
+        """Returns the pool that has a name. fsspec asks for each call, so the reply may be stale, like a Go client's map."""
+        pools = {pool.name: pool for pool in self._learn_pools(deadline, name, allow_stale=True).values()}
         if name in pools:
             return pools[name]
         similar = difflib.get_close_matches(str(name), pools, n=1)
@@ -100,21 +100,23 @@ class Places:
             raise removed(id)
         return pools[id]
 
-    def _learn_pools(self, deadline: float, wanted: int | str) -> dict[int, Pool]:
-        """Asks the monitors for the pools. Waits while they may have lost the pool with the wanted id or name."""
-        def has_wanted() -> bool:
-            return any(wanted in (p["id"], p["name"]) for p in answer["pools"])
+    def _learn_pools(self, deadline: float, wanted: int | str, allow_stale: bool = False) -> dict[int, Pool]:
+        """Asks the monitors for the pools. Waits while they may have lost the pool with the wanted id or name.
 
-        # fsspec looks up the pool for each call, and a read barrier is a write on every monitor. As in the Go library,
-        # only the absence of a pool has to be confirmed.
-        answer = self._monitors.query("pool ls", {"allow_stale": "true"}, deadline)
+        allow_stale saves the read barrier, which is a write on every monitor, unless the pool seems to be absent.
+        """
         request = Request(0, False, deadline)
-        while not has_wanted():
-            answer = self._monitors.query("pool ls", {}, deadline)
-            if not answer.get("doubt") or has_wanted():
+        while True:
+            answer = self._monitors.query("pool ls", {"allow_stale": "true"} if allow_stale else {}, deadline)
+            if any(wanted in (p["id"], p["name"]) for p in answer["pools"]):
                 break
-            request.last = f"cannot tell whether pool {wanted!r} exists: {answer['doubt']}"
-            request.pause()
+            if allow_stale:
+                allow_stale = False
+            elif answer.get("doubt"):
+                request.last = f"cannot tell whether pool {wanted!r} exists: {answer['doubt']}"
+                request.pause()
+            else:
+                break
         pools = {p["id"]: Pool(p["id"], p["name"], p["pg_num"]) for p in answer["pools"]}
         with self._lock:
             self._pools = pools
