@@ -33,6 +33,7 @@ type Group struct {
 	// These are the operating system's, except in tests.
 	dirtyBytes     func() (n int64, known bool)
 	syncFileSystem func(*os.File) error
+	syncFile       func(*os.File) error
 
 	mu        sync.Mutex
 	canBatch  map[uint64]bool   // by device
@@ -53,7 +54,7 @@ type batch struct {
 func NewGroup(callers int) *Group {
 	return &Group{
 		full: callers / 2, turns: make(chan struct{}, maxSyncs),
-		dirtyBytes: dirtyBytes, syncFileSystem: syncFileSystem,
+		dirtyBytes: dirtyBytes, syncFileSystem: syncFileSystem, syncFile: (*os.File).Sync,
 		canBatch: map[uint64]bool{}, gathering: map[uint64]*batch{},
 	}
 }
@@ -124,7 +125,7 @@ func (g *Group) lead(f *os.File, device uint64, b *batch) error {
 	}
 	// This fsync is part of the batch's sync. Before Linux 5.17, syncfs does not report a failed journal, and on ext4
 	// without a journal it writes some metadata after it has flushed the disk's cache.
-	err := f.Sync()
+	err := g.syncFile(f)
 	b.isDurable = err == nil
 	close(b.done)
 	return err
@@ -141,7 +142,7 @@ func (g *Group) isWorthSyncingAll(b *batch) bool {
 func (g *Group) syncAlone(f *os.File) error {
 	g.turns <- struct{}{}
 	defer func() { <-g.turns }()
-	return f.Sync()
+	return g.syncFile(f)
 }
 
 // SyncDir is like the function SyncDir, but may wait briefly for other callers.

@@ -137,6 +137,34 @@ func TestEachFileGetsItsOwnError(t *testing.T) {
 	}
 }
 
+func TestEachFileIsSyncedIfItsBatchFails(t *testing.T) {
+	for _, c := range []struct {
+		name             string
+		fileSystem, file error
+		syncs            int64
+	}{
+		{name: "no error", syncs: 1},
+		{name: "the file system's sync fails", fileSystem: syscall.EIO, syncs: minBatch},
+		{name: "the leader's sync fails", file: syscall.EIO, syncs: minBatch},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			files := createFiles(t, t.TempDir(), minBatch)
+			g := fakeGroup(t, 64, files[0])
+			var syncs atomic.Int64
+			g.syncFileSystem = func(*os.File) error { return c.fileSystem }
+			g.syncFile = func(*os.File) error { syncs.Add(1); return c.file }
+			for i, err := range syncAll(g, files) {
+				if !errors.Is(err, c.file) {
+					t.Errorf("%s: file %d has the error %v, want %v", c.name, i, err, c.file)
+				}
+			}
+			if syncs.Load() != c.syncs {
+				t.Errorf("%s: %d files were synced, want %d", c.name, syncs.Load(), c.syncs)
+			}
+		})
+	}
+}
+
 func TestBatchSurvivesAPowerFailure(t *testing.T) {
 	dir, image := smalldisk.MountImage(t, "ext4", 32<<20)
 	synctest.Test(t, func(t *testing.T) {
